@@ -25,8 +25,10 @@ type epochCache struct {
 	l     *loader
 	cache epoch.Cache
 	dirty bool // a task is to write the file
-	// written is the file once it was rewritten; its size is told by size.
+	// written is the file once it was rewritten, and stored what it holds then: not the cache, where
+	// the task of a later truncation could not write.
 	written *modelFile
+	stored  epoch.Cache
 }
 
 // loadEpochs is UnifiedLog.createLeaderEpochCache: it makes the file if there is none, and never
@@ -118,7 +120,7 @@ func (c *epochCache) write() error {
 		d.files[epochsName] = f
 	}
 	f.src, f.held = nil, 0
-	c.written = f
+	c.written, c.stored = f, c.cache
 	c.l.out.EpochFileRewritten = true
 	return nil
 }
@@ -131,7 +133,7 @@ func (c *epochCache) flush() (rewritten bool) {
 	}
 	c.dirty = false
 	if c.written != nil {
-		c.written.size = int64(len(checkpoint.FormatEpochs(c.cache)))
+		c.written.size = int64(len(checkpoint.FormatEpochs(c.stored)))
 	}
 	return c.written != nil
 }
@@ -142,7 +144,7 @@ func (c *epochCache) changes(p *logdir.Partition) string {
 	if p.Epochs != nil {
 		before = p.Epochs.Entries
 	}
-	gone, more := missing(before, c.cache), missing(c.cache, before)
+	gone, more := missing(before, c.stored), missing(c.stored, before)
 	switch {
 	case gone != "" && more != "":
 		return "it loses " + gone + " and gets " + more + "."
