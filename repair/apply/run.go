@@ -196,14 +196,15 @@ func (x *run) runOut(ctx context.Context) (*Done, error) {
 	return &x.done, nil
 }
 
-// nothingElse refuses to resume where a run of another plan was stopped, and none of this one.
+// nothingElse refuses to resume where a run of another plan was stopped, and none of this one. A stage
+// of this plan is that of a run that has begun this moment.
 func (x *run) nothingElse(out string) error {
 	list, err := os.ReadDir(filepath.Dir(out))
 	if err != nil {
 		return err
 	}
 	for _, e := range list {
-		if id, ok := strings.CutPrefix(e.Name(), "."+filepath.Base(out)+".kafsck-"); ok && e.IsDir() && goodID(id) {
+		if id, ok := strings.CutPrefix(e.Name(), "."+filepath.Base(out)+".kafsck-"); ok && e.IsDir() && goodID(id) && id != x.l.plan.ID {
 			return refused("%s is what a run of another plan left, made from other inputs, with other options or by another kafsck: there is nothing to go on with. Give the plan, or the options, of that run; or remove it and leave --resume out; nothing was written", filepath.Join(filepath.Dir(out), e.Name()))
 		}
 	}
