@@ -22,10 +22,7 @@ type GapBelowWatermark struct {
 	Value  int64
 	Source string
 	Gaps   []EpochSpan
-	// WrittenMs, Dated and Began are those of [HighWatermark].
-	WrittenMs int64
-	Dated     bool
-	Began     map[int32]int64
+	FileTime
 }
 
 // Cuts implements Witness.
@@ -43,7 +40,7 @@ func (w *GapBelowWatermark) Testify(p *Piece) (Evidence, bool) {
 	if p.Epoch < 0 || p.To > w.Value || !slices.ContainsFunc(w.Gaps, func(g EpochSpan) bool { return g.Epoch == p.Epoch && g.From <= p.From && p.To <= g.To }) {
 		return Evidence{}, false
 	}
-	if began, ok := w.Began[p.Epoch]; ok && began >= 0 && w.Dated && began > w.WrittenMs {
+	if w.before(p.Epoch) {
 		return Evidence{}, false
 	}
 	claim := fmt.Sprintf("broker %d's checkpointed high watermark is %d, above these offsets, and its leader-epoch-checkpoint has the leader epochs of these records there: it had them", w.Broker, w.Value)

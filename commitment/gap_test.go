@@ -9,7 +9,7 @@ import (
 // TestGapBelowWatermark: what stood in a gap was committed only below the watermark, inside the
 // gap, and with the epoch that the log had there.
 func TestGapBelowWatermark(t *testing.T) {
-	w := &commitment.GapBelowWatermark{Broker: 1, Value: 190, Dated: true, WrittenMs: 1000, Began: map[int32]int64{2: 500, 3: 2000},
+	w := &commitment.GapBelowWatermark{Broker: 1, Value: 190, FileTime: commitment.FileTime{Dated: true, WrittenMs: 1000, Began: map[int32]int64{2: 500, 3: 2000}},
 		Gaps: []commitment.EpochSpan{{Span: commitment.Span{From: 100, To: 150}, Epoch: 2}, {Span: commitment.Span{From: 150, To: 180}, Epoch: 3}, {Span: commitment.Span{From: 180, To: 200}, Epoch: -1}}}
 	for _, tc := range []struct {
 		from, to int64

@@ -24,7 +24,7 @@ func TestWeigh(t *testing.T) {
 }
 
 func TestHighWatermark(t *testing.T) {
-	w := &HighWatermark{Copy: 1, Broker: 7, Value: 200, WrittenMs: 5000, Dated: true, Began: map[int32]int64{0: 1000, 2: 6000}, Silent: []Span{{150, 160}}}
+	w := &HighWatermark{Copy: 1, Broker: 7, Value: 200, FileTime: FileTime{WrittenMs: 5000, Dated: true, Began: map[int32]int64{0: 1000, 2: 6000}}, Silent: []Span{{150, 160}}}
 	for _, tc := range []struct {
 		name string
 		p    Piece

@@ -22,14 +22,25 @@ type HighWatermark struct {
 	Broker int32
 	Value  int64
 	Source string
+	FileTime
+	Silent []Span
+}
+
+// FileTime is when a checkpoint file was written, beside the epochs of its log.
+type FileTime struct {
 	// WrittenMs is when the file was written at the earliest that can be told; Dated
 	// false means that nothing dates it.
 	WrittenMs int64
 	Dated     bool
 	// Began is when each epoch began, ms: its election in the metadata, else its first
 	// batch.
-	Began  map[int32]int64
-	Silent []Span
+	Began map[int32]int64
+}
+
+// before reports whether the file was written before an epoch began, so that it says nothing of that.
+func (t *FileTime) before(e int32) bool {
+	began, ok := t.Began[e]
+	return ok && began >= 0 && t.Dated && began > t.WrittenMs
 }
 
 // Cuts implements Witness.
@@ -52,7 +63,7 @@ func (w *HighWatermark) Testify(p *Piece) (Evidence, bool) {
 			return Evidence{}, false
 		}
 	}
-	if began, ok := w.Began[p.Epoch]; ok && began >= 0 && w.Dated && began > w.WrittenMs {
+	if w.before(p.Epoch) {
 		return Evidence{}, false
 	}
 	claim := fmt.Sprintf("broker %d's checkpointed high watermark is %d, above these records, which it holds", w.Broker, w.Value)

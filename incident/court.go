@@ -101,7 +101,7 @@ func (j *judgement) gapBelowWatermark(ruler *Copy, holders []*Copy, gone map[int
 		return nil
 	}
 	d := j.dated(ruler)
-	return &commitment.GapBelowWatermark{Broker: d.Broker, Value: d.Value, Source: d.Source, Gaps: gaps, WrittenMs: d.WrittenMs, Dated: d.Dated, Began: d.Began}
+	return &commitment.GapBelowWatermark{Broker: d.Broker, Value: d.Value, Source: d.Source, Gaps: gaps, FileTime: d.FileTime}
 }
 
 // watermark prepares the line of one holder.
@@ -128,7 +128,7 @@ func (j *judgement) watermark(ruler, c *Copy, holders []*Copy, gone []diff.Gone)
 
 // dated is the high watermark of a copy, with when it was written and when the epochs began.
 func (j *judgement) dated(c *Copy) *commitment.HighWatermark {
-	w := &commitment.HighWatermark{Copy: c.Index, Broker: c.Broker.ID, Value: *c.Log.HighWatermark, Began: map[int32]int64{}}
+	w := &commitment.HighWatermark{Copy: c.Index, Broker: c.Broker.ID, Value: *c.Log.HighWatermark, FileTime: commitment.FileTime{Began: map[int32]int64{}}}
 	if f := c.Log.HighWatermarkFile; f != nil {
 		w.Source = f.Path
 		if !f.ModTime.IsZero() {

@@ -56,3 +56,16 @@ func TestTwoDirectoriesOfOneBroker(t *testing.T) {
 		t.Error("the other one is no second directory")
 	}
 }
+
+// TestTornSealedSegment: a kill tears the last segment only. What a segment with a later one lost at its
+// torn end is told, on a compacted topic too; how many of the offsets had a record is not known there.
+func TestTornSealedSegment(t *testing.T) {
+	p := stories(t, incident.Options{Tell: true}, below(fixture.Tree(t, "cases"), "BR-87"))["kv-0"]
+	if p == nil || len(p.Losses) != 1 {
+		t.Fatalf("losses of kv-0: %+v", p)
+	}
+	l := p.Losses[0]
+	if *l.From != 295 || *l.To != 300 || l.Records != nil || l.Committed != "yes" || l.Cause != incident.CauseDamage || l.Basis != "trace" {
+		t.Errorf("got %d-%d, records %v, committed %s, %s, %s", *l.From, *l.To, l.Records, l.Committed, l.Cause, l.Basis)
+	}
+}

@@ -32,6 +32,11 @@ func (j *judgement) traces(ruler *Copy) ([]Loss, error) {
 		return nil, err
 	}
 	out = append(out, holes...)
+	torn, err := j.tornEverywhere(ruler)
+	if err != nil {
+		return nil, err
+	}
+	out = append(out, torn...)
 	out = append(out, j.thrownAway(ruler)...)
 	cut, err := j.truncatedAway(ruler)
 	if err != nil {
@@ -171,14 +176,60 @@ func (j *judgement) missingEverywhere(ruler *Copy) ([]Loss, error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, s := range rest {
-			proofs := j.watermarksAbove(s.To)
-			l := trace(ptr(s.From), ptr(s.To), commitment.Weigh(proofs), CauseMissingRange, proofs...)
-			l.ToExact = true
+		out = append(out, j.gap(rest, CauseMissingRange)...)
+	}
+	return out, nil
+}
+
+// tornEverywhere finds what a segment with later ones lost at its torn end, and no copy has. Unlike a gap
+// this shows on a compacted topic, too: bytes of a batch are there. Where no batch follows, nothing there
+// can have superseded its records; where some do, nobody knows.
+func (j *judgement) tornEverywhere(ruler *Copy) ([]Loss, error) {
+	tears, err := ruler.Log.Tears()
+	if err != nil {
+		return nil, err
+	}
+	compacted := j.p.Ruling.Policy == compactPolicy || ruler.Log.Sparse
+	var out []Loss
+	for _, t := range tears {
+		rest, err := j.heldNowhere(ruler, replica.Span{From: t.From, To: t.To})
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range j.gap(rest, CauseDamage) {
+			if compacted {
+				// How many of these offsets the cleaner had emptied is not known.
+				l.Records = nil
+				if !t.Last {
+					l.Committed, l.Evidence = commitment.Unknown, nil
+				}
+			}
 			out = append(out, l)
 		}
 	}
 	return out, nil
+}
+
+// gap makes losses of offsets that were there and are in no copy. High watermarks prove those below
+// them.
+func (j *judgement) gap(spans []replica.Span, cause string) []Loss {
+	var out []Loss
+	for _, s := range spans {
+		for s.From < s.To {
+			to := s.To
+			for _, c := range j.readableLive() {
+				if hw := c.Log.HighWatermark; hw != nil && s.From < *hw {
+					to = min(to, *hw)
+				}
+			}
+			proofs := j.watermarksAbove(to)
+			l := trace(ptr(s.From), ptr(to), commitment.Weigh(proofs), cause, proofs...)
+			l.ToExact = true
+			out = append(out, l)
+			s.From = to
+		}
+	}
+	return out
 }
 
 // heldNowhere returns the parts of a range that no copy but the ruling log could

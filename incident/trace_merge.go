@@ -83,7 +83,7 @@ func foldIn(list []Loss, l Loss) []Loss {
 				old.From = nil
 				break
 			}
-			old.From, old.Records = ptr(hi), ptr(*old.To-hi)
+			old.From, old.Records = ptr(hi), numbered(&old, &old, *old.To-hi)
 		}
 		if old.From != nil {
 			out = append(out, old)
@@ -98,13 +98,13 @@ func pieceOf(l Loss, from, to int64) []Loss {
 		return nil
 	}
 	l.ToExact = l.ToExact || to < *l.To
-	l.From, l.To, l.Records = ptr(from), ptr(to), ptr(to-from)
+	l.From, l.To, l.Records = ptr(from), ptr(to), numbered(&l, &l, to-from)
 	return []Loss{l}
 }
 
 func both(a, b Loss, from, to int64) Loss {
 	exact := a.ToExact && to == *a.To || b.ToExact && to == *b.To || to < *a.To || to < *b.To
-	a.From, a.To, a.Records = ptr(from), ptr(to), ptr(to-from)
+	a.From, a.To, a.Records = ptr(from), ptr(to), numbered(&a, &b, to-from)
 	a.ToExact = exact
 	a.Evidence = appendEvidence(a.Evidence, b.Evidence)
 	a.Committed = commitment.Weigh(a.Evidence)
@@ -118,6 +118,14 @@ func both(a, b Loss, from, to int64) Loss {
 		a.Acknowledged = b.Acknowledged
 	}
 	return a
+}
+
+// numbered is how many records a trace made of two others tells of: nil where one does not say.
+func numbered(a, b *Loss, n int64) *int64 {
+	if a.Records == nil || b.Records == nil {
+		return nil
+	}
+	return ptr(n)
 }
 
 func appendEvidence(list, more []commitment.Evidence) []commitment.Evidence {
@@ -140,7 +148,7 @@ func joinTraces(list []Loss) []Loss {
 		if n := len(out); n > 0 {
 			a := &out[n-1]
 			if *a.To == *l.From && a.Committed == l.Committed && a.Acknowledged == l.Acknowledged && a.Cause == l.Cause && slices.Equal(a.Epochs, l.Epochs) && slices.Equal(a.Evidence, l.Evidence) {
-				a.To, a.Records, a.ToExact = l.To, ptr(*a.Records+*l.Records), l.ToExact
+				a.To, a.Records, a.ToExact = l.To, numbered(a, &l, *l.To-*a.From), l.ToExact
 				continue
 			}
 		}
