@@ -74,7 +74,7 @@ func (w *work) asked() (*truncation, string, error) {
 		out = &truncation{Span: replica.Span{From: at, To: w.log.LogEndOffset}}
 		why = "you asked for it with " + t.Typed
 		if hw, ok := w.t.dir.HighWatermarks.Line(w.dir); ok && w.t.only == nil && hw > at {
-			why += fmt.Sprintf("; this copy's high watermark is %d: the offsets from %d up to there were committed, and may have been read", hw, at)
+			why += fmt.Sprintf("; this copy's high watermark is %d: %s committed, and may have been read", hw, wereOf(at, hw))
 		}
 	}
 	return out, why, nil

@@ -192,9 +192,9 @@ func (s *surgery) torn(list []*found) (string, error) {
 			said = "; by its header the torn batch held " + offsetsOf(x.Ranges[0].From, x.Ranges[0].To)
 		}
 		if hw, ok := s.t.dir.HighWatermarks.Line(s.dir); ok && hw > x.At.From {
-			said += fmt.Sprintf("; %s are not in this copy, and its high watermark, %d, says that they were committed", offsetsOf(x.At.From, hw), hw)
+			said += fmt.Sprintf("; %s not in this copy, and committed by its high watermark, %d", areOf(x.At.From, hw), hw)
 		} else {
-			said += fmt.Sprintf("; %s are not in this copy", offsetsOf(x.At.From, x.At.To))
+			said += fmt.Sprintf("; %s not in this copy", areOf(x.At.From, x.At.To))
 		}
 		var whole []string
 		for _, o := range s.others() {

@@ -2,6 +2,7 @@ package repair
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/segment"
 )
@@ -52,13 +54,19 @@ const (
 	txnUnknown   = "unknown"
 )
 
+// Unsure reports whether nothing tells how it ended in the input.
+func (t PlanTxn) Unsure() bool { return t.Was == txnUnknown }
+
 // maxTxns bounds the transactions that an action tells of.
 const maxTxns = 1000
 
 // Said is what it means, as a clause.
 func (t *PlanTxn) Said() string {
 	at := "the transaction of producer " + fmt.Sprint(t.ProducerID) + " at " + offsetsOf(t.From, t.To)
-	stay := plural(int(t.Records), "record stays", "records stay")
+	stay, them, count := plural(int(t.Records), "record stays", "records stay"), "them", "count"
+	if t.Records == 1 {
+		them, count = "it", "counts"
+	}
 	if t.Records == 0 {
 		stay = "its batches are empty"
 	}
@@ -67,11 +75,11 @@ func (t *PlanTxn) Said() string {
 		was := map[string]string{txnAborted: "was aborted", txnCommitted: "was committed", txnOpen: "was open", txnUnknown: "may have been ended"}[t.Was]
 		return fmt.Sprintf("%s %s (%s) and stays open (hanging): consumers with read_committed stop at offset %d until its marker comes: a follower gets it from the leader, on the leader kafka-transactions.sh --abort writes one", at, was, t.Proof, t.From)
 	case t.Was == txnAborted:
-		return fmt.Sprintf("%s was aborted (%s), and its marker goes: %s, and consumers with read_committed see them as committed", at, t.Proof, stay)
+		return fmt.Sprintf("%s was aborted (%s), and its marker goes: %s, and consumers with read_committed see %s as committed", at, t.Proof, stay, them)
 	case t.Was == txnCommitted:
-		return fmt.Sprintf("%s was committed (%s), and its marker goes: %s, and consumers with read_committed pass them over as aborted", at, t.Proof, stay)
+		return fmt.Sprintf("%s was committed (%s), and its marker goes: %s, and consumers with read_committed pass %s over as aborted", at, t.Proof, stay, them)
 	}
-	return fmt.Sprintf("%s may have been aborted (%s): %s, and count as %s in the result", at, t.Proof, stay, t.Now)
+	return fmt.Sprintf("%s may have been aborted (%s): %s, and %s as %s in the result", at, t.Proof, stay, count, t.Now)
 }
 
 // transactions tells of the transactions that the actions from index before on end otherwise.
@@ -88,11 +96,11 @@ func (w *work) transactions(before int) error {
 	if at < 0 || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
 		return nil
 	}
-	after, err := w.ends()
+	after, err := endsOf(w.ctx, w.promised(), w.end)
 	if err != nil || after == nil {
 		return err
 	}
-	markers, err := w.damagedMarkers()
+	markers, err := damagedMarkers(w.log)
 	if err != nil {
 		return err
 	}
@@ -104,7 +112,7 @@ func (w *work) transactions(before int) error {
 		if t.First < 0 || t.Last < t.First || len(a.Transactions) >= maxTxns {
 			continue
 		}
-		x := w.ended(&t, after, markers)
+		x := ended(&t, after, markers)
 		if x == nil {
 			continue
 		}
@@ -124,7 +132,7 @@ func (w *work) transactions(before int) error {
 }
 
 // ended holds a transaction of the input against the result, nil where it ends as it did.
-func (w *work) ended(t *replica.Transaction, after *txnEnds, markers []damagedMarker) *PlanTxn {
+func ended(t *replica.Transaction, after *txnEnds, markers []damagedMarker) *PlanTxn {
 	x := &PlanTxn{ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: t.Last + 1, Was: string(t.State)}
 	lost := slices.IndexFunc(markers, func(m damagedMarker) bool {
 		return m.producer == t.ProducerID && m.offset >= t.First && (t.Marker < 0 || m.offset <= t.Marker)
@@ -155,17 +163,16 @@ func (w *work) ended(t *replica.Transaction, after *txnEnds, markers []damagedMa
 
 // txnEnds is how transactions end in the promised log.
 type txnEnds struct {
-	w       *work
+	ctx     context.Context
 	logs    map[string][]stretchOf
 	aborted map[int64][]segment.AbortedTxn // by producer
 	open    map[int64]int64                // first offset, by producer
 	end     int64
 }
 
-// ends follows the producers through the log as the actions leave it, nil where bytes stay that are no
-// batch.
-func (w *work) ends() (*txnEnds, error) {
-	e := &txnEnds{w: w, logs: w.promised(), aborted: map[int64][]segment.AbortedTxn{}, open: map[int64]int64{}, end: w.end}
+// endsOf follows the producers through a promised log, nil where bytes stay in it that are no batch.
+func endsOf(ctx context.Context, logs map[string][]stretchOf, end int64) (*txnEnds, error) {
+	e := &txnEnds{ctx: ctx, logs: logs, aborted: map[int64][]segment.AbortedTxn{}, open: map[int64]int64{}, end: end}
 	state, err := replica.NewRebuild(nil, 0)
 	if err != nil {
 		return nil, err
@@ -175,7 +182,7 @@ func (w *work) ends() (*txnEnds, error) {
 	for _, name := range slices.Sorted(maps.Keys(e.logs)) {
 		j, err := openJoined(e.logs[name])
 		if err == nil {
-			err = state.Read(w.ctx, j, j.size, &entries)
+			err = state.Read(ctx, j, j.size, &entries)
 			j.close()
 		}
 		if _, ok := errors.AsType[*segment.Unsound](err); ok {
@@ -219,33 +226,41 @@ func (e *txnEnds) of(producer, from, to int64) string {
 
 // stay counts the records of a transaction that are in the promised log.
 func (e *txnEnds) stay(x *PlanTxn) (n int64, err error) {
+	err = e.data(func(h *batch.Header) bool {
+		if h.BaseOffset < x.To && h.ProducerID == x.ProducerID && h.BaseOffset >= x.From {
+			n += int64(max(h.RecordCount, 0))
+		}
+		return h.BaseOffset < x.To
+	})
+	return n, err
+}
+
+// data calls each with the transactional batches of the promised log, markers left out, until it wants no more.
+func (e *txnEnds) data(each func(h *batch.Header) bool) error {
 	for _, name := range slices.Sorted(maps.Keys(e.logs)) {
 		j, err := openJoined(e.logs[name])
 		if err != nil {
-			return 0, err
+			return err
 		}
 		for f, err := range segment.Walk(j, j.size, segment.ScanOptions{}) {
 			if err == nil {
-				err = e.w.ctx.Err()
+				err = e.ctx.Err()
 			}
 			if err != nil {
 				j.close()
-				return 0, err
+				return err
 			}
 			if f.Kind != segment.Batch || f.Damage != nil {
 				continue
 			}
 			h := &f.Batch.Header
-			if h.BaseOffset >= x.To || h.BaseOffset >= e.end {
+			if h.BaseOffset >= e.end || h.Attributes.Transactional() && !h.Attributes.Control() && !each(h) {
 				break
-			}
-			if h.ProducerID == x.ProducerID && h.BaseOffset >= x.From && h.Attributes.Transactional() && !h.Attributes.Control() {
-				n += int64(max(h.RecordCount, 0))
 			}
 		}
 		j.close()
 	}
-	return n, nil
+	return nil
 }
 
 // damagedMarker is what a control batch with a wrong CRC still says.
@@ -258,10 +273,10 @@ type damagedMarker struct {
 //
 //	0         21            43         57       61        ≈66       70
 //	| base …  | attributes  | producer | count  | record: | key: version, type | …
-func (w *work) damagedMarkers() ([]damagedMarker, error) {
+func damagedMarkers(log *replica.Log) ([]damagedMarker, error) {
 	const most = 256
 	var out []damagedMarker
-	for b, err := range w.log.Blocks(0, w.log.LogEndOffset) {
+	for b, err := range log.Blocks(0, log.LogEndOffset) {
 		switch {
 		case err != nil:
 			return nil, err
@@ -269,7 +284,7 @@ func (w *work) damagedMarkers() ([]damagedMarker, error) {
 			continue
 		}
 		raw := make([]byte, b.Length)
-		h, err := w.log.Segments[b.Segment].Log.Open()
+		h, err := log.Segments[b.Segment].Log.Open()
 		if err != nil {
 			return nil, err
 		}
@@ -328,17 +343,22 @@ type joined struct {
 
 func openJoined(list []stretchOf) (*joined, error) {
 	j := &joined{}
+	open := map[*logdir.File]io.ReaderAt{}
 	for _, s := range list {
 		if s.file == nil {
 			j.close()
 			return nil, fmt.Errorf("a piece is of no file that was listed")
 		}
-		h, err := s.file.Open()
-		if err != nil {
-			j.close()
-			return nil, err
+		h := open[s.file]
+		if h == nil {
+			f, err := s.file.Open()
+			if err != nil {
+				j.close()
+				return nil, err
+			}
+			j.files = append(j.files, f)
+			h, open[s.file] = f, f
 		}
-		j.files = append(j.files, h)
 		j.parts = append(j.parts, io.NewSectionReader(h, s.from, s.to-s.from))
 		j.sizes = append(j.sizes, s.to-s.from)
 		j.size += s.to - s.from

@@ -73,8 +73,12 @@ type SalvagedPartition struct {
 	OpenCount int       `json:"openCount"`
 	// Ended counts transactions that reach over a gap and end behind it: the marker may be that of
 	// a later transaction, so that records which were aborted may read as committed.
-	Ended int      `json:"endedBehindGap"`
-	Notes []string `json:"notes"`
+	Ended int `json:"endedBehindGap"`
+	// Transactions end otherwise in the result than in the copies, or may: the first ones of TransactionCount
+	// by first offset.
+	Transactions     []PlanTxn `json:"transactions"`
+	TransactionCount int       `json:"transactionCount"`
+	Notes            []string  `json:"notes"`
 }
 
 // SalvagedOf is one copy of the partition and what the result has from it.
@@ -345,7 +349,7 @@ func (s *salvage) lendFile(p *logdir.Partition, f *logdir.File) {
 // partition salvages one partition.
 func (s *salvage) partition(p *incident.Partition) error {
 	w := &salvaging{salvage: s, p: p, told: SalvagedPartition{Partition: p.Name, TopicID: p.TopicID, Root: -1, Line: -1, Dir: p.Name,
-		Epochs: [][2]int64{}, Copies: []SalvagedOf{}, Gaps: []Gap{}, Open: []OpenTxn{}, Notes: []string{}}}
+		Epochs: [][2]int64{}, Copies: []SalvagedOf{}, Gaps: []Gap{}, Open: []OpenTxn{}, Transactions: []PlanTxn{}, Notes: []string{}}}
 	w.compacted = w.cleans()
 	if !w.gather() {
 		return nil

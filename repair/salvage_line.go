@@ -236,6 +236,9 @@ func (w *salvaging) run() error {
 		return err
 	}
 	w.gaps()
+	if err := w.transactions(); err != nil {
+		return err
+	}
 	return w.keep()
 }
 

@@ -27,6 +27,7 @@ type output struct {
 
 	producers bool // some batch has a producer id
 	crowd     bool // more of them than a snapshot is built for
+	txns      bool // some batch is transactional
 	open      map[int64]OpenTxn
 	ended     int
 }
@@ -179,6 +180,7 @@ func (o *output) count(b *replica.Block, lastGap int64, seen map[int64]struct{})
 	} else if _, ok := seen[b.ProducerID]; !ok {
 		o.crowd = true
 	}
+	o.txns = o.txns || b.Attributes.Transactional()
 	open, is := o.open[b.ProducerID]
 	switch {
 	case b.Control() && b.Records > 0:

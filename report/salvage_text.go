@@ -142,6 +142,7 @@ func (t *Salvage) verdict() []string {
 	head += apart(s, "of another line", func(p *repair.SalvagedPartition) *repair.Apart { return p.Other })
 	head += apart(s, "that nothing ties to a line", func(p *repair.SalvagedPartition) *repair.Apart { return p.Unproven })
 	head += contradicting(s)
+	head += otherEnds(s)
 	if t.Done != nil {
 		var at []string
 		for _, name := range t.results() {
@@ -392,6 +393,22 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 	return s
 }
 
+// otherEnds tells of transactions whose records a consumer gets otherwise than before.
+func otherEnds(s *repair.Salvaged) string {
+	n, may := 0, ""
+	for i := range s.Partitions {
+		p := &s.Partitions[i]
+		n += p.TransactionCount
+		if p.TransactionCount > len(p.Transactions) || slices.ContainsFunc(p.Transactions, repair.PlanTxn.Unsure) {
+			may = ", or may"
+		}
+	}
+	if n == 0 {
+		return ""
+	}
+	return "; " + count(n, "transaction ends", "transactions end") + " otherwise than in the copies" + may
+}
+
 // open tells of transactions that lost their end.
 func (t *Salvage) open(p *repair.SalvagedPartition) []string {
 	var out []string
@@ -407,6 +424,17 @@ func (t *Salvage) open(p *repair.SalvagedPartition) []string {
 			s += fmt.Sprintf("; the end of %s may have been in a gap", map[bool]string{true: "it", false: comma(byGap) + " of them"}[p.OpenCount == 1])
 		}
 		out = append(out, labelled(2, "open", s)...)
+	}
+	for i := range p.Transactions {
+		if i == maxTxnsSaid && p.TransactionCount > maxTxnsSaid+1 {
+			more := count(p.TransactionCount-i, "transaction", "transactions")
+			if p.TransactionCount > len(p.Transactions) {
+				more += fmt.Sprintf(", the first %s", comma(len(p.Transactions)))
+			}
+			out = append(out, labelled(2, "", fmt.Sprintf("… and %s more, in %s", more, t.all()))...)
+			break
+		}
+		out = append(out, labelled(2, map[bool]string{true: "txns", false: ""}[i == 0], Escape(p.Transactions[i].Said()))...)
 	}
 	if p.Ended > 0 {
 		out = append(out, labelled(2, "ended", fmt.Sprintf("%s over a gap: the marker behind it may be that of a later one, and what was aborted in between may read as committed", count(p.Ended, "transaction reaches", "transactions reach")))...)

@@ -1,0 +1,148 @@
+package repair
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"kafsck/batch"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// txnKey is a transaction as the copies of one line agree on it: by producer and first offset.
+type txnKey struct{ producer, from int64 }
+
+// transactions tells which transactions end otherwise in the result than in the copies: a marker that no copy
+// has whole is in a gap, and what it ended is up to the producer's next one (see act_txns.go).
+//
+//	copies     data of p | ABORT of p, damaged | data of p | COMMIT of p
+//	result     data of p |         gap         | data of p | COMMIT of p      all of it reads as committed
+//
+// Without a gap, and with nothing torn behind the end, every marker of the line is in the result.
+func (w *salvaging) transactions() error {
+	if !w.result.txns || len(w.told.Gaps) == 0 && !w.torn {
+		return nil
+	}
+	after, err := endsOf(w.ctx, w.laid(), w.result.end)
+	if err != nil || after == nil {
+		return err
+	}
+	changed := map[txnKey]*PlanTxn{}
+	unsure := 0
+	err = w.copiesTxns(after, func(k txnKey, x *PlanTxn) {
+		if x == nil {
+			return
+		}
+		o := changed[k]
+		switch {
+		case o == nil:
+			changed[k] = x
+		case o.Was == txnUnknown && x.Was != txnUnknown:
+			*o = *x
+		}
+	})
+	if err != nil {
+		return err
+	}
+	for _, x := range changed {
+		if x.Was == txnUnknown {
+			unsure++
+		}
+	}
+	if unsure > 0 && len(w.sources) > 1 { // of another copy the marker may be whole, and the result has it from there
+		err := w.copiesTxns(after, func(k txnKey, x *PlanTxn) {
+			if o := changed[k]; x == nil && o != nil && o.Was == txnUnknown {
+				delete(changed, k)
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	byProducer := map[int64][]*PlanTxn{}
+	for _, x := range changed {
+		byProducer[x.ProducerID] = append(byProducer[x.ProducerID], x)
+	}
+	if len(changed) > 0 {
+		err = after.data(func(h *batch.Header) bool {
+			for _, x := range byProducer[h.ProducerID] {
+				if h.BaseOffset >= x.From && h.BaseOffset < x.To {
+					x.Records += int64(max(h.RecordCount, 0))
+				}
+			}
+			return true
+		})
+	}
+	if err != nil {
+		return err
+	}
+	for _, x := range changed {
+		if x.Records > 0 {
+			w.told.Transactions = append(w.told.Transactions, *x)
+		}
+	}
+	slices.SortFunc(w.told.Transactions, func(a, b PlanTxn) int {
+		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ProducerID, b.ProducerID))
+	})
+	w.told.TransactionCount = len(w.told.Transactions)
+	w.told.Transactions = w.told.Transactions[:min(len(w.told.Transactions), maxOpenTold)]
+	return nil
+}
+
+// copiesTxns calls each with the transactions of the copies that begin in the result: x is nil where a copy has
+// its end for certain, and the result has the same.
+func (w *salvaging) copiesTxns(after *txnEnds, each func(k txnKey, x *PlanTxn)) error {
+	for _, s := range w.sources {
+		markers, err := damagedMarkers(s.log)
+		if err != nil {
+			return err
+		}
+		for t, err := range s.log.Transactions(w.ctx) {
+			switch {
+			case err != nil:
+				return err
+			case t.First < 0 || t.Last < t.First || t.Segment < 0 || !s.holds(&replica.Block{Segment: t.Segment, Position: t.Position}):
+				continue
+			}
+			x := ended(&t, after, markers)
+			switch {
+			case w.compacted || t.GapTo <= t.First || x != nil:
+			case t.State == replica.TransactionOpen:
+				continue
+			default: // the marker may be that of a later one
+				x = &PlanTxn{ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: min(t.Last+1, t.GapTo), Was: txnUnknown,
+					Proof: "its marker may have stood at offsets that are missing"}
+				x.Now = after.of(x.ProducerID, x.From, x.To)
+			}
+			if x == nil && t.State == replica.TransactionOpen {
+				continue
+			}
+			each(txnKey{t.ProducerID, t.First}, x)
+		}
+	}
+	return nil
+}
+
+// laid are the segments of the result, by name.
+func (w *salvaging) laid() map[string][]stretchOf {
+	type name struct {
+		root int
+		file string
+	}
+	files := map[name]*logdir.File{}
+	for _, x := range w.sources {
+		for _, s := range x.log.Segments {
+			files[name{x.t.index, file(x.log.Partition, s.Log.Name)}] = s.Log
+		}
+	}
+	out := map[string][]stretchOf{}
+	for i := range w.result.segments {
+		s := &w.result.segments[i]
+		at := fmt.Sprintf("%020d.log", s.Base)
+		for _, p := range s.Pieces {
+			out[at] = append(out[at], stretchOf{files[name{p.Root, p.File}], p.Position, p.Position + p.Length})
+		}
+	}
+	return out
+}
