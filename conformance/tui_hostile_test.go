@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -99,24 +100,32 @@ func (lab *browserLab) testHostile(t *testing.T) {
 	x.until("the overview", func(s string) bool {
 		return strings.Contains(s, evilShown) && !strings.Contains(s, "so far") && strings.Contains(s, "/3")
 	})
-	step := func(keys ...string) {
-		for _, k := range keys {
-			before := x.screen()
-			x.press(k)
-			x.becomesOther(before)
-		}
-	}
-	// G: Kafka's own topics stand before it in the list.
-	for _, walk := range [][]string{
-		{"G", "Enter", "Enter", "r", "Tab", "x", "Escape", "?", "Escape", "b"},
-		{"O", "Enter", "Enter", "r", "j"}, {"O", "g", "j", "Enter", "Enter", "r"}, {"O", "G", "Enter", "d"},
-		{"O", "G", "Enter", "L"}, {"O", "Enter", "C"}, {"O", "Enter", "S", "x", "Escape"}, {"O", "Enter", "H"}, {"O", "Enter", "T"}, {"O", "Enter", "i"}, {"O", "Enter", "c", "x", "Escape", "E", "b", "b"},
-		{"O", "Enter", "c", "Tab", "Enter", "b"}, {"O", "Enter", "c", "Tab", "G", "Enter"}, {"F", "Enter", "Enter", "x", "Escape"}, {"O", "M"},
-		{"O", ":", "h", "i", "s", "t", "o", "r", "y", " ", "Tab", "Escape"}, {"O", "/", "o", "w", "n", "e", "d", "Enter", "Escape"},
+	// The evil partition stands first, then __consumer_offsets and __transaction_state. A word behind > is
+	// no key: it is waited for, and so is the evil text at a !.
+	for _, walk := range []string{
+		"g Enter ! Enter >batch r >records g ! Tab x Escape ? Escape b",
+		"g j Enter >__consumer_offsets-0 Enter >batch r >records j",
+		"G Enter >__transaction_state-0 Enter >batch r >records",
+		"g Enter d >diff", "g Enter L >loss", "g Enter C >candidate", "g Enter S >start ! x Escape",
+		"g Enter H >history", "g Enter T >transactions", "g Enter i >findings !",
+		"g Enter c ! x Escape E >leader-epoch-checkpoint ! b",
+		"g Enter c ! Tab Enter b", "g Enter c ! Tab G Enter",
+		"F >findings Enter >epoch-file-malformed ! Enter >leader-epoch-checkpoint ! x Escape", "M >metadata",
+		": h i s t o r y Space Tab ! Escape", "/ o w n e d Enter ! Escape",
 	} {
-		step(walk...)
+		for word := range strings.FieldsSeq(walk) {
+			title, waits := strings.CutPrefix(word, ">")
+			switch {
+			case word == "!":
+				x.sees(evilShown)
+			case waits:
+				x.titled(regexp.QuoteMeta(title))
+			default:
+				x.step(word)
+			}
+		}
+		x.press("O").titled(`› case +READ-ONLY`)
 	}
-	evilSeen := strings.Count(x.screen(), evilShown)
 	x.press("q")
 	x.tmuxGone()
 
@@ -124,18 +133,35 @@ func (lab *browserLab) testHostile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := bytes.Count(out, []byte(evilShown)); n < 30 || evilSeen == 0 {
-		t.Errorf("the evil text was on the screens %d times: too seldom to prove anything", n)
+	if !bytes.Contains(out, []byte(evilShown)) {
+		t.Error("what the screens showed is not in the output that was recorded")
 	}
 	checkTame(t, out)
 }
 
-// becomesOther waits for a change; some keys change nothing, which is no fault here.
-func (x *terminal) becomesOther(before string) {
-	for range 60 {
-		if x.screen() != before {
+// titled waits until the first line of the screen matches an expression.
+func (x *terminal) titled(expr string) {
+	x.t.Helper()
+	x.until("a title like "+expr, regexp.MustCompile(`\A.*`+expr).MatchString)
+}
+
+// step presses a key and lets the screen come to rest. Some keys change nothing, which is no fault here;
+// Escape must have been taken before the next key, or the two are read as one with Alt.
+func (x *terminal) step(key string) {
+	x.t.Helper()
+	before := x.screen()
+	x.press(key)
+	if key == "Escape" {
+		x.until("another screen", func(s string) bool { return s != before })
+	}
+	last := before
+	for range 10 {
+		time.Sleep(40 * time.Millisecond)
+		now := x.screen()
+		if now != before && now == last {
 			return
 		}
+		last = now
 	}
 }
 
