@@ -113,7 +113,7 @@ func liveKinds(t *testing.T, release liveRelease) {
 			carried[k] = true
 		}
 	}
-	kinds := append(slices.Collect(maps.Keys(kindCases)), repair.WriteMetaProperties, repair.LowerRecovery)
+	kinds := append(slices.Collect(maps.Keys(kindCases)), repair.WriteMetaProperties, repair.LowerRecovery, repair.Reorder)
 	if !release.zooKeeper { // 2.8 writes partition.metadata when it likes to
 		kinds = append(kinds, repair.WritePartitionMeta)
 	}
@@ -127,7 +127,8 @@ func liveKinds(t *testing.T, release liveRelease) {
 }
 
 // moreCases are the healthy logs as Kafka wrote them, and what cases.json has not: partition.metadata is
-// missing on one replica, meta.properties on one of two disks, and a log is to be read whole.
+// missing on one replica, meta.properties on one of two disks, a log is to be read whole, two batches have
+// changed places, and the only copy of a batch has a wrong leader epoch.
 func moreCases(t *testing.T, copies string, zooKeeper bool) []*liveCase {
 	t.Helper()
 	base := filepath.Join(fixturesDir, "base")
@@ -146,7 +147,28 @@ func moreCases(t *testing.T, copies string, zooKeeper bool) []*liveCase {
 	}
 	rescan := &liveCase{name: "rescan", zooKeeper: zooKeeper, asked: []string{"--rescan", "rescan-orders-0"}}
 	rescan.addDisk(t, copies, filepath.Join(base, "P1"), 1, "")
-	return []*liveCase{healthy, id, disk, rescan}
+	list := []*liveCase{healthy, id, disk, rescan}
+	const size = 2301 // of each batch
+	for _, c := range []struct {
+		name string
+		harm func(b []byte) []byte
+	}{
+		{"turned", func(b []byte) []byte { return slices.Concat(b[:size], b[2*size:3*size], b[size:2*size], b[3*size:]) }},
+		{"high-epoch", func(b []byte) []byte { b[size+13] ^= 4; return b }},
+	} {
+		x := &liveCase{name: c.name, zooKeeper: zooKeeper}
+		x.addDisk(t, copies, filepath.Join(base, "P1"), 1, "")
+		name := filepath.Join(x.disks[0].copied, c.name+"-orders-0", "00000000000000000200.log")
+		b, err := os.ReadFile(name)
+		if err == nil {
+			err = os.WriteFile(name, c.harm(b), 0o644)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		list = append(list, x)
+	}
+	return list
 }
 
 // salvagedCase is a log put together of two damaged replicas: broker 1 runs on it, the others begin empty.

@@ -39,6 +39,8 @@ type mended struct {
 	done    *repair.Done // nil: refused, or nothing to do
 	verdict string
 	wrong   []string
+	// asItLies: damage was left in it, so that what is told of its start holds for its own clean marker only.
+	asItLies bool
 }
 
 // kindCases has a case for every kind of action that some case needs: these run without the
@@ -330,6 +332,7 @@ func loadMended(t *testing.T, all []*mended) {
 		m     *mended
 		start *repair.DoneStart
 		roots []string // in the order of the request
+		clean string
 	}
 	var of []asked
 	for _, m := range all {
@@ -349,12 +352,16 @@ func loadMended(t *testing.T, all []*mended) {
 					roots = append(roots, r.Path) // a disk of it with nothing to mend
 				}
 			}
-			for _, clean := range startModes[1:] {
+			modes := startModes[1:]
+			if m.asItLies {
+				modes = startModes[:1]
+			}
+			for _, clean := range modes {
 				requests = append(requests, struct {
 					startRequest
 					KeepStray bool `json:"keepStray"`
 				}{(&startCase{roots: roots, clean: clean, now: m.now}).request(), m.kafka != ""})
-				of = append(of, asked{m, s, roots})
+				of = append(of, asked{m, s, roots, clean})
 			}
 		}
 	}
@@ -364,9 +371,8 @@ func loadMended(t *testing.T, all []*mended) {
 	for i, raw := range oracle(t, []string{"load", "-"}, requests) {
 		a := parseAnswer(t, raw)
 		q := of[i]
-		clean := startModes[1:][i%2]
 		for _, w := range compareMended(q.m, q.start, q.roots, &a) {
-			q.m.wrong = append(q.m.wrong, fmt.Sprintf("clean marker %s: %s", clean, w))
+			q.m.wrong = append(q.m.wrong, fmt.Sprintf("clean marker %s: %s", q.clean, w))
 		}
 		if !q.start.OK && q.m.verdict == "repaired" {
 			q.m.verdict = "repaired in part, no start, as told"

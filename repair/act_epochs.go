@@ -26,11 +26,16 @@ type work struct {
 	mended  map[int64]bool // base offsets of segments whose derived files an action rebuilds
 	end     int64          // the log end behind the repair
 	start   int64
-	lineage epoch.Cache // the epochs behind the repair
+	// restored are offsets that are whole again behind the repair, lacking those that stay missing or go.
+	restored, lacking []replica.Span
+	lineage           epoch.Cache // the epochs behind the repair
 }
 
 func (w *work) plan() error {
 	w.mended, w.end, w.start = map[int64]bool{}, w.log.LogEndOffset, w.log.LogStartOffset
+	if w.log.LogStartSource == "epoch-file" { // a start does not go by that
+		w.start = w.log.Segments[0].BaseOffset
+	}
 	before := len(w.builder.plan.Actions)
 	var err error
 	if w.epochs, err = PlanEpochs(w.ctx, w.p, w.copy, EpochOptions{KeepEmptyTail: true}); err != nil {
@@ -49,7 +54,9 @@ func (w *work) plan() error {
 			return err
 		}
 	}
+	w.t.facts[len(w.t.facts)-1].kept = w.end
 	if len(w.builder.plan.Actions) > before {
+		w.ground(before)
 		if err := w.transactions(before); err != nil {
 			return err
 		}

@@ -130,6 +130,7 @@ func (b *builder) checkpoints(t *target) {
 			default:
 				continue
 			}
+			e.Offset = min(e.Offset, f.kept)
 			lines = append(lines, e)
 		}
 		text := string(checkpoint.FormatOffsets(lines))

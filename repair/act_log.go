@@ -15,12 +15,15 @@ import (
 var (
 	tailCodes = []finding.Code{"zero-tail", "torn-tail"}
 	logCodes  = []finding.Code{"batch-crc-mismatch", "log-bytes-unreadable", "log-bytes-zeroed", "batch-magic-unknown", "base-offset-out-of-line", "epoch-out-of-line",
-		"duplicate-offsets", "segment-overlap", "batch-below-segment", "segment-gap", "leader-batch-bad-followers-stuck", "cleaner-stuck-before", "index-orphan",
+		"duplicate-offsets", "segment-overlap", "batch-below-segment", "segment-gap", "offset-gap", "leader-batch-bad-followers-stuck", "cleaner-stuck-before", "index-orphan",
 		"txn-data-without-marker", "inner-record-invalid"}
 )
 
 // maxHoles bounds the places of one log that a plan mends: more are for salvage.
 const maxHoles = 4096
+
+// maxDoubles bounds the batches of a hole that are weighed one by one, each by a pass over the log.
+const maxDoubles = 64
 
 // hole is a place between two batches that stay, where bytes go or offsets are missing.
 //
@@ -33,11 +36,16 @@ type hole struct {
 	lost       bool           // the bytes may have been records: not zeros, not a torn end
 	records    int64          // claimed by headers, -1 unknown
 	blocks     int            // damaged ones
-	gap        bool           // no bytes: offsets are missing between two segments
+	gap        bool           // no bytes: offsets are missing
 	marker     bool           // no bytes: the marker of an aborted transaction, at from, is missing
 	unproven   bool           // batches stand in it that may be what a destroyed one held
 	soft       bool           // the block stays if nobody has a better one
+	epoch      int32          // of a soft one: the highest that its headers claim
+	sum        uint32         // of a soft one: of the CRCs of its batches
+	tooNew     bool           // it was soft, and goes: see unfollowable
+	intact     bool           // some batch in it passes its CRC
 	doubles    []replica.Block
+	more       int             // doubles beyond those
 	unread     []replica.Block // whole by their CRC, with records that cannot be read
 	bytes      int64
 	seg, pos   int64 // where it begins
@@ -50,7 +58,8 @@ type hole struct {
 
 // stretch is a run of bytes of a segment's .log that stays, or blocks of a sibling.
 type stretch struct {
-	position int64
+	position int64 // in the order of the file
+	from     int64 // where its bytes lie: the same, unless batches change places
 	length   int64
 	soft     *hole // it goes where somebody has a better one
 }
@@ -58,20 +67,23 @@ type stretch struct {
 // surgery is what becomes of the .log files of one directory.
 type surgery struct {
 	*work
-	keep    [][]stretch // by segment, in file order
-	size    []int64     // of each segment's .log
-	tail    []int64     // position of a torn or zero tail in each segment, else its size
-	holes   []*hole
-	last    *replica.Block // the last one that stays
-	pending *hole          // bytes seen since last
-	at      []int64        // how far each segment is covered
-	cut     int64          // offset from which batches go, MaxInt64: none
-	cutFrom int64          // first offset that went that way, -1
-	cutTo   int64
-	cutRecs int64
-	many    bool
-	markers []int64 // offsets of markers of aborted transactions that are missing, ascending
-	unread  places  // of batches whose records cannot be read; nil where too many are to be listed
+	keep     [][]stretch // by segment, in file order
+	size     []int64     // of each segment's .log
+	tail     []int64     // position of a torn or zero tail in each segment, else its size
+	holes    []*hole
+	last     *replica.Block // the last one that stays
+	pending  *hole          // bytes seen since last
+	at       []int64        // how far each segment is covered
+	cut      int64          // offset from which batches go, MaxInt64: none
+	cutFrom  int64          // first offset that went that way, -1
+	cutTo    int64
+	cutRecs  int64
+	many     bool
+	orphaned []int64              // base offsets of indexes without a .log, ascending
+	moved    map[batchPlace]int64 // see untangle
+	turned   []replica.Block      // batches that change places, in pairs
+	markers  []int64              // offsets of markers of aborted transactions that are missing, ascending
+	unread   places               // of batches whose records cannot be read; nil where too many are to be listed
 }
 
 func (w *work) mendLog() error {
@@ -97,6 +109,9 @@ func (w *work) mendLog() error {
 		}
 		cut, why = asked, askedWhy
 	}
+	if len(list) == 0 && w.compacted() { // there it may be all that shows of a batch that is gone
+		list = w.of(w.dir, "index-points-nowhere")
+	}
 	if len(list) == 0 && cut == nil || len(w.log.Segments) == 0 || w.log.Swapped || w.swapping() {
 		return nil
 	}
@@ -121,6 +136,7 @@ func (w *work) mendLog() error {
 			return err
 		}
 	}
+	s.unfollowable()
 	return s.act(list, cut, why)
 }
 
@@ -141,18 +157,15 @@ func (s *surgery) walk() error {
 		}
 	}
 	slices.Sort(s.markers)
+	for _, seg := range s.dir.Segments {
+		if seg.Log == nil && (seg.Index != nil || seg.TimeIndex != nil || seg.TxnIndex != nil) {
+			s.orphaned = append(s.orphaned, seg.BaseOffset)
+		}
+	}
 	s.unread = illegibles(s.log)
-	for b, err := range s.log.Blocks(math.MinInt64, math.MaxInt64) {
-		if err != nil {
-			return err
-		}
-		if s.ctx.Err() != nil {
-			return s.ctx.Err()
-		}
-		s.block(&b)
-		if s.many {
-			return nil
-		}
+	s.moved = map[batchPlace]int64{}
+	if err := s.inOrder(); err != nil || s.many {
+		return err
 	}
 	s.close(n, nil)
 	return nil
@@ -192,15 +205,26 @@ func (s *surgery) block(b *replica.Block) {
 		open = &hole{prev: s.last, from: b.Base, to: b.Next(), soft: true, seg: int64(b.Segment), pos: b.Position}
 		s.note(open)
 	}
+	if open != nil {
+		open.epoch = max(open.epoch, b.WrittenEpoch)
+		open.sum += b.CRC
+		if !b.Control() {
+			open.records += int64(max(b.Records, 0))
+		}
+	}
 	s.stay(b, open)
 }
 
 func (s *surgery) stay(b *replica.Block, soft *hole) {
 	list := s.keep[b.Segment]
-	if k := len(list) - 1; k >= 0 && list[k].soft == soft && list[k].position+list[k].length == b.Position && !s.markerAt(b) {
+	from, moved := s.moved[batchPlace{b.Segment, b.Position}]
+	if !moved {
+		from = b.Position
+	}
+	if k := len(list) - 1; k >= 0 && list[k].soft == soft && list[k].from+list[k].length == from && !s.missingAt(b) {
 		list[k].length += b.Length
 	} else {
-		list = append(list, stretch{position: b.Position, length: b.Length, soft: soft})
+		list = append(list, stretch{position: b.Position, from: from, length: b.Length, soft: soft})
 	}
 	s.keep[b.Segment] = list
 	s.at[b.Segment] = b.Position + b.Length
@@ -208,18 +232,20 @@ func (s *surgery) stay(b *replica.Block, soft *hole) {
 	s.last = &last
 }
 
-// markerAt reports whether a marker is missing right before a block.
-func (s *surgery) markerAt(b *replica.Block) bool {
+// missingAt reports whether a marker, or offsets, are missing right before a block.
+func (s *surgery) missingAt(b *replica.Block) bool {
 	k := len(s.holes) - 1
-	return k >= 0 && s.holes[k].marker && s.holes[k].seg == int64(b.Segment) && s.holes[k].pos == b.Position
+	return k >= 0 && (s.holes[k].marker || s.holes[k].gap) && s.holes[k].seg == int64(b.Segment) && s.holes[k].pos == b.Position
 }
 
 // flawed files a block that does not stay by itself.
 func (s *surgery) flawed(b *replica.Block) {
 	h := s.open(b.Segment, b.Position)
-	if b.Flaws&replica.Misplaced != 0 && b.Flaws&(replica.BadCRC|replica.Unreadable) == 0 {
-		if len(h.doubles) < 64 {
+	if isDouble(b) {
+		if len(h.doubles) < maxDoubles {
 			h.doubles = append(h.doubles, *b)
+		} else {
+			h.more++
 		}
 		return
 	}
@@ -228,6 +254,7 @@ func (s *surgery) flawed(b *replica.Block) {
 	}
 	h.lost = true
 	h.blocks++
+	h.intact = h.intact || b.Astray() || b.Flaws&(replica.BadCRC|replica.Unreadable) == 0
 	if b.Records < 0 || b.Flaws&replica.Unreadable != 0 {
 		h.records = -1
 	} else if h.records >= 0 {
@@ -280,15 +307,15 @@ func (s *surgery) close(seg int, next *replica.Block) {
 		}
 	}
 	h := s.pending
-	if h == nil && next != nil && s.last != nil && next.Segment != s.last.Segment && next.Base > s.last.Next() && s.log.Anomalies.Counts[replica.SegmentGap] > 0 {
-		h = &hole{prev: s.last, seg: int64(s.last.Segment), pos: s.size[s.last.Segment], from: s.last.Next(), gap: true, records: -1}
+	if h == nil && next != nil && s.last != nil && s.lacks(s.last.Next(), next.Base) {
+		h = &hole{prev: s.last, seg: int64(s.last.Segment), pos: s.last.Position + s.last.Length, from: s.last.Next(), gap: true, records: -1}
 	}
 	if h == nil {
 		s.missingMarkers(next)
 		return
 	}
 	s.pending = nil
-	if next == nil && h.blocks == 1 && len(h.unread) == 0 && s.tail[len(s.tail)-1] < s.size[len(s.size)-1] {
+	if next == nil && h.blocks == 1 && !h.intact && len(h.unread) == 0 && s.tail[len(s.tail)-1] < s.size[len(s.size)-1] {
 		h.lost = false // the batch whose end never reached the disk: zeros, or nothing, follow where it breaks off
 	}
 	if next != nil {
@@ -298,18 +325,37 @@ func (s *surgery) close(seg int, next *replica.Block) {
 	s.note(h)
 }
 
+// lacks reports whether the offsets [from, to) between two batches should be there. In a compacted log only
+// indexes say so, of a segment that is gone or with an entry there: to fill its other holes from a replica
+// that was cleaned less would bring deleted keys back.
+func (s *surgery) lacks(from, to int64) bool {
+	return from < to && (!s.compacted() || len(s.orphansIn(from, to)) > 0 || slices.ContainsFunc(s.log.Anomalies.Kept, func(a replica.Anomaly) bool {
+		return a.Kind == replica.IndexPointsNowhere && a.From >= from && a.From < to
+	}))
+}
+
+// compacted reports whether holes are normal in this log.
+func (w *work) compacted() bool { return w.log.Sparse || w.p.Ruling.Policy == "compact" }
+
+// orphansIn are the base offsets in [from, to) of segments that have an index and no .log.
+func (s *surgery) orphansIn(from, to int64) []int64 {
+	i, _ := slices.BinarySearch(s.orphaned, from)
+	j, _ := slices.BinarySearch(s.orphaned, to)
+	return s.orphaned[i:max(i, j)]
+}
+
 // junkIn reports whether some of the bytes [from, to) of a segment are neither batch nor zeros nor a
 // batch that breaks off.
 func (s *surgery) junkIn(segment int, from, to int64) bool {
 	kept := 0
 	for _, a := range s.log.Anomalies.Kept {
-		if a.Kind == replica.JunkBytes {
+		if a.Kind == replica.JunkBytes || a.Kind == replica.EmbeddedBatch {
 			if kept++; a.Segment == segment && a.Position < to && a.Position+a.Length > from {
 				return true
 			}
 		}
 	}
-	return kept < s.log.Anomalies.Counts[replica.JunkBytes]
+	return kept < s.log.Anomalies.Counts[replica.JunkBytes]+s.log.Anomalies.Counts[replica.EmbeddedBatch]
 }
 
 // missingMarkers makes holes of the markers that are missing right before a batch.

@@ -19,7 +19,7 @@ import (
 // It begins at the batch before the hole and ends at the one behind it, and leaves no offset out. Where two
 // offer different batches, nothing is taken.
 func (s *surgery) chained(h *hole) error {
-	if h.marker || h.gap || h.soft || len(h.unread) > 0 || s.log.Sparse {
+	if h.marker || h.soft || len(h.unread) > 0 || s.log.Sparse {
 		return nil
 	}
 	type rail struct {
@@ -221,39 +221,4 @@ func (s *surgery) lostParts(h *hole, whole PlanLoss) ([]PlanLoss, error) {
 		out[0].Records = whole.Records
 	}
 	return out, nil
-}
-
-// second is what goes with the second of two batches at the same offsets: nil where it is the first one
-// again, byte for byte. Another copy may hold it where the first one stays here.
-func (s *surgery) second(d *replica.Block) (*PlanLoss, error) {
-	from, to := d.WrittenBase, d.WrittenBase+max(d.WrittenSpan(), 1)
-	if d.Control() || d.Records <= 0 || from < 0 {
-		return nil, nil
-	}
-	again := func(b *replica.Block) bool {
-		return b.Whole() && b.CRC == d.CRC && b.Base == d.WrittenBase && b.Length == d.Length
-	}
-	for b, err := range s.log.Blocks(d.Base, d.Base+1) {
-		if err != nil {
-			return nil, err
-		}
-		if (b.Segment != d.Segment || b.Position != d.Position) && again(&b) {
-			return nil, nil
-		}
-	}
-	l := &PlanLoss{From: from, To: to, HeldBy: []int32{}, Note: "another batch at these offsets stays"}
-	if n := int64(d.Records); n <= to-from {
-		l.Records = &n
-	}
-	for _, o := range s.others() {
-		for b, err := range o.Log.Blocks(from, from+1) {
-			if err != nil {
-				return nil, err
-			}
-			if again(&b) && o.Broker.Known && o.Broker.ID >= 0 && !slices.Contains(l.HeldBy, o.Broker.ID) {
-				l.HeldBy = append(l.HeldBy, o.Broker.ID)
-			}
-		}
-	}
-	return l, nil
 }

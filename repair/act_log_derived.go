@@ -32,9 +32,20 @@ func (s *surgery) derive(a *Action, results []result, changed int64) {
 			a.Edits = append(a.Edits, s.rebuiltIndexes(r.base, len(r.pieces) == 0)...)
 			s.work.mended[r.base] = true
 			firstChanged = min(firstChanged, r.base)
+		case changed >= 0 && r.base > changed && s.transactional(r.base) && !s.emptySegment(r.base):
+			// A transaction that is aborted here may have begun, or stayed open, in what was changed.
+			a.Edits = append(a.Edits, s.rebuild(fmt.Sprintf("%020d.txnindex", r.base), r.base))
 		}
 		bases[r.base] = true
 		lastBase = r.base
+	}
+	for _, h := range s.holes {
+		for _, base := range s.orphansIn(h.from, h.to) {
+			if len(h.taken) > 0 && !s.mended[base] { // its offsets are back, in another segment
+				a.Edits = append(a.Edits, s.dropIndexes(base)...)
+				s.mended[base] = true
+			}
+		}
 	}
 	s.sized(results)
 	end := s.newEnd(lastBase)
@@ -44,11 +55,19 @@ func (s *surgery) derive(a *Action, results []result, changed int64) {
 	}
 	// The epoch file.
 	lineage := s.lineage.TruncateFromEnd(end)
+	placed := slices.Clone(s.turned)
 	for _, h := range s.holes {
-		for _, b := range h.taken {
-			if b.Epoch >= 0 && !lineage.Has(b.Epoch) && (len(lineage) == 0 || b.Epoch > lineage.EpochFor(b.Base)) {
-				lineage = insertEpoch(lineage, b.Epoch, b.Base)
+		placed = append(placed, h.taken...)
+	}
+	for _, b := range placed {
+		for i, e := range lineage { // a wrong header had let an epoch begin here
+			if e.Epoch > b.Epoch && e.StartOffset >= b.Base && e.StartOffset <= b.Last && b.Epoch >= 0 {
+				lineage = insertEpoch(slices.Delete(lineage, i, i+1), e.Epoch, b.Next())
+				break
 			}
+		}
+		if b.Base < end && b.Epoch > lineage.EpochFor(b.Base) {
+			lineage = insertEpoch(lineage, b.Epoch, b.Base)
 		}
 	}
 	s.lineage = lineage
@@ -64,9 +83,9 @@ func (s *surgery) derive(a *Action, results []result, changed int64) {
 	s.lower(a, firstChanged, end, lastBase)
 }
 
-// insertEpoch puts an entry in its place, if epochs and starts go on growing.
+// insertEpoch puts an entry in its place, instead of a later start of its epoch, if epochs and starts go on growing.
 func insertEpoch(c epoch.Cache, e int32, start int64) epoch.Cache {
-	out := slices.Clone(c)
+	out := slices.DeleteFunc(slices.Clone(c), func(x epoch.Entry) bool { return x.Epoch == e })
 	at := slices.IndexFunc(out, func(x epoch.Entry) bool { return x.Epoch > e })
 	if at < 0 {
 		at = len(out)
@@ -145,33 +164,15 @@ func (w *work) transactional(base int64) bool {
 // rebuild is the edit of one index file.
 func (w *work) rebuild(name string, base int64) Edit {
 	e := Edit{Op: Rebuild, File: file(w.dir, name), Logs: []string{file(w.dir, fmt.Sprintf("%020d.log", base))}}
-	switch path.Ext(name) {
-	case ".index", ".timeindex":
+	if path.Ext(name) != ".txnindex" { // what that begins with, ground says
 		e.Interval = indexInterval
-	case ".txnindex":
-		e.Snapshot = w.snapshotAt(base)
 	}
 	return e
-}
-
-// snapshotAt is the newest sound producer snapshot at or below an offset, "" none.
-func (w *work) snapshotAt(offset int64) string {
-	bad := w.badSnapshots()
-	name, best := "", int64(-1)
-	for _, seg := range w.dir.Segments {
-		f := seg.Snapshot
-		if f == nil || f.Suffix != logdir.NoSuffix || f.BaseOffset > offset || f.BaseOffset <= best || slices.Contains(bad, f.Name) || w.edited(f.Name) {
-			continue
-		}
-		name, best = file(w.dir, f.Name), f.BaseOffset
-	}
-	return name
 }
 
 // derivedSnapshots rebuilds the producer snapshots above a change that a load would use, and takes
 // the others out.
 func (s *surgery) derivedSnapshots(a *Action, results []result, bases map[int64]bool, changed, end int64) {
-	below := s.snapshotAt(changed)
 	for _, seg := range s.dir.Segments {
 		f := seg.Snapshot
 		if f == nil || f.Suffix != logdir.NoSuffix || f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == file(s.dir, f.Name) }) {
@@ -181,8 +182,7 @@ func (s *surgery) derivedSnapshots(a *Action, results []result, bases map[int64]
 			a.Edits = append(a.Edits, Edit{Op: Remove, File: file(s.dir, f.Name)})
 			continue
 		}
-		logs := logsBetween(s.dir, results, offsetOf(below), f.BaseOffset)
-		if below == "" && len(logs) == 0 {
+		if len(logsBetween(s.dir, results, -1, f.BaseOffset)) == 0 {
 			// The log begins here now. What the snapshot says of producers is all that is left of them, as
 			// where retention took the segments below.
 			if slices.Contains(s.badSnapshots(), f.Name) {
@@ -190,7 +190,7 @@ func (s *surgery) derivedSnapshots(a *Action, results []result, bases map[int64]
 			}
 			continue
 		}
-		a.Edits = append(a.Edits, Edit{Op: Rebuild, File: file(s.dir, f.Name), Snapshot: below, Logs: logs})
+		a.Edits = append(a.Edits, Edit{Op: Rebuild, File: file(s.dir, f.Name)})
 	}
 }
 
@@ -245,7 +245,7 @@ func (w *work) lower(a *Action, changed, end, lastBase int64) {
 		file *logdir.CheckpointFile
 		most int64 // what the line may be
 	}{
-		{recoveryPoints, d.RecoveryPoints, max(changed, 0)},
+		{recoveryPoints, d.RecoveryPoints, max(min(changed, end), 0)},
 		{watermarks, d.HighWatermarks, end},
 		{logStarts, d.LogStarts, end},
 		{cleanerOffsets, d.CleanerOffsets, lastBase},

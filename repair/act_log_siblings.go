@@ -74,14 +74,19 @@ func (h *hole) enclosed(o *incident.Copy, each func(b *replica.Block) bool) (boo
 // between are a sibling's batches in a hole, nil where it does not prove them.
 func (s *surgery) between(h *hole, o *incident.Copy) ([]replica.Block, error) {
 	h.batches = 0
-	fit := h.readable(o)
+	fit, dense := h.readable(o), !s.compacted() && !o.Log.Sparse
 	var taken []replica.Block // neighbours of one epoch as one
 	epoch, at := int32(-1), int64(math.MinInt64)
 	if h.prev != nil {
 		epoch, at = h.prev.Epoch, h.prev.Next()
 	}
+	var sum uint32
 	ok, err := h.enclosed(o, func(b *replica.Block) bool {
-		if !fit.takes(b) || b.Epoch < epoch || b.Epoch > h.next.Epoch || b.Base < at || b.Legacy != h.next.Legacy || len(taken) > maxHoles {
+		if h.soft && !dense && (b.Base < h.from || b.Base >= h.to) {
+			return true // the cleaner took it here
+		}
+		sum += b.CRC
+		if !fit.takes(b) || b.Epoch < epoch || b.Epoch > h.next.Epoch || b.Base < at || dense && len(taken) > 0 && b.Base != at || b.Legacy != h.next.Legacy || len(taken) > maxHoles {
 			return false
 		}
 		if k := len(taken) - 1; k >= 0 && b.Epoch == epoch && follows(&taken[k], b) && !s.begins(taken[k].Base, b.Base) {
@@ -94,7 +99,7 @@ func (s *surgery) between(h *hole, o *incident.Copy) ([]replica.Block, error) {
 		epoch, at = b.Epoch, b.Next()
 		return true
 	})
-	if !ok || len(taken) == 0 || !fit.all() || !s.log.Sparse && !o.Log.Sparse && (at != h.next.Base || h.prev != nil && taken[0].Base != h.prev.Next()) {
+	if !ok || len(taken) == 0 || !fit.all() || h.soft && sum != h.sum || dense && (at != h.next.Base || h.prev != nil && taken[0].Base != h.prev.Next()) {
 		return nil, err
 	}
 	return taken, nil
@@ -123,9 +128,9 @@ func follows(a, b *replica.Block) bool {
 	return a.Segment == b.Segment && a.Position+a.Length == b.Position
 }
 
-// begins reports whether a segment of this log begins in (from, to].
+// begins reports whether a segment of this log begins, or began, in (from, to].
 func (s *surgery) begins(from, to int64) bool {
-	return slices.ContainsFunc(s.log.Segments, func(seg *logdir.Segment) bool { return seg.BaseOffset > from && seg.BaseOffset <= to })
+	return len(s.orphansIn(from+1, to+1)) > 0 || slices.ContainsFunc(s.log.Segments, func(seg *logdir.Segment) bool { return seg.BaseOffset > from && seg.BaseOffset <= to })
 }
 
 // holders are the brokers of which another copy has all offsets of [from, to) of this log with the
@@ -241,36 +246,4 @@ func (s *surgery) continues(o *incident.Copy, from, to int64) (bool, error) {
 		}
 	}
 	return met && from >= to, nil
-}
-
-// kept reports whether a live sibling has the block that stays at the place of a double, or the
-// double is the same batch again: then nothing is chosen.
-func (s *surgery) kept(double *replica.Block) (bool, error) {
-	var stays *replica.Block
-	for b, err := range s.log.Blocks(double.Base, double.Base+1) {
-		if err != nil {
-			return false, err
-		}
-		if b.Flaws == 0 && stays == nil {
-			x := b
-			stays = &x
-		}
-	}
-	if stays == nil {
-		return false, nil
-	}
-	if stays.CRC == double.CRC && stays.Base == double.WrittenBase && stays.Epoch == double.WrittenEpoch && stays.Length == double.Length {
-		return true, nil
-	}
-	for _, o := range s.others() {
-		for b, err := range o.Log.Blocks(double.Base, double.Base+1) {
-			if err != nil {
-				return false, err
-			}
-			if b.Same(stays) {
-				return true, nil
-			}
-		}
-	}
-	return false, nil
 }

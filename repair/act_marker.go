@@ -147,6 +147,8 @@ func (b *builder) cutBy(t *target, clean *bool, asked func(*logdir.Partition) bo
 			case p.Err != nil && clean == nil: // what a start makes of it with the marker is not known either
 			case p.Err != nil:
 				out[p.Partition] = []StartCut{{File: "it could not be read", Bytes: 1}}
+			case p.Loaded.Outcome == broker.DirOffline || p.Loaded.Outcome == broker.BrokerAborts:
+				out[p.Partition] = append(StartCuts(p.Loaded), StartCut{File: "the start ends there", Bytes: 1})
 			default:
 				if cuts := StartCuts(p.Loaded); len(cuts) > 0 {
 					out[p.Partition] = cuts

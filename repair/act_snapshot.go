@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"fmt"
 	"slices"
 
 	"kafsck/logdir"
@@ -26,20 +25,13 @@ func (w *work) snapshots() error {
 	}
 	list := w.of(w.dir, "producer-snapshot-corrupt", "producer-snapshot-content")
 	if len(list) > 0 {
-		results := w.asItLies()
 		var edits []Edit
 		for _, name := range w.badSnapshots() {
 			at := w.snapshotFile(name)
 			if at == nil || w.edited(name) || at.BaseOffset > w.end {
 				continue
 			}
-			from := w.snapshotAt(at.BaseOffset - 1)
-			logs := logsBetween(w.dir, results, offsetOf(from), at.BaseOffset)
-			if from == "" && len(logs) == 0 { // nothing is left to build it from, and a load finds no producers without it
-				edits = append(edits, Edit{Op: Remove, File: file(w.dir, name)})
-				continue
-			}
-			edits = append(edits, Edit{Op: Rebuild, File: file(w.dir, name), Snapshot: from, Logs: logs})
+			edits = append(edits, Edit{Op: Rebuild, File: file(w.dir, name)})
 		}
 		if len(edits) > 0 {
 			w.add(w.t, w.dir, Action{Kind: RebuildSnapshot, Does: plural(len(edits), "producer snapshot", "producer snapshots") + " built anew from the batches: " + names(edits),
@@ -85,13 +77,4 @@ func (w *work) snapshotFile(name string) *logdir.File {
 		}
 	}
 	return nil
-}
-
-// asItLies are the segments of the log without a change.
-func (w *work) asItLies() []result {
-	var out []result
-	for _, seg := range w.log.Segments {
-		out = append(out, result{base: seg.BaseOffset, name: fmt.Sprintf("%020d.log", seg.BaseOffset)})
-	}
-	return out
 }

@@ -109,7 +109,7 @@ func (w *work) transactions(before int) error {
 		if err != nil {
 			return err
 		}
-		if t.First < 0 || t.Last < t.First || len(a.Transactions) >= maxTxns {
+		if t.First < 0 || t.Last < t.First || len(a.Transactions) >= maxTxns || w.restores(&t) {
 			continue
 		}
 		x := ended(&t, after, markers)
@@ -129,6 +129,13 @@ func (w *work) transactions(before int) error {
 		}
 	}
 	return nil
+}
+
+// restores reports whether all that was wrong within a transaction is put right. Then it ends as it was
+// written, whatever the damage had made of it.
+func (w *work) restores(t *replica.Transaction) bool {
+	meets := func(s replica.Span) bool { return s.To > t.First && (t.Marker < 0 || s.From <= t.Marker) }
+	return slices.ContainsFunc(w.restored, meets) && !slices.ContainsFunc(w.lacking, meets)
 }
 
 // ended holds a transaction of the input against the result, nil where it ends as it did.

@@ -150,6 +150,7 @@ type dirFacts struct {
 	dir              *logdir.Partition
 	first            int64 // base offset of the first segment
 	start, end, last int64 // log start, log end, base offset of the last segment
+	kept             int64 // the log end behind the repair
 	epoch            int32 // newest epoch of its batches, -1 none
 	// alone, of the lesser one of two live directories of a broker, is all that it has, by who has
 	// it as well; compared says that it is known.

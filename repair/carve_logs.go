@@ -31,7 +31,11 @@ func placeName(place int) string {
 	if place == 0 {
 		return "salvaged"
 	}
-	return "salvaged-" + string(rune('a'+place))
+	letters := ""
+	for ; place > 0; place /= 26 {
+		letters = string(rune('a'+place%26)) + letters
+	}
+	return "salvaged-" + letters
 }
 
 // tell makes logs of the chains.

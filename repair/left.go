@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	moreCopies = "If another copy of the partition exists that is not among these PATHs, give it as well and plan again; else nothing here brings them back."
+	moreCopies = "kafsck salvage takes whatever part of them any copy has, files that were set aside too. If another copy of the partition exists that is not among these PATHs, give it as well and plan again."
 	saveAround = "Save what stands around it (kafsck dump --records), and do not start this broker uncleanly before. kafsck diff shows what the other replicas have there."
 	idOutside  = "The topic id is the same in all partitions of the topic, on all brokers: give one more of them, or the directory of a controller, and plan again."
 )
@@ -32,7 +32,7 @@ var leftWhy = map[finding.Code][2]string{
 	"active-segment-removed":           {"the records are not in this copy; a follower fetches them from its leader", ""},
 	"segment-gap":                      {"no other replica among the inputs has the missing offsets with the same batches on both sides", moreCopies},
 	"index-orphan":                     {"no other replica among the inputs has the missing offsets with the same batches on both sides", moreCopies},
-	"offset-gap":                       {"no bytes here hold the missing offsets", ""},
+	"offset-gap":                       {"no other replica among the inputs has the missing offsets with the same batches on both sides", moreCopies},
 	"topic-id-mismatch":                {"the id decides whether the cluster deletes the directory: that is not for a file to say", ""},
 	"cluster-id-mismatch":              {"the id says to which cluster the disk belongs, and only its owner knows", ""},
 	"node-id-mismatch":                 {"the id says to which node the disk belongs, and only its owner knows", ""},

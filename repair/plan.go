@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"path"
 	"time"
+
+	"kafsck/manifest"
 )
 
 // PlanVersion is the version of the plan's JSON. A plan of another version is refused.
@@ -33,10 +35,12 @@ type Plan struct {
 	KafkaDoubts []string `json:"kafkaDoubts,omitempty"`
 
 	// Paths are the PATHs that it was made from, as they were typed: OUT must lie in none of them.
-	Paths   []string    `json:"paths,omitempty"`
-	Roots   []Root      `json:"roots"`
-	Inputs  []PlanInput `json:"inputs"`
-	Actions []Action    `json:"actions"`
+	Paths []string `json:"paths,omitempty"`
+	// Manifest is the list that all files below Paths agreed with, nil where none was given.
+	Manifest *manifest.Citation `json:"manifest,omitempty"`
+	Roots    []Root             `json:"roots"`
+	Inputs   []PlanInput        `json:"inputs"`
+	Actions  []Action           `json:"actions"`
 	// Left are findings at or above warning that no action here mends, each with the reason.
 	Left []Left `json:"left"`
 	// Promises is what a broker of release Kafka finds when it starts on the result: one for
@@ -92,6 +96,7 @@ const (
 	Truncate            Kind = "truncate"            // records at and above an offset go
 	Quarantine          Kind = "quarantine-segment"  // a damaged or overlapping segment goes
 	TakeRange           Kind = "take-from-sibling"   // batches of another replica with the same offsets and epochs
+	Reorder             Kind = "reorder-batches"     // neighbours that changed places
 	SplitSegment        Kind = "split-segment"       // one whose offsets do not fit its index
 	FixLine             Kind = "fix-checkpoint-line" // one line of an offset checkpoint, the others kept
 	RewriteOffsets      Kind = "rewrite-checkpoint"  // an offset checkpoint that cannot be read, from the partitions

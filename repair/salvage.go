@@ -280,10 +280,10 @@ func (s *salvage) root(p *incident.Partition, line *source) *newRoot {
 	r := &newRoot{cluster: p.Cluster, dirs: map[string]bool{}, meta: meta,
 		target: &target{index: len(s.roots), dir: d, lent: map[string]bool{}, lines: map[string]bool{}}}
 	r.target.root = Root{Name: "salvaged", New: true, Partition: bare}
-	for i := 2; slices.ContainsFunc(s.roots, func(o *target) bool {
+	for i := 1; slices.ContainsFunc(s.roots, func(o *target) bool {
 		return o.root.Name == r.target.root.Name || below(o.root.Name, r.target.root.Name)
 	}); i++ {
-		r.target.root.Name = fmt.Sprintf("salvaged-%d", i)
+		r.target.root.Name = placeName(i)
 	}
 	if meta != nil {
 		id := meta.Meta.NodeID

@@ -15,6 +15,10 @@ func (x *source) blocks(from int64) iter.Seq2[replica.Block, error] {
 	}
 	return func(yield func(replica.Block, error) bool) {
 		for b, err := range x.log.Blocks(from, math.MaxInt64) {
+			if b.Astray() {
+				b.Flaws, b.Epoch = b.Flaws&^(replica.Unreadable|replica.SuspectBase), b.WrittenEpoch
+				b.Base, b.Last = b.WrittenBase, b.WrittenBase+min(b.WrittenSpan()-1, math.MaxInt64-1-b.WrittenBase)
+			}
 			if b.Flaws&replica.SuspectBase != 0 && b.WrittenSpan() > 0 && b.WrittenBase <= math.MaxInt64-b.WrittenSpan() {
 				b.Base, b.Last = b.WrittenBase, b.WrittenBase+b.WrittenSpan()-1
 				b.Flaws &^= replica.SuspectBase

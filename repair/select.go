@@ -203,3 +203,9 @@ func (p *Plan) names() string {
 	}
 	return strings.Join(out, ", ")
 }
+
+// StaysOnBroker reports whether offsets leave with one of two directories of a broker, and the other one has them.
+func (p *Plan) StaysOnBroker(a *Action, l *PlanLoss) bool {
+	id := p.Roots[a.Root].Broker
+	return a.Kind == MoveAside && id != nil && slices.Contains(l.HeldBy, *id)
+}

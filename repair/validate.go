@@ -125,7 +125,7 @@ func (v *validator) inside(root int, file string) bool {
 	return relative(file) && (!v.plan.Roots[root].Partition || strings.Count(file, "/") > 0) && (!v.plan.Roots[root].File || strings.Count(file, "/") == 0)
 }
 
-var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, SplitSegment, FixLine, RewriteOffsets,
+var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Reorder, SplitSegment, FixLine, RewriteOffsets,
 	WritePartitionMeta, WriteMetaProperties, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, SalvageLog, WriteDirectory}
 
 func (v *validator) all() error {
@@ -177,7 +177,7 @@ func (v *validator) all() error {
 // edit says what is wrong with an edit, "" nothing.
 func (v *validator) edit(a *Action, e *Edit) string {
 	if e.Op == Keep {
-		return v.keep(e)
+		return v.keep(a, e)
 	}
 	if e.Kept != nil {
 		return "kept is for keep"
@@ -198,7 +198,7 @@ func (v *validator) edit(a *Action, e *Edit) string {
 		if why := has(Compose, e.To == "", e.Text == nil, e.Logs == nil, e.Snapshot == "", e.Interval == 0, e.Line == nil); why != "" {
 			return why
 		}
-		return v.pieces(e)
+		return v.pieces(a, e)
 	case Write:
 		if e.Text != nil && len(*e.Text) > maxFile {
 			return "the text is too long"
@@ -235,14 +235,14 @@ func (v *validator) edit(a *Action, e *Edit) string {
 }
 
 // keep says what is wrong with an edit that saves bytes of an input, "" nothing.
-func (v *validator) keep(e *Edit) string {
+func (v *validator) keep(a *Action, e *Edit) string {
 	switch {
 	case len(e.Pieces) != 1 || e.Kept == nil || e.To != "" || e.Text != nil || e.Logs != nil || e.Snapshot != "" || e.Interval != 0 || e.Line != nil:
 		return "keep has file, one piece and kept, and nothing else"
 	case e.Kept.Why == "":
 		return "it must say why the bytes are not in the result"
 	}
-	if why := v.pieces(e); why != "" {
+	if why := v.pieces(a, e); why != "" {
 		return why
 	}
 	x := e.Pieces[0]
@@ -275,10 +275,12 @@ func (l *OffsetLine) wrong(file string) string {
 	return ""
 }
 
-func (v *validator) pieces(e *Edit) string {
+func (v *validator) pieces(a *Action, e *Edit) string {
+	// Whether batches that change places are in order then, the check of the result tells.
+	reorders := slices.Contains(a.Findings, "duplicate-offsets")
 	taken := map[place][]Piece{}
 	for i, x := range e.Pieces {
-		if i > 0 && e.Op == Compose {
+		if i > 0 && e.Op == Compose && !reorders {
 			if before := e.Pieces[i-1]; before.Root == x.Root && before.File == x.File && before.Position > x.Position && !v.plan.Roots[x.Root].Source {
 				return fmt.Sprintf("piece %d: it lies before the last one in %q: batches of a log stay in their order", i, x.File)
 			}
@@ -315,7 +317,9 @@ func (v *validator) rebuild(a *Action, e *Edit) string {
 	if path.Ext(e.File) == ".snapshot" && len(e.Logs) == 0 && e.Snapshot == "" {
 		return "a snapshot is built from logs, from another snapshot, or from both"
 	}
-	if ext := path.Ext(e.File); ext != ".snapshot" && (len(e.Logs) != 1 || e.Snapshot != "" && ext != ".txnindex") {
+	if ext := path.Ext(e.File); ext == ".txnindex" && len(e.Logs) == 0 {
+		return "it is built from its log, behind those that lead there from the snapshot"
+	} else if (ext == ".index" || ext == ".timeindex") && (len(e.Logs) != 1 || e.Snapshot != "") {
 		return "it is built from one log"
 	}
 	for _, l := range e.Logs {

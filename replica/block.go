@@ -12,7 +12,7 @@ const (
 	// the neighbours leave open.
 	Unreadable
 	// SuspectBase: the base offset, which the CRC does not cover, contradicts both
-	// neighbours; Base and Last are what the neighbours say.
+	// neighbours; Base and Last are what the neighbours say. With Unreadable: see Block.Astray.
 	SuspectBase
 	// SuspectEpoch: the leader epoch, which the CRC does not cover, contradicts its
 	// neighbours and no witness supports it; Epoch is what the neighbours say.

@@ -74,6 +74,8 @@ type Log struct {
 	dense        bool
 	segmentTimes []int64 // largest timestamp of each segment, ms, -1 none
 	doubts       []Doubt
+	overreaches  bool // some batch has offsets of the next segment, or beyond the reach of its index
+	astray       map[place]bool
 }
 
 // SegmentTime is the largest timestamp of a segment in ms, -1 none or not known.
@@ -111,6 +113,9 @@ func Read(ctx context.Context, src Source, opt Options) (*Log, error) {
 	l := &Log{Source: src, dense: true, opt: opt}
 	l.readSmallFiles()
 	if err := l.pass(ctx, opt); err != nil {
+		return l, err
+	}
+	if err := l.settleAstray(ctx); err != nil {
 		return l, err
 	}
 	if err := l.future(opt.NowMs); err != nil {
@@ -182,6 +187,9 @@ func (s *stream) report(b *Block) {
 	if b.Flaws&SuspectBase != 0 {
 		x := a
 		x.Kind, x.Want, x.Got = BaseOutOfLine, fmt.Sprint(b.Base), fmt.Sprint(b.WrittenBase)
+		if b.Astray() {
+			x.Want += " or a little above"
+		}
 		s.anomaly(x)
 	}
 	if b.Flaws&SuspectEpoch != 0 {

@@ -226,7 +226,7 @@ func (s *stream) settle(next *Block) {
 		if !s.plausible(next) {
 			p.Flaws |= Unreadable
 			p.Base, p.Last = s.prevNext, s.prevNext-1
-			if next != nil && next.WrittenBase > s.prevNext {
+			if next != nil && next.WrittenBase > s.prevNext && !s.log.strays(next) {
 				p.Last = next.WrittenBase - 1
 			}
 			p.Epoch = -1
@@ -236,12 +236,21 @@ func (s *stream) settle(next *Block) {
 	if p.Legacy {
 		return
 	}
+	if s.log.strays(p) {
+		p.Flaws |= SuspectBase | Unreadable
+		p.Base, p.Last, p.Epoch = s.prevNext, addOffset(s.prevNext, span-1), -1
+		if adjacent && next.Flaws == 0 && !s.log.strays(next) && next.WrittenBase > p.Base {
+			p.Last = next.WrittenBase - 1
+		}
+		return
+	}
 	if p.WrittenBase != s.prevNext && s.prevNext >= 0 {
 		fits := adjacent && next.Flaws == 0 && s.prevNext+span == next.WrittenBase
 		// The last batch has no neighbour behind it. In a log without gaps it can only
-		// follow on: stepping back, or being off by exactly one bit, gives it away.
+		// follow on: stepping back, or being off by exactly one bit, gives it away. So it is in
+		// any log of which a checkpoint has the end that it would have then.
 		opens := p.Position == 0 && p.WrittenBase == s.log.Segments[p.Segment].BaseOffset
-		jumpsAtEnd := next == nil && s.log.dense && !opens &&
+		jumpsAtEnd := next == nil && (s.log.dense || s.log.endsAt(s.prevNext+span) && p.WrittenBase > s.prevNext && !s.log.endsAt(p.Next())) && !opens &&
 			(p.WrittenBase < s.prevNext || bits.OnesCount64(uint64(p.WrittenBase^s.prevNext)) == 1)
 		if fits || jumpsAtEnd {
 			p.Flaws |= SuspectBase
@@ -321,7 +330,7 @@ func (s *stream) passHoles(next *Block, yield func(*Block) bool) bool {
 		}
 	}
 	from, to := int64(-1), int64(-1)
-	if next != nil && s.prevNext >= 0 && next.WrittenBase > s.prevNext && next.Flaws == 0 {
+	if next != nil && s.prevNext >= 0 && next.WrittenBase > s.prevNext && next.Flaws == 0 && !s.log.strays(next) {
 		from, to = s.prevNext, next.WrittenBase
 	}
 	for _, h := range holes {

@@ -184,6 +184,9 @@ func (l *Log) account(b *Block, have bool) {
 		l.Anomalies.add(Anomaly{Kind: BelowSegment, Segment: b.Segment, Position: b.Position, Length: b.Length, From: b.Base, To: b.Next(), Epoch: b.Epoch,
 			Want: fmt.Sprintf("offset %d or above", l.Segments[b.Segment].BaseOffset), Got: fmt.Sprint(b.Base)})
 	}
+	if next := b.Segment + 1; (b.Base > l.LogEndOffset || b.Flaws&Unreadable != 0) && (l.overflows(b) || next < len(l.Segments) && b.Last >= l.Segments[next].BaseOffset) {
+		l.overreaches = true
+	}
 	l.LogEndOffset = max(l.LogEndOffset, b.Next())
 	if b.Flaws&(BadCRC|Unreadable) == 0 && !b.Legacy && !b.Control() {
 		l.Records += int64(b.Records)

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -208,10 +209,13 @@ func WriteIndexes(ctx context.Context, r io.ReaderAt, size, base, interval int64
 	}
 	b.Finish()
 	if b.Refused > 0 {
-		return fmt.Errorf("%d index entries are out of order or out of reach of base offset %d: Kafka's recovery gives the segment up", b.Refused, base)
+		return fmt.Errorf("%d index entries are out of order or out of reach of base offset %d: %w", b.Refused, base, ErrUnindexable)
 	}
 	if err := b.to.offsets.Flush(); err != nil {
 		return err
 	}
 	return b.to.times.Flush()
 }
+
+// ErrUnindexable is wrapped by [WriteIndexes] where the offsets of a log fit no index.
+var ErrUnindexable = errors.New("a recovery gives the segment up")

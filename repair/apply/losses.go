@@ -391,9 +391,10 @@ func (x *run) placed(ctx context.Context, g *logOf, b *goneBatch, loses []extent
 	i := slices.IndexFunc(g.in, func(in *repair.PlanInput) bool { return in.File == b.file })
 	gone := g.goneOf(g.in[i])
 	from, _ := baseOf(b.file)
-	to := int64(-1)
+	to, follows := int64(-1), false
 	err := x.walkInput(ctx, g.root, g.in[i], 0, func(f *segment.Frame) error {
 		base, next, ok := frameOffsets(f)
+		follows = follows || ok && f.End() == b.pos && next == b.base
 		if !ok || slices.ContainsFunc(gone, func(s extent) bool { return f.Pos >= s.from && f.Pos < s.to }) {
 			return nil
 		}
@@ -412,11 +413,33 @@ func (x *run) placed(ctx context.Context, g *logOf, b *goneBatch, loses []extent
 			to = base
 		}
 	}
+	if to < 0 && b.base > from && !follows { // the last one of a log fits wherever it says
+		return covers(loses, from, from+b.next-b.base), nil
+	}
 	if b.base >= from && (to < 0 || b.next <= to) {
 		return false, nil // it fits where it stands, so that its offsets are those
 	}
 	if to < 0 {
 		to = from + 1
 	}
-	return to > from && covers(loses, from, to), nil
+	if to <= from || covers(loses, from, to) {
+		return to > from, nil
+	}
+	return x.filled(ctx, g, from, to)
+}
+
+// filled reports whether the result has a batch of another replica within the offsets [from, to). That of a
+// compacted log need not be the same bytes as the one that it stands for.
+func (x *run) filled(ctx context.Context, g *logOf, from, to int64) (found bool, err error) {
+	for _, t := range g.out {
+		if t.edit == nil || found || err != nil {
+			continue
+		}
+		err = x.walkOutput(ctx, t, func(f *segment.Frame) error {
+			base, next, ok := frameOffsets(f)
+			found = found || ok && base >= from && next <= to && x.lent(g, t, f.Pos)
+			return nil
+		})
+	}
+	return found, err
 }

@@ -149,7 +149,7 @@ func parallel(tasks []func() error) error {
 
 // unbuilt explains why a file could not be built.
 func unbuilt(t *target, log string, err error) error {
-	if _, ok := errors.AsType[*segment.Unsound](err); ok {
+	if _, ok := errors.AsType[*segment.Unsound](err); ok || errors.Is(err, segment.ErrUnindexable) {
 		return &Failed{Where: t.name(), What: fmt.Sprintf("it cannot be built: %s, %v", log, err)}
 	}
 	return err

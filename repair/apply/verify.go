@@ -234,6 +234,14 @@ func (x *run) mended(r *root, partition string) map[string]string {
 	return codes
 }
 
+// leftTo reports whether an action that is not done would have edited a file of a partition.
+func (x *run) leftTo(r *root, partition, file string) bool {
+	return slices.ContainsFunc(x.l.plan.Actions, func(a repair.Action) bool {
+		return x.l.roots[a.Root] == r && a.Partition == partition && x.l.isLeft(a.ID) &&
+			slices.ContainsFunc(a.Edits, func(e repair.Edit) bool { return path.Base(e.File) == path.Base(file) })
+	})
+}
+
 // isCut reports whether an action that a promise rests on was taken out of the plan.
 func (l *layout) isCut(p *repair.Promise) bool {
 	return slices.ContainsFunc(p.Actions, func(id string) bool { return l.cut[id] })
@@ -289,7 +297,7 @@ func (x *run) verifyFindings(ctx context.Context, r *root) error {
 		codes := x.mended(r, p.Name)
 		all = append(all, p.Findings...)
 		for _, f := range p.Findings {
-			if id := codes[string(f.Code)]; id != "" {
+			if id := codes[string(f.Code)]; id != "" && !x.leftTo(r, p.Name, f.At.File) && !x.ofGap(r, &f) {
 				return x.fail(cmp.Or(f.At.File, p.Name), "%s is still there after action %s: %s", f.Code, id, f.Summary)
 			}
 		}
