@@ -59,6 +59,7 @@ start repairs is a note.
 		RunE: func(cmd *cobra.Command, args []string) error { return runCheck(cmd.Context(), a, cmd, args, o) },
 	}
 	o.input.addFlags(cmd.Flags())
+	o.input.addManifest(cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addFailOnFlag(cmd.Flags())
 	cmd.Flags().Var(&o.remote, "remote-segments", "the remote segments of this partition, such as orders-0=remote.json (JSON, see docs/json.md), where __remote_log_metadata is not among the inputs (repeatable)")

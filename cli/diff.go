@@ -32,6 +32,7 @@ compared with the leader's, or with all others where nobody leads.` + pathHelp +
 		RunE: func(cmd *cobra.Command, args []string) error { return runDiff(cmd.Context(), a, cmd, args, o) },
 	}
 	o.input.addFlags(cmd.Flags())
+	o.input.addManifest(cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
 	return cmd

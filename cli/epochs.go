@@ -42,6 +42,7 @@ a healthy broker leaves such a one behind. Partitions that agree are summed up;
 		RunE: func(cmd *cobra.Command, args []string) error { return runEpochs(cmd.Context(), a, cmd, args, o) },
 	}
 	o.input.addFlags(cmd.Flags())
+	o.input.addManifest(cmd.Flags())
 	cmd.Flags().BoolVar(&o.all, "all", false, "every partition in full, and every epoch")
 	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "bars of plain ASCII characters (as where the locale is not UTF-8)")
 	return cmd

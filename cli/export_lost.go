@@ -54,9 +54,6 @@ func (x *exporter) isAgainst(p *logdir.Partition) bool {
 // newLog is the log that lost records are held against; nil: none, and why.
 func (x *exporter) newLog(p *incident.Partition) (c *incident.Copy, why string) {
 	if !p.Ruling.Judged || p.Ruling.Leader == nil {
-		if p.Ruling.Removed {
-			return nil, "the topic was deleted"
-		}
 		return nil, "what is lost cannot be told, " + reasonOf(p)
 	}
 	for _, c := range p.Live() {
@@ -77,6 +74,9 @@ func (x *exporter) newLog(p *incident.Partition) (c *incident.Copy, why string) 
 
 // lostOf exports what a partition lost.
 func (x *exporter) lostOf(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
+	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.paths.Ambiguous[p.Name] {
+		return nil // deleted on purpose, as kafsck loss has it: nothing is lost
+	}
 	log, why := x.newLog(p)
 	if log == nil {
 		x.text.Untold = append(x.text.Untold, p.Name+": "+why)

@@ -67,7 +67,7 @@ func (x *exporter) partition(ctx context.Context, p *incident.Partition) error {
 	}
 	out.To = max(out.To, out.From)
 	for _, an := range c.Log.Anomalies.Kept {
-		if an.Kind == replica.TornTail {
+		if an.Kind == replica.TornTail && an.Segment == len(c.Log.Segments)-1 {
 			out.Tail += an.Length
 		}
 	}

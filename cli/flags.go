@@ -106,12 +106,18 @@ type inputOptions struct {
 	brokers    brokerFlag
 	topics     globFlag
 	partitions globFlag
+	manifest   string
 }
 
 func (o *inputOptions) addFlags(f *pflag.FlagSet) {
 	f.Var(&o.brokers, "broker", "broker id of a directory without meta.properties (repeatable)")
 	f.Var(&o.topics, "topic", "only topics that match, such as 'orders*' (repeatable)")
 	f.Var(&o.partitions, "partition", "only partitions that match by number or name, such as 3 or 'orders-*' (repeatable)")
+}
+
+// addManifest is for verbs whose answer is kept as evidence.
+func (o *inputOptions) addManifest(f *pflag.FlagSet) {
+	f.StringVar(&o.manifest, "manifest", "", "hold the PATHs against this `FILE` of kafsck manifest first, and cite it; exit code 4 if they differ")
 }
 
 func (o *inputOptions) selects(topic string, partition int32) bool {

@@ -35,6 +35,7 @@ under each replica.` + pathHelp + exitHelp(
 		RunE: func(cmd *cobra.Command, args []string) error { return runLoss(cmd.Context(), a, cmd, args, o) },
 	}
 	o.input.addFlags(cmd.Flags())
+	o.input.addManifest(cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	return cmd

@@ -15,7 +15,6 @@ import (
 
 	"kafsck/internal/outfile"
 	"kafsck/internal/rofs"
-	"kafsck/internal/visible"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/report"
@@ -260,82 +259,4 @@ func (a *app) endManifest(j *report.JSON, n total, err error) error {
 	j.Errors(a.unread)
 	j.Summary(&report.Scope{Bytes: n.bytes, Errors: len(a.unread)}, a.bits, false)
 	return j.Err()
-}
-
-// verifyManifest holds files against a list.
-func (a *app) verifyManifest(ctx context.Context, files, others []listed, name string) error {
-	// A pipe that nobody writes to would be waited for without an end, its opening already.
-	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
-		return usagef("--verify %s: it is no file", visible.Word(name))
-	}
-	list, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	entries, err := manifest.Parse(list)
-	list.Close()
-	if err != nil {
-		if _, bad := errors.AsType[*manifest.Bad](err); bad {
-			return usagef("%s, %v", name, err).hint("a list is what kafsck manifest and sha256sum print")
-		}
-		return err
-	}
-	if len(entries)+len(files)+len(others) == 0 {
-		return usagef("%s has no line, and below the PATHs there is no file: nothing was compared", name)
-	}
-	byName := make(map[string]*listed, len(files))
-	found := make([]manifest.File, len(files))
-	for i := range files {
-		byName[files[i].name] = &files[i]
-		found[i] = files[i].file
-		found[i].Path = files[i].name
-	}
-	for i := range others {
-		f := others[i].file
-		f.Path = others[i].name
-		found = append(found, f)
-	}
-	pairs, twice := manifest.Match(entries, found)
-	for _, t := range twice {
-		a.complain("%s stands in %s more than once; its last line counts", visible.Word(t), visible.Word(name))
-	}
-	var read []listed
-	for _, p := range pairs {
-		if p.File != nil && p.Listed != "" && p.File.Other == "" {
-			read = append(read, *byName[p.Path])
-		}
-	}
-	sums := make(map[string]string, len(read))
-	n, err := a.sums(ctx, read, func(l *listed, sum string) error { sums[l.name] = sum; return nil })
-	if err != nil {
-		return err
-	}
-	v := &report.Verified{List: name, LeftOut: leftOut(others)}
-	var j *report.JSON
-	if a.json && !a.quiet {
-		j = a.jsonWriter("manifest")
-	}
-	for i := range pairs {
-		p := &pairs[i]
-		sum, ok := sums[p.Path]
-		if p.File != nil && p.Listed != "" && p.File.Other == "" && !ok {
-			continue // it could not be read, which was told
-		}
-		f := report.InputFile{Path: p.Path, File: p.File, SHA256: sum, Listed: p.Listed, Was: p.Was, State: p.State(sum)}
-		v.Add(f)
-		if j != nil {
-			j.InputFile(&f)
-		}
-	}
-	if len(v.Different) > 0 {
-		a.fail(exitFindings)
-	}
-	v.Incomplete = a.bits&exitIncomplete != 0
-	switch {
-	case j != nil:
-		return a.endManifest(j, n, nil)
-	case a.quiet:
-		return nil
-	}
-	return v.Print(a.stdout)
 }

@@ -65,6 +65,7 @@ of the text when whoever leads may go on to lead, and no follower drops anything
 		RunE: func(cmd *cobra.Command, args []string) error { return runPredictLeader(cmd.Context(), a, cmd, args, o) },
 	}
 	o.input.addFlags(cmd.Flags())
+	o.input.addManifest(cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	cmd.Flags().Var(&o.kafka, "kafka", "release of the brokers, such as 3.9: it decides how followers truncate")

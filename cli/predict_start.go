@@ -63,6 +63,7 @@ to that log directory already (KAFKA-16082).` + pathHelp + exitHelp(
 	}
 	f := cmd.Flags()
 	o.input.addFlags(f)
+	o.input.addManifest(f)
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that is started, such as 3.9 or 2.8")

@@ -127,6 +127,9 @@ func runRepairApply(ctx context.Context, a *app, cmd *cobra.Command, name string
 	bar := &applyProgress{app: a}
 	done, err := apply.Run(ctx, plan, apply.Options{Out: o.out, KeepOut: stillThere(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace, Kafsck: version(), Progress: bar.at})
 	bar.finish()
+	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil {
+		err = fmt.Errorf("%w. The inputs are unchanged. If the plan was not edited, --skip its actions on this partition, and give that to kafsck salvage", err)
+	}
 	if err != nil {
 		return applyFailure(ctx, err)
 	}
@@ -138,7 +141,7 @@ func runRepairApply(ctx context.Context, a *app, cmd *cobra.Command, name string
 	case a.json:
 		j := a.jsonWriter("repair apply")
 		j.Applied(done)
-		j.Summary(&report.Scope{Bytes: done.Files.Bytes}, a.bits, false)
+		j.Summary(&report.Scope{Bytes: done.Files.Bytes, Manifest: plan.Manifest}, a.bits, false)
 		return j.Err()
 	case a.quiet:
 		return nil

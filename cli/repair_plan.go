@@ -74,6 +74,7 @@ has changed.` + pathHelp + exitHelp(
 	}
 	f := cmd.Flags()
 	o.input.addFlags(f)
+	o.input.addManifest(f)
 	o.judge.addFlags(f)
 	f.Var(&o.kafka, "kafka", fmt.Sprintf("the `RELEASE` of Kafka that is to start on the result, such as 3.9 (default: what the directories and the metadata say, else %s)", broker.Latest))
 	f.StringSliceVar(&o.only, "only", nil, "these actions alone, by `KIND` or id; that confirms them")
@@ -151,7 +152,7 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 	if err := work.end(ctx, err); err != nil {
 		return err
 	}
-	plan.Paths = args
+	plan.Paths, plan.Manifest = args, s.scope.Manifest
 	if err := dropUnfit(plan); err != nil {
 		return err
 	}

@@ -76,6 +76,7 @@ With PATHs and no command it looks at all of this and gives a verdict of at most
 	cmd.PersistentFlags().BoolVar(&a.json, "json", false, "JSON Lines instead of text (docs/json.md)")
 	cmd.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "the exit code and errors only")
 	o.input.addFlags(cmd.Flags())
+	o.input.addManifest(cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())

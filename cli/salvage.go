@@ -73,6 +73,7 @@ and never changed; cluster metadata are not salvaged.
 	}
 	f := cmd.Flags()
 	o.input.addFlags(f)
+	o.input.addManifest(f)
 	f.Var(&o.leaders, "leader", "take this broker as the leader, whatever the metadata say, such as orders-0=2 (repeatable)")
 	f.StringVar(&o.prefer, "prefer", "", "follow the line of this `BROKER`, by id or folder, wherever it has a copy")
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that is to start on the result, such as 3.9")
@@ -144,7 +145,7 @@ func runSalvage(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 	if slices.ContainsFunc(plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Root < 0 }) {
 		a.fail(exitFindings)
 	}
-	plan.Paths = args
+	plan.Paths, plan.Manifest = args, s.scope.Manifest
 	if err := file.write(plan); err != nil {
 		return err
 	}

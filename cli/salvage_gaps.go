@@ -11,8 +11,8 @@ import (
 	"kafsck/repair"
 )
 
-// maxGapList bounds a gaps.json that is read, in bytes.
-const maxGapList = 64 << 20
+// maxBeside bounds a gaps.json or repair.json that is read, in bytes.
+const maxBeside = 64 << 20
 
 // salvageGaps reads the gap lists beside log directories that kafsck salvage made (OUT/gaps.json beside
 // OUT/salvaged). They only explain: what cannot be read, or is no gap list, explains nothing.
@@ -62,18 +62,23 @@ func inGapList(list *repair.Salvaged, p *logdir.Partition) *repair.SalvagedParti
 }
 
 func readGapList(name string) *repair.Salvaged {
-	info, err := os.Lstat(name)
-	if err != nil || !info.Mode().IsRegular() {
-		return nil
-	}
-	f, err := os.Open(name)
-	if err != nil {
-		return nil
-	}
-	defer f.Close()
 	var list repair.Salvaged
-	if json.NewDecoder(io.LimitReader(f, maxGapList)).Decode(&list) != nil || list.Type != "salvage" || list.Version != 1 {
+	if !readBeside(name, &list) || list.Type != "salvage" || list.Version != 1 {
 		return nil
 	}
 	return &list
+}
+
+// readBeside decodes a document that a repair or a salvage left beside its result, and reports whether there is one.
+func readBeside(name string, into any) bool {
+	info, err := os.Lstat(name)
+	if err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	f, err := os.Open(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return json.NewDecoder(io.LimitReader(f, maxBeside)).Decode(into) == nil
 }

@@ -115,6 +115,8 @@ func runSalvageScan(ctx context.Context, a *app, cmd *cobra.Command, args []stri
 		return usagef("--plan writes a plan alone: carry it out with kafsck repair apply")
 	case o.prefer != "" || len(o.leaders) > 0:
 		return usagef("--prefer and --leader are for salvage of PATHs: with --scan the PATHs only tell which partition a batch is of")
+	case o.input.manifest != "":
+		return usagef("--manifest is for salvage of PATHs: the plan of a scan has the SHA-256 of the file itself")
 	case o.out == "" && (o.link || o.resume):
 		return usagef("--link and --resume need --out DIR")
 	}

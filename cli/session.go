@@ -47,6 +47,11 @@ func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *in
 		c.Close()
 		return nil, err
 	}
+	var err error
+	if s.scope.Manifest, err = a.cite(cmd.Context(), in.manifest, args); err != nil {
+		c.Close()
+		return nil, err
+	}
 	if len(c.Errors) > 0 {
 		a.fail(exitIncomplete)
 	}
@@ -58,6 +63,9 @@ func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *in
 	opt.Progress = s.progress.add
 	if opt.Files || opt.Tell {
 		opt.Salvaged = salvageGaps(c)
+	}
+	if opt.Compare {
+		c.Notes = append(c.Notes, repairNotes(c, in)...)
 	}
 	s.inc = incident.Open(c, opt)
 	if opt.Leadership == nil { // a prediction may ask what holds with nobody of the known as leader

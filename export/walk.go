@@ -63,8 +63,27 @@ func (s *Source) Records(ctx context.Context) iter.Seq2[*Record, error] {
 				return
 			}
 		}
-		w.missing(next, min(s.To, s.Log.LogEndOffset))
+		if err := w.end(next); err != nil {
+			yield(nil, err)
+		}
 	}
+}
+
+// end tells of what lies behind the last block, from offset next on. Only the newest segment is torn by a kill.
+func (w *walk) end(next int64) error {
+	tears, err := w.Log.Tears()
+	if err != nil {
+		return err
+	}
+	for _, t := range tears {
+		if t.Last && t.From < w.To && t.To > w.From {
+			w.missing(next, t.From)
+			w.skipTo(&replica.Block{Segment: t.Segment, Position: t.Position, Length: t.Length}, t.From, t.To, false, "a batch breaks off at the end of a segment that was closed")
+			next = max(next, t.To)
+		}
+	}
+	w.missing(next, min(w.To, w.Log.LogEndOffset))
+	return nil
 }
 
 // Everything is the source of all records of the log.
@@ -138,6 +157,8 @@ func (w *walk) skipTo(b *replica.Block, from, to int64, limit bool, reason strin
 // block gives out one block. An error is a failed read.
 func (w *walk) block(b *replica.Block) error {
 	switch {
+	case b.Astray():
+		w.skip(b, b.Base, false, fmt.Sprintf("its base offset, %d, is wrong, and nothing tells the right one; kafsck dump --records shows what it holds", b.WrittenBase))
 	case b.Flaws&replica.Unreadable != 0:
 		w.skip(b, b.Base, false, "bytes that are no batch")
 	case b.Flaws&replica.BadCRC != 0 && b.Magic > 2:

@@ -176,7 +176,13 @@ func (j *judgement) missingEverywhere(ruler *Copy) ([]Loss, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, j.gap(rest, CauseMissingRange)...)
+		for _, l := range j.gap(rest, CauseMissingRange) {
+			// So it is once such a segment was split, too; unless the topic is known not to be compacted.
+			if a.To-a.From > math.MaxInt32 && j.p.Ruling.PolicySource != "metadata" {
+				l.Records, l.Committed, l.Evidence = nil, commitment.Unknown, nil
+			}
+			out = append(out, l)
+		}
 	}
 	return out, nil
 }

@@ -86,6 +86,8 @@ const (
 	NoteMetadata
 	// NoteChanged is a .log file that changed while it was read.
 	NoteChanged
+	// NoteRepaired is a log that a repair ended below its high watermark.
+	NoteRepaired
 )
 
 func (k NoteKind) String() string {
@@ -110,6 +112,8 @@ func (k NoteKind) String() string {
 		return "server-log"
 	case NoteMetadata:
 		return "metadata"
+	case NoteRepaired:
+		return "repaired"
 	case NoteChanged:
 		return "changed"
 	}

@@ -31,6 +31,9 @@ func (t *Applied) Print(w io.Writer) error {
 	d := t.Done
 	out := t.verdict()
 	out = append(append(out, ""), t.written()...)
+	if m := d.Plan.Manifest; m != nil {
+		out = append(out, labelled(2, "planned from", citation(m))...)
+	}
 	n, hidden := 0, 0
 	for _, s := range d.Starts {
 		for _, p := range s.Partitions {

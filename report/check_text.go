@@ -385,7 +385,7 @@ func (t *Check) bottom() []string {
 	case LevelFiles:
 		said = fmt.Sprintf("Checked: %s, %s, %s, %s: names, sizes and small files only; no record was read, %s of .log files are not verified (--level batches)",
 			count(t.Scope.Brokers, "broker", "brokers"), count(t.Scope.Partitions, "partition", "partitions"), count(t.Scope.Replicas, "replica", "replicas"),
-			count(t.Scope.Segments, "segment", "segments"), count(t.Scope.Bytes, "byte", "bytes"))
+			count(t.Scope.Segments, "segment", "segments"), count(t.Scope.Bytes, "byte", "bytes")) + t.Scope.cited()
 	case LevelRecords:
 		said = t.Scope.checked() + "; every record decoded"
 		if t.undecoded() {

@@ -30,7 +30,7 @@ type History struct {
 }
 
 // Notes takes in what is to be said of the brokers' text logs.
-func (t *History) Notes(notes []logdir.Note) { t.notes = append(t.notes, serverLogNotes(notes)...) }
+func (t *History) Notes(notes []logdir.Note) { t.notes = append(t.notes, evidenceNotes(notes)...) }
 
 // Partitions that are shown in full without being asked for.
 const (

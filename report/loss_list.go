@@ -36,13 +36,13 @@ type Losses struct {
 
 // Notes takes in what is to be said of the brokers' text logs.
 func (t *Losses) Notes(notes []logdir.Note) {
-	t.notes = append(t.notes, serverLogNotes(notes)...)
+	t.notes = append(t.notes, evidenceNotes(notes)...)
 }
 
-func serverLogNotes(notes []logdir.Note) []string {
+func evidenceNotes(notes []logdir.Note) []string {
 	var out []string
 	for _, n := range notes {
-		if n.Kind == logdir.NoteServerLog || n.Kind == logdir.NoteGroupCommit {
+		if n.Kind == logdir.NoteServerLog || n.Kind == logdir.NoteGroupCommit || n.Kind == logdir.NoteRepaired {
 			out = append(out, indented("note ", Escape(n.Text))...)
 		}
 	}

@@ -152,3 +152,8 @@ func ManifestWritten(w io.Writer, name string, files, bytes int64, leftOut int, 
 		Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))
 	return err
 }
+
+// citation names a manifest so that it can be told from any other.
+func citation(c *manifest.Citation) string {
+	return fmt.Sprintf("%s as listed in %s (its SHA-256: %s)", count(c.Files, "file", "files"), Escape(c.File), Escape(c.SHA256))
+}

@@ -43,13 +43,21 @@ func (f *PlanForks) Add(p *incident.Partition) {
 	}
 }
 
+// cutBy reports whether a plan cuts the copy at the fork, or below it.
+func (f planFork) cutBy(p *repair.Plan) bool {
+	return slices.ContainsFunc(p.Promises, func(x repair.Promise) bool {
+		id := p.Roots[x.Root].Broker
+		return x.Partition == f.partition && id != nil && *id == f.holder && x.LogEndOffset <= f.at
+	})
+}
+
 // maxForks is how many commands are printed.
 const maxForks = 3
 
 // forks are the commands for copies that part, where the plan leaves that open.
 func (t *RepairPlan) forks() []string {
 	list := slices.DeleteFunc(slices.Clone(t.Forks.list), func(f planFork) bool {
-		return !slices.ContainsFunc(t.Plan.Left, func(l repair.Left) bool { return l.Partition == f.partition && l.Code == "divergence" })
+		return f.cutBy(t.Plan) || !slices.ContainsFunc(t.Plan.Left, func(l repair.Left) bool { return l.Partition == f.partition && l.Code == "divergence" })
 	})
 	if len(list) == 0 || t.Paths.Again == nil {
 		return nil

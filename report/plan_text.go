@@ -115,7 +115,7 @@ func (t *RepairPlan) verdict() []string {
 	for i := range p.Actions {
 		for _, l := range p.Actions[i].Loses {
 			at := span{p.Actions[i].Partition, l.From, l.To}
-			if seen[at] {
+			if seen[at] || p.StaysOnBroker(&p.Actions[i], &l) {
 				continue
 			}
 			seen[at] = true
@@ -215,11 +215,13 @@ func (t *RepairPlan) next() []string {
 	return append(out, "Written: "+Escape(t.Out)+", and nothing else. Review it; it may be edited.", "Next: "+t.apply(t.Out))
 }
 
-// apply is the command that carries the plan out. Where every action waits for a word, it gives one.
+// apply is the command that carries the plan out. Where every action waits for a word, it gives that to all.
 func (t *RepairPlan) apply(plan string) string {
 	words := []string{"kafsck", "repair", "apply", plan, "--out", "repaired"}
 	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(list) == len(t.Plan.Actions) {
-		words = append(words, "--confirm", list[0].ID)
+		for _, a := range list {
+			words = append(words, "--confirm", a.ID)
+		}
 	}
 	return Command(words...)
 }

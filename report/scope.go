@@ -10,6 +10,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/logdir"
+	"kafsck/manifest"
 	"kafsck/replica"
 )
 
@@ -27,6 +28,8 @@ type Scope struct {
 	Errors      int
 	// MetadataLogs are directories of the cluster's metadata that were read; no count has them.
 	MetadataLogs int
+	// Manifest is the list that the inputs agreed with, nil where none was given.
+	Manifest *manifest.Citation
 
 	WithoutMetadata int            // partitions without cluster metadata
 	Guessed         int            // partitions whose leader is a guess
@@ -121,6 +124,8 @@ type summaryLine struct {
 	Bytes         int64  `json:"bytes"`
 	BytesVerified int64  `json:"bytesVerified"`
 	Errors        int    `json:"errors"`
+
+	Manifest *manifest.Citation `json:"manifest,omitempty"`
 }
 
 type judgedSummaryLine struct {
@@ -134,7 +139,7 @@ type judgedSummaryLine struct {
 // Summary ends JSON output. Judged says that partitions were judged, not only
 // listed.
 func (j *JSON) Summary(s *Scope, exitCode int, judged bool) {
-	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors}}
+	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest}}
 	if !judged {
 		j.Line(l.summaryLine)
 		return
@@ -170,7 +175,17 @@ func (j *JSON) Notes(notes []logdir.Note) {
 // checked is the line that states the scope.
 func (s *Scope) checked() string { return strings.Join(indented("", s.seen()), "\n") }
 
-func (s *Scope) seen() string {
+func (s *Scope) seen() string { return s.counted() + s.cited() }
+
+// cited is the clause about the manifest, "" without one.
+func (s *Scope) cited() string {
+	if s.Manifest == nil {
+		return ""
+	}
+	return "; " + citation(s.Manifest)
+}
+
+func (s *Scope) counted() string {
 	line := fmt.Sprintf("Checked: %s, %s, %s, %s, %s, %s", count(s.Brokers, "broker", "brokers"), count(s.Partitions, "partition", "partitions"),
 		count(s.Replicas, "replica", "replicas"), count(s.Segments, "segment", "segments"), count(s.Batches, "batch", "batches"), count(s.Bytes, "byte", "bytes"))
 	switch rest := s.Bytes - s.BytesVerified; {

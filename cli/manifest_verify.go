@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"kafsck/internal/visible"
+	"kafsck/manifest"
+	"kafsck/report"
+)
+
+// readManifest reads the list that a flag names, and takes its own SHA-256.
+func readManifest(flag, name string) (entries []manifest.Entry, sum string, err error) {
+	// A pipe that nobody writes to would be waited for without an end, its opening already.
+	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
+		return nil, "", usagef("%s %s: it is no file", flag, visible.Word(name))
+	}
+	list, err := os.Open(name)
+	if err != nil {
+		return nil, "", err
+	}
+	hash := sha256.New()
+	entries, err = manifest.Parse(io.TeeReader(list, hash))
+	list.Close()
+	if err != nil {
+		if _, bad := errors.AsType[*manifest.Bad](err); bad {
+			return nil, "", usagef("%s, %v", name, err).hint("a list is what kafsck manifest and sha256sum print")
+		}
+		return nil, "", err
+	}
+	return entries, hex.EncodeToString(hash.Sum(nil)), nil
+}
+
+// holdAgainst gives every name of a list or of the inputs its state. What cannot be read is complained about
+// and left out.
+func (a *app) holdAgainst(ctx context.Context, files, others []listed, name string, entries []manifest.Entry) ([]report.InputFile, total, error) {
+	if len(entries)+len(files)+len(others) == 0 {
+		return nil, total{}, usagef("%s has no line, and below the PATHs there is no file: nothing was compared", name)
+	}
+	byName := make(map[string]*listed, len(files))
+	found := make([]manifest.File, len(files))
+	for i := range files {
+		byName[files[i].name] = &files[i]
+		found[i] = files[i].file
+		found[i].Path = files[i].name
+	}
+	for i := range others {
+		f := others[i].file
+		f.Path = others[i].name
+		found = append(found, f)
+	}
+	pairs, twice := manifest.Match(entries, found)
+	for _, t := range twice {
+		a.complain("%s stands in %s more than once; its last line counts", visible.Word(t), visible.Word(name))
+	}
+	var read []listed
+	for _, p := range pairs {
+		if p.File != nil && p.Listed != "" && p.File.Other == "" {
+			read = append(read, *byName[p.Path])
+		}
+	}
+	sums := make(map[string]string, len(read))
+	n, err := a.sums(ctx, read, func(l *listed, sum string) error { sums[l.name] = sum; return nil })
+	if err != nil {
+		return nil, n, err
+	}
+	var out []report.InputFile
+	for i := range pairs {
+		p := &pairs[i]
+		if sum, ok := sums[p.Path]; ok || p.File == nil || p.Listed == "" || p.File.Other != "" {
+			out = append(out, report.InputFile{Path: p.Path, File: p.File, SHA256: sum, Listed: p.Listed, Was: p.Was, State: p.State(sum)})
+		}
+	}
+	return out, n, nil
+}
+
+// verifyManifest holds files against a list, and tells how they differ.
+func (a *app) verifyManifest(ctx context.Context, files, others []listed, name string) error {
+	entries, _, err := readManifest("--verify", name)
+	if err != nil {
+		return err
+	}
+	held, n, err := a.holdAgainst(ctx, files, others, name, entries)
+	if err != nil {
+		return err
+	}
+	v := &report.Verified{List: name, LeftOut: leftOut(others)}
+	var j *report.JSON
+	if a.json && !a.quiet {
+		j = a.jsonWriter("manifest")
+	}
+	for _, f := range held {
+		v.Add(f)
+		if j != nil {
+			j.InputFile(&f)
+		}
+	}
+	if len(v.Different) > 0 {
+		a.fail(exitFindings)
+	}
+	v.Incomplete = a.bits&exitIncomplete != 0
+	switch {
+	case j != nil:
+		return a.endManifest(j, n, nil)
+	case a.quiet:
+		return nil
+	}
+	return v.Print(a.stdout)
+}
+
+// cite holds PATHs against the list of --manifest, and refuses where they differ. Without a name there is
+// nothing to cite.
+func (a *app) cite(ctx context.Context, name string, args []string) (*manifest.Citation, error) {
+	if name == "" {
+		return nil, nil
+	}
+	entries, sum, err := readManifest("--manifest", name)
+	if err != nil {
+		return nil, err
+	}
+	files, others, closeAll, err := a.openTrees(args)
+	defer closeAll()
+	if err != nil {
+		return nil, err
+	}
+	unread := len(a.unread)
+	held, _, err := a.holdAgainst(ctx, files, others, name, entries)
+	if err != nil {
+		return nil, err
+	}
+	if len(a.unread) > unread {
+		return nil, &failure{exitIncomplete, fmt.Errorf("not all inputs could be held against %s; leave --manifest out to go on with the rest", visible.Word(name))}
+	}
+	if i := slices.IndexFunc(held, func(f report.InputFile) bool { return f.State != manifest.Same }); i >= 0 {
+		return nil, &failure{exitRefused, fmt.Errorf("the inputs are not those of %s (%s: %s). Give the PATHs that the list was made of; all differences: %s",
+			visible.Word(name), visible.Word(held[i].Path), held[i].State, report.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))}
+	}
+	return &manifest.Citation{File: name, SHA256: sum, Files: len(held)}, nil
+}
