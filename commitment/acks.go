@@ -48,7 +48,7 @@ func ReadAcks(r io.Reader, name string, complete bool) (*AckLog, error) {
 		var x struct {
 			Topic     string           `json:"topic"`
 			Partition int32            `json:"partition"`
-			Value     string           `json:"value"`
+			Value     json.RawMessage  `json:"value"`
 			Acks      json.RawMessage  `json:"acks"`
 			Offset    *int64           `json:"offset"`
 			Error     *json.RawMessage `json:"error"`
@@ -64,8 +64,12 @@ func ReadAcks(r io.Reader, name string, complete bool) (*AckLog, error) {
 			log.Skipped++
 			continue
 		}
+		var value string // null, of a tombstone, leaves it empty
+		if json.Unmarshal(x.Value, &value) != nil {
+			return nil, fmt.Errorf("%s, line %d: no value as text: an offset alone does not tell which record was acknowledged", name, line)
+		}
 		key := fmt.Sprintf("%s-%d", x.Topic, x.Partition)
-		log.acks[key] = append(log.acks[key], Ack{Offset: *x.Offset, Value: x.Value, All: acks == `"all"` || acks == `"-1"` || acks == `-1`})
+		log.acks[key] = append(log.acks[key], Ack{Offset: *x.Offset, Value: value, All: acks == `"all"` || acks == `"-1"` || acks == `-1`})
 	}
 	if err := in.Err(); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)

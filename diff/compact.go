@@ -45,12 +45,35 @@ func (w *compactWalk) run() error {
 	if err != nil {
 		return err
 	}
+	done := w.from
 	for _, s := range spans {
+		if s.From = max(s.From, done); s.From >= s.To {
+			continue
+		}
+		if s.To, err = w.reach(s.To); err != nil {
+			return err
+		}
 		if err := w.span(s); err != nil {
 			return err
 		}
+		done = s.To
 	}
 	return nil
+}
+
+// reach is where the blocks end that begin below an offset: a span tells where differing blocks begin, and
+// the records of the last one go on behind it.
+func (w *compactWalk) reach(to int64) (int64, error) {
+	end := to
+	for _, c := range w.c {
+		for b, err := range c.Blocks(to-1, to) {
+			if err != nil {
+				return 0, err
+			}
+			end = max(end, b.Next())
+		}
+	}
+	return min(end, w.to), nil
 }
 
 func (w *compactWalk) span(s replica.Span) error {

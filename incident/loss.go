@@ -48,6 +48,13 @@ func (j *judgement) lose() error {
 	if err != nil {
 		return err
 	}
+	if live := j.readableLive(); len(live) > 0 {
+		gone, err := j.wholeNowhere(slices.MaxFunc(live, func(a, b *Copy) int { return cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset) }))
+		if err != nil {
+			return err
+		}
+		acked = append(gone, acked...)
+	}
 	p.Losses = mergeTraces(acked)
 	j.readers(p.Losses, nil)
 	return nil
@@ -83,6 +90,11 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried int64, err 
 		list, err := diff.Missing(ruler.Content(), h.Content(), ruler.Log.LogStartOffset, compacted)
 		if err != nil {
 			return nil, 0, err
+		}
+		for i := range list {
+			if g := &list[i]; g.Reason == diff.Latest && damagedAt(ruler, g.From, g.To) {
+				g.Reason = diff.Rotten
+			}
 		}
 		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == ruler.Log.LogEndOffset })
 		if list, err = j.withoutCopiedLater(ruler, h, list); err != nil {

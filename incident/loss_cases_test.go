@@ -9,6 +9,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // TestLossesOfOneBroker: what the cases made from field reports have lost, by what was done to them:
@@ -67,5 +68,29 @@ func TestTornSealedSegment(t *testing.T) {
 	l := p.Losses[0]
 	if *l.From != 295 || *l.To != 300 || l.Records != nil || l.Committed != "yes" || l.Cause != incident.CauseDamage || l.Basis != "trace" {
 		t.Errorf("got %d-%d, records %v, committed %s, %s, %s", *l.From, *l.To, l.Records, l.Committed, l.Cause, l.Basis)
+	}
+}
+
+// TestDamageWithoutLeader: what no copy has whole is lost whoever is elected.
+func TestDamageWithoutLeader(t *testing.T) {
+	tree := below(fixture.Tree(t, "unclean-election"), "stage-a")
+	const name = "broker-1/unclean-demo-0/00000000000000000000.log"
+	harmed := *tree[name]
+	harmed.Data = slices.Clone(harmed.Data)
+	harmed.Data[3000] ^= 1 // in the batch of offsets 100–199, which broker 2 never got
+	tree[name] = &harmed
+	p := stories(t, incident.Options{}, tree)["unclean-demo-0"]
+	if p.Ruling.Leader != nil || len(p.Losses) != 1 || *p.Losses[0].From != 100 || *p.Losses[0].To != 200 || p.Losses[0].Committed != "yes" {
+		t.Errorf("leader %v, losses %+v", p.Ruling.Leader, p.Losses)
+	}
+}
+
+// TestCompactedLossToTheLastRecord: a missing batch is lost with all its records, not with its first one alone.
+func TestCompactedLossToTheLastRecord(t *testing.T) {
+	const head = " ; topic t-0 ; segment 0 ; batch records=10 ; "
+	tree := logtest.FS(t, "broker 1"+head+"batch base=20 ; cleaner 0\nbroker 2"+head+"batch records=10 ; batch")
+	p := stories(t, incident.Options{}, tree)["t-0"]
+	if p.Ruling.Policy != "compact" || len(p.Losses) != 1 || *p.Losses[0].From != 10 || *p.Losses[0].To != 20 {
+		t.Errorf("policy %s, losses %+v", p.Ruling.Policy, p.Losses)
 	}
 }

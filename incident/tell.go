@@ -164,7 +164,7 @@ func (p *Partition) forkSeverity(d *Divergence) (severity finding.Severity, ok b
 	case diff.SameEpochConflict:
 		return finding.Damage, true
 	case diff.RecordLoss:
-		return finding.Loss, true
+		return finding.Loss, d.Bad < 0 || !damagedAt([2]*Copy{d.A, d.B}[d.Bad], d.From, d.To)
 	default:
 		return 0, false
 	}

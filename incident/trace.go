@@ -21,22 +21,10 @@ func startAtOrAfter(c *Copy, e int32) (int64, bool) {
 // name beyond every log's end, elections that threw a line away, bytes damaged
 // in every copy, acknowledgements without a record.
 func (j *judgement) traces(ruler *Copy) ([]Loss, error) {
-	out := j.beyondEnds(ruler)
-	rotten, err := j.damagedEverywhere(ruler)
+	out, err := j.wholeNowhere(ruler)
 	if err != nil {
 		return nil, err
 	}
-	out = append(out, rotten...)
-	holes, err := j.missingEverywhere(ruler)
-	if err != nil {
-		return nil, err
-	}
-	out = append(out, holes...)
-	torn, err := j.tornEverywhere(ruler)
-	if err != nil {
-		return nil, err
-	}
-	out = append(out, torn...)
 	out = append(out, j.thrownAway(ruler)...)
 	cut, err := j.truncatedAway(ruler)
 	if err != nil {
@@ -51,6 +39,19 @@ func (j *judgement) traces(ruler *Copy) ([]Loss, error) {
 		return nil, err
 	}
 	return mergeTraces(append(out, acked...)), nil
+}
+
+// wholeNowhere finds the offsets that a log shows or its checkpoints name, and that no copy has whole.
+func (j *judgement) wholeNowhere(c *Copy) ([]Loss, error) {
+	out := j.beyondEnds(c)
+	for _, find := range []func(*Copy) ([]Loss, error){j.damagedEverywhere, j.missingEverywhere, j.tornEverywhere} {
+		more, err := find(c)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, more...)
+	}
+	return out, nil
 }
 
 // trace makes a loss without a copy.
@@ -112,6 +113,13 @@ func (j *judgement) beyondEnds(ruler *Copy) []Loss {
 
 // unreadable are the anomalies of batches, or of what may have been some, that nobody can read.
 var unreadable = []replica.AnomalyKind{replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole}
+
+// damagedAt reports whether one stretch of a copy that nobody can read has all the offsets [from, to).
+func damagedAt(c *Copy, from, to int64) bool {
+	return slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+		return slices.Contains(unreadable, a.Kind) && a.From >= 0 && a.From <= from && to <= a.To
+	})
+}
 
 // damagedEverywhere finds offsets that are damaged in the ruling log and whole
 // in no copy.

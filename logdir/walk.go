@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"syscall"
 
 	"kafsck/internal/rofs"
@@ -204,7 +205,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 			d.later(f, e, func(child *folder) { d.linked(f, child, depth) })
 			continue
 		}
-		if e.name == "lost+found" { // its files have the names of those that they are pieces of
+		if e.name == "lost+found" || repairFolder.MatchString(e.name) { // its files have the names of those that they are pieces of
 			why[e.name] = "not looked into: what a repair, or a check of the file system, has set aside"
 			continue
 		}
@@ -376,3 +377,6 @@ func (d *discovery) bareLogDir(f *folder) *LogDir {
 	rest.entries = nil
 	return d.logDir(&rest, nil)
 }
+
+// repairFolder matches the backup of a repair in place, and the stage of one that was stopped.
+var repairFolder = regexp.MustCompile(`\.kafsck-[0-9a-f]{16}$`)

@@ -278,7 +278,7 @@ func leaderOf(x *incident.Partition) string {
 	r := &x.Ruling
 	switch kept := keptTwin(x); {
 	case r.Leader == nil:
-		return "a leader"
+		return "whoever is elected"
 	case kept != nil:
 		return "broker " + Escape(r.Leader.Name) + " in " + Escape(kept.Dir) + " (the newer of its two directories; the broker does not start with both)"
 	case r.Guess:

@@ -221,7 +221,9 @@ func (t *Triage) ruling(x *incident.Partition) {
 			short: t.Paths.label(x) + ": " + Escape(r.Reason)})
 	case r.Leader == nil && len(x.Candidates) > 0:
 		if !slices.ContainsFunc(x.Candidates, loses) {
-			t.leaderless++
+			if len(x.Losses) == 0 {
+				t.leaderless++
+			}
 			return
 		}
 		it := item{class: classNoLeader, word: "NO LEADER", group: "no leader", next: t.Paths.Again("predict", "leader")}

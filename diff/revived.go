@@ -1,0 +1,86 @@
+package diff
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/zeebo/xxh3"
+
+	"kafsck/replica"
+)
+
+// Revival is what a compacted log gets back with batches of a replica that was cleaned less, and should not.
+type Revival struct {
+	Keys int // that a later tombstone deletes, which the log no longer has
+	// Transactions of which data come back, while the log no longer has the marker.
+	Transactions int
+	// Unsure: there were more keys than are looked up.
+	Unsure bool
+}
+
+// Revived tells what it would do to a compacted log to get the batches that holder has in some spans of
+// offsets, which ascend and do not overlap. Tombstones and markers expire once what they end is cleaned away
+// (delete.retention.ms), so that old records can come back without them:
+//
+//	holder   | k=v | a=1 | k=null | b=2 |
+//	log      | damaged   |        | b=2 |      with the first two of holder, k lives again
+//
+// The error is a failed read.
+func Revived(log, holder Content, taken []replica.Span) (r Revival, err error) {
+	if len(taken) == 0 {
+		return r, nil
+	}
+	_, end := log.Bounds() // what lies behind, its leader sends
+	type fate struct {
+		offset  int64 // of the last value that is taken
+		deleted bool
+	}
+	keys := map[xxh3.Uint128]fate{}
+	open, markers := map[int64]bool{}, map[int64]bool{} // by producer; by offset
+	for e, err := range stream(holder, taken[0].From, max(end, taken[len(taken)-1].To), nil) {
+		if err != nil {
+			return r, err
+		}
+		i, _ := slices.BinarySearchFunc(taken, e.offset, func(s replica.Span, at int64) int { return cmp.Compare(s.To-1, at) })
+		takes := i < len(taken) && taken[i].From <= e.offset
+		if producer := e.block.ProducerID; e.control {
+			if open[producer] && !takes {
+				markers[e.offset] = true
+			}
+			delete(open, producer)
+			continue
+		} else if takes && e.block.Attributes.Transactional() {
+			open[producer] = true
+		}
+		f, known := keys[e.key]
+		switch {
+		case !e.hasKey:
+		case takes && e.null:
+			delete(keys, e.key)
+		case takes && (known || len(keys) < maxCandidates):
+			keys[e.key] = fate{offset: e.offset}
+		case takes:
+			r.Unsure = true
+		case known:
+			keys[e.key] = fate{f.offset, e.null}
+		}
+	}
+	for e, err := range stream(log, taken[0].From, math.MaxInt64, nil) {
+		if err != nil {
+			return r, err
+		}
+		if e.control {
+			delete(markers, e.offset)
+		} else if f, known := keys[e.key]; known && e.hasKey && e.offset > f.offset {
+			delete(keys, e.key)
+		}
+	}
+	for _, f := range keys {
+		if f.deleted {
+			r.Keys++
+		}
+	}
+	r.Transactions = len(markers)
+	return r, nil
+}
