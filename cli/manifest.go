@@ -49,6 +49,9 @@ written to while it is read has no checksum: stop its broker, or copy first.` + 
   kafsck manifest copies/ --verify evidence.sha256`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("verify") && o.verify == "" {
+				return usagef("--verify needs the name of a list")
+			}
 			if o.out != "" && o.verify != "" {
 				return usagef("--out and --verify are two things; give one of them")
 			}

@@ -142,7 +142,7 @@ func runSalvage(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 	if gaps, _ := plan.Salvaged.Gaps(); gaps > 0 || plan.Salvaged.Apart() {
 		a.fail(exitFindings)
 	}
-	if slices.ContainsFunc(plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Root < 0 }) {
+	if slices.ContainsFunc(plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Root < 0 || p.Revives }) {
 		a.fail(exitFindings)
 	}
 	plan.Paths, plan.Manifest = args, s.scope.Manifest

@@ -47,6 +47,10 @@ func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *in
 		c.Close()
 		return nil, err
 	}
+	if in.manifest == "" && cmd.Flags().Changed("manifest") {
+		c.Close()
+		return nil, usagef("--manifest needs the name of a list")
+	}
 	var err error
 	if s.scope.Manifest, err = a.cite(cmd.Context(), in.manifest, args); err != nil {
 		c.Close()

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -45,6 +46,9 @@ func (w *work) plan() error {
 	if err := w.facts(); err != nil {
 		return err
 	}
+	if start, known := lostStart(w.p, w.copy); known && w.t.only == nil {
+		w.start, w.t.facts[len(w.t.facts)-1].start = start, start
+	}
 	steps := []func() error{w.swaps, w.renames, w.mendLog, w.split, w.rewriteEpochs, w.indexes, w.snapshots, w.leftovers, w.partitionMeta, w.offsets, w.rescan}
 	if w.copy.State == replica.Stray {
 		steps = nil
@@ -80,14 +84,20 @@ func (w *work) facts() error {
 	return w.alone(f)
 }
 
+// epochCodes are the findings that a new leader-epoch-checkpoint answers.
+var epochCodes = []finding.Code{"epoch-file-malformed", "epoch-file-not-monotonic", "epoch-file-on-legacy-format", "epoch-range-missing", "epoch-start-wrong", "epoch-file-of-sibling", "epoch-batches-missing", "epoch-file-missing"}
+
 // rewriteEpochs regenerates leader-epoch-checkpoint, where a finding speaks of it and Kafka would
 // hold other epochs with the new file.
 func (w *work) rewriteEpochs() error {
-	list := w.of(w.dir, "epoch-file-malformed", "epoch-file-not-monotonic", "epoch-file-on-legacy-format", "epoch-range-missing", "epoch-start-wrong", "epoch-file-of-sibling", "epoch-batches-missing", "epoch-file-missing")
+	list := slices.DeleteFunc(w.of(w.dir, epochCodes...), func(x *found) bool { return x.answered })
 	if len(list) == 0 {
 		return nil
 	}
-	if a := w.editor("leader-epoch-checkpoint"); a != nil { // it follows from a change of the log
+	if a := w.editor("leader-epoch-checkpoint"); a != nil && (!a.Confirm || !w.epochs.Changed || !slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(w.log.LogEndOffset))) {
+		// It follows from a change of the log. Where that waits for a word and the file is the same without it,
+		// it is an action of its own as well.
+		a.Why += "; it also mends this: " + firstSummary(list)
 		for _, x := range list {
 			if x.answered = true; !slices.Contains(a.Findings, string(x.Code)) {
 				a.Findings = append(a.Findings, string(x.Code))

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -127,7 +128,7 @@ func (w *work) indexes() error {
 	}
 	if len(orphans) > 0 {
 		roomless := slices.DeleteFunc(slices.Clone(list), func(x *found) bool { return x.Code != "zero-capacity-index" })
-		w.add(w.t, w.dir, Action{Kind: RemoveFile, Does: "index files of an empty segment go: " + names(orphans), Why: w.indexWhy(roomless, faults, orphans) + "; a broker makes them at its next start (after a clean shutdown with a line at level ERROR that it could not find them, which means nothing)",
+		w.add(w.t, w.dir, Action{Kind: RemoveFile, Does: "index files of an empty segment go: " + names(orphans), Why: cmp.Or(w.indexWhy(roomless, faults, orphans), "they speak of batches that the .log does not have") + "; a broker makes them at its next start (after a clean shutdown with a line at level ERROR that it could not find them, which means nothing)",
 			Undo: "the files are in lost+found", Edits: orphans}, roomless)
 	}
 	if e := w.orphans(); len(e) > 0 {

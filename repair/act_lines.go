@@ -107,7 +107,7 @@ func (b *builder) checkpoints(t *target) {
 	}{
 		{"recovery-point-file-malformed", recoveryPoints, t.dir.RecoveryPoints, "a partition without a line that can be believed begins its recovery at its last segment"},
 		{"watermark-file-malformed", watermarks, t.dir.HighWatermarks, "a partition without a line that can be believed has none: its high watermark comes back from its leader, or its replicas"},
-		{"log-start-file-malformed", logStarts, t.dir.LogStarts, "a partition without a line that can be believed starts where its batches and its epoch file say"},
+		{"log-start-file-malformed", logStarts, t.dir.LogStarts, "a partition without a line that can be believed starts where its epoch file and another replica say; else with its first segment, and what was deleted in that is served again"},
 		{"cleaner-file-malformed", cleanerOffsets, t.dir.CleanerOffsets, "a partition without a line is cleaned from its start"},
 	} {
 		list := b.at(t, c.code)

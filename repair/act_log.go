@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/epoch"
 	"kafsck/finding"
-	"kafsck/incident"
 	"kafsck/replica"
 )
 
@@ -18,51 +18,6 @@ var (
 		"duplicate-offsets", "segment-overlap", "batch-below-segment", "segment-gap", "offset-gap", "leader-batch-bad-followers-stuck", "cleaner-stuck-before", "index-orphan",
 		"txn-data-without-marker", "inner-record-invalid"}
 )
-
-// maxHoles bounds the places of one log that a plan mends: more are for salvage.
-const maxHoles = 4096
-
-// maxDoubles bounds the batches of a hole that are weighed one by one, each by a pass over the log.
-const maxDoubles = 64
-
-// hole is a place between two batches that stay, where bytes go or offsets are missing.
-//
-//	| batch 180–189 | damaged 190–199 | batch 200–209 |
-//	  prev            bytes of a hole   next             offsets [190, 200)
-type hole struct {
-	prev, next *replica.Block // nil: the log begins, or ends, here
-	from, to   int64          // offsets between them; to is what the bytes claim where there is no next
-	junk       bool           // at the end of the log: bytes that are no batch, no zeros and no broken-off batch
-	lost       bool           // the bytes may have been records: not zeros, not a torn end
-	records    int64          // claimed by headers, -1 unknown
-	blocks     int            // damaged ones
-	gap        bool           // no bytes: offsets are missing
-	marker     bool           // no bytes: the marker of an aborted transaction, at from, is missing
-	unproven   bool           // batches stand in it that may be what a destroyed one held
-	soft       bool           // the block stays if nobody has a better one
-	epoch      int32          // of a soft one: the highest that its headers claim
-	sum        uint32         // of a soft one: of the CRCs of its batches
-	tooNew     bool           // it was soft, and goes: see unfollowable
-	intact     bool           // some batch in it passes its CRC
-	doubles    []replica.Block
-	more       int             // doubles beyond those
-	unread     []replica.Block // whole by their CRC, with records that cannot be read
-	bytes      int64
-	seg, pos   int64 // where it begins
-
-	source  *incident.Copy // who has it; nil nobody
-	taken   []replica.Block
-	sources []*incident.Copy // of each of taken, where that is not source
-	batches int              // in taken
-}
-
-// stretch is a run of bytes of a segment's .log that stays, or blocks of a sibling.
-type stretch struct {
-	position int64 // in the order of the file
-	from     int64 // where its bytes lie: the same, unless batches change places
-	length   int64
-	soft     *hole // it goes where somebody has a better one
-}
 
 // surgery is what becomes of the .log files of one directory.
 type surgery struct {
@@ -79,6 +34,9 @@ type surgery struct {
 	cutTo    int64
 	cutRecs  int64
 	many     bool
+	gapsLeft bool                 // there are more gaps than holes has
+	values   []replica.Span       // see lostValues
+	runs     epoch.Lineage        // of the batches that stay
 	orphaned []int64              // base offsets of indexes without a .log, ascending
 	moved    map[batchPlace]int64 // see untangle
 	turned   []replica.Block      // batches that change places, in pairs
@@ -109,13 +67,14 @@ func (w *work) mendLog() error {
 		}
 		cut, why = asked, askedWhy
 	}
-	if len(list) == 0 && w.compacted() { // there it may be all that shows of a batch that is gone
-		list = w.of(w.dir, "index-points-nowhere")
+	if len(list) == 0 { // an index may be all that shows of batches that are gone
+		list = w.of(w.dir, "index-points-nowhere", "index-wrong-offset")
 	}
-	if len(list) == 0 && cut == nil || len(w.log.Segments) == 0 || w.log.Swapped || w.swapping() {
+	values := w.lostValues()
+	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.log.Swapped || w.swapping() {
 		return nil
 	}
-	s := &surgery{work: w, cut: math.MaxInt64, cutFrom: -1}
+	s := &surgery{work: w, cut: math.MaxInt64, cutFrom: -1, values: values}
 	if cut != nil {
 		s.cut = cut.From
 	}
@@ -198,7 +157,7 @@ func (s *surgery) block(b *replica.Block) {
 	case b.Flaws&replica.SuspectEpoch == 0 && open != nil:
 		next := *b
 		open.next, open = &next, nil
-	case b.Flaws&replica.SuspectEpoch != 0 && open != nil && b.Segment == int(open.seg):
+	case b.Flaws&replica.SuspectEpoch != 0 && open != nil:
 		open.to = b.Next()
 	case b.Flaws&replica.SuspectEpoch != 0:
 		// It stays unless somebody has it with the right epoch.
@@ -228,6 +187,9 @@ func (s *surgery) stay(b *replica.Block, soft *hole) {
 	}
 	s.keep[b.Segment] = list
 	s.at[b.Segment] = b.Position + b.Length
+	if soft == nil {
+		s.runs = s.runs.Add(b.Epoch, b.Base, b.Next())
+	}
 	last := *b
 	s.last = &last
 }
@@ -254,6 +216,9 @@ func (s *surgery) flawed(b *replica.Block) {
 	}
 	h.lost = true
 	h.blocks++
+	if b.Flaws == replica.BadCRC && len(h.wrecks) < maxHoles {
+		h.wrecks, h.wrecked, h.sum = append(h.wrecks, b.Base), h.wrecked+b.Length, h.sum+b.CRC
+	}
 	h.intact = h.intact || b.Astray() || b.Flaws&(replica.BadCRC|replica.Unreadable) == 0
 	if b.Records < 0 || b.Flaws&replica.Unreadable != 0 {
 		h.records = -1
@@ -310,6 +275,9 @@ func (s *surgery) close(seg int, next *replica.Block) {
 	if h == nil && next != nil && s.last != nil && s.lacks(s.last.Next(), next.Base) {
 		h = &hole{prev: s.last, seg: int64(s.last.Segment), pos: s.last.Position + s.last.Length, from: s.last.Next(), gap: true, records: -1}
 	}
+	if h == nil && next != nil && s.last == nil && next.Base > s.log.LogStartOffset && s.lacks(s.after(), next.Base) {
+		h = &hole{from: s.after(), gap: true, records: -1}
+	}
 	if h == nil {
 		s.missingMarkers(next)
 		return
@@ -321,21 +289,12 @@ func (s *surgery) close(seg int, next *replica.Block) {
 	if next != nil {
 		x := *next
 		h.next, h.to = &x, max(x.Base, h.from)
+		if !h.lost && h.bytes > 0 && len(h.doubles) == 0 && h.from < h.to && !s.preallocated(h) { // zeros, where records may have been
+			h.lost, h.records = true, -1
+		}
 	}
 	s.note(h)
 }
-
-// lacks reports whether the offsets [from, to) between two batches should be there. In a compacted log only
-// indexes say so, of a segment that is gone or with an entry there: to fill its other holes from a replica
-// that was cleaned less would bring deleted keys back.
-func (s *surgery) lacks(from, to int64) bool {
-	return from < to && (!s.compacted() || len(s.orphansIn(from, to)) > 0 || slices.ContainsFunc(s.log.Anomalies.Kept, func(a replica.Anomaly) bool {
-		return a.Kind == replica.IndexPointsNowhere && a.From >= from && a.From < to
-	}))
-}
-
-// compacted reports whether holes are normal in this log.
-func (w *work) compacted() bool { return w.log.Sparse || w.p.Ruling.Policy == "compact" }
 
 // orphansIn are the base offsets in [from, to) of segments that have an index and no .log.
 func (s *surgery) orphansIn(from, to int64) []int64 {
@@ -377,6 +336,10 @@ func (s *surgery) missingMarkers(next *replica.Block) {
 }
 
 func (s *surgery) note(h *hole) {
+	if h.gap && len(s.holes) >= maxHoles/2 { // they hold up nothing else
+		s.gapsLeft = true
+		return
+	}
 	if s.many = len(s.holes) >= maxHoles; !s.many {
 		s.holes = append(s.holes, h)
 	}

@@ -44,10 +44,13 @@ func (s *surgery) act(list []*found, cut *truncation, why string) error {
 	if err := a.end(); err != nil {
 		return err
 	}
+	s.spans(a.Loses)
 	if err := a.explain(list); err != nil {
 		return err
 	}
-	s.spans(a.Loses)
+	if err := a.cleanedOtherwise(); err != nil {
+		return err
+	}
 	s.derive(&a.Action, results, a.changed)
 	for _, r := range results { // where the first segments go, the log begins behind them
 		if !r.drop {
@@ -61,6 +64,7 @@ func (s *surgery) act(list []*found, cut *truncation, why string) error {
 			answers = append(answers, x)
 		}
 	}
+	answers = append(answers, s.valuesBack()...)
 	if cut != nil && s.cutFrom >= 0 {
 		answers = append(answers, cut.answers...)
 	}
@@ -87,6 +91,11 @@ func (s *surgery) spans(loses []PlanLoss) {
 	for _, l := range loses {
 		s.lacking = append(s.lacking, replica.Span{From: l.From, To: l.To})
 	}
+}
+
+// isRestored reports whether some offsets are whole again.
+func (s *surgery) isRestored(v replica.Span) bool {
+	return slices.ContainsFunc(s.restored, func(r replica.Span) bool { return r.From <= v.From && v.To <= r.To })
 }
 
 // at notes that the log is another from an offset on.
@@ -248,12 +257,14 @@ func (a *logAction) explain(list []*found) error {
 		a.does = append(a.does[:3], fmt.Sprintf("%d more places", len(a.does)-3))
 	}
 	a.Does = strings.Join(a.does, "; ") + "; indexes and checkpoints follow"
-	if a.Why == "" && len(list) > 0 {
-		a.Why = firstSummary(list)
+	if a.Why == "" {
+		a.Why = a.s.reason(list)
 	}
 	switch {
 	case a.epochs:
 		a.Why += "; a follower may never get past a batch whose epoch is too high, a recovery obeys it, and a header is never patched. Its records can be read: save them first with kafsck export"
+	case a.Kind == TakeRange && a.s.compacted() && !a.read:
+		a.Why += "; the two replicas are one line up to there, and its batches pass their CRC"
 	case a.Kind == TakeRange:
 		a.Why += "; the batches on both sides are the same there, and its batches pass their CRC"
 		if a.read {
@@ -297,19 +308,23 @@ func (s *surgery) answers(x *found) bool {
 	case "epoch-out-of-line":
 		return !slices.ContainsFunc(s.holes, func(h *hole) bool { return h.soft && len(h.taken) == 0 })
 	case "segment-gap", "offset-gap":
-		return !slices.ContainsFunc(s.holes, func(h *hole) bool { return !h.soft && h.next != nil && h.from < h.to && len(h.taken) == 0 })
+		return !s.gapsLeft && !slices.ContainsFunc(s.holes, func(h *hole) bool { return !h.soft && h.next != nil && h.from < h.to && len(h.taken) == 0 })
 	case "index-orphan":
 		return !slices.ContainsFunc(s.orphaned, func(base int64) bool { return !s.mended[base] })
+	case "index-points-nowhere", "index-wrong-offset": // the action on indexes has these
+		return false
 	case "inner-record-invalid":
 		return s.unread != nil
 	case "txn-data-without-marker":
-		found := 0
-		for _, h := range s.holes {
-			if h.marker && len(h.taken) > 0 {
-				found++
-			}
-		}
-		return found > 0 && found == len(s.markers)
+		return len(s.markers) > 0 && !slices.ContainsFunc(s.markers, func(m int64) bool { return !s.isRestored(replica.Span{From: m, To: m + 1}) })
 	}
 	return true
+}
+
+// reason is the worst finding that the changes deal with, else the worst that led to them.
+func (s *surgery) reason(list []*found) string {
+	if dealt := slices.DeleteFunc(slices.Clone(list), func(x *found) bool { return !s.answers(x) }); len(dealt) > 0 {
+		list = dealt
+	}
+	return because(list, "the latest values of some keys are in another replica and not in this one")
 }

@@ -115,14 +115,18 @@ func (s *surgery) home(h *hole, i int) (seg int, base int64) {
 	if h.prev != nil {
 		seg = h.prev.Segment
 	}
-	for seg < h.next.Segment && s.log.Segments[seg+1].BaseOffset <= b.Base {
+	last := len(s.log.Segments) - 1
+	if h.next != nil {
+		last = h.next.Segment
+	}
+	for seg < last && s.log.Segments[seg+1].BaseOffset <= b.Base {
 		seg++
 	}
 	own := s.log.Segments[seg].BaseOffset
 	if b.Base < own { // the first batch of the sibling reaches below this log
 		return seg, b.Base
 	}
-	if seg == h.next.Segment {
+	if seg == last || h.soft {
 		return seg, -1
 	}
 	from := h.from

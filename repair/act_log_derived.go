@@ -66,12 +66,19 @@ func (s *surgery) derive(a *Action, results []result, changed int64) {
 				break
 			}
 		}
-		if b.Base < end && b.Epoch > lineage.EpochFor(b.Base) {
-			lineage = insertEpoch(lineage, b.Epoch, b.Base)
+		if from := max(b.Base, s.start); from < min(b.Next(), end) && b.Epoch > lineage.EpochFor(from) {
+			lineage = insertEpoch(lineage, b.Epoch, from)
+		}
+	}
+	fits := len(placed) > 0 && s.fileFits(placed)
+	if fits {
+		lineage = s.epochs.Old.Loaded.TruncateFromEnd(end)
+		for _, x := range s.of(s.dir, epochCodes...) {
+			x.answered = true // it was the log that was wrong
 		}
 	}
 	s.lineage = lineage
-	if s.epochs.Changed || !slices.Equal(s.epochs.Old.Loaded.TruncateFromEnd(end), lineage.TruncateFromEnd(end)) ||
+	if s.epochs.Changed && !fits || !slices.Equal(s.epochs.Old.Loaded.TruncateFromEnd(end), lineage.TruncateFromEnd(end)) ||
 		slices.ContainsFunc(s.epochs.Old.Written, func(e epoch.Entry) bool { return e.StartOffset > end }) {
 		text := string(checkpoint.FormatEpochs(lineage))
 		a.Edits = append(a.Edits, Edit{Op: Write, File: file(s.dir, "leader-epoch-checkpoint"), Text: &text})
@@ -80,12 +87,13 @@ func (s *surgery) derive(a *Action, results []result, changed int64) {
 		a.Why += "; the lines of this partition in its log directory's checkpoints, and the marker .kafka_cleanshutdown, are not in the result: plan on the whole log directory before a broker uses it"
 		return
 	}
+	s.cleanAgain(a, firstChanged)
 	s.lower(a, firstChanged, end, lastBase)
 }
 
 // insertEpoch puts an entry in its place, instead of a later start of its epoch, if epochs and starts go on growing.
 func insertEpoch(c epoch.Cache, e int32, start int64) epoch.Cache {
-	out := slices.DeleteFunc(slices.Clone(c), func(x epoch.Entry) bool { return x.Epoch == e })
+	out := slices.DeleteFunc(slices.Clone(c), func(x epoch.Entry) bool { return x.Epoch == e || x.Epoch < e && x.StartOffset == start })
 	at := slices.IndexFunc(out, func(x epoch.Entry) bool { return x.Epoch > e })
 	if at < 0 {
 		at = len(out)
@@ -250,7 +258,7 @@ func (w *work) lower(a *Action, changed, end, lastBase int64) {
 		{logStarts, d.LogStarts, end},
 		{cleanerOffsets, d.CleanerOffsets, lastBase},
 	} {
-		if l.file == nil || l.file.Malformed != nil || w.dir.State != logdir.Live {
+		if l.file == nil || l.file.Malformed != nil || w.dir.State != logdir.Live || l.name == cleanerOffsets && w.t.lines[lineKey(l.name, w.dir.Topic, w.dir.Partition)] {
 			continue
 		}
 		if v, ok := l.file.Line(w.dir); ok && v > l.most && (l.name != cleanerOffsets || v > end) {

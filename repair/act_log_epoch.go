@@ -2,6 +2,9 @@ package repair
 
 import (
 	"slices"
+
+	"kafsck/epoch"
+	"kafsck/replica"
 )
 
 // unfollowable takes batches out of what stays whose leader epoch is wrong and above all of the log, where
@@ -13,7 +16,9 @@ func (s *surgery) unfollowable() {
 		if !h.soft || len(h.taken) > 0 || h.epoch <= s.lineage.Latest() {
 			continue
 		}
-		s.keep[h.seg] = slices.DeleteFunc(s.keep[h.seg], func(x stretch) bool { return x.soft == h })
+		for i := int(h.seg); i < len(s.keep) && s.log.Segments[i].BaseOffset < h.to; i++ {
+			s.keep[i] = slices.DeleteFunc(s.keep[i], func(x stretch) bool { return x.soft == h })
+		}
 		h.soft, h.lost, h.tooNew = false, true, true
 		if s.last != nil && s.last.Next() == h.to {
 			s.last = h.prev
@@ -33,4 +38,36 @@ func (a *logAction) tooNew(h *hole) error {
 	a.Loses = append(a.Loses, parts...)
 	a.say("what claims leader epoch %d, at %s, goes to lost+found", h.epoch, offsetsOf(h.from, h.to))
 	return err
+}
+
+// askEpoch looks for another replica that has the very batches of a soft hole under an epoch that fits.
+func (s *surgery) askEpoch(h *hole) error {
+	for _, o := range s.others() {
+		x, err := s.within(h, o)
+		if err != nil {
+			return err
+		}
+		if x.batches > 0 && x.sum == h.sum {
+			h.source, h.taken, h.batches, h.same = o, x.blocks, x.batches, true
+			break
+		}
+	}
+	return nil
+}
+
+// fileFits reports whether the epoch file, as it lies there, has the right epoch for every batch of the
+// result from the log start on. Then it knows better than what was rebuilt from the damaged log.
+func (s *surgery) fileFits(placed []replica.Block) bool {
+	f := s.dir.Epochs
+	if f == nil || f.Malformed != nil || len(f.Entries) == 0 || !slices.Equal(epoch.Load(f.Entries), f.Entries) {
+		return false
+	}
+	runs := slices.Clone(s.runs)
+	for _, b := range placed {
+		runs = append(runs, epoch.Range{Epoch: b.Epoch, From: b.Base, To: b.Next()})
+	}
+	old := epoch.Cache(f.Entries)
+	return !slices.ContainsFunc(runs, func(r epoch.Range) bool {
+		return r.To > s.start && (old.EpochFor(max(r.From, s.start)) != r.Epoch || old.EpochFor(r.To-1) != r.Epoch)
+	})
 }

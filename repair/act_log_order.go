@@ -41,16 +41,18 @@ func (s *surgery) untangle(first, second *replica.Block) error {
 	if second.Base < s.after() || first.Base <= s.after() || first.Legacy || second.Legacy {
 		return nil
 	}
-	firstSays, err := s.witness(first)
+	firstSays, err := s.witness(first, first.Next())
 	if err != nil {
 		return err
 	}
-	secondSays, err := s.witness(second)
+	secondSays, err := s.witness(second, first.Next())
 	if err != nil {
 		return err
 	}
 	fills := second.Base == s.after() && second.Next() == first.Base
 	switch {
+	case firstSays == otherOffset && secondSays == otherOffset:
+		first.Flaws, second.Flaws = replica.SuspectBase, replica.SuspectBase
 	case second.Next() <= first.Base && (fills || firstSays == sameOffset && secondSays == sameOffset):
 		at := first.Position
 		*first, *second = *second, *first
@@ -58,7 +60,7 @@ func (s *surgery) untangle(first, second *replica.Block) error {
 		s.moved[batchPlace{first.Segment, at + first.Length}] = at
 		first.Position, second.Position = at, at+first.Length
 		first.Flaws &^= replica.Misplaced
-		if s.last == nil || s.last.Epoch <= first.WrittenEpoch && first.WrittenEpoch <= second.WrittenEpoch {
+		if (s.last == nil || s.last.Epoch <= first.WrittenEpoch) && first.WrittenEpoch <= second.WrittenEpoch && second.WrittenEpoch <= s.log.LatestEpoch() {
 			for _, b := range []*replica.Block{first, second} { // only their order had put the epochs in doubt
 				b.Flaws, b.Epoch = b.Flaws&^replica.SuspectEpoch, b.WrittenEpoch
 			}
@@ -81,20 +83,21 @@ const (
 	sameOffset
 )
 
-// witness looks in other replicas for a batch of this log, from the last one that stays up to where it
-// claims to be.
-func (s *surgery) witness(b *replica.Block) (testimony, error) {
+// witness looks in other replicas for a batch of this log, from the last one that stays up to an offset.
+func (s *surgery) witness(b *replica.Block, to int64) (testimony, error) {
 	says := noOffset
 	for _, o := range s.others() {
-		for x, err := range o.Log.Blocks(s.after(), b.Next()) {
+		for x, err := range o.Log.Blocks(s.after(), max(to, b.Next())) {
 			switch {
 			case err != nil:
 				return noOffset, err
 			case x.Flaws != 0:
-			case x.Base == b.Base && x.Last == b.Last: // a cleaner changes the CRC, and keeps these
+			case x.CRC == b.CRC && x.Length == b.Length && x.Base == b.Base:
 				return sameOffset, nil
 			case x.CRC == b.CRC && x.Length == b.Length:
 				says = otherOffset
+			case x.Base == b.Base && x.Last == b.Last && says == noOffset: // a cleaner changes the CRC, and keeps these
+				says = sameOffset
 			}
 		}
 	}

@@ -14,8 +14,13 @@ import (
 // between them whole batches whose epochs lie between theirs. The end of a log is not asked for: its
 // leader sends it.
 func (s *surgery) ask(h *hole) error {
-	if h.next == nil || h.from >= h.to {
+	switch {
+	case h.soft:
+		return s.askEpoch(h)
+	case h.next == nil || h.from >= h.to || !h.lost && s.preallocated(h):
 		return nil
+	case s.compacted() && !h.marker && !h.unproven && !h.next.Legacy && len(h.unread) == 0:
+		return s.askCleaned(h)
 	}
 	for _, o := range s.others() {
 		find := s.between
@@ -80,26 +85,16 @@ func (s *surgery) between(h *hole, o *incident.Copy) ([]replica.Block, error) {
 	if h.prev != nil {
 		epoch, at = h.prev.Epoch, h.prev.Next()
 	}
-	var sum uint32
 	ok, err := h.enclosed(o, func(b *replica.Block) bool {
-		if h.soft && !dense && (b.Base < h.from || b.Base >= h.to) {
-			return true // the cleaner took it here
-		}
-		sum += b.CRC
 		if !fit.takes(b) || b.Epoch < epoch || b.Epoch > h.next.Epoch || b.Base < at || dense && len(taken) > 0 && b.Base != at || b.Legacy != h.next.Legacy || len(taken) > maxHoles {
 			return false
 		}
-		if k := len(taken) - 1; k >= 0 && b.Epoch == epoch && follows(&taken[k], b) && !s.begins(taken[k].Base, b.Base) {
-			taken[k].Length += b.Length
-			taken[k].Last = b.Last
-		} else {
-			taken = append(taken, *b)
-		}
+		taken = s.joined(taken, b)
 		h.batches++
 		epoch, at = b.Epoch, b.Next()
 		return true
 	})
-	if !ok || len(taken) == 0 || !fit.all() || h.soft && sum != h.sum || dense && (at != h.next.Base || h.prev != nil && taken[0].Base != h.prev.Next()) {
+	if !ok || len(taken) == 0 || !fit.all() || dense && (at != h.next.Base || h.prev != nil && taken[0].Base != h.prev.Next()) {
 		return nil, err
 	}
 	return taken, nil
@@ -121,6 +116,18 @@ func (s *surgery) markerOf(h *hole, o *incident.Copy) ([]replica.Block, error) {
 	}
 	h.batches = len(marker)
 	return marker, nil
+}
+
+// joined adds a sibling's block to those that are taken: to the last one, where that lies right before it, has
+// its epoch and goes to the same segment.
+func (s *surgery) joined(taken []replica.Block, b *replica.Block) []replica.Block {
+	k := len(taken) - 1
+	if k < 0 || b.Epoch != taken[k].Epoch || !follows(&taken[k], b) || s.begins(taken[k].Base, b.Base) {
+		return append(taken, *b)
+	}
+	taken[k].Length += b.Length
+	taken[k].Last = b.Last
+	return taken
 }
 
 // follows reports whether a block stands right behind another one.

@@ -63,6 +63,8 @@ type SalvagedPartition struct {
 	Unproven     *Apart        `json:"unproven"`
 	Contradicted *Contradicted `json:"contradicted"`
 	Gaps         []Gap         `json:"gaps"`
+	// Revives: deleted keys come back with batches of a copy that was cleaned less; a note tells.
+	Revives bool `json:"revives"`
 	// Cleaned counts the holes between batches that compaction explains; no record is missed there.
 	Cleaned int `json:"cleaned"`
 	// HighWatermark is the line that the result has, nil none; HighWatermarkWhy says where it is from.
@@ -265,15 +267,21 @@ type newRoot struct {
 	unclean bool // the marker of a clean shutdown would be a lie
 }
 
+// isReplica reports whether the broker of a log directory has a replica of a partition, as far as the
+// metadata tell: any other renames the directory to -stray.
+func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
+	return d == nil || len(p.Changes) == 0 || slices.Contains(p.Changes[len(p.Changes)-1].Replicas, d.Meta.NodeID)
+}
+
 // root finds a log directory for a partition directory of this name: partitions of other clusters,
-// and of other topics of the same name, get one of their own.
+// of other topics of the same name, and those of which its broker is no replica, get one of their own.
 func (s *salvage) root(p *incident.Partition, line *source) *newRoot {
 	var bare bool
 	d := line.log.Partition.LogDir
 	meta := s.metaOf(p, line)
 	bare = meta == nil
 	for _, r := range s.new {
-		if r.cluster == p.Cluster && !r.dirs[p.Name] && r.root.Partition == bare {
+		if r.cluster == p.Cluster && !r.dirs[p.Name] && r.root.Partition == bare && (isReplica(p, r.meta) || !isReplica(p, meta)) {
 			return r
 		}
 	}

@@ -108,8 +108,9 @@ type comparing struct {
 	ever      bool
 	parted    bool // other batches at the same offsets since then
 	lo        int32
-	before    replica.Block // the line's batch before
-	beforeOf  *source       // whose it is, nil none
+	open      map[int64]bool // see follow
+	before    replica.Block  // the line's batch before
+	beforeOf  *source        // whose it is, nil none
 }
 
 // compare holds a copy against the line: what it has the same, what it has otherwise, and what the
@@ -129,7 +130,7 @@ type comparing struct {
 // batches (misfits); or where a damaged header of the chosen copy names the batch (twin).
 func (w *salvaging) compare(x *source) ([]lineRun, error) {
 	x.same, x.zones, x.waiting = nil, nil, false
-	c := &comparing{w: w, x: x, lo: -1, ever: x.ever}
+	c := &comparing{w: w, x: x, lo: -1, ever: x.ever, open: map[int64]bool{}}
 	l := w.walkLine()
 	defer l.stop()
 	for at, err := range x.taking() {
@@ -142,6 +143,7 @@ func (w *salvaging) compare(x *source) ([]lineRun, error) {
 		b := &at.Block
 		for l.ok && (at.ok || at.within) && l.block.Next() <= b.Base {
 			c.lo, c.before, c.beforeOf = l.block.Epoch, l.block, w.line[l.at].src
+			c.follow(&l.block)
 			l.advance()
 		}
 		meets := l.ok && l.block.Base < b.Next()
@@ -277,10 +279,11 @@ func (c *comparing) offer(l *lineCursor, b *replica.Block) {
 	case b.Next() <= w.head:
 		c.x.zone(b, zoneDeleted)
 		return
-	case w.compacted && !w.lacks(b):
+	case w.compacted && !w.lacks(b) && !(b.Control() && c.open[b.ProducerID]):
 		c.x.zone(b, zoneCleaned)
 		return
 	}
+	c.follow(b)
 	o := offer{lo: c.lo, hi: math.MaxInt32, head: c.lo < 0 && (len(w.line) == 0 || b.Base < w.line[0].from), tail: !l.ok, hole: c.hole(l)}
 	if l.ok {
 		o.hi = l.block.Epoch

@@ -76,6 +76,7 @@ type source struct {
 	// with holes, and that something else bears out; or that other copies have at other offsets, which
 	// then are right, or may be.
 	vouched, moved, contested map[[2]int64]bool
+	astray                    map[[2]int64]bool // see replica.Block.Astray
 	// By segment and position: how many offsets the records take of a batch that claims more, which others have.
 	wide map[[2]int64]int64
 	// The first and the last offset in compressed messages of format 0 or 1, where the header or
@@ -164,7 +165,7 @@ func (w *salvaging) gather() bool {
 			continue
 		}
 		told := SalvagedOf{Broker: c.Broker.Name, State: string(c.State), Dir: c.Dir}
-		x := &source{copy: c, log: c.Log, told: len(w.told.Copies), first: math.MaxInt64, next: math.MinInt64}
+		x := &source{copy: c, log: c.Log, told: len(w.told.Copies), first: math.MaxInt64, next: math.MinInt64, astray: map[[2]int64]bool{}}
 		switch {
 		case c.Err != nil:
 			told.Error = c.Err.Error()
@@ -236,6 +237,9 @@ func (w *salvaging) run() error {
 		return err
 	}
 	w.gaps()
+	if err := w.revivals(); err != nil {
+		return err
+	}
 	if err := w.transactions(); err != nil {
 		return err
 	}
@@ -290,12 +294,17 @@ func (w *salvaging) begin() error {
 	if x.log.LogStartSource != "segment" && x.rank < 2 {
 		w.head = x.log.LogStartOffset
 	}
+	if start, known := lostStart(w.p, x.copy); known {
+		w.head = start
+	}
 	at, damaged := int64(math.MinInt64), false
 	if len(x.log.Segments) > 0 {
 		at = x.log.Segments[0].BaseOffset
 	}
 	ends := make([]int64, len(x.log.Segments)) // how far each segment is covered
 	var prev *replica.Block
+	var named []zone // damaged batches since prev whose headers tell their offsets
+	var namedBytes int64
 	for b, err := range x.taking() {
 		if err == nil {
 			err = w.ctx.Err()
@@ -306,6 +315,9 @@ func (w *salvaging) begin() error {
 		if !b.ok {
 			why := w.misfit(x, b)
 			damaged = damaged || why != zoneDouble || b.Next() > at
+			if b.Flaws == replica.BadCRC && !b.Legacy && len(named) < maxWrecks {
+				named, namedBytes = append(named, zone{from: b.Base, to: b.Next(), why: zoneDamaged}), namedBytes+b.Length
+			}
 			if len(w.wrecks) < maxWrecks && (b.Flaws == replica.BadCRC || b.placed) {
 				wreck := b.Block
 				if b.placed {
@@ -315,12 +327,15 @@ func (w *salvaging) begin() error {
 			}
 			continue
 		}
-		if prev != nil && (b.Segment != prev.Segment && ends[prev.Segment] < x.log.Segments[prev.Segment].Log.Size || b.Segment == prev.Segment && ends[b.Segment] < b.Position) {
-			damaged = true
-		}
-		if b.Base > at && damaged {
+		between := x.bytesBetween(prev, &b.Block)
+		switch {
+		case b.Base <= at:
+		case between > 0 && between == namedBytes: // the holes beside these are the cleaner's
+			w.holes = append(w.holes, named...)
+		case damaged || between > 0:
 			w.holes = append(w.holes, zone{from: at, to: b.Base, why: zoneDamaged})
 		}
+		named, namedBytes = named[:0], 0
 		ends[b.Segment] = b.Position + b.Length
 		at, damaged = b.Next(), false
 		w.push(x, &b.Block)
@@ -389,7 +404,13 @@ func (w *salvaging) limits() {
 }
 
 // push adds a batch to the end of the line.
-func (w *salvaging) push(x *source, b *replica.Block) { w.line = appendRun(w.line, x, b, w.compacted) }
+func (w *salvaging) push(x *source, b *replica.Block) {
+	// Nothing can be put into a run, so one reaches over holes only where no other copy could fill them.
+	w.line = appendRun(w.line, x, b, w.compacted && (len(w.sources) == 1 || len(w.line) >= maxLineRuns))
+}
+
+// maxLineRuns is how many runs a line has before they reach over the holes of a compacted log in any case.
+const maxLineRuns = 300_000
 
 // appendRun adds a batch to the last run, or begins one. Where the log was compacted a run may have
 // holes between its offsets, as long as its bytes have none.

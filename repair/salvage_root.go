@@ -21,6 +21,8 @@ type newLog struct {
 	// Snapshots: some batch has a producer id, so that producer snapshots are built as a broker builds
 	// them, one behind each segment.
 	Snapshots bool
+	// Compacted: the cleaner gets a line at the log start, as batches may be of copies that were cleaned less.
+	Compacted bool
 }
 
 // newSegment is a .log of a new root.
@@ -77,6 +79,9 @@ func (l *newLog) edits(bare bool) []Edit {
 	set(recoveryPoints, l.End)
 	if l.HighWatermark != nil {
 		set(watermarks, *l.HighWatermark)
+	}
+	if l.Compacted {
+		set(cleanerOffsets, l.Start)
 	}
 	if l.Line != nil {
 		set(logStarts, *l.Line)

@@ -16,6 +16,7 @@ func (x *source) blocks(from int64) iter.Seq2[replica.Block, error] {
 	return func(yield func(replica.Block, error) bool) {
 		for b, err := range x.log.Blocks(from, math.MaxInt64) {
 			if b.Astray() {
+				x.astray[[2]int64{int64(b.Segment), b.Position}] = true
 				b.Flaws, b.Epoch = b.Flaws&^(replica.Unreadable|replica.SuspectBase), b.WrittenEpoch
 				b.Base, b.Last = b.WrittenBase, b.WrittenBase+min(b.WrittenSpan()-1, math.MaxInt64-1-b.WrittenBase)
 			}
@@ -108,7 +109,7 @@ func (x *source) count(b *replica.Block) {
 // or it lies further from the segment's first offset than an index can tell; or witness has found it so.
 func (x *source) displaced(b *replica.Block, at int64) bool {
 	base := x.log.Segments[b.Segment].BaseOffset
-	if x.moved[[2]int64{int64(b.Segment), b.Position}] {
+	if at := [2]int64{int64(b.Segment), b.Position}; x.moved[at] || x.astray[at] {
 		return true
 	}
 	return b.Flaws&(flawed&^replica.Misplaced) == 0 && (b.Position > 0 && b.Base == base && at <= base || b.Base > base && b.Base-base > math.MaxInt32)

@@ -81,8 +81,8 @@ func (w *salvaging) lay() error {
 		base, roll := b.Base, len(o.segments) == 0
 		own := x.log.Segments[b.Segment].BaseOffset
 		if roll {
-			if own <= b.Base && x == w.ref {
-				base = own
+			if own <= b.Base && x == w.ref { // where its first segments hold no whole batch, the log begins with them all the same
+				base = min(own, ref.Segments[0].BaseOffset)
 			} else if own <= b.Base && (len(ref.Segments) == 0 || own <= ref.Segments[0].BaseOffset) {
 				base = own
 			} else if len(ref.Segments) > 0 && ref.Segments[0].BaseOffset <= b.Base {
@@ -210,7 +210,7 @@ func (w *salvaging) write() error {
 	}
 	r := w.root(w.p, w.ref)
 	r.dirs[w.p.Name] = true
-	n := newLog{Topic: w.p.Topic, Partition: w.p.Number, TopicID: w.p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.line, Snapshots: o.producers && !o.crowd}
+	n := newLog{Topic: w.p.Topic, Partition: w.p.Number, TopicID: w.p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.line, Compacted: w.compacted, Snapshots: o.producers && !o.crowd}
 	if o.crowd {
 		r.unclean = true
 		w.note("more than %d producers: no producer snapshot is written, and the broker reads the log once when it starts", maxProducers)
@@ -223,7 +223,7 @@ func (w *salvaging) write() error {
 		w.note("no copy here lies in a log directory whose meta.properties names node and cluster: the result is the partition directory alone; a broker that finds it in its log directory reads it once when it starts")
 	}
 	if o.soft > 0 {
-		w.note("%s a leader epoch in the header that its neighbours contradict, and no copy has it with another one: the records are whole, the header is as it was found", plural(int(o.soft), "batch has", "batches have"))
+		w.note("%s a leader epoch in the header that its neighbours contradict, and no copy has it with another one: the records are whole, the header is as it was found. If the epoch is too high, no follower gets past it: kafsck repair plan on the result offers to take it out", plural(int(o.soft), "batch has", "batches have"))
 	}
 	w.tellTail()
 	w.tellWide()
@@ -266,6 +266,9 @@ func (w *salvaging) startLine() {
 	v, ok := logStart(x.Partition)
 	if x.LogStartSource == "epoch-file" {
 		v, ok = x.LogStartOffset, true
+	}
+	if start, known := lostStart(w.p, w.ref.copy); known {
+		v, ok = start, true
 	}
 	if w.ref.rank > 1 {
 		ok = false

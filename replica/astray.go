@@ -27,16 +27,20 @@ func (l *Log) settleAstray(ctx context.Context) error {
 	if l.Ascending && !l.overreaches {
 		return nil
 	}
-	found := map[place]bool{}
+	found := map[place]int64{} // the offset below which each belongs, MaxInt64 unknown
+	runs := strayRuns{floor: l.Segments[0].BaseOffset, found: found}
 	floor := l.Segments[0].BaseOffset // behind the batches that were believed
 	var window []Block
 	judge := func() {
 		b := &window[0]
 		floor = max(floor, l.Segments[b.Segment].BaseOffset)
 		if len(found) < maxAstray && l.tooHigh(floor, b, window[1:]) {
-			found[place{b.Segment, b.Position}] = true
+			found[place{b.Segment, b.Position}] = math.MaxInt64
 		} else {
 			floor = max(floor, b.Next())
+			if !b.Legacy {
+				runs.see(b)
+			}
 		}
 		window = append(window[:0], window[1:]...)
 	}
@@ -97,7 +101,8 @@ func (l *Log) overflows(b *Block) bool {
 
 // strays reports whether a block was found astray.
 func (l *Log) strays(b *Block) bool {
-	return len(l.astray) > 0 && l.astray[place{b.Segment, b.Position}]
+	_, found := l.astray[place{b.Segment, b.Position}]
+	return found
 }
 
 // Astray reports whether the block is a batch with a right CRC and a wrong base offset, of which nothing

@@ -74,8 +74,8 @@ type Log struct {
 	dense        bool
 	segmentTimes []int64 // largest timestamp of each segment, ms, -1 none
 	doubts       []Doubt
-	overreaches  bool // some batch has offsets of the next segment, or beyond the reach of its index
-	astray       map[place]bool
+	overreaches  bool            // some batch has offsets of the next segment, or beyond the reach of its index
+	astray       map[place]int64 // see settleAstray
 }
 
 // SegmentTime is the largest timestamp of a segment in ms, -1 none or not known.

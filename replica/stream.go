@@ -238,7 +238,7 @@ func (s *stream) settle(next *Block) {
 	}
 	if s.log.strays(p) {
 		p.Flaws |= SuspectBase | Unreadable
-		p.Base, p.Last, p.Epoch = s.prevNext, addOffset(s.prevNext, span-1), -1
+		p.Base, p.Last, p.Epoch = s.prevNext, min(addOffset(s.prevNext, span), s.log.astray[place{p.Segment, p.Position}])-1, -1
 		if adjacent && next.Flaws == 0 && !s.log.strays(next) && next.WrittenBase > p.Base {
 			p.Last = next.WrittenBase - 1
 		}

@@ -61,7 +61,7 @@ func (t *Applied) Print(w io.Writer) error {
 	for _, note := range d.Notes {
 		out = append(out, labelled(2, "note", Escape(note))...)
 	}
-	if !d.Complete() && len(d.Plan.Left) > 0 {
+	if len(d.Plan.Left) > 0 {
 		out = append(append(out, "", "What no action of the plan mends:"), leftLines(d.Plan)...)
 	}
 	out = append(append(out, ""), t.next()...)

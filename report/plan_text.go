@@ -152,6 +152,9 @@ func (t *RepairPlan) verdict() []string {
 			head += ", all held by other copies"
 		}
 	}
+	if slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Committed != nil && a.Kind != repair.Truncate }) {
+		head += "; a log ends below what was committed (see hw)"
+	}
 	out := indented("PLAN  ", head)
 	if list := p.Unconfirmed(); len(list) > 0 {
 		word, them, id := "waits", "it is", Escape(list[0].ID)
@@ -212,7 +215,11 @@ func (t *RepairPlan) next() []string {
 		again = append(again, t.Asked...)
 		return append(out, "Next: "+t.Paths.Again("repair", again...), "      then review plan.json, and: "+t.apply("plan.json"))
 	}
-	return append(out, "Written: "+Escape(t.Out)+", and nothing else. Review it; it may be edited.", "Next: "+t.apply(t.Out))
+	out = append(out, "Written: "+Escape(t.Out)+", and nothing else. Review it; it may be edited.", "Next: "+t.apply(t.Out))
+	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(list) < len(t.Plan.Actions) {
+		out = append(out, "      that leaves "+actionIDs(list)+" undone: add --confirm ID for each that you want")
+	}
+	return out
 }
 
 // apply is the command that carries the plan out. Where every action waits for a word, it gives that to all.

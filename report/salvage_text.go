@@ -143,6 +143,9 @@ func (t *Salvage) verdict() []string {
 	head += apart(s, "that nothing ties to a line", func(p *repair.SalvagedPartition) *repair.Apart { return p.Unproven })
 	head += contradicting(s)
 	head += otherEnds(s)
+	if slices.ContainsFunc(s.Partitions, func(p repair.SalvagedPartition) bool { return p.Revives }) {
+		head += "; deleted keys come back"
+	}
 	if t.Done != nil {
 		var at []string
 		for _, name := range t.results() {

@@ -68,7 +68,7 @@ func Harm(t testing.TB, random *rand.Rand, dir string, times int) (done []string
 func harmBytes(random *rand.Rand, b []byte) ([]byte, string) {
 	from := random.IntN(len(b))
 	to := min(len(b), from+1+random.IntN(4096))
-	switch random.IntN(6) {
+	switch random.IntN(7) {
 	case 0:
 		clear(b[from:to])
 		return b, fmt.Sprintf("zeros in bytes %d to %d", from, to)
@@ -79,6 +79,10 @@ func harmBytes(random *rand.Rand, b []byte) ([]byte, string) {
 		return b, fmt.Sprintf("noise in bytes %d to %d", from, to)
 	case 2:
 		return b[:from], fmt.Sprintf("cut at byte %d", from)
+	case 4:
+		source := random.IntN(len(b))
+		copy(b[from:to], b[source:])
+		return b, fmt.Sprintf("bytes from %d on written to %d to %d", source, from, to)
 	case 3:
 		return append(b, make([]byte, to-from)...), fmt.Sprintf("%d zeros appended", to-from)
 	}
@@ -87,7 +91,7 @@ func harmBytes(random *rand.Rand, b []byte) ([]byte, string) {
 	return b, fmt.Sprintf("byte %d ^= %d", from, bit)
 }
 
-// harmBatches does to a .log what no CRC notices.
+// harmBatches damages a .log along its batches, or in the bytes of one that no CRC covers.
 func harmBatches(random *rand.Rand, b []byte) ([]byte, string) {
 	const framing, uncovered = 12, 17 // offset and length; these, leader epoch and magic
 	starts := []int{0}
@@ -103,7 +107,12 @@ func harmBatches(random *rand.Rand, b []byte) ([]byte, string) {
 	}
 	i := random.IntN(len(starts) - 1)
 	from, to := starts[i], starts[i+1]
-	switch n := random.IntN(7); {
+	switch n := random.IntN(9); {
+	case n == 3:
+		clear(b[from:to])
+		return b, fmt.Sprintf("the batch at byte %d zeroed", from)
+	case n == 4:
+		return b[:from], fmt.Sprintf("cut in front of the batch at byte %d", from)
 	case n == 0:
 		return slices.Concat(b[:to], b[from:]), fmt.Sprintf("the batch at byte %d twice", from)
 	case n == 1:

@@ -422,7 +422,7 @@ func (x *run) placed(ctx context.Context, g *logOf, b *goneBatch, loses []extent
 	if to < 0 {
 		to = from + 1
 	}
-	if to <= from || covers(loses, from, to) {
+	if to <= from || covers(loses, from, min(to, from+max(b.next-b.base, 1))) {
 		return to > from, nil
 	}
 	return x.filled(ctx, g, from, to)

@@ -37,6 +37,10 @@ func TestLogIsRestored(t *testing.T) {
 		{"a compacted segment is gone", "C1t/b2/kvt-0", 49, func([][]byte) [][]byte { return nil }, repair.TakeRange},
 		{"its last marker is gone", "C1t/b2/kvt-0", 100, func(b [][]byte) [][]byte { return b[:len(b)-1] }, repair.TakeRange},
 		{"an offset too high between holes", "C1t/b3/kvt-0", 0, func(b [][]byte) [][]byte { b[1][5] ^= 32; return b }, repair.TakeRange},
+		{"the first segment is emptied", "R3/b2/orders-0", 0, func(b [][]byte) [][]byte { return b[:0] }, repair.TakeRange},
+		{"the epoch of the last batch", "R3/b2/orders-0", 200, func(b [][]byte) [][]byte { b[9][13] ^= 4; return b }, repair.TakeRange},
+		{"only the offsets changed places", "R3/b2/orders-0", 0, func(b [][]byte) [][]byte { b[2][7], b[3][7] = b[3][7], b[2][7]; return b }, repair.TakeRange},
+		{"a write reached the wrong place", "R3s/b2/orders-0", 200, func(b [][]byte) [][]byte { copy(b[14:29], b[72:]); return b }, repair.TakeRange},
 		{"the cleaner's holes stay", "C1/b1/kv-0", 230, func(b [][]byte) [][]byte { return append(b, make([]byte, 99)) }, repair.CutTail},
 	} {
 		t.Run(c.name, func(t *testing.T) {

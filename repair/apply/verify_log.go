@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/replica"
@@ -35,6 +36,9 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		if old, ok := before.Lookup(d.Topic, d.Partition); ok && before.Malformed == nil {
 			from = max(from, old)
 		}
+		if before.Malformed != nil {
+			from = max(from, firstEpochStart(r, g.dir))
+		}
 		loses := x.l.loses(r, g.dir)
 		if !ok || after.Malformed != nil || to <= from || covers(loses, from, to) {
 			continue
@@ -56,6 +60,16 @@ func (x *run) verifyLogStarts(ctx context.Context, r *root) error {
 		}
 	}
 	return nil
+}
+
+// firstEpochStart is where the epoch file of a partition directory of the input begins, 0 unknown. A broker cuts
+// it at the log start, so it stands in for a line that cannot be read.
+func firstEpochStart(r *root, dir string) int64 {
+	b, err := rofs.ReadFile(r.fsys, r.inside(dir+"/leader-epoch-checkpoint"), maxText)
+	if f := checkpoint.ParseEpochs(b); err == nil && f.Malformed == nil && len(f.Entries) > 0 {
+		return f.Entries[0].StartOffset
+	}
+	return 0
 }
 
 // logStarts reads the file as it is in the input and in the result. i is its target, -1 none.

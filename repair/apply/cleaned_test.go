@@ -1,0 +1,121 @@
+package apply
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
+	"kafsck/repair"
+)
+
+// aTopic begins a partition of a broker in the language of logtest.
+const aTopic = " clusterid=c ; topic t-0 id=hF7bEvJ3TEm5wvFBX5mlPw ; segment 0\n"
+
+// salvagedOne is what a salvage makes of the only partition of a folder.
+func salvagedOne(t *testing.T, dir string) *repair.SalvagedPartition {
+	t.Helper()
+	p, _ := salvaged(t, dir, repair.SalvageOptions{})
+	return &p.Salvaged.Partitions[0]
+}
+
+// TestDeletedKey: broker 1 has cleaned a key away, and its tombstone; broker 2 has both. Damage beside the
+// old value must not bring it back in silence.
+func TestDeletedKey(t *testing.T) {
+	const uncleaned = "broker 2" + aTopic + "batch ; batch key=gone ; batch ; batch ; batch key=gone value=null ; batch ; segment 6 ; batch ; epochs 0:0\n"
+	for harm, comesBack := range map[string]bool{
+		"batch base=2 ; damage batch=1 field=payload flip=60": false, // its header says which batch it was
+		"raw zeros=72": true,
+	} {
+		dir := logtest.Dir(t, "broker 1"+aTopic+"batch ; "+harm+" ; batch base=3 ; batch base=5 ; segment 6 ; batch ; epochs 0:0 ; cleaner 6\n"+uncleaned)
+		records := map[bool]int64{false: 5, true: 6}[comesBack]
+		p := plannedFor(t, dir, false)
+		if a := p.Actions[0]; a.Kind != repair.TakeRange || a.Confirm != comesBack || strings.Contains(a.Why, "1 deleted key comes back") != comesBack || *p.Promises[0].Records != records {
+			t.Errorf("%s: %s, confirm %v, %d records: %s", harm, a.Kind, a.Confirm, *p.Promises[0].Records, a.Why)
+		}
+		line, err := os.ReadFile(filepath.Join(confirmedInto(t, p), "broker-1", "cleaner-offset-checkpoint"))
+		if must(t, err); strings.Contains(string(line), "t 0 0") != comesBack {
+			t.Errorf("%s: the cleaner stands at %q", harm, line)
+		}
+		if s := salvagedOne(t, dir); s.Revives != comesBack || *s.Records != records {
+			t.Errorf("%s: salvage revives %v, %d records", harm, s.Revives, *s.Records)
+		}
+	}
+}
+
+// TestSalvageTakesMarkers: a marker that is gone from a compacted log without a trace comes from another copy.
+func TestSalvageTakesMarkers(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "base"), "C1t")
+	must(t, os.Truncate(filepath.Join(dir, "b1", "kvt-0", logtest.LogName(100)), 1402)) // the COMMIT at offset 150
+	if s := salvagedOne(t, dir); s.Batches != 25 {
+		t.Errorf("%d batches of the 25 that were recorded", s.Batches)
+	}
+}
+
+// TestOverwritten: what zeros, or bytes from elsewhere, stand in the place of is named by plan and salvage,
+// and nothing else.
+func TestOverwritten(t *testing.T) {
+	for _, c := range []struct {
+		dir     string
+		segment int64
+		harm    func(b []byte)
+		want    string
+	}{
+		{"P1/orders-0", 0, func(b []byte) { clear(b[5*2301 : 6*2301]) }, "50-60"},
+		{"P1/orders-0", 0, func(b []byte) { clear(b) }, "0-100"},
+		{"P1/orders-0", 100, func(b []byte) { clear(b) }, "100-200"},
+		{"C1/b1/kv-0", 230, func(b []byte) { clear(b[4*420 : 5*420]) }, "250-255"},
+		{"P1s/orders-0", 200, func(b []byte) { copy(b[4096:8192], b[20480:]) }, "214-229"},
+	} {
+		dir := filepath.Join(fixture.Unpack(t, "base"), c.dir)
+		name := filepath.Join(dir, logtest.LogName(c.segment))
+		b, err := os.ReadFile(name)
+		must(t, err)
+		c.harm(b)
+		must(t, os.WriteFile(name, b, 0o644))
+		p := plannedFor(t, filepath.Dir(dir), false)
+		confirmedInto(t, p)
+		var loses, gaps string
+		for _, l := range p.Actions[0].Loses {
+			loses += fmt.Sprint(l.From, "-", l.To)
+		}
+		for _, g := range salvagedOne(t, filepath.Dir(dir)).Gaps {
+			gaps += fmt.Sprint(g.From, "-", g.To)
+		}
+		if loses != c.want || gaps != c.want {
+			t.Errorf("%s: the plan loses %q, the salvage lacks %q, want %s", c.dir, loses, gaps, c.want)
+		}
+	}
+}
+
+// TestLostLogStart: deleted records stay deleted where the epoch file and another replica agree on the log start.
+func TestLostLogStart(t *testing.T) {
+	const log = aTopic + "batch records=10 ; batch records=10 ; epochs 0:15\n"
+	for other, want := range map[string]int64{"logstart 15": 15, "logstart 3": 0} {
+		dir := logtest.Dir(t, "broker 1"+log+"broker 2"+log+other)
+		must(t, os.WriteFile(filepath.Join(dir, "broker-1", logStartFile), make([]byte, 17), 0o644))
+		b, err := os.ReadFile(filepath.Join(confirmedInto(t, plannedFor(t, dir, false)), "broker-1", logStartFile))
+		must(t, err)
+		if got := salvagedOne(t, dir).LogStartOffset; got != want || strings.Contains(string(b), "t 0 15") != (want == 15) {
+			t.Errorf("%s: salvaged from %d on, repaired to %q", other, got, b)
+		}
+	}
+}
+
+// TestSalvageForReplicas: no partition is put where the metadata give it to other brokers.
+func TestSalvageForReplicas(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "reassigned-dirs"), "stage-a")
+	p, _ := salvaged(t, dir, repair.SalvageOptions{})
+	for _, s := range p.Salvaged.Partitions {
+		if s.Partition == "rd-dropped-0" { // a deleted topic
+			continue
+		}
+		id := *p.Roots[s.Root].Broker
+		if found, _ := filepath.Glob(filepath.Join(dir, fmt.Sprint("broker-", id), "*", s.Dir)); len(found) == 0 {
+			t.Errorf("%s is for broker %d, which has no replica of it", s.Partition, id)
+		}
+	}
+}
