@@ -109,7 +109,7 @@ func (x *exporter) lostOf(ctx context.Context, p *incident.Partition, out *repor
 			a.Copies = append(a.Copies, c.Dir)
 		}
 		s := x.source(p, c, hanging)
-		s.From, s.To = *l.From, *l.To
+		s.From, s.To = *l.From, pastDamage(c.Log, *l.To)
 		s.Lost = &export.Lost{Committed: string(l.Committed), Acknowledged: string(l.Acknowledged), Cause: l.Cause}
 		sources = append(sources, s)
 	}
@@ -132,6 +132,17 @@ func (x *exporter) lostOf(ctx context.Context, p *incident.Partition, out *repor
 		return x.lostRecords(ctx, told)
 	}
 	return x.write(p, out, export.Compare(ctx, both, x.source(p, log, hanging).Everything()), told...)
+}
+
+// pastDamage moves the end of a lost range behind what is damaged right there in the copy that holds it. No
+// loss counts records that cannot be read, but whoever exports the others must hear of them.
+func pastDamage(log *replica.Log, to int64) int64 {
+	for _, a := range log.Anomalies.Kept {
+		if (a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes || a.Kind == replica.ZeroHole) && a.From == to && a.To > to {
+			to = a.To
+		}
+	}
+	return to
 }
 
 // lostRecords are the records of all sources that the filters keep.

@@ -76,6 +76,10 @@ func Compare(ctx context.Context, lost func() iter.Seq2[*Record, error], log *So
 				}
 			}
 			if n < maxCompared {
+				// Read to its end, the source also tells of what it skips behind its last record.
+				if _, err, _ := again(); err != nil {
+					yield(nil, err)
+				}
 				return
 			}
 		}

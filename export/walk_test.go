@@ -195,3 +195,22 @@ batch base=6 records=1 epoch=2 key=k2 value=newest ts=2005`)
 		}
 	}
 }
+
+// TestSkippedBehindTheLastLost: damage is told where no lost record follows it, too.
+func TestSkippedBehindTheLastLost(t *testing.T) {
+	fsys := built(t, "broker 1 ; topic t-0 ; segment 0 ; batch ; batch ; damage batch=1 field=crc flip=1")
+	log := logOf(t, fsys, 1, "t-0")
+	readers, told := 0, 0
+	lost := func() iter.Seq2[*Record, error] {
+		readers++
+		return (&Source{Log: log, To: 2, Skipped: func(Skipped) { told++ }}).Records(t.Context())
+	}
+	for _, err := range Compare(t.Context(), lost, &Source{Log: log}) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if told != readers {
+		t.Errorf("%d of %d readers came to the damaged batch", told, readers)
+	}
+}
