@@ -51,7 +51,7 @@ and never changed; cluster metadata are not salvaged.
 
 --scan FILE looks for batches in any file or disk image.` + pathHelp + exitHelp(
 			"0  done: no gap, and every whole batch is in the result",
-			"1  done, and there are gaps, or whole batches that are not in the result; or it is not as planned",
+			"1  done, and there are gaps, whole batches left out, or keys or transactions that read otherwise; or it is not as planned",
 			"2  something could not be read (3: both)",
 			"4  refused: DIR exists or lies in an input, a broker runs on a PATH, a file changed; nothing was written"),
 		Example: `  kafsck salvage copies/
@@ -142,7 +142,7 @@ func runSalvage(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 	if gaps, _ := plan.Salvaged.Gaps(); gaps > 0 || plan.Salvaged.Apart() {
 		a.fail(exitFindings)
 	}
-	if slices.ContainsFunc(plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Root < 0 || p.Revives }) {
+	if slices.ContainsFunc(plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Root < 0 || p.Revives || p.TransactionCount > 0 }) {
 		a.fail(exitFindings)
 	}
 	plan.Paths, plan.Manifest = args, s.scope.Manifest

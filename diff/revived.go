@@ -15,7 +15,7 @@ type Revival struct {
 	Keys int // that a later tombstone deletes, which the log no longer has
 	// Transactions of which data come back, while the log no longer has the marker.
 	Transactions int
-	// Unsure: there were more keys than are looked up.
+	// Unsure: there were more keys than are looked up, or the holder ends before a tombstone could be seen.
 	Unsure bool
 }
 
@@ -26,8 +26,8 @@ type Revival struct {
 //	holder   | k=v | a=1 | k=null | b=2 |
 //	log      | damaged   |        | b=2 |      with the first two of holder, k lives again
 //
-// The error is a failed read.
-func Revived(log, holder Content, taken []replica.Span) (r Revival, err error) {
+// cleaned is the offset below which log may have been cleaned. The error is a failed read.
+func Revived(log, holder Content, taken []replica.Span, cleaned int64) (r Revival, err error) {
 	if len(taken) == 0 {
 		return r, nil
 	}
@@ -35,6 +35,12 @@ func Revived(log, holder Content, taken []replica.Span) (r Revival, err error) {
 	type fate struct {
 		offset  int64 // of the last value that is taken
 		deleted bool
+	}
+	var aborted [2]abortedRanges
+	for i, c := range []Content{log, holder} {
+		if aborted[i], err = findAborted(c, taken[0].From); err != nil {
+			return r, err
+		}
 	}
 	keys := map[xxh3.Uint128]fate{}
 	open, markers := map[int64]bool{}, map[int64]bool{} // by producer; by offset
@@ -55,7 +61,7 @@ func Revived(log, holder Content, taken []replica.Span) (r Revival, err error) {
 		}
 		f, known := keys[e.key]
 		switch {
-		case !e.hasKey:
+		case !e.hasKey || aborted[1].holds(e.block, e.offset):
 		case takes && e.null:
 			delete(keys, e.key)
 		case takes && (known || len(keys) < maxCandidates):
@@ -72,7 +78,7 @@ func Revived(log, holder Content, taken []replica.Span) (r Revival, err error) {
 		}
 		if e.control {
 			delete(markers, e.offset)
-		} else if f, known := keys[e.key]; known && e.hasKey && e.offset > f.offset {
+		} else if f, known := keys[e.key]; known && e.hasKey && e.offset > f.offset && !aborted[0].holds(e.block, e.offset) {
 			delete(keys, e.key)
 		}
 	}
@@ -80,6 +86,9 @@ func Revived(log, holder Content, taken []replica.Span) (r Revival, err error) {
 		if f.deleted {
 			r.Keys++
 		}
+	}
+	if _, ends := holder.Bounds(); ends < cleaned && len(keys) > 0 {
+		r.Unsure = true
 	}
 	r.Transactions = len(markers)
 	return r, nil

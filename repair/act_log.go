@@ -70,7 +70,7 @@ func (w *work) mendLog() error {
 	if len(list) == 0 { // an index may be all that shows of batches that are gone
 		list = w.of(w.dir, "index-points-nowhere", "index-wrong-offset")
 	}
-	values := w.lostValues()
+	values := lostValues(w.p, w.copy)
 	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.log.Swapped || w.swapping() {
 		return nil
 	}
@@ -132,6 +132,9 @@ func (s *surgery) walk() error {
 
 func (s *surgery) block(b *replica.Block) {
 	segBase := s.log.Segments[b.Segment].BaseOffset
+	if b.Legacy && b.Base < segBase && segBase <= b.Last { // where a wrapper begins is a guess
+		b.Base = segBase
+	}
 	const bad = replica.BadCRC | replica.Unreadable | replica.SuspectBase | replica.Misplaced
 	switch {
 	case b.Base >= s.cut && b.Flaws&replica.Unreadable == 0:
@@ -217,7 +220,7 @@ func (s *surgery) flawed(b *replica.Block) {
 	h.lost = true
 	h.blocks++
 	if b.Flaws == replica.BadCRC && len(h.wrecks) < maxHoles {
-		h.wrecks, h.wrecked, h.sum = append(h.wrecks, b.Base), h.wrecked+b.Length, h.sum+b.CRC
+		h.wrecks, h.wrecked, h.sum = append(h.wrecks, *b), h.wrecked+b.Length, h.sum+b.CRC
 	}
 	h.intact = h.intact || b.Astray() || b.Flaws&(replica.BadCRC|replica.Unreadable) == 0
 	if b.Records < 0 || b.Flaws&replica.Unreadable != 0 {

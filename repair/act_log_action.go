@@ -76,7 +76,7 @@ func (s *surgery) act(list []*found, cut *truncation, why string) error {
 func (s *surgery) spans(loses []PlanLoss) {
 	for _, h := range s.holes {
 		switch {
-		case len(h.taken) > 0:
+		case len(h.taken) > 0 && !h.fewer:
 			s.restored = append(s.restored, replica.Span{From: h.from, To: h.to})
 		case h.soft:
 		case h.next == nil:

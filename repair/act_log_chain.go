@@ -79,7 +79,7 @@ func (s *surgery) chained(h *hole) error {
 			return nil
 		}
 		b := pick.cursor.Block
-		if b.Epoch < epoch || b.Epoch > h.next.Epoch || b.Next() > h.next.Base || b.Legacy != h.next.Legacy || len(taken) > maxHoles {
+		if b.Epoch < epoch || b.Epoch > h.next.Epoch || b.Next() > h.next.Base || !h.formatFits(&b) || s.belies(&b) && !h.names(&b) || len(taken) > maxHoles {
 			return nil
 		}
 		if k := len(taken) - 1; k >= 0 && sources[k] == pick.of && taken[k].Epoch == b.Epoch && follows(&taken[k], &b) && !s.begins(taken[k].Base, b.Base) {
@@ -163,6 +163,8 @@ func (s *surgery) lostParts(h *hole, whole PlanLoss) ([]PlanLoss, error) {
 			case err != nil:
 				return nil, err
 			case !b.Whole():
+			case b.Flaws == 0 && s.belies(&b):
+				another = true
 			case h.prev != nil && b.Base == h.prev.Base:
 				another = another || !b.Same(h.prev)
 			case h.next != nil && b.Base == h.next.Base:

@@ -23,12 +23,24 @@ func (s *surgery) lacks(from, to int64) bool {
 	if from >= to || !s.compacted() {
 		return from < to
 	}
-	return from >= s.log.Segments[len(s.log.Segments)-1].BaseOffset || len(s.orphansIn(from, to)) > 0 ||
-		slices.ContainsFunc(s.values, func(v replica.Span) bool { return v.From < to && from < v.To }) ||
+	return s.showsLack(from, to) || slices.ContainsFunc(s.values, func(v replica.Span) bool { return v.From < to && from < v.To })
+}
+
+// showsLack is lacks by the files of this replica alone.
+func (s *surgery) showsLack(from, to int64) bool {
+	return from >= activeBase(s.log) || len(s.orphansIn(from, to)) > 0 ||
 		slices.ContainsFunc(s.log.Anomalies.Kept, func(a replica.Anomaly) bool {
 			return a.Kind == replica.IndexPointsNowhere && a.From >= from && a.From < to
 		})
 }
+
+// isDamaged reports whether a log has bytes that nobody can read.
+func isDamaged(l *replica.Log) bool {
+	return slices.ContainsFunc(unreadable, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
+}
+
+// activeBase is where the newest segment of a log begins, which no cleaner touches.
+func activeBase(l *replica.Log) int64 { return l.Segments[len(l.Segments)-1].BaseOffset }
 
 // preallocated reports whether the zeros of a hole in a compacted log fill its segment up to a round size, as
 // log.preallocate leaves it, and nothing says that batches are missing there.
@@ -37,10 +49,10 @@ func (s *surgery) preallocated(h *hole) bool {
 	return s.compacted() && h.bytes > 0 && h.pos+h.bytes == size && (size%1024 == 0 || size%1000 == 0) && !s.lacks(h.from, h.to)
 }
 
-// lostValues are the offsets at which another replica has the latest value of a key, and this one has not.
-func (w *work) lostValues() (out []replica.Span) {
-	for i := range w.p.Divergences {
-		if d := &w.p.Divergences[i]; d.Kind == diff.RecordLoss && (d.Bad == 0 && d.A == w.copy || d.Bad == 1 && d.B == w.copy) {
+// lostValues are the offsets at which another replica has the latest value of a key, and a copy has not.
+func lostValues(p *incident.Partition, c *incident.Copy) (out []replica.Span) {
+	for i := range p.Divergences {
+		if d := &p.Divergences[i]; d.Kind == diff.RecordLoss && (d.Bad == 0 && d.A == c || d.Bad == 1 && d.B == c) {
 			out = append(out, replica.Span{From: d.From, To: d.To})
 		}
 	}
@@ -64,6 +76,9 @@ func (s *surgery) askCleaned(h *hole) error {
 		if !s.p.Ruling.Judged && len(s.p.Errors) > 0 || s.forks(o, h.next.Next()) || o.Log.LogEndOffset < h.to || o.Log.LogStartOffset > max(h.from, s.log.LogStartOffset) {
 			continue
 		}
+		if h.gap && isDamaged(o.Log) && !s.showsLack(h.from, h.to) {
+			continue // its values may be the latest only because it cannot read their tombstones
+		}
 		x, err := s.within(h, o)
 		if err != nil {
 			return err
@@ -76,7 +91,9 @@ func (s *surgery) askCleaned(h *hole) error {
 			break
 		}
 	}
-	h.fewer = len(h.taken) > 0 && h.named() && most < h.bytes
+	h.fewer = len(h.taken) > 0 && !h.same && (most < h.bytes || slices.ContainsFunc(lostValues(s.p, h.source), func(v replica.Span) bool {
+		return v.From < h.from // the sibling cleaned that value away for a tombstone which neither has now
+	}))
 	return nil
 }
 
@@ -102,10 +119,13 @@ func (s *surgery) within(h *hole, o *incident.Copy) (x offered, err error) {
 		if err != nil {
 			return offered{}, err
 		}
-		if h.named() && !slices.ContainsFunc(h.wrecks, func(base int64) bool { return b.Base <= base && base <= b.Last }) {
+		if h.named() && !slices.ContainsFunc(h.wrecks, func(w replica.Block) bool { return b.Base <= w.Base && w.Base <= b.Last }) {
 			continue
 		}
 		if b.Flaws != 0 || b.Base < h.from || b.Next() > h.to || b.Epoch < epoch || h.next != nil && b.Epoch > h.next.Epoch || len(x.blocks) > maxHoles {
+			return offered{}, nil
+		}
+		if !h.soft && !h.names(&b) && !s.onLine(h, o, &b) {
 			return offered{}, nil
 		}
 		x.blocks, epoch = s.joined(x.blocks, &b), b.Epoch
@@ -114,6 +134,23 @@ func (s *surgery) within(h *hole, o *incident.Copy) (x offered, err error) {
 		x.sum += b.CRC
 	}
 	return x, nil
+}
+
+// onLine reports whether a sibling's block is one that this log had. A comparison sees no fork that lies in
+// the hole itself, so the own epoch file must say so, or the sibling must go on as this log does.
+func (s *surgery) onLine(h *hole, o *incident.Copy, b *replica.Block) bool {
+	if s.belies(b) || slices.ContainsFunc(h.wrecks, func(w replica.Block) bool {
+		return w.Base == b.Base && w.WrittenEpoch > b.Epoch && w.WrittenEpoch <= h.next.Epoch
+	}) {
+		return false
+	}
+	return s.log.Loaded.EpochFor(b.Base) == b.Epoch && s.log.Loaded.Has(h.next.Epoch) || o.Log.Lineage.Has(h.next.Epoch)
+}
+
+// belies reports whether the own epoch file has a later leader for the offsets of a sibling's block.
+func (s *surgery) belies(b *replica.Block) bool {
+	f := s.dir.Epochs
+	return f != nil && f.Malformed == nil && !b.Legacy && s.log.Loaded.EpochFor(b.Base) > b.Epoch
 }
 
 // cleanedOtherwise asks for a word where batches of a replica that was cleaned at another time do not give
@@ -125,12 +162,16 @@ func (a *logAction) cleanedOtherwise() error {
 	}
 	for _, o := range s.others() {
 		var spans []replica.Span
-		other, fewer := false, false
+		var other, fewer, hearsay bool
 		for _, h := range s.holes {
 			if h.source != o {
 				continue
 			}
 			other, fewer = other || !h.same && !h.marker, fewer || h.fewer
+			hearsay = hearsay || h.gap && !s.showsLack(h.from, h.to)
+			if h.fewer {
+				a.Loses = append(a.Loses, PlanLoss{From: h.from, To: h.to, HeldBy: []int32{}, Note: "only some of these: what the other replica no longer has"})
+			}
 			for _, b := range h.taken {
 				spans = append(spans, replica.Span{From: b.Base, To: b.Next()})
 			}
@@ -138,14 +179,16 @@ func (a *logAction) cleanedOtherwise() error {
 		if !other {
 			continue
 		}
-		r, err := diff.Revived(s.copy.Content(), o.Content(), spans)
+		r, err := diff.Revived(s.copy.Content(), o.Content(), spans, activeBase(s.log))
 		if err != nil {
 			return err
 		}
 		if said := revivalSaid(r, "broker "+o.Broker.Name); said != "" {
 			a.Confirm, a.Why = true, a.Why+"; "+said+". Better have the broker fetch this replica anew"
 		} else if fewer {
-			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; broker %s was cleaned further and has fewer records there: a tombstone that this log still needs may be among the others", o.Broker.Name)
+			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; broker %s has less there than this log had, or was cleaned further: records may be missing all the same, a tombstone or a marker among them", o.Broker.Name)
+		} else if hearsay {
+			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; nothing in this replica shows that it lost them: if it is broker %s that lost their tombstones, deleted keys come back", o.Broker.Name)
 		}
 	}
 	return nil

@@ -1,6 +1,8 @@
 package repair
 
 import (
+	"slices"
+
 	"kafsck/incident"
 	"kafsck/replica"
 )
@@ -16,22 +18,22 @@ const maxDoubles = 64
 //	| batch 180–189 | damaged 190–199 | batch 200–209 |
 //	  prev            bytes of a hole   next             offsets [190, 200)
 type hole struct {
-	prev, next *replica.Block // nil: the log begins, or ends, here
-	from, to   int64          // offsets between them; to is what the bytes claim where there is no next
-	junk       bool           // at the end of the log: bytes that are no batch, no zeros and no broken-off batch
-	lost       bool           // the bytes may have been records: no torn end, no zeros without missing offsets
-	records    int64          // claimed by headers, -1 unknown
-	blocks     int            // damaged ones
-	gap        bool           // no bytes: offsets are missing
-	marker     bool           // no bytes: the marker of an aborted transaction, at from, is missing
-	unproven   bool           // batches stand in it that may be what a destroyed one held
-	soft       bool           // the block stays if nobody has a better one
-	epoch      int32          // of a soft one: the highest that its headers claim
-	sum        uint32         // of the CRCs of its soft batches, or of its wrecks
-	wrecks     []int64        // base offsets of damaged batches whose headers fit
-	wrecked    int64          // their bytes
-	tooNew     bool           // it was soft, and goes: see unfollowable
-	intact     bool           // some batch in it passes its CRC
+	prev, next *replica.Block  // nil: the log begins, or ends, here
+	from, to   int64           // offsets between them; to is what the bytes claim where there is no next
+	junk       bool            // at the end of the log: bytes that are no batch, no zeros and no broken-off batch
+	lost       bool            // the bytes may have been records: no torn end, no zeros without missing offsets
+	records    int64           // claimed by headers, -1 unknown
+	blocks     int             // damaged ones
+	gap        bool            // no bytes: offsets are missing
+	marker     bool            // no bytes: the marker of an aborted transaction, at from, is missing
+	unproven   bool            // batches stand in it that may be what a destroyed one held
+	soft       bool            // the block stays if nobody has a better one
+	epoch      int32           // of a soft one: the highest that its headers claim
+	sum        uint32          // of the CRCs of its soft batches, or of its wrecks
+	wrecks     []replica.Block // damaged batches whose headers fit
+	wrecked    int64           // their bytes
+	tooNew     bool            // it was soft, and goes: see unfollowable
+	intact     bool            // some batch in it passes its CRC
 	doubles    []replica.Block
 	more       int             // doubles beyond those
 	unread     []replica.Block // whole by their CRC, with records that cannot be read
@@ -42,8 +44,18 @@ type hole struct {
 	taken   []replica.Block
 	sources []*incident.Copy // of each of taken, where that is not source
 	batches int              // in taken
-	// In a compacted log: taken are the very batches that stood here, or have fewer bytes than those.
+	// In a compacted log: taken are the very batches that stood here, or may lack some of their records.
 	same, fewer bool
+}
+
+// formatFits reports whether a sibling's block is of the message format on one side of the hole.
+func (h *hole) formatFits(b *replica.Block) bool {
+	return b.Legacy == h.next.Legacy || h.prev != nil && b.Legacy == h.prev.Legacy
+}
+
+// names reports whether a damaged header in the hole says that it was this very block.
+func (h *hole) names(b *replica.Block) bool {
+	return slices.ContainsFunc(h.wrecks, func(w replica.Block) bool { return twins(b, &w) })
 }
 
 // stretch is a run of bytes of a segment's .log that stays, or blocks of a sibling.

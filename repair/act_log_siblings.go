@@ -86,7 +86,7 @@ func (s *surgery) between(h *hole, o *incident.Copy) ([]replica.Block, error) {
 		epoch, at = h.prev.Epoch, h.prev.Next()
 	}
 	ok, err := h.enclosed(o, func(b *replica.Block) bool {
-		if !fit.takes(b) || b.Epoch < epoch || b.Epoch > h.next.Epoch || b.Base < at || dense && len(taken) > 0 && b.Base != at || b.Legacy != h.next.Legacy || len(taken) > maxHoles {
+		if !fit.takes(b) || b.Epoch < epoch || b.Epoch > h.next.Epoch || b.Base < at || dense && len(taken) > 0 && b.Base != at || !h.formatFits(b) || s.belies(b) && !h.names(b) || len(taken) > maxHoles {
 			return false
 		}
 		taken = s.joined(taken, b)

@@ -135,7 +135,7 @@ func (w *work) transactions(before int) error {
 // written, whatever the damage had made of it.
 func (w *work) restores(t *replica.Transaction) bool {
 	meets := func(s replica.Span) bool { return s.To > t.First && (t.Marker < 0 || s.From <= t.Marker) }
-	return slices.ContainsFunc(w.restored, meets) && !slices.ContainsFunc(w.lacking, meets)
+	return !t.FromIndex && slices.ContainsFunc(w.restored, meets) && !slices.ContainsFunc(w.lacking, meets)
 }
 
 // ended holds a transaction of the input against the result, nil where it ends as it did.

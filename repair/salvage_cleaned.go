@@ -29,7 +29,7 @@ func (w *salvaging) revivals() error {
 				spans = append(spans, replica.Span{From: r.from, To: r.to})
 			}
 		}
-		r, err := diff.Revived(w.ref.copy.Content(), x.copy.Content(), spans)
+		r, err := diff.Revived(w.ref.copy.Content(), x.copy.Content(), spans, activeBase(w.ref.log))
 		if err != nil {
 			return err
 		}
@@ -37,6 +37,9 @@ func (w *salvaging) revivals() error {
 		if said := revivalSaid(r, x.who()); said != "" {
 			w.told.Revives = true
 			w.note("%s; --prefer %s follows that copy, tombstones included", said, x.copy.Broker.Name)
+		} else if x.further {
+			w.told.Revives = true
+			w.note("%s was cleaned further and lacks values that the result has: their tombstones may have stood in the damaged bytes, so that deleted keys come back; --prefer %s follows that copy", x.who(), x.copy.Broker.Name)
 		}
 	}
 	return nil

@@ -67,6 +67,7 @@ type source struct {
 	ever        bool   // a batch of it is in the line
 	file        epoch.Cache
 
+	further bool      // it is sound, and lacks a latest value that the chosen copy has in front of its damage
 	cleaned bool      // some batch has fewer records than offsets, and is not wrong
 	doubted bool      // some offsets may be wrong: bytes are damaged, or offsets do not go on
 	sparse  bool      // there are holes between batches that lie side by side: a cleaner or a salvage took some out
@@ -358,6 +359,9 @@ func (w *salvaging) begin() error {
 			return err
 		}
 		for _, d := range ds {
+			if n := len(w.holes); d.Kind == diff.RecordLoss && d.Bad == 1 && n > 0 && d.From < w.holes[n-1].from && !isDamaged(o.log) {
+				o.further = true
+			}
 			if d.Kind == diff.RecordLoss && d.Bad == 0 {
 				w.losses = append(w.losses, replica.Span{From: d.From, To: d.To})
 			}

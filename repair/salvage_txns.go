@@ -19,9 +19,10 @@ type txnKey struct{ producer, from int64 }
 //	copies     data of p | ABORT of p, damaged | data of p | COMMIT of p
 //	result     data of p |         gap         | data of p | COMMIT of p      all of it reads as committed
 //
-// Without a gap, and with nothing torn behind the end, every marker of the line is in the result.
+// Without a gap, and with nothing torn behind the end, every marker of the line is in the result; unless damage in
+// a compacted log was filled from a copy that was cleaned further.
 func (w *salvaging) transactions() error {
-	if !w.result.txns || len(w.told.Gaps) == 0 && !w.torn {
+	if !w.result.txns || len(w.told.Gaps) == 0 && !w.torn && !(w.compacted && len(w.holes) > 0) {
 		return nil
 	}
 	after, err := endsOf(w.ctx, w.laid(), w.result.end)

@@ -242,9 +242,10 @@ func (w *salvaging) write() error {
 }
 
 // tellTail tells of what other copies gave behind the last whole batch of the chosen one, where bytes
-// that are no batch lie: what these were, another line even, nobody can tell any more.
+// that are no batch lie, or it once reached further: what stood there, another line even, nobody can tell any more.
 func (w *salvaging) tellTail() {
-	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.next }); i >= 0 && w.torn && w.ref.rank == 0 {
+	short := slices.ContainsFunc([]*int64{w.ref.log.HighWatermark, w.ref.log.RecoveryPoint, &w.ref.log.LogEndOffset}, func(at *int64) bool { return at != nil && *at > w.ref.next })
+	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.next }); i >= 0 && (w.torn || short) && w.ref.rank == 0 {
 		w.note("behind offset %d nothing of %s is whole: the result goes on with what %s has there, and whether that is what it had cannot be told", w.ref.next-1, w.ref.who(), w.line[i].src.who())
 	}
 }

@@ -277,7 +277,7 @@ func (l *OffsetLine) wrong(file string) string {
 
 func (v *validator) pieces(a *Action, e *Edit) string {
 	// Whether batches that change places are in order then, the check of the result tells.
-	reorders := slices.Contains(a.Findings, "duplicate-offsets")
+	reorders := slices.Contains(a.Findings, "duplicate-offsets") || slices.Contains(a.Findings, "base-offset-out-of-line")
 	taken := map[place][]Piece{}
 	for i, x := range e.Pieces {
 		if i > 0 && e.Op == Compose && !reorders {

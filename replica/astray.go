@@ -24,7 +24,7 @@ type place struct {
 // That the next batch lies below it is not enough, as that one may be the wrong one. The batch after
 // the next, or the name of the next segment, must say so too. Only logs out of order are looked at.
 func (l *Log) settleAstray(ctx context.Context) error {
-	if l.Ascending && !l.overreaches {
+	if l.Ascending && !l.overreaches || l.Swapped { // the output of a cleaner may overlap what it replaces
 		return nil
 	}
 	found := map[place]int64{} // the offset below which each belongs, MaxInt64 unknown
@@ -54,6 +54,9 @@ func (l *Log) settleAstray(ctx context.Context) error {
 		if b.Flaws&(BadCRC|Unreadable) != 0 {
 			continue
 		}
+		if b.Legacy { // a wrapper says its last offset alone
+			b.Base, b.spanWritten = b.Last, 1
+		}
 		if window = append(window, b); len(window) == 3 {
 			judge()
 		}
@@ -73,7 +76,7 @@ func (l *Log) settleAstray(ctx context.Context) error {
 // tooHigh reports whether a batch belongs between floor and the up to two that stand behind it, and says
 // otherwise.
 func (l *Log) tooHigh(floor int64, b *Block, behind []Block) bool {
-	if b.Legacy || b.Base <= floor || b.spanWritten < 1 {
+	if b.Base <= floor || b.spanWritten < 1 {
 		return false
 	}
 	if len(behind) > 0 && behind[0].Flaws&SuspectBase != 0 { // it may be suspect for not going on from this one
@@ -85,7 +88,8 @@ func (l *Log) tooHigh(floor int64, b *Block, behind []Block) bool {
 		return false // it is there twice
 	}
 	if next := b.Segment + 1; next < len(l.Segments) && denies(l.Segments[next].BaseOffset) {
-		return len(behind) == 0 || behind[0].Base >= floor
+		// Batches that go on from good ones of their segment, and into the next, are an overlap.
+		return len(behind) == 0 || behind[0].Base >= floor && (behind[0].Base < b.Next() || floor == l.Segments[b.Segment].BaseOffset)
 	}
 	if len(behind) == 0 { // no broker appends what does not fit the index, and no cleaner works on the newest segment
 		return l.overflows(b) && b.Segment == len(l.Segments)-1 && l.endsIn(floor+1, b.Base)

@@ -8,6 +8,7 @@ import "slices"
 //	| 210 … 213 | 273 … 285 | 229 … 272 273 … 299 |      the second run is astray
 //
 // It begins with a jump, what follows steps back into that jump, and more batches stand against it than it has.
+// A step back where a segment begins is an overlap of two segments.
 type strayRuns struct {
 	believed []strayCandidate // the last ones, ascending
 	against  []strayCandidate // that have stepped back since, ascending
@@ -50,7 +51,7 @@ func (r *strayRuns) see(b *Block) {
 	if first > 0 {
 		floor = r.believed[first-1].next
 	}
-	if first == n || back <= floor || r.believed[first].base <= back || len(r.against) <= n-first || len(r.found)+n-first > maxAstray {
+	if first == n || r.against[0].position == 0 || back <= floor || r.believed[first].base <= back || len(r.against) <= n-first || len(r.found)+n-first > maxAstray {
 		return
 	}
 	for _, x := range r.believed[first:] {

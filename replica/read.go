@@ -74,6 +74,7 @@ type Log struct {
 	dense        bool
 	segmentTimes []int64 // largest timestamp of each segment, ms, -1 none
 	doubts       []Doubt
+	stepBack     uint64          // the most that a block begins below the end of those before it, offsets
 	overreaches  bool            // some batch has offsets of the next segment, or beyond the reach of its index
 	astray       map[place]int64 // see settleAstray
 }
@@ -129,7 +130,7 @@ func (l *Log) pass(ctx context.Context, opt Options) error {
 	l.Batches, l.Records, l.Bytes, l.BytesVerified, l.MaxTimestamp = 0, 0, 0, 0, -1
 	l.Lineage, l.Fingerprint, l.Anomalies = nil, Fingerprint{}, Anomalies{}
 	l.EpochStarted = map[int32]int64{}
-	l.ShortRuns = nil
+	l.ShortRuns, l.stepBack = nil, 0
 	l.LogEndOffset = 0
 	l.segmentTimes = slices.Repeat([]int64{-1}, len(l.Segments))
 	if n := len(l.Segments); n > 0 {

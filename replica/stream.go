@@ -233,15 +233,18 @@ func (s *stream) settle(next *Block) {
 		}
 		return
 	}
-	if p.Legacy {
-		return
-	}
 	if s.log.strays(p) {
+		if p.Legacy {
+			span = 1 // that of a wrapper came of its wrong offset
+		}
 		p.Flaws |= SuspectBase | Unreadable
 		p.Base, p.Last, p.Epoch = s.prevNext, min(addOffset(s.prevNext, span), s.log.astray[place{p.Segment, p.Position}])-1, -1
 		if adjacent && next.Flaws == 0 && !s.log.strays(next) && next.WrittenBase > p.Base {
 			p.Last = next.WrittenBase - 1
 		}
+		return
+	}
+	if p.Legacy {
 		return
 	}
 	if p.WrittenBase != s.prevNext && s.prevNext >= 0 {
@@ -390,7 +393,7 @@ func (s *stream) fromLegacy(f *segment.Frame) Block {
 		if next := s.lowest(); next >= 0 && next <= h.Offset {
 			base = next
 		}
-		if f.Damage == nil && (len(s.trail) > 0 || s.pendingOK && s.pending.Flaws != 0) {
+		if f.Damage == nil && (len(s.trail) > 0 || s.pendingOK && (s.pending.Flaws != 0 || s.log.strays(&s.pending))) {
 			base = min(firstOffset(f.Raw, h.Offset), h.Offset)
 		}
 	}
@@ -435,7 +438,7 @@ func (l *Log) Blocks(from, to int64) iter.Seq2[Block, error] {
 			seg, pos, s.prevNext, s.prevEpoch = w.segment, w.position, w.prevNext, w.prevEpoch
 		}
 		err := s.run(seg, pos, func(b *Block) bool {
-			if b.Base >= to && l.Ascending {
+			if b.Base >= to && uint64(b.Base-to) >= l.stepBack {
 				return false
 			}
 			if b.Last < from || b.Base >= to {

@@ -168,7 +168,7 @@ func (l *Log) account(b *Block, have bool) {
 		end := l.LogEndOffset // behind all blocks so far
 		switch {
 		case b.Base < end:
-			l.Ascending = false
+			l.Ascending, l.stepBack = false, max(l.stepBack, uint64(end-b.Base))
 			l.Anomalies.add(Anomaly{Kind: Backwards, Segment: b.Segment, Position: b.Position, Length: b.Length, From: b.Base, To: b.Next(), Epoch: b.Epoch,
 				Want: fmt.Sprintf("offset %d or above", end), Got: fmt.Sprint(b.Base)})
 		case b.Base > end:

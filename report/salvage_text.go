@@ -144,7 +144,7 @@ func (t *Salvage) verdict() []string {
 	head += contradicting(s)
 	head += otherEnds(s)
 	if slices.ContainsFunc(s.Partitions, func(p repair.SalvagedPartition) bool { return p.Revives }) {
-		head += "; deleted keys come back"
+		head += "; deleted keys may come back"
 	}
 	if t.Done != nil {
 		var at []string

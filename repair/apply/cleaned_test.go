@@ -119,3 +119,40 @@ func TestSalvageForReplicas(t *testing.T) {
 		}
 	}
 }
+
+// TestForkInTheHole: broker 2 ends with records of the old leader just where broker 1 is damaged. No comparison
+// sees that fork, and they must be neither taken nor called held.
+func TestForkInTheHole(t *testing.T) {
+	for _, harm := range []string{"batch epoch=1 ; damage batch=1 field=payload flip=60", "raw zeros=72"} {
+		p := plannedFor(t, logtest.Dir(t, "broker 1"+aTopic+"batch ; "+harm+" ; batch base=2 epoch=1 ; batch ; epochs 0:0 1:1 ; cleaner 0\n"+
+			"broker 2"+aTopic+"batch ; batch value=xx ; epochs 0:0"), false)
+		if a := p.Actions[0]; a.Kind != repair.Quarantine || len(a.Loses) != 1 || len(a.Loses[0].HeldBy) > 0 {
+			t.Errorf("%s: %s, loses %+v", harm, a.Kind, a.Loses)
+		}
+	}
+}
+
+// TestTombstoneInTheHole: broker 2 has cleaned a key and its tombstone away; broker 1 still has the key, and
+// zeros for the tombstone. Its repair needs a word, and broker 2 must not get the key.
+func TestTombstoneInTheHole(t *testing.T) {
+	const rest = "batch base=5 ; segment 6 ; batch ; epochs 0:0 ; cleaner 6\n"
+	dir := logtest.Dir(t, "broker 1"+aTopic+"batch ; batch key=gone ; batch ; raw zeros=144 ; "+rest+"broker 2"+aTopic+"batch ; batch base=2 ; batch ; "+rest)
+	p := plannedFor(t, dir, false)
+	for i, a := range p.Actions {
+		if (a.Kind == repair.TakeRange) != (i == 0) || a.Confirm != (i == 0) {
+			t.Errorf("%s on %s, confirm %v", a.Kind, p.Roots[a.Root].Name, a.Confirm)
+		}
+	}
+	if len(p.Actions) == 0 || !salvagedOne(t, dir).Revives {
+		t.Error("not told")
+	}
+}
+
+// TestOldMessageAstray: one flipped offset of format 1 costs that message, not those behind it.
+func TestOldMessageAstray(t *testing.T) {
+	p := plannedFor(t, logtest.Dir(t, "broker 1"+aTopic+"message magic=1 count=20 ; damage batch=5 field=baseoffset flip=9"), false)
+	confirmedInto(t, p)
+	if l := p.Actions[0].Loses; len(l) != 1 || l[0].From != 5 || l[0].To != 6 {
+		t.Errorf("loses %+v", l)
+	}
+}
