@@ -180,7 +180,7 @@ func (s *historyScreen) handle(in intent, ctl *control) work {
 		ctl.push(newLeaders(s.w, s.index))
 		return nil
 	case open:
-		if r := s.row(); r >= 0 {
+		if r := s.row(); r >= 0 && s.found != nil { // nil while it is read again
 			return s.openRecord(&s.found.x.Changes[r], ctl)
 		}
 		return nil

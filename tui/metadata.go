@@ -96,7 +96,7 @@ func (s *metadataScreen) handle(in intent, ctl *control) work {
 		return w
 	}
 	r := s.row()
-	if r < 0 {
+	if r < 0 || s.all == nil { // while it is read again, the table still has the old rows
 		return nil
 	}
 	t := s.all.list[r]

@@ -455,3 +455,12 @@ func TestOneReplicaAlone(t *testing.T) {
 	s.keys("C").sees("What brokers [2] hold is not known")
 	s.keys("esc", "d").sees("fewer than two copies")
 }
+
+// While the metadata are read again, enter has nothing to open.
+func TestMetadataWhileReadAgain(t *testing.T) {
+	s := newMetadata(nil)
+	s.setRows(metadataRows{make([]toldPartition, 1)})
+	if s.row() < 0 || s.handle(open, nil) != nil {
+		t.Error("want a selected row, and no work")
+	}
+}
