@@ -184,7 +184,8 @@ func checkLoaded(t *testing.T, l *Loaded) {
 		t.Errorf("last stable %d, high watermark %d, log end %d", l.LastStableOffset, l.HighWatermark, l.LogEndOffset)
 	}
 	for i, e := range l.Epochs {
-		if e.StartOffset > max(l.LogEndOffset, l.LogStartOffset) || i > 0 && (e.Epoch <= l.Epochs[i-1].Epoch || e.StartOffset <= l.Epochs[i-1].StartOffset) {
+		// LeaderEpochFileCache.truncateFromEnd does nothing for an end below 0.
+		if l.LogEndOffset >= 0 && e.StartOffset > max(l.LogEndOffset, l.LogStartOffset) || i > 0 && (e.Epoch <= l.Epochs[i-1].Epoch || e.StartOffset <= l.Epochs[i-1].StartOffset) {
 			t.Errorf("epochs %v of a log that ends at %d", l.Epochs, l.LogEndOffset)
 		}
 	}
