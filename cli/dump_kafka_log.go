@@ -143,6 +143,12 @@ func (l *kafkaLog) records(ctx context.Context, pos, total int64, v *batch.View)
 	}
 	l.gaps.batch(&v.Header)
 	for r, err := range v.Records(l.decompressor) {
+		if errors.Is(err, batch.ErrCodec) && v.Attributes.Codec() == batch.Zstd {
+			l.d.out.CutLine()
+			l.d.say("%s: batch at position %d: %s; kafka-dump-log ends here with an exception, or prints what its library makes of the bytes", l.path, pos, err)
+			l.d.a.fail(exitIncomplete)
+			return
+		}
 		if err != nil {
 			l.recordsEnd(pos, err)
 			return

@@ -79,7 +79,8 @@ func (d *kafkaDump) txnIndex(path string) {
 	})
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
 	print(func(e *segment.AbortedTxn) {
-		d.out.Line("version: ", number(int64(e.Version)), " producerId: ", number(e.ProducerID), " firstOffset: ", number(e.FirstOffset),
+		// AbortedTxn.version reads the first byte of the two.
+		d.out.Line("version: ", number(int64(int8(e.Version>>8))), " producerId: ", number(e.ProducerID), " firstOffset: ", number(e.FirstOffset),
 			" lastOffset: ", number(e.LastOffset), " lastStableOffset: ", number(e.LastStableOffset))
 	})
 }

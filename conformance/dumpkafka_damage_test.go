@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -150,6 +151,7 @@ func holdAgainst(t *testing.T, tool *dumpTool, path, what, out, ours string) boo
 		return true
 	}
 	kafka, kafsck := strings.Split(want.stdout, "\n"), strings.Split(out, "\n")
+	kafka, kafsck = withoutGarbled(kafka, path, ours), withoutGarbled(kafsck, path, ours)
 	printed := map[string]bool{}
 	for _, line := range kafsck {
 		printed[line] = true
@@ -167,6 +169,24 @@ func holdAgainst(t *testing.T, tool *dumpTool, path, what, out, ours string) boo
 		}
 	}
 	return false
+}
+
+var brokenZstd = regexp.MustCompile(`position: (\d+) .* compresscodec: zstd .* isvalid: false`)
+
+// withoutGarbled leaves out the records of zstd batches with a wrong CRC of which kafsck said that it cannot
+// decompress them: Kafka's library makes something of some streams that ours refuses.
+func withoutGarbled(lines []string, path, said string) (out []string) {
+	garbled := false
+	for _, line := range lines {
+		if isBatch(line) {
+			m := brokenZstd.FindStringSubmatch(line)
+			garbled = m != nil && strings.Contains(said, path+": batch at position "+m[1]+": cannot decompress")
+		} else if garbled {
+			continue
+		}
+		out = append(out, line)
+	}
+	return out
 }
 
 func isBatch(line string) bool {
