@@ -96,13 +96,15 @@ func (t *truncating) run() {
 	t.fetch()
 }
 
-// cut truncates the follower if it ends above an offset.
-func (t *truncating) cut(to int64, how Cut) {
+// cut truncates the follower if it ends above an offset, and reports whether its end or its epochs changed.
+func (t *truncating) cut(to int64, how Cut) bool {
+	end, entries := t.f.LogEnd, len(t.f.Epochs)
 	t.how = how
 	t.f.LogEnd = min(to, t.f.LogEnd)
 	t.f.Epochs = t.f.Epochs.TruncateFromEnd(t.f.LogEnd)
 	t.f.HighWatermark = min(t.f.HighWatermark, t.f.LogEnd)
 	t.f.LogStart = min(t.f.LogStart, t.f.LogEnd)
+	return t.f.LogEnd < end || len(t.f.Epochs) < entries
 }
 
 // endBeforeKIP279 is LeaderEpochFileCache.endOffsetFor of 0.11 to 1.1: it knows
@@ -125,8 +127,7 @@ func (t *truncating) ask(watermark int64) {
 			return
 		}
 		to, done := t.agree(e, end)
-		t.cut(to, CutByEpoch)
-		if done {
+		if changed := t.cut(to, CutByEpoch); done || !changed {
 			return
 		}
 	}
@@ -159,10 +160,13 @@ func (t *truncating) fetch() {
 			case e < 0 || end < 0 || t.f.LogEnd < t.leader.LogStart:
 				inRange = false
 			case e < last || end < t.f.LogEnd:
-				// Every round drops an entry of the cache or lowers the end.
-				to, _ := t.agree(e, end)
-				t.cut(to, CutByEpoch)
-				continue
+				// Every round drops an entry of the cache or lowers the end; but no cache is cut at an end
+				// below 0, which a damaged base offset can make.
+				if to, _ := t.agree(e, end); t.cut(to, CutByEpoch) {
+					continue
+				}
+				t.stuck, t.how = true, CutNowhere
+				return
 			}
 		}
 		if inRange {
