@@ -133,7 +133,7 @@ func (a *logAction) hole(h *hole) error {
 		if h.records > 0 && h.records <= h.to-h.from {
 			l.Records = &h.records
 		}
-		if len(h.unread) == h.blocks {
+		if h.blocks > 0 && len(h.unread) == h.blocks {
 			a.unread = true
 			l.Note = "the CRC is right, and the records cannot all be read"
 			a.Loses = append(a.Loses, l)

@@ -81,6 +81,9 @@ func TestOverwritten(t *testing.T) {
 		var loses, gaps string
 		for _, l := range p.Actions[0].Loses {
 			loses += fmt.Sprint(l.From, "-", l.To)
+			if strings.Contains(l.Note, "the CRC is right") {
+				t.Errorf("%s: of overwritten bytes the plan says %q", c.dir, l.Note)
+			}
 		}
 		for _, g := range salvagedOne(t, filepath.Dir(dir)).Gaps {
 			gaps += fmt.Sprint(g.From, "-", g.To)
