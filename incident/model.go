@@ -173,6 +173,28 @@ type Loss struct {
 	GroupsUnknown string
 	// FirstMs and LastMs are the batches' max timestamps at both ends, -1 unknown.
 	FirstMs, LastMs int64
+	// DataRecords is Records without control records; nil where Records is. Where no copy
+	// holds the range, control records cannot be recognised and it equals Records.
+	DataRecords *int64
+	// AbortedRecords are those of DataRecords that belong to aborted transactions.
+	AbortedRecords int64
+}
+
+// HotCopy is a broker whose files were copied while it ran, each at another moment.
+type HotCopy struct {
+	Broker BrokerRef
+	// FromMs and ToMs bound the time in which the files were copied.
+	FromMs, ToMs int64
+	// Why is the evidence that the broker was running.
+	Why string
+}
+
+// Undetermined is a range that a hot copy lacks where the files do not show whether it was
+// written after they were copied or is lost.
+type Undetermined struct {
+	Broker   BrokerRef
+	From, To int64 // [From, To)
+	Why      string
 }
 
 // GroupLoss is a consumer group that had read records that are lost, and what it meets
@@ -255,6 +277,8 @@ type Partition struct {
 	Divergences []Divergence
 	Losses      []Loss
 	Candidates  []Candidate
+	// Undetermined ranges are neither lost nor known to be safe.
+	Undetermined []Undetermined
 	// Leadership is what Options.Leadership asked for; nil also where a topic was deleted
 	// or a copy could not be read.
 	Leadership *Leadership

@@ -19,6 +19,9 @@ type Incident struct {
 	Errors   []logdir.PathError // failed reads of metadata
 	// Notes are what a reader should know of the inputs beside the directories.
 	Notes []logdir.Note
+	// HotCopies are the brokers that were copied while they ran.
+	HotCopies []HotCopy
+
 	opt   Options
 	slots chan struct{} // of its own, taken while a log is read; nil: readSlots
 
