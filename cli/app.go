@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -43,6 +44,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	// Buffers for big batches come and go; a soft limit keeps the collector close
 	// behind them, so that memory stays below what docs promise.
 	debug.SetMemoryLimit(192 << 20)
+	words.SetWidth(terminalWidth(stdout))
 	out := bufio.NewWriterSize(stdout, 64<<10)
 	a := &app{stdin: stdin, stdout: out, stderr: stderr, rawOut: stdout, rawErr: stderr}
 	ctx, end := stopBySignal()

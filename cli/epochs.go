@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -8,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"kafsck/incident"
 	"kafsck/logdir"
@@ -98,14 +98,7 @@ func epochsBits(e *incident.Epochs) int {
 }
 
 // columns is the width of the terminal that out is, else 80.
-func columns(out io.Writer) int {
-	if f, ok := out.(*os.File); ok {
-		if w, _, err := term.GetSize(int(f.Fd())); err == nil && w > 0 {
-			return min(max(w, 40), 400)
-		}
-	}
-	return 80
-}
+func columns(out io.Writer) int { return cmp.Or(terminalWidth(out), 80) }
 
 // utf8Locale reports whether the locale's characters are UTF-8, as POSIX looks it
 // up: the first of these variables that is set decides.

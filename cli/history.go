@@ -225,7 +225,7 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 	}
 	s.scope.Brokers = len(c.Brokers)
 	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
-	s.paths = &report.Paths{Typed: locate(c), Again: againOf(cmd, args), Ambiguous: s.ambiguous(&r.o.input), Mixed: report.MixedClusters(c.Brokers), ServerLogs: len(opt.ServerLogs) > 0}
+	s.paths = s.newPaths(cmd, args, &r.o.input, len(opt.ServerLogs) > 0)
 	return s, nil
 }
 

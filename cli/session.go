@@ -89,7 +89,7 @@ func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *in
 	s.scope.Brokers = len(c.Brokers)
 	s.scope.MetadataLogs = s.metadataLogs()
 	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
-	s.paths = &report.Paths{Typed: locate(c), Again: againOf(cmd, args), Ambiguous: s.ambiguous(in), Mixed: report.MixedClusters(c.Brokers), ServerLogs: len(opt.ServerLogs) > 0}
+	s.paths = s.newPaths(cmd, args, in, len(opt.ServerLogs) > 0)
 	return s, nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/repair"
 )
 
@@ -154,7 +155,7 @@ func (t *RepairedEpochs) file(f *RepairedFile) []string {
 func hang(line string) []string {
 	trimmed := strings.TrimLeft(line, " ")
 	indent := len(line) - len(trimmed)
-	if len([]rune(line)) <= width {
+	if len([]rune(line)) <= words.Width() {
 		return []string{line}
 	}
 	// The sign, the entry and two blanks keep their column; only the prose is wrapped.

@@ -8,25 +8,15 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/incident"
+	"kafsck/internal/words"
 )
 
-// width is where prose is wrapped, whatever the terminal, so that the same
-// inputs give the same text everywhere.
-const width = 110
-
 // comma prints a number with thousands separators.
-func comma[N int | int32 | int64](n N) string { return humanize.Comma(int64(n)) }
+func comma[N int | int32 | int64](n N) string { return words.Comma(n) }
 
 // count prints a number with its noun.
-func count[N int | int32 | int64](n N, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return comma(n) + " " + many
-}
+func count[N int | int32 | int64](n N, one, many string) string { return words.Count(n, one, many) }
 
 // span prints the half-open range [from, to) inclusively: "100–199". Offsets
 // have no thousands separators: they are pasted into other tools.
@@ -45,17 +35,8 @@ func offsets(from, to int64) string {
 	return "offsets " + span(from, to)
 }
 
-// list joins words as a sentence does: "1, 2 and 3".
-func list(words []string) string {
-	switch n := len(words); n {
-	case 0:
-		return ""
-	case 1:
-		return words[0]
-	default:
-		return strings.Join(words[:n-1], ", ") + " and " + words[n-1]
-	}
-}
+// list joins items as a sentence does: "1, 2 and 3".
+func list(items []string) string { return words.List(items) }
 
 // brokers names brokers with their noun: "brokers 1 and 3".
 func brokers(refs []incident.BrokerRef) string {
@@ -126,11 +107,11 @@ func clocks(from, to int64) string {
 // indented wraps prose: the first line begins with first, the others with as
 // many spaces as first is wide. A word is never cut.
 func indented(first, prose string) []string {
-	indent := strings.Repeat(" ", min(utf8.RuneCountInString(first), width/2))
+	indent := strings.Repeat(" ", min(utf8.RuneCountInString(first), words.Width()/2))
 	var out []string
 	line, empty := first, true
 	for _, word := range strings.Fields(prose) {
-		if !empty && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > width {
+		if !empty && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > words.Width() {
 			out = append(out, line)
 			line, empty = indent, true
 		}
@@ -220,14 +201,14 @@ func (t *table) lines(indent string) []string {
 	}
 	wrapped := func(cells []string) []string {
 		last := len(cells) - 1
-		if whole := line(cells); !t.wrap || utf8.RuneCountInString(whole) <= width || strings.TrimSpace(cells[last]) == "" {
+		if whole := line(cells); !t.wrap || utf8.RuneCountInString(whole) <= words.Width() || strings.TrimSpace(cells[last]) == "" {
 			return []string{whole}
 		}
 		cells = slices.Clone(cells)
 		prose := cells[last]
 		cells[last] = "|" // holds the place
 		first := strings.TrimSuffix(line(cells), "|")
-		if utf8.RuneCountInString(first) > width/2+10 {
+		if utf8.RuneCountInString(first) > words.Width()/2+10 {
 			return append([]string{strings.TrimRight(first, " ")}, indented(indent+strings.Repeat(" ", 8), prose)...)
 		}
 		return indented(first, prose)
@@ -254,6 +235,9 @@ type Paths struct {
 	ServerLogs bool
 	// Mixed says which brokers are of which cluster, "" where all are of one.
 	Mixed string
+	// Full shows everything. Proof shows each partition in detail, because the user chose them by
+	// name. Without either, long text is replaced by a summary.
+	Full, Proof bool
 }
 
 // label names a partition, with its topic id where the name alone could mean

@@ -10,6 +10,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -73,7 +74,7 @@ func TestIndentedWraps(t *testing.T) {
 			t.Errorf("%q", lines[0])
 		}
 		for i, l := range lines {
-			if i+1 < len(lines) && utf8.RuneCountInString(l) > width {
+			if i+1 < len(lines) && utf8.RuneCountInString(l) > words.Width() {
 				t.Errorf("line %d is %d wide", i, utf8.RuneCountInString(l))
 			}
 			if i > 0 && !strings.HasPrefix(l, "       ") {

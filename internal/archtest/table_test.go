@@ -8,6 +8,7 @@ var layers = [][]string{
 	{"cli"},
 	{"tui", "report", "repair/apply", "catalog", "export"},
 	{"repair"},
+	{"internal/verdict"},
 	{"incident"},
 	{"commitment", "diff", "check", "broker"},
 	{"replica", "query"},
@@ -15,7 +16,7 @@ var layers = [][]string{
 	{"checkpoint", "segment"},
 	{"batch"},
 	{"internal/schema"},
-	{"finding", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/visible", "internal/quietterm", "internal/javatext"},
+	{"finding", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
 	{"internal/archtest", "internal/logtest", "internal/fixture"},
 }
 
@@ -29,6 +30,7 @@ var product = rules{
 	Imports: map[string][]string{
 		".": {"cli"},
 		"cli": {
+			"internal/verdict", "internal/words",
 			"tui", "report", "repair/apply", "catalog", "export",
 			"repair", "incident", "commitment", "diff", "check", "broker",
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest", "checkpoint", "segment", "batch",
@@ -36,11 +38,13 @@ var product = rules{
 		},
 
 		"tui": {
+			"internal/verdict", "internal/words",
 			"repair", "incident", "commitment", "diff", "check", "broker",
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
 			"finding", "internal/wire", "internal/visible", "internal/quietterm",
 		},
 		"report": {
+			"internal/verdict", "internal/words",
 			"repair", "incident", "commitment", "diff", "check", "broker",
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest", "checkpoint", "segment", "batch",
 			"finding", "internal/javatext", "internal/wire", "internal/outfile", "internal/visible",
@@ -56,10 +60,12 @@ var product = rules{
 		},
 
 		"repair": {
+			"internal/verdict", "internal/words",
 			"incident", "commitment", "diff", "check", "broker",
 			"replica", "epoch", "logdir", "kraft", "manifest", "checkpoint", "segment", "batch",
 			"finding", "internal/wire",
 		},
+		"internal/verdict": {"incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "internaltopic", "finding", "internal/words"},
 		"incident": {
 			"commitment", "diff", "check", "broker",
 			"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
@@ -95,6 +101,7 @@ var product = rules{
 		"internal/visible":   {},
 		"internal/quietterm": {},
 		"internal/javatext":  {},
+		"internal/words":     {},
 
 		"internal/archtest": {},
 		"internal/logtest":  {},
@@ -136,7 +143,7 @@ var product = rules{
 		"github.com/spf13/cobra":            {"cli"},
 		"github.com/spf13/pflag":            {"cli"},
 		"github.com/schollz/progressbar/v3": {"cli"},
-		"github.com/dustin/go-humanize":     {"check", "cli", "incident", "replica", "report", "tui"},
+		"github.com/dustin/go-humanize":     {"check", "cli", "incident", "replica", "report", "tui", "internal/words"},
 		"github.com/charmbracelet":          {"tui"},
 		"github.com/expr-lang/expr":         {"query"},
 		"github.com/parquet-go/parquet-go":  {"catalog", "export"},

@@ -1,0 +1,35 @@
+package cli
+
+import (
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"kafsck/report"
+)
+
+// addFullFlag gives --full to a verb whose text is summarised when many partitions are affected.
+func addFullFlag(cmd *cobra.Command) {
+	cmd.Flags().Bool("full", false, "show every affected partition instead of a summary")
+}
+
+// newPaths tells the printers how to name things and how much to show.
+func (s *session) newPaths(cmd *cobra.Command, args []string, in *inputOptions, serverLogs bool) *report.Paths {
+	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
+	return &report.Paths{
+		Typed: locate(s.c), Again: againOf(cmd, args), Ambiguous: s.ambiguous(in), Mixed: report.MixedClusters(s.c.Brokers),
+		ServerLogs: serverLogs, Full: full, Proof: len(in.partitions) > 0,
+	}
+}
+
+// terminalWidth returns the number of columns of out, or 0 if it is not a terminal.
+func terminalWidth(out io.Writer) int {
+	if f, ok := out.(*os.File); ok {
+		if w, _, err := term.GetSize(int(f.Fd())); err == nil && w > 0 {
+			return min(max(w, 40), 400)
+		}
+	}
+	return 0
+}

@@ -1,0 +1,194 @@
+package verdict
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/words"
+	"kafsck/internaltopic"
+)
+
+// Count is a number of lost records, split by kind. Every record is in exactly one of Records,
+// Aborted, Markers and Internal.
+type Count struct {
+	Ranges   int   `json:"ranges"`
+	Records  int64 `json:"userRecords"`     // users' data: what a headline counts
+	Aborted  int64 `json:"abortedRecords"`  // of aborted transactions
+	Markers  int64 `json:"controlRecords"`  // transaction markers
+	Internal int64 `json:"internalRecords"` // everything in Kafka's own topics
+	// AtLeast is set when the size of some range is a lower bound, or unknown.
+	AtLeast bool `json:"atLeast"`
+}
+
+// IsInternal reports whether a topic is one of Kafka's own.
+func IsInternal(topic string) bool {
+	_, ok := internaltopic.TopicOf(topic)
+	return ok
+}
+
+// CountOf counts one loss of a topic.
+func CountOf(topic string, l *incident.Loss) Count {
+	c := Count{Ranges: 1, AtLeast: l.Records == nil || l.Basis == "trace" && !l.ToExact}
+	switch {
+	case l.Records == nil:
+	case IsInternal(topic):
+		c.Internal = *l.Records
+	default:
+		data := *cmp.Or(l.DataRecords, l.Records)
+		c.Records, c.Aborted, c.Markers = data-l.AbortedRecords, l.AbortedRecords, *l.Records-data
+	}
+	return c
+}
+
+// Add adds o to c.
+func (c *Count) Add(o Count) {
+	c.Ranges += o.Ranges
+	c.Records = Sum(c.Records, o.Records)
+	c.Aborted = Sum(c.Aborted, o.Aborted)
+	c.Markers = Sum(c.Markers, o.Markers)
+	c.Internal = Sum(c.Internal, o.Internal)
+	c.AtLeast = c.AtLeast || o.AtLeast
+}
+
+// All returns the number of records of every kind.
+func (c Count) All() int64 { return Sum(c.Records, c.Aborted, c.Markers, c.Internal) }
+
+// Sum adds counts without overflow: a damaged offset can make one as large as an int64.
+func Sum(counts ...int64) (total int64) {
+	for _, n := range counts {
+		if n > 0 && total > math.MaxInt64-n {
+			return math.MaxInt64
+		}
+		total += n
+	}
+	return total
+}
+
+// Phrase words the count for a headline: "at least 80 committed records" for the adjective
+// "committed ". It counts users' records, and names the other kinds only if there are none.
+func (c Count) Phrase(adjective string) string {
+	phrase := words.Count(c.Records, adjective+"record", adjective+"records")
+	switch {
+	case c.All() == 0 && c.AtLeast:
+		return "an unknown number of " + adjective + "records"
+	case c.Records == 0 && c.All() > 0:
+		phrase = c.otherKinds(adjective)
+	}
+	if c.AtLeast {
+		return "at least " + phrase
+	}
+	return phrase
+}
+
+// Apart words what Phrase leaves out: "3 aborted records and 9 transaction markers", or "".
+func (c Count) Apart() string {
+	if c.Records == 0 {
+		return ""
+	}
+	return c.otherKinds("")
+}
+
+func (c Count) otherKinds(adjective string) string {
+	var parts []string
+	if c.Aborted > 0 {
+		parts = append(parts, words.Count(c.Aborted, "aborted record", "aborted records"))
+	}
+	if c.Markers > 0 {
+		parts = append(parts, words.Count(c.Markers, "transaction marker", "transaction markers"))
+	}
+	if c.Internal > 0 {
+		parts = append(parts, words.Count(c.Internal, adjective+"internal-topic record", adjective+"internal-topic records"))
+	}
+	return words.List(parts)
+}
+
+// Totals adds up losses by whether they were committed.
+type Totals struct {
+	Committed   Count
+	Unproven    Count // may have been committed
+	Uncommitted Count // never committed, so no loss to an acks=all producer
+	// Recoverable is the part of Lost that a copy still holds, and Holders are their brokers.
+	Recoverable Count
+	Holders     []incident.BrokerRef
+	// Partitions is the number of partitions with a part in Lost.
+	Partitions int
+}
+
+// Total adds up the losses of one partition of a topic.
+func Total(topic string, losses []incident.Loss) Totals {
+	var t Totals
+	for i := range losses {
+		l := &losses[i]
+		c := CountOf(topic, l)
+		switch l.Committed {
+		case commitment.No:
+			t.Uncommitted.Add(c)
+			continue
+		case commitment.Yes:
+			t.Committed.Add(c)
+		default:
+			t.Unproven.Add(c)
+		}
+		t.Partitions = 1
+		if len(l.HeldBy) > 0 {
+			t.Recoverable.Add(c)
+			t.Holders = Union(t.Holders, l.HeldBy...)
+		}
+	}
+	return t
+}
+
+// Add adds the totals of other partitions to t.
+func (t *Totals) Add(o Totals) {
+	t.Committed.Add(o.Committed)
+	t.Unproven.Add(o.Unproven)
+	t.Uncommitted.Add(o.Uncommitted)
+	t.Recoverable.Add(o.Recoverable)
+	t.Holders = Union(t.Holders, o.Holders...)
+	t.Partitions += o.Partitions
+}
+
+// Lost returns Committed plus Unproven.
+func (t Totals) Lost() Count {
+	t.Committed.Add(t.Unproven)
+	return t.Committed
+}
+
+// Phrase words Lost: "80 committed records and 5 records that may have been committed".
+func (t Totals) Phrase() string {
+	committed, unproven := t.Committed.Phrase("committed "), t.Unproven.Phrase("")+" that may have been committed"
+	switch {
+	case t.Unproven.Ranges == 0:
+		return committed
+	case t.Committed.Ranges == 0:
+		return unproven
+	}
+	return committed + " and " + unproven
+}
+
+// Apart words what Phrase leaves out, or returns "".
+func (t Totals) Apart() string {
+	var rest Count
+	for _, c := range []Count{t.Committed, t.Unproven} {
+		if c.Records > 0 {
+			rest.Add(c)
+		}
+	}
+	return rest.Apart()
+}
+
+// Union returns the brokers of set and more, each once, ordered by id. It does not modify set.
+func Union(set []incident.BrokerRef, more ...incident.BrokerRef) []incident.BrokerRef {
+	for _, b := range more {
+		if !slices.Contains(set, b) {
+			set = append(slices.Clip(set), b)
+			slices.SortFunc(set, func(a, b incident.BrokerRef) int {
+				return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Name, b.Name))
+			})
+		}
+	}
+	return set
+}
