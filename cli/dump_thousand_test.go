@@ -16,6 +16,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -117,9 +118,7 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 // TestDumpBeyond2GiB: positions in a segment are 64 bits wide. The file is sparse: a batch, 3 GiB
 // of zeros, a batch.
 func TestDumpBeyond2GiB(t *testing.T) {
-	if testing.Short() {
-		t.Skip("reads 3 GiB of zeros")
-	}
+	fixture.SkipUnlessExhaustive(t, "reads 3 GiB of zeros")
 	t.Parallel()
 	const far = 3 << 30
 	dir := logtest.Dir(t, "topic t-0 ; segment 0\nbatch records=2")

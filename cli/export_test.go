@@ -284,7 +284,7 @@ func TestExportLeavesNoFileBehind(t *testing.T) {
 	out := t.TempDir()
 	n := 0
 	names := namesBelow(t, dir)
-	if testing.Short() {
+	if !fixture.Exhaustive() {
 		names = sampled(names, 7)
 	}
 	for _, lost := range []bool{false, true} {

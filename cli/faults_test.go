@@ -27,7 +27,7 @@ func TestFailedReads(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
 	names := namesBelow(t, dir)
-	if testing.Short() {
+	if !fixture.Exhaustive() {
 		names = sampled(names, 7)
 	}
 	commands := map[string]func(a *app, c *logdir.Case) error{

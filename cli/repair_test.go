@@ -26,7 +26,7 @@ func TestRepairFailedReads(t *testing.T) {
 		t.Fatal(err)
 	}
 	names := namesBelow(t, dir)
-	if testing.Short() {
+	if !fixture.Exhaustive() {
 		names = sampled(names, 7)
 	}
 	outs := t.TempDir()

@@ -1,7 +1,6 @@
 package cli_test
 
 import (
-	"crypto/sha256"
 	"errors"
 	"flag"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/testscript"
+	"github.com/zeebo/xxh3"
 
 	"kafsck/cli"
 	"kafsck/internal/fixture"
@@ -133,7 +133,7 @@ func treeOf(dir string) (map[string]string, error) {
 			if err != nil {
 				return err
 			}
-			says += fmt.Sprintf(" %d %x", info.Size(), sha256.Sum256(data))
+			says += fmt.Sprintf(" %d %x", info.Size(), xxh3.Hash128(data))
 		}
 		tree[path] = says
 		return nil
@@ -188,7 +188,7 @@ func copyTree(from, to string) error {
 		if err != nil {
 			return err
 		}
-		if err := os.WriteFile(dest, data, 0o444); err != nil {
+		if err := errors.Join(fixture.WriteSparse(dest, data), os.Chmod(dest, 0o444)); err != nil {
 			return err
 		}
 		return os.Chtimes(dest, info.ModTime(), info.ModTime())

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -61,9 +62,7 @@ func edge(i int) bool {
 // may be a flip in the second or the third batch and either is named; and the base offset
 // of the last batch where it grows by more than one bit.
 func TestEveryByte(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing in it runs beside anything else")
-	}
+	fixture.SkipUnlessExhaustive(t, "damages every byte of a log in turn")
 	log, starts := hundred()
 	r := rand.New(rand.NewPCG(4, 4))
 	damaged := bytes.Clone(log)
@@ -127,7 +126,7 @@ func TestEveryByteIsNamed(t *testing.T) {
 	damaged := bytes.Clone(log)
 	for i := range 100 {
 		for field := range int64(21) {
-			if testing.Short() && i%10 > 1 {
+			if !fixture.Exhaustive() && i%10 > 1 {
 				continue
 			}
 			at := starts[i] + field

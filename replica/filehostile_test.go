@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
 	"kafsck/replica"
@@ -110,9 +111,7 @@ func TestHostileFiles(t *testing.T) {
 
 // 2 GiB, sparse: zeros, and zeros between garbage.
 func TestSparseFiles(t *testing.T) {
-	if testing.Short() {
-		t.Skip("reads 2 GiB a file")
-	}
+	fixture.SkipUnlessExhaustive(t, "reads 2 GiB a file")
 	for _, garbage := range []bool{false, true} {
 		dir := t.TempDir()
 		f := soundFiles(t)
@@ -301,7 +300,7 @@ func TestAnyByteOfTheLogIsNoFileAnomaly(t *testing.T) {
 	for _, name := range []string{d20(100, "log"), d20(300, "log")} {
 		log := sound.at(name).Data
 		for i := range min(len(log), 1400) {
-			if testing.Short() && i%50 != 0 {
+			if !fixture.Exhaustive() && i%50 != 0 {
 				continue
 			}
 			for _, x := range []byte{1, 4, 0x80, 0xff} {

@@ -132,7 +132,7 @@ func TestLineFindsTheSame(t *testing.T) {
 // TestLineFindsTheSameInDamage: the same in random logs with random damage.
 func TestLineFindsTheSameInDamage(t *testing.T) {
 	logs := 1500
-	if testing.Short() {
+	if !fixture.Exhaustive() {
 		logs = 40
 	}
 	rng := rand.New(rand.NewPCG(11, 12))

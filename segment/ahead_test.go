@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/segment"
 )
@@ -20,7 +21,7 @@ func TestReadAhead(t *testing.T) {
 	logs["zeros"] = append(bytes.Repeat(imageLog(t), 20), append(make([]byte, 50000), imageLog(t)...)...)
 	rng := rand.New(rand.NewPCG(3, 4))
 	rounds := 40
-	if testing.Short() {
+	if !fixture.Exhaustive() {
 		rounds = 8
 	}
 	for name, log := range logs {

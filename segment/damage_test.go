@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/segment"
 )
@@ -33,9 +34,7 @@ func legacyLog(t testing.TB) []byte {
 // TestEveryBit flips every bit of a log. All batches but the one that is hit must come
 // out as in the sound log, and that one as a single frame.
 func TestEveryBit(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing in it runs beside anything else")
-	}
+	fixture.SkipUnlessExhaustive(t, "flips every bit of a log in turn")
 	for name, log := range map[string][]byte{"batches": imageLog(t), "messages": legacyLog(t)} {
 		sound := scan(t, log, segment.ScanOptions{NextOffset: 100})
 		for hit, target := range sound {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/internal/fixture"
 	"kafsck/segment"
 )
 
@@ -173,9 +174,7 @@ func (e repeated) ReadAt(p []byte, at int64) (int, error) {
 // TestIndexHostileSizes: 10 MiB of zeros, 2 GiB of zeros and of garbage: bounded memory and
 // time, and every byte accounted for.
 func TestIndexHostileSizes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing in it runs beside anything else")
-	}
+	fixture.SkipUnlessExhaustive(t, "reads index files of 2 GiB")
 	garbage := make([]byte, 1<<20+7)
 	for i, x := 0, uint32(1); i < len(garbage); i++ {
 		x = x*1664525 + 1013904223

@@ -54,9 +54,7 @@ var storyScreens = []string{"partition", "diff", "loss", "leader", "start", "his
 // screen shows it as what it is, and gives no all-clear.
 func TestFaultsOnStories(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("long under the race detector, which has TestRandomProgram")
-	}
+	fixture.SkipUnlessExhaustive(t, "fails every read of every screen in turn")
 	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
 	var names []string
 	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -63,9 +64,7 @@ func madeUp(ref incident.Ref, k int) *judgedSummary {
 // TestHundredThousandPartitions: the overview and half a million findings stay quick and
 // within bounds, and nothing is left out.
 func TestHundredThousandPartitions(t *testing.T) {
-	if testing.Short() {
-		t.Skip("long")
-	}
+	fixture.SkipUnlessExhaustive(t, "builds 100,000 partitions")
 	const n = 100_000
 	var before, after runtime.MemStats
 	runtime.GC()
