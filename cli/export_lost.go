@@ -87,8 +87,7 @@ func (x *exporter) lostOf(ctx context.Context, p *incident.Partition, out *repor
 	out.LogEnd, out.From = log.Log.LogEndOffset, 1 // no range of its own: To is 0
 	hanging := x.hanging(ctx, p)
 	var sources []*export.Source
-	for i := range p.Losses {
-		l := &p.Losses[i]
+	for l := range incident.Pieces(p.Losses) {
 		if len(x.o.grades) > 0 && !slices.Contains(x.o.grades, l.Committed) {
 			x.text.OtherGrades.Add(l)
 			continue

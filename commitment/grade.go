@@ -30,6 +30,7 @@ const (
 	TransactionKind     Kind = "transaction"
 	TieredKind          Kind = "tiered"
 	ServerLogKind       Kind = "server-log"
+	LaterRecordKind     Kind = "later-record"
 )
 
 // Evidence is one witness's word on one piece.

@@ -1,14 +1,12 @@
 package diff
 
 import (
-	"encoding/binary"
 	"iter"
 	"math"
 	"slices"
 
 	"github.com/zeebo/xxh3"
 
-	"kafsck/batch"
 	"kafsck/replica"
 )
 
@@ -24,7 +22,6 @@ type candidate struct {
 	side          int // the side that holds it
 	epoch         int32
 	producer      int64
-	producerEpoch int16
 	transactional bool
 }
 
@@ -129,7 +126,7 @@ func epochAhead(ok bool, e *entry) int32 {
 }
 
 func toCandidate(side int, e *entry) candidate {
-	return candidate{offset: e.offset, key: e.key, side: side, epoch: e.block.Epoch, producer: e.block.ProducerID, producerEpoch: e.block.ProducerEpoch,
+	return candidate{offset: e.offset, key: e.key, side: side, epoch: e.block.Epoch, producer: e.block.ProducerID,
 		transactional: e.block.Attributes.Transactional()}
 }
 
@@ -148,9 +145,9 @@ func unexplained(c [2]Content, cands []candidate) ([]candidate, error) {
 	for i := range cands {
 		lowest = min(lowest, cands[i].offset)
 	}
-	var aborted [2]abortedRanges
+	var aborted [2]Aborted
 	for i := range c {
-		a, err := findAborted(c[i], lowest)
+		a, err := FindAborted(c[i], lowest)
 		if err != nil {
 			return nil, err
 		}
@@ -168,7 +165,7 @@ func unexplained(c [2]Content, cands []candidate) ([]candidate, error) {
 			if e.control || !e.hasKey {
 				continue
 			}
-			if at, wanted := newest[e.key]; wanted && e.offset > at && !aborted[i].holds(e.block, e.offset) {
+			if at, wanted := newest[e.key]; wanted && e.offset > at && !aborted[i].Holds(e.block) {
 				newest[e.key] = e.offset
 			}
 		}
@@ -178,61 +175,10 @@ func unexplained(c [2]Content, cands []candidate) ([]candidate, error) {
 		if newest[x.key] > x.offset {
 			continue
 		}
-		if x.transactional && aborted[x.side].covers(x.producer, x.producerEpoch, x.offset) {
+		if x.transactional && aborted[x.side].covers(x.producer, x.offset) {
 			continue
 		}
 		out = append(out, x)
-	}
-	return out, nil
-}
-
-// abortedRanges lists the offsets of aborted transactions of one log, by
-// producer id.
-type abortedRanges map[int64][]replica.Span
-
-func (a abortedRanges) holds(b *replica.Block, offset int64) bool {
-	return b.Attributes.Transactional() && a.covers(b.ProducerID, b.ProducerEpoch, offset)
-}
-
-func (a abortedRanges) covers(producer int64, _ int16, offset int64) bool {
-	return slices.ContainsFunc(a[producer], func(s replica.Span) bool { return s.From <= offset && offset < s.To })
-}
-
-// findAborted pairs transactional batches with the marker that ends them.
-func findAborted(c Content, from int64) (abortedRanges, error) {
-	open := map[int64]int64{}
-	out := abortedRanges{}
-	d := batch.NewDecompressor(maxBatchBytes)
-	for b, err := range c.Blocks(from, math.MaxInt64) {
-		if err != nil {
-			return nil, err
-		}
-		if b.Legacy || !b.Whole() || !b.Attributes.Transactional() {
-			continue
-		}
-		if !b.Control() {
-			if _, isOpen := open[b.ProducerID]; !isOpen {
-				open[b.ProducerID] = b.Base
-			}
-			continue
-		}
-		block := b
-		for r, err := range c.Records(&block, d) {
-			if err != nil {
-				if readErr := readOr(err, nil); readErr != nil {
-					return nil, readErr
-				}
-				break
-			}
-			if len(r.Key) >= 4 && binary.BigEndian.Uint16(r.Key[2:4]) == 0 {
-				first, isOpen := open[b.ProducerID]
-				if !isOpen {
-					first = from
-				}
-				out[b.ProducerID] = append(out[b.ProducerID], replica.Span{From: first, To: r.Offset})
-			}
-			delete(open, b.ProducerID)
-		}
 	}
 	return out, nil
 }
@@ -257,15 +203,15 @@ func missingCompacted(log, holder Content, from int64) ([]Gone, error) {
 	w := &compactWalk{c: c, from: from, to: to, same: func(int64) {},
 		conflict: func(x, y *entry) {
 			if !x.sameRecord(y) {
-				found = append(found, Gone{From: y.offset, To: y.offset + 1, Reason: Other})
+				found = appendGone(found, Gone{From: y.offset, To: y.offset + 1, Reason: Other})
 			}
 		},
 		alone: func(side int, e *entry, passed, ahead int32) {
 			if side == 0 || failed != nil {
 				return
 			}
-			if forkedAway(e, passed, ahead) {
-				found = append(found, Gone{From: e.offset, To: e.offset + 1, Reason: Absent})
+			if forkedAway(log, e, passed, ahead) {
+				found = appendGone(found, Gone{From: e.offset, To: e.offset + 1, Reason: Other})
 				return
 			}
 			if explained(e) {
@@ -294,8 +240,12 @@ func missingCompacted(log, holder Content, from int64) ([]Gone, error) {
 }
 
 // forkedAway reports whether the other log, at this offset, is on another line:
-// it has already passed to a newer epoch, or still comes to an older one.
-func forkedAway(e *entry, passed, ahead int32) bool {
+// it has already passed to a newer epoch, or still comes to an older one. Its epoch cache
+// still knows where an epoch began whose first records were cleaned away.
+func forkedAway(other Content, e *entry, passed, ahead int32) bool {
+	if cached := other.Cache().EpochFor(e.offset); cached <= ahead {
+		passed = max(passed, cached)
+	}
 	at := e.block.Epoch
 	return at >= 0 && (passed > at || ahead >= 0 && ahead < at)
 }
@@ -368,7 +318,7 @@ func pairCompacted(a, b Content, from, to int64, opt Options) ([]Divergence, err
 			}
 			var sides [2]bool
 			sides[side] = true
-			if p.open != nil && p.open.kind == EpochFork || forkedAway(e, passed, ahead) {
+			if p.open != nil && p.open.kind == EpochFork || forkedAway(c[1-side], e, passed, ahead) {
 				put(EpochFork, e.offset, [2]int32{e.block.Epoch, e.block.Epoch}, sides)
 				return
 			}

@@ -185,35 +185,36 @@ func Records(c Content, spans []replica.Span) iter.Seq2[batch.Record, error] {
 	}
 }
 
-// CountRecords returns how many records of a block lie in [from, to): the
-// header's count for a whole block, else by decoding (a compressed message of format 0 or 1
-// has no count). Where a part of a block
-// cannot be decoded its offsets are counted.
+// CountRecords returns how many records of a block lie in [from, to): the header's count for a
+// whole block, else the length of its RecordRuns.
 func CountRecords(c Content, b *replica.Block, from, to int64) (int64, error) {
-	if b.Legacy && b.Codec == batch.None {
-		return to - from, nil
-	}
-	if b.Records < 0 && !b.Legacy {
-		return to - from, nil
-	}
 	if b.Records >= 0 && from <= b.Base && to >= b.Next() {
 		return int64(b.Records), nil
 	}
-	if int64(b.Records) == b.Last-b.Base+1 {
-		return to - from, nil
-	}
+	runs, err := RecordRuns(c, b, from, to)
 	n := int64(0)
-	d := batch.NewDecompressor(maxBatchBytes)
-	for r, err := range c.Records(b, d) {
+	for _, r := range runs {
+		n += r.To - r.From
+	}
+	return n, err
+}
+
+// RecordRuns returns the offsets in [from, to) at which a block has records. Only compacted
+// batches and compressed messages of format 0 or 1 are decoded for it; where that fails, every
+// offset is taken for a record. An error is a failed read.
+func RecordRuns(c Content, b *replica.Block, from, to int64) ([]replica.Span, error) {
+	all := []replica.Span{{From: from, To: to}}
+	if b.Legacy && b.Codec == batch.None || !b.Legacy && b.Records < 0 || int64(b.Records) == b.Last-b.Base+1 {
+		return all, nil
+	}
+	var runs []replica.Span
+	for r, err := range c.Records(b, batch.NewDecompressor(maxBatchBytes)) {
 		if err != nil {
-			if err = readOr(err, nil); err != nil {
-				return 0, err
-			}
-			return to - from, nil
+			return all, readOr(err, nil)
 		}
 		if r.Offset >= from && r.Offset < to {
-			n++
+			runs = appendSpan(runs, replica.Span{From: r.Offset, To: r.Offset + 1})
 		}
 	}
-	return n, nil
+	return runs, nil
 }

@@ -36,9 +36,9 @@ func Revived(log, holder Content, taken []replica.Span, cleaned int64) (r Reviva
 		offset  int64 // of the last value that is taken
 		deleted bool
 	}
-	var aborted [2]abortedRanges
+	var aborted [2]Aborted
 	for i, c := range []Content{log, holder} {
-		if aborted[i], err = findAborted(c, taken[0].From); err != nil {
+		if aborted[i], err = FindAborted(c, taken[0].From); err != nil {
 			return r, err
 		}
 	}
@@ -61,7 +61,7 @@ func Revived(log, holder Content, taken []replica.Span, cleaned int64) (r Reviva
 		}
 		f, known := keys[e.key]
 		switch {
-		case !e.hasKey || aborted[1].holds(e.block, e.offset):
+		case !e.hasKey || aborted[1].Holds(e.block):
 		case takes && e.null:
 			delete(keys, e.key)
 		case takes && (known || len(keys) < maxCandidates):
@@ -78,7 +78,7 @@ func Revived(log, holder Content, taken []replica.Span, cleaned int64) (r Reviva
 		}
 		if e.control {
 			delete(markers, e.offset)
-		} else if f, known := keys[e.key]; known && e.hasKey && e.offset > f.offset && !aborted[0].holds(e.block, e.offset) {
+		} else if f, known := keys[e.key]; known && e.hasKey && e.offset > f.offset && !aborted[0].Holds(e.block) {
 			delete(keys, e.key)
 		}
 	}

@@ -223,10 +223,10 @@ func (j *judgement) readBehind(ruler *Copy, c *placed) []Loss {
 		return nil
 	}
 	var out []Loss
-	for _, x := range j.notInCopies(s, []int32{c.epoch}) {
-		cause := j.causeOfCut(ruler, x, []int32{c.epoch})
+	for _, x := range j.notInCopies(ruler, s, []int32{c.epoch}) {
+		cause, election := j.traceCause(ruler, x.From, c.epoch)
 		for _, l := range j.readTraces(c, x) {
-			l.Epochs, l.Cause, l.Election = []int32{c.epoch}, cause, j.electionAfter(c.epoch, cause)
+			l.Epochs, l.Cause, l.Election = []int32{c.epoch}, cause, election
 			out = append(out, l)
 		}
 	}

@@ -10,19 +10,6 @@ func electionOf(c *kraft.Change) *Election {
 	return &Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs, Unclean: c.Unclean, FromSnapshot: c.FromSnapshot}
 }
 
-// electionAfter is the election that ended epoch e for a cause that an election is;
-// nil for another cause, or where the metadata do not reach.
-func (j *judgement) electionAfter(e int32, cause string) *Election {
-	if cause != CauseUnclean && cause != CauseNotReplicated || j.p.Stale {
-		return nil
-	}
-	next, _ := j.succession(e)
-	if next == nil {
-		return nil
-	}
-	return electionOf(next)
-}
-
 // successorStart is where the epoch of the leader elected next starts: in the log that is
 // judged where that is the ruling one, else in any copy that knows the epoch. A
 // replica that was not elected tells nothing of that leader by what it lacks.

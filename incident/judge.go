@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/kraft"
+	"kafsck/replica"
 )
 
 // judge makes the story of one partition.
@@ -75,6 +76,8 @@ type judgement struct {
 	known *knowledge
 	// ctx ends the reading of internal topics, which is done when first asked for.
 	ctx context.Context
+
+	retried []replica.Span // lost offsets whose records the leader has at other offsets
 
 	placed     []placed // group commits on a line, see commits
 	unplaced   []Commit // those that cannot be placed

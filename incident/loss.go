@@ -2,11 +2,11 @@ package incident
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"kafsck/commitment"
 	"kafsck/diff"
-	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -22,7 +22,10 @@ func (j *judgement) lose() error {
 		if err != nil {
 			return err
 		}
-		p.Losses, p.Retried = losses, retried
+		p.Losses, j.retried = losses, retried
+		for _, s := range retried {
+			p.Retried += s.To - s.From
+		}
 		traces, err := j.traces(ruler)
 		if err != nil {
 			return err
@@ -75,8 +78,8 @@ func sortLosses(list []Loss) {
 }
 
 // lossesUnder finds the records that some copy holds and ruler does not, with
-// their grade. retried counts those that stand in ruler at another offset.
-func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried int64, err error) {
+// their grade. retried are those that stand in ruler at another offset.
+func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried []replica.Span, err error) {
 	var holders []*Copy
 	for _, c := range j.p.Copies {
 		if c != ruler && c.readable() && c.State != replica.Cleaned && !c.Log.Empty() {
@@ -89,7 +92,7 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried int64, err 
 	for _, h := range holders {
 		list, err := diff.Missing(ruler.Content(), h.Content(), ruler.Log.LogStartOffset, compacted)
 		if err != nil {
-			return nil, 0, err
+			return nil, nil, err
 		}
 		for i := range list {
 			if g := &list[i]; g.Reason == diff.Latest && damagedAt(ruler, g.From, g.To) {
@@ -98,20 +101,26 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried int64, err 
 		}
 		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == ruler.Log.LogEndOffset })
 		if list, err = j.withoutCopiedLater(ruler, h, list); err != nil {
-			return nil, 0, err
+			return nil, nil, err
 		}
 		again, err := diff.Retried(ruler.Content(), h.Content(), list)
 		if err != nil {
-			return nil, 0, err
+			return nil, nil, err
 		}
 		for _, s := range again {
-			retried += s.To - s.From
+			retried = append(cutOut(retried, s), s)
 		}
 		gone[h.Index] = subtract(list, again)
 	}
 	court, err := j.court(ruler, holders, gone)
 	if err != nil {
-		return nil, 0, err
+		return nil, nil, err
+	}
+	grader := &grader{j: j, leader: ruler, court: court, from: math.MaxInt64, aborted: map[*Copy]diff.Aborted{}}
+	for _, list := range gone {
+		if len(list) > 0 {
+			grader.from = min(grader.from, list[0].From)
+		}
 	}
 	// Each content is told once: what an earlier holder has told is left out of the
 	// later ones', and each range is cut where the set of holders changes.
@@ -120,7 +129,7 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried int64, err 
 		for _, earlier := range holders[:i] {
 			told, err := diff.Held(h.Content(), earlier.Content(), spansOf(mine))
 			if err != nil {
-				return nil, 0, err
+				return nil, nil, err
 			}
 			mine = subtract(mine, told)
 		}
@@ -131,19 +140,24 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried int64, err 
 		for _, later := range holders[i+1:] {
 			also, err := diff.Held(h.Content(), later.Content(), spansOf(mine))
 			if err != nil {
-				return nil, 0, err
+				return nil, nil, err
 			}
 			parts = shareParts(parts, also, later)
 		}
 		for _, x := range parts {
-			list, err := j.grade(ruler, h, x, court)
+			list, err := grader.grade(x)
 			if err != nil {
-				return nil, 0, err
+				return nil, nil, err
 			}
 			losses = append(losses, list...)
 		}
 	}
+	sortLosses(losses)
+	j.commitEarlier(losses)
 	losses = joinLosses(losses)
+	if compacted || slices.ContainsFunc(holders, func(h *Copy) bool { return h.Log.Sparse }) {
+		losses = joinCompactedForks(losses)
+	}
 	return losses, retried, j.mending(ruler, losses)
 }
 
@@ -227,110 +241,7 @@ func subtract(list []diff.Gone, spans []replica.Span) []diff.Gone {
 	return out
 }
 
-// grade walks the blocks of one part in its first holder and gives each stretch
-// its grade; stretches with the same answer are joined.
-func (j *judgement) grade(ruler, h *Copy, x part, court commitment.Court) ([]Loss, error) {
-	var out []Loss
-	indexes := []int{}
-	for _, c := range x.copies {
-		indexes = append(indexes, c.Index)
-	}
-	acks := acksOf(court)
-	for b, err := range h.Log.Blocks(x.From, x.To) {
-		if err != nil {
-			return nil, err
-		}
-		if !b.Whole() {
-			continue
-		}
-		from, to := max(b.Base, x.From), min(b.Next(), x.To)
-		edges := append([]int64{from}, court.Cuts(from, to)...)
-		edges = append(edges, to)
-		for i := 0; i+1 < len(edges); i++ {
-			piece := commitment.Piece{From: edges[i], To: edges[i+1], Epoch: b.Epoch, MaxTimestamp: b.MaxTimestamp, Copies: indexes, Brokers: brokersOf(x.copies)}
-			n, err := diff.CountRecords(h.Content(), &b, piece.From, piece.To)
-			if err != nil {
-				return nil, err
-			}
-			if n == 0 {
-				continue
-			}
-			evidence := court.Hear(&piece)
-			if x.Unsure {
-				evidence = nil // a superseding record may have lain behind the holder's end
-			}
-			l := Loss{
-				From: ptr(piece.From), To: ptr(piece.To), Records: ptr(n), Basis: "copy", ToExact: true,
-				Committed: commitment.Weigh(evidence), Acknowledged: commitment.AckedUnknown, Evidence: evidence,
-				Cause: j.cause(ruler, x, b.Epoch), FirstMs: b.MaxTimestamp, LastMs: b.MaxTimestamp,
-				HeldBy: refsOf(x.copies), Epochs: []int32{},
-			}
-			l.Election = j.electionAfter(b.Epoch, l.Cause)
-			if b.Epoch >= 0 {
-				l.Epochs = []int32{b.Epoch}
-			}
-			if acks != nil {
-				l.Acknowledged = acks.Of(&piece)
-			}
-			for _, c := range x.copies {
-				l.Copies = append(l.Copies, CopyRef{Broker: c.Broker, State: c.State, File: c.file()})
-			}
-			j.alsoRemote(&l, b.Epoch)
-			out = appendLoss(out, l)
-		}
-	}
-	return out, nil
-}
-
-func acksOf(court commitment.Court) *commitment.Acks {
-	for _, w := range court {
-		if a, ok := w.(*commitment.Acks); ok {
-			return a
-		}
-	}
-	return nil
-}
-
 func ptr(v int64) *int64 { return &v }
-
-// cause names why the ruling log lacks records of epoch e.
-func (j *judgement) cause(ruler *Copy, g part, e int32) string {
-	switch g.Reason {
-	case diff.Rotten:
-		return CauseDamage
-	case diff.Latest:
-		return CauseRecordLoss
-	}
-	end := ruler.Log.LogEndOffset
-	if !j.p.Stale {
-		next, clean := j.succession(e)
-		start := end
-		if next != nil {
-			if s, ok := startOf(ruler, next); ok {
-				start = s
-			}
-		}
-		switch {
-		case next == nil || g.From < start:
-			// Nobody was elected since, or the range lies in e's own part of the ruling log.
-		case next.Unclean:
-			return CauseUnclean
-		case clean || g.From >= start:
-			return CauseNotReplicated
-		}
-	}
-	switch {
-	case g.Reason == diff.Absent && g.To <= end && g.From < end:
-		return CauseMissingRange
-	case g.Reason == diff.Absent && g.From >= end && !g.forked && ruler.Log.LatestEpoch() <= e:
-		return CauseLeaderBehind // not when the ruling log went on in a newer epoch
-	}
-	return CauseUnknown
-}
-
-func startOf(ruler *Copy, c *kraft.Change) (int64, bool) {
-	return startAtOrAfter(ruler, c.LeaderEpoch)
-}
 
 // appendLoss joins a loss to the one before it when they touch and every answer
 // is the same.
@@ -343,7 +254,7 @@ func appendLoss(list []Loss, l Loss) []Loss {
 }
 
 func canJoin(a, b *Loss) bool {
-	return a.Basis == "copy" && b.Basis == "copy" && *a.To == *b.From && a.Committed == b.Committed && a.Acknowledged == b.Acknowledged && a.Cause == b.Cause &&
+	return a.Basis == "copy" && b.Basis == "copy" && *a.To == *b.From && a.Committed == b.Committed && a.Acknowledged == b.Acknowledged && sameCause(a, b) &&
 		slices.Equal(kinds(a.Evidence), kinds(b.Evidence)) && slices.Equal(a.Copies, b.Copies)
 }
 
@@ -351,16 +262,13 @@ func joinLoss(a, b *Loss) {
 	a.To = b.To
 	a.Records = ptr(*a.Records + *b.Records)
 	a.LastMs = max(a.LastMs, b.LastMs)
-	for _, e := range b.Epochs {
-		if !slices.Contains(a.Epochs, e) {
-			a.Epochs = append(a.Epochs, e)
-		}
-	}
+	a.DataRecords = ptr(*a.DataRecords + *b.DataRecords)
+	a.AbortedRecords += b.AbortedRecords
+	a.Epochs = appendNew(a.Epochs, b.Epochs)
 }
 
-// joinLosses joins losses of different parts that touch and agree.
+// joinLosses joins losses of different parts that touch and agree. list is sorted.
 func joinLosses(list []Loss) []Loss {
-	sortLosses(list)
 	var out []Loss
 next:
 	for _, l := range list {

@@ -97,7 +97,8 @@ func onLineOf(losses []Loss, l *Loss, e int32) bool {
 		return false
 	}
 	return slices.ContainsFunc(losses, func(x Loss) bool {
-		return x.From != nil && *x.From >= *l.To && slices.Contains(x.Epochs, e) && len(x.HeldBy) > 0 && slices.Equal(x.HeldBy, l.HeldBy)
+		sameHolder := slices.ContainsFunc(x.Copies, func(c CopyRef) bool { return slices.Contains(l.Copies, c) })
+		return x.From != nil && *x.From >= *l.To && slices.Contains(x.Epochs, e) && (sameHolder || sameElection(x.Election, l.Election))
 	})
 }
 

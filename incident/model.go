@@ -114,6 +114,8 @@ func (c *Copy) file() string {
 	return c.Dir
 }
 
+func (c *Copy) ref() CopyRef { return CopyRef{Broker: c.Broker, State: c.State, File: c.file()} }
+
 // Ruling says who rules a partition and how that is known.
 type Ruling struct {
 	Leader   *BrokerRef // nil: nobody rules
@@ -178,6 +180,9 @@ type Loss struct {
 	DataRecords *int64
 	// AbortedRecords are those of DataRecords that belong to aborted transactions.
 	AbortedRecords int64
+	// Parts divide a fork of a compacted partition by who holds which records; nil otherwise.
+	// HeldBy and Copies then name everyone who holds some part. See Pieces.
+	Parts []Loss
 }
 
 // HotCopy is a broker whose files were copied while it ran, each at another moment.

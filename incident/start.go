@@ -329,10 +329,9 @@ func (j *judgement) lostWith(c *Copy, spans []replica.Span) ([]GoneRecords, erro
 
 // lossesWith is those of some losses that a copy holds in spans.
 func lossesWith(losses []Loss, c *Copy, spans []replica.Span) ([]GoneRecords, error) {
-	me := CopyRef{Broker: c.Broker, State: c.State, File: c.file()}
+	me := c.ref()
 	var out []GoneRecords
-	for i := range losses {
-		l := &losses[i]
+	for l := range Pieces(losses) {
 		if l.From == nil || l.To == nil || !slices.Contains(l.Copies, me) {
 			continue
 		}

@@ -96,11 +96,11 @@ func (j *judgement) onlyRemote(ruler *Copy) []Loss {
 			continue
 		}
 		w := &commitment.Tiered{Segments: []commitment.TieredSegment{r.TieredSegment}}
-		for _, x := range j.notInCopies(s, []int32{r.Epoch}) {
+		for _, x := range j.notInCopies(ruler, s, []int32{r.Epoch}) {
 			proof, _ := w.Testify(&commitment.Piece{From: x.From, To: x.To, Epoch: r.Epoch})
-			cause := j.causeOfCut(ruler, x, []int32{r.Epoch})
+			cause, election := j.traceCause(ruler, x.From, r.Epoch)
 			l := trace(ptr(x.From), ptr(x.To), commitment.Yes, cause, proof)
-			l.Epochs, l.Election = []int32{r.Epoch}, j.electionAfter(r.Epoch, cause)
+			l.Epochs, l.Election = []int32{r.Epoch}, election
 			if r.held {
 				l.HeldBy, l.Copies = []BrokerRef{remoteTier}, []CopyRef{{Broker: remoteTier, State: RemoteState, File: r.ID}}
 			}

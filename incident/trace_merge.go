@@ -60,7 +60,11 @@ func mergeTraces(list []Loss) []Loss {
 			closed = append(closed, o)
 		}
 	}
-	return append(joinTraces(closed), rest...)
+	merged := append(joinTraces(closed), rest...)
+	for i := range merged {
+		merged[i].DataRecords = merged[i].Records
+	}
+	return merged
 }
 
 // foldIn adds a closed trace to traces that do not overlap on the same line.
@@ -71,7 +75,7 @@ func foldIn(list []Loss, l Loss) []Loss {
 		var left []Loss
 		for _, n := range pending {
 			lo, hi := max(*n.From, *old.From), min(*n.To, *old.To)
-			if lo >= hi || !sameLine(old.Epochs, n.Epochs) {
+			if lo >= hi || !sameLine(old.Epochs, n.Epochs) && differentElections(old.Election, n.Election) {
 				left = append(left, n)
 				continue
 			}
@@ -129,13 +133,7 @@ func numbered(a, b *Loss, n int64) *int64 {
 }
 
 func appendEvidence(list, more []commitment.Evidence) []commitment.Evidence {
-	list = slices.Clone(list)
-	for _, e := range more {
-		if !slices.Contains(list, e) {
-			list = append(list, e)
-		}
-	}
-	return list
+	return appendNew(slices.Clone(list), more)
 }
 
 // joinTraces joins neighbours that say the same.

@@ -32,7 +32,7 @@ func (j *judgement) truncatedAway(ruler *Copy) ([]Loss, error) {
 			return nil, err
 		}
 		for _, s := range lost {
-			for _, x := range j.notInCopies(s, epochs) {
+			for _, x := range j.notInCopies(ruler, s, epochs) {
 				for _, piece := range t.pieces(x) {
 					out = append(out, j.cutPiece(ruler, &t, piece, epochs))
 				}
@@ -160,11 +160,15 @@ func (j *judgement) writtenSince(ruler *Copy, t *truncation, list []replica.Span
 
 // notInCopies takes away what some copy accounts for: records that a copy holds and the
 // ruling log does not are told as such.
-func (j *judgement) notInCopies(s replica.Span, epochs []int32) []replica.Span {
+func (j *judgement) notInCopies(leader *Copy, s replica.Span, epochs []int32) []replica.Span {
 	rest := []replica.Span{s}
+	for _, again := range j.retried {
+		rest = cutOut(rest, again)
+	}
+	_, election := j.traceCause(leader, s.From, epochs...)
 	for i := range j.p.Losses {
 		l := &j.p.Losses[i]
-		if l.Basis == "copy" && l.From != nil && l.To != nil && sameLine(l.Epochs, epochs) {
+		if l.Basis == "copy" && l.From != nil && l.To != nil && (sameLine(l.Epochs, epochs) || !differentElections(l.Election, election)) {
 			rest = cutOut(rest, replica.Span{From: *l.From, To: *l.To})
 		}
 	}
@@ -214,11 +218,10 @@ func (j *judgement) cutPiece(ruler *Copy, t *truncation, s replica.Span, epochs 
 	if proof, ok := j.neverCommitted(t, epochs); ok {
 		evidence = append(evidence, proof)
 	}
-	l := trace(ptr(s.From), to, commitment.Weigh(evidence), j.causeOfCut(ruler, s, epochs), evidence...)
+	cause, election := j.traceCause(ruler, s.From, epochs...)
+	l := trace(ptr(s.From), to, commitment.Weigh(evidence), cause, evidence...)
 	l.Epochs, l.ToExact = slices.Clone(epochs), to != nil && (t.end >= 0 || s.To < t.watermark)
-	if len(epochs) > 0 {
-		l.Election = j.electionAfter(slices.Max(epochs), l.Cause)
-	}
+	l.Election = election
 	return l
 }
 
@@ -255,37 +258,4 @@ func (j *judgement) neverCommitted(t *truncation, epochs []int32) (commitment.Ev
 	}
 	return commitment.Evidence{Kind: commitment.CleanElectionKind, Says: commitment.No, Source: j.where(last.Offset),
 		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d, and its log had gone another way from %d on: a leader from the ISR or ELR has every committed record", last.Leader, last.LeaderEpoch, t.to)}, true
-}
-
-// startsAt is where an election's epoch starts in the ruling log, its end if it wrote
-// nothing there.
-func (j *judgement) startsAt(ruler *Copy, c *kraft.Change) int64 {
-	if start, ok := startOf(ruler, c); ok {
-		return start
-	}
-	return ruler.Log.LogEndOffset
-}
-
-// causeOfCut names why the ruling log lacks what was cut off, by the elections since.
-func (j *judgement) causeOfCut(ruler *Copy, s replica.Span, epochs []int32) string {
-	if len(epochs) == 0 || j.p.Stale {
-		return CauseUnknown
-	}
-	cause := ""
-	for _, e := range epochs {
-		next, clean := j.succession(e)
-		one := CauseUnknown
-		switch {
-		case next == nil:
-		case next.Unclean:
-			one = CauseUnclean
-		case clean || s.From >= j.startsAt(ruler, next):
-			one = CauseNotReplicated
-		}
-		if cause != "" && one != cause {
-			return CauseUnknown
-		}
-		cause = one
-	}
-	return cause
 }

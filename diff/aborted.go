@@ -1,0 +1,53 @@
+package diff
+
+import (
+	"encoding/binary"
+	"math"
+	"sort"
+
+	"kafsck/batch"
+	"kafsck/replica"
+)
+
+// Aborted lists the offsets of the aborted transactions of one log, by producer id, ascending.
+type Aborted map[int64][]replica.Span
+
+// Holds reports whether a batch belongs to an aborted transaction.
+func (a Aborted) Holds(b *replica.Block) bool {
+	return b.Attributes.Transactional() && a.covers(b.ProducerID, b.Last)
+}
+
+func (a Aborted) covers(producer, offset int64) bool {
+	spans := a[producer]
+	i := sort.Search(len(spans), func(i int) bool { return offset < spans[i].To })
+	return i < len(spans) && spans[i].From <= offset
+}
+
+// FindAborted reads the transaction markers from an offset on. An abort marker covers what its
+// producer wrote since the marker before it. An error is a failed read.
+func FindAborted(c Content, from int64) (Aborted, error) {
+	lastMarker := map[int64]int64{}
+	out := Aborted{}
+	d := batch.NewDecompressor(maxBatchBytes)
+	for b, err := range c.Blocks(from, math.MaxInt64) {
+		if err != nil {
+			return nil, err
+		}
+		if !b.Whole() || !b.Control() || !b.Attributes.Transactional() {
+			continue
+		}
+		for r, err := range c.Records(&b, d) {
+			if err != nil {
+				if readErr := readOr(err, nil); readErr != nil {
+					return nil, readErr
+				}
+				break
+			}
+			if len(r.Key) >= 4 && binary.BigEndian.Uint16(r.Key[2:4]) == 0 {
+				out[b.ProducerID] = append(out[b.ProducerID], replica.Span{From: max(from, lastMarker[b.ProducerID]), To: r.Offset})
+			}
+		}
+		lastMarker[b.ProducerID] = b.Last
+	}
+	return out, nil
+}

@@ -1,0 +1,127 @@
+package incident
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/epoch"
+	"kafsck/kraft"
+	"kafsck/replica"
+)
+
+// cause names why the leader's log lacks records of epoch e that copies hold.
+func (j *judgement) cause(leader *Copy, g part, e int32) (string, *Election) {
+	switch g.Reason {
+	case diff.Rotten:
+		return CauseDamage, nil
+	case diff.Latest:
+		return CauseRecordLoss, nil
+	}
+	if removed := j.removingElection(leader, g.From, e, g.copies); removed != nil {
+		return electionCause(removed)
+	}
+	end := leader.Log.LogEndOffset
+	switch {
+	case g.Reason == diff.Absent && g.To <= end && g.From < end:
+		return CauseMissingRange, nil
+	case g.Reason == diff.Absent && g.From >= end && !g.forked && leader.Log.LatestEpoch() <= e:
+		return CauseLeaderBehind, nil // not when the leader went on in a newer epoch
+	}
+	return CauseUnknown, nil
+}
+
+// traceCause is cause for records from an offset on that no copy holds, written in one of epochs.
+func (j *judgement) traceCause(leader *Copy, from int64, epochs ...int32) (cause string, election *Election) {
+	cause = CauseUnknown
+	for i, e := range slices.Sorted(slices.Values(epochs)) {
+		removed := j.removingElection(leader, from, e, nil)
+		if removed == nil || i > 0 && removed.Unclean != election.Unclean {
+			return CauseUnknown, nil
+		}
+		cause, election = electionCause(removed)
+	}
+	return cause, election
+}
+
+func electionCause(c *kraft.Change) (string, *Election) {
+	if c.Unclean {
+		return CauseUnclean, electionOf(c)
+	}
+	return CauseNotReplicated, electionOf(c)
+}
+
+// removingElection returns the election since which the leading log has lacked the record that
+// was written at an offset in epoch e. It is nil if no election in the metadata explains that.
+func (j *judgement) removingElection(leader *Copy, offset int64, e int32, holders []*Copy) *kraft.Change {
+	if j.p.Stale || j.known.part == nil || e < 0 {
+		return nil
+	}
+	left, ok := startAtOrAfter(leader, e+1)
+	if !ok {
+		left = leader.Log.LogEndOffset
+	}
+	if offset < left {
+		return nil // a hole in the leader's own part of epoch e
+	}
+	// Every leader that a holder went on to follow had the record.
+	for _, h := range holders {
+		for _, r := range h.Log.Lineage {
+			if !leader.Log.Lineage.Has(r.Epoch) {
+				e = max(e, r.Epoch)
+			}
+		}
+	}
+	changes := j.known.part.Changes
+	if !slices.ContainsFunc(changes, func(c kraft.Change) bool { return c.LeaderEpoch == e }) {
+		return nil
+	}
+	var firstPossible *kraft.Change
+	for i := range changes {
+		c := &changes[i]
+		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {
+			continue
+		}
+		start, known := j.epochStart(c.LeaderEpoch)
+		switch {
+		case known && start <= offset:
+			if c.Unclean || firstPossible == nil {
+				return c
+			}
+			return firstPossible
+		case slices.ContainsFunc(holders, func(h *Copy) bool { return h.State == replica.Live && h.Broker.ID == c.Leader }):
+			firstPossible = nil
+		case c.Unclean:
+			return c
+		case firstPossible == nil:
+			firstPossible = c
+		}
+	}
+	return firstPossible
+}
+
+// epochStart is the lowest offset at which a live replica starts epoch e. Retention and
+// compaction only ever move that offset up.
+func (j *judgement) epochStart(e int32) (start int64, known bool) {
+	for _, c := range j.readableLive() {
+		for _, x := range slices.Concat(epoch.Cache(c.Log.Checkpoint), c.Log.Lineage.Rebuild()) {
+			if x.Epoch == e && (!known || x.StartOffset < start) {
+				start, known = x.StartOffset, true
+			}
+		}
+	}
+	return start, known
+}
+
+// sameElection reports whether one known election caused both losses. They were then part of one
+// leader's log, where an offset stands for one record.
+func sameElection(a, b *Election) bool { return a != nil && b != nil && *a == *b }
+
+// differentElections reports whether two losses are known to come from different forks. Only then
+// can one offset of different epochs be counted twice: the epoch of a trace is that of its last
+// record, and says little about those before.
+func differentElections(a, b *Election) bool { return a != nil && b != nil && *a != *b }
+
+// sameCause reports whether two losses have the same cause and the same election, or none.
+func sameCause(a, b *Loss) bool {
+	return a.Cause == b.Cause && (a.Election == b.Election || sameElection(a.Election, b.Election))
+}
