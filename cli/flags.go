@@ -144,7 +144,7 @@ func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
 
 func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
 	f.IntVar(&o.minISR, "min-isr", 0, "the brokers' static min.insync.replicas is `N` (it is not in the metadata)")
-	f.StringVar(&o.serverProperties, "server-properties", "", "read the brokers' min.insync.replicas from this `FILE`")
+	f.StringVar(&o.serverProperties, "server-properties", "", "read min.insync.replicas, unclean.leader.election.enable and transaction.max.timeout.ms from this `FILE`")
 	f.StringVar(&o.acks, "acks", "", "acknowledged records are in this `FILE` (JSON Lines, see docs/json.md)")
 	f.BoolVar(&o.acksComplete, "acks-complete", false, "nothing is missing from the --acks file: what it does not list was not acknowledged")
 	o.addServerLogFlags(f)
@@ -215,7 +215,8 @@ func readServerProperties(name string, opt *incident.Options) error {
 	if err != nil {
 		return usagef("--server-properties: %v", err)
 	}
-	value, ok := checkpoint.ParseMetaProperties(data).Properties["min.insync.replicas"]
+	opt.ServerProperties = checkpoint.ParseMetaProperties(data).Properties
+	value, ok := opt.ServerProperties["min.insync.replicas"]
 	if !ok {
 		opt.MinISR, opt.MinISRSource = 1, name+" (not set there: Kafka's default)"
 		return nil

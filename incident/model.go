@@ -2,6 +2,7 @@ package incident
 
 import (
 	"cmp"
+	"time"
 
 	"kafsck/check"
 	"kafsck/commitment"
@@ -22,7 +23,11 @@ type Options struct {
 	// says where it comes from.
 	MinISR       int
 	MinISRSource string
-	Acks         *commitment.AckLog
+	// ServerProperties are the static settings of a broker or controller; nil: unknown.
+	ServerProperties map[string]string
+	// MaxTransactionTimeout is the brokers' transaction.max.timeout.ms; 0: unknown.
+	MaxTransactionTimeout time.Duration
+	Acks                  *commitment.AckLog
 	// ServerLogs are text logs of brokers, as they were read.
 	ServerLogs []*serverlog.File
 	// Match selects partitions; nil takes all.
