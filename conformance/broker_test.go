@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// lab is a real cluster, driven by the lab that lies beside the clone.
+// lab is a real cluster, driven by the lab.
 type lab struct {
 	t    *testing.T
 	root string
@@ -40,7 +40,7 @@ func (l *lab) command(args ...string) *exec.Cmd {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	cmd := exec.Command("python3", append([]string{"../../shared/lab/kafkalab.py"}, args...)...)
+	cmd := exec.Command("python3", append([]string{"lab/kafkalab.py"}, args...)...)
 	cmd.Env = append(os.Environ(), "KAFKA_LIBS="+libs, "KAFKA_LAB="+filepath.Join(l.root, "lab"), "PYTHONDONTWRITEBYTECODE=1")
 	return cmd
 }
@@ -115,6 +115,7 @@ func (l *lab) readRecords(file string) map[string]int64 {
 // consumer can read afterwards. All that the brokers wrote is compared with
 // kafka-dump-log as well.
 func TestLiveUncleanElection(t *testing.T) {
+	t.Parallel()
 	kafsck := buildKafsck(t)
 	l := newLab(t)
 	l.call("create", "topic=live", `assignment={"0":[1,2]}`, `configs={"min.insync.replicas":"1","internal.segment.bytes":"16384"}`)

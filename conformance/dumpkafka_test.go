@@ -1,11 +1,9 @@
 package conformance
 
 import (
-	"archive/tar"
 	"bytes"
 	"compress/gzip"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -15,18 +13,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 )
-
-const fixtures = "../../shared/fixtures"
 
 // kafkaFormat runs kafsck dump --format kafka in dir. errs are the lines on stderr that
 // kafka-dump-log has, ours those that kafsck adds.
 func kafkaFormat(t *testing.T, dir string, args ...string) (out, errs, ours string, code int) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
-	cmd := exec.Command(sharedKafsck(t), append([]string{"dump", "--format", "kafka"}, args...)...)
+	cmd := exec.Command(buildKafsck(t), append([]string{"dump", "--format", "kafka"}, args...)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
 		t.Fatal(err)
@@ -43,32 +38,6 @@ func kafkaFormat(t *testing.T, dir string, args ...string) (out, errs, ours stri
 		}
 	}
 	return stdout.String(), theirs.String(), own.String(), code
-}
-
-var (
-	buildOnce   sync.Once
-	builtKafsck string
-	buildErr    error
-)
-
-// sharedKafsck builds kafsck once for all tests of this file, into target/ like
-// everything else that is built here.
-func sharedKafsck(t *testing.T) string {
-	t.Helper()
-	buildOnce.Do(func() {
-		if builtKafsck, buildErr = filepath.Abs("target/kafsck"); buildErr != nil {
-			return
-		}
-		cmd := exec.Command("go", "build", "-o", builtKafsck, ".")
-		cmd.Dir = ".."
-		if out, err := cmd.CombinedOutput(); err != nil {
-			buildErr = fmt.Errorf("building kafsck: %w\n%s", err, out)
-		}
-	})
-	if buildErr != nil {
-		t.Fatal(buildErr)
-	}
-	return builtKafsck
 }
 
 // storedRun is one file in a stored output of kafka-dump-log.
@@ -117,58 +86,6 @@ func decoderFor(path string) []string {
 	return []string{"--deep-iteration", "--print-data-log"}
 }
 
-// unpackStages returns the directories in which the files of a recording lie: its own, and one
-// with the stages that are packed.
-func unpackStages(t *testing.T, fixture string) []string {
-	t.Helper()
-	roots := []string{fixture}
-	err := filepath.WalkDir(fixture, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(path, ".tar.gz") {
-			return err
-		}
-		if len(roots) == 1 {
-			roots = append(roots, t.TempDir())
-		}
-		rel, err := filepath.Rel(fixture, filepath.Dir(path))
-		if err == nil {
-			unpackArchive(t, path, filepath.Join(roots[1], rel))
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return roots
-}
-
-func unpackArchive(t *testing.T, archive, dir string) {
-	t.Helper()
-	files := tar.NewReader(strings.NewReader(readMaybePacked(t, archive)))
-	for {
-		h, err := files.Next()
-		if err == io.EOF {
-			return
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		if h.Typeflag != tar.TypeReg {
-			continue
-		}
-		to := filepath.Join(dir, filepath.FromSlash(filepath.Clean("/"+h.Name)))
-		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		b, err := io.ReadAll(files)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(to, b, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
 // workingDir finds the directory from which a recording's path leads to a file: the tool ran in
 // the fixture, in a stage, or in a broker's folder.
 func workingDir(roots []string, stored, path string) (dir string, ok bool) {
@@ -188,7 +105,7 @@ func workingDir(roots []string, stored, path string) (dir string, ok bool) {
 // TestKafkaFormatStored holds dump --format kafka against every output of kafka-dump-log that is
 // stored with a recording.
 func TestKafkaFormatStored(t *testing.T) {
-	entries, err := os.ReadDir(fixtures)
+	entries, err := os.ReadDir(fixturesDir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,11 +115,15 @@ func TestKafkaFormatStored(t *testing.T) {
 		}
 		t.Run(e.Name(), func(t *testing.T) {
 			t.Parallel()
-			fixture, err := filepath.Abs(filepath.Join(fixtures, e.Name()))
+			fixture, err := filepath.Abs(filepath.Join(fixturesDir, e.Name()))
 			if err != nil {
 				t.Fatal(err)
 			}
-			roots := unpackStages(t, fixture)
+			large, err := filepath.Abs(filepath.Join(preallocatedDir, e.Name()))
+			if err != nil {
+				t.Fatal(err)
+			}
+			roots := []string{fixture, large}
 			n := 0
 			for _, dump := range []string{"dump", "dump-4.3.1"} {
 				root := filepath.Join(fixture, dump)
@@ -388,7 +309,7 @@ func cut(s string) string {
 
 // TestKafkaFormatSamples does the same with dump-samples, sound and damaged.
 func TestKafkaFormatSamples(t *testing.T) {
-	root, err := filepath.Abs(filepath.Join(fixtures, "dump-samples"))
+	root, err := filepath.Abs(filepath.Join(fixturesDir, "dump-samples"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -77,8 +77,8 @@ func TestEpochCache(t *testing.T) {
 	compareScripts(t, scripts)
 }
 
-// TestEpochCacheVectors is the same with every vector of kafka-format.md §5.2 to
-// §5.6 and §13.6.
+// TestEpochCacheVectors is the same with fixed vectors for each operation of
+// LeaderEpochFileCache.
 func TestEpochCacheVectors(t *testing.T) {
 	of := func(pairs ...int64) []epoch.Entry {
 		var out []epoch.Entry
@@ -107,7 +107,7 @@ func TestEpochCacheVectors(t *testing.T) {
 		play(of(0, 0, 7, 300, 8, 400), [][]any{{"truncateFromEnd", int64(400)}, {"truncateFromEnd", int64(250)}, {"reload"}}),
 		play(of(0, 0, 2, 50, 5, 100), [][]any{{"entriesInRange", int64(60), int64(100)}, {"entriesInRange", int64(-1), int64(100)}, {"epochForOffset", int64(0)}, {"epochForOffset", int64(70)}}),
 	}
-	// §13.6: each cache with its log end is asked for every epoch.
+	// Each cache with its log end is asked for every epoch.
 	for _, v := range []struct {
 		cache []epoch.Entry
 		end   int64

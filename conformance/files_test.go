@@ -2,7 +2,6 @@ package conformance
 
 import (
 	"crypto/sha256"
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,9 +9,9 @@ import (
 	"testing"
 )
 
-// dataRoots are searched for files that real brokers wrote: the copies in this
-// repository, and the full set when it is laid beside the clone.
-var dataRoots = []string{"..", "../../shared/fixtures"}
+// dataRoots are searched for files that real brokers wrote: the packages' own
+// test data, and the recordings.
+var dataRoots = []string{"..", fixturesDir}
 
 // segmentName matches what kafka-dump-log reads as batches: segments, and the
 // snapshots of the metadata log.
@@ -45,7 +44,7 @@ func findFiles(t *testing.T, name *regexp.Regexp) []string {
 			}
 			return nil
 		})
-		if err != nil && !(root != ".." && errors.Is(err, fs.ErrNotExist)) {
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

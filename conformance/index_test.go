@@ -13,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
 	"kafsck/segment"
 )
 
@@ -24,35 +23,29 @@ var indexName = regexp.MustCompile(`^([0-9]{20})\.(index|timeindex|txnindex|snap
 // laid beside the clone; each content with its .log once, because the tool looks there too.
 func indexFiles(t *testing.T) []string {
 	t.Helper()
-	dir := t.TempDir()
-	for _, name := range fixture.Names {
-		fixture.UnpackTo(t, name, dir)
-	}
 	var paths []string
 	seen := map[[2 * sha256.Size]byte]bool{}
-	for _, root := range []string{dir, "../../shared/fixtures"} {
-		err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-			if err != nil || !indexName.MatchString(d.Name()) {
-				return err
-			}
-			b, err := os.ReadFile(path)
-			if err != nil {
-				return err
-			}
-			log, err := os.ReadFile(strings.TrimSuffix(path, filepath.Ext(path)) + ".log")
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return err
-			}
-			content, beside := sha256.Sum256(b), sha256.Sum256(log)
-			if sum := [2 * sha256.Size]byte(append(content[:], beside[:]...)); !seen[sum] {
-				seen[sum] = true
-				paths = append(paths, path)
-			}
-			return nil
-		})
-		if err != nil && !(root != dir && errors.Is(err, fs.ErrNotExist)) {
-			t.Fatal(err)
+	err := filepath.WalkDir(fixturesDir, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || !indexName.MatchString(d.Name()) {
+			return err
 		}
+		b, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		log, err := os.ReadFile(strings.TrimSuffix(path, filepath.Ext(path)) + ".log")
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		content, beside := sha256.Sum256(b), sha256.Sum256(log)
+		if sum := [2 * sha256.Size]byte(append(content[:], beside[:]...)); !seen[sum] {
+			seen[sum] = true
+			paths = append(paths, path)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 	return paths
 }

@@ -4,21 +4,38 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 )
 
+var (
+	buildOnce   sync.Once
+	builtKafsck string
+	buildErr    error
+)
+
+// buildKafsck builds kafsck once for all tests, into target/ like
+// everything else that is built here.
 func buildKafsck(t *testing.T) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "kafsck")
-	cmd := exec.Command("go", "build", "-o", path, ".")
-	cmd.Dir = ".."
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("building kafsck: %v\n%s", err, out)
+	buildOnce.Do(func() {
+		if builtKafsck, buildErr = filepath.Abs("target/kafsck"); buildErr != nil {
+			return
+		}
+		cmd := exec.Command("go", "build", "-o", builtKafsck, ".")
+		cmd.Dir = ".."
+		if out, err := cmd.CombinedOutput(); err != nil {
+			buildErr = fmt.Errorf("building kafsck: %w\n%s", err, out)
+		}
+	})
+	if buildErr != nil {
+		t.Fatal(buildErr)
 	}
-	return path
+	return builtKafsck
 }
 
 // runJSON runs kafsck and returns its JSON lines.

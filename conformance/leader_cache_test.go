@@ -80,8 +80,8 @@ type side struct {
 	kafka *kafkaCache
 }
 
-// meet is the dialogue of a follower since 2.8, or of 2.0 to 2.7 (kafka-format.md §6.2, §6.3,
-// §6.6): where it ends, whether it started anew, whether it is stuck.
+// meet is the dialogue of a follower since 2.8, or of 2.0 to 2.7
+// (AbstractFetcherThread): where it ends, whether it started anew, whether it is stuck.
 func meet(era broker.Era, leader, follower *side) (end int64, rebuild, stuck bool) {
 	end = follower.LogEnd
 	last := follower.kafka.latest[end]

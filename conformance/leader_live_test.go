@@ -50,10 +50,10 @@ func startScenario(t *testing.T, port int, way string) *scenario {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const lab = "../../shared/lab"
+	const lab = "lab"
 	for _, needed := range []string{libs, lab + "/kafkalab.py"} {
 		if _, err := os.Stat(needed); err != nil {
-			t.Fatalf("%v: run.sh fetches the jars for the lab that lies beside the clone", err)
+			t.Fatalf("%v: run.sh fetches the jars for the lab", err)
 		}
 	}
 	s := &scenario{t: t, root: t.TempDir()}
@@ -210,6 +210,7 @@ func (s *scenario) compare(lines []map[string]any, leader, follower int) {
 // as leader means, lets the old leader come back, and compares: where it truncates with its
 // own log, what is lost with what a client can read.
 func TestLiveLeaders(t *testing.T) {
+	t.Parallel()
 	kafsck := buildKafsck(t)
 	// A killed broker's recovery reads the last segment, and finds its epochs again.
 	s := startScenario(t, 19440, "stop")

@@ -13,6 +13,7 @@ import (
 // leader that would lose more: stop it, start the recommended broker alone, run the command.
 // The controller must elect that broker, and what follows must be what was predicted.
 func TestLiveAdvice(t *testing.T) {
+	t.Parallel()
 	kafsck := buildKafsck(t)
 	s := startScenario(t, 19450, "kill")
 	lines := runJSON(t, kafsck, 1, "predict", "leader", "--json", filepath.Join(s.root, "stage"))

@@ -29,7 +29,7 @@ func oracle(t *testing.T, mode []string, requests []any) []json.RawMessage {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(oracleClasses); err != nil {
-		t.Fatalf("%v: the load oracle is compiled by run.sh from ../shared/oracle beside the clone", err)
+		t.Fatalf("%v: the load oracle is compiled by run.sh", err)
 	}
 	var in bytes.Buffer
 	for _, r := range requests {
@@ -243,7 +243,7 @@ func logDirs(t *testing.T) []string {
 			}
 			return nil
 		})
-		if err != nil && !(root != ".." && errors.Is(err, fs.ErrNotExist)) {
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -21,7 +21,7 @@ func TestParquetForOthers(t *testing.T) {
 		}
 	}
 	for _, stage := range []string{"codecs/stage2-clean", "old-formats/stage5-2.8.2", "transactions/stage1-killed"} {
-		path := filepath.Join("../../shared/fixtures", stage)
+		path := filepath.Join(fixturesDir, stage)
 		parquet, lines := filepath.Join(dir, filepath.Base(stage)+".parquet"), filepath.Join(dir, filepath.Base(stage)+".jsonl")
 		for _, out := range []string{parquet, lines} {
 			if said, err := exec.Command(kafsck, "export", "-q", "--out", out, path).CombinedOutput(); err != nil {

@@ -18,13 +18,14 @@ import (
 // old leader's copy, puts them back with a Java producer as docs/export.md says, and reads them:
 // by a client, and in a copy of the disks.
 func TestLivePutBack(t *testing.T) {
+	t.Parallel()
 	kafsck := buildKafsck(t)
 	libs, err := filepath.Abs("target/lab")
 	if err != nil {
 		t.Fatal(err)
 	}
 	root := t.TempDir()
-	cmd := exec.Command("python3", "live/putback.py", "../../shared/lab", libs, root, "19640")
+	cmd := exec.Command("python3", "live/putback.py", "lab", libs, root, "19640")
 	cmd.Stderr = os.Stderr
 	in, out := startPiped(t, cmd)
 	t.Cleanup(func() {

@@ -18,12 +18,12 @@ import (
 	"kafsck/repair"
 )
 
-// TestRepairedK1 damages P1 as the field reports of kind K1 tell, regenerates, and
+// TestRepairedEpochFiles damages the epoch checkpoint of the base log P1, regenerates, and
 // has Kafka load the result: it holds what the undamaged directory yields; nothing
 // where no batch has an epoch.
-func TestRepairedK1(t *testing.T) {
+func TestRepairedEpochFiles(t *testing.T) {
 	made := t.TempDir()
-	if out, err := exec.Command("python3", "../../shared/cases/make.py", filepath.Join(sharedFixtures, "base"), made).CombinedOutput(); err != nil {
+	if out, err := exec.Command("python3", "cases/make.py", filepath.Join(fixturesDir, "base"), made).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	var cases []string
@@ -35,7 +35,7 @@ func TestRepairedK1(t *testing.T) {
 		cases = append(cases, found...)
 	}
 	undamaged := filepath.Join(made, "undamaged")
-	copyTree(t, filepath.Join(sharedFixtures, "base", "P1"), undamaged, everything)
+	copyTree(t, filepath.Join(fixturesDir, "base", "P1"), undamaged, everything)
 	for _, dir := range cases {
 		for host, p := range planAll(t, repair.EpochOptions{}, dir) {
 			name := filepath.Base(dir)
@@ -81,7 +81,7 @@ type follower struct {
 	wantWhenPoisoned int64 // -1: not checked
 }
 
-// truncate plays truncate-on-fetch (kafka-format.md §6.3, §6.2) with Kafka's
+// truncate plays truncate-on-fetch with Kafka's
 // LeaderEpochFileCache answering on both sides, all pairs in step.
 func truncate(t *testing.T, pairs []follower) []int64 {
 	t.Helper()
@@ -150,7 +150,7 @@ func truncate(t *testing.T, pairs []follower) []int64 {
 func TestRepairedForks(t *testing.T) {
 	var pairs []follower
 	for _, recording := range []string{"unclean-election", "divergence"} {
-		b, err := os.ReadFile(filepath.Join(sharedFixtures, recording, "expected.json"))
+		b, err := os.ReadFile(filepath.Join(fixturesDir, recording, "expected.json"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -217,7 +217,7 @@ func poisonedFork(t *testing.T, stage, partition string, broker, leader int) fol
 	dirs := map[int]string{}
 	for _, b := range []int{broker, leader} {
 		name := fmt.Sprintf("broker-%d", b)
-		copyTree(t, filepath.Join(sharedFixtures, stage, name), filepath.Join(root, name), func(rel string, d fs.DirEntry) bool {
+		copyTree(t, filepath.Join(fixturesDir, stage, name), filepath.Join(root, name), func(rel string, d fs.DirEntry) bool {
 			top, _, below := strings.Cut(rel, "/")
 			return !below && !d.IsDir() || top == partition || top == "__cluster_metadata-0"
 		})

@@ -13,19 +13,22 @@ import (
 
 // TestLiveRepaired39 and TestLiveRepaired28 are TestLiveRepaired with brokers of other releases.
 func TestLiveRepaired39(t *testing.T) {
+	t.Parallel()
 	liveKinds(t, liveRelease{"3.9", "target/lab-3.9.1", false})
 }
 
 func TestLiveRepaired28(t *testing.T) {
+	t.Parallel()
 	liveKinds(t, liveRelease{"2.8", "target/lab-2.8.2", true})
 }
 
 // TestLiveRepairedAll has brokers run on what becomes of every case and of every stage of every recording,
 // twenty at a time.
 func TestLiveRepairedAll(t *testing.T) {
+	t.Parallel()
 	kafsck := buildKafsck(t)
 	dir := inMemory(t)
-	stages := mendableStages(t, dir)
+	stages := mendableStages(t)
 	mendableCases(t, dir)
 	made, copies := filepath.Join(dir, "cases"), filepath.Join(dir, "copies")
 	var list []*liveCase

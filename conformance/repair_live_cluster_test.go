@@ -61,7 +61,7 @@ const patience = 5 * time.Minute
 func newLiveCluster(t *testing.T, dir string, release liveRelease) *liveCluster {
 	t.Helper()
 	if found, err := filepath.Glob(filepath.Join(release.libs, "kafka_2.1*.jar")); err != nil || len(found) == 0 {
-		t.Fatalf("no Kafka in %s: run.sh fetches the jars for the lab that lies beside the clone (%v)", release.libs, err)
+		t.Fatalf("no Kafka in %s: run.sh fetches the jars for the lab (%v)", release.libs, err)
 	}
 	c := &liveCluster{t: t, dir: dir, release: release, client: startLiveClient(t)}
 	t.Cleanup(func() {

@@ -89,7 +89,10 @@ var newestLive = liveRelease{"4.3", "target/lab", false}
 // TestLiveRepaired repairs a case for each kind of action, has brokers run on all results, and
 // reads them: what was promised, with both isolation levels, nothing else. A second replica follows
 // without cutting, and the repaired one follows it in turn.
-func TestLiveRepaired(t *testing.T) { liveKinds(t, newestLive) }
+func TestLiveRepaired(t *testing.T) {
+	t.Parallel()
+	liveKinds(t, newestLive)
+}
 
 // liveKinds is that test with brokers of a release.
 func liveKinds(t *testing.T, release liveRelease) {

@@ -73,7 +73,7 @@ func TestRepairedStarts(t *testing.T) {
 	dir := inMemory(t)
 	list := mendableCases(t, dir)
 	if everyOptionSet {
-		list = append(list, mendableStages(t, dir)...)
+		list = append(list, mendableStages(t)...)
 	} else {
 		list = slices.DeleteFunc(list, func(m mendable) bool {
 			for _, name := range kindCases {
@@ -138,7 +138,7 @@ func keys[K comparable, V any](m map[K]V) func(func(K) bool) {
 func mendableCases(t *testing.T, dir string) (out []mendable) {
 	t.Helper()
 	made := filepath.Join(dir, "cases")
-	if b, err := exec.Command("python3", "../../shared/cases/make.py", filepath.Join(fixturesDir, "base"), made).CombinedOutput(); err != nil {
+	if b, err := exec.Command("python3", "cases/make.py", filepath.Join(fixturesDir, "base"), made).CombinedOutput(); err != nil {
 		t.Fatalf("make.py: %v\n%s", err, b)
 	}
 	entries, err := os.ReadDir(made)
@@ -154,29 +154,14 @@ func mendableCases(t *testing.T, dir string) (out []mendable) {
 }
 
 // mendableStages are the stages of the recordings that have a log directory.
-func mendableStages(t *testing.T, dir string) (out []mendable) {
+func mendableStages(t *testing.T) (out []mendable) {
 	t.Helper()
-	found, err := filepath.Glob(filepath.Join(fixturesDir, "*", "*"))
-	if err != nil || len(found) == 0 {
-		t.Fatalf("no recordings in %s (%v)", fixturesDir, err)
-	}
-	for _, p := range found {
+	for _, p := range recordingEntries(t) {
 		abs, err := filepath.Abs(p)
 		if err != nil {
 			t.Fatal(err)
 		}
 		name := filepath.Base(filepath.Dir(p)) + "/" + filepath.Base(p)
-		if strings.HasSuffix(p, ".tar.gz") {
-			name = strings.TrimSuffix(name, ".tar.gz")
-			at := filepath.Join(dir, "unpacked", name)
-			if err := os.MkdirAll(at, 0o755); err != nil {
-				t.Fatal(err)
-			}
-			if b, err := exec.Command("tar", "-xzf", abs, "-C", at).CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, b)
-			}
-			abs = at
-		}
 		if hasLogDir(abs) {
 			out = append(out, mendable{name: name, path: abs, now: recordedNow(abs), kafka: oldRelease(t, p)})
 		}

@@ -24,7 +24,7 @@ func TestSalvagedStarts(t *testing.T) {
 	dir := inMemory(t)
 	list := mendableCases(t, dir)
 	if everyOptionSet {
-		list = append(list, mendableStages(t, dir)...)
+		list = append(list, mendableStages(t)...)
 	} else {
 		list = slices.DeleteFunc(list, func(m mendable) bool { return !slices.Contains(salvageCases, m.name) })
 	}

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,10 +19,7 @@ import (
 	"kafsck/repair"
 )
 
-const (
-	sharedFixtures = "../../shared/fixtures"
-	epochsName     = "leader-epoch-checkpoint"
-)
+const epochsName = "leader-epoch-checkpoint"
 
 // planned is one regenerated file.
 type planned struct {
@@ -107,7 +103,7 @@ type stage struct {
 // stages copies every stage of every recording to a new directory.
 func stages(t *testing.T) []stage {
 	t.Helper()
-	root, unpacked := t.TempDir(), t.TempDir()
+	root := t.TempDir()
 	var out []stage
 	add := func(name, recorded string) {
 		s := stage{name, recorded, filepath.Join(root, name)}
@@ -116,15 +112,8 @@ func stages(t *testing.T) []stage {
 		})
 		out = append(out, s)
 	}
-	found, err := filepath.Glob(filepath.Join(sharedFixtures, "*", "*"))
-	if err != nil || len(found) == 0 {
-		t.Fatalf("no recordings in %s beside the clone (%v)", sharedFixtures, err)
-	}
-	for _, path := range found {
-		name, err := filepath.Rel(sharedFixtures, path)
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, path := range recordingEntries(t) {
+		name := filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path)
 		info, err := os.Stat(path)
 		if err != nil {
 			t.Fatal(err)
@@ -134,20 +123,6 @@ func stages(t *testing.T) []stage {
 		case slices.Contains([]string{"dump", "logs", "consumed", "consumer"}, base), strings.HasPrefix(name, "dump-samples"), strings.HasPrefix(name, "metadata"):
 		case info.IsDir():
 			add(name, path)
-		case strings.HasSuffix(base, ".tar.gz"):
-			name = strings.TrimSuffix(name, ".tar.gz")
-			dir := filepath.Join(unpacked, name)
-			if err := os.MkdirAll(dir, 0o755); err != nil {
-				t.Fatal(err)
-			}
-			abs, err := filepath.Abs(path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if out, err := exec.Command("tar", "-xzf", abs, "-C", dir).CombinedOutput(); err != nil {
-				t.Fatalf("%v: %s", err, out)
-			}
-			add(name, dir)
 		}
 	}
 	return out
@@ -433,7 +408,7 @@ func checkAgainstTruth(t *testing.T, cases []repairCase) (checked int) {
 		if words[2] != "alone" {
 			continue
 		}
-		b, err := os.ReadFile(filepath.Join(sharedFixtures, recording, "truth.json"))
+		b, err := os.ReadFile(filepath.Join(fixturesDir, recording, "truth.json"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,18 +1,17 @@
 #!/usr/bin/env bash
-# Fetches Kafka's jars, compiles what stands in java/ (and the load oracle, when
-# it is laid beside the clone), and runs the conformance tests. Everything that
-# is built lands in target/.
+# Fetches Kafka's jars, compiles java/ and oracle/, unpacks the recordings and runs
+# the conformance tests. Everything that is built lands in target/.
 #
 #   run.sh [--brokers] [GO-TEST-FLAG...]
 #
-# Two tests always start brokers, on forks and on repaired directories; --brokers also runs the long
-# ones, and brokers of older releases. These need Python 3 and the lab beside the clone.
+# Two tests always start brokers, on forks and on repaired directories. --brokers adds
+# the long ones and brokers of older releases.
 set -euo pipefail
 cd "$(dirname "$0")"
 
-for tool in java javac mvn go tmux; do
+for tool in java javac mvn go tmux python3 zstd; do
 	if ! command -v "$tool" >/dev/null; then
-		echo "conformance: $tool is missing (JDK 17 or later, Maven, Go and tmux are needed)" >&2
+		echo "conformance: $tool is missing (JDK 17 or later, Maven, Go, tmux, Python 3 and zstd are needed)" >&2
 		exit 1
 	fi
 done
@@ -31,27 +30,41 @@ if newer_than target/.jars pom.xml java resources; then
 fi
 echo "conformance: jars after $((SECONDS - start))s"
 
-oracle=../../shared/oracle/Oracle.java
-if [[ -e $oracle ]] && newer_than target/.oracle "$oracle" pom.xml; then
+oracle=oracle/Oracle.java
+if newer_than target/.oracle "$oracle" pom.xml; then
 	mkdir -p target/oracle
 	javac -XDsuppressNotes -d target/oracle -cp 'target/lib/*' "$oracle"
 	touch target/.oracle
 fi
 echo "conformance: classes after $((SECONDS - start))s"
 
-lab=../../shared/lab/pom.xml
-if [[ -e $lab ]] && newer_than target/.lab "$lab"; then
+lab=lab/pom.xml
+if newer_than target/.lab "$lab"; then
 	mvn -q -B -Dstyle.color=never -f "$lab" dependency:copy-dependencies -DoutputDirectory="$PWD/target/lab"
 	touch target/.lab
 fi
 
+if newer_than target/.fixtures ../testdata/fixtures run.sh; then
+	rm -rf target/fixtures target/preallocated
+	mkdir -p target/fixtures
+	for name in base below-hw-clean cleaner-swap codecs compaction divergence epoch-history hard-crash \
+		hw-truncation-loss hw-truncation-none hw-truncation-oldformat internal-topics kip279-silent-fork \
+		kraft39-unclean-election metadata old-formats reassigned-dirs replica-rebuild tiered transactions \
+		unclean-election unclean-three-replicas zk-unclean-election kafka-dumps; do
+		zstd -dc "../testdata/fixtures/$name.tar.zst" | tar -C target/fixtures -xf -
+		chmod -R u+w target/fixtures
+	done
+	for parent in hard-crash metadata/kafka-4.3.1; do
+		mkdir -p "target/preallocated/$parent"
+		mv "target/fixtures/$parent/stage1-killed" "target/preallocated/$parent"
+	done
+	touch target/.fixtures
+fi
+
+export PYTHONDONTWRITEBYTECODE=1
 flags=()
 if [[ ${1:-} == --brokers ]]; then
 	shift
-	if [[ ! -e $lab ]]; then
-		echo "conformance: the tests with brokers need $lab" >&2
-		exit 1
-	fi
 	for version in 3.9.1 2.8.2; do
 		if newer_than "target/.lab-$version" "$lab"; then
 			mvn -q -B -Dstyle.color=never -f "$lab" -Dkafka.version="$version" dependency:copy-dependencies -DoutputDirectory="$PWD/target/lab-$version"

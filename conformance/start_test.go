@@ -32,8 +32,6 @@ func recordedNow(root string) int64 {
 	return newest.UnixMilli()
 }
 
-const fixturesDir = "../../shared/fixtures"
-
 // recordedBrokers are the log directories of all recordings, those of one broker together.
 func recordedBrokers(t *testing.T) [][]string {
 	t.Helper()
@@ -177,7 +175,7 @@ func makeCases(t *testing.T, recipes []recipe) []startCase {
 // TestStartOfCases starts the directories with one precise damage each, in three modes.
 func TestStartOfCases(t *testing.T) {
 	dir := filepath.Join(inMemory(t), "cases")
-	if out, err := exec.Command("python3", "../../shared/cases/make.py", filepath.Join(fixturesDir, "base"), dir).CombinedOutput(); err != nil {
+	if out, err := exec.Command("python3", "cases/make.py", filepath.Join(fixturesDir, "base"), dir).CombinedOutput(); err != nil {
 		t.Fatalf("make.py: %v\n%s", err, out)
 	}
 	data, err := os.ReadFile(filepath.Join(dir, "cases.json"))
