@@ -132,7 +132,7 @@ func (l *Loaded) State(broker int32) State {
 //	load_settle.go     UnifiedLog: log start, recovery point, high watermark, last stable offset
 //	load_files.go      the model of the directory
 //
-// Numbers of passes are those of kafka-format §7.2. Releases from 2.8 on are modelled; where they
+// The passes follow Kafka's LogLoader.load. Releases from 2.8 on are modelled; where they
 // differ, Version decides. Topic configurations are the brokers' defaults.
 //
 // An error is a failed read, or more than kafsck holds in memory; what Kafka refuses is an Outcome.

@@ -306,7 +306,7 @@ func TestFailedReadIsAnError(t *testing.T) {
 	}
 }
 
-// TestVersions: what older releases do otherwise (kafka-format §1.5, §5.5, §7.2).
+// TestVersions: what older releases do otherwise.
 func TestVersions(t *testing.T) {
 	const spec = `
 		broker 1 clusterid=AAAAAAAAAAAAAAAAAAAAAg

@@ -15,9 +15,9 @@ func entries(pairs ...int64) epoch.Cache {
 	return c
 }
 
-// TestTruncate is the table of kafka-format.md §13.6, but for one cell: it has 9 for
+// TestTruncate covers each truncation protocol. One case is easy to get wrong:
 // "leader lost its cache" under KIP-101. Releases up to 1.1 do not answer for an epoch
-// below their first one (§5.3), so that the follower cuts at its high watermark.
+// below their first one, so that the follower cuts at its high watermark.
 func TestTruncate(t *testing.T) {
 	for _, tc := range []struct {
 		name                     string
@@ -53,7 +53,7 @@ func TestTruncate(t *testing.T) {
 }
 
 // TestTruncateMultiRound: three diverging answers and the one that agrees
-// (kafka-format.md §13.6, in detail).
+// (AbstractFetcherThread.getOffsetTruncationState).
 func TestTruncateMultiRound(t *testing.T) {
 	got := Truncate(FetchEra, State{LogEnd: 25, Epochs: entries(0, 0, 1, 4, 3, 6, 9, 20)}, State{LogEnd: 16, HighWatermark: 2, Epochs: entries(0, 0, 2, 5, 4, 8, 8, 12)})
 	if got.Rounds != 4 || got.How != CutByEpoch {
@@ -61,7 +61,7 @@ func TestTruncateMultiRound(t *testing.T) {
 	}
 }
 
-// TestTruncateOutOfRange is kafka-format.md §6.6.
+// TestTruncateOutOfRange follows AbstractFetcherThread.fetchOffsetAndTruncate.
 func TestTruncateOutOfRange(t *testing.T) {
 	for _, tc := range []struct {
 		name             string
@@ -136,7 +136,7 @@ func (l line) grow(random *rand.Rand, next *int32) line {
 
 // TestTruncateStopsAtTheCommonPrefix: with complete caches a follower since 2.8 keeps
 // exactly what it has in common with its leader, one of 2.0 to 2.7 nothing more
-// (KIP-279; kafka-format.md §6.4). The epochs of two lines differ where they do, as no
+// (KIP-279). The epochs of two lines differ where they do, as no
 // controller gives one epoch to two leaders.
 func TestTruncateStopsAtTheCommonPrefix(t *testing.T) {
 	random := rand.New(rand.NewPCG(279, 101))

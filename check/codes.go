@@ -20,7 +20,7 @@ const (
 )
 
 // Code is what there is to say about one kind of finding, whatever raised it.
-// The text is for people; `kafsck explain` and docs/findings.md print it.
+// The text is for people; `kafsck explain` and docs/reference/findings.md print it.
 type Code struct {
 	Code       finding.Code
 	Scope      Scope

@@ -18,7 +18,7 @@ import (
 	"kafsck/internal/fixture"
 )
 
-var update = flag.Bool("update", false, "write docs/findings.md from the table of codes")
+var update = flag.Bool("update", false, "write docs/reference/findings.md from the table of codes")
 
 func TestTable(t *testing.T) {
 	kebab := regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
@@ -83,10 +83,10 @@ func TestNear(t *testing.T) {
 	}
 }
 
-// TestDocument compares docs/findings.md with the table that it is made from; run
+// TestDocument compares docs/reference/findings.md with the table that it is made from; run
 // with -update to write it.
 func TestDocument(t *testing.T) {
-	path := filepath.Join(fixture.Root(t), "docs", "findings.md")
+	path := filepath.Join(fixture.Root(t), "docs", "reference", "findings.md")
 	want := document()
 	if *update {
 		if err := os.WriteFile(path, want, 0o644); err != nil {
@@ -98,7 +98,7 @@ func TestDocument(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(got, want) {
-		t.Errorf("docs/findings.md is not what the table says; go test ./check -update writes it\n%s", cmp.Diff(string(got), string(want)))
+		t.Errorf("docs/reference/findings.md is not what the table says; make docs writes it\n%s", cmp.Diff(string(got), string(want)))
 	}
 }
 
@@ -112,7 +112,7 @@ finding sets exit bit 1. Files that were set aside (`+"`.deleted`, `-stray`"+`, 
 
 What Kafka does is what version 4.3.1 does, unless another is named. "The copy that will be started": kafsck changes nothing, and neither should you on the only copy.
 
-This file is made from the table in package check (`+"`go test ./check -update`"+`); `+"`kafsck explain CODE`"+` prints one entry.`)
+This file is made from the table in package check (`+"`make docs`"+`); `+"`kafsck explain CODE`"+` prints one entry.`)
 	scope := check.Scope("")
 	codes := slices.Clone(check.Codes())
 	order := []check.Scope{check.ScopeSegment, check.ScopeReplica, check.ScopeLogDir, check.ScopeBroker, check.ScopeCase}

@@ -17,7 +17,7 @@
 //
 // What needs replicas to be compared (divergence and the like), or a prediction of the next
 // start (an interrupted swap), is judged in package incident, with codes of the same table.
-// docs/rules.md lists each fault of one log with the code and the test that tell of it.
+// testdata/rules.md lists each fault of one log with the code and the test that tell of it.
 //
 // A rule claims one thing and names the Kafka behaviour that it mirrors. Many
 // facts of one cause are one finding with a count and the worst examples: a rule

@@ -16,7 +16,7 @@ import (
 var severityOf = map[string]string{"FATAL": "damage", "ERROR": "damage", "LOSS": "loss", "WARN": "warning", "INFO": "note"}
 
 // damagedCase is a directory with one precise damage and what a check must say
-// of it. testdata/fixtures/cases.tar.zst has them all, kinds K1 to K13.
+// of it. testdata/fixtures/cases.tar.zst has them all.
 type damagedCase struct {
 	ID        string `json:"id"`
 	Situation string `json:"situation"`

@@ -7,7 +7,7 @@ import (
 )
 
 // The expected values are Kafka's own: LeaderEpochFileCache was run on these
-// inputs (kafka-format.md §5.2, §5.3, §5.4).
+// inputs.
 
 func entries(pairs ...int64) Cache {
 	var c Cache

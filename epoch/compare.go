@@ -47,8 +47,7 @@ type Difference struct {
 	StartOffset int64
 	// Want is the entry that the batches call for, "EPOCH START", "" when none.
 	Want string
-	// Legitimate: a healthy broker leaves such a difference behind (kafka-format.md
-	// §5.9).
+	// Legitimate: a healthy broker leaves such a difference behind.
 	Legitimate bool
 	Reason     string // the likely cause and what follows, for people
 }
@@ -83,7 +82,7 @@ type Comparison struct {
 const maxDifferences = 1000
 
 // Compare tells how leader-epoch-checkpoint differs from the batches of its log,
-// with the likely cause of each difference: the table of kafka-format.md §5.9.
+// with the likely cause of each difference.
 // The order is: the file as a whole, its entries as written, then epochs without
 // an entry. At most 1,000 differences are returned.
 func Compare(in Comparison) []Difference {
@@ -138,7 +137,7 @@ func (c *comparer) say(k DifferenceKind, e int32, start int64, want string, legi
 	}
 }
 
-// emptyCache says what an empty cache leads to (kafka-format.md §5.7).
+// emptyCache says what an empty cache leads to (LeaderEpochFileCache.endOffsetFor).
 const emptyCache = "Kafka starts with an empty cache: as a follower it cuts its log back to the high watermark, as a leader it cannot tell followers where older epochs end"
 
 // wholeFile judges what concerns the file as a whole, and reports whether its

@@ -36,7 +36,7 @@ func lineage(end int64, pairs ...int64) Lineage {
 	return l
 }
 
-// p1 is the log that field-reports.md makes its K1 cases from: 30 batches of 10
+// p1 is the log that the epoch checkpoint cases are made from: 30 batches of 10
 // records, segments at 0, 100 and 200, epochs 0@0, 2@80, 3@150, 5@240, end 300.
 func p1(file ...int64) Comparison {
 	f := entries(file...)
@@ -60,7 +60,7 @@ func TestCompare(t *testing.T) {
 	}{
 		{"agrees", p1(whole...), nil},
 
-		// K1 of field-reports.md.
+		// Damaged checkpoints from public incidents.
 		{"BR-01 malformed", change(p1(), func(c *Comparison) { c.FileMalformed = true }), []string{"! file-malformed -1 -1"}},
 		{"BR-03 empty tail entry", p1(append(whole, 7, 300)...), []string{"at-log-end 7 300"}},
 		{"BR-03 beyond the end", p1(append(whole, 7, 310)...), []string{"! beyond-log-end 7 310"}},
@@ -73,11 +73,11 @@ func TestCompare(t *testing.T) {
 		{"BR-08 epoch 0 missing", p1(2, 80, 3, 150, 5, 240), []string{"! epoch-missing 0 0"}},
 		{"BR-10 file older than the log", p1(0, 0, 2, 80, 3, 150), []string{"! epoch-missing 5 240"}},
 
-		// Kafka holds less than is written (kafka-format.md §5.2, its load table).
+		// Kafka holds less than is written (LeaderEpochFileCache.assign).
 		{"load table 1", p1(0, 0, 3, 50, 2, 60, 5, 40), []string{"! not-monotonic 3 50", "! not-monotonic 2 60", "! inside-other-epoch 5 40", "! epoch-missing 2 80", "! epoch-missing 3 150"}},
 		{"load table 4", p1(3, 20, 1, 0, 2, 10), []string{"! not-monotonic 3 20", "! inside-other-epoch 1 0", "! inside-other-epoch 2 10", "! epoch-missing 0 0", "! epoch-missing 3 150", "! epoch-missing 5 240"}},
 
-		// §5.9, row by row.
+		// Each kind of difference.
 		{"two leaders wrote nothing, Kafka up to 2.0.0", p1(append(slices.Clone(whole), 6, 300, 7, 300)...), []string{"equal-start 6 300", "at-log-end 7 300"}},
 		{"middle entry with the start of its successor", p1(0, 0, 1, 80, 2, 80, 3, 150, 5, 240), []string{"equal-start 1 80"}},
 		{"first entry moved to the log start", change(p1(0, 61, 2, 80, 3, 150, 5, 240), func(c *Comparison) { c.LogStart = 61 }), []string{"at-log-start 0 61"}},
@@ -157,7 +157,7 @@ func TestCompareIsBounded(t *testing.T) {
 	}
 }
 
-// TestEntriesInRange: the example of kafka-format.md §5.6, run on
+// TestEntriesInRange: an example, run on
 // LeaderEpochFileCache.
 func TestEntriesInRange(t *testing.T) {
 	c := entries(0, 0, 2, 50, 5, 100)

@@ -3,7 +3,7 @@ package finding
 import "fmt"
 
 // Code names one kind of finding: stable, kebab-case, documented in
-// docs/findings.md.
+// docs/reference/findings.md.
 type Code string
 
 // Severity orders findings by what they mean to the owner of the data.

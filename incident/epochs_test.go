@@ -119,8 +119,7 @@ func differencesOf(c *incident.CopyEpochs) []string {
 	return out
 }
 
-// TestLegitimateDifferences: what the recordings show, and why it is no defect
-// (kafka-format.md §5.9, §15).
+// TestLegitimateDifferences: what the recordings show, and why it is no defect.
 func TestLegitimateDifferences(t *testing.T) {
 	for _, tc := range []struct {
 		recording, part, dir string
@@ -162,7 +161,7 @@ func TestLegitimateDifferences(t *testing.T) {
 	}
 }
 
-// p1 is the log P1 of field-reports.md: 30 batches of 10 records, segments at 0,
+// p1 is the log P1 of the base recording: 30 batches of 10 records, segments at 0,
 // 100 and 200, epochs 0@0, 2@80, 3@150, 5@240.
 func p1(file string) string {
 	var b strings.Builder
@@ -182,7 +181,7 @@ func p1(file string) string {
 	return b.String() + file + "\n"
 }
 
-// TestBrokenCheckpoints: the K1 cases of field-reports.md (public incidents), built
+// TestBrokenCheckpoints: the epoch checkpoint cases (public incidents), built
 // as they describe them.
 func TestBrokenCheckpoints(t *testing.T) {
 	const whole = "epochs 0:0 2:80 3:150 5:240"

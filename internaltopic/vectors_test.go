@@ -24,7 +24,7 @@ const (
 	txKeyHex     = "000000027478"
 )
 
-// vectors are kafka-format.md §13.5; T0 is 1700000000000. What is expected was made by Kafka.
+// vectors are records of Kafka's own topics; T0 is 1700000000000. What is expected was made by Kafka.
 var vectors = []struct {
 	name       string
 	topic      Topic

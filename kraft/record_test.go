@@ -9,7 +9,7 @@ import (
 	"kafsck/internal/wire"
 )
 
-// Vectors written by Kafka's own MetadataRecordSerde (kafka-format.md §13.5).
+// Vectors written by Kafka's own MetadataRecordSerde.
 var vectors = []struct{ name, hex, json string }{
 	{"topic", "01020004666f6f845edb12f2774c49b9c2f1415f99a53f00",
 		`{"type":"TOPIC_RECORD","version":0,"data":{"name":"foo","topicId":"hF7bEvJ3TEm5wvFBX5mlPw"}}`},

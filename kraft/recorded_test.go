@@ -306,7 +306,7 @@ func TestIncidents(t *testing.T) {
 		"unclean-election":         {"stage-a": nil, "stage-b": {{"unclean-demo-0", 2, 1, 2}}, "stage-c": {{"unclean-demo-0", 2, 1, 2}}},
 		"kraft39-unclean-election": nil,
 		"divergence":               nil,
-		// kafka-format.md §15: the sole member of the ISR is elected again "uncleanly".
+		// The sole member of the ISR is elected again "uncleanly".
 		"below-hw-clean": {"stage-a": nil, "stage-b": nil, "stage-c": {{"tail-acks1-0", 1, 1, 2}}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -238,7 +238,7 @@ func TestBrokers(t *testing.T) {
 }
 
 func TestQuorum(t *testing.T) {
-	// kafka-format.md §13.5, leader_change: offset 7, raft epoch 3, leader 1, voters 1 and 2
+	// A leader change: offset 7, raft epoch 3, leader 1, voters 1 and 2
 	b := unhex(t, "0000000000000007000000540000000302725319f00020000000000000018bcfe568000000018bcfe56800ffffffffffffffffffffffffffff00000001440000"+
 		"0008000000023000000000000103000000010000000002000200000001000000")
 	l := read(t, Input{Logs: []File{file("00000000000000000007.log", b)}})

@@ -31,7 +31,7 @@ type segmentKey struct {
 
 // renamedFrom is the suffix that a file had before its .log got the suffix of the key: renames go
 // log first, so the files of a segment whose .log was just renamed still have the old one
-// (LogSegment.changeFileSuffixes; kafka-format §15, 7.2).
+// (LogSegment.changeFileSuffixes).
 //
 // Renaming to .deleted is left out on purpose: there D20.index beside D20.log.deleted is a file
 // that the next start finds without its .log and deletes, and must stay visible as an orphan.

@@ -60,7 +60,7 @@ func below(tree fstest.MapFS, dir string) fstest.MapFS {
 	return out
 }
 
-// TestRecordCases: cases made from real logs by kafka-format.md and the field reports.
+// TestRecordCases: cases made from real logs by conformance/cases.
 func TestRecordCases(t *testing.T) {
 	cases := fixture.Tree(t, "cases")
 	for name, want := range map[string]string{

@@ -16,7 +16,7 @@ const maxPlaced = 2
 
 // placing are the steps that put a salvaged log directory to use. Their order is what keeps the result:
 // a replica that lacks it and is in the ISR or the ELR is elected as soon as its broker is up, and who
-// follows it then cuts the salvaged log (PartitionChangeBuilder, KIP-966; kafka-format.md §6.10).
+// follows it then cuts the salvaged log (PartitionChangeBuilder, KIP-966).
 func placing(p *repair.Plan, dir string) []string {
 	read := "ead the records out: "
 	for i := range p.Roots {

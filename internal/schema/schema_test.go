@@ -38,7 +38,7 @@ var transactionLogValue = Message{Name: "TransactionLogValue", Max: 1, FlexibleS
 	{Name: "transactionStartTimestampMs", Type: Int64},
 }}
 
-// Bytes written by Kafka's own classes (kafka-format.md §13.5), behind the version.
+// Bytes written by Kafka's own classes, behind the version.
 func TestVectors(t *testing.T) {
 	for _, c := range []struct {
 		message   *Message
