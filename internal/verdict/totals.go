@@ -83,6 +83,22 @@ func (c Count) Phrase(adjective string) string {
 	return phrase
 }
 
+// Cell words the count for a table: "80", "80+" for a lower bound, "?" for an unknown number,
+// and "(80)" for records of Kafka's own topics.
+func (c Count) Cell() string {
+	more := ""
+	if c.AtLeast {
+		more = "+"
+	}
+	switch {
+	case c.All() == 0 && c.AtLeast:
+		return "?"
+	case c.Records == 0 && c.Internal > 0:
+		return "(" + words.Comma(c.Internal) + more + ")"
+	}
+	return words.Comma(c.Records) + more
+}
+
 // Apart words what Phrase leaves out: "3 aborted records and 9 transaction markers", or "".
 func (c Count) Apart() string {
 	if c.Records == 0 {
@@ -123,14 +139,9 @@ func Total(topic string, losses []incident.Loss) Totals {
 	for i := range losses {
 		l := &losses[i]
 		c := CountOf(topic, l)
-		switch l.Committed {
-		case commitment.No:
-			t.Uncommitted.Add(c)
+		t.OfGrade(l.Committed).Add(c)
+		if !l.Counts() {
 			continue
-		case commitment.Yes:
-			t.Committed.Add(c)
-		default:
-			t.Unproven.Add(c)
 		}
 		t.Partitions = 1
 		if len(l.HeldBy) > 0 {
@@ -139,6 +150,29 @@ func Total(topic string, losses []incident.Loss) Totals {
 		}
 	}
 	return t
+}
+
+// AddRecord counts a single lost record, as a range of its own.
+func (t *Totals) AddRecord(topic string, committed commitment.Grade, control, aborted bool) {
+	records, data := int64(1), int64(1)
+	l := incident.Loss{Committed: committed, Records: &records, DataRecords: &data}
+	if control {
+		data = 0
+	} else if aborted {
+		l.AbortedRecords = 1
+	}
+	t.OfGrade(committed).Add(CountOf(topic, &l))
+}
+
+// OfGrade returns Committed, Unproven or Uncommitted.
+func (t *Totals) OfGrade(g commitment.Grade) *Count {
+	switch g {
+	case commitment.Yes:
+		return &t.Committed
+	case commitment.No:
+		return &t.Uncommitted
+	}
+	return &t.Unproven
 }
 
 // Add adds the totals of other partitions to t.
@@ -178,6 +212,12 @@ func (t Totals) Apart() string {
 		}
 	}
 	return rest.Apart()
+}
+
+// Compare orders totals by users' records lost, then by all records lost.
+func Compare(a, b Totals) int {
+	x, y := a.Lost(), b.Lost()
+	return cmp.Or(cmp.Compare(x.Records, y.Records), cmp.Compare(x.All(), y.All()), cmp.Compare(x.Ranges, y.Ranges))
 }
 
 // Union returns the brokers of set and more, each once, ordered by id. It does not modify set.

@@ -39,13 +39,13 @@ func Some(items []string, limit int) string {
 	return List(items)
 }
 
-// defaultWidth applies to files and pipes, so that saved output is the same everywhere.
-const defaultWidth = 110
+// DefaultWidth applies to files and pipes, so that saved output is the same everywhere.
+const DefaultWidth = 110
 
 var width atomic.Int32
 
 // Width returns the column at which prose is wrapped.
-func Width() int { return int(cmp.Or(width.Load(), defaultWidth)) }
+func Width() int { return int(cmp.Or(width.Load(), DefaultWidth)) }
 
 // SetWidth sets Width for the process to that of its terminal; 0 restores the default.
 func SetWidth(columns int) { width.Store(int32(columns)) }

@@ -1,0 +1,96 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/replica"
+)
+
+// Advice says what would destroy the last copies of lost records.
+type Advice struct {
+	// KeepStopped are the brokers that truncate such records when they follow one of Leaders.
+	KeepStopped, Leaders []incident.BrokerRef
+	// Guess: a leader is only guessed. Uncertain: the truncation depends on the Kafka release,
+	// or on whether an epoch file is repaired first.
+	Guess, Uncertain bool
+	// Save are files with such records that their broker is about to delete.
+	Save []incident.CopyRef
+}
+
+// Add merges the advice for other partitions into a.
+func (a *Advice) Add(o Advice) {
+	a.KeepStopped, a.Leaders = Union(a.KeepStopped, o.KeepStopped...), Union(a.Leaders, o.Leaders...)
+	a.Guess, a.Uncertain = a.Guess || o.Guess, a.Uncertain || o.Uncertain
+	a.Save = append(a.Save, o.Save...)
+}
+
+// Advise returns the advice for one partition.
+func Advise(p *incident.Partition) Advice {
+	var a Advice
+	var certain []incident.BrokerRef
+	for i := range p.Losses {
+		l := &p.Losses[i]
+		if !l.Counts() {
+			continue
+		}
+		for _, c := range l.Copies {
+			switch c.State {
+			case replica.Live:
+				may, will := truncates(p, c.Broker, l)
+				if may {
+					a.KeepStopped, a.Leaders, a.Guess = Union(a.KeepStopped, c.Broker), Union(a.Leaders, *p.Ruling.Leader), p.Ruling.Guess
+				}
+				if will {
+					certain = Union(certain, c.Broker)
+				}
+			case replica.Deleted, replica.Replaced, replica.Swap, replica.Delete:
+				if !slices.Contains(a.Save, c) {
+					a.Save = append(a.Save, c)
+				}
+			}
+		}
+	}
+	a.Uncertain = len(certain) < len(a.KeepStopped)
+	return a
+}
+
+// truncates reports whether broker b may, and whether it will, drop records of l when it starts
+// as a follower.
+func truncates(p *incident.Partition, b incident.BrokerRef, l *incident.Loss) (may, will bool) {
+	if p.Ruling.Leader == nil || l.To == nil || b == *p.Ruling.Leader {
+		return false, false
+	}
+	leader, follower := liveCopy(p, *p.Ruling.Leader), liveCopy(p, b)
+	if leader == nil || follower == nil {
+		return false, false
+	}
+	release, _ := p.Cluster.ReleaseFor(broker.Version{}, false)
+	lead, follow := leader.BrokerState(release), follower.BrokerState(release)
+	drops := func(era broker.Era) bool {
+		next := max(lead.Epochs.Latest(), follow.Epochs.Latest()) + 1
+		t := broker.Truncate(era, broker.BecomeLeader(lead, next), follow)
+		return t.Rebuild || t.To < *l.To
+	}
+	eras := []broker.Era{release.Era()}
+	known := p.Cluster.Metadata != nil
+	if !known {
+		eras = []broker.Era{broker.KIP101, broker.KIP279, broker.FetchEra}
+	}
+	if slices.ContainsFunc(eras, drops) {
+		return true, known
+	}
+	// A wrong epoch file can hide the fork from Kafka, but only until it is repaired.
+	lead.Epochs, follow.Epochs = leader.Log.Lineage.Rebuild(), follower.Log.Lineage.Rebuild()
+	return slices.ContainsFunc(eras, drops), false
+}
+
+func liveCopy(p *incident.Partition, b incident.BrokerRef) *incident.Copy {
+	for _, c := range p.Live() {
+		if c.Broker == b && c.Err == nil && c.Log != nil {
+			return c
+		}
+	}
+	return nil
+}

@@ -1,0 +1,214 @@
+package verdict
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+)
+
+// Case is the verdict on all inputs. The zero value is ready for Add.
+type Case struct {
+	Question
+	// Gone, AtRisk and Repairable total the parts of all partitions; see Parts.
+	Gone, AtRisk, Repairable Totals
+	Uncommitted              Count
+	Advice                   Advice
+	// Unread is the number of paths that could not be read, those of partitions included.
+	Unread int
+	// Empty says that the inputs hold neither a partition nor cluster metadata.
+	Empty bool
+	// TornCopies is the number of partitions that a hot copy leaves undetermined.
+	TornCopies int
+
+	status Status
+	counts [classes]int // findings for Damaged and Warning, else partitions
+	events Events
+	topics map[string]Totals
+}
+
+// Begin starts the verdict on everything in the inputs, with the findings that belong to no
+// partition.
+func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Severity) *Case {
+	type node struct {
+		cluster *incident.Cluster
+		broker  incident.BrokerRef
+	}
+	withData := map[node]bool{}
+	for _, ref := range inc.Refs() {
+		for _, b := range ref.Brokers {
+			withData[node{ref.Cluster, b}] = true
+		}
+	}
+	metadata := slices.ContainsFunc(inc.Case.Brokers, func(b *logdir.Broker) bool {
+		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
+	})
+	c := &Case{Question: Question{OneBroker: len(withData) <= 1, FailOn: failOn}, Empty: len(withData) == 0 && !metadata}
+	c.AddFindings(findings)
+	return c
+}
+
+// Add judges a partition and counts it.
+func (c *Case) Add(p *incident.Partition) Partition {
+	v := c.Of(p)
+	c.status |= v.Status
+	c.Unread += len(p.Errors)
+	c.counts[v.Leader]++
+	if len(p.Undetermined) > 0 {
+		c.TornCopies++
+		if v.Leader != Undetermined {
+			c.counts[Undetermined]++
+		}
+	}
+	c.addLosses(p)
+	if c.LossOnly {
+		return v
+	}
+	if len(Differences(p)) > 0 {
+		c.counts[Differs]++
+	}
+	for i := range p.Findings {
+		if f := &p.Findings[i]; !Repeats(p, f) {
+			c.counts[c.FindingClass(f)]++
+		}
+	}
+	return v
+}
+
+func (c *Case) addLosses(p *incident.Partition) {
+	c.Uncommitted.Add(Total(p.Topic, p.Losses).Uncommitted)
+	c.Advice.Add(Advise(p))
+	for _, part := range Parts(p) {
+		c.counts[part.Class]++
+		c.Totals(part.Class).Add(part.Totals)
+		if part.Class < MaybeLost {
+			continue
+		}
+		if c.topics == nil {
+			c.topics = map[string]Totals{}
+		}
+		part.Totals.Add(c.topics[p.Topic])
+		c.topics[p.Topic] = part.Totals
+		for _, l := range part.Losses {
+			c.events.Add(p.Cluster, p.Topic, p.Name, l.Cause, l.Election, l)
+		}
+	}
+}
+
+// AddFindings counts findings that belong to no partition.
+func (c *Case) AddFindings(list []finding.Finding) {
+	c.status |= c.FindingStatus(list)
+	for i := range list {
+		c.counts[c.FindingClass(&list[i])]++
+	}
+}
+
+// Snapshot returns a copy, without events and topics, that another goroutine may read while c
+// keeps growing.
+func (c *Case) Snapshot() Case {
+	s := *c
+	s.events, s.topics = Events{}, nil
+	return s
+}
+
+// Status returns the exit bits.
+func (c *Case) Status() Status {
+	if c.Unread > 0 || c.Empty {
+		return c.status | Incomplete
+	}
+	return c.status
+}
+
+// Class returns the worst class that applies.
+func (c *Case) Class() Class { return append(c.Classes(), OK)[0] }
+
+// Classes returns the classes that need a headline, worst first. That of Lost covers MaybeLost.
+func (c *Case) Classes() []Class {
+	var out []Class
+	for k := Lost; k > OK; k-- {
+		if k == MaybeLost && c.counts[Lost] > 0 {
+			continue
+		}
+		if c.counts[k] > 0 || k == NotRead && c.Unread > 0 || k == Undetermined && c.Empty {
+			out = append(out, k)
+		}
+	}
+	return out
+}
+
+// Totals returns the totals behind the headline of a class from Repairable to Lost.
+func (c *Case) Totals(k Class) *Totals {
+	switch k {
+	case AtRisk:
+		return &c.AtRisk
+	case Repairable:
+		return &c.Repairable
+	}
+	return &c.Gone
+}
+
+// Missing totals everything that the leaders' logs lack: gone, at risk or repairable.
+func (c *Case) Missing() Totals {
+	t := c.Gone
+	t.Add(c.AtRisk)
+	t.Add(c.Repairable)
+	return t
+}
+
+// Events returns the causes of what is gone, the greatest loss first.
+func (c *Case) Events() []Event { return c.events.List() }
+
+// Topic is what one topic lost.
+type Topic struct {
+	Name string
+	Totals
+}
+
+// Topics splits Gone by topic, the greatest loss first.
+func (c *Case) Topics() []Topic {
+	var out []Topic
+	for name, t := range c.topics {
+		out = append(out, Topic{name, t})
+	}
+	slices.SortFunc(out, func(a, b Topic) int { return cmp.Or(Compare(b.Totals, a.Totals), cmp.Compare(a.Name, b.Name)) })
+	return out
+}
+
+// Headline returns the sentence that follows the word of a class.
+func (c *Case) Headline(k Class) string {
+	n, t := c.counts[k], c.Totals(k)
+	records := t.Phrase() + " in " + words.Count(t.Partitions, "partition", "partitions")
+	have := words.Count(n, "partition has", "partitions have")
+	switch k {
+	case Lost, MaybeLost:
+		return records
+	case AtRisk:
+		return records + ": not gone yet, but the leader's next start deletes them from its log"
+	case Repairable:
+		return records + ": the leader's log lacks them, and a repair restores them from other replicas"
+	case LosesAnyway:
+		return have + " no leader; whichever of these replicas is elected, records are lost"
+	case Damaged:
+		return words.Count(n, "finding", "findings")
+	case Differs:
+		return have + " replicas that are not the same"
+	case NotRead:
+		return words.Count(c.Unread, "path", "paths") + " could not be read, so this answer is incomplete"
+	case Undetermined:
+		if c.Empty {
+			return "anything: no partition directory (NAME-NUMBER) and no cluster metadata are among these inputs"
+		}
+		return "whether anything is lost in " + words.Count(n, "partition", "partitions")
+	case NoLeader:
+		return have + " no leader; nothing is lost there yet, but electing the wrong replica loses records"
+	case Warning:
+		return words.Count(n, "warning", "warnings") + "; nothing is lost or damaged"
+	}
+	if c.LossOnly {
+		return "nothing is lost"
+	}
+	return "nothing is lost, nothing is damaged"
+}

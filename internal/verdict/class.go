@@ -1,0 +1,63 @@
+package verdict
+
+import "kafsck/finding"
+
+// Class says how bad things are. A greater class is worse.
+type Class uint8
+
+// The classes.
+const (
+	OK Class = iota
+	Warning
+	NoLeader     // nothing is lost if the right replica is elected
+	Undetermined // the inputs do not show whether anything is lost
+	NotRead
+	Differs
+	Damaged
+	LosesAnyway // no leader, and every replica lacks records
+	Repairable  // missing from the leader's log, and a repair restores them
+	AtRisk      // the leader's next start deletes records
+	MaybeLost   // records are gone, without proof that they were committed
+	Lost
+	classes
+)
+
+var classNames = [classes]struct{ name, word string }{
+	OK:           {"ok", "OK"},
+	Warning:      {"warning", "WARNING"},
+	NoLeader:     {"no-leader", "NO LEADER"},
+	Undetermined: {"undetermined", "CANNOT TELL"},
+	NotRead:      {"not-read", "NOT READ"},
+	Differs:      {"differs", "DIFFER"},
+	Damaged:      {"damaged", "DAMAGED"},
+	LosesAnyway:  {"every-leader-loses", "NO LEADER"},
+	Repairable:   {"repairable", "DAMAGED"},
+	AtRisk:       {"at-risk", "AT RISK"},
+	MaybeLost:    {"maybe-lost", "LOST?"},
+	Lost:         {"lost", "LOST"},
+}
+
+// String returns the name of the class in JSON.
+func (c Class) String() string { return classNames[c].name }
+
+// Word returns the word that a headline begins with.
+func (c Class) Word() string { return classNames[c].word }
+
+// Status is a set of exit code bits.
+type Status int
+
+// The bits of Status.
+const (
+	Problem Status = 1 << iota
+	Incomplete
+)
+
+// Question is what a verdict is about.
+type Question struct {
+	// LossOnly leaves out findings and differences between replicas.
+	LossOnly bool
+	// OneBroker says that one broker's disk was given, so leaders elsewhere are to be expected.
+	OneBroker bool
+	// FailOn is the lowest severity of a finding that sets Problem.
+	FailOn finding.Severity
+}

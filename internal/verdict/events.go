@@ -1,0 +1,102 @@
+package verdict
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/incident"
+)
+
+// eventGapMs is the longest pause between two elections of one event. The controller elects a
+// returning broker within seconds; an operator who goes topic by topic takes longer.
+const eventGapMs = 60_000
+
+// Event is the elections of one broker at about one time, across partitions. Losses without a
+// known election form one event for each cause.
+type Event struct {
+	Cluster      *incident.Cluster
+	Cause        string
+	Leader       int32 // -1 without a known election
+	FromMs, ToMs int64 // first and last election, -1 unknown
+	Partitions   int
+	Totals       Totals
+	Groups       []string // consumer groups that had read lost records, sorted
+}
+
+// Events groups elections and losses into events.
+type Events struct{ entries []eventEntry }
+
+type eventEntry struct {
+	Event
+	partition string
+}
+
+// Add records an election in a partition with what it lost. election may be nil.
+func (e *Events) Add(cluster *incident.Cluster, topic, partition, cause string, election *incident.Election, losses ...incident.Loss) {
+	x := Event{Cluster: cluster, Cause: cause, Leader: -1, FromMs: -1, ToMs: -1, Totals: Total(topic, losses)}
+	if election != nil {
+		x.Leader = election.Leader
+		if !election.FromSnapshot {
+			x.FromMs, x.ToMs = election.TimeMs, election.TimeMs
+		}
+	}
+	for i := range losses {
+		for _, g := range losses[i].Groups {
+			x.Groups = append(x.Groups, g.Group)
+		}
+	}
+	e.entries = append(e.entries, eventEntry{x, partition})
+}
+
+// AddForks records, for each pair of replicas that diverged, the first unclean election after
+// their last common epoch.
+func (e *Events) AddForks(p *incident.Partition, epochs *incident.Epochs) {
+	for _, pair := range epochs.Pairs {
+		i := slices.IndexFunc(epochs.Elections, func(x incident.Election) bool { return x.Unclean && x.Epoch > pair.Epoch })
+		if pair.Parted && i >= 0 {
+			e.Add(p.Cluster, p.Topic, p.Name, incident.CauseUnclean, &epochs.Elections[i])
+		}
+	}
+}
+
+// List returns the events, the greatest loss first.
+func (e *Events) List() []Event {
+	type kind struct {
+		cluster *incident.Cluster
+		cause   string
+		leader  int32
+	}
+	type member struct {
+		event     int
+		partition string
+	}
+	slices.SortStableFunc(e.entries, func(a, b eventEntry) int { return cmp.Compare(a.FromMs, b.FromMs) })
+	var events []Event
+	latest, seen := map[kind]int{}, map[member]bool{}
+	for _, x := range e.entries {
+		k := kind{x.Cluster, x.Cause, x.Leader}
+		i, ok := latest[k]
+		if !ok || x.FromMs-events[i].ToMs > eventGapMs {
+			i, latest[k] = len(events), len(events)
+			events = append(events, Event{Cluster: x.Cluster, Cause: x.Cause, Leader: x.Leader, FromMs: x.FromMs})
+		}
+		event := &events[i]
+		if m := (member{i, x.partition}); seen[m] {
+			x.Totals.Partitions = 0
+		} else {
+			seen[m] = true
+			event.Partitions++
+		}
+		event.ToMs = x.ToMs
+		event.Totals.Add(x.Totals)
+		event.Groups = append(event.Groups, x.Groups...)
+	}
+	for i := range events {
+		slices.Sort(events[i].Groups)
+		events[i].Groups = slices.Compact(events[i].Groups)
+	}
+	slices.SortStableFunc(events, func(a, b Event) int {
+		return cmp.Or(Compare(b.Totals, a.Totals), cmp.Compare(b.Partitions, a.Partitions))
+	})
+	return events
+}

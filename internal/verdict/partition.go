@@ -1,0 +1,209 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/finding"
+	"kafsck/incident"
+)
+
+// Partition is the verdict on one partition. It is small enough to keep for every partition.
+type Partition struct {
+	Class  Class // the worst that applies
+	Status Status
+	// Leader is NoLeader, LosesAnyway, Undetermined or OK.
+	Leader Class
+}
+
+// Of judges one partition.
+func (q Question) Of(p *incident.Partition) Partition {
+	var v Partition
+	raise := func(c Class, s Status) { v.Class, v.Status = max(v.Class, c), v.Status|s }
+	for i := range p.Losses {
+		if c := LossClass(p, &p.Losses[i]); c != OK {
+			raise(c, Problem)
+		}
+	}
+	switch {
+	case !p.Ruling.Judged && q.OneBroker && len(p.Errors) == 0:
+	case !p.Ruling.Judged:
+		v.Leader = Undetermined
+		v.Status |= Incomplete
+	case AllLose(p):
+		v.Leader = LosesAnyway
+		if v.Status == 0 && len(EligibleElsewhere(p)) > 0 {
+			v.Status = Incomplete
+		} else {
+			v.Status = Problem
+		}
+	case slices.ContainsFunc(p.Candidates, Loses):
+		v.Leader = NoLeader
+	}
+	raise(v.Leader, 0)
+	if len(p.Undetermined) > 0 {
+		raise(Undetermined, Incomplete)
+	}
+	if len(p.Errors) > 0 {
+		raise(NotRead, Incomplete)
+	}
+	if q.LossOnly {
+		return v
+	}
+	if Diverges(p) {
+		v.Status |= Problem
+	}
+	if len(Differences(p)) > 0 {
+		raise(Differs, 0)
+	}
+	v.Status |= q.FindingStatus(p.Findings)
+	for i := range p.Findings {
+		if f := &p.Findings[i]; !Repeats(p, f) {
+			raise(q.FindingClass(f), 0)
+		}
+	}
+	return v
+}
+
+// LossClass returns Lost, MaybeLost, AtRisk, Repairable, or OK for records that were never
+// committed.
+func LossClass(p *incident.Partition, l *incident.Loss) Class {
+	switch {
+	case !l.Counts():
+		return OK
+	case p.Pending(l):
+		return AtRisk
+	case len(l.MendedBy) > 0:
+		return Repairable
+	case l.Committed == commitment.Yes:
+		return Lost
+	}
+	return MaybeLost
+}
+
+// Part is the losses of a partition that share one headline.
+type Part struct {
+	Class  Class
+	Losses []incident.Loss
+	Totals Totals
+}
+
+// Parts splits the losses of a partition into those that are gone, at risk and repairable, in
+// that order. Empty parts and records that were never committed are left out.
+func Parts(p *incident.Partition) []Part {
+	var parts []Part
+	for _, want := range []Class{MaybeLost, AtRisk, Repairable} {
+		var part Part
+		for i := range p.Losses {
+			if c := LossClass(p, &p.Losses[i]); min(c, MaybeLost) == want {
+				part.Class, part.Losses = max(part.Class, c), append(part.Losses, p.Losses[i])
+			}
+		}
+		if part.Class != OK {
+			part.Totals = Total(p.Topic, part.Losses)
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+// Loses reports whether electing a candidate loses records that may have been committed.
+func Loses(c incident.Candidate) bool {
+	return slices.ContainsFunc(c.Losses, func(l incident.Loss) bool { return l.Counts() })
+}
+
+// AllLose reports whether a partition has no leader and every replica among the inputs would
+// lose records.
+func AllLose(p *incident.Partition) bool {
+	return p.Ruling.Judged && p.Ruling.Leader == nil && len(p.Candidates) > 0 &&
+		!slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool { return !Loses(c) })
+}
+
+// EligibleElsewhere returns the brokers that can be elected cleanly and whose replica is not
+// among the inputs.
+func EligibleElsewhere(p *incident.Partition) []int32 {
+	var out []int32
+	for _, id := range p.Ruling.Eligible {
+		if !slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool { return c.Leader.Known && c.Leader.ID == id }) {
+			out = append(out, id)
+		}
+	}
+	return out
+}
+
+// Matters reports whether a divergence is more than follower lag, cleaning at different times
+// or disks copied one after the other.
+func Matters(d *incident.Divergence) bool {
+	return d.Kind != diff.Behind && d.Kind != diff.Compaction && !d.CopiedLater
+}
+
+// Diverges reports whether any divergence of a partition matters.
+func Diverges(p *incident.Partition) bool {
+	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) })
+}
+
+// Differences returns the divergences that matter and that no loss, actual or predicted,
+// already reports.
+func Differences(p *incident.Partition) []*incident.Divergence {
+	if slices.ContainsFunc(p.Candidates, Loses) {
+		return nil
+	}
+	var out []*incident.Divergence
+	for i := range p.Divergences {
+		d := &p.Divergences[i]
+		overlaps := func(l incident.Loss) bool {
+			return l.Counts() && l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
+		}
+		if Matters(d) && (d.Kind == diff.SameEpochConflict || !slices.ContainsFunc(p.Losses, overlaps)) {
+			out = append(out, d)
+		}
+	}
+	return out
+}
+
+// FindingClass returns Damaged, Warning or OK.
+func (q Question) FindingClass(f *finding.Finding) Class {
+	switch {
+	case f.Severity >= finding.Damage:
+		return Damaged
+	case f.Severity == finding.Warning && q.FailOn <= finding.Warning:
+		return Warning
+	}
+	return OK
+}
+
+// FindingStatus returns Problem if a finding reaches FailOn.
+func (q Question) FindingStatus(list []finding.Finding) Status {
+	for i := range list {
+		if list[i].Severity >= q.FailOn {
+			return Problem
+		}
+	}
+	return 0
+}
+
+// Repeats reports whether a finding only repeats a loss, a divergence or a missing leader.
+func Repeats(p *incident.Partition, f *finding.Finding) bool {
+	switch f.Code {
+	case "divergence", "acked-records-only-on", "epoch-skips-committed-range", "replica-ahead-of-leader", "unclean-election-estimate":
+		return true // Options.Tell makes these from losses and divergences
+	case "leader-not-among-inputs":
+		return !p.Ruling.Judged
+	case "replica-far-behind-own-hw", "recovery-point-beyond-end", "active-segment-removed", "epoch-starts-beyond-end", "torn-tail", "zero-tail":
+		if f.At.From < 0 {
+			return false // no records are missing with it
+		}
+		for i := range p.Divergences {
+			if d := &p.Divergences[i]; Matters(d) && (d.A.Broker.Name == f.At.Broker || d.B.Broker.Name == f.At.Broker) && d.To > f.At.From {
+				return true
+			}
+		}
+		for i := range p.Losses {
+			if l := &p.Losses[i]; l.Counts() && (l.To == nil || *l.To > f.At.From) {
+				return true
+			}
+		}
+	}
+	return false
+}
