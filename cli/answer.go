@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -16,6 +17,8 @@ type answer struct {
 	judged bool
 	// bits are the exit bits of a partition. It is called once for each, before the others.
 	bits func(*incident.Partition) int
+	// verdict, if set, takes the place of bits: it gives the exit code and a line of JSON.
+	verdict *verdict.Case
 	// whole writes JSON lines about the inputs as a whole; may be nil.
 	whole func(*report.JSON)
 	// lines writes a partition's JSON lines, but for its errors.
@@ -41,6 +44,12 @@ func (a *app) inputs(args []string, in *inputOptions, judge func() (incident.Opt
 
 // give gives the answer in the form that was asked for.
 func (s *session) give(ctx context.Context, x answer) error {
+	s.scope.HotCopies = s.inc.HotCopies
+	if v := x.verdict; v != nil {
+		v.Unread = len(s.errors())
+		x.bits = func(p *incident.Partition) int { return int(v.Add(p).Status) }
+		s.app.fail(int(v.Status()))
+	}
 	switch {
 	case s.app.json:
 		j := s.app.jsonWriter(x.verb)
@@ -51,6 +60,7 @@ func (s *session) give(ctx context.Context, x answer) error {
 		}
 		for p := range s.partitions(ctx, x.bits) {
 			x.lines(j, p)
+			j.Undetermined(p)
 			j.Errors(p.Errors)
 		}
 		j.Notes(append(s.inc.LaterNotes(), s.changes()...))
@@ -58,6 +68,10 @@ func (s *session) give(ctx context.Context, x answer) error {
 		x.judgeLater(ctx)
 		if x.end != nil && ctx.Err() == nil {
 			x.end(j)
+		}
+		if v := x.verdict; v != nil && ctx.Err() == nil {
+			v.Unread += len(s.late)
+			j.Verdict(v)
 		}
 		return s.endJSON(ctx, j, x.judged)
 	case s.app.quiet:

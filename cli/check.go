@@ -64,6 +64,7 @@ start repairs is a note.
 	o.judge.addFailOnFlag(cmd.Flags())
 	cmd.Flags().Var(&o.remote, "remote-segments", "the remote segments of this partition, such as orders-0=remote.json (JSON, see docs/json.md), where __remote_log_metadata is not among the inputs (repeatable)")
 	cmd.Flags().Var(&o.level, "level", "how deep: files, batches or records")
+	addFullFlag(cmd)
 	return cmd
 }
 
@@ -97,7 +98,9 @@ func checkCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, 
 	var later []finding.Finding
 	return s.give(ctx, answer{
 		verb: "check", judged: true,
-		bits:  func(p *incident.Partition) int { return findingBits(p, failOn) | undecodedBits(p) },
+		bits: func(p *incident.Partition) int {
+			return findingBits(p, failOn) | undecodedBits(p) | undeterminedBits(p)
+		},
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },
 		lines: (*report.JSON).Findings,
 		later: func() {

@@ -35,6 +35,7 @@ compared with the leader's, or with all others where nobody leads.` + pathHelp +
 	o.input.addManifest(cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
+	addFullFlag(cmd)
 	return cmd
 }
 
@@ -56,7 +57,7 @@ func diffCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, a
 	defer s.close()
 	return s.give(ctx, answer{
 		verb: "diff", judged: true,
-		bits: func(p *incident.Partition) int { return divergenceBits(p) | judgedBits(p) },
+		bits: func(p *incident.Partition) int { return divergenceBits(p) | judgedBits(p) | undeterminedBits(p) },
 		lines: func(j *report.JSON, p *incident.Partition) {
 			j.Ruling(p)
 			j.Divergences(p)

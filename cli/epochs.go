@@ -45,6 +45,7 @@ a healthy broker leaves such a one behind. Partitions that agree are summed up;
 	o.input.addManifest(cmd.Flags())
 	cmd.Flags().BoolVar(&o.all, "all", false, "every partition in full, and every epoch")
 	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "bars of plain ASCII characters (as where the locale is not UTF-8)")
+	addFullFlag(cmd)
 	return cmd
 }
 
@@ -81,7 +82,7 @@ func epochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 		verb: "epochs", bits: bits,
 		lines: func(j *report.JSON, p *incident.Partition) { j.Epochs(p, e) },
 		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Epochs{Paths: s.paths, Scope: &s.scope, All: o.all, Width: columns(a.rawOut), ASCII: o.ascii || !utf8Locale()}
+			t := &report.Epochs{Paths: s.paths, Scope: &s.scope, All: o.all || s.paths.Full, Width: columns(a.rawOut), ASCII: o.ascii || !utf8Locale()}
 			return func(p *incident.Partition) { t.Add(p, e) }, func() error { s.explainErrors(); return t.Print(a.stdout) }
 		},
 	})

@@ -53,8 +53,11 @@ func (x *exporter) isAgainst(p *logdir.Partition) bool {
 
 // newLog is the log that lost records are held against; nil: none, and why.
 func (x *exporter) newLog(p *incident.Partition) (c *incident.Copy, why string) {
+	if len(p.Errors) > 0 {
+		return nil, "a copy could not be read"
+	}
 	if !p.Ruling.Judged || p.Ruling.Leader == nil {
-		return nil, "what is lost cannot be told, " + reasonOf(p)
+		return nil, "cannot determine what is lost; " + reasonOf(p)
 	}
 	for _, c := range p.Live() {
 		if c.Broker == *p.Ruling.Leader {
@@ -77,9 +80,11 @@ func (x *exporter) lostOf(ctx context.Context, p *incident.Partition, out *repor
 	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.paths.Ambiguous[p.Name] {
 		return nil // deleted on purpose, as kafsck loss has it: nothing is lost
 	}
+	x.text.AddLosses(p)
+	x.app.fail(undeterminedBits(p))
 	log, why := x.newLog(p)
 	if log == nil {
-		x.text.Untold = append(x.text.Untold, p.Name+": "+why)
+		x.text.LeaveOut(p, why)
 		return nil
 	}
 	a := &report.ExportedAgainst{Broker: log.Broker, Dir: log.Dir, Marks: map[string]int64{}, Grades: map[commitment.Grade]int64{}, Retried: p.Retried}

@@ -20,7 +20,11 @@ func (x *exporter) partition(ctx context.Context, p *incident.Partition) error {
 	if len(p.Errors) > 0 {
 		x.app.fail(exitIncomplete)
 		x.scope.Errors += len(p.Errors)
-		if x.o.lost || !p.Ruling.Judged && !x.o.fromSet {
+		if x.o.lost {
+			for _, e := range p.Errors {
+				x.app.complain("%s", e)
+			}
+		} else if !p.Ruling.Judged && !x.o.fromSet {
 			return fmt.Errorf("%s: a copy could not be read", p.Name)
 		}
 	}
@@ -40,7 +44,7 @@ func (x *exporter) partition(ctx context.Context, p *incident.Partition) error {
 		return err
 	}
 	if c == nil {
-		x.text.Untold = append(x.text.Untold, p.Name+": "+why)
+		x.text.LeaveOut(p, why)
 		return nil
 	}
 	src := x.source(p, c, x.hanging(ctx, p))
@@ -220,6 +224,7 @@ func (x *exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 			out.Control++
 		}
 		if l := r.Lost; l != nil {
+			x.text.AddLostRecord(p.Topic, commitment.Grade(l.Committed), r.Control, r.State == export.Aborted)
 			out.Against.Marks[string(l.Mark.Kind)]++
 			out.Against.Grades[commitment.Grade(l.Committed)]++
 		}

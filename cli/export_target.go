@@ -146,8 +146,43 @@ func (w *exportWriter) close(bits int, list []*report.ExportedPartition, errors 
 	return w.json.Err()
 }
 
+// leftOutFile lists what an export to a directory lacks. Readers of Parquet data sets skip names
+// that begin with an underscore.
+const leftOutFile = "_left-out.jsonl"
+
+// noteLeftOut records in the output which partitions and inputs are missing from it.
+func (t *exportTarget) noteLeftOut(x *exporter) error {
+	if len(x.text.Untold)+len(x.errors()) == 0 {
+		return nil
+	}
+	write := func(j *report.JSON) error {
+		if t.writes() { // standard output began with the errors
+			j.Errors(x.errors())
+		}
+		j.LeftOut(&x.text)
+		return j.Err()
+	}
+	switch {
+	case t.dir != nil:
+		f, err := t.dir.Create(leftOutFile)
+		if err != nil {
+			return err
+		}
+		return errors.Join(write(report.NewJSON(f, "export", version())), f.Close())
+	case t.one.parquet != nil:
+		var lines strings.Builder
+		err := write(report.NewJSON(&lines, "export", version()))
+		t.one.parquet.SetLeftOut(lines.String())
+		return err
+	}
+	return write(t.one.json)
+}
+
 // commit makes the output appear.
 func (t *exportTarget) commit(x *exporter) error {
+	if err := t.noteLeftOut(x); err != nil {
+		return fmt.Errorf("writing the result: %w", err)
+	}
 	if t.one != nil {
 		if err := t.one.close(t.app.bits, x.text.List, x.scope.Errors); err != nil {
 			return fmt.Errorf("writing the result: %w", err)

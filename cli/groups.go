@@ -93,6 +93,7 @@ coordinator knows.` + pathHelp + exitHelp(
 	f.BoolVar(&o.members, "members", false, "each member with what it is assigned")
 	f.BoolVar(&o.all, "all", false, "every group and position in full, deleted positions too")
 	f.Var(&o.leaders, "leader", "take this broker as the leader, whatever the metadata say, such as orders-0=2 (repeatable)")
+	addFullFlag(cmd)
 	return cmd
 }
 
@@ -114,6 +115,7 @@ func groupsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 		return err
 	}
 	defer s.close()
+	s.scope.HotCopies, s.paths.Proof = s.inc.HotCopies, len(o.input.partitions) > 0
 	g := s.inc.GroupsAsOf(ctx, o.asOf.moment)
 	if ctx.Err() != nil {
 		return errInterrupted
@@ -152,7 +154,7 @@ func groupsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 		}
 	}
 	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: homeless,
-		AsOf: o.asOf.text, Members: o.members, All: o.all, Chosen: len(o.groups) > 0}
+		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0}
 	switch {
 	case a.json:
 		j := a.jsonWriter("groups")

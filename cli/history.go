@@ -69,6 +69,7 @@ broker's clock.` + pathHelp + exitHelp(
 	f.Var(&o.skew, "skew", "how far a broker's clock was ahead (negative: behind), such as 2=-1.5s: it is taken off its times in --all (repeatable)")
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
+	addFullFlag(cmd)
 	return cmd
 }
 
@@ -114,11 +115,19 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 	if o.all {
 		line = s.inc.NewTimeline(r.histories, skew)
 	}
+	if s.paths.Full {
+		o.limit, o.churn = 0, true
+	}
+	s.paths.Proof = s.paths.Proof || cmd.Flags().Changed("limit")
+	s.scope.HotCopies = s.inc.HotCopies
+	t := &report.History{Paths: s.paths, Scope: &s.scope, Histories: r.histories, Limit: o.limit, Churn: o.churn}
 	var failed []logdir.PathError
 	if o.all || len(r.needed) > 0 {
 		for p := range s.partitions(ctx, r.bits) {
 			read := len(p.Errors)
 			r.other(p)
+			t.Add(p)
+			a.fail(undeterminedBits(p))
 			if line != nil {
 				line.Add(p)
 				s.scope.Errors += len(p.Errors) - read
@@ -173,7 +182,7 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 	}
 	r.complain(failed)
 	s.explainErrors()
-	t := &report.History{Paths: s.paths, Scope: &s.scope, Histories: r.histories, Limit: o.limit, Churn: o.churn, Timeline: rows, Others: r.others}
+	t.Timeline, t.Others = rows, r.others
 	t.Notes(c.Notes)
 	return done(ctx, t.Print(a.stdout))
 }

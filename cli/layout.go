@@ -3,6 +3,8 @@ package cli
 import (
 	"io"
 	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
@@ -20,8 +22,22 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *inputOptions, 
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	return &report.Paths{
 		Typed: locate(s.c), Again: againOf(cmd, args), Ambiguous: s.ambiguous(in), Mixed: report.MixedClusters(s.c.Brokers),
-		ServerLogs: serverLogs, Full: full, Proof: len(in.partitions) > 0,
+		ServerLogs: serverLogs, Full: full, Proof: len(in.partitions) > 0, OutDir: outsideOf(args),
 	}
+}
+
+// outsideOf returns the working directory, or its nearest parent that lies in none of the inputs:
+// kafsck refuses to write into them.
+func outsideOf(inputs []string) string {
+	dir := "."
+	for slices.ContainsFunc(inputs, func(in string) bool { return within(dir, in) }) {
+		parent := filepath.Join(dir, "..")
+		if within(parent, dir) { // the root
+			break
+		}
+		dir = parent
+	}
+	return dir
 }
 
 // terminalWidth returns the number of columns of out, or 0 if it is not a terminal.

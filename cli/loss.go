@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -38,6 +39,7 @@ under each replica.` + pathHelp + exitHelp(
 	o.input.addManifest(cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
+	addFullFlag(cmd)
 	return cmd
 }
 
@@ -59,7 +61,7 @@ func lossCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, a
 	defer s.close()
 	return s.give(ctx, answer{
 		verb: "loss", judged: true,
-		bits: func(p *incident.Partition) int { return lossBits(p) | judgedBits(p) },
+		verdict: &verdict.Case{Question: verdict.Question{LossOnly: true}},
 		lines: func(j *report.JSON, p *incident.Partition) {
 			j.Ruling(p)
 			j.Losses(p)

@@ -33,8 +33,8 @@ func newRootCommand(a *app) *cobra.Command {
 what is damaged, how replicas differ, which records are lost, whether they had
 been committed, and who still has them. No cluster and no JVM are needed.
 
-With PATHs and no command it looks at all of this and gives a verdict of at most
-20 lines.` + pathHelp + exitHelp(
+With PATHs and no command it looks at all of this and gives a verdict that fits
+one screen.` + pathHelp + exitHelp(
 			"0  nothing at or above --fail-on; replicas agree or a follower is merely behind",
 			"1  findings, differences, loss",
 			"2  incomplete: something could not be read, or cannot be told (3: both)",
@@ -81,6 +81,7 @@ With PATHs and no command it looks at all of this and gives a verdict of at most
 	o.judge.addGradeFlags(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
 	o.judge.addFailOnFlag(cmd.Flags())
+	addFullFlag(cmd)
 
 	cmd.AddCommand(newLsCommand(a), newCheckCommand(a), newDiffCommand(a), newLossCommand(a), newEpochsCommand(a), newHistoryCommand(a), newTxnsCommand(a), newGroupsCommand(a), newPredictCommand(a), newDumpCommand(a), newRepairCommand(a), newSalvageCommand(a), newManifestCommand(a), newExportCommand(a), newExplainCommand(a), newDemoCommand(a), newTUICommand(a), newCompletionCommand(a))
 	cmd.SetHelpCommand(newHelpCommand())

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -35,26 +36,16 @@ func triageCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 		return err
 	}
 	defer s.close()
-	oneBroker := s.brokersWithData <= 1
-	if s.brokersWithData == 0 && s.scope.MetadataLogs == 0 {
-		a.fail(exitIncomplete) // a log directory without anything to judge in it
-	}
-	a.fail(listBits(s.findings, finding.Severity(o.judge.failOn)))
+	v := verdict.Begin(s.inc, s.findings, finding.Severity(o.judge.failOn))
 	var later []finding.Finding
-	bits := func(p *incident.Partition) int {
-		n := divergenceBits(p) | lossBits(p) | findingBits(p, finding.Severity(o.judge.failOn))
-		if !oneBroker {
-			n |= judgedBits(p)
-		}
-		return n
-	}
 	return s.give(ctx, answer{
-		verb: "triage", judged: true, bits: bits,
+		verb: "triage", judged: true, verdict: v,
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },
 		later: func() {
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
-			a.fail(listBits(later, finding.Severity(o.judge.failOn)))
+			v.AddFindings(later)
+			a.fail(int(v.Status()))
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
 		lines: func(j *report.JSON, p *incident.Partition) {
@@ -65,7 +56,7 @@ func triageCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 			j.Findings(p)
 		},
 		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: oneBroker}
+			t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: v.OneBroker}
 			t.Errors(s.errors())
 			t.Findings(s.findings)
 			return t.Add, func() error {

@@ -8,36 +8,20 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/report"
+	"kafsck/internal/verdict"
 )
 
 // divergenceBits: any difference but a follower merely behind, cleaning at
 // different times, and a disk copied later.
 func divergenceBits(p *incident.Partition) int {
-	for i := range p.Divergences {
-		if report.Matters(&p.Divergences[i]) {
-			return exitFindings
-		}
+	if verdict.Diverges(p) {
+		return exitFindings
 	}
 	return 0
 }
 
-// lossBits: any loss graded yes or unknown; where nobody leads, one under every replica
-// that can be elected. Where one of those is not among the inputs it cannot be told.
-func lossBits(p *incident.Partition) int {
-	for i := range p.Losses {
-		if p.Losses[i].Counts() {
-			return exitFindings
-		}
-	}
-	switch {
-	case !report.AllLose(p):
-		return 0
-	case len(report.EligibleElsewhere(p)) > 0:
-		return exitIncomplete
-	}
-	return exitFindings
-}
+// lossBits are the exit bits of kafsck loss for a partition.
+func lossBits(p *incident.Partition) int { return int(verdict.Question{LossOnly: true}.Of(p).Status) }
 
 // findingBits: any finding at or above a severity.
 func findingBits(p *incident.Partition, failOn finding.Severity) int {
@@ -45,12 +29,7 @@ func findingBits(p *incident.Partition, failOn finding.Severity) int {
 }
 
 func listBits(list []finding.Finding, failOn finding.Severity) int {
-	for i := range list {
-		if list[i].Severity >= failOn {
-			return exitFindings
-		}
-	}
-	return 0
+	return int(verdict.Question{FailOn: failOn}.FindingStatus(list))
 }
 
 // undecodedBits: batches that decompress to more than is decoded. What their records are is not
@@ -67,6 +46,14 @@ func undecodedBits(p *incident.Partition) int {
 // judgedBits: a partition of which it cannot be told.
 func judgedBits(p *incident.Partition) int {
 	if !p.Ruling.Judged {
+		return exitIncomplete
+	}
+	return 0
+}
+
+// undeterminedBits: a hot copy leaves open whether records are lost.
+func undeterminedBits(p *incident.Partition) int {
+	if len(p.Undetermined) > 0 {
 		return exitIncomplete
 	}
 	return 0

@@ -86,6 +86,7 @@ type Parquet struct {
 
 // rowWriter is a parquet.GenericWriter of either row.
 type rowWriter interface {
+	SetKeyValueMetadata(key, value string)
 	Flush() error
 	Close() error
 }
@@ -185,6 +186,9 @@ func (p *Parquet) Write(r *Record) error {
 
 // Close ends the file. It does not close what it writes to.
 func (p *Parquet) Close() error { return p.w.Close() }
+
+// SetLeftOut stores, as the metadata key kafsck.leftOut, what is missing from the file.
+func (p *Parquet) SetLeftOut(lines string) { p.w.SetKeyValueMetadata("kafsck.leftOut", lines) }
 
 // text is s for a column of text, which must be UTF-8.
 func text(s string) string {

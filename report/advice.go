@@ -2,108 +2,57 @@ package report
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
-	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
 
-// keep is which brokers must not be started, and why.
-type keep struct {
-	brokers []incident.BrokerRef
-	leaders []incident.BrokerRef
-	// guess: some leader is one; may: nothing tells that the brokers are recent enough
-	// to truncate by leader epoch for certain.
-	guess, may bool
+// adviceLines says what must not happen before the lost records are saved. With all, every file
+// that is about to be deleted is named.
+func adviceLines(indent string, a verdict.Advice, all bool) []string {
+	var out []string
+	if len(a.KeepStopped) > 0 {
+		out = indented(indent, keepStoppedProse(a))
+	}
+	if len(a.Save) > 2 && !all {
+		var owners []incident.BrokerRef
+		for _, c := range a.Save {
+			owners = verdict.Union(owners, c.Broker)
+		}
+		return append(out, indented(indent, "Some of the records are in files that a start of "+brokers(owners)+" deletes: save them first.")...)
+	}
+	for _, c := range a.Save {
+		out = append(out, indented(indent, "Save "+Escape(c.File)+" of broker "+Escape(c.Broker.Name)+": "+whenDeleted(c.State)+".")...)
+	}
+	return out
 }
 
-func (k *keep) merge(o *keep) {
-	for _, b := range o.brokers {
-		if !slices.Contains(k.brokers, b) {
-			k.brokers = append(k.brokers, b)
-		}
+func keepStoppedProse(a verdict.Advice) string {
+	starts, truncates, may := "it starts as a follower", "it truncates its log", "it may truncate its log"
+	if len(a.KeepStopped) > 1 {
+		starts, truncates, may = "they start as followers", "they truncate their logs", "they may truncate their logs"
 	}
-	for _, b := range o.leaders {
-		if !slices.Contains(k.leaders, b) {
-			k.leaders = append(k.leaders, b)
-		}
-	}
-	k.guess, k.may = k.guess || o.guess, k.may || o.may
-}
-
-func (k *keep) prose() string {
-	if len(k.brokers) == 0 {
-		return ""
-	}
-	it, cuts, gone := "it starts as a follower", "it truncates its log", " and these records are gone"
-	if k.may {
-		cuts, gone = "it may truncate its log", ", and these records would be gone"
-	}
-	if len(k.brokers) > 1 {
-		it, cuts = "they start as followers", strings.Replace(strings.Replace(cuts, "it truncates its log", "they truncate their logs", 1), "it may truncate its log", "they may truncate their logs", 1)
+	result := truncates + " and these records are gone"
+	if a.Uncertain {
+		result = may + ", and these records would be gone"
 	}
 	until := ""
-	if k.guess {
-		until = " until it is certain who leads"
+	if a.Guess {
+		until = " until the leader is known"
 	}
-	return fmt.Sprintf("Keep %s stopped%s: if %s of %s, %s%s.", brokers(k.brokers), until, it, brokers(k.leaders), cuts, gone)
+	return fmt.Sprintf("Keep %s stopped%s: if %s of %s, %s.", brokers(a.KeepStopped), until, starts, brokers(a.Leaders), result)
 }
 
-// advice is what must be done before anything is started again, and only what is
-// true of these disks.
-func (p *Paths) advice(x *incident.Partition) (stop keep, save []string) {
-	for i := range x.Losses {
-		l := &x.Losses[i]
-		if !l.Counts() {
-			continue
-		}
-		for _, c := range l.Copies {
-			switch c.State {
-			case replica.Live:
-				if truncates(x, c.Broker, l) {
-					stop.merge(&keep{[]incident.BrokerRef{c.Broker}, []incident.BrokerRef{*x.Ruling.Leader}, x.Ruling.Guess, x.Cluster.Metadata == nil})
-				}
-			case replica.Deleted, replica.Replaced, replica.Swap, replica.Delete:
-				line := "Save " + Escape(c.File) + " of broker " + Escape(c.Broker.Name) + ": " + fate(c.State) + "."
-				if !slices.Contains(save, line) {
-					save = append(save, line)
-				}
-			}
-		}
-	}
-	return stop, save
-}
-
-func fate(s replica.State) string {
+func whenDeleted(s replica.State) string {
 	switch s {
 	case replica.Delete:
 		return "a running broker deletes this directory"
 	case replica.Deleted:
-		return "it waits for deletion, and a start deletes it at once"
+		return "it is marked for deletion, and a start deletes it at once"
 	}
 	return "a start drops it"
-}
-
-// truncates reports whether a start of broker b as a follower of the ruling
-// leader would cut l off its log: the two logs part at or below it and do not
-// meet again.
-func truncates(x *incident.Partition, b incident.BrokerRef, l *incident.Loss) bool {
-	if x.Ruling.Leader == nil || l.From == nil || b == *x.Ruling.Leader {
-		return false
-	}
-	for i := range x.Divergences {
-		d := &x.Divergences[i]
-		if d.A.Broker != b && d.B.Broker != b || d.EqualFrom != nil {
-			continue
-		}
-		if (d.Kind == diff.EpochFork || d.Kind == diff.LeaderBehind) && d.From <= *l.From && *l.From < d.To {
-			return true
-		}
-	}
-	return false
 }
 
 // next is the command that shows the records of the first loss that somebody

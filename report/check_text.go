@@ -9,6 +9,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -29,12 +31,15 @@ type Check struct {
 	Scope *Scope
 	Level Level
 
-	groups []*checkGroup
-	index  map[checkKey]*checkGroup
-	plan   planHint
-	errors []logdir.PathError
-	notes  []string
-	counts [finding.Loss + 1]int // findings by severity
+	groups   []*checkGroup
+	index    map[checkKey]*checkGroup
+	plan     planHint
+	errors   []string
+	losses   verdict.Case
+	topics   topicTable
+	affected int // partitions with more than notes
+	notes    []string
+	counts   [finding.Loss + 1]int // findings by severity
 }
 
 type checkKey struct {
@@ -71,12 +76,27 @@ func (t *Check) Notes(notes []logdir.Note) {
 }
 
 // Errors takes in what could not be read.
-func (t *Check) Errors(list []logdir.PathError) { t.errors = append(t.errors, list...) }
+func (t *Check) Errors(list []logdir.PathError) {
+	for _, e := range list {
+		t.errors = append(t.errors, Escape(e.Path)+": "+Escape(e.Err.Error()))
+	}
+}
 
 // Add takes in one partition. Nothing of it is kept but findings.
 func (t *Check) Add(p *incident.Partition) {
 	t.Errors(p.Errors)
 	t.Findings(t.Paths.label(p), p.Findings)
+	t.losses.Add(p)
+	var codes []string
+	for i := range p.Findings {
+		if f := &p.Findings[i]; f.Severity > finding.Note {
+			codes = append(codes, string(f.Code))
+		}
+	}
+	if len(codes) > 0 {
+		t.affected++
+		t.topics.add(p.Topic, p.Name, codes...)
+	}
 }
 
 // Findings takes in findings of one partition, or with an empty label such as name
@@ -97,7 +117,7 @@ func (t *Check) Findings(label string, list []finding.Finding) {
 		g.n++
 		t.plan.add(&f)
 		t.counts[f.Severity]++
-		if len(g.shown) < shownOf(f.Severity) {
+		if len(g.shown) < shownOf(f.Severity) || t.Paths.Full || t.Paths.Proof && f.Severity > finding.Note {
 			g.shown = append(g.shown, checkItem{cmp.Or(label, Escape(f.At.Partition)), f})
 		}
 	}
@@ -108,25 +128,55 @@ func (t *Check) Print(w io.Writer) error {
 	slices.SortStableFunc(t.groups, func(a, b *checkGroup) int {
 		return cmp.Or(cmp.Compare(b.key.severity, a.key.severity), strings.Compare(string(a.key.code), string(b.key.code)))
 	})
-	lines := t.verdict()
-	for _, e := range t.errors {
-		lines = append(lines, indented("NOT READ ", Escape(e.Path)+": "+Escape(e.Err.Error()))...)
-	}
+	top := slices.Concat(t.verdict(), tornHeadline(&t.losses), t.Paths.firstOf("NOT READ ", t.errors))
+	var lines []string
 	for _, g := range t.groups {
-		if g.key.severity == finding.Note {
+		if g.key.severity == finding.Note && !t.Paths.Full {
 			lines = append(lines, g.note()...)
 			continue
 		}
 		lines = append(lines, "")
 		lines = append(lines, t.group(g)...)
 	}
-	for _, n := range t.notes {
-		lines = append(lines, indented("note     ", n)...)
+	bottom := slices.Concat(t.Paths.firstOf("note     ", t.notes), []string{""}, t.bottom())
+	next := t.plan.lines(t.Paths)
+	lines = slices.Concat(top, lines, bottom, next)
+	if t.Paths.folds(t.affected, lines) {
+		if export := t.Paths.exportCommand(t.losses.Gone); export != "" {
+			if len(next) > 0 {
+				next[0] = strings.Replace(next[0], "Next: ", "Then: ", 1)
+			}
+			next = append(nextSteps(export), next...)
+		}
+		lines = slices.Concat(top, t.summary(), bottom, t.Paths.unfold(t.topics.example(), "check"), next)
 	}
-	lines = append(lines, "")
-	lines = append(lines, t.bottom()...)
 	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
 	return err
+}
+
+// summary shows the loss, the findings by topic, and one example of each of the worst codes.
+func (t *Check) summary() []string {
+	out := slices.Concat(t.Paths.lossSummary(&t.losses), t.topics.lines("FINDINGS"), []string{""})
+	var rest [finding.Loss + 1][]string
+	for _, g := range t.groups {
+		severity, first := g.key.severity, &g.shown[0]
+		if severity == finding.Note || len(out) > screenLines {
+			rest[severity] = append(rest[severity], fmt.Sprintf("%s × %s", comma(g.n), g.key.code))
+			continue
+		}
+		head := string(g.key.code) + ": "
+		if g.n > 1 {
+			head = fmt.Sprintf("%s, %s findings, such as ", g.key.code, comma(g.n))
+		}
+		out = append(out, indented(fmt.Sprintf("%-*s", checkIndent, severityWords[severity]), head+first.where()+Escape(first.summary()))...)
+		out = append(out, checkRow(checkIndent, "do", first.f.Next)...)
+	}
+	for severity, codes := range slices.Backward(rest[:]) {
+		if len(codes) > 0 {
+			out = append(out, indented(fmt.Sprintf("%-*s", checkIndent, severityWords[severity]), words.Some(codes, foldedRows))...)
+		}
+	}
+	return append(out, adviceLines("", t.losses.Advice, false)...)
 }
 
 // verdict counts what was found, worst first.
@@ -149,6 +199,8 @@ func (t *Check) verdict() []string {
 		return indented("", line)
 	case len(t.errors) > 0:
 		return indented("", "nothing was found in what could be read")
+	case t.losses.TornCopies > 0:
+		return nil
 	case t.has("records-not-decoded"):
 		return indented("", "nothing was found in what could be decoded")
 	}
@@ -185,7 +237,7 @@ func (t *Check) group(g *checkGroup) []string {
 	for i := range g.shown {
 		it := &g.shown[i]
 		lines = append(lines, indented(pad, it.where()+Escape(it.summary()))...)
-		lines = append(lines, it.proof(i > 0, t.Paths.Again("check", "--json"))...)
+		lines = append(lines, it.proof(i > 0, t.Paths.Full, t.Paths.Again("check", "--json"))...)
 		if k := kafkaDoes(&it.f); k != kafka {
 			kafka = k
 			if i > 0 || g.differ() {
@@ -200,7 +252,7 @@ func (t *Check) group(g *checkGroup) []string {
 		}
 	}
 	if rest := g.n - len(g.shown); rest > 0 {
-		lines = append(lines, fmt.Sprintf("%s… and %s: %s", pad, comma(rest)+" more", t.Paths.Again("check", "--json")))
+		lines = append(lines, fmt.Sprintf("%s… and %s: %s", pad, comma(rest)+" more", t.Paths.Again("check", "--full")))
 	}
 	if !g.differ() {
 		lines = append(lines, checkRow(checkIndent, "Kafka", kafka)...)
@@ -249,7 +301,7 @@ func (it *checkItem) summary() string {
 
 // proof is the place and the evidence, which mostly names the place itself; short shows fewer places.
 // more is the command that shows all.
-func (it *checkItem) proof(short bool, more string) []string {
+func (it *checkItem) proof(short, full bool, more string) []string {
 	pad := strings.Repeat(" ", checkIndent+2)
 	f := &it.f
 	var lines []string
@@ -268,6 +320,7 @@ func (it *checkItem) proof(short bool, more string) []string {
 	places, said := split(f)
 	most := len(places)
 	switch {
+	case full:
 	case short && f.Count <= 1:
 		most = 1
 	case short:
@@ -374,25 +427,24 @@ func (x *checkItem) file() string {
 func (t *Check) bottom() []string {
 	var out []string
 	if len(t.groups) > 0 {
-		out = append(out, fmt.Sprintf("kafsck explain %s tells more of a code.", t.groups[0].key.code))
+		out = append(out, fmt.Sprintf("kafsck explain %s describes a code.", t.groups[0].key.code))
 	}
-	next := t.plan.lines(t.Paths)
 	if t.Level != LevelFiles && t.Scope.Guessed > 0 && t.Scope.Compared > 0 {
 		out = append(out, limits(t.Scope)...)
 	}
-	said := t.Scope.checked() + "; records inside batches were not decoded (--level records)"
+	said := t.Scope.seen() + "; records inside batches were not decoded (--level records)"
 	switch t.Level {
 	case LevelFiles:
 		said = fmt.Sprintf("Checked: %s, %s, %s, %s: names, sizes and small files only; no record was read, %s of .log files are not verified (--level batches)",
 			count(t.Scope.Brokers, "broker", "brokers"), count(t.Scope.Partitions, "partition", "partitions"), count(t.Scope.Replicas, "replica", "replicas"),
 			count(t.Scope.Segments, "segment", "segments"), count(t.Scope.Bytes, "byte", "bytes")) + t.Scope.cited()
 	case LevelRecords:
-		said = t.Scope.checked() + "; every record decoded"
+		said = t.Scope.seen() + "; every record decoded"
 		if t.undecoded() {
 			said += " except those of batches named above"
 		}
 	}
-	return append(append(out, indented("", said)...), next...)
+	return append(out, t.Scope.checkedWith(said))
 }
 
 // has reports whether there is a finding of a code.

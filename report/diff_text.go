@@ -3,10 +3,13 @@ package report
 import (
 	"fmt"
 	"io"
+	"math"
+	"slices"
 	"strings"
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/replica"
 )
 
@@ -34,7 +37,7 @@ func meaning(d *incident.Divergence) string {
 	case diff.EpochFork:
 		s = fmt.Sprintf("written under different leaders: %s on %s, %s on %s", held(sides[0]), a, held(sides[1]), b)
 	case diff.ContentFork:
-		s = a + " and " + b + " hold different records, and no leader epochs tell why"
+		s = a + " and " + b + " hold different records, and the leader epochs do not explain why"
 	case diff.SameEpochConflict:
 		s = a + " and " + b + " hold different batches under one leader epoch, which must never happen"
 	case diff.MissingRange:
@@ -80,11 +83,15 @@ type Diff struct {
 	alone   []string
 	agree   []string
 	unknown int
+	verdict verdict.Case
+	topics  topicTable
+	healthy tallies // kinds of the differences in normal
 }
 
 // Add takes in one partition. Nothing of it is kept but text.
 func (t *Diff) Add(x *incident.Partition) {
 	name := t.Paths.label(x)
+	t.verdict.Add(x)
 	var live []*incident.Copy
 	for _, c := range x.Copies {
 		if c.State == replica.Live && c.Err == nil {
@@ -97,7 +104,7 @@ func (t *Diff) Add(x *incident.Partition) {
 	if len(x.Divergences) == 0 && x.Ruling.Judged && len(x.Errors) == 0 {
 		switch {
 		case len(live) < 2:
-			t.alone = append(t.alone, name)
+			t.alone = append(t.alone, name+oneReplica)
 		default:
 			t.agree = append(t.agree, fmt.Sprintf("%s: %s agree, offsets %s", name, count(len(live), "replica", "replicas"), extent(live)))
 		}
@@ -105,17 +112,16 @@ func (t *Diff) Add(x *incident.Partition) {
 	}
 	var lines []string
 	say := func(more ...string) { lines = append(lines, more...) }
-	matters := false
-	for i := range x.Divergences {
-		matters = matters || Matters(&x.Divergences[i])
-	}
+	matters := verdict.Diverges(x)
 	if !matters && x.Ruling.Judged && len(x.Errors) == 0 {
 		for i := range x.Divergences {
 			d := &x.Divergences[i]
+			t.healthy.add(string(d.Kind))
 			t.normal = append(t.normal, fmt.Sprintf("%s: %s %s: %s", name, d.Kind, offsets(d.From, d.To), meaning(d)))
 		}
 		return
 	}
+	t.topics.add(x.Topic, x.Name, differenceKinds(x)...)
 	if matters {
 		t.differ++
 		say(name + " differs")
@@ -154,6 +160,23 @@ func (t *Diff) Add(x *incident.Partition) {
 	t.blocks = append(t.blocks, strings.Join(lines, "\n"))
 }
 
+// differenceKinds names what is wrong with the replicas of a partition.
+func differenceKinds(x *incident.Partition) []string {
+	var kinds []string
+	for i := range x.Divergences {
+		if d := &x.Divergences[i]; verdict.Matters(d) {
+			kinds = append(kinds, string(d.Kind))
+		}
+	}
+	if len(x.Errors) > 0 {
+		return append(kinds, "not read")
+	}
+	if !x.Ruling.Judged {
+		return append(kinds, "leader's log missing")
+	}
+	return kinds
+}
+
 // prefix says up to where two replicas hold the same.
 func prefix(d *incident.Divergence) string {
 	start := max(d.A.Log.LogStartOffset, d.B.Log.LogStartOffset)
@@ -188,7 +211,7 @@ func (t *Diff) Print(w io.Writer) error {
 	switch n := t.Scope.Partitions; {
 	case t.differ > 0:
 		say("DIFFER ", "%s of %s: their replicas are not the same", comma(t.differ), count(n, "partition", "partitions"))
-	case t.unknown > 0:
+	case t.unknown+t.Scope.Errors+t.verdict.TornCopies > 0:
 	case t.Scope.Compared == 0:
 		say("", "Nothing to compare: one replica of each partition is among these inputs.")
 	case len(t.normal) > 0:
@@ -199,35 +222,65 @@ func (t *Diff) Print(w io.Writer) error {
 	if t.unknown > 0 {
 		say("CANNOT TELL ", "for %s: the log of the leader is missing", count(t.unknown, "partition", "partitions"))
 	}
+	if t.Scope.Errors > 0 {
+		say("NOT READ ", "%s could not be read, so this answer is incomplete", count(t.Scope.Errors, "path", "paths"))
+	}
+	out = append(out, tornHeadline(&t.verdict)...)
+	bottom := slices.Concat([]string{""}, limits(t.Scope), []string{t.Scope.checked()})
+	var next []string
+	if t.differ > 0 {
+		next = nextSteps(t.Paths.Again("loss"))
+	}
+	text := slices.Concat(out, t.details(), bottom, next)
+	if t.Paths.folds(len(t.blocks)+len(t.normal), text) {
+		if export := t.Paths.exportCommand(t.verdict.Missing()); export != "" {
+			next = nextSteps(export)
+		}
+		text = slices.Concat(out, t.summary(), bottom, t.Paths.unfold(t.topics.example(), "diff"), next)
+	}
+	_, err := io.WriteString(w, strings.Join(text, "\n")+"\n")
+	return err
+}
+
+// details shows every partition that differs, then the others in a line each.
+func (t *Diff) details() []string {
+	var out []string
 	for _, b := range t.blocks {
 		out = append(out, "", b)
 	}
 	if len(t.agree)+len(t.alone)+len(t.normal) > 0 {
 		out = append(out, "")
 	}
-	if n := len(t.normal); n > maxListed {
-		out = append(append(out, t.normal[:maxListed]...), fmt.Sprintf("… and %s more such differences, all in --json", comma(n-maxListed)))
-	} else {
-		out = append(out, t.normal...)
+	limit := maxListed
+	if t.Paths.Full || t.Paths.Proof {
+		limit = math.MaxInt
 	}
-	if n := len(t.agree); n > maxListed {
-		say("", "%s: the replicas agree (all are in --json)", count(n, "partition", "partitions"))
-	} else {
-		out = append(out, t.agree...)
+	return append(out, t.others(limit)...)
+}
+
+func (t *Diff) summary() []string {
+	out := append(t.Paths.lossSummary(&t.verdict), t.topics.lines("DIFFERENCE")...)
+	if others := t.others(0); len(others) > 0 {
+		out = append(append(out, ""), others...)
 	}
-	if n := len(t.alone); n > maxListed {
-		say("", "%s: one replica only, nothing to compare (all are in --json)", count(n, "partition", "partitions"))
-	} else {
-		for _, name := range t.alone {
-			out = append(out, name+": one replica only, nothing to compare")
+	return out
+}
+
+// others lists the partitions without a problem, or counts them where there are more than limit.
+func (t *Diff) others(limit int) []string {
+	var out []string
+	add := func(each []string, total string) {
+		if len(each) > limit {
+			each = []string{total}
+		}
+		for _, s := range each {
+			out = append(out, indented("", s)...)
 		}
 	}
-	out = append(out, "")
-	out = append(out, limits(t.Scope)...)
-	out = append(out, t.Scope.checked())
-	if t.differ > 0 {
-		out = append(out, "Next: "+t.Paths.Again("loss"))
-	}
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	add(t.normal, count(len(t.normal), "difference is", "differences are")+" normal for healthy replicas: "+t.healthy.String())
+	add(t.agree, count(len(t.agree), "partition", "partitions")+": the replicas agree")
+	add(t.alone, count(len(t.alone), "partition", "partitions")+oneReplica)
+	return out
 }
+
+const oneReplica = ": one replica only, nothing to compare"

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/replica"
 )
 
@@ -29,6 +30,8 @@ type Epochs struct {
 	repair   bool     // some file is wrong, and not only its log too short
 	leftover int      // legitimate differences in partitions that are fine
 	legacy   int      // partitions with messages that carry no epochs
+	topics   topicTable
+	events   verdict.Events // unclean elections after which replicas diverged
 }
 
 // Add takes in one partition. Nothing of it is kept but text.
@@ -62,9 +65,19 @@ func (t *Epochs) Add(x *incident.Partition, e *incident.Epochs) {
 	if slices.ContainsFunc(e.Copies, func(c incident.CopyEpochs) bool { return c.Copy.Log.HasLegacy }) {
 		t.legacy++
 	}
+	var problems []string
+	for problem, is := range map[string]bool{"wrong epoch file": defects > 0, "replicas diverged": parted, "suspect batches": suspect > 0, "not read": unread} {
+		if is {
+			problems = append(problems, problem)
+		}
+	}
+	if len(problems) > 0 {
+		t.topics.add(x.Topic, x.Name, problems...)
+	}
+	t.events.AddForks(x, e)
 	name := t.Paths.label(x)
 	switch {
-	case defects+suspect > 0 || parted || unread || t.All:
+	case len(problems) > 0 || t.All:
 		t.blocks = append(t.blocks, t.block(x, e))
 		return
 	case t.first == "":
@@ -339,15 +352,16 @@ func (t *Epochs) Print(w io.Writer) error {
 		say("PARTED ", "%s of %s: from some offset on, replicas were written under different leaders", comma(t.parted), count(n, "partition", "partitions"))
 	}
 	if t.suspect > 0 {
-		say("SUSPECT ", "%s a leader epoch that nothing bears out, and which no CRC covers", count(t.suspect, "batch carries", "batches carry"))
+		say("SUSPECT ", "%s a leader epoch that nothing else confirms; the CRC does not cover this field", count(t.suspect, "batch carries", "batches carry"))
 	}
 	switch {
 	case t.defects+t.parted+t.suspect+t.Scope.Errors > 0:
 	case n == 0:
 		say("", "Nothing to compare: no partition directory is among these inputs.")
 	default:
-		say("OK     ", "the leader epochs agree: every leader-epoch-checkpoint fits its log, and no replicas parted")
+		say("OK     ", "the leader epochs agree: every leader-epoch-checkpoint fits its log, and no replicas diverged")
 	}
+	headlines := len(out)
 	if len(t.blocks) == 0 && len(t.fine) == 1 {
 		out, t.fine = append(out, "", strings.TrimRight(t.first, "\n")), nil
 	}
@@ -365,20 +379,29 @@ func (t *Epochs) Print(w io.Writer) error {
 			say("", "%s, as healthy brokers leave them (named with --all)", count(t.leftover, "difference between a file and its batches is legitimate", "differences between files and their batches are legitimate"))
 		}
 	}
+	bottom := len(out)
 	out = append(out, "")
 	if t.Scope.WithoutMetadata > 0 {
 		say("", "Without cluster metadata (__cluster_metadata-0) elections cannot be shown.")
 	}
 	if t.legacy > 0 {
-		say("", "Messages of format 0 and 1 carry no leader epoch: %s of those, and for them nothing can be told here.", count(t.legacy, "partition holds some", "partitions hold some"))
+		say("", "Messages of format 0 and 1 carry no leader epoch: %s of those, and they cannot be checked here.", count(t.legacy, "partition holds some", "partitions hold some"))
 	}
 	out = append(out, t.Scope.checked())
+	var next []string
 	switch {
 	case t.repair:
-		out = append(out, "Next: "+t.Paths.Again("repair", "epochs", "--out", "DIR"))
+		next = []string{t.Paths.Again("repair", "epochs", "--out", "DIR")}
 	case t.defects+t.parted+t.suspect > 0:
-		out = append(out, "Next: "+t.Paths.Again("diff"))
+		next = []string{t.Paths.Again("diff")}
 	}
+	if !t.All && t.Paths.folds(len(t.blocks), slices.Concat(out, next)) {
+		out = slices.Concat(out[:headlines], t.Paths.eventRows(t.events.List()), t.topics.lines("PROBLEM"), out[bottom:], t.Paths.unfold(t.topics.example(), "epochs"))
+		if t.parted > 0 {
+			next = slices.Insert(next, 0, t.Paths.Again("loss"))
+		}
+	}
+	out = append(out, nextSteps(next...)...)
 	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
 	return err
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -50,7 +51,7 @@ type ExportedPartition struct {
 	Missing             []replica.Span
 	MissingN, MissingOf int64
 	// Undecided are left out by --committed: what became of their transactions is not known.
-	// Overlaps are among Records: their batches stand behind others with the same offsets.
+	// Overlaps are among Records: their batches follow others with the same offsets.
 	Undecided, Overlaps ExportedRange
 	Tail                int64 // bytes at the end of the log that are no whole batch
 	// Of --lost; Against is nil else.
@@ -248,15 +249,16 @@ type Export struct {
 	OtherGrades OtherGrades
 	// Redacted: without keys, values and header values.
 	Redacted bool
-	// Told: partitions of which nothing can be told, with the reason.
+	// Untold are the partitions that were left out, with the reason.
 	Untold []string
 	// Next is the command that shows what is damaged.
 	Next func(partition string) string
 	Full bool
-}
+	// Unread is the number of paths that could not be read.
+	Unread int
 
-// maxExported is how many partitions are listed.
-const maxExported = 20
+	totals exportTotals
+}
 
 // Print writes the verdict, then a row for each partition, then what is missing.
 func (e *Export) Print(w io.Writer) error {
@@ -273,14 +275,18 @@ func (e *Export) Print(w io.Writer) error {
 	}
 	what := count(records, "record", "records") + " of " + count(len(e.List), "partition", "partitions")
 	if e.Lost {
-		what = count(records, "lost record", "lost records") + " of " + count(len(e.List), "partition", "partitions")
+		what = count(cmp.Or(e.totals.written.Lost().Records, records), "lost record", "lost records") + " of " + count(len(e.List), "partition", "partitions")
 	}
 	if e.Out != "" {
 		what += " in " + Escape(e.Out)
 	}
 	switch {
 	case len(e.Untold) > 0:
-		fmt.Fprintf(&b, "INCOMPLETE  %s; of %s nothing can be told\n", what, count(len(e.Untold), "partition", "partitions"))
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s left out\n", what, count(len(e.Untold), "partition was", "partitions were"))
+	case e.Unread > 0:
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s could not be read\n", what, count(e.Unread, "path", "paths"))
+	case e.totals.found.TornCopies > 0:
+		fmt.Fprintf(&b, "INCOMPLETE  %s\n", what)
 	case skipped > 0 && missing > 0:
 		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, count(skipped, "stretch of bytes", "stretches of bytes"),
 			count(skippedOf, "offset", "offsets"), count(missingOf, "offset is", "offsets are"))
@@ -291,7 +297,7 @@ func (e *Export) Print(w io.Writer) error {
 	case missing > 0:
 		fmt.Fprintf(&b, "HOLES  %s; %s missing from the log, in %s\n", what, count(missingOf, "offset is", "offsets are"), count(missing, "stretch", "stretches"))
 	case overlaps > 0:
-		fmt.Fprintf(&b, "DAMAGED  %s; %s of them in batches that stand behind others with the same offsets\n", what, comma(overlaps))
+		fmt.Fprintf(&b, "DAMAGED  %s; %s of them in batches that follow others with the same offsets\n", what, comma(overlaps))
 	case undecided > 0:
 		fmt.Fprintf(&b, "DONE   %s\n", what)
 	case e.Lost && records == 0 && e.OtherGrades.Losses > 0:
@@ -301,21 +307,25 @@ func (e *Export) Print(w io.Writer) error {
 	default:
 		fmt.Fprintf(&b, "DONE   %s\n", what)
 	}
+	if e.Lost {
+		for _, line := range e.lostRows(records) {
+			fmt.Fprintln(&b, line)
+		}
+	}
 	if undecided > 0 {
 		fmt.Fprintf(&b, "UNKNOWN  of %s it is not known whether they were committed: left out\n", count(undecided, "more record", "more records"))
 	}
 	if e.Redacted && records > 0 {
 		b.WriteString("\nRedacted: keys, values and header values are left out, their sizes and SHA-256 are there. Nothing can be\nput back from it: for that, export again without --redact, and keep the copies until then.\n")
 	}
-	for i, p := range e.List {
-		if i == maxExported && !e.Full {
-			fmt.Fprintf(&b, "\nand %s: --json lists them all\n", count(len(e.List)-i, "more partition", "more partitions"))
-			break
-		}
-		e.partition(&b, p)
+	var details strings.Builder
+	for _, p := range e.List {
+		e.partition(&details, p)
 	}
-	for _, u := range e.Untold {
-		fmt.Fprintf(&b, "\n%s\n", Escape(u))
+	if (&Paths{Full: e.Full}).folds(len(e.List), []string{b.String(), details.String()}) {
+		fmt.Fprintln(&b, strings.Join(e.summary(), "\n"))
+	} else {
+		b.WriteString(details.String())
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
@@ -357,7 +367,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			row("committed", "%12s  %s unknown, %s no", comma(a.Grades[commitment.Yes]), comma(a.Grades[commitment.Unknown]), comma(a.Grades[commitment.No]))
 		}
 		if a.Retried > 0 {
-			row("not here", "%12s  were sent again by their producers and stand there: no loss", comma(a.Retried))
+			row("not here", "%12s  were sent again by their producers and are in the log: no loss", comma(a.Retried))
 		}
 		if a.NoCopy > 0 {
 			row("no copy", "%12s  of these ranges no copy here has the records; kafsck loss names who may", comma(a.NoCopy))
@@ -399,7 +409,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		row("", "and no .txnindex tells; without --committed they are exported, with transactionState unknown")
 	}
 	if o := p.Overlaps; o.Records > 0 {
-		row("overlap", "%s among them, between %s: their batches stand behind others", count(o.Records, "record is", "records are"), offsets(o.From, o.To))
+		row("overlap", "%s among them, between %s: their batches follow others", count(o.Records, "record is", "records are"), offsets(o.From, o.To))
 		row("", "with the same offsets; batchPosition tells them apart")
 	}
 	for i, s := range p.Missing {

@@ -1,7 +1,10 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -21,10 +24,7 @@ func (p *Paths) folds(affected int, detailed []string) bool {
 	if p.Full || p.Proof {
 		return false
 	}
-	n := len(detailed)
-	for _, s := range detailed {
-		n += strings.Count(s, "\n")
-	}
+	n := lineCount(detailed)
 	return n > longestText || n > screenLines && affected > fewPartitions
 }
 
@@ -57,4 +57,84 @@ func withCommand(first, prose, command string) []string {
 		return lines
 	}
 	return append(lines, strings.Repeat(" ", max(utf8.RuneCountInString(first), 2))+command)
+}
+
+func lineCount(lines []string) int {
+	n := len(lines)
+	for _, s := range lines {
+		n += strings.Count(s, "\n")
+	}
+	return n
+}
+
+// firstOf wraps each of the first few sentences behind a label, and counts the others.
+func (p *Paths) firstOf(label string, sentences []string) []string {
+	const most = 4
+	var out []string
+	for i, s := range sentences {
+		if i == most && len(sentences) > most+1 && !p.Full && !p.Proof {
+			return append(out, fmt.Sprintf("%s… and %s more (--full shows all)", label, comma(len(sentences)-i)))
+		}
+		out = append(out, indented(label, s)...)
+	}
+	return out
+}
+
+// tallies counts occurrences by name.
+type tallies map[string]int
+
+func (t *tallies) add(name string) {
+	if *t == nil {
+		*t = tallies{}
+	}
+	(*t)[name]++
+}
+
+// names returns the names, the most frequent first.
+func (t tallies) names() []string {
+	return slices.SortedFunc(maps.Keys(t), func(a, b string) int { return cmp.Or(cmp.Compare(t[b], t[a]), cmp.Compare(a, b)) })
+}
+
+// String lists the most frequent names: "orders (12), ledger (6) and 3 more".
+func (t tallies) String() string {
+	names := t.names()
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%s (%s)", clipped(Escape(name), maxCell), comma(t[name]))
+	}
+	return words.Some(names, 4)
+}
+
+// topicTable counts affected partitions by topic and by what is wrong with them.
+type topicTable struct {
+	partitions tallies
+	problems   map[string]tallies
+	examples   map[string]string // a partition of each topic
+}
+
+func (t *topicTable) add(topic, partition string, problems ...string) {
+	if t.problems == nil {
+		t.problems, t.examples = map[string]tallies{}, map[string]string{}
+	}
+	t.partitions.add(topic)
+	t.examples[topic] = cmp.Or(t.examples[topic], partition)
+	counts := t.problems[topic]
+	for _, p := range slices.Compact(slices.Sorted(slices.Values(problems))) {
+		counts.add(p)
+	}
+	t.problems[topic] = counts
+}
+
+// example returns a partition of the first topic in the table, or "".
+func (t *topicTable) example() string { return t.examples[append(t.partitions.names(), "")[0]] }
+
+// lines renders the table below an empty line; title heads the column of problems.
+func (t *topicTable) lines(title string) []string {
+	if len(t.partitions) == 0 {
+		return nil
+	}
+	tab := table{header: []string{"TOPIC", ">PARTITIONS", title}, wrap: true}
+	for _, topic := range t.partitions.names() {
+		tab.add(Escape(topic), comma(t.partitions[topic]), t.problems[topic].String())
+	}
+	return append([]string{""}, tab.top(bodyPad, "topic", "topics")...)
 }

@@ -91,7 +91,7 @@ func row(p *incident.GroupPosition) []string {
 	var notes []string
 	switch m.Kind {
 	case incident.MeetingUnknown:
-		notes = append(notes, map[bool]string{true: notHere, false: "cannot be told"}[m.Absent])
+		notes = append(notes, map[bool]string{true: notHere, false: "not checked"}[m.Absent])
 	case incident.BeyondEnd:
 		cells[4] = "-" // not unknown: there is none
 		notes = append(notes, fmt.Sprintf("%s beyond the log end", comma(p.Offset-m.LogEnd)))
@@ -123,7 +123,7 @@ func meets(p *incident.GroupPosition) []string {
 	if m.Basis == "guess" {
 		where += " (its leadership is a guess)"
 	} else if m.Basis == "longest" {
-		where += " (nobody rules; no live copy reaches further)"
+		where += " (there is no leader; no live copy reaches further)"
 	}
 	read := ""
 	if m.From >= 0 && p.Offset > m.From {
@@ -138,7 +138,7 @@ func meets(p *incident.GroupPosition) []string {
 		switch {
 		case m.Kind == incident.BeyondEnd && m.From >= m.LogEnd:
 			// In the log's own epoch nothing tells a truncation from a disk copied too early.
-			read = fmt.Sprintf("Its position stands above the end of %s: records were cut off, or written after that disk was copied, or the position was set by hand. ", where)
+			read = fmt.Sprintf("Its position is beyond the end of %s: records were cut off, or written after that disk was copied, or the position was set by hand. ", where)
 		default:
 			read += ", which " + where + " no longer has. "
 		}
@@ -149,16 +149,16 @@ func meets(p *incident.GroupPosition) []string {
 		if m.Absent {
 			return nil
 		}
-		what = "Cannot be told: " + Escape(m.Why) + "."
+		what = "Not checked: " + Escape(m.Why) + "."
 	case incident.BeyondEnd:
 		what = fmt.Sprintf("At %d its fetch is out of range: auto.offset.reset decides (latest goes to the log end, earliest reads everything again, none fails). "+
-			"If producers write past %d before it comes back, it notices nothing and never reads what stands at %s by then.", p.Offset, p.Offset, offsets(m.From, p.Offset))
+			"If producers write past %d before it comes back, it notices nothing and never reads what is at %s by then.", p.Offset, p.Offset, offsets(m.From, p.Offset))
 		if p.LeaderEpoch >= 0 && m.Epoch >= 0 && m.From < m.LogEnd {
 			what = fmt.Sprintf("At %d a client since 2.3 finds that the log was truncated (KIP-320): with auto.offset.reset it goes back to %d, without it fails with LogTruncationException. "+
 				"Older clients: out of range, then auto.offset.reset.", p.Offset, m.From)
 		}
 	case incident.Replaced:
-		what = fmt.Sprintf("Other records stand at %s now. ", offsets(m.From, p.Offset))
+		what = fmt.Sprintf("Different records are at %s now. ", offsets(m.From, p.Offset))
 		if p.LeaderEpoch >= 0 {
 			what += fmt.Sprintf("A client since 2.3 finds that out (KIP-320): with auto.offset.reset it goes back to %d, without it fails with LogTruncationException. Older clients go on at %d and never read them.", m.From, p.Offset)
 		} else {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -43,6 +44,7 @@ func (t *Groups) Print(w io.Writer) error {
 	for _, h := range t.Homeless {
 		say(indented("  ", Escape(h)+".")...)
 	}
+	headlines := len(out)
 	order := t.byRank()
 	if !t.All && !t.Chosen {
 		// Groups without a position have nothing that could go wrong.
@@ -66,12 +68,31 @@ func (t *Groups) Print(w io.Writer) error {
 	if n := len(t.Views) - len(order); n > 0 {
 		say("", count(n, "group without members and without a position is left out; with --all", "groups without members and without a position are left out; with --all"))
 	}
-	say("")
-	say(t.sources()...)
-	say(t.Scope.checked())
-	say(t.next(order)...)
+	bottom := slices.Concat([]string{""}, t.sources(), []string{t.Scope.checked()})
+	next := t.next(order)
+	out = slices.Concat(out, bottom, next)
+	// Only its length folds this text, and not when the user asked for the details.
+	if len(order) > 0 && !t.All && !t.Chosen && !t.Members && t.Paths.folds(0, out) {
+		details := withCommand("", "Details of one group (--full shows all):", t.Paths.Again("groups", "--group", order[0].Group))
+		out = slices.Concat(out[:headlines], groupSummary(order), bottom, details, next)
+	}
 	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
 	return err
+}
+
+// groupSummary is a row for each group, with the topics in which it cannot resume.
+func groupSummary(order []*incident.GroupView) []string {
+	tab := table{header: []string{"GROUP", ">POSITIONS", ">STRANDED", "STRANDED IN"}, wrap: true}
+	for _, v := range slices.SortedStableFunc(slices.Values(order), func(a, b *incident.GroupView) int { return cmp.Compare(b.Harmed(), a.Harmed()) }) {
+		var topics tallies
+		for p := range v.Positions() {
+			if !p.Deleted && p.Meeting.Harmful() {
+				topics.add(p.Topic)
+			}
+		}
+		tab.add(Escape(v.Group), comma(v.Live()), comma(v.Harmed()), topics.String())
+	}
+	return append([]string{""}, tab.top("  ", "group", "groups")...)
 }
 
 // byRank are all groups, those in trouble first.
@@ -152,7 +173,7 @@ func (t *Groups) verdict() (first, prose string) {
 		return "NOTHING ", "no group matches in the partitions of __consumer_offsets that were read"
 	case by[incident.BeyondEnd]+by[incident.Replaced] > 0:
 		if unknown > 0 {
-			rest += fmt.Sprintf("; of %s it cannot be told", comma(unknown))
+			rest += fmt.Sprintf("; %s could not be checked", comma(unknown))
 		}
 		var parts []string
 		if n := by[incident.BeyondEnd]; n > 0 {
@@ -161,14 +182,14 @@ func (t *Groups) verdict() (first, prose string) {
 		if n := by[incident.Replaced]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%s above records that were replaced since", count(n, "position lies", "positions lie")))
 		}
-		return "STRANDED ", fmt.Sprintf("%s of %s cannot go on where %s stopped: %s%s (%s)", comma(t.harmed()), count(len(t.Views), "group", "groups"),
+		return "STRANDED ", fmt.Sprintf("%s of %s cannot resume where %s stopped: %s%s (%s)", comma(t.harmed()), count(len(t.Views), "group", "groups"),
 			map[bool]string{true: "it", false: "they"}[t.harmed() == 1], list(parts), rest, what)
 	case unknown == all && all > 0 && t.absent() == all:
-		return "POSITIONS ", what + "; the logs that they point into are not among the inputs, so whether they are still good cannot be told"
+		return "POSITIONS ", what + "; the logs that they point into are not among the inputs, so they could not be checked"
 	case unknown == all && all > 0:
-		return "POSITIONS ", what + "; whether they are still good cannot be told"
+		return "POSITIONS ", what + "; they could not be checked"
 	case unknown > 0:
-		return "OK? ", fmt.Sprintf("%s: none beyond its log or on replaced records, but of %s it cannot be told%s", what, comma(unknown), rest)
+		return "OK? ", fmt.Sprintf("%s: none beyond its log or on replaced records, but %s could not be checked%s", what, comma(unknown), rest)
 	}
 	if t.Scope.Errors > 0 {
 		return "OK? ", what + ": none lies beyond its log end or on records that were replaced, but not everything could be read" + rest
@@ -225,7 +246,7 @@ func (t *Groups) sources() []string {
 	type source struct{ who, why string }
 	numbers := map[source][]int32{}
 	var order []source
-	var lines []string
+	var unread, read, skipped, undecoded []string
 	for _, p := range t.Groups.Partitions {
 		who := ""
 		if c := p.From; c != nil {
@@ -242,20 +263,22 @@ func (t *Groups) sources() []string {
 	}
 	for _, s := range order {
 		if s.who == "" {
-			lines = append(lines, indented("Not read: ", fmt.Sprintf("__consumer_offsets %s: %s", partitionNumbers(numbers[s]), Escape(s.why)))...)
+			unread = append(unread, fmt.Sprintf("__consumer_offsets %s: %s", partitionNumbers(numbers[s]), Escape(s.why)))
 			continue
 		}
-		lines = append(lines, indented("Positions: ", fmt.Sprintf("__consumer_offsets %s as %s holds it; %s", partitionNumbers(numbers[s]), s.who, Escape(s.why)))...)
+		read = append(read, fmt.Sprintf("__consumer_offsets %s read from %s; %s", partitionNumbers(numbers[s]), s.who, Escape(s.why)))
 	}
 	for _, p := range t.Groups.Partitions {
 		if c := p.From; c != nil && c.Skipped > 0 {
-			lines = append(lines, indented("Skipped: ", fmt.Sprintf("%s of %s that cannot be believed, the first at %s: what was committed there is not known",
-				count(c.Skipped, "batch or stretch", "batches or stretches"), Escape(p.Name()), Escape(c.SkippedAt)))...)
+			skipped = append(skipped, fmt.Sprintf("%s of %s that cannot be trusted, the first at %s: what was committed there is not known",
+				count(c.Skipped, "batch or stretch", "batches or stretches"), Escape(p.Name()), Escape(c.SkippedAt)))
 		}
 	}
 	for _, u := range t.Groups.Undecoded {
-		lines = append(lines, indented("Not decoded: ", fmt.Sprintf("%s, such as offset %d of %s: %s", count(u.Count, "record", "records"), u.First.Offset, offsetsPartition(u.First.Partition), Escape(u.Reason)))...)
+		undecoded = append(undecoded, fmt.Sprintf("%s, such as offset %d of %s: %s", count(u.Count, "record", "records"), u.First.Offset, offsetsPartition(u.First.Partition), Escape(u.Reason)))
 	}
+	lines := slices.Concat(t.Paths.firstOf("Positions: ", read), t.Paths.firstOf("Not read: ", unread),
+		t.Paths.firstOf("Skipped: ", skipped), t.Paths.firstOf("Not decoded: ", undecoded))
 	if n := t.Groups.Thinned; n > 0 {
 		lines = append(lines, indented("Left out: ", fmt.Sprintf("%s commits that another one followed, with the same epoch and no lower, within %s; positions are not affected", comma(n), Duration(float64(max(t.Groups.ThinnedMs, 1000))/1000)))...)
 	}

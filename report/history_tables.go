@@ -17,12 +17,12 @@ func (t *History) partitions(h *incident.History) []string {
 	var full []*incident.PartitionHistory
 	for _, p := range h.Partitions {
 		// The last leader put back is common after a kill, and loses nothing.
-		if p.RecoveringBefore || slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) {
+		if uncleanBefore(p) || slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) {
 			full = append(full, p)
 		}
 	}
 	slices.SortStableFunc(full, func(a, b *incident.PartitionHistory) int { return cmp.Compare(gravity(b), gravity(a)) })
-	if len(h.Partitions) <= fullOthers {
+	if len(h.Partitions) <= fullOthers || t.Paths.Full {
 		full = h.Partitions
 	}
 	var out, rest []string
@@ -56,7 +56,7 @@ func gravity(p *incident.PartitionHistory) int {
 // block is one partition in full: its unclean elections, its changes, its totals.
 func (t *History) block(h *incident.History, p *incident.PartitionHistory) []string {
 	out := []string{t.name(p) + deleted(p)}
-	if p.RecoveringBefore {
+	if uncleanBefore(p) {
 		out = append(out, labelled(2, "UNCLEAN", "before the metadata begin: the oldest state says RECOVERING, which an unclean election leaves behind; when it was is not recorded")...)
 	}
 	for i := range p.Unclean {
@@ -108,14 +108,14 @@ func (t *History) unclean(p *incident.PartitionHistory, u *incident.UncleanElect
 		}
 		out = append(out, labelled(4, "why", "unclean.leader.election.enable was not true in the metadata: somebody asked for it (kafka-leader-election --election-type UNCLEAN), a broker's properties file allows it, or the controller chose the last known leader (KIP-966)")...)
 	}
-	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostUnknown: "cannot be told"}[u.Lost]
+	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostUnknown: "not known"}[u.Lost]
 	prose := word + ": " + Escape(u.Why)
 	if len(u.Losses) > 0 {
 		var words []string
 		for i := range u.Losses {
 			l := &u.Losses[i]
 			s := sumOf([]incident.Loss{*l}, l.Committed)
-			words = append(words, fmt.Sprintf("%s, %s, committed: %s, %s", s.where(), s.number(""), l.Committed, heldBy([]incident.Loss{*l})))
+			words = append(words, fmt.Sprintf("%s, %s, committed: %s, %s", s.where(), lossSize(p.Topic.Name, l), l.Committed, heldBy([]incident.Loss{*l})))
 		}
 		if n := len(words); n > 4 {
 			words = append(words[:3], fmt.Sprintf("%d more ranges", n-3))
@@ -125,7 +125,7 @@ func (t *History) unclean(p *incident.PartitionHistory, u *incident.UncleanElect
 			prose += "; " + Escape(u.Why)
 		}
 		if u.Lost == incident.LostNothing {
-			prose += " (no loss to acks=all; acks=1 producers may have been told ok)"
+			prose += " (" + neverCommitted + ")"
 		}
 	}
 	return append(out, labelled(4, "lost", prose)...)
@@ -134,13 +134,13 @@ func (t *History) unclean(p *incident.PartitionHistory, u *incident.UncleanElect
 // Rows of a long table that come first; the others are the newest.
 const firstRows = 4
 
-// shownRows picks the rows of a table of n: the oldest, the newest, and those marked.
+// shownRows picks the rows of a table of n: the oldest, the newest, and the first marked ones.
 // It returns where something was left out, and how much.
 func (t *History) shownRows(n int, marked func(int) bool) (rows []int, skipped map[int]int) {
 	skipped = map[int]int{}
 	gap := 0
 	for i := range n {
-		if t.Limit > 0 && n > t.Limit && i >= firstRows && i < n-max(t.Limit-firstRows, 1) && !marked(i) {
+		if t.Limit > 0 && n > t.Limit && i >= firstRows && i < n-max(t.Limit-firstRows, 1) && (!marked(i) || len(rows) >= max(t.Limit, maxListed)) {
 			gap++
 			continue
 		}
@@ -379,6 +379,12 @@ func (t *History) events(h *incident.History) []string {
 		// What a snapshot repeats is state, no event; every start of a broker reports its
 		// directories.
 		if e := &h.Events[i]; !e.FromSnapshot && e.Kind != incident.BrokerDirsChanged {
+			if n := len(list); n > 0 && e.Kind == incident.MetadataGap && list[n-1].Kind == e.Kind && list[n-1].To == e.Offset {
+				joined := *list[n-1]
+				joined.To = e.To
+				list[n-1] = &joined
+				continue
+			}
 			list = append(list, e)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
@@ -27,7 +27,12 @@ type History struct {
 	Others []*incident.Partition
 
 	notes []string
+	// losses covers the partitions whose logs were read.
+	losses verdict.Case
 }
+
+// Add takes in a partition whose logs were read, for the totals.
+func (t *History) Add(p *incident.Partition) { t.losses.Add(p) }
 
 // Notes takes in what is to be said of the brokers' text logs.
 func (t *History) Notes(notes []logdir.Note) { t.notes = append(t.notes, evidenceNotes(notes)...) }
@@ -40,11 +45,22 @@ const (
 
 // Print writes the verdict, the reach, the partitions, the totals.
 func (t *History) Print(w io.Writer) error {
+	out := t.lines(false)
+	if t.Timeline == nil && !t.Churn && t.Limit > 0 && t.Paths.folds(t.tally().partitions, out) {
+		out = t.lines(true)
+	}
+	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
+	return err
+}
+
+// lines is the text, with the partitions one by one or folded into a summary.
+func (t *History) lines(folded bool) []string {
 	var out []string
+	var example string
 	say := func(more ...string) { out = append(out, more...) }
 	say(t.Paths.mixed()...)
 	say(t.verdict()...)
-	say(t.notes...)
+	say(t.Paths.firstOf("note ", t.notes)...)
 	for _, h := range t.Histories {
 		if h.Log == nil {
 			continue
@@ -53,7 +69,13 @@ func (t *History) Print(w io.Writer) error {
 		if len(t.Histories) > 1 {
 			say("Cluster " + Escape(cmp.Or(h.Cluster.ID, "without an id")))
 		}
-		say(t.sources(h)...)
+		if folded {
+			topics := uncleanByTopic(h)
+			example = cmp.Or(example, topics.example())
+			say(t.summary(h, topics)...)
+			continue
+		}
+		say(t.sources(h, false)...)
 		if t.Timeline != nil {
 			continue
 		}
@@ -70,28 +92,31 @@ func (t *History) Print(w io.Writer) error {
 			say(labelled(0, "not read", Escape(e.Path)+": "+Escape(e.Err.Error()))...)
 		}
 	}
-	if t.Scope.Partitions > 0 {
+	if n := t.Scope.Partitions; n > 0 {
+		if all := t.tally().selected; n < all && t.Timeline == nil {
+			say(indented("", fmt.Sprintf("Only the logs of %s of the %s partitions were read; kafsck loss reads all and may find more.", comma(n), comma(all)))...)
+		}
 		say(t.Scope.checked())
 	}
-	if next := t.next(); next != "" {
-		say("Next: " + next)
+	next := t.next()
+	if folded {
+		say(t.Paths.unfold(example, "history")...)
+		next = cmp.Or(t.Paths.exportCommand(t.losses.Gone), next)
 	}
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return append(out, nextSteps(next)...)
 }
 
 // tally counts unclean elections by what they lost.
 type tally struct {
 	elections, partitions      int
 	yes, maybe, none, unknown  int
-	same                       int // of none: the broker that had led last
-	records                    sum
+	same                       int            // of none: the broker that had led last
+	records, unproven          verdict.Totals // of the elections in yes, and in maybe
+	recoveringAlone            int            // RECOVERING with a single replica
 	single                     *incident.PartitionHistory
 	selected, recoveringBefore int
 	ahead                      []*incident.PartitionHistory
-	// leaderless at the end; unnumbered: a range that may be lost is not known in number.
-	leaderless int
-	unnumbered bool
+	leaderless                 int // at the end of the metadata
 }
 
 func (t *History) tally() tally {
@@ -99,8 +124,10 @@ func (t *History) tally() tally {
 	for _, h := range t.Histories {
 		n.selected += len(h.Partitions)
 		for _, p := range h.Partitions {
-			if p.RecoveringBefore {
+			if uncleanBefore(p) {
 				n.recoveringBefore++
+			} else if p.RecoveringBefore {
+				n.recoveringAlone++
 			}
 			if p.Ahead >= 0 {
 				n.ahead = append(n.ahead, p)
@@ -119,12 +146,10 @@ func (t *History) tally() tally {
 				switch u.Lost {
 				case incident.LostYes:
 					n.yes++
-					s := sumOf(u.Losses, commitment.Yes)
-					n.records.add(s)
+					n.records.Add(verdict.Total(p.Topic.Name, u.Losses))
 				case incident.LostMaybe:
 					n.maybe++
-					s := sumOf(u.Losses, counted...)
-					n.unnumbered = n.unnumbered || s.records == 0
+					n.unproven.Add(verdict.Total(p.Topic.Name, u.Losses))
 				case incident.LostNothing:
 					n.none++
 					if u.SameLeader {
@@ -141,21 +166,13 @@ func (t *History) tally() tally {
 
 // verdict is the first lines: unclean elections, and what is not known.
 func (t *History) verdict() []string {
-	slices.SortStableFunc(t.Others, func(a, b *incident.Partition) int {
-		x, y := sumOf(a.Losses, commitment.Yes), sumOf(b.Losses, commitment.Yes)
-		return cmp.Compare(y.records, x.records)
-	})
-	var out []string
+	out := t.lossHeadlines()
 	say := func(word, format string, args ...any) {
 		out = append(out, indented(word, fmt.Sprintf(format, args...))...)
 	}
 	if !slices.ContainsFunc(t.Histories, func(h *incident.History) bool { return h.Log != nil }) {
 		if t.Scope.Errors > 0 {
 			say("NOT READ ", "%s", count(t.Scope.Errors, "path could not be read", "paths could not be read"))
-		}
-		for _, x := range t.Others {
-			word, prose := t.Paths.lossHead(x)
-			say(fmt.Sprintf("%-7s ", word), "%s", prose)
 		}
 		var unreadable []incident.BrokerRef
 		for _, h := range t.Histories {
@@ -168,19 +185,17 @@ func (t *History) verdict() []string {
 		say("NO METADATA ", "no metadata log (__cluster_metadata-0) is among these inputs: who led, the ISR and elections are not known. "+
 			"A ZooKeeper cluster keeps them in ZooKeeper, not in its log directories; in a KRaft cluster every broker and controller has a copy")
 		if t.Timeline == nil {
-			say("", "Batches, files and text logs still carry times: %s", t.Paths.Again("history", "--all"))
+			out = append(out, withCommand("", "Batches, files and text logs still carry times:", t.Paths.Again("history", "--all"))...)
 		}
 		return out
 	}
 	n := t.tally()
 	clear := "OK      "
-	for _, x := range t.Others {
-		word, prose := t.Paths.lossHead(x)
-		say(fmt.Sprintf("%-7s ", word), "%s", prose)
+	if len(out) > 0 || n.recoveringBefore > 0 {
 		clear = "        "
 	}
 	if t.Scope.Errors > 0 {
-		say("NOT READ ", "%s; what follows is told without", count(t.Scope.Errors, "path could not be read", "paths could not be read"))
+		say("NOT READ ", "%s; what follows is incomplete", count(t.Scope.Errors, "path could not be read", "paths could not be read"))
 		clear = "        "
 	}
 	switch {
@@ -195,13 +210,16 @@ func (t *History) verdict() []string {
 		}
 		say(word, "%s; %s", where, n.outcome())
 	case n.selected == 0:
-		say("NOTHING ", "the metadata know no partition that was asked for")
-	default:
+		say("NOTHING ", "no partition to show: the metadata has no topic, or none that is selected")
+	case n.recoveringBefore == 0:
 		say(clear, "no unclean election in %s, %s", count(n.selected, "partition", "partitions"), t.since())
 	}
 	if n.recoveringBefore > 0 {
 		say("UNCLEAN ", "%s: an unclean election before the metadata begin, of which nothing else is recorded",
 			count(n.recoveringBefore, "partition was RECOVERING when the oldest state was saved", "partitions were RECOVERING when the oldest state was saved"))
+	}
+	if n.recoveringAlone > 0 {
+		say("        ", "%s RECOVERING with a single replica, so no other copy was passed over.", count(n.recoveringAlone, "partition was", "partitions were"))
 	}
 	if len(n.ahead) > 0 {
 		p := n.ahead[0]
@@ -209,10 +227,10 @@ func (t *History) verdict() []string {
 			p.Ahead, t.name(p), others(len(n.ahead)-1))
 	}
 	if n.leaderless > 0 {
-		say("NO LEADER ", "%s none at the end of the metadata, as when all brokers were stopped, or those that may lead: kafsck predict leader says what is lost under whom", count(n.leaderless, "partition has", "partitions have"))
+		say("NO LEADER ", "%s no leader at the end of the metadata, as when the eligible brokers are stopped", count(n.leaderless, "partition has", "partitions have"))
 	}
-	if n.elections > 0 {
-		say("        ", "What happened is known %s.", t.since())
+	if n.elections+n.recoveringBefore > 0 {
+		say("        ", "The history is known %s.", t.since())
 	}
 	return out
 }
@@ -231,30 +249,30 @@ func (n *tally) outcome() string {
 		words = append(words, comma(k)+" "+map[bool]string{true: one, false: many}[k == 1])
 	}
 	committed := "records that had been committed"
-	if n.records.losses > 0 {
-		committed = n.records.number("committed ")
+	if n.records.Partitions > 0 {
+		committed = n.records.Phrase()
 	}
 	add(n.yes, "lost "+committed, "lost "+committed)
-	maybe := "lost records that may have been committed"
-	if n.unnumbered {
+	maybe := "lost " + n.unproven.Phrase()
+	if n.unproven.Lost().All() == 0 {
 		maybe = "may have lost records"
 	}
 	add(n.maybe, maybe, maybe)
 	if n.unknown > 0 {
 		if n.elections == 1 {
-			words = append(words, "whether it lost anything cannot be told")
+			words = append(words, "whether it lost anything cannot be determined")
 		} else {
-			words = append(words, "of "+comma(n.unknown)+" it cannot be told whether anything was lost")
+			words = append(words, "for "+comma(n.unknown)+" the loss cannot be determined")
 		}
 	}
 	switch {
 	case n.same == n.elections && n.same == 1:
-		words = append(words, "it put back the broker that had led last, which loses nothing unless its machine had crashed")
+		words = append(words, "it re-elected the last leader, which loses nothing unless its machine had crashed")
 	case n.same == n.elections:
-		words = append(words, "each put back the broker that had led last, which loses nothing unless its machine had crashed")
+		words = append(words, "each re-elected the last leader, which loses nothing unless its machine had crashed")
 	case n.same > 0:
 		add(n.none-n.same, "lost nothing", "lost nothing")
-		words = append(words, comma(n.same)+" put back the broker that had led last, which loses nothing unless its machine had crashed")
+		words = append(words, comma(n.same)+" re-elected the last leader, which loses nothing unless its machine had crashed")
 	default:
 		add(n.none, "lost nothing", "lost nothing")
 	}
@@ -266,7 +284,7 @@ func others(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return ", and so of " + count(n, "other partition", "other partitions")
+	return ", and likewise for " + count(n, "other partition", "other partitions")
 }
 
 // since says from when on the history is known.
@@ -310,7 +328,7 @@ func (t *History) name(p *incident.PartitionHistory) string {
 }
 
 // sources is where the metadata come from, and what is missing from them.
-func (t *History) sources(h *incident.History) []string {
+func (t *History) sources(h *incident.History, folded bool) []string {
 	var out []string
 	say := func(prose string) { out = append(out, indented("  ", prose)...) }
 	r := &h.Reach
@@ -321,7 +339,7 @@ func (t *History) sources(h *incident.History) []string {
 		head += ", joined from " + count(len(h.Copies), "copy", "copies")
 	}
 	out = append(out, head)
-	if len(h.Copies) > 1 {
+	if len(h.Copies) > 1 && !folded {
 		out = append(out, copiesTable(h).lines("  ")...)
 	}
 	switch {
@@ -346,7 +364,7 @@ func (t *History) sources(h *incident.History) []string {
 		}
 		say(fmt.Sprintf("%s back to metadata offset %d%s; what happened in what is missing between is not known.", what, r.Oldest, at))
 	}
-	if gaps := h.Log.Gaps; len(gaps) > 0 {
+	if gaps := joinGaps(h.Log.Gaps); len(gaps) > 0 {
 		var words []string
 		for _, g := range gaps[:min(len(gaps), 4)] {
 			words = append(words, span(g.From, g.To))
@@ -358,11 +376,13 @@ func (t *History) sources(h *incident.History) []string {
 		if len(gaps) == 1 && gaps[0].To == gaps[0].From+1 {
 			noun = "metadata offset "
 		}
-		say("In no copy whole: " + noun + list(words) + ". Elections and ISR changes there are not known, and counts below are the least.")
+		say("Missing from every copy: " + noun + list(words) + ". Elections and ISR changes there are not known, and the counts below are lower bounds.")
 	}
+	var remarks []string
 	for i := range h.Copies {
-		copyRemarks(h, i, say)
+		copyRemarks(h, i, func(s string) { remarks = append(remarks, s) })
 	}
+	out = append(out, t.Paths.firstOf("  ", remarks)...)
 	if b := h.Backwards; b.Count > 0 {
 		who := ""
 		if b.Before >= 0 && b.After >= 0 && b.Before != b.After {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -132,6 +133,8 @@ type lossLine struct {
 	Groups           []groupLossLine  `json:"groups"`
 	GroupsUnknown    *string          `json:"groupsUnknown"`
 	AskFor           []int32          `json:"askFor"`
+	DataRecords      *int64           `json:"dataRecords"`
+	AbortedRecords   int64            `json:"abortedRecords"`
 }
 
 // causeLine is the election that caused a loss.
@@ -319,6 +322,7 @@ func lossOf(p *incident.Partition, x *incident.Loss, leader brokerID) lossLine {
 		c.Time, c.TimeMs = timestamp(e.TimeMs)
 		l.Election = &c
 	}
+	l.DataRecords, l.AbortedRecords = cmp.Or(x.DataRecords, x.Records), x.AbortedRecords
 	l.AskFor = orEmpty(x.AskFor)
 	l.Groups, l.GroupsUnknown = []groupLossLine{}, text(x.GroupsUnknown)
 	for _, g := range x.Groups {

@@ -10,6 +10,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/replica"
 )
 
@@ -201,9 +202,10 @@ func (t *Leaders) candidate(x *incident.Partition, l *incident.Leadership, c *in
 	if c.CutByStart.From < c.CutByStart.To {
 		row("its start", fmt.Sprintf("cuts %s off its own log; see %s", offsets(c.CutByStart.From, c.CutByStart.To), t.Paths.Again("predict", "start")))
 	}
+	totals := verdict.Total(x.Topic, c.Losses)
 	for _, grade := range []commitment.Grade{commitment.Yes, commitment.Unknown, commitment.No} {
 		if s := sumOf(c.Losses, grade); s.losses > 0 {
-			row(gradeLabels[grade], s.number(gradeWords[grade])+": "+s.where()+", "+heldBy(ofGrade(c.Losses, grade))+gradeTails[grade])
+			row(gradeLabels[grade], totals.OfGrade(grade).Phrase(gradeWords[grade])+": "+s.where()+", "+heldBy(ofGrade(c.Losses, grade))+gradeTails[grade])
 		}
 	}
 	for _, s := range c.CutShort {

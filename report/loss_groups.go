@@ -37,9 +37,9 @@ func readersByName(l *incident.Loss, row func(label, prose string)) {
 	switch len(l.Groups) {
 	case 0:
 	case 1:
-		row("read by", "group "+words[0]+"; kafsck loss says what it meets")
+		row("read by", "group "+words[0]+"; kafsck loss says how it is affected")
 	default:
-		row("read by", "groups "+list(words)+"; kafsck loss says what they meet")
+		row("read by", "groups "+list(words)+"; kafsck loss says how they are affected")
 	}
 }
 
@@ -62,11 +62,11 @@ func reader(l *incident.Loss, g *incident.GroupLoss) string {
 	case incident.MeetsGap:
 		return s + fmt.Sprintf("a silent gap: its position %d carries no leader epoch, so it goes on there and never reads the new records at %s", g.Position, offsets(g.GapFrom, g.Position))
 	case incident.MeetsAgain:
-		return s + fmt.Sprintf("its position is %d now: it reads from there again, and meets other records than the ones it had read", g.Position)
+		return s + fmt.Sprintf("its position is %d now: it reads from there again, and gets different records than before", g.Position)
 	case incident.MeetsNothing:
-		return s + fmt.Sprintf("it has come back since: its position %d lies in the leader's log, on the leader's line", g.Position)
+		return s + fmt.Sprintf("it has resumed since, at position %d in the leader's log", g.Position)
 	}
-	return s + "what it meets is not known: " + Escape(g.Why)
+	return s + "the effect is not known: " + Escape(g.Why)
 }
 
 // causeOf says why the leader's log lacks the records, and names the election.

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -8,28 +9,31 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
-// Losses gathers what is lost in all partitions, in full.
+// Losses gathers what is lost in all partitions.
 type Losses struct {
 	Paths *Paths
 	Scope *Scope
 
+	verdict verdict.Case
 	blocks  []string
-	lost    int // partitions with a counted loss that is not pending, see pending
-	yes     sum // committed
-	maybe   sum // not known whether
-	atRisk  int // partitions with a pending one
-	risk    sum // committed
-	perhaps sum // not known whether
-	none    int
-	unknown int
-	open    int // nobody rules, and some candidate would lose something
-	anyway  int // of open: every candidate would
-	notes   []string
-	untold  bool    // a loss whose end is not recorded, and of which no copy is left
-	askFor  []int32 // brokers not among the inputs that may hold lost records
+	none    int // partitions with nothing to report
+	// topics counts the partitions of each class by topic; reasons, why they cannot be judged.
+	topics  map[verdict.Class]tallies
+	reasons tallies
+	unread  []string
+	// worst is the partition that the summary offers as an example.
+	worst struct {
+		name   string
+		class  verdict.Class
+		totals verdict.Totals
+	}
+	notes  []string
+	untold bool    // a loss whose end is not recorded, and of which no copy is left
+	askFor []int32 // brokers not among the inputs that may hold lost records
 	// groups are the reasons why not all groups are known that had read lost records.
 	groups []string
 }
@@ -43,7 +47,7 @@ func evidenceNotes(notes []logdir.Note) []string {
 	var out []string
 	for _, n := range notes {
 		if n.Kind == logdir.NoteServerLog || n.Kind == logdir.NoteGroupCommit || n.Kind == logdir.NoteRepaired {
-			out = append(out, indented("note ", Escape(n.Text))...)
+			out = append(out, Escape(n.Text))
 		}
 	}
 	return out
@@ -55,23 +59,22 @@ func (t *Losses) Add(x *incident.Partition) {
 	say := func(more ...string) { lines = append(lines, more...) }
 	fact := func(label, prose string) { say(labelled(2, label, prose)...) }
 	name := t.Paths.label(x)
+	t.verdict.LossOnly = true
+	v := t.verdict.Add(x)
+	t.count(x, v)
 	for _, e := range x.Errors {
-		fact("not read", Escape(e.Path)+": "+Escape(e.Err.Error()))
+		prose := Escape(e.Path) + ": " + Escape(e.Err.Error())
+		fact("not read", prose)
+		t.unread = append(t.unread, prose)
 	}
-	candidatesLose := false
-	for _, c := range x.Candidates {
-		candidatesLose = candidatesLose || loses(c)
+	for _, u := range x.Undetermined {
+		fact("cannot tell", undeterminedProse(u))
 	}
 	switch {
-	case !x.Ruling.Judged:
-		t.unknown++
+	case v.Leader == verdict.Undetermined:
 		fact("leader", rulingProse(x))
 		fact("cannot tell", Escape(x.Ruling.Reason))
-	case candidatesLose:
-		t.open++
-		if AllLose(x) {
-			t.anyway++
-		}
+	case v.Leader != verdict.OK:
 		t.openCase(x, say)
 		if len(x.Losses) > 0 { // whoever leads
 			t.lostRecords(x, say)
@@ -82,10 +85,35 @@ func (t *Losses) Add(x *incident.Partition) {
 		t.none++
 	}
 	if x.Retried > 0 {
-		fact("no loss", count(x.Retried, "record stands", "records stand")+" at another offset again, written by an idempotent retry")
+		fact("no loss", count(x.Retried, "record was", "records were")+" written again at another offset by an idempotent retry")
 	}
 	if len(lines) > 0 {
 		t.blocks = append(t.blocks, name+"\n"+strings.Join(lines, "\n"))
+	}
+}
+
+// count keeps what the summary says of a partition.
+func (t *Losses) count(x *incident.Partition, v verdict.Partition) {
+	classes := []verdict.Class{v.Leader}
+	for _, part := range verdict.Parts(x) {
+		classes = append(classes, part.Class)
+	}
+	if v.Leader == verdict.Undetermined {
+		t.reasons.add(x.Ruling.Reason)
+	} else if len(x.Undetermined) > 0 {
+		classes = append(classes, verdict.Undetermined)
+	}
+	if t.topics == nil {
+		t.topics = map[verdict.Class]tallies{}
+	}
+	for _, k := range classes {
+		topics := t.topics[k]
+		topics.add(x.Topic)
+		t.topics[k] = topics
+	}
+	totals := verdict.Total(x.Topic, x.Losses)
+	if cmp.Or(cmp.Compare(v.Class, t.worst.class), verdict.Compare(totals, t.worst.totals)) > 0 {
+		t.worst.name, t.worst.class, t.worst.totals = x.Name, v.Class, totals
 	}
 }
 
@@ -98,7 +126,7 @@ func (t *Losses) openCase(x *incident.Partition, say func(...string)) {
 		for k := range c.Losses {
 			l := &c.Losses[k]
 			if l.Counts() {
-				say(indented("  ", fmt.Sprintf("if broker %s leads, lost: %s", Escape(c.Leader.Name), lossLineOf(l)))...)
+				say(indented("  ", fmt.Sprintf("if broker %s leads, lost: %s", Escape(c.Leader.Name), lossLineOf(x.Topic, l)))...)
 				say(t.Paths.proof(x, l, 4)...)
 			}
 		}
@@ -111,50 +139,33 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 	} else {
 		say(indented("  ", "whoever leads:")...)
 	}
-	counts := false
-	var gone, risk []incident.Loss
+	counts, atRisk := false, false
 	for i := range x.Losses {
 		l := &x.Losses[i]
 		if why := l.GroupsUnknown; why != "" && l.Counts() && !slices.Contains(t.groups, why) {
 			t.groups = append(t.groups, why)
 		}
-		word := map[commitment.Grade]string{commitment.Yes: "LOST", commitment.Unknown: "LOST?", commitment.No: "no loss"}[l.Committed]
-		if l.Counts() && x.Pending(l) {
-			word = "AT RISK"
-			risk = append(risk, *l)
-		} else {
-			gone = append(gone, *l)
+		class, word := verdict.LossClass(x, l), "no loss"
+		if class != verdict.OK {
+			word = class.Word()
 		}
-		say(labelled(2, word, lossLineOf(l))...)
+		atRisk = atRisk || class == verdict.AtRisk
+		say(labelled(2, word, lossLineOf(x.Topic, l))...)
 		say(t.Paths.proof(x, l, 4)...)
 		if l.Committed == commitment.No {
-			say(labelled(4, "so", "this is no loss to acks=all; acks=1 producers may have been told ok")...)
+			say(labelled(4, "so", neverCommitted)...)
 		}
 		counts = counts || l.Counts()
 	}
 	if !counts {
 		return
 	}
-	if sumOf(gone, counted...).losses > 0 {
-		t.lost++
-		t.yes.add(sumOf(gone, commitment.Yes))
-		t.maybe.add(sumOf(gone, commitment.Unknown))
-	}
-	if len(risk) > 0 {
-		t.atRisk++
-		t.risk.add(sumOf(risk, commitment.Yes))
-		t.perhaps.add(sumOf(risk, commitment.Unknown))
+	if atRisk {
 		say(indented("  ", "What is at risk is not gone yet: the next start of "+leaderOf(x)+" deletes it from its log, in favour of the .swap files beside it.")...)
 	}
-	stop, save := t.Paths.advice(x)
-	if line := stop.prose(); line != "" {
-		say(indented("  ", line)...)
-	}
-	for _, line := range save {
-		say(indented("  ", line)...)
-	}
+	say(adviceLines("  ", verdict.Advise(x), true)...)
 	if next := t.Paths.next(x); next != "" {
-		say("  Next: " + next)
+		say("  To see the records: " + next)
 		return
 	}
 	for i := range x.Losses {
@@ -172,9 +183,13 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 
 // next is what to run, or to fetch, after this answer as a whole.
 func (t *Losses) next() []string {
-	switch {
-	case t.open > 0:
-		return []string{"Next: " + t.Paths.Again("predict", "leader")}
+	steps := []string{t.Paths.exportCommand(t.verdict.Missing()), t.Paths.electCommand(&t.verdict)}
+	if t.verdict.Repairable.Partitions > 0 {
+		steps = append(steps, t.Paths.Again("repair", "plan"))
+	}
+	switch lines := nextSteps(steps...); {
+	case len(lines) > 0:
+		return lines
 	case len(t.askFor) > 0:
 		return indented("Next: ", "copy the log directories of "+idList(t.askFor)+" and give them as well: they may hold what is lost here.")
 	case t.untold && !t.Paths.ServerLogs:
@@ -185,71 +200,66 @@ func (t *Losses) next() []string {
 }
 
 // lossLineOf is a loss in one line.
-func lossLineOf(l *incident.Loss) string {
+func lossLineOf(topic string, l *incident.Loss) string {
 	s := sumOf([]incident.Loss{*l}, l.Committed)
-	return s.where() + ", " + s.number("")
+	return s.where() + ", " + lossSize(topic, l)
 }
 
-// Print writes the verdict, then every partition with something to say.
+// Print writes the verdict, then either every affected partition or a summary of them.
 func (t *Losses) Print(w io.Writer) error {
-	var out []string
-	say := func(word, format string, args ...any) {
-		out = append(out, indented(word, fmt.Sprintf(format, args...))...)
-	}
-	out = append(out, t.Paths.mixed()...)
-	switch {
-	case t.lost > 0 && t.yes.losses > 0 && t.maybe.losses > 0:
-		say("LOST   ", "%s, and %s that may have been committed, in %s", t.yes.number("committed "), t.maybe.number(""), count(t.lost, "partition", "partitions"))
-	case t.lost > 0 && t.yes.losses > 0:
-		say("LOST   ", "%s in %s", t.yes.number("committed "), count(t.lost, "partition", "partitions"))
-	case t.lost > 0:
-		say("LOST?  ", "%s that may have been committed, in %s; nothing proves that they were", t.maybe.number(""), count(t.lost, "partition", "partitions"))
-	case t.atRisk > 0 || t.unknown > 0 || t.Scope.Errors > 0 || t.open > 0:
-	case len(t.Scope.Absent) > 0 || t.Scope.WithoutMetadata > 0 || t.Scope.Compared == 0:
-		say("OK     ", "nothing is lost as far as these inputs tell: what a copy holds is in the leader's log, was never committed, or is gone by retention or compaction")
-	default:
-		say("OK     ", "nothing is lost: what a copy holds is in the leader's log, was never committed, or is gone by retention or compaction")
-	}
-	if t.atRisk > 0 {
-		prose := t.risk.number("committed ")
-		switch {
-		case t.risk.losses == 0:
-			prose = t.perhaps.number("") + " that may have been committed,"
-		case t.perhaps.losses > 0:
-			prose += ", and " + t.perhaps.number("") + " that may have been committed,"
-		}
-		say("AT RISK ", "%s in %s: not gone yet, but the next start of the leader deletes them from its log", prose, count(t.atRisk, "partition", "partitions"))
-	}
-	if t.unknown > 0 {
-		say("CANNOT TELL ", "whether anything is lost in %s", count(t.unknown, "partition", "partitions"))
-	}
-	if t.open > 0 {
-		switch {
-		case t.anyway == t.open:
-			say("NO LEADER ", "in %s: whoever is elected, records are lost; who is elected decides which", count(t.open, "partition", "partitions"))
-		case t.anyway > 0:
-			say("NO LEADER ", "in %s: who is elected decides what is lost; in %s of them records are lost whoever is elected", count(t.open, "partition", "partitions"), comma(t.anyway))
-		default:
-			say("NO LEADER ", "in %s: who is elected decides what is lost", count(t.open, "partition", "partitions"))
-		}
-	}
-	if t.lost+t.atRisk+t.unknown+t.open == 0 && t.Scope.Errors > 0 {
-		say("NOT READ ", "%s; apart from that nothing is lost", count(t.Scope.Errors, "path could not be read", "paths could not be read"))
-	}
+	t.verdict.Unread = max(t.verdict.Unread, t.Scope.Errors)
+	out := t.headlines(t.verdict.Gone.Partitions > fewPartitions)
 	for _, b := range t.blocks {
 		out = append(out, "", b)
 	}
-	out = append(out, "")
-	if len(t.blocks) > 0 && t.none > 0 {
-		say("", "Nothing is lost in %s.", count(t.none, "other partition", "other partitions"))
+	out = slices.Concat(out, []string{""}, t.bottom(), t.next())
+	if t.Paths.folds(len(t.blocks), out) {
+		out = slices.Concat(t.headlines(true), adviceLines("", t.verdict.Advice, false), t.bottom(), t.Paths.unfold(t.worst.name, "loss"), t.next())
 	}
-	for _, why := range t.groups {
-		say("", "Not known: which consumer groups had read lost records; %s.", Escape(why))
-	}
-	out = append(out, t.notes...)
-	out = append(out, limits(t.Scope)...)
-	out = append(out, t.Scope.checked())
-	out = append(out, t.next()...)
 	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
 	return err
+}
+
+// headlines is a headline for each class that applies; summary adds causes and topics.
+func (t *Losses) headlines(summary bool) []string {
+	v, out := &t.verdict, t.Paths.mixed()
+	if v.Class() == verdict.OK {
+		prose := "nothing is lost"
+		if len(t.Scope.Absent) > 0 || t.Scope.WithoutMetadata > 0 || t.Scope.Compared == 0 {
+			prose += " as far as these inputs show"
+		}
+		out = append(out, headed(verdict.OK.Word(), prose+": every record found is in the leader's log, was never committed, or was removed by retention or compaction")...)
+	}
+	for _, k := range v.Classes() {
+		out = append(out, caseHeadline(v, k)...)
+		switch {
+		case !summary:
+		case k >= verdict.MaybeLost:
+			out = slices.Concat(out, t.Paths.eventRows(v.Events()), t.Paths.lossTable(v))
+		case k == verdict.NotRead:
+			out = append(out, t.Paths.firstOf(bodyPad, t.unread)...)
+		default:
+			out = append(out, labelled(bodyIndent, "topics", t.topics[k].String())...)
+			if k == verdict.Undetermined && len(t.reasons) > 0 {
+				out = append(out, labelled(bodyIndent, "why", t.reasons.String())...)
+			}
+		}
+	}
+	if summary && v.Uncommitted.Ranges > 0 {
+		out = append(out, headed("note", "the leaders lack "+v.Uncommitted.Phrase("uncommitted ")+": "+neverCommitted)...)
+	}
+	return out
+}
+
+// bottom says how far the answer goes.
+func (t *Losses) bottom() []string {
+	out := betterCopy(&t.verdict)
+	if len(t.blocks) > 0 && t.none > 0 {
+		out = append(out, indented("", "Nothing is lost in "+count(t.none, "other partition", "other partitions")+".")...)
+	}
+	var groups []string
+	for _, why := range t.groups {
+		groups = append(groups, "Not known: which consumer groups had read lost records; "+Escape(why)+".")
+	}
+	return slices.Concat(out, t.Paths.firstOf("", groups), t.Paths.firstOf("note ", t.notes), limits(t.Scope), []string{t.Scope.checked()})
 }

@@ -3,23 +3,19 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/replica"
 )
 
-// sum adds up losses of one grade.
+// sum is where the losses of some grades lie. Package verdict counts their records.
 type sum struct {
-	losses  int
-	records int64
-	// atLeast: some loss is only known by its lower bound; unnumbered: some loss is not
-	// known in number at all.
-	atLeast, unnumbered bool
-	ranges              []lostRange
+	losses int
+	ranges []lostRange
 }
 
 // lostRange is where losses lie; a bound that is not recorded is -1.
@@ -54,13 +50,6 @@ func sumOf(losses []incident.Loss, grades ...commitment.Grade) sum {
 			continue
 		}
 		s.losses++
-		switch {
-		case l.Records == nil:
-			s.unnumbered = true
-		default:
-			s.records = saturated(s.records, *l.Records)
-			s.atLeast = s.atLeast || l.Basis == "trace" && !l.ToExact
-		}
 		r := rangeOf(l)
 		// Losses that only touch are told as one range; those that overlap are different
 		// records at the same offsets.
@@ -73,33 +62,8 @@ func sumOf(losses []incident.Loss, grades ...commitment.Grade) sum {
 	return s
 }
 
-// add takes over the numbers of another sum.
-func (s *sum) add(o sum) {
-	s.losses += o.losses
-	s.records = saturated(s.records, o.records)
-	s.atLeast = s.atLeast || o.atLeast
-	s.unnumbered = s.unnumbered || o.unnumbered
-}
-
-// saturated adds counts that hostile offsets can make as large as an int64.
-func saturated(a, b int64) int64 {
-	if b > math.MaxInt64-a {
-		return math.MaxInt64
-	}
-	return a + b
-}
-
-// number prints how many records, with an adjective between number and noun.
-func (s *sum) number(adjective string) string {
-	one, many := adjective+"record", adjective+"records"
-	switch {
-	case s.records == 0 && s.unnumbered:
-		return "an unknown number of " + many
-	case s.atLeast || s.unnumbered:
-		return "at least " + count(s.records, one, many)
-	}
-	return count(s.records, one, many)
-}
+// saturated adds counts that damaged offsets can make as large as an int64.
+func saturated(a, b int64) int64 { return verdict.Sum(a, b) }
 
 // where prints the offset ranges, at most four of them.
 func (s *sum) where() string {
@@ -136,57 +100,33 @@ func (s *sum) are() string {
 // counted are the grades that make a loss.
 var counted = []commitment.Grade{commitment.Yes, commitment.Unknown}
 
-// lossHead is the headline of a partition's losses. The word comes apart so that
-// it can be aligned: LOST where a proof of commitment exists, else LOST?.
-func (p *Paths) lossHead(x *incident.Partition) (word, prose string) {
-	yes, unknown := sumOf(x.Losses, commitment.Yes), sumOf(x.Losses, commitment.Unknown)
-	all := sumOf(x.Losses, counted...)
-	if allOpen(x) {
-		return "LOST?", "records of " + p.label(x) + " may have been thrown away by an unclean election; how many is not recorded: " + all.where()
+// partHeadline is the headline of one part of a partition's losses, without its word.
+func (p *Paths) partHeadline(x *incident.Partition, part verdict.Part) string {
+	all := sumOf(part.Losses, counted...)
+	records := part.Totals.Phrase() + " of " + p.label(x)
+	if part.Totals.Unproven.Ranges > 0 {
+		records = part.Totals.Phrase() + ", in " + p.label(x)
 	}
-	if pending(x) {
-		prose = unknown.number("") + " of " + p.label(x) + " that may have been committed"
-		if yes.losses > 0 {
-			prose = yes.number("committed ") + " of " + p.label(x)
-		}
-		return "AT RISK", prose + ": nothing is gone yet, but the next start of " + leaderOf(x) + " deletes " + all.where() + " from its log"
+	switch {
+	case part.Class == verdict.MaybeLost && every(part.Losses, func(l incident.Loss) bool { return l.To == nil && l.Cause == incident.CauseUnclean }):
+		return "records of " + p.label(x) + " may have been thrown away by an unclean election; how many is not recorded: " + all.where()
+	case part.Class == verdict.AtRisk:
+		return records + ": nothing is gone yet, but the next start of " + leaderOf(x) + " deletes " + all.where() + " from its log"
 	}
-	word = "LOST"
-	if incident.Mended(x.Losses) {
-		word = "DAMAGED" // a repair has them back
-	}
-	if yes.losses > 0 {
-		prose = yes.number("committed ") + " of " + p.label(x)
-		if unknown.losses > 0 {
-			prose += ", and " + unknown.number("") + " that may have been committed"
-		}
-		return word, prose + ": " + all.where() + " " + all.are() + " " + gone(x)
-	}
-	return "LOST?", unknown.number("") + " of " + p.label(x) + " that may have been committed: " + all.where() + " " + all.are() + " " + gone(x)
+	return records + ": " + all.where() + " " + all.are() + " " + gone(x, part.Losses)
 }
 
-// pending reports whether all counted losses are still to come, see incident.Partition.Pending.
-func pending(x *incident.Partition) bool {
-	n := 0
-	for i := range x.Losses {
-		if l := &x.Losses[i]; l.Counts() {
-			if !x.Pending(l) {
-				return false
-			}
-			n++
-		}
-	}
-	return n > 0
+// lossSize words the number of records in one loss.
+func lossSize(topic string, l *incident.Loss) string {
+	c := verdict.CountOf(topic, l)
+	return c.Phrase("") + prefixed(" plus ", c.Apart())
 }
 
 // gone says what the leader's log has in place of lost records.
-func gone(x *incident.Partition) string {
+func gone(x *incident.Partition, losses []incident.Loss) string {
 	damaged, rotten, traces, n := 0, 0, 0, 0
-	for i := range x.Losses {
-		l := &x.Losses[i]
-		if !l.Counts() {
-			continue
-		}
+	for i := range losses {
+		l := &losses[i]
 		n++
 		if l.Cause == incident.CauseDamage {
 			damaged++
@@ -201,11 +141,11 @@ func gone(x *incident.Partition) string {
 	case rotten:
 		return "damaged in every copy among these inputs"
 	case damaged:
-		return "damaged in the log of " + leaderOf(x) + mendedProse(x.Losses) + holdersProse(x.Losses)
+		return "damaged in the log of " + leaderOf(x) + mendedProse(losses) + holdersProse(losses)
 	case traces:
 		return "in no copy among these inputs"
 	}
-	return "not in the log of " + leaderOf(x) + mendedProse(x.Losses) + holdersProse(x.Losses)
+	return "not in the log of " + leaderOf(x) + mendedProse(losses) + holdersProse(losses)
 }
 
 // holdersProse names who has what is lost where that are several ranges, of which a verdict has no
@@ -232,11 +172,11 @@ func holdersProse(losses []incident.Loss) string {
 	case n < 2 || held == 0 || incident.Mended(losses):
 		return ""
 	case held < n:
-		return ". " + capital(brokers(refs)) + " " + haveOrHas(len(refs)) + " some of them whole"
+		return ". " + capital(brokers(refs)) + " " + haveOrHas(len(refs)) + " some of them intact"
 	case all:
-		return ". " + capital(brokers(refs)) + " " + haveOrHas(len(refs)) + " them whole"
+		return ". " + capital(brokers(refs)) + " " + haveOrHas(len(refs)) + " them intact"
 	}
-	return ". " + capital(brokers(refs)) + " together have them whole"
+	return ". " + capital(brokers(refs)) + " together have them intact"
 }
 
 func capital(s string) string {
@@ -260,17 +200,7 @@ func mendedProse(losses []incident.Loss) string {
 			}
 		}
 	}
-	return ". They stand whole on " + brokers(refs) + ": kafsck repair plan takes them from there"
-}
-
-// allOpen reports whether every counted loss is one whose end is not recorded.
-func allOpen(x *incident.Partition) bool {
-	for i := range x.Losses {
-		if l := &x.Losses[i]; l.Counts() && (l.To != nil || l.Cause != incident.CauseUnclean) {
-			return false
-		}
-	}
-	return true
+	return ". They are intact on " + brokers(refs) + ": kafsck repair plan takes them from there"
 }
 
 // leaderOf names the ruling leader and says when it is a guess.
@@ -302,7 +232,7 @@ func keptTwin(x *incident.Partition) *incident.Copy {
 	return nil
 }
 
-// rulingProse says who rules and how that is known.
+// rulingProse says who leads and how that is known.
 func rulingProse(x *incident.Partition) string {
 	if x.Ruling.Leader == nil {
 		return "nobody: " + Escape(x.Ruling.Why)
@@ -360,7 +290,7 @@ func (p *Paths) rows(l *incident.Loss, indent, proofs int, readBy func(l *incide
 	for i, e := range sortedEvidence(l.Evidence) {
 		label := ""
 		if i == proofs && len(l.Evidence) > proofs+1 {
-			row("", fmt.Sprintf("and %s: kafsck loss shows all", count(len(l.Evidence)-i, "proof more", "proofs more")))
+			row("", fmt.Sprintf("and %s: kafsck loss shows all", count(len(l.Evidence)-i, "more proof", "more proofs")))
 			break
 		}
 		if i == 0 {
@@ -375,7 +305,7 @@ func (p *Paths) rows(l *incident.Loss, indent, proofs int, readBy func(l *incide
 	case commitment.AckedAll:
 		row("acknowledged", "yes, to an acks=all producer")
 	case commitment.AckedLeader:
-		row("acknowledged", "to an acks=1 producer, who was told ok by the leader alone")
+		row("acknowledged", "to an acks=1 producer, by the leader alone")
 	case commitment.AckedNo:
 		row("acknowledged", "no")
 	}
@@ -408,9 +338,8 @@ func unproved(l *incident.Loss) string {
 }
 
 // short is one loss on a line, as cells.
-func short(l *incident.Loss) []string {
-	one := sumOf([]incident.Loss{*l}, l.Committed)
-	return []string{rangeOf(l).String(), one.number(""), epochs(l.Epochs), "committed: " + string(l.Committed), heldBy([]incident.Loss{*l})}
+func short(topic string, l *incident.Loss) []string {
+	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), epochs(l.Epochs), "committed: " + string(l.Committed), heldBy([]incident.Loss{*l})}
 }
 
 // heldBy names who holds records of losses that count, or of a single one.
@@ -422,11 +351,7 @@ func heldBy(losses []incident.Loss) string {
 		if !l.Counts() && len(losses) > 1 {
 			continue
 		}
-		for _, b := range l.HeldBy {
-			if !slices.Contains(refs, b) {
-				refs = append(refs, b)
-			}
-		}
+		refs = verdict.Union(refs, l.HeldBy...)
 		for _, c := range l.Copies {
 			if c.State != replica.Live && c.State != incident.RemoteState && !slices.Contains(states, string(c.State)) {
 				states = append(states, string(c.State))
@@ -444,12 +369,14 @@ func heldBy(losses []incident.Loss) string {
 
 var shortHeader = []string{"", ">", "", "", ""}
 
+const neverCommitted = "no loss for acks=all producers, but acks=1 producers may have had an acknowledgement"
+
 // uncommitted describes the losses that are none: provably never committed.
 func (p *Paths) uncommitted(x *incident.Partition) string {
 	s := sumOf(x.Losses, commitment.No)
 	if s.losses == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s of %s (%s), never committed, not in the log of %s: no loss to acks=all; acks=1 producers may have been told ok",
-		s.number(""), p.label(x), s.where(), leaderOf(x))
+	return fmt.Sprintf("%s of %s (%s), never committed, not in the log of %s: %s",
+		verdict.Total(x.Topic, x.Losses).Uncommitted.Phrase(""), p.label(x), s.where(), leaderOf(x), neverCommitted)
 }

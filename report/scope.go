@@ -9,6 +9,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/replica"
@@ -30,6 +31,8 @@ type Scope struct {
 	MetadataLogs int
 	// Manifest is the list that the inputs agreed with, nil where none was given.
 	Manifest *manifest.Citation
+	// HotCopies are the brokers that were copied while they ran.
+	HotCopies []incident.HotCopy
 
 	WithoutMetadata int            // partitions without cluster metadata
 	Guessed         int            // partitions whose leader is a guess
@@ -109,9 +112,7 @@ func (s *Scope) AddFindings(list []finding.Finding) {
 
 // Matters reports whether a divergence is more than a normal state of a healthy
 // cluster, or of disks copied one after the other.
-func Matters(d *incident.Divergence) bool {
-	return d.Kind != diff.Behind && d.Kind != diff.Compaction && !d.CopiedLater
-}
+func Matters(d *incident.Divergence) bool { return verdict.Matters(d) }
 
 type summaryLine struct {
 	Type          string `json:"type"`
@@ -139,6 +140,7 @@ type judgedSummaryLine struct {
 // Summary ends JSON output. Judged says that partitions were judged, not only
 // listed.
 func (j *JSON) Summary(s *Scope, exitCode int, judged bool) {
+	j.hotCopies(s.HotCopies)
 	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest}}
 	if !judged {
 		j.Line(l.summaryLine)
@@ -172,8 +174,17 @@ func (j *JSON) Notes(notes []logdir.Note) {
 	}
 }
 
-// checked is the line that states the scope.
-func (s *Scope) checked() string { return strings.Join(indented("", s.seen()), "\n") }
+// checked states the scope.
+func (s *Scope) checked() string { return s.checkedWith(s.seen()) }
+
+// checkedWith states the scope in a verb's own words.
+func (s *Scope) checkedWith(prose string) string {
+	lines := indented("", prose)
+	if hot := verdict.HotCopy(s.HotCopies); hot != "" {
+		lines = append(indented("", Escape(hot)), lines...)
+	}
+	return strings.Join(lines, "\n")
+}
 
 func (s *Scope) seen() string { return s.counted() + s.cited() }
 

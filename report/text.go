@@ -80,29 +80,13 @@ func epochs(es []int32) string {
 	return "epochs " + list(words)
 }
 
-const (
-	dayFormat    = "2006-01-02"
-	secondFormat = "15:04:05"
-)
+const dayFormat = time.DateOnly
 
 // clock prints a timestamp in UTC.
-func clock(ms int64) string {
-	return time.UnixMilli(ms).UTC().Format(dayFormat+" "+secondFormat) + "Z"
-}
+func clock(ms int64) string { return words.Time(ms) }
 
 // clocks prints a range of time, inclusive at both ends.
-func clocks(from, to int64) string {
-	a, b := time.UnixMilli(from).UTC(), time.UnixMilli(to).UTC()
-	switch {
-	case from < 0 || to < 0:
-		return ""
-	case a.Unix() == b.Unix():
-		return clock(from)
-	case a.Format(dayFormat) == b.Format(dayFormat):
-		return a.Format(dayFormat+" "+secondFormat) + "–" + b.Format(secondFormat) + "Z"
-	}
-	return clock(from) + " – " + clock(to)
-}
+func clocks(from, to int64) string { return words.Period(from, to) }
 
 // indented wraps prose: the first line begins with first, the others with as
 // many spaces as first is wide. A word is never cut.
@@ -238,6 +222,8 @@ type Paths struct {
 	// Full shows everything. Proof shows each partition in detail, because the user chose them by
 	// name. Without either, long text is replaced by a summary.
 	Full, Proof bool
+	// OutDir is where suggested commands write: outside the inputs. "" is the working directory.
+	OutDir string
 }
 
 // label names a partition, with its topic id where the name alone could mean

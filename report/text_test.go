@@ -10,6 +10,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 )
@@ -111,8 +112,9 @@ func TestSums(t *testing.T) {
 		{[]incident.Loss{copies(0, 1), copies(2, 3), copies(4, 5), copies(6, 7), copies(8, 9)}, "5 records", "offsets 0, 2, 4 and 2 more ranges"},
 	} {
 		s := sumOf(c.losses, commitment.Yes)
-		if s.number("") != c.number || s.where() != c.where {
-			t.Errorf("got %q, %q, want %q, %q", s.number(""), s.where(), c.number, c.where)
+		number := verdict.Total("t", c.losses).Committed.Phrase("")
+		if number != c.number || s.where() != c.where {
+			t.Errorf("got %q, %q, want %q, %q", number, s.where(), c.number, c.where)
 		}
 	}
 }
@@ -121,22 +123,21 @@ func TestSums(t *testing.T) {
 // rest is.
 func TestTriageIsShort(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	words := []string{"LOST", "LOST?", "DAMAGED", "DIFFER", "NOT READ", "CANNOT TELL", "NO LEADER", "WARNING", "note"}
 	paths := &Paths{Typed: func(s string) string { return s }, Again: func(verb string, extra ...string) string {
 		return Command(append([]string{"kafsck", verb}, append(extra, "copies")...)...)
 	}}
 	for range 2000 {
 		tr := &Triage{Paths: paths, Scope: &Scope{Partitions: 9, WithoutMetadata: r.IntN(2), Absent: map[int32]bool{3: true}}, leaderless: r.IntN(2), elsewhere: r.IntN(2), retried: int64(r.IntN(2))}
-		classes := 1 + r.IntN(len(words))
+		classes := 1 + r.IntN(int(verdict.Lost)+1)
 		for i := range r.IntN(60) {
-			c := class(r.IntN(classes))
-			it := item{class: c, word: words[c], group: fmt.Sprint(c, r.IntN(2)), prose: fmt.Sprintf("item-%d %s", i, strings.Repeat("word ", r.IntN(40)))}
+			c := verdict.Lost - verdict.Class(r.IntN(classes))
+			it := item{class: c, group: fmt.Sprint(c, r.IntN(2)), prose: fmt.Sprintf("item-%d %s", i, strings.Repeat("word ", r.IntN(40)))}
 			for b := range r.IntN(12) {
 				it.body = append(it.body, fmt.Sprintf("       proof %d", b))
 			}
-			if c <= classMaybeLost && r.IntN(2) == 0 {
-				it.stop = keep{brokers: []incident.BrokerRef{{ID: 1, Known: true, Name: "1"}}, leaders: []incident.BrokerRef{{ID: 2, Known: true, Name: "2"}}}
-				it.save = []string{fmt.Sprintf("Save file-%d of broker 1: a start drops it.", i)}
+			if c >= verdict.MaybeLost && r.IntN(2) == 0 {
+				one, two := incident.BrokerRef{ID: 1, Known: true, Name: "1"}, incident.BrokerRef{ID: 2, Known: true, Name: "2"}
+				tr.verdict.Advice.Add(verdict.Advice{KeepStopped: []incident.BrokerRef{one}, Leaders: []incident.BrokerRef{two}, Save: []incident.CopyRef{{Broker: one, File: fmt.Sprint("file-", i)}}})
 			}
 			tr.items = append(tr.items, it)
 		}
@@ -156,8 +157,8 @@ func TestTriageIsShort(t *testing.T) {
 			t.Fatalf("something is left out in silence:\n%s", got)
 		}
 		for _, it := range tr.items {
-			if it.word != "" && !strings.Contains(got, it.word) && !strings.Contains(got, "… and") {
-				t.Fatalf("%s is not mentioned:\n%s", it.word, got)
+			if !strings.Contains(got, it.word()) && !strings.Contains(got, "… and") {
+				t.Fatalf("%s is not mentioned:\n%s", it.word(), got)
 			}
 		}
 	}

@@ -9,57 +9,63 @@ import (
 	"strings"
 
 	"kafsck/commitment"
+	"kafsck/internal/verdict"
+	"kafsck/internal/words"
 )
 
-// maxLines is how long a triage may get: what fits on a small terminal.
+// maxLines is what fits on a small terminal. Only the summary of a loss in several partitions
+// comes on top of it.
 const maxLines = 20
 
 // Print writes the verdict. bits are the exit bits that it leads to.
 func (t *Triage) Print(w io.Writer, bits int) error {
+	v := &t.verdict
+	if v.Empty = t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0; v.Empty {
+		t.items = append(t.items, item{class: verdict.Undetermined, prose: v.Headline(verdict.Undetermined), next: t.Paths.Again("check")})
+	}
 	slices.SortStableFunc(t.items, func(a, b item) int {
-		if a.class != b.class {
-			return int(a.class) - int(b.class)
-		}
-		switch {
-		case a.sum.records > b.sum.records:
-			return -1
-		case a.sum.records < b.sum.records:
-			return 1
-		}
-		return 0
+		return cmp.Or(cmp.Compare(b.class, a.class), verdict.Compare(b.totals, a.totals))
 	})
-	if t.Scope.Partitions == 0 && t.Scope.MetadataLogs == 0 {
-		t.items = append(t.items, item{class: classCannotTell, word: "CANNOT TELL", group: "nothing", prose: "anything: no partition directory (NAME-NUMBER) and no cluster metadata are among these inputs"})
+	var top, bottom []string
+	switch class := v.Class(); {
+	case class <= verdict.Warning && bits == 0:
+		top = headed(verdict.OK.Word(), t.allClear())
+	case class <= verdict.NoLeader && t.Scope.Divergences == 0:
+		bottom = headed("", "Apart from that: "+t.allClear())
 	}
-	var top []string
-	if quiet := len(t.items) == 0 || t.items[0].class >= classWarning; bits == 0 && quiet {
-		top = indented(fmt.Sprintf("%-6s", "OK")+" ", t.allClear())
-	} else if quiet || t.items[0].class == classNoLeader {
-		t.items = slices.Insert(t.items, t.firstNote(), item{class: classNote, prose: "Apart from that: " + t.allClear()})
-	}
-	bottom := t.bottom()
-	advice := t.advice()
-	room := maxLines - len(top) - len(bottom) - len(advice)
-	lines := append(top, t.fit(room)...)
-	lines = append(lines, advice...)
-	lines = append(lines, bottom...)
+	bottom = slices.Concat(bottom, adviceLines("", v.Advice, t.Paths.Full), betterCopy(v), t.bottom(), t.next())
+	summary, items := t.summary()
+	// On a narrow terminal the same text takes more lines.
+	budget := max(maxLines, maxLines*words.DefaultWidth/words.Width())
+	lines := slices.Concat(top, summary, t.fit(items, budget-len(top)-lineCount(bottom)), bottom)
 	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
 	return err
 }
 
-func (t *Triage) firstNote() int {
-	i := slices.IndexFunc(t.items, func(it item) bool { return it.class == classNote })
-	if i < 0 {
-		return len(t.items)
+// summary reports a loss in several partitions by event, and returns the items left to show.
+func (t *Triage) summary() (lines []string, rest []item) {
+	n := t.verdict.Gone.Partitions // their items come first
+	if n < 2 {
+		return nil, t.items
 	}
-	return i
+	lines = t.Paths.lossSummary(&t.verdict)
+	switch {
+	case t.Paths.Full || t.Paths.Proof:
+		return append(lines, t.Paths.lossTable(&t.verdict)...), t.items
+	case n > fewPartitions:
+		return append(lines, t.Paths.lossTable(&t.verdict)...), t.items[n:]
+	}
+	for i := range t.items[:n] {
+		lines = append(lines, indented(bodyPad, t.items[i].short)...)
+	}
+	return lines, t.items[n:]
 }
 
 // allClear says what was not found, and how far that goes.
 func (t *Triage) allClear() string {
 	said := "nothing is lost, nothing is damaged"
 	if len(t.Scope.Absent) > 0 {
-		said = "nothing is lost as far as these inputs tell, nothing is damaged"
+		said = "nothing is lost as far as these inputs show, nothing is damaged"
 	}
 	switch {
 	case t.Scope.Partitions == 0:
@@ -83,15 +89,15 @@ func (t *Triage) allClear() string {
 // fit lays out the items in room lines: every group of items gets its headline,
 // and what is left of the room goes to their proof, worst first. Nothing is left
 // out in silence.
-func (t *Triage) fit(room int) []string {
+func (t *Triage) fit(items []item, room int) []string {
 	var all []string
-	for i := range t.items {
-		all = append(append(all, t.items[i].head()...), t.items[i].body...)
+	for i := range items {
+		all = append(append(all, items[i].head()...), items[i].body...)
 	}
-	if len(all) <= room {
+	if len(all) <= room || t.Paths.Full || t.Paths.Proof {
 		return all
 	}
-	groups := t.groups()
+	groups := groupItems(items)
 	heads := make([][]string, len(groups))
 	used := 0
 	for i, g := range groups {
@@ -146,12 +152,15 @@ func (t *Triage) inner(g []item, room int) []string {
 			return append(slices.Clone(body[:room-1]), more)
 		}
 	}
+	if len(g) > shownNames && g[0].topic != "" {
+		return topicRows(g, room)
+	}
 	var lines []string
 	for i := range g {
 		row := indented(fmt.Sprintf("%*s", bodyIndent, ""), cmp.Or(g[i].short, g[i].prose))
 		last := i+1 == len(g)
 		if len(lines)+len(row) > room || !last && len(lines)+len(row) == room {
-			if room < 1 {
+			if i == 0 {
 				return nil
 			}
 			return append(lines, fmt.Sprintf("%*s… and %s: %s", bodyIndent, "", comma(len(g)-i)+" more", t.moreOf(g[0].class)))
@@ -161,18 +170,35 @@ func (t *Triage) inner(g []item, room int) []string {
 	return lines
 }
 
-func (t *Triage) moreOf(c class) string {
-	if verb := more[c]; verb != "" {
-		return t.Paths.Again(verb)
+// topicRows sums up many items by topic, with one example, in at most room lines.
+func topicRows(g []item, room int) []string {
+	var topics tallies
+	for i := range g {
+		topics.add(cmp.Or(g[i].topic, "log directories"))
 	}
-	return t.Paths.Again("", "--json")
+	lines := labelled(bodyIndent, "topics", topics.String())
+	if len(lines) > room {
+		return nil
+	}
+	example := labelled(bodyIndent, "for example", cmp.Or(g[0].short, g[0].prose))
+	if g[0].class == verdict.NoLeader || len(lines)+len(example) > room {
+		return lines
+	}
+	return append(lines, example...)
 }
 
-// groups splits the items into runs of one class and group.
-func (t *Triage) groups() [][]item {
+func (t *Triage) moreOf(c verdict.Class) string {
+	if verb := detailVerbs[c]; verb != "" {
+		return t.Paths.Again(verb)
+	}
+	return t.Paths.Again("", "--full")
+}
+
+// groupItems splits the items into runs of one class and group.
+func groupItems(items []item) [][]item {
 	var out [][]item
 	index := map[string]int{}
-	for _, it := range t.items {
+	for _, it := range items {
 		key := fmt.Sprint(it.class, it.group)
 		i, ok := index[key]
 		if !ok {
@@ -187,32 +213,15 @@ func (t *Triage) groups() [][]item {
 
 // groupHead sums up several items on one line.
 func (t *Triage) groupHead(g []item) (word, prose string) {
-	first, n := g[0], len(g)
-	var s sum
-	for _, it := range g {
-		s.add(it.sum)
-	}
-	switch first.class {
-	case classLost:
-		prose = s.number("committed ") + " in " + count(n, "partition", "partitions") + ":"
-	case classMaybeLost:
-		prose = s.number("") + " that may have been committed, in " + count(n, "partition", "partitions") + ":"
-	case classLosesAnyway:
-		prose = count(n, "partition has", "partitions have") + " no known leader; whoever is elected, records are lost:"
-	case classDiffer:
-		prose = count(n, "partition has", "partitions have") + " replicas that are not the same:"
-	case classNotRead:
-		prose = count(n, "path", "paths") + " could not be read:"
-	case classCannotTell:
-		prose = "whether anything of " + count(n, "partition", "partitions") + " is lost:"
-	case classNoLeader:
-		prose = count(n, "partition has", "partitions have") + " no known leader; nothing is lost yet, and who is elected decides:"
-	case classNote:
-		prose = count(n, "note", "notes") + " of one kind:"
+	switch first := &g[0]; first.class {
+	case verdict.OK:
+		prose = count(len(g), "note", "notes") + " of one kind"
+	case verdict.Damaged, verdict.Warning:
+		prose = fmt.Sprintf("%s (%s)", count(len(g), "finding", "findings"), first.group)
 	default:
-		prose = fmt.Sprintf("%s (%s):", count(n, "finding", "findings"), first.group)
+		prose = t.verdict.Headline(first.class)
 	}
-	return fmt.Sprintf("%-6s ", first.word), prose
+	return fmt.Sprintf("%-6s ", g[0].word()), prose + ":"
 }
 
 // placesOf names what findings of one code are about: partitions, or the brokers themselves.
@@ -233,43 +242,16 @@ func placesOf(g []item) string {
 	return " " + list(where)
 }
 
-// advice gathers what must be done before anything is started.
-func (t *Triage) advice() []string {
-	var stop keep
-	var all []string
-	for i := range t.items {
-		stop.merge(&t.items[i].stop)
-		for _, a := range t.items[i].save {
-			if !slices.Contains(all, a) {
-				all = append(all, a)
-			}
-		}
-	}
-	const most = 2
-	if len(all) > most {
-		rest := len(all) - most + 1
-		all = append(all[:most-1], fmt.Sprintf("… and save %s before anything is started: %s", count(rest, "more file", "more files"), t.Paths.Again("loss")))
-	}
-	var out []string
-	if line := stop.prose(); line != "" {
-		out = indented("", line)
-	}
-	for _, a := range all {
-		out = append(out, indented("", a)...)
-	}
-	return out
-}
-
-// bottom is what holds for all of it: limits, scope, the next command.
+// bottom is what holds for all of it: limits and scope.
 func (t *Triage) bottom() []string {
 	var out []string
 	say := func(format string, args ...any) { out = append(out, indented("", fmt.Sprintf(format, args...))...) }
 	if t.elsewhere > 0 {
-		say("One broker's data alone: %s led by brokers that are not among these inputs, so losses there cannot be told.", count(t.elsewhere, "partition is", "partitions are"))
+		say("One broker's data alone: %s led by brokers that are not among these inputs, so losses there cannot be determined.", count(t.elsewhere, "partition is", "partitions are"))
 	}
 	if t.leaderless > 0 {
 		one, many := "partition has", "partitions have"
-		if slices.ContainsFunc(t.items, func(it item) bool { return it.class == classNoLeader || it.class == classLosesAnyway }) {
+		if slices.ContainsFunc(t.items, func(it item) bool { return it.class == verdict.NoLeader || it.class == verdict.LosesAnyway }) {
 			one, many = "other partition has", "other partitions have"
 		}
 		say("%s no leader, as after a clean stop; whoever is elected, nothing is lost there.", count(t.leaderless, one, many))
@@ -278,7 +260,7 @@ func (t *Triage) bottom() []string {
 		say("%s to a topic that was deleted: nothing there is a loss.", count(t.removed, "partition belongs", "partitions belong"))
 	}
 	if t.retried > 0 {
-		say("%s at another offset again, written by an idempotent retry: no loss.", count(t.retried, "record stands", "records stand"))
+		say("%s written again at another offset by an idempotent retry: no loss.", count(t.retried, "record was", "records were"))
 	}
 	if n := len(t.noteOrder); n > 0 {
 		first := t.notes[t.noteOrder[0]]
@@ -300,32 +282,34 @@ func (t *Triage) bottom() []string {
 	}
 	out = append(out, limits(t.Scope)...)
 	checked := t.Scope.seen()
-	if t.Scope.Batches > 0 && !slices.ContainsFunc(t.items, func(it item) bool { return it.class < classWarning }) {
+	if t.Scope.Batches > 0 && t.verdict.Class() <= verdict.Warning {
 		checked += "; records inside batches were not decoded (kafsck check --level records)"
 	}
-	out = append(out, indented("", checked)...)
+	return append(out, t.Scope.checkedWith(checked))
+}
+
+// next is the commands to run now. Saving lost records comes before anything that changes a log.
+func (t *Triage) next() []string {
 	if len(t.items) == 0 && t.Scope.Partitions == 0 {
-		return append(out, "Next: "+t.Paths.Again("history"))
+		return nextSteps(t.Paths.Again("history"))
 	}
-	plan := t.plan.lines(t.Paths)
-	worse := slices.ContainsFunc(t.items, func(it item) bool { return it.class < classDamaged && !it.mended })
+	classes, plan := t.verdict.Classes(), t.plan.lines(t.Paths)
+	worse := slices.ContainsFunc(classes, func(c verdict.Class) bool { return c > verdict.Damaged && c != verdict.Repairable })
 	if len(plan) > 0 && !worse {
-		return append(out, plan...)
+		return plan
 	}
-	for _, it := range t.items {
-		next := it.next
-		if verb := more[it.class]; next == "" && verb != "" {
-			next = t.Paths.Again(verb)
-		}
-		if next != "" {
-			out = append(out, "Next: "+next)
-			if len(plan) > 0 { // the worst is no damage, and there is some
-				out = append(out, strings.Replace(plan[0], "Next: ", "Then: ", 1))
-			}
-			break
+	first := t.Paths.exportCommand(t.verdict.Missing())
+	for i := 0; first == "" && i < len(t.items); i++ {
+		first = t.items[i].next
+		if verb := detailVerbs[t.items[i].class]; first == "" && verb != "" {
+			first = t.Paths.Again(verb)
 		}
 	}
-	return out
+	steps := []string{first, t.Paths.electCommand(&t.verdict)}
+	if len(plan) > 0 {
+		steps = append(steps, strings.TrimPrefix(plan[0], "Next: "))
+	}
+	return nextSteps(steps...)
 }
 
 // limits says how far the answer goes.
@@ -340,7 +324,7 @@ func limits(s *Scope) []string {
 	}
 	if len(s.Absent) > 0 {
 		ids := slices.Sorted(maps.Keys(s.Absent))
-		out = append(out, indented("", "By the metadata there are replicas on "+idList(ids)+" too, which are not among these inputs.")...)
+		out = append(out, indented("", "The metadata also lists replicas on "+idList(ids)+", which are not among these inputs.")...)
 	}
 	return out
 }

@@ -7,56 +7,40 @@ import (
 	"strings"
 
 	"kafsck/check"
-	"kafsck/commitment"
-	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
-// class orders what triage says, worst first.
-type class int
-
-const (
-	classLost class = iota
-	classMaybeLost
-	classLosesAnyway // nobody leads, and whoever is elected, records are lost
-	classDamaged
-	classDiffer
-	classNotRead
-	classCannotTell
-	classNoLeader
-	classWarning
-	classNote
-)
-
-// more is the verb that tells all of a class.
-var more = map[class]string{
-	classLost: "loss", classMaybeLost: "loss", classDiffer: "diff", classNoLeader: "loss", classLosesAnyway: "loss", classCannotTell: "loss",
-	classDamaged: "check", classWarning: "check",
+// detailVerbs are the verbs that show a class in detail.
+var detailVerbs = map[verdict.Class]string{
+	verdict.Lost: "loss", verdict.MaybeLost: "loss", verdict.AtRisk: "loss", verdict.Repairable: "loss",
+	verdict.LosesAnyway: "loss", verdict.NoLeader: "loss", verdict.Undetermined: "loss",
+	verdict.Differs: "diff", verdict.Damaged: "check", verdict.Warning: "check",
 }
 
-// item is one thing that triage says: small, so that the story it was made from
-// need not be kept.
+// item is one statement of the verdict. It is small, so that its partition need not be kept.
 type item struct {
-	class class
-	word  string // LOST, DAMAGED, …
-	group string // items of one group can be told together
-	prose string
-	where string   // what a finding is about: "t-0 on broker 1"
-	short string   // prose where the group's headline has said the rest; "" is prose
-	body  []string // lines of proof
-	stop  keep
-	save  []string // what to save before anything is started
-	next  string
-	// mended: a loss of which a repair brings back all.
-	mended bool
-	sum    sum // of the grade that the class stands for
+	class  verdict.Class // OK for a note
+	group  string        // items of one class and group are summed up together
+	prose  string
+	topic  string
+	where  string   // what a finding is about: "t-0 on broker 1"
+	short  string   // replaces prose below the headline of a group
+	body   []string // lines of proof
+	next   string
+	totals verdict.Totals
 }
 
-func (it *item) head() []string { return indented(fmt.Sprintf("%-6s", it.word)+" ", it.prose) }
+func (it *item) word() string {
+	if it.class == verdict.OK {
+		return "note"
+	}
+	return it.class.Word()
+}
 
-const bodyIndent = 7
+func (it *item) head() []string { return headed(it.word(), it.prose) }
 
 // Triage gathers the verdict over all partitions.
 type Triage struct {
@@ -66,6 +50,7 @@ type Triage struct {
 	// normal.
 	OneBroker bool
 
+	verdict    verdict.Case
 	items      []item
 	plan       planHint
 	leaderless int // without a leader, and no candidate would lose anything
@@ -87,153 +72,122 @@ const maxSummaries = 3
 // Notes takes in what is to be said of the inputs themselves.
 func (t *Triage) Notes(notes []logdir.Note) {
 	for _, n := range notes {
-		t.items = append(t.items, item{class: classNote, word: "note", group: "input " + n.Kind.String(), prose: Escape(n.Text)})
+		t.items = append(t.items, item{group: "input " + n.Kind.String(), prose: Escape(n.Text)})
 	}
 }
 
 // Errors takes in what could not be read.
 func (t *Triage) Errors(list []logdir.PathError) {
+	t.verdict.Unread += len(list)
+	t.unread(list)
+}
+
+func (t *Triage) unread(list []logdir.PathError) {
 	for _, e := range list {
-		t.items = append(t.items, item{class: classNotRead, word: "NOT READ", group: "not read", prose: Escape(e.Path) + ": " + Escape(e.Err.Error())})
+		t.items = append(t.items, item{class: verdict.NotRead, prose: Escape(e.Path) + ": " + Escape(e.Err.Error())})
 	}
 }
 
 // Add takes in one partition. Nothing of it is kept but text.
 func (t *Triage) Add(x *incident.Partition) {
-	t.Errors(x.Errors)
+	t.verdict.OneBroker = t.OneBroker
+	v := t.verdict.Add(x)
+	first := len(t.items)
+	t.unread(x.Errors)
 	if x.Ruling.Removed {
 		t.removed++
 	}
 	t.losses(x)
 	t.differences(x)
-	t.ruling(x)
+	t.leadership(x, v.Leader)
 	for i := range x.Findings {
 		t.plan.add(&x.Findings[i])
-		if f := &x.Findings[i]; !toldOtherwise(x, f) {
+		if f := &x.Findings[i]; !verdict.Repeats(x, f) {
 			t.finding(t.Paths.label(x), strings.TrimPrefix(f.Summary, x.Name+": "), f)
 		}
 	}
 	t.retried += x.Retried
+	for i := first; i < len(t.items); i++ {
+		t.items[i].topic = x.Topic
+	}
 }
 
 func (t *Triage) losses(x *incident.Partition) {
-	n := 0
-	for i := range x.Losses {
-		if x.Losses[i].Counts() {
-			n++
-		}
+	parts := verdict.Parts(x)
+	if prose := t.Paths.uncommitted(x); prose != "" && len(parts) == 0 {
+		t.items = append(t.items, item{group: "uncommitted", prose: prose})
 	}
-	if n == 0 {
-		if prose := t.Paths.uncommitted(x); prose != "" {
-			t.items = append(t.items, item{class: classNote, word: "note", group: "uncommitted", prose: prose})
-		}
-		return
-	}
-	it := item{class: classMaybeLost, group: "lost", next: t.Paths.next(x)}
-	it.stop, it.save = t.Paths.advice(x)
-	it.word, it.prose = t.Paths.lossHead(x)
-	switch it.word {
-	case "LOST":
-		it.class = classLost
-	case "DAMAGED":
-		it.class, it.group = classLost, "mended"
-	case "AT RISK":
-		it.group = it.word
-		if sumOf(x.Losses, commitment.Yes).losses > 0 {
-			it.class = classLost
-		}
-	}
-	it.mended = incident.Mended(x.Losses)
-	it.sum = sumOf(x.Losses, commitment.Yes)
-	if it.class == classMaybeLost {
-		it.sum = sumOf(x.Losses, commitment.Unknown)
-	}
-	it.short = t.Paths.label(x) + ": " + it.sum.number("") + ", " + it.sum.where() + ", " + heldBy(x.Losses)
-	it.sum.ranges = nil
-	if n == 1 {
-		for i := range x.Losses {
-			if l := &x.Losses[i]; l.Counts() {
-				it.body = t.Paths.brief(l, bodyIndent)
+	for _, part := range parts {
+		it := item{class: part.Class, prose: t.Paths.partHeadline(x, part), totals: part.Totals, body: apartRow(part.Totals)}
+		all := sumOf(part.Losses, counted...)
+		it.short = t.Paths.label(x) + ": " + part.Totals.Lost().Phrase("") + ", " + all.where() + ", " + heldBy(part.Losses)
+		switch {
+		case t.Paths.Full || t.Paths.Proof:
+			for i := range part.Losses {
+				l := &part.Losses[i]
+				if len(part.Losses) > 1 {
+					it.body = append(it.body, labelled(bodyIndent, "range", lossLineOf(x.Topic, l))...)
+				}
+				it.body = append(it.body, t.Paths.proof(x, l, bodyIndent)...)
 			}
-		}
-	} else {
-		rows := table{header: shortHeader}
-		for i := range x.Losses {
-			if l := &x.Losses[i]; l.Counts() {
-				rows.add(short(l)...)
+		case len(part.Losses) == 1:
+			it.body = append(it.body, t.Paths.brief(&part.Losses[0], bodyIndent)...)
+		default:
+			rows := table{header: shortHeader, wrap: true}
+			for i := range part.Losses {
+				rows.add(short(x.Topic, &part.Losses[i])...)
 			}
+			it.body = append(it.body, rows.lines(bodyPad)...)
 		}
-		it.body = rows.lines(fmt.Sprintf("%*s", bodyIndent, ""))
+		it.body = append(it.body, labelled(bodyIndent, "leader", rulingProse(x))...)
+		t.items = append(t.items, it)
 	}
-	it.body = append(it.body, labelled(bodyIndent, "leader", rulingProse(x))...)
-	t.items = append(t.items, it)
 }
 
 // differences says how replicas differ where no loss has said so already.
 func (t *Triage) differences(x *incident.Partition) {
 	var body, short []string
-	for i := range x.Divergences {
-		if d := &x.Divergences[i]; Matters(d) && !explained(x, d) {
-			if said := string(d.Kind) + " at " + offsets(d.From, d.To); len(short) < 3 && !slices.Contains(short, said) {
-				short = append(short, said)
-			} else if len(short) == 3 {
-				short = append(short, "…")
-			}
-			body = append(body, labelled(bodyIndent, string(d.Kind), offsets(d.From, d.To)+": "+meaning(d))...)
+	for _, d := range verdict.Differences(x) {
+		if said := string(d.Kind) + " at " + offsets(d.From, d.To); len(short) < 3 && !slices.Contains(short, said) {
+			short = append(short, said)
+		} else if len(short) == 3 {
+			short = append(short, "…")
 		}
+		body = append(body, labelled(bodyIndent, string(d.Kind), offsets(d.From, d.To)+": "+meaning(d))...)
 	}
 	if len(body) == 0 {
 		return
 	}
-	if slices.ContainsFunc(x.Candidates, loses) {
-		return // ruling tells of it: what is lost matters more than where the copies differ
-	}
-	it := item{class: classDiffer, word: "DIFFER", group: "differ", prose: "the replicas of " + t.Paths.label(x) + " are not the same", body: body}
+	it := item{class: verdict.Differs, prose: "the replicas of " + t.Paths.label(x) + " are not the same", body: body}
 	it.short = t.Paths.label(x) + ": " + strings.Join(short, ", ")
 	it.body = append(it.body, labelled(bodyIndent, "leader", rulingProse(x))...)
-	it.next = t.Paths.Again("diff")
 	t.items = append(t.items, it)
 }
 
-// explained reports whether a counted loss lies in the range of a divergence.
-func explained(x *incident.Partition, d *incident.Divergence) bool {
-	if d.Kind == diff.SameEpochConflict {
-		return false
+// leadership reports a partition without a leader, or one that cannot be judged.
+func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
+	name := t.Paths.label(x)
+	undetermined := func(why string) {
+		t.items = append(t.items, item{class: verdict.Undetermined, prose: "whether anything of " + name + " is lost: " + why, short: name + ": " + why})
 	}
-	for i := range x.Losses {
-		l := &x.Losses[i]
-		if l.Counts() && l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To) {
-			return true
-		}
-	}
-	return false
-}
-
-// ruling says that a partition has no leader, or that it cannot be told what
-// became of it.
-func (t *Triage) ruling(x *incident.Partition) {
-	r := &x.Ruling
 	switch {
-	case !r.Judged && t.OneBroker && len(x.Errors) == 0:
-		t.elsewhere++
-	case !r.Judged:
-		t.items = append(t.items, item{class: classCannotTell, word: "CANNOT TELL", group: "cannot tell", prose: "whether anything of " + t.Paths.label(x) + " is lost: " + Escape(r.Reason),
-			short: t.Paths.label(x) + ": " + Escape(r.Reason)})
-	case r.Leader == nil && len(x.Candidates) > 0:
-		if !slices.ContainsFunc(x.Candidates, loses) {
-			if len(x.Losses) == 0 {
-				t.leaderless++
-			}
-			return
-		}
-		it := item{class: classNoLeader, word: "NO LEADER", group: "no leader", next: t.Paths.Again("predict", "leader")}
+	case class == verdict.Undetermined:
+		undetermined(Escape(x.Ruling.Reason))
+		return
+	case class != verdict.OK:
+		it := item{class: class, next: t.Paths.Again("predict", "leader"), short: name + ": nothing is lost if the right replica leads"}
 		it.prose, it.body = t.Paths.candidates(x, bodyIndent)
-		it.short = t.Paths.label(x) + ": nothing is lost if the right replica leads"
-		if AllLose(x) {
-			it.class, it.group = classLosesAnyway, "no leader, lost"
-			it.short = t.Paths.label(x) + ": at best " + leastLoss(x)
+		if class == verdict.LosesAnyway {
+			it.short = name + ": at best " + leastLoss(x)
 		}
 		t.items = append(t.items, it)
+	case !x.Ruling.Judged:
+		t.elsewhere++
+	case len(x.Candidates) > 0 && len(x.Losses) == 0:
+		t.leaderless++
+	}
+	if len(x.Undetermined) > 0 {
+		undetermined(undeterminedProse(x.Undetermined[0]))
 	}
 }
 
@@ -241,11 +195,10 @@ func (t *Triage) ruling(x *incident.Partition) {
 // records, then the fewest of all.
 func leastLoss(x *incident.Partition) string {
 	best := slices.MinFunc(x.Candidates, func(a, b incident.Candidate) int {
-		ay, by := sumOf(a.Losses, commitment.Yes), sumOf(b.Losses, commitment.Yes)
-		au, bu := sumOf(a.Losses, counted...), sumOf(b.Losses, counted...)
-		return cmp.Or(cmp.Compare(ay.records, by.records), cmp.Compare(au.records, bu.records))
+		p, q := verdict.Total(x.Topic, a.Losses), verdict.Total(x.Topic, b.Losses)
+		return cmp.Or(cmp.Compare(p.Committed.All(), q.Committed.All()), verdict.Compare(p, q))
 	})
-	return describe(best.Losses) + " (broker " + Escape(best.Leader.Name) + " leads)"
+	return candidateLoss(x.Topic, best.Losses) + " (broker " + Escape(best.Leader.Name) + " leads)"
 }
 
 func every[T any](list []T, is func(T) bool) bool {
@@ -254,40 +207,26 @@ func every[T any](list []T, is func(T) bool) bool {
 
 // AllLose reports whether nobody leads and records are lost whichever of the replicas among
 // these inputs is elected.
-func AllLose(x *incident.Partition) bool {
-	return x.Ruling.Judged && x.Ruling.Leader == nil && len(x.Candidates) > 0 && every(x.Candidates, loses)
-}
+func AllLose(x *incident.Partition) bool { return verdict.AllLose(x) }
 
 // EligibleElsewhere are the brokers that may be elected cleanly and of which no replica is
 // among the inputs.
-func EligibleElsewhere(x *incident.Partition) []int32 {
-	var out []int32
-	for _, id := range x.Ruling.Eligible {
-		if !slices.ContainsFunc(x.Candidates, func(c incident.Candidate) bool { return c.Leader.Known && c.Leader.ID == id }) {
-			out = append(out, id)
-		}
-	}
-	return out
-}
-
-func loses(c incident.Candidate) bool {
-	return slices.ContainsFunc(c.Losses, func(l incident.Loss) bool { return l.Counts() })
-}
+func EligibleElsewhere(x *incident.Partition) []int32 { return verdict.EligibleElsewhere(x) }
 
 // candidates says what would be lost under each possible leader.
 func (p *Paths) candidates(x *incident.Partition, indent int) (prose string, body []string) {
 	if len(x.Ruling.Eligible) > 0 {
 		prose = p.label(x) + " has no leader"
 	} else {
-		prose = "nobody can be said to lead " + p.label(x)
+		prose = p.label(x) + " has no known leader"
 	}
 	switch absent := EligibleElsewhere(x); {
-	case every(x.Candidates, loses) && len(absent) > 0:
+	case verdict.AllLose(x) && len(absent) > 0:
 		prose += "; each replica among these inputs would lose records, and " + idList(absent) + ", which may lead, is not among them"
-	case every(x.Candidates, loses):
+	case verdict.AllLose(x):
 		prose += "; whoever is elected, records are lost"
 	default:
-		prose += "; nothing is lost yet, and who is elected decides"
+		prose += "; nothing is lost yet, but electing the wrong replica loses records"
 	}
 	body = append(body, labelled(indent, "why", Escape(x.Ruling.Why))...)
 	safe := []incident.BrokerRef{}
@@ -305,7 +244,7 @@ func (p *Paths) candidates(x *incident.Partition, indent int) (prose string, bod
 		s := sumOf(c.Losses, counted...)
 		loss := "nothing is lost"
 		if s.losses > 0 {
-			loss = describe(c.Losses) + ": " + s.where()
+			loss = candidateLoss(x.Topic, c.Losses) + ": " + s.where()
 		} else if c.Eligible || len(x.Ruling.Eligible) == 0 {
 			safe = append(safe, c.Leader)
 		}
@@ -332,48 +271,22 @@ func idList(ids []int32) string {
 	return list(words)
 }
 
-// describe counts losses by grade: "100 committed records are lost".
-func describe(losses []incident.Loss) string {
-	yes, unknown := sumOf(losses, commitment.Yes), sumOf(losses, commitment.Unknown)
-	switch {
-	case yes.losses > 0 && unknown.losses > 0:
-		return yes.number("committed ") + " and " + unknown.number("") + " that may have been committed are lost"
-	case yes.losses > 0:
-		return yes.number("committed ") + " lost"
+// candidateLoss counts losses: "100 committed records lost".
+func candidateLoss(topic string, losses []incident.Loss) string {
+	t := verdict.Total(topic, losses)
+	if t.Unproven.Ranges > 0 {
+		return "loses " + t.Phrase()
 	}
-	return unknown.number("") + " lost that may have been committed"
+	return t.Phrase() + " lost"
 }
 
 // Findings takes in the findings that belong to no partition.
 func (t *Triage) Findings(list []finding.Finding) {
+	t.verdict.AddFindings(list)
 	for i := range list {
 		t.plan.add(&list[i])
 		t.finding(Escape(list[i].At.Partition), list[i].Summary, &list[i])
 	}
-}
-
-// toldOtherwise reports whether the ruling, a loss or a difference says the same
-// as a finding.
-func toldOtherwise(x *incident.Partition, f *finding.Finding) bool {
-	switch f.Code {
-	case "leader-not-among-inputs":
-		return !x.Ruling.Judged
-	case "replica-far-behind-own-hw", "recovery-point-beyond-end", "active-segment-removed", "epoch-starts-beyond-end", "torn-tail", "zero-tail":
-		if f.At.From < 0 {
-			return false // nothing is missing with it
-		}
-		for i := range x.Divergences {
-			if d := &x.Divergences[i]; Matters(d) && (d.A.Broker.Name == f.At.Broker || d.B.Broker.Name == f.At.Broker) && d.To > f.At.From {
-				return true
-			}
-		}
-		for i := range x.Losses {
-			if l := &x.Losses[i]; l.Counts() && (l.To == nil || *l.To > f.At.From) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // finding takes in one finding about what label names.
@@ -383,7 +296,7 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 			return
 		}
 		if f.Code == incident.HangingTransaction { // consumers stop there, if it is one
-			t.items = append(t.items, item{class: classNote, word: "note", group: string(f.Code), prose: label + " on broker " + Escape(f.At.Broker) + ": " + Escape(summary), next: t.Paths.Again("txns")})
+			t.items = append(t.items, item{group: string(f.Code), prose: label + " on broker " + Escape(f.At.Broker) + ": " + Escape(summary), next: t.Paths.Again("txns")})
 			return
 		}
 		if t.notes == nil {
@@ -399,10 +312,7 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 		}
 		return
 	}
-	it := item{class: classWarning, word: "WARNING", group: string(f.Code), prose: label}
-	if f.Severity >= finding.Damage {
-		it.class, it.word = classDamaged, "DAMAGED"
-	}
+	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), prose: label}
 	switch {
 	case f.At.Broker == "":
 	case label == "":
@@ -415,7 +325,7 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 	}
 	it.prose += Escape(summary)
 	for i, e := range f.Evidence {
-		if i == 3 {
+		if i == 3 && !t.Paths.Full {
 			it.body = append(it.body, fmt.Sprintf("%*s… and more: %s", bodyIndent, "", t.Paths.Again("check")))
 			break
 		}
@@ -431,6 +341,5 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 	if f.Next != "" {
 		it.body = append(it.body, labelled(bodyIndent, "do", Escape(f.Next))...)
 	}
-	it.next = t.Paths.Again("check")
 	t.items = append(t.items, it)
 }

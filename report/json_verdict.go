@@ -1,0 +1,100 @@
+package report
+
+import (
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+)
+
+type verdictLine struct {
+	Type        string          `json:"type"`
+	Class       string          `json:"class"`
+	Headline    string          `json:"headline"`
+	Lost        totalsLine      `json:"lost"`
+	AtRisk      totalsLine      `json:"atRisk"`
+	Repairable  totalsLine      `json:"repairable"`
+	Uncommitted verdict.Count   `json:"uncommitted"`
+	KeepStopped []brokerID      `json:"keepStopped"`
+	Events      []lossEventLine `json:"events"`
+}
+
+type totalsLine struct {
+	Partitions  int           `json:"partitions"`
+	Committed   verdict.Count `json:"committed"`
+	Unproven    verdict.Count `json:"unproven"`
+	Recoverable verdict.Count `json:"recoverable"`
+	HeldBy      []brokerID    `json:"heldBy"`
+}
+
+type lossEventLine struct {
+	Cause  string `json:"cause"`
+	Leader *int32 `json:"leader"`
+	periodFields
+	Lost   totalsLine `json:"lost"`
+	Groups []string   `json:"groups"`
+}
+
+type periodFields struct {
+	FromTime   *string `json:"fromTime"`
+	FromTimeMs *int64  `json:"fromTimeMs"`
+	ToTime     *string `json:"toTime"`
+	ToTimeMs   *int64  `json:"toTimeMs"`
+}
+
+type hotCopyLine struct {
+	Type   string   `json:"type"`
+	Broker brokerID `json:"broker"`
+	periodFields
+	Why string `json:"why"`
+}
+
+type undeterminedLine struct {
+	Type      string   `json:"type"`
+	Partition string   `json:"partition"`
+	TopicID   *string  `json:"topicId"`
+	Broker    brokerID `json:"broker"`
+	From      int64    `json:"from"`
+	To        int64    `json:"to"`
+	Why       string   `json:"why"`
+}
+
+// Verdict writes the verdict on all inputs.
+func (j *JSON) Verdict(c *verdict.Case) {
+	class := c.Class()
+	l := verdictLine{"verdict", class.String(), class.Word() + " " + c.Headline(class), totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
+		c.Uncommitted, brokerIDsOf(c.Advice.KeepStopped), []lossEventLine{}}
+	for _, e := range c.Events() {
+		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})
+	}
+	j.Line(l)
+}
+
+// Undetermined writes the ranges of a partition that a hot copy leaves open.
+func (j *JSON) Undetermined(p *incident.Partition) {
+	for _, u := range p.Undetermined {
+		j.Line(undeterminedLine{"undetermined", p.Name, text(p.TopicID), brokerOf(u.Broker), u.From, u.To, u.Why})
+	}
+}
+
+func (j *JSON) hotCopies(list []incident.HotCopy) {
+	for _, h := range list {
+		j.Line(hotCopyLine{"hot-copy", brokerOf(h.Broker), periodOf(h.FromMs, h.ToMs), h.Why})
+	}
+}
+
+func totalsLineOf(t verdict.Totals) totalsLine {
+	return totalsLine{t.Partitions, t.Committed, t.Unproven, t.Recoverable, brokerIDsOf(t.Holders)}
+}
+
+func periodOf(from, to int64) (p periodFields) {
+	p.FromTime, p.FromTimeMs = timestamp(from)
+	p.ToTime, p.ToTimeMs = timestamp(to)
+	return p
+}
+
+func brokerIDsOf(refs []incident.BrokerRef) []brokerID {
+	out := make([]brokerID, len(refs))
+	for i, b := range refs {
+		out[i] = brokerOf(b)
+	}
+	return out
+}
