@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -24,6 +25,10 @@ func TestOnATerminal(t *testing.T) {
 	if testing.Short() {
 		return // the program that it builds is without the race detector
 	}
+	// Children inherit an ignored SIGHUP (nohup), but not one that is handled.
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
 	program := filepath.Join(t.TempDir(), "kafsck")
 	if out, err := exec.Command("go", "build", "-o", program, "kafsck").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -35,6 +40,7 @@ func TestOnATerminal(t *testing.T) {
 		{"verbs", onlyTheBrowserTouchesTheTerminal},
 		{"browser", browserGivesTheTerminalBack},
 		{"closed", browserOnAClosedTerminal},
+		{"nohup", browserWithHangupIgnored},
 		{"unopened", browserThatCannotOpen},
 		{"signals", stoppedBySignals},
 	} {
@@ -249,6 +255,14 @@ func browserOnAClosedTerminal(t *testing.T, program string) {
 		}
 		r.restored()
 	}
+}
+
+func browserWithHangupIgnored(t *testing.T, program string) {
+	wrapper := filepath.Join(t.TempDir(), "nohup.sh")
+	if err := os.WriteFile(wrapper, []byte("#!/bin/sh\ntrap '' HUP\nexec '"+program+"' \"$@\"\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	browserOnAClosedTerminal(t, wrapper)
 }
 
 // browserThatCannotOpen: the error is on the screen until one quits, then on stderr

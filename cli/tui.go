@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -103,6 +105,9 @@ func (a *app) browse(ctx context.Context, b browse) error {
 	}
 	again := againOf(b.cmd, b.args)
 	a.left = "the browser was closed"
+	// Unlike other verbs, the browser is of no use without its terminal, even under nohup.
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
+	defer stop()
 	err := tui.Run(ctx, tui.Options{
 		Open:    func(ctx context.Context) (*tui.Source, error) { return b.open(ctx) },
 		Command: again,
@@ -120,6 +125,8 @@ func (a *app) browse(ctx context.Context, b browse) error {
 		a.complain("nothing was changed; please report this with the lines below")
 		fmt.Fprintf(a.stderr, "%s", crash.Stack)
 		return &failure{exitBug, errors.New("the browser ended")}
+	case ctx.Err() != nil: // Main reports any signal that it handles itself
+		return &failure{exitHungUp, errors.New("hung up (SIGHUP); " + a.left)}
 	case errors.Is(err, tui.ErrClosed):
 		return nil // nobody is there to be told
 	}
@@ -147,7 +154,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 	// Exit bits, progress and complaints are not for a browser: it shows them itself.
 	quiet := &app{stdout: io.Discard, stderr: io.Discard, rawOut: io.Discard, rawErr: io.Discard, quiet: true}
 	opt := b.judge
-	opt.Compare, opt.Files, opt.Tell, opt.Background = true, true, true, true
+	opt.Compare, opt.Files, opt.Tell, opt.Transactions, opt.Background = true, true, true, true, true
 	s, err := quiet.openCase(b.cmd, c, b.args, b.input, opt)
 	if err != nil {
 		return nil, err

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -30,6 +32,7 @@ type caseScreen struct {
 func newCase(w *world) *caseScreen {
 	s := &caseScreen{w: w, table: newTable(caseColumns(nil), &caseRows{})}
 	s.fixed = 1
+	s.sortCol, s.desc, s.stickToTop = 1, true, true // worst first
 	return s
 }
 
@@ -145,14 +148,12 @@ func (r *caseRows) Cell(row, col int) string {
 		return s.leader
 	case caseColLost:
 		switch {
-		case s.lossRanges == 0:
+		case s.missing().Ranges == 0:
 			return ""
-		case s.lost == 0 && s.maybe == 0:
-			return "?"
-		case s.lost == 0:
-			return comma(s.maybe) + "?"
+		case s.lost.Ranges == 0 && s.maybe.All() > 0:
+			return s.maybe.Cell() + "?"
 		}
-		return comma(s.lost + s.maybe)
+		return s.missing().Cell()
 	case caseColEnd:
 		if s.to < 0 {
 			return "?"
@@ -188,8 +189,8 @@ func (r *caseRows) Value(row, col int) any {
 	}
 	switch col - brokerFrom - len(r.brokers) {
 	case caseColLost:
-		if s.lossRanges > 0 {
-			return s.lost + s.maybe
+		if s.missing().Ranges > 0 {
+			return s.missing().Records
 		}
 		return nil
 	case caseColEnd:
@@ -207,6 +208,16 @@ func (r *caseRows) Value(row, col int) any {
 	return r.refs[row].TopicID
 }
 
+// SortKey orders the column "worst" by class, then by the number of records lost.
+func (r *caseRows) SortKey(row, col int) any {
+	s := r.parts[row]
+	if col != 1 || s == nil {
+		return r.Value(row, col)
+	}
+	const recordBits = 56
+	return int64(s.class)<<recordBits | min(s.missing().Records, 1<<recordBits-1)
+}
+
 // Level colours the cells of brokers and the losses.
 func (r *caseRows) Level(row, col int) level {
 	if col >= brokerFrom && col < brokerFrom+len(r.brokers) {
@@ -218,7 +229,7 @@ func (r *caseRows) Level(row, col int) level {
 	if s := r.parts[row]; s != nil && col == 1 {
 		return s.worst
 	}
-	if s := r.parts[row]; s != nil && col == brokerFrom+len(r.brokers)+caseColLost && s.lossRanges > 0 {
+	if s := r.parts[row]; s != nil && col == brokerFrom+len(r.brokers)+caseColLost && s.missing().Ranges > 0 {
 		return levelLoss
 	}
 	return levelNone
@@ -243,7 +254,8 @@ func (r *caseRows) JSON(row int) any {
 	if s.to >= 0 {
 		out["logEndOffset"] = s.to
 	}
-	out["lost"], out["maybeLost"] = s.lost, s.maybe
+	out["lost"], out["maybeLost"] = s.lost.All(), s.maybe.All()
+	out["verdict"] = s.class.String()
 	brokers := map[string]string{}
 	for _, c := range s.cells {
 		brokers[c.broker] = c.level.word()
@@ -263,7 +275,11 @@ type openedCase struct {
 type judgedChunk []*judgedSummary
 
 // judgedAll is the end of it, with what could not be read of no partition.
-type judgedAll struct{ errors []logdir.PathError }
+type judgedAll struct {
+	errors   []logdir.PathError
+	findings []finding.Finding // that only all partitions together show
+	verdict  verdict.Case
+}
 
 func (s *caseScreen) crumb() string { return "case" }
 
@@ -307,30 +323,37 @@ func judgeWork(src *Source) work {
 	return stream(func(ctx context.Context, emit func(any) bool) any {
 		add := progress(ctx, "judging", src.Bytes, true)
 		inc := src.Incident.With(func(o *incident.Options) { o.Progress = add })
+		v := verdict.Begin(inc, src.Findings, finding.Warning)
 		var chunk judgedChunk
+		send := func() bool {
+			chunk[len(chunk)-1].verdict = new(v.Snapshot())
+			return emit(chunk)
+		}
 		last := time.Now()
 		i := 0
 		for p := range inc.Partitions(ctx) {
-			j := &judgedSummary{index: i, summary: summarize(p), findings: p.Findings, errors: p.Errors, story: p}
+			j := &judgedSummary{index: i, summary: summarize(p, v.Add(p).Class), findings: p.Findings, errors: p.Errors, story: p}
 			if len(chunk) >= maxRecent { // only the newest stories are kept whole
 				chunk[len(chunk)-maxRecent].story = nil
 			}
 			chunk = append(chunk, j)
 			i++
 			if time.Since(last) >= chunkEvery {
-				if !emit(chunk) {
+				if !send() {
 					return nil
 				}
 				chunk, last = nil, time.Now()
 			}
 		}
-		if len(chunk) > 0 && !emit(chunk) {
+		if len(chunk) > 0 && !send() {
 			return nil
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		return judgedAll{inc.Errors}
+		later := inc.LaterFindings()
+		v.AddFindings(later)
+		return judgedAll{inc.Errors, later, v.Snapshot()}
 	})
 }
 
@@ -360,7 +383,10 @@ func (s *caseScreen) deliver(v any, ctl *control) work {
 		ctl.changed()
 		return s.arrange()
 	case judgedAll:
-		s.w.complete = true
+		s.w.complete, s.w.overall = true, v.verdict
+		for i := range v.findings {
+			s.w.addFinding(-1, 0, &v.findings[i])
+		}
 		s.w.failed(v.errors)
 		ctl.changed()
 		return s.arrange()
@@ -369,6 +395,7 @@ func (s *caseScreen) deliver(v any, ctl *control) work {
 }
 
 func (s *caseScreen) handle(in intent, ctl *control) work {
+	s.stickToTop = false
 	if in == open {
 		if r := s.row(); r >= 0 {
 			ctl.push(openPartition(s.w, r))
@@ -445,7 +472,7 @@ func (s *caseScreen) sums() []string {
 		}
 	}
 	if t.untold > 0 {
-		parts = append(parts, comma(int64(t.untold))+" cannot be told")
+		parts = append(parts, comma(int64(t.untold))+" not judged")
 	}
 	return append(parts,
 		countOf(int64(len(s.w.brokers)), "broker", "brokers"),

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 )
 
 var lossCommand = partitionCommand("loss", "what is lost, with its evidence", func(w *world, i int) screen { return newLoss(w, i) })
@@ -134,7 +135,7 @@ func (s *lossScreen) view(w, h int, st *styles) string {
 	}
 	l, text := s.about.verdict()
 	if s.of != nil {
-		l, text = levelLoss, fmt.Sprintf("If broker %s leads, in epoch %d: %s.", s.of.Copy.Broker.Name, s.of.Epoch, candidateLoses(s.of.Losses))
+		l, text = levelLoss, fmt.Sprintf("If broker %s leads, in epoch %d: %s.", s.of.Copy.Broker.Name, s.of.Epoch, candidateLoses(s.p.Topic, s.of.Losses))
 		if s.of.LostAll() == 0 {
 			l = levelOK
 		}
@@ -145,7 +146,7 @@ func (s *lossScreen) view(w, h int, st *styles) string {
 	}
 	head = append(head, s.unread(w, st)...)
 	if s.rows.Len() == 0 {
-		return strings.Join(append(head, "", st.dim.Render("No record is missing from the log of who rules.")), "\n")
+		return strings.Join(append(head, "", st.dim.Render("No record is missing from the leader's log.")), "\n")
 	}
 	var d prose
 	if r := s.row(); r >= 0 {
@@ -262,7 +263,7 @@ func (r lossRows) JSON(row int) any {
 	for _, e := range l.Evidence {
 		kinds = append(kinds, map[string]any{"kind": e.Kind, "says": e.Says, "claim": e.Claim, "source": e.Source})
 	}
-	out := map[string]any{"type": "loss", "partition": r.p.Name, "topicId": nil, "from": l.From, "to": l.To, "records": l.Records, "epochs": l.Epochs, "basis": l.Basis,
+	out := map[string]any{"type": "loss", "partition": r.p.Name, "topicId": nil, "from": l.From, "to": l.To, "records": l.Records, "dataRecords": l.DataRecords, "abortedRecords": l.AbortedRecords, "epochs": l.Epochs, "basis": l.Basis,
 		"toExact": l.ToExact, "committed": l.Committed, "acknowledged": l.Acknowledged, "evidence": kinds, "heldBy": held, "cause": l.Cause}
 	if r.p.TopicID != "" {
 		out["topicId"] = r.p.TopicID
@@ -283,6 +284,9 @@ func lossDetails(w *world, p *incident.Partition, l *incident.Loss) (d prose) {
 		d.at(levelNote, "committed", "no: these records were never committed; a producer with acks=1 may have been told ok")
 	default:
 		d.at(levelWarning, "committed", "unknown: nothing proves that these records were replicated, and nothing that they were not")
+	}
+	if c := verdict.CountOf(p.Topic, l); c.Apart() != "" {
+		d.add("records", "%s, plus %s", c.Phrase(""), c.Apart())
 	}
 	proofs := slices.Clone(l.Evidence)
 	rank := map[commitment.Grade]int{commitment.Yes: 0, commitment.No: 1, commitment.Unknown: 2}
@@ -307,7 +311,9 @@ func lossDetails(w *world, p *incident.Partition, l *incident.Loss) (d prose) {
 	case len(l.Copies) == 0:
 		d.add("still held by", "no copy among these inputs")
 	case l.Counts():
-		d.add("", "Keep them stopped: a broker that starts as a follower cuts its log, and these records are gone.")
+		if stop := verdict.Advise(p).KeepStopped; len(stop) > 0 {
+			d.add("", "Keep broker %s stopped: truncating as a follower would destroy lost records.", brokerNames(stop))
+		}
 	}
 	if l.Basis == "trace" {
 		d.add("basis", "a trace: the records themselves are in no copy")

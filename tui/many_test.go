@@ -10,6 +10,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/fixture"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -50,7 +51,7 @@ func madeUp(ref incident.Ref, k int) *judgedSummary {
 		sum.cells = append(sum.cells, brokerCell{broker: b.Name, level: levelNote, state: replica.Live, copies: 1})
 	}
 	if k%1000 == 17 {
-		sum.worst, sum.lost, sum.lossRanges = levelLoss, 10, 1
+		sum.worst, sum.class, sum.lost = levelLoss, verdict.Lost, verdict.Count{Ranges: 1, Records: 10}
 	}
 	j := &judgedSummary{index: k, summary: sum}
 	for n := range 5 {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 )
 
 // about is what the screens of one partition share: which one, and its judged story.
@@ -172,16 +172,16 @@ func (c *control) partitionFor(name string) (int, error) {
 	return -1, fmt.Errorf("which partition? give its name")
 }
 
-// storyVerdict is a partition in one sentence: lost or not, who rules and why; raw.
+// storyVerdict is a partition in one sentence: lost or not, who leads and why; raw.
 func storyVerdict(p *incident.Partition) (level, string) {
 	l, text := lossVerdict(p)
 	switch {
 	case p.Ruling.Leader == nil:
-		text += " Nobody rules: " + p.Ruling.Why + "."
+		text += " No leader: " + p.Ruling.Why + "."
 	case p.Ruling.Guess:
-		text += fmt.Sprintf(" Broker %s rules, by a guess%s.", p.Ruling.Leader.Name, afterGuess(p.Ruling.Why))
+		text += fmt.Sprintf(" Broker %s is guessed to lead%s.", p.Ruling.Leader.Name, afterGuess(p.Ruling.Why))
 	default:
-		text += fmt.Sprintf(" Broker %s rules: %s.", p.Ruling.Leader.Name, p.Ruling.Why)
+		text += fmt.Sprintf(" Broker %s leads: %s.", p.Ruling.Leader.Name, p.Ruling.Why)
 	}
 	return l, text
 }
@@ -196,102 +196,60 @@ func afterGuess(why string) string {
 }
 
 func lossVerdict(p *incident.Partition) (level, string) {
-	s := summarize(p)
-	where, holders := lostWhere(p.Losses)
-	held := "; no copy here holds them"
-	if len(holders) > 0 {
-		held = "; still on broker " + listOf(holders)
-	}
+	var v verdict.Case
+	class := v.Add(p).Class
+	text := class.Word() + ": "
 	switch {
-	case len(p.Errors) > 0:
-		return levelUnread, fmt.Sprintf("NOT READ: %s; what follows is not complete.", p.Errors[0].Path)
-	case s.lost > 0 && s.maybe > 0:
-		return levelLoss, fmt.Sprintf("LOST: %s, and %s that may have been committed: %s%s.", countOf(s.lost, "committed record", "committed records"), countOf(s.maybe, "record", "records"), where, held)
-	case s.lost > 0:
-		return levelLoss, fmt.Sprintf("LOST: %s: %s%s.", countOf(s.lost, "committed record", "committed records"), where, held)
-	case s.maybe > 0:
-		return levelLoss, fmt.Sprintf("LOST?: %s that may have been committed: %s%s.", countOf(s.maybe, "record", "records"), where, held)
-	case s.unsized > 0:
-		return levelLoss, fmt.Sprintf("LOST?: records may be gone, how many is not recorded: %s%s.", where, held)
-	case !p.Ruling.Judged:
-		return levelWarning, "CANNOT TELL whether anything is lost: " + p.Ruling.Reason + "."
-	case p.Ruling.Leader == nil && len(p.Candidates) > 0:
-		var words []string
-		for i := range p.Candidates {
-			c := &p.Candidates[i]
-			words = append(words, fmt.Sprintf("if broker %s leads: %s", c.Leader.Name, candidateLoses(c.Losses)))
+	case class >= verdict.Repairable:
+		var parts []string
+		for _, part := range verdict.Parts(p) {
+			parts = append(parts, part.Class.Word()+": "+part.Totals.Phrase()+": "+lostWhere(part.Losses)+heldAndApart(part.Totals))
 		}
-		return levelWarning, "Nothing is lost yet; " + strings.Join(words, "; ") + "."
-	case dropped(p) > 0:
-		return levelWarning, fmt.Sprintf("No committed record is lost; the log of who rules lacks %s.", countOf(dropped(p), "record that was never committed", "records that were never committed"))
-	case s.differ > 0:
-		return levelWarning, fmt.Sprintf("Nothing is lost; %s.", countOf(int64(s.differ), "difference between replicas matters", "differences between replicas matter"))
-	case s.findings[3] > 0 || s.findings[2] > 0:
-		return levelDamage, fmt.Sprintf("Nothing is lost between replicas; %s.", countOf(int64(s.findings[3]+s.findings[2]), "finding of damage or loss", "findings of damage or loss"))
-	case s.behind > 0:
-		return levelOK, fmt.Sprintf("OK: nothing is lost; %s behind.", countOf(int64(s.behind), "replica is", "replicas are"))
+		text = strings.Join(parts, ". ")
+	case class == verdict.NotRead:
+		text += p.Errors[0].Path + "; what follows is not complete"
+	case class == verdict.Undetermined && !p.Ruling.Judged:
+		text = class.Word() + " whether anything is lost: " + p.Ruling.Reason
+	case class == verdict.Undetermined:
+		u := p.Undetermined[0]
+		text = fmt.Sprintf("%s whether broker %s lost offsets %s: %s", class.Word(), u.Broker.Name, span(u.From, u.To), u.Why)
+	case class == verdict.NoLeader || class == verdict.LosesAnyway:
+		text += "nothing is lost yet"
+		for _, c := range p.Candidates {
+			text += fmt.Sprintf("; if broker %s leads: %s", c.Leader.Name, candidateLoses(p.Topic, c.Losses))
+		}
+	case class == verdict.Differs:
+		text += "the replicas are not the same, but no committed record is lost"
+	case class != verdict.OK:
+		text += v.Headline(class)
+	case len(p.Live()) < 2:
+		text += "nothing points to a loss; only one live replica is here, so there is nothing to compare it with"
+	case len(p.Divergences) > 0:
+		text += "nothing is lost; the replicas differ only as healthy ones do"
+	default:
+		text += "nothing is lost; the replicas agree"
 	}
-	if len(p.Live()) < 2 {
-		return levelOK, "Nothing points to a loss; one live replica alone is here, so there is nothing to compare it with."
+	if class < verdict.Repairable && v.Uncommitted.Ranges > 0 {
+		text += "; the leader's log lacks " + v.Uncommitted.Phrase("uncommitted ")
 	}
-	return levelOK, "OK: nothing is lost; the replicas agree."
+	return classLevel(class), text + "."
 }
 
-// dropped counts the records that are gone and were never committed.
-func dropped(p *incident.Partition) int64 {
-	var n int64
-	for i := range p.Losses {
-		if l := &p.Losses[i]; !l.Counts() && l.Records != nil {
-			n += *l.Records
-		}
-	}
-	return n
-}
-
-func candidateLoses(list []incident.Loss) string {
-	var yes, maybe int64
-	unsized := false
-	for i := range list {
-		l := &list[i]
-		switch {
-		case !l.Counts():
-		case l.Records == nil:
-			unsized = true
-		case l.Committed == commitment.Yes:
-			yes += *l.Records
-		default:
-			maybe += *l.Records
-		}
-	}
-	switch {
-	case yes > 0 && maybe > 0:
-		return comma(yes) + " committed records lost, " + comma(maybe) + " more perhaps"
-	case yes > 0:
-		return countOf(yes, "committed record", "committed records") + " lost"
-	case maybe > 0:
-		return countOf(maybe, "record", "records") + " lost that may have been committed"
-	case unsized:
-		return "records lost, how many is not recorded"
+func candidateLoses(topic string, list []incident.Loss) string {
+	if t := verdict.Total(topic, list); t.Partitions > 0 {
+		return t.Phrase() + " lost"
 	}
 	return "nothing lost"
 }
 
-// lostWhere is the offsets of the losses that count, at most three ranges, and who holds
-// them.
-func lostWhere(list []incident.Loss) (where string, holders []string) {
+// lostWhere is the offsets of the losses that count, at most three ranges.
+func lostWhere(list []incident.Loss) (where string) {
 	var words []string
 	more := 0
-	seen := map[string]bool{}
 	for i := range list {
 		l := &list[i]
 		if !l.Counts() {
 			continue
-		}
-		for _, h := range l.HeldBy {
-			if !seen[h.Name] {
-				seen[h.Name] = true
-				holders = append(holders, h.Name)
-			}
 		}
 		r := lossRange(l)
 		switch {
@@ -309,7 +267,7 @@ func lostWhere(list []incident.Loss) (where string, holders []string) {
 	if more > 0 {
 		where += fmt.Sprintf(" and %d more ranges", more)
 	}
-	return where, holders
+	return where
 }
 
 // lossRange is the offsets of a loss as people read them.

@@ -2,12 +2,11 @@ package tui
 
 import (
 	"fmt"
-	"strings"
 
-	"kafsck/commitment"
-	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -17,22 +16,15 @@ import (
 type summary struct {
 	worst    level
 	cells    []brokerCell // of brokers with a copy, in the order of copies
-	leader   string       // raw; "" nobody rules
+	leader   string       // raw; "" without a leader
 	guess    bool
 	judged   bool
-	reason   string // why it cannot be told
-	from, to int64  // log start and end of the ruling copy, else the widest; -1 unknown
-	bytes    int64  // of all copies
-	// lost and maybe are records that are lost, by grade; unknownLost counts losses of
-	// unknown size.
-	lost, maybe int64
-	unsized     int
-	lossRanges  int
-	holders     []string
-	differ      int // divergences that matter
+	from, to int64 // log start and end of the ruling copy, else the widest; -1 unknown
+	bytes    int64 // of all copies
+	class    verdict.Class
+	// lost and maybe are the records that the leader lacks: committed, and possibly committed.
+	lost, maybe verdict.Count
 	findings    [4]int
-	unread      int
-	behind      int
 }
 
 // brokerCell is a partition on a broker.
@@ -50,15 +42,16 @@ type judgedSummary struct {
 	findings []finding.Finding
 	errors   []logdir.PathError
 	story    *incident.Partition
+	// verdict covers all partitions up to this one; it is set on the last of a chunk.
+	verdict *verdict.Case
 }
 
 // summarize makes the summary of a story.
-func summarize(p *incident.Partition) *summary {
-	s := &summary{worst: levelOK, judged: p.Ruling.Judged, reason: p.Ruling.Reason, guess: p.Ruling.Guess, from: -1, to: -1, unread: len(p.Errors)}
+func summarize(p *incident.Partition, class verdict.Class) *summary {
+	s := &summary{class: class, worst: classLevel(class), judged: p.Ruling.Judged, guess: p.Ruling.Guess, from: -1, to: -1}
 	if p.Ruling.Leader != nil {
 		s.leader = p.Ruling.Leader.Name
 	}
-	raise := func(l level) { s.worst = max(s.worst, l) }
 	cell := func(name string) *brokerCell {
 		for i := range s.cells {
 			if s.cells[i].broker == name {
@@ -76,7 +69,6 @@ func summarize(p *incident.Partition) *summary {
 		b.copies++
 		if c.Err != nil {
 			b.level = levelUnread
-			raise(levelUnread)
 		}
 		if c.Log == nil || c.Err != nil {
 			continue
@@ -92,170 +84,128 @@ func summarize(p *incident.Partition) *summary {
 	for i := range p.Findings {
 		f := &p.Findings[i]
 		s.findings[min(f.Severity, finding.Loss)]++
-		l := levelOf(f.Severity)
-		raise(l)
+		s.worst = max(s.worst, levelNote)
+		l := min(levelOf(f.Severity), s.worst)
 		if b := cell(f.At.Broker); b != nil {
 			b.level = max(b.level, l)
 		}
 	}
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
-		switch {
-		case d.Kind == diff.Behind:
-			s.behind++
-		case d.Kind != diff.Compaction && !d.CopiedLater:
-			s.differ++
-			raise(levelWarning)
-			if b := cell(d.B.Broker.Name); b != nil {
-				b.level = max(b.level, levelWarning)
-			}
+		if b := cell(d.B.Broker.Name); b != nil && verdict.Matters(d) {
+			b.level = max(b.level, levelWarning)
 		}
 	}
-	s.losses(p, cell, raise)
-	if len(p.Errors) > 0 && s.worst < levelDamage {
-		s.worst = levelUnread
+	if parts := verdict.Parts(p); len(parts) > 0 {
+		s.lost, s.maybe = parts[0].Totals.Committed, parts[0].Totals.Unproven
+		if b := cell(s.leader); b != nil { // it is the leader's log that lacks them
+			b.level = max(b.level, s.worst)
+		}
 	}
 	return s
 }
 
-func (s *summary) losses(p *incident.Partition, cell func(string) *brokerCell, raise func(level)) {
-	for i := range p.Losses {
-		l := &p.Losses[i]
-		if !l.Counts() {
-			continue
-		}
-		s.lossRanges++
-		raise(levelLoss)
-		switch {
-		case l.Records == nil:
-			s.unsized++
-		case l.Committed == commitment.Yes:
-			s.lost += *l.Records
-		default:
-			s.maybe += *l.Records
-		}
-		// It is the leader's log that lacks them.
-		if b := cell(s.leader); b != nil {
-			b.level = max(b.level, levelLoss)
-		}
-		for _, h := range l.HeldBy {
-			if !strings.Contains(" "+strings.Join(s.holders, " ")+" ", " "+h.Name+" ") {
-				s.holders = append(s.holders, h.Name)
-			}
-		}
+// missing is lost plus maybe.
+func (s *summary) missing() verdict.Count {
+	return verdict.Totals{Committed: s.lost, Unproven: s.maybe}.Lost()
+}
+
+// classLevel is the colour and symbol of a class.
+func classLevel(c verdict.Class) level {
+	switch c {
+	case verdict.OK:
+		return levelOK
+	case verdict.NotRead:
+		return levelUnread
+	case verdict.Damaged, verdict.Repairable:
+		return levelDamage
+	case verdict.Lost, verdict.MaybeLost, verdict.AtRisk, verdict.LosesAnyway:
+		return levelLoss
 	}
+	return levelWarning
 }
 
 // totals are sums over the judged partitions.
 type totals struct {
-	partitions int
-	byWorst    [levels]int
-	lost       int64
-	maybe      int64
-	unsized    int
-	lossIn     int // partitions
-	yesIn      int
-	differIn   int
-	untold     int // cannot be judged
-	unread     int
-	findings   [4]int
-	bytes      int64
-	holders    []string
+	byWorst [levels]int
+	untold  int // cannot be judged
+	bytes   int64
 }
 
 func (t *totals) add(s *summary) {
-	t.partitions++
 	t.byWorst[s.worst]++
-	t.lost += s.lost
-	t.maybe += s.maybe
-	t.unsized += s.unsized
-	if s.lossRanges > 0 {
-		t.lossIn++
-	}
-	if s.lost > 0 {
-		t.yesIn++
-	}
-	if s.differ > 0 {
-		t.differIn++
-	}
 	if !s.judged {
 		t.untold++
 	}
-	t.unread += s.unread
-	for i, n := range s.findings {
-		t.findings[i] += n
-	}
 	t.bytes += s.bytes
-	for _, h := range s.holders {
-		if len(t.holders) < 10 && !strings.Contains(" "+strings.Join(t.holders, " ")+" ", " "+h+" ") {
-			t.holders = append(t.holders, h)
-		}
-	}
 }
 
-// verdict is the case in one sentence, as far as it is known; raw text.
+// verdict is the headline of the case, as far as it is known; raw text.
 func (w *world) verdict() (level, string) {
-	l, text := w.found()
-	if n := len(w.unread); n > 0 && w.src != nil {
-		if l <= levelOK {
-			l, text = levelUnread, "NOT READ: "
-		} else {
-			text += " NOT READ: "
-		}
-		text += countOf(int64(n), "path", "paths") + ", so this is not complete: " + w.unread[0]
-		if n > 1 {
-			text += " and " + countOf(int64(n-1), "more", "more")
-		}
-		text += "."
-	}
-	return l, text
-}
-
-// found is what was found.
-func (w *world) found() (level, string) {
 	switch {
 	case w.err != nil:
 		return levelUnread, "NOT READ: " + w.err.Error()
 	case w.src == nil:
 		return levelNone, "Looking for Kafka's directories …"
 	}
-	t := &w.totals
-	sofar := ""
+	v := w.overall
+	v.Unread = len(w.unread)
+	class, sofar := v.Class(), ""
 	switch {
 	case w.stopped && !w.complete:
 		sofar = fmt.Sprintf(" (stopped: %s of %s partitions judged)", comma(int64(w.judged)), comma(int64(len(w.refs))))
 	case !w.complete:
 		sofar = fmt.Sprintf(" so far (%s of %s partitions judged)", comma(int64(w.judged)), comma(int64(len(w.refs))))
 	}
-	held := ""
-	if len(t.holders) > 0 {
-		held = "; still on broker " + listOf(t.holders)
-	}
 	switch {
-	case t.lost > 0:
-		return levelLoss, fmt.Sprintf("LOST: %s in %s%s%s.", countOf(t.lost, "committed record", "committed records"), countOf(int64(t.yesIn), "partition", "partitions"), held, sofar)
-	case t.maybe > 0 || t.unsized > 0:
-		what := countOf(t.maybe, "record", "records") + " that may have been committed"
-		if t.maybe == 0 {
-			what = "records, how many is not recorded"
-		}
-		return levelLoss, fmt.Sprintf("LOST?: %s, in %s%s%s.", what, countOf(int64(t.lossIn), "partition", "partitions"), held, sofar)
-	case t.findings[finding.Loss] > 0:
-		return levelLoss, fmt.Sprintf("LOSS: %s%s.", countOf(int64(t.findings[finding.Loss]), "finding says that records are gone, or go at the next start", "findings say that records are gone, or go at the next start"), sofar)
-	case t.findings[finding.Damage] > 0:
-		return levelDamage, fmt.Sprintf("DAMAGED: %s%s.", countOf(int64(t.findings[finding.Damage]), "finding", "findings"), sofar)
-	case t.differIn > 0:
-		return levelWarning, fmt.Sprintf("DIFFER: the replicas of %s are not the same%s.", countOf(int64(t.differIn), "partition", "partitions"), sofar)
-	case t.untold > 0 && w.complete:
-		return levelWarning, fmt.Sprintf("Of %s it cannot be told whether anything is lost%s.", countOf(int64(t.untold), "partition", "partitions"), sofar)
-	case !w.complete:
+	case class == verdict.OK && !w.complete:
 		return levelNone, "Nothing found" + sofar + "."
-	case len(w.refs) == 0:
-		return levelNone, "No partition of a topic is among these inputs" + w.butMetadata() + "."
-	case t.findings[finding.Warning] > 0:
-		return levelWarning, fmt.Sprintf("Nothing is lost or damaged; %s%s.", countOf(int64(t.findings[finding.Warning]), "warning", "warnings"), sofar)
+	case class == verdict.OK && len(w.refs) == 0:
+		return levelOK, "OK: nothing is damaged. No partition of a topic is among these inputs" + w.butMetadata() + "."
 	}
-	return levelOK, "OK: nothing is lost, nothing is damaged."
+	text := classSentence(&v, class) + sofar + "."
+	if v.Unread > 0 {
+		text += " NOT READ: " + words.Some(w.unread, 1) + "."
+	}
+	for _, k := range v.Classes() {
+		if k != class && k > verdict.Warning && k != verdict.NotRead {
+			text += " " + classSentence(&v, k) + "."
+		}
+	}
+	if hot := verdict.HotCopy(w.src.Incident.HotCopies); hot != "" {
+		text += " " + hot
+	}
+	if v.TornCopies > 0 {
+		text += " " + verdict.BetterCopy
+	}
+	return classLevel(class), text
+}
+
+// classSentence is the headline of one class, without a full stop.
+func classSentence(v *verdict.Case, k verdict.Class) string {
+	text := k.Word() + ": " + v.Headline(k)
+	if k >= verdict.Repairable {
+		text += heldAndApart(*v.Totals(k))
+	}
+	return text
+}
+
+// heldAndApart says who still holds lost records, and which a headline does not count.
+func heldAndApart(t verdict.Totals) string {
+	var names []string
+	for _, b := range t.Holders {
+		names = append(names, b.Name)
+	}
+	text := "; no copy here holds them"
+	if t.Recoverable.Ranges == t.Lost().Ranges {
+		text = "; still on broker " + words.Some(names, 10)
+	} else if len(names) > 0 {
+		text = "; some still on broker " + words.Some(names, 10)
+	}
+	if apart := t.Apart(); apart != "" {
+		text += " (not counted: " + apart + ")"
+	}
+	return text
 }
 
 // butMetadata says where to look when nothing but cluster metadata was given.
@@ -273,9 +223,4 @@ func (w *world) butMetadata() string {
 }
 
 // listOf is "1", "1 and 2", "1, 2 and 3".
-func listOf(words []string) string {
-	if len(words) < 2 {
-		return strings.Join(words, "")
-	}
-	return strings.Join(words[:len(words)-1], ", ") + " and " + words[len(words)-1]
-}
+func listOf(items []string) string { return words.List(items) }

@@ -60,11 +60,13 @@ type table struct {
 	widths []int   // widest cell seen
 	height int     // visible rows at the last view
 
-	sortCol   int // -1: as read
-	desc      bool
-	flt       *filter
-	onlyFault bool
-	marks     map[int]bool
+	sortCol int // -1: as read
+	desc    bool
+	// stickToTop keeps a cursor that is on the first line there when rows are reordered.
+	stickToTop bool
+	flt        *filter
+	onlyFault  bool
+	marks      map[int]bool
 
 	arrangement atomic.Int64 // counts changes of sort and filter
 	arranging   bool

@@ -48,7 +48,7 @@ func (t *table) arrange() work {
 func (t *table) takeOrder(order []int32) {
 	row := t.row()
 	t.order = order
-	if row >= 0 && t.selectRow(row) {
+	if row >= 0 && (!t.stickToTop || t.cursor > 0) && t.selectRow(row) {
 		return
 	}
 	t.to(t.cursor)
@@ -103,8 +103,12 @@ func (a *arrangement) keys(order []int32, n int) []any {
 	keys := make([]any, n)
 	known := false
 	if v, ok := a.rows.(valuedRows); ok {
+		key := v.Value
+		if s, ok := v.(interface{ SortKey(row, col int) any }); ok {
+			key = s.SortKey
+		}
 		for _, i := range order {
-			keys[i] = v.Value(int(i), a.sortCol)
+			keys[i] = key(int(i), a.sortCol)
 			known = known || keys[i] != nil
 		}
 	}

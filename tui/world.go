@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
@@ -26,6 +27,7 @@ type world struct {
 	complete, stopped bool
 	round             int // how often all of it was begun
 	totals            totals
+	overall           verdict.Case
 	findings          []*foundFinding // in the order of judging
 	keptBytes         int             // of whole ones
 	kafka             broker.Version  // release to predict for, zero: not named
@@ -88,6 +90,7 @@ func (w *world) opened(o *openedCase) {
 func (w *world) again() {
 	w.parts = make([]*summary, len(w.refs))
 	w.round++
+	w.overall = verdict.Case{}
 	w.judged, w.complete, w.stopped = 0, false, false
 	w.totals, w.findings, w.recent, w.keptBytes, w.unread = totals{}, nil, nil, 0, nil
 	w.failed(w.src.Incident.Case.Errors)
@@ -108,6 +111,9 @@ func (w *world) take(p *judgedSummary) {
 		}
 	}
 	w.parts[p.index] = p.summary
+	if p.verdict != nil {
+		w.overall = *p.verdict
+	}
 	w.keep(p.index, p.story)
 }
 
