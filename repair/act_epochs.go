@@ -21,6 +21,8 @@ type work struct {
 	copy *incident.Copy
 	log  *replica.Log
 	dir  *logdir.Partition
+	// firstAction indexes the first action of this partition in the plan.
+	firstAction int
 
 	epochs  *EpochPlan     // of the log as it lies there
 	settled bool           // an action finishes or undoes a swap or a rename of its segments
@@ -141,7 +143,7 @@ func (w *work) edited(name string) bool { return w.editor(name) != nil }
 
 // editor is the action of this directory that edits a file, nil none.
 func (w *work) editor(name string) *Action {
-	for i := range w.builder.plan.Actions {
+	for i := w.firstAction; i < len(w.builder.plan.Actions); i++ {
 		a := &w.builder.plan.Actions[i]
 		if a.Root == w.t.index && slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == file(w.dir, name) || e.To == file(w.dir, name) }) {
 			return a

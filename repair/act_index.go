@@ -44,8 +44,8 @@ func (w *work) indexes() error {
 		return nil // where a start splits a segment, it builds the indexes too
 	}
 	var list []*found
-	for _, x := range w.found {
-		if x.dir == w.dir && indexCodes[x.Code] != nil && (w.opt.All || x.Severity > finding.Note || w.stays(x)) {
+	for _, x := range w.foundIn[w.dir] {
+		if indexCodes[x.Code] != nil && (w.opt.All || x.Severity > finding.Note || w.stays(x)) {
 			list = append(list, x)
 		}
 	}

@@ -79,7 +79,7 @@ func (b *builder) scanned(t *target) {
 	a := Action{Kind: FixLine, Undo: "the old file is in lost+found"}
 	for _, f := range t.facts {
 		key := lineKey(recoveryPoints, f.dir.Topic, f.dir.Partition)
-		told := slices.ContainsFunc(b.found, func(x *found) bool { return x.dir == f.dir && x.Severity > finding.Note })
+		told := slices.ContainsFunc(b.foundIn[f.dir], func(x *found) bool { return x.Severity > finding.Note })
 		at, _ := t.dir.RecoveryPoints.Line(f.dir)
 		if f.dir.State != logdir.Live || told || t.lines[key] || at >= f.end || slices.ContainsFunc(b.plan.Actions, func(a Action) bool { return a.Root == t.index && a.Dir == base(f.dir) }) {
 			continue

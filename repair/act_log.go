@@ -45,9 +45,9 @@ type surgery struct {
 }
 
 func (w *work) mendLog() error {
-	tails := w.where(func(x *found) bool { return x.dir == w.dir }, tailCodes)
-	for _, x := range w.found {
-		if x.dir == w.dir && slices.Contains(tailCodes, x.Code) && !slices.Contains(tails, x) {
+	tails := w.of(w.dir, tailCodes...)
+	for _, x := range w.foundIn[w.dir] {
+		if slices.Contains(tailCodes, x.Code) && !slices.Contains(tails, x) {
 			tails = append(tails, x)
 		}
 	}

@@ -234,5 +234,5 @@ func (s *surgery) valuesBack() []*found {
 	if differ == 0 || differ != len(s.values) || slices.ContainsFunc(s.values, func(v replica.Span) bool { return !s.isRestored(v) }) {
 		return nil
 	}
-	return s.where(func(x *found) bool { return x.At.Partition == s.p.Name && x.At.TopicID == s.p.TopicID }, []finding.Code{"divergence", "acked-records-only-on"})
+	return s.where(s.foundFor[s.p.Name], func(x *found) bool { return x.At.TopicID == s.p.TopicID }, []finding.Code{"divergence", "acked-records-only-on"})
 }

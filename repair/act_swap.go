@@ -86,8 +86,8 @@ func (w *work) undoCleaning(list []*found, output, deleted []*logdir.File) error
 	w.add(w.t, w.dir, a, list)
 	w.settled = w.log.Swapped
 	// The output was judged as if it were the log: with it gone, that does not count.
-	for _, x := range w.found {
-		if x.dir == w.dir && slices.ContainsFunc(output, func(f *logdir.File) bool { return f.Path == x.At.File }) {
+	for _, x := range w.foundIn[w.dir] {
+		if slices.ContainsFunc(output, func(f *logdir.File) bool { return f.Path == x.At.File }) {
 			x.answered = true
 		}
 		if w.settled && x.dir == w.dir && (x.Code == "segment-overlap" || x.Code == "index-points-nowhere") {
@@ -153,8 +153,8 @@ func (w *work) finishCleaning(list []*found, swaps, deleted []*logdir.File) {
 		Why:  firstSummary(list) + "; the output is whole, and a start would do the same",
 		Undo: "the originals are in lost+found", Edits: edits}, list)
 	w.settled = true
-	for _, x := range w.found {
-		if x.dir == w.dir && x.Code == "producer-snapshot-stray" && x.At.From < to {
+	for _, x := range w.foundIn[w.dir] {
+		if x.Code == "producer-snapshot-stray" && x.At.From < to {
 			x.answered = true
 		}
 	}

@@ -52,8 +52,8 @@ func (w *work) divergent() (*truncation, string, error) {
 		return nil, "", nil
 	}
 	t := &truncation{Span: replica.Span{From: from, To: to}}
-	for _, x := range w.found {
-		if x.Code == "divergence" && x.At.Partition == w.p.Name && x.At.From >= from {
+	for _, x := range w.foundFor[w.p.Name] {
+		if x.Code == "divergence" && x.At.From >= from {
 			if x.Severity == finding.Loss && !ruled {
 				return nil, "", nil
 			}

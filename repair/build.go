@@ -62,7 +62,8 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*Plan
 	if opt.Kafka == (broker.Version{}) {
 		opt.Kafka = broker.Latest
 	}
-	b := &builder{ctx: ctx, inc: inc, opt: opt, plan: newPlan(opt), byDir: map[string]*target{}, byPartition: map[string]*logdir.Partition{}, cuts: map[int]bool{}, scans: map[int]bool{}}
+	b := &builder{ctx: ctx, inc: inc, opt: opt, plan: newPlan(opt), byDir: map[string]*target{}, byPartition: map[string]*logdir.Partition{}, cuts: map[int]bool{}, scans: map[int]bool{},
+		foundIn: map[*logdir.Partition][]*found{}, foundFor: map[string][]*found{}}
 	b.targets()
 	if err := b.release(); err != nil {
 		return nil, err
@@ -125,9 +126,11 @@ type builder struct {
 	byDir       map[string]*target           // by shown path of the log directory, and of its partition directories
 	byPartition map[string]*logdir.Partition // by shown path of the partition directory
 	found       []*found
-	cuts, scans map[int]bool // of BuildOptions.Truncate and Rescan: planned
-	salvages    bool         // roots are only sources, and none may be in use
-	asIs        []Promise    // of live logs without an action of their own
+	foundIn     map[*logdir.Partition][]*found // found, by partition directory
+	foundFor    map[string][]*found            // found, by partition name
+	cuts, scans map[int]bool                   // of BuildOptions.Truncate and Rescan: planned
+	salvages    bool                           // roots are only sources, and none may be in use
+	asIs        []Promise                      // of live logs without an action of their own
 }
 
 // target is a root under way: a log directory, or a partition directory that was given alone.
@@ -136,6 +139,8 @@ type target struct {
 	index int // in builder.roots; in the plan once it is finished
 	dir   *logdir.LogDir
 	only  *logdir.Partition // of a root that is a partition directory
+
+	live map[string]*logdir.Partition // live directories of a log directory, by partition name
 
 	mended bool            // it has actions
 	lent   map[string]bool // files that bytes are taken from
@@ -177,6 +182,12 @@ func (b *builder) targets() {
 			if !d.Partial {
 				t := b.target(br, d, d.Path, d.HostPath, nil)
 				b.byDir[d.Path] = t
+				t.live = map[string]*logdir.Partition{}
+				for _, p := range d.Partitions {
+					if p.State == logdir.Live {
+						t.live[p.Name()] = p
+					}
+				}
 				for _, p := range parts {
 					b.byDir[p.Dir], b.byPartition[p.Dir] = t, p
 				}
@@ -253,31 +264,30 @@ func (b *builder) take(list []finding.Finding) {
 			}
 		}
 		if x.target != nil && x.dir == nil && f.At.Partition != "" {
-			for _, p := range x.target.dir.Partitions {
-				if p.Name() == f.At.Partition && p.State == logdir.Live {
-					x.dir = p
-				}
-			}
+			x.dir = x.target.live[f.At.Partition]
 		}
 		b.found = append(b.found, x)
+		b.foundIn[x.dir] = append(b.foundIn[x.dir], x)
+		b.foundFor[f.At.Partition] = append(b.foundFor[f.At.Partition], x)
 	}
 }
 
 // of are the findings of a partition directory with one of the codes, those that call for something:
 // notes only where all is asked for.
 func (b *builder) of(p *logdir.Partition, codes ...finding.Code) []*found {
-	return b.where(func(x *found) bool { return x.dir == p }, codes)
+	return b.where(b.foundIn[p], nil, codes)
 }
 
 // at are the findings of a log directory itself.
 func (b *builder) at(t *target, codes ...finding.Code) []*found {
-	return b.where(func(x *found) bool { return x.target == t }, codes)
+	return b.where(b.found, func(x *found) bool { return x.target == t }, codes)
 }
 
-func (b *builder) where(match func(*found) bool, codes []finding.Code) []*found {
+// where filters findings by code and, unless match is nil, by match.
+func (b *builder) where(list []*found, match func(*found) bool, codes []finding.Code) []*found {
 	var out []*found
-	for _, x := range b.found {
-		if slices.Contains(codes, x.Code) && (b.opt.All || x.Severity > finding.Note) && match(x) {
+	for _, x := range list {
+		if slices.Contains(codes, x.Code) && (b.opt.All || x.Severity > finding.Note) && (match == nil || match(x)) {
 			out = append(out, x)
 		}
 	}
@@ -312,6 +322,7 @@ func (b *builder) add(t *target, p *logdir.Partition, a Action, answers []*found
 
 // partition plans for all directories of a partition.
 func (b *builder) partition(p *incident.Partition) error {
+	first := len(b.plan.Actions)
 	for _, c := range p.Copies {
 		if c.Err != nil || c.Log == nil || !Regenerates(c) {
 			continue
@@ -321,7 +332,7 @@ func (b *builder) partition(p *incident.Partition) error {
 		if t == nil || b.byPartition[c.Dir] != dir {
 			continue
 		}
-		w := &work{builder: b, t: t, p: p, copy: c, log: c.Log, dir: dir}
+		w := &work{builder: b, t: t, p: p, copy: c, log: c.Log, dir: dir, firstAction: first}
 		if err := w.plan(); err != nil {
 			return err
 		}

@@ -23,14 +23,7 @@ func (b *builder) finish() error {
 			}
 		}
 	}
-	for _, x := range b.asIs {
-		if !slices.ContainsFunc(b.plan.Promises, func(o Promise) bool { return o.Root == x.Root && o.Dir == x.Dir }) {
-			b.plan.Promises = append(b.plan.Promises, x)
-		}
-	}
-	b.plan.Promises = slices.DeleteFunc(b.plan.Promises, func(x Promise) bool {
-		return !slices.ContainsFunc(b.plan.Actions, func(a Action) bool { return a.Root == x.Root && a.changes(&x) })
-	})
+	b.prunePromises()
 	old := map[int]*target{}
 	for i, t := range b.roots {
 		old[i] = t
@@ -70,27 +63,51 @@ func (b *builder) finish() error {
 	return b.hash()
 }
 
-// changes reports whether an action works on the partition of a promise, or on its line of a checkpoint.
-// A whole directory that goes leaves nothing to promise.
-func (a *Action) changes(x *Promise) bool {
-	if a.Dir == x.Dir {
-		return !slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.Op == Remove && e.File == x.Dir })
+// prunePromises keeps one promise for each directory whose files or checkpoint lines an action
+// changes. A directory that is removed whole needs none.
+func (b *builder) prunePromises() {
+	changed := map[place]bool{}
+	for i := range b.plan.Actions {
+		a := &b.plan.Actions[i]
+		if !slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.Op == Remove && e.File == a.Dir }) {
+			changed[place{a.Root, a.Dir}] = true
+		}
+		for _, e := range a.Edits {
+			if e.Op != Line {
+				continue
+			}
+			if dir := fmt.Sprintf("%s-%d", e.Line.Topic, e.Line.Partition); dir != a.Dir {
+				changed[place{a.Root, dir}] = true
+			}
+		}
 	}
-	return slices.ContainsFunc(a.Edits, func(e Edit) bool {
-		return e.Op == Line && x.Dir == fmt.Sprintf("%s-%d", e.Line.Topic, e.Line.Partition)
-	})
+	kept := []Promise{}
+	for _, x := range slices.Concat(b.plan.Promises, b.asIs) {
+		if at := (place{x.Root, x.Dir}); changed[at] {
+			delete(changed, at)
+			kept = append(kept, x)
+		}
+	}
+	b.plan.Promises = kept
 }
 
 // tie says of each promise which actions it rests on.
 func (p *Plan) tie() {
+	byDir, byPartition := map[place][]int{}, map[place][]int{}
+	for i := range p.Actions {
+		a := &p.Actions[i]
+		byPartition[place{a.Root, a.Partition}] = append(byPartition[place{a.Root, a.Partition}], i)
+		if a.Dir != "" || a.Partition == "" { // under "": actions on the log directory itself
+			byDir[place{a.Root, a.Dir}] = append(byDir[place{a.Root, a.Dir}], i)
+		}
+	}
 	for i := range p.Promises {
 		x := &p.Promises[i]
+		indexes := slices.Concat(byDir[place{x.Root, x.Dir}], byDir[place{x.Root, ""}], byPartition[place{x.Root, x.Partition}])
+		slices.Sort(indexes)
 		x.Actions = []string{}
-		for j := range p.Actions {
-			a := &p.Actions[j]
-			if a.Root == x.Root && (a.Dir == x.Dir || a.Partition == x.Partition || a.Partition == "" && a.Dir == "") {
-				x.Actions = append(x.Actions, a.ID)
-			}
+		for _, j := range slices.Compact(indexes) {
+			x.Actions = append(x.Actions, p.Actions[j].ID)
 		}
 	}
 }
@@ -183,8 +200,22 @@ func (b *builder) hash() error {
 
 // leave tells of every finding at or above warning that no action answers.
 func (b *builder) leave() {
+	type key struct {
+		code, partition, file string
+		target                *target
+	}
+	listed := map[key]bool{}
+	replaced := map[place]*Action{}
+	for i := range slices.Backward(b.plan.Actions) { // the first action wins
+		a := &b.plan.Actions[i]
+		for _, e := range a.Edits {
+			if e.Op == Rebuild || e.Op == Remove {
+				replaced[place{a.Root, e.File}] = a
+			}
+		}
+	}
 	for _, x := range b.found {
-		if x.answered || x.Severity == 0 || b.madeAnew(x) {
+		if x.answered || x.Severity == 0 || madeAnew(x, replaced) {
 			continue
 		}
 		l := Left{Code: string(x.Code), Partition: x.At.Partition}
@@ -193,9 +224,8 @@ func (b *builder) leave() {
 			l.File = below0(x)
 		}
 		l.Why, l.Next = whyLeft(x)
-		if !slices.ContainsFunc(b.plan.Left, func(o Left) bool {
-			return o.Code == l.Code && o.Partition == l.Partition && o.File == l.File && (o.Root == nil) == (l.Root == nil) && (o.Root == nil || *o.Root == *l.Root)
-		}) {
+		if k := (key{l.Code, l.Partition, l.File, x.target}); !listed[k] {
+			listed[k] = true
 			b.plan.Left = append(b.plan.Left, l)
 		}
 	}
@@ -203,16 +233,11 @@ func (b *builder) leave() {
 
 // madeAnew reports whether an action on the log beside it writes the one file that a finding speaks of
 // anew, or takes it out: it answers the finding, and is told of it.
-func (b *builder) madeAnew(x *found) bool {
+func madeAnew(x *found, replaced map[place]*Action) bool {
 	if x.target == nil || !ofOneFile(x) || !slices.Contains([]string{".index", ".timeindex", ".txnindex", ".snapshot"}, path.Ext(x.At.File)) {
 		return false
 	}
-	name := below0(x)
-	for i := range b.plan.Actions {
-		a := &b.plan.Actions[i]
-		if a.Root != x.target.index || !slices.ContainsFunc(a.Edits, func(e Edit) bool { return (e.Op == Rebuild || e.Op == Remove) && e.File == name }) {
-			continue
-		}
+	if a := replaced[place{x.target.index, below0(x)}]; a != nil {
 		// A log that is missing is more than its index.
 		if x.Code == "index-orphan" || x.Code == "txn-data-without-marker" || x.Severity >= finding.Loss {
 			return false

@@ -51,7 +51,7 @@ func (w *work) promised() map[string][]stretchOf {
 		}
 	}
 	for _, op := range []Op{Remove, Rename, Compose} { // names become free before they are taken
-		for i := range w.builder.plan.Actions {
+		for i := w.firstAction; i < len(w.builder.plan.Actions); i++ {
 			a := &w.builder.plan.Actions[i]
 			if a.Root != w.t.index || a.Dir != base(w.dir) {
 				continue

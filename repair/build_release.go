@@ -57,7 +57,12 @@ func (b *builder) strays() error {
 	if b.opt.KafkaNamed || b.opt.Kafka.Before(3, 8) || b.plan.KafkaWhy != "" {
 		return nil
 	}
+	checked := map[int]bool{}
 	for _, p := range b.plan.Promises {
+		if checked[p.Root] {
+			continue
+		}
+		checked[p.Root] = true
 		t := b.roots[p.Root]
 		parts := t.dir.Partitions
 		if t.only != nil {

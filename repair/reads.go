@@ -1,8 +1,6 @@
 package repair
 
 import (
-	"slices"
-
 	"kafsck/logdir"
 )
 
@@ -61,17 +59,26 @@ func scannedFrom(list []segmentSize, point int64) (bytes int64) {
 // reads says of each action that lowers a recovery point, or takes the marker of a clean shutdown away,
 // how much the next start reads of the logs.
 func (b *builder) reads() {
+	dirs, total := map[place]*logdir.Partition{}, map[*target]int64{}
+	for _, t := range b.roots {
+		if t.only != nil {
+			continue
+		}
+		for _, p := range t.dir.Partitions {
+			dirs[place{t.index, base(p)}] = p
+			total[t] += recoveryBytes(p)
+		}
+	}
 	for i := range b.plan.Actions {
 		a := &b.plan.Actions[i]
 		t := b.roots[a.Root]
 		if t.only != nil || a.Dir == "" || a.Kind == FixLine {
 			continue
 		}
-		at := slices.IndexFunc(t.dir.Partitions, func(p *logdir.Partition) bool { return base(p) == a.Dir })
-		if at < 0 {
+		p := dirs[place{a.Root, a.Dir}]
+		if p == nil {
 			continue
 		}
-		p := t.dir.Partitions[at]
 		r := StartReads{}
 		if was, ok := t.dir.RecoveryPoints.Line(p); ok {
 			r.Was, r.RecoveryPoint = &was, was
@@ -101,16 +108,19 @@ func (b *builder) reads() {
 			}
 			r.BytesBefore = scannedFrom(segmentsOf(p), was)
 		}
-		for _, o := range t.dir.Partitions {
-			if o == p || o.State != logdir.Live && o.State != logdir.Future {
-				continue
-			}
-			point, _ := t.dir.RecoveryPoints.Line(o)
-			r.Others += scannedFrom(segmentsOf(o), point)
-		}
+		r.Others = total[t] - recoveryBytes(p)
 		if !t.dir.CleanShutdown {
 			r.OthersBefore = r.Others
 		}
 		a.Reads = &r
 	}
+}
+
+// recoveryBytes is how much of a log, unrepaired, a start reads after a crash.
+func recoveryBytes(p *logdir.Partition) int64 {
+	if p.State != logdir.Live && p.State != logdir.Future {
+		return 0
+	}
+	point, _ := p.LogDir.RecoveryPoints.Line(p)
+	return scannedFrom(segmentsOf(p), point)
 }

@@ -56,19 +56,19 @@ func (u *Unnamed) Error() string {
 // along, or goes with it. A name that is in no action is an error. Promises and findings left
 // stay as they were made: each promise names the actions that it rests on.
 func (p *Plan) Select(only, skip []string) error {
-	named := func(a *Action, names []string) bool {
-		return slices.Contains(names, a.ID) || slices.Contains(names, string(a.Kind))
+	selected, err := p.named(only)
+	if err != nil {
+		return err
 	}
-	for _, name := range slices.Concat(only, skip) {
-		if !slices.ContainsFunc(p.Actions, func(a Action) bool { return a.ID == name || string(a.Kind) == name }) {
-			return &Unnamed{Name: name, Has: p.names()}
-		}
+	skipped, err := p.named(skip)
+	if err != nil {
+		return err
 	}
 	keep := map[string]bool{}
 	for i := range p.Actions {
 		a := &p.Actions[i]
-		keep[a.ID] = len(only) == 0 || named(a, only)
-		if a.Confirm && len(only) > 0 && named(a, only) && !named(a, skip) {
+		keep[a.ID] = len(only) == 0 || selected[a.ID]
+		if a.Confirm && len(only) > 0 && selected[a.ID] && !skipped[a.ID] {
 			a.Confirmed = true
 		}
 	}
@@ -85,7 +85,7 @@ func (p *Plan) Select(only, skip []string) error {
 		}
 	}
 	for i := range p.Actions {
-		if a := &p.Actions[i]; named(a, skip) {
+		if a := &p.Actions[i]; skipped[a.ID] {
 			keep[a.ID] = false
 		}
 	}
@@ -108,6 +108,26 @@ func (p *Plan) Select(only, skip []string) error {
 	}
 	p.Actions = slices.DeleteFunc(p.Actions, func(a Action) bool { return !keep[a.ID] })
 	return nil
+}
+
+// named returns the IDs of the actions that names match, by ID or by kind.
+func (p *Plan) named(names []string) (map[string]bool, error) {
+	byName := map[string][]string{}
+	for i := range p.Actions {
+		a := &p.Actions[i]
+		byName[a.ID] = append(byName[a.ID], a.ID)
+		byName[string(a.Kind)] = append(byName[string(a.Kind)], a.ID)
+	}
+	ids := map[string]bool{}
+	for _, name := range names {
+		if byName[name] == nil {
+			return nil, &Unnamed{Name: name, Has: p.names()}
+		}
+		for _, id := range byName[name] {
+			ids[id] = true
+		}
+	}
+	return ids, nil
 }
 
 // Confirm confirms the actions with these IDs.

@@ -38,6 +38,7 @@ type root struct {
 	written bool // it has a twin in the result
 	used    bool // written, or bytes are taken from it
 	inputs  map[string]*repair.PlanInput
+	names   []string // keys of inputs, sorted
 	folders []string // all below it
 	infos   map[string]fs.FileInfo
 	base    string // of a root that is a file: its name in the host path
@@ -191,6 +192,9 @@ func newLayout(p *repair.Plan) (*layout, error) {
 		}
 		r.inputs[in.File] = in
 	}
+	for _, r := range l.roots {
+		r.names = slices.Sorted(maps.Keys(r.inputs))
+	}
 	return l, l.place()
 }
 
@@ -332,10 +336,9 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 	made := &target{root: r, file: e.File, edit: e, action: a, size: -1}
 	switch e.Op {
 	case repair.Remove:
-		for name := range files {
-			if name == e.File || strings.HasPrefix(name, e.File+"/") {
-				delete(files, name)
-			}
+		delete(files, e.File)
+		for _, name := range r.inputsBelow(e.File) {
+			delete(files, name)
 		}
 		if !l.anyAt(r, e.File) {
 			return nil, nonsense("action %s removes %s, which is not there", a.ID, e.File)
@@ -393,12 +396,14 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 
 // anyAt reports whether there is an input at or below a path.
 func (l *layout) anyAt(r *root, file string) bool {
-	for name := range r.inputs {
-		if name == file || strings.HasPrefix(name, file+"/") {
-			return true
-		}
-	}
-	return false
+	return r.inputs[file] != nil || len(r.inputsBelow(file)) > 0
+}
+
+// inputsBelow returns the names of the inputs inside a directory.
+func (r *root) inputsBelow(dir string) []string {
+	from, _ := slices.BinarySearch(r.names, dir+"/")
+	to, _ := slices.BinarySearch(r.names, dir+string('/'+1))
+	return r.names[from:to]
 }
 
 // findDrops finds the bytes of the inputs that are in no file of the result.
@@ -425,11 +430,15 @@ func (l *layout) findDrops(files []map[string]*target) {
 		if !r.written {
 			continue
 		}
-		for _, name := range slices.Sorted(maps.Keys(r.inputs)) {
+		editors := l.editors(r)
+		for _, name := range r.names {
 			in := r.inputs[name]
 			held := taken[r][name]
 			slices.SortFunc(held, func(a, b span) int { return cmp.Compare(a.from, b.from) })
-			by := l.droppedBy(files[r.index], r, name)
+			by := editors[name]
+			if t := files[r.index][name]; t != nil && t.action != nil {
+				by = t.action
+			}
 			at := int64(0)
 			lose := func(to int64) {
 				if to > at {
@@ -448,18 +457,21 @@ func (l *layout) findDrops(files []map[string]*target) {
 	}
 }
 
-// droppedBy is the action that takes an input away.
-func (l *layout) droppedBy(files map[string]*target, r *root, name string) *repair.Action {
-	if t := files[name]; t != nil && t.action != nil {
-		return t.action
-	}
-	for _, a := range l.todo {
-		for i := range a.Edits {
-			e := &a.Edits[i]
-			if l.roots[a.Root] == r && (e.File == name || e.To == name || e.Op == repair.Remove && strings.HasPrefix(name, e.File+"/")) {
-				return a
+// editors maps each file of a root to the first action that edits it or removes its directory.
+func (l *layout) editors(r *root) map[string]*repair.Action {
+	by := map[string]*repair.Action{}
+	for _, a := range slices.Backward(l.todo) {
+		if l.roots[a.Root] != r {
+			continue
+		}
+		for _, e := range a.Edits {
+			by[e.File], by[e.To] = a, a
+			if e.Op == repair.Remove {
+				for _, name := range r.inputsBelow(e.File) {
+					by[name] = a
+				}
 			}
 		}
 	}
-	return nil
+	return by
 }

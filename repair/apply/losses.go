@@ -318,7 +318,7 @@ func (x *run) settle(ctx context.Context, g *logOf, list []*goneBatch, loses []e
 			continue
 		}
 		by := "the plan"
-		if t := x.l.droppedBy(g.files(), g.root, b.file); t != nil {
+		if t := x.l.editors(g.root)[b.file]; t != nil {
 			by = "action " + t.ID
 		}
 		return x.fail(path.Join(g.root.Name, b.file), "%s takes the batch at offsets %d–%d, position %d, out of the log, and no action says that it loses these", by, b.base, max(b.next-1, b.base), b.pos)
@@ -353,14 +353,6 @@ func (x *run) eachTwin(ctx context.Context, g *logOf, f func(*segment.Frame) err
 		}
 	}
 	return nil
-}
-
-func (g *logOf) files() map[string]*target {
-	files := map[string]*target{}
-	for _, t := range g.out {
-		files[t.file] = t
-	}
-	return files
 }
 
 // lent reports whether the bytes at a position of the result are not those of this log as a broker read

@@ -3,7 +3,6 @@ package apply
 import (
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 
 	"kafsck/logdir"
@@ -57,10 +56,20 @@ func (l *layout) promised() error {
 				touched[g.dir] = nil // a log in a folder that is no partition's
 			}
 		}
+		stays, promised := map[string]bool{}, map[string]bool{}
+		for _, t := range l.files {
+			for dir := parent(t.file); t.root == r && dir != "."; dir = parent(dir) {
+				stays[dir] = true
+			}
+		}
+		for _, p := range l.plan.Promises {
+			if p.Root == r.index {
+				promised[p.Dir] = true
+			}
+		}
 		for dir, a := range touched {
 			d, err := logdir.ParseDirName(dir)
-			stays := slices.ContainsFunc(l.files, func(t *target) bool { return t.root == r && nested(dir, t.file) })
-			if !stays || err == nil && d.State != logdir.Live || slices.ContainsFunc(l.plan.Promises, func(p repair.Promise) bool { return p.Root == r.index && p.Dir == dir }) {
+			if !stays[dir] || err == nil && d.State != logdir.Live || promised[dir] {
 				continue
 			}
 			by := "it"
