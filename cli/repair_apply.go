@@ -73,7 +73,7 @@ what is left.` + exitHelp(
 	f.BoolVar(&o.inPlace, "in-place", false, "change the directories themselves, with a backup and a journal beside each")
 	f.StringSliceVar(&o.only, "only", nil, "these actions alone, by `ID` or kind; that confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `ID` or kind")
-	f.StringSliceVar(&o.confirm, "confirm", nil, "confirm these actions, by `ID`")
+	f.StringSliceVar(&o.confirm, "confirm", nil, "confirm these actions, by `ID` or kind")
 	return cmd
 }
 

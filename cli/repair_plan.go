@@ -13,6 +13,7 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/apply"
@@ -37,7 +38,7 @@ func newRepairPlanCommand(a *app) *cobra.Command {
 	o := &repairPlanOptions{kafka: versionFlag(broker.Latest), level: levelFlag(report.LevelBatches)}
 	cmd := &cobra.Command{
 		Use:   "plan PATH... [--out PLAN.json]",
-		Short: "What can be mended, what it costs, and who else holds what goes: a plan to review, nothing is done",
+		Short: "Plan a repair: what it changes, which records it drops, and who else holds them",
 		Long: `Plan the repair of log directories: from the findings of kafsck check, one action
 each, with what it writes, what proves it, which offsets go (or none), which other
 copy holds them, and how to go back. Nothing is written but the plan itself.
@@ -45,18 +46,18 @@ copy holds them, and how to go back. Nothing is written but the plan itself.
 Replicas among the PATHs serve each other: a damaged batch is taken from another
 one that has the same batches on both sides of it. Give them all.
 
-An action that takes records out of a log, or that is a choice and no proof, waits
-for your word: it is done only when named, with --only here, with --confirm at
+An action that takes records out of a log, or that is a choice and no proof, needs
+confirming: it is done only when named, with --only here, with --confirm at
 repair apply, or by "confirmed": true in the plan. What a broker mends by itself at
 its next start is planned with --all alone; torn and zero tails always are.
 
 --level records also reads every record: a batch with a right CRC and records that
-nobody can read is taken from another replica that has it readable, or cut out, with
-your word.
+nobody can read is taken from another replica that has it readable, or cut out, if
+you confirm it.
 
 --truncate and --truncate-epoch plan a cut that no finding calls for: between two
-batches, of one broker's copy, with what goes and who else holds it. It waits for your
-word too. --rescan lowers the recovery point and takes the clean marker away.
+batches, of one broker's copy, with what goes and who else holds it. It needs
+confirming too. --rescan lowers the recovery point and takes the clean marker away.
 
 --out writes the plan as a document to review and edit. It rests on the SHA-256 of
 every file of the directories that it mends: repair apply refuses when one of them
@@ -87,12 +88,13 @@ has changed.` + pathHelp + exitHelp(
 	f.Var(&o.level, "level", "how deep: batches or records")
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
 	f.BoolVar(&o.all, "all", false, "also what a broker mends at its next start, and leftovers that do no harm")
+	addFullFlag(cmd)
 	return cmd
 }
 
 func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *repairPlanOptions) error {
 	if cmd.Flags().Changed("confirm") {
-		return usagef("--confirm belongs to kafsck repair apply, which does what the plan says: this only plans. An action that waits for your word is confirmed there with --confirm ID, here with --only ID, or by \"confirmed\": true in the plan").
+		return usagef("--confirm belongs to kafsck repair apply, which does what the plan says: this only plans. An action that drops records is confirmed there with --confirm ID, here with --only ID, or by \"confirmed\": true in the plan").
 			hint("kafsck repair apply PLAN --out DIR --confirm ID")
 	}
 	if report.Level(o.level) == report.LevelFiles {
@@ -127,18 +129,20 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 	}
 	defer s.close()
 	notes := len(slices.DeleteFunc(slices.Clone(s.findings), func(f finding.Finding) bool { return f.Severity > finding.Note }))
-	undecoded := false
-	var forks report.PlanForks
+	t := &report.RepairPlan{Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked(), HotCopies: s.inc.HotCopies}
 	work := s.planning()
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
 		Kafsck: version(), Kafka: broker.Version(o.kafka), KafkaNamed: cmd.Flags().Changed("kafka"), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Truncate: cuts, Rescan: scans, Findings: s.findings,
 		Typed: s.paths.Typed,
 		Seen: func(p *incident.Partition) {
 			work.seen(p)
-			forks.Add(p)
+			t.Add(p)
+			if len(p.Undetermined) > 0 {
+				a.fail(exitIncomplete)
+			}
 			if bits := undecodedBits(p); bits != 0 {
 				a.fail(bits)
-				undecoded = true
+				t.Undecoded = true
 			}
 			for _, f := range p.Findings {
 				if f.Severity == finding.Note {
@@ -159,7 +163,7 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 	if err := file.write(plan); err != nil {
 		return err
 	}
-	if len(plan.Actions) > 0 || plan.Findings() > 0 { // of a plan that is there
+	if verdict.PlanNeedsAttention(plan) {
 		a.fail(exitFindings)
 	}
 	if o.out != "" {
@@ -179,7 +183,7 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 	if a.quiet {
 		return nil
 	}
-	t := &report.RepairPlan{Plan: plan, Paths: s.paths, Scope: &s.scope, Out: o.out, Notes: notes, All: o.all, Level: report.Level(o.level), Undecoded: undecoded, Skipped: len(o.skip) > 0, Asked: o.asked(), Forks: forks}
+	t.Plan, t.Notes = plan, notes
 	return done(ctx, t.Print(a.stdout))
 }
 

@@ -63,13 +63,13 @@ func (w *work) divergent() (*truncation, string, error) {
 		}
 	}
 	if ruled {
-		return t, fmt.Sprintf("broker %s rules (%s), and this log leaves its line at offset %d: it follows only after it is cut there; export what goes first", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from), nil
+		return t, fmt.Sprintf("broker %s is the leader (%s), and this log diverges from it at offset %d: it must be cut there to follow; export the records first", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from), nil
 	}
 	others, err := w.agree(from)
 	if err != nil || len(others) < 2 {
 		return nil, "", err
 	}
-	return t, fmt.Sprintf("nobody is known to rule, and brokers %s hold the same batch at offset %d where this log has another; export what goes first", join(others), from), nil
+	return t, fmt.Sprintf("the leader is unknown, and brokers %s hold the same batch at offset %d where this log has another; export the records first", join(others), from), nil
 }
 
 // agree names the other live replicas that reach beyond an offset, if all of them have the same batch

@@ -130,24 +130,23 @@ func (p *Plan) named(names []string) (map[string]bool, error) {
 	return ids, nil
 }
 
-// Confirm confirms the actions with these IDs.
+// Confirm confirms the actions with these IDs or of these kinds.
 func (p *Plan) Confirm(ids ...string) error {
-	for _, id := range ids {
-		if !p.confirm(id) {
-			return &Unnamed{Name: id, Has: p.names()}
+	named, err := p.named(ids)
+	for i := range p.Actions {
+		if a := &p.Actions[i]; named[a.ID] {
+			a.Confirmed = a.Confirm
 		}
 	}
-	return nil
+	return err
 }
 
-func (p *Plan) confirm(id string) bool {
+func (p *Plan) confirm(id string) {
 	for i := range p.Actions {
 		if a := &p.Actions[i]; a.ID == id {
 			a.Confirmed = a.Confirm
-			return true
 		}
 	}
-	return false
 }
 
 // Overtaken is an action that has nothing left to work on.

@@ -62,7 +62,7 @@ func (t *Applied) Print(w io.Writer) error {
 		out = append(out, labelled(2, "note", Escape(note))...)
 	}
 	if len(d.Plan.Left) > 0 {
-		out = append(append(out, "", "What no action of the plan mends:"), leftLines(d.Plan)...)
+		out = append(append(out, "", "What no action of the plan mends:"), leftLines(d.Plan, false)...)
 	}
 	out = append(append(out, ""), t.next()...)
 	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")

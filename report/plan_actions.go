@@ -16,11 +16,6 @@ type planned struct {
 	does string // what each does, without names of files where there are several
 }
 
-// sort is what no limit hides: a kind, and whether it waits for a word.
-func (g *planned) sort() string {
-	return fmt.Sprint(g.list[0].Kind, g.list[0].Carried())
-}
-
 // blocks puts actions together that say the same of different directories, in the plan's order.
 func blocks(p *repair.Plan) []*planned {
 	var out []*planned
@@ -58,39 +53,10 @@ func blocks(p *repair.Plan) []*planned {
 	return out
 }
 
-// actions are the blocks of the plan's actions. Of many only some are printed, but of each sort at
-// least one.
-func (t *RepairPlan) actions() []string {
-	var out []string
-	all := blocks(t.Plan)
-	most := maxPlanned
-	if len(all) <= maxPlanned+2 {
-		most = len(all) // one line more for what is hidden saves nothing
-	}
-	seen, shown := map[string]bool{}, 0
-	var hidden []*repair.Action
-	for _, g := range all {
-		if shown >= most && seen[g.sort()] {
-			hidden = append(hidden, g.list...)
-			continue
-		}
-		seen[g.sort()] = true
-		shown++
+// actions shows every action of the plan in detail.
+func (t *RepairPlan) actions() (out []string) {
+	for _, g := range blocks(t.Plan) {
 		out = append(append(out, ""), t.block(g)...)
-	}
-	if len(hidden) > 0 {
-		var kinds []string
-		n := map[string]int{}
-		for _, a := range hidden {
-			if kind := string(a.Kind); n[kind] == 0 {
-				kinds = append(kinds, kind)
-			}
-			n[string(a.Kind)]++
-		}
-		for i, k := range kinds {
-			kinds[i] = comma(n[k]) + " " + k
-		}
-		out = append(append(out, ""), indented("… and ", count(len(hidden), "action", "actions")+" more of these kinds, all in --json: "+list(kinds))...)
 	}
 	return out
 }
@@ -117,11 +83,10 @@ func (t *RepairPlan) block(g *planned) []string {
 	if len(g.list) > 1 {
 		var dirs []string
 		for _, x := range g.list {
-			if dir := t.where(x); !slices.Contains(dirs, dir) {
-				dirs = append(dirs, dir)
-			}
+			dirs = append(dirs, t.where(x))
 		}
-		if n := len(dirs); n > maxDirs+1 {
+		dirs = slices.Compact(dirs)
+		if n := len(dirs); n > maxDirs+1 && !t.Paths.Full {
 			dirs = append(dirs[:maxDirs], fmt.Sprintf("%d more", n-maxDirs))
 		}
 		say("in", list(dirs))

@@ -56,12 +56,12 @@ func TestPlanBlocks(t *testing.T) {
 	p.Actions = append(p.Actions, rebuilt(220, ".timeindex"), rebuilt(221, ".index"))
 	p.Actions[len(p.Actions)-1].Confirm = true
 	text = planText(t, p)
-	for _, want := range []string{"\na220 rebuild-timeindex  broker-1/t-220\n", "\na221 rebuild-index  broker-1/t-221  (needs --confirm a221)\n", "… and 182 actions more of these kinds, all in --json: 182 rebuild-index", "1 of them (a221) waits for your word"} {
+	for _, want := range []string{"\nrebuild-timeindex: 1 action\n", "\nrebuild-index: 219 actions, 1 needs --confirm rebuild-index\n", "\nremove-file: 1 action\n", "a221 needs --confirm"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
 	}
-	if n := strings.Count(text, "\n"); n > 150 {
+	if n := strings.Count(text, "\n"); n > screenLines {
 		t.Errorf("%d lines", n)
 	}
 }

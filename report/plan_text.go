@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/repair"
 )
 
@@ -29,12 +31,21 @@ type RepairPlan struct {
 	Asked []string
 	// Undecoded: some batches were too large to decode their records.
 	Undecoded bool
+	// HotCopies are the brokers that were copied while they ran.
+	HotCopies []incident.HotCopy
+
+	cost verdict.RepairCost
 }
 
-// maxPlanned and maxLeft are how many actions of a sort, and findings that are left, are printed.
+// Add takes in a judged partition, so that the plan can be related to its forks and losses.
+func (t *RepairPlan) Add(p *incident.Partition) {
+	t.Forks.Add(p)
+	t.cost.Add(p)
+}
+
 const (
-	maxPlanned = 20
-	maxLeft    = 8
+	maxLeft    = 6 // kinds of unrepaired findings that are printed without --full
+	scopeLines = 4 // room for the line that says what was checked
 )
 
 // RepairPlan writes the plan as one line.
@@ -43,12 +54,17 @@ func (j *JSON) RepairPlan(p *repair.Plan) { j.Line(p) }
 // Print writes the verdict, each action, what is left, and the next command.
 func (t *RepairPlan) Print(w io.Writer) error {
 	p := t.Plan
-	out := append(releaseDoubts(p.Kafka, p.KafkaDoubts), t.verdict()...)
-	out = append(out, t.actions()...)
+	cost := t.cost.Weigh(p)
+	out := append(releaseDoubts(p.Kafka, p.KafkaDoubts), t.verdict(&cost)...)
+	out = append(out, hotCopyLines(t.HotCopies, "Nothing is planned for what the copying explains. Never put a repair of this copy back: it lacks everything written since. Stop the broker and plan on its files.")...)
+	body, next := t.actions(), t.next(&cost)
 	if len(p.Left) > 0 {
-		out = append(append(out, "", "Left as it is:"), leftLines(p)...)
+		body = append(append(body, "", "Not repaired:"), leftLines(p, t.Paths.Full || t.Paths.Proof)...)
 	}
-	out = append(append(out, ""), t.next()...)
+	if t.Paths.folds(t.affected(), slices.Concat(out, body, next, make([]string, scopeLines))) {
+		body = t.summary()
+	}
+	out = append(append(out, body...), "")
 	decoded := "; records inside batches were not decoded (--level records)"
 	switch {
 	case t.Undecoded:
@@ -64,17 +80,32 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		}
 	}
 	out = append(out, indented("", t.Scope.checked()+decoded)...)
+	out = append(out, next...)
 	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
 	return err
 }
 
-// leftLines are the findings that no action of a plan mends, and what to do instead.
-func leftLines(p *repair.Plan) (out []string) {
-	for i, l := range p.Left {
-		if i == maxLeft {
-			return append(out, fmt.Sprintf("  … and %d more, all in --json", len(p.Left)-i))
-		}
+// leftLines lists the findings that a plan does not repair, and what to do instead. Unless all
+// are asked for, each code is shown once.
+func leftLines(p *repair.Plan, all bool) (out []string) {
+	total, shown := map[string]int{}, map[string]bool{}
+	for _, l := range p.Left {
+		total[l.Code]++
+	}
+	for _, l := range p.Left {
 		where := strings.TrimSpace(planRoot(p, l.Root) + " " + cmp.Or(l.File, l.Partition))
+		if !all {
+			if shown[l.Code] {
+				continue
+			}
+			if len(shown) == maxLeft {
+				return append(out, "  … and "+count(len(total)-maxLeft, "more kind", "more kinds")+", all in --json")
+			}
+			shown[l.Code] = true
+			if n := total[l.Code] - 1; n > 0 {
+				where = strings.TrimSpace(where + " and " + comma(n) + " more")
+			}
+		}
 		if where != "" {
 			where = " (" + Escape(where) + ")"
 		}
@@ -86,7 +117,7 @@ func leftLines(p *repair.Plan) (out []string) {
 	return out
 }
 
-func (t *RepairPlan) verdict() []string {
+func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 	p := t.Plan
 	if len(p.Actions) == 0 {
 		head := "nothing here calls for a repair"
@@ -96,82 +127,61 @@ func (t *RepairPlan) verdict() []string {
 			head = "every action was left out with --skip"
 		case len(p.Left) > 0:
 			label = "NO REPAIR  "
-			head = count(len(p.Left), "finding", "findings") + " that no repair of files mends; what to do instead follows"
+			head = count(len(p.Left), "finding", "findings") + " that cannot be repaired by changing files; see below for what to do"
 		}
 		out := indented(label, head)
 		if t.Notes > 0 && !t.All {
-			out = append(out, indented("  ", fmt.Sprintf("%s of what a broker leaves: its next start mends it, or it does no harm; --all plans that too.", count(t.Notes, "note", "notes")))...)
+			out = append(out, indented("  ", fmt.Sprintf("%s: harmless, or fixed by the broker's next start. --all plans those too.", count(t.Notes, "note", "notes")))...)
 		}
 		return out
 	}
-	// The same offsets that go from several replicas of a partition are counted once.
-	type span struct {
-		partition string
-		from, to  int64
-	}
-	seen := map[span]bool{}
-	records, known, held := int64(0), true, map[int32]bool{}
-	first, unheld := true, false
-	for i := range p.Actions {
-		for _, l := range p.Actions[i].Loses {
-			at := span{p.Actions[i].Partition, l.From, l.To}
-			if seen[at] || p.StaysOnBroker(&p.Actions[i], &l) {
-				continue
-			}
-			seen[at] = true
-			if l.Records == nil {
-				known = false
-				records += l.To - l.From
-			} else {
-				records += *l.Records
-			}
-			now := map[int32]bool{}
-			for _, id := range l.HeldBy {
-				if first || held[id] {
-					now[id] = true
-				}
-			}
-			held, first = now, false
-			unheld = unheld || len(l.HeldBy) == 0
-		}
-	}
 	head := count(len(p.Actions), "action", "actions")
 	switch {
-	case first && slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
+	case cost.Drops:
+		head += ", dropping " + droppedPhrase(cost)
+	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
 		head += ", no whole record is lost" // of a torn batch some were lost before
-	case first:
-		head += ", no record is lost"
 	default:
-		head += ", " + map[bool]string{true: "", false: "up to "}[known] + count(int(records), "record goes", "records go")
-		switch {
-		case len(held) > 0:
-			head += ", held by " + brokerList(held)
-		case unheld:
-			head += "; no other copy here holds all of them"
-		default:
-			head += ", all held by other copies"
-		}
+		head += ", no record is lost"
 	}
 	if slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Committed != nil && a.Kind != repair.Truncate }) {
 		head += "; a log ends below what was committed (see hw)"
 	}
 	out := indented("PLAN  ", head)
+	if apart := cost.Dropped.Apart(); apart != "" {
+		out = append(out, indented("  ", "Also dropped: "+apart+".")...)
+	}
+	if cost.Drops && cost.Reported.Lost() != cost.Dropped.Lost() {
+		out = append(out, indented("  ", "kafsck loss counts "+cost.Reported.Phrase()+". The plan counts only what it cuts from live logs, not records that it leaves alone or that are already gone.")...)
+	}
 	if list := p.Unconfirmed(); len(list) > 0 {
-		word, them, id := "waits", "it is", Escape(list[0].ID)
-		if len(list) > 1 {
-			word, them, id = "wait", "each is", "ID"
-		}
-		who := fmt.Sprintf("%d of them (%s)", len(list), actionIDs(list))
-		switch {
-		case len(p.Actions) == 1:
-			who = "It"
-		case len(list) == len(p.Actions):
-			who = "All of them (" + actionIDs(list) + ")"
-		}
-		out = append(out, indented("  ", fmt.Sprintf("%s %s for your word: %s done only with --confirm %s at kafsck repair apply, with --only %s here, or with \"confirmed\": true in the plan.",
-			who, word, them, id, id))...)
+		out = append(out, indented("  ", fmt.Sprintf("%s %s --confirm at kafsck repair apply (by id or kind), --only here, or \"confirmed\": true in the plan.", actionIDs(list), noun(len(list), "needs", "need")))...)
 	}
 	return out
+}
+
+// droppedPhrase says how many records a plan drops and who else holds them.
+func droppedPhrase(cost *verdict.RepairCost) string {
+	s, other := "", ""
+	if cost.Dropped.Partitions > 0 {
+		s, other = cost.Dropped.Phrase()+" that the leader lacks", "other "
+		if cost.Other > 0 {
+			s += " and "
+		}
+	}
+	if cost.UpTo {
+		s += "up to "
+	}
+	if cost.Other > 0 || s == "" {
+		s += count(cost.Other, other+"record", other+"records")
+	}
+	switch {
+	case cost.Unheld:
+		return s + "; no other copy here holds all of them"
+	case len(cost.HeldBy) == 0:
+		return s + ", all held by other copies"
+	}
+	return s + ", held by " + noun(len(cost.HeldBy), "broker ", "brokers ") + joinIDs(slices.Sorted(slices.Values(cost.HeldBy)), ", ")
 }
 
 func brokerList(ids map[int32]bool) string {
@@ -193,8 +203,11 @@ func planRoot(p *repair.Plan, i *int) string {
 	return p.Roots[*i].Name
 }
 
-func (t *RepairPlan) next() []string {
+func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
 	out := t.forks()
+	if len(out) == 0 && cost.Dropped.Partitions > 0 {
+		out = withCommand("", "Before you confirm, save the lost records:", t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
+	}
 	if len(t.Plan.Actions) == 0 {
 		if t.Out != "" {
 			out = append(out, "Written: "+Escape(t.Out)+", a plan without actions, and nothing else.")
@@ -202,33 +215,43 @@ func (t *RepairPlan) next() []string {
 		return out
 	}
 	if t.Plan.KafkaWhy != "" {
-		out = append(out, indented("", fmt.Sprintf("Promised is a start of Kafka %s: %s (--kafka names another release).", t.Plan.Kafka, Escape(t.Plan.KafkaWhy)))...)
+		out = append(out, indented("", fmt.Sprintf("The result is checked for a start of Kafka %s: %s (--kafka names another release).", t.Plan.Kafka, Escape(t.Plan.KafkaWhy)))...)
 	}
 	if t.Out == "" {
-		again := []string{"plan", "--out", "plan.json"}
-		if t.All {
-			again = append(again, "--all")
-		}
-		if t.Level == LevelRecords {
-			again = append(again, "--level", "records")
-		}
-		again = append(again, t.Asked...)
+		again := append([]string{"plan", "--out", "plan.json"}, t.flags()...)
 		return append(out, "Next: "+t.Paths.Again("repair", again...), "      then review plan.json, and: "+t.apply("plan.json"))
 	}
 	out = append(out, "Written: "+Escape(t.Out)+", and nothing else. Review it; it may be edited.", "Next: "+t.apply(t.Out))
 	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(list) < len(t.Plan.Actions) {
-		out = append(out, "      that leaves "+actionIDs(list)+" undone: add --confirm ID for each that you want")
+		out = append(out, "      that leaves "+actionIDs(list)+" undone: add --confirm with the id or kind of those you want")
 	}
 	return out
 }
 
-// apply is the command that carries the plan out. Where every action waits for a word, it gives that to all.
+// apply is the command that carries the plan out. If every action needs --confirm, it confirms all.
 func (t *RepairPlan) apply(plan string) string {
 	words := []string{"kafsck", "repair", "apply", plan, "--out", "repaired"}
 	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(list) == len(t.Plan.Actions) {
 		for _, a := range list {
-			words = append(words, "--confirm", a.ID)
+			name := a.ID
+			if len(list) > fewPartitions {
+				name = string(a.Kind)
+			}
+			if !slices.Contains(words, name) {
+				words = append(words, "--confirm", name)
+			}
 		}
 	}
 	return Command(words...)
+}
+
+// flags are those of this run that chose what is planned.
+func (t *RepairPlan) flags() (flags []string) {
+	if t.All {
+		flags = append(flags, "--all")
+	}
+	if t.Level == LevelRecords {
+		flags = append(flags, "--level", "records")
+	}
+	return append(flags, t.Asked...)
 }

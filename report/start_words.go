@@ -9,6 +9,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 )
 
 // cacheProse is the epochs after the load.
@@ -307,4 +308,16 @@ func things(list []savedFile) (one, many string) {
 		}
 	}
 	return "directory", "directories"
+}
+
+// hotCopyLines says once that brokers were copied while they ran, and what follows from that.
+func hotCopyLines(hot []incident.HotCopy, consequence string) []string {
+	var refs []incident.BrokerRef
+	for _, h := range hot {
+		refs = verdict.Union(refs, h.Broker)
+	}
+	if len(refs) == 0 {
+		return nil
+	}
+	return indented("RUNNING ", brokers(refs)+noun(len(refs), " was", " were")+" copied while running. "+consequence)
 }

@@ -1,0 +1,104 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/repair"
+	"kafsck/replica"
+)
+
+// RepairCost is the verdict on a repair plan: what it drops, and how that relates to the
+// records that are lost already. Add every partition, then call Weigh.
+type RepairCost struct {
+	// Reported is what kafsck loss reports for the same partitions.
+	Reported Totals
+	// Dropped is the part of Reported that the plan cuts from a replica. A record that is cut
+	// from several replicas counts once.
+	Dropped Totals
+	// Other counts the remaining records that the plan drops. UpTo marks it as an upper bound.
+	Other int64
+	UpTo  bool
+	// Drops is set if the plan drops any record. HeldBy are the brokers that hold all of them;
+	// Unheld is set if some are on no other copy.
+	Drops, Unheld bool
+	HeldBy        []int32
+
+	losses map[string][]heldLoss // by partition name
+}
+
+// heldLoss is a loss reduced to what Weigh needs.
+type heldLoss struct {
+	from, to, records int64
+	totals            Totals
+	brokers           []int32 // whose live log holds it
+}
+
+// PlanNeedsAttention reports whether a plan has work in it or leaves findings unrepaired.
+func PlanNeedsAttention(p *repair.Plan) bool { return len(p.Actions) > 0 || p.Findings() > 0 }
+
+// Add takes in the losses of a partition.
+func (c *RepairCost) Add(p *incident.Partition) {
+	c.Reported.Add(Total(p.Topic, p.Losses))
+	for i, l := range p.Losses {
+		if !l.Counts() || l.From == nil || l.To == nil || l.Records == nil {
+			continue
+		}
+		held := heldLoss{from: *l.From, to: *l.To, records: *l.Records, totals: Total(p.Topic, p.Losses[i:i+1])}
+		for _, ref := range l.Copies {
+			if ref.State == replica.Live {
+				held.brokers = append(held.brokers, ref.Broker.ID)
+			}
+		}
+		if c.losses == nil {
+			c.losses = map[string][]heldLoss{}
+		}
+		c.losses[p.Name] = append(c.losses[p.Name], held)
+	}
+}
+
+// Weigh returns c with the cost of a plan filled in.
+func (c RepairCost) Weigh(p *repair.Plan) RepairCost {
+	counted := map[*heldLoss]bool{}
+	others := map[string][]replica.Span{}
+	for i := range p.Actions {
+		a := &p.Actions[i]
+		id := p.Roots[a.Root].Broker
+		for _, l := range a.Loses {
+			if p.StaysOnBroker(a, &l) {
+				continue
+			}
+			c.addHolders(l.HeldBy)
+			rest := l.To - l.From
+			if l.Records != nil {
+				rest = *l.Records
+			}
+			for k := range c.losses[a.Partition] {
+				h := &c.losses[a.Partition][k]
+				if id == nil || h.from < l.From || h.to > l.To || !slices.Contains(h.brokers, *id) {
+					continue
+				}
+				rest -= h.records
+				if !counted[h] {
+					counted[h] = true
+					c.Dropped.Add(h.totals)
+				}
+			}
+			at, before := replica.Span{From: l.From, To: l.To}, others[a.Partition]
+			if rest > 0 && !slices.Contains(before, at) {
+				c.Other = Sum(c.Other, rest)
+				c.UpTo = c.UpTo || l.Records == nil || slices.ContainsFunc(before, func(s replica.Span) bool { return s.From < at.To && at.From < s.To })
+				others[a.Partition] = append(before, at)
+			}
+		}
+	}
+	return c
+}
+
+func (c *RepairCost) addHolders(ids []int32) {
+	if !c.Drops {
+		c.HeldBy = slices.Clone(ids)
+	}
+	c.HeldBy = slices.DeleteFunc(c.HeldBy, func(id int32) bool { return !slices.Contains(ids, id) })
+	c.Drops, c.Unheld = true, c.Unheld || len(ids) == 0
+}

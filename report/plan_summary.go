@@ -1,0 +1,87 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"kafsck/repair"
+)
+
+// affected counts the partitions that the plan has an action for.
+func (t *RepairPlan) affected() int {
+	names := map[string]bool{}
+	for i := range t.Plan.Actions {
+		names[t.Plan.Actions[i].Partition] = true
+	}
+	return len(names)
+}
+
+// summary shows the actions by kind, each with one example, and then by topic.
+func (t *RepairPlan) summary() (out []string) {
+	const examples = 5
+	example := ""
+	for i, group := range t.groupActions(func(a *repair.Action) string { return string(a.Kind) }) {
+		first := group[0]
+		example = cmp.Or(example, first.Partition)
+		head := fmt.Sprintf("%s: %s", first.Kind, count(len(group), "action", "actions"))
+		if n := unconfirmed(group); n > 0 {
+			head += fmt.Sprintf(", %s --confirm %s", count(n, "needs", "need"), first.Kind)
+		}
+		if i == 0 {
+			out = append(out, "")
+		}
+		out = append(out, head)
+		if i < examples {
+			out = append(out, indented("  ", Escape(clipped("for example "+t.where(first)+": "+first.Why, 300)))...)
+		}
+	}
+	tab := table{header: []string{"TOPIC", ">ACTIONS", ">NEED --confirm", "IN"}}
+	for _, group := range t.groupActions(actionTopic) {
+		roots := map[string]bool{}
+		for _, a := range group {
+			roots[Escape(planRoot(t.Plan, &a.Root))] = true
+		}
+		tab.add(capped(Escape(actionTopic(group[0]))), comma(len(group)), comma(unconfirmed(group)), some(slices.Sorted(maps.Keys(roots))))
+	}
+	if len(tab.rows) > 0 {
+		out = append(append(out, ""), tab.top("", "topic", "topics")...)
+	}
+	if len(t.Plan.Left) > 0 {
+		out = append(append(out, "", "Not repaired:"), leftLines(t.Plan, false)...)
+	}
+	if len(t.Asked) > 0 {
+		example = "" // ids and cuts refer to the whole selection
+	}
+	return append(append(out, ""), t.Paths.unfold(example, "repair", append([]string{"plan"}, t.flags()...)...)...)
+}
+
+// groupActions groups the actions by a key, those with the most to confirm first.
+func (t *RepairPlan) groupActions(key func(*repair.Action) string) [][]*repair.Action {
+	groups := map[string][]*repair.Action{}
+	for i := range t.Plan.Actions {
+		a := &t.Plan.Actions[i]
+		groups[key(a)] = append(groups[key(a)], a)
+	}
+	return slices.SortedFunc(maps.Values(groups), func(a, b []*repair.Action) int {
+		return cmp.Or(cmp.Compare(unconfirmed(b), unconfirmed(a)), cmp.Compare(len(b), len(a)), cmp.Compare(key(a[0]), key(b[0])))
+	})
+}
+
+func actionTopic(a *repair.Action) string {
+	if dash := strings.LastIndexByte(a.Partition, '-'); dash > 0 {
+		return a.Partition[:dash]
+	}
+	return "(log directory)"
+}
+
+func unconfirmed(actions []*repair.Action) (n int) {
+	for _, a := range actions {
+		if !a.Carried() {
+			n++
+		}
+	}
+	return n
+}
