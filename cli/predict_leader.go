@@ -1,13 +1,20 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/broker"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/outfile"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/report"
@@ -18,6 +25,7 @@ type predictLeaderOptions struct {
 	judge      judgeOptions
 	kafka      versionFlag
 	withRepair string
+	out        string
 	all        bool
 }
 
@@ -56,7 +64,8 @@ of the text when whoever leads may go on to lead, and no follower drops anything
 			"1  some partition has no safe leader, a follower keeps other records than its leader, or the epoch files",
 			"   decide about records",
 			"2  something could not be read, or a replica that leads or may be elected cleanly is not among the inputs",
-			"   (3: both)"),
+			"   (3: both)",
+			"4  refused: the --out directory exists or lies below a PATH"),
 		Example: `  kafsck predict leader copies/
   kafsck predict leader --partition orders-3 broker-1/ broker-2/ broker-3/
   kafsck predict leader --with-repair epochs --partition orders-3 copies/
@@ -71,6 +80,8 @@ of the text when whoever leads may go on to lead, and no follower drops anything
 	cmd.Flags().Var(&o.kafka, "kafka", "release of the brokers, such as 3.9: it decides how followers truncate")
 	cmd.Flags().StringVar(&o.withRepair, "with-repair", "", "predict as if this had been repaired first: `epochs`")
 	cmd.Flags().BoolVar(&o.all, "all", false, "every partition, also those where nothing is at stake")
+	cmd.Flags().StringVar(&o.out, "out", "", "write the steps and the election files for all partitions to the new `DIR`")
+	addFullFlag(cmd)
 	return cmd
 }
 
@@ -104,44 +115,86 @@ func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdi
 	}
 	defer s.close()
 	var plans incident.Plans
-	return s.give(ctx, answer{
+	var dir *outfile.Dir
+	if o.out != "" {
+		if dir, err = newElectionDir(o.out, args); err != nil {
+			return err
+		}
+		defer dir.Discard()
+	}
+	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, HotCopies: s.inc.HotCopies, Part: len(o.input.partitions)+len(o.input.topics) > 0}
+	var failed error
+	err = s.give(ctx, answer{
 		verb: "predict leader", judged: true,
-		bits: leadershipBits,
+		bits: func(p *incident.Partition) int {
+			t.Add(p)
+			return leadershipBits(p)
+		},
+		later: func() {
+			if t.HasSteps() { // a fault in any other partition can keep a broker from starting
+				how := broker.StartOptions{Version: opt.Leadership.Version, NowMs: time.Now().UnixMilli()}
+				t.Starts, failed = s.inc.Start(ctx, incident.StartOptions{StartOptions: how, VersionGiven: opt.Leadership.VersionGiven})
+				a.fail(predictionBits(len(verdict.FailingStarts(t.Starts)) > 0, false))
+			}
+			if dir != nil && failed == nil {
+				failed = writeElectionFiles(dir, t.Files())
+			}
+		},
 		lines: func(j *report.JSON, p *incident.Partition) {
 			j.Ruling(p)
 			j.Leadership(p)
 			plans.Add(p)
 		},
-		end: func(j *report.JSON) { j.LeaderPlans(plans) },
+		end: func(j *report.JSON) {
+			for _, b := range verdict.FailingStarts(t.Starts) {
+				j.BrokerStart(b)
+			}
+			j.LeaderPlans(plans)
+		},
 		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Full: len(o.input.partitions) > 0,
-				Part: len(o.input.partitions)+len(o.input.topics) > 0}
-			return t.Add, func() error { s.explainErrors(); return t.Print(a.stdout) }
+			return func(*incident.Partition) {}, func() error {
+				s.explainErrors()
+				if failed != nil {
+					return failed
+				}
+				return t.Print(a.stdout)
+			}
 		},
 	})
+	return cmp.Or(err, failed)
 }
 
-// leadershipBits: no safe leader, a replica that stays different, or epochs that decide;
-// and what an absent replica leaves open.
 func leadershipBits(p *incident.Partition) int {
-	l := p.Leadership
-	if l == nil {
+	if p.Leadership == nil {
 		return 0
 	}
-	bits := 0
-	if l.Open() || l.EraMatters {
-		bits |= exitIncomplete
+	v := verdict.ChooseLeader(p)
+	return predictionBits(v.Findings, v.Incomplete)
+}
+
+// writeElectionFiles writes the files that the printed commands read into a new directory.
+func writeElectionFiles(dir *outfile.Dir, files map[string]string) error {
+	if len(files) == 0 {
+		return nil
 	}
-	best := l.Recommended()
-	if best == nil || !best.Harmless() || best.RepairFirst || best.Forks() > 0 {
-		return bits | exitFindings
-	}
-	for i := range l.Candidates {
-		for k := range l.Candidates[i].Followers {
-			if l.Candidates[i].Followers[k].Otherwise != nil {
-				return bits | exitFindings
-			}
+	for name, content := range sorted(files) {
+		if err := dir.WriteFile(name, strings.NewReader(content), time.Time{}); err != nil {
+			return err
 		}
 	}
-	return bits
+	return dir.Commit()
+}
+
+// newElectionDir begins the directory of --out, before anything is read.
+func newElectionDir(name string, inputs []string) (*outfile.Dir, error) {
+	for _, p := range inputs {
+		if inside(name, p) {
+			return nil, &failure{exitRefused, fmt.Errorf("%s lies below the input %s, which is never changed; nothing was written", name, p)}
+		}
+	}
+	dir, err := outfile.NewDir(name)
+	if errors.Is(err, outfile.ErrExists) {
+		err = &failure{exitRefused, fmt.Errorf("%s exists; name a new or empty directory. Nothing was written", name)}
+	}
+	return dir, err
 }

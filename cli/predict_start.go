@@ -9,6 +9,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -71,6 +72,7 @@ to that log directory already (KAFKA-16082).` + pathHelp + exitHelp(
 	f.BoolVar(&o.unclean, "unclean", false, "as after a crash, whether or not .kafka_cleanshutdown is there")
 	f.BoolVar(&o.oneBroker, "one-broker", false, "all log directories are disks of one broker, whatever their meta.properties say")
 	f.BoolVar(&o.all, "all", false, "every partition and every action, also what changes nothing of value")
+	addFullFlag(cmd)
 	return cmd
 }
 
@@ -97,7 +99,7 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 	}
 	s.inc.ExpectStarts(starts)
 	for _, b := range starts.Brokers {
-		a.fail(startBits(b))
+		a.fail(startBits(verdict.NodeEffects(b)))
 		for _, failed := range b.Errors {
 			if !slices.ContainsFunc(s.errors(), func(x logdir.PathError) bool { return x.Error() == failed.Error() }) {
 				s.inc.Errors = append(s.inc.Errors, failed)
@@ -107,7 +109,7 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 	}
 	return s.give(ctx, answer{
 		verb: "predict start",
-		bits: partitionStartBits,
+		bits: func(p *incident.Partition) int { return startBits(new(verdict.StartTally).Add(p)) },
 		whole: func(j *report.JSON) {
 			for _, b := range starts.Brokers {
 				j.BrokerStart(b)
@@ -115,40 +117,10 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 		},
 		lines: func(j *report.JSON, p *incident.Partition) { j.Start(p) },
 		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Starts{Paths: s.paths, Scope: &s.scope, Brokers: starts.Brokers, Clusters: s.inc.Clusters, Errors: s.errors(), Assumed: !cmd.Flags().Changed("kafka"), All: o.all}
+			t := &report.Starts{Paths: s.paths, Scope: &s.scope, Brokers: starts.Brokers, Clusters: s.inc.Clusters, Errors: s.errors(), Assumed: !cmd.Flags().Changed("kafka"), All: o.all, HotCopies: s.inc.HotCopies}
 			return t.Add, func() error { s.explainErrors(); return t.Print(a.stdout) }
 		},
 	})
 }
 
-// startBits are the exit bits of a broker: a start that fails, or a failed read.
-func startBits(b *incident.BrokerStart) (bits int) {
-	if b.Outcome != broker.OK {
-		bits |= exitFindings
-	}
-	if len(b.Errors) > 0 {
-		bits |= exitIncomplete
-	}
-	for _, d := range b.Dirs {
-		if d.Metadata != nil && d.Metadata.Loaded != nil && report.Takes(d.Metadata) {
-			bits |= exitFindings
-		}
-	}
-	return bits
-}
-
-// partitionStartBits: a log is cut, records go with a file, or a directory leaves service.
-func partitionStartBits(p *incident.Partition) (bits int) {
-	for _, ps := range p.Starts {
-		if ps.Err != nil {
-			bits |= exitIncomplete
-		}
-		if ps.Loaded == nil {
-			continue
-		}
-		if report.TakesValue(ps) {
-			bits |= exitFindings
-		}
-	}
-	return bits
-}
+func startBits(e verdict.StartEffects) int { return predictionBits(e.Findings(), e.Incomplete()) }

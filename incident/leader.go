@@ -83,9 +83,11 @@ func (a *AbsentReplica) Better() bool { return a.Leads || a.Eligible || a.Holds 
 // UncleanSetting is unclean.leader.election.enable as the controller applies it.
 type UncleanSetting struct {
 	Enabled bool
-	// Source is where it is set: "topic config", "broker N config" or "cluster default"; "":
-	// nowhere in the metadata, so that the controllers' own properties decide, by default false.
+	// Source is where it is set: "topic config", "broker N config" or "cluster default", or
+	// "--server-properties"; "": nowhere.
 	Source string
+	// Unknown: it is not in the metadata, and the controller's properties were not given.
+	Unknown bool
 }
 
 // CutShort is a replica that ends below its own high watermark: what lies between was

@@ -65,6 +65,8 @@ type planned struct {
 	// unclean.leader.election.enable is true.
 	before, byUnclean []int32
 	unclean           UncleanSetting
+	// equals are as good as the wanted one, and are elected cleanly if they are up first.
+	equals []int32
 	// more is what is lost under another leader beyond what is lost anyway.
 	more map[int32]Cost
 }
@@ -105,7 +107,7 @@ func planOf(p *Partition) (out planned, ok bool) {
 		switch {
 		case clean || id == l.Leader || out.kind == Unclean && slices.Contains(l.Ahead(out.wanted), id):
 			out.before = append(out.before, id)
-		case l.Unclean.Enabled:
+		case l.Unclean.Enabled || l.Unclean.Unknown:
 			out.byUnclean = append(out.byUnclean, id)
 		}
 	}
@@ -115,6 +117,9 @@ func planOf(p *Partition) (out planned, ok bool) {
 			continue
 		}
 		if i < l.Best || !worse(c, best) {
+			if c.Eligible && out.kind == Automatic {
+				out.equals = append(out.equals, c.Copy.Broker.ID)
+			}
 			if out.kind != Unclean || !slices.Contains(l.Ahead(out.wanted), c.Copy.Broker.ID) {
 				asked[c.Copy.Broker.ID] = true
 			}

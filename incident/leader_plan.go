@@ -38,7 +38,7 @@ type Course struct {
 	// Unset are the topics whose unclean.leader.election.enable is to be false before anything
 	// is started: their controller elects whoever is up first.
 	Unset []UncleanTopic
-	// Stop are brokers that lead now and must not; Hold those that must not be up yet.
+	// Stop are brokers that are up now and would lead instead; Hold those that must not be up yet.
 	Stop, Hold []int32
 	// Starts are in order: the next one only after the elections of the one before.
 	Starts []BrokerElections
@@ -85,6 +85,11 @@ func (e *ElectionPlan) Course() *Course {
 	for i := range e.list {
 		if x := &e.list[i]; x.kind == Unclean && x.leader >= 0 {
 			stop[x.leader] = true
+			for _, id := range x.before {
+				if e.Cluster.running(id) {
+					stop[id] = true
+				}
+			}
 		}
 	}
 	var open []*planned
@@ -103,6 +108,11 @@ func (e *ElectionPlan) Course() *Course {
 		for _, id := range x.before {
 			nodes[id] = true
 		}
+		for _, id := range x.byUnclean {
+			if !e.Cluster.running(id) {
+				nodes[id] = true
+			}
+		}
 		if len(x.byUnclean) > 0 {
 			topics[x.Topic] = UncleanTopic{x.Topic, x.unclean.Source}
 		}
@@ -113,7 +123,9 @@ func (e *ElectionPlan) Course() *Course {
 	out.Stop = slices.Sorted(maps.Keys(stop))
 	out.order(open, nodes)
 	for i, s := range out.Starts {
-		if i > 0 && !stop[s.Broker] && slices.ContainsFunc(open, func(x *planned) bool { return slices.Contains(x.before, s.Broker) }) {
+		if i > 0 && !stop[s.Broker] && slices.ContainsFunc(open, func(x *planned) bool {
+			return slices.Contains(x.before, s.Broker) || slices.Contains(x.byUnclean, s.Broker) && !e.Cluster.running(s.Broker)
+		}) {
 			out.Hold = append(out.Hold, s.Broker)
 		}
 	}
@@ -122,6 +134,21 @@ func (e *ElectionPlan) Course() *Course {
 		out.voters(m)
 	}
 	return out
+}
+
+// KeepingLeaders is the plan for the partitions without a leader alone.
+func (e *ElectionPlan) KeepingLeaders() *ElectionPlan {
+	return &ElectionPlan{e.Cluster, slices.DeleteFunc(slices.Clone(e.list), func(x planned) bool { return x.leader >= 0 })}
+}
+
+// running reports whether the newest metadata show a broker as registered and not fenced.
+func (cl *Cluster) running(id int32) bool {
+	if cl.Metadata == nil || cl.Metadata.Brokers[id] == nil {
+		return false
+	}
+	events := cl.Metadata.Brokers[id].Events
+	last := events[len(events)-1]
+	return last.Kind != kraft.Unregistered && !last.Fenced
 }
 
 // order starts one broker after the other: the one that harms the fewest records of those
@@ -145,7 +172,8 @@ func (c *Course) order(open []*planned, nodes map[int32]bool) {
 			if harmed && sum == (Cost{}) {
 				sum.Maybe = 1 // not nothing: a transaction or a fork, or not known how much
 			}
-			if next < 0 || sum.less(cost) || sum == cost && n > wanted {
+			// A broker that is wanted nowhere gains nothing by going early.
+			if next < 0 || n > 0 && (wanted == 0 || sum.less(cost) || sum == cost && n > wanted) {
 				next, cost, wanted = id, sum, n
 			}
 		}
@@ -156,7 +184,7 @@ func (c *Course) order(open []*planned, nodes map[int32]bool) {
 			switch {
 			case x.wanted == next && x.kind == Unclean:
 				step.Unclean = append(step.Unclean, x.ElectedPartition)
-			case x.wanted == next:
+			case x.wanted == next || slices.Contains(x.equals, next):
 				step.Automatic = append(step.Automatic, x.ElectedPartition)
 			case slices.Contains(x.before, next):
 				c.Conflicts = append(c.Conflicts, PlanConflict{x.ElectedPartition, x.wanted, next, x.more[next]})

@@ -4,12 +4,10 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strings"
 
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/diff"
-	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -60,7 +58,7 @@ func (w *whatIf) leadership(ctx context.Context) (*Leadership, error) {
 		l.Leader = id
 	}
 	if m := w.j.g.cluster.Metadata; m != nil && w.j.known.topic != nil {
-		l.Unclean = uncleanSetting(m, w.j.known.topic.Name)
+		l.Unclean = w.uncleanSetting(m, w.j.known.topic.Name)
 	}
 	w.absent(l)
 	for i := range w.starts {
@@ -81,16 +79,6 @@ func (w *whatIf) leadership(ctx context.Context) (*Leadership, error) {
 		}
 	}
 	return l, nil
-}
-
-// uncleanSetting reads what the controller that is active last goes by.
-func uncleanSetting(m *kraft.Log, topic string) UncleanSetting {
-	controller := int32(-1)
-	if n := len(m.Leaders); n > 0 {
-		controller = m.Leaders[n-1].LeaderID
-	}
-	value, source, _ := m.Effective(math.MaxInt64, topic, controller, "unclean.leader.election.enable")
-	return UncleanSetting{Enabled: strings.EqualFold(strings.TrimSpace(value), "true"), Source: source}
 }
 
 // epochOf is the leader epoch in which a replica leads. Who leads goes on in the present one.
@@ -114,7 +102,7 @@ func (w *whatIf) cutShort(l *Leadership) {
 	for i := range w.starts {
 		c, state := w.starts[i].copy, &w.starts[i].asIs
 		hw := c.Log.HighWatermark
-		if hw == nil || *hw <= state.LogEnd || state.LogEnd < c.Log.LogEndOffset {
+		if hw == nil || *hw <= state.LogEnd || state.LogEnd < c.Log.LogEndOffset || w.j.inc.CopiedRunning(c.Broker) {
 			continue
 		}
 		short := CutShort{Broker: c.Broker, LogEnd: state.LogEnd, HighWatermark: *hw}
@@ -186,7 +174,13 @@ func (w *whatIf) candidacy(ctx context.Context, l *Leadership, i int) (Candidacy
 	}
 	out.Epoch = l.epochOf(&out)
 	var err error
-	if out.Losses, out.CopiedLater, err = w.lossesIf(c, out.State.LogEnd); err != nil {
+	measured, end := c, out.State.LogEnd
+	inStep := w.inStep(c)
+	if inStep {
+		measured = w.j.p.Ruling.copy
+		end, out.CutByStart = measured.Log.LogEndOffset, replica.Span{}
+	}
+	if out.Losses, out.CopiedLater, err = w.lossesIf(measured, end); err != nil {
 		return out, err
 	}
 	out.Lost = map[commitment.Grade]int64{commitment.Yes: 0, commitment.Unknown: 0, commitment.No: 0}
@@ -203,7 +197,13 @@ func (w *whatIf) candidacy(ctx context.Context, l *Leadership, i int) (Candidacy
 		if err != nil {
 			return out, err
 		}
+		if inStep && w.inStep(f.Copy) {
+			f = FollowerFate{Copy: f.Copy, State: f.State, Offline: f.Offline, Base: -1, Truncation: broker.Truncation{To: f.State.LogEnd}}
+		}
 		out.Followers = append(out.Followers, f)
+	}
+	if inStep && out.LostAll() == 0 {
+		return out, nil // markers and group commits beyond its end were merely copied later
 	}
 	if err := w.broken(ctx, &out); err != nil {
 		return out, err

@@ -80,6 +80,9 @@ type PartitionStart struct {
 	LeaderAway *BrokerRef
 	// Unled: nobody leads, and who is elected decides how many records are lost.
 	Unled bool
+	// CopiedRunning: the directory is sound and was copied from a running broker, so Cut describes
+	// the copy only.
+	CopiedRunning bool
 }
 
 // GoneRecords are records that a broker takes away: a start with one file, a follower off its log.
@@ -94,6 +97,8 @@ type GoneRecords struct {
 	// no other live copy among the inputs holds them.
 	Lost   bool
 	HeldBy []BrokerRef // brokers whose live logs hold them too
+	// Of is the loss that the records are part of; nil unless Lost.
+	Of *Loss
 }
 
 // Counts reports whether the records may have been committed.
@@ -180,6 +185,7 @@ func (j *judgement) predictStarts() error {
 			if err := j.followsAfter(m.dir, ps); err != nil {
 				return err
 			}
+			j.discountCopying(ps)
 		}
 		j.p.Starts = append(j.p.Starts, ps)
 	}
@@ -340,7 +346,7 @@ func lossesWith(losses []Loss, c *Copy, spans []replica.Span) ([]GoneRecords, er
 			if err != nil {
 				return nil, err
 			}
-			g := GoneRecords{From: s.From, To: s.To, Records: n, Committed: l.Committed, Lost: true}
+			g := GoneRecords{From: s.From, To: s.To, Records: n, Committed: l.Committed, Lost: true, Of: l}
 			for _, x := range l.Copies {
 				if x.State == replica.Live && x != me && !slices.Contains(g.HeldBy, x.Broker) {
 					g.HeldBy = append(g.HeldBy, x.Broker)

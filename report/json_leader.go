@@ -4,6 +4,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/replica"
 )
 
@@ -29,6 +30,7 @@ type predictedLeaderLine struct {
 	CopiedLater      int64            `json:"copiedLater"`
 	Lost             int64            `json:"lost"`
 	LostCommitted    int64            `json:"lostCommitted"`
+	LostUserRecords  int64            `json:"lostUserRecords"`
 	LostUnknown      int64            `json:"lostUnknown"`
 	NotCommitted     int64            `json:"notCommitted"`
 	FetchBytes       int64            `json:"fetchBytes"`
@@ -116,6 +118,7 @@ type recommendationLine struct {
 	// UncleanEnabled is unclean.leader.election.enable, UncleanSource where it is set.
 	UncleanEnabled bool    `json:"uncleanLeaderElection"`
 	UncleanSource  *string `json:"uncleanLeaderElectionSource"`
+	UncleanKnown   bool    `json:"uncleanLeaderElectionKnown"`
 	EraMatters     bool    `json:"releaseMatters"`
 }
 
@@ -150,8 +153,8 @@ func (j *JSON) Leadership(p *incident.Partition) {
 	for i := range l.Candidates {
 		j.Line(predictedLeaderOf(p, l, i))
 	}
-	r := recommendationLine{Type: "leader-recommendation", Partition: p.Name, TopicID: text(p.TopicID), Verdict: verdictOf(l), Why: reasonOf(l), Ties: []brokerID{},
-		Election: text(string(l.Election())), Commands: electionCommands(p), UncleanEnabled: l.Unclean.Enabled, UncleanSource: text(l.Unclean.Source), EraMatters: l.EraMatters, Absent: []absentLine{}, CurrentKnown: l.Known}
+	r := recommendationLine{Type: "leader-recommendation", Partition: p.Name, TopicID: text(p.TopicID), Verdict: string(verdict.LeaderClassOf(l)), Why: reasonOf(l), Ties: []brokerID{},
+		Election: text(string(l.Election())), Commands: electionCommands(p), UncleanEnabled: l.Unclean.Enabled, UncleanSource: text(l.Unclean.Source), UncleanKnown: l.Known && !l.Unclean.Unknown, EraMatters: l.EraMatters, Absent: []absentLine{}, CurrentKnown: l.Known}
 	if best := l.Recommended(); best != nil {
 		r.Leader = brokerOf(best.Copy.Broker)
 		for i := range l.Candidates[1:l.Best] {
@@ -170,7 +173,7 @@ func predictedLeaderOf(p *incident.Partition, l *incident.Leadership, i int) pre
 		KafkaVersion: l.Version.String(), EpochsFrom: epochSource(l.Repaired), Recommended: i == 0 && l.Best > 0, Tied: l.Best > 1 && i < l.Best,
 		Eligible: c.Eligible, Leads: c.Leads, CanLead: c.CannotLead == "", RepairFirst: c.RepairFirst, CutShort: []cutShortLine{}, Reason: text(c.CannotLead),
 		LogStartOffset: c.State.LogStart, LogEndOffset: c.State.LogEnd, HighWatermark: c.State.HighWatermark, CopiedLater: c.CopiedLater,
-		Lost: c.LostAll(), LostCommitted: c.Lost[commitment.Yes], LostUnknown: c.Lost[commitment.Unknown], NotCommitted: c.Lost[commitment.No], FetchBytes: c.FetchBytes(),
+		LostUserRecords: verdict.LostUnder(p, c).Lost().Records, Lost: c.LostAll(), LostCommitted: c.Lost[commitment.Yes], LostUnknown: c.Lost[commitment.Unknown], NotCommitted: c.Lost[commitment.No], FetchBytes: c.FetchBytes(),
 		Followers: []followerLine{}, TransactionsOpen: c.BrokenCount, Transactions: []brokenTxnLine{}, Groups: []strandedLine{}, Losses: []lossLine{}}
 	if c.CutByStart.From < c.CutByStart.To {
 		out.CutByStart = &offsetRangeLine{c.CutByStart.From, c.CutByStart.To}
@@ -237,24 +240,6 @@ func keptOf(list []incident.KeptRange) []keptLine {
 		out = append(out, keptLine{k.From, k.To, k.Kind})
 	}
 	return out
-}
-
-// verdictOf grades the recommendation: "safe", "not-proved-safe" (records that may have been
-// committed are lost), "unsafe" (committed ones, or a transaction is broken), "open" (an
-// absent replica may be better) or "none" (no replica can lead).
-func verdictOf(l *incident.Leadership) string {
-	best := l.Recommended()
-	switch {
-	case best == nil:
-		return "none"
-	case l.Open():
-		return "open"
-	case best.Lost[commitment.Yes] > 0 || best.BrokenCount > 0 || len(best.CutShort) > 0:
-		return "unsafe"
-	case best.Lost[commitment.Unknown] > 0:
-		return "not-proved-safe"
-	}
-	return "safe"
 }
 
 type leaderPlanLine struct {

@@ -3,6 +3,7 @@ package report
 import (
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
@@ -62,6 +63,7 @@ type startLine struct {
 	Follows            *followsPart `json:"follows"`
 	LeaderAway         *brokerID    `json:"leaderAway"`
 	Leaderless         bool         `json:"leaderless"`
+	Verdicts           []string     `json:"verdicts,omitempty"`
 }
 
 type cutPart struct {
@@ -161,6 +163,9 @@ func (l *startLine) after(ps *incident.PartitionStart) {
 	}
 	if s := ps.BelowWatermark; s.From < s.To {
 		l.BelowHighWatermark = &[2]int64{s.From, s.To}
+	}
+	for _, e := range verdict.DirectoryEffects(ps).Each() {
+		l.Verdicts = append(l.Verdicts, e.Word())
 	}
 	l.TopicDeleted, l.Leaderless = ps.RemovedAt >= 0, ps.Unled
 	if f := ps.Follows; f != nil {

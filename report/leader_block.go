@@ -7,6 +7,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 )
 
 // block is a partition in full, but for its name.
@@ -24,10 +25,10 @@ func (t *Leaders) block(x *incident.Partition) (out []string) {
 			who += ", such as broker " + Escape(best.Copy.Broker.Name)
 		}
 		label := "least loss"
-		switch verdictOf(l) {
-		case "safe":
+		switch verdict.LeaderClassOf(l) {
+		case verdict.LeaderSafe:
 			label = "recommended"
-		case "open":
+		case verdict.LeaderOpen:
 			label = "of these"
 		}
 		fact(label, who+": "+reasonOf(l))
@@ -43,6 +44,9 @@ func (t *Leaders) block(x *incident.Partition) (out []string) {
 	}
 	if l.Unclean.Enabled && best != nil && !best.Leads {
 		fact("unclean", "unclean.leader.election.enable is true ("+l.Unclean.Source+"): as long as nobody leads, the controller elects whichever replica is up first, by itself")
+	}
+	if anyway := verdict.Total(x.Topic, verdict.LostAnyway(x)); anyway.Partitions > 0 {
+		fact("already lost", anyway.Phrase()+", on no replica; add these to every row below")
 	}
 	if best != nil && best.Forks() > 0 {
 		for i := range best.Followers {

@@ -8,15 +8,19 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/kafkacmd"
 )
 
-const (
-	bootstrap  = "HOST:9092"
-	controller = "HOST:9093"
-	zookeeper  = "ZOOKEEPER:2181"
+const uncleanEnable = "unclean.leader.election.enable"
 
-	uncleanEnable = "unclean.leader.election.enable"
-)
+// fileFor provides a file that a command reads, and that lists a number of entries. It returns the
+// file's path and the commands that create it.
+type fileFor func(name, content string, entries int) (path string, create []string)
+
+// inlineFile creates the file with a shell command.
+func inlineFile(name, content string, _ int) (string, []string) {
+	return name, []string{"echo " + ShellWord(content) + " > " + name}
+}
 
 // electionCommands are the commands that make a partition's recommended replica its leader,
 // when the right brokers are up. They are complete, but for the host.
@@ -25,20 +29,16 @@ func electionCommands(x *incident.Partition) []string {
 	me := []incident.ElectedPartition{{Name: x.Name, Topic: x.Topic, Number: x.Number}}
 	switch l.Election() {
 	case incident.Preferred:
-		return preferredCommands([]preferredElection{preferredOf(x)}, l.Version)
+		return preferredCommands([]preferredElection{preferredOf(x)}, l.Version, inlineFile)
 	case incident.Unclean:
-		return uncleanCommands(me, l.Version)
+		return uncleanCommands(me, l.Version, inlineFile)
 	}
 	return []string{}
 }
 
-// describeCommand shows who leads; of many topics, of all. kafka-topics.sh speaks to brokers
-// since 2.2 (KIP-377).
+// describeCommand shows who leads, in all topics if several are concerned.
 func describeCommand(list []incident.ElectedPartition, v broker.Version) string {
-	words := []string{"kafka-topics.sh", "--bootstrap-server", bootstrap, "--describe"}
-	if v.Before(2, 2) {
-		words = []string{"kafka-topics.sh", "--zookeeper", zookeeper, "--describe"}
-	}
+	words := kafkacmd.Describe(v)
 	if topics := topicsOf(list); len(topics) == 1 {
 		words = append(words, "--topic", topics[0])
 	}
@@ -55,8 +55,8 @@ func topicsOf(list []incident.ElectedPartition) (out []string) {
 }
 
 // electCommands is one election, of one partition or of a list in a file.
-func electCommands(kind, file string, list []incident.ElectedPartition) []string {
-	tool := []string{"kafka-leader-election.sh", "--bootstrap-server", bootstrap, "--election-type", kind}
+func electCommands(kind, file string, list []incident.ElectedPartition, provide fileFor) []string {
+	tool := kafkacmd.Elect(kind)
 	if len(list) == 1 {
 		return []string{Command(append(tool, "--topic", list[0].Topic, "--partition", fmt.Sprint(list[0].Number))...)}
 	}
@@ -64,7 +64,8 @@ func electCommands(kind, file string, list []incident.ElectedPartition) []string
 	for _, p := range list {
 		words = append(words, fmt.Sprintf(`{"topic":%s,"partition":%d}`, quoted(p.Topic), p.Number))
 	}
-	return []string{"echo " + ShellWord(`{"partitions":[`+strings.Join(words, ",")+`]}`) + " > " + file, Command(append(tool, "--path-to-json-file", file)...)}
+	file, out := provide(file, `{"partitions":[`+strings.Join(words, ",")+`]}`, len(list))
+	return append(out, Command(append(tool, "--path-to-json-file", file)...))
 }
 
 func quoted(topic string) string {
@@ -77,9 +78,9 @@ func quoted(topic string) string {
 
 // uncleanCommands elect what is alive. kafka-leader-election.sh is of 2.4 (KIP-460); before
 // that the configuration of the topic makes the controller do it.
-func uncleanCommands(list []incident.ElectedPartition, v broker.Version) (out []string) {
-	if !v.Before(2, 4) {
-		return append(electCommands("unclean", "elect.json", list), describeCommand(list, v))
+func uncleanCommands(list []incident.ElectedPartition, v broker.Version, provide fileFor) (out []string) {
+	if kafkacmd.ElectionTool.In(v) {
+		return append(electCommands("unclean", "elect.json", list, provide), describeCommand(list, v))
 	}
 	for _, topic := range topicsOf(list) {
 		out = append(out, uncleanConfig(topic, v, true))
@@ -93,16 +94,11 @@ func uncleanCommands(list []incident.ElectedPartition, v broker.Version) (out []
 
 // uncleanConfig sets or deletes the topic's configuration, through ZooKeeper.
 func uncleanConfig(topic string, v broker.Version, set bool) string {
-	words := []string{"kafka-configs.sh", "--zookeeper", zookeeper, "--entity-type", "topics", "--entity-name", topic, "--alter"}
+	words := kafkacmd.Alter(v, "topics", topic)
 	if set {
 		return Command(append(words, "--add-config", uncleanEnable+"=true")...)
 	}
 	return Command(append(words, "--delete-config", uncleanEnable)...)
-}
-
-// configCommand alters a topic's configuration since 2.5.
-func configCommand(topic string, change ...string) string {
-	return Command(append([]string{"kafka-configs.sh", "--bootstrap-server", bootstrap, "--alter", "--entity-type", "topics", "--entity-name", topic}, change...)...)
 }
 
 // preferredElection is a partition that another replica of the ISR is to lead.
@@ -123,7 +119,7 @@ func preferredOf(x *incident.Partition) preferredElection {
 }
 
 // preferredCommands elect the first of the assignment, and put the wanted replica there first.
-func preferredCommands(list []preferredElection, v broker.Version) (out []string) {
+func preferredCommands(list []preferredElection, v broker.Version, provide fileFor) (out []string) {
 	var orders []string
 	var all []incident.ElectedPartition
 	for _, p := range list {
@@ -134,9 +130,10 @@ func preferredCommands(list []preferredElection, v broker.Version) (out []string
 	}
 	if len(orders) > 0 {
 		plan := `{"version":1,"partitions":[` + strings.Join(orders, ",") + `]}`
-		out = append(out, "echo "+ShellWord(plan)+" > first.json", Command("kafka-reassign-partitions.sh", "--bootstrap-server", bootstrap, "--reassignment-json-file", "first.json", "--execute"))
+		file, create := provide("first.json", plan, len(orders))
+		out = append(create, Command(kafkacmd.Reassign(file)...))
 	}
-	return append(append(out, electCommands("preferred", "preferred.json", all)...), describeCommand(all, v))
+	return append(append(out, electCommands("preferred", "preferred.json", all, provide)...), describeCommand(all, v))
 }
 
 func idsWithout(list []int32, id int32) []int32 {

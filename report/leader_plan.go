@@ -1,11 +1,16 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
+	"hash/crc32"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/kafkacmd"
+	"kafsck/internal/verdict"
 )
 
 // steps are numbered sentences with commands below them.
@@ -25,215 +30,261 @@ func (s *steps) run(commands ...string) {
 	}
 }
 
-// todo is what to do, once for all partitions.
-func (t *Leaders) todo() (out []string) {
+// maxInline is the longest list that is written out in a command; longer ones need --out.
+const maxInline = 4
+
+// procedure is what to do for all partitions together, with the files that its commands read.
+type procedure struct {
+	steps
+	t     *Leaders
+	files map[string]string
+}
+
+// HasSteps reports whether any election is advised.
+func (t *Leaders) HasSteps() bool {
+	return len(t.unknown.wanted) > 0 || slices.ContainsFunc(t.plans, func(p *incident.ElectionPlan) bool { return p.Course().Needed() })
+}
+
+// Files returns, by name, the contents that belong in Out: the steps and the files that they use.
+func (t *Leaders) Files() map[string]string {
+	s := t.procedure(false)
+	if t.HasSteps() {
+		s.files["steps.txt"] = strings.Join(s.out, "\n") + "\n"
+	}
+	return s.files
+}
+
+func (t *Leaders) exportLost() string {
+	return t.Paths.Again("export", "--lost", "--out", "lost.jsonl")
+}
+
+func (t *Leaders) outDir() string { return cmp.Or(t.Out, "elections") }
+
+// stepsPointer says, after prose, where the whole procedure and its files are.
+func (t *Leaders) stepsPointer(prose string) []string {
+	if t.Out != "" {
+		return indented("", prose+" The steps and their files were written to "+Escape(t.Out)+"; see steps.txt.")
+	}
+	again := []string{"leader", "--out", t.outDir()}
+	if t.repaired {
+		again = append(again, "--with-repair", "epochs")
+	}
+	return withCommand("", prose+" Write the steps and their files with:", t.Paths.Again("predict", again...))
+}
+
+// procedure lays out the steps. With brief, the way that needs an outage is only named.
+func (t *Leaders) procedure(brief bool) *procedure {
+	s := &procedure{t: t, files: map[string]string{}}
+	if !t.HasSteps() {
+		if t.Out != "" {
+			s.heading("No election is advised, so nothing was written.")
+		}
+		return s
+	}
+	if t.Part {
+		s.heading("These steps cover the selected partitions only. Others on the same brokers may need another order: run this again without --partition and --topic.")
+	}
 	for _, p := range t.plans {
 		c := p.Course()
 		if !c.Needed() {
 			continue
 		}
-		head := "To do (one order for all partitions; the next step only when the one before is done)"
-		if t.Part {
-			head = "To do for these partitions alone (others on the same brokers may need another order: ask without --partition and --topic)"
-		}
 		if len(t.plans) > 1 && p.Cluster.ID != "" {
-			head = "To do in cluster " + Escape(p.Cluster.ID)
+			s.heading("Cluster " + Escape(p.Cluster.ID))
 		}
-		var s steps
-		t.course(&s, c)
-		out = append(append(out, indented("", head)...), s.out...)
+		head := "To do, in this order"
+		if len(c.Stop) > 0 && t.reported.Recoverable.Ranges > 0 {
+			s.keepLeaders(p)
+			head = "Option B: elect the replicas that lose the least. This means an outage of " + idList(c.Stop) + ", and drops whatever was written to these partitions since the copy."
+			if brief {
+				s.out = paragraphs(s.out, t.stepsPointer(head))
+				continue
+			}
+		}
+		s.heading(head)
+		s.saveCopies()
+		s.repairs(p.Cluster)
+		s.elections(c)
 	}
 	if len(t.unknown.wanted) > 0 {
-		var s steps
-		t.unknownSteps(&s)
-		out = append(append(out, "To do (who leads and who is in the ISR is not known from these inputs)"), s.out...)
+		s.heading("To do (who leads and who is in the ISR is not known from these inputs)")
+		s.withoutMetadata()
 	}
-	return out
+	if len(s.files) > 0 || t.Out != "" {
+		s.out = paragraphs(t.stepsPointer(""), s.out)
+	}
+	return s
 }
 
-func (t *Leaders) course(s *steps, c *incident.Course) {
-	for _, x := range c.Conflicts {
-		s.out = append(s.out, indented("  CONFLICT ", fmt.Sprintf("%s wants broker %d up before broker %d, others the reverse. In this order broker %d is elected for it, and %s", Escape(x.Name), x.Wanted, x.First, x.First, moreLost(x.More)))...)
+func (s *procedure) heading(text string) { s.out, s.n = paragraphs(s.out, indented("", text)), 0 }
+
+// file implements fileFor. The name depends on the content alone, so that a run without --out
+// prints the names that a run with it writes.
+func (s *procedure) file(name, content string, entries int) (string, []string) {
+	if entries <= maxInline && s.t.Out == "" {
+		return inlineFile(name, content, entries)
 	}
-	t.before(s)
+	base, ext, _ := strings.Cut(name, ".")
+	name = fmt.Sprintf("%s-%08x.%s", base, crc32.ChecksumIEEE([]byte(content)), ext)
+	s.files[name] = content + "\n"
+	return filepath.Join(s.t.outDir(), name), nil
+}
+
+// keepLeaders is the way that leaves serving partitions alone.
+func (s *procedure) keepLeaders(p *incident.ElectionPlan) {
+	s.heading("Option A, without an outage: keep the current leaders and produce the lost records again.")
+	s.step("Save the lost records before you start %s, which would truncate them:", brokers(s.t.reported.Holders))
+	s.run(s.t.exportLost())
+	c := p.KeepingLeaders().Course()
+	if c.Needed() {
+		s.step("Keep these copies: the export leaves out the partitions without a leader.")
+	}
+	s.repairs(p.Cluster)
+	s.elections(c)
+	s.step("Start any broker that is still stopped. Produce the saved records again, except aborted ones and those of Kafka's own topics. They get new offsets, after newer records with the same key.")
+}
+
+func (s *procedure) saveCopies() {
+	if len(s.t.save) > 0 {
+		s.step("Keep a copy of the log directories of %s: records that exist only there are truncated in the last steps.", brokers(verdict.Union(nil, s.t.save...)))
+	}
+}
+
+// repairs puts first what the model of the broker says would go wrong in a start. A nil cluster
+// means all.
+func (s *procedure) repairs(cluster *incident.Cluster) {
+	failing := slices.DeleteFunc(verdict.FailingStarts(s.t.Starts), func(b *incident.BrokerStart) bool { return cluster != nil && b.Cluster != cluster })
+	if len(failing) == 0 {
+		if s.t.differ+s.t.repair > 0 {
+			s.step("Regenerate the epoch files and put them in place before any start: they decide where followers truncate.")
+			s.run(s.t.Paths.Again("repair", "epochs", "--out", "epochs"))
+		}
+		return
+	}
+	var refs []incident.BrokerRef
+	for _, b := range failing {
+		refs = append(refs, b.Broker)
+	}
+	s.step("Repair %s before any start (%s). Confirm no truncate action. Go on only when predict start no longer reports the fault.", brokers(refs), Escape(verdict.StartFault(failing[0])))
+	if s.t.Part {
+		s.out = append(s.out, indented("     ", "Run kafsck check and kafsck repair plan on all partitions.")...)
+		return
+	}
+	s.run(s.t.Paths.repairOrCheck(failing))
+}
+
+// elections are the settings, stops, starts and elections of a course.
+func (s *procedure) elections(c *incident.Course) {
+	for i, x := range c.Conflicts {
+		if i == maxInline && !s.t.Paths.Full && s.t.Out == "" {
+			s.out = append(s.out, "  CONFLICT in "+count(len(c.Conflicts)-i, "more partition", "more partitions")+" (--full)")
+			break
+		}
+		s.out = append(s.out, indented("  CONFLICT ", fmt.Sprintf("%s needs broker %d up before broker %d, other partitions the reverse. In this order broker %d is elected for it, and %s", Escape(x.Name), x.Wanted, x.First, x.First, moreLost(x.More)))...)
+	}
+	ownSetting, inherited := s.disableUnclean(c)
+	s.stops(c)
+	var followers []int32
+	for _, x := range c.Starts {
+		if len(x.Automatic)+len(x.Unclean) == 0 {
+			followers = append(followers, x.Broker)
+		} else {
+			s.start(x)
+		}
+	}
+	if len(followers) > 0 {
+		s.step("Start %s. Followers truncate their logs to match the leader.", idList(followers))
+	}
+	if len(c.Preferred) > 0 {
+		var moves []string
+		for _, p := range s.t.prefer {
+			moves = append(moves, fmt.Sprintf("%s from broker %d to broker %d", Escape(p.Name), p.leader, p.wanted))
+		}
+		s.step("Hand over %s. Both must be up and in the ISR; a preferred election takes the first replica of the assignment, so that one is put first. No data moves.", some(moves))
+		s.run(preferredCommands(s.t.prefer, s.t.versions[0], s.file)...)
+	}
 	if len(c.Unset) > 0 {
-		var topics, commands []string
-		for _, u := range c.Unset {
-			topics = append(topics, Escape(u.Topic)+" ("+u.Source+")")
-			if len(commands) < maxPlanCommands {
-				commands = append(commands, configCommand(u.Topic, "--add-config", uncleanEnable+"=false"))
-			}
-		}
-		s.step("Set %s to false first for %s. As long as it is true, the controller elects whichever replica is up first, by itself. With no broker up: --bootstrap-controller %s in place of --bootstrap-server (since 3.7).", uncleanEnable, some(topics), controller)
-		s.run(commands...)
-		s.rest(len(c.Unset))
-	}
-	t.down(s, c)
-	for i := 0; i < len(c.Starts); i++ {
-		x := c.Starts[i]
-		ids := []int32{x.Broker}
-		for len(x.Automatic)+len(x.Unclean) == 0 && i+1 < len(c.Starts) && len(c.Starts[i+1].Automatic)+len(c.Starts[i+1].Unclean) == 0 {
-			i++
-			ids = append(ids, c.Starts[i].Broker)
-		}
-		t.start(s, c, x, ids, i)
-	}
-	if len(t.prefer) > 0 {
-		var now []string
-		for _, p := range t.prefer {
-			now = append(now, fmt.Sprintf("%s from broker %d to broker %d", Escape(p.Name), p.leader, p.wanted))
-		}
-		s.step("Hand over %s. Both must be up and in the ISR; a preferred election takes the first replica of the assignment, so that one is put first. No data moves.", some(now))
-		s.run(preferredCommands(t.prefer[:min(len(t.prefer), maxPlanPartitions)], t.versions[0])...)
-	}
-	if len(c.Unset) > 0 {
-		s.step("When every partition has its leader and the others are back in the ISR, set %s again as it was.", uncleanEnable)
-		for i, u := range c.Unset {
-			if i == maxPlanCommands {
-				break
-			}
-			if u.Source == "topic config" {
-				s.run(configCommand(u.Topic, "--add-config", uncleanEnable+"=true"))
-			} else {
-				s.run(configCommand(u.Topic, "--delete-config", uncleanEnable))
-			}
-		}
-		s.rest(len(c.Unset))
+		s.step("When all replicas are back in the ISR, restore %s:", uncleanEnable)
+		s.alterTopics(ownSetting, "--add-config", uncleanEnable+"=true")
+		s.alterTopics(inherited, "--delete-config", uncleanEnable)
 	}
 }
 
-const (
-	maxPlanCommands   = 8
-	maxPlanPartitions = 200
-)
-
-// rest says how many topics the same is to be done for.
-func (s *steps) rest(topics int) {
-	if topics > maxPlanCommands {
-		s.out = append(s.out, fmt.Sprintf("       … and so for %s; all are in --json (leader-plan)", count(topics-maxPlanCommands, "more topic", "more topics")))
+// disableUnclean turns automatic unclean elections off. It returns the topics that had the
+// setting themselves and those that inherit it.
+func (s *procedure) disableUnclean(c *incident.Course) (own, inherited []string) {
+	if len(c.Unset) == 0 {
+		return nil, nil
 	}
-}
-
-func moreLost(c incident.Cost) string {
-	switch {
-	case c.Committed > 0:
-		return count(c.Committed, "more committed record is", "more committed records are") + " lost"
-	case c.Maybe > 0:
-		return count(c.Maybe, "more record is", "more records are") + " lost that may have been committed"
-	}
-	return "that is worse for it; see its details"
-}
-
-// before are the steps that come before any broker is touched.
-func (t *Leaders) before(s *steps) {
-	if t.repair > 0 {
-		s.step("Repair the leader-epoch-checkpoint files that keep the best leader from starting: %s", t.Paths.Again("repair", "epochs", "--out", "DIR"))
-	}
-	if len(t.save) > 0 {
-		slices.SortFunc(t.save, func(a, b incident.BrokerRef) int { return strings.Compare(a.Name, b.Name) })
-		s.step("First keep a copy of the directories of %s: what they alone hold is gone once they follow.", brokers(t.save))
-		t.save = nil
-	}
-}
-
-// down tells who must be stopped or stay so, and what becomes of the controllers among them.
-func (t *Leaders) down(s *steps, c *incident.Course) {
-	var hold []int32
-	for _, id := range c.Hold {
-		if !slices.Contains(c.Stop, id) {
-			hold = append(hold, id)
+	unknown, noBroker := "", ""
+	for _, u := range c.Unset {
+		if u.Source == "topic config" {
+			own = append(own, u.Topic)
+			continue
+		}
+		inherited = append(inherited, u.Topic)
+		if u.Source == "" {
+			unknown = " Its current value is unknown: give the controller's file with --server-properties."
 		}
 	}
-	tail := " A broker that is stopped is missing in its other partitions too."
-	switch {
-	case len(c.Stop) > 0 && len(hold) > 0:
-		s.step("Stop %s, which %s now, and keep %s stopped: they would be elected instead. Wait until the partitions have no leader: with one the tool does nothing.%s", idList(c.Stop), noun(len(c.Stop), "leads", "lead"), idList(hold), tail)
-	case len(c.Stop) > 0:
-		s.step("Stop %s, which %s now, and wait until the partitions have no leader: with one the tool does nothing.%s", idList(c.Stop), noun(len(c.Stop), "leads", "lead"), tail)
-	case len(hold) > 0:
-		s.step("Keep %s stopped: %s would be elected instead.%s", idList(hold), noun(len(hold), "it", "they"), tail)
+	if kafkacmd.BootstrapController.In(s.t.versions[0]) {
+		noBroker = " If no broker is up, use --bootstrap-controller " + kafkacmd.Controller + " instead of --bootstrap-server."
+	}
+	s.step("Turn off %s, or the controller may elect whichever replica is up first.%s%s", uncleanEnable, unknown, noBroker)
+	s.alterTopics(slices.Concat(own, inherited), "--add-config", uncleanEnable+"=false")
+	return own, inherited
+}
+
+func (s *procedure) alterTopics(topics []string, change ...string) {
+	alter := func(topic string) string {
+		return Command(kafkacmd.Alter(s.t.versions[0], "topics", topic, change...)...)
+	}
+	if len(topics) > maxInline {
+		file, _ := s.file("topics.txt", strings.Join(escaped(topics), "\n"), len(topics))
+		s.run("xargs -I TOPIC " + alter("TOPIC") + " < " + ShellWord(file))
+		return
+	}
+	for _, topic := range topics {
+		s.run(alter(topic))
+	}
+}
+
+// stops says which brokers must be down, and how to keep the controller quorum meanwhile.
+func (s *procedure) stops(c *incident.Course) {
+	if len(c.Hold) > 0 {
+		s.step("Keep %s stopped for now: %s could be elected instead.", idList(c.Hold), noun(len(c.Hold), "it", "they"))
+	}
+	if len(c.Stop) > 0 {
+		s.step("Stop %s. This affects all %s partitions. An unclean election works only on a partition without a leader.", idList(c.Stop), noun(len(c.Stop), "its", "their"))
 	}
 	if len(c.HeldVoters) == 0 {
 		return
 	}
-	up := len(c.Voters) - len(c.HeldVoters)
-	voters := "controllers " + listIDs(c.Voters)
-	if up >= c.Majority() {
-		s.out = append(s.out, indented("     ", fmt.Sprintf("%s %s too (%s): %d of these must be up, or nothing is elected and no command is answered. Should it be so now, go on: a stopped leader answers no fetch, so nothing is truncated.",
-			upperFirst(idList(c.HeldVoters)), noun(len(c.HeldVoters), "is a controller", "are controllers"), voters, c.Majority()))...)
-		return
+	quorum := fmt.Sprintf("%s also %s. Elections and commands need %d of controllers %s.", upperFirst(idList(c.HeldVoters)), noun(len(c.HeldVoters), "runs a controller", "run controllers"), c.Majority(), listIDs(c.Voters))
+	if short := c.Majority() - len(c.Voters) + len(c.HeldVoters); short > 0 {
+		quorum += fmt.Sprintf(" Start %d of the stopped nodes as controller only: %s. Undo that when its broker is to start.", short, kafkacmd.ControllerOnly(s.t.versions[0]))
 	}
-	s.out = append(s.out, indented("     ", fmt.Sprintf("%s %s too (%s), and without a majority of %d nothing is elected and no command is answered. Start as many of them as controllers only: process.roles=controller in their server.properties, and the controller listener alone in listeners; their partitions then stay out.",
-		upperFirst(idList(c.HeldVoters)), noun(len(c.HeldVoters), "is a controller", "are controllers"), voters, c.Majority()))...)
+	s.out = append(s.out, indented("     ", quorum)...)
 }
 
-func listIDs(ids []int32) string {
-	var words []string
-	for _, id := range ids {
-		words = append(words, fmt.Sprint(id))
-	}
-	return list(words)
-}
-
-func upperFirst(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
-
-// start is one start, or several after which nothing is elected, with their elections.
-func (t *Leaders) start(s *steps, c *incident.Course, x incident.BrokerElections, ids []int32, i int) {
-	who := upperFirst("start " + idList(ids))
-	if len(x.Automatic)+len(x.Unclean) == 0 {
-		s.step("%s: %s as told below.", who, noun(len(ids), "it truncates its log", "each truncates its log"))
-		return
-	}
-	var also []string
+// start is the start of a broker with the elections that follow it.
+func (s *procedure) start(x incident.BrokerElections) {
+	text := fmt.Sprintf("Start broker %d.", x.Broker)
 	if len(x.Automatic) > 0 {
-		also = append(also, fmt.Sprintf("The controller elects it for %s as soon as it is up; no command is needed.", some(escaped(namesOf(x.Automatic)))))
+		text += " The controller elects it for " + some(escaped(namesOf(x.Automatic))) + "."
 	}
+	commands := []string{describeCommand(x.Automatic, s.t.versions[0])}
 	if len(x.Unclean) > 0 {
-		also = append(also, fmt.Sprintf("Elect it for %s with the commands below.", some(escaped(namesOf(x.Unclean)))))
-		if slices.ContainsFunc(x.Unclean, func(p incident.ElectedPartition) bool { return t.mayElectItself(c, p) }) {
-			also = append(also, uncleanEnable+" is true, so the controller may have done it by itself; then the tool says that nothing was to be elected.")
-		}
+		text += " Elect it for " + some(escaped(namesOf(x.Unclean))) + "."
+		commands = uncleanCommands(x.Unclean, s.t.versions[0], s.file)
 	}
-	s.step("%s. %s", who, strings.Join(also, " "))
-	if len(x.Unclean) > 0 {
-		shown := x.Unclean[:min(len(x.Unclean), maxPlanPartitions)]
-		s.run(uncleanCommands(shown, t.versions[0])...)
-		if rest := len(x.Unclean) - len(shown); rest > 0 {
-			s.out = append(s.out, fmt.Sprintf("       … and so for %s; all are in --json (leader-plan)", count(rest, "more partition", "more partitions")))
-		}
-	}
-	last := i+1 == len(c.Starts)
-	switch {
-	case !last:
-		s.step("It must say Leader: %d, Isr: %d%s. Only then go on.", x.Broker, x.Broker, inPartitions(x))
-	case len(x.Unclean) > 0:
-		s.step("It must say Leader: %d, Isr: %d%s. Only then start the others: each truncates its log as told below.", x.Broker, x.Broker, inPartitions(x))
-	}
+	s.step("%s Go on only when it is shown as the leader:", text)
+	s.run(commands...)
 }
 
-// mayElectItself reports whether the topic's setting stays true through the plan.
-func (t *Leaders) mayElectItself(c *incident.Course, p incident.ElectedPartition) bool {
-	return t.uncleanTopics[p.Topic] && !slices.ContainsFunc(c.Unset, func(u incident.UncleanTopic) bool { return u.Topic == p.Topic })
-}
-
-func inPartitions(x incident.BrokerElections) string {
-	if len(x.Automatic)+len(x.Unclean) == 1 {
-		return ""
-	}
-	return " in all of these partitions"
-}
-
-func escaped(names []string) []string {
-	out := make([]string, len(names))
-	for i, n := range names {
-		out[i] = Escape(n)
-	}
-	return out
-}
-
-// unknownSteps is for partitions of which no metadata tell who may be elected.
-func (t *Leaders) unknownSteps(s *steps) {
-	u := &t.unknown
+// withoutMetadata is for partitions of which no metadata tell who may be elected.
+func (s *procedure) withoutMetadata() {
+	u := &s.t.unknown
 	var all []incident.ElectedPartition
 	var wanted []string
 	for _, w := range u.wanted {
@@ -242,15 +293,16 @@ func (t *Leaders) unknownSteps(s *steps) {
 	}
 	s.step("Ask the cluster first. Wanted is %s: where that is the Leader already, nothing is to be done.", list(wanted))
 	s.run(describeCommand(all, u.version))
-	t.before(s)
-	if !u.version.Before(2, 4) {
+	s.saveCopies()
+	s.repairs(nil)
+	if kafkacmd.ElectionTool.In(u.version) {
 		s.step("If %s is true for a topic, set it to false before anything is started: the controller would elect whichever replica is up first, by itself.", uncleanEnable)
 	}
 	for _, w := range u.wanted {
 		alone := fmt.Sprintf("Keep every other replica of %s stopped and start broker %s alone. If it is in the ISR it leads at once, without a command.", some(escaped(namesOf(w.partitions))), w.broker)
-		commands := uncleanCommands(w.partitions[:min(len(w.partitions), maxPlanPartitions)], u.version)
+		commands := uncleanCommands(w.partitions, u.version, s.file)
 		switch {
-		case u.version.Before(2, 1):
+		case !kafkacmd.DynamicUnclean.In(u.version):
 			// A change of the topic alone has no effect before the next election of a controller
 			// (Kafka's notable changes in 2.1.0).
 			s.step("If the describe says that broker %s is not in the ISR, set this now, before it is started: releases before 2.1 look at it only when a controller is elected.", w.broker)
@@ -264,13 +316,41 @@ func (t *Leaders) unknownSteps(s *steps) {
 				s.run(uncleanConfig(topic, u.version, false))
 			}
 			continue
-		case u.version.Before(2, 4):
+		case !kafkacmd.ElectionTool.In(u.version):
 			alone += " Otherwise set this; delete it (last line) when it is elected:"
 		default:
 			alone += " Otherwise:"
 		}
 		s.step("%s", alone)
 		s.run(commands...)
-		s.step("It must say Leader: %s. Only then start the others: each truncates its log as told below.", w.broker)
+		s.step("It must say Leader: %s. Only then start the others: each truncates its log to match the leader.", w.broker)
 	}
+}
+
+func moreLost(c incident.Cost) string {
+	switch {
+	case c.Committed > 0:
+		return count(c.Committed, "more committed record is", "more committed records are") + " lost"
+	case c.Maybe > 0:
+		return count(c.Maybe, "more record is", "more records are") + " lost that may have been committed"
+	}
+	return "that is worse for it; see its details"
+}
+
+func listIDs(ids []int32) string {
+	var words []string
+	for _, id := range ids {
+		words = append(words, fmt.Sprint(id))
+	}
+	return list(words)
+}
+
+func upperFirst(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+
+func escaped(names []string) []string {
+	out := make([]string, len(names))
+	for i, n := range names {
+		out[i] = Escape(n)
+	}
+	return out
 }

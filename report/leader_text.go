@@ -8,15 +8,8 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/commitment"
 	"kafsck/incident"
-)
-
-const (
-	// maxLeaderDetails is how many partitions are told in full, unless all are asked for.
-	maxLeaderDetails = 5
-	// maxLeaderRows is how many rows the table over all partitions has at most.
-	maxLeaderRows = 60
+	"kafsck/internal/verdict"
 )
 
 // Leaders gathers what would happen with each replica as leader, partition by partition.
@@ -28,14 +21,24 @@ type Leaders struct {
 	All, Full bool
 	// Part: not all partitions were asked about, so that the order is that of a part.
 	Part bool
+	// Out is the directory that Files are written to, "" none.
+	Out string
+	// Starts are the predicted starts that the steps are checked against; nil: not checked.
+	Starts *incident.Starts
+	// HotCopies are the brokers that were copied while they ran.
+	HotCopies []incident.HotCopy
 
 	parts    []ledPartition
 	quiet    int // partitions of which nothing is to be said
-	verdicts map[string]int
-	worst    map[string][]ledPartition // of each verdict, for its sums
-	differ   int                       // partitions in which regenerated epochs make a difference
-	repair   int                       // partitions whose best leader needs them to start
-	forked   int                       // partitions in which a follower stays different
+	verdicts map[verdict.LeaderClass]int
+	lost     map[verdict.LeaderClass]verdict.Totals // under the recommended leaders
+	// reported is what kafsck loss reports, anyway the part of it that no replica holds.
+	reported, anyway verdict.Totals
+	undetermined     int // partitions that a copy of running brokers leaves undecided
+	topics           map[string]*leaderTopic
+	differ           int // partitions in which regenerated epochs make a difference
+	repair           int // partitions whose best leader needs them to start
+	forked           int // partitions in which a follower stays different
 	// mendable are partitions without a safe leader of which a repair brings back all that is lost;
 	// unforked those of forked in which it makes the replicas equal.
 	mendable, unforked int
@@ -47,9 +50,7 @@ type Leaders struct {
 	plans              incident.Plans
 	prefer             []preferredElection
 	unknown            unknownElections
-	// uncleanTopics have unclean.leader.election.enable=true.
-	uncleanTopics map[string]bool
-	save          []incident.BrokerRef // who alone holds what the elections give up
+	save               []incident.BrokerRef // who alone holds what the elections give up
 }
 
 // ledPartition is what is kept of a partition.
@@ -62,12 +63,12 @@ type ledPartition struct {
 }
 
 // verdictRank orders the verdicts, worst first.
-var verdictRank = []string{"none", "unsafe", "open", "not-proved-safe", "safe"}
+var verdictRank = []verdict.LeaderClass{verdict.LeaderNone, verdict.LeaderUnsafe, verdict.LeaderOpen, verdict.LeaderUnproven, verdict.LeaderSafe}
 
 // Add takes in one partition. Little of it is kept but text.
 func (t *Leaders) Add(x *incident.Partition) {
 	if t.verdicts == nil {
-		t.verdicts = map[string]int{}
+		t.verdicts, t.lost, t.topics = map[verdict.LeaderClass]int{}, map[verdict.LeaderClass]verdict.Totals{}, map[string]*leaderTopic{}
 	}
 	var lines []string
 	for _, e := range x.Errors {
@@ -80,10 +81,12 @@ func (t *Leaders) Add(x *incident.Partition) {
 		lines = append(lines, labelled(2, "deleted", "the topic was deleted; nobody will lead it")...)
 		part.rank = len(verdictRank)
 	case l != nil:
-		t.sum(x, &part)
-		if len(lines) > 0 || t.All || !unremarkable(l) {
+		choice := verdict.ChooseLeader(x)
+		t.sum(x, choice, &part)
+		if len(lines) > 0 || t.All || !unremarkable(l, choice) {
 			lines = append(lines, t.block(x)...)
-			part.cells = leaderRowOf(x)
+			part.cells = leaderRowOf(x, choice)
+			t.addToTopic(x, choice)
 		}
 	}
 	if len(lines) == 0 {
@@ -95,7 +98,7 @@ func (t *Leaders) Add(x *incident.Partition) {
 }
 
 // sum counts a partition in the verdict and hands it to the plan.
-func (t *Leaders) sum(x *incident.Partition, part *ledPartition) {
+func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *ledPartition) {
 	l := x.Leadership
 	t.repaired, t.asked = l.Repaired, true
 	if !slices.Contains(t.versions, l.Version) {
@@ -106,51 +109,49 @@ func (t *Leaders) sum(x *incident.Partition, part *ledPartition) {
 	}) {
 		t.hints = append(t.hints, l.Hint)
 	}
-	v := verdictOf(l)
+	v := choice.Class
+	lost := t.lost[v]
+	lost.Add(choice.Lost)
+	t.lost[v] = lost
+	t.reported.Add(verdict.Total(x.Topic, x.Losses))
+	t.anyway.Add(verdict.Total(x.Topic, verdict.LostAnyway(x)))
+	if len(x.Undetermined) > 0 {
+		t.undetermined++
+	}
 	t.verdicts[v]++
 	part.rank = slices.Index(verdictRank, v)
 	best := l.Recommended()
-	if epochsMatter(l) {
+	if choice.EpochsMatter {
 		t.differ++
 	}
 	if l.EraMatters {
 		t.eras++
 	}
 	if best != nil {
-		part.yes, part.maybe = saturated(best.Lost[commitment.Yes], cutShortOf(best)), best.Lost[commitment.Unknown]
-		if best.Forks() > 0 {
+		part.yes, part.maybe = choice.Lost.Committed.Records, choice.Lost.Unproven.Records
+		if choice.Forked {
 			t.forked++
 			if mendedForks(best) {
 				t.unforked++
 			}
 		}
-		if v == "unsafe" && len(best.CutShort) == 0 && best.BrokenCount == 0 && incident.Mended(best.Losses) {
+		if v == verdict.LeaderUnsafe && len(best.CutShort) == 0 && best.BrokenCount == 0 && incident.Mended(best.Losses) {
 			t.mendable++
 		}
 		if best.RepairFirst {
 			t.repair++
 		}
-		if !unremarkable(l) && l.Election() != "" && l.Election() != incident.NoElection {
+		if !unremarkable(l, choice) && l.Election() != "" && l.Election() != incident.NoElection {
 			t.holders(best)
 		}
 	}
 	t.plans.Add(x)
-	if l.Unclean.Enabled {
-		if t.uncleanTopics == nil {
-			t.uncleanTopics = map[string]bool{}
-		}
-		t.uncleanTopics[x.Topic] = true
-	}
 	if l.Known && l.Election() == incident.Preferred && !l.LeaderAbsent() {
 		t.prefer = append(t.prefer, preferredOf(x))
 	}
-	if !unremarkable(l) {
+	if !unremarkable(l, choice) {
 		t.unknown.add(x)
 	}
-	if t.worst == nil {
-		t.worst = map[string][]ledPartition{}
-	}
-	t.worst[v] = append(t.worst[v], ledPartition{yes: part.yes, maybe: part.maybe})
 }
 
 // holders notes who alone holds what the election gives up.
@@ -166,20 +167,11 @@ func (t *Leaders) holders(best *incident.Candidacy) {
 	}
 }
 
-// cutShortOf counts the offsets below the high watermark of replicas cut short.
-func cutShortOf(c *incident.Candidacy) int64 {
-	var n int64
-	for _, s := range c.CutShort {
-		n = max(n, s.HighWatermark-s.LogEnd)
-	}
-	return n
-}
-
 // unremarkable: whoever leads now does so without loss, or every replica would, and no
 // follower drops, keeps or rebuilds anything.
-func unremarkable(l *incident.Leadership) bool {
+func unremarkable(l *incident.Leadership, choice verdict.LeaderChoice) bool {
 	best := l.Recommended()
-	if best == nil || !l.Safe() || epochsMatter(l) || l.EraMatters {
+	if best == nil || !l.Safe() || choice.EpochsMatter || l.EraMatters {
 		return false
 	}
 	if best.Leads {
@@ -202,14 +194,6 @@ func harmless(c *incident.Candidacy) bool {
 	})
 }
 
-// epochsMatter reports whether some follower of some candidate ends elsewhere with the
-// other epochs.
-func epochsMatter(l *incident.Leadership) bool {
-	return slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool {
-		return slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool { return f.Otherwise != nil })
-	})
-}
-
 // Print writes the verdict, a table over all partitions, what to do, and the partitions with
 // something to say, worst first.
 func (t *Leaders) Print(w io.Writer) error {
@@ -218,21 +202,15 @@ func (t *Leaders) Print(w io.Writer) error {
 	slices.SortStableFunc(t.parts, func(a, b ledPartition) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.yes, a.yes), cmp.Compare(b.maybe, a.maybe))
 	})
-	if lines := t.table(); len(lines) > 0 {
-		out = append(append(out, ""), lines...)
+	detailed := paragraphs(out, t.table(), t.procedure(false).out)
+	for _, p := range t.parts {
+		detailed = append(detailed, "", p.block)
 	}
-	if lines := t.todo(); len(lines) > 0 {
-		out = append(append(out, ""), lines...)
+	detailed = paragraphs(detailed, append(t.foot(), t.next()...))
+	if !t.All && !t.Full && t.Paths.folds(len(t.parts), detailed) {
+		detailed = t.summary(out)
 	}
-	for i, p := range t.parts {
-		if i >= maxLeaderDetails && !t.All && !t.Full {
-			out = append(out, "", fmt.Sprintf("Details of the worst %d of %s; the others with --all or --partition.", i, count(len(t.parts), "partition", "partitions")))
-			break
-		}
-		out = append(out, "", p.block)
-	}
-	out = append(append(out, ""), t.foot()...)
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
+	_, err := io.WriteString(w, strings.Join(detailed, "\n")+"\n")
 	return err
 }
 
@@ -245,25 +223,32 @@ func (t *Leaders) verdict() (out []string) {
 	if t.eras > 0 {
 		t.release(say)
 	}
-	v := t.verdicts
-	if n := v["none"]; n > 0 {
-		say("NO LEADER ", "in %s: no replica among these inputs starts", partitions(n))
+	for _, class := range verdictRank {
+		n, word, lost := t.verdicts[class], fmt.Sprintf("%-6s ", class.Word()), t.lost[class]
+		switch {
+		case n == 0:
+		case class == verdict.LeaderNone:
+			say(word, "in %s: no replica among these inputs starts", partitions(n))
+		case class == verdict.LeaderOpen:
+			say(word, "in %s: a replica that leads, may be elected cleanly or led before is not among these inputs, and may hold records that no other has", partitions(n))
+		case class == verdict.LeaderSafe:
+			say(word, "in %s the recommended leader keeps every record that a replica holds and that may have been committed", partitions(n))
+		case lost.Partitions == 0:
+			say(word, "in %s: even the best leader leaves a transaction open", partitions(n))
+		default:
+			say(word, "in %s: even the best leader loses %s%s", partitions(n), lost.Phrase(), prefixed("; also ", lost.Apart()))
+		}
 	}
-	if n := v["unsafe"]; n > 0 {
-		say("NO SAFE LEADER ", "in %s: every replica as leader loses committed records or breaks a transaction%s", partitions(n), t.atBest())
+	if t.reported.Partitions > 0 {
+		say("LOST NOW ", "%s", t.lostNowPhrase())
 	}
 	if t.mendable > 0 {
-		say("REPAIRABLE ", "in %s what the best leader lacks is only damaged in its log, and stands whole on other replicas: kafsck repair plan takes it from there, and nothing is lost", partitions(t.mendable))
+		say("REPAIRABLE ", "in %s the best leader's log is only damaged: kafsck repair plan restores the records from other replicas, and nothing is lost", partitions(t.mendable))
 	}
-	if n := v["open"]; n > 0 {
-		say("NOT KNOWN ", "in %s: a replica that leads, may be elected cleanly or led before is not among these inputs, and may hold records that no other has", partitions(n))
+	if t.undetermined > 0 {
+		say("UNDETERMINED ", "in %s: records at the end of a log are lost, or were written after it was copied. Copy again from stopped brokers or from a snapshot", partitions(t.undetermined))
 	}
-	if n := v["not-proved-safe"]; n > 0 {
-		say("NOT PROVED SAFE ", "in %s: under the best leader %s that may have been committed", partitions(n), t.lostMaybe())
-	}
-	if n := v["safe"]; n > 0 {
-		say("OK     ", "in %s the recommended leader loses nothing that any copy here holds and that was committed, or may have been", partitions(n))
-	}
+	out = append(out, hotCopyLines(t.HotCopies, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
 	if !t.asked {
 		say("NOTHING ", "to predict: no live replica could be judged")
 	}
@@ -296,40 +281,14 @@ func (t *Leaders) release(say func(word, format string, args ...any)) {
 	}
 }
 
-// atBest names what is lost under the best leaders of the partitions without a safe one.
-func (t *Leaders) atBest() string {
-	var yes, maybe int64
-	var parts []string
-	list := t.worst["unsafe"]
-	for _, p := range list {
-		yes, maybe = saturated(yes, p.yes), saturated(maybe, p.maybe)
-		parts = append(parts, comma(p.yes))
-	}
-	if yes == 0 {
-		return ""
-	}
-	s := "; at best " + count(yes, "committed record is", "committed records are") + " lost"
-	if n := len(list); n > 1 {
-		s += " in total"
-		if n <= 6 {
-			s += " (" + strings.Join(parts, " + ") + ")"
-		}
-	}
-	if maybe > 0 {
-		s += ", and " + count(maybe, "record", "records") + " that may have been committed"
-	}
-	return s
-}
-
-func (t *Leaders) lostMaybe() string {
-	var maybe int64
-	list := t.worst["not-proved-safe"]
-	for _, p := range list {
-		maybe += p.maybe
-	}
-	s := count(maybe, "record is lost", "records are lost")
-	if len(list) > 1 {
-		s += " in total"
+// lostNowPhrase relates the prediction to the total of kafsck loss.
+func (t *Leaders) lostNowPhrase() string {
+	s := t.reported.Phrase() + ", as kafsck loss counts: with the current leaders, before any restart."
+	switch {
+	case t.anyway.Lost() == t.reported.Lost():
+		s += " No replica holds them, so no election brings them back."
+	case t.anyway.Partitions > 0:
+		s += " No election brings back the part that no replica holds: " + t.anyway.Phrase() + "."
 	}
 	return s
 }
@@ -337,23 +296,15 @@ func (t *Leaders) lostMaybe() string {
 // table is one row for each partition with something to say, worst first.
 func (t *Leaders) table() []string {
 	tab := table{header: []string{"PARTITION", "LEADS NOW", "BEST", ">LOST NOW", ">LOST THEN", ">MAYBE", "ELECTION"}}
-	n := 0
 	for _, p := range t.parts {
-		if len(p.cells) == 0 {
-			continue
-		}
-		if n++; n <= maxLeaderRows {
+		if len(p.cells) > 0 {
 			tab.add(append([]string{capped(p.name)}, p.cells...)...)
 		}
 	}
-	if n < 2 {
+	if len(tab.rows) < 2 {
 		return nil
 	}
-	out := tab.lines("")
-	if n > maxLeaderRows {
-		out = append(out, fmt.Sprintf("… and %s: --json", count(n-maxLeaderRows, "more partition", "more partitions")))
-	}
-	return out
+	return tab.lines("")
 }
 
 // capped shortens a name in a table.
@@ -366,7 +317,7 @@ func capped(name string) string {
 }
 
 // leaderRowOf is a partition's row but for its name.
-func leaderRowOf(x *incident.Partition) []string {
+func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 	l := x.Leadership
 	now := "nobody"
 	switch {
@@ -392,17 +343,18 @@ func leaderRowOf(x *incident.Partition) []string {
 			who = strings.Join(names, " or ")
 		}
 	}
-	return []string{now, capped(who), lostNow(l), comma(saturated(best.Lost[commitment.Yes], cutShortOf(best))), comma(best.Lost[commitment.Unknown]), electionWord(l)}
+	return []string{now, capped(who), lostNow(x), comma(tableCount(choice.Lost.Committed)), comma(tableCount(choice.Lost.Unproven)), electionWord(l)}
 }
 
 // lostNow is what is lost if nothing is done: under who leads, or the worst of those that
 // the controller may elect by itself.
-func lostNow(l *incident.Leadership) string {
+func lostNow(x *incident.Partition) string {
+	l := x.Leadership
 	most, many := int64(-1), 0
 	for i := range l.Candidates {
 		c := &l.Candidates[i]
-		if c.CanLead() && (c.Leads || l.Known && l.Leader < 0 && (c.Eligible || l.Unclean.Enabled)) {
-			most = max(most, saturated(c.Lost[commitment.Yes], cutShortOf(c)))
+		if c.CanLead() && (c.Leads || l.Known && l.Leader < 0 && (c.Eligible || l.Unclean.Enabled || l.Unclean.Unknown)) {
+			most = max(most, tableCount(verdict.LostUnder(x, c).Committed))
 			many++
 		}
 	}
@@ -424,7 +376,7 @@ func electionWord(l *incident.Leadership) string {
 	return electionWords[l.Election()]
 }
 
-// foot says what was not told, for what release this is, and what to run next.
+// foot says what was left out, and for which release the prediction holds.
 func (t *Leaders) foot() (out []string) {
 	say := func(format string, args ...any) { out = append(out, indented("", fmt.Sprintf(format, args...))...) }
 	if t.quiet > 0 {
@@ -432,7 +384,7 @@ func (t *Leaders) foot() (out []string) {
 		if len(t.parts) > 0 {
 			other = "other "
 		}
-		say("In %d %s any replica may lead or the right one does, and followers drop nothing (--all shows them).", t.quiet, other+noun(t.quiet, "partition", "partitions"))
+		say("In %s %s any replica may lead or the right one does, and followers drop nothing (--all shows them).", comma(t.quiet), other+noun(t.quiet, "partition", "partitions"))
 	}
 	if t.asked {
 		files := "the epoch files as they are"
@@ -452,8 +404,7 @@ func (t *Leaders) foot() (out []string) {
 		say("Predicted for Kafka %s%s with %s, each replica as it stands after its broker's start.", strings.Join(versions, " and "), why, files)
 	}
 	out = append(out, limits(t.Scope)...)
-	out = append(out, t.Scope.checked())
-	return append(out, t.next()...)
+	return append(out, t.Scope.checked())
 }
 
 // next is the next command.
@@ -462,11 +413,13 @@ func (t *Leaders) next() []string {
 		return nil
 	}
 	switch {
+	case t.reported.Recoverable.Ranges > 0 && t.mendable == 0 && t.HasSteps():
+		return []string{"Next: " + t.exportLost()}
 	case (t.repair > 0 || t.differ > 0) && !t.repaired:
 		return []string{"Next: " + t.Paths.Again("repair", "epochs", "--out", "DIR"), "      " + t.Paths.Again("predict", "leader", "--with-repair", "epochs")}
 	case t.mendable+t.unforked > 0:
 		return []string{"Next: " + t.Paths.Again("repair", "plan", "--out", "plan.json")}
-	case t.verdicts["unsafe"]+t.verdicts["not-proved-safe"] > 0:
+	case t.verdicts[verdict.LeaderUnsafe]+t.verdicts[verdict.LeaderUnproven]+t.reported.Partitions > 0:
 		if len(t.parts) == 1 && t.quiet == 0 {
 			return []string{"Next: " + t.Paths.Again("loss", "--partition", t.parts[0].plain)}
 		}

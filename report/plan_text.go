@@ -151,7 +151,7 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 	if apart := cost.Dropped.Apart(); apart != "" {
 		out = append(out, indented("  ", "Also dropped: "+apart+".")...)
 	}
-	if cost.Drops && cost.Reported.Lost() != cost.Dropped.Lost() {
+	if cost.Drops && cost.Reported.Phrase() != cost.Dropped.Phrase() {
 		out = append(out, indented("  ", "kafsck loss counts "+cost.Reported.Phrase()+". The plan counts only what it cuts from live logs, not records that it leaves alone or that are already gone.")...)
 	}
 	if list := p.Unconfirmed(); len(list) > 0 {
@@ -164,7 +164,7 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 func droppedPhrase(cost *verdict.RepairCost) string {
 	s, other := "", ""
 	if cost.Dropped.Partitions > 0 {
-		s, other = cost.Dropped.Phrase()+" that the leader lacks", "other "
+		s, other = cost.Dropped.Phrase()+" (missing on the leader)", "other "
 		if cost.Other > 0 {
 			s += " and "
 		}

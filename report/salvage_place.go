@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/kafkacmd"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -87,18 +88,14 @@ func placeSteps(s *steps, p *repair.Plan, r *repair.Root, at string, list []inci
 	}
 	controllers := ""
 	if !version.Before(2, 8) {
-		controllers = " A majority of the controllers must be up: start as many of the stopped ones as that takes as controllers only (process.roles=controller, and the controller listener alone in listeners)."
+		controllers = " A majority of the controllers must be up: start as many of the stopped ones as that takes as controllers only (" + kafkacmd.ControllerOnly(version) + ")."
 	}
 	s.step("Stop all brokers that have a replica of %s, and leave them stopped. A broker that is stopped is missing in its other partitions too.%s", pick("it", "these partitions"), controllers)
 	s.step("On %s move the old %s out of the log directory, and keep %s. Copy %s from %s in, owned by the broker's user, with %s lines of the checkpoint files (docs/salvage.md).",
 		who, pick("partition directory", "partition directories"), pick("it", "them"), pick("the new one", "the new ones"), Escape(at), pick("its", "their"))
 	s.step("Start broker %s alone, and see who leads. If that is nobody, elect it, whoever is in the ISR or ELR:", id)
-	shown := list[:min(len(list), maxPlanPartitions)]
-	s.run(describeCommand(shown, version))
-	s.run(uncleanCommands(shown, version)...)
-	if rest := len(list) - len(shown); rest > 0 {
-		s.out = append(s.out, fmt.Sprintf("       … and so for %s", count(rest, "more partition", "more partitions")))
-	}
+	s.run(describeCommand(list, version))
+	s.run(uncleanCommands(list, version, inlineFile)...)
 	s.step("It must say Leader: %s, Isr: %s%s. Only then go on: an emptied replica that is still in the ISR or ELR (KIP-966) is elected at once when its broker starts, and broker %s then cuts the salvaged log to nothing.",
 		id, id, pick("", " in all of these partitions"), id)
 	s.step("On the other brokers, one by one: move their %s aside as well. Where Elr still names the broker, delete .kafka_cleanshutdown from its log directories. Start it, and wait until it is in the ISR.", pick("directory of it", "directories of these partitions"))

@@ -3,12 +3,11 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
-	"strings"
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
@@ -101,7 +100,7 @@ func (t *Starts) table(rows []partitionRow) []string {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), slices.Compare(a.notes, b.notes))
 	})
 	total := len(rows)
-	if !t.All {
+	if !t.All && !t.Paths.Full && !t.Paths.Proof {
 		rows = rows[:min(total, maxStartRows)]
 	}
 	tab := table{header: startHeader}
@@ -124,7 +123,7 @@ func (t *Starts) table(rows []partitionRow) []string {
 	}
 	out := tab.lines("  ")
 	if n := total - len(rows); n > 0 {
-		out = append(out, fmt.Sprintf("  … the %d worst; %s more with --all or --json", len(rows), comma(n)))
+		out = append(out, fmt.Sprintf("  … the %d worst; %s more with --full or --json", len(rows), comma(n)))
 	}
 	return out
 }
@@ -134,9 +133,9 @@ func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
 	told := 0
 	for _, x := range ps.Actions {
 		switch {
-		case !isValue(ps, x):
+		case !verdict.ActionMatters(ps, x):
 			rest = append(rest, actionProse(ps, x))
-		case told >= maxStartActions && !t.All:
+		case told >= maxStartActions && !t.All && !t.Paths.Full:
 			told++
 		default:
 			told++
@@ -150,54 +149,8 @@ func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
 		}
 		value = append(value, s)
 	}
-	if more := told - maxStartActions; more > 0 && !t.All {
-		value = append(value, fmt.Sprintf("… and %s like these, all with --all", count(more, "action", "actions")))
+	if more := told - maxStartActions; more > 0 && !t.All && !t.Paths.Full {
+		value = append(value, fmt.Sprintf("… and %s like these, all with --full", count(more, "action", "actions")))
 	}
 	return value, rest
-}
-
-// isValue: bytes of a log go away that are more than zeros, or the last copy of something does.
-func isValue(ps *incident.PartitionStart, x broker.Action) bool {
-	switch x.Action {
-	case broker.ActTruncate:
-		return x.Bytes > 0 && !zerosAlone(ps)
-	case broker.ActMarkDeleted:
-		return offLog(ps, x)
-	case broker.ActDelete:
-		return offLog(ps, x) || slices.ContainsFunc(ps.Gone, func(g incident.GoneRecords) bool { return path.Base(g.File) == x.File })
-	case broker.ActSplit:
-		return true
-	}
-	return false
-}
-
-// zerosAlone reports whether all that a start cuts off a log is zeros, and nothing that was committed
-// is missing afterwards.
-func zerosAlone(ps *incident.PartitionStart) bool {
-	for _, x := range ps.Actions {
-		if offLog(ps, x) && x.From < x.ToOffset {
-			return false
-		}
-	}
-	return ps.Cut.Harmless() && cutBytes(ps) == ps.Cut.Bytes && ps.BelowWatermark.From >= ps.BelowWatermark.To
-}
-
-// cutBytes is what the actions of a start take off a log.
-func cutBytes(ps *incident.PartitionStart) int64 {
-	var n int64
-	for _, x := range ps.Actions {
-		if offLog(ps, x) {
-			n += x.Bytes
-		}
-	}
-	return n
-}
-
-// offLog reports whether an action takes bytes off the log, and no finished compaction replaces them.
-func offLog(ps *incident.PartitionStart, x broker.Action) bool {
-	switch x.Action {
-	case broker.ActTruncate, broker.ActMarkDeleted, broker.ActDelete:
-		return strings.HasSuffix(x.File, ".log") && x.Bytes > 0 && !(x.Replaced && ps.Compacted)
-	}
-	return false
 }

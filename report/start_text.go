@@ -9,6 +9,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
@@ -23,7 +24,11 @@ type Starts struct {
 	// Assumed: nobody has named the release that is started.
 	Assumed bool
 	All     bool // every partition and every action
+	// HotCopies are the brokers that were copied while they ran.
+	HotCopies []incident.HotCopy
 
+	tally  verdict.StartTally
+	topics map[string]*startTopic
 	parts  map[*incident.BrokerStart][]partitionRow
 	totals map[*incident.BrokerStart]*startTotals
 	unled  []string // partitions
@@ -44,46 +49,21 @@ func (t *Starts) Print(w io.Writer) error {
 			out = append(out, lines...)
 		}
 	}
-	out = append(out, t.verdicts()...)
-	var save []savedFile
-	dirs, keep := 0, false
 	for _, b := range t.Brokers {
-		out = append(out, t.block(b)...)
-		sum := t.total(b)
-		save = append(save, sum.save...)
-		dirs += sum.dirs
-		keep = keep || sum.keep.partitions > 0
+		t.tally.AddNode(b)
 	}
-	out = append(out, "")
-	out = append(out, t.limits()...)
-	out = append(out, t.Scope.checked())
-	var next []string
-	if len(save) > 0 {
-		var words []string
-		for i, f := range save {
-			if i == maxStartActions {
-				out = append(out, fmt.Sprintf("(%s to copy; all are in --json, as lost[].file)", count(len(save), "file", "files")))
-				break
-			}
-			words = append(words, t.Paths.Typed(f.shown))
-		}
-		next = append(next, "mkdir -p SAVED && "+Command(append(append([]string{"cp", "-a", "--parents"}, words...), "SAVED/")...))
+	context := append(t.comparedWithLoss(), hotCopyLines(t.HotCopies, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
+	body := append(t.verdicts(), context...)
+	for _, b := range t.Brokers {
+		body = append(body, t.block(b)...)
 	}
-	switch {
-	case dirs == 0:
-		next = append(next, t.Paths.Again("history"))
-	case keep || len(t.unled) > 0 || len(next) == 0 && !slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool { return b.Outcome != broker.OK }):
-		leader := t.Paths.Again("predict", "leader")
-		if len(t.Brokers) == 1 {
-			leader += "\n      (and the copies of the other brokers: who should lead takes all of them to tell)"
-		}
-		next = append(next, leader)
-	case len(next) == 0:
-		next = append(next, t.Paths.Again("check"))
+	foot, next := append(t.limits(), t.Scope.checked()), t.next()
+	affected, example := t.affected()
+	if !t.All && t.Paths.folds(affected, slices.Concat(out, paragraphs(body, foot), next)) {
+		body = paragraphs(append(t.summary(), context...), t.topicTable())
+		foot = append(foot, t.Paths.unfold(example, "predict", "start")...)
 	}
-	for i, n := range next {
-		out = append(out, map[bool]string{true: "Next: ", false: "Then: "}[i == 0]+n)
-	}
+	out = slices.Concat(out, paragraphs(body, foot), next)
 	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
 	return err
 }
@@ -178,7 +158,7 @@ func (t *Starts) limits() []string {
 	if slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool {
 		return !b.Asked && !b.ZooKeeper && !b.Version.Before(3, 7) && t.total(b).dirs > 0
 	}) {
-		out = append(out, indented("", "Without cluster metadata it cannot be told which directories the cluster no longer gives to a broker: a start renames those to -stray as well.")...)
+		out = append(out, indented("", "Without cluster metadata kafsck cannot determine which directories are no longer assigned to a broker: a start renames those to -stray as well.")...)
 	}
 	for _, b := range t.Brokers {
 		for _, d := range b.Dirs {

@@ -2,13 +2,14 @@ package report
 
 import (
 	"fmt"
+	"math"
 	"path"
 	"slices"
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
@@ -25,7 +26,8 @@ type startTotals struct {
 	indexes      int // files built anew
 	unfilled     int // time indexes made and left empty
 	lost         int64
-	lostCounted  bool // the ruling log lacks some of them
+	uncommitted  int64 // deleted records that were never committed
+	lostCounted  bool  // the ruling log lacks some of them
 	save         []savedFile
 	onPurpose    []savedFile // of topics that were deleted
 	purpose      int64       // records in them
@@ -45,7 +47,7 @@ type keepStopped struct {
 	where      []string // partitions with their offsets
 	leaders    []incident.BrokerRef
 	guess      bool
-	lost       map[commitment.Grade]int64
+	lost       verdict.Totals
 	partitions int
 }
 
@@ -58,23 +60,13 @@ type savedFile struct {
 
 // Takes reports whether a load takes bytes of a log away: a cut, or a segment of the log that is
 // deleted with something in it. Files that were set aside before do not count.
-func Takes(sp *broker.StartedPartition) bool {
-	return slices.ContainsFunc(sp.Actions, func(x broker.Action) bool {
-		switch x.Action {
-		case broker.ActTruncate, broker.ActMarkDeleted, broker.ActDelete:
-			return x.Bytes > 0 && strings.HasSuffix(x.File, ".log")
-		}
-		return false
-	})
-}
+func Takes(sp *broker.StartedPartition) bool { return verdict.LoadCuts(sp) }
 
 // TakesValue reports whether a start takes away of a partition directory what may be of value: records
 // with a file, a part of the log that is more than zeros, the directory itself; or leads to a loss as
 // soon as the broker follows, or somebody is elected.
 func TakesValue(ps *incident.PartitionStart) bool {
-	return len(ps.Gone) > 0 || ps.Hidden.From < ps.Hidden.To || ps.Stray != "" || ps.Unled ||
-		slices.ContainsFunc(ps.Actions, func(x broker.Action) bool { return isValue(ps, x) && x.Action != broker.ActSplit }) ||
-		ps.Follows != nil && len(counting(ps.Follows.Lost)) > 0
+	return (verdict.DirectoryEffects(ps) &^ verdict.StartFails).Findings()
 }
 
 // Add takes in the directories of one partition. Nothing of it is kept but text and numbers.
@@ -82,6 +74,7 @@ func (t *Starts) Add(x *incident.Partition) {
 	if t.parts == nil {
 		t.parts, t.totals = map[*incident.BrokerStart][]partitionRow{}, map[*incident.BrokerStart]*startTotals{}
 	}
+	t.tallyPartition(x)
 	for _, ps := range x.Starts {
 		sum := t.total(ps.Start)
 		sum.dirs++
@@ -89,9 +82,6 @@ func (t *Starts) Add(x *incident.Partition) {
 			sum.unreadable++
 			t.parts[ps.Start] = append(t.parts[ps.Start], partitionRow{rank: rankUnread, cells: []string{t.rowName(x, ps), "not read", "?", "?", "?", "?"}, notes: []string{"not read: " + Escape(fmt.Sprint(ps.Err))}})
 			continue
-		}
-		if ps.Unled && !slices.Contains(t.unled, t.Paths.label(x)) {
-			t.unled = append(t.unled, t.Paths.label(x))
 		}
 		if n := len(x.Changes); ps.Partition.State == logdir.Live && (n == 0 || len(x.Changes[n-1].Replicas) != 1) {
 			sum.replicated++
@@ -110,7 +100,7 @@ func (t *Starts) total(b *incident.BrokerStart) *startTotals {
 		t.parts, t.totals = map[*incident.BrokerStart][]partitionRow{}, map[*incident.BrokerStart]*startTotals{}
 	}
 	if t.totals[b] == nil {
-		t.totals[b] = &startTotals{keep: keepStopped{lost: map[commitment.Grade]int64{}}}
+		t.totals[b] = &startTotals{}
 	}
 	return t.totals[b]
 }
@@ -147,8 +137,8 @@ func (s *startTotals) add(ps *incident.PartitionStart, label string) {
 	if ps.Stray != "" {
 		s.stray++
 	}
-	if f := ps.Follows; f != nil && len(counting(f.Lost)) > 0 {
-		s.keep.add(f, label)
+	if verdict.DirectoryEffects(ps)&verdict.StartTruncates != 0 {
+		s.keep.add(ps.Follows, ps.Partition.Topic, label)
 	}
 	if ps.BelowWatermark.From < ps.BelowWatermark.To {
 		s.missing = append(s.missing, label+": "+watermarkShort(ps))
@@ -158,6 +148,7 @@ func (s *startTotals) add(ps *incident.PartitionStart, label string) {
 	}
 	for _, g := range ps.Gone {
 		if !g.Counts() {
+			s.uncommitted += g.Records
 			continue
 		}
 		shown := g.File
@@ -172,8 +163,8 @@ func (s *startTotals) add(ps *incident.PartitionStart, label string) {
 			s.lost += g.Records
 			s.lostCounted = s.lostCounted || g.Lost
 		}
-		i := slices.IndexFunc(*list, func(f savedFile) bool { return f.shown == shown })
-		if i < 0 {
+		i := len(*list) - 1 // the ranges of one file come together
+		if i < 0 || (*list)[i].shown != shown {
 			i = len(*list)
 			*list = append(*list, savedFile{shown: shown, deletes: g.Action.Action != broker.ActTruncate})
 		}
@@ -185,19 +176,25 @@ func (s *startTotals) add(ps *incident.PartitionStart, label string) {
 func (s *startTotals) addCut(ps *incident.PartitionStart, label string) {
 	c := ps.Cut
 	// Where the log could not be read its actions are all that is known.
-	if c.Bytes = max(c.Bytes, cutBytes(ps)); c.Bytes == 0 {
+	if c.Bytes = max(c.Bytes, verdict.CutBytes(ps)); c.Bytes == 0 || ps.CopiedRunning {
 		return
 	}
 	sum := &s.cut
-	if zerosAlone(ps) {
+	if verdict.CutsOnlyZeros(ps) {
 		sum = &s.harmless
 	} else if s.cut.Logs == 0 {
 		s.cutAt = label
+		from, to := int64(math.MaxInt64), int64(-1)
 		for _, x := range ps.Actions {
-			if x.From < x.ToOffset && x.Action == broker.ActTruncate {
-				s.cutAt += ", " + offsets(x.From, x.ToOffset)
-				break
+			if x.From < x.ToOffset && verdict.ShortensLog(ps, x) {
+				from, to = min(from, x.From), max(to, x.ToOffset)
 			}
+		}
+		if w := ps.BelowWatermark; w.From < w.To {
+			from, to = min(from, w.From), max(to, w.To)
+		}
+		if from < to {
+			s.cutAt += ", " + offsets(from, to)
 		}
 	}
 	sum.Logs++
@@ -208,13 +205,11 @@ func (s *startTotals) addCut(ps *incident.PartitionStart, label string) {
 	sum.Damaged += c.Damaged
 }
 
-func (k *keepStopped) add(f *incident.Follows, label string) {
+func (k *keepStopped) add(f *incident.Follows, topic, label string) {
 	k.partitions++
 	lost := counting(f.Lost)
 	k.where = append(k.where, label+": "+ranges(lost))
-	for _, g := range lost {
-		k.lost[g.Committed] += g.Records
-	}
+	k.lost.Add(verdict.RemovedTotals(topic, lost))
 	if !slices.Contains(k.leaders, f.Leader) {
 		k.leaders = append(k.leaders, f.Leader)
 	}

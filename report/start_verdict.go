@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
@@ -36,6 +37,9 @@ func (t *Starts) verdicts() []string {
 		}
 		out = append(out, indented("WAIT   ", fmt.Sprintf("before any broker is started: %s no leader (%s), and who is elected decides how many records are lost. Which broker is up first may decide it: kafsck predict leader",
 			count(n, "partition has", "partitions have"), list(names)))...)
+	}
+	if e := t.tally.Effects & verdict.StartUndetermined; e != 0 {
+		out = append(out, t.effectLines(e)...)
 	}
 	for _, k := range kinds {
 		refs, verb := fine[k], "starts"
@@ -135,6 +139,9 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 		return out, ""
 	}
 	switch {
+	case sum.uncommitted > 0:
+		say("COPY   ", "%s deletes %s never committed; acks=1 producers may have been told otherwise", after, count(sum.uncommitted, "record that was", "records that were"))
+		return out, ""
 	case sum.harmless.Logs > 0:
 		ok = zerosProse(&sum.harmless)
 	case sum.expiredFiles > 0 || sum.replaced > 0:
@@ -150,7 +157,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 	case slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.LogDir.Bare }):
 		ok = bareStart + ok + "; no broker starts on it without a meta.properties, see below"
 	case sum.leaderAway > 0 || sum.replicated > 0 && t.alone(b):
-		ok += "; what the broker cuts later as a follower takes the leader's disk to tell"
+		ok += "; add the leader's disk to see what it truncates as a follower"
 	}
 	return nil, ok
 }
@@ -225,7 +232,7 @@ func (t *Starts) keep(sum *startTotals, who string, aborts bool, say func(word, 
 	} else {
 		maybe = "it " + maybe
 	}
-	say("KEEP STOPPED  ", "%s: %s as follower of %s %s %s (%s)", who, begins, brokers(k.leaders), maybe, lostCounts(k.lost), strings.Join(where, "; "))
+	say("KEEP STOPPED  ", "%s: %s as follower of %s %s %s (%s)", who, begins, brokers(k.leaders), maybe, k.lost.Phrase(), strings.Join(where, "; "))
 }
 
 // actsOn says what a start does to the files that hold something.

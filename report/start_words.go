@@ -35,7 +35,7 @@ func actionProse(ps *incident.PartitionStart, x broker.Action) string {
 	s := ""
 	switch x.Action {
 	case broker.ActTruncate:
-		s = fmt.Sprintf("cuts %s at position %d: %s", file, x.Position, count(x.Bytes, "byte goes", "bytes go"))
+		s = fmt.Sprintf("cuts %s at position %d, dropping %s", file, x.Position, count(x.Bytes, "byte", "bytes"))
 		if x.From < x.ToOffset {
 			s += ", " + offsets(x.From, x.ToOffset)
 		}
@@ -134,7 +134,7 @@ func summed(ps *incident.PartitionStart) string {
 	if replaced > 0 {
 		words = append(words, "a finished compaction (.swap) takes the place of "+count(replaced, "segment", "segments"))
 	}
-	if zerosAlone(ps) {
+	if verdict.CutsOnlyZeros(ps) {
 		words = append(words, zerosProse(&ps.Cut))
 	}
 	if len(recovered) > 0 {
@@ -196,9 +196,9 @@ func cutProse(c *incident.CutTotals) string {
 	rest := c.Bytes - c.Zeros - c.Torn
 	switch {
 	case c.Records > 0 && c.Damaged > 0:
-		return fmt.Sprintf("%s and %s of damaged bytes go (%s)", count(c.Records, "record", "records"), count(c.Damaged, "offset", "offsets"), count(c.Bytes, "byte", "bytes"))
+		return fmt.Sprintf("it drops %s and %s (%s)", count(c.Records, "record", "records"), count(c.Damaged, "damaged offset", "damaged offsets"), count(c.Bytes, "byte", "bytes"))
 	case c.Records > 0:
-		return fmt.Sprintf("%s (%s)", count(c.Records, "record goes", "records go"), count(c.Bytes, "byte", "bytes"))
+		return fmt.Sprintf("it drops %s (%s)", count(c.Records, "record", "records"), count(c.Bytes, "byte", "bytes"))
 	case c.Torn > 0 && rest == 0:
 		return fmt.Sprintf("no whole record: %s of a batch that was not written to its end", count(c.Torn, "byte", "bytes"))
 	case c.Zeros > 0:
@@ -210,7 +210,7 @@ func cutProse(c *incident.CutTotals) string {
 // watermarkShort is watermarkProse in few words, for a verdict.
 func watermarkShort(ps *incident.PartitionStart) string {
 	s := ps.BelowWatermark
-	return offsets(s.From, s.To) + map[bool]string{true: " was", false: " were"}[s.To == s.From+1] + " committed"
+	return offsets(s.From, s.To) + map[bool]string{true: " was", false: " were"}[s.To == s.From+1] + " committed (" + comma(s.To-s.From) + " in all)"
 }
 
 // watermarkProse is what was committed and is missing after a cut.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/repair"
 )
 
@@ -164,22 +164,27 @@ func bestLeader(p *incident.Partition) (level, string) {
 		}
 		tail += fmt.Sprintf(" What brokers %s hold is not known: no live replica of theirs is here.", idsText(ids))
 	}
+	v := verdict.ChooseLeader(p)
+	if anyway := verdict.Total(p.Topic, verdict.LostAnyway(p)); anyway.Partitions > 0 {
+		tail = " Already lost, whoever leads: " + anyway.Phrase() + "." + tail
+	}
 	switch {
-	case best == nil:
-		return levelDamage, "NO LEADER: no replica among these inputs starts." + tail
-	case !best.Harmless():
-		how := "it loses the fewest committed records, " + comma(best.Lost[commitment.Yes])
-		if best.Lost[commitment.Yes] == 0 {
-			how = fmt.Sprintf("%s are lost that may have been committed", countOf(best.Lost[commitment.Unknown], "record", "records"))
-			if best.Lost[commitment.Unknown] == 0 {
-				how = "it breaks the least"
-			}
+	case v.Class == verdict.LeaderNone:
+		return levelDamage, v.Class.Word() + ": no replica among these inputs starts." + tail
+	case v.Class == verdict.LeaderUnsafe, v.Class == verdict.LeaderUnproven:
+		how := "it leaves a transaction open"
+		if v.Lost.Partitions > 0 {
+			how = "it loses " + v.Lost.Phrase()
 		}
-		return levelLoss, fmt.Sprintf("NO SAFE LEADER: least loss under broker %s: %s%s.%s", best.Copy.Broker.Name, how, electionText(l), tail)
-	case l.Open():
+		return levelLoss, fmt.Sprintf("%s: least loss under broker %s: %s%s.%s", v.Class.Word(), best.Copy.Broker.Name, how, electionText(l), tail)
+	case v.Incomplete:
 		return levelWarning, fmt.Sprintf("NOT KNOWN whether broker %s is the best leader.%s", best.Copy.Broker.Name, tail)
-	case best.RepairFirst:
+	case v.RepairFirst:
 		return levelWarning, fmt.Sprintf("REPAIR FIRST: broker %s loses nothing, but does not start with its leader-epoch-checkpoint.%s", best.Copy.Broker.Name, tail)
+	case v.Forked:
+		return levelWarning, fmt.Sprintf("FORKED: under broker %s a follower keeps different records, and Kafka never corrects that.%s", best.Copy.Broker.Name, tail)
+	case v.EpochsMatter:
+		return levelWarning, "EPOCHS: with regenerated epoch files a follower would truncate elsewhere." + tail
 	case l.Best > 1 && l.Best == len(l.Candidates):
 		return levelOK, "OK: any of these may lead; none loses what any copy here holds and was committed, or may have been." + tail
 	}

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -8,6 +9,8 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/logdir"
 )
 
 var startCommand = screenCommand{name: "start", args: "[PARTITION]", help: "what each broker does to its files at its next start",
@@ -29,13 +32,44 @@ type startScreen struct {
 	*split
 	w      *world
 	only   string // partition, "" all
-	starts *incident.Starts
+	starts *predictedStarts
 	// judged are the partitions that were judged with the starts, by name and topic id:
 	// they know what is lost by them.
 	judged  map[string]*incident.Partition
 	asked   string // being judged
 	err     error
 	release broker.Version // that it was predicted for, as world.kafka
+}
+
+// predictedStarts are the starts of all brokers with their verdict.
+type predictedStarts struct {
+	*incident.Starts
+	tally   verdict.StartTally
+	effects map[*broker.StartedPartition]verdict.StartEffects
+	unread  []logdir.PathError
+}
+
+// judgeStarts compares the replicas of one partition, or of all if only is empty: whether a start
+// is safe depends on what the other replicas hold.
+func judgeStarts(ctx context.Context, inc *incident.Incident, starts *incident.Starts, only string) *predictedStarts {
+	out := &predictedStarts{Starts: starts, effects: map[*broker.StartedPartition]verdict.StartEffects{}}
+	for _, b := range starts.Brokers {
+		out.tally.AddNode(b)
+		out.unread = append(out.unread, b.Errors...)
+	}
+	for p := range inc.With(func(o *incident.Options) {
+		o.Starts, o.Compare, o.Progress = starts, true, nil
+		if only != "" {
+			o.Match = func(topic string, n int32) bool { return fmt.Sprintf("%s-%d", topic, n) == only }
+		}
+	}).Partitions(ctx) {
+		out.tally.Add(p)
+		out.unread = append(out.unread, p.Errors...)
+		for _, ps := range p.Starts {
+			out.effects[ps.StartedPartition] = verdict.DirectoryEffects(ps)
+		}
+	}
+	return out
 }
 
 var startColumns = []column{
@@ -89,7 +123,11 @@ func (s *startScreen) start() work {
 		if err != nil {
 			return err
 		}
-		return starts
+		judged := judgeStarts(ctx, inc, starts, s.only)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		return judged
 	}
 }
 
@@ -107,9 +145,9 @@ func (s *startScreen) deliver(v any, ctl *control) work {
 		return w
 	}
 	switch v := v.(type) {
-	case *incident.Starts:
+	case *predictedStarts:
 		s.starts = v
-		list := startRowsOf(s.w, v, s.only, s.judged)
+		list := startRowsOf(s.w, v, s.only)
 		w := s.setRows(list)
 		if s.only != "" {
 			for i := range list.list {
@@ -125,7 +163,6 @@ func (s *startScreen) deliver(v any, ctl *control) work {
 	case *incident.Partition:
 		s.judged[v.Name+" "+v.TopicID] = v
 		s.asked = ""
-		return s.setRows(startRowsOf(s.w, s.starts, s.only, s.judged))
 	case error:
 		s.asked, s.err = "", v
 	}
@@ -139,7 +176,7 @@ func (s *startScreen) judgePartition(name string, ctl *control) work {
 		return nil
 	}
 	s.asked = name
-	starts := s.starts
+	starts := s.starts.Starts
 	return s.w.judge(i, func(o *incident.Options) { o.Starts, o.Compare = starts, true })
 }
 
@@ -197,49 +234,24 @@ func (s *startScreen) view(w, h int, st *styles) string {
 
 // verdict is all starts in a sentence or two.
 func (s *startScreen) verdict() (level, string) {
-	var fail, keep, cut []string
-	unread, which := 0, ""
-	for _, b := range s.starts.Brokers {
-		if len(b.Errors) > 0 && unread == 0 {
-			which = b.Errors[0].Error()
+	tally := &s.starts.tally
+	var sentences []string
+	for _, e := range (tally.Effects &^ verdict.StartUnread).Each() {
+		var names []string
+		for _, b := range tally.Brokers[e] {
+			names = append(names, b.Name)
 		}
-		unread += len(b.Errors)
-		if b.Outcome != broker.OK {
-			fail = append(fail, b.Broker.Name)
+		sentences = append(sentences, fmt.Sprintf("%s: broker %s: %s.", e.Word(), some(names, 6), e.Meaning()))
+	}
+	effects := tally.Effects
+	if unread := s.starts.unread; len(unread) > 0 || effects&verdict.StartUnread != 0 {
+		effects |= verdict.StartUnread
+		sentences = append(sentences, "NOT READ: "+verdict.StartUnread.Meaning()+".")
+		if len(unread) > 0 {
+			sentences = append(sentences, unread[0].Error()+".")
 		}
 	}
-	told := map[*incident.Partition]bool{}
-	for _, x := range s.rows.(startRows).list {
-		if x.part == nil {
-			continue
-		}
-		if p := s.judged[x.key()]; p != nil && !told[p] && len(p.Errors) > 0 {
-			if told[p] = true; unread == 0 {
-				which = p.Errors[0].Error()
-			}
-			unread += len(p.Errors)
-		}
-		if ps := x.start(s.judged[x.key()]); ps != nil && ps.Follows != nil && len(ps.Follows.Lost) > 0 {
-			keep = append(keep, x.broker.Broker.Name)
-		}
-		if x.level >= levelWarning && x.level < levelUnread && x.part.Outcome == broker.OK {
-			cut = append(cut, x.part.Partition.Name()+" of broker "+x.broker.Broker.Name)
-		}
-	}
-	l, text := levelOK, "OK: every broker starts, and nothing of value is deleted or cut."
-	switch {
-	case len(keep) > 0:
-		l, text = levelLoss, fmt.Sprintf("KEEP STOPPED: broker %s: as a follower it throws away records that the leader lacks.", strings.Join(compact(keep), ", "))
-	case len(fail) > 0:
-		l, text = levelDamage, fmt.Sprintf("DOES NOT START, or loses a log directory: broker %s.", strings.Join(fail, ", "))
-	case len(cut) > 0:
-		l, text = levelWarning, fmt.Sprintf("CUT: a start takes something off %s.", some(cut, 3))
-	case unread > 0:
-		l, text = levelUnread, ""
-	}
-	if unread > 0 {
-		text = strings.TrimLeft(fmt.Sprintf("%s NOT READ: %s, so this is not complete: %s.", text, countOf(int64(unread), "path", "paths"), which), " ")
-	}
+	l, text := startLevel(effects), cmp.Or(strings.Join(sentences, " "), "OK: every broker starts, and nothing of value is deleted or cut.")
 	release := broker.Latest
 	if len(s.starts.Brokers) > 0 {
 		release = s.starts.Brokers[0].Version
@@ -249,17 +261,6 @@ func (s *startScreen) verdict() (level, string) {
 		text += " Judging what is lost by it …"
 	}
 	return l, text
-}
-
-// compact drops repeated neighbours.
-func compact(list []string) []string {
-	var out []string
-	for i, x := range list {
-		if i == 0 || x != list[i-1] {
-			out = append(out, x)
-		}
-	}
-	return out
 }
 
 // some joins the first n of a list and says how many more there are.

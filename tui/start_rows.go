@@ -5,6 +5,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 )
 
 // startRow is a broker, or a partition directory on it.
@@ -44,16 +45,10 @@ type startRows struct {
 	list []startRow
 }
 
-func startRowsOf(w *world, starts *incident.Starts, only string, judged map[string]*incident.Partition) startRows {
+func startRowsOf(w *world, starts *predictedStarts, only string) startRows {
 	r := startRows{w: w}
 	for _, b := range starts.Brokers {
-		head := startRow{broker: b, level: levelOK}
-		if b.Outcome != broker.OK {
-			head.level = levelDamage
-		}
-		if len(b.Errors) > 0 {
-			head.level = levelUnread
-		}
+		head := startRow{broker: b, level: startLevel(verdict.NodeEffects(b))}
 		r.list = append(r.list, head)
 		at := len(r.list) - 1
 		for _, d := range b.Dirs {
@@ -69,7 +64,10 @@ func startRowsOf(w *world, starts *incident.Starts, only string, judged map[stri
 				if p.Partition.HasTopicID {
 					x.id = p.Partition.TopicID.String()
 				}
-				x.judge(judged[x.key()])
+				x.level, x.off = startLevel(starts.effects[p]), bytesOff(p)
+				if p == d.Metadata || p.Outcome == broker.DirOffline || p.Outcome == broker.BrokerAborts {
+					x.level = startLevel(starts.effects[p] | verdict.NodeEffects(b))
+				}
 				if x.level < levelUnread {
 					r.list[at].level = max(r.list[at].level, x.level)
 				}
@@ -86,41 +84,32 @@ func startRowsOf(w *world, starts *incident.Starts, only string, judged map[stri
 	return r
 }
 
-// judge sets how bad the start of a directory is, as far as it is known.
-func (x *startRow) judge(p *incident.Partition) {
-	x.level = levelOK
-	if x.part.Err != nil || x.part.Loaded == nil {
-		x.level = levelUnread
-		return
+// startLevel is the colour of a verdict on a start.
+func startLevel(e verdict.StartEffects) level {
+	switch {
+	case e&(verdict.StartTruncates|verdict.StartDeletes|verdict.StartHides) != 0:
+		return levelLoss
+	case e&verdict.StartFails != 0:
+		return levelDamage
+	case e.Findings():
+		return levelWarning
+	case e.Incomplete():
+		return levelUnread
 	}
-	for i := range x.part.Actions {
-		if a := &x.part.Actions[i]; takesOff(a) {
-			x.off += a.Bytes
-			if a.From < a.ToOffset && !a.Replaced {
-				x.level = levelWarning
-			} else {
-				x.level = max(x.level, levelNote)
-			}
+	return levelOK
+}
+
+// bytesOff is how many bytes of log files a start removes from a directory.
+func bytesOff(p *broker.StartedPartition) (n int64) {
+	if p.Loaded == nil {
+		return 0
+	}
+	for i := range p.Actions {
+		if takesOff(&p.Actions[i]) {
+			n += p.Actions[i].Bytes
 		}
 	}
-	if x.part.Stray != "" {
-		x.level = max(x.level, levelWarning)
-	}
-	if x.part.Outcome == broker.DirOffline || x.part.Outcome == broker.BrokerAborts {
-		x.level = levelDamage
-	}
-	ps := x.start(p)
-	if ps == nil {
-		return
-	}
-	for i := range ps.Gone {
-		if ps.Gone[i].Counts() {
-			x.level = max(x.level, levelLoss)
-		}
-	}
-	if ps.Follows != nil && len(ps.Follows.Lost) > 0 || ps.BelowWatermark.From < ps.BelowWatermark.To {
-		x.level = levelLoss
-	}
+	return n
 }
 
 // takesOff reports whether an action takes bytes off a log.

@@ -40,11 +40,11 @@ func PlanNeedsAttention(p *repair.Plan) bool { return len(p.Actions) > 0 || p.Fi
 // Add takes in the losses of a partition.
 func (c *RepairCost) Add(p *incident.Partition) {
 	c.Reported.Add(Total(p.Topic, p.Losses))
-	for i, l := range p.Losses {
+	for l := range incident.Pieces(p.Losses) {
 		if !l.Counts() || l.From == nil || l.To == nil || l.Records == nil {
 			continue
 		}
-		held := heldLoss{from: *l.From, to: *l.To, records: *l.Records, totals: Total(p.Topic, p.Losses[i:i+1])}
+		held := heldLoss{from: *l.From, to: *l.To, records: *l.Records, totals: Total(p.Topic, []incident.Loss{*l})}
 		for _, ref := range l.Copies {
 			if ref.State == replica.Live {
 				held.brokers = append(held.brokers, ref.Broker.ID)

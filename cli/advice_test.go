@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"kafsck/internal/fixture"
+)
+
+// prose runs kafsck and returns its exit code and its text without line breaks.
+func prose(args ...string) (int, string) {
+	code, out, errs := kafsck(args...)
+	return code, strings.Join(strings.Fields(out+errs), " ")
+}
+
+// expectProse runs a command on dir. Its text must match every pattern, except those that begin
+// with "!", which it must not match.
+func expectProse(t *testing.T, command, dir string, code int, patterns ...string) {
+	t.Helper()
+	got, text := prose(append(strings.Fields(command), dir)...)
+	var wrong []string
+	for _, p := range patterns {
+		if bare, negated := strings.CutPrefix(p, "!"); regexp.MustCompile(bare).MatchString(text) == negated {
+			wrong = append(wrong, p)
+		}
+	}
+	if got != code || wrong != nil {
+		t.Errorf("kafsck %s: exit code %d, want %d; failed patterns %q\n%s", command, got, code, wrong, text)
+	}
+}
+
+// rewrite replaces the content of a file.
+func rewrite(t *testing.T, name string, change func([]byte) []byte) {
+	t.Helper()
+	data, err := os.ReadFile(name)
+	if err == nil {
+		err = errors.Join(os.Remove(name), os.WriteFile(name, change(data), 0o644))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// corruptBatch flips a bit near the end of the nth batch of a segment.
+func corruptBatch(n int) func([]byte) []byte {
+	return func(data []byte) []byte {
+		end := 0
+		for range n + 1 {
+			end += 12 + int(binary.BigEndian.Uint32(data[end+8:]))
+		}
+		data[end-3] ^= 1
+		return data
+	}
+}
+
+func TestAdviceOnABusyCluster(t *testing.T) {
+	t.Parallel()
+	root := fixture.Unpack(t, "busy")
+	broken := filepath.Join(root, "incident")
+	_, loss := prose("loss", broken)
+	total := regexp.MustCompile(`[\d,]+ committed records`).FindString(loss)
+	for _, verb := range []string{"predict start", "predict leader", "repair plan"} {
+		for _, stage := range []string{"healthy-hot", "incident", "healed"} {
+			_, out, _ := kafsck(append(strings.Fields(verb), filepath.Join(root, stage))...)
+			if n := strings.Count(out, "\n"); n == 0 || n > 100 {
+				t.Errorf("%s %s: %d lines", verb, stage, n)
+			}
+			if stage == "incident" && (total == "" || !strings.Contains(strings.Join(strings.Fields(out), " "), total)) {
+				t.Errorf("%s does not account for the %q of loss:\n%s", verb, total, out)
+			}
+		}
+		expectProse(t, verb, filepath.Join(root, "healthy-frozen"), 0)
+	}
+
+	out := filepath.Join(t.TempDir(), "elections")
+	expectProse(t, "predict leader --out "+out, broken, 1, "Option A, without an outage.*export --lost.*Option B")
+	files, _ := filepath.Glob(filepath.Join(out, "elect-*.json"))
+	if len(files) != 1 {
+		t.Fatalf("election files %v", files)
+	}
+	var elect struct{ Partitions []struct{ Topic string } }
+	data, _ := os.ReadFile(files[0])
+	steps, _ := os.ReadFile(filepath.Join(out, "steps.txt"))
+	if err := json.Unmarshal(data, &elect); err != nil || len(elect.Partitions) != 31 || !bytes.Contains(steps, []byte(files[0])) {
+		t.Errorf("%d partitions, %v\n%s", len(elect.Partitions), err, steps)
+	}
+	expectProse(t, "predict leader --out "+out, broken, exitRefused, "exists")
+}
+
+// The only replica has 300 committed records. Recovery cuts it at the first of three faults.
+func TestTotalsWithSeveralFaultsInOneLog(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(fixture.Unpack(t, "base"), "P1")
+	if err := errors.Join(os.Remove(dir+"/.kafka_cleanshutdown"), os.Remove(dir+"/recovery-point-offset-checkpoint")); err != nil {
+		t.Fatal(err)
+	}
+	rewrite(t, dir+"/orders-0/00000000000000000000.log", corruptBatch(5))
+	rewrite(t, dir+"/orders-0/00000000000000000100.log", corruptBatch(2))
+	rewrite(t, dir+"/orders-0/00000000000000000200.log", func(b []byte) []byte { return b[:len(b)-100] })
+	expectProse(t, "loss", dir, 1, " 30 committed records")
+	expectProse(t, "predict leader", dir, 1, "best leader loses (at least )?250 committed records", "30 committed records, as kafsck loss counts")
+	expectProse(t, "predict start", dir, 1, `orders-0, offsets 50–299\)`, "250 in all", "30 committed records, as kafsck loss counts")
+}
+
+// Broker 1 is the best leader of one partition and cannot start because of another.
+func TestRepairsComeBeforeElections(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(fixture.Unpack(t, "divergence"), "stage-b")
+	rewrite(t, dir+"/broker-1/div-unclean-shorter-0/leader-epoch-checkpoint", func([]byte) []byte { return []byte("x\n") })
+	expectProse(t, "predict leader --full", dir, 1, "Option A.*Repair broker 1 .*repair plan.*Start broker 1.*Option B.*Repair broker 1 .*Stop broker 3.*Start broker 1")
+	expectProse(t, "predict leader --partition div-multi-0", dir, 1, "Repair broker 1 .*div-unclean-shorter-0")
+	plan := filepath.Join(t.TempDir(), "plan.json")
+	expectProse(t, "repair plan --out "+plan, dir, 1, "rewrite-epochs", "truncate")
+	out := filepath.Join(t.TempDir(), "repaired")
+	if code, text := prose("repair", "apply", plan, "--confirm", "truncate", "--out", out); code > exitFindings || strings.Contains(text, "must be confirmed") {
+		t.Errorf("--confirm by kind: exit code %d: %s", code, text)
+	}
+	if _, text := prose("predict", "start", out+"/broker-1"); !strings.Contains(text, "broker 1 starts") {
+		t.Error(text)
+	}
+}
+
+// In this recording broker 2, started first, was elected and 20 committed records were lost.
+func TestStaticUncleanSetting(t *testing.T) {
+	t.Parallel()
+	root := fixture.Unpack(t, "static-unclean")
+	dir, given := root+"/copies", "predict leader --server-properties "+root+"/controller.properties"
+	safely := "enable=false.*Keep broker 2 stopped.*Start broker 1.*Start broker 2.*--delete-config"
+	expectProse(t, given, dir, 0, safely, "!value is unknown")
+	expectProse(t, given+" --json", dir, 0, `"uncleanLeaderElection":true`)
+	expectProse(t, "predict leader", dir, 0, safely, "value is unknown")
+	expectProse(t, given+" --kafka 3.7", dir, 0, "!enable=false") // KRaft ignores the setting before 3.9
+	for content, want := range map[string]string{
+		"process.roles=controller\n": "!enable=false",
+		"process.roles=broker\n":     "value is unknown",
+		"process.roles=controller\r\nunclean.leader.election.enable = True \r\n": safely,
+	} {
+		rewrite(t, root+"/controller.properties", func([]byte) []byte { return []byte(content) })
+		expectProse(t, given, dir, 0, want)
+	}
+}

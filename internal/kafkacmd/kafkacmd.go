@@ -1,0 +1,90 @@
+// Package kafkacmd builds the command lines of Kafka's own tools that kafsck prints. What differs
+// between releases is decided by one table, the Feature values.
+package kafkacmd
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/broker"
+)
+
+// Feature is something that Kafka has had since a release.
+type Feature broker.Version
+
+// In reports whether release v has the feature.
+func (f Feature) In(v broker.Version) bool { return !v.Before(f.Major, f.Minor) }
+
+// The features that commands and procedures depend on.
+var (
+	DynamicUnclean       = Feature{Major: 2, Minor: 1} // enabling unclean elections on a topic triggers one
+	TopicsViaBroker      = Feature{Major: 2, Minor: 2} // kafka-topics.sh --bootstrap-server (KIP-377)
+	ElectionTool         = Feature{Major: 2, Minor: 4} // kafka-leader-election.sh (KIP-460)
+	ConfigsViaBroker     = Feature{Major: 3, Minor: 0} // before, --zookeeper also reaches a broker that is down
+	BootstrapController  = Feature{Major: 3, Minor: 7} // kafka-configs.sh --bootstrap-controller (KIP-919)
+	DefaultThrottle      = Feature{Major: 3, Minor: 9} // a cluster-wide replication rate takes effect (KAFKA-10190)
+	KRaftUnclean         = Feature{Major: 3, Minor: 9} // a KRaft controller obeys unclean.leader.election.enable
+	ControllerAdvertises = Feature{Major: 3, Minor: 9} // a controller accepts advertised.listeners
+)
+
+// Placeholders that the user replaces.
+const (
+	Broker     = "HOST:9092"
+	Controller = "HOST:9093"
+	ZooKeeper  = "HOST:2181"
+)
+
+func tool(name string, viaBroker bool, args ...string) []string {
+	if viaBroker {
+		return append([]string{name, "--bootstrap-server", Broker}, args...)
+	}
+	return append([]string{name, "--zookeeper", ZooKeeper}, args...)
+}
+
+// Describe shows leaders and in-sync replicas.
+func Describe(v broker.Version, args ...string) []string {
+	return append(tool("kafka-topics.sh", TopicsViaBroker.In(v), "--describe"), args...)
+}
+
+// Alter changes the configuration of an entity; the empty name is the cluster's default.
+func Alter(v broker.Version, entityType, name string, change ...string) []string {
+	entity := []string{"--entity-name", name}
+	if name == "" {
+		entity = []string{"--entity-default"}
+	}
+	return slices.Concat(tool("kafka-configs.sh", ConfigsViaBroker.In(v), "--alter", "--entity-type", entityType), entity, change)
+}
+
+// Elect runs a preferred or unclean election. It needs ElectionTool.
+func Elect(kind string, args ...string) []string {
+	return append(tool("kafka-leader-election.sh", true, "--election-type", kind), args...)
+}
+
+// Reassign carries out the reassignment in a file.
+func Reassign(file string) []string {
+	return tool("kafka-reassign-partitions.sh", true, "--reassignment-json-file", file, "--execute")
+}
+
+// Transactions runs a subcommand of kafka-transactions.sh on a partition.
+func Transactions(subcommand, topic string, partition int32) []string {
+	return tool("kafka-transactions.sh", true, subcommand, "--topic", topic, "--partition", fmt.Sprint(partition))
+}
+
+// Format writes a missing meta.properties and leaves the node's other disks alone. A controller
+// of a dynamic quorum must join the existing voters: --standalone would found a second quorum.
+func Format(clusterID string, dynamicVoter bool) []string {
+	args := []string{"kafka-storage.sh", "format", "--cluster-id", clusterID, "--config", "server.properties", "--ignore-formatted"}
+	if dynamicVoter {
+		args = append(args, "--no-initial-controllers")
+	}
+	return args
+}
+
+// ControllerOnly says how to change server.properties so that a combined node starts without its broker.
+func ControllerOnly(v broker.Version) string {
+	how := "set process.roles=controller and leave only the controller listener in listeners"
+	if !ControllerAdvertises.In(v) {
+		how += "; also remove advertised.listeners"
+	}
+	return how
+}

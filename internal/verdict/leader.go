@@ -1,0 +1,94 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+)
+
+// LeaderClass grades the best leader of a partition. The values are those of the JSON output.
+type LeaderClass string
+
+// The classes, worst first.
+const (
+	LeaderNone     LeaderClass = "none"            // no replica starts
+	LeaderUnsafe   LeaderClass = "unsafe"          // committed records are lost, or a transaction breaks
+	LeaderOpen     LeaderClass = "open"            // an absent replica may be better
+	LeaderUnproven LeaderClass = "not-proved-safe" // records that may have been committed are lost
+	LeaderSafe     LeaderClass = "safe"
+)
+
+// LeaderClassOf grades the recommendation of a partition.
+func LeaderClassOf(l *incident.Leadership) LeaderClass {
+	best := l.Recommended()
+	switch {
+	case best == nil:
+		return LeaderNone
+	case l.Open():
+		return LeaderOpen
+	case best.Lost[commitment.Yes] > 0 || best.BrokenCount > 0 || len(best.CutShort) > 0:
+		return LeaderUnsafe
+	case best.Lost[commitment.Unknown] > 0:
+		return LeaderUnproven
+	}
+	return LeaderSafe
+}
+
+// Word is the class as it heads a verdict.
+func (c LeaderClass) Word() string {
+	return map[LeaderClass]string{LeaderNone: "NO LEADER", LeaderUnsafe: "NO SAFE LEADER", LeaderOpen: "NOT KNOWN", LeaderUnproven: "NOT PROVED SAFE", LeaderSafe: "OK"}[c]
+}
+
+// LeaderChoice is the verdict of predict leader on one partition.
+type LeaderChoice struct {
+	Class LeaderClass
+	// Lost is everything that is lost under the recommended leader.
+	Lost         Totals
+	RepairFirst  bool // the recommended leader starts only with a repaired epoch file
+	Forked       bool // a follower stays different from it
+	EpochsMatter bool // with other epoch files a follower would truncate elsewhere
+	// Findings and Incomplete are the exit bits.
+	Findings, Incomplete bool
+}
+
+// ChooseLeader judges a partition whose Leadership is set.
+func ChooseLeader(p *incident.Partition) LeaderChoice {
+	l := p.Leadership
+	v := LeaderChoice{Class: LeaderClassOf(l), Findings: true, Incomplete: l.Open() || l.EraMatters || len(p.Undetermined) > 0}
+	v.EpochsMatter = slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool {
+		return slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool { return f.Otherwise != nil })
+	})
+	if best := l.Recommended(); best != nil {
+		v.Lost, v.RepairFirst, v.Forked = LostUnder(p, best), best.RepairFirst, best.Forks() > 0
+		v.Findings = !best.Harmless() || v.RepairFirst || v.Forked || v.EpochsMatter
+	}
+	return v
+}
+
+// LostAnyway returns the losses that no replica holds, so that no election undoes them.
+func LostAnyway(p *incident.Partition) []incident.Loss {
+	return slices.DeleteFunc(slices.Clone(p.Losses), func(l incident.Loss) bool { return l.Basis == "copy" })
+}
+
+// LostUnder adds up what is lost if c leads: the records that it lacks or cuts at its start, and
+// those that are lost anyway.
+func LostUnder(p *incident.Partition, c *incident.Candidacy) Totals {
+	anyway := LostAnyway(p)
+	losses := slices.Concat(c.Losses, anyway)
+	// A replica that ends below its high watermark proves a loss, which may be counted already.
+	var missing int64
+	for _, s := range c.CutShort {
+		n := s.HighWatermark - s.LogEnd
+		for _, l := range losses {
+			if l.From != nil && l.To != nil {
+				n -= max(0, min(*l.To, s.HighWatermark)-max(*l.From, s.LogEnd))
+			}
+		}
+		missing = max(missing, n)
+	}
+	if missing > 0 {
+		losses = append(losses, incident.Loss{Records: &missing, Committed: commitment.Yes, Basis: "trace"})
+	}
+	return Total(p.Topic, losses)
+}
