@@ -27,7 +27,7 @@ func (d *dirFS) Close() error { return d.root.Close() }
 // Open looks before it opens: see the package comment on pipes and devices. The second look, at the
 // open descriptor, is the one that counts; the first only avoids touching what is no file.
 func (d *dirFS) Open(name string) (File, error) {
-	info, err := d.stat(name)
+	info, err := d.Stat(name)
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
@@ -52,7 +52,7 @@ func (d *dirFS) Open(name string) (File, error) {
 // ReadDir costs one open, the directory reads, and one stat per entry: os.File gives entries of a
 // Root their FileInfo at once, relative to the open directory, so Info never walks the path again.
 func (d *dirFS) ReadDir(name string) ([]fs.DirEntry, error) {
-	info, err := d.stat(name)
+	info, err := d.Stat(name)
 	if err == nil && !info.IsDir() {
 		err = syscall.ENOTDIR
 	}
@@ -80,7 +80,7 @@ func (d *dirFS) Lstat(name string) (fs.FileInfo, error) {
 	return info, nil
 }
 
-func (d *dirFS) stat(name string) (fs.FileInfo, error) {
+func (d *dirFS) Stat(name string) (fs.FileInfo, error) {
 	info, err := d.root.Stat(filepath.FromSlash(name))
 	if err != nil {
 		return nil, pathError("stat", name, err)
@@ -88,7 +88,7 @@ func (d *dirFS) stat(name string) (fs.FileInfo, error) {
 	return info, nil
 }
 
-func (d *dirFS) readlink(name string) (string, error) {
+func (d *dirFS) Readlink(name string) (string, error) {
 	to, err := d.root.Readlink(filepath.FromSlash(name))
 	if err != nil {
 		return "", pathError("readlink", name, err)

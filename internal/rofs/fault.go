@@ -66,14 +66,14 @@ func (w *faultFS) Lstat(name string) (fs.FileInfo, error) {
 	return w.fsys.Lstat(name)
 }
 
-func (w *faultFS) stat(name string) (fs.FileInfo, error) {
+func (w *faultFS) Stat(name string) (fs.FileInfo, error) {
 	if err := w.ask("stat", name, 0, 0); err != nil {
 		return nil, err
 	}
 	return Stat(w.fsys, name)
 }
 
-func (w *faultFS) readlink(name string) (string, error) {
+func (w *faultFS) Readlink(name string) (string, error) {
 	if err := w.ask("readlink", name, 0, 0); err != nil {
 		return "", err
 	}

@@ -52,7 +52,7 @@ func (w wrapFS) Lstat(name string) (fs.FileInfo, error) {
 	return info, nil
 }
 
-func (w wrapFS) stat(name string) (fs.FileInfo, error) {
+func (w wrapFS) Stat(name string) (fs.FileInfo, error) {
 	info, err := fs.Stat(w.fsys, name)
 	if err != nil {
 		return nil, pathError("stat", name, err)
@@ -60,7 +60,7 @@ func (w wrapFS) stat(name string) (fs.FileInfo, error) {
 	return info, nil
 }
 
-func (w wrapFS) readlink(name string) (string, error) {
+func (w wrapFS) Readlink(name string) (string, error) {
 	to, err := fs.ReadLink(w.fsys, name)
 	if err != nil {
 		return "", pathError("readlink", name, err)

@@ -37,14 +37,14 @@ var (
 
 // statter is an FS that can follow a symbolic link.
 type statter interface {
-	stat(name string) (fs.FileInfo, error)
+	Stat(name string) (fs.FileInfo, error)
 }
 
 // Stat describes name, following symbolic links that stay inside the tree. A link that dangles
 // gives fs.ErrNotExist, one that leaves the tree another error.
 func Stat(fsys FS, name string) (fs.FileInfo, error) {
 	if s, ok := fsys.(statter); ok {
-		return s.stat(name)
+		return s.Stat(name)
 	}
 	info, err := fsys.Lstat(name)
 	if err == nil && info.Mode()&fs.ModeSymlink != 0 {
@@ -55,13 +55,13 @@ func Stat(fsys FS, name string) (fs.FileInfo, error) {
 
 // linkReader is an FS that can read symbolic links.
 type linkReader interface {
-	readlink(name string) (string, error)
+	Readlink(name string) (string, error)
 }
 
 // Readlink returns where a symbolic link leads, as it is written; it follows nothing.
 func Readlink(fsys FS, name string) (string, error) {
 	if l, ok := fsys.(linkReader); ok {
-		return l.readlink(name)
+		return l.Readlink(name)
 	}
 	return "", &fs.PathError{Op: "readlink", Path: name, Err: errors.ErrUnsupported}
 }

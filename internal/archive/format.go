@@ -1,0 +1,116 @@
+package archive
+
+import (
+	"bufio"
+	"bytes"
+	"compress/bzip2"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"regexp"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/zstd"
+)
+
+// maxWindow bounds the memory of the zstd decoder. It is the default of zstd --long.
+const maxWindow = 128 << 20
+
+// compressionOf names the compression that starts with head, "" for none.
+func compressionOf(head []byte) string {
+	for _, c := range []struct{ magic, name string }{
+		{"\x1f\x8b", "gzip"}, {"\x28\xb5\x2f\xfd", "zstd"}, {"\x50\x2a\x4d\x18", "zstd"}, // the second: pzstd
+		{"BZh", "bzip2"}, {"\xfd7zXZ", "xz"}, {"\x04\x22\x4d\x18", "lz4"}, {"7z\xbc\xaf", "7-Zip"}, {"Rar!\x1a", "RAR"},
+	} {
+		if bytes.HasPrefix(head, []byte(c.magic)) {
+			return c.name
+		}
+	}
+	return ""
+}
+
+// Decompress returns the content of r, which may be compressed with gzip, zstd or bzip2.
+func Decompress(r io.Reader) (content io.Reader, compressed bool, err error) {
+	in := bufio.NewReaderSize(r, 32<<10)
+	head, err := in.Peek(6)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, false, err
+	}
+	switch name := compressionOf(head); name {
+	case "":
+		return in, false, nil
+	case "gzip":
+		content, err = gzip.NewReader(in)
+	case "zstd":
+		// Without concurrency the decoder starts no goroutine and needs no Close.
+		content, err = zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
+	case "bzip2":
+		content, err = bzip2.NewReader(in), nil
+	default:
+		err = refusal{fmt.Errorf("compressed with %s, which kafsck does not read; unpack it first", name)}
+	}
+	return content, true, err
+}
+
+// Head is the start of a file's content, after decompression.
+type Head struct {
+	Bytes      []byte
+	Compressed bool
+	Err        error // why Bytes ends early
+}
+
+// ReadHead reads enough of a file to recognise its format.
+func ReadHead(f io.ReaderAt) Head {
+	r, compressed, err := Decompress(io.NewSectionReader(f, 0, math.MaxInt64))
+	h := Head{Compressed: compressed, Err: err}
+	if err == nil {
+		h.Bytes, h.Err = io.ReadAll(io.LimitReader(r, blockSize))
+	}
+	return h
+}
+
+// IsZip reports whether the content starts like a zip archive.
+func (h Head) IsZip() bool {
+	return !h.Compressed && (bytes.HasPrefix(h.Bytes, []byte("PK\x03\x04")) || bytes.HasPrefix(h.Bytes, []byte("PK\x05\x06")))
+}
+
+// isTar goes by the header's checksum, since the oldest format has no magic number.
+func (h Head) isTar() bool {
+	if len(h.Bytes) < blockSize {
+		return false
+	}
+	var sum int64
+	for i, b := range h.Bytes {
+		if 148 <= i && i < 156 {
+			b = ' '
+		}
+		sum += int64(b)
+	}
+	return sum == tarNumber(h.Bytes[148:156])
+}
+
+var (
+	// archiveName also matches formats that are not read, pieces of split archives, unfinished
+	// downloads and disk images: they may hold a broker, so opening them must fail visibly.
+	archiveName = regexp.MustCompile(`(?i)\.(tar(\.(gz|zstd?|bz2|xz|lz4|lzo|lzma|lz|br|z))?|tgz|tzst|tbz2?|txz|zip|7z|rar|cpio(\.gz)?|img|qcow2|vmdk|vhdx?|squashfs)` +
+		`(\.(gpg|age|enc|crdownload|part[-\w]*|\d+|a[a-z]))?$`)
+	// documentName matches programs and documents that use zip as their container.
+	documentName = regexp.MustCompile(`(?i)\.([jwen]ar|whl|docx|xlsx|pptx|od[tsp]|pages|numbers|epub)$`)
+)
+
+// IsArchive reports whether the file is an archive by its content, or claims to be one by its name.
+func (h Head) IsArchive(name string) bool {
+	return h.isTar() || h.IsZip() && !documentName.MatchString(name) || archiveName.MatchString(name) && !h.IsAppleDouble()
+}
+
+// IsAppleDouble reports whether the file is one in which macOS keeps another file's attributes.
+func (h Head) IsAppleDouble() bool { return bytes.HasPrefix(h.Bytes, []byte{0, 5, 0x16, 7}) }
+
+// Stem returns a file name without its archive extension.
+func Stem(name string) string {
+	if at := archiveName.FindStringIndex(name); at != nil && at[0] > 0 {
+		return name[:at[0]]
+	}
+	return name
+}

@@ -1,0 +1,84 @@
+package archive
+
+import (
+	"archive/tar"
+	"encoding/binary"
+	"strconv"
+	"strings"
+)
+
+// dataExtents returns the parts of a member that the archive stores, in their order. raw is all
+// that archive/tar read for h. Source: the GNU tar manual, "Storing Sparse Files".
+func dataExtents(h *tar.Header, raw []byte) ([]extent, error) {
+	pairs := []int64{0, h.Size} // position and length
+	switch {
+	case h.Typeflag == tar.TypeGNUSparse:
+		pairs = oldSparseMap(ownHeader(raw))
+	case h.PAXRecords["GNU.sparse.major"] == "1": // a count and the pairs, one number a line, before the data
+		raw = ownHeader(raw)
+		if len(raw) <= blockSize {
+			return nil, tar.ErrHeader
+		}
+		numbers := decimals(string(raw[blockSize:]), "\n")
+		if numbers[0] < 0 || numbers[0] > int64(len(numbers)-1)/2 {
+			return nil, tar.ErrHeader
+		}
+		pairs = numbers[1 : 1+2*numbers[0]]
+	case h.PAXRecords["GNU.sparse.map"] != "": // formats 0.0 and 0.1
+		pairs = decimals(h.PAXRecords["GNU.sparse.map"], ",")
+	}
+	var extents []extent
+	for end := int64(0); len(pairs) >= 2; pairs = pairs[2:] {
+		pos, length := pairs[0], pairs[1]
+		if pos < end || length < 0 || length > h.Size-pos {
+			return nil, tar.ErrHeader
+		}
+		if end = pos + length; length > 0 {
+			extents = append(extents, extent{pos: pos, length: length})
+		}
+	}
+	return extents, nil
+}
+
+// ownHeader skips the extended headers and long names that precede a member's own header.
+func ownHeader(raw []byte) []byte {
+	for len(raw) >= blockSize && strings.IndexByte("xLK", raw[156]) >= 0 {
+		size := min(max(tarNumber(raw[124:136]), 0), maxHeaders)
+		raw = raw[min(blockSize+size+paddingOf(size), int64(len(raw))):]
+	}
+	return raw
+}
+
+// oldSparseMap reads the 4 entries of a GNU header and the 21 of each block after it.
+func oldSparseMap(raw []byte) (pairs []int64) {
+	const entry = 24
+	for at, count := 386, 4; len(raw) >= blockSize; at, count, raw = 0, 21, raw[blockSize:] {
+		for b := raw[at : at+count*entry]; len(b) > 0 && b[0] != 0; b = b[entry:] {
+			pairs = append(pairs, tarNumber(b[:entry/2]), tarNumber(b[entry/2:entry]))
+		}
+	}
+	return pairs
+}
+
+// tarNumber reads an octal or binary header field; -1 if it is neither.
+func tarNumber(field []byte) int64 {
+	if field[0] == 0x80 {
+		return int64(binary.BigEndian.Uint64(field[len(field)-8:]))
+	}
+	return numberIn(strings.Trim(string(field), " \x00"), 8)
+}
+
+func decimals(text, separator string) (numbers []int64) {
+	for word := range strings.SplitSeq(text, separator) {
+		numbers = append(numbers, numberIn(word, 10))
+	}
+	return numbers
+}
+
+func numberIn(text string, base int) int64 {
+	n, err := strconv.ParseInt(text, base, 64)
+	if err != nil {
+		return -1
+	}
+	return n
+}

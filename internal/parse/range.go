@@ -1,0 +1,75 @@
+package parse
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"strings"
+)
+
+// Span is a range with both ends included. An open end is the least or the greatest int64.
+type Span struct{ First, Last int64 }
+
+var (
+	rangeSeparator = regexp.MustCompile(`\.\.|[–—…]| to | - `)
+	// A bare hyphen separates only numbers: dates are full of them, and -5 is not ..5.
+	hyphenated = regexp.MustCompile(`^([\d,_]+)-([\d,_]*)$`)
+	yearMonth  = regexp.MustCompile(`^\d{4}-\d{0,2}$`)
+	timeOfDay  = regexp.MustCompile(`^\d\d:\d\d`)
+)
+
+// Numbers reads A..B, A-B, A–B, A.., ..B or N. what names a number in messages; none exceeds limit.
+func Numbers(s, what string, limit int64) (Span, error) {
+	from, to, isRange := cutRange(s)
+	return between(from, to, isRange, func(text string) (Span, error) {
+		n, err := Number(text)
+		if err != nil || n > limit {
+			return Span{}, fmt.Errorf("%q is no %s; want A..B (both included), A.., ..B or N", text, what)
+		}
+		return Span{n, n}, nil
+	})
+}
+
+// Times reads a range of [Time] values, written as for [Numbers]. The second may omit the date.
+func Times(s string) (Span, error) {
+	if yearMonth.MatchString(s) {
+		return Time(s)
+	}
+	from, to, isRange := cutRange(s)
+	if m := dateTime.FindStringSubmatch(from); m != nil && timeOfDay.MatchString(to) {
+		to = m[1] + " " + to
+		if end := dateTime.FindStringSubmatch(to); end != nil && end[5] == "" {
+			to += m[5]
+		}
+	}
+	return between(from, to, isRange, Time)
+}
+
+func cutRange(s string) (from, to string, isRange bool) {
+	s = strings.TrimSpace(s)
+	if m := hyphenated.FindStringSubmatch(s); m != nil {
+		return m[1], m[2], true
+	}
+	if at := rangeSeparator.FindStringIndex(s); at != nil {
+		return strings.TrimSpace(s[:at[0]]), strings.TrimSpace(s[at[1]:]), true
+	}
+	return s, "", false
+}
+
+func between(from, to string, isRange bool, read func(string) (Span, error)) (Span, error) {
+	if !isRange {
+		return read(from)
+	}
+	first, last := Span{First: math.MinInt64}, Span{Last: math.MaxInt64}
+	var err error
+	if from != "" {
+		first, err = read(from)
+	}
+	if to != "" && err == nil {
+		last, err = read(to)
+	}
+	if err == nil && first.First > last.Last {
+		err = fmt.Errorf("%s comes after %s", from, to)
+	}
+	return Span{first.First, last.Last}, err
+}

@@ -1,0 +1,97 @@
+package logdir
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"kafsck/internal/archive"
+	"kafsck/internal/rofs"
+)
+
+type (
+	// Opener opens the archives and compressed files of a discovery; see Options.Opener. The zero
+	// value is ready for use. Close it after the Case.
+	Opener = archive.Opener
+	// FS is a read-only tree of files, as DiscoverFS takes it.
+	FS = rofs.FS
+	// OpenFile is an open file of an FS.
+	OpenFile = rofs.File
+)
+
+// Archived reports whether the log directory lies in an archive.
+func (d *LogDir) Archived() bool { return archive.Of(d.FS) != nil }
+
+// enter lists the top directory of the archive e.
+func (d *discovery) enter(f *folder, e *entry) (*folder, error) {
+	name, shown := joinName(f.name, e.name), joinShown(f.shown, e.name)
+	in := &input{given: f.in.given, host: f.in.hostPath(name), name: f.in.fullName(name), prefix: shown}
+	var err error
+	if in.fsys, err = d.opt.Opener.Enter(f.in.fsys, name, cmp.Or(in.host, in.name)); err != nil {
+		return nil, err
+	}
+	if in.info, err = in.fsys.Lstat("."); err != nil {
+		return nil, err
+	}
+	return d.list(in, ".", shown, in.info, false), nil
+}
+
+// searchArchive looks for log directories in an archive that lies in a plain folder. It is
+// handled if one was found or an error was recorded.
+func (d *discovery) searchArchive(f *folder, e *entry, depth int) (handled bool, unknown []*File) {
+	top, err := d.enter(f, e)
+	if err != nil {
+		d.fail(joinShown(f.shown, e.name), err)
+		return true, nil
+	}
+	d.reportMembers(top.in, top.shown)
+	d.report(top)
+	switch top.kind() {
+	case logDirFolder:
+		d.logDir(top, nil)
+	case partitionFolder:
+		d.leaveOut(f, e.name, errors.New("holds the files of one partition; give it as a PATH of its own"))
+	default:
+		return d.container(top, depth+1)
+	}
+	return true, nil
+}
+
+// reportMembers names the members of an archive that are not in its tree.
+func (d *discovery) reportMembers(in *input, shown string) {
+	a := archive.Of(in.fsys)
+	if a == nil || a.Path != in.host {
+		return
+	}
+	if len(a.Skipped) > 0 {
+		d.fail(shown, fmt.Errorf("left out, because the name or link leads outside the archive or clashes with another member: %s; pack it again from the folder above the data", quoted(a.Skipped)))
+	}
+	if slices.ContainsFunc(a.Replaced, func(name string) bool { return path.Base(name) == "meta.properties" }) {
+		d.fail(shown, errors.New("several log directories were packed under one name and overwrite each other; pack each in a folder of its own"))
+	} else if len(a.Replaced) > 0 {
+		d.note(NoteDuplicate, []string{shown}, fmt.Sprintf("%q has several versions of %s; the last counts", shown, quoted(a.Replaced)))
+	}
+}
+
+// preferUnpacked drops archived log directories that are also there unpacked.
+func (d *discovery) preferUnpacked() {
+	all := slices.Clone(d.dirs)
+	d.dirs = slices.DeleteFunc(d.dirs, func(packed *found) bool {
+		i := slices.IndexFunc(all, func(fd *found) bool {
+			return packed.ld.Archived() && !fd.ld.Archived() && sameDisk(member{packed, d.identify(packed)}, member{fd, d.identify(fd)})
+		})
+		if i >= 0 {
+			d.note(NoteDuplicate, []string{packed.ld.Path, all[i].ld.Path}, fmt.Sprintf("%q is left out in favour of its unpacked copy %q", packed.ld.Path, all[i].ld.Path))
+		}
+		return i >= 0
+	})
+}
+
+func sameDisk(a, b member) bool {
+	if a.is.known != b.is.known || a.is.id != b.is.id || !sameCluster(a.is, b.is) || a.is.dirID != b.is.dirID {
+		return false
+	}
+	return (a.is.known || a.is.name == b.is.name) && (a.is.dirID != "" || len(a.fd.ld.Partitions) == 0 || shared(a, b) != "")
+}

@@ -1,0 +1,147 @@
+package logdir
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"kafsck/internal/archive"
+)
+
+// This file holds the rule for what discovery does not use: a PATH, and anything that may hold a
+// broker or records, goes to Case.Errors. All else is clutter and is only listed as unknown.
+
+// leftOut is something that may hold records and was not taken in.
+type leftOut struct {
+	host string
+	PathError
+}
+
+func (d *discovery) leaveOut(f *folder, name string, why error) {
+	if d.opt.Opener != nil {
+		d.leftOut = append(d.leftOut, leftOut{f.in.hostPath(joinName(f.name, name)), PathError{joinShown(f.shown, name), why}})
+	}
+}
+
+// isSetAside tells the folders that are never searched: those of a repair, of a file system
+// check, and the attributes in a zip archive of macOS.
+func isSetAside(name string) bool {
+	return name == "lost+found" || name == "__MACOSX" || repairFolder.MatchString(name)
+}
+
+// checkUnused applies the rule to an entry that has no place in the case.
+func (d *discovery) checkUnused(f *folder, e *entry) {
+	if d.opt.Opener == nil || e.standsFor != "" {
+		return
+	}
+	if c := d.inspect(f, e); c.segment {
+		if !d.redundant(f, e) {
+			d.leaveOut(f, e.name, strayRecords(e.name, c))
+		}
+	} else if holds, err := d.holdsRecords(f, e, 0); err != nil {
+		d.leaveOut(f, e.name, plainError(err))
+	} else if holds {
+		d.leaveOut(f, e.name, errors.New("holds segments, in a place where no broker keeps them; give it as a PATH of its own"))
+	}
+}
+
+func strayRecords(name string, c content) error {
+	what := "holds records"
+	if c.compressed {
+		what = "holds compressed records"
+	}
+	return fmt.Errorf("%s under a name that no broker reads; kafsck dump shows them. If the log needs them, bring it back as %020d.log; else move it away", what, baseOf(name, c))
+}
+
+// holdsRecords searches a directory or an archive for a segment that is not empty.
+func (d *discovery) holdsRecords(f *folder, e *entry, depth int) (holds bool, err error) {
+	var below *folder
+	switch c := d.inspect(f, e); {
+	case e.info == nil || e.link || isSetAside(e.name):
+		return false, nil
+	case !e.isDir() && !c.archive:
+		return c.segment || depth > 0 && e.info.Size() > 0 && parseFileName(e.ownName()).kind == KindLog, nil
+	case depth > maxDepth || d.folders > d.maxFolders:
+		return false, errors.New("nested too deep, or too many folders to search; give it as a PATH of its own")
+	case c.archive:
+		if below, err = d.enter(f, e); err != nil {
+			return false, err
+		}
+	default:
+		below = d.list(f.in, joinName(f.name, e.name), joinShown(f.shown, e.name), e.info, f.behindLink)
+	}
+	d.folders++
+	for i := range below.entries {
+		if holds, err = d.holdsRecords(below, &below.entries[i], depth+1); holds || err != nil {
+			return holds, err
+		}
+	}
+	return false, below.err
+}
+
+var (
+	anyNumber  = regexp.MustCompile(`\d+`)
+	brokerName = regexp.MustCompile(`(?i)^(broker|kafka|node|controller)[-_]?\d+$`)
+
+	errNoLogDir = errors.New("no log directory in it; is the volume mounted, and did the copy finish?")
+)
+
+// checkEmptyBrokers names folders and archives without a log directory that stand in a row with
+// those that have one, such as an empty broker-1 beside broker-2.
+func (d *discovery) checkEmptyBrokers(f *folder, used map[string]bool, children map[string]*folder) {
+	pattern := func(name string) string { return anyNumber.ReplaceAllString(archive.Stem(name), "0") }
+	patterns, stems := map[string]bool{}, map[string]bool{}
+	for name := range used {
+		patterns[pattern(name)], stems[archive.Stem(name)] = true, true
+	}
+	for i := range f.entries {
+		e := &f.entries[i]
+		child := children[e.name]
+		searched := child != nil && child.err == nil && child.kind() == plainFolder
+		if len(used) == 0 || stems[archive.Stem(e.name)] || !searched && !d.inspect(f, e).archive {
+			continue
+		}
+		mountPoint := searched && (len(child.entries) == 0 && brokerName.MatchString(e.name) || len(child.entries) == 1 && child.entry("lost+found") != nil)
+		if mountPoint || patterns[pattern(e.name)] {
+			d.leaveOut(f, e.name, errNoLogDir)
+		}
+	}
+}
+
+// reportUnused ends the discovery. What was left out in one place may have been given as a PATH.
+func (d *discovery) reportUnused() {
+	for _, l := range d.leftOut {
+		if !slices.ContainsFunc(d.inputs, func(in *input) bool { return in.host == l.host }) {
+			d.c.Errors = append(d.c.Errors, l.PathError)
+		}
+	}
+	if len(d.dirs) > 0 && d.opt.Opener != nil { // else the caller says that there is nothing at all
+		d.c.Errors = append(d.c.Errors, d.emptyPaths...)
+	}
+	if len(d.appleDoubles) > 0 {
+		d.note(NoteName, d.appleDoubles[:1], fmt.Sprintf("files named ._* were made by macOS and are ignored (%d, such as %q); delete them before a broker starts on this copy", len(d.appleDoubles), d.appleDoubles[0]))
+	}
+	if len(d.compressed) > 0 {
+		d.note(NoteName, d.compressed, fmt.Sprintf("read although compressed: %s; a broker reads such files only after they are decompressed", quoted(d.compressed)))
+	}
+}
+
+// describeOrigin records what the content of a partition's file has shown.
+func (d *discovery) describeOrigin(f *folder, e *entry, file *File) {
+	name, _ := uncompressedName(e.name)
+	switch {
+	case e.replacedBy != "":
+		file.Kind, file.Why = KindOther, fmt.Sprintf("empty; its records are in %q", e.replacedBy)
+	case e.standsFor == "":
+		if strings.HasPrefix(e.name, "._") && d.inspect(f, e).appleDouble {
+			file.Kind, file.Why = KindOther, "made by macOS to keep the attributes of another file"
+			d.appleDoubles = append(d.appleDoubles, file.Path)
+		}
+	case name != e.standsFor || f.entry(name) != nil:
+		file.Renamed = true
+	case e.err == nil:
+		d.compressed = append(d.compressed, file.Path)
+	}
+}
