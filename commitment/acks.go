@@ -1,11 +1,7 @@
 package commitment
 
 import (
-	"bufio"
 	"cmp"
-	"encoding/json"
-	"fmt"
-	"io"
 	"slices"
 )
 
@@ -36,56 +32,7 @@ type AckLog struct {
 	acks     map[string][]Ack
 	// Skipped counts lines that are no acknowledgement.
 	Skipped int
-}
-
-// ReadAcks reads an acknowledgement log. The error is a failed read or a line
-// that is not JSON, with its number.
-func ReadAcks(r io.Reader, name string, complete bool) (*AckLog, error) {
-	log := &AckLog{Name: name, Complete: complete, acks: map[string][]Ack{}}
-	in := bufio.NewScanner(r)
-	in.Buffer(make([]byte, 64<<10), 64<<20)
-	for line := 1; in.Scan(); line++ {
-		var x struct {
-			Topic     string           `json:"topic"`
-			Partition int32            `json:"partition"`
-			Value     json.RawMessage  `json:"value"`
-			Acks      json.RawMessage  `json:"acks"`
-			Offset    *int64           `json:"offset"`
-			Error     *json.RawMessage `json:"error"`
-		}
-		if len(in.Bytes()) == 0 {
-			continue
-		}
-		if err := json.Unmarshal(in.Bytes(), &x); err != nil {
-			return nil, fmt.Errorf("%s line %d: %w", name, line, err)
-		}
-		acks := string(x.Acks)
-		if x.Offset == nil || *x.Offset < 0 || x.Error != nil || acks == `"0"` || acks == `0` {
-			log.Skipped++
-			continue
-		}
-		var value string // null, of a tombstone, leaves it empty
-		if json.Unmarshal(x.Value, &value) != nil {
-			return nil, fmt.Errorf("%s, line %d: no value as text: an offset alone does not tell which record was acknowledged", name, line)
-		}
-		key := fmt.Sprintf("%s-%d", x.Topic, x.Partition)
-		log.acks[key] = append(log.acks[key], Ack{Offset: *x.Offset, Value: value, All: acks == `"all"` || acks == `"-1"` || acks == `-1`})
-	}
-	if err := in.Err(); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	for key := range log.acks {
-		slices.SortStableFunc(log.acks[key], func(a, b Ack) int {
-			switch {
-			case a.Offset < b.Offset:
-				return -1
-			case a.Offset > b.Offset:
-				return 1
-			}
-			return 0
-		})
-	}
-	return log, nil
+	files   []*AckLog // of a joined log
 }
 
 // Of returns the acknowledgements of a partition, named like "t-0", in [from,

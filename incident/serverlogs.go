@@ -2,6 +2,7 @@ package incident
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -126,7 +127,7 @@ type clusterPartition struct {
 }
 
 // takeServerLogs sorts the lines of --server-log by partition. A file that is not of
-// these brokers is left out, and said.
+// these brokers is an error.
 func (inc *Incident) takeServerLogs() {
 	inc.lines = serverLines{map[clusterPartition][]LogLine{}, map[*Cluster][]LogLine{}}
 	for _, f := range inc.opt.ServerLogs {
@@ -136,9 +137,15 @@ func (inc *Incident) takeServerLogs() {
 		if f.Err != nil && f.Lines == 0 {
 			continue
 		}
+		garbled := f.Garbled > f.Understood
+		if garbled {
+			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: the layout of %d lines is not understood; docs/inputs.md lists the layouts", f.Garbled)})
+		}
 		cl, why := inc.clusterOf(f)
 		if cl == nil {
-			inc.noteLog(f, "ignored: "+why)
+			if !garbled {
+				inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: errors.New("server log not used: " + why)})
+			}
 			continue
 		}
 		names, known, about := inc.topicNames(cl), partitionNames(cl), 0

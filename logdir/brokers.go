@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/internal/archive"
 	"kafsck/internal/wire"
 )
 
@@ -76,7 +77,7 @@ func folderName(full string) (name string, disk bool) {
 	parts := strings.FieldsFunc(full, func(r rune) bool { return r == '/' })
 	slices.Reverse(parts)
 	for i, p := range parts {
-		if !diskName.MatchString(p) {
+		if p = archive.Stem(p); !diskName.MatchString(p) {
 			return p, i > 0
 		}
 	}
@@ -256,6 +257,9 @@ func apart(a, b member) string {
 	if a.fd.alone && b.fd.alone && a.fd.name == b.fd.name {
 		return "" // partitions of one folder, given one by one
 	}
+	if !(a.is.disk && b.is.disk) && mostlyShared(a.fd.ld, b.fd.ld) {
+		return "they hold the same partitions, so they are copies of one directory"
+	}
 	// A number in a folder's name is weaker than meta.properties: then both names must be a disk's.
 	named := a.is.source == "meta.properties" && b.is.source == "meta.properties"
 	if path.Dir(a.fd.name) == path.Dir(b.fd.name) && (named || a.is.disk && b.is.disk) {
@@ -268,6 +272,21 @@ func apart(a, b member) string {
 		return "they lie in different folders"
 	}
 	return shared(a, b)
+}
+
+// mostlyShared reports whether two directories have most of their live partitions in common. A
+// single one may be the remains of a move between two disks.
+func mostlyShared(a, b *LogDir) bool {
+	holders, both := map[string]int{}, 0
+	for _, p := range slices.Concat(a.Partitions, b.Partitions) {
+		if p.State != Live {
+			continue
+		}
+		if holders[p.Name()]++; holders[p.Name()] == 2 {
+			both++
+		}
+	}
+	return both > 1 && 2*both > len(holders)
 }
 
 // shared says what two directories both hold that no broker has on two of its disks, "" if nothing.

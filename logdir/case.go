@@ -74,7 +74,8 @@ const (
 	NoteDuplicate
 	// NoteBroker is an identity that was not as asked for with Options.BrokerIDs.
 	NoteBroker
-	// NoteName is a partition directory whose name says neither topic nor partition.
+	// NoteName is a partition directory whose name says neither topic nor partition, or a file
+	// under a name that a broker did not give it.
 	NoteName
 	// NoteLimit says that folders were nested too deep, or were too many, to look at all.
 	NoteLimit
@@ -153,7 +154,8 @@ type LogDir struct {
 	FS     rofs.FS
 	Path   string // shown path; "." is the PATH itself
 	Root   string // path inside FS
-	// HostPath is the absolute path on this machine, "" if the tree is not on disk.
+	// HostPath is the absolute path on this machine, "" if the tree is not on disk. It leads
+	// through the archive if the directory is Archived.
 	HostPath string
 
 	// A file that is there but could not be read, or that is no regular file, leaves its value nil;

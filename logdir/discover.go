@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
+	"kafsck/internal/archive"
 	"kafsck/internal/rofs"
 )
 
@@ -15,6 +15,15 @@ import (
 type Options struct {
 	// BrokerIDs names brokers whose directories do not.
 	BrokerIDs []BrokerID
+	// Opener, if not nil, makes the discovery go by content as well as by name: archives are
+	// directories, compressed and renamed segments are recognised, and whatever may hold a broker
+	// or records and is not used is in Case.Errors.
+	Opener *Opener
+	// AsBroker uses only files under the names that a broker reads, for predicting or repairing
+	// its start. Compressed and renamed segments are then in Case.Errors.
+	AsBroker bool
+	// PreferUnpacked leaves out a log directory in an archive if a copy of it is on disk.
+	PreferUnpacked bool
 }
 
 // BrokerID says which broker a directory and all below it belong to, unless meta.properties knows.
@@ -49,6 +58,11 @@ type discovery struct {
 	trees      map[string]rofs.FS
 	looked     bool   // something could be looked at
 	used       []bool // which opt.BrokerIDs matched
+
+	inputs                   []*input
+	leftOut                  []leftOut
+	emptyPaths               []PathError // PATHs that hold nothing to read
+	appleDoubles, compressed []string    // shown paths
 }
 
 // found is a log directory before it has a broker.
@@ -74,6 +88,7 @@ func Discover(paths []string, opt Options) (*Case, error) {
 	d.c.Inputs = append(d.c.Inputs, paths...)
 	inputs := d.openInputs(paths)
 	setPrefixes(inputs)
+	d.inputs = inputs
 
 	// Whole directories come first, so that a partition PATH inside one of them is noticed.
 	var partitions, files []*input
@@ -82,12 +97,13 @@ func Discover(paths []string, opt Options) (*Case, error) {
 			files = append(files, in)
 			continue
 		}
-		fsys, err := rofs.Dir(in.host)
+		fsys, err := opt.Opener.Dir(in.host)
 		if err != nil {
 			d.fail(in.given, err)
 			continue
 		}
 		in.fsys = fsys
+		d.reportMembers(in, in.given)
 		if d.visitInput(in) {
 			// A shell pattern may give thousands of these: do not hold them all open.
 			rofs.Close(fsys)
@@ -135,13 +151,20 @@ func newDiscovery(opt Options) *discovery {
 }
 
 func (d *discovery) finish() (*Case, error) {
+	if d.opt.PreferUnpacked {
+		d.preferUnpacked()
+	}
 	d.assignBrokers()
 	d.nameCutTopics()
 	d.noteLimits()
+	d.reportUnused()
 	for i, used := range d.used {
 		if !used {
 			b := d.opt.BrokerIDs[i]
 			d.note(NoteBroker, []string{b.Path}, fmt.Sprintf("--broker %d=%q fits no log directory that needs it", b.ID, b.Path))
+			if d.opt.Opener != nil {
+				d.fail(b.Path, fmt.Errorf("--broker %d names no log directory among the inputs; give it as a PATH too", b.ID))
+			}
 		}
 	}
 	if d.looked {
@@ -162,7 +185,7 @@ func (d *discovery) openInputs(paths []string) []*input {
 	var inputs []*input
 next:
 	for _, p := range paths {
-		info, err := os.Stat(p)
+		info, err := d.opt.Opener.Stat(p)
 		if err == nil && !info.IsDir() && !info.Mode().IsRegular() {
 			err = &fs.PathError{Op: "open", Path: p, Err: errors.New("neither a directory nor a regular file")}
 		}
@@ -172,14 +195,14 @@ next:
 		}
 		if err == nil {
 			// The user may name a link; what it points to is the tree.
-			host, err = filepath.EvalSymlinks(abs)
+			host, err = archive.RealPath(abs)
 		}
 		if err != nil {
 			d.fail(p, err)
 			continue
 		}
 		for _, earlier := range inputs {
-			if os.SameFile(earlier.info, info) {
+			if archive.SameFile(earlier.info, info) {
 				d.note(NoteDuplicate, []string{earlier.given, p}, fmt.Sprintf("%q and %q are the same; looked at once", earlier.given, p))
 				continue next
 			}
@@ -248,9 +271,11 @@ func plainError(err error) error {
 func (d *discovery) noteLimits() {
 	if d.tooMany != "" {
 		d.note(NoteLimit, []string{d.tooMany}, fmt.Sprintf("more than %d folders to search; none from %q on was looked into", d.maxFolders, d.tooMany))
+		d.fail(d.tooMany, errors.New("too many folders to search; give a PATH nearer to the log directories"))
 	}
 	if n := len(d.tooDeep); n > 0 {
 		d.note(NoteLimit, d.tooDeep, fmt.Sprintf("%d folders are nested too deep and were not looked into, the first is %q; give a PATH nearer to the log directories", n, d.tooDeep[0]))
+		d.fail(d.tooDeep[0], errors.New("nested too deep; give a PATH nearer to the log directories"))
 	}
 }
 

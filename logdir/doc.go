@@ -11,6 +11,8 @@
 //	broker-1/    d0/ d1/                     a folder of log directories of one broker (JBOD)
 //	copies/      broker-1/ broker-2/ …       a folder of brokers, folders of those, down to a fixed depth
 //
+// With [Options.Opener] an archive is a directory, as a PATH or below one.
+//
 // Nothing outside a PATH is looked at, with one exception: for a partition directory the folder
 // above it, if that is a log directory, because the high watermark, recovery point and broker id of
 // a partition are kept there. Its other partitions are not listed ([LogDir.Partial]).
@@ -25,15 +27,15 @@
 //	  ….deleted  ….swap  ….cleaned           renamed away; the cleaner's complete and incomplete output
 //	  D20-D10.checkpoint                     __cluster_metadata-0 only: snapshot, end offset and epoch
 //
-// Anything else is listed as unknown with the reason, and is never an error. An error is something
-// that could not be read: it goes to [Case.Errors], everything else is still reported, and what is
+// Anything else is listed as unknown with the reason, and is no error unless it may hold records. An error is
+// something that was not read: it goes to [Case.Errors], everything else is still reported, and what is
 // only half known says so (Incomplete).
 //
 // All values belong to the [Case] and stay valid until [Case.Close], which only ends access through
 // [File.Open]. They are not changed after [Discover] returned and may be read from several
 // goroutines.
 //
-// This package never reads log contents, never follows a symbolic link out of the given tree, never
+// This package never decodes records, never follows a symbolic link out of the given tree, never
 // opens anything but regular files, never creates or takes the broker's .lock (it asks with F_GETLK
 // whether somebody else holds it), and never says how serious something is.
 //

@@ -59,6 +59,8 @@ type File struct {
 	Mode    fs.FileMode // type and permissions, of a link's target where that was followed
 	Owner   Owner       // who may use the owner's and the group's permissions
 	Link    bool        // a symbolic link
+	// Renamed marks a segment that was recognised by its content: a broker does not read it under this name.
+	Renamed bool
 
 	Kind       Kind
 	Suffix     Suffix // of a segment's file or a metadata snapshot

@@ -1,21 +1,22 @@
 package logdir
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/archive"
 	"kafsck/internal/rofs"
 )
 
 // Greatest sizes of the text files. A broker with 100,000 partitions of long names writes offset
 // checkpoints of 26 MB; an epoch file has a line per leader election and is cut with the log.
 const (
-	maxOffsetsFile = 4 << 20
+	maxOffsetsFile = 32 << 20
 	maxEpochsFile  = 16 << 20
 	maxSmallFile   = 1 << 20
 )
@@ -30,6 +31,12 @@ func (d *discovery) newFile(f *folder, e *entry, fn fileName) *File {
 	}
 	if e.info != nil {
 		file.Size, file.ModTime, file.Mode, file.Owner = e.info.Size(), e.info.ModTime(), e.info.Mode(), ownerOf(e.info)
+		if uid, gid, known := archive.Owner(e.info); known {
+			file.Owner = Owner{uid, gid, true}
+		}
+	}
+	if e.expanded != nil {
+		file.fsys, file.name = e.expanded, e.name
 	}
 	switch {
 	case e.err != nil && e.link && refusedLink(e.err):
@@ -105,7 +112,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 		FS: f.in.fsys, Path: f.shown, Root: f.name, HostPath: f.in.hostPath(f.name),
 		Bare: f.kind() != logDirFolder, Incomplete: f.incomplete,
 	}
-	fd := &found{ld: ld, in: f.in, info: f.info, name: f.in.fullName(f.name), whole: f.name == "."}
+	fd := &found{ld: ld, in: f.in, info: f.info, name: f.in.fullName(f.name), whole: f.name == "." || ld.Archived()}
 	fd.paths = []string{fd.name, filepath.ToSlash(ld.HostPath)}
 	if d.knownLogDir(fd) {
 		return ld // left out of the case
@@ -117,6 +124,10 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 		switch {
 		case !e.isDir() || parseLogDirFile(e.name).why == "":
 			d.logDirFile(ld, f, e)
+			if kind := parseFileName(e.ownName()).kind; kind == KindLog && e.info != nil && e.info.Size() > 0 {
+				d.leaveOut(f, e.name, errors.New("a segment outside any partition directory; give it as a PATH of its own"))
+			}
+			d.checkUnused(f, e)
 		case e.name == indexCacheDir:
 			file := d.newFile(f, e, fileName{kind: KindRemoteIndexCache, base: -1, epoch: -1, why: "cached indexes of remote segments; holds no partition"})
 			ld.files, ld.Unknown = append(ld.files, file), append(ld.Unknown, file)
@@ -124,11 +135,17 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 			d.later(f, e, func(child *folder) { d.partitionEntry(ld, child) })
 		default:
 			child := listed[e.name]
-			if child == nil {
-				if _, err := ParseDirName(e.name); err != nil {
+			if _, err := ParseDirName(e.name); err != nil {
+				taken := d.setAside(ld, f, e)
+				if !taken {
+					d.checkUnused(f, e)
+				}
+				if taken || child == nil {
 					d.foreignDir(ld, f, e, notPartition(err))
 					continue
 				}
+			}
+			if child == nil {
 				child = d.list(f.in, joinName(f.name, e.name), joinShown(f.shown, e.name), e.info, f.behindLink)
 				d.report(child)
 			} else if child.kind() != partitionFolder && len(child.entries) > 0 {
@@ -145,7 +162,7 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 // knownLogDir notes a log directory that two PATHs lead to.
 func (d *discovery) knownLogDir(fd *found) bool {
 	for _, other := range d.dirs {
-		if !other.alone && os.SameFile(other.info, fd.info) {
+		if !other.alone && archive.SameFile(other.info, fd.info) {
 			d.note(NoteDuplicate, []string{other.ld.Path, fd.ld.Path}, fmt.Sprintf("%q and %q are the same directory; looked at once", other.ld.Path, fd.ld.Path))
 			return true
 		}
@@ -165,7 +182,7 @@ func (d *discovery) foreignDir(ld *LogDir, f *folder, e *entry, why string) {
 
 // logDirFile takes in an entry of a log directory that is no directory, or has the name of a file.
 func (d *discovery) logDirFile(ld *LogDir, f *folder, e *entry) {
-	fn := parseLogDirFile(e.name)
+	fn := parseLogDirFile(e.ownName())
 	if why := e.unusable(); why != "" {
 		fn.why = why
 	}
@@ -307,7 +324,7 @@ func (d *discovery) partition(f *folder, dn DirName) *Partition {
 }
 
 func (d *discovery) partitionFile(p *Partition, f *folder, e *entry) *File {
-	fn := parseFileName(e.name)
+	fn := parseFileName(e.ownName())
 	switch {
 	case e.isDir():
 		fn.why = "a directory; a broker ignores it"
@@ -318,8 +335,11 @@ func (d *discovery) partitionFile(p *Partition, f *folder, e *entry) *File {
 		fn.why = why
 	}
 	file := d.newFile(f, e, fn)
+	d.describeOrigin(f, e, file)
 	if fn.kind.marksPartition() {
 		d.refuseOdd(file)
+	} else if fn.kind != KindBadSegmentName { // such a name is a finding of its own
+		d.checkUnused(f, e)
 	}
 	return file
 }

@@ -44,9 +44,11 @@ type Partition struct {
 	TopicID    wire.UUID
 	HasTopicID bool // partition.metadata was read and holds an id
 	State      DirState
-	Dir        string // shown path, such as broker-1/t-0
-	Root       string // path inside LogDir.FS
-	HostPath   string // absolute path on this machine, "" if the tree is not on disk
+	// Renamed marks a directory that a person set aside, such as t-0.bak. Its State is Stray.
+	Renamed  bool
+	Dir      string // shown path, such as broker-1/t-0
+	Root     string // path inside LogDir.FS
+	HostPath string // see LogDir.HostPath
 
 	Segments []*Segment // ascending base offset, then suffix
 

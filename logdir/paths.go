@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"kafsck/internal/archive"
 	"kafsck/internal/rofs"
 )
 
@@ -33,7 +33,14 @@ func (d *discovery) partitionInput(in *input) {
 	if err != nil && in.host != "" {
 		dn, err = ParseDirName(filepath.Base(in.host)) // the PATH is a link
 	}
-	if err != nil {
+	if err != nil && d.isArchive(in) {
+		dn, err = ParseDirName(archive.Stem(base))
+	}
+	renamed := false
+	if err != nil && d.recovers() && len(d.dirs) > 0 {
+		dn, renamed = setAsideName(base, &folder{})
+	}
+	if err != nil && !renamed {
 		dn = DirName{Topic: base, Partition: -1}
 		d.noteName(f.shown, base, err)
 	}
@@ -52,7 +59,17 @@ func (d *discovery) partitionInput(in *input) {
 	}
 	fd.paths = append(fd.paths, in.name, filepath.ToSlash(in.host))
 	p := d.partition(f, dn)
+	p.Renamed = renamed
 	d.addPartition(fd.ld, p)
+}
+
+// isArchive reports whether a PATH is a whole archive.
+func (d *discovery) isArchive(in *input) bool {
+	if _, _, ok := archive.Split(in.host); !ok {
+		return false
+	}
+	fsys, err := d.tree(in.host)
+	return err == nil && archive.Of(fsys) != nil && archive.Of(fsys).Path == in.host
 }
 
 func (d *discovery) noteName(shown, base string, err error) {
@@ -72,21 +89,21 @@ func (d *discovery) alone(in *input, shown string, info fs.FileInfo) *found {
 // logDirAround returns the log directory that a partition PATH lies in, reading nothing but the
 // files that a log directory has; nil if the folder above is none.
 func (d *discovery) logDirAround(in *input) *found {
-	if in.host == "" || filepath.Dir(in.host) == in.host {
+	if in.host == "" || filepath.Dir(in.host) == in.host || d.isArchive(in) {
 		return nil
 	}
 	host := filepath.Dir(in.host)
-	info, err := os.Stat(host)
+	info, err := d.opt.Opener.Stat(host)
 	if err != nil {
 		d.fail(host, err)
 		return nil
 	}
 	for _, fd := range d.dirs {
-		if !fd.alone && os.SameFile(fd.info, info) {
+		if !fd.alone && archive.SameFile(fd.info, info) {
 			return fd
 		}
 	}
-	fsys, err := rofs.Dir(host)
+	fsys, err := d.opt.Opener.Dir(host)
 	if err != nil {
 		d.fail(host, err)
 		return nil
@@ -144,9 +161,16 @@ func (d *discovery) fileInput(in *input) {
 	}
 	parent := &folder{in: &input{given: in.given, host: dir, name: path.Dir(in.name), fsys: fsys}, name: "."}
 	e := &entry{name: base, info: in.info}
-	fn := parseFileName(base)
+	if d.recovers() {
+		d.recoverSingle(parent, e)
+	}
+	if e.err != nil {
+		d.fail(in.given, e.err)
+		return
+	}
+	fn := parseFileName(e.ownName())
 	if fn.kind == KindOther {
-		if known := parseLogDirFile(base); known.kind != KindOther {
+		if known := parseLogDirFile(e.ownName()); known.kind != KindOther {
 			fn = known
 		}
 	}
@@ -158,9 +182,10 @@ func (d *discovery) fileInput(in *input) {
 	file.Path = shown
 	if !isLog {
 		d.c.Unknown = append(d.c.Unknown, file)
+		d.emptyPaths = append(d.emptyPaths, PathError{in.given, errors.New("not a directory, an archive or a segment; a broker's text log needs --server-log, and kafsck dump shows Kafka's other files")})
 		return
 	}
-	dirInfo, err := os.Stat(dir)
+	dirInfo, err := d.opt.Opener.Stat(dir)
 	if err != nil {
 		d.fail(in.given, err)
 		return
@@ -193,6 +218,10 @@ func (d *discovery) fileInput(in *input) {
 // addFile joins a second file PATH of one partition directory with the first.
 func (d *discovery) addFile(p *Partition, file *File) {
 	for _, f := range p.files {
+		if f.Kind == KindLog && f.Suffix == NoSuffix && f.BaseOffset == file.BaseOffset && f.Name != file.Name || f.Name == file.Name && f.Why != "" {
+			d.fail(file.Path, fmt.Errorf("cannot be part of the log in %q beside the other files; give it alone, or move it to a folder of its own", p.Dir))
+			return
+		}
 		if f.Name == file.Name {
 			d.note(NoteDuplicate, []string{f.Path, file.Path}, fmt.Sprintf("%q and %q are the same file; looked at once", f.Path, file.Path))
 			return
@@ -209,7 +238,7 @@ func (d *discovery) tree(host string) (rofs.FS, error) {
 	if fsys := d.trees[host]; fsys != nil {
 		return fsys, nil
 	}
-	fsys, err := rofs.Dir(host)
+	fsys, err := d.opt.Opener.Dir(host)
 	if err != nil {
 		return nil, err
 	}

@@ -5,19 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"regexp"
 	"syscall"
 
+	"kafsck/internal/archive"
 	"kafsck/internal/rofs"
 )
 
 const (
-	// maxDepth is how many folders may lie between a PATH and a log directory, such as incidents /
-	// moments / brokers / disks. Deeper is more likely a PATH given by mistake.
-	maxDepth = 4
+	// maxDepth is how many folders may lie between a PATH and a log directory. A volume of
+	// Kubernetes lies ten deep.
+	maxDepth = 32
 	// maxFolders bounds the search when somebody gives the root of a file system.
 	maxFolders = 10_000
 )
@@ -29,6 +29,11 @@ type entry struct {
 	mode fs.FileMode // type only, where info is nil
 	link bool
 	err  error
+
+	content    *content // see inspect
+	standsFor  string   // name of the missing file whose content this one holds
+	replacedBy string   // of an emptied segment: name of the file that stands for it
+	expanded   rofs.FS  // holds the decompressed content under name; nil if it is read where it lies
 }
 
 func (e *entry) isDir() bool { return e.info != nil && e.info.IsDir() }
@@ -95,6 +100,9 @@ func (d *discovery) list(in *input, name, shown string, info fs.FileInfo, behind
 		}
 		f.entries = append(f.entries, e)
 	}
+	if d.recovers() {
+		d.recoverFiles(f)
+	}
 	return f
 }
 
@@ -153,10 +161,10 @@ func (f *folder) kind() folderKind {
 		if !e.mayBeFile() {
 			continue
 		}
-		if parseLogDirFile(e.name).kind.marksLogDir() {
+		if parseLogDirFile(e.ownName()).kind.marksLogDir() {
 			return logDirFolder
 		}
-		if parseFileName(e.name).kind.marksPartition() {
+		if parseFileName(e.ownName()).kind.marksPartition() {
 			kind = partitionFolder
 		}
 	}
@@ -180,7 +188,11 @@ func (d *discovery) visitInput(in *input) (isPartition bool) {
 	if kind == logDirFolder {
 		d.logDir(f, nil)
 	} else {
-		_, unknown := d.container(f, 0)
+		links := len(d.links)
+		found, unknown := d.container(f, 0)
+		if !found && len(d.links) == links {
+			d.emptyPaths = append(d.emptyPaths, PathError{in.given, errNoLogDir})
+		}
 		d.c.Unknown = append(d.c.Unknown, unknown...)
 	}
 	return false
@@ -197,6 +209,11 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 	bare := false
 	for i := range f.entries {
 		e := &f.entries[i]
+		if d.inspect(f, e).archive {
+			if ok, files := d.searchArchive(f, e, depth); ok {
+				claimed[e.name], below[e.name], found = true, files, true
+			}
+		}
 		if !e.isDir() {
 			continue
 		}
@@ -205,7 +222,7 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 			d.later(f, e, func(child *folder) { d.linked(f, child, depth) })
 			continue
 		}
-		if e.name == "lost+found" || repairFolder.MatchString(e.name) { // its files have the names of those that they are pieces of
+		if isSetAside(e.name) { // its files have the names of those that they are pieces of
 			why[e.name] = "not looked into: what a repair, or a check of the file system, has set aside"
 			continue
 		}
@@ -252,6 +269,8 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 		}
 		d.logDir(&rest, children)
 		found = true
+	} else {
+		d.checkEmptyBrokers(f, claimed, children)
 	}
 	for i := range f.entries {
 		e := &f.entries[i]
@@ -264,6 +283,9 @@ func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File
 		if child != nil && child.kind() == partitionFolder {
 			_, err := ParseDirName(e.name)
 			fn.why = d.nameless(child, err)
+			d.checkUnused(f, e)
+		} else if d.inspect(f, e).segment {
+			d.checkUnused(f, e)
 		}
 		if fn.why == "" {
 			fn.why = cmp.Or(e.unusable(), "not in a log directory")
@@ -302,7 +324,7 @@ func (d *discovery) saw(f *folder, p *Partition) { d.visited = append(d.visited,
 
 func (d *discovery) seen(info fs.FileInfo) (visit, bool) {
 	for _, v := range d.visited {
-		if os.SameFile(v.info, info) {
+		if archive.SameFile(v.info, info) {
 			return v, true
 		}
 	}

@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
+
+	"kafsck/internal/textfile"
 )
 
 // Entry is a line of a manifest.
@@ -55,13 +58,17 @@ func (b *Bad) Error() string { return fmt.Sprintf("line %d: %s", b.Number, b.Why
 //
 // The error is a *Bad for the first line that is no entry, or a failed read.
 func Parse(r io.Reader) ([]Entry, error) {
-	s := bufio.NewScanner(r)
+	text, err := textfile.NewReader(r)
+	if err != nil {
+		return nil, err
+	}
+	s := bufio.NewScanner(text)
 	s.Buffer(make([]byte, 4096), maxLine)
 	var out []Entry
 	number := 0
 	for s.Scan() {
 		number++
-		line := s.Text()
+		line := strings.TrimLeft(strings.TrimPrefix(s.Text(), textfile.BOM), " \t\r")
 		rest, other := strings.CutPrefix(line, otherPrefix)
 		if line == "" || line[0] == '#' && !other {
 			continue
@@ -88,8 +95,14 @@ func Parse(r io.Reader) ([]Entry, error) {
 	return out, nil
 }
 
+// tagged matches the lines of sha256sum --tag, BSD's sha256 and openssl.
+var tagged = regexp.MustCompile(`^SHA(?:2-)?256 ?\((.+)\) ?= (\w{64})$`)
+
 func parseLine(line string) (e Entry, why string) {
 	rest, escaped := strings.CutPrefix(line, `\`)
+	if m := tagged.FindStringSubmatch(rest); m != nil {
+		rest = m[2] + "  " + m[1]
+	}
 	if len(rest) < 67 || rest[64] != ' ' || rest[65] != ' ' && rest[65] != '*' {
 		return e, "it is not a SHA-256, two spaces and a name"
 	}

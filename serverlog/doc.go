@@ -8,7 +8,8 @@
 //	[2026-11-30 03:25:20,719] INFO [UnifiedLog partition=t-0, dir=/d/1] Truncating to offset 100 (UnifiedLog)
 //	 `-- time, no zone          `-- context: who speaks, of what          `-- text        `-- logger
 //
-// Every layout of log4j that puts time and level before the message is understood,
+// Layouts of log4j are understood that put time and level, in either order, and then
+// thread and logger before the message (Apache Kafka, Bitnami, Strimzi, Confluent),
 // and JSON layouts with a "message" field. The time is the first one before the
 // message; one that carries its own zone (a container runtime's prefix) wins. A
 // time without a zone, Kafka's default, is read in Options.Zone, UTC unless said

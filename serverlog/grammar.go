@@ -47,15 +47,18 @@ var rules = []rule{
 	{"reset its fetch offset", re(`Replica (?P<broker>\d+) for partition (?P<tp>\S+) reset its fetch offset from (?P<from>\d+) to current leader (?P<leader>\d+)'s (?P<detail>latest|start) offset (?P<offset>\d+)`), FetchReset, nil},
 	{"Reset fetch offset", re(`Reset fetch offset for partition (?P<tp>\S+) from (?P<from>\d+) to current leader's (?P<detail>latest|start) offset (?P<offset>\d+)`), FetchReset, nil},
 
-	{"starts at leader epoch", re(`Leader (?P<tp>\S+) (?:with topic id Some\((?P<id>[^)\s]+)\) )?starts at leader epoch (?P<epoch>\d+) from offset (?P<offset>\d+) with (?:partition epoch \d+, )?high watermark (?P<hw>\d+),? ISR \[(?P<isr>[\d,]*)\](?:.{0,200}?[Pp]revious leader epoch was (?P<previous>-?\d+))?`), LeaderStarts,
+	{"starts at leader epoch", re(`Leader (?P<tp>\S+) (?:with topic id (?:Some\((?P<id>[^)\s]+)\)|None) )?starts at leader epoch (?P<epoch>\d+) from offset (?P<offset>\d+) with (?:partition epoch \d+, )?high watermark (?P<hw>\d+),? ISR \[(?P<isr>[\d,]*)\](?:.{0,200}?[Pp]revious leader epoch was (?P<previous>-?\d+))?`), LeaderStarts,
 		ownLeader},
 	{"starts at leader epoch", re(`Follower (?P<tp>\S+) starts at leader epoch (?P<epoch>\d+) from offset (?P<offset>\d+) with (?:partition epoch \d+ and )?high watermark (?P<hw>\d+)(?:\. Current leader is (?P<leader>-?\d+))?(?:.{0,200}?[Pp]revious leader epoch was (?P<previous>-?\d+))?`), FollowerStarts, nil},
 	{" starts at ", re(`(?P<tp>\S+) starts at [Ll]eader [Ee]poch (?P<epoch>\d+) from offset (?P<offset>\d+)(?: with high watermark (?P<hw>\d+))?\. Previous [Ll]eader [Ee]poch was:? (?P<previous>-?\d+)`), LeaderStarts,
 		ownLeader},
 
 	{"eceived LeaderAndIsr request", re(`(?:Broker (?P<broker>\d+) r|R)eceived LeaderAndIsr request (?:LeaderAndIsr)?PartitionState\((?:topicName='(?P<topic>[^']*)', partitionIndex=(?P<number>\d+), )?controllerEpoch=-?\d+, leader=(?P<leader>-?\d+), leaderEpoch=(?P<epoch>\d+), isr=\[?(?P<isr>(?:\d+(?:, ?)?)*)\]?, (?:.{0,400}? for partition (?P<tp>\S+))?`), LeaderKnown, hasPartition},
-	{"with state LeaderAndIsr(", re(`Changed partition (?P<tp>\S+) from \w+ to \w+ with state LeaderAndIsr\(leader=(?P<leader>-?\d+), leaderEpoch=(?P<epoch>\d+), isr=List\((?P<isr>[\d, ]*)\)(?P<detail>(?:, leaderRecoveryState=\w+)?)`), LeaderKnown,
-		func(e *Event, _ *speaker, _ func(string) string) bool {
+	{"with state LeaderAndIsr(", re(`Changed partition (?P<tp>\S+) from \w+ to \w+ with state LeaderAndIsr\(leader=(?P<leader>-?\d+), leaderEpoch=(?P<epoch>\d+), (?:isr=\w+\((?P<isr>[\d, ]*)\)|isrWithBrokerEpoch=\w+\((?P<states>(?:BrokerState\([^)]*\)(?:, )?)*)\))(?P<detail>(?:, leaderRecoveryState=\w+)?)`), LeaderKnown,
+		func(e *Event, _ *speaker, group func(string) string) bool {
+			if states := group("states"); states != "" { // 3.5 to 3.9
+				e.ISR = brokerList(brokerState().ReplaceAllString(states, "$1"))
+			}
 			if strings.HasSuffix(e.Detail, "=RECOVERING") {
 				e.Kind = UncleanElection
 			}
@@ -71,13 +74,13 @@ var rules = []rule{
 	{"ing ISR ", re(`(?:Shrinking|Expanding) ISR (?:for partition (?P<tp>\S+) )?from [\d,]+ to (?P<isr>[\d,]*)`), ISRChanged, hasPartition},
 
 	{"with initial high watermark", re(`(?:Log|Replica) loaded for partition (?P<tp>\S+) with initial high watermark (?P<hw>\d+)`), WatermarkLoaded, nil},
-	{"Non-monotonic update", re(`Non-monotonic update of high watermark from \(offset=(?P<from>\d+)[, ][^)]*\) to \(offset=(?P<offset>\d+)[, ]`), WatermarkBack, ofLog},
+	{"Non-monotonic update", re(`Non-monotonic update of high watermark from \(offset=(?P<from>\d+)[^)]*\) to \(offset=(?P<offset>\d+)\D`), WatermarkBack, ofLog},
 
 	{"Completed load of log", re(`Completed load of log (?P<tp>\S+) with \d+ log segments and log end offset (?P<end>\d+)`), LogLoaded, nil},
 	{"Completed load of log", re(`Completed load of log with \d+ segments, (?:log start offset (?P<from>\d+) and )?log end offset (?P<end>\d+)`), LogLoaded, ofLog},
 	{"Completed load of Log(", re(`Completed load of Log\(dir=(?P<dir>.*?), (?:topicId=(?P<id>[^,\s]+), )?topic=(?P<topic>[^,\s]+), partition=(?P<number>\d+), highWatermark=(?P<hw>\d+), lastStableOffset=\d+, logStartOffset=(?P<from>\d+), logEndOffset=(?P<end>\d+)`), LogLoaded, nil},
 	{"Recovering unflushed segment", re(`Recovering unflushed segment (?P<offset>\d+)(?: in log (?P<tp>\S+?)\.)?`), SegmentRecovered, hasPartition},
-	{"eleting segment", re(`Deleting segments? (?:files? )?(?P<detail>(?:due to|as part of) [^:]{1,120})`), SegmentsDeleted, ofLog},
+	{"eleting segment", re(`Deleting segments? (?:files? )?(?:LogSegment\(.{0,300}?\) )?(?P<detail>(?:due to|as part of) [^:]{1,120})`), SegmentsDeleted, ofLog},
 	{"Found deletable segments", re(`Found deletable segments (?P<detail>with base offsets \[[\d,]*\].*)`), SegmentsDeleted, ofLog},
 	{"log start offset", re(`Increment(?:ed|ing) (?:partition (?P<tp>\S+) )?log start offset to (?P<offset>\d+)(?: due to (?P<detail>[^(]{1,80}))?`), LogStartMoved, hasPartition},
 	{"is scheduled for deletion", re(`Log for partition (?P<tp>\S+) is renamed to (?P<dir>.*?) and is scheduled for deletion`), DirRenamed, func(e *Event, _ *speaker, _ func(string) string) bool { e.Detail = "for deletion"; return true }},
@@ -137,6 +140,7 @@ func strayDir(e *Event, _ *speaker, _ func(string) string) bool {
 }
 
 var (
+	brokerState   = lazy(`BrokerState\(brokerId=(\d+)[^)]*\)`)
 	changedLeader = lazy(`(?:^|, )leader: -?\d+ -> (-?\d+)(?:,|$| )`)
 	changedEpoch  = lazy(`(?:^|, )leaderEpoch: (-?\d+) -> (\d+)(?:,|$| )`)
 	changedISR    = lazy(`(?:^|, )isr: \[[\d, ]*\] -> \[([\d, ]*)\]`)

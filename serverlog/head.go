@@ -2,8 +2,11 @@ package serverlog
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"time"
+
+	"kafsck/internal/textfile"
 )
 
 // head is what stands before a message, and the message.
@@ -25,6 +28,10 @@ var levels = [][]byte{[]byte("TRACE"), []byte("DEBUG"), []byte("INFO"), []byte("
 // parseHead takes a line apart. ok is false for what is no beginning of a message:
 // stack traces, continuation lines, other programs' output.
 func parseHead(b []byte, zone *time.Location) (h head, ok bool) {
+	b = bytes.TrimPrefix(b, []byte(textfile.BOM))
+	if bytes.IndexByte(b, 0x1b) >= 0 {
+		b = colour().ReplaceAll(b, nil)
+	}
 	if len(b) > 0 && b[0] == '{' {
 		return parseJSON(b, zone)
 	}
@@ -41,6 +48,13 @@ func parseHead(b []byte, zone *time.Location) (h head, ok bool) {
 			return head{}, false
 		}
 		at = end
+	} else if rest := bytes.TrimLeft(b[at:], " []|"); len(rest) >= len(time.DateTime) {
+		// The level may come first, as in Confluent for Kubernetes.
+		if ms, zoned, n := parseTime(rest, zone); n > 0 {
+			if at = len(b) - len(rest) + n; !h.zoned {
+				h.timeMs, h.zoned = ms, zoned
+			}
+		}
 	}
 	h.setMessage(string(b[at:]))
 	return h, h.message != ""
@@ -57,7 +71,7 @@ func (h *head) setMessage(s string) {
 			return
 		case s[0] == '[' && !isContext(s[1:]):
 			// A thread's name; but [topic,0] begins no message.
-			end := strings.IndexByte(s, ']')
+			end := closingBracket(s)
 			if end < 0 {
 				h.message, h.text = s, s
 				return
@@ -73,7 +87,7 @@ func (h *head) setMessage(s string) {
 			s = s[end+1:]
 			continue
 		}
-		if word, rest, found := strings.Cut(s, " "); found && isLogger(word) {
+		if rest, found := cutLogger(s); found {
 			s = rest
 			continue
 		}
@@ -81,7 +95,7 @@ func (h *head) setMessage(s string) {
 	}
 	h.message = s
 	h.text = s
-	if s[0] != '[' {
+	if !strings.HasPrefix(s, "[") {
 		return
 	}
 	// A log directory may hold any byte, also a bracket: the context ends where text
@@ -94,8 +108,9 @@ func (h *head) setMessage(s string) {
 	// A thread's name in brackets may look like a context; the true one stands closer to
 	// the text, perhaps behind a logger's name.
 	t := strings.TrimLeft(h.text, " -:")
-	if word, rest, found := strings.Cut(t, " "); found && isLogger(word) {
+	if rest, found := cutLogger(t); found && h.context != "" {
 		t = strings.TrimLeft(rest, " -:")
+		h.text = t
 	}
 	if h.context != "" && len(t) > 1 && t[0] == '[' && isContext(t[1:]) {
 		h.context = ""
@@ -119,6 +134,40 @@ func isContext(s string) bool {
 		}
 	}
 	return false
+}
+
+var (
+	colour = lazy(`\x1b\[[\d;]*m`)
+	// location matches "UnifiedLog:66 - " (Strimzi) and "kafka.log.Log info - " (Confluent).
+	location = lazy(`^(?:[\w.$]+(?::[\d?]*)?|\w+\.[\w.$]+ [\w$<>]+) +- `)
+)
+
+// cutLogger removes a logger's name from the start of s, with its line number or method.
+func cutLogger(s string) (rest string, found bool) {
+	if front := s[:min(len(s), headBytes)]; strings.Contains(front, " - ") {
+		if at := location().FindStringIndex(front); at != nil {
+			return s[at[1]:], true
+		}
+	}
+	word, rest, found := strings.Cut(s, " ")
+	isLevel := slices.ContainsFunc(levels, func(l []byte) bool { return strings.EqualFold(word, string(l)) }) // in lower case
+	return rest, found && (isLogger(word) || isLevel)
+}
+
+// closingBracket finds the end of a thread's name, which may hold brackets itself; -1 if it has none.
+func closingBracket(s string) int {
+	depth := 0
+	for i, c := range s {
+		switch c {
+		case '[':
+			depth++
+		case ']':
+			if depth--; depth == 0 {
+				return i
+			}
+		}
+	}
+	return -1
 }
 
 // isLogger tells names such as kafka.log.Log or state.change.logger.

@@ -3,9 +3,10 @@ package serverlog
 import (
 	"bufio"
 	"bytes"
-	"compress/gzip"
 	"errors"
 	"io"
+
+	"kafsck/internal/textfile"
 )
 
 // maxLine is how much of a line is looked at, in bytes. Kafka's longest lines of
@@ -30,21 +31,12 @@ type lines struct {
 	err  error // of the read that ended the line before
 }
 
-// newLines reads a log as it is, or gzipped: the first two bytes tell.
 func newLines(r io.Reader) (*lines, error) {
-	in := bufio.NewReaderSize(r, 64<<10)
-	magic, err := in.Peek(2)
-	if err != nil && !errors.Is(err, io.EOF) {
+	text, err := textfile.NewReader(r)
+	if err != nil {
 		return nil, err
 	}
-	if len(magic) == 2 && magic[0] == 0x1f && magic[1] == 0x8b {
-		z, err := gzip.NewReader(in)
-		if err != nil {
-			return nil, err
-		}
-		in = bufio.NewReaderSize(z, 64<<10)
-	}
-	return &lines{r: in, buf: make([]byte, 0, maxLine)}, nil
+	return &lines{r: bufio.NewReaderSize(text, 64<<10), buf: make([]byte, 0, maxLine)}, nil
 }
 
 // next returns the next line; io.EOF at the end, any other error is a failed read. What was

@@ -1,6 +1,7 @@
 package serverlog
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -35,6 +36,9 @@ type File struct {
 
 	Lines int64 // all lines
 	Dated int64 // lines with a time
+	// Understood and Garbled count the lines that have one of Kafka's context brackets, by
+	// whether the start of their message was found. Mostly garbled lines mean an unknown layout.
+	Understood, Garbled int64
 	// FirstMs and LastMs are the least and the greatest time, -1 none.
 	FirstMs, LastMs int64
 	// Zoned counts times that carry their own zone.
@@ -72,7 +76,7 @@ func (f *File) Broker() (id int32, ok bool) {
 	return id, true
 }
 
-// Read reads a log, as it is or gzipped, to its end. On a failed read the error
+// Read reads a log, which may be compressed or in UTF-16, to its end. On a failed read the error
 // comes with what was read before it.
 func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, error) {
 	if opt.Zone == nil {
@@ -105,6 +109,11 @@ func Read(ctx context.Context, name string, r io.Reader, opt Options) (*File, er
 			return f, ctx.Err()
 		}
 		h, ok := parseHead(l.bytes, opt.Zone)
+		if ok && h.context != "" {
+			f.Understood++
+		} else if bytes.Contains(l.bytes, []byte("Log partition=")) || bytes.Contains(l.bytes, []byte("[Partition ")) {
+			f.Garbled++
+		}
 		if !ok {
 			continue
 		}

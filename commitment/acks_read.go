@@ -1,0 +1,131 @@
+package commitment
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/internal/textfile"
+)
+
+// ackLine is a line of an acknowledgement log. Numbers may stand in quotes.
+type ackLine struct {
+	Topic     string          `json:"topic"`
+	Partition json.Number     `json:"partition"`
+	Offset    json.Number     `json:"offset"`
+	Value     json.RawMessage `json:"value"`
+	Acks      any             `json:"acks"`
+	Error     any             `json:"error"`
+}
+
+// ReadAcks reads an acknowledgement log, which may be compressed or in UTF-16. The error is a
+// failed read or a line that cannot be used, with its number.
+func ReadAcks(r io.Reader, name string, complete bool) (*AckLog, error) {
+	text, err := textfile.NewReader(r)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	log := &AckLog{Name: name, Complete: complete, acks: map[string][]Ack{}}
+	in := bufio.NewScanner(text)
+	in.Buffer(make([]byte, 64<<10), 64<<20)
+	for number := 1; in.Scan(); number++ {
+		line := bytes.TrimSpace(bytes.TrimPrefix(in.Bytes(), []byte(textfile.BOM)))
+		if len(line) == 0 {
+			continue
+		}
+		if err := log.addLine(line); err != nil {
+			return nil, fmt.Errorf("%s line %d: %w", name, number, cmp.Or(in.Err(), err))
+		}
+	}
+	if err := in.Err(); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	log.sort()
+	return log, nil
+}
+
+func (l *AckLog) addLine(line []byte) error {
+	var x ackLine
+	if line[0] == '[' {
+		return errors.New("want one JSON object a line; jq -c '.[]' converts an array")
+	}
+	if err := json.Unmarshal(line, &x); err != nil {
+		return err
+	}
+	setting := "1"
+	if x.Acks != nil {
+		setting = strings.ToLower(strings.TrimSpace(fmt.Sprint(x.Acks)))
+	}
+	refused := x.Error != nil && x.Error != "" && x.Error != false
+	if x.Offset == "" || x.Offset[0] == '-' || refused || setting == "0" {
+		l.Skipped++
+		return nil
+	}
+	offset, offsetErr := wholeNumber(x.Offset)
+	partition, partitionErr := wholeNumber(cmp.Or(x.Partition, "0"))
+	ack := Ack{Offset: offset, All: setting == "all" || setting == "-1"}
+	switch {
+	case offsetErr != nil || partitionErr != nil:
+		return fmt.Errorf("partition %s, offset %s: want whole numbers", x.Partition, x.Offset)
+	case x.Topic == "":
+		return errors.New(`no "topic"`)
+	case !ack.All && setting != "1":
+		return fmt.Errorf("acks is %q; want all, -1, 1 or 0", setting)
+	case json.Unmarshal(x.Value, &ack.Value) != nil: // null, of a tombstone, leaves it empty
+		return errors.New("no value as text: an offset alone does not tell which record was acknowledged")
+	}
+	key := fmt.Sprintf("%s-%d", strings.TrimSpace(x.Topic), partition)
+	l.acks[key] = append(l.acks[key], ack)
+	return nil
+}
+
+// wholeNumber also accepts 17.0, as data frames write a column that has gaps.
+func wholeNumber(n json.Number) (int64, error) {
+	return strconv.ParseInt(strings.TrimSuffix(string(n), ".0"), 10, 64)
+}
+
+func (l *AckLog) sort() {
+	for _, list := range l.acks {
+		slices.SortStableFunc(list, func(a, b Ack) int { return cmp.Compare(a.Offset, b.Offset) })
+	}
+}
+
+// JoinAcks makes one log of several files; nil of none.
+func JoinAcks(files []*AckLog, complete bool) *AckLog {
+	if len(files) == 0 {
+		return nil
+	}
+	joined := &AckLog{Name: files[0].Name, Complete: complete, acks: map[string][]Ack{}, files: files}
+	if len(files) == 1 {
+		joined.acks, joined.Skipped = files[0].acks, files[0].Skipped
+		return joined
+	}
+	joined.Name += fmt.Sprintf(" and %d more", len(files)-1)
+	for _, f := range files {
+		joined.Skipped += f.Skipped
+		for key, list := range f.acks {
+			joined.acks[key] = append(joined.acks[key], list...)
+		}
+	}
+	joined.sort()
+	return joined
+}
+
+// Files returns the logs that l was joined from, or l itself.
+func (l *AckLog) Files() []*AckLog {
+	if l.files == nil {
+		return []*AckLog{l}
+	}
+	return l.files
+}
+
+// Partitions returns the names of the partitions that have an acknowledgement, sorted.
+func (l *AckLog) Partitions() []string { return slices.Sorted(maps.Keys(l.acks)) }
