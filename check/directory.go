@@ -119,6 +119,7 @@ func Names(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 	out = append(out, partitionMetadata(p, s, kraft)...)
 	out = append(out, epochFileText(p, s)...)
 	out = append(out, oddNames(p.Unknown, s)...)
+	out = append(out, renamedSegments(p, s)...)
 	return out
 }
 
@@ -182,6 +183,24 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 		if strings.Contains(bad[0].Why, "20 digits") {
 			f.Kafka = "Opens, and so creates, the file with that number in 20 digits instead: these records are not served."
 		}
+		out = append(out, f)
+	}
+	return out
+}
+
+// renamedSegments reports segments that kafsck recognised by content and a broker would not read.
+func renamedSegments(p *logdir.Partition, s Subject) []finding.Finding {
+	var out []finding.Finding
+	for file := range p.AllFiles() {
+		if !file.Renamed {
+			continue
+		}
+		f := raise("bad-segment-name", damage, s.At(file.Path), fmt.Sprintf("%s is a renamed or rotated segment: bring it back as %020d.log", file.Name, file.BaseOffset),
+			says("%s starts with a record batch, and the segment of its offset is missing or empty", file.Path))
+		if !strings.HasSuffix(file.Name, ".log") {
+			f.Kafka = "Ignores the file: its records are not served."
+		}
+		f.Next = "With the broker stopped, decompress the file if need be and rename it. Keep log rotation away from the log directory."
 		out = append(out, f)
 	}
 	return out

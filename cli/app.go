@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/internal/archive"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -36,6 +37,11 @@ type app struct {
 	left     string // what a run leaves that a signal stops; "" an incomplete result
 
 	unread []logdir.PathError // inputs that could not be read
+
+	verb       []string        // the command that runs, such as "repair", "plan"
+	needsDisk  bool            // it cannot work on archives
+	opener     *archive.Opener // nil until it runs
+	stdinTaken bool
 }
 
 // Main runs kafsck with args (without the program's name) and returns its exit
@@ -84,6 +90,17 @@ func (a *app) guard(run func() int) (code int) {
 // execute builds the command tree and runs it.
 func (a *app) execute(ctx context.Context, args []string) error {
 	root := newRootCommand(a)
+	args, err := groupArguments(root, args)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer func() {
+		cancel() // the browser may still be decompressing
+		if a.opener != nil {
+			a.opener.Close()
+		}
+	}()
 	root.SetArgs(args)
 	root.SetIn(a.stdin)
 	root.SetOut(a.stdout)
@@ -168,20 +185,6 @@ func (a *app) fail(bits int) { a.bits |= bits }
 func (a *app) jsonWriter(command string) *report.JSON {
 	a.begun = true
 	return report.NewJSON(a.stdout, command, version())
-}
-
-// discover looks at paths and tells of everything that could not be looked at:
-// on stderr, in the exit code, and by the returned case's Errors. An error means
-// that there is nothing to go on with.
-func (a *app) discover(paths []string, brokers []logdir.BrokerID) (*logdir.Case, error) {
-	c, err := logdir.Discover(paths, logdir.Options{BrokerIDs: brokers})
-	if err != nil {
-		return nil, err
-	}
-	if a.unread = c.Errors; len(a.unread) > 0 {
-		a.fail(exitIncomplete)
-	}
-	return c, nil
 }
 
 // version is that of the module, as the build recorded it.

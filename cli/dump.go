@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/internal/parse"
 	"kafsck/report"
 )
 
@@ -40,7 +41,8 @@ func newDumpCommand(a *app) *cobra.Command {
 --records each record below its batch; each entry of an index file or a producer
 snapshot on a line; and the text files as tables.
 
-A FILE is shown whatever else lies beside it. A PATH is a partition directory or a
+A FILE is shown whatever else lies beside it; - is standard input.
+A PATH is a partition directory or a
 log directory, of which every .log file and every text file is shown, and with
 --indexes the index files and producer snapshots too.
 
@@ -81,7 +83,7 @@ counts.
 	flags.BoolVar(&opt.indexes, "indexes", false, "of a PATH, show also .index, .timeindex, .txnindex and .snapshot files")
 	flags.Var(&opt.offsets, "offsets", "only batches, records and entries with offsets `A..B`, both included; A.., ..B or N")
 	flags.Var(&opt.positions, "positions", "only what touches the bytes `A..B` of the .log: batches, and entries of its .index")
-	flags.Var(&opt.times, "times", "only batches, records and entries with timestamps `A..B`: RFC 3339 or milliseconds")
+	flags.Var(&opt.times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or a count since 1970")
 	flags.Var(&opt.epochs, "epochs", "only batches and records of the leader epochs `A..B`, both included; A.., ..B or N")
 	flags.Var(&opt.where, "where", "only lines of which this `EXPR` holds: 'codec == \"zstd\" && offset >= 1000'; see below")
 	flags.Var(&opt.values, "value-format", "how keys and values are shown: "+joinFormats(", ")+"; JSON has base64")
@@ -185,34 +187,11 @@ func (r *offsetRange) Type() string { return "range" }
 
 // Set parses A..B, A.., ..B and N.
 func (r *offsetRange) Set(s string) error {
-	from, to, isRange := strings.Cut(s, "..")
-	next := everyOffset
-	bound := func(text string, to *int64) error {
-		n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
-		if err != nil || n < 0 {
-			return fmt.Errorf("%q is no offset; want A..B (both included), A.., ..B or N", text)
-		}
-		*to = n
-		return nil
+	span, err := parse.Numbers(s, "offset", math.MaxInt64)
+	if err == nil {
+		*r = offsetRange{span.First, span.Last}
 	}
-	if from != "" || !isRange {
-		if err := bound(from, &next.first); err != nil {
-			return err
-		}
-	}
-	switch {
-	case !isRange:
-		next.last = next.first
-	case to != "":
-		if err := bound(to, &next.last); err != nil {
-			return err
-		}
-	}
-	if next.first > next.last {
-		return fmt.Errorf("%d comes after %d", next.first, next.last)
-	}
-	*r = next
-	return nil
+	return err
 }
 
 // meets reports whether any offset of first … last, both included, is in the range.
@@ -225,7 +204,7 @@ func (f *valueFormat) String() string { return string(*f) }
 func (f *valueFormat) Type() string   { return "format" }
 
 func (f *valueFormat) Set(s string) error {
-	if !slices.Contains(report.ValueFormats, report.ValueFormat(s)) {
+	if s = parse.Word(s); !slices.Contains(report.ValueFormats, report.ValueFormat(s)) {
 		return fmt.Errorf("want %s", joinFormats(", "))
 	}
 	*f = valueFormat(s)

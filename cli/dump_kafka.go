@@ -254,7 +254,7 @@ func (d *kafkaDump) unread(path string, err error) {
 
 // open opens a file that the user named; size is that of now.
 func (d *kafkaDump) open(path string) (f rofs.File, size int64, err error) {
-	dir, err := rofs.Dir(filepath.Dir(path))
+	dir, err := d.a.opener.Dir(filepath.Dir(path))
 	if err != nil {
 		return nil, 0, err
 	}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"kafsck/internal/parse"
 )
 
 // dumpFormats are the values of --format.
@@ -33,7 +35,7 @@ func addDumpFormat(a *app, cmd *cobra.Command) {
 	cmd.Example += "\n  kafsck dump --format kafka --print-data-log --files orders-0/00000000000000000000.log,orders-0/00000000000000000000.index"
 	args, run := cmd.Args, cmd.RunE
 	cmd.Args = func(cmd *cobra.Command, list []string) error {
-		switch {
+		switch format = parse.Word(format); {
 		case !slices.Contains(dumpFormats, format):
 			return usagef("--format %s: want %s", format, strings.Join(dumpFormats, ", "))
 		case format == "kafka":

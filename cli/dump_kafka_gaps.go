@@ -131,7 +131,7 @@ func compactedBy(path string) string {
 		return ""
 	}
 	defer rofs.Close(fsys)
-	b, err := rofs.ReadFile(fsys, "cleaner-offset-checkpoint", 4<<20)
+	b, err := rofs.ReadFile(fsys, "cleaner-offset-checkpoint", maxTextFile)
 	if err != nil {
 		return ""
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/internal/parse"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )
@@ -164,7 +165,7 @@ func (k *dumpKind) Type() string   { return "kind" }
 
 func (k *dumpKind) Set(s string) error {
 	for _, known := range dumpKinds {
-		if dumpKind(s) == known {
+		if dumpKind(parse.Word(s)) == known {
 			*k = known
 			return nil
 		}

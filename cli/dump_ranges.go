@@ -1,12 +1,12 @@
 package cli
 
 import (
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
 	"time"
 
+	"kafsck/internal/parse"
 	"kafsck/internal/visible"
 	"kafsck/segment"
 )
@@ -24,15 +24,9 @@ func (r *byteRange) Type() string   { return "range" }
 
 // Set parses A..B, A.., ..B and N.
 func (r *byteRange) Set(s string) error {
-	first, last, err := parseRange(s, func(text string, _ bool) (int64, error) {
-		n, err := strconv.ParseInt(text, 10, 64)
-		if err != nil || n < 0 {
-			return 0, fmt.Errorf("%q is no position; want A..B (both included), A.., ..B or N", text)
-		}
-		return n, nil
-	})
+	span, err := parse.Numbers(s, "position", math.MaxInt64)
 	if err == nil {
-		*r = byteRange{true, first, last}
+		*r = byteRange{true, span.First, span.Last}
 	}
 	return err
 }
@@ -54,59 +48,18 @@ func (r *timeRange) String() string {
 
 func (r *timeRange) Type() string { return "range" }
 
-// Set parses A..B, A.., ..B and one time; each RFC 3339 or milliseconds.
+// Set parses A..B, A.., ..B and one time.
 func (r *timeRange) Set(s string) error {
-	first, last, err := parseRange(s, parseTime)
+	span, err := parse.Times(s)
 	if err == nil {
-		*r = timeRange{true, first, last}
+		*r = timeRange{true, span.First, span.Last}
 	}
 	return err
-}
-
-// parseTime reads a time to the millisecond. One that is written to the second means all of
-// it: what was written at 10:00:00.250 is among ..10:00:00.
-func parseTime(text string, last bool) (int64, error) {
-	if n, err := strconv.ParseInt(text, 10, 64); err == nil && n >= 0 {
-		return n, nil
-	}
-	// kafsck's own text has a blank where RFC 3339 has a T.
-	t, err := time.Parse(time.RFC3339Nano, strings.Replace(text, " ", "T", 1))
-	if err != nil || t.UnixMilli() < 0 {
-		return 0, fmt.Errorf("%q is no time; want RFC 3339, such as 2026-11-30T01:52:09Z, or milliseconds since 1970", text)
-	}
-	if last && !strings.Contains(text, ".") {
-		t = t.Add(time.Second - time.Millisecond)
-	}
-	return t.UnixMilli(), nil
 }
 
 // meets reports whether any time of first … last, both included, is in the range.
 func (r *timeRange) meets(first, last int64) bool {
 	return !r.set || first <= r.last && last >= r.first
-}
-
-// parseRange reads A..B, A.., ..B and N; bound reads an end of it.
-func parseRange(s string, bound func(text string, last bool) (int64, error)) (first, last int64, err error) {
-	from, to, isRange := strings.Cut(s, "..")
-	from, to = strings.TrimSpace(from), strings.TrimSpace(to)
-	first, last = math.MinInt64, math.MaxInt64
-	if from != "" || !isRange {
-		if first, err = bound(from, false); err != nil {
-			return 0, 0, err
-		}
-	}
-	if !isRange {
-		to = from
-	}
-	if to != "" {
-		if last, err = bound(to, true); err != nil {
-			return 0, 0, err
-		}
-	}
-	if first > last {
-		return 0, 0, fmt.Errorf("%s comes after %s", from, to)
-	}
-	return first, last, nil
 }
 
 func number(n int64) string { return strconv.FormatInt(n, 10) }
@@ -139,15 +92,9 @@ func (r *epochRange) Type() string   { return "range" }
 
 // Set parses A..B, A.., ..B and N.
 func (r *epochRange) Set(s string) error {
-	first, last, err := parseRange(s, func(text string, _ bool) (int64, error) {
-		n, err := strconv.ParseInt(text, 10, 32)
-		if err != nil || n < 0 {
-			return 0, fmt.Errorf("%q is no leader epoch; want A..B (both included), A.., ..B or N", text)
-		}
-		return n, nil
-	})
+	span, err := parse.Numbers(s, "leader epoch", math.MaxInt32)
 	if err == nil {
-		*r = epochRange{true, max(first, 0), last}
+		*r = epochRange{true, max(span.First, 0), span.Last}
 	}
 	return err
 }

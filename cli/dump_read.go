@@ -13,7 +13,7 @@ import (
 )
 
 // maxTextFile bounds the text files that dump reads, in bytes.
-const maxTextFile = 16 << 20
+const maxTextFile = 32 << 20
 
 // one decodes one file.
 func (d *dumper) one(ctx context.Context, t *dumpTarget) {

@@ -1,15 +1,17 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
-	"os"
 	"path/filepath"
 	"strconv"
 
 	"kafsck/checkpoint"
 	"kafsck/incident"
+	"kafsck/internal/archive"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -61,8 +63,10 @@ func (d *dumper) args(ctx context.Context, args []string) {
 		if d.stopped(ctx) {
 			return
 		}
-		info, err := os.Stat(arg)
+		info, err := d.a.opener.Stat(arg)
 		switch {
+		case arg == stdinName:
+			d.stdinArg(ctx)
 		case err == nil && info.IsDir():
 			dirs = append(dirs, arg)
 		default: // what cannot be looked at is told by discovery
@@ -72,14 +76,39 @@ func (d *dumper) args(ctx context.Context, args []string) {
 	if len(dirs) == 0 || d.stopped(ctx) {
 		return
 	}
-	c, _ := logdir.Discover(dirs, logdir.Options{BrokerIDs: d.opt.input.brokers}) // the error is in Errors
+	c, _ := logdir.Discover(dirs, d.a.discoveryOptions(d.opt.input.brokers)) // the error is in Errors
 	defer c.Close()
+	c.Errors = append(c.Errors, d.opt.input.unmatched(c)...)
 	d.wholeCase(ctx, c)
+}
+
+// stdinArg decodes standard input, as a segment unless --as says otherwise.
+func (d *dumper) stdinArg(ctx context.Context) {
+	const name = "standard input"
+	r, err := d.a.openSide(stdinName)
+	var fsys rofs.FS
+	if err == nil {
+		fsys, err = d.a.opener.Expand(r, name, nil)
+	}
+	if err != nil {
+		d.failed(name, err)
+		return
+	}
+	c, _ := logdir.DiscoverFS(fsys, name, logdir.Options{}) // a tree in memory cannot fail
+	defer c.Close()
+	file := onlyFile(c)
+	if content, err := file.Open(); err == nil && archive.ReadHead(content).IsArchive(name) {
+		d.failed(name, errors.New("it is an archive; save it to a file and give that"))
+	} else if file.Size == 0 {
+		d.failed(name, errors.New("it is empty"))
+	} else {
+		d.one(ctx, &dumpTarget{file: file, kind: cmp.Or(d.opt.as, dumpLog), shown: name, base: -1})
+	}
 }
 
 // fileArg decodes one FILE.
 func (d *dumper) fileArg(ctx context.Context, arg string) {
-	c, _ := logdir.Discover([]string{arg}, logdir.Options{}) // the error is in Errors
+	c, _ := logdir.Discover([]string{arg}, d.a.discoveryOptions(nil)) // the error is in Errors
 	defer c.Close()
 	for _, e := range c.Errors {
 		d.failed(arg, e.Err)
@@ -105,7 +134,7 @@ func (d *dumper) fileArg(ctx context.Context, arg string) {
 		}
 		return
 	}
-	t.owner = ownerOf(arg, f, d.opt.input.brokers)
+	t.owner = d.ownerOf(arg, f, d.opt.input.brokers)
 	d.one(ctx, &t)
 }
 
@@ -137,14 +166,14 @@ func partitionsOf(ld *logdir.LogDir) []*logdir.Partition {
 // ownerOf looks around a FILE for what it belongs to: the directory it lies in, if that
 // is a partition's, with the log directory around it; or the meta.properties beside it.
 // Trouble there is no trouble with the file.
-func ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) dumpOwner {
+func (d *dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) dumpOwner {
 	abs, err := filepath.Abs(arg)
 	if err != nil {
 		return dumpOwner{}
 	}
 	dir := filepath.Dir(abs)
 	if _, err := logdir.ParseDirName(filepath.Base(dir)); err == nil && ofPartition(f.Kind) {
-		c, _ := logdir.Discover([]string{dir}, logdir.Options{BrokerIDs: ids})
+		c, _ := logdir.Discover([]string{dir}, logdir.Options{BrokerIDs: ids, Opener: d.a.opener, AsBroker: true})
 		defer c.Close()
 		for _, b := range c.Brokers {
 			for _, ld := range b.Dirs {
@@ -158,7 +187,7 @@ func ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) dumpOwner {
 	if filepath.Base(dir) == remoteIndexCache {
 		dir = filepath.Dir(dir)
 	}
-	fsys, err := rofs.Dir(dir)
+	fsys, err := d.a.opener.Dir(dir)
 	if err != nil {
 		return dumpOwner{}
 	}

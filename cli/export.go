@@ -13,6 +13,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/outfile"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/segment"
@@ -48,7 +49,7 @@ func (f *exportFormat) String() string { return string(*f) }
 func (f *exportFormat) Type() string   { return "format" }
 
 func (f *exportFormat) Set(s string) error {
-	if x := exportFormat(s); x == formatJSONL || x == formatParquet {
+	if x := exportFormat(parse.Word(s)); x == formatJSONL || x == formatParquet {
 		*f = x
 		return nil
 	}
@@ -69,8 +70,8 @@ func (f *gradeFlag) String() string {
 }
 
 func (f *gradeFlag) Set(s string) error {
-	for _, word := range strings.Split(s, ",") {
-		g := commitment.Grade(strings.TrimSpace(word))
+	for _, word := range parse.List(s) {
+		g := commitment.Grade(parse.Word(word))
 		if g != commitment.Yes && g != commitment.Unknown && g != commitment.No {
 			return errors.New("want some of yes, unknown and no, such as yes,unknown")
 		}
@@ -133,7 +134,7 @@ after an error or an interrupt there is no file.
 	f.StringVar(&o.from, "from", "", "export the replica of this `BROKER`, by id or folder, not the leader's")
 	o.input.addFlags(f)
 	f.Var(&o.offsets, "offsets", "only records with offsets `A..B`, both included; A.., ..B or N")
-	f.Var(&o.times, "times", "only records with timestamps `A..B`: RFC 3339 or milliseconds")
+	f.Var(&o.times, "times", "only records with timestamps `A..B`: dates, times, or a count since 1970")
 	f.Var(&o.epochs, "epochs", "only records of the leader epochs `A..B`, both included; A.., ..B or N")
 	f.Var(&o.where, "where", "only records of which this `EXPR` holds")
 	f.BoolVar(&o.committed, "committed", false, "only what a read_committed consumer gets: no aborted or open transactions, no control records, up to the last stable offset")
@@ -180,7 +181,7 @@ func runExport(ctx context.Context, a *app, cmd *cobra.Command, args []string, o
 	}
 	inputs := slices.Clone(args)
 	if o.against != "" {
-		if _, err := os.Stat(o.against); err != nil {
+		if _, err := a.opener.Stat(o.against); err != nil {
 			return fmt.Errorf("--against %s: %w", o.against, segment.PlainCause(err))
 		}
 		if !slices.ContainsFunc(args, func(p string) bool { return o.against == p || within(o.against, p) }) {

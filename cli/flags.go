@@ -3,17 +3,17 @@ package cli
 import (
 	"fmt"
 	"os"
-	"path"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"kafsck/checkpoint"
-	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 )
 
@@ -39,7 +39,9 @@ type leaderFlag map[string]int32
 func (f *leaderFlag) String() string { return "" }
 func (f *leaderFlag) Type() string   { return "PARTITION=ID" }
 
-func (f *leaderFlag) Set(s string) error {
+func (f *leaderFlag) Set(s string) error { return eachItem(s, f.add) }
+
+func (f *leaderFlag) add(s string) error {
 	i := strings.LastIndexByte(s, '=')
 	if i < 0 {
 		return fmt.Errorf("want PARTITION=ID, such as orders-0=2")
@@ -60,30 +62,26 @@ func (f *leaderFlag) Set(s string) error {
 	return nil
 }
 
-// globFlag is a repeatable shell pattern.
-type globFlag []string
-
-func (f *globFlag) String() string { return strings.Join(*f, ",") }
-func (f *globFlag) Type() string   { return "GLOB" }
-
-func (f *globFlag) Set(s string) error {
-	if _, err := path.Match(s, ""); err != nil {
-		return fmt.Errorf("not a pattern: %w", err)
+// eachItem adds every item of a list to a repeatable flag.
+func eachItem(list string, add func(item string) error) error {
+	for _, item := range parse.List(list) {
+		if err := add(item); err != nil {
+			return err
+		}
 	}
-	*f = append(*f, s)
 	return nil
 }
 
-func (f globFlag) match(names ...string) bool {
-	for _, pattern := range f {
-		for _, name := range names {
-			// A name may hold a slash only by damage; then it matches nothing but itself.
-			if ok, _ := path.Match(pattern, name); ok || pattern == name {
-				return true
-			}
-		}
-	}
-	return len(f) == 0
+// durationFlag is a length of time.
+type durationFlag time.Duration
+
+func (f *durationFlag) String() string { return time.Duration(*f).String() }
+func (f *durationFlag) Type() string   { return "duration" }
+
+func (f *durationFlag) Set(s string) error {
+	d, err := parse.Duration(s)
+	*f = durationFlag(d)
+	return err
 }
 
 // severityFlag is --fail-on.
@@ -93,7 +91,7 @@ func (f *severityFlag) String() string { return finding.Severity(*f).String() }
 func (f *severityFlag) Type() string   { return "SEVERITY" }
 
 func (f *severityFlag) Set(s string) error {
-	v, ok := finding.ParseSeverity(s)
+	v, ok := finding.ParseSeverity(parse.Word(s))
 	if !ok {
 		return fmt.Errorf("want note, warning, damage or loss")
 	}
@@ -120,17 +118,12 @@ func (o *inputOptions) addManifest(f *pflag.FlagSet) {
 	f.StringVar(&o.manifest, "manifest", "", "hold the PATHs against this `FILE` of kafsck manifest first, and cite it; exit code 4 if they differ")
 }
 
-func (o *inputOptions) selects(topic string, partition int32) bool {
-	number := strconv.Itoa(int(partition))
-	return o.topics.match(topic) && o.partitions.match(number, topic+"-"+number)
-}
-
 // judgeOptions steer the judgement.
 type judgeOptions struct {
 	leaders          leaderFlag
 	minISR           int
 	serverProperties string
-	acks             string
+	acks             fileList
 	acksComplete     bool
 	serverLogs       serverLogFlag
 	serverLogZone    string
@@ -145,13 +138,13 @@ func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
 func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
 	f.IntVar(&o.minISR, "min-isr", 0, "the brokers' static min.insync.replicas is `N` (it is not in the metadata)")
 	f.StringVar(&o.serverProperties, "server-properties", "", "read min.insync.replicas, unclean.leader.election.enable and transaction.max.timeout.ms from this `FILE`")
-	f.StringVar(&o.acks, "acks", "", "acknowledged records are in this `FILE` (JSON Lines, see docs/json.md)")
+	f.Var(&o.acks, "acks", "acknowledged records are in this `FILE` or folder (JSON Lines, see docs/json.md; repeatable)")
 	f.BoolVar(&o.acksComplete, "acks-complete", false, "nothing is missing from the --acks file: what it does not list was not acknowledged")
 	o.addServerLogFlags(f)
 }
 
 func (o *judgeOptions) addServerLogFlags(f *pflag.FlagSet) {
-	f.Var(&o.serverLogs, "server-log", "a broker's own text log, as it is or gzipped, such as logs/broker-1.log; ID=FILE where its lines do not name the broker (repeatable)")
+	f.Var(&o.serverLogs, "server-log", "a broker's own text log, or a folder of them; ID=FILE where its lines do not name the broker (repeatable)")
 	f.StringVar(&o.serverLogZone, "server-log-zone", "UTC", "time `ZONE` of --server-log lines that name none, such as +02:00 or Europe/Berlin")
 }
 
@@ -182,20 +175,13 @@ func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
 			return opt, err
 		}
 	}
-	if o.acksComplete && o.acks == "" {
+	if o.acksComplete && len(o.acks) == 0 {
 		return opt, usagef("--acks-complete needs --acks FILE")
 	}
-	if o.acks != "" {
-		f, err := os.Open(o.acks)
-		if err != nil {
-			return opt, usagef("--acks: %v", err)
-		}
-		defer f.Close()
-		if opt.Acks, err = commitment.ReadAcks(f, o.acks, o.acksComplete); err != nil {
-			return opt, usagef("--acks: %v", err).hint("the format is described in docs/json.md")
-		}
-	}
 	var err error
+	if opt.Acks, err = appOf(cmd).readAcks(o.acks, o.acksComplete); err != nil {
+		return opt, err
+	}
 	opt.ServerLogs, err = o.readServerLogs(cmd)
 	return opt, err
 }

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"kafsck/internal/parse"
 )
 
 // timeFlag is --from and --to.
@@ -19,16 +21,9 @@ func (f *timeFlag) String() string { return "" }
 func (f *timeFlag) Type() string   { return "TIME" }
 
 func (f *timeFlag) Set(s string) error {
-	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05.999", "2006-01-02 15:04:05.999", "2006-01-02T15:04", "2006-01-02 15:04", "2006-01-02"} {
-		if t, err := time.Parse(layout, strings.TrimSuffix(s, " UTC")); err == nil {
-			f.ms, f.set = t.UnixMilli(), true
-			if f.ms < 0 {
-				return errNoTime
-			}
-			return nil
-		}
-	}
-	return errNoTime
+	t, err := parse.Time(s)
+	f.ms, f.set = t.First, err == nil
+	return err
 }
 
 // skewFlag is --skew ID=DURATION, repeatable.
@@ -44,10 +39,12 @@ func (f *skewFlag) String() string {
 	return strings.Join(words, ",")
 }
 
-func (f *skewFlag) Set(s string) error {
+func (f *skewFlag) Set(s string) error { return eachItem(s, f.add) }
+
+func (f *skewFlag) add(s string) error {
 	id, by, ok := strings.Cut(s, "=")
 	n, err := strconv.ParseInt(id, 10, 32)
-	d, err2 := time.ParseDuration(by)
+	d, err2 := parse.Duration(by)
 	if !ok || err != nil || err2 != nil || n < 0 {
 		return fmt.Errorf("want ID=DURATION, such as 2=-1.5s where broker 2's clock was a second and a half behind")
 	}

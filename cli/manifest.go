@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -33,7 +34,8 @@ func newManifestCommand(a *app) *cobra.Command {
 		Short: "SHA-256 of every file of the inputs, and whether they are still the same",
 		Long: `List every file below the PATHs with its SHA-256, in the format of sha256sum, so
 that what was copied can be told from what was changed later. With --verify the
-files are held against such a list.
+files are held against such a list. An archive is listed as one file; write
+copies.tgz/ for its members.
 
 Names are relative to PATH, and begin with its base name when there are several:
 "cd copies && sha256sum -c ../evidence.sha256" checks the same. Symbolic links and
@@ -80,13 +82,20 @@ type listed struct {
 }
 
 func runManifest(ctx context.Context, a *app, args []string, o *manifestOptions) error {
-	files, others, closeAll, err := a.openTrees(args)
+	var entries []manifest.Entry
+	if o.verify != "" {
+		var err error
+		if entries, _, err = a.readManifest("--verify", o.verify); err != nil {
+			return err
+		}
+	}
+	files, others, closeAll, err := a.openTrees(args, entries)
 	defer closeAll()
 	if err != nil {
 		return err
 	}
 	if o.verify != "" {
-		return a.verifyManifest(ctx, files, others, o.verify)
+		return a.verifyManifest(ctx, files, others, o.verify, entries)
 	}
 	if len(files)+len(others) == 0 && a.bits == 0 {
 		a.complain("no file below the PATHs: the list is empty")
@@ -159,7 +168,7 @@ func inside(file, dir string) bool {
 
 // openTrees lists the files of all PATHs, and what is none: links, pipes, empty folders. What cannot
 // be looked at is complained about.
-func (a *app) openTrees(args []string) (files, others []listed, closeAll func(), err error) {
+func (a *app) openTrees(args []string, entries []manifest.Entry) (files, others []listed, closeAll func(), err error) {
 	var open []rofs.FS
 	closeAll = func() {
 		for _, fsys := range open {
@@ -168,7 +177,11 @@ func (a *app) openTrees(args []string) (files, others []listed, closeAll func(),
 	}
 	names := map[string]bool{}
 	for _, arg := range args {
-		info, err := os.Stat(arg)
+		opener := a.opener
+		if isWholeFile(arg, entries) {
+			opener = nil
+		}
+		info, err := opener.Stat(arg)
 		if err != nil {
 			return nil, nil, closeAll, fmt.Errorf("%s: %w", arg, segment.PlainCause(err))
 		}
@@ -176,7 +189,7 @@ func (a *app) openTrees(args []string) (files, others []listed, closeAll func(),
 		if !info.IsDir() {
 			dir, only = filepath.Dir(arg), filepath.Base(arg)
 		}
-		fsys, err := rofs.Dir(dir)
+		fsys, err := opener.Dir(dir)
 		if err != nil {
 			return nil, nil, closeAll, err
 		}
@@ -214,6 +227,15 @@ func (a *app) openTrees(args []string) (files, others []listed, closeAll func(),
 		}
 	}
 	return files, others, closeAll, nil
+}
+
+// isWholeFile reports whether a PATH, even an archive, gets one checksum. The members of an archive
+// are summed when it is written with a slash, or verified against a list that does not name it.
+func isWholeFile(arg string, entries []manifest.Entry) bool {
+	if info, err := os.Stat(arg); err != nil || info.IsDir() {
+		return false
+	}
+	return len(entries) == 0 || slices.ContainsFunc(entries, func(e manifest.Entry) bool { return path.Base(e.Path) == filepath.Base(arg) })
 }
 
 // cannotRead keeps a failed read for the JSON lines and complains about it.

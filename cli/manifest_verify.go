@@ -8,20 +8,22 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"slices"
 
+	"kafsck/internal/archive"
 	"kafsck/internal/visible"
 	"kafsck/manifest"
 	"kafsck/report"
 )
 
 // readManifest reads the list that a flag names, and takes its own SHA-256.
-func readManifest(flag, name string) (entries []manifest.Entry, sum string, err error) {
+func (a *app) readManifest(flag, name string) (entries []manifest.Entry, sum string, err error) {
 	// A pipe that nobody writes to would be waited for without an end, its opening already.
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return nil, "", usagef("%s %s: it is no file", flag, visible.Word(name))
 	}
-	list, err := os.Open(name)
+	list, err := a.openSide(name)
 	if err != nil {
 		return nil, "", err
 	}
@@ -55,7 +57,18 @@ func (a *app) holdAgainst(ctx context.Context, files, others []listed, name stri
 		f.Path = others[i].name
 		found = append(found, f)
 	}
-	pairs, twice := manifest.Match(entries, found)
+	pairs, twice := manifest.Match(manifest.Align(entries, found), found)
+	// A list that was written into the tree cannot hold its own checksum.
+	if self, err := a.opener.Stat(name); err == nil {
+		pairs = slices.DeleteFunc(pairs, func(p manifest.Pair) bool {
+			l := byName[p.Path]
+			if l == nil || path.Base(p.Path) != self.Name() {
+				return false
+			}
+			info, err := l.tree.fsys.Lstat(l.file.Path)
+			return err == nil && archive.SameFile(self, info)
+		})
+	}
 	for _, t := range twice {
 		a.complain("%s stands in %s more than once; its last line counts", visible.Word(t), visible.Word(name))
 	}
@@ -81,11 +94,7 @@ func (a *app) holdAgainst(ctx context.Context, files, others []listed, name stri
 }
 
 // verifyManifest holds files against a list, and tells how they differ.
-func (a *app) verifyManifest(ctx context.Context, files, others []listed, name string) error {
-	entries, _, err := readManifest("--verify", name)
-	if err != nil {
-		return err
-	}
+func (a *app) verifyManifest(ctx context.Context, files, others []listed, name string, entries []manifest.Entry) error {
 	held, n, err := a.holdAgainst(ctx, files, others, name, entries)
 	if err != nil {
 		return err
@@ -120,11 +129,11 @@ func (a *app) cite(ctx context.Context, name string, args []string) (*manifest.C
 	if name == "" {
 		return nil, nil
 	}
-	entries, sum, err := readManifest("--manifest", name)
+	entries, sum, err := a.readManifest("--manifest", name)
 	if err != nil {
 		return nil, err
 	}
-	files, others, closeAll, err := a.openTrees(args)
+	files, others, closeAll, err := a.openTrees(args, entries)
 	defer closeAll()
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"kafsck/internal/archive"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -36,25 +37,7 @@ func locate(c *logdir.Case) func(string) string {
 			onDisk++
 		}
 	}
-	type input struct{ typed, host string }
-	var inputs []input
-	for _, typed := range c.Inputs {
-		host, err := filepath.Abs(typed)
-		if err == nil {
-			host, err = filepath.EvalSymlinks(host)
-		}
-		if err == nil {
-			inputs = append(inputs, input{typed, host})
-		}
-	}
-	typed := func(host string) (string, bool) {
-		for _, in := range inputs {
-			if rest, err := filepath.Rel(in.host, host); err == nil && rest != ".." && !strings.HasPrefix(rest, ".."+string(filepath.Separator)) {
-				return notFlag(filepath.Join(in.typed, rest)), true
-			}
-		}
-		return "", false
-	}
+	typed := typedPaths(c.Inputs)
 	return func(shown string) string {
 		dir, name := shown, ""
 		for {
@@ -81,6 +64,25 @@ func locate(c *logdir.Case) func(string) string {
 	}
 }
 
+// typedPaths returns the function that writes an absolute path as one below a PATH, if it is.
+func typedPaths(paths []string) func(host string) (string, bool) {
+	type input struct{ typed, host string }
+	var inputs []input
+	for _, typed := range paths {
+		if host, err := archive.RealPath(typed); err == nil {
+			inputs = append(inputs, input{typed, host})
+		}
+	}
+	return func(host string) (string, bool) {
+		for _, in := range inputs {
+			if rest, err := filepath.Rel(in.host, host); err == nil && filepath.IsLocal(rest) {
+				return notFlag(filepath.Join(in.typed, rest)), true
+			}
+		}
+		return "", false
+	}
+}
+
 // notFlag keeps a path from being read as a flag.
 func notFlag(path string) string {
 	if strings.HasPrefix(path, "-") {
@@ -95,17 +97,26 @@ func notFlag(path string) string {
 // command would give another answer than this one.
 func againOf(cmd *cobra.Command, args []string) func(verb string, extra ...string) string {
 	return func(verb string, extra ...string) string {
-		words := []string{"kafsck"}
-		if verb != "" {
-			words = append(words, verb)
-		}
-		words = append(words, extra...)
-		words = append(words, carried(cmd, verbOf(cmd.Root(), words[1:]), extra)...)
+		words := againWords(cmd, verb, extra)
 		for _, a := range args {
 			words = append(words, notFlag(a))
 		}
 		return report.Command(words...)
 	}
+}
+
+// againWords is such a command line without its PATHs.
+func againWords(cmd *cobra.Command, verb string, extra []string) []string {
+	words := []string{"kafsck"}
+	if verb != "" {
+		words = append(words, verb)
+	}
+	words = append(words, extra...)
+	words = append(words, carried(cmd, verbOf(cmd.Root(), words[1:]), extra)...)
+	if dir, _ := cmd.Flags().GetString("tmp-dir"); dir != "" {
+		words = append(words, "--tmp-dir", dir)
+	}
+	return words
 }
 
 // verbOf is the command that words name; root where they name none.
@@ -153,7 +164,13 @@ func carried(cmd, verb *cobra.Command, extra []string) []string {
 	})
 	for _, name := range carriedValues {
 		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && verb.Flags().Lookup(name) != nil && !slices.Contains(extra, "--"+name) {
-			flags = append(flags, "--"+name, f.Value.String())
+			values := []string{f.Value.String()}
+			if list, ok := f.Value.(*fileList); ok {
+				values = *list
+			}
+			for _, v := range values {
+				flags = append(flags, "--"+name, v)
+			}
 		}
 	}
 	if f := cmd.Flags().Lookup("acks-complete"); f != nil && f.Changed && verb.Flags().Lookup(f.Name) != nil {

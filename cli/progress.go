@@ -19,15 +19,20 @@ type progress struct {
 // worthwhile is how many bytes take long enough to look at a bar.
 const worthwhile = 256 << 20
 
-func (a *app) newProgress(total int64) *progress {
+// worthwhilePacked is the same for compressed bytes.
+const worthwhilePacked = 8 << 20
+
+func (a *app) newProgress(total int64) *progress { return a.newBar("reading", total, worthwhile) }
+
+func (a *app) newBar(what string, total, least int64) *progress {
 	p := &progress{}
 	// JSON lines on the same terminal would run through the bar.
-	if total < worthwhile || a.quiet || !isTerminal(a.rawErr) || a.json && isTerminal(a.rawOut) {
+	if total < least || a.quiet || !isTerminal(a.rawErr) || a.json && isTerminal(a.rawOut) {
 		return p
 	}
 	p.bar = progressbar.NewOptions64(total,
 		progressbar.OptionSetWriter(a.stderr),
-		progressbar.OptionSetDescription("reading"),
+		progressbar.OptionSetDescription(what),
 		progressbar.OptionShowBytes(true),
 		progressbar.OptionSetWidth(30),
 		progressbar.OptionThrottle(200*time.Millisecond),

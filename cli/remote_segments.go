@@ -3,17 +3,18 @@ package cli
 import (
 	"encoding/json"
 	"fmt"
-	"os"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
 	"kafsck/check"
-	"kafsck/internal/rofs"
 	"kafsck/internaltopic"
+	"kafsck/logdir"
 )
 
 // remoteListFlag is --remote-segments TOPIC-PARTITION=FILE, repeatable.
-type remoteListFlag map[string]string
+type remoteListFlag map[string][]string
 
 func (f *remoteListFlag) String() string { return "" }
 func (f *remoteListFlag) Type() string   { return "PARTITION=FILE" }
@@ -30,33 +31,35 @@ func (f *remoteListFlag) Set(s string) error {
 	if *f == nil {
 		*f = remoteListFlag{}
 	}
-	(*f)[name] = file
+	(*f)[name] = append((*f)[name], file)
 	return nil
 }
 
 // maxRemoteList bounds a list of remote segments: 500,000 of them take some 60 MB.
 const maxRemoteList = 64 << 20
 
-// read reads the lists that the flag names.
-func (f remoteListFlag) read() (map[string][]check.RemoteSegment, error) {
+// read reads the lists that the flag names. One about a partition that c lacks is added to its Errors.
+func (f remoteListFlag) read(a *app, c *logdir.Case) (map[string][]check.RemoteSegment, error) {
 	out := map[string][]check.RemoteSegment{}
-	for name, file := range f {
-		info, err := os.Stat(file)
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		files, err := a.sideFiles(f[name]...)
 		if err != nil {
 			return nil, usagef("--remote-segments: %v", err)
 		}
-		if info.Size() > maxRemoteList {
-			return nil, usagef("--remote-segments: %s: %v", file, rofs.ErrTooLarge)
+		for _, file := range files {
+			data, err := a.readText(file.name, maxRemoteList)
+			if err != nil {
+				return nil, usagef("--remote-segments: %v", err)
+			}
+			list, err := parseRemoteList(data, file.name)
+			if err != nil {
+				return nil, usagef("--remote-segments: %s: %v", file.name, err).hint("the format is described in docs/json.md")
+			}
+			out[name] = append(out[name], list...)
 		}
-		data, err := os.ReadFile(file)
-		if err != nil {
-			return nil, usagef("--remote-segments: %v", err)
+		if !slices.ContainsFunc(slices.Collect(c.AllPartitions()), func(p *logdir.Partition) bool { return p.Name() == name }) {
+			c.Errors = append(c.Errors, logdir.PathError{Path: files[0].name, Err: fmt.Errorf("--remote-segments: no partition %s among the inputs", name)})
 		}
-		list, err := parseRemoteList(data, file)
-		if err != nil {
-			return nil, usagef("--remote-segments: %s: %v", file, err).hint("the format is described in docs/json.md")
-		}
-		out[name] = list
 	}
 	return out, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/archive"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/apply"
@@ -102,6 +103,9 @@ func runRepairEpochs(ctx context.Context, a *app, cmd *cobra.Command, args []str
 	case o.source == "headers" && len(o.with) > 0:
 		return usagef("--source headers takes nothing from other replicas: leave --with out")
 	}
+	if file, _, packed := archive.Split(args[0]); packed {
+		return unpackFirst(file)
+	}
 	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
 		return usagef("%s is a file: the checkpoint belongs to a partition directory", args[0])
 	}
@@ -124,13 +128,7 @@ func runRepairEpochs(ctx context.Context, a *app, cmd *cobra.Command, args []str
 }
 
 // realPath is the absolute path without symbolic links, as logdir gives it.
-func realPath(path string) (string, error) {
-	abs, err := filepath.Abs(path)
-	if err != nil {
-		return "", err
-	}
-	return filepath.EvalSymlinks(abs)
-}
+func realPath(path string) (string, error) { return archive.RealPath(path) }
 
 // outcome gives a refusal its exit code.
 func outcome(err error) error {

@@ -1,10 +1,11 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 	"io"
-	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -53,34 +54,67 @@ func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, er
 	if cmd.Flags().Changed("server-log-zone") && len(o.serverLogs) == 0 {
 		return nil, usagef("--server-log-zone needs --server-log FILE")
 	}
-	bar := serverLogProgress(cmd, o.serverLogs)
-	defer bar.finish()
-	var out []*serverlog.File
-	for _, file := range o.serverLogs {
-		f, err := readServerLog(cmd.Context(), file, bar, serverlog.Options{Zone: zone, Broker: file.broker, Match: selectionOf(cmd)})
-		switch {
-		case cmd.Context().Err() != nil:
-			return nil, errInterrupted
-		case err != nil && f == nil:
+	a := appOf(cmd)
+	var files []sideFile
+	var writers []int32
+	var total int64
+	for _, value := range o.serverLogs {
+		found, err := a.sideFiles(value.path)
+		if err != nil {
 			return nil, usagef("--server-log: %v", err)
 		}
-		out = append(out, f)
-	}
-	return out, nil
-}
-
-// serverLogProgress is the bar for reading these files.
-func serverLogProgress(cmd *cobra.Command, files []serverLogFile) *progress {
-	total := int64(0)
-	for _, f := range files {
-		if info, err := os.Stat(f.path); err == nil && info.Mode().IsRegular() {
-			total += info.Size()
+		for _, f := range found {
+			if slices.ContainsFunc(files, f.same) {
+				continue
+			}
+			if files, writers = append(files, f), append(writers, value.broker); f.info != nil {
+				total += f.info.Size()
+			}
 		}
 	}
-	quiet, _ := cmd.Flags().GetBool("quiet")
-	asJSON, _ := cmd.Flags().GetBool("json")
-	a := app{stderr: cmd.ErrOrStderr(), rawErr: cmd.ErrOrStderr(), quiet: quiet || asJSON}
-	return a.newProgress(total)
+	bar := a.newProgress(total)
+	defer bar.finish()
+	var logs []*serverlog.File
+	for i, file := range files {
+		r, err := a.openSide(file.name)
+		if err != nil {
+			return nil, usagef("--server-log: %v", err)
+		}
+		log, _ := serverlog.Read(cmd.Context(), file.name, counted{r, bar}, serverlog.Options{Zone: zone, Broker: writers[i], Match: selectionOf(cmd)})
+		r.Close()
+		if cmd.Context().Err() != nil {
+			return nil, errInterrupted
+		}
+		logs = append(logs, log)
+	}
+	return withoutClutter(logs, files), nil
+}
+
+var (
+	// otherLog matches what a broker's logs folder holds beside server.log; these may be empty.
+	otherLog = regexp.MustCompile(`(?i)gc\.log|kafka-request|kafka-authorizer|log-cleaner|^controller\.log|state-change|kafkaServer\.out|zookeeper`)
+	anyLog   = regexp.MustCompile(`(?i)\.log|\.out\b|server|broker`)
+)
+
+// withoutClutter drops the files that are expected to say nothing about partitions, provided that
+// another one does. The remaining ones are used, or reported as not used.
+func withoutClutter(logs []*serverlog.File, files []sideFile) (kept []*serverlog.File) {
+	useful := func(f *serverlog.File) bool { return len(f.Events)+len(f.Brokers) > 0 }
+	if !slices.ContainsFunc(logs, useful) {
+		return logs
+	}
+	for i, f := range logs {
+		base := filepath.Base(f.Name)
+		series, _, _ := strings.Cut(base, ".log")
+		quietPeriod := (f.Lines == 0 || f.Dated > 0) && slices.ContainsFunc(logs, func(other *serverlog.File) bool {
+			return useful(other) && strings.HasPrefix(other.Name, strings.TrimSuffix(f.Name, base)+series+".log")
+		})
+		clutter := otherLog.MatchString(base) || quietPeriod || files[i].inFolder && (!anyLog.MatchString(base) || filepath.Ext(base) == ".properties")
+		if useful(f) || f.Garbled > 0 || f.Err != nil || !clutter {
+			kept = append(kept, f)
+		}
+	}
+	return kept
 }
 
 // counted tells a bar of the bytes that are read of a file.
@@ -94,20 +128,6 @@ func (c counted) Read(p []byte) (int, error) {
 	n, err := c.r.Read(p)
 	c.bar.add(int64(n))
 	return n, err
-}
-
-func readServerLog(ctx context.Context, file serverLogFile, bar *progress, opt serverlog.Options) (*serverlog.File, error) {
-	f, err := os.Open(file.path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	if info, err := f.Stat(); err != nil {
-		return nil, err
-	} else if info.IsDir() {
-		return nil, fmt.Errorf("%s is a directory", file.path)
-	}
-	return serverlog.Read(ctx, file.path, counted{f, bar}, opt)
 }
 
 // selectionOf is what --topic and --partition of a command select.

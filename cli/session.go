@@ -56,6 +56,7 @@ func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *in
 		c.Close()
 		return nil, err
 	}
+	c.Errors = append(c.Errors, in.unmatched(c)...)
 	if len(c.Errors) > 0 {
 		a.fail(exitIncomplete)
 	}
@@ -72,6 +73,7 @@ func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *in
 		c.Notes = append(c.Notes, repairNotes(c, in)...)
 	}
 	s.inc = incident.Open(c, opt)
+	s.inc.VerifyAcks(cmd.Context())
 	if opt.Leadership == nil { // a prediction may ask what holds with nobody of the known as leader
 		if err := s.known(opt.Leaders); err != nil {
 			s.close()
@@ -115,7 +117,12 @@ func (s *session) selectPartitions(args []string, in *inputOptions, leaders map[
 		return s.nothingFound(args)
 	}
 	if all > 0 && len(names) == 0 {
-		return usagef("none of the %d partition directories matches --topic and --partition", all)
+		s.explainErrors()
+		e := usagef("none of the %d partition directories matches --topic and --partition", all)
+		for _, filter := range in.unmatched(s.c) {
+			e.hint("%s", filter)
+		}
+		return e
 	}
 	for name := range leaders {
 		if !names[name] {

@@ -225,7 +225,7 @@ func (inc *Incident) clusterOf(f *serverlog.File) (*Cluster, string) {
 	if f.Lines == 0 {
 		return nil, "it is empty"
 	}
-	if len(f.Events) == 0 && len(f.Brokers) == 0 {
+	if len(f.Events) == 0 && len(f.Brokers) == 0 && f.Understood == 0 {
 		return nil, "no line of it is one of a Kafka broker about a partition"
 	}
 	if f.Told >= 0 {

@@ -90,7 +90,9 @@ func countGone(list []GoneRecords, grade commitment.Grade) int64 {
 // That is no act of the start, but nobody who asks about a start asks for less.
 func (j *judgement) followsAfter(dir *logdir.Partition, ps *PartitionStart) error {
 	p, r := j.p, &j.p.Ruling
-	at := slices.IndexFunc(p.Copies, func(c *Copy) bool { return c.State == replica.Live && !c.Extra && j.g.dirOf(c) == dir })
+	at := slices.IndexFunc(p.Copies, func(c *Copy) bool {
+		return c.State == replica.Live && (!c.Extra || j.otherCopyOfBroker(c)) && j.g.dirOf(c) == dir
+	})
 	if at < 0 || !p.Copies[at].readable() || ps.Loaded.Outcome != broker.OK || r.Removed || j.known.foreign {
 		return nil
 	}

@@ -68,15 +68,15 @@ func namedBase(name string) int64 {
 	return base
 }
 
-// knownName reports whether a broker gives a file name a meaning.
-func knownName(name string) bool {
+// KnownName reports whether a broker gives a file name a meaning.
+func KnownName(name string) bool {
 	kind := parseFileName(name).kind
 	return kind != KindOther && kind != KindBadSegmentName || parseLogDirFile(name).kind != KindOther
 }
 
 // inspect recognises a regular file of an unknown name, if the discovery looks at content.
 func (d *discovery) inspect(f *folder, e *entry) content {
-	if d.opt.Opener == nil || e.info == nil || !e.info.Mode().IsRegular() || knownName(e.name) {
+	if d.opt.Opener == nil || e.info == nil || !e.info.Mode().IsRegular() || KnownName(e.name) {
 		return content{}
 	}
 	if e.content == nil {
@@ -89,7 +89,7 @@ func (d *discovery) inspect(f *folder, e *entry) content {
 // IsData reports whether a regular file in the top of fsys is one of a log directory, a segment
 // under any name, or an archive.
 func IsData(fsys FS, name string) bool {
-	if knownName(name) {
+	if KnownName(name) {
 		return true
 	}
 	c := contentOf(fsys, name, name)

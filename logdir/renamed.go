@@ -30,7 +30,7 @@ func (f *folder) entry(name string) *entry {
 func uncompressedName(name string) (string, bool) {
 	ext := path.Ext(name)
 	stem := strings.TrimSuffix(name, ext)
-	return stem, slices.Contains([]string{".gz", ".zst", ".bz2"}, strings.ToLower(ext)) && knownName(stem)
+	return stem, slices.Contains([]string{".gz", ".zst", ".bz2"}, strings.ToLower(ext)) && KnownName(stem)
 }
 
 // recoverFiles lets compressed files and renamed segments stand in for files that f lacks.

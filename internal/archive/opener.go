@@ -87,8 +87,8 @@ func (o *Opener) load(fsys rofs.FS, name, realPath string) (*Archive, error) {
 		return nil, err
 	}
 	a := &Archive{Path: realPath, root: newDir(info.Name()), budget: &budget{packed: info.Size()}}
-	if outer := Of(fsys); outer != nil {
-		if a.budget, a.depth = outer.budget, outer.depth+1; a.depth >= maxNesting {
+	if a.Outer = Of(fsys); a.Outer != nil {
+		if a.budget, a.depth = a.Outer.budget, a.Outer.depth+1; a.depth >= maxNesting {
 			return nil, overLimit("more than %d archives inside one another", maxNesting)
 		}
 	}

@@ -14,8 +14,9 @@ import (
 
 // Archive is an opened archive.
 type Archive struct {
-	Path string // absolute, without symbolic links
-	Zip  bool
+	Path  string // absolute, without symbolic links
+	Zip   bool
+	Outer *Archive // the archive that it lies in; nil if it is on disk
 	// Skipped are members that have no place in the tree: their name or hard link leads
 	// outside, or through something that is not a directory.
 	Skipped []string
