@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"kafsck/checkpoint"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/parse"
@@ -122,7 +120,7 @@ func (o *inputOptions) addManifest(f *pflag.FlagSet) {
 type judgeOptions struct {
 	leaders          leaderFlag
 	minISR           int
-	serverProperties string
+	serverProperties fileList
 	acks             fileList
 	acksComplete     bool
 	serverLogs       serverLogFlag
@@ -137,7 +135,7 @@ func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
 
 func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
 	f.IntVar(&o.minISR, "min-isr", 0, "the brokers' static min.insync.replicas is `N` (it is not in the metadata)")
-	f.StringVar(&o.serverProperties, "server-properties", "", "read min.insync.replicas, unclean.leader.election.enable and transaction.max.timeout.ms from this `FILE`")
+	f.Var(&o.serverProperties, "server-properties", "read min.insync.replicas, unclean.leader.election.enable and transaction.max.timeout.ms from this `FILE`")
 	f.Var(&o.acks, "acks", "acknowledged records are in this `FILE` or folder (JSON Lines, see docs/json.md; repeatable)")
 	f.BoolVar(&o.acksComplete, "acks-complete", false, "nothing is missing from the --acks file: what it does not list was not acknowledged")
 	o.addServerLogFlags(f)
@@ -167,11 +165,11 @@ func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
 		}
 		opt.MinISR, opt.MinISRSource = o.minISR, "--min-isr"
 	}
-	if o.serverProperties != "" {
+	if len(o.serverProperties) > 0 {
 		if opt.MinISR > 0 {
 			return opt, usagef("--min-isr and --server-properties say the same; give one of them")
 		}
-		if err := readServerProperties(o.serverProperties, &opt); err != nil {
+		if err := appOf(cmd).readServerProperties(o.serverProperties, &opt); err != nil {
 			return opt, err
 		}
 	}
@@ -184,33 +182,4 @@ func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
 	}
 	opt.ServerLogs, err = o.readServerLogs(cmd)
 	return opt, err
-}
-
-// maxProperties bounds a server.properties: they are a few kilobytes.
-const maxProperties = 1 << 20
-
-func readServerProperties(name string, opt *incident.Options) error {
-	info, err := os.Stat(name)
-	if err == nil && info.Size() > maxProperties {
-		err = fmt.Errorf("%s: larger than any properties file", name)
-	}
-	var data []byte
-	if err == nil {
-		data, err = os.ReadFile(name)
-	}
-	if err != nil {
-		return usagef("--server-properties: %v", err)
-	}
-	opt.ServerProperties = checkpoint.ParseMetaProperties(data).Properties
-	value, ok := opt.ServerProperties["min.insync.replicas"]
-	if !ok {
-		opt.MinISR, opt.MinISRSource = 1, name+" (not set there: Kafka's default)"
-		return nil
-	}
-	n, err := strconv.Atoi(strings.TrimSpace(value))
-	if err != nil || n < 1 {
-		return usagef("--server-properties: %s: min.insync.replicas=%s is no number above 0", name, value)
-	}
-	opt.MinISR, opt.MinISRSource = n, name
-	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report"
@@ -74,7 +75,8 @@ whether it had been committed. Nothing is ever performed.` + pathHelp + exitHelp
 	f.Var(&o.leaderThrottle, "leader-throttle", "leader.replication.throttled.rate of each leader")
 	f.Var(&o.moveThrottle, "move-throttle", "replica.alter.log.dirs.io.max.bytes.per.second, for -future copies")
 	f.Var(&o.write, "write-rate", "new data meanwhile: RATE for all partitions together that a broker has to catch up, evenly; or PARTITION=RATE for one (repeatable)")
-	f.DurationVar(&o.deleteDelay, "delete-delay", time.Minute, "file.delete.delay.ms of the topics, a `TIME` such as 60s")
+	o.deleteDelay = time.Minute
+	f.Var((*durationFlag)(&o.deleteDelay), "delete-delay", "file.delete.delay.ms of the topics, a `TIME` such as 60s")
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of the brokers, such as 3.9: it decides how followers truncate, and which commands set a throttle")
 	f.BoolVar(&o.all, "all", false, "every partition and every command")
 	return cmd
@@ -214,24 +216,13 @@ func (f *rateFlag) Set(s string) error {
 	return err
 }
 
-// rateUnits are bytes by their unit. Bits are not among them: "Mb" is a trap.
-var rateUnits = map[string]float64{
-	"": 1, "B": 1,
-	"kB": 1e3, "KB": 1e3, "MB": 1e6, "GB": 1e9, "TB": 1e12,
-	"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "TiB": 1 << 40,
-}
-
 // parseRate reads "50MiB", "1.5 GB/s", "1048576": bytes a second, at least 1.
 func parseRate(s string) (float64, error) {
-	number := strings.TrimSuffix(strings.TrimSpace(s), "/s")
-	unit := strings.TrimLeft(number, "0123456789.")
-	number = strings.TrimSuffix(number, unit)
-	factor, known := rateUnits[strings.TrimSpace(unit)]
-	v, err := strconv.ParseFloat(number, 64)
-	if !known || err != nil {
+	v, err := parse.Size(strings.TrimSuffix(strings.TrimSpace(s), "/s"))
+	if err != nil {
 		return 0, fmt.Errorf("want bytes a second such as 50MiB, 1.5GB/s or 1048576 (units: kB MB GB TB KiB MiB GiB TiB)")
 	}
-	if v *= factor; v < 1 || v >= math.MaxInt64 {
+	if v < 1 || v >= math.MaxInt64 {
 		return 0, fmt.Errorf("want at least 1 byte a second, and less than 2^63")
 	}
 	return v, nil

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report"
@@ -31,9 +31,11 @@ type producerFlag []int64
 func (f *producerFlag) String() string { return "" }
 func (f *producerFlag) Type() string   { return "N" }
 
-func (f *producerFlag) Set(s string) error {
-	n, err := strconv.ParseInt(s, 10, 64)
-	if err != nil || n < 0 {
+func (f *producerFlag) Set(s string) error { return eachItem(s, f.add) }
+
+func (f *producerFlag) add(s string) error {
+	n, err := parse.Number(s)
+	if err != nil {
 		return fmt.Errorf("want a number from 0 on")
 	}
 	*f = append(*f, n)
@@ -46,7 +48,9 @@ type stateFlag []string
 func (f *stateFlag) String() string { return "" }
 func (f *stateFlag) Type() string   { return "STATE" }
 
-func (f *stateFlag) Set(s string) error {
+func (f *stateFlag) Set(s string) error { return eachItem(parse.Word(s), f.add) }
+
+func (f *stateFlag) add(s string) error {
 	switch s {
 	case "open", "hanging", "committed", "aborted":
 		*f = append(*f, s)
@@ -86,7 +90,7 @@ tell: no transaction stays open for longer than transaction.max.timeout.ms.` + p
 	f.Var(&o.producers, "producer-id", "only transactions of this producer id (repeatable)")
 	f.Var(&o.ids, "transactional-id", "only transactions of transactional ids that match, such as 'billing-*' (repeatable)")
 	f.Var(&o.states, "state", "only open, hanging, committed or aborted ones; the last two are listed as with --all (repeatable)")
-	f.DurationVar(&o.maxTimeout, "max-transaction-timeout", o.maxTimeout, "transaction.max.timeout.ms of the brokers is `DURATION`")
+	f.Var((*durationFlag)(&o.maxTimeout), "max-transaction-timeout", "transaction.max.timeout.ms of the brokers is `DURATION`")
 	return cmd
 }
 

@@ -135,6 +135,14 @@ func (j *judgement) followsAfter(dir *logdir.Partition, ps *PartitionStart) erro
 	return nil
 }
 
+// otherCopyOfBroker reports whether c is extra only because its broker was copied twice.
+func (j *judgement) otherCopyOfBroker(c *Copy) bool {
+	dir := j.g.dirOf(c)
+	return c.Extra && dir != nil && !slices.ContainsFunc(j.g.dirs, func(m member) bool {
+		return m.dir != dir && m.dir.State == logdir.Live && m.broker == dir.LogDir.Broker
+	})
+}
+
 // startedState is a replica after its broker's start.
 func (j *judgement) startedState(c *Copy, v broker.Version) broker.State {
 	if ps := j.startOf(j.g.dirOf(c)); ps != nil && ps.Loaded != nil && ps.Loaded.Outcome == broker.OK {

@@ -394,10 +394,11 @@ broker 7 (folder name) "b7"
   dir 1/2/3/4/b7 bare
     t-0 live 1/2/3/4/b7/t-0 0
 `},
-		{"nested too deep", "1/2/3/4/5/6/b7/t-0/D0.log", `
+		{"nested too deep", strings.Repeat("1/", maxDepth+2) + "b7/t-0/D0.log", strings.ReplaceAll(`
 ? "1": no log directory in it
-note limit ["1/2/3/4/5/6"]
-`},
+error DEEP: nested too deep; give a PATH nearer to the log directories
+note limit ["DEEP"]
+`, "DEEP", strings.Repeat("1/", maxDepth+1)+"1")},
 	} {
 		got := summary(discoverTree(t, strings.Fields(c.tree)...))
 		if want := strings.TrimPrefix(c.want, "\n"); got != want {
@@ -420,6 +421,7 @@ func TestTooManyFolders(t *testing.T) {
 ? "0": no log directory in it
 ? "1": no log directory in it
 ? "zz": not looked into: more than 22 folders were searched before it
+error zz: too many folders to search; give a PATH nearer to the log directories
 note limit ["zz"]
 `)
 }

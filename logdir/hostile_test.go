@@ -95,10 +95,10 @@ func sameWords(a, b string) bool {
 // TestLinkedDisk: log directories and partitions that are reached by a link inside the tree only.
 func TestLinkedDisk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "in")
-	writeTree(t, dir, "a/b/c/d/e/f/g/deep/b5/meta.properties = node.id=5", "a/b/c/d/e/f/g/deep/b5/t-0/D0.log", "a/b/c/d/e/f/g/part/u-1/D3.log")
-	must(t, os.Symlink("a/b/c/d/e/f/g/deep", filepath.Join(dir, "brokers")))
-	must(t, os.Symlink("a/b/c/d/e/f/g/part/u-1", filepath.Join(dir, "u-1")))
-	must(t, os.Symlink(".", filepath.Join(dir, "a/b/c/d/e/f/g/deep/again")))
+	writeTree(t, dir, "lost+found/deep/b5/meta.properties = node.id=5", "lost+found/deep/b5/t-0/D0.log", "lost+found/part/u-1/D3.log")
+	must(t, os.Symlink("lost+found/deep", filepath.Join(dir, "brokers")))
+	must(t, os.Symlink("lost+found/part/u-1", filepath.Join(dir, "u-1")))
+	must(t, os.Symlink(".", filepath.Join(dir, "lost+found/deep/again")))
 	keepUnchanged(t, dir)
 	c := discover(t, dir)
 	wantSummary(t, c, `
@@ -108,9 +108,8 @@ broker 5 (meta.properties) "b5"
 broker in () "in"
   dir . bare
     u-1 live u-1 3
-? "a": no log directory in it
+? "lost+found": not looked into: what a repair, or a check of the file system, has set aside
 note symlink ["brokers/again"]
-note limit ["a/b/c/d/e/f"]
 `)
 }
 

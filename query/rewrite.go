@@ -7,9 +7,10 @@ import (
 	"sort"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/expr-lang/expr/ast"
+
+	"kafsck/internal/parse"
 )
 
 // rewriter turns what expr parsed into a program over slots: names become values of one line,
@@ -319,7 +320,7 @@ func (w *rewriter) written(n *ast.CallNode, name string, arg *ast.StringNode) (t
 		}
 		return term{node: ms, source: n, typ: Time, literal: true}, nil
 	}
-	d, err := time.ParseDuration(arg.Value)
+	d, err := parse.Duration(arg.Value)
 	if err != nil {
 		return term{}, w.fail(arg, "%q is no duration; want 90s, 15m, 2h30m", arg.Value)
 	}
@@ -328,8 +329,9 @@ func (w *rewriter) written(n *ast.CallNode, name string, arg *ast.StringNode) (t
 
 // time reads a literal as a time.
 func (w *rewriter) time(s *ast.StringNode) (ast.Node, error) {
-	ms, err := parseTime(s.Value)
-	if err != nil {
+	t, ok := parse.Date(s.Value)
+	ms := t.First
+	if !ok {
 		return nil, w.fail(s, "%q is no time; want RFC 3339, such as \"2026-10-29T12:00Z\" or \"2026-10-29\"", s.Value)
 	}
 	return at2(&ast.IntegerNode{Value: int(ms)}, s), nil

@@ -2,6 +2,8 @@ package query
 
 import (
 	"github.com/expr-lang/expr/ast"
+
+	"kafsck/internal/parse"
 )
 
 // binary rewrites an operator between two parts.
@@ -97,6 +99,9 @@ func (w *rewriter) unify(n ast.Node, l, r term) (term, term, error) {
 		r = w.resolve(r, l.typ)
 	}
 	for _, pair := range [2][2]*term{{&l, &r}, {&r, &l}} {
+		if number, ok := pair[1].source.(*ast.IntegerNode); ok && pair[0].typ == Time && parse.LooksLikeSeconds(int64(number.Value)) {
+			return l, r, w.fail(n, "%d looks like seconds, and times count milliseconds: write %d000, or a date in quotes", number.Value, number.Value)
+		}
 		if t, other := pair[0], pair[1]; t.typ == Time && other.typ == Text {
 			s, ok := other.node.(*ast.StringNode)
 			if !ok {

@@ -5,6 +5,8 @@ import (
 	"math"
 	"strconv"
 	"time"
+
+	"kafsck/internal/parse"
 )
 
 // Type is what a name stands for.
@@ -69,8 +71,8 @@ func of(v any, shown string, as Type) value {
 		case time.Time:
 			return number(v.UnixMilli())
 		case string:
-			if ms, err := parseTime(v); err == nil {
-				return number(ms)
+			if t, ok := parse.Date(v); ok {
+				return number(t.First)
 			}
 		}
 		if n, ok := integer(v); ok {
@@ -157,24 +159,4 @@ func length(v any) value {
 		return number(int64(len(v)))
 	}
 	return absent
-}
-
-// timeLayouts are the ways to write a time, in UTC where it names no zone.
-var timeLayouts = []string{
-	time.RFC3339Nano, "2006-01-02T15:04Z07:00", "2006-01-02 15:04:05.999Z07:00", "2006-01-02 15:04Z07:00",
-	"2006-01-02T15:04:05.999", "2006-01-02T15:04", "2006-01-02 15:04:05.999", "2006-01-02 15:04", "2006-01-02",
-}
-
-type timeError struct{}
-
-func (timeError) Error() string { return "no time" }
-
-// parseTime reads a time as milliseconds since 1970.
-func parseTime(s string) (int64, error) {
-	for _, layout := range timeLayouts {
-		if t, err := time.Parse(layout, s); err == nil {
-			return t.UnixMilli(), nil
-		}
-	}
-	return 0, timeError{}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
 )
 
 // Timeline prints all that carries a time, in one order.
@@ -128,6 +129,11 @@ func (t *Timeline) CSV(w io.Writer) error {
 		}
 		rows = append(rows, []string{when, number(e.TimeMs), number(e.RawMs), string(e.Clock), number(int64(e.ClockOf)), e.Kind, Escape(e.Partition), e.TopicID, strings.Join(brokers, " "),
 			number(e.MetadataOffset), number(e.From), number(e.To), number(int64(e.Epoch)), fmt.Sprint(e.Backwards), Escape(e.Says), Escape(e.Source)})
+	}
+	for _, row := range rows {
+		for i := range row {
+			row[i] = visible.Cell(row[i])
+		}
 	}
 	if err := c.WriteAll(rows); err != nil {
 		return err

@@ -5,6 +5,8 @@ import (
 	"encoding/csv"
 	"fmt"
 	"io"
+
+	"kafsck/internal/visible"
 )
 
 // tableWriter saves rows one by one, as writeTable does those of a table in memory.
@@ -38,7 +40,7 @@ func (t *tableWriter) write(r rows, row int) {
 	}
 	cells := make([]string, len(t.columns))
 	for k := range cells {
-		cells[k] = escape(r.Cell(row, k))
+		cells[k] = visible.Cell(escape(r.Cell(row, k)))
 	}
 	t.err = t.csv.Write(cells)
 }

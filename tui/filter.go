@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/dustin/go-humanize"
+	"kafsck/internal/parse"
 )
 
 // filter is what is typed after "/", taken apart. All terms must hold:
@@ -186,12 +186,8 @@ func numberOf(s string) (float64, bool) {
 	if n, err := strconv.ParseFloat(strings.ReplaceAll(s, ",", ""), 64); err == nil {
 		return n, true
 	}
-	if s != "" && unicode.IsDigit(rune(s[0])) {
-		if n, err := humanize.ParseBytes(s); err == nil {
-			return float64(n), true
-		}
-	}
-	return 0, false
+	n, err := parse.Size(s)
+	return n, err == nil
 }
 
 // matches reports whether a row passes.

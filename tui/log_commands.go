@@ -5,17 +5,17 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"kafsck/epoch"
+	"kafsck/internal/parse"
 )
 
 // logCommands are the commands that go to a place in a log.
 func logCommands(l *logFiles, goTo func(*logFiles, target, *control) work) []command {
 	number := func(kind targetKind, what string) func(string, *control) (work, error) {
 		return func(arg string, ctl *control) (work, error) {
-			n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
-			if err != nil || n < 0 {
+			n, err := parse.Number(arg)
+			if err != nil {
 				return nil, fmt.Errorf("want %s", what)
 			}
 			return goTo(l, target{kind, n}, ctl), nil
@@ -56,11 +56,11 @@ func logCommands(l *logFiles, goTo func(*logFiles, target, *control) work) []com
 			}},
 		{name: "time", args: "TIME", help: "to the first batch of that time or later (RFC 3339, or ms since 1970)",
 			run: func(arg string, ctl *control) (work, error) {
-				ms, err := parseTime(arg)
+				t, err := parse.Time(arg)
 				if err != nil {
 					return nil, err
 				}
-				return goTo(l, target{atTime, ms}, ctl), nil
+				return goTo(l, target{atTime, t.First}, ctl), nil
 			}},
 	}
 }
@@ -71,18 +71,4 @@ func lineageOf(l *logFiles) epoch.Lineage {
 		return nil
 	}
 	return l.copy.Log.Lineage
-}
-
-// parseTime reads a time as ms since 1970.
-func parseTime(s string) (int64, error) {
-	if n, err := strconv.ParseInt(s, 10, 64); err == nil && n >= 0 {
-		return n, nil
-	}
-	s = strings.Replace(s, " ", "T", 1)
-	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04", "2006-01-02"} {
-		if t, err := time.Parse(layout, s); err == nil {
-			return t.UnixMilli(), nil
-		}
-	}
-	return 0, fmt.Errorf("%s is no time; want one like 2026-10-29T12:00Z, or milliseconds", s)
 }

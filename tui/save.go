@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"kafsck/internal/visible"
 )
 
 // openSave asks for a name and saves the table. Nothing that exists is overwritten, and
@@ -73,7 +75,7 @@ func writeTable(w io.Writer, format string, columns []column, r rows, order []in
 		row := make([]string, len(columns))
 		for i := range n {
 			for k := range columns {
-				row[k] = escape(r.Cell(at(i), k))
+				row[k] = visible.Cell(escape(r.Cell(at(i), k)))
 			}
 			if err := c.Write(row); err != nil {
 				return err
