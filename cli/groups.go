@@ -3,14 +3,15 @@ package cli
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -42,13 +43,17 @@ func (f *asOfFlag) Set(s string) error {
 			f.partition, offset = int32(n), rest
 		}
 	}
-	if n, err := strconv.ParseInt(offset, 10, 64); err == nil && n >= 0 {
+	const leastTime = 1e12 // no partition has so many commits: it is milliseconds
+	if n, err := parse.Number(offset); err == nil && (f.partition >= 0 || n < leastTime) {
+		if f.partition < 0 && parse.LooksLikeSeconds(n) {
+			return fmt.Errorf("it may be an offset or a time; write %ds for seconds since 1970, or PARTITION:%d", n, n)
+		}
 		f.moment.Bounded, f.moment.Offset = true, n
 		return nil
 	}
 	if f.partition < 0 {
-		if t, err := time.Parse(time.RFC3339Nano, s); err == nil && t.UnixMilli() > 0 {
-			f.moment.TimeMs = t.UnixMilli()
+		if t, err := parse.Time(s); err == nil && t.First > 0 {
+			f.moment.TimeMs = t.First
 			return nil
 		}
 	}
@@ -120,7 +125,15 @@ func groupsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 	if ctx.Err() != nil {
 		return errInterrupted
 	}
-	views := g.Views(o.filter())
+	filter, committed := o.filter(), map[partitionID]bool{}
+	if selects := filter.Partition; selects != nil {
+		filter.Partition = func(topic string, partition int32) bool {
+			committed[partitionID{topic, partition}] = true
+			return selects(topic, partition)
+		}
+	}
+	views := g.Views(filter)
+	s.notUsed(o.input.unmatched(c, slices.Collect(maps.Keys(committed))...))
 	if err := o.onePartition(views); err != nil {
 		return err
 	}
@@ -144,6 +157,12 @@ func groupsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 	homeless := o.homeless(s.inc, g, views)
 	if len(homeless) > 0 {
 		a.fail(exitIncomplete)
+	} else {
+		var found []matcher
+		for _, v := range views {
+			found = append(found, named(v.Group))
+		}
+		s.notUsed(o.groups.unmatched("--group", found))
 	}
 	if !slices.ContainsFunc(g.Partitions, func(p *incident.InternalPartition) bool { return p.From != nil }) {
 		a.fail(exitIncomplete) // nothing can be told of any group
@@ -205,7 +224,7 @@ func (o *groupsOptions) onePartition(views incident.GroupViews) error {
 func (o *groupsOptions) homeless(inc *incident.Incident, g *incident.Groups, views incident.GroupViews) []string {
 	var out []string
 	for _, name := range o.groups {
-		if strings.ContainsAny(name, `*?[\`) {
+		if strings.ContainsAny(name, `*?[\,`) {
 			continue
 		}
 		found := false

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -109,6 +108,7 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 	if err := r.known(); err != nil {
 		return err
 	}
+	s.notUsed(o.input.unmatched(c, metadataPartitions(s.inc)...))
 	s.progress = a.newProgress(r.bytes(c))
 	skew := incident.TimelineOptions{Skew: o.skew, FromMs: window.FromMs, ToMs: window.ToMs}
 	var line *incident.Timeline
@@ -228,6 +228,7 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 	}
 	s.progress = r.app.newProgress(0)
 	s.inc = incident.Open(c, opt)
+	s.inc.VerifyAcks(cmd.Context())
 	c.Notes = append(c.Notes, s.inc.Notes...)
 	if len(s.inc.Errors) > 0 {
 		r.app.fail(exitIncomplete)
@@ -287,6 +288,21 @@ func (r *historyRun) other(p *incident.Partition) {
 		r.others = append(r.others, slim)
 		r.app.fail(exitFindings)
 	}
+}
+
+// metadataPartitions lists the partitions that the cluster metadata know.
+func metadataPartitions(inc *incident.Incident) (list []partitionID) {
+	for _, cl := range inc.Clusters {
+		if cl.Metadata == nil {
+			continue
+		}
+		for id := range cl.Metadata.Partitions {
+			if t := cl.Metadata.Topics[id.Topic]; t != nil {
+				list = append(list, partitionID{t.Name, id.Partition})
+			}
+		}
+	}
+	return list
 }
 
 // known makes sure that --topic and --partition name something.
@@ -409,5 +425,3 @@ func (r *historyRun) complain(failed []logdir.PathError) {
 		}
 	}
 }
-
-var errNoTime = errors.New("want a time such as 2026-11-30T03:20:00Z or '2026-11-30 03:20' (UTC)")

@@ -16,6 +16,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/outfile"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/tui"
 )
@@ -67,9 +68,9 @@ func runTUI(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *t
 		release = broker.Version(o.kafka)
 	}
 	return a.browse(ctx, browse{
-		cmd: cmd, args: args, input: &o.input, judge: opt, theme: o.theme, kafka: release,
+		cmd: cmd, args: args, input: &o.input, judge: opt, theme: parse.Word(o.theme), kafka: release,
 		discover: func() (*logdir.Case, error) {
-			return logdir.Discover(args, logdir.Options{BrokerIDs: o.input.brokers})
+			return logdir.Discover(args, a.discoveryOptions(o.input.brokers))
 		},
 	})
 }
@@ -103,6 +104,7 @@ func (a *app) browse(ctx context.Context, b browse) error {
 	if b.theme != "" && b.theme != "dark" && b.theme != "light" && b.theme != "plain" {
 		return usagef("--theme %s: want dark, light or plain", b.theme)
 	}
+	a.openArchivesEarly(b.args)
 	again := againOf(b.cmd, b.args)
 	a.left = "the browser was closed"
 	// Unlike other verbs, the browser is of no use without its terminal, even under nohup.
