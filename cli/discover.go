@@ -81,6 +81,9 @@ var errStdinPath = usagef("standard input cannot be a PATH").hint("save it to a 
 // openArchivesEarly decompresses the archives among paths, and directly in them, while a progress
 // bar can still be drawn. Discovery reports the failures.
 func (a *app) openArchivesEarly(paths []string) {
+	if a.opener == nil {
+		return
+	}
 	for _, p := range paths {
 		a.opener.Stat(p)
 		entries, _ := os.ReadDir(p)

@@ -28,6 +28,7 @@ func TestOffsetRange(t *testing.T) {
 		{"100..199", offsetRange{100, 199}},
 		{"100..", offsetRange{100, math.MaxInt64}},
 		{"..9", offsetRange{math.MinInt64, 9}},
+		{"1-2", offsetRange{1, 2}},
 		{"7", offsetRange{7, 7}},
 		{"0..0", offsetRange{0, 0}},
 		{"0..9223372036854775807", offsetRange{0, math.MaxInt64}},
@@ -41,7 +42,7 @@ func TestOffsetRange(t *testing.T) {
 			t.Errorf("%s: printed as %s, read as %+v, %v", c.text, r.String(), again, err)
 		}
 	}
-	for _, text := range []string{"", "a", "1..b", "-1", "5..4", "1...2", "1-2", "..-1", "9223372036854775808", "1..2..3"} {
+	for _, text := range []string{"", "a", "1..b", "-1", "5..4", "1...2", "..-1", "9223372036854775808", "1..2..3"} {
 		r := everyOffset
 		if err := r.Set(text); err == nil || r != everyOffset {
 			t.Errorf("%q: %+v, %v", text, r, err)

@@ -41,7 +41,7 @@ func TestFormsOfArchives(t *testing.T) {
 		runForm(t, sure(filepath.Glob("copies/*"))...).equals(clean)
 		data := take(name)
 		put(name, data[:len(data)/2])
-		runForm(t, "copies").exits(exitIncomplete).notRead(h.holder+".tgz", "cut short")
+		runForm(t, "copies").loses(0).notRead(h.holder+".tgz", "cut short")
 		put("copies/other.tar.xz", "\xfd7zXZ\x00")
 		runForm(t, "copies").notRead("other.tar.xz", "unpack")
 	})

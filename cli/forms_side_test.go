@@ -14,6 +14,7 @@ import (
 func encodings(text string) map[string]string {
 	return map[string]string{
 		"gzip": gzipped(text), "bom": "\ufeff" + text, "blank-lines": "\n" + strings.ReplaceAll(text, "\n", "\r\n  \n"),
+		"cr":    strings.ReplaceAll(text, "\n", "\r"),
 		"utf16": inUTF16("\ufeff"+text, binary.LittleEndian), "utf16be-gzip": gzipped(inUTF16(text, binary.BigEndian)),
 	}
 }
@@ -97,6 +98,7 @@ func TestFormsOfManifests(t *testing.T) {
 	found := list("%x  ./%s\n")
 	forms := encodings(found)
 	forms["absolute"], forms["tagged"] = list("%X */mnt/copies/%s\n"), list("SHA256 (copies/%[2]s) = %[1]x\n")
+	forms["padded"] = list("%x  ./%s  \n")
 	for name, text := range forms {
 		runForm(t, "manifest", "top/copies", "--verify", put(name, text)).exits(0)
 	}

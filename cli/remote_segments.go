@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -97,6 +98,7 @@ func parseRemoteList(data []byte, file string) ([]check.RemoteSegment, error) {
 			}
 			r.Epochs = append(r.Epochs, internaltopic.EpochStart{Epoch: int32(epoch), Start: start})
 		}
+		slices.SortFunc(r.Epochs, func(a, b internaltopic.EpochStart) int { return cmp.Compare(a.Epoch, b.Epoch) })
 		out = append(out, r)
 	}
 	return out, nil

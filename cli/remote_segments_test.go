@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -43,4 +44,11 @@ func FuzzRemoteList(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestRemoteEpochsAscend(t *testing.T) {
+	list, err := parseRemoteList([]byte(`[{"startOffset":0,"endOffset":40,"epochs":{"10":30,"7":15,"5":0}}]`), "remote.json")
+	if err != nil || fmt.Sprint(list[0].Epochs) != "[{5 0} {7 15} {10 30}]" {
+		t.Errorf("got %v, %v", list, err)
+	}
 }

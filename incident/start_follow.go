@@ -107,7 +107,7 @@ func (j *judgement) followsAfter(dir *logdir.Partition, ps *PartitionStart) erro
 		ps.Hidden = replica.Span{From: ps.LogEndOffset, To: me.Log.LogEndOffset}
 	}
 	switch {
-	case r.copy == me || r.Leader != nil && *r.Leader == me.Broker:
+	case r.copy == me || r.Leader != nil && *r.Leader == me.Broker && !me.Extra:
 		return nil
 	case r.Leader == nil:
 		for i := range p.Candidates {

@@ -29,6 +29,9 @@ type identity struct {
 // diskName matches folder names that tell disks of one broker apart, not brokers.
 var diskName = regexp.MustCompile(`(?i)^(d|data|disks?|dir|log-?dirs?|logs?|kafka-(data|logs)|vol(ume)?|mount|mnt|ssd|nvme)[-_.]?[0-9]*$`)
 
+// copyName matches folder names that people give to a second copy.
+var copyName = regexp.MustCompile(`(?i)(\b|_)(before|after|bak|backup|copy|orig)\b`)
+
 // numberAtEnd finds the number that a broker's folder ends in: broker-3, b3, node_3, 3. Not the last
 // part of a version or a date (kafka-3.9.2, 2026-11-30).
 var numberAtEnd = regexp.MustCompile(`^(?:|.*[^0-9.])([0-9]{1,10})$`)
@@ -257,7 +260,8 @@ func apart(a, b member) string {
 	if a.fd.alone && b.fd.alone && a.fd.name == b.fd.name {
 		return "" // partitions of one folder, given one by one
 	}
-	if !(a.is.disk && b.is.disk) && mostlyShared(a.fd.ld, b.fd.ld) {
+	namedAsCopy := copyName.MatchString(path.Base(a.fd.name)) || copyName.MatchString(path.Base(b.fd.name))
+	if namedAsCopy && shared(a, b) != "" || !(a.is.disk && b.is.disk) && mostlyShared(a.fd.ld, b.fd.ld) {
 		return "they hold the same partitions, so they are copies of one directory"
 	}
 	// A number in a folder's name is weaker than meta.properties: then both names must be a disk's.

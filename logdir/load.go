@@ -338,7 +338,7 @@ func (d *discovery) partitionFile(p *Partition, f *folder, e *entry) *File {
 	d.describeOrigin(f, e, file)
 	if fn.kind.marksPartition() {
 		d.refuseOdd(file)
-	} else if fn.kind != KindBadSegmentName { // such a name is a finding of its own
+	} else if fn.kind != KindBadSegmentName || d.recovers() { // repair and salvage handle such a name themselves
 		d.checkUnused(f, e)
 	}
 	return file

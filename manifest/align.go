@@ -4,6 +4,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 )
 
 // Align rewrites the names of a list that was made from another directory than the root of files:
@@ -14,9 +15,12 @@ func Align(entries []Entry, files []File) []Entry {
 	for i := range files {
 		present[files[i].Path] = true
 	}
+	blankEnds := slices.ContainsFunc(files, func(f File) bool { return strings.TrimRight(f.Path, " \t") != f.Path })
 	names := make([]string, len(entries))
 	for i, e := range entries {
-		names[i] = path.Clean(e.Path)
+		if names[i] = path.Clean(e.Path); !blankEnds {
+			names[i] = strings.TrimRight(names[i], " \t") // left by copying from a terminal
+		}
 	}
 	var drop, add string
 	most, additions := 0, sharedFolders(slices.Collect(maps.Keys(present)))

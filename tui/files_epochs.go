@@ -253,6 +253,9 @@ func (s *epochFile) handle(in intent, ctl *control) work {
 		}
 		lines := strings.Split(strings.TrimSuffix(string(s.told.plan.Text()), "\n"), "\n")
 		lines = append(lines, "", "Nothing is written from here. The command that writes it elsewhere:", shellWords("kafsck", "repair", "epochs", s.w.typed(s.c.Dir), "--out", "DIR"))
+		if s.part.LogDir.Archived() {
+			lines = append(lines, "Unpack the archive first, and give the unpacked directory instead.")
+		}
 		ctl.show("leader-epoch-checkpoint as regenerated", lines)
 		return nil
 	case open:

@@ -40,5 +40,21 @@ func NewReader(r io.Reader) (io.Reader, error) {
 	case bytes.HasPrefix(head, []byte{0xfe, 0xff}) || zeroAt(0):
 		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder().Reader(in), nil
 	}
+	if start, _ := in.Peek(in.Buffered()); bytes.Count(start, []byte("\r")) > 1 && !bytes.Contains(start, []byte("\n")) {
+		return crLines{in}, nil
+	}
 	return in, nil
+}
+
+// crLines reads a file whose lines end in a carriage return alone.
+type crLines struct{ r io.Reader }
+
+func (c crLines) Read(p []byte) (int, error) {
+	n, err := c.r.Read(p)
+	for i, b := range p[:n] {
+		if b == '\r' {
+			p[i] = '\n'
+		}
+	}
+	return n, err
 }
