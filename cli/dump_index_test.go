@@ -6,7 +6,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -94,42 +93,15 @@ func TestDumpIndexesAgreeWithKafka(t *testing.T) {
 	}
 }
 
-// Every field of the lines about index files stands in docs/json.md.
+// Every field of the lines about index files stands in the JSON reference.
 func TestDumpIndexFieldsAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile(filepath.Join(fixture.Root(t), "docs", "json.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	dir := logtest.Dir(t, everyFile)
 	bad := filepath.Join(t.TempDir(), "00000000000000000007.snapshot")
 	if err := os.WriteFile(bad, []byte("\x00\x01abcd\x00\x00\x00\x00left"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	out, _, _ := typed(t, "dump", "--json", "--indexes", dir, bad)
-	for line := range strings.Lines(out) {
-		var l map[string]any
-		if err := json.Unmarshal([]byte(line), &l); err != nil {
-			t.Fatal(err)
-		}
-		kind := l["type"].(string)
-		if !strings.Contains(kind, "index") && kind != "aborted-transaction" && !strings.HasPrefix(kind, "producer") {
-			continue
-		}
-		_, section, _ := strings.Cut(string(doc), "\n### `"+kind+"`\n")
-		section, _, _ = strings.Cut(section, "\n### ")
-		if section == "" {
-			t.Errorf("no section for %s", kind)
-		}
-		for field := range l {
-			switch field {
-			case "type", "partition", "topicId", "broker", "file":
-				continue
-			}
-			if !regexp.MustCompile("(?m)^\\|[^|]*`"+field+"`").MatchString(section) && !regexp.MustCompile("`"+field+"`").MatchString(section) {
-				t.Errorf("%s: no row for %s", kind, field)
-			}
-		}
-	}
+	requireDocumented(t, out, "index-file", "producer-snapshot")
 }
 
 func TestDumpRanges(t *testing.T) {

@@ -127,65 +127,6 @@ func divergence(d map[string]any) string {
 	return fmt.Sprintf("%v %v-%v %v %v", d["kind"], d["from"], d["to"], d["commonEnd"], sides)
 }
 
-// TestEveryFieldIsDocumented holds docs/json.md against what is written: each
-// type has a section, and each of its fields a row there.
-func TestEveryFieldIsDocumented(t *testing.T) {
-	if testing.Short() {
-		return // names of fields; what writes them is watched elsewhere
-	}
-	data, err := os.ReadFile(filepath.Join(fixture.Root(t), "docs", "json.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	sections := map[string]string{}
-	for _, s := range regexp.MustCompile("(?m)^### ").Split(string(data), -1) {
-		head, body, _ := strings.Cut(s, "\n")
-		for _, m := range regexp.MustCompile("`([a-z-]+)`").FindAllStringSubmatch(head, -1) {
-			sections[m[1]] = body
-		}
-	}
-	seen := map[string]bool{}
-	check := func(where string, l map[string]any, section string) {
-		for field, v := range l {
-			key := where + "." + field
-			if seen[key] || field == "type" {
-				continue
-			}
-			seen[key] = true
-			if !strings.Contains(section, "| `"+field+"` |") && !strings.HasSuffix(field, "Text") {
-				t.Errorf("docs/json.md, section %s: no row for `%s` (such as %v)", where, field, v)
-			}
-		}
-	}
-	for _, name := range []string{"unclean-election/stage-a", "unclean-election/stage-b", "reassigned-dirs/stage-b", "divergence/stage-a"} {
-		recording, _, _ := strings.Cut(name, "/")
-		path := filepath.Join(fixture.Unpack(t, recording), strings.TrimPrefix(name, recording+"/"))
-		for _, args := range [][]string{{}, {"ls"}, {"diff"}, {"loss"}, {"epochs"}} {
-			_, out, _ := kafsck(append(args, "--json", path, filepath.Join(path, "nowhere"))...)
-			for _, l := range lines(t, out) {
-				kind := l["type"].(string)
-				if sections[kind] == "" {
-					t.Errorf("docs/json.md has no section for type %s", kind)
-					continue
-				}
-				check(kind, l, sections[kind])
-				for _, nested := range []string{"sides", "evidence", "copies", "losses", "ranges", "differences", "suspects"} {
-					list, _ := l[nested].([]any)
-					for _, x := range list {
-						if m, ok := x.(map[string]any); ok {
-							inner := sections[kind]
-							if m["type"] == "loss" {
-								inner = sections["loss"]
-							}
-							check(kind+"."+nested, m, inner)
-						}
-					}
-				}
-			}
-		}
-	}
-}
-
 // TestHostileNames: no byte of a name reaches the terminal as it is.
 func TestHostileNames(t *testing.T) {
 	dir := t.TempDir()

@@ -79,6 +79,7 @@ func TestScripts(t *testing.T) {
 				if got != want {
 					ts.Fatalf("exit code %d, want %d", got, want)
 				}
+				ts.Check(cli.ValidateOutput(ts.ReadFile("stdout")))
 			},
 		},
 		Setup: func(env *testscript.Env) error {
