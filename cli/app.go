@@ -188,14 +188,6 @@ func (a *app) jsonWriter(command string) *report.JSON {
 	return report.NewJSON(a.stdout, command, version())
 }
 
-// version is that of the module, as the build recorded it.
-func version() string {
-	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" && info.Main.Version != "(devel)" {
-		return info.Main.Version
-	}
-	return "dev"
-}
-
 // needPaths is the argument rule of commands that take PATH...
 func needPaths(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {

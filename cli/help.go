@@ -1,0 +1,119 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+)
+
+// helpWidth is the number of columns that every help text fits.
+const helpWidth = 100
+
+// commandGroups orders the verbs of the main help. A test fails if one is missing.
+var commandGroups = []struct {
+	title string
+	verbs []string
+}{
+	{"Incident commands", []string{"loss", "diff", "check", "epochs", "history", "groups", "txns", "predict"}},
+	{"Browsing commands", []string{"tui", "ls", "dump"}},
+	{"Recovery commands", []string{"export", "repair", "salvage", "manifest"}},
+	{"Other commands", []string{"demo", "explain", "completion", "help"}},
+}
+
+// helpText is a command's --help: summary and examples first, details after.
+// packaging/manual.sh makes the man pages from this layout.
+func helpText(cmd *cobra.Command) string {
+	cmd.InitDefaultHelpFlag()
+	cmd.InitDefaultVersionFlag()
+	parts := []string{wrapHelp(cmd.Short, "", "")}
+	section := func(title, body string) {
+		if body = strings.TrimRight(body, "\n"); body != "" {
+			parts = append(parts, title+":\n"+body)
+		}
+	}
+	section("Examples", examples(cmd))
+	usage := wrapHelp(cmd.UseLine(), "  ", "      ")
+	if cmd.HasSubCommands() {
+		usage += "\n  " + cmd.CommandPath() + " COMMAND --help"
+	}
+	section("Usage", usage)
+	if cmd.HasParent() {
+		section("Commands", commandList(cmd.Commands()))
+	} else {
+		for _, group := range commandGroups {
+			section(group.title, commandList(subcommands(cmd, group.verbs)))
+		}
+	}
+	section("Description", fitDescription(cmd.Long))
+	section("Flags", cmd.LocalFlags().FlagUsagesWrapped(helpWidth))
+	section("Global flags", cmd.InheritedFlags().FlagUsagesWrapped(helpWidth))
+	return strings.Join(parts, "\n\n") + "\n"
+}
+
+// examples returns a command's own examples, or else the first of each subcommand.
+func examples(cmd *cobra.Command) string {
+	if cmd.Example != "" {
+		return cmd.Example
+	}
+	var lines []string
+	for _, sub := range cmd.Commands() {
+		first, _, _ := strings.Cut(strings.TrimSpace(sub.Example), "\n")
+		command, _, _ := strings.Cut(first, "  ")
+		lines = append(lines, "  "+command)
+	}
+	return strings.Join(lines, "\n")
+}
+
+func subcommands(cmd *cobra.Command, names []string) (found []*cobra.Command) {
+	for _, name := range names {
+		if i := slices.IndexFunc(cmd.Commands(), func(c *cobra.Command) bool { return c.Name() == name }); i >= 0 {
+			found = append(found, cmd.Commands()[i])
+		}
+	}
+	return found
+}
+
+func commandList(commands []*cobra.Command) string {
+	var b strings.Builder
+	for _, c := range commands {
+		name := fmt.Sprintf("  %-12s", c.Name())
+		fmt.Fprintln(&b, wrapHelp(c.Short, name, strings.Repeat(" ", len(name))))
+	}
+	return b.String()
+}
+
+// fitDescription wraps only the lines that are too long, so that tables keep their layout.
+func fitDescription(text string) string {
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		switch {
+		case utf8.RuneCountInString(line) <= helpWidth:
+		case strings.HasPrefix(line, "  ") && line[4] == ' ': // an exit code and its meaning
+			lines[i] = wrapHelp(line[5:], line[:5], "     ")
+		default:
+			indent := line[:len(line)-len(strings.TrimLeft(line, " "))]
+			lines[i] = wrapHelp(line, indent, indent)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// wrapHelp fills lines with the words of text. The first begins with prefix, the others with indent.
+func wrapHelp(text, prefix, indent string) string {
+	var lines []string
+	line := prefix
+	for i, word := range strings.Fields(text) {
+		switch {
+		case i == 0:
+			line += word
+		case utf8.RuneCountInString(line+" "+word) > helpWidth:
+			lines, line = append(lines, line), indent+word
+		default:
+			line += " " + word
+		}
+	}
+	return strings.Join(append(lines, line), "\n")
+}
