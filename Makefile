@@ -8,18 +8,91 @@ SHELL := /bin/bash
 # Each has a go.mod of its own, so that what only tests and tools need stays out
 # of the product's requirements.
 modules := . tools conformance bench
-checked := . conformance bench
 
 FUZZTIME ?= 5000x
+PREFIX ?= $(if $(filter 0,$(shell id -u)),/usr/local,$(HOME)/.local)
+dest = $(DESTDIR)$(PREFIX)
+
+# The tag of this commit, or else its time and hash.
+VERSION ?= $(patsubst v%,%,$(shell git describe --tags --exact-match --match 'v[0-9]*' 2>/dev/null || \
+	TZ=UTC git log -1 --date=format-local:%Y%m%d%H%M%S --format=0.0.0-%cd.g%h))
 
 staticcheck := .build/staticcheck
 
 # .ci/run empties it: what is compiled without -trimpath serves the tests as well.
-buildflags ?= -trimpath
+buildflags ?= -trimpath -ldflags=-s
 
 .PHONY: build
 build: ## the binary: .build/kafsck
 	CGO_ENABLED=0 go build $(buildflags) -o .build/kafsck .
+
+.PHONY: manual
+manual: build ## man pages and shell completions, in .build/share
+	packaging/manual.sh .build/kafsck .build/share
+
+.PHONY: notices
+notices: ## the licence notices of the dependencies, in .build/share
+	mkdir -p .build/share
+	packaging/notices.sh >.build/share/THIRD-PARTY-NOTICES
+
+.PHONY: install
+install: manual ## binary, man pages and completions, below PREFIX
+	mkdir -p "$(dest)"/{bin,share/{man/man1,bash-completion/completions,zsh/site-functions,fish/vendor_completions.d}}
+	install -m 755 .build/kafsck "$(dest)/bin"
+	install -m 644 .build/share/man/* "$(dest)/share/man/man1"
+	install -m 644 .build/share/completions/kafsck.bash "$(dest)/share/bash-completion/completions/kafsck"
+	install -m 644 .build/share/completions/_kafsck "$(dest)/share/zsh/site-functions"
+	install -m 644 .build/share/completions/kafsck.fish "$(dest)/share/fish/vendor_completions.d"
+	@[[ :$$PATH: == *":$(PREFIX)/bin:"* ]] || echo "Installed. Add $(PREFIX)/bin to your PATH."
+
+.PHONY: uninstall
+uninstall:
+	rm -f "$(dest)"/bin/kafsck "$(dest)"/share/man/man1/kafsck{,-*}.1.gz \
+		"$(dest)"/share/{bash-completion/completions/kafsck,zsh/site-functions/_kafsck,fish/vendor_completions.d/kafsck.fish}
+
+.PHONY: release
+release: ## archives, packages and checksums, in .build/dist (needs GoReleaser 2)
+	VERSION=$(VERSION) goreleaser release --snapshot --clean
+
+.PHONY: docs
+docs: .build/jsonref ## regenerate the reference pages and the output that the manual shows
+	.build/jsonref
+	go test ./check ./query -run 'Document$$|^TestFaults$$|^TestReference$$' -update
+	go test ./cli -run '^TestDocs' -update
+
+.PHONY: screens
+screens: build .build/venv/installed ## regenerate the browser's picture and captures (needs tmux)
+	.build/venv/bin/python tools/screenshot.py .build/kafsck docs/browser.svg
+	conformance/screens.sh
+
+.PHONY: schema
+schema: .build/jsonref ## the JSON reference and schema match the code
+	.build/jsonref -check
+
+.build/jsonref: $(wildcard tools/jsonref/*.go) tools/go.mod
+	go -C tools build -o ../$@ ./jsonref
+
+# apidiff exits with 0 whatever it finds.
+.PHONY: api
+api: .build/apidiff ## the exported Go API is compatible with the pinned release
+	@breaks=$$(.build/apidiff -m -incompatible testdata/release/api.zip kafsck) && \
+		if [[ -n $$breaks ]]; then echo "$$breaks"; exit 1; fi
+
+.build/apidiff: tools/go.mod
+	go -C tools build -o ../$@ golang.org/x/exp/cmd/apidiff
+
+# The scripts in conformance/live have no annotations and are not checked.
+python = $(filter-out $(addprefix conformance/live/,forks.py parquet.py putback.py),$(wildcard conformance/*/*.py bench/*/*.py tools/*.py))
+
+.PHONY: python
+python: .build/venv/installed ## ruff and mypy
+	.build/venv/bin/ruff check $(python)
+	.build/venv/bin/mypy --strict --cache-dir .build/mypy $(python)
+
+.build/venv/installed: tools/requirements.txt
+	python3 -m venv .build/venv
+	.build/venv/bin/pip install -q -r $<
+	touch $@
 
 .PHONY: fmt
 fmt: ## gofmt has nothing to say
@@ -32,33 +105,34 @@ tidy: ## go.mod and go.sum of every module are as go mod tidy leaves them
 # With the tag, so that the tests that start brokers keep compiling.
 .PHONY: vet
 vet:
-	@for m in $(checked); do echo "vet $$m"; go -C $$m vet -tags broker ./...; done
+	@for m in $(modules); do echo "vet $$m"; go -C $$m vet -tags broker ./...; done
 
 .PHONY: staticcheck
 staticcheck: $(staticcheck)
-	@for m in $(checked); do echo "staticcheck $$m"; (cd $$m && $(abspath $(staticcheck)) -tags broker ./...); done
+	@for m in $(modules); do echo "staticcheck $$m"; (cd $$m && $(abspath $(staticcheck)) -tags broker ./...); done
 
 $(staticcheck): tools/go.mod tools/go.sum
 	go -C tools build -o ../$@ honnef.co/go/tools/cmd/staticcheck
 
 .PHONY: lint
-lint: fmt tidy vet staticcheck
+lint: fmt tidy vet staticcheck python api schema
 
 .PHONY: layout
 layout: ## imports, writers and package comments are as the table in internal/archtest says
 	go test ./internal/archtest
 
-# go test would have go vet look at everything a second time: it has a target of its own.
 .PHONY: test
 test:
-	go test -vet=off ./...
+	go test ./...
 
 # The packages that start goroutines or share memory between them: the detector can find
 # nothing in the others. -short: less of what the test target does in full, where that is
 # long.
+RACED ?= $$(grep -rlE --include='*.go' --exclude='*_test.go' --exclude-dir=conformance --exclude-dir=bench --exclude-dir=tools --exclude-dir=.build '\bgo func|\.Go\(|"sync("|/atomic)' . | xargs -n1 dirname | sort -u)
+
 .PHONY: race
 race:
-	CGO_ENABLED=1 go test -vet=off -race -short $$(grep -rlE --include='*.go' --exclude='*_test.go' --exclude-dir=conformance --exclude-dir=bench --exclude-dir=tools --exclude-dir=.build '\bgo func|\.Go\(|"sync("|/atomic)' . | xargs -n1 dirname | sort -u)
+	CGO_ENABLED=1 go test -vet=off -race -short $(RACED)
 
 .PHONY: fuzz
 fuzz: ## every fuzz target with FUZZTIME inputs
