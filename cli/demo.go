@@ -29,7 +29,7 @@ func newDemoCommand(a *app) *cobra.Command {
 	var browse bool
 	cmd := &cobra.Command{
 		Use:   "demo [--extract DIR | --tui]",
-		Short: "A recorded incident, told with kafsck's answers",
+		Short: "Walk through a recorded incident",
 		Long: `Tell an incident that was recorded from a real Kafka 4.3.1 cluster: an unclean
 leader election that cost 100 acknowledged records. The brokers' directories are
 part of this program, and every answer is computed from them as it is printed.

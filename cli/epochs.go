@@ -25,7 +25,7 @@ func newEpochsCommand(a *app) *cobra.Command {
 	o := &epochsOptions{}
 	cmd := &cobra.Command{
 		Use:   "epochs PATH...",
-		Short: "Leader epochs of each replica: batches, checkpoint file, metadata; every disagreement named",
+		Short: "Compare leader epochs across batches, checkpoints, replicas and metadata",
 		Long: `Show the leader epochs of each partition, replica by replica: which offsets
 carry which epoch by the batch headers, what leader-epoch-checkpoint says, what
 Kafka makes of that file when it loads it, and who was elected when by the

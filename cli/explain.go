@@ -13,7 +13,7 @@ import (
 func newExplainCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "explain [CODE]",
-		Short: "What a finding means, how it happens, what Kafka does, what to do",
+		Short: "Explain a finding: its cause, what Kafka does, and what to do",
 		Long: `What a finding means, how it happens, what Kafka does with it, and what to do.
 Without a CODE all codes are listed.` + exitHelp(
 			"0  done"),

@@ -64,7 +64,7 @@ func newGroupsCommand(a *app) *cobra.Command {
 	o := &groupsOptions{asOf: asOfFlag{partition: -1}}
 	cmd := &cobra.Command{
 		Use:   "groups PATH...",
-		Short: "Consumer groups: positions, members, and what each group will find where it goes on",
+		Short: "Show consumer groups and whether their positions still fit the logs",
 		Long: `Show consumer groups as __consumer_offsets tells of them: committed positions,
 members, generation or epoch, protocol and state, for classic groups, those of
 KIP-848, share and streams groups. Each position is held against the log that it

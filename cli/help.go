@@ -87,6 +87,9 @@ func commandList(commands []*cobra.Command) string {
 
 // fitDescription wraps only the lines that are too long, so that tables keep their layout.
 func fitDescription(text string) string {
+	if before, codes, ok := strings.Cut(text, "Exit codes:"); ok {
+		text = before + "Exit codes:" + strings.ReplaceAll(codes, "\n     ", " ") // one line a code, wrapped below
+	}
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		switch {

@@ -27,7 +27,7 @@ func newHistoryCommand(a *app) *cobra.Command {
 	o := &historyOptions{}
 	cmd := &cobra.Command{
 		Use:   "history PATH...",
-		Short: "Who led when: leaders, ISR, ELR, unclean elections and what they lost, from the cluster metadata",
+		Short: "Show leaders, ISR changes and unclean elections over time",
 		Long: `Who led each partition when, with which in-sync replicas (ISR), eligible leader
 replicas (ELR) and leader epochs, by the cluster metadata (__cluster_metadata-0)
 of any broker or controller. All copies among the inputs are joined: an older one

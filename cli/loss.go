@@ -20,7 +20,7 @@ func newLossCommand(a *app) *cobra.Command {
 	o := &lossOptions{}
 	cmd := &cobra.Command{
 		Use:   "loss PATH...",
-		Short: "Records gone from the leader's log: which, committed or not, and who still holds them",
+		Short: "Show which records are lost, whether they were committed, and who holds them",
 		Long: `Records gone from the leader's log: which offsets, whether they had been
 committed (so that an acks=all producer was told ok), with the proof, which
 copies still hold them, and which consumer groups had read them and what these

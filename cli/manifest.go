@@ -31,7 +31,7 @@ func newManifestCommand(a *app) *cobra.Command {
 	o := &manifestOptions{}
 	cmd := &cobra.Command{
 		Use:   "manifest PATH... [--out FILE | --verify FILE]",
-		Short: "SHA-256 of every file of the inputs, and whether they are still the same",
+		Short: "Record or verify the SHA-256 of every input file",
 		Long: `List every file below the PATHs with its SHA-256, in the format of sha256sum, so
 that what was copied can be told from what was changed later. With --verify the
 files are held against such a list. An archive is listed as one file; write

@@ -35,7 +35,7 @@ func newPredictCatchupCommand(a *app) *cobra.Command {
 	o := &catchupOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
 		Use:   "catchup PATH...",
-		Short: "What a returning broker throws away and fetches, how long it takes, how much room it needs",
+		Short: "Estimate the time and disk space that a returning broker needs",
 		Long: `What followers do when they meet their leaders: which go on where their log
 ends, which are rebuilt because it ends below the leader's log start, how many
 bytes each throws away and fetches, how long that takes under a throttle while

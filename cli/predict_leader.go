@@ -47,7 +47,7 @@ func newPredictLeaderCommand(a *app) *cobra.Command {
 	o := &predictLeaderOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
 		Use:   "leader PATH...",
-		Short: "For each replica as leader: what the others truncate, what is lost, what is fetched again",
+		Short: "Compare what electing each replica would lose",
 		Long: `For each live replica of a partition as leader: where every other replica cuts
 its log when it follows, which records are lost and whether they had been
 committed, which transactions and consumer groups break, and how much is fetched

@@ -28,7 +28,7 @@ func newPredictStartCommand(a *app) *cobra.Command {
 	o := &predictStartOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
 		Use:   "start PATH...",
-		Short: "What a broker does to these files at its next start: every deletion, cut, rebuild and failure",
+		Short: "Predict what a broker deletes, truncates or fails on at its next start",
 		Long: `What a broker does to its log directories when it is started: which files it
 deletes (a .deleted segment may be the last copy of lost records: copy it first),
 where it cuts a log and which records go with that, which indexes and snapshots

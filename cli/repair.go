@@ -23,7 +23,7 @@ import (
 func newRepairCommand(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "repair",
-		Short: "Write correct files beside damaged ones, in a new directory",
+		Short: "Plan, apply or undo a repair of damaged files",
 		Long: `Write correct files for what is damaged, into a new directory. Inputs are opened
 read-only and never changed; putting a file in place is left to you.`,
 		Args: noCommand,

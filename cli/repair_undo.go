@@ -14,7 +14,7 @@ import (
 func newRepairUndoCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "undo DIR|JOURNAL",
-		Short: "Go back to what was there before repair apply --in-place",
+		Short: "Undo repair apply --in-place",
 		Long: `Put the originals of an in-place repair back, in all directories of that run. DIR is
 the directory that was repaired, or the folder with its originals (DIR.kafsck-ID); a
 JOURNAL lies in that folder. Also a run that was stopped half-way is reversed, and an

@@ -29,7 +29,7 @@ func newSalvageCommand(a *app) *cobra.Command {
 	o := &salvageOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
 		Use:   "salvage PATH... [--out DIR]",
-		Short: "The longest good log out of damaged replicas, in a new log directory, with a list of what is missing",
+		Short: "Assemble the longest good log from damaged replicas or a disk image",
 		Long: `Put the longest good log of each partition together from all copies among the
 PATHs: live replicas first, then what a broker has set aside (-future, -stray,
 -delete, .deleted, .swap). Offsets are kept, batches are whole and unchanged;
