@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -145,7 +144,7 @@ func holdAgainst(t *testing.T, tool *dumpTool, path, what, out, ours string) boo
 	t.Helper()
 	want := tool.run(t, append([]string{"--files", path}, decoderFor(path)...)...)
 	if out == want.stdout || want.threw != "" && strings.HasPrefix(out, want.stdout) {
-		if want.threw != "" && !strings.Contains(ours, path+": ") {
+		if want.threw != "" && !strings.Contains(ours, path+": ") && !exhaustedHeap(want.threw, out) {
 			t.Errorf("%s: Kafka's tool threw %s, kafsck says nothing: %s", what, want.threw, ours)
 		}
 		return true
@@ -163,30 +162,12 @@ func holdAgainst(t *testing.T, tool *dumpTool, path, what, out, ours string) boo
 		if want.threw != "" && strings.HasPrefix(line, "| ") && strings.Trim(strings.Join(kafka[i+1:], ""), " ") == "" {
 			break // the record that Kafka's tool was printing when it threw: kafsck names it on stderr
 		}
-		if i < len(kafsck) && !sameFields(line, kafsck[i]) {
+		if i < len(kafsck) && !sameFields(line, kafsck[i]) && !newerMetadataVersion(t, path, line, kafsck[i]) {
 			t.Errorf("%s (threw %q): line %d\nKafka:  %s\nkafsck: %s", what, want.threw, i+1, cut(line), cut(kafsck[i]))
 			return false
 		}
 	}
 	return false
-}
-
-var brokenZstd = regexp.MustCompile(`position: (\d+) .* compresscodec: zstd .* isvalid: false`)
-
-// withoutGarbled leaves out the records of zstd batches with a wrong CRC of which kafsck said that it cannot
-// decompress them: Kafka's library makes something of some streams that ours refuses.
-func withoutGarbled(lines []string, path, said string) (out []string) {
-	garbled := false
-	for _, line := range lines {
-		if isBatch(line) {
-			m := brokenZstd.FindStringSubmatch(line)
-			garbled = m != nil && strings.Contains(said, path+": batch at position "+m[1]+": cannot decompress")
-		} else if garbled {
-			continue
-		}
-		out = append(out, line)
-	}
-	return out
 }
 
 func isBatch(line string) bool {
