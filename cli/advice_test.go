@@ -132,6 +132,7 @@ func TestStaticUncleanSetting(t *testing.T) {
 	t.Parallel()
 	root := fixture.Unpack(t, "static-unclean")
 	dir, given := root+"/copies", "predict leader --server-properties "+root+"/controller.properties"
+	expectProse(t, "check", dir, 0, "!snapshot-conflict") // its snapshots follow a ClearElrRecord
 	safely := "enable=false.*Keep broker 2 stopped.*Start broker 1.*Start broker 2.*--delete-config"
 	expectProse(t, given, dir, 0, safely, "!value is unknown")
 	expectProse(t, given+" --json", dir, 0, `"uncleanLeaderElection":true`)

@@ -185,7 +185,7 @@ func (p *replayer) partitionChange(at origin, b *schema.Struct) error {
 }
 
 // clearELR replays a ClearElrRecord for one topic, or for all if name is empty. It
-// leaves the epochs alone.
+// raises the partition epoch of each partition that it changes (PartitionRegistration.merge).
 func (p *replayer) clearELR(at origin, name string) error {
 	id, known := p.byName[name]
 	if name != "" && !known {
@@ -211,6 +211,7 @@ func (p *replayer) clearELR(at origin, name string) error {
 		m := *c.Members
 		m.ELR, m.LastKnownELR = empty, empty
 		c.Members = p.share(&m)
+		c.PartitionEpoch++
 		c.LeaderWritten, c.Unclean = false, false
 		p.append(at, s, c)
 	}

@@ -110,7 +110,18 @@ func (a *Change) sameState(b *Change) bool {
 		slices.Equal(a.Replicas, b.Replicas) && slices.Equal(a.ISR, b.ISR) &&
 		slices.Equal(a.ELR, b.ELR) && slices.Equal(a.LastKnownELR, b.LastKnownELR) &&
 		slices.Equal(a.Removing, b.Removing) && slices.Equal(a.Adding, b.Adding) &&
-		slices.Equal(a.Directories, b.Directories)
+		(slices.Equal(a.Directories, b.Directories) || a.noDirectories() && b.noDirectories())
+}
+
+// noDirectories reports whether no replica is assigned to a directory. Records from before JBOD
+// omit the list, and a later snapshot writes it as zeros (DirectoryId.MIGRATING).
+func (m *Members) noDirectories() bool {
+	for _, d := range m.Directories {
+		if !d.IsZero() {
+			return false
+		}
+	}
+	return true
 }
 
 func (a BrokerEvent) sameState(b BrokerEvent) bool {

@@ -93,7 +93,7 @@ func TestELR(t *testing.T) {
 		"1: leader 1 epoch 0/0 isr [1] written",
 		"2: leader -1 epoch 1/1 isr [] written",
 		"3: leader 2 epoch 2/2 isr [2] written", // from the ELR: clean
-		"4: leader 2 epoch 2/2 isr [2]",         // the second ClearElrRecord finds nothing
+		"4: leader 2 epoch 2/3 isr [2]",         // the second ClearElrRecord finds nothing
 	)
 	got := l.Partitions[PartitionID{topicA, 0}].Changes
 	if len(got[2].LastKnownELR) != 1 || len(got[3].LastKnownELR) != 0 {
