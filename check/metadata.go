@@ -191,7 +191,7 @@ func Quorum(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 // it may not be among the inputs, or the node was formatted and never started.
 func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 	var out []finding.Finding
-	voters := knownVoters(nodes, newest)
+	voters := Voters(nodes, newest)
 	for _, n := range nodes {
 		d := n.Dir
 		if d.Incomplete || d.Partial || d.Meta == nil || d.Meta.Malformed != nil || d.Meta.Version < 1 {
@@ -270,9 +270,9 @@ func withState(nodes []MetadataNode) []string {
 	return out
 }
 
-// knownVoters are the voters that the newest metadata or, with a static quorum, any quorum-state
+// Voters are the voters that the newest metadata or, with a static quorum, any quorum-state
 // names.
-func knownVoters(nodes []MetadataNode, newest *kraft.Log) []int32 {
+func Voters(nodes []MetadataNode, newest *kraft.Log) []int32 {
 	var out []int32
 	if newest != nil {
 		for _, v := range newest.Voters {

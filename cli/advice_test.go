@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -146,4 +147,40 @@ func TestStaticUncleanSetting(t *testing.T) {
 		rewrite(t, root+"/controller.properties", func([]byte) []byte { return []byte(content) })
 		expectProse(t, given, dir, 0, want)
 	}
+}
+
+func TestThrottleByRelease(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(fixture.Unpack(t, "kraft39-unclean-election"), "stage-b")
+	const catchup = "predict catchup --throttle 1KB --leader-throttle 1KB --all --kafka "
+	expectProse(t, catchup+"3.8", dir, 1, "!--entity-default", "as soon as it answers.*--entity-name 2 --add-config leader.*--entity-name 1 --add-config follower")
+	expectProse(t, catchup+"3.9", dir, 1, "--entity-default")
+}
+
+// editBatches calls edit on each batch of a segment and corrects the checksums.
+func editBatches(edit func(batch []byte)) func([]byte) []byte {
+	return func(data []byte) []byte {
+		for rest := data; len(rest) > 0; {
+			b := rest[:12+binary.BigEndian.Uint32(rest[8:])]
+			edit(b)
+			binary.BigEndian.PutUint32(b[17:], crc32.Checksum(b[21:], crc32.MakeTable(crc32.Castagnoli)))
+			rest = rest[len(b):]
+		}
+		return data
+	}
+}
+
+func TestUncleanSettingInHistory(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(fixture.Unpack(t, "kraft39-unclean-election"), "stage-b")
+	replace := func(old, with string) {
+		logs, _ := filepath.Glob(dir + "/*/__cluster_metadata-0/*.log")
+		for _, name := range logs {
+			rewrite(t, name, editBatches(func(b []byte) { copy(b, bytes.ReplaceAll(b, []byte(old), []byte(with))) }))
+		}
+	}
+	replace("true", "True")
+	expectProse(t, "history --full", dir, 1, `enable was true \(topic config`)
+	replace("metadata.version\x00\x15", "metadata.version\x00\x13") // from 3.9 to 3.7
+	expectProse(t, "history --full", dir, 1, "before 3.9 ignores it")
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/kafkacmd"
 	"kafsck/logdir"
 )
 
@@ -58,7 +59,7 @@ func (inc *Incident) tellMeta(cl *Cluster, b *logdir.Broker, d *logdir.LogDir, l
 		switch {
 		case directory != "":
 		case cluster != "":
-			f.Next += fmt.Sprintf(". The directory.id is not known here: without the line the broker makes one. Or: kafka-storage.sh format --cluster-id %s --config server.properties", cluster)
+			f.Next += fmt.Sprintf(". The directory.id is not known here: without the line the broker makes one. Or: %s", strings.Join(kafkacmd.Format(cluster, cl.Metadata != nil && cl.Metadata.KRaftVersion >= 1 && slices.Contains(cl.voters(), b.ID)), " "))
 		default:
 			f.Next += ". The directory.id is not known here: without the line the broker makes one"
 		}

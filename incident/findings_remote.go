@@ -181,7 +181,7 @@ func (j *judgement) remoteList() (list []check.RemoteSegment, listed bool) {
 // clean stop. A line that merely lags, as after a kill, looks the same.
 func (j *judgement) whyTiered(copies []*Copy) string {
 	if t, m := j.known.topic, j.p.Cluster.Metadata; t != nil && m != nil {
-		if v, source, ok := m.Effective(math.MaxInt64, t.Name, -1, "remote.storage.enable"); ok && v == "true" {
+		if v, source, ok := m.Effective(math.MaxInt64, t.Name, -1, "remote.storage.enable"); ok && isTrue(v) {
 			return "remote.storage.enable=true by the cluster metadata (" + source + ")"
 		}
 		return ""

@@ -44,8 +44,10 @@ type UncleanElection struct {
 	// Enabled is unclean.leader.election.enable in force, "" not set in the metadata;
 	// EnabledSource says where it was set.
 	Enabled, EnabledSource string
-	Lost                   Lost
-	Why                    string // for people
+	// MayBeIgnored: the setting was true, but the controller may have been too old to obey it.
+	MayBeIgnored bool
+	Lost         Lost
+	Why          string // for people
 	// Losses are what the election threw away, those graded no among them.
 	Losses []Loss
 	// AskFor are brokers that are not among the inputs and may hold what was thrown away.
@@ -194,7 +196,10 @@ func (p *PartitionHistory) findUnclean(h *History) {
 		if c.Unclean {
 			u.Before = prev
 		}
-		u.Enabled, u.EnabledSource, _ = h.Log.Effective(c.Offset, p.Topic.Name, h.Controller(c.Offset), "unclean.leader.election.enable")
+		u.Enabled, u.EnabledSource, _ = h.Log.Effective(c.Offset, p.Topic.Name, h.Controller(c.Offset), uncleanEnable)
+		if isTrue(u.Enabled) {
+			u.Enabled, u.MayBeIgnored = "true", h.Cluster.mayIgnoreUnclean()
+		}
 		u.Why = "no copy of the partition is among the inputs"
 		if u.SameLeader {
 			u.Lost, u.Why = LostNothing, fmt.Sprintf("broker %d had led before, and its own log goes on; if its machine crashed, what it had not flushed is gone all the same, and no record tells", c.Leader)

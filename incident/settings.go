@@ -4,6 +4,8 @@ import (
 	"math"
 	"strings"
 
+	"kafsck/broker"
+	"kafsck/check"
 	"kafsck/internal/kafkacmd"
 	"kafsck/kraft"
 )
@@ -32,4 +34,14 @@ func (w *whatIf) uncleanSetting(m *kraft.Log, topic string) UncleanSetting {
 		return UncleanSetting{Enabled: enabled, Source: "--server-properties"}
 	}
 	return UncleanSetting{Unknown: true} // a broker's file says nothing about the controller
+}
+
+// voters are the ids of the metadata quorum, as far as the inputs name them.
+func (cl *Cluster) voters() []int32 { return check.Voters(cl.quorumNodes(), cl.Metadata) }
+
+// mayIgnoreUnclean reports whether the metadata.version allows controllers older than 3.9, which
+// do not obey unclean.leader.election.enable.
+func (cl *Cluster) mayIgnoreUnclean() bool {
+	v, _ := cl.ReleaseFor(broker.Latest, false)
+	return !kafkacmd.KRaftUnclean.In(v)
 }

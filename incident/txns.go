@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/internal/kafkacmd"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -159,7 +160,7 @@ func AbortCommandBefore30(p *Partition, x *OpenTransaction) []string {
 }
 
 func abortPrefix(p *Partition) []string {
-	return []string{"kafka-transactions.sh", "--bootstrap-server", "HOST:9092", "abort", "--topic", p.Topic, "--partition", fmt.Sprint(p.Number)}
+	return kafkacmd.Transactions("abort", p.Topic, p.Number)
 }
 
 // Keep drops what keep does not want: open transactions by state ("open" or "hanging"),

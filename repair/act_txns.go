@@ -73,7 +73,7 @@ func (t *PlanTxn) Said() string {
 	switch {
 	case t.Now == txnOpen:
 		was := map[string]string{txnAborted: "was aborted", txnCommitted: "was committed", txnOpen: "was open", txnUnknown: "may have been ended"}[t.Was]
-		return fmt.Sprintf("%s %s (%s) and stays open (hanging): consumers with read_committed stop at offset %d until its marker comes: a follower gets it from the leader, on the leader kafka-transactions.sh --abort writes one", at, was, t.Proof, t.From)
+		return fmt.Sprintf("%s %s (%s) and stays open (hanging): consumers with read_committed stop at offset %d until its marker comes: a follower gets it from the leader, on the leader kafka-transactions.sh abort writes one", at, was, t.Proof, t.From)
 	case t.Was == txnAborted:
 		return fmt.Sprintf("%s was aborted (%s), and its marker goes: %s, and consumers with read_committed see %s as committed", at, t.Proof, stay, them)
 	case t.Was == txnCommitted:

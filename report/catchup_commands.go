@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/kafkacmd"
 )
 
 // ThrottleCommand is a command that sets or removes a part of a throttle.
@@ -37,12 +38,7 @@ func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleComma
 			of             []throttled
 		}{{"topic", "topics", lists}, {"broker", "brokers", rates}} {
 			for _, x := range layer.of {
-				words := append(append([]string{"kafka-configs.sh"}, configServer(v)...), "--alter", "--entity-type", layer.entities)
-				if x.entity == "" {
-					words = append(words, "--entity-default")
-				} else {
-					words = append(words, "--entity-name", x.entity)
-				}
+				words := kafkacmd.Alter(v, layer.entities, x.entity)
 				var names, pairs []string
 				for _, c := range x.configs {
 					names = append(names, c[0])
@@ -58,23 +54,6 @@ func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleComma
 		}
 	}
 	return out
-}
-
-// configServer is where kafka-configs.sh sends a change. Before 3.0 it writes to ZooKeeper as well,
-// which takes every throttle, also that of a broker that is down.
-func configServer(v broker.Version) []string {
-	if v.Before(3, 0) {
-		return []string{"--zookeeper", "HOST:2181"}
-	}
-	return []string{"--bootstrap-server", "HOST:9092"}
-}
-
-// topicServer is where kafka-topics.sh looks: it knows --bootstrap-server since 2.2.
-func topicServer(v broker.Version) []string {
-	if v.Before(2, 2) {
-		return []string{"--zookeeper", "HOST:2181"}
-	}
-	return []string{"--bootstrap-server", "HOST:9092"}
 }
 
 // workingRates are the rates of a plan, each that new data use up alone replaced by twice what it must
@@ -111,7 +90,7 @@ type throttled struct {
 // broker itself takes a configuration of its own over --bootstrap-server, and the one
 // that returns is down (4.3.1: "Timed out waiting for a node assignment"). The lists
 // confine them (BrokerConfigHandler.processConfigChanges falls back to the default).
-// A move has no list, and its broker runs. Before 3.0 each broker gets its own, in ZooKeeper.
+// A move has no list, and its broker runs. Before 3.9 a default has no effect, so each broker gets its own.
 func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version) []throttled {
 	var out []throttled
 	seen := map[[2]string]bool{}
@@ -133,12 +112,19 @@ func throttleRates(p *incident.CatchupPlan, r *incident.Rates, v broker.Version)
 			add(f.Follower.Name, "replica.alter.log.dirs.io.max.bytes.per.second", r.Move)
 		default:
 			follower, leader := "", ""
-			if v.Before(3, 0) {
+			if !kafkacmd.DefaultThrottle.In(v) {
 				follower, leader = f.Follower.Name, f.Leader.Name
 			}
 			add(follower, "follower.replication.throttled.rate", r.Throttle)
 			add(leader, "leader.replication.throttled.rate", r.LeaderThrottle)
 		}
+	}
+	if kafkacmd.ConfigsViaBroker.In(v) { // a returning broker's command can only run after its start
+		returning := func(x throttled) bool {
+			return slices.ContainsFunc(x.configs, func(c [2]string) bool { return x.entity != "" && strings.HasPrefix(c[0], "follower.") })
+		}
+		first := slices.DeleteFunc(slices.Clone(out), returning)
+		out = append(first, slices.DeleteFunc(out, func(x throttled) bool { return !returning(x) })...)
 	}
 	return out
 }
@@ -202,7 +188,10 @@ func (t *Catchups) throttles() []string {
 	remove := "Remove it when the copies have taken their replica's place:"
 	if lists {
 		set = "Set the throttle before the broker starts, in both layers: the replicas it holds for, and the rates, as the default of all brokers, since a broker that is down takes no configuration of its own; a rate set for one broker goes before. --add-config replaces a list that is there; look first with --describe."
-		if t.Version.Before(3, 0) {
+		if !kafkacmd.DefaultThrottle.In(t.Version) {
+			set = "Set the replica lists and the leaders' rates before the broker starts. Set the returning broker's own rate as soon as it answers: it accepts none while it is down, and before 3.9 a default rate has no effect. Until then only a leader's rate (--leader-throttle) limits it. --add-config replaces an existing list; look first with --describe."
+		}
+		if !kafkacmd.ConfigsViaBroker.In(t.Version) {
 			set = "Set the throttle before the broker starts, in both layers: the replicas it holds for, and the rate of each broker. --add-config replaces a list that is there; look first with --describe."
 		}
 		remove = "Remove it when all replicas are in the ISR: one that stays slows the next recovery down. kafka-reassign-partitions.sh --verify removes throttles of its own accord, unless --preserve-throttles is given."
@@ -244,10 +233,10 @@ func (t *Catchups) throttles() []string {
 		}
 	}
 	if t.Assumed && len(commands) > 0 {
-		out = append(out, indented("", "(Before 3.0 the commands are others: give --kafka RELEASE, such as --kafka 2.8.)")...)
+		out = append(out, indented("", "(Releases before 3.9 need other commands: give --kafka RELEASE, such as --kafka 3.7.)")...)
 	}
 	if follows {
-		out = append(out, indented("Watch the ISR: ", Command(append(append([]string{"kafka-topics.sh"}, topicServer(t.Version)...), "--describe", "--under-replicated-partitions")...))...)
+		out = append(out, indented("Watch the ISR: ", Command(kafkacmd.Describe(t.Version, "--under-replicated-partitions")...))...)
 	}
 	return append(out, indented("", "Do not trust offsetLag of kafka-log-dirs.sh: for a replica it is the broker's own high watermark less its own log end, which is 0 "+
 		"however far it is behind its leader. Only for a -future copy is it a distance, to the broker's own replica. -1 is not known. It counts offsets, not bytes.")...)

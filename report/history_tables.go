@@ -101,6 +101,10 @@ func (t *History) unclean(p *incident.PartitionHistory, u *incident.UncleanElect
 	out := labelled(2, "UNCLEAN", proof)
 	switch u.Enabled {
 	case "true":
+		if u.MayBeIgnored {
+			out = append(out, labelled(4, "why", "probably requested with kafka-leader-election.sh: unclean.leader.election.enable was true, but a KRaft controller before 3.9 ignores it")...)
+			break
+		}
 		out = append(out, labelled(4, "why", "unclean.leader.election.enable was true ("+u.EnabledSource+")")...)
 	default:
 		if u.SameLeader {
