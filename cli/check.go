@@ -62,6 +62,7 @@ start repairs is a note.
 	o.input.addManifest(cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addFailOnFlag(cmd.Flags())
+	addMaxTimeoutFlag(cmd, &o.judge)
 	cmd.Flags().Var(&o.remote, "remote-segments", "the remote segments of this partition, such as orders-0=remote.json (JSON, see docs/json.md), where __remote_log_metadata is not among the inputs (repeatable)")
 	cmd.Flags().Var(&o.level, "level", "how deep: files, batches or records")
 	addFullFlag(cmd)

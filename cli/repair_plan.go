@@ -89,6 +89,7 @@ has changed.` + pathHelp + exitHelp(
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
 	f.BoolVar(&o.all, "all", false, "also what a broker mends at its next start, and leftovers that do no harm")
 	addFullFlag(cmd)
+	addMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
 }
 

@@ -81,6 +81,7 @@ one screen.` + pathHelp + exitHelp(
 	o.judge.addGradeFlags(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
 	o.judge.addFailOnFlag(cmd.Flags())
+	addMaxTimeoutFlag(cmd, &o.judge)
 	addFullFlag(cmd)
 
 	cmd.AddCommand(newLsCommand(a), newCheckCommand(a), newDiffCommand(a), newLossCommand(a), newEpochsCommand(a), newHistoryCommand(a), newTxnsCommand(a), newGroupsCommand(a), newPredictCommand(a), newDumpCommand(a), newRepairCommand(a), newSalvageCommand(a), newManifestCommand(a), newExportCommand(a), newExplainCommand(a), newDemoCommand(a), newTUICommand(a), newCompletionCommand(a))

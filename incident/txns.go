@@ -27,6 +27,8 @@ const fileTimes = 7 * 24 * time.Hour
 type TransactionOptions struct {
 	// MaxTimeout is transaction.max.timeout.ms of the brokers; 0: the default.
 	MaxTimeout time.Duration
+
+	assumed bool // nobody gave MaxTimeout
 }
 
 // Transactions is what the copies of one partition hold of transactions.

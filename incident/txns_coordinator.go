@@ -221,7 +221,8 @@ type TransactionJudge struct {
 // TransactionJudge makes one. The Incident was opened with Options.Transactions.
 func (inc *Incident) TransactionJudge(opt TransactionOptions) *TransactionJudge {
 	if opt.MaxTimeout <= 0 {
-		opt.MaxTimeout = MaxTransactionTimeout
+		opt.MaxTimeout = cmp.Or(inc.opt.MaxTransactionTimeout, MaxTransactionTimeout)
+		opt.assumed = inc.opt.MaxTransactionTimeout == 0
 	}
 	return &TransactionJudge{inc: inc, opt: opt}
 }

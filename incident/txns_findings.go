@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/kafkacmd"
 	"kafsck/replica"
 )
 
@@ -59,11 +60,14 @@ func (j *TransactionJudge) finding(p *Partition, c *CopyTransactions, x *OpenTra
 	f := finding.Finding{Code: HangingTransaction, Severity: finding.Damage, Count: 1, At: at,
 		Summary: fmt.Sprintf("the transaction of producer %d (epoch %d) from offset %d has no marker, and none will come: read-committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable),
 		Next:    "On the running cluster: " + strings.Join(AbortCommand(p, x), " ") + " (describe-producers shows it first; kafsck txns has the form for brokers before 3.0)."}
-	if x.Basis == ByFileTimes {
-		f.Severity = finding.Note
-		if atRest(c.Copy.Log) && x.Uncertain == "" {
-			f.Severity = finding.Damage
+	if x.Basis == ByFileTimes || x.Basis == ByClocks && j.opt.assumed {
+		switch {
+		case x.Basis == ByClocks && x.OpenMs <= fileTimes.Milliseconds():
+			f.Severity = finding.Warning // brokers may allow far more than the default
+		case x.Basis == ByFileTimes && (!atRest(c.Copy.Log) || x.Uncertain != ""):
+			f.Severity = finding.Note
 		}
+		f.Next = "Ask the running cluster first: " + strings.Join(kafkacmd.Transactions("find-hanging", p.Topic, p.Number), " ") + ". Abort it only if it is listed there; kafsck txns prints the command."
 		f.Summary = fmt.Sprintf("the transaction of producer %d (epoch %d) from offset %d has no marker and may hang: read-committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable)
 	}
 	if x.Decision == "commit" {
