@@ -36,7 +36,7 @@ func (x *run) quickLook(r *root) error {
 			name := path.Join(prefix, at)
 			switch {
 			case !e.IsDir():
-				if r.inputs[name] == nil && e.Type().IsRegular() { // what is odd, listed tells
+				if r.inputs[name] == nil && name != lockName && e.Type().IsRegular() { // what is odd, listed tells
 					return changed(r, name, "it is new")
 				}
 				continue

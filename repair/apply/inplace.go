@@ -400,9 +400,20 @@ func withLocks(sys system, list []*journal, f func() error) error {
 	var held []string
 	for _, j := range list {
 		at := filepath.Join(logDirOf(j.Root, j.Partition), lockName)
-		if there, err := exists(at); err != nil {
+		// Since 3.8 a clean stop removes the lock file. The folder around a lone partition gets one
+		// only if it is a log directory.
+		lockable, err := exists(at)
+		if err == nil && !lockable {
+			sign := filepath.Dir(at)
+			if j.Partition {
+				sign = filepath.Join(sign, "meta.properties")
+			}
+			lockable, err = exists(sign)
+		}
+		if err != nil {
 			return err
-		} else if !there || slices.Contains(held, at) {
+		}
+		if !lockable || slices.Contains(held, at) {
 			continue
 		}
 		release, err := sys.Lock(at)

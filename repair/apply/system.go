@@ -79,12 +79,35 @@ func (disk) Dress(path string, as fs.FileInfo) error {
 }
 
 func (disk) SyncFile(path string) error {
+	if runtime.GOOS == "windows" {
+		return syncWritable(path)
+	}
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	return f.Sync()
+}
+
+// syncWritable flushes a file through a handle with write access, which FlushFileBuffers needs.
+// A read-only file is made writable meanwhile.
+func syncWritable(path string) (err error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if mode := info.Mode().Perm(); mode&0o200 == 0 {
+		if err := os.Chmod(path, mode|0o200); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, os.Chmod(path, mode)) }()
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
 }
 
 func (disk) SyncDir(path string) error {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -24,7 +25,7 @@ func chown(path string, as fs.FileInfo) error {
 // Lock takes the POSIX lock that Java's FileChannel.tryLock takes, so that no broker starts
 // meanwhile (LogManager.lockLogDirs). The system gives it back when the process ends.
 func (disk) Lock(path string) (func(), error) {
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	f, created, err := openLock(path)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +39,30 @@ func (disk) Lock(path string) (func(), error) {
 		f.Close()
 		return nil, err
 	}
-	return func() { f.Close() }, nil
+	return func() {
+		if created {
+			os.Remove(path) // if it stays, a broker simply uses it
+		}
+		f.Close()
+	}, nil
+}
+
+// openLock opens a lock file. A missing one is created for the owner of its directory.
+func openLock(path string) (f *os.File, created bool, err error) {
+	if f, err = os.OpenFile(path, os.O_RDWR, 0); !errors.Is(err, fs.ErrNotExist) {
+		return f, false, err
+	}
+	dir, err := os.Stat(filepath.Dir(path))
+	if err != nil {
+		return nil, false, err
+	}
+	if f, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644); err != nil {
+		return nil, false, err
+	}
+	if err := chown(path, dir); err != nil {
+		return nil, false, errors.Join(err, f.Close(), os.Remove(path))
+	}
+	return f, true, nil
 }
 
 // sameDevice reports whether a name can be moved between two folders.
