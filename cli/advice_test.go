@@ -5,14 +5,18 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"hash/crc32"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 )
 
 // prose runs kafsck and returns its exit code and its text without line breaks.
@@ -183,4 +187,26 @@ func TestUncleanSettingInHistory(t *testing.T) {
 	expectProse(t, "history --full", dir, 1, `enable was true \(topic config`)
 	replace("metadata.version\x00\x15", "metadata.version\x00\x13") // from 3.9 to 3.7
 	expectProse(t, "history --full", dir, 1, "before 3.9 ignores it")
+}
+
+// One producer's transaction stays open for 30 minutes; the coordinator is not among the inputs.
+func TestTransactionLimitIsAssumed(t *testing.T) {
+	t.Parallel()
+	dir := logtest.Dir(t, fmt.Sprintf("broker 1\ntopic t-0 ; segment 0 ; batch pid=1 pepoch=0 txn appendtime=%d ; batch appendtime=%d", logtest.T0, logtest.T0+30*60_000))
+	written := time.UnixMilli(logtest.T0)
+	if err := filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {
+		return errors.Join(err, os.Chtimes(name, written, written))
+	}); err != nil {
+		t.Fatal(err)
+	}
+	properties := filepath.Join(t.TempDir(), "server.properties")
+	write(t, properties, "transaction.max.timeout.ms=3600000\n")
+	for _, verb := range []string{"", "check"} {
+		_, assumed := prose(append(strings.Fields(verb), "--json", dir)...)
+		_, given := prose(append(strings.Fields(verb), "--json", "--server-properties", properties, dir)...)
+		if !strings.Contains(assumed, "may hang") || !strings.Contains(assumed, "find-hanging") || strings.Contains(assumed, "abort --topic") || strings.Contains(given, "hanging-transaction") {
+			t.Errorf("assumed: %s\ngiven: %s", assumed, given)
+		}
+		expectProse(t, verb+" --max-transaction-timeout 15m", dir, 1, "none will come")
+	}
 }

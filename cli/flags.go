@@ -180,6 +180,9 @@ func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
 	if opt.Acks, err = appOf(cmd).readAcks(o.acks, o.acksComplete); err != nil {
 		return opt, err
 	}
+	if opt.MaxTransactionTimeout, err = maxTransactionTimeout(cmd, opt.ServerProperties); err != nil {
+		return opt, err
+	}
 	opt.ServerLogs, err = o.readServerLogs(cmd)
 	return opt, err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,13 +15,12 @@ import (
 )
 
 type txnsOptions struct {
-	input      inputOptions
-	judge      judgeOptions
-	all        bool
-	producers  producerFlag
-	ids        globFlag
-	states     stateFlag
-	maxTimeout time.Duration
+	input     inputOptions
+	judge     judgeOptions
+	all       bool
+	producers producerFlag
+	ids       globFlag
+	states    stateFlag
 }
 
 // producerFlag is --producer-id, repeatable.
@@ -60,7 +58,7 @@ func (f *stateFlag) add(s string) error {
 }
 
 func newTxnsCommand(a *app) *cobra.Command {
-	o := &txnsOptions{maxTimeout: incident.MaxTransactionTimeout}
+	o := &txnsOptions{}
 	cmd := &cobra.Command{
 		Use:   "txns PATH...",
 		Short: "Transactions of each replica: open, hanging, committed, aborted; the last stable offset",
@@ -90,7 +88,7 @@ tell: no transaction stays open for longer than transaction.max.timeout.ms.` + p
 	f.Var(&o.producers, "producer-id", "only transactions of this producer id (repeatable)")
 	f.Var(&o.ids, "transactional-id", "only transactions of transactional ids that match, such as 'billing-*' (repeatable)")
 	f.Var(&o.states, "state", "only open, hanging, committed or aborted ones; the last two are listed as with --all (repeatable)")
-	f.Var((*durationFlag)(&o.maxTimeout), "max-transaction-timeout", "transaction.max.timeout.ms of the brokers is `DURATION`")
+	addMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
 }
 
@@ -112,9 +110,6 @@ func (o *txnsOptions) keeps(state string, x *replica.Transaction, id string) boo
 }
 
 func runTxns(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *txnsOptions) error {
-	if o.maxTimeout <= 0 {
-		return usagef("--max-transaction-timeout %s: want a time above 0, such as 15m", o.maxTimeout)
-	}
 	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
 	if err != nil {
 		return err
@@ -130,7 +125,7 @@ func txnsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, a
 		return err
 	}
 	defer s.close()
-	judge := s.inc.TransactionJudge(incident.TransactionOptions{MaxTimeout: o.maxTimeout})
+	judge := s.inc.TransactionJudge(incident.TransactionOptions{})
 	var tx *incident.Transactions // of the partition at hand
 	told := 0                     // failed reads of __transaction_state
 	fail := func(p *incident.Partition, list ...logdir.PathError) {

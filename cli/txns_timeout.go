@@ -17,14 +17,14 @@ func addMaxTimeoutFlag(cmd *cobra.Command, o *judgeOptions) {
 	if cmd.Flags().Lookup("server-properties") == nil {
 		cmd.Flags().StringVar(&o.serverProperties, "server-properties", "", "read transaction.max.timeout.ms from this `FILE`")
 	}
-	cmd.Flags().Duration(maxTimeoutFlag, incident.MaxTransactionTimeout, "transaction.max.timeout.ms of the brokers is `DURATION`")
+	cmd.Flags().Var(new(durationFlag(incident.MaxTransactionTimeout)), maxTimeoutFlag, "transaction.max.timeout.ms of the brokers is `DURATION`")
 }
 
 // maxTransactionTimeout is the brokers' limit by the flag, else by their properties; 0 if unknown.
 func maxTransactionTimeout(cmd *cobra.Command, properties map[string]string) (time.Duration, error) {
 	if cmd.Flags().Changed(maxTimeoutFlag) {
-		limit, err := cmd.Flags().GetDuration(maxTimeoutFlag)
-		if err != nil || limit <= 0 {
+		limit := time.Duration(*cmd.Flags().Lookup(maxTimeoutFlag).Value.(*durationFlag))
+		if limit <= 0 {
 			return 0, usagef("--%s %s: want a time above 0, such as 15m", maxTimeoutFlag, limit)
 		}
 		return limit, nil
