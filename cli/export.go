@@ -20,6 +20,7 @@ import (
 )
 
 type exportOptions struct {
+	maxBatch  batchSizeFlag
 	input     inputOptions
 	judge     judgeOptions
 	out       string
@@ -141,6 +142,7 @@ after an error or an interrupt there is no file.
 	f.BoolVar(&o.lost, "lost", false, "only records that the leader's log lacks and a copy has")
 	f.StringVar(&o.against, "against", "", "with --lost: the new log is that in `LEADER_DIR`, and its broker the leader")
 	f.Var(&o.grades, "grade", "with --lost: only losses with these answers to \"was it committed\": yes,unknown,no")
+	f.Var(&o.maxBatch, "max-batch-size", "export batches of up to this `SIZE`, decompressed; each is held in memory (default 64MiB)")
 	f.BoolVar(&o.redact, "redact", false, "leave keys, values and header values out; their sizes and SHA-256 stay")
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
@@ -308,7 +310,7 @@ func (x *exporter) nothing(err error) error {
 func (x *exporter) finish() error {
 	a := x.app
 	for _, p := range x.text.List {
-		if p.SkippedN+p.MissingN+p.Undecided.Records+p.Overlaps.Records > 0 || p.Against != nil && p.Against.NoCopy+p.Against.Untold > 0 {
+		if p.SkippedN-p.TooLarge+p.MissingN+p.Undecided.Records+p.Overlaps.Records > 0 || p.Against != nil && p.Against.NoCopy+p.Against.Untold > 0 {
 			a.fail(exitFindings)
 		}
 	}

@@ -171,7 +171,7 @@ func (x *exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 	if c.Broker.Known {
 		at.Broker = c.Broker.ID
 	}
-	return &export.Source{Log: c.Log, At: at, Hanging: hanging(c), Compacted: compacted(p, c)}
+	return &export.Source{Log: c.Log, At: at, Hanging: hanging(c), Compacted: compacted(p, c), MaxBatchBytes: int(x.o.maxBatch)}
 }
 
 // keeps tells whether a record is exported. Offsets were chosen before.
@@ -251,6 +251,7 @@ func (x *exporter) missing(w *exportWriter, out *report.ExportedPartition, from,
 
 func (x *exporter) skipped(w *exportWriter, out *report.ExportedPartition, k export.Skipped) {
 	if k.Limit {
+		out.TooLarge++
 		x.app.fail(exitIncomplete)
 	}
 	s := report.ExportSkipped{Broker: incident.BrokerRef{ID: k.Broker, Known: k.Broker >= 0, Name: k.BrokerName}, File: k.File, Position: k.Position, Length: k.Length,

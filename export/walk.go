@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +32,11 @@ type Source struct {
 	Overlaps bool
 	// Lost is set on every record; nil: none.
 	Lost *Lost
+	// MaxBatchBytes bounds a batch in memory, as stored and decompressed; 0: batch.DefaultLimit.
+	MaxBatchBytes int
 }
+
+func (s *Source) maxBatchBytes() int { return cmp.Or(s.MaxBatchBytes, batch.DefaultLimit) }
 
 // Records yields the records of a source in the order of the log. The error, if any, comes
 // last: a failed read (a *segment.ReadError) or ctx's error. A Record is borrowed until
@@ -43,7 +48,7 @@ type Source struct {
 // so.
 func (s *Source) Records(ctx context.Context) iter.Seq2[*Record, error] {
 	return func(yield func(*Record, error) bool) {
-		w := walk{Source: s, states: newStates(ctx, s), d: batch.NewDecompressor(batch.DefaultLimit), yield: yield}
+		w := walk{Source: s, states: newStates(ctx, s), d: batch.NewDecompressor(s.maxBatchBytes()), yield: yield}
 		n, next := 0, max(s.From, s.Log.LogStartOffset)
 		for b, err := range s.Log.Blocks(s.From, s.To) {
 			if n++; err == nil && n%256 == 0 {
@@ -167,8 +172,8 @@ func (w *walk) block(b *replica.Block) error {
 		w.skip(b, b.Base, false, "the CRC does not verify")
 	case b.Flaws&replica.Misplaced != 0 && !w.Overlaps:
 		w.skip(b, b.Base, false, "its offsets are those of batches before it")
-	case b.Length > segment.MaxRaw:
-		w.skip(b, b.Base, true, fmt.Sprintf("a batch of %d bytes, at most %d are held in memory", b.Length, int64(segment.MaxRaw)))
+	case b.Length > int64(w.maxBatchBytes()):
+		w.skip(b, b.Base, true, fmt.Sprintf("a batch of %d bytes, at most %d are held in memory", b.Length, w.maxBatchBytes()))
 	default:
 		raw, err := w.Log.ReadRaw(b.Segment, b.Position, b.Length, w.buf)
 		if err != nil {

@@ -46,6 +46,7 @@ type ExportedPartition struct {
 	Skipped   []ExportSkipped // at most MaxSkipped
 	SkippedN  int64
 	SkippedOf int64 // offsets in them
+	TooLarge  int64 // those of SkippedN that only exceed a limit of kafsck
 	// Missing are offsets that no batch of the log has, though nothing tells that they were
 	// compacted away: at most MaxSkipped stretches of MissingN, with MissingOf offsets.
 	Missing             []replica.Span
@@ -263,7 +264,7 @@ type Export struct {
 // Print writes the verdict, then a row for each partition, then what is missing.
 func (e *Export) Print(w io.Writer) error {
 	var b strings.Builder
-	var records, skipped, skippedOf, missing, missingOf, undecided, overlaps int64
+	var records, tooLarge, skipped, skippedOf, missing, missingOf, undecided, overlaps int64
 	for _, p := range e.List {
 		missing += p.MissingN
 		missingOf = saturated(missingOf, p.MissingOf)
@@ -271,6 +272,7 @@ func (e *Export) Print(w io.Writer) error {
 		overlaps += p.Overlaps.Records
 		records += p.Records
 		skipped += p.SkippedN
+		tooLarge += p.TooLarge
 		skippedOf += p.SkippedOf
 	}
 	what := count(records, "record", "records") + " of " + count(len(e.List), "partition", "partitions")
@@ -287,6 +289,8 @@ func (e *Export) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s could not be read\n", what, count(e.Unread, "path", "paths"))
 	case e.totals.found.TornCopies > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s\n", what)
+	case tooLarge > 0 && tooLarge == skipped && missing+overlaps == 0:
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s too large: raise --max-batch-size\n", what, count(tooLarge, "batch is", "batches are"))
 	case skipped > 0 && missing > 0:
 		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, count(skipped, "stretch of bytes", "stretches of bytes"),
 			count(skippedOf, "offset", "offsets"), count(missingOf, "offset is", "offsets are"))
