@@ -210,3 +210,19 @@ func TestTransactionLimitIsAssumed(t *testing.T) {
 		expectProse(t, verb+" --max-transaction-timeout 15m", dir, 1, "none will come")
 	}
 }
+
+// Epoch 16 is real, but in the middle of this log.
+func TestFlippedEpochAtTheEdgeOfALog(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(fixture.Unpack(t, "epoch-history"), "stage-c")
+	first, _ := filepath.Glob(dir + "/broker-1/epochs-0/*.log")
+	rewrite(t, first[0], func(b []byte) []byte { b[15] = 16; return b })
+	last, _ := filepath.Glob(dir + "/broker-2/epochs-0/*.log")
+	rewrite(t, last[len(last)-1], func(data []byte) []byte {
+		var final []byte
+		editBatches(func(b []byte) { final = b })(data)
+		final[15] = 16
+		return data
+	})
+	expectProse(t, "--json --topic epochs", dir, 1, `"epoch-out-of-line".*"epoch-out-of-line"`, "!epoch-fork")
+}

@@ -46,6 +46,11 @@ func (j *judgement) doubts(c *Copy) ([]replica.Doubt, error) {
 	for i := range c.Log.ShortRuns {
 		r := &c.Log.ShortRuns[i]
 		if epoch.Cache(c.Log.Checkpoint).Has(r.Epoch) {
+			flipped, err := j.flippedAtEdge(c, r)
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, flipped...)
 			continue
 		}
 		of, err := j.doubtRun(c, r)
@@ -56,6 +61,27 @@ func (j *judgement) doubts(c *Copy) ([]replica.Doubt, error) {
 	}
 	real, err := j.realAfterAll(c)
 	return append(out, real...), err
+}
+
+// flippedAtEdge doubts a first or last batch whose epoch exists elsewhere in the log but runs
+// against its only neighbour, if the epoch file sides with the neighbour and no copy with the batch.
+func (j *judgement) flippedAtEdge(c *Copy, r *replica.Run) ([]replica.Doubt, error) {
+	right := neighbour(r, -1)
+	backwards := r.AtStart() && falls(r) || r.AtEnd() && r.Epoch < r.Before
+	if r.Batches != 1 || !backwards || epoch.Load(c.Log.Checkpoint).EpochFor(max(r.Base, c.Log.LogStartOffset)) != right {
+		return nil, nil
+	}
+	for _, o := range j.p.Copies {
+		if o == c || !o.readable() {
+			continue
+		}
+		for b, err := range o.Log.Blocks(r.Base, r.Base+1) {
+			if err != nil || b.SameRecords(&r.Block) && b.Epoch == r.Epoch {
+				return nil, err
+			}
+		}
+	}
+	return []replica.Doubt{{From: r.Base, To: r.End, Written: r.WrittenEpoch, Epoch: right}}, nil
 }
 
 // doubtRun asks about each batch of a run. Where a copy confirms one, the others, which
