@@ -171,7 +171,7 @@ func (x *exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 	if c.Broker.Known {
 		at.Broker = c.Broker.ID
 	}
-	return &export.Source{Log: c.Log, At: at, Hanging: hanging(c), Compacted: compacted(p, c), MaxBatchBytes: int(x.o.maxBatch)}
+	return &export.Source{Log: c.Log, At: at, Hanging: hanging(c), Compacted: compacted(p, c), MaxBatchBytes: int64(x.o.maxBatch)}
 }
 
 // keeps tells whether a record is exported. Offsets were chosen before.

@@ -15,7 +15,7 @@ const maxTimeoutFlag = "max-transaction-timeout"
 // addMaxTimeoutFlag is for the verbs that report hanging transactions.
 func addMaxTimeoutFlag(cmd *cobra.Command, o *judgeOptions) {
 	if cmd.Flags().Lookup("server-properties") == nil {
-		cmd.Flags().StringVar(&o.serverProperties, "server-properties", "", "read transaction.max.timeout.ms from this `FILE`")
+		cmd.Flags().Var(&o.serverProperties, "server-properties", "read transaction.max.timeout.ms from this `FILE`")
 	}
 	cmd.Flags().Var(new(durationFlag(incident.MaxTransactionTimeout)), maxTimeoutFlag, "transaction.max.timeout.ms of the brokers is `DURATION`")
 }

@@ -33,10 +33,10 @@ type Source struct {
 	// Lost is set on every record; nil: none.
 	Lost *Lost
 	// MaxBatchBytes bounds a batch in memory, as stored and decompressed; 0: batch.DefaultLimit.
-	MaxBatchBytes int
+	MaxBatchBytes int64
 }
 
-func (s *Source) maxBatchBytes() int { return cmp.Or(s.MaxBatchBytes, batch.DefaultLimit) }
+func (s *Source) maxBatchBytes() int64 { return cmp.Or(s.MaxBatchBytes, batch.DefaultLimit) }
 
 // Records yields the records of a source in the order of the log. The error, if any, comes
 // last: a failed read (a *segment.ReadError) or ctx's error. A Record is borrowed until
@@ -172,7 +172,7 @@ func (w *walk) block(b *replica.Block) error {
 		w.skip(b, b.Base, false, "the CRC does not verify")
 	case b.Flaws&replica.Misplaced != 0 && !w.Overlaps:
 		w.skip(b, b.Base, false, "its offsets are those of batches before it")
-	case b.Length > int64(w.maxBatchBytes()):
+	case b.Length > w.maxBatchBytes():
 		w.skip(b, b.Base, true, fmt.Sprintf("a batch of %d bytes, at most %d are held in memory", b.Length, w.maxBatchBytes()))
 	default:
 		raw, err := w.Log.ReadRaw(b.Segment, b.Position, b.Length, w.buf)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -24,6 +25,15 @@ const (
 
 // lockName is the file on which a broker holds a lock of its log directory.
 const lockName = ".lock"
+
+// lockMark fills a lock file that a repair created; a broker's is empty. It is recognised by its
+// size, since opening and closing the file would release the lock.
+const lockMark = "kafsck repair in place\n"
+
+func ownLock(name string) bool {
+	info, err := os.Lstat(name)
+	return err == nil && info.Size() == int64(len(lockMark))
+}
 
 // backup is the folder with the originals of a root: beside it, since in a log directory a
 // foreign folder stops a broker; of a partition directory beside its log directory.

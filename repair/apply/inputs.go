@@ -124,7 +124,7 @@ func (x *run) listed(r *root) error {
 			return refused("%s is %s, which has no place in a result: copy the directory with what it leads to, and plan again; nothing was written", path.Join(r.Path, f.Path), f.Odd)
 		}
 		if r.inputs[name] == nil {
-			if name == lockName {
+			if name == lockName && ownLock(filepath.Join(r.host, lockName)) {
 				continue // a repair in place creates it
 			}
 			return changed(r, name, "it is new")

@@ -59,7 +59,8 @@ func openLock(path string) (f *os.File, created bool, err error) {
 	if f, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644); err != nil {
 		return nil, false, err
 	}
-	if err := chown(path, dir); err != nil {
+	_, err = f.WriteString(lockMark)
+	if err := errors.Join(err, chown(path, dir)); err != nil {
 		return nil, false, errors.Join(err, f.Close(), os.Remove(path))
 	}
 	return f, true, nil

@@ -181,7 +181,7 @@ func (d *differences) rest(ctx context.Context) error {
 		}
 		s := stays[name]
 		switch {
-		case s == nil && name == lockName: // ours; a broker that ran leaves other traces
+		case s == nil && name == lockName && ownLock(p):
 		case s == nil && !moves[name]:
 			d.since = append(d.since, name+" came")
 		case s != nil:
