@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"strings"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -65,6 +66,7 @@ func (d *Decompressor) unzstd(p []byte) error {
 func (d *Decompressor) zstdFrame(frame []byte, pos int, bound int64) error {
 	start := len(d.buf)
 	left := d.max() - int64(start)
+	capped := bound > left
 	bound = min(bound, left) + zstdSpare
 	if bound > int64(cap(d.buf)-start) {
 		d.regrow(int64(start) + bound)
@@ -76,6 +78,9 @@ func (d *Decompressor) zstdFrame(frame []byte, pos int, bound int64) error {
 	}
 	switch {
 	case int64(len(out)) > left || errors.Is(err, zstd.ErrDecoderSizeExceeded) && bound > left:
+		return d.tooLarge(int64(pos), Zstd)
+	case err != nil && capped && n+zstdMaxBlock > left && strings.Contains(err.Error(), "max block size"):
+		// The library reports a full buffer in the middle of a block with this untyped error.
 		return d.tooLarge(int64(pos), Zstd)
 	case err != nil:
 		return codecError(pos, Zstd, err.Error())
