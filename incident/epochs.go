@@ -168,6 +168,7 @@ func (p *Partition) epochsOf(c *Copy, changes []kraft.Change) (CopyEpochs, error
 		}
 	}
 	out.Differences = epoch.Compare(in)
+	p.excuseEpochSkew(c, out.Differences)
 	if onlyLogs(l.Partition) {
 		out.Differences = []epoch.Difference{{Kind: epoch.FileAbsent, Epoch: -1, StartOffset: -1, Legitimate: true, Reason: "only .log files are among the inputs"}}
 	}

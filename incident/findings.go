@@ -35,11 +35,13 @@ func (j *judgement) check(ctx context.Context) {
 			}
 			continue
 		}
-		p.Findings = append(p.Findings, check.Log(c.Log, s)...)
-		p.Findings = append(p.Findings, check.Directory(c.Log, s, kraftBroker(c.Log.Partition.LogDir))...)
-		p.Findings = append(p.Findings, j.interruptedSwap(ctx, c, s)...)
-		p.Findings = append(p.Findings, check.Offsets(c.Log, s)...)
-		p.Findings = append(p.Findings, check.Epochs(c.Log, s, differences[c])...)
+		p.Findings = append(p.Findings, j.withoutCopyArtifacts(c, slices.Concat(
+			check.Log(c.Log, s),
+			check.Directory(c.Log, s, kraftBroker(c.Log.Partition.LogDir)),
+			j.interruptedSwap(ctx, c, s),
+			check.Offsets(c.Log, s),
+			check.Epochs(c.Log, s, differences[c]),
+		))...)
 	}
 	if j.inc.opt.Transactions {
 		p.Findings = append(p.Findings, j.inc.txns.Findings(ctx, p)...)
@@ -180,6 +182,7 @@ func (j *judgement) epochDifferences() map[*Copy][]epoch.Difference {
 				out[c] = append(out[c], d)
 			}
 		}
+		j.p.excuseEpochSkew(c, out[c])
 	}
 	return out
 }
@@ -234,12 +237,16 @@ func (j *judgement) remark() {
 			p.lastEvidence(says("broker %s: %s", c.Broker.Name, c.Dir))
 		}
 	}
+	// Elections go on while running brokers are copied.
+	severity := finding.Warning
+	if leader := p.Ruling.copy; leader != nil && leader.end == endGrowing {
+		severity = finding.Note
+	}
 	if p.Stale {
-		p.addFinding("metadata-stale", finding.Warning, "", "",
+		p.addFinding("metadata-stale", severity, "", "",
 			fmt.Sprintf("%s: %s (newest epoch in the logs: %d); who rules is a guess", p.Name, j.whyStale(), j.latestEpoch()), "")
 	}
 	if !p.Ruling.Judged && p.Ruling.Reason != "" && p.Ruling.Leader != nil {
-		severity := finding.Warning
 		if j.inc.brokersWithData() <= 1 {
 			severity = finding.Note // one broker's disk alone is normal use
 		}

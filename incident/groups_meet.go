@@ -132,6 +132,10 @@ func (c *Commit) in(l *Copy, p *Partition, m *Meeting) {
 		}
 	}
 	switch {
+	case c.Offset > m.LogEnd && m.From < 0 && l.Hot() && l.end == endGrowing:
+		m.Kind, m.Lag = InLog, -1 // the log was copied before the commit
+	case c.Offset > m.LogEnd && m.From < 0 && l.Hot() && l.end == endUncertain:
+		m.Kind, m.Lag, m.Why = MeetingUnknown, -1, "the log may have been copied before the group committed this position"
 	case c.Offset > m.LogEnd:
 		m.Kind, m.Lag = BeyondEnd, -1
 		if m.From < 0 || m.From > m.LogEnd {

@@ -29,13 +29,14 @@ func (inc *Incident) judge(ctx context.Context, g *group) *Partition {
 	if inc.opt.Starts != nil {
 		defer j.listStarts()
 	}
+	j.policy()
+	j.dropReplacedSegments()
+	j.judgeEnds()
 	if inc.opt.FilesOnly {
-		j.policy()
 		j.check(ctx)
 		return p
 	}
 	j.doubtEpochs(ctx)
-	j.policy()
 	if err := j.rule(); err != nil {
 		j.fail(err)
 		return p
@@ -229,11 +230,11 @@ func (j *judgement) pair(a, b, ruler *Copy) error {
 		return err
 	}
 	for _, d := range ds {
-		if d.Kind == diff.LeaderBehind && ruler != nil {
-			d.CopiedLater, err = j.copiedLater(ruler, b, d.From, d.To)
-			if err != nil {
-				return err
-			}
+		if err := j.markCopySkew(&d, [2]*Copy{a, b}); err != nil {
+			return err
+		}
+		if d.Kind == diff.Compaction && !opt.All {
+			continue
 		}
 		j.p.Divergences = append(j.p.Divergences, Divergence{Divergence: d, A: a, B: b, Ruled: ruler == a})
 	}

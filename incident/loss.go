@@ -100,7 +100,7 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried []replica.S
 			}
 		}
 		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == ruler.Log.LogEndOffset })
-		if list, err = j.withoutCopiedLater(ruler, h, list); err != nil {
+		if list, err = j.withoutCopySkew(ruler, h, list); err != nil {
 			return nil, nil, err
 		}
 		again, err := diff.Retried(ruler.Content(), h.Content(), list)
@@ -159,25 +159,6 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried []replica.S
 		losses = joinCompactedForks(losses)
 	}
 	return losses, retried, j.mending(ruler, losses)
-}
-
-// withoutCopiedLater leaves out what the ruling leader may have by now. Any other log
-// would lead as it was copied.
-func (j *judgement) withoutCopiedLater(ruler, h *Copy, list []diff.Gone) ([]diff.Gone, error) {
-	if ruler != j.p.Ruling.copy {
-		return list, nil
-	}
-	var out []diff.Gone
-	for _, g := range list {
-		later, err := j.copiedLater(ruler, h, g.From, g.To)
-		if err != nil {
-			return nil, err
-		}
-		if !later {
-			out = append(out, g)
-		}
-	}
-	return out, nil
 }
 
 // part is a range of gone records with all copies that hold them.

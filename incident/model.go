@@ -86,6 +86,7 @@ type Copy struct {
 	Fragments Extent
 
 	disk *disk
+	end  logEnd
 	// content stands in for that of Log in a copy that clip made.
 	content diff.Content
 }
@@ -197,6 +198,8 @@ type HotCopy struct {
 	FromMs, ToMs int64
 	// Why is the evidence that the broker was running.
 	Why string
+	// Proved is false where a power failure or an outage of the controllers would leave the same files.
+	Proved bool
 }
 
 // Undetermined is a range that a hot copy lacks where the files do not show whether it was

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"kafsck/internal/copywindow"
 	"kafsck/internal/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -51,6 +52,7 @@ type Cluster struct {
 type disk struct {
 	metadata *kraft.Log // its own copy, nil without one
 	newest   time.Time  // newest file time
+	window   copywindow.Window
 }
 
 // checkpointInterval is how far replication-offset-checkpoint may lag
@@ -74,6 +76,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	for _, cl := range inc.Clusters {
 		inc.readMetadata(cl)
 		inc.joinMetadata(cl)
+		inc.findWindows(cl)
 	}
 	inc.takeServerLogs()
 	inc.txns = inc.TransactionJudge(TransactionOptions{})

@@ -115,11 +115,16 @@ func (j *judgement) precedes(a, b *Loss) bool {
 		return true
 	}
 	return slices.ContainsFunc(j.p.Copies, func(c *Copy) bool {
-		if !c.readable() || !slices.Contains(b.Copies, c.ref()) {
-			return false
-		}
 		// Retention removes an epoch from the checkpoint together with its segments.
 		adjoins := *a.To == *b.From && slices.Contains(a.HeldBy, c.Broker)
-		return adjoins || c.Log.Lineage.At(*a.To-1) == e || c.Log.Loaded.EpochFor(*a.To-1) == e
+		return c.readable() && c.hasEpochAt(b.Epochs[0], *b.From) && (adjoins || c.hasEpochAt(e, *a.To-1))
 	})
+}
+
+// hasEpochAt asks the batches, and the checkpoint for offsets that compaction has emptied.
+func (c *Copy) hasEpochAt(e int32, offset int64) bool {
+	if at := c.Log.Lineage.At(offset); at >= 0 {
+		return at == e
+	}
+	return offset < c.Log.LogEndOffset && c.Log.Loaded.EpochFor(offset) == e
 }

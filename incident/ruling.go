@@ -144,7 +144,7 @@ func (j *judgement) copiedBeforeElection(last *kraft.Change) {
 	r := &j.p.Ruling
 	d := r.copy.disk
 	switch {
-	case elected.FromSnapshot:
+	case elected.FromSnapshot, r.copy.Hot() && r.copy.Log.LatestEpoch() >= last.LeaderEpoch:
 		return
 	case d.metadata != nil:
 		if d.metadata.EndOffset > elected.Offset {

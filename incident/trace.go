@@ -38,7 +38,7 @@ func (j *judgement) traces(ruler *Copy) ([]Loss, error) {
 	if err != nil {
 		return nil, err
 	}
-	return mergeTraces(append(out, acked...)), nil
+	return mergeTraces(j.withoutSkewedTraces(ruler, append(out, acked...))), nil
 }
 
 // wholeNowhere finds the offsets that a log shows or its checkpoints name, and that no copy has whole.
@@ -75,7 +75,8 @@ func (j *judgement) beyondEnds(ruler *Copy) []Loss {
 	var out []Loss
 	top := reached
 	var proofs []commitment.Evidence
-	for _, c := range j.readableLive() {
+	settled := slices.DeleteFunc(j.readableLive(), func(c *Copy) bool { return c.end != endFinal })
+	for _, c := range settled {
 		if hw := c.Log.HighWatermark; hw != nil && *hw > reached {
 			top = max(top, *hw)
 			claim := fmt.Sprintf("broker %s's checkpointed high watermark is %d, and no copy reaches beyond %d: these offsets existed and were committed", c.Broker.Name, *hw, reached)
@@ -91,7 +92,7 @@ func (j *judgement) beyondEnds(ruler *Copy) []Loss {
 	}
 	weak, below := top, top
 	proofs = nil
-	for _, c := range j.readableLive() {
+	for _, c := range settled {
 		if rp := c.Log.RecoveryPoint; rp != nil && *rp > below {
 			weak = max(weak, *rp)
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.RecoveryPointKind, Says: commitment.Unknown, Source: c.Log.Partition.LogDir.RecoveryPoints.File.Path,

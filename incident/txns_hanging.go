@@ -94,7 +94,9 @@ func copiedMs(c *Copy) int64 {
 func (j *hanging) judge(c *Copy, x *OpenTransaction) {
 	x.Uncertain = j.uncertain(c, x)
 	limit := (j.opt.MaxTimeout + abortGrace).Milliseconds()
-	if j.byCoordinator(c, x) {
+	if settled, hot := j.p.Cluster.settledBeforeMs(); hot && x.LastMs >= settled-limit {
+		x.Why = "it was open while running brokers were copied, so its marker may have come later"
+	} else if j.byCoordinator(c, x) {
 		return
 	}
 	if x.SpansEpochs() {

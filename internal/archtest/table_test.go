@@ -10,14 +10,14 @@ var layers = [][]string{
 	{"repair"},
 	{"internal/verdict"},
 	{"incident"},
-	{"commitment", "diff", "check", "broker"},
+	{"commitment", "diff", "check", "broker", "internal/copywindow"},
 	{"replica", "query"},
 	{"epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest"},
 	{"checkpoint", "segment"},
 	{"batch"},
 	{"internal/schema"},
 	{"finding", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
-	{"internal/archtest", "internal/logtest", "internal/fixture"},
+	{"internal/archtest", "internal/logtest", "internal/fixture", "internal/busytest"},
 }
 
 // product is the import table: each package with all that it may import from
@@ -65,9 +65,10 @@ var product = rules{
 			"replica", "epoch", "logdir", "kraft", "manifest", "checkpoint", "segment", "batch",
 			"finding", "internal/wire",
 		},
-		"internal/verdict": {"incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "internaltopic", "finding", "internal/words"},
+		"internal/verdict":    {"incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "internaltopic", "finding", "internal/words"},
+		"internal/copywindow": {"replica", "logdir", "kraft"},
 		"incident": {
-			"commitment", "diff", "check", "broker",
+			"internal/copywindow", "commitment", "diff", "check", "broker",
 			"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
 			"finding", "internal/wire",
 		},
@@ -106,6 +107,7 @@ var product = rules{
 		"internal/archtest": {},
 		"internal/logtest":  {},
 		"internal/fixture":  {},
+		"internal/busytest": {},
 	},
 
 	// Remedies says, for some packages, what to do instead of importing them.
@@ -121,7 +123,7 @@ var product = rules{
 
 	// TestSupport packages are imported by tests only. They may import
 	// "testing" and write: no product code reaches them.
-	TestSupport: []string{"internal/logtest", "internal/fixture"},
+	TestSupport: []string{"internal/logtest", "internal/fixture", "internal/busytest"},
 
 	// Forbidden packages of the standard library, each with the remedy.
 	Forbidden: map[string]string{

@@ -1,0 +1,205 @@
+package copywindow
+
+import (
+	"cmp"
+	"hash/crc32"
+	"slices"
+
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+const (
+	// sampleSize logs of a broker are chosen by name, so that brokers choose the same ones, and
+	// newestSize more by modification time, so that a few busy ones among many idle ones are seen.
+	sampleSize = 64
+	newestSize = 16
+	// manyLogs replicas include some that the broker leads.
+	manyLogs = 6
+	// maxTailBytes bounds what is read of one log.
+	maxTailBytes = 2 << 20
+	// noOpRecord is the metadata record that keeps the end of the log current, since Kafka 3.3.
+	noOpRecord = 20
+)
+
+// sample is the ends of some logs of one node.
+type sample struct {
+	Node
+	tails []tail
+}
+
+type tail struct {
+	replica.Tail
+	dir         *logdir.Partition
+	segment     *logdir.Segment
+	nameHash    uint32
+	longest     replica.Tail // of all sampled replicas
+	shortLeader bool         // a follower has more of this leader's current epoch
+}
+
+// lastSegment returns the active segment of a live directory, nil without one.
+func lastSegment(p *logdir.Partition) *logdir.Segment {
+	if p == nil || p.State != logdir.Live {
+		return nil
+	}
+	for _, s := range slices.Backward(p.Segments) {
+		if s.Log != nil && s.Suffix == logdir.NoSuffix {
+			return s
+		}
+	}
+	return nil
+}
+
+// takeSample has no tails for a node that shut down cleanly or holds no records.
+func takeSample(n Node) sample {
+	var all []tail
+	for _, d := range n.Broker.Dirs {
+		if d.CleanShutdown {
+			return sample{Node: n}
+		}
+		for _, p := range d.Partitions {
+			if s := lastSegment(p); s != nil && s.Log.Size > 0 {
+				all = append(all, tail{dir: p, segment: s, nameHash: crc32.ChecksumIEEE([]byte(p.Name()))})
+			}
+		}
+	}
+	if len(all) > sampleSize+newestSize {
+		slices.SortFunc(all, func(a, b tail) int { return cmp.Compare(a.nameHash, b.nameHash) })
+		slices.SortFunc(all[sampleSize:], func(a, b tail) int { return b.segment.Log.ModTime.Compare(a.segment.Log.ModTime) })
+		all = all[:sampleSize+newestSize]
+	}
+	s := sample{Node: n}
+	for _, t := range all {
+		// A failed read is reported by the pass over the whole log.
+		if read, ok, err := replica.ReadTail(t.segment, maxTailBytes); ok && err == nil {
+			t.Tail = read
+			s.tails = append(s.tails, t)
+		}
+	}
+	return s
+}
+
+func compareReplicas(samples []sample, history *kraft.Log) {
+	longest := map[string]replica.Tail{}
+	for _, s := range samples {
+		for _, t := range s.tails {
+			if name := t.dir.Name(); t.End > longest[name].End {
+				longest[name] = t.Tail
+			}
+		}
+	}
+	for _, s := range samples {
+		for i := range s.tails {
+			t := &s.tails[i]
+			if t.longest = longest[t.dir.Name()]; history == nil {
+				continue
+			}
+			if p := history.Partitions[kraft.PartitionID{Topic: t.dir.TopicID, Partition: t.dir.Partition}]; p != nil {
+				now := p.Changes[len(p.Changes)-1]
+				t.shortLeader = now.Leader == s.Broker.ID && t.longest.Epoch == now.LeaderEpoch && t.longest.End > t.End
+			}
+		}
+	}
+}
+
+// byOtherReplicas stands in for cluster metadata. When a broker dies, the partitions that it led go
+// on in a new epoch. If the other replicas go on without one, they were only copied later.
+func (s sample) byOtherReplicas() (replaced, copiedEarlier bool) {
+	var behind, farBehind, newEpoch int
+	for _, t := range s.tails {
+		switch {
+		case t.longest.End <= t.End:
+			continue
+		case t.longest.Epoch != t.Epoch:
+			newEpoch++
+		case t.longest.TimeMs > t.TimeMs+slack:
+			farBehind++
+		}
+		behind++
+	}
+	replaced = 5*newEpoch > behind
+	return replaced, !replaced && (farBehind >= manyLogs || behind >= manyLogs && 2*behind > len(s.tails))
+}
+
+// window is what the node's own files show.
+func (s sample) window() Window {
+	if len(s.tails) == 0 {
+		return Window{}
+	}
+	w := Window{State: Consistent, fileTimes: s.keptFileTimes()}
+	metadataMs := int64(0)
+	if m := s.Metadata; m != nil && m.Counts[noOpRecord] > 0 {
+		metadataMs = m.EndTimeMs
+	}
+	var written, short []int64
+	checkpointMs := int64(0)
+	for _, t := range s.tails {
+		ms := t.TimeMs
+		if w.fileTimes {
+			ms = min(ms, t.segment.Log.ModTime.UnixMilli()) // a producer's clock may be ahead
+		}
+		written = append(written, ms)
+		checkpoint := t.dir.LogDir.HighWatermarks
+		watermark, ok := checkpoint.Line(t.dir)
+		if ok && w.fileTimes {
+			checkpointMs = max(checkpointMs, checkpoint.File.ModTime.UnixMilli())
+		}
+		if below := ok && watermark > t.End; below && !w.WrittenAfter(t.segment.Log, checkpoint.File) || !below && t.shortLeader {
+			short = append(short, ms)
+		}
+	}
+	w.include(metadataMs)
+	// Without file times the newest batch alone may come from a wrong clock.
+	slices.Sort(written)
+	if !w.fileTimes {
+		written = written[:len(written)-1]
+	}
+	for _, ms := range slices.Backward(written) {
+		if ms > w.ToMs {
+			w.include(ms)
+		}
+	}
+	if checkpointMs > w.ToMs {
+		w.include(checkpointMs)
+	}
+	switch {
+	case metadataMs > 0 && w.ToMs > metadataMs+slack:
+		w.Why = "its files were still written after the end of its own metadata log"
+	case len(short) > 1:
+		w.Why = "several of its logs end before their own checkpoint or their followers"
+	case len(short) > 0 && checkpointMs > 0 && w.ToMs > checkpointMs+checkpointInterval+slack:
+		w.Why = "its logs were still written long after its checkpoint"
+	default:
+		return w
+	}
+	w.State = MaybeRunning
+	w.include(checkpointMs)
+	if len(short) > 2 {
+		// A log that was still growing ends at the moment when it was read.
+		slices.Sort(short)
+		w.include(short[len(short)/2])
+	}
+	return w
+}
+
+// keptFileTimes reports whether the metadata log, or else most logs, were last modified when their
+// last batch was written.
+func (s sample) keptFileTimes() bool {
+	agrees := func(segment *logdir.Segment, ms int64) bool {
+		apart := segment.Log.ModTime.UnixMilli() - ms
+		return -slack <= apart && apart <= slack
+	}
+	for _, d := range s.Broker.Dirs {
+		if last := lastSegment(d.Metadata); last != nil && s.Metadata != nil && agrees(last, s.Metadata.EndTimeMs) {
+			return true
+		}
+	}
+	n := 0
+	for _, t := range s.tails {
+		if agrees(t.segment, t.TimeMs) {
+			n++
+		}
+	}
+	return 2*n > len(s.tails)
+}

@@ -1,0 +1,166 @@
+// Package copywindow decides whether a broker was running while its files were copied, and in
+// which window of time they were read.
+//
+// Files of such a copy contradict each other in the way that a power failure also produces: a
+// checkpoint names offsets that the log does not reach. Only other nodes' metadata, showing that
+// the broker stayed up, prove which of the two it was.
+package copywindow
+
+import (
+	"slices"
+
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// Times are in milliseconds.
+const (
+	// slack covers the lag of a metadata follower, and archives that round file times.
+	slack = 2_000
+	// checkpointInterval is the default of replica.high.watermark.checkpoint.interval.ms.
+	checkpointInterval = 5_000
+	// sessionTimeout is the default of broker.session.timeout.ms: a dead broker is fenced by then.
+	sessionTimeout = 9_000
+	// unflushed bounds how much of a log's end a power failure removes.
+	unflushed = 60_000
+	// sameOperation is the longest pause between the copies of two brokers that were taken together.
+	sameOperation = 3_600_000
+	// longestCopy bounds a window. A time beyond it comes from a wrong clock or an edit.
+	longestCopy = 24 * 3_600_000
+)
+
+// State says what a broker was doing while it was copied.
+type State uint8
+
+// The states, from least to most evidence of a running broker.
+const (
+	Stopped      State = iota // it had shut down, or the metadata show that it was down
+	Consistent                // nothing shows that its files are of different moments
+	MaybeRunning              // its files are of different moments, or it lost unflushed data
+	Running                   // the metadata show that it stayed up
+)
+
+// Window is what is known of when the files of one broker were read.
+type Window struct {
+	State        State
+	FromMs, ToMs int64  // 0 if unknown
+	Why          string // the evidence for MaybeRunning and Running
+
+	fileTimes bool // the copy kept modification times
+}
+
+// Hot reports whether the broker's files may be of different moments.
+func (w Window) Hot() bool { return w.State >= MaybeRunning }
+
+// SettledBeforeMs is the time before which no file was read. FromMs is an estimate from a sample,
+// so the length of the window is allowed for once more.
+func (w Window) SettledBeforeMs() int64 {
+	if !w.Hot() {
+		return w.FromMs - slack
+	}
+	return w.FromMs - (w.ToMs - w.FromMs) - checkpointInterval
+}
+
+// WrittenAfter reports whether file times prove that a was modified after b.
+func (w Window) WrittenAfter(a, b *logdir.File) bool {
+	return w.fileTimes && a.ModTime.UnixMilli() > b.ModTime.UnixMilli()+slack
+}
+
+func (w *Window) include(ms int64) {
+	switch {
+	case ms <= 0:
+	case w.ToMs == 0:
+		w.FromMs, w.ToMs = ms, ms
+	case ms > w.ToMs-longestCopy && ms < w.FromMs+longestCopy:
+		w.FromMs, w.ToMs = min(w.FromMs, ms), max(w.ToMs, ms)
+	}
+}
+
+// Node is the copy of one broker.
+type Node struct {
+	Broker   *logdir.Broker
+	Metadata *kraft.Log // its own copy of the metadata log, nil without one
+}
+
+// Find returns the window of each node of a cluster. history is the newest cluster metadata, or nil.
+func Find(nodes []Node, history *kraft.Log) []Window {
+	samples := make([]sample, len(nodes))
+	for i, n := range nodes {
+		samples[i] = takeSample(n)
+	}
+	compareReplicas(samples, history)
+	windows := make([]Window, len(nodes))
+	stayedUp := make([]bool, len(nodes))
+	for i, s := range samples {
+		w := s.window()
+		if w.State == Stopped {
+			continue
+		}
+		down, known := wentDown(s.Node, w, history)
+		replaced, copiedEarlier := s.byOtherReplicas()
+		stayedUp[i] = known && down == nil || history == nil && !replaced
+		switch {
+		case !known:
+			if copiedEarlier && !w.Hot() {
+				w.State, w.Why = MaybeRunning, "other replicas go on beyond many of its logs without an election"
+			}
+		case down != nil && down.TimeMs < w.ToMs+unflushed:
+			w = Window{}
+		case stayedUp[i] && w.ToMs > 0 && history.EndTimeMs > w.ToMs+sessionTimeout:
+			w.State, w.Why = Running, "metadata copied later show that it never went down"
+		}
+		windows[i] = w
+	}
+	// Nothing copied later can speak for the last broker, but it was copied like the others.
+	own := slices.Clone(windows)
+	for i := range windows {
+		w := &windows[i]
+		for _, other := range own {
+			together := w.FromMs < other.ToMs+sameOperation && other.FromMs < w.ToMs+sameOperation
+			if stayedUp[i] && together && other.State > w.State {
+				w.State, w.Why = other.State, "it was copied together with such a broker, and nothing shows that it went down"
+			}
+		}
+	}
+	return windows
+}
+
+// wentDown returns the metadata event that ended the broker process whose files were copied, nil
+// if that process was serving at the end of the metadata. known is false if they do not say.
+func wentDown(n Node, w Window, history *kraft.Log) (down *kraft.BrokerEvent, known bool) {
+	if history == nil || !n.Broker.IDKnown || history.Brokers[n.Broker.ID] == nil {
+		return nil, false
+	}
+	events := history.Brokers[n.Broker.ID].Events
+	for i := range events {
+		e := &events[i]
+		after := e.TimeMs > w.ToMs
+		if n.Metadata != nil {
+			after = e.Offset >= n.Metadata.EndOffset
+		}
+		switch {
+		case after && e.Kind == kraft.Registered && (i > 0 || e.BrokerEpoch >= ownEnd(n, e)):
+			if down == nil {
+				down = e
+			}
+			return down, true
+		case e.Kind == kraft.Registered && !after, !e.Fenced && e.Kind != kraft.Unregistered:
+			down = nil // a new process, or the same one after a pause
+		case down == nil:
+			down = e
+		}
+	}
+	if down == nil {
+		return nil, len(events) > 0 && !events[len(events)-1].Fenced
+	}
+	return down, true
+}
+
+// ownEnd is the end of a node's metadata log, or else the offset of an event. A broker epoch is the
+// offset of the registration, so it dates a registration that is only known from a snapshot.
+func ownEnd(n Node, e *kraft.BrokerEvent) int64 {
+	if n.Metadata != nil {
+		return n.Metadata.EndOffset
+	}
+	return e.Offset
+}

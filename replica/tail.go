@@ -1,0 +1,40 @@
+package replica
+
+import (
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+// Tail describes the last batch of a segment.
+type Tail struct {
+	End    int64 // the offset after it
+	Epoch  int32
+	TimeMs int64 // its largest timestamp
+}
+
+// usualTailBytes holds the last batch of a producer with the default batch.size.
+const usualTailBytes = 20 << 10
+
+// ReadTail finds the last intact batch of format 2 in the last limit bytes of a segment. It needs no
+// index, which may be of another moment. An error is a failed read.
+func ReadTail(s *logdir.Segment, limit int64) (tail Tail, ok bool, err error) {
+	r, err := s.Log.Open()
+	if err != nil {
+		return tail, false, &segment.ReadError{Path: s.Log.Path, Op: "open", Err: err}
+	}
+	defer r.Close()
+	for _, size := range []int64{min(usualTailBytes, limit), limit} {
+		for f, err := range segment.Scan(r, s.Log.Size, segment.ScanOptions{From: max(s.Log.Size-size, 0), NextOffset: -1}) {
+			if err != nil {
+				return tail, false, withPath(err, s.Log.Path)
+			}
+			if end, intact := nextOf(&f); intact && f.Kind == segment.Batch {
+				tail, ok = Tail{End: end, Epoch: f.Batch.PartitionLeaderEpoch, TimeMs: f.Batch.MaxTimestamp}, true
+			}
+		}
+		if ok || size >= s.Log.Size {
+			break
+		}
+	}
+	return tail, ok, nil
+}
