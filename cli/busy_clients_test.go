@@ -1,0 +1,19 @@
+package cli
+
+import (
+	"os"
+	"testing"
+
+	"kafsck/internal/busytest"
+	"kafsck/internal/fixture"
+)
+
+// KAFSCK_BUSY_RECORDING names another recording of conformance/lab/busy.py to judge.
+func TestBusyClusterAgainstItsClients(t *testing.T) {
+	t.Parallel()
+	recording := os.Getenv("KAFSCK_BUSY_RECORDING")
+	if recording == "" {
+		recording = fixture.Unpack(t, "busy")
+	}
+	busytest.Check(t, recording, kafsck)
+}
