@@ -22,14 +22,12 @@ import (
 // session is the inputs of one command, discovered and opened, with what its
 // printers need.
 type session struct {
-	app   *app
-	c     *logdir.Case
-	inc   *incident.Incident
-	scope report.Scope
-	paths *report.Paths
-	// brokersWithData counts brokers with a selected partition among the inputs.
-	brokersWithData int
-	progress        *progress
+	app      *app
+	c        *logdir.Case
+	inc      *incident.Incident
+	scope    report.Scope
+	paths    *report.Paths
+	progress *progress
 	// read tells the partitions of which the .log files are read; nil none.
 	read func(topic string, partition int32) bool
 	// findings are those that belong to no partition; empty where the command does
@@ -103,15 +101,13 @@ func (s *session) close() {
 // selectPartitions makes sure that there is something to answer about, and that
 // every name on the command line means something.
 func (s *session) selectPartitions(args []string, in *inputOptions, leaders map[string]int32, mayBeEmpty bool) error {
-	all, names, data := 0, map[string]bool{}, map[*logdir.Broker]bool{}
+	all, names := 0, map[string]bool{}
 	for p := range s.c.AllPartitions() {
 		all++
 		if in.selects(p.Topic, p.Partition) {
 			names[p.Name()] = true
-			data[p.LogDir.Broker] = true
 		}
 	}
-	s.brokersWithData = len(data)
 	if all == 0 && !(mayBeEmpty && s.anyLogDir()) {
 		s.explainErrors()
 		return s.nothingFound(args)

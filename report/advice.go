@@ -34,9 +34,9 @@ func keepStoppedProse(a verdict.Advice) string {
 	if len(a.KeepStopped) > 1 {
 		starts, truncates, may = "they start as followers", "they truncate their logs", "they may truncate their logs"
 	}
-	result := truncates + " and these records are gone"
+	result := truncates + " and " + noun(len(a.KeepStopped), "drops", "drop") + " these records"
 	if a.Uncertain {
-		result = may + ", and these records would be gone"
+		result = may + " and drop these records"
 	}
 	until := ""
 	if a.Guess {

@@ -399,6 +399,9 @@ func (t *Epochs) Print(w io.Writer) error {
 		out = slices.Concat(out[:headlines], t.Paths.eventRows(t.events.List()), t.topics.lines("PROBLEM"), out[bottom:], t.Paths.unfold(t.topics.example(), "epochs"))
 		if t.parted > 0 {
 			next = slices.Insert(next, 0, t.Paths.Again("loss"))
+			if !t.repair {
+				next = next[:1]
+			}
 		}
 	}
 	out = append(out, nextSteps(next...)...)

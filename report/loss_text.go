@@ -104,8 +104,8 @@ var counted = []commitment.Grade{commitment.Yes, commitment.Unknown}
 func (p *Paths) partHeadline(x *incident.Partition, part verdict.Part) string {
 	all := sumOf(part.Losses, counted...)
 	records := part.Totals.Phrase() + " of " + p.label(x)
-	if part.Totals.Unproven.Ranges > 0 {
-		records = part.Totals.Phrase() + ", in " + p.label(x)
+	if part.Totals.Committed.Ranges == 0 {
+		records = part.Totals.Unproven.Phrase("") + " of " + p.label(x) + " that may have been committed"
 	}
 	switch {
 	case part.Class == verdict.MaybeLost && every(part.Losses, func(l incident.Loss) bool { return l.To == nil && l.Cause == incident.CauseUnclean }):

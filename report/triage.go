@@ -94,7 +94,8 @@ func (t *Triage) fit(items []item, room int) []string {
 	for i := range items {
 		all = append(append(all, items[i].head()...), items[i].body...)
 	}
-	if len(all) <= room || t.Paths.Full || t.Paths.Proof {
+	// Below the summary of a wide loss, the proof of single partitions would only distract.
+	if len(all) <= room && t.verdict.Gone.Partitions <= fewPartitions || t.Paths.Full || t.Paths.Proof {
 		return all
 	}
 	groups := groupItems(items)

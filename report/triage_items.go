@@ -226,7 +226,7 @@ func (p *Paths) candidates(x *incident.Partition, indent int) (prose string, bod
 	case verdict.AllLose(x):
 		prose += "; whoever is elected, records are lost"
 	default:
-		prose += "; nothing is lost yet, but electing the wrong replica loses records"
+		prose += "; nothing is lost yet, but a wrong election would lose records"
 	}
 	body = append(body, labelled(indent, "why", Escape(x.Ruling.Why))...)
 	safe := []incident.BrokerRef{}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -67,7 +68,7 @@ func expectedOf(t *testing.T, recording, stage, partition string) expectedPartit
 // how many keys that takes.
 func onPartition(t *testing.T, s *sim, name string) int {
 	t.Helper()
-	i := s.app.world.indexOf(name)
+	i := slices.Index(s.app.stack[0].screen.(*caseScreen).order, int32(s.app.world.indexOf(name)))
 	if i < 0 {
 		t.Fatalf("no partition %s", name)
 	}
@@ -85,7 +86,7 @@ func TestToTheFirstLostRecord(t *testing.T) {
 	s := newSim(t, 120, 40, openFixture(t, "unclean-election/stage-b")).settle()
 	s.keys("enter") // the only partition
 	s.sees(fmt.Sprintf("LOST: %d committed records: offsets %d–%d; still on broker %d", *loss.Records, *loss.From, *loss.To-1, loss.HeldBy[0]))
-	s.sees(fmt.Sprintf("Broker %d rules", *want.Leader))
+	s.sees(fmt.Sprintf("Broker %d leads", *want.Leader))
 	sameReplicas(t, s, want)
 	s.keys("enter") // the cursor stands on the first lost record
 	s.sees(fmt.Sprintf("record %d", *loss.From), "onlyleader-1", "CRC ok")
@@ -451,7 +452,7 @@ func TestRandomKeysOnStories(t *testing.T) {
 // One disk alone: no all-clear over what is not here.
 func TestOneReplicaAlone(t *testing.T) {
 	s := newSim(t, 160, 30, openDir(filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b", "broker-1"))).settle()
-	s.keys("enter").sees("one live replica alone is here")
+	s.keys("enter").sees("only one live replica is here")
 	s.keys("C").sees("What brokers [2] hold is not known")
 	s.keys("esc", "d").sees("fewer than two copies")
 }

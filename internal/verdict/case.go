@@ -180,7 +180,11 @@ func (c *Case) Topics() []Topic {
 // Headline returns the sentence that follows the word of a class.
 func (c *Case) Headline(k Class) string {
 	n, t := c.counts[k], c.Totals(k)
-	records := t.Phrase() + " in " + words.Count(t.Partitions, "partition", "partitions")
+	records := t.Phrase()
+	if t.Committed.Ranges == 0 {
+		records += ","
+	}
+	records += " in " + words.Count(t.Partitions, "partition", "partitions")
 	have := words.Count(n, "partition has", "partitions have")
 	switch k {
 	case Lost, MaybeLost:
@@ -203,7 +207,7 @@ func (c *Case) Headline(k Class) string {
 		}
 		return "whether anything is lost in " + words.Count(n, "partition", "partitions")
 	case NoLeader:
-		return have + " no leader; nothing is lost there yet, but electing the wrong replica loses records"
+		return have + " no leader; electing the wrong replica would lose records"
 	case Warning:
 		return words.Count(n, "warning", "warnings") + "; nothing is lost or damaged"
 	}

@@ -191,7 +191,7 @@ func (t Totals) Lost() Count {
 	return t.Committed
 }
 
-// Phrase words Lost: "80 committed records and 5 records that may have been committed".
+// Phrase words Lost: "80 committed records (plus 5 records that may have been committed)".
 func (t Totals) Phrase() string {
 	committed, unproven := t.Committed.Phrase("committed "), t.Unproven.Phrase("")+" that may have been committed"
 	switch {
@@ -199,8 +199,10 @@ func (t Totals) Phrase() string {
 		return committed
 	case t.Committed.Ranges == 0:
 		return unproven
+	case t.Unproven.All() == 0:
+		return t.Lost().Phrase("committed ") // "at least" covers ranges of unknown size
 	}
-	return committed + " and " + unproven
+	return committed + " (plus " + unproven + ")"
 }
 
 // Apart words what Phrase leaves out, or returns "".

@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kafsck/internal/fixture"
+	"kafsck/internal/words"
+)
+
+func TestBusyClusterIsSummarised(t *testing.T) {
+	if testing.Short() {
+		t.Skip("reads a large recording many times")
+	}
+	root := fixture.Unpack(t, "busy")
+	dir := filepath.Join(root, "incident")
+	run := func(verb string, args ...string) string {
+		_, out, errs := kafsck(append(strings.Fields(verb), args...)...)
+		return out + errs
+	}
+	texts := map[string]string{}
+	for _, stage := range []string{"healthy-frozen", "healthy-hot", "healed", "incident"} {
+		for _, verb := range []string{"", "loss", "diff", "epochs", "check", "history", "groups"} {
+			texts[verb] = run(verb, filepath.Join(root, stage))
+			if n := strings.Count(texts[verb], "\n"); n == 0 || n > 100 {
+				t.Errorf("%s %s prints %d lines", verb, stage, n)
+			}
+		}
+	}
+	for _, args := range [][]string{{"--full", dir}, {"--partition", "orders-3", dir}} {
+		if out := run("loss", args...); !strings.Contains(out, "broker-1/orders-3") {
+			t.Errorf("loss %s gives no proof", args[0])
+		}
+	}
+
+	file := filepath.Join(t.TempDir(), "lost.jsonl")
+	code, out, errs := kafsck("export", "--lost", "--out", file, dir)
+	if code&exitIncomplete == 0 || !strings.Contains(errs, "safe (12)") || strings.Count(out+errs, "\n") > 40 {
+		t.Errorf("export: exit code %d\n%s%s", code, out, errs)
+	}
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	userRecords, committed, leftOut := 0, 0, 0
+	for line := range strings.Lines(string(data)) {
+		var l struct {
+			Type, Partition, TransactionState string
+			Control                           bool
+		}
+		if err := json.Unmarshal([]byte(line), &l); err != nil {
+			t.Fatal(err)
+		}
+		switch {
+		case l.Type == "left-out":
+			leftOut++
+		case l.Type == "record" && !l.Control && l.TransactionState != "aborted" && !strings.HasPrefix(l.Partition, "__"):
+			userRecords++
+			if strings.Contains(line, `"committed":"yes"`) {
+				committed++
+			}
+		}
+	}
+	total := words.Comma(userRecords)
+	if leftOut != 14 || !strings.HasPrefix(out, "INCOMPLETE  "+total+" lost records") {
+		t.Errorf("the file has %s user records and names %d partitions as left out:\n%s", total, leftOut, out)
+	}
+	for _, verb := range []string{"", "loss", "diff", "check", "history"} {
+		for _, want := range []string{"LOST   " + words.Comma(committed) + " committed records", "unclean election of broker 5 in 31 partitions", "Next: kafsck export --lost"} {
+			if !strings.Contains(texts[verb], want) {
+				t.Errorf("kafsck %s lacks %q:\n%s", verb, want, texts[verb])
+			}
+		}
+	}
+}
+
+func TestExportNamesWhatItLeftOut(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "divergence"), "stage-b")
+	for out, file := range map[string]string{"a.jsonl": "a.jsonl", "a.parquet": "a.parquet", "a/": "a/" + leftOutFile} {
+		tmp := t.TempDir()
+		code, _, errs := kafsck("export", "--lost", "--out", tmp+"/"+out, dir)
+		data, err := os.ReadFile(filepath.Join(tmp, file))
+		if code != exitIncomplete || !strings.Contains(errs, "left out: div-unclean-longer-0") || !strings.Contains(string(data), `"left-out","partition":"div-unclean-longer-0"`) {
+			t.Errorf("%s: exit code %d, %v\n%s", out, code, err, errs)
+		}
+	}
+}
+
+func TestUnreadInputIsNeverOK(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "base"), "B1")
+	for _, verb := range []string{"", "loss", "diff", "epochs", "check", "history", "groups"} {
+		code, out, _ := kafsck(append(strings.Fields(verb), dir, filepath.Join(dir, "missing"))...)
+		if code&exitIncomplete == 0 || strings.Contains("\n"+out, "\nOK ") {
+			t.Errorf("kafsck %s: exit code %d\n%s", verb, code, out)
+		}
+	}
+}

@@ -1,0 +1,170 @@
+package tui_test
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/cli"
+	"kafsck/internal/fixture"
+	"kafsck/tui"
+)
+
+func run(args ...string) (code int, stdout string) {
+	var out strings.Builder
+	code = cli.Main(args, strings.NewReader(""), &out, io.Discard)
+	return code, out.String()
+}
+
+// outcomes gives, for each class in JSON, the first word of a headline and the possible exit codes.
+var outcomes = map[string]struct {
+	word  string
+	codes []int
+}{
+	"ok":                 {"OK", []int{0}},
+	"warning":            {"WARNING", []int{1}},
+	"no-leader":          {"NO LEADER", []int{0, 1}},
+	"undetermined":       {"CANNOT TELL", []int{2, 3}},
+	"not-read":           {"NOT READ", []int{2, 3}},
+	"differs":            {"DIFFER", []int{1, 3}},
+	"damaged":            {"DAMAGED", []int{1, 3}},
+	"every-leader-loses": {"NO LEADER", []int{1, 2, 3}},
+	"repairable":         {"DAMAGED", []int{1, 3}},
+	"at-risk":            {"AT RISK", []int{1, 3}},
+	"maybe-lost":         {"LOST?", []int{1, 3}},
+	"lost":               {"LOST", []int{1, 3}},
+}
+
+// agreedHeadline fails unless text, JSON, browser and exit code give one verdict on dir.
+func agreedHeadline(t *testing.T, dir string) string {
+	t.Helper()
+	code, text := run(dir)
+	jsonCode, lines := run("--json", dir)
+	var v struct{ Class, Headline string }
+	for line := range strings.Lines(lines) {
+		if strings.HasPrefix(line, `{"type":"verdict"`) {
+			if err := json.Unmarshal([]byte(line), &v); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	want := outcomes[v.Class]
+	if code != jsonCode || !slices.Contains(want.codes, code) {
+		t.Errorf("class %q: exit code %d, with --json %d", v.Class, code, jsonCode)
+	}
+	prefix := want.word + " "
+	if count, _, ok := strings.Cut(v.Headline, " committed record"); ok {
+		prefix = count + " committed record"
+	}
+	if !strings.HasPrefix(strings.Join(strings.Fields(text), " "), prefix) {
+		t.Errorf("JSON says %q, the text:\n%s", v.Headline, text)
+	}
+	browser, _ := tui.Headline(t, dir)
+	if v.Class != "ok" {
+		prefix = v.Headline
+	}
+	if !strings.HasPrefix(strings.Replace(browser, ":", "", 1), prefix) {
+		t.Errorf("JSON says %q, the browser %q", v.Headline, browser)
+	}
+	return v.Headline
+}
+
+func TestOneVerdictOnEveryStage(t *testing.T) {
+	const anyLeader = "whichever of these replicas is elected, records are lost"
+	known := map[string]string{
+		"unclean-election/stage-a":       "NO LEADER 1 partition has no leader; electing the wrong",
+		"hw-truncation-loss/stage-b":     anyLeader,
+		"hw-truncation-loss/stage-c":     anyLeader,
+		"hw-truncation-loss/stage-d":     anyLeader,
+		"kip279-silent-fork/stage-c":     anyLeader,
+		"kip279-silent-fork/stage-d":     anyLeader,
+		"unclean-three-replicas/stage-b": "LOST at least 80 committed records",
+		"busy/healthy-frozen":            "OK ",
+		"busy/incident":                  "LOST ",
+	}
+	names := append(slices.Clone(fixture.Names), "busy")
+	if testing.Short() {
+		names = []string{"unclean-election"}
+	} else if fixture.Exhaustive() {
+		names = append(names, "cases")
+	}
+	for _, name := range names {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			root := fixture.Unpack(t, name)
+			entries, err := os.ReadDir(root)
+			if err != nil {
+				t.Fatal(err)
+			}
+			stages := slices.DeleteFunc(entries, func(e os.DirEntry) bool {
+				return !e.IsDir() || slices.Contains(fixture.Names, name) && !strings.HasPrefix(e.Name(), "stage")
+			})
+			if len(stages) == 0 {
+				t.Fatal("no stages")
+			}
+			for _, stage := range stages {
+				t.Run(stage.Name(), func(t *testing.T) {
+					if got, want := agreedHeadline(t, filepath.Join(root, stage.Name())), known[name+"/"+stage.Name()]; !strings.Contains(got, want) {
+						t.Errorf("got %q, want %q", got, want)
+					}
+				})
+			}
+		})
+	}
+}
+
+// flipBit damages the last byte of the nth batch of a partition's first segment.
+func flipBit(t *testing.T, dir string, nth int) {
+	t.Helper()
+	file := filepath.Join(dir, "00000000000000000000.log")
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	end := 0
+	for range nth {
+		end += 12 + int(binary.BigEndian.Uint32(data[end+8:]))
+	}
+	data[end-1] ^= 1
+	if err := os.WriteFile(file, data, 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestOneVerdictOnRepairableDamage(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "below-hw-clean"), "stage-c")
+	flipBit(t, filepath.Join(dir, "broker-1", "tail-acks1-0"), 2)
+	const want = "DAMAGED 9 committed records"
+	_, loss := run("loss", dir)
+	if got := agreedHeadline(t, dir); !strings.HasPrefix(got, want) || !strings.HasPrefix(loss, want) {
+		t.Errorf("want %q, got %q and\n%s", want, got, loss)
+	}
+}
+
+// A fork and a damaged batch in the same log are counted apart, and alike by every verb.
+func TestTotalsWithSeveralFaults(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "divergence"), "stage-b")
+	flipBit(t, filepath.Join(dir, "broker-3", "div-multi-0"), 2)
+	agreedHeadline(t, dir)
+	for _, args := range [][]string{{}, {"loss"}, {"history"}, {"export", "--lost", "--out", filepath.Join(t.TempDir(), "lost.jsonl")}} {
+		_, out := run(append(args, "--topic", "div-multi", dir)...)
+		want := []string{"LOST   80 committed records", "DAMAGED 2 committed records"}
+		if slices.Contains(args, "export") {
+			want = []string{"DONE   82 lost records", "includes      2 committed records"}
+		}
+		if !strings.HasPrefix(out, want[0]) || !strings.Contains(out, want[1]) {
+			t.Errorf("%q lacks %q:\n%s", args, want, out)
+		}
+	}
+}
+
+func TestBrowserOpensWorstFirst(t *testing.T) {
+	if _, got := tui.Headline(t, filepath.Join(fixture.Unpack(t, "busy"), "incident")); got != "brief-4" {
+		t.Errorf("the cursor is on %s", got)
+	}
+}
