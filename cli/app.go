@@ -90,7 +90,6 @@ func (a *app) guard(run func() int) (code int) {
 // execute builds the command tree and runs it.
 func (a *app) execute(ctx context.Context, args []string) error {
 	root := newRootCommand(a)
-	a.addOpener(root)
 	args, err := groupArguments(root, args)
 	if err != nil {
 		return err

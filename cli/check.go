@@ -9,6 +9,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -29,7 +30,7 @@ func (f *levelFlag) String() string { return string(*f) }
 func (f *levelFlag) Type() string   { return "LEVEL" }
 
 func (f *levelFlag) Set(s string) error {
-	switch l := report.Level(s); l {
+	switch l := report.Level(parse.Word(s)); l {
 	case report.LevelFiles, report.LevelBatches, report.LevelRecords:
 		*f = levelFlag(l)
 		return nil
@@ -80,7 +81,7 @@ func runCheck(ctx context.Context, a *app, cmd *cobra.Command, args []string, o 
 // checkCase is runCheck for inputs that are discovered already.
 func checkCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *checkOptions, opt incident.Options) error {
 	var err error
-	if opt.RemoteSegments, err = o.remote.read(); err != nil {
+	if opt.RemoteSegments, err = o.remote.read(a, c); err != nil {
 		return err
 	}
 	level := report.Level(o.level)

@@ -147,6 +147,7 @@ func demoSteps(acks *commitment.AckLog) []demoStep {
 		}},
 		{demoSaysLoss, report.Command("kafsck", "loss", "--acks", acks.Name, demoName), func(ctx context.Context, sub *app, c *logdir.Case) error {
 			cmd := newLossCommand(sub)
+			cmd.SetContext(ctx)
 			if err := cmd.ParseFlags([]string{"--acks", acks.Name}); err != nil {
 				return err
 			}
@@ -157,7 +158,7 @@ func demoSteps(acks *commitment.AckLog) []demoStep {
 
 // demoAcked counts the lost records that a producer was told are safe.
 func demoAcked(ctx context.Context, acks *commitment.AckLog) (int64, error) {
-	s, err := demoSession(&app{stdout: io.Discard, stderr: io.Discard, rawErr: io.Discard, quiet: true}, acks)
+	s, err := demoSession(ctx, &app{stdout: io.Discard, stderr: io.Discard, rawErr: io.Discard, quiet: true}, acks)
 	if err != nil {
 		return 0, err
 	}
@@ -175,7 +176,7 @@ func demoAcked(ctx context.Context, acks *commitment.AckLog) (int64, error) {
 
 // demoJSON is loss --json on the embedded directories, with exit code 0.
 func demoJSON(ctx context.Context, a *app, acks *commitment.AckLog) error {
-	s, err := demoSession(a, acks)
+	s, err := demoSession(ctx, a, acks)
 	if err != nil {
 		return err
 	}
@@ -192,12 +193,14 @@ func demoJSON(ctx context.Context, a *app, acks *commitment.AckLog) error {
 	return s.endJSON(ctx, j, true)
 }
 
-func demoSession(sub *app, acks *commitment.AckLog) (*session, error) {
+func demoSession(ctx context.Context, sub *app, acks *commitment.AckLog) (*session, error) {
 	c, err := demoCase()
 	if err != nil {
 		return nil, err
 	}
-	return sub.openCase(newLossCommand(sub), c, []string{demoName}, &inputOptions{}, incident.Options{Compare: true, Acks: acks})
+	cmd := newLossCommand(sub)
+	cmd.SetContext(ctx)
+	return sub.openCase(cmd, c, []string{demoName}, &inputOptions{}, incident.Options{Compare: true, Acks: acks})
 }
 
 // runExtract writes the recorded directories to dir.

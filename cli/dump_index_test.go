@@ -142,7 +142,7 @@ func TestDumpRanges(t *testing.T) {
 			t.Errorf("%q: %s reads as %+v, %v", c.text, r.String(), again, err)
 		}
 	}
-	for _, text := range []string{"", "-1", "9..5", "x", "5..x", "2026-11-30", "2026-11-30 01:51:49", "1969-12-31T23:59:59Z", "99999999999999999999"} {
+	for _, text := range []string{"", "-1", "9..5", "x", "5..x", "2026-11-31", "1969-12-31T23:59:59Z", "99999999999999999999"} {
 		var b byteRange
 		var ms timeRange
 		if err := b.Set(text); err == nil {

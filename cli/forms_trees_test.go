@@ -27,6 +27,12 @@ func (h *handover) testFolders(t *testing.T) {
 		sure(0, errors.Join(os.Rename(holder, "away"), os.Mkdir(holder, 0o755)))
 		runForm(t, "copies").notRead(h.holder, "mounted")
 		runForm(t, sure(filepath.Glob("copies/*"))...).notRead(h.holder, "mounted")
+		for _, verb := range []string{"", "loss", "diff", "check", "epochs", "txns", "history", "groups", "predict start", "predict leader", "predict catchup", "export --lost"} {
+			code, out, errs := kafsck(append(strings.Fields(verb), "copies")...)
+			if text := "\n" + out + errs; code&exitIncomplete == 0 || strings.Contains(text, "\nOK ") || !strings.Contains(text, h.holder) {
+				t.Errorf("kafsck %s: exit %d%s", verb, code, text)
+			}
+		}
 		linkTree("away", holder+"/var/lib/kubelet/pods/abc/volumes/kubernetes.io~csi/pvc/mount/kafka-log0")
 		runForm(t, "copies").equals(clean)
 		runForm(t, "copies", put("notes.txt", "hello")).notRead("notes.txt")

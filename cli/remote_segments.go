@@ -39,12 +39,8 @@ func (f *remoteListFlag) Set(s string) error {
 // maxRemoteList bounds a list of remote segments: 500,000 of them take some 60 MB.
 const maxRemoteList = 64 << 20
 
-func (f remoteListFlag) read() (map[string][]check.RemoteSegment, error) {
-	return f.readFor(&app{}, &logdir.Case{})
-}
-
-// readFor reads the lists that the flag names. One about a partition that c lacks is added to its Errors.
-func (f remoteListFlag) readFor(a *app, c *logdir.Case) (map[string][]check.RemoteSegment, error) {
+// read reads the lists that the flag names. One about a partition that c lacks is added to its Errors.
+func (f remoteListFlag) read(a *app, c *logdir.Case) (map[string][]check.RemoteSegment, error) {
 	out := map[string][]check.RemoteSegment{}
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		files, err := a.sideFiles(f[name]...)

@@ -17,7 +17,8 @@ import (
 const pathHelp = `
 
 A PATH is a log directory, a partition directory, a folder of several (one per
-broker), or a single .log file. Inputs are opened read-only and never changed.`
+broker), a tar or zip archive of those, or a single .log file. Inputs are opened
+read-only and never changed.`
 
 // exitHelp ends a command's help with its exit codes.
 func exitHelp(lines ...string) string {
@@ -75,6 +76,7 @@ one screen.` + pathHelp + exitHelp(
 
 	cmd.PersistentFlags().BoolVar(&a.json, "json", false, "JSON Lines instead of text (docs/json.md)")
 	cmd.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "the exit code and errors only")
+	a.addOpener(cmd)
 	o.input.addFlags(cmd.Flags())
 	o.input.addManifest(cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
@@ -188,7 +190,7 @@ func pathsOrHint(cmd *cobra.Command, args []string) error {
 		return usagef("no PATH given").hint("kafsck PATH...  looks at log directories and gives a verdict").hint("kafsck --help   lists the commands")
 	}
 	first := args[0]
-	if _, err := os.Lstat(first); err == nil || !os.IsNotExist(err) {
+	if _, err := os.Lstat(first); !os.IsNotExist(err) || first == stdinName {
 		return nil // what is there and cannot be read is told as such
 	}
 	e := usagef("%q is neither a command nor an existing path", first)

@@ -202,7 +202,7 @@ func (t *Leaders) Print(w io.Writer) error {
 	slices.SortStableFunc(t.parts, func(a, b ledPartition) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.yes, a.yes), cmp.Compare(b.maybe, a.maybe))
 	})
-	detailed := paragraphs(out, t.table(), t.procedure(false).out)
+	detailed := paragraphs(append(t.Scope.unreadHead(), out...), t.table(), t.procedure(false).out)
 	for _, p := range t.parts {
 		detailed = append(detailed, "", p.block)
 	}
@@ -232,7 +232,7 @@ func (t *Leaders) verdict() (out []string) {
 		case class == verdict.LeaderOpen:
 			say(word, "in %s: a replica that leads, may be elected cleanly or led before is not among these inputs, and may hold records that no other has", partitions(n))
 		case class == verdict.LeaderSafe:
-			say(word, "in %s the recommended leader keeps every record that a replica holds and that may have been committed", partitions(n))
+			say(t.Scope.okWord(), "in %s the recommended leader keeps every record that a replica holds and that may have been committed", partitions(n))
 		case lost.Partitions == 0:
 			say(word, "in %s: even the best leader leaves a transaction open", partitions(n))
 		default:

@@ -37,7 +37,7 @@ type Starts struct {
 // Print writes a verdict for each broker, what to copy first, a table of what changes, and the next
 // command.
 func (t *Starts) Print(w io.Writer) error {
-	out := clustersApart(t.Clusters)
+	out := append(t.Scope.unreadHead(), clustersApart(t.Clusters)...)
 	if t.Assumed && len(t.Brokers) > 0 {
 		out = append(out, releaseHints(t.Clusters)...)
 	}
