@@ -14,6 +14,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/outfile"
 	"kafsck/internal/parse"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report"
 	"kafsck/segment"
@@ -114,7 +115,8 @@ after an error or an interrupt there is no file.
 			"0  exported all that was asked for",
 			"1  something is damaged, missing, or lost without a copy here, or with --committed its",
 			"   transaction's end is not known, and was not exported; all the rest was",
-			"2  something could not be read, or of a partition nothing can be told: then nothing is written (3: both)",
+			"2  something could not be read, or a partition has no known leader: --lost writes the other partitions",
+			"   and names those left out; without --lost nothing is written (3: both)",
 			"4  the output exists, or lies below a PATH"),
 		Example: `  kafsck export copies/broker-2/orders-0 > orders-0.jsonl
   kafsck export --topic orders --committed --out orders/ copies/
@@ -146,6 +148,7 @@ after an error or an interrupt there is no file.
 	f.BoolVar(&o.redact, "redact", false, "leave keys, values and header values out; their sizes and SHA-256 stay")
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
+	addFullFlag(cmd)
 	return cmd
 }
 
@@ -252,11 +255,13 @@ func exportCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 		}
 	}
 	x.judge = s.inc.TransactionJudge(incident.TransactionOptions{})
-	x.text = report.Export{Out: o.out, Lost: o.lost, Redacted: o.redact, Next: func(p string) string { return s.paths.Again("check", "--partition", p) }}
+	x.text = report.Export{Out: o.out, Lost: o.lost, Redacted: o.redact, Full: s.paths.Full || s.paths.Proof, Next: func(p string) string { return s.paths.Again("check", "--partition", p) }}
 	if err := x.target.begin(x); err != nil {
 		return err
 	}
+	partitions := 0
 	for p := range s.inc.Partitions(ctx) {
+		partitions++
 		if err := x.partition(ctx, p); err != nil {
 			s.progress.finish()
 			if ctx.Err() != nil {
@@ -272,19 +277,22 @@ func exportCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 	if ctx.Err() != nil {
 		return errInterrupted
 	}
-	if len(x.text.Untold) > 0 || len(c.Errors) > 0 || len(s.inc.Errors) > 0 {
-		s.explainErrors()
+	s.explainErrors()
+	x.text.Unread = x.scope.Errors
+	if n := len(x.text.Untold); n > 0 {
 		a.fail(exitIncomplete)
-		if len(x.text.Untold) > 0 && t.writes() {
-			for _, u := range x.text.Untold {
-				a.complain("%s", u)
-			}
-			how := "name the replica with --from BROKER, or choose the others with --topic and --partition"
-			if o.lost {
-				how = "name their leaders with --leader, or choose the others with --topic and --partition"
-			}
-			return x.nothing(fmt.Errorf("of these partitions nothing can be told (%d): %s", len(x.text.Untold), how))
+		for _, line := range x.text.LeftOutLines() {
+			a.complain("left out: %s", line)
 		}
+		how := "name the replica with --from BROKER, or choose the others with --topic and --partition"
+		if o.lost {
+			how = "name their leaders with --leader, or export again once they have one"
+		}
+		// Lost records may be the last copies, so those that are known are saved in any case.
+		if t.writes() && (!o.lost || n == partitions) {
+			return x.nothing(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
+		}
+		a.complain("hint: %s", how)
 	}
 	return x.finish()
 }
@@ -327,6 +335,7 @@ func (x *exporter) finish() error {
 		}
 		return x.text.Print(a.stderr)
 	case x.lines != nil:
+		x.lines.LeftOut(&x.text)
 		x.lines.ExportSummary(a.bits, x.text.List, x.scope.Errors, x.o.redact)
 		return x.lines.Err()
 	}

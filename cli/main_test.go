@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -195,10 +194,10 @@ func TestManyPartitions(t *testing.T) {
 	if code != exitFindings || strings.Count(out, "\n") > 20 {
 		t.Errorf("exit code %d, %d lines:\n%s", code, strings.Count(out, "\n"), out)
 	}
-	if !strings.HasPrefix(out, "LOST?  6,000 records that may have been committed, in 60 partitions:\n") || !regexp.MustCompile(`… and \d+ more: kafsck loss `).MatchString(out) {
+	if !strings.HasPrefix(out, "LOST?  6,000 records that may have been committed, in 60 partitions\n") || !strings.Contains(out, "Next: kafsck export --lost") {
 		t.Errorf("got\n%s", out)
 	}
-	_, out, _ = kafsck("loss", dir)
+	_, out, _ = kafsck("loss", "--full", dir)
 	for i := range n {
 		if !strings.Contains(out, fmt.Sprintf("\norders-%d\n", i)) {
 			t.Errorf("loss does not tell of orders-%d", i)

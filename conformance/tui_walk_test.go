@@ -55,7 +55,7 @@ func (lab *browserLab) walkToLostBytes(t *testing.T, x *terminal) {
 
 	from, to := asInt(t, lab.fact(t, expected, append(loss, "from")...)), asInt(t, lab.fact(t, expected, append(loss, "to")...))
 	s = x.press("Enter").sees("C leaders", "log end")
-	x.wants(s, `offsets (\d+)–(\d+); still on broker (\d+)\. Broker (\d+) rules: metadata: leader of epoch (\d+), ISR (\[.*?\])`,
+	x.wants(s, `offsets (\d+)–(\d+); still on broker (\d+)\. Broker (\d+) leads: metadata: leader of epoch (\d+), ISR (\[.*?\])`,
 		fmt.Sprint(from), fmt.Sprint(to-1), lab.text(t, expected, append(loss, "heldBy", 0)...), lab.text(t, truth, append(client, "leader")...),
 		lab.text(t, expected, append(answer, "divergences", 0, "sides", 0, "epochs", 0)...), lab.text(t, truth, append(client, "isr")...))
 	for _, broker := range []string{"1", "2"} {
@@ -361,7 +361,7 @@ func (lab *browserLab) walkToCleaned(t *testing.T, x *terminal) {
 		first[broker] = lab.text(t, truth, append(log, "segments", 0, "firstBatchBaseOffset")...)
 	}
 	// Broker 1 was cleaned, broker 2 never.
-	s = x.press("d").sees("broker 1 (rules)", "of 0–143")
+	s = x.press("d").sees("broker 1 (leads)", "of 0–143")
 	x.wants(s, `(?s)^› +> (\d+)(?:–\d+)? e0 .*?\n  (\d+)(?:–\d+)? e0 `, first["2"], first["1"])
 	// The record itself, in the copy that still has it.
 	s = x.press("Enter").sees("bytes of the file", "valueLength")

@@ -130,7 +130,7 @@ func (t *Diff) Add(x *incident.Partition) {
 	}
 	say(labelled(2, "leader", rulingProse(x))...)
 	if !x.Ruling.Judged {
-		say(labelled(2, "cannot tell", Escape(x.Ruling.Reason))...)
+		say(labelled(2, "undetermined", Escape(x.Ruling.Reason))...)
 	}
 	for _, e := range x.Errors {
 		say(labelled(2, "not read", Escape(e.Path)+": "+Escape(e.Err.Error()))...)
@@ -220,7 +220,7 @@ func (t *Diff) Print(w io.Writer) error {
 		say("OK     ", "the replicas agree")
 	}
 	if t.unknown > 0 {
-		say("CANNOT TELL ", "for %s: the log of the leader is missing", count(t.unknown, "partition", "partitions"))
+		say("UNDETERMINED ", "for %s: the log of the leader is missing", count(t.unknown, "partition", "partitions"))
 	}
 	if t.Scope.Errors > 0 {
 		say("NOT READ ", "%s could not be read, so this answer is incomplete", count(t.Scope.Errors, "path", "paths"))

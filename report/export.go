@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -276,8 +275,8 @@ func (e *Export) Print(w io.Writer) error {
 		skippedOf += p.SkippedOf
 	}
 	what := count(records, "record", "records") + " of " + count(len(e.List), "partition", "partitions")
-	if e.Lost {
-		what = count(cmp.Or(e.totals.written.Lost().Records, records), "lost record", "lost records") + " of " + count(len(e.List), "partition", "partitions")
+	if n := e.totals.written.Lost().Records; n > 0 {
+		what = count(n, "lost record", "lost records") + " of " + count(len(e.List), "partition", "partitions")
 	}
 	if e.Out != "" {
 		what += " in " + Escape(e.Out)

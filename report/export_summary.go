@@ -100,7 +100,7 @@ func (e *Export) summary() []string {
 		t := topics[name]
 		t.partitions++
 		t.records += p.Records
-		if p.Incomplete() {
+		if p.incomplete() {
 			t.incomplete++
 		}
 		topics[name] = t
@@ -118,7 +118,7 @@ func (e *Export) summary() []string {
 	return slices.Concat([]string{""}, tab.top(bodyPad, "topic", "topics"), []string{"", "--full or --json shows every partition."})
 }
 
-// Incomplete reports whether records that were asked for are missing, damaged or in doubt.
-func (p *ExportedPartition) Incomplete() bool {
+// incomplete reports whether records that were asked for are missing, damaged or in doubt.
+func (p *ExportedPartition) incomplete() bool {
 	return p.SkippedN+p.MissingN+p.Undecided.Records+p.Overlaps.Records > 0 || p.Against != nil && p.Against.NoCopy+p.Against.Untold > 0
 }

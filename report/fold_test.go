@@ -81,9 +81,9 @@ func TestHotCopyIsSaidOnce(t *testing.T) {
 		p.Undetermined = []incident.Undetermined{{Broker: brokerOne, From: 5, To: 9}}
 		partitions = append(partitions, p)
 	}
-	for _, text := range printAll(t, &Scope{HotCopies: []incident.HotCopy{{Broker: brokerOne, FromMs: 1000, ToMs: 9000}}}, partitions) {
+	for _, text := range printAll(t, &Scope{HotCopies: []incident.HotCopy{{Broker: brokerOne, FromMs: 1000, ToMs: 9000, Proved: true}}}, partitions) {
 		flat := strings.Join(strings.Fields(text), " ")
-		if !strings.HasPrefix(flat, "CANNOT TELL whether anything is lost in 50 partitions") || strings.Count(flat, "snapshot of its volume") != 1 ||
+		if !strings.HasPrefix(flat, "UNDETERMINED whether anything is lost in 50 partitions") || strings.Count(flat, "snapshot of its volume") != 1 ||
 			strings.Count(flat, "copied while running (1970-01-01 00:00:01–00:00:09Z)") != 1 {
 			t.Error(text)
 		}

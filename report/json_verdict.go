@@ -44,7 +44,8 @@ type hotCopyLine struct {
 	Type   string   `json:"type"`
 	Broker brokerID `json:"broker"`
 	periodFields
-	Why string `json:"why"`
+	Proved bool   `json:"proved"`
+	Why    string `json:"why"`
 }
 
 type undeterminedLine struct {
@@ -77,7 +78,7 @@ func (j *JSON) Undetermined(p *incident.Partition) {
 
 func (j *JSON) hotCopies(list []incident.HotCopy) {
 	for _, h := range list {
-		j.Line(hotCopyLine{"hot-copy", brokerOf(h.Broker), periodOf(h.FromMs, h.ToMs), h.Why})
+		j.Line(hotCopyLine{"hot-copy", brokerOf(h.Broker), periodOf(h.FromMs, h.ToMs), h.Proved, h.Why})
 	}
 }
 

@@ -68,12 +68,12 @@ func (t *Losses) Add(x *incident.Partition) {
 		t.unread = append(t.unread, prose)
 	}
 	for _, u := range x.Undetermined {
-		fact("cannot tell", undeterminedProse(u))
+		fact("undetermined", undeterminedProse(u))
 	}
 	switch {
 	case v.Leader == verdict.Undetermined:
 		fact("leader", rulingProse(x))
-		fact("cannot tell", Escape(x.Ruling.Reason))
+		fact("undetermined", Escape(x.Ruling.Reason))
 	case v.Leader != verdict.OK:
 		t.openCase(x, say)
 		if len(x.Losses) > 0 { // whoever leads

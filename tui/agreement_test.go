@@ -29,7 +29,7 @@ var outcomes = map[string]struct {
 	"ok":                 {"OK", []int{0}},
 	"warning":            {"WARNING", []int{1}},
 	"no-leader":          {"NO LEADER", []int{0, 1}},
-	"undetermined":       {"CANNOT TELL", []int{2, 3}},
+	"undetermined":       {"UNDETERMINED", []int{2, 3}},
 	"not-read":           {"NOT READ", []int{2, 3}},
 	"differs":            {"DIFFER", []int{1, 3}},
 	"damaged":            {"DAMAGED", []int{1, 3}},

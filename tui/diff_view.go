@@ -56,7 +56,7 @@ func (s *diffScreen) head(w, h int, st *styles) []string {
 		c := s.p.Copies[s.pair[i]]
 		name := "broker " + c.Broker.Name
 		if s.p.Ruling.Leader != nil && c.Broker == *s.p.Ruling.Leader {
-			name += " (rules)"
+			name += " (leads)"
 		}
 		if string(c.State) != "live" {
 			name += " " + string(c.State)

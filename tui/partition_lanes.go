@@ -23,7 +23,7 @@ func lanesOf(p *incident.Partition) []lane {
 			l.label += " " + string(c.State)
 		}
 		if p.Ruling.Leader != nil && c.Broker == *p.Ruling.Leader && c.State == replica.Live && !c.Extra {
-			l.label += " (rules)"
+			l.label += " (leads)"
 		}
 		l.level = copyLevel(p, c)
 		switch {

@@ -168,7 +168,7 @@ func TestDiffPairs(t *testing.T) {
 		s.sees(fmt.Sprintf("%d–%d", *l.From, *l.To-1))
 	}
 	s.keys(":").text("diff 1 3").keys("enter")
-	s.sees("broker 1, offsets 0–149", "broker 3 (rules), offsets 0–119", "Difference 1 of 1: epoch-fork: broker 1 has offsets 100–149 of epoch 2, broker 3 has offsets 100–119 of epoch 4.")
+	s.sees("broker 1, offsets 0–149", "broker 3 (leads), offsets 0–119", "Difference 1 of 1: epoch-fork: broker 1 has offsets 100–149 of epoch 2, broker 3 has offsets 100–119 of epoch 4.")
 	s.keys("p")
 	s.sees("broker 2, offsets 0–129", "broker 3")
 	s.keys("p") // back to the first pair, which nobody judged: compared here

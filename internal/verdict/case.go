@@ -203,7 +203,7 @@ func (c *Case) Headline(k Class) string {
 		return words.Count(c.Unread, "path", "paths") + " could not be read, so this answer is incomplete"
 	case Undetermined:
 		if c.Empty {
-			return "anything: no partition directory (NAME-NUMBER) and no cluster metadata are among these inputs"
+			return "no partition directory (NAME-NUMBER) and no cluster metadata are among these inputs"
 		}
 		return "whether anything is lost in " + words.Count(n, "partition", "partitions")
 	case NoLeader:

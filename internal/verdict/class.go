@@ -26,7 +26,7 @@ var classNames = [classes]struct{ name, word string }{
 	OK:           {"ok", "OK"},
 	Warning:      {"warning", "WARNING"},
 	NoLeader:     {"no-leader", "NO LEADER"},
-	Undetermined: {"undetermined", "CANNOT TELL"},
+	Undetermined: {"undetermined", "UNDETERMINED"},
 	NotRead:      {"not-read", "NOT READ"},
 	Differs:      {"differs", "DIFFER"},
 	Damaged:      {"damaged", "DAMAGED"},

@@ -7,16 +7,21 @@ import (
 
 // BetterCopy explains undetermined ranges and says how to settle them.
 const BetterCopy = "In a copy of a running broker, records written during the copy look the same as a lost end of the log. " +
-	"To find out, stop the broker before copying, or copy a snapshot of its volume."
+	"To find out, add a controller's __cluster_metadata-0 copied a minute later, or copy again: stop the broker first, or use a snapshot of its volume."
 
-// HotCopy says in one sentence which brokers were copied while they ran, or returns "".
+// HotCopy says which brokers were copied while they ran, or returns "".
 func HotCopy(copies []incident.HotCopy) string {
 	if len(copies) == 0 {
 		return ""
 	}
 	var brokers []incident.BrokerRef
 	from, to := copies[0].FromMs, copies[0].ToMs
+	was, were, evidence := " was", " were", ""
 	for _, h := range copies {
+		if !h.Proved && evidence == "" {
+			was, were = " appears to have been", " appear to have been"
+			evidence = " Evidence for broker " + h.Broker.Name + ": " + h.Why + "."
+		}
 		brokers = Union(brokers, h.Broker)
 		from, to = min(from, h.FromMs), max(to, h.ToMs)
 	}
@@ -24,13 +29,13 @@ func HotCopy(copies []incident.HotCopy) string {
 	for _, b := range brokers {
 		names = append(names, b.Name)
 	}
-	who := "Broker " + names[0] + " was"
+	who := "Broker " + names[0] + was
 	if len(names) > 1 {
-		who = "Brokers " + words.Some(names, 8) + " were"
+		who = "Brokers " + words.Some(names, 8) + were
 	}
 	window := ""
 	if from > 0 && to >= from {
 		window = " (" + words.Period(from, to) + ")"
 	}
-	return who + " copied while running" + window + "; only what was settled before the copy began was judged."
+	return who + " copied while running" + window + "; only what was settled before the copy began was judged." + evidence
 }
