@@ -2,6 +2,9 @@
 // values that say what would be written, from which bytes, and why. It writes
 // nothing; package repair/apply carries a plan out.
 //
+// [Build] plans the actions that fix the findings of an incident. [Salvage] assembles the
+// longest good log from all copies of a partition. [Carve] recovers logs from raw bytes.
+//
 // [PlanEpochs] regenerates one leader-epoch-checkpoint. What is known of a log's
 // leader epochs, and what each source may add:
 //

@@ -1,5 +1,5 @@
 // Package outfile writes the files and directories that the user named: exports,
-// catalogs, reports, the extracted demo.
+// reports, the extracted demo.
 //
 //	Create("lost.jsonl")             NewDir("demo")
 //	  .lost.jsonl.kafsck-1234          .demo.kafsck-1234/     everything is written here,

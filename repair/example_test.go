@@ -1,0 +1,43 @@
+package repair_test
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"os"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/demodata"
+	"kafsck/logdir"
+	"kafsck/repair"
+)
+
+func Example() {
+	dir, err := os.MkdirTemp("", "copies")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	if err := os.CopyFS(dir, demodata.Recording()); err != nil {
+		log.Fatal(err)
+	}
+	if err := os.WriteFile(dir+"/broker-2/unclean-demo-0/leader-epoch-checkpoint", []byte("damaged"), 0o644); err != nil {
+		log.Fatal(err)
+	}
+
+	copies, err := logdir.Discover([]string{dir + "/broker-2"}, logdir.Options{})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer copies.Close()
+	inc := incident.Open(copies, incident.Options{Files: true, Tell: true, Compare: true, Transactions: true})
+	plan, err := repair.Build(context.Background(), inc, repair.BuildOptions{Kafka: broker.Latest})
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, action := range plan.Actions {
+		fmt.Println(action.Kind, action.Partition)
+	}
+	// Output: rewrite-epochs unclean-demo-0
+}
