@@ -42,7 +42,7 @@ func newCheckCommand(a *app) *cobra.Command {
 	o := &checkOptions{level: levelFlag(report.LevelBatches)}
 	cmd := &cobra.Command{
 		Use:   "check PATH...",
-		Short: "Damage and inconsistencies: logs, indexes, checkpoints, log directories",
+		Short: "Find damage in logs, indexes, checkpoints and log directories",
 		Long: `Damage and inconsistencies in logs, index files, producer snapshots, checkpoints
 and log directories, with what Kafka does on each. What a kill leaves and the next
 start repairs is a note.

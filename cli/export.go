@@ -86,7 +86,7 @@ func newExportCommand(a *app) *cobra.Command {
 	o := &exportOptions{offsets: everyOffset}
 	cmd := &cobra.Command{
 		Use:   "export PATH... [--out FILE|DIR]",
-		Short: "Get records out, losing nothing: JSON Lines or Parquet; with --lost those that the leader's log lacks",
+		Short: "Export records, or only the lost ones, as JSON Lines or Parquet",
 		Long: `Get the records of partitions out with all that their log says of them: offset,
 leader epoch, timestamp and its type, key, value, headers, producer id, epoch and
 sequence, and what became of their transaction. Null and empty are told apart, the
@@ -124,7 +124,7 @@ after an error or an interrupt there is no file.
   kafsck export --lost --out lost.jsonl copies/
   kafsck export --lost --grade yes,unknown --against fresh/broker-2 --out lost.jsonl copies/
   kafsck export --lost --redact --out lost-redacted.jsonl copies/
-  kafsck export --times 2026-11-30T01:00:00Z..2026-11-30T02:00:00Z --where 'key == "order-17"' copies/`,
+  kafsck export --times 2026-11-30T01:00:00Z.. --where 'key == "order-17"' copies/`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.fromSet = cmd.Flags().Changed("from")

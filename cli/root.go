@@ -22,7 +22,7 @@ read-only and never changed.`
 
 // exitHelp ends a command's help with its exit codes.
 func exitHelp(lines ...string) string {
-	return "\n\nExit codes:\n  " + strings.Join(lines, "\n  ") + "\n  64 bad usage, 70 a bug of ours, 130 interrupted (143 by SIGTERM, 129 by SIGHUP)"
+	return "\n\nExit codes:\n  " + strings.Join(lines, "\n  ") + "\n  64 bad usage, 70 internal error, 130 interrupted (143 by SIGTERM, 129 by SIGHUP)"
 }
 
 func newRootCommand(a *app) *cobra.Command {
@@ -40,19 +40,12 @@ one screen.` + pathHelp + exitHelp(
 			"1  findings, differences, loss",
 			"2  incomplete: something could not be read, or cannot be told (3: both)",
 			"4  repair refused for safety: the output exists, a broker runs, an input changed"),
-		Example: `  kafsck copies/                      verdict over a folder with one folder per broker
-  kafsck loss copies/                 what is lost, in full
-  kafsck diff --topic orders copies/  how the replicas of a topic differ
-  kafsck check copies/                what is damaged, with what Kafka does on it and what to do
-  kafsck epochs copies/               do the leader epochs agree, on disk and between replicas
-  kafsck history copies/              who led when, with which in-sync replicas
-  kafsck predict start copies/broker-1
-                                      what a broker does to these files at its next start
-  kafsck predict leader copies/       who should lead, and what that costs
-  kafsck repair epochs copies/broker-1/orders-0 --out repaired
-                                      a correct leader-epoch-checkpoint, in a new directory
-  kafsck ls /var/lib/kafka/data       what lies in a log directory`,
-		Version:       version(),
+		Example: `  kafsck demo                                    try it on a recorded incident
+  kafsck copies/                                 the verdict on a folder with a copy of each broker
+  kafsck export --lost --out lost.jsonl copies/  save the lost records
+  kafsck predict start copies/                   what each broker will do when it starts
+  kafsck tui copies/                             browse the copies`,
+		Version:       thisBuild().String(),
 		Args:          cobra.ArbitraryArgs,
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -87,6 +80,7 @@ one screen.` + pathHelp + exitHelp(
 	addFullFlag(cmd)
 
 	cmd.AddCommand(newLsCommand(a), newCheckCommand(a), newDiffCommand(a), newLossCommand(a), newEpochsCommand(a), newHistoryCommand(a), newTxnsCommand(a), newGroupsCommand(a), newPredictCommand(a), newDumpCommand(a), newRepairCommand(a), newSalvageCommand(a), newManifestCommand(a), newExportCommand(a), newExplainCommand(a), newDemoCommand(a), newTUICommand(a), newCompletionCommand(a))
+	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) { fmt.Fprint(cmd.OutOrStdout(), helpText(cmd)) })
 	cmd.SetHelpCommand(newHelpCommand())
 	refuseArgs(cmd)
 	ownDefaults(cmd)
@@ -170,8 +164,9 @@ func refuseArgs(cmd *cobra.Command) {
 // usage.
 func newHelpCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "help [COMMAND]",
-		Short: "Help about a command",
+		Use:     "help [COMMAND]",
+		Short:   "Help about a command",
+		Example: "  kafsck help repair plan",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			of, rest, err := cmd.Root().Find(args)
 			if err != nil || len(rest) > 0 {

@@ -61,7 +61,7 @@ func newTxnsCommand(a *app) *cobra.Command {
 	o := &txnsOptions{}
 	cmd := &cobra.Command{
 		Use:   "txns PATH...",
-		Short: "Transactions of each replica: open, hanging, committed, aborted; the last stable offset",
+		Short: "Show open and hanging transactions and the last stable offset",
 		Long: `Show the transactions of each partition, replica by replica: which are open and
 since when, which hang (nothing will end them, and read-committed consumers stop at
 their first offset for ever), where the last stable offset is, and markers that one
