@@ -141,7 +141,7 @@ func TestNamesAndLinksStayInside(t *testing.T) {
 func TestLimits(t *testing.T) {
 	_, err := open(t, &Opener{}, tarOf(tar.Header{Name: "huge.log", Size: 1 << 40}))
 	wantError(t, err, "limit")
-	wantError(t, (&budget{members: maxMembers}).addMember(1), "1,000,000 members")
+	wantError(t, (&budget{members: maxMembers}).addMember(1), "500,000 members")
 	b := &budget{packed: 1 << 20}
 	for range 24_000 {
 		if err := b.addSize("0.timeindex", 10<<20); err != nil {

@@ -11,11 +11,7 @@ import (
 	"regexp"
 
 	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/zstd"
 )
-
-// maxWindow bounds the memory of the zstd decoder. It is the default of zstd --long.
-const maxWindow = 128 << 20
 
 // compressionOf names the compression that starts with head, "" for none.
 func compressionOf(head []byte) string {
@@ -43,8 +39,7 @@ func Decompress(r io.Reader) (content io.Reader, compressed bool, err error) {
 	case "gzip":
 		content, err = gzip.NewReader(in)
 	case "zstd":
-		// Without concurrency the decoder starts no goroutine and needs no Close.
-		content, err = zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
+		content, err = newZstdReader(in)
 	case "bzip2":
 		content, err = bzip2.NewReader(in), nil
 	default:
@@ -66,6 +61,7 @@ func ReadHead(f io.ReaderAt) Head {
 	h := Head{Compressed: compressed, Err: err}
 	if err == nil {
 		h.Bytes, h.Err = io.ReadAll(io.LimitReader(r, blockSize))
+		release(r)
 	}
 	return h
 }

@@ -9,7 +9,7 @@ import (
 
 // The limits of docs/inputs.md. Sizes are checked on a member's header, before it is decompressed.
 const (
-	maxMembers = 1_000_000
+	maxMembers = 500_000
 	maxNesting = 3    // archives inside one another
 	maxPath    = 4096 // bytes of a member's path or a link's target
 	maxNames   = 64 << 20

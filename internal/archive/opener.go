@@ -120,6 +120,7 @@ func (o *Opener) scan(a *Archive, file *io.SectionReader) error {
 	if err != nil {
 		return err
 	}
+	defer release(stream)
 	return (&tarScan{opener: o, archive: a, stream: stream}).scan()
 }
 
@@ -153,6 +154,7 @@ func (o *Opener) Expand(r io.Reader, name string, like fs.FileInfo) (rofs.FS, er
 	content, _, err := Decompress(r)
 	if err == nil {
 		m.size, err = o.store(m, content, 0, math.MaxInt32+1)
+		release(content)
 	}
 	if m.size > math.MaxInt32 {
 		err = refusal{errors.New("it expands to 2 GiB or more, over the limit for a file of Kafka's")}
