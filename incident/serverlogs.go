@@ -143,6 +143,7 @@ func (inc *Incident) takeServerLogs() {
 		}
 		cl, why := inc.clusterOf(f)
 		if cl == nil {
+			inc.noteLog(f, "ignored: "+why)
 			if !garbled {
 				inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: errors.New("server log not used: " + why)})
 			}
