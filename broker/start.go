@@ -23,6 +23,9 @@ type StartOptions struct {
 	NowMs int64
 	// Membership is what the cluster metadata say of a live or -future directory; nil knows nothing.
 	Membership func(p *logdir.Partition) Membership
+	// Refusal is a reason, found in the content of RefusedFile, why the node stops before it loads
+	// any partition; "" none.
+	Refusal, RefusedFile string
 	// KeepStray leaves directories without partition.metadata where they are.
 	KeepStray bool
 	// Only says which partitions are loaded, nil all. The others are taken to come up as they are;
@@ -122,6 +125,9 @@ func Start(ctx context.Context, b *logdir.Broker, opt StartOptions) (*Started, e
 	s.identity()
 	if err := s.metadata(ctx); err != nil {
 		return nil, err
+	}
+	if opt.Refusal != "" {
+		s.beforeLogs(opt.RefusedFile, "%s", opt.Refusal)
 	}
 	s.names()
 	if err := s.loadAll(ctx); err != nil {

@@ -6,7 +6,7 @@ const rebuildNode = "If it only is a broker: stop it, move its __cluster_metadat
 
 // logDirCodes are about the files of a log directory and of a whole broker.
 var logDirCodes = []Code{
-	{Code: "watermark-file-malformed", Plan: warning, Scope: ScopeLogDir, Severities: severities(warning, damage), When: "a warning where lines are only repeated",
+	{Code: "watermark-file-malformed", Plan: warning, Scope: ScopeLogDir, Severities: severities(note, warning, damage), When: "a note where the file is missing; a warning where lines are only repeated",
 		Meaning: "replication-offset-checkpoint cannot be parsed; its high watermarks prove nothing here.",
 		How:     "A power cut, a full disk, an edit by hand. Repeated lines: two tools wrote it.",
 		Kafka:   "Takes the log directory offline when the file is first read, after the start. Of repeated lines the last one counts, and nothing fails.",
@@ -27,7 +27,7 @@ var logDirCodes = []Code{
 		How:   "Topics that were deleted, partitions that were moved.",
 		Kafka: "Ignores them.",
 		Do:    "Nothing; kafsck repair plan --all takes the lines out."},
-	{Code: "meta-properties-missing", Scope: ScopeLogDir, Severities: severities(warning, damage), When: "a warning for a broker of a ZooKeeper cluster",
+	{Code: "meta-properties-missing", Scope: ScopeLogDir, Severities: severities(note, warning, damage), When: "a note where cluster.id is present but empty; a warning for a broker of a ZooKeeper cluster",
 		Meaning: "meta.properties is absent, empty, or lacks the node id or the cluster id.",
 		How:     "Deleted to free space, not restored, a disk that was formatted for another use.",
 		Kafka:   "In KRaft mode the broker refuses to start. With ZooKeeper it takes a new id, and all its partitions are under-replicated.",
@@ -41,7 +41,7 @@ var logDirCodes = []Code{
 		How:     "A power cut; a file restored from another time.",
 		Kafka:   "An empty or malformed file aborts the start. An older epoch is logged, and the log's epoch is used.",
 		Do:      "A node that only is a broker never votes: move the file away in the copy that will be started. A voter forgets its vote with the file, and with __cluster_metadata-0 around it, and may vote twice in one epoch: kafsck explain voter-lost-state says when it may be started without."},
-	{Code: "metadata-log-damaged", Scope: ScopeLogDir, Severities: severities(warning, damage), When: "a warning where nothing but records are missing, and a whole snapshot reaches behind them",
+	{Code: "metadata-log-damaged", Scope: ScopeLogDir, Severities: severities(warning, damage), When: "a warning where nothing but records are missing, and a whole snapshot reaches behind them or no partition is set aside because of it",
 		Meaning: "Parts of the cluster metadata log cannot be read, or are missing between two batches.",
 		How:     "Bit rot, a lost write, a segment that was deleted by hand or emptied, a bad copy.",
 		Kafka:   "The node does not start, or stops when it replays that part; as a voter it may cut its log there and fetch again. Missing records are not noticed.",

@@ -21,6 +21,23 @@ func unlessScanned(code finding.Code) func(*view, replica.Anomaly) verdict {
 	}
 }
 
+// untrimmed: Kafka takes a sealed segment's newest timestamp from the last entry of its
+// .timeindex. If that is zeros, retention dates the segment to 1970 (KAFKA-10207).
+func untrimmed(v *view, a replica.Anomaly) verdict {
+	if r := v.reading(a.Segment); a.File.Kind == logdir.KindTimeIndex && !v.last(a.Segment) && v.log.Segments[a.Segment].Log.Size > 0 && (r == readNever || r == readBelow) {
+		return verdict{"index-not-trimmed", damage}
+	}
+	return verdict{"index-not-trimmed", note}
+}
+
+// zeroCapacity: a clean stop trims the indexes of an empty segment to nothing.
+func zeroCapacity(v *view, _ replica.Anomaly) verdict {
+	if v.marker() {
+		return verdict{"zero-capacity-index", note}
+	}
+	return verdict{"zero-capacity-index", warning}
+}
+
 // absent: where a directory holds neither index files nor small ones, only the logs
 // were copied.
 func absent(code finding.Code) func(*view, replica.Anomaly) verdict {
@@ -44,9 +61,9 @@ var indexRules = []rule{
 	{replica.IndexMissing, absent("index-missing"), plural("segment has no .index", "segments have no .index")},
 	{replica.TimeIndexMissing, absent("timeindex-missing"), plural("segment has no .timeindex", "segments have no .timeindex")},
 	{replica.TimeIndexEmpty, is("timeindex-empty", note), plural("closed segment has a .timeindex without entries", "closed segments have a .timeindex without entries")},
-	{replica.ZeroCapacityIndex, is("zero-capacity-index", warning), plural("index file of the empty active segment has 0 bytes", "index files of the empty active segment have 0 bytes")},
+	{replica.ZeroCapacityIndex, zeroCapacity, plural("index file of the empty active segment has 0 bytes", "index files of the empty active segment have 0 bytes")},
 	{replica.IndexMisaligned, is("index-misaligned", warning), plural("index file has a size that is no multiple of its entries'", "index files have sizes that are no multiple of their entries'")},
-	{replica.IndexNotTrimmed, is("index-not-trimmed", note), plural("index file has its preallocated size", "index files have their preallocated size")},
+	{replica.IndexNotTrimmed, untrimmed, plural("index file has its preallocated size", "index files have their preallocated size")},
 	{replica.IndexFullOfZeros, unlessScanned("index-full-of-zeros"), plural(".index is full of zeros and holds no entry", ".index files are full of zeros and hold no entry")},
 	{replica.TimeIndexFullOfZeros, unlessScanned("timeindex-full-of-zeros"), plural(".timeindex is full of zeros and holds no entry", ".timeindex files are full of zeros and hold no entry")},
 	{replica.IndexStale, is("index-stale-entries", note), plural("index file keeps entries from before a truncation", "index files keep entries from before a truncation")},

@@ -26,6 +26,7 @@ func LogDir(d *logdir.LogDir, name string, match Match) []finding.Finding {
 			out = append(out, f.judge(x, s)...)
 		}
 	}
+	out = append(out, missingWatermarks(d, s)...)
 	out = append(out, orphanLines(d, s, match)...)
 	out = append(out, foreign(d, s)...)
 	out = append(out, unreadable(d, s, match)...)
@@ -67,7 +68,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	if !node && !broker {
 		lacks = append(lacks, "the node id")
 	}
-	if m.Version >= 1 && m.ClusterID == "" {
+	if _, named := m.Properties["cluster.id"]; m.Version >= 1 && !named {
 		lacks = append(lacks, "the cluster id")
 	}
 	switch {
@@ -84,8 +85,24 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	case m.Malformed != nil:
 		return []finding.Finding{raise("meta-properties-malformed", damage, s.At(d.MetaFile.Path), fmt.Sprintf("meta.properties cannot be parsed (%s)", m.Malformed),
 			badLine(d.MetaFile.Path, m.Malformed))}
+	case m.Version >= 1 && m.ClusterID == "":
+		f := raise("meta-properties-missing", note, s.At(d.MetaFile.Path), "cluster.id is empty in meta.properties")
+		f.Kafka, f.Next = "Starts: the empty text is the cluster's id.", "Nothing, if it is empty on all nodes of the cluster."
+		return []finding.Finding{f}
 	}
 	return nil
+}
+
+// missingWatermarks: a broker creates this file when it starts, so a directory with other
+// checkpoints once had it.
+func missingWatermarks(d *logdir.LogDir, s Subject) []finding.Finding {
+	if d.HighWatermarks != nil || d.RecoveryPoints == nil || d.Partial || d.Incomplete || len(d.Partitions) == 0 {
+		return nil
+	}
+	f := raise("watermark-file-malformed", note, s.At(d.Path), "replication-offset-checkpoint is missing: records lost from the end of these logs may go unnoticed")
+	f.Kafka = "Starts with every high watermark at the log start. Consumers see the records again once the in-sync replicas have fetched."
+	f.Next = "Add the file if it was left out of the copy."
+	return []finding.Finding{f}
 }
 
 // zooKeeper reports whether the directory was written by a broker of a ZooKeeper

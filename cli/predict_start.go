@@ -47,8 +47,7 @@ answer is KEEP STOPPED, whatever the start itself does; the leader's disk must b
 among the inputs for that. Who should lead is for predict leader; retention and
 cleaning go on as usual and are not told.
 
-Not modelled: a malformed bootstrap.checkpoint (the process ends while it reads
-it), a malformed cleaner-offset-checkpoint (the cleaner reads it after the start;
+Not modelled: a malformed cleaner-offset-checkpoint (it is read after the start;
 Kafka may then take its log directory offline), and a -future directory that its
 broker takes over as the live one because the cluster metadata assign the replica
 to that log directory already (KAFKA-16082).` + pathHelp + exitHelp(
@@ -98,6 +97,11 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 		return done(ctx, err)
 	}
 	s.inc.ExpectStarts(starts)
+	if missing := s.inc.MissingPartitions(); len(missing) > 0 {
+		s.inc.Errors = append(s.inc.Errors, missing...)
+		s.scope.Errors += len(missing)
+		a.fail(exitIncomplete)
+	}
 	for _, b := range starts.Brokers {
 		a.fail(startBits(verdict.NodeEffects(b)))
 		for _, failed := range b.Errors {

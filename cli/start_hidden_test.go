@@ -26,6 +26,7 @@ func TestStartHides(t *testing.T) {
 	if err := os.Truncate(filepath.Join(dir, "orders-0", "00000000000000000200.log"), position+30); err != nil {
 		t.Fatal(err)
 	}
+	expectProse(t, "check", dir, 1, "DAMAGE.*the next start hides offsets 200–")
 	code, out, errs := kafsck("predict", "start", dir)
 	if code != exitFindings || !strings.HasPrefix(out, "HIDES  starting broker 1: orders-0 ends at offset 200 then") || strings.Contains(out, "\nOK ") {
 		t.Errorf("exit code %d\n%s%s", code, out, errs)

@@ -15,7 +15,7 @@ import (
 func (inc *Incident) tellMeta(cl *Cluster, b *logdir.Broker, d *logdir.LogDir, list []finding.Finding) {
 	for i := range list {
 		f := &list[i]
-		if f.Code != "meta-properties-missing" && f.Code != "meta-properties-malformed" {
+		if f.Severity == finding.Note || f.Code != "meta-properties-missing" && f.Code != "meta-properties-malformed" {
 			continue
 		}
 		for _, o := range b.Dirs {

@@ -46,6 +46,8 @@ type BrokerStart struct {
 	// Asked: cluster metadata told which directories belong on the broker. Without, a start renames
 	// those that do not to -stray, and nothing here can tell which.
 	Asked bool
+	// MetadataLoss says that this voter has lost metadata which the quorum cannot replace; "" mostly.
+	MetadataLoss string
 }
 
 // PartitionStart is what the next start does to one partition directory.
@@ -123,12 +125,31 @@ func (inc *Incident) Start(ctx context.Context, opt StartOptions) (*Starts, erro
 		first.Started.Broker = &one
 		out.Brokers = out.Brokers[:1]
 	}
+	lostQuorums := map[*Cluster]*quorumLoss{}
+	for _, cl := range inc.Clusters {
+		lostQuorums[cl] = inc.lostQuorum(cl)
+	}
 	for _, s := range out.Brokers {
 		o := opt.StartOptions
 		o.Version, _ = s.Cluster.ReleaseFor(o.Version, opt.VersionGiven)
-		if s.Cluster.Metadata != nil && s.Broker.Known {
-			s.Asked = true
-			o.Membership = func(p *logdir.Partition) broker.Membership { return membership(s.Cluster.Metadata, s.Broker.ID, p) }
+		node, lost := s.Started.Broker, lostQuorums[s.Cluster]
+		o.RefusedFile, o.Refusal = inc.startRefusal(s.Cluster, node)
+		assigned := s.Cluster.Metadata != nil && s.Broker.Known
+		if s.Asked = assigned || lost != nil && lost.forgetsFrom >= 0; s.Asked {
+			o.Membership = func(p *logdir.Partition) broker.Membership {
+				switch {
+				case lost.forgets(s.Cluster, p):
+					return broker.TopicGone
+				case assigned:
+					return membership(s.Cluster.Metadata, s.Broker.ID, p)
+				}
+				return broker.MemberUnknown
+			}
+		}
+		if lost != nil {
+			if _, ok := lost.nodes[node]; ok {
+				s.MetadataLoss = lost.describe(node)
+			}
 		}
 		started, err := broker.Start(ctx, s.Started.Broker, o)
 		if err != nil {

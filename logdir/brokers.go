@@ -249,10 +249,23 @@ func sameCluster(a, b identity) bool {
 	return a.clusterID == "" || b.clusterID == "" || a.clusterID == b.clusterID
 }
 
+// distinctDisks reports whether two directories lie side by side, are named like disks and share
+// no partition. With one directory.id they then have a copied meta.properties.
+func distinctDisks(a, b member) bool {
+	if !a.is.disk || !b.is.disk || path.Dir(a.fd.name) != path.Dir(b.fd.name) || a.fd.ld.Metadata != nil && b.fd.ld.Metadata != nil {
+		return false
+	}
+	live := map[string]bool{}
+	for _, p := range a.fd.ld.Partitions {
+		live[p.Name()] = live[p.Name()] || p.State == Live
+	}
+	return !slices.ContainsFunc(b.fd.ld.Partitions, func(p *Partition) bool { return p.State == Live && live[p.Name()] })
+}
+
 // apart says why two directories of one node are not two disks of it, "" if they are.
 func apart(a, b member) string {
 	if a.is.dirID != "" && b.is.dirID != "" {
-		if a.is.dirID == b.is.dirID {
+		if a.is.dirID == b.is.dirID && !distinctDisks(a, b) {
 			return fmt.Sprintf("they have the same directory.id %q, so they are copies of one directory", a.is.dirID)
 		}
 		return ""

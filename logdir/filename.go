@@ -177,7 +177,7 @@ func parseLogDirFile(name string) fileName {
 // bootstrap.checkpoint may lie wherever an administrator formatted something.
 func (k Kind) marksLogDir() bool {
 	switch k {
-	case KindMetaProperties, KindHighWatermarks, KindRecoveryPoints, KindLogStarts, KindCleanerOffsets, KindCleanShutdown:
+	case KindMetaProperties, KindHighWatermarks, KindRecoveryPoints, KindLogStarts, KindCleanerOffsets, KindCleanShutdown, KindBootstrap:
 		return true
 	}
 	return false

@@ -64,7 +64,7 @@ func (t *Starts) summary() (out []string) {
 			safe = append(safe, b.Broker)
 		}
 	}
-	if len(safe) > 0 {
+	if len(safe) > 0 && t.tally.Effects&verdict.StartForgets == 0 {
 		out = append(out, indented("OK     ", strings.Replace(brokers(safe), "broker", "node", 1)+": "+verdict.StartEffects(0).Meaning())...)
 	}
 	if removed := t.tally.Removed; removed.Partitions > 0 {
@@ -143,7 +143,7 @@ func (t *Starts) next() (out []string) {
 	if len(files) > 0 {
 		add("mkdir -p SAVED && " + Command(slices.Concat([]string{"cp", "-a", "--parents"}, files, []string{"SAVED/"})...))
 	}
-	if effects&(verdict.StartFails|verdict.StartCuts|verdict.StartHides|verdict.StartStrays) != 0 || partitions == 0 {
+	if effects&(verdict.StartFails|verdict.StartForgets|verdict.StartCuts|verdict.StartHides|verdict.StartStrays) != 0 || partitions == 0 {
 		add(t.Paths.repairOrCheck(t.failing()))
 	}
 	if effects&(verdict.StartTruncates|verdict.StartElects) != 0 || len(out) == 0 {

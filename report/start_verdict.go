@@ -41,6 +41,9 @@ func (t *Starts) verdicts() []string {
 	if e := t.tally.Effects & verdict.StartUndetermined; e != 0 {
 		out = append(out, t.effectLines(e)...)
 	}
+	if t.tally.Effects&verdict.StartForgets != 0 {
+		return out // no start is safe then
+	}
 	for _, k := range kinds {
 		refs, verb := fine[k], "starts"
 		if len(refs) > 1 {
@@ -85,6 +88,9 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 		out = append(out, indented(word, fmt.Sprintf(format, args...))...)
 	}
 	t.failure(b, who, say)
+	if b.MetadataLoss != "" {
+		say(verdict.StartForgets.Word()+" ", "%s: %s", b.MetadataLoss, verdict.StartForgets.Meaning())
+	}
 	after := "starting " + who
 	if b.BeforeLogs {
 		after = "once that is mended, starting " + who

@@ -87,7 +87,7 @@ func startRowsOf(w *world, starts *predictedStarts, only string) startRows {
 // startLevel is the colour of a verdict on a start.
 func startLevel(e verdict.StartEffects) level {
 	switch {
-	case e&(verdict.StartTruncates|verdict.StartDeletes|verdict.StartHides) != 0:
+	case e&(verdict.StartForgets|verdict.StartTruncates|verdict.StartDeletes|verdict.StartHides) != 0:
 		return levelLoss
 	case e&verdict.StartFails != 0:
 		return levelDamage

@@ -15,6 +15,7 @@ type StartEffects uint16
 // The effects, worst first.
 const (
 	StartFails        StartEffects = 1 << iota // the node stops, or a log directory goes offline
+	StartForgets                               // the quorum comes up without metadata that it had
 	StartTruncates                             // as a follower it drops records that the leader lacks
 	StartDeletes                               // it removes records that no leading log holds
 	StartCuts                                  // it shortens a log
@@ -44,6 +45,7 @@ func (e StartEffects) Each() (out []StartEffects) {
 var startWords = map[StartEffects][2]string{
 	0:                 {"OK", "nothing of value is deleted or cut"},
 	StartFails:        {"FAILS", "the start fails, or a log directory goes offline"},
+	StartForgets:      {"DO NOT START", "the cluster would forget metadata, and set the partitions of forgotten topics aside as -stray. Save every __cluster_metadata-0 first: the copies on brokers may be the last ones"},
 	StartTruncates:    {"KEEP STOPPED", "following the leader truncates records that the leader lacks"},
 	StartDeletes:      {"COPY", "the start removes records that no leading log holds; copy the files first"},
 	StartCuts:         {"CUTS", "the start cuts a log short"},
@@ -69,7 +71,7 @@ func (e StartEffects) when(applies bool) StartEffects {
 
 // NodeEffects judges the part of a start that belongs to no partition.
 func NodeEffects(b *incident.BrokerStart) StartEffects {
-	e := StartFails.when(b.Outcome != broker.OK) | StartUnread.when(len(b.Errors) > 0)
+	e := StartFails.when(b.Outcome != broker.OK) | StartForgets.when(b.MetadataLoss != "") | StartUnread.when(len(b.Errors) > 0)
 	for _, d := range b.Dirs {
 		e |= StartCuts.when(d.Metadata != nil && d.Metadata.Loaded != nil && LoadCuts(d.Metadata))
 	}
@@ -100,7 +102,7 @@ func StartFault(b *incident.BrokerStart) string {
 			}
 		}
 	}
-	return ""
+	return b.MetadataLoss
 }
 
 // FailingStarts returns the nodes that have a StartFault. starts may be nil.

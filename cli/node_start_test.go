@@ -1,0 +1,166 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"kafsck/internal/fixture"
+)
+
+const (
+	metadataLog  = "__cluster_metadata-0/"
+	firstSegment = "00000000000000000000.log"
+
+	singleNode    = "cleaner-swap/stage-c/broker-1" // broker and only voter, stopped cleanly
+	threeBrokers  = "epoch-history/stage-c"         // node 9 is the only controller
+	withSnapshots = "base/M1"                       // the metadata of one voter
+)
+
+// scene is a copy of a recording that a test damages.
+type scene struct {
+	*testing.T
+	dir string
+}
+
+func runScene(t *testing.T, name, recording string, test func(scene)) {
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		archive, part, _ := strings.Cut(recording, "/")
+		s := scene{t, filepath.Join(fixture.Unpack(t, archive), part)}
+		s.remove("*/*.deleted")
+		s.remove("*/*/*.deleted")
+		test(s)
+	})
+}
+
+func (s scene) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s scene) remove(pattern string) {
+	names, err := filepath.Glob(filepath.Join(s.dir, pattern))
+	s.must(err)
+	for _, name := range names {
+		s.must(os.RemoveAll(name))
+	}
+}
+
+func (s scene) change(name string, change func([]byte) []byte) {
+	rewrite(s.T, filepath.Join(s.dir, name), change)
+}
+
+func (s scene) replace(name, pattern, with string) {
+	s.change(name, func(b []byte) []byte { return regexp.MustCompile(pattern).ReplaceAll(b, []byte(with)) })
+}
+
+func (s scene) expect(command string, code int, patterns ...string) {
+	s.Helper()
+	expectProse(s.T, command, s.dir, code, patterns...)
+}
+
+// agree expects the same from the verdict, check and predict start.
+func (s scene) agree(code int, patterns ...string) {
+	s.Helper()
+	for _, command := range []string{"", "check", "predict start"} {
+		s.expect(command, code, patterns...)
+	}
+}
+
+func TestStartOfAKRaftNode(t *testing.T) {
+	t.Parallel()
+	const otherID = "b3RoZXItaWQtMDAwMDAwMQ"
+	runScene(t, "metadata segments deleted", singleNode, func(s scene) {
+		s.remove(metadataLog + "*.log")
+		s.agree(1, "only voter", "offsets 0–74", "compact-swap-0.*-stray")
+	})
+	runScene(t, "only snapshots left", withSnapshots, func(s scene) {
+		s.remove(metadataLog + "*.log")
+		s.agree(1, "offsets 611–612")
+	})
+	runScene(t, "bad batch on the only voter", singleNode, func(s scene) {
+		s.change(metadataLog+firstSegment, corruptBatch(3))
+		s.agree(1, "only voter", "compact-swap-0.*-stray", "!fetch the metadata anew")
+	})
+	runScene(t, "bad batch on one of three voters", "unclean-election/stage-b", func(s scene) {
+		s.change("broker-3/"+metadataLog+firstSegment, corruptBatch(3))
+		s.agree(1, "!majority", "!-stray")
+	})
+	runScene(t, "partition removed everywhere", threeBrokers, func(s scene) {
+		s.remove("*/epochs-0")
+		s.agree(2, "epochs-0.*high watermark is 419")
+		s.expect("loss", 2, "epochs-0.*high watermark is 419")
+		s.expect("check --partition [^e0-9]*", 0)
+	})
+	runScene(t, "only controller wiped", threeBrokers, func(s scene) {
+		s.remove("broker-9/" + metadataLog)
+		s.agree(1, "node 9 is the only voter", "may be the last ones")
+	})
+	runScene(t, "newest snapshot cut", withSnapshots, func(s scene) {
+		s.change(metadataLog+"00000000000000000611-0000000002.checkpoint", func(b []byte) []byte { return b[:4096] })
+		s.agree(1, "snapshot")
+		s.expect("predict start --json", 1, `"broker-aborts".*611-0000000002.checkpoint`)
+	})
+	runScene(t, "older snapshot cut", withSnapshots, func(s scene) {
+		s.change(metadataLog+"00000000000000000534-0000000002.checkpoint", func(b []byte) []byte { return b[:4096] })
+		s.expect("predict start", 0)
+	})
+	runScene(t, "bootstrap empty", singleNode, func(s scene) {
+		s.replace("bootstrap.checkpoint", "(?s).*", "")
+		s.agree(1, "bootstrap.checkpoint")
+		s.expect("predict start", 1, "^FAILS")
+	})
+	runScene(t, "controller without identity", threeBrokers, func(s scene) {
+		s.remove("broker-9/meta.properties")
+		s.agree(1, "meta.properties")
+		s.expect("predict start", 1, "FAILS controller 9")
+	})
+	runScene(t, "controller of another cluster", threeBrokers, func(s scene) {
+		s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id="+otherID)
+		s.agree(1, "cluster.id.*"+otherID)
+	})
+	runScene(t, "cluster id empty", singleNode, func(s scene) {
+		s.replace("meta.properties", "cluster.id=.*", "cluster.id=")
+		s.agree(0, "!aside")
+		s.replace("meta.properties", "cluster.id=", "")
+		s.agree(1, "cluster.id")
+	})
+	runScene(t, "already stray", singleNode, func(s scene) {
+		const old = "compact-swap-0.5d0c6a1f83b24e7c9a41f0e2b7c3d869-stray"
+		s.must(os.CopyFS(filepath.Join(s.dir, old), os.DirFS(s.dir+"/compact-swap-0")))
+		s.replace(old+"/partition.metadata", "topic_id: .*", "topic_id: "+otherID)
+		s.agree(0, "!topic-id-mismatch")
+	})
+	runScene(t, "two disks with one directory id", singleNode, func(s scene) {
+		node := scene{s.T, s.TempDir()}
+		s.must(os.CopyFS(node.dir+"/disk1", os.DirFS(s.dir)))
+		s.remove("*-0")
+		s.remove("*-checkpoint")
+		s.must(os.CopyFS(node.dir+"/disk2", os.DirFS(s.dir)))
+		node.agree(1, "directory.id", "FAILS|DAMAGE")
+	})
+}
+
+func TestSeverityFollowsTheConsequence(t *testing.T) {
+	t.Parallel()
+	runScene(t, "zeros after a sealed time index", "base/P1", func(s scene) {
+		s.change("orders-0/00000000000000000000.timeindex", func(b []byte) []byte { return append(b, make([]byte, 120)...) })
+		s.expect("check", 1, "DAMAGE", "1970")
+		s.expect("repair plan", 1, "rebuild-timeindex")
+	})
+	runScene(t, "empty active segment after a clean stop", "base/P1", func(s scene) {
+		for _, ext := range []string{"log", "index", "timeindex"} {
+			s.must(os.WriteFile(s.dir+"/orders-0/00000000000000000300."+ext, nil, 0o644))
+		}
+		s.agree(0)
+	})
+	runScene(t, "no high watermarks", "base/P1", func(s scene) {
+		s.remove("replication-offset-checkpoint")
+		s.expect("", 0, "replication-offset-checkpoint is missing")
+	})
+}

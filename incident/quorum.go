@@ -1,0 +1,164 @@
+package incident
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// metadataState is what a node has of the cluster metadata after its next start.
+type metadataState struct {
+	dir *logdir.Partition // nil: no metadata directory is among the inputs
+	// end is the offset up to which the node still knows the metadata. reached is the offset that
+	// its own files prove it once had.
+	end, reached int64
+}
+
+// lost reports whether the node has forgotten metadata that it had.
+func (s metadataState) lost() bool { return s.dir == nil || s.end < s.reached || s.end == 0 }
+
+// metadataAfterStart models the recovery of a node's metadata log. ok is false if the inputs are
+// too incomplete to say, or the log does not open at all.
+func (inc *Incident) metadataAfterStart(cl *Cluster, b *logdir.Broker) (s metadataState, ok bool) {
+	at := slices.IndexFunc(cl.copies, func(c metadataDir) bool { return slices.Contains(b.Dirs, c.dir.LogDir) })
+	if at < 0 {
+		return s, !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil || d.Partial || d.Incomplete || d.Bare })
+	}
+	dir, log := cl.copies[at].dir, cl.copies[at].log
+	s = metadataState{dir: dir, end: max(log.EndOffset, 0), reached: log.EndOffset}
+	if len(log.Damaged) > 0 { // recovery cuts the log at the first damaged batch
+		loaded, err := broker.Load(context.Background(), dir, broker.LoadInput{Version: broker.Latest, KeepStray: true})
+		if err != nil || loaded.Outcome != broker.OK {
+			return s, false
+		}
+		s.end = loaded.LogEndOffset
+		for _, x := range log.Snapshots {
+			s.end = max(s.end, x.EndOffset)
+		}
+	}
+	if s.end == 0 || !inc.CopiedRunning(cl.refs[b]) {
+		for _, seg := range dir.Segments { // producer snapshots and indexes outlive a removed .log
+			if seg.Suffix == logdir.NoSuffix {
+				s.reached = max(s.reached, seg.BaseOffset)
+			}
+		}
+	}
+	return s, !dir.Incomplete
+}
+
+// quorumLoss describes a quorum in which no majority of voters has kept its metadata.
+type quorumLoss struct {
+	voters []int32
+	nodes  map[*logdir.Broker]metadataState // the voters that lost theirs
+	// forgetsFrom is the metadata offset from which no voter knows anything; -1 if one may.
+	forgetsFrom int64
+}
+
+// lostQuorum returns nil while a majority may be intact. A voter that is not among the inputs
+// counts as intact.
+func (inc *Incident) lostQuorum(cl *Cluster) *quorumLoss {
+	q := &quorumLoss{voters: cl.voters(), nodes: map[*logdir.Broker]metadataState{}}
+	ids, certain := map[int32]bool{}, true
+	for _, b := range cl.Brokers {
+		if !b.IDKnown || !slices.Contains(q.voters, b.ID) {
+			continue
+		}
+		if s, ok := inc.metadataAfterStart(cl, b); ok && s.lost() {
+			q.nodes[b], ids[b.ID] = s, true
+			q.forgetsFrom, certain = max(q.forgetsFrom, s.end), certain && s.dir != nil
+		}
+	}
+	if len(ids) == 0 || len(q.voters)-len(ids) > len(q.voters)/2 || neverStarted(cl) {
+		return nil
+	}
+	if !certain || len(ids) < len(q.voters) {
+		q.forgetsFrom = -1
+	}
+	return q
+}
+
+// neverStarted reports whether a cluster was formatted and has done nothing since.
+func neverStarted(cl *Cluster) bool {
+	return cl.Metadata == nil && !slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool {
+		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
+			return len(d.Partitions) > 0 || d.Metadata != nil && len(d.Metadata.Segments) > 1
+		})
+	})
+}
+
+// describe says what a voter has lost, and why no other voter makes up for it.
+func (q *quorumLoss) describe(b *logdir.Broker) string {
+	role := "is the only voter"
+	if len(q.voters) > 1 {
+		role = "is a voter in a quorum without an intact majority"
+	}
+	what := "its metadata log is empty"
+	switch s := q.nodes[b]; {
+	case s.dir == nil:
+		what = "its metadata directory is gone, or on a disk that was not given"
+	case s.end < s.reached:
+		what = "after a start it lacks metadata " + offsetsOf(s.end, s.reached)
+	}
+	return fmt.Sprintf("node %d %s, and %s", b.ID, role, what)
+}
+
+// forgets reports whether the quorum no longer knows the topic of a directory after its start.
+func (q *quorumLoss) forgets(cl *Cluster, p *logdir.Partition) bool {
+	if q == nil || q.forgetsFrom < 0 || !p.HasTopicID {
+		return false
+	}
+	id := kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}
+	return !slices.ContainsFunc(cl.copies, func(c metadataDir) bool {
+		known := c.log.Partitions[id]
+		return known != nil && known.Changes[0].Offset < q.forgetsFrom
+	})
+}
+
+// startRefusal names what ends the start of a KRaft node after its metadata log has opened.
+// why is "" if nothing does.
+func (inc *Incident) startRefusal(cl *Cluster, b *logdir.Broker) (file, why string) {
+	for _, d := range b.Dirs {
+		if bad := inc.bootstrap(d, ""); len(bad) > 0 && d.Metadata != nil {
+			return d.Bootstrap.Path, "it is damaged, and is read at every start, even with a whole metadata log"
+		}
+	}
+	for _, c := range cl.copies {
+		if n := len(c.log.Snapshots); n > 0 && slices.Contains(b.Dirs, c.dir.LogDir) && !c.log.Snapshots[n-1].Complete {
+			return c.dir.Dir + "/" + c.log.Snapshots[n-1].Name, "the newest metadata snapshot is damaged, and Kafka does not fall back on an older one"
+		}
+	}
+	if twin := inc.twinCluster(cl); twin != nil && len(b.Dirs) > 0 && b.Dirs[0].MetaFile != nil {
+		voters := cl.voters()
+		foreign := 0
+		for _, o := range twin.Brokers {
+			foreign += yes(slices.Contains(voters, o.ID))
+		}
+		if foreign > 0 && len(voters)-foreign <= len(voters)/2 {
+			return b.Dirs[0].MetaFile.Path, fmt.Sprintf("its cluster.id is %s, but its controllers have %s (INCONSISTENT_CLUSTER_ID)", cl.ID, twin.ID)
+		}
+	}
+	return "", ""
+}
+
+// twinCluster finds nodes with another cluster.id whose metadata record the same broker process.
+// Incarnation ids are random, so they are one cluster with a wrong meta.properties.
+func (inc *Incident) twinCluster(cl *Cluster) *Cluster {
+	for _, o := range inc.Clusters {
+		if o == cl || o.ID == "" || cl.ID == "" || o.Metadata == nil || cl.Metadata == nil {
+			continue
+		}
+		for id, mine := range cl.Metadata.Brokers {
+			theirs := o.Metadata.Brokers[id]
+			if theirs != nil && slices.ContainsFunc(mine.Events, func(a kraft.BrokerEvent) bool {
+				return !a.IncarnationID.IsZero() && slices.ContainsFunc(theirs.Events, func(b kraft.BrokerEvent) bool { return a.IncarnationID == b.IncarnationID })
+			}) {
+				return o
+			}
+		}
+	}
+	return nil
+}
