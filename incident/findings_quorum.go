@@ -38,6 +38,9 @@ func (inc *Incident) quorumFindings(cl *Cluster, list []finding.Finding) []findi
 			case f.At.Broker != name:
 			case fatal && reportsMetadataLoss(f):
 				lost.explain(cl, b, f)
+				if slices.ContainsFunc(inc.MetadataRestores(), func(r MetadataRestore) bool { return r.Target.Broker == b && r.Refusal == "" }) {
+					f.Next += " kafsck repair plan restores this node from the newest of them."
+				}
 			case b.IDKnown && slices.Equal(voters, []int32{b.ID}) && strings.HasPrefix(string(f.Code), "metadata-") && f.Severity >= finding.Damage:
 				f.Next = "This is the only voter, so it cannot fetch the metadata again: never remove its __cluster_metadata-0. Save a copy before any start. A damaged snapshot can be moved away if an older one is whole and the log continues from it. " + lastCopies(cl, nil, b)
 			}

@@ -91,6 +91,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*Plan
 	if err := b.directories(); err != nil {
 		return nil, err
 	}
+	b.restoreMetadata()
 	if err := b.markers(); err != nil {
 		return nil, err
 	}
@@ -169,6 +170,7 @@ type found struct {
 	target   *target
 	dir      *logdir.Partition // nil: of the log directory
 	answered bool
+	refusal  string // why a planner declined to repair it; "" for the usual reason
 }
 
 // targets makes a root of every log directory, and of every partition directory that was given alone.

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -80,7 +81,7 @@ var leftWhy = map[finding.Code][2]string{
 // whyLeft is the reason why a finding is left, and what to do instead.
 func whyLeft(x *found) (why, next string) {
 	w := leftWhy[x.Code]
-	if why = w[0]; why == "" {
+	if why = cmp.Or(x.refusal, w[0]); why == "" {
 		why = "nothing in these inputs proves a remedy"
 	}
 	for _, next = range []string{w[1], x.Next, check.Next(x.Code)} {

@@ -102,14 +102,15 @@ const (
 	RewriteOffsets      Kind = "rewrite-checkpoint"  // an offset checkpoint that cannot be read, from the partitions
 	WritePartitionMeta  Kind = "write-partition-metadata"
 	WriteMetaProperties Kind = "write-meta-properties"
-	FinishCleaning      Kind = "finish-cleaning" // a complete swap takes the place of the originals
-	UndoCleaning        Kind = "undo-cleaning"   // .cleaned and .swap go, the originals stay
-	FinishRename        Kind = "finish-rename"   // half-renamed files of a segment
-	LowerRecovery       Kind = "lower-recovery"  // marker and recovery points, so that the broker scans
-	RemoveFile          Kind = "remove-file"     // a stray file of no use
-	MoveAside           Kind = "move-aside"      // a whole directory
-	SalvageLog          Kind = "salvage"         // a partition put together from what several copies hold
-	WriteDirectory      Kind = "write-directory" // the files of a new log directory itself
+	FinishCleaning      Kind = "finish-cleaning"  // a complete swap takes the place of the originals
+	UndoCleaning        Kind = "undo-cleaning"    // .cleaned and .swap go, the originals stay
+	FinishRename        Kind = "finish-rename"    // half-renamed files of a segment
+	LowerRecovery       Kind = "lower-recovery"   // marker and recovery points, so that the broker scans
+	RemoveFile          Kind = "remove-file"      // a stray file of no use
+	MoveAside           Kind = "move-aside"       // a whole directory
+	SalvageLog          Kind = "salvage"          // a partition put together from what several copies hold
+	RestoreMetadata     Kind = "restore-metadata" // a voter's metadata log, from another node's copy
+	WriteDirectory      Kind = "write-directory"  // the files of a new log directory itself
 )
 
 // Action is one discrete repair. It can be taken out of the plan; After names those that

@@ -126,7 +126,7 @@ func (v *validator) inside(root int, file string) bool {
 }
 
 var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Reorder, SplitSegment, FixLine, RewriteOffsets,
-	WritePartitionMeta, WriteMetaProperties, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, SalvageLog, WriteDirectory}
+	WritePartitionMeta, WriteMetaProperties, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, SalvageLog, WriteDirectory, RestoreMetadata}
 
 func (v *validator) all() error {
 	for i := range v.plan.Actions {

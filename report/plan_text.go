@@ -139,6 +139,8 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 	switch {
 	case cost.Drops:
 		head += ", dropping " + droppedPhrase(cost)
+	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.RestoreMetadata }):
+		head += "; cluster metadata are restored from a copy, and later changes are missing"
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
 		head += ", no whole record is lost" // of a torn batch some were lost before
 	default:

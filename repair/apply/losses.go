@@ -77,6 +77,9 @@ func (l *layout) logs(r *root) []*logOf {
 			of(t.file).out = append(of(t.file).out, t)
 		}
 	}
+	if l.restoresMetadata(r) {
+		delete(byDir, repair.MetadataDir)
+	}
 	var list []*logOf
 	for _, g := range byDir {
 		slices.SortFunc(g.in, func(a, b *repair.PlanInput) int { return cmp.Compare(a.File, b.File) })

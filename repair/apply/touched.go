@@ -3,6 +3,7 @@ package apply
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"kafsck/logdir"
@@ -38,7 +39,16 @@ func (l *layout) touched(r *root) map[string]*repair.Action {
 			}
 		}
 	}
+	if l.restoresMetadata(r) {
+		delete(dirs, repair.MetadataDir)
+	}
 	return dirs
+}
+
+// restoresMetadata reports whether the metadata log of a root is replaced whole. It is no partition
+// and has no promise; the findings and the start of the result are verified as always.
+func (l *layout) restoresMetadata(r *root) bool {
+	return slices.ContainsFunc(l.todo, func(a *repair.Action) bool { return a.Root == r.index && a.Kind == repair.RestoreMetadata })
 }
 
 // promised refuses a plan that changes a partition in any file, or in a line of a checkpoint, and

@@ -1,0 +1,70 @@
+package repair
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"time"
+
+	"kafsck/incident"
+)
+
+// MetadataDir is the directory of the cluster metadata log.
+const MetadataDir = "__cluster_metadata-0"
+
+// restoreMetadata rebuilds the metadata directories of voters whose quorum has no intact majority.
+func (b *builder) restoreMetadata() {
+	for _, r := range b.inc.MetadataRestores() {
+		t := b.byDir[r.Target.Path]
+		if t == nil || t.only != nil {
+			continue
+		}
+		answers := b.at(t, "metadata-log-damaged", "metadata-snapshot-missing", "metadata-snapshot-unusable", "metadata-snapshot-conflict", "voter-directory-mismatch")
+		forgotten := b.at(t, "voter-lost-state")
+		if r.Refusal != "" {
+			for _, x := range slices.Concat(answers, forgotten) {
+				x.refusal = r.Refusal
+			}
+			continue
+		}
+		a := Action{Kind: RestoreMetadata, Confirm: true, Edits: b.metadataEdits(&r),
+			Does: fmt.Sprintf("%s is rebuilt from %s, up to metadata offset %d (%s). Stop every node, put all restored directories in place, start the controllers, then the brokers", MetadataDir, r.Source.Dir, r.Log.EndOffset-1, time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339)),
+			Why:  r.Why + ". This is the newest sound copy among the inputs; give the disks of all brokers, copied after they stopped. Topics, configurations and elections after its end are missing"}
+		if r.Reached > r.Log.EndOffset {
+			a.Why += fmt.Sprintf(": at least metadata offsets %d–%d", r.Log.EndOffset, r.Reached-1)
+		}
+		if m := r.Target.Meta; !r.DirectoryID.IsZero() && m.DirectoryID != r.DirectoryID.String() {
+			text := fmt.Sprintf("#\nnode.id=%d\nversion=1\ncluster.id=%s\ndirectory.id=%s\n", m.NodeID, m.ClusterID, r.DirectoryID)
+			a.Edits = append(a.Edits, Edit{Op: Write, File: "meta.properties", Text: &text})
+			a.Does += ". meta.properties gets the directory.id by which the quorum knows this voter"
+		}
+		b.add(t, nil, a, answers)
+		for _, x := range forgotten { // not claimed as repaired: a lost vote stays lost
+			x.answered = true
+		}
+	}
+}
+
+// metadataEdits replace the voter's files by the segments and snapshots of the source; a start
+// rebuilds the rest. quorum-state records a node's own vote, so it is neither copied nor removed.
+func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []Edit) {
+	keep := map[string]bool{"quorum-state": true}
+	for f := range r.Source.AllFiles() {
+		if ext := path.Ext(f.Name); ext != ".log" && ext != ".checkpoint" {
+			continue
+		}
+		e := Edit{Op: Compose, File: path.Join(MetadataDir, f.Name)}
+		if f.Size > 0 {
+			e.Pieces = []Piece{{Root: b.byDir[r.Source.Dir].index, File: file(r.Source, f.Name), Length: f.Size}}
+		}
+		edits, keep[f.Name] = append(edits, e), true
+	}
+	if r.Target.Metadata != nil {
+		for f := range r.Target.Metadata.AllFiles() {
+			if !keep[f.Name] {
+				edits = append(edits, Edit{Op: Remove, File: path.Join(MetadataDir, f.Name)})
+			}
+		}
+	}
+	return edits
+}
