@@ -83,6 +83,9 @@ func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *in
 		s.findings = s.inc.Findings()
 		s.scope.AddFindings(s.findings)
 	}
+	if opt.Compare || opt.Files {
+		s.inc.Errors = append(s.inc.Errors, s.inc.MissingPartitions()...)
+	}
 	if len(s.inc.Errors) > 0 {
 		a.fail(exitIncomplete)
 	}

@@ -230,7 +230,7 @@ func (j *judgement) remark() {
 		for _, c := range p.Copies {
 			p.lastEvidence(says("broker %s: %s", c.Broker.Name, c.Dir))
 		}
-	case j.known.foreign:
+	case j.known.foreign && slices.ContainsFunc(p.Copies, func(c *Copy) bool { return c.State == replica.Live || c.State == replica.Future }):
 		p.addFinding("topic-id-mismatch", finding.Warning, "", "",
 			fmt.Sprintf("the metadata know %s under another topic id than %s: these directories belong to another topic of the same name, and a broker sets them aside as -stray", p.Topic, p.TopicID), "")
 		for _, c := range p.Copies {
@@ -346,6 +346,7 @@ func (inc *Incident) brokersWithData() int {
 func (inc *Incident) Findings() []finding.Finding {
 	var out []finding.Finding
 	for _, cl := range inc.Clusters {
+		first := len(out)
 		for _, b := range cl.Brokers {
 			name := cl.refs[b].Name
 			for _, d := range b.Dirs {
@@ -367,12 +368,16 @@ func (inc *Incident) Findings() []finding.Finding {
 		}
 		out = append(out, inc.metadataFindings(cl)...)
 		out = append(out, inc.copiedIDs(cl)...)
+		out = append(out[:first], inc.quorumFindings(cl, out[first:])...)
 	}
 	known := func(topic string) bool {
 		return slices.ContainsFunc(inc.Clusters, func(c *Cluster) bool { return c.Metadata != nil && len(c.Metadata.TopicByName(topic)) > 0 })
 	}
 	whole := check.Case(inc.Case, inc.opt.Match, known)
 	inc.tellSameTopic(whole)
+	if !slices.ContainsFunc(whole, func(f finding.Finding) bool { return f.Code == "cluster-id-mismatch" }) {
+		whole = append(whole, inc.splitClusterFindings()...)
+	}
 	return append(out, whole...)
 }
 

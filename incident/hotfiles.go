@@ -90,7 +90,7 @@ func (j *judgement) isCopyArtifact(c *Copy, f *finding.Finding) bool {
 	case "interrupted-swap":
 		return j.cleanedMeanwhile(c, from, to)
 	case "index-points-nowhere", "index-wrong-offset", "timeindex-wrong", "index-span-missing", "index-full-of-zeros", "timeindex-full-of-zeros",
-		"zero-capacity-index", "txnindex-mismatch", "txn-data-without-marker", "producer-snapshot-content":
+		"zero-capacity-index", "index-not-trimmed", "txnindex-mismatch", "txn-data-without-marker", "producer-snapshot-content":
 		return active || c.State != replica.Live || j.cleanedMeanwhile(c, from, to)
 	case "partition-metadata-missing", "epoch-file-missing":
 		// The directory was being created or removed.

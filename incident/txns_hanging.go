@@ -116,6 +116,9 @@ func (j *hanging) judge(c *Copy, x *OpenTransaction) {
 			x.Hanging, x.Basis = true, ByClocks
 			x.Why = fmt.Sprintf("%s %s, and what was written last is of %s: %s without a marker, by the brokers' clocks; the coordinator aborts after %s at the latest (transaction.max.timeout.ms)",
 				how, timeText(since), timeText(newest), durationText(x.OpenMs), durationText(j.opt.MaxTimeout.Milliseconds()))
+			if j.opt.assumed {
+				x.Why += ". That limit is assumed: with a higher one (--max-transaction-timeout) the transaction may still be alive, so run kafka-transactions.sh find-hanging before any abort"
+			}
 			return
 		}
 	}

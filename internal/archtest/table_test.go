@@ -7,9 +7,10 @@ var layers = [][]string{
 	{"."},
 	{"cli"},
 	{"tui", "report", "repair/apply", "catalog", "export"},
-	{"repair"},
 	{"internal/verdict"},
+	{"repair"},
 	{"incident"},
+	{"internal/kafkacmd"},
 	{"commitment", "diff", "check", "broker", "internal/copywindow"},
 	{"replica", "query"},
 	{"epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest"},
@@ -44,6 +45,7 @@ var product = rules{
 			"finding", "internal/wire", "internal/visible", "internal/quietterm",
 		},
 		"report": {
+			"internal/kafkacmd",
 			"internal/verdict", "internal/words",
 			"repair", "incident", "commitment", "diff", "check", "broker",
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest", "checkpoint", "segment", "batch",
@@ -60,7 +62,7 @@ var product = rules{
 		},
 
 		"repair": {
-			"internal/verdict", "internal/words",
+			"internal/words",
 			"incident", "commitment", "diff", "check", "broker",
 			"replica", "epoch", "logdir", "kraft", "manifest", "checkpoint", "segment", "batch",
 			"finding", "internal/wire",
@@ -68,6 +70,7 @@ var product = rules{
 		"internal/verdict":    {"incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "internaltopic", "finding", "internal/words"},
 		"internal/copywindow": {"replica", "logdir", "kraft"},
 		"incident": {
+			"internal/kafkacmd",
 			"internal/copywindow", "commitment", "diff", "check", "broker",
 			"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
 			"finding", "internal/wire",
