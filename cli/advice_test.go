@@ -72,7 +72,7 @@ func TestAdviceOnABusyCluster(t *testing.T) {
 	_, loss := prose("loss", broken)
 	total := regexp.MustCompile(`[\d,]+ committed records`).FindString(loss)
 	for _, verb := range []string{"predict start", "predict leader", "repair plan"} {
-		for _, stage := range []string{"healthy-hot", "incident", "healed"} {
+		for _, stage := range []string{"incident", "healed"} {
 			_, out, _ := kafsck(append(strings.Fields(verb), filepath.Join(root, stage))...)
 			if n := strings.Count(out, "\n"); n == 0 || n > 100 {
 				t.Errorf("%s %s: %d lines", verb, stage, n)
@@ -225,4 +225,17 @@ func TestFlippedEpochAtTheEdgeOfALog(t *testing.T) {
 		return data
 	})
 	expectProse(t, "--json --topic epochs", dir, 1, `"epoch-out-of-line".*"epoch-out-of-line"`, "!epoch-fork")
+}
+
+func TestAdviceOnHealthyHotCopies(t *testing.T) {
+	t.Parallel()
+	root := fixture.Unpack(t, "hot-copies")
+	for _, stage := range []string{"name-order", "reverse-order", "during-cleaning", "fast", "kafka-3.9"} {
+		for _, verb := range []string{"predict start", "predict leader", "repair plan"} {
+			code, out, _ := kafsck(append(strings.Fields(verb), filepath.Join(root, stage))...)
+			if code&^exitIncomplete != 0 || strings.Count(out, "\n") > 100 || strings.Contains(out, "To do") {
+				t.Errorf("%s %s: exit code %d\n%s", verb, stage, code, out)
+			}
+		}
+	}
 }

@@ -122,7 +122,7 @@ func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdi
 		}
 		defer dir.Discard()
 	}
-	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, HotCopies: s.inc.HotCopies, Part: len(o.input.partitions)+len(o.input.topics) > 0}
+	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, Part: len(o.input.partitions)+len(o.input.topics) > 0}
 	var failed error
 	err = s.give(ctx, answer{
 		verb: "predict leader", judged: true,

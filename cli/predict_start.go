@@ -121,7 +121,7 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 		},
 		lines: func(j *report.JSON, p *incident.Partition) { j.Start(p) },
 		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Starts{Paths: s.paths, Scope: &s.scope, Brokers: starts.Brokers, Clusters: s.inc.Clusters, Errors: s.errors(), Assumed: !cmd.Flags().Changed("kafka"), All: o.all, HotCopies: s.inc.HotCopies}
+			t := &report.Starts{Paths: s.paths, Scope: &s.scope, Brokers: starts.Brokers, Clusters: s.inc.Clusters, Errors: s.errors(), Assumed: !cmd.Flags().Changed("kafka"), All: o.all}
 			return t.Add, func() error { s.explainErrors(); return t.Print(a.stdout) }
 		},
 	})

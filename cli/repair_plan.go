@@ -130,7 +130,8 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 	}
 	defer s.close()
 	notes := len(slices.DeleteFunc(slices.Clone(s.findings), func(f finding.Finding) bool { return f.Severity > finding.Note }))
-	t := &report.RepairPlan{Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked(), HotCopies: s.inc.HotCopies}
+	t := &report.RepairPlan{Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
+	s.scope.HotCopies = s.inc.HotCopies
 	work := s.planning()
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
 		Kafsck: version(), Kafka: broker.Version(o.kafka), KafkaNamed: cmd.Flags().Changed("kafka"), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Truncate: cuts, Rescan: scans, Findings: s.findings,

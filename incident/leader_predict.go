@@ -102,7 +102,7 @@ func (w *whatIf) cutShort(l *Leadership) {
 	for i := range w.starts {
 		c, state := w.starts[i].copy, &w.starts[i].asIs
 		hw := c.Log.HighWatermark
-		if hw == nil || *hw <= state.LogEnd || state.LogEnd < c.Log.LogEndOffset || w.j.inc.CopiedRunning(c.Broker) {
+		if hw == nil || *hw <= state.LogEnd || state.LogEnd < c.Log.LogEndOffset || c.end != endFinal {
 			continue
 		}
 		short := CutShort{Broker: c.Broker, LogEnd: state.LogEnd, HighWatermark: *hw}

@@ -8,15 +8,15 @@ import (
 	"kafsck/replica"
 )
 
-// CopiedRunning reports whether a broker is among HotCopies.
-func (inc *Incident) CopiedRunning(b BrokerRef) bool {
+// copiedRunning reports whether a broker is among HotCopies.
+func (inc *Incident) copiedRunning(b BrokerRef) bool {
 	return slices.ContainsFunc(inc.HotCopies, func(h HotCopy) bool { return h.Broker == b })
 }
 
 // runningAndSound reports whether a replica was copied from a running broker and has no fault
 // beyond what the copying explains.
 func (j *judgement) runningAndSound(c *Copy) bool {
-	return j.inc.CopiedRunning(c.Broker) && !slices.ContainsFunc(j.p.Findings, func(f finding.Finding) bool {
+	return c.Hot() && !slices.ContainsFunc(j.p.Findings, func(f finding.Finding) bool {
 		return f.At.Broker == c.Broker.Name && f.Severity >= finding.Damage
 	})
 }

@@ -40,7 +40,7 @@ func (inc *Incident) metadataAfterStart(cl *Cluster, b *logdir.Broker) (s metada
 			s.end = max(s.end, x.EndOffset)
 		}
 	}
-	if s.end == 0 || !inc.CopiedRunning(cl.refs[b]) {
+	if s.end == 0 || !inc.copiedRunning(cl.refs[b]) {
 		for _, seg := range dir.Segments { // producer snapshots and indexes outlive a removed .log
 			if seg.Suffix == logdir.NoSuffix {
 				s.reached = max(s.reached, seg.BaseOffset)

@@ -47,7 +47,8 @@ type surgery struct {
 func (w *work) mendLog() error {
 	tails := w.of(w.dir, tailCodes...)
 	for _, x := range w.foundIn[w.dir] {
-		if slices.Contains(tailCodes, x.Code) && !slices.Contains(tails, x) {
+		// In the copy of a running broker a harmless tail is a write that was under way.
+		if !w.copy.Hot() && slices.Contains(tailCodes, x.Code) && !slices.Contains(tails, x) {
 			tails = append(tails, x)
 		}
 	}
@@ -71,6 +72,9 @@ func (w *work) mendLog() error {
 		list = w.of(w.dir, "index-points-nowhere", "index-wrong-offset")
 	}
 	values := lostValues(w.p, w.copy)
+	if w.copy.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *found) bool { return x.Severity > finding.Note }) {
+		return nil // what differs was being written or cleaned during the copy
+	}
 	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.log.Swapped || w.swapping() {
 		return nil
 	}

@@ -25,8 +25,6 @@ type Leaders struct {
 	Out string
 	// Starts are the predicted starts that the steps are checked against; nil: not checked.
 	Starts *incident.Starts
-	// HotCopies are the brokers that were copied while they ran.
-	HotCopies []incident.HotCopy
 
 	parts    []ledPartition
 	quiet    int // partitions of which nothing is to be said
@@ -248,7 +246,7 @@ func (t *Leaders) verdict() (out []string) {
 	if t.undetermined > 0 {
 		say("UNDETERMINED ", "in %s: records at the end of a log are lost, or were written after it was copied. Copy again from stopped brokers or from a snapshot", partitions(t.undetermined))
 	}
-	out = append(out, hotCopyLines(t.HotCopies, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
+	out = append(out, hotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
 	if !t.asked {
 		say("NOTHING ", "to predict: no live replica could be judged")
 	}

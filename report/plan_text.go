@@ -31,16 +31,18 @@ type RepairPlan struct {
 	Asked []string
 	// Undecoded: some batches were too large to decode their records.
 	Undecoded bool
-	// HotCopies are the brokers that were copied while they ran.
-	HotCopies []incident.HotCopy
 
-	cost verdict.RepairCost
+	cost         verdict.RepairCost
+	undetermined int // partitions
 }
 
 // Add takes in a judged partition, so that the plan can be related to its forks and losses.
 func (t *RepairPlan) Add(p *incident.Partition) {
 	t.Forks.Add(p)
 	t.cost.Add(p)
+	if len(p.Undetermined) > 0 {
+		t.undetermined++
+	}
 }
 
 const (
@@ -56,7 +58,10 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	p := t.Plan
 	cost := t.cost.Weigh(p)
 	out := append(releaseDoubts(p.Kafka, p.KafkaDoubts), t.verdict(&cost)...)
-	out = append(out, hotCopyLines(t.HotCopies, "Nothing is planned for what the copying explains. Never put a repair of this copy back: it lacks everything written since. Stop the broker and plan on its files.")...)
+	out = append(out, hotCopyLines(t.Scope, "Nothing is planned for what the copying explains. Never put a repair of this copy back: it lacks everything written since. Stop the broker and plan on its files.")...)
+	if t.undetermined > 0 {
+		out = append(out, indented("UNDETERMINED ", "in "+count(t.undetermined, "partition", "partitions")+". "+verdict.BetterCopy)...)
+	}
 	body, next := t.actions(), t.next(&cost)
 	if len(p.Left) > 0 {
 		body = append(append(body, "", "Not repaired:"), leftLines(p, t.Paths.Full || t.Paths.Proof)...)

@@ -24,8 +24,6 @@ type Starts struct {
 	// Assumed: nobody has named the release that is started.
 	Assumed bool
 	All     bool // every partition and every action
-	// HotCopies are the brokers that were copied while they ran.
-	HotCopies []incident.HotCopy
 
 	tally  verdict.StartTally
 	topics map[string]*startTopic
@@ -52,7 +50,7 @@ func (t *Starts) Print(w io.Writer) error {
 	for _, b := range t.Brokers {
 		t.tally.AddNode(b)
 	}
-	context := append(t.comparedWithLoss(), hotCopyLines(t.HotCopies, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
+	context := append(t.comparedWithLoss(), hotCopyLines(t.Scope, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
 	body := append(t.verdicts(), context...)
 	for _, b := range t.Brokers {
 		body = append(body, t.block(b)...)

@@ -310,14 +310,11 @@ func things(list []savedFile) (one, many string) {
 	return "directory", "directories"
 }
 
-// hotCopyLines says once that brokers were copied while they ran, and what follows from that.
-func hotCopyLines(hot []incident.HotCopy, consequence string) []string {
-	var refs []incident.BrokerRef
-	for _, h := range hot {
-		refs = verdict.Union(refs, h.Broker)
-	}
-	if len(refs) == 0 {
+// hotCopyLines says what follows for a verb if brokers were copied while they ran. The line that
+// states the scope names them.
+func hotCopyLines(s *Scope, consequence string) []string {
+	if len(s.HotCopies) == 0 {
 		return nil
 	}
-	return indented("RUNNING ", brokers(refs)+noun(len(refs), " was", " were")+" copied while running. "+consequence)
+	return indented("HOT COPY ", consequence)
 }
