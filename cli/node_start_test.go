@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	metadataLog  = "__cluster_metadata-0/"
-	firstSegment = "00000000000000000000.log"
+	metadataLog = "__cluster_metadata-0/"
+	segmentZero = "00000000000000000000.log"
 
 	singleNode    = "cleaner-swap/stage-c/broker-1" // broker and only voter, stopped cleanly
 	threeBrokers  = "epoch-history/stage-c"         // node 9 is the only controller
@@ -84,18 +84,18 @@ func TestStartOfAKRaftNode(t *testing.T) {
 		s.agree(1, "offsets 611–612")
 	})
 	runScene(t, "bad batch on the only voter", singleNode, func(s scene) {
-		s.change(metadataLog+firstSegment, corruptBatch(3))
+		s.change(metadataLog+segmentZero, corruptBatch(3))
 		s.agree(1, "only voter", "compact-swap-0.*-stray", "!fetch the metadata anew")
 	})
 	runScene(t, "bad batch on one of three voters", "unclean-election/stage-b", func(s scene) {
-		s.change("broker-3/"+metadataLog+firstSegment, corruptBatch(3))
-		s.agree(1, "!majority", "!-stray")
+		s.change("broker-3/"+metadataLog+segmentZero, corruptBatch(3))
+		s.agree(1, "!majority", "!to -stray")
 	})
 	runScene(t, "partition removed everywhere", threeBrokers, func(s scene) {
 		s.remove("*/epochs-0")
 		s.agree(2, "epochs-0.*high watermark is 419")
 		s.expect("loss", 2, "epochs-0.*high watermark is 419")
-		s.expect("check --partition [^e0-9]*", 0)
+		s.expect("check --topic *?[^s]", 0)
 	})
 	runScene(t, "only controller wiped", threeBrokers, func(s scene) {
 		s.remove("broker-9/" + metadataLog)

@@ -27,7 +27,7 @@ func TestRestoreMetadata(t *testing.T) {
 		s.restore(1)
 	})
 	runScene(t, "only voter damaged", threeBrokers, func(s scene) {
-		s.change("broker-9/"+metadataLog+firstSegment, corruptBatch(3))
+		s.change("broker-9/"+metadataLog+segmentZero, corruptBatch(3))
 		s.restore(1)
 	})
 	runScene(t, "two of three", threeVoters, func(s scene) {
@@ -39,7 +39,7 @@ func TestRestoreMetadata(t *testing.T) {
 		s.expect("repair plan", 1, "^NO REPAIR")
 	})
 	runScene(t, "another cluster id", threeBrokers, func(s scene) {
-		s.change("broker-9/"+metadataLog+firstSegment, corruptBatch(3))
+		s.change("broker-9/"+metadataLog+segmentZero, corruptBatch(3))
 		s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id=b3RoZXItaWQtMDAwMDAwMQ")
 		s.expect("repair plan", 1, "^NO REPAIR")
 	})

@@ -36,7 +36,7 @@ func (j *judgement) check(ctx context.Context) {
 			continue
 		}
 		p.Findings = append(p.Findings, j.withoutCopyArtifacts(c, slices.Concat(
-			check.Log(c.Log, s),
+			gradeTails(ctx, c, check.Log(c.Log, s)),
 			check.Directory(c.Log, s, kraftBroker(c.Log.Partition.LogDir)),
 			j.interruptedSwap(ctx, c, s),
 			check.Offsets(c.Log, s),

@@ -48,7 +48,7 @@ func (b *builder) restoreMetadata() {
 // metadataEdits replace the voter's files by the segments and snapshots of the source; a start
 // rebuilds the rest. quorum-state records a node's own vote, so it is neither copied nor removed.
 func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []Edit) {
-	keep := map[string]bool{"quorum-state": true}
+	keep := map[string]bool{"quorum-state": true, "partition.metadata": true}
 	for f := range r.Source.AllFiles() {
 		if ext := path.Ext(f.Name); ext != ".log" && ext != ".checkpoint" {
 			continue

@@ -21,7 +21,7 @@ type truncation struct {
 // replicas that agree are followed by the one that does not, but never where committed records are
 // on its side alone.
 func (w *work) divergent() (*truncation, string, error) {
-	if w.copy.State != replica.Live || w.copy.Extra {
+	if w.copy.State != replica.Live || w.copy.Extra || w.copy.Hot() { // a running follower truncates by itself
 		return nil, "", nil
 	}
 	ruled := w.p.Ruling.Leader != nil && w.p.Ruling.Judged && !w.p.Ruling.Guess

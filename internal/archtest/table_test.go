@@ -67,10 +67,11 @@ var product = rules{
 			"replica", "epoch", "logdir", "kraft", "manifest", "checkpoint", "segment", "batch",
 			"finding", "internal/wire",
 		},
-		"internal/verdict":    {"incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "internaltopic", "finding", "internal/words"},
+		"internal/kafkacmd":   {"broker"},
+		"internal/verdict":    {"repair", "incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "internaltopic", "finding", "internal/words"},
 		"internal/copywindow": {"replica", "logdir", "kraft"},
 		"incident": {
-			"internal/kafkacmd",
+			"internal/kafkacmd", "internal/words",
 			"internal/copywindow", "commitment", "diff", "check", "broker",
 			"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
 			"finding", "internal/wire",
