@@ -2,12 +2,14 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"kafsck/internal/fixture"
+	"kafsck/internal/logtest"
 	"kafsck/internal/words"
 )
 
@@ -96,5 +98,26 @@ func TestUnreadInputIsNeverOK(t *testing.T) {
 		if code&exitIncomplete == 0 || strings.Contains("\n"+out, "\nOK ") {
 			t.Errorf("kafsck %s: exit code %d\n%s", verb, code, out)
 		}
+	}
+}
+
+func TestHundredsOfGroupsAreSummarised(t *testing.T) {
+	dir := t.TempDir()
+	var commits []logtest.Record
+	for i := range 20 {
+		topic := fmt.Sprint("topic", i)
+		write(t, filepath.Join(dir, topic+"-0", logtest.LogName(0)), string(logtest.Batch{Records: make([]logtest.Record, 3)}.Encode()))
+		for g := range 300 {
+			commits = append(commits, commitRecord(fmt.Sprint("group", g), topic, 9))
+		}
+	}
+	write(t, filepath.Join(dir, "meta.properties"), "version=1\nnode.id=1\n")
+	write(t, filepath.Join(dir, "__consumer_offsets-0", logtest.LogName(0)), string(logtest.Batch{Records: commits}.Encode()))
+	_, out, _ := kafsck("groups", dir)
+	if !strings.HasPrefix(out, "STRANDED 300 of 300 groups") || !strings.Contains(out, "290 more groups") || strings.Count(out, "\n") > 40 {
+		t.Error(out)
+	}
+	if _, out, _ = kafsck("groups", "--full", dir); strings.Count(out, "\ngroup") != 300 {
+		t.Error("--full does not show every group")
 	}
 }

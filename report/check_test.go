@@ -37,7 +37,7 @@ func TestCheckGroups(t *testing.T) {
 	want := `OK       nothing is damaged; 12 notes on what is normal or harmless
 note     12 × index-not-trimmed: orders-0 on broker 1, orders-1 on broker 1, orders-2 on broker 1 and 9 more
 
-kafsck explain index-not-trimmed tells more of a code.
+kafsck explain index-not-trimmed describes a code.
 Checked: 1 broker, 12 partitions, 12 replicas, 12 segments, 3 batches, 100 bytes (every CRC checked); records
 inside batches were not decoded (--level records)
 `

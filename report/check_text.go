@@ -117,7 +117,7 @@ func (t *Check) Findings(label string, list []finding.Finding) {
 		g.n++
 		t.plan.add(&f)
 		t.counts[f.Severity]++
-		if len(g.shown) < shownOf(f.Severity) || t.Paths.Full || t.Paths.Proof && f.Severity > finding.Note {
+		if len(g.shown) < shownOf(f.Severity) || t.Paths.full() || t.Paths.detailed() && f.Severity > finding.Note {
 			g.shown = append(g.shown, checkItem{cmp.Or(label, Escape(f.At.Partition)), f})
 		}
 	}
@@ -131,7 +131,7 @@ func (t *Check) Print(w io.Writer) error {
 	top := slices.Concat(t.verdict(), tornHeadline(&t.losses), t.Paths.firstOf("NOT READ ", t.errors))
 	var lines []string
 	for _, g := range t.groups {
-		if g.key.severity == finding.Note && !t.Paths.Full {
+		if g.key.severity == finding.Note && !t.Paths.full() {
 			lines = append(lines, g.note()...)
 			continue
 		}
@@ -237,7 +237,7 @@ func (t *Check) group(g *checkGroup) []string {
 	for i := range g.shown {
 		it := &g.shown[i]
 		lines = append(lines, indented(pad, it.where()+Escape(it.summary()))...)
-		lines = append(lines, it.proof(i > 0, t.Paths.Full, t.Paths.Again("check", "--json"))...)
+		lines = append(lines, it.proof(i > 0, t.Paths.full(), t.Paths.Again("check", "--json"))...)
 		if k := kafkaDoes(&it.f); k != kafka {
 			kafka = k
 			if i > 0 || g.differ() {

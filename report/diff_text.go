@@ -252,7 +252,7 @@ func (t *Diff) details() []string {
 		out = append(out, "")
 	}
 	limit := maxListed
-	if t.Paths.Full || t.Paths.Proof {
+	if t.Paths.detailed() {
 		limit = math.MaxInt
 	}
 	return append(out, t.others(limit)...)

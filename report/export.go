@@ -6,9 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -355,7 +357,12 @@ func (e *Export) noCopy() (n int) {
 
 func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 	row := func(label, format string, args ...any) {
-		fmt.Fprintf(b, "  %-13s %s\n", label, fmt.Sprintf(format, args...))
+		prose := fmt.Sprintf(format, args...)
+		line := fmt.Sprintf("  %-13s %s", label, prose) // keeps the padding of aligned numbers
+		if utf8.RuneCountInString(line) > words.Width() && label != "next" {
+			line = strings.Join(labelled(2, label, prose), "\n")
+		}
+		fmt.Fprintln(b, line)
 	}
 	fmt.Fprintf(b, "\n%s: %s\n", Escape(p.Partition), count(p.Records, "record", "records"))
 	if a := p.Against; a != nil {
@@ -408,12 +415,12 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		row("ends", "%s", p.StoppedAt)
 	}
 	if u := p.Undecided; u.Records > 0 {
-		row("unknown", "%s left out, between %s: the end of their transactions cannot be read,", count(u.Records, "record is", "records are"), offsets(u.From, u.To))
-		row("", "and no .txnindex tells; without --committed they are exported, with transactionState unknown")
+		row("unknown", "%s left out, between %s: the end of their transactions cannot be read, "+
+			"and no .txnindex tells; without --committed they are exported, with transactionState unknown", count(u.Records, "record is", "records are"), offsets(u.From, u.To))
 	}
 	if o := p.Overlaps; o.Records > 0 {
-		row("overlap", "%s among them, between %s: their batches follow others", count(o.Records, "record is", "records are"), offsets(o.From, o.To))
-		row("", "with the same offsets; batchPosition tells them apart")
+		row("overlap", "%s among them, between %s: their batches follow others "+
+			"with the same offsets; batchPosition tells them apart", count(o.Records, "record is", "records are"), offsets(o.From, o.To))
 	}
 	for i, s := range p.Missing {
 		label := ""

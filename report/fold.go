@@ -18,10 +18,14 @@ const (
 	foldedRows    = 10  // of one table in folded text
 )
 
+// full and detailed accept a nil Paths, as the printers do.
+func (p *Paths) full() bool     { return p != nil && p.Full }
+func (p *Paths) detailed() bool { return p != nil && (p.Full || p.Proof) }
+
 // folds reports whether a summary replaces detailed, the text that shows each of the affected
 // partitions. An element of detailed may hold several lines.
 func (p *Paths) folds(affected int, detailed []string) bool {
-	if p.Full || p.Proof {
+	if p.detailed() {
 		return false
 	}
 	n := lineCount(detailed)
@@ -72,7 +76,7 @@ func (p *Paths) firstOf(label string, sentences []string) []string {
 	const most = 4
 	var out []string
 	for i, s := range sentences {
-		if i == most && len(sentences) > most+1 && !p.Full && !p.Proof {
+		if i == most && len(sentences) > most+1 && !p.detailed() {
 			return append(out, fmt.Sprintf("%s… and %s more (--full shows all)", label, comma(len(sentences)-i)))
 		}
 		out = append(out, indented(label, s)...)

@@ -103,7 +103,7 @@ func TestAdjoiningMetadataGapsAreOneEvent(t *testing.T) {
 func TestRecoveringHasOneVerdict(t *testing.T) {
 	for word, replicas := range map[string][]int32{"OK": {1}, "UNCLEAN": {1, 2}} {
 		p := &incident.PartitionHistory{Topic: &kraft.Topic{}, Changes: make([]kraft.Change, 1), RecoveringBefore: true, Ahead: -1}
-		p.Changes[0].Replicas = replicas
+		p.Changes[0].Members = &kraft.Members{Replicas: replicas}
 		h := &History{Paths: &Paths{}, Scope: &Scope{}, Histories: []*incident.History{{Cluster: &incident.Cluster{}, Log: &kraft.Log{}, Partitions: []*incident.PartitionHistory{p}}}}
 		got := strings.Join(h.verdict(), "\n")
 		if !strings.HasPrefix(got, word) || strings.Contains(got, "OK") == strings.Contains(got, "UNCLEAN") {

@@ -22,7 +22,7 @@ func (t *History) partitions(h *incident.History) []string {
 		}
 	}
 	slices.SortStableFunc(full, func(a, b *incident.PartitionHistory) int { return cmp.Compare(gravity(b), gravity(a)) })
-	if len(h.Partitions) <= fullOthers || t.Paths.Full {
+	if len(h.Partitions) <= fullOthers || t.Paths.full() {
 		full = h.Partitions
 	}
 	var out, rest []string

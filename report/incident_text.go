@@ -54,7 +54,7 @@ func (p *Paths) eventRows(events []verdict.Event) []string {
 	var out []string
 	row := func(label, prose string) { out = append(out, labelled(bodyIndent, label, prose)...) }
 	for i, e := range events {
-		if i == shownEvents && !p.Full {
+		if i == shownEvents && !p.full() {
 			row("cause", "… and "+count(len(events)-i, "smaller event", "smaller events")+" (--full shows all)")
 			break
 		}
@@ -110,7 +110,7 @@ func (p *Paths) lossTable(c *verdict.Case) []string {
 		return nil
 	}
 	rows := tab.top(bodyPad, "topic", "topics")
-	if p.Full {
+	if p.full() {
 		rows = tab.lines(bodyPad)
 	}
 	return slices.Concat([]string{""}, rows, []string{""})

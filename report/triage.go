@@ -13,8 +13,7 @@ import (
 	"kafsck/internal/words"
 )
 
-// maxLines is what fits on a small terminal. Only the summary of a loss in several partitions
-// comes on top of it.
+// maxLines is what fits on a small terminal. A loss in several partitions and a hot copy get more.
 const maxLines = 20
 
 // Print writes the verdict. bits are the exit bits that it leads to.
@@ -33,10 +32,13 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 	case class <= verdict.NoLeader && t.Scope.Divergences == 0:
 		bottom = headed("", "Apart from that: "+t.allClear())
 	}
-	bottom = slices.Concat(bottom, adviceLines("", v.Advice, t.Paths.Full), betterCopy(v), t.bottom(), t.next())
+	bottom = slices.Concat(bottom, adviceLines("", v.Advice, t.Paths.full()), betterCopy(v), t.bottom(), t.next())
 	summary, items := t.summary()
 	// On a narrow terminal the same text takes more lines.
 	budget := max(maxLines, maxLines*words.DefaultWidth/words.Width())
+	if len(summary) > 0 || len(t.Scope.HotCopies) > 0 {
+		budget += maxLines / 2 // their advice must not crowd out other headlines
+	}
 	lines := slices.Concat(top, summary, t.fit(items, budget-len(top)-lineCount(bottom)), bottom)
 	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
 	return err
@@ -50,7 +52,7 @@ func (t *Triage) summary() (lines []string, rest []item) {
 	}
 	lines = t.Paths.lossSummary(&t.verdict)
 	switch {
-	case t.Paths.Full || t.Paths.Proof:
+	case t.Paths.detailed():
 		return append(lines, t.Paths.lossTable(&t.verdict)...), t.items
 	case n > fewPartitions:
 		return append(lines, t.Paths.lossTable(&t.verdict)...), t.items[n:]
@@ -95,7 +97,7 @@ func (t *Triage) fit(items []item, room int) []string {
 		all = append(append(all, items[i].head()...), items[i].body...)
 	}
 	// Below the summary of a wide loss, the proof of single partitions would only distract.
-	if len(all) <= room && t.verdict.Gone.Partitions <= fewPartitions || t.Paths.Full || t.Paths.Proof {
+	if len(all) <= room && t.verdict.Gone.Partitions <= fewPartitions || t.Paths.detailed() {
 		return all
 	}
 	groups := groupItems(items)

@@ -122,7 +122,7 @@ func (t *Triage) losses(x *incident.Partition) {
 		all := sumOf(part.Losses, counted...)
 		it.short = t.Paths.label(x) + ": " + part.Totals.Lost().Phrase("") + ", " + all.where() + ", " + heldBy(part.Losses)
 		switch {
-		case t.Paths.Full || t.Paths.Proof:
+		case t.Paths.detailed():
 			for i := range part.Losses {
 				l := &part.Losses[i]
 				if len(part.Losses) > 1 {
@@ -325,7 +325,7 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 	}
 	it.prose += Escape(summary)
 	for i, e := range f.Evidence {
-		if i == 3 && !t.Paths.Full {
+		if i == 3 && !t.Paths.full() {
 			it.body = append(it.body, fmt.Sprintf("%*s… and more: %s", bodyIndent, "", t.Paths.Again("check")))
 			break
 		}

@@ -6,7 +6,7 @@ import (
 )
 
 // BetterCopy explains undetermined ranges and says how to settle them.
-const BetterCopy = "In a copy of a running broker, records written during the copy look the same as a lost end of the log. " +
+const BetterCopy = "A copy of a running broker can lack records that were never lost. " +
 	"To find out, add a controller's __cluster_metadata-0 copied a minute later, or copy again: stop the broker first, or use a snapshot of its volume."
 
 // HotCopy says which brokers were copied while they ran, or returns "".
