@@ -24,7 +24,7 @@ func unlessScanned(code finding.Code) func(*view, replica.Anomaly) verdict {
 // untrimmed: Kafka takes a sealed segment's newest timestamp from the last entry of its
 // .timeindex. If that is zeros, retention dates the segment to 1970 (KAFKA-10207).
 func untrimmed(v *view, a replica.Anomaly) verdict {
-	if r := v.reading(a.Segment); a.File.Kind == logdir.KindTimeIndex && !v.last(a.Segment) && v.log.Segments[a.Segment].Log.Size > 0 && (r == readNever || r == readBelow) {
+	if r := v.reading(a.Segment); a.File != nil && a.File.Kind == logdir.KindTimeIndex && !v.last(a.Segment) && v.log.Segments[a.Segment].Log.Size > 0 && (r == readNever || r == readBelow) {
 		return verdict{"index-not-trimmed", damage}
 	}
 	return verdict{"index-not-trimmed", note}
