@@ -208,7 +208,9 @@ func (j *judgement) remark() {
 		}
 	}
 	for _, c := range p.Copies {
-		switch {
+		switch dir := j.g.dirOf(c); {
+		case j.otherCopyOfBroker(c), dir != nil && dir.Renamed:
+			// Discovery has noted the copy; a renamed directory is a foreign-directory.
 		case c.Extra:
 			p.addFinding("duplicate-partition-dirs", finding.Damage, c.Broker.Name, c.Dir,
 				fmt.Sprintf("broker %s has a second live directory of %s; a broker does not start with both", c.Broker.Name, p.Name), "")

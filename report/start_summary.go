@@ -65,7 +65,7 @@ func (t *Starts) summary() (out []string) {
 		}
 	}
 	if len(safe) > 0 && t.tally.Effects&verdict.StartForgets == 0 {
-		out = append(out, indented("OK     ", strings.Replace(brokers(safe), "broker", "node", 1)+": "+verdict.StartEffects(0).Meaning())...)
+		out = append(out, indented(t.Scope.okWord(), strings.Replace(brokers(safe), "broker", "node", 1)+": "+verdict.StartEffects(0).Meaning())...)
 	}
 	if removed := t.tally.Removed; removed.Partitions > 0 {
 		out = append(out, indented("TOTAL  ", "starting all brokers removes "+removed.Phrase()+", each counted once"+prefixed("; also ", removed.Apart()))...)

@@ -60,7 +60,7 @@ func (t *Starts) verdicts() []string {
 			}
 			who, k = strings.NewReplacer("brokers", noun, "broker", noun).Replace(who), prose
 		}
-		out = append(out, indented("OK     ", fmt.Sprintf("%s %s; %s", who, verb, k))...)
+		out = append(out, indented(t.Scope.okWord(), fmt.Sprintf("%s %s; %s", who, verb, k))...)
 	}
 	return out
 }

@@ -16,7 +16,8 @@ var layers = [][]string{
 	{"epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest"},
 	{"checkpoint", "segment"},
 	{"batch"},
-	{"internal/schema"},
+	{"internal/schema", "internal/textfile"},
+	{"internal/archive", "internal/parse"},
 	{"finding", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
 	{"internal/archtest", "internal/logtest", "internal/fixture", "internal/busytest"},
 }
@@ -31,6 +32,7 @@ var product = rules{
 	Imports: map[string][]string{
 		".": {"cli"},
 		"cli": {
+			"internal/archive", "internal/parse", "internal/textfile",
 			"internal/verdict", "internal/words",
 			"tui", "report", "repair/apply", "catalog", "export",
 			"repair", "incident", "commitment", "diff", "check", "broker",
@@ -39,6 +41,7 @@ var product = rules{
 		},
 
 		"tui": {
+			"internal/parse",
 			"internal/verdict", "internal/words",
 			"repair", "incident", "commitment", "diff", "check", "broker",
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
@@ -77,26 +80,29 @@ var product = rules{
 			"finding", "internal/wire",
 		},
 
-		"commitment": {"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
+		"commitment": {"internal/textfile", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"diff":       {"replica", "epoch", "logdir", "segment", "batch", "finding"},
 		"check":      {"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"broker":     {"replica", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 
 		"replica": {"epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
-		"query":   {"internaltopic", "kraft", "checkpoint", "segment", "batch", "internal/wire"},
+		"query":   {"internal/parse", "internaltopic", "kraft", "checkpoint", "segment", "batch", "internal/wire"},
 
 		"epoch":         {"checkpoint", "segment", "batch"},
-		"logdir":        {"checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
+		"logdir":        {"internal/archive", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 		"kraft":         {"segment", "batch", "internal/schema", "internal/wire"},
 		"internaltopic": {"batch", "internal/schema", "internal/javatext", "internal/wire"},
-		"serverlog":     {},
-		"manifest":      {"internal/rofs"},
+		"serverlog":     {"internal/textfile"},
+		"manifest":      {"internal/textfile", "internal/rofs"},
 
 		"checkpoint": {"internal/wire"},
 		"segment":    {"batch", "internal/wire", "internal/rofs"},
 		"batch":      {"internal/wire"},
 
-		"internal/schema": {"internal/javatext", "internal/wire"},
+		"internal/textfile": {"internal/archive"},
+		"internal/archive":  {"internal/outfile", "internal/rofs"},
+		"internal/parse":    {},
+		"internal/schema":   {"internal/javatext", "internal/wire"},
 
 		"finding":            {},
 		"internal/wire":      {},
@@ -144,16 +150,17 @@ var product = rules{
 	// packages that may use it, so that a library can be replaced in one
 	// place. A path covers all below it.
 	Libraries: map[string][]string{
-		"github.com/klauspost/compress":     {"batch", "internal/logtest", "internal/fixture"},
+		"github.com/klauspost/compress":     {"batch", "internal/archive", "internal/logtest", "internal/fixture"},
 		"github.com/pierrec/lz4/v4":         {"batch", "internal/logtest"},
 		"github.com/spf13/cobra":            {"cli"},
 		"github.com/spf13/pflag":            {"cli"},
 		"github.com/schollz/progressbar/v3": {"cli"},
-		"github.com/dustin/go-humanize":     {"check", "cli", "incident", "replica", "report", "tui", "internal/words"},
+		"github.com/dustin/go-humanize":     {"internal/archive", "internal/parse", "check", "cli", "incident", "replica", "report", "tui", "internal/words"},
 		"github.com/charmbracelet":          {"tui"},
 		"github.com/expr-lang/expr":         {"query"},
 		"github.com/parquet-go/parquet-go":  {"catalog", "export"},
 		"github.com/zeebo/xxh3":             {"catalog", "diff", "replica"},
+		"golang.org/x/text":                 {"internal/textfile"},
 		"golang.org/x/term":                 {"cli", "tui"},
 		"golang.org/x/sys":                  {"cli", "logdir", "repair/apply", "internal/rofs", "internal/outfile"},
 		"github.com/google/go-cmp":          {"internal/logtest"},
