@@ -166,7 +166,7 @@ func returns(l *replica.Log, b *replica.Block, lower int32) (bool, error) {
 // the epoch of a neighbour of the run.
 func (j *judgement) rightEpoch(c *Copy, r *replica.Run, b *replica.Block) (right int32, suspect bool) {
 	switch {
-	case j.neverElected(c.Log, r.Epoch):
+	case j.neverElected(c.Log, r.Epoch, b.MaxTimestamp):
 		return neighbour(r, epoch.Load(c.Log.Checkpoint).EpochFor(b.Base)), true
 	case j.elected(r.Epoch) && (r.AtStart() || r.AtEnd()) && !falls(r):
 		return 0, false
@@ -182,11 +182,16 @@ func (j *judgement) elected(e int32) bool {
 	return newest != nil && 0 <= e && e <= newest.LeaderEpoch
 }
 
+// metadataLagMs is how far current metadata may end before a batch: an idle controller
+// appends only every metadata.max.idle.interval.ms.
+const metadataLagMs = 500
+
 // neverElected reports whether the metadata deny an epoch: they have not come as far. They
-// are no witness if the log has other epochs that they do not know: then they are older.
-func (j *judgement) neverElected(l *replica.Log, e int32) bool {
+// are no witness if they are older than the log: they end before the batch was written, or
+// the log has other epochs that they do not know.
+func (j *judgement) neverElected(l *replica.Log, e int32, writtenMs int64) bool {
 	newest := j.known.last()
-	if newest == nil || e <= newest.LeaderEpoch {
+	if newest == nil || e <= newest.LeaderEpoch || j.g.cluster.Metadata.EndTimeMs+metadataLagMs < writtenMs {
 		return false
 	}
 	return !slices.ContainsFunc(l.Lineage, func(x epoch.Range) bool { return x.Epoch > newest.LeaderEpoch && x.Epoch != e })
