@@ -2,10 +2,13 @@ package conformance
 
 import (
 	"encoding/json"
+	"errors"
 	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
+
+	"kafsck/kraft"
 )
 
 // This file recognises the known kinds of difference from kafka-dump-log on damaged bytes.
@@ -42,9 +45,12 @@ func newerMetadataVersion(t *testing.T, path, kafka, kafsck string) bool {
 	// The exit code only says that the file is damaged.
 	out, _ := exec.Command(buildKafsck(t), "dump", "--json", "--records", "--offsets", m[1], path).Output()
 	for line := range strings.Lines(string(out)) {
-		var record struct{ Undecoded string }
-		if json.Unmarshal([]byte(line), &record) == nil && strings.Contains(record.Undecoded, "version") {
-			return true
+		var record struct{ Value []byte }
+		if json.Unmarshal([]byte(line), &record) != nil {
+			continue
+		}
+		if r, err := kraft.DecodeRecord(record.Value); err == nil {
+			return errors.Is(r.Exact(), kraft.ErrVersion)
 		}
 	}
 	return false
