@@ -19,7 +19,7 @@ func newDiffCommand(a *app) *cobra.Command {
 	o := &diffOptions{}
 	cmd := &cobra.Command{
 		Use:   "diff PATH...",
-		Short: "Compare the replicas of each partition: common prefix, every difference, its kind",
+		Short: "Compare the replicas of each partition",
 		Long: `Compare the replicas of each partition: what they have in common, every range
 in which they differ, and what kind of difference it is. Each replica is
 compared with the leader's, or with all others where nobody leads.` + pathHelp + exitHelp(

@@ -32,7 +32,7 @@ func addDumpFormat(a *app, cmd *cobra.Command) {
 	flags.StringVar(&format, "format", "text", "output as `FORMAT`: "+strings.Join(dumpFormats, ", ")+" (as kafka-dump-log); json is --json")
 	k.addFlags(flags)
 	cmd.Long = strings.Replace(cmd.Long, "\nExit codes:", kafkaHelp+"\nExit codes:", 1)
-	cmd.Example += "\n  kafsck dump --format kafka --print-data-log --files orders-0/00000000000000000000.log,orders-0/00000000000000000000.index"
+	cmd.Example += "\n  kafsck dump --format kafka --print-data-log --files orders-0/00000000000000000000.log"
 	args, run := cmd.Args, cmd.RunE
 	cmd.Args = func(cmd *cobra.Command, list []string) error {
 		switch format = parse.Word(format); {

@@ -38,7 +38,7 @@ With PATHs and no command it looks at all of this and gives a verdict that fits
 one screen.` + pathHelp + exitHelp(
 			"0  nothing at or above --fail-on; replicas agree or a follower is merely behind",
 			"1  findings, differences, loss",
-			"2  incomplete: something could not be read, or cannot be told (3: both)",
+			"2  incomplete: something could not be read or determined (3: both)",
 			"4  repair refused for safety: the output exists, a broker runs, an input changed"),
 		Example: `  kafsck demo                                    try it on a recorded incident
   kafsck copies/                                 the verdict on a folder with a copy of each broker

@@ -13,7 +13,7 @@ from rich.text import Text
 COLUMNS, ROWS = 100, 22
 
 # Rich's own template loads a web font; this one needs no network.
-TEMPLATE = """<svg viewBox="0 0 {width} {height}" xmlns="http://www.w3.org/2000/svg">
+TEMPLATE = """<svg xml:space="preserve" viewBox="0 0 {width} {height}" xmlns="http://www.w3.org/2000/svg">
 <style>text {{ font: {char_height}px "DejaVu Sans Mono", Menlo, Consolas, monospace }}
 {styles}</style>
 <defs>{lines}</defs>{chrome}
