@@ -38,7 +38,7 @@ func newRepairPlanCommand(a *app) *cobra.Command {
 	o := &repairPlanOptions{kafka: versionFlag(broker.Latest), level: levelFlag(report.LevelBatches)}
 	cmd := &cobra.Command{
 		Use:   "plan PATH... [--out PLAN.json]",
-		Short: "Plan a repair: what it changes, which records it drops, and who else holds them",
+		Short: "Plan a repair and show what it would drop, without changing anything",
 		Long: `Plan the repair of log directories: from the findings of kafsck check, one action
 each, with what it writes, what proves it, which offsets go (or none), which other
 copy holds them, and how to go back. Nothing is written but the plan itself.

@@ -6,7 +6,7 @@ package archtest
 var layers = [][]string{
 	{"."},
 	{"cli"},
-	{"tui", "report", "repair/apply", "catalog", "export"},
+	{"tui", "report", "repair/apply", "export"},
 	{"internal/verdict"},
 	{"repair"},
 	{"incident"},
@@ -25,8 +25,6 @@ var layers = [][]string{
 // product is the import table: each package with all that it may import from
 // this module. An edge that is not here is a decision to be taken: add it only
 // when the layering stays true, and say why in docs/ARCHITECTURE.md.
-//
-// A package may be listed before it exists.
 var product = rules{
 	Layers: layers,
 	Imports: map[string][]string{
@@ -34,7 +32,7 @@ var product = rules{
 		"cli": {
 			"internal/archive", "internal/parse", "internal/textfile",
 			"internal/verdict", "internal/words",
-			"tui", "report", "repair/apply", "catalog", "export",
+			"tui", "report", "repair/apply", "export",
 			"repair", "incident", "commitment", "diff", "check", "broker",
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest", "checkpoint", "segment", "batch",
 			"finding", "internal/javatext", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/visible", "internal/quietterm",
@@ -58,7 +56,6 @@ var product = rules{
 			"repair", "incident", "check", "broker", "replica", "epoch", "logdir", "manifest", "checkpoint", "segment", "batch",
 			"finding", "internal/wire", "internal/rofs", "internal/outfile",
 		},
-		"catalog": {"diff", "replica", "epoch", "logdir", "checkpoint", "segment", "batch", "internal/wire", "internal/outfile"},
 		"export": {
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
 			"internal/wire", "internal/outfile",
@@ -123,7 +120,7 @@ var product = rules{
 	// Remedies says, for some packages, what to do instead of importing them.
 	Remedies: map[string]string{
 		"finding":          "decoders and readers state facts; check, diff, commitment or incident turn them into findings",
-		"internal/outfile": "only repair/apply writes log data; a file that the user named is written by cli, catalog, export or report",
+		"internal/outfile": "only repair/apply writes log data; a file that the user named is written by cli, export or report",
 		"internal/logtest": "it is for tests only",
 		"internal/fixture": "it is for tests only",
 	},
@@ -158,8 +155,8 @@ var product = rules{
 		"github.com/dustin/go-humanize":     {"internal/archive", "internal/parse", "check", "cli", "incident", "replica", "report", "tui", "internal/words"},
 		"github.com/charmbracelet":          {"tui"},
 		"github.com/expr-lang/expr":         {"query"},
-		"github.com/parquet-go/parquet-go":  {"catalog", "export"},
-		"github.com/zeebo/xxh3":             {"catalog", "diff", "replica"},
+		"github.com/parquet-go/parquet-go":  {"export"},
+		"github.com/zeebo/xxh3":             {"diff", "replica"},
 		"golang.org/x/text":                 {"internal/textfile"},
 		"golang.org/x/term":                 {"cli", "tui"},
 		"golang.org/x/sys":                  {"cli", "logdir", "repair/apply", "internal/rofs", "internal/outfile"},
