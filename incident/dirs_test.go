@@ -113,7 +113,7 @@ func TestDirectoriesAndNodes(t *testing.T) {
 
 		{"reserved directory.id", "directory-id", finding.Damage, healthy, directoryID("meta.properties", "AAAAAAAAAAAAAAAAAAAAAQ"), "keeps for itself"},
 		{"one of two disks without", "directory-id", finding.Note, twoDisks, directoryID("disk2/meta.properties", ""), "have one"},
-		{"two disks of one id", "directory-id", finding.Warning, twoDisks, sameDirectoryID("disk1/meta.properties", "disk2/meta.properties"), "cloned"},
+		{"two disks of one id", "directory-id", finding.Damage, twoDisks, sameDirectoryID("disk1/meta.properties", "disk2/meta.properties"), "have one directory.id"},
 		{"two nodes of one id", "directory-id", finding.Damage, twoDisks, all(sameDirectoryID("disk1/meta.properties", "disk2/meta.properties"), replace("disk2/meta.properties", "node.id=1", "node.id=2")), "2 different nodes"},
 		{"another node's disk", "node-id-mismatch", finding.Damage, under("broker-1", twoDisks), replace("broker-1/disk2/meta.properties", "node.id=1", "node.id=2"), "disk2/meta.properties: node id 2"},
 		{"a second disk of a node with a metadata log", "node-id-mismatch", finding.Damage, joined(under("c/data0", node), under("c/data1", second(t, healthy, node))), replace("c/data1/meta.properties", "node.id=1", "node.id=5"), "c/data1/meta.properties: node id 5"},

@@ -105,7 +105,7 @@ func (x *run) sameIdentity(r *root) error {
 			}
 			if t != nil && t.edit.Op == repair.Write && t.edit.Text != nil {
 				now := checkpoint.ParseMetaProperties([]byte(*t.edit.Text))
-				if now.Malformed == nil && now.Version == was.Version && now.NodeID == was.NodeID && now.HasNodeID == was.HasNodeID && now.ClusterID == was.ClusterID && now.DirectoryID == was.DirectoryID {
+				if now.Malformed == nil && now.Version == was.Version && now.NodeID == was.NodeID && now.HasNodeID == was.HasNodeID && now.ClusterID == was.ClusterID && (now.DirectoryID == was.DirectoryID || t.action.Kind == repair.RestoreMetadata && t.action.Confirm) {
 					continue
 				}
 			}
