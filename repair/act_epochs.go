@@ -41,7 +41,7 @@ func (w *work) plan() error {
 	}
 	before := len(w.builder.plan.Actions)
 	var err error
-	if w.epochs, err = PlanEpochs(w.ctx, w.p, w.copy, EpochOptions{KeepEmptyTail: true}); err != nil {
+	if w.epochs, err = PlanEpochs(w.ctx, w.p, w.copy, EpochOptions{KeepEmptyTail: true, ownFilesOnly: true}); err != nil {
 		return err
 	}
 	w.lineage = w.epochs.Cache()

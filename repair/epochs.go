@@ -97,6 +97,9 @@ type EpochOptions struct {
 	// KeepEmptyTail keeps the entry of a leader that has written nothing yet: an
 	// epoch that starts at the log end.
 	KeepEmptyTail bool
+
+	// ownFilesOnly leaves the log directory's checkpoint out of Inputs: Build hashes it once.
+	ownFilesOnly bool
 }
 
 // Cache returns the entries of the new file.
@@ -163,7 +166,7 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 		LogStart: own.start, LogEnd: own.end,
 		Old: own.oldFile(),
 	}
-	if err := plan.take(own); err != nil {
+	if err := plan.take(own, opt); err != nil {
 		return nil, err
 	}
 	d := &draft{facts: own, cut: own.head()}
@@ -186,7 +189,7 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 			if err != nil {
 				return nil, err
 			}
-			if err := plan.take(other); err != nil {
+			if err := plan.take(other, opt); err != nil {
 				return nil, err
 			}
 			d.siblings = append(d.siblings, &sibling{facts: other})

@@ -41,7 +41,7 @@ func Changed(err error) bool {
 const maxFile = 16 << 20
 
 // take adds the files that a copy's facts rest on to the plan's inputs.
-func (p *EpochPlan) take(f *facts) error {
+func (p *EpochPlan) take(f *facts, opt EpochOptions) error {
 	dir := f.log.Partition
 	old := Input{Path: f.oldFile().Path, Size: -1, Partition: dir}
 	if dir.EpochsFile != nil {
@@ -56,7 +56,7 @@ func (p *EpochPlan) take(f *facts) error {
 		old = in
 	}
 	p.Inputs = append(p.Inputs, old)
-	if starts := dir.LogDir.LogStarts; starts != nil {
+	if starts := dir.LogDir.LogStarts; starts != nil && !opt.ownFilesOnly {
 		in, _, err := hashed(dir, starts.File)
 		if err != nil {
 			return err

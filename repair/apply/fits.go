@@ -1,7 +1,7 @@
 package apply
 
 import (
-	"encoding/json"
+	"slices"
 
 	"kafsck/repair"
 )
@@ -13,14 +13,11 @@ func Fits(p *repair.Plan) (action string, err error) {
 	if len(p.Actions) == 0 {
 		return "", nil
 	}
-	b, err := json.Marshal(p)
-	if err != nil {
-		return "", err
-	}
 	try := func(ids ...string) error {
-		q := new(repair.Plan) // a layout changes its plan
-		if err := json.Unmarshal(b, q); err != nil {
-			return err
+		q := new(*p) // selecting and laying out change the lists of actions and promises
+		q.Actions, q.Promises = slices.Clone(p.Actions), slices.Clone(p.Promises)
+		for i := range q.Promises {
+			q.Promises[i].Actions = slices.Clone(q.Promises[i].Actions)
 		}
 		if len(ids) > 0 {
 			if err := q.Select(ids, nil); err != nil {
