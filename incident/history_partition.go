@@ -291,7 +291,12 @@ func equal(a, b *int64) bool { return a == nil && b == nil || a != nil && b != n
 // lostBy is the election that threw away a loss: the first unclean one of another
 // broker behind the newest epoch of the lost records. -1 if none fits.
 func (p *PartitionHistory) lostBy(l *Loss) int {
-	if len(l.Epochs) == 0 {
+	for _, u := range p.Unclean {
+		if l.Election != nil && p.Changes[u.Index].Offset == l.Election.Offset {
+			return u.Index
+		}
+	}
+	if len(l.Epochs) == 0 || l.Election != nil {
 		return -1
 	}
 	newest := slices.Max(l.Epochs)
