@@ -10,6 +10,7 @@ type Tail struct {
 	End    int64 // the offset after it
 	Epoch  int32
 	TimeMs int64 // its largest timestamp
+	Torn   bool  // bytes that are no intact batch follow it
 }
 
 // usualTailBytes holds the last batch of a producer with the default batch.size.
@@ -30,6 +31,8 @@ func ReadTail(s *logdir.Segment, limit int64) (tail Tail, ok bool, err error) {
 			}
 			if end, intact := nextOf(&f); intact && f.Kind == segment.Batch {
 				tail, ok = Tail{End: end, Epoch: f.Batch.PartitionLeaderEpoch, TimeMs: f.Batch.MaxTimestamp}, true
+			} else if f.Kind != segment.Zeros {
+				tail.Torn = true
 			}
 		}
 		if ok || size >= s.Log.Size {
