@@ -246,6 +246,9 @@ func forkedAway(other Content, e *entry, passed, ahead int32) bool {
 	if cached := other.Cache().EpochFor(e.offset); cached <= ahead {
 		passed = max(passed, cached)
 	}
+	if l := other.Lineage(); len(l) > 0 && e.offset < l[len(l)-1].To {
+		ahead = min(ahead, l.Latest())
+	}
 	at := e.block.Epoch
 	return at >= 0 && (passed > at || ahead >= 0 && ahead < at)
 }
