@@ -186,6 +186,9 @@ type Loss struct {
 	DataRecords *int64
 	// AbortedRecords are those of DataRecords that belong to aborted transactions.
 	AbortedRecords int64
+	// Unclassified is set for a trace in a partition with transactions, where an unknown part of
+	// Records are markers and aborted records.
+	Unclassified bool
 	// Parts divide a fork of a compacted partition by who holds which records; nil otherwise.
 	// HeldBy and Copies then name everyone who holds some part. See Pieces.
 	Parts []Loss

@@ -38,7 +38,26 @@ func (j *judgement) traces(ruler *Copy) ([]Loss, error) {
 	if err != nil {
 		return nil, err
 	}
-	return mergeTraces(j.withoutSkewedTraces(ruler, append(out, acked...))), nil
+	out = mergeTraces(j.withoutSkewedTraces(ruler, append(out, acked...)))
+	for i := range out {
+		if l := &out[i]; l.Election != nil && l.Records != nil && l.Acknowledged == commitment.AckedUnknown {
+			if l.Unclassified, err = transactionsNear(ruler, *l.From); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return out, nil
+}
+
+// transactionsNear reports whether a log has transactional batches around an offset.
+func transactionsNear(c *Copy, offset int64) (bool, error) {
+	const reach = 1000
+	for b, err := range c.Log.Blocks(min(offset, c.Log.LogEndOffset)-reach, offset+reach) {
+		if err != nil || b.Whole() && !b.Legacy && b.Attributes.Transactional() {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // wholeNowhere finds the offsets that a log shows or its checkpoints name, and that no copy has whole.

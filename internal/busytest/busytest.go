@@ -112,10 +112,22 @@ func (j judge) incident(t *testing.T, stage string) {
 	t.Logf("%d lost records, %d missed; %d exported", len(lost), missed, len(exported))
 }
 
+var atLeast = regexp.MustCompile(`at least (\d+) committed records`)
+
 func (j judge) healed(t *testing.T, stage string) {
 	ranges, _ := j.losses(t, stage)
 	if len(ranges) == 0 {
 		t.Error("no trace of the loss was found")
+	}
+	gone := 0
+	for _, r := range j.lost(t, stage) {
+		if !strings.HasPrefix(r.partition, "state-") { // the group does not read it, so it leaves no count
+			gone++
+		}
+	}
+	_, text, _ := j.kafsck("loss", stage)
+	if m := atLeast.FindStringSubmatch(strings.ReplaceAll(text, ",", "")); m != nil && decode[int](t, m[1]) > gone {
+		t.Errorf("%q, but only %d were lost", m[0], gone)
 	}
 	for _, l := range ranges {
 		if strings.HasPrefix(l.Partition, "safe-") {

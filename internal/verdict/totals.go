@@ -12,13 +12,15 @@ import (
 )
 
 // Count is a number of lost records, split by kind. Every record is in exactly one of Records,
-// Aborted, Markers and Internal.
+// Aborted, Markers, Internal and Unclassified.
 type Count struct {
 	Ranges   int   `json:"ranges"`
 	Records  int64 `json:"userRecords"`     // users' data: what a headline counts
 	Aborted  int64 `json:"abortedRecords"`  // of aborted transactions
 	Markers  int64 `json:"controlRecords"`  // transaction markers
 	Internal int64 `json:"internalRecords"` // everything in Kafka's own topics
+	// Unclassified are offsets of transactional partitions of which no copy shows the kind.
+	Unclassified int64 `json:"unclassifiedRecords"`
 	// AtLeast is set when the size of some range is a lower bound, or unknown.
 	AtLeast bool `json:"atLeast"`
 }
@@ -36,6 +38,8 @@ func CountOf(topic string, l *incident.Loss) Count {
 	case l.Records == nil:
 	case IsInternal(topic):
 		c.Internal = *l.Records
+	case l.Unclassified:
+		c.Unclassified, c.AtLeast = *l.Records, true
 	default:
 		data := *cmp.Or(l.DataRecords, l.Records)
 		c.Records, c.Aborted, c.Markers = data-l.AbortedRecords, l.AbortedRecords, *l.Records-data
@@ -50,11 +54,12 @@ func (c *Count) Add(o Count) {
 	c.Aborted = Sum(c.Aborted, o.Aborted)
 	c.Markers = Sum(c.Markers, o.Markers)
 	c.Internal = Sum(c.Internal, o.Internal)
+	c.Unclassified = Sum(c.Unclassified, o.Unclassified)
 	c.AtLeast = c.AtLeast || o.AtLeast
 }
 
 // All returns the number of records of every kind.
-func (c Count) All() int64 { return Sum(c.Records, c.Aborted, c.Markers, c.Internal) }
+func (c Count) All() int64 { return Sum(c.Records, c.Aborted, c.Markers, c.Internal, c.Unclassified) }
 
 // Sum adds counts without overflow: a damaged offset can make one as large as an int64.
 func Sum(counts ...int64) (total int64) {
@@ -84,7 +89,7 @@ func (c Count) Phrase(adjective string) string {
 }
 
 // Cell words the count for a table: "80", "80+" for a lower bound, "?" for an unknown number,
-// and "(80)" for records of Kafka's own topics.
+// and "(80)" for records of Kafka's own topics or of unknown kind.
 func (c Count) Cell() string {
 	more := ""
 	if c.AtLeast {
@@ -93,8 +98,8 @@ func (c Count) Cell() string {
 	switch {
 	case c.All() == 0 && c.AtLeast:
 		return "?"
-	case c.Records == 0 && c.Internal > 0:
-		return "(" + words.Comma(c.Internal) + more + ")"
+	case c.Records == 0 && (c.Internal > 0 || c.Unclassified > 0):
+		return "(" + words.Comma(Sum(c.Internal, c.Unclassified)) + more + ")"
 	}
 	return words.Comma(c.Records) + more
 }
@@ -109,6 +114,9 @@ func (c Count) Apart() string {
 
 func (c Count) otherKinds(adjective string) string {
 	var parts []string
+	if c.Unclassified > 0 {
+		parts = append(parts, words.Count(c.Unclassified, adjective+"offset", adjective+"offsets")+" of transactions (data, aborted records or markers)")
+	}
 	if c.Aborted > 0 {
 		parts = append(parts, words.Count(c.Aborted, "aborted record", "aborted records"))
 	}
