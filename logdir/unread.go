@@ -31,9 +31,13 @@ func isSetAside(name string) bool {
 	return name == "lost+found" || name == "__MACOSX" || repairFolder.MatchString(name)
 }
 
+// remoteObject matches a segment in the store of a remote tier: base offset and segment id. It is
+// where it belongs, and kafsck knows the tier by __remote_log_metadata.
+var remoteObject = regexp.MustCompile(`^\d{20}-[-\w]{22}\.log$`)
+
 // checkUnused applies the rule to an entry that has no place in the case.
 func (d *discovery) checkUnused(f *folder, e *entry) {
-	if d.opt.Opener == nil || e.standsFor != "" {
+	if d.opt.Opener == nil || e.standsFor != "" || remoteObject.MatchString(e.name) {
 		return
 	}
 	if c := d.inspect(f, e); c.segment {
@@ -59,7 +63,7 @@ func strayRecords(name string, c content) error {
 func (d *discovery) holdsRecords(f *folder, e *entry, depth int) (holds bool, err error) {
 	var below *folder
 	switch c := d.inspect(f, e); {
-	case e.info == nil || e.link || isSetAside(e.name):
+	case e.info == nil || e.link || isSetAside(e.name) || remoteObject.MatchString(e.name):
 		return false, nil
 	case !e.isDir() && !c.archive:
 		return c.segment || depth > 0 && e.info.Size() > 0 && parseFileName(e.ownName()).kind == KindLog, nil
