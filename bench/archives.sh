@@ -29,14 +29,15 @@ for kind in ${KINDS:-tar stored.zip tar.zst tar.gz zip}; do
 	tar | stored.zip) runs=${RUNS:-5} ;;
 	esac
 	case $kind in
-	tar) tar -cf a.tar copies ;;
+	# Written 1 MiB at a time like the logs: a file cached from smaller writes is slower to read.
+	tar) tar -b 2048 -cf a.tar copies ;;
 	stored.zip) zip -qr0 a.stored.zip copies ;;
 	tar.zst) tar -c copies | zstd -q -o a.tar.zst ;;
 	tar.gz) tar -c copies | gzip -1 >a.tar.gz ;;
 	zip) zip -qr1 a.zip copies ;;
 	esac
 	for _ in $(seq "$runs"); do # in turns, so that other load hits both alike
-		measure directory copies
+		measure "directory/$kind" copies
 		measure "$kind" "a.$kind"
 	done
 	rm "a.$kind"
@@ -51,10 +52,11 @@ awk -F'\t' '
 		printf "%-11s %7s %6s %7s %6s %5s\n", "input", "wall s", "ratio", "CPU s", "ratio", "MiB"
 		for (i = 0; i < n; i++) {
 			k = order[i]
-			ratio = wall[k] / wall["directory"]
+			if (k ~ /^directory/) continue
+			ratio = wall[k] / wall["directory/" k]
 			miss = memory[k] >= 256 * 1024 || k == "tar" && ratio > 1.2
 			failed += miss
-			printf "%-11s %7.2f %6.2f %7.2f %6.2f %5d%s\n", k, wall[k], ratio, cpu[k], cpu[k] / cpu["directory"], memory[k] / 1024, miss ? "  MISS" : ""
+			printf "%-11s %7.2f %6.2f %7.2f %6.2f %5d%s\n", k, wall[k], ratio, cpu[k], cpu[k] / cpu["directory/" k], memory[k] / 1024, miss ? "  MISS" : ""
 		}
 		exit (failed > 0)
 	}' table
