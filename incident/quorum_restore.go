@@ -21,6 +21,9 @@ type MetadataRestore struct {
 	Reached int64
 	// DirectoryID is the id under which a dynamic quorum knows the voter; zero for a static one.
 	DirectoryID wire.UUID
+	// Voters of the quorum, and the highest raft epoch that any node remembers.
+	Voters []int32
+	Epoch  int32
 }
 
 // MetadataRestores lists the voters to restore. There are none while a majority is intact: such a
@@ -55,6 +58,13 @@ func (inc *Incident) MetadataRestores() (out []MetadataRestore) {
 				r.Refusal = "without both meta.properties files nothing proves that the copy is of this cluster"
 			default:
 				r.Source, r.Log, r.Reached = source.dir, source.log, reached
+				r.Voters = lost.voters
+				for _, c := range cl.copies {
+					r.Epoch = max(r.Epoch, c.log.RaftEpoch)
+					if q := c.dir.QuorumState; q != nil && q.Malformed == nil {
+						r.Epoch = max(r.Epoch, q.LeaderEpoch)
+					}
+				}
 				for _, v := range source.log.Voters {
 					if v.ID == b.ID && source.log.KRaftVersion >= 1 {
 						r.DirectoryID = v.DirectoryID

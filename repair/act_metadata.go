@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"kafsck/incident"
@@ -66,5 +67,23 @@ func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []Edit) {
 			}
 		}
 	}
+	if m := r.Target.Metadata; len(r.Voters) > 1 && (m == nil || m.QuorumStateFile == nil) {
+		edits = append(edits, Edit{Op: Write, File: path.Join(MetadataDir, "quorum-state"), Text: new(freshQuorumState(r))})
+	}
 	return edits
+}
+
+// freshQuorumState puts a voter that lost its vote into an epoch that no node has seen. In the old
+// epoch it could vote twice, and it exits if another voter still names it as the leader
+// (QuorumState.transitionToFollower).
+func freshQuorumState(r *incident.MetadataRestore) string {
+	election := fmt.Sprintf(`"leaderId":-1,"leaderEpoch":%d,"votedId":-1`, r.Epoch+1)
+	if r.Log.KRaftVersion >= 1 {
+		return `{` + election + `,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`
+	}
+	var voters []string
+	for _, id := range r.Voters {
+		voters = append(voters, fmt.Sprintf(`{"voterId":%d}`, id))
+	}
+	return `{"clusterId":"",` + election + `,"appliedOffset":0,"currentVoters":[` + strings.Join(voters, ",") + `],"data_version":0}`
 }

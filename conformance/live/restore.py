@@ -4,6 +4,7 @@
 Wipes the metadata of a real quorum, restores them with kafsck, and checks that the topic, its
 configuration, a group's offset and all records are back and that producing works."""
 
+import json
 import shutil
 import subprocess
 import sys
@@ -52,6 +53,9 @@ def main(kafsck: str, libs: str, work: str, port: str, kind: str) -> None:
         for node in lab.all_ids():
             lab.kill(node)
 
+        if combined:  # the hard case: the survivor still takes a wiped node for the leader
+            leader = json.loads(Path(lab.node_dir(1), "__cluster_metadata-0", "quorum-state").read_text())["leaderId"]
+            wiped = [leader, leader % 3 + 1]
         for node in wiped:
             if combined:
                 shutil.rmtree(Path(lab.node_dir(node), "__cluster_metadata-0"))
