@@ -114,6 +114,7 @@ func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdi
 		return err
 	}
 	defer s.close()
+	s.growMemoryLimit()
 	var plans incident.Plans
 	var dir *outfile.Dir
 	if o.out != "" {

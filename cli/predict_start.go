@@ -88,6 +88,7 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 		return err
 	}
 	defer s.close()
+	s.growMemoryLimit()
 	how := incident.StartOptions{StartOptions: broker.StartOptions{Version: broker.Version(o.kafka), NowMs: time.Now().UnixMilli()}, VersionGiven: cmd.Flags().Changed("kafka"), OneBroker: o.oneBroker}
 	if o.clean || o.unclean {
 		how.Clean = &o.clean

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -133,11 +132,7 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 	notes := len(slices.DeleteFunc(slices.Clone(s.findings), func(f finding.Finding) bool { return f.Severity > finding.Note }))
 	t := &report.RepairPlan{Paths: s.paths, Scope: &s.scope, Out: o.out, All: o.all, Level: report.Level(o.level), Skipped: len(o.skip) > 0, Asked: o.asked()}
 	s.scope.HotCopies = s.inc.HotCopies
-	// A plan lists every file and finding. Under a fixed limit a large one would keep the collector
-	// running without pause.
-	const bytesPerReplica = 16 << 10
-	limit := debug.SetMemoryLimit(-1)
-	debug.SetMemoryLimit(verdict.Sum(limit, bytesPerReplica*int64(len(slices.Collect(c.AllPartitions())))))
+	s.growMemoryLimit()
 	work := s.planning()
 	plan, err := repair.Build(ctx, s.inc, repair.BuildOptions{
 		Kafsck: version(), Kafka: broker.Version(o.kafka), KafkaNamed: cmd.Flags().Changed("kafka"), Now: time.Now(), All: o.all, Only: o.only, Skip: o.skip, Truncate: cuts, Rescan: scans, Findings: s.findings,
