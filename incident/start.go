@@ -373,10 +373,13 @@ func lossesWith(losses []Loss, c *Copy, spans []replica.Span) ([]GoneRecords, er
 					g.HeldBy = append(g.HeldBy, x.Broker)
 				}
 			}
-			if n > 0 {
+			if n > 0 || l.DataRecords != nil && *l.DataRecords == 0 { // a range of markers alone counts too
 				out = append(out, g)
 			}
 		}
+	}
+	if !slices.ContainsFunc(out, func(g GoneRecords) bool { return g.Records > 0 }) {
+		return nil, nil
 	}
 	return out, nil
 }
