@@ -233,7 +233,11 @@ func TestAdviceOnHealthyHotCopies(t *testing.T) {
 	for _, stage := range []string{"name-order", "reverse-order", "during-cleaning", "fast", "kafka-3.9"} {
 		for _, verb := range []string{"predict start", "predict leader", "repair plan"} {
 			code, out, _ := kafsck(append(strings.Fields(verb), filepath.Join(root, stage))...)
-			if code&^exitIncomplete != 0 || strings.Count(out, "\n") > 100 || strings.Contains(out, "To do") {
+			allowed := exitIncomplete
+			if stage == "kafka-3.9" && verb == "repair plan" {
+				allowed |= exitFindings // one follower really has an uncommitted record of an earlier leader
+			}
+			if code&^allowed != 0 || strings.HasPrefix(out, "PLAN") || strings.Count(out, "\n") > 100 || strings.Contains(out, "To do") {
 				t.Errorf("%s %s: exit code %d\n%s", verb, stage, code, out)
 			}
 		}

@@ -39,17 +39,8 @@ func damagedCases(t *testing.T, dir string) []damagedCase {
 	if err := json.Unmarshal(data, &list); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range list.Cases {
-		if severity := corrected[c.ID]; severity != "" {
-			c.Expected[0].Severity = severity
-		}
-	}
 	return list.Cases
 }
-
-// corrected are severities that Kafka's loader contradicts. A clean stop leaves the empty indexes of
-// BR-39; the sealed segments of BR-91 load with the timestamp 0, so retention deletes them.
-var corrected = map[string]string{"BR-39": "INFO", "BR-91": "ERROR"}
 
 // beside are codes that a case's recipe brings about beside what it is meant to show. BR-81 puts
 // the epochs 7 from 15 and 9 from 100 beside batches of the epochs 0, 2, 3 and 5.
