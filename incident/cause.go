@@ -9,15 +9,15 @@ import (
 	"kafsck/replica"
 )
 
-// cause names why the leader's log lacks records of epoch e that copies hold.
-func (j *judgement) cause(leader *Copy, g part, e int32) (string, *Election) {
+// cause names why the leader's log lacks the records of a part that epoch e wrote from an offset on.
+func (j *judgement) cause(leader *Copy, g part, from int64, e int32) (string, *Election) {
 	switch g.Reason {
 	case diff.Rotten:
 		return CauseDamage, nil
 	case diff.Latest:
 		return CauseRecordLoss, nil
 	}
-	if removed := j.removingElection(leader, g.From, e, g.copies); removed != nil {
+	if removed := j.removingElection(leader, from, e, g.copies); removed != nil {
 		return electionCause(removed)
 	}
 	end := leader.Log.LogEndOffset
@@ -60,8 +60,15 @@ func (j *judgement) removingElection(leader *Copy, offset int64, e int32, holder
 	if !ok {
 		left = leader.Log.LogEndOffset
 	}
-	if offset < left {
+	// The elected replica may have brought an unreplicated tail of an older epoch with it.
+	if own := leader.epochAt(offset); offset < left && (own < 0 || own >= e) {
 		return nil // a hole in the leader's own part of epoch e
+	}
+	// A replica that has cleaned the record away had it, too.
+	for _, c := range j.readableLive() {
+		if c.Index != leader.Index && c.epochAt(offset) == e && len(holders) > 0 {
+			holders = append(slices.Clip(holders), c)
+		}
 	}
 	// Every leader that a holder went on to follow had the record.
 	for _, h := range holders {

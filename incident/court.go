@@ -286,7 +286,7 @@ func (j *judgement) cleanElections(ruler *Copy) commitment.Witness {
 			continue
 		}
 		next, clean := j.succession(c.LeaderEpoch)
-		if next == nil || !clean || j.uncleanRestart(c.LeaderEpoch, next) {
+		if next == nil || !clean && !j.stillFollows(ruler, next) || j.uncleanRestart(c.LeaderEpoch, next) {
 			continue
 		}
 		start, ok := j.successorStart(ruler, next.Leader, next.LeaderEpoch)
@@ -299,6 +299,14 @@ func (j *judgement) cleanElections(ruler *Copy) commitment.Witness {
 		return nil
 	}
 	return w
+}
+
+// stillFollows reports whether a log continues the epoch of a clean election, and no unclean
+// election since can have brought back what that one dropped: each elected this very replica.
+func (j *judgement) stillFollows(log *Copy, elected *kraft.Change) bool {
+	return !elected.Unclean && j.lineHas(log, elected.LeaderEpoch) && !slices.ContainsFunc(j.known.part.Changes, func(c kraft.Change) bool {
+		return c.Offset >= elected.Offset && (c.Uncertain || c.Unclean && c.Leader != log.Broker.ID)
+	})
 }
 
 // succession returns the first election of a leader after epoch e, and whether
@@ -329,13 +337,21 @@ func (j *judgement) succession(e int32) (next *kraft.Change, clean bool) {
 
 // uncleanRestart reports whether the next leader registered again, without a
 // controlled shutdown before, between the start of epoch e and its election: it
-// may have lost what it had not flushed.
+// may have lost what it had not flushed. A restart before it last joined the ISR
+// does not count, since it had caught up by then.
 func (j *judgement) uncleanRestart(e int32, next *kraft.Change) bool {
 	from := int64(-1)
 	for _, c := range j.known.part.Changes {
 		if c.LeaderEpoch == e {
 			from = c.Offset
 			break
+		}
+	}
+	inSync := true
+	for _, c := range j.known.part.Changes {
+		was := inSync
+		if inSync = slices.Contains(c.ISR, next.Leader); inSync && !was && c.Offset < next.Offset {
+			from = max(from, c.Offset)
 		}
 	}
 	b := j.g.cluster.Metadata.Brokers[next.Leader]

@@ -39,7 +39,7 @@ func (g *grader) grade(x part) ([]Loss, error) {
 			continue
 		}
 		if common.Cause == "" || b.Epoch != causeEpoch {
-			common.Cause, common.Election = g.j.cause(g.leader, x, b.Epoch)
+			common.Cause, common.Election = g.j.cause(g.leader, x, max(b.Base, x.From), b.Epoch)
 			causeEpoch = b.Epoch
 		}
 		aborted, err := g.isAborted(&b, x.copies)
@@ -76,6 +76,10 @@ func (g *grader) gradePiece(l Loss, p *commitment.Piece, unsure bool) Loss {
 	}
 	if !unsure { // a superseding record may have lain behind the holder's end
 		l.Evidence = g.court.Hear(p)
+	}
+	if l.Cause == CauseUnclean {
+		// They outlasted the clean elections, if only because a producer sent them again.
+		l.Evidence = slices.DeleteFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.CleanElectionKind })
 	}
 	l.Committed = commitment.Weigh(l.Evidence)
 	for _, w := range g.court {

@@ -145,6 +145,14 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried []replica.S
 			parts = shareParts(parts, also, later)
 		}
 		for _, x := range parts {
+			// A producer's retry can put the same records at the same offsets in the next epoch. A holder
+			// that has them there shows that the leader has only compacted them away.
+			if compacted && x.Reason == diff.Other && slices.ContainsFunc(x.copies, func(c *Copy) bool {
+				e := c.epochAt(x.To - 1)
+				return e > h.epochAt(x.To-1) && e == ruler.epochAt(x.To-1)
+			}) {
+				continue
+			}
 			list, err := grader.grade(x)
 			if err != nil {
 				return nil, nil, err

@@ -117,14 +117,15 @@ func (j *judgement) precedes(a, b *Loss) bool {
 	return slices.ContainsFunc(j.p.Copies, func(c *Copy) bool {
 		// Retention removes an epoch from the checkpoint together with its segments.
 		adjoins := *a.To == *b.From && slices.Contains(a.HeldBy, c.Broker)
-		return c.readable() && c.hasEpochAt(b.Epochs[0], *b.From) && (adjoins || c.hasEpochAt(e, *a.To-1))
+		return c.readable() && c.epochAt(*b.From) == b.Epochs[0] && (adjoins || c.epochAt(*a.To-1) == e)
 	})
 }
 
-// hasEpochAt asks the batches, and the checkpoint for offsets that compaction has emptied.
-func (c *Copy) hasEpochAt(e int32, offset int64) bool {
-	if at := c.Log.Lineage.At(offset); at >= 0 {
-		return at == e
+// epochAt returns the leader epoch of an offset, or -1. The checkpoint answers for offsets that
+// compaction has emptied.
+func (c *Copy) epochAt(offset int64) int32 {
+	if at := c.Log.Lineage.At(offset); at >= 0 || offset >= c.Log.LogEndOffset {
+		return at
 	}
-	return offset < c.Log.LogEndOffset && c.Log.Loaded.EpochFor(offset) == e
+	return c.Log.Loaded.EpochFor(offset)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -46,6 +47,7 @@ func Check(t *testing.T, recording string, kafsck Kafsck) {
 	for _, r := range clientRecords(t, recording, "read.jsonl") {
 		j.kept[r] = true
 	}
+	j.addCleanedRecords()
 	for prefix, check := range map[string]func(*testing.T, string){"healthy": j.healthy, "incident": j.incident, "healed": j.healed} {
 		stages, err := filepath.Glob(filepath.Join(recording, prefix+"*"))
 		if err != nil || len(stages) == 0 {
@@ -57,6 +59,19 @@ func Check(t *testing.T, recording string, kafsck Kafsck) {
 				hideFileTimes(t, stage)
 				check(t, stage)
 			})
+		}
+	}
+}
+
+// addCleanedRecords adds the kept records that compaction and retention hide from the final read: those
+// acknowledged directly before a kept record, at the offset before it.
+func (j judge) addCleanedRecords() {
+	below := map[string]int64{} // by partition, the offset of the next acknowledged record if that was kept
+	for _, r := range slices.Backward(j.acked) {
+		if j.kept[r] || r.offset == below[r.partition]-1 {
+			j.kept[r], below[r.partition] = true, r.offset
+		} else {
+			delete(below, r.partition)
 		}
 	}
 }
@@ -144,7 +159,9 @@ func (j judge) losses(t *testing.T, stage string) (ranges []line, offsets map[re
 			continue
 		}
 		ranges = append(ranges, l)
-		if l.From == nil || l.To == nil {
+		// A tail that a clean election dropped shares its offsets with other records. The comparison
+		// with the export covers it, record by record.
+		if l.From == nil || l.To == nil || l.Basis == "copy" && l.Cause == "not-replicated" {
 			continue
 		}
 		before := len(offsets)
