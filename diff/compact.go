@@ -191,6 +191,7 @@ func missingCompacted(log, holder Content, from int64) ([]Gone, error) {
 	to := min(endLog, endHolder)
 	var found []Gone
 	var batchOf []candidate
+	var resent resentTail
 	settle := func() error {
 		gone, err := unexplained(c, batchOf)
 		batchOf = batchOf[:0]
@@ -211,6 +212,9 @@ func missingCompacted(log, holder Content, from int64) ([]Gone, error) {
 				return
 			}
 			if forkedAway(log, e, passed, ahead) {
+				if resent.add(log, e) {
+					return
+				}
 				found = appendGone(found, Gone{From: e.offset, To: e.offset + 1, Reason: Other})
 				return
 			}
@@ -232,6 +236,13 @@ func missingCompacted(log, holder Content, from int64) ([]Gone, error) {
 	}
 	if failed != nil {
 		return nil, failed
+	}
+	notCleaned, err := unexplained([2]Content{log, log}, resent.records)
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range notCleaned {
+		found = append(found, Gone{From: x.offset, To: x.offset + 1, Reason: Other})
 	}
 	if endHolder > max(endLog, from) {
 		found = append(found, Gone{From: max(endLog, from), To: endHolder, Reason: Absent})

@@ -3,6 +3,7 @@ package diff
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/zeebo/xxh3"
 
@@ -152,6 +153,37 @@ func (m *retryMatch) settle() error {
 	}
 	m.known = nil
 	return nil
+}
+
+// maxInFlight is how many batches an idempotent producer can have unanswered, and so send again.
+const maxInFlight = 5
+
+// resentTail collects records that may be retries of a log's own unreplicated tail. Once the log has
+// compacted that tail there is nothing to match them with; they count as cleaned, not as lost, if
+// the log has a later record of the same key.
+type resentTail struct {
+	batches map[int64][]int64 // base offsets by producer id
+	records []candidate
+}
+
+// add takes a record that log lacks if log is still in an older epoch there, and the record is in
+// one of its producer's first batches.
+func (t *resentTail) add(log Content, e *entry) bool {
+	b := e.block
+	if own := log.Cache().EpochFor(e.offset); own < 0 || own >= b.Epoch || b.ProducerID < 0 || explained(e) || len(t.records) == maxCandidates {
+		return false
+	}
+	if seen := t.batches[b.ProducerID]; !slices.Contains(seen, b.Base) {
+		if len(seen) == maxInFlight {
+			return false
+		}
+		if t.batches == nil {
+			t.batches = map[int64][]int64{}
+		}
+		t.batches[b.ProducerID] = append(seen, b.Base)
+	}
+	t.records = append(t.records, toCandidate(1, e))
+	return true
 }
 
 func appendSpan(list []replica.Span, s replica.Span) []replica.Span {

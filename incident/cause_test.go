@@ -22,6 +22,8 @@ func TestElectionThatRemovedTheRecords(t *testing.T) {
 		{"cleaned-by-successor", "state-1", []string{"1230 no not-replicated 2", "1419 yes unclean-election 4"}},
 		// The elected replica has its own record of epoch 1 at offset 769.
 		{"older-tail-elected", "ledger-1", []string{"769 yes unclean-election 4"}},
+		// Its tail at 1609 to 1614 was sent again in epoch 2, so it kept those records and compacted them.
+		{"own-tail-cleaned", "state-1", []string{"1615 yes unclean-election 4"}},
 	} {
 		t.Run(c.stage, func(t *testing.T) {
 			var got []string
