@@ -24,7 +24,7 @@ buildflags ?= -trimpath -ldflags=-s
 
 .PHONY: build
 build: ## the binary: .build/kafsck
-	CGO_ENABLED=0 go build $(buildflags) -o .build/kafsck .
+	CGO_ENABLED=0 go build -buildvcs=auto $(buildflags) -o .build/kafsck .
 
 .PHONY: manual
 manual: build ## man pages and shell completions, in .build/share
