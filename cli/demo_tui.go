@@ -31,8 +31,10 @@ func demoBrowse(ctx context.Context, a *app) error {
 	if err != nil {
 		return err
 	}
+	cmd := newTUICommand(a)
+	cmd.SetContext(ctx)
 	return a.browse(ctx, browse{
-		cmd: newTUICommand(a), args: []string{demoName}, input: &inputOptions{}, judge: incident.Options{Acks: acks}, tour: demoTour,
+		cmd: cmd, args: []string{demoName}, input: &inputOptions{}, judge: incident.Options{Acks: acks}, tour: demoTour,
 		discover: func() (*logdir.Case, error) { return demoCase() },
 	})
 }
