@@ -210,9 +210,6 @@ func (r *fileReader) bytes(f *modelFile, pos, n int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.buf == nil {
-		r.buf = make([]byte, readAhead)
-	}
 	keep := 0
 	if r.f == f.src && at >= r.pos && at <= r.pos+int64(r.n) { // goes on where the window ends
 		keep = copy(r.buf, r.buf[at-r.pos:r.n])
@@ -224,6 +221,9 @@ func (r *fileReader) bytes(f *modelFile, pos, n int64) ([]byte, error) {
 	want := max(int(n), min(r.ask, readAhead))
 	if end := f.off + f.held; at+int64(want) > end {
 		want = int(end - at)
+	}
+	if want > len(r.buf) { // most logs need far less than readAhead
+		r.buf = append(r.buf, make([]byte, want-len(r.buf))...)
 	}
 	k, err := h.ReadAt(r.buf[keep:want], at+int64(keep))
 	r.n += k
