@@ -46,7 +46,11 @@ func (p *Paths) lossSummary(c *verdict.Case) []string {
 	if c.Class() < verdict.MaybeLost {
 		return nil
 	}
-	return append(caseHeadline(c, c.Class()), p.eventRows(c.Events())...)
+	out := append(caseHeadline(c, c.Class()), p.eventRows(c.Events())...)
+	if ids := c.Advice.AskFor; len(ids) > 0 {
+		out = append(out, labelled(bodyIndent, "keep stopped", idList(ids)+", not among these inputs, may hold the records: take a copy before any start")...)
+	}
+	return out
 }
 
 // eventRows says of each event what happened, what can be recovered and who had read it.

@@ -73,7 +73,7 @@ func (t *Losses) Add(x *incident.Partition) {
 	switch {
 	case v.Leader == verdict.Undetermined:
 		fact("leader", rulingProse(x))
-		fact("undetermined", Escape(x.Ruling.Reason))
+		fact("undetermined", Escape(verdict.WhyUndetermined(x)))
 	case v.Leader != verdict.OK:
 		t.openCase(x, say)
 		if len(x.Losses) > 0 { // whoever leads
@@ -99,7 +99,7 @@ func (t *Losses) count(x *incident.Partition, v verdict.Partition) {
 		classes = append(classes, part.Class)
 	}
 	if v.Leader == verdict.Undetermined {
-		t.reasons.add(x.Ruling.Reason)
+		t.reasons.add(strings.Replace(verdict.WhyUndetermined(x), " leads "+x.Name+",", " is the leader,", 1))
 	} else if len(x.Undetermined) > 0 {
 		classes = append(classes, verdict.Undetermined)
 	}

@@ -38,11 +38,11 @@ func (t *Starts) verdicts() []string {
 		out = append(out, indented("WAIT   ", fmt.Sprintf("before any broker is started: %s no leader (%s), and who is elected decides how many records are lost. Which broker is up first may decide it: kafsck predict leader",
 			count(n, "partition has", "partitions have"), list(names)))...)
 	}
-	if e := t.tally.Effects & verdict.StartUndetermined; e != 0 {
+	for _, e := range (t.tally.Effects & (verdict.StartUndetermined | verdict.StartPassedOver)).Each() {
 		out = append(out, t.effectLines(e)...)
 	}
-	if t.tally.Effects&verdict.StartForgets != 0 {
-		return out // no start is safe then
+	if t.tally.Effects&(verdict.StartForgets|verdict.StartPassedOver) != 0 {
+		return out // no start is known to be safe then
 	}
 	for _, k := range kinds {
 		refs, verb := fine[k], "starts"

@@ -284,6 +284,9 @@ func (t *Triage) bottom() []string {
 		say("Harmless: %s; all are in --json.", line)
 	}
 	out = append(out, limits(t.Scope)...)
+	if len(t.Scope.Absent) > 0 && t.verdict.Class() <= verdict.Warning {
+		say("A later election would not show here: add a controller's current metadata before you start a stopped broker.")
+	}
 	checked := t.Scope.seen()
 	if t.Scope.Batches > 0 && t.verdict.Class() <= verdict.Warning {
 		checked += "; records inside batches were not decoded (kafsck check --level records)"

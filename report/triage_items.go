@@ -172,7 +172,7 @@ func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
 	}
 	switch {
 	case class == verdict.Undetermined:
-		undetermined(Escape(x.Ruling.Reason))
+		undetermined(Escape(verdict.WhyUndetermined(x)))
 		return
 	case class != verdict.OK:
 		it := item{class: class, next: t.Paths.Again("predict", "leader"), short: name + ": nothing is lost if the right replica leads"}

@@ -208,8 +208,8 @@ func lossVerdict(p *incident.Partition) (level, string) {
 		text = strings.Join(parts, ". ")
 	case class == verdict.NotRead:
 		text += p.Errors[0].Path + "; what follows is not complete"
-	case class == verdict.Undetermined && !p.Ruling.Judged:
-		text = class.Word() + " whether anything is lost: " + p.Ruling.Reason
+	case class == verdict.Undetermined && (!p.Ruling.Judged || len(p.Undetermined) == 0):
+		text = class.Word() + " whether anything is lost: " + verdict.WhyUndetermined(p)
 	case class == verdict.Undetermined:
 		u := p.Undetermined[0]
 		text = fmt.Sprintf("%s whether broker %s lost offsets %s: %s", class.Word(), u.Broker.Name, span(u.From, u.To), u.Why)

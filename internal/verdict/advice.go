@@ -17,6 +17,8 @@ type Advice struct {
 	Guess, Uncertain bool
 	// Save are files with such records that their broker is about to delete.
 	Save []incident.CopyRef
+	// AskFor are the brokers that are not among the inputs and may hold such records.
+	AskFor []int32
 }
 
 // Add merges the advice for other partitions into a.
@@ -24,6 +26,7 @@ func (a *Advice) Add(o Advice) {
 	a.KeepStopped, a.Leaders = Union(a.KeepStopped, o.KeepStopped...), Union(a.Leaders, o.Leaders...)
 	a.Guess, a.Uncertain = a.Guess || o.Guess, a.Uncertain || o.Uncertain
 	a.Save = append(a.Save, o.Save...)
+	a.AskFor = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.AskFor, o.AskFor))))
 }
 
 // Advise returns the advice for one partition.
@@ -35,6 +38,7 @@ func Advise(p *incident.Partition) Advice {
 		if !l.Counts() {
 			continue
 		}
+		a.Add(Advice{AskFor: l.AskFor})
 		for _, c := range l.Copies {
 			switch c.State {
 			case replica.Live:

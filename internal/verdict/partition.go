@@ -27,7 +27,7 @@ func (q Question) Of(p *incident.Partition) Partition {
 		}
 	}
 	switch {
-	case !p.Ruling.Judged && q.OneBroker && len(p.Errors) == 0:
+	case !p.Ruling.Judged && q.OneBroker && len(p.Errors) == 0 && len(PassedOver(p)) == 0:
 	case !p.Ruling.Judged:
 		v.Leader = Undetermined
 		v.Status |= Incomplete
@@ -40,6 +40,9 @@ func (q Question) Of(p *incident.Partition) Partition {
 		}
 	case slices.ContainsFunc(p.Candidates, Loses):
 		v.Leader = NoLeader
+	case noEligibleCandidate(p):
+ v.Leader = Undetermined
+ v.Status |= Incomplete
 	}
 	raise(v.Leader, 0)
 	if len(p.Undetermined) > 0 {

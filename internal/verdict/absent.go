@@ -1,0 +1,46 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/kraft"
+)
+
+// PassedOver returns the brokers that have not followed since an unclean election of another one,
+// where the leader's log is not there to show what that election dropped.
+func PassedOver(p *incident.Partition) []incident.BrokerRef {
+	if p.Ruling.Judged {
+		return nil
+	}
+	var out []incident.BrokerRef
+	for _, c := range p.Live() {
+		if c.Err != nil || c.Log == nil || c.Log.Empty() || slices.Contains(p.Ruling.Eligible, c.Broker.ID) {
+			continue
+		}
+		if slices.ContainsFunc(p.Changes, func(x kraft.Change) bool {
+			return x.Unclean && x.Leader != c.Broker.ID && x.LeaderEpoch > c.Log.LatestEpoch()
+		}) {
+			out = append(out, c.Broker)
+		}
+	}
+	return out
+}
+
+// noEligibleCandidate reports whether a partition has no leader and every replica that has all
+// committed records is absent from the inputs.
+func noEligibleCandidate(p *incident.Partition) bool {
+	return len(p.Candidates) > 0 && len(p.Ruling.Eligible) > 0 && len(EligibleElsewhere(p)) == len(p.Ruling.Eligible)
+}
+
+// WhyUndetermined explains a Partition.Leader of Undetermined.
+func WhyUndetermined(p *incident.Partition) string {
+	if p.Ruling.Judged && noEligibleCandidate(p) {
+		return fmt.Sprintf("there is no leader and none of these replicas is eligible, so electing one may lose records; add the disk of broker %d", p.Ruling.Eligible[0])
+	}
+	if passed := PassedOver(p); len(passed) > 0 {
+		return p.Ruling.Reason + "; there was an unclean election, so keep broker " + passed[0].Name + " stopped: it may hold the last copy of records"
+	}
+	return p.Ruling.Reason
+}
