@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/internal/copywindow"
 	"kafsck/kraft"
@@ -235,6 +236,16 @@ func (j *judgement) withoutSkewedTraces(log *Copy, traces []Loss) []Loss {
 		if len(l.Epochs) > 0 {
 			if left, ok := startAtOrAfter(log, slices.Max(l.Epochs)+1); ok && left < *l.To {
 				return false
+			}
+		}
+		if l.Acknowledged != commitment.AckedUnknown {
+			if slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean }) {
+				return false
+			}
+			// Producers go on after a snapshot of a serving leader, and so does their log.
+			if w := log.disk.window; !w.Hot() && w.MayBeLater(w.ToMs) {
+				j.undetermined(log, *l.From, *l.To, "they were acknowledged after the copy was taken, or the log lost its tail")
+				return true
 			}
 		}
 		return log.Hot() && j.beyondEnd(log, *l.To)

@@ -96,6 +96,8 @@ func (j *hanging) judge(c *Copy, x *OpenTransaction) {
 	limit := (j.opt.MaxTimeout + abortGrace).Milliseconds()
 	if settled, hot := j.p.Cluster.settledBeforeMs(); hot && x.LastMs >= settled-limit {
 		x.Why = "it was open while running brokers were copied, so its marker may have come later"
+	} else if c.disk != nil && c.disk.window.MayBeLater(x.LastMs) {
+		x.Why = "it began just before the copy, and the broker may have been running, so its marker may have come later"
 	} else if j.byCoordinator(c, x) {
 		return
 	}

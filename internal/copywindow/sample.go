@@ -166,6 +166,7 @@ func (s sample) window() Window {
 	if checkpointMs > w.ToMs {
 		w.include(checkpointMs)
 	}
+	w.busy = len(written) >= manyLogs && written[len(written)-manyLogs] >= w.ToMs-2*checkpointInterval
 	switch {
 	case metadataMs > 0 && w.ToMs > metadataMs+slack:
 		w.Why = "its files were still written after the end of its own metadata log"

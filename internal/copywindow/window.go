@@ -47,6 +47,7 @@ type Window struct {
 	Why          string // the evidence for MaybeRunning and Running
 
 	fileTimes bool // the copy kept modification times
+	busy      bool // many logs were written up to the end of the window
 }
 
 // Hot reports whether the broker's files may be of different moments.
@@ -59,6 +60,12 @@ func (w Window) SettledBeforeMs() int64 {
 		return w.FromMs - slack
 	}
 	return w.FromMs - (w.ToMs - w.FromMs) - checkpointInterval
+}
+
+// MayBeLater reports whether a broker under load may have gone on, unnoticed, with what it wrote at
+// some time. A copy that takes less than a checkpoint interval can leave no sign.
+func (w Window) MayBeLater(ms int64) bool {
+	return w.busy && ms >= w.ToMs-2*checkpointInterval
 }
 
 // WrittenAfter reports whether file times prove that a was modified after b.
