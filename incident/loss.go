@@ -249,6 +249,15 @@ func canJoin(a, b *Loss) bool {
 
 func joinLoss(a, b *Loss) {
 	a.To = b.To
+	// A high watermark inside the joined range does not lie above all of it.
+	passed := func(e commitment.Evidence) bool {
+		return e.Kind == commitment.HighWatermarkKind && !slices.Contains(b.Evidence, e) && slices.ContainsFunc(b.Evidence, func(x commitment.Evidence) bool {
+			return x.Kind == e.Kind && slices.Contains(a.Evidence, x)
+		})
+	}
+	if slices.ContainsFunc(a.Evidence, passed) {
+		a.Evidence = slices.DeleteFunc(slices.Clone(a.Evidence), passed)
+	}
 	a.Records = ptr(*a.Records + *b.Records)
 	a.LastMs = max(a.LastMs, b.LastMs)
 	a.DataRecords = ptr(*a.DataRecords + *b.DataRecords)
