@@ -152,6 +152,7 @@ func runSalvage(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 	if o.plan != "" {
 		ctx = a.written(ctx)
 	}
+	s.scope.HotCopies = s.inc.HotCopies
 	t := &report.Salvage{Plan: plan, Paths: s.paths, Scope: &s.scope, File: o.plan, Args: args}
 	if o.out != "" {
 		if t.Done, err = a.applySalvage(ctx, plan, apply.Options{Out: o.out, Link: o.link, Resume: o.resume, KeepOut: args}); err != nil {

@@ -229,8 +229,7 @@ func (t *Leaders) verdict() (out []string) {
 			say(word, "in %s: no replica among these inputs starts", partitions(n))
 		case class == verdict.LeaderOpen:
 			say(word, "in %s: a replica that leads, may be elected cleanly or led before is not among these inputs, and may hold records that no other has", partitions(n))
-		case class == verdict.LeaderSafe:
-			say(t.Scope.okWord(), "in %s the recommended leader keeps every record that a replica holds and that may have been committed", partitions(n))
+		case class == verdict.LeaderSafe: // comes last
 		case lost.Partitions == 0:
 			say(word, "in %s: even the best leader leaves a transaction open", partitions(n))
 		default:
@@ -245,6 +244,9 @@ func (t *Leaders) verdict() (out []string) {
 	}
 	if t.undetermined > 0 {
 		say("UNDETERMINED ", "in %s: records at the end of a log are lost, or were written after it was copied. Copy again from stopped brokers or from a snapshot", partitions(t.undetermined))
+	}
+	if n := t.verdicts[verdict.LeaderSafe]; n > 0 {
+		say(t.Scope.okWord(), "in %s the recommended leader keeps every record that a replica holds and that may have been committed", partitions(n))
 	}
 	out = append(out, hotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
 	if !t.asked {

@@ -58,7 +58,7 @@ func (j *JSON) Salvage(p *repair.Plan, d *repair.Done) {
 // kept, and what to do next.
 func (t *Salvage) Print(w io.Writer) error {
 	list := t.Plan.Salvaged.Partitions
-	out := t.verdict()
+	out := append(hotCopyLines(t.Scope, "Gaps at the ends of logs may only come from copying running brokers. Salvage a copy of stopped brokers instead."), t.verdict()...)
 	order := make([]int, len(list))
 	for i := range order {
 		order[i] = i

@@ -256,7 +256,7 @@ func (p *Paths) candidates(x *incident.Partition, indent int) (prose string, bod
 	case eligible == 0:
 		body = append(body, labelled(indent, "verdict", fmt.Sprintf("no eligible replica (%s) is among these inputs: add its disk", idList(x.Ruling.Eligible)))...)
 	case len(safe) > 0:
-		body = append(body, labelled(indent, "verdict", "nothing is lost if "+brokers(safe)+" leads; start it first, and elect no other")...)
+		body = append(body, labelled(indent, "verdict", "nothing is lost if "+noun(len(safe), "", "one of ")+brokers(safe)+" leads; start it first, and elect no other")...)
 	default:
 		body = append(body, labelled(indent, "verdict", "every eligible replica would lose something; save all of these disks first")...)
 	}
