@@ -41,8 +41,8 @@ func (q Question) Of(p *incident.Partition) Partition {
 	case slices.ContainsFunc(p.Candidates, Loses):
 		v.Leader = NoLeader
 	case noEligibleCandidate(p):
- v.Leader = Undetermined
- v.Status |= Incomplete
+		v.Leader = Undetermined
+		v.Status |= Incomplete
 	}
 	raise(v.Leader, 0)
 	if len(p.Undetermined) > 0 {

@@ -24,7 +24,7 @@ const (
 	StartElects                                // nobody leads, and who starts first decides what is lost
 	StartUnread                                // something that decides could not be read
 	StartUndetermined                          // a copy of running brokers leaves the end of a log undecided
-	StartPassedOver // it may truncate, and the uncleanly elected leader is not among the inputs
+	StartPassedOver                            // it may truncate, and the uncleanly elected leader is not among the inputs
 
 	startUnknown = StartUnread | StartUndetermined | StartPassedOver
 )
@@ -55,7 +55,7 @@ var startWords = map[StartEffects][2]string{
 	StartElects:       {"WAIT", "there is no leader, and the order of the starts can decide what is lost"},
 	StartUnread:       {"NOT READ", "some files could not be read, so the prediction is incomplete"},
 	StartUndetermined: {"UNDETERMINED", "records at the end of a log are lost, or were written after it was copied"},
-	StartPassedOver: {"KEEP STOPPED", "another broker was elected uncleanly, so following it may truncate the last copy of records; add the leader's disk"},
+	StartPassedOver:   {"KEEP STOPPED", "another broker was elected uncleanly, so following it may truncate the last copy of records; add the leader's disk"},
 }
 
 // Word heads a verdict with the worst of the effects.
@@ -185,8 +185,8 @@ func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
 		effects |= t.note(c.Broker, StartUnread.when(c.Err != nil))
 	}
 	for _, b := range PassedOver(p) {
- effects |= t.note(b, StartPassedOver)
-}
+		effects |= t.note(b, StartPassedOver)
+	}
 	for _, u := range p.Undetermined {
 		effects |= t.note(u.Broker, StartUndetermined)
 	}
