@@ -50,7 +50,7 @@ func (disk) Lock(path string) (func(), error) {
 // openLock opens a lock file. A missing one is created for the owner of its directory.
 func openLock(path string) (f *os.File, created bool, err error) {
 	if f, err = os.OpenFile(path, os.O_RDWR, 0); !errors.Is(err, fs.ErrNotExist) {
-		return f, false, err
+		return f, ownLock(path), err // a killed repair leaves its file behind
 	}
 	dir, err := os.Stat(filepath.Dir(path))
 	if err != nil {
