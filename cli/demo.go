@@ -223,6 +223,9 @@ func runExtract(a *app, dir string) error {
 		return nil
 	}
 	dir = notFlag(dir)
+	if dir == "demo" {
+		dir = "./demo" // or it would be read as the command
+	}
 	in := func(words ...string) string { return report.Command(append([]string{"kafsck"}, words...)...) }
 	acks := dir + "/" + demodata.Acks
 	for _, line := range []string{

@@ -124,6 +124,9 @@ func (t *Starts) next() (out []string) {
 	for _, b := range t.Brokers {
 		sum := t.total(b)
 		partitions += sum.dirs
+		if len(b.Dirs) > 0 && b.Dirs[0].LogDir.HostPath == "" {
+			continue // in an archive, which no start changes
+		}
 		for _, f := range sum.save {
 			files = append(files, t.Paths.Typed(f.shown))
 		}

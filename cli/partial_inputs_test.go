@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kafsck/internal/fixture"
+)
+
+// Operators often have only some of the disks, or a client log that goes on after the copy.
+func TestPartOfABusyCluster(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	fixture.UnpackTo(t, "busy", dir)
+	fixture.UnpackTo(t, "hot-copies", dir)
+	for _, c := range []struct {
+		command     string
+		code        int
+		says, never string
+	}{
+		{"--topic safe busy/incident/broker-5 busy/incident/broker-9", 2, "none of these replicas is eligible", "whoever is elected"},
+		{"--topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "keep broker 1 stopped", "OK"},
+		{"predict start --topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "KEEP STOPPED", "OK broker 1"},
+		{"--topic orders busy/incident/broker-5", 1, "may hold the records", "OK"},
+		{"--topic orders --acks busy/acks.jsonl busy/healthy-frozen", 2, "acknowledged after the copy", "LOST"},
+		{"--topic ledger hot-copies/reverse-order/broker-1", 0, "nothing is damaged", "hanging"},
+		{"loss --partition orders-0 busy/incident", 1, "high watermark is", "high watermark is 790"},
+	} {
+		args := strings.Fields(c.command)
+		for i, arg := range args {
+			if strings.Contains(arg, "/") {
+				args[i] = filepath.Join(dir, arg)
+			}
+		}
+		code, stdout, stderr := kafsck(args...)
+		if text := strings.Join(strings.Fields(stdout), " "); code != c.code || !strings.Contains(text, c.says) || strings.Contains(text, c.never) {
+			t.Errorf("kafsck %s: exit %d, want %d with %q and without %q\n%s%s", c.command, code, c.code, c.says, c.never, stdout, stderr)
+		}
+	}
+}
