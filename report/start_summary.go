@@ -124,7 +124,7 @@ func (t *Starts) next() (out []string) {
 	for _, b := range t.Brokers {
 		sum := t.total(b)
 		partitions += sum.dirs
-		if len(b.Dirs) > 0 && b.Dirs[0].LogDir.HostPath == "" {
+		if len(b.Dirs) > 0 && b.Dirs[0].LogDir.Archived() {
 			continue // in an archive, which no start changes
 		}
 		for _, f := range sum.save {
