@@ -66,6 +66,7 @@ func corruptBatch(n int) func([]byte) []byte {
 }
 
 func TestAdviceOnABusyCluster(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "every prediction on every stage of the busy recording")
 	t.Parallel()
 	root := fixture.Unpack(t, "busy")
 	broken := filepath.Join(root, "incident")
@@ -228,6 +229,7 @@ func TestFlippedEpochAtTheEdgeOfALog(t *testing.T) {
 }
 
 func TestAdviceOnHealthyHotCopies(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "every prediction on several hot copies")
 	t.Parallel()
 	root := fixture.Unpack(t, "hot-copies")
 	for _, stage := range []string{"name-order", "reverse-order", "during-cleaning", "fast", "kafka-3.9"} {

@@ -77,6 +77,7 @@ func TestFormsOfArchives(t *testing.T) {
 }
 
 func TestFormsOfTheBusyCluster(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "the busy recording in every kind of archive")
 	dir := fixture.Unpack(t, "busy") + "/incident"
 	want := runForm(t, "loss", dir).exits(exitFindings).of("loss")
 	for _, kind := range archiveKinds {

@@ -45,6 +45,7 @@ func groupsOf(t *testing.T, fsys rofs.FS, json bool, o *groupsOptions) (code int
 // TestGroupsFailedReads lets every operation on every file fail in turn: the exit code has
 // bit 2, the path is named, and there is no all-clear.
 func TestGroupsFailedReads(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "one run for each read that can fail")
 	t.Parallel()
 	dir := filepath.Join(fixture.Unpack(t, "unclean-three-replicas"), "stage-b")
 	names := namesBelow(t, dir)

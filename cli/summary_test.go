@@ -14,6 +14,7 @@ import (
 )
 
 func TestBusyClusterIsSummarised(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "every command on every stage of the busy recording")
 	if testing.Short() {
 		t.Skip("reads a large recording many times")
 	}

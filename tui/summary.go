@@ -221,6 +221,3 @@ func (w *world) butMetadata() string {
 	}
 	return ""
 }
-
-// listOf is "1", "1 and 2", "1, 2 and 3".
-func listOf(items []string) string { return words.List(items) }
