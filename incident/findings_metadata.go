@@ -41,7 +41,7 @@ func (inc *Incident) metadataFindings(cl *Cluster) []finding.Finding {
 	}
 	for _, b := range cl.Brokers {
 		for _, d := range b.Dirs {
-			out = append(out, inc.bootstrap(d, cl.refs[b].Name)...)
+			out = append(out, checkBootstrap(d, cl.refs[b].Name, &inc.Errors)...)
 		}
 	}
 	newest := cl.Metadata
@@ -72,21 +72,21 @@ func compareSnapshots(p *logdir.Partition) ([]kraft.SnapshotDifference, error) {
 	return kraft.CompareSnapshots(in)
 }
 
-// bootstrap reads bootstrap.checkpoint.
-func (inc *Incident) bootstrap(d *logdir.LogDir, name string) []finding.Finding {
+// checkBootstrap reads bootstrap.checkpoint. A failed read is added to unread.
+func checkBootstrap(d *logdir.LogDir, name string, unread *[]logdir.PathError) []finding.Finding {
 	f := d.Bootstrap
 	if f == nil || f.Err != nil {
 		return nil
 	}
 	r, err := f.Open()
 	if err != nil {
-		inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Path, Err: err})
+		*unread = append(*unread, logdir.PathError{Path: f.Path, Err: err})
 		return nil
 	}
 	defer r.Close() // nothing was written: a failed close loses nothing
 	bad, err := kraft.VerifySnapshot(kraft.File{Name: f.Name, R: r, Size: f.Size})
 	if err != nil {
-		inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Path, Err: err})
+		*unread = append(*unread, logdir.PathError{Path: f.Path, Err: err})
 		return nil
 	}
 	return check.BootstrapCheckpoint(d, name, bad)

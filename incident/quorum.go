@@ -120,9 +120,9 @@ func (q *quorumLoss) forgets(cl *Cluster, p *logdir.Partition) bool {
 
 // startRefusal names what ends the start of a KRaft node after its metadata log has opened.
 // why is "" if nothing does.
-func (inc *Incident) startRefusal(cl *Cluster, b *logdir.Broker) (file, why string) {
+func (inc *Incident) startRefusal(cl *Cluster, b *logdir.Broker, unread *[]logdir.PathError) (file, why string) {
 	for _, d := range b.Dirs {
-		if bad := inc.bootstrap(d, ""); len(bad) > 0 && d.Metadata != nil {
+		if bad := checkBootstrap(d, "", unread); len(bad) > 0 && d.Metadata != nil {
 			return d.Bootstrap.Path, "it is damaged, and is read at every start, even with a whole metadata log"
 		}
 	}

@@ -133,7 +133,8 @@ func (inc *Incident) Start(ctx context.Context, opt StartOptions) (*Starts, erro
 		o := opt.StartOptions
 		o.Version, _ = s.Cluster.ReleaseFor(o.Version, opt.VersionGiven)
 		node, lost := s.Started.Broker, lostQuorums[s.Cluster]
-		o.RefusedFile, o.Refusal = inc.startRefusal(s.Cluster, node)
+		var unread []logdir.PathError
+		o.RefusedFile, o.Refusal = inc.startRefusal(s.Cluster, node, &unread)
 		assigned := s.Cluster.Metadata != nil && s.Broker.Known
 		if s.Asked = assigned || lost != nil && lost.forgetsFrom >= 0; s.Asked {
 			o.Membership = func(p *logdir.Partition) broker.Membership {
@@ -155,6 +156,7 @@ func (inc *Incident) Start(ctx context.Context, opt StartOptions) (*Starts, erro
 		if err != nil {
 			return nil, err
 		}
+		started.Errors = append(started.Errors, unread...)
 		s.Started = started
 		for _, d := range started.Dirs {
 			for _, sp := range d.Partitions {
