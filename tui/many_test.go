@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/fixture"
@@ -33,11 +34,17 @@ func manyWorld(s *sim, n int) {
 	// The judging of nothing has ended; its place is taken by made up stories.
 	s.settle()
 	w.complete = false
+	var overall verdict.Case
 	for i := 0; i < n; i += 1000 {
 		var chunk judgedChunk
 		for k := i; k < min(i+1000, n); k++ {
 			chunk = append(chunk, madeUp(refs[k], k))
+			if lost := chunk[len(chunk)-1].summary.lost.Records; lost > 0 {
+				overall.Add(&incident.Partition{Name: refs[k].Name, Topic: refs[k].Topic, Cluster: cl, Ruling: incident.Ruling{Judged: true},
+					Losses: []incident.Loss{{Records: &lost, Committed: commitment.Yes}}})
+			}
 		}
+		chunk[len(chunk)-1].verdict = new(overall.Snapshot())
 		s.app.launch(s.app.stack[0], func(context.Context) any { return chunk })
 		s.push(s.app.commands())
 		s.settle()

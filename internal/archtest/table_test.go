@@ -68,7 +68,7 @@ var product = rules{
 			"finding", "internal/wire",
 		},
 		"internal/kafkacmd":   {"broker"},
-		"internal/verdict":    {"repair", "incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "internaltopic", "finding", "internal/words"},
+		"internal/verdict":    {"repair", "incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "kraft", "internaltopic", "finding", "internal/words"},
 		"internal/copywindow": {"replica", "logdir", "kraft"},
 		"incident": {
 			"internal/kafkacmd", "internal/words",
