@@ -34,8 +34,8 @@ func startOne(t *testing.T, opt broker.StartOptions, roots ...string) *broker.St
 	return s
 }
 
-// TestStartOutcomes: what Kafka 4.3.1 did with these directories is in cases.json
-// (kafka_4_3_1_on_start). The comparison in full is in conformance/.
+// TestStartOutcomes: the expected outcomes are what Kafka 4.3.1 did with these directories.
+// The comparison in full is in conformance/.
 func TestStartOutcomes(t *testing.T) {
 	dir := fixture.Unpack(t, "cases")
 	for _, x := range []struct {

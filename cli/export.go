@@ -92,8 +92,8 @@ leader epoch, timestamp and its type, key, value, headers, producer id, epoch an
 sequence, and what became of their transaction. Null and empty are told apart, the
 order and the bytes of header keys are kept, control records are there and marked.
 
-Of several replicas of a partition one is exported: that of the leader, else of the
-broker that --from names. A batch that is damaged is named with its file, position
+Of several replicas of a partition one is exported: that of the broker that --from
+names, else the leader's. A batch that is damaged is named with its file, position
 and offsets; everything else is exported. Records below the log start offset were
 deleted for clients: only --offsets takes what is left of them.
 

@@ -16,8 +16,7 @@ import (
 
 // TestIndexes: which index files of a damaged directory are built anew, and which go. That a directory
 // calls for it is what its case says (cases.json, "offer"); that these are all is that Kafka 4.3.1 has
-// the same index files after a start (cases/kafka_on_start.json, and the same program for
-// the variants).
+// the same index files after a start (conformance/oracle).
 func TestIndexes(t *testing.T) {
 	t.Parallel()
 	const first, second, third, fourth = "00000000000000000000", "00000000000000000100", "00000000000000000200", "00000000000000000300"

@@ -147,8 +147,8 @@ func whole(logs map[int64]int64) map[string]int64 {
 
 // TestSwaps: every way in which a cleaning can be interrupted, and those of a rename. The files that the
 // plan leaves, and the sizes of the .log files, are those that Kafka 4.3.1 has after a start of
-// the same directory (its LogManager, run on each: cases/kafka_on_start.json and the same program
-// for the variants), except where Kafka destroys records: there the originals stay, which Kafka
+// the same directory (its LogManager, run on each by conformance/oracle),
+// except where Kafka destroys records: there the originals stay, which Kafka
 // reads in BR-56a.
 func TestSwaps(t *testing.T) {
 	t.Parallel()
