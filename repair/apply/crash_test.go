@@ -481,8 +481,12 @@ func TestReallyKilled(t *testing.T) {
 		if i%3 == 0 {
 			out = filepath.Join(filepath.Dir(root), "OUT")
 		}
+		after := random.IntN(200)
+		if killed == 0 && i == rounds-1 {
+			after %= 10 // every earlier draw lay beyond the last operation
+		}
 		cmd := exec.Command(self, "-test.run=^TestReallyKilled$")
-		cmd.Env = append(os.Environ(), "KAFSCK_TEST_KILLED_ROOT="+root, "KAFSCK_TEST_KILLED_OUT="+out, fmt.Sprint("KAFSCK_TEST_KILLED_AFTER=", random.IntN(200)))
+		cmd.Env = append(os.Environ(), "KAFSCK_TEST_KILLED_ROOT="+root, "KAFSCK_TEST_KILLED_OUT="+out, fmt.Sprint("KAFSCK_TEST_KILLED_AFTER=", after))
 		if err := cmd.Run(); err != nil {
 			killed++
 		}
