@@ -5,6 +5,8 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -24,7 +26,7 @@ func adviceLines(indent string, a verdict.Advice, all bool) []string {
 		return append(out, indented(indent, "Some of the records are in files that a start of "+brokers(owners)+" deletes: save them first.")...)
 	}
 	for _, c := range a.Save {
-		out = append(out, indented(indent, "Save "+Escape(c.File)+" of broker "+Escape(c.Broker.Name)+": "+whenDeleted(c.State)+".")...)
+		out = append(out, indented(indent, "Save "+visible.Escape(c.File)+" of broker "+visible.Escape(c.Broker.Name)+": "+whenDeleted(c.State)+".")...)
 	}
 	return out
 }
@@ -34,7 +36,7 @@ func keepStoppedProse(a verdict.Advice) string {
 	if len(a.KeepStopped) > 1 {
 		starts, truncates, may = "they start as followers", "they truncate their logs", "they may truncate their logs"
 	}
-	result := truncates + " and " + noun(len(a.KeepStopped), "drops", "drop") + " these records"
+	result := truncates + " and " + words.Plural(len(a.KeepStopped), "drops", "drop") + " these records"
 	if a.Uncertain {
 		result = may + " and drop these records"
 	}
@@ -66,11 +68,11 @@ func (p *Paths) next(x *incident.Partition) string {
 			}
 			for _, c := range l.Copies {
 				if files := holding(x, c, *l.From, *l.To); len(files) > 0 {
-					words := []string{"kafsck", "dump", "--offsets", fmt.Sprintf("%d..%d", *l.From, *l.To-1), "--records"}
+					parts := []string{"kafsck", "dump", "--offsets", fmt.Sprintf("%d..%d", *l.From, *l.To-1), "--records"}
 					for _, f := range files {
-						words = append(words, p.Typed(f.Path))
+						parts = append(parts, p.Typed(f.Path))
 					}
-					return Command(words...)
+					return visible.Command(parts...)
 				}
 			}
 		}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair"
 )
 
@@ -41,25 +43,25 @@ func (t *Applied) Print(w io.Writer) error {
 				hidden++
 				continue
 			}
-			out = append(out, labelled(2, map[bool]string{true: "start", false: ""}[n == 1],
-				fmt.Sprintf("%s: %s, nothing truncated, %s", Escape(p.Dir), logRange(p.LogStartOffset, p.LogEndOffset), count(len(p.Epochs), "epoch", "epochs")))...)
+			out = append(out, labelled(2, words.If(n == 1, "start", ""),
+				fmt.Sprintf("%s: %s, nothing truncated, %s", visible.Escape(p.Dir), logRange(p.LogStartOffset, p.LogEndOffset), words.Count(len(p.Epochs), "epoch", "epochs")))...)
 		}
 	}
 	if hidden > 0 {
-		out = append(out, labelled(2, "", fmt.Sprintf("… and %s more, all in repair.json", count(hidden, "partition", "partitions")))...)
+		out = append(out, labelled(2, "", fmt.Sprintf("… and %s more, all in repair.json", words.Count(hidden, "partition", "partitions")))...)
 	}
 	out = append(out, t.known()...)
 	out = append(out, t.dropped()...)
 	for _, x := range d.NotDone {
-		out = append(out, labelled(2, "not done", x.ID+": "+Escape(x.Why))...)
+		out = append(out, labelled(2, "not done", x.ID+": "+visible.Escape(x.Why))...)
 	}
 	for _, s := range d.Starts {
 		if !s.OK {
-			out = append(out, labelled(2, "start", "of "+Escape(strings.Join(s.Roots, ", "))+" fails: "+Escape(s.Why))...)
+			out = append(out, labelled(2, "start", "of "+visible.Escape(strings.Join(s.Roots, ", "))+" fails: "+visible.Escape(s.Why))...)
 		}
 	}
 	for _, note := range d.Notes {
-		out = append(out, labelled(2, "note", Escape(note))...)
+		out = append(out, labelled(2, "note", visible.Escape(note))...)
 	}
 	if len(d.Plan.Left) > 0 {
 		out = append(append(out, "", "What no action of the plan mends:"), leftLines(d.Plan, false)...)
@@ -74,27 +76,27 @@ func logRange(start, end int64) string {
 	if start >= end {
 		return fmt.Sprintf("no offsets, the next is %d", end)
 	}
-	return offsets(start, end)
+	return words.Offsets(start, end)
 }
 
 func (t *Applied) verdict() []string {
 	d := t.Done
-	head := count(len(d.Carried), "action", "actions") + " carried out"
+	head := words.Count(len(d.Carried), "action", "actions") + " carried out"
 	switch {
 	case !d.Complete():
 		return indented("REPAIRED IN PART  ", head+", and not all of the plan; read what is open before a broker starts on it")
 	case d.Out == "":
 		return indented("REPAIRED  ", head+" in place; a start finds what the plan promises")
 	}
-	return indented("REPAIRED  ", head+" into "+Escape(d.Out)+"; a start on it finds what the plan promises")
+	return indented("REPAIRED  ", head+" into "+visible.Escape(d.Out)+"; a start on it finds what the plan promises")
 }
 
 func (t *Applied) written() []string {
 	f := &t.Done.Files
-	var words []string
+	var parts []string
 	add := func(n int, what string) {
 		if n > 0 {
-			words = append(words, comma(n)+" "+what)
+			parts = append(parts, words.Comma(n)+" "+what)
 		}
 	}
 	add(f.Copied, "copied")
@@ -104,10 +106,10 @@ func (t *Applied) written() []string {
 	add(f.Composed, "put together from whole batches")
 	add(f.Rebuilt, "rebuilt from the logs")
 	add(f.Written, "written")
-	if len(words) == 0 {
-		words = []string{"none"}
+	if len(parts) == 0 {
+		parts = []string{"none"}
 	}
-	line := strings.Join(words, ", ") + "; " + humanize.IBytes(uint64(max(f.Bytes, 0)))
+	line := strings.Join(parts, ", ") + "; " + humanize.IBytes(uint64(max(f.Bytes, 0)))
 	if t.Lasted != "" {
 		line += " in " + t.Lasted
 	}
@@ -138,7 +140,7 @@ func (t *Applied) known() []string {
 		if i == maxKnown && len(said) > maxKnown+1 {
 			return append(out, labelled(2, "", fmt.Sprintf("… and %d more, all in repair.json", len(said)-i))...)
 		}
-		out = append(out, labelled(2, map[bool]string{true: "know", false: ""}[i == 0], Escape(s))...)
+		out = append(out, labelled(2, words.If(i == 0, "know", ""), visible.Escape(s))...)
 	}
 	return out
 }
@@ -160,13 +162,13 @@ func (t *Applied) dropped() []string {
 			where = d.Backups[0]
 		}
 	}
-	out := labelled(2, "set aside", fmt.Sprintf("%s of inputs in %s that the result does not hold, kept in %s", humanize.IBytes(uint64(bytes)), count(len(d.Dropped), "piece", "pieces"), Escape(where)))
+	out := labelled(2, "set aside", fmt.Sprintf("%s of inputs in %s that the result does not hold, kept in %s", humanize.IBytes(uint64(bytes)), words.Count(len(d.Dropped), "piece", "pieces"), visible.Escape(where)))
 	for i, x := range d.Dropped {
 		if i == maxApplied {
-			out = append(out, labelled(2, "", fmt.Sprintf("… and %d more, all in %s", len(d.Dropped)-i, map[bool]string{true: "repair.json", false: "lost+found/manifest.json"}[d.Out == ""]))...)
+			out = append(out, labelled(2, "", fmt.Sprintf("… and %d more, all in %s", len(d.Dropped)-i, words.If(d.Out == "", "repair.json", "lost+found/manifest.json")))...)
 			break
 		}
-		out = append(out, labelled(2, "", fmt.Sprintf("%s  %s (%s)", Escape(x.Kept), bytesOf(&x), x.Action))...)
+		out = append(out, labelled(2, "", fmt.Sprintf("%s  %s (%s)", visible.Escape(x.Kept), bytesOf(&x), x.Action))...)
 	}
 	return out
 }
@@ -177,9 +179,9 @@ func bytesOf(x *repair.Dropped) string {
 	case x.To == x.From:
 		return "empty"
 	case x.From == 0:
-		return fmt.Sprintf("%s bytes", comma(x.To))
+		return fmt.Sprintf("%s bytes", words.Comma(x.To))
 	}
-	return fmt.Sprintf("%s bytes from position %d", comma(x.To-x.From), x.From)
+	return fmt.Sprintf("%s bytes from position %d", words.Comma(x.To-x.From), x.From)
 }
 
 // next is how to put the result in place.
@@ -193,13 +195,13 @@ func (t *Applied) next() []string {
 				roots = append(roots, r.Path)
 			}
 		}
-		out = append(out, "  "+Command(append([]string{"kafsck", "predict", "start"}, roots...)...))
+		out = append(out, "  "+visible.Command(append([]string{"kafsck", "predict", "start"}, roots...)...))
 		if len(d.Backups) > 0 {
-			out = append(out, "Go back, as long as no broker has run on it:", "  "+Command("kafsck", "repair", "undo", d.Backups[0]))
+			out = append(out, "Go back, as long as no broker has run on it:", "  "+visible.Command("kafsck", "repair", "undo", d.Backups[0]))
 		}
 		return out
 	}
-	out := []string{"Look once more:", "  " + Command("kafsck", "predict", "start", d.Out)}
+	out := []string{"Look once more:", "  " + visible.Command("kafsck", "predict", "start", d.Out)}
 	if slices.ContainsFunc(d.Plan.Roots, func(r repair.Root) bool { return r.New }) {
 		return append(out, placing(d.Plan, d.Out)...)
 	}
@@ -229,11 +231,11 @@ func (t *Applied) place() []string {
 			dir := path.Base(strings.TrimSuffix(r.Path, "/"))
 			from, to, aside = path.Join(d.Out, dir), "LOGDIR/"+dir, "LOGDIR.before-repair-"+dir
 		}
-		who := Escape(r.Path)
+		who := visible.Escape(r.Path)
 		if r.Broker != nil {
 			who += fmt.Sprintf(" (broker %d)", *r.Broker)
 		}
-		out = append(out, "  # "+who, "  "+Command("mv", to, aside), "  "+Command("cp", "-a", from, to))
+		out = append(out, "  # "+who, "  "+visible.Command("mv", to, aside), "  "+visible.Command("cp", "-a", from, to))
 	}
 	return out
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair"
 )
 
@@ -65,9 +67,9 @@ func (t *Carving) verdict() []string {
 		}
 	}
 	if len(t.Logs) == 0 {
-		head := "no record batch with a CRC that verifies in " + Escape(t.File)
+		head := "no record batch with a CRC that verifies in " + visible.Escape(t.File)
 		if n := t.Embedded + t.Lone + t.Loose + t.Amid; n > 0 {
-			head = fmt.Sprintf("no log in %s; %s found that may be none of one, see below", Escape(t.File), count(n, "batch was", "batches were"))
+			head = fmt.Sprintf("no log in %s; %s found that may be none of one, see below", visible.Escape(t.File), words.Count(n, "batch was", "batches were"))
 		}
 		if t.Stats.Unread > 0 {
 			head += ", as far as it could be read"
@@ -75,7 +77,7 @@ func (t *Carving) verdict() []string {
 		return indented("NOTHING FOUND  ", head)
 	}
 	label := "FOUND  "
-	head := fmt.Sprintf("%s of %s in %s (%s)", count(len(t.Logs), "likely log", "likely logs"), count(t.inLogs(), "batch", "batches"), Escape(t.File), bytesText(size))
+	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(t.Logs), "likely log", "likely logs"), words.Count(t.inLogs(), "batch", "batches"), visible.Escape(t.File), words.Bytes(size))
 	switch {
 	case named == len(t.Logs) && named == 1:
 		head += ", its partition is known"
@@ -84,16 +86,16 @@ func (t *Carving) verdict() []string {
 	case named == 1:
 		head += ", 1 of a known partition"
 	case named > 0:
-		head += fmt.Sprintf(", %s of known partitions", comma(named))
+		head += fmt.Sprintf(", %s of known partitions", words.Comma(named))
 	default:
 		head += "; of which partitions they are is not known"
 	}
 	if holes > 0 {
-		head += fmt.Sprintf("; %s between pieces (%s missing)", count(holes, "hole", "holes"), count(missing, "offset", "offsets"))
+		head += fmt.Sprintf("; %s between pieces (%s missing)", words.Count(holes, "hole", "holes"), words.Count(missing, "offset", "offsets"))
 	}
 	if t.Done != nil {
 		label = "SALVAGED  "
-		head += "; written to " + Escape(path.Join(t.Done.Out, "salvaged"))
+		head += "; written to " + visible.Escape(path.Join(t.Done.Out, "salvaged"))
 		if t.Done.Complete() {
 			head += ", a start on it finds them so, nothing truncated"
 		} else {
@@ -136,19 +138,19 @@ func (t *Carving) table() []string {
 		}
 		epochs := "-"
 		if n := len(l.Epochs); n > 0 {
-			if epochs = comma(l.Epochs[0].Epoch); n > 1 {
-				epochs += "–" + comma(l.Epochs[n-1].Epoch)
+			if epochs = words.Comma(l.Epochs[0].Epoch); n > 1 {
+				epochs += "–" + words.Comma(l.Epochs[n-1].Epoch)
 			}
 		}
 		codec := strings.Join(l.Codecs, ",")
 		if l.Magic[0] < 2 {
 			codec += fmt.Sprintf(" (format %d)", l.Magic[0])
 		}
-		rows.add(comma(l.Number), Escape(name), span(l.From, l.To), epochs, comma(l.Batches), comma(l.Records), comma(l.Bytes), comma(len(l.Pieces)), cell(l.First), cell(l.Last), codec)
+		rows.add(words.Comma(l.Number), visible.Escape(name), words.Span(l.From, l.To), epochs, words.Comma(l.Batches), words.Comma(l.Records), words.Comma(l.Bytes), words.Comma(len(l.Pieces)), cell(l.First), cell(l.Last), codec)
 	}
 	out := rows.lines("")
 	if more := len(t.Logs) - maxCarvedLogs; more > 0 {
-		out = append(out, fmt.Sprintf("… and %s more, all in --json", count(more, "log", "logs")))
+		out = append(out, fmt.Sprintf("… and %s more, all in --json", words.Count(more, "log", "logs")))
 	}
 	return out
 }
@@ -169,12 +171,12 @@ func (t *Carving) details() []string {
 		}
 		head := fmt.Sprintf("log %d", l.Number)
 		if l.Partition != "" {
-			head += "  " + Escape(l.Partition)
+			head += "  " + visible.Escape(l.Partition)
 		}
 		out = append(append(out, "", head), lines...)
 	}
 	if hidden > 0 {
-		out = append(out, "", fmt.Sprintf("… and %s more with something to tell, all in --json", count(hidden, "log", "logs")))
+		out = append(out, "", fmt.Sprintf("… and %s more with something to tell, all in --json", words.Count(hidden, "log", "logs")))
 	}
 	return out
 }
@@ -182,7 +184,7 @@ func (t *Carving) details() []string {
 func (t *Carving) detail(l *repair.CarvedLog) []string {
 	var out []string
 	if l.Named != "" {
-		out = append(out, labelled(2, "named", Escape(l.Named))...)
+		out = append(out, labelled(2, "named", visible.Escape(l.Named))...)
 	}
 	for k, h := range l.Holes {
 		label := ""
@@ -190,20 +192,20 @@ func (t *Carving) detail(l *repair.CarvedLog) []string {
 			label = "holes"
 		}
 		if k == maxCarvedHoles {
-			out = append(out, labelled(2, "", fmt.Sprintf("… and %s more", count(len(l.Holes)-k, "hole", "holes")))...)
+			out = append(out, labelled(2, "", fmt.Sprintf("… and %s more", words.Count(len(l.Holes)-k, "hole", "holes")))...)
 			break
 		}
-		s := offsets(h.From, h.To) + " not found"
+		s := words.Offsets(h.From, h.To) + " not found"
 		if h.Damaged >= 0 {
-			s = fmt.Sprintf("%s: a damaged batch stands there, position %d, %s", offsets(h.From, h.To), h.Damaged, count(h.Length, "byte", "bytes"))
+			s = fmt.Sprintf("%s: a damaged batch stands there, position %d, %s", words.Offsets(h.From, h.To), h.Damaged, words.Count(h.Length, "byte", "bytes"))
 		}
 		out = append(out, labelled(2, label, s)...)
 	}
 	if l.Cleaned > 0 {
-		out = append(out, labelled(2, "holes", fmt.Sprintf("%s between batches that lie one behind the other: of compaction, or the border of two logs", count(l.Cleaned, "hole", "holes")))...)
+		out = append(out, labelled(2, "holes", fmt.Sprintf("%s between batches that lie one behind the other: of compaction, or the border of two logs", words.Count(l.Cleaned, "hole", "holes")))...)
 	}
 	if l.Again > 0 {
-		out = append(out, labelled(2, "again", "of its batches "+count(l.Again, "more copy was", "more copies were")+" found")...)
+		out = append(out, labelled(2, "again", "of its batches "+words.Count(l.Again, "more copy was", "more copies were")+" found")...)
 	}
 	out = append(out, reasons("assumed", l.Assumed)...)
 	return append(out, reasons("doubt", l.Doubts)...)
@@ -213,9 +215,9 @@ func reasons(label string, list []string) []string {
 	var out []string
 	for i, s := range list {
 		if i == maxCarvedReasons {
-			return append(out, labelled(2, "", fmt.Sprintf("… and %s more", count(len(list)-i, "reason", "reasons")))...)
+			return append(out, labelled(2, "", fmt.Sprintf("… and %s more", words.Count(len(list)-i, "reason", "reasons")))...)
 		}
-		out = append(out, labelled(2, label, Escape(s))...)
+		out = append(out, labelled(2, label, visible.Escape(s))...)
 		label = ""
 	}
 	return out
@@ -230,38 +232,38 @@ func (t *Carving) rest() []string {
 	}
 	kept := "not in the result; --json lists them"
 	if t.Done != nil {
-		kept = "byte for byte in " + path.Join(Escape(t.Done.Out), "lost+found")
+		kept = "byte for byte in " + path.Join(visible.Escape(t.Done.Out), "lost+found")
 	}
 	if t.Embedded > 0 {
-		out = append(out, indented("Embedded  ", fmt.Sprintf("%s in the bytes of damaged batches%s: images in a value, no data of a log here; %s.", count(t.Embedded, "batch lies", "batches lie"), where, kept))...)
+		out = append(out, indented("Embedded  ", fmt.Sprintf("%s in the bytes of damaged batches%s: images in a value, no data of a log here; %s.", words.Count(t.Embedded, "batch lies", "batches lie"), where, kept))...)
 	}
 	if t.Lone > 0 {
-		out = append(out, indented("Lone      ", fmt.Sprintf("%s of the old formats with nothing before or behind: a CRC over few bytes proves little; %s.", count(t.Lone, "message stands", "messages stand"), kept))...)
+		out = append(out, indented("Lone      ", fmt.Sprintf("%s of the old formats with nothing before or behind: a CRC over few bytes proves little; %s.", words.Count(t.Lone, "message stands", "messages stand"), kept))...)
 	}
 	if t.Amid > 0 {
-		out = append(out, indented("Amid      ", fmt.Sprintf("%s amid bytes that belong to no batch, and no offset is missing before or behind: it may be the content of a value; %s.", count(t.Amid, "batch lies", "batches lie"), kept))...)
+		out = append(out, indented("Amid      ", fmt.Sprintf("%s amid bytes that belong to no batch, and no offset is missing before or behind: it may be the content of a value; %s.", words.Count(t.Amid, "batch lies", "batches lie"), kept))...)
 	}
 	if t.Loose > 0 {
-		out = append(out, indented("Loose     ", fmt.Sprintf("%s a header across the border of two blocks, and none before or behind bears its offset out: it may be that of another file; %s.", count(t.Loose, "batch has", "batches have"), kept))...)
+		out = append(out, indented("Loose     ", fmt.Sprintf("%s a header across the border of two blocks, and none before or behind bears its offset out: it may be that of another file; %s.", words.Count(t.Loose, "batch has", "batches have"), kept))...)
 	}
 	if t.Snapshots > 0 {
-		out = append(out, indented("Metadata  ", fmt.Sprintf("%s of the cluster metadata in %s: no log; %s.", count(t.Snapshots, "snapshot", "snapshots"), count(t.SnapshotBatches, "batch", "batches"), kept))...)
+		out = append(out, indented("Metadata  ", fmt.Sprintf("%s of the cluster metadata in %s: no log; %s.", words.Count(t.Snapshots, "snapshot", "snapshots"), words.Count(t.SnapshotBatches, "batch", "batches"), kept))...)
 	}
 	if t.Damaged > 0 {
-		out = append(out, indented("Damaged   ", fmt.Sprintf("%s between sound ones, with a CRC that does not verify: not taken.", count(t.Damaged, "batch stands", "batches stand")))...)
+		out = append(out, indented("Damaged   ", fmt.Sprintf("%s between sound ones, with a CRC that does not verify: not taken.", words.Count(t.Damaged, "batch stands", "batches stand")))...)
 	}
 	for i, e := range t.Unread {
 		if i == 3 {
-			out = append(out, fmt.Sprintf("          … and %s more, all in --json", count(len(t.Unread)-i, "place", "places")))
+			out = append(out, fmt.Sprintf("          … and %s more, all in --json", words.Count(len(t.Unread)-i, "place", "places")))
 			break
 		}
-		out = append(out, indented("Unread    ", fmt.Sprintf("%s at position %d: %s.", count(e.Len, "byte", "bytes"), e.Pos, Escape(e.Err.Error())))...)
+		out = append(out, indented("Unread    ", fmt.Sprintf("%s at position %d: %s.", words.Count(e.Len, "byte", "bytes"), e.Pos, visible.Escape(e.Err.Error())))...)
 	}
 	if t.Stats.Untested > 0 {
-		out = append(out, indented("Untested  ", fmt.Sprintf("%s, from position %d on, that look like headers of batches above 4 MiB: their CRCs would have read the file more than four times.", count(t.Stats.Untested, "place", "places"), t.Stats.FirstUntested))...)
+		out = append(out, indented("Untested  ", fmt.Sprintf("%s, from position %d on, that look like headers of batches above 4 MiB: their CRCs would have read the file more than four times.", words.Count(t.Stats.Untested, "place", "places"), t.Stats.FirstUntested))...)
 	}
 	if t.Unsorted > 0 {
-		out = append(out, indented("Unsorted  ", fmt.Sprintf("%s: there are too many pieces to sort. --json lists all batches; cut the image into parts and scan each.", count(t.Unsorted, "batch", "batches")))...)
+		out = append(out, indented("Unsorted  ", fmt.Sprintf("%s: there are too many pieces to sort. --json lists all batches; cut the image into parts and scan each.", words.Count(t.Unsorted, "batch", "batches")))...)
 	}
 	return out
 }
@@ -269,22 +271,22 @@ func (t *Carving) rest() []string {
 func (t *Carving) next() []string {
 	switch {
 	case t.NotWritten != "":
-		return indented("Not written: ", Escape(t.NotWritten))
+		return indented("Not written: ", visible.Escape(t.NotWritten))
 	case len(t.Logs) == 0:
 		if t.Stats.Unread > 0 {
 			return indented("Next: ", "copy what can be read with GNU ddrescue, and scan the copy.")
 		}
 		return indented("Next: ", "records in a compressed or encrypted file, or in a file system that compresses, cannot be found this way: read the files through the file system, and scan those.")
 	case t.PlanFile != "":
-		return []string{"Written: " + Escape(t.PlanFile) + ", and nothing else.", "Next: " + Command("kafsck", "repair", "apply", t.PlanFile, "--out", "carved")}
+		return []string{"Written: " + visible.Escape(t.PlanFile) + ", and nothing else.", "Next: " + visible.Command("kafsck", "repair", "apply", t.PlanFile, "--out", "carved")}
 	case t.Done == nil:
 		return append(t.unnamed(), "Nothing was written. Next: "+t.WithOut)
 	}
 	at := path.Join(t.Done.Out, "salvaged")
 	places := t.places("")
-	all := func(words ...string) string { return "  " + Command(append(words, places...)...) }
-	out := []string{"Look at it, and read the records out, of all logs or of one:", all("kafsck", "check"), "  " + Command("kafsck", "export", at, "--out", "records.jsonl"),
-		"  " + Command("kafsck", "export", path.Join(at, t.Logs[0].Dir), "--out", "records.jsonl")}
+	all := func(parts ...string) string { return "  " + visible.Command(append(parts, places...)...) }
+	out := []string{"Look at it, and read the records out, of all logs or of one:", all("kafsck", "check"), "  " + visible.Command("kafsck", "export", at, "--out", "records.jsonl"),
+		"  " + visible.Command("kafsck", "export", path.Join(at, t.Logs[0].Dir), "--out", "records.jsonl")}
 	out = append(t.unnamed(), out...)
 	if len(t.Typed) > 0 {
 		for i := range t.Logs {
@@ -324,7 +326,7 @@ func (t *Carving) unnamed() []string {
 	}
 	which := "Batches do not say of which partition they are. "
 	if n < len(t.Logs) {
-		which = fmt.Sprintf("Of which partition %s, nothing says. ", count(n, "log is", "logs are"))
+		which = fmt.Sprintf("Of which partition %s, nothing says. ", words.Count(n, "log is", "logs are"))
 	}
 	if t.Done != nil {
 		return indented("", which+fmt.Sprintf("The records may tell, such as those of %s.", path.Join(t.Done.Out, t.Logs[example].PlaceName(), t.Logs[example].Dir)))
@@ -337,19 +339,19 @@ func (t *Carving) unnamed() []string {
 
 func (t *Carving) searched() []string {
 	s := &t.Stats
-	line := fmt.Sprintf("Searched: %s of %s", count(s.Bytes, "byte", "bytes"), Escape(t.File))
+	line := fmt.Sprintf("Searched: %s of %s", words.Count(s.Bytes, "byte", "bytes"), visible.Escape(t.File))
 	switch {
 	case s.Holes > 0:
-		line += fmt.Sprintf(" (%s of zeros, %s of them in holes of the file)", bytesText(s.Zeros), bytesText(s.Holes))
+		line += fmt.Sprintf(" (%s of zeros, %s of them in holes of the file)", words.Bytes(s.Zeros), words.Bytes(s.Holes))
 	case s.Zeros > 0:
-		line += fmt.Sprintf(" (%s of zeros)", bytesText(s.Zeros))
+		line += fmt.Sprintf(" (%s of zeros)", words.Bytes(s.Zeros))
 	}
-	line += fmt.Sprintf(", %s with a CRC that verifies", count(t.Batches, "batch", "batches"))
+	line += fmt.Sprintf(", %s with a CRC that verifies", words.Count(t.Batches, "batch", "batches"))
 	if t.Again > 0 {
-		line += fmt.Sprintf(", %s", count(t.Again, "of them is a further copy", "of them are further copies"))
+		line += fmt.Sprintf(", %s", words.Count(t.Again, "of them is a further copy", "of them are further copies"))
 	}
 	if t.Known > 0 {
-		line += fmt.Sprintf("; compared with %s of the PATHs", count(t.Known, "batch", "batches"))
+		line += fmt.Sprintf("; compared with %s of the PATHs", words.Count(t.Known, "batch", "batches"))
 	}
 	return indented("", line)
 }

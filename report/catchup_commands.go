@@ -8,6 +8,8 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/kafkacmd"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // ThrottleCommand is a command that sets or removes a part of a throttle.
@@ -38,18 +40,18 @@ func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleComma
 			of             []throttled
 		}{{"topic", "topics", lists}, {"broker", "brokers", rates}} {
 			for _, x := range layer.of {
-				words := kafkacmd.Alter(v, layer.entities, x.entity)
+				parts := kafkacmd.Alter(v, layer.entities, x.entity)
 				var names, pairs []string
 				for _, c := range x.configs {
 					names = append(names, c[0])
 					pairs = append(pairs, c[0]+"="+c[1])
 				}
 				if purpose == "set" {
-					words = append(words, "--add-config", strings.Join(pairs, ","))
+					parts = append(parts, "--add-config", strings.Join(pairs, ","))
 				} else {
-					words = append(words, "--delete-config", strings.Join(names, ","))
+					parts = append(parts, "--delete-config", strings.Join(names, ","))
 				}
-				out = append(out, ThrottleCommand{purpose, layer.name, x.entity, words})
+				out = append(out, ThrottleCommand{purpose, layer.name, x.entity, parts})
 			}
 		}
 	}
@@ -221,7 +223,7 @@ func (t *Catchups) throttles() []string {
 					continue
 				}
 			}
-			lines = append(lines, "  "+Command(c.Words...))
+			lines = append(lines, "  "+visible.Command(c.Words...))
 		}
 		if len(lines) == 0 {
 			continue
@@ -229,14 +231,14 @@ func (t *Catchups) throttles() []string {
 		out = append(out, indented("", part.head)...)
 		out = append(out, lines...)
 		if n := topics - maxTopicCommands; n > 0 && !t.All {
-			out = append(out, fmt.Sprintf("  … and %s more with --all or --json", count(n, "topic", "topics")))
+			out = append(out, fmt.Sprintf("  … and %s more with --all or --json", words.Count(n, "topic", "topics")))
 		}
 	}
 	if t.Assumed && len(commands) > 0 {
 		out = append(out, indented("", "(Releases before 3.9 need other commands: give --kafka RELEASE, such as --kafka 3.7.)")...)
 	}
 	if follows {
-		out = append(out, indented("Watch the ISR: ", Command(kafkacmd.Describe(t.Version, "--under-replicated-partitions")...))...)
+		out = append(out, indented("Watch the ISR: ", visible.Command(kafkacmd.Describe(t.Version, "--under-replicated-partitions")...))...)
 	}
 	return append(out, indented("", "Do not trust offsetLag of kafka-log-dirs.sh: for a replica it is the broker's own high watermark less its own log end, which is 0 "+
 		"however far it is behind its leader. Only for a -future copy is it a distance, to the broker's own replica. -1 is not known. It counts offsets, not bytes.")...)
@@ -257,16 +259,16 @@ func (t *Catchups) limited() bool {
 
 // raisedProse names the rates that are set in place of those that are too small.
 func raisedProse(was, is *incident.Rates) string {
-	var words []string
+	var parts []string
 	for _, x := range []struct {
 		name    string
 		was, is float64
 	}{{"for followers", was.Throttle, is.Throttle}, {"for leaders", was.LeaderThrottle, is.LeaderThrottle}, {"for moves", was.Move, is.Move}} {
 		if x.is > x.was {
-			words = append(words, rateText(x.is)+" "+x.name)
+			parts = append(parts, rateText(x.is)+" "+x.name)
 		}
 	}
-	return list(words)
+	return words.List(parts)
 }
 
 // inForce tells of throttles that are set.
@@ -277,14 +279,14 @@ func (t *Catchups) inForce() []string {
 	out := []string{"Set already, by the newest metadata among these inputs:"}
 	for i, x := range t.InForce {
 		if i == maxInForce && !t.All {
-			out = append(out, fmt.Sprintf("  … and %s more with --all or --json", comma(len(t.InForce)-i)))
+			out = append(out, fmt.Sprintf("  … and %s more with --all or --json", words.Comma(len(t.InForce)-i)))
 			break
 		}
-		entity := x.Layer + " " + Escape(x.Entity)
+		entity := x.Layer + " " + visible.Escape(x.Entity)
 		if x.Entity == "" {
 			entity = "all brokers"
 		}
-		value := Escape(x.Value)
+		value := visible.Escape(x.Value)
 		if len(value) > 60 {
 			value = strings.ToValidUTF8(value[:60], "") + "…"
 		}

@@ -13,6 +13,8 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // Catchups prints what followers throw away and fetch, and how long it takes.
@@ -83,15 +85,15 @@ func (t *Catchups) verdict() []string {
 	}
 	switch {
 	case len(out) == 0 && len(synced) > 0:
-		out = indented("IN SYNC    ", brokers(synced)+" "+haveOrHas(len(synced))+" everything that the leaders have")
+		out = indented("IN SYNC    ", brokers(synced)+" "+words.Plural(len(synced), "has", "have")+" everything that the leaders have")
 	case len(synced) > 0 && t.Follower == nil:
-		out = append(out, indented("IN SYNC    ", brokers(synced)+" "+haveOrHas(len(synced))+" everything")...)
+		out = append(out, indented("IN SYNC    ", brokers(synced)+" "+words.Plural(len(synced), "has", "have")+" everything")...)
 	}
 	if n := len(t.Plan.Untold); n > 0 {
-		out = append(out, indented("NOT KNOWN  ", fmt.Sprintf("%s without a leader's log to fetch from, or with a log that could not be read", count(n, "replica or partition", "replicas or partitions")))...)
+		out = append(out, indented("NOT KNOWN  ", fmt.Sprintf("%s without a leader's log to fetch from, or with a log that could not be read", words.Count(n, "replica or partition", "replicas or partitions")))...)
 	}
 	if n := t.Scope.Errors; n > 0 {
-		out = append(out, indented("NOT READ   ", count(n, "file or directory", "files and directories")+" (named on stderr): what is told here may be wrong")...)
+		out = append(out, indented("NOT READ   ", words.Count(n, "file or directory", "files and directories")+" (named on stderr): what is told here may be wrong")...)
 	}
 	if len(out) == 0 {
 		who := "no follower"
@@ -131,7 +133,7 @@ func (t *Catchups) cuts(b *incident.BrokerCatchup) []string {
 		if len(lost) == 0 {
 			continue
 		}
-		where = append(where, Escape(f.Partition)+": "+ranges(lost))
+		where = append(where, visible.Escape(f.Partition)+": "+ranges(lost))
 		guess = guess || f.Guess
 		if !slices.Contains(leaders, f.Leader) {
 			leaders = append(leaders, f.Leader)
@@ -148,18 +150,11 @@ func (t *Catchups) cuts(b *incident.BrokerCatchup) []string {
 	if guess {
 		who += ", for a guess at who leads,"
 	}
-	s := fmt.Sprintf("broker %s throws away %s, which %s %s (%s)", Escape(b.Follower.Name), what, who, lack, strings.Join(where, "; "))
+	s := fmt.Sprintf("broker %s throws away %s, which %s %s (%s)", visible.Escape(b.Follower.Name), what, who, lack, strings.Join(where, "; "))
 	if !counts {
 		return indented("CUTS       ", s)
 	}
 	return indented("CUTS       ", s+": keep it stopped until they are saved, or it leads")
-}
-
-func haveOrHas(n int) string {
-	if n == 1 {
-		return "has"
-	}
-	return "have"
 }
 
 func (t *Catchups) label(b *incident.BrokerCatchup) string {
@@ -180,11 +175,11 @@ func (t *Catchups) label(b *incident.BrokerCatchup) string {
 
 func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 	var parts []string
-	who := "broker " + Escape(b.Follower.Name)
+	who := "broker " + visible.Escape(b.Follower.Name)
 	if b.Moves {
 		who += "'s copying between its disks"
 	}
-	amount := bytesText(b.FetchBytes)
+	amount := words.Bytes(b.FetchBytes)
 	if b.Absent {
 		amount = "at most " + amount
 	}
@@ -192,22 +187,22 @@ func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 	case b.Never > 0:
 		parts = append(parts, fmt.Sprintf("%s may never catch up (%s to fetch %s): %s", who, amount, t.rates(b), t.need(b)))
 	case b.FetchBytes == 0:
-		parts = append(parts, fmt.Sprintf("%s cuts %s off and has nothing to fetch", who, bytesText(b.CutBytes+b.DeletedBytes)))
+		parts = append(parts, fmt.Sprintf("%s cuts %s off and has nothing to fetch", who, words.Bytes(b.CutBytes+b.DeletedBytes)))
 	case math.IsNaN(b.Seconds) && b.Rate+b.LeaderRate > 0:
 		parts = append(parts, fmt.Sprintf("%s has %s to fetch; some of its replicas are under no throttle, so that the time is not known", who, amount))
 	case math.IsNaN(b.Seconds):
-		parts = append(parts, fmt.Sprintf("%s has %s to %s; no throttle is given, so that the time is not known", who, amount, map[bool]string{false: "fetch", true: "copy"}[b.Moves]))
+		parts = append(parts, fmt.Sprintf("%s has %s to %s; no throttle is given, so that the time is not known", who, amount, words.If(b.Moves, "copy", "fetch")))
 	default:
-		parts = append(parts, fmt.Sprintf("%s catches up %s in %s %s", who, amount, Duration(b.Seconds), t.rates(b)))
+		parts = append(parts, fmt.Sprintf("%s catches up %s in %s %s", who, amount, words.Duration(b.Seconds), t.rates(b)))
 	}
 	if n := b.Replicas[broker.Stuck]; n > 0 {
-		parts = append(parts, count(n, "partition gets stuck", "partitions get stuck"))
+		parts = append(parts, words.Count(n, "partition gets stuck", "partitions get stuck"))
 	}
 	if n := b.Replicas[broker.Rebuild]; n > 0 {
-		parts = append(parts, count(n, "partition is rebuilt from scratch", "partitions are rebuilt from scratch"))
+		parts = append(parts, words.Count(n, "partition is rebuilt from scratch", "partitions are rebuilt from scratch"))
 	}
 	if n := b.Truncated; n > 0 && b.FetchBytes > 0 && lostCounts(b.Lost) == "" {
-		parts = append(parts, count(n, "partition cuts its log first", "partitions cut their logs first"))
+		parts = append(parts, words.Count(n, "partition cuts its log first", "partitions cut their logs first"))
 	}
 	var peak int64
 	grows := false
@@ -215,23 +210,23 @@ func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 		peak += d.Peak
 		grows = grows || d.Grows
 	}
-	text := "peak disk " + bytesText(peak)
+	text := "peak disk " + words.Bytes(peak)
 	if grows {
-		text = "peak disk at least " + bytesText(peak)
+		text = "peak disk at least " + words.Bytes(peak)
 	}
 	return strings.Join(append(parts, text), "; ")
 }
 
 // rates says what limits a broker.
 func (t *Catchups) rates(b *incident.BrokerCatchup) string {
-	var words []string
+	var parts []string
 	if b.Rate > 0 {
-		words = append(words, rateText(b.Rate))
+		parts = append(parts, rateText(b.Rate))
 	}
 	if b.LeaderRate > 0 {
-		words = append(words, rateText(b.LeaderRate)+" a leader")
+		parts = append(parts, rateText(b.LeaderRate)+" a leader")
 	}
-	s := "at " + strings.Join(words, " and ")
+	s := "at " + strings.Join(parts, " and ")
 	if b.InForce {
 		s += " (set already, by the metadata)"
 	}
@@ -248,10 +243,10 @@ func (t *Catchups) need(b *incident.BrokerCatchup) string {
 	n := &b.Needs[0]
 	s := fmt.Sprintf("%s must be above %s", needFlag(n), rateText(n.Rate))
 	if rest := len(b.Needs) - 1; rest > 0 {
-		s += fmt.Sprintf(" (and %s)", count(rest, "budget more", "budgets more"))
+		s += fmt.Sprintf(" (and %s)", words.Count(rest, "budget more", "budgets more"))
 	}
 	if !math.IsInf(n.AtTwice, 0) && !math.IsNaN(n.AtTwice) {
-		s += fmt.Sprintf("; at twice that it takes %s", Duration(n.AtTwice))
+		s += fmt.Sprintf("; at twice that it takes %s", words.Duration(n.AtTwice))
 	}
 	return s
 }
@@ -259,7 +254,7 @@ func (t *Catchups) need(b *incident.BrokerCatchup) string {
 func needFlag(n *incident.Need) string {
 	switch n.Side {
 	case "leader":
-		return "the throttle of leader " + Escape(n.Broker.Name)
+		return "the throttle of leader " + visible.Escape(n.Broker.Name)
 	case "move":
 		return "its throttle for moves"
 	}
@@ -268,7 +263,7 @@ func needFlag(n *incident.Need) string {
 
 // broker is the table of one broker, its disks, and what is thrown away.
 func (t *Catchups) broker(b *incident.BrokerCatchup) []string {
-	title := "broker " + Escape(b.Follower.Name)
+	title := "broker " + visible.Escape(b.Follower.Name)
 	if b.Moves {
 		title += ", -future copies"
 	}
@@ -295,7 +290,7 @@ func (t *Catchups) broker(b *incident.BrokerCatchup) []string {
 		if f.Truncates() {
 			cut = fmt.Sprint(f.TruncateTo)
 		}
-		leader := Escape(f.Leader.Name)
+		leader := visible.Escape(f.Leader.Name)
 		if f.Guess {
 			leader += "?"
 		}
@@ -303,7 +298,7 @@ func (t *Catchups) broker(b *incident.BrokerCatchup) []string {
 		if f.State == incident.FollowerEmpty || f.State == incident.FollowerAbsent {
 			end = "-"
 		}
-		tab.add(Escape(f.Partition), leader, end, cut, wayText(f), fmt.Sprint(f.FetchFrom), bytesText(f.FetchBytes), bytesText(f.ThrownAway()), timeText(f.Seconds))
+		tab.add(visible.Escape(f.Partition), leader, end, cut, wayText(f), fmt.Sprint(f.FetchFrom), words.Bytes(f.FetchBytes), words.Bytes(f.ThrownAway()), timeText(f.Seconds))
 		if (f.Why != "" || f.State == incident.FollowerEmpty || f.CutByStart.From < f.CutByStart.To) && (notes < maxCatchupNotes || t.All) {
 			notes++
 			for _, line := range indented("  ", t.sentenceOf(f)) {
@@ -312,11 +307,11 @@ func (t *Catchups) broker(b *incident.BrokerCatchup) []string {
 		}
 	}
 	if total > 1 {
-		tab.add("total", "", "", "", "", "", bytesText(b.FetchBytes), bytesText(b.CutBytes+b.DeletedBytes), timeText(b.Seconds))
+		tab.add("total", "", "", "", "", "", words.Bytes(b.FetchBytes), words.Bytes(b.CutBytes+b.DeletedBytes), timeText(b.Seconds))
 	}
 	out = append(out, tab.lines("  ")...)
 	if n := total - len(rows); n > 0 {
-		out = append(out, fmt.Sprintf("  … the %d largest; %s more with --all or --json", len(rows), comma(n)))
+		out = append(out, fmt.Sprintf("  … the %d largest; %s more with --all or --json", len(rows), words.Comma(n)))
 	}
 	cutOnly := 0
 	for _, f := range rows {
@@ -325,17 +320,17 @@ func (t *Catchups) broker(b *incident.BrokerCatchup) []string {
 		}
 	}
 	if n := b.Replicas[broker.InSync] - cutOnly; n > 0 && total == len(rows) && !t.All {
-		out = append(out, fmt.Sprintf("  %s in sync", count(n, "other partition is", "other partitions are")))
+		out = append(out, fmt.Sprintf("  %s in sync", words.Count(n, "other partition is", "other partitions are")))
 	}
 	for _, d := range b.Dirs {
 		out = append(out, t.space(&d)...)
 	}
 	if b.CutBytes > 0 {
-		out = append(out, indented("  ", bytesText(b.CutBytes)+" are cut off inside a file and gone at once: copy the files before the broker starts.")...)
+		out = append(out, indented("  ", words.Bytes(b.CutBytes)+" are cut off inside a file and gone at once: copy the files before the broker starts.")...)
 	}
 	if b.DeletedBytes > 0 {
 		out = append(out, indented("  ", fmt.Sprintf("%s are renamed .deleted and removed after %s, or at once when the broker restarts: copy them before it starts if anybody may need them.",
-			bytesText(b.DeletedBytes), Duration(t.Plan.Rates.DeleteDelay.Seconds())))...)
+			words.Bytes(b.DeletedBytes), words.Duration(t.Plan.Rates.DeleteDelay.Seconds())))...)
 	}
 	out = append(out, t.guesses(b)...)
 	return out
@@ -372,13 +367,13 @@ func (t *Catchups) sentenceOf(f *incident.TimedCatchup) string {
 		if s != "" {
 			s += "; "
 		}
-		s += fmt.Sprintf("its own start cuts %s off already: %s", offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
+		s += fmt.Sprintf("its own start cuts %s off already: %s", words.Offsets(cut.From, cut.To), t.Paths.Again("predict", "start"))
 	}
 	return s
 }
 
 func (t *Catchups) space(d *incident.DirSpace) []string {
-	name := Escape(d.Path)
+	name := visible.Escape(d.Path)
 	if d.Path == "" {
 		name = "a disk that is not known"
 	}
@@ -386,7 +381,7 @@ func (t *Catchups) space(d *incident.DirSpace) []string {
 	if d.Grows {
 		least = "at least "
 	}
-	return indented("  ", fmt.Sprintf("%s: .log files of these partitions %s now, %s%s at the peak, %s%s when all is fetched and the old segments are gone.", name, bytesText(d.Now), least, bytesText(d.Peak), least, bytesText(d.After)))
+	return indented("  ", fmt.Sprintf("%s: .log files of these partitions %s now, %s%s at the peak, %s%s when all is fetched and the old segments are gone.", name, words.Bytes(d.Now), least, words.Bytes(d.Peak), least, words.Bytes(d.After)))
 }
 
 // guesses names one leader that is a guess.
@@ -395,7 +390,7 @@ func (t *Catchups) guesses(b *incident.BrokerCatchup) []string {
 	for i := range t.Plan.Followers {
 		if f := &t.Plan.Followers[i]; f.Follower == b.Follower && f.Guess && f.Way != broker.InSync && (f.State == incident.FollowerFuture) == b.Moves {
 			if n++; n == 1 {
-				why = fmt.Sprintf("%s from broker %s: %s", Escape(f.Partition), Escape(f.Leader.Name), Escape(f.LeaderWhy))
+				why = fmt.Sprintf("%s from broker %s: %s", visible.Escape(f.Partition), visible.Escape(f.Leader.Name), visible.Escape(f.LeaderWhy))
 			}
 		}
 	}
@@ -405,16 +400,16 @@ func (t *Catchups) guesses(b *incident.BrokerCatchup) []string {
 	case 1:
 		return indented("  ", "The leader is a guess. "+why+". --leader PARTITION=ID takes another.")
 	}
-	return indented("  ", fmt.Sprintf("The leader is a guess for %s partitions, such as %s. --leader PARTITION=ID takes another.", comma(n), why))
+	return indented("  ", fmt.Sprintf("The leader is a guess for %s partitions, such as %s. --leader PARTITION=ID takes another.", words.Comma(n), why))
 }
 
 func (t *Catchups) untold() []string {
 	var out []string
 	for i, u := range t.Plan.Untold {
 		if i == maxUntold && !t.All {
-			return append(out, fmt.Sprintf("  … and %s more with --all", comma(len(t.Plan.Untold)-i)))
+			return append(out, fmt.Sprintf("  … and %s more with --all", words.Comma(len(t.Plan.Untold)-i)))
 		}
-		out = append(out, indented(Escape(u.Partition)+"  not predicted: ", Escape(u.Why))...)
+		out = append(out, indented(visible.Escape(u.Partition)+"  not predicted: ", visible.Escape(u.Why))...)
 	}
 	alone := 0
 	for _, u := range t.Plan.Untold {
@@ -435,14 +430,6 @@ func (t *Catchups) untold() []string {
 	return out
 }
 
-// bytesText is a size for people, in powers of 1024.
-func bytesText(n int64) string {
-	if n < 1024 {
-		return comma(n) + " B"
-	}
-	return humanize.IBytes(uint64(n))
-}
-
 // rateText is a rate for people: in the unit in which it is a round number.
 func rateText(r float64) string {
 	for _, u := range []struct {
@@ -453,7 +440,7 @@ func rateText(r float64) string {
 			return humanize.Ftoa(v) + " " + u.name
 		}
 	}
-	return bytesText(int64(r)) + "/s"
+	return words.Bytes(int64(r)) + "/s"
 }
 
 // timeText is Duration in a table.
@@ -466,30 +453,5 @@ func timeText(seconds float64) string {
 	case seconds == 0:
 		return "-"
 	}
-	return Duration(seconds)
-}
-
-// Duration is a time for people, rounded to two units: "12 d 3 h", "5 h 50 min",
-// "42 s".
-func Duration(seconds float64) string {
-	if seconds < 0.5 {
-		return "less than 1 s"
-	}
-	units := []struct {
-		name string
-		size float64
-	}{{"d", 86400}, {"h", 3600}, {"min", 60}, {"s", 1}}
-	for i, u := range units[:3] {
-		small := units[i+1]
-		n := math.Round(seconds / small.size) // in the smaller unit
-		per := u.size / small.size
-		if n < per {
-			continue
-		}
-		if rest := math.Mod(n, per); rest > 0 {
-			return fmt.Sprintf("%.0f %s %.0f %s", math.Floor(n/per), u.name, rest, small.name)
-		}
-		return fmt.Sprintf("%.0f %s", n/per, u.name)
-	}
-	return fmt.Sprintf("%.0f s", math.Round(seconds))
+	return words.Duration(seconds)
 }

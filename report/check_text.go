@@ -10,6 +10,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 )
@@ -71,14 +72,14 @@ func shownOf(s finding.Severity) int {
 // Notes takes in what is to be said of the inputs themselves.
 func (t *Check) Notes(notes []logdir.Note) {
 	for _, n := range notes {
-		t.notes = append(t.notes, Escape(n.Text))
+		t.notes = append(t.notes, visible.Escape(n.Text))
 	}
 }
 
 // Errors takes in what could not be read.
 func (t *Check) Errors(list []logdir.PathError) {
 	for _, e := range list {
-		t.errors = append(t.errors, Escape(e.Path)+": "+Escape(e.Err.Error()))
+		t.errors = append(t.errors, visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))
 	}
 }
 
@@ -118,7 +119,7 @@ func (t *Check) Findings(label string, list []finding.Finding) {
 		t.plan.add(&f)
 		t.counts[f.Severity]++
 		if len(g.shown) < shownOf(f.Severity) || t.Paths.full() || t.Paths.detailed() && f.Severity > finding.Note {
-			g.shown = append(g.shown, checkItem{cmp.Or(label, Escape(f.At.Partition)), f})
+			g.shown = append(g.shown, checkItem{cmp.Or(label, visible.Escape(f.At.Partition)), f})
 		}
 	}
 }
@@ -161,14 +162,14 @@ func (t *Check) summary() []string {
 	for _, g := range t.groups {
 		severity, first := g.key.severity, &g.shown[0]
 		if severity == finding.Note || len(out) > screenLines {
-			rest[severity] = append(rest[severity], fmt.Sprintf("%s × %s", comma(g.n), g.key.code))
+			rest[severity] = append(rest[severity], fmt.Sprintf("%s × %s", words.Comma(g.n), g.key.code))
 			continue
 		}
 		head := string(g.key.code) + ": "
 		if g.n > 1 {
-			head = fmt.Sprintf("%s, %s findings, such as ", g.key.code, comma(g.n))
+			head = fmt.Sprintf("%s, %s findings, such as ", g.key.code, words.Comma(g.n))
 		}
-		out = append(out, indented(fmt.Sprintf("%-*s", checkIndent, severityWords[severity]), head+first.where()+Escape(first.summary()))...)
+		out = append(out, indented(fmt.Sprintf("%-*s", checkIndent, severityWords[severity]), head+first.where()+visible.Escape(first.summary()))...)
 		out = append(out, checkRow(checkIndent, "do", first.f.Next)...)
 	}
 	for severity, codes := range slices.Backward(rest[:]) {
@@ -181,20 +182,20 @@ func (t *Check) summary() []string {
 
 // verdict counts what was found, worst first.
 func (t *Check) verdict() []string {
-	var words []string
+	var parts []string
 	n := 0
 	for s := finding.Loss; s >= finding.Warning; s-- {
 		if c := t.counts[s]; c > 0 {
 			n += c
-			words = append(words, fmt.Sprintf("%s %s", comma(c), severityNoun(s, c)))
+			parts = append(parts, fmt.Sprintf("%s %s", words.Comma(c), severityNoun(s, c)))
 		}
 	}
 	notes := t.counts[finding.Note]
 	switch {
 	case n > 0:
-		line := fmt.Sprintf("%s: %s", count(n, "finding", "findings"), strings.Join(words, ", "))
+		line := fmt.Sprintf("%s: %s", words.Count(n, "finding", "findings"), strings.Join(parts, ", "))
 		if notes > 0 {
-			line += ", and " + count(notes, "note", "notes")
+			line += ", and " + words.Count(notes, "note", "notes")
 		}
 		return indented("", line)
 	case len(t.errors) > 0:
@@ -209,7 +210,7 @@ func (t *Check) verdict() []string {
 		line = "names, sizes and small files are as they should be"
 	}
 	if notes > 0 {
-		line += fmt.Sprintf("; %s on what is normal or harmless", count(notes, "note", "notes"))
+		line += fmt.Sprintf("; %s on what is normal or harmless", words.Count(notes, "note", "notes"))
 	}
 	return indented("OK       ", line)
 }
@@ -230,13 +231,13 @@ func (t *Check) group(g *checkGroup) []string {
 	pad := strings.Repeat(" ", checkIndent)
 	head := string(g.key.code)
 	if g.n > 1 {
-		head += fmt.Sprintf(", %s findings", comma(g.n))
+		head += fmt.Sprintf(", %s findings", words.Comma(g.n))
 	}
 	lines := []string{fmt.Sprintf("%-*s%s", checkIndent, severityWords[g.key.severity], head)}
 	kafka, next := "", ""
 	for i := range g.shown {
 		it := &g.shown[i]
-		lines = append(lines, indented(pad, it.where()+Escape(it.summary()))...)
+		lines = append(lines, indented(pad, it.where()+visible.Escape(it.summary()))...)
 		lines = append(lines, it.proof(i > 0, t.Paths.full(), t.Paths.Again("check", "--json"))...)
 		if k := kafkaDoes(&it.f); k != kafka {
 			kafka = k
@@ -252,7 +253,7 @@ func (t *Check) group(g *checkGroup) []string {
 		}
 	}
 	if rest := g.n - len(g.shown); rest > 0 {
-		lines = append(lines, fmt.Sprintf("%s… and %s: %s", pad, comma(rest)+" more", t.Paths.Again("check", "--full")))
+		lines = append(lines, fmt.Sprintf("%s… and %s: %s", pad, words.Comma(rest)+" more", t.Paths.Again("check", "--full")))
 	}
 	if !g.differ() {
 		lines = append(lines, checkRow(checkIndent, "Kafka", kafka)...)
@@ -265,7 +266,7 @@ func (t *Check) group(g *checkGroup) []string {
 
 // checkRow is a row with a label in a column of its own.
 func checkRow(indent int, label, prose string) []string {
-	return indented(fmt.Sprintf("%*s%-6s ", indent, "", label), Escape(prose))
+	return indented(fmt.Sprintf("%*s%-6s ", indent, "", label), visible.Escape(prose))
 }
 
 // differ reports whether Kafka does different things about the findings shown.
@@ -282,7 +283,7 @@ func (g *checkGroup) sameAdvice() bool {
 func (it *checkItem) where() string {
 	broker := ""
 	if it.f.At.Broker != "" {
-		broker = "broker " + Escape(it.f.At.Broker)
+		broker = "broker " + visible.Escape(it.f.At.Broker)
 	}
 	switch {
 	case it.label == "" && broker == "":
@@ -307,12 +308,12 @@ func (it *checkItem) proof(short, full bool, more string) []string {
 	var lines []string
 	named := f.At.File == "" || slices.ContainsFunc(f.Evidence, func(e finding.Evidence) bool { return strings.Contains(e.Claim, f.At.File) })
 	if !named {
-		place := Escape(f.At.File)
+		place := visible.Escape(f.At.File)
 		if f.At.Position >= 0 {
 			place += fmt.Sprintf(" position %d", f.At.Position)
 		}
 		if f.At.From >= 0 && f.At.To > f.At.From {
-			place += ", " + offsets(f.At.From, f.At.To)
+			place += ", " + words.Offsets(f.At.From, f.At.To)
 		}
 		lines = append(lines, indented(pad, place)...)
 	}
@@ -334,13 +335,13 @@ func (it *checkItem) proof(short, full bool, more string) []string {
 	}
 	switch {
 	case f.Count > most && len(places) > most:
-		line := "… and " + comma(f.Count-most) + " more: " + more
+		line := "… and " + words.Comma(f.Count-most) + " more: " + more
 		if known := max(len(places), len(f.Places)); f.Count > known {
-			line += fmt.Sprintf(" names %d of the %s", known, comma(f.Count))
+			line += fmt.Sprintf(" names %d of the %s", known, words.Comma(f.Count))
 		}
 		lines = append(lines, pad+line)
 	case f.Count > most && most > 1:
-		lines = append(lines, pad+"… "+comma(f.Count)+" in all")
+		lines = append(lines, pad+"… "+words.Comma(f.Count)+" in all")
 	}
 	for i := range said {
 		lines = append(lines, indented(pad, claimed(&said[i]))...)
@@ -368,14 +369,14 @@ func split(f *finding.Finding) (places, said []finding.Evidence) {
 
 // claimed is a piece of evidence as a sentence.
 func claimed(e *finding.Evidence) string {
-	s := Escape(e.Claim)
+	s := visible.Escape(e.Claim)
 	switch {
 	case e.Want != "" && e.Got != "":
-		s += ": expected " + Escape(e.Want) + ", found " + Escape(e.Got)
+		s += ": expected " + visible.Escape(e.Want) + ", found " + visible.Escape(e.Got)
 	case e.Got != "":
-		s += ": " + clip(Escape(e.Got))
+		s += ": " + clip(visible.Escape(e.Got))
 	case e.Want != "":
-		s += ": expected " + Escape(e.Want)
+		s += ": expected " + visible.Escape(e.Want)
 	}
 	return s
 }
@@ -397,7 +398,7 @@ func clip(s string) string {
 func (g *checkGroup) note() []string {
 	first := &g.shown[0]
 	if g.n == 1 {
-		return indented(fmt.Sprintf("%-*s", checkIndent, "note"), string(g.key.code)+": "+first.where()+Escape(first.summary())+first.file())
+		return indented(fmt.Sprintf("%-*s", checkIndent, "note"), string(g.key.code)+": "+first.where()+visible.Escape(first.summary())+first.file())
 	}
 	var where []string
 	for i := range g.shown {
@@ -405,9 +406,9 @@ func (g *checkGroup) note() []string {
 			where = append(where, w)
 		}
 	}
-	line := fmt.Sprintf("%s × %s: %s", comma(g.n), g.key.code, strings.Join(where, ", "))
+	line := fmt.Sprintf("%s × %s: %s", words.Comma(g.n), g.key.code, strings.Join(where, ", "))
 	if g.n > len(g.shown) {
-		line += fmt.Sprintf(" and %s more", comma(g.n-len(g.shown)))
+		line += fmt.Sprintf(" and %s more", words.Comma(g.n-len(g.shown)))
 	}
 	return indented(fmt.Sprintf("%-*s", checkIndent, "note"), line)
 }
@@ -418,9 +419,9 @@ func (x *checkItem) file() string {
 	case x.f.At.File == "":
 		return ""
 	case x.f.Count > 1:
-		return fmt.Sprintf(" (%s and %d more)", Escape(x.f.At.File), x.f.Count-1)
+		return fmt.Sprintf(" (%s and %d more)", visible.Escape(x.f.At.File), x.f.Count-1)
 	}
-	return " (" + Escape(x.f.At.File) + ")"
+	return " (" + visible.Escape(x.f.At.File) + ")"
 }
 
 // bottom says how far the answer goes, and how to ask on.
@@ -436,8 +437,8 @@ func (t *Check) bottom() []string {
 	switch t.Level {
 	case LevelFiles:
 		said = fmt.Sprintf("Checked: %s, %s, %s, %s: names, sizes and small files only; no record was read, %s of .log files are not verified (--level batches)",
-			count(t.Scope.Brokers, "broker", "brokers"), count(t.Scope.Partitions, "partition", "partitions"), count(t.Scope.Replicas, "replica", "replicas"),
-			count(t.Scope.Segments, "segment", "segments"), count(t.Scope.Bytes, "byte", "bytes")) + t.Scope.cited()
+			words.Count(t.Scope.Brokers, "broker", "brokers"), words.Count(t.Scope.Partitions, "partition", "partitions"), words.Count(t.Scope.Replicas, "replica", "replicas"),
+			words.Count(t.Scope.Segments, "segment", "segments"), words.Count(t.Scope.Bytes, "byte", "bytes")) + t.Scope.cited()
 	case LevelRecords:
 		said = t.Scope.seen() + "; every record decoded"
 		if t.undecoded() {

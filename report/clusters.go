@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/visible"
 )
 
 // clustersApart is the first line of a verdict over disks of several clusters: each is judged by
@@ -15,20 +16,20 @@ func clustersApart(list []*incident.Cluster) []string {
 	if len(list) < 2 {
 		return nil
 	}
-	var words []string
+	var parts []string
 	for _, cl := range list {
 		refs := cl.Refs()
 		is := "is"
 		if len(refs) > 1 {
 			is = "are"
 		}
-		of := "of cluster " + Escape(cl.ID)
+		of := "of cluster " + visible.Escape(cl.ID)
 		if cl.ID == "" {
 			of = "of no known cluster"
 		}
-		words = append(words, fmt.Sprintf("%s %s %s", brokers(refs), is, of))
+		parts = append(parts, fmt.Sprintf("%s %s %s", brokers(refs), is, of))
 	}
-	return indented(fmt.Sprintf("%s CLUSTERS  ", cmp.Or(map[int]string{2: "TWO", 3: "THREE"}[len(list)], fmt.Sprint(len(list)))), strings.Join(words, ", ")+": each is judged apart")
+	return indented(fmt.Sprintf("%s CLUSTERS  ", cmp.Or(map[int]string{2: "TWO", 3: "THREE"}[len(list)], fmt.Sprint(len(list)))), strings.Join(parts, ", ")+": each is judged apart")
 }
 
 // releaseHints are lines of a verdict that was asked for without a release, where the inputs speak

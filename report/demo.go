@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"kafsck/internal/words"
 )
 
 // Demo prints the told incident: a story, then commands with their real output.
@@ -36,7 +38,7 @@ func (d *Demo) Lesson(told, gone int64, extract string) {
 	d.Story(fmt.Sprintf(`
 Of %s that producers were told are safe, %s are not in the leader's log. Had somebody just started broker 1,
 it would have deleted their last copy. Try these commands yourself on the directories that this one writes:
-$ %s`, count(told, "record", "records"), comma(gone), extract))
+$ %s`, words.Count(told, "record", "records"), words.Comma(gone), extract))
 }
 
 // Print writes everything.

@@ -10,6 +10,8 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -58,9 +60,9 @@ func meaning(d *incident.Divergence) string {
 // sideName names one of two copies that are compared: by its directory, too, where both are on one
 // broker.
 func sideName(copies [2]*incident.Copy, i int) string {
-	name := "broker " + Escape(copies[i].Broker.Name)
+	name := "broker " + visible.Escape(copies[i].Broker.Name)
 	if copies[0].Broker == copies[1].Broker {
-		name += " (" + Escape(copies[i].Dir) + ")"
+		name += " (" + visible.Escape(copies[i].Dir) + ")"
 	}
 	return name
 }
@@ -69,7 +71,7 @@ func held(s diff.Side) string {
 	if s.From >= s.To {
 		return "nothing"
 	}
-	return epochs(s.Epochs)
+	return words.Epochs(s.Epochs)
 }
 
 // Diff gathers the comparison of all partitions.
@@ -106,7 +108,7 @@ func (t *Diff) Add(x *incident.Partition) {
 		case len(live) < 2:
 			t.alone = append(t.alone, name+oneReplica)
 		default:
-			t.agree = append(t.agree, fmt.Sprintf("%s: %s agree, offsets %s", name, count(len(live), "replica", "replicas"), extent(live)))
+			t.agree = append(t.agree, fmt.Sprintf("%s: %s agree, offsets %s", name, words.Count(len(live), "replica", "replicas"), extent(live)))
 		}
 		return
 	}
@@ -117,7 +119,7 @@ func (t *Diff) Add(x *incident.Partition) {
 		for i := range x.Divergences {
 			d := &x.Divergences[i]
 			t.healthy.add(string(d.Kind))
-			t.normal = append(t.normal, fmt.Sprintf("%s: %s %s: %s", name, d.Kind, offsets(d.From, d.To), meaning(d)))
+			t.normal = append(t.normal, fmt.Sprintf("%s: %s %s: %s", name, d.Kind, words.Offsets(d.From, d.To), meaning(d)))
 		}
 		return
 	}
@@ -130,10 +132,10 @@ func (t *Diff) Add(x *incident.Partition) {
 	}
 	say(labelled(2, "leader", rulingProse(x))...)
 	if !x.Ruling.Judged {
-		say(labelled(2, "undetermined", Escape(x.Ruling.Reason))...)
+		say(labelled(2, "undetermined", visible.Escape(x.Ruling.Reason))...)
 	}
 	for _, e := range x.Errors {
-		say(labelled(2, "not read", Escape(e.Path)+": "+Escape(e.Err.Error()))...)
+		say(labelled(2, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
 	}
 	var pair [2]*incident.Copy
 	for i := range x.Divergences {
@@ -143,14 +145,14 @@ func (t *Diff) Add(x *incident.Partition) {
 			pair = copies
 			say(labelled(2, "compared", sideName(copies, 0)+" with "+sideName(copies, 1)+": "+prefix(d))...)
 		}
-		say(labelled(2, string(d.Kind), offsets(d.From, d.To)+": "+meaning(d))...)
+		say(labelled(2, string(d.Kind), words.Offsets(d.From, d.To)+": "+meaning(d))...)
 		rows := table{header: []string{"", "", "", ""}}
 		for i, c := range copies {
-			what := span(sides[i].From, sides[i].To)
+			what := words.Span(sides[i].From, sides[i].To)
 			if sides[i].From >= sides[i].To {
 				what = "nothing"
 			}
-			rows.add("broker "+Escape(c.Broker.Name), what, held(sides[i]), Escape(c.Dir))
+			rows.add("broker "+visible.Escape(c.Broker.Name), what, held(sides[i]), visible.Escape(c.Dir))
 			if sides[i].From >= sides[i].To {
 				rows.rows[i][2] = ""
 			}
@@ -183,7 +185,7 @@ func prefix(d *incident.Divergence) string {
 	if d.CommonEnd <= start {
 		return "nothing in common at the start"
 	}
-	return "the same at " + offsets(start, d.CommonEnd)
+	return "the same at " + words.Offsets(start, d.CommonEnd)
 }
 
 // extent is the offsets that all of these replicas hold.
@@ -195,7 +197,7 @@ func extent(live []*incident.Copy) string {
 	if from >= to {
 		return "none"
 	}
-	return span(from, to)
+	return words.Span(from, to)
 }
 
 // maxListed is how many partitions without a story are named one by one.
@@ -210,7 +212,7 @@ func (t *Diff) Print(w io.Writer) error {
 	}
 	switch n := t.Scope.Partitions; {
 	case t.differ > 0:
-		say("DIFFER ", "%s of %s: their replicas are not the same", comma(t.differ), count(n, "partition", "partitions"))
+		say("DIFFER ", "%s of %s: their replicas are not the same", words.Comma(t.differ), words.Count(n, "partition", "partitions"))
 	case t.unknown+t.Scope.Errors+t.verdict.TornCopies > 0:
 	case t.Scope.Compared == 0:
 		say("", "Nothing to compare: one replica of each partition is among these inputs.")
@@ -220,10 +222,10 @@ func (t *Diff) Print(w io.Writer) error {
 		say("OK     ", "the replicas agree")
 	}
 	if t.unknown > 0 {
-		say("UNDETERMINED ", "for %s: the log of the leader is missing", count(t.unknown, "partition", "partitions"))
+		say("UNDETERMINED ", "for %s: the log of the leader is missing", words.Count(t.unknown, "partition", "partitions"))
 	}
 	if t.Scope.Errors > 0 {
-		say("NOT READ ", "%s could not be read, so this answer is incomplete", count(t.Scope.Errors, "path", "paths"))
+		say("NOT READ ", "%s could not be read, so this answer is incomplete", words.Count(t.Scope.Errors, "path", "paths"))
 	}
 	out = append(out, tornHeadline(&t.verdict)...)
 	bottom := slices.Concat([]string{""}, limits(t.Scope), []string{t.Scope.checked()})
@@ -277,9 +279,9 @@ func (t *Diff) others(limit int) []string {
 			out = append(out, indented("", s)...)
 		}
 	}
-	add(t.normal, count(len(t.normal), "difference is", "differences are")+" normal for healthy replicas: "+t.healthy.String())
-	add(t.agree, count(len(t.agree), "partition", "partitions")+": the replicas agree")
-	add(t.alone, count(len(t.alone), "partition", "partitions")+oneReplica)
+	add(t.normal, words.Count(len(t.normal), "difference is", "differences are")+" normal for healthy replicas: "+t.healthy.String())
+	add(t.agree, words.Count(len(t.agree), "partition", "partitions")+": the replicas agree")
+	add(t.alone, words.Count(len(t.alone), "partition", "partitions")+oneReplica)
 	return out
 }
 

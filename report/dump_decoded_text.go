@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"kafsck/internal/visible"
 )
 
 // What Kafka's own records say, as text: names and values in the order of Kafka's schemas,
@@ -36,17 +38,17 @@ func (t *dumpText) decoded(b []byte, d *Decoded) []byte {
 	case d.Type == "":
 		put("unknown type " + strconv.FormatInt(d.TypeID, 10))
 	default:
-		put(Escape(d.Type))
+		put(visible.Escape(d.Type))
 	}
 	if d.State != "" {
 		put(" " + d.State)
 	}
 	lines := 1
-	flow := func(words []string) {
+	flow := func(parts []string) {
 		if lines > maxDecodedLines && !t.opt.Full {
 			return
 		}
-		for _, w := range words {
+		for _, w := range parts {
 			if column+1+utf8.RuneCountInString(w) > textColumns && column > len(decodedIndent) {
 				if lines++; lines > maxDecodedLines && !t.opt.Full {
 					return

@@ -7,6 +7,8 @@ import (
 	"strconv"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // Text files of a broker as tables.
@@ -44,7 +46,7 @@ func (t *dumpText) Offsets(kind string, f *checkpoint.OffsetFile) {
 }
 
 func (t *dumpText) version(version, entries int, m *checkpoint.Malformed) {
-	says := count(entries, "entry", "entries")
+	says := words.Count(entries, "entry", "entries")
 	if !unversioned(version, m) {
 		says = fmt.Sprintf("version %d, %s", version, says)
 	}
@@ -79,7 +81,7 @@ func (t *dumpText) refused(kind string, m *checkpoint.Malformed) {
 	if r == nil {
 		return
 	}
-	t.linef("  MALFORMED: line %d: %s", r.Line, Escape(r.Reason))
+	t.linef("  MALFORMED: line %d: %s", r.Line, visible.Escape(r.Reason))
 	if r.Text != "" {
 		t.linef("    the line reads %q", r.Text)
 	}

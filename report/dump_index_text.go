@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 
@@ -74,24 +75,17 @@ func (t *dumpText) Index(x *DumpIndex) {
 		t.index = columnsOf("entry", "producer", "first offset", "last offset", "last stable offset")
 	}
 	t.index.widths[0] = max(t.index.widths[0], len(decimal(x.Entries-1)))
-	line := "  " + count(x.Entries, "entry", "entries")
+	line := "  " + words.Count(x.Entries, "entry", "entries")
 	if x.Entries == 0 {
 		line = "  no entries"
 	}
 	if x.ZeroEntries > 0 {
-		line += fmt.Sprintf(", and %s of zero bytes: preallocated", count(x.ZeroEntries, "unused entry", "unused entries"))
+		line += fmt.Sprintf(", and %s of zero bytes: preallocated", words.Count(x.ZeroEntries, "unused entry", "unused entries"))
 	}
 	t.line(line)
 	if x.Remainder > 0 {
-		t.linef("  MALFORMED: %s at the end, no whole entry; Kafka ignores %s", count(x.Remainder, "byte", "bytes"), themOrIt(x.Remainder))
+		t.linef("  MALFORMED: %s at the end, no whole entry; Kafka ignores %s", words.Count(x.Remainder, "byte", "bytes"), words.Plural(x.Remainder, "it", "them"))
 	}
-}
-
-func themOrIt(n int64) string {
-	if n == 1 {
-		return "it"
-	}
-	return "them"
 }
 
 func (t *dumpText) IndexEntry(e *segment.OffsetEntry, flaw EntryFlaw) {
@@ -114,7 +108,7 @@ func (t *dumpText) flaw(f EntryFlaw, pos int64) {
 }
 
 func (t *dumpText) ZeroEntries(number, n, width int64) {
-	t.linef("      %s of zero bytes at position %d, with others behind them: not written before a crash, or a hole", count(n, "entry", "entries"), number*width)
+	t.linef("      %s of zero bytes at position %d, with others behind them: not written before a crash, or a hole", words.Count(n, "entry", "entries"), number*width)
 }
 
 func (t *dumpText) AbortedTxn(e *segment.AbortedTxn) {
@@ -131,18 +125,18 @@ func (t *dumpText) Snapshot(s *DumpSnapshot) {
 		as = fmt.Sprintf(", as known at offset %d", s.Offset)
 	}
 	if s.Problem == nil || s.Problem.Kind != "short" {
-		t.linef("  version %d, %s%s", s.Version, count(s.Count, "producer", "producers"), as)
+		t.linef("  version %d, %s%s", s.Version, words.Count(s.Count, "producer", "producers"), as)
 	}
 	switch p := s.Problem; {
 	case p == nil && s.TrailingBytes > 0:
-		t.linef("  %s behind the last producer; Kafka ignores %s", count(s.TrailingBytes, "byte", "bytes"), themOrIt(s.TrailingBytes))
+		t.linef("  %s behind the last producer; Kafka ignores %s", words.Count(s.TrailingBytes, "byte", "bytes"), words.Plural(s.TrailingBytes, "it", "them"))
 	case p == nil:
 	case p.Limit():
 		t.linef("  NOT READ: %s; kafsck reads %s", p.Got, p.Want)
 	default:
 		t.linef("  MALFORMED: %s", p)
 		if leftBehind(s.ProducerSnapshot) {
-			t.linef("    it does without the last %s: left of a longer file that this one was written over", count(s.TrailingBytes, "byte", "bytes"))
+			t.linef("    it does without the last %s: left of a longer file that this one was written over", words.Count(s.TrailingBytes, "byte", "bytes"))
 		}
 		t.line("    Kafka deletes the file, takes an older one, and reads the log from there on")
 	}
@@ -156,8 +150,8 @@ func leftBehind(s *segment.ProducerSnapshot) bool {
 func (t *dumpText) Producer(_ int, e *segment.ProducerEntry) {
 	batch, sequences, open := "-", "-", "-"
 	if e.HasBatch() {
-		batch = inclusive(e.FirstOffset(), e.LastOffset)
-		sequences = inclusive(int64(e.FirstSequence()), int64(e.LastSequence))
+		batch = words.Inclusive(e.FirstOffset(), e.LastOffset)
+		sequences = words.Inclusive(int64(e.FirstSequence()), int64(e.LastSequence))
 	}
 	if e.CurrentTxnFirstOffset != -1 {
 		open = "from offset " + decimal(e.CurrentTxnFirstOffset)

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+
+	"kafsck/internal/words"
 )
 
 // private are the fields of Kafka's own records that are redacted, by kind of log: what a consumer
@@ -90,7 +92,7 @@ func redactFields(in json.RawMessage, names map[string]bool) json.RawMessage {
 		}
 		text, isText := tok.(string)
 		if isText && !name && top.hide && text != "" && text != "(redacted)" {
-			tok = fmt.Sprintf("(%s, sha256 %s)", count(len(text), "byte", "bytes"), sha256Hex([]byte(text)))
+			tok = fmt.Sprintf("(%s, sha256 %s)", words.Count(len(text), "byte", "bytes"), sha256Hex([]byte(text)))
 		}
 		if name {
 			top.hide = names[text]

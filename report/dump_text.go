@@ -11,6 +11,8 @@ import (
 
 	"kafsck/batch"
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -83,12 +85,12 @@ func (t *dumpText) File(f *DumpFile) {
 	}
 	what := ""
 	if f.Partition != "" {
-		what = Escape(f.Partition) + ", "
+		what = visible.Escape(f.Partition) + ", "
 	}
 	if f.Broker != nil {
 		what += brokers([]incident.BrokerRef{*f.Broker}) + ", "
 	}
-	t.linef("%s (%s%s)", Escape(f.Path), what, count(f.Size, "byte", "bytes"))
+	t.linef("%s (%s%s)", visible.Escape(f.Path), what, words.Count(f.Size, "byte", "bytes"))
 	t.header, t.ignored = false, f.Ignored
 	for i, name := range columnNames {
 		t.widths[i] = len(name)
@@ -147,7 +149,7 @@ func because(err error) string {
 	case errors.Is(err, segment.ErrBudget):
 		return "; the search for the next batch was given up"
 	}
-	return ": " + Escape(err.Error())
+	return ": " + visible.Escape(err.Error())
 }
 
 func embedded(f *segment.Frame) string {
@@ -156,15 +158,7 @@ func embedded(f *segment.Frame) string {
 		return says + fmt.Sprintf("a message of format %d, offset %d", f.Legacy.Magic, f.Legacy.Offset)
 	}
 	h := &f.Batch.Header
-	return says + fmt.Sprintf("offsets %s, epoch %d", inclusive(h.BaseOffset, h.LastOffset()), h.PartitionLeaderEpoch)
-}
-
-// inclusive prints a range with both ends in it; damaged headers give what they give.
-func inclusive(first, last int64) string {
-	if first == last {
-		return strconv.FormatInt(first, 10)
-	}
-	return fmt.Sprintf("%d–%d", first, last)
+	return says + fmt.Sprintf("offsets %s, epoch %d", words.Inclusive(h.BaseOffset, h.LastOffset()), h.PartitionLeaderEpoch)
 }
 
 func (t *dumpText) batch(f *segment.Frame) {
@@ -174,10 +168,10 @@ func (t *dumpText) batch(f *segment.Frame) {
 	case errors.Is(f.Damage, batch.ErrCRC):
 		crc, remark = "BAD", badCRC(f)
 	case f.Damage != nil:
-		remark = Escape(f.Damage.Error())
+		remark = visible.Escape(f.Damage.Error())
 	}
 	t.row([columns]string{
-		strconv.FormatInt(f.Pos, 10), strconv.FormatInt(f.Len, 10), inclusive(h.BaseOffset, h.LastOffset()),
+		strconv.FormatInt(f.Pos, 10), strconv.FormatInt(f.Len, 10), words.Inclusive(h.BaseOffset, h.LastOffset()),
 		strconv.Itoa(int(h.PartitionLeaderEpoch)), strconv.Itoa(int(h.RecordCount)), h.Attributes.Codec().String(), dumpTime(h.MaxTimestamp), crc,
 	}, producerAndFlags(h))
 	if remark != "" {
@@ -197,7 +191,7 @@ func producerAndFlags(h *batch.Header) string {
 	if h.HasProducer() {
 		producer := fmt.Sprintf("producer %d epoch %d", h.ProducerID, h.ProducerEpoch)
 		if h.BaseSequence != -1 {
-			producer += " sequence " + inclusive(int64(h.BaseSequence), int64(h.LastSequence()))
+			producer += " sequence " + words.Inclusive(int64(h.BaseSequence), int64(h.LastSequence()))
 		}
 		parts = append(parts, producer)
 	}
@@ -231,7 +225,7 @@ func (t *dumpText) legacy(f *segment.Frame) {
 		strconv.FormatInt(f.Pos, 10), strconv.FormatInt(f.Len, 10), strconv.FormatInt(h.Offset, 10), "-", "-", h.Codec().String(), dumpTime(h.Timestamp), crc,
 	}, rest)
 	if f.Damage != nil {
-		t.line("      " + Escape(f.Damage.Error()))
+		t.line("      " + visible.Escape(f.Damage.Error()))
 	}
 }
 
@@ -268,7 +262,7 @@ func (t *dumpText) Record(r *DumpRecord) {
 	}
 	switch {
 	case r.Control != nil && r.Why == "" && r.Control.Type != batch.ControlKRaftVoters:
-		b = append(b, Escape(controlText(r.Control))...)
+		b = append(b, visible.Escape(controlText(r.Control))...)
 	case decoded != nil && r.Why == "":
 		b = t.decoded(b, decoded)
 	default:
@@ -289,14 +283,14 @@ func (t *dumpText) Record(r *DumpRecord) {
 			b = append(b, ", "...)
 		}
 		if i == maxShownHeaders && !t.opt.Full {
-			b = fmt.Appendf(b, "… (%s)", count(len(r.Headers), "header", "headers"))
+			b = fmt.Appendf(b, "… (%s)", words.Count(len(r.Headers), "header", "headers"))
 			break
 		}
 		b = append(valueBare.append(b, []byte(h.Key), t.limit(maxShownHeader)), '=')
 		b = t.opt.Values.append(b, h.Value, t.limit(maxShownHeader))
 	}
 	if r.Why != "" {
-		b = append(append(append(b, "  ("...), Escape(r.Why)...), ')')
+		b = append(append(append(b, "  ("...), visible.Escape(r.Why)...), ')')
 	}
 	if r.BadCRC {
 		b = append(b, "  CRC BAD"...)
@@ -338,72 +332,58 @@ func (t *dumpText) Undecoded(why string, limit bool) {
 	if limit {
 		what = "the records are not shown"
 	}
-	t.linef("      %s: %s", what, Escape(why))
+	t.linef("      %s: %s", what, visible.Escape(why))
 }
 
 func (t *dumpText) Failed(path string, err error) {
 	if t.files > 0 {
 		t.line("")
 	}
-	t.linef("NOT READ: %s: %s", Escape(path), Escape(err.Error()))
+	t.linef("NOT READ: %s: %s", visible.Escape(path), visible.Escape(err.Error()))
 }
 
 func (t *dumpText) Notes(notes []logdir.Note) {
 	for _, n := range notes {
-		t.linef("Note: %s", Escape(n.Text))
+		t.linef("Note: %s", visible.Escape(n.Text))
 	}
 }
 
 func (t *dumpText) Note(format string, args ...any) {
-	t.line(Escape(fmt.Sprintf(format, args...)))
+	t.line(visible.Escape(fmt.Sprintf(format, args...)))
 }
 
 func (t *dumpText) Summary(s *DumpSummary) {
-	line := count(s.Files, "file", "files")
+	line := words.Count(s.Files, "file", "files")
 	if s.Batches > 0 || s.Other > 0 {
-		line += fmt.Sprintf(", %s, %s", count(s.Batches, "batch", "batches"), count(s.Records, "record", "records"))
+		line += fmt.Sprintf(", %s, %s", words.Count(s.Batches, "batch", "batches"), words.Count(s.Records, "record", "records"))
 		if s.Shown > 0 && s.Shown != s.Records {
-			line += fmt.Sprintf(" (%s shown)", comma(s.Shown))
+			line += fmt.Sprintf(" (%s shown)", words.Comma(s.Shown))
 		}
 	}
 	if s.Entries > 0 {
-		line += ", " + count(s.Entries, "entry", "entries")
+		line += ", " + words.Count(s.Entries, "entry", "entries")
 	}
-	line += ", " + count(s.Bytes, "byte", "bytes")
+	line += ", " + words.Count(s.Bytes, "byte", "bytes")
 	if s.BadCRC > 0 {
-		line += fmt.Sprintf("; the CRC of %s does not verify", count(s.BadCRC, "batch", "batches"))
+		line += fmt.Sprintf("; the CRC of %s does not verify", words.Count(s.BadCRC, "batch", "batches"))
 	} else if s.Batches > 0 {
 		line += "; every CRC verifies"
 	}
 	if s.Flawed > 0 {
-		line += fmt.Sprintf("; %s a wrong length or magic, which the CRC does not cover", has(s.Flawed, "batch", "batches"))
+		line += fmt.Sprintf("; %s a wrong length or magic, which the CRC does not cover", words.Count(s.Flawed, "batch has", "batches have"))
 	}
 	if s.Unknown > 0 {
-		line += fmt.Sprintf("; %s a type or version that kafsck does not know", has(s.Unknown, "record", "records"))
+		line += fmt.Sprintf("; %s a type or version that kafsck does not know", words.Count(s.Unknown, "record has", "records have"))
 	}
 	if s.Undecoded > 0 {
-		line += fmt.Sprintf("; %s cannot be decoded", count(s.Undecoded, "record", "records"))
+		line += fmt.Sprintf("; %s cannot be decoded", words.Count(s.Undecoded, "record", "records"))
 	}
 	if s.Other > 0 {
-		line += fmt.Sprintf("; %s in no batch", verb(s.Other))
+		line += fmt.Sprintf("; %s in no batch", words.Count(s.Other, "byte is", "bytes are"))
 	}
 	if s.Failed > 0 {
-		line += fmt.Sprintf("; %s not read to the end", count(s.Failed, "file", "files"))
+		line += fmt.Sprintf("; %s not read to the end", words.Count(s.Failed, "file", "files"))
 	}
 	t.line("")
 	t.line(line)
-}
-
-func has(n int64, one, many string) string {
-	if n == 1 {
-		return "1 " + one + " has"
-	}
-	return comma(n) + " " + many + " have"
-}
-
-func verb(n int64) string {
-	if n == 1 {
-		return "1 byte is"
-	}
-	return comma(n) + " bytes are"
 }

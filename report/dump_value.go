@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // ValueFormat says how text shows keys, values and header values. JSON has its own
@@ -40,7 +41,7 @@ func (f ValueFormat) append(dst, b []byte, max int) []byte {
 		f = guess(b)
 	}
 	if f == ValueRedacted {
-		return fmt.Appendf(dst, "(%s, sha256 %s…)", count(len(b), "byte", "bytes"), sha256Hex(b)[:16])
+		return fmt.Appendf(dst, "(%s, sha256 %s…)", words.Count(len(b), "byte", "bytes"), sha256Hex(b)[:16])
 	}
 	shown := b
 	if max > 0 && len(b) > max {
@@ -70,14 +71,14 @@ func (f ValueFormat) append(dst, b []byte, max int) []byte {
 }
 
 func appendSize(dst, b []byte) []byte {
-	return append(append(append(dst, '('), count(len(b), "byte", "bytes")...), ')')
+	return append(append(append(dst, '('), words.Count(len(b), "byte", "bytes")...), ')')
 }
 
 // appendEscaped is Escape, quick for what needs none.
 func appendEscaped(dst, b []byte) []byte {
 	for _, c := range b {
 		if c < 0x20 || c > 0x7e {
-			return append(dst, Escape(string(b))...)
+			return append(dst, visible.Escape(string(b))...)
 		}
 	}
 	return append(dst, b...)

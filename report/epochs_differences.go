@@ -7,6 +7,8 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // maxDefects is how many defects of one file are told one by one.
@@ -27,10 +29,10 @@ func defects(c *incident.CopyEpochs, name string) []string {
 		if n++; n > maxDefects {
 			continue
 		}
-		lines = append(lines, wideLabelled(4, string(d.Kind), entryOf(&d)+Escape(d.Reason))...)
+		lines = append(lines, wideLabelled(4, string(d.Kind), entryOf(&d)+visible.Escape(d.Reason))...)
 	}
 	if n > maxDefects {
-		lines = append(lines, "    … "+count(n-maxDefects, "more, in --json", "more, all in --json"))
+		lines = append(lines, "    … "+words.Count(n-maxDefects, "more, in --json", "more, all in --json"))
 	}
 	written, loaded := entryList(c.Written), entryList(c.Loaded)
 	switch {
@@ -50,12 +52,12 @@ func suspects(c *incident.CopyEpochs, name string) []string {
 	var lines []string
 	for i, s := range c.Suspects {
 		if i == maxDefects {
-			lines = append(lines, wideLabelled(2, "suspect", count(c.SuspectCount-maxDefects, "more such batch on "+name, "more such batches on "+name))...)
+			lines = append(lines, wideLabelled(2, "suspect", words.Count(c.SuspectCount-maxDefects, "more such batch on "+name, "more such batches on "+name))...)
 			break
 		}
 		at := "a batch"
 		if s.From >= 0 {
-			at = "the batch at " + offsets(s.From, s.To)
+			at = "the batch at " + words.Offsets(s.From, s.To)
 		}
 		lines = append(lines, wideLabelled(2, "suspect", fmt.Sprintf("%s: %s carries epoch %s, which neither its neighbours nor any other source here knows; taken for epoch %s", name, at, s.Written, s.Taken))...)
 	}
@@ -86,17 +88,17 @@ func entryList(es []epoch.Entry) string {
 	if len(es) == 0 {
 		return "no entries"
 	}
-	words := make([]string, 0, maxEntries+1)
+	parts := make([]string, 0, maxEntries+1)
 	for i, e := range es {
 		if len(es) > maxEntries && i >= maxEntries/2 && i < len(es)-maxEntries/2 {
 			if i == maxEntries/2 {
-				words = append(words, fmt.Sprintf("(%s more)", comma(len(es)-maxEntries)))
+				parts = append(parts, fmt.Sprintf("(%s more)", words.Comma(len(es)-maxEntries)))
 			}
 			continue
 		}
-		words = append(words, fmt.Sprintf("%d %d", e.Epoch, e.StartOffset))
+		parts = append(parts, fmt.Sprintf("%d %d", e.Epoch, e.StartOffset))
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(parts, ", ")
 }
 
 // why explains a kind of legitimate difference where several of them are told
@@ -166,7 +168,7 @@ func normal(e *incident.Epochs, names []string) []string {
 		if reason == "" {
 			reason = why[g.kind]
 		}
-		lines = append(lines, wideLabelled(2, "legitimate", strings.Join(g.where, ", ")+": "+Escape(reason))...)
+		lines = append(lines, wideLabelled(2, "legitimate", strings.Join(g.where, ", ")+": "+visible.Escape(reason))...)
 	}
 	return lines
 }
@@ -205,7 +207,7 @@ func common(x *incident.Partition, e *incident.Epochs) []string {
 			if pairs[p.Meeting] == nil {
 				extents = append(extents, p.Meeting)
 			}
-			pairs[p.Meeting] = append(pairs[p.Meeting], fmt.Sprintf("brokers %s and %s", Escape(p.A.Broker.Name), Escape(p.B.Broker.Name)))
+			pairs[p.Meeting] = append(pairs[p.Meeting], fmt.Sprintf("brokers %s and %s", visible.Escape(p.A.Broker.Name), visible.Escape(p.B.Broker.Name)))
 		}
 	}
 	lines := slices.Concat(parted, apart)

@@ -9,6 +9,8 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -100,11 +102,11 @@ func summary(e *incident.Epochs) string {
 		es = append(es, k)
 	}
 	slices.Sort(es)
-	words := epochs(es)
+	parts := words.Epochs(es)
 	if len(es) > 6 {
-		words = fmt.Sprintf("%d epochs, %d to %d", len(es), es[0], es[len(es)-1])
+		parts = fmt.Sprintf("%d epochs, %d to %d", len(es), es[0], es[len(es)-1])
 	}
-	return count(len(e.Copies), "copy", "copies") + ", " + words
+	return words.Count(len(e.Copies), "copy", "copies") + ", " + parts
 }
 
 // block is one partition in full: bars, table, differences, what the replicas
@@ -113,7 +115,7 @@ func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
 	lines := []string{t.Paths.label(x)}
 	say := func(more ...string) { lines = append(lines, more...) }
 	for _, err := range x.Errors {
-		say(labelled(2, "not read", Escape(err.Path)+": "+Escape(err.Err.Error()))...)
+		say(labelled(2, "not read", visible.Escape(err.Path)+": "+visible.Escape(err.Err.Error()))...)
 	}
 	names := copyNames(e)
 	say(t.bars(e, names)...)
@@ -133,12 +135,12 @@ func copyNames(e *incident.Epochs) []string {
 	names, used := make([]string, len(e.Copies)), map[string]bool{}
 	for i := range e.Copies {
 		c := e.Copies[i].Copy
-		name := "broker " + Escape(c.Broker.Name)
+		name := "broker " + visible.Escape(c.Broker.Name)
 		if c.State != replica.Live {
 			name += " (" + string(c.State) + ")"
 		}
 		if used[name] {
-			name += " " + Escape(c.Dir)
+			name += " " + visible.Escape(c.Dir)
 		}
 		names[i], used[name] = name, true
 	}
@@ -197,7 +199,7 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 			}
 			cell := &cells[r.Epoch][i]
 			if seen[r.Epoch] { // epochs that fall back
-				*cell += ", " + span(r.From, r.To)
+				*cell += ", " + words.Span(r.From, r.To)
 				continue
 			}
 			seen[r.Epoch] = true
@@ -206,13 +208,13 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 			case !r.InBatches:
 				*cell, odd = fmt.Sprintf("(%d)", r.From), true
 			case e.Copies[i].Malformed != nil, e.Copies[i].Written == nil && e.Copies[i].Agree:
-				*cell = span(r.From, r.To)
+				*cell = words.Span(r.From, r.To)
 			case !written:
-				*cell, noEntry = span(r.From, r.To)+" (none)", true
+				*cell, noEntry = words.Span(r.From, r.To)+" (none)", true
 			case start != r.From:
-				*cell, odd = fmt.Sprintf("%s (%d)", span(r.From, r.To), start), true
+				*cell, odd = fmt.Sprintf("%s (%d)", words.Span(r.From, r.To), start), true
 			default:
-				*cell = span(r.From, r.To)
+				*cell = words.Span(r.From, r.To)
 			}
 		}
 	}
@@ -236,13 +238,13 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 		case len(elected) > 0:
 			line = append(line, electionCells(elected, k, e.Unwritten)...)
 		case known:
-			line = append(line, clock(ms))
+			line = append(line, words.Time(ms))
 		case len(began) > 0:
 			line = append(line, "")
 		}
 		tab.add(line...)
 		if i == oldestRows-1 && order.hidden > 0 {
-			tab.note(fmt.Sprintf("… %s more, all with --all", comma(order.hidden)))
+			tab.note(fmt.Sprintf("… %s more, all with --all", words.Comma(order.hidden)))
 		}
 	}
 	lines := append([]string{""}, tab.lines("  ")...)
@@ -311,7 +313,7 @@ func electionCells(elected map[int32]incident.Election, k int32, unwritten []int
 	if !known {
 		return []string{"?", "", "not in the metadata"}
 	}
-	leader, when, remark := "nobody", clock(x.TimeMs), ""
+	leader, when, remark := "nobody", words.Time(x.TimeMs), ""
 	if x.TimeMs < 0 {
 		when = ""
 	}
@@ -342,17 +344,17 @@ func (t *Epochs) Print(w io.Writer) error {
 	}
 	n := t.Scope.Partitions
 	if t.Scope.Errors > 0 {
-		say("NOT READ ", "%s", count(t.Scope.Errors, "path could not be read", "paths could not be read"))
+		say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
 	}
 	if t.defects > 0 {
-		say("DIFFER ", "%s of %s: %s", comma(t.defects), count(n, "partition", "partitions"),
-			count(t.files, "leader-epoch-checkpoint does not fit the batches of its log", "leader-epoch-checkpoint files do not fit the batches of their logs"))
+		say("DIFFER ", "%s of %s: %s", words.Comma(t.defects), words.Count(n, "partition", "partitions"),
+			words.Count(t.files, "leader-epoch-checkpoint does not fit the batches of its log", "leader-epoch-checkpoint files do not fit the batches of their logs"))
 	}
 	if t.parted > 0 {
-		say("PARTED ", "%s of %s: from some offset on, replicas were written under different leaders", comma(t.parted), count(n, "partition", "partitions"))
+		say("PARTED ", "%s of %s: from some offset on, replicas were written under different leaders", words.Comma(t.parted), words.Count(n, "partition", "partitions"))
 	}
 	if t.suspect > 0 {
-		say("SUSPECT ", "%s a leader epoch that nothing else confirms; the CRC does not cover this field", count(t.suspect, "batch carries", "batches carry"))
+		say("SUSPECT ", "%s a leader epoch that nothing else confirms; the CRC does not cover this field", words.Count(t.suspect, "batch carries", "batches carry"))
 	}
 	switch {
 	case t.defects+t.parted+t.suspect+t.Scope.Errors > 0:
@@ -371,12 +373,12 @@ func (t *Epochs) Print(w io.Writer) error {
 	if len(t.fine) > 0 {
 		out = append(out, "")
 		if n := len(t.fine); n > maxListed {
-			say("", "%s: the leader epochs agree (each with --all)", count(n, "partition", "partitions"))
+			say("", "%s: the leader epochs agree (each with --all)", words.Count(n, "partition", "partitions"))
 		} else {
 			out = append(out, t.fine...)
 		}
 		if t.leftover > 0 {
-			say("", "%s, as healthy brokers leave them (named with --all)", count(t.leftover, "difference between a file and its batches is legitimate", "differences between files and their batches are legitimate"))
+			say("", "%s, as healthy brokers leave them (named with --all)", words.Count(t.leftover, "difference between a file and its batches is legitimate", "differences between files and their batches are legitimate"))
 		}
 	}
 	bottom := len(out)
@@ -385,7 +387,7 @@ func (t *Epochs) Print(w io.Writer) error {
 		say("", "Without cluster metadata (__cluster_metadata-0) elections cannot be shown.")
 	}
 	if t.legacy > 0 {
-		say("", "Messages of format 0 and 1 carry no leader epoch: %s of those, and they cannot be checked here.", count(t.legacy, "partition holds some", "partitions hold some"))
+		say("", "Messages of format 0 and 1 carry no leader epoch: %s of those, and they cannot be checked here.", words.Count(t.legacy, "partition holds some", "partitions hold some"))
 	}
 	out = append(out, t.Scope.checked())
 	var next []string

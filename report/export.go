@@ -10,6 +10,8 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/replica"
 )
@@ -98,7 +100,7 @@ func (o *OtherGrades) Add(l *incident.Loss) {
 		o.AtLeast = true
 		return
 	}
-	o.Records = saturated(o.Records, *l.Records)
+	o.Records = verdict.Sum(o.Records, *l.Records)
 }
 
 // ExportedAgainst is what --lost found.
@@ -228,7 +230,7 @@ func (j *JSON) ExportSummary(exitCode int, list []*ExportedPartition, errors int
 	for _, p := range list {
 		l.Records += p.Records
 		l.Skipped += p.SkippedN
-		l.Missing = saturated(l.Missing, p.MissingOf)
+		l.Missing = verdict.Sum(l.Missing, p.MissingOf)
 		l.Undecided += p.Undecided.Records
 		if p.Against != nil {
 			if l.Marks == nil {
@@ -268,7 +270,7 @@ func (e *Export) Print(w io.Writer) error {
 	var records, tooLarge, skipped, skippedOf, missing, missingOf, undecided, overlaps int64
 	for _, p := range e.List {
 		missing += p.MissingN
-		missingOf = saturated(missingOf, p.MissingOf)
+		missingOf = verdict.Sum(missingOf, p.MissingOf)
 		undecided += p.Undecided.Records
 		overlaps += p.Overlaps.Records
 		records += p.Records
@@ -276,33 +278,33 @@ func (e *Export) Print(w io.Writer) error {
 		tooLarge += p.TooLarge
 		skippedOf += p.SkippedOf
 	}
-	what := count(records, "record", "records") + " of " + count(len(e.List), "partition", "partitions")
+	what := words.Count(records, "record", "records") + " of " + words.Count(len(e.List), "partition", "partitions")
 	if n := e.totals.written.Lost().Records; n > 0 {
-		what = count(n, "lost record", "lost records") + " of " + count(len(e.List), "partition", "partitions")
+		what = words.Count(n, "lost record", "lost records") + " of " + words.Count(len(e.List), "partition", "partitions")
 	}
 	if e.Out != "" {
-		what += " in " + Escape(e.Out)
+		what += " in " + visible.Escape(e.Out)
 	}
 	switch {
 	case len(e.Untold) > 0:
-		fmt.Fprintf(&b, "INCOMPLETE  %s; %s left out\n", what, count(len(e.Untold), "partition was", "partitions were"))
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s left out\n", what, words.Count(len(e.Untold), "partition was", "partitions were"))
 	case e.Unread > 0:
-		fmt.Fprintf(&b, "INCOMPLETE  %s; %s could not be read\n", what, count(e.Unread, "path", "paths"))
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s could not be read\n", what, words.Count(e.Unread, "path", "paths"))
 	case e.totals.found.TornCopies > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s\n", what)
 	case tooLarge > 0 && tooLarge == skipped && missing+overlaps == 0:
-		fmt.Fprintf(&b, "INCOMPLETE  %s; %s too large: raise --max-batch-size\n", what, count(tooLarge, "batch is", "batches are"))
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s too large: raise --max-batch-size\n", what, words.Count(tooLarge, "batch is", "batches are"))
 	case skipped > 0 && missing > 0:
-		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, count(skipped, "stretch of bytes", "stretches of bytes"),
-			count(skippedOf, "offset", "offsets"), count(missingOf, "offset is", "offsets are"))
+		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, words.Count(skipped, "stretch of bytes", "stretches of bytes"),
+			words.Count(skippedOf, "offset", "offsets"), words.Count(missingOf, "offset is", "offsets are"))
 	case skipped > 0:
-		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s\n", what, count(skipped, "stretch of bytes", "stretches of bytes"), count(skippedOf, "offset", "offsets"))
+		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s\n", what, words.Count(skipped, "stretch of bytes", "stretches of bytes"), words.Count(skippedOf, "offset", "offsets"))
 	case e.Lost && records == 0 && e.noCopy() > 0:
-		fmt.Fprintf(&b, "NOT HERE  records are lost, in %s, and no copy here has them\n", count(e.noCopy(), "range", "ranges"))
+		fmt.Fprintf(&b, "NOT HERE  records are lost, in %s, and no copy here has them\n", words.Count(e.noCopy(), "range", "ranges"))
 	case missing > 0:
-		fmt.Fprintf(&b, "HOLES  %s; %s missing from the log, in %s\n", what, count(missingOf, "offset is", "offsets are"), count(missing, "stretch", "stretches"))
+		fmt.Fprintf(&b, "HOLES  %s; %s missing from the log, in %s\n", what, words.Count(missingOf, "offset is", "offsets are"), words.Count(missing, "stretch", "stretches"))
 	case overlaps > 0:
-		fmt.Fprintf(&b, "DAMAGED  %s; %s of them in batches that follow others with the same offsets\n", what, comma(overlaps))
+		fmt.Fprintf(&b, "DAMAGED  %s; %s of them in batches that follow others with the same offsets\n", what, words.Comma(overlaps))
 	case undecided > 0:
 		fmt.Fprintf(&b, "DONE   %s\n", what)
 	case e.Lost && records == 0 && e.OtherGrades.Losses > 0:
@@ -318,7 +320,7 @@ func (e *Export) Print(w io.Writer) error {
 		}
 	}
 	if undecided > 0 {
-		fmt.Fprintf(&b, "UNKNOWN  of %s it is not known whether they were committed: left out\n", count(undecided, "more record", "more records"))
+		fmt.Fprintf(&b, "UNKNOWN  of %s it is not known whether they were committed: left out\n", words.Count(undecided, "more record", "more records"))
 	}
 	if e.Redacted && records > 0 {
 		b.WriteString("\nRedacted: keys, values and header values are left out, their sizes and SHA-256 are there. Nothing can be\nput back from it: for that, export again without --redact, and keep the copies until then.\n")
@@ -339,11 +341,11 @@ func (e *Export) Print(w io.Writer) error {
 func (o *OtherGrades) text() string {
 	switch {
 	case o.Records == 0:
-		return count(o.Losses, "more loss, of an unknown number of records, is", "more losses, of an unknown number of records, are")
+		return words.Count(o.Losses, "more loss, of an unknown number of records, is", "more losses, of an unknown number of records, are")
 	case o.AtLeast:
-		return "at least " + count(o.Records, "record is", "records are")
+		return "at least " + words.Count(o.Records, "record is", "records are")
 	}
-	return count(o.Records, "record is", "records are")
+	return words.Count(o.Records, "record is", "records are")
 }
 
 func (e *Export) noCopy() (n int) {
@@ -364,48 +366,48 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		}
 		fmt.Fprintln(b, line)
 	}
-	fmt.Fprintf(b, "\n%s: %s\n", Escape(p.Partition), count(p.Records, "record", "records"))
+	fmt.Fprintf(b, "\n%s: %s\n", visible.Escape(p.Partition), words.Count(p.Records, "record", "records"))
 	if a := p.Against; a != nil {
 		for _, d := range a.Copies {
-			row("taken from", "%s", Escape(d))
+			row("taken from", "%s", visible.Escape(d))
 		}
-		row("held against", "%s, %s", Escape(a.Dir), p.Why)
+		row("held against", "%s, %s", visible.Escape(a.Dir), p.Why)
 		if p.Records > 0 {
-			row("absent", "%12s  neither there nor newer records of their keys", comma(a.Marks["absent"]))
-			row("superseded", "%12s  a newer record of the key is there", comma(a.Marks["superseded"]))
-			row("duplicate", "%12s  there already, at another offset", comma(a.Marks["duplicate"]))
-			row("committed", "%12s  %s unknown, %s no", comma(a.Grades[commitment.Yes]), comma(a.Grades[commitment.Unknown]), comma(a.Grades[commitment.No]))
+			row("absent", "%12s  neither there nor newer records of their keys", words.Comma(a.Marks["absent"]))
+			row("superseded", "%12s  a newer record of the key is there", words.Comma(a.Marks["superseded"]))
+			row("duplicate", "%12s  there already, at another offset", words.Comma(a.Marks["duplicate"]))
+			row("committed", "%12s  %s unknown, %s no", words.Comma(a.Grades[commitment.Yes]), words.Comma(a.Grades[commitment.Unknown]), words.Comma(a.Grades[commitment.No]))
 		}
 		if a.Retried > 0 {
-			row("not here", "%12s  were sent again by their producers and are in the log: no loss", comma(a.Retried))
+			row("not here", "%12s  were sent again by their producers and are in the log: no loss", words.Comma(a.Retried))
 		}
 		if a.NoCopy > 0 {
-			row("no copy", "%12s  of these ranges no copy here has the records; kafsck loss names who may", comma(a.NoCopy))
+			row("no copy", "%12s  of these ranges no copy here has the records; kafsck loss names who may", words.Comma(a.NoCopy))
 		}
 		if a.Untold > 0 {
-			row("remote tier", "%12s  of these ranges only the remote tier has the records", comma(a.Untold))
+			row("remote tier", "%12s  of these ranges only the remote tier has the records", words.Comma(a.Untold))
 		}
 	} else {
-		row("taken from", "%s, %s", Escape(p.Dir), p.Why)
+		row("taken from", "%s, %s", visible.Escape(p.Dir), p.Why)
 	}
 	if p.Records > 0 || p.Filtered > 0 {
 		if p.Against == nil {
-			row("offsets", "%s", span(p.From, p.To))
+			row("offsets", "%s", words.Span(p.From, p.To))
 		}
-		var words []string
+		var parts []string
 		for _, s := range slices.Sorted(maps.Keys(p.States)) {
 			if s != "none" {
-				words = append(words, comma(p.States[s])+" "+s)
+				parts = append(parts, words.Comma(p.States[s])+" "+s)
 			}
 		}
-		if len(words) > 0 {
-			row("transactions", "%s", strings.Join(words, ", "))
+		if len(parts) > 0 {
+			row("transactions", "%s", strings.Join(parts, ", "))
 		}
 		if p.Control > 0 {
-			row("control", "%s among them, marked", count(p.Control, "control record is", "control records are"))
+			row("control", "%s among them, marked", words.Count(p.Control, "control record is", "control records are"))
 		}
 		if p.Filtered > 0 {
-			row("left out", "%s by the filters", count(p.Filtered, "record", "records"))
+			row("left out", "%s by the filters", words.Count(p.Filtered, "record", "records"))
 		}
 	}
 	if p.BelowStart {
@@ -416,11 +418,11 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 	}
 	if u := p.Undecided; u.Records > 0 {
 		row("unknown", "%s left out, between %s: the end of their transactions cannot be read, "+
-			"and no .txnindex tells; without --committed they are exported, with transactionState unknown", count(u.Records, "record is", "records are"), offsets(u.From, u.To))
+			"and no .txnindex tells; without --committed they are exported, with transactionState unknown", words.Count(u.Records, "record is", "records are"), words.Offsets(u.From, u.To))
 	}
 	if o := p.Overlaps; o.Records > 0 {
 		row("overlap", "%s among them, between %s: their batches follow others "+
-			"with the same offsets; batchPosition tells them apart", count(o.Records, "record is", "records are"), offsets(o.From, o.To))
+			"with the same offsets; batchPosition tells them apart", words.Count(o.Records, "record is", "records are"), words.Offsets(o.From, o.To))
 	}
 	for i, s := range p.Missing {
 		label := ""
@@ -428,13 +430,13 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			label = "missing"
 		}
 		if i == 4 && !e.Full && p.MissingN > 5 {
-			row("", "and %s more: --json lists them", comma(p.MissingN-4))
+			row("", "and %s more: --json lists them", words.Comma(p.MissingN-4))
 			break
 		}
-		row(label, "%s: in no batch of this log; kafsck loss tells who has them", offsets(s.From, s.To))
+		row(label, "%s: in no batch of this log; kafsck loss tells who has them", words.Offsets(s.From, s.To))
 	}
 	if p.Tail > 0 {
-		row("end of log", "%s that are no whole batch, as a kill leaves them", count(p.Tail, "byte", "bytes"))
+		row("end of log", "%s that are no whole batch, as a kill leaves them", words.Count(p.Tail, "byte", "bytes"))
 	}
 	for i := range p.Skipped {
 		s := &p.Skipped[i]
@@ -442,13 +444,13 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		if i == 0 {
 			label = "not exported"
 		}
-		where := offsets(s.From, s.To)
+		where := words.Offsets(s.From, s.To)
 		if s.From >= s.To {
 			where = fmt.Sprintf("before offset %d", s.From)
 		}
-		row(label, "%s: %s, position %d of %s, %s", where, Escape(s.Reason), s.Position, Escape(s.File), count(s.Length, "byte", "bytes"))
+		row(label, "%s: %s, position %d of %s, %s", where, visible.Escape(s.Reason), s.Position, visible.Escape(s.File), words.Count(s.Length, "byte", "bytes"))
 		if i == 4 && !e.Full && p.SkippedN > 5 {
-			row("", "and %s: --json lists them", count(p.SkippedN-5, "more", "more"))
+			row("", "and %s: --json lists them", words.Count(p.SkippedN-5, "more", "more"))
 			break
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // leftOutLine is a partition that is missing from an export.
@@ -47,7 +49,7 @@ func (e *Export) LeftOutLines() []string {
 	if len(e.Untold) <= shownNames || e.Full {
 		return e.Untold
 	}
-	return []string{count(len(e.Untold), "partition", "partitions") + prefixed(" of ", e.totals.leftOutTopics.String()) + ", such as " + e.Untold[0]}
+	return []string{words.Count(len(e.Untold), "partition", "partitions") + words.Prefixed(" of ", e.totals.leftOutTopics.String()) + ", such as " + e.Untold[0]}
 }
 
 // AddLosses takes in the losses of a partition, to compare them with what was written.
@@ -67,12 +69,12 @@ func (e *Export) lostRows(records int64) []string {
 	if lost.Records < records {
 		var kinds []string
 		if lost.All() > 0 {
-			kinds = append(kinds, lost.Phrase("lost ")+prefixed(", ", lost.Apart()))
+			kinds = append(kinds, lost.Phrase("lost ")+words.Prefixed(", ", lost.Apart()))
 		}
 		if n := written.Uncommitted.All(); n > 0 {
-			kinds = append(kinds, comma(n)+" never committed")
+			kinds = append(kinds, words.Comma(n)+" never committed")
 		}
-		row("written", count(records, "record", "records")+" in all"+prefixed(": ", strings.Join(kinds, "; ")))
+		row("written", words.Count(records, "record", "records")+" in all"+words.Prefixed(": ", strings.Join(kinds, "; ")))
 	}
 	if written.Committed.All() > 0 && written.Unproven.All() > 0 {
 		row("of these", written.Phrase())
@@ -86,7 +88,7 @@ func (e *Export) lostRows(records int64) []string {
 		row("lost in all", found.Phrase()+"; recoverable: "+recoverableProse(found))
 	}
 	if n := found.Recoverable.All() - lost.All(); n > 0 {
-		row("not written", count(n, "recoverable record", "recoverable records")+": excluded by a flag, unreadable, only in the remote tier, or in a partition that was left out")
+		row("not written", words.Count(n, "recoverable record", "recoverable records")+": excluded by a flag, unreadable, only in the remote tier, or in a partition that was left out")
 	}
 	return append(out, tornHeadline(&e.totals.found)...)
 }
@@ -111,9 +113,9 @@ func (e *Export) summary() []string {
 	}) {
 		t, remark := topics[name], ""
 		if t.incomplete > 0 {
-			remark = "incomplete in " + count(t.incomplete, "partition", "partitions")
+			remark = "incomplete in " + words.Count(t.incomplete, "partition", "partitions")
 		}
-		tab.add(Escape(name), comma(t.partitions), comma(t.records), remark)
+		tab.add(visible.Escape(name), words.Comma(t.partitions), words.Comma(t.records), remark)
 	}
 	return slices.Concat([]string{""}, tab.top(bodyPad, "topic", "topics"), []string{"", "--full or --json shows every partition."})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
 
@@ -40,7 +41,7 @@ func (t *table) top(indent, one, many string) []string {
 	}
 	first := *t
 	first.rows = t.rows[:foldedRows]
-	return append(first.lines(indent), fmt.Sprintf("%s… and %s", indent, count(rest, "more "+one, "more "+many)))
+	return append(first.lines(indent), fmt.Sprintf("%s… and %s", indent, words.Count(rest, "more "+one, "more "+many)))
 }
 
 // unfold says how to see what a summary left out, with a partition as the example.
@@ -77,7 +78,7 @@ func (p *Paths) firstOf(label string, sentences []string) []string {
 	var out []string
 	for i, s := range sentences {
 		if i == most && len(sentences) > most+1 && !p.detailed() {
-			return append(out, fmt.Sprintf("%s… and %s more (--full shows all)", label, comma(len(sentences)-i)))
+			return append(out, fmt.Sprintf("%s… and %s more (--full shows all)", label, words.Comma(len(sentences)-i)))
 		}
 		out = append(out, indented(label, s)...)
 	}
@@ -103,7 +104,7 @@ func (t tallies) names() []string {
 func (t tallies) String() string {
 	names := t.names()
 	for i, name := range names {
-		names[i] = fmt.Sprintf("%s (%s)", clipped(Escape(name), maxCell), comma(t[name]))
+		names[i] = fmt.Sprintf("%s (%s)", visible.Clip(visible.Escape(name), maxCell), words.Comma(t[name]))
 	}
 	return words.Some(names, 4)
 }
@@ -138,7 +139,7 @@ func (t *topicTable) lines(title string) []string {
 	}
 	tab := table{header: []string{"TOPIC", ">PARTITIONS", title}, wrap: true}
 	for _, topic := range t.partitions.names() {
-		tab.add(Escape(topic), comma(t.partitions[topic]), t.problems[topic].String())
+		tab.add(visible.Escape(topic), words.Comma(t.partitions[topic]), t.problems[topic].String())
 	}
 	return append([]string{""}, tab.top(bodyPad, "topic", "topics")...)
 }

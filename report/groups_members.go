@@ -2,21 +2,22 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/internaltopic"
 )
 
 // head names a group: kind, state, generation or epoch.
 func (t *Groups) head(v *incident.GroupView) string {
-	s := clipped(Escape(v.Group), 2*maxCell)
+	s := visible.Clip(visible.Escape(v.Group), 2*maxCell)
 	if v.Group == "" {
 		s = `"" (the empty group id)`
 	}
 	if t.Clusters > 1 {
-		s += " (cluster " + Escape(v.Cluster.ID) + ")"
+		s += " (cluster " + visible.Escape(v.Cluster.ID) + ")"
 	}
 	st := v.State
 	if st == nil {
@@ -34,9 +35,9 @@ func (t *Groups) head(v *incident.GroupView) string {
 			s += fmt.Sprintf(", generation %d", st.Epoch)
 		}
 		if st.ProtocolType != "" {
-			s += ", protocol " + Escape(st.ProtocolType)
+			s += ", protocol " + visible.Escape(st.ProtocolType)
 			if st.Protocol != "" {
-				s += "/" + Escape(st.Protocol)
+				s += "/" + visible.Escape(st.Protocol)
 			}
 		}
 	} else if st.Epoch >= 0 {
@@ -46,7 +47,7 @@ func (t *Groups) head(v *incident.GroupView) string {
 		}
 	}
 	if n := len(st.Members); n > 0 {
-		s += ", " + count(n, "member", "members")
+		s += ", " + words.Count(n, "member", "members")
 	}
 	return s
 }
@@ -62,11 +63,11 @@ func (t *Groups) members(v *incident.GroupView) []string {
 		var names []string
 		for i := range v.State.Members {
 			if m := &v.State.Members[i]; i < shownMembers {
-				names = append(names, Escape(m.ClientID)+" ("+Escape(strings.TrimPrefix(m.ClientHost, "/"))+")")
+				names = append(names, visible.Escape(m.ClientID)+" ("+visible.Escape(strings.TrimPrefix(m.ClientHost, "/"))+")")
 			}
 		}
 		if n := len(v.State.Members) - len(names); n > 0 {
-			names = append(names, fmt.Sprintf("%s more", comma(n)))
+			names = append(names, fmt.Sprintf("%s more", words.Comma(n)))
 		}
 		return indented("  members: ", strings.Join(names, ", "))
 	}
@@ -77,16 +78,16 @@ func (t *Groups) members(v *incident.GroupView) []string {
 		if m.Epoch >= 0 {
 			epoch = fmt.Sprint(m.Epoch)
 		}
-		name := Escape(m.ID)
+		name := visible.Escape(m.ID)
 		if m.InstanceID != "" {
-			name += " (instance " + Escape(m.InstanceID) + ")"
+			name += " (instance " + visible.Escape(m.InstanceID) + ")"
 		}
 		if m.Leader {
 			name += " (leader)"
 		}
-		tab.add(name, Escape(m.ClientID), Escape(strings.TrimPrefix(m.ClientHost, "/")), epoch, assignment(m))
+		tab.add(name, visible.Escape(m.ClientID), visible.Escape(strings.TrimPrefix(m.ClientHost, "/")), epoch, assignment(m))
 		if m.Regex != "" {
-			tab.note("subscribed to the pattern " + Escape(m.Regex))
+			tab.note("subscribed to the pattern " + visible.Escape(m.Regex))
 		}
 	}
 	return tab.lines("  ")
@@ -95,7 +96,7 @@ func (t *Groups) members(v *incident.GroupView) []string {
 func assignment(m *incident.GroupMember) string {
 	var parts []string
 	for _, a := range m.Assigned {
-		name := Escape(a.Topic)
+		name := visible.Escape(a.Topic)
 		if a.Topic == "" {
 			name = "topic id " + a.TopicID.String()
 		}
@@ -109,22 +110,5 @@ func assignment(m *incident.GroupMember) string {
 
 // partitionNumbers prints partition numbers, runs of them shortened: 0–3, 7.
 func partitionNumbers(list []int32) string {
-	sorted := slices.Sorted(slices.Values(list))
-	var parts []string
-	for i := 0; i < len(sorted); {
-		k := i
-		for k+1 < len(sorted) && sorted[k+1] == sorted[k]+1 {
-			k++
-		}
-		switch {
-		case k == i:
-			parts = append(parts, fmt.Sprint(sorted[i]))
-		case k == i+1:
-			parts = append(parts, fmt.Sprint(sorted[i]), fmt.Sprint(sorted[k]))
-		default:
-			parts = append(parts, fmt.Sprintf("%d–%d", sorted[i], sorted[k]))
-		}
-		i = k + 1
-	}
-	return strings.Join(parts, ", ")
+	return strings.Join(words.Runs(list, "", len(list)), ", ")
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // The columns of the table that are left out where no log is known.
@@ -76,7 +78,7 @@ func row(p *incident.GroupPosition) []string {
 		return fmt.Sprint(n)
 	}
 	m := &p.Meeting
-	cells := []string{Escape(partitionName(p.Topic, p.Partition)), known(p.Offset), known(m.LogStart), known(m.LogEnd), known(m.Lag), "-", "", ""}
+	cells := []string{visible.Escape(partitionName(p.Topic, p.Partition)), known(p.Offset), known(m.LogStart), known(m.LogEnd), known(m.Lag), "-", "", ""}
 	if p.LeaderEpoch >= 0 {
 		cells[5] = fmt.Sprint(p.LeaderEpoch)
 	}
@@ -86,17 +88,17 @@ func row(p *incident.GroupPosition) []string {
 		cells[1], cells[2], cells[3], cells[4] = "-", "", "", ""
 	}
 	if ms >= 0 {
-		cells[6] = clock(ms)
+		cells[6] = words.Time(ms)
 	}
 	var notes []string
 	switch m.Kind {
 	case incident.MeetingUnknown:
-		notes = append(notes, map[bool]string{true: notHere, false: "not checked"}[m.Absent])
+		notes = append(notes, words.If(m.Absent, notHere, "not checked"))
 	case incident.BeyondEnd:
 		cells[4] = "-" // not unknown: there is none
-		notes = append(notes, fmt.Sprintf("%s beyond the log end", comma(p.Offset-m.LogEnd)))
+		notes = append(notes, fmt.Sprintf("%s beyond the log end", words.Comma(p.Offset-m.LogEnd)))
 	case incident.BelowStart:
-		notes = append(notes, fmt.Sprintf("%s below the log start", comma(m.LogStart-p.Offset)))
+		notes = append(notes, fmt.Sprintf("%s below the log start", words.Comma(m.LogStart-p.Offset)))
 	case incident.Replaced:
 		notes = append(notes, "records below were replaced")
 	case incident.OtherTopic:
@@ -106,7 +108,7 @@ func row(p *incident.GroupPosition) []string {
 	case p.Deleted:
 		notes = []string{"deleted"}
 	case p.Expired:
-		notes = append(notes, "expired "+clock(p.ExpireMs))
+		notes = append(notes, "expired "+words.Time(p.ExpireMs))
 	}
 	cells[7] = strings.Join(notes, ", ")
 	return cells
@@ -118,8 +120,8 @@ func meets(p *incident.GroupPosition) []string {
 	if p.Deleted {
 		return nil
 	}
-	name := clipped(Escape(partitionName(p.Topic, p.Partition)), maxCell)
-	where := fmt.Sprintf("broker %s's log", Escape(m.Broker.Name))
+	name := visible.Clip(visible.Escape(partitionName(p.Topic, p.Partition)), maxCell)
+	where := fmt.Sprintf("broker %s's log", visible.Escape(m.Broker.Name))
 	if m.Basis == "guess" {
 		where += " (its leadership is a guess)"
 	} else if m.Basis == "longest" {
@@ -127,7 +129,7 @@ func meets(p *incident.GroupPosition) []string {
 	}
 	read := ""
 	if m.From >= 0 && p.Offset > m.From {
-		read = fmt.Sprintf("The group had read %s", offsets(m.From, p.Offset))
+		read = fmt.Sprintf("The group had read %s", words.Offsets(m.From, p.Offset))
 		if m.Epoch >= 0 {
 			how := "by its commit"
 			if m.ByTime {
@@ -149,16 +151,16 @@ func meets(p *incident.GroupPosition) []string {
 		if m.Absent {
 			return nil
 		}
-		what = "Not checked: " + Escape(m.Why) + "."
+		what = "Not checked: " + visible.Escape(m.Why) + "."
 	case incident.BeyondEnd:
 		what = fmt.Sprintf("At %d its fetch is out of range: auto.offset.reset decides (latest goes to the log end, earliest reads everything again, none fails). "+
-			"If producers write past %d before it comes back, it notices nothing and never reads what is at %s by then.", p.Offset, p.Offset, offsets(m.From, p.Offset))
+			"If producers write past %d before it comes back, it notices nothing and never reads what is at %s by then.", p.Offset, p.Offset, words.Offsets(m.From, p.Offset))
 		if p.LeaderEpoch >= 0 && m.Epoch >= 0 && m.From < m.LogEnd {
 			what = fmt.Sprintf("At %d a client since 2.3 finds that the log was truncated (KIP-320): with auto.offset.reset it goes back to %d, without it fails with LogTruncationException. "+
 				"Older clients: out of range, then auto.offset.reset.", p.Offset, m.From)
 		}
 	case incident.Replaced:
-		what = fmt.Sprintf("Different records are at %s now. ", offsets(m.From, p.Offset))
+		what = fmt.Sprintf("Different records are at %s now. ", words.Offsets(m.From, p.Offset))
 		if p.LeaderEpoch >= 0 {
 			what += fmt.Sprintf("A client since 2.3 finds that out (KIP-320): with auto.offset.reset it goes back to %d, without it fails with LogTruncationException. Older clients go on at %d and never read them.", m.From, p.Offset)
 		} else {

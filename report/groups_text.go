@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/internaltopic"
 	"kafsck/replica"
 )
@@ -42,7 +44,7 @@ func (t *Groups) Print(w io.Writer) error {
 	first, prose := t.verdict()
 	say(indented(fmt.Sprintf("%-8s", first), prose)...)
 	for _, h := range t.Homeless {
-		say(indented("  ", Escape(h)+".")...)
+		say(indented("  ", visible.Escape(h)+".")...)
 	}
 	headlines := len(out)
 	order := t.byRank()
@@ -63,10 +65,10 @@ func (t *Groups) Print(w io.Writer) error {
 		say(t.block(v, allAbsent)...)
 	}
 	if n := len(order) - len(shown); n > 0 {
-		say("", fmt.Sprintf("… and %s; all with --all, one with --group NAME.", count(n, "more group", "more groups")))
+		say("", fmt.Sprintf("… and %s; all with --all, one with --group NAME.", words.Count(n, "more group", "more groups")))
 	}
 	if n := len(t.Views) - len(order); n > 0 {
-		say("", count(n, "group without members and without a position is left out; with --all", "groups without members and without a position are left out; with --all"))
+		say("", words.Count(n, "group without members and without a position is left out; with --all", "groups without members and without a position are left out; with --all"))
 	}
 	bottom := slices.Concat([]string{""}, t.sources(), []string{t.Scope.checked()})
 	next := t.next(order)
@@ -90,7 +92,7 @@ func groupSummary(order []*incident.GroupView) []string {
 				topics.add(p.Topic)
 			}
 		}
-		tab.add(Escape(v.Group), comma(v.Live()), comma(v.Harmed()), topics.String())
+		tab.add(visible.Escape(v.Group), words.Comma(v.Live()), words.Comma(v.Harmed()), topics.String())
 	}
 	return append([]string{""}, tab.top("  ", "group", "groups")...)
 }
@@ -150,17 +152,17 @@ func (t *Groups) tally() (all int, by map[incident.MeetingKind]int) {
 // verdict is the first word and the sentence behind it.
 func (t *Groups) verdict() (first, prose string) {
 	all, by := t.tally()
-	what := count(len(t.Views), "group", "groups") + ", " + count(all, "position", "positions")
+	what := words.Count(len(t.Views), "group", "groups") + ", " + words.Count(all, "position", "positions")
 	if t.AsOf != "" {
-		what += " as of " + Escape(t.AsOf)
+		what += " as of " + visible.Escape(t.AsOf)
 	}
 	unknown := by[incident.MeetingUnknown]
 	rest := ""
 	if n := by[incident.BelowStart]; n > 0 {
-		rest += fmt.Sprintf("; %s below the log start", count(n, "lies", "lie"))
+		rest += fmt.Sprintf("; %s below the log start", words.Count(n, "lies", "lie"))
 	}
 	if n := by[incident.OtherTopic]; n > 0 {
-		rest += fmt.Sprintf("; %s to a topic of this name that was deleted", count(n, "belongs", "belong"))
+		rest += fmt.Sprintf("; %s to a topic of this name that was deleted", words.Count(n, "belongs", "belong"))
 	}
 	switch {
 	case len(t.read()) == 0:
@@ -173,23 +175,23 @@ func (t *Groups) verdict() (first, prose string) {
 		return "NOTHING ", "no group matches in the partitions of __consumer_offsets that were read"
 	case by[incident.BeyondEnd]+by[incident.Replaced] > 0:
 		if unknown > 0 {
-			rest += fmt.Sprintf("; %s could not be checked", comma(unknown))
+			rest += fmt.Sprintf("; %s could not be checked", words.Comma(unknown))
 		}
 		var parts []string
 		if n := by[incident.BeyondEnd]; n > 0 {
-			parts = append(parts, fmt.Sprintf("%s beyond the log end", count(n, "position lies", "positions lie")))
+			parts = append(parts, fmt.Sprintf("%s beyond the log end", words.Count(n, "position lies", "positions lie")))
 		}
 		if n := by[incident.Replaced]; n > 0 {
-			parts = append(parts, fmt.Sprintf("%s above records that were replaced since", count(n, "position lies", "positions lie")))
+			parts = append(parts, fmt.Sprintf("%s above records that were replaced since", words.Count(n, "position lies", "positions lie")))
 		}
-		return "STRANDED ", fmt.Sprintf("%s of %s cannot resume where %s stopped: %s%s (%s)", comma(t.harmed()), count(len(t.Views), "group", "groups"),
-			map[bool]string{true: "it", false: "they"}[t.harmed() == 1], list(parts), rest, what)
+		return "STRANDED ", fmt.Sprintf("%s of %s cannot resume where %s stopped: %s%s (%s)", words.Comma(t.harmed()), words.Count(len(t.Views), "group", "groups"),
+			words.Plural(t.harmed(), "it", "they"), words.List(parts), rest, what)
 	case unknown == all && all > 0 && t.absent() == all:
 		return "POSITIONS ", what + "; the logs that they point into are not among the inputs, so they could not be checked"
 	case unknown == all && all > 0:
 		return "POSITIONS ", what + "; they could not be checked"
 	case unknown > 0:
-		return "OK? ", fmt.Sprintf("%s: none beyond its log or on replaced records, but %s could not be checked%s", what, comma(unknown), rest)
+		return "OK? ", fmt.Sprintf("%s: none beyond its log or on replaced records, but %s could not be checked%s", what, words.Comma(unknown), rest)
 	}
 	if t.Scope.Errors > 0 {
 		return "OK? ", what + ": none lies beyond its log end or on records that were replaced, but not everything could be read" + rest
@@ -229,14 +231,14 @@ func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 		lines = append(lines, "  a share group keeps its positions in __share_group_state, which is not read here")
 	}
 	if n := len(positions) - len(shown); n > 0 {
-		lines = append(lines, fmt.Sprintf("  … and %s; all with --all", count(n, "more position", "more positions")))
+		lines = append(lines, fmt.Sprintf("  … and %s; all with --all", words.Count(n, "more position", "more positions")))
 	}
 	for _, p := range shown {
 		lines = append(lines, meets(p)...)
 	}
 	if n, _ := v.Len(); n > v.Live() && !t.All {
 		n -= v.Live()
-		lines = append(lines, fmt.Sprintf("  %s; with --all", count(n, "deleted position is left out", "deleted positions are left out")))
+		lines = append(lines, fmt.Sprintf("  %s; with --all", words.Count(n, "deleted position is left out", "deleted positions are left out")))
 	}
 	return lines
 }
@@ -250,7 +252,7 @@ func (t *Groups) sources() []string {
 	for _, p := range t.Groups.Partitions {
 		who := ""
 		if c := p.From; c != nil {
-			who = "broker " + Escape(c.Broker.Name)
+			who = "broker " + visible.Escape(c.Broker.Name)
 			if c.State != replica.Live {
 				who += " (" + string(c.State) + ")"
 			}
@@ -263,24 +265,24 @@ func (t *Groups) sources() []string {
 	}
 	for _, s := range order {
 		if s.who == "" {
-			unread = append(unread, fmt.Sprintf("__consumer_offsets %s: %s", partitionNumbers(numbers[s]), Escape(s.why)))
+			unread = append(unread, fmt.Sprintf("__consumer_offsets %s: %s", partitionNumbers(numbers[s]), visible.Escape(s.why)))
 			continue
 		}
-		read = append(read, fmt.Sprintf("__consumer_offsets %s read from %s; %s", partitionNumbers(numbers[s]), s.who, Escape(s.why)))
+		read = append(read, fmt.Sprintf("__consumer_offsets %s read from %s; %s", partitionNumbers(numbers[s]), s.who, visible.Escape(s.why)))
 	}
 	for _, p := range t.Groups.Partitions {
 		if c := p.From; c != nil && c.Skipped > 0 {
 			skipped = append(skipped, fmt.Sprintf("%s of %s that cannot be trusted, the first at %s: what was committed there is not known",
-				count(c.Skipped, "batch or stretch", "batches or stretches"), Escape(p.Name()), Escape(c.SkippedAt)))
+				words.Count(c.Skipped, "batch or stretch", "batches or stretches"), visible.Escape(p.Name()), visible.Escape(c.SkippedAt)))
 		}
 	}
 	for _, u := range t.Groups.Undecoded {
-		undecoded = append(undecoded, fmt.Sprintf("%s, such as offset %d of %s: %s", count(u.Count, "record", "records"), u.First.Offset, offsetsPartition(u.First.Partition), Escape(u.Reason)))
+		undecoded = append(undecoded, fmt.Sprintf("%s, such as offset %d of %s: %s", words.Count(u.Count, "record", "records"), u.First.Offset, offsetsPartition(u.First.Partition), visible.Escape(u.Reason)))
 	}
 	lines := slices.Concat(t.Paths.firstOf("Positions: ", read), t.Paths.firstOf("Not read: ", unread),
 		t.Paths.firstOf("Skipped: ", skipped), t.Paths.firstOf("Not decoded: ", undecoded))
 	if n := t.Groups.Thinned; n > 0 {
-		lines = append(lines, indented("Left out: ", fmt.Sprintf("%s commits that another one followed, with the same epoch and no lower, within %s; positions are not affected", comma(n), Duration(float64(max(t.Groups.ThinnedMs, 1000))/1000)))...)
+		lines = append(lines, indented("Left out: ", fmt.Sprintf("%s commits that another one followed, with the same epoch and no lower, within %s; positions are not affected", words.Comma(n), words.Duration(float64(max(t.Groups.ThinnedMs, 1000))/1000)))...)
 	}
 	return append(lines, t.missing()...)
 }
@@ -302,7 +304,7 @@ func (t *Groups) missing() []string {
 		}
 		if len(not) > 0 {
 			lines = append(lines, indented("Missing: ", fmt.Sprintf("%s of the %d partitions of __consumer_offsets not among the inputs (%s): groups that live there are not shown",
-				count(len(not), "is", "are"), total, partitionNumbers(not)))...)
+				words.Count(len(not), "is", "are"), total, partitionNumbers(not)))...)
 		}
 	}
 	return lines
@@ -330,18 +332,18 @@ func (t *Groups) next(order []*incident.GroupView) []string {
 			if !m.Harmful() {
 				continue
 			}
-			reset := Command("kafka-consumer-groups.sh", "--bootstrap-server", "HOST:9092", "--group", p.Group,
+			reset := visible.Command("kafka-consumer-groups.sh", "--bootstrap-server", "HOST:9092", "--group", p.Group,
 				"--topic", fmt.Sprintf("%s:%d", p.Topic, p.Partition), "--reset-offsets", "--to-offset", fmt.Sprint(min(m.From, m.LogEnd)), "--dry-run")
-			words := "with the group's consumers stopped, see what a reset would do (then --execute instead of --dry-run):"
+			parts := "with the group's consumers stopped, see what a reset would do (then --execute instead of --dry-run):"
 			if t.Scope.Brokers < 2 && m.Basis == "ruling" {
-				return append(indented("Next: ", words), "  "+reset)
+				return append(indented("Next: ", parts), "  "+reset)
 			}
 			out := []string{"Next: " + t.Paths.Again("predict", "leader", "--partition", partitionName(p.Topic, p.Partition))}
 			out = append(out, indented("", "Another replica may have what the group had read; reset nothing before it is decided who leads.")...)
 			if n := t.leaderless(); n > 0 {
-				out = append(out, indented("", fmt.Sprintf("%s no leader: kafka-consumer-groups.sh cannot work before it has one.", count(n, "partition of __consumer_offsets has", "partitions of __consumer_offsets have")))...)
+				out = append(out, indented("", fmt.Sprintf("%s no leader: kafka-consumer-groups.sh cannot work before it has one.", words.Count(n, "partition of __consumer_offsets has", "partitions of __consumer_offsets have")))...)
 			}
-			return append(append(out, indented("", "Then, "+words)...), "  "+reset)
+			return append(append(out, indented("", "Then, "+parts)...), "  "+reset)
 		}
 	}
 	return nil

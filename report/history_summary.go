@@ -5,6 +5,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/words"
 	"kafsck/kraft"
 )
 
@@ -71,7 +72,7 @@ func (t *History) summary(h *incident.History, topics *topicTable) []string {
 	}
 	var elections []string
 	for _, e := range events.List() {
-		elections = append(elections, capital(eventProse(&e)))
+		elections = append(elections, words.Capital(eventProse(&e)))
 	}
 	brief := History{Limit: foldedRows}
 	return slices.Concat(t.sources(h, true), t.Paths.firstOf("", elections), topics.lines("UNCLEAN ELECTIONS"), brief.brokers(h), brief.events(h))

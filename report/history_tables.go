@@ -7,8 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/kraft"
 )
 
@@ -36,10 +37,10 @@ func (t *History) partitions(h *incident.History) []string {
 	}
 	if n := len(rest); n > 0 {
 		if n > maxListed {
-			rest = append(rest[:maxListed], count(n-maxListed, "other", "others"))
+			rest = append(rest[:maxListed], words.Count(n-maxListed, "other", "others"))
 		}
 		out = append(out, "")
-		out = append(out, indented("", "Unclean elections also in "+list(rest)+"; all in full with --limit 0, one with --partition NAME.")...)
+		out = append(out, indented("", "Unclean elections also in "+words.List(rest)+"; all in full with --limit 0, one with --partition NAME.")...)
 	}
 	return out
 }
@@ -72,7 +73,7 @@ func deleted(p *incident.PartitionHistory) string {
 	}
 	s := fmt.Sprintf(", deleted at metadata offset %d", p.Topic.RemovedAt)
 	if p.Topic.RemovedMs >= 0 {
-		s += ", " + clock(p.Topic.RemovedMs)
+		s += ", " + words.Time(p.Topic.RemovedMs)
 	}
 	return s
 }
@@ -82,7 +83,7 @@ func (t *History) unclean(p *incident.PartitionHistory, u *incident.UncleanElect
 	c := &p.Changes[u.Index]
 	proof := fmt.Sprintf("broker %d for epoch %d, metadata offset %d", c.Leader, c.LeaderEpoch, c.Offset)
 	if c.TimeMs >= 0 {
-		proof += ", " + clock(c.TimeMs)
+		proof += ", " + words.Time(c.TimeMs)
 	}
 	if u.Before != nil {
 		proof += fmt.Sprintf(": it was in neither the ISR %v nor the ELR %v", u.Before.ISR, u.Before.ELR)
@@ -113,20 +114,20 @@ func (t *History) unclean(p *incident.PartitionHistory, u *incident.UncleanElect
 		out = append(out, labelled(4, "why", "unclean.leader.election.enable was not true in the metadata: somebody asked for it (kafka-leader-election --election-type UNCLEAN), a broker's properties file allows it, or the controller chose the last known leader (KIP-966)")...)
 	}
 	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostUnknown: "not known"}[u.Lost]
-	prose := word + ": " + Escape(u.Why)
+	prose := word + ": " + visible.Escape(u.Why)
 	if len(u.Losses) > 0 {
-		var words []string
+		var parts []string
 		for i := range u.Losses {
 			l := &u.Losses[i]
 			s := sumOf([]incident.Loss{*l}, l.Committed)
-			words = append(words, fmt.Sprintf("%s, %s, committed: %s, %s", s.where(), lossSize(p.Topic.Name, l), l.Committed, heldBy([]incident.Loss{*l})))
+			parts = append(parts, fmt.Sprintf("%s, %s, committed: %s, %s", s.where(), lossSize(p.Topic.Name, l), l.Committed, heldBy([]incident.Loss{*l})))
 		}
-		if n := len(words); n > 4 {
-			words = append(words[:3], fmt.Sprintf("%d more ranges", n-3))
+		if n := len(parts); n > 4 {
+			parts = append(parts[:3], fmt.Sprintf("%d more ranges", n-3))
 		}
-		prose = word + ": " + strings.Join(words, "; ")
+		prose = word + ": " + strings.Join(parts, "; ")
 		if u.Lost == incident.LostUnknown {
-			prose += "; " + Escape(u.Why)
+			prose += "; " + visible.Escape(u.Why)
 		}
 		if u.Lost == incident.LostNothing {
 			prose += " (" + neverCommitted + ")"
@@ -192,9 +193,9 @@ func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []s
 		if elr {
 			line = append(line, elrCell(c))
 		}
-		tab.add(append(line, Escape(h.Happened(p, i)))...)
+		tab.add(append(line, visible.Escape(h.Happened(p, i)))...)
 		if n := skipped[k]; n > 0 {
-			tab.note(fmt.Sprintf("… %s, all with --limit 0", count(n, "more change", "more changes")))
+			tab.note(fmt.Sprintf("… %s, all with --limit 0", words.Count(n, "more change", "more changes")))
 		}
 	}
 	return tab.lines("  ")
@@ -205,11 +206,11 @@ func ids(l []int32) string {
 	if len(l) == 0 {
 		return "-"
 	}
-	words := make([]string, len(l))
+	parts := make([]string, len(l))
 	for i, id := range l {
-		words[i] = fmt.Sprint(id)
+		parts[i] = fmt.Sprint(id)
 	}
-	return strings.Join(words, ",")
+	return strings.Join(parts, ",")
 }
 
 func elrCell(c *kraft.Change) string {
@@ -227,13 +228,13 @@ func clockColumn(times []int64) (title string, cell func(int64) string) {
 		if ms < 0 {
 			continue
 		}
-		d := time.UnixMilli(ms).UTC().Format(dayFormat)
+		d := time.UnixMilli(ms).UTC().Format(time.DateOnly)
 		if day == "" {
 			day = d
 		}
 		same = same && d == day
 	}
-	format := dayFormat + " 15:04:05.000"
+	format := time.DateOnly + " 15:04:05.000"
 	title = "TIME (UTC)"
 	if same && day != "" {
 		format, title = "15:04:05.000", day+" (UTC)"
@@ -249,26 +250,26 @@ func clockColumn(times []int64) (title string, cell func(int64) string) {
 // churnProse is a partition's totals in a sentence.
 func churnProse(p *incident.PartitionHistory) string {
 	n := &p.Churn
-	words := []string{count(n.LeaderChanges, "leader change", "leader changes"), count(n.Shrinks, "ISR shrink", "ISR shrinks"), count(n.Expands, "ISR expand", "ISR expands")}
+	parts := []string{words.Count(n.LeaderChanges, "leader change", "leader changes"), words.Count(n.Shrinks, "ISR shrink", "ISR shrinks"), words.Count(n.Expands, "ISR expand", "ISR expands")}
 	if n.Leaderless > 0 || n.LeaderlessMs > 0 {
 		still := ""
 		if p.Last().Leader < 0 && p.Topic.RemovedAt < 0 {
 			still = " up to the end of the metadata, and still"
 		}
-		words = append(words, "without a leader for "+duration(n.LeaderlessMs)+still)
+		parts = append(parts, "without a leader for "+duration(n.LeaderlessMs)+still)
 	}
 	switch {
 	case n.UnderMinISRMs == nil:
-		words = append(words, "time under min.insync.replicas not known (it is not in the metadata: --min-isr N or --server-properties FILE)")
+		parts = append(parts, "time under min.insync.replicas not known (it is not in the metadata: --min-isr N or --server-properties FILE)")
 	case *n.UnderMinISRMs > 0:
-		words = append(words, fmt.Sprintf("under min.insync.replicas %d (%s) for %s", n.MinISR, Escape(n.MinISRSource), duration(*n.UnderMinISRMs)))
+		parts = append(parts, fmt.Sprintf("under min.insync.replicas %d (%s) for %s", n.MinISR, visible.Escape(n.MinISRSource), duration(*n.UnderMinISRMs)))
 	default:
-		words = append(words, fmt.Sprintf("never under min.insync.replicas %d (%s)", n.MinISR, Escape(n.MinISRSource)))
+		parts = append(parts, fmt.Sprintf("never under min.insync.replicas %d (%s)", n.MinISR, visible.Escape(n.MinISRSource)))
 	}
 	if n.Reassigned > 0 {
-		words = append(words, count(n.Reassigned, "change of replicas", "changes of replicas"))
+		parts = append(parts, words.Count(n.Reassigned, "change of replicas", "changes of replicas"))
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(parts, ", ")
 }
 
 // busy orders partitions by what happened to them.
@@ -313,12 +314,12 @@ func (t *History) totals(h *incident.History) []string {
 			if c.Leader < 0 && p.Topic.RemovedAt < 0 {
 				leaderless = strings.TrimPrefix(leaderless+", still", "-, ")
 			}
-			tab.add(t.name(p), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR), comma(n.LeaderChanges), comma(n.Unclean), comma(n.Shrinks), comma(n.Expands), leaderless, under)
+			tab.add(t.name(p), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR), words.Comma(n.LeaderChanges), words.Comma(n.Unclean), words.Comma(n.Shrinks), words.Comma(n.Expands), leaderless, under)
 		}
 		out = append(out, "")
 		out = append(out, tab.lines("")...)
 		if n := len(parts) - len(shown); n > 0 {
-			out = append(out, fmt.Sprintf("… %s, all with --churn, one in full with --partition NAME", count(n, "quieter partition", "quieter partitions")))
+			out = append(out, fmt.Sprintf("… %s, all with --churn, one in full with --partition NAME", words.Count(n, "quieter partition", "quieter partitions")))
 		}
 		if unknown {
 			out = append(out, indented("", "?: min.insync.replicas is not in the metadata; give it with --min-isr N or --server-properties FILE.")...)
@@ -355,9 +356,9 @@ func (t *History) brokers(h *incident.History) []string {
 			case b.Last.Kind == kraft.Unregistered:
 				state = "unregistered"
 			case b.Last.Fenced:
-				state = "fenced since " + clock(b.Last.TimeMs)
+				state = "fenced since " + words.Time(b.Last.TimeMs)
 			case b.Last.InControlledShutdown:
-				state = "in a controlled shutdown since " + clock(b.Last.TimeMs)
+				state = "in a controlled shutdown since " + words.Time(b.Last.TimeMs)
 			}
 		}
 		fenced := ""
@@ -367,11 +368,11 @@ func (t *History) brokers(h *incident.History) []string {
 				fenced += ", at its start"
 			}
 		}
-		tab.add(fmt.Sprint(b.ID), comma(b.Registered), comma(b.Fenced), fenced, "+"+comma(b.LeaderGained), "-"+comma(b.LeaderLost), comma(b.UncleanlyElected), "+"+comma(b.JoinedISR), "-"+comma(b.LeftISR), state)
+		tab.add(fmt.Sprint(b.ID), words.Comma(b.Registered), words.Comma(b.Fenced), fenced, "+"+words.Comma(b.LeaderGained), "-"+words.Comma(b.LeaderLost), words.Comma(b.UncleanlyElected), "+"+words.Comma(b.JoinedISR), "-"+words.Comma(b.LeftISR), state)
 	}
 	out := append([]string{""}, tab.lines("")...)
 	if n := len(h.Brokers) - len(shown); n > 0 {
-		out = append(out, fmt.Sprintf("… %s, all with --churn", count(n, "more broker", "more brokers")))
+		out = append(out, fmt.Sprintf("… %s, all with --churn", words.Count(n, "more broker", "more brokers")))
 	}
 	return out
 }
@@ -404,20 +405,12 @@ func (t *History) events(h *incident.History) []string {
 	rows, skipped := t.shownRows(len(list), func(int) bool { return false })
 	for k, i := range rows {
 		e := list[i]
-		tab.add(cell(e.TimeMs), fmt.Sprint(e.Offset), Escape(e.Says()))
+		tab.add(cell(e.TimeMs), fmt.Sprint(e.Offset), visible.Escape(e.Says()))
 		if n := skipped[k]; n > 0 {
-			tab.note(fmt.Sprintf("… %s, all with --limit 0", count(n, "more event", "more events")))
+			tab.note(fmt.Sprintf("… %s, all with --limit 0", words.Count(n, "more event", "more events")))
 		}
 	}
 	return append([]string{""}, tab.lines("")...)
-}
-
-// LostRecords reports whether an unclean election of the history lost records, or may
-// have: with counted losses as proof.
-func LostRecords(p *incident.PartitionHistory) bool {
-	return slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool {
-		return slices.ContainsFunc(u.Losses, func(l incident.Loss) bool { return l.Committed != commitment.No })
-	})
 }
 
 // brokerState is a broker's registration at the end, in a word.

@@ -9,6 +9,8 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -67,7 +69,7 @@ func (t *History) lines(folded bool) []string {
 		}
 		say("")
 		if len(t.Histories) > 1 {
-			say("Cluster " + Escape(cmp.Or(h.Cluster.ID, "without an id")))
+			say("Cluster " + visible.Escape(cmp.Or(h.Cluster.ID, "without an id")))
 		}
 		if folded {
 			topics := uncleanByTopic(h)
@@ -89,12 +91,12 @@ func (t *History) lines(folded bool) []string {
 	say("")
 	for _, h := range t.Histories {
 		for _, e := range h.Errors {
-			say(labelled(0, "not read", Escape(e.Path)+": "+Escape(e.Err.Error()))...)
+			say(labelled(0, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
 		}
 	}
 	if n := t.Scope.Partitions; n > 0 {
 		if all := t.tally().selected; n < all && t.Timeline == nil {
-			say(indented("", fmt.Sprintf("Only the logs of %s of the %s partitions were read; kafsck loss reads all and may find more.", comma(n), comma(all)))...)
+			say(indented("", fmt.Sprintf("Only the logs of %s of the %s partitions were read; kafsck loss reads all and may find more.", words.Comma(n), words.Comma(all)))...)
 		}
 		say(t.Scope.checked())
 	}
@@ -172,7 +174,7 @@ func (t *History) verdict() []string {
 	}
 	if !slices.ContainsFunc(t.Histories, func(h *incident.History) bool { return h.Log != nil }) {
 		if t.Scope.Errors > 0 {
-			say("NOT READ ", "%s", count(t.Scope.Errors, "path could not be read", "paths could not be read"))
+			say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
 		}
 		var unreadable []incident.BrokerRef
 		for _, h := range t.Histories {
@@ -195,7 +197,7 @@ func (t *History) verdict() []string {
 		clear = "        "
 	}
 	if t.Scope.Errors > 0 {
-		say("NOT READ ", "%s; what follows is incomplete", count(t.Scope.Errors, "path could not be read", "paths could not be read"))
+		say("NOT READ ", "%s; what follows is incomplete", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
 		clear = "        "
 	}
 	switch {
@@ -204,22 +206,22 @@ func (t *History) verdict() []string {
 		if n.same == n.elections {
 			word = clear
 		}
-		where := fmt.Sprintf("%s in %s of %s", count(n.elections, "unclean election", "unclean elections"), comma(n.partitions), count(n.selected, "partition", "partitions"))
+		where := fmt.Sprintf("%s in %s of %s", words.Count(n.elections, "unclean election", "unclean elections"), words.Comma(n.partitions), words.Count(n.selected, "partition", "partitions"))
 		if n.partitions == 1 {
-			where = fmt.Sprintf("%s: %s", t.name(n.single), count(n.elections, "unclean election", "unclean elections"))
+			where = fmt.Sprintf("%s: %s", t.name(n.single), words.Count(n.elections, "unclean election", "unclean elections"))
 		}
 		say(word, "%s; %s", where, n.outcome())
 	case n.selected == 0:
 		say("NOTHING ", "no partition to show: the metadata has no topic, or none that is selected")
 	case n.recoveringBefore == 0:
-		say(clear, "no unclean election in %s, %s", count(n.selected, "partition", "partitions"), t.since())
+		say(clear, "no unclean election in %s, %s", words.Count(n.selected, "partition", "partitions"), t.since())
 	}
 	if n.recoveringBefore > 0 {
 		say("UNCLEAN ", "%s: an unclean election before the metadata begin, of which nothing else is recorded",
-			count(n.recoveringBefore, "partition was RECOVERING when the oldest state was saved", "partitions were RECOVERING when the oldest state was saved"))
+			words.Count(n.recoveringBefore, "partition was RECOVERING when the oldest state was saved", "partitions were RECOVERING when the oldest state was saved"))
 	}
 	if n.recoveringAlone > 0 {
-		say("        ", "%s RECOVERING with a single replica, so no other copy was passed over.", count(n.recoveringAlone, "partition was", "partitions were"))
+		say("        ", "%s RECOVERING with a single replica, so no other copy was passed over.", words.Count(n.recoveringAlone, "partition was", "partitions were"))
 	}
 	if len(n.ahead) > 0 {
 		p := n.ahead[0]
@@ -227,7 +229,7 @@ func (t *History) verdict() []string {
 			p.Ahead, t.name(p), others(len(n.ahead)-1))
 	}
 	if n.leaderless > 0 {
-		say("NO LEADER ", "%s no leader at the end of the metadata, as when the eligible brokers are stopped", count(n.leaderless, "partition has", "partitions have"))
+		say("NO LEADER ", "%s no leader at the end of the metadata, as when the eligible brokers are stopped", words.Count(n.leaderless, "partition has", "partitions have"))
 	}
 	if n.elections+n.recoveringBefore > 0 {
 		say("        ", "The history is known %s.", t.since())
@@ -237,16 +239,16 @@ func (t *History) verdict() []string {
 
 // outcome says what unclean elections lost.
 func (n *tally) outcome() string {
-	var words []string
+	var parts []string
 	add := func(k int, one, many string) {
 		if k == 0 {
 			return
 		}
 		if n.elections == 1 {
-			words = append(words, "it "+one)
+			parts = append(parts, "it "+one)
 			return
 		}
-		words = append(words, comma(k)+" "+map[bool]string{true: one, false: many}[k == 1])
+		parts = append(parts, words.Comma(k)+" "+words.If(k == 1, one, many))
 	}
 	committed := "records that had been committed"
 	if n.records.Partitions > 0 {
@@ -260,23 +262,23 @@ func (n *tally) outcome() string {
 	add(n.maybe, maybe, maybe)
 	if n.unknown > 0 {
 		if n.elections == 1 {
-			words = append(words, "whether it lost anything cannot be determined")
+			parts = append(parts, "whether it lost anything cannot be determined")
 		} else {
-			words = append(words, "for "+comma(n.unknown)+" the loss cannot be determined")
+			parts = append(parts, "for "+words.Comma(n.unknown)+" the loss cannot be determined")
 		}
 	}
 	switch {
 	case n.same == n.elections && n.same == 1:
-		words = append(words, "it re-elected the last leader, which loses nothing unless its machine had crashed")
+		parts = append(parts, "it re-elected the last leader, which loses nothing unless its machine had crashed")
 	case n.same == n.elections:
-		words = append(words, "each re-elected the last leader, which loses nothing unless its machine had crashed")
+		parts = append(parts, "each re-elected the last leader, which loses nothing unless its machine had crashed")
 	case n.same > 0:
 		add(n.none-n.same, "lost nothing", "lost nothing")
-		words = append(words, comma(n.same)+" re-elected the last leader, which loses nothing unless its machine had crashed")
+		parts = append(parts, words.Comma(n.same)+" re-elected the last leader, which loses nothing unless its machine had crashed")
 	default:
 		add(n.none, "lost nothing", "lost nothing")
 	}
-	return list(words)
+	return words.List(parts)
 }
 
 // others counts what is like the one that was named.
@@ -284,12 +286,12 @@ func others(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return ", and likewise for " + count(n, "other partition", "other partitions")
+	return ", and likewise for " + words.Count(n, "other partition", "other partitions")
 }
 
 // since says from when on the history is known.
 func (t *History) since() string {
-	var words []string
+	var parts []string
 	for _, h := range t.Histories {
 		if h.Log == nil {
 			continue
@@ -300,27 +302,27 @@ func (t *History) since() string {
 		case r.Whole():
 			w = "since the cluster began (metadata offset 0)"
 		case r.FromMs >= 0:
-			w = fmt.Sprintf("since %s (metadata offset %d)", clock(r.FromMs), r.From)
+			w = fmt.Sprintf("since %s (metadata offset %d)", words.Time(r.FromMs), r.From)
 		}
 		if r.ToMs >= 0 {
-			w += " until " + clock(r.ToMs)
+			w += " until " + words.Time(r.ToMs)
 		}
 		if h.Windowed() {
 			w += "; only the time asked for is shown"
 		}
 		if h.Cluster.ID != "" && len(t.Histories) > 1 {
-			w += " in cluster " + Escape(h.Cluster.ID)
+			w += " in cluster " + visible.Escape(h.Cluster.ID)
 		}
-		if !slices.Contains(words, w) {
-			words = append(words, w)
+		if !slices.Contains(parts, w) {
+			parts = append(parts, w)
 		}
 	}
-	return strings.Join(words, "; ")
+	return strings.Join(parts, "; ")
 }
 
 // name is a partition's name, with its topic id where the name is not enough.
 func (t *History) name(p *incident.PartitionHistory) string {
-	name := Escape(p.Name)
+	name := visible.Escape(p.Name)
 	if p.Again || t.Paths.Ambiguous[p.Name] {
 		name += " (topic id " + p.Topic.ID.String() + ")"
 	}
@@ -332,11 +334,11 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 	var out []string
 	say := func(prose string) { out = append(out, indented("  ", prose)...) }
 	r := &h.Reach
-	head := "Metadata: offsets " + span(max(h.Log.StartOffset, 0), r.To)
+	head := "Metadata: offsets " + words.Span(max(h.Log.StartOffset, 0), r.To)
 	if len(h.Copies) == 1 {
 		head += ", from " + copyName(&h.Copies[0])
 	} else {
-		head += ", joined from " + count(len(h.Copies), "copy", "copies")
+		head += ", joined from " + words.Count(len(h.Copies), "copy", "copies")
 	}
 	out = append(out, head)
 	if len(h.Copies) > 1 && !folded {
@@ -347,16 +349,16 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 	case r.Snapshot != "":
 		at := ""
 		if r.FromMs >= 0 {
-			at = ", " + clock(r.FromMs)
+			at = ", " + words.Time(r.FromMs)
 		}
-		say(fmt.Sprintf("They reach back to metadata offset %d (snapshot %s%s). Who led, elections, unclean ones among them, and topics deleted before that are not known.", r.From, Escape(r.Snapshot), at))
+		say(fmt.Sprintf("They reach back to metadata offset %d (snapshot %s%s). Who led, elections, unclean ones among them, and topics deleted before that are not known.", r.From, visible.Escape(r.Snapshot), at))
 	default:
 		say(fmt.Sprintf("They reach back to metadata offset %d, without the state at that point: what no later record states is not known, and leader epochs may be wrong.", r.From))
 	}
 	if r.Oldest < r.From {
 		at := ""
 		if r.OldestMs >= 0 {
-			at = " (" + clock(r.OldestMs) + ")"
+			at = " (" + words.Time(r.OldestMs) + ")"
 		}
 		what := "Older snapshots give single states"
 		if h.Log.StartOffset >= 0 && h.Log.StartOffset <= r.Oldest {
@@ -365,18 +367,18 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		say(fmt.Sprintf("%s back to metadata offset %d%s; what happened in what is missing between is not known.", what, r.Oldest, at))
 	}
 	if gaps := joinGaps(h.Log.Gaps); len(gaps) > 0 {
-		var words []string
+		var parts []string
 		for _, g := range gaps[:min(len(gaps), 4)] {
-			words = append(words, span(g.From, g.To))
+			parts = append(parts, words.Span(g.From, g.To))
 		}
 		if len(gaps) > 4 {
-			words = append(words, fmt.Sprintf("%d more ranges", len(gaps)-4))
+			parts = append(parts, fmt.Sprintf("%d more ranges", len(gaps)-4))
 		}
 		noun := "metadata offsets "
 		if len(gaps) == 1 && gaps[0].To == gaps[0].From+1 {
 			noun = "metadata offset "
 		}
-		say("Missing from every copy: " + noun + list(words) + ". Elections and ISR changes there are not known, and the counts below are lower bounds.")
+		say("Missing from every copy: " + noun + words.List(parts) + ". Elections and ISR changes there are not known, and the counts below are lower bounds.")
 	}
 	var remarks []string
 	for i := range h.Copies {
@@ -389,7 +391,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 			who = fmt.Sprintf(", where controller %d took over from %d", b.After, b.Before)
 		}
 		say(fmt.Sprintf("Times run backwards %s, by up to %s (at metadata offset %d%s). The order here is that of the metadata offsets, which no clock changes.",
-			count(b.Count, "time", "times"), duration(b.ByMs), b.At, who))
+			words.Count(b.Count, "time", "times"), duration(b.ByMs), b.At, who))
 	}
 	return out
 }
@@ -399,7 +401,7 @@ func copyRemarks(h *incident.History, i int, say func(string)) {
 	c := &h.Copies[i]
 	if n := len(c.Log.Damaged) + c.Log.DamagedDropped; n > 0 {
 		d := c.Log.Damaged[0]
-		prose := fmt.Sprintf("%s is damaged in %s: %s at position %d: %s", copyName(c), count(n, "place", "places"), Escape(d.File), d.Pos, Escape(d.Why))
+		prose := fmt.Sprintf("%s is damaged in %s: %s at position %d: %s", copyName(c), words.Count(n, "place", "places"), visible.Escape(d.File), d.Pos, visible.Escape(d.Why))
 		if n > 1 {
 			prose = strings.Replace(prose, "places: ", "places, first in ", 1)
 		}
@@ -424,11 +426,11 @@ func copyRemarks(h *incident.History, i int, say func(string)) {
 		at = fmt.Sprintf("at metadata offset %d or before (they share no record)", l.ForkAt)
 	}
 	say(fmt.Sprintf("FORK: %s parts from %s %s (raft epoch %d against %d). Its records from there on (%s) are left out: an uncommitted tail of a controller that lost its leadership looks like this, and so do disks of two clusters.",
-		copyName(c), against, at, l.RaftEpoch, l.Other, offsets(l.ForkAt, l.To)))
+		copyName(c), against, at, l.RaftEpoch, l.Other, words.Offsets(l.ForkAt, l.To)))
 }
 
 func copyName(c *incident.MetadataCopy) string {
-	return "node " + Escape(c.Broker.Name) + "'s copy (" + Escape(c.Dir) + ")"
+	return "node " + visible.Escape(c.Broker.Name) + "'s copy (" + visible.Escape(c.Dir) + ")"
 }
 
 func copiesTable(h *incident.History) *table {
@@ -437,19 +439,19 @@ func copiesTable(h *incident.History) *table {
 		c := &h.Copies[i]
 		when, remark := "", "the newest"
 		if c.Log.EndTimeMs >= 0 {
-			when = clock(c.Log.EndTimeMs)
+			when = words.Time(c.Log.EndTimeMs)
 		}
 		if i > 0 {
 			remark = "as new"
 			if c.LagRecords > 0 {
-				remark = count(c.LagRecords, "record", "records")
+				remark = words.Count(c.LagRecords, "record", "records")
 				if c.LagMs > 0 {
 					remark += " (" + duration(c.LagMs) + ")"
 				}
 				remark += " behind: copied or stopped earlier"
 			}
 			if c.Line.Adds > 0 {
-				remark += "; gives " + count(c.Line.Adds, "batch", "batches") + " that newer copies lack"
+				remark += "; gives " + words.Count(c.Line.Adds, "batch", "batches") + " that newer copies lack"
 			}
 		}
 		if c.Line.ForkAt >= 0 {
@@ -457,9 +459,9 @@ func copiesTable(h *incident.History) *table {
 		}
 		held := "none"
 		if c.Line.From >= 0 {
-			held = span(c.Line.From, c.Line.To)
+			held = words.Span(c.Line.From, c.Line.To)
 		}
-		tab.add(Escape(c.Broker.Name), held, when, fmt.Sprint(c.Log.RaftEpoch), remark)
+		tab.add(visible.Escape(c.Broker.Name), held, when, fmt.Sprint(c.Log.RaftEpoch), remark)
 	}
 	return tab
 }

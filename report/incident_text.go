@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
 
@@ -59,7 +60,7 @@ func (p *Paths) eventRows(events []verdict.Event) []string {
 	row := func(label, prose string) { out = append(out, labelled(bodyIndent, label, prose)...) }
 	for i, e := range events {
 		if i == shownEvents && !p.full() {
-			row("cause", "… and "+count(len(events)-i, "smaller event", "smaller events")+" (--full shows all)")
+			row("cause", "… and "+words.Count(len(events)-i, "smaller event", "smaller events")+" (--full shows all)")
 			break
 		}
 		prose := eventProse(&e)
@@ -71,18 +72,18 @@ func (p *Paths) eventRows(events []verdict.Event) []string {
 			row("recoverable", recoverableProse(e.Totals))
 		}
 		if len(e.Groups) > 0 {
-			row("read by", count(len(e.Groups), "consumer group", "consumer groups")+": "+clipped(Escape(words.Some(e.Groups, shownNames)), 2*maxCell))
+			row("read by", words.Count(len(e.Groups), "consumer group", "consumer groups")+": "+visible.Clip(visible.Escape(words.Some(e.Groups, shownNames)), 2*maxCell))
 		}
 	}
 	return out
 }
 
 func eventProse(e *verdict.Event) string {
-	where := " in " + count(e.Partitions, "partition", "partitions")
+	where := " in " + words.Count(e.Partitions, "partition", "partitions")
 	if e.Leader < 0 {
 		return cmp.Or(causes[e.Cause], e.Cause) + "," + where
 	}
-	where += prefixed(", ", clocks(e.FromMs, e.ToMs))
+	where += words.Prefixed(", ", words.Period(e.FromMs, e.ToMs))
 	if e.Cause == incident.CauseUnclean {
 		return fmt.Sprintf("unclean election of broker %d%s", e.Leader, where)
 	}
@@ -108,7 +109,7 @@ func (p *Paths) lossTable(c *verdict.Case) []string {
 		if len(t.Holders) > 0 {
 			from = brokers(t.Holders)
 		}
-		tab.add(Escape(t.Name), comma(t.Partitions), t.Lost().Cell(), t.Recoverable.Cell(), from)
+		tab.add(visible.Escape(t.Name), words.Comma(t.Partitions), t.Lost().Cell(), t.Recoverable.Cell(), from)
 	}
 	if len(tab.rows) == 0 {
 		return nil
@@ -150,7 +151,7 @@ func nextSteps(commands ...string) []string {
 
 // undeterminedProse names a range that a hot copy lacks.
 func undeterminedProse(u incident.Undetermined) string {
-	return "broker " + Escape(u.Broker.Name) + " lacks " + offsets(u.From, u.To) + prefixed(": ", Escape(u.Why))
+	return "broker " + visible.Escape(u.Broker.Name) + " lacks " + words.Offsets(u.From, u.To) + words.Prefixed(": ", visible.Escape(u.Why))
 }
 
 // betterCopy says how to settle undetermined ranges, if there are any.
@@ -166,5 +167,5 @@ func tornHeadline(c *verdict.Case) []string {
 	if c.TornCopies == 0 {
 		return nil
 	}
-	return headed(verdict.Undetermined.Word(), "whether anything is lost in "+count(c.TornCopies, "partition", "partitions")+". "+verdict.BetterCopy)
+	return headed(verdict.Undetermined.Word(), "whether anything is lost in "+words.Count(c.TornCopies, "partition", "partitions")+". "+verdict.BetterCopy)
 }

@@ -8,6 +8,8 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // block is a partition in full, but for its name.
@@ -16,13 +18,13 @@ func (t *Leaders) block(x *incident.Partition) (out []string) {
 	fact := func(label, prose string) { out = append(out, labelled(2, label, prose)...) }
 	best := l.Recommended()
 	if best != nil {
-		who := "broker " + Escape(best.Copy.Broker.Name)
+		who := "broker " + visible.Escape(best.Copy.Broker.Name)
 		if l.Best > 1 {
 			who = "any of " + brokers(bestOf(l))
 			if l.Best == len(l.Candidates) {
 				who = "any replica"
 			}
-			who += ", such as broker " + Escape(best.Copy.Broker.Name)
+			who += ", such as broker " + visible.Escape(best.Copy.Broker.Name)
 		}
 		label := "least loss"
 		switch verdict.LeaderClassOf(l) {
@@ -67,8 +69,8 @@ func (t *Leaders) block(x *incident.Partition) (out []string) {
 
 // forkProse is what to do about a follower that stays different.
 func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.FollowerFate) string {
-	me, dir := Escape(f.Copy.Broker.Name), fmt.Sprintf("%s-%d", Escape(x.Topic), x.Number)
-	s := fmt.Sprintf("broker %s keeps %s, unlike broker %s, and Kafka %s never corrects it. Way out: ", me, keptProse(f.Kept), Escape(best.Copy.Broker.Name), x.Leadership.Version)
+	me, dir := visible.Escape(f.Copy.Broker.Name), fmt.Sprintf("%s-%d", visible.Escape(x.Topic), x.Number)
+	s := fmt.Sprintf("broker %s keeps %s, unlike broker %s, and Kafka %s never corrects it. Way out: ", me, keptProse(f.Kept), visible.Escape(best.Copy.Broker.Name), x.Leadership.Version)
 	if mendedKept(f.Kept) && !f.Stuck {
 		return s + "kafsck repair plan takes what is damaged or missing from a replica on which it stands whole; then the two are alike"
 	}
@@ -106,15 +108,15 @@ func reasonOf(l *incident.Leadership) string {
 	}
 	switch yes, maybe := best.Lost[commitment.Yes], best.Lost[commitment.Unknown]; {
 	case yes > 0:
-		why += "it loses the fewest committed records, " + comma(yes)
+		why += "it loses the fewest committed records, " + words.Comma(yes)
 		if maybe > 0 {
-			why += ", and " + comma(maybe) + " that may have been committed"
+			why += ", and " + words.Comma(maybe) + " that may have been committed"
 		}
 	case maybe > 0:
-		why += "it loses no record that is known to have been committed, but " + comma(maybe) + " that may have been"
+		why += "it loses no record that is known to have been committed, but " + words.Comma(maybe) + " that may have been"
 	case len(best.CutShort) > 0:
 		s := best.CutShort[0]
-		why += fmt.Sprintf("nothing that any copy here holds is lost; but broker %s's log was cut short, and %s, committed, are gone", Escape(s.Broker.Name), offsets(s.LogEnd, s.HighWatermark))
+		why += fmt.Sprintf("nothing that any copy here holds is lost; but broker %s's log was cut short, and %s, committed, are gone", visible.Escape(s.Broker.Name), words.Offsets(s.LogEnd, s.HighWatermark))
 	default:
 		why += "nothing that was committed, or may have been, is lost"
 	}
@@ -130,7 +132,7 @@ func reasonOf(l *incident.Leadership) string {
 		why += "; it starts only after its epochs are repaired (kafsck repair epochs)"
 	}
 	if best.BrokenCount > 0 {
-		why += "; " + count(best.BrokenCount, "transaction stays", "transactions stay") + " open in its log"
+		why += "; " + words.Count(best.BrokenCount, "transaction stays", "transactions stay") + " open in its log"
 	}
 	return why
 }
@@ -154,7 +156,7 @@ func (u *unknownElections) add(x *incident.Partition) {
 		return
 	}
 	u.version = l.Version
-	name := Escape(best.Copy.Broker.Name)
+	name := visible.Escape(best.Copy.Broker.Name)
 	i := slices.IndexFunc(u.wanted, func(w wantedLeader) bool { return w.broker == name })
 	if i < 0 {
 		i = len(u.wanted)

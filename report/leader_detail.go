@@ -11,6 +11,8 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -61,7 +63,7 @@ func (t *Leaders) headlines(l *incident.Leadership) (out []string) {
 		}
 	}
 	if more > 0 {
-		out = append(out, labelled(2, "", count(more, "more such difference is told below", "more such differences are told below"))...)
+		out = append(out, labelled(2, "", words.Count(more, "more such difference is told below", "more such differences are told below"))...)
 	}
 	return out
 }
@@ -73,7 +75,7 @@ func epochsProse(l *incident.Leadership, c *incident.Candidacy, f *incident.Foll
 	if l.Repaired {
 		asIs, repaired = repaired, asIs
 	}
-	me, leader := "broker "+Escape(f.Copy.Broker.Name), "broker "+Escape(c.Copy.Broker.Name)
+	me, leader := "broker "+visible.Escape(f.Copy.Broker.Name), "broker "+visible.Escape(c.Copy.Broker.Name)
 	if c.CannotLead != "" && !l.Repaired {
 		return fmt.Sprintf("if %s leads: with the epoch files as they are it does not start itself; with regenerated ones (kafsck repair epochs) it does, and %s %s", leader, me, asIs.prose(f.State.LogEnd))
 	}
@@ -90,7 +92,7 @@ type side struct {
 func (s *side) prose(end int64) string {
 	switch {
 	case s.offline != "":
-		return "does not get so far: " + Escape(s.offline)
+		return "does not get so far: " + visible.Escape(s.offline)
 	case s.Stuck:
 		return "is stuck in OFFSET_OUT_OF_RANGE and replicates nothing"
 	case s.Rebuild:
@@ -107,15 +109,15 @@ func (s *side) prose(end int64) string {
 }
 
 func keptProse(kept []incident.KeptRange) string {
-	var words []string
+	var parts []string
 	for i, k := range kept {
 		if i == 3 {
-			words = append(words, fmt.Sprintf("%d more ranges", len(kept)-i))
+			parts = append(parts, fmt.Sprintf("%d more ranges", len(kept)-i))
 			break
 		}
-		words = append(words, keptNames[k.Kind]+" at "+offsets(k.From, k.To))
+		parts = append(parts, keptNames[k.Kind]+" at "+words.Offsets(k.From, k.To))
 	}
-	return list(words)
+	return words.List(parts)
 }
 
 // keptNames says what a follower has where it stays different from its leader.
@@ -132,14 +134,14 @@ func candidateTable(l *incident.Leadership) []string {
 			t.add(nameOf(c), "-", "-", "-", "-", "does not start", "-")
 			continue
 		}
-		t.add(nameOf(c), fmt.Sprint(c.State.LogEnd), comma(c.Lost[commitment.Yes]), comma(c.Lost[commitment.Unknown]), comma(c.Lost[commitment.No]), cutCells(c), comma(c.FetchBytes()))
+		t.add(nameOf(c), fmt.Sprint(c.State.LogEnd), words.Comma(c.Lost[commitment.Yes]), words.Comma(c.Lost[commitment.Unknown]), words.Comma(c.Lost[commitment.No]), cutCells(c), words.Comma(c.FetchBytes()))
 	}
 	return t.lines("  ")
 }
 
 // nameOf names a candidate with what the metadata say of it.
 func nameOf(c *incident.Candidacy) string {
-	name := "broker " + Escape(c.Copy.Broker.Name)
+	name := "broker " + visible.Escape(c.Copy.Broker.Name)
 	switch {
 	case c.Leads:
 		name += " (leads)"
@@ -160,7 +162,7 @@ func cutCells(c *incident.Candidacy) string {
 		if who[fate] == nil {
 			fates = append(fates, fate)
 		}
-		who[fate] = append(who[fate], Escape(c.Followers[k].Copy.Broker.Name))
+		who[fate] = append(who[fate], visible.Escape(c.Followers[k].Copy.Broker.Name))
 	}
 	var cells []string
 	for _, fate := range fates {
@@ -194,13 +196,13 @@ func (t *Leaders) candidate(x *incident.Partition, l *incident.Leadership, c *in
 	out = append(out, "  "+ifLeads(l, c))
 	switch {
 	case c.RepairFirst:
-		row("cannot yet", Escape(c.CannotLead)+"; the log directory goes offline. All that follows is said of it with a regenerated leader-epoch-checkpoint")
+		row("cannot yet", visible.Escape(c.CannotLead)+"; the log directory goes offline. All that follows is said of it with a regenerated leader-epoch-checkpoint")
 	case c.CannotLead != "":
-		row("cannot", Escape(c.CannotLead)+"; the log directory goes offline")
+		row("cannot", visible.Escape(c.CannotLead)+"; the log directory goes offline")
 		return out
 	}
 	if c.CutByStart.From < c.CutByStart.To {
-		row("its start", fmt.Sprintf("cuts %s off its own log; see %s", offsets(c.CutByStart.From, c.CutByStart.To), t.Paths.Again("predict", "start")))
+		row("its start", fmt.Sprintf("cuts %s off its own log; see %s", words.Offsets(c.CutByStart.From, c.CutByStart.To), t.Paths.Again("predict", "start")))
 	}
 	totals := verdict.Total(x.Topic, c.Losses)
 	for _, grade := range []commitment.Grade{commitment.Yes, commitment.Unknown, commitment.No} {
@@ -209,8 +211,8 @@ func (t *Leaders) candidate(x *incident.Partition, l *incident.Leadership, c *in
 		}
 	}
 	for _, s := range c.CutShort {
-		row("cut short", fmt.Sprintf("broker %s's log ends at %d, below its high watermark %d%s: %s were committed there, and this leader does not have them", Escape(s.Broker.Name), s.LogEnd, s.HighWatermark,
-			prefixed(", ", Escape(s.File)), offsets(s.LogEnd, s.HighWatermark)))
+		row("cut short", fmt.Sprintf("broker %s's log ends at %d, below its high watermark %d%s: %s were committed there, and this leader does not have them", visible.Escape(s.Broker.Name), s.LogEnd, s.HighWatermark,
+			words.Prefixed(", ", visible.Escape(s.File)), words.Offsets(s.LogEnd, s.HighWatermark)))
 	}
 	for i := range c.Losses {
 		if line := aside(&c.Losses[i]); line != "" {
@@ -225,15 +227,15 @@ func (t *Leaders) candidate(x *incident.Partition, l *incident.Leadership, c *in
 		if c.Leads {
 			counted = "they are not counted as lost"
 		}
-		row("copy times", "its disk was copied before others: "+count(c.CopiedLater, "offset", "offsets")+" above its end may have reached it since, if it ran; "+counted)
+		row("copy times", "its disk was copied before others: "+words.Count(c.CopiedLater, "offset", "offsets")+" above its end may have reached it since, if it ran; "+counted)
 	}
 	for k := range c.Followers {
-		row("broker "+Escape(c.Followers[k].Copy.Broker.Name), followerProse(c, &c.Followers[k]))
+		row("broker "+visible.Escape(c.Followers[k].Copy.Broker.Name), followerProse(c, &c.Followers[k]))
 	}
 	if c.BrokenCount > 0 {
 		b := &c.Broken[0]
 		row("transactions", fmt.Sprintf("%s open in its log although %s marker is on broker %s: read_committed consumers stop at offset %d (producer id %d) until it is aborted by hand; see kafsck txns",
-			count(c.BrokenCount, "stays", "stay"), "the "+markerWords[b.State], Escape(b.HeldBy.Name), b.First, b.ProducerID))
+			words.Count(c.BrokenCount, "stays", "stay"), "the "+markerWords[b.State], visible.Escape(b.HeldBy.Name), b.First, b.ProducerID))
 	}
 	if len(c.Groups) > 0 {
 		row("groups", groupsProse(c))
@@ -243,7 +245,7 @@ func (t *Leaders) candidate(x *incident.Partition, l *incident.Leadership, c *in
 
 // ifLeads heads the details of a candidate.
 func ifLeads(l *incident.Leadership, c *incident.Candidacy) string {
-	name := Escape(c.Copy.Broker.Name)
+	name := visible.Escape(c.Copy.Broker.Name)
 	switch {
 	case c.Leads && l.Known:
 		return fmt.Sprintf("if broker %s goes on to lead, in epoch %d", name, c.Epoch)
@@ -267,9 +269,9 @@ func aside(l *incident.Loss) string {
 		if c.State != replica.Deleted {
 			return ""
 		}
-		files = append(files, Escape(c.File)+" of broker "+Escape(c.Broker.Name))
+		files = append(files, visible.Escape(c.File)+" of broker "+visible.Escape(c.Broker.Name))
 	}
-	return "only in " + some(files) + ", which a start deletes: copy it first. As .log again, with no other segment of its offsets and the broker stopped, it is part of that log"
+	return "only in " + words.Few(files, 4) + ", which a start deletes: copy it first. As .log again, with no other segment of its offsets and the broker stopped, it is part of that log"
 }
 
 var (
@@ -286,7 +288,7 @@ func ofGrade(list []incident.Loss, g commitment.Grade) []incident.Loss {
 // followerProse is a follower's fate in a sentence.
 func followerProse(c *incident.Candidacy, f *incident.FollowerFate) string {
 	if f.Offline != "" {
-		return "does not start: " + Escape(f.Offline)
+		return "does not start: " + visible.Escape(f.Offline)
 	}
 	var s string
 	switch {
@@ -317,7 +319,7 @@ func followerProse(c *incident.Candidacy, f *incident.FollowerFate) string {
 		return s
 	}
 	if f.FetchBytes > 0 {
-		return s + "; fetches " + count(f.FetchBytes, "byte", "bytes")
+		return s + "; fetches " + words.Count(f.FetchBytes, "byte", "bytes")
 	}
 	return s + "; has nothing to fetch"
 }
@@ -337,13 +339,13 @@ func thrown(f *incident.FollowerFate) string {
 	if f.ThrownAway == 0 && f.ThrownAwayBytes == 0 {
 		return ""
 	}
-	s := ": " + count(f.ThrownAway, "record", "records") + " (" + count(f.ThrownAwayBytes, "byte", "bytes") + ") thrown away"
+	s := ": " + words.Count(f.ThrownAway, "record", "records") + " (" + words.Count(f.ThrownAwayBytes, "byte", "bytes") + ") thrown away"
 	switch {
 	case f.Again == 0:
 	case f.Again == f.ThrownAway:
 		s += ", all of which the leader has as well"
 	default:
-		s += ", " + comma(f.Again) + " of them are in the leader's log as well"
+		s += ", " + words.Comma(f.Again) + " of them are in the leader's log as well"
 	}
 	return s
 }
@@ -352,7 +354,7 @@ func groupsProse(c *incident.Candidacy) string {
 	var beyond, inside, maybe []string
 	for i := range c.Groups {
 		g := &c.Groups[i]
-		word := fmt.Sprintf("%s at %d", Escape(g.Group), g.Position)
+		word := fmt.Sprintf("%s at %d", visible.Escape(g.Group), g.Position)
 		switch {
 		case g.Beyond:
 			beyond = append(beyond, word)
@@ -364,23 +366,15 @@ func groupsProse(c *incident.Candidacy) string {
 	}
 	var out []string
 	if len(beyond) > 0 {
-		out = append(out, fmt.Sprintf("beyond the new end %d: %s: out of range, auto.offset.reset decides where they go on", c.State.LogEnd, some(beyond)))
+		out = append(out, fmt.Sprintf("beyond the new end %d: %s: out of range, auto.offset.reset decides where they go on", c.State.LogEnd, words.Few(beyond, 4)))
 	}
 	if len(inside) > 0 {
-		out = append(out, "have read records that this leader does not have: "+some(inside))
+		out = append(out, "have read records that this leader does not have: "+words.Few(inside, 4))
 	}
 	if len(maybe) > 0 {
-		out = append(out, "may have read records that this leader does not have (in which epoch is not known): "+some(maybe))
+		out = append(out, "may have read records that this leader does not have (in which epoch is not known): "+words.Few(maybe, 4))
 	}
 	return strings.Join(out, "; ")
-}
-
-func some(words []string) string {
-	const most = 5
-	if len(words) > most {
-		words = append(slices.Clone(words[:most-1]), fmt.Sprintf("%d more", len(words)-most+1))
-	}
-	return list(words)
 }
 
 func bestOf(l *incident.Leadership) []incident.BrokerRef {

@@ -9,6 +9,8 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/kafkacmd"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 const uncleanEnable = "unclean.leader.election.enable"
@@ -19,7 +21,7 @@ type fileFor func(name, content string, entries int) (path string, create []stri
 
 // inlineFile creates the file with a shell command.
 func inlineFile(name, content string, _ int) (string, []string) {
-	return name, []string{"echo " + ShellWord(content) + " > " + name}
+	return name, []string{"echo " + visible.Word(content) + " > " + name}
 }
 
 // electionCommands are the commands that make a partition's recommended replica its leader,
@@ -38,11 +40,11 @@ func electionCommands(x *incident.Partition) []string {
 
 // describeCommand shows who leads, in all topics if several are concerned.
 func describeCommand(list []incident.ElectedPartition, v broker.Version) string {
-	words := kafkacmd.Describe(v)
+	parts := kafkacmd.Describe(v)
 	if topics := topicsOf(list); len(topics) == 1 {
-		words = append(words, "--topic", topics[0])
+		parts = append(parts, "--topic", topics[0])
 	}
-	return Command(words...)
+	return visible.Command(parts...)
 }
 
 func topicsOf(list []incident.ElectedPartition) (out []string) {
@@ -58,14 +60,14 @@ func topicsOf(list []incident.ElectedPartition) (out []string) {
 func electCommands(kind, file string, list []incident.ElectedPartition, provide fileFor) []string {
 	tool := kafkacmd.Elect(kind)
 	if len(list) == 1 {
-		return []string{Command(append(tool, "--topic", list[0].Topic, "--partition", fmt.Sprint(list[0].Number))...)}
+		return []string{visible.Command(append(tool, "--topic", list[0].Topic, "--partition", fmt.Sprint(list[0].Number))...)}
 	}
-	var words []string
+	var parts []string
 	for _, p := range list {
-		words = append(words, fmt.Sprintf(`{"topic":%s,"partition":%d}`, quoted(p.Topic), p.Number))
+		parts = append(parts, fmt.Sprintf(`{"topic":%s,"partition":%d}`, quoted(p.Topic), p.Number))
 	}
-	file, out := provide(file, `{"partitions":[`+strings.Join(words, ",")+`]}`, len(list))
-	return append(out, Command(append(tool, "--path-to-json-file", file)...))
+	file, out := provide(file, `{"partitions":[`+strings.Join(parts, ",")+`]}`, len(list))
+	return append(out, visible.Command(append(tool, "--path-to-json-file", file)...))
 }
 
 func quoted(topic string) string {
@@ -94,11 +96,11 @@ func uncleanCommands(list []incident.ElectedPartition, v broker.Version, provide
 
 // uncleanConfig sets or deletes the topic's configuration, through ZooKeeper.
 func uncleanConfig(topic string, v broker.Version, set bool) string {
-	words := kafkacmd.Alter(v, "topics", topic)
+	parts := kafkacmd.Alter(v, "topics", topic)
 	if set {
-		return Command(append(words, "--add-config", uncleanEnable+"=true")...)
+		return visible.Command(append(parts, "--add-config", uncleanEnable+"=true")...)
 	}
-	return Command(append(words, "--delete-config", uncleanEnable)...)
+	return visible.Command(append(parts, "--delete-config", uncleanEnable)...)
 }
 
 // preferredElection is a partition that another replica of the ISR is to lead.
@@ -125,25 +127,17 @@ func preferredCommands(list []preferredElection, v broker.Version, provide fileF
 	for _, p := range list {
 		all = append(all, p.ElectedPartition)
 		if p.order != nil {
-			orders = append(orders, fmt.Sprintf(`{"topic":%s,"partition":%d,"replicas":[%s]}`, quoted(p.Topic), p.Number, joinIDs(p.order, ",")))
+			orders = append(orders, fmt.Sprintf(`{"topic":%s,"partition":%d,"replicas":[%s]}`, quoted(p.Topic), p.Number, words.Join(p.order, ",")))
 		}
 	}
 	if len(orders) > 0 {
 		plan := `{"version":1,"partitions":[` + strings.Join(orders, ",") + `]}`
 		file, create := provide("first.json", plan, len(orders))
-		out = append(create, Command(kafkacmd.Reassign(file)...))
+		out = append(create, visible.Command(kafkacmd.Reassign(file)...))
 	}
 	return append(append(out, electCommands("preferred", "preferred.json", all, provide)...), describeCommand(all, v))
 }
 
 func idsWithout(list []int32, id int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(list), func(x int32) bool { return x == id })
-}
-
-func joinIDs(list []int32, sep string) string {
-	words := make([]string, len(list))
-	for i, x := range list {
-		words[i] = fmt.Sprint(x)
-	}
-	return strings.Join(words, sep)
 }

@@ -11,6 +11,8 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/kafkacmd"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // steps are numbered sentences with commands below them.
@@ -63,7 +65,7 @@ func (t *Leaders) outDir() string { return cmp.Or(t.Out, "elections") }
 // stepsPointer says, after prose, where the whole procedure and its files are.
 func (t *Leaders) stepsPointer(prose string) []string {
 	if t.Out != "" {
-		return indented("", prose+" The steps and their files were written to "+Escape(t.Out)+"; see steps.txt.")
+		return indented("", prose+" The steps and their files were written to "+visible.Escape(t.Out)+"; see steps.txt.")
 	}
 	again := []string{"leader", "--out", t.outDir()}
 	if t.repaired {
@@ -90,7 +92,7 @@ func (t *Leaders) procedure(brief bool) *procedure {
 			continue
 		}
 		if len(t.plans) > 1 && p.Cluster.ID != "" {
-			s.heading("Cluster " + Escape(p.Cluster.ID))
+			s.heading("Cluster " + visible.Escape(p.Cluster.ID))
 		}
 		head := "To do, in this order"
 		if len(c.Stop) > 0 && t.reported.Recoverable.Ranges > 0 {
@@ -165,7 +167,7 @@ func (s *procedure) repairs(cluster *incident.Cluster) {
 	for _, b := range failing {
 		refs = append(refs, b.Broker)
 	}
-	s.step("Repair %s before any start (%s). Confirm no truncate action. Go on only when predict start no longer reports the fault.", brokers(refs), Escape(verdict.StartFault(failing[0])))
+	s.step("Repair %s before any start (%s). Confirm no truncate action. Go on only when predict start no longer reports the fault.", brokers(refs), visible.Escape(verdict.StartFault(failing[0])))
 	if s.t.Part {
 		s.out = append(s.out, indented("     ", "Run kafsck check and kafsck repair plan on all partitions.")...)
 		return
@@ -177,10 +179,10 @@ func (s *procedure) repairs(cluster *incident.Cluster) {
 func (s *procedure) elections(c *incident.Course) {
 	for i, x := range c.Conflicts {
 		if i == maxInline && !s.t.Paths.Full && s.t.Out == "" {
-			s.out = append(s.out, "  CONFLICT in "+count(len(c.Conflicts)-i, "more partition", "more partitions")+" (--full)")
+			s.out = append(s.out, "  CONFLICT in "+words.Count(len(c.Conflicts)-i, "more partition", "more partitions")+" (--full)")
 			break
 		}
-		s.out = append(s.out, indented("  CONFLICT ", fmt.Sprintf("%s needs broker %d up before broker %d, other partitions the reverse. In this order broker %d is elected for it, and %s", Escape(x.Name), x.Wanted, x.First, x.First, moreLost(x.More)))...)
+		s.out = append(s.out, indented("  CONFLICT ", fmt.Sprintf("%s needs broker %d up before broker %d, other partitions the reverse. In this order broker %d is elected for it, and %s", visible.Escape(x.Name), x.Wanted, x.First, x.First, moreLost(x.More)))...)
 	}
 	ownSetting, inherited := s.disableUnclean(c)
 	s.stops(c)
@@ -198,9 +200,9 @@ func (s *procedure) elections(c *incident.Course) {
 	if len(c.Preferred) > 0 {
 		var moves []string
 		for _, p := range s.t.prefer {
-			moves = append(moves, fmt.Sprintf("%s from broker %d to broker %d", Escape(p.Name), p.leader, p.wanted))
+			moves = append(moves, fmt.Sprintf("%s from broker %d to broker %d", visible.Escape(p.Name), p.leader, p.wanted))
 		}
-		s.step("Hand over %s. Both must be up and in the ISR; a preferred election takes the first replica of the assignment, so that one is put first. No data moves.", some(moves))
+		s.step("Hand over %s. Both must be up and in the ISR; a preferred election takes the first replica of the assignment, so that one is put first. No data moves.", words.Few(moves, 4))
 		s.run(preferredCommands(s.t.prefer, s.t.versions[0], s.file)...)
 	}
 	if len(c.Unset) > 0 {
@@ -237,11 +239,11 @@ func (s *procedure) disableUnclean(c *incident.Course) (own, inherited []string)
 
 func (s *procedure) alterTopics(topics []string, change ...string) {
 	alter := func(topic string) string {
-		return Command(kafkacmd.Alter(s.t.versions[0], "topics", topic, change...)...)
+		return visible.Command(kafkacmd.Alter(s.t.versions[0], "topics", topic, change...)...)
 	}
 	if len(topics) > maxInline {
 		file, _ := s.file("topics.txt", strings.Join(escaped(topics), "\n"), len(topics))
-		s.run("xargs -I TOPIC " + alter("TOPIC") + " < " + ShellWord(file))
+		s.run("xargs -I TOPIC " + alter("TOPIC") + " < " + visible.Word(file))
 		return
 	}
 	for _, topic := range topics {
@@ -252,15 +254,15 @@ func (s *procedure) alterTopics(topics []string, change ...string) {
 // stops says which brokers must be down, and how to keep the controller quorum meanwhile.
 func (s *procedure) stops(c *incident.Course) {
 	if len(c.Hold) > 0 {
-		s.step("Keep %s stopped for now: %s could be elected instead.", idList(c.Hold), noun(len(c.Hold), "it", "they"))
+		s.step("Keep %s stopped for now: %s could be elected instead.", idList(c.Hold), words.Plural(len(c.Hold), "it", "they"))
 	}
 	if len(c.Stop) > 0 {
-		s.step("Stop %s. This affects all %s partitions. An unclean election works only on a partition without a leader.", idList(c.Stop), noun(len(c.Stop), "its", "their"))
+		s.step("Stop %s. This affects all %s partitions. An unclean election works only on a partition without a leader.", idList(c.Stop), words.Plural(len(c.Stop), "its", "their"))
 	}
 	if len(c.HeldVoters) == 0 {
 		return
 	}
-	quorum := fmt.Sprintf("%s also %s. Elections and commands need %d of controllers %s.", upperFirst(idList(c.HeldVoters)), noun(len(c.HeldVoters), "runs a controller", "run controllers"), c.Majority(), listIDs(c.Voters))
+	quorum := fmt.Sprintf("%s also %s. Elections and commands need %d of controllers %s.", upperFirst(idList(c.HeldVoters)), words.Plural(len(c.HeldVoters), "runs a controller", "run controllers"), c.Majority(), listIDs(c.Voters))
 	if short := c.Majority() - len(c.Voters) + len(c.HeldVoters); short > 0 {
 		quorum += fmt.Sprintf(" Start %d of the stopped nodes as controller only: %s. Undo that when its broker is to start.", short, kafkacmd.ControllerOnly(s.t.versions[0]))
 	}
@@ -271,11 +273,11 @@ func (s *procedure) stops(c *incident.Course) {
 func (s *procedure) start(x incident.BrokerElections) {
 	text := fmt.Sprintf("Start broker %d.", x.Broker)
 	if len(x.Automatic) > 0 {
-		text += " The controller elects it for " + some(escaped(namesOf(x.Automatic))) + "."
+		text += " The controller elects it for " + words.Few(escaped(namesOf(x.Automatic)), 4) + "."
 	}
 	commands := []string{describeCommand(x.Automatic, s.t.versions[0])}
 	if len(x.Unclean) > 0 {
-		text += " Elect it for " + some(escaped(namesOf(x.Unclean))) + "."
+		text += " Elect it for " + words.Few(escaped(namesOf(x.Unclean)), 4) + "."
 		commands = uncleanCommands(x.Unclean, s.t.versions[0], s.file)
 	}
 	s.step("%s Go on only when it is shown as the leader:", text)
@@ -289,9 +291,9 @@ func (s *procedure) withoutMetadata() {
 	var wanted []string
 	for _, w := range u.wanted {
 		all = append(all, w.partitions...)
-		wanted = append(wanted, fmt.Sprintf("broker %s for %s", w.broker, some(escaped(namesOf(w.partitions)))))
+		wanted = append(wanted, fmt.Sprintf("broker %s for %s", w.broker, words.Few(escaped(namesOf(w.partitions)), 4)))
 	}
-	s.step("Ask the cluster first. Wanted is %s: where that is the Leader already, nothing is to be done.", list(wanted))
+	s.step("Ask the cluster first. Wanted is %s: where that is the Leader already, nothing is to be done.", words.List(wanted))
 	s.run(describeCommand(all, u.version))
 	s.saveCopies()
 	s.repairs(nil)
@@ -299,7 +301,7 @@ func (s *procedure) withoutMetadata() {
 		s.step("If %s is true for a topic, set it to false before anything is started: the controller would elect whichever replica is up first, by itself.", uncleanEnable)
 	}
 	for _, w := range u.wanted {
-		alone := fmt.Sprintf("Keep every other replica of %s stopped and start broker %s alone. If it is in the ISR it leads at once, without a command.", some(escaped(namesOf(w.partitions))), w.broker)
+		alone := fmt.Sprintf("Keep every other replica of %s stopped and start broker %s alone. If it is in the ISR it leads at once, without a command.", words.Few(escaped(namesOf(w.partitions)), 4), w.broker)
 		commands := uncleanCommands(w.partitions, u.version, s.file)
 		switch {
 		case !kafkacmd.DynamicUnclean.In(u.version):
@@ -330,19 +332,19 @@ func (s *procedure) withoutMetadata() {
 func moreLost(c incident.Cost) string {
 	switch {
 	case c.Committed > 0:
-		return count(c.Committed, "more committed record is", "more committed records are") + " lost"
+		return words.Count(c.Committed, "more committed record is", "more committed records are") + " lost"
 	case c.Maybe > 0:
-		return count(c.Maybe, "more record is", "more records are") + " lost that may have been committed"
+		return words.Count(c.Maybe, "more record is", "more records are") + " lost that may have been committed"
 	}
 	return "that is worse for it; see its details"
 }
 
 func listIDs(ids []int32) string {
-	var words []string
+	var parts []string
 	for _, id := range ids {
-		words = append(words, fmt.Sprint(id))
+		parts = append(parts, fmt.Sprint(id))
 	}
-	return list(words)
+	return words.List(parts)
 }
 
 func upperFirst(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
@@ -350,7 +352,7 @@ func upperFirst(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 func escaped(names []string) []string {
 	out := make([]string, len(names))
 	for i, n := range names {
-		out[i] = Escape(n)
+		out[i] = visible.Escape(n)
 	}
 	return out
 }

@@ -7,6 +7,8 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // leaderTopic adds up the partitions of a topic in which the choice of leader matters.
@@ -48,14 +50,14 @@ func (t *Leaders) summary(head []string) []string {
 		if len(x.best) > 0 {
 			best = capped(brokers(x.best))
 		}
-		tab.add(capped(Escape(x.name)), comma(x.partitions), comma(x.leaderless), comma(tableCount(x.now)), comma(tableCount(x.then)), comma(x.unclean), best)
+		tab.add(capped(visible.Escape(x.name)), words.Comma(x.partitions), words.Comma(x.leaderless), words.Comma(tableCount(x.now)), words.Comma(tableCount(x.then)), words.Comma(x.unclean), best)
 	}
 	example := ""
 	if len(t.parts) > 0 {
 		example = t.parts[0].plain
 	}
 	if t.Scope.Errors > 0 {
-		head = append(head, indented("NOT READ ", count(t.Scope.Errors, "path", "paths")+" (--full names them); what they hold may change the answer")...)
+		head = append(head, indented("NOT READ ", words.Count(t.Scope.Errors, "path", "paths")+" (--full names them); what they hold may change the answer")...)
 	}
 	head = paragraphs(head, tab.top("", "topic", "topics"))
 	foot := slices.Concat(t.foot(), t.Paths.unfold(example, "predict", "leader"), t.next())

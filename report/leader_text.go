@@ -10,6 +10,8 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // Leaders gathers what would happen with each replica as leader, partition by partition.
@@ -70,7 +72,7 @@ func (t *Leaders) Add(x *incident.Partition) {
 	}
 	var lines []string
 	for _, e := range x.Errors {
-		lines = append(lines, labelled(2, "not read", Escape(e.Path)+": "+Escape(e.Err.Error()))...)
+		lines = append(lines, labelled(2, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
 	}
 	part := ledPartition{name: t.Paths.label(x), plain: x.Name, rank: -1}
 	l := x.Leadership
@@ -217,7 +219,7 @@ func (t *Leaders) verdict() (out []string) {
 	say := func(word, format string, args ...any) {
 		out = append(out, indented(word, fmt.Sprintf(format, args...))...)
 	}
-	partitions := func(n int) string { return count(n, "partition", "partitions") }
+	partitions := func(n int) string { return words.Count(n, "partition", "partitions") }
 	if t.eras > 0 {
 		t.release(say)
 	}
@@ -233,7 +235,7 @@ func (t *Leaders) verdict() (out []string) {
 		case lost.Partitions == 0:
 			say(word, "in %s: even the best leader leaves a transaction open", partitions(n))
 		default:
-			say(word, "in %s: even the best leader loses %s%s", partitions(n), lost.Phrase(), prefixed("; also ", lost.Apart()))
+			say(word, "in %s: even the best leader loses %s%s", partitions(n), lost.Phrase(), words.Prefixed("; also ", lost.Apart()))
 		}
 	}
 	if t.reported.Partitions > 0 {
@@ -275,7 +277,7 @@ func (t *Leaders) release(say func(word, format string, args ...any)) {
 		}
 		also := ""
 		if t.eras > 0 {
-			also = fmt.Sprintf(" In %s it decides where followers truncate, so what follows may be wrong.", count(t.eras, "partition", "partitions"))
+			also = fmt.Sprintf(" In %s it decides where followers truncate, so what follows may be wrong.", words.Count(t.eras, "partition", "partitions"))
 		}
 		say("RELEASE? ", "%s%s", releaseProse(h), also)
 	}
@@ -308,13 +310,7 @@ func (t *Leaders) table() []string {
 }
 
 // capped shortens a name in a table.
-func capped(name string) string {
-	const most = 44
-	if r := []rune(name); len(r) > most {
-		return string(r[:most-1]) + "…"
-	}
-	return name
-}
+func capped(name string) string { return visible.Clip(name, 44) }
 
 // leaderRowOf is a partition's row but for its name.
 func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
@@ -324,7 +320,7 @@ func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 	case l.Leader >= 0:
 		now = fmt.Sprint(l.Leader)
 	case !l.Known && x.Ruling.Leader != nil:
-		now = Escape(x.Ruling.Leader.Name) + "?"
+		now = visible.Escape(x.Ruling.Leader.Name) + "?"
 	case !l.Known:
 		now = "?"
 	}
@@ -332,18 +328,18 @@ func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 	if best == nil {
 		return []string{now, "-", "-", "-", "-", "-"}
 	}
-	who := Escape(best.Copy.Broker.Name)
+	who := visible.Escape(best.Copy.Broker.Name)
 	if l.Best > 1 {
 		who = "any"
 		if l.Best < len(l.Candidates) {
 			var names []string
 			for i := range l.Candidates[:l.Best] {
-				names = append(names, Escape(l.Candidates[i].Copy.Broker.Name))
+				names = append(names, visible.Escape(l.Candidates[i].Copy.Broker.Name))
 			}
 			who = strings.Join(names, " or ")
 		}
 	}
-	return []string{now, capped(who), lostNow(x), comma(tableCount(choice.Lost.Committed)), comma(tableCount(choice.Lost.Unproven)), electionWord(l)}
+	return []string{now, capped(who), lostNow(x), words.Comma(tableCount(choice.Lost.Committed)), words.Comma(tableCount(choice.Lost.Unproven)), electionWord(l)}
 }
 
 // lostNow is what is lost if nothing is done: under who leads, or the worst of those that
@@ -362,9 +358,9 @@ func lostNow(x *incident.Partition) string {
 	case most < 0:
 		return "-"
 	case many > 1 && most > 0:
-		return "up to " + comma(most)
+		return "up to " + words.Comma(most)
 	}
-	return comma(most)
+	return words.Comma(most)
 }
 
 var electionWords = map[incident.ElectionKind]string{"": "not yet", incident.NoElection: "none needed", incident.Automatic: "by itself", incident.Preferred: "preferred", incident.Unclean: "unclean"}
@@ -384,7 +380,7 @@ func (t *Leaders) foot() (out []string) {
 		if len(t.parts) > 0 {
 			other = "other "
 		}
-		say("In %s %s any replica may lead or the right one does, and followers drop nothing (--all shows them).", comma(t.quiet), other+noun(t.quiet, "partition", "partitions"))
+		say("In %s %s any replica may lead or the right one does, and followers drop nothing (--all shows them).", words.Comma(t.quiet), other+words.Plural(t.quiet, "partition", "partitions"))
 	}
 	if t.asked {
 		files := "the epoch files as they are"
@@ -426,11 +422,4 @@ func (t *Leaders) next() []string {
 		return []string{"Next: " + t.Paths.Again("loss")}
 	}
 	return nil
-}
-
-func noun(n int, one, many string) string {
-	if n == 1 {
-		return one
-	}
-	return many
 }

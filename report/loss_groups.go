@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // shownReaders is how many groups the text names for a loss; JSON has all.
@@ -17,7 +19,7 @@ func readers(l *incident.Loss, row func(label, prose string)) {
 			label = "read by"
 		}
 		if i == shownReaders {
-			row("", fmt.Sprintf("and %s more; --json names them all", count(len(l.Groups)-i, "group", "groups")))
+			row("", fmt.Sprintf("and %s more; --json names them all", words.Count(len(l.Groups)-i, "group", "groups")))
 			return
 		}
 		row(label, reader(l, &l.Groups[i]))
@@ -26,26 +28,26 @@ func readers(l *incident.Loss, row func(label, prose string)) {
 
 // readersByName is the one row that names the groups and no more.
 func readersByName(l *incident.Loss, row func(label, prose string)) {
-	var words []string
+	var parts []string
 	for i := range l.Groups {
 		if i == shownReaders {
-			words = append(words, fmt.Sprintf("%d more", len(l.Groups)-i))
+			parts = append(parts, fmt.Sprintf("%d more", len(l.Groups)-i))
 			break
 		}
-		words = append(words, Escape(l.Groups[i].Group))
+		parts = append(parts, visible.Escape(l.Groups[i].Group))
 	}
 	switch len(l.Groups) {
 	case 0:
 	case 1:
-		row("read by", "group "+words[0]+"; kafsck loss says how it is affected")
+		row("read by", "group "+parts[0]+"; kafsck loss says how it is affected")
 	default:
-		row("read by", "groups "+list(words)+"; kafsck loss says how they are affected")
+		row("read by", "groups "+words.List(parts)+"; kafsck loss says how they are affected")
 	}
 }
 
 // reader says what a group had read, and what it meets.
 func reader(l *incident.Loss, g *incident.GroupLoss) string {
-	s := fmt.Sprintf("group %s, %s: ", Escape(g.Group), offsets(*l.From, g.Read))
+	s := fmt.Sprintf("group %s, %s: ", visible.Escape(g.Group), words.Offsets(*l.From, g.Read))
 	switch g.Meets {
 	case incident.MeetsReset:
 		if g.Position < 0 {
@@ -60,13 +62,13 @@ func reader(l *incident.Loss, g *incident.GroupLoss) string {
 		}
 		return s + "; with auto.offset.reset=none it throws LogTruncationException"
 	case incident.MeetsGap:
-		return s + fmt.Sprintf("a silent gap: its position %d carries no leader epoch, so it goes on there and never reads the new records at %s", g.Position, offsets(g.GapFrom, g.Position))
+		return s + fmt.Sprintf("a silent gap: its position %d carries no leader epoch, so it goes on there and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, g.Position))
 	case incident.MeetsAgain:
 		return s + fmt.Sprintf("its position is %d now: it reads from there again, and gets different records than before", g.Position)
 	case incident.MeetsNothing:
 		return s + fmt.Sprintf("it has resumed since, at position %d in the leader's log", g.Position)
 	}
-	return s + "the effect is not known: " + Escape(g.Why)
+	return s + "the effect is not known: " + visible.Escape(g.Why)
 }
 
 // causeOf says why the leader's log lacks the records, and names the election.
@@ -76,7 +78,7 @@ func causeOf(l *incident.Loss) string {
 		return causes[l.Cause]
 	}
 	when := ""
-	if t := clock(e.TimeMs); t != "" && !e.FromSnapshot {
+	if t := words.Time(e.TimeMs); t != "" && !e.FromSnapshot {
 		when = t + ", "
 	}
 	if l.Cause == incident.CauseUnclean {

@@ -10,6 +10,8 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -47,7 +49,7 @@ func evidenceNotes(notes []logdir.Note) []string {
 	var out []string
 	for _, n := range notes {
 		if n.Kind == logdir.NoteServerLog || n.Kind == logdir.NoteGroupCommit || n.Kind == logdir.NoteRepaired {
-			out = append(out, Escape(n.Text))
+			out = append(out, visible.Escape(n.Text))
 		}
 	}
 	return out
@@ -63,7 +65,7 @@ func (t *Losses) Add(x *incident.Partition) {
 	v := t.verdict.Add(x)
 	t.count(x, v)
 	for _, e := range x.Errors {
-		prose := Escape(e.Path) + ": " + Escape(e.Err.Error())
+		prose := visible.Escape(e.Path) + ": " + visible.Escape(e.Err.Error())
 		fact("not read", prose)
 		t.unread = append(t.unread, prose)
 	}
@@ -73,7 +75,7 @@ func (t *Losses) Add(x *incident.Partition) {
 	switch {
 	case v.Leader == verdict.Undetermined:
 		fact("leader", rulingProse(x))
-		fact("undetermined", Escape(verdict.WhyUndetermined(x)))
+		fact("undetermined", visible.Escape(verdict.WhyUndetermined(x)))
 	case v.Leader != verdict.OK:
 		t.openCase(x, say)
 		if len(x.Losses) > 0 { // whoever leads
@@ -85,7 +87,7 @@ func (t *Losses) Add(x *incident.Partition) {
 		t.none++
 	}
 	if x.Retried > 0 {
-		fact("no loss", count(x.Retried, "record was", "records were")+" written again at another offset by an idempotent retry")
+		fact("no loss", words.Count(x.Retried, "record was", "records were")+" written again at another offset by an idempotent retry")
 	}
 	if len(lines) > 0 {
 		t.blocks = append(t.blocks, name+"\n"+strings.Join(lines, "\n"))
@@ -126,7 +128,7 @@ func (t *Losses) openCase(x *incident.Partition, say func(...string)) {
 		for k := range c.Losses {
 			l := &c.Losses[k]
 			if l.Counts() {
-				say(indented("  ", fmt.Sprintf("if broker %s leads, lost: %s", Escape(c.Leader.Name), lossLineOf(x.Topic, l)))...)
+				say(indented("  ", fmt.Sprintf("if broker %s leads, lost: %s", visible.Escape(c.Leader.Name), lossLineOf(x.Topic, l)))...)
 				say(t.Paths.proof(x, l, 4)...)
 			}
 		}
@@ -255,11 +257,11 @@ func (t *Losses) headlines(summary bool) []string {
 func (t *Losses) bottom() []string {
 	out := betterCopy(&t.verdict)
 	if len(t.blocks) > 0 && t.none > 0 {
-		out = append(out, indented("", "Nothing is lost in "+count(t.none, "other partition", "other partitions")+".")...)
+		out = append(out, indented("", "Nothing is lost in "+words.Count(t.none, "other partition", "other partitions")+".")...)
 	}
 	var groups []string
 	for _, why := range t.groups {
-		groups = append(groups, "Not known: which consumer groups had read lost records; "+Escape(why)+".")
+		groups = append(groups, "Not known: which consumer groups had read lost records; "+visible.Escape(why)+".")
 	}
 	return slices.Concat(out, t.Paths.firstOf("", groups), t.Paths.firstOf("note ", t.notes), limits(t.Scope), []string{t.Scope.checked()})
 }

@@ -9,6 +9,8 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -28,7 +30,7 @@ func (r lostRange) String() string {
 	case r.to < 0:
 		return fmt.Sprintf("%d and above", r.from)
 	}
-	return span(r.from, r.to)
+	return words.Span(r.from, r.to)
 }
 
 func rangeOf(l *incident.Loss) lostRange {
@@ -62,26 +64,23 @@ func sumOf(losses []incident.Loss, grades ...commitment.Grade) sum {
 	return s
 }
 
-// saturated adds counts that damaged offsets can make as large as an int64.
-func saturated(a, b int64) int64 { return verdict.Sum(a, b) }
-
 // where prints the offset ranges, at most four of them.
 func (s *sum) where() string {
-	var words []string
+	var parts []string
 	for _, r := range s.ranges {
 		if r.from >= 0 {
-			words = append(words, r.String())
+			parts = append(parts, r.String())
 		}
 	}
 	switch {
-	case len(words) == 0:
+	case len(parts) == 0:
 		return "the offsets are not recorded"
 	case s.single():
-		return "offset " + words[0]
-	case len(words) > 4:
-		words = append(words[:3], fmt.Sprintf("%d more ranges", len(words)-3))
+		return "offset " + parts[0]
+	case len(parts) > 4:
+		parts = append(parts[:3], fmt.Sprintf("%d more ranges", len(parts)-3))
 	}
-	return "offsets " + list(words)
+	return "offsets " + words.List(parts)
 }
 
 // single reports whether all is one offset.
@@ -119,7 +118,7 @@ func (p *Paths) partHeadline(x *incident.Partition, part verdict.Part) string {
 // lossSize words the number of records in one loss.
 func lossSize(topic string, l *incident.Loss) string {
 	c := verdict.CountOf(topic, l)
-	return c.Phrase("") + prefixed(" plus ", c.Apart())
+	return c.Phrase("") + words.Prefixed(" plus ", c.Apart())
 }
 
 // gone says what the leader's log has in place of lost records.
@@ -172,18 +171,11 @@ func holdersProse(losses []incident.Loss) string {
 	case n < 2 || held == 0 || incident.Mended(losses):
 		return ""
 	case held < n:
-		return ". " + capital(brokers(refs)) + " " + haveOrHas(len(refs)) + " some of them intact"
+		return ". " + words.Capital(brokers(refs)) + " " + words.Plural(len(refs), "has", "have") + " some of them intact"
 	case all:
-		return ". " + capital(brokers(refs)) + " " + haveOrHas(len(refs)) + " them intact"
+		return ". " + words.Capital(brokers(refs)) + " " + words.Plural(len(refs), "has", "have") + " them intact"
 	}
-	return ". " + capital(brokers(refs)) + " together have them intact"
-}
-
-func capital(s string) string {
-	if s == "" {
-		return s
-	}
-	return strings.ToUpper(s[:1]) + s[1:]
+	return ". " + words.Capital(brokers(refs)) + " together have them intact"
 }
 
 // mendedProse says that what is lost as things are stands whole on other replicas, and that a repair
@@ -210,11 +202,11 @@ func leaderOf(x *incident.Partition) string {
 	case r.Leader == nil:
 		return "whoever is elected"
 	case kept != nil:
-		return "broker " + Escape(r.Leader.Name) + " in " + Escape(kept.Dir) + " (the newer of its two directories; the broker does not start with both)"
+		return "broker " + visible.Escape(r.Leader.Name) + " in " + visible.Escape(kept.Dir) + " (the newer of its two directories; the broker does not start with both)"
 	case r.Guess:
-		return "broker " + Escape(r.Leader.Name) + " (guessed to be the leader)"
+		return "broker " + visible.Escape(r.Leader.Name) + " (guessed to be the leader)"
 	}
-	return "its leader, broker " + Escape(r.Leader.Name)
+	return "its leader, broker " + visible.Escape(r.Leader.Name)
 }
 
 // keptTwin is the ruling leader's copy where that broker has a second live directory of the partition,
@@ -235,9 +227,9 @@ func keptTwin(x *incident.Partition) *incident.Copy {
 // rulingProse says who leads and how that is known.
 func rulingProse(x *incident.Partition) string {
 	if x.Ruling.Leader == nil {
-		return "nobody: " + Escape(x.Ruling.Why)
+		return "nobody: " + visible.Escape(x.Ruling.Why)
 	}
-	return "broker " + Escape(x.Ruling.Leader.Name) + ": " + Escape(x.Ruling.Why)
+	return "broker " + visible.Escape(x.Ruling.Leader.Name) + ": " + visible.Escape(x.Ruling.Why)
 }
 
 var causes = map[string]string{
@@ -263,8 +255,8 @@ func (p *Paths) brief(l *incident.Loss, indent int) []string {
 func (p *Paths) rows(l *incident.Loss, indent, proofs int, readBy func(l *incident.Loss, row func(label, prose string))) []string {
 	var out []string
 	row := func(label, prose string) { out = append(out, labelled(indent, label, prose)...) }
-	written := epochs(l.Epochs)
-	if t := clocks(l.FirstMs, l.LastMs); t != "" {
+	written := words.Epochs(l.Epochs)
+	if t := words.Period(l.FirstMs, l.LastMs); t != "" {
 		written += ", " + t
 	}
 	if len(l.Epochs) > 0 || l.FirstMs >= 0 {
@@ -276,10 +268,10 @@ func (p *Paths) rows(l *incident.Loss, indent, proofs int, readBy func(l *incide
 			label = "still held by"
 		}
 		if c.Broker.IsRemoteTier() {
-			row(label, "the remote tier: segment "+Escape(c.File))
+			row(label, "the remote tier: segment "+visible.Escape(c.File))
 			continue
 		}
-		row(label, "broker "+Escape(c.Broker.Name)+" ("+string(c.State)+"): "+Escape(c.File))
+		row(label, "broker "+visible.Escape(c.Broker.Name)+" ("+string(c.State)+"): "+visible.Escape(c.File))
 	}
 	switch {
 	case len(l.Copies) == 0 && len(l.AskFor) > 0:
@@ -290,13 +282,13 @@ func (p *Paths) rows(l *incident.Loss, indent, proofs int, readBy func(l *incide
 	for i, e := range sortedEvidence(l.Evidence) {
 		label := ""
 		if i == proofs && len(l.Evidence) > proofs+1 {
-			row("", fmt.Sprintf("and %s: kafsck loss shows all", count(len(l.Evidence)-i, "more proof", "more proofs")))
+			row("", fmt.Sprintf("and %s: kafsck loss shows all", words.Count(len(l.Evidence)-i, "more proof", "more proofs")))
 			break
 		}
 		if i == 0 {
 			label = "committed"
 		}
-		row(label, says(e.Says)+Escape(e.Claim)+"; see "+Escape(e.Source))
+		row(label, says(e.Says)+visible.Escape(e.Claim)+"; see "+visible.Escape(e.Source))
 	}
 	if len(l.Evidence) == 0 {
 		row("committed", unproved(l))
@@ -339,7 +331,7 @@ func unproved(l *incident.Loss) string {
 
 // short is one loss on a line, as cells.
 func short(topic string, l *incident.Loss) []string {
-	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), epochs(l.Epochs), "committed: " + string(l.Committed), heldBy([]incident.Loss{*l})}
+	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), words.Epochs(l.Epochs), "committed: " + string(l.Committed), heldBy([]incident.Loss{*l})}
 }
 
 // heldBy names who holds records of losses that count, or of a single one.

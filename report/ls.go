@@ -11,6 +11,8 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -51,11 +53,11 @@ func (t *Listing) Add(x *incident.Partition) {
 var listHeader = []string{"PARTITION", "STATE", ">START", ">END", ">HIGH WATERMARK", ">EPOCH", ">SEGMENTS", ">BYTES", "NEWEST RECORD"}
 
 func rowOf(x *incident.Partition, c *incident.Copy) []string {
-	cells := []string{Escape(x.Name), string(c.State), "?", "?", "?", "?", "?", "?", "not read"}
+	cells := []string{visible.Escape(x.Name), string(c.State), "?", "?", "?", "?", "?", "?", "not read"}
 	if c.Log == nil {
 		return cells
 	}
-	cells[6], cells[7] = comma(len(c.Log.Segments)), comma(sizeOf(c.Log))
+	cells[6], cells[7] = words.Comma(len(c.Log.Segments)), words.Comma(sizeOf(c.Log))
 	if c.Err != nil {
 		return cells
 	}
@@ -68,7 +70,7 @@ func rowOf(x *incident.Partition, c *incident.Copy) []string {
 		cells[5] = fmt.Sprint(e)
 	}
 	if c.Log.MaxTimestamp >= 0 {
-		cells[8] = clock(c.Log.MaxTimestamp)
+		cells[8] = words.Time(c.Log.MaxTimestamp)
 	}
 	return cells
 }
@@ -81,9 +83,9 @@ var asideMeaning = map[string]string{
 }
 
 func asideProse(c *incident.Copy) string {
-	s := fmt.Sprintf("set aside: %s %s, %s", count(len(c.Log.Segments), "segment", "segments"), asideMeaning[string(c.State)], count(sizeOf(c.Log), "byte", "bytes"))
+	s := fmt.Sprintf("set aside: %s %s, %s", words.Count(len(c.Log.Segments), "segment", "segments"), asideMeaning[string(c.State)], words.Count(sizeOf(c.Log), "byte", "bytes"))
 	if c.Err == nil && c.Log.LogStartOffset < c.Log.LogEndOffset {
-		s += ", " + offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)
+		s += ", " + words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)
 	}
 	return s
 }
@@ -102,10 +104,10 @@ func (t *Listing) Print(w io.Writer) error {
 		out = append(out, unknownProse("", f))
 	}
 	for _, n := range t.Case.Notes {
-		out = append(out, indented("note   ", Escape(n.Text))...)
+		out = append(out, indented("note   ", visible.Escape(n.Text))...)
 	}
 	for _, e := range t.errors {
-		out = append(out, indented("NOT READ  ", Escape(e.Path)+": "+Escape(e.Err.Error()))...)
+		out = append(out, indented("NOT READ  ", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
 	}
 	if n := len(out); n > 0 && out[n-1] != "" {
 		out = append(out, "")
@@ -116,20 +118,20 @@ func (t *Listing) Print(w io.Writer) error {
 }
 
 func brokerHead(b *logdir.Broker) string {
-	head := "broker " + Escape(b.String())
+	head := "broker " + visible.Escape(b.String())
 	if !b.IDKnown {
 		head += " (the folder's name; its id is not known, name it with --broker ID=PATH)"
 	} else if b.IDSource != "" {
-		head += " (id from " + Escape(b.IDSource) + ")"
+		head += " (id from " + visible.Escape(b.IDSource) + ")"
 	}
 	if b.ClusterID != "" {
-		head += ", cluster " + Escape(b.ClusterID)
+		head += ", cluster " + visible.Escape(b.ClusterID)
 	}
 	return head
 }
 
 func (t *Listing) logDir(d *logdir.LogDir) []string {
-	facts := []string{count(len(d.Partitions), "partition directory", "partition directories")}
+	facts := []string{words.Count(len(d.Partitions), "partition directory", "partition directories")}
 	switch {
 	case d.Bare:
 		facts = append(facts, "without the files of a log directory")
@@ -148,9 +150,9 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 		facts = append(facts, "not everything could be listed")
 	}
 	if !d.NewestModTime.IsZero() {
-		facts = append(facts, "newest file "+clock(d.NewestModTime.UnixMilli()))
+		facts = append(facts, "newest file "+words.Time(d.NewestModTime.UnixMilli()))
 	}
-	out := indented("  "+Escape(d.Path)+"  ", strings.Join(facts, ", "))
+	out := indented("  "+visible.Escape(d.Path)+"  ", strings.Join(facts, ", "))
 	rows := table{header: listHeader}
 	for _, p := range d.Partitions {
 		list := t.rows[p.Dir]
@@ -162,7 +164,7 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 			}
 			rows.add(r.cells...)
 			if path.Base(p.Dir) != p.Name() {
-				rows.note("in " + Escape(p.Dir))
+				rows.note("in " + visible.Escape(p.Dir))
 			}
 		}
 		if len(list) > 0 {
@@ -179,7 +181,7 @@ func (t *Listing) logDir(d *logdir.LogDir) []string {
 				n, size = n+1, size+max(s.Log.Size, 0)
 			}
 		}
-		rows.add("__cluster_metadata-0", "metadata", "", "", "", "", comma(n), comma(size), count(len(m.Snapshots), "snapshot", "snapshots"))
+		rows.add("__cluster_metadata-0", "metadata", "", "", "", "", words.Comma(n), words.Comma(size), words.Count(len(m.Snapshots), "snapshot", "snapshots"))
 		for _, f := range m.Unknown {
 			rows.note(unknownProse("", f))
 		}
@@ -205,9 +207,9 @@ func unknownProse(indent string, f *logdir.File) string {
 	if f.Size >= 0 && !f.Mode.IsDir() {
 		size = " (" + humanize.IBytes(uint64(f.Size)) + ")"
 	}
-	s := indent + "unknown: " + Escape(f.Name) + size
+	s := indent + "unknown: " + visible.Escape(f.Name) + size
 	if f.Why != "" {
-		s += ": " + Escape(f.Why)
+		s += ": " + visible.Escape(f.Why)
 	}
 	return s
 }

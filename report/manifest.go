@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/manifest"
 )
 
@@ -85,10 +87,10 @@ func (v *Verified) Print(w io.Writer) error {
 	for i := range v.Different {
 		n[v.Different[i].State]++
 	}
-	same := count(v.Same, "file is", "files are") + " as listed in " + Escape(v.List)
+	same := words.Count(v.Same, "file is", "files are") + " as listed in " + visible.Escape(v.List)
 	switch {
 	case len(v.Different) > 0:
-		fmt.Fprintf(w, "DIFFERENT  %s changed, %s missing, %s not in the list; %s\n", comma(n[manifest.Changed]), comma(n[manifest.Missing]), comma(n[manifest.Added]), same)
+		fmt.Fprintf(w, "DIFFERENT  %s changed, %s missing, %s not in the list; %s\n", words.Comma(n[manifest.Changed]), words.Comma(n[manifest.Missing]), words.Comma(n[manifest.Added]), same)
 	case v.LeftOut > 0:
 		fmt.Fprintf(w, "INCOMPLETE  %s; %s\n", same, noFiles(v.LeftOut))
 	case v.Incomplete:
@@ -98,7 +100,7 @@ func (v *Verified) Print(w io.Writer) error {
 	}
 	for i := range v.Different {
 		f := &v.Different[i]
-		if _, err := fmt.Fprintf(w, "%-8s  %s%s\n", f.State, Escape(f.Path), Escape(f.changed())); err != nil {
+		if _, err := fmt.Fprintf(w, "%-8s  %s%s\n", f.State, visible.Escape(f.Path), visible.Escape(f.changed())); err != nil {
 			return err
 		}
 	}
@@ -139,7 +141,7 @@ func (v *Verified) otherPaths() bool {
 
 // noFiles counts names that have no checksum.
 func noFiles(n int) string {
-	return count(n, "name is no file and has", "names are no files and have") + " no checksum, see above"
+	return words.Count(n, "name is no file and has", "names are no files and have") + " no checksum, see above"
 }
 
 // ManifestWritten says where a new list is and how to use it. leftOut counts names that are no files.
@@ -148,12 +150,12 @@ func ManifestWritten(w io.Writer, name string, files, bytes int64, leftOut int, 
 	if leftOut > 0 {
 		left = "; " + noFiles(leftOut)
 	}
-	_, err := fmt.Fprintf(w, "%s: %s, %s bytes%s\nCheck later that nothing changed: %s\n", Escape(name), count(files, "file", "files"), comma(bytes), left,
-		Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))
+	_, err := fmt.Fprintf(w, "%s: %s, %s bytes%s\nCheck later that nothing changed: %s\n", visible.Escape(name), words.Count(files, "file", "files"), words.Comma(bytes), left,
+		visible.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))
 	return err
 }
 
 // citation names a manifest so that it can be told from any other.
 func citation(c *manifest.Citation) string {
-	return fmt.Sprintf("%s as listed in %s (its SHA-256: %s)", count(c.Files, "file", "files"), Escape(c.File), Escape(c.SHA256))
+	return fmt.Sprintf("%s as listed in %s (its SHA-256: %s)", words.Count(c.Files, "file", "files"), visible.Escape(c.File), visible.Escape(c.SHA256))
 }

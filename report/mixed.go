@@ -3,6 +3,8 @@ package report
 import (
 	"strings"
 
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -18,7 +20,7 @@ func MixedClusters(all []*logdir.Broker) string {
 		if of[b.ClusterID] == nil {
 			order = append(order, b.ClusterID)
 		}
-		of[b.ClusterID] = append(of[b.ClusterID], Escape(b.String()))
+		of[b.ClusterID] = append(of[b.ClusterID], visible.Escape(b.String()))
 	}
 	if len(order) < 2 {
 		return ""
@@ -29,7 +31,7 @@ func MixedClusters(all []*logdir.Broker) string {
 		if len(of[id]) > 1 {
 			noun, verb = "brokers ", " are"
 		}
-		parts = append(parts, noun+list(of[id])+verb+" of cluster "+Escape(id))
+		parts = append(parts, noun+words.List(of[id])+verb+" of cluster "+visible.Escape(id))
 	}
 	return strings.Join(parts, "; ") + ": each cluster is judged by itself"
 }

@@ -1,12 +1,13 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair"
 )
 
@@ -69,7 +70,7 @@ const maxDirs = 6
 
 func (t *RepairPlan) block(g *planned) []string {
 	a := g.list[0]
-	head := fmt.Sprintf("%-3s %s  %s", a.ID, a.Kind, Escape(t.where(a)))
+	head := fmt.Sprintf("%-3s %s  %s", a.ID, a.Kind, visible.Escape(t.where(a)))
 	if !a.Carried() {
 		head += "  (needs --confirm " + a.ID + ")"
 	}
@@ -78,7 +79,7 @@ func (t *RepairPlan) block(g *planned) []string {
 	}
 	out := []string{head}
 	say := func(label, prose string) {
-		out = append(out, indented(fmt.Sprintf("    %-6s", label), Escape(prose))...)
+		out = append(out, indented(fmt.Sprintf("    %-6s", label), visible.Escape(prose))...)
 	}
 	if len(g.list) > 1 {
 		var dirs []string
@@ -89,7 +90,7 @@ func (t *RepairPlan) block(g *planned) []string {
 		if n := len(dirs); n > maxDirs+1 && !t.Paths.Full {
 			dirs = append(dirs[:maxDirs], fmt.Sprintf("%d more", n-maxDirs))
 		}
-		say("in", list(dirs))
+		say("in", words.List(dirs))
 	}
 	say("does", g.does)
 	say("why", a.Why)
@@ -102,7 +103,7 @@ func (t *RepairPlan) block(g *planned) []string {
 			say("", fmt.Sprintf("… and %d more transactions (--json)", len(a.Transactions)-i))
 			break
 		}
-		say(map[bool]string{true: "txns", false: ""}[i == 0], a.Transactions[i].Said())
+		say(words.If(i == 0, "txns", ""), a.Transactions[i].Said())
 	}
 	if a.Reads != nil {
 		say("start", readsProse(a))
@@ -129,16 +130,12 @@ func losesProse(a *repair.Action) string {
 			list = append(list, fmt.Sprintf("%d more ranges", len(a.Loses)-i))
 			break
 		}
-		one := offsets(l.From, l.To)
+		one := words.Offsets(l.From, l.To)
 		if l.Records != nil {
-			one += fmt.Sprintf(" (%s)", count(int(*l.Records), "record", "records"))
+			one += fmt.Sprintf(" (%s)", words.Count(int(*l.Records), "record", "records"))
 		}
 		if len(l.HeldBy) > 0 {
-			held := map[int32]bool{}
-			for _, id := range l.HeldBy {
-				held[id] = true
-			}
-			one += " held by " + brokerList(held)
+			one += " " + heldByIDs(l.HeldBy)
 			if l.Note != "" {
 				one += " (" + l.Note + ")"
 			}
@@ -167,14 +164,14 @@ func readsProse(a *repair.Action) string {
 		if n == 0 {
 			return "nothing without this"
 		}
-		return bytesText(n) + " without this"
+		return words.Bytes(n) + " without this"
 	}
 	if r.Bytes <= r.BytesBefore && r.Others <= r.OthersBefore {
 		return strings.Join(why, ", and ") + "; the next start reads no more for it"
 	}
-	s := fmt.Sprintf("%s: the next start reads %s of this log (%s)", strings.Join(why, ", and "), bytesText(r.Bytes), before(r.BytesBefore))
+	s := fmt.Sprintf("%s: the next start reads %s of this log (%s)", strings.Join(why, ", and "), words.Bytes(r.Bytes), before(r.BytesBefore))
 	if r.Others != r.OthersBefore {
-		s += fmt.Sprintf(", and %s of the other logs beside it (%s)", bytesText(r.Others), before(r.OthersBefore))
+		s += fmt.Sprintf(", and %s of the other logs beside it (%s)", words.Bytes(r.Others), before(r.OthersBefore))
 	}
 	return s
 }
@@ -185,46 +182,21 @@ const maxIDs = 12
 // actionIDs names actions: "a1–a18", "a1, a3 and a7".
 func actionIDs(actions []*repair.Action) string {
 	var numbers []int
+	var ids []string
 	for _, a := range actions {
-		n, err := strconv.Atoi(strings.TrimPrefix(a.ID, "a"))
-		if err != nil || fmt.Sprint("a", n) != a.ID {
-			return otherIDs(actions)
+		ids = append(ids, visible.Escape(a.ID))
+		if n, err := strconv.Atoi(strings.TrimPrefix(a.ID, "a")); err == nil && fmt.Sprint("a", n) == a.ID {
+			numbers = append(numbers, n)
 		}
-		numbers = append(numbers, n)
 	}
-	slices.SortFunc(numbers, cmp.Compare[int])
-	var runs []string
-	for i := 0; i < len(numbers); {
-		j := i
-		for j+1 < len(numbers) && numbers[j+1] == numbers[j]+1 {
-			j++
-		}
-		if len(runs) >= maxIDs && j+1 < len(numbers) {
-			runs = append(runs, fmt.Sprintf("%d more", len(numbers)-i))
-			break
-		}
-		switch {
-		case j == i:
-			runs = append(runs, fmt.Sprint("a", numbers[i]))
-		case j == i+1:
-			runs = append(runs, fmt.Sprint("a", numbers[i]), fmt.Sprint("a", numbers[j]))
-		default:
-			runs = append(runs, fmt.Sprintf("a%d–a%d", numbers[i], numbers[j]))
-		}
-		i = j + 1
+	if len(numbers) < len(ids) { // the ids were edited by hand
+		return words.Few(ids, maxIDs)
 	}
-	return list(runs)
+	return words.List(words.Runs(numbers, "a", maxIDs))
 }
 
-// otherIDs are ids that somebody gave by hand.
-func otherIDs(all []*repair.Action) string {
-	var out []string
-	for i, a := range all {
-		if i == maxIDs && len(all) > maxIDs+1 {
-			out = append(out, fmt.Sprintf("%d more", len(all)-i))
-			break
-		}
-		out = append(out, Escape(a.ID))
-	}
-	return list(out)
+// heldByIDs names the brokers that hold dropped records.
+func heldByIDs(ids []int32) string {
+	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	return "held by " + words.Plural(len(ids), "broker ", "brokers ") + words.Join(ids, ", ")
 }

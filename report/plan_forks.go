@@ -6,6 +6,9 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair"
 	"kafsck/replica"
 )
@@ -27,7 +30,7 @@ func (f *PlanForks) Add(p *incident.Partition) {
 	first := len(f.list)
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
-		if !d.Ruled || d.Kind != diff.EpochFork && d.Kind != diff.ContentFork || !Matters(d) || p.Ruling.Leader == nil {
+		if !d.Ruled || d.Kind != diff.EpochFork && d.Kind != diff.ContentFork || !verdict.Matters(d) || p.Ruling.Leader == nil {
 			continue
 		}
 		if d.B.State != replica.Live || d.B.Extra || !d.B.Broker.Known || d.B.Broker.ID < 0 {
@@ -75,11 +78,11 @@ func (t *RepairPlan) forks() []string {
 		if f.guess {
 			why = "that it leads is a guess"
 		}
-		out = append(out, indented("", fmt.Sprintf("To keep broker %s's history of %s (%s), truncate broker %d where they diverge (needs --confirm):", Escape(f.ruler), Escape(f.partition), why, f.holder))...)
+		out = append(out, indented("", fmt.Sprintf("To keep broker %s's history of %s (%s), truncate broker %d where they diverge (needs --confirm):", visible.Escape(f.ruler), visible.Escape(f.partition), why, f.holder))...)
 		out = append(out, "  "+t.Paths.Again("repair", "plan", "--truncate", fmt.Sprintf("%d:%s@%d", f.holder, f.partition, f.at), "--out", "plan.json"))
 	}
 	if n := len(list) - maxForks; n > 0 {
-		out = append(out, fmt.Sprintf("… and %s more: kafsck diff", count(n, "copy", "copies")))
+		out = append(out, fmt.Sprintf("… and %s more: kafsck diff", words.Count(n, "copy", "copies")))
 	}
 	return out
 }

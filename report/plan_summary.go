@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair"
 )
 
@@ -26,25 +28,25 @@ func (t *RepairPlan) summary() (out []string) {
 	for i, group := range t.groupActions(func(a *repair.Action) string { return string(a.Kind) }) {
 		first := group[0]
 		example = cmp.Or(example, first.Partition)
-		head := fmt.Sprintf("%s: %s", first.Kind, count(len(group), "action", "actions"))
+		head := fmt.Sprintf("%s: %s", first.Kind, words.Count(len(group), "action", "actions"))
 		if n := unconfirmed(group); n > 0 {
-			head += fmt.Sprintf(", %s --confirm %s", count(n, "needs", "need"), first.Kind)
+			head += fmt.Sprintf(", %s --confirm %s", words.Count(n, "needs", "need"), first.Kind)
 		}
 		if i == 0 {
 			out = append(out, "")
 		}
 		out = append(out, head)
 		if i < examples {
-			out = append(out, indented("  ", Escape(clipped("for example "+t.where(first)+": "+first.Why, 300)))...)
+			out = append(out, indented("  ", visible.Escape(visible.Clip("for example "+t.where(first)+": "+first.Why, 300)))...)
 		}
 	}
 	tab := table{header: []string{"TOPIC", ">ACTIONS", ">NEED --confirm", "IN"}}
 	for _, group := range t.groupActions(actionTopic) {
 		roots := map[string]bool{}
 		for _, a := range group {
-			roots[Escape(planRoot(t.Plan, &a.Root))] = true
+			roots[visible.Escape(planRoot(t.Plan, &a.Root))] = true
 		}
-		tab.add(capped(Escape(actionTopic(group[0]))), comma(len(group)), comma(unconfirmed(group)), some(slices.Sorted(maps.Keys(roots))))
+		tab.add(capped(visible.Escape(actionTopic(group[0]))), words.Comma(len(group)), words.Comma(unconfirmed(group)), words.Few(slices.Sorted(maps.Keys(roots)), 4))
 	}
 	if len(tab.rows) > 0 {
 		out = append(append(out, ""), tab.top("", "topic", "topics")...)

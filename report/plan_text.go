@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair"
 )
 
@@ -60,7 +61,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	out := append(releaseDoubts(p.Kafka, p.KafkaDoubts), t.verdict(&cost)...)
 	out = append(out, hotCopyLines(t.Scope, "Nothing is planned for what the copying explains. Never put a repair of this copy back: it lacks everything written since. Stop the broker and plan on its files.")...)
 	if t.undetermined > 0 {
-		out = append(out, indented("UNDETERMINED ", "in "+count(t.undetermined, "partition", "partitions")+". "+verdict.BetterCopy)...)
+		out = append(out, indented("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+". "+verdict.BetterCopy)...)
 	}
 	body, next := t.actions(), t.next(&cost)
 	if len(p.Left) > 0 {
@@ -104,19 +105,19 @@ func leftLines(p *repair.Plan, all bool) (out []string) {
 				continue
 			}
 			if len(shown) == maxLeft {
-				return append(out, "  … and "+count(len(total)-maxLeft, "more kind", "more kinds")+", all in --json")
+				return append(out, "  … and "+words.Count(len(total)-maxLeft, "more kind", "more kinds")+", all in --json")
 			}
 			shown[l.Code] = true
 			if n := total[l.Code] - 1; n > 0 {
-				where = strings.TrimSpace(where + " and " + comma(n) + " more")
+				where = strings.TrimSpace(where + " and " + words.Comma(n) + " more")
 			}
 		}
 		if where != "" {
-			where = " (" + Escape(where) + ")"
+			where = " (" + visible.Escape(where) + ")"
 		}
-		out = append(out, indented("  ", l.Code+where+": "+Escape(l.Why)+".")...)
+		out = append(out, indented("  ", l.Code+where+": "+visible.Escape(l.Why)+".")...)
 		if l.Next != "" {
-			out = append(out, indented("    -> ", Escape(l.Next))...)
+			out = append(out, indented("    -> ", visible.Escape(l.Next))...)
 		}
 	}
 	return out
@@ -132,15 +133,15 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 			head = "every action was left out with --skip"
 		case len(p.Left) > 0:
 			label = "NO REPAIR  "
-			head = count(len(p.Left), "finding", "findings") + " that cannot be repaired by changing files; see below for what to do"
+			head = words.Count(len(p.Left), "finding", "findings") + " that cannot be repaired by changing files; see below for what to do"
 		}
 		out := indented(label, head)
 		if t.Notes > 0 && !t.All {
-			out = append(out, indented("  ", fmt.Sprintf("%s: harmless, or fixed by the broker's next start. --all plans those too.", count(t.Notes, "note", "notes")))...)
+			out = append(out, indented("  ", fmt.Sprintf("%s: harmless, or fixed by the broker's next start. --all plans those too.", words.Count(t.Notes, "note", "notes")))...)
 		}
 		return out
 	}
-	head := count(len(p.Actions), "action", "actions")
+	head := words.Count(len(p.Actions), "action", "actions")
 	switch {
 	case cost.Drops:
 		head += ", dropping " + droppedPhrase(cost)
@@ -162,7 +163,7 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 		out = append(out, indented("  ", "kafsck loss counts "+cost.Reported.Phrase()+". The plan counts only what it cuts from live logs, not records that it leaves alone or that are already gone.")...)
 	}
 	if list := p.Unconfirmed(); len(list) > 0 {
-		out = append(out, indented("  ", fmt.Sprintf("%s %s --confirm at kafsck repair apply (by id or kind), --only here, or \"confirmed\": true in the plan.", actionIDs(list), noun(len(list), "needs", "need")))...)
+		out = append(out, indented("  ", fmt.Sprintf("%s %s --confirm at kafsck repair apply (by id or kind), --only here, or \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need")))...)
 	}
 	return out
 }
@@ -180,7 +181,7 @@ func droppedPhrase(cost *verdict.RepairCost) string {
 		s += "up to "
 	}
 	if cost.Other > 0 || s == "" {
-		s += count(cost.Other, other+"record", other+"records")
+		s += words.Count(cost.Other, other+"record", other+"records")
 	}
 	switch {
 	case cost.Unheld:
@@ -188,18 +189,7 @@ func droppedPhrase(cost *verdict.RepairCost) string {
 	case len(cost.HeldBy) == 0:
 		return s + ", all held by other copies"
 	}
-	return s + ", held by " + noun(len(cost.HeldBy), "broker ", "brokers ") + joinIDs(slices.Sorted(slices.Values(cost.HeldBy)), ", ")
-}
-
-func brokerList(ids map[int32]bool) string {
-	var list []string
-	for _, id := range slices.Sorted(maps.Keys(ids)) {
-		list = append(list, fmt.Sprint(id))
-	}
-	if len(list) == 1 {
-		return "broker " + list[0]
-	}
-	return "brokers " + strings.Join(list, ", ")
+	return s + ", " + heldByIDs(cost.HeldBy)
 }
 
 // planRoot names a root of a plan, "" for none and for the only one of a partition directory.
@@ -217,18 +207,18 @@ func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
 	}
 	if len(t.Plan.Actions) == 0 {
 		if t.Out != "" {
-			out = append(out, "Written: "+Escape(t.Out)+", a plan without actions, and nothing else.")
+			out = append(out, "Written: "+visible.Escape(t.Out)+", a plan without actions, and nothing else.")
 		}
 		return out
 	}
 	if t.Plan.KafkaWhy != "" {
-		out = append(out, indented("", fmt.Sprintf("The result is checked for a start of Kafka %s: %s (--kafka names another release).", t.Plan.Kafka, Escape(t.Plan.KafkaWhy)))...)
+		out = append(out, indented("", fmt.Sprintf("The result is checked for a start of Kafka %s: %s (--kafka names another release).", t.Plan.Kafka, visible.Escape(t.Plan.KafkaWhy)))...)
 	}
 	if t.Out == "" {
 		again := append([]string{"plan", "--out", "plan.json"}, t.flags()...)
 		return append(out, "Next: "+t.Paths.Again("repair", again...), "      then review plan.json, and: "+t.apply("plan.json"))
 	}
-	out = append(out, "Written: "+Escape(t.Out)+", and nothing else. Review it; it may be edited.", "Next: "+t.apply(t.Out))
+	out = append(out, "Written: "+visible.Escape(t.Out)+", and nothing else. Review it; it may be edited.", "Next: "+t.apply(t.Out))
 	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(list) < len(t.Plan.Actions) {
 		out = append(out, "      that leaves "+actionIDs(list)+" undone: add --confirm with the id or kind of those you want")
 	}
@@ -237,19 +227,19 @@ func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
 
 // apply is the command that carries the plan out. If every action needs --confirm, it confirms all.
 func (t *RepairPlan) apply(plan string) string {
-	words := []string{"kafsck", "repair", "apply", plan, "--out", "repaired"}
+	parts := []string{"kafsck", "repair", "apply", plan, "--out", "repaired"}
 	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(list) == len(t.Plan.Actions) {
 		for _, a := range list {
 			name := a.ID
 			if len(list) > fewPartitions {
 				name = string(a.Kind)
 			}
-			if !slices.Contains(words, name) {
-				words = append(words, "--confirm", name)
+			if !slices.Contains(parts, name) {
+				parts = append(parts, "--confirm", name)
 			}
 		}
 	}
-	return Command(words...)
+	return visible.Command(parts...)
 }
 
 // flags are those of this run that chose what is planned.

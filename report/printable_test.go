@@ -3,10 +3,12 @@ package report
 import (
 	"strings"
 	"testing"
+
+	"kafsck/internal/visible"
 )
 
 // isPrintable reports whether s can stand on a terminal as it is.
-func isPrintable(s string) bool { return Escape(s) == s }
+func isPrintable(s string) bool { return visible.Escape(s) == s }
 
 func TestAsciiControls(t *testing.T) {
 	var b strings.Builder

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/repair"
 )
@@ -61,7 +62,7 @@ func (t *RepairedEpochs) Print(w io.Writer) error {
 	}
 	for i := range right {
 		if i == maxListed {
-			out = append(out, fmt.Sprintf("… and %s more that are right as they are, all in --json", comma(len(right)-i)))
+			out = append(out, fmt.Sprintf("… and %s more that are right as they are, all in --json", words.Comma(len(right)-i)))
 			break
 		}
 		out = append(out, indented("", t.right(&right[i]))...)
@@ -80,12 +81,12 @@ func (t *RepairedEpochs) verdict(written int) []string {
 			changed++
 		}
 	}
-	total := count(len(t.Files), "leader-epoch-checkpoint file", "leader-epoch-checkpoint files")
+	total := words.Count(len(t.Files), "leader-epoch-checkpoint file", "leader-epoch-checkpoint files")
 	right := total + " is right as it is"
 	if len(t.Files) > 1 {
 		right = total + " are right as they are"
 	}
-	out := Escape(t.Out)
+	out := visible.Escape(t.Out)
 	switch {
 	case written == 0:
 		return indented("RIGHT  ", right+": nothing was written")
@@ -94,7 +95,7 @@ func (t *RepairedEpochs) verdict(written int) []string {
 	case len(t.Files) == 1:
 		return indented("WRONG  ", "the leader-epoch-checkpoint "+wrong(t.Files[0].Plan)+"; a regenerated one was written to "+out)
 	}
-	return indented("WRONG  ", fmt.Sprintf("%s of %s; %s written to %s", comma(changed), total, count(written, "regenerated file", "regenerated files"), out))
+	return indented("WRONG  ", fmt.Sprintf("%s of %s; %s written to %s", words.Comma(changed), total, words.Count(written, "regenerated file", "regenerated files"), out))
 }
 
 func wrong(p *repair.EpochPlan) string {
@@ -113,9 +114,9 @@ func (t *RepairedEpochs) title(f *RepairedFile) string {
 	p := f.Plan
 	held := "no offsets"
 	if p.LogStart < p.LogEnd {
-		held = offsets(p.LogStart, p.LogEnd)
+		held = words.Offsets(p.LogStart, p.LogEnd)
 	}
-	return fmt.Sprintf("%s on broker %s (%s, %s)", f.Label, Escape(p.Broker.Name), Escape(p.Dir), held)
+	return fmt.Sprintf("%s on broker %s (%s, %s)", f.Label, visible.Escape(p.Broker.Name), visible.Escape(p.Dir), held)
 }
 
 func (t *RepairedEpochs) file(f *RepairedFile) []string {
@@ -123,10 +124,10 @@ func (t *RepairedEpochs) file(f *RepairedFile) []string {
 	out := []string{t.title(f)}
 	say := func(label, prose string) { out = append(out, labelled(2, label, prose)...) }
 	say("old file", oldFile(p))
-	say("written", Escape(t.Out)+"/"+Escape(f.Written))
+	say("written", visible.Escape(t.Out)+"/"+visible.Escape(f.Written))
 	rows := table{header: []string{"", "", ""}}
 	for _, c := range p.Changes() {
-		rows.add(string(c.Op), fmt.Sprintf("%d %d", c.Epoch, c.StartOffset), Escape(c.Why))
+		rows.add(string(c.Op), fmt.Sprintf("%d %d", c.Epoch, c.StartOffset), visible.Escape(c.Why))
 	}
 	if len(rows.rows) == 0 {
 		out = append(out, "                (no entries)")
@@ -143,10 +144,10 @@ func (t *RepairedEpochs) file(f *RepairedFile) []string {
 		say("refused", refusedProse(&r))
 	}
 	for _, u := range p.Unknown {
-		say("cannot know", Escape(u))
+		say("cannot know", visible.Escape(u))
 	}
 	for _, n := range p.Notes {
-		say("note", Escape(n))
+		say("note", visible.Escape(n))
 	}
 	return out
 }
@@ -173,9 +174,9 @@ func hang(line string) []string {
 func refusedProse(r *repair.RefusedEntry) string {
 	from := "batch headers"
 	if r.Broker != nil {
-		from = "broker " + Escape(r.Broker.Name)
+		from = "broker " + visible.Escape(r.Broker.Name)
 	}
-	return fmt.Sprintf("%d %d of %s: %s", r.Epoch, r.StartOffset, from, Escape(r.Why))
+	return fmt.Sprintf("%d %d of %s: %s", r.Epoch, r.StartOffset, from, visible.Escape(r.Why))
 }
 
 func oldFile(p *repair.EpochPlan) string {
@@ -190,7 +191,7 @@ func oldFile(p *repair.EpochPlan) string {
 		if o.Malformed.Unchecked {
 			effect = "the broker does not start"
 		}
-		return "malformed, " + Escape(o.Malformed.String()) + "; " + effect
+		return "malformed, " + visible.Escape(o.Malformed.String()) + "; " + effect
 	case !p.Changed:
 		return "right as it is: Kafka would hold the same epochs with it"
 	}
@@ -201,21 +202,21 @@ func entries(c epoch.Cache) string {
 	if len(c) == 0 {
 		return "no epochs"
 	}
-	var words []string
+	var parts []string
 	for i, e := range c {
 		if i == 8 {
-			words = append(words, fmt.Sprintf("and %d more", len(c)-i))
+			parts = append(parts, fmt.Sprintf("and %d more", len(c)-i))
 			break
 		}
-		words = append(words, fmt.Sprintf("%d %d", e.Epoch, e.StartOffset))
+		parts = append(parts, fmt.Sprintf("%d %d", e.Epoch, e.StartOffset))
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(parts, ", ")
 }
 
 // right is the line of a file that needs no change.
 func (t *RepairedEpochs) right(f *RepairedFile) string {
 	p := f.Plan
-	line := t.title(f) + ": right as it is, " + count(len(p.Entries), "entry", "entries")
+	line := t.title(f) + ": right as it is, " + words.Count(len(p.Entries), "entry", "entries")
 	if p.Old.Absent {
 		line = t.title(f) + ": no file, and none is needed: no batch records an epoch"
 	}
@@ -225,7 +226,7 @@ func (t *RepairedEpochs) right(f *RepairedFile) string {
 		from := "its file"
 		switch {
 		case r.Broker != nil:
-			from = "broker " + Escape(r.Broker.Name)
+			from = "broker " + visible.Escape(r.Broker.Name)
 		case r.Source == repair.Headers:
 			from = "a batch header"
 		}
@@ -251,10 +252,10 @@ func (t *RepairedEpochs) next(written []RepairedFile) []string {
 	for _, f := range changed[:min(len(changed), maxCommands)] {
 		fresh := strings.TrimSuffix(t.Out, "/") + "/" + f.Written
 		if !f.Plan.Old.Absent {
-			diffs = append(diffs, "  "+Command("diff", "-u", f.Typed, fresh))
-			moves = append(moves, "  "+Command("mv", f.Typed, f.Typed+".damaged"))
+			diffs = append(diffs, "  "+visible.Command("diff", "-u", f.Typed, fresh))
+			moves = append(moves, "  "+visible.Command("mv", f.Typed, f.Typed+".damaged"))
 		}
-		moves = append(moves, "  "+Command("cp", fresh, f.Typed))
+		moves = append(moves, "  "+visible.Command("cp", fresh, f.Typed))
 	}
 	var out []string
 	if len(diffs) > 0 {
@@ -264,7 +265,7 @@ func (t *RepairedEpochs) next(written []RepairedFile) []string {
 	out = append(out, indented("", note+":")...)
 	out = append(out, moves...)
 	if n := len(changed); n > maxCommands {
-		out = append(out, fmt.Sprintf("  … and so on for all %s files", comma(n)))
+		out = append(out, fmt.Sprintf("  … and so on for all %s files", words.Comma(n)))
 	}
 	return append(out, "Verify then: "+t.Paths.Again("epochs"))
 }

@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/kafkacmd"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -22,7 +23,7 @@ func placing(p *repair.Plan, dir string) []string {
 	read := "ead the records out: "
 	for i := range p.Roots {
 		if r := &p.Roots[i]; r.New && len(placedIn(p, i)) > 0 {
-			read += Command("kafsck", "export", path.Join(dir, r.Name), "--out", "records.jsonl")
+			read += visible.Command("kafsck", "export", path.Join(dir, r.Name), "--out", "records.jsonl")
 			break
 		}
 	}
@@ -38,15 +39,15 @@ func placing(p *repair.Plan, dir string) []string {
 			continue
 		}
 		if r.Broker == nil && !slices.ContainsFunc(list, func(x incident.ElectedPartition) bool { return x.Topic != repair.CarvedTopic }) {
-			out = append(out, indented("", "Of which partitions the logs in "+Escape(path.Join(dir, r.Name))+" are is not known: their names are made up, and they are for no broker.")...)
+			out = append(out, indented("", "Of which partitions the logs in "+visible.Escape(path.Join(dir, r.Name))+" are is not known: their names are made up, and they are for no broker.")...)
 			continue
 		}
 		if placed++; placed > maxPlaced {
-			out = append(out, "And so for the other log directories in "+Escape(dir)+".")
+			out = append(out, "And so for the other log directories in "+visible.Escape(dir)+".")
 			break
 		}
 		at := path.Join(dir, r.Name)
-		out = append(out, indented("", "To put "+Escape(at)+" in place (the next step only when the one before is done; docs/salvage.md says why):")...)
+		out = append(out, indented("", "To put "+visible.Escape(at)+" in place (the next step only when the one before is done; docs/salvage.md says why):")...)
 		var s steps
 		placeSteps(&s, p, r, at, list)
 		out = append(out, s.out...)
@@ -92,7 +93,7 @@ func placeSteps(s *steps, p *repair.Plan, r *repair.Root, at string, list []inci
 	}
 	s.step("Stop all brokers that have a replica of %s, and leave them stopped. A broker that is stopped is missing in its other partitions too.%s", pick("it", "these partitions"), controllers)
 	s.step("On %s move the old %s out of the log directory, and keep %s. Copy %s from %s in, owned by the broker's user, with %s lines of the checkpoint files (docs/salvage.md).",
-		who, pick("partition directory", "partition directories"), pick("it", "them"), pick("the new one", "the new ones"), Escape(at), pick("its", "their"))
+		who, pick("partition directory", "partition directories"), pick("it", "them"), pick("the new one", "the new ones"), visible.Escape(at), pick("its", "their"))
 	s.step("Start broker %s alone, and see who leads. If that is nobody, elect it, whoever is in the ISR or ELR:", id)
 	s.run(describeCommand(list, version))
 	s.run(uncleanCommands(list, version, inlineFile)...)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair"
 )
 
@@ -67,7 +69,7 @@ func (t *Salvage) Print(w io.Writer) error {
 	slices.SortStableFunc(order, func(a, b int) int { return troubles(&list[b]) - troubles(&list[a]) })
 	for n, i := range order {
 		if n == maxSalvaged {
-			out = append(out, "", fmt.Sprintf("… and %s more, all in %s", count(len(list)-n, "partition", "partitions"), t.all()))
+			out = append(out, "", fmt.Sprintf("… and %s more, all in %s", words.Count(len(list)-n, "partition", "partitions"), t.all()))
 			break
 		}
 		out = append(append(out, ""), t.partition(&list[i])...)
@@ -117,7 +119,7 @@ func (t *Salvage) verdict() []string {
 		return indented("NOTHING TO SALVAGE  ", "no copy of a partition among the inputs could be read")
 	}
 	if none == len(s.Partitions) {
-		head := "no copy of " + count(none, "partition", "partitions") + " has a whole batch"
+		head := "no copy of " + words.Count(none, "partition", "partitions") + " has a whole batch"
 		if s.Apart() {
 			head += " of which anything bears the offset out"
 		}
@@ -125,19 +127,19 @@ func (t *Salvage) verdict() []string {
 			head += " in what could be read"
 		}
 		if t.Done != nil {
-			head += "; what stands in their place lies in " + Escape(path.Join(t.Done.Out, "lost+found"))
+			head += "; what stands in their place lies in " + visible.Escape(path.Join(t.Done.Out, "lost+found"))
 		}
 		return indented("NOTHING TO SALVAGE  ", head)
 	}
-	head := fmt.Sprintf("%s of %s in %s (%s)", count(len(s.Partitions)-none, "partition", "partitions"), comma(len(s.Partitions)), count(batches, "batch", "batches"), bytesText(size))
+	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(s.Partitions)-none, "partition", "partitions"), words.Comma(len(s.Partitions)), words.Count(batches, "batch", "batches"), words.Bytes(size))
 	switch {
 	case gaps == 0 && none == 0:
 		head += ", no gap"
 	case gaps > 0:
-		head += fmt.Sprintf("; %s in %s: %s missing", count(gaps, "gap", "gaps"), count(len(s.Partitions)-none-whole, "partition", "partitions"), count(missing, "offset is", "offsets are"))
+		head += fmt.Sprintf("; %s in %s: %s missing", words.Count(gaps, "gap", "gaps"), words.Count(len(s.Partitions)-none-whole, "partition", "partitions"), words.Count(missing, "offset is", "offsets are"))
 	}
 	if none > 0 {
-		head += fmt.Sprintf("; of %s no batch is whole", count(none, "partition", "partitions"))
+		head += fmt.Sprintf("; of %s no batch is whole", words.Count(none, "partition", "partitions"))
 	}
 	head += apart(s, "of another line", func(p *repair.SalvagedPartition) *repair.Apart { return p.Other })
 	head += apart(s, "that nothing ties to a line", func(p *repair.SalvagedPartition) *repair.Apart { return p.Unproven })
@@ -149,9 +151,9 @@ func (t *Salvage) verdict() []string {
 	if t.Done != nil {
 		var at []string
 		for _, name := range t.results() {
-			at = append(at, Escape(path.Join(t.Done.Out, name)))
+			at = append(at, visible.Escape(path.Join(t.Done.Out, name)))
 		}
-		head += "; a start on " + some(at) + " finds it so, nothing truncated"
+		head += "; a start on " + words.Few(at, 4) + " finds it so, nothing truncated"
 		if !t.Done.Complete() {
 			head = strings.TrimSuffix(head, " finds it so, nothing truncated") + " fails, see below"
 		}
@@ -188,12 +190,12 @@ func apart(s *repair.Salvaged, what string, of func(*repair.SalvagedPartition) *
 	if n == 0 {
 		return ""
 	}
-	verb := map[bool]string{true: "is", false: "are"}[all.Batches == 1]
-	in := count(all.Records, "record", "records")
+	verb := words.Plural(all.Batches, "is", "are")
+	in := words.Count(all.Records, "record", "records")
 	if n == 1 {
-		in += ", " + offsets(all.From, all.To)
+		in += ", " + words.Offsets(all.From, all.To)
 	}
-	return fmt.Sprintf("; %s %s (%s) %s not in it", count(all.Batches, "batch", "batches"), what, in, verb)
+	return fmt.Sprintf("; %s %s (%s) %s not in it", words.Count(all.Batches, "batch", "batches"), what, in, verb)
 }
 
 // contradicted reports whether whole batches are not in the result because others contradict them.
@@ -214,7 +216,7 @@ func contradicting(s *repair.Salvaged) string {
 		batches += c.Batches
 		records += c.Records
 		if n++; c.From != nil {
-			at = ", " + offsets(*c.From, *c.To)
+			at = ", " + words.Offsets(*c.From, *c.To)
 		}
 	}
 	if n == 0 {
@@ -223,56 +225,56 @@ func contradicting(s *repair.Salvaged) string {
 	if n > 1 {
 		at = ""
 	}
-	verb := map[bool]string{true: "is", false: "are"}[batches == 1]
-	return fmt.Sprintf("; %s whose offsets others have or deny (%s%s) %s not in it", count(batches, "batch", "batches"), count(records, "record", "records"), at, verb)
+	verb := words.Plural(batches, "is", "are")
+	return fmt.Sprintf("; %s whose offsets others have or deny (%s%s) %s not in it", words.Count(batches, "batch", "batches"), words.Count(records, "record", "records"), at, verb)
 }
 
 func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
-	name := Escape(p.Partition)
+	name := visible.Escape(p.Partition)
 	if p.Root < 0 {
-		out := []string{name + "  nothing: " + Escape(p.Why)}
+		out := []string{name + "  nothing: " + visible.Escape(p.Why)}
 		return append(out, t.copies(p)...)
 	}
 	if len(t.results()) > 1 {
-		name += " in " + Escape(t.Plan.Roots[p.Root].Name)
+		name += " in " + visible.Escape(t.Plan.Roots[p.Root].Name)
 		if p.TopicID != "" {
-			name += ", topic id " + Escape(p.TopicID)
+			name += ", topic id " + visible.Escape(p.TopicID)
 		}
 	}
 	head := name + "  " + logRange(p.LogStartOffset, p.LogEndOffset)
 	if p.Records != nil {
-		head += fmt.Sprintf(", %s in %s", count(*p.Records, "record", "records"), count(p.Batches, "batch", "batches"))
+		head += fmt.Sprintf(", %s in %s", words.Count(*p.Records, "record", "records"), words.Count(p.Batches, "batch", "batches"))
 	} else {
-		head += fmt.Sprintf(", %s of message format 0 or 1", count(p.Batches, "batch", "batches"))
+		head += fmt.Sprintf(", %s of message format 0 or 1", words.Count(p.Batches, "batch", "batches"))
 	}
 	if len(p.Gaps) == 0 {
 		head += ", no gap"
 	}
 	out := []string{head}
-	out = append(out, labelled(2, "line", Escape(p.Why))...)
+	out = append(out, labelled(2, "line", visible.Escape(p.Why))...)
 	out = append(out, t.copies(p)...)
 	for i := range p.Gaps {
 		if i == maxGaps {
-			out = append(out, labelled(2, "", fmt.Sprintf("… and %s more, all in %s", count(len(p.Gaps)-i, "gap", "gaps"), t.all()))...)
+			out = append(out, labelled(2, "", fmt.Sprintf("… and %s more, all in %s", words.Count(len(p.Gaps)-i, "gap", "gaps"), t.all()))...)
 			break
 		}
 		label := ""
 		if i == 0 {
-			label = count(len(p.Gaps), "gap", "gaps")
+			label = words.Count(len(p.Gaps), "gap", "gaps")
 		}
 		out = append(out, labelled(2, label, t.gap(p, &p.Gaps[i]))...)
 	}
 	if p.Cleaned > 0 {
-		out = append(out, labelled(2, "cleaned", fmt.Sprintf("%s between batches are of compaction: no record is missed there", count(p.Cleaned, "hole", "holes")))...)
+		out = append(out, labelled(2, "cleaned", fmt.Sprintf("%s between batches are of compaction: no record is missed there", words.Count(p.Cleaned, "hole", "holes")))...)
 	}
 	if p.HighWatermark != nil {
-		out = append(out, labelled(2, "watermark", fmt.Sprintf("%s: %s", comma(*p.HighWatermark), Escape(p.HighWatermarkWhy)))...)
+		out = append(out, labelled(2, "watermark", fmt.Sprintf("%s: %s", words.Comma(*p.HighWatermark), visible.Escape(p.HighWatermarkWhy)))...)
 	} else if p.Batches > 0 {
-		out = append(out, labelled(2, "watermark", "none: "+Escape(p.HighWatermarkWhy))...)
+		out = append(out, labelled(2, "watermark", "none: "+visible.Escape(p.HighWatermarkWhy))...)
 	}
 	out = append(out, t.open(p)...)
 	for _, n := range p.Notes {
-		out = append(out, labelled(2, "note", Escape(n))...)
+		out = append(out, labelled(2, "note", visible.Escape(n))...)
 	}
 	return out
 }
@@ -300,45 +302,45 @@ func (t *Salvage) copies(p *repair.SalvagedPartition) []string {
 }
 
 func (t *Salvage) copy(c *repair.SalvagedOf) string {
-	who := "broker " + Escape(c.Broker)
+	who := "broker " + visible.Escape(c.Broker)
 	if c.State != "live" {
 		who += " (" + c.State + ")"
 	}
 	if c.Error != "" {
-		return who + ": could not be read, and nothing is from it: " + Escape(c.Error)
+		return who + ": could not be read, and nothing is from it: " + visible.Escape(c.Error)
 	}
-	var words []string
+	var parts []string
 	if c.Taken > 0 {
-		words = append(words, count(c.Taken, "batch", "batches"))
+		parts = append(parts, words.Count(c.Taken, "batch", "batches"))
 	} else if c.SameBytes > 0 {
-		words = append(words, "no batch, it has the same")
+		parts = append(parts, "no batch, it has the same")
 	} else {
-		words = append(words, "no batch")
+		parts = append(parts, "no batch")
 	}
 	for _, x := range []struct {
 		n    int64
 		what string
 	}{{c.Damaged, "damaged"}, {c.Doubles, "double"}} {
 		if x.n > 0 {
-			words = append(words, comma(x.n)+" "+x.what)
+			parts = append(parts, words.Comma(x.n)+" "+x.what)
 		}
 	}
 	if x := c.Contradicted; x != nil {
-		s := comma(x.Batches) + " whose offsets others have or deny"
+		s := words.Comma(x.Batches) + " whose offsets others have or deny"
 		if x.From != nil {
-			s += " (" + offsets(*x.From, *x.To) + ")"
+			s += " (" + words.Offsets(*x.From, *x.To) + ")"
 		}
-		words = append(words, s)
+		parts = append(parts, s)
 	}
 	for what, a := range map[string]*repair.Apart{"of another line": c.Other, "that nothing ties to this line": c.Unproven} {
 		if a != nil {
-			words = append(words, fmt.Sprintf("%s %s (%s)", comma(a.Batches), what, offsets(a.From, a.To)))
+			parts = append(parts, fmt.Sprintf("%s %s (%s)", words.Comma(a.Batches), what, words.Offsets(a.From, a.To)))
 		}
 	}
-	slices.Sort(words[1:])
-	s := who + ": " + strings.Join(words, ", ")
+	slices.Sort(parts[1:])
+	s := who + ": " + strings.Join(parts, ", ")
 	if c.KeptBytes > 0 {
-		s += "; " + bytesText(c.KeptBytes) + " to lost+found"
+		s += "; " + words.Bytes(c.KeptBytes) + " to lost+found"
 	}
 	return s
 }
@@ -358,7 +360,7 @@ var hasSays = map[repair.GapHas]string{
 }
 
 func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
-	s := offsets(g.From, g.To)
+	s := words.Offsets(g.From, g.To)
 	switch {
 	case g.Before != nil && g.After != nil && *g.Before == *g.After:
 		s += fmt.Sprintf(" of epoch %d", *g.Before)
@@ -374,7 +376,7 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 	var kinds []repair.GapHas
 	for i, h := range g.Has {
 		if c := &p.Copies[i]; c.State == "live" || h != repair.HasNotYet && h != repair.HasEnded && h != repair.HasNothing {
-			who := Escape(c.Broker)
+			who := visible.Escape(c.Broker)
 			if c.State != "live" {
 				who += " " + c.State
 			}
@@ -386,12 +388,12 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 			}
 		}
 	}
-	var words []string
+	var parts []string
 	for _, h := range kinds {
-		words = append(words, strings.Join(by[h], ", ")+" "+hasSays[h])
+		parts = append(parts, strings.Join(by[h], ", ")+" "+hasSays[h])
 	}
-	if len(words) > 0 {
-		s += " (" + strings.Join(words, "; ") + ")"
+	if len(parts) > 0 {
+		s += " (" + strings.Join(parts, "; ") + ")"
 	}
 	return s
 }
@@ -409,7 +411,7 @@ func otherEnds(s *repair.Salvaged) string {
 	if n == 0 {
 		return ""
 	}
-	return "; " + count(n, "transaction ends", "transactions end") + " otherwise than in the copies" + may
+	return "; " + words.Count(n, "transaction ends", "transactions end") + " otherwise than in the copies" + may
 }
 
 // open tells of transactions that lost their end.
@@ -422,25 +424,25 @@ func (t *Salvage) open(p *repair.SalvagedPartition) []string {
 				byGap++
 			}
 		}
-		s := fmt.Sprintf("%s no end in this log; read_committed consumers stop at offset %s", count(p.OpenCount, "transaction has", "transactions have"), comma(p.Open[0].From))
+		s := fmt.Sprintf("%s no end in this log; read_committed consumers stop at offset %s", words.Count(p.OpenCount, "transaction has", "transactions have"), words.Comma(p.Open[0].From))
 		if byGap > 0 {
-			s += fmt.Sprintf("; the end of %s may have been in a gap", map[bool]string{true: "it", false: comma(byGap) + " of them"}[p.OpenCount == 1])
+			s += fmt.Sprintf("; the end of %s may have been in a gap", words.Plural(p.OpenCount, "it", words.Comma(byGap)+" of them"))
 		}
 		out = append(out, labelled(2, "open", s)...)
 	}
 	for i := range p.Transactions {
 		if i == maxTxnsSaid && p.TransactionCount > maxTxnsSaid+1 {
-			more := count(p.TransactionCount-i, "transaction", "transactions")
+			more := words.Count(p.TransactionCount-i, "transaction", "transactions")
 			if p.TransactionCount > len(p.Transactions) {
-				more += fmt.Sprintf(", the first %s", comma(len(p.Transactions)))
+				more += fmt.Sprintf(", the first %s", words.Comma(len(p.Transactions)))
 			}
 			out = append(out, labelled(2, "", fmt.Sprintf("… and %s more, in %s", more, t.all()))...)
 			break
 		}
-		out = append(out, labelled(2, map[bool]string{true: "txns", false: ""}[i == 0], Escape(p.Transactions[i].Said()))...)
+		out = append(out, labelled(2, words.If(i == 0, "txns", ""), visible.Escape(p.Transactions[i].Said()))...)
 	}
 	if p.Ended > 0 {
-		out = append(out, labelled(2, "ended", fmt.Sprintf("%s over a gap: the marker behind it may be that of a later one, and what was aborted in between may read as committed", count(p.Ended, "transaction reaches", "transactions reach")))...)
+		out = append(out, labelled(2, "ended", fmt.Sprintf("%s over a gap: the marker behind it may be that of a later one, and what was aborted in between may read as committed", words.Count(p.Ended, "transaction reaches", "transactions reach")))...)
 	}
 	return out
 }
@@ -469,9 +471,9 @@ func (t *Salvage) kept() []string {
 	if t.Done != nil {
 		where = path.Join(t.Done.Out, "lost+found")
 	}
-	out := indented("Not in the result: ", fmt.Sprintf("%s in %s, byte for byte in %s:", bytesText(size), count(pieces, "piece", "pieces"), Escape(where)))
+	out := indented("Not in the result: ", fmt.Sprintf("%s in %s, byte for byte in %s:", words.Bytes(size), words.Count(pieces, "piece", "pieces"), visible.Escape(where)))
 	for _, why := range whys {
-		out = append(out, indented(fmt.Sprintf("  %6s  ", comma(by[why])), Escape(why))...)
+		out = append(out, indented(fmt.Sprintf("  %6s  ", words.Comma(by[why])), visible.Escape(why))...)
 	}
 	return out
 }
@@ -487,7 +489,7 @@ func (t *Salvage) next() []string {
 		out := []string{"Nothing was written. What is not on this line may have been acknowledged:", "  " + t.Paths.Again("loss"), "  " + t.Paths.Again("export", "--lost", "--out", "lost.jsonl")}
 		return append(out, "Next, or with --prefer BROKER for another line:", "  "+t.Paths.Again("salvage", "--out", "salvaged"))
 	case t.File != "":
-		return []string{"Written: " + Escape(t.File) + ", and nothing else.", "Next: " + Command("kafsck", "repair", "apply", t.File, "--out", "salvaged")}
+		return []string{"Written: " + visible.Escape(t.File) + ", and nothing else.", "Next: " + visible.Command("kafsck", "repair", "apply", t.File, "--out", "salvaged")}
 	case t.Done == nil && t.contradicted():
 		return []string{"Nothing was written. Whose offsets others have, with file and position:", "  " + t.Paths.Again("check"), "Next:", "  " + t.Paths.Again("salvage", "--out", "salvaged")}
 	case t.Done == nil:
@@ -498,12 +500,12 @@ func (t *Salvage) next() []string {
 		out = append(out, "What is not on this line may have been acknowledged:", "  "+t.Paths.Again("loss"), "  "+t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
 	}
 	if t.contradicted() {
-		out = append(out, indented("", "Whose offsets others have or deny, with file and position: "+Escape(path.Join(t.Done.Out, "lost+found", "manifest.json")))...)
+		out = append(out, indented("", "Whose offsets others have or deny, with file and position: "+visible.Escape(path.Join(t.Done.Out, "lost+found", "manifest.json")))...)
 	}
 	out = append(out, "Look at the result:")
 	for _, name := range t.results() {
 		at := path.Join(t.Done.Out, name)
-		out = append(out, "  "+Command("kafsck", "check", at), "  "+Command("kafsck", "predict", "start", at))
+		out = append(out, "  "+visible.Command("kafsck", "check", at), "  "+visible.Command("kafsck", "predict", "start", at))
 	}
 	return append(out, placing(t.Plan, t.Done.Out)...)
 }

@@ -10,6 +10,8 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/replica"
@@ -73,7 +75,7 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 	s.AddFindings(p.Findings)
 	for i := range p.Divergences {
 		switch d := &p.Divergences[i]; {
-		case Matters(d):
+		case verdict.Matters(d):
 			s.Divergences++
 		case d.Kind == diff.Behind:
 			s.Behind++
@@ -109,10 +111,6 @@ func (s *Scope) AddFindings(list []finding.Finding) {
 		s.Findings[list[i].Severity] += list[i].Count
 	}
 }
-
-// Matters reports whether a divergence is more than a normal state of a healthy
-// cluster, or of disks copied one after the other.
-func Matters(d *incident.Divergence) bool { return verdict.Matters(d) }
 
 type summaryLine struct {
 	Type          string `json:"type"`
@@ -181,7 +179,7 @@ func (s *Scope) checked() string { return s.checkedWith(s.seen()) }
 func (s *Scope) checkedWith(prose string) string {
 	lines := indented("", prose)
 	if hot := verdict.HotCopy(s.HotCopies); hot != "" {
-		lines = append(indented("", Escape(hot)), lines...)
+		lines = append(indented("", visible.Escape(hot)), lines...)
 	}
 	return strings.Join(lines, "\n")
 }
@@ -197,16 +195,16 @@ func (s *Scope) cited() string {
 }
 
 func (s *Scope) counted() string {
-	line := fmt.Sprintf("Checked: %s, %s, %s, %s, %s, %s", count(s.Brokers, "broker", "brokers"), count(s.Partitions, "partition", "partitions"),
-		count(s.Replicas, "replica", "replicas"), count(s.Segments, "segment", "segments"), count(s.Batches, "batch", "batches"), count(s.Bytes, "byte", "bytes"))
+	line := fmt.Sprintf("Checked: %s, %s, %s, %s, %s, %s", words.Count(s.Brokers, "broker", "brokers"), words.Count(s.Partitions, "partition", "partitions"),
+		words.Count(s.Replicas, "replica", "replicas"), words.Count(s.Segments, "segment", "segments"), words.Count(s.Batches, "batch", "batches"), words.Count(s.Bytes, "byte", "bytes"))
 	switch rest := s.Bytes - s.BytesVerified; {
 	case s.Batches == 0 && s.Partitions == 0 && s.MetadataLogs > 0:
-		return line + "; beside these " + count(s.MetadataLogs, "copy of the metadata log", "copies of the metadata log")
+		return line + "; beside these " + words.Count(s.MetadataLogs, "copy of the metadata log", "copies of the metadata log")
 	case s.Batches == 0:
 		return line
 	case rest == 0:
 		return line + " (every CRC checked)"
 	default:
-		return line + fmt.Sprintf(" (every CRC checked; %s not part of any batch)", count(rest, "byte is", "bytes are"))
+		return line + fmt.Sprintf(" (every CRC checked; %s not part of any batch)", words.Count(rest, "byte is", "bytes are"))
 	}
 }

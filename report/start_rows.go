@@ -8,6 +8,8 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -46,7 +48,7 @@ func (t *Starts) rowName(x *incident.Partition, ps *incident.PartitionStart) str
 	if slices.ContainsFunc(x.Starts, func(o *incident.PartitionStart) bool {
 		return o != ps && o.Start == ps.Start && o.Partition.State == ps.Partition.State
 	}) {
-		name += " in " + Escape(ps.Partition.Dir)
+		name += " in " + visible.Escape(ps.Partition.Dir)
 	}
 	return name
 }
@@ -58,7 +60,7 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 	note := func(format string, args ...any) { row.notes = append(row.notes, fmt.Sprintf(format, args...)) }
 	worse := func(rank int) { row.rank, tells = min(row.rank, rank), true }
 	if ps.Loaded.Outcome == broker.DirOffline || ps.Loaded.Outcome == broker.BrokerAborts {
-		note("%s", Escape(ps.Loaded.Why))
+		note("%s", visible.Escape(ps.Loaded.Why))
 		worse(rankFails)
 	} else {
 		row.cells = []string{name, string(ps.Loaded.Outcome), fmt.Sprint(ps.LogStartOffset), fmt.Sprint(ps.LogEndOffset), fmt.Sprint(ps.RecoveryPoint), cacheProse(ps)}
@@ -68,11 +70,11 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 		worse(rankFollows)
 	}
 	if ps.Stray != "" {
-		note("renamed to -stray: %s", Escape(ps.Stray))
+		note("renamed to -stray: %s", visible.Escape(ps.Stray))
 		worse(rankStray)
 	}
 	if ps.Unsure != "" {
-		note("%s", Escape(ps.Unsure))
+		note("%s", visible.Escape(ps.Unsure))
 	}
 	value, rest := t.actions(ps)
 	if len(value) > 0 {
@@ -123,7 +125,7 @@ func (t *Starts) table(rows []partitionRow) []string {
 	}
 	out := tab.lines("  ")
 	if n := total - len(rows); n > 0 {
-		out = append(out, fmt.Sprintf("  … the %d worst; %s more with --full or --json", len(rows), comma(n)))
+		out = append(out, fmt.Sprintf("  … the %d worst; %s more with --full or --json", len(rows), words.Comma(n)))
 	}
 	return out
 }
@@ -150,7 +152,7 @@ func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
 		value = append(value, s)
 	}
 	if more := told - maxStartActions; more > 0 && !t.All && !t.Paths.Full {
-		value = append(value, fmt.Sprintf("… and %s like these, all with --full", count(more, "action", "actions")))
+		value = append(value, fmt.Sprintf("… and %s like these, all with --full", words.Count(more, "action", "actions")))
 	}
 	return value, rest
 }

@@ -9,6 +9,8 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -68,7 +70,7 @@ func (t *Starts) summary() (out []string) {
 		out = append(out, indented(t.Scope.okWord(), strings.Replace(brokers(safe), "broker", "node", 1)+": "+verdict.StartEffects(0).Meaning())...)
 	}
 	if removed := t.tally.Removed; removed.Partitions > 0 {
-		out = append(out, indented("TOTAL  ", "starting all brokers removes "+removed.Phrase()+", each counted once"+prefixed("; also ", removed.Apart()))...)
+		out = append(out, indented("TOTAL  ", "starting all brokers removes "+removed.Phrase()+", each counted once"+words.Prefixed("; also ", removed.Apart()))...)
 	}
 	return out
 }
@@ -76,13 +78,13 @@ func (t *Starts) summary() (out []string) {
 func (t *Starts) effectLines(e verdict.StartEffects) []string {
 	where := brokers(t.tally.Brokers[e])
 	if n := t.tally.Partitions[e]; n > 0 {
-		where += ", " + count(n, "partition", "partitions")
+		where += ", " + words.Count(n, "partition", "partitions")
 	}
 	out := indented(fmt.Sprintf("%-6s ", e.Word()), where+": "+e.Meaning())
 	if e == verdict.StartFails {
 		failing := t.failing()
 		for _, b := range failing[:min(len(failing), fewPartitions)] {
-			out = append(out, indented("       ", Escape(verdict.StartFault(b)))...)
+			out = append(out, indented("       ", visible.Escape(verdict.StartFault(b)))...)
 		}
 	}
 	return out
@@ -108,7 +110,7 @@ func (t *Starts) topicTable() []string {
 		for _, e := range x.Effects.Each() {
 			effects = append(effects, e.Word())
 		}
-		tab.add(capped(Escape(x.name)), comma(x.affected), comma(tableCount(x.Removed.Lost())), strings.Join(effects, ", "))
+		tab.add(capped(visible.Escape(x.name)), words.Comma(x.affected), words.Comma(tableCount(x.Removed.Lost())), strings.Join(effects, ", "))
 	}
 	if len(tab.rows) == 0 {
 		return nil
@@ -118,7 +120,7 @@ func (t *Starts) topicTable() []string {
 
 // next lists the commands to run: save, repair, then choose leaders.
 func (t *Starts) next() (out []string) {
-	add := func(command string) { out = append(out, noun(len(out)+1, "Next: ", "Then: ")+command) }
+	add := func(command string) { out = append(out, words.Plural(len(out)+1, "Next: ", "Then: ")+command) }
 	var files, dirs []string
 	partitions := 0
 	for _, b := range t.Brokers {
@@ -144,7 +146,7 @@ func (t *Starts) next() (out []string) {
 		add(t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
 	}
 	if len(files) > 0 {
-		add("mkdir -p SAVED && " + Command(slices.Concat([]string{"cp", "-a", "--parents"}, files, []string{"SAVED/"})...))
+		add("mkdir -p SAVED && " + visible.Command(slices.Concat([]string{"cp", "-a", "--parents"}, files, []string{"SAVED/"})...))
 	}
 	if effects&(verdict.StartFails|verdict.StartForgets|verdict.StartCuts|verdict.StartHides|verdict.StartStrays) != 0 || partitions == 0 {
 		add(t.Paths.repairOrCheck(t.failing()))

@@ -10,6 +10,8 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -75,28 +77,28 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 	}
 	var work []string
 	if sum.recovered > 0 {
-		work = append(work, fmt.Sprintf("recovers %s", count(sum.recovered, "segment", "segments")))
+		work = append(work, fmt.Sprintf("recovers %s", words.Count(sum.recovered, "segment", "segments")))
 	}
 	if sum.scan > 0 {
-		work = append(work, "reads "+count(sum.scan, "byte of .log files", "bytes of .log files"))
+		work = append(work, "reads "+words.Count(sum.scan, "byte of .log files", "bytes of .log files"))
 	}
 	if sum.indexes > 0 {
-		work = append(work, "builds "+count(sum.indexes, "index", "indexes")+" anew")
+		work = append(work, "builds "+words.Count(sum.indexes, "index", "indexes")+" anew")
 	}
 	if sum.unfilled > 0 {
-		work = append(work, "makes "+count(sum.unfilled, "missing .timeindex, which stays empty", "missing .timeindex files, which stay empty"))
+		work = append(work, "makes "+words.Count(sum.unfilled, "missing .timeindex, which stays empty", "missing .timeindex files, which stay empty"))
 	}
 	if sum.harmless.Zeros > 0 {
-		work = append(work, fmt.Sprintf("cuts %s of zeros off %s", count(sum.harmless.Zeros, "byte", "bytes"), count(sum.harmless.Logs, "log", "logs")))
+		work = append(work, fmt.Sprintf("cuts %s of zeros off %s", words.Count(sum.harmless.Zeros, "byte", "bytes"), words.Count(sum.harmless.Logs, "log", "logs")))
 	}
 	if sum.replaced > 0 {
-		work = append(work, fmt.Sprintf("puts a finished compaction (.swap) in the place of %s", count(sum.replaced, "segment", "segments")))
+		work = append(work, fmt.Sprintf("puts a finished compaction (.swap) in the place of %s", words.Count(sum.replaced, "segment", "segments")))
 	}
 	if sum.expiredFiles > 0 {
-		work = append(work, fmt.Sprintf("deletes %s of %s whose records have expired, were cleaned away, or stand in a live log", count(sum.expiredFiles, ".deleted segment", ".deleted segments"), count(sum.expiredBytes, "byte", "bytes")))
+		work = append(work, fmt.Sprintf("deletes %s of %s whose records have expired, were cleaned away, or stand in a live log", words.Count(sum.expiredFiles, ".deleted segment", ".deleted segments"), words.Count(sum.expiredBytes, "byte", "bytes")))
 	}
 	if sum.empty > 0 {
-		work = append(work, "deletes "+count(sum.empty, ".deleted segment", ".deleted segments")+" of 0 bytes")
+		work = append(work, "deletes "+words.Count(sum.empty, ".deleted segment", ".deleted segments")+" of 0 bytes")
 	}
 	if len(work) > 0 {
 		label := "the start"
@@ -104,13 +106,13 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 			label = "once mended"
 			work[0] = "the start " + work[0]
 		}
-		out = append(out, labelled(2, label, list(work))...)
+		out = append(out, labelled(2, label, words.List(work))...)
 	}
 	if rows := t.parts[b]; len(rows) > 0 {
 		out = append(append(out, ""), t.table(rows)...)
 	}
 	if sum.quiet > 0 {
-		out = append(out, fmt.Sprintf("  Nothing of value changes in %s (each with --all).", count(sum.quiet, "partition directory", "partition directories")))
+		out = append(out, fmt.Sprintf("  Nothing of value changes in %s (each with --all).", words.Count(sum.quiet, "partition directory", "partition directories")))
 	}
 	return out
 }
@@ -130,12 +132,12 @@ func (t *Starts) dir(b *incident.BrokerStart, d *broker.StartedDir) []string {
 	if shown == "." || shown == "" {
 		shown = cmp.Or(t.Paths.Typed(shown), shown)
 	}
-	out := labelled(2, "log dir", Escape(shown)+": "+how)
+	out := labelled(2, "log dir", visible.Escape(shown)+": "+how)
 	for _, x := range d.Ignored {
-		out = append(out, labelled(2, "", Escape(x))...)
+		out = append(out, labelled(2, "", visible.Escape(x))...)
 	}
 	if d.Outcome != broker.OK && b.Outcome == broker.BrokerAborts {
-		out = append(out, labelled(2, "", "it would go offline as well: "+Escape(d.Why))...)
+		out = append(out, labelled(2, "", "it would go offline as well: "+visible.Escape(d.Why))...)
 	}
 	if m := d.Metadata; m != nil && m.Loaded != nil && (Takes(m) || t.All) {
 		out = append(out, labelled(2, "metadata log", fmt.Sprintf("offsets %d to %d after the start", m.LogStartOffset, m.LogEndOffset))...)
@@ -161,10 +163,10 @@ func (t *Starts) limits() []string {
 	for _, b := range t.Brokers {
 		for _, d := range b.Dirs {
 			if d.LogDir.Live {
-				out = append(out, indented("", "A broker runs on "+Escape(d.LogDir.Path)+": its files change, and this is what a start would do to them as they were read.")...)
+				out = append(out, indented("", "A broker runs on "+visible.Escape(d.LogDir.Path)+": its files change, and this is what a start would do to them as they were read.")...)
 			}
 			if d.LogDir.Bare {
-				out = append(out, indented("", Escape(t.Paths.Typed(d.LogDir.Path))+" has no meta.properties and no checkpoint files: these are taken for lost in the copying. A broker refuses a log directory without meta.properties, and without recovery points recovers every segment.")...)
+				out = append(out, indented("", visible.Escape(t.Paths.Typed(d.LogDir.Path))+" has no meta.properties and no checkpoint files: these are taken for lost in the copying. A broker refuses a log directory without meta.properties, and without recovery points recovers every segment.")...)
 			}
 		}
 	}

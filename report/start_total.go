@@ -10,6 +10,8 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -58,17 +60,6 @@ type savedFile struct {
 	gone    []incident.GoneRecords
 }
 
-// Takes reports whether a load takes bytes of a log away: a cut, or a segment of the log that is
-// deleted with something in it. Files that were set aside before do not count.
-func Takes(sp *broker.StartedPartition) bool { return verdict.LoadCuts(sp) }
-
-// TakesValue reports whether a start takes away of a partition directory what may be of value: records
-// with a file, a part of the log that is more than zeros, the directory itself; or leads to a loss as
-// soon as the broker follows, or somebody is elected.
-func TakesValue(ps *incident.PartitionStart) bool {
-	return (verdict.DirectoryEffects(ps) &^ verdict.StartFails).Findings()
-}
-
 // Add takes in the directories of one partition. Nothing of it is kept but text and numbers.
 func (t *Starts) Add(x *incident.Partition) {
 	if t.parts == nil {
@@ -80,7 +71,7 @@ func (t *Starts) Add(x *incident.Partition) {
 		sum.dirs++
 		if ps.Loaded == nil {
 			sum.unreadable++
-			t.parts[ps.Start] = append(t.parts[ps.Start], partitionRow{rank: rankUnread, cells: []string{t.rowName(x, ps), "not read", "?", "?", "?", "?"}, notes: []string{"not read: " + Escape(fmt.Sprint(ps.Err))}})
+			t.parts[ps.Start] = append(t.parts[ps.Start], partitionRow{rank: rankUnread, cells: []string{t.rowName(x, ps), "not read", "?", "?", "?", "?"}, notes: []string{"not read: " + visible.Escape(fmt.Sprint(ps.Err))}})
 			continue
 		}
 		if n := len(x.Changes); ps.Partition.State == logdir.Live && (n == 0 || len(x.Changes[n-1].Replicas) != 1) {
@@ -194,7 +185,7 @@ func (s *startTotals) addCut(ps *incident.PartitionStart, label string) {
 			from, to = min(from, w.From), max(to, w.To)
 		}
 		if from < to {
-			s.cutAt += ", " + offsets(from, to)
+			s.cutAt += ", " + words.Offsets(from, to)
 		}
 	}
 	sum.Logs++

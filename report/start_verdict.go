@@ -8,6 +8,8 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -36,7 +38,7 @@ func (t *Starts) verdicts() []string {
 			names = append(slices.Clone(names[:3]), fmt.Sprintf("%d more", n-3))
 		}
 		out = append(out, indented("WAIT   ", fmt.Sprintf("before any broker is started: %s no leader (%s), and who is elected decides how many records are lost. Which broker is up first may decide it: kafsck predict leader",
-			count(n, "partition has", "partitions have"), list(names)))...)
+			words.Count(n, "partition has", "partitions have"), words.List(names)))...)
 	}
 	for _, e := range (t.tally.Effects & (verdict.StartUndetermined | verdict.StartPassedOver)).Each() {
 		out = append(out, t.effectLines(e)...)
@@ -51,7 +53,7 @@ func (t *Starts) verdicts() []string {
 		}
 		who := brokers(refs)
 		if prose, bare := strings.CutPrefix(k, bareStart); bare {
-			verb = map[bool]string{true: "loads", false: "load"}[len(refs) == 1]
+			verb = words.Plural(len(refs), "loads", "load")
 			who, k = "what is here of "+who, prose
 		}
 		if noun, prose, special := strings.Cut(k, "\x00"); special {
@@ -76,9 +78,9 @@ func (t *Starts) controller(b *incident.BrokerStart) bool {
 
 func (t *Starts) who(b *incident.BrokerStart) string {
 	if t.controller(b) {
-		return "controller " + Escape(b.Broker.Name)
+		return "controller " + visible.Escape(b.Broker.Name)
 	}
-	return "broker " + Escape(b.Broker.Name)
+	return "broker " + visible.Escape(b.Broker.Name)
 }
 
 // verdict is a broker in at most a few lines; ok is what is said of one with nothing to tell.
@@ -97,19 +99,19 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 	}
 	t.keep(sum, who, b.Outcome == broker.BrokerAborts, say)
 	if len(sum.save) > 0 && sum.lost > 0 {
-		kind := map[bool]string{true: "lost record", false: "lost records"}[sum.lost == 1]
+		kind := words.If(sum.lost == 1, "lost record", "lost records")
 		if !sum.lostCounted {
-			kind = map[bool]string{true: "record", false: "records"}[sum.lost == 1] + " that no other live copy among these inputs holds"
+			kind = words.Plural(sum.lost, "record", "records") + " that no other live copy among these inputs holds"
 		}
-		say("COPY   ", "%s %s %s %s: copy %s first, on the broker's own disk if these inputs are copies", after, actsOn(sum.save), comma(sum.lost), kind, map[bool]string{true: "it", false: "these"}[len(sum.save) == 1])
+		say("COPY   ", "%s %s %s %s: copy %s first, on the broker's own disk if these inputs are copies", after, actsOn(sum.save), words.Comma(sum.lost), kind, words.Plural(len(sum.save), "it", "these"))
 		out = append(out, savedLines(sum.save)...)
 	}
 	if n := len(sum.onPurpose); n > 0 {
-		say("DELETES ", "%s deletes %s, with %s: copy what was deleted by mistake first", after, count(n, "directory of a deleted topic", "directories of deleted topics"), count(sum.purpose, "record", "records"))
+		say("DELETES ", "%s deletes %s, with %s: copy what was deleted by mistake first", after, words.Count(n, "directory of a deleted topic", "directories of deleted topics"), words.Count(sum.purpose, "record", "records"))
 		out = append(out, savedLines(sum.onPurpose)...)
 	}
 	if sum.cut.Logs > 0 {
-		say("CUTS   ", "%s cuts %s: %s (%s)", after, count(sum.cut.Logs, "log", "logs"), cutProse(&sum.cut), sum.cutAt+map[bool]string{true: ", …"}[sum.cut.Logs > 1])
+		say("CUTS   ", "%s cuts %s: %s (%s)", after, words.Count(sum.cut.Logs, "log", "logs"), cutProse(&sum.cut), sum.cutAt+words.If(sum.cut.Logs > 1, ", …", ""))
 		for i, m := range sum.missing {
 			if i == maxStartActions {
 				say("       ", "… and %d more partitions", len(sum.missing)-i)
@@ -126,27 +128,27 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 		say("HIDES  ", "%s: %s. Have it repaired first: kafsck repair plan", after, h)
 	}
 	if sum.stray > 0 {
-		say("STRAY  ", "%s takes %s out of service (renamed to -stray)", after, count(sum.stray, "partition directory", "partition directories"))
+		say("STRAY  ", "%s takes %s out of service (renamed to -stray)", after, words.Count(sum.stray, "partition directory", "partition directories"))
 	}
 	if m := metadataTakes(b); m != nil {
-		say("CUTS   ", "%s cuts its metadata log %s", after, Escape(m.Partition.Dir))
+		say("CUTS   ", "%s cuts its metadata log %s", after, visible.Escape(m.Partition.Dir))
 	}
 	if sum.unreadable > 0 {
-		say("NOT READ ", "%s of %s: nothing is known of these", count(sum.unreadable, "partition directory", "partition directories"), who)
+		say("NOT READ ", "%s of %s: nothing is known of these", words.Count(sum.unreadable, "partition directory", "partition directories"), who)
 	}
 	if failed := t.failedReads(b); len(failed) > 0 {
 		more := ""
 		if n := len(failed) - 1; n > 0 {
 			more = fmt.Sprintf(", and %d more", n)
 		}
-		say("NOT READ ", "%s: how %s starts is not known for certain", Escape(failed[0].Path)+more, who)
+		say("NOT READ ", "%s: how %s starts is not known for certain", visible.Escape(failed[0].Path)+more, who)
 	}
 	if len(out) > 0 {
 		return out, ""
 	}
 	switch {
 	case sum.uncommitted > 0:
-		say("COPY   ", "%s deletes %s never committed; acks=1 producers may have been told otherwise", after, count(sum.uncommitted, "record that was", "records that were"))
+		say("COPY   ", "%s deletes %s never committed; acks=1 producers may have been told otherwise", after, words.Count(sum.uncommitted, "record that was", "records that were"))
 		return out, ""
 	case sum.harmless.Logs > 0:
 		ok = zerosProse(&sum.harmless)
@@ -195,9 +197,9 @@ func (t *Starts) alone(b *incident.BrokerStart) bool {
 
 // failure says why a broker does not start, or starts with less.
 func (t *Starts) failure(b *incident.BrokerStart, who string, say func(word, format string, args ...any)) {
-	reason := Escape(b.Why)
+	reason := visible.Escape(b.Why)
 	if b.Where != "" && !strings.HasPrefix(b.Why, b.Where) {
-		reason = Escape(b.Where) + ": " + reason
+		reason = visible.Escape(b.Where) + ": " + reason
 	}
 	switch {
 	case b.Outcome == broker.BrokerAborts:
@@ -208,7 +210,7 @@ func (t *Starts) failure(b *incident.BrokerStart, who string, say func(word, for
 		say("FAILS  ", "%s starts without a log directory: %s", who, reason)
 	}
 	if b.Order != "" {
-		say("       ", "Or %s.", Escape(b.Order))
+		say("       ", "Or %s.", visible.Escape(b.Order))
 	}
 	if b.Outcome != broker.OK && !b.BeforeLogs && slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.Marker }) {
 		say("       ", "The attempt removes .kafka_cleanshutdown: the start after it recovers the logs as after a crash.")
@@ -252,11 +254,11 @@ func actsOn(save []savedFile) string {
 	one, many := things(save)
 	switch cuts := len(save) - deletes; {
 	case deletes == 0:
-		return "cuts " + count(cuts, "file that holds", "files that hold")
+		return "cuts " + words.Count(cuts, "file that holds", "files that hold")
 	case cuts > 0:
-		return fmt.Sprintf("deletes %s and cuts %d that hold", count(deletes, "file", "files"), cuts)
+		return fmt.Sprintf("deletes %s and cuts %d that hold", words.Count(deletes, "file", "files"), cuts)
 	}
-	return "deletes " + count(deletes, one+" that holds", many+" that hold")
+	return "deletes " + words.Count(deletes, one+" that holds", many+" that hold")
 }
 
 // savedLines lists files with what they hold.
@@ -266,7 +268,7 @@ func savedLines(save []savedFile) []string {
 		if i == maxStartActions {
 			return append(out, fmt.Sprintf("         … and %d more", len(save)-i))
 		}
-		out = append(out, "         "+Escape(f.shown)+"  "+savedProse(&f))
+		out = append(out, "         "+visible.Escape(f.shown)+"  "+savedProse(&f))
 	}
 	return out
 }

@@ -10,55 +10,57 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // cacheProse is the epochs after the load.
 func cacheProse(ps *incident.PartitionStart) string {
 	const most = 4
-	var words []string
+	var parts []string
 	for i, e := range ps.Epochs {
 		if i == most {
-			words = append(words, fmt.Sprintf("and %d more", len(ps.Epochs)-most))
+			parts = append(parts, fmt.Sprintf("and %d more", len(ps.Epochs)-most))
 			break
 		}
-		words = append(words, fmt.Sprintf("%d from %d", e.Epoch, e.StartOffset))
+		parts = append(parts, fmt.Sprintf("%d from %d", e.Epoch, e.StartOffset))
 	}
-	if len(words) == 0 {
+	if len(parts) == 0 {
 		return "none"
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(parts, ", ")
 }
 
 // actionProse says what a start does to a file.
 func actionProse(ps *incident.PartitionStart, x broker.Action) string {
-	file := Escape(x.File)
+	file := visible.Escape(x.File)
 	s := ""
 	switch x.Action {
 	case broker.ActTruncate:
-		s = fmt.Sprintf("cuts %s at position %d, dropping %s", file, x.Position, count(x.Bytes, "byte", "bytes"))
+		s = fmt.Sprintf("cuts %s at position %d, dropping %s", file, x.Position, words.Count(x.Bytes, "byte", "bytes"))
 		if x.From < x.ToOffset {
-			s += ", " + offsets(x.From, x.ToOffset)
+			s += ", " + words.Offsets(x.From, x.ToOffset)
 		}
 	case broker.ActDelete:
 		switch {
 		case x.Bytes == 0 && strings.HasSuffix(x.File, ".log.deleted"):
 			return "deletes " + file + ": it is empty (0 bytes)"
 		default:
-			s = fmt.Sprintf("deletes %s: %s", file, count(x.Bytes, "byte", "bytes"))
+			s = fmt.Sprintf("deletes %s: %s", file, words.Count(x.Bytes, "byte", "bytes"))
 			if x.From < x.ToOffset {
-				s += ", " + offsets(x.From, x.ToOffset)
+				s += ", " + words.Offsets(x.From, x.ToOffset)
 			}
 		}
 	case broker.ActMarkDeleted:
 		s = fmt.Sprintf("deletes %s a minute later (renames it to .deleted)", file)
 		if x.Bytes > 0 {
-			s += ": " + count(x.Bytes, "byte", "bytes")
+			s += ": " + words.Count(x.Bytes, "byte", "bytes")
 		}
 		if x.From < x.ToOffset {
-			s += ", " + offsets(x.From, x.ToOffset)
+			s += ", " + words.Offsets(x.From, x.ToOffset)
 		}
 	case broker.ActRename:
-		s = fmt.Sprintf("renames %s to %s", file, Escape(x.To))
+		s = fmt.Sprintf("renames %s to %s", file, visible.Escape(x.To))
 	case broker.ActRecover:
 		s = "reads every batch of " + file + " and builds its indexes anew"
 	case broker.ActCreateTimeIndex:
@@ -79,7 +81,7 @@ func actionProse(ps *incident.PartitionStart, x broker.Action) string {
 		s = strings.ReplaceAll(x.Action, "-", " ") + " " + file
 	}
 	if x.Why != "" {
-		s += " (" + Escape(strings.TrimSuffix(x.Why, ".")) + ")"
+		s += " (" + visible.Escape(strings.TrimSuffix(x.Why, ".")) + ")"
 	}
 	for _, g := range ps.Gone {
 		if path.Base(g.File) != x.File || x.Action != broker.ActDelete && x.Action != broker.ActMarkDeleted && x.Action != broker.ActTruncate {
@@ -92,7 +94,7 @@ func actionProse(ps *incident.PartitionStart, x broker.Action) string {
 
 // goneProse says what is known of records that go away.
 func goneProse(g *incident.GoneRecords) string {
-	s := fmt.Sprintf("%s of %s ", count(g.Records, "record", "records"), offsets(g.From, g.To))
+	s := fmt.Sprintf("%s of %s ", words.Count(g.Records, "record", "records"), words.Offsets(g.From, g.To))
 	switch {
 	case !g.Lost:
 		return s + "that no other live copy among these inputs holds"
@@ -130,26 +132,26 @@ func summed(ps *incident.PartitionStart) string {
 			indexes++
 		}
 	}
-	var words []string
+	var parts []string
 	if replaced > 0 {
-		words = append(words, "a finished compaction (.swap) takes the place of "+count(replaced, "segment", "segments"))
+		parts = append(parts, "a finished compaction (.swap) takes the place of "+words.Count(replaced, "segment", "segments"))
 	}
 	if verdict.CutsOnlyZeros(ps) {
-		words = append(words, zerosProse(&ps.Cut))
+		parts = append(parts, zerosProse(&ps.Cut))
 	}
 	if len(recovered) > 0 {
-		words = append(words, fmt.Sprintf("%s read and indexed anew", count(len(recovered), "segment is", "segments are")))
+		parts = append(parts, fmt.Sprintf("%s read and indexed anew", words.Count(len(recovered), "segment is", "segments are")))
 	}
 	if indexes > 0 {
-		words = append(words, count(indexes, "missing index is built", "missing indexes are built"))
+		parts = append(parts, words.Count(indexes, "missing index is built", "missing indexes are built"))
 	}
 	if n := unfilled(ps); n > 0 {
-		words = append(words, count(n, "missing .timeindex is made and stays empty", "missing .timeindex files are made and stay empty"))
+		parts = append(parts, words.Count(n, "missing .timeindex is made and stays empty", "missing .timeindex files are made and stay empty"))
 	}
 	if ps.EpochFileRewritten {
-		words = append(words, "leader-epoch-checkpoint is rewritten")
+		parts = append(parts, "leader-epoch-checkpoint is rewritten")
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(parts, ", ")
 }
 
 // unfilled counts the time indexes that a start makes and leaves empty: those of segments that it does not
@@ -172,23 +174,23 @@ func unfilled(ps *incident.PartitionStart) int {
 
 // savedProse is what a file to save holds.
 func savedProse(f *savedFile) string {
-	var words []string
+	var parts []string
 	for _, g := range f.gone {
-		words = append(words, offsets(g.From, g.To))
+		parts = append(parts, words.Offsets(g.From, g.To))
 	}
-	if len(words) > 4 {
-		words = append(words[:3], fmt.Sprintf("%d more ranges", len(words)-3))
+	if len(parts) > 4 {
+		parts = append(parts[:3], fmt.Sprintf("%d more ranges", len(parts)-3))
 	}
 	grade := ""
 	if slices.ContainsFunc(f.gone, func(g incident.GoneRecords) bool { return g.Committed == "yes" }) {
 		grade = ", committed"
 	}
-	return list(words) + grade
+	return words.List(parts) + grade
 }
 
 // zerosProse is a cut of zeros alone.
 func zerosProse(c *incident.CutTotals) string {
-	return fmt.Sprintf("%s of zeros at the end of a log %s cut off, without a record in them", count(c.Zeros, "byte", "bytes"), map[bool]string{true: "is", false: "are"}[c.Zeros == 1])
+	return fmt.Sprintf("%s of zeros at the end of a log %s cut off, without a record in them", words.Count(c.Zeros, "byte", "bytes"), words.Plural(c.Zeros, "is", "are"))
 }
 
 // cutProse is what the start takes off logs, in records.
@@ -196,41 +198,41 @@ func cutProse(c *incident.CutTotals) string {
 	rest := c.Bytes - c.Zeros - c.Torn
 	switch {
 	case c.Records > 0 && c.Damaged > 0:
-		return fmt.Sprintf("it drops %s and %s (%s)", count(c.Records, "record", "records"), count(c.Damaged, "damaged offset", "damaged offsets"), count(c.Bytes, "byte", "bytes"))
+		return fmt.Sprintf("it drops %s and %s (%s)", words.Count(c.Records, "record", "records"), words.Count(c.Damaged, "damaged offset", "damaged offsets"), words.Count(c.Bytes, "byte", "bytes"))
 	case c.Records > 0:
-		return fmt.Sprintf("it drops %s (%s)", count(c.Records, "record", "records"), count(c.Bytes, "byte", "bytes"))
+		return fmt.Sprintf("it drops %s (%s)", words.Count(c.Records, "record", "records"), words.Count(c.Bytes, "byte", "bytes"))
 	case c.Torn > 0 && rest == 0:
-		return fmt.Sprintf("no whole record: %s of a batch that was not written to its end", count(c.Torn, "byte", "bytes"))
+		return fmt.Sprintf("no whole record: %s of a batch that was not written to its end", words.Count(c.Torn, "byte", "bytes"))
 	case c.Zeros > 0:
-		return fmt.Sprintf("no whole record: %s, %s of them zeros", count(c.Bytes, "byte", "bytes"), comma(c.Zeros))
+		return fmt.Sprintf("no whole record: %s, %s of them zeros", words.Count(c.Bytes, "byte", "bytes"), words.Comma(c.Zeros))
 	}
-	return fmt.Sprintf("no whole record: %s of a damaged or torn batch", count(c.Bytes, "byte", "bytes"))
+	return fmt.Sprintf("no whole record: %s of a damaged or torn batch", words.Count(c.Bytes, "byte", "bytes"))
 }
 
 // watermarkShort is watermarkProse in few words, for a verdict.
 func watermarkShort(ps *incident.PartitionStart) string {
 	s := ps.BelowWatermark
-	return offsets(s.From, s.To) + map[bool]string{true: " was", false: " were"}[s.To == s.From+1] + " committed (" + comma(s.To-s.From) + " in all)"
+	return words.Offsets(s.From, s.To) + words.If(s.To == s.From+1, " was", " were") + " committed (" + words.Comma(s.To-s.From) + " in all)"
 }
 
 // watermarkProse is what was committed and is missing after a cut.
 func watermarkProse(ps *incident.PartitionStart) string {
 	s := ps.BelowWatermark
-	prose := fmt.Sprintf("%s: committed, as the directory's high watermark %d lies above; missing after the start; ", offsets(s.From, s.To), s.To)
+	prose := fmt.Sprintf("%s: committed, as the directory's high watermark %d lies above; missing after the start; ", words.Offsets(s.From, s.To), s.To)
 	switch {
 	case len(ps.WatermarkHeldBy) > 0:
 	case len(ps.WatermarkCutBy) > 0:
-		return prose + brokers(ps.WatermarkCutBy) + " " + map[bool]string{true: "does", false: "do"}[len(ps.WatermarkCutBy) == 1] +
+		return prose + brokers(ps.WatermarkCutBy) + " " + words.Plural(len(ps.WatermarkCutBy), "does", "do") +
 			" not have all of them either: the log is damaged there, or its own start cuts it as well. Start none of them before the logs are repaired"
 	default:
 		return prose + "no other live copy among these inputs reaches over them"
 	}
-	return prose + brokers(ps.WatermarkHeldBy) + " " + haveOrHas(len(ps.WatermarkHeldBy)) + " offsets up to there"
+	return prose + brokers(ps.WatermarkHeldBy) + " " + words.Plural(len(ps.WatermarkHeldBy), "has", "have") + " offsets up to there"
 }
 
 // followsProse is what a replica throws away as a follower, after its start.
 func followsProse(f *incident.Follows) string {
-	s := fmt.Sprintf("then, as follower of broker %s%s, ", Escape(f.Leader.Name), map[bool]string{true: " (a guess)"}[f.Guess])
+	s := fmt.Sprintf("then, as follower of broker %s%s, ", visible.Escape(f.Leader.Name), words.If(f.Guess, " (a guess)", ""))
 	if f.Rebuild {
 		s += fmt.Sprintf("throws its log away and begins anew at %d", f.To)
 	} else {
@@ -249,42 +251,42 @@ func lostProse(list []incident.GoneRecords) string {
 }
 
 func lostCounts(n map[commitment.Grade]int64) string {
-	var words []string
+	var parts []string
 	add := func(n int64, one, many string) {
 		if n > 0 {
-			words = append(words, count(n, one, many))
+			parts = append(parts, words.Count(n, one, many))
 		}
 	}
 	add(n[commitment.Yes], "committed record", "committed records")
-	if len(words) == 0 {
+	if len(parts) == 0 {
 		add(n[commitment.Unknown], "record that may have been committed", "records that may have been committed")
 	} else {
 		add(n[commitment.Unknown], "that may have been committed", "that may have been committed")
 	}
-	if len(words) == 0 {
+	if len(parts) == 0 {
 		add(n[commitment.No], "record that was never committed", "records that were never committed")
 	}
-	return list(words)
+	return words.List(parts)
 }
 
 // ranges lists the offsets of gone records.
 func ranges(all []incident.GoneRecords) string {
-	var words []string
+	var parts []string
 	for i, g := range all {
-		if n := len(words); i > 0 && all[i-1].To == g.From && n > 0 {
+		if n := len(parts); i > 0 && all[i-1].To == g.From && n > 0 {
 			at := i
 			for at > 0 && all[at-1].To == all[at].From {
 				at--
 			}
-			words[n-1] = offsets(all[at].From, g.To)
+			parts[n-1] = words.Offsets(all[at].From, g.To)
 			continue
 		}
-		words = append(words, offsets(g.From, g.To))
+		parts = append(parts, words.Offsets(g.From, g.To))
 	}
-	if len(words) > 4 {
-		words = append(words[:3], fmt.Sprintf("%d more ranges", len(words)-3))
+	if len(parts) > 4 {
+		parts = append(parts[:3], fmt.Sprintf("%d more ranges", len(parts)-3))
 	}
-	return list(words)
+	return words.List(parts)
 }
 
 // counting are the records that may have been committed.

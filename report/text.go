@@ -5,38 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
-
-// comma prints a number with thousands separators.
-func comma[N int | int32 | int64](n N) string { return words.Comma(n) }
-
-// count prints a number with its noun.
-func count[N int | int32 | int64](n N, one, many string) string { return words.Count(n, one, many) }
-
-// span prints the half-open range [from, to) inclusively: "100–199". Offsets
-// have no thousands separators: they are pasted into other tools.
-func span(from, to int64) string {
-	if to <= from+1 {
-		return fmt.Sprint(from)
-	}
-	return fmt.Sprintf("%d–%d", from, to-1)
-}
-
-// offsets is span with its noun.
-func offsets(from, to int64) string {
-	if to == from+1 {
-		return fmt.Sprint("offset ", from)
-	}
-	return "offsets " + span(from, to)
-}
-
-// list joins items as a sentence does: "1, 2 and 3".
-func list(items []string) string { return words.List(items) }
 
 // brokers names brokers with their noun: "brokers 1 and 3".
 func brokers(refs []incident.BrokerRef) string {
@@ -45,48 +19,22 @@ func brokers(refs []incident.BrokerRef) string {
 	for _, b := range refs {
 		if b.IsRemoteTier() {
 			tier = "the remote tier"
-		} else if name := Escape(b.Name); !slices.Contains(names, name) {
+		} else if name := visible.Escape(b.Name); !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
-	words := "brokers " + list(names)
+	parts := "brokers " + words.List(names)
 	switch {
 	case len(names) == 0 && tier != "":
 		return tier
 	case len(names) == 1:
-		words = "broker " + names[0]
+		parts = "broker " + names[0]
 	}
 	if tier != "" {
-		words += " and " + tier
+		parts += " and " + tier
 	}
-	return words
+	return parts
 }
-
-// epochs prints leader epochs with their noun.
-func epochs(es []int32) string {
-	if len(es) == 0 {
-		return "no leader epoch"
-	}
-	words := make([]string, len(es))
-	for i, e := range es {
-		words[i] = fmt.Sprint(e)
-	}
-	if len(words) == 1 {
-		return "epoch " + words[0]
-	}
-	if len(words) > 6 {
-		words = append(words[:5], fmt.Sprintf("%d more", len(words)-5))
-	}
-	return "epochs " + list(words)
-}
-
-const dayFormat = time.DateOnly
-
-// clock prints a timestamp in UTC.
-func clock(ms int64) string { return words.Time(ms) }
-
-// clocks prints a range of time, inclusive at both ends.
-func clocks(from, to int64) string { return words.Period(from, to) }
 
 // indented wraps prose: the first line begins with first, the others with as
 // many spaces as first is wide. A word is never cut.
@@ -127,7 +75,7 @@ type table struct {
 
 func (t *table) add(cells ...string) {
 	for i := range cells[:max(len(cells)-1, 0)] {
-		cells[i] = clipped(cells[i], maxCell)
+		cells[i] = visible.Clip(cells[i], maxCell)
 	}
 	t.rows = append(t.rows, cells)
 }
@@ -135,14 +83,6 @@ func (t *table) add(cells ...string) {
 // maxCell is how wide a cell gets that others stand behind: foreign names can be 32 KiB
 // long, and --json has them whole.
 const maxCell = 120
-
-// clipped cuts text to n characters, and shows that it did.
-func clipped(s string, n int) string {
-	if len(s) <= n || utf8.RuneCountInString(s) <= n {
-		return s
-	}
-	return string([]rune(s)[:n-1]) + "…"
-}
 
 // note puts a line below the last row.
 func (t *table) note(line string) {
@@ -229,19 +169,12 @@ type Paths struct {
 // label names a partition, with its topic id where the name alone could mean
 // another.
 func (p *Paths) label(x *incident.Partition) string {
-	name := Escape(x.Name)
+	name := visible.Escape(x.Name)
 	if p.Ambiguous[x.Name] {
 		if p.Mixed != "" && x.Cluster.ID != "" {
-			return name + " (cluster " + Escape(x.Cluster.ID) + ")"
+			return name + " (cluster " + visible.Escape(x.Cluster.ID) + ")"
 		}
-		name += " (" + cmp.Or(prefixed("topic id ", x.TopicID), prefixed("cluster ", Escape(x.Cluster.ID)), "topic id unknown") + ")"
+		name += " (" + cmp.Or(words.Prefixed("topic id ", x.TopicID), words.Prefixed("cluster ", visible.Escape(x.Cluster.ID)), "topic id unknown") + ")"
 	}
 	return name
-}
-
-func prefixed(prefix, s string) string {
-	if s == "" {
-		return ""
-	}
-	return prefix + s
 }

@@ -5,52 +5,15 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
-	"time"
 	"unicode/utf8"
 
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 )
-
-func TestRanges(t *testing.T) {
-	for _, c := range []struct {
-		from, to int64
-		want     string
-	}{
-		{100, 200, "offsets 100–199"},
-		{100, 101, "offset 100"},
-		{0, 1000000, "offsets 0–999999"}, // no separators: it is pasted into other tools
-	} {
-		if got := offsets(c.from, c.to); got != c.want {
-			t.Errorf("offsets(%d, %d) = %q, want %q", c.from, c.to, got, c.want)
-		}
-	}
-}
-
-func TestClocks(t *testing.T) {
-	at := func(s string) int64 {
-		v, err := time.Parse(time.RFC3339, s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return v.UnixMilli()
-	}
-	for _, c := range []struct{ from, to, want string }{
-		{"2026-11-30T01:38:48Z", "2026-11-30T01:38:49Z", "2026-11-30 01:38:48–01:38:49Z"},
-		{"2026-11-30T01:38:48Z", "2026-11-30T01:38:48Z", "2026-11-30 01:38:48Z"},
-		{"2026-11-30T23:59:59Z", "2026-12-01T00:00:00Z", "2026-11-30 23:59:59Z – 2026-12-01 00:00:00Z"},
-	} {
-		if got := clocks(at(c.from), at(c.to)); got != c.want {
-			t.Errorf("clocks(%s, %s) = %q, want %q", c.from, c.to, got, c.want)
-		}
-	}
-	if got := clocks(-1, -1); got != "" {
-		t.Errorf("a time that is not known prints as %q", got)
-	}
-}
 
 func TestTableAligns(t *testing.T) {
 	rows := table{header: []string{"NAME", ">N", "END"}}
@@ -124,7 +87,7 @@ func TestSums(t *testing.T) {
 func TestTriageIsShort(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	paths := &Paths{Typed: func(s string) string { return s }, Again: func(verb string, extra ...string) string {
-		return Command(append([]string{"kafsck", verb}, append(extra, "copies")...)...)
+		return visible.Command(append([]string{"kafsck", verb}, append(extra, "copies")...)...)
 	}}
 	for range 2000 {
 		tr := &Triage{Paths: paths, Scope: &Scope{Partitions: 9, WithoutMetadata: r.IntN(2), Absent: map[int32]bool{3: true}}, leaderless: r.IntN(2), elsewhere: r.IntN(2), retried: int64(r.IntN(2))}

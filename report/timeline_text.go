@@ -10,6 +10,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // Timeline prints all that carries a time, in one order.
@@ -53,13 +54,13 @@ func (t *Timeline) lines() []string {
 		if e.MetadataOffset >= 0 {
 			at = fmt.Sprint(e.MetadataOffset)
 		}
-		says := clipped(Escape(e.Says), maxWords)
+		says := visible.Clip(visible.Escape(e.Says), maxWords)
 		if e.Backwards {
 			says += " (its clock stands behind that of the row before; placed by its order)"
 		}
-		tab.add(cell(e.TimeMs), clockOf(e), Escape(e.Partition), at, says)
+		tab.add(cell(e.TimeMs), clockOf(e), visible.Escape(e.Partition), at, says)
 		if n := skipped[k]; n > 0 {
-			tab.note(fmt.Sprintf("… %s, all with --limit 0, --csv or --json", count(n, "more row", "more rows")))
+			tab.note(fmt.Sprintf("… %s, all with --limit 0, --csv or --json", words.Count(n, "more row", "more rows")))
 		}
 	}
 	out := []string{""}
@@ -72,14 +73,14 @@ func (t *Timeline) lines() []string {
 	remark := func(prose string) { out = append(out, indented("", prose)...) }
 	remark("Clocks of different machines may differ: controller and broker are those nodes' own clocks, client is what a producer wrote into its batch and may be anything, file is a modification time that a copy may have changed. Metadata rows keep their order whatever the clocks say.")
 	if ids := t.Options.Skewed(); len(ids) > 0 {
-		var words []string
+		var parts []string
 		for _, id := range ids {
-			words = append(words, fmt.Sprintf("%s for broker %d", t.Options.Skew[id], id))
+			parts = append(parts, fmt.Sprintf("%s for broker %d", t.Options.Skew[id], id))
 		}
-		remark("Clock skew taken off: " + list(words) + "; --json and --csv have the times as they stand, too.")
+		remark("Clock skew taken off: " + words.List(parts) + "; --json and --csv have the times as they stand, too.")
 	}
 	for _, n := range t.Notes {
-		remark("Note: " + Escape(n) + ".")
+		remark("Note: " + visible.Escape(n) + ".")
 	}
 	return out
 }
@@ -125,10 +126,10 @@ func (t *Timeline) CSV(w io.Writer) error {
 		}
 		var brokers []string
 		for _, b := range e.Brokers {
-			brokers = append(brokers, Escape(b.Name))
+			brokers = append(brokers, visible.Escape(b.Name))
 		}
-		rows = append(rows, []string{when, number(e.TimeMs), number(e.RawMs), string(e.Clock), number(int64(e.ClockOf)), e.Kind, Escape(e.Partition), e.TopicID, strings.Join(brokers, " "),
-			number(e.MetadataOffset), number(e.From), number(e.To), number(int64(e.Epoch)), fmt.Sprint(e.Backwards), Escape(e.Says), Escape(e.Source)})
+		rows = append(rows, []string{when, number(e.TimeMs), number(e.RawMs), string(e.Clock), number(int64(e.ClockOf)), e.Kind, visible.Escape(e.Partition), e.TopicID, strings.Join(brokers, " "),
+			number(e.MetadataOffset), number(e.From), number(e.To), number(int64(e.Epoch)), fmt.Sprint(e.Backwards), visible.Escape(e.Says), visible.Escape(e.Source)})
 	}
 	for _, row := range rows {
 		for i := range row {

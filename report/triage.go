@@ -10,6 +10,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
 
@@ -71,16 +72,16 @@ func (t *Triage) allClear() string {
 	}
 	switch {
 	case t.Scope.Partitions == 0:
-		return "cluster metadata only (" + count(t.Scope.MetadataLogs, "metadata log", "metadata logs") + "): nothing is damaged there; no partition is among these inputs, so nothing can be said about records"
+		return "cluster metadata only (" + words.Count(t.Scope.MetadataLogs, "metadata log", "metadata logs") + "): nothing is damaged there; no partition is among these inputs, so nothing can be said about records"
 	case t.Scope.Compared == 0:
 		said = "nothing is damaged; one replica of each partition is among these inputs, so nothing was compared"
 	case t.Scope.Compared < t.Scope.Partitions:
-		said += fmt.Sprintf(", and the replicas agree (%s had nothing to compare with)", count(t.Scope.Partitions-t.Scope.Compared, "partition", "partitions"))
+		said += fmt.Sprintf(", and the replicas agree (%s had nothing to compare with)", words.Count(t.Scope.Partitions-t.Scope.Compared, "partition", "partitions"))
 	default:
 		said += ", and the replicas agree"
 	}
 	if t.Scope.Behind > 0 {
-		said += fmt.Sprintf(" (%s not fetched everything yet, which is normal)", count(t.Scope.Behind, "follower has", "followers have"))
+		said += fmt.Sprintf(" (%s not fetched everything yet, which is normal)", words.Count(t.Scope.Behind, "follower has", "followers have"))
 	}
 	if n := t.Scope.Losses[commitment.No]; n > 0 {
 		said += "; see the note on records that were never committed"
@@ -113,7 +114,7 @@ func (t *Triage) fit(items []item, room int) []string {
 			for _, g := range groups[i:] {
 				rest += len(g)
 			}
-			return append(slices.Concat(heads[:i]...), fmt.Sprintf("… and %s: %s", count(rest, "more thing", "more things"), t.moreOf(groups[i][0].class)))
+			return append(slices.Concat(heads[:i]...), fmt.Sprintf("… and %s: %s", words.Count(rest, "more thing", "more things"), t.moreOf(groups[i][0].class)))
 		}
 		used += len(heads[i])
 	}
@@ -166,7 +167,7 @@ func (t *Triage) inner(g []item, room int) []string {
 			if i == 0 {
 				return nil
 			}
-			return append(lines, fmt.Sprintf("%*s… and %s: %s", bodyIndent, "", comma(len(g)-i)+" more", t.moreOf(g[0].class)))
+			return append(lines, fmt.Sprintf("%*s… and %s: %s", bodyIndent, "", words.Comma(len(g)-i)+" more", t.moreOf(g[0].class)))
 		}
 		lines = append(lines, row...)
 	}
@@ -218,9 +219,9 @@ func groupItems(items []item) [][]item {
 func (t *Triage) groupHead(g []item) (word, prose string) {
 	switch first := &g[0]; first.class {
 	case verdict.OK:
-		prose = count(len(g), "note", "notes") + " of one kind"
+		prose = words.Count(len(g), "note", "notes") + " of one kind"
 	case verdict.Damaged, verdict.Warning:
-		prose = fmt.Sprintf("%s (%s)", count(len(g), "finding", "findings"), first.group)
+		prose = fmt.Sprintf("%s (%s)", words.Count(len(g), "finding", "findings"), first.group)
 	default:
 		prose = t.verdict.Headline(first.class)
 	}
@@ -240,9 +241,9 @@ func placesOf(g []item) string {
 	case len(where) == 0:
 		return ""
 	case n > 0:
-		return " " + strings.Join(where[:most], ", ") + " and " + comma(n) + " more"
+		return " " + strings.Join(where[:most], ", ") + " and " + words.Comma(n) + " more"
 	}
-	return " " + list(where)
+	return " " + words.List(where)
 }
 
 // bottom is what holds for all of it: limits and scope.
@@ -250,36 +251,36 @@ func (t *Triage) bottom() []string {
 	var out []string
 	say := func(format string, args ...any) { out = append(out, indented("", fmt.Sprintf(format, args...))...) }
 	if t.elsewhere > 0 {
-		say("One broker's data alone: %s led by brokers that are not among these inputs, so losses there cannot be determined.", count(t.elsewhere, "partition is", "partitions are"))
+		say("One broker's data alone: %s led by brokers that are not among these inputs, so losses there cannot be determined.", words.Count(t.elsewhere, "partition is", "partitions are"))
 	}
 	if t.leaderless > 0 {
 		one, many := "partition has", "partitions have"
 		if slices.ContainsFunc(t.items, func(it item) bool { return it.class == verdict.NoLeader || it.class == verdict.LosesAnyway }) {
 			one, many = "other partition has", "other partitions have"
 		}
-		say("%s no leader, as after a clean stop; whoever is elected, nothing is lost there.", count(t.leaderless, one, many))
+		say("%s no leader, as after a clean stop; whoever is elected, nothing is lost there.", words.Count(t.leaderless, one, many))
 	}
 	if t.removed > 0 {
-		say("%s to a topic that was deleted: nothing there is a loss.", count(t.removed, "partition belongs", "partitions belong"))
+		say("%s to a topic that was deleted: nothing there is a loss.", words.Count(t.removed, "partition belongs", "partitions belong"))
 	}
 	if t.retried > 0 {
-		say("%s written again at another offset by an idempotent retry: no loss.", count(t.retried, "record was", "records were"))
+		say("%s written again at another offset by an idempotent retry: no loss.", words.Count(t.retried, "record was", "records were"))
 	}
 	if n := len(t.noteOrder); n > 0 {
 		first := t.notes[t.noteOrder[0]]
-		line := Escape(first.summaries[0])
+		line := visible.Escape(first.summaries[0])
 		switch len(first.summaries) {
 		case 1:
 		case 2:
-			line += "; " + Escape(first.summaries[1])
+			line += "; " + visible.Escape(first.summaries[1])
 		default:
 			line += "; and others"
 		}
 		if first.n > 1 {
-			line = fmt.Sprintf("%s × %s (%s)", comma(first.n), t.noteOrder[0], line)
+			line = fmt.Sprintf("%s × %s (%s)", words.Comma(first.n), t.noteOrder[0], line)
 		}
 		if n > 1 {
-			line += fmt.Sprintf(", and %s", count(n-1, "other kind of note", "other kinds of notes"))
+			line += fmt.Sprintf(", and %s", words.Count(n-1, "other kind of note", "other kinds of notes"))
 		}
 		say("Harmless: %s; all are in --json.", line)
 	}

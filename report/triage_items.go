@@ -10,6 +10,8 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -72,7 +74,7 @@ const maxSummaries = 3
 // Notes takes in what is to be said of the inputs themselves.
 func (t *Triage) Notes(notes []logdir.Note) {
 	for _, n := range notes {
-		t.items = append(t.items, item{group: "input " + n.Kind.String(), prose: Escape(n.Text)})
+		t.items = append(t.items, item{group: "input " + n.Kind.String(), prose: visible.Escape(n.Text)})
 	}
 }
 
@@ -84,7 +86,7 @@ func (t *Triage) Errors(list []logdir.PathError) {
 
 func (t *Triage) unread(list []logdir.PathError) {
 	for _, e := range list {
-		t.items = append(t.items, item{class: verdict.NotRead, prose: Escape(e.Path) + ": " + Escape(e.Err.Error())})
+		t.items = append(t.items, item{class: verdict.NotRead, prose: visible.Escape(e.Path) + ": " + visible.Escape(e.Err.Error())})
 	}
 }
 
@@ -148,12 +150,12 @@ func (t *Triage) losses(x *incident.Partition) {
 func (t *Triage) differences(x *incident.Partition) {
 	var body, short []string
 	for _, d := range verdict.Differences(x) {
-		if said := string(d.Kind) + " at " + offsets(d.From, d.To); len(short) < 3 && !slices.Contains(short, said) {
+		if said := string(d.Kind) + " at " + words.Offsets(d.From, d.To); len(short) < 3 && !slices.Contains(short, said) {
 			short = append(short, said)
 		} else if len(short) == 3 {
 			short = append(short, "…")
 		}
-		body = append(body, labelled(bodyIndent, string(d.Kind), offsets(d.From, d.To)+": "+meaning(d))...)
+		body = append(body, labelled(bodyIndent, string(d.Kind), words.Offsets(d.From, d.To)+": "+meaning(d))...)
 	}
 	if len(body) == 0 {
 		return
@@ -172,7 +174,7 @@ func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
 	}
 	switch {
 	case class == verdict.Undetermined:
-		undetermined(Escape(verdict.WhyUndetermined(x)))
+		undetermined(visible.Escape(verdict.WhyUndetermined(x)))
 		return
 	case class != verdict.OK:
 		it := item{class: class, next: t.Paths.Again("predict", "leader"), short: name + ": nothing is lost if the right replica leads"}
@@ -198,20 +200,12 @@ func leastLoss(x *incident.Partition) string {
 		p, q := verdict.Total(x.Topic, a.Losses), verdict.Total(x.Topic, b.Losses)
 		return cmp.Or(cmp.Compare(p.Committed.All(), q.Committed.All()), verdict.Compare(p, q))
 	})
-	return candidateLoss(x.Topic, best.Losses) + " (broker " + Escape(best.Leader.Name) + " leads)"
+	return candidateLoss(x.Topic, best.Losses) + " (broker " + visible.Escape(best.Leader.Name) + " leads)"
 }
 
 func every[T any](list []T, is func(T) bool) bool {
 	return !slices.ContainsFunc(list, func(x T) bool { return !is(x) })
 }
-
-// AllLose reports whether nobody leads and records are lost whichever of the replicas among
-// these inputs is elected.
-func AllLose(x *incident.Partition) bool { return verdict.AllLose(x) }
-
-// EligibleElsewhere are the brokers that may be elected cleanly and of which no replica is
-// among the inputs.
-func EligibleElsewhere(x *incident.Partition) []int32 { return verdict.EligibleElsewhere(x) }
 
 // candidates says what would be lost under each possible leader.
 func (p *Paths) candidates(x *incident.Partition, indent int) (prose string, body []string) {
@@ -220,7 +214,7 @@ func (p *Paths) candidates(x *incident.Partition, indent int) (prose string, bod
 	} else {
 		prose = p.label(x) + " has no known leader"
 	}
-	switch absent := EligibleElsewhere(x); {
+	switch absent := verdict.EligibleElsewhere(x); {
 	case verdict.AllLose(x) && len(absent) > 0:
 		prose += "; each replica among these inputs would lose records, and " + idList(absent) + ", which may lead, is not among them"
 	case verdict.AllLose(x):
@@ -228,7 +222,7 @@ func (p *Paths) candidates(x *incident.Partition, indent int) (prose string, bod
 	default:
 		prose += "; nothing is lost yet, but a wrong election would lose records"
 	}
-	body = append(body, labelled(indent, "why", Escape(x.Ruling.Why))...)
+	body = append(body, labelled(indent, "why", visible.Escape(x.Ruling.Why))...)
 	safe := []incident.BrokerRef{}
 	eligible := 0
 	for i := range x.Candidates {
@@ -248,15 +242,15 @@ func (p *Paths) candidates(x *incident.Partition, indent int) (prose string, bod
 		} else if c.Eligible || len(x.Ruling.Eligible) == 0 {
 			safe = append(safe, c.Leader)
 		}
-		body = append(body, labelled(indent, "if "+Escape(c.Leader.Name)+" leads", loss+role)...)
+		body = append(body, labelled(indent, "if "+visible.Escape(c.Leader.Name)+" leads", loss+role)...)
 	}
 	switch {
 	case len(x.Ruling.Eligible) == 0:
-		body = append(body, labelled(indent, "decide", "name the leader with --leader "+Escape(x.Name)+"=ID, or add the newest cluster metadata")...)
+		body = append(body, labelled(indent, "decide", "name the leader with --leader "+visible.Escape(x.Name)+"=ID, or add the newest cluster metadata")...)
 	case eligible == 0:
 		body = append(body, labelled(indent, "verdict", fmt.Sprintf("no eligible replica (%s) is among these inputs: add its disk", idList(x.Ruling.Eligible)))...)
 	case len(safe) > 0:
-		body = append(body, labelled(indent, "verdict", "nothing is lost if "+noun(len(safe), "", "one of ")+brokers(safe)+" leads; start it first, and elect no other")...)
+		body = append(body, labelled(indent, "verdict", "nothing is lost if "+words.Plural(len(safe), "", "one of ")+brokers(safe)+" leads; start it first, and elect no other")...)
 	default:
 		body = append(body, labelled(indent, "verdict", "every eligible replica would lose something; save all of these disks first")...)
 	}
@@ -264,11 +258,11 @@ func (p *Paths) candidates(x *incident.Partition, indent int) (prose string, bod
 }
 
 func idList(ids []int32) string {
-	words := make([]string, len(ids))
+	parts := make([]string, len(ids))
 	for i, id := range ids {
-		words[i] = fmt.Sprintf("broker %d", id)
+		parts[i] = fmt.Sprintf("broker %d", id)
 	}
-	return list(words)
+	return words.List(parts)
 }
 
 // candidateLoss counts losses: "100 committed records lost".
@@ -285,7 +279,7 @@ func (t *Triage) Findings(list []finding.Finding) {
 	t.verdict.AddFindings(list)
 	for i := range list {
 		t.plan.add(&list[i])
-		t.finding(Escape(list[i].At.Partition), list[i].Summary, &list[i])
+		t.finding(visible.Escape(list[i].At.Partition), list[i].Summary, &list[i])
 	}
 }
 
@@ -296,7 +290,7 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 			return
 		}
 		if f.Code == incident.HangingTransaction { // consumers stop there, if it is one
-			t.items = append(t.items, item{group: string(f.Code), prose: label + " on broker " + Escape(f.At.Broker) + ": " + Escape(summary), next: t.Paths.Again("txns")})
+			t.items = append(t.items, item{group: string(f.Code), prose: label + " on broker " + visible.Escape(f.At.Broker) + ": " + visible.Escape(summary), next: t.Paths.Again("txns")})
 			return
 		}
 		if t.notes == nil {
@@ -316,30 +310,30 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 	switch {
 	case f.At.Broker == "":
 	case label == "":
-		it.prose = "broker " + Escape(f.At.Broker)
+		it.prose = "broker " + visible.Escape(f.At.Broker)
 	default:
-		it.prose += " on broker " + Escape(f.At.Broker)
+		it.prose += " on broker " + visible.Escape(f.At.Broker)
 	}
 	if it.where = it.prose; it.prose != "" {
 		it.prose += ": "
 	}
-	it.prose += Escape(summary)
+	it.prose += visible.Escape(summary)
 	for i, e := range f.Evidence {
 		if i == 3 && !t.Paths.full() {
 			it.body = append(it.body, fmt.Sprintf("%*s… and more: %s", bodyIndent, "", t.Paths.Again("check")))
 			break
 		}
-		claim := Escape(e.Claim)
+		claim := visible.Escape(e.Claim)
 		if e.Want != "" {
-			claim += ", expected " + Escape(e.Want)
+			claim += ", expected " + visible.Escape(e.Want)
 		}
 		if e.Got != "" {
-			claim += ", found " + Escape(e.Got)
+			claim += ", found " + visible.Escape(e.Got)
 		}
 		it.body = append(it.body, indented(fmt.Sprintf("%*s", bodyIndent, ""), claim)...)
 	}
 	if f.Next != "" {
-		it.body = append(it.body, labelled(bodyIndent, "do", Escape(f.Next))...)
+		it.body = append(it.body, labelled(bodyIndent, "do", visible.Escape(f.Next))...)
 	}
 	t.items = append(t.items, it)
 }

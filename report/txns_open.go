@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -97,9 +99,9 @@ func endedText(tx *incident.Transactions) string {
 	if most.Committed+most.Aborted+most.MarkerOnly == 0 {
 		return "no transaction has ended" + oddities(most)
 	}
-	text := fmt.Sprintf("%s committed, %s aborted", comma(most.Committed), comma(most.Aborted))
+	text := fmt.Sprintf("%s committed, %s aborted", words.Comma(most.Committed), words.Comma(most.Aborted))
 	if most.MarkerOnly > 0 {
-		text += ", " + count(most.MarkerOnly, "marker without records", "markers without records")
+		text += ", " + words.Count(most.MarkerOnly, "marker without records", "markers without records")
 	}
 	return text + oddities(most)
 }
@@ -108,19 +110,19 @@ func endedText(tx *incident.Transactions) string {
 func oddities(c *incident.CopyTransactions) string {
 	text := ""
 	if c.AbortedByIndex > 0 {
-		text += "; " + count(c.AbortedByIndex, "aborted one is known from the .txnindex alone, its marker cannot", "aborted ones are known from the .txnindex alone, their markers cannot") + " be read"
+		text += "; " + words.Count(c.AbortedByIndex, "aborted one is known from the .txnindex alone, its marker cannot", "aborted ones are known from the .txnindex alone, their markers cannot") + " be read"
 	}
 	if c.Doubtful > 0 {
-		text += "; in " + count(c.Doubtful, "of these", "of these") + " records may have been ended by another marker, which cannot be read: whether they were committed is not known (kafsck export marks them)"
+		text += "; in " + words.Count(c.Doubtful, "of these", "of these") + " records may have been ended by another marker, which cannot be read: whether they were committed is not known (kafsck export marks them)"
 	}
 	if c.Spanned > 0 {
-		text += "; " + count(c.Spanned, "marker ended", "markers ended") + " records of two producer epochs: the older ones belong to a transaction that had hung"
+		text += "; " + words.Count(c.Spanned, "marker ended", "markers ended") + " records of two producer epochs: the older ones belong to a transaction that had hung"
 	}
 	if c.Regressed > 0 {
-		text += "; " + count(c.Regressed, "marker carries", "markers carry") + " a lower coordinator epoch than the one before (KAFKA-9144: harmless by itself)"
+		text += "; " + words.Count(c.Regressed, "marker carries", "markers carry") + " a lower coordinator epoch than the one before (KAFKA-9144: harmless by itself)"
 	}
 	if c.Unknown > 0 {
-		text += fmt.Sprintf("; %s that no release writes, the first at offset %d", count(c.Unknown, "control batch of a producer is of a type", "control batches of producers are of types"), c.FirstUnknown)
+		text += fmt.Sprintf("; %s that no release writes, the first at offset %d", words.Count(c.Unknown, "control batch of a producer is of a type", "control batches of producers are of types"), c.FirstUnknown)
 	}
 	if c.Overflow {
 		text += "; more than 262,144 were open at a time: those beyond were not followed"
@@ -139,7 +141,7 @@ func (t *Txns) openTable(rows []openRow) []string {
 	}
 	for i, r := range rows {
 		if i == openListed && !t.All {
-			tab.note(fmt.Sprintf("… %s, all with --all", count(len(rows)-openListed, "more", "more")))
+			tab.note(fmt.Sprintf("… %s, all with --all", words.Count(len(rows)-openListed, "more", "more")))
 			break
 		}
 		state := "open"
@@ -157,9 +159,9 @@ func (t *Txns) openTable(rows []openRow) []string {
 		if r.x.FromSnapshot {
 			first += "*"
 		}
-		cells := []string{state, fmt.Sprint(r.x.ProducerID), epoch, first, orDash(r.x.Last), comma(r.x.Records), clockOr(r.x.SinceMs, "-"), holders(r.copies)}
+		cells := []string{state, fmt.Sprint(r.x.ProducerID), epoch, first, orDash(r.x.Last), words.Comma(r.x.Records), clockOr(r.x.SinceMs, "-"), holders(r.copies)}
 		if ids {
-			cells = append(cells, Escape(r.x.TransactionalID))
+			cells = append(cells, visible.Escape(r.x.TransactionalID))
 		}
 		tab.add(cells...)
 	}
@@ -181,7 +183,7 @@ func orDash(offset int64) string {
 func holders(copies []*incident.CopyTransactions) string {
 	var names []string
 	for _, c := range copies {
-		name := Escape(c.Copy.Broker.Name)
+		name := visible.Escape(c.Copy.Broker.Name)
 		if c.Copy.State != replica.Live {
 			name += " (" + string(c.Copy.State) + ")"
 		}
@@ -217,10 +219,10 @@ func whys(rows []openRow, all bool) []string {
 			continue
 		}
 		n++
-		lines = append(lines, wideLabelled(2, label, Escape(text))...)
+		lines = append(lines, wideLabelled(2, label, visible.Escape(text))...)
 	}
 	if left > 0 {
-		lines = append(lines, "  … "+count(left, "more reason, all with --all", "more reasons, all with --all"))
+		lines = append(lines, "  … "+words.Count(left, "more reason, all with --all", "more reasons, all with --all"))
 	}
 	return lines
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -109,7 +111,7 @@ func (t *Txns) block(x *incident.Partition, tx *incident.Transactions, rows []op
 	lines := indented("", t.Paths.label(x)+stopText(x, tx, rows))
 	say := func(more ...string) { lines = append(lines, more...) }
 	for _, err := range x.Errors {
-		say(wideLabelled(2, "not read", Escape(err.Path)+": "+Escape(err.Err.Error()))...)
+		say(wideLabelled(2, "not read", visible.Escape(err.Path)+": "+visible.Escape(err.Err.Error()))...)
 	}
 	say(t.openTable(rows)...)
 	for _, f := range finished {
@@ -138,7 +140,7 @@ func stopText(x *incident.Partition, tx *incident.Transactions, rows []openRow) 
 		end := c.Copy.Log.LogEndOffset
 		text := fmt.Sprintf("offset %d", c.LastStable)
 		if len(tx.Copies) > 1 {
-			text += " on broker " + Escape(c.Copy.Broker.Name)
+			text += " on broker " + visible.Escape(c.Copy.Broker.Name)
 			switch {
 			case c == leader && x.Ruling.Guess:
 				text += ", guessed to be the leader,"
@@ -175,7 +177,7 @@ func clockOr(ms int64, other string) string {
 	if ms < 0 {
 		return other
 	}
-	return clock(ms)
+	return words.Time(ms)
 }
 
 func finishedTable(f *Finished) []string {
@@ -187,18 +189,18 @@ func finishedTable(f *Finished) []string {
 		x := &f.List[i]
 		id := ""
 		if f.ID != nil {
-			id = Escape(f.ID(x.ProducerID))
+			id = visible.Escape(f.ID(x.ProducerID))
 		}
 		epoch := fmt.Sprint(x.ProducerEpoch)
 		if x.SpansEpochs() {
 			epoch = fmt.Sprintf("%d–%d", x.FirstEpoch, x.ProducerEpoch)
 		}
-		tab.add(string(x.State), fmt.Sprint(x.ProducerID), epoch, orDash(x.First), orDash(x.Last), fmt.Sprint(x.Marker), comma(x.Records), clockOr(x.MarkerMs, "-"), id)
+		tab.add(string(x.State), fmt.Sprint(x.ProducerID), epoch, orDash(x.First), orDash(x.Last), fmt.Sprint(x.Marker), words.Comma(x.Records), clockOr(x.MarkerMs, "-"), id)
 	}
 	if f.More > 0 {
-		tab.note(fmt.Sprintf("… %s, all with --json", count(f.More, "more", "more")))
+		tab.note(fmt.Sprintf("… %s, all with --json", words.Count(f.More, "more", "more")))
 	}
-	lines := []string{"", fmt.Sprintf("  broker %s", Escape(f.Copy.Broker.Name))}
+	lines := []string{"", fmt.Sprintf("  broker %s", visible.Escape(f.Copy.Broker.Name))}
 	return append(append(lines, tab.lines("  ")...), "")
 }
 
@@ -207,7 +209,7 @@ func markerLines(x *incident.Partition, tx *incident.Transactions) []string {
 	var lines []string
 	for i, m := range tx.Missing {
 		if i == whysListed {
-			lines = append(lines, "  … "+count(tx.MissingCount-whysListed, "more such marker, in --json", "more such markers, in --json"))
+			lines = append(lines, "  … "+words.Count(tx.MissingCount-whysListed, "more such marker, in --json", "more such markers, in --json"))
 			break
 		}
 		word := "COMMIT"
@@ -215,7 +217,7 @@ func markerLines(x *incident.Partition, tx *incident.Transactions) []string {
 			word = "ABORT"
 		}
 		text := fmt.Sprintf("broker %s holds the records of producer %d from offset %d without the %s marker that broker %s has at offset %d, although its log reaches to %d: ",
-			Escape(m.Lacks.Broker.Name), m.ProducerID, m.First, word, Escape(m.Has.Broker.Name), m.Marker, m.Lacks.Log.LogEndOffset-1)
+			visible.Escape(m.Lacks.Broker.Name), m.ProducerID, m.First, word, visible.Escape(m.Has.Broker.Name), m.Marker, m.Lacks.Log.LogEndOffset-1)
 		if m.Open {
 			text += "there the transaction is still open"
 		} else {
@@ -225,11 +227,11 @@ func markerLines(x *incident.Partition, tx *incident.Transactions) []string {
 	}
 	for i, c := range tx.Contrary {
 		if i == whysListed {
-			lines = append(lines, "  … "+count(len(tx.Contrary)-whysListed, "more", "more")+", in --json")
+			lines = append(lines, "  … "+words.Count(len(tx.Contrary)-whysListed, "more", "more")+", in --json")
 			break
 		}
 		lines = append(lines, wideLabelled(2, "markers differ", fmt.Sprintf("at offset %d broker %s has producer %d %s, broker %s producer %d %s",
-			c.Offset, Escape(c.A.Broker.Name), c.OfA.ProducerID, c.OfA.State, Escape(c.B.Broker.Name), c.OfB.ProducerID, c.OfB.State))...)
+			c.Offset, visible.Escape(c.A.Broker.Name), c.OfA.ProducerID, c.OfA.State, visible.Escape(c.B.Broker.Name), c.OfB.ProducerID, c.OfB.State))...)
 	}
 	return lines
 }
@@ -240,15 +242,15 @@ func copyLines(tx *incident.Transactions) []string {
 	var brokers [][]string
 	for i := range tx.Copies {
 		c := &tx.Copies[i]
-		text := fmt.Sprintf("%s committed, %s aborted", comma(c.Committed), comma(c.Aborted))
+		text := fmt.Sprintf("%s committed, %s aborted", words.Comma(c.Committed), words.Comma(c.Aborted))
 		if c.Committed+c.Aborted == 0 {
 			text = "no transaction with records here"
 		}
 		if c.MarkerOnly > 0 {
-			text += ", " + count(c.MarkerOnly, "marker", "markers") + " without records before (nothing was written here, or it is cleaned or deleted)"
+			text += ", " + words.Count(c.MarkerOnly, "marker", "markers") + " without records before (nothing was written here, or it is cleaned or deleted)"
 		}
 		text += oddities(c)
-		name := Escape(c.Copy.Broker.Name)
+		name := visible.Escape(c.Copy.Broker.Name)
 		if c.Copy.State != replica.Live {
 			name += " (" + string(c.Copy.State) + ")"
 		}
@@ -264,7 +266,7 @@ func copyLines(tx *incident.Transactions) []string {
 		if len(brokers[i]) > 1 {
 			noun = "brokers "
 		}
-		lines = append(lines, wideLabelled(2, "ended", noun+list(brokers[i])+": "+text)...)
+		lines = append(lines, wideLabelled(2, "ended", noun+words.List(brokers[i])+": "+text)...)
 	}
 	return lines
 }
@@ -288,14 +290,14 @@ func commands(x *incident.Partition, rows []openRow) []string {
 		n++
 		if n == 1 {
 			lines = append(lines, "", "  To end it on the running cluster: look, then abort (Kafka 3.0 and later; older brokers need the second form)",
-				"    "+Command("kafka-transactions.sh", "--bootstrap-server", "HOST:9092", "describe-producers", "--topic", x.Topic, "--partition", fmt.Sprint(x.Number)))
+				"    "+visible.Command("kafka-transactions.sh", "--bootstrap-server", "HOST:9092", "describe-producers", "--topic", x.Topic, "--partition", fmt.Sprint(x.Number)))
 		}
 		lines = append(lines,
-			"    "+Command(incident.AbortCommand(x, r.x)...),
-			"    "+Command(incident.AbortCommandBefore30(x, r.x)...))
+			"    "+visible.Command(incident.AbortCommand(x, r.x)...),
+			"    "+visible.Command(incident.AbortCommandBefore30(x, r.x)...))
 	}
 	if left > 0 {
-		lines = append(lines, "  … "+count(left, "more", "more")+", in --json")
+		lines = append(lines, "  … "+words.Count(left, "more", "more")+", in --json")
 	}
 	return lines
 }
@@ -309,38 +311,40 @@ func (t *Txns) Print(w io.Writer) error {
 	}
 	out = append(out, t.Paths.mixed()...)
 	n := t.Scope.Partitions
-	of := func(k int) string { return fmt.Sprintf("%s of %s", comma(k), count(n, "partition", "partitions")) }
+	of := func(k int) string {
+		return fmt.Sprintf("%s of %s", words.Comma(k), words.Count(n, "partition", "partitions"))
+	}
 	if t.Scope.Errors > 0 {
-		say("NOT READ ", "%s", count(t.Scope.Errors, "path could not be read", "paths could not be read"))
+		say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
 	}
 	if t.sure > 0 {
-		say("HANGING ", "%s in %s: no marker will come, and read-committed consumers stop there", count(t.sure, "transaction", "transactions"), of(t.hangs))
+		say("HANGING ", "%s in %s: no marker will come, and read-committed consumers stop there", words.Count(t.sure, "transaction", "transactions"), of(t.hangs))
 	}
 	if t.likely > 0 {
-		say("MAY HANG ", "%s in %s: no marker came for over a week, by the times of the files alone", count(t.likely, "transaction", "transactions"), of(t.hangs))
+		say("MAY HANG ", "%s in %s: no marker came for over a week, by the times of the files alone", words.Count(t.likely, "transaction", "transactions"), of(t.hangs))
 	}
 	if t.missing > 0 {
-		say("MISSING ", "%s that another replica has", count(t.missing, "marker", "markers"))
+		say("MISSING ", "%s that another replica has", words.Count(t.missing, "marker", "markers"))
 	}
 	if t.contrary > 0 {
-		say("CONTRARY ", "%s at which replicas hold different markers", count(t.contrary, "offset", "offsets"))
+		say("CONTRARY ", "%s at which replicas hold different markers", words.Count(t.contrary, "offset", "offsets"))
 	}
 	if t.open > 0 {
-		say("OPEN    ", "%s in %s: normal while the producer works", count(t.open, "transaction", "transactions"), of(t.opens))
+		say("OPEN    ", "%s in %s: normal while the producer works", words.Count(t.open, "transaction", "transactions"), of(t.opens))
 	}
 	if t.open+t.sure+t.likely > 0 && len(t.stops) == 1 && t.stops[0] != "" {
 		where, _, _ := strings.Cut(strings.TrimPrefix(t.stops[0], ": read-committed"), ". The transaction")
 		say("        ", "Read-committed%s.", where)
 	}
 	if t.doubtful > 0 {
-		say("UNKNOWN ", "whether all records of %s were committed: a marker in between cannot be read, and no .txnindex tells", count(t.doubtful, "finished transaction", "finished transactions"))
+		say("UNKNOWN ", "whether all records of %s were committed: a marker in between cannot be read, and no .txnindex tells", words.Count(t.doubtful, "finished transaction", "finished transactions"))
 	}
 	switch {
 	case t.sure+t.likely+t.missing+t.contrary+t.open+t.Scope.Errors > 0 || t.doubtful > 0:
 	case t.behind > 0:
 		say("OK      ", "in the leaders' logs every transaction has ended")
 	case t.Filtered && t.ended > 0:
-		say("OK      ", "%s, and all of these have ended", count(t.ended, "transaction matches", "transactions match"))
+		say("OK      ", "%s, and all of these have ended", words.Count(t.ended, "transaction matches", "transactions match"))
 	case t.Filtered:
 		say("OK      ", "no open transaction matches")
 	case n == 0:
@@ -351,8 +355,8 @@ func (t *Txns) Print(w io.Writer) error {
 		say("OK      ", "every transaction has ended: read-committed consumers stop nowhere before the high watermark")
 	}
 	if t.behind > 0 {
-		say("BEHIND  ", "%s open only in copies that have not fetched the marker yet: in the leader's log %s ended", count(t.behind, "transaction is", "transactions are"),
-			map[bool]string{true: "it has", false: "they have"}[t.behind == 1])
+		say("BEHIND  ", "%s open only in copies that have not fetched the marker yet: in the leader's log %s ended", words.Count(t.behind, "transaction is", "transactions are"),
+			words.If(t.behind == 1, "it has", "they have"))
 	}
 	for _, b := range t.blocks {
 		out = append(out, "", strings.TrimRight(b, "\n"))
@@ -360,7 +364,7 @@ func (t *Txns) Print(w io.Writer) error {
 	if len(t.quiet) > 0 {
 		out = append(out, "")
 		if n := len(t.quiet); n > maxListed {
-			say("", "%s: all transactions have ended (each with --all)", count(n, "partition", "partitions"))
+			say("", "%s: all transactions have ended (each with --all)", words.Count(n, "partition", "partitions"))
 		} else {
 			out = append(out, t.quiet...)
 		}
@@ -369,7 +373,7 @@ func (t *Txns) Print(w io.Writer) error {
 		if len(t.quiet) == 0 {
 			out = append(out, "")
 		}
-		out = append(out, count(t.none, "partition holds no transactions", "partitions hold no transactions"))
+		out = append(out, words.Count(t.none, "partition holds no transactions", "partitions hold no transactions"))
 	}
 	out = append(out, "")
 	if t.blind {

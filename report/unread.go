@@ -1,5 +1,7 @@
 package report
 
+import "kafsck/internal/words"
+
 // okWord opens the line of a prediction that found nothing wrong. It is no plain OK while an
 // input was not read.
 func (s *Scope) okWord() string {
@@ -14,5 +16,5 @@ func (s *Scope) unreadHead() []string {
 	if s.Errors == 0 {
 		return nil
 	}
-	return indented("NOT READ ", count(s.Errors, "input", "inputs")+", which may change this prediction")
+	return indented("NOT READ ", words.Count(s.Errors, "input", "inputs")+", which may change this prediction")
 }

@@ -1,6 +1,10 @@
 package words
 
-import "time"
+import (
+	"fmt"
+	"math"
+	"time"
+)
 
 // Time formats milliseconds since 1970 in UTC, to the second.
 func Time(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateTime) + "Z" }
@@ -17,4 +21,29 @@ func Period(from, to int64) string {
 		return a.Format(time.DateTime) + "–" + b.Format(time.TimeOnly) + "Z"
 	}
 	return Time(from) + " – " + Time(to)
+}
+
+// Duration is a time for people, rounded to two units: "12 d 3 h", "5 h 50 min",
+// "42 s".
+func Duration(seconds float64) string {
+	if seconds < 0.5 {
+		return "less than 1 s"
+	}
+	units := []struct {
+		name string
+		size float64
+	}{{"d", 86400}, {"h", 3600}, {"min", 60}, {"s", 1}}
+	for i, u := range units[:3] {
+		small := units[i+1]
+		n := math.Round(seconds / small.size) // in the smaller unit
+		per := u.size / small.size
+		if n < per {
+			continue
+		}
+		if rest := math.Mod(n, per); rest > 0 {
+			return fmt.Sprintf("%.0f %s %.0f %s", math.Floor(n/per), u.name, rest, small.name)
+		}
+		return fmt.Sprintf("%.0f %s", n/per, u.name)
+	}
+	return fmt.Sprintf("%.0f s", math.Round(seconds))
 }

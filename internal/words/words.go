@@ -1,25 +1,51 @@
-// Package words formats numbers, plurals and lists for people, and holds the width at which
+// Package words formats numbers, plurals, lists and ranges for people, and holds the width at which
 // prose is wrapped.
 package words
 
 import (
 	"cmp"
-	"slices"
+	"fmt"
 	"strings"
 	"sync/atomic"
 
 	"github.com/dustin/go-humanize"
 )
 
+// Integer is a count, an id or an offset.
+type Integer interface{ int | int32 | int64 }
+
 // Comma formats a number with thousands separators.
-func Comma[N int | int32 | int64](n N) string { return humanize.Comma(int64(n)) }
+func Comma[N Integer](n N) string { return humanize.Comma(int64(n)) }
 
 // Count formats a number with the singular or plural of its noun.
-func Count[N int | int32 | int64](n N, one, many string) string {
-	if n == 1 {
-		return "1 " + one
+func Count[N Integer](n N, one, many string) string { return Comma(n) + " " + Plural(n, one, many) }
+
+// Plural returns the form of a word that agrees with n.
+func Plural[N Integer](n N, one, many string) string { return If(n == 1, one, many) }
+
+// If chooses between two wordings.
+func If(condition bool, yes, no string) string {
+	if condition {
+		return yes
 	}
-	return Comma(n) + " " + many
+	return no
+}
+
+// Prefixed returns prefix + s, or "" if s is empty.
+func Prefixed(prefix, s string) string { return If(s == "", "", prefix+s) }
+
+// Capital capitalises a sentence that begins with an ASCII letter.
+func Capital(s string) string {
+	n := min(1, len(s))
+	return strings.ToUpper(s[:n]) + s[n:]
+}
+
+// Bytes formats a size in powers of 1024.
+func Bytes(n int64) string {
+	if n < 1024 {
+		return Comma(n) + " B"
+	}
+	return humanize.IBytes(uint64(n))
 }
 
 // List joins items as a sentence does: "1, 2 and 3".
@@ -32,12 +58,35 @@ func List(items []string) string {
 }
 
 // Some is List for at most limit items: "1, 2 and 7 more".
-func Some(items []string, limit int) string {
-	if len(items) > limit {
-		items = append(slices.Clone(items[:limit]), Comma(len(items)-limit)+" more")
+func Some(items []string, limit int) string { return List(First(items, limit)) }
+
+// First returns at most limit items, followed by a count of the others: "1", "2", "7 more".
+func First(items []string, limit int) []string {
+	if len(items) <= limit {
+		return items
 	}
-	return List(items)
+	return append(items[:limit:limit], Comma(len(items)-limit)+" more")
 }
+
+// Few is Some, except that it never counts a single item, which takes as much room as naming it.
+func Few(items []string, limit int) string {
+	if len(items) == limit+1 {
+		return List(items)
+	}
+	return Some(items, limit)
+}
+
+// Each formats every value with fmt.Sprint.
+func Each[T any](values []T) []string {
+	items := make([]string, len(values))
+	for i, v := range values {
+		items[i] = fmt.Sprint(v)
+	}
+	return items
+}
+
+// Join is strings.Join for any values.
+func Join[T any](values []T, separator string) string { return strings.Join(Each(values), separator) }
 
 // DefaultWidth applies to files and pipes, so that saved output is the same everywhere.
 const DefaultWidth = 110
