@@ -73,7 +73,7 @@ func (w *work) asked() (*truncation, string, error) {
 		}
 		out = &truncation{Span: replica.Span{From: at, To: w.log.LogEndOffset}}
 		why = "you asked for it with " + t.Typed
-		if hw, ok := w.t.dir.HighWatermarks.Line(w.dir); ok && w.t.only == nil && hw > at {
+		if hw, ok := w.t.dir.HighWatermarks.Line(w.dir); ok && w.t.partition == nil && hw > at {
 			why += fmt.Sprintf("; this copy's high watermark is %d: %s committed, and may have been read", hw, wereOf(at, hw))
 		}
 	}
@@ -138,7 +138,7 @@ func (w *work) cutBelow(o *incident.Copy, offset int64) bool {
 // rescan has the broker read a log from its first segment on at its next start, where the user asks for
 // that: no marker, and a recovery point at the log's first offset. Nothing is lost by it but time.
 func (w *work) rescan() error {
-	if w.copy.State != replica.Live || w.copy.Extra || w.t.only != nil || len(w.log.Segments) == 0 {
+	if w.copy.State != replica.Live || w.copy.Extra || w.t.partition != nil || len(w.log.Segments) == 0 {
 		return nil
 	}
 	for i := range w.opt.Rescan {

@@ -83,7 +83,7 @@ func numbers(ids []int32) string {
 
 // uncommitted tells where the actions from index before on end a log below its high watermark.
 func (w *work) uncommitted(before int) error {
-	if w.t.only != nil || w.t.dir.HighWatermarks == nil || w.t.dir.HighWatermarks.Malformed != nil {
+	if w.t.partition != nil || w.t.dir.HighWatermarks == nil || w.t.dir.HighWatermarks.Malformed != nil {
 		return nil
 	}
 	hw, ok := w.t.dir.HighWatermarks.Line(w.dir)
@@ -93,8 +93,8 @@ func (w *work) uncommitted(before int) error {
 	at := -1
 	for i := before; i < len(w.builder.plan.Actions) && at < 0; i++ {
 		a := &w.builder.plan.Actions[i]
-		if a.Root == w.t.index && a.Dir == base(w.dir) && slices.ContainsFunc(a.Edits, func(e Edit) bool {
-			return e.Op == Compose && path.Ext(e.File) == ".log" || e.Op == Line && e.File == watermarks
+		if a.Root == w.t.index && a.Dir == dirName(w.dir) && slices.ContainsFunc(a.Edits, func(e Edit) bool {
+			return e.Op == Compose && path.Ext(e.File) == ".log" || e.Op == Line && e.File == highWatermarks
 		}) {
 			at = i
 		}

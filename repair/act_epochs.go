@@ -34,7 +34,7 @@ type work struct {
 	lineage           epoch.Cache // the epochs behind the repair
 }
 
-func (w *work) plan() error {
+func (w *work) planDirectory() error {
 	w.mended, w.end, w.start = map[int64]bool{}, w.log.LogEndOffset, w.log.LogStartOffset
 	if w.log.LogStartSource == "epoch-file" { // a start does not go by that
 		w.start = w.log.Segments[0].BaseOffset
@@ -48,7 +48,7 @@ func (w *work) plan() error {
 	if err := w.facts(); err != nil {
 		return err
 	}
-	if start, known := lostStart(w.p, w.copy); known && w.t.only == nil {
+	if start, known := recoverLogStart(w.p, w.copy); known && w.t.partition == nil {
 		w.start, w.t.facts[len(w.t.facts)-1].start = start, start
 	}
 	steps := []func() error{w.swaps, w.renames, w.mendLog, w.split, w.rewriteEpochs, w.indexes, w.snapshots, w.leftovers, w.partitionMeta, w.offsets, w.rescan}
@@ -72,7 +72,7 @@ func (w *work) plan() error {
 		return w.promise()
 	}
 	if w.dir.State == logdir.Live { // an action of the log directory may change something of it yet
-		w.builder.asIs = append(w.builder.asIs, w.finds())
+		w.builder.unchanged = append(w.builder.unchanged, w.finds())
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (w *work) rewriteEpochs() error {
 		Does:  fmt.Sprintf("leader-epoch-checkpoint with %s: %s", plural(len(w.lineage), "entry", "entries"), entries(w.lineage)),
 		Why:   fmt.Sprintf("%s; the new file comes from %s (kafsck repair epochs shows each line)", firstSummary(list), strings.Join(from, ", ")),
 		Undo:  "the old file is in lost+found",
-		Edits: []Edit{{Op: Write, File: file(w.dir, "leader-epoch-checkpoint"), Text: &text}},
+		Edits: []Edit{{Op: Write, File: filePath(w.dir, "leader-epoch-checkpoint"), Text: &text}},
 	}
 	if len(from) == 0 {
 		a.Does, a.Why = "leader-epoch-checkpoint without any entry", firstSummary(list)+"; no batch of this log carries an epoch, so the right file has no entry"
@@ -145,7 +145,7 @@ func (w *work) edited(name string) bool { return w.editor(name) != nil }
 func (w *work) editor(name string) *Action {
 	for i := w.firstAction; i < len(w.builder.plan.Actions); i++ {
 		a := &w.builder.plan.Actions[i]
-		if a.Root == w.t.index && slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == file(w.dir, name) || e.To == file(w.dir, name) }) {
+		if a.Root == w.t.index && slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == filePath(w.dir, name) || e.To == filePath(w.dir, name) }) {
 			return a
 		}
 	}
@@ -199,7 +199,7 @@ func (w *work) promise() error {
 
 // finds is promise without the records, for which the batches are read.
 func (w *work) finds() Promise {
-	pr := Promise{Root: w.t.index, Dir: base(w.dir), Partition: w.p.Name, LogStartOffset: w.start, LogEndOffset: w.end, Epochs: [][2]int64{}}
+	pr := Promise{Root: w.t.index, Dir: dirName(w.dir), Partition: w.p.Name, LogStartOffset: w.start, LogEndOffset: w.end, Epochs: [][2]int64{}}
 	cut := w.epochs.Old.Loaded
 	if w.edited("leader-epoch-checkpoint") {
 		cut = w.lineage

@@ -62,7 +62,7 @@ func (w *work) usableSnapshots(a *Action, writer map[string]int) []int64 {
 	bad := w.badSnapshots()
 	for _, seg := range w.dir.Segments {
 		if f := seg.Snapshot; f != nil && f.Suffix == logdir.NoSuffix && !slices.Contains(bad, f.Name) {
-			if _, touched := writer[file(w.dir, f.Name)]; !touched {
+			if _, touched := writer[filePath(w.dir, f.Name)]; !touched {
 				out = append(out, f.BaseOffset)
 			}
 		}

@@ -39,7 +39,7 @@ func (w *work) partitionMeta() error {
 		undo = "remove the file: there was none"
 	}
 	w.add(w.t, w.dir, Action{Kind: WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: firstSummary(list) + "; " + join(from) + " know the topic under this id", Undo: undo,
-		Edits: []Edit{{Op: Write, File: file(w.dir, "partition.metadata"), Text: &text}}}, list)
+		Edits: []Edit{{Op: Write, File: filePath(w.dir, "partition.metadata"), Text: &text}}}, list)
 	return nil
 }
 
@@ -80,7 +80,7 @@ func (b *builder) topicIDs(t *target) error {
 		text := "version: 0\ntopic_id: " + id
 		b.add(t, own, Action{Kind: WritePartitionMeta, Confirm: true, Does: "partition.metadata with topic id " + id + ", in place of " + own.TopicID.String(),
 			Why:  firstSummary([]*found{x}) + fmt.Sprintf("; every record that this one and the %s of the other id hold is the same, epochs included. Only the cluster knows its topic's id (kafka-topics.sh --describe): with a wrong one it sets the directory aside as -stray", plural(len(like), "directory", "directories")),
-			Undo: "the old file is in lost+found", Edits: []Edit{{Op: Write, File: file(own, "partition.metadata"), Text: &text}}}, []*found{x})
+			Undo: "the old file is in lost+found", Edits: []Edit{{Op: Write, File: filePath(own, "partition.metadata"), Text: &text}}}, []*found{x})
 	}
 	return nil
 }
@@ -160,17 +160,17 @@ func (b *builder) foreign(t *target) {
 		if x.Severity >= finding.Loss || x.dir == nil || x.dir.State == logdir.Live {
 			continue
 		}
-		b.add(t, x.dir, Action{Kind: MoveAside, Confirm: true, Does: base(x.dir) + " goes out of the log directory", Why: firstSummary([]*found{x}) + "; nothing here tells that nobody wants it, so this is a choice",
-			Undo: "everything below it is in lost+found", Edits: []Edit{{Op: Remove, File: base(x.dir)}}}, []*found{x})
+		b.add(t, x.dir, Action{Kind: MoveAside, Confirm: true, Does: dirName(x.dir) + " goes out of the log directory", Why: firstSummary([]*found{x}) + "; nothing here tells that nobody wants it, so this is a choice",
+			Undo: "everything below it is in lost+found", Edits: []Edit{{Op: Remove, File: dirName(x.dir)}}}, []*found{x})
 	}
 	for _, x := range b.at(t, "duplicate-partition-dirs") {
 		switch {
 		case x.Severity > finding.Note:
 			b.duplicate(x)
 		case x.dir != nil && x.dir.State == logdir.Future:
-			b.add(t, x.dir, Action{Kind: MoveAside, Confirm: true, Does: base(x.dir) + " goes out of the log directory: the move to this disk ends",
+			b.add(t, x.dir, Action{Kind: MoveAside, Confirm: true, Does: dirName(x.dir) + " goes out of the log directory: the move to this disk ends",
 				Why:  firstSummary([]*found{x}) + "; the broker goes on with the move by itself, so this is a choice, and the live directory has what it has been copied from",
-				Undo: "everything below it is in lost+found", Edits: []Edit{{Op: Remove, File: base(x.dir)}}}, []*found{x})
+				Undo: "everything below it is in lost+found", Edits: []Edit{{Op: Remove, File: dirName(x.dir)}}}, []*found{x})
 		}
 	}
 }
@@ -207,20 +207,20 @@ func (b *builder) duplicate(x *found) {
 		worse, better = all[1], all[0]
 	}
 	t := owner[worse]
-	if slices.ContainsFunc(b.plan.Actions, func(a Action) bool { return a.Root == t.index && a.Dir == base(worse.dir) }) {
+	if slices.ContainsFunc(b.plan.Actions, func(a Action) bool { return a.Root == t.index && a.Dir == dirName(worse.dir) }) {
 		return // it is mended: which one goes is to be seen then
 	}
 	tell := func(f *dirFacts) string {
-		return fmt.Sprintf("%s ends at offset %d in epoch %d", owner[f].root.Name+"/"+base(f.dir), f.end, f.epoch)
+		return fmt.Sprintf("%s ends at offset %d in epoch %d", owner[f].spec.Name+"/"+dirName(f.dir), f.end, f.epoch)
 	}
 	for _, seg := range better.dir.Segments { // apply looks that what goes and is no loss is there
 		if seg.Log != nil && seg.Log.Suffix == logdir.NoSuffix {
-			owner[better].lent[file(better.dir, seg.Log.Name)] = true
+			owner[better].inputs[filePath(better.dir, seg.Log.Name)] = true
 		}
 	}
-	b.add(t, worse.dir, Action{Kind: MoveAside, Confirm: true, Does: fmt.Sprintf("%s goes out of %s, the other one stays", base(worse.dir), t.root.Name),
+	b.add(t, worse.dir, Action{Kind: MoveAside, Confirm: true, Does: fmt.Sprintf("%s goes out of %s, the other one stays", dirName(worse.dir), t.spec.Name),
 		Why:   firstSummary([]*found{x}) + fmt.Sprintf("; %s, %s. The newer epoch is the one that a leader wrote last; kafsck diff shows what only the other one holds: export that first", tell(better), tell(worse)),
-		Loses: worse.gone(), Undo: "everything below it is in lost+found", Edits: []Edit{{Op: Remove, File: base(worse.dir)}}}, []*found{x})
+		Loses: worse.gone(), Undo: "everything below it is in lost+found", Edits: []Edit{{Op: Remove, File: dirName(worse.dir)}}}, []*found{x})
 }
 
 // alone splits what a second live directory of a broker has into what the one that stays has, too, and
@@ -310,7 +310,7 @@ func (w *work) leftovers() error {
 	if len(list) > 0 {
 		for _, f := range w.dir.Unknown {
 			if f.Kind == logdir.KindTemporary && !f.Mode.IsDir() && f.Err == nil {
-				edits = append(edits, Edit{Op: Remove, File: file(w.dir, f.Name)})
+				edits = append(edits, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 			}
 		}
 	}

@@ -88,7 +88,7 @@ func (w *work) indexes() error {
 				// Kafka makes the index files of an empty segment when it needs them; one of 0
 				// bytes it cannot fill.
 				if slices.ContainsFunc(w.segmentFiles(files[name]), func(f *logdir.File) bool { return f.Name == name }) {
-					empty[ext] = append(empty[ext], Edit{Op: Remove, File: file(w.dir, name)})
+					empty[ext] = append(empty[ext], Edit{Op: Remove, File: filePath(w.dir, name)})
 				} else {
 					stay = true
 				}
@@ -141,7 +141,7 @@ func (w *work) indexes() error {
 
 // proved says why a file that is built from a .log can be believed.
 func (w *work) proved(files int) string {
-	for _, kind := range unreadable {
+	for _, kind := range damageKinds {
 		if w.log.Anomalies.Counts[kind] > 0 {
 			return "; every batch of the .log passes its CRC, or is dealt with by another action"
 		}
@@ -158,7 +158,7 @@ func (w *work) undoIndexes(edits []Edit) string {
 	for _, seg := range w.dir.Segments {
 		for _, f := range []*logdir.File{seg.Index, seg.TimeIndex, seg.TxnIndex} {
 			if f != nil {
-				there[file(w.dir, f.Name)] = true
+				there[filePath(w.dir, f.Name)] = true
 			}
 		}
 	}
@@ -237,7 +237,7 @@ func (w *work) orphans() []Edit {
 		}
 		for _, f := range []*logdir.File{seg.Index, seg.TimeIndex, seg.TxnIndex} {
 			if f != nil && f.Suffix == logdir.NoSuffix && !w.edited(f.Name) {
-				out = append(out, Edit{Op: Remove, File: file(w.dir, f.Name)})
+				out = append(out, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 			}
 		}
 	}

@@ -101,7 +101,7 @@ func (w *work) startReads(segment int) bool {
 	if w.log.Segments[segment].Index == nil {
 		return true
 	}
-	if w.t.only != nil || w.t.dir.CleanShutdown {
+	if w.t.partition != nil || w.t.dir.CleanShutdown {
 		return false
 	}
 	return segment+1 == len(w.log.Segments) || w.log.RecoveryPoint == nil || *w.log.RecoveryPoint < w.log.Segments[segment+1].BaseOffset

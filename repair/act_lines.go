@@ -12,7 +12,7 @@ import (
 
 // offsets corrects the partition's lines in the checkpoints of its log directory.
 func (w *work) offsets() error {
-	if w.t.only != nil || w.dir.State != logdir.Live {
+	if w.t.partition != nil || w.dir.State != logdir.Live {
 		return nil
 	}
 	first := w.log.LogStartOffset
@@ -55,7 +55,7 @@ func (b *builder) directories() error {
 		if err := b.topicIDs(t); err != nil {
 			return err
 		}
-		if t.only != nil {
+		if t.partition != nil {
 			continue
 		}
 		b.checkpoints(t)
@@ -81,7 +81,7 @@ func (b *builder) scanned(t *target) {
 		key := lineKey(recoveryPoints, f.dir.Topic, f.dir.Partition)
 		told := slices.ContainsFunc(b.foundIn[f.dir], func(x *found) bool { return x.Severity > finding.Note })
 		at, _ := t.dir.RecoveryPoints.Line(f.dir)
-		if f.dir.State != logdir.Live || told || t.lines[key] || at >= f.end || slices.ContainsFunc(b.plan.Actions, func(a Action) bool { return a.Root == t.index && a.Dir == base(f.dir) }) {
+		if f.dir.State != logdir.Live || told || t.lines[key] || at >= f.end || slices.ContainsFunc(b.plan.Actions, func(a Action) bool { return a.Root == t.index && a.Dir == dirName(f.dir) }) {
 			continue
 		}
 		t.lines[key] = true
@@ -106,7 +106,7 @@ func (b *builder) checkpoints(t *target) {
 		how  string
 	}{
 		{"recovery-point-file-malformed", recoveryPoints, t.dir.RecoveryPoints, "a partition without a line that can be believed begins its recovery at its last segment"},
-		{"watermark-file-malformed", watermarks, t.dir.HighWatermarks, "a partition without a line that can be believed has none: its high watermark comes back from its leader, or its replicas"},
+		{"watermark-file-malformed", highWatermarks, t.dir.HighWatermarks, "a partition without a line that can be believed has none: its high watermark comes back from its leader, or its replicas"},
 		{"log-start-file-malformed", logStarts, t.dir.LogStarts, "a partition without a line that can be believed starts where its epoch file and another replica say; else with its first segment, and what was deleted in that is served again"},
 		{"cleaner-file-malformed", cleanerOffsets, t.dir.CleanerOffsets, "a partition without a line is cleaned from its start"},
 	} {
@@ -161,7 +161,7 @@ func (b *builder) staleLines(t *target) {
 	for _, c := range []struct {
 		name string
 		file *logdir.CheckpointFile
-	}{{watermarks, t.dir.HighWatermarks}, {recoveryPoints, t.dir.RecoveryPoints}, {logStarts, t.dir.LogStarts}, {cleanerOffsets, t.dir.CleanerOffsets}} {
+	}{{highWatermarks, t.dir.HighWatermarks}, {recoveryPoints, t.dir.RecoveryPoints}, {logStarts, t.dir.LogStarts}, {cleanerOffsets, t.dir.CleanerOffsets}} {
 		if c.file == nil || c.file.Malformed != nil || t.dir.Incomplete {
 			continue
 		}

@@ -40,7 +40,7 @@ func (s *surgery) assemble() []result {
 			if x.soft != nil && len(x.soft.taken) > 0 {
 				continue
 			}
-			items[i] = append(items[i], item{x.position, 1, Piece{Root: s.t.index, File: file(s.dir, s.log.Segments[i].Log.Name), Position: x.from, Length: x.length}})
+			items[i] = append(items[i], item{x.position, 1, Piece{Root: s.t.index, File: filePath(s.dir, s.log.Segments[i].Log.Name), Position: x.from, Length: x.length}})
 		}
 	}
 	for k, h := range s.holes {
@@ -145,7 +145,7 @@ func (s *surgery) home(h *hole, i int) (seg int, base int64) {
 // lend are the bytes of the i-th block that is taken for a hole.
 func (s *surgery) lend(h *hole, i int) Piece {
 	b, source := &h.taken[i], h.sourceOf(i)
-	return Piece{Root: s.byDir[source.Dir].index, File: file(source.Log.Partition, source.Log.Segments[b.Segment].Log.Name), Position: b.Position, Length: b.Length}
+	return Piece{Root: s.byDir[source.Dir].index, File: filePath(source.Log.Partition, source.Log.Segments[b.Segment].Log.Name), Position: b.Position, Length: b.Length}
 }
 
 // indexInterval is what rebuilt indexes are built with: recovery's own value.

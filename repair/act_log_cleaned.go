@@ -36,7 +36,7 @@ func (s *surgery) showsLack(from, to int64) bool {
 
 // isDamaged reports whether a log has bytes that nobody can read.
 func isDamaged(l *replica.Log) bool {
-	return slices.ContainsFunc(unreadable, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
+	return slices.ContainsFunc(damageKinds, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
 }
 
 // activeBase is where the newest segment of a log begins, which no cleaner touches.
@@ -183,7 +183,7 @@ func (a *logAction) cleanedOtherwise() error {
 		if err != nil {
 			return err
 		}
-		if said := revivalSaid(r, "broker "+o.Broker.Name); said != "" {
+		if said := describeRevival(r, "broker "+o.Broker.Name); said != "" {
 			a.Confirm, a.Why = true, a.Why+"; "+said+". Better have the broker fetch this replica anew"
 		} else if fewer {
 			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; broker %s has less there than this log had, or was cleaned further: records may be missing all the same, a tombstone or a marker among them", o.Broker.Name)
@@ -205,8 +205,8 @@ func (s *surgery) cleanAgain(a *Action, from int64) {
 	}
 }
 
-// revivalSaid is a clause about what comes back with the batches of a copy, "" where nothing does.
-func revivalSaid(r diff.Revival, who string) string {
+// describeRevival is a clause about what comes back with the batches of a copy, "" where nothing does.
+func describeRevival(r diff.Revival, who string) string {
 	var list []string
 	if r.Keys > 0 {
 		list = append(list, plural(r.Keys, "deleted key comes", "deleted keys come")+" back")

@@ -19,7 +19,7 @@ func (s *surgery) derive(a *Action, results []result, changed int64) {
 	lastBase, firstChanged := int64(0), int64(math.MaxInt64)
 	bases := map[int64]bool{}
 	for _, r := range results {
-		name := file(s.dir, r.name)
+		name := filePath(s.dir, r.name)
 		switch {
 		case r.drop:
 			a.Edits = append(a.Edits, Edit{Op: Remove, File: name})
@@ -81,9 +81,9 @@ func (s *surgery) derive(a *Action, results []result, changed int64) {
 	if s.epochs.Changed && !fits || !slices.Equal(s.epochs.Old.Loaded.TruncateFromEnd(end), lineage.TruncateFromEnd(end)) ||
 		slices.ContainsFunc(s.epochs.Old.Written, func(e epoch.Entry) bool { return e.StartOffset > end }) {
 		text := string(checkpoint.FormatEpochs(lineage))
-		a.Edits = append(a.Edits, Edit{Op: Write, File: file(s.dir, "leader-epoch-checkpoint"), Text: &text})
+		a.Edits = append(a.Edits, Edit{Op: Write, File: filePath(s.dir, "leader-epoch-checkpoint"), Text: &text})
 	}
-	if s.t.only != nil {
+	if s.t.partition != nil {
 		a.Why += "; the lines of this partition in its log directory's checkpoints, and the marker .kafka_cleanshutdown, are not in the result: plan on the whole log directory before a broker uses it"
 		return
 	}
@@ -138,7 +138,7 @@ func (w *work) dropIndexes(base int64) []Edit {
 	var out []Edit
 	for _, f := range w.segmentFiles(base) {
 		if f.Kind != logdir.KindProducerSnapshot {
-			out = append(out, Edit{Op: Remove, File: file(w.dir, f.Name)})
+			out = append(out, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 		}
 	}
 	return out
@@ -171,7 +171,7 @@ func (w *work) transactional(base int64) bool {
 
 // rebuild is the edit of one index file.
 func (w *work) rebuild(name string, base int64) Edit {
-	e := Edit{Op: Rebuild, File: file(w.dir, name), Logs: []string{file(w.dir, fmt.Sprintf("%020d.log", base))}}
+	e := Edit{Op: Rebuild, File: filePath(w.dir, name), Logs: []string{filePath(w.dir, fmt.Sprintf("%020d.log", base))}}
 	if path.Ext(name) != ".txnindex" { // what that begins with, ground says
 		e.Interval = indexInterval
 	}
@@ -183,22 +183,22 @@ func (w *work) rebuild(name string, base int64) Edit {
 func (s *surgery) derivedSnapshots(a *Action, results []result, bases map[int64]bool, changed, end int64) {
 	for _, seg := range s.dir.Segments {
 		f := seg.Snapshot
-		if f == nil || f.Suffix != logdir.NoSuffix || f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == file(s.dir, f.Name) }) {
+		if f == nil || f.Suffix != logdir.NoSuffix || f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == filePath(s.dir, f.Name) }) {
 			continue
 		}
 		if f.BaseOffset > end || !bases[f.BaseOffset] && f.BaseOffset != end {
-			a.Edits = append(a.Edits, Edit{Op: Remove, File: file(s.dir, f.Name)})
+			a.Edits = append(a.Edits, Edit{Op: Remove, File: filePath(s.dir, f.Name)})
 			continue
 		}
 		if len(logsBetween(s.dir, results, -1, f.BaseOffset)) == 0 {
 			// The log begins here now. What the snapshot says of producers is all that is left of them, as
 			// where retention took the segments below.
 			if slices.Contains(s.badSnapshots(), f.Name) {
-				a.Edits = append(a.Edits, Edit{Op: Remove, File: file(s.dir, f.Name)})
+				a.Edits = append(a.Edits, Edit{Op: Remove, File: filePath(s.dir, f.Name)})
 			}
 			continue
 		}
-		a.Edits = append(a.Edits, Edit{Op: Rebuild, File: file(s.dir, f.Name)})
+		a.Edits = append(a.Edits, Edit{Op: Rebuild, File: filePath(s.dir, f.Name)})
 	}
 }
 
@@ -227,14 +227,14 @@ func logsBetween(dir *logdir.Partition, results []result, from, to int64) []stri
 			}
 		}
 		if next > from {
-			out = append(out, file(dir, r.name))
+			out = append(out, filePath(dir, r.name))
 		}
 	}
 	return out
 }
 
 const (
-	watermarks     = "replication-offset-checkpoint"
+	highWatermarks = "replication-offset-checkpoint"
 	recoveryPoints = "recovery-point-offset-checkpoint"
 	logStarts      = "log-start-offset-checkpoint"
 	cleanerOffsets = "cleaner-offset-checkpoint"
@@ -254,7 +254,7 @@ func (w *work) lower(a *Action, changed, end, lastBase int64) {
 		most int64 // what the line may be
 	}{
 		{recoveryPoints, d.RecoveryPoints, max(min(changed, end), 0)},
-		{watermarks, d.HighWatermarks, end},
+		{highWatermarks, d.HighWatermarks, end},
 		{logStarts, d.LogStarts, end},
 		{cleanerOffsets, d.CleanerOffsets, lastBase},
 	} {

@@ -27,7 +27,7 @@ import (
 // mends, and leaves it where it costs them anything.
 func (b *builder) markers() error {
 	for _, t := range b.roots {
-		if t.only != nil || t.dir == nil || !t.dir.CleanShutdown || t.dir.Broker == nil {
+		if t.partition != nil || t.dir == nil || !t.dir.CleanShutdown || t.dir.Broker == nil {
 			continue
 		}
 		var takers []*Action
@@ -41,7 +41,7 @@ func (b *builder) markers() error {
 		if len(takers) == 0 {
 			continue
 		}
-		harmed, err := b.unmarked(t, func(p *logdir.Partition) bool { return len(dirs) > 1 || !dirs[base(p)] })
+		harmed, err := b.unmarked(t, func(p *logdir.Partition) bool { return len(dirs) > 1 || !dirs[dirName(p)] })
 		if err != nil {
 			return err
 		}
@@ -89,7 +89,7 @@ func (h *harm) said() string {
 }
 
 func beside(list []harm, dir string) []harm {
-	return slices.DeleteFunc(slices.Clone(list), func(h harm) bool { return base(h.dir) == dir })
+	return slices.DeleteFunc(slices.Clone(list), func(h harm) bool { return dirName(h.dir) == dir })
 }
 
 func saidOf(list []harm) string {
@@ -181,7 +181,7 @@ func (b *builder) keepMarker(t *target, a *Action, others []harm) {
 // with the marker, and no snapshot at all, believes that there are no producers (ProducerStateManager,
 // UnifiedLog.rebuildProducerState).
 func (b *builder) snapshotStays(t *target, a *Action) {
-	at := slices.IndexFunc(t.dir.Partitions, func(p *logdir.Partition) bool { return base(p) == a.Dir })
+	at := slices.IndexFunc(t.dir.Partitions, func(p *logdir.Partition) bool { return dirName(p) == a.Dir })
 	promised := slices.IndexFunc(b.plan.Promises, func(x Promise) bool { return x.Root == t.index && x.Dir == a.Dir })
 	if at < 0 || promised < 0 {
 		return
@@ -194,7 +194,7 @@ func (b *builder) snapshotStays(t *target, a *Action) {
 			continue
 		}
 		had++
-		if !slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.Op == Remove && e.File == file(p, f.Name) }) {
+		if !slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.Op == Remove && e.File == filePath(p, f.Name) }) {
 			left++
 		}
 	}
@@ -214,7 +214,7 @@ func (b *builder) snapshotStays(t *target, a *Action) {
 }
 
 func snapshotName(p *logdir.Partition, offset int64) string {
-	return file(p, fmt.Sprintf("%020d.snapshot", offset))
+	return filePath(p, fmt.Sprintf("%020d.snapshot", offset))
 }
 
 // unscannable refuses to have a log read whole at the next start where that start would cut others.

@@ -17,7 +17,7 @@ const MetadataDir = "__cluster_metadata-0"
 func (b *builder) restoreMetadata() {
 	for _, r := range b.inc.MetadataRestores() {
 		t := b.byDir[r.Target.Path]
-		if t == nil || t.only != nil {
+		if t == nil || t.partition != nil {
 			continue
 		}
 		answers := b.at(t, "metadata-log-damaged", "metadata-snapshot-missing", "metadata-snapshot-unusable", "metadata-snapshot-conflict", "voter-directory-mismatch")
@@ -56,7 +56,7 @@ func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []Edit) {
 		}
 		e := Edit{Op: Compose, File: path.Join(MetadataDir, f.Name)}
 		if f.Size > 0 {
-			e.Pieces = []Piece{{Root: b.byDir[r.Source.Dir].index, File: file(r.Source, f.Name), Length: f.Size}}
+			e.Pieces = []Piece{{Root: b.byDir[r.Source.Dir].index, File: filePath(r.Source, f.Name), Length: f.Size}}
 		}
 		edits, keep[f.Name] = append(edits, e), true
 	}

@@ -31,7 +31,7 @@ func (w *work) snapshots() error {
 			if at == nil || w.edited(name) || at.BaseOffset > w.end {
 				continue
 			}
-			edits = append(edits, Edit{Op: Rebuild, File: file(w.dir, name)})
+			edits = append(edits, Edit{Op: Rebuild, File: filePath(w.dir, name)})
 		}
 		if len(edits) > 0 {
 			w.add(w.t, w.dir, Action{Kind: RebuildSnapshot, Does: plural(len(edits), "producer snapshot", "producer snapshots") + " built anew from the batches: " + names(edits),
@@ -58,7 +58,7 @@ func (w *work) snapshots() error {
 		if f == nil || f.Suffix != logdir.NoSuffix || bases[f.BaseOffset] || w.edited(f.Name) || f.BaseOffset > w.end && !beyond || f.BaseOffset < w.end && !stray {
 			continue
 		}
-		edits = append(edits, Edit{Op: Remove, File: file(w.dir, f.Name)})
+		edits = append(edits, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 	}
 	if len(edits) > 0 {
 		w.add(w.t, w.dir, Action{Kind: RemoveFile, Does: plural(len(edits), "producer snapshot", "producer snapshots") + " that no segment begins at: " + names(edits),

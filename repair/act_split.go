@@ -46,7 +46,7 @@ func (w *work) split() error {
 		if k := len(r.pieces) - 1; k >= 0 && r.pieces[k].Position+r.pieces[k].Length == b.Position {
 			r.pieces[k].Length += b.Length
 		} else {
-			r.pieces = append(r.pieces, Piece{Root: w.t.index, File: file(w.dir, w.log.Segments[b.Segment].Log.Name), Position: b.Position, Length: b.Length})
+			r.pieces = append(r.pieces, Piece{Root: w.t.index, File: filePath(w.dir, w.log.Segments[b.Segment].Log.Name), Position: b.Position, Length: b.Length})
 		}
 		parts[b.Segment] = p
 		last := b

@@ -43,7 +43,7 @@ func (w *work) swaps() error {
 	case len(deleted) > 0:
 		var edits []Edit
 		for _, f := range deleted {
-			edits = append(edits, Edit{Op: Remove, File: file(w.dir, f.Name)})
+			edits = append(edits, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 		}
 		w.add(w.t, w.dir, Action{Kind: FinishCleaning, Does: plural(len(edits), "file", "files") + " that the cleaner replaced go: " + names(edits), Why: firstSummary(list) + "; the next start deletes them",
 			Undo: "the files are in lost+found", Edits: edits}, list)
@@ -60,18 +60,18 @@ func segmentKind(k logdir.Kind) bool {
 func (w *work) undoCleaning(list []*found, output, deleted []*logdir.File) error {
 	var edits []Edit
 	for _, f := range output {
-		edits = append(edits, Edit{Op: Remove, File: file(w.dir, f.Name)})
+		edits = append(edits, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 	}
 	originals, earlier := w.originals(), 0
 	for _, f := range deleted {
 		name := f.Name[:len(f.Name)-len(".deleted")]
 		if originals[f.BaseOffset] || !slices.ContainsFunc(output, func(o *logdir.File) bool { return o.BaseOffset <= f.BaseOffset }) {
 			// Its name is taken, or it lies below this output: an earlier cleaning replaced it.
-			edits = append(edits, Edit{Op: Remove, File: file(w.dir, f.Name)})
+			edits = append(edits, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 			earlier++
 			continue
 		}
-		edits = append(edits, Edit{Op: Rename, File: file(w.dir, f.Name), To: file(w.dir, name)})
+		edits = append(edits, Edit{Op: Rename, File: filePath(w.dir, f.Name), To: filePath(w.dir, name)})
 	}
 	a := Action{Kind: UndoCleaning, Does: "the cleaner's unfinished output goes, the originals stay: " + names(edits),
 		Why:  firstSummary(list) + "; the originals hold every record that the output has",
@@ -126,7 +126,7 @@ func (w *work) finishCleaning(list []*found, swaps, deleted []*logdir.File) {
 	for _, f := range swaps {
 		from = min(from, f.BaseOffset)
 		name := f.Name[:len(f.Name)-len(".swap")]
-		edits = append(edits, Edit{Op: Rename, File: file(w.dir, f.Name), To: file(w.dir, name)})
+		edits = append(edits, Edit{Op: Rename, File: filePath(w.dir, f.Name), To: filePath(w.dir, name)})
 		taken[name] = true
 	}
 	live := map[int64]bool{}
@@ -143,11 +143,11 @@ func (w *work) finishCleaning(list []*found, swaps, deleted []*logdir.File) {
 	for f := range w.dir.AllFiles() {
 		snapshot := f.Kind == logdir.KindProducerSnapshot
 		if f.Suffix == logdir.NoSuffix && (segmentKind(f.Kind) || snapshot) && f.BaseOffset >= from && f.BaseOffset < to && !(snapshot && live[f.BaseOffset]) {
-			edits = append(edits, Edit{Op: Remove, File: file(w.dir, f.Name)})
+			edits = append(edits, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 		}
 	}
 	for _, f := range deleted {
-		edits = append(edits, Edit{Op: Remove, File: file(w.dir, f.Name)})
+		edits = append(edits, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 	}
 	w.add(w.t, w.dir, Action{Kind: FinishCleaning, Does: fmt.Sprintf("the cleaner's complete output takes the place of the originals: %s", names(edits)),
 		Why:  firstSummary(list) + "; the output is whole, and a start would do the same",
@@ -183,19 +183,19 @@ func (w *work) renames() error {
 		}):
 			continue // which of the two is the better one is for salvage to say
 		case twin != nil:
-			edits := []Edit{{Op: Remove, File: file(w.dir, seg.Log.Name)}}
+			edits := []Edit{{Op: Remove, File: filePath(w.dir, seg.Log.Name)}}
 			w.add(w.t, w.dir, Action{Kind: FinishRename, Does: fmt.Sprintf("%s goes, %s stays", seg.Log.Name, name), Why: firstSummary([]*found{x}) + "; every batch of the one that stays is whole",
 				Undo: "the file is in lost+found", Edits: edits}, []*found{x})
 		case x.Severity >= finding.Loss:
 			w.settled = true
 			w.add(w.t, w.dir, Action{Kind: FinishRename, Does: fmt.Sprintf("%s gets its name back: %s", seg.Log.Name, name), Why: firstSummary([]*found{x}),
-				Undo: "the file keeps its bytes; rename it back", Edits: []Edit{{Op: Rename, File: file(w.dir, seg.Log.Name), To: file(w.dir, name)}}}, []*found{x})
+				Undo: "the file keeps its bytes; rename it back", Edits: []Edit{{Op: Rename, File: filePath(w.dir, seg.Log.Name), To: filePath(w.dir, name)}}}, []*found{x})
 			w.end = max(w.end, w.asideEnd(seg))
 		default:
-			edits := []Edit{{Op: Remove, File: file(w.dir, seg.Log.Name)}}
+			edits := []Edit{{Op: Remove, File: filePath(w.dir, seg.Log.Name)}}
 			for _, f := range w.segmentFiles(seg.BaseOffset) {
 				if segmentKind(f.Kind) {
-					edits = append(edits, Edit{Op: Remove, File: file(w.dir, f.Name)})
+					edits = append(edits, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 				}
 			}
 			w.add(w.t, w.dir, Action{Kind: FinishRename, Does: "the files of a deleted segment go: " + names(edits), Why: firstSummary([]*found{x}), Undo: "the files are in lost+found", Edits: edits}, []*found{x})

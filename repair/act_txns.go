@@ -87,7 +87,7 @@ func (w *work) transactions(before int) error {
 	at := -1
 	for i := before; i < len(w.builder.plan.Actions) && at < 0; i++ {
 		a := &w.builder.plan.Actions[i]
-		if a.Root == w.t.index && a.Dir == base(w.dir) && slices.ContainsFunc(a.Edits, func(e Edit) bool {
+		if a.Root == w.t.index && a.Dir == dirName(w.dir) && slices.ContainsFunc(a.Edits, func(e Edit) bool {
 			return path.Ext(e.File) == ".log" && e.Op == Compose || e.Op == Remove && path.Ext(e.File) == ".log"
 		}) {
 			at = i
@@ -96,7 +96,7 @@ func (w *work) transactions(before int) error {
 	if at < 0 || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
 		return nil
 	}
-	after, err := endsOf(w.ctx, w.promised(), w.end)
+	after, err := followTxns(w.ctx, w.promised(), w.end)
 	if err != nil || after == nil {
 		return err
 	}
@@ -112,11 +112,11 @@ func (w *work) transactions(before int) error {
 		if t.First < 0 || t.Last < t.First || len(a.Transactions) >= maxTxns || w.restores(&t) {
 			continue
 		}
-		x := ended(&t, after, markers)
+		x := changedTxn(&t, after, markers)
 		if x == nil {
 			continue
 		}
-		if x.Records, err = after.stay(x); err != nil {
+		if x.Records, err = after.countRecords(x); err != nil {
 			return err
 		}
 		if x.Records > 0 || x.Now == txnOpen {
@@ -138,8 +138,8 @@ func (w *work) restores(t *replica.Transaction) bool {
 	return !t.FromIndex && slices.ContainsFunc(w.restored, meets) && !slices.ContainsFunc(w.lacking, meets)
 }
 
-// ended holds a transaction of the input against the result, nil where it ends as it did.
-func ended(t *replica.Transaction, after *txnEnds, markers []damagedMarker) *PlanTxn {
+// changedTxn holds a transaction of the input against the result, nil where it ends as it did.
+func changedTxn(t *replica.Transaction, after *txnOutcomes, markers []damagedMarker) *PlanTxn {
 	x := &PlanTxn{ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: t.Last + 1, Was: string(t.State)}
 	lost := slices.IndexFunc(markers, func(m damagedMarker) bool {
 		return m.producer == t.ProducerID && m.offset >= t.First && (t.Marker < 0 || m.offset <= t.Marker)
@@ -162,24 +162,24 @@ func ended(t *replica.Transaction, after *txnEnds, markers []damagedMarker) *Pla
 	default:
 		x.Proof, x.Marker = fmt.Sprintf("by its marker at offset %d", t.Marker), &t.Marker
 	}
-	if x.Now = after.of(t.ProducerID, x.From, x.To); x.Now == x.Was || x.From >= x.To {
+	if x.Now = after.outcome(t.ProducerID, x.From, x.To); x.Now == x.Was || x.From >= x.To {
 		return nil
 	}
 	return x
 }
 
-// txnEnds is how transactions end in the promised log.
-type txnEnds struct {
+// txnOutcomes is how transactions end in the promised log.
+type txnOutcomes struct {
 	ctx     context.Context
-	logs    map[string][]stretchOf
+	logs    map[string][]fileRange
 	aborted map[int64][]segment.AbortedTxn // by producer
 	open    map[int64]int64                // first offset, by producer
 	end     int64
 }
 
-// endsOf follows the producers through a promised log, nil where bytes stay in it that are no batch.
-func endsOf(ctx context.Context, logs map[string][]stretchOf, end int64) (*txnEnds, error) {
-	e := &txnEnds{ctx: ctx, logs: logs, aborted: map[int64][]segment.AbortedTxn{}, open: map[int64]int64{}, end: end}
+// followTxns follows the producers through a promised log, nil where bytes stay in it that are no batch.
+func followTxns(ctx context.Context, logs map[string][]fileRange, end int64) (*txnOutcomes, error) {
+	e := &txnOutcomes{ctx: ctx, logs: logs, aborted: map[int64][]segment.AbortedTxn{}, open: map[int64]int64{}, end: end}
 	state, err := replica.NewRebuild(nil, 0)
 	if err != nil {
 		return nil, err
@@ -187,7 +187,7 @@ func endsOf(ctx context.Context, logs map[string][]stretchOf, end int64) (*txnEn
 	state.To = e.end
 	var entries bytes.Buffer
 	for _, name := range slices.Sorted(maps.Keys(e.logs)) {
-		j, err := openJoined(e.logs[name])
+		j, err := openRanges(e.logs[name])
 		if err == nil {
 			err = state.Read(ctx, j, j.size, &entries)
 			j.close()
@@ -218,8 +218,8 @@ func endsOf(ctx context.Context, logs map[string][]stretchOf, end int64) (*txnEn
 	return e, nil
 }
 
-// of is what becomes of a producer's transactional records at offsets [from, to).
-func (e *txnEnds) of(producer, from, to int64) string {
+// outcome is what becomes of a producer's transactional records at offsets [from, to).
+func (e *txnOutcomes) outcome(producer, from, to int64) string {
 	if first, ok := e.open[producer]; ok && first < to {
 		return txnOpen
 	}
@@ -231,9 +231,9 @@ func (e *txnEnds) of(producer, from, to int64) string {
 	return txnCommitted
 }
 
-// stay counts the records of a transaction that are in the promised log.
-func (e *txnEnds) stay(x *PlanTxn) (n int64, err error) {
-	err = e.data(func(h *batch.Header) bool {
+// countRecords counts the records of a transaction that are in the promised log.
+func (e *txnOutcomes) countRecords(x *PlanTxn) (n int64, err error) {
+	err = e.eachDataBatch(func(h *batch.Header) bool {
 		if h.BaseOffset < x.To && h.ProducerID == x.ProducerID && h.BaseOffset >= x.From {
 			n += int64(max(h.RecordCount, 0))
 		}
@@ -242,10 +242,10 @@ func (e *txnEnds) stay(x *PlanTxn) (n int64, err error) {
 	return n, err
 }
 
-// data calls each with the transactional batches of the promised log, markers left out, until it wants no more.
-func (e *txnEnds) data(each func(h *batch.Header) bool) error {
+// eachDataBatch calls each with the transactional batches of the promised log, markers left out, until it wants no more.
+func (e *txnOutcomes) eachDataBatch(each func(h *batch.Header) bool) error {
 	for _, name := range slices.Sorted(maps.Keys(e.logs)) {
-		j, err := openJoined(e.logs[name])
+		j, err := openRanges(e.logs[name])
 		if err != nil {
 			return err
 		}
@@ -340,16 +340,16 @@ func markerType(raw []byte) string {
 	return ""
 }
 
-// joined reads runs of several files as one.
-type joined struct {
+// multiReader reads runs of several files as one.
+type multiReader struct {
 	parts []io.ReaderAt
 	sizes []int64
 	size  int64
 	files []io.Closer
 }
 
-func openJoined(list []stretchOf) (*joined, error) {
-	j := &joined{}
+func openRanges(list []fileRange) (*multiReader, error) {
+	j := &multiReader{}
 	open := map[*logdir.File]io.ReaderAt{}
 	for _, s := range list {
 		if s.file == nil {
@@ -373,13 +373,13 @@ func openJoined(list []stretchOf) (*joined, error) {
 	return j, nil
 }
 
-func (j *joined) close() {
+func (j *multiReader) close() {
 	for _, f := range j.files {
 		f.Close()
 	}
 }
 
-func (j *joined) ReadAt(b []byte, at int64) (n int, err error) {
+func (j *multiReader) ReadAt(b []byte, at int64) (n int, err error) {
 	for i, size := range j.sizes {
 		if at >= size {
 			at -= size

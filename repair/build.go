@@ -64,7 +64,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*Plan
 	}
 	b := &builder{ctx: ctx, inc: inc, opt: opt, plan: newPlan(opt), byDir: map[string]*target{}, byPartition: map[string]*logdir.Partition{}, cuts: map[int]bool{}, scans: map[int]bool{},
 		foundIn: map[*logdir.Partition][]*found{}, foundFor: map[string][]*found{}}
-	b.targets()
+	b.addTargets()
 	if err := b.release(); err != nil {
 		return nil, err
 	}
@@ -130,23 +130,23 @@ type builder struct {
 	foundIn     map[*logdir.Partition][]*found // found, by partition directory
 	foundFor    map[string][]*found            // found, by partition name
 	cuts, scans map[int]bool                   // of BuildOptions.Truncate and Rescan: planned
-	salvages    bool                           // roots are only sources, and none may be in use
-	asIs        []Promise                      // of live logs without an action of their own
+	salvaging   bool                           // roots are only sources, and none may be in use
+	unchanged   []Promise                      // of live logs without an action of their own
 }
 
 // target is a root under way: a log directory, or a partition directory that was given alone.
 type target struct {
-	root  Root
-	index int // in builder.roots; in the plan once it is finished
-	dir   *logdir.LogDir
-	only  *logdir.Partition // of a root that is a partition directory
+	spec      Root
+	index     int // in builder.roots; in the plan once it is finished
+	dir       *logdir.LogDir
+	partition *logdir.Partition // of a root that is a partition directory
 
 	live map[string]*logdir.Partition // live directories of a log directory, by partition name
 
-	mended bool            // it has actions
-	lent   map[string]bool // files that bytes are taken from
-	lines  map[string]bool // "file topic partition": edited by an action
-	facts  []*dirFacts     // of the live partitions
+	repaired bool            // it has actions
+	inputs   map[string]bool // files that bytes are taken from
+	lines    map[string]bool // "file topic partition": edited by an action
+	facts    []*dirFacts     // of the live partitions
 
 	sizes map[*logdir.Partition][]segmentSize // of logs that an action changes: their segments in the result
 }
@@ -173,8 +173,8 @@ type found struct {
 	refusal  string // why a planner declined to repair it; "" for the usual reason
 }
 
-// targets makes a root of every log directory, and of every partition directory that was given alone.
-func (b *builder) targets() {
+// addTargets makes a root of every log directory, and of every partition directory that was given alone.
+func (b *builder) addTargets() {
 	for _, br := range b.inc.Case.Brokers {
 		for _, d := range br.Dirs {
 			parts := slices.Clone(d.Partitions)
@@ -182,7 +182,7 @@ func (b *builder) targets() {
 				parts = append(parts, d.Metadata)
 			}
 			if !d.Partial {
-				t := b.target(br, d, d.Path, d.HostPath, nil)
+				t := b.addTarget(br, d, d.Path, d.HostPath, nil)
 				b.byDir[d.Path] = t
 				t.live = map[string]*logdir.Partition{}
 				for _, p := range d.Partitions {
@@ -196,31 +196,31 @@ func (b *builder) targets() {
 				continue
 			}
 			for _, p := range parts {
-				b.byDir[p.Dir], b.byPartition[p.Dir] = b.target(br, d, p.Dir, p.HostPath, p), p
+				b.byDir[p.Dir], b.byPartition[p.Dir] = b.addTarget(br, d, p.Dir, p.HostPath, p), p
 			}
 		}
 	}
 }
 
-func (b *builder) target(br *logdir.Broker, d *logdir.LogDir, shown, host string, only *logdir.Partition) *target {
-	t := &target{index: len(b.roots), dir: d, only: only, lent: map[string]bool{}, lines: map[string]bool{}}
-	t.root.Partition = only != nil
+func (b *builder) addTarget(br *logdir.Broker, d *logdir.LogDir, shown, host string, only *logdir.Partition) *target {
+	t := &target{index: len(b.roots), dir: d, partition: only, inputs: map[string]bool{}, lines: map[string]bool{}}
+	t.spec.Partition = only != nil
 	if br.IDKnown {
-		t.root.Broker = &br.ID
+		t.spec.Broker = &br.ID
 	}
-	if t.root.Path = host; b.opt.Typed != nil {
-		t.root.Path = b.opt.Typed(shown)
+	if t.spec.Path = host; b.opt.Typed != nil {
+		t.spec.Path = b.opt.Typed(shown)
 	}
-	if t.root.Path == "" {
-		t.root.Path = shown
+	if t.spec.Path == "" {
+		t.spec.Path = shown
 	}
-	t.root.Name = b.name(shown, host, only)
+	t.spec.Name = b.rootName(shown, host, only)
 	b.roots = append(b.roots, t)
 	return t
 }
 
-// name is the twin's path below the output: the shown path, which no two share.
-func (b *builder) name(shown, host string, only *logdir.Partition) string {
+// rootName is the twin's path below the output: the shown path, which no two share.
+func (b *builder) rootName(shown, host string, only *logdir.Partition) string {
 	name := shown
 	if only != nil {
 		name = path.Dir(shown)
@@ -234,18 +234,18 @@ func (b *builder) name(shown, host string, only *logdir.Partition) string {
 	if name == "." && host != "" {
 		name = path.Base(strings.ReplaceAll(host, "\\", "/"))
 	}
-	if !relative(name) || slices.Contains(reserved, strings.Split(name, "/")[0]) {
+	if !isRelative(name) || slices.Contains(reservedNames, strings.Split(name, "/")[0]) {
 		name = "logdir"
 	}
-	for i := 2; slices.ContainsFunc(b.roots, func(o *target) bool { return o.root.Name == name }); i++ {
+	for i := 2; slices.ContainsFunc(b.roots, func(o *target) bool { return o.spec.Name == name }); i++ {
 		name = fmt.Sprintf("%s-%d", strings.TrimRight(name, "-0123456789"), i)
 	}
 	return name
 }
 
-// base is a partition directory's path below its root: its name, also where it was given without a
+// dirName is a partition directory's path below its root: its name, also where it was given without a
 // log directory around it.
-func base(p *logdir.Partition) string {
+func dirName(p *logdir.Partition) string {
 	if p.Root != "." {
 		return path.Base(p.Root)
 	}
@@ -301,7 +301,7 @@ func (b *builder) add(t *target, p *logdir.Partition, a Action, answers []*found
 	a.ID = fmt.Sprintf("a%d", len(b.plan.Actions)+1)
 	a.Root = t.index
 	if p != nil {
-		a.Partition, a.Dir = p.Name(), base(p)
+		a.Partition, a.Dir = p.Name(), dirName(p)
 	}
 	if a.Findings == nil {
 		a.Findings = []string{}
@@ -335,7 +335,7 @@ func (b *builder) partition(p *incident.Partition) error {
 			continue
 		}
 		w := &work{builder: b, t: t, p: p, copy: c, log: c.Log, dir: dir, firstAction: first}
-		if err := w.plan(); err != nil {
+		if err := w.planDirectory(); err != nil {
 			return err
 		}
 	}

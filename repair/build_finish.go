@@ -16,10 +16,10 @@ import (
 func (b *builder) finish() error {
 	for i := range b.plan.Actions {
 		a := &b.plan.Actions[i]
-		b.roots[a.Root].mended = true
+		b.roots[a.Root].repaired = true
 		for _, e := range a.Edits {
 			for _, x := range e.Pieces {
-				b.roots[x.Root].lent[x.File] = true
+				b.roots[x.Root].inputs[x.File] = true
 			}
 		}
 	}
@@ -27,15 +27,15 @@ func (b *builder) finish() error {
 	old := map[int]*target{}
 	for i, t := range b.roots {
 		old[i] = t
-		if !t.mended && len(t.lent) == 0 {
+		if !t.repaired && len(t.inputs) == 0 {
 			t.index = -1
 			continue
 		}
-		if (t.mended || b.salvages) && t.dir.Live && !t.root.New {
+		if (t.repaired || b.salvaging) && t.dir.Live && !t.spec.New {
 			return &Running{Dir: t.dir.Path}
 		}
-		t.index, t.root.Source = len(b.plan.Roots), !t.mended && !t.root.New
-		b.plan.Roots = append(b.plan.Roots, t.root)
+		t.index, t.spec.Source = len(b.plan.Roots), !t.repaired && !t.spec.New
+		b.plan.Roots = append(b.plan.Roots, t.spec)
 	}
 	for i := range b.plan.Actions {
 		a := &b.plan.Actions[i]
@@ -50,7 +50,7 @@ func (b *builder) finish() error {
 	for i := range b.plan.Promises {
 		b.plan.Promises[i].Root = old[b.plan.Promises[i].Root].index
 	}
-	b.plan.tie()
+	b.plan.linkPromises()
 	for i := range b.plan.Left {
 		if r := b.plan.Left[i].Root; r != nil {
 			if n := old[*r].index; n >= 0 {
@@ -60,30 +60,30 @@ func (b *builder) finish() error {
 			}
 		}
 	}
-	return b.hash()
+	return b.hashInputs()
 }
 
 // prunePromises keeps one promise for each directory whose files or checkpoint lines an action
 // changes. A directory that is removed whole needs none.
 func (b *builder) prunePromises() {
-	changed := map[place]bool{}
+	changed := map[fileKey]bool{}
 	for i := range b.plan.Actions {
 		a := &b.plan.Actions[i]
 		if !slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.Op == Remove && e.File == a.Dir }) {
-			changed[place{a.Root, a.Dir}] = true
+			changed[fileKey{a.Root, a.Dir}] = true
 		}
 		for _, e := range a.Edits {
 			if e.Op != Line {
 				continue
 			}
 			if dir := fmt.Sprintf("%s-%d", e.Line.Topic, e.Line.Partition); dir != a.Dir {
-				changed[place{a.Root, dir}] = true
+				changed[fileKey{a.Root, dir}] = true
 			}
 		}
 	}
 	kept := []Promise{}
-	for _, x := range slices.Concat(b.plan.Promises, b.asIs) {
-		if at := (place{x.Root, x.Dir}); changed[at] {
+	for _, x := range slices.Concat(b.plan.Promises, b.unchanged) {
+		if at := (fileKey{x.Root, x.Dir}); changed[at] {
 			delete(changed, at)
 			kept = append(kept, x)
 		}
@@ -91,19 +91,19 @@ func (b *builder) prunePromises() {
 	b.plan.Promises = kept
 }
 
-// tie says of each promise which actions it rests on.
-func (p *Plan) tie() {
-	byDir, byPartition := map[place][]int{}, map[place][]int{}
+// linkPromises says of each promise which actions it rests on.
+func (p *Plan) linkPromises() {
+	byDir, byPartition := map[fileKey][]int{}, map[fileKey][]int{}
 	for i := range p.Actions {
 		a := &p.Actions[i]
-		byPartition[place{a.Root, a.Partition}] = append(byPartition[place{a.Root, a.Partition}], i)
+		byPartition[fileKey{a.Root, a.Partition}] = append(byPartition[fileKey{a.Root, a.Partition}], i)
 		if a.Dir != "" || a.Partition == "" { // under "": actions on the log directory itself
-			byDir[place{a.Root, a.Dir}] = append(byDir[place{a.Root, a.Dir}], i)
+			byDir[fileKey{a.Root, a.Dir}] = append(byDir[fileKey{a.Root, a.Dir}], i)
 		}
 	}
 	for i := range p.Promises {
 		x := &p.Promises[i]
-		indexes := slices.Concat(byDir[place{x.Root, x.Dir}], byDir[place{x.Root, ""}], byPartition[place{x.Root, x.Partition}])
+		indexes := slices.Concat(byDir[fileKey{x.Root, x.Dir}], byDir[fileKey{x.Root, ""}], byPartition[fileKey{x.Root, x.Partition}])
 		slices.Sort(indexes)
 		x.Actions = []string{}
 		for _, j := range slices.Compact(indexes) {
@@ -119,18 +119,18 @@ type hashing struct {
 	name string // below the root
 }
 
-// hash takes every file of the roots that are mended into the inputs, and of the others the files
+// hashInputs takes every file of the roots that are mended into the inputs, and of the others the files
 // that bytes are taken from.
-func (b *builder) hash() error {
+func (b *builder) hashInputs() error {
 	var todo []hashing
 	var total int64
 	for _, t := range b.roots {
-		if t.index < 0 || t.root.New {
+		if t.index < 0 || t.spec.New {
 			continue
 		}
 		dir, prefix := t.dir.Root, ""
-		if t.only != nil {
-			dir, prefix = t.only.Root, base(t.only)+"/"
+		if t.partition != nil {
+			dir, prefix = t.partition.Root, dirName(t.partition)+"/"
 		}
 		var failed error
 		for _, f := range manifest.Files(t.dir.FS, dir, func(name string, err error) {
@@ -143,7 +143,7 @@ func (b *builder) hash() error {
 				name = strings.TrimPrefix(name, dir+"/")
 			}
 			name = prefix + name
-			if !t.mended && !t.lent[name] {
+			if !t.repaired && !t.inputs[name] {
 				continue
 			}
 			if f.Odd != "" {
@@ -205,12 +205,12 @@ func (b *builder) leave() {
 		target                *target
 	}
 	listed := map[key]bool{}
-	replaced := map[place]*Action{}
+	replaced := map[fileKey]*Action{}
 	for i := range slices.Backward(b.plan.Actions) { // the first action wins
 		a := &b.plan.Actions[i]
 		for _, e := range a.Edits {
 			if e.Op == Rebuild || e.Op == Remove {
-				replaced[place{a.Root, e.File}] = a
+				replaced[fileKey{a.Root, e.File}] = a
 			}
 		}
 	}
@@ -233,11 +233,11 @@ func (b *builder) leave() {
 
 // madeAnew reports whether an action on the log beside it writes the one file that a finding speaks of
 // anew, or takes it out: it answers the finding, and is told of it.
-func madeAnew(x *found, replaced map[place]*Action) bool {
+func madeAnew(x *found, replaced map[fileKey]*Action) bool {
 	if x.target == nil || !ofOneFile(x) || !slices.Contains([]string{".index", ".timeindex", ".txnindex", ".snapshot"}, path.Ext(x.At.File)) {
 		return false
 	}
-	if a := replaced[place{x.target.index, below0(x)}]; a != nil {
+	if a := replaced[fileKey{x.target.index, below0(x)}]; a != nil {
 		// A log that is missing is more than its index.
 		if x.Code == "index-orphan" || x.Code == "txn-data-without-marker" || x.Severity >= finding.Loss {
 			return false
@@ -263,9 +263,9 @@ func ofOneFile(x *found) bool {
 func below0(x *found) string {
 	name := x.At.File
 	switch {
-	case x.dir != nil && (name == x.dir.Dir || below(name, x.dir.Dir)):
-		return path.Join(base(x.dir), name[len(x.dir.Dir):])
-	case below(name, x.target.dir.Path) && x.target.dir.Path != ".":
+	case x.dir != nil && (name == x.dir.Dir || isBelow(name, x.dir.Dir)):
+		return path.Join(dirName(x.dir), name[len(x.dir.Dir):])
+	case isBelow(name, x.target.dir.Path) && x.target.dir.Path != ".":
 		return name[len(x.target.dir.Path)+1:]
 	case name == x.target.dir.Path:
 		return ""
@@ -273,5 +273,5 @@ func below0(x *found) string {
 	return name
 }
 
-// file is a file of a partition directory, as the plan names it.
-func file(p *logdir.Partition, name string) string { return base(p) + "/" + name }
+// filePath is a file of a partition directory, as the plan names it.
+func filePath(p *logdir.Partition, name string) string { return dirName(p) + "/" + name }

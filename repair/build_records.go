@@ -12,8 +12,8 @@ import (
 	"kafsck/segment"
 )
 
-// stretchOf is a run of bytes of a file, [from, to).
-type stretchOf struct {
+// fileRange is a run of bytes of a file, [from, to).
+type fileRange struct {
 	file     *logdir.File
 	from, to int64
 }
@@ -39,21 +39,21 @@ func (w *work) records(p *Promise) (*int64, error) {
 }
 
 // promised are the .log files of the directory as the actions on it leave them, by name.
-func (w *work) promised() map[string][]stretchOf {
-	byName, logs := map[string]*logdir.File{}, map[string][]stretchOf{}
+func (w *work) promised() map[string][]fileRange {
+	byName, logs := map[string]*logdir.File{}, map[string][]fileRange{}
 	for f := range w.dir.AllFiles() {
 		if f.Kind != logdir.KindLog {
 			continue
 		}
-		name := file(w.dir, f.Name)
+		name := filePath(w.dir, f.Name)
 		if byName[name] = f; f.Suffix == logdir.NoSuffix {
-			logs[name] = []stretchOf{{f, 0, f.Size}}
+			logs[name] = []fileRange{{f, 0, f.Size}}
 		}
 	}
 	for _, op := range []Op{Remove, Rename, Compose} { // names become free before they are taken
 		for i := w.firstAction; i < len(w.builder.plan.Actions); i++ {
 			a := &w.builder.plan.Actions[i]
-			if a.Root != w.t.index || a.Dir != base(w.dir) {
+			if a.Root != w.t.index || a.Dir != dirName(w.dir) {
 				continue
 			}
 			for _, e := range a.Edits {
@@ -62,14 +62,14 @@ func (w *work) promised() map[string][]stretchOf {
 				}
 				switch f := byName[e.File]; {
 				case op == Rename && f != nil && path.Ext(e.To) == ".log":
-					logs[e.To] = []stretchOf{{f, 0, f.Size}}
+					logs[e.To] = []fileRange{{f, 0, f.Size}}
 					delete(logs, e.File)
 				case op != Compose:
 					delete(logs, e.File)
 				case path.Ext(e.File) == ".log":
 					logs[e.File] = nil
 					for _, x := range e.Pieces {
-						logs[e.File] = append(logs[e.File], stretchOf{w.fileOf(x), x.Position, x.Position + x.Length})
+						logs[e.File] = append(logs[e.File], fileRange{w.fileOf(x), x.Position, x.Position + x.Length})
 					}
 				}
 			}
@@ -82,11 +82,11 @@ func (w *work) promised() map[string][]stretchOf {
 func (b *builder) fileOf(x Piece) *logdir.File {
 	t := b.roots[x.Root]
 	parts := t.dir.Partitions
-	if t.only != nil {
-		parts = []*logdir.Partition{t.only}
+	if t.partition != nil {
+		parts = []*logdir.Partition{t.partition}
 	}
 	for _, p := range parts {
-		if base(p) != path.Dir(x.File) {
+		if dirName(p) != path.Dir(x.File) {
 			continue
 		}
 		for f := range p.AllFiles() {
@@ -99,7 +99,7 @@ func (b *builder) fileOf(x Piece) *logdir.File {
 }
 
 // count counts the records of a run of whole batches within the promised log.
-func (w *work) count(s stretchOf, p *Promise, unzip *batch.Decompressor) (n int64, known bool, err error) {
+func (w *work) count(s fileRange, p *Promise, unzip *batch.Decompressor) (n int64, known bool, err error) {
 	if s.file == nil {
 		return 0, false, nil
 	}

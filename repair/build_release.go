@@ -65,12 +65,12 @@ func (b *builder) strays() error {
 		checked[p.Root] = true
 		t := b.roots[p.Root]
 		parts := t.dir.Partitions
-		if t.only != nil {
-			parts = []*logdir.Partition{t.only}
+		if t.partition != nil {
+			parts = []*logdir.Partition{t.partition}
 		}
 		old := true
 		for _, d := range parts {
-			old = old && d.MetaFile == nil && b.writer(t, file(d, "partition.metadata")) == nil
+			old = old && d.MetaFile == nil && b.writer(t, filePath(d, "partition.metadata")) == nil
 		}
 		if old {
 			return &NeedRelease{fmt.Sprintf("%s has no partition.metadata, which every release from 2.8 on writes, and a start of %s would rename it to -stray", shownAs(t, p.Dir), b.opt.Kafka)}
@@ -81,8 +81,8 @@ func (b *builder) strays() error {
 
 // shownAs is how a partition directory of a root is told.
 func shownAs(t *target, dir string) string {
-	if t.only != nil {
-		return t.only.Dir
+	if t.partition != nil {
+		return t.partition.Dir
 	}
 	return t.dir.Path + "/" + dir
 }

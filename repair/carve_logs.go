@@ -23,11 +23,11 @@ const CarvedTopic = "carved"
 
 // PlaceName is the directory of the result in which the log is.
 func (l *CarvedLog) PlaceName() string {
-	return placeName(l.Place)
+	return resultName(l.Place)
 }
 
-// placeName has no number, which would pass for the id of a broker.
-func placeName(place int) string {
+// resultName has no number, which would pass for the id of a broker.
+func resultName(place int) string {
 	if place == 0 {
 		return "salvaged"
 	}

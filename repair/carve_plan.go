@@ -45,7 +45,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*Plan, error) {
 		root := 0
 		if l.Place > 0 { // the source is root 1
 			for root = l.Place + 1; len(p.Roots) <= root; {
-				p.Roots = append(p.Roots, Root{Name: placeName(len(p.Roots) - 1), New: true, Partition: true})
+				p.Roots = append(p.Roots, Root{Name: resultName(len(p.Roots) - 1), New: true, Partition: true})
 			}
 		}
 		a := Action{ID: fmt.Sprintf("a%d", len(p.Actions)+1), Kind: SalvageLog, Root: root, Partition: l.Dir, Dir: l.Dir, Findings: []string{}, Loses: []PlanLoss{},
@@ -62,8 +62,8 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*Plan, error) {
 			Does: plural(len(keep), "run", "runs") + " of batches that are no data of a log here go to lost+found",
 			Why:  "they are snapshots of the cluster metadata, or lie in the bytes of damaged batches, or nothing bears out their offsets, or nothing but a CRC over few bytes speaks for them", Undo: "nothing of the input was changed"})
 	}
-	p.tie()
-	if err := p.nameByContent(); err != nil {
+	p.linkPromises()
+	if err := p.setContentID(); err != nil {
 		return nil, err
 	}
 	return p, p.Validate()
@@ -71,7 +71,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*Plan, error) {
 
 // sourceName is the name of the file among the roots of the plan, and in lost+found.
 func sourceName(name string) string {
-	if !relative(name) || strings.HasPrefix(name, "salvaged") || slices.Contains(reserved, name) {
+	if !isRelative(name) || strings.HasPrefix(name, "salvaged") || slices.Contains(reservedNames, name) {
 		return "scanned"
 	}
 	return name

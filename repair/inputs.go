@@ -37,8 +37,8 @@ func Changed(err error) bool {
 	return ok && (errors.Is(read.Err, fs.ErrNotExist) || errors.Is(read.Err, io.ErrUnexpectedEOF))
 }
 
-// maxFile bounds the text files that are hashed: discovery reads no larger ones.
-const maxFile = 16 << 20
+// maxTextFile bounds the text files that are hashed: discovery reads no larger ones.
+const maxTextFile = 16 << 20
 
 // take adds the files that a copy's facts rest on to the plan's inputs.
 func (p *EpochPlan) take(f *facts, opt EpochOptions) error {
@@ -72,7 +72,7 @@ func (p *EpochPlan) take(f *facts, opt EpochOptions) error {
 }
 
 func hashed(dir *logdir.Partition, f *logdir.File) (Input, []byte, error) {
-	b, err := f.ReadAll(maxFile)
+	b, err := f.ReadAll(maxTextFile)
 	if errors.Is(err, fs.ErrNotExist) { // discovery read it
 		return Input{}, nil, fmt.Errorf("%s: %w: it is gone", f.Path, ErrChanging)
 	}

@@ -59,23 +59,23 @@ func scannedFrom(list []segmentSize, point int64) (bytes int64) {
 // reads says of each action that lowers a recovery point, or takes the marker of a clean shutdown away,
 // how much the next start reads of the logs.
 func (b *builder) reads() {
-	dirs, total := map[place]*logdir.Partition{}, map[*target]int64{}
+	dirs, total := map[fileKey]*logdir.Partition{}, map[*target]int64{}
 	for _, t := range b.roots {
-		if t.only != nil {
+		if t.partition != nil {
 			continue
 		}
 		for _, p := range t.dir.Partitions {
-			dirs[place{t.index, base(p)}] = p
+			dirs[fileKey{t.index, dirName(p)}] = p
 			total[t] += recoveryBytes(p)
 		}
 	}
 	for i := range b.plan.Actions {
 		a := &b.plan.Actions[i]
 		t := b.roots[a.Root]
-		if t.only != nil || a.Dir == "" || a.Kind == FixLine {
+		if t.partition != nil || a.Dir == "" || a.Kind == FixLine {
 			continue
 		}
-		p := dirs[place{a.Root, a.Dir}]
+		p := dirs[fileKey{a.Root, a.Dir}]
 		if p == nil {
 			continue
 		}

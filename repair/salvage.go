@@ -214,9 +214,9 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 		opt.Kafka = broker.Latest
 	}
 	build := BuildOptions{Kafsck: opt.Kafsck, Kafka: opt.Kafka, Now: opt.Now, Typed: opt.Typed, Hash: opt.Hash, Progress: opt.Progress}
-	b := &builder{ctx: ctx, inc: inc, opt: build, plan: newPlan(build), byDir: map[string]*target{}, byPartition: map[string]*logdir.Partition{}, salvages: true}
+	b := &builder{ctx: ctx, inc: inc, opt: build, plan: newPlan(build), byDir: map[string]*target{}, byPartition: map[string]*logdir.Partition{}, salvaging: true}
 	b.plan.Salvaged = &Salvaged{Type: "salvage", Version: 1, Partitions: []SalvagedPartition{}}
-	b.targets()
+	b.addTargets()
 	s := &salvage{builder: b, opt: opt}
 	for p := range inc.Partitions(ctx) {
 		named := topicName.MatchString(p.Topic)
@@ -245,7 +245,7 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 			x.Root = b.roots[x.Root].index
 		}
 	}
-	if err := b.plan.nameByContent(); err != nil {
+	if err := b.plan.setContentID(); err != nil {
 		return nil, err
 	}
 	return b.plan, b.plan.Validate()
@@ -281,21 +281,21 @@ func (s *salvage) root(p *incident.Partition, line *source) *newRoot {
 	meta := s.metaOf(p, line)
 	bare = meta == nil
 	for _, r := range s.new {
-		if r.cluster == p.Cluster && !r.dirs[p.Name] && r.root.Partition == bare && (isReplica(p, r.meta) || !isReplica(p, meta)) {
+		if r.cluster == p.Cluster && !r.dirs[p.Name] && r.spec.Partition == bare && (isReplica(p, r.meta) || !isReplica(p, meta)) {
 			return r
 		}
 	}
 	r := &newRoot{cluster: p.Cluster, dirs: map[string]bool{}, meta: meta,
-		target: &target{index: len(s.roots), dir: d, lent: map[string]bool{}, lines: map[string]bool{}}}
-	r.target.root = Root{Name: "salvaged", New: true, Partition: bare}
+		target: &target{index: len(s.roots), dir: d, inputs: map[string]bool{}, lines: map[string]bool{}}}
+	r.target.spec = Root{Name: "salvaged", New: true, Partition: bare}
 	for i := 1; slices.ContainsFunc(s.roots, func(o *target) bool {
-		return o.root.Name == r.target.root.Name || below(o.root.Name, r.target.root.Name)
+		return o.spec.Name == r.target.spec.Name || isBelow(o.spec.Name, r.target.spec.Name)
 	}); i++ {
-		r.target.root.Name = placeName(i)
+		r.target.spec.Name = resultName(i)
 	}
 	if meta != nil {
 		id := meta.Meta.NodeID
-		r.target.root.Broker = &id
+		r.target.spec.Broker = &id
 	}
 	s.roots = append(s.roots, r.target)
 	s.new = append(s.new, r)
@@ -322,7 +322,7 @@ func (s *salvage) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
 // directories writes what belongs to the log directories themselves.
 func (s *salvage) directories() {
 	for _, r := range s.new {
-		if r.root.Partition {
+		if r.spec.Partition {
 			continue
 		}
 		m := r.meta.Meta
@@ -342,15 +342,15 @@ func (s *salvage) directories() {
 
 // lend makes a file of a log directory an input of the plan, because the result rests on what it says.
 func (s *salvage) lend(d *logdir.LogDir, f *logdir.File) {
-	if t := s.byDir[d.Path]; t != nil && t.only == nil && t.dir == d && f != nil && f.Err == nil {
-		t.lent[path.Base(f.Name)] = true
+	if t := s.byDir[d.Path]; t != nil && t.partition == nil && t.dir == d && f != nil && f.Err == nil {
+		t.inputs[path.Base(f.Name)] = true
 	}
 }
 
 // lendFile makes a file of a partition directory an input.
 func (s *salvage) lendFile(p *logdir.Partition, f *logdir.File) {
 	if t := s.byDir[p.Dir]; t != nil && f != nil && f.Err == nil {
-		t.lent[file(p, f.Name)] = true
+		t.inputs[filePath(p, f.Name)] = true
 	}
 }
 

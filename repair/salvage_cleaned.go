@@ -34,7 +34,7 @@ func (w *salvaging) revivals() error {
 			return err
 		}
 		r.Transactions = 0 // their markers were taken: see follow
-		if said := revivalSaid(r, x.who()); said != "" {
+		if said := describeRevival(r, x.who()); said != "" {
 			w.told.Revives = true
 			w.note("%s; --prefer %s follows that copy, tombstones included", said, x.copy.Broker.Name)
 		} else if x.further {

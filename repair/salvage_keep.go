@@ -252,7 +252,7 @@ func (w *salvaging) does() string {
 //	kept                <----------->|<------------>          zeros are not
 func (w *salvaging) keepOf(x *source, seg int, told *SalvagedOf) error {
 	f := x.log.Segments[seg].Log
-	name := file(x.log.Partition, f.Name)
+	name := filePath(x.log.Partition, f.Name)
 	var parts []zone
 	at := int64(0)
 	odd := func(from, to int64) {
@@ -333,8 +333,8 @@ func (w *salvaging) keepOf(x *source, seg int, told *SalvagedOf) error {
 // saved adds the edit that keeps bytes of an input.
 func (w *salvaging) saved(t *target, name string, position, length, size int64, k *Kept) {
 	x := Piece{Root: t.index, File: name, Position: position, Length: length}
-	w.edits = append(w.edits, Edit{Op: Keep, File: KeptAs(&t.root, x, size), Pieces: []Piece{x}, Kept: k})
-	t.lent[name] = true
+	w.edits = append(w.edits, Edit{Op: Keep, File: KeptAs(&t.spec, x, size), Pieces: []Piece{x}, Kept: k})
+	t.inputs[name] = true
 }
 
 // behindZeros is the length of damaged bytes without the zeros that they end in: 0 where there is
@@ -375,7 +375,7 @@ func (w *salvaging) keepStrangers() {
 			if f.Kind != logdir.KindBadSegmentName || !f.Mode.IsRegular() || f.Err != nil || f.Size <= 0 || len(f.Name) < 4 || f.Name[len(f.Name)-4:] != ".log" {
 				continue
 			}
-			w.saved(x.t, file(p, f.Name), 0, f.Size, f.Size, &Kept{Why: "its name says no offset: kafsck salvage --scan looks for batches in it"})
+			w.saved(x.t, filePath(p, f.Name), 0, f.Size, f.Size, &Kept{Why: "its name says no offset: kafsck salvage --scan looks for batches in it"})
 			w.note("%s is no name of a segment: the file is in lost+found, and kafsck salvage --scan looks for batches in it", f.Name)
 		}
 	}

@@ -295,7 +295,7 @@ func (w *salvaging) begin() error {
 	if x.log.LogStartSource != "segment" && x.rank < 2 {
 		w.head = x.log.LogStartOffset
 	}
-	if start, known := lostStart(w.p, x.copy); known {
+	if start, known := recoverLogStart(w.p, x.copy); known {
 		w.head = start
 	}
 	at, damaged := int64(math.MinInt64), false

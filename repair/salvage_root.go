@@ -78,7 +78,7 @@ func (l *newLog) edits(bare bool) []Edit {
 	}
 	set(recoveryPoints, l.End)
 	if l.HighWatermark != nil {
-		set(watermarks, *l.HighWatermark)
+		set(highWatermarks, *l.HighWatermark)
 	}
 	if l.Compacted {
 		set(cleanerOffsets, l.Start)

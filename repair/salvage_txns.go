@@ -25,7 +25,7 @@ func (w *salvaging) transactions() error {
 	if !w.result.txns || len(w.told.Gaps) == 0 && !w.torn && !(w.compacted && len(w.holes) > 0) {
 		return nil
 	}
-	after, err := endsOf(w.ctx, w.laid(), w.result.end)
+	after, err := followTxns(w.ctx, w.laid(), w.result.end)
 	if err != nil || after == nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (w *salvaging) transactions() error {
 		byProducer[x.ProducerID] = append(byProducer[x.ProducerID], x)
 	}
 	if len(changed) > 0 {
-		err = after.data(func(h *batch.Header) bool {
+		err = after.eachDataBatch(func(h *batch.Header) bool {
 			for _, x := range byProducer[h.ProducerID] {
 				if h.BaseOffset >= x.From && h.BaseOffset < x.To {
 					x.Records += int64(max(h.RecordCount, 0))
@@ -93,7 +93,7 @@ func (w *salvaging) transactions() error {
 
 // copiesTxns calls each with the transactions of the copies that begin in the result: x is nil where a copy has
 // its end for certain, and the result has the same.
-func (w *salvaging) copiesTxns(after *txnEnds, each func(k txnKey, x *PlanTxn)) error {
+func (w *salvaging) copiesTxns(after *txnOutcomes, each func(k txnKey, x *PlanTxn)) error {
 	for _, s := range w.sources {
 		markers, err := damagedMarkers(s.log)
 		if err != nil {
@@ -106,7 +106,7 @@ func (w *salvaging) copiesTxns(after *txnEnds, each func(k txnKey, x *PlanTxn)) 
 			case t.First < 0 || t.Last < t.First || t.Segment < 0 || !s.holds(&replica.Block{Segment: t.Segment, Position: t.Position}):
 				continue
 			}
-			x := ended(&t, after, markers)
+			x := changedTxn(&t, after, markers)
 			switch {
 			case w.compacted || t.GapTo <= t.First || x != nil:
 			case t.State == replica.TransactionOpen:
@@ -114,7 +114,7 @@ func (w *salvaging) copiesTxns(after *txnEnds, each func(k txnKey, x *PlanTxn)) 
 			default: // the marker may be that of a later one
 				x = &PlanTxn{ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: min(t.Last+1, t.GapTo), Was: txnUnknown,
 					Proof: "its marker may have stood at offsets that are missing"}
-				x.Now = after.of(x.ProducerID, x.From, x.To)
+				x.Now = after.outcome(x.ProducerID, x.From, x.To)
 			}
 			if x == nil && t.State == replica.TransactionOpen {
 				continue
@@ -126,7 +126,7 @@ func (w *salvaging) copiesTxns(after *txnEnds, each func(k txnKey, x *PlanTxn)) 
 }
 
 // laid are the segments of the result, by name.
-func (w *salvaging) laid() map[string][]stretchOf {
+func (w *salvaging) laid() map[string][]fileRange {
 	type name struct {
 		root int
 		file string
@@ -134,15 +134,15 @@ func (w *salvaging) laid() map[string][]stretchOf {
 	files := map[name]*logdir.File{}
 	for _, x := range w.sources {
 		for _, s := range x.log.Segments {
-			files[name{x.t.index, file(x.log.Partition, s.Log.Name)}] = s.Log
+			files[name{x.t.index, filePath(x.log.Partition, s.Log.Name)}] = s.Log
 		}
 	}
-	out := map[string][]stretchOf{}
+	out := map[string][]fileRange{}
 	for i := range w.result.segments {
 		s := &w.result.segments[i]
 		at := fmt.Sprintf("%020d.log", s.Base)
 		for _, p := range s.Pieces {
-			out[at] = append(out[at], stretchOf{files[name{p.Root, p.File}], p.Position, p.Position + p.Length})
+			out[at] = append(out[at], fileRange{files[name{p.Root, p.File}], p.Position, p.Position + p.Length})
 		}
 	}
 	return out

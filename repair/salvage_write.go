@@ -152,7 +152,7 @@ func (o *output) last() *newSegment { return &o.segments[len(o.segments)-1] }
 // put adds a batch to the last segment.
 func (o *output) put(x *source, b *replica.Block) {
 	s := o.last()
-	name := file(x.log.Partition, x.log.Segments[b.Segment].Log.Name)
+	name := filePath(x.log.Partition, x.log.Segments[b.Segment].Log.Name)
 	s.Size += b.Length
 	o.bytes += b.Length
 	if k := len(s.Pieces) - 1; k >= 0 && s.Pieces[k].Root == x.t.index && s.Pieces[k].File == name && s.Pieces[k].Position+s.Pieces[k].Length == b.Position {
@@ -219,7 +219,7 @@ func (w *salvaging) write() error {
 		w.note("no copy here knows the topic id, so there is no partition.metadata: brokers from 3.8 on move such a directory aside as -stray")
 	}
 	w.highWatermark()
-	if n.HighWatermark = w.told.HighWatermark; r.root.Partition {
+	if n.HighWatermark = w.told.HighWatermark; r.spec.Partition {
 		w.note("no copy here lies in a log directory whose meta.properties names node and cluster: the result is the partition directory alone; a broker that finds it in its log directory reads it once when it starts")
 	}
 	if o.soft > 0 {
@@ -237,7 +237,7 @@ func (w *salvaging) write() error {
 	if v := w.builder.opt.Kafka; w.p.TopicID != "" || v.Major < 3 || v.Major == 3 && v.Minor < 8 {
 		w.plan.Promises = append(w.plan.Promises, promise)
 	}
-	w.edits, w.into = n.edits(r.root.Partition), r
+	w.edits, w.into = n.edits(r.spec.Partition), r
 	return nil
 }
 
@@ -268,7 +268,7 @@ func (w *salvaging) startLine() {
 	if x.LogStartSource == "epoch-file" {
 		v, ok = x.LogStartOffset, true
 	}
-	if start, known := lostStart(w.p, w.ref.copy); known {
+	if start, known := recoverLogStart(w.p, w.ref.copy); known {
 		v, ok = start, true
 	}
 	if w.ref.rank > 1 {

@@ -159,18 +159,18 @@ type Overtaken struct {
 // DropOvertaken takes out the actions that work only inside a directory which another one, carried out,
 // removes, and what was promised of it. An action that one of the others needs stays.
 func (p *Plan) DropOvertaken() (dropped []Overtaken) {
-	inputs := map[place]bool{}
+	inputs := map[fileKey]bool{}
 	for _, in := range p.Inputs {
-		inputs[place{in.Root, in.File}] = true
+		inputs[fileKey{in.Root, in.File}] = true
 	}
 	for g := range p.Carried() {
 		for _, e := range g.Edits {
-			if e.Op != Remove || inputs[place{g.Root, e.File}] {
+			if e.Op != Remove || inputs[fileKey{g.Root, e.File}] {
 				continue
 			}
 			inside := func(a *Action) bool {
 				return a != g && a.Root == g.Root && len(a.Edits) > 0 && !slices.ContainsFunc(a.Edits, func(x Edit) bool {
-					return !below(x.File, e.File) || x.Op == Rename && !below(x.To, e.File)
+					return !isBelow(x.File, e.File) || x.Op == Rename && !isBelow(x.To, e.File)
 				})
 			}
 			over := map[string]bool{}
@@ -193,7 +193,7 @@ func (p *Plan) DropOvertaken() (dropped []Overtaken) {
 					dropped = append(dropped, Overtaken{ID: a.ID, By: g.ID, Dir: e.File})
 				}
 			}
-			p.Promises = slices.DeleteFunc(p.Promises, func(x Promise) bool { return x.Root == g.Root && (x.Dir == e.File || below(x.Dir, e.File)) })
+			p.Promises = slices.DeleteFunc(p.Promises, func(x Promise) bool { return x.Root == g.Root && (x.Dir == e.File || isBelow(x.Dir, e.File)) })
 		}
 	}
 	over := func(id string) bool {

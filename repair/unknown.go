@@ -9,8 +9,8 @@ import (
 	"kafsck/replica"
 )
 
-// unreadable are the anomalies that hide a batch's epoch.
-var unreadable = []replica.AnomalyKind{replica.BadChecksum, replica.JunkBytes, replica.ZeroHole, replica.TornTail, replica.EmbeddedBatch}
+// damageKinds are the anomalies that hide a batch's epoch.
+var damageKinds = []replica.AnomalyKind{replica.BadChecksum, replica.JunkBytes, replica.ZeroHole, replica.TornTail, replica.EmbeddedBatch}
 
 func (d *draft) gap(format string, args ...any) {
 	d.gaps = append(d.gaps, fmt.Sprintf(format, args...))
@@ -30,7 +30,7 @@ func (d *draft) unknown(p *incident.Partition) {
 	d.unknownStarts()
 	d.gaps = append(d.gaps, d.lone...)
 	n := 0
-	for _, k := range unreadable {
+	for _, k := range damageKinds {
 		n += d.log.Anomalies.Counts[k]
 	}
 	if n > 0 {
@@ -83,7 +83,7 @@ func (d *draft) unknownStarts() {
 // damaged reports whether something unreadable lies in the offsets [from, to).
 func (d *draft) damaged(from, to int64) bool {
 	return slices.ContainsFunc(d.log.Anomalies.Kept, func(a replica.Anomaly) bool {
-		return slices.Contains(unreadable, a.Kind) && a.From < to && a.To > from
+		return slices.Contains(damageKinds, a.Kind) && a.From < to && a.To > from
 	})
 }
 

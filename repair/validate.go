@@ -15,7 +15,7 @@ import (
 // pieces that no input has, two edits of one file, actions that need others. It looks at no file.
 // The error is a *Malformed.
 func (p *Plan) Validate() error {
-	v := &validator{plan: p, files: map[place]*PlanInput{}, actions: map[string]*Action{}, kept: map[string]bool{}}
+	v := &validator{plan: p, files: map[fileKey]*PlanInput{}, actions: map[string]*Action{}, kept: map[string]bool{}}
 	for _, step := range []func() error{v.head, v.roots, v.inputs, v.all, v.needs, v.conflicts, v.rest} {
 		if err := step(); err != nil {
 			return err
@@ -24,15 +24,15 @@ func (p *Plan) Validate() error {
 	return nil
 }
 
-// place is a file of a root.
-type place struct {
+// fileKey is a file of a root.
+type fileKey struct {
 	root int
 	file string
 }
 
 type validator struct {
 	plan    *Plan
-	files   map[place]*PlanInput
+	files   map[fileKey]*PlanInput
 	actions map[string]*Action
 	kept    map[string]bool // names below lost+found
 }
@@ -55,8 +55,8 @@ func (v *validator) head() error {
 
 func isHex(s string) bool { return strings.Trim(s, "0123456789abcdef") == "" }
 
-// reserved are names beside the roots in an output directory.
-var reserved = []string{"lost+found", "repair.json", "gaps.json", "SHA256SUMS"}
+// reservedNames are names beside the roots in an output directory.
+var reservedNames = []string{"lost+found", "repair.json", "gaps.json", "SHA256SUMS"}
 
 func (v *validator) roots() error {
 	roots := v.plan.Roots
@@ -70,14 +70,14 @@ func (v *validator) roots() error {
 		case r.File && (!r.Source || r.Partition || r.New):
 			return malformed(at, "a file is a source of bytes, and nothing else")
 		case r.Name == "." && r.Partition:
-		case !relative(r.Name):
+		case !isRelative(r.Name):
 			return malformed(at, "name %q is no path below the output", r.Name)
-		case slices.Contains(reserved, strings.Split(r.Name, "/")[0]):
+		case slices.Contains(reservedNames, strings.Split(r.Name, "/")[0]):
 			return malformed(at, "name %q belongs to kafsck", r.Name)
 		}
 		for j := range i {
 			o := &roots[j]
-			if o.Name == r.Name || !o.Source && !r.Source && (below(o.Name, r.Name) || below(r.Name, o.Name)) {
+			if o.Name == r.Name || !o.Source && !r.Source && (isBelow(o.Name, r.Name) || isBelow(r.Name, o.Name)) {
 				return malformed(at, "name %q is that of root %d, or one lies inside the other", r.Name, j)
 			}
 		}
@@ -85,8 +85,8 @@ func (v *validator) roots() error {
 	return nil
 }
 
-// relative reports whether a slash path names something below where it starts, on any system.
-func relative(name string) bool {
+// isRelative reports whether a slash path names something below where it starts, on any system.
+func isRelative(name string) bool {
 	return fs.ValidPath(name) && name != "." && !strings.ContainsAny(name, "\x00") &&
 		!slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool { return len(part) > maxName })
 }
@@ -94,8 +94,8 @@ func relative(name string) bool {
 // maxName is how many bytes the name of a file has at most, on the file systems that brokers use.
 const maxName = 255
 
-// below reports whether a path lies inside a directory.
-func below(name, dir string) bool { return dir == "." || strings.HasPrefix(name, dir+"/") }
+// isBelow reports whether a path lies inside a directory.
+func isBelow(name, dir string) bool { return dir == "." || strings.HasPrefix(name, dir+"/") }
 
 func (v *validator) inputs() error {
 	for i := range v.plan.Inputs {
@@ -111,10 +111,10 @@ func (v *validator) inputs() error {
 			return malformed(at, "size %d", in.Size)
 		case len(in.SHA256) != 64 || !isHex(in.SHA256):
 			return malformed(at, "sha256 %q: want 64 hexadecimal digits", in.SHA256)
-		case v.files[place{in.Root, in.File}] != nil:
+		case v.files[fileKey{in.Root, in.File}] != nil:
 			return malformed(at, "file %q of root %d stands twice", in.File, in.Root)
 		}
-		v.files[place{in.Root, in.File}] = in
+		v.files[fileKey{in.Root, in.File}] = in
 	}
 	return nil
 }
@@ -122,7 +122,7 @@ func (v *validator) inputs() error {
 // inside reports whether a file can lie below a root. That of a partition directory holds only
 // files of its one directory, and nothing below.
 func (v *validator) inside(root int, file string) bool {
-	return relative(file) && (!v.plan.Roots[root].Partition || strings.Count(file, "/") > 0) && (!v.plan.Roots[root].File || strings.Count(file, "/") == 0)
+	return isRelative(file) && (!v.plan.Roots[root].Partition || strings.Count(file, "/") > 0) && (!v.plan.Roots[root].File || strings.Count(file, "/") == 0)
 }
 
 var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Reorder, SplitSegment, FixLine, RewriteOffsets,
@@ -148,7 +148,7 @@ func (v *validator) all() error {
 			return malformed(at, "there is no root %d", a.Root)
 		case v.plan.Roots[a.Root].Source:
 			return malformed(at, "root %d is a source of bytes: nothing is written for it", a.Root)
-		case a.Dir != "" && !relative(a.Dir):
+		case a.Dir != "" && !isRelative(a.Dir):
 			return malformed(at, "dir %q is no path below the root", a.Dir)
 		case a.Does == "" || a.Why == "":
 			return malformed(at, "it must say what it does, and why")
@@ -192,7 +192,7 @@ func (v *validator) edit(a *Action, e *Edit) string {
 		return ""
 	}
 	bare := e.To == "" && e.Pieces == nil && e.Text == nil && e.Logs == nil && e.Snapshot == "" && e.Interval == 0 && e.Line == nil
-	known := v.files[place{a.Root, e.File}] != nil
+	known := v.files[fileKey{a.Root, e.File}] != nil
 	switch e.Op {
 	case Compose:
 		if why := has(Compose, e.To == "", e.Text == nil, e.Logs == nil, e.Snapshot == "", e.Interval == 0, e.Line == nil); why != "" {
@@ -200,7 +200,7 @@ func (v *validator) edit(a *Action, e *Edit) string {
 		}
 		return v.pieces(a, e)
 	case Write:
-		if e.Text != nil && len(*e.Text) > maxFile {
+		if e.Text != nil && len(*e.Text) > maxTextFile {
 			return "the text is too long"
 		}
 		return has(Write, e.Text != nil, e.To == "", e.Pieces == nil, e.Logs == nil, e.Snapshot == "", e.Interval == 0, e.Line == nil)
@@ -248,7 +248,7 @@ func (v *validator) keep(a *Action, e *Edit) string {
 	x := e.Pieces[0]
 	if r := &v.plan.Roots[x.Root]; !r.Source {
 		return fmt.Sprintf("root %d is written: what edits take out of it is kept by itself", x.Root)
-	} else if want := KeptAs(r, x, v.files[place{x.Root, x.File}].Size); e.File != want {
+	} else if want := KeptAs(r, x, v.files[fileKey{x.Root, x.File}].Size); e.File != want {
 		return fmt.Sprintf("the bytes are kept as %q", want)
 	}
 	if v.kept[e.File] {
@@ -278,21 +278,21 @@ func (l *OffsetLine) wrong(file string) string {
 func (v *validator) pieces(a *Action, e *Edit) string {
 	// Whether batches that change places are in order then, the check of the result tells.
 	reorders := slices.Contains(a.Findings, "duplicate-offsets") || slices.Contains(a.Findings, "base-offset-out-of-line")
-	taken := map[place][]Piece{}
+	taken := map[fileKey][]Piece{}
 	for i, x := range e.Pieces {
 		if i > 0 && e.Op == Compose && !reorders {
 			if before := e.Pieces[i-1]; before.Root == x.Root && before.File == x.File && before.Position > x.Position && !v.plan.Roots[x.Root].Source {
 				return fmt.Sprintf("piece %d: it lies before the last one in %q: batches of a log stay in their order", i, x.File)
 			}
 		}
-		in := v.files[place{x.Root, x.File}]
+		in := v.files[fileKey{x.Root, x.File}]
 		switch {
 		case in == nil:
 			return fmt.Sprintf("piece %d: root %d has no input %q", i, x.Root, x.File)
 		case x.Position < 0 || x.Length <= 0 || x.Position > in.Size || x.Length > in.Size-x.Position:
 			return fmt.Sprintf("piece %d: %d bytes at position %d of %q, which has %d", i, x.Length, x.Position, x.File, in.Size)
 		}
-		taken[place{x.Root, x.File}] = append(taken[place{x.Root, x.File}], x)
+		taken[fileKey{x.Root, x.File}] = append(taken[fileKey{x.Root, x.File}], x)
 	}
 	for at, list := range taken {
 		slices.SortFunc(list, func(a, b Piece) int { return cmp.Compare(a.Position, b.Position) })
@@ -336,7 +336,7 @@ func (v *validator) rebuild(a *Action, e *Edit) string {
 // anyBelow reports whether an input lies inside a directory of a root.
 func (v *validator) anyBelow(root int, dir string) bool {
 	for _, in := range v.plan.Inputs {
-		if in.Root == root && below(in.File, dir) {
+		if in.Root == root && isBelow(in.File, dir) {
 			return true
 		}
 	}
@@ -391,18 +391,18 @@ func (v *validator) rest() error {
 			return malformed(fmt.Sprintf("left %d", i), "there is no root %d", *l.Root)
 		}
 	}
-	promised := map[place]bool{}
+	promised := map[fileKey]bool{}
 	for i, x := range p.Promises {
 		at := fmt.Sprintf("promise %d", i)
 		switch {
-		case x.Root < 0 || x.Root >= len(p.Roots) || !relative(x.Dir):
+		case x.Root < 0 || x.Root >= len(p.Roots) || !isRelative(x.Dir):
 			return malformed(at, "root %d, dir %q", x.Root, x.Dir)
-		case promised[place{x.Root, x.Dir}]:
+		case promised[fileKey{x.Root, x.Dir}]:
 			return malformed(at, "something is promised of %q already", x.Dir)
 		case x.Records != nil && *x.Records < 0:
 			return malformed(at, "%d records", *x.Records)
 		}
-		promised[place{x.Root, x.Dir}] = true
+		promised[fileKey{x.Root, x.Dir}] = true
 	}
 	return nil
 }
@@ -416,7 +416,7 @@ type claim struct {
 // conflicts refuses two edits of one file, and one of a file in a directory that goes, among
 // the actions that are carried out.
 func (v *validator) conflicts() error {
-	claims := map[place][]claim{}
+	claims := map[fileKey][]claim{}
 	var gone []claim
 	for a := range v.plan.Carried() {
 		for j := range a.Edits {
@@ -425,29 +425,29 @@ func (v *validator) conflicts() error {
 				continue
 			}
 			c := claim{a, e}
-			if e.Op == Remove && v.files[place{a.Root, e.File}] == nil {
+			if e.Op == Remove && v.files[fileKey{a.Root, e.File}] == nil {
 				gone = append(gone, c)
 			}
 			names := []string{e.File}
 			if e.Op == Rename {
-				if v.files[place{a.Root, e.To}] != nil && !v.leaves(a.Root, e.To) {
+				if v.files[fileKey{a.Root, e.To}] != nil && !v.leaves(a.Root, e.To) {
 					return c.conflict("the input %q is in the way of the new name", e.To)
 				}
 				names = append(names, e.To)
 			}
 			for _, name := range names {
-				for _, o := range claims[place{a.Root, name}] {
+				for _, o := range claims[fileKey{a.Root, name}] {
 					if !c.fits(o, name) {
 						return c.conflict("action %s edits %q too", o.action.ID, name)
 					}
 				}
-				claims[place{a.Root, name}] = append(claims[place{a.Root, name}], c)
+				claims[fileKey{a.Root, name}] = append(claims[fileKey{a.Root, name}], c)
 			}
 		}
 	}
 	for _, g := range gone {
 		for at, list := range claims {
-			if at.root == g.action.Root && below(at.file, g.edit.File) {
+			if at.root == g.action.Root && isBelow(at.file, g.edit.File) {
 				return list[0].conflict("action %s removes the directory %q", g.action.ID, g.edit.File)
 			}
 		}
