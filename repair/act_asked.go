@@ -6,6 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -58,7 +59,7 @@ func (w *work) asked() (*truncation, string, error) {
 			}
 		}
 		if len(others) > 1 {
-			return nil, "", no("brokers %s have %s: say whose copy is cut, as in %s:%s", join(others), w.p.Name, others[0], w.p.Name)
+			return nil, "", no("brokers %s have %s: say whose copy is cut, as in %s:%s", words.List(others), w.p.Name, others[0], w.p.Name)
 		}
 		if w.log.Swapped || w.swapping() {
 			return nil, "", no("an interrupted cleaning or rename of %s is open: plan and apply that first", w.copy.Dir)
@@ -151,7 +152,7 @@ func (w *work) rescan() error {
 		a := Action{Kind: LowerRecovery, Undo: "the old files are in lost+found",
 			Does: fmt.Sprintf("%s: the line of %s becomes %d, its first segment, and the marker of a clean shutdown goes: the next start reads this log whole", recoveryPoints, w.p.Name, first),
 			Why:  "you asked for it with " + t.Typed + "; without the marker the start also reads the last segment of every other log of the directory"}
-		if at, ok := w.t.dir.RecoveryPoints.Line(w.dir); ok && at > first && !w.t.lines[lineKey(recoveryPoints, w.dir.Topic, w.dir.Partition)] {
+		if at, ok := w.t.dir.RecoveryPoints.Line(w.dir); ok && at > first && !w.lines[lineKey{w.t, recoveryPoints, w.dir.Topic, w.dir.Partition}] {
 			w.line(&a, recoveryPoints, &first)
 		}
 		if w.t.dir.CleanShutdown {

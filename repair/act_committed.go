@@ -8,6 +8,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -78,7 +79,7 @@ func numbers(ids []int32) string {
 	for _, id := range ids {
 		names = append(names, fmt.Sprint(id))
 	}
-	return join(names)
+	return words.List(names)
 }
 
 // uncommitted tells where the actions from index before on end a log below its high watermark.
@@ -91,8 +92,8 @@ func (w *work) uncommitted(before int) error {
 		return nil
 	}
 	at := -1
-	for i := before; i < len(w.builder.plan.Actions) && at < 0; i++ {
-		a := &w.builder.plan.Actions[i]
+	for i := before; i < len(w.plan.Actions) && at < 0; i++ {
+		a := &w.plan.Actions[i]
 		if a.Root == w.t.index && a.Dir == dirName(w.dir) && slices.ContainsFunc(a.Edits, func(e Edit) bool {
 			return e.Op == Compose && path.Ext(e.File) == ".log" || e.Op == Line && e.File == highWatermarks
 		}) {
@@ -123,7 +124,7 @@ func (w *work) uncommitted(before int) error {
 	slices.Sort(c.HeldBy)
 	c.Uncompared = slices.DeleteFunc(c.Uncompared, func(id int32) bool { return slices.Contains(c.HeldBy, id) })
 	slices.Sort(c.Uncompared)
-	w.builder.plan.Actions[at].Committed = c
+	w.plan.Actions[at].Committed = c
 	return nil
 }
 

@@ -39,9 +39,9 @@ func (w *work) planDirectory() error {
 	if w.log.LogStartSource == "epoch-file" { // a start does not go by that
 		w.start = w.log.Segments[0].BaseOffset
 	}
-	before := len(w.builder.plan.Actions)
+	before := len(w.plan.Actions)
 	var err error
-	if w.epochs, err = PlanEpochs(w.ctx, w.p, w.copy, EpochOptions{KeepEmptyTail: true, ownFilesOnly: true}); err != nil {
+	if w.epochs, err = forRepair(w.ctx, w.p, w.copy); err != nil {
 		return err
 	}
 	w.lineage = w.epochs.Cache()
@@ -49,7 +49,7 @@ func (w *work) planDirectory() error {
 		return err
 	}
 	if start, known := recoverLogStart(w.p, w.copy); known && w.t.partition == nil {
-		w.start, w.t.facts[len(w.t.facts)-1].start = start, start
+		w.start, w.dirs[w.t][len(w.dirs[w.t])-1].start = start, start
 	}
 	steps := []func() error{w.swaps, w.renames, w.mendLog, w.split, w.rewriteEpochs, w.indexes, w.snapshots, w.leftovers, w.partitionMeta, w.offsets, w.rescan}
 	if w.copy.State == replica.Stray {
@@ -60,8 +60,8 @@ func (w *work) planDirectory() error {
 			return err
 		}
 	}
-	w.t.facts[len(w.t.facts)-1].kept = w.end
-	if len(w.builder.plan.Actions) > before {
+	w.dirs[w.t][len(w.dirs[w.t])-1].kept = w.end
+	if len(w.plan.Actions) > before {
 		w.ground(before)
 		if err := w.transactions(before); err != nil {
 			return err
@@ -72,7 +72,7 @@ func (w *work) planDirectory() error {
 		return w.promise()
 	}
 	if w.dir.State == logdir.Live { // an action of the log directory may change something of it yet
-		w.builder.unchanged = append(w.builder.unchanged, w.finds())
+		w.unchanged = append(w.unchanged, w.finds())
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func (w *work) facts() error {
 	if n := len(w.log.Segments); n > 0 {
 		f.first, f.last = w.log.Segments[0].BaseOffset, w.log.Segments[n-1].BaseOffset
 	}
-	w.t.facts = append(w.t.facts, f)
+	w.dirs[w.t] = append(w.dirs[w.t], f)
 	return w.alone(f)
 }
 
@@ -143,8 +143,8 @@ func (w *work) edited(name string) bool { return w.editor(name) != nil }
 
 // editor is the action of this directory that edits a file, nil none.
 func (w *work) editor(name string) *Action {
-	for i := w.firstAction; i < len(w.builder.plan.Actions); i++ {
-		a := &w.builder.plan.Actions[i]
+	for i := w.firstAction; i < len(w.plan.Actions); i++ {
+		a := &w.plan.Actions[i]
 		if a.Root == w.t.index && slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == filePath(w.dir, name) || e.To == filePath(w.dir, name) }) {
 			return a
 		}
@@ -193,7 +193,7 @@ func (w *work) promise() error {
 	if pr.Records, err = w.records(&pr); err != nil {
 		return err
 	}
-	w.builder.plan.Promises = append(w.builder.plan.Promises, pr)
+	w.plan.Promises = append(w.plan.Promises, pr)
 	return nil
 }
 

@@ -12,7 +12,7 @@ import (
 // built from, once all actions on the directory are known: one may take out the snapshot, or the segment,
 // that another would have begun with. An action that reads what another one writes is done only after it.
 func (w *work) ground(before int) {
-	actions := w.builder.plan.Actions[before:]
+	actions := w.plan.Actions[before:]
 	var segments []result
 	for _, name := range slices.Sorted(maps.Keys(w.promised())) {
 		segments = append(segments, result{base: offsetOf(name), name: path.Base(name)})

@@ -9,6 +9,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -38,7 +39,7 @@ func (w *work) partitionMeta() error {
 	if w.dir.MetaFile == nil {
 		undo = "remove the file: there was none"
 	}
-	w.add(w.t, w.dir, Action{Kind: WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: firstSummary(list) + "; " + join(from) + " know the topic under this id", Undo: undo,
+	w.add(w.t, w.dir, Action{Kind: WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: firstSummary(list) + "; " + words.List(from) + " know the topic under this id", Undo: undo,
 		Edits: []Edit{{Op: Write, File: filePath(w.dir, "partition.metadata"), Text: &text}}}, list)
 	return nil
 }
@@ -153,7 +154,7 @@ func (b *builder) foreign(t *target) {
 		if len(edits) == 0 {
 			continue
 		}
-		b.add(t, nil, Action{Kind: MoveAside, Does: join(quotedFiles(edits)) + " with all below goes out of the log directory", Why: firstSummary([]*found{x}) + "; a broker refuses to start with it",
+		b.add(t, nil, Action{Kind: MoveAside, Does: words.List(quotedFiles(edits)) + " with all below goes out of the log directory", Why: firstSummary([]*found{x}) + "; a broker refuses to start with it",
 			Undo: "everything below it is in lost+found", Edits: edits}, []*found{x})
 	}
 	for _, x := range b.at(t, "leftover-directory") {
@@ -189,7 +190,7 @@ func (b *builder) duplicate(x *found) {
 	var all []*dirFacts
 	owner := map[*dirFacts]*target{}
 	for _, t := range b.roots {
-		for _, f := range t.facts {
+		for _, f := range b.dirs[t] {
 			if t.dir.Broker == x.target.dir.Broker && f.dir.Name() == x.At.Partition && f.dir.State == logdir.Live {
 				all = append(all, f)
 				owner[f] = t

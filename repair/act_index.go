@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -262,12 +263,5 @@ func names(edits []Edit) string {
 		}
 		out = append(out, e.File)
 	}
-	return join(out)
-}
-
-func join(list []string) string {
-	if n := len(list); n > 1 {
-		return strings.Join(list[:n-1], ", ") + " and " + list[n-1]
-	}
-	return strings.Join(list, "")
+	return words.List(out)
 }

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -32,7 +33,7 @@ func (w *work) offsets() error {
 		{"cleaner-position-out-of-range", cleanerOffsets, w.log.LogStartOffset, "the log start", "the cleaner begins there again, which costs time and nothing else"},
 	} {
 		list := w.of(w.dir, l.code)
-		if len(list) == 0 || w.t.lines[lineKey(l.name, w.dir.Topic, w.dir.Partition)] {
+		if len(list) == 0 || w.lines[lineKey{w.t, l.name, w.dir.Topic, w.dir.Partition}] {
 			for _, x := range list {
 				x.answered = true // an action on the log has the line
 			}
@@ -77,14 +78,14 @@ func (b *builder) scanned(t *target) {
 		return
 	}
 	a := Action{Kind: FixLine, Undo: "the old file is in lost+found"}
-	for _, f := range t.facts {
-		key := lineKey(recoveryPoints, f.dir.Topic, f.dir.Partition)
+	for _, f := range b.dirs[t] {
+		key := lineKey{t, recoveryPoints, f.dir.Topic, f.dir.Partition}
 		told := slices.ContainsFunc(b.foundIn[f.dir], func(x *found) bool { return x.Severity > finding.Note })
 		at, _ := t.dir.RecoveryPoints.Line(f.dir)
-		if f.dir.State != logdir.Live || told || t.lines[key] || at >= f.end || slices.ContainsFunc(b.plan.Actions, func(a Action) bool { return a.Root == t.index && a.Dir == dirName(f.dir) }) {
+		if f.dir.State != logdir.Live || told || b.lines[key] || at >= f.end || slices.ContainsFunc(b.plan.Actions, func(a Action) bool { return a.Root == t.index && a.Dir == dirName(f.dir) }) {
 			continue
 		}
-		t.lines[key] = true
+		b.lines[key] = true
 		end := f.end
 		a.Edits = append(a.Edits, Edit{Op: Line, File: recoveryPoints, Line: &OffsetLine{Topic: f.dir.Topic, Partition: f.dir.Partition, Offset: &end}})
 	}
@@ -115,7 +116,7 @@ func (b *builder) checkpoints(t *target) {
 			continue
 		}
 		var lines []checkpoint.OffsetEntry
-		for _, f := range t.facts {
+		for _, f := range b.dirs[t] {
 			if f.dir.State != logdir.Live {
 				continue
 			}
@@ -181,11 +182,11 @@ func (b *builder) staleLines(t *target) {
 			here := slices.ContainsFunc(t.dir.Partitions, func(p *logdir.Partition) bool {
 				return p.Topic == e.Topic && p.Partition == e.Partition && (p.State == logdir.Live || p.State == logdir.Future)
 			})
-			key := lineKey(c.name, e.Topic, e.Partition)
-			if here || t.lines[key] {
+			key := lineKey{t, c.name, e.Topic, e.Partition}
+			if here || b.lines[key] {
 				continue
 			}
-			t.lines[key] = true
+			b.lines[key] = true
 			gone = append(gone, fmt.Sprintf("%s-%d", e.Topic, e.Partition))
 			a.Edits = append(a.Edits, Edit{Op: Line, File: c.name, Line: &OffsetLine{Topic: e.Topic, Partition: e.Partition}})
 		}
@@ -195,7 +196,7 @@ func (b *builder) staleLines(t *target) {
 		if len(gone) > 4 {
 			gone = append(gone[:3], fmt.Sprintf("%d more", len(gone)-3))
 		}
-		a.Does = fmt.Sprintf("%s: the lines of %s go; all others stay", c.name, join(gone))
+		a.Does = fmt.Sprintf("%s: the lines of %s go; all others stay", c.name, words.List(gone))
 		b.add(t, nil, a, list)
 	}
 }

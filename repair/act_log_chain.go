@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -130,7 +131,7 @@ func (h *hole) sourceNames() string {
 	if len(names) == 1 {
 		return "broker " + names[0]
 	}
-	return "brokers " + join(names)
+	return "brokers " + words.List(names)
 }
 
 // lostParts are the losses of a hole, a range for each set of brokers that have whole batches there. That

@@ -7,6 +7,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -219,7 +220,7 @@ func describeRevival(r diff.Revival, who string) string {
 	if len(list) == 0 {
 		return ""
 	}
-	return who + " was cleaned less: with its batches " + join(list)
+	return who + " was cleaned less: with its batches " + words.List(list)
 }
 
 // valuesBack are the findings of differences that end with this repair: where all that differs in the

@@ -258,7 +258,7 @@ func (w *work) lower(a *Action, changed, end, lastBase int64) {
 		{logStarts, d.LogStarts, end},
 		{cleanerOffsets, d.CleanerOffsets, lastBase},
 	} {
-		if l.file == nil || l.file.Malformed != nil || w.dir.State != logdir.Live || l.name == cleanerOffsets && w.t.lines[lineKey(l.name, w.dir.Topic, w.dir.Partition)] {
+		if l.file == nil || l.file.Malformed != nil || w.dir.State != logdir.Live || l.name == cleanerOffsets && w.lines[lineKey{w.t, l.name, w.dir.Topic, w.dir.Partition}] {
 			continue
 		}
 		if v, ok := l.file.Line(w.dir); ok && v > l.most && (l.name != cleanerOffsets || v > end) {
@@ -274,9 +274,12 @@ func (w *work) line(a *Action, name string, offset *int64) {
 		offset = &v
 	}
 	a.Edits = append(a.Edits, Edit{Op: Line, File: name, Line: &OffsetLine{Topic: w.dir.Topic, Partition: w.dir.Partition, Offset: offset}})
-	w.t.lines[lineKey(name, w.dir.Topic, w.dir.Partition)] = true
+	w.lines[lineKey{w.t, name, w.dir.Topic, w.dir.Partition}] = true
 }
 
-func lineKey(name, topic string, partition int32) string {
-	return fmt.Sprintf("%s %s %d", name, topic, partition)
+// lineKey identifies a line of an offset checkpoint.
+type lineKey struct {
+	root        *target
+	file, topic string
+	partition   int32
 }

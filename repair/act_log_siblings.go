@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -222,7 +223,7 @@ func (s *surgery) torn(list []*found) (string, error) {
 			return said + ": no other copy here has them whole either; where one has, it must lead, not this one", nil
 		}
 		if len(whole) > 1 {
-			return said + fmt.Sprintf(": brokers %s have them whole, and one of them must lead, not this one", join(whole)), nil
+			return said + fmt.Sprintf(": brokers %s have them whole, and one of them must lead, not this one", words.List(whole)), nil
 		}
 		return said + fmt.Sprintf(": broker %s has them whole and must lead, not this one", whole[0]), nil
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -101,7 +102,7 @@ func saidOf(list []harm) string {
 		}
 		out = append(out, list[i].said())
 	}
-	return join(out)
+	return words.List(out)
 }
 
 // unmarked are the logs of a directory of which a start without the marker takes something out that

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -69,7 +70,7 @@ func (w *work) divergent() (*truncation, string, error) {
 	if err != nil || len(others) < 2 {
 		return nil, "", err
 	}
-	return t, fmt.Sprintf("the leader is unknown, and brokers %s hold the same batch at offset %d where this log has another; export the records first", join(others), from), nil
+	return t, fmt.Sprintf("the leader is unknown, and brokers %s hold the same batch at offset %d where this log has another; export the records first", words.List(others), from), nil
 }
 
 // agree names the other live replicas that reach beyond an offset, if all of them have the same batch

@@ -85,8 +85,8 @@ func (t *PlanTxn) Said() string {
 // transactions tells of the transactions that the actions from index before on end otherwise.
 func (w *work) transactions(before int) error {
 	at := -1
-	for i := before; i < len(w.builder.plan.Actions) && at < 0; i++ {
-		a := &w.builder.plan.Actions[i]
+	for i := before; i < len(w.plan.Actions) && at < 0; i++ {
+		a := &w.plan.Actions[i]
 		if a.Root == w.t.index && a.Dir == dirName(w.dir) && slices.ContainsFunc(a.Edits, func(e Edit) bool {
 			return path.Ext(e.File) == ".log" && e.Op == Compose || e.Op == Remove && path.Ext(e.File) == ".log"
 		}) {
@@ -104,7 +104,7 @@ func (w *work) transactions(before int) error {
 	if err != nil {
 		return err
 	}
-	a := &w.builder.plan.Actions[at]
+	a := &w.plan.Actions[at]
 	for t, err := range w.log.Transactions(w.ctx) {
 		if err != nil {
 			return err

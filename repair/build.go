@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -62,9 +63,9 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*Plan
 	if opt.Kafka == (broker.Version{}) {
 		opt.Kafka = broker.Latest
 	}
-	b := &builder{ctx: ctx, inc: inc, opt: opt, plan: newPlan(opt), byDir: map[string]*target{}, byPartition: map[string]*logdir.Partition{}, cuts: map[int]bool{}, scans: map[int]bool{},
-		foundIn: map[*logdir.Partition][]*found{}, foundFor: map[string][]*found{}}
-	b.addTargets()
+	b := &builder{planner: newPlanner(ctx, newPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed), inc: inc, opt: opt,
+		cuts: map[int]bool{}, scans: map[int]bool{}, foundIn: map[*logdir.Partition][]*found{}, foundFor: map[string][]*found{},
+		dirs: map[*target][]*dirFacts{}, lines: map[lineKey]bool{}, sizes: map[*logdir.Partition][]segmentSize{}}
 	if err := b.release(); err != nil {
 		return nil, err
 	}
@@ -103,35 +104,99 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*Plan
 	if err := b.plan.Select(opt.Only, opt.Skip); err != nil {
 		return nil, err
 	}
-	if err := b.finish(); err != nil {
+	if err := b.finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
 	return b.plan, b.plan.Validate()
 }
 
-func newPlan(opt BuildOptions) *Plan {
+// newPlan returns an empty plan with a random ID.
+func newPlan(kafsck string, kafka broker.Version, now time.Time) *Plan {
 	var id [8]byte
 	rand.Read(id[:])
-	return &Plan{Type: planType, Version: PlanVersion, ID: hex.EncodeToString(id[:]), Made: opt.Now.UTC().Truncate(time.Second), Kafsck: opt.Kafsck, Kafka: opt.Kafka.String(),
+	return &Plan{Type: planType, Version: PlanVersion, ID: hex.EncodeToString(id[:]), Made: now.UTC().Truncate(time.Second), Kafsck: kafsck, Kafka: kafka.String(),
 		Roots: []Root{}, Inputs: []PlanInput{}, Actions: []Action{}, Left: []Left{}, Promises: []Promise{}}
 }
 
-// builder is a plan under way.
+// builder holds the state of one Build call.
 type builder struct {
-	ctx  context.Context
-	inc  *incident.Incident
-	opt  BuildOptions
-	plan *Plan
+	*planner
+	inc *incident.Incident
+	opt BuildOptions
 
-	roots       []*target
-	byDir       map[string]*target           // by shown path of the log directory, and of its partition directories
-	byPartition map[string]*logdir.Partition // by shown path of the partition directory
 	found       []*found
-	foundIn     map[*logdir.Partition][]*found // found, by partition directory
-	foundFor    map[string][]*found            // found, by partition name
-	cuts, scans map[int]bool                   // of BuildOptions.Truncate and Rescan: planned
-	salvaging   bool                           // roots are only sources, and none may be in use
-	unchanged   []Promise                      // of live logs without an action of their own
+	foundIn     map[*logdir.Partition][]*found // by partition directory
+	foundFor    map[string][]*found            // by partition name
+	cuts, scans map[int]bool                   // indexes of BuildOptions.Truncate and Rescan that were planned
+	dirs        map[*target][]*dirFacts
+	lines       map[lineKey]bool                    // checkpoint lines that an action edits
+	sizes       map[*logdir.Partition][]segmentSize // segments of the changed logs in the result
+}
+
+// planner is a plan under construction, with the input directories that it may refer to.
+type planner struct {
+	ctx         context.Context
+	plan        *Plan
+	roots       []*target
+	byDir       map[string]*target           // by shown path of a log directory or partition directory
+	byPartition map[string]*logdir.Partition // by shown path
+	// unchanged are promises for logs without an action. Finish keeps those whose checkpoint lines change.
+	unchanged []Promise
+}
+
+// newPlanner makes a root of every log directory, and of every partition directory that was given
+// alone. typed, unless nil, turns a shown path into the one that the user would type.
+func newPlanner(ctx context.Context, p *Plan, c *logdir.Case, typed func(string) string) *planner {
+	b := &planner{ctx: ctx, plan: p, byDir: map[string]*target{}, byPartition: map[string]*logdir.Partition{}}
+	add := func(d *logdir.LogDir, shown, host string, only *logdir.Partition) *target {
+		spec := Root{Name: b.rootName(c, shown, host, only), Partition: only != nil}
+		if d.Broker.IDKnown {
+			spec.Broker = &d.Broker.ID
+		}
+		if typed != nil {
+			host = typed(shown)
+		}
+		spec.Path = cmp.Or(host, shown)
+		t := b.addRoot(spec, d)
+		t.partition, b.byDir[shown] = only, t
+		return t
+	}
+	for _, br := range c.Brokers {
+		for _, d := range br.Dirs {
+			parts := slices.Clone(d.Partitions)
+			if d.Metadata != nil {
+				parts = append(parts, d.Metadata)
+			}
+			var t *target
+			if !d.Partial {
+				t = add(d, d.Path, d.HostPath, nil)
+			}
+			for _, part := range parts {
+				if d.Partial {
+					t = add(d, part.Dir, part.HostPath, part)
+				} else if part.State == logdir.Live && part != d.Metadata {
+					t.live[part.Name()] = part
+				}
+				b.byDir[part.Dir], b.byPartition[part.Dir] = t, part
+			}
+		}
+	}
+	return b
+}
+
+// addRoot registers a root.
+func (b *planner) addRoot(spec Root, d *logdir.LogDir) *target {
+	t := &target{spec: spec, index: len(b.roots), dir: d, inputs: map[string]bool{}, live: map[string]*logdir.Partition{}}
+	b.roots = append(b.roots, t)
+	return t
+}
+
+// addAction numbers an action, fills in its defaults and appends it to p.
+func addAction(p *Plan, a Action) {
+	a.ID = fmt.Sprintf("a%d", len(p.Actions)+1)
+	a.Findings, a.Loses = append([]string{}, a.Findings...), append([]PlanLoss{}, a.Loses...)
+	a.Undo = cmp.Or(a.Undo, "the input is unchanged; what the result lacks is in lost+found")
+	p.Actions = append(p.Actions, a)
 }
 
 // target is a root under way: a log directory, or a partition directory that was given alone.
@@ -145,10 +210,7 @@ type target struct {
 
 	repaired bool            // it has actions
 	inputs   map[string]bool // files that bytes are taken from
-	lines    map[string]bool // "file topic partition": edited by an action
-	facts    []*dirFacts     // of the live partitions
 
-	sizes map[*logdir.Partition][]segmentSize // of logs that an action changes: their segments in the result
 }
 
 // dirFacts is what lines of checkpoints are held against.
@@ -173,58 +235,12 @@ type found struct {
 	refusal  string // why a planner declined to repair it; "" for the usual reason
 }
 
-// addTargets makes a root of every log directory, and of every partition directory that was given alone.
-func (b *builder) addTargets() {
-	for _, br := range b.inc.Case.Brokers {
-		for _, d := range br.Dirs {
-			parts := slices.Clone(d.Partitions)
-			if d.Metadata != nil {
-				parts = append(parts, d.Metadata)
-			}
-			if !d.Partial {
-				t := b.addTarget(br, d, d.Path, d.HostPath, nil)
-				b.byDir[d.Path] = t
-				t.live = map[string]*logdir.Partition{}
-				for _, p := range d.Partitions {
-					if p.State == logdir.Live {
-						t.live[p.Name()] = p
-					}
-				}
-				for _, p := range parts {
-					b.byDir[p.Dir], b.byPartition[p.Dir] = t, p
-				}
-				continue
-			}
-			for _, p := range parts {
-				b.byDir[p.Dir], b.byPartition[p.Dir] = b.addTarget(br, d, p.Dir, p.HostPath, p), p
-			}
-		}
-	}
-}
-
-func (b *builder) addTarget(br *logdir.Broker, d *logdir.LogDir, shown, host string, only *logdir.Partition) *target {
-	t := &target{index: len(b.roots), dir: d, partition: only, inputs: map[string]bool{}, lines: map[string]bool{}}
-	t.spec.Partition = only != nil
-	if br.IDKnown {
-		t.spec.Broker = &br.ID
-	}
-	if t.spec.Path = host; b.opt.Typed != nil {
-		t.spec.Path = b.opt.Typed(shown)
-	}
-	if t.spec.Path == "" {
-		t.spec.Path = shown
-	}
-	t.spec.Name = b.rootName(shown, host, only)
-	b.roots = append(b.roots, t)
-	return t
-}
-
 // rootName is the twin's path below the output: the shown path, which no two share.
-func (b *builder) rootName(shown, host string, only *logdir.Partition) string {
+func (b *planner) rootName(c *logdir.Case, shown, host string, only *logdir.Partition) string {
 	name := shown
 	if only != nil {
 		name = path.Dir(shown)
-		if name == "." && b.inc.Case != nil && len(b.inc.Case.Inputs) == 1 {
+		if name == "." && len(c.Inputs) == 1 {
 			return "."
 		}
 		if name == "." {
@@ -297,29 +313,23 @@ func (b *builder) where(list []*found, match func(*found) bool, codes []finding.
 }
 
 // add numbers an action and files it. The findings that it answers are told by it.
-func (b *builder) add(t *target, p *logdir.Partition, a Action, answers []*found) *Action {
-	a.ID = fmt.Sprintf("a%d", len(b.plan.Actions)+1)
+func (b *builder) add(t *target, p *logdir.Partition, a Action, answers []*found) {
 	a.Root = t.index
 	if p != nil {
 		a.Partition, a.Dir = p.Name(), dirName(p)
 	}
-	if a.Findings == nil {
-		a.Findings = []string{}
-	}
-	for _, x := range answers {
+	answer(&a, answers...)
+	addAction(b.plan, a)
+}
+
+// answer records that an action repairs these findings.
+func answer(a *Action, list ...*found) {
+	for _, x := range list {
 		x.answered = true
 		if !slices.Contains(a.Findings, string(x.Code)) {
 			a.Findings = append(a.Findings, string(x.Code))
 		}
 	}
-	if a.Loses == nil {
-		a.Loses = []PlanLoss{}
-	}
-	if a.Undo == "" {
-		a.Undo = "the input is unchanged; what the result lacks is in lost+found"
-	}
-	b.plan.Actions = append(b.plan.Actions, a)
-	return &b.plan.Actions[len(b.plan.Actions)-1]
 }
 
 // partition plans for all directories of a partition.

@@ -13,7 +13,7 @@ import (
 )
 
 // finish keeps the roots that the plan speaks of, numbers them anew, and hashes what it rests on.
-func (b *builder) finish() error {
+func (b *planner) finish(begin, progress func(bytes int64)) error {
 	for i := range b.plan.Actions {
 		a := &b.plan.Actions[i]
 		b.roots[a.Root].repaired = true
@@ -31,7 +31,7 @@ func (b *builder) finish() error {
 			t.index = -1
 			continue
 		}
-		if (t.repaired || b.salvaging) && t.dir.Live && !t.spec.New {
+		if (t.repaired || b.plan.Salvaged != nil) && t.dir.Live && !t.spec.New {
 			return &Running{Dir: t.dir.Path}
 		}
 		t.index, t.spec.Source = len(b.plan.Roots), !t.repaired && !t.spec.New
@@ -50,7 +50,7 @@ func (b *builder) finish() error {
 	for i := range b.plan.Promises {
 		b.plan.Promises[i].Root = old[b.plan.Promises[i].Root].index
 	}
-	b.plan.linkPromises()
+	linkPromises(b.plan)
 	for i := range b.plan.Left {
 		if r := b.plan.Left[i].Root; r != nil {
 			if n := old[*r].index; n >= 0 {
@@ -60,12 +60,12 @@ func (b *builder) finish() error {
 			}
 		}
 	}
-	return b.hashInputs()
+	return b.hashInputs(begin, progress)
 }
 
 // prunePromises keeps one promise for each directory whose files or checkpoint lines an action
 // changes. A directory that is removed whole needs none.
-func (b *builder) prunePromises() {
+func (b *planner) prunePromises() {
 	changed := map[fileKey]bool{}
 	for i := range b.plan.Actions {
 		a := &b.plan.Actions[i]
@@ -92,7 +92,7 @@ func (b *builder) prunePromises() {
 }
 
 // linkPromises says of each promise which actions it rests on.
-func (p *Plan) linkPromises() {
+func linkPromises(p *Plan) {
 	byDir, byPartition := map[fileKey][]int{}, map[fileKey][]int{}
 	for i := range p.Actions {
 		a := &p.Actions[i]
@@ -121,7 +121,7 @@ type hashing struct {
 
 // hashInputs takes every file of the roots that are mended into the inputs, and of the others the files
 // that bytes are taken from.
-func (b *builder) hashInputs() error {
+func (b *planner) hashInputs(begin, progress func(bytes int64)) error {
 	var todo []hashing
 	var total int64
 	for _, t := range b.roots {
@@ -157,8 +157,8 @@ func (b *builder) hashInputs() error {
 			return failed
 		}
 	}
-	if b.opt.Hash != nil {
-		b.opt.Hash(total)
+	if begin != nil {
+		begin(total)
 	}
 	b.plan.Inputs = make([]PlanInput, len(todo))
 	next := make(chan int)
@@ -169,7 +169,7 @@ func (b *builder) hashInputs() error {
 		wg.Go(func() {
 			for i := range next {
 				h := &todo[i]
-				sum, err := manifest.Sum(b.ctx, h.t.dir.FS, h.file, b.opt.Progress)
+				sum, err := manifest.Sum(b.ctx, h.t.dir.FS, h.file, progress)
 				if err != nil {
 					mu.Lock()
 					if failed == nil {

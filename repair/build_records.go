@@ -51,8 +51,8 @@ func (w *work) promised() map[string][]fileRange {
 		}
 	}
 	for _, op := range []Op{Remove, Rename, Compose} { // names become free before they are taken
-		for i := w.firstAction; i < len(w.builder.plan.Actions); i++ {
-			a := &w.builder.plan.Actions[i]
+		for i := w.firstAction; i < len(w.plan.Actions); i++ {
+			a := &w.plan.Actions[i]
 			if a.Root != w.t.index || a.Dir != dirName(w.dir) {
 				continue
 			}
@@ -79,7 +79,7 @@ func (w *work) promised() map[string][]fileRange {
 }
 
 // fileOf is the file that a piece is taken from.
-func (b *builder) fileOf(x Piece) *logdir.File {
+func (b *planner) fileOf(x Piece) *logdir.File {
 	t := b.roots[x.Root]
 	parts := t.dir.Partitions
 	if t.partition != nil {

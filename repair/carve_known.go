@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sort"
 
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -209,7 +210,7 @@ func (c *carving) named(l *CarvedLog, chain []*run, rivals []int) {
 	}
 	for _, r := range chain {
 		if len(r.votes) > 1 {
-			l.Doubts = append(l.Doubts, fmt.Sprintf("its batches stand in the logs of %s alike", join(sortedNames(r.votes))))
+			l.Doubts = append(l.Doubts, fmt.Sprintf("its batches stand in the logs of %s alike", words.List(sortedNames(r.votes))))
 			return
 		}
 	}

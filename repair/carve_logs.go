@@ -218,16 +218,16 @@ func (c *carving) clashes(l *CarvedLog, owner []int) {
 }
 
 func logNumbers(list []int) string {
-	var words []string
+	var names []string
 	for i, n := range list {
 		if i == 4 {
-			words = append(words, fmt.Sprintf("%d more", len(list)-i))
+			names = append(names, fmt.Sprintf("%d more", len(list)-i))
 			break
 		}
-		words = append(words, fmt.Sprint(n))
+		names = append(names, fmt.Sprint(n))
 	}
-	if len(words) == 1 {
-		return "log " + words[0]
+	if len(names) == 1 {
+		return "log " + names[0]
 	}
-	return "logs " + strings.Join(words[:len(words)-1], ", ") + " and " + words[len(words)-1]
+	return "logs " + strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }

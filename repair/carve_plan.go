@@ -32,7 +32,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*Plan, error) {
 	if t.SHA256 == "" {
 		return nil, fmt.Errorf("%s: without all of its bytes there is no SHA-256, and without that no plan", t.File)
 	}
-	p := newPlan(BuildOptions{Kafsck: opt.Kafsck, Now: opt.Now, Kafka: opt.Kafka})
+	p := newPlan(opt.Kafsck, opt.Kafka, opt.Now)
 	name := filepath.Base(t.File)
 	source := Root{Name: sourceName(name), Path: t.File, Source: true, File: true}
 	p.Roots = []Root{{Name: "salvaged", New: true, Partition: true}, source}
@@ -62,8 +62,8 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*Plan, error) {
 			Does: plural(len(keep), "run", "runs") + " of batches that are no data of a log here go to lost+found",
 			Why:  "they are snapshots of the cluster metadata, or lie in the bytes of damaged batches, or nothing bears out their offsets, or nothing but a CRC over few bytes speaks for them", Undo: "nothing of the input was changed"})
 	}
-	p.linkPromises()
-	if err := p.setContentID(); err != nil {
+	linkPromises(p)
+	if err := setContentID(p); err != nil {
 		return nil, err
 	}
 	return p, p.Validate()

@@ -230,3 +230,45 @@ func siblings(p *incident.Partition, c *incident.Copy) []*incident.Copy {
 func Regenerates(c *incident.Copy) bool {
 	return c.State == replica.Live || c.State == replica.Future || c.State == replica.Stray
 }
+
+// forNewLog returns the entries for a log of offsets [start, end) that was assembled along the history
+// of chosen, by the rules of PlanEpochs. startLine: it gets a line in log-start-offset-checkpoint.
+func forNewLog(ctx context.Context, p *incident.Partition, chosen *incident.Copy, lineage epoch.Lineage, start, end int64, startLine bool) (epoch.Cache, error) {
+	own, err := newFacts(ctx, p, chosen, true)
+	if err != nil {
+		return nil, err
+	}
+	own.lineage, own.end, own.start = lineage, end, start
+	if !startLine {
+		own.line = 0
+	}
+	d := &draft{facts: own, cut: own.head()}
+	d.headers()
+	if own.useFile {
+		d.file(false)
+	}
+	for _, c := range siblings(p, chosen) {
+		if c.Err != nil || c.Log == nil {
+			continue
+		}
+		other, err := newFacts(ctx, p, c, true)
+		if err != nil {
+			return nil, err
+		}
+		d.siblings = append(d.siblings, &sibling{facts: other})
+	}
+	if err := d.hearSiblings(); err != nil {
+		return nil, err
+	}
+	d.lowestEpoch()
+	cache := epoch.Cache{}
+	for _, e := range d.entries {
+		cache = append(cache, e.Entry)
+	}
+	return cache, nil
+}
+
+// forRepair is PlanEpochs as part of a whole repair plan.
+func forRepair(ctx context.Context, p *incident.Partition, c *incident.Copy) (*EpochPlan, error) {
+	return PlanEpochs(ctx, p, c, EpochOptions{KeepEmptyTail: true, ownFilesOnly: true})
+}

@@ -11,7 +11,7 @@ import (
 // release, and from which bytes. A salvage makes its plan anew in each run. By this the one that was
 // stopped and the one that goes on with it are the same plan, and name the same folder. Where the
 // inputs lie, when the plan was made and what it says to people do not count.
-func (p *Plan) setContentID() error {
+func setContentID(p *Plan) error {
 	type action struct {
 		Kind  Kind
 		Root  int

@@ -28,10 +28,7 @@ func (s *surgery) sized(results []result) {
 			}
 		}
 	}
-	if s.t.sizes == nil {
-		s.t.sizes = map[*logdir.Partition][]segmentSize{}
-	}
-	s.t.sizes[s.dir] = out
+	s.sizes[s.dir] = out
 }
 
 // segmentsOf are the segments of a partition directory as they lie there, ascending.
@@ -96,7 +93,7 @@ func (b *builder) reads() {
 		if !r.Marker && (!lowered || t.dir.CleanShutdown) { // with the marker no recovery point counts
 			continue
 		}
-		now, sized := t.sizes[p]
+		now, sized := b.sizes[p]
 		if !sized {
 			now = segmentsOf(p)
 		}

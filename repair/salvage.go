@@ -12,6 +12,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -114,7 +115,7 @@ type Apart struct {
 	To      int64 `json:"to"`
 }
 
-func (a *Apart) add(z *zone) *Apart {
+func addApart(a *Apart, z *zone) *Apart {
 	if a == nil {
 		a = &Apart{From: z.from, To: z.to}
 	}
@@ -213,11 +214,9 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 	if opt.Kafka == (broker.Version{}) {
 		opt.Kafka = broker.Latest
 	}
-	build := BuildOptions{Kafsck: opt.Kafsck, Kafka: opt.Kafka, Now: opt.Now, Typed: opt.Typed, Hash: opt.Hash, Progress: opt.Progress}
-	b := &builder{ctx: ctx, inc: inc, opt: build, plan: newPlan(build), byDir: map[string]*target{}, byPartition: map[string]*logdir.Partition{}, salvaging: true}
+	b := newPlanner(ctx, newPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed)
 	b.plan.Salvaged = &Salvaged{Type: "salvage", Version: 1, Partitions: []SalvagedPartition{}}
-	b.addTargets()
-	s := &salvage{builder: b, opt: opt}
+	s := &salvage{planner: b, opt: opt}
 	for p := range inc.Partitions(ctx) {
 		named := topicName.MatchString(p.Topic)
 		if !named && len(p.Copies) > 0 {
@@ -237,7 +236,7 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 		return nil, ctx.Err()
 	}
 	s.directories()
-	if err := b.finish(); err != nil {
+	if err := b.finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
 	for i := range b.plan.Salvaged.Partitions {
@@ -245,7 +244,7 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 			x.Root = b.roots[x.Root].index
 		}
 	}
-	if err := b.plan.setContentID(); err != nil {
+	if err := setContentID(b.plan); err != nil {
 		return nil, err
 	}
 	return b.plan, b.plan.Validate()
@@ -253,7 +252,7 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 
 // salvage is a salvage under way.
 type salvage struct {
-	*builder
+	*planner
 	opt SalvageOptions
 	new []*newRoot
 }
@@ -285,19 +284,15 @@ func (s *salvage) root(p *incident.Partition, line *source) *newRoot {
 			return r
 		}
 	}
-	r := &newRoot{cluster: p.Cluster, dirs: map[string]bool{}, meta: meta,
-		target: &target{index: len(s.roots), dir: d, inputs: map[string]bool{}, lines: map[string]bool{}}}
-	r.target.spec = Root{Name: "salvaged", New: true, Partition: bare}
-	for i := 1; slices.ContainsFunc(s.roots, func(o *target) bool {
-		return o.spec.Name == r.target.spec.Name || isBelow(o.spec.Name, r.target.spec.Name)
-	}); i++ {
-		r.target.spec.Name = resultName(i)
+	spec := Root{Name: resultName(0), New: true, Partition: bare}
+	taken := func(o *target) bool { return o.spec.Name == spec.Name || isBelow(o.spec.Name, spec.Name) }
+	for i := 1; slices.ContainsFunc(s.roots, taken); i++ {
+		spec.Name = resultName(i)
 	}
 	if meta != nil {
-		id := meta.Meta.NodeID
-		r.target.spec.Broker = &id
+		spec.Broker = new(meta.Meta.NodeID)
 	}
-	s.roots = append(s.roots, r.target)
+	r := &newRoot{target: s.addRoot(spec, d), cluster: p.Cluster, dirs: map[string]bool{}, meta: meta}
 	s.new = append(s.new, r)
 	return r
 }
@@ -326,14 +321,14 @@ func (s *salvage) directories() {
 			continue
 		}
 		m := r.meta.Meta
-		a := Action{Kind: WriteDirectory, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
+		a := Action{Kind: WriteDirectory, Root: r.index, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
 			Why: fmt.Sprintf("they are those of %s; the broker gives the directory a directory.id of its own", r.meta.Path), Undo: "nothing of the inputs was changed",
 			Edits: directoryEdits(m.Version, m.NodeID, m.ClusterID, !r.unclean)}
 		if !r.unclean {
 			a.Does += ", and the marker of a clean shutdown"
 			a.Why += "; indexes, producer snapshots and recovery points fit the logs, so that a start reads nothing again"
 		}
-		s.add(r.target, nil, a, nil)
+		addAction(s.plan, a)
 		if f := r.meta.MetaFile; f != nil {
 			s.lend(r.meta, f)
 		}
@@ -400,5 +395,5 @@ func listed(names []string) string {
 	if len(names) > 4 {
 		names = append(names[:3:3], fmt.Sprintf("%d more", len(names)-3))
 	}
-	return strings.ReplaceAll(join(names), "broker broker", "broker")
+	return strings.ReplaceAll(words.List(names), "broker broker", "broker")
 }

@@ -36,7 +36,7 @@ func (w *salvaging) distinct(kinds ...zoneWhy) (*Apart, error) {
 		for i := range x.zones {
 			if slices.Contains(kinds, x.zones[i].why) {
 				zones = append(zones, x.zones[i])
-				sum = sum.span(x.zones[i].from, x.zones[i].to)
+				sum = widenApart(sum, x.zones[i].from, x.zones[i].to)
 			}
 		}
 		if len(zones) == 0 {
@@ -86,8 +86,8 @@ func (w *salvaging) distinct(kinds ...zoneWhy) (*Apart, error) {
 	return sum, nil
 }
 
-// span widens the offsets.
-func (a *Apart) span(from, to int64) *Apart {
+// widenApart widens the offsets.
+func widenApart(a *Apart, from, to int64) *Apart {
 	if a == nil {
 		return &Apart{From: from, To: to}
 	}

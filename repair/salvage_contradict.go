@@ -21,7 +21,7 @@ type Contradicted struct {
 	To      *int64 `json:"to"`
 }
 
-func (c *Contradicted) add(z *zone) *Contradicted {
+func addContradicted(c *Contradicted, z *zone) *Contradicted {
 	if c == nil {
 		c = &Contradicted{}
 	}
@@ -118,7 +118,7 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) error
 			if !c.known {
 				one.from, one.to = z.from, z.to
 			}
-			w.told.Contradicted = w.told.Contradicted.add(&one)
+			w.told.Contradicted = addContradicted(w.told.Contradicted, &one)
 		}
 		list = list[:0]
 		return nil

@@ -177,11 +177,11 @@ func (w *salvaging) keep() error {
 			case zoneSame:
 				told.Doubles += z.blocks
 			case zoneShadow, zoneDouble, zoneWide, zoneDenied:
-				told.Contradicted = told.Contradicted.add(z)
+				told.Contradicted = addContradicted(told.Contradicted, z)
 			case zoneOther:
-				told.Other = told.Other.add(z)
+				told.Other = addApart(told.Other, z)
 			case zoneUnproven, zoneAlone:
-				told.Unproven = told.Unproven.add(z)
+				told.Unproven = addApart(told.Unproven, z)
 			}
 		}
 		for i := range x.log.Segments {
@@ -210,10 +210,8 @@ func (w *salvaging) keep() error {
 	if r == nil { // bytes to keep and nothing to write: beside the other partitions
 		r = w.anyRoot()
 	}
-	a := Action{Kind: SalvageLog, Partition: w.p.Name, Dir: w.p.Name, Does: w.does(), Why: w.told.Why, Undo: "nothing of the inputs was changed", Edits: w.edits}
-	w.add(r.target, nil, a, nil)
-	last := &w.plan.Actions[len(w.plan.Actions)-1]
-	last.Partition, last.Dir = w.p.Name, w.p.Name
+	a := Action{Kind: SalvageLog, Root: r.index, Partition: w.p.Name, Dir: w.p.Name, Does: w.does(), Why: w.told.Why, Undo: "nothing of the inputs was changed", Edits: w.edits}
+	addAction(w.plan, a)
 	return nil
 }
 

@@ -204,7 +204,7 @@ func (w *salvaging) write() error {
 	}
 	o := &w.result
 	w.startLine()
-	cache, err := w.epochCache()
+	cache, err := forNewLog(w.ctx, w.p, w.ref.copy, o.lineage, o.start, o.end, o.line != nil)
 	if err != nil {
 		return err
 	}
@@ -234,7 +234,7 @@ func (w *salvaging) write() error {
 	}
 	promise := n.promise(r.index)
 	w.told.Epochs = promise.Epochs
-	if v := w.builder.opt.Kafka; w.p.TopicID != "" || v.Major < 3 || v.Major == 3 && v.Minor < 8 {
+	if v := w.opt.Kafka; w.p.TopicID != "" || v.Major < 3 || v.Major == 3 && v.Minor < 8 {
 		w.plan.Promises = append(w.plan.Promises, promise)
 	}
 	w.edits, w.into = n.edits(r.spec.Partition), r
@@ -333,42 +333,4 @@ func (w *salvaging) reach(to int64, by string) {
 	if to > w.result.end && to > w.reached && to-w.result.end < math.MaxInt32 {
 		w.reached, w.reachedBy = to, by
 	}
-}
-
-// epochCache is the new leader-epoch-checkpoint: the batches of the result, and what they cannot know
-// from the files beside the copies, by the rules of PlanEpochs.
-func (w *salvaging) epochCache() (epoch.Cache, error) {
-	own, err := newFacts(w.ctx, w.p, w.ref.copy, true)
-	if err != nil {
-		return nil, err
-	}
-	o := &w.result
-	own.lineage, own.end, own.start = o.lineage, o.end, o.start
-	if o.line == nil || *o.line > o.end {
-		own.line = 0
-	}
-	d := &draft{facts: own, cut: own.head()}
-	d.headers()
-	if own.useFile {
-		d.file(false)
-	}
-	for _, c := range siblings(w.p, w.ref.copy) {
-		if c.Err != nil || c.Log == nil {
-			continue
-		}
-		other, err := newFacts(w.ctx, w.p, c, true)
-		if err != nil {
-			return nil, err
-		}
-		d.siblings = append(d.siblings, &sibling{facts: other})
-	}
-	if err := d.hearSiblings(); err != nil {
-		return nil, err
-	}
-	d.lowestEpoch()
-	cache := epoch.Cache{}
-	for _, e := range d.entries {
-		cache = append(cache, e.Entry)
-	}
-	return cache, nil
 }
