@@ -75,7 +75,7 @@ func (w *work) asked() (*truncation, string, error) {
 		out = &truncation{Span: replica.Span{From: at, To: w.log.LogEndOffset}}
 		why = "you asked for it with " + t.Typed
 		if hw, ok := w.t.dir.HighWatermarks.Line(w.dir); ok && w.t.partition == nil && hw > at {
-			why += fmt.Sprintf("; this copy's high watermark is %d: %s committed, and may have been read", hw, wereOf(at, hw))
+			why += fmt.Sprintf("; this copy's high watermark is %d: %s committed, and may have been read", hw, words.Offsets(at, hw)+words.Plural(hw-at, " was", " were"))
 		}
 	}
 	return out, why, nil

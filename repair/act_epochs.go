@@ -9,6 +9,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -123,7 +124,7 @@ func (w *work) rewriteEpochs() error {
 	}
 	a := Action{
 		Kind:  RewriteEpochs,
-		Does:  fmt.Sprintf("leader-epoch-checkpoint with %s: %s", plural(len(w.lineage), "entry", "entries"), entries(w.lineage)),
+		Does:  fmt.Sprintf("leader-epoch-checkpoint with %s: %s", words.Count(len(w.lineage), "entry", "entries"), entries(w.lineage)),
 		Why:   fmt.Sprintf("%s; the new file comes from %s (kafsck repair epochs shows each line)", firstSummary(list), strings.Join(from, ", ")),
 		Undo:  "the old file is in lost+found",
 		Edits: []Edit{{Op: Write, File: filePath(w.dir, "leader-epoch-checkpoint"), Text: &text}},
@@ -165,13 +166,6 @@ func entries(c epoch.Cache) string {
 		out = append(out, fmt.Sprintf("%d@%d", e.Epoch, e.StartOffset))
 	}
 	return strings.Join(out, " ")
-}
-
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }
 
 // firstSummary is what is wrong, in the words of the worst finding, as the beginning of a sentence.

@@ -80,7 +80,7 @@ func (b *builder) topicIDs(t *target) error {
 		id := like[0].TopicID.String()
 		text := "version: 0\ntopic_id: " + id
 		b.add(t, own, Action{Kind: WritePartitionMeta, Confirm: true, Does: "partition.metadata with topic id " + id + ", in place of " + own.TopicID.String(),
-			Why:  firstSummary([]*found{x}) + fmt.Sprintf("; every record that this one and the %s of the other id hold is the same, epochs included. Only the cluster knows its topic's id (kafka-topics.sh --describe): with a wrong one it sets the directory aside as -stray", plural(len(like), "directory", "directories")),
+			Why:  firstSummary([]*found{x}) + fmt.Sprintf("; every record that this one and the %s of the other id hold is the same, epochs included. Only the cluster knows its topic's id (kafka-topics.sh --describe): with a wrong one it sets the directory aside as -stray", words.Count(len(like), "directory", "directories")),
 			Undo: "the old file is in lost+found", Edits: []Edit{{Op: Write, File: filePath(own, "partition.metadata"), Text: &text}}}, []*found{x})
 	}
 	return nil
@@ -299,7 +299,7 @@ func (b *builder) remoteCache(t *target) {
 		edits = append(edits, Edit{Op: Remove, File: x.At.File[at:]})
 	}
 	if len(edits) > 0 {
-		b.add(t, nil, Action{Kind: RemoveFile, Does: plural(len(edits), "cached index", "cached indexes") + " of a remote segment: " + names(edits), Why: firstSummary(list) + "; it is a copy, and the broker fetches it again",
+		b.add(t, nil, Action{Kind: RemoveFile, Does: words.Count(len(edits), "cached index", "cached indexes") + " of a remote segment: " + names(edits), Why: firstSummary(list) + "; it is a copy, and the broker fetches it again",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }
@@ -316,7 +316,7 @@ func (w *work) leftovers() error {
 		}
 	}
 	if len(edits) > 0 {
-		w.add(w.t, w.dir, Action{Kind: RemoveFile, Does: plural(len(edits), "unfinished write", "unfinished writes") + ": " + names(edits), Why: firstSummary(list) + "; nobody reads it",
+		w.add(w.t, w.dir, Action{Kind: RemoveFile, Does: words.Count(len(edits), "unfinished write", "unfinished writes") + ": " + names(edits), Why: firstSummary(list) + "; nobody reads it",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 	return nil

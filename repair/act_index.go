@@ -118,7 +118,7 @@ func (w *work) indexes() error {
 		}
 		w.add(w.t, w.dir, Action{
 			Kind:  indexKinds[ext],
-			Does:  fmt.Sprintf("%s built anew from %s: %s", plural(len(edits), ext+" file", ext+" files"), map[bool]string{true: "its .log", false: "their .log files"}[len(edits) == 1], names(edits)),
+			Does:  fmt.Sprintf("%s built anew from %s: %s", words.Count(len(edits), ext+" file", ext+" files"), map[bool]string{true: "its .log", false: "their .log files"}[len(edits) == 1], names(edits)),
 			Why:   why + w.proved(len(edits)),
 			Undo:  w.undoIndexes(edits),
 			Edits: edits,
@@ -134,7 +134,7 @@ func (w *work) indexes() error {
 	}
 	if e := w.orphans(); len(e) > 0 {
 		list := slices.DeleteFunc(w.of(w.dir, "index-orphan"), func(x *found) bool { return x.Severity >= finding.Loss })
-		w.add(w.t, w.dir, Action{Kind: RemoveFile, Does: plural(len(e), "index file", "index files") + " without a .log: " + names(e), Why: because(list, "there is no .log beside them") + "; a broker deletes them at its start",
+		w.add(w.t, w.dir, Action{Kind: RemoveFile, Does: words.Count(len(e), "index file", "index files") + " without a .log: " + names(e), Why: because(list, "there is no .log beside them") + "; a broker deletes them at its start",
 			Undo: "the files are in lost+found", Edits: e}, list)
 	}
 	return nil

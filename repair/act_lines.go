@@ -92,7 +92,7 @@ func (b *builder) scanned(t *target) {
 	if len(a.Edits) == 0 {
 		return
 	}
-	a.Does = fmt.Sprintf("%s: %s to the log end; all others stay", recoveryPoints, plural(len(a.Edits), "line is raised", "lines are raised"))
+	a.Does = fmt.Sprintf("%s: %s to the log end; all others stay", recoveryPoints, words.Count(len(a.Edits), "line is raised", "lines are raised"))
 	a.Why = firstSummary(list) + "; every CRC, index and snapshot of these logs was checked here and nothing is wrong with them, so that a scan of their last segments is enough"
 	b.add(t, nil, a, list)
 }
@@ -135,7 +135,7 @@ func (b *builder) checkpoints(t *target) {
 			lines = append(lines, e)
 		}
 		text := string(checkpoint.FormatOffsets(lines))
-		b.add(t, nil, Action{Kind: RewriteOffsets, Does: fmt.Sprintf("%s with %s", c.name, plural(len(lines), "line", "lines")), Why: firstSummary(list) + "; " + c.how,
+		b.add(t, nil, Action{Kind: RewriteOffsets, Does: fmt.Sprintf("%s with %s", c.name, words.Count(len(lines), "line", "lines")), Why: firstSummary(list) + "; " + c.how,
 			Undo: "the old file is in lost+found", Edits: []Edit{{Op: Write, File: c.name, Text: &text}}}, list)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -122,7 +123,7 @@ func (a *logAction) hole(h *hole) error {
 			a.say("the marker of an aborted transaction at offset %d from broker %s", h.from, h.source.Broker.Name)
 			return nil
 		}
-		a.say("%s (%s) from %s", offsetsOf(h.taken[0].Base, h.taken[len(h.taken)-1].Last+1), plural(h.batches, "batch", "batches"), h.sourceNames())
+		a.say("%s (%s) from %s", words.Offsets(h.taken[0].Base, h.taken[len(h.taken)-1].Last+1), words.Count(h.batches, "batch", "batches"), h.sourceNames())
 	case h.soft || h.gap || h.marker: // nobody has better, and nothing changes
 	case h.tooNew:
 		return a.tooNew(h)
@@ -138,7 +139,7 @@ func (a *logAction) hole(h *hole) error {
 			l.Note = "the CRC is right, and the records cannot all be read"
 			a.Loses = append(a.Loses, l)
 			a.say("%s whose records cannot be read, at %s, %s to lost+found (%d bytes), what stands around stays",
-				plural(h.blocks, "batch", "batches"), offsetsOf(h.from, h.to), map[bool]string{true: "goes", false: "go"}[h.blocks == 1], h.bytes)
+				words.Count(h.blocks, "batch", "batches"), words.Offsets(h.from, h.to), map[bool]string{true: "goes", false: "go"}[h.blocks == 1], h.bytes)
 			return nil
 		}
 		if h.unproven {
@@ -152,7 +153,7 @@ func (a *logAction) hole(h *hole) error {
 			}
 		}
 		a.Loses = append(a.Loses, parts...)
-		a.say("what is damaged at %s goes to lost+found (%d bytes), what stands around it stays", offsetsOf(h.from, h.to), h.bytes)
+		a.say("what is damaged at %s goes to lost+found (%d bytes), what stands around it stays", words.Offsets(h.from, h.to), h.bytes)
 	case h.next != nil && h.next.Segment == int(h.seg):
 		a.Kind = stronger(a.Kind, Quarantine)
 		if h.from < h.to && !a.s.log.Sparse {
@@ -206,7 +207,7 @@ func (a *logAction) doubles(h *hole) error {
 			a.Confirm = true
 		}
 		if i < 3 {
-			a.say("the second batch at %s goes to lost+found, the first one stays", offsetsOf(from, to))
+			a.say("the second batch at %s goes to lost+found, the first one stays", words.Offsets(from, to))
 		}
 	}
 	if l, err := a.s.furtherDoubles(h); err != nil {
@@ -224,7 +225,7 @@ func (a *logAction) turns() {
 		first, second := &a.s.turned[i], &a.s.turned[i+1]
 		a.Kind = stronger(a.Kind, Reorder)
 		a.at(first.Base)
-		a.say("the batches at %s and at %s change places", offsetsOf(first.Base, first.Next()), offsetsOf(second.Base, second.Next()))
+		a.say("the batches at %s and at %s change places", words.Offsets(first.Base, first.Next()), words.Offsets(second.Base, second.Next()))
 	}
 }
 
@@ -246,7 +247,7 @@ func (a *logAction) end() error {
 		}
 		recs := a.s.cutRecs
 		a.Loses = append(a.Loses, PlanLoss{From: a.s.cutFrom, To: a.s.cutTo, Records: &recs, HeldBy: held})
-		a.say("the log is cut at offset %d, and lost+found has what goes: %s", a.s.cutFrom, offsetsOf(a.s.cutFrom, a.s.cutTo))
+		a.say("the log is cut at offset %d, and lost+found has what goes: %s", a.s.cutFrom, words.Offsets(a.s.cutFrom, a.s.cutTo))
 	}
 	return nil
 }

@@ -2,10 +2,7 @@ package repair
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-
-	"kafsck/segment"
 )
 
 // result is what becomes of one .log: nil pieces and drop, or what it is made of.
@@ -147,9 +144,3 @@ func (s *surgery) lend(h *hole, i int) Piece {
 	b, source := &h.taken[i], h.sourceOf(i)
 	return Piece{Root: s.byDir[source.Dir].index, File: filePath(source.Log.Partition, source.Log.Segments[b.Segment].Log.Name), Position: b.Position, Length: b.Length}
 }
-
-// indexInterval is what rebuilt indexes are built with: recovery's own value.
-const indexInterval = segment.DefaultIndexInterval
-
-// logName is the name of the segment that begins at an offset.
-func logName(base int64) string { return fmt.Sprintf("%020d.log", base) }

@@ -7,7 +7,6 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -34,14 +33,6 @@ func (s *surgery) showsLack(from, to int64) bool {
 			return a.Kind == replica.IndexPointsNowhere && a.From >= from && a.From < to
 		})
 }
-
-// isDamaged reports whether a log has bytes that nobody can read.
-func isDamaged(l *replica.Log) bool {
-	return slices.ContainsFunc(damageKinds, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
-}
-
-// activeBase is where the newest segment of a log begins, which no cleaner touches.
-func activeBase(l *replica.Log) int64 { return l.Segments[len(l.Segments)-1].BaseOffset }
 
 // preallocated reports whether the zeros of a hole in a compacted log fill its segment up to a round size, as
 // log.preallocate leaves it, and nothing says that batches are missing there.
@@ -204,23 +195,6 @@ func (s *surgery) cleanAgain(a *Action, from int64) {
 		slices.ContainsFunc(s.holes, func(h *hole) bool { return len(h.taken) > 0 && !h.same && !h.marker && h.from < at }) {
 		s.line(a, cleanerOffsets, &from)
 	}
-}
-
-// describeRevival is a clause about what comes back with the batches of a copy, "" where nothing does.
-func describeRevival(r diff.Revival, who string) string {
-	var list []string
-	if r.Keys > 0 {
-		list = append(list, plural(r.Keys, "deleted key comes", "deleted keys come")+" back")
-	} else if r.Unsure {
-		list = append(list, "deleted keys may come back")
-	}
-	if r.Transactions > 0 {
-		list = append(list, "records of "+plural(r.Transactions, "transaction", "transactions")+" come back without the marker")
-	}
-	if len(list) == 0 {
-		return ""
-	}
-	return who + " was cleaned less: with its batches " + words.List(list)
 }
 
 // valuesBack are the findings of differences that end with this repair: where all that differs in the

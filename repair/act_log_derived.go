@@ -233,14 +233,6 @@ func logsBetween(dir *logdir.Partition, results []result, from, to int64) []stri
 	return out
 }
 
-const (
-	highWatermarks = "replication-offset-checkpoint"
-	recoveryPoints = "recovery-point-offset-checkpoint"
-	logStarts      = "log-start-offset-checkpoint"
-	cleanerOffsets = "cleaner-offset-checkpoint"
-	cleanMarker    = ".kafka_cleanshutdown"
-)
-
 // lower takes the lines of a partition in the checkpoints of its log directory down to what the log
 // holds, and the marker of a clean shutdown away, so that the broker reads what was changed.
 func (w *work) lower(a *Action, changed, end, lastBase int64) {

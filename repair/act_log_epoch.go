@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -36,7 +37,7 @@ func (a *logAction) tooNew(h *hole) error {
 	}
 	parts, err := a.s.lostParts(h, l)
 	a.Loses = append(a.Loses, parts...)
-	a.say("what claims leader epoch %d, at %s, goes to lost+found", h.epoch, offsetsOf(h.from, h.to))
+	a.say("what claims leader epoch %d, at %s, goes to lost+found", h.epoch, words.Offsets(h.from, h.to))
 	return err
 }
 

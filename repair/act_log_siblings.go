@@ -202,12 +202,12 @@ func (s *surgery) torn(list []*found) (string, error) {
 		}
 		said := ""
 		if len(x.Ranges) > 0 { // of the header; At reaches up to the high watermark where that is higher
-			said = "; by its header the torn batch held " + offsetsOf(x.Ranges[0].From, x.Ranges[0].To)
+			said = "; by its header the torn batch held " + words.Offsets(x.Ranges[0].From, x.Ranges[0].To)
 		}
 		if hw, ok := s.t.dir.HighWatermarks.Line(s.dir); ok && hw > x.At.From {
-			said += fmt.Sprintf("; %s not in this copy, and committed by its high watermark, %d", areOf(x.At.From, hw), hw)
+			said += fmt.Sprintf("; %s not in this copy, and committed by its high watermark, %d", words.Offsets(x.At.From, hw)+words.Plural(hw-x.At.From, " is", " are"), hw)
 		} else {
-			said += fmt.Sprintf("; %s not in this copy", areOf(x.At.From, x.At.To))
+			said += fmt.Sprintf("; %s not in this copy", words.Offsets(x.At.From, x.At.To)+words.Plural(x.At.To-x.At.From, " is", " are"))
 		}
 		var whole []string
 		for _, o := range s.others() {

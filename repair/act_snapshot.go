@@ -3,6 +3,7 @@ package repair
 import (
 	"slices"
 
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -34,7 +35,7 @@ func (w *work) snapshots() error {
 			edits = append(edits, Edit{Op: Rebuild, File: filePath(w.dir, name)})
 		}
 		if len(edits) > 0 {
-			w.add(w.t, w.dir, Action{Kind: RebuildSnapshot, Does: plural(len(edits), "producer snapshot", "producer snapshots") + " built anew from the batches: " + names(edits),
+			w.add(w.t, w.dir, Action{Kind: RebuildSnapshot, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " built anew from the batches: " + names(edits),
 				Why: firstSummary(list) + "; the batches say which producers there are, and their sequence numbers", Undo: "the old files are in lost+found", Edits: edits}, list)
 		} else if w.mends() {
 			for _, x := range list {
@@ -61,7 +62,7 @@ func (w *work) snapshots() error {
 		edits = append(edits, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 	}
 	if len(edits) > 0 {
-		w.add(w.t, w.dir, Action{Kind: RemoveFile, Does: plural(len(edits), "producer snapshot", "producer snapshots") + " that no segment begins at: " + names(edits),
+		w.add(w.t, w.dir, Action{Kind: RemoveFile, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " that no segment begins at: " + names(edits),
 			Why: firstSummary(list) + "; a load goes by those at the segments' base offsets and at the log end", Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 	return nil

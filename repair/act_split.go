@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -70,7 +71,7 @@ func (w *work) split() error {
 	if wide == 0 {
 		return nil
 	}
-	a := Action{Kind: SplitSegment, Does: fmt.Sprintf("%s split, so that every offset fits its index; indexes and checkpoints follow", plural(wide, "segment is", "segments are")),
+	a := Action{Kind: SplitSegment, Does: fmt.Sprintf("%s split, so that every offset fits its index; indexes and checkpoints follow", words.Count(wide, "segment is", "segments are")),
 		Why: firstSummary(list) + "; every batch stays, byte for byte", Undo: "the old files are in lost+found"}
 	s.derive(&a, results, -1)
 	for _, r := range results {

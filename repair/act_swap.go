@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -45,7 +46,7 @@ func (w *work) swaps() error {
 		for _, f := range deleted {
 			edits = append(edits, Edit{Op: Remove, File: filePath(w.dir, f.Name)})
 		}
-		w.add(w.t, w.dir, Action{Kind: FinishCleaning, Does: plural(len(edits), "file", "files") + " that the cleaner replaced go: " + names(edits), Why: firstSummary(list) + "; the next start deletes them",
+		w.add(w.t, w.dir, Action{Kind: FinishCleaning, Does: words.Count(len(edits), "file", "files") + " that the cleaner replaced go: " + names(edits), Why: firstSummary(list) + "; the next start deletes them",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 	return nil
@@ -77,7 +78,7 @@ func (w *work) undoCleaning(list []*found, output, deleted []*logdir.File) error
 		Why:  firstSummary(list) + "; the originals hold every record that the output has",
 		Undo: "the files are in lost+found", Edits: edits}
 	if earlier > 0 {
-		a.Does += fmt.Sprintf("; %s among them that an earlier cleaning replaced, which the next start deletes", plural(earlier, "file is", "files are"))
+		a.Does += fmt.Sprintf("; %s among them that an earlier cleaning replaced, which the next start deletes", words.Count(earlier, "file is", "files are"))
 	}
 	if w.log.Swapped {
 		w.beforeSwap()

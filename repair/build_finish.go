@@ -7,8 +7,6 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/finding"
-	"kafsck/logdir"
 	"kafsck/manifest"
 )
 
@@ -197,81 +195,3 @@ func (b *planner) hashInputs(begin, progress func(bytes int64)) error {
 	}
 	return failed
 }
-
-// leave tells of every finding at or above warning that no action answers.
-func (b *builder) leave() {
-	type key struct {
-		code, partition, file string
-		target                *target
-	}
-	listed := map[key]bool{}
-	replaced := map[fileKey]*Action{}
-	for i := range slices.Backward(b.plan.Actions) { // the first action wins
-		a := &b.plan.Actions[i]
-		for _, e := range a.Edits {
-			if e.Op == Rebuild || e.Op == Remove {
-				replaced[fileKey{a.Root, e.File}] = a
-			}
-		}
-	}
-	for _, x := range b.found {
-		if x.answered || x.Severity == 0 || madeAnew(x, replaced) {
-			continue
-		}
-		l := Left{Code: string(x.Code), Partition: x.At.Partition}
-		if x.target != nil {
-			l.Root = &[]int{x.target.index}[0]
-			l.File = below0(x)
-		}
-		l.Why, l.Next = whyLeft(x)
-		if k := (key{l.Code, l.Partition, l.File, x.target}); !listed[k] {
-			listed[k] = true
-			b.plan.Left = append(b.plan.Left, l)
-		}
-	}
-}
-
-// madeAnew reports whether an action on the log beside it writes the one file that a finding speaks of
-// anew, or takes it out: it answers the finding, and is told of it.
-func madeAnew(x *found, replaced map[fileKey]*Action) bool {
-	if x.target == nil || !ofOneFile(x) || !slices.Contains([]string{".index", ".timeindex", ".txnindex", ".snapshot"}, path.Ext(x.At.File)) {
-		return false
-	}
-	if a := replaced[fileKey{x.target.index, below0(x)}]; a != nil {
-		// A log that is missing is more than its index.
-		if x.Code == "index-orphan" || x.Code == "txn-data-without-marker" || x.Severity >= finding.Loss {
-			return false
-		}
-		if !slices.Contains(a.Findings, string(x.Code)) {
-			a.Findings = append(a.Findings, string(x.Code))
-		}
-		return true
-	}
-	return false
-}
-
-// ofOneFile reports whether all that a finding counts lies in the file that it names.
-func ofOneFile(x *found) bool {
-	if x.Count > 1 && x.Count > len(x.Evidence) && len(x.Places) < x.Count {
-		return false
-	}
-	return !slices.ContainsFunc(x.Evidence, func(e finding.Evidence) bool { return !strings.HasPrefix(e.Claim, x.At.File) }) &&
-		!slices.ContainsFunc(x.Places, func(p finding.Place) bool { return p.File != x.At.File })
-}
-
-// below0 is the finding's file below its root.
-func below0(x *found) string {
-	name := x.At.File
-	switch {
-	case x.dir != nil && (name == x.dir.Dir || isBelow(name, x.dir.Dir)):
-		return path.Join(dirName(x.dir), name[len(x.dir.Dir):])
-	case isBelow(name, x.target.dir.Path) && x.target.dir.Path != ".":
-		return name[len(x.target.dir.Path)+1:]
-	case name == x.target.dir.Path:
-		return ""
-	}
-	return name
-}
-
-// filePath is a file of a partition directory, as the plan names it.
-func filePath(p *logdir.Partition, name string) string { return dirName(p) + "/" + name }

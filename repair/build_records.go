@@ -12,12 +12,6 @@ import (
 	"kafsck/segment"
 )
 
-// fileRange is a run of bytes of a file, [from, to).
-type fileRange struct {
-	file     *logdir.File
-	from, to int64
-}
-
 // records counts the records that a reader of the promised log gets, those of control batches left
 // out: by the headers of the batches that the actions on this directory leave and bring. nil where
 // bytes stay that are no batch, or where a batch reaches over an end of the log and has fewer
@@ -76,26 +70,6 @@ func (w *work) promised() map[string][]fileRange {
 		}
 	}
 	return logs
-}
-
-// fileOf is the file that a piece is taken from.
-func (b *planner) fileOf(x Piece) *logdir.File {
-	t := b.roots[x.Root]
-	parts := t.dir.Partitions
-	if t.partition != nil {
-		parts = []*logdir.Partition{t.partition}
-	}
-	for _, p := range parts {
-		if dirName(p) != path.Dir(x.File) {
-			continue
-		}
-		for f := range p.AllFiles() {
-			if f.Name == path.Base(x.File) {
-				return f
-			}
-		}
-	}
-	return nil
 }
 
 // count counts the records of a run of whole batches within the promised log.

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/epoch"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -24,18 +25,6 @@ const CarvedTopic = "carved"
 // PlaceName is the directory of the result in which the log is.
 func (l *CarvedLog) PlaceName() string {
 	return resultName(l.Place)
-}
-
-// resultName has no number, which would pass for the id of a broker.
-func resultName(place int) string {
-	if place == 0 {
-		return "salvaged"
-	}
-	letters := ""
-	for ; place > 0; place /= 26 {
-		letters = string(rune('a'+place%26)) + letters
-	}
-	return "salvaged-" + letters
 }
 
 // tell makes logs of the chains.
@@ -183,10 +172,10 @@ func (c *carving) log(chain []*run) CarvedLog {
 		}
 	}
 	if more > 0 {
-		l.Assumed = append(l.Assumed, fmt.Sprintf("and so on for %s more", plural(more, "piece", "pieces")))
+		l.Assumed = append(l.Assumed, fmt.Sprintf("and so on for %s more", words.Count(more, "piece", "pieces")))
 	}
 	if cut > 0 {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("%s in bytes that a damaged batch before them claims; nothing at its end or in its records bears that claim out", plural(int(cut), "batch lies", "batches lie")))
+		l.Doubts = append(l.Doubts, fmt.Sprintf("%s in bytes that a damaged batch before them claims; nothing at its end or in its records bears that claim out", words.Count(cut, "batch lies", "batches lie")))
 	}
 	for k := batch.None; k <= batch.Zstd; k++ {
 		if codecs&(1<<k) != 0 {

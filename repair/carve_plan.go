@@ -1,6 +1,8 @@
 package repair
 
 import (
+	"crypto/sha256"
+	"encoding/base64"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -9,6 +11,7 @@ import (
 	"time"
 
 	"kafsck/broker"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -49,7 +52,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*Plan, error) {
 			}
 		}
 		a := Action{ID: fmt.Sprintf("a%d", len(p.Actions)+1), Kind: SalvageLog, Root: root, Partition: l.Dir, Dir: l.Dir, Findings: []string{}, Loses: []PlanLoss{},
-			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", plural(int(l.Batches), "batch", "batches"), l.what(), l.From, l.To-1, plural(len(l.Pieces), "place", "places")),
+			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", words.Count(l.Batches, "batch", "batches"), l.what(), l.From, l.To-1, words.Count(len(l.Pieces), "place", "places")),
 			Why:   "their CRCs verify; " + l.because(),
 			Undo:  "nothing of the input was changed",
 			Edits: n.edits(true)}
@@ -59,7 +62,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*Plan, error) {
 	}
 	if keep := t.keep(p, name); len(keep) > 0 {
 		p.Actions = append(p.Actions, Action{ID: fmt.Sprintf("a%d", len(p.Actions)+1), Kind: SalvageLog, Findings: []string{}, Loses: []PlanLoss{}, Edits: keep,
-			Does: plural(len(keep), "run", "runs") + " of batches that are no data of a log here go to lost+found",
+			Does: words.Count(len(keep), "run", "runs") + " of batches that are no data of a log here go to lost+found",
 			Why:  "they are snapshots of the cluster metadata, or lie in the bytes of damaged batches, or nothing bears out their offsets, or nothing but a CRC over few bytes speaks for them", Undo: "nothing of the input was changed"})
 	}
 	linkPromises(p)
@@ -183,4 +186,17 @@ func (t *Carving) keep(p *Plan, name string) []Edit {
 		out = append(out, Edit{Op: Keep, File: KeptAs(&p.Roots[1], x, t.Size), Pieces: []Piece{x}, Kept: k})
 	}
 	return out
+}
+
+// madeUpID is a topic id that no topic has, of the form that Kafka's Uuid.randomUuid makes: its text
+// begins with no dash. It follows from the file and the topic's name, so that the same logs get the
+// same one again.
+func madeUpID(sum, topic string) string {
+	for id := sha256.Sum256([]byte("topic id\x00" + sum + "\x00" + topic)); ; id = sha256.Sum256(id[:]) {
+		u := id[:16:16]
+		u[6], u[8] = u[6]&0x0f|0x40, u[8]&0x3f|0x80
+		if s := base64.RawURLEncoding.EncodeToString(u); s[0] != '-' {
+			return s
+		}
+	}
 }

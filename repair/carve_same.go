@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 
@@ -203,7 +204,7 @@ func (c *carving) lap(a, b *run) {
 	b.records -= records
 	a.again += dropped
 	b.heads = nil
-	c.link(a, b, fmt.Sprintf("both hold the same %s before offset %d", plural(int(dropped), "batch", "batches"), y.from))
+	c.link(a, b, fmt.Sprintf("both hold the same %s before offset %d", words.Count(dropped, "batch", "batches"), y.from))
 }
 
 // link puts b behind a in one log.

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -20,7 +21,7 @@ func loneEpochs(p *incident.Partition, f *facts) {
 			continue
 		}
 		f.lone = append(f.lone, fmt.Sprintf("epoch %d stands in one batch only, %s, and nothing else here knows of it: a flipped bit in its header would look the same",
-			r.Epoch, offsetsOf(r.Base, r.Last+1)))
+			r.Epoch, words.Offsets(r.Base, r.Last+1)))
 	}
 }
 

@@ -160,13 +160,13 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 		return nil, err
 	}
 	dir := c.Log.Partition
-	plan := &EpochPlan{
+	out := &EpochPlan{
 		Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker, State: c.State, Dir: c.Dir, HostDir: dir.HostPath,
 		Live:     dir.LogDir.Live,
 		LogStart: own.start, LogEnd: own.end,
 		Old: own.oldFile(),
 	}
-	if err := plan.take(own, opt); err != nil {
+	if err := out.take(own, opt); err != nil {
 		return nil, err
 	}
 	d := &draft{facts: own, cut: own.head()}
@@ -189,7 +189,7 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 			if err != nil {
 				return nil, err
 			}
-			if err := plan.take(other, opt); err != nil {
+			if err := out.take(other, opt); err != nil {
 				return nil, err
 			}
 			d.siblings = append(d.siblings, &sibling{facts: other})
@@ -200,17 +200,17 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 		if opt.KeepEmptyTail {
 			d.tailFromMetadata(p)
 		}
-		d.nameCopies(&plan.Old)
+		d.nameCopies(&out.Old)
 	}
 	d.lowestEpoch()
-	plan.Entries, plan.Refused = d.entries, d.refused
-	plan.Changed = plan.Old.Malformed != nil || !slices.Equal(own.load(plan.Cache()), plan.Old.Loaded)
-	if plan.Changed && own.start == own.end && own.file != nil && own.file.Malformed == nil && len(own.file.Entries) == 0 {
+	out.Entries, out.Refused = d.entries, d.refused
+	out.Changed = out.Old.Malformed != nil || !slices.Equal(own.load(out.Cache()), out.Old.Loaded)
+	if out.Changed && own.start == own.end && own.file != nil && own.file.Malformed == nil && len(own.file.Entries) == 0 {
 		d.note("the log start is the log end, offset %d: a broker that stopped in this state forgets at the next start in which epoch its log ends, so the empty file need not come from damage", own.end)
 	}
 	d.unknown(p)
-	plan.Notes, plan.Unknown = d.notes, d.gaps
-	return plan, nil
+	out.Notes, out.Unknown = d.notes, d.gaps
+	return out, nil
 }
 
 // siblings are the other directories of the partition that a broker keeps in

@@ -37,9 +37,6 @@ func Changed(err error) bool {
 	return ok && (errors.Is(read.Err, fs.ErrNotExist) || errors.Is(read.Err, io.ErrUnexpectedEOF))
 }
 
-// maxTextFile bounds the text files that are hashed: discovery reads no larger ones.
-const maxTextFile = 16 << 20
-
 // take adds the files that a copy's facts rest on to the plan's inputs.
 func (p *EpochPlan) take(f *facts, opt EpochOptions) error {
 	dir := f.log.Partition

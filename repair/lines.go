@@ -80,3 +80,14 @@ func splitLines(b []byte) []string {
 	}
 	return strings.Split(s, "\n")
 }
+
+const (
+	highWatermarks = "replication-offset-checkpoint"
+	recoveryPoints = "recovery-point-offset-checkpoint"
+	logStarts      = "log-start-offset-checkpoint"
+	cleanerOffsets = "cleaner-offset-checkpoint"
+	cleanMarker    = ".kafka_cleanshutdown"
+)
+
+// maxTextFile bounds the text files that are hashed: discovery reads no larger ones.
+const maxTextFile = 16 << 20

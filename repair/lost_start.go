@@ -3,7 +3,10 @@ package repair
 import (
 	"slices"
 
+	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/words"
+	"kafsck/replica"
 )
 
 // recoverLogStart is where a log starts of which log-start-offset-checkpoint cannot be read. Without the line,
@@ -19,4 +22,29 @@ func recoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, kno
 	return offset, offset > l.LogStartOffset && offset <= l.LogEndOffset && slices.ContainsFunc(p.Live(), func(o *incident.Copy) bool {
 		return o != c && o.Err == nil && o.Log != nil && o.Log.LogStartSource == "checkpoint" && o.Log.LogStartOffset >= offset
 	})
+}
+
+// describeRevival is a clause about what comes back with the batches of a copy, "" where nothing does.
+func describeRevival(r diff.Revival, who string) string {
+	var list []string
+	if r.Keys > 0 {
+		list = append(list, words.Count(r.Keys, "deleted key comes", "deleted keys come")+" back")
+	} else if r.Unsure {
+		list = append(list, "deleted keys may come back")
+	}
+	if r.Transactions > 0 {
+		list = append(list, "records of "+words.Count(r.Transactions, "transaction", "transactions")+" come back without the marker")
+	}
+	if len(list) == 0 {
+		return ""
+	}
+	return who + " was cleaned less: with its batches " + words.List(list)
+}
+
+// activeBase is where the newest segment of a log begins, which no cleaner touches.
+func activeBase(l *replica.Log) int64 { return l.Segments[len(l.Segments)-1].BaseOffset }
+
+// twins reports whether a damaged batch was this one: its header, CRC field included, says so.
+func twins(l, b *replica.Block) bool {
+	return l.Base == b.WrittenBase && l.Last == b.Last && l.CRC == b.CRC && l.Length == b.Length && l.WrittenEpoch == b.WrittenEpoch
 }

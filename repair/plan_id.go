@@ -2,7 +2,6 @@ package repair
 
 import (
 	"crypto/sha256"
-	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 )
@@ -39,17 +38,4 @@ func setContentID(p *Plan) error {
 	}
 	p.ID = hex.EncodeToString(h.Sum(nil)[:8])
 	return nil
-}
-
-// madeUpID is a topic id that no topic has, of the form that Kafka's Uuid.randomUuid makes: its text
-// begins with no dash. It follows from the file and the topic's name, so that the same logs get the
-// same one again.
-func madeUpID(sum, topic string) string {
-	for id := sha256.Sum256([]byte("topic id\x00" + sum + "\x00" + topic)); ; id = sha256.Sum256(id[:]) {
-		u := id[:16:16]
-		u[6], u[8] = u[6]&0x0f|0x40, u[8]&0x3f|0x80
-		if s := base64.RawURLEncoding.EncodeToString(u); s[0] != '-' {
-			return s
-		}
-	}
 }

@@ -210,11 +210,6 @@ func identical(a, b *replica.Block) bool {
 	return a.SameRecords(b) && a.WrittenBase == b.WrittenBase && a.WrittenEpoch == b.WrittenEpoch && a.Epoch == b.Epoch
 }
 
-// twins reports whether a damaged batch was this one: its header, CRC field included, says so.
-func twins(l, b *replica.Block) bool {
-	return l.Base == b.WrittenBase && l.Last == b.Last && l.CRC == b.CRC && l.Length == b.Length && l.WrittenEpoch == b.WrittenEpoch
-}
-
 // misfit says why a block cannot be taken.
 func (w *salvaging) misfit(x *source, b *look) zoneWhy {
 	switch {

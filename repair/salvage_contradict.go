@@ -12,15 +12,6 @@ import (
 // that each counts once.
 const maxContradicting = 1 << 18
 
-// Contradicted counts whole batches whose offsets other batches have, or deny, and that are not in the
-// result. From and To span the offsets, nil where they are not known.
-type Contradicted struct {
-	Batches int64  `json:"batches"`
-	Records int64  `json:"records"` // that the headers claim
-	From    *int64 `json:"from"`
-	To      *int64 `json:"to"`
-}
-
 func addContradicted(c *Contradicted, z *zone) *Contradicted {
 	if c == nil {
 		c = &Contradicted{}

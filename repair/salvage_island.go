@@ -7,10 +7,6 @@ import (
 	"kafsck/replica"
 )
 
-// maxEnclosed is the most that can lie in a value: a broker takes no larger request (socket.request.max.bytes,
-// its default).
-const maxEnclosed = 100 << 20
-
 // islands finds whole batches that may be the content of a value of a damaged batch: damaged bytes lie on
 // both sides of them, and no offset is missing there, so that these bytes were no batch of their own.
 //

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -234,12 +235,12 @@ func (w *salvaging) does() string {
 	var from []string
 	for i := range w.told.Copies {
 		if c := &w.told.Copies[i]; c.Taken > 0 {
-			from = append(from, fmt.Sprintf("%s of broker %s", plural(int(c.Taken), "batch", "batches"), c.Broker))
+			from = append(from, fmt.Sprintf("%s of broker %s", words.Count(c.Taken, "batch", "batches"), c.Broker))
 		}
 	}
 	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, listed(from))
 	if n := len(w.told.Gaps); n > 0 {
-		s += fmt.Sprintf("; %s", plural(n, "gap", "gaps"))
+		s += fmt.Sprintf("; %s", words.Count(n, "gap", "gaps"))
 	}
 	return s
 }

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
+	"kafsck/segment"
 )
 
 // newLog is a partition of a new root.
@@ -119,3 +120,17 @@ func directoryEdits(metaVersion int, node int32, cluster string, clean bool) []E
 	}
 	return edits
 }
+
+// indexInterval is what rebuilt indexes are built with: recovery's own value.
+const indexInterval = segment.DefaultIndexInterval
+
+// maxSegmentBytes is where a segment of the result ends although those of the copies go on: the
+// default of segment.bytes.
+const maxSegmentBytes = 1 << 30
+
+// logName is the name of the segment that begins at an offset.
+func logName(base int64) string { return fmt.Sprintf("%020d.log", base) }
+
+// maxEnclosed is the most that can lie in a value: a broker takes no larger request (socket.request.max.bytes,
+// its default).
+const maxEnclosed = 100 << 20

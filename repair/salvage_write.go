@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -37,10 +38,6 @@ type outHole struct {
 	from, to      int64
 	before, after int32 // epochs of the batches around it, -1 none
 }
-
-// maxSegmentBytes is where a segment of the result ends although those of the copies go on: the
-// default of segment.bytes.
-const maxSegmentBytes = 1 << 30
 
 // maxProducers bounds the producers that are followed: replica builds snapshots of no more.
 const maxProducers = 500_000
@@ -223,7 +220,7 @@ func (w *salvaging) write() error {
 		w.note("no copy here lies in a log directory whose meta.properties names node and cluster: the result is the partition directory alone; a broker that finds it in its log directory reads it once when it starts")
 	}
 	if o.soft > 0 {
-		w.note("%s a leader epoch in the header that its neighbours contradict, and no copy has it with another one: the records are whole, the header is as it was found. If the epoch is too high, no follower gets past it: kafsck repair plan on the result offers to take it out", plural(int(o.soft), "batch has", "batches have"))
+		w.note("%s a leader epoch in the header that its neighbours contradict, and no copy has it with another one: the records are whole, the header is as it was found. If the epoch is too high, no follower gets past it: kafsck repair plan on the result offers to take it out", words.Count(o.soft, "batch has", "batches have"))
 	}
 	w.tellTail()
 	w.tellWide()
@@ -254,7 +251,7 @@ func (w *salvaging) tellTail() {
 func (w *salvaging) tellWide() {
 	if b := w.result.lastBlock; b != nil && w.lastWide && !w.cleans() {
 		if n := offsetsTaken(b); n > 0 {
-			w.note("the last batch claims offsets %d–%d, and has %s: only cleaning leaves such a batch, and nothing else shows that this log was cleaned. The log end may be too high", b.Base, b.Last, plural(int(min(n, math.MaxInt32)), "record", "records"))
+			w.note("the last batch claims offsets %d–%d, and has %s: only cleaning leaves such a batch, and nothing else shows that this log was cleaned. The log end may be too high", b.Base, b.Last, words.Count(int(min(n, math.MaxInt32)), "record", "records"))
 		}
 	}
 }

@@ -94,3 +94,8 @@ func newestLeadership(p *incident.Partition) *kraft.Change {
 	}
 	return &p.Changes[len(p.Changes)-1]
 }
+
+// isDamaged reports whether a log has bytes that nobody can read.
+func isDamaged(l *replica.Log) bool {
+	return slices.ContainsFunc(damageKinds, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
+}
