@@ -1,0 +1,163 @@
+package actions
+
+import (
+	"math"
+	"path"
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+	"kafsck/replica"
+)
+
+// uncommitted tells where the actions from index before on end a log below its high watermark.
+func (w *work) uncommitted(before int) error {
+	if w.t.Partition != nil || w.t.Dir.HighWatermarks == nil || w.t.Dir.HighWatermarks.Malformed != nil {
+		return nil
+	}
+	hw, ok := w.t.Dir.HighWatermarks.Line(w.dir)
+	if !ok || hw <= w.end {
+		return nil
+	}
+	at := -1
+	for i := before; i < len(w.Plan.Actions) && at < 0; i++ {
+		a := &w.Plan.Actions[i]
+		if a.Root == w.t.Index && a.Dir == assemble.DirName(w.dir) && slices.ContainsFunc(a.Edits, func(e plan.Edit) bool {
+			return e.Op == plan.Compose && path.Ext(e.File) == ".log" || e.Op == plan.Line && e.File == plan.HighWatermarks
+		}) {
+			at = i
+		}
+	}
+	if at < 0 {
+		return nil
+	}
+	c := &plan.PlanCommitted{From: w.end, To: hw, HeldBy: []int32{}}
+	if n := len(w.log.Segments); n > 0 {
+		// readNextOffset of a last segment without a batch is its base offset.
+		if last := w.log.Segments[n-1]; last.Log.Size == 0 && last.BaseOffset > w.end {
+			c.WasEnd = &last.BaseOffset
+		}
+	}
+	own, err := w.whole(w.end, hw)
+	if err != nil {
+		return err
+	}
+	for _, o := range w.others() {
+		if o.Broker.Known && o.Broker.ID >= 0 && !w.cutBelow(o, hw) {
+			if err := w.against(c, own, o); err != nil {
+				return err
+			}
+		}
+	}
+	slices.Sort(c.HeldBy)
+	c.Uncompared = slices.DeleteFunc(c.Uncompared, func(id int32) bool { return slices.Contains(c.HeldBy, id) })
+	slices.Sort(c.Uncompared)
+	w.Plan.Actions[at].Committed = c
+	return nil
+}
+
+// whole are the offsets of [from, to) for which this log has whole batches. A hole of a compacted log is
+// the cleaner's.
+func (w *work) whole(from, to int64) ([]replica.Span, error) {
+	var out []replica.Span
+	for b, err := range w.log.Blocks(from, to) {
+		if err != nil {
+			return nil, err
+		}
+		lo, hi := max(b.Base, from), min(b.Next(), to)
+		if !b.Whole() || lo >= hi {
+			continue
+		}
+		if k := len(out) - 1; k >= 0 && (out[k].To >= lo || w.log.Sparse) {
+			out[k].To = max(out[k].To, hi)
+		} else {
+			out = append(out, replica.Span{From: lo, To: hi})
+		}
+	}
+	return out, nil
+}
+
+// against holds what another copy has at the committed offsets against what this log has there, own.
+func (w *work) against(c *plan.PlanCommitted, own []replica.Span, o *incident.Copy) error {
+	mine, theirs := diff.LogContent{Log: w.log}, diff.LogContent{Log: o.Log}
+	differs, err := diff.Conflicts(theirs, mine, own)
+	if err != nil {
+		return err
+	}
+	if n := len(differs); n > 0 {
+		c.Others = append(c.Others, plan.PlanOther{o.Broker.ID, differs[0].From, differs[n-1].To})
+	}
+	same, err := diff.Held(mine, theirs, own)
+	if err != nil {
+		return err
+	}
+	c.Part = c.Part || len(same) > 0
+	compared := len(own) == 1 && own[0].To == c.To && (own[0].From == c.From || w.log.Sparse)
+	switch {
+	case len(differs) > 0 || !slices.Equal(touching(same), touching(own)):
+	case compared:
+		if !slices.Contains(c.HeldBy, o.Broker.ID) {
+			c.HeldBy = append(c.HeldBy, o.Broker.ID)
+		}
+	default:
+		goes, err := w.goesOn(o, c.From, c.To)
+		if err != nil {
+			return err
+		}
+		if goes && !slices.Contains(c.Uncompared, o.Broker.ID) {
+			c.Uncompared = append(c.Uncompared, o.Broker.ID)
+		}
+	}
+	return nil
+}
+
+// touching makes one of spans that touch.
+func touching(list []replica.Span) []replica.Span {
+	var out []replica.Span
+	for _, s := range list {
+		if k := len(out) - 1; k >= 0 && out[k].To == s.From {
+			out[k].To = s.To
+		} else {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// goesOn reports whether another copy has the last whole batch of this log below an offset, and whole
+// batches from there up to another one.
+func (w *work) goesOn(o *incident.Copy, from, to int64) (bool, error) {
+	var last *replica.Block
+	for b, err := range w.log.Blocks(math.MinInt64, from) {
+		if err != nil {
+			return false, err
+		}
+		if b.Whole() && b.Next() <= from {
+			x := b
+			last = &x
+		}
+	}
+	at, met := from, last == nil
+	if last != nil {
+		at = last.Base
+	}
+	next := from
+	for b, err := range o.Log.Blocks(at, to) {
+		switch {
+		case err != nil:
+			return false, err
+		case !met:
+			if !b.Same(last) {
+				return false, nil
+			}
+			met = true
+		case !b.Whole() || b.Base > next && !o.Log.Sparse:
+			return false, nil
+		default:
+			next = max(next, b.Next())
+		}
+	}
+	return met && next >= to, nil
+}

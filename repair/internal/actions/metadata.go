@@ -1,0 +1,91 @@
+package actions
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"kafsck/incident"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+)
+
+// MetadataDir is the directory of the cluster metadata log.
+const MetadataDir = "__cluster_metadata-0"
+
+// restoreMetadata rebuilds the metadata directories of voters whose quorum has no intact majority.
+func (b *builder) restoreMetadata() {
+	for _, r := range b.inc.MetadataRestores() {
+		t := b.ByDir[r.Target.Path]
+		if t == nil || t.Partition != nil {
+			continue
+		}
+		answers := b.at(t, "metadata-log-damaged", "metadata-snapshot-missing", "metadata-snapshot-unusable", "metadata-snapshot-conflict", "voter-directory-mismatch")
+		forgotten := b.at(t, "voter-lost-state")
+		if r.Refusal != "" {
+			for _, x := range slices.Concat(answers, forgotten) {
+				x.refusal = r.Refusal
+			}
+			continue
+		}
+		a := plan.Action{Kind: plan.RestoreMetadata, Confirm: true, Edits: b.metadataEdits(&r),
+			Does: fmt.Sprintf("%s is rebuilt from %s, up to metadata offset %d (%s). Stop every node, put all restored directories in place, start the controllers, then the brokers", MetadataDir, r.Source.Dir, r.Log.EndOffset-1, time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339)),
+			Why:  r.Why + ". This is the newest sound copy among the inputs; give the disks of all brokers, copied after they stopped. Topics, configurations and elections after its end are missing"}
+		if r.Reached > r.Log.EndOffset {
+			a.Why += fmt.Sprintf(": at least metadata offsets %d–%d", r.Log.EndOffset, r.Reached-1)
+		}
+		if m := r.Target.Meta; !r.DirectoryID.IsZero() && m.DirectoryID != r.DirectoryID.String() {
+			text := fmt.Sprintf("#\nnode.id=%d\nversion=1\ncluster.id=%s\ndirectory.id=%s\n", m.NodeID, m.ClusterID, r.DirectoryID)
+			a.Edits = append(a.Edits, plan.Edit{Op: plan.Write, File: "meta.properties", Text: &text})
+			a.Does += ". meta.properties gets the directory.id by which the quorum knows this voter"
+		}
+		b.add(t, nil, a, answers)
+		for _, x := range forgotten { // not claimed as repaired: a lost vote stays lost
+			x.answered = true
+		}
+	}
+}
+
+// metadataEdits replace the voter's files by the segments and snapshots of the source; a start
+// rebuilds the rest. quorum-state records a node's own vote, so it is neither copied nor removed.
+func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []plan.Edit) {
+	keep := map[string]bool{"quorum-state": true, "partition.metadata": true}
+	for f := range r.Source.AllFiles() {
+		if ext := path.Ext(f.Name); ext != ".log" && ext != ".checkpoint" {
+			continue
+		}
+		e := plan.Edit{Op: plan.Compose, File: path.Join(MetadataDir, f.Name)}
+		if f.Size > 0 {
+			e.Pieces = []plan.Piece{{Root: b.ByDir[r.Source.Dir].Index, File: assemble.FilePath(r.Source, f.Name), Length: f.Size}}
+		}
+		edits, keep[f.Name] = append(edits, e), true
+	}
+	if r.Target.Metadata != nil {
+		for f := range r.Target.Metadata.AllFiles() {
+			if !keep[f.Name] {
+				edits = append(edits, plan.Edit{Op: plan.Remove, File: path.Join(MetadataDir, f.Name)})
+			}
+		}
+	}
+	if m := r.Target.Metadata; len(r.Voters) > 1 && (m == nil || m.QuorumStateFile == nil) {
+		edits = append(edits, plan.Edit{Op: plan.Write, File: path.Join(MetadataDir, "quorum-state"), Text: new(freshQuorumState(r))})
+	}
+	return edits
+}
+
+// freshQuorumState puts a voter that lost its vote into an epoch that no node has seen. In the old
+// epoch it could vote twice, and it exits if another voter still names it as the leader
+// (QuorumState.transitionToFollower).
+func freshQuorumState(r *incident.MetadataRestore) string {
+	election := fmt.Sprintf(`"leaderId":-1,"leaderEpoch":%d,"votedId":-1`, r.Epoch+1)
+	if r.Log.KRaftVersion >= 1 {
+		return `{` + election + `,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}`
+	}
+	var voters []string
+	for _, id := range r.Voters {
+		voters = append(voters, fmt.Sprintf(`{"voterId":%d}`, id))
+	}
+	return `{"clusterId":"",` + election + `,"appliedOffset":0,"currentVoters":[` + strings.Join(voters, ",") + `],"data_version":0}`
+}

@@ -1,0 +1,50 @@
+package assemble
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/internal/words"
+	"kafsck/replica"
+)
+
+// RecoverLogStart is where a log starts of which log-start-offset-checkpoint cannot be read. Without the line,
+// records that DeleteRecords removed are served again; with too high a one, others are deleted. So two must
+// agree: the first entry of its own epoch file, which a broker cuts at the log start
+// (LeaderEpochFileCache.truncateFromStart), and the line of another replica, which is not below that.
+func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, known bool) {
+	l := c.Log
+	if f := l.Partition.LogDir.LogStarts; f == nil || f.Malformed == nil || len(l.Checkpoint) == 0 || l.Partition.Epochs.Malformed != nil {
+		return 0, false
+	}
+	offset = l.Checkpoint[0].StartOffset
+	return offset, offset > l.LogStartOffset && offset <= l.LogEndOffset && slices.ContainsFunc(p.Live(), func(o *incident.Copy) bool {
+		return o != c && o.Err == nil && o.Log != nil && o.Log.LogStartSource == "checkpoint" && o.Log.LogStartOffset >= offset
+	})
+}
+
+// DescribeRevival is a clause about what comes back with the batches of a copy, "" where nothing does.
+func DescribeRevival(r diff.Revival, who string) string {
+	var list []string
+	if r.Keys > 0 {
+		list = append(list, words.Count(r.Keys, "deleted key comes", "deleted keys come")+" back")
+	} else if r.Unsure {
+		list = append(list, "deleted keys may come back")
+	}
+	if r.Transactions > 0 {
+		list = append(list, "records of "+words.Count(r.Transactions, "transaction", "transactions")+" come back without the marker")
+	}
+	if len(list) == 0 {
+		return ""
+	}
+	return who + " was cleaned less: with its batches " + words.List(list)
+}
+
+// ActiveBase is where the newest segment of a log begins, which no cleaner touches.
+func ActiveBase(l *replica.Log) int64 { return l.Segments[len(l.Segments)-1].BaseOffset }
+
+// Twins reports whether a damaged batch was this one: its header, CRC field included, says so.
+func Twins(l, b *replica.Block) bool {
+	return l.Base == b.WrittenBase && l.Last == b.Last && l.CRC == b.CRC && l.Length == b.Length && l.WrittenEpoch == b.WrittenEpoch
+}

@@ -1,0 +1,184 @@
+package assemble
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"kafsck/broker"
+	"kafsck/logdir"
+	"kafsck/repair/internal/plan"
+)
+
+// Planner is a plan under construction, with the input directories that it may refer to.
+type Planner struct {
+	Ctx         context.Context
+	Plan        *plan.Plan
+	Roots       []*Target
+	ByDir       map[string]*Target           // by shown path of a log directory or partition directory
+	ByPartition map[string]*logdir.Partition // by shown path
+	// Unchanged are promises for logs without an action. Finish keeps those whose checkpoint lines change.
+	Unchanged []plan.Promise
+}
+
+// NewPlanner makes a root of every log directory, and of every partition directory that was given
+// alone. typed, unless nil, turns a shown path into the one that the user would type.
+func NewPlanner(ctx context.Context, p *plan.Plan, c *logdir.Case, typed func(string) string) *Planner {
+	b := &Planner{Ctx: ctx, Plan: p, ByDir: map[string]*Target{}, ByPartition: map[string]*logdir.Partition{}}
+	add := func(d *logdir.LogDir, shown, host string, only *logdir.Partition) *Target {
+		spec := plan.Root{Name: b.rootName(c, shown, host, only), Partition: only != nil}
+		if d.Broker.IDKnown {
+			spec.Broker = &d.Broker.ID
+		}
+		if typed != nil {
+			host = typed(shown)
+		}
+		spec.Path = cmp.Or(host, shown)
+		t := b.AddRoot(spec, d)
+		t.Partition, b.ByDir[shown] = only, t
+		return t
+	}
+	for _, br := range c.Brokers {
+		for _, d := range br.Dirs {
+			parts := slices.Clone(d.Partitions)
+			if d.Metadata != nil {
+				parts = append(parts, d.Metadata)
+			}
+			var t *Target
+			if !d.Partial {
+				t = add(d, d.Path, d.HostPath, nil)
+			}
+			for _, part := range parts {
+				if d.Partial {
+					t = add(d, part.Dir, part.HostPath, part)
+				} else if part.State == logdir.Live && part != d.Metadata {
+					t.Live[part.Name()] = part
+				}
+				b.ByDir[part.Dir], b.ByPartition[part.Dir] = t, part
+			}
+		}
+	}
+	return b
+}
+
+// Target is a root under way: a log directory, or a partition directory that was given alone.
+type Target struct {
+	Spec      plan.Root
+	Index     int // in builder.roots; in the plan once it is finished
+	Dir       *logdir.LogDir
+	Partition *logdir.Partition // of a root that is a partition directory
+
+	Live map[string]*logdir.Partition // live directories of a log directory, by partition name
+
+	repaired bool            // it has actions
+	Inputs   map[string]bool // files that bytes are taken from
+
+}
+
+// AddRoot registers a root.
+func (b *Planner) AddRoot(spec plan.Root, d *logdir.LogDir) *Target {
+	t := &Target{Spec: spec, Index: len(b.Roots), Dir: d, Inputs: map[string]bool{}, Live: map[string]*logdir.Partition{}}
+	b.Roots = append(b.Roots, t)
+	return t
+}
+
+// rootName is the twin's path below the output: the shown path, which no two share.
+func (b *Planner) rootName(c *logdir.Case, shown, host string, only *logdir.Partition) string {
+	name := shown
+	if only != nil {
+		name = path.Dir(shown)
+		if name == "." && len(c.Inputs) == 1 {
+			return "."
+		}
+		if name == "." {
+			name = only.LogDir.Path
+		}
+	}
+	if name == "." && host != "" {
+		name = path.Base(strings.ReplaceAll(host, "\\", "/"))
+	}
+	if !plan.IsRelative(name) || slices.Contains(plan.ReservedNames, strings.Split(name, "/")[0]) {
+		name = "logdir"
+	}
+	for i := 2; slices.ContainsFunc(b.Roots, func(o *Target) bool { return o.Spec.Name == name }); i++ {
+		name = fmt.Sprintf("%s-%d", strings.TrimRight(name, "-0123456789"), i)
+	}
+	return name
+}
+
+// NewPlan returns an empty plan with a random ID.
+func NewPlan(kafsck string, kafka broker.Version, now time.Time) *plan.Plan {
+	var id [8]byte
+	rand.Read(id[:])
+	return &plan.Plan{Type: plan.PlanType, Version: plan.PlanVersion, ID: hex.EncodeToString(id[:]), Made: now.UTC().Truncate(time.Second), Kafsck: kafsck, Kafka: kafka.String(),
+		Roots: []plan.Root{}, Inputs: []plan.PlanInput{}, Actions: []plan.Action{}, Left: []plan.Left{}, Promises: []plan.Promise{}}
+}
+
+// AddAction numbers an action, fills in its defaults and appends it to p.
+func AddAction(p *plan.Plan, a plan.Action) {
+	a.ID = fmt.Sprintf("a%d", len(p.Actions)+1)
+	a.Findings, a.Loses = append([]string{}, a.Findings...), append([]plan.PlanLoss{}, a.Loses...)
+	a.Undo = cmp.Or(a.Undo, "the input is unchanged; what the result lacks is in lost+found")
+	p.Actions = append(p.Actions, a)
+}
+
+// Running says that a process holds the lock of a log directory that the plan would mend.
+type Running struct{ Dir string }
+
+// DirName is a partition directory's path below its root: its name, also where it was given without a
+// log directory around it.
+func DirName(p *logdir.Partition) string {
+	if p.Root != "." {
+		return path.Base(p.Root)
+	}
+	if p.HostPath != "" {
+		return filepath.Base(p.HostPath)
+	}
+	return path.Base(p.Dir)
+}
+
+// FilePath is a file of a partition directory, as the plan names it.
+func FilePath(p *logdir.Partition, name string) string { return DirName(p) + "/" + name }
+
+// ResultName has no number, which would pass for the id of a broker.
+func ResultName(place int) string {
+	if place == 0 {
+		return "salvaged"
+	}
+	letters := ""
+	for ; place > 0; place /= 26 {
+		letters = string(rune('a'+place%26)) + letters
+	}
+	return "salvaged-" + letters
+}
+
+// FileOf is the file that a piece is taken from.
+func (b *Planner) FileOf(x plan.Piece) *logdir.File {
+	t := b.Roots[x.Root]
+	parts := t.Dir.Partitions
+	if t.Partition != nil {
+		parts = []*logdir.Partition{t.Partition}
+	}
+	for _, p := range parts {
+		if DirName(p) != path.Dir(x.File) {
+			continue
+		}
+		for f := range p.AllFiles() {
+			if f.Name == path.Base(x.File) {
+				return f
+			}
+		}
+	}
+	return nil
+}
+
+func (r *Running) Error() string {
+	return r.Dir + ": a running broker holds the lock: stop it, or plan on a copy"
+}

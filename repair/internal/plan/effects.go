@@ -1,0 +1,118 @@
+package plan
+
+import (
+	"fmt"
+
+	"kafsck/internal/words"
+	"kafsck/replica"
+)
+
+// PlanTxn is a transaction that ends otherwise in the result than in the input.
+type PlanTxn struct {
+	ProducerID    int64 `json:"producerId"`
+	ProducerEpoch int16 `json:"producerEpoch"`
+	// From and To are the offsets [From, To) of its batches, of which Records stay in the result.
+	From    int64 `json:"from"`
+	To      int64 `json:"to"`
+	Records int64 `json:"records"`
+	// Marker is the offset of the marker that goes, nil unknown.
+	Marker *int64 `json:"marker"`
+	// Was is "aborted", "committed", "open" or "unknown", Now "aborted", "committed" or "open".
+	Was string `json:"was"`
+	Now string `json:"now"`
+	// Proof says what tells how it ended in the input.
+	Proof string `json:"proof"`
+}
+
+const (
+	TxnAborted   = string(replica.TransactionAborted)
+	TxnCommitted = string(replica.TransactionCommitted)
+	TxnOpen      = string(replica.TransactionOpen)
+	TxnUnknown   = "unknown"
+)
+
+// Unsure reports whether nothing tells how it ended in the input.
+func (t PlanTxn) Unsure() bool { return t.Was == TxnUnknown }
+
+// Said is what it means, as a clause.
+func (t *PlanTxn) Said() string {
+	at := "the transaction of producer " + fmt.Sprint(t.ProducerID) + " at " + words.Offsets(t.From, t.To)
+	stay, them, count := words.Count(t.Records, "record stays", "records stay"), "them", "count"
+	if t.Records == 1 {
+		them, count = "it", "counts"
+	}
+	if t.Records == 0 {
+		stay = "its batches are empty"
+	}
+	switch {
+	case t.Now == TxnOpen:
+		was := map[string]string{TxnAborted: "was aborted", TxnCommitted: "was committed", TxnOpen: "was open", TxnUnknown: "may have been ended"}[t.Was]
+		return fmt.Sprintf("%s %s (%s) and stays open (hanging): consumers with read_committed stop at offset %d until its marker comes: a follower gets it from the leader, on the leader kafka-transactions.sh abort writes one", at, was, t.Proof, t.From)
+	case t.Was == TxnAborted:
+		return fmt.Sprintf("%s was aborted (%s), and its marker goes: %s, and consumers with read_committed see %s as committed", at, t.Proof, stay, them)
+	case t.Was == TxnCommitted:
+		return fmt.Sprintf("%s was committed (%s), and its marker goes: %s, and consumers with read_committed pass %s over as aborted", at, t.Proof, stay, them)
+	}
+	return fmt.Sprintf("%s may have been aborted (%s): %s, and %s as %s in the result", at, t.Proof, stay, count, t.Now)
+}
+
+// PlanCommitted are offsets [From, To) that the input's high watermark calls committed and that lie above
+// the end of the log in the result. Nothing that a broker sees tells of them afterwards: the high
+// watermark cannot lie above the log end, and its line is lowered.
+type PlanCommitted struct {
+	From int64 `json:"from"` // the log end in the result
+	To   int64 `json:"to"`   // the high watermark of the input
+	// HeldBy are the brokers of which another copy has the same records at all of them.
+	HeldBy []int32 `json:"heldBy"`
+	// Uncompared are the brokers of which another copy goes on with whole batches up to the high
+	// watermark, where this one has no whole batch to compare all of them with.
+	Uncompared []int32 `json:"uncompared,omitempty"`
+	// Others are the brokers of which another copy has other records there.
+	Others []PlanOther `json:"others,omitempty"`
+	// Part: another copy has some of the records.
+	Part bool `json:"part,omitempty"`
+	// WasEnd is where a start on the input would have the log end, where that is above From: a leader
+	// there gives new records higher offsets; nil where it is not.
+	WasEnd *int64 `json:"wasEnd"`
+}
+
+// PlanOther is a broker of which a copy has other records within the offsets [From, To).
+type PlanOther struct {
+	Broker int32 `json:"broker"`
+	From   int64 `json:"from"`
+	To     int64 `json:"to"`
+}
+
+// Said is what it means, as clauses.
+func (c *PlanCommitted) Said() string {
+	at, it, were, are, records := words.Offsets(c.From, c.To), "them", "were", "are", "records"
+	if c.To == c.From+1 {
+		it, were, are, records = "it", "was", "is", "record"
+	}
+	s := fmt.Sprintf("%s %s committed by this copy's high watermark, %d, and %s not in the result: its line is lowered to %d, so that kafsck loss and check find no trace of %s there (look at the input). ", at, were, c.To, are, c.From, it)
+	if n := len(c.HeldBy); n == 1 {
+		s += fmt.Sprintf("Broker %d has the same %s and must lead. ", c.HeldBy[0], records)
+	} else if n > 1 {
+		s += fmt.Sprintf("Brokers %s have the same %s: one of these must lead. ", words.List(words.Each(c.HeldBy)), records)
+	}
+	if n := len(c.Uncompared); n == 1 {
+		s += fmt.Sprintf("Broker %d has whole batches there and should lead; this copy has none whole to compare all of them with. ", c.Uncompared[0])
+	} else if n > 1 {
+		s += fmt.Sprintf("Brokers %s have whole batches there, and one of them should lead; this copy has none whole to compare all of them with. ", words.List(words.Each(c.Uncompared)))
+	}
+	for _, o := range c.Others {
+		s += fmt.Sprintf("Broker %d has other records at %s. ", o.Broker, words.Offsets(o.From, o.To))
+	}
+	switch {
+	case len(c.HeldBy)+len(c.Uncompared) > 0:
+	case c.Part:
+		s += "No other copy here has all of what this one had. "
+	default:
+		s += "No other copy here has what this one had. "
+	}
+	s += fmt.Sprintf("If this copy leads, it gives %s to other records, and a consumer that was beyond does not read these", at)
+	if c.WasEnd != nil {
+		s += fmt.Sprintf(" (a start on the input keeps the log end at %d, without the records; a follower would then never fetch them)", *c.WasEnd)
+	}
+	return s
+}

@@ -1,0 +1,250 @@
+package salvage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+)
+
+// SalvageOptions steer Salvage.
+type SalvageOptions struct {
+	Kafsck string         // the version that makes the plan
+	Kafka  broker.Version // the release whose start is promised
+	Now    time.Time
+	// Prefer are the brokers among the inputs, copies of one, whose line is followed wherever they have
+	// a whole batch; nil none.
+	Prefer []*logdir.Broker
+	// Typed is how the user would type a shown path; nil: the absolute path.
+	Typed func(shown string) string
+	// Seen is told of every partition before it is salvaged; nil: nobody.
+	Seen func(p *incident.Partition)
+	// Hash is told before the inputs are hashed how many bytes that are, Progress of bytes done.
+	Hash     func(total int64)
+	Progress func(bytes int64)
+}
+
+func addApart(a *plan.Apart, z *zone) *plan.Apart {
+	if a == nil {
+		a = &plan.Apart{From: z.from, To: z.to}
+	}
+	a.Batches += z.blocks
+	a.Records += z.records
+	a.From, a.To = min(a.From, z.from), max(a.To, z.to)
+	return a
+}
+
+// maxOpenTold bounds the transactions that are told.
+const maxOpenTold = 100
+
+// topicName is what a broker accepts in a checkpoint and makes directories of. Source:
+// org.apache.kafka.common.internals.Topic.validate.
+var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+
+var errNoTopic = errors.New("no topic of Kafka has such a name, so it was left out; give a copy of the directory the name that it had (letters, digits, '.', '_', '-'), and salvage that")
+
+// Salvage puts the longest good log of each partition together out of all copies among the inputs:
+// the batches of one line, whole and unchanged, at their offsets. The plan writes them into a new
+// log directory and keeps in lost+found what is not in it: damaged bytes, batches of other lines,
+// doubles. See salvage_line.go for how the line is chosen and what proves that a batch is on it.
+//
+// The incident need not compare. Errors: a *Running; a failed read; ErrChanging or manifest.ErrChanging
+// where a file was written to meanwhile. A copy that could not be read gives nothing, and Partition.Errors has why.
+func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*plan.Plan, error) {
+	if opt.Kafka == (broker.Version{}) {
+		opt.Kafka = broker.Latest
+	}
+	b := assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed)
+	b.Plan.Salvaged = &plan.Salvaged{Type: "salvage", Version: 1, Partitions: []plan.SalvagedPartition{}}
+	s := &salvage{Planner: b, opt: opt}
+	for p := range inc.Partitions(ctx) {
+		named := topicName.MatchString(p.Topic)
+		if !named && len(p.Copies) > 0 {
+			p.Errors = append(p.Errors, logdir.PathError{Path: p.Copies[0].Dir, Err: errNoTopic})
+		}
+		if opt.Seen != nil {
+			opt.Seen(p)
+		}
+		if !named {
+			continue
+		}
+		if err := s.partition(p); err != nil {
+			return nil, err
+		}
+	}
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	s.directories()
+	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
+		return nil, err
+	}
+	for i := range b.Plan.Salvaged.Partitions {
+		if x := &b.Plan.Salvaged.Partitions[i]; x.Root >= 0 {
+			x.Root = b.Roots[x.Root].Index
+		}
+	}
+	if err := assemble.SetContentID(b.Plan); err != nil {
+		return nil, err
+	}
+	return b.Plan, b.Plan.Validate()
+}
+
+// salvage is a salvage under way.
+type salvage struct {
+	*assemble.Planner
+	opt SalvageOptions
+	new []*newRoot
+}
+
+// newRoot is a log directory of the result.
+type newRoot struct {
+	*assemble.Target
+	cluster *incident.Cluster
+	meta    *logdir.LogDir // whose meta.properties it gets, nil none
+	dirs    map[string]bool
+	unclean bool // the marker of a clean shutdown would be a lie
+}
+
+// isReplica reports whether the broker of a log directory has a replica of a partition, as far as the
+// metadata tell: any other renames the directory to -stray.
+func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
+	return d == nil || len(p.Changes) == 0 || slices.Contains(p.Changes[len(p.Changes)-1].Replicas, d.Meta.NodeID)
+}
+
+// root finds a log directory for a partition directory of this name: partitions of other clusters,
+// of other topics of the same name, and those of which its broker is no replica, get one of their own.
+func (s *salvage) root(p *incident.Partition, line *source) *newRoot {
+	var bare bool
+	d := line.log.Partition.LogDir
+	meta := s.metaOf(p, line)
+	bare = meta == nil
+	for _, r := range s.new {
+		if r.cluster == p.Cluster && !r.dirs[p.Name] && r.Spec.Partition == bare && (isReplica(p, r.meta) || !isReplica(p, meta)) {
+			return r
+		}
+	}
+	spec := plan.Root{Name: assemble.ResultName(0), New: true, Partition: bare}
+	taken := func(o *assemble.Target) bool { return o.Spec.Name == spec.Name || plan.IsBelow(o.Spec.Name, spec.Name) }
+	for i := 1; slices.ContainsFunc(s.Roots, taken); i++ {
+		spec.Name = assemble.ResultName(i)
+	}
+	if meta != nil {
+		spec.Broker = new(meta.Meta.NodeID)
+	}
+	r := &newRoot{Target: s.AddRoot(spec, d), cluster: p.Cluster, dirs: map[string]bool{}, meta: meta}
+	s.new = append(s.new, r)
+	return r
+}
+
+// metaOf is a log directory whose meta.properties can be that of the result: that of the line, else
+// one of a copy in the same cluster.
+func (s *salvage) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
+	good := func(d *logdir.LogDir) bool {
+		return d != nil && d.Meta != nil && d.Meta.Malformed == nil && d.Meta.HasNodeID && d.Meta.ClusterID != ""
+	}
+	if d := line.log.Partition.LogDir; good(d) {
+		return d
+	}
+	for _, c := range p.Copies {
+		if c.Log != nil && good(c.Log.Partition.LogDir) {
+			return c.Log.Partition.LogDir
+		}
+	}
+	return nil
+}
+
+// directories writes what belongs to the log directories themselves.
+func (s *salvage) directories() {
+	for _, r := range s.new {
+		if r.Spec.Partition {
+			continue
+		}
+		m := r.meta.Meta
+		a := plan.Action{Kind: plan.WriteDirectory, Root: r.Index, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
+			Why: fmt.Sprintf("they are those of %s; the broker gives the directory a directory.id of its own", r.meta.Path), Undo: "nothing of the inputs was changed",
+			Edits: assemble.DirectoryEdits(m.Version, m.NodeID, m.ClusterID, !r.unclean)}
+		if !r.unclean {
+			a.Does += ", and the marker of a clean shutdown"
+			a.Why += "; indexes, producer snapshots and recovery points fit the logs, so that a start reads nothing again"
+		}
+		assemble.AddAction(s.Plan, a)
+		if f := r.meta.MetaFile; f != nil {
+			s.lend(r.meta, f)
+		}
+	}
+}
+
+// lend makes a file of a log directory an input of the plan, because the result rests on what it says.
+func (s *salvage) lend(d *logdir.LogDir, f *logdir.File) {
+	if t := s.ByDir[d.Path]; t != nil && t.Partition == nil && t.Dir == d && f != nil && f.Err == nil {
+		t.Inputs[path.Base(f.Name)] = true
+	}
+}
+
+// lendFile makes a file of a partition directory an input.
+func (s *salvage) lendFile(p *logdir.Partition, f *logdir.File) {
+	if t := s.ByDir[p.Dir]; t != nil && f != nil && f.Err == nil {
+		t.Inputs[assemble.FilePath(p, f.Name)] = true
+	}
+}
+
+// partition salvages one partition.
+func (s *salvage) partition(p *incident.Partition) error {
+	w := &salvaging{salvage: s, p: p, told: plan.SalvagedPartition{Partition: p.Name, TopicID: p.TopicID, Root: -1, Line: -1, Dir: p.Name,
+		Epochs: [][2]int64{}, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Open: []plan.OpenTxn{}, Transactions: []plan.PlanTxn{}, Notes: []string{}}}
+	w.compacted = w.cleans()
+	if !w.gather() {
+		return nil
+	}
+	defer w.release()
+	err := w.run()
+	if err != nil {
+		return err
+	}
+	s.Plan.Salvaged.Partitions = append(s.Plan.Salvaged.Partitions, w.told)
+	return nil
+}
+
+// cleans reports whether something besides batches with fewer records than offsets says that the topic is
+// compacted: such batches may be wrong ones.
+func (w *salvaging) cleans() bool {
+	return w.p.Ruling.Policy == "compact" && w.p.Ruling.PolicySource != "batches"
+}
+
+// who names a copy for people.
+func (x *source) who() string {
+	name := "broker " + x.copy.Broker.Name
+	switch s := string(x.copy.State); s {
+	case "live":
+	case "future", "delete", "stray":
+		name += " (-" + s + ")"
+	default:
+		name += " (." + s + ")"
+	}
+	return name
+}
+
+func (w *salvaging) note(format string, args ...any) {
+	if s := fmt.Sprintf(format, args...); !slices.Contains(w.told.Notes, s) {
+		w.told.Notes = append(w.told.Notes, s)
+	}
+}
+
+func listed(names []string) string {
+	if len(names) > 4 {
+		names = append(names[:3:3], fmt.Sprintf("%d more", len(names)-3))
+	}
+	return strings.ReplaceAll(words.List(names), "broker broker", "broker")
+}
