@@ -3,10 +3,10 @@ package replica
 import (
 	"context"
 	"fmt"
-	"io"
 
 	"github.com/dustin/go-humanize"
 
+	"kafsck/internal/logseek"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -27,12 +27,12 @@ func Glance(ctx context.Context, src Source) (*Log, error) {
 		}
 		s := l.Segments[i]
 		l.Bytes += max(s.Log.Size, 0)
-		if err := l.glanceAt(i); err != nil {
+		if err := l.glanceAt(ctx, i); err != nil {
 			return l, err
 		}
 	}
 	if n := len(l.Segments); n > 0 {
-		end, legacy, err := probeEnd(l.Segments[n-1])
+		end, legacy, err := probeEnd(ctx, l.Segments[n-1])
 		if err != nil {
 			return l, err
 		}
@@ -42,7 +42,7 @@ func Glance(ctx context.Context, src Source) (*Log, error) {
 }
 
 // glanceAt compares the sizes of the files of one segment.
-func (l *Log) glanceAt(i int) error {
+func (l *Log) glanceAt(ctx context.Context, i int) error {
 	s := l.Segments[i]
 	empty := s.Log.Size == 0
 	detail := ""
@@ -74,7 +74,7 @@ func (l *Log) glanceAt(i int) error {
 		if f.Size <= 0 {
 			continue
 		}
-		shape, err := shapeOf(f, x.width)
+		shape, err := logseek.IndexShape(ctx, f)
 		if err != nil {
 			return err
 		}
@@ -113,28 +113,11 @@ func (l *Log) glanceAtSnapshot(i int, f *logdir.File) error {
 	return nil
 }
 
-func shapeOf(f *logdir.File, width int64) (segment.IndexShape, error) {
-	r, err := f.Open()
-	if err != nil {
-		return segment.IndexShape{}, &segment.ReadError{Path: f.Path, Op: "open", Err: err}
-	}
-	defer r.Close()
-	shape := segment.ShapeOfIndex
-	if width == segment.TimeEntrySize {
-		shape = segment.ShapeOfTimeIndex
-	}
-	s, err := shape(r, f.Size)
-	if err != nil {
-		return s, withPath(err, f.Path)
-	}
-	return s, nil
-}
-
 // probeEnd is the log end as a start takes it from the last segment: the batches
 // from the last index entry on. An entry that points at no batch is not believed;
 // then the segment is read from its start, as a broker that recovers it would.
-func probeEnd(s *logdir.Segment) (end int64, legacy bool, err error) {
-	from, err := lastIndexed(s)
+func probeEnd(ctx context.Context, s *logdir.Segment) (end int64, legacy bool, err error) {
+	from, err := logseek.LastIndexed(ctx, s)
 	if err != nil {
 		return 0, false, err
 	}
@@ -176,33 +159,4 @@ func nextOf(f *segment.Frame) (int64, bool) {
 		return addOffset(f.Legacy.Offset, 1), true
 	}
 	return 0, false
-}
-
-// lastIndexed is the position of the last entry of the offset index, 0 without
-// one that lies within the .log.
-func lastIndexed(s *logdir.Segment) (int64, error) {
-	if s.Index == nil || s.Index.Size < segment.IndexEntrySize {
-		return 0, nil
-	}
-	shape, err := shapeOf(s.Index, segment.IndexEntrySize)
-	if err != nil || shape.Entries == 0 {
-		return 0, err
-	}
-	r, err := s.Index.Open()
-	if err != nil {
-		return 0, &segment.ReadError{Path: s.Index.Path, Op: "open", Err: err}
-	}
-	defer r.Close()
-	last := io.NewSectionReader(r, (shape.Entries-1)*segment.IndexEntrySize, segment.IndexEntrySize)
-	position := int64(0)
-	for e, err := range segment.ScanIndex(last, segment.IndexEntrySize, s.BaseOffset) {
-		if err != nil {
-			return 0, withPath(err, s.Index.Path)
-		}
-		position = e.Position
-	}
-	if position < 0 || position >= s.Log.Size {
-		return 0, nil
-	}
-	return position, nil
 }

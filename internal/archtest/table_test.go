@@ -13,6 +13,7 @@ var layers = [][]string{
 	{"internal/kafkacmd"},
 	{"commitment", "diff", "check", "broker", "internal/copywindow"},
 	{"replica", "query"},
+	{"internal/logseek"},
 	{"epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest"},
 	{"checkpoint", "segment"},
 	{"batch"},
@@ -39,7 +40,7 @@ var product = rules{
 		},
 
 		"tui": {
-			"internal/parse",
+			"internal/parse", "internal/logseek",
 			"internal/verdict", "internal/words",
 			"repair", "incident", "commitment", "diff", "check", "broker",
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
@@ -82,7 +83,9 @@ var product = rules{
 		"check":      {"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"broker":     {"replica", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 
-		"replica": {"epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
+		"internal/logseek": {"logdir", "segment", "batch", "internal/rofs"},
+
+		"replica": {"internal/logseek", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 		"query":   {"internal/parse", "internaltopic", "kraft", "checkpoint", "segment", "batch", "internal/wire"},
 
 		"epoch":         {"checkpoint", "segment", "batch"},
