@@ -1,13 +1,27 @@
 package report
 
 import (
+	"io"
 	"slices"
 
+	"kafsck/batch"
 	"kafsck/broker"
+	"kafsck/check"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/report/internal/clients"
+	"kafsck/report/internal/diagnosis"
+	"kafsck/report/internal/dumptext"
+	"kafsck/report/internal/election"
+	"kafsck/report/internal/history"
+	"kafsck/report/internal/inventory"
+	"kafsck/report/internal/page"
+	"kafsck/report/internal/recovery"
+	"kafsck/report/internal/restart"
 )
 
 // Escape makes text safe for a terminal: see visible.Escape.
@@ -46,4 +60,101 @@ func LostRecords(p *incident.PartitionHistory) bool {
 	return slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool {
 		return slices.ContainsFunc(u.Losses, func(l incident.Loss) bool { return l.Counts() })
 	})
+}
+
+type (
+	Applied           = recovery.Applied
+	Carving           = recovery.Carving
+	Catchups          = restart.Catchups
+	Check             = diagnosis.Check
+	Decoded           = dumptext.Decoded
+	Demo              = inventory.Demo
+	Diff              = diagnosis.Diff
+	Dump              = dumptext.Dump
+	DumpFile          = dumptext.DumpFile
+	DumpIndex         = dumptext.DumpIndex
+	DumpRecord        = dumptext.DumpRecord
+	DumpSnapshot      = dumptext.DumpSnapshot
+	DumpSummary       = dumptext.DumpSummary
+	DumpTextOptions   = dumptext.DumpTextOptions
+	EntryFlaw         = dumptext.EntryFlaw
+	Epochs            = diagnosis.Epochs
+	Export            = inventory.Export
+	ExportSkipped     = inventory.ExportSkipped
+	ExportedAgainst   = inventory.ExportedAgainst
+	ExportedPartition = inventory.ExportedPartition
+	ExportedRange     = inventory.ExportedRange
+	Finished          = clients.Finished
+	Groups            = clients.Groups
+	History           = history.History
+	InputFile         = inventory.InputFile
+	Kafka             = dumptext.Kafka
+	KafkaDecoder      = dumptext.KafkaDecoder
+	KafkaOptions      = dumptext.KafkaOptions
+	KafkaParser       = dumptext.KafkaParser
+	Leaders           = election.Leaders
+	Level             = page.Level
+	Listing           = inventory.Listing
+	Losses            = diagnosis.Losses
+	OtherGrades       = inventory.OtherGrades
+	Paths             = page.Paths
+	PlanForks         = recovery.PlanForks
+	RepairPlan        = recovery.RepairPlan
+	RepairedEpochs    = recovery.RepairedEpochs
+	RepairedFile      = page.RepairedFile
+	Salvage           = recovery.Salvage
+	Scope             = page.Scope
+	Starts            = restart.Starts
+	ThrottleCommand   = restart.ThrottleCommand
+	Timeline          = history.Timeline
+	Triage            = diagnosis.Triage
+	Txns              = clients.Txns
+	ValueFormat       = dumptext.ValueFormat
+	Verified          = inventory.Verified
+)
+
+const (
+	DefaultDecoder = dumptext.DefaultDecoder
+	IntegerDecoder = dumptext.IntegerDecoder
+	LevelBatches   = page.LevelBatches
+	LevelFiles     = page.LevelFiles
+	LevelRecords   = page.LevelRecords
+	LongDecoder    = dumptext.LongDecoder
+	MaxFinished    = clients.MaxFinished
+	MaxSkipped     = inventory.MaxSkipped
+	StringDecoder  = dumptext.StringDecoder
+	ValueAuto      = dumptext.ValueAuto
+	ValueBase64    = dumptext.ValueBase64
+	ValueHex       = dumptext.ValueHex
+	ValueRedacted  = dumptext.ValueRedacted
+	ValueText      = dumptext.ValueText
+)
+
+var (
+	KafkaDecoders = dumptext.KafkaDecoders
+	ValueFormats  = dumptext.ValueFormats
+)
+
+func DecodedControl(c *batch.Control) *Decoded { return dumptext.DecodedControl(c) }
+
+func DecodedMetadata(kind string, rec *kraft.Record, undecoded bool) *Decoded {
+	return dumptext.DecodedMetadata(kind, rec, undecoded)
+}
+
+func Explain(w io.Writer, c check.Code) error { return diagnosis.Explain(w, c) }
+
+func ListCodes(w io.Writer, codes []check.Code) error { return diagnosis.ListCodes(w, codes) }
+
+func ManifestWritten(w io.Writer, name string, files, bytes int64, leftOut int, args []string) error {
+	return inventory.ManifestWritten(w, name, files, bytes, leftOut, args)
+}
+
+func MixedClusters(all []*logdir.Broker) string { return page.MixedClusters(all) }
+
+func NewDumpText(w io.Writer, opt DumpTextOptions) Dump { return dumptext.NewDumpText(w, opt) }
+
+func NewKafka(w io.Writer, opt KafkaOptions) *Kafka { return dumptext.NewKafka(w, opt) }
+
+func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleCommand {
+	return restart.ThrottleCommands(p, v)
 }

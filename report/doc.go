@@ -1,14 +1,13 @@
-// Package report prints values of the judging packages: as text for people and
-// as JSON Lines for programs (docs/json.md).
+// Package report prints kafsck's results, as text for people and as JSON Lines for programs
+// (docs/json.md). It reads no files and makes no judgements.
 //
-// Text follows one rule: it is read at three in the morning. The verdict comes
-// first, the proof under it, the next command last. Offset ranges are half-open
-// in values and JSON and inclusive in text, which says "offsets 100–199".
+// The package itself holds [JSON] and the line types. The text printers, such as [Triage], are
+// aliases of types in internal packages, one for each family of verbs.
 //
-// Every name, path, key and value that came from a disk passes through [Escape]
-// on its way to text, so that no byte of the inputs can move the cursor, colour
-// the terminal or turn the reading direction. Nothing here emits ESC.
+// Text gives the verdict first, then the evidence, then the next command. It says so whenever it
+// omits something that JSON has. Offset ranges are half-open in values and JSON, and inclusive in
+// text: "offsets 100–199".
 //
-// This package never computes, never decides, never reads a file, and never
-// loses a field in text that JSON has without saying that there is more.
+// Every name, path, key and value from a disk passes through [Escape], so that no input can move
+// the cursor, colour the terminal or change the reading direction.
 package report

@@ -132,3 +132,13 @@ func textTwins(line []byte) []byte {
 func isNumeric(c byte) bool {
 	return '0' <= c && c <= '9' || c == '.' || c == '-' || c == '+' || c == 'e' || c == 'E'
 }
+
+// bigNumber is the first integer that a JSON reader with floating point numbers
+// may change.
+const bigNumber = 1 << 53
+
+// isBig reports whether a decimal integer needs a text twin.
+func isBig(digits []byte) bool {
+	n, err := strconv.ParseInt(string(digits), 10, 64)
+	return err == nil && (n > bigNumber || n < -bigNumber)
+}

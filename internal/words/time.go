@@ -47,3 +47,18 @@ func Duration(seconds float64) string {
 	}
 	return fmt.Sprintf("%.0f s", math.Round(seconds))
 }
+
+// Millis formats a measured time, more exactly than Duration.
+func Millis(ms int64) string {
+	switch {
+	case ms < 1000:
+		return fmt.Sprintf("%d ms", ms)
+	case ms < 60_000:
+		return fmt.Sprintf("%.1f s", float64(ms)/1000)
+	case ms < 3_600_000:
+		return fmt.Sprintf("%d min %d s", ms/60_000, ms/1000%60)
+	case ms < 86_400_000:
+		return fmt.Sprintf("%d h %d min", ms/3_600_000, ms/60_000%60)
+	}
+	return fmt.Sprintf("%d d %d h", ms/86_400_000, ms/3_600_000%24)
+}

@@ -1,0 +1,115 @@
+package clients
+
+import (
+	"fmt"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/internaltopic"
+	"kafsck/report/internal/page"
+)
+
+// head names a group: kind, state, generation or epoch.
+func (t *Groups) head(v *incident.GroupView) string {
+	s := visible.Clip(visible.Escape(v.Group), 2*page.MaxCell)
+	if v.Group == "" {
+		s = `"" (the empty group id)`
+	}
+	if t.Clusters > 1 {
+		s += " (cluster " + visible.Escape(v.Cluster.ID) + ")"
+	}
+	st := v.State
+	if st == nil {
+		return s + ": committed offsets only, no record of members"
+	}
+	s += ": " + string(st.Kind) + " group"
+	if st.State != "" {
+		s += ", " + st.State
+	}
+	if st.State == "Dead" && v.Live() > 0 {
+		s += " (the group's record is deleted, its positions are not)"
+	}
+	if st.Kind == internaltopic.ClassicGroup {
+		if st.Epoch >= 0 {
+			s += fmt.Sprintf(", generation %d", st.Epoch)
+		}
+		if st.ProtocolType != "" {
+			s += ", protocol " + visible.Escape(st.ProtocolType)
+			if st.Protocol != "" {
+				s += "/" + visible.Escape(st.Protocol)
+			}
+		}
+	} else if st.Epoch >= 0 {
+		s += fmt.Sprintf(", group epoch %d", st.Epoch)
+		if st.TargetEpoch >= 0 && st.TargetEpoch != st.Epoch {
+			s += fmt.Sprintf(" (target assignment of epoch %d)", st.TargetEpoch)
+		}
+	}
+	if n := len(st.Members); n > 0 {
+		s += ", " + words.Count(n, "member", "members")
+	}
+	return s
+}
+
+// shownMembers is how many members are named without --members.
+const shownMembers = 4
+
+func (t *Groups) members(v *incident.GroupView) []string {
+	if v.State == nil || len(v.State.Members) == 0 {
+		return nil
+	}
+	if !t.Members {
+		var names []string
+		for i := range v.State.Members {
+			if m := &v.State.Members[i]; i < shownMembers {
+				names = append(names, visible.Escape(m.ClientID)+" ("+visible.Escape(strings.TrimPrefix(m.ClientHost, "/"))+")")
+			}
+		}
+		if n := len(v.State.Members) - len(names); n > 0 {
+			names = append(names, fmt.Sprintf("%s more", words.Comma(n)))
+		}
+		return page.Wrap("  members: ", strings.Join(names, ", "))
+	}
+	tab := page.Table{Header: []string{"MEMBER", "CLIENT", "HOST", ">MEMBER EPOCH", "ASSIGNED"}, Wrap: true}
+	for i := range v.State.Members {
+		m := &v.State.Members[i]
+		epoch := "-"
+		if m.Epoch >= 0 {
+			epoch = fmt.Sprint(m.Epoch)
+		}
+		name := visible.Escape(m.ID)
+		if m.InstanceID != "" {
+			name += " (instance " + visible.Escape(m.InstanceID) + ")"
+		}
+		if m.Leader {
+			name += " (leader)"
+		}
+		tab.Add(name, visible.Escape(m.ClientID), visible.Escape(strings.TrimPrefix(m.ClientHost, "/")), epoch, assignment(m))
+		if m.Regex != "" {
+			tab.Note("subscribed to the pattern " + visible.Escape(m.Regex))
+		}
+	}
+	return tab.Lines("  ")
+}
+
+func assignment(m *incident.GroupMember) string {
+	var parts []string
+	for _, a := range m.Assigned {
+		name := visible.Escape(a.Topic)
+		if a.Topic == "" {
+			name = "topic id " + a.TopicID.String()
+		}
+		parts = append(parts, name+" "+partitionNumbers(a.Partitions))
+	}
+	if len(parts) == 0 {
+		return "nothing"
+	}
+	return strings.Join(parts, ", ")
+}
+
+// partitionNumbers prints partition numbers, runs of them shortened: 0–3, 7.
+func partitionNumbers(list []int32) string {
+	return strings.Join(words.Runs(list, "", len(list)), ", ")
+}

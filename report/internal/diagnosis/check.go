@@ -1,0 +1,465 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/report/internal/page"
+)
+
+// Check gathers findings for text: all of one code and severity are one group, so
+// that the same harmless fact on a hundred partitions is one line.
+type Check struct {
+	Paths *page.Paths
+	Scope *page.Scope
+	Level page.Level
+
+	groups   []*checkGroup
+	index    map[checkKey]*checkGroup
+	plan     planHint
+	errors   []string
+	losses   verdict.Case
+	topics   page.TopicTable
+	affected int // partitions with more than notes
+	notes    []string
+	counts   [finding.Loss + 1]int // findings by severity
+}
+
+type checkKey struct {
+	severity finding.Severity
+	code     finding.Code
+}
+
+type checkGroup struct {
+	key   checkKey
+	n     int // findings
+	shown []checkItem
+}
+
+// checkItem is one finding with the label of its partition.
+type checkItem struct {
+	label string
+	f     finding.Finding
+}
+
+// shownOf is how many findings of a group are shown with their proof: more of the
+// same helps nobody on a terminal, and --json has all.
+func shownOf(s finding.Severity) int {
+	if s == finding.Note {
+		return 3
+	}
+	return 5
+}
+
+// Notes takes in what is to be said of the inputs themselves.
+func (t *Check) Notes(notes []logdir.Note) {
+	for _, n := range notes {
+		t.notes = append(t.notes, visible.Escape(n.Text))
+	}
+}
+
+// Errors takes in what could not be read.
+func (t *Check) Errors(list []logdir.PathError) {
+	for _, e := range list {
+		t.errors = append(t.errors, visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))
+	}
+}
+
+// Add takes in one partition. Nothing of it is kept but findings.
+func (t *Check) Add(p *incident.Partition) {
+	t.Errors(p.Errors)
+	t.Findings(page.PartitionLabel(t.Paths, p), p.Findings)
+	t.losses.Add(p)
+	var codes []string
+	for i := range p.Findings {
+		if f := &p.Findings[i]; f.Severity > finding.Note {
+			codes = append(codes, string(f.Code))
+		}
+	}
+	if len(codes) > 0 {
+		t.affected++
+		t.topics.Add(p.Topic, p.Name, codes...)
+	}
+}
+
+// Findings takes in findings of one partition, or with an empty label such as name
+// theirs themselves.
+func (t *Check) Findings(label string, list []finding.Finding) {
+	for i := range list {
+		f := list[i]
+		key := checkKey{f.Severity, f.Code}
+		g := t.index[key]
+		if g == nil {
+			if t.index == nil {
+				t.index = map[checkKey]*checkGroup{}
+			}
+			g = &checkGroup{key: key}
+			t.index[key] = g
+			t.groups = append(t.groups, g)
+		}
+		g.n++
+		t.plan.add(&f)
+		t.counts[f.Severity]++
+		if len(g.shown) < shownOf(f.Severity) || page.ShowsAll(t.Paths) || page.ShowsDetail(t.Paths) && f.Severity > finding.Note {
+			g.shown = append(g.shown, checkItem{cmp.Or(label, visible.Escape(f.At.Partition)), f})
+		}
+	}
+}
+
+// Print writes verdict, findings, scope and what to ask next.
+func (t *Check) Print(w io.Writer) error {
+	slices.SortStableFunc(t.groups, func(a, b *checkGroup) int {
+		return cmp.Or(cmp.Compare(b.key.severity, a.key.severity), strings.Compare(string(a.key.code), string(b.key.code)))
+	})
+	top := slices.Concat(t.verdict(), page.TornHeadline(&t.losses), page.FirstSentences(t.Paths, "NOT READ ", t.errors))
+	var lines []string
+	for _, g := range t.groups {
+		if g.key.severity == finding.Note && !page.ShowsAll(t.Paths) {
+			lines = append(lines, g.note()...)
+			continue
+		}
+		lines = append(lines, "")
+		lines = append(lines, t.group(g)...)
+	}
+	bottom := slices.Concat(page.FirstSentences(t.Paths, "note     ", t.notes), []string{""}, t.bottom())
+	next := t.plan.lines(t.Paths)
+	lines = slices.Concat(top, lines, bottom, next)
+	if page.ShouldFold(t.Paths, t.affected, lines) {
+		if export := page.ExportCommand(t.Paths, t.losses.Gone); export != "" {
+			if len(next) > 0 {
+				next[0] = strings.Replace(next[0], "Next: ", "Then: ", 1)
+			}
+			next = append(page.NextSteps(export), next...)
+		}
+		lines = slices.Concat(top, t.summary(), bottom, page.UnfoldHint(t.Paths, t.topics.Example(), "check"), next)
+	}
+	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
+	return err
+}
+
+// summary shows the loss, the findings by topic, and one example of each of the worst codes.
+func (t *Check) summary() []string {
+	out := slices.Concat(page.LossSummary(t.Paths, &t.losses), t.topics.Lines("FINDINGS"), []string{""})
+	var rest [finding.Loss + 1][]string
+	for _, g := range t.groups {
+		severity, first := g.key.severity, &g.shown[0]
+		if severity == finding.Note || len(out) > page.ScreenLines {
+			rest[severity] = append(rest[severity], fmt.Sprintf("%s × %s", words.Comma(g.n), g.key.code))
+			continue
+		}
+		head := string(g.key.code) + ": "
+		if g.n > 1 {
+			head = fmt.Sprintf("%s, %s findings, such as ", g.key.code, words.Comma(g.n))
+		}
+		out = append(out, page.Wrap(fmt.Sprintf("%-*s", checkIndent, severityWords[severity]), head+first.where()+visible.Escape(first.summary()))...)
+		out = append(out, checkRow(checkIndent, "do", first.f.Next)...)
+	}
+	for severity, codes := range slices.Backward(rest[:]) {
+		if len(codes) > 0 {
+			out = append(out, page.Wrap(fmt.Sprintf("%-*s", checkIndent, severityWords[severity]), words.Some(codes, page.FoldedRows))...)
+		}
+	}
+	return append(out, page.AdviceLines("", t.losses.Advice, false)...)
+}
+
+// verdict counts what was found, worst first.
+func (t *Check) verdict() []string {
+	var parts []string
+	n := 0
+	for s := finding.Loss; s >= finding.Warning; s-- {
+		if c := t.counts[s]; c > 0 {
+			n += c
+			parts = append(parts, fmt.Sprintf("%s %s", words.Comma(c), severityNoun(s, c)))
+		}
+	}
+	notes := t.counts[finding.Note]
+	switch {
+	case n > 0:
+		line := fmt.Sprintf("%s: %s", words.Count(n, "finding", "findings"), strings.Join(parts, ", "))
+		if notes > 0 {
+			line += ", and " + words.Count(notes, "note", "notes")
+		}
+		return page.Wrap("", line)
+	case len(t.errors) > 0:
+		return page.Wrap("", "nothing was found in what could be read")
+	case t.losses.TornCopies > 0:
+		return nil
+	case t.has("records-not-decoded"):
+		return page.Wrap("", "nothing was found in what could be decoded")
+	}
+	line := "nothing is damaged"
+	if t.Level == page.LevelFiles {
+		line = "names, sizes and small files are as they should be"
+	}
+	if notes > 0 {
+		line += fmt.Sprintf("; %s on what is normal or harmless", words.Count(notes, "note", "notes"))
+	}
+	return page.Wrap("OK       ", line)
+}
+
+func severityNoun(s finding.Severity, n int) string {
+	if s == finding.Warning && n != 1 {
+		return "warnings"
+	}
+	return s.String()
+}
+
+var severityWords = [...]string{"note", "WARNING", "DAMAGE", "LOSS"}
+
+const checkIndent = 9
+
+// group shows the findings of one code: what is the same for all of them once.
+func (t *Check) group(g *checkGroup) []string {
+	pad := strings.Repeat(" ", checkIndent)
+	head := string(g.key.code)
+	if g.n > 1 {
+		head += fmt.Sprintf(", %s findings", words.Comma(g.n))
+	}
+	lines := []string{fmt.Sprintf("%-*s%s", checkIndent, severityWords[g.key.severity], head)}
+	kafka, next := "", ""
+	for i := range g.shown {
+		it := &g.shown[i]
+		lines = append(lines, page.Wrap(pad, it.where()+visible.Escape(it.summary()))...)
+		lines = append(lines, it.proof(i > 0, page.ShowsAll(t.Paths), t.Paths.Again("check", "--json"))...)
+		if k := KafkaDoes(&it.f); k != kafka {
+			kafka = k
+			if i > 0 || g.differ() {
+				lines = append(lines, checkRow(checkIndent+2, "Kafka", k)...)
+			}
+		}
+		if it.f.Next != next {
+			next = it.f.Next
+			if !g.sameAdvice() {
+				lines = append(lines, checkRow(checkIndent+2, "do", next)...)
+			}
+		}
+	}
+	if rest := g.n - len(g.shown); rest > 0 {
+		lines = append(lines, fmt.Sprintf("%s… and %s: %s", pad, words.Comma(rest)+" more", t.Paths.Again("check", "--full")))
+	}
+	if !g.differ() {
+		lines = append(lines, checkRow(checkIndent, "Kafka", kafka)...)
+	}
+	if g.sameAdvice() {
+		lines = append(lines, checkRow(checkIndent, "do", next)...)
+	}
+	return lines
+}
+
+// checkRow is a row with a label in a column of its own.
+func checkRow(indent int, label, prose string) []string {
+	return page.Wrap(fmt.Sprintf("%*s%-6s ", indent, "", label), visible.Escape(prose))
+}
+
+// differ reports whether Kafka does different things about the findings shown.
+func (g *checkGroup) differ() bool {
+	return slices.ContainsFunc(g.shown, func(x checkItem) bool { return KafkaDoes(&x.f) != KafkaDoes(&g.shown[0].f) })
+}
+
+// sameAdvice reports whether the same is to be done about all findings shown.
+func (g *checkGroup) sameAdvice() bool {
+	return !slices.ContainsFunc(g.shown, func(x checkItem) bool { return x.f.Next != g.shown[0].f.Next })
+}
+
+// where says what a finding is about, with a colon.
+func (it *checkItem) where() string {
+	broker := ""
+	if it.f.At.Broker != "" {
+		broker = "broker " + visible.Escape(it.f.At.Broker)
+	}
+	switch {
+	case it.label == "" && broker == "":
+		return ""
+	case it.label == "":
+		return broker + ": "
+	case broker == "":
+		return it.label + ": "
+	}
+	return it.label + " on " + broker + ": "
+}
+
+func (it *checkItem) summary() string {
+	return strings.TrimPrefix(it.f.Summary, it.f.At.Partition+": ")
+}
+
+// proof is the place and the evidence, which mostly names the place itself; short shows fewer places.
+// more is the command that shows all.
+func (it *checkItem) proof(short, full bool, more string) []string {
+	pad := strings.Repeat(" ", checkIndent+2)
+	f := &it.f
+	var lines []string
+	named := f.At.File == "" || slices.ContainsFunc(f.Evidence, func(e finding.Evidence) bool { return strings.Contains(e.Claim, f.At.File) })
+	if !named {
+		place := visible.Escape(f.At.File)
+		if f.At.Position >= 0 {
+			place += fmt.Sprintf(" position %d", f.At.Position)
+		}
+		if f.At.From >= 0 && f.At.To > f.At.From {
+			place += ", " + words.Offsets(f.At.From, f.At.To)
+		}
+		lines = append(lines, page.Wrap(pad, place)...)
+	}
+	// The places first, as many as fit, then what is said of all of them.
+	places, said := split(f)
+	most := len(places)
+	switch {
+	case full:
+	case short && f.Count <= 1:
+		most = 1
+	case short:
+		most = maxPlacesMore
+	case f.Count > maxPlacesShown:
+		most = maxPlacesShown
+	}
+	most = min(most, len(places))
+	for i := range places[:most] {
+		lines = append(lines, page.Wrap(pad, claimed(&places[i]))...)
+	}
+	switch {
+	case f.Count > most && len(places) > most:
+		line := "… and " + words.Comma(f.Count-most) + " more: " + more
+		if known := max(len(places), len(f.Places)); f.Count > known {
+			line += fmt.Sprintf(" names %d of the %s", known, words.Comma(f.Count))
+		}
+		lines = append(lines, pad+line)
+	case f.Count > most && most > 1:
+		lines = append(lines, pad+"… "+words.Comma(f.Count)+" in all")
+	}
+	for i := range said {
+		lines = append(lines, page.Wrap(pad, claimed(&said[i]))...)
+	}
+	return lines
+}
+
+const (
+	maxPlacesShown = 4 // places of the first finding of a group
+	maxPlacesMore  = 2 // of each further one
+)
+
+// split parts the evidence of a finding into its places, which are of one file each, and what is
+// said beside them.
+func split(f *finding.Finding) (places, said []finding.Evidence) {
+	for _, e := range f.Evidence {
+		if len(f.Ranges) > 0 && (strings.HasPrefix(e.Claim, "offset ") || strings.HasPrefix(e.Claim, "offsets ")) {
+			said = append(said, e)
+		} else {
+			places = append(places, e)
+		}
+	}
+	return places, said
+}
+
+// claimed is a piece of evidence as a sentence.
+func claimed(e *finding.Evidence) string {
+	s := visible.Escape(e.Claim)
+	switch {
+	case e.Want != "" && e.Got != "":
+		s += ": expected " + visible.Escape(e.Want) + ", found " + visible.Escape(e.Got)
+	case e.Got != "":
+		s += ": " + clip(visible.Escape(e.Got))
+	case e.Want != "":
+		s += ": expected " + visible.Escape(e.Want)
+	}
+	return s
+}
+
+// clip shortens what may be long. Of a damaged line the beginning is enough to find it; what was
+// made for a reader fits.
+func clip(s string) string {
+	most := 200
+	if !strings.Contains(s, " ") {
+		most = 60 // it is not prose, and no line can be broken in it
+	}
+	if r := []rune(s); len(r) > most {
+		return string(r[:most]) + "…"
+	}
+	return s
+}
+
+// note is the one line, more or less, of a harmless fact.
+func (g *checkGroup) note() []string {
+	first := &g.shown[0]
+	if g.n == 1 {
+		return page.Wrap(fmt.Sprintf("%-*s", checkIndent, "note"), string(g.key.code)+": "+first.where()+visible.Escape(first.summary())+first.file())
+	}
+	var where []string
+	for i := range g.shown {
+		if w := strings.TrimSuffix(g.shown[i].where(), ": "); w != "" && !slices.Contains(where, w) {
+			where = append(where, w)
+		}
+	}
+	line := fmt.Sprintf("%s × %s: %s", words.Comma(g.n), g.key.code, strings.Join(where, ", "))
+	if g.n > len(g.shown) {
+		line += fmt.Sprintf(" and %s more", words.Comma(g.n-len(g.shown)))
+	}
+	return page.Wrap(fmt.Sprintf("%-*s", checkIndent, "note"), line)
+}
+
+// file names the file that a note is about, and how many more there are.
+func (x *checkItem) file() string {
+	switch {
+	case x.f.At.File == "":
+		return ""
+	case x.f.Count > 1:
+		return fmt.Sprintf(" (%s and %d more)", visible.Escape(x.f.At.File), x.f.Count-1)
+	}
+	return " (" + visible.Escape(x.f.At.File) + ")"
+}
+
+// bottom says how far the answer goes, and how to ask on.
+func (t *Check) bottom() []string {
+	var out []string
+	if len(t.groups) > 0 {
+		out = append(out, fmt.Sprintf("kafsck explain %s describes a code.", t.groups[0].key.code))
+	}
+	if t.Level != page.LevelFiles && t.Scope.Guessed > 0 && t.Scope.Compared > 0 {
+		out = append(out, page.LimitLines(t.Scope)...)
+	}
+	said := page.ScopeProse(t.Scope) + "; records inside batches were not decoded (--level records)"
+	switch t.Level {
+	case page.LevelFiles:
+		said = fmt.Sprintf("Checked: %s, %s, %s, %s: names, sizes and small files only; no record was read, %s of .log files are not verified (--level batches)",
+			words.Count(t.Scope.Brokers, "broker", "brokers"), words.Count(t.Scope.Partitions, "partition", "partitions"), words.Count(t.Scope.Replicas, "replica", "replicas"),
+			words.Count(t.Scope.Segments, "segment", "segments"), words.Count(t.Scope.Bytes, "byte", "bytes")) + page.ManifestClause(t.Scope)
+	case page.LevelRecords:
+		said = page.ScopeProse(t.Scope) + "; every record decoded"
+		if t.undecoded() {
+			said += " except those of batches named above"
+		}
+	}
+	return append(out, page.ScopeLine(t.Scope, said))
+}
+
+// has reports whether there is a finding of a code.
+func (t *Check) has(code finding.Code) bool {
+	return slices.ContainsFunc(t.groups, func(g *checkGroup) bool { return g.key.code == code })
+}
+
+// undecoded says whether a finding names batches whose records were not read: their
+// CRC is wrong, what is inside is damaged, or they decompress to too much.
+func (t *Check) undecoded() bool {
+	return slices.ContainsFunc(t.groups, func(g *checkGroup) bool {
+		switch g.key.code {
+		case "batch-crc-mismatch", "leader-batch-bad-followers-stuck", "batch-magic-unknown", "batch-codec-unknown",
+			"inner-record-invalid", "lz4-header-checksum-wrong", "records-not-decoded":
+			return true
+		}
+		return false
+	})
+}
+
+// KafkaDoes says what Kafka does about a finding.
+func KafkaDoes(f *finding.Finding) string {
+	c, _ := check.Lookup(f.Code)
+	return cmp.Or(f.Kafka, c.Kafka)
+}

@@ -1,0 +1,312 @@
+package diagnosis
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/replica"
+	"kafsck/report/internal/page"
+)
+
+// meaning says what a kind of divergence means for its two brokers.
+func meaning(d *incident.Divergence) string {
+	copies, sides := OrderSides(d)
+	a, b := sideName(copies, 0), sideName(copies, 1)
+	lacks, has := b, a // the side that holds nothing there
+	if sides[0].From == sides[0].To && sides[1].From < sides[1].To {
+		lacks, has = a, b
+	}
+	fault := "both brokers"
+	if d.Bad >= 0 {
+		fault = sideName([2]*incident.Copy{d.A, d.B}, d.Bad)
+	}
+	var s string
+	switch d.Kind {
+	case diff.Behind:
+		s = lacks + " has not fetched these yet, which is normal"
+	case diff.LeaderBehind:
+		s = "the leader, " + lacks + ", lacks what " + has + " holds"
+		if d.CopiedLater {
+			s = has + "'s disk was copied later than that of " + lacks + ": no difference"
+		}
+	case diff.EpochFork:
+		s = fmt.Sprintf("written under different leaders: %s on %s, %s on %s", held(sides[0]), a, held(sides[1]), b)
+	case diff.ContentFork:
+		s = a + " and " + b + " hold different records, and the leader epochs do not explain why"
+	case diff.SameEpochConflict:
+		s = a + " and " + b + " hold different batches under one leader epoch, which must never happen"
+	case diff.MissingRange:
+		s = "missing on " + fault
+	case diff.Damaged:
+		s = "damaged on " + fault
+	case diff.RecordLoss:
+		s = "the latest value of a key is gone on " + fault
+	case diff.Compaction:
+		s = a + " and " + b + " were cleaned at different times, which is normal"
+	}
+	if d.EqualFrom != nil {
+		s += fmt.Sprintf("; equal again from offset %d", *d.EqualFrom)
+	}
+	return s
+}
+
+// sideName names one of two copies that are compared: by its directory, too, where both are on one
+// broker.
+func sideName(copies [2]*incident.Copy, i int) string {
+	name := "broker " + visible.Escape(copies[i].Broker.Name)
+	if copies[0].Broker == copies[1].Broker {
+		name += " (" + visible.Escape(copies[i].Dir) + ")"
+	}
+	return name
+}
+
+func held(s diff.Side) string {
+	if s.From >= s.To {
+		return "nothing"
+	}
+	return words.Epochs(s.Epochs)
+}
+
+// Diff gathers the comparison of all partitions.
+type Diff struct {
+	Paths *page.Paths
+	Scope *page.Scope
+
+	blocks  []string
+	differ  int
+	normal  []string // differences that healthy replicas have
+	alone   []string
+	agree   []string
+	unknown int
+	verdict verdict.Case
+	topics  page.TopicTable
+	healthy page.Tallies // kinds of the differences in normal
+}
+
+// Add takes in one partition. Nothing of it is kept but text.
+func (t *Diff) Add(x *incident.Partition) {
+	name := page.PartitionLabel(t.Paths, x)
+	t.verdict.Add(x)
+	var live []*incident.Copy
+	for _, c := range x.Copies {
+		if c.State == replica.Live && c.Err == nil {
+			live = append(live, c)
+		}
+	}
+	if !x.Ruling.Judged {
+		t.unknown++
+	}
+	if len(x.Divergences) == 0 && x.Ruling.Judged && len(x.Errors) == 0 {
+		switch {
+		case len(live) < 2:
+			t.alone = append(t.alone, name+oneReplica)
+		default:
+			t.agree = append(t.agree, fmt.Sprintf("%s: %s agree, offsets %s", name, words.Count(len(live), "replica", "replicas"), extent(live)))
+		}
+		return
+	}
+	var lines []string
+	say := func(more ...string) { lines = append(lines, more...) }
+	matters := verdict.Diverges(x)
+	if !matters && x.Ruling.Judged && len(x.Errors) == 0 {
+		for i := range x.Divergences {
+			d := &x.Divergences[i]
+			t.healthy.Add(string(d.Kind))
+			t.normal = append(t.normal, fmt.Sprintf("%s: %s %s: %s", name, d.Kind, words.Offsets(d.From, d.To), meaning(d)))
+		}
+		return
+	}
+	t.topics.Add(x.Topic, x.Name, differenceKinds(x)...)
+	if matters {
+		t.differ++
+		say(name + " differs")
+	} else {
+		say(name)
+	}
+	say(page.LabelRow(2, "leader", page.RulingProse(x))...)
+	if !x.Ruling.Judged {
+		say(page.LabelRow(2, "undetermined", visible.Escape(x.Ruling.Reason))...)
+	}
+	for _, e := range x.Errors {
+		say(page.LabelRow(2, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
+	}
+	var pair [2]*incident.Copy
+	for i := range x.Divergences {
+		d := &x.Divergences[i]
+		copies, sides := OrderSides(d)
+		if copies != pair {
+			pair = copies
+			say(page.LabelRow(2, "compared", sideName(copies, 0)+" with "+sideName(copies, 1)+": "+prefix(d))...)
+		}
+		say(page.LabelRow(2, string(d.Kind), words.Offsets(d.From, d.To)+": "+meaning(d))...)
+		rows := page.Table{Header: []string{"", "", "", ""}}
+		for i, c := range copies {
+			what := words.Span(sides[i].From, sides[i].To)
+			if sides[i].From >= sides[i].To {
+				what = "nothing"
+			}
+			rows.Add("broker "+visible.Escape(c.Broker.Name), what, held(sides[i]), visible.Escape(c.Dir))
+			if sides[i].From >= sides[i].To {
+				rows.Rows[i][2] = ""
+			}
+		}
+		say(rows.Lines(strings.Repeat(" ", 2+page.LabelWidth))...)
+	}
+	t.blocks = append(t.blocks, strings.Join(lines, "\n"))
+}
+
+// differenceKinds names what is wrong with the replicas of a partition.
+func differenceKinds(x *incident.Partition) []string {
+	var kinds []string
+	for i := range x.Divergences {
+		if d := &x.Divergences[i]; verdict.Matters(d) {
+			kinds = append(kinds, string(d.Kind))
+		}
+	}
+	if len(x.Errors) > 0 {
+		return append(kinds, "not read")
+	}
+	if !x.Ruling.Judged {
+		return append(kinds, "leader's log missing")
+	}
+	return kinds
+}
+
+// prefix says up to where two replicas hold the same.
+func prefix(d *incident.Divergence) string {
+	start := max(d.A.Log.LogStartOffset, d.B.Log.LogStartOffset)
+	if d.CommonEnd <= start {
+		return "nothing in common at the start"
+	}
+	return "the same at " + words.Offsets(start, d.CommonEnd)
+}
+
+// extent is the offsets that all of these replicas hold.
+func extent(live []*incident.Copy) string {
+	from, to := live[0].Log.LogStartOffset, live[0].Log.LogEndOffset
+	for _, c := range live {
+		from, to = max(from, c.Log.LogStartOffset), min(to, c.Log.LogEndOffset)
+	}
+	if from >= to {
+		return "none"
+	}
+	return words.Span(from, to)
+}
+
+// Print writes the comparison: the verdict, the partitions that differ, those
+// that do not, the scope.
+func (t *Diff) Print(w io.Writer) error {
+	var out []string
+	say := func(word, format string, args ...any) {
+		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
+	}
+	switch n := t.Scope.Partitions; {
+	case t.differ > 0:
+		say("DIFFER ", "%s of %s: their replicas are not the same", words.Comma(t.differ), words.Count(n, "partition", "partitions"))
+	case t.unknown+t.Scope.Errors+t.verdict.TornCopies > 0:
+	case t.Scope.Compared == 0:
+		say("", "Nothing to compare: one replica of each partition is among these inputs.")
+	case len(t.normal) > 0:
+		say("OK     ", "the replicas differ only as healthy ones do")
+	default:
+		say("OK     ", "the replicas agree")
+	}
+	if t.unknown > 0 {
+		say("UNDETERMINED ", "for %s: the log of the leader is missing", words.Count(t.unknown, "partition", "partitions"))
+	}
+	if t.Scope.Errors > 0 {
+		say("NOT READ ", "%s could not be read, so this answer is incomplete", words.Count(t.Scope.Errors, "path", "paths"))
+	}
+	out = append(out, page.TornHeadline(&t.verdict)...)
+	bottom := slices.Concat([]string{""}, page.LimitLines(t.Scope), []string{page.CheckedLine(t.Scope)})
+	var next []string
+	if t.differ > 0 {
+		next = page.NextSteps(t.Paths.Again("loss"))
+	}
+	text := slices.Concat(out, t.details(), bottom, next)
+	if page.ShouldFold(t.Paths, len(t.blocks)+len(t.normal), text) {
+		if export := page.ExportCommand(t.Paths, t.verdict.Missing()); export != "" {
+			next = page.NextSteps(export)
+		}
+		text = slices.Concat(out, t.summary(), bottom, page.UnfoldHint(t.Paths, t.topics.Example(), "diff"), next)
+	}
+	_, err := io.WriteString(w, strings.Join(text, "\n")+"\n")
+	return err
+}
+
+// details shows every partition that differs, then the others in a line each.
+func (t *Diff) details() []string {
+	var out []string
+	for _, b := range t.blocks {
+		out = append(out, "", b)
+	}
+	if len(t.agree)+len(t.alone)+len(t.normal) > 0 {
+		out = append(out, "")
+	}
+	limit := page.MaxListed
+	if page.ShowsDetail(t.Paths) {
+		limit = math.MaxInt
+	}
+	return append(out, t.others(limit)...)
+}
+
+func (t *Diff) summary() []string {
+	out := append(page.LossSummary(t.Paths, &t.verdict), t.topics.Lines("DIFFERENCE")...)
+	if others := t.others(0); len(others) > 0 {
+		out = append(append(out, ""), others...)
+	}
+	return out
+}
+
+// others lists the partitions without a problem, or counts them where there are more than limit.
+func (t *Diff) others(limit int) []string {
+	var out []string
+	add := func(each []string, total string) {
+		if len(each) > limit {
+			each = []string{total}
+		}
+		for _, s := range each {
+			out = append(out, page.Wrap("", s)...)
+		}
+	}
+	add(t.normal, words.Count(len(t.normal), "difference is", "differences are")+" normal for healthy replicas: "+t.healthy.String())
+	add(t.agree, words.Count(len(t.agree), "partition", "partitions")+": the replicas agree")
+	add(t.alone, words.Count(len(t.alone), "partition", "partitions")+oneReplica)
+	return out
+}
+
+const oneReplica = ": one replica only, nothing to compare"
+
+// OrderSides returns the sides of a divergence the way they are shown: the ruling
+// leader first, else the longer log, then the lower id.
+func OrderSides(d *incident.Divergence) ([2]*incident.Copy, [2]diff.Side) {
+	copies, sides := [2]*incident.Copy{d.A, d.B}, d.Sides
+	endA, endB := d.A.Log.LogEndOffset, d.B.Log.LogEndOffset
+	if d.Ruled {
+		return copies, sides
+	}
+	if endB > endA || endA == endB && brokerLess(d.B.Broker, d.A.Broker) {
+		copies[0], copies[1] = copies[1], copies[0]
+		sides[0], sides[1] = sides[1], sides[0]
+	}
+	return copies, sides
+}
+
+// brokerLess orders brokers: known ids first, ascending, then names.
+func brokerLess(a, b incident.BrokerRef) bool {
+	if a.Known != b.Known {
+		return a.Known
+	}
+	if a.Known {
+		return a.ID < b.ID
+	}
+	return a.Name < b.Name
+}

@@ -1,0 +1,258 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/report/internal/page"
+)
+
+// Losses gathers what is lost in all partitions.
+type Losses struct {
+	Paths *page.Paths
+	Scope *page.Scope
+
+	verdict verdict.Case
+	blocks  []string
+	none    int // partitions with nothing to report
+	// topics counts the partitions of each class by topic; reasons, why they cannot be judged.
+	topics  map[verdict.Class]page.Tallies
+	reasons page.Tallies
+	unread  []string
+	// worst is the partition that the summary offers as an example.
+	worst struct {
+		name   string
+		class  verdict.Class
+		totals verdict.Totals
+	}
+	notes  []string
+	untold bool    // a loss whose end is not recorded, and of which no copy is left
+	askFor []int32 // brokers not among the inputs that may hold lost records
+	// groups are the reasons why not all groups are known that had read lost records.
+	groups []string
+}
+
+// Notes takes in what is to be said of the brokers' text logs.
+func (t *Losses) Notes(notes []logdir.Note) {
+	t.notes = append(t.notes, page.EvidenceNotes(notes)...)
+}
+
+// Add takes in one partition. Nothing of it is kept but text.
+func (t *Losses) Add(x *incident.Partition) {
+	var lines []string
+	say := func(more ...string) { lines = append(lines, more...) }
+	fact := func(label, prose string) { say(page.LabelRow(2, label, prose)...) }
+	name := page.PartitionLabel(t.Paths, x)
+	t.verdict.LossOnly = true
+	v := t.verdict.Add(x)
+	t.count(x, v)
+	for _, e := range x.Errors {
+		prose := visible.Escape(e.Path) + ": " + visible.Escape(e.Err.Error())
+		fact("not read", prose)
+		t.unread = append(t.unread, prose)
+	}
+	for _, u := range x.Undetermined {
+		fact("undetermined", page.UndeterminedProse(u))
+	}
+	switch {
+	case v.Leader == verdict.Undetermined:
+		fact("leader", page.RulingProse(x))
+		fact("undetermined", visible.Escape(verdict.WhyUndetermined(x)))
+	case v.Leader != verdict.OK:
+		t.openCase(x, say)
+		if len(x.Losses) > 0 { // whoever leads
+			t.lostRecords(x, say)
+		}
+	case len(x.Losses) > 0:
+		t.lostRecords(x, say)
+	case len(lines) == 0:
+		t.none++
+	}
+	if x.Retried > 0 {
+		fact("no loss", words.Count(x.Retried, "record was", "records were")+" written again at another offset by an idempotent retry")
+	}
+	if len(lines) > 0 {
+		t.blocks = append(t.blocks, name+"\n"+strings.Join(lines, "\n"))
+	}
+}
+
+// count keeps what the summary says of a partition.
+func (t *Losses) count(x *incident.Partition, v verdict.Partition) {
+	classes := []verdict.Class{v.Leader}
+	for _, part := range verdict.Parts(x) {
+		classes = append(classes, part.Class)
+	}
+	if v.Leader == verdict.Undetermined {
+		t.reasons.Add(strings.Replace(verdict.WhyUndetermined(x), " leads "+x.Name+",", " is the leader,", 1))
+	} else if len(x.Undetermined) > 0 {
+		classes = append(classes, verdict.Undetermined)
+	}
+	if t.topics == nil {
+		t.topics = map[verdict.Class]page.Tallies{}
+	}
+	for _, k := range classes {
+		topics := t.topics[k]
+		topics.Add(x.Topic)
+		t.topics[k] = topics
+	}
+	totals := verdict.Total(x.Topic, x.Losses)
+	if cmp.Or(cmp.Compare(v.Class, t.worst.class), verdict.Compare(totals, t.worst.totals)) > 0 {
+		t.worst.name, t.worst.class, t.worst.totals = x.Name, v.Class, totals
+	}
+}
+
+func (t *Losses) openCase(x *incident.Partition, say func(...string)) {
+	prose, body := candidateRows(t.Paths, x, 2)
+	say(page.Wrap("  ", prose)...)
+	say(body...)
+	for i := range x.Candidates {
+		c := &x.Candidates[i]
+		for k := range c.Losses {
+			l := &c.Losses[k]
+			if l.Counts() {
+				say(page.Wrap("  ", fmt.Sprintf("if broker %s leads, lost: %s", visible.Escape(c.Leader.Name), lossLineOf(x.Topic, l)))...)
+				say(page.LossProof(t.Paths, x, l, 4)...)
+			}
+		}
+	}
+}
+
+func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
+	if x.Ruling.Leader != nil || len(x.Candidates) == 0 {
+		say(page.LabelRow(2, "leader", page.RulingProse(x))...)
+	} else {
+		say(page.Wrap("  ", "whoever leads:")...)
+	}
+	counts, atRisk := false, false
+	for i := range x.Losses {
+		l := &x.Losses[i]
+		if why := l.GroupsUnknown; why != "" && l.Counts() && !slices.Contains(t.groups, why) {
+			t.groups = append(t.groups, why)
+		}
+		class, word := verdict.LossClass(x, l), "no loss"
+		if class != verdict.OK {
+			word = class.Word()
+		}
+		atRisk = atRisk || class == verdict.AtRisk
+		say(page.LabelRow(2, word, lossLineOf(x.Topic, l))...)
+		say(page.LossProof(t.Paths, x, l, 4)...)
+		if l.Committed == commitment.No {
+			say(page.LabelRow(4, "so", page.NeverCommitted)...)
+		}
+		counts = counts || l.Counts()
+	}
+	if !counts {
+		return
+	}
+	if atRisk {
+		say(page.Wrap("  ", "What is at risk is not gone yet: the next start of "+page.LeaderOf(x)+" deletes it from its log, in favour of the .swap files beside it.")...)
+	}
+	say(page.AdviceLines("  ", verdict.Advise(x), true)...)
+	if next := page.DumpCommand(t.Paths, x); next != "" {
+		say("  To see the records: " + next)
+		return
+	}
+	for i := range x.Losses {
+		l := &x.Losses[i]
+		if l.Counts() && l.Basis == "trace" && len(l.Copies) == 0 {
+			t.untold = t.untold || l.To == nil && l.Cause != incident.CauseDamage
+			for _, id := range l.AskFor {
+				if !slices.Contains(t.askFor, id) {
+					t.askFor = append(t.askFor, id)
+				}
+			}
+		}
+	}
+}
+
+// next is what to run, or to fetch, after this answer as a whole.
+func (t *Losses) next() []string {
+	steps := []string{page.ExportCommand(t.Paths, t.verdict.Missing()), page.ElectCommand(t.Paths, &t.verdict)}
+	if t.verdict.Repairable.Partitions > 0 {
+		steps = append(steps, t.Paths.Again("repair", "plan"))
+	}
+	switch lines := page.NextSteps(steps...); {
+	case len(lines) > 0:
+		return lines
+	case len(t.askFor) > 0:
+		return page.Wrap("Next: ", "copy the log directories of "+page.BrokerIDs(t.askFor)+" and give them as well: they may hold what is lost here.")
+	case t.untold && !t.Paths.ServerLogs:
+		return append(page.Wrap("Next: ", "the brokers' own text logs may say how much was cut off. Give the server.log of each broker, with the older ones (server.log.DATE, .gz as they are):"),
+			"  "+t.Paths.Again("loss", "--server-log", "FILE"))
+	}
+	return nil
+}
+
+// lossLineOf is a loss in one line.
+func lossLineOf(topic string, l *incident.Loss) string {
+	s := page.RangesOf([]incident.Loss{*l}, l.Committed)
+	return s.Where() + ", " + page.LossSize(topic, l)
+}
+
+// Print writes the verdict, then either every affected partition or a summary of them.
+func (t *Losses) Print(w io.Writer) error {
+	t.verdict.Unread = max(t.verdict.Unread, t.Scope.Errors)
+	out := t.headlines(t.verdict.Gone.Partitions > page.FewPartitions)
+	for _, b := range t.blocks {
+		out = append(out, "", b)
+	}
+	out = slices.Concat(out, []string{""}, t.bottom(), t.next())
+	if page.ShouldFold(t.Paths, len(t.blocks), out) {
+		out = slices.Concat(t.headlines(true), page.AdviceLines("", t.verdict.Advice, false), t.bottom(), page.UnfoldHint(t.Paths, t.worst.name, "loss"), t.next())
+	}
+	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
+	return err
+}
+
+// headlines is a headline for each class that applies; summary adds causes and topics.
+func (t *Losses) headlines(summary bool) []string {
+	v, out := &t.verdict, page.MixedHeadline(t.Paths)
+	if v.Class() == verdict.OK {
+		prose := "nothing is lost"
+		if len(t.Scope.Absent) > 0 || t.Scope.WithoutMetadata > 0 || t.Scope.Compared == 0 {
+			prose += " as far as these inputs show"
+		}
+		out = append(out, page.Headline(verdict.OK.Word(), prose+": every record found is in the leader's log, was never committed, or was removed by retention or compaction")...)
+	}
+	for _, k := range v.Classes() {
+		out = append(out, page.CaseHeadline(v, k)...)
+		switch {
+		case !summary:
+		case k >= verdict.MaybeLost:
+			out = slices.Concat(out, page.EventRows(t.Paths, v.Events()), page.LossTable(t.Paths, v))
+		case k == verdict.NotRead:
+			out = append(out, page.FirstSentences(t.Paths, page.BodyPad, t.unread)...)
+		default:
+			out = append(out, page.LabelRow(page.BodyIndent, "topics", t.topics[k].String())...)
+			if k == verdict.Undetermined && len(t.reasons) > 0 {
+				out = append(out, page.LabelRow(page.BodyIndent, "why", t.reasons.String())...)
+			}
+		}
+	}
+	if summary && v.Uncommitted.Ranges > 0 {
+		out = append(out, page.Headline("note", "the leaders lack "+v.Uncommitted.Phrase("uncommitted ")+": "+page.NeverCommitted)...)
+	}
+	return out
+}
+
+// bottom says how far the answer goes.
+func (t *Losses) bottom() []string {
+	out := page.BetterCopy(&t.verdict)
+	if len(t.blocks) > 0 && t.none > 0 {
+		out = append(out, page.Wrap("", "Nothing is lost in "+words.Count(t.none, "other partition", "other partitions")+".")...)
+	}
+	var groups []string
+	for _, why := range t.groups {
+		groups = append(groups, "Not known: which consumer groups had read lost records; "+visible.Escape(why)+".")
+	}
+	return slices.Concat(out, page.FirstSentences(t.Paths, "", groups), page.FirstSentences(t.Paths, "note ", t.notes), page.LimitLines(t.Scope), []string{page.CheckedLine(t.Scope)})
+}

@@ -1,0 +1,328 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/report/internal/page"
+)
+
+// detailVerbs are the verbs that show a class in detail.
+var detailVerbs = map[verdict.Class]string{
+	verdict.Lost: "loss", verdict.MaybeLost: "loss", verdict.AtRisk: "loss", verdict.Repairable: "loss",
+	verdict.LosesAnyway: "loss", verdict.NoLeader: "loss", verdict.Undetermined: "loss",
+	verdict.Differs: "diff", verdict.Damaged: "check", verdict.Warning: "check",
+}
+
+// item is one statement of the verdict. It is small, so that its partition need not be kept.
+type item struct {
+	class  verdict.Class // OK for a note
+	group  string        // items of one class and group are summed up together
+	prose  string
+	topic  string
+	where  string   // what a finding is about: "t-0 on broker 1"
+	short  string   // replaces prose below the headline of a group
+	body   []string // lines of proof
+	next   string
+	totals verdict.Totals
+}
+
+func (it *item) word() string {
+	if it.class == verdict.OK {
+		return "note"
+	}
+	return it.class.Word()
+}
+
+func (it *item) head() []string { return page.Headline(it.word(), it.prose) }
+
+// Triage gathers the verdict over all partitions.
+type Triage struct {
+	Paths *page.Paths
+	Scope *page.Scope
+	// OneBroker: a single broker's disk was given, so that leaders elsewhere are
+	// normal.
+	OneBroker bool
+
+	verdict    verdict.Case
+	items      []item
+	plan       planHint
+	leaderless int // without a leader, and no candidate would lose anything
+	elsewhere  int // partitions led by brokers that are not among the inputs
+	removed    int // of topics that were deleted
+	retried    int64
+	notes      map[finding.Code]*noteCount
+	noteOrder  []finding.Code
+}
+
+type noteCount struct {
+	n         int
+	summaries []string // that differ
+}
+
+// maxSummaries is how many different notes of one code are kept.
+const maxSummaries = 3
+
+// Notes takes in what is to be said of the inputs themselves.
+func (t *Triage) Notes(notes []logdir.Note) {
+	for _, n := range notes {
+		t.items = append(t.items, item{group: "input " + n.Kind.String(), prose: visible.Escape(n.Text)})
+	}
+}
+
+// Errors takes in what could not be read.
+func (t *Triage) Errors(list []logdir.PathError) {
+	t.verdict.Unread += len(list)
+	t.unread(list)
+}
+
+func (t *Triage) unread(list []logdir.PathError) {
+	for _, e := range list {
+		t.items = append(t.items, item{class: verdict.NotRead, prose: visible.Escape(e.Path) + ": " + visible.Escape(e.Err.Error())})
+	}
+}
+
+// Add takes in one partition. Nothing of it is kept but text.
+func (t *Triage) Add(x *incident.Partition) {
+	t.verdict.OneBroker = t.OneBroker
+	v := t.verdict.Add(x)
+	first := len(t.items)
+	t.unread(x.Errors)
+	if x.Ruling.Removed {
+		t.removed++
+	}
+	t.losses(x)
+	t.differences(x)
+	t.leadership(x, v.Leader)
+	for i := range x.Findings {
+		t.plan.add(&x.Findings[i])
+		if f := &x.Findings[i]; !verdict.Repeats(x, f) {
+			t.finding(page.PartitionLabel(t.Paths, x), strings.TrimPrefix(f.Summary, x.Name+": "), f)
+		}
+	}
+	t.retried += x.Retried
+	for i := first; i < len(t.items); i++ {
+		t.items[i].topic = x.Topic
+	}
+}
+
+func (t *Triage) losses(x *incident.Partition) {
+	parts := verdict.Parts(x)
+	if prose := page.UncommittedProse(t.Paths, x); prose != "" && len(parts) == 0 {
+		t.items = append(t.items, item{group: "uncommitted", prose: prose})
+	}
+	for _, part := range parts {
+		it := item{class: part.Class, prose: page.PartHeadline(t.Paths, x, part), totals: part.Totals, body: page.ApartRow(part.Totals)}
+		all := page.RangesOf(part.Losses, page.LossGrades...)
+		it.short = page.PartitionLabel(t.Paths, x) + ": " + part.Totals.Lost().Phrase("") + ", " + all.Where() + ", " + page.HeldBy(part.Losses)
+		switch {
+		case page.ShowsDetail(t.Paths):
+			for i := range part.Losses {
+				l := &part.Losses[i]
+				if len(part.Losses) > 1 {
+					it.body = append(it.body, page.LabelRow(page.BodyIndent, "range", lossLineOf(x.Topic, l))...)
+				}
+				it.body = append(it.body, page.LossProof(t.Paths, x, l, page.BodyIndent)...)
+			}
+		case len(part.Losses) == 1:
+			it.body = append(it.body, page.BriefLossProof(t.Paths, &part.Losses[0], page.BodyIndent)...)
+		default:
+			rows := page.Table{Header: page.LossCellsHeader, Wrap: true}
+			for i := range part.Losses {
+				rows.Add(page.LossCells(x.Topic, &part.Losses[i])...)
+			}
+			it.body = append(it.body, rows.Lines(page.BodyPad)...)
+		}
+		it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", page.RulingProse(x))...)
+		t.items = append(t.items, it)
+	}
+}
+
+// differences says how replicas differ where no loss has said so already.
+func (t *Triage) differences(x *incident.Partition) {
+	var body, short []string
+	for _, d := range verdict.Differences(x) {
+		if said := string(d.Kind) + " at " + words.Offsets(d.From, d.To); len(short) < 3 && !slices.Contains(short, said) {
+			short = append(short, said)
+		} else if len(short) == 3 {
+			short = append(short, "…")
+		}
+		body = append(body, page.LabelRow(page.BodyIndent, string(d.Kind), words.Offsets(d.From, d.To)+": "+meaning(d))...)
+	}
+	if len(body) == 0 {
+		return
+	}
+	it := item{class: verdict.Differs, prose: "the replicas of " + page.PartitionLabel(t.Paths, x) + " are not the same", body: body}
+	it.short = page.PartitionLabel(t.Paths, x) + ": " + strings.Join(short, ", ")
+	it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", page.RulingProse(x))...)
+	t.items = append(t.items, it)
+}
+
+// leadership reports a partition without a leader, or one that cannot be judged.
+func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
+	name := page.PartitionLabel(t.Paths, x)
+	undetermined := func(why string) {
+		t.items = append(t.items, item{class: verdict.Undetermined, prose: "whether anything of " + name + " is lost: " + why, short: name + ": " + why})
+	}
+	switch {
+	case class == verdict.Undetermined:
+		undetermined(visible.Escape(verdict.WhyUndetermined(x)))
+		return
+	case class != verdict.OK:
+		it := item{class: class, next: t.Paths.Again("predict", "leader"), short: name + ": nothing is lost if the right replica leads"}
+		it.prose, it.body = candidateRows(t.Paths, x, page.BodyIndent)
+		if class == verdict.LosesAnyway {
+			it.short = name + ": at best " + leastLoss(x)
+		}
+		t.items = append(t.items, it)
+	case !x.Ruling.Judged:
+		t.elsewhere++
+	case len(x.Candidates) > 0 && len(x.Losses) == 0:
+		t.leaderless++
+	}
+	if len(x.Undetermined) > 0 {
+		undetermined(page.UndeterminedProse(x.Undetermined[0]))
+	}
+}
+
+// leastLoss is what is lost under the candidate that loses least: the fewest committed
+// records, then the fewest of all.
+func leastLoss(x *incident.Partition) string {
+	best := slices.MinFunc(x.Candidates, func(a, b incident.Candidate) int {
+		p, q := verdict.Total(x.Topic, a.Losses), verdict.Total(x.Topic, b.Losses)
+		return cmp.Or(cmp.Compare(p.Committed.All(), q.Committed.All()), verdict.Compare(p, q))
+	})
+	return candidateLoss(x.Topic, best.Losses) + " (broker " + visible.Escape(best.Leader.Name) + " leads)"
+}
+
+// candidateRows says what would be lost under each possible leader.
+func candidateRows(p *page.Paths, x *incident.Partition, indent int) (prose string, body []string) {
+	if len(x.Ruling.Eligible) > 0 {
+		prose = page.PartitionLabel(p, x) + " has no leader"
+	} else {
+		prose = page.PartitionLabel(p, x) + " has no known leader"
+	}
+	switch absent := verdict.EligibleElsewhere(x); {
+	case verdict.AllLose(x) && len(absent) > 0:
+		prose += "; each replica among these inputs would lose records, and " + page.BrokerIDs(absent) + ", which may lead, is not among them"
+	case verdict.AllLose(x):
+		prose += "; whoever is elected, records are lost"
+	default:
+		prose += "; nothing is lost yet, but a wrong election would lose records"
+	}
+	body = append(body, page.LabelRow(indent, "why", visible.Escape(x.Ruling.Why))...)
+	safe := []incident.BrokerRef{}
+	eligible := 0
+	for i := range x.Candidates {
+		c := &x.Candidates[i]
+		role := ""
+		if len(x.Ruling.Eligible) > 0 {
+			role = " (not eligible, an unclean election)"
+			if c.Eligible {
+				role = " (eligible)"
+				eligible++
+			}
+		}
+		s := page.RangesOf(c.Losses, page.LossGrades...)
+		loss := "nothing is lost"
+		if s.Losses > 0 {
+			loss = candidateLoss(x.Topic, c.Losses) + ": " + s.Where()
+		} else if c.Eligible || len(x.Ruling.Eligible) == 0 {
+			safe = append(safe, c.Leader)
+		}
+		body = append(body, page.LabelRow(indent, "if "+visible.Escape(c.Leader.Name)+" leads", loss+role)...)
+	}
+	switch {
+	case len(x.Ruling.Eligible) == 0:
+		body = append(body, page.LabelRow(indent, "decide", "name the leader with --leader "+visible.Escape(x.Name)+"=ID, or add the newest cluster metadata")...)
+	case eligible == 0:
+		body = append(body, page.LabelRow(indent, "verdict", fmt.Sprintf("no eligible replica (%s) is among these inputs: add its disk", page.BrokerIDs(x.Ruling.Eligible)))...)
+	case len(safe) > 0:
+		body = append(body, page.LabelRow(indent, "verdict", "nothing is lost if "+words.Plural(len(safe), "", "one of ")+page.Brokers(safe)+" leads; start it first, and elect no other")...)
+	default:
+		body = append(body, page.LabelRow(indent, "verdict", "every eligible replica would lose something; save all of these disks first")...)
+	}
+	return prose, body
+}
+
+// candidateLoss counts losses: "100 committed records lost".
+func candidateLoss(topic string, losses []incident.Loss) string {
+	t := verdict.Total(topic, losses)
+	if t.Unproven.Ranges > 0 {
+		return "loses " + t.Phrase()
+	}
+	return t.Phrase() + " lost"
+}
+
+// Findings takes in the findings that belong to no partition.
+func (t *Triage) Findings(list []finding.Finding) {
+	t.verdict.AddFindings(list)
+	for i := range list {
+		t.plan.add(&list[i])
+		t.finding(visible.Escape(list[i].At.Partition), list[i].Summary, &list[i])
+	}
+}
+
+// finding takes in one finding about what label names.
+func (t *Triage) finding(label, summary string, f *finding.Finding) {
+	if f.Severity == finding.Note {
+		if c, _ := check.Lookup(f.Code); c.Normal {
+			return
+		}
+		if f.Code == incident.HangingTransaction { // consumers stop there, if it is one
+			t.items = append(t.items, item{group: string(f.Code), prose: label + " on broker " + visible.Escape(f.At.Broker) + ": " + visible.Escape(summary), next: t.Paths.Again("txns")})
+			return
+		}
+		if t.notes == nil {
+			t.notes = map[finding.Code]*noteCount{}
+		}
+		if t.notes[f.Code] == nil {
+			t.notes[f.Code] = &noteCount{}
+			t.noteOrder = append(t.noteOrder, f.Code)
+		}
+		n := t.notes[f.Code]
+		if n.n += f.Count; len(n.summaries) < maxSummaries && !slices.Contains(n.summaries, f.Summary) {
+			n.summaries = append(n.summaries, f.Summary)
+		}
+		return
+	}
+	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), prose: label}
+	switch {
+	case f.At.Broker == "":
+	case label == "":
+		it.prose = "broker " + visible.Escape(f.At.Broker)
+	default:
+		it.prose += " on broker " + visible.Escape(f.At.Broker)
+	}
+	if it.where = it.prose; it.prose != "" {
+		it.prose += ": "
+	}
+	it.prose += visible.Escape(summary)
+	for i, e := range f.Evidence {
+		if i == 3 && !page.ShowsAll(t.Paths) {
+			it.body = append(it.body, fmt.Sprintf("%*s… and more: %s", page.BodyIndent, "", t.Paths.Again("check")))
+			break
+		}
+		claim := visible.Escape(e.Claim)
+		if e.Want != "" {
+			claim += ", expected " + visible.Escape(e.Want)
+		}
+		if e.Got != "" {
+			claim += ", found " + visible.Escape(e.Got)
+		}
+		it.body = append(it.body, page.Wrap(fmt.Sprintf("%*s", page.BodyIndent, ""), claim)...)
+	}
+	if f.Next != "" {
+		it.body = append(it.body, page.LabelRow(page.BodyIndent, "do", visible.Escape(f.Next))...)
+	}
+	t.items = append(t.items, it)
+}

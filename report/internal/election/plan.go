@@ -1,0 +1,350 @@
+package election
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/kafkacmd"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/internal/page"
+)
+
+// maxInline is the longest list that is written out in a command; longer ones need --out.
+const maxInline = 4
+
+// procedure is what to do for all partitions together, with the files that its commands read.
+type procedure struct {
+	page.Steps
+	t     *Leaders
+	files map[string]string
+}
+
+// HasSteps reports whether any election is advised.
+func (t *Leaders) HasSteps() bool {
+	return len(t.unknown.wanted) > 0 || slices.ContainsFunc(t.plans, func(p *incident.ElectionPlan) bool { return p.Course().Needed() })
+}
+
+// Files returns, by name, the contents that belong in Out: the steps and the files that they use.
+func (t *Leaders) Files() map[string]string {
+	s := t.procedure(false)
+	if t.HasSteps() {
+		s.files["steps.txt"] = strings.Join(s.Out, "\n") + "\n"
+	}
+	return s.files
+}
+
+func (t *Leaders) exportLost() string {
+	return t.Paths.Again("export", "--lost", "--out", "lost.jsonl")
+}
+
+func (t *Leaders) outDir() string { return cmp.Or(t.Out, "elections") }
+
+// stepsPointer says, after prose, where the whole procedure and its files are.
+func (t *Leaders) stepsPointer(prose string) []string {
+	if t.Out != "" {
+		return page.Wrap("", prose+" The steps and their files were written to "+visible.Escape(t.Out)+"; see steps.txt.")
+	}
+	again := []string{"leader", "--out", t.outDir()}
+	if t.repaired {
+		again = append(again, "--with-repair", "epochs")
+	}
+	return page.WithCommand("", prose+" Write the steps and their files with:", t.Paths.Again("predict", again...))
+}
+
+// procedure lays out the steps. With brief, the way that needs an outage is only named.
+func (t *Leaders) procedure(brief bool) *procedure {
+	s := &procedure{t: t, files: map[string]string{}}
+	if !t.HasSteps() {
+		if t.Out != "" {
+			s.heading("No election is advised, so nothing was written.")
+		}
+		return s
+	}
+	if t.Part {
+		s.heading("These steps cover the selected partitions only. Others on the same brokers may need another order: run this again without --partition and --topic.")
+	}
+	for _, p := range t.plans {
+		c := p.Course()
+		if !c.Needed() {
+			continue
+		}
+		if len(t.plans) > 1 && p.Cluster.ID != "" {
+			s.heading("Cluster " + visible.Escape(p.Cluster.ID))
+		}
+		head := "To do, in this order"
+		if len(c.Stop) > 0 && t.reported.Recoverable.Ranges > 0 {
+			s.keepLeaders(p)
+			head = "Option B: elect the replicas that lose the least. This means an outage of " + page.BrokerIDs(c.Stop) + ", and drops whatever was written to these partitions since the copy."
+			if brief {
+				s.Out = page.Paragraphs(s.Out, t.stepsPointer(head))
+				continue
+			}
+		}
+		s.heading(head)
+		s.saveCopies()
+		s.repairs(p.Cluster)
+		s.elections(c)
+	}
+	if len(t.unknown.wanted) > 0 {
+		s.heading("To do (who leads and who is in the ISR is not known from these inputs)")
+		s.withoutMetadata()
+	}
+	if len(s.files) > 0 || t.Out != "" {
+		s.Out = page.Paragraphs(t.stepsPointer(""), s.Out)
+	}
+	return s
+}
+
+func (s *procedure) heading(text string) { s.Out, s.N = page.Paragraphs(s.Out, page.Wrap("", text)), 0 }
+
+// file implements fileFor. The name depends on the content alone, so that a run without --out
+// prints the names that a run with it writes.
+func (s *procedure) file(name, content string, entries int) (string, []string) {
+	if entries <= maxInline && s.t.Out == "" {
+		return page.InlineFile(name, content, entries)
+	}
+	base, ext, _ := strings.Cut(name, ".")
+	name = fmt.Sprintf("%s-%08x.%s", base, crc32.ChecksumIEEE([]byte(content)), ext)
+	s.files[name] = content + "\n"
+	return filepath.Join(s.t.outDir(), name), nil
+}
+
+// keepLeaders is the way that leaves serving partitions alone.
+func (s *procedure) keepLeaders(p *incident.ElectionPlan) {
+	s.heading("Option A, without an outage: keep the current leaders and produce the lost records again.")
+	s.Step("Save the lost records before you start %s, which would truncate them:", page.Brokers(s.t.reported.Holders))
+	s.Run(s.t.exportLost())
+	c := p.KeepingLeaders().Course()
+	if c.Needed() {
+		s.Step("Keep these copies: the export leaves out the partitions without a leader.")
+	}
+	s.repairs(p.Cluster)
+	s.elections(c)
+	s.Step("Start any broker that is still stopped. Produce the saved records again, except aborted ones and those of Kafka's own topics. They get new offsets, after newer records with the same key.")
+}
+
+func (s *procedure) saveCopies() {
+	if len(s.t.save) > 0 {
+		s.Step("Keep a copy of the log directories of %s: records that exist only there are truncated in the last steps.", page.Brokers(verdict.Union(nil, s.t.save...)))
+	}
+}
+
+// repairs puts first what the model of the broker says would go wrong in a start. A nil cluster
+// means all.
+func (s *procedure) repairs(cluster *incident.Cluster) {
+	failing := slices.DeleteFunc(verdict.FailingStarts(s.t.Starts), func(b *incident.BrokerStart) bool { return cluster != nil && b.Cluster != cluster })
+	if len(failing) == 0 {
+		if s.t.differ+s.t.repair > 0 {
+			s.Step("Regenerate the epoch files and put them in place before any start: they decide where followers truncate.")
+			s.Run(s.t.Paths.Again("repair", "epochs", "--out", "epochs"))
+		}
+		return
+	}
+	var refs []incident.BrokerRef
+	for _, b := range failing {
+		refs = append(refs, b.Broker)
+	}
+	s.Step("Repair %s before any start (%s). Confirm no truncate action. Go on only when predict start no longer reports the fault.", page.Brokers(refs), visible.Escape(verdict.StartFault(failing[0])))
+	if s.t.Part {
+		s.Out = append(s.Out, page.Wrap("     ", "Run kafsck check and kafsck repair plan on all partitions.")...)
+		return
+	}
+	s.Run(page.RepairOrCheck(s.t.Paths, failing))
+}
+
+// elections are the settings, stops, starts and elections of a course.
+func (s *procedure) elections(c *incident.Course) {
+	for i, x := range c.Conflicts {
+		if i == maxInline && !s.t.Paths.Full && s.t.Out == "" {
+			s.Out = append(s.Out, "  CONFLICT in "+words.Count(len(c.Conflicts)-i, "more partition", "more partitions")+" (--full)")
+			break
+		}
+		s.Out = append(s.Out, page.Wrap("  CONFLICT ", fmt.Sprintf("%s needs broker %d up before broker %d, other partitions the reverse. In this order broker %d is elected for it, and %s", visible.Escape(x.Name), x.Wanted, x.First, x.First, moreLost(x.More)))...)
+	}
+	ownSetting, inherited := s.disableUnclean(c)
+	s.stops(c)
+	var followers []int32
+	for _, x := range c.Starts {
+		if len(x.Automatic)+len(x.Unclean) == 0 {
+			followers = append(followers, x.Broker)
+		} else {
+			s.start(x)
+		}
+	}
+	if len(followers) > 0 {
+		s.Step("Start %s. Followers truncate their logs to match the leader.", page.BrokerIDs(followers))
+	}
+	if len(c.Preferred) > 0 {
+		var moves []string
+		for _, p := range s.t.prefer {
+			moves = append(moves, fmt.Sprintf("%s from broker %d to broker %d", visible.Escape(p.Name), p.Leader, p.Wanted))
+		}
+		s.Step("Hand over %s. Both must be up and in the ISR; a preferred election takes the first replica of the assignment, so that one is put first. No data moves.", words.Few(moves, 4))
+		s.Run(page.PreferredCommands(s.t.prefer, s.t.versions[0], s.file)...)
+	}
+	if len(c.Unset) > 0 {
+		s.Step("When all replicas are back in the ISR, restore %s:", page.UncleanEnable)
+		s.alterTopics(ownSetting, "--add-config", page.UncleanEnable+"=true")
+		s.alterTopics(inherited, "--delete-config", page.UncleanEnable)
+	}
+}
+
+// disableUnclean turns automatic unclean elections off. It returns the topics that had the
+// setting themselves and those that inherit it.
+func (s *procedure) disableUnclean(c *incident.Course) (own, inherited []string) {
+	if len(c.Unset) == 0 {
+		return nil, nil
+	}
+	unknown, noBroker := "", ""
+	for _, u := range c.Unset {
+		if u.Source == "topic config" {
+			own = append(own, u.Topic)
+			continue
+		}
+		inherited = append(inherited, u.Topic)
+		if u.Source == "" {
+			unknown = " Its current value is unknown: give the controller's file with --server-properties."
+		}
+	}
+	if kafkacmd.BootstrapController.In(s.t.versions[0]) {
+		noBroker = " If no broker is up, use --bootstrap-controller " + kafkacmd.Controller + " instead of --bootstrap-server."
+	}
+	s.Step("Turn off %s, or the controller may elect whichever replica is up first.%s%s", page.UncleanEnable, unknown, noBroker)
+	s.alterTopics(slices.Concat(own, inherited), "--add-config", page.UncleanEnable+"=false")
+	return own, inherited
+}
+
+func (s *procedure) alterTopics(topics []string, change ...string) {
+	alter := func(topic string) string {
+		return visible.Command(kafkacmd.Alter(s.t.versions[0], "topics", topic, change...)...)
+	}
+	if len(topics) > maxInline {
+		file, _ := s.file("topics.txt", strings.Join(escaped(topics), "\n"), len(topics))
+		s.Run("xargs -I TOPIC " + alter("TOPIC") + " < " + visible.Word(file))
+		return
+	}
+	for _, topic := range topics {
+		s.Run(alter(topic))
+	}
+}
+
+// stops says which brokers must be down, and how to keep the controller quorum meanwhile.
+func (s *procedure) stops(c *incident.Course) {
+	if len(c.Hold) > 0 {
+		s.Step("Keep %s stopped for now: %s could be elected instead.", page.BrokerIDs(c.Hold), words.Plural(len(c.Hold), "it", "they"))
+	}
+	if len(c.Stop) > 0 {
+		s.Step("Stop %s. This affects all %s partitions. An unclean election works only on a partition without a leader.", page.BrokerIDs(c.Stop), words.Plural(len(c.Stop), "its", "their"))
+	}
+	if len(c.HeldVoters) == 0 {
+		return
+	}
+	quorum := fmt.Sprintf("%s also %s. Elections and commands need %d of controllers %s.", upperFirst(page.BrokerIDs(c.HeldVoters)), words.Plural(len(c.HeldVoters), "runs a controller", "run controllers"), c.Majority(), listIDs(c.Voters))
+	if short := c.Majority() - len(c.Voters) + len(c.HeldVoters); short > 0 {
+		quorum += fmt.Sprintf(" Start %d of the stopped nodes as controller only: %s. Undo that when its broker is to start.", short, kafkacmd.ControllerOnly(s.t.versions[0]))
+	}
+	s.Out = append(s.Out, page.Wrap("     ", quorum)...)
+}
+
+// start is the start of a broker with the elections that follow it.
+func (s *procedure) start(x incident.BrokerElections) {
+	text := fmt.Sprintf("Start broker %d.", x.Broker)
+	if len(x.Automatic) > 0 {
+		text += " The controller elects it for " + words.Few(escaped(PartitionNames(x.Automatic)), 4) + "."
+	}
+	commands := []string{page.DescribeCommand(x.Automatic, s.t.versions[0])}
+	if len(x.Unclean) > 0 {
+		text += " Elect it for " + words.Few(escaped(PartitionNames(x.Unclean)), 4) + "."
+		commands = page.UncleanCommands(x.Unclean, s.t.versions[0], s.file)
+	}
+	s.Step("%s Go on only when it is shown as the leader:", text)
+	s.Run(commands...)
+}
+
+// withoutMetadata is for partitions of which no metadata tell who may be elected.
+func (s *procedure) withoutMetadata() {
+	u := &s.t.unknown
+	var all []incident.ElectedPartition
+	var wanted []string
+	for _, w := range u.wanted {
+		all = append(all, w.partitions...)
+		wanted = append(wanted, fmt.Sprintf("broker %s for %s", w.broker, words.Few(escaped(PartitionNames(w.partitions)), 4)))
+	}
+	s.Step("Ask the cluster first. Wanted is %s: where that is the Leader already, nothing is to be done.", words.List(wanted))
+	s.Run(page.DescribeCommand(all, u.version))
+	s.saveCopies()
+	s.repairs(nil)
+	if kafkacmd.ElectionTool.In(u.version) {
+		s.Step("If %s is true for a topic, set it to false before anything is started: the controller would elect whichever replica is up first, by itself.", page.UncleanEnable)
+	}
+	for _, w := range u.wanted {
+		alone := fmt.Sprintf("Keep every other replica of %s stopped and start broker %s alone. If it is in the ISR it leads at once, without a command.", words.Few(escaped(PartitionNames(w.partitions)), 4), w.broker)
+		commands := page.UncleanCommands(w.partitions, u.version, s.file)
+		switch {
+		case !kafkacmd.DynamicUnclean.In(u.version):
+			// A change of the topic alone has no effect before the next election of a controller
+			// (Kafka's notable changes in 2.1.0).
+			s.Step("If the describe says that broker %s is not in the ISR, set this now, before it is started: releases before 2.1 look at it only when a controller is elected.", w.broker)
+			for _, topic := range page.TopicsOf(w.partitions) {
+				s.Run(page.UncleanConfig(topic, u.version, true))
+			}
+			s.Step("%s", alone)
+			s.Run(page.DescribeCommand(w.partitions, u.version))
+			s.Step("It must say Leader: %s. Then delete the setting, and only then start the others.", w.broker)
+			for _, topic := range page.TopicsOf(w.partitions) {
+				s.Run(page.UncleanConfig(topic, u.version, false))
+			}
+			continue
+		case !kafkacmd.ElectionTool.In(u.version):
+			alone += " Otherwise set this; delete it (last line) when it is elected:"
+		default:
+			alone += " Otherwise:"
+		}
+		s.Step("%s", alone)
+		s.Run(commands...)
+		s.Step("It must say Leader: %s. Only then start the others: each truncates its log to match the leader.", w.broker)
+	}
+}
+
+func moreLost(c incident.Cost) string {
+	switch {
+	case c.Committed > 0:
+		return words.Count(c.Committed, "more committed record is", "more committed records are") + " lost"
+	case c.Maybe > 0:
+		return words.Count(c.Maybe, "more record is", "more records are") + " lost that may have been committed"
+	}
+	return "that is worse for it; see its details"
+}
+
+func listIDs(ids []int32) string {
+	var parts []string
+	for _, id := range ids {
+		parts = append(parts, fmt.Sprint(id))
+	}
+	return words.List(parts)
+}
+
+func upperFirst(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+
+func escaped(names []string) []string {
+	out := make([]string, len(names))
+	for i, n := range names {
+		out[i] = visible.Escape(n)
+	}
+	return out
+}
+
+func PartitionNames(list []incident.ElectedPartition) []string {
+	out := []string{}
+	for _, p := range list {
+		out = append(out, p.Name)
+	}
+	return out
+}

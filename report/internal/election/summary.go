@@ -1,0 +1,70 @@
+package election
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/internal/page"
+)
+
+// leaderTopic adds up the partitions of a topic in which the choice of leader matters.
+type leaderTopic struct {
+	name                            string
+	partitions, leaderless, unclean int
+	best                            []incident.BrokerRef
+	now, then                       verdict.Count
+}
+
+func (t *Leaders) addToTopic(x *incident.Partition, choice verdict.LeaderChoice) {
+	sum := t.topics[x.Topic]
+	if sum == nil {
+		sum = &leaderTopic{name: x.Topic}
+		t.topics[x.Topic] = sum
+	}
+	l := x.Leadership
+	sum.partitions++
+	if l.Known && l.Leader < 0 {
+		sum.leaderless++
+	}
+	if l.Known && l.Election() == incident.Unclean {
+		sum.unclean++
+	}
+	if best := l.Recommended(); best != nil {
+		sum.best = verdict.Union(sum.best, best.Copy.Broker)
+	}
+	sum.now.Add(verdict.Total(x.Topic, x.Losses).Lost())
+	sum.then.Add(choice.Lost.Lost())
+}
+
+// summary is the text for many partitions: the verdict in head, a table by topic and the steps.
+func (t *Leaders) summary(head []string) []string {
+	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">NO LEADER", ">LOST NOW", ">LOST AT BEST", ">UNCLEAN", "BEST LEADER"}}
+	for _, x := range slices.SortedFunc(maps.Values(t.topics), func(a, b *leaderTopic) int {
+		return cmp.Or(cmp.Compare(b.now.Records, a.now.Records), cmp.Compare(b.then.Records, a.then.Records), cmp.Compare(b.leaderless, a.leaderless), cmp.Compare(a.name, b.name))
+	}) {
+		best := "none"
+		if len(x.best) > 0 {
+			best = page.ShortName(page.Brokers(x.best))
+		}
+		tab.Add(page.ShortName(visible.Escape(x.name)), words.Comma(x.partitions), words.Comma(x.leaderless), words.Comma(page.TableCount(x.now)), words.Comma(page.TableCount(x.then)), words.Comma(x.unclean), best)
+	}
+	example := ""
+	if len(t.parts) > 0 {
+		example = t.parts[0].plain
+	}
+	if t.Scope.Errors > 0 {
+		head = append(head, page.Wrap("NOT READ ", words.Count(t.Scope.Errors, "path", "paths")+" (--full names them); what they hold may change the answer")...)
+	}
+	head = page.Paragraphs(head, tab.Top("", "topic", "topics"))
+	foot := slices.Concat(t.foot(), page.UnfoldHint(t.Paths, example, "predict", "leader"), t.next())
+	steps := t.procedure(t.Out == "").Out
+	if len(head)+len(steps)+len(foot)+page.ScopeHeight > page.LongestText { // half a procedure is worse than none
+		steps = t.stepsPointer("Start and stop no broker before you have read the steps.")
+	}
+	return page.Paragraphs(head, steps, foot)
+}

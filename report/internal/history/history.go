@@ -1,0 +1,501 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/report/internal/page"
+)
+
+// History prints what the cluster metadata tell over time.
+type History struct {
+	Paths     *page.Paths
+	Scope     *page.Scope
+	Histories []*incident.History
+	// Limit is how many rows a table has, 0 all.
+	Limit int
+	// Churn: the totals of every partition and broker.
+	Churn bool
+	// Timeline, if not nil, takes the place of the tables.
+	Timeline *Timeline
+	// Others are partitions with losses that no unclean election of the metadata accounts for.
+	Others []*incident.Partition
+
+	notes []string
+	// losses covers the partitions whose logs were read.
+	losses verdict.Case
+}
+
+// Add takes in a partition whose logs were read, for the totals.
+func (t *History) Add(p *incident.Partition) { t.losses.Add(p) }
+
+// Notes takes in what is to be said of the brokers' text logs.
+func (t *History) Notes(notes []logdir.Note) { t.notes = append(t.notes, page.EvidenceNotes(notes)...) }
+
+// Partitions that are shown in full without being asked for.
+const (
+	fullUnclean = 5 // those with unclean elections
+	fullOthers  = 2 // all, if there are no more
+)
+
+// Print writes the verdict, the reach, the partitions, the totals.
+func (t *History) Print(w io.Writer) error {
+	out := t.lines(false)
+	if t.Timeline == nil && !t.Churn && t.Limit > 0 && page.ShouldFold(t.Paths, t.tally().partitions, out) {
+		out = t.lines(true)
+	}
+	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
+	return err
+}
+
+// lines is the text, with the partitions one by one or folded into a summary.
+func (t *History) lines(folded bool) []string {
+	var out []string
+	var example string
+	say := func(more ...string) { out = append(out, more...) }
+	say(page.MixedHeadline(t.Paths)...)
+	say(t.verdict()...)
+	say(page.FirstSentences(t.Paths, "note ", t.notes)...)
+	for _, h := range t.Histories {
+		if h.Log == nil {
+			continue
+		}
+		say("")
+		if len(t.Histories) > 1 {
+			say("Cluster " + visible.Escape(cmp.Or(h.Cluster.ID, "without an id")))
+		}
+		if folded {
+			topics := uncleanByTopic(h)
+			example = cmp.Or(example, topics.Example())
+			say(t.summary(h, topics)...)
+			continue
+		}
+		say(t.sources(h, false)...)
+		if t.Timeline != nil {
+			continue
+		}
+		say(t.partitions(h)...)
+		say(t.totals(h)...)
+		say(t.events(h)...)
+	}
+	if t.Timeline != nil {
+		say(t.Timeline.lines()...)
+	}
+	say("")
+	for _, h := range t.Histories {
+		for _, e := range h.Errors {
+			say(page.LabelRow(0, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
+		}
+	}
+	if n := t.Scope.Partitions; n > 0 {
+		if all := t.tally().selected; n < all && t.Timeline == nil {
+			say(page.Wrap("", fmt.Sprintf("Only the logs of %s of the %s partitions were read; kafsck loss reads all and may find more.", words.Comma(n), words.Comma(all)))...)
+		}
+		say(page.CheckedLine(t.Scope))
+	}
+	next := t.next()
+	if folded {
+		say(page.UnfoldHint(t.Paths, example, "history")...)
+		next = cmp.Or(page.ExportCommand(t.Paths, t.losses.Gone), next)
+	}
+	return append(out, page.NextSteps(next)...)
+}
+
+// tally counts unclean elections by what they lost.
+type tally struct {
+	elections, partitions      int
+	yes, maybe, none, unknown  int
+	same                       int            // of none: the broker that had led last
+	records, unproven          verdict.Totals // of the elections in yes, and in maybe
+	recoveringAlone            int            // RECOVERING with a single replica
+	single                     *incident.PartitionHistory
+	selected, recoveringBefore int
+	ahead                      []*incident.PartitionHistory
+	leaderless                 int // at the end of the metadata
+}
+
+func (t *History) tally() tally {
+	var n tally
+	for _, h := range t.Histories {
+		n.selected += len(h.Partitions)
+		for _, p := range h.Partitions {
+			if uncleanBefore(p) {
+				n.recoveringBefore++
+			} else if p.RecoveringBefore {
+				n.recoveringAlone++
+			}
+			if p.Ahead >= 0 {
+				n.ahead = append(n.ahead, p)
+			}
+			if p.Topic.RemovedAt < 0 && p.Last().Leader < 0 {
+				n.leaderless++
+			}
+			if len(p.Unclean) == 0 {
+				continue
+			}
+			n.partitions++
+			n.single = p
+			for i := range p.Unclean {
+				u := &p.Unclean[i]
+				n.elections++
+				switch u.Lost {
+				case incident.LostYes:
+					n.yes++
+					n.records.Add(verdict.Total(p.Topic.Name, u.Losses))
+				case incident.LostMaybe:
+					n.maybe++
+					n.unproven.Add(verdict.Total(p.Topic.Name, u.Losses))
+				case incident.LostNothing:
+					n.none++
+					if u.SameLeader {
+						n.same++
+					}
+				default:
+					n.unknown++
+				}
+			}
+		}
+	}
+	return n
+}
+
+// verdict is the first lines: unclean elections, and what is not known.
+func (t *History) verdict() []string {
+	out := t.lossHeadlines()
+	say := func(word, format string, args ...any) {
+		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
+	}
+	if !slices.ContainsFunc(t.Histories, func(h *incident.History) bool { return h.Log != nil }) {
+		if t.Scope.Errors > 0 {
+			say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
+		}
+		var unreadable []incident.BrokerRef
+		for _, h := range t.Histories {
+			unreadable = append(unreadable, h.Unreadable()...)
+		}
+		if len(unreadable) > 0 {
+			say("DAMAGED ", "no record of the metadata logs of %s can be read: who led, the ISR and elections are not known. Another broker or controller of the cluster has a copy", page.Brokers(unreadable))
+			return out
+		}
+		say("NO METADATA ", "no metadata log (__cluster_metadata-0) is among these inputs: who led, the ISR and elections are not known. "+
+			"A ZooKeeper cluster keeps them in ZooKeeper, not in its log directories; in a KRaft cluster every broker and controller has a copy")
+		if t.Timeline == nil {
+			out = append(out, page.WithCommand("", "Batches, files and text logs still carry times:", t.Paths.Again("history", "--all"))...)
+		}
+		return out
+	}
+	n := t.tally()
+	clear := "OK      "
+	if len(out) > 0 || n.recoveringBefore > 0 {
+		clear = "        "
+	}
+	if t.Scope.Errors > 0 {
+		say("NOT READ ", "%s; what follows is incomplete", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
+		clear = "        "
+	}
+	switch {
+	case n.elections > 0:
+		word := "UNCLEAN "
+		if n.same == n.elections {
+			word = clear
+		}
+		where := fmt.Sprintf("%s in %s of %s", words.Count(n.elections, "unclean election", "unclean elections"), words.Comma(n.partitions), words.Count(n.selected, "partition", "partitions"))
+		if n.partitions == 1 {
+			where = fmt.Sprintf("%s: %s", t.name(n.single), words.Count(n.elections, "unclean election", "unclean elections"))
+		}
+		say(word, "%s; %s", where, n.outcome())
+	case n.selected == 0:
+		say("NOTHING ", "no partition to show: the metadata has no topic, or none that is selected")
+	case n.recoveringBefore == 0:
+		say(clear, "no unclean election in %s, %s", words.Count(n.selected, "partition", "partitions"), t.since())
+	}
+	if n.recoveringBefore > 0 {
+		say("UNCLEAN ", "%s: an unclean election before the metadata begin, of which nothing else is recorded",
+			words.Count(n.recoveringBefore, "partition was RECOVERING when the oldest state was saved", "partitions were RECOVERING when the oldest state was saved"))
+	}
+	if n.recoveringAlone > 0 {
+		say("        ", "%s RECOVERING with a single replica, so no other copy was passed over.", words.Count(n.recoveringAlone, "partition was", "partitions were"))
+	}
+	if len(n.ahead) > 0 {
+		p := n.ahead[0]
+		say("STALE   ", "the metadata end before leader epoch %d of %s began, which its leader-epoch-checkpoint knows%s: later elections are not known; give the log directory of another broker or controller as well",
+			p.Ahead, t.name(p), others(len(n.ahead)-1))
+	}
+	if n.leaderless > 0 {
+		say("NO LEADER ", "%s no leader at the end of the metadata, as when the eligible brokers are stopped", words.Count(n.leaderless, "partition has", "partitions have"))
+	}
+	if n.elections+n.recoveringBefore > 0 {
+		say("        ", "The history is known %s.", t.since())
+	}
+	return out
+}
+
+// outcome says what unclean elections lost.
+func (n *tally) outcome() string {
+	var parts []string
+	add := func(k int, one, many string) {
+		if k == 0 {
+			return
+		}
+		if n.elections == 1 {
+			parts = append(parts, "it "+one)
+			return
+		}
+		parts = append(parts, words.Comma(k)+" "+words.If(k == 1, one, many))
+	}
+	committed := "records that had been committed"
+	if n.records.Partitions > 0 {
+		committed = n.records.Phrase()
+	}
+	add(n.yes, "lost "+committed, "lost "+committed)
+	maybe := "lost " + n.unproven.Phrase()
+	if n.unproven.Lost().All() == 0 {
+		maybe = "may have lost records"
+	}
+	add(n.maybe, maybe, maybe)
+	if n.unknown > 0 {
+		if n.elections == 1 {
+			parts = append(parts, "whether it lost anything cannot be determined")
+		} else {
+			parts = append(parts, "for "+words.Comma(n.unknown)+" the loss cannot be determined")
+		}
+	}
+	switch {
+	case n.same == n.elections && n.same == 1:
+		parts = append(parts, "it re-elected the last leader, which loses nothing unless its machine had crashed")
+	case n.same == n.elections:
+		parts = append(parts, "each re-elected the last leader, which loses nothing unless its machine had crashed")
+	case n.same > 0:
+		add(n.none-n.same, "lost nothing", "lost nothing")
+		parts = append(parts, words.Comma(n.same)+" re-elected the last leader, which loses nothing unless its machine had crashed")
+	default:
+		add(n.none, "lost nothing", "lost nothing")
+	}
+	return words.List(parts)
+}
+
+// others counts what is like the one that was named.
+func others(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return ", and likewise for " + words.Count(n, "other partition", "other partitions")
+}
+
+// since says from when on the history is known.
+func (t *History) since() string {
+	var parts []string
+	for _, h := range t.Histories {
+		if h.Log == nil {
+			continue
+		}
+		r := &h.Reach
+		w := fmt.Sprintf("without a gap since metadata offset %d", r.From)
+		switch {
+		case r.Whole():
+			w = "since the cluster began (metadata offset 0)"
+		case r.FromMs >= 0:
+			w = fmt.Sprintf("since %s (metadata offset %d)", words.Time(r.FromMs), r.From)
+		}
+		if r.ToMs >= 0 {
+			w += " until " + words.Time(r.ToMs)
+		}
+		if h.Windowed() {
+			w += "; only the time asked for is shown"
+		}
+		if h.Cluster.ID != "" && len(t.Histories) > 1 {
+			w += " in cluster " + visible.Escape(h.Cluster.ID)
+		}
+		if !slices.Contains(parts, w) {
+			parts = append(parts, w)
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// name is a partition's name, with its topic id where the name is not enough.
+func (t *History) name(p *incident.PartitionHistory) string {
+	name := visible.Escape(p.Name)
+	if p.Again || t.Paths.Ambiguous[p.Name] {
+		name += " (topic id " + p.Topic.ID.String() + ")"
+	}
+	return name
+}
+
+// sources is where the metadata come from, and what is missing from them.
+func (t *History) sources(h *incident.History, folded bool) []string {
+	var out []string
+	say := func(prose string) { out = append(out, page.Wrap("  ", prose)...) }
+	r := &h.Reach
+	head := "Metadata: offsets " + words.Span(max(h.Log.StartOffset, 0), r.To)
+	if len(h.Copies) == 1 {
+		head += ", from " + copyName(&h.Copies[0])
+	} else {
+		head += ", joined from " + words.Count(len(h.Copies), "copy", "copies")
+	}
+	out = append(out, head)
+	if len(h.Copies) > 1 && !folded {
+		out = append(out, copiesTable(h).Lines("  ")...)
+	}
+	switch {
+	case r.Whole():
+	case r.Snapshot != "":
+		at := ""
+		if r.FromMs >= 0 {
+			at = ", " + words.Time(r.FromMs)
+		}
+		say(fmt.Sprintf("They reach back to metadata offset %d (snapshot %s%s). Who led, elections, unclean ones among them, and topics deleted before that are not known.", r.From, visible.Escape(r.Snapshot), at))
+	default:
+		say(fmt.Sprintf("They reach back to metadata offset %d, without the state at that point: what no later record states is not known, and leader epochs may be wrong.", r.From))
+	}
+	if r.Oldest < r.From {
+		at := ""
+		if r.OldestMs >= 0 {
+			at = " (" + words.Time(r.OldestMs) + ")"
+		}
+		what := "Older snapshots give single states"
+		if h.Log.StartOffset >= 0 && h.Log.StartOffset <= r.Oldest {
+			what = "Older records and snapshots reach"
+		}
+		say(fmt.Sprintf("%s back to metadata offset %d%s; what happened in what is missing between is not known.", what, r.Oldest, at))
+	}
+	if gaps := joinGaps(h.Log.Gaps); len(gaps) > 0 {
+		var parts []string
+		for _, g := range gaps[:min(len(gaps), 4)] {
+			parts = append(parts, words.Span(g.From, g.To))
+		}
+		if len(gaps) > 4 {
+			parts = append(parts, fmt.Sprintf("%d more ranges", len(gaps)-4))
+		}
+		noun := "metadata offsets "
+		if len(gaps) == 1 && gaps[0].To == gaps[0].From+1 {
+			noun = "metadata offset "
+		}
+		say("Missing from every copy: " + noun + words.List(parts) + ". Elections and ISR changes there are not known, and the counts below are lower bounds.")
+	}
+	var remarks []string
+	for i := range h.Copies {
+		copyRemarks(h, i, func(s string) { remarks = append(remarks, s) })
+	}
+	out = append(out, page.FirstSentences(t.Paths, "  ", remarks)...)
+	if b := h.Backwards; b.Count > 0 {
+		who := ""
+		if b.Before >= 0 && b.After >= 0 && b.Before != b.After {
+			who = fmt.Sprintf(", where controller %d took over from %d", b.After, b.Before)
+		}
+		say(fmt.Sprintf("Times run backwards %s, by up to %s (at metadata offset %d%s). The order here is that of the metadata offsets, which no clock changes.",
+			words.Count(b.Count, "time", "times"), words.Millis(b.ByMs), b.At, who))
+	}
+	return out
+}
+
+// copyRemarks names a copy's damage and where it parts from the others.
+func copyRemarks(h *incident.History, i int, say func(string)) {
+	c := &h.Copies[i]
+	if n := len(c.Log.Damaged) + c.Log.DamagedDropped; n > 0 {
+		d := c.Log.Damaged[0]
+		prose := fmt.Sprintf("%s is damaged in %s: %s at position %d: %s", copyName(c), words.Count(n, "place", "places"), visible.Escape(d.File), d.Pos, visible.Escape(d.Why))
+		if n > 1 {
+			prose = strings.Replace(prose, "places: ", "places, first in ", 1)
+		}
+		if len(h.Copies) > 1 && len(h.Log.Gaps) == 0 {
+			prose += "; another copy has what it lacks"
+		}
+		say(prose + ".")
+	}
+	if c.Log.OpenTransaction >= 0 {
+		say(fmt.Sprintf("%s ends within a metadata transaction that began at offset %d: its records are not applied, as Kafka does not.", copyName(c), c.Log.OpenTransaction))
+	}
+	l := &c.Line
+	if l.ForkAt < 0 {
+		return
+	}
+	against := "another copy"
+	if l.Against >= 0 && l.Against < len(h.Copies) {
+		against = copyName(&h.Copies[l.Against])
+	}
+	at := fmt.Sprintf("at metadata offset %d", l.ForkAt)
+	if !l.Agreed {
+		at = fmt.Sprintf("at metadata offset %d or before (they share no record)", l.ForkAt)
+	}
+	say(fmt.Sprintf("FORK: %s parts from %s %s (raft epoch %d against %d). Its records from there on (%s) are left out: an uncommitted tail of a controller that lost its leadership looks like this, and so do disks of two clusters.",
+		copyName(c), against, at, l.RaftEpoch, l.Other, words.Offsets(l.ForkAt, l.To)))
+}
+
+func copyName(c *incident.MetadataCopy) string {
+	return "node " + visible.Escape(c.Broker.Name) + "'s copy (" + visible.Escape(c.Dir) + ")"
+}
+
+func copiesTable(h *incident.History) *page.Table {
+	tab := &page.Table{Header: []string{">NODE", "OFFSETS", "LAST RECORD", ">RAFT EPOCH", ""}}
+	for i := range h.Copies {
+		c := &h.Copies[i]
+		when, remark := "", "the newest"
+		if c.Log.EndTimeMs >= 0 {
+			when = words.Time(c.Log.EndTimeMs)
+		}
+		if i > 0 {
+			remark = "as new"
+			if c.LagRecords > 0 {
+				remark = words.Count(c.LagRecords, "record", "records")
+				if c.LagMs > 0 {
+					remark += " (" + words.Millis(c.LagMs) + ")"
+				}
+				remark += " behind: copied or stopped earlier"
+			}
+			if c.Line.Adds > 0 {
+				remark += "; gives " + words.Count(c.Line.Adds, "batch", "batches") + " that newer copies lack"
+			}
+		}
+		if c.Line.ForkAt >= 0 {
+			remark = fmt.Sprintf("FORK at %d", c.Line.ForkAt)
+		}
+		held := "none"
+		if c.Line.From >= 0 {
+			held = words.Span(c.Line.From, c.Line.To)
+		}
+		tab.Add(visible.Escape(c.Broker.Name), held, when, fmt.Sprint(c.Log.RaftEpoch), remark)
+	}
+	return tab
+}
+
+// next is the command to run after this one.
+func (t *History) next() string {
+	n := t.tally()
+	switch {
+	case n.yes+n.maybe > 0 && n.partitions == 1 && !strings.ContainsAny(n.single.Topic.Name, "*?[\\"):
+		return t.Paths.Again("loss", "--partition", n.single.Name)
+	case n.yes+n.maybe > 0 || len(t.Others) > 0:
+		return t.Paths.Again("loss")
+	case n.leaderless > 0 && n.unknown == 0 && t.Scope.Partitions+t.dirs() > 0:
+		return t.Paths.Again("predict", "leader")
+	case n.unknown > 0 && t.Scope.Partitions > 0:
+		return t.Paths.Again("loss")
+	}
+	return ""
+}
+
+// dirs counts the partition directories of these clusters that are live.
+func (t *History) dirs() int {
+	n := 0
+	for _, h := range t.Histories {
+		for _, b := range h.Cluster.Brokers {
+			for _, d := range b.Dirs {
+				for _, p := range d.Partitions {
+					if p.State == logdir.Live {
+						n++
+					}
+				}
+			}
+		}
+	}
+	return n
+}

@@ -1,0 +1,402 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/kraft"
+	"kafsck/report/internal/page"
+)
+
+// partitions are those worth a block of their own.
+func (t *History) partitions(h *incident.History) []string {
+	var full []*incident.PartitionHistory
+	for _, p := range h.Partitions {
+		// The last leader put back is common after a kill, and loses nothing.
+		if uncleanBefore(p) || slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) {
+			full = append(full, p)
+		}
+	}
+	slices.SortStableFunc(full, func(a, b *incident.PartitionHistory) int { return cmp.Compare(gravity(b), gravity(a)) })
+	if len(h.Partitions) <= fullOthers || page.ShowsAll(t.Paths) {
+		full = h.Partitions
+	}
+	var out, rest []string
+	for i, p := range full {
+		if i >= fullUnclean && t.Limit > 0 {
+			rest = append(rest, t.name(p))
+			continue
+		}
+		out = append(out, "")
+		out = append(out, t.block(h, p)...)
+	}
+	if n := len(rest); n > 0 {
+		if n > page.MaxListed {
+			rest = append(rest[:page.MaxListed], words.Count(n-page.MaxListed, "other", "others"))
+		}
+		out = append(out, "")
+		out = append(out, page.Wrap("", "Unclean elections also in "+words.List(rest)+"; all in full with --limit 0, one with --partition NAME.")...)
+	}
+	return out
+}
+
+// gravity orders partitions with unclean elections: what was lost first.
+func gravity(p *incident.PartitionHistory) int {
+	worst := 0
+	for i := range p.Unclean {
+		worst = max(worst, map[incident.Lost]int{incident.LostYes: 3, incident.LostMaybe: 2, incident.LostUnknown: 1}[p.Unclean[i].Lost])
+	}
+	return worst
+}
+
+// block is one partition in full: its unclean elections, its changes, its totals.
+func (t *History) block(h *incident.History, p *incident.PartitionHistory) []string {
+	out := []string{t.name(p) + deleted(p)}
+	if uncleanBefore(p) {
+		out = append(out, page.LabelRow(2, "UNCLEAN", "before the metadata begin: the oldest state says RECOVERING, which an unclean election leaves behind; when it was is not recorded")...)
+	}
+	for i := range p.Unclean {
+		out = append(out, t.unclean(p, &p.Unclean[i])...)
+	}
+	out = append(out, t.changes(h, p)...)
+	return append(out, page.LabelRow(2, "totals", churnProse(p))...)
+}
+
+func deleted(p *incident.PartitionHistory) string {
+	if p.Topic.RemovedAt < 0 {
+		return ""
+	}
+	s := fmt.Sprintf(", deleted at metadata offset %d", p.Topic.RemovedAt)
+	if p.Topic.RemovedMs >= 0 {
+		s += ", " + words.Time(p.Topic.RemovedMs)
+	}
+	return s
+}
+
+// unclean is one unclean election with its proof and what it lost.
+func (t *History) unclean(p *incident.PartitionHistory, u *incident.UncleanElection) []string {
+	c := &p.Changes[u.Index]
+	proof := fmt.Sprintf("broker %d for epoch %d, metadata offset %d", c.Leader, c.LeaderEpoch, c.Offset)
+	if c.TimeMs >= 0 {
+		proof += ", " + words.Time(c.TimeMs)
+	}
+	if u.Before != nil {
+		proof += fmt.Sprintf(": it was in neither the ISR %v nor the ELR %v", u.Before.ISR, u.Before.ELR)
+	} else {
+		proof += ": the state before is not known for certain"
+	}
+	if c.Recovering {
+		proof += ", and the record sets the recovery state to RECOVERING"
+	}
+	switch {
+	case c.PrevLeader >= 0:
+		proof += fmt.Sprintf("; broker %d had led before", c.PrevLeader)
+	default:
+		proof += "; who had led before is not known"
+	}
+	out := page.LabelRow(2, "UNCLEAN", proof)
+	switch u.Enabled {
+	case "true":
+		if u.MayBeIgnored {
+			out = append(out, page.LabelRow(4, "why", "probably requested with kafka-leader-election.sh: unclean.leader.election.enable was true, but a KRaft controller before 3.9 ignores it")...)
+			break
+		}
+		out = append(out, page.LabelRow(4, "why", "unclean.leader.election.enable was true ("+u.EnabledSource+")")...)
+	default:
+		if u.SameLeader {
+			break
+		}
+		out = append(out, page.LabelRow(4, "why", "unclean.leader.election.enable was not true in the metadata: somebody asked for it (kafka-leader-election --election-type UNCLEAN), a broker's properties file allows it, or the controller chose the last known leader (KIP-966)")...)
+	}
+	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostUnknown: "not known"}[u.Lost]
+	prose := word + ": " + visible.Escape(u.Why)
+	if len(u.Losses) > 0 {
+		var parts []string
+		for i := range u.Losses {
+			l := &u.Losses[i]
+			s := page.RangesOf([]incident.Loss{*l}, l.Committed)
+			parts = append(parts, fmt.Sprintf("%s, %s, committed: %s, %s", s.Where(), page.LossSize(p.Topic.Name, l), l.Committed, page.HeldBy([]incident.Loss{*l})))
+		}
+		if n := len(parts); n > 4 {
+			parts = append(parts[:3], fmt.Sprintf("%d more ranges", n-3))
+		}
+		prose = word + ": " + strings.Join(parts, "; ")
+		if u.Lost == incident.LostUnknown {
+			prose += "; " + visible.Escape(u.Why)
+		}
+		if u.Lost == incident.LostNothing {
+			prose += " (" + page.NeverCommitted + ")"
+		}
+	}
+	return append(out, page.LabelRow(4, "lost", prose)...)
+}
+
+// Rows of a long table that come first; the others are the newest.
+const firstRows = 4
+
+// shownRows picks the rows of a table of n: the oldest, the newest, and the first marked ones.
+// It returns where something was left out, and how much.
+func (t *History) shownRows(n int, marked func(int) bool) (rows []int, skipped map[int]int) {
+	skipped = map[int]int{}
+	gap := 0
+	for i := range n {
+		if t.Limit > 0 && n > t.Limit && i >= firstRows && i < n-max(t.Limit-firstRows, 1) && (!marked(i) || len(rows) >= max(t.Limit, page.MaxListed)) {
+			gap++
+			continue
+		}
+		if gap > 0 {
+			skipped[len(rows)-1] = gap
+			gap = 0
+		}
+		rows = append(rows, i)
+	}
+	return rows, skipped
+}
+
+// changes is the table of a partition.
+func (t *History) changes(h *incident.History, p *incident.PartitionHistory) []string {
+	var inside []int
+	for i := range p.Changes {
+		if ms := p.Changes[i].TimeMs; ms < 0 || h.FromMs <= ms && ms < h.ToMs {
+			inside = append(inside, i)
+		}
+	}
+	if len(inside) == 0 {
+		return page.LabelRow(2, "changes", "none between the times asked for")
+	}
+	var times []int64
+	for _, i := range inside {
+		times = append(times, p.Changes[i].TimeMs)
+	}
+	title, cell := page.ClockColumn(times)
+	elr := slices.ContainsFunc(inside, func(i int) bool { return len(p.Changes[i].ELR)+len(p.Changes[i].LastKnownELR) > 0 })
+	tab := page.Table{Header: []string{title, ">OFFSET", ">LEADER", ">EPOCH", "ISR"}}
+	if elr {
+		tab.Header = append(tab.Header, "ELR")
+	}
+	tab.Wrap = true
+	tab.Header = append(tab.Header, "WHAT HAPPENED")
+	rows, skipped := t.shownRows(len(inside), func(k int) bool { return p.UncleanAt(inside[k]) != nil })
+	for k, at := range rows {
+		i := inside[at]
+		c := &p.Changes[i]
+		leader := "none"
+		if c.Leader >= 0 {
+			leader = fmt.Sprint(c.Leader)
+		}
+		line := []string{cell(c.TimeMs), fmt.Sprint(c.Offset), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR)}
+		if elr {
+			line = append(line, elrCell(c))
+		}
+		tab.Add(append(line, visible.Escape(h.Happened(p, i)))...)
+		if n := skipped[k]; n > 0 {
+			tab.Note(fmt.Sprintf("… %s, all with --limit 0", words.Count(n, "more change", "more changes")))
+		}
+	}
+	return tab.Lines("  ")
+}
+
+// ids prints broker ids: "1,2,3", "-" for none.
+func ids(l []int32) string {
+	if len(l) == 0 {
+		return "-"
+	}
+	parts := make([]string, len(l))
+	for i, id := range l {
+		parts[i] = fmt.Sprint(id)
+	}
+	return strings.Join(parts, ",")
+}
+
+func elrCell(c *kraft.Change) string {
+	if len(c.ELR) == 0 && len(c.LastKnownELR) > 0 {
+		return "(last known " + ids(c.LastKnownELR) + ")"
+	}
+	return ids(c.ELR)
+}
+
+// churnProse is a partition's totals in a sentence.
+func churnProse(p *incident.PartitionHistory) string {
+	n := &p.Churn
+	parts := []string{words.Count(n.LeaderChanges, "leader change", "leader changes"), words.Count(n.Shrinks, "ISR shrink", "ISR shrinks"), words.Count(n.Expands, "ISR expand", "ISR expands")}
+	if n.Leaderless > 0 || n.LeaderlessMs > 0 {
+		still := ""
+		if p.Last().Leader < 0 && p.Topic.RemovedAt < 0 {
+			still = " up to the end of the metadata, and still"
+		}
+		parts = append(parts, "without a leader for "+words.Millis(n.LeaderlessMs)+still)
+	}
+	switch {
+	case n.UnderMinISRMs == nil:
+		parts = append(parts, "time under min.insync.replicas not known (it is not in the metadata: --min-isr N or --server-properties FILE)")
+	case *n.UnderMinISRMs > 0:
+		parts = append(parts, fmt.Sprintf("under min.insync.replicas %d (%s) for %s", n.MinISR, visible.Escape(n.MinISRSource), words.Millis(*n.UnderMinISRMs)))
+	default:
+		parts = append(parts, fmt.Sprintf("never under min.insync.replicas %d (%s)", n.MinISR, visible.Escape(n.MinISRSource)))
+	}
+	if n.Reassigned > 0 {
+		parts = append(parts, words.Count(n.Reassigned, "change of replicas", "changes of replicas"))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// busy orders partitions by what happened to them.
+func busy(n *incident.Churn) int {
+	return 100*n.Unclean + 3*n.LeaderChanges + n.Leaderless + n.Shrinks + n.Expands
+}
+
+// totals is the churn of partitions and of brokers.
+func (t *History) totals(h *incident.History) []string {
+	var out []string
+	if len(h.Partitions) > fullOthers || t.Churn {
+		parts := slices.Clone(h.Partitions)
+		slices.SortStableFunc(parts, func(a, b *incident.PartitionHistory) int { return cmp.Compare(busy(&b.Churn), busy(&a.Churn)) })
+		shown := parts
+		if n := t.shortRows(); n > 0 && len(parts) > n {
+			shown = parts[:n]
+		}
+		tab := page.Table{Header: []string{"PARTITION", ">LEADER", ">EPOCH", "ISR", ">LED BY ANOTHER", ">UNCLEAN", ">SHRINKS", ">EXPANDS", ">LEADERLESS", ">UNDER MIN ISR"}}
+		unknown := false
+		for _, p := range shown {
+			c, n := p.Last(), &p.Churn
+			leader := "none"
+			if c.Leader >= 0 {
+				leader = fmt.Sprint(c.Leader)
+			}
+			if p.Topic.RemovedAt >= 0 {
+				leader = "deleted"
+			}
+			under := "?"
+			if n.UnderMinISRMs != nil {
+				under = "-"
+				if *n.UnderMinISRMs > 0 {
+					under = words.Millis(*n.UnderMinISRMs)
+				}
+			} else {
+				unknown = true
+			}
+			leaderless := "-"
+			if n.LeaderlessMs > 0 {
+				leaderless = words.Millis(n.LeaderlessMs)
+			}
+			if c.Leader < 0 && p.Topic.RemovedAt < 0 {
+				leaderless = strings.TrimPrefix(leaderless+", still", "-, ")
+			}
+			tab.Add(t.name(p), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR), words.Comma(n.LeaderChanges), words.Comma(n.Unclean), words.Comma(n.Shrinks), words.Comma(n.Expands), leaderless, under)
+		}
+		out = append(out, "")
+		out = append(out, tab.Lines("")...)
+		if n := len(parts) - len(shown); n > 0 {
+			out = append(out, fmt.Sprintf("… %s, all with --churn, one in full with --partition NAME", words.Count(n, "quieter partition", "quieter partitions")))
+		}
+		if unknown {
+			out = append(out, page.Wrap("", "?: min.insync.replicas is not in the metadata; give it with --min-isr N or --server-properties FILE.")...)
+		}
+	}
+	return append(out, t.brokers(h)...)
+}
+
+// shortRows is how many rows the tables of totals have, 0 all.
+func (t *History) shortRows() int {
+	switch {
+	case t.Churn:
+		return 0
+	case t.Limit > 0:
+		return min(t.Limit, page.MaxListed)
+	}
+	return page.MaxListed
+}
+
+func (t *History) brokers(h *incident.History) []string {
+	if len(h.Brokers) == 0 {
+		return nil
+	}
+	tab := page.Table{Header: []string{">BROKER", ">STARTS", ">FENCED", "FENCED FOR", ">LEADERSHIPS", "", ">UNCLEAN", ">ISR", "", "AT THE END"}}
+	shown := h.Brokers
+	if n := t.shortRows(); n > 0 && len(shown) > n {
+		shown = shown[:n]
+	}
+	for _, b := range shown {
+		state := "not in the metadata"
+		if b.Known {
+			state = "serving"
+			switch {
+			case b.Last.Kind == kraft.Unregistered:
+				state = "unregistered"
+			case b.Last.Fenced:
+				state = "fenced since " + words.Time(b.Last.TimeMs)
+			case b.Last.InControlledShutdown:
+				state = "in a controlled shutdown since " + words.Time(b.Last.TimeMs)
+			}
+		}
+		fenced := ""
+		if b.FencedMs > 0 {
+			fenced = words.Millis(b.FencedMs)
+			if b.Fenced == 0 {
+				fenced += ", at its start"
+			}
+		}
+		tab.Add(fmt.Sprint(b.ID), words.Comma(b.Registered), words.Comma(b.Fenced), fenced, "+"+words.Comma(b.LeaderGained), "-"+words.Comma(b.LeaderLost), words.Comma(b.UncleanlyElected), "+"+words.Comma(b.JoinedISR), "-"+words.Comma(b.LeftISR), state)
+	}
+	out := append([]string{""}, tab.Lines("")...)
+	if n := len(h.Brokers) - len(shown); n > 0 {
+		out = append(out, fmt.Sprintf("… %s, all with --churn", words.Count(n, "more broker", "more brokers")))
+	}
+	return out
+}
+
+// events are topics, configurations, brokers and controllers.
+func (t *History) events(h *incident.History) []string {
+	var list []*incident.MetadataEvent
+	for i := range h.Events {
+		// What a snapshot repeats is state, no event; every start of a broker reports its
+		// directories.
+		if e := &h.Events[i]; !e.FromSnapshot && e.Kind != incident.BrokerDirsChanged {
+			if n := len(list); n > 0 && e.Kind == incident.MetadataGap && list[n-1].Kind == e.Kind && list[n-1].To == e.Offset {
+				joined := *list[n-1]
+				joined.To = e.To
+				list[n-1] = &joined
+				continue
+			}
+			list = append(list, e)
+		}
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	var times []int64
+	for _, e := range list {
+		times = append(times, e.TimeMs)
+	}
+	title, cell := page.ClockColumn(times)
+	tab := page.Table{Header: []string{title, ">OFFSET", "CLUSTER"}, Wrap: true}
+	rows, skipped := t.shownRows(len(list), func(int) bool { return false })
+	for k, i := range rows {
+		e := list[i]
+		tab.Add(cell(e.TimeMs), fmt.Sprint(e.Offset), visible.Escape(e.Says()))
+		if n := skipped[k]; n > 0 {
+			tab.Note(fmt.Sprintf("… %s, all with --limit 0", words.Count(n, "more event", "more events")))
+		}
+	}
+	return append([]string{""}, tab.Lines("")...)
+}
+
+// BrokerState is a broker's registration at the end, in a word.
+func BrokerState(b *incident.BrokerHistory) string {
+	switch {
+	case !b.Known:
+		return "unknown"
+	case b.Last.Kind == kraft.Unregistered:
+		return "unregistered"
+	case b.Last.Fenced:
+		return "fenced"
+	case b.Last.InControlledShutdown:
+		return "controlled-shutdown"
+	}
+	return "active"
+}

@@ -1,0 +1,336 @@
+package inventory
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/replica"
+	"kafsck/report/internal/page"
+)
+
+// ExportSkipped is a stretch of a log whose records could not be exported.
+type ExportSkipped struct {
+	Broker           incident.BrokerRef
+	File             string
+	Position, Length int64 // bytes
+	From, To         int64 // offsets [From, To), as far as they are known
+	Reason           string
+	Limit            bool // a limit of kafsck: the bytes may be sound
+}
+
+// ExportedPartition is what was exported of one partition.
+type ExportedPartition struct {
+	Partition, TopicID string
+	Broker             incident.BrokerRef
+	State              replica.State
+	Dir                string
+	Why                string // why this replica, prose
+	File               string // that was written, "" standard output
+	// From and To are the offsets looked at, [From, To).
+	From, To int64
+	Records  int64            // exported
+	Redacted bool             // without keys, values and header values
+	States   map[string]int64 // records by transaction state, of Records
+	Control  int64            // control records among Records
+	Filtered int64            // records that a filter left out
+	// BelowStart: the log start offset, and there is a batch below it that was not looked at.
+	BelowStart bool
+	// StoppedAt, if not "": why --committed ended below the log end LogEnd.
+	StoppedAt string
+	LogEnd    int64
+	Skipped   []ExportSkipped // at most MaxSkipped
+	SkippedN  int64
+	SkippedOf int64 // offsets in them
+	TooLarge  int64 // those of SkippedN that only exceed a limit of kafsck
+	// Missing are offsets that no batch of the log has, though nothing tells that they were
+	// compacted away: at most MaxSkipped stretches of MissingN, with MissingOf offsets.
+	Missing             []replica.Span
+	MissingN, MissingOf int64
+	// Undecided are left out by --committed: what became of their transactions is not known.
+	// Overlaps are among Records: their batches follow others with the same offsets.
+	Undecided, Overlaps ExportedRange
+	Tail                int64 // bytes at the end of the log that are no whole batch
+	// Of --lost; Against is nil else.
+	Against *ExportedAgainst
+}
+
+// Lacks takes in offsets [from, to) that no batch has.
+func (p *ExportedPartition) Lacks(from, to int64) {
+	p.MissingN++
+	p.MissingOf += to - from
+	if len(p.Missing) < MaxSkipped {
+		p.Missing = append(p.Missing, replica.Span{From: from, To: to})
+	}
+}
+
+// ExportedRange counts records and says between which offsets they lie.
+type ExportedRange struct {
+	Records  int64
+	From, To int64 // [From, To)
+}
+
+// Add takes in one record.
+func (r *ExportedRange) Add(offset int64) {
+	if r.Records++; r.Records == 1 {
+		r.From, r.To = offset, offset+1
+	}
+	r.From, r.To = min(r.From, offset), max(r.To, offset+1)
+}
+
+// OtherGrades are losses that --grade left out.
+type OtherGrades struct {
+	Losses  int
+	Records int64
+	// AtLeast: of some only a lower bound is known, or no number.
+	AtLeast bool
+}
+
+// Add takes in one loss.
+func (o *OtherGrades) Add(l *incident.Loss) {
+	o.Losses++
+	if l.Records == nil {
+		o.AtLeast = true
+		return
+	}
+	o.Records = verdict.Sum(o.Records, *l.Records)
+}
+
+// ExportedAgainst is what --lost found.
+type ExportedAgainst struct {
+	Broker    incident.BrokerRef
+	Dir       string
+	Marks     map[string]int64 // absent, superseded, duplicate
+	Grades    map[commitment.Grade]int64
+	Copies    []string // directories that the records were taken from
+	Retried   int64    // records that stand there again and are no loss
+	NoCopy    int      // losses that left no copy among the inputs
+	Untold    int      // losses of which only the remote tier has the records
+	Compacted bool
+}
+
+// MaxSkipped is how many stretches of a partition are kept.
+const MaxSkipped = 20
+
+// Export is the text about an export.
+type Export struct {
+	List []*ExportedPartition
+	Out  string // as typed; "" standard output
+	Lost bool
+	// OtherGrades are losses that were not asked for (--grade).
+	OtherGrades OtherGrades
+	// Redacted: without keys, values and header values.
+	Redacted bool
+	// Untold are the partitions that were left out, with the reason.
+	Untold []string
+	// Next is the command that shows what is damaged.
+	Next func(partition string) string
+	Full bool
+	// Unread is the number of paths that could not be read.
+	Unread int
+
+	totals exportTotals
+}
+
+// Print writes the verdict, then a row for each partition, then what is missing.
+func (e *Export) Print(w io.Writer) error {
+	var b strings.Builder
+	var records, tooLarge, skipped, skippedOf, missing, missingOf, undecided, overlaps int64
+	for _, p := range e.List {
+		missing += p.MissingN
+		missingOf = verdict.Sum(missingOf, p.MissingOf)
+		undecided += p.Undecided.Records
+		overlaps += p.Overlaps.Records
+		records += p.Records
+		skipped += p.SkippedN
+		tooLarge += p.TooLarge
+		skippedOf += p.SkippedOf
+	}
+	what := words.Count(records, "record", "records") + " of " + words.Count(len(e.List), "partition", "partitions")
+	if n := e.totals.written.Lost().Records; n > 0 {
+		what = words.Count(n, "lost record", "lost records") + " of " + words.Count(len(e.List), "partition", "partitions")
+	}
+	if e.Out != "" {
+		what += " in " + visible.Escape(e.Out)
+	}
+	switch {
+	case len(e.Untold) > 0:
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s left out\n", what, words.Count(len(e.Untold), "partition was", "partitions were"))
+	case e.Unread > 0:
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s could not be read\n", what, words.Count(e.Unread, "path", "paths"))
+	case e.totals.found.TornCopies > 0:
+		fmt.Fprintf(&b, "INCOMPLETE  %s\n", what)
+	case tooLarge > 0 && tooLarge == skipped && missing+overlaps == 0:
+		fmt.Fprintf(&b, "INCOMPLETE  %s; %s too large: raise --max-batch-size\n", what, words.Count(tooLarge, "batch is", "batches are"))
+	case skipped > 0 && missing > 0:
+		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, words.Count(skipped, "stretch of bytes", "stretches of bytes"),
+			words.Count(skippedOf, "offset", "offsets"), words.Count(missingOf, "offset is", "offsets are"))
+	case skipped > 0:
+		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s\n", what, words.Count(skipped, "stretch of bytes", "stretches of bytes"), words.Count(skippedOf, "offset", "offsets"))
+	case e.Lost && records == 0 && e.noCopy() > 0:
+		fmt.Fprintf(&b, "NOT HERE  records are lost, in %s, and no copy here has them\n", words.Count(e.noCopy(), "range", "ranges"))
+	case missing > 0:
+		fmt.Fprintf(&b, "HOLES  %s; %s missing from the log, in %s\n", what, words.Count(missingOf, "offset is", "offsets are"), words.Count(missing, "stretch", "stretches"))
+	case overlaps > 0:
+		fmt.Fprintf(&b, "DAMAGED  %s; %s of them in batches that follow others with the same offsets\n", what, words.Comma(overlaps))
+	case undecided > 0:
+		fmt.Fprintf(&b, "DONE   %s\n", what)
+	case e.Lost && records == 0 && e.OtherGrades.Losses > 0:
+		fmt.Fprintf(&b, "NONE   no record that a copy here has was lost with these grades; without --grade %s exported\n", e.OtherGrades.text())
+	case e.Lost && records == 0:
+		b.WriteString("OK     nothing is lost that a copy here still has\n")
+	default:
+		fmt.Fprintf(&b, "DONE   %s\n", what)
+	}
+	if e.Lost {
+		for _, line := range e.lostRows(records) {
+			fmt.Fprintln(&b, line)
+		}
+	}
+	if undecided > 0 {
+		fmt.Fprintf(&b, "UNKNOWN  of %s it is not known whether they were committed: left out\n", words.Count(undecided, "more record", "more records"))
+	}
+	if e.Redacted && records > 0 {
+		b.WriteString("\nRedacted: keys, values and header values are left out, their sizes and SHA-256 are there. Nothing can be\nput back from it: for that, export again without --redact, and keep the copies until then.\n")
+	}
+	var details strings.Builder
+	for _, p := range e.List {
+		e.partition(&details, p)
+	}
+	if page.ShouldFold((&page.Paths{Full: e.Full}), len(e.List), []string{b.String(), details.String()}) {
+		fmt.Fprintln(&b, strings.Join(e.summary(), "\n"))
+	} else {
+		b.WriteString(details.String())
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+func (o *OtherGrades) text() string {
+	switch {
+	case o.Records == 0:
+		return words.Count(o.Losses, "more loss, of an unknown number of records, is", "more losses, of an unknown number of records, are")
+	case o.AtLeast:
+		return "at least " + words.Count(o.Records, "record is", "records are")
+	}
+	return words.Count(o.Records, "record is", "records are")
+}
+
+func (e *Export) noCopy() (n int) {
+	for _, p := range e.List {
+		if p.Against != nil {
+			n += p.Against.NoCopy + p.Against.Untold
+		}
+	}
+	return n
+}
+
+func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
+	row := func(label, format string, args ...any) {
+		prose := fmt.Sprintf(format, args...)
+		line := fmt.Sprintf("  %-13s %s", label, prose) // keeps the padding of aligned numbers
+		if utf8.RuneCountInString(line) > words.Width() && label != "next" {
+			line = strings.Join(page.LabelRow(2, label, prose), "\n")
+		}
+		fmt.Fprintln(b, line)
+	}
+	fmt.Fprintf(b, "\n%s: %s\n", visible.Escape(p.Partition), words.Count(p.Records, "record", "records"))
+	if a := p.Against; a != nil {
+		for _, d := range a.Copies {
+			row("taken from", "%s", visible.Escape(d))
+		}
+		row("held against", "%s, %s", visible.Escape(a.Dir), p.Why)
+		if p.Records > 0 {
+			row("absent", "%12s  neither there nor newer records of their keys", words.Comma(a.Marks["absent"]))
+			row("superseded", "%12s  a newer record of the key is there", words.Comma(a.Marks["superseded"]))
+			row("duplicate", "%12s  there already, at another offset", words.Comma(a.Marks["duplicate"]))
+			row("committed", "%12s  %s unknown, %s no", words.Comma(a.Grades[commitment.Yes]), words.Comma(a.Grades[commitment.Unknown]), words.Comma(a.Grades[commitment.No]))
+		}
+		if a.Retried > 0 {
+			row("not here", "%12s  were sent again by their producers and are in the log: no loss", words.Comma(a.Retried))
+		}
+		if a.NoCopy > 0 {
+			row("no copy", "%12s  of these ranges no copy here has the records; kafsck loss names who may", words.Comma(a.NoCopy))
+		}
+		if a.Untold > 0 {
+			row("remote tier", "%12s  of these ranges only the remote tier has the records", words.Comma(a.Untold))
+		}
+	} else {
+		row("taken from", "%s, %s", visible.Escape(p.Dir), p.Why)
+	}
+	if p.Records > 0 || p.Filtered > 0 {
+		if p.Against == nil {
+			row("offsets", "%s", words.Span(p.From, p.To))
+		}
+		var parts []string
+		for _, s := range slices.Sorted(maps.Keys(p.States)) {
+			if s != "none" {
+				parts = append(parts, words.Comma(p.States[s])+" "+s)
+			}
+		}
+		if len(parts) > 0 {
+			row("transactions", "%s", strings.Join(parts, ", "))
+		}
+		if p.Control > 0 {
+			row("control", "%s among them, marked", words.Count(p.Control, "control record is", "control records are"))
+		}
+		if p.Filtered > 0 {
+			row("left out", "%s by the filters", words.Count(p.Filtered, "record", "records"))
+		}
+	}
+	if p.BelowStart {
+		row("below", "offsets below %d were deleted for clients and are not exported; --offsets 0.. takes what is left of them", p.From)
+	}
+	if p.StoppedAt != "" {
+		row("ends", "%s", p.StoppedAt)
+	}
+	if u := p.Undecided; u.Records > 0 {
+		row("unknown", "%s left out, between %s: the end of their transactions cannot be read, "+
+			"and no .txnindex tells; without --committed they are exported, with transactionState unknown", words.Count(u.Records, "record is", "records are"), words.Offsets(u.From, u.To))
+	}
+	if o := p.Overlaps; o.Records > 0 {
+		row("overlap", "%s among them, between %s: their batches follow others "+
+			"with the same offsets; batchPosition tells them apart", words.Count(o.Records, "record is", "records are"), words.Offsets(o.From, o.To))
+	}
+	for i, s := range p.Missing {
+		label := ""
+		if i == 0 {
+			label = "missing"
+		}
+		if i == 4 && !e.Full && p.MissingN > 5 {
+			row("", "and %s more: --json lists them", words.Comma(p.MissingN-4))
+			break
+		}
+		row(label, "%s: in no batch of this log; kafsck loss tells who has them", words.Offsets(s.From, s.To))
+	}
+	if p.Tail > 0 {
+		row("end of log", "%s that are no whole batch, as a kill leaves them", words.Count(p.Tail, "byte", "bytes"))
+	}
+	for i := range p.Skipped {
+		s := &p.Skipped[i]
+		label := ""
+		if i == 0 {
+			label = "not exported"
+		}
+		where := words.Offsets(s.From, s.To)
+		if s.From >= s.To {
+			where = fmt.Sprintf("before offset %d", s.From)
+		}
+		row(label, "%s: %s, position %d of %s, %s", where, visible.Escape(s.Reason), s.Position, visible.Escape(s.File), words.Count(s.Length, "byte", "bytes"))
+		if i == 4 && !e.Full && p.SkippedN > 5 {
+			row("", "and %s: --json lists them", words.Count(p.SkippedN-5, "more", "more"))
+			break
+		}
+	}
+	if p.SkippedN+p.MissingN+p.Overlaps.Records > 0 && e.Next != nil {
+		row("next", "%s", e.Next(p.Partition))
+	}
+}

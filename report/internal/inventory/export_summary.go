@@ -1,0 +1,118 @@
+package inventory
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/internal/page"
+)
+
+// exportTotals is what the summary of an export needs beyond the list of partitions.
+type exportTotals struct {
+	leftOut       []leftOutPartition
+	leftOutTopics page.Tallies
+	// written are the lost records in the export, found those that kafsck loss counts.
+	written verdict.Totals
+	found   verdict.Case
+}
+
+// LeaveOut records a partition that is not exported.
+func (e *Export) LeaveOut(p *incident.Partition, why string) {
+	e.Untold = append(e.Untold, p.Name+": "+why)
+	e.totals.leftOut = append(e.totals.leftOut, leftOutPartition{p.Name, p.TopicID, why})
+	e.totals.leftOutTopics.Add(p.Topic)
+}
+
+// leftOutPartition is a partition that an export lacks, with the reason.
+type leftOutPartition struct{ Name, TopicID, Why string }
+
+// LeftOutOf returns the partitions given to LeaveOut.
+func LeftOutOf(e *Export) []leftOutPartition { return e.totals.leftOut }
+
+// LeftOutLines names the partitions that are not exported, or sums them up if they are many.
+func (e *Export) LeftOutLines() []string {
+	if len(e.Untold) <= page.ShownNames || e.Full {
+		return e.Untold
+	}
+	return []string{words.Count(len(e.Untold), "partition", "partitions") + words.Prefixed(" of ", e.totals.leftOutTopics.String()) + ", such as " + e.Untold[0]}
+}
+
+// AddLosses takes in the losses of a partition, to compare them with what was written.
+func (e *Export) AddLosses(p *incident.Partition) { e.totals.found.Add(p) }
+
+// AddLostRecord counts a lost record that was written.
+func (e *Export) AddLostRecord(topic string, committed commitment.Grade, control, aborted bool) {
+	e.totals.written.AddRecord(topic, committed, control, aborted)
+}
+
+// lostRows explains every difference between the records written and the totals of kafsck loss.
+func (e *Export) lostRows(records int64) []string {
+	var out []string
+	row := func(label, prose string) { out = append(out, page.LabelRow(page.BodyIndent, label, prose)...) }
+	written, found := e.totals.written, e.totals.found.Missing()
+	lost := written.Lost()
+	if lost.Records < records {
+		var kinds []string
+		if lost.All() > 0 {
+			kinds = append(kinds, lost.Phrase("lost ")+words.Prefixed(", ", lost.Apart()))
+		}
+		if n := written.Uncommitted.All(); n > 0 {
+			kinds = append(kinds, words.Comma(n)+" never committed")
+		}
+		row("written", words.Count(records, "record", "records")+" in all"+words.Prefixed(": ", strings.Join(kinds, "; ")))
+	}
+	if written.Committed.All() > 0 && written.Unproven.All() > 0 {
+		row("of these", written.Phrase())
+	}
+	for _, k := range []verdict.Class{verdict.AtRisk, verdict.Repairable} {
+		if v := &e.totals.found; v.Totals(k).Partitions > 0 {
+			row("includes", v.Headline(k))
+		}
+	}
+	if found.Recoverable.Ranges < found.Lost().Ranges {
+		row("lost in all", found.Phrase()+"; recoverable: "+page.RecoverableProse(found))
+	}
+	if n := found.Recoverable.All() - lost.All(); n > 0 {
+		row("not written", words.Count(n, "recoverable record", "recoverable records")+": excluded by a flag, unreadable, only in the remote tier, or in a partition that was left out")
+	}
+	return append(out, page.TornHeadline(&e.totals.found)...)
+}
+
+// summary is the export by topic.
+func (e *Export) summary() []string {
+	type topic struct{ partitions, records, incomplete int64 }
+	topics := map[string]topic{}
+	for _, p := range e.List {
+		name := p.Partition[:max(strings.LastIndexByte(p.Partition, '-'), 0)]
+		t := topics[name]
+		t.partitions++
+		t.records += p.Records
+		if p.incomplete() {
+			t.incomplete++
+		}
+		topics[name] = t
+	}
+	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">RECORDS WRITTEN", ""}}
+	for _, name := range slices.SortedFunc(maps.Keys(topics), func(a, b string) int {
+		return cmp.Or(cmp.Compare(topics[b].incomplete, topics[a].incomplete), cmp.Compare(topics[b].records, topics[a].records), cmp.Compare(a, b))
+	}) {
+		t, remark := topics[name], ""
+		if t.incomplete > 0 {
+			remark = "incomplete in " + words.Count(t.incomplete, "partition", "partitions")
+		}
+		tab.Add(visible.Escape(name), words.Comma(t.partitions), words.Comma(t.records), remark)
+	}
+	return slices.Concat([]string{""}, tab.Top(page.BodyPad, "topic", "topics"), []string{"", "--full or --json shows every partition."})
+}
+
+// incomplete reports whether records that were asked for are missing, damaged or in doubt.
+func (p *ExportedPartition) incomplete() bool {
+	return p.SkippedN+p.MissingN+p.Undecided.Records+p.Overlaps.Records > 0 || p.Against != nil && p.Against.NoCopy+p.Against.Untold > 0
+}

@@ -1,0 +1,226 @@
+package inventory
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/replica"
+	"kafsck/report/internal/page"
+)
+
+// Listing gathers what lies where.
+type Listing struct {
+	Case  *logdir.Case
+	Scope *page.Scope
+
+	rows   map[string][]listed // by shown directory of the partition
+	errors []logdir.PathError
+}
+
+// listed is one row of a log directory's table, with the lines below it.
+type listed struct {
+	cells []string
+	aside bool
+	line  string
+}
+
+// Errors takes in what could not be read.
+func (t *Listing) Errors(list []logdir.PathError) { t.errors = append(t.errors, list...) }
+
+// Add takes in one partition. Nothing of it is kept but text.
+func (t *Listing) Add(x *incident.Partition) {
+	if t.rows == nil {
+		t.rows = map[string][]listed{}
+	}
+	t.errors = append(t.errors, x.Errors...)
+	for _, c := range x.Copies {
+		if page.IsSetAside(c.State) {
+			t.rows[c.Dir] = append(t.rows[c.Dir], listed{aside: true, line: asideProse(c)})
+			continue
+		}
+		t.rows[c.Dir] = append(t.rows[c.Dir], listed{cells: rowOf(x, c)})
+	}
+}
+
+var listHeader = []string{"PARTITION", "STATE", ">START", ">END", ">HIGH WATERMARK", ">EPOCH", ">SEGMENTS", ">BYTES", "NEWEST RECORD"}
+
+func rowOf(x *incident.Partition, c *incident.Copy) []string {
+	cells := []string{visible.Escape(x.Name), string(c.State), "?", "?", "?", "?", "?", "?", "not read"}
+	if c.Log == nil {
+		return cells
+	}
+	cells[6], cells[7] = words.Comma(len(c.Log.Segments)), words.Comma(LogBytes(c.Log))
+	if c.Err != nil {
+		return cells
+	}
+	cells[2], cells[3] = fmt.Sprint(c.Log.LogStartOffset), fmt.Sprint(c.Log.LogEndOffset)
+	cells[4], cells[5], cells[8] = "-", "-", "-"
+	if hw := c.Log.HighWatermark; hw != nil {
+		cells[4] = fmt.Sprint(*hw)
+	}
+	if e := c.Log.LatestEpoch(); e >= 0 {
+		cells[5] = fmt.Sprint(e)
+	}
+	if c.Log.MaxTimestamp >= 0 {
+		cells[8] = words.Time(c.Log.MaxTimestamp)
+	}
+	return cells
+}
+
+var asideMeaning = map[string]string{
+	"deleted":  "waiting for deletion (.deleted)",
+	"swap":     "of an unfinished swap (.swap)",
+	"replaced": "to be replaced by a complete swap",
+	"cleaned":  "unfinished output of the cleaner (.cleaned)",
+}
+
+func asideProse(c *incident.Copy) string {
+	s := fmt.Sprintf("set aside: %s %s, %s", words.Count(len(c.Log.Segments), "segment", "segments"), asideMeaning[string(c.State)], words.Count(LogBytes(c.Log), "byte", "bytes"))
+	if c.Err == nil && c.Log.LogStartOffset < c.Log.LogEndOffset {
+		s += ", " + words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)
+	}
+	return s
+}
+
+// Print writes brokers, their log directories, and what is in those.
+func (t *Listing) Print(w io.Writer) error {
+	var out []string
+	for _, b := range t.Case.Brokers {
+		out = append(out, brokerHead(b))
+		for _, d := range b.Dirs {
+			out = append(out, t.logDir(d)...)
+		}
+		out = append(out, "")
+	}
+	for _, f := range t.Case.Unknown {
+		out = append(out, unknownProse("", f))
+	}
+	for _, n := range t.Case.Notes {
+		out = append(out, page.Wrap("note   ", visible.Escape(n.Text))...)
+	}
+	for _, e := range t.errors {
+		out = append(out, page.Wrap("NOT READ  ", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
+	}
+	if n := len(out); n > 0 && out[n-1] != "" {
+		out = append(out, "")
+	}
+	out = append(out, strings.Replace(page.CheckedLine(t.Scope), "Checked:", "Listed:", 1))
+	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
+	return err
+}
+
+func brokerHead(b *logdir.Broker) string {
+	head := "broker " + visible.Escape(b.String())
+	if !b.IDKnown {
+		head += " (the folder's name; its id is not known, name it with --broker ID=PATH)"
+	} else if b.IDSource != "" {
+		head += " (id from " + visible.Escape(b.IDSource) + ")"
+	}
+	if b.ClusterID != "" {
+		head += ", cluster " + visible.Escape(b.ClusterID)
+	}
+	return head
+}
+
+func (t *Listing) logDir(d *logdir.LogDir) []string {
+	facts := []string{words.Count(len(d.Partitions), "partition directory", "partition directories")}
+	switch {
+	case d.Bare:
+		facts = append(facts, "without the files of a log directory")
+	case d.CleanShutdown:
+		facts = append(facts, "clean shutdown")
+	case !d.Partial:
+		facts = append(facts, "no clean shutdown")
+	}
+	if d.Partial && !d.Bare {
+		facts = append(facts, "only the partitions given are listed")
+	}
+	if d.Live {
+		facts = append(facts, "A RUNNING BROKER HOLDS ITS LOCK")
+	}
+	if d.Incomplete {
+		facts = append(facts, "not everything could be listed")
+	}
+	if !d.NewestModTime.IsZero() {
+		facts = append(facts, "newest file "+words.Time(d.NewestModTime.UnixMilli()))
+	}
+	out := page.Wrap("  "+visible.Escape(d.Path)+"  ", strings.Join(facts, ", "))
+	rows := page.Table{Header: listHeader}
+	for _, p := range d.Partitions {
+		list := t.rows[p.Dir]
+		slices.SortStableFunc(list, func(a, b listed) int { return cmp.Compare(boolInt(a.aside), boolInt(b.aside)) })
+		for _, r := range list {
+			if r.aside {
+				rows.Note(r.line)
+				continue
+			}
+			rows.Add(r.cells...)
+			if path.Base(p.Dir) != p.Name() {
+				rows.Note("in " + visible.Escape(p.Dir))
+			}
+		}
+		if len(list) > 0 {
+			for _, f := range p.Unknown {
+				rows.Note(unknownProse("", f))
+			}
+		}
+	}
+	if m := d.Metadata; m != nil {
+		var n int
+		var size int64
+		for _, s := range m.Segments {
+			if s.Log != nil {
+				n, size = n+1, size+max(s.Log.Size, 0)
+			}
+		}
+		rows.Add("__cluster_metadata-0", "metadata", "", "", "", "", words.Comma(n), words.Comma(size), words.Count(len(m.Snapshots), "snapshot", "snapshots"))
+		for _, f := range m.Unknown {
+			rows.Note(unknownProse("", f))
+		}
+	}
+	if len(rows.Rows) > 0 {
+		out = append(out, rows.Lines("    ")...)
+	}
+	for _, f := range d.Unknown {
+		out = append(out, unknownProse("    ", f))
+	}
+	return out
+}
+
+func boolInt(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+func unknownProse(indent string, f *logdir.File) string {
+	size := ""
+	if f.Size >= 0 && !f.Mode.IsDir() {
+		size = " (" + humanize.IBytes(uint64(f.Size)) + ")"
+	}
+	s := indent + "unknown: " + visible.Escape(f.Name) + size
+	if f.Why != "" {
+		s += ": " + visible.Escape(f.Why)
+	}
+	return s
+}
+
+// LogBytes is the size of the .log files on disk, read or not.
+func LogBytes(l *replica.Log) int64 {
+	var n int64
+	for _, s := range l.Segments {
+		n += max(s.Log.Size, 0)
+	}
+	return n
+}

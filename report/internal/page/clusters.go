@@ -1,0 +1,101 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+)
+
+// ClustersApart is the first line of a verdict over disks of several clusters: each is judged by
+// itself, and a broker of the one is absent from the other.
+func ClustersApart(list []*incident.Cluster) []string {
+	if len(list) < 2 {
+		return nil
+	}
+	var parts []string
+	for _, cl := range list {
+		refs := cl.Refs()
+		is := "is"
+		if len(refs) > 1 {
+			is = "are"
+		}
+		of := "of cluster " + visible.Escape(cl.ID)
+		if cl.ID == "" {
+			of = "of no known cluster"
+		}
+		parts = append(parts, fmt.Sprintf("%s %s %s", Brokers(refs), is, of))
+	}
+	return Wrap(fmt.Sprintf("%s CLUSTERS  ", cmp.Or(map[int]string{2: "TWO", 3: "THREE"}[len(list)], fmt.Sprint(len(list)))), strings.Join(parts, ", ")+": each is judged apart")
+}
+
+// ReleaseHints are lines of a verdict that was asked for without a release, where the inputs speak
+// for another one than the newest: it is the one that is predicted.
+func ReleaseHints(list []*incident.Cluster) []string {
+	var out []string
+	for _, cl := range list {
+		switch _, h := cl.ReleaseFor(broker.Latest, false); {
+		case h == nil:
+		case len(h.Brokers) == 0:
+			out = append(out, Wrap("RELEASE  ", fmt.Sprintf("%s. Predicted for %s; another one with --kafka", h.Why, h.Release))...)
+		default:
+			out = append(out, Wrap("RELEASE? ", ReleaseProse(h))...)
+		}
+	}
+	return out
+}
+
+// ReleaseDoubts is a line of a verdict for a release that the directories cannot be of.
+func ReleaseDoubts(release string, doubts []string) []string {
+	if len(doubts) == 0 {
+		return nil
+	}
+	return Wrap("WARNING  ", fmt.Sprintf("Kafka %s cannot be the release of these directories: %s. What is said of its start will not come true: name the right release with --kafka, or leave that out.",
+		release, strings.Join(doubts, "; ")))
+}
+
+// ReleaseProse says that the directories leave the release open, and which one is taken.
+func ReleaseProse(h *incident.ReleaseHint) string {
+	return fmt.Sprintf("%s: %s. Predicted for %s; name the release, such as %s.", Brokers(h.Brokers), h.Why, h.Release, h.Flag)
+}
+
+// MixedClusters says which brokers are of which cluster where the inputs are of several,
+// "" for one.
+func MixedClusters(all []*logdir.Broker) string {
+	var order []string
+	of := map[string][]string{}
+	for _, b := range all {
+		if b.ClusterID == "" {
+			continue
+		}
+		if of[b.ClusterID] == nil {
+			order = append(order, b.ClusterID)
+		}
+		of[b.ClusterID] = append(of[b.ClusterID], visible.Escape(b.String()))
+	}
+	if len(order) < 2 {
+		return ""
+	}
+	var parts []string
+	for _, id := range order {
+		noun, verb := "broker ", " is"
+		if len(of[id]) > 1 {
+			noun, verb = "brokers ", " are"
+		}
+		parts = append(parts, noun+words.List(of[id])+verb+" of cluster "+visible.Escape(id))
+	}
+	return strings.Join(parts, "; ") + ": each cluster is judged by itself"
+}
+
+// MixedHeadline is the first lines of an answer about several clusters.
+func MixedHeadline(p *Paths) []string {
+	if p == nil || p.Mixed == "" {
+		return nil
+	}
+	return Wrap("MIXED  ", p.Mixed)
+}

@@ -1,0 +1,137 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+const (
+	FewPartitions = 3   // so few are shown with their proof, up to longestText
+	ScreenLines   = 40  // text that fits a screen is never folded
+	LongestText   = 100 // lines, without --full or --partition
+	FoldedRows    = 10  // of one table in folded text
+)
+
+// ShowsAll and detailed accept a nil Paths, as the printers do.
+func ShowsAll(p *Paths) bool    { return p != nil && p.Full }
+func ShowsDetail(p *Paths) bool { return p != nil && (p.Full || p.Proof) }
+
+// ShouldFold reports whether a summary replaces detailed, the text that shows each of the affected
+// partitions. An element of detailed may hold several lines.
+func ShouldFold(p *Paths, affected int, detailed []string) bool {
+	if ShowsDetail(p) {
+		return false
+	}
+	n := LineCount(detailed)
+	return n > LongestText || n > ScreenLines && affected > FewPartitions
+}
+
+// UnfoldHint says how to see what a summary left out, with a partition as the example.
+func UnfoldHint(p *Paths, partition, verb string, extra ...string) []string {
+	if partition == "" {
+		return []string{"Details: " + p.Again(verb, append(extra, "--full")...)}
+	}
+	return WithCommand("", "Details of one partition (--full shows all):", p.Again(verb, append(extra, "--partition", partition)...))
+}
+
+// WithCommand wraps prose as indented does and appends a command. The command is never wrapped,
+// so that it can be pasted.
+func WithCommand(first, prose, command string) []string {
+	lines := Wrap(first, prose)
+	last := &lines[len(lines)-1]
+	if utf8.RuneCountInString(*last)+1+utf8.RuneCountInString(command) <= words.Width() {
+		*last += " " + command
+		return lines
+	}
+	return append(lines, strings.Repeat(" ", max(utf8.RuneCountInString(first), 2))+command)
+}
+
+func LineCount(lines []string) int {
+	n := len(lines)
+	for _, s := range lines {
+		n += strings.Count(s, "\n")
+	}
+	return n
+}
+
+// FirstSentences wraps each of the first few sentences behind a label, and counts the others.
+func FirstSentences(p *Paths, label string, sentences []string) []string {
+	const most = 4
+	var out []string
+	for i, s := range sentences {
+		if i == most && len(sentences) > most+1 && !ShowsDetail(p) {
+			return append(out, fmt.Sprintf("%s… and %s more (--full shows all)", label, words.Comma(len(sentences)-i)))
+		}
+		out = append(out, Wrap(label, s)...)
+	}
+	return out
+}
+
+// Tallies counts occurrences by name.
+type Tallies map[string]int
+
+func (t *Tallies) Add(name string) {
+	if *t == nil {
+		*t = Tallies{}
+	}
+	(*t)[name]++
+}
+
+// names returns the names, the most frequent first.
+func (t Tallies) names() []string {
+	return slices.SortedFunc(maps.Keys(t), func(a, b string) int { return cmp.Or(cmp.Compare(t[b], t[a]), cmp.Compare(a, b)) })
+}
+
+// String lists the most frequent names: "orders (12), ledger (6) and 3 more".
+func (t Tallies) String() string {
+	names := t.names()
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%s (%s)", visible.Clip(visible.Escape(name), MaxCell), words.Comma(t[name]))
+	}
+	return words.Some(names, 4)
+}
+
+// TopicTable counts affected partitions by topic and by what is wrong with them.
+type TopicTable struct {
+	partitions Tallies
+	problems   map[string]Tallies
+	examples   map[string]string // a partition of each topic
+}
+
+func (t *TopicTable) Add(topic, partition string, problems ...string) {
+	if t.problems == nil {
+		t.problems, t.examples = map[string]Tallies{}, map[string]string{}
+	}
+	t.partitions.Add(topic)
+	t.examples[topic] = cmp.Or(t.examples[topic], partition)
+	counts := t.problems[topic]
+	for _, p := range slices.Compact(slices.Sorted(slices.Values(problems))) {
+		counts.Add(p)
+	}
+	t.problems[topic] = counts
+}
+
+// Example returns a partition of the first topic in the table, or "".
+func (t *TopicTable) Example() string { return t.examples[append(t.partitions.names(), "")[0]] }
+
+// Lines renders the table below an empty line; title heads the column of problems.
+func (t *TopicTable) Lines(title string) []string {
+	if len(t.partitions) == 0 {
+		return nil
+	}
+	tab := Table{Header: []string{"TOPIC", ">PARTITIONS", title}, Wrap: true}
+	for _, topic := range t.partitions.names() {
+		tab.Add(visible.Escape(topic), words.Comma(t.partitions[topic]), t.problems[topic].String())
+	}
+	return append([]string{""}, tab.Top(BodyPad, "topic", "topics")...)
+}
+
+// MaxListed is how many partitions without a story are named one by one.
+const MaxListed = 20

@@ -1,0 +1,168 @@
+package page
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+// BodyPad indents what stands below a headline.
+const (
+	BodyPad    = "       "
+	BodyIndent = len(BodyPad)
+)
+
+const (
+	shownEvents = 3
+	ShownNames  = 5 // in one sentence
+)
+
+// CaseHeadline is the headline of one class, with the records that it does not count.
+func CaseHeadline(c *verdict.Case, k verdict.Class) []string {
+	out := Headline(k.Word(), c.Headline(k))
+	if k >= verdict.Repairable {
+		out = append(out, ApartRow(*c.Totals(k))...)
+	}
+	return out
+}
+
+func ApartRow(t verdict.Totals) []string {
+	if t.Apart() == "" {
+		return nil
+	}
+	return LabelRow(BodyIndent, "not counted", t.Apart())
+}
+
+// LossSummary is the headline of what is gone and its causes, or nothing if nothing is gone.
+func LossSummary(p *Paths, c *verdict.Case) []string {
+	if c.Class() < verdict.MaybeLost {
+		return nil
+	}
+	out := append(CaseHeadline(c, c.Class()), EventRows(p, c.Events())...)
+	if ids := c.Advice.AskFor; len(ids) > 0 {
+		out = append(out, LabelRow(BodyIndent, "keep stopped", BrokerIDs(ids)+", not among these inputs, may hold the records: take a copy before any start")...)
+	}
+	return out
+}
+
+// EventRows says of each event what happened, what can be recovered and who had read it.
+func EventRows(p *Paths, events []verdict.Event) []string {
+	var out []string
+	row := func(label, prose string) { out = append(out, LabelRow(BodyIndent, label, prose)...) }
+	for i, e := range events {
+		if i == shownEvents && !ShowsAll(p) {
+			row("cause", "… and "+words.Count(len(events)-i, "smaller event", "smaller events")+" (--full shows all)")
+			break
+		}
+		prose := EventProse(&e)
+		if len(events) > 1 && e.Totals.Partitions > 0 {
+			prose += ": " + e.Totals.Phrase()
+		}
+		row("cause", prose)
+		if e.Totals.Partitions > 0 {
+			row("recoverable", RecoverableProse(e.Totals))
+		}
+		if len(e.Groups) > 0 {
+			row("read by", words.Count(len(e.Groups), "consumer group", "consumer groups")+": "+visible.Clip(visible.Escape(words.Some(e.Groups, ShownNames)), 2*MaxCell))
+		}
+	}
+	return out
+}
+
+func EventProse(e *verdict.Event) string {
+	where := " in " + words.Count(e.Partitions, "partition", "partitions")
+	if e.Leader < 0 {
+		return cmp.Or(causes[e.Cause], e.Cause) + "," + where
+	}
+	where += words.Prefixed(", ", words.Period(e.FromMs, e.ToMs))
+	if e.Cause == incident.CauseUnclean {
+		return fmt.Sprintf("unclean election of broker %d%s", e.Leader, where)
+	}
+	return fmt.Sprintf("election of broker %d, which lacked these records,%s", e.Leader, where)
+}
+
+func RecoverableProse(t verdict.Totals) string {
+	switch t.Recoverable.Ranges {
+	case 0:
+		return "none: no copy among these inputs holds them"
+	case t.Lost().Ranges:
+		return "all, from " + Brokers(t.Holders)
+	}
+	return t.Recoverable.Phrase("") + ", from " + Brokers(t.Holders) + "; no copy among these inputs holds the rest"
+}
+
+// LossTable is what is gone by topic, between empty lines. Kafka's own topics stand in
+// parentheses, so that the other rows add up to the headline.
+func LossTable(p *Paths, c *verdict.Case) []string {
+	tab := Table{Header: []string{"TOPIC", ">PARTITIONS", ">LOST", ">RECOVERABLE", "FROM"}, Wrap: true}
+	for _, t := range c.Topics() {
+		from := "-"
+		if len(t.Holders) > 0 {
+			from = Brokers(t.Holders)
+		}
+		tab.Add(visible.Escape(t.Name), words.Comma(t.Partitions), t.Lost().Cell(), t.Recoverable.Cell(), from)
+	}
+	if len(tab.Rows) == 0 {
+		return nil
+	}
+	rows := tab.Top(BodyPad, "topic", "topics")
+	if ShowsAll(p) {
+		rows = tab.Lines(BodyPad)
+	}
+	return slices.Concat([]string{""}, rows, []string{""})
+}
+
+// ExportCommand saves the lost records, or is "" if no directory among the inputs holds any.
+func ExportCommand(p *Paths, t verdict.Totals) string {
+	if every(t.Holders, incident.BrokerRef.IsRemoteTier) {
+		return ""
+	}
+	return p.Again("export", "--lost", "--out", filepath.Join(p.OutDir, "lost.jsonl"))
+}
+
+// ElectCommand chooses leaders, or is "" if no loss depends on an election.
+func ElectCommand(p *Paths, c *verdict.Case) string {
+	if k := c.Classes(); slices.Contains(k, verdict.NoLeader) || slices.Contains(k, verdict.LosesAnyway) {
+		return p.Again("predict", "leader")
+	}
+	return ""
+}
+
+// NextSteps labels the commands that are not empty with Next and Then.
+func NextSteps(commands ...string) []string {
+	var out []string
+	label := "Next: "
+	for _, c := range slices.Compact(commands) {
+		if c != "" {
+			out, label = append(out, label+c), "Then: "
+		}
+	}
+	return out
+}
+
+// UndeterminedProse names a range that a hot copy lacks.
+func UndeterminedProse(u incident.Undetermined) string {
+	return "broker " + visible.Escape(u.Broker.Name) + " lacks " + words.Offsets(u.From, u.To) + words.Prefixed(": ", visible.Escape(u.Why))
+}
+
+// BetterCopy says how to settle undetermined ranges, if there are any.
+func BetterCopy(c *verdict.Case) []string {
+	if c.TornCopies == 0 {
+		return nil
+	}
+	return Wrap("", verdict.BetterCopy)
+}
+
+// TornHeadline reports undetermined ranges in a verb that does not list them.
+func TornHeadline(c *verdict.Case) []string {
+	if c.TornCopies == 0 {
+		return nil
+	}
+	return Headline(verdict.Undetermined.Word(), "whether anything is lost in "+words.Count(c.TornCopies, "partition", "partitions")+". "+verdict.BetterCopy)
+}

@@ -1,0 +1,56 @@
+package page
+
+import (
+	"cmp"
+
+	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/repair"
+)
+
+// Paths turns what is shown into what a user can type.
+type Paths struct {
+	// Typed gives the path of a shown one as the user would type it.
+	Typed func(shown string) string
+	// Again gives the command line of another verb over the same inputs; extra words
+	// stand before the PATHs.
+	Again func(verb string, extra ...string) string
+	// Ambiguous names partitions that exist under several topic ids or clusters.
+	Ambiguous map[string]bool
+	// ServerLogs: the brokers' text logs were given.
+	ServerLogs bool
+	// Mixed says which brokers are of which cluster, "" where all are of one.
+	Mixed string
+	// Full shows everything. Proof shows each partition in detail, because the user chose them by
+	// name. Without either, long text is replaced by a summary.
+	Full, Proof bool
+	// OutDir is where suggested commands write: outside the inputs. "" is the working directory.
+	OutDir string
+}
+
+// PartitionLabel names a partition, with its topic id where the name alone could mean
+// another.
+func PartitionLabel(p *Paths, x *incident.Partition) string {
+	name := visible.Escape(x.Name)
+	if p.Ambiguous[x.Name] {
+		if p.Mixed != "" && x.Cluster.ID != "" {
+			return name + " (cluster " + visible.Escape(x.Cluster.ID) + ")"
+		}
+		name += " (" + cmp.Or(words.Prefixed("topic id ", x.TopicID), words.Prefixed("cluster ", visible.Escape(x.Cluster.ID)), "topic id unknown") + ")"
+	}
+	return name
+}
+
+// RepairedFile is one plan and what became of it.
+type RepairedFile struct {
+	Plan    *repair.EpochPlan
+	Label   string // the partition's name, unambiguous
+	Written string // path below Out, "" when nothing was written
+	Typed   string // path of the old file as the user would type it
+}
+
+// RepairedFile makes the entry of one plan for x.
+func (p *Paths) RepairedFile(x *incident.Partition, plan *repair.EpochPlan) RepairedFile {
+	return RepairedFile{Plan: plan, Label: PartitionLabel(p, x), Typed: p.Typed(plan.Old.Path)}
+}

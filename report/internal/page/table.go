@@ -1,0 +1,137 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+// Table aligns cells in columns two spaces apart; a column whose header starts
+// with '>' is aligned right.
+type Table struct {
+	Header []string
+	Rows   [][]string
+	notes  map[int][]string // lines below a row
+	// Wrap: the last column is prose, which is wrapped where the line would get too wide.
+	Wrap bool
+}
+
+func (t *Table) Add(cells ...string) {
+	for i := range cells[:max(len(cells)-1, 0)] {
+		cells[i] = visible.Clip(cells[i], MaxCell)
+	}
+	t.Rows = append(t.Rows, cells)
+}
+
+// MaxCell is how wide a cell gets that others stand behind: foreign names can be 32 KiB
+// long, and --json has them whole.
+const MaxCell = 120
+
+// Note puts a line below the last row.
+func (t *Table) Note(line string) {
+	if t.notes == nil {
+		t.notes = map[int][]string{}
+	}
+	t.notes[len(t.Rows)-1] = append(t.notes[len(t.Rows)-1], line)
+}
+
+func (t *Table) Lines(indent string) []string {
+	widths := make([]int, len(t.Header))
+	right := make([]bool, len(t.Header))
+	names := make([]string, len(t.Header))
+	for i, h := range t.Header {
+		names[i], right[i] = strings.CutPrefix(h, ">")
+		widths[i] = utf8.RuneCountInString(names[i])
+		for _, r := range t.Rows {
+			widths[i] = max(widths[i], utf8.RuneCountInString(r[i]))
+		}
+	}
+	line := func(cells []string) string {
+		var b strings.Builder
+		b.WriteString(indent)
+		for i, c := range cells {
+			if i > 0 {
+				b.WriteString("  ")
+			}
+			pad := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(c))
+			if right[i] {
+				b.WriteString(pad + c)
+			} else {
+				b.WriteString(c + pad)
+			}
+		}
+		return strings.TrimRight(b.String(), " ")
+	}
+	var out []string
+	if slices.ContainsFunc(names, func(n string) bool { return n != "" }) {
+		out = append(out, line(names))
+	}
+	wrapped := func(cells []string) []string {
+		last := len(cells) - 1
+		if whole := line(cells); !t.Wrap || utf8.RuneCountInString(whole) <= words.Width() || strings.TrimSpace(cells[last]) == "" {
+			return []string{whole}
+		}
+		cells = slices.Clone(cells)
+		prose := cells[last]
+		cells[last] = "|" // holds the place
+		first := strings.TrimSuffix(line(cells), "|")
+		if utf8.RuneCountInString(first) > words.Width()/2+10 {
+			return append([]string{strings.TrimRight(first, " ")}, Wrap(indent+strings.Repeat(" ", 8), prose)...)
+		}
+		return Wrap(first, prose)
+	}
+	for i, r := range t.Rows {
+		out = append(out, wrapped(r)...)
+		for _, n := range t.notes[i] {
+			out = append(out, indent+"  "+n)
+		}
+	}
+	return out
+}
+
+// Top renders the first foldedRows rows and counts the others, which are called one or many.
+func (t *Table) Top(indent, one, many string) []string {
+	rest := len(t.Rows) - FoldedRows
+	if rest <= 1 {
+		return t.Lines(indent)
+	}
+	first := *t
+	first.Rows = t.Rows[:FoldedRows]
+	return append(first.Lines(indent), fmt.Sprintf("%s… and %s", indent, words.Count(rest, "more "+one, "more "+many)))
+}
+
+// ClockColumn prints times with milliseconds, and the day in the column's title where
+// all are of one day.
+func ClockColumn(times []int64) (title string, cell func(int64) string) {
+	day, same := "", true
+	for _, ms := range times {
+		if ms < 0 {
+			continue
+		}
+		d := time.UnixMilli(ms).UTC().Format(time.DateOnly)
+		if day == "" {
+			day = d
+		}
+		same = same && d == day
+	}
+	format := time.DateOnly + " 15:04:05.000"
+	title = "TIME (UTC)"
+	if same && day != "" {
+		format, title = "15:04:05.000", day+" (UTC)"
+	}
+	return title, func(ms int64) string {
+		if ms < 0 {
+			return "-"
+		}
+		return time.UnixMilli(ms).UTC().Format(format)
+	}
+}
+
+// TableCount is the number that a table shows for one topic.
+func TableCount(c verdict.Count) int64 { return verdict.Sum(c.Records, c.Internal) }

@@ -1,0 +1,114 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+// Brokers names brokers with their noun: "brokers 1 and 3".
+func Brokers(refs []incident.BrokerRef) string {
+	var names []string
+	tier := ""
+	for _, b := range refs {
+		if b.IsRemoteTier() {
+			tier = "the remote tier"
+		} else if name := visible.Escape(b.Name); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	parts := "brokers " + words.List(names)
+	switch {
+	case len(names) == 0 && tier != "":
+		return tier
+	case len(names) == 1:
+		parts = "broker " + names[0]
+	}
+	if tier != "" {
+		parts += " and " + tier
+	}
+	return parts
+}
+
+// Wrap wraps prose: the first line begins with first, the others with as
+// many spaces as first is wide. A word is never cut.
+func Wrap(first, prose string) []string {
+	indent := strings.Repeat(" ", min(utf8.RuneCountInString(first), words.Width()/2))
+	var out []string
+	line, empty := first, true
+	for _, word := range strings.Fields(prose) {
+		if !empty && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > words.Width() {
+			out = append(out, line)
+			line, empty = indent, true
+		}
+		if !empty {
+			line += " "
+		}
+		line += word
+		empty = false
+	}
+	return append(out, strings.TrimRight(line, " "))
+}
+
+// LabelRow is a row of a block of proof: a label in a column of its own.
+func LabelRow(indent int, label, prose string) []string {
+	return Wrap(strings.Repeat(" ", indent)+fmt.Sprintf("%-*s ", LabelWidth-1, label), prose)
+}
+
+const LabelWidth = 14
+
+// WideLabelRow is labelled with room for the longest kind.
+func WideLabelRow(indent int, label, prose string) []string {
+	return Wrap(strings.Repeat(" ", indent)+fmt.Sprintf("%-18s ", label), prose)
+}
+
+// Headline wraps prose behind the word of a headline.
+func Headline(word, prose string) []string { return Wrap(fmt.Sprintf("%-6s ", word), prose) }
+
+func BrokerIDs(ids []int32) string {
+	parts := make([]string, len(ids))
+	for i, id := range ids {
+		parts[i] = fmt.Sprintf("broker %d", id)
+	}
+	return words.List(parts)
+}
+
+// ShortName shortens a name in a table.
+func ShortName(name string) string { return visible.Clip(name, 44) }
+
+// Steps are numbered sentences with commands below them.
+type Steps struct {
+	Out []string
+	N   int
+}
+
+func (s *Steps) Step(format string, args ...any) {
+	s.N++
+	s.Out = append(s.Out, Wrap(fmt.Sprintf("  %d. ", s.N), fmt.Sprintf(format, args...))...)
+}
+
+func (s *Steps) Run(commands ...string) {
+	for _, c := range commands {
+		s.Out = append(s.Out, "       "+c)
+	}
+}
+
+func every[T any](list []T, is func(T) bool) bool {
+	return !slices.ContainsFunc(list, func(x T) bool { return !is(x) })
+}
+
+// Paragraphs joins blocks of lines with an empty line, leaving out empty blocks.
+func Paragraphs(blocks ...[]string) (out []string) {
+	for _, b := range blocks {
+		if len(out) > 0 && len(b) > 0 {
+			out = append(out, "")
+		}
+		out = append(out, b...)
+	}
+	return out
+}

@@ -1,0 +1,203 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/repair"
+	"kafsck/report/internal/page"
+)
+
+// planned are actions that are told in one block: one, or several of which all is equal but where.
+type planned struct {
+	list []*repair.Action
+	does string // what each does, without names of files where there are several
+}
+
+// blocks puts actions together that say the same of different directories, in the plan's order.
+func blocks(p *repair.Plan) []*planned {
+	var out []*planned
+	at := map[[5]string]*planned{}
+	for i := range p.Actions {
+		a := &p.Actions[i]
+		if a.Confirm { // each is to be weighed by itself
+			out = append(out, &planned{[]*repair.Action{a}, a.Does})
+			continue
+		}
+		does := a.Does
+		if cut := strings.Index(does, ": "+a.Dir+"/"); a.Dir != "" && cut > 0 {
+			does = does[:cut]
+		}
+		key := [5]string{string(a.Kind), does, a.Why, losesProse(a)}
+		for j := range a.Transactions {
+			key[3] += a.Transactions[j].Said()
+		}
+		if a.Committed != nil {
+			key[3] += a.Committed.Said()
+		}
+		if a.Reads != nil {
+			key[4] = readsProse(a)
+		}
+		g := at[key]
+		if g == nil {
+			g = &planned{does: a.Does}
+			at[key] = g
+			out = append(out, g)
+		} else if does != a.Does {
+			g.does = does + ", in each (--json names the files)"
+		}
+		g.list = append(g.list, a)
+	}
+	return out
+}
+
+// actions shows every action of the plan in detail.
+func (t *RepairPlan) actions() (out []string) {
+	for _, g := range blocks(t.Plan) {
+		out = append(append(out, ""), t.block(g)...)
+	}
+	return out
+}
+
+// maxTxnsSaid is how many transactions of an action are printed.
+const maxTxnsSaid = 4
+
+// maxDirs is how many directories of a block are named.
+const maxDirs = 6
+
+func (t *RepairPlan) block(g *planned) []string {
+	a := g.list[0]
+	head := fmt.Sprintf("%-3s %s  %s", a.ID, a.Kind, visible.Escape(t.where(a)))
+	if !a.Carried() {
+		head += "  (needs --confirm " + a.ID + ")"
+	}
+	if len(g.list) > 1 {
+		head = actionIDs(g.list) + "  " + string(a.Kind)
+	}
+	out := []string{head}
+	say := func(label, prose string) {
+		out = append(out, page.Wrap(fmt.Sprintf("    %-6s", label), visible.Escape(prose))...)
+	}
+	if len(g.list) > 1 {
+		var dirs []string
+		for _, x := range g.list {
+			dirs = append(dirs, t.where(x))
+		}
+		dirs = slices.Compact(dirs)
+		if n := len(dirs); n > maxDirs+1 && !t.Paths.Full {
+			dirs = append(dirs[:maxDirs], fmt.Sprintf("%d more", n-maxDirs))
+		}
+		say("in", words.List(dirs))
+	}
+	say("does", g.does)
+	say("why", a.Why)
+	say("loses", losesProse(a))
+	if a.Committed != nil {
+		say("hw", a.Committed.Said())
+	}
+	for i := range a.Transactions {
+		if i == maxTxnsSaid && len(a.Transactions) > maxTxnsSaid+1 {
+			say("", fmt.Sprintf("… and %d more transactions (--json)", len(a.Transactions)-i))
+			break
+		}
+		say(words.If(i == 0, "txns", ""), a.Transactions[i].Said())
+	}
+	if a.Reads != nil {
+		say("start", readsProse(a))
+	}
+	return out
+}
+
+// where names the directory of an action.
+func (t *RepairPlan) where(a *repair.Action) string {
+	if name := planRoot(t.Plan, &a.Root); name != "" {
+		return strings.TrimSuffix(name+"/"+a.Dir, "/")
+	}
+	return a.Dir
+}
+
+// losesProse says which offsets go, and how to go back.
+func losesProse(a *repair.Action) string {
+	if len(a.Loses) == 0 {
+		return "none; " + a.Undo
+	}
+	var list []string
+	for i, l := range a.Loses {
+		if i == 3 {
+			list = append(list, fmt.Sprintf("%d more ranges", len(a.Loses)-i))
+			break
+		}
+		one := words.Offsets(l.From, l.To)
+		if l.Records != nil {
+			one += fmt.Sprintf(" (%s)", words.Count(int(*l.Records), "record", "records"))
+		}
+		if len(l.HeldBy) > 0 {
+			one += " " + heldByIDs(l.HeldBy)
+			if l.Note != "" {
+				one += " (" + l.Note + ")"
+			}
+		} else {
+			one += " held by no other copy here"
+		}
+		list = append(list, one)
+	}
+	return strings.Join(list, "; ") + "; " + a.Undo
+}
+
+// readsProse says how much more the next start reads because of an action.
+func readsProse(a *repair.Action) string {
+	r := a.Reads
+	var why []string
+	switch {
+	case r.Was == nil && r.RecoveryPoint > 0:
+		why = append(why, fmt.Sprintf("the recovery point of this log becomes %d (it had none)", r.RecoveryPoint))
+	case r.Was != nil && *r.Was != r.RecoveryPoint:
+		why = append(why, fmt.Sprintf("the recovery point of this log goes down from %d to %d", *r.Was, r.RecoveryPoint))
+	}
+	if r.Marker {
+		why = append(why, "the marker of a clean shutdown goes")
+	}
+	before := func(n int64) string {
+		if n == 0 {
+			return "nothing without this"
+		}
+		return words.Bytes(n) + " without this"
+	}
+	if r.Bytes <= r.BytesBefore && r.Others <= r.OthersBefore {
+		return strings.Join(why, ", and ") + "; the next start reads no more for it"
+	}
+	s := fmt.Sprintf("%s: the next start reads %s of this log (%s)", strings.Join(why, ", and "), words.Bytes(r.Bytes), before(r.BytesBefore))
+	if r.Others != r.OthersBefore {
+		s += fmt.Sprintf(", and %s of the other logs beside it (%s)", words.Bytes(r.Others), before(r.OthersBefore))
+	}
+	return s
+}
+
+// maxIDs is how many runs of ids are printed.
+const maxIDs = 12
+
+// actionIDs names actions: "a1–a18", "a1, a3 and a7".
+func actionIDs(actions []*repair.Action) string {
+	var numbers []int
+	var ids []string
+	for _, a := range actions {
+		ids = append(ids, visible.Escape(a.ID))
+		if n, err := strconv.Atoi(strings.TrimPrefix(a.ID, "a")); err == nil && fmt.Sprint("a", n) == a.ID {
+			numbers = append(numbers, n)
+		}
+	}
+	if len(numbers) < len(ids) { // the ids were edited by hand
+		return words.Few(ids, maxIDs)
+	}
+	return words.List(words.Runs(numbers, "a", maxIDs))
+}
+
+// heldByIDs names the brokers that hold dropped records.
+func heldByIDs(ids []int32) string {
+	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	return "held by " + words.Plural(len(ids), "broker ", "brokers ") + words.Join(ids, ", ")
+}

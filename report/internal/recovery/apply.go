@@ -1,0 +1,252 @@
+package recovery
+
+import (
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/repair"
+	"kafsck/report/internal/page"
+)
+
+// Applied prints what carrying out a plan did.
+type Applied struct {
+	Done *repair.Done
+	// Lasted is how long it took, in words.
+	Lasted string
+}
+
+// maxApplied is how many partitions, and runs of dropped bytes, are printed.
+const maxApplied = 12
+
+// Print writes the verdict, what a start finds, what was dropped and where it lies, how to put
+// the result in place, and the next command.
+func (t *Applied) Print(w io.Writer) error {
+	d := t.Done
+	out := t.verdict()
+	out = append(append(out, ""), t.written()...)
+	if m := d.Plan.Manifest; m != nil {
+		out = append(out, page.LabelRow(2, "planned from", page.Citation(m))...)
+	}
+	n, hidden := 0, 0
+	for _, s := range d.Starts {
+		for _, p := range s.Partitions {
+			if n++; n > maxApplied {
+				hidden++
+				continue
+			}
+			out = append(out, page.LabelRow(2, words.If(n == 1, "start", ""),
+				fmt.Sprintf("%s: %s, nothing truncated, %s", visible.Escape(p.Dir), logRange(p.LogStartOffset, p.LogEndOffset), words.Count(len(p.Epochs), "epoch", "epochs")))...)
+		}
+	}
+	if hidden > 0 {
+		out = append(out, page.LabelRow(2, "", fmt.Sprintf("… and %s more, all in repair.json", words.Count(hidden, "partition", "partitions")))...)
+	}
+	out = append(out, t.known()...)
+	out = append(out, t.dropped()...)
+	for _, x := range d.NotDone {
+		out = append(out, page.LabelRow(2, "not done", x.ID+": "+visible.Escape(x.Why))...)
+	}
+	for _, s := range d.Starts {
+		if !s.OK {
+			out = append(out, page.LabelRow(2, "start", "of "+visible.Escape(strings.Join(s.Roots, ", "))+" fails: "+visible.Escape(s.Why))...)
+		}
+	}
+	for _, note := range d.Notes {
+		out = append(out, page.LabelRow(2, "note", visible.Escape(note))...)
+	}
+	if len(d.Plan.Left) > 0 {
+		out = append(append(out, "", "What no action of the plan mends:"), leftLines(d.Plan, false)...)
+	}
+	out = append(append(out, ""), t.next()...)
+	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
+	return err
+}
+
+// logRange is the range of a log from start to end, exclusive.
+func logRange(start, end int64) string {
+	if start >= end {
+		return fmt.Sprintf("no offsets, the next is %d", end)
+	}
+	return words.Offsets(start, end)
+}
+
+func (t *Applied) verdict() []string {
+	d := t.Done
+	head := words.Count(len(d.Carried), "action", "actions") + " carried out"
+	switch {
+	case !d.Complete():
+		return page.Wrap("REPAIRED IN PART  ", head+", and not all of the plan; read what is open before a broker starts on it")
+	case d.Out == "":
+		return page.Wrap("REPAIRED  ", head+" in place; a start finds what the plan promises")
+	}
+	return page.Wrap("REPAIRED  ", head+" into "+visible.Escape(d.Out)+"; a start on it finds what the plan promises")
+}
+
+func (t *Applied) written() []string {
+	f := &t.Done.Files
+	var parts []string
+	add := func(n int, what string) {
+		if n > 0 {
+			parts = append(parts, words.Comma(n)+" "+what)
+		}
+	}
+	add(f.Copied, "copied")
+	add(f.Cloned, "cloned (blocks shared)")
+	add(f.Linked, "linked (one file with its input)")
+	add(f.Resumed, "kept of the run before")
+	add(f.Composed, "put together from whole batches")
+	add(f.Rebuilt, "rebuilt from the logs")
+	add(f.Written, "written")
+	if len(parts) == 0 {
+		parts = []string{"none"}
+	}
+	line := strings.Join(parts, ", ") + "; " + humanize.IBytes(uint64(max(f.Bytes, 0)))
+	if t.Lasted != "" {
+		line += " in " + t.Lasted
+	}
+	return page.LabelRow(2, "files", line)
+}
+
+// maxKnown is how many sentences of what is to be known are printed.
+const maxKnown = 8
+
+// known is what the actions that were carried out leave behind and no later look at the result tells:
+// committed offsets that are gone, transactions that end otherwise.
+func (t *Applied) known() []string {
+	var said []string
+	for i := range t.Done.Plan.Actions {
+		a := &t.Done.Plan.Actions[i]
+		if !slices.Contains(t.Done.Carried, a.ID) {
+			continue
+		}
+		if a.Committed != nil {
+			said = append(said, fmt.Sprintf("%s: %s (%s)", a.Partition, a.Committed.Said(), a.ID))
+		}
+		for j := range a.Transactions {
+			said = append(said, fmt.Sprintf("%s: %s (%s)", a.Partition, a.Transactions[j].Said(), a.ID))
+		}
+	}
+	var out []string
+	for i, s := range said {
+		if i == maxKnown && len(said) > maxKnown+1 {
+			return append(out, page.LabelRow(2, "", fmt.Sprintf("… and %d more, all in repair.json", len(said)-i))...)
+		}
+		out = append(out, page.LabelRow(2, words.If(i == 0, "know", ""), visible.Escape(s))...)
+	}
+	return out
+}
+
+// dropped says which bytes are not in the result, and where they lie.
+func (t *Applied) dropped() []string {
+	d := t.Done
+	if len(d.Dropped) == 0 {
+		return page.LabelRow(2, "set aside", "nothing")
+	}
+	var bytes int64
+	for _, x := range d.Dropped {
+		bytes += x.To - x.From
+	}
+	where := path.Join(d.Out, "lost+found")
+	if d.Out == "" {
+		where = ""
+		if len(d.Backups) > 0 {
+			where = d.Backups[0]
+		}
+	}
+	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of inputs in %s that the result does not hold, kept in %s", humanize.IBytes(uint64(bytes)), words.Count(len(d.Dropped), "piece", "pieces"), visible.Escape(where)))
+	for i, x := range d.Dropped {
+		if i == maxApplied {
+			out = append(out, page.LabelRow(2, "", fmt.Sprintf("… and %d more, all in %s", len(d.Dropped)-i, words.If(d.Out == "", "repair.json", "lost+found/manifest.json")))...)
+			break
+		}
+		out = append(out, page.LabelRow(2, "", fmt.Sprintf("%s  %s (%s)", visible.Escape(x.Kept), bytesOf(&x), x.Action))...)
+	}
+	return out
+}
+
+// bytesOf says which bytes of a file were dropped.
+func bytesOf(x *repair.Dropped) string {
+	switch {
+	case x.To == x.From:
+		return "empty"
+	case x.From == 0:
+		return fmt.Sprintf("%s bytes", words.Comma(x.To))
+	}
+	return fmt.Sprintf("%s bytes from position %d", words.Comma(x.To-x.From), x.From)
+}
+
+// next is how to put the result in place.
+func (t *Applied) next() []string {
+	d := t.Done
+	if d.Out == "" {
+		out := []string{"Look again before you start the broker:"}
+		var roots []string
+		for i := range d.Plan.Roots {
+			if r := &d.Plan.Roots[i]; carried(d, i) {
+				roots = append(roots, r.Path)
+			}
+		}
+		out = append(out, "  "+visible.Command(append([]string{"kafsck", "predict", "start"}, roots...)...))
+		if len(d.Backups) > 0 {
+			out = append(out, "Go back, as long as no broker has run on it:", "  "+visible.Command("kafsck", "repair", "undo", d.Backups[0]))
+		}
+		return out
+	}
+	out := []string{"Look once more:", "  " + visible.Command("kafsck", "predict", "start", d.Out)}
+	if slices.ContainsFunc(d.Plan.Roots, func(r repair.Root) bool { return r.New }) {
+		return append(out, placing(d.Plan, d.Out)...)
+	}
+	if !d.OK() {
+		return append(out, page.Wrap("", "Not for a broker yet: it would not start on it. Mend what is said above, or leave the old directory where it is.")...)
+	}
+	return append(out, t.place()...)
+}
+
+// place is how the twins of the log directories get to their brokers. A plan is made of copies, so
+// that the paths in it are not those of the brokers.
+func (t *Applied) place() []string {
+	d := t.Done
+	out := page.Wrap("", "Put in place on the broker's machine while it is stopped, owned by its user. LOGDIR is its log directory, of which the plan has a copy; the old one stays beside it (if LOGDIR is a mount point, move what is in it into a folder beside the mount point):")
+	n := 0
+	for i := range d.Plan.Roots {
+		r := &d.Plan.Roots[i]
+		if !carried(d, i) {
+			continue
+		}
+		if n++; n > maxCommands {
+			out = append(out, "  … and so on for all directories of the result")
+			break
+		}
+		from, to, aside := path.Join(d.Out, r.Name), "LOGDIR", "LOGDIR.before-repair"
+		if r.Partition { // a foreign folder in a log directory stops a broker
+			dir := path.Base(strings.TrimSuffix(r.Path, "/"))
+			from, to, aside = path.Join(d.Out, dir), "LOGDIR/"+dir, "LOGDIR.before-repair-"+dir
+		}
+		who := visible.Escape(r.Path)
+		if r.Broker != nil {
+			who += fmt.Sprintf(" (broker %d)", *r.Broker)
+		}
+		out = append(out, "  # "+who, "  "+visible.Command("mv", to, aside), "  "+visible.Command("cp", "-a", from, to))
+	}
+	return out
+}
+
+// carried reports whether a root has a twin in the result.
+func carried(d *repair.Done, root int) bool {
+	for i := range d.Plan.Actions {
+		a := &d.Plan.Actions[i]
+		for _, id := range d.Carried {
+			if a.ID == id && a.Root == root {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,358 @@
+package recovery
+
+import (
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/repair"
+	"kafsck/report/internal/page"
+)
+
+// Carving prints what raw bytes hold.
+type Carving struct {
+	*repair.Carving
+	Plan *repair.Plan // nil: none was made
+	Done *repair.Done // nil: nothing was carried out
+	// PlanFile is what the plan was written to, "" none.
+	PlanFile string
+	// WithOut is the command line with --out.
+	WithOut string
+	// NotWritten says why --out or --plan was not done, "" otherwise.
+	NotWritten string
+	// Typed are the PATHs.
+	Typed []string
+	// Join is the command line that salvages a partition out of the PATHs and a directory.
+	Join func(partition string, dirs []string) string
+}
+
+// How much of it is printed; all is in --json.
+const (
+	maxCarvedLogs    = 20
+	maxCarvedDetails = 10
+	maxCarvedHoles   = 4
+	maxCarvedReasons = 3
+)
+
+// Print writes the verdict, the logs, what is said of each, what is no data, and the next command.
+func (t *Carving) Print(w io.Writer) error {
+	out := t.verdict()
+	if len(t.Logs) > 0 {
+		out = append(append(out, ""), t.table()...)
+		out = append(out, t.details()...)
+	}
+	if rest := t.rest(); len(rest) > 0 {
+		out = append(append(out, ""), rest...)
+	}
+	out = append(append(out, ""), t.next()...)
+	out = append(out, t.searched()...)
+	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
+	return err
+}
+
+func (t *Carving) verdict() []string {
+	var size, holes, missing int64
+	named := 0
+	for i := range t.Logs {
+		size += t.Logs[i].Bytes
+		holes += int64(len(t.Logs[i].Holes))
+		for _, h := range t.Logs[i].Holes {
+			missing += h.To - h.From
+		}
+		if t.Logs[i].Partition != "" {
+			named++
+		}
+	}
+	if len(t.Logs) == 0 {
+		head := "no record batch with a CRC that verifies in " + visible.Escape(t.File)
+		if n := t.Embedded + t.Lone + t.Loose + t.Amid; n > 0 {
+			head = fmt.Sprintf("no log in %s; %s found that may be none of one, see below", visible.Escape(t.File), words.Count(n, "batch was", "batches were"))
+		}
+		if t.Stats.Unread > 0 {
+			head += ", as far as it could be read"
+		}
+		return page.Wrap("NOTHING FOUND  ", head)
+	}
+	label := "FOUND  "
+	head := fmt.Sprintf("%s of %s in %s (%s)", words.Count(len(t.Logs), "likely log", "likely logs"), words.Count(t.inLogs(), "batch", "batches"), visible.Escape(t.File), words.Bytes(size))
+	switch {
+	case named == len(t.Logs) && named == 1:
+		head += ", its partition is known"
+	case named == len(t.Logs):
+		head += ", all of known partitions"
+	case named == 1:
+		head += ", 1 of a known partition"
+	case named > 0:
+		head += fmt.Sprintf(", %s of known partitions", words.Comma(named))
+	default:
+		head += "; of which partitions they are is not known"
+	}
+	if holes > 0 {
+		head += fmt.Sprintf("; %s between pieces (%s missing)", words.Count(holes, "hole", "holes"), words.Count(missing, "offset", "offsets"))
+	}
+	if t.Done != nil {
+		label = "SALVAGED  "
+		head += "; written to " + visible.Escape(path.Join(t.Done.Out, "salvaged"))
+		if t.Done.Complete() {
+			head += ", a start on it finds them so, nothing truncated"
+		} else {
+			head += ", but a start on it fails, see below"
+		}
+	}
+	return page.Wrap(label, head)
+}
+
+func (t *Carving) inLogs() int64 {
+	var n int64
+	for i := range t.Logs {
+		n += t.Logs[i].Batches
+	}
+	return n
+}
+
+func (t *Carving) table() []string {
+	var times []int64
+	for i := range t.Logs {
+		times = append(times, t.Logs[i].First, t.Logs[i].Last)
+	}
+	title, cell := page.ClockColumn(times)
+	rows := &page.Table{Header: []string{">LOG", "PARTITION", ">OFFSETS", ">EPOCHS", ">BATCHES", ">RECORDS", ">BYTES", ">PIECES", title, "", "CODEC"}}
+	if t.Done != nil || t.Plan != nil {
+		rows.Header[1] = "DIRECTORY"
+	}
+	for i := range t.Logs {
+		if i == maxCarvedLogs {
+			break
+		}
+		l := &t.Logs[i]
+		name := l.Partition
+		if t.Done != nil || t.Plan != nil {
+			if name = l.Dir; l.Place > 0 {
+				name = l.PlaceName() + "/" + name
+			}
+		} else if name == "" {
+			name = "not known"
+		}
+		epochs := "-"
+		if n := len(l.Epochs); n > 0 {
+			if epochs = words.Comma(l.Epochs[0].Epoch); n > 1 {
+				epochs += "–" + words.Comma(l.Epochs[n-1].Epoch)
+			}
+		}
+		codec := strings.Join(l.Codecs, ",")
+		if l.Magic[0] < 2 {
+			codec += fmt.Sprintf(" (format %d)", l.Magic[0])
+		}
+		rows.Add(words.Comma(l.Number), visible.Escape(name), words.Span(l.From, l.To), epochs, words.Comma(l.Batches), words.Comma(l.Records), words.Comma(l.Bytes), words.Comma(len(l.Pieces)), cell(l.First), cell(l.Last), codec)
+	}
+	out := rows.Lines("")
+	if more := len(t.Logs) - maxCarvedLogs; more > 0 {
+		out = append(out, fmt.Sprintf("… and %s more, all in --json", words.Count(more, "log", "logs")))
+	}
+	return out
+}
+
+// details says what puts a log together, what it lacks, and what to doubt.
+func (t *Carving) details() []string {
+	var out []string
+	shown, hidden := 0, 0
+	for i := range t.Logs {
+		l := &t.Logs[i]
+		lines := t.detail(l)
+		if len(lines) == 0 {
+			continue
+		}
+		if shown++; shown > maxCarvedDetails {
+			hidden++
+			continue
+		}
+		head := fmt.Sprintf("log %d", l.Number)
+		if l.Partition != "" {
+			head += "  " + visible.Escape(l.Partition)
+		}
+		out = append(append(out, "", head), lines...)
+	}
+	if hidden > 0 {
+		out = append(out, "", fmt.Sprintf("… and %s more with something to tell, all in --json", words.Count(hidden, "log", "logs")))
+	}
+	return out
+}
+
+func (t *Carving) detail(l *repair.CarvedLog) []string {
+	var out []string
+	if l.Named != "" {
+		out = append(out, page.LabelRow(2, "named", visible.Escape(l.Named))...)
+	}
+	for k, h := range l.Holes {
+		label := ""
+		if k == 0 {
+			label = "holes"
+		}
+		if k == maxCarvedHoles {
+			out = append(out, page.LabelRow(2, "", fmt.Sprintf("… and %s more", words.Count(len(l.Holes)-k, "hole", "holes")))...)
+			break
+		}
+		s := words.Offsets(h.From, h.To) + " not found"
+		if h.Damaged >= 0 {
+			s = fmt.Sprintf("%s: a damaged batch stands there, position %d, %s", words.Offsets(h.From, h.To), h.Damaged, words.Count(h.Length, "byte", "bytes"))
+		}
+		out = append(out, page.LabelRow(2, label, s)...)
+	}
+	if l.Cleaned > 0 {
+		out = append(out, page.LabelRow(2, "holes", fmt.Sprintf("%s between batches that lie one behind the other: of compaction, or the border of two logs", words.Count(l.Cleaned, "hole", "holes")))...)
+	}
+	if l.Again > 0 {
+		out = append(out, page.LabelRow(2, "again", "of its batches "+words.Count(l.Again, "more copy was", "more copies were")+" found")...)
+	}
+	out = append(out, reasons("assumed", l.Assumed)...)
+	return append(out, reasons("doubt", l.Doubts)...)
+}
+
+func reasons(label string, list []string) []string {
+	var out []string
+	for i, s := range list {
+		if i == maxCarvedReasons {
+			return append(out, page.LabelRow(2, "", fmt.Sprintf("… and %s more", words.Count(len(list)-i, "reason", "reasons")))...)
+		}
+		out = append(out, page.LabelRow(2, label, visible.Escape(s))...)
+		label = ""
+	}
+	return out
+}
+
+// rest is what was found and is in no log, and what was not searched.
+func (t *Carving) rest() []string {
+	var out []string
+	where := ""
+	if len(t.Apart) > 0 {
+		where = fmt.Sprintf(", the first at position %d", t.Apart[0].Pos)
+	}
+	kept := "not in the result; --json lists them"
+	if t.Done != nil {
+		kept = "byte for byte in " + path.Join(visible.Escape(t.Done.Out), "lost+found")
+	}
+	if t.Embedded > 0 {
+		out = append(out, page.Wrap("Embedded  ", fmt.Sprintf("%s in the bytes of damaged batches%s: images in a value, no data of a log here; %s.", words.Count(t.Embedded, "batch lies", "batches lie"), where, kept))...)
+	}
+	if t.Lone > 0 {
+		out = append(out, page.Wrap("Lone      ", fmt.Sprintf("%s of the old formats with nothing before or behind: a CRC over few bytes proves little; %s.", words.Count(t.Lone, "message stands", "messages stand"), kept))...)
+	}
+	if t.Amid > 0 {
+		out = append(out, page.Wrap("Amid      ", fmt.Sprintf("%s amid bytes that belong to no batch, and no offset is missing before or behind: it may be the content of a value; %s.", words.Count(t.Amid, "batch lies", "batches lie"), kept))...)
+	}
+	if t.Loose > 0 {
+		out = append(out, page.Wrap("Loose     ", fmt.Sprintf("%s a header across the border of two blocks, and none before or behind bears its offset out: it may be that of another file; %s.", words.Count(t.Loose, "batch has", "batches have"), kept))...)
+	}
+	if t.Snapshots > 0 {
+		out = append(out, page.Wrap("Metadata  ", fmt.Sprintf("%s of the cluster metadata in %s: no log; %s.", words.Count(t.Snapshots, "snapshot", "snapshots"), words.Count(t.SnapshotBatches, "batch", "batches"), kept))...)
+	}
+	if t.Damaged > 0 {
+		out = append(out, page.Wrap("Damaged   ", fmt.Sprintf("%s between sound ones, with a CRC that does not verify: not taken.", words.Count(t.Damaged, "batch stands", "batches stand")))...)
+	}
+	for i, e := range t.Unread {
+		if i == 3 {
+			out = append(out, fmt.Sprintf("          … and %s more, all in --json", words.Count(len(t.Unread)-i, "place", "places")))
+			break
+		}
+		out = append(out, page.Wrap("Unread    ", fmt.Sprintf("%s at position %d: %s.", words.Count(e.Len, "byte", "bytes"), e.Pos, visible.Escape(e.Err.Error())))...)
+	}
+	if t.Stats.Untested > 0 {
+		out = append(out, page.Wrap("Untested  ", fmt.Sprintf("%s, from position %d on, that look like headers of batches above 4 MiB: their CRCs would have read the file more than four times.", words.Count(t.Stats.Untested, "place", "places"), t.Stats.FirstUntested))...)
+	}
+	if t.Unsorted > 0 {
+		out = append(out, page.Wrap("Unsorted  ", fmt.Sprintf("%s: there are too many pieces to sort. --json lists all batches; cut the image into parts and scan each.", words.Count(t.Unsorted, "batch", "batches")))...)
+	}
+	return out
+}
+
+func (t *Carving) next() []string {
+	switch {
+	case t.NotWritten != "":
+		return page.Wrap("Not written: ", visible.Escape(t.NotWritten))
+	case len(t.Logs) == 0:
+		if t.Stats.Unread > 0 {
+			return page.Wrap("Next: ", "copy what can be read with GNU ddrescue, and scan the copy.")
+		}
+		return page.Wrap("Next: ", "records in a compressed or encrypted file, or in a file system that compresses, cannot be found this way: read the files through the file system, and scan those.")
+	case t.PlanFile != "":
+		return []string{"Written: " + visible.Escape(t.PlanFile) + ", and nothing else.", "Next: " + visible.Command("kafsck", "repair", "apply", t.PlanFile, "--out", "carved")}
+	case t.Done == nil:
+		return append(t.unnamed(), "Nothing was written. Next: "+t.WithOut)
+	}
+	at := path.Join(t.Done.Out, "salvaged")
+	places := t.places("")
+	all := func(parts ...string) string { return "  " + visible.Command(append(parts, places...)...) }
+	out := []string{"Look at it, and read the records out, of all logs or of one:", all("kafsck", "check"), "  " + visible.Command("kafsck", "export", at, "--out", "records.jsonl"),
+		"  " + visible.Command("kafsck", "export", path.Join(at, t.Logs[0].Dir), "--out", "records.jsonl")}
+	out = append(t.unnamed(), out...)
+	if len(t.Typed) > 0 {
+		for i := range t.Logs {
+			if t.Logs[i].Partition == t.Logs[i].Dir {
+				return append(append(out, "Or join it to the copies, which proves each batch again:"), "  "+t.Join(t.Logs[i].Dir, t.places(t.Logs[i].Dir)))
+			}
+		}
+	}
+	return out
+}
+
+// places are the directories of the result, or those that have a log of this partition.
+func (t *Carving) places(partition string) []string {
+	var list []string
+	for i := range t.Logs {
+		at := path.Join(t.Done.Out, t.Logs[i].PlaceName())
+		if (partition == "" || t.Logs[i].Dir == partition) && !slices.Contains(list, at) {
+			list = append(list, at)
+		}
+	}
+	slices.Sort(list)
+	return list
+}
+
+// unnamed says how to learn of which partitions logs are.
+func (t *Carving) unnamed() []string {
+	n, example := 0, 0
+	for i := range t.Logs {
+		if t.Logs[i].Partition == "" {
+			if n++; n == 1 {
+				example = i
+			}
+		}
+	}
+	if n == 0 {
+		return nil
+	}
+	which := "Batches do not say of which partition they are. "
+	if n < len(t.Logs) {
+		which = fmt.Sprintf("Of which partition %s, nothing says. ", words.Count(n, "log is", "logs are"))
+	}
+	if t.Done != nil {
+		return page.Wrap("", which+fmt.Sprintf("The records may tell, such as those of %s.", path.Join(t.Done.Out, t.Logs[example].PlaceName(), t.Logs[example].Dir)))
+	}
+	if len(t.Typed) > 0 {
+		return page.Wrap("", which+"None of the PATHs has these batches: another replica, or a backup, may tell. With --out each log is written under a name of its own, and its records may tell.")
+	}
+	return page.Wrap("", which+"Another replica, a backup, or what is left of the log directory tells it, given as a PATH. With --out each log is written under a name of its own, and its records may tell.")
+}
+
+func (t *Carving) searched() []string {
+	s := &t.Stats
+	line := fmt.Sprintf("Searched: %s of %s", words.Count(s.Bytes, "byte", "bytes"), visible.Escape(t.File))
+	switch {
+	case s.Holes > 0:
+		line += fmt.Sprintf(" (%s of zeros, %s of them in holes of the file)", words.Bytes(s.Zeros), words.Bytes(s.Holes))
+	case s.Zeros > 0:
+		line += fmt.Sprintf(" (%s of zeros)", words.Bytes(s.Zeros))
+	}
+	line += fmt.Sprintf(", %s with a CRC that verifies", words.Count(t.Batches, "batch", "batches"))
+	if t.Again > 0 {
+		line += fmt.Sprintf(", %s", words.Count(t.Again, "of them is a further copy", "of them are further copies"))
+	}
+	if t.Known > 0 {
+		line += fmt.Sprintf("; compared with %s of the PATHs", words.Count(t.Known, "batch", "batches"))
+	}
+	return page.Wrap("", line)
+}

@@ -1,0 +1,250 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/repair"
+	"kafsck/report/internal/page"
+)
+
+// RepairPlan prints a plan.
+type RepairPlan struct {
+	Plan  *repair.Plan
+	Scope *page.Scope
+	// Out is the file that the plan was written to, "" none.
+	Out   string
+	Paths *page.Paths
+	// Notes counts findings that are notes, of which only a plan with All has actions.
+	Notes int
+	All   bool
+	Level page.Level // batches or records
+	// Skipped: actions were left out by their names.
+	Skipped bool
+	Forks   PlanForks
+	// Asked are the flags that chose what is planned, to be typed again.
+	Asked []string
+	// Undecoded: some batches were too large to decode their records.
+	Undecoded bool
+
+	cost         verdict.RepairCost
+	undetermined int // partitions
+}
+
+// Add takes in a judged partition, so that the plan can be related to its forks and losses.
+func (t *RepairPlan) Add(p *incident.Partition) {
+	t.Forks.Add(p)
+	t.cost.Add(p)
+	if len(p.Undetermined) > 0 {
+		t.undetermined++
+	}
+}
+
+// Print writes the verdict, each action, what is left, and the next command.
+func (t *RepairPlan) Print(w io.Writer) error {
+	p := t.Plan
+	cost := t.cost.Weigh(p)
+	out := append(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), t.verdict(&cost)...)
+	out = append(out, page.HotCopyLines(t.Scope, "Nothing is planned for what the copying explains. Never put a repair of this copy back: it lacks everything written since. Stop the broker and plan on its files.")...)
+	if t.undetermined > 0 {
+		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+". "+verdict.BetterCopy)...)
+	}
+	body, next := t.actions(), t.next(&cost)
+	if len(p.Left) > 0 {
+		body = append(append(body, "", "Not repaired:"), leftLines(p, t.Paths.Full || t.Paths.Proof)...)
+	}
+	if page.ShouldFold(t.Paths, t.affected(), slices.Concat(out, body, next, make([]string, page.ScopeHeight))) {
+		body = t.summary()
+	}
+	out = append(append(out, body...), "")
+	decoded := "; records inside batches were not decoded (--level records)"
+	switch {
+	case t.Undecoded:
+		decoded = "; records decoded except those of batches that are too large"
+	case t.Level == page.LevelRecords:
+		decoded = "; every record decoded"
+		unread := func(code string) bool {
+			return code == "batch-crc-mismatch" || code == "inner-record-invalid" || code == "lz4-header-checksum-wrong"
+		}
+		if slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return slices.ContainsFunc(a.Findings, unread) }) ||
+			slices.ContainsFunc(p.Left, func(l repair.Left) bool { return unread(l.Code) }) {
+			decoded += " except those of batches named above"
+		}
+	}
+	out = append(out, page.Wrap("", page.CheckedLine(t.Scope)+decoded)...)
+	out = append(out, next...)
+	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
+	return err
+}
+
+// maxLeft is how many kinds of unrepaired findings are printed without --full.
+const maxLeft = 6
+
+// leftLines lists the findings that a plan does not repair, and what to do instead. Unless all
+// are asked for, each code is shown once.
+func leftLines(p *repair.Plan, all bool) (out []string) {
+	total, shown := map[string]int{}, map[string]bool{}
+	for _, l := range p.Left {
+		total[l.Code]++
+	}
+	for _, l := range p.Left {
+		where := strings.TrimSpace(planRoot(p, l.Root) + " " + cmp.Or(l.File, l.Partition))
+		if !all {
+			if shown[l.Code] {
+				continue
+			}
+			if len(shown) == maxLeft {
+				return append(out, "  … and "+words.Count(len(total)-maxLeft, "more kind", "more kinds")+", all in --json")
+			}
+			shown[l.Code] = true
+			if n := total[l.Code] - 1; n > 0 {
+				where = strings.TrimSpace(where + " and " + words.Comma(n) + " more")
+			}
+		}
+		if where != "" {
+			where = " (" + visible.Escape(where) + ")"
+		}
+		out = append(out, page.Wrap("  ", l.Code+where+": "+visible.Escape(l.Why)+".")...)
+		if l.Next != "" {
+			out = append(out, page.Wrap("    -> ", visible.Escape(l.Next))...)
+		}
+	}
+	return out
+}
+
+func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
+	p := t.Plan
+	if len(p.Actions) == 0 {
+		head := "nothing here calls for a repair"
+		label := "NOTHING TO DO  "
+		switch {
+		case t.Skipped:
+			head = "every action was left out with --skip"
+		case len(p.Left) > 0:
+			label = "NO REPAIR  "
+			head = words.Count(len(p.Left), "finding", "findings") + " that cannot be repaired by changing files; see below for what to do"
+		}
+		out := page.Wrap(label, head)
+		if t.Notes > 0 && !t.All {
+			out = append(out, page.Wrap("  ", fmt.Sprintf("%s: harmless, or fixed by the broker's next start. --all plans those too.", words.Count(t.Notes, "note", "notes")))...)
+		}
+		return out
+	}
+	head := words.Count(len(p.Actions), "action", "actions")
+	switch {
+	case cost.Drops:
+		head += ", dropping " + droppedPhrase(cost)
+	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.RestoreMetadata }):
+		head += "; cluster metadata are restored from a copy, and later changes are missing"
+	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
+		head += ", no whole record is lost" // of a torn batch some were lost before
+	default:
+		head += ", no record is lost"
+	}
+	if slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Committed != nil && a.Kind != repair.Truncate }) {
+		head += "; a log ends below what was committed (see hw)"
+	}
+	out := page.Wrap("PLAN  ", head)
+	if apart := cost.Dropped.Apart(); apart != "" {
+		out = append(out, page.Wrap("  ", "Also dropped: "+apart+".")...)
+	}
+	if cost.Drops && cost.Reported.Phrase() != cost.Dropped.Phrase() {
+		out = append(out, page.Wrap("  ", "kafsck loss counts "+cost.Reported.Phrase()+". The plan counts only what it cuts from live logs, not records that it leaves alone or that are already gone.")...)
+	}
+	if list := p.Unconfirmed(); len(list) > 0 {
+		out = append(out, page.Wrap("  ", fmt.Sprintf("%s %s --confirm at kafsck repair apply (by id or kind), --only here, or \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need")))...)
+	}
+	return out
+}
+
+// droppedPhrase says how many records a plan drops and who else holds them.
+func droppedPhrase(cost *verdict.RepairCost) string {
+	s, other := "", ""
+	if cost.Dropped.Partitions > 0 {
+		s, other = cost.Dropped.Phrase()+" (missing on the leader)", "other "
+		if cost.Other > 0 {
+			s += " and "
+		}
+	}
+	if cost.UpTo {
+		s += "up to "
+	}
+	if cost.Other > 0 || s == "" {
+		s += words.Count(cost.Other, other+"record", other+"records")
+	}
+	switch {
+	case cost.Unheld:
+		return s + "; no other copy here holds all of them"
+	case len(cost.HeldBy) == 0:
+		return s + ", all held by other copies"
+	}
+	return s + ", " + heldByIDs(cost.HeldBy)
+}
+
+// planRoot names a root of a plan, "" for none and for the only one of a partition directory.
+func planRoot(p *repair.Plan, i *int) string {
+	if i == nil || *i < 0 || *i >= len(p.Roots) || p.Roots[*i].Name == "." {
+		return ""
+	}
+	return p.Roots[*i].Name
+}
+
+func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
+	out := t.forks()
+	if len(out) == 0 && cost.Dropped.Partitions > 0 {
+		out = page.WithCommand("", "Before you confirm, save the lost records:", t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
+	}
+	if len(t.Plan.Actions) == 0 {
+		if t.Out != "" {
+			out = append(out, "Written: "+visible.Escape(t.Out)+", a plan without actions, and nothing else.")
+		}
+		return out
+	}
+	if t.Plan.KafkaWhy != "" {
+		out = append(out, page.Wrap("", fmt.Sprintf("The result is checked for a start of Kafka %s: %s (--kafka names another release).", t.Plan.Kafka, visible.Escape(t.Plan.KafkaWhy)))...)
+	}
+	if t.Out == "" {
+		again := append([]string{"plan", "--out", "plan.json"}, t.flags()...)
+		return append(out, "Next: "+t.Paths.Again("repair", again...), "      then review plan.json, and: "+t.apply("plan.json"))
+	}
+	out = append(out, "Written: "+visible.Escape(t.Out)+", and nothing else. Review it; it may be edited.", "Next: "+t.apply(t.Out))
+	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(list) < len(t.Plan.Actions) {
+		out = append(out, "      that leaves "+actionIDs(list)+" undone: add --confirm with the id or kind of those you want")
+	}
+	return out
+}
+
+// apply is the command that carries the plan out. If every action needs --confirm, it confirms all.
+func (t *RepairPlan) apply(plan string) string {
+	parts := []string{"kafsck", "repair", "apply", plan, "--out", "repaired"}
+	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(list) == len(t.Plan.Actions) {
+		for _, a := range list {
+			name := a.ID
+			if len(list) > page.FewPartitions {
+				name = string(a.Kind)
+			}
+			if !slices.Contains(parts, name) {
+				parts = append(parts, "--confirm", name)
+			}
+		}
+	}
+	return visible.Command(parts...)
+}
+
+// flags are those of this run that chose what is planned.
+func (t *RepairPlan) flags() (flags []string) {
+	if t.All {
+		flags = append(flags, "--all")
+	}
+	if t.Level == page.LevelRecords {
+		flags = append(flags, "--level", "records")
+	}
+	return append(flags, t.Asked...)
+}

@@ -1,0 +1,90 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/repair"
+	"kafsck/report/internal/page"
+)
+
+// affected counts the partitions that the plan has an action for.
+func (t *RepairPlan) affected() int {
+	names := map[string]bool{}
+	for i := range t.Plan.Actions {
+		names[t.Plan.Actions[i].Partition] = true
+	}
+	return len(names)
+}
+
+// summary shows the actions by kind, each with one example, and then by topic.
+func (t *RepairPlan) summary() (out []string) {
+	const examples = 5
+	example := ""
+	for i, group := range t.groupActions(func(a *repair.Action) string { return string(a.Kind) }) {
+		first := group[0]
+		example = cmp.Or(example, first.Partition)
+		head := fmt.Sprintf("%s: %s", first.Kind, words.Count(len(group), "action", "actions"))
+		if n := unconfirmed(group); n > 0 {
+			head += fmt.Sprintf(", %s --confirm %s", words.Count(n, "needs", "need"), first.Kind)
+		}
+		if i == 0 {
+			out = append(out, "")
+		}
+		out = append(out, head)
+		if i < examples {
+			out = append(out, page.Wrap("  ", visible.Escape(visible.Clip("for example "+t.where(first)+": "+first.Why, 300)))...)
+		}
+	}
+	tab := page.Table{Header: []string{"TOPIC", ">ACTIONS", ">NEED --confirm", "IN"}}
+	for _, group := range t.groupActions(actionTopic) {
+		roots := map[string]bool{}
+		for _, a := range group {
+			roots[visible.Escape(planRoot(t.Plan, &a.Root))] = true
+		}
+		tab.Add(page.ShortName(visible.Escape(actionTopic(group[0]))), words.Comma(len(group)), words.Comma(unconfirmed(group)), words.Few(slices.Sorted(maps.Keys(roots)), 4))
+	}
+	if len(tab.Rows) > 0 {
+		out = append(append(out, ""), tab.Top("", "topic", "topics")...)
+	}
+	if len(t.Plan.Left) > 0 {
+		out = append(append(out, "", "Not repaired:"), leftLines(t.Plan, false)...)
+	}
+	if len(t.Asked) > 0 {
+		example = "" // ids and cuts refer to the whole selection
+	}
+	return append(append(out, ""), page.UnfoldHint(t.Paths, example, "repair", append([]string{"plan"}, t.flags()...)...)...)
+}
+
+// groupActions groups the actions by a key, those with the most to confirm first.
+func (t *RepairPlan) groupActions(key func(*repair.Action) string) [][]*repair.Action {
+	groups := map[string][]*repair.Action{}
+	for i := range t.Plan.Actions {
+		a := &t.Plan.Actions[i]
+		groups[key(a)] = append(groups[key(a)], a)
+	}
+	return slices.SortedFunc(maps.Values(groups), func(a, b []*repair.Action) int {
+		return cmp.Or(cmp.Compare(unconfirmed(b), unconfirmed(a)), cmp.Compare(len(b), len(a)), cmp.Compare(key(a[0]), key(b[0])))
+	})
+}
+
+func actionTopic(a *repair.Action) string {
+	if dash := strings.LastIndexByte(a.Partition, '-'); dash > 0 {
+		return a.Partition[:dash]
+	}
+	return "(log directory)"
+}
+
+func unconfirmed(actions []*repair.Action) (n int) {
+	for _, a := range actions {
+		if !a.Carried() {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,175 @@
+package restart
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/report/internal/page"
+)
+
+// Starts gathers what the next start of each broker does.
+type Starts struct {
+	Paths    *page.Paths
+	Scope    *page.Scope
+	Brokers  []*incident.BrokerStart
+	Clusters []*incident.Cluster
+	// Errors are the failed reads that belong to no partition.
+	Errors []logdir.PathError
+	// Assumed: nobody has named the release that is started.
+	Assumed bool
+	All     bool // every partition and every action
+
+	tally  verdict.StartTally
+	topics map[string]*startTopic
+	parts  map[*incident.BrokerStart][]partitionRow
+	totals map[*incident.BrokerStart]*startTotals
+	unled  []string // partitions
+}
+
+// Print writes a verdict for each broker, what to copy first, a table of what changes, and the next
+// command.
+func (t *Starts) Print(w io.Writer) error {
+	out := append(page.UnreadHeadline(t.Scope), page.ClustersApart(t.Clusters)...)
+	if t.Assumed && len(t.Brokers) > 0 {
+		out = append(out, page.ReleaseHints(t.Clusters)...)
+	}
+	told := map[string]bool{}
+	for _, b := range t.Brokers {
+		lines := page.ReleaseDoubts(b.Version.String(), b.Cluster.Contradicts(b.Version))
+		if key := strings.Join(lines, "\n"); !told[key] {
+			told[key] = true
+			out = append(out, lines...)
+		}
+	}
+	for _, b := range t.Brokers {
+		t.tally.AddNode(b)
+	}
+	context := append(t.comparedWithLoss(), page.HotCopyLines(t.Scope, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
+	body := append(t.verdicts(), context...)
+	for _, b := range t.Brokers {
+		body = append(body, t.block(b)...)
+	}
+	foot, next := append(t.limits(), page.CheckedLine(t.Scope)), t.next()
+	affected, example := t.affected()
+	if !t.All && page.ShouldFold(t.Paths, affected, slices.Concat(out, page.Paragraphs(body, foot), next)) {
+		body = page.Paragraphs(append(t.summary(), context...), t.topicTable())
+		foot = append(foot, page.UnfoldHint(t.Paths, example, "predict", "start")...)
+	}
+	out = slices.Concat(out, page.Paragraphs(body, foot), next)
+	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
+	return err
+}
+
+// block is a broker's log directories and the partitions of which there is something to tell.
+func (t *Starts) block(b *incident.BrokerStart) []string {
+	sum := t.total(b)
+	out := []string{"", fmt.Sprintf("%s, Kafka %s", t.who(b), b.Version)}
+	for _, d := range b.Dirs {
+		out = append(out, t.dir(b, d)...)
+	}
+	var work []string
+	if sum.recovered > 0 {
+		work = append(work, fmt.Sprintf("recovers %s", words.Count(sum.recovered, "segment", "segments")))
+	}
+	if sum.scan > 0 {
+		work = append(work, "reads "+words.Count(sum.scan, "byte of .log files", "bytes of .log files"))
+	}
+	if sum.indexes > 0 {
+		work = append(work, "builds "+words.Count(sum.indexes, "index", "indexes")+" anew")
+	}
+	if sum.unfilled > 0 {
+		work = append(work, "makes "+words.Count(sum.unfilled, "missing .timeindex, which stays empty", "missing .timeindex files, which stay empty"))
+	}
+	if sum.harmless.Zeros > 0 {
+		work = append(work, fmt.Sprintf("cuts %s of zeros off %s", words.Count(sum.harmless.Zeros, "byte", "bytes"), words.Count(sum.harmless.Logs, "log", "logs")))
+	}
+	if sum.replaced > 0 {
+		work = append(work, fmt.Sprintf("puts a finished compaction (.swap) in the place of %s", words.Count(sum.replaced, "segment", "segments")))
+	}
+	if sum.expiredFiles > 0 {
+		work = append(work, fmt.Sprintf("deletes %s of %s whose records have expired, were cleaned away, or stand in a live log", words.Count(sum.expiredFiles, ".deleted segment", ".deleted segments"), words.Count(sum.expiredBytes, "byte", "bytes")))
+	}
+	if sum.empty > 0 {
+		work = append(work, "deletes "+words.Count(sum.empty, ".deleted segment", ".deleted segments")+" of 0 bytes")
+	}
+	if len(work) > 0 {
+		label := "the start"
+		if b.BeforeLogs {
+			label = "once mended"
+			work[0] = "the start " + work[0]
+		}
+		out = append(out, page.LabelRow(2, label, words.List(work))...)
+	}
+	if rows := t.parts[b]; len(rows) > 0 {
+		out = append(append(out, ""), t.table(rows)...)
+	}
+	if sum.quiet > 0 {
+		out = append(out, fmt.Sprintf("  Nothing of value changes in %s (each with --all).", words.Count(sum.quiet, "partition directory", "partition directories")))
+	}
+	return out
+}
+
+// dir is one log directory, and its metadata log where it changes.
+func (t *Starts) dir(b *incident.BrokerStart, d *broker.StartedDir) []string {
+	how := "unclean: no .kafka_cleanshutdown"
+	switch {
+	case d.Clean && d.Marker:
+		how = "clean: .kafka_cleanshutdown is there, and the start removes it"
+	case d.Clean:
+		how = "clean, as asked for; .kafka_cleanshutdown is not there"
+	case d.Marker:
+		how = "unclean, as asked for; .kafka_cleanshutdown is there"
+	}
+	shown := d.LogDir.Path
+	if shown == "." || shown == "" {
+		shown = cmp.Or(t.Paths.Typed(shown), shown)
+	}
+	out := page.LabelRow(2, "log dir", visible.Escape(shown)+": "+how)
+	for _, x := range d.Ignored {
+		out = append(out, page.LabelRow(2, "", visible.Escape(x))...)
+	}
+	if d.Outcome != broker.OK && b.Outcome == broker.BrokerAborts {
+		out = append(out, page.LabelRow(2, "", "it would go offline as well: "+visible.Escape(d.Why))...)
+	}
+	if m := d.Metadata; m != nil && m.Loaded != nil && (verdict.LoadCuts(m) || t.All) {
+		out = append(out, page.LabelRow(2, "metadata log", fmt.Sprintf("offsets %d to %d after the start", m.LogStartOffset, m.LogEndOffset))...)
+		value, rest := t.actions(&incident.PartitionStart{StartedPartition: m, Start: b, Dir: d, RemovedAt: -1, Cut: incident.CutTotals{Bytes: 1}})
+		if t.All {
+			value = append(value, rest...)
+		}
+		for _, n := range value {
+			out = append(out, page.Wrap("    ", n)...)
+		}
+	}
+	return out
+}
+
+// limits says what a prediction of these inputs leaves open.
+func (t *Starts) limits() []string {
+	var out []string
+	if slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool {
+		return !b.Asked && !b.ZooKeeper && !b.Version.Before(3, 7) && t.total(b).dirs > 0
+	}) {
+		out = append(out, page.Wrap("", "Without cluster metadata kafsck cannot determine which directories are no longer assigned to a broker: a start renames those to -stray as well.")...)
+	}
+	for _, b := range t.Brokers {
+		for _, d := range b.Dirs {
+			if d.LogDir.Live {
+				out = append(out, page.Wrap("", "A broker runs on "+visible.Escape(d.LogDir.Path)+": its files change, and this is what a start would do to them as they were read.")...)
+			}
+			if d.LogDir.Bare {
+				out = append(out, page.Wrap("", visible.Escape(t.Paths.Typed(d.LogDir.Path))+" has no meta.properties and no checkpoint files: these are taken for lost in the copying. A broker refuses a log directory without meta.properties, and without recovery points recovers every segment.")...)
+			}
+		}
+	}
+	return out
+}

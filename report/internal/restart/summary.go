@@ -1,0 +1,161 @@
+package restart
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/internal/page"
+)
+
+// startTopic adds up the starts of a topic's partitions.
+type startTopic struct {
+	verdict.StartTally
+	name     string
+	affected int
+	example  string // its first affected partition
+}
+
+func (t *Starts) tallyPartition(x *incident.Partition) {
+	effects := t.tally.Add(x)
+	if effects == 0 {
+		return
+	}
+	if effects&verdict.StartElects != 0 {
+		t.unled = append(t.unled, page.PartitionLabel(t.Paths, x))
+	}
+	if t.topics == nil {
+		t.topics = map[string]*startTopic{}
+	}
+	if t.topics[x.Topic] == nil {
+		t.topics[x.Topic] = &startTopic{name: x.Topic, example: x.Name}
+	}
+	t.topics[x.Topic].Add(x)
+	t.topics[x.Topic].affected++
+}
+
+func (t *Starts) worstTopics() []*startTopic {
+	return slices.SortedFunc(maps.Values(t.topics), func(a, b *startTopic) int {
+		return cmp.Or(cmp.Compare(b.Removed.Lost().Records, a.Removed.Lost().Records), cmp.Compare(a.Effects.Each()[0], b.Effects.Each()[0]), cmp.Compare(a.name, b.name))
+	})
+}
+
+// affected counts the partitions that a start harms, and names one of the worst topic.
+func (t *Starts) affected() (n int, example string) {
+	for _, x := range t.worstTopics() {
+		n, example = n+x.affected, cmp.Or(example, x.example)
+	}
+	return n, example
+}
+
+// summary states each effect once, for all brokers.
+func (t *Starts) summary() (out []string) {
+	var harmed, safe []incident.BrokerRef
+	for _, e := range t.tally.Effects.Each() {
+		out = append(out, t.effectLines(e)...)
+		harmed = verdict.Union(harmed, t.tally.Brokers[e]...)
+	}
+	for _, b := range t.Brokers {
+		if !slices.Contains(harmed, b.Broker) && len(t.failedReads(b)) == 0 {
+			safe = append(safe, b.Broker)
+		}
+	}
+	if len(safe) > 0 && t.tally.Effects&verdict.StartForgets == 0 {
+		out = append(out, page.Wrap(page.OkWord(t.Scope), strings.Replace(page.Brokers(safe), "broker", "node", 1)+": "+verdict.StartEffects(0).Meaning())...)
+	}
+	if removed := t.tally.Removed; removed.Partitions > 0 {
+		out = append(out, page.Wrap("TOTAL  ", "starting all brokers removes "+removed.Phrase()+", each counted once"+words.Prefixed("; also ", removed.Apart()))...)
+	}
+	return out
+}
+
+func (t *Starts) effectLines(e verdict.StartEffects) []string {
+	where := page.Brokers(t.tally.Brokers[e])
+	if n := t.tally.Partitions[e]; n > 0 {
+		where += ", " + words.Count(n, "partition", "partitions")
+	}
+	out := page.Wrap(fmt.Sprintf("%-6s ", e.Word()), where+": "+e.Meaning())
+	if e == verdict.StartFails {
+		failing := t.failing()
+		for _, b := range failing[:min(len(failing), page.FewPartitions)] {
+			out = append(out, page.Wrap("       ", visible.Escape(verdict.StartFault(b)))...)
+		}
+	}
+	return out
+}
+
+func (t *Starts) failing() []*incident.BrokerStart {
+	return verdict.FailingStarts(&incident.Starts{Brokers: t.Brokers})
+}
+
+// comparedWithLoss explains why the total differs from that of kafsck loss, if it does.
+func (t *Starts) comparedWithLoss() []string {
+	reported := t.tally.Reported
+	if reported.Partitions == 0 || reported.Phrase() == t.tally.Removed.Phrase() {
+		return nil
+	}
+	return page.Wrap("LOST NOW ", reported.Phrase()+", as kafsck loss counts before any start. This prediction counts only the readable records that a start removes.")
+}
+
+func (t *Starts) topicTable() []string {
+	tab := page.Table{Header: []string{"TOPIC", ">PARTITIONS", ">RECORDS REMOVED", "VERDICT"}}
+	for _, x := range t.worstTopics() {
+		var effects []string
+		for _, e := range x.Effects.Each() {
+			effects = append(effects, e.Word())
+		}
+		tab.Add(page.ShortName(visible.Escape(x.name)), words.Comma(x.affected), words.Comma(page.TableCount(x.Removed.Lost())), strings.Join(effects, ", "))
+	}
+	if len(tab.Rows) == 0 {
+		return nil
+	}
+	return tab.Top("", "topic", "topics")
+}
+
+// next lists the commands to run: save, repair, then choose leaders.
+func (t *Starts) next() (out []string) {
+	add := func(command string) { out = append(out, words.Plural(len(out)+1, "Next: ", "Then: ")+command) }
+	var files, dirs []string
+	partitions := 0
+	for _, b := range t.Brokers {
+		sum := t.total(b)
+		partitions += sum.dirs
+		if len(b.Dirs) > 0 && b.Dirs[0].LogDir.Archived() {
+			continue // in an archive, which no start changes
+		}
+		for _, f := range sum.save {
+			files = append(files, t.Paths.Typed(f.shown))
+		}
+		for _, d := range b.Dirs {
+			if len(sum.save) > 0 {
+				dirs = append(dirs, t.Paths.Typed(d.LogDir.Path))
+			}
+		}
+	}
+	if len(files) > maxStartActions { // a command with only some of them would lose the rest
+		files = dirs
+	}
+	effects := t.tally.Effects
+	if effects&verdict.StartTruncates != 0 {
+		add(t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
+	}
+	if len(files) > 0 {
+		add("mkdir -p SAVED && " + visible.Command(slices.Concat([]string{"cp", "-a", "--parents"}, files, []string{"SAVED/"})...))
+	}
+	if effects&(verdict.StartFails|verdict.StartForgets|verdict.StartCuts|verdict.StartHides|verdict.StartStrays) != 0 || partitions == 0 {
+		add(page.RepairOrCheck(t.Paths, t.failing()))
+	}
+	if effects&(verdict.StartTruncates|verdict.StartElects) != 0 || len(out) == 0 {
+		add(t.Paths.Again("predict", "leader"))
+		if len(t.Brokers) == 1 {
+			out = append(out, "      (add the copies of the other brokers)")
+		}
+	}
+	return out
+}

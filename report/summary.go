@@ -1,0 +1,83 @@
+package report
+
+import (
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/finding"
+	"kafsck/logdir"
+	"kafsck/manifest"
+)
+
+type summaryLine struct {
+	Type          string `json:"type"`
+	ExitCode      int    `json:"exitCode"`
+	Brokers       int    `json:"brokers"`
+	Partitions    int    `json:"partitions"`
+	Replicas      int    `json:"replicas"`
+	Segments      int    `json:"segments"`
+	Batches       int64  `json:"batches"`
+	Bytes         int64  `json:"bytes"`
+	BytesVerified int64  `json:"bytesVerified"`
+	Errors        int    `json:"errors"`
+
+	Manifest *manifest.Citation `json:"manifest,omitempty"`
+}
+
+type judgedSummaryLine struct {
+	summaryLine
+	NotJudged   int            `json:"notJudged"`
+	Divergences int            `json:"divergences"`
+	Losses      map[string]int `json:"losses"`
+	Findings    map[string]int `json:"findings"`
+}
+
+// Summary ends JSON output. Judged says that partitions were judged, not only
+// listed.
+func (j *JSON) Summary(s *Scope, exitCode int, judged bool) {
+	j.hotCopies(s.HotCopies)
+	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest}}
+	if !judged {
+		j.Line(l.summaryLine)
+		return
+	}
+	l.NotJudged, l.Divergences, l.Losses, l.Findings = s.NotJudged, s.Divergences, map[string]int{}, map[string]int{}
+	for _, g := range []commitment.Grade{commitment.Yes, commitment.Unknown, commitment.No} {
+		l.Losses[string(g)] = s.Losses[g]
+	}
+	for sev, n := range s.Findings {
+		l.Findings[finding.Severity(sev).String()] = n
+	}
+	j.Line(l)
+}
+
+type noteLine struct {
+	Type    string   `json:"type"`
+	Kind    string   `json:"kind"`
+	Paths   []string `json:"paths"`
+	Message string   `json:"message"`
+}
+
+// Notes writes what a reader of the result should know about the inputs.
+func (j *JSON) Notes(notes []logdir.Note) {
+	for _, n := range notes {
+		paths := slices.Clone(n.Paths)
+		if paths == nil {
+			paths = []string{}
+		}
+		j.Line(noteLine{"note", n.Kind.String(), paths, n.Text})
+	}
+}
+
+type errorLine struct {
+	Type    string `json:"type"`
+	Path    string `json:"path"`
+	Message string `json:"message"`
+}
+
+// Errors writes what could not be read.
+func (j *JSON) Errors(list []logdir.PathError) {
+	for _, e := range list {
+		j.Line(errorLine{"error", e.Path, e.Err.Error()})
+	}
+}

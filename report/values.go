@@ -1,0 +1,58 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"kafsck/incident"
+)
+
+// brokerID is a number where the id is known, else the folder's name.
+type brokerID any
+
+func brokerOf(b incident.BrokerRef) brokerID {
+	if b.Known {
+		return b.ID
+	}
+	return b.Name
+}
+
+// text is null for an empty string.
+func text(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
+}
+
+// atLeast0 is null for a negative number, which stands for unknown.
+func atLeast0[N int32 | int64](n N) *N {
+	if n < 0 {
+		return nil
+	}
+	return &n
+}
+
+func orEmpty(list []int32) []int32 {
+	if list == nil {
+		return []int32{}
+	}
+	return slices.Clone(list)
+}
+
+// timestamp gives milliseconds since 1970 as RFC 3339 and as they are; both null
+// when negative. A year that RFC 3339 cannot write leaves the text null.
+func timestamp(ms int64) (*string, *int64) {
+	if ms < 0 {
+		return nil, nil
+	}
+	t := time.UnixMilli(ms).UTC()
+	if t.Year() > 9999 {
+		return nil, &ms
+	}
+	s := t.Format("2006-01-02T15:04:05.000Z")
+	return &s, &ms
+}
+
+func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
