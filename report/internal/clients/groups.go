@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/visible"
@@ -80,8 +79,7 @@ func (t *Groups) Print(w io.Writer) error {
 		details := page.WithCommand("", "Details of one group (--full shows all):", t.Paths.Again("groups", "--group", order[0].Group))
 		out = slices.Concat(out[:headlines], groupSummary(order), bottom, details, next)
 	}
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 // groupSummary is a row for each group, with the topics in which it cannot resume.

@@ -384,6 +384,5 @@ func (t *Txns) Print(w io.Writer) error {
 	if t.missing+t.contrary > 0 {
 		out = append(out, "Next: "+t.Paths.Again("diff"))
 	}
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }

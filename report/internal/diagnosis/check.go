@@ -143,8 +143,7 @@ func (t *Check) Print(w io.Writer) error {
 		}
 		lines = slices.Concat(top, t.summary(), bottom, page.UnfoldHint(t.Paths, t.topics.Example(), "check"), next)
 	}
-	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
-	return err
+	return page.Write(w, lines)
 }
 
 // summary shows the loss, the findings by topic, and one example of each of the worst codes.

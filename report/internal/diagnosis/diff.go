@@ -238,8 +238,7 @@ func (t *Diff) Print(w io.Writer) error {
 		}
 		text = slices.Concat(out, t.summary(), bottom, page.UnfoldHint(t.Paths, t.topics.Example(), "diff"), next)
 	}
-	_, err := io.WriteString(w, strings.Join(text, "\n")+"\n")
-	return err
+	return page.Write(w, text)
 }
 
 // details shows every partition that differs, then the others in a line each.

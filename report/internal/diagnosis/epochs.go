@@ -408,6 +408,5 @@ func (t *Epochs) Print(w io.Writer) error {
 		}
 	}
 	out = append(out, page.NextSteps(next...)...)
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }

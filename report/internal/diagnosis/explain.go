@@ -28,8 +28,7 @@ func Explain(w io.Writer, c check.Code) error {
 	row("how", c.How)
 	row("Kafka", c.Kafka)
 	row("do", c.Do)
-	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
-	return err
+	return page.Write(w, lines)
 }
 
 // ListCodes writes all codes with their severities and the first sentence of what
@@ -45,8 +44,7 @@ func ListCodes(w io.Writer, codes []check.Code) error {
 		t.Note(firstSentence(c.Meaning))
 	}
 	lines := append(t.Lines(""), "", fmt.Sprintf("%d codes; kafsck explain CODE tells all of one.", len(codes)))
-	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
-	return err
+	return page.Write(w, lines)
 }
 
 func firstSentence(s string) string {

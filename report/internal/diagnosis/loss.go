@@ -209,8 +209,7 @@ func (t *Losses) Print(w io.Writer) error {
 	if page.ShouldFold(t.Paths, len(t.blocks), out) {
 		out = slices.Concat(t.headlines(true), page.AdviceLines("", t.verdict.Advice, false), t.bottom(), page.UnfoldHint(t.Paths, t.worst.name, "loss"), t.next())
 	}
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 // headlines is a headline for each class that applies; summary adds causes and topics.

@@ -41,8 +41,7 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 		budget += maxLines / 2 // their advice must not crowd out other headlines
 	}
 	lines := slices.Concat(top, summary, t.fit(items, budget-len(top)-page.LineCount(bottom)), bottom)
-	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
-	return err
+	return page.Write(w, lines)
 }
 
 // summary reports a loss in several partitions by event, and returns the items left to show.

@@ -211,8 +211,7 @@ func (t *Leaders) Print(w io.Writer) error {
 	if !t.All && !t.Full && page.ShouldFold(t.Paths, len(t.parts), detailed) {
 		detailed = t.summary(out)
 	}
-	_, err := io.WriteString(w, strings.Join(detailed, "\n")+"\n")
-	return err
+	return page.Write(w, detailed)
 }
 
 // verdict is the answer in at most a few lines, worst first.

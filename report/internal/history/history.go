@@ -52,8 +52,7 @@ func (t *History) Print(w io.Writer) error {
 	if t.Timeline == nil && !t.Churn && t.Limit > 0 && page.ShouldFold(t.Paths, t.tally().partitions, out) {
 		out = t.lines(true)
 	}
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 // lines is the text, with the partitions one by one or folded into a summary.

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/incident"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -115,8 +113,7 @@ func (t *Listing) Print(w io.Writer) error {
 		out = append(out, "")
 	}
 	out = append(out, strings.Replace(page.CheckedLine(t.Scope), "Checked:", "Listed:", 1))
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 func brokerHead(b *logdir.Broker) string {
@@ -207,7 +204,7 @@ func boolInt(b bool) int {
 func unknownProse(indent string, f *logdir.File) string {
 	size := ""
 	if f.Size >= 0 && !f.Mode.IsDir() {
-		size = " (" + humanize.IBytes(uint64(f.Size)) + ")"
+		size = " (" + words.Bytes(f.Size) + ")"
 	}
 	s := indent + "unknown: " + visible.Escape(f.Name) + size
 	if f.Why != "" {

@@ -77,8 +77,7 @@ func (v *Verified) Print(w io.Writer) error {
 		}
 	}
 	if v.otherPaths() {
-		_, err := io.WriteString(w, strings.Join(page.Wrap("", "The missing names are those that are not in the list, with a folder's name before them or without: with several PATHs each name begins with its PATH's. Give the same PATHs as when the list was made."), "\n")+"\n")
-		return err
+		return page.Write(w, page.Wrap("", "The missing names are those that are not in the list, with a folder's name before them or without: with several PATHs each name begins with its PATH's. Give the same PATHs as when the list was made."))
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package page
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -111,4 +112,10 @@ func Paragraphs(blocks ...[]string) (out []string) {
 		out = append(out, b...)
 	}
 	return out
+}
+
+// Write prints lines.
+func Write(w io.Writer, lines []string) error {
+	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
+	return err
 }

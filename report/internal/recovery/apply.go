@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/repair"
@@ -65,8 +63,7 @@ func (t *Applied) Print(w io.Writer) error {
 		out = append(append(out, "", "What no action of the plan mends:"), leftLines(d.Plan, false)...)
 	}
 	out = append(append(out, ""), t.next()...)
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 // logRange is the range of a log from start to end, exclusive.
@@ -107,7 +104,7 @@ func (t *Applied) written() []string {
 	if len(parts) == 0 {
 		parts = []string{"none"}
 	}
-	line := strings.Join(parts, ", ") + "; " + humanize.IBytes(uint64(max(f.Bytes, 0)))
+	line := strings.Join(parts, ", ") + "; " + words.Bytes(max(f.Bytes, 0))
 	if t.Lasted != "" {
 		line += " in " + t.Lasted
 	}
@@ -160,7 +157,7 @@ func (t *Applied) dropped() []string {
 			where = d.Backups[0]
 		}
 	}
-	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of inputs in %s that the result does not hold, kept in %s", humanize.IBytes(uint64(bytes)), words.Count(len(d.Dropped), "piece", "pieces"), visible.Escape(where)))
+	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of inputs in %s that the result does not hold, kept in %s", words.Bytes(bytes), words.Count(len(d.Dropped), "piece", "pieces"), visible.Escape(where)))
 	for i, x := range d.Dropped {
 		if i == maxApplied {
 			out = append(out, page.LabelRow(2, "", fmt.Sprintf("… and %d more, all in %s", len(d.Dropped)-i, words.If(d.Out == "", "repair.json", "lost+found/manifest.json")))...)

@@ -50,8 +50,7 @@ func (t *Carving) Print(w io.Writer) error {
 	}
 	out = append(append(out, ""), t.next()...)
 	out = append(out, t.searched()...)
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 func (t *Carving) verdict() []string {

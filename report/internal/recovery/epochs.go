@@ -57,8 +57,7 @@ func (t *RepairedEpochs) Print(w io.Writer) error {
 	out = append(out, "")
 	out = append(out, t.next(changed)...)
 	out = append(out, page.CheckedLine(t.Scope))
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 func (t *RepairedEpochs) verdict(written int) []string {

@@ -80,8 +80,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	}
 	out = append(out, page.Wrap("", page.CheckedLine(t.Scope)+decoded)...)
 	out = append(out, next...)
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 // maxLeft is how many kinds of unrepaired findings are printed without --full.

@@ -51,8 +51,7 @@ func (t *Salvage) Print(w io.Writer) error {
 	out = append(append(out, ""), t.kept()...)
 	out = append(append(out, ""), t.next()...)
 	out = append(out, page.CheckedLine(t.Scope))
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 func (t *Salvage) all() string {

@@ -65,8 +65,7 @@ func (t *Catchups) Print(w io.Writer) error {
 	if slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return lostCounts(b.Lost) != "" }) {
 		out = append(out, "Next: "+t.Paths.Again("loss"))
 	}
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 // verdict is one sentence for each broker that has something to do.

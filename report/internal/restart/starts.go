@@ -65,8 +65,7 @@ func (t *Starts) Print(w io.Writer) error {
 		foot = append(foot, page.UnfoldHint(t.Paths, example, "predict", "start")...)
 	}
 	out = slices.Concat(out, page.Paragraphs(body, foot), next)
-	_, err := io.WriteString(w, strings.Join(out, "\n")+"\n")
-	return err
+	return page.Write(w, out)
 }
 
 // block is a broker's log directories and the partitions of which there is something to tell.
