@@ -20,11 +20,11 @@ func only(t *testing.T, got map[finding.Code][]finding.Finding, code finding.Cod
 }
 
 func claims(f finding.Finding) string {
-	var words []string
+	var phrases []string
 	for _, e := range f.Evidence {
-		words = append(words, e.Claim)
+		phrases = append(phrases, e.Claim)
 	}
-	return strings.Join(words, "\n")
+	return strings.Join(phrases, "\n")
 }
 
 func with(tree fstest.MapFS, do change, t *testing.T) fstest.MapFS {

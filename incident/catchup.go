@@ -79,7 +79,7 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 	}
 	opt.Version, _ = p.Cluster.ReleaseFor(opt.Version, opt.VersionGiven)
 	list = p.moves(ctx, opt)
-	leader, why, guess := p.leaderCopy()
+	leader, why, guess := p.fetchSource()
 	if leader == nil {
 		if opt.Follower != nil && !p.concerns(*opt.Follower) {
 			return list, nil
@@ -135,15 +135,15 @@ func (p *Partition) concerns(id int32) bool {
 	return p.liveOf(id) != nil || n > 0 && slices.Contains(p.Changes[n-1].Replicas, id)
 }
 
-// leaderCopy is the replica that the followers fetch from: the ruling leader's; where
+// fetchSource is the replica that the followers fetch from: the ruling leader's; where
 // the metadata name none, that of the first eligible replica in the order of the
 // assignment, which is whom the controller elects (PartitionChangeBuilder.
 // electAnyLeader).
-func (p *Partition) leaderCopy() (c *Copy, why string, guess bool) {
+func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 	r := &p.Ruling
 	switch {
-	case r.copy != nil && r.copy.readable():
-		return r.copy, r.Why, r.Guess
+	case r.leaderCopy != nil && r.leaderCopy.readable():
+		return r.leaderCopy, r.Why, r.Guess
 	case r.Leader != nil:
 		return nil, cmp.Or(r.Reason, "the leader, broker "+r.Leader.Name+", has no readable replica among these inputs"), r.Guess
 	case len(p.Changes) > 0 && !p.Stale:
@@ -311,7 +311,7 @@ func (f *FollowerCatchup) predict(ctx context.Context, v broker.Version, lead br
 
 // lossesIf are the losses under a leader: those of the partition where it rules.
 func (p *Partition) lossesIf(leader *Copy) []Loss {
-	if p.Ruling.copy == leader {
+	if p.Ruling.leaderCopy == leader {
 		return p.Losses
 	}
 	for i := range p.Candidates {
@@ -325,7 +325,7 @@ func (p *Partition) lossesIf(leader *Copy) []Loss {
 // lose fills in what the follower throws away and the leader does not have.
 func (f *FollowerCatchup) lose(losses []Loss, c *Copy) error {
 	t := broker.Truncation{To: f.TruncateTo, Rebuild: f.Way == broker.Rebuild}
-	spans, err := thrownAway(c, broker.State{LogEnd: f.LogEnd}, t)
+	spans, err := droppedOffsets(c, broker.State{LogEnd: f.LogEnd}, t)
 	if err == nil && len(losses) > 0 {
 		f.Lost, err = lossesWith(losses, c, spans)
 	}

@@ -259,7 +259,7 @@ func (p *CatchupPlan) total() {
 		if t.Way == broker.Stuck {
 			continue // whatever the throughput
 		}
-		b.Seconds = later(b.Seconds, t.Seconds)
+		b.Seconds = laterOf(b.Seconds, t.Seconds)
 		if t.Never() {
 			b.Never++
 		}
@@ -290,8 +290,8 @@ func (p *CatchupPlan) limit(b *BrokerCatchup, t *TimedCatchup) {
 	}
 }
 
-// later is the greater of two times; never is later than one that is not known.
-func later(a, b float64) float64 {
+// laterOf is the greater of two times; never is later than one that is not known.
+func laterOf(a, b float64) float64 {
 	switch {
 	case math.IsInf(a, 1) || math.IsInf(b, 1):
 		return math.Inf(1)
@@ -352,13 +352,13 @@ func (p *CatchupPlan) space(b *BrokerCatchup) {
 		if d.waits {
 			peak = max(peak, d.early)
 		}
-		b.Dirs = append(b.Dirs, DirSpace{Path: path, Now: whole(d.now), Peak: whole(peak), After: whole(d.after), Grows: d.grows})
+		b.Dirs = append(b.Dirs, DirSpace{Path: path, Now: roundBytes(d.now), Peak: roundBytes(peak), After: roundBytes(d.after), Grows: d.grows})
 	}
 	slices.SortFunc(b.Dirs, func(x, y DirSpace) int { return strings.Compare(x.Path, y.Path) })
 }
 
-// whole rounds bytes.
-func whole(f float64) int64 {
+// roundBytes rounds bytes.
+func roundBytes(f float64) int64 {
 	if f >= math.MaxInt64 {
 		return math.MaxInt64
 	}

@@ -9,8 +9,8 @@ import (
 	"kafsck/replica"
 )
 
-// cause names why the leader's log lacks the records of a part that epoch e wrote from an offset on.
-func (j *judgement) cause(leader *Copy, g part, from int64, e int32) (string, *Election) {
+// causeOf names why the leader's log lacks the records of a part that epoch e wrote from an offset on.
+func (j *judgement) causeOf(leader *Copy, g part, from int64, e int32) (string, *Election) {
 	switch g.Reason {
 	case diff.Rotten:
 		return CauseDamage, nil

@@ -54,7 +54,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 	}
 	switch {
 	case ok:
-		a.Detail = fmt.Sprintf("one flipped bit explains it: position %d, bit %d of %s", a.Position+flip.Position, flip.Bit, place(raw, flip))
+		a.Detail = fmt.Sprintf("one flipped bit explains it: position %d, bit %d of %s", a.Position+flip.Position, flip.Bit, describeFlip(raw, flip))
 		return
 	case len(raw) < batch.HeaderSize:
 		return
@@ -73,8 +73,8 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 	}
 }
 
-// place names what a flipped bit belongs to.
-func place(raw []byte, f batch.Flip) string {
+// describeFlip names what a flipped bit belongs to.
+func describeFlip(raw []byte, f batch.Flip) string {
 	switch {
 	case f.Field == "records":
 		return fmt.Sprintf("the records, %s bytes behind the header", humanize.Comma(f.Position-batch.HeaderSize))

@@ -33,11 +33,11 @@ type placed struct {
 	byTime bool
 }
 
-// commits are the group commits of this partition that can be placed on a line: by
+// placedCommits are the group commits of this partition that can be placed on a line: by
 // their own leader epoch, else by the epoch in force at their time. Deletions, and
 // offsets of transactions that never ended, are no word of a consumer. Those that cannot
 // be placed are kept in unplaced.
-func (j *judgement) commits(ctx context.Context) []placed {
+func (j *judgement) placedCommits(ctx context.Context) []placed {
 	if j.placedOnce {
 		return j.placed
 	}
@@ -45,13 +45,13 @@ func (j *judgement) commits(ctx context.Context) []placed {
 	if slices.Contains(internalTopics, j.p.Topic) {
 		return nil
 	}
-	reach := j.everReached()
+	reach := j.highestOffsetSeen()
 	for _, c := range j.inc.Groups(ctx).CommitsOf(j.p) {
 		if c.Deleted || c.Pending || c.Offset < 0 {
 			continue
 		}
 		if c.Offset-reach > max(reach, farBeyond) {
-			j.inc.later.addCommit(&c, fmt.Sprintf("nothing else here reaches beyond %d, and any client may commit any offset: it proves nothing", reach))
+			j.inc.ignored.addCommit(&c, fmt.Sprintf("nothing else here reaches beyond %d, and any client may commit any offset: it proves nothing", reach))
 			continue
 		}
 		switch {
@@ -60,7 +60,7 @@ func (j *judgement) commits(ctx context.Context) []placed {
 				j.placed = append(j.placed, placed{c, c.LeaderEpoch, false})
 			}
 		default:
-			if e, ok := j.epochAt(c.CommitMs); ok {
+			if e, ok := j.epochInForce(c.CommitMs); ok {
 				j.placed = append(j.placed, placed{c, e, true})
 			} else if !j.recreatedSince(&c) {
 				j.unplaced = append(j.unplaced, c)
@@ -80,11 +80,11 @@ func (j *judgement) recreatedSince(c *Commit) bool {
 	return !first.FromSnapshot && c.CommitMs < first.TimeMs
 }
 
-// epochAt is the leader epoch in force at a time, by the metadata: a consumer reads
+// epochInForce is the leader epoch in force at a time, by the metadata: a consumer reads
 // from a leader, so in leaderless times it is the last one that had one. ok is false
 // outside the metadata's reach, and where an election that may have parted two lines is
 // too near to tell.
-func (j *judgement) epochAt(ms int64) (int32, bool) {
+func (j *judgement) epochInForce(ms int64) (int32, bool) {
 	m := j.g.cluster.Metadata
 	if ms < 0 || m == nil || j.known.part == nil || ms > m.EndTimeMs {
 		return -1, false
@@ -112,19 +112,19 @@ func (j *judgement) epochAt(ms int64) (int32, bool) {
 	return e, ok && e >= 0
 }
 
-// beyondEveryEnd finds offsets that a group had read and that no copy reaches, by commits that
+// readBeyondEveryEnd finds offsets that a group had read and that no copy reaches, by commits that
 // nothing places on a line: on whichever they were, it reached that far, and the ruling log,
 // copied later, does not. With commits placed by epoch readAndGone tells more.
-func (j *judgement) beyondEveryEnd(ctx context.Context, ruler *Copy) []Loss {
-	if j.p.Ruling.Policy == compactPolicy || j.p.Ruling.Guess && !j.guessReaches() {
+func (j *judgement) readBeyondEveryEnd(ctx context.Context, leader *Copy) []Loss {
+	if j.p.Ruling.Policy == compactPolicy || j.p.Ruling.Guess && !j.guessSuffices() {
 		return nil
 	}
-	j.commits(ctx)
-	reached := j.reached()
+	j.placedCommits(ctx)
+	reached := j.highestLogEnd()
 	best := -1
 	for i := range j.unplaced {
 		c := &j.unplaced[i]
-		if c.Offset > reached && j.copiedAfter(ruler, c.CommitMs) && (best < 0 || c.Offset > j.unplaced[best].Offset) {
+		if c.Offset > reached && j.copiedAfter(leader, c.CommitMs) && (best < 0 || c.Offset > j.unplaced[best].Offset) {
 			best = i
 		}
 	}
@@ -140,7 +140,7 @@ func (j *judgement) beyondEveryEnd(ctx context.Context, ruler *Copy) []Loss {
 func (j *judgement) readTraces(c *placed, s replica.Span) []Loss {
 	mark := c.mark()
 	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Yes, Claim: mark.Claim(), Source: mark.Source}
-	reach := max(s.From, j.everReached())
+	reach := max(s.From, j.highestOffsetSeen())
 	if c.epoch >= 0 || s.To <= reach {
 		return []Loss{trace(ptr(s.From), ptr(s.To), commitment.Yes, CauseUnknown, proof)}
 	}
@@ -157,10 +157,10 @@ func (p *placed) mark() commitment.GroupCommit {
 		Source: fmt.Sprintf("%s, __consumer_offsets-%d offset %d", p.File, p.OffsetsPartition, p.RecordOffset)}
 }
 
-// groupCommits prepares the commits as a witness on the copies' records.
-func (j *judgement) groupCommits(ctx context.Context, holders []*Copy) commitment.Witness {
+// groupWitness prepares the commits as a witness on the copies' records.
+func (j *judgement) groupWitness(ctx context.Context, holders []*Copy) commitment.Witness {
 	w := &commitment.GroupCommits{Highest: map[int32]commitment.GroupCommit{}, Epochs: map[int][]int32{}}
-	for _, c := range j.commits(ctx) {
+	for _, c := range j.placedCommits(ctx) {
 		if best, ok := w.Highest[c.epoch]; !ok || c.Offset > best.Offset {
 			w.Highest[c.epoch] = c.mark()
 		}
@@ -178,15 +178,15 @@ func (j *judgement) groupCommits(ctx context.Context, holders []*Copy) commitmen
 	return w
 }
 
-// readAndGone finds offsets that a group had read on a line that the ruling log left
+// consumedTraces finds offsets that a group had read on a line that the ruling log left
 // below them, and that no copy holds.
-func (j *judgement) readAndGone(ctx context.Context, ruler *Copy) []Loss {
-	if j.p.Ruling.Policy == compactPolicy || ruler.Log.LatestEpoch() < 0 {
+func (j *judgement) consumedTraces(ctx context.Context, leader *Copy) []Loss {
+	if j.p.Ruling.Policy == compactPolicy || leader.Log.LatestEpoch() < 0 {
 		return nil
 	}
 	highest := map[int32]placed{}       // by epoch, commits that carry it
 	highestByTime := map[int32]placed{} // and those that their time places
-	for _, c := range j.commits(ctx) {
+	for _, c := range j.placedCommits(ctx) {
 		m := highest
 		if c.byTime {
 			m = highestByTime
@@ -195,36 +195,36 @@ func (j *judgement) readAndGone(ctx context.Context, ruler *Copy) []Loss {
 			m[c.epoch] = c
 		}
 	}
-	newest := j.newestKnown()
+	newest := j.newestKnownEpoch()
 	var out []Loss
 	for e, c := range highest {
 		if e > newest {
-			out = append(out, j.readInUnknownEpoch(ruler, &c)...)
+			out = append(out, j.readInUnknownEpoch(leader, &c)...)
 			continue
 		}
-		out = append(out, j.readBehind(ruler, &c)...)
+		out = append(out, j.readAfterFork(leader, &c)...)
 	}
 	for _, c := range highestByTime {
-		out = append(out, j.readBehind(ruler, &c)...)
+		out = append(out, j.readAfterFork(leader, &c)...)
 	}
 	sortLosses(out)
 	return out
 }
 
-// readBehind finds what a group had read behind the place where the ruling log left the
+// readAfterFork finds what a group had read behind the place where the ruling log left the
 // commit's epoch.
-func (j *judgement) readBehind(ruler *Copy, c *placed) []Loss {
-	left, ok := j.leaves(ruler, c)
+func (j *judgement) readAfterFork(leader *Copy, c *placed) []Loss {
+	left, ok := j.forkOffset(leader, c)
 	if !ok {
 		return nil
 	}
-	s := replica.Span{From: max(left, ruler.Log.LogStartOffset), To: c.Offset}
+	s := replica.Span{From: max(left, leader.Log.LogStartOffset), To: c.Offset}
 	if s.From >= s.To {
 		return nil
 	}
 	var out []Loss
-	for _, x := range j.notInCopies(ruler, s, []int32{c.epoch}) {
-		cause, election := j.traceCause(ruler, x.From, c.epoch)
+	for _, x := range j.notInCopies(leader, s, []int32{c.epoch}) {
+		cause, election := j.traceCause(leader, x.From, c.epoch)
 		for _, l := range j.readTraces(c, x) {
 			l.Epochs, l.Cause, l.Election = []int32{c.epoch}, cause, election
 			out = append(out, l)
@@ -237,12 +237,12 @@ func (j *judgement) readBehind(ruler *Copy, c *placed) []Loss {
 // their checkpoint files and the metadata know: the record below its position is of that epoch,
 // and the ruling log's is not. If that log was copied before the commit, it may have the record
 // by now.
-func (j *judgement) readInUnknownEpoch(ruler *Copy, c *placed) []Loss {
-	if copied := copyTime(ruler); copied >= 0 && c.CommitMs >= 0 && !j.copiedAfter(ruler, c.CommitMs) {
-		j.inc.later.addCommit(&c.Commit, fmt.Sprintf("in leader epoch %d, which no log and no metadata here know: these are older than the commit, and what happened between is not known", c.epoch))
+func (j *judgement) readInUnknownEpoch(leader *Copy, c *placed) []Loss {
+	if copied := copyTime(leader); copied >= 0 && c.CommitMs >= 0 && !j.copiedAfter(leader, c.CommitMs) {
+		j.inc.ignored.addCommit(&c.Commit, fmt.Sprintf("in leader epoch %d, which no log and no metadata here know: these are older than the commit, and what happened between is not known", c.epoch))
 		return nil
 	}
-	s := replica.Span{From: max(min(ruler.Log.LogEndOffset, c.Offset-1), ruler.Log.LogStartOffset), To: c.Offset}
+	s := replica.Span{From: max(min(leader.Log.LogEndOffset, c.Offset-1), leader.Log.LogStartOffset), To: c.Offset}
 	if s.From >= s.To {
 		return nil
 	}
@@ -254,9 +254,9 @@ func (j *judgement) readInUnknownEpoch(ruler *Copy, c *placed) []Loss {
 	return []Loss{l}
 }
 
-// newestKnown is the highest leader epoch that a copy, the metadata or a broker's text log
+// newestKnownEpoch is the highest leader epoch that a copy, the metadata or a broker's text log
 // knows of the partition.
-func (j *judgement) newestKnown() int32 {
+func (j *judgement) newestKnownEpoch() int32 {
 	newest := int32(-1)
 	for _, c := range j.p.Copies {
 		if !c.readable() {
@@ -278,29 +278,29 @@ func (j *judgement) newestKnown() int32 {
 	return newest
 }
 
-// leaves is the offset at which the ruling log leaves a commit's epoch. ok is false
+// forkOffset is the offset at which the ruling log leaves a commit's epoch. ok is false
 // where it cannot be told whether it left it at all: in the epoch that it ends in, only
 // if it was copied after the commit, and it is the leader's for certain or all are shorter.
-func (j *judgement) leaves(ruler *Copy, c *placed) (int64, bool) {
-	if start, ok := j.leavesEpoch(ruler, c.epoch); ok {
+func (j *judgement) forkOffset(leader *Copy, c *placed) (int64, bool) {
+	if start, ok := j.epochEnd(leader, c.epoch); ok {
 		return start, true
 	}
 	switch {
-	case !j.copiedAfter(ruler, c.CommitMs):
+	case !j.copiedAfter(leader, c.CommitMs):
 		return 0, false
 	case j.p.Ruling.Guess:
-		return j.reached(), j.guessReaches()
+		return j.highestLogEnd(), j.guessSuffices()
 	}
-	return ruler.Log.LogEndOffset, !j.p.Stale
+	return leader.Log.LogEndOffset, !j.p.Stale
 }
 
-// guessReaches reports whether a guessed leader may stand for the partition when a group has
+// guessSuffices reports whether a guessed leader may stand for the partition when a group has
 // read more than there is: without metadata, and with more than one replica, all shorter. One
 // disk alone is more likely a follower that had not got so far.
-func (j *judgement) guessReaches() bool { return j.known.part == nil && len(j.readableLive()) > 1 }
+func (j *judgement) guessSuffices() bool { return j.known.part == nil && len(j.readableLive()) > 1 }
 
-// reached is the highest log end of all copies.
-func (j *judgement) reached() int64 {
+// highestLogEnd is the highest log end of all copies.
+func (j *judgement) highestLogEnd() int64 {
 	end := int64(0)
 	for _, c := range j.p.Copies {
 		if c.readable() {
@@ -310,10 +310,10 @@ func (j *judgement) reached() int64 {
 	return end
 }
 
-// everReached is the highest offset that a copy, its checkpoint files or a broker's text log
+// highestOffsetSeen is the highest offset that a copy, its checkpoint files or a broker's text log
 // tells of.
-func (j *judgement) everReached() int64 {
-	end := j.reached()
+func (j *judgement) highestOffsetSeen() int64 {
+	end := j.highestLogEnd()
 	for _, c := range j.p.Copies {
 		if !c.readable() {
 			continue
@@ -349,9 +349,9 @@ func (j *judgement) copiedAfter(c *Copy, ms int64) bool {
 	return ms >= 0 && copied >= 0 && ms <= copied-clockMargin.Milliseconds()
 }
 
-// leavesEpoch is the offset at which the ruling log goes on in a newer epoch than e; ok
+// epochEnd is the offset at which the ruling log goes on in a newer epoch than e; ok
 // is false if it does not.
-func (j *judgement) leavesEpoch(ruler *Copy, e int32) (int64, bool) {
-	start, ok := epoch.StartAtOrAfter(ruler.Log.Lineage, ruler.Log.Checkpoint, e+1)
-	return min(start, ruler.Log.LogEndOffset), ok
+func (j *judgement) epochEnd(leader *Copy, e int32) (int64, bool) {
+	start, ok := epoch.StartAtOrAfter(leader.Log.Lineage, leader.Log.Checkpoint, e+1)
+	return min(start, leader.Log.LogEndOffset), ok
 }

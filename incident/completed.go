@@ -24,15 +24,15 @@ type inTransaction struct {
 	end replica.Transaction
 }
 
-// completed finds the lost records of each holder that belong to a transaction which
+// transactionWitness finds the lost records of each holder that belong to a transaction which
 // its coordinator completed with a commit.
-func (j *judgement) completed(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
+func (j *judgement) transactionWitness(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
 	w := &commitment.Transactions{}
 	if slices.Contains(internalTopics, j.p.Topic) {
 		return nil, nil
 	}
 	for _, h := range holders {
-		runs, err := j.transactional(h, gone[h.Index])
+		runs, err := j.transactionRuns(h, gone[h.Index])
 		if err != nil {
 			return nil, err
 		}
@@ -58,9 +58,9 @@ func (j *judgement) completed(holders []*Copy, gone map[int][]diff.Gone) (commit
 	return w, nil
 }
 
-// transactional lists the runs of transactional records in the lost ranges of a copy whose
+// transactionRuns lists the runs of transactional records in the lost ranges of a copy whose
 // producers the coordinators know, each with its end by the marker behind it in that copy.
-func (j *judgement) transactional(h *Copy, gone []diff.Gone) ([]inTransaction, error) {
+func (j *judgement) transactionRuns(h *Copy, gone []diff.Gone) ([]inTransaction, error) {
 	var runs []inTransaction
 	for _, g := range gone {
 		for b, err := range h.Log.Blocks(g.From, g.To) {

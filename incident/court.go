@@ -11,55 +11,55 @@ import (
 	"kafsck/replica"
 )
 
-// court calls the witnesses for what ruler lacks of the lost records gone, by
+// witnesses calls the witnesses for what ruler lacks of the lost records gone, by
 // copy index.
-func (j *judgement) court(ruler *Copy, holders []*Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
-	var court commitment.Court
+func (j *judgement) witnesses(leader *Copy, holders []*Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
+	var witnesses commitment.Court
 	for _, c := range holders {
 		if len(gone[c.Index]) == 0 || c.Log.HighWatermark == nil {
 			continue
 		}
-		w, err := j.watermark(ruler, c, holders, gone[c.Index])
+		w, err := j.watermarkWitness(leader, c, holders, gone[c.Index])
 		if err != nil {
 			return nil, err
 		}
-		court = append(court, w)
+		witnesses = append(witnesses, w)
 	}
-	if w := j.gapBelowWatermark(ruler, holders, gone); w != nil {
-		court = append(court, w)
+	if w := j.gapBelowWatermark(leader, holders, gone); w != nil {
+		witnesses = append(witnesses, w)
 	}
-	starts, err := j.logStarts(ruler, holders, gone)
+	starts, err := j.logStartWitnesses(leader, holders, gone)
 	if err != nil {
 		return nil, err
 	}
-	court = append(court, starts...)
-	if isr, err := j.isrHistory(holders, gone); err != nil {
+	witnesses = append(witnesses, starts...)
+	if isr, err := j.isrWitness(holders, gone); err != nil {
 		return nil, err
 	} else if isr != nil {
-		court = append(court, isr)
+		witnesses = append(witnesses, isr)
 	}
-	if clean := j.cleanElections(ruler); clean != nil {
-		court = append(court, clean)
+	if clean := j.cleanElectionWitness(leader); clean != nil {
+		witnesses = append(witnesses, clean)
 	}
 	if anyGone(gone) {
-		if groups := j.groupCommits(j.ctx, holders); groups != nil {
-			court = append(court, groups)
+		if groups := j.groupWitness(j.ctx, holders); groups != nil {
+			witnesses = append(witnesses, groups)
 		}
-		if done, err := j.completed(holders, gone); err != nil {
+		if done, err := j.transactionWitness(holders, gone); err != nil {
 			return nil, err
 		} else if done != nil {
-			court = append(court, done)
+			witnesses = append(witnesses, done)
 		}
 		if tiered := j.tieredWitness(); tiered != nil {
-			court = append(court, tiered)
+			witnesses = append(witnesses, tiered)
 		}
 	}
-	if acks, err := j.acks(holders, gone); err != nil {
+	if acks, err := j.ackWitness(holders, gone); err != nil {
 		return nil, err
 	} else if acks != nil {
-		court = append(court, acks)
+		witnesses = append(witnesses, acks)
 	}
-	return court, nil
+	return witnesses, nil
 }
 
 func anyGone(gone map[int][]diff.Gone) bool {
@@ -73,9 +73,9 @@ func anyGone(gone map[int][]diff.Gone) bool {
 
 // gapBelowWatermark lets the ruling log's own watermark testify about what is missing, or cannot
 // be read, inside of it; nil where it knows nothing of that.
-func (j *judgement) gapBelowWatermark(ruler *Copy, holders []*Copy, gone map[int][]diff.Gone) commitment.Witness {
-	l := ruler.Log
-	if ruler.State != replica.Live || ruler.content != nil || l.HighWatermark == nil || len(l.Checkpoint) == 0 {
+func (j *judgement) gapBelowWatermark(leader *Copy, holders []*Copy, gone map[int][]diff.Gone) commitment.Witness {
+	l := leader.Log
+	if leader.State != replica.Live || leader.override != nil || l.HighWatermark == nil || len(l.Checkpoint) == 0 {
 		return nil
 	}
 	var gaps []commitment.EpochSpan
@@ -100,15 +100,15 @@ func (j *judgement) gapBelowWatermark(ruler *Copy, holders []*Copy, gone map[int
 	if len(gaps) == 0 {
 		return nil
 	}
-	d := j.dated(ruler)
+	d := j.datedWatermark(leader)
 	return &commitment.GapBelowWatermark{Broker: d.Broker, Value: d.Value, Source: d.Source, Gaps: gaps, FileTime: d.FileTime}
 }
 
-// watermark prepares the line of one holder.
-func (j *judgement) watermark(ruler, c *Copy, holders []*Copy, gone []diff.Gone) (*commitment.HighWatermark, error) {
-	w := j.dated(c)
+// watermarkWitness prepares the line of one holder.
+func (j *judgement) watermarkWitness(leader, c *Copy, holders []*Copy, gone []diff.Gone) (*commitment.HighWatermark, error) {
+	w := j.datedWatermark(c)
 	spans := spansOf(gone)
-	for _, o := range append([]*Copy{ruler}, holders...) {
+	for _, o := range append([]*Copy{leader}, holders...) {
 		if o == c || o.State != replica.Live && o.State != replica.Future {
 			continue
 		}
@@ -126,8 +126,8 @@ func (j *judgement) watermark(ruler, c *Copy, holders []*Copy, gone []diff.Gone)
 	return w, nil
 }
 
-// dated is the high watermark of a copy, with when it was written and when the epochs began.
-func (j *judgement) dated(c *Copy) *commitment.HighWatermark {
+// datedWatermark is the high watermark of a copy, with when it was written and when the epochs began.
+func (j *judgement) datedWatermark(c *Copy) *commitment.HighWatermark {
 	w := &commitment.HighWatermark{Copy: c.Index, Broker: c.Broker.ID, Value: *c.Log.HighWatermark, FileTime: commitment.FileTime{Began: map[int32]int64{}}}
 	if f := c.Log.HighWatermarkFile; f != nil {
 		w.Source = f.Path
@@ -170,18 +170,18 @@ func spansOf(gone []diff.Gone) []replica.Span {
 	return out
 }
 
-// logStarts prepares the log starts of live replicas that lie above some lost
+// logStartWitnesses prepares the log starts of live replicas that lie above some lost
 // record.
-func (j *judgement) logStarts(ruler *Copy, holders []*Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
+func (j *judgement) logStartWitnesses(leader *Copy, holders []*Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
 	lowest := int64(math.MaxInt64)
 	for _, list := range gone {
 		for _, g := range list {
 			lowest = min(lowest, g.From)
 		}
 	}
-	var court commitment.Court
+	var witnesses commitment.Court
 	for _, r := range holders {
-		if r == ruler || r.State != replica.Live || r.Log.LogStartOffset <= lowest {
+		if r == leader || r.State != replica.Live || r.Log.LogStartOffset <= lowest {
 			continue
 		}
 		w := &commitment.LogStart{Broker: r.Broker.ID, Value: r.Log.LogStartOffset, Source: r.Dir}
@@ -202,15 +202,15 @@ func (j *judgement) logStarts(ruler *Copy, holders []*Copy, gone map[int][]diff.
 			}
 		}
 		if len(w.Sharing) > 0 {
-			court = append(court, w)
+			witnesses = append(witnesses, w)
 		}
 	}
-	return court, nil
+	return witnesses, nil
 }
 
-// isrHistory prepares the ISR windows of every epoch. Stale metadata may still
+// isrWitness prepares the ISR windows of every epoch. Stale metadata may still
 // prove a yes.
-func (j *judgement) isrHistory(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
+func (j *judgement) isrWitness(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
 	m := j.g.cluster.Metadata
 	if m == nil || j.known.part == nil || j.known.topic == nil {
 		return nil, nil
@@ -239,7 +239,7 @@ func (j *judgement) isrHistory(holders []*Copy, gone map[int][]diff.Gone) (commi
 			if k+1 < len(cuts) {
 				win.ToMs = cuts[k+1].ms
 			}
-			win.MinISR, win.MinISRSource = j.minISR(m, at.offset, c.Leader)
+			win.MinISR, win.MinISRSource = j.minISRAt(m, at.offset, c.Leader)
 			w.Epochs[c.LeaderEpoch] = append(w.Epochs[c.LeaderEpoch], win)
 		}
 	}
@@ -263,8 +263,8 @@ func (j *judgement) isrHistory(holders []*Copy, gone map[int][]diff.Gone) (commi
 	return w, nil
 }
 
-// minISR finds min.insync.replicas in force at a metadata offset for a leader.
-func (j *judgement) minISR(m *kraft.Log, at int64, leader int32) (n int, source string) {
+// minISRAt finds min.insync.replicas in force at a metadata offset for a leader.
+func (j *judgement) minISRAt(m *kraft.Log, at int64, leader int32) (n int, source string) {
 	if n, source, ok := m.MinISR(at, j.known.topic.Name, leader); ok {
 		return n, source
 	}
@@ -274,9 +274,9 @@ func (j *judgement) minISR(m *kraft.Log, at int64, leader int32) (n int, source 
 	return 0, ""
 }
 
-// cleanElections prepares, for each epoch that ended, the proof that every
+// cleanElectionWitness prepares, for each epoch that ended, the proof that every
 // election since was clean. Stale metadata prove no such thing.
-func (j *judgement) cleanElections(ruler *Copy) commitment.Witness {
+func (j *judgement) cleanElectionWitness(leader *Copy) commitment.Witness {
 	if j.p.Stale || j.known.part == nil {
 		return nil
 	}
@@ -285,11 +285,11 @@ func (j *judgement) cleanElections(ruler *Copy) commitment.Witness {
 		if _, done := w.After[c.LeaderEpoch]; done || c.Leader < 0 {
 			continue
 		}
-		next, clean := j.succession(c.LeaderEpoch)
-		if next == nil || !clean && !j.stillFollows(ruler, next) || j.uncleanRestart(c.LeaderEpoch, next) {
+		next, clean := j.nextElection(c.LeaderEpoch)
+		if next == nil || !clean && !j.stillFollows(leader, next) || j.uncleanRestart(c.LeaderEpoch, next) {
 			continue
 		}
-		start, ok := j.successorStart(ruler, next.Leader, next.LeaderEpoch)
+		start, ok := j.successorStart(leader, next.Leader, next.LeaderEpoch)
 		if !ok {
 			continue
 		}
@@ -304,15 +304,15 @@ func (j *judgement) cleanElections(ruler *Copy) commitment.Witness {
 // stillFollows reports whether a log continues the epoch of a clean election, and no unclean
 // election since can have brought back what that one dropped: each elected this very replica.
 func (j *judgement) stillFollows(log *Copy, elected *kraft.Change) bool {
-	return !elected.Unclean && j.lineHas(log, elected.LeaderEpoch) && !slices.ContainsFunc(j.known.part.Changes, func(c kraft.Change) bool {
+	return !elected.Unclean && j.hasEpoch(log, elected.LeaderEpoch) && !slices.ContainsFunc(j.known.part.Changes, func(c kraft.Change) bool {
 		return c.Offset >= elected.Offset && (c.Uncertain || c.Unclean && c.Leader != log.Broker.ID)
 	})
 }
 
-// succession returns the first election of a leader after epoch e, and whether
+// nextElection returns the first election of a leader after epoch e, and whether
 // that and all later ones were clean. nil: none since, or e is out of the
 // metadata's reach.
-func (j *judgement) succession(e int32) (next *kraft.Change, clean bool) {
+func (j *judgement) nextElection(e int32) (next *kraft.Change, clean bool) {
 	if j.known.part == nil {
 		return nil, false
 	}
@@ -375,8 +375,8 @@ func (j *judgement) uncleanRestart(e int32, next *kraft.Change) bool {
 	return false
 }
 
-// acks matches the acknowledgement log with the lost records of each holder.
-func (j *judgement) acks(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
+// ackWitness matches the acknowledgement log with the lost records of each holder.
+func (j *judgement) ackWitness(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
 	log := j.inc.opt.Acks
 	if log == nil {
 		return nil, nil
@@ -420,7 +420,7 @@ func refsOf(copies []*Copy) []BrokerRef {
 	return out
 }
 
-// where names a place in the metadata for a claim.
-func (j *judgement) where(offset int64) string {
+// metadataSource names a place in the metadata for a claim.
+func (j *judgement) metadataSource(offset int64) string {
 	return fmt.Sprintf("%s, metadata offset %d", j.g.cluster.MetadataFrom, offset)
 }

@@ -21,15 +21,15 @@ import (
 // Unless another copy knows better, a flip is taken to hide the epoch of the batches on one
 // side of it.
 
-// doubtEpochs asks the witnesses of every short run: the directory's own epoch file,
+// correctEpochs asks the witnesses of every short run: the directory's own epoch file,
 // other copies of the same batch, the metadata. What they deny, or none of those who
 // could know confirms, is suspect, and the log is read again with that in force.
-func (j *judgement) doubtEpochs(ctx context.Context) {
+func (j *judgement) correctEpochs(ctx context.Context) {
 	for _, c := range j.p.Copies {
 		if !c.readable() || c.State != replica.Live && c.State != replica.Future && c.State != replica.Stray {
 			continue
 		}
-		doubts, err := j.doubts(c)
+		doubts, err := j.suspectEpochs(c)
 		if err == nil && len(doubts) > 0 {
 			err = c.Log.Doubt(ctx, doubts)
 		}
@@ -40,8 +40,8 @@ func (j *judgement) doubtEpochs(ctx context.Context) {
 	}
 }
 
-// doubts collects what the witnesses say of one log.
-func (j *judgement) doubts(c *Copy) ([]replica.Doubt, error) {
+// suspectEpochs collects what the witnesses say of one log.
+func (j *judgement) suspectEpochs(c *Copy) ([]replica.Doubt, error) {
 	var out []replica.Doubt
 	for i := range c.Log.ShortRuns {
 		r := &c.Log.ShortRuns[i]
@@ -53,13 +53,13 @@ func (j *judgement) doubts(c *Copy) ([]replica.Doubt, error) {
 			out = append(out, flipped...)
 			continue
 		}
-		of, err := j.doubtRun(c, r)
+		of, err := j.checkRun(c, r)
 		if err != nil {
 			return nil, err
 		}
 		out = append(out, of...)
 	}
-	real, err := j.realAfterAll(c)
+	real, err := j.confirmSuspects(c)
 	return append(out, real...), err
 }
 
@@ -67,7 +67,7 @@ func (j *judgement) doubts(c *Copy) ([]replica.Doubt, error) {
 // against its only neighbour, if the epoch file sides with the neighbour and no copy with the batch.
 func (j *judgement) flippedAtEdge(c *Copy, r *replica.Run) ([]replica.Doubt, error) {
 	right := neighbour(r, -1)
-	backwards := r.AtStart() && falls(r) || r.AtEnd() && r.Epoch < r.Before
+	backwards := r.AtStart() && epochFallsAfter(r) || r.AtEnd() && r.Epoch < r.Before
 	if r.Batches != 1 || !backwards || epoch.Load(c.Log.Checkpoint).EpochFor(max(r.Base, c.Log.LogStartOffset)) != right {
 		return nil, nil
 	}
@@ -84,15 +84,15 @@ func (j *judgement) flippedAtEdge(c *Copy, r *replica.Run) ([]replica.Doubt, err
 	return []replica.Doubt{{From: r.Base, To: r.End, Written: r.WrittenEpoch, Epoch: right}}, nil
 }
 
-// doubtRun asks about each batch of a run. Where a copy confirms one, the others, which
+// checkRun asks about each batch of a run. Where a copy confirms one, the others, which
 // have the same epoch, are right as well.
-func (j *judgement) doubtRun(c *Copy, r *replica.Run) ([]replica.Doubt, error) {
+func (j *judgement) checkRun(c *Copy, r *replica.Run) ([]replica.Doubt, error) {
 	var out []replica.Doubt
 	for b, err := range c.Log.Blocks(r.Base, r.End) {
 		if err != nil {
 			return nil, err
 		}
-		says, known, err := copiesSay(j.p.Copies, c, r, &b)
+		says, known, err := epochByCopies(j.p.Copies, c, r, &b)
 		if err != nil || known && says == r.Epoch {
 			return nil, err
 		}
@@ -107,12 +107,12 @@ func (j *judgement) doubtRun(c *Copy, r *replica.Run) ([]replica.Doubt, error) {
 	return out, nil
 }
 
-// realAfterAll looks again at batches that were corrected for the sake of their neighbours.
+// confirmSuspects looks again at batches that were corrected for the sake of their neighbours.
 // In 0 0 2 0 2 2 either the third or the fourth batch is wrong, and the log alone corrects
 // the third. A copy that has it under the same epoch tells that it is right; without one the
 // reading that Kafka's recovery has is kept, in which epoch 2 begins earlier: a follower
 // then truncates too much and fetches that again, rather than too little.
-func (j *judgement) realAfterAll(c *Copy) ([]replica.Doubt, error) {
+func (j *judgement) confirmSuspects(c *Copy) ([]replica.Doubt, error) {
 	var out []replica.Doubt
 	for _, a := range c.Log.Anomalies.Kept {
 		if a.Kind != replica.EpochOutOfLine {
@@ -126,13 +126,13 @@ func (j *judgement) realAfterAll(c *Copy) ([]replica.Doubt, error) {
 				continue
 			}
 			b.Flaws, b.Epoch = 0, b.WrittenEpoch
-			says, known, err := copiesSay(j.p.Copies, c, &replica.Run{Block: b, Before: a.Epoch, After: a.Epoch}, &b)
+			says, known, err := epochByCopies(j.p.Copies, c, &replica.Run{Block: b, Before: a.Epoch, After: a.Epoch}, &b)
 			if err != nil {
 				return nil, err
 			}
 			real := known && says == b.WrittenEpoch
 			if !known {
-				if real, err = returns(c.Log, &b, a.Epoch); err != nil {
+				if real, err = epochResumes(c.Log, &b, a.Epoch); err != nil {
 					return nil, err
 				}
 			}
@@ -144,9 +144,9 @@ func (j *judgement) realAfterAll(c *Copy) ([]replica.Doubt, error) {
 	return out, nil
 }
 
-// returns reports whether a higher epoch comes back after one batch of the lower one, and
+// epochResumes reports whether a higher epoch comes back after one batch of the lower one, and
 // stays.
-func returns(l *replica.Log, b *replica.Block, lower int32) (bool, error) {
+func epochResumes(l *replica.Log, b *replica.Block, lower int32) (bool, error) {
 	if b.WrittenEpoch <= lower {
 		return false, nil
 	}
@@ -168,16 +168,16 @@ func (j *judgement) rightEpoch(c *Copy, r *replica.Run, b *replica.Block) (right
 	switch {
 	case j.neverElected(c.Log, r.Epoch, b.MaxTimestamp):
 		return neighbour(r, epoch.Load(c.Log.Checkpoint).EpochFor(b.Base)), true
-	case j.elected(r.Epoch) && (r.AtStart() || r.AtEnd()) && !falls(r):
+	case j.epochExisted(r.Epoch) && (r.AtStart() || r.AtEnd()) && !epochFallsAfter(r):
 		return 0, false
-	case speaks(c.Log):
-		return fileSays(c.Log, r, b)
+	case checkpointUsable(c.Log):
+		return epochByCheckpoint(c.Log, r, b)
 	}
-	return r.After, poisons(c.Log, r)
+	return r.After, hidesLaterEpochs(c.Log, r)
 }
 
-// elected reports whether the metadata have come as far as an epoch.
-func (j *judgement) elected(e int32) bool {
+// epochExisted reports whether the metadata have come as far as an epoch.
+func (j *judgement) epochExisted(e int32) bool {
 	newest := j.known.last()
 	return newest != nil && 0 <= e && e <= newest.LeaderEpoch
 }
@@ -197,8 +197,8 @@ func (j *judgement) neverElected(l *replica.Log, e int32, writtenMs int64) bool 
 	return !slices.ContainsFunc(l.Lineage, func(x epoch.Range) bool { return x.Epoch > newest.LeaderEpoch && x.Epoch != e })
 }
 
-// falls reports whether a lower epoch follows the run: none of Kafka since 2.0 writes that.
-func falls(r *replica.Run) bool { return !r.AtEnd() && r.After < r.Epoch }
+// epochFallsAfter reports whether a lower epoch follows the run: none of Kafka since 2.0 writes that.
+func epochFallsAfter(r *replica.Run) bool { return !r.AtEnd() && r.After < r.Epoch }
 
 // neighbour is the epoch e if a neighbour has it, else that of the neighbour there is.
 func neighbour(r *replica.Run, e int32) int32 {
@@ -211,12 +211,12 @@ func neighbour(r *replica.Run, e int32) int32 {
 	return r.After
 }
 
-// copiesSay asks the other copies. One with the same batch (offsets, and bytes under the
+// epochByCopies asks the other copies. One with the same batch (offsets, and bytes under the
 // CRC) knows its epoch; if that is another one, it counts only where it is not itself
 // the one that was flipped (see stands), and fits between the neighbours here. One without the
 // batch, which ends before or went on under another leader, can only confirm: it knows the
 // epoch or says nothing.
-func copiesSay(copies []*Copy, c *Copy, r *replica.Run, batch *replica.Block) (says int32, known bool, err error) {
+func epochByCopies(copies []*Copy, c *Copy, r *replica.Run, batch *replica.Block) (says int32, known bool, err error) {
 	for _, o := range copies {
 		if o == c || !o.readable() {
 			continue
@@ -233,7 +233,7 @@ func copiesSay(copies []*Copy, c *Copy, r *replica.Run, batch *replica.Block) (s
 			switch {
 			case b.Epoch == r.Epoch:
 				return r.Epoch, true, nil
-			case b.Epoch >= r.Before && (r.AtEnd() || b.Epoch <= r.After) && stands(o.Log, &b, r):
+			case b.Epoch >= r.Before && (r.AtEnd() || b.Epoch <= r.After) && confirmsEpoch(o.Log, &b, r):
 				says, known = b.Epoch, true
 			}
 		}
@@ -244,22 +244,22 @@ func copiesSay(copies []*Copy, c *Copy, r *replica.Run, batch *replica.Block) (s
 	return says, known, nil
 }
 
-// stands reports whether a copy's word for its epoch of a batch counts against run r: more
+// confirmsEpoch reports whether a copy's word for its epoch of a batch counts against run r: more
 // than one of its batches has that epoch there; or its epoch file has, and r is out of line.
-func stands(l *replica.Log, b *replica.Block, r *replica.Run) bool {
+func confirmsEpoch(l *replica.Log, b *replica.Block, r *replica.Run) bool {
 	for _, x := range l.Lineage {
 		if x.Epoch == b.Epoch && x.From <= b.Base && b.Base < x.To && (x.From < b.Base || x.To > b.Next()) {
 			return true
 		}
 	}
-	return falls(r) && slices.ContainsFunc(l.Checkpoint, func(x epoch.Entry) bool { return x.Epoch == b.Epoch && x.StartOffset <= b.Base })
+	return epochFallsAfter(r) && slices.ContainsFunc(l.Checkpoint, func(x epoch.Entry) bool { return x.Epoch == b.Epoch && x.StartOffset <= b.Base })
 }
 
-// fileSays asks the directory's own epoch file, which does not know the run's epoch. It
+// epochByCheckpoint asks the directory's own epoch file, which does not know the run's epoch. It
 // can be wrong itself: an entry may be missing from it. So it counts only where a neighbour
 // of the run has the epoch that the file has there, and the run is out of line besides: alone
 // at an end of the log, or with a lower epoch behind it.
-func fileSays(l *replica.Log, r *replica.Run, b *replica.Block) (right int32, suspect bool) {
+func epochByCheckpoint(l *replica.Log, r *replica.Run, b *replica.Block) (right int32, suspect bool) {
 	f := epoch.Load(l.Checkpoint).EpochFor(b.Base)
 	switch {
 	case r.AtEnd():
@@ -269,7 +269,7 @@ func fileSays(l *replica.Log, r *replica.Run, b *replica.Block) (right int32, su
 	case f < 0 || f != r.Before && f != r.After:
 		return 0, false
 	}
-	return f, r.AtStart() || r.Epoch < 0 || falls(r)
+	return f, r.AtStart() || r.Epoch < 0 || epochFallsAfter(r)
 }
 
 // fitsRest reports whether the epoch file is what the log rebuilds without its last run.
@@ -283,11 +283,11 @@ func fitsRest(l *replica.Log, r *replica.Run) bool {
 	return slices.Equal(rest.Rebuild().TruncateFromStart(l.LogStartOffset), epoch.Load(l.Checkpoint).TruncateFromStart(l.LogStartOffset))
 }
 
-// poisons reports whether, with nobody to ask, a run must not be obeyed all the same: all
+// hidesLaterEpochs reports whether, with nobody to ask, a run must not be obeyed all the same: all
 // that follows it, at least as much as itself, has lower epochs. Recovery would take it
 // for the newest epoch and ignore every later one.
-func poisons(l *replica.Log, r *replica.Run) bool {
-	if !falls(r) {
+func hidesLaterEpochs(l *replica.Log, r *replica.Run) bool {
+	if !epochFallsAfter(r) {
 		return false
 	}
 	later := 0
@@ -303,9 +303,9 @@ func poisons(l *replica.Log, r *replica.Run) bool {
 	return later > 0
 }
 
-// speaks reports whether the epoch file of a log is a witness at all: one that is
+// checkpointUsable reports whether the epoch file of a log is a witness at all: one that is
 // gone, empty or damaged knows nothing, of this epoch or any other.
-func speaks(l *replica.Log) bool {
+func checkpointUsable(l *replica.Log) bool {
 	f := l.Partition.Epochs
 	return len(l.Checkpoint) > 0 && f != nil && f.Malformed == nil
 }

@@ -14,7 +14,7 @@ func electionOf(c *kraft.Change) *Election {
 // judged where that is the ruling one, else in any copy that knows the epoch. A
 // replica that was not elected tells nothing of that leader by what it lacks.
 func (j *judgement) successorStart(log *Copy, leader, e int32) (int64, bool) {
-	if log == j.p.Ruling.copy {
+	if log == j.p.Ruling.leaderCopy {
 		if start, ok := epoch.StartAtOrAfter(log.Log.Lineage, log.Log.Loaded, e); ok {
 			return start, true
 		}

@@ -327,13 +327,13 @@ const maxDifferences = 1000
 
 // leaderKnows notes where the leader by the metadata does not know its own epoch.
 func (e *Epochs) leaderKnows(p *Partition, changes []kraft.Change) {
-	if len(changes) == 0 || p.Stale || p.Ruling.copy == nil {
+	if len(changes) == 0 || p.Stale || p.Ruling.leaderCopy == nil {
 		return
 	}
 	last := &changes[len(changes)-1]
 	for i := range e.Copies {
 		c := &e.Copies[i]
-		if c.Copy != p.Ruling.copy || !c.Copy.Broker.Known || c.Copy.Broker.ID != last.Leader || c.Malformed != nil || c.Copy.Log.HasLegacy {
+		if c.Copy != p.Ruling.leaderCopy || !c.Copy.Broker.Known || c.Copy.Broker.ID != last.Leader || c.Malformed != nil || c.Copy.Log.HasLegacy {
 			continue
 		}
 		if slices.ContainsFunc(c.Written, func(x epoch.Entry) bool { return x.Epoch == last.LeaderEpoch }) || c.Copy.Log.Lineage.Has(last.LeaderEpoch) {

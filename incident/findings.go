@@ -16,18 +16,18 @@ import (
 	"kafsck/replica"
 )
 
-// check judges what is wrong with the copies of a partition, each for itself and
+// checkCopies judges what is wrong with the copies of a partition, each for itself and
 // side by side.
-func (j *judgement) check(ctx context.Context) {
+func (j *judgement) checkCopies(ctx context.Context) {
 	p := j.p
-	j.remark()
+	j.checkDirectories()
 	differences := j.epochDifferences()
 	for _, c := range p.Copies {
 		if !c.readable() {
 			continue
 		}
 		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Ruling.Policy == compactPolicy,
-			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: j.retention()}
+			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: j.retentionMs()}
 		if err := explainChecksums(ctx, c.Log); err != nil {
 			if ctx.Err() == nil {
 				c.Err = err
@@ -47,15 +47,15 @@ func (j *judgement) check(ctx context.Context) {
 		p.Findings = append(p.Findings, j.inc.txns.Findings(ctx, p)...)
 	}
 	if j.inc.opt.Files {
-		j.remoteLineage()
+		j.checkRemoteLineage()
 		j.inc.noteSpace(p)
 	}
-	j.salvaged()
-	p.whoHolds()
+	j.markSalvageGaps()
+	p.addHolderEvidence()
 }
 
-// whoHolds adds to the damage of batches what the other replicas have there.
-func (p *Partition) whoHolds() {
+// addHolderEvidence adds to the damage of batches what the other replicas have there.
+func (p *Partition) addHolderEvidence() {
 	if len(p.Live()) < 2 {
 		return
 	}
@@ -69,7 +69,7 @@ func (p *Partition) whoHolds() {
 				continue
 			}
 		}
-		for _, said := range p.saidOf(f, map[bool]string{true: "missing", false: "damaged"}[gap]) {
+		for _, said := range p.describeHolders(f, map[bool]string{true: "missing", false: "damaged"}[gap]) {
 			f.Evidence = append(f.Evidence, finding.Evidence{Claim: said})
 		}
 		if !gap && f.At.From >= 0 && f.At.To > f.At.From && !p.anyWhole(f) {
@@ -78,13 +78,13 @@ func (p *Partition) whoHolds() {
 	}
 }
 
-// saidOf tells of the places of a finding who else has them, those with the same answer at once.
-func (p *Partition) saidOf(f *finding.Finding, state string) []string {
+// describeHolders tells of the places of a finding who else has them, those with the same answer at once.
+func (p *Partition) describeHolders(f *finding.Finding, state string) []string {
 	const most = 6 // ranges on a line
 	var answers []string
 	ranges := map[string][]finding.Range{}
 	for _, r := range f.Ranges {
-		whole, same, others := p.holders(f.At.Broker, r.From, r.To)
+		whole, same, others := p.holdersOf(f.At.Broker, r.From, r.To)
 		said := "no other replica among the inputs holds them"
 		switch {
 		case len(whole) > 0:
@@ -101,32 +101,32 @@ func (p *Partition) saidOf(f *finding.Finding, state string) []string {
 	for _, said := range answers {
 		list := ranges[said]
 		slices.SortFunc(list, func(a, b finding.Range) int { return cmp.Compare(a.From, b.From) })
-		words := []string{}
+		phrases := []string{}
 		for _, r := range list[:min(len(list), most)] {
-			words = append(words, strings.TrimPrefix(strings.TrimPrefix(offsetsOf(r.From, r.To), "offsets "), "offset "))
+			phrases = append(phrases, strings.TrimPrefix(strings.TrimPrefix(offsetsOf(r.From, r.To), "offsets "), "offset "))
 		}
 		if n := len(list) - most; n > 0 {
-			words = append(words, fmt.Sprintf("%s more ranges", humanize.Comma(int64(n))))
+			phrases = append(phrases, fmt.Sprintf("%s more ranges", humanize.Comma(int64(n))))
 		}
 		what := offsetsOf(list[0].From, list[0].To)
 		if len(list) > 1 {
-			what = "offsets " + listed(words)
+			what = "offsets " + listed(phrases)
 		}
 		out = append(out, what+": "+said)
 	}
 	return out
 }
 
-// holders names the live replicas on other brokers that hold all of [from, to), and
+// holdersOf names the live replicas on other brokers that hold all of [from, to), and
 // counts those that are damaged there, and all that could be read.
-func (p *Partition) holders(broker string, from, to int64) (whole []string, damaged, others int) {
+func (p *Partition) holdersOf(broker string, from, to int64) (whole []string, damaged, others int) {
 	for _, c := range p.Live() {
 		if c.Broker.Name == broker || !c.readable() {
 			continue
 		}
 		others++
 		switch {
-		case c.damagedAt(from, to):
+		case c.overlapsDamage(from, to):
 			damaged++
 		case c.Log.LogStartOffset <= from && to <= c.Log.LogEndOffset:
 			whole = append(whole, c.Broker.Name)
@@ -138,13 +138,13 @@ func (p *Partition) holders(broker string, from, to int64) (whole []string, dama
 // anyWhole reports whether another replica holds anything of what a finding speaks of.
 func (p *Partition) anyWhole(f *finding.Finding) bool {
 	return slices.ContainsFunc(f.Ranges, func(r finding.Range) bool {
-		whole, _, _ := p.holders(f.At.Broker, r.From, r.To)
+		whole, _, _ := p.holdersOf(f.At.Broker, r.From, r.To)
 		return len(whole) > 0
 	})
 }
 
-// damagedAt reports whether something in [from, to) of the copy cannot be read.
-func (c *Copy) damagedAt(from, to int64) bool {
+// overlapsDamage reports whether something in [from, to) of the copy cannot be read.
+func (c *Copy) overlapsDamage(from, to int64) bool {
 	return slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
 		switch a.Kind {
 		case replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole, replica.Gap, replica.SegmentGap:
@@ -198,8 +198,8 @@ func kraftBroker(d *logdir.LogDir) bool {
 	})
 }
 
-// remark adds findings about the partition as a whole.
-func (j *judgement) remark() {
+// checkDirectories adds findings about the partition as a whole.
+func (j *judgement) checkDirectories() {
 	p := j.p
 	live := map[BrokerRef]*Copy{}
 	for _, c := range p.Copies {
@@ -214,14 +214,14 @@ func (j *judgement) remark() {
 		case c.Extra:
 			p.addFinding("duplicate-partition-dirs", finding.Damage, c.Broker.Name, c.Dir,
 				fmt.Sprintf("broker %s has a second live directory of %s; a broker does not start with both", c.Broker.Name, p.Name), "")
-			p.lastEvidence(describeCopy(live[c.Broker]), describeCopy(c))
-			p.compareTwins(live[c.Broker], c, j.inc.opt.FilesOnly)
+			p.addEvidence(describeCopy(live[c.Broker]), describeCopy(c))
+			p.adviseOnDuplicates(live[c.Broker], c, j.inc.opt.FilesOnly)
 		case c.State == replica.Future && live[c.Broker] != nil:
 			p.addFinding("duplicate-partition-dirs", finding.Note, c.Broker.Name, c.Dir,
 				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "nothing: the broker goes on copying and swaps the directories when it is done")
-			p.lastEvidence(describeCopy(live[c.Broker]), describeCopy(c))
+			p.addEvidence(describeCopy(live[c.Broker]), describeCopy(c))
 		case c.State == replica.Stray || c.State == replica.Delete:
-			j.leftover(c, live[c.Broker])
+			j.checkLeftover(c, live[c.Broker])
 		}
 	}
 	switch {
@@ -230,18 +230,18 @@ func (j *judgement) remark() {
 			fmt.Sprintf("by the metadata %s is the topic id of %s: partition.metadata was copied or edited", p.TopicID, j.known.owner), copiedIDNext)
 		p.Findings[len(p.Findings)-1].Kafka = copiedIDKafka
 		for _, c := range p.Copies {
-			p.lastEvidence(says("broker %s: %s", c.Broker.Name, c.Dir))
+			p.addEvidence(evidencef("broker %s: %s", c.Broker.Name, c.Dir))
 		}
 	case j.known.foreign && slices.ContainsFunc(p.Copies, func(c *Copy) bool { return c.State == replica.Live || c.State == replica.Future }):
 		p.addFinding("topic-id-mismatch", finding.Warning, "", "",
 			fmt.Sprintf("the metadata know %s under another topic id than %s: these directories belong to another topic of the same name, and a broker sets them aside as -stray", p.Topic, p.TopicID), "")
 		for _, c := range p.Copies {
-			p.lastEvidence(says("broker %s: %s", c.Broker.Name, c.Dir))
+			p.addEvidence(evidencef("broker %s: %s", c.Broker.Name, c.Dir))
 		}
 	}
 	// Elections go on while running brokers are copied.
 	severity := finding.Warning
-	if leader := p.Ruling.copy; leader != nil && leader.end == endGrowing {
+	if leader := p.Ruling.leaderCopy; leader != nil && leader.end == endGrowing {
 		severity = finding.Note
 	}
 	if p.Stale {
@@ -257,8 +257,8 @@ func (j *judgement) remark() {
 	}
 }
 
-// leftover judges a directory that was set aside whole.
-func (j *judgement) leftover(c, live *Copy) {
+// checkLeftover judges a directory that was set aside whole.
+func (j *judgement) checkLeftover(c, live *Copy) {
 	p := j.p
 	if !c.readable() {
 		return
@@ -268,20 +268,20 @@ func (j *judgement) leftover(c, live *Copy) {
 		p.addFinding("leftover-directory", finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the -stray directory is of the same topic and reaches %d, the live one ends at %d: no broker serves what lies between", end, live.Log.LogEndOffset),
 			fmt.Sprintf("Copy this directory, and save %s, which the live one lacks (kafsck dump --records), before anybody deletes it. No plan takes it out.", offsetsOf(live.Log.LogEndOffset, end)))
-		p.lastEvidence(describeCopy(live), describeCopy(c))
+		p.addEvidence(describeCopy(live), describeCopy(c))
 		return
 	}
 	if c.State == replica.Delete && live != nil && live.readable() && p.TopicID != "" && !j.inc.opt.FilesOnly && j.reachesFurthest(end) {
 		p.addFinding("leftover-directory", finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the -delete directory is of the same topic and reaches %d, which no live copy among the inputs does: the next start deletes it", end), "Copy the directory away before the broker starts: kafsck dump --records shows what it holds beyond the live ones.")
-		p.lastEvidence(describeCopy(live), describeCopy(c))
+		p.addEvidence(describeCopy(live), describeCopy(c))
 		return
 	}
-	if live == nil && j.assigned(c) {
+	if live == nil && j.isAssigned(c) {
 		p.addFinding("leftover-directory", finding.Warning, c.Broker.Name, c.Dir,
 			fmt.Sprintf("by the cluster metadata the topic exists and broker %s has a replica of it, and the only directory of it there is a %s one", c.Broker.Name, c.State),
 			"It is all that this broker has of the partition: a start makes an empty directory and fetches anew. Where no other replica reaches as far (kafsck ls, kafsck diff), save what it holds first (kafsck dump --records).")
-		p.lastEvidence(describeCopy(c))
+		p.addEvidence(describeCopy(c))
 		return
 	}
 	what := "keeps it for ever"
@@ -289,7 +289,7 @@ func (j *judgement) leftover(c, live *Copy) {
 		what = "deletes it soon after its start"
 	}
 	p.addFinding("leftover-directory", finding.Note, c.Broker.Name, c.Dir, fmt.Sprintf("a %s directory is left; a broker %s", c.State, what), "")
-	p.lastEvidence(describeCopy(c))
+	p.addEvidence(describeCopy(c))
 }
 
 // reachesFurthest reports whether every live copy ends below an offset.
@@ -302,9 +302,9 @@ func (j *judgement) reachesFurthest(end int64) bool {
 	return true
 }
 
-// assigned reports whether the newest metadata give a broker a replica of the partition, under the
+// isAssigned reports whether the newest metadata give a broker a replica of the partition, under the
 // topic id that the directory has.
-func (j *judgement) assigned(c *Copy) bool {
+func (j *judgement) isAssigned(c *Copy) bool {
 	last := j.known.last()
 	return last != nil && j.known.topic != nil && !j.known.removed && c.Broker.Known && j.p.TopicID != "" && slices.Contains(last.Replicas, c.Broker.ID)
 }
@@ -312,21 +312,21 @@ func (j *judgement) assigned(c *Copy) bool {
 // describeCopy says what a directory holds.
 func describeCopy(c *Copy) finding.Evidence {
 	if c == nil {
-		return says("no live directory")
+		return evidencef("no live directory")
 	}
 	if !c.readable() {
-		return says("%s could not be read", c.Dir)
+		return evidencef("%s could not be read", c.Dir)
 	}
 	l := c.Log
-	return says("%s: offsets from %d, log end %d, newest epoch %d, %s bytes", c.Dir, l.LogStartOffset, l.LogEndOffset, l.LatestEpoch(), humanize.Comma(l.Bytes))
+	return evidencef("%s: offsets from %d, log end %d, newest epoch %d, %s bytes", c.Dir, l.LogStartOffset, l.LogEndOffset, l.LatestEpoch(), humanize.Comma(l.Bytes))
 }
 
-func says(format string, args ...any) finding.Evidence {
+func evidencef(format string, args ...any) finding.Evidence {
 	return finding.Evidence{Claim: fmt.Sprintf(format, args...)}
 }
 
-// lastEvidence adds evidence to the finding that was added last.
-func (p *Partition) lastEvidence(list ...finding.Evidence) {
+// addEvidence adds evidence to the finding that was added last.
+func (p *Partition) addEvidence(list ...finding.Evidence) {
 	f := &p.Findings[len(p.Findings)-1]
 	f.Evidence = append(f.Evidence, list...)
 }
@@ -350,10 +350,10 @@ func (inc *Incident) Findings() []finding.Finding {
 	for _, cl := range inc.Clusters {
 		first := len(out)
 		for _, b := range cl.Brokers {
-			name := cl.refs[b].Name
+			name := cl.brokerRefs[b].Name
 			for _, d := range b.Dirs {
 				own := check.LogDir(d, name, inc.opt.Match)
-				inc.tellMeta(cl, b, d, own)
+				inc.suggestMetaProperties(cl, b, d, own)
 				out = append(out, own...)
 				if d.Metadata != nil {
 					out = append(out, check.MetadataFiles(d.Metadata, name)...)
@@ -376,7 +376,7 @@ func (inc *Incident) Findings() []finding.Finding {
 		return slices.ContainsFunc(inc.Clusters, func(c *Cluster) bool { return c.Metadata != nil && len(c.Metadata.TopicByName(topic)) > 0 })
 	}
 	whole := check.Case(inc.Case, inc.opt.Match, known)
-	inc.tellSameTopic(whole)
+	inc.addSameTopicEvidence(whole)
 	if !slices.ContainsFunc(whole, func(f finding.Finding) bool { return f.Code == "cluster-id-mismatch" }) {
 		whole = append(whole, inc.splitClusterFindings()...)
 	}
@@ -384,9 +384,9 @@ func (inc *Incident) Findings() []finding.Finding {
 }
 
 // listed joins words as a sentence does.
-func listed(words []string) string {
-	if len(words) < 2 {
-		return strings.Join(words, "")
+func listed(phrases []string) string {
+	if len(phrases) < 2 {
+		return strings.Join(phrases, "")
 	}
-	return strings.Join(words[:len(words)-1], ", ") + " and " + words[len(words)-1]
+	return strings.Join(phrases[:len(phrases)-1], ", ") + " and " + phrases[len(phrases)-1]
 }

@@ -10,9 +10,9 @@ import (
 	"kafsck/logdir"
 )
 
-// tellMeta adds to findings about a broken meta.properties what the other inputs know of its lines,
+// suggestMetaProperties adds to findings about a broken meta.properties what the other inputs know of its lines,
 // each with its source: an id is never invented.
-func (inc *Incident) tellMeta(cl *Cluster, b *logdir.Broker, d *logdir.LogDir, list []finding.Finding) {
+func (inc *Incident) suggestMetaProperties(cl *Cluster, b *logdir.Broker, d *logdir.LogDir, list []finding.Finding) {
 	for i := range list {
 		f := &list[i]
 		if f.Severity == finding.Note || f.Code != "meta-properties-missing" && f.Code != "meta-properties-malformed" {
@@ -30,25 +30,25 @@ func (inc *Incident) tellMeta(cl *Cluster, b *logdir.Broker, d *logdir.LogDir, l
 			if source == "folder name" {
 				source = "by the folder's name; compare it with server.properties"
 			}
-			lines = append(lines, says("node.id=%d (%s)", b.ID, source))
+			lines = append(lines, evidencef("node.id=%d (%s)", b.ID, source))
 		} else {
 			lacks = append(lacks, "node.id, which server.properties has")
 		}
 		cluster, from := inc.otherCluster(d)
 		if cluster != "" {
-			lines = append(lines, says("cluster.id=%s (%s)", cluster, from))
+			lines = append(lines, evidencef("cluster.id=%s (%s)", cluster, from))
 		} else {
 			lacks = append(lacks, "cluster.id, which the other brokers have")
 		}
 		directory := directoryOf(cl, b, d)
 		if directory != "" {
-			lines = append(lines, says("directory.id=%s (the broker's registration in the cluster metadata)", directory))
+			lines = append(lines, evidencef("directory.id=%s (the broker's registration in the cluster metadata)", directory))
 		}
 		if len(lines) == 0 {
 			f.Next = "Nothing among the inputs tells its ids. Write a new file, version=1, with node.id from server.properties and cluster.id from meta.properties of any other node of the cluster. With another disk of this broker among the PATHs kafsck repair plan writes it, with your word."
 			continue
 		}
-		f.Evidence = append(append(f.Evidence, says("what the other inputs tell of its lines:")), append(lines, says("version=1"))...)
+		f.Evidence = append(append(f.Evidence, evidencef("what the other inputs tell of its lines:")), append(lines, evidencef("version=1"))...)
 		f.Next = "Write these lines, without the brackets, into a new meta.properties that belongs to the broker's user"
 		if d.MetaFile != nil {
 			f.Next = "Move what is left of the file aside: while it is there kafka-storage.sh format only says that the directory is formatted. Then write" + strings.TrimPrefix(f.Next, "Write")
@@ -59,7 +59,7 @@ func (inc *Incident) tellMeta(cl *Cluster, b *logdir.Broker, d *logdir.LogDir, l
 		switch {
 		case directory != "":
 		case cluster != "":
-			f.Next += fmt.Sprintf(". The directory.id is not known here: without the line the broker makes one. Or: %s", strings.Join(kafkacmd.Format(cluster, cl.Metadata != nil && cl.Metadata.KRaftVersion >= 1 && slices.Contains(cl.voters(), b.ID)), " "))
+			f.Next += fmt.Sprintf(". The directory.id is not known here: without the line the broker makes one. Or: %s", strings.Join(kafkacmd.Format(cluster, cl.Metadata != nil && cl.Metadata.KRaftVersion >= 1 && slices.Contains(cl.voterIDs(), b.ID)), " "))
 		default:
 			f.Next += ". The directory.id is not known here: without the line the broker makes one"
 		}

@@ -26,8 +26,8 @@ import (
 func (inc *Incident) metadataFindings(cl *Cluster) []finding.Finding {
 	var out []finding.Finding
 	doubts := map[*kraft.Log]string{}
-	for i := range cl.copies {
-		c := &cl.copies[i]
+	for i := range cl.metadataCopies {
+		c := &cl.metadataCopies[i]
 		var differences []kraft.SnapshotDifference
 		if !inc.opt.FilesOnly && worthComparing(c.log) {
 			var err error
@@ -41,7 +41,7 @@ func (inc *Incident) metadataFindings(cl *Cluster) []finding.Finding {
 	}
 	for _, b := range cl.Brokers {
 		for _, d := range b.Dirs {
-			out = append(out, checkBootstrap(d, cl.refs[b].Name, &inc.Errors)...)
+			out = append(out, checkBootstrap(d, cl.brokerRefs[b].Name, &inc.Errors)...)
 		}
 	}
 	newest := cl.Metadata
@@ -97,7 +97,7 @@ func checkBootstrap(d *logdir.LogDir, name string, unread *[]logdir.PathError) [
 func (cl *Cluster) quorumNodes() []check.MetadataNode {
 	var out []check.MetadataNode
 	for _, b := range cl.Brokers {
-		ref := cl.refs[b]
+		ref := cl.brokerRefs[b]
 		with := slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
 		for i, d := range b.Dirs {
 			if d.Metadata == nil && (with || i > 0) {
@@ -115,18 +115,18 @@ func (cl *Cluster) quorumNodes() []check.MetadataNode {
 
 // metadataForks finds where copies of the metadata log part.
 func (inc *Incident) metadataForks(cl *Cluster, doubts map[*kraft.Log]string) []check.MetadataFork {
-	told := 0
-	for _, c := range cl.copies {
+	reported := 0
+	for _, c := range cl.metadataCopies {
 		if c.log.Batches > 0 {
-			told++
+			reported++
 		}
 	}
-	if told < 2 {
+	if reported < 2 {
 		return nil
 	}
 	j := cl.joined()
-	if !cl.joinTold {
-		inc.Errors, cl.joinTold = append(inc.Errors, j.errors...), true
+	if !cl.joinReported {
+		inc.Errors, cl.joinReported = append(inc.Errors, j.errors...), true
 	}
 	var offsets []int64
 	for i := range j.copies {
@@ -379,19 +379,19 @@ func (m *metadataRecord) beside(others []metadataRecord) string {
 		}
 		at := 0
 		for j := range others {
-			at = max(at, common(m.fields[name], others[j].fields[name]))
+			at = max(at, commonPrefix(m.fields[name], others[j].fields[name]))
 		}
 		value := "no " + name
 		if v, has := m.fields[name]; has {
-			value = name + " " + around(string(v), at)
+			value = name + " " + excerpt(string(v), at)
 		}
 		b.WriteString([]string{": ", ", "}[min(i, 1)] + value)
 	}
 	return b.String()
 }
 
-// common is how many bytes two texts that are not the same begin with in common.
-func common(a, b []byte) int {
+// commonPrefix is how many bytes two texts that are not the same begin with in common.
+func commonPrefix(a, b []byte) int {
 	if bytes.Equal(a, b) {
 		return 0
 	}
@@ -402,8 +402,8 @@ func common(a, b []byte) int {
 	return n
 }
 
-// around cuts a text to what stands around a position.
-func around(s string, at int) string {
+// excerpt cuts a text to what stands around a position.
+func excerpt(s string, at int) string {
 	const before, after = 16, 32
 	from, to := 0, len(s)
 	if at > 2*before {

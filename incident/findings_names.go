@@ -55,16 +55,16 @@ func (inc *Incident) copiedIDs(cl *Cluster) []finding.Finding {
 			continue
 		}
 		slices.Sort(names)
-		told := names[:min(len(names), maxNames)]
-		text := listed(told)
-		if n := len(names) - len(told); n > 0 {
-			text = fmt.Sprintf("%s and %d more", strings.Join(told, ", "), n)
+		reported := names[:min(len(names), maxNames)]
+		text := listed(reported)
+		if n := len(names) - len(reported); n > 0 {
+			text = fmt.Sprintf("%s and %d more", strings.Join(reported, ", "), n)
 		}
 		odd := list[len(list)-1]
 		f := finding.Finding{Code: "topic-id-mismatch", Severity: finding.Damage, Count: 1, Kafka: copiedIDKafka, Next: copiedIDNext,
-			At:      finding.Location{Partition: odd.Name(), TopicID: id.String(), Broker: cl.refs[odd.LogDir.Broker].Name, File: odd.MetaFile.Path, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1},
+			At:      finding.Location{Partition: odd.Name(), TopicID: id.String(), Broker: cl.brokerRefs[odd.LogDir.Broker].Name, File: odd.MetaFile.Path, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1},
 			Summary: fmt.Sprintf("directories of %d topics carry one topic id, %s (%s): partition.metadata was copied or edited", len(names), id, text)}
-		for _, name := range told {
+		for _, name := range reported {
 			of, first := 0, (*logdir.Partition)(nil)
 			for _, p := range list {
 				if p.Topic == name {
@@ -74,7 +74,7 @@ func (inc *Incident) copiedIDs(cl *Cluster) []finding.Finding {
 					}
 				}
 			}
-			e := says("%s: topic_id %s", first.MetaFile.Path, id)
+			e := evidencef("%s: topic_id %s", first.MetaFile.Path, id)
 			if of > 1 {
 				e.Claim += fmt.Sprintf(" (%d directories of %s)", of, name)
 			}

@@ -17,9 +17,9 @@ import (
 // quorumFindings adds what the model of a node's start knows to the findings of a cluster, and
 // replaces advice to fetch the metadata again where there is nobody to fetch from.
 func (inc *Incident) quorumFindings(cl *Cluster, list []finding.Finding) []finding.Finding {
-	lost, voters := inc.lostQuorum(cl), cl.voters()
+	lost, voters := inc.lostQuorum(cl), cl.voterIDs()
 	for _, b := range cl.Brokers {
-		name := cl.refs[b].Name
+		name := cl.brokerRefs[b].Name
 		reported := slices.ContainsFunc(list, func(f finding.Finding) bool { return f.At.Broker == name && reportsMetadataLoss(&f) })
 		s, ok := inc.metadataAfterStart(cl, b)
 		fatal := false
@@ -83,7 +83,7 @@ func (q *quorumLoss) explain(cl *Cluster, b *logdir.Broker, f *finding.Finding) 
 // lastCopies says where the metadata survive, apart from node b and the voters of q, which may be nil.
 func lastCopies(cl *Cluster, q *quorumLoss, b *logdir.Broker) string {
 	var dirs []string
-	for _, c := range cl.copies {
+	for _, c := range cl.metadataCopies {
 		owner := c.dir.LogDir.Broker
 		if owner != b && (q == nil || q.nodes[owner].dir == nil) && c.log.EndOffset > 0 && len(c.log.Damaged) == 0 {
 			dirs = append(dirs, c.dir.Dir)
@@ -103,7 +103,7 @@ func (inc *Incident) splitClusterFindings() (out []finding.Finding) {
 			continue
 		}
 		for _, b := range cl.Brokers {
-			name := cl.refs[b].Name
+			name := cl.brokerRefs[b].Name
 			out = append(out, finding.Finding{Code: "cluster-id-mismatch", Severity: finding.Damage, Count: 1, At: check.Subject{Broker: name}.At(path.Join(b.Dirs[0].Path, "meta.properties")),
 				Summary: fmt.Sprintf("node %s has cluster.id %s, but holds the metadata records of cluster %s", name, cl.ID, twin.ID),
 				Kafka:   "Controllers reject nodes with another cluster id (INCONSISTENT_CLUSTER_ID).",

@@ -111,10 +111,10 @@ func cachedIndexFlaw(r interface {
 	return "", nil
 }
 
-// remoteLineage compares the segments in the remote tier with the leader epochs of the log that
+// checkRemoteLineage compares the segments in the remote tier with the leader epochs of the log that
 // rules, else with those of every live copy: what fits one of them is in order. Without a list it
 // says so where the partition is tiered.
-func (j *judgement) remoteLineage() {
+func (j *judgement) checkRemoteLineage() {
 	p := j.p
 	if j.inc.opt.FilesOnly || strings.HasPrefix(p.Topic, "__") {
 		return
@@ -126,7 +126,7 @@ func (j *judgement) remoteLineage() {
 		if !c.readable() {
 			continue
 		}
-		if p.Ruling.copy == c && !p.Ruling.Guess {
+		if p.Ruling.leaderCopy == c && !p.Ruling.Guess {
 			judges, end = []*Copy{c}, c.Log.LogEndOffset
 			break
 		}

@@ -13,10 +13,10 @@ type SalvageGap struct {
 	Unproven bool
 }
 
-// salvaged says of gaps in a log which kafsck salvage made, and named in its gap list, just that: the
+// markSalvageGaps says of gaps in a log which kafsck salvage made, and named in its gap list, just that: the
 // records are missing, but to look for them among the copies again is no use. Gaps that the list does
 // not name are told as in any other log.
-func (j *judgement) salvaged() {
+func (j *judgement) markSalvageGaps() {
 	for _, c := range j.p.Copies {
 		if c.Log == nil {
 			continue
@@ -27,14 +27,14 @@ func (j *judgement) salvaged() {
 		}
 		for i := range j.p.Findings {
 			if f := &j.p.Findings[i]; f.At.Broker == c.Broker.Name && (f.Code == "offset-gap" || f.Code == "segment-gap") {
-				known(f, gaps)
+				markListedGap(f, gaps)
 			}
 		}
 	}
 }
 
-// known rewords a finding about gaps if the list has them all.
-func known(f *finding.Finding, gaps []SalvageGap) {
+// markListedGap rewords a finding about gaps if the list has them all.
+func markListedGap(f *finding.Finding, gaps []SalvageGap) {
 	if len(f.Ranges) == 0 || f.Count > len(gaps) {
 		return
 	}

@@ -12,20 +12,20 @@ import (
 	"kafsck/segment"
 )
 
-// maxPastBatches bounds a comparison that only asks whether two directories have one past.
-const maxPastBatches = 20_000
+// maxComparedBatches bounds a comparison that only asks whether two directories have one past.
+const maxComparedBatches = 20_000
 
-// pastBatch is a batch, or a message of formats 0 and 1, as far as two copies of it are equal.
-type pastBatch struct {
+// batchIdentity is a batch, or a message of formats 0 and 1, as far as two copies of it are equal.
+type batchIdentity struct {
 	from, next int64 // offsets [from, next)
 	epoch      int32
 	crc        uint32
 	records    int64
 }
 
-// past yields the sound batches of a live log from an offset on. The error is a failed read.
-func past(p *logdir.Partition, from int64) iter.Seq2[pastBatch, error] {
-	return func(yield func(pastBatch, error) bool) {
+// soundBatches yields the sound batches of a live log from an offset on. The error is a failed read.
+func soundBatches(p *logdir.Partition, from int64) iter.Seq2[batchIdentity, error] {
+	return func(yield func(batchIdentity, error) bool) {
 		for i, s := range p.Segments {
 			if s.Log == nil || s.Suffix != logdir.NoSuffix || s.Log.Size <= 0 {
 				continue
@@ -33,34 +33,34 @@ func past(p *logdir.Partition, from int64) iter.Seq2[pastBatch, error] {
 			if i+1 < len(p.Segments) && p.Segments[i+1].Log != nil && p.Segments[i+1].Suffix == logdir.NoSuffix && p.Segments[i+1].BaseOffset <= from {
 				continue
 			}
-			if !pastOf(s.Log, from, yield) {
+			if !yieldSoundBatches(s.Log, from, yield) {
 				return
 			}
 		}
 	}
 }
 
-func pastOf(f *logdir.File, from int64, yield func(pastBatch, error) bool) bool {
+func yieldSoundBatches(f *logdir.File, from int64, yield func(batchIdentity, error) bool) bool {
 	r, err := f.Open()
 	if err != nil {
-		yield(pastBatch{}, err)
+		yield(batchIdentity{}, err)
 		return false
 	}
 	defer r.Close() // nothing was written: a failed close loses nothing
 	for frame, err := range segment.Scan(r, f.Size, segment.ScanOptions{NextOffset: f.BaseOffset}) {
 		if err != nil {
-			yield(pastBatch{}, err)
+			yield(batchIdentity{}, err)
 			return false
 		}
-		var b pastBatch
+		var b batchIdentity
 		switch {
 		case frame.Damage != nil:
 			continue
 		case frame.Kind == segment.Batch:
 			v := &frame.Batch
-			b = pastBatch{v.BaseOffset, v.NextOffset(), v.PartitionLeaderEpoch, v.CRC, int64(v.RecordCount)}
+			b = batchIdentity{v.BaseOffset, v.NextOffset(), v.PartitionLeaderEpoch, v.CRC, int64(v.RecordCount)}
 		case frame.Kind == segment.Legacy && frame.Raw != nil:
-			b = pastBatch{frame.Legacy.Offset, frame.Legacy.Offset + 1, -1, crc32.ChecksumIEEE(frame.Raw), 1}
+			b = batchIdentity{frame.Legacy.Offset, frame.Legacy.Offset + 1, -1, crc32.ChecksumIEEE(frame.Raw), 1}
 		default:
 			continue
 		}
@@ -84,21 +84,21 @@ func firstOffset(p *logdir.Partition) int64 {
 	return -1
 }
 
-// onePast compares two directories of one partition name: batch by batch, epochs included, from the
+// compareHistories compares two directories of one partition name: batch by batch, epochs included, from the
 // first offset that both may hold on, and at most 20,000 batches. fact says in words how far they
 // are the same, means what that tells of their topics; the error is a failed read.
-func onePast(a, b *logdir.Partition) (fact, means string, err error) {
+func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 	const unknown = "no record tells whether they are the same topic"
 	from := max(firstOffset(a), firstOffset(b))
 	if from < 0 || firstOffset(a) < 0 || firstOffset(b) < 0 {
 		return "one of them holds no log", unknown, nil
 	}
-	nextA, stopA := iter.Pull2(past(a, from))
+	nextA, stopA := iter.Pull2(soundBatches(a, from))
 	defer stopA()
-	nextB, stopB := iter.Pull2(past(b, from))
+	nextB, stopB := iter.Pull2(soundBatches(b, from))
 	defer stopB()
 	var first, last, records int64 = -1, -1, 0
-	for range maxPastBatches {
+	for range maxComparedBatches {
 		x, err, okA := nextA()
 		if err != nil {
 			return "", "", err
@@ -132,7 +132,7 @@ func onePast(a, b *logdir.Partition) (fact, means string, err error) {
 // OneTopic reports whether two directories of one partition name, under different topic ids, are one
 // topic's for certain: everything that both hold is the same. The error is a failed read.
 func OneTopic(a, b *logdir.Partition) (bool, error) {
-	_, means, err := onePast(a, b)
+	_, means, err := compareHistories(a, b)
 	return means == oneTopic, err
 }
 
@@ -147,23 +147,23 @@ func (inc *Incident) sameTopic(odd *logdir.Partition) *finding.Evidence {
 			continue
 		}
 		if inc.opt.FilesOnly {
-			e := says("%s and %s: their records were not compared at --level files", odd.Dir, p.Dir)
+			e := evidencef("%s and %s: their records were not compared at --level files", odd.Dir, p.Dir)
 			return &e
 		}
-		fact, means, err := onePast(odd, p)
+		fact, means, err := compareHistories(odd, p)
 		text := fact + ": " + means
 		if err != nil {
 			text = "their records could not be compared: " + err.Error()
 			inc.Errors = append(inc.Errors, failedRead(odd.Dir, err))
 		}
-		e := says("%s and %s: %s", odd.Dir, p.Dir, text)
+		e := evidencef("%s and %s: %s", odd.Dir, p.Dir, text)
 		return &e
 	}
 	return nil
 }
 
-// tellSameTopic adds to findings about topic ids whether the records are one topic's.
-func (inc *Incident) tellSameTopic(list []finding.Finding) {
+// addSameTopicEvidence adds to findings about topic ids whether the records are one topic's.
+func (inc *Incident) addSameTopicEvidence(list []finding.Finding) {
 	for i := range list {
 		f := &list[i]
 		if f.Code != "topic-id-mismatch" {
@@ -180,23 +180,23 @@ func (inc *Incident) tellSameTopic(list []finding.Finding) {
 	}
 }
 
-// compareTwins adds to the finding that was added last how two live directories of one broker stand
+// adviseOnDuplicates adds to the finding that was added last how two live directories of one broker stand
 // to each other, and which of them to keep: the newest leader epoch first, then the longer log.
-func (p *Partition) compareTwins(a, b *Copy, filesOnly bool) {
+func (p *Partition) adviseOnDuplicates(a, b *Copy, filesOnly bool) {
 	f := &p.Findings[len(p.Findings)-1]
 	if a == nil || !a.readable() || !b.readable() {
 		return
 	}
 	if filesOnly {
-		f.Evidence = append(f.Evidence, says("which one is ahead: not compared at --level files"))
+		f.Evidence = append(f.Evidence, evidencef("which one is ahead: not compared at --level files"))
 		return
 	}
-	text, _, err := onePast(a.Log.Partition, b.Log.Partition)
+	text, _, err := compareHistories(a.Log.Partition, b.Log.Partition)
 	if err != nil {
 		p.Errors = append(p.Errors, failedRead(b.Dir, err))
 		return
 	}
-	f.Evidence = append(f.Evidence, says("%s", text))
+	f.Evidence = append(f.Evidence, evidencef("%s", text))
 	keep, other, why := a, b, ""
 	switch ea, eb := a.Log.LatestEpoch(), b.Log.LatestEpoch(); {
 	case ea != eb:

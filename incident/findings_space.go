@@ -52,7 +52,7 @@ func (inc *Incident) LaterFindings() []finding.Finding {
 		for _, b := range cl.Brokers {
 			for _, d := range b.Dirs {
 				if slices.Contains(dirs, d) {
-					out = append(out, check.OutOfSpace(d, cl.refs[b].Name, byDir[d])...)
+					out = append(out, check.OutOfSpace(d, cl.brokerRefs[b].Name, byDir[d])...)
 				}
 			}
 		}

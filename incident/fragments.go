@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// maxBeside bounds the passes over a log whose index files fail one after the
+	// maxRereads bounds the passes over a log whose index files fail one after the
 	// other in the middle; after that none of them is compared.
-	maxBeside = 4
+	maxRereads = 4
 	// maxFragmentErrors bounds the files named that could not be read in one directory.
 	maxFragmentErrors = 16
 )
@@ -30,17 +30,17 @@ func (inc *Incident) readLog(ctx context.Context, src replica.Source, progress r
 	left := map[*logdir.File]bool{} // not compared
 	passes := 0
 	for {
-		l, err := inc.pass(ctx, src, progress)
+		l, err := inc.readOnePass(ctx, src, progress)
 		progress = nil // told already
 		failed, isRead := errors.AsType[*segment.ReadError](err)
 		var f *logdir.File
 		if isRead {
-			f = beside(src.Partition, failed.Path)
+			f = auxiliaryFile(src.Partition, failed.Path)
 		}
 		if f == nil || left[f] {
 			if err == nil {
 				unread = append(unread, tooLarge(l, inc.opt.Files)...)
-				forgetAbsence(l, left)
+				dropMissingFileAnomalies(l, left)
 			}
 			return l, unread, err
 		}
@@ -48,14 +48,14 @@ func (inc *Incident) readLog(ctx context.Context, src replica.Source, progress r
 		unread = append(unread, unreadFile(failed))
 		passes++
 		given := 0
-		for other := range filesBeside(src.Partition) {
+		for other := range auxiliaryFiles(src.Partition) {
 			switch {
 			case left[other]:
-			case passes > maxBeside:
+			case passes > maxRereads:
 				left[other] = true
 				given++
 			case passes == 1: // files of one kind tend to fail together
-				if err := opens(other); err != nil {
+				if err := tryOpen(other); err != nil {
 					left[other] = true
 					unread = append(unread, logdir.PathError{Path: other.Path, Err: err})
 				}
@@ -64,11 +64,11 @@ func (inc *Incident) readLog(ctx context.Context, src replica.Source, progress r
 		if given > 0 {
 			unread = append(unread, logdir.PathError{Path: src.Partition.Dir, Err: fmt.Errorf("%d more files beside the .log files were not read after these failed", given)})
 		}
-		src = without(src, left)
+		src = withoutFiles(src, left)
 	}
 }
 
-func (inc *Incident) pass(ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, error) {
+func (inc *Incident) readOnePass(ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, error) {
 	if inc.opt.FilesOnly {
 		return replica.Glance(ctx, src)
 	}
@@ -94,11 +94,11 @@ func failedRead(dir string, err error) logdir.PathError {
 	return logdir.PathError{Path: dir, Err: err}
 }
 
-// notTold are the failed reads of list, each path once, but for those that the discovery of the
+// unreported are the failed reads of list, each path once, but for those that the discovery of the
 // inputs told of.
-func notTold(list, told []logdir.PathError) []logdir.PathError {
+func unreported(list, reported []logdir.PathError) []logdir.PathError {
 	seen := map[string]bool{}
-	for _, e := range told {
+	for _, e := range reported {
 		seen[e.Path] = true
 	}
 	var out []logdir.PathError
@@ -111,7 +111,7 @@ func notTold(list, told []logdir.PathError) []logdir.PathError {
 	return out
 }
 
-func opens(f *logdir.File) error {
+func tryOpen(f *logdir.File) error {
 	r, err := f.Open()
 	if err != nil {
 		if pe, ok := errors.AsType[*fs.PathError](err); ok {
@@ -122,8 +122,8 @@ func opens(f *logdir.File) error {
 	return r.Close()
 }
 
-// filesBeside yields the files of a directory's segments that are no .log.
-func filesBeside(p *logdir.Partition) func(func(*logdir.File) bool) {
+// auxiliaryFiles yields the files of a directory's segments that are no .log.
+func auxiliaryFiles(p *logdir.Partition) func(func(*logdir.File) bool) {
 	return func(yield func(*logdir.File) bool) {
 		for _, s := range p.Segments {
 			for _, f := range []*logdir.File{s.Index, s.TimeIndex, s.TxnIndex, s.Snapshot} {
@@ -135,10 +135,10 @@ func filesBeside(p *logdir.Partition) func(func(*logdir.File) bool) {
 	}
 }
 
-// beside finds the file with a shown path among those that are no .log, nil if
+// auxiliaryFile finds the file with a shown path among those that are no .log, nil if
 // there is none.
-func beside(p *logdir.Partition, path string) *logdir.File {
-	for f := range filesBeside(p) {
+func auxiliaryFile(p *logdir.Partition, path string) *logdir.File {
+	for f := range auxiliaryFiles(p) {
 		if f.Path == path {
 			return f
 		}
@@ -146,8 +146,8 @@ func beside(p *logdir.Partition, path string) *logdir.File {
 	return nil
 }
 
-// without is a source that lacks some of the files beside its .log.
-func without(src replica.Source, left map[*logdir.File]bool) replica.Source {
+// withoutFiles is a source that lacks some of the files beside its .log.
+func withoutFiles(src replica.Source, left map[*logdir.File]bool) replica.Source {
 	p := *src.Partition
 	p.Segments = make([]*logdir.Segment, 0, len(src.Partition.Segments))
 	copies := map[*logdir.Segment]*logdir.Segment{}
@@ -185,9 +185,9 @@ func tooLarge(l *replica.Log, files bool) []logdir.PathError {
 	return out
 }
 
-// forgetAbsence drops what a pass says of files that it did not get to see: they
+// dropMissingFileAnomalies drops what a pass says of files that it did not get to see: they
 // are there, but are no regular files or could not be read.
-func forgetAbsence(l *replica.Log, left map[*logdir.File]bool) {
+func dropMissingFileAnomalies(l *replica.Log, left map[*logdir.File]bool) {
 	kinds := map[replica.AnomalyKind]logdir.Kind{
 		replica.IndexMissing: logdir.KindIndex, replica.TimeIndexMissing: logdir.KindTimeIndex,
 		replica.TxnIndexMismatch: logdir.KindTxnIndex, replica.TxnIndexBehind: logdir.KindTxnIndex,
@@ -216,7 +216,7 @@ func forgetAbsence(l *replica.Log, left map[*logdir.File]bool) {
 }
 
 // dirOf is the directory of a copy.
-func (g *group) dirOf(c *Copy) *logdir.Partition {
+func (g *partitionDirs) dirOf(c *Copy) *logdir.Partition {
 	for _, m := range g.dirs {
 		if m.dir.Dir == c.Dir {
 			return m.dir
@@ -238,26 +238,26 @@ var fragmentCodes = map[finding.Code]bool{
 	"txnindex-malformed": true, "producer-snapshot-corrupt": true,
 }
 
-// judgeFragments checks what can be read of a directory whose log is incomplete. The
+// checkFragments checks what can be read of a directory whose log is incomplete. The
 // copy itself stays unread: nothing is compared with it.
-func (inc *Incident) judgeFragments(ctx context.Context, p *Partition, c *Copy, dir *logdir.Partition) {
+func (inc *Incident) checkFragments(ctx context.Context, p *Partition, c *Copy, dir *logdir.Partition) {
 	// Of gaps nothing is said: on a compacted topic they are normal.
 	s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: true}
 	if dir.State == logdir.Live || dir.State == logdir.Future {
 		p.Findings = append(p.Findings, check.Names(dir, s, kraftBroker(dir.LogDir))...)
 	}
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	if failed, ok := errors.AsType[*segment.ReadError](c.Err); ok {
-		told[failed.Path] = true
+		reported[failed.Path] = true
 	}
 	more := 0
 	tell := func(e logdir.PathError) {
 		switch {
-		case told[e.Path]:
-		case len(told) >= maxFragmentErrors:
+		case reported[e.Path]:
+		case len(reported) >= maxFragmentErrors:
 			more++
 		default:
-			told[e.Path] = true
+			reported[e.Path] = true
 			p.Errors = append(p.Errors, e)
 		}
 	}

@@ -10,9 +10,9 @@ import (
 
 // grader turns the ranges that one log lacks into counted and graded losses.
 type grader struct {
-	j      *judgement
-	leader *Copy
-	court  commitment.Court
+	j         *judgement
+	leader    *Copy
+	witnesses commitment.Court
 	// from is the lowest lost offset; aborted is read from there on, when first needed.
 	from    int64
 	aborted map[*Copy]diff.Aborted
@@ -39,7 +39,7 @@ func (g *grader) grade(x part) ([]Loss, error) {
 			continue
 		}
 		if common.Cause == "" || b.Epoch != causeEpoch {
-			common.Cause, common.Election = g.j.cause(g.leader, x, max(b.Base, x.From), b.Epoch)
+			common.Cause, common.Election = g.j.causeOf(g.leader, x, max(b.Base, x.From), b.Epoch)
 			causeEpoch = b.Epoch
 		}
 		aborted, err := g.isAborted(&b, x.copies)
@@ -52,7 +52,7 @@ func (g *grader) grade(x part) ([]Loss, error) {
 		}
 		for _, run := range runs {
 			from := run.From
-			for _, to := range append(g.court.Cuts(run.From, run.To), run.To) {
+			for _, to := range append(g.witnesses.Cuts(run.From, run.To), run.To) {
 				piece := commitment.Piece{From: from, To: to, Epoch: b.Epoch, MaxTimestamp: b.MaxTimestamp, Copies: indexes, Brokers: brokers}
 				l := g.gradePiece(common, &piece, x.Unsure)
 				if b.Control() {
@@ -75,14 +75,14 @@ func (g *grader) gradePiece(l Loss, p *commitment.Piece, unsure bool) Loss {
 		l.Epochs = []int32{p.Epoch}
 	}
 	if !unsure { // a superseding record may have lain behind the holder's end
-		l.Evidence = g.court.Hear(p)
+		l.Evidence = g.witnesses.Hear(p)
 	}
 	if l.Cause == CauseUnclean {
 		// They outlasted the clean elections, if only because a producer sent them again.
 		l.Evidence = slices.DeleteFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.CleanElectionKind })
 	}
 	l.Committed = commitment.Weigh(l.Evidence)
-	for _, w := range g.court {
+	for _, w := range g.witnesses {
 		if acks, ok := w.(*commitment.Acks); ok {
 			l.Acknowledged = acks.Of(p)
 		}

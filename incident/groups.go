@@ -146,10 +146,10 @@ func (g *Groups) Commits(topic string, partition int32) []Commit {
 
 // CommitsOf are those that belong to p: same cluster, and no other topic id.
 func (g *Groups) CommitsOf(p *Partition) []Commit {
-	return slices.DeleteFunc(g.Commits(p.Topic, p.Number), func(c Commit) bool { return !c.belongs(p) })
+	return slices.DeleteFunc(g.Commits(p.Topic, p.Number), func(c Commit) bool { return !c.belongsTo(p) })
 }
 
-func (c *Commit) belongs(p *Partition) bool {
+func (c *Commit) belongsTo(p *Partition) bool {
 	return c.Cluster == p.Cluster && (c.TopicID.IsZero() || p.TopicID == "" || c.TopicID.String() == p.TopicID)
 }
 

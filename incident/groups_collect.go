@@ -121,7 +121,7 @@ func (c *groupCollector) record(r *internalRecord) {
 func (c *groupCollector) commit(oc *internaltopic.OffsetCommit, r *internalRecord) {
 	s := c.b.g.store
 	row := s.row(c.p.Cluster, oc, commitFile{c.ic, r.file.Path, c.p.Number})
-	row.recordOffset, row.recordEpoch, row.atMs, row.rules = r.offset, r.epoch, r.timeMs, c.from
+	row.recordOffset, row.recordEpoch, row.atMs, row.authoritative = r.offset, r.epoch, r.timeMs, c.from
 	counts := c.b.g.AsOf.includes(r.offset, r.timeMs)
 	if r.transactional {
 		o := c.open[r.producerID]

@@ -286,7 +286,7 @@ func (s *commitStore) commit(r *commitRow) Commit {
 	c := Commit{Cluster: s.clusters[k.cluster], Group: s.names.text(k.group), Topic: s.names.text(k.topic), Partition: k.partition, TopicID: s.ids[r.id],
 		Offset: r.offset, LeaderEpoch: r.epoch, Metadata: s.metas[r.meta], CommitMs: r.commitMs, ExpireMs: r.expireMs, Deleted: r.deleted,
 		ProducerID: -1, MarkerOffset: -1, Broker: f.copy.Broker, State: f.copy.State, File: f.path,
-		OffsetsPartition: f.partition, RecordOffset: r.recordOffset, RecordEpoch: r.recordEpoch, AtMs: r.atMs, Rules: r.rules}
+		OffsetsPartition: f.partition, RecordOffset: r.recordOffset, RecordEpoch: r.recordEpoch, AtMs: r.atMs, Rules: r.authoritative}
 	if r.txn > 0 {
 		t := &s.txns[r.txn]
 		c.Transactional, c.ProducerID, c.MarkerOffset, c.Pending = true, t.producerID, t.marker, t.marker < 0

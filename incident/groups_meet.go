@@ -66,7 +66,7 @@ func (c *Commit) Meet(p *Partition) Meeting {
 	case p == nil:
 		m.Why, m.Absent = "no copy of the partition is among the inputs", true
 		return m
-	case !c.belongs(p):
+	case !c.belongsTo(p):
 		m.Kind = OtherTopic
 		return m
 	case p.Ruling.Removed:
@@ -75,12 +75,12 @@ func (c *Commit) Meet(p *Partition) Meeting {
 	case !p.Ruling.Judged:
 		m.Why = p.Ruling.Reason
 		return m
-	case p.Ruling.copy != nil:
+	case p.Ruling.leaderCopy != nil:
 		m.Basis = "ruling"
 		if p.Ruling.Guess {
 			m.Basis = "guess"
 		}
-		c.in(p.Ruling.copy, p, &m)
+		c.locateIn(p.Ruling.leaderCopy, p, &m)
 		return m
 	}
 	var all []Meeting
@@ -91,7 +91,7 @@ func (c *Commit) Meet(p *Partition) Meeting {
 		}
 		one := m
 		one.Basis = "longest"
-		c.in(l, p, &one)
+		c.locateIn(l, p, &one)
 		all = append(all, one)
 	}
 	if len(all) == 0 {
@@ -113,16 +113,16 @@ func (c *Commit) Meet(p *Partition) Meeting {
 
 // meetUnder looks where the commit's position lies if a copy of p leads; leader nil: see Meet.
 func (c *Commit) meetUnder(p *Partition, leader *Copy) Meeting {
-	if leader == nil || !c.belongs(p) {
+	if leader == nil || !c.belongsTo(p) {
 		return c.Meet(p)
 	}
 	m := Meeting{Kind: MeetingUnknown, From: -1, Epoch: -1, Basis: "candidate"}
-	c.in(leader, p, &m)
+	c.locateIn(leader, p, &m)
 	return m
 }
 
-// in looks at one log.
-func (c *Commit) in(l *Copy, p *Partition, m *Meeting) {
+// locateIn looks at one log.
+func (c *Commit) locateIn(l *Copy, p *Partition, m *Meeting) {
 	m.Broker, m.LogStart, m.LogEnd = l.Broker, l.Log.LogStartOffset, l.Log.LogEndOffset
 	m.Lag = m.LogEnd - c.Offset
 	m.Epoch, m.ByTime = c.epochRead(p)

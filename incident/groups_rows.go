@@ -15,14 +15,14 @@ type commitKey struct {
 // commitRow is a commit in little memory, without a pointer. Keys, metadata, files and
 // transactions are shared.
 type commitRow struct {
-	key, meta, file, id uint32
-	txn                 uint32 // index into commitStore.txns, 0 none
-	epoch, recordEpoch  int32
-	deleted, rules      bool
-	position            bool // the newest effective commit of its key; thinning leaves it
-	offset              int64
-	commitMs, expireMs  int64
-	recordOffset, atMs  int64
+	key, meta, file, id    uint32
+	txn                    uint32 // index into commitStore.txns, 0 none
+	epoch, recordEpoch     int32
+	deleted, authoritative bool
+	position               bool // the newest effective commit of its key; thinning leaves it
+	offset                 int64
+	commitMs, expireMs     int64
+	recordOffset, atMs     int64
 }
 
 // same reports whether two rows are the same record, in different copies.

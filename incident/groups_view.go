@@ -37,7 +37,7 @@ type GroupView struct {
 type viewList struct {
 	store    *commitStore
 	newestMs func(*commitRow) int64
-	placed   []standing // in the order of the groups; the pending ones behind
+	placed   []placedRow // in the order of the groups; the pending ones behind
 	// meetings are the different ones, the first that of a log which is not there. Where Lag
 	// is not -1, it follows from the position.
 	meetings  []Meeting
@@ -45,8 +45,8 @@ type viewList struct {
 	byLog     map[nameAndNumber][]uint32 // made when first asked for
 }
 
-// standing is a row with the number of what it meets.
-type standing struct {
+// placedRow is a row with the number of what it meets.
+type placedRow struct {
 	row          *commitRow
 	meeting      uint32
 	met, pending bool
@@ -63,7 +63,7 @@ func (l *viewList) position(i uint32) GroupPosition {
 	return p
 }
 
-func (l *viewList) meet(x *standing, m Meeting) {
+func (l *viewList) meet(x *placedRow, m Meeting) {
 	if m.Lag >= 0 {
 		m.Lag = 0
 	}
@@ -187,7 +187,7 @@ func (g *Groups) Views(f GroupFilter) GroupViews {
 			if v.pendingFrom == v.pendingBehind {
 				v.pendingFrom = at
 			}
-			l.placed = append(l.placed, standing{row: r, pending: true})
+			l.placed = append(l.placed, placedRow{row: r, pending: true})
 			v.pendingBehind = at + 1
 		}
 	}
@@ -217,7 +217,7 @@ func (l *viewList) place(s *commitStore, wants func(*commitRow) bool) (groups in
 			n++
 		}
 	}
-	l.placed = make([]standing, 0, n)
+	l.placed = make([]placedRow, 0, n)
 	for _, r := range s.positions {
 		if !wants(r) {
 			continue
@@ -225,7 +225,7 @@ func (l *viewList) place(s *commitStore, wants func(*commitRow) bool) (groups in
 		if n := len(l.placed); n == 0 || !s.sameGroup(l.placed[n-1].row, r) {
 			groups++
 		}
-		l.placed = append(l.placed, standing{row: r})
+		l.placed = append(l.placed, placedRow{row: r})
 	}
 	return groups
 }
@@ -287,7 +287,7 @@ func (vs GroupViews) Meet(p *Partition) {
 		if x.row.deleted || l.store.clusters[l.store.keys[x.row.key].cluster] != p.Cluster {
 			continue
 		}
-		if c := l.store.commit(x.row); !x.met || c.belongs(p) {
+		if c := l.store.commit(x.row); !x.met || c.belongsTo(p) {
 			l.meet(x, c.Meet(p))
 			x.met = true
 		}

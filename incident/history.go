@@ -153,7 +153,7 @@ func (h *History) Unreadable() []BrokerRef {
 	}
 	for _, b := range h.Cluster.Brokers {
 		if slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) {
-			out = append(out, h.Cluster.refs[b])
+			out = append(out, h.Cluster.brokerRefs[b])
 		}
 	}
 	return out
@@ -169,7 +169,7 @@ func (h *History) Windowed() bool { return h.FromMs > 0 || h.ToMs < math.MaxInt6
 func (h *History) merge(cl *Cluster) {
 	j := cl.joined()
 	h.Log = j.log
-	if !cl.joinTold {
+	if !cl.joinReported {
 		h.Errors = append(h.Errors, j.errors...)
 	}
 	for i := range j.copies {

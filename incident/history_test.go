@@ -85,8 +85,8 @@ func TestHistoryAgreesWithTheClient(t *testing.T) {
 			}
 			h := theHistory(t, histories(t, folder))
 			for _, p := range h.Partitions {
-				want, told := s.Client[p.Name]
-				if !told {
+				want, reported := s.Client[p.Name]
+				if !reported {
 					continue
 				}
 				compared++
@@ -268,10 +268,10 @@ func TestReassignmentIsNoUncleanElection(t *testing.T) {
 				if c.Unclean || c.Leader != 1 {
 					t.Errorf("%+v", c)
 				}
-				words := incident.Happened(&p.Changes[i-1], c, nil)
+				phrases := incident.Happened(&p.Changes[i-1], c, nil)
 				for _, want := range []string{"broker 1 elected", "reassignment over: replicas [1]"} {
-					if !strings.Contains(words, want) {
-						t.Errorf("%q does not say %q", words, want)
+					if !strings.Contains(phrases, want) {
+						t.Errorf("%q does not say %q", phrases, want)
 					}
 				}
 			}
@@ -316,13 +316,13 @@ func TestChurn(t *testing.T) {
 	if u.Enabled != "true" || u.EnabledSource != "topic config" || !slices.Equal(u.Before.ELR, []int32{1}) {
 		t.Errorf("%+v", u)
 	}
-	var words []string
+	var phrases []string
 	for i := range p.Changes {
 		var prev *kraft.Change
 		if i > 0 {
 			prev = &p.Changes[i-1]
 		}
-		words = append(words, incident.Happened(prev, &p.Changes[i], p.UncleanAt(i)))
+		phrases = append(phrases, incident.Happened(prev, &p.Changes[i], p.UncleanAt(i)))
 	}
 	want := []string{
 		"created; broker 1 leads",
@@ -331,7 +331,7 @@ func TestChurn(t *testing.T) {
 		"broker 2 elected UNCLEANLY: not in the ISR, not in the ELR; broker 2 joined the ISR",
 		"broker 1 joined the ISR; the leader has recovered from the unclean election",
 	}
-	if d := cmp.Diff(want, words); d != "" {
+	if d := cmp.Diff(want, phrases); d != "" {
 		t.Errorf("-want +got\n%s", d)
 	}
 	brokers := map[int32]*incident.BrokerHistory{}

@@ -12,8 +12,8 @@ import (
 // is nil for the first. u is the change's own entry among the unclean elections, nil
 // if it is none.
 func Happened(prev, c *kraft.Change, u *UncleanElection) string {
-	var words []string
-	say := func(format string, args ...any) { words = append(words, fmt.Sprintf(format, args...)) }
+	var phrases []string
+	say := func(format string, args ...any) { phrases = append(phrases, fmt.Sprintf(format, args...)) }
 	switch {
 	case c.FromSnapshot && prev == nil:
 		say("the oldest known state, from a snapshot")
@@ -28,10 +28,10 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 		say("behind a gap, so the epoch may be wrong")
 	}
 	if !c.FromSnapshot {
-		words = append(words, leadership(prev, c, u)...)
+		phrases = append(phrases, describeLeadership(prev, c, u)...)
 	}
 	if prev == nil {
-		return strings.Join(words, "; ")
+		return strings.Join(phrases, "; ")
 	}
 	left, joined := difference(prev.ISR, c.ISR)
 	if len(left) > 0 && !c.FromSnapshot {
@@ -40,25 +40,25 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 	if len(joined) > 0 && !c.FromSnapshot {
 		say("%s joined the ISR", numbersOf(joined))
 	}
-	words = append(words, replicasOf(prev, c)...)
+	phrases = append(phrases, describeReassignment(prev, c)...)
 	if prev.Recovering && !c.Recovering {
 		say("the leader has recovered from the unclean election")
 	}
-	if len(words) == 0 {
+	if len(phrases) == 0 {
 		switch {
 		case !slices.Equal(prev.ELR, c.ELR) || !slices.Equal(prev.LastKnownELR, c.LastKnownELR):
-			words = append(words, eligibleOf(prev, c))
+			phrases = append(phrases, describeELR(prev, c))
 		case !slices.Equal(prev.Directories, c.Directories):
 			say("log directories assigned")
 		default:
 			say("nothing but the partition epoch")
 		}
 	}
-	return strings.Join(words, "; ")
+	return strings.Join(phrases, "; ")
 }
 
-// leadership tells who leads now, where the record says so.
-func leadership(prev, c *kraft.Change, u *UncleanElection) []string {
+// describeLeadership tells who leads now, where the record says so.
+func describeLeadership(prev, c *kraft.Change, u *UncleanElection) []string {
 	switch {
 	case !c.LeaderWritten && u == nil:
 		return nil
@@ -84,8 +84,8 @@ func leadership(prev, c *kraft.Change, u *UncleanElection) []string {
 	return []string{fmt.Sprintf("broker %d elected", c.Leader)}
 }
 
-// eligibleOf tells how the eligible leader replicas changed.
-func eligibleOf(prev, c *kraft.Change) string {
+// describeELR tells how the eligible leader replicas changed.
+func describeELR(prev, c *kraft.Change) string {
 	left, joined := difference(prev.ELR, c.ELR)
 	switch {
 	case len(c.ELR) == 0 && len(left) == 1:
@@ -93,16 +93,16 @@ func eligibleOf(prev, c *kraft.Change) string {
 	case len(c.ELR) == 0 && len(left) > 1:
 		return fmt.Sprintf("ELR emptied: %s are no longer eligible to lead", numbersOf(left))
 	case len(left)+len(joined) == 0:
-		return fmt.Sprintf("last known ELR is now %s", ids(c.LastKnownELR))
+		return fmt.Sprintf("last known ELR is now %s", idList(c.LastKnownELR))
 	}
-	var words []string
+	var phrases []string
 	if len(left) > 0 {
-		words = append(words, fmt.Sprintf("%s left the ELR", numbersOf(left)))
+		phrases = append(phrases, fmt.Sprintf("%s left the ELR", numbersOf(left)))
 	}
 	if len(joined) > 0 {
-		words = append(words, fmt.Sprintf("%s joined the ELR", numbersOf(joined)))
+		phrases = append(phrases, fmt.Sprintf("%s joined the ELR", numbersOf(joined)))
 	}
-	return strings.Join(words, "; ")
+	return strings.Join(phrases, "; ")
 }
 
 // Happened tells change i of a partition in words, and why where another record says so.
@@ -132,31 +132,31 @@ func (h *History) minISRSet(topic string, from int64, at *kraft.Change) bool {
 	return false
 }
 
-// replicasOf tells of a reassignment.
-func replicasOf(prev, c *kraft.Change) []string {
-	var words []string
+// describeReassignment tells of a reassignment.
+func describeReassignment(prev, c *kraft.Change) []string {
+	var phrases []string
 	moved := !slices.Equal(prev.Replicas, c.Replicas)
 	busy, was := len(c.Adding)+len(c.Removing) > 0, len(prev.Adding)+len(prev.Removing) > 0
 	switch {
 	case busy && !was:
-		words = append(words, fmt.Sprintf("reassignment begins: replicas %v, adding %v, removing %v", c.Replicas, c.Adding, c.Removing))
+		phrases = append(phrases, fmt.Sprintf("reassignment begins: replicas %v, adding %v, removing %v", c.Replicas, c.Adding, c.Removing))
 	case was && !busy:
-		words = append(words, fmt.Sprintf("reassignment over: replicas %v", c.Replicas))
+		phrases = append(phrases, fmt.Sprintf("reassignment over: replicas %v", c.Replicas))
 	case moved:
-		words = append(words, fmt.Sprintf("replicas are now %v", c.Replicas))
+		phrases = append(phrases, fmt.Sprintf("replicas are now %v", c.Replicas))
 	}
-	return words
+	return phrases
 }
 
 func numbersOf(ids []int32) string {
-	words := make([]string, len(ids))
+	phrases := make([]string, len(ids))
 	for i, id := range ids {
-		words[i] = fmt.Sprint(id)
+		phrases[i] = fmt.Sprint(id)
 	}
-	if len(words) == 1 {
-		return "broker " + words[0]
+	if len(phrases) == 1 {
+		return "broker " + phrases[0]
 	}
-	return "brokers " + listed(words)
+	return "brokers " + listed(phrases)
 }
 
 // Says tells an event in words.
@@ -167,15 +167,15 @@ func (e *MetadataEvent) Says() string {
 		}
 		return "= " + *e.Value
 	}
-	words := ""
+	phrases := ""
 	switch e.Kind {
 	case TopicCreated:
-		words = "topic " + e.Topic + " created"
+		phrases = "topic " + e.Topic + " created"
 		if e.FromSnapshot {
-			words = "topic " + e.Topic + " exists"
+			phrases = "topic " + e.Topic + " exists"
 		}
 	case TopicDeleted:
-		words = "topic " + e.Topic + " deleted"
+		phrases = "topic " + e.Topic + " deleted"
 	case ConfigSet:
 		of := "cluster default"
 		switch e.Resource {
@@ -184,33 +184,33 @@ func (e *MetadataEvent) Says() string {
 		case "broker":
 			of = fmt.Sprintf("broker %d", e.Broker)
 		}
-		words = of + ": " + e.Name + " " + value()
+		phrases = of + ": " + e.Name + " " + value()
 	case FeatureSet:
-		words = "feature " + e.Name + " " + value()
+		phrases = "feature " + e.Name + " " + value()
 	case ControllerElected:
-		words = fmt.Sprintf("controller %d becomes the active one", e.Broker)
+		phrases = fmt.Sprintf("controller %d becomes the active one", e.Broker)
 	case BrokerRegistered:
-		words = fmt.Sprintf("broker %d registered: its process started", e.Broker)
+		phrases = fmt.Sprintf("broker %d registered: its process started", e.Broker)
 		if e.FromSnapshot {
-			words = fmt.Sprintf("broker %d is registered", e.Broker)
+			phrases = fmt.Sprintf("broker %d is registered", e.Broker)
 		}
 	case BrokerUnregistered:
-		words = fmt.Sprintf("broker %d unregistered", e.Broker)
+		phrases = fmt.Sprintf("broker %d unregistered", e.Broker)
 	case BrokerFenced:
-		words = fmt.Sprintf("broker %d fenced: its heartbeats stopped, or it shut down", e.Broker)
+		phrases = fmt.Sprintf("broker %d fenced: its heartbeats stopped, or it shut down", e.Broker)
 	case BrokerUnfenced:
-		words = fmt.Sprintf("broker %d unfenced: it serves again", e.Broker)
+		phrases = fmt.Sprintf("broker %d unfenced: it serves again", e.Broker)
 	case BrokerShutdownBegins:
-		words = fmt.Sprintf("broker %d begins a controlled shutdown", e.Broker)
+		phrases = fmt.Sprintf("broker %d begins a controlled shutdown", e.Broker)
 	case BrokerDirsChanged:
-		words = fmt.Sprintf("broker %d reports other log directories", e.Broker)
+		phrases = fmt.Sprintf("broker %d reports other log directories", e.Broker)
 	case MetadataGap:
-		words = fmt.Sprintf("metadata offsets %s are in no copy", offsetsBetween(e.Offset, e.To))
+		phrases = fmt.Sprintf("metadata offsets %s are in no copy", offsetsBetween(e.Offset, e.To))
 	}
 	if e.FromSnapshot {
-		words += " (from a snapshot: so at this time or before)"
+		phrases += " (from a snapshot: so at this time or before)"
 	}
-	return words
+	return phrases
 }
 
 // offsetsBetween prints [from, to) inclusively.

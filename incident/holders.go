@@ -7,10 +7,10 @@ import (
 	"kafsck/logdir"
 )
 
-// heldElsewhere are the brokers that are not among the inputs and may hold what an
+// absentHolders are the brokers that are not among the inputs and may hold what an
 // election threw away: who led before, and who was in the ISR or the ELR, unless the
 // metadata say that it has followed since and so has cut its log.
-func (p *Partition) heldElsewhere(elected *kraft.Change) []int32 {
+func (p *Partition) absentHolders(elected *kraft.Change) []int32 {
 	var out []int32
 	i := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.Offset == elected.Offset })
 	if i < 0 {
@@ -32,9 +32,9 @@ func (p *Partition) heldElsewhere(elected *kraft.Change) []int32 {
 	return out
 }
 
-// askForHolders names, for each loss by an election that left no copy here, the brokers
+// nameAbsentHolders names, for each loss by an election that left no copy here, the brokers
 // whose disks may hold it.
-func (p *Partition) askForHolders() {
+func (p *Partition) nameAbsentHolders() {
 	for i := range p.Losses {
 		l := &p.Losses[i]
 		if l.Election == nil || len(l.Copies) > 0 || !l.Counts() {
@@ -42,7 +42,7 @@ func (p *Partition) askForHolders() {
 		}
 		for k := range p.Changes {
 			if p.Changes[k].Offset == l.Election.Offset {
-				l.AskFor = p.heldElsewhere(&p.Changes[k])
+				l.AskFor = p.absentHolders(&p.Changes[k])
 			}
 		}
 	}

@@ -39,7 +39,7 @@ func (j *judgement) cleanedMeanwhile(c *Copy, from, to int64) bool {
 	if !c.Hot() || j.p.Ruling.Policy != compactPolicy || damagedAt(c, from, to) {
 		return false
 	}
-	j.undetermined(c, from, to, "the cleaner replaced segments while they were copied, or their files are incomplete")
+	j.addUndetermined(c, from, to, "the cleaner replaced segments while they were copied, or their files are incomplete")
 	return true
 }
 
@@ -56,7 +56,7 @@ func (j *judgement) deletedMeanwhile(c *Copy, from, to int64) bool {
 		start = max(start, other.Log.LogStartOffset)
 	}
 	if start > 0 && start < to {
-		j.undetermined(c, from, to, "retention deleted a segment while the log was copied, or that segment is lost")
+		j.addUndetermined(c, from, to, "retention deleted a segment while the log was copied, or that segment is lost")
 	}
 	return start > 0
 }

@@ -130,9 +130,9 @@ func (r *internalReader) read(ctx context.Context) InternalTopic {
 	sub := &Incident{Case: r.inc.Case, Clusters: r.inc.Clusters, opt: Options{
 		Background: r.inc.opt.Background, Leaders: r.inc.opt.Leaders, MinISR: r.inc.opt.MinISR,
 		Match: func(topic string, _ int32) bool { return topic == r.topic.String() }}}
-	groups := sub.groups()
+	groups := sub.listPartitions()
 	parts := make([]*InternalPartition, len(groups))
-	panics := make([]*caught, len(groups))
+	panics := make([]*caughtPanic, len(groups))
 	var wg sync.WaitGroup
 	slots := newReadSlots(&r.inc.opt)
 	for i, g := range groups {
@@ -171,11 +171,11 @@ func (r *internalReader) read(ctx context.Context) InternalTopic {
 }
 
 // partition reads the copies of one partition, the one whose word counts first.
-func (r *internalReader) partition(ctx context.Context, sub *Incident, g *group) *InternalPartition {
-	story := sub.judge(ctx, g)
-	p := &InternalPartition{Cluster: g.cluster, Topic: r.topic, Number: g.number, TopicID: story.TopicID, Ruling: story.Ruling, Story: story}
+func (r *internalReader) partition(ctx context.Context, sub *Incident, g *partitionDirs) *InternalPartition {
+	judged := sub.judge(ctx, g)
+	p := &InternalPartition{Cluster: g.cluster, Topic: r.topic, Number: g.number, TopicID: judged.TopicID, Ruling: judged.Ruling, Story: judged}
 	byCopy := map[*Copy]*InternalCopy{}
-	for _, c := range story.Copies {
+	for _, c := range judged.Copies {
 		ic := &InternalCopy{Broker: c.Broker, State: c.State, Dir: c.Dir, NewestMs: -1, Err: c.Err}
 		if c.readable() {
 			ic.LogStartOffset, ic.LogEndOffset = c.Log.LogStartOffset, c.Log.LogEndOffset
@@ -183,9 +183,9 @@ func (r *internalReader) partition(ctx context.Context, sub *Incident, g *group)
 		p.Copies = append(p.Copies, ic)
 		byCopy[c] = ic
 	}
-	from := p.choose(story)
+	from := p.choose(judged)
 	p.From = byCopy[from]
-	order := slices.Clone(story.Copies)
+	order := slices.Clone(judged.Copies)
 	slices.SortStableFunc(order, func(a, b *Copy) int {
 		switch {
 		case a == from && b != from:
@@ -202,7 +202,7 @@ func (r *internalReader) partition(ctx context.Context, sub *Incident, g *group)
 		ic := byCopy[c]
 		if err := r.copy(ctx, p, ic, c.Log, c == from); err != nil && ctx.Err() == nil {
 			ic.Err = err
-			story.Errors = append(story.Errors, failedRead(c.Dir, err))
+			judged.Errors = append(judged.Errors, failedRead(c.Dir, err))
 			if c == from {
 				p.From, p.Why = nil, "the copy that rules could not be read to its end"
 			}
@@ -211,7 +211,7 @@ func (r *internalReader) partition(ctx context.Context, sub *Incident, g *group)
 	if r.done != nil {
 		r.done(p)
 	}
-	for _, c := range story.Copies {
+	for _, c := range judged.Copies {
 		if c.Log != nil {
 			c.Log.Fingerprint = replica.Fingerprint{} // the largest part of a log
 		}
@@ -220,18 +220,18 @@ func (r *internalReader) partition(ctx context.Context, sub *Incident, g *group)
 }
 
 // choose finds the copy whose word counts, and says why.
-func (p *InternalPartition) choose(story *Partition) *Copy {
-	r := &story.Ruling
-	if r.Judged && r.copy != nil {
+func (p *InternalPartition) choose(judged *Partition) *Copy {
+	r := &judged.Ruling
+	if r.Judged && r.leaderCopy != nil {
 		p.Why = r.Why
-		return r.copy
+		return r.leaderCopy
 	}
 	why := r.Why
 	if !r.Judged {
 		why = r.Reason
 	}
 	var best *Copy
-	for _, c := range story.Copies {
+	for _, c := range judged.Copies {
 		if c.readable() && (best == nil || best.State != replica.Live && c.State == replica.Live ||
 			(best.State == replica.Live) == (c.State == replica.Live) && c.Log.LogEndOffset > best.Log.LogEndOffset) {
 			best = c

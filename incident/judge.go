@@ -9,13 +9,13 @@ import (
 )
 
 // judge makes the story of one partition.
-func (inc *Incident) judge(ctx context.Context, g *group) *Partition {
+func (inc *Incident) judge(ctx context.Context, g *partitionDirs) *Partition {
 	p := &Partition{Name: g.name, Topic: g.topic, Number: g.number, Cluster: g.cluster}
 	if !g.id.IsZero() {
 		p.TopicID = g.id.String()
 	}
-	defer func() { p.Errors = notTold(p.Errors, inc.Case.Errors) }()
-	inc.read(ctx, g, p)
+	defer func() { p.Errors = unreported(p.Errors, inc.Case.Errors) }()
+	inc.readCopies(ctx, g, p)
 	defer func() {
 		for _, c := range p.Copies {
 			if c.Log != nil {
@@ -24,47 +24,47 @@ func (inc *Incident) judge(ctx context.Context, g *group) *Partition {
 		}
 	}()
 	j := &judgement{ctx: ctx, inc: inc, p: p, g: g}
-	j.known = j.lookUp()
-	j.disownWatermarks()
+	j.known = j.lookUpMetadata()
+	j.dropStaleWatermarks()
 	if inc.opt.Starts != nil {
 		defer j.listStarts()
 	}
-	j.policy()
+	j.findPolicy()
 	j.dropReplacedSegments()
-	j.judgeEnds()
+	j.classifyEnds()
 	if inc.opt.FilesOnly {
-		j.check(ctx)
+		j.checkCopies(ctx)
 		return p
 	}
-	j.doubtEpochs(ctx)
-	if err := j.rule(); err != nil {
-		j.fail(err)
+	j.correctEpochs(ctx)
+	if err := j.findLeader(); err != nil {
+		j.abandon(err)
 		return p
 	}
-	j.check(ctx)
+	j.checkCopies(ctx)
 	if !inc.opt.Compare || ctx.Err() != nil {
 		return p
 	}
-	if err := j.diverge(); err != nil {
-		j.fail(err)
+	if err := j.compareReplicas(); err != nil {
+		j.abandon(err)
 		return p
 	}
-	if err := j.lose(); err != nil {
-		j.fail(err)
+	if err := j.findLosses(); err != nil {
+		j.abandon(err)
 	}
-	p.askForHolders()
+	p.nameAbsentHolders()
 	if inc.opt.Leadership != nil {
 		if err := j.predictLeaders(ctx); err != nil {
-			j.fail(err)
+			j.abandon(err)
 		}
 	}
 	if inc.opt.Starts != nil {
 		if err := j.predictStarts(); err != nil {
-			j.fail(err)
+			j.abandon(err)
 		}
 	}
 	if inc.opt.Tell {
-		p.tell()
+		p.reportComparison()
 	}
 	return p
 }
@@ -73,8 +73,8 @@ func (inc *Incident) judge(ctx context.Context, g *group) *Partition {
 type judgement struct {
 	inc   *Incident
 	p     *Partition
-	g     *group
-	known *knowledge
+	g     *partitionDirs
+	known *partitionMetadata
 	// ctx ends the reading of internal topics, which is done when first asked for.
 	ctx context.Context
 
@@ -88,8 +88,8 @@ type judgement struct {
 	byProducer map[int64][]LoggedTransaction
 }
 
-// knowledge is what the cluster metadata say of the partition.
-type knowledge struct {
+// partitionMetadata is what the cluster metadata say of the partition.
+type partitionMetadata struct {
 	topic   *kraft.Topic
 	part    *kraft.Partition // nil when the metadata do not know it
 	removed bool
@@ -100,24 +100,24 @@ type knowledge struct {
 	owner string
 }
 
-func (k *knowledge) last() *kraft.Change {
+func (k *partitionMetadata) last() *kraft.Change {
 	if k.part == nil || len(k.part.Changes) == 0 {
 		return nil
 	}
 	return &k.part.Changes[len(k.part.Changes)-1]
 }
 
-func (j *judgement) fail(err error) {
+func (j *judgement) abandon(err error) {
 	j.p.Errors = append(j.p.Errors, failedRead(j.p.Name, err))
 	j.p.Ruling.Judged = false
 	j.p.Ruling.Reason = "a copy could not be read: " + err.Error()
 	j.p.Divergences, j.p.Losses, j.p.Candidates = nil, nil, nil
 }
 
-// lookUp finds the partition in the metadata: by topic id, else by name among
+// lookUpMetadata finds the partition in the metadata: by topic id, else by name among
 // the topics that exist.
-func (j *judgement) lookUp() *knowledge {
-	k := &knowledge{}
+func (j *judgement) lookUpMetadata() *partitionMetadata {
+	k := &partitionMetadata{}
 	m := j.g.cluster.Metadata
 	if m == nil {
 		return k
@@ -134,7 +134,7 @@ func (j *judgement) lookUp() *knowledge {
 		return k
 	}
 	t := m.Topics[id]
-	if t != nil && t.Name != j.g.topic && !j.g.cut() {
+	if t != nil && t.Name != j.g.topic && !j.g.nameMayBeCut() {
 		k.foreign, k.owner = true, t.Name
 		return k
 	}
@@ -163,46 +163,46 @@ func (j *judgement) latestEpoch() int32 {
 	return latest
 }
 
-// diverge compares the live replicas: each with the ruling leader, or all pairs
+// compareReplicas compares the live replicas: each with the ruling leader, or all pairs
 // where nobody rules or the leader's disk is absent.
-func (j *judgement) diverge() error {
+func (j *judgement) compareReplicas() error {
 	p := j.p
 	if p.Ruling.Removed || j.known.foreign {
 		return nil
 	}
 	live := j.readableLive()
-	if ruler := p.Ruling.copy; ruler != nil && p.Ruling.Judged {
+	if leader := p.Ruling.leaderCopy; leader != nil && p.Ruling.Judged {
 		for _, c := range live {
-			if c != ruler {
-				if err := j.pair(ruler, c, ruler); err != nil {
+			if c != leader {
+				if err := j.comparePair(leader, c, leader); err != nil {
 					return err
 				}
 			}
 		}
-		return j.twins(ruler)
+		return j.compareDuplicates(leader)
 	}
 	for i, a := range live {
 		for _, b := range live[i+1:] {
-			if err := j.pair(a, b, nil); err != nil {
+			if err := j.comparePair(a, b, nil); err != nil {
 				return err
 			}
 		}
 	}
-	return j.twins(nil)
+	return j.compareDuplicates(nil)
 }
 
-// twins compares each second live directory of a broker with the one that it is to keep.
-func (j *judgement) twins(ruler *Copy) error {
+// compareDuplicates compares each second live directory of a broker with the one that it is to keep.
+func (j *judgement) compareDuplicates(leader *Copy) error {
 	for _, c := range j.readableLive() {
 		for _, o := range j.p.Copies {
 			if !o.Extra || o.Broker != c.Broker || !o.readable() {
 				continue
 			}
-			leads := ruler
-			if ruler != c {
+			leads := leader
+			if leader != c {
 				leads = nil
 			}
-			if err := j.pair(c, o, leads); err != nil {
+			if err := j.comparePair(c, o, leads); err != nil {
 				return err
 			}
 		}
@@ -220,9 +220,9 @@ func (j *judgement) readableLive() []*Copy {
 	return out
 }
 
-func (j *judgement) pair(a, b, ruler *Copy) error {
+func (j *judgement) comparePair(a, b, leader *Copy) error {
 	opt := diff.Options{Ruler: -1, Compacted: j.p.Ruling.Policy == compactPolicy, All: j.inc.opt.All}
-	if ruler == a {
+	if leader == a {
 		opt.Ruler = 0
 	}
 	ds, err := diff.Pair(a.Content(), b.Content(), opt)
@@ -236,7 +236,7 @@ func (j *judgement) pair(a, b, ruler *Copy) error {
 		if d.Kind == diff.Compaction && !opt.All {
 			continue
 		}
-		j.p.Divergences = append(j.p.Divergences, Divergence{Divergence: d, A: a, B: b, Ruled: ruler == a})
+		j.p.Divergences = append(j.p.Divergences, Divergence{Divergence: d, A: a, B: b, Ruled: leader == a})
 	}
 	return nil
 }

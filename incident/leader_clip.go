@@ -27,7 +27,7 @@ func clip(c *Copy, end int64) *Copy {
 			short.Lineage = append(short.Lineage, epoch.Range{Epoch: r.Epoch, From: r.From, To: min(r.To, end)})
 		}
 	}
-	return &Copy{Index: c.Index, Broker: c.Broker, State: c.State, Dir: c.Dir, Log: short, disk: c.disk, content: &clipped{diff.LogContent{Log: l}, end}}
+	return &Copy{Index: c.Index, Broker: c.Broker, State: c.State, Dir: c.Dir, Log: short, disk: c.disk, override: &clipped{diff.LogContent{Log: l}, end}}
 }
 
 // Bounds implements diff.Content.

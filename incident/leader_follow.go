@@ -8,8 +8,8 @@ import (
 	"kafsck/replica"
 )
 
-// fate lets a replica meet a leader in an epoch.
-func (w *whatIf) fate(leader, follower *loadedCopy, e int32) (FollowerFate, error) {
+// predictTruncation lets a replica meet a leader in an epoch.
+func (w *leaderPrediction) predictTruncation(leader, follower *loadedCopy, e int32) (FollowerFate, error) {
 	f := FollowerFate{Copy: follower.copy, State: follower.asIs, Offline: follower.offline, Base: -1}
 	era := w.version.Era()
 	asItLeads := leader.asIs
@@ -21,7 +21,7 @@ func (w *whatIf) fate(leader, follower *loadedCopy, e int32) (FollowerFate, erro
 	f.Truncation = asIs
 	var err error
 	if leader.same && follower.same {
-		if f.Kept, err = w.kept(leader.copy, follower.copy, asIs.To); err != nil {
+		if f.Kept, err = w.remainingDifferences(leader.copy, follower.copy, asIs.To); err != nil {
 			return f, err
 		}
 	} else {
@@ -32,11 +32,11 @@ func (w *whatIf) fate(leader, follower *loadedCopy, e int32) (FollowerFate, erro
 			f.State, f.Offline, f.Truncation = follower.repaired, "", repaired
 			other = Alternative{Truncation: asIs, Offline: offline}
 		}
-		if f.Kept, err = w.kept(leader.copy, follower.copy, f.To); err != nil {
+		if f.Kept, err = w.remainingDifferences(leader.copy, follower.copy, f.To); err != nil {
 			return f, err
 		}
 		if other.To != f.To || other.Stuck != f.Stuck || other.Rebuild != f.Rebuild || offline != "" {
-			if other.Kept, err = w.kept(leader.copy, follower.copy, other.To); err != nil {
+			if other.Kept, err = w.remainingDifferences(leader.copy, follower.copy, other.To); err != nil {
 				return f, err
 			}
 			f.Otherwise = &other
@@ -49,7 +49,7 @@ func (w *whatIf) fate(leader, follower *loadedCopy, e int32) (FollowerFate, erro
 }
 
 // otherEras notes whether a follower of another release that it may be would end elsewhere.
-func (w *whatIf) otherEras(leader, follower broker.State, t broker.Truncation) {
+func (w *leaderPrediction) otherEras(leader, follower broker.State, t broker.Truncation) {
 	if w.hint == nil || len(w.hint.Brokers) == 0 {
 		return // every release with KRaft does the same
 	}
@@ -59,8 +59,8 @@ func (w *whatIf) otherEras(leader, follower broker.State, t broker.Truncation) {
 	}
 }
 
-// kept are the ranges below the cut in which the two hold other records.
-func (w *whatIf) kept(leader, follower *Copy, to int64) ([]KeptRange, error) {
+// remainingDifferences are the ranges below the cut in which the two hold other records.
+func (w *leaderPrediction) remainingDifferences(leader, follower *Copy, to int64) ([]KeptRange, error) {
 	key := [2]*Copy{leader, follower}
 	if follower.Index < leader.Index {
 		key = [2]*Copy{follower, leader}
@@ -87,7 +87,7 @@ func (w *whatIf) kept(leader, follower *Copy, to int64) ([]KeptRange, error) {
 }
 
 // measure counts what a follower drops and fetches.
-func (w *whatIf) measure(leader *Copy, end int64, f *FollowerFate) (err error) {
+func (w *leaderPrediction) measure(leader *Copy, end int64, f *FollowerFate) (err error) {
 	own, from := f.Copy.Log, f.To
 	holder := own
 	if f.Rebuild {
@@ -119,7 +119,7 @@ func (w *whatIf) measure(leader *Copy, end int64, f *FollowerFate) (err error) {
 			return err
 		}
 		if !f.Rebuild && f.Base >= 0 {
-			f.hole()
+			f.leaveHole()
 		}
 	}
 	if !f.Stuck {
@@ -128,10 +128,10 @@ func (w *whatIf) measure(leader *Copy, end int64, f *FollowerFate) (err error) {
 	return err
 }
 
-// hole: a batch that the cut lies inside of is dropped as a whole, while the log end in memory
+// leaveHole: a batch that the cut lies inside of is dropped as a whole, while the log end in memory
 // is the cut. What follows is appended there, and the offsets between stay empty
 // (LogSegment.truncateTo, LocalLog.truncateTo).
-func (f *FollowerFate) hole() {
+func (f *FollowerFate) leaveHole() {
 	kept := f.Kept[:0]
 	for _, k := range f.Kept {
 		if k.To = min(k.To, f.Base); k.From < k.To {

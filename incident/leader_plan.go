@@ -86,7 +86,7 @@ func (e *ElectionPlan) Course() *Course {
 		if x := &e.list[i]; x.kind == Unclean && x.leader >= 0 {
 			stop[x.leader] = true
 			for _, id := range x.before {
-				if e.Cluster.running(id) {
+				if e.Cluster.isRunning(id) {
 					stop[id] = true
 				}
 			}
@@ -109,7 +109,7 @@ func (e *ElectionPlan) Course() *Course {
 			nodes[id] = true
 		}
 		for _, id := range x.byUnclean {
-			if !e.Cluster.running(id) {
+			if !e.Cluster.isRunning(id) {
 				nodes[id] = true
 			}
 		}
@@ -124,7 +124,7 @@ func (e *ElectionPlan) Course() *Course {
 	out.order(open, nodes)
 	for i, s := range out.Starts {
 		if i > 0 && !stop[s.Broker] && slices.ContainsFunc(open, func(x *planned) bool {
-			return slices.Contains(x.before, s.Broker) || slices.Contains(x.byUnclean, s.Broker) && !e.Cluster.running(s.Broker)
+			return slices.Contains(x.before, s.Broker) || slices.Contains(x.byUnclean, s.Broker) && !e.Cluster.isRunning(s.Broker)
 		}) {
 			out.Hold = append(out.Hold, s.Broker)
 		}
@@ -141,8 +141,8 @@ func (e *ElectionPlan) KeepingLeaders() *ElectionPlan {
 	return &ElectionPlan{e.Cluster, slices.DeleteFunc(slices.Clone(e.list), func(x planned) bool { return x.leader >= 0 })}
 }
 
-// running reports whether the newest metadata show a broker as registered and not fenced.
-func (cl *Cluster) running(id int32) bool {
+// isRunning reports whether the newest metadata show a broker as registered and not fenced.
+func (cl *Cluster) isRunning(id int32) bool {
 	if cl.Metadata == nil || cl.Metadata.Brokers[id] == nil {
 		return false
 	}

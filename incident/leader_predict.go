@@ -17,7 +17,7 @@ func (j *judgement) predictLeaders(ctx context.Context) error {
 		return nil
 	}
 	opt := j.inc.opt.Leadership
-	w := &whatIf{j: j, opt: opt, pairs: map[[2]*Copy][]diff.Divergence{}}
+	w := &leaderPrediction{j: j, opt: opt, pairs: map[[2]*Copy][]diff.Divergence{}}
 	w.version, w.hint = j.g.cluster.ReleaseFor(opt.Version, opt.VersionGiven)
 	l, err := w.leadership(ctx)
 	if err != nil {
@@ -27,8 +27,8 @@ func (j *judgement) predictLeaders(ctx context.Context) error {
 	return nil
 }
 
-// whatIf is the working state of the prediction for one partition.
-type whatIf struct {
+// leaderPrediction is the working state of the prediction for one partition.
+type leaderPrediction struct {
 	j       *judgement
 	opt     *LeaderOptions
 	version broker.Version
@@ -40,7 +40,7 @@ type whatIf struct {
 	eraMatters bool
 }
 
-func (w *whatIf) leadership(ctx context.Context) (*Leadership, error) {
+func (w *leaderPrediction) leadership(ctx context.Context) (*Leadership, error) {
 	l := &Leadership{Version: w.version, Repaired: w.opt.Repaired, Hint: w.hint, Epoch: w.j.latestEpoch(), Leader: -1}
 	for _, c := range w.j.readableLive() {
 		s, err := w.start(ctx, c)
@@ -70,10 +70,10 @@ func (w *whatIf) leadership(ctx context.Context) (*Leadership, error) {
 	}
 	l.EraMatters = w.eraMatters
 	w.cutShort(l)
-	l.rank()
+	l.rankCandidates()
 	if best := l.Recommended(); best != nil {
 		for i := range best.Followers {
-			if err := w.j.p.keptMended(best.Copy, best.Followers[i].Copy, best.Followers[i].Kept); err != nil {
+			if err := w.j.p.findKeptRepairSources(best.Copy, best.Followers[i].Copy, best.Followers[i].Kept); err != nil {
 				return nil, err
 			}
 		}
@@ -81,10 +81,10 @@ func (w *whatIf) leadership(ctx context.Context) (*Leadership, error) {
 	return l, nil
 }
 
-// epochOf is the leader epoch in which a replica leads. Who leads goes on in the present one.
+// electionEpoch is the leader epoch in which a replica leads. Who leads goes on in the present one.
 // An election takes the next; where the leader of now must go first, that takes one as well
 // (ReplicationControlManager, PartitionChangeBuilder).
-func (l *Leadership) epochOf(c *Candidacy) int32 {
+func (l *Leadership) electionEpoch(c *Candidacy) int32 {
 	more := int32(1)
 	switch {
 	case l.Known && c.Leads:
@@ -98,7 +98,7 @@ func (l *Leadership) epochOf(c *Candidacy) int32 {
 // cutShort finds replicas that end below their own high watermark, and for each candidate
 // those whose missing records it does not have. That it has them is taken from its being as
 // long and of the same epoch where they part.
-func (w *whatIf) cutShort(l *Leadership) {
+func (w *leaderPrediction) cutShort(l *Leadership) {
 	for i := range w.starts {
 		c, state := w.starts[i].copy, &w.starts[i].asIs
 		hw := c.Log.HighWatermark
@@ -122,7 +122,7 @@ func (w *whatIf) cutShort(l *Leadership) {
 
 // absent names the replicas by the metadata that are not tried, and whoever else may hold
 // what an unclean election threw away.
-func (w *whatIf) absent(l *Leadership) {
+func (w *leaderPrediction) absent(l *Leadership) {
 	eligible := l.ISR
 	if len(eligible) == 0 {
 		eligible = l.ELR
@@ -130,7 +130,7 @@ func (w *whatIf) absent(l *Leadership) {
 	var holders []int32
 	for i := range w.j.p.Changes {
 		if c := &w.j.p.Changes[i]; c.Unclean {
-			holders = append(holders, w.j.p.heldElsewhere(c)...)
+			holders = append(holders, w.j.p.absentHolders(c)...)
 		}
 	}
 	asked := map[int32]bool{}
@@ -158,7 +158,7 @@ func (w *whatIf) absent(l *Leadership) {
 	}
 }
 
-func (w *whatIf) candidacy(ctx context.Context, l *Leadership, i int) (Candidacy, error) {
+func (w *leaderPrediction) candidacy(ctx context.Context, l *Leadership, i int) (Candidacy, error) {
 	s := &w.starts[i]
 	c := s.copy
 	out := Candidacy{Copy: c, State: s.asIs, CannotLead: s.offline, CutByStart: replica.Span{From: s.asIs.LogEnd, To: c.Log.LogEndOffset}}
@@ -172,12 +172,12 @@ func (w *whatIf) candidacy(ctx context.Context, l *Leadership, i int) (Candidacy
 		out.Eligible = l.Known && slices.Contains(w.j.p.Ruling.Eligible, c.Broker.ID)
 		out.Leads = c.Broker.ID == l.Leader
 	}
-	out.Epoch = l.epochOf(&out)
+	out.Epoch = l.electionEpoch(&out)
 	var err error
 	measured, end := c, out.State.LogEnd
-	inStep := w.inStep(c)
+	inStep := w.inSync(c)
 	if inStep {
-		measured = w.j.p.Ruling.copy
+		measured = w.j.p.Ruling.leaderCopy
 		end, out.CutByStart = measured.Log.LogEndOffset, replica.Span{}
 	}
 	if out.Losses, out.CopiedLater, err = w.lossesIf(measured, end); err != nil {
@@ -193,11 +193,11 @@ func (w *whatIf) candidacy(ctx context.Context, l *Leadership, i int) (Candidacy
 		if k == i {
 			continue
 		}
-		f, err := w.fate(s, &w.starts[k], out.Epoch)
+		f, err := w.predictTruncation(s, &w.starts[k], out.Epoch)
 		if err != nil {
 			return out, err
 		}
-		if inStep && w.inStep(f.Copy) {
+		if inStep && w.inSync(f.Copy) {
 			f = FollowerFate{Copy: f.Copy, State: f.State, Offline: f.Offline, Base: -1, Truncation: broker.Truncation{To: f.State.LogEnd}}
 		}
 		out.Followers = append(out.Followers, f)
@@ -205,16 +205,16 @@ func (w *whatIf) candidacy(ctx context.Context, l *Leadership, i int) (Candidacy
 	if inStep && out.LostAll() == 0 {
 		return out, nil // markers and group commits beyond its end were merely copied later
 	}
-	if err := w.broken(ctx, &out); err != nil {
+	if err := w.findBrokenTransactions(ctx, &out); err != nil {
 		return out, err
 	}
-	w.groups(ctx, &out)
+	w.findStrandedGroups(ctx, &out)
 	return out, nil
 }
 
 // lossesIf is what copies hold and c, which ends at end after its start, does not. The
 // judgement knows it already for who rules, or for all where nobody does.
-func (w *whatIf) lossesIf(c *Copy, end int64) (losses []Loss, later int64, err error) {
+func (w *leaderPrediction) lossesIf(c *Copy, end int64) (losses []Loss, later int64, err error) {
 	j := w.j
 	if end < c.Log.LogEndOffset {
 		losses, _, err = j.lossesUnder(clip(c, end))
@@ -224,7 +224,7 @@ func (w *whatIf) lossesIf(c *Copy, end int64) (losses []Loss, later int64, err e
 	if later, err = w.copiedLater(c); err != nil {
 		return nil, 0, err
 	}
-	if j.p.Ruling.copy == c && j.p.Ruling.Judged {
+	if j.p.Ruling.leaderCopy == c && j.p.Ruling.Judged {
 		for _, l := range j.p.Losses {
 			if l.Basis == "copy" {
 				losses = append(losses, l)
@@ -244,7 +244,7 @@ func (w *whatIf) lossesIf(c *Copy, end int64) (losses []Loss, later int64, err e
 
 // copiedLater counts the offsets that are no loss because c's disk was copied too early
 // to have them.
-func (w *whatIf) copiedLater(c *Copy) (int64, error) {
+func (w *leaderPrediction) copiedLater(c *Copy) (int64, error) {
 	most := int64(0)
 	for _, h := range w.j.readableLive() {
 		if h == c || h.Log.LogEndOffset <= c.Log.LogEndOffset {

@@ -7,41 +7,41 @@ import (
 	"kafsck/commitment"
 )
 
-// rank orders the candidates: who can lead at all, fewest committed records lost, may be
+// rankCandidates orders the candidates: who can lead at all, fewest committed records lost, may be
 // elected cleanly, fewest that may be committed, fewest broken transactions, fewest
 // followers that stay different, fewest others; then who leads already, the assignment's
 // order, the lower id. Best counts those that are equal in all that matters.
-func (l *Leadership) rank() {
+func (l *Leadership) rankCandidates() {
 	slices.SortStableFunc(l.Candidates, func(a, b Candidacy) int {
-		return cmp.Or(l.compare(&a, &b), cmp.Compare(yes(b.Leads), yes(a.Leads)), cmp.Compare(b.State.LogEnd, a.State.LogEnd),
-			cmp.Compare(l.place(&a), l.place(&b)), cmp.Compare(a.Copy.Broker.ID, b.Copy.Broker.ID))
+		return cmp.Or(l.compareCandidates(&a, &b), cmp.Compare(boolToInt(b.Leads), boolToInt(a.Leads)), cmp.Compare(b.State.LogEnd, a.State.LogEnd),
+			cmp.Compare(l.assignmentIndex(&a), l.assignmentIndex(&b)), cmp.Compare(a.Copy.Broker.ID, b.Copy.Broker.ID))
 	})
 	for i := range l.Candidates {
-		if c := &l.Candidates[i]; !c.CanLead() || l.compare(&l.Candidates[0], c) != 0 {
+		if c := &l.Candidates[i]; !c.CanLead() || l.compareCandidates(&l.Candidates[0], c) != 0 {
 			break
 		}
 		l.Best++
 	}
 }
 
-// compare puts the better candidate first; 0: equally good.
-func (l *Leadership) compare(a, b *Candidacy) int {
-	return cmp.Or(cmp.Compare(yes(!a.CanLead()), yes(!b.CanLead())),
-		cmp.Compare(a.Lost[commitment.Yes], b.Lost[commitment.Yes]), cmp.Compare(len(a.CutShort), len(b.CutShort)), cmp.Compare(yes(b.Eligible), yes(a.Eligible)),
-		cmp.Compare(a.Lost[commitment.Unknown], b.Lost[commitment.Unknown]), cmp.Compare(yes(a.RepairFirst), yes(b.RepairFirst)),
+// compareCandidates puts the better candidate first; 0: equally good.
+func (l *Leadership) compareCandidates(a, b *Candidacy) int {
+	return cmp.Or(cmp.Compare(boolToInt(!a.CanLead()), boolToInt(!b.CanLead())),
+		cmp.Compare(a.Lost[commitment.Yes], b.Lost[commitment.Yes]), cmp.Compare(len(a.CutShort), len(b.CutShort)), cmp.Compare(boolToInt(b.Eligible), boolToInt(a.Eligible)),
+		cmp.Compare(a.Lost[commitment.Unknown], b.Lost[commitment.Unknown]), cmp.Compare(boolToInt(a.RepairFirst), boolToInt(b.RepairFirst)),
 		cmp.Compare(a.BrokenCount, b.BrokenCount),
 		cmp.Compare(a.Forks(), b.Forks()), cmp.Compare(a.Lost[commitment.No], b.Lost[commitment.No]))
 }
 
-func yes(b bool) int {
+func boolToInt(b bool) int {
 	if b {
 		return 1
 	}
 	return 0
 }
 
-// place is a candidate's place in the assignment.
-func (l *Leadership) place(c *Candidacy) int {
+// assignmentIndex is a candidate's place in the assignment.
+func (l *Leadership) assignmentIndex(c *Candidacy) int {
 	if i := slices.Index(l.Replicas, c.Copy.Broker.ID); i >= 0 && c.Copy.Broker.Known {
 		return i
 	}

@@ -25,7 +25,7 @@ type loadedCopy struct {
 }
 
 // start loads a replica as its broker would, and plans the repair of its epochs.
-func (w *whatIf) start(ctx context.Context, c *Copy) (s loadedCopy, err error) {
+func (w *leaderPrediction) start(ctx context.Context, c *Copy) (s loadedCopy, err error) {
 	s = loadedCopy{copy: c, same: true}
 	if s.asIs, s.offline, err = afterStart(ctx, c, w.version); err != nil {
 		return s, err
@@ -76,7 +76,7 @@ func afterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.
 		return s, cmp.Or(loaded.Why, string(loaded.Outcome)), nil
 	}
 	s = loaded.State(c.Broker.ID)
-	s.Legacy = legacy(c, v)
+	s.Legacy = usesOldFormat(c, v)
 	return s, "", nil
 }
 
@@ -98,7 +98,7 @@ func loadCopy(ctx context.Context, dir *logdir.Partition, v broker.Version) (*br
 // leaves it as it is. offline says why the start refuses it.
 func stateOf(c *Copy, v broker.Version) (s broker.State, offline string) {
 	l := c.Log
-	s = broker.State{Broker: c.Broker.ID, LogStart: l.LogStartOffset, LogEnd: l.LogEndOffset, Epochs: l.Loaded.TruncateFromEnd(l.LogEndOffset), Legacy: legacy(c, v)}
+	s = broker.State{Broker: c.Broker.ID, LogStart: l.LogStartOffset, LogEnd: l.LogEndOffset, Epochs: l.Loaded.TruncateFromEnd(l.LogEndOffset), Legacy: usesOldFormat(c, v)}
 	if l.HighWatermark != nil {
 		s.HighWatermark = *l.HighWatermark
 	}
@@ -109,7 +109,7 @@ func stateOf(c *Copy, v broker.Version) (s broker.State, offline string) {
 	return s, offline
 }
 
-// legacy: since 3.0 every topic is of format 2, whatever its old segments hold.
-func legacy(c *Copy, v broker.Version) bool {
+// usesOldFormat: since 3.0 every topic is of format 2, whatever its old segments hold.
+func usesOldFormat(c *Copy, v broker.Version) bool {
 	return c.Log.HasLegacy && len(c.Log.Loaded) == 0 && v.Before(3, 0)
 }

@@ -13,9 +13,9 @@ import (
 // maxBroken bounds the broken transactions that are listed.
 const maxBroken = 1000
 
-// broken finds the transactions that the candidate would leave open although another copy
+// findBrokenTransactions finds the transactions that the candidate would leave open although another copy
 // has their end.
-func (w *whatIf) broken(ctx context.Context, out *Candidacy) error {
+func (w *leaderPrediction) findBrokenTransactions(ctx context.Context, out *Candidacy) error {
 	c := out.Copy
 	found := map[[2]int64]bool{}
 	open := map[int64]int64{} // first offset by producer id, at the candidate's end
@@ -24,7 +24,7 @@ func (w *whatIf) broken(ctx context.Context, out *Candidacy) error {
 		if h == c {
 			continue
 		}
-		cut, err := w.parted(c, h)
+		cut, err := w.forkOffset(c, h)
 		if err != nil {
 			return err
 		}
@@ -69,9 +69,9 @@ func (w *whatIf) broken(ctx context.Context, out *Candidacy) error {
 	return nil
 }
 
-// parted is the offset from which on h has something of its own that c lacks.
-func (w *whatIf) parted(c, h *Copy) (int64, error) {
-	if _, err := w.kept(c, h, math.MaxInt64); err != nil {
+// forkOffset is the offset from which on h has something of its own that c lacks.
+func (w *leaderPrediction) forkOffset(c, h *Copy) (int64, error) {
+	if _, err := w.remainingDifferences(c, h, math.MaxInt64); err != nil {
 		return 0, err
 	}
 	at := c.Log.LogEndOffset

@@ -10,15 +10,15 @@ import (
 	"kafsck/replica"
 )
 
-// lose finds what the ruling log lacks, or, where nobody rules, what each live
+// findLosses finds what the ruling log lacks, or, where nobody rules, what each live
 // replica would lack if it led, and what acknowledged records no copy has.
-func (j *judgement) lose() error {
+func (j *judgement) findLosses() error {
 	p := j.p
 	if p.Ruling.Removed || j.known.foreign || !p.Ruling.Judged {
 		return nil
 	}
-	if ruler := p.Ruling.copy; ruler != nil {
-		losses, retried, err := j.lossesUnder(ruler)
+	if leader := p.Ruling.leaderCopy; leader != nil {
+		losses, retried, err := j.lossesUnder(leader)
 		if err != nil {
 			return err
 		}
@@ -26,13 +26,13 @@ func (j *judgement) lose() error {
 		for _, s := range retried {
 			p.Retried += s.To - s.From
 		}
-		traces, err := j.traces(ruler)
+		traces, err := j.findTraces(leader)
 		if err != nil {
 			return err
 		}
 		p.Losses = append(p.Losses, traces...)
 		sortLosses(p.Losses)
-		j.readers(p.Losses, nil)
+		j.addReaders(p.Losses, nil)
 		return nil
 	}
 	start := int64(0)
@@ -43,7 +43,7 @@ func (j *judgement) lose() error {
 			return err
 		}
 		sortLosses(losses)
-		j.readers(losses, c)
+		j.addReaders(losses, c)
 		p.Candidates = append(p.Candidates, Candidate{Leader: c.Broker, Eligible: slices.Contains(p.Ruling.Eligible, c.Broker.ID), Losses: losses})
 	}
 	// What no copy has is lost, whoever leads.
@@ -52,14 +52,14 @@ func (j *judgement) lose() error {
 		return err
 	}
 	if live := j.readableLive(); len(live) > 0 {
-		gone, err := j.wholeNowhere(slices.MaxFunc(live, func(a, b *Copy) int { return cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset) }))
+		gone, err := j.intactNowhere(slices.MaxFunc(live, func(a, b *Copy) int { return cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset) }))
 		if err != nil {
 			return err
 		}
 		acked = append(gone, acked...)
 	}
 	p.Losses = mergeTraces(acked)
-	j.readers(p.Losses, nil)
+	j.addReaders(p.Losses, nil)
 	return nil
 }
 
@@ -79,10 +79,10 @@ func sortLosses(list []Loss) {
 
 // lossesUnder finds the records that some copy holds and ruler does not, with
 // their grade. retried are those that stand in ruler at another offset.
-func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried []replica.Span, err error) {
+func (j *judgement) lossesUnder(leader *Copy) (losses []Loss, retried []replica.Span, err error) {
 	var holders []*Copy
 	for _, c := range j.p.Copies {
-		if c != ruler && c.readable() && c.State != replica.Cleaned && !c.Log.Empty() {
+		if c != leader && c.readable() && c.State != replica.Cleaned && !c.Log.Empty() {
 			holders = append(holders, c)
 		}
 	}
@@ -90,20 +90,20 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried []replica.S
 	gone := map[int][]diff.Gone{}
 	forked := map[int]bool{} // by copy: other records stand at the ruling log's end
 	for _, h := range holders {
-		list, err := diff.Missing(ruler.Content(), h.Content(), ruler.Log.LogStartOffset, compacted)
+		list, err := diff.Missing(leader.Content(), h.Content(), leader.Log.LogStartOffset, compacted)
 		if err != nil {
 			return nil, nil, err
 		}
 		for i := range list {
-			if g := &list[i]; g.Reason == diff.Latest && damagedAt(ruler, g.From, g.To) {
+			if g := &list[i]; g.Reason == diff.Latest && damagedAt(leader, g.From, g.To) {
 				g.Reason = diff.Rotten
 			}
 		}
-		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == ruler.Log.LogEndOffset })
-		if list, err = j.withoutCopySkew(ruler, h, list); err != nil {
+		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == leader.Log.LogEndOffset })
+		if list, err = j.withoutCopySkew(leader, h, list); err != nil {
 			return nil, nil, err
 		}
-		again, err := diff.Retried(ruler.Content(), h.Content(), list)
+		again, err := diff.Retried(leader.Content(), h.Content(), list)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -112,11 +112,11 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried []replica.S
 		}
 		gone[h.Index] = subtract(list, again)
 	}
-	court, err := j.court(ruler, holders, gone)
+	witnesses, err := j.witnesses(leader, holders, gone)
 	if err != nil {
 		return nil, nil, err
 	}
-	grader := &grader{j: j, leader: ruler, court: court, from: math.MaxInt64, aborted: map[*Copy]diff.Aborted{}}
+	grader := &grader{j: j, leader: leader, witnesses: witnesses, from: math.MaxInt64, aborted: map[*Copy]diff.Aborted{}}
 	for _, list := range gone {
 		if len(list) > 0 {
 			grader.from = min(grader.from, list[0].From)
@@ -127,11 +127,11 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried []replica.S
 	for i, h := range holders {
 		mine := gone[h.Index]
 		for _, earlier := range holders[:i] {
-			told, err := diff.Held(h.Content(), earlier.Content(), spansOf(mine))
+			reported, err := diff.Held(h.Content(), earlier.Content(), spansOf(mine))
 			if err != nil {
 				return nil, nil, err
 			}
-			mine = subtract(mine, told)
+			mine = subtract(mine, reported)
 		}
 		parts := []part{}
 		for _, g := range mine {
@@ -149,7 +149,7 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried []replica.S
 			// that has them there shows that the leader has only compacted them away.
 			if compacted && x.Reason == diff.Other && slices.ContainsFunc(x.copies, func(c *Copy) bool {
 				e := c.epochAt(x.To - 1)
-				return e > h.epochAt(x.To-1) && e == ruler.epochAt(x.To-1)
+				return e > h.epochAt(x.To-1) && e == leader.epochAt(x.To-1)
 			}) {
 				continue
 			}
@@ -166,7 +166,7 @@ func (j *judgement) lossesUnder(ruler *Copy) (losses []Loss, retried []replica.S
 	if compacted || slices.ContainsFunc(holders, func(h *Copy) bool { return h.Log.Sparse }) {
 		losses = joinCompactedForks(losses)
 	}
-	return losses, retried, j.mending(ruler, losses)
+	return losses, retried, j.findRepairSources(leader, losses)
 }
 
 // part is a range of gone records with all copies that hold them.

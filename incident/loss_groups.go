@@ -9,13 +9,13 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// readers names, for each loss, the consumer groups that had read inside it, and what
+// addReaders names, for each loss, the consumer groups that had read inside it, and what
 // they meet when they come back, if a log leads; nil: the one that rules.
-func (j *judgement) readers(losses []Loss, leader *Copy) {
+func (j *judgement) addReaders(losses []Loss, leader *Copy) {
 	if len(losses) == 0 {
 		return
 	}
-	list := j.commits(j.ctx)
+	list := j.placedCommits(j.ctx)
 	if why := j.groupsUnknown(); why != "" {
 		for i := range losses {
 			losses[i].GroupsUnknown = why
@@ -33,7 +33,7 @@ func (j *judgement) readers(losses []Loss, leader *Copy) {
 	}
 	now := map[string]Commit{}
 	for _, c := range j.inc.Groups(j.ctx).Positions(j.p.Topic, j.p.Number) {
-		if c.belongs(j.p) {
+		if c.belongsTo(j.p) {
 			now[c.Group] = c
 		}
 	}
@@ -45,7 +45,7 @@ func (j *judgement) readers(losses []Loss, leader *Copy) {
 		read := map[string]int64{}
 		for k := range list {
 			c := &list[k]
-			if c.Offset > *l.From && onLineOf(losses, l, c.epoch) {
+			if c.Offset > *l.From && onHistoryOf(losses, l, c.epoch) {
 				read[c.Group] = max(read[c.Group], c.Offset)
 			}
 		}
@@ -56,10 +56,10 @@ func (j *judgement) readers(losses []Loss, leader *Copy) {
 			g := GroupLoss{Group: group, Read: to, Position: -1, CommitMs: -1, LeaderEpoch: -1, Meets: MeetsReset, GapFrom: -1}
 			if c, ok := now[group]; ok {
 				m := c.meetUnder(j.p, leader)
-				if m.Kind == InLog && c.LeaderEpoch > j.newestKnown() {
+				if m.Kind == InLog && c.LeaderEpoch > j.newestKnownEpoch() {
 					m.Kind, m.Why = MeetingUnknown, fmt.Sprintf("its position carries leader epoch %d, which no log and no metadata here know", c.LeaderEpoch)
 				}
-				meets(&g, l, &c, m)
+				setOutcome(&g, l, &c, m)
 			}
 			l.Groups = append(l.Groups, g)
 		}
@@ -87,9 +87,9 @@ func (j *judgement) unplacedIn(l *Loss) string {
 	return fmt.Sprintf("%d groups committed offsets behind the first of them without a leader epoch, and by the times they may have read these records or others", len(groups))
 }
 
-// onLineOf reports whether a commit in epoch e is on the line of a loss: in its own
+// onHistoryOf reports whether a commit in epoch e is on the line of a loss: in its own
 // epochs, or in a later one of records that the same copies hold behind it.
-func onLineOf(losses []Loss, l *Loss, e int32) bool {
+func onHistoryOf(losses []Loss, l *Loss, e int32) bool {
 	if slices.Contains(l.Epochs, e) {
 		return true
 	}
@@ -102,8 +102,8 @@ func onLineOf(losses []Loss, l *Loss, e int32) bool {
 	})
 }
 
-// meets fills in what the group finds at its position.
-func meets(g *GroupLoss, l *Loss, c *Commit, m Meeting) {
+// setOutcome fills in what the group finds at its position.
+func setOutcome(g *GroupLoss, l *Loss, c *Commit, m Meeting) {
 	g.Position, g.CommitMs, g.LeaderEpoch = c.Offset, c.CommitMs, c.LeaderEpoch
 	g.LogEnd = m.LogEnd
 	switch {

@@ -14,13 +14,13 @@ const maxMendBytes = 256 << 20
 // maxMends bounds the places that are looked at: of the others nothing is said.
 const maxMends = 256
 
-// mending finds for losses of a log that is damaged, or cut by its start at damage, the replicas that
+// findRepairSources finds for losses of a log that is damaged, or cut by its start at damage, the replicas that
 // have what it lacks: those from which a repair takes it, so that nothing is lost.
-func (j *judgement) mending(ruler *Copy, losses []Loss) error {
-	cut := ruler.content != nil
-	own := ruler
+func (j *judgement) findRepairSources(leader *Copy, losses []Loss) error {
+	cut := leader.override != nil
+	own := leader
 	if cut {
-		i := slices.IndexFunc(j.p.Copies, func(c *Copy) bool { return c.Index == ruler.Index })
+		i := slices.IndexFunc(j.p.Copies, func(c *Copy) bool { return c.Index == leader.Index })
 		if i < 0 {
 			return nil
 		}
@@ -36,23 +36,23 @@ func (j *judgement) mending(ruler *Copy, losses []Loss) error {
 		}
 		from := *l.From
 		if cut {
-			from = min(from, ruler.Log.LogEndOffset)
+			from = min(from, leader.Log.LogEndOffset)
 		}
 		var err error
-		if l.MendedBy, err = j.p.mends(own, from, *l.To); err != nil {
+		if l.MendedBy, err = j.p.repairSources(own, from, *l.To); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// mends names the brokers that have, whole, all that is damaged or missing in [from, to) of c, each
+// repairSources names the brokers that have, whole, all that is damaged or missing in [from, to) of c, each
 // hole of it between the same two batches: then it is the same line, and a repair takes the batches
 // from there. nil: nothing is damaged there, or not all of it can be had, or it is not known.
 //
 //	c        | 180–189 | damaged 190–199 | 200–209 |
 //	another  | 180–189 | 190–199         | 200–209 |   the first and the last batch are the same
-func (p *Partition) mends(c *Copy, from, to int64) ([]BrokerRef, error) {
+func (p *Partition) repairSources(c *Copy, from, to int64) ([]BrokerRef, error) {
 	if c.Log.Sparse || c.Log.Swapped || to > c.Log.LogEndOffset {
 		return nil, nil
 	}
@@ -163,15 +163,15 @@ func (p *Partition) enclosing(c *Copy, prev, next *replica.Block) (out []BrokerR
 	return out, nil
 }
 
-// keptMended finds for the ranges in which a follower stays different who mends it, or the leader.
-func (p *Partition) keptMended(leader, follower *Copy, kept []KeptRange) error {
+// findKeptRepairSources finds for the ranges in which a follower stays different who mends it, or the leader.
+func (p *Partition) findKeptRepairSources(leader, follower *Copy, kept []KeptRange) error {
 	for i := range kept[:min(len(kept), maxMends)] {
 		k := &kept[i]
 		if k.Kind != diff.Damaged && k.Kind != diff.MissingRange {
 			continue
 		}
 		for _, c := range []*Copy{follower, leader} {
-			refs, err := p.mends(c, k.From, k.To)
+			refs, err := p.repairSources(c, k.From, k.To)
 			if err != nil {
 				return err
 			}

@@ -30,7 +30,7 @@ func (inc *Incident) readMetadata(cl *Cluster) {
 		} else {
 			ref.ID = int32(-1000 - i) // never equal to a real id
 		}
-		cl.refs[b] = ref
+		cl.brokerRefs[b] = ref
 		for _, ld := range b.Dirs {
 			if ld.NewestModTime.After(d.newest) {
 				d.newest = ld.NewestModTime
@@ -43,24 +43,24 @@ func (inc *Incident) readMetadata(cl *Cluster) {
 				inc.Errors = append(inc.Errors, logdir.PathError{Path: ld.Metadata.Dir, Err: err})
 				continue
 			}
-			cl.copies = append(cl.copies, metadataDir{ref, ld.Metadata, log})
+			cl.metadataCopies = append(cl.metadataCopies, metadataDir{ref, ld.Metadata, log})
 			if log.Batches == 0 {
 				continue
 			}
-			if d.metadata == nil || newer(log, d.metadata) {
+			if d.metadata == nil || newerMetadata(log, d.metadata) {
 				d.metadata = log
 			}
-			if cl.Metadata == nil || newer(log, cl.Metadata) {
-				cl.Metadata, cl.MetadataFrom = log, cl.copies[len(cl.copies)-1].from()
+			if cl.Metadata == nil || newerMetadata(log, cl.Metadata) {
+				cl.Metadata, cl.MetadataFrom = log, cl.metadataCopies[len(cl.metadataCopies)-1].from()
 			}
 		}
 	}
-	cl.joined = sync.OnceValue(cl.join)
+	cl.joined = sync.OnceValue(cl.joinCopies)
 }
 
-// newer orders metadata copies: raft epoch, end offset, and of equal ones the
+// newerMetadata orders metadata copies: raft epoch, end offset, and of equal ones the
 // one with less damage.
-func newer(a, b *kraft.Log) bool {
+func newerMetadata(a, b *kraft.Log) bool {
 	return cmp.Or(cmp.Compare(a.RaftEpoch, b.RaftEpoch), cmp.Compare(a.EndOffset, b.EndOffset), cmp.Compare(len(b.Damaged), len(a.Damaged))) > 0
 }
 

@@ -25,16 +25,16 @@ type joinedCopy struct {
 	line kraft.Line
 }
 
-// join makes one history of all copies of the metadata log, with what Kafka has set
+// joinCopies makes one history of all copies of the metadata log, with what Kafka has set
 // aside; the newest copy is the first, and counts where others contradict it.
-func (cl *Cluster) join() joinedMetadata {
+func (cl *Cluster) joinCopies() joinedMetadata {
 	var out joinedMetadata
-	copies := slices.Clone(cl.copies)
+	copies := slices.Clone(cl.metadataCopies)
 	slices.SortStableFunc(copies, func(a, b metadataDir) int {
 		switch {
-		case newer(a.log, b.log):
+		case newerMetadata(a.log, b.log):
 			return -1
-		case newer(b.log, a.log):
+		case newerMetadata(b.log, a.log):
 			return 1
 		}
 		return 0
@@ -47,7 +47,7 @@ func (cl *Cluster) join() joinedMetadata {
 		out.log = first.log
 		out.copies = []joinedCopy{{first, kraft.Line{From: first.log.StartOffset, To: first.log.EndOffset, ForkAt: -1, Against: -1, RaftEpoch: -1, Other: -1, Adds: first.log.Batches}}}
 	}
-	if len(copies) == 1 && !setAside(first.dir) {
+	if len(copies) == 1 && !hasDeletedFiles(first.dir) {
 		if first.log.Batches > 0 || first.log.EndOffset > 0 {
 			alone()
 		}
@@ -87,12 +87,12 @@ func (cl *Cluster) join() joinedMetadata {
 // newest counts.
 func (inc *Incident) joinMetadata(cl *Cluster) {
 	newest := cl.newestCopy()
-	if newest == nil || !cl.gains(newest) {
+	if newest == nil || !cl.joinAddsAnything(newest) {
 		return
 	}
 	j := cl.joined()
-	inc.Errors, cl.joinTold = append(inc.Errors, j.errors...), true
-	var told []string
+	inc.Errors, cl.joinReported = append(inc.Errors, j.errors...), true
+	var reported []string
 	for i := range j.copies {
 		c := &j.copies[i]
 		if c.line.ForkAt >= 0 {
@@ -102,7 +102,7 @@ func (inc *Incident) joinMetadata(cl *Cluster) {
 			return
 		}
 		if c.line.Adds > 0 || c.line.Snapshots > 0 || c.log == newest.log {
-			told = append(told, c.from())
+			reported = append(reported, c.from())
 		}
 	}
 	// A copy that ends elsewhere, or in another raft epoch, has the newest's place.
@@ -110,8 +110,8 @@ func (inc *Incident) joinMetadata(cl *Cluster) {
 		return
 	}
 	cl.Metadata = j.log
-	if len(told) > 1 {
-		cl.MetadataFrom = fmt.Sprintf("the metadata log joined from %d copies: %s", len(told), strings.Join(told, ", "))
+	if len(reported) > 1 {
+		cl.MetadataFrom = fmt.Sprintf("the metadata log joined from %d copies: %s", len(reported), strings.Join(reported, ", "))
 	}
 }
 
@@ -122,36 +122,36 @@ func (c *metadataDir) from() string {
 
 // newestCopy is the copy that Cluster.Metadata was taken from.
 func (cl *Cluster) newestCopy() *metadataDir {
-	for i := range cl.copies {
-		if cl.copies[i].log == cl.Metadata {
-			return &cl.copies[i]
+	for i := range cl.metadataCopies {
+		if cl.metadataCopies[i].log == cl.Metadata {
+			return &cl.metadataCopies[i]
 		}
 	}
 	return nil
 }
 
-// gains reports whether joining the copies could tell more than the newest one does, or
+// joinAddsAnything reports whether joining the copies could tell more than the newest one does, or
 // something else. Most often it could not: the copies are equal, or the newest goes back
 // to offset 0; reading them all once more is spared then.
-func (cl *Cluster) gains(newest *metadataDir) bool {
+func (cl *Cluster) joinAddsAnything(newest *metadataDir) bool {
 	l := newest.log
 	damaged := len(l.Damaged) > 0 || len(l.Gaps) > 0
 	from := oldestMetadata(newest.dir, false)
-	for i := range cl.copies {
-		c := &cl.copies[i]
+	for i := range cl.metadataCopies {
+		c := &cl.metadataCopies[i]
 		other := c.log != l
-		if other && (damaged || parts(l, c.log)) || from > 0 && oldestMetadata(c.dir, true) < from {
+		if other && (damaged || diverges(l, c.log)) || from > 0 && oldestMetadata(c.dir, true) < from {
 			return true
 		}
 	}
 	return false
 }
 
-// parts reports whether a copy cannot be the past of the newest one. A raft epoch has one
+// diverges reports whether a copy cannot be the past of the newest one. A raft epoch has one
 // leader, which never writes two batches at one offset: copies are of one line if they
 // tell the same elections of the quorum, and the last record of the one is of the epoch
 // that the other has there (KafkaRaftClient.validateOffsetAndEpoch).
-func parts(newest, l *kraft.Log) bool {
+func diverges(newest, l *kraft.Log) bool {
 	switch {
 	case l.EndOffset <= 0:
 		return false
@@ -202,7 +202,7 @@ func oldestMetadata(p *logdir.Partition, old bool) int64 {
 	return lowest
 }
 
-// setAside reports whether the directory has files that Kafka renamed to .deleted.
-func setAside(p *logdir.Partition) bool {
+// hasDeletedFiles reports whether the directory has files that Kafka renamed to .deleted.
+func hasDeletedFiles(p *logdir.Partition) bool {
 	return len(p.DeletedSnapshots) > 0 || slices.ContainsFunc(p.Segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Suffix == logdir.Deleted })
 }

@@ -87,8 +87,8 @@ type Copy struct {
 
 	disk *disk
 	end  logEnd
-	// content stands in for that of Log in a copy that clip made.
-	content diff.Content
+	// override stands in for that of Log in a copy that clip made.
+	override diff.Content
 }
 
 // Extent is how much of a log was read.
@@ -100,8 +100,8 @@ type Extent struct {
 
 // Content returns the copy for comparison.
 func (c *Copy) Content() diff.Content {
-	if c.content != nil {
-		return c.content
+	if c.override != nil {
+		return c.override
 	}
 	return diff.LogContent{Log: c.Log}
 }
@@ -137,7 +137,7 @@ type Ruling struct {
 	// Removed: the topic was deleted.
 	Removed bool
 
-	copy *Copy
+	leaderCopy *Copy
 }
 
 // Divergence is a difference between two live replicas.

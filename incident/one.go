@@ -15,7 +15,7 @@ type Ref struct {
 
 // Refs lists the selected partitions in the order of Partitions. Nothing is read.
 func (inc *Incident) Refs() []Ref {
-	groups := inc.groups()
+	groups := inc.listPartitions()
 	out := make([]Ref, len(groups))
 	for i, g := range groups {
 		out[i] = g.ref()
@@ -23,13 +23,13 @@ func (inc *Incident) Refs() []Ref {
 	return out
 }
 
-func (g *group) ref() Ref {
+func (g *partitionDirs) ref() Ref {
 	r := Ref{Name: g.name, Topic: g.topic, Number: g.number, Cluster: g.cluster}
 	if !g.id.IsZero() {
 		r.TopicID = g.id.String()
 	}
 	for _, m := range g.dirs {
-		b := g.cluster.refs[m.broker]
+		b := g.cluster.brokerRefs[m.broker]
 		if n := len(r.Brokers); n == 0 || r.Brokers[n-1] != b {
 			r.Brokers = append(r.Brokers, b)
 		}
@@ -40,7 +40,7 @@ func (g *group) ref() Ref {
 // One judges a single partition, nil if there is none of that name and id (or it is not
 // selected), or if ctx ends.
 func (inc *Incident) One(ctx context.Context, want Ref) *Partition {
-	for _, g := range inc.groups() {
+	for _, g := range inc.listPartitions() {
 		r := g.ref()
 		if r.Name != want.Name || r.TopicID != want.TopicID || r.Cluster.ID != want.Cluster.ID {
 			continue
@@ -71,7 +71,7 @@ func (inc *Incident) Brokers() []BrokerRef {
 	var out []BrokerRef
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {
-			out = append(out, cl.refs[b])
+			out = append(out, cl.brokerRefs[b])
 		}
 	}
 	return out

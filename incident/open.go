@@ -28,7 +28,7 @@ type Incident struct {
 
 	internal lazyInternal // what Kafka's own topics say
 	lines    serverLines  // what the brokers' own logs say
-	later    laterLines
+	ignored  ignoredEvidence
 	space    spaceSigns
 	txns     *TransactionJudge
 }
@@ -39,13 +39,13 @@ type Cluster struct {
 	Brokers []*logdir.Broker
 	// Metadata is the history that the readable copies of the metadata log tell together;
 	// of copies that contradict each other, the newest alone; nil without a copy.
-	Metadata     *kraft.Log
-	MetadataFrom string // for people: whose copies, and where
-	copies       []metadataDir
-	joined       func() joinedMetadata // of all copies; reads them once
-	joinTold     bool                  // its failed reads are among Incident.Errors
-	disks        map[*logdir.Broker]*disk
-	refs         map[*logdir.Broker]BrokerRef
+	Metadata       *kraft.Log
+	MetadataFrom   string // for people: whose copies, and where
+	metadataCopies []metadataDir
+	joined         func() joinedMetadata // of all copies; reads them once
+	joinReported   bool                  // its failed reads are among Incident.Errors
+	disks          map[*logdir.Broker]*disk
+	brokerRefs     map[*logdir.Broker]BrokerRef
 }
 
 // disk is what is known of when a broker's directories were copied.
@@ -66,7 +66,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	for _, b := range c.Brokers {
 		cl := byID[b.ClusterID]
 		if cl == nil {
-			cl = &Cluster{ID: b.ClusterID, disks: map[*logdir.Broker]*disk{}, refs: map[*logdir.Broker]BrokerRef{}}
+			cl = &Cluster{ID: b.ClusterID, disks: map[*logdir.Broker]*disk{}, brokerRefs: map[*logdir.Broker]BrokerRef{}}
 			byID[b.ClusterID] = cl
 			inc.Clusters = append(inc.Clusters, cl)
 		}
@@ -78,7 +78,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 		inc.joinMetadata(cl)
 		inc.findWindows(cl)
 	}
-	inc.takeServerLogs()
+	inc.indexServerLogs()
 	inc.txns = inc.TransactionJudge(TransactionOptions{})
 	return inc
 }
@@ -94,45 +94,45 @@ func (inc *Incident) joinUnknown() {
 	inc.Clusters = []*Cluster{known}
 }
 
-// group is the directories of one partition.
-type group struct {
+// partitionDirs is the directories of one partition.
+type partitionDirs struct {
 	cluster *Cluster
 	name    string
 	topic   string
 	number  int32
 	id      wire.UUID // zero when unknown
-	dirs    []member
+	dirs    []replicaDir
 }
 
-// cut reports whether the name of the topic may be only the beginning of it.
-func (g *group) cut() bool {
-	return !slices.ContainsFunc(g.dirs, func(m member) bool { return !m.dir.TopicCut })
+// nameMayBeCut reports whether the name of the topic may be only the beginning of it.
+func (g *partitionDirs) nameMayBeCut() bool {
+	return !slices.ContainsFunc(g.dirs, func(m replicaDir) bool { return !m.dir.TopicCut })
 }
 
-type member struct {
+type replicaDir struct {
 	broker *logdir.Broker
 	dir    *logdir.Partition
 }
 
-// groups sorts all partition directories by name and topic id: two ids under one name are two
+// listPartitions sorts all partition directories by name and topic id: two ids under one name are two
 // topics, and two names under one id are two partitions to Kafka, which goes by the name
 // (LogManager.loadLog); their id was copied. A directory without an id joins the only id of its name,
 // and one whose name may be cut short the name under its id that begins so.
-func (inc *Incident) groups() []*group {
-	var out []*group
+func (inc *Incident) listPartitions() []*partitionDirs {
+	var out []*partitionDirs
 	for _, cl := range inc.Clusters {
 		type key struct {
 			id     wire.UUID
 			topic  string
 			number int32
 		}
-		byKey := map[key]*group{}
-		var nameless, cut []member
-		put := func(id wire.UUID, topic string, m member) {
+		byKey := map[key]*partitionDirs{}
+		var nameless, cut []replicaDir
+		put := func(id wire.UUID, topic string, m replicaDir) {
 			k := key{id, topic, m.dir.Partition}
 			g := byKey[k]
 			if g == nil {
-				g = &group{cluster: cl, topic: topic, number: m.dir.Partition, id: id}
+				g = &partitionDirs{cluster: cl, topic: topic, number: m.dir.Partition, id: id}
 				byKey[k] = g
 				out = append(out, g)
 			}
@@ -146,11 +146,11 @@ func (inc *Incident) groups() []*group {
 					}
 					switch {
 					case !p.HasTopicID:
-						nameless = append(nameless, member{b, p})
+						nameless = append(nameless, replicaDir{b, p})
 					case p.TopicCut:
-						cut = append(cut, member{b, p})
+						cut = append(cut, replicaDir{b, p})
 					default:
-						put(p.TopicID, p.Topic, member{b, p})
+						put(p.TopicID, p.Topic, replicaDir{b, p})
 					}
 				}
 			}
@@ -181,7 +181,7 @@ func (inc *Incident) groups() []*group {
 	for _, g := range out {
 		g.name = fmt.Sprintf("%s-%d", g.topic, g.number)
 	}
-	slices.SortStableFunc(out, func(a, b *group) int {
+	slices.SortStableFunc(out, func(a, b *partitionDirs) int {
 		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.number, b.number), strings.Compare(a.id.String(), b.id.String()))
 	})
 	return out

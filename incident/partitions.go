@@ -19,7 +19,7 @@ import (
 func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 	return func(yield func(*Partition) bool) {
 		ctx, cancel := context.WithCancel(ctx)
-		groups := inc.groups()
+		groups := inc.listPartitions()
 		results := make([]chan result, len(groups))
 		for i := range results {
 			results[i] = make(chan result, 1)
@@ -53,7 +53,7 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 				defer wg.Done()
 				for i := range next {
 					var r result
-					r.panicked = guard(func() { r.story = inc.judge(ctx, groups[i]) })
+					r.panicked = guard(func() { r.partition = inc.judge(ctx, groups[i]) })
 					results[i] <- r
 				}
 			}()
@@ -66,7 +66,7 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 				if r.panicked != nil {
 					panic(r.panicked)
 				}
-				if ctx.Err() != nil || !yield(r.story) {
+				if ctx.Err() != nil || !yield(r.partition) {
 					return
 				}
 				<-tokens
@@ -79,18 +79,18 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 
 // result is a finished story, or the panic that ended it.
 type result struct {
-	story    *Partition
-	panicked *caught
+	partition *Partition
+	panicked  *caughtPanic
 }
 
 // errIncomplete is the error of a copy whose directory could not be listed to
 // its end: what is missing from it may be what matters.
 var errIncomplete = errors.New("not everything in the directory could be listed")
 
-// read reads every copy of a partition.
-func (inc *Incident) read(ctx context.Context, g *group, p *Partition) {
+// readCopies reads every copy of a partition.
+func (inc *Incident) readCopies(ctx context.Context, g *partitionDirs, p *Partition) {
 	for _, m := range g.dirs {
-		ref, d := g.cluster.refs[m.broker], g.cluster.disks[m.broker]
+		ref, d := g.cluster.brokerRefs[m.broker], g.cluster.disks[m.broker]
 		sources, err := replica.View(m.dir)
 		if odd := m.dir.OddLogs(); err == nil && len(odd) > 0 {
 			err = fmt.Errorf("the log is not all there: %s: %w", odd[0].Name, odd[0].Err)
@@ -106,7 +106,7 @@ func (inc *Incident) read(ctx context.Context, g *group, p *Partition) {
 		}
 	}
 	var wg sync.WaitGroup
-	panics := make([]*caught, len(p.Copies))
+	panics := make([]*caughtPanic, len(p.Copies))
 	unread := make([][]logdir.PathError, len(p.Copies))
 	for i, c := range p.Copies {
 		if c.Err != nil {
@@ -115,7 +115,7 @@ func (inc *Incident) read(ctx context.Context, g *group, p *Partition) {
 		wg.Add(1)
 		go func() {
 			defer wg.Done()
-			slots := inc.readSlots()
+			slots := inc.slotsOf()
 			slots <- struct{}{}
 			defer func() { <-slots }()
 			panics[i] = guard(func() {
@@ -134,7 +134,7 @@ func (inc *Incident) read(ctx context.Context, g *group, p *Partition) {
 	}
 	order := map[replica.State]int{replica.Live: 0, replica.Deleted: 1, replica.Swap: 2, replica.Replaced: 3, replica.Stray: 4, replica.Delete: 5, replica.Future: 6, replica.Cleaned: 7}
 	slices.SortStableFunc(p.Copies, func(a, b *Copy) int {
-		return cmp.Or(cmp.Compare(order[a.State], order[b.State]), cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name), cmp.Compare(newest(b), newest(a)), cmp.Compare(end(b), end(a)), cmp.Compare(a.Dir, b.Dir))
+		return cmp.Or(cmp.Compare(order[a.State], order[b.State]), cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name), cmp.Compare(liveEpoch(b), liveEpoch(a)), cmp.Compare(logEndOf(b), logEndOf(a)), cmp.Compare(a.Dir, b.Dir))
 	})
 	seen := map[BrokerRef]bool{}
 	var fragmented []*logdir.Partition
@@ -144,7 +144,7 @@ func (inc *Incident) read(ctx context.Context, g *group, p *Partition) {
 			p.Errors = append(p.Errors, failedRead(c.Dir, c.Err))
 			if dir := g.dirOf(c); inc.opt.Files && dir != nil && c.State == replica.State(dir.State.String()) && !slices.Contains(fragmented, dir) {
 				fragmented = append(fragmented, dir)
-				inc.judgeFragments(ctx, p, c, dir)
+				inc.checkFragments(ctx, p, c, dir)
 			}
 		}
 		if c.State == replica.Live {
@@ -154,17 +154,17 @@ func (inc *Incident) read(ctx context.Context, g *group, p *Partition) {
 	}
 }
 
-// newest orders two live directories of one broker: that of the newer leader epoch comes first, which
+// liveEpoch orders two live directories of one broker: that of the newer leader epoch comes first, which
 // a leader has written last, and is the one to keep (see compareTwins).
-func newest(c *Copy) int32 {
+func liveEpoch(c *Copy) int32 {
 	if !c.readable() || c.State != replica.Live {
 		return -1
 	}
 	return c.Log.LatestEpoch()
 }
 
-// end orders two directories of one broker and of one epoch: the longer one comes first.
-func end(c *Copy) int64 {
+// logEndOf orders two directories of one broker and of one epoch: the longer one comes first.
+func logEndOf(c *Copy) int64 {
 	if !c.readable() {
 		return -1
 	}

@@ -21,11 +21,11 @@ func (j *judgement) runningAndSound(c *Copy) bool {
 	})
 }
 
-// inStep reports whether a replica was running and in sync when it was copied. It then has what
+// inSync reports whether a replica was running and in sync when it was copied. It then has what
 // the leader has, wherever its copy happens to end.
-func (w *whatIf) inStep(c *Copy) bool {
+func (w *leaderPrediction) inSync(c *Copy) bool {
 	p := w.j.p
-	leader := p.Ruling.copy
+	leader := p.Ruling.leaderCopy
 	if leader == nil || !p.Ruling.Judged || !w.j.runningAndSound(c) || !w.j.runningAndSound(leader) {
 		return false
 	}

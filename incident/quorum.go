@@ -24,11 +24,11 @@ func (s metadataState) lost() bool { return s.dir == nil || s.end < s.reached ||
 // metadataAfterStart models the recovery of a node's metadata log. ok is false if the inputs are
 // too incomplete to say, or the log does not open at all.
 func (inc *Incident) metadataAfterStart(cl *Cluster, b *logdir.Broker) (s metadataState, ok bool) {
-	at := slices.IndexFunc(cl.copies, func(c metadataDir) bool { return slices.Contains(b.Dirs, c.dir.LogDir) })
+	at := slices.IndexFunc(cl.metadataCopies, func(c metadataDir) bool { return slices.Contains(b.Dirs, c.dir.LogDir) })
 	if at < 0 {
 		return s, !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil || d.Partial || d.Incomplete || d.Bare })
 	}
-	dir, log := cl.copies[at].dir, cl.copies[at].log
+	dir, log := cl.metadataCopies[at].dir, cl.metadataCopies[at].log
 	s = metadataState{dir: dir, end: max(log.EndOffset, 0), reached: log.EndOffset}
 	if len(log.Damaged) > 0 { // recovery cuts the log at the first damaged batch
 		loaded, err := broker.Load(context.Background(), dir, broker.LoadInput{Version: broker.Latest, KeepStray: true})
@@ -40,7 +40,7 @@ func (inc *Incident) metadataAfterStart(cl *Cluster, b *logdir.Broker) (s metada
 			s.end = max(s.end, x.EndOffset)
 		}
 	}
-	if s.end == 0 || !inc.copiedRunning(cl.refs[b]) {
+	if s.end == 0 || !inc.copiedRunning(cl.brokerRefs[b]) {
 		for _, seg := range dir.Segments { // producer snapshots and indexes outlive a removed .log
 			if seg.Suffix == logdir.NoSuffix {
 				s.reached = max(s.reached, seg.BaseOffset)
@@ -61,7 +61,7 @@ type quorumLoss struct {
 // lostQuorum returns nil while a majority may be intact. A voter that is not among the inputs
 // counts as intact.
 func (inc *Incident) lostQuorum(cl *Cluster) *quorumLoss {
-	q := &quorumLoss{voters: cl.voters(), nodes: map[*logdir.Broker]metadataState{}}
+	q := &quorumLoss{voters: cl.voterIDs(), nodes: map[*logdir.Broker]metadataState{}}
 	ids, certain := map[int32]bool{}, true
 	for _, b := range cl.Brokers {
 		if !b.IDKnown || !slices.Contains(q.voters, b.ID) {
@@ -112,7 +112,7 @@ func (q *quorumLoss) forgets(cl *Cluster, p *logdir.Partition) bool {
 		return false
 	}
 	id := kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}
-	return !slices.ContainsFunc(cl.copies, func(c metadataDir) bool {
+	return !slices.ContainsFunc(cl.metadataCopies, func(c metadataDir) bool {
 		known := c.log.Partitions[id]
 		return known != nil && known.Changes[0].Offset < q.forgetsFrom
 	})
@@ -126,16 +126,16 @@ func (inc *Incident) startRefusal(cl *Cluster, b *logdir.Broker, unread *[]logdi
 			return d.Bootstrap.Path, "it is damaged, and is read at every start, even with a whole metadata log"
 		}
 	}
-	for _, c := range cl.copies {
+	for _, c := range cl.metadataCopies {
 		if n := len(c.log.Snapshots); n > 0 && slices.Contains(b.Dirs, c.dir.LogDir) && !c.log.Snapshots[n-1].Complete {
 			return c.dir.Dir + "/" + c.log.Snapshots[n-1].Name, "the newest metadata snapshot is damaged, and Kafka does not fall back on an older one"
 		}
 	}
 	if twin := inc.twinCluster(cl); twin != nil && len(b.Dirs) > 0 && b.Dirs[0].MetaFile != nil {
-		voters := cl.voters()
+		voters := cl.voterIDs()
 		foreign := 0
 		for _, o := range twin.Brokers {
-			foreign += yes(slices.Contains(voters, o.ID))
+			foreign += boolToInt(slices.Contains(voters, o.ID))
 		}
 		if foreign > 0 && len(voters)-foreign <= len(voters)/2 {
 			return b.Dirs[0].MetaFile.Path, fmt.Sprintf("its cluster.id is %s, but its controllers have %s (INCONSISTENT_CLUSTER_ID)", cl.ID, twin.ID)

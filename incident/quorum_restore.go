@@ -59,7 +59,7 @@ func (inc *Incident) MetadataRestores() (out []MetadataRestore) {
 			default:
 				r.Source, r.Log, r.Reached = source.dir, source.log, reached
 				r.Voters = lost.voters
-				for _, c := range cl.copies {
+				for _, c := range cl.metadataCopies {
 					r.Epoch = max(r.Epoch, c.log.RaftEpoch)
 					if q := c.dir.QuorumState; q != nil && q.Malformed == nil {
 						r.Epoch = max(r.Epoch, q.LeaderEpoch)
@@ -80,12 +80,12 @@ func (inc *Incident) MetadataRestores() (out []MetadataRestore) {
 // newestSoundMetadata picks the newest copy that is undamaged and holds the whole state, or nil.
 // reached is the highest offset that any copy once had.
 func (inc *Incident) newestSoundMetadata(cl *Cluster) (best *metadataDir, reached int64) {
-	for i := range cl.copies {
-		c := &cl.copies[i]
+	for i := range cl.metadataCopies {
+		c := &cl.metadataCopies[i]
 		s, ok := inc.metadataAfterStart(cl, c.dir.LogDir.Broker)
 		reached = max(reached, s.reached)
 		sound := ok && !s.lost() && len(check.MetadataLog(c.dir, "", c.log))+len(check.MetadataSnapshots(c.dir, "", c.log, nil)) == 0
-		if sound && (best == nil || newer(c.log, best.log)) {
+		if sound && (best == nil || newerMetadata(c.log, best.log)) {
 			best = c
 		}
 	}

@@ -38,8 +38,8 @@ func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
 	if !assumed.Before(4, 0) {
 		var old []BrokerRef
 		for _, b := range cl.Brokers {
-			if knowsZooKeeper(b) {
-				old = append(old, cl.refs[b])
+			if usesZooKeeper(b) {
+				old = append(old, cl.brokerRefs[b])
 			}
 		}
 		if len(old) > 0 {
@@ -81,7 +81,7 @@ func (cl *Cluster) ReleaseFor(asked broker.Version, named bool) (v broker.Versio
 func (cl *Cluster) Refs() []BrokerRef {
 	var out []BrokerRef
 	for _, b := range cl.Brokers {
-		out = append(out, cl.refs[b])
+		out = append(out, cl.brokerRefs[b])
 	}
 	slices.SortFunc(out, func(a, b BrokerRef) int { return cmp.Or(cmp.Compare(a.ID, b.ID), strings.Compare(a.Name, b.Name)) })
 	return out
@@ -96,8 +96,8 @@ func metadataVersion(m *kraft.Log) (level int16, ok bool) {
 	return list[len(list)-1].Level, true
 }
 
-// knowsZooKeeper reports whether a broker's directories are those of one with ZooKeeper.
-func knowsZooKeeper(b *logdir.Broker) bool {
+// usesZooKeeper reports whether a broker's directories are those of one with ZooKeeper.
+func usesZooKeeper(b *logdir.Broker) bool {
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
 		return d.Meta != nil && d.Meta.Malformed == nil && len(d.Meta.Properties) > 0 && d.Meta.Version == 0 && d.Metadata == nil
 	})

@@ -21,8 +21,8 @@ func (cl *Cluster) Contradicts(v broker.Version) []string {
 	kraft, ids := false, 0
 	var old []BrokerRef
 	for _, b := range cl.Brokers {
-		if knowsZooKeeper(b) {
-			old = append(old, cl.refs[b])
+		if usesZooKeeper(b) {
+			old = append(old, cl.brokerRefs[b])
 		}
 		for _, d := range b.Dirs {
 			kraft = kraft || d.Metadata != nil || d.Meta != nil && d.Meta.Malformed == nil && d.Meta.Version == 1

@@ -8,9 +8,9 @@ import (
 	"kafsck/kraft"
 )
 
-// retention is the topic's retention.ms by the cluster metadata: -1 for ever, 0 unknown. The broker's
+// retentionMs is the topic's retention.ms by the cluster metadata: -1 for ever, 0 unknown. The broker's
 // log.retention.ms goes before .minutes and .hours (KafkaConfig.logRetentionTimeMillis).
-func (j *judgement) retention() int64 {
+func (j *judgement) retentionMs() int64 {
 	m := j.g.cluster.Metadata
 	if m == nil || j.known == nil || j.known.topic == nil {
 		return 0

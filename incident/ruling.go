@@ -19,10 +19,10 @@ const (
 // internalTopics are compacted whatever the metadata say.
 var internalTopics = []string{"__consumer_offsets", "__transaction_state", "__share_group_state"}
 
-// policy decides whether the topic is compacted: the metadata's cleanup.policy,
+// findPolicy decides whether the topic is compacted: the metadata's cleanup.policy,
 // else a line of cleaner-offset-checkpoint, else a batch with fewer records than
 // offsets, else the topic's name.
-func (j *judgement) policy() {
+func (j *judgement) findPolicy() {
 	r := &j.p.Ruling
 	r.Policy, r.PolicySource = deletePolicy, "default"
 	if m := j.g.cluster.Metadata; m != nil && j.known.topic != nil {
@@ -60,15 +60,15 @@ func (j *judgement) policy() {
 	}
 }
 
-// rule decides who rules: --leader, else the metadata unless they are stale,
+// findLeader decides who rules: --leader, else the metadata unless they are stale,
 // else a guess. The error is a failed read.
-func (j *judgement) rule() error {
+func (j *judgement) findLeader() error {
 	p, r := j.p, &j.p.Ruling
 	r.Judged = true
 	last := j.known.last()
 	if id, ok := j.inc.opt.Leaders[p.Name]; ok {
 		r.Why = "--leader says so"
-		j.leaderIs(id)
+		j.setLeader(id)
 		return nil
 	}
 	switch {
@@ -88,26 +88,26 @@ func (j *judgement) rule() error {
 		p.Stale = true
 	}
 	if last == nil || p.Stale {
-		return j.guess()
+		return j.guessLeader()
 	}
 	r.Eligible = slices.Clone(last.ISR)
 	if len(r.Eligible) == 0 {
 		r.Eligible = slices.Clone(last.ELR)
 	}
 	if last.Leader < 0 {
-		r.Why = fmt.Sprintf("metadata: no leader (epoch %d, ISR %s, ELR %s)", last.LeaderEpoch, ids(last.ISR), ids(last.ELR))
+		r.Why = fmt.Sprintf("metadata: no leader (epoch %d, ISR %s, ELR %s)", last.LeaderEpoch, idList(last.ISR), idList(last.ELR))
 		return nil
 	}
-	r.Why = fmt.Sprintf("metadata: leader of epoch %d, ISR %s", last.LeaderEpoch, ids(last.ISR))
-	j.leaderIs(last.Leader)
-	if r.copy != nil {
+	r.Why = fmt.Sprintf("metadata: leader of epoch %d, ISR %s", last.LeaderEpoch, idList(last.ISR))
+	j.setLeader(last.Leader)
+	if r.leaderCopy != nil {
 		j.copiedBeforeElection(last)
 	}
 	return nil
 }
 
-// leaderIs sets the ruling leader and finds its live replica among the inputs.
-func (j *judgement) leaderIs(id int32) {
+// setLeader sets the ruling leader and finds its live replica among the inputs.
+func (j *judgement) setLeader(id int32) {
 	r := &j.p.Ruling
 	r.Leader = &BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)}
 	for _, c := range j.p.Live() {
@@ -116,7 +116,7 @@ func (j *judgement) leaderIs(id int32) {
 				r.Judged, r.Reason = false, fmt.Sprintf("the log of the ruling leader, broker %d, could not be read: %v", id, c.Err)
 				return
 			}
-			r.copy = c
+			r.leaderCopy = c
 			return
 		}
 	}
@@ -142,9 +142,9 @@ func (j *judgement) copiedBeforeElection(last *kraft.Change) {
 		elected = &changes[i]
 	}
 	r := &j.p.Ruling
-	d := r.copy.disk
+	d := r.leaderCopy.disk
 	switch {
-	case elected.FromSnapshot, r.copy.Hot() && r.copy.Log.LatestEpoch() >= last.LeaderEpoch:
+	case elected.FromSnapshot, r.leaderCopy.Hot() && r.leaderCopy.Log.LatestEpoch() >= last.LeaderEpoch:
 		return
 	case d.metadata != nil:
 		if d.metadata.EndOffset > elected.Offset {
@@ -168,10 +168,10 @@ func (j *judgement) whyStale() string {
 	return "the cluster metadata are older than these logs"
 }
 
-// guess names the replica with the newest epoch, then the longest log, then the
+// guessLeader names the replica with the newest epoch, then the longest log, then the
 // lowest id. Where replicas of the newest epoch fork, or logs without epochs do,
 // a guess would decide about acknowledged records, so nobody rules.
-func (j *judgement) guess() error {
+func (j *judgement) guessLeader() error {
 	r := &j.p.Ruling
 	live := j.readableLive()
 	because := "no cluster metadata"
@@ -202,7 +202,7 @@ func (j *judgement) guess() error {
 			for _, d := range ds {
 				if d.Kind == diff.EpochFork || d.Kind == diff.ContentFork {
 					r.Why = fmt.Sprintf("%s; brokers %s tie in the newest leader epoch (%d), but their logs differ in offsets %d–%d: a guess by length or id would decide about acknowledged records",
-						because, names(tied), newest, d.From, d.To-1)
+						because, nameList(tied), newest, d.From, d.To-1)
 					j.leaderByLogs(because)
 					return nil
 				}
@@ -213,18 +213,18 @@ func (j *judgement) guess() error {
 		return cmp.Or(cmp.Compare(b.Log.LogEndOffset, a.Log.LogEndOffset), cmp.Compare(a.Broker.ID, b.Broker.ID), strings.Compare(a.Broker.Name, b.Broker.Name))
 	})
 	ref := best.Broker
-	r.Leader, r.copy, r.Guess = &ref, best, true
+	r.Leader, r.leaderCopy, r.Guess = &ref, best, true
 	r.Why = fmt.Sprintf("guess (%s): highest leader epoch in its lineage (%d)", because, newest)
 	if newest < 0 {
 		r.Why = fmt.Sprintf("guess (%s): no leader epochs", because)
 	}
 	if len(tied) > 1 {
-		r.Why += fmt.Sprintf(", shared by brokers %s: longest log, then lowest id", names(tied))
+		r.Why += fmt.Sprintf(", shared by brokers %s: longest log, then lowest id", nameList(tied))
 	}
 	return nil
 }
 
-func names(copies []*Copy) string {
+func nameList(copies []*Copy) string {
 	var out []string
 	for _, c := range copies {
 		out = append(out, c.Broker.Name)
@@ -232,7 +232,7 @@ func names(copies []*Copy) string {
 	return "[" + strings.Join(out, ", ") + "]"
 }
 
-func ids(list []int32) string {
+func idList(list []int32) string {
 	var out []string
 	for _, x := range list {
 		out = append(out, fmt.Sprint(x))

@@ -14,58 +14,58 @@ import (
 // where a copy has changed the files' times nobody is taken, but what the logs say is in
 // Ruling.Why, as it is where the leader's log is not among the inputs.
 func (j *judgement) leaderByLogs(because string) {
-	told := j.toldLeaders()
-	if len(told) == 0 {
+	reported := j.loggedLeaders()
+	if len(reported) == 0 {
 		return
 	}
 	r := &j.p.Ruling
 	var says []string
-	for _, l := range told {
+	for _, l := range reported {
 		if l.Leader < 0 {
 			says = append(says, fmt.Sprintf("nobody in epoch %d (%s)", l.Epoch, l.Source()))
 			continue
 		}
 		says = append(says, fmt.Sprintf("broker %d in epoch %d (%s)", l.Leader, l.Epoch, l.Source()))
 	}
-	last := told[len(told)-1]
-	if len(told) == 1 {
+	last := reported[len(reported)-1]
+	if len(reported) == 1 {
 		for _, c := range j.readableLive() {
 			if c.Broker.Known && c.Broker.ID == last.Leader {
 				ref := c.Broker
-				r.Leader, r.copy, r.Guess = &ref, c, true
+				r.Leader, r.leaderCopy, r.Guess = &ref, c, true
 				r.Why = fmt.Sprintf("guess (%s): by the brokers' text logs the leader was %s", because, says[0])
 				return
 			}
 		}
 	}
 	r.Why += "; by the brokers' text logs the leader was " + strings.Join(says, ", then ")
-	if len(told) > 1 {
+	if len(reported) > 1 {
 		r.Why += ": which of them when the disks were copied, the files' times do not tell"
 	}
 }
 
-// toldLeaders are the lines of the brokers' text logs that name who led when the disks were
+// loggedLeaders are the lines of the brokers' text logs that name who led when the disks were
 // copied: one, or, where the time of the copy is not known, all that can be, in order.
-func (j *judgement) toldLeaders() []*LogLine {
+func (j *judgement) loggedLeaders() []*LogLine {
 	copied := j.copiedAt()
-	var told []*LogLine
+	var reported []*LogLine
 	lines := j.inc.ServerLines(j.g.cluster, j.p.Topic, j.p.Number, j.p.TopicID)
 	for i := range lines {
 		l := &lines[i]
 		if l.Kind != serverlog.LeaderKnown || l.Leader == serverlog.NotSaid || l.Epoch < j.latestEpoch() || l.TimeMs < 0 || copied >= 0 && l.TimeMs > copied {
 			continue
 		}
-		switch n := len(told); {
-		case n == 0 || l.Epoch > told[n-1].Epoch && l.Leader != told[n-1].Leader:
-			told = append(told, l)
-		case l.Epoch > told[n-1].Epoch:
-			told[n-1] = l
+		switch n := len(reported); {
+		case n == 0 || l.Epoch > reported[n-1].Epoch && l.Leader != reported[n-1].Leader:
+			reported = append(reported, l)
+		case l.Epoch > reported[n-1].Epoch:
+			reported[n-1] = l
 		}
 	}
-	if copied >= 0 && len(told) > 1 {
-		told = told[len(told)-1:]
+	if copied >= 0 && len(reported) > 1 {
+		reported = reported[len(reported)-1:]
 	}
-	return told
+	return reported
 }
 
 // copiedAt is by when the disks of the live replicas were copied, ms, by the newest of
@@ -78,7 +78,7 @@ func (j *judgement) copiedAt() int64 {
 		if !slices.ContainsFunc(j.readableLive(), func(c *Copy) bool { return c.disk == d }) {
 			continue
 		}
-		if d.newest.IsZero() || timesLost(b, d) != "" {
+		if d.newest.IsZero() || whyTimesLost(b, d) != "" {
 			return -1
 		}
 		at = max(at, d.newest.UnixMilli()+copySlack.Milliseconds())

@@ -153,14 +153,14 @@ func TestServerLogOfOthers(t *testing.T) {
 		{"empty", serverLog(t, "a", "", -1), "it is empty"},
 	} {
 		inc, stories := opened(t, "kraft39-unclean-election", "stage-c", tc.log)
-		told := hasKind(&stories["k39-unclean-0"].Losses[0], commitment.ServerLogKind)
+		reported := hasKind(&stories["k39-unclean-0"].Losses[0], commitment.ServerLogKind)
 		var notes []string
 		for _, n := range inc.Notes {
 			notes = append(notes, n.Text)
 		}
 		ignored := slices.ContainsFunc(notes, func(s string) bool { return strings.Contains(s, "ignored: ") && strings.Contains(s, tc.says) })
-		if tc.says == "" && (!told || len(notes) > 0) || tc.says != "" && (told || !ignored) {
-			t.Errorf("%s: counts %v, notes %q", tc.name, told, notes)
+		if tc.says == "" && (!reported || len(notes) > 0) || tc.says != "" && (reported || !ignored) {
+			t.Errorf("%s: counts %v, notes %q", tc.name, reported, notes)
 		}
 	}
 }

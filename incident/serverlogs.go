@@ -29,17 +29,17 @@ type serverLines struct {
 	others      map[*Cluster][]LogLine // about no partition by name
 }
 
-// laterLines collects what is told of evidence that does not count: by file, the truncations
+// ignoredEvidence collects what is told of evidence that does not count: by file, the truncations
 // that happened after the directories were copied; by partition and reason, group commits.
-type laterLines struct {
+type ignoredEvidence struct {
 	mu      sync.Mutex
-	byFile  map[string]*laterInFile
-	commits map[commitDoubt]*doubtedCommits
+	byFile  map[string]*laterTruncations
+	commits map[ignoredCommitKey]*ignoredCommits
 }
 
-type commitDoubt struct{ partition, why string }
+type ignoredCommitKey struct{ partition, why string }
 
-type doubtedCommits struct {
+type ignoredCommits struct {
 	count int
 	first string // sentence about the one with the highest offset
 	top   int64
@@ -47,16 +47,16 @@ type doubtedCommits struct {
 }
 
 // addCommit remembers a commit that is not taken for what a group had read.
-func (n *laterLines) addCommit(c *Commit, why string) {
+func (n *ignoredEvidence) addCommit(c *Commit, why string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.commits == nil {
-		n.commits = map[commitDoubt]*doubtedCommits{}
+		n.commits = map[ignoredCommitKey]*ignoredCommits{}
 	}
-	k := commitDoubt{fmt.Sprintf("%s-%d", c.Topic, c.Partition), why}
+	k := ignoredCommitKey{fmt.Sprintf("%s-%d", c.Topic, c.Partition), why}
 	d := n.commits[k]
 	if d == nil {
-		d = &doubtedCommits{top: -1}
+		d = &ignoredCommits{top: -1}
 		n.commits[k] = d
 	}
 	d.count++
@@ -66,21 +66,21 @@ func (n *laterLines) addCommit(c *Commit, why string) {
 	}
 }
 
-type laterInFile struct {
+type laterTruncations struct {
 	count   int
 	firstMs int64 // the writer's clock, -1 none
 }
 
-func (n *laterLines) add(t *truncation) {
+func (n *ignoredEvidence) add(t *truncation) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	last := &t.lines[len(t.lines)-1]
 	if n.byFile == nil {
-		n.byFile = map[string]*laterInFile{}
+		n.byFile = map[string]*laterTruncations{}
 	}
 	f := n.byFile[last.File]
 	if f == nil {
-		f = &laterInFile{firstMs: -1}
+		f = &laterTruncations{firstMs: -1}
 		n.byFile[last.File] = f
 	}
 	f.count++
@@ -92,11 +92,11 @@ func (n *laterLines) add(t *truncation) {
 // LaterNotes are the notes about evidence that does not count: lines of text logs that are later
 // than the copied directories and so tell nothing of them, and commits of no plausible offset. They are known when all partitions were judged.
 func (inc *Incident) LaterNotes() []logdir.Note {
-	inc.later.mu.Lock()
-	defer inc.later.mu.Unlock()
+	inc.ignored.mu.Lock()
+	defer inc.ignored.mu.Unlock()
 	var out []logdir.Note
-	for _, name := range slices.Sorted(maps.Keys(inc.later.byFile)) {
-		f := inc.later.byFile[name]
+	for _, name := range slices.Sorted(maps.Keys(inc.ignored.byFile)) {
+		f := inc.ignored.byFile[name]
 		what, when := "truncations", ""
 		if f.count == 1 {
 			what = "truncation"
@@ -107,11 +107,11 @@ func (inc *Incident) LaterNotes() []logdir.Note {
 		out = append(out, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{name},
 			Text: fmt.Sprintf("server log %q tells of %d %s after these directories were copied%s: what was cut off then is not counted here", name, f.count, what, when)})
 	}
-	keys := slices.SortedFunc(maps.Keys(inc.later.commits), func(a, b commitDoubt) int {
+	keys := slices.SortedFunc(maps.Keys(inc.ignored.commits), func(a, b ignoredCommitKey) int {
 		return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.why, b.why))
 	})
 	for _, k := range keys {
-		d := inc.later.commits[k]
+		d := inc.ignored.commits[k]
 		more := ""
 		if d.count > 1 {
 			more = fmt.Sprintf(" (the highest of %d such commits)", d.count)
@@ -126,9 +126,9 @@ type clusterPartition struct {
 	name    string
 }
 
-// takeServerLogs sorts the lines of --server-log by partition. A file that is not of
+// indexServerLogs sorts the lines of --server-log by partition. A file that is not of
 // these brokers is an error.
-func (inc *Incident) takeServerLogs() {
+func (inc *Incident) indexServerLogs() {
 	inc.lines = serverLines{map[clusterPartition][]LogLine{}, map[*Cluster][]LogLine{}}
 	for _, f := range inc.opt.ServerLogs {
 		if f.Err != nil {
@@ -231,7 +231,7 @@ func (inc *Incident) clusterOf(f *serverlog.File) (*Cluster, string) {
 	}
 	if f.Told >= 0 {
 		if id, ok := f.Broker(); len(f.Brokers) > 0 && (!ok || id != f.Told) {
-			return nil, fmt.Sprintf("its lines are broker %s's, not broker %d's", strings.Trim(ids(f.Names()), "[]"), f.Told)
+			return nil, fmt.Sprintf("its lines are broker %s's, not broker %d's", strings.Trim(idList(f.Names()), "[]"), f.Told)
 		}
 	}
 	var candidates []*Cluster
@@ -263,9 +263,9 @@ func (inc *Incident) clusterOf(f *serverlog.File) (*Cluster, string) {
 		return nil, "the inputs are of several clusters, and nothing in it says which one it is of"
 	}
 	cl := matching[0]
-	known := inc.nodes(cl)
+	known := inc.nodeIDs(cl)
 	if known != nil && len(f.Brokers) > 0 && !slices.ContainsFunc(f.Names(), func(id int32) bool { return slices.Contains(known, id) }) {
-		return nil, fmt.Sprintf("it is broker %s's, and these directories and their cluster metadata know no such broker", strings.Trim(ids(f.Names()), "[]"))
+		return nil, fmt.Sprintf("it is broker %s's, and these directories and their cluster metadata know no such broker", strings.Trim(idList(f.Names()), "[]"))
 	}
 	return cl, ""
 }
@@ -315,9 +315,9 @@ func (inc *Incident) topicIDsIn(cl *Cluster, f *serverlog.File) (same, other int
 	return same, other
 }
 
-// nodes are the ids of brokers and controllers that a cluster is known to have; nil
+// nodeIDs are the ids of brokers and controllers that a cluster is known to have; nil
 // when only the metadata could tell and there are none.
-func (inc *Incident) nodes(cl *Cluster) []int32 {
+func (inc *Incident) nodeIDs(cl *Cluster) []int32 {
 	if cl.Metadata == nil {
 		return nil
 	}

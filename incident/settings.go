@@ -17,7 +17,7 @@ func isTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(valu
 
 // uncleanSetting is what the last active controller applies to a topic: the metadata, else its
 // own properties file (ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic).
-func (w *whatIf) uncleanSetting(m *kraft.Log, topic string) UncleanSetting {
+func (w *leaderPrediction) uncleanSetting(m *kraft.Log, topic string) UncleanSetting {
 	// metadata.version only bounds the release from below, so it cannot rule the setting out.
 	if w.opt.VersionGiven && !kafkacmd.KRaftUnclean.In(w.version) {
 		return UncleanSetting{}
@@ -36,8 +36,8 @@ func (w *whatIf) uncleanSetting(m *kraft.Log, topic string) UncleanSetting {
 	return UncleanSetting{Unknown: true} // a broker's file says nothing about the controller
 }
 
-// voters are the ids of the metadata quorum, as far as the inputs name them.
-func (cl *Cluster) voters() []int32 { return check.Voters(cl.quorumNodes(), cl.Metadata) }
+// voterIDs are the ids of the metadata quorum, as far as the inputs name them.
+func (cl *Cluster) voterIDs() []int32 { return check.Voters(cl.quorumNodes(), cl.Metadata) }
 
 // mayIgnoreUnclean reports whether the metadata.version allows controllers older than 3.9, which
 // do not obey unclean.leader.election.enable.

@@ -27,7 +27,7 @@ func (inc *Incident) findWindows(cl *Cluster) {
 		b := cl.Brokers[i]
 		cl.disks[b].window = w
 		if w.Hot() {
-			inc.HotCopies = append(inc.HotCopies, HotCopy{Broker: cl.refs[b], FromMs: w.FromMs, ToMs: w.ToMs, Why: w.Why, Proved: w.State == copywindow.Running})
+			inc.HotCopies = append(inc.HotCopies, HotCopy{Broker: cl.brokerRefs[b], FromMs: w.FromMs, ToMs: w.ToMs, Why: w.Why, Proved: w.State == copywindow.Running})
 		}
 	}
 }
@@ -55,13 +55,13 @@ const (
 	endGrowing                 // they were written after the log was copied
 )
 
-// judgeEnds classifies the end of every log that its broker may have been appending to.
-func (j *judgement) judgeEnds() {
+// classifyEnds classifies the end of every log that its broker may have been appending to.
+func (j *judgement) classifyEnds() {
 	for _, c := range j.p.Copies {
 		if !c.readable() || c.State != replica.Live && c.State != replica.Future {
 			continue
 		}
-		c.end = j.judgeEnd(c)
+		c.end = j.classifyEnd(c)
 		for _, mark := range []*int64{c.Log.HighWatermark, c.Log.RecoveryPoint} {
 			if mark != nil {
 				j.beyondEnd(c, *mark)
@@ -70,7 +70,7 @@ func (j *judgement) judgeEnds() {
 	}
 }
 
-func (j *judgement) judgeEnd(c *Copy) logEnd {
+func (j *judgement) classifyEnd(c *Copy) logEnd {
 	w, l := c.disk.window, c.Log
 	short := l.HighWatermark != nil && *l.HighWatermark > l.LogEndOffset
 	switch {
@@ -106,13 +106,13 @@ func (j *judgement) nextWriteMs(c *Copy) int64 {
 // Where that is not certain it records the range as undetermined.
 func (j *judgement) beyondEnd(c *Copy, to int64) bool {
 	if c.end == endUncertain && to > c.Log.LogEndOffset {
-		j.undetermined(c, c.Log.LogEndOffset, to, "the log was copied before these offsets were written, or it lost its tail")
+		j.addUndetermined(c, c.Log.LogEndOffset, to, "the log was copied before these offsets were written, or it lost its tail")
 	}
 	return c.end != endFinal
 }
 
-// undetermined keeps one range for each broker and reason.
-func (j *judgement) undetermined(c *Copy, from, to int64, why string) {
+// addUndetermined keeps one range for each broker and reason.
+func (j *judgement) addUndetermined(c *Copy, from, to int64, why string) {
 	for i := range j.p.Undetermined {
 		if u := &j.p.Undetermined[i]; u.Broker == c.Broker && u.Why == why {
 			u.From, u.To = min(u.From, from), max(u.To, to)
@@ -128,21 +128,21 @@ func (j *judgement) copiedLater(log, holder *Copy, from, to int64) (bool, error)
 	if from < log.Log.LogEndOffset {
 		return false, nil
 	}
-	if log.end == endGrowing && j.continues(log, holder, from) {
+	if log.end == endGrowing && j.continuesLog(log, holder, from) {
 		return true, nil
 	}
 	if later, err := writtenAfterMetadata(log, holder, from, to); later || err != nil {
 		return later, err
 	}
-	if log.end == endFinal || !j.continues(log, holder, from) {
+	if log.end == endFinal || !j.continuesLog(log, holder, from) {
 		return false, nil
 	}
-	return log != j.p.Ruling.copy || j.beyondEnd(log, to), nil
+	return log != j.p.Ruling.leaderCopy || j.beyondEnd(log, to), nil
 }
 
-// continues reports whether what holder has from an offset on can be the continuation of a log:
+// continuesLog reports whether what holder has from an offset on can be the continuation of a log:
 // both agree where that ends, and no election has replaced those records.
-func (j *judgement) continues(log, holder *Copy, from int64) bool {
+func (j *judgement) continuesLog(log, holder *Copy, from int64) bool {
 	epochs := holder.Log.Lineage.In(from, math.MaxInt64)
 	if len(epochs) == 0 {
 		return true
@@ -181,7 +181,7 @@ func writtenAfterMetadata(log, holder *Copy, from, to int64) (bool, error) {
 func (j *judgement) withoutCopySkew(log, holder *Copy, list []diff.Gone) ([]diff.Gone, error) {
 	r := &j.p.Ruling
 	inSync := log.Hot() && r.Leader != nil && (r.Guess || slices.Contains(r.Eligible, log.Broker.ID))
-	if log != r.copy && !inSync {
+	if log != r.leaderCopy && !inSync {
 		return list, nil
 	}
 	var out []diff.Gone
@@ -244,7 +244,7 @@ func (j *judgement) withoutSkewedTraces(log *Copy, traces []Loss) []Loss {
 			}
 			// Producers go on after a snapshot of a serving leader, and so does their log.
 			if w := log.disk.window; !w.Hot() && w.MayBeLater(w.ToMs) {
-				j.undetermined(log, *l.From, *l.To, "they were acknowledged after the copy was taken, or the log lost its tail")
+				j.addUndetermined(log, *l.From, *l.To, "they were acknowledged after the copy was taken, or the log lost its tail")
 				return true
 			}
 		}

@@ -112,7 +112,7 @@ func (inc *Incident) Start(ctx context.Context, opt StartOptions) (*Starts, erro
 	out := &Starts{byDir: map[*logdir.Partition]startedDir{}}
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {
-			out.Brokers = append(out.Brokers, &BrokerStart{Broker: cl.refs[b], Cluster: cl, Started: &broker.Started{Broker: b}})
+			out.Brokers = append(out.Brokers, &BrokerStart{Broker: cl.brokerRefs[b], Cluster: cl, Started: &broker.Started{Broker: b}})
 		}
 	}
 	if opt.OneBroker && len(out.Brokers) > 1 {
@@ -202,10 +202,10 @@ func (j *judgement) predictStarts() error {
 			continue
 		}
 		if ps.Loaded != nil {
-			if err := j.goneAtStart(m.dir, ps); err != nil {
+			if err := j.droppedAtStart(m.dir, ps); err != nil {
 				return err
 			}
-			if err := j.followsAfter(m.dir, ps); err != nil {
+			if err := j.predictFollowing(m.dir, ps); err != nil {
 				return err
 			}
 			j.discountCopying(ps)
@@ -238,8 +238,8 @@ func (j *judgement) listStarts() {
 	}
 }
 
-// goneAtStart finds the records that a start takes away with the files of a directory.
-func (j *judgement) goneAtStart(dir *logdir.Partition, ps *PartitionStart) error {
+// droppedAtStart finds the records that a start takes away with the files of a directory.
+func (j *judgement) droppedAtStart(dir *logdir.Partition, ps *PartitionStart) error {
 	for _, c := range j.p.Copies {
 		if c.Dir != dir.Dir || !c.readable() || j.g.dirOf(c) != dir {
 			continue
@@ -248,17 +248,17 @@ func (j *judgement) goneAtStart(dir *logdir.Partition, ps *PartitionStart) error
 			if seg.Log == nil {
 				continue
 			}
-			action, position, ok := takesAway(ps.StartedPartition, path.Base(seg.Log.Path))
+			action, position, ok := removalOf(ps.StartedPartition, path.Base(seg.Log.Path))
 			if !ok {
 				continue
 			}
-			spans, err := spansBehind(c, i, position)
+			spans, err := spansFrom(c, i, position)
 			if err != nil {
 				return err
 			}
 			own := c.State == replica.State(dir.State.String()) || c.State == replica.Replaced && !action.Replaced
 			if own && (dir.State == logdir.Live || dir.State == logdir.Future) {
-				if err := ps.Cut.add(c, i, action, position, spans); err != nil {
+				if err := ps.Cut.addCut(c, i, action, position, spans); err != nil {
 					return err
 				}
 			}
@@ -278,8 +278,8 @@ func (j *judgement) goneAtStart(dir *logdir.Partition, ps *PartitionStart) error
 	return nil
 }
 
-// takesAway finds the action by which a start takes a .log, or all behind a position of it.
-func takesAway(sp *broker.StartedPartition, name string) (action broker.Action, position int64, ok bool) {
+// removalOf finds the action by which a start takes a .log, or all behind a position of it.
+func removalOf(sp *broker.StartedPartition, name string) (action broker.Action, position int64, ok bool) {
 	for _, x := range sp.Actions {
 		if x.File != name || x.Bytes == 0 { // of a split segment the batches stay
 			continue
@@ -297,8 +297,8 @@ func takesAway(sp *broker.StartedPartition, name string) (action broker.Action, 
 	return broker.Action{}, 0, false
 }
 
-// spansBehind is the offsets of the whole batches of a segment at and behind a position.
-func spansBehind(c *Copy, segment int, position int64) ([]replica.Span, error) {
+// spansFrom is the offsets of the whole batches of a segment at and behind a position.
+func spansFrom(c *Copy, segment int, position int64) ([]replica.Span, error) {
 	from, to := c.Log.Segments[segment].BaseOffset, c.Log.LogEndOffset
 	if segment+1 < len(c.Log.Segments) {
 		to = c.Log.Segments[segment+1].BaseOffset
@@ -324,7 +324,7 @@ func spansBehind(c *Copy, segment int, position int64) ([]replica.Span, error) {
 // or the copy itself does, those that no other live copy holds.
 func (j *judgement) lostWith(c *Copy, spans []replica.Span) ([]GoneRecords, error) {
 	p := j.p
-	if ruler := p.Ruling.copy; p.Ruling.Judged && ruler != nil && ruler != c {
+	if leader := p.Ruling.leaderCopy; p.Ruling.Judged && leader != nil && leader != c {
 		return lossesWith(p.Losses, c, spans)
 	}
 	compacted := p.Ruling.Policy == compactPolicy

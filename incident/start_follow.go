@@ -28,8 +28,8 @@ type CutTotals struct {
 // Harmless reports whether what goes away is zeros alone.
 func (t *CutTotals) Harmless() bool { return t.Records == 0 && t.Bytes > 0 && t.Bytes == t.Zeros }
 
-// add counts one segment that is taken away at and behind a position.
-func (t *CutTotals) add(c *Copy, segment int, x broker.Action, position int64, spans []replica.Span) error {
+// addCut counts one segment that is taken away at and behind a position.
+func (t *CutTotals) addCut(c *Copy, segment int, x broker.Action, position int64, spans []replica.Span) error {
 	if x.Bytes == 0 {
 		return nil
 	}
@@ -86,9 +86,9 @@ func countGone(list []GoneRecords, grade commitment.Grade) int64 {
 	return n
 }
 
-// followsAfter predicts what a live replica cuts off after its start, as a follower of who rules.
+// predictFollowing predicts what a live replica cuts off after its start, as a follower of who rules.
 // That is no act of the start, but nobody who asks about a start asks for less.
-func (j *judgement) followsAfter(dir *logdir.Partition, ps *PartitionStart) error {
+func (j *judgement) predictFollowing(dir *logdir.Partition, ps *PartitionStart) error {
 	p, r := j.p, &j.p.Ruling
 	at := slices.IndexFunc(p.Copies, func(c *Copy) bool {
 		return c.State == replica.Live && (!c.Extra || j.otherCopyOfBroker(c)) && j.g.dirOf(c) == dir
@@ -98,7 +98,7 @@ func (j *judgement) followsAfter(dir *logdir.Partition, ps *PartitionStart) erro
 	}
 	me := p.Copies[at]
 	mine := ps.State(me.Broker.ID)
-	mine.Legacy = legacy(me, ps.Start.Version)
+	mine.Legacy = usesOldFormat(me, ps.Start.Version)
 	if err := j.belowWatermark(me, ps); err != nil {
 		return err
 	}
@@ -107,24 +107,24 @@ func (j *judgement) followsAfter(dir *logdir.Partition, ps *PartitionStart) erro
 		ps.Hidden = replica.Span{From: ps.LogEndOffset, To: me.Log.LogEndOffset}
 	}
 	switch {
-	case r.copy == me || r.Leader != nil && *r.Leader == me.Broker && !me.Extra:
+	case r.leaderCopy == me || r.Leader != nil && *r.Leader == me.Broker && !me.Extra:
 		return nil
 	case r.Leader == nil:
 		for i := range p.Candidates {
 			ps.Unled = ps.Unled || slices.ContainsFunc(p.Candidates[i].Losses, func(l Loss) bool { return l.Counts() })
 		}
 		return nil
-	case r.copy == nil || !r.copy.readable():
+	case r.leaderCopy == nil || !r.leaderCopy.readable():
 		away := *r.Leader
 		ps.LeaderAway = &away
 		return nil
 	case !r.Judged:
 		return nil
 	}
-	lead := j.startedState(r.copy, ps.Start.Version)
-	f := &Follows{Leader: r.copy.Broker, Guess: r.Guess,
-		Truncation: broker.Truncate(ps.Start.Version.Era(), broker.BecomeLeader(lead, p.leadingEpoch(r.copy)), mine)}
-	spans, err := thrownAway(me, mine, f.Truncation)
+	lead := j.startedState(r.leaderCopy, ps.Start.Version)
+	f := &Follows{Leader: r.leaderCopy.Broker, Guess: r.Guess,
+		Truncation: broker.Truncate(ps.Start.Version.Era(), broker.BecomeLeader(lead, p.leadingEpoch(r.leaderCopy)), mine)}
+	spans, err := droppedOffsets(me, mine, f.Truncation)
 	if err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func (j *judgement) followsAfter(dir *logdir.Partition, ps *PartitionStart) erro
 // otherCopyOfBroker reports whether c is extra only because its broker was copied twice.
 func (j *judgement) otherCopyOfBroker(c *Copy) bool {
 	dir := j.g.dirOf(c)
-	return c.Extra && dir != nil && !slices.ContainsFunc(j.g.dirs, func(m member) bool {
+	return c.Extra && dir != nil && !slices.ContainsFunc(j.g.dirs, func(m replicaDir) bool {
 		return m.dir != dir && m.dir.State == logdir.Live && m.broker == dir.LogDir.Broker
 	})
 }
@@ -147,7 +147,7 @@ func (j *judgement) otherCopyOfBroker(c *Copy) bool {
 func (j *judgement) startedState(c *Copy, v broker.Version) broker.State {
 	if ps := j.startOf(j.g.dirOf(c)); ps != nil && ps.Loaded != nil && ps.Loaded.Outcome == broker.OK {
 		s := ps.State(c.Broker.ID)
-		s.Legacy = legacy(c, v)
+		s.Legacy = usesOldFormat(c, v)
 		return s
 	}
 	s, _ := stateOf(c, v)
@@ -170,7 +170,7 @@ func (j *judgement) belowWatermark(me *Copy, ps *PartitionStart) error {
 			ps.WatermarkCutBy = append(ps.WatermarkCutBy, c.Broker)
 			continue
 		}
-		whole, err := j.wholeOver(c, s)
+		whole, err := j.intactOver(c, s)
 		if err != nil {
 			return err
 		}
@@ -183,9 +183,9 @@ func (j *judgement) belowWatermark(me *Copy, ps *PartitionStart) error {
 	return nil
 }
 
-// wholeOver reports whether nothing in a range of a copy's offsets is damaged, or missing though
+// intactOver reports whether nothing in a range of a copy's offsets is damaged, or missing though
 // the topic is not compacted.
-func (j *judgement) wholeOver(c *Copy, s replica.Span) (bool, error) {
+func (j *judgement) intactOver(c *Copy, s replica.Span) (bool, error) {
 	next := s.From
 	for b, err := range c.Log.Blocks(s.From, s.To) {
 		switch {
@@ -199,9 +199,9 @@ func (j *judgement) wholeOver(c *Copy, s replica.Span) (bool, error) {
 	return next >= s.To || j.p.Ruling.Policy == compactPolicy, nil
 }
 
-// thrownAway is the offsets that a follower drops: from the batch that the cut lies inside of to its
+// droppedOffsets is the offsets that a follower drops: from the batch that the cut lies inside of to its
 // log end, or, in a rebuild, everything.
-func thrownAway(c *Copy, mine broker.State, t broker.Truncation) ([]replica.Span, error) {
+func droppedOffsets(c *Copy, mine broker.State, t broker.Truncation) ([]replica.Span, error) {
 	from := t.To
 	switch {
 	case t.Rebuild:

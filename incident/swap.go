@@ -93,7 +93,7 @@ func (j *judgement) swapIncomplete(c *Copy, s check.Subject, left leftBySwap) fi
 	f := swapFinding(s, finding.Note, left.cleaned[0], fmt.Sprintf("a replacement of segments was interrupted while %s: the next start drops it, and the originals stay", what))
 	f.At.From = lowest
 	f.Count = len(gone)
-	f.Evidence = append(f.Evidence, says("the next start deletes %s", fileNames(gone)))
+	f.Evidence = append(f.Evidence, evidencef("the next start deletes %s", fileNames(gone)))
 	f.Next = "Nothing: no record is in these files alone. kafsck predict start shows every deletion."
 	return f
 }
@@ -140,19 +140,19 @@ func (j *judgement) swapComplete(ctx context.Context, c *Copy, s check.Subject, 
 	f := swapFinding(s, severity, left.swaps[0], fmt.Sprintf("a replacement of segments was interrupted with its .swap files complete by their names; %s, and the next start puts the .swap files in their place", state))
 	f.At.From = left.swaps[0].BaseOffset
 	f.Count = len(left.swaps)
-	f.Evidence = append(f.Evidence, says("the next start renames %s to their final names", fileNames(left.swaps)))
+	f.Evidence = append(f.Evidence, evidencef("the next start renames %s to their final names", fileNames(left.swaps)))
 	if len(originals) > 0 {
 		beside := ""
 		if others > 0 {
 			beside = fmt.Sprintf(", and %s beside them", counted(others, "file"))
 		}
-		f.Evidence = append(f.Evidence, says("it deletes %s%s", named(originals), beside))
+		f.Evidence = append(f.Evidence, evidencef("it deletes %s%s", named(originals), beside))
 	} else if others > 0 {
-		f.Evidence = append(f.Evidence, says("it deletes %s", counted(others, "other file")))
+		f.Evidence = append(f.Evidence, evidencef("it deletes %s", counted(others, "other file")))
 	}
-	f.Evidence = append(f.Evidence, says("%s", why))
+	f.Evidence = append(f.Evidence, evidencef("%s", why))
 	if loaded.Outcome != broker.OK && loaded.Outcome != broker.BecomesStray {
-		f.Evidence = append(f.Evidence, says("that start fails: %s", loaded.Why))
+		f.Evidence = append(f.Evidence, evidencef("that start fails: %s", loaded.Why))
 	}
 	if !j.inc.opt.FilesOnly {
 		j.swapCovers(c, &f)
@@ -181,7 +181,7 @@ func (j *judgement) swapCovers(c *Copy, f *finding.Finding) {
 			}
 			f.Severity = finding.Loss
 			f.Summary = "a replacement of segments was interrupted, and its .swap file is cut short or damaged: the next start puts it in the place of the original all the same"
-			f.Evidence = append(f.Evidence, says("%s, position %d: %s; when that segment is recovered, Kafka cuts the log there and drops every later segment", where.Path, a.Position, strings.ReplaceAll(string(a.Kind), "-", " ")))
+			f.Evidence = append(f.Evidence, evidencef("%s, position %d: %s; when that segment is recovered, Kafka cuts the log there and drops every later segment", where.Path, a.Position, strings.ReplaceAll(string(a.Kind), "-", " ")))
 			break
 		}
 	}
@@ -219,7 +219,7 @@ func (j *judgement) swapCovers(c *Copy, f *finding.Finding) {
 		f.Severity = finding.Loss
 		f.Summary = "a replacement of segments was interrupted, and its .swap files do not hold all that they replace: the next start deletes the originals all the same"
 	}
-	f.Evidence = append(f.Evidence, says("only the originals hold %s%s: the newest record of its key, or one that no later record replaces", strings.Join(lost, ", "), more))
+	f.Evidence = append(f.Evidence, evidencef("only the originals hold %s%s: the newest record of its key, or one that no later record replaces", strings.Join(lost, ", "), more))
 }
 
 // swapReplaces reports whether a .deleted file lies in the place of a swap.
@@ -247,7 +247,7 @@ func swapDone(c *Copy, s check.Subject, left leftBySwap) []finding.Finding {
 	f := swapFinding(s, finding.Note, inside[0], fmt.Sprintf("a replacement of segments is finished; %s of what it replaced wait to be deleted", counted(len(inside), ".log.deleted file")))
 	f.At.From = inside[0].BaseOffset
 	f.Count = len(inside)
-	f.Evidence = append(f.Evidence, says("the next start deletes %s", fileNames(inside)))
+	f.Evidence = append(f.Evidence, evidencef("the next start deletes %s", fileNames(inside)))
 	f.Next = "Nothing. Copy them before the broker is started if a record that was cleaned is still wanted."
 	return []finding.Finding{f}
 }

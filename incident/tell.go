@@ -14,18 +14,18 @@ import (
 	"kafsck/replica"
 )
 
-// tell makes findings of what the comparison found, for readers who ask what is
+// reportComparison makes findings of what the comparison found, for readers who ask what is
 // wrong and not how replicas differ. One cause is told once: a divergence that a
 // finding about one of its logs explains is left out.
-func (p *Partition) tell() {
+func (p *Partition) reportComparison() {
 	if p.Ruling.Removed {
 		return
 	}
-	stuck := p.tellStuck()
-	p.tellForks()
-	p.tellCommitted()
+	stuck := p.reportStuckFollowers()
+	p.reportForks()
+	p.reportCommittedLoss()
 	if !stuck {
-		p.tellBehind()
+		p.reportLeaderBehind()
 	}
 }
 
@@ -39,56 +39,56 @@ func offsetsOf(from, to int64) string {
 
 // epochsOf names epochs; -1 is that of messages that carry none.
 func epochsOf(list []int32) string {
-	var words []string
+	var phrases []string
 	for _, e := range list {
 		if e >= 0 {
-			words = append(words, fmt.Sprint(e))
+			phrases = append(phrases, fmt.Sprint(e))
 		}
 	}
-	switch len(words) {
+	switch len(phrases) {
 	case 0:
 		return "no epoch"
 	case 1:
-		return "epoch " + words[0]
+		return "epoch " + phrases[0]
 	}
-	return "epochs " + strings.Join(words, ", ")
+	return "epochs " + strings.Join(phrases, ", ")
 }
 
-func (p *Partition) told(code finding.Code, severity finding.Severity, c *Copy, from, to int64, summary string, evidence ...finding.Evidence) {
+func (p *Partition) addRangeFinding(code finding.Code, severity finding.Severity, c *Copy, from, to int64, summary string, evidence ...finding.Evidence) {
 	p.addFinding(code, severity, c.Broker.Name, c.Dir, summary, "")
 	f := &p.Findings[len(p.Findings)-1]
 	f.At.From, f.At.To, f.Evidence = from, to, evidence
 }
 
-// tellStuck: the leader's log is damaged exactly where its followers end. The
+// reportStuckFollowers: the leader's log is damaged exactly where its followers end. The
 // checksum finding of that batch is the same cause and gives way.
-func (p *Partition) tellStuck() bool {
-	ruler := p.Ruling.copy
-	if ruler == nil || !ruler.readable() || len(p.Live()) < 2 {
+func (p *Partition) reportStuckFollowers() bool {
+	leader := p.Ruling.leaderCopy
+	if leader == nil || !leader.readable() || len(p.Live()) < 2 {
 		return false
 	}
-	for _, a := range ruler.Log.Anomalies.Kept {
-		if !slices.Contains(unreadable, a.Kind) || a.From < 0 || a.To >= ruler.Log.LogEndOffset {
+	for _, a := range leader.Log.Anomalies.Kept {
+		if !slices.Contains(unreadableKinds, a.Kind) || a.From < 0 || a.To >= leader.Log.LogEndOffset {
 			continue
 		}
 		for _, c := range p.Live() {
-			if c != ruler && (!c.readable() || c.Log.LogEndOffset != a.From) {
+			if c != leader && (!c.readable() || c.Log.LogEndOffset != a.From) {
 				return false
 			}
 		}
 		for i := range p.Findings {
 			f := &p.Findings[i]
-			if f.Count == 1 && f.At.Broker == ruler.Broker.Name && f.At.File == ruler.Log.Segments[a.Segment].Log.Path && f.At.Position == a.Position {
+			if f.Count == 1 && f.At.Broker == leader.Broker.Name && f.At.File == leader.Log.Segments[a.Segment].Log.Path && f.At.Position == a.Position {
 				p.Findings = slices.Delete(p.Findings, i, i+1)
 				break
 			}
 		}
-		p.told("leader-batch-bad-followers-stuck", finding.Loss, ruler, a.From, ruler.Log.LogEndOffset,
-			fmt.Sprintf("all other replicas end at %d, where the log of %s is damaged: following it they can never pass that, and it alone holds %s", a.From, p.leaderNamed(), offsetsOf(a.To, ruler.Log.LogEndOffset)),
-			says("%s position %d, %s bytes, %s: %s", ruler.Log.Segments[a.Segment].Log.Path, a.Position, humanize.Comma(a.Length), offsetsOf(a.From, a.To), orElse(a.Detail, "not readable")))
+		p.addRangeFinding("leader-batch-bad-followers-stuck", finding.Loss, leader, a.From, leader.Log.LogEndOffset,
+			fmt.Sprintf("all other replicas end at %d, where the log of %s is damaged: following it they can never pass that, and it alone holds %s", a.From, p.describeLeader(), offsetsOf(a.To, leader.Log.LogEndOffset)),
+			evidencef("%s position %d, %s bytes, %s: %s", leader.Log.Segments[a.Segment].Log.Path, a.Position, humanize.Comma(a.Length), offsetsOf(a.From, a.To), orElse(a.Detail, "not readable")))
 		f := &p.Findings[len(p.Findings)-1]
-		f.At.File, f.At.Position, f.At.Length = ruler.Log.Segments[a.Segment].Log.Path, a.Position, a.Length
-		if d := ruler.Log.Partition.LogDir; !d.CleanShutdown && !d.Bare && !d.Partial && !d.Incomplete {
+		f.At.File, f.At.Position, f.At.Length = leader.Log.Segments[a.Segment].Log.Path, a.Position, a.Length
+		if d := leader.Log.Partition.LogDir; !d.CleanShutdown && !d.Bare && !d.Partial && !d.Incomplete {
 			f.Next = "Do not start this broker: there is no clean shutdown marker, and a start may cut the log at the batch (kafsck predict start). What lies behind it exists nowhere else: save it first (kafsck dump --records --offsets); kafsck repair plan then says what can be cut out."
 		}
 		return true
@@ -96,8 +96,8 @@ func (p *Partition) tellStuck() bool {
 	return false
 }
 
-// leaderNamed is the ruling leader as a sentence names it: what is a guess is told as one.
-func (p *Partition) leaderNamed() string {
+// describeLeader is the ruling leader as a sentence names it: what is a guess is told as one.
+func (p *Partition) describeLeader() string {
 	name := "the leader, broker " + p.Ruling.Leader.Name
 	if p.Ruling.Guess {
 		return "broker " + p.Ruling.Leader.Name + " (guessed to be the leader)"
@@ -112,8 +112,8 @@ func orElse(s, otherwise string) string {
 	return s
 }
 
-// tellForks: the replicas hold different records.
-func (p *Partition) tellForks() {
+// reportForks: the replicas hold different records.
+func (p *Partition) reportForks() {
 	severity, n := finding.Note, 0
 	var first *Divergence
 	var evidence []finding.Evidence
@@ -133,10 +133,10 @@ func (p *Partition) tellForks() {
 		}
 		if len(evidence) < 4 {
 			if d.Kind == diff.RecordLoss && d.Bad >= 0 {
-				evidence = append(evidence, says("%s: the latest value of a key is not in the log of broker %s; compared: brokers %s and %s", offsetsOf(d.From, d.To), [2]*Copy{d.A, d.B}[d.Bad].Broker.Name, d.A.Broker.Name, d.B.Broker.Name))
+				evidence = append(evidence, evidencef("%s: the latest value of a key is not in the log of broker %s; compared: brokers %s and %s", offsetsOf(d.From, d.To), [2]*Copy{d.A, d.B}[d.Bad].Broker.Name, d.A.Broker.Name, d.B.Broker.Name))
 				continue
 			}
-			evidence = append(evidence, says("brokers %s and %s, %s at %s: %s against %s", d.A.Broker.Name, d.B.Broker.Name, d.Kind, offsetsOf(d.From, d.To), epochsOf(d.Sides[0].Epochs), epochsOf(d.Sides[1].Epochs)))
+			evidence = append(evidence, evidencef("brokers %s and %s, %s at %s: %s against %s", d.A.Broker.Name, d.B.Broker.Name, d.Kind, offsetsOf(d.From, d.To), epochsOf(d.Sides[0].Epochs), epochsOf(d.Sides[1].Epochs)))
 		}
 	}
 	if first == nil {
@@ -150,9 +150,9 @@ func (p *Partition) tellForks() {
 		summary += "; nothing proves that what the leader lacks was ever committed"
 	}
 	if slices.ContainsFunc(p.Losses, func(l Loss) bool { return p.Pending(&l) && lossOverlaps(&l, first) }) {
-		summary += fmt.Sprintf("; broker %s still has them, in files that its next start deletes", p.Ruling.copy.Broker.Name)
+		summary += fmt.Sprintf("; broker %s still has them, in files that its next start deletes", p.Ruling.leaderCopy.Broker.Name)
 	}
-	p.told("divergence", severity, first.B, first.From, first.To, summary, evidence...)
+	p.addRangeFinding("divergence", severity, first.B, first.From, first.To, summary, evidence...)
 	p.Findings[len(p.Findings)-1].Count = n
 }
 
@@ -180,7 +180,7 @@ func (p *Partition) forkSeverity(d *Divergence) (severity finding.Severity, ok b
 	// log knows nothing: more than a tail that its successor had not fetched.
 	for _, e := range d.Sides[1].Epochs {
 		first := d.B.Log.Lineage.In(d.B.Log.LogStartOffset, d.From)
-		if !slices.Contains(first, e) && !p.Ruling.copy.Log.Lineage.Has(e) {
+		if !slices.Contains(first, e) && !p.Ruling.leaderCopy.Log.Lineage.Has(e) {
 			return finding.Damage, true
 		}
 	}
@@ -191,39 +191,39 @@ func lossOverlaps(l *Loss, d *Divergence) bool {
 	return l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
 }
 
-// tellCommitted: committed records that the ruling log lacks and some copy holds.
-func (p *Partition) tellCommitted() {
-	ruler := p.Ruling.copy
-	if ruler == nil || !ruler.readable() {
+// reportCommittedLoss: committed records that the ruling log lacks and some copy holds.
+func (p *Partition) reportCommittedLoss() {
+	leader := p.Ruling.leaderCopy
+	if leader == nil || !leader.readable() {
 		return
 	}
 	code := finding.Code("acked-records-only-on")
 	var evidence []finding.Evidence
 	from, to, n := int64(-1), int64(-1), 0
 	var holder *Copy
-	p.tellPending()
+	p.notePendingSwap()
 	for i := range p.Losses {
 		l := &p.Losses[i]
 		if p.Pending(l) {
 			continue // interrupted-swap tells of it
 		}
-		if p.twinHolds(ruler, l) {
+		if p.onlyDuplicateHolds(leader, l) {
 			continue // duplicate-partition-dirs tells of it, and from which offset on the two differ
 		}
-		if l.Committed != commitment.Yes || l.Basis != "copy" || len(l.HeldBy) == 0 || l.From == nil || l.To == nil || l.Cause == CauseDamage || p.ahead(l) {
+		if l.Committed != commitment.Yes || l.Basis != "copy" || len(l.HeldBy) == 0 || l.From == nil || l.To == nil || l.Cause == CauseDamage || p.beyondLeaderEnd(l) {
 			continue
 		}
 		n++
 		if holder == nil {
 			from, to = *l.From, *l.To
 			holder = p.copyOf(l)
-			if l.Cause != CauseUnclean && (ruler.Log.HighWatermark == nil || *ruler.Log.HighWatermark <= *l.From) && p.forkAt(*l.From) {
+			if l.Cause != CauseUnclean && (leader.Log.HighWatermark == nil || *leader.Log.HighWatermark <= *l.From) && p.hasForkAt(*l.From) {
 				code = "epoch-skips-committed-range"
 			}
 		}
 		to = max(to, *l.To)
 		if len(evidence) < 4 {
-			e := says("%s, %s, held by %s", offsetsOf(*l.From, *l.To), epochsOf(l.Epochs), holders(l.HeldBy))
+			e := evidencef("%s, %s, held by %s", offsetsOf(*l.From, *l.To), epochsOf(l.Epochs), describeBrokers(l.HeldBy))
 			for _, x := range l.Evidence {
 				if x.Says == commitment.Yes {
 					e.Claim += ": " + x.Claim
@@ -236,35 +236,35 @@ func (p *Partition) tellCommitted() {
 	if holder == nil {
 		return
 	}
-	summary := fmt.Sprintf("committed records are gone from the log of %s and survive on other copies only: %s", p.leaderNamed(), offsetsOf(from, to))
+	summary := fmt.Sprintf("committed records are gone from the log of %s and survive on other copies only: %s", p.describeLeader(), offsetsOf(from, to))
 	if code == "epoch-skips-committed-range" {
 		summary = fmt.Sprintf("a newer leader epoch begins at %d, below the high watermark of the one before: it replaced committed records at %s", from, offsetsOf(from, to))
 	}
-	p.told(code, finding.Loss, holder, from, to, summary, evidence...)
+	p.addRangeFinding(code, finding.Loss, holder, from, to, summary, evidence...)
 	p.Findings[len(p.Findings)-1].Count = n
 }
 
-// twinHolds reports whether only a second live directory of the same broker holds what is lost.
-func (p *Partition) twinHolds(ruler *Copy, l *Loss) bool {
-	return !slices.ContainsFunc(l.HeldBy, func(b BrokerRef) bool { return b != ruler.Broker }) &&
-		slices.ContainsFunc(p.Copies, func(c *Copy) bool { return c.Extra && c.State == replica.Live && c.Broker == ruler.Broker })
+// onlyDuplicateHolds reports whether only a second live directory of the same broker holds what is lost.
+func (p *Partition) onlyDuplicateHolds(leader *Copy, l *Loss) bool {
+	return !slices.ContainsFunc(l.HeldBy, func(b BrokerRef) bool { return b != leader.Broker }) &&
+		slices.ContainsFunc(p.Copies, func(c *Copy) bool { return c.Extra && c.State == replica.Live && c.Broker == leader.Broker })
 }
 
 // Pending reports whether nothing of a loss is gone yet: the leader's own directory holds the records
 // in files that its next start deletes, in favour of the .swap files beside them.
 func (p *Partition) Pending(l *Loss) bool {
-	ruler := p.Ruling.copy
-	if ruler == nil || !ruler.readable() {
+	leader := p.Ruling.leaderCopy
+	if leader == nil || !leader.readable() {
 		return false
 	}
-	swap := slices.ContainsFunc(ruler.Log.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap })
+	swap := slices.ContainsFunc(leader.Log.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Swap })
 	return swap && slices.ContainsFunc(l.Copies, func(c CopyRef) bool {
-		return c.Broker == ruler.Broker && (c.State == replica.Replaced || c.State == replica.Deleted)
+		return c.Broker == leader.Broker && (c.State == replica.Replaced || c.State == replica.Deleted)
 	})
 }
 
-// tellPending adds to the finding about an interrupted swap who else holds what the next start deletes.
-func (p *Partition) tellPending() {
+// notePendingSwap adds to the finding about an interrupted swap who else holds what the next start deletes.
+func (p *Partition) notePendingSwap() {
 	var others []string
 	n := 0
 	for i := range p.Losses {
@@ -274,7 +274,7 @@ func (p *Partition) tellPending() {
 		}
 		n++
 		for _, b := range l.HeldBy {
-			if name := holders([]BrokerRef{b}); b != p.Ruling.copy.Broker && !slices.Contains(others, name) {
+			if name := describeBrokers([]BrokerRef{b}); b != p.Ruling.leaderCopy.Broker && !slices.Contains(others, name) {
 				others = append(others, name)
 			}
 		}
@@ -285,16 +285,16 @@ func (p *Partition) tellPending() {
 	for i := range p.Findings {
 		f := &p.Findings[i]
 		switch {
-		case f.Code != "interrupted-swap" || f.At.Broker != p.Ruling.copy.Broker.Name:
+		case f.Code != "interrupted-swap" || f.At.Broker != p.Ruling.leaderCopy.Broker.Name:
 		case len(others) > 0:
-			f.Evidence = append(f.Evidence, says("nothing is gone yet; such records are on %s as well", listed(others)))
+			f.Evidence = append(f.Evidence, evidencef("nothing is gone yet; such records are on %s as well", listed(others)))
 		default:
-			f.Evidence = append(f.Evidence, says("nothing is gone yet; no other replica among the inputs holds these records"))
+			f.Evidence = append(f.Evidence, evidencef("nothing is gone yet; no other replica among the inputs holds these records"))
 		}
 	}
 }
 
-func (p *Partition) forkAt(from int64) bool {
+func (p *Partition) hasForkAt(from int64) bool {
 	return slices.ContainsFunc(p.Divergences, func(d Divergence) bool { return d.Kind == diff.EpochFork && d.From <= from && from < d.To })
 }
 
@@ -304,32 +304,32 @@ func (p *Partition) copyOf(l *Loss) *Copy {
 			return c
 		}
 	}
-	return p.Ruling.copy
+	return p.Ruling.leaderCopy
 }
 
-func holders(refs []BrokerRef) string {
-	var words []string
+func describeBrokers(refs []BrokerRef) string {
+	var phrases []string
 	for _, b := range refs {
 		if b.IsRemoteTier() {
-			words = append(words, "the "+b.Name)
+			phrases = append(phrases, "the "+b.Name)
 			continue
 		}
-		words = append(words, "broker "+b.Name)
+		phrases = append(phrases, "broker "+b.Name)
 	}
-	return listed(words)
+	return listed(phrases)
 }
 
-// ahead reports whether a loss is the end of logs that are longer than the
+// beyondLeaderEnd reports whether a loss is the end of logs that are longer than the
 // leader's; tellBehind tells those.
-func (p *Partition) ahead(l *Loss) bool {
+func (p *Partition) beyondLeaderEnd(l *Loss) bool {
 	return slices.ContainsFunc(p.Divergences, func(d Divergence) bool { return d.Kind == diff.LeaderBehind && d.Ruled && lossOverlaps(l, &d) })
 }
 
-// tellBehind: the leader's log is the shorter one. In its own newest epoch it lost
+// reportLeaderBehind: the leader's log is the shorter one. In its own newest epoch it lost
 // its tail; in a newer one it was elected without these records.
-func (p *Partition) tellBehind() {
-	ruler := p.Ruling.copy
-	if ruler == nil || !ruler.readable() {
+func (p *Partition) reportLeaderBehind() {
+	leader := p.Ruling.leaderCopy
+	if leader == nil || !leader.readable() {
 		return
 	}
 	var longest *Divergence
@@ -346,33 +346,33 @@ func (p *Partition) tellBehind() {
 		if hw := d.B.Log.HighWatermark; hw != nil {
 			below = max(min(*hw, d.To)-d.From, 0)
 		}
-		evidence = append(evidence, says("broker %s ends at %d, %s offsets above the leader's end; %s of them lie below its stored high watermark", d.B.Broker.Name, d.To, humanize.Comma(d.To-d.From), humanize.Comma(below)))
+		evidence = append(evidence, evidencef("broker %s ends at %d, %s offsets above the leader's end; %s of them lie below its stored high watermark", d.B.Broker.Name, d.To, humanize.Comma(d.To-d.From), humanize.Comma(below)))
 	}
 	counts := slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Counts() && longest != nil && lossOverlaps(&l, longest) })
 	if longest == nil || !counts {
 		return
 	}
-	if ruler.Log.LatestEpoch() <= longest.B.Log.Lineage.Latest() {
-		p.told("replica-ahead-of-leader", finding.Loss, longest.B, longest.From, longest.To,
-			fmt.Sprintf("broker %s holds %s offsets more than %s, in the newest epoch of both (%s): that log lost its tail", longest.B.Broker.Name, humanize.Comma(longest.To-longest.From), p.leaderNamed(), offsetsOf(longest.From, longest.To)), evidence...)
+	if leader.Log.LatestEpoch() <= longest.B.Log.Lineage.Latest() {
+		p.addRangeFinding("replica-ahead-of-leader", finding.Loss, longest.B, longest.From, longest.To,
+			fmt.Sprintf("broker %s holds %s offsets more than %s, in the newest epoch of both (%s): that log lost its tail", longest.B.Broker.Name, humanize.Comma(longest.To-longest.From), p.describeLeader(), offsetsOf(longest.From, longest.To)), evidence...)
 		return
 	}
 	// Offsets that two or more replicas held may have been acknowledged to acks=all
 	// producers with min.insync.replicas 2; those of one replica to acks=1 producers.
 	var ends []int64
 	for _, c := range p.Live() {
-		if c.readable() && c != ruler && c.Log.LogEndOffset > longest.From {
+		if c.readable() && c != leader && c.Log.LogEndOffset > longest.From {
 			ends = append(ends, c.Log.LogEndOffset)
 		}
 	}
 	slices.Sort(ends)
 	slices.Reverse(ends)
-	estimate := []finding.Evidence{says("acks=1: the longest log counts, %s records", humanize.Comma(ends[0]-longest.From))}
+	estimate := []finding.Evidence{evidencef("acks=1: the longest log counts, %s records", humanize.Comma(ends[0]-longest.From))}
 	if len(ends) > 1 {
-		estimate = append(estimate, says("acks=all with min.insync.replicas 2: what two replicas held counts, %s records", humanize.Comma(ends[1]-longest.From)))
+		estimate = append(estimate, evidencef("acks=all with min.insync.replicas 2: what two replicas held counts, %s records", humanize.Comma(ends[1]-longest.From)))
 	} else {
-		estimate = append(estimate, says("acks=all with min.insync.replicas 2: 0 records, if the replicas among these inputs are all"))
+		estimate = append(estimate, evidencef("acks=all with min.insync.replicas 2: 0 records, if the replicas among these inputs are all"))
 	}
-	p.told("unclean-election-estimate", finding.Loss, longest.B, longest.From, longest.To,
-		fmt.Sprintf("broker %s leads in epoch %d and lacks what other replicas wrote before it: up to %s records from offset %d on", ruler.Broker.Name, ruler.Log.LatestEpoch(), humanize.Comma(ends[0]-longest.From), longest.From), append(estimate, evidence...)...)
+	p.addRangeFinding("unclean-election-estimate", finding.Loss, longest.B, longest.From, longest.To,
+		fmt.Sprintf("broker %s leads in epoch %d and lacks what other replicas wrote before it: up to %s records from offset %d on", leader.Broker.Name, leader.Log.LatestEpoch(), humanize.Comma(ends[0]-longest.From), longest.From), append(estimate, evidence...)...)
 }

@@ -23,8 +23,8 @@ type tieredRun struct {
 	held bool
 }
 
-// tiered are the runs of this partition's finished remote segments, by epoch.
-func (j *judgement) tiered() []tieredRun {
+// remoteRuns are the runs of this partition's finished remote segments, by epoch.
+func (j *judgement) remoteRuns() []tieredRun {
 	if j.tieredOnce {
 		return j.tieredRuns
 	}
@@ -58,7 +58,7 @@ const remoteLogTopic = "__remote_log_metadata"
 // tieredWitness prepares the remote segments as a witness.
 func (j *judgement) tieredWitness() commitment.Witness {
 	w := &commitment.Tiered{}
-	for _, r := range j.tiered() {
+	for _, r := range j.remoteRuns() {
 		w.Segments = append(w.Segments, r.TieredSegment)
 	}
 	if len(w.Segments) == 0 {
@@ -69,7 +69,7 @@ func (j *judgement) tieredWitness() commitment.Witness {
 
 // alsoRemote adds the remote tier to the holders of a loss that it holds whole.
 func (j *judgement) alsoRemote(l *Loss, e int32) {
-	for _, r := range j.tiered() {
+	for _, r := range j.remoteRuns() {
 		if r.held && r.Epoch == e && r.From <= *l.From && *l.To <= r.To {
 			l.HeldBy = append(slices.Clone(l.HeldBy), remoteTier)
 			l.Copies = append(slices.Clone(l.Copies), CopyRef{Broker: remoteTier, State: RemoteState, File: r.ID})
@@ -81,24 +81,24 @@ func (j *judgement) alsoRemote(l *Loss, e int32) {
 // onlyRemote finds records that the remote tier holds in an epoch that the ruling log
 // left below them, and no copy among the inputs does: brokers do not serve them any
 // more, since their epoch is not in the leader's lineage there.
-func (j *judgement) onlyRemote(ruler *Copy) []Loss {
-	if j.p.Ruling.Policy == compactPolicy || ruler.Log.LatestEpoch() < 0 {
+func (j *judgement) onlyRemote(leader *Copy) []Loss {
+	if j.p.Ruling.Policy == compactPolicy || leader.Log.LatestEpoch() < 0 {
 		return nil
 	}
 	var out []Loss
-	for _, r := range j.tiered() {
-		left, ok := j.leavesEpoch(ruler, r.Epoch)
+	for _, r := range j.remoteRuns() {
+		left, ok := j.epochEnd(leader, r.Epoch)
 		if !ok {
 			continue
 		}
-		s := replica.Span{From: max(r.From, left, ruler.Log.LogStartOffset), To: r.To}
+		s := replica.Span{From: max(r.From, left, leader.Log.LogStartOffset), To: r.To}
 		if s.From >= s.To {
 			continue
 		}
 		w := &commitment.Tiered{Segments: []commitment.TieredSegment{r.TieredSegment}}
-		for _, x := range j.notInCopies(ruler, s, []int32{r.Epoch}) {
+		for _, x := range j.notInCopies(leader, s, []int32{r.Epoch}) {
 			proof, _ := w.Testify(&commitment.Piece{From: x.From, To: x.To, Epoch: r.Epoch})
-			cause, election := j.traceCause(ruler, x.From, r.Epoch)
+			cause, election := j.traceCause(leader, x.From, r.Epoch)
 			l := trace(ptr(x.From), ptr(x.To), commitment.Yes, cause, proof)
 			l.Epochs, l.Election = []int32{r.Epoch}, election
 			if r.held {

@@ -257,8 +257,8 @@ const copyTimes = 3 * time.Second
 func (t *Timeline) logDirs() {
 	for _, cl := range t.inc.Clusters {
 		for _, b := range cl.Brokers {
-			d, ref := cl.disks[b], cl.refs[b]
-			if why := timesLost(b, d); why != "" {
+			d, ref := cl.disks[b], cl.brokerRefs[b]
+			if why := whyTimesLost(b, d); why != "" {
 				t.dirs[d] = true
 				t.note("file times of broker %s are left out: %s", ref.Name, why)
 				continue
@@ -279,9 +279,9 @@ func (t *Timeline) logDirs() {
 	}
 }
 
-// timesLost says why the file times of a broker's disks are those of a copy, "" if
+// whyTimesLost says why the file times of a broker's disks are those of a copy, "" if
 // nothing speaks for it.
-func timesLost(b *logdir.Broker, d *disk) string {
+func whyTimesLost(b *logdir.Broker, d *disk) string {
 	var oldest, newest time.Time
 	n := 0
 	see := func(f *logdir.File) {

@@ -17,31 +17,31 @@ func startAtOrAfter(c *Copy, e int32) (int64, bool) {
 	return epoch.StartAtOrAfter(c.Log.Lineage, c.Log.Checkpoint, e)
 }
 
-// traces finds losses of which no copy is left: offsets that checkpoint files
+// findTraces finds losses of which no copy is left: offsets that checkpoint files
 // name beyond every log's end, elections that threw a line away, bytes damaged
 // in every copy, acknowledgements without a record.
-func (j *judgement) traces(ruler *Copy) ([]Loss, error) {
-	out, err := j.wholeNowhere(ruler)
+func (j *judgement) findTraces(leader *Copy) ([]Loss, error) {
+	out, err := j.intactNowhere(leader)
 	if err != nil {
 		return nil, err
 	}
-	out = append(out, j.thrownAway(ruler)...)
-	cut, err := j.truncatedAway(ruler)
+	out = append(out, j.uncleanElectionTraces(leader)...)
+	cut, err := j.truncationTraces(leader)
 	if err != nil {
 		return nil, err
 	}
 	out = append(out, cut...)
-	out = append(out, j.readAndGone(j.ctx, ruler)...)
-	out = append(out, j.beyondEveryEnd(j.ctx, ruler)...)
-	out = append(out, j.onlyRemote(ruler)...)
-	acked, err := j.ackedWithoutRecord(ruler.Log.LogStartOffset)
+	out = append(out, j.consumedTraces(j.ctx, leader)...)
+	out = append(out, j.readBeyondEveryEnd(j.ctx, leader)...)
+	out = append(out, j.onlyRemote(leader)...)
+	acked, err := j.ackedWithoutRecord(leader.Log.LogStartOffset)
 	if err != nil {
 		return nil, err
 	}
-	out = mergeTraces(j.withoutSkewedTraces(ruler, append(out, acked...)))
+	out = mergeTraces(j.withoutSkewedTraces(leader, append(out, acked...)))
 	for i := range out {
 		if l := &out[i]; l.Election != nil && l.Records != nil && l.Acknowledged == commitment.AckedUnknown {
-			if l.Unclassified, err = transactionsNear(ruler, *l.From); err != nil {
+			if l.Unclassified, err = transactionsNear(leader, *l.From); err != nil {
 				return nil, err
 			}
 		}
@@ -60,8 +60,8 @@ func transactionsNear(c *Copy, offset int64) (bool, error) {
 	return false, nil
 }
 
-// wholeNowhere finds the offsets that a log shows or its checkpoints name, and that no copy has whole.
-func (j *judgement) wholeNowhere(c *Copy) ([]Loss, error) {
+// intactNowhere finds the offsets that a log shows or its checkpoints name, and that no copy has whole.
+func (j *judgement) intactNowhere(c *Copy) ([]Loss, error) {
 	out := j.beyondEnds(c)
 	for _, find := range []func(*Copy) ([]Loss, error){j.damagedEverywhere, j.missingEverywhere, j.tornEverywhere} {
 		more, err := find(c)
@@ -84,7 +84,7 @@ func trace(from, to *int64, grade commitment.Grade, cause string, evidence ...co
 
 // beyondEnds looks for high watermarks, recovery points and epoch starts above
 // the log end of every copy: more was there once.
-func (j *judgement) beyondEnds(ruler *Copy) []Loss {
+func (j *judgement) beyondEnds(leader *Copy) []Loss {
 	reached := int64(0)
 	for _, c := range j.p.Copies {
 		if c.readable() {
@@ -131,25 +131,25 @@ func (j *judgement) beyondEnds(ruler *Copy) []Loss {
 	return out
 }
 
-// unreadable are the anomalies of batches, or of what may have been some, that nobody can read.
-var unreadable = []replica.AnomalyKind{replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole}
+// unreadableKinds are the anomalies of batches, or of what may have been some, that nobody can read.
+var unreadableKinds = []replica.AnomalyKind{replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole}
 
 // damagedAt reports whether one stretch of a copy that nobody can read has all the offsets [from, to).
 func damagedAt(c *Copy, from, to int64) bool {
 	return slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
-		return slices.Contains(unreadable, a.Kind) && a.From >= 0 && a.From <= from && to <= a.To
+		return slices.Contains(unreadableKinds, a.Kind) && a.From >= 0 && a.From <= from && to <= a.To
 	})
 }
 
 // damagedEverywhere finds offsets that are damaged in the ruling log and whole
 // in no copy.
-func (j *judgement) damagedEverywhere(ruler *Copy) ([]Loss, error) {
+func (j *judgement) damagedEverywhere(leader *Copy) ([]Loss, error) {
 	compacted := j.p.Ruling.Policy == compactPolicy
-	if !slices.ContainsFunc(unreadable, func(k replica.AnomalyKind) bool { return ruler.Log.Anomalies.Counts[k] > 0 }) {
+	if !slices.ContainsFunc(unreadableKinds, func(k replica.AnomalyKind) bool { return leader.Log.Anomalies.Counts[k] > 0 }) {
 		return nil, nil
 	}
 	var out []Loss
-	for b, err := range ruler.Log.Blocks(ruler.Log.LogStartOffset, math.MaxInt64) {
+	for b, err := range leader.Log.Blocks(leader.Log.LogStartOffset, math.MaxInt64) {
 		if err != nil {
 			return nil, err
 		}
@@ -158,7 +158,7 @@ func (j *judgement) damagedEverywhere(ruler *Copy) ([]Loss, error) {
 		if b.Whole() || compacted && b.Flaws&replica.Unreadable != 0 {
 			continue
 		}
-		rest, err := j.heldNowhere(ruler, replica.Span{From: max(b.Base, ruler.Log.LogStartOffset), To: b.Next()})
+		rest, err := j.heldNowhere(leader, replica.Span{From: max(b.Base, leader.Log.LogStartOffset), To: b.Next()})
 		if err != nil {
 			return nil, err
 		}
@@ -185,26 +185,26 @@ func (j *judgement) damagedEverywhere(ruler *Copy) ([]Loss, error) {
 
 // missingEverywhere finds gaps in the offsets of the ruling log of a delete-policy
 // topic that no copy fills.
-func (j *judgement) missingEverywhere(ruler *Copy) ([]Loss, error) {
-	if j.p.Ruling.Policy == compactPolicy || ruler.Log.Sparse {
+func (j *judgement) missingEverywhere(leader *Copy) ([]Loss, error) {
+	if j.p.Ruling.Policy == compactPolicy || leader.Log.Sparse {
 		return nil, nil
 	}
 	var out []Loss
-	for _, a := range ruler.Log.Anomalies.Kept {
-		if a.Kind != replica.Gap && a.Kind != replica.SegmentGap || a.To <= ruler.Log.LogStartOffset {
+	for _, a := range leader.Log.Anomalies.Kept {
+		if a.Kind != replica.Gap && a.Kind != replica.SegmentGap || a.To <= leader.Log.LogStartOffset {
 			continue
 		}
 		// Kafka rolls before an offset that does not fit the index (LogSegment.
 		// canConvertToRelativeOffset), so nothing was appended between these two and lost: the
 		// offsets come from a cleaner that merged segments (KAFKA-5413), or are wrong.
-		if base := ruler.Log.Segments[a.Segment].BaseOffset; a.Kind == replica.Gap && a.To-base > math.MaxInt32 && a.From-base <= math.MaxInt32 {
+		if base := leader.Log.Segments[a.Segment].BaseOffset; a.Kind == replica.Gap && a.To-base > math.MaxInt32 && a.From-base <= math.MaxInt32 {
 			continue
 		}
-		rest, err := j.heldNowhere(ruler, replica.Span{From: max(a.From, ruler.Log.LogStartOffset), To: a.To})
+		rest, err := j.heldNowhere(leader, replica.Span{From: max(a.From, leader.Log.LogStartOffset), To: a.To})
 		if err != nil {
 			return nil, err
 		}
-		for _, l := range j.gap(rest, CauseMissingRange) {
+		for _, l := range j.gapLosses(rest, CauseMissingRange) {
 			// So it is once such a segment was split, too; unless the topic is known not to be compacted.
 			if a.To-a.From > math.MaxInt32 && j.p.Ruling.PolicySource != "metadata" {
 				l.Records, l.Committed, l.Evidence = nil, commitment.Unknown, nil
@@ -218,19 +218,19 @@ func (j *judgement) missingEverywhere(ruler *Copy) ([]Loss, error) {
 // tornEverywhere finds what a segment with later ones lost at its torn end, and no copy has. Unlike a gap
 // this shows on a compacted topic, too: bytes of a batch are there. Where no batch follows, nothing there
 // can have superseded its records; where some do, nobody knows.
-func (j *judgement) tornEverywhere(ruler *Copy) ([]Loss, error) {
-	tears, err := ruler.Log.Tears()
+func (j *judgement) tornEverywhere(leader *Copy) ([]Loss, error) {
+	tears, err := leader.Log.Tears()
 	if err != nil {
 		return nil, err
 	}
-	compacted := j.p.Ruling.Policy == compactPolicy || ruler.Log.Sparse
+	compacted := j.p.Ruling.Policy == compactPolicy || leader.Log.Sparse
 	var out []Loss
 	for _, t := range tears {
-		rest, err := j.heldNowhere(ruler, replica.Span{From: t.From, To: t.To})
+		rest, err := j.heldNowhere(leader, replica.Span{From: t.From, To: t.To})
 		if err != nil {
 			return nil, err
 		}
-		for _, l := range j.gap(rest, CauseDamage) {
+		for _, l := range j.gapLosses(rest, CauseDamage) {
 			if compacted {
 				// How many of these offsets the cleaner had emptied is not known.
 				l.Records = nil
@@ -244,9 +244,9 @@ func (j *judgement) tornEverywhere(ruler *Copy) ([]Loss, error) {
 	return out, nil
 }
 
-// gap makes losses of offsets that were there and are in no copy. High watermarks prove those below
+// gapLosses makes losses of offsets that were there and are in no copy. High watermarks prove those below
 // them.
-func (j *judgement) gap(spans []replica.Span, cause string) []Loss {
+func (j *judgement) gapLosses(spans []replica.Span, cause string) []Loss {
 	var out []Loss
 	for _, s := range spans {
 		for s.From < s.To {
@@ -268,10 +268,10 @@ func (j *judgement) gap(spans []replica.Span, cause string) []Loss {
 
 // heldNowhere returns the parts of a range that no copy but the ruling log could
 // hold: no whole batch of another copy stands there.
-func (j *judgement) heldNowhere(ruler *Copy, s replica.Span) ([]replica.Span, error) {
+func (j *judgement) heldNowhere(leader *Copy, s replica.Span) ([]replica.Span, error) {
 	rest := []replica.Span{s}
 	for _, c := range j.p.Copies {
-		if c == ruler || !c.readable() {
+		if c == leader || !c.readable() {
 			continue
 		}
 		for b, err := range c.Log.Blocks(s.From, s.To) {
@@ -319,9 +319,9 @@ func cutOut(list []replica.Span, s replica.Span) []replica.Span {
 	return out
 }
 
-// thrownAway finds unclean elections whose loser's line the ruling log did not
+// uncleanElectionTraces finds unclean elections whose loser's line the ruling log did not
 // keep and of which no copy tells any more.
-func (j *judgement) thrownAway(ruler *Copy) []Loss {
+func (j *judgement) uncleanElectionTraces(leader *Copy) []Loss {
 	if j.known.part == nil || j.p.Stale {
 		return nil
 	}
@@ -333,7 +333,7 @@ func (j *judgement) thrownAway(ruler *Copy) []Loss {
 		if !c.LeaderWritten || c.Leader < 0 || !c.Unclean {
 			continue
 		}
-		if l, ok := j.thrownAwayAt(ruler, changes, i, previous); ok {
+		if l, ok := j.uncleanElectionTrace(leader, changes, i, previous); ok {
 			out = append(out, l)
 		}
 		previous = c.LeaderEpoch
@@ -341,7 +341,7 @@ func (j *judgement) thrownAway(ruler *Copy) []Loss {
 	return out
 }
 
-func (j *judgement) thrownAwayAt(ruler *Copy, changes []kraft.Change, i int, previous int32) (Loss, bool) {
+func (j *judgement) uncleanElectionTrace(leader *Copy, changes []kraft.Change, i int, previous int32) (Loss, bool) {
 	c := &changes[i]
 	loser, loserEpoch := int32(-1), int32(-1)
 	for k := i - 1; k >= 0; k-- {
@@ -356,7 +356,7 @@ func (j *judgement) thrownAwayAt(ruler *Copy, changes []kraft.Change, i int, pre
 	// Kept: a later unclean election went back to the loser's line.
 	for k := i + 1; k < len(changes); k++ {
 		if v := &changes[k]; v.Unclean && v.LeaderWritten && v.Leader >= 0 {
-			if j.lineHas(ruler, loserEpoch) && !j.lineHasBetween(ruler, c.LeaderEpoch, v.LeaderEpoch) {
+			if j.hasEpoch(leader, loserEpoch) && !j.hasEpochBetween(leader, c.LeaderEpoch, v.LeaderEpoch) {
 				return Loss{}, false
 			}
 			break
@@ -375,12 +375,12 @@ func (j *judgement) thrownAwayAt(ruler *Copy, changes []kraft.Change, i int, pre
 		}
 	}
 	highest := int32(-1)
-	for _, r := range ruler.Log.Lineage {
+	for _, r := range leader.Log.Lineage {
 		if r.Epoch < c.LeaderEpoch {
 			highest = max(highest, r.Epoch)
 		}
 	}
-	for _, e := range ruler.Log.Checkpoint {
+	for _, e := range leader.Log.Checkpoint {
 		if e.Epoch < c.LeaderEpoch {
 			highest = max(highest, e.Epoch)
 		}
@@ -394,34 +394,34 @@ func (j *judgement) thrownAwayAt(ruler *Copy, changes []kraft.Change, i int, pre
 	}
 	var from *int64
 	if previous <= highest {
-		if start, ok := startAtOrAfter(ruler, c.LeaderEpoch); ok {
+		if start, ok := startAtOrAfter(leader, c.LeaderEpoch); ok {
 			from = ptr(start)
 		} else {
-			from = ptr(ruler.Log.LogEndOffset)
+			from = ptr(leader.Log.LogEndOffset)
 		}
 	}
 	// Told as well: files set aside on the loser still hold some of that line.
 	for i := range j.p.Losses {
 		x := &j.p.Losses[i]
-		told := slices.ContainsFunc(x.HeldBy, func(b BrokerRef) bool { return b.Known && b.ID == loser })
-		if told && slices.ContainsFunc(x.Epochs, func(e int32) bool { return slices.Contains(epochs, e) }) {
+		reported := slices.ContainsFunc(x.HeldBy, func(b BrokerRef) bool { return b.Known && b.ID == loser })
+		if reported && slices.ContainsFunc(x.Epochs, func(e int32) bool { return slices.Contains(epochs, e) }) {
 			return Loss{}, false
 		}
 	}
-	l := trace(from, nil, commitment.Unknown, CauseUnclean, commitment.Evidence{Kind: commitment.UncleanElectionKind, Says: commitment.Unknown, Source: j.where(c.Offset),
+	l := trace(from, nil, commitment.Unknown, CauseUnclean, commitment.Evidence{Kind: commitment.UncleanElectionKind, Says: commitment.Unknown, Source: j.metadataSource(c.Offset),
 		Claim: fmt.Sprintf("broker %d was elected uncleanly for epoch %d after broker %d had led; records may have existed; how many is not recorded", c.Leader, c.LeaderEpoch, loser)})
 	l.Epochs, l.Election = epochs, electionOf(c)
 	return l, true
 }
 
-func (j *judgement) lineHas(c *Copy, e int32) bool {
+func (j *judgement) hasEpoch(c *Copy, e int32) bool {
 	if c.Log.Lineage.Has(e) {
 		return true
 	}
 	return slices.ContainsFunc(c.Log.Checkpoint, func(x epoch.Entry) bool { return x.Epoch == e })
 }
 
-func (j *judgement) lineHasBetween(c *Copy, from, to int32) bool {
+func (j *judgement) hasEpochBetween(c *Copy, from, to int32) bool {
 	for _, r := range c.Log.Lineage {
 		if r.Epoch >= from && r.Epoch < to {
 			return true

@@ -35,7 +35,7 @@ func mergeTraces(list []Loss) []Loss {
 		first := int64(-1)
 		for i := range closed {
 			c := &closed[i]
-			if c.Cause == CauseDamage || c.Cause == CauseMissingRange || !sameLine(c.Epochs, o.Epochs) || o.From != nil && *c.To <= *o.From {
+			if c.Cause == CauseDamage || c.Cause == CauseMissingRange || !sameHistory(c.Epochs, o.Epochs) || o.From != nil && *c.To <= *o.From {
 				continue
 			}
 			absorbed = true
@@ -75,19 +75,19 @@ func foldIn(list []Loss, l Loss) []Loss {
 		var left []Loss
 		for _, n := range pending {
 			lo, hi := max(*n.From, *old.From), min(*n.To, *old.To)
-			if lo >= hi || !sameLine(old.Epochs, n.Epochs) && differentElections(old.Election, n.Election) {
+			if lo >= hi || !sameHistory(old.Epochs, n.Epochs) && differentElections(old.Election, n.Election) {
 				left = append(left, n)
 				continue
 			}
 			left = append(left, pieceOf(n, *n.From, lo)...)
 			left = append(left, pieceOf(n, hi, *n.To)...)
 			out = append(out, pieceOf(old, *old.From, lo)...)
-			out = append(out, both(old, n, lo, hi))
+			out = append(out, mergeOverlap(old, n, lo, hi))
 			if hi == *old.To {
 				old.From = nil
 				break
 			}
-			old.From, old.Records = ptr(hi), numbered(&old, &old, *old.To-hi)
+			old.From, old.Records = ptr(hi), mergedCount(&old, &old, *old.To-hi)
 		}
 		if old.From != nil {
 			out = append(out, old)
@@ -102,13 +102,13 @@ func pieceOf(l Loss, from, to int64) []Loss {
 		return nil
 	}
 	l.ToExact = l.ToExact || to < *l.To
-	l.From, l.To, l.Records = ptr(from), ptr(to), numbered(&l, &l, to-from)
+	l.From, l.To, l.Records = ptr(from), ptr(to), mergedCount(&l, &l, to-from)
 	return []Loss{l}
 }
 
-func both(a, b Loss, from, to int64) Loss {
+func mergeOverlap(a, b Loss, from, to int64) Loss {
 	exact := a.ToExact && to == *a.To || b.ToExact && to == *b.To || to < *a.To || to < *b.To
-	a.From, a.To, a.Records = ptr(from), ptr(to), numbered(&a, &b, to-from)
+	a.From, a.To, a.Records = ptr(from), ptr(to), mergedCount(&a, &b, to-from)
 	a.ToExact = exact
 	a.Evidence = appendEvidence(a.Evidence, b.Evidence)
 	a.Committed = commitment.Weigh(a.Evidence)
@@ -124,8 +124,8 @@ func both(a, b Loss, from, to int64) Loss {
 	return a
 }
 
-// numbered is how many records a trace made of two others tells of: nil where one does not say.
-func numbered(a, b *Loss, n int64) *int64 {
+// mergedCount is how many records a trace made of two others tells of: nil where one does not say.
+func mergedCount(a, b *Loss, n int64) *int64 {
 	if a.Records == nil || b.Records == nil {
 		return nil
 	}
@@ -146,7 +146,7 @@ func joinTraces(list []Loss) []Loss {
 		if n := len(out); n > 0 {
 			a := &out[n-1]
 			if *a.To == *l.From && a.Committed == l.Committed && a.Acknowledged == l.Acknowledged && a.Cause == l.Cause && slices.Equal(a.Epochs, l.Epochs) && slices.Equal(a.Evidence, l.Evidence) {
-				a.To, a.Records, a.ToExact = l.To, numbered(a, &l, *l.To-*a.From), l.ToExact
+				a.To, a.Records, a.ToExact = l.To, mergedCount(a, &l, *l.To-*a.From), l.ToExact
 				continue
 			}
 		}

@@ -12,29 +12,29 @@ import (
 	"kafsck/serverlog"
 )
 
-// truncatedAway finds what brokers cut off by the word of their own logs, where the
+// truncationTraces finds what brokers cut off by the word of their own logs, where the
 // ruling log has other records or none, and no copy holds what was cut.
-func (j *judgement) truncatedAway(ruler *Copy) ([]Loss, error) {
+func (j *judgement) truncationTraces(leader *Copy) ([]Loss, error) {
 	lines := j.inc.ServerLines(j.g.cluster, j.p.Topic, j.p.Number, j.p.TopicID)
 	if len(lines) == 0 || j.p.Ruling.Policy == compactPolicy {
 		return nil, nil
 	}
 	var out []Loss
 	for _, t := range truncationsOf(lines) {
-		if j.afterTheCopies(ruler, &t) {
-			j.inc.later.add(&t)
+		if j.afterTheCopies(leader, &t) {
+			j.inc.ignored.add(&t)
 			continue
 		}
-		j.followed(ruler, &t)
-		epochs := j.epochsCut(ruler, &t)
-		lost, err := j.lostOf(ruler, &t, epochs)
+		j.inferFollowedEpoch(leader, &t)
+		epochs := j.epochsCut(leader, &t)
+		lost, err := j.lostOf(leader, &t, epochs)
 		if err != nil {
 			return nil, err
 		}
 		for _, s := range lost {
-			for _, x := range j.notInCopies(ruler, s, epochs) {
+			for _, x := range j.notInCopies(leader, s, epochs) {
 				for _, piece := range t.pieces(x) {
-					out = append(out, j.cutPiece(ruler, &t, piece, epochs))
+					out = append(out, j.truncationTrace(leader, &t, piece, epochs))
 				}
 			}
 		}
@@ -46,9 +46,9 @@ func (j *judgement) truncatedAway(ruler *Copy) ([]Loss, error) {
 // copied: the epoch that the broker followed is newer than all they know or, where no
 // epoch is known, the clock of the line is past the newest file of the ruling log's disk and
 // of the disk that it was cut on. (The former may have been idle for long.)
-func (j *judgement) afterTheCopies(ruler *Copy, t *truncation) bool {
-	newest := ruler.Log.LatestEpoch()
-	for _, e := range ruler.Log.Checkpoint {
+func (j *judgement) afterTheCopies(leader *Copy, t *truncation) bool {
+	newest := leader.Log.LatestEpoch()
+	for _, e := range leader.Log.Checkpoint {
 		newest = max(newest, e.Epoch)
 	}
 	if last := j.known.last(); last != nil {
@@ -58,7 +58,7 @@ func (j *judgement) afterTheCopies(ruler *Copy, t *truncation) bool {
 		return t.epoch > newest
 	}
 	at := t.lines[len(t.lines)-1].TimeMs
-	written := ruler.disk.newest
+	written := leader.disk.newest
 	for _, c := range j.readableLive() {
 		if c.Broker.Known && c.Broker.ID == t.broker && c.disk.newest.After(written) {
 			written = c.disk.newest
@@ -67,37 +67,37 @@ func (j *judgement) afterTheCopies(ruler *Copy, t *truncation) bool {
 	return at >= 0 && !written.IsZero() && at > written.UnixMilli()+copySlack.Milliseconds()
 }
 
-// followed fills in the leader epoch that a broker followed when it cut, where its lines do not
+// inferFollowedEpoch fills in the leader epoch that a broker followed when it cut, where its lines do not
 // tell: the ruling log begins an epoch at the very offset to which the broker cut, below its high
 // watermark, and the metadata know no later election that parted the lines again.
-func (j *judgement) followed(ruler *Copy, t *truncation) {
+func (j *judgement) inferFollowedEpoch(leader *Copy, t *truncation) {
 	if t.epoch >= 0 || !t.split {
 		return
 	}
-	i := slices.IndexFunc(ruler.Log.Lineage, func(r epoch.Range) bool { return r.Epoch >= 0 && r.From == t.to && t.to > 0 })
+	i := slices.IndexFunc(leader.Log.Lineage, func(r epoch.Range) bool { return r.Epoch >= 0 && r.From == t.to && t.to > 0 })
 	if i < 0 {
 		return
 	}
-	e := ruler.Log.Lineage[i].Epoch
+	e := leader.Log.Lineage[i].Epoch
 	if j.known.part != nil && slices.ContainsFunc(j.known.part.Changes, func(c kraft.Change) bool { return c.LeaderEpoch > e && (c.Unclean || c.Uncertain) }) {
 		return
 	}
 	t.epoch = e
 }
 
-// open marks the end of a range that no line tells.
-const open = int64(1)<<62 - 1
+// unknownEnd marks the end of a range that no line tells.
+const unknownEnd = int64(1)<<62 - 1
 
 // epochsCut are the leader epochs, by the metadata, that the records cut off can be of.
 // Empty without metadata.
-func (j *judgement) epochsCut(ruler *Copy, t *truncation) []int32 {
+func (j *judgement) epochsCut(leader *Copy, t *truncation) []int32 {
 	out := []int32{}
 	if j.known.part == nil || t.epoch < 0 {
 		return out
 	}
 	oldest, newest := t.oldest, t.newest
 	if oldest < 0 {
-		oldest = ruler.Log.Lineage.At(t.to - 1)
+		oldest = leader.Log.Lineage.At(t.to - 1)
 	}
 	if newest < oldest || newest >= t.epoch {
 		newest = t.epoch - 1
@@ -113,29 +113,29 @@ func (j *judgement) epochsCut(ruler *Copy, t *truncation) []int32 {
 // lostOf returns the parts of what was cut off that the ruling log cannot hold: it
 // has records there of another epoch than the ones cut off, or it ends below. Where no epoch is known, only a leader that refused the offsets, and the
 // broker that cut them off, are known not to have had them.
-func (j *judgement) lostOf(ruler *Copy, t *truncation, epochs []int32) ([]replica.Span, error) {
-	from, to := max(t.to, ruler.Log.LogStartOffset), t.end
+func (j *judgement) lostOf(leader *Copy, t *truncation, epochs []int32) ([]replica.Span, error) {
+	from, to := max(t.to, leader.Log.LogStartOffset), t.end
 	switch {
 	case to < 0 && t.split:
 		to = t.watermark // what lay above it is not told, nor that there was anything
 	case to < 0:
-		to = open
+		to = unknownEnd
 	}
 	if from >= to {
 		return nil, nil
 	}
 	whole := []replica.Span{{From: from, To: to}}
-	if t.epoch < 0 || ruler.Log.LatestEpoch() < 0 {
-		if t.leader != serverlog.NotSaid && ruler.Broker.Known && (ruler.Broker.ID == t.broker || ruler.Broker.ID == t.leader) {
-			return j.writtenSince(ruler, t, whole)
+	if t.epoch < 0 || leader.Log.LatestEpoch() < 0 {
+		if t.leader != serverlog.NotSaid && leader.Broker.Known && (leader.Broker.ID == t.broker || leader.Broker.ID == t.leader) {
+			return j.writtenSince(leader, t, whole)
 		}
 		if t.split {
 			// The leader had parted from these records, and the ruling log has none that old.
-			return j.writtenSince(ruler, t, whole)
+			return j.writtenSince(leader, t, whole)
 		}
 		return nil, nil
 	}
-	for _, r := range ruler.Log.Lineage {
+	for _, r := range leader.Log.Lineage {
 		if r.Epoch < t.epoch && (len(epochs) == 0 || slices.Contains(epochs, r.Epoch)) {
 			whole = cutOut(whole, replica.Span{From: r.From, To: r.To})
 		}
@@ -145,9 +145,9 @@ func (j *judgement) lostOf(ruler *Copy, t *truncation, epochs []int32) ([]replic
 
 // writtenSince takes away what the ruling log holds from before the cut, by the
 // records' own times: without epochs these may be the very records.
-func (j *judgement) writtenSince(ruler *Copy, t *truncation, list []replica.Span) ([]replica.Span, error) {
+func (j *judgement) writtenSince(leader *Copy, t *truncation, list []replica.Span) ([]replica.Span, error) {
 	at := t.lines[len(t.lines)-1].TimeMs
-	for b, err := range ruler.Log.Blocks(list[0].From, list[0].To) {
+	for b, err := range leader.Log.Blocks(list[0].From, list[0].To) {
 		if err != nil {
 			return nil, err
 		}
@@ -168,15 +168,15 @@ func (j *judgement) notInCopies(leader *Copy, s replica.Span, epochs []int32) []
 	_, election := j.traceCause(leader, s.From, epochs...)
 	for i := range j.p.Losses {
 		l := &j.p.Losses[i]
-		if l.Basis == "copy" && l.From != nil && l.To != nil && (sameLine(l.Epochs, epochs) || !differentElections(l.Election, election)) {
+		if l.Basis == "copy" && l.From != nil && l.To != nil && (sameHistory(l.Epochs, epochs) || !differentElections(l.Election, election)) {
 			rest = cutOut(rest, replica.Span{From: *l.From, To: *l.To})
 		}
 	}
 	return rest
 }
 
-// sameLine reports whether records of these epochs can be the same records.
-func sameLine(a, b []int32) bool {
+// sameHistory reports whether records of these epochs can be the same records.
+func sameHistory(a, b []int32) bool {
 	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(e int32) bool { return slices.Contains(b, e) })
 }
 
@@ -188,7 +188,7 @@ func (t *truncation) pieces(s replica.Span) []replica.Span {
 	return []replica.Span{s}
 }
 
-func (j *judgement) cutPiece(ruler *Copy, t *truncation, s replica.Span, epochs []int32) Loss {
+func (j *judgement) truncationTrace(leader *Copy, t *truncation, s replica.Span, epochs []int32) Loss {
 	last := &t.lines[len(t.lines)-1]
 	who := fmt.Sprintf("broker %d", t.broker)
 	if t.broker < 0 {
@@ -211,14 +211,14 @@ func (j *judgement) cutPiece(ruler *Copy, t *truncation, s replica.Span, epochs 
 		e.Claim = claim + fmt.Sprintf("; its log had ended at %d: nothing says that these records were replicated", t.end)
 	}
 	to := ptr(s.To)
-	if s.To == open {
+	if s.To == unknownEnd {
 		to = nil
 	}
 	evidence := []commitment.Evidence{e}
 	if proof, ok := j.neverCommitted(t, epochs); ok {
 		evidence = append(evidence, proof)
 	}
-	cause, election := j.traceCause(ruler, s.From, epochs...)
+	cause, election := j.traceCause(leader, s.From, epochs...)
 	l := trace(ptr(s.From), to, commitment.Weigh(evidence), cause, evidence...)
 	l.Epochs, l.ToExact = slices.Clone(epochs), to != nil && (t.end >= 0 || s.To < t.watermark)
 	l.Election = election
@@ -256,6 +256,6 @@ func (j *judgement) neverCommitted(t *truncation, epochs []int32) (commitment.Ev
 	if last == nil {
 		return commitment.Evidence{}, false
 	}
-	return commitment.Evidence{Kind: commitment.CleanElectionKind, Says: commitment.No, Source: j.where(last.Offset),
+	return commitment.Evidence{Kind: commitment.CleanElectionKind, Says: commitment.No, Source: j.metadataSource(last.Offset),
 		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d, and its log had gone another way from %d on: a leader from the ISR or ELR has every committed record", last.Leader, last.LeaderEpoch, t.to)}, true
 }

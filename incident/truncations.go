@@ -49,12 +49,12 @@ type follower struct {
 
 	// led are the epochs that it led, with the log end at which each began, ascending;
 	// newest is the highest epoch that it led or followed before the one at hand.
-	led    []span32
+	led    []ledEpoch
 	newest int32
 }
 
-// span32 is an epoch and the offset at which a broker began to lead it.
-type span32 struct {
+// ledEpoch is an epoch and the offset at which a broker began to lead it.
+type ledEpoch struct {
 	epoch int32
 	start int64
 }
@@ -63,8 +63,8 @@ func newFollower() *follower {
 	return &follower{end: -1, watermark: -1, truncatedTo: -1, epoch: -1, leader: serverlog.NotSaid, newest: -1}
 }
 
-// again forgets what a new term or process makes void.
-func (f *follower) again() {
+// forget forgets what a new term or process makes void.
+func (f *follower) forget() {
 	led, newest := f.led, f.newest
 	if f.leader != -1 { // in a term without a leader nothing is written
 		newest = max(newest, f.epoch)
@@ -88,7 +88,7 @@ func truncationsOf(lines []LogLine) []truncation {
 		}
 		// "Truncating … below high watermark" alone is proof enough: where lines of an excerpt
 		// are missing, the cut that it announces may not follow.
-		if f.below != nil && f.announces(l) {
+		if f.below != nil && f.endsAnnouncement(l) {
 			out = append(out, f.announced())
 		}
 		if t, ok := f.take(l); ok {
@@ -103,8 +103,8 @@ func truncationsOf(lines []LogLine) []truncation {
 	return out
 }
 
-// announces reports whether a line ends the wait for the cut that f.below announced.
-func (f *follower) announces(l *LogLine) bool {
+// endsAnnouncement reports whether a line ends the wait for the cut that f.below announced.
+func (f *follower) endsAnnouncement(l *LogLine) bool {
 	switch l.Kind {
 	case serverlog.Truncated:
 		return l.Offset != f.below.Offset
@@ -122,7 +122,7 @@ func (f *follower) announced() truncation {
 			t.lines = append(t.lines, *x)
 		}
 	}
-	f.learn(&t)
+	f.inferEpochs(&t)
 	f.below = nil
 	return t
 }
@@ -130,13 +130,13 @@ func (f *follower) announced() truncation {
 func (f *follower) take(l *LogLine) (t truncation, ok bool) {
 	switch l.Kind {
 	case serverlog.LogLoaded:
-		f.again()
+		f.forget()
 	case serverlog.LeaderStarts:
-		f.again()
+		f.forget()
 		f.epoch, f.leader = l.Epoch, l.Leader
-		f.led = append(f.led, span32{l.Epoch, l.Offset})
+		f.led = append(f.led, ledEpoch{l.Epoch, l.Offset})
 	case serverlog.FollowerStarts:
-		f.again()
+		f.forget()
 		f.start, f.end, f.watermark, f.epoch, f.leader = l, l.Offset, l.HighWatermark, l.Epoch, l.Leader
 	case serverlog.LeaderKnown:
 		if f.start == nil || l.Epoch > f.epoch {
@@ -144,7 +144,7 @@ func (f *follower) take(l *LogLine) (t truncation, ok bool) {
 		}
 	case serverlog.TruncationAnswer:
 		f.answer = l
-		f.know(l.Leader)
+		f.setLeader(l.Leader)
 		if strings.HasPrefix(l.Detail, "local high watermark") {
 			f.truncatedTo, f.watermarkAt = l.Offset, l
 		}
@@ -153,7 +153,7 @@ func (f *follower) take(l *LogLine) (t truncation, ok bool) {
 	case serverlog.NothingTruncated:
 		f.below = nil
 	case serverlog.FetchReset:
-		f.know(l.Leader)
+		f.setLeader(l.Leader)
 		f.reset = l
 	case serverlog.TruncatedFully:
 		f.end = l.Offset
@@ -167,7 +167,7 @@ func (f *follower) take(l *LogLine) (t truncation, ok bool) {
 	return t, ok
 }
 
-func (f *follower) know(leader int32) {
+func (f *follower) setLeader(leader int32) {
 	if leader >= 0 {
 		f.leader = leader
 	}
@@ -205,12 +205,12 @@ func (f *follower) cut(l *LogLine) (truncation, bool) {
 		t.watermark = f.watermark
 		say(f.start, f.answer)
 	}
-	f.learn(&t)
+	f.inferEpochs(&t)
 	return t, t.end < 0 || t.end > t.to
 }
 
-// learn tells which epochs the records cut off can be of.
-func (f *follower) learn(t *truncation) {
+// inferEpochs tells which epochs the records cut off can be of.
+func (f *follower) inferEpochs(t *truncation) {
 	if f.answer != nil && f.answer.Offset == t.to {
 		t.oldest = answeredEpoch(f.answer.Detail)
 		if t.oldest >= 0 && strings.Contains(f.answer.Text, "completed=false") {

@@ -55,7 +55,7 @@ func (w *coordinator) decided(x *OpenTransaction, p *Partition) (internaltopic.T
 	}
 	for i := range slices.Backward(s.decisions) {
 		d := &s.decisions[i]
-		if (d.ProducerEpoch == x.ProducerEpoch || d.ProducerEpoch == x.ProducerEpoch+1) && d.UpdateMs > x.BeforeMs && lists(d, p) {
+		if (d.ProducerEpoch == x.ProducerEpoch || d.ProducerEpoch == x.ProducerEpoch+1) && d.UpdateMs > x.BeforeMs && includesPartition(d, p) {
 			return *d, true
 		}
 	}
@@ -213,9 +213,9 @@ func (c *stateCollector) end()                             {}
 // TransactionJudge tells the transactions of one partition after the other. It reads
 // __transaction_state of all inputs once, and only if a transaction is open somewhere.
 type TransactionJudge struct {
-	inc   *Incident
-	opt   TransactionOptions
-	words coordinators
+	inc          *Incident
+	opt          TransactionOptions
+	coordinators coordinators
 }
 
 // TransactionJudge makes one. The Incident was opened with Options.Transactions.
@@ -228,11 +228,11 @@ func (inc *Incident) TransactionJudge(opt TransactionOptions) *TransactionJudge 
 }
 
 // Errors are failed reads of __transaction_state so far.
-func (j *TransactionJudge) Errors() []logdir.PathError { return j.words.errors }
+func (j *TransactionJudge) Errors() []logdir.PathError { return j.coordinators.errors }
 
 // TransactionalID is the transactional id that had a producer id last, "" unknown.
 func (j *TransactionJudge) TransactionalID(ctx context.Context, p *Partition, producer int64) string {
-	return j.words.of(ctx, j.inc, p.Cluster).transactionalID(producer)
+	return j.coordinators.of(ctx, j.inc, p.Cluster).transactionalID(producer)
 }
 
 // Judge tells the transactions of a partition. Live replicas with transactions that are not
@@ -269,7 +269,7 @@ func (j *TransactionJudge) judgeOpen(ctx context.Context, p *Partition, out *Tra
 	if !slices.ContainsFunc(out.Copies, func(c CopyTransactions) bool { return len(c.TransactionTally.Open) > 0 }) {
 		return
 	}
-	w := j.words.of(ctx, j.inc, p.Cluster)
+	w := j.coordinators.of(ctx, j.inc, p.Cluster)
 	h := hanging{p: p, opt: j.opt, coordinator: w}
 	h.all(out.Copies)
 	for _, c := range out.Copies {

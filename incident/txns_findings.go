@@ -64,7 +64,7 @@ func (j *TransactionJudge) finding(p *Partition, c *CopyTransactions, x *OpenTra
 		switch {
 		case x.Basis == ByClocks && x.OpenMs <= fileTimes.Milliseconds():
 			f.Severity = finding.Warning // brokers may allow far more than the default
-		case x.Basis == ByFileTimes && (!atRest(c.Copy.Log) || x.Uncertain != ""):
+		case x.Basis == ByFileTimes && (!closedCleanly(c.Copy.Log) || x.Uncertain != ""):
 			f.Severity = finding.Note
 		}
 		f.Next = "Ask the running cluster first: " + strings.Join(kafkacmd.Transactions("find-hanging", p.Topic, p.Number), " ") + ". Abort it only if it is listed there; kafsck txns prints the command."
@@ -73,21 +73,21 @@ func (j *TransactionJudge) finding(p *Partition, c *CopyTransactions, x *OpenTra
 	if x.Decision == "commit" {
 		f.Next = "Do not abort it: the coordinator committed it. kafsck txns and kafsck diff tell whether another replica has the marker; have that lead."
 	}
-	f.Evidence = append(f.Evidence, says("%s", x.Why))
+	f.Evidence = append(f.Evidence, evidencef("%s", x.Why))
 	if x.TransactionalID != "" {
-		f.Evidence = append(f.Evidence, says("transactional id %s", x.TransactionalID))
+		f.Evidence = append(f.Evidence, evidencef("transactional id %s", x.TransactionalID))
 	}
 	if x.Uncertain != "" {
-		f.Evidence = append(f.Evidence, says("uncertain: %s", x.Uncertain))
+		f.Evidence = append(f.Evidence, evidencef("uncertain: %s", x.Uncertain))
 	}
 	return f
 }
 
-// atRest reports whether a broker closed the log in order: it left its marker, or had flushed all, or
+// closedCleanly reports whether a broker closed the log in order: it left its marker, or had flushed all, or
 // the index of the active segment has been trimmed to its entries, which a running broker keeps at
 // segment.index.bytes (AbstractIndex.close). What a kill cut off goes on when the broker runs again,
 // and a copy of it that lost its file times looks as if nothing had come for long: no alarm.
-func atRest(l *replica.Log) bool {
+func closedCleanly(l *replica.Log) bool {
 	if l.Partition.LogDir.CleanShutdown || l.RecoveryPoint != nil && *l.RecoveryPoint >= l.LogEndOffset {
 		return true
 	}

@@ -23,7 +23,7 @@ func (j *hanging) all(copies []CopyTransactions) {
 		if c.Copy.State != replica.Live || c.Copy.Extra {
 			continue
 		}
-		if r := &j.p.Ruling; !r.Guess && r.copy == c.Copy {
+		if r := &j.p.Ruling; !r.Guess && r.leaderCopy == c.Copy {
 			ref = c
 			break
 		}
@@ -202,7 +202,7 @@ func (j *hanging) byCoordinator(c *Copy, x *OpenTransaction) bool {
 	case s.ProducerEpoch < x.ProducerEpoch:
 		x.Why = fmt.Sprintf("__transaction_state among the inputs is older than this transaction (%s)", state)
 		return false
-	case s.Status == internaltopic.TransactionOngoing && s.ProducerEpoch == x.ProducerEpoch && lists(&s, j.p):
+	case s.Status == internaltopic.TransactionOngoing && s.ProducerEpoch == x.ProducerEpoch && includesPartition(&s, j.p):
 		newest := max(c.Log.Txns.NewestMarkerMs, w.newestMs)
 		if s.StartMs >= 0 {
 			x.SinceMs, x.SinceCoordinator = s.StartMs, true
@@ -221,8 +221,8 @@ func (j *hanging) byCoordinator(c *Copy, x *OpenTransaction) bool {
 	return hangs("the coordinator knows of no transaction that goes on (%s)", state)
 }
 
-// lists reports whether a state names the partition.
-func lists(s *internaltopic.Transaction, p *Partition) bool {
+// includesPartition reports whether a state names the partition.
+func includesPartition(s *internaltopic.Transaction, p *Partition) bool {
 	for _, tp := range s.Partitions {
 		if tp.Topic != p.Topic {
 			continue

@@ -1,10 +1,10 @@
 package incident
 
-// disownWatermarks leaves out the high watermark of a live replica that is older than the
+// dropStaleWatermarks leaves out the high watermark of a live replica that is older than the
 // topic it has now. replication-offset-checkpoint knows topics by name and is written every
 // five seconds: after a topic was deleted and made anew under its name, with another id, the
 // line of the old one can still be there.
-func (j *judgement) disownWatermarks() {
+func (j *judgement) dropStaleWatermarks() {
 	for _, c := range j.p.Live() {
 		if c.readable() && c.Log.HighWatermark != nil && c.Log.HighWatermarkFile != nil && j.olderThanTopic(c) {
 			c.Log.HighWatermark = nil

@@ -27,7 +27,7 @@ var (
 	backgroundSlots = make(chan struct{}, max(cores-1, 1))
 )
 
-func (inc *Incident) readSlots() chan struct{} {
+func (inc *Incident) slotsOf() chan struct{} {
 	switch {
 	case inc.slots != nil:
 		return inc.slots
