@@ -31,7 +31,7 @@ func (s *ackSample) cleared() bool { return s.same >= sampleSize && s.same > s.u
 
 // VerifyAcks moves the acks files that do not describe these logs from the evidence to Errors.
 // Each of their lines would otherwise count as a lost record, or as nothing. Call it before Partitions.
-func (inc *Incident) VerifyAcks(ctx context.Context) {
+func (inc *Inputs) VerifyAcks(ctx context.Context) {
 	if inc.opt.Acks == nil {
 		return
 	}
@@ -63,7 +63,7 @@ func (inc *Incident) VerifyAcks(ctx context.Context) {
 }
 
 // sampleAcks reads logs until every file is cleared; for a sound file that is one log.
-func (inc *Incident) sampleAcks(ctx context.Context) []*ackSample {
+func (inc *Inputs) sampleAcks(ctx context.Context) []*ackSample {
 	var samples []*ackSample
 	for _, f := range inc.opt.Acks.Files() {
 		samples = append(samples, &ackSample{file: f})

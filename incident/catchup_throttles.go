@@ -31,7 +31,7 @@ var throttleConfigs = []struct {
 
 // ThrottlesInForce are the throttles that the newest metadata hold for the brokers and
 // topics of a plan: one of them may be left over from an earlier move.
-func (inc *Incident) ThrottlesInForce(p *CatchupPlan) []ThrottleInForce {
+func (inc *Inputs) ThrottlesInForce(p *CatchupPlan) []ThrottleInForce {
 	entities := map[string][]string{"broker": {""}}
 	add := func(layer, name string) {
 		if !slices.Contains(entities[layer], name) {
@@ -73,7 +73,7 @@ type RatesInForce struct {
 
 // RatesInForce are the throttles of the newest metadata, nil without metadata; also with those of
 // several clusters, whose brokers have the same ids.
-func (inc *Incident) RatesInForce() *RatesInForce {
+func (inc *Inputs) RatesInForce() *RatesInForce {
 	if len(inc.Clusters) != 1 || inc.Clusters[0].Metadata == nil {
 		return nil
 	}

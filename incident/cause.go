@@ -10,14 +10,14 @@ import (
 )
 
 // causeOf names why the leader's log lacks the records of a part that epoch e wrote from an offset on.
-func (j *judgement) causeOf(leader *Copy, g part, from int64, e int32) (string, *Election) {
+func causeOf(p *Partition, leader *Copy, g part, from int64, e int32) (string, *Election) {
 	switch g.Reason {
 	case diff.Rotten:
 		return CauseDamage, nil
 	case diff.Latest:
 		return CauseRecordLoss, nil
 	}
-	if removed := j.removingElection(leader, from, e, g.copies); removed != nil {
+	if removed := removingElection(p, leader, from, e, g.copies); removed != nil {
 		return electionCause(removed)
 	}
 	end := leader.Log.LogEndOffset
@@ -31,10 +31,10 @@ func (j *judgement) causeOf(leader *Copy, g part, from int64, e int32) (string, 
 }
 
 // traceCause is cause for records from an offset on that no copy holds, written in one of epochs.
-func (j *judgement) traceCause(leader *Copy, from int64, epochs ...int32) (cause string, election *Election) {
+func traceCause(p *Partition, leader *Copy, from int64, epochs ...int32) (cause string, election *Election) {
 	cause = CauseUnknown
 	for i, e := range slices.Sorted(slices.Values(epochs)) {
-		removed := j.removingElection(leader, from, e, nil)
+		removed := removingElection(p, leader, from, e, nil)
 		if removed == nil || i > 0 && removed.Unclean != election.Unclean {
 			return CauseUnknown, nil
 		}
@@ -52,8 +52,8 @@ func electionCause(c *kraft.Change) (string, *Election) {
 
 // removingElection returns the election since which the leading log has lacked the record that
 // was written at an offset in epoch e. It is nil if no election in the metadata explains that.
-func (j *judgement) removingElection(leader *Copy, offset int64, e int32, holders []*Copy) *kraft.Change {
-	if j.p.Stale || j.known.part == nil || e < 0 {
+func removingElection(p *Partition, leader *Copy, offset int64, e int32, holders []*Copy) *kraft.Change {
+	if p.Stale || p.metadata.part == nil || e < 0 {
 		return nil
 	}
 	left, ok := startAtOrAfter(leader, e+1)
@@ -65,7 +65,7 @@ func (j *judgement) removingElection(leader *Copy, offset int64, e int32, holder
 		return nil // a hole in the leader's own part of epoch e
 	}
 	// A replica that has cleaned the record away had it, too.
-	for _, c := range j.readableLive() {
+	for _, c := range p.readableLive() {
 		if c.Index != leader.Index && c.epochAt(offset) == e && len(holders) > 0 {
 			holders = append(slices.Clip(holders), c)
 		}
@@ -78,7 +78,7 @@ func (j *judgement) removingElection(leader *Copy, offset int64, e int32, holder
 			}
 		}
 	}
-	changes := j.known.part.Changes
+	changes := p.metadata.part.Changes
 	if !slices.ContainsFunc(changes, func(c kraft.Change) bool { return c.LeaderEpoch == e }) {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (j *judgement) removingElection(leader *Copy, offset int64, e int32, holder
 		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {
 			continue
 		}
-		start, known := j.epochStart(c.LeaderEpoch)
+		start, known := epochStart(p, c.LeaderEpoch)
 		switch {
 		case known && start <= offset:
 			if c.Unclean || firstPossible == nil {
@@ -108,8 +108,8 @@ func (j *judgement) removingElection(leader *Copy, offset int64, e int32, holder
 
 // epochStart is the lowest offset at which a live replica starts epoch e. Retention and
 // compaction only ever move that offset up.
-func (j *judgement) epochStart(e int32) (start int64, known bool) {
-	for _, c := range j.readableLive() {
+func epochStart(p *Partition, e int32) (start int64, known bool) {
+	for _, c := range p.readableLive() {
 		for _, x := range slices.Concat(epoch.Cache(c.Log.Checkpoint), c.Log.Lineage.Rebuild()) {
 			if x.Epoch == e && (!known || x.StartOffset < start) {
 				start, known = x.StartOffset, true

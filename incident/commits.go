@@ -1,7 +1,6 @@
 package incident
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -37,7 +36,7 @@ type placed struct {
 // their own leader epoch, else by the epoch in force at their time. Deletions, and
 // offsets of transactions that never ended, are no word of a consumer. Those that cannot
 // be placed are kept in unplaced.
-func (j *judgement) placedCommits(ctx context.Context) []placed {
+func (j *Finder) placedCommits() []placed {
 	if j.placedOnce {
 		return j.placed
 	}
@@ -45,24 +44,24 @@ func (j *judgement) placedCommits(ctx context.Context) []placed {
 	if slices.Contains(internalTopics, j.p.Topic) {
 		return nil
 	}
-	reach := j.highestOffsetSeen()
-	for _, c := range j.inc.Groups(ctx).CommitsOf(j.p) {
+	reach := highestOffsetSeen(j.p)
+	for _, c := range j.topics.Groups(j.ctx).CommitsOf(j.p) {
 		if c.Deleted || c.Pending || c.Offset < 0 {
 			continue
 		}
 		if c.Offset-reach > max(reach, farBeyond) {
-			j.inc.ignored.addCommit(&c, fmt.Sprintf("nothing else here reaches beyond %d, and any client may commit any offset: it proves nothing", reach))
+			j.ignored.addCommit(&c, fmt.Sprintf("nothing else here reaches beyond %d, and any client may commit any offset: it proves nothing", reach))
 			continue
 		}
 		switch {
 		case c.LeaderEpoch >= 0:
-			if !j.recreatedSince(&c) {
+			if !recreatedSince(j.p, &c) {
 				j.placed = append(j.placed, placed{c, c.LeaderEpoch, false})
 			}
 		default:
-			if e, ok := j.epochInForce(c.CommitMs); ok {
+			if e, ok := epochInForce(j.p, c.CommitMs); ok {
 				j.placed = append(j.placed, placed{c, e, true})
-			} else if !j.recreatedSince(&c) {
+			} else if !recreatedSince(j.p, &c) {
 				j.unplaced = append(j.unplaced, c)
 			}
 		}
@@ -72,11 +71,11 @@ func (j *judgement) placedCommits(ctx context.Context) []placed {
 
 // recreatedSince reports whether a commit without topic id is older than the topic
 // that has its name now.
-func (j *judgement) recreatedSince(c *Commit) bool {
-	if !c.TopicID.IsZero() || j.known.part == nil || c.CommitMs < 0 || len(j.known.part.Changes) == 0 {
+func recreatedSince(p *Partition, c *Commit) bool {
+	if !c.TopicID.IsZero() || p.metadata.part == nil || c.CommitMs < 0 || len(p.metadata.part.Changes) == 0 {
 		return false
 	}
-	first := &j.known.part.Changes[0]
+	first := &p.metadata.part.Changes[0]
 	return !first.FromSnapshot && c.CommitMs < first.TimeMs
 }
 
@@ -84,13 +83,13 @@ func (j *judgement) recreatedSince(c *Commit) bool {
 // from a leader, so in leaderless times it is the last one that had one. ok is false
 // outside the metadata's reach, and where an election that may have parted two lines is
 // too near to tell.
-func (j *judgement) epochInForce(ms int64) (int32, bool) {
-	m := j.g.cluster.Metadata
-	if ms < 0 || m == nil || j.known.part == nil || ms > m.EndTimeMs {
+func epochInForce(p *Partition, ms int64) (int32, bool) {
+	m := p.Cluster.Metadata
+	if ms < 0 || m == nil || p.metadata.part == nil || ms > m.EndTimeMs {
 		return -1, false
 	}
 	e, ok := int32(-1), false
-	changes := j.known.part.Changes
+	changes := p.metadata.part.Changes
 	for i := range changes {
 		c := &changes[i]
 		if c.TimeMs > ms+clockMargin.Milliseconds() {
@@ -115,32 +114,32 @@ func (j *judgement) epochInForce(ms int64) (int32, bool) {
 // readBeyondEveryEnd finds offsets that a group had read and that no copy reaches, by commits that
 // nothing places on a line: on whichever they were, it reached that far, and the ruling log,
 // copied later, does not. With commits placed by epoch readAndGone tells more.
-func (j *judgement) readBeyondEveryEnd(ctx context.Context, leader *Copy) []Loss {
-	if j.p.Ruling.Policy == compactPolicy || j.p.Ruling.Guess && !j.guessSuffices() {
+func (j *Finder) readBeyondEveryEnd(leader *Copy) []Loss {
+	if j.p.compacted() || j.p.Ruling.Guess && !guessSuffices(j.p) {
 		return nil
 	}
-	j.placedCommits(ctx)
-	reached := j.highestLogEnd()
+	j.placedCommits()
+	reached := highestLogEnd(j.p)
 	best := -1
 	for i := range j.unplaced {
 		c := &j.unplaced[i]
-		if c.Offset > reached && j.copiedAfter(leader, c.CommitMs) && (best < 0 || c.Offset > j.unplaced[best].Offset) {
+		if c.Offset > reached && copiedAfter(leader, c.CommitMs) && (best < 0 || c.Offset > j.unplaced[best].Offset) {
 			best = i
 		}
 	}
 	if best < 0 {
 		return nil
 	}
-	return j.readTraces(&placed{j.unplaced[best], -1, true}, replica.Span{From: reached, To: j.unplaced[best].Offset})
+	return readTraces(j.p, &placed{j.unplaced[best], -1, true}, replica.Span{From: reached, To: j.unplaced[best].Offset})
 }
 
 // readTraces are the traces of a range that a group had read. The number is the client's: one
 // that a known epoch stands with, in the commit or by its time, is taken for what was read, as
 // far as it is plausible at all; of others only the offsets that something else reaches, too.
-func (j *judgement) readTraces(c *placed, s replica.Span) []Loss {
+func readTraces(p *Partition, c *placed, s replica.Span) []Loss {
 	mark := c.mark()
 	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Yes, Claim: mark.Claim(), Source: mark.Source}
-	reach := max(s.From, j.highestOffsetSeen())
+	reach := max(s.From, highestOffsetSeen(p))
 	if c.epoch >= 0 || s.To <= reach {
 		return []Loss{trace(ptr(s.From), ptr(s.To), commitment.Yes, CauseUnknown, proof)}
 	}
@@ -158,9 +157,9 @@ func (p *placed) mark() commitment.GroupCommit {
 }
 
 // groupWitness prepares the commits as a witness on the copies' records.
-func (j *judgement) groupWitness(ctx context.Context, holders []*Copy) commitment.Witness {
+func (j *Finder) groupWitness(holders []*Copy) commitment.Witness {
 	w := &commitment.GroupCommits{Highest: map[int32]commitment.GroupCommit{}, Epochs: map[int][]int32{}}
-	for _, c := range j.placedCommits(ctx) {
+	for _, c := range j.placedCommits() {
 		if best, ok := w.Highest[c.epoch]; !ok || c.Offset > best.Offset {
 			w.Highest[c.epoch] = c.mark()
 		}
@@ -180,13 +179,13 @@ func (j *judgement) groupWitness(ctx context.Context, holders []*Copy) commitmen
 
 // consumedTraces finds offsets that a group had read on a line that the ruling log left
 // below them, and that no copy holds.
-func (j *judgement) consumedTraces(ctx context.Context, leader *Copy) []Loss {
-	if j.p.Ruling.Policy == compactPolicy || leader.Log.LatestEpoch() < 0 {
+func (j *Finder) consumedTraces(leader *Copy) []Loss {
+	if j.p.compacted() || leader.Log.LatestEpoch() < 0 {
 		return nil
 	}
 	highest := map[int32]placed{}       // by epoch, commits that carry it
 	highestByTime := map[int32]placed{} // and those that their time places
-	for _, c := range j.placedCommits(ctx) {
+	for _, c := range j.placedCommits() {
 		m := highest
 		if c.byTime {
 			m = highestByTime
@@ -195,7 +194,7 @@ func (j *judgement) consumedTraces(ctx context.Context, leader *Copy) []Loss {
 			m[c.epoch] = c
 		}
 	}
-	newest := j.newestKnownEpoch()
+	newest := newestKnownEpoch(j.p)
 	var out []Loss
 	for e, c := range highest {
 		if e > newest {
@@ -213,8 +212,8 @@ func (j *judgement) consumedTraces(ctx context.Context, leader *Copy) []Loss {
 
 // readAfterFork finds what a group had read behind the place where the ruling log left the
 // commit's epoch.
-func (j *judgement) readAfterFork(leader *Copy, c *placed) []Loss {
-	left, ok := j.forkOffset(leader, c)
+func (j *Finder) readAfterFork(leader *Copy, c *placed) []Loss {
+	left, ok := forkOffset(j.p, leader, c)
 	if !ok {
 		return nil
 	}
@@ -224,8 +223,8 @@ func (j *judgement) readAfterFork(leader *Copy, c *placed) []Loss {
 	}
 	var out []Loss
 	for _, x := range j.notInCopies(leader, s, []int32{c.epoch}) {
-		cause, election := j.traceCause(leader, x.From, c.epoch)
-		for _, l := range j.readTraces(c, x) {
+		cause, election := traceCause(j.p, leader, x.From, c.epoch)
+		for _, l := range readTraces(j.p, c, x) {
 			l.Epochs, l.Cause, l.Election = []int32{c.epoch}, cause, election
 			out = append(out, l)
 		}
@@ -237,9 +236,9 @@ func (j *judgement) readAfterFork(leader *Copy, c *placed) []Loss {
 // their checkpoint files and the metadata know: the record below its position is of that epoch,
 // and the ruling log's is not. If that log was copied before the commit, it may have the record
 // by now.
-func (j *judgement) readInUnknownEpoch(leader *Copy, c *placed) []Loss {
-	if copied := copyTime(leader); copied >= 0 && c.CommitMs >= 0 && !j.copiedAfter(leader, c.CommitMs) {
-		j.inc.ignored.addCommit(&c.Commit, fmt.Sprintf("in leader epoch %d, which no log and no metadata here know: these are older than the commit, and what happened between is not known", c.epoch))
+func (j *Finder) readInUnknownEpoch(leader *Copy, c *placed) []Loss {
+	if copied := copyTime(leader); copied >= 0 && c.CommitMs >= 0 && !copiedAfter(leader, c.CommitMs) {
+		j.ignored.addCommit(&c.Commit, fmt.Sprintf("in leader epoch %d, which no log and no metadata here know: these are older than the commit, and what happened between is not known", c.epoch))
 		return nil
 	}
 	s := replica.Span{From: max(min(leader.Log.LogEndOffset, c.Offset-1), leader.Log.LogStartOffset), To: c.Offset}
@@ -256,9 +255,9 @@ func (j *judgement) readInUnknownEpoch(leader *Copy, c *placed) []Loss {
 
 // newestKnownEpoch is the highest leader epoch that a copy, the metadata or a broker's text log
 // knows of the partition.
-func (j *judgement) newestKnownEpoch() int32 {
+func newestKnownEpoch(p *Partition) int32 {
 	newest := int32(-1)
-	for _, c := range j.p.Copies {
+	for _, c := range p.Copies {
 		if !c.readable() {
 			continue
 		}
@@ -269,10 +268,10 @@ func (j *judgement) newestKnownEpoch() int32 {
 			newest = max(newest, e.Epoch)
 		}
 	}
-	if last := j.known.last(); last != nil {
+	if last := p.metadata.last(); last != nil {
 		newest = max(newest, last.LeaderEpoch)
 	}
-	for _, l := range j.inc.ServerLines(j.g.cluster, j.p.Topic, j.p.Number, j.p.TopicID) {
+	for _, l := range p.serverLines {
 		newest = max(newest, l.Epoch)
 	}
 	return newest
@@ -281,28 +280,28 @@ func (j *judgement) newestKnownEpoch() int32 {
 // forkOffset is the offset at which the ruling log leaves a commit's epoch. ok is false
 // where it cannot be told whether it left it at all: in the epoch that it ends in, only
 // if it was copied after the commit, and it is the leader's for certain or all are shorter.
-func (j *judgement) forkOffset(leader *Copy, c *placed) (int64, bool) {
-	if start, ok := j.epochEnd(leader, c.epoch); ok {
+func forkOffset(p *Partition, leader *Copy, c *placed) (int64, bool) {
+	if start, ok := epochEnd(leader, c.epoch); ok {
 		return start, true
 	}
 	switch {
-	case !j.copiedAfter(leader, c.CommitMs):
+	case !copiedAfter(leader, c.CommitMs):
 		return 0, false
-	case j.p.Ruling.Guess:
-		return j.highestLogEnd(), j.guessSuffices()
+	case p.Ruling.Guess:
+		return highestLogEnd(p), guessSuffices(p)
 	}
-	return leader.Log.LogEndOffset, !j.p.Stale
+	return leader.Log.LogEndOffset, !p.Stale
 }
 
 // guessSuffices reports whether a guessed leader may stand for the partition when a group has
 // read more than there is: without metadata, and with more than one replica, all shorter. One
 // disk alone is more likely a follower that had not got so far.
-func (j *judgement) guessSuffices() bool { return j.known.part == nil && len(j.readableLive()) > 1 }
+func guessSuffices(p *Partition) bool { return p.metadata.part == nil && len(p.readableLive()) > 1 }
 
 // highestLogEnd is the highest log end of all copies.
-func (j *judgement) highestLogEnd() int64 {
+func highestLogEnd(p *Partition) int64 {
 	end := int64(0)
-	for _, c := range j.p.Copies {
+	for _, c := range p.Copies {
 		if c.readable() {
 			end = max(end, c.Log.LogEndOffset)
 		}
@@ -312,9 +311,9 @@ func (j *judgement) highestLogEnd() int64 {
 
 // highestOffsetSeen is the highest offset that a copy, its checkpoint files or a broker's text log
 // tells of.
-func (j *judgement) highestOffsetSeen() int64 {
-	end := j.highestLogEnd()
-	for _, c := range j.p.Copies {
+func highestOffsetSeen(p *Partition) int64 {
+	end := highestLogEnd(p)
+	for _, c := range p.Copies {
 		if !c.readable() {
 			continue
 		}
@@ -327,7 +326,7 @@ func (j *judgement) highestOffsetSeen() int64 {
 			end = max(end, e.StartOffset)
 		}
 	}
-	for _, l := range j.inc.ServerLines(j.g.cluster, j.p.Topic, j.p.Number, j.p.TopicID) {
+	for _, l := range p.serverLines {
 		end = max(end, l.Offset, l.From, l.End, l.HighWatermark)
 	}
 	return end
@@ -344,14 +343,14 @@ func copyTime(c *Copy) int64 {
 }
 
 // copiedAfter reports whether the disk of a copy was surely copied after a time.
-func (j *judgement) copiedAfter(c *Copy, ms int64) bool {
+func copiedAfter(c *Copy, ms int64) bool {
 	copied := copyTime(c)
 	return ms >= 0 && copied >= 0 && ms <= copied-clockMargin.Milliseconds()
 }
 
 // epochEnd is the offset at which the ruling log goes on in a newer epoch than e; ok
 // is false if it does not.
-func (j *judgement) epochEnd(leader *Copy, e int32) (int64, bool) {
+func epochEnd(leader *Copy, e int32) (int64, bool) {
 	start, ok := epoch.StartAtOrAfter(leader.Log.Lineage, leader.Log.Checkpoint, e+1)
 	return min(start, leader.Log.LogEndOffset), ok
 }

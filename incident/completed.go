@@ -26,7 +26,7 @@ type inTransaction struct {
 
 // transactionWitness finds the lost records of each holder that belong to a transaction which
 // its coordinator completed with a commit.
-func (j *judgement) transactionWitness(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
+func (j *Finder) transactionWitness(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
 	w := &commitment.Transactions{}
 	if slices.Contains(internalTopics, j.p.Topic) {
 		return nil, nil
@@ -60,7 +60,7 @@ func (j *judgement) transactionWitness(holders []*Copy, gone map[int][]diff.Gone
 
 // transactionRuns lists the runs of transactional records in the lost ranges of a copy whose
 // producers the coordinators know, each with its end by the marker behind it in that copy.
-func (j *judgement) transactionRuns(h *Copy, gone []diff.Gone) ([]inTransaction, error) {
+func (j *Finder) transactionRuns(h *Copy, gone []diff.Gone) ([]inTransaction, error) {
 	var runs []inTransaction
 	for _, g := range gone {
 		for b, err := range h.Log.Blocks(g.From, g.To) {
@@ -104,13 +104,13 @@ func (j *judgement) transactionRuns(h *Copy, gone []diff.Gone) ([]inTransaction,
 }
 
 // loggedOf are the transactions of a producer id in __transaction_state.
-func (j *judgement) loggedOf(producer int64) []LoggedTransaction {
+func (j *Finder) loggedOf(producer int64) []LoggedTransaction {
 	if j.byProducer == nil {
 		j.byProducer = map[int64][]LoggedTransaction{}
 	}
 	list, known := j.byProducer[producer]
 	if !known {
-		list = j.inc.TransactionLog(j.ctx).ByProducer(j.g.cluster, producer)
+		list = j.topics.TransactionLog(j.ctx).ByProducer(j.p.Cluster, producer)
 		j.byProducer[producer] = list
 	}
 	return list
@@ -127,7 +127,7 @@ func (j *judgement) loggedOf(producer int64) []LoggedTransaction {
 //
 // The marker's clock is a broker's and goes first. The state's own UpdateMs is taken before the
 // markers are sent (TransactionMetadata.prepareComplete).
-func (j *judgement) completeCommit(x *inTransaction) (t LoggedTransaction, how string, ok bool) {
+func (j *Finder) completeCommit(x *inTransaction) (t LoggedTransaction, how string, ok bool) {
 	if x.end.Marker >= 0 && x.end.State != replica.TransactionCommitted {
 		return t, "", false
 	}

@@ -13,22 +13,22 @@ import (
 
 // witnesses calls the witnesses for what ruler lacks of the lost records gone, by
 // copy index.
-func (j *judgement) witnesses(leader *Copy, holders []*Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
+func (j *Finder) witnesses(leader *Copy, holders []*Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
 	var witnesses commitment.Court
 	for _, c := range holders {
 		if len(gone[c.Index]) == 0 || c.Log.HighWatermark == nil {
 			continue
 		}
-		w, err := j.watermarkWitness(leader, c, holders, gone[c.Index])
+		w, err := watermarkWitness(j.p, leader, c, holders, gone[c.Index])
 		if err != nil {
 			return nil, err
 		}
 		witnesses = append(witnesses, w)
 	}
-	if w := j.gapBelowWatermark(leader, holders, gone); w != nil {
+	if w := gapBelowWatermark(j.p, leader, holders, gone); w != nil {
 		witnesses = append(witnesses, w)
 	}
-	starts, err := j.logStartWitnesses(leader, holders, gone)
+	starts, err := logStartWitnesses(leader, holders, gone)
 	if err != nil {
 		return nil, err
 	}
@@ -38,11 +38,11 @@ func (j *judgement) witnesses(leader *Copy, holders []*Copy, gone map[int][]diff
 	} else if isr != nil {
 		witnesses = append(witnesses, isr)
 	}
-	if clean := j.cleanElectionWitness(leader); clean != nil {
+	if clean := cleanElectionWitness(j.p, leader); clean != nil {
 		witnesses = append(witnesses, clean)
 	}
 	if anyGone(gone) {
-		if groups := j.groupWitness(j.ctx, holders); groups != nil {
+		if groups := j.groupWitness(holders); groups != nil {
 			witnesses = append(witnesses, groups)
 		}
 		if done, err := j.transactionWitness(holders, gone); err != nil {
@@ -73,7 +73,7 @@ func anyGone(gone map[int][]diff.Gone) bool {
 
 // gapBelowWatermark lets the ruling log's own watermark testify about what is missing, or cannot
 // be read, inside of it; nil where it knows nothing of that.
-func (j *judgement) gapBelowWatermark(leader *Copy, holders []*Copy, gone map[int][]diff.Gone) commitment.Witness {
+func gapBelowWatermark(p *Partition, leader *Copy, holders []*Copy, gone map[int][]diff.Gone) commitment.Witness {
 	l := leader.Log
 	if leader.State != replica.Live || leader.override != nil || l.HighWatermark == nil || len(l.Checkpoint) == 0 {
 		return nil
@@ -100,13 +100,13 @@ func (j *judgement) gapBelowWatermark(leader *Copy, holders []*Copy, gone map[in
 	if len(gaps) == 0 {
 		return nil
 	}
-	d := j.datedWatermark(leader)
+	d := datedWatermark(p, leader)
 	return &commitment.GapBelowWatermark{Broker: d.Broker, Value: d.Value, Source: d.Source, Gaps: gaps, FileTime: d.FileTime}
 }
 
 // watermarkWitness prepares the line of one holder.
-func (j *judgement) watermarkWitness(leader, c *Copy, holders []*Copy, gone []diff.Gone) (*commitment.HighWatermark, error) {
-	w := j.datedWatermark(c)
+func watermarkWitness(p *Partition, leader, c *Copy, holders []*Copy, gone []diff.Gone) (*commitment.HighWatermark, error) {
+	w := datedWatermark(p, c)
 	spans := spansOf(gone)
 	for _, o := range append([]*Copy{leader}, holders...) {
 		if o == c || o.State != replica.Live && o.State != replica.Future {
@@ -127,7 +127,7 @@ func (j *judgement) watermarkWitness(leader, c *Copy, holders []*Copy, gone []di
 }
 
 // datedWatermark is the high watermark of a copy, with when it was written and when the epochs began.
-func (j *judgement) datedWatermark(c *Copy) *commitment.HighWatermark {
+func datedWatermark(p *Partition, c *Copy) *commitment.HighWatermark {
 	w := &commitment.HighWatermark{Copy: c.Index, Broker: c.Broker.ID, Value: *c.Log.HighWatermark, FileTime: commitment.FileTime{Began: map[int32]int64{}}}
 	if f := c.Log.HighWatermarkFile; f != nil {
 		w.Source = f.Path
@@ -141,8 +141,8 @@ func (j *judgement) datedWatermark(c *Copy) *commitment.HighWatermark {
 	for e, ms := range c.Log.EpochStarted {
 		w.Began[e] = ms
 	}
-	if j.known.part != nil {
-		for _, x := range j.known.part.Changes {
+	if p.metadata.part != nil {
+		for _, x := range p.metadata.part.Changes {
 			if x.LeaderWritten && !x.FromSnapshot && !x.Uncertain {
 				w.Began[x.LeaderEpoch] = x.TimeMs
 			}
@@ -172,7 +172,7 @@ func spansOf(gone []diff.Gone) []replica.Span {
 
 // logStartWitnesses prepares the log starts of live replicas that lie above some lost
 // record.
-func (j *judgement) logStartWitnesses(leader *Copy, holders []*Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
+func logStartWitnesses(leader *Copy, holders []*Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
 	lowest := int64(math.MaxInt64)
 	for _, list := range gone {
 		for _, g := range list {
@@ -210,13 +210,13 @@ func (j *judgement) logStartWitnesses(leader *Copy, holders []*Copy, gone map[in
 
 // isrWitness prepares the ISR windows of every epoch. Stale metadata may still
 // prove a yes.
-func (j *judgement) isrWitness(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
-	m := j.g.cluster.Metadata
-	if m == nil || j.known.part == nil || j.known.topic == nil {
+func (j *Finder) isrWitness(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
+	m := j.p.Cluster.Metadata
+	if m == nil || j.p.metadata.part == nil || j.p.metadata.topic == nil {
 		return nil, nil
 	}
-	w := &commitment.ISRHistory{Source: j.g.cluster.MetadataFrom, Epochs: map[int32][]commitment.ISRWindow{}}
-	changes := j.known.part.Changes
+	w := &commitment.ISRHistory{Source: j.p.Cluster.MetadataFrom, Epochs: map[int32][]commitment.ISRWindow{}}
+	changes := j.p.metadata.part.Changes
 	for i := range changes {
 		c := &changes[i]
 		if c.Leader < 0 || c.Uncertain {
@@ -264,8 +264,8 @@ func (j *judgement) isrWitness(holders []*Copy, gone map[int][]diff.Gone) (commi
 }
 
 // minISRAt finds min.insync.replicas in force at a metadata offset for a leader.
-func (j *judgement) minISRAt(m *kraft.Log, at int64, leader int32) (n int, source string) {
-	if n, source, ok := m.MinISR(at, j.known.topic.Name, leader); ok {
+func (j *Finder) minISRAt(m *kraft.Log, at int64, leader int32) (n int, source string) {
+	if n, source, ok := m.MinISR(at, j.p.metadata.topic.Name, leader); ok {
 		return n, source
 	}
 	if j.inc.opt.MinISR > 0 {
@@ -276,20 +276,20 @@ func (j *judgement) minISRAt(m *kraft.Log, at int64, leader int32) (n int, sourc
 
 // cleanElectionWitness prepares, for each epoch that ended, the proof that every
 // election since was clean. Stale metadata prove no such thing.
-func (j *judgement) cleanElectionWitness(leader *Copy) commitment.Witness {
-	if j.p.Stale || j.known.part == nil {
+func cleanElectionWitness(p *Partition, leader *Copy) commitment.Witness {
+	if p.Stale || p.metadata.part == nil {
 		return nil
 	}
-	w := &commitment.CleanElection{Source: j.g.cluster.MetadataFrom, After: map[int32]commitment.CleanSuccession{}}
-	for _, c := range j.known.part.Changes {
+	w := &commitment.CleanElection{Source: p.Cluster.MetadataFrom, After: map[int32]commitment.CleanSuccession{}}
+	for _, c := range p.metadata.part.Changes {
 		if _, done := w.After[c.LeaderEpoch]; done || c.Leader < 0 {
 			continue
 		}
-		next, clean := j.nextElection(c.LeaderEpoch)
-		if next == nil || !clean && !j.stillFollows(leader, next) || j.uncleanRestart(c.LeaderEpoch, next) {
+		next, clean := nextElection(p, c.LeaderEpoch)
+		if next == nil || !clean && !stillFollows(p, leader, next) || uncleanRestart(p, c.LeaderEpoch, next) {
 			continue
 		}
-		start, ok := j.successorStart(leader, next.Leader, next.LeaderEpoch)
+		start, ok := successorStart(p, leader, next.Leader, next.LeaderEpoch)
 		if !ok {
 			continue
 		}
@@ -303,8 +303,8 @@ func (j *judgement) cleanElectionWitness(leader *Copy) commitment.Witness {
 
 // stillFollows reports whether a log continues the epoch of a clean election, and no unclean
 // election since can have brought back what that one dropped: each elected this very replica.
-func (j *judgement) stillFollows(log *Copy, elected *kraft.Change) bool {
-	return !elected.Unclean && j.hasEpoch(log, elected.LeaderEpoch) && !slices.ContainsFunc(j.known.part.Changes, func(c kraft.Change) bool {
+func stillFollows(p *Partition, log *Copy, elected *kraft.Change) bool {
+	return !elected.Unclean && hasEpoch(log, elected.LeaderEpoch) && !slices.ContainsFunc(p.metadata.part.Changes, func(c kraft.Change) bool {
 		return c.Offset >= elected.Offset && (c.Uncertain || c.Unclean && c.Leader != log.Broker.ID)
 	})
 }
@@ -312,12 +312,12 @@ func (j *judgement) stillFollows(log *Copy, elected *kraft.Change) bool {
 // nextElection returns the first election of a leader after epoch e, and whether
 // that and all later ones were clean. nil: none since, or e is out of the
 // metadata's reach.
-func (j *judgement) nextElection(e int32) (next *kraft.Change, clean bool) {
-	if j.known.part == nil {
+func nextElection(p *Partition, e int32) (next *kraft.Change, clean bool) {
+	if p.metadata.part == nil {
 		return nil, false
 	}
 	clean, reached := true, false
-	changes := j.known.part.Changes
+	changes := p.metadata.part.Changes
 	for i := range changes {
 		c := &changes[i]
 		reached = reached || c.LeaderEpoch == e
@@ -339,22 +339,22 @@ func (j *judgement) nextElection(e int32) (next *kraft.Change, clean bool) {
 // controlled shutdown before, between the start of epoch e and its election: it
 // may have lost what it had not flushed. A restart before it last joined the ISR
 // does not count, since it had caught up by then.
-func (j *judgement) uncleanRestart(e int32, next *kraft.Change) bool {
+func uncleanRestart(p *Partition, e int32, next *kraft.Change) bool {
 	from := int64(-1)
-	for _, c := range j.known.part.Changes {
+	for _, c := range p.metadata.part.Changes {
 		if c.LeaderEpoch == e {
 			from = c.Offset
 			break
 		}
 	}
 	inSync := true
-	for _, c := range j.known.part.Changes {
+	for _, c := range p.metadata.part.Changes {
 		was := inSync
 		if inSync = slices.Contains(c.ISR, next.Leader); inSync && !was && c.Offset < next.Offset {
 			from = max(from, c.Offset)
 		}
 	}
-	b := j.g.cluster.Metadata.Brokers[next.Leader]
+	b := p.Cluster.Metadata.Brokers[next.Leader]
 	if b == nil {
 		return false
 	}
@@ -376,7 +376,7 @@ func (j *judgement) uncleanRestart(e int32, next *kraft.Change) bool {
 }
 
 // ackWitness matches the acknowledgement log with the lost records of each holder.
-func (j *judgement) ackWitness(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
+func (j *Finder) ackWitness(holders []*Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
 	log := j.inc.opt.Acks
 	if log == nil {
 		return nil, nil
@@ -421,6 +421,6 @@ func refsOf(copies []*Copy) []BrokerRef {
 }
 
 // metadataSource names a place in the metadata for a claim.
-func (j *judgement) metadataSource(offset int64) string {
-	return fmt.Sprintf("%s, metadata offset %d", j.g.cluster.MetadataFrom, offset)
+func metadataSource(p *Partition, offset int64) string {
+	return fmt.Sprintf("%s, metadata offset %d", p.Cluster.MetadataFrom, offset)
 }

@@ -24,54 +24,54 @@ import (
 // correctEpochs asks the witnesses of every short run: the directory's own epoch file,
 // other copies of the same batch, the metadata. What they deny, or none of those who
 // could know confirms, is suspect, and the log is read again with that in force.
-func (j *judgement) correctEpochs(ctx context.Context) {
-	for _, c := range j.p.Copies {
+func correctEpochs(ctx context.Context, p *Partition) {
+	for _, c := range p.Copies {
 		if !c.readable() || c.State != replica.Live && c.State != replica.Future && c.State != replica.Stray {
 			continue
 		}
-		doubts, err := j.suspectEpochs(c)
+		doubts, err := suspectEpochs(p, c)
 		if err == nil && len(doubts) > 0 {
 			err = c.Log.Doubt(ctx, doubts)
 		}
 		if err != nil {
 			c.Err = err
-			j.p.Errors = append(j.p.Errors, failedRead(c.Dir, err))
+			p.Errors = append(p.Errors, failedRead(c.Dir, err))
 		}
 	}
 }
 
 // suspectEpochs collects what the witnesses say of one log.
-func (j *judgement) suspectEpochs(c *Copy) ([]replica.Doubt, error) {
+func suspectEpochs(p *Partition, c *Copy) ([]replica.Doubt, error) {
 	var out []replica.Doubt
 	for i := range c.Log.ShortRuns {
 		r := &c.Log.ShortRuns[i]
 		if epoch.Cache(c.Log.Checkpoint).Has(r.Epoch) {
-			flipped, err := j.flippedAtEdge(c, r)
+			flipped, err := flippedAtEdge(p, c, r)
 			if err != nil {
 				return nil, err
 			}
 			out = append(out, flipped...)
 			continue
 		}
-		of, err := j.checkRun(c, r)
+		of, err := checkRun(p, c, r)
 		if err != nil {
 			return nil, err
 		}
 		out = append(out, of...)
 	}
-	real, err := j.confirmSuspects(c)
+	real, err := confirmSuspects(p, c)
 	return append(out, real...), err
 }
 
 // flippedAtEdge doubts a first or last batch whose epoch exists elsewhere in the log but runs
 // against its only neighbour, if the epoch file sides with the neighbour and no copy with the batch.
-func (j *judgement) flippedAtEdge(c *Copy, r *replica.Run) ([]replica.Doubt, error) {
+func flippedAtEdge(p *Partition, c *Copy, r *replica.Run) ([]replica.Doubt, error) {
 	right := neighbour(r, -1)
 	backwards := r.AtStart() && epochFallsAfter(r) || r.AtEnd() && r.Epoch < r.Before
 	if r.Batches != 1 || !backwards || epoch.Load(c.Log.Checkpoint).EpochFor(max(r.Base, c.Log.LogStartOffset)) != right {
 		return nil, nil
 	}
-	for _, o := range j.p.Copies {
+	for _, o := range p.Copies {
 		if o == c || !o.readable() {
 			continue
 		}
@@ -86,19 +86,19 @@ func (j *judgement) flippedAtEdge(c *Copy, r *replica.Run) ([]replica.Doubt, err
 
 // checkRun asks about each batch of a run. Where a copy confirms one, the others, which
 // have the same epoch, are right as well.
-func (j *judgement) checkRun(c *Copy, r *replica.Run) ([]replica.Doubt, error) {
+func checkRun(p *Partition, c *Copy, r *replica.Run) ([]replica.Doubt, error) {
 	var out []replica.Doubt
 	for b, err := range c.Log.Blocks(r.Base, r.End) {
 		if err != nil {
 			return nil, err
 		}
-		says, known, err := epochByCopies(j.p.Copies, c, r, &b)
+		says, known, err := epochByCopies(p.Copies, c, r, &b)
 		if err != nil || known && says == r.Epoch {
 			return nil, err
 		}
 		suspect := known
 		if !known {
-			says, suspect = j.rightEpoch(c, r, &b)
+			says, suspect = rightEpoch(p, c, r, &b)
 		}
 		if suspect {
 			out = append(out, replica.Doubt{From: b.Base, To: b.Next(), Written: b.WrittenEpoch, Epoch: says})
@@ -112,7 +112,7 @@ func (j *judgement) checkRun(c *Copy, r *replica.Run) ([]replica.Doubt, error) {
 // the third. A copy that has it under the same epoch tells that it is right; without one the
 // reading that Kafka's recovery has is kept, in which epoch 2 begins earlier: a follower
 // then truncates too much and fetches that again, rather than too little.
-func (j *judgement) confirmSuspects(c *Copy) ([]replica.Doubt, error) {
+func confirmSuspects(p *Partition, c *Copy) ([]replica.Doubt, error) {
 	var out []replica.Doubt
 	for _, a := range c.Log.Anomalies.Kept {
 		if a.Kind != replica.EpochOutOfLine {
@@ -126,7 +126,7 @@ func (j *judgement) confirmSuspects(c *Copy) ([]replica.Doubt, error) {
 				continue
 			}
 			b.Flaws, b.Epoch = 0, b.WrittenEpoch
-			says, known, err := epochByCopies(j.p.Copies, c, &replica.Run{Block: b, Before: a.Epoch, After: a.Epoch}, &b)
+			says, known, err := epochByCopies(p.Copies, c, &replica.Run{Block: b, Before: a.Epoch, After: a.Epoch}, &b)
 			if err != nil {
 				return nil, err
 			}
@@ -164,11 +164,11 @@ func epochResumes(l *replica.Log, b *replica.Block, lower int32) (bool, error) {
 
 // rightEpoch decides about one batch of a short run of which no other copy tells. right is
 // the epoch of a neighbour of the run.
-func (j *judgement) rightEpoch(c *Copy, r *replica.Run, b *replica.Block) (right int32, suspect bool) {
+func rightEpoch(p *Partition, c *Copy, r *replica.Run, b *replica.Block) (right int32, suspect bool) {
 	switch {
-	case j.neverElected(c.Log, r.Epoch, b.MaxTimestamp):
+	case neverElected(p, c.Log, r.Epoch, b.MaxTimestamp):
 		return neighbour(r, epoch.Load(c.Log.Checkpoint).EpochFor(b.Base)), true
-	case j.epochExisted(r.Epoch) && (r.AtStart() || r.AtEnd()) && !epochFallsAfter(r):
+	case epochExisted(p, r.Epoch) && (r.AtStart() || r.AtEnd()) && !epochFallsAfter(r):
 		return 0, false
 	case checkpointUsable(c.Log):
 		return epochByCheckpoint(c.Log, r, b)
@@ -177,8 +177,8 @@ func (j *judgement) rightEpoch(c *Copy, r *replica.Run, b *replica.Block) (right
 }
 
 // epochExisted reports whether the metadata have come as far as an epoch.
-func (j *judgement) epochExisted(e int32) bool {
-	newest := j.known.last()
+func epochExisted(p *Partition, e int32) bool {
+	newest := p.metadata.last()
 	return newest != nil && 0 <= e && e <= newest.LeaderEpoch
 }
 
@@ -189,9 +189,9 @@ const metadataLagMs = 500
 // neverElected reports whether the metadata deny an epoch: they have not come as far. They
 // are no witness if they are older than the log: they end before the batch was written, or
 // the log has other epochs that they do not know.
-func (j *judgement) neverElected(l *replica.Log, e int32, writtenMs int64) bool {
-	newest := j.known.last()
-	if newest == nil || e <= newest.LeaderEpoch || j.g.cluster.Metadata.EndTimeMs+metadataLagMs < writtenMs {
+func neverElected(p *Partition, l *replica.Log, e int32, writtenMs int64) bool {
+	newest := p.metadata.last()
+	if newest == nil || e <= newest.LeaderEpoch || p.Cluster.Metadata.EndTimeMs+metadataLagMs < writtenMs {
 		return false
 	}
 	return !slices.ContainsFunc(l.Lineage, func(x epoch.Range) bool { return x.Epoch > newest.LeaderEpoch && x.Epoch != e })

@@ -13,14 +13,14 @@ func electionOf(c *kraft.Change) *Election {
 // successorStart is where the epoch of the leader elected next starts: in the log that is
 // judged where that is the ruling one, else in any copy that knows the epoch. A
 // replica that was not elected tells nothing of that leader by what it lacks.
-func (j *judgement) successorStart(log *Copy, leader, e int32) (int64, bool) {
-	if log == j.p.Ruling.leaderCopy {
+func successorStart(p *Partition, log *Copy, leader, e int32) (int64, bool) {
+	if log == p.Ruling.leaderCopy {
 		if start, ok := epoch.StartAtOrAfter(log.Log.Lineage, log.Log.Loaded, e); ok {
 			return start, true
 		}
 		return log.Log.LogEndOffset, true
 	}
-	for _, c := range j.readableLive() {
+	for _, c := range p.readableLive() {
 		if !c.Log.Lineage.Has(e) && !epoch.Cache(c.Log.Checkpoint).Has(e) {
 			continue
 		}
@@ -29,7 +29,7 @@ func (j *judgement) successorStart(log *Copy, leader, e int32) (int64, bool) {
 		}
 	}
 	// Who was elected wrote nothing: its end is where its epoch starts.
-	for _, c := range j.readableLive() {
+	for _, c := range p.readableLive() {
 		if c.Broker.Known && c.Broker.ID == leader {
 			return c.Log.LogEndOffset, true
 		}

@@ -135,7 +135,7 @@ func (p *Partition) epochsOf(c *Copy, changes []kraft.Change) (CopyEpochs, error
 	in := epoch.Comparison{
 		Batches: l.Lineage, HasLegacy: l.HasLegacy, File: l.Checkpoint, FileAbsent: l.Partition.EpochsFile == nil, Loaded: l.Loaded,
 		LogStart: l.LogStartOffset, LogEnd: l.LogEndOffset, FirstBatch: -1, FirstBatchLast: -1,
-		Compacted: p.Ruling.Policy == compactPolicy || l.Sparse,
+		Compacted: p.compacted() || l.Sparse,
 		Live:      c.State == replica.Live || c.State == replica.Future,
 	}
 	switch f, parsed := l.Partition.EpochsFile, l.Partition.Epochs; {
@@ -284,7 +284,7 @@ func (e *Epochs) compareCopies(p *Partition) {
 			}
 		}
 	}
-	if p.Ruling.Policy == compactPolicy {
+	if p.compacted() {
 		laterStarts(live)
 	}
 }

@@ -18,16 +18,15 @@ import (
 
 // checkCopies judges what is wrong with the copies of a partition, each for itself and
 // side by side.
-func (j *judgement) checkCopies(ctx context.Context) {
-	p := j.p
-	j.checkDirectories()
-	differences := j.epochDifferences()
+func checkCopies(ctx context.Context, inc *Inputs, p *Partition) {
+	checkDirectories(inc, p)
+	differences := epochDifferences(inc, p)
 	for _, c := range p.Copies {
 		if !c.readable() {
 			continue
 		}
-		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Ruling.Policy == compactPolicy,
-			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: j.retentionMs()}
+		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.compacted(),
+			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p)}
 		if err := explainChecksums(ctx, c.Log); err != nil {
 			if ctx.Err() == nil {
 				c.Err = err
@@ -35,22 +34,15 @@ func (j *judgement) checkCopies(ctx context.Context) {
 			}
 			continue
 		}
-		p.Findings = append(p.Findings, j.withoutCopyArtifacts(c, slices.Concat(
+		p.Findings = append(p.Findings, withoutCopyArtifacts(p, c, slices.Concat(
 			gradeTails(ctx, c, check.Log(c.Log, s)),
 			check.Directory(c.Log, s, kraftBroker(c.Log.Partition.LogDir)),
-			j.interruptedSwap(ctx, c, s),
+			interruptedSwap(ctx, inc, p, c, s),
 			check.Offsets(c.Log, s),
 			check.Epochs(c.Log, s, differences[c]),
 		))...)
 	}
-	if j.inc.opt.Transactions {
-		p.Findings = append(p.Findings, j.inc.txns.Findings(ctx, p)...)
-	}
-	if j.inc.opt.Files {
-		j.checkRemoteLineage()
-		j.inc.noteSpace(p)
-	}
-	j.markSalvageGaps()
+	markSalvageGaps(inc, p)
 	p.addHolderEvidence()
 }
 
@@ -163,17 +155,17 @@ func onBrokers(names []string) string {
 
 // epochDifferences compares leader-epoch-checkpoint with the batches of each copy.
 // Without batches only what the file says by itself can be told.
-func (j *judgement) epochDifferences() map[*Copy][]epoch.Difference {
+func epochDifferences(inc *Inputs, p *Partition) map[*Copy][]epoch.Difference {
 	out := map[*Copy][]epoch.Difference{}
-	if !j.inc.opt.FilesOnly {
-		e := j.p.Epochs()
+	if !inc.opt.FilesOnly {
+		e := p.Epochs()
 		for i := range e.Copies {
 			out[e.Copies[i].Copy] = e.Copies[i].Differences
 		}
-		j.p.Errors = append(j.p.Errors, e.Errors...)
+		p.Errors = append(p.Errors, e.Errors...)
 		return out
 	}
-	for _, c := range j.p.Copies {
+	for _, c := range p.Copies {
 		if !c.readable() || c.Log.Partition.EpochsFile == nil || c.Log.Partition.Epochs == nil || c.Log.Partition.Epochs.Malformed != nil {
 			continue
 		}
@@ -182,7 +174,7 @@ func (j *judgement) epochDifferences() map[*Copy][]epoch.Difference {
 				out[c] = append(out[c], d)
 			}
 		}
-		j.p.excuseEpochSkew(c, out[c])
+		p.excuseEpochSkew(c, out[c])
 	}
 	return out
 }
@@ -199,8 +191,7 @@ func kraftBroker(d *logdir.LogDir) bool {
 }
 
 // checkDirectories adds findings about the partition as a whole.
-func (j *judgement) checkDirectories() {
-	p := j.p
+func checkDirectories(inc *Inputs, p *Partition) {
 	live := map[BrokerRef]*Copy{}
 	for _, c := range p.Copies {
 		if c.State == replica.Live && !c.Extra {
@@ -208,31 +199,31 @@ func (j *judgement) checkDirectories() {
 		}
 	}
 	for _, c := range p.Copies {
-		switch dir := j.g.dirOf(c); {
-		case j.otherCopyOfBroker(c), dir != nil && dir.Renamed:
+		switch dir := p.dirOf(c); {
+		case p.otherCopyOfBroker(c), dir != nil && dir.Renamed:
 			// Discovery has noted the copy; a renamed directory is a foreign-directory.
 		case c.Extra:
 			p.addFinding("duplicate-partition-dirs", finding.Damage, c.Broker.Name, c.Dir,
 				fmt.Sprintf("broker %s has a second live directory of %s; a broker does not start with both", c.Broker.Name, p.Name), "")
 			p.addEvidence(describeCopy(live[c.Broker]), describeCopy(c))
-			p.adviseOnDuplicates(live[c.Broker], c, j.inc.opt.FilesOnly)
+			p.adviseOnDuplicates(live[c.Broker], c, inc.opt.FilesOnly)
 		case c.State == replica.Future && live[c.Broker] != nil:
 			p.addFinding("duplicate-partition-dirs", finding.Note, c.Broker.Name, c.Dir,
 				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "nothing: the broker goes on copying and swaps the directories when it is done")
 			p.addEvidence(describeCopy(live[c.Broker]), describeCopy(c))
 		case c.State == replica.Stray || c.State == replica.Delete:
-			j.checkLeftover(c, live[c.Broker])
+			checkLeftover(inc, p, c, live[c.Broker])
 		}
 	}
 	switch {
-	case j.known.owner != "":
+	case p.metadata.owner != "":
 		p.addFinding("topic-id-mismatch", finding.Damage, "", "",
-			fmt.Sprintf("by the metadata %s is the topic id of %s: partition.metadata was copied or edited", p.TopicID, j.known.owner), copiedIDNext)
+			fmt.Sprintf("by the metadata %s is the topic id of %s: partition.metadata was copied or edited", p.TopicID, p.metadata.owner), copiedIDNext)
 		p.Findings[len(p.Findings)-1].Kafka = copiedIDKafka
 		for _, c := range p.Copies {
 			p.addEvidence(evidencef("broker %s: %s", c.Broker.Name, c.Dir))
 		}
-	case j.known.foreign && slices.ContainsFunc(p.Copies, func(c *Copy) bool { return c.State == replica.Live || c.State == replica.Future }):
+	case p.metadata.foreign && slices.ContainsFunc(p.Copies, func(c *Copy) bool { return c.State == replica.Live || c.State == replica.Future }):
 		p.addFinding("topic-id-mismatch", finding.Warning, "", "",
 			fmt.Sprintf("the metadata know %s under another topic id than %s: these directories belong to another topic of the same name, and a broker sets them aside as -stray", p.Topic, p.TopicID), "")
 		for _, c := range p.Copies {
@@ -246,10 +237,10 @@ func (j *judgement) checkDirectories() {
 	}
 	if p.Stale {
 		p.addFinding("metadata-stale", severity, "", "",
-			fmt.Sprintf("%s: %s (newest epoch in the logs: %d); who rules is a guess", p.Name, j.whyStale(), j.latestEpoch()), "")
+			fmt.Sprintf("%s: %s (newest epoch in the logs: %d); who rules is a guess", p.Name, p.whyStale(), p.latestEpoch()), "")
 	}
 	if !p.Ruling.Judged && p.Ruling.Reason != "" && p.Ruling.Leader != nil {
-		if j.inc.brokersWithData() <= 1 {
+		if inc.brokersWithData() <= 1 {
 			severity = finding.Note // one broker's disk alone is normal use
 		}
 		p.addFinding("leader-not-among-inputs", severity, p.Ruling.Leader.Name, "", p.Ruling.Reason,
@@ -258,26 +249,25 @@ func (j *judgement) checkDirectories() {
 }
 
 // checkLeftover judges a directory that was set aside whole.
-func (j *judgement) checkLeftover(c, live *Copy) {
-	p := j.p
+func checkLeftover(inc *Inputs, p *Partition, c, live *Copy) {
 	if !c.readable() {
 		return
 	}
 	end := c.Log.LogEndOffset
-	if c.State == replica.Stray && live != nil && live.readable() && end > live.Log.LogEndOffset && p.TopicID != "" && !j.inc.opt.FilesOnly {
+	if c.State == replica.Stray && live != nil && live.readable() && end > live.Log.LogEndOffset && p.TopicID != "" && !inc.opt.FilesOnly {
 		p.addFinding("leftover-directory", finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the -stray directory is of the same topic and reaches %d, the live one ends at %d: no broker serves what lies between", end, live.Log.LogEndOffset),
 			fmt.Sprintf("Copy this directory, and save %s, which the live one lacks (kafsck dump --records), before anybody deletes it. No plan takes it out.", offsetsOf(live.Log.LogEndOffset, end)))
 		p.addEvidence(describeCopy(live), describeCopy(c))
 		return
 	}
-	if c.State == replica.Delete && live != nil && live.readable() && p.TopicID != "" && !j.inc.opt.FilesOnly && j.reachesFurthest(end) {
+	if c.State == replica.Delete && live != nil && live.readable() && p.TopicID != "" && !inc.opt.FilesOnly && reachesFurthest(p, end) {
 		p.addFinding("leftover-directory", finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the -delete directory is of the same topic and reaches %d, which no live copy among the inputs does: the next start deletes it", end), "Copy the directory away before the broker starts: kafsck dump --records shows what it holds beyond the live ones.")
 		p.addEvidence(describeCopy(live), describeCopy(c))
 		return
 	}
-	if live == nil && j.isAssigned(c) {
+	if live == nil && isAssigned(p, c) {
 		p.addFinding("leftover-directory", finding.Warning, c.Broker.Name, c.Dir,
 			fmt.Sprintf("by the cluster metadata the topic exists and broker %s has a replica of it, and the only directory of it there is a %s one", c.Broker.Name, c.State),
 			"It is all that this broker has of the partition: a start makes an empty directory and fetches anew. Where no other replica reaches as far (kafsck ls, kafsck diff), save what it holds first (kafsck dump --records).")
@@ -293,8 +283,8 @@ func (j *judgement) checkLeftover(c, live *Copy) {
 }
 
 // reachesFurthest reports whether every live copy ends below an offset.
-func (j *judgement) reachesFurthest(end int64) bool {
-	for _, c := range j.p.Live() {
+func reachesFurthest(p *Partition, end int64) bool {
+	for _, c := range p.Live() {
 		if !c.readable() || c.Log.LogEndOffset >= end {
 			return false
 		}
@@ -304,9 +294,9 @@ func (j *judgement) reachesFurthest(end int64) bool {
 
 // isAssigned reports whether the newest metadata give a broker a replica of the partition, under the
 // topic id that the directory has.
-func (j *judgement) isAssigned(c *Copy) bool {
-	last := j.known.last()
-	return last != nil && j.known.topic != nil && !j.known.removed && c.Broker.Known && j.p.TopicID != "" && slices.Contains(last.Replicas, c.Broker.ID)
+func isAssigned(p *Partition, c *Copy) bool {
+	last := p.metadata.last()
+	return last != nil && p.metadata.topic != nil && !p.metadata.removed && c.Broker.Known && p.TopicID != "" && slices.Contains(last.Replicas, c.Broker.ID)
 }
 
 // describeCopy says what a directory holds.
@@ -332,7 +322,7 @@ func (p *Partition) addEvidence(list ...finding.Evidence) {
 }
 
 // brokersWithData counts the brokers with a partition among those selected.
-func (inc *Incident) brokersWithData() int {
+func (inc *Inputs) brokersWithData() int {
 	have := map[*logdir.Broker]bool{}
 	for p := range inc.Case.AllPartitions() {
 		if inc.opt.Match == nil || inc.opt.Match(p.Topic, p.Partition) {
@@ -345,7 +335,7 @@ func (inc *Incident) brokersWithData() int {
 // Findings judges what belongs to no single partition: the files of each log
 // directory, the directories of each broker, and the inputs as a whole. No log is
 // read for it.
-func (inc *Incident) Findings() []finding.Finding {
+func (inc *Inputs) Findings() []finding.Finding {
 	var out []finding.Finding
 	for _, cl := range inc.Clusters {
 		first := len(out)

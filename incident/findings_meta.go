@@ -12,7 +12,7 @@ import (
 
 // suggestMetaProperties adds to findings about a broken meta.properties what the other inputs know of its lines,
 // each with its source: an id is never invented.
-func (inc *Incident) suggestMetaProperties(cl *Cluster, b *logdir.Broker, d *logdir.LogDir, list []finding.Finding) {
+func (inc *Inputs) suggestMetaProperties(cl *Cluster, b *logdir.Broker, d *logdir.LogDir, list []finding.Finding) {
 	for i := range list {
 		f := &list[i]
 		if f.Severity == finding.Note || f.Code != "meta-properties-missing" && f.Code != "meta-properties-malformed" {
@@ -73,7 +73,7 @@ func wholeMeta(d *logdir.LogDir) bool {
 
 // otherCluster is the cluster.id in the meta.properties of all other log directories, "" where there is
 // none or they differ.
-func (inc *Incident) otherCluster(d *logdir.LogDir) (id, from string) {
+func (inc *Inputs) otherCluster(d *logdir.LogDir) (id, from string) {
 	var names []string
 	for _, b := range inc.Case.Brokers {
 		for _, o := range b.Dirs {

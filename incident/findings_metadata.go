@@ -23,7 +23,7 @@ import (
 
 // metadataFindings judges the copies of a cluster's metadata log: each for itself, and against each
 // other. Without FilesOnly they are read once more for it.
-func (inc *Incident) metadataFindings(cl *Cluster) []finding.Finding {
+func (inc *Inputs) metadataFindings(cl *Cluster) []finding.Finding {
 	var out []finding.Finding
 	doubts := map[*kraft.Log]string{}
 	for i := range cl.metadataCopies {
@@ -114,7 +114,7 @@ func (cl *Cluster) quorumNodes() []check.MetadataNode {
 }
 
 // metadataForks finds where copies of the metadata log part.
-func (inc *Incident) metadataForks(cl *Cluster, doubts map[*kraft.Log]string) []check.MetadataFork {
+func (inc *Inputs) metadataForks(cl *Cluster, doubts map[*kraft.Log]string) []check.MetadataFork {
 	reported := 0
 	for _, c := range cl.metadataCopies {
 		if c.log.Batches > 0 {

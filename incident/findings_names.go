@@ -21,7 +21,7 @@ const maxNames = 5
 
 // copiedIDs finds topic ids that directories of several topics carry. Of ids that the metadata know
 // remark tells, partition by partition.
-func (inc *Incident) copiedIDs(cl *Cluster) []finding.Finding {
+func (inc *Inputs) copiedIDs(cl *Cluster) []finding.Finding {
 	byID := map[wire.UUID][]*logdir.Partition{}
 	var order []wire.UUID
 	for _, b := range cl.Brokers {

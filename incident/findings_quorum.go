@@ -16,7 +16,7 @@ import (
 
 // quorumFindings adds what the model of a node's start knows to the findings of a cluster, and
 // replaces advice to fetch the metadata again where there is nobody to fetch from.
-func (inc *Incident) quorumFindings(cl *Cluster, list []finding.Finding) []finding.Finding {
+func (inc *Inputs) quorumFindings(cl *Cluster, list []finding.Finding) []finding.Finding {
 	lost, voters := inc.lostQuorum(cl), cl.voterIDs()
 	for _, b := range cl.Brokers {
 		name := cl.brokerRefs[b].Name
@@ -96,7 +96,7 @@ func lastCopies(cl *Cluster, q *quorumLoss, b *logdir.Broker) string {
 }
 
 // splitClusterFindings reports the smaller side of a cluster whose nodes name two cluster ids.
-func (inc *Incident) splitClusterFindings() (out []finding.Finding) {
+func (inc *Inputs) splitClusterFindings() (out []finding.Finding) {
 	for _, cl := range inc.Clusters {
 		twin := inc.twinCluster(cl)
 		if twin == nil || cmp.Or(cmp.Compare(len(cl.Brokers), len(twin.Brokers)), cmp.Compare(cl.ID, twin.ID)) > 0 {

@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,7 +22,7 @@ import (
 const maxCachedIndexes = 100_000
 
 // remoteIndexCache judges the cached indexes of remote segments of a log directory.
-func (inc *Incident) remoteIndexCache(d *logdir.LogDir, name string) []finding.Finding {
+func (inc *Inputs) remoteIndexCache(d *logdir.LogDir, name string) []finding.Finding {
 	var list []check.CachedIndex
 	for f := range d.AllFiles() {
 		if f.Kind != logdir.KindRemoteIndexCache || !f.Mode.IsDir() {
@@ -114,12 +115,11 @@ func cachedIndexFlaw(r interface {
 // checkRemoteLineage compares the segments in the remote tier with the leader epochs of the log that
 // rules, else with those of every live copy: what fits one of them is in order. Without a list it
 // says so where the partition is tiered.
-func (j *judgement) checkRemoteLineage() {
-	p := j.p
-	if j.inc.opt.FilesOnly || strings.HasPrefix(p.Topic, "__") {
+func checkRemoteLineage(ctx context.Context, inc *Inputs, topics *TopicReader, p *Partition) {
+	if inc.opt.FilesOnly || strings.HasPrefix(p.Topic, "__") {
 		return
 	}
-	list, listed := j.remoteList()
+	list, listed := remoteList(ctx, inc, topics, p)
 	var judges []*Copy
 	end := int64(-1)
 	for _, c := range p.Live() {
@@ -136,7 +136,7 @@ func (j *judgement) checkRemoteLineage() {
 		return
 	}
 	if !listed {
-		if why := j.whyTiered(judges); why != "" {
+		if why := whyTiered(p, judges); why != "" {
 			p.Findings = append(p.Findings, check.RemoteNotChecked(check.Subject{Partition: p.Name, TopicID: p.TopicID}, judges[0].Dir, why)...)
 		}
 		return
@@ -161,11 +161,11 @@ func (j *judgement) checkRemoteLineage() {
 
 // remoteList is what the inputs say of the partition's remote segments: a list that was given, else
 // the complete segments of __remote_log_metadata. listed is false where neither tells anything.
-func (j *judgement) remoteList() (list []check.RemoteSegment, listed bool) {
-	if given, ok := j.inc.opt.RemoteSegments[j.p.Name]; ok {
+func remoteList(ctx context.Context, inc *Inputs, topics *TopicReader, p *Partition) (list []check.RemoteSegment, listed bool) {
+	if given, ok := inc.opt.RemoteSegments[p.Name]; ok {
 		return given, true
 	}
-	for _, s := range j.inc.RemoteSegments(j.ctx).Of(j.p) {
+	for _, s := range topics.RemoteSegments(ctx).Of(p) {
 		listed = true
 		if s.Held() {
 			at := s.FinishedAt
@@ -179,8 +179,8 @@ func (j *judgement) remoteList() (list []check.RemoteSegment, listed bool) {
 // whyTiered says how it is known that a partition has segments in the remote tier, "" if it is not
 // known: the topic's configuration, else a log start below the first local segment, written by a
 // clean stop. A line that merely lags, as after a kill, looks the same.
-func (j *judgement) whyTiered(copies []*Copy) string {
-	if t, m := j.known.topic, j.p.Cluster.Metadata; t != nil && m != nil {
+func whyTiered(p *Partition, copies []*Copy) string {
+	if t, m := p.metadata.topic, p.Cluster.Metadata; t != nil && m != nil {
 		if v, source, ok := m.Effective(math.MaxInt64, t.Name, -1, "remote.storage.enable"); ok && isTrue(v) {
 			return "remote.storage.enable=true by the cluster metadata (" + source + ")"
 		}

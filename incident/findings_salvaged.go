@@ -16,17 +16,17 @@ type SalvageGap struct {
 // markSalvageGaps says of gaps in a log which kafsck salvage made, and named in its gap list, just that: the
 // records are missing, but to look for them among the copies again is no use. Gaps that the list does
 // not name are told as in any other log.
-func (j *judgement) markSalvageGaps() {
-	for _, c := range j.p.Copies {
+func markSalvageGaps(inc *Inputs, p *Partition) {
+	for _, c := range p.Copies {
 		if c.Log == nil {
 			continue
 		}
-		gaps := j.inc.opt.Salvaged[c.Log.Partition.HostPath]
+		gaps := inc.opt.Salvaged[c.Log.Partition.HostPath]
 		if len(gaps) == 0 {
 			continue
 		}
-		for i := range j.p.Findings {
-			if f := &j.p.Findings[i]; f.At.Broker == c.Broker.Name && (f.Code == "offset-gap" || f.Code == "segment-gap") {
+		for i := range p.Findings {
+			if f := &p.Findings[i]; f.At.Broker == c.Broker.Name && (f.Code == "offset-gap" || f.Code == "segment-gap") {
 				markListedGap(f, gaps)
 			}
 		}

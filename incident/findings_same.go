@@ -141,7 +141,7 @@ const oneTopic = "one and the same topic"
 
 // sameTopic compares a live directory with one of the same name under another topic id, nil where
 // there is none.
-func (inc *Incident) sameTopic(odd *logdir.Partition) *finding.Evidence {
+func (inc *Inputs) sameTopic(odd *logdir.Partition) *finding.Evidence {
 	for p := range inc.Case.AllPartitions() {
 		if p == odd || p.State != logdir.Live || p.Topic != odd.Topic || p.Partition != odd.Partition || !p.HasTopicID || p.TopicID == odd.TopicID {
 			continue
@@ -163,7 +163,7 @@ func (inc *Incident) sameTopic(odd *logdir.Partition) *finding.Evidence {
 }
 
 // addSameTopicEvidence adds to findings about topic ids whether the records are one topic's.
-func (inc *Incident) addSameTopicEvidence(list []finding.Finding) {
+func (inc *Inputs) addSameTopicEvidence(list []finding.Finding) {
 	for i := range list {
 		f := &list[i]
 		if f.Code != "topic-id-mismatch" {

@@ -18,8 +18,8 @@ type spaceSigns struct {
 	list []check.SpaceSign
 }
 
-// noteSpace keeps the signs in the copies of a judged partition.
-func (inc *Incident) noteSpace(p *Partition) {
+// add keeps the signs in the copies of a judged partition.
+func (s *spaceSigns) add(p *Partition) {
 	for _, c := range p.Copies {
 		if !c.readable() {
 			continue
@@ -28,27 +28,27 @@ func (inc *Incident) noteSpace(p *Partition) {
 		if len(signs) == 0 {
 			continue
 		}
-		inc.space.mu.Lock()
-		inc.space.list = append(inc.space.list, signs[:min(len(signs), maxSpaceSigns-len(inc.space.list))]...)
-		inc.space.mu.Unlock()
+		s.mu.Lock()
+		s.list = append(s.list, signs[:min(len(signs), maxSpaceSigns-len(s.list))]...)
+		s.mu.Unlock()
 	}
 }
 
-// LaterFindings are the findings that only all partitions together give: they are known when all of
+// findings are the findings that only all partitions together give: they are known when all of
 // them were judged.
-func (inc *Incident) LaterFindings() []finding.Finding {
-	inc.space.mu.Lock()
-	defer inc.space.mu.Unlock()
+func (s *spaceSigns) findings(clusters []*Cluster) []finding.Finding {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	var dirs []*logdir.LogDir
 	byDir := map[*logdir.LogDir][]check.SpaceSign{}
-	for _, x := range inc.space.list {
+	for _, x := range s.list {
 		if byDir[x.LogDir] == nil {
 			dirs = append(dirs, x.LogDir)
 		}
 		byDir[x.LogDir] = append(byDir[x.LogDir], x)
 	}
 	var out []finding.Finding
-	for _, cl := range inc.Clusters {
+	for _, cl := range clusters {
 		for _, b := range cl.Brokers {
 			for _, d := range b.Dirs {
 				if slices.Contains(dirs, d) {

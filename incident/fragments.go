@@ -25,7 +25,7 @@ const (
 // readLog reads a source. A file beside a .log that cannot be read is told of and
 // left out: what the log holds does not depend on it. The error is a .log that
 // cannot be read, or ctx's.
-func (inc *Incident) readLog(ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, []logdir.PathError, error) {
+func (inc *Inputs) readLog(ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, []logdir.PathError, error) {
 	var unread []logdir.PathError
 	left := map[*logdir.File]bool{} // not compared
 	passes := 0
@@ -68,7 +68,7 @@ func (inc *Incident) readLog(ctx context.Context, src replica.Source, progress r
 	}
 }
 
-func (inc *Incident) readOnePass(ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, error) {
+func (inc *Inputs) readOnePass(ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, error) {
 	if inc.opt.FilesOnly {
 		return replica.Glance(ctx, src)
 	}
@@ -216,8 +216,8 @@ func dropMissingFileAnomalies(l *replica.Log, left map[*logdir.File]bool) {
 }
 
 // dirOf is the directory of a copy.
-func (g *partitionDirs) dirOf(c *Copy) *logdir.Partition {
-	for _, m := range g.dirs {
+func (p *Partition) dirOf(c *Copy) *logdir.Partition {
+	for _, m := range p.dirs {
 		if m.dir.Dir == c.Dir {
 			return m.dir
 		}
@@ -240,7 +240,7 @@ var fragmentCodes = map[finding.Code]bool{
 
 // checkFragments checks what can be read of a directory whose log is incomplete. The
 // copy itself stays unread: nothing is compared with it.
-func (inc *Incident) checkFragments(ctx context.Context, p *Partition, c *Copy, dir *logdir.Partition) {
+func (inc *Inputs) checkFragments(ctx context.Context, p *Partition, c *Copy, dir *logdir.Partition) {
 	// Of gaps nothing is said: on a compacted topic they are normal.
 	s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: true}
 	if dir.State == logdir.Live || dir.State == logdir.Future {
@@ -331,4 +331,15 @@ func fragments(p *logdir.Partition) [][]*logdir.Segment {
 		last = s.BaseOffset
 	}
 	return out
+}
+
+// checkUnreadable checks the readable segments of every log that could not be read whole.
+func checkUnreadable(ctx context.Context, inc *Inputs, p *Partition) {
+	var done []*logdir.Partition
+	for _, c := range p.Copies {
+		if dir := p.dirOf(c); c.Err != nil && ctx.Err() == nil && dir != nil && c.State == replica.State(dir.State.String()) && !slices.Contains(done, dir) {
+			done = append(done, dir)
+			inc.checkFragments(ctx, p, c, dir)
+		}
+	}
 }

@@ -10,7 +10,7 @@ import (
 
 // grader turns the ranges that one log lacks into counted and graded losses.
 type grader struct {
-	j         *judgement
+	*Finder
 	leader    *Copy
 	witnesses commitment.Court
 	// from is the lowest lost offset; aborted is read from there on, when first needed.
@@ -39,7 +39,7 @@ func (g *grader) grade(x part) ([]Loss, error) {
 			continue
 		}
 		if common.Cause == "" || b.Epoch != causeEpoch {
-			common.Cause, common.Election = g.j.causeOf(g.leader, x, max(b.Base, x.From), b.Epoch)
+			common.Cause, common.Election = causeOf(g.p, g.leader, x, max(b.Base, x.From), b.Epoch)
 			causeEpoch = b.Epoch
 		}
 		aborted, err := g.isAborted(&b, x.copies)
@@ -87,7 +87,7 @@ func (g *grader) gradePiece(l Loss, p *commitment.Piece, unsure bool) Loss {
 			l.Acknowledged = acks.Of(p)
 		}
 	}
-	g.j.alsoRemote(&l, p.Epoch)
+	g.alsoRemote(&l, p.Epoch)
 	return l
 }
 

@@ -118,8 +118,8 @@ type lazyInternal struct {
 
 // Groups reads __consumer_offsets: every commit in every copy, and the state of every group
 // at the end. It reads once; later calls give the same answer.
-func (inc *Incident) Groups(ctx context.Context) *Groups {
-	return readOnce(ctx, &inc.internal.mu, &inc.internal.groups, func() *Groups { return inc.GroupsAsOf(ctx, AsOf{}) })
+func (t *TopicReader) Groups(ctx context.Context) *Groups {
+	return readOnce(ctx, &t.Cache.mu, &t.Cache.groups, func() *Groups { return t.GroupsAsOf(ctx, AsOf{}) })
 }
 
 // readOnce reads what is not known yet, and keeps it unless it was interrupted: that is not

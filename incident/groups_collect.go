@@ -13,13 +13,13 @@ import (
 
 // GroupsAsOf reads __consumer_offsets and looks at positions and states as of a moment. It
 // reads every time.
-func (inc *Incident) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
+func (t *TopicReader) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
 	b := groupsBuilder{g: &Groups{AsOf: asOf, store: newCommitStore()}, held: map[*InternalPartition]rowList{}}
-	r := internalReader{inc: inc, topic: internaltopic.ConsumerOffsets, begin: b.begin, done: b.done}
+	r := internalReader{TopicReader: t, topic: internaltopic.ConsumerOffsets, begin: b.begin, done: b.done}
 	b.g.InternalTopic = r.read(ctx)
 	g := b.g
 	g.store.settleAll()
-	g.nameTopics(inc)
+	g.nameTopics(t.Inputs)
 	g.Thinned, g.ThinnedMs = g.store.thinned, g.store.thinnedMs
 	slices.SortFunc(g.States, func(a, b *GroupState) int {
 		return cmp.Or(strings.Compare(a.Cluster.ID, b.Cluster.ID), strings.Compare(a.Group, b.Group), cmp.Compare(a.Partition, b.Partition))
@@ -29,7 +29,7 @@ func (inc *Incident) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
 
 // nameTopics gives the topics in members' assignments their names, which the newer groups
 // know by id: from the metadata, the directories and the commits.
-func (g *Groups) nameTopics(inc *Incident) {
+func (g *Groups) nameTopics(inc *Inputs) {
 	names := map[wire.UUID]string{}
 	for _, r := range g.store.positions {
 		names[g.store.ids[r.id]] = g.store.names.text(g.store.keys[r.key].topic)

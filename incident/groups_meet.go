@@ -1,9 +1,7 @@
 package incident
 
 import (
-	"context"
 	"fmt"
-	"iter"
 
 	"kafsck/epoch"
 )
@@ -170,15 +168,4 @@ func (c *Commit) epochRead(p *Partition) (e int32, byTime bool) {
 		}
 	}
 	return e, byTime
-}
-
-// Logs reads and rules the partitions that match, without comparing their copies: where
-// they begin and end, for positions to be held against.
-func (inc *Incident) Logs(ctx context.Context, match func(topic string, partition int32) bool) iter.Seq[*Partition] {
-	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, opt: inc.opt}
-	sub.opt.Compare, sub.opt.Files, sub.opt.Records, sub.opt.Tell = false, false, false, false
-	sub.opt.Match = func(topic string, partition int32) bool {
-		return (inc.opt.Match == nil || inc.opt.Match(topic, partition)) && match(topic, partition)
-	}
-	return sub.Partitions(ctx)
 }

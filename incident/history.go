@@ -126,7 +126,7 @@ var historyConfigs = []string{"min.insync.replicas", "unclean.leader.election.en
 var historyFeatures = []string{"metadata.version", "eligible.leader.replicas.version", "kraft.version"}
 
 // Histories tells the history of each cluster among the inputs.
-func (inc *Incident) Histories(opt HistoryOptions) []*History {
+func (inc *Inputs) Histories(opt HistoryOptions) []*History {
 	var out []*History
 	for _, cl := range inc.Clusters {
 		h := &History{Cluster: cl, FromMs: opt.FromMs, ToMs: cmp.Or(opt.ToMs, math.MaxInt64)}

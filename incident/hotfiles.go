@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"context"
 	"slices"
 
 	"kafsck/epoch"
@@ -10,11 +11,11 @@ import (
 
 // dropReplacedSegments rereads compacted logs that were copied in the middle of a swap: the
 // cleaner's new segment stands beside old ones that it replaces.
-func (j *judgement) dropReplacedSegments() {
-	if j.p.Ruling.Policy != compactPolicy {
+func dropReplacedSegments(ctx context.Context, inc *Inputs, p *Partition) {
+	if !p.compacted() {
 		return
 	}
-	for _, c := range j.readableLive() {
+	for _, c := range p.readableLive() {
 		for c.Hot() && c.readable() {
 			at := slices.IndexFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
 				return a.Kind == replica.Backwards && a.Position == 0 && a.Segment > 0 && a.Segment < len(c.Log.Segments)-1
@@ -26,8 +27,8 @@ func (j *judgement) dropReplacedSegments() {
 			source.Segments = slices.Delete(slices.Clone(source.Segments), old, old+1)
 			c.Log.Release()
 			// Files beside the log that cannot be read were reported by the first pass.
-			if c.Log, _, c.Err = j.inc.readLog(j.ctx, source, nil); c.Err != nil {
-				j.p.Errors = append(j.p.Errors, failedRead(c.Dir, c.Err))
+			if c.Log, _, c.Err = inc.readLog(ctx, source, nil); c.Err != nil {
+				p.Errors = append(p.Errors, failedRead(c.Dir, c.Err))
 			}
 		}
 	}
@@ -35,39 +36,39 @@ func (j *judgement) dropReplacedSegments() {
 
 // cleanedMeanwhile reports whether the cleaner may have replaced the segments of some offsets while
 // they were copied, and records them as undetermined if so.
-func (j *judgement) cleanedMeanwhile(c *Copy, from, to int64) bool {
-	if !c.Hot() || j.p.Ruling.Policy != compactPolicy || damagedAt(c, from, to) {
+func cleanedMeanwhile(p *Partition, c *Copy, from, to int64) bool {
+	if !c.Hot() || !p.compacted() || damagedAt(c, from, to) {
 		return false
 	}
-	j.addUndetermined(c, from, to, "the cleaner replaced segments while they were copied, or their files are incomplete")
+	addUndetermined(p, c, from, to, "the cleaner replaced segments while they were copied, or their files are incomplete")
 	return true
 }
 
 // deletedMeanwhile reports whether retention may have deleted the segments of some offsets after
 // older ones had been copied. Unless a log start confirms it, they are recorded as undetermined.
-func (j *judgement) deletedMeanwhile(c *Copy, from, to int64) bool {
+func deletedMeanwhile(p *Partition, c *Copy, from, to int64) bool {
 	if !c.Hot() || !slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
 		return a.Kind == replica.SegmentGap && a.From <= from && to <= a.To
 	}) {
 		return false
 	}
 	start := int64(0)
-	for _, other := range j.readableLive() {
+	for _, other := range p.readableLive() {
 		start = max(start, other.Log.LogStartOffset)
 	}
 	if start > 0 && start < to {
-		j.addUndetermined(c, from, to, "retention deleted a segment while the log was copied, or that segment is lost")
+		addUndetermined(p, c, from, to, "retention deleted a segment while the log was copied, or that segment is lost")
 	}
 	return start > 0
 }
 
 // withoutCopyArtifacts leaves out the findings about a log that only say that its files were read at
 // different moments. Damage inside a file is never among them.
-func (j *judgement) withoutCopyArtifacts(c *Copy, list []finding.Finding) []finding.Finding {
-	return slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Severity > finding.Note && j.isCopyArtifact(c, &f) })
+func withoutCopyArtifacts(p *Partition, c *Copy, list []finding.Finding) []finding.Finding {
+	return slices.DeleteFunc(list, func(f finding.Finding) bool { return f.Severity > finding.Note && isCopyArtifact(p, c, &f) })
 }
 
-func (j *judgement) isCopyArtifact(c *Copy, f *finding.Finding) bool {
+func isCopyArtifact(p *Partition, c *Copy, f *finding.Finding) bool {
 	from, to, active := segmentOf(c.Log, f.At.File)
 	switch f.Code {
 	case "replica-far-behind-own-hw", "recovery-point-beyond-end":
@@ -85,16 +86,16 @@ func (j *judgement) isCopyArtifact(c *Copy, f *finding.Finding) bool {
 		return true // records that are missing with them show as a gap or a short log
 	case "segment-gap":
 		return !slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
-			return a.Kind == replica.SegmentGap && !j.deletedMeanwhile(c, a.From, a.To)
+			return a.Kind == replica.SegmentGap && !deletedMeanwhile(p, c, a.From, a.To)
 		})
 	case "interrupted-swap":
-		return j.cleanedMeanwhile(c, from, to)
+		return cleanedMeanwhile(p, c, from, to)
 	case "index-points-nowhere", "index-wrong-offset", "timeindex-wrong", "index-span-missing", "index-full-of-zeros", "timeindex-full-of-zeros",
 		"zero-capacity-index", "index-not-trimmed", "txnindex-mismatch", "txn-data-without-marker", "producer-snapshot-content":
-		return active || c.State != replica.Live || j.cleanedMeanwhile(c, from, to)
+		return active || c.State != replica.Live || cleanedMeanwhile(p, c, from, to)
 	case "partition-metadata-missing", "epoch-file-missing":
 		// The directory was being created or removed.
-		return c.Log.Empty() || j.known.removed || j.known.last() != nil && !slices.Contains(j.known.last().Replicas, c.Broker.ID)
+		return c.Log.Empty() || p.metadata.removed || p.metadata.last() != nil && !slices.Contains(p.metadata.last().Replicas, c.Broker.ID)
 	}
 	return false
 }

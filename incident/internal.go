@@ -104,7 +104,7 @@ type collector interface {
 
 // internalReader reads one internal topic.
 type internalReader struct {
-	inc   *Incident
+	*TopicReader
 	topic internaltopic.Topic
 	out   InternalTopic
 	// begin makes the collector of a copy; from says that it is InternalPartition.From,
@@ -127,14 +127,14 @@ func (r *internalReader) read(ctx context.Context) InternalTopic {
 	r.undecoded = map[string]*Undecoded{}
 	// The topic's own partitions are judged like any other, to know who rules, but without a
 	// look at the files beside the logs.
-	sub := &Incident{Case: r.inc.Case, Clusters: r.inc.Clusters, opt: Options{
-		Background: r.inc.opt.Background, Leaders: r.inc.opt.Leaders, MinISR: r.inc.opt.MinISR,
+	sub := &Inputs{Clusters: r.Inputs.Clusters, opt: &Options{
+		Background: r.Inputs.opt.Background, Leaders: r.Inputs.opt.Leaders, MinISR: r.Inputs.opt.MinISR,
 		Match: func(topic string, _ int32) bool { return topic == r.topic.String() }}}
 	groups := sub.listPartitions()
 	parts := make([]*InternalPartition, len(groups))
 	panics := make([]*caughtPanic, len(groups))
 	var wg sync.WaitGroup
-	slots := newReadSlots(&r.inc.opt)
+	slots := newReadSlots(r.Inputs.opt)
 	for i, g := range groups {
 		wg.Add(1)
 		go func() {
@@ -171,8 +171,8 @@ func (r *internalReader) read(ctx context.Context) InternalTopic {
 }
 
 // partition reads the copies of one partition, the one whose word counts first.
-func (r *internalReader) partition(ctx context.Context, sub *Incident, g *partitionDirs) *InternalPartition {
-	judged := sub.judge(ctx, g)
+func (r *internalReader) partition(ctx context.Context, sub *Inputs, g *partitionDirs) *InternalPartition {
+	judged := r.Judge(ctx, *sub.opt, g)
 	p := &InternalPartition{Cluster: g.cluster, Topic: r.topic, Number: g.number, TopicID: judged.TopicID, Ruling: judged.Ruling, Story: judged}
 	byCopy := map[*Copy]*InternalCopy{}
 	for _, c := range judged.Copies {
@@ -307,4 +307,12 @@ func (t *InternalTopic) Readable(cl *Cluster) []int32 {
 		}
 	}
 	return out
+}
+
+// TopicReader reads Kafka's internal topics on demand.
+type TopicReader struct {
+	Inputs *Inputs
+	Cache  *lazyInternal
+	// Judge reads one partition of an internal topic and finds its leader.
+	Judge func(context.Context, Options, *partitionDirs) *Partition
 }

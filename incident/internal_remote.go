@@ -64,10 +64,10 @@ func (r *RemoteSegments) Of(p *Partition) []RemoteSegment {
 }
 
 // RemoteSegments reads __remote_log_metadata, once.
-func (inc *Incident) RemoteSegments(ctx context.Context) *RemoteSegments {
-	return readOnce(ctx, &inc.internal.mu, &inc.internal.remote, func() *RemoteSegments {
+func (t *TopicReader) RemoteSegments(ctx context.Context) *RemoteSegments {
+	return readOnce(ctx, &t.Cache.mu, &t.Cache.remote, func() *RemoteSegments {
 		b := remoteBuilder{r: &RemoteSegments{}}
-		r := internalReader{inc: inc, topic: internaltopic.RemoteLogMetadata, begin: b.begin}
+		r := internalReader{TopicReader: t, topic: internaltopic.RemoteLogMetadata, begin: b.begin}
 		b.r.InternalTopic = r.read(ctx)
 		b.finish()
 		return b.r

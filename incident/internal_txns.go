@@ -86,10 +86,10 @@ func (l *TransactionLog) where(match func(*LoggedTransaction) bool) []LoggedTran
 }
 
 // TransactionLog reads __transaction_state, once.
-func (inc *Incident) TransactionLog(ctx context.Context) *TransactionLog {
-	return readOnce(ctx, &inc.internal.mu, &inc.internal.transactions, func() *TransactionLog {
+func (t *TopicReader) TransactionLog(ctx context.Context) *TransactionLog {
+	return readOnce(ctx, &t.Cache.mu, &t.Cache.transactions, func() *TransactionLog {
 		b := transactionBuilder{l: &TransactionLog{}}
-		r := internalReader{inc: inc, topic: internaltopic.TransactionState, begin: b.begin}
+		r := internalReader{TopicReader: t, topic: internaltopic.TransactionState, begin: b.begin}
 		b.l.InternalTopic = r.read(ctx)
 		b.finish()
 		return b.l

@@ -5,88 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/kraft"
-	"kafsck/replica"
 )
-
-// judge makes the story of one partition.
-func (inc *Incident) judge(ctx context.Context, g *partitionDirs) *Partition {
-	p := &Partition{Name: g.name, Topic: g.topic, Number: g.number, Cluster: g.cluster}
-	if !g.id.IsZero() {
-		p.TopicID = g.id.String()
-	}
-	defer func() { p.Errors = unreported(p.Errors, inc.Case.Errors) }()
-	inc.readCopies(ctx, g, p)
-	defer func() {
-		for _, c := range p.Copies {
-			if c.Log != nil {
-				c.Log.Release()
-			}
-		}
-	}()
-	j := &judgement{ctx: ctx, inc: inc, p: p, g: g}
-	j.known = j.lookUpMetadata()
-	j.dropStaleWatermarks()
-	if inc.opt.Starts != nil {
-		defer j.listStarts()
-	}
-	j.findPolicy()
-	j.dropReplacedSegments()
-	j.classifyEnds()
-	if inc.opt.FilesOnly {
-		j.checkCopies(ctx)
-		return p
-	}
-	j.correctEpochs(ctx)
-	if err := j.findLeader(); err != nil {
-		j.abandon(err)
-		return p
-	}
-	j.checkCopies(ctx)
-	if !inc.opt.Compare || ctx.Err() != nil {
-		return p
-	}
-	if err := j.compareReplicas(); err != nil {
-		j.abandon(err)
-		return p
-	}
-	if err := j.findLosses(); err != nil {
-		j.abandon(err)
-	}
-	p.nameAbsentHolders()
-	if inc.opt.Leadership != nil {
-		if err := j.predictLeaders(ctx); err != nil {
-			j.abandon(err)
-		}
-	}
-	if inc.opt.Starts != nil {
-		if err := j.predictStarts(); err != nil {
-			j.abandon(err)
-		}
-	}
-	if inc.opt.Tell {
-		p.reportComparison()
-	}
-	return p
-}
-
-// judgement is the working state of one partition.
-type judgement struct {
-	inc   *Incident
-	p     *Partition
-	g     *partitionDirs
-	known *partitionMetadata
-	// ctx ends the reading of internal topics, which is done when first asked for.
-	ctx context.Context
-
-	retried []replica.Span // lost offsets whose records the leader has at other offsets
-
-	placed     []placed // group commits on a line, see commits
-	unplaced   []Commit // those that cannot be placed
-	placedOnce bool
-	tieredRuns []tieredRun
-	tieredOnce bool
-	byProducer map[int64][]LoggedTransaction
-}
 
 // partitionMetadata is what the cluster metadata say of the partition.
 type partitionMetadata struct {
@@ -107,57 +26,9 @@ func (k *partitionMetadata) last() *kraft.Change {
 	return &k.part.Changes[len(k.part.Changes)-1]
 }
 
-func (j *judgement) abandon(err error) {
-	j.p.Errors = append(j.p.Errors, failedRead(j.p.Name, err))
-	j.p.Ruling.Judged = false
-	j.p.Ruling.Reason = "a copy could not be read: " + err.Error()
-	j.p.Divergences, j.p.Losses, j.p.Candidates = nil, nil, nil
-}
-
-// lookUpMetadata finds the partition in the metadata: by topic id, else by name among
-// the topics that exist.
-func (j *judgement) lookUpMetadata() *partitionMetadata {
-	k := &partitionMetadata{}
-	m := j.g.cluster.Metadata
-	if m == nil {
-		return k
-	}
-	id := j.g.id
-	if id.IsZero() {
-		for _, t := range m.TopicByName(j.g.topic) {
-			if t.RemovedAt < 0 {
-				id = t.ID
-			}
-		}
-	}
-	if id.IsZero() {
-		return k
-	}
-	t := m.Topics[id]
-	if t != nil && t.Name != j.g.topic && !j.g.nameMayBeCut() {
-		k.foreign, k.owner = true, t.Name
-		return k
-	}
-	part := m.Partitions[kraft.PartitionID{Topic: id, Partition: j.g.number}]
-	if part != nil {
-		j.p.Changes = part.Changes
-	}
-	if t == nil {
-		k.foreign = len(m.TopicByName(j.g.topic)) > 0
-		return k
-	}
-	k.topic = t
-	if t.RemovedAt >= 0 {
-		k.removed = true
-		return k
-	}
-	k.part = part
-	return k
-}
-
-func (j *judgement) latestEpoch() int32 {
+func (p *Partition) latestEpoch() int32 {
 	latest := int32(-1)
-	for _, c := range j.readableLive() {
+	for _, c := range p.readableLive() {
 		latest = max(latest, c.Log.LatestEpoch())
 	}
 	return latest
@@ -165,36 +36,35 @@ func (j *judgement) latestEpoch() int32 {
 
 // compareReplicas compares the live replicas: each with the ruling leader, or all pairs
 // where nobody rules or the leader's disk is absent.
-func (j *judgement) compareReplicas() error {
-	p := j.p
-	if p.Ruling.Removed || j.known.foreign {
+func compareReplicas(inc *Inputs, p *Partition) error {
+	if p.Ruling.Removed || p.metadata.foreign {
 		return nil
 	}
-	live := j.readableLive()
+	live := p.readableLive()
 	if leader := p.Ruling.leaderCopy; leader != nil && p.Ruling.Judged {
 		for _, c := range live {
 			if c != leader {
-				if err := j.comparePair(leader, c, leader); err != nil {
+				if err := comparePair(inc, p, leader, c, leader); err != nil {
 					return err
 				}
 			}
 		}
-		return j.compareDuplicates(leader)
+		return compareDuplicates(inc, p, leader)
 	}
 	for i, a := range live {
 		for _, b := range live[i+1:] {
-			if err := j.comparePair(a, b, nil); err != nil {
+			if err := comparePair(inc, p, a, b, nil); err != nil {
 				return err
 			}
 		}
 	}
-	return j.compareDuplicates(nil)
+	return compareDuplicates(inc, p, nil)
 }
 
 // compareDuplicates compares each second live directory of a broker with the one that it is to keep.
-func (j *judgement) compareDuplicates(leader *Copy) error {
-	for _, c := range j.readableLive() {
-		for _, o := range j.p.Copies {
+func compareDuplicates(inc *Inputs, p *Partition, leader *Copy) error {
+	for _, c := range p.readableLive() {
+		for _, o := range p.Copies {
 			if !o.Extra || o.Broker != c.Broker || !o.readable() {
 				continue
 			}
@@ -202,7 +72,7 @@ func (j *judgement) compareDuplicates(leader *Copy) error {
 			if leader != c {
 				leads = nil
 			}
-			if err := j.comparePair(c, o, leads); err != nil {
+			if err := comparePair(inc, p, c, o, leads); err != nil {
 				return err
 			}
 		}
@@ -210,9 +80,9 @@ func (j *judgement) compareDuplicates(leader *Copy) error {
 	return nil
 }
 
-func (j *judgement) readableLive() []*Copy {
+func (p *Partition) readableLive() []*Copy {
 	var out []*Copy
-	for _, c := range j.p.Live() {
+	for _, c := range p.Live() {
 		if c.readable() {
 			out = append(out, c)
 		}
@@ -220,8 +90,8 @@ func (j *judgement) readableLive() []*Copy {
 	return out
 }
 
-func (j *judgement) comparePair(a, b, leader *Copy) error {
-	opt := diff.Options{Ruler: -1, Compacted: j.p.Ruling.Policy == compactPolicy, All: j.inc.opt.All}
+func comparePair(inc *Inputs, p *Partition, a, b, leader *Copy) error {
+	opt := diff.Options{Ruler: -1, Compacted: p.compacted(), All: inc.opt.All}
 	if leader == a {
 		opt.Ruler = 0
 	}
@@ -230,13 +100,25 @@ func (j *judgement) comparePair(a, b, leader *Copy) error {
 		return err
 	}
 	for _, d := range ds {
-		if err := j.markCopySkew(&d, [2]*Copy{a, b}); err != nil {
+		if err := markCopySkew(p, &d, [2]*Copy{a, b}); err != nil {
 			return err
 		}
 		if d.Kind == diff.Compaction && !opt.All {
 			continue
 		}
-		j.p.Divergences = append(j.p.Divergences, Divergence{Divergence: d, A: a, B: b, Ruled: leader == a})
+		p.Divergences = append(p.Divergences, Divergence{Divergence: d, A: a, B: b, Ruled: leader == a})
 	}
 	return nil
+}
+
+// prepare finds the cleanup policy, and removes from the logs what would mislead a comparison:
+// stale watermarks, traces of a hot copy and flipped epochs.
+func prepare(ctx context.Context, inc *Inputs, p *Partition) {
+	dropStaleWatermarks(p)
+	findPolicy(p)
+	dropReplacedSegments(ctx, inc, p)
+	classifyEnds(inc, p)
+	if !inc.opt.FilesOnly {
+		correctEpochs(ctx, p)
+	}
 }

@@ -68,7 +68,7 @@ func (w *leaderPrediction) remainingDifferences(leader, follower *Copy, to int64
 	ds, known := w.pairs[key]
 	if !known {
 		var err error
-		ds, err = diff.Pair(key[0].Content(), key[1].Content(), diff.Options{Ruler: -1, Compacted: w.j.p.Ruling.Policy == compactPolicy})
+		ds, err = diff.Pair(key[0].Content(), key[1].Content(), diff.Options{Ruler: -1, Compacted: w.p.compacted()})
 		if err != nil {
 			return nil, err
 		}

@@ -8,14 +8,14 @@ import (
 
 // findStrandedGroups finds the positions of consumer groups that the candidate does not bear out.
 func (w *leaderPrediction) findStrandedGroups(ctx context.Context, out *Candidacy) {
-	p := w.j.p
-	for _, c := range w.j.inc.Groups(ctx).Positions(p.Topic, p.Number) {
+	p := w.p
+	for _, c := range w.topics.Groups(ctx).Positions(p.Topic, p.Number) {
 		if !c.belongsTo(p) || c.Deleted || c.Offset < 0 {
 			continue
 		}
 		g := StrandedGroup{Group: c.Group, Position: c.Offset, TimeMs: c.CommitMs, Beyond: c.Offset > out.State.LogEnd}
 		gone := false
-		gone, g.Guess = w.readLostRecords(ctx, out, &c)
+		gone, g.Guess = w.readLostRecords(out, &c)
 		if g.Beyond || gone {
 			out.Groups = append(out.Groups, g)
 		}
@@ -28,11 +28,11 @@ func (w *leaderPrediction) findStrandedGroups(ctx context.Context, out *Candidac
 // readLostRecords reports whether a group has read records that the candidate lacks: some lie below
 // its position, and are of the line on which it committed. That is its own leader epoch, else
 // the one in force at the time of its commit; where neither is known, it is a guess.
-func (w *leaderPrediction) readLostRecords(ctx context.Context, out *Candidacy, c *Commit) (gone, guess bool) {
+func (w *leaderPrediction) readLostRecords(out *Candidacy, c *Commit) (gone, guess bool) {
 	if c.LeaderEpoch >= 0 && out.Copy.Log.Lineage.At(c.Offset-1) == c.LeaderEpoch {
 		return false, false
 	}
-	e, known := w.placedAt(ctx, c)
+	e, known := w.placedAt(c)
 	if !known {
 		e, known = c.LeaderEpoch, c.LeaderEpoch >= 0
 	}
@@ -49,10 +49,10 @@ type position struct {
 }
 
 // placedAt is the epoch of the line on which a group committed; known false: it cannot be placed.
-func (w *leaderPrediction) placedAt(ctx context.Context, c *Commit) (epoch int32, known bool) {
+func (w *leaderPrediction) placedAt(c *Commit) (epoch int32, known bool) {
 	if w.epochs == nil {
 		w.epochs = map[position]int32{}
-		for _, p := range w.j.placedCommits(ctx) {
+		for _, p := range w.losses.placedCommits() {
 			w.epochs[position{p.Group, p.Offset, p.CommitMs}] = p.epoch
 		}
 	}

@@ -12,24 +12,27 @@ import (
 )
 
 // predictLeaders tries each live replica as leader. The error is a failed read.
-func (j *judgement) predictLeaders(ctx context.Context) error {
-	if j.p.Ruling.Removed || j.known.foreign {
+func predictLeaders(ctx context.Context, inc *Inputs, topics *TopicReader, p *Partition, losses *Finder) error {
+	if p.Ruling.Removed || p.metadata.foreign {
 		return nil
 	}
-	opt := j.inc.opt.Leadership
-	w := &leaderPrediction{j: j, opt: opt, pairs: map[[2]*Copy][]diff.Divergence{}}
-	w.version, w.hint = j.g.cluster.ReleaseFor(opt.Version, opt.VersionGiven)
+	opt := inc.opt.Leadership
+	w := &leaderPrediction{inc: inc, topics: topics, p: p, losses: losses, opt: opt, pairs: map[[2]*Copy][]diff.Divergence{}}
+	w.version, w.hint = p.Cluster.ReleaseFor(opt.Version, opt.VersionGiven)
 	l, err := w.leadership(ctx)
 	if err != nil {
 		return err
 	}
-	j.p.Leadership = l
+	p.Leadership = l
 	return nil
 }
 
 // leaderPrediction is the working state of the prediction for one partition.
 type leaderPrediction struct {
-	j       *judgement
+	inc     *Inputs
+	topics  *TopicReader
+	p       *Partition
+	losses  *Finder
 	opt     *LeaderOptions
 	version broker.Version
 	hint    *ReleaseHint
@@ -41,8 +44,8 @@ type leaderPrediction struct {
 }
 
 func (w *leaderPrediction) leadership(ctx context.Context) (*Leadership, error) {
-	l := &Leadership{Version: w.version, Repaired: w.opt.Repaired, Hint: w.hint, Epoch: w.j.latestEpoch(), Leader: -1}
-	for _, c := range w.j.readableLive() {
+	l := &Leadership{Version: w.version, Repaired: w.opt.Repaired, Hint: w.hint, Epoch: w.p.latestEpoch(), Leader: -1}
+	for _, c := range w.p.readableLive() {
 		s, err := w.start(ctx, c)
 		if err != nil {
 			return nil, err
@@ -50,15 +53,15 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*Leadership, error) 
 		l.OldFormat = l.OldFormat || c.Log.HasLegacy && len(c.Log.Loaded) == 0
 		w.starts = append(w.starts, s)
 	}
-	if last := w.j.known.last(); last != nil {
-		l.Known, l.Epoch = !w.j.p.Stale, max(l.Epoch, last.LeaderEpoch)
+	if last := w.p.metadata.last(); last != nil {
+		l.Known, l.Epoch = !w.p.Stale, max(l.Epoch, last.LeaderEpoch)
 		l.Replicas, l.Leader, l.ISR, l.ELR, l.LastKnownELR = last.Replicas, last.Leader, last.ISR, last.ELR, last.LastKnownELR
 	}
-	if id, ok := w.j.inc.opt.Leaders[w.j.p.Name]; ok {
+	if id, ok := w.inc.opt.Leaders[w.p.Name]; ok {
 		l.Leader = id
 	}
-	if m := w.j.g.cluster.Metadata; m != nil && w.j.known.topic != nil {
-		l.Unclean = w.uncleanSetting(m, w.j.known.topic.Name)
+	if m := w.p.Cluster.Metadata; m != nil && w.p.metadata.topic != nil {
+		l.Unclean = w.uncleanSetting(m, w.p.metadata.topic.Name)
 	}
 	w.absent(l)
 	for i := range w.starts {
@@ -73,7 +76,7 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*Leadership, error) 
 	l.rankCandidates()
 	if best := l.Recommended(); best != nil {
 		for i := range best.Followers {
-			if err := w.j.p.findKeptRepairSources(best.Copy, best.Followers[i].Copy, best.Followers[i].Kept); err != nil {
+			if err := w.p.findKeptRepairSources(best.Copy, best.Followers[i].Copy, best.Followers[i].Kept); err != nil {
 				return nil, err
 			}
 		}
@@ -128,9 +131,9 @@ func (w *leaderPrediction) absent(l *Leadership) {
 		eligible = l.ELR
 	}
 	var holders []int32
-	for i := range w.j.p.Changes {
-		if c := &w.j.p.Changes[i]; c.Unclean {
-			holders = append(holders, w.j.p.absentHolders(c)...)
+	for i := range w.p.Changes {
+		if c := &w.p.Changes[i]; c.Unclean {
+			holders = append(holders, w.p.absentHolders(c)...)
 		}
 	}
 	asked := map[int32]bool{}
@@ -142,12 +145,12 @@ func (w *leaderPrediction) absent(l *Leadership) {
 		asked[id] = true
 		a := AbsentReplica{Broker: id, Leads: id == l.Leader, Eligible: slices.Contains(eligible, id), Holds: slices.Contains(holders, id),
 			LastKnown: l.Known && l.Leader < 0 && slices.Contains(l.LastKnownELR, id)}
-		for _, c := range w.j.p.Live() {
+		for _, c := range w.p.Live() {
 			a.Unread = a.Unread || c.Broker.Known && c.Broker.ID == id
 		}
-		for _, cl := range w.j.inc.Clusters {
+		for _, cl := range w.inc.Clusters {
 			for _, b := range cl.Brokers {
-				if here := b.IDKnown && b.ID == id; here && cl == w.j.g.cluster {
+				if here := b.IDKnown && b.ID == id; here && cl == w.p.Cluster {
 					a.HasDisk = true
 				} else if here {
 					a.Foreign = true
@@ -169,7 +172,7 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *Leadership, i int) 
 		out.State, out.RepairFirst = s.repaired, true
 	}
 	if c.Broker.Known {
-		out.Eligible = l.Known && slices.Contains(w.j.p.Ruling.Eligible, c.Broker.ID)
+		out.Eligible = l.Known && slices.Contains(w.p.Ruling.Eligible, c.Broker.ID)
 		out.Leads = c.Broker.ID == l.Leader
 	}
 	out.Epoch = l.electionEpoch(&out)
@@ -177,7 +180,7 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *Leadership, i int) 
 	measured, end := c, out.State.LogEnd
 	inStep := w.inSync(c)
 	if inStep {
-		measured = w.j.p.Ruling.leaderCopy
+		measured = w.p.Ruling.leaderCopy
 		end, out.CutByStart = measured.Log.LogEndOffset, replica.Span{}
 	}
 	if out.Losses, out.CopiedLater, err = w.lossesIf(measured, end); err != nil {
@@ -215,29 +218,28 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *Leadership, i int) 
 // lossesIf is what copies hold and c, which ends at end after its start, does not. The
 // judgement knows it already for who rules, or for all where nobody does.
 func (w *leaderPrediction) lossesIf(c *Copy, end int64) (losses []Loss, later int64, err error) {
-	j := w.j
 	if end < c.Log.LogEndOffset {
-		losses, _, err = j.lossesUnder(clip(c, end))
+		losses, _, err = w.losses.lossesUnder(clip(c, end))
 		sortLosses(losses)
 		return losses, 0, err
 	}
 	if later, err = w.copiedLater(c); err != nil {
 		return nil, 0, err
 	}
-	if j.p.Ruling.leaderCopy == c && j.p.Ruling.Judged {
-		for _, l := range j.p.Losses {
+	if w.p.Ruling.leaderCopy == c && w.p.Ruling.Judged {
+		for _, l := range w.p.Losses {
 			if l.Basis == "copy" {
 				losses = append(losses, l)
 			}
 		}
 		return losses, later, nil
 	}
-	for i := range j.p.Candidates {
-		if j.p.Candidates[i].Leader == c.Broker {
-			return j.p.Candidates[i].Losses, later, nil
+	for i := range w.p.Candidates {
+		if w.p.Candidates[i].Leader == c.Broker {
+			return w.p.Candidates[i].Losses, later, nil
 		}
 	}
-	losses, _, err = j.lossesUnder(c)
+	losses, _, err = w.losses.lossesUnder(c)
 	sortLosses(losses)
 	return losses, later, err
 }
@@ -246,11 +248,11 @@ func (w *leaderPrediction) lossesIf(c *Copy, end int64) (losses []Loss, later in
 // to have them.
 func (w *leaderPrediction) copiedLater(c *Copy) (int64, error) {
 	most := int64(0)
-	for _, h := range w.j.readableLive() {
+	for _, h := range w.p.readableLive() {
 		if h == c || h.Log.LogEndOffset <= c.Log.LogEndOffset {
 			continue
 		}
-		later, err := w.j.copiedLater(c, h, c.Log.LogEndOffset, h.Log.LogEndOffset)
+		later, err := copiedLater(w.p, c, h, c.Log.LogEndOffset, h.Log.LogEndOffset)
 		if err != nil {
 			return 0, err
 		}

@@ -38,7 +38,7 @@ func (w *leaderPrediction) start(ctx context.Context, c *Copy) (s loadedCopy, er
 	if s.offline == "" && slices.Equal(quick, s.asIs.Epochs.TruncateFromStart(s.asIs.LogStart)) {
 		return s, nil
 	}
-	cache, err := w.opt.Regenerate(ctx, w.j.p, c)
+	cache, err := w.opt.Regenerate(ctx, w.p, c)
 	if err != nil {
 		return s, err
 	}

@@ -20,7 +20,7 @@ func (w *leaderPrediction) findBrokenTransactions(ctx context.Context, out *Cand
 	found := map[[2]int64]bool{}
 	open := map[int64]int64{} // first offset by producer id, at the candidate's end
 	asked := false
-	for _, h := range w.j.readableLive() {
+	for _, h := range w.p.readableLive() {
 		if h == c {
 			continue
 		}

@@ -2,6 +2,7 @@ package incident
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"slices"
 
@@ -12,11 +13,12 @@ import (
 
 // findLosses finds what the ruling log lacks, or, where nobody rules, what each live
 // replica would lack if it led, and what acknowledged records no copy has.
-func (j *judgement) findLosses() error {
+func (j *Finder) findLosses() error {
 	p := j.p
-	if p.Ruling.Removed || j.known.foreign || !p.Ruling.Judged {
+	if p.Ruling.Removed || j.p.metadata.foreign || !p.Ruling.Judged {
 		return nil
 	}
+	defer p.nameAbsentHolders()
 	if leader := p.Ruling.leaderCopy; leader != nil {
 		losses, retried, err := j.lossesUnder(leader)
 		if err != nil {
@@ -36,7 +38,7 @@ func (j *judgement) findLosses() error {
 		return nil
 	}
 	start := int64(0)
-	for _, c := range j.readableLive() {
+	for _, c := range j.p.readableLive() {
 		start = max(start, c.Log.LogStartOffset)
 		losses, _, err := j.lossesUnder(c)
 		if err != nil {
@@ -51,8 +53,8 @@ func (j *judgement) findLosses() error {
 	if err != nil {
 		return err
 	}
-	if live := j.readableLive(); len(live) > 0 {
-		gone, err := j.intactNowhere(slices.MaxFunc(live, func(a, b *Copy) int { return cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset) }))
+	if live := j.p.readableLive(); len(live) > 0 {
+		gone, err := intactNowhere(j.p, slices.MaxFunc(live, func(a, b *Copy) int { return cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset) }))
 		if err != nil {
 			return err
 		}
@@ -79,14 +81,14 @@ func sortLosses(list []Loss) {
 
 // lossesUnder finds the records that some copy holds and ruler does not, with
 // their grade. retried are those that stand in ruler at another offset.
-func (j *judgement) lossesUnder(leader *Copy) (losses []Loss, retried []replica.Span, err error) {
+func (j *Finder) lossesUnder(leader *Copy) (losses []Loss, retried []replica.Span, err error) {
 	var holders []*Copy
 	for _, c := range j.p.Copies {
 		if c != leader && c.readable() && c.State != replica.Cleaned && !c.Log.Empty() {
 			holders = append(holders, c)
 		}
 	}
-	compacted := j.p.Ruling.Policy == compactPolicy
+	compacted := j.p.compacted()
 	gone := map[int][]diff.Gone{}
 	forked := map[int]bool{} // by copy: other records stand at the ruling log's end
 	for _, h := range holders {
@@ -100,7 +102,7 @@ func (j *judgement) lossesUnder(leader *Copy) (losses []Loss, retried []replica.
 			}
 		}
 		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == leader.Log.LogEndOffset })
-		if list, err = j.withoutCopySkew(leader, h, list); err != nil {
+		if list, err = withoutCopySkew(j.p, leader, h, list); err != nil {
 			return nil, nil, err
 		}
 		again, err := diff.Retried(leader.Content(), h.Content(), list)
@@ -116,7 +118,7 @@ func (j *judgement) lossesUnder(leader *Copy) (losses []Loss, retried []replica.
 	if err != nil {
 		return nil, nil, err
 	}
-	grader := &grader{j: j, leader: leader, witnesses: witnesses, from: math.MaxInt64, aborted: map[*Copy]diff.Aborted{}}
+	grader := &grader{Finder: j, leader: leader, witnesses: witnesses, from: math.MaxInt64, aborted: map[*Copy]diff.Aborted{}}
 	for _, list := range gone {
 		if len(list) > 0 {
 			grader.from = min(grader.from, list[0].From)
@@ -161,12 +163,12 @@ func (j *judgement) lossesUnder(leader *Copy) (losses []Loss, retried []replica.
 		}
 	}
 	sortLosses(losses)
-	j.commitEarlier(losses)
+	commitEarlier(j.p, losses)
 	losses = joinLosses(losses)
 	if compacted || slices.ContainsFunc(holders, func(h *Copy) bool { return h.Log.Sparse }) {
 		losses = joinCompactedForks(losses)
 	}
-	return losses, retried, j.findRepairSources(leader, losses)
+	return losses, retried, findRepairSources(j.p, leader, losses)
 }
 
 // part is a range of gone records with all copies that hold them.
@@ -290,4 +292,27 @@ func kinds(list []commitment.Evidence) []string {
 	}
 	slices.Sort(out)
 	return out
+}
+
+// Finder finds and grades the losses of one partition. It reads an internal topic only when it
+// needs evidence from it.
+type Finder struct {
+	ctx     context.Context
+	inc     *Inputs
+	topics  *TopicReader
+	ignored *ignoredEvidence
+	p       *Partition
+
+	retried    []replica.Span // lost offsets whose records the leader has at other offsets
+	placed     []placed       // group commits with a known leader epoch
+	unplaced   []Commit       // the others
+	placedOnce bool
+	tieredRuns []tieredRun
+	tieredOnce bool
+	byProducer map[int64][]LoggedTransaction
+}
+
+// NewFinder returns a Finder for a partition whose replicas have been compared.
+func NewFinder(ctx context.Context, source *TopicReader, ignored *ignoredEvidence, p *Partition) *Finder {
+	return &Finder{ctx: ctx, inc: source.Inputs, topics: source, ignored: ignored, p: p}
 }

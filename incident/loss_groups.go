@@ -11,11 +11,11 @@ import (
 
 // addReaders names, for each loss, the consumer groups that had read inside it, and what
 // they meet when they come back, if a log leads; nil: the one that rules.
-func (j *judgement) addReaders(losses []Loss, leader *Copy) {
+func (j *Finder) addReaders(losses []Loss, leader *Copy) {
 	if len(losses) == 0 {
 		return
 	}
-	list := j.placedCommits(j.ctx)
+	list := j.placedCommits()
 	if why := j.groupsUnknown(); why != "" {
 		for i := range losses {
 			losses[i].GroupsUnknown = why
@@ -32,7 +32,7 @@ func (j *judgement) addReaders(losses []Loss, leader *Copy) {
 		return
 	}
 	now := map[string]Commit{}
-	for _, c := range j.inc.Groups(j.ctx).Positions(j.p.Topic, j.p.Number) {
+	for _, c := range j.topics.Groups(j.ctx).Positions(j.p.Topic, j.p.Number) {
 		if c.belongsTo(j.p) {
 			now[c.Group] = c
 		}
@@ -56,7 +56,7 @@ func (j *judgement) addReaders(losses []Loss, leader *Copy) {
 			g := GroupLoss{Group: group, Read: to, Position: -1, CommitMs: -1, LeaderEpoch: -1, Meets: MeetsReset, GapFrom: -1}
 			if c, ok := now[group]; ok {
 				m := c.meetUnder(j.p, leader)
-				if m.Kind == InLog && c.LeaderEpoch > j.newestKnownEpoch() {
+				if m.Kind == InLog && c.LeaderEpoch > newestKnownEpoch(j.p) {
 					m.Kind, m.Why = MeetingUnknown, fmt.Sprintf("its position carries leader epoch %d, which no log and no metadata here know", c.LeaderEpoch)
 				}
 				setOutcome(&g, l, &c, m)
@@ -71,7 +71,7 @@ func (j *judgement) addReaders(losses []Loss, leader *Copy) {
 
 // unplacedIn says that a group may have read inside a loss, by a commit that nothing places on
 // a line; "" if there is none that is not named already.
-func (j *judgement) unplacedIn(l *Loss) string {
+func (j *Finder) unplacedIn(l *Loss) string {
 	var groups []string
 	for i := range j.unplaced {
 		if c := &j.unplaced[i]; l.From != nil && c.Offset > *l.From && !slices.Contains(groups, c.Group) && !slices.ContainsFunc(l.Groups, func(g GroupLoss) bool { return g.Group == c.Group }) {
@@ -124,14 +124,14 @@ func setOutcome(g *GroupLoss, l *Loss, c *Commit, m Meeting) {
 
 // groupsUnknown says what is not known of the groups that had read lost records, ""
 // if all that __consumer_offsets could say is there.
-func (j *judgement) groupsUnknown() string {
+func (j *Finder) groupsUnknown() string {
 	if slices.Contains(internalTopics, j.p.Topic) {
 		return ""
 	}
-	g := j.inc.Groups(j.ctx)
+	g := j.topics.Groups(j.ctx)
 	copies, skipped := 0, int64(0)
 	for _, p := range g.Partitions {
-		if p.Cluster != j.g.cluster {
+		if p.Cluster != j.p.Cluster {
 			continue
 		}
 		for _, c := range p.Copies {
@@ -141,7 +141,7 @@ func (j *judgement) groupsUnknown() string {
 			}
 		}
 	}
-	total, readable := g.Total(j.g.cluster), int32(len(g.Readable(j.g.cluster)))
+	total, readable := g.Total(j.p.Cluster), int32(len(g.Readable(j.p.Cluster)))
 	switch {
 	case copies == 0 && len(g.Errors) > 0:
 		return "__consumer_offsets could not be read"

@@ -16,17 +16,17 @@ const maxMends = 256
 
 // findRepairSources finds for losses of a log that is damaged, or cut by its start at damage, the replicas that
 // have what it lacks: those from which a repair takes it, so that nothing is lost.
-func (j *judgement) findRepairSources(leader *Copy, losses []Loss) error {
+func findRepairSources(p *Partition, leader *Copy, losses []Loss) error {
 	cut := leader.override != nil
 	own := leader
 	if cut {
-		i := slices.IndexFunc(j.p.Copies, func(c *Copy) bool { return c.Index == leader.Index })
+		i := slices.IndexFunc(p.Copies, func(c *Copy) bool { return c.Index == leader.Index })
 		if i < 0 {
 			return nil
 		}
-		own = j.p.Copies[i]
+		own = p.Copies[i]
 	}
-	if own.State != replica.Live || j.p.Ruling.Policy == compactPolicy {
+	if own.State != replica.Live || p.compacted() {
 		return nil
 	}
 	for i := range losses[:min(len(losses), maxMends)] {
@@ -39,7 +39,7 @@ func (j *judgement) findRepairSources(leader *Copy, losses []Loss) error {
 			from = min(from, leader.Log.LogEndOffset)
 		}
 		var err error
-		if l.MendedBy, err = j.p.repairSources(own, from, *l.To); err != nil {
+		if l.MendedBy, err = p.repairSources(own, from, *l.To); err != nil {
 			return err
 		}
 	}

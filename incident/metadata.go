@@ -20,7 +20,7 @@ type metadataDir struct {
 }
 
 // readMetadata reads the copies of the metadata log; the newest one counts.
-func (inc *Incident) readMetadata(cl *Cluster) {
+func (inc *Inputs) readMetadata(cl *Cluster) {
 	for i, b := range cl.Brokers {
 		d := &disk{}
 		cl.disks[b] = d

@@ -85,7 +85,7 @@ func (cl *Cluster) joinCopies() joinedMetadata {
 // joinMetadata lets the cluster's metadata reach as far back as any copy does, and be
 // as whole as all of them together. Copies that contradict each other stay apart: the
 // newest counts.
-func (inc *Incident) joinMetadata(cl *Cluster) {
+func (inc *Inputs) joinMetadata(cl *Cluster) {
 	newest := cl.newestCopy()
 	if newest == nil || !cl.joinAddsAnything(newest) {
 		return

@@ -12,7 +12,7 @@ import (
 // MissingPartitions names the selected partitions that had records and are still assigned to
 // brokers among the inputs, but have no directory on any of them. They were removed or left out
 // of the copy; either way no verdict covers them. There is at most one error for each cluster.
-func (inc *Incident) MissingPartitions() (out []logdir.PathError) {
+func (inc *Inputs) MissingPartitions() (out []logdir.PathError) {
 	for _, cl := range inc.Clusters {
 		if cl.Metadata == nil {
 			continue

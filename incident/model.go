@@ -304,6 +304,13 @@ type Partition struct {
 	Retried  int64
 	Findings []finding.Finding
 	Errors   []logdir.PathError
+
+	// dirs are its directories among the inputs.
+	dirs []replicaDir
+	// metadata is its entry in the cluster metadata.
+	metadata partitionMetadata
+	// serverLines are the lines of the brokers' text logs about it, in order.
+	serverLines []LogLine
 }
 
 // Live returns the live replicas, one a broker.
@@ -325,3 +332,6 @@ func (p *Partition) addFinding(code finding.Code, sev finding.Severity, broker, 
 		At: finding.Location{Partition: p.Name, TopicID: p.TopicID, Broker: broker, File: file, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1},
 	})
 }
+
+// compacted reports whether the topic's cleanup policy includes compact.
+func (p *Partition) compacted() bool { return p.Ruling.Policy == compactPolicy }

@@ -13,26 +13,6 @@ import (
 	"kafsck/logdir"
 )
 
-// Incident is all inputs of one run, with the cluster metadata read.
-type Incident struct {
-	Case     *logdir.Case
-	Clusters []*Cluster
-	Errors   []logdir.PathError // failed reads of metadata
-	// Notes are what a reader should know of the inputs beside the directories.
-	Notes []logdir.Note
-	// HotCopies are the brokers that were copied while they ran.
-	HotCopies []HotCopy
-
-	opt   Options
-	slots chan struct{} // of its own, taken while a log is read; nil: readSlots
-
-	internal lazyInternal // what Kafka's own topics say
-	lines    serverLines  // what the brokers' own logs say
-	ignored  ignoredEvidence
-	space    spaceSigns
-	txns     *TransactionJudge
-}
-
 // Cluster is the brokers that belong together.
 type Cluster struct {
 	ID      string // cluster.id, "" unknown
@@ -59,32 +39,8 @@ type disk struct {
 // (replica.high.watermark.checkpoint.interval.ms, default).
 const checkpointInterval = 5 * time.Second
 
-// Open reads the metadata of every disk and sorts brokers into clusters.
-func Open(c *logdir.Case, opt Options) *Incident {
-	inc := &Incident{Case: c, opt: opt}
-	byID := map[string]*Cluster{}
-	for _, b := range c.Brokers {
-		cl := byID[b.ClusterID]
-		if cl == nil {
-			cl = &Cluster{ID: b.ClusterID, disks: map[*logdir.Broker]*disk{}, brokerRefs: map[*logdir.Broker]BrokerRef{}}
-			byID[b.ClusterID] = cl
-			inc.Clusters = append(inc.Clusters, cl)
-		}
-		cl.Brokers = append(cl.Brokers, b)
-	}
-	inc.joinUnknown()
-	for _, cl := range inc.Clusters {
-		inc.readMetadata(cl)
-		inc.joinMetadata(cl)
-		inc.findWindows(cl)
-	}
-	inc.indexServerLogs()
-	inc.txns = inc.TransactionJudge(TransactionOptions{})
-	return inc
-}
-
 // joinUnknown puts brokers without a cluster id with the only known cluster.
-func (inc *Incident) joinUnknown() {
+func (inc *Inputs) joinUnknown() {
 	unknown := slices.IndexFunc(inc.Clusters, func(c *Cluster) bool { return c.ID == "" })
 	if unknown < 0 || len(inc.Clusters) != 2 {
 		return
@@ -118,7 +74,7 @@ type replicaDir struct {
 // topics, and two names under one id are two partitions to Kafka, which goes by the name
 // (LogManager.loadLog); their id was copied. A directory without an id joins the only id of its name,
 // and one whose name may be cut short the name under its id that begins so.
-func (inc *Incident) listPartitions() []*partitionDirs {
+func (inc *Inputs) listPartitions() []*partitionDirs {
 	var out []*partitionDirs
 	for _, cl := range inc.Clusters {
 		type key struct {
@@ -185,4 +141,79 @@ func (inc *Incident) listPartitions() []*partitionDirs {
 		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.number, b.number), strings.Compare(a.id.String(), b.id.String()))
 	})
 	return out
+}
+
+// lookUpMetadata finds the partition in the metadata: by topic id, else by name among
+// the topics that exist.
+func lookUpMetadata(g *partitionDirs, p *Partition) (k partitionMetadata) {
+	m := p.Cluster.Metadata
+	if m == nil {
+		return k
+	}
+	id := g.id
+	if id.IsZero() {
+		for _, t := range m.TopicByName(p.Topic) {
+			if t.RemovedAt < 0 {
+				id = t.ID
+			}
+		}
+	}
+	if id.IsZero() {
+		return k
+	}
+	t := m.Topics[id]
+	if t != nil && t.Name != p.Topic && !g.nameMayBeCut() {
+		k.foreign, k.owner = true, t.Name
+		return k
+	}
+	part := m.Partitions[kraft.PartitionID{Topic: id, Partition: p.Number}]
+	if part != nil {
+		p.Changes = part.Changes
+	}
+	if t == nil {
+		k.foreign = len(m.TopicByName(p.Topic)) > 0
+		return k
+	}
+	k.topic = t
+	if t.RemovedAt >= 0 {
+		k.removed = true
+		return k
+	}
+	k.part = part
+	return k
+}
+
+// openInputs sorts the brokers into clusters and reads their metadata and server logs.
+func openInputs(inc *Inputs) {
+	byID := map[string]*Cluster{}
+	for _, b := range inc.Case.Brokers {
+		cl := byID[b.ClusterID]
+		if cl == nil {
+			cl = &Cluster{ID: b.ClusterID, disks: map[*logdir.Broker]*disk{}, brokerRefs: map[*logdir.Broker]BrokerRef{}}
+			byID[b.ClusterID] = cl
+			inc.Clusters = append(inc.Clusters, cl)
+		}
+		cl.Brokers = append(cl.Brokers, b)
+	}
+	inc.joinUnknown()
+	for _, cl := range inc.Clusters {
+		inc.readMetadata(cl)
+		inc.joinMetadata(cl)
+		inc.findWindows(cl)
+	}
+	inc.indexServerLogs()
+}
+
+// Inputs is what every stage may know about a run.
+type Inputs struct {
+	Case      *logdir.Case
+	Clusters  []*Cluster
+	HotCopies []HotCopy
+	opt       *Options
+	lines     serverLines
+	slots     chan struct{} // taken while a log is read; nil: the slots of the process
+
+	// Errors and Notes collect what a stage reports about the inputs as a whole.
+	Errors []logdir.PathError
+	Notes  []logdir.Note
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"sync"
 
@@ -13,82 +12,12 @@ import (
 	"kafsck/replica"
 )
 
-// Partitions judges every partition, in the order of their names. Work runs
-// ahead on all cores; a partition is handed over when it and all before it are
-// done. The iteration ends early with ctx.
-func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
-	return func(yield func(*Partition) bool) {
-		ctx, cancel := context.WithCancel(ctx)
-		groups := inc.listPartitions()
-		results := make([]chan result, len(groups))
-		for i := range results {
-			results[i] = make(chan result, 1)
-		}
-		workers := min(inc.opt.workers(), len(groups))
-		// A token is taken for each partition begun and given back when it is handed
-		// over, so that finished stories do not pile up behind a slow one.
-		tokens := make(chan struct{}, 2*max(workers, 1))
-		next := make(chan int)
-		var wg sync.WaitGroup
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
-			defer close(next)
-			for i := range groups {
-				select {
-				case tokens <- struct{}{}:
-				case <-ctx.Done():
-					return
-				}
-				select {
-				case next <- i:
-				case <-ctx.Done():
-					return
-				}
-			}
-		}()
-		for range workers {
-			wg.Add(1)
-			go func() {
-				defer wg.Done()
-				for i := range next {
-					var r result
-					r.panicked = guard(func() { r.partition = inc.judge(ctx, groups[i]) })
-					results[i] <- r
-				}
-			}()
-		}
-		defer wg.Wait()
-		defer cancel()
-		for i := range results {
-			select {
-			case r := <-results[i]:
-				if r.panicked != nil {
-					panic(r.panicked)
-				}
-				if ctx.Err() != nil || !yield(r.partition) {
-					return
-				}
-				<-tokens
-			case <-ctx.Done():
-				return
-			}
-		}
-	}
-}
-
-// result is a finished story, or the panic that ended it.
-type result struct {
-	partition *Partition
-	panicked  *caughtPanic
-}
-
 // errIncomplete is the error of a copy whose directory could not be listed to
 // its end: what is missing from it may be what matters.
 var errIncomplete = errors.New("not everything in the directory could be listed")
 
 // readCopies reads every copy of a partition.
-func (inc *Incident) readCopies(ctx context.Context, g *partitionDirs, p *Partition) {
+func (inc *Inputs) readCopies(ctx context.Context, g *partitionDirs, p *Partition) {
 	for _, m := range g.dirs {
 		ref, d := g.cluster.brokerRefs[m.broker], g.cluster.disks[m.broker]
 		sources, err := replica.View(m.dir)
@@ -137,15 +66,10 @@ func (inc *Incident) readCopies(ctx context.Context, g *partitionDirs, p *Partit
 		return cmp.Or(cmp.Compare(order[a.State], order[b.State]), cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name), cmp.Compare(liveEpoch(b), liveEpoch(a)), cmp.Compare(logEndOf(b), logEndOf(a)), cmp.Compare(a.Dir, b.Dir))
 	})
 	seen := map[BrokerRef]bool{}
-	var fragmented []*logdir.Partition
 	for i, c := range p.Copies {
 		c.Index = i
 		if c.Err != nil && ctx.Err() == nil {
 			p.Errors = append(p.Errors, failedRead(c.Dir, c.Err))
-			if dir := g.dirOf(c); inc.opt.Files && dir != nil && c.State == replica.State(dir.State.String()) && !slices.Contains(fragmented, dir) {
-				fragmented = append(fragmented, dir)
-				inc.checkFragments(ctx, p, c, dir)
-			}
 		}
 		if c.State == replica.Live {
 			c.Extra = seen[c.Broker]
@@ -169,4 +93,13 @@ func logEndOf(c *Copy) int64 {
 		return -1
 	}
 	return c.Log.LogEndOffset
+}
+
+// readPartition reads every copy of a partition and adds what the metadata and server logs say about it.
+func readPartition(ctx context.Context, inc *Inputs, g *partitionDirs) *Partition {
+	p := &Partition{Name: g.name, Topic: g.topic, Number: g.number, TopicID: g.ref().TopicID, Cluster: g.cluster, dirs: g.dirs}
+	p.metadata = lookUpMetadata(g, p)
+	p.serverLines = inc.ServerLines(p.Cluster, p.Topic, p.Number, p.TopicID)
+	inc.readCopies(ctx, g, p)
+	return p
 }

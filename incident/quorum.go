@@ -23,7 +23,7 @@ func (s metadataState) lost() bool { return s.dir == nil || s.end < s.reached ||
 
 // metadataAfterStart models the recovery of a node's metadata log. ok is false if the inputs are
 // too incomplete to say, or the log does not open at all.
-func (inc *Incident) metadataAfterStart(cl *Cluster, b *logdir.Broker) (s metadataState, ok bool) {
+func (inc *Inputs) metadataAfterStart(cl *Cluster, b *logdir.Broker) (s metadataState, ok bool) {
 	at := slices.IndexFunc(cl.metadataCopies, func(c metadataDir) bool { return slices.Contains(b.Dirs, c.dir.LogDir) })
 	if at < 0 {
 		return s, !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil || d.Partial || d.Incomplete || d.Bare })
@@ -60,7 +60,7 @@ type quorumLoss struct {
 
 // lostQuorum returns nil while a majority may be intact. A voter that is not among the inputs
 // counts as intact.
-func (inc *Incident) lostQuorum(cl *Cluster) *quorumLoss {
+func (inc *Inputs) lostQuorum(cl *Cluster) *quorumLoss {
 	q := &quorumLoss{voters: cl.voterIDs(), nodes: map[*logdir.Broker]metadataState{}}
 	ids, certain := map[int32]bool{}, true
 	for _, b := range cl.Brokers {
@@ -120,7 +120,7 @@ func (q *quorumLoss) forgets(cl *Cluster, p *logdir.Partition) bool {
 
 // startRefusal names what ends the start of a KRaft node after its metadata log has opened.
 // why is "" if nothing does.
-func (inc *Incident) startRefusal(cl *Cluster, b *logdir.Broker, unread *[]logdir.PathError) (file, why string) {
+func (inc *Inputs) startRefusal(cl *Cluster, b *logdir.Broker, unread *[]logdir.PathError) (file, why string) {
 	for _, d := range b.Dirs {
 		if bad := checkBootstrap(d, "", unread); len(bad) > 0 && d.Metadata != nil {
 			return d.Bootstrap.Path, "it is damaged, and is read at every start, even with a whole metadata log"
@@ -146,7 +146,7 @@ func (inc *Incident) startRefusal(cl *Cluster, b *logdir.Broker, unread *[]logdi
 
 // twinCluster finds nodes with another cluster.id whose metadata record the same broker process.
 // Incarnation ids are random, so they are one cluster with a wrong meta.properties.
-func (inc *Incident) twinCluster(cl *Cluster) *Cluster {
+func (inc *Inputs) twinCluster(cl *Cluster) *Cluster {
 	for _, o := range inc.Clusters {
 		if o == cl || o.ID == "" || cl.ID == "" || o.Metadata == nil || cl.Metadata == nil {
 			continue

@@ -28,7 +28,7 @@ type MetadataRestore struct {
 
 // MetadataRestores lists the voters to restore. There are none while a majority is intact: such a
 // voter must fetch from its quorum instead.
-func (inc *Incident) MetadataRestores() (out []MetadataRestore) {
+func (inc *Inputs) MetadataRestores() (out []MetadataRestore) {
 	for _, cl := range inc.Clusters {
 		lost := inc.lostQuorum(cl)
 		if lost == nil {
@@ -79,7 +79,7 @@ func (inc *Incident) MetadataRestores() (out []MetadataRestore) {
 
 // newestSoundMetadata picks the newest copy that is undamaged and holds the whole state, or nil.
 // reached is the highest offset that any copy once had.
-func (inc *Incident) newestSoundMetadata(cl *Cluster) (best *metadataDir, reached int64) {
+func (inc *Inputs) newestSoundMetadata(cl *Cluster) (best *metadataDir, reached int64) {
 	for i := range cl.metadataCopies {
 		c := &cl.metadataCopies[i]
 		s, ok := inc.metadataAfterStart(cl, c.dir.LogDir.Broker)

@@ -84,7 +84,7 @@ func appendNew[T comparable](list, more []T) []T {
 
 // commitEarlier grades records without proof of their own as committed where a later record of
 // the same history is: the high watermark passes offsets in order. list is sorted.
-func (j *judgement) commitEarlier(list []Loss) {
+func commitEarlier(p *Partition, list []Loss) {
 	nearest := map[int32]*Loss{} // by epoch, the lowest committed range so far
 	var epochs []int32
 	for i := len(list) - 1; i >= 0; i-- {
@@ -93,7 +93,7 @@ func (j *judgement) commitEarlier(list []Loss) {
 			continue // a record-loss is uncertain because cleaning may explain it
 		}
 		for _, e := range epochs {
-			if later := nearest[e]; l.Committed == commitment.Unknown && j.precedes(l, later) {
+			if later := nearest[e]; l.Committed == commitment.Unknown && precedes(p, l, later) {
 				l.Committed = commitment.Yes
 				l.Evidence = append(l.Evidence, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: commitment.Yes, Source: later.Copies[0].File,
 					Claim: fmt.Sprintf("offset %d of the same history is committed, and so is every record before it", *later.From)})
@@ -106,7 +106,7 @@ func (j *judgement) commitEarlier(list []Loss) {
 }
 
 // precedes reports whether the records of a stood before those of b in one log.
-func (j *judgement) precedes(a, b *Loss) bool {
+func precedes(p *Partition, a, b *Loss) bool {
 	e := slices.Max(a.Epochs)
 	if *a.To > *b.From || e > b.Epochs[0] || !sameCause(a, b) {
 		return false
@@ -114,7 +114,7 @@ func (j *judgement) precedes(a, b *Loss) bool {
 	if e == b.Epochs[0] {
 		return true
 	}
-	return slices.ContainsFunc(j.p.Copies, func(c *Copy) bool {
+	return slices.ContainsFunc(p.Copies, func(c *Copy) bool {
 		// Retention removes an epoch from the checkpoint together with its segments.
 		adjoins := *a.To == *b.From && slices.Contains(a.HeldBy, c.Broker)
 		return c.readable() && c.epochAt(*b.From) == b.Epochs[0] && (adjoins || c.epochAt(*a.To-1) == e)

@@ -10,9 +10,9 @@ import (
 
 // retentionMs is the topic's retention.ms by the cluster metadata: -1 for ever, 0 unknown. The broker's
 // log.retention.ms goes before .minutes and .hours (KafkaConfig.logRetentionTimeMillis).
-func (j *judgement) retentionMs() int64 {
-	m := j.g.cluster.Metadata
-	if m == nil || j.known == nil || j.known.topic == nil {
+func retentionMs(p *Partition) int64 {
+	m := p.Cluster.Metadata
+	if m == nil || p.metadata.topic == nil {
 		return 0
 	}
 	number := func(kind int8, resource, name string, unit time.Duration) (int64, bool) {
@@ -31,7 +31,7 @@ func (j *judgement) retentionMs() int64 {
 		resource, name string
 		unit           time.Duration
 	}{
-		{kraft.ResourceTopic, j.known.topic.Name, "retention.ms", time.Millisecond},
+		{kraft.ResourceTopic, p.metadata.topic.Name, "retention.ms", time.Millisecond},
 		{kraft.ResourceBroker, "", "log.retention.ms", time.Millisecond},
 		{kraft.ResourceBroker, "", "log.retention.minutes", time.Minute},
 		{kraft.ResourceBroker, "", "log.retention.hours", time.Hour},

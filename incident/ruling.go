@@ -22,11 +22,11 @@ var internalTopics = []string{"__consumer_offsets", "__transaction_state", "__sh
 // findPolicy decides whether the topic is compacted: the metadata's cleanup.policy,
 // else a line of cleaner-offset-checkpoint, else a batch with fewer records than
 // offsets, else the topic's name.
-func (j *judgement) findPolicy() {
-	r := &j.p.Ruling
+func findPolicy(p *Partition) {
+	r := &p.Ruling
 	r.Policy, r.PolicySource = deletePolicy, "default"
-	if m := j.g.cluster.Metadata; m != nil && j.known.topic != nil {
-		value, ok := m.Config(1<<62, kraft.ResourceTopic, j.known.topic.Name, "cleanup.policy")
+	if m := p.Cluster.Metadata; m != nil && p.metadata.topic != nil {
+		value, ok := m.Config(1<<62, kraft.ResourceTopic, p.metadata.topic.Name, "cleanup.policy")
 		if !ok {
 			value, ok = m.Config(1<<62, kraft.ResourceBroker, "", "log.cleanup.policy")
 		}
@@ -38,57 +38,57 @@ func (j *judgement) findPolicy() {
 			return
 		}
 	}
-	for _, c := range j.p.Copies {
+	for _, c := range p.Copies {
 		if c.Log == nil || c.State != replica.Live {
 			continue
 		}
 		if f := c.Log.Partition.LogDir.CleanerOffsets; f != nil && f.OffsetFile != nil {
-			if _, ok := f.Lookup(j.p.Topic, j.p.Number); ok {
+			if _, ok := f.Lookup(p.Topic, p.Number); ok {
 				r.Policy, r.PolicySource = compactPolicy, "cleaner-checkpoint"
 				return
 			}
 		}
 	}
-	for _, c := range j.p.Copies {
+	for _, c := range p.Copies {
 		if c.readable() && c.Log.Sparse {
 			r.Policy, r.PolicySource = compactPolicy, "batches"
 			return
 		}
 	}
-	if slices.Contains(internalTopics, j.p.Topic) {
+	if slices.Contains(internalTopics, p.Topic) {
 		r.Policy, r.PolicySource = compactPolicy, "internal-topic"
 	}
 }
 
 // findLeader decides who rules: --leader, else the metadata unless they are stale,
 // else a guess. The error is a failed read.
-func (j *judgement) findLeader() error {
-	p, r := j.p, &j.p.Ruling
+func findLeader(inc *Inputs, p *Partition) error {
+	r := &p.Ruling
 	r.Judged = true
-	last := j.known.last()
-	if id, ok := j.inc.opt.Leaders[p.Name]; ok {
+	last := p.metadata.last()
+	if id, ok := inc.opt.Leaders[p.Name]; ok {
 		r.Why = "--leader says so"
-		j.setLeader(id)
+		setLeader(p, id)
 		return nil
 	}
 	switch {
-	case j.known.removed:
+	case p.metadata.removed:
 		r.Removed = true
-		r.Why = fmt.Sprintf("metadata: topic was deleted (offset %d)", j.known.topic.RemovedAt)
+		r.Why = fmt.Sprintf("metadata: topic was deleted (offset %d)", p.metadata.topic.RemovedAt)
 		return nil
-	case j.known.owner != "":
-		r.Why = fmt.Sprintf("metadata: the topic id is that of topic %s", j.known.owner)
+	case p.metadata.owner != "":
+		r.Why = fmt.Sprintf("metadata: the topic id is that of topic %s", p.metadata.owner)
 		return nil
-	case j.known.foreign:
+	case p.metadata.foreign:
 		r.Why = "metadata: no topic with this id; the name belongs to another topic"
 		return nil
-	case last == nil && j.g.cluster.Metadata != nil && len(j.p.Live()) > 0:
+	case last == nil && p.Cluster.Metadata != nil && len(p.Live()) > 0:
 		p.Stale = true
-	case last != nil && (last.Uncertain || j.latestEpoch() > last.LeaderEpoch):
+	case last != nil && (last.Uncertain || p.latestEpoch() > last.LeaderEpoch):
 		p.Stale = true
 	}
 	if last == nil || p.Stale {
-		return j.guessLeader()
+		return guessLeader(p)
 	}
 	r.Eligible = slices.Clone(last.ISR)
 	if len(r.Eligible) == 0 {
@@ -99,18 +99,18 @@ func (j *judgement) findLeader() error {
 		return nil
 	}
 	r.Why = fmt.Sprintf("metadata: leader of epoch %d, ISR %s", last.LeaderEpoch, idList(last.ISR))
-	j.setLeader(last.Leader)
+	setLeader(p, last.Leader)
 	if r.leaderCopy != nil {
-		j.copiedBeforeElection(last)
+		copiedBeforeElection(p, last)
 	}
 	return nil
 }
 
 // setLeader sets the ruling leader and finds its live replica among the inputs.
-func (j *judgement) setLeader(id int32) {
-	r := &j.p.Ruling
+func setLeader(p *Partition, id int32) {
+	r := &p.Ruling
 	r.Leader = &BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)}
-	for _, c := range j.p.Live() {
+	for _, c := range p.Live() {
 		if c.Broker.Known && c.Broker.ID == id {
 			if !c.readable() {
 				r.Judged, r.Reason = false, fmt.Sprintf("the log of the ruling leader, broker %d, could not be read: %v", id, c.Err)
@@ -121,27 +121,27 @@ func (j *judgement) setLeader(id int32) {
 		}
 	}
 	r.Judged = false
-	for _, b := range j.g.cluster.Brokers {
+	for _, b := range p.Cluster.Brokers {
 		if b.IDKnown && b.ID == id {
-			r.Reason = fmt.Sprintf("broker %d leads %s, but its directories hold no live replica of it", id, j.p.Name)
+			r.Reason = fmt.Sprintf("broker %d leads %s, but its directories hold no live replica of it", id, p.Name)
 			return
 		}
 	}
-	r.Reason = fmt.Sprintf("broker %d leads %s, and its disk is not among the inputs", id, j.p.Name)
+	r.Reason = fmt.Sprintf("broker %d leads %s, and its disk is not among the inputs", id, p.Name)
 }
 
 // copiedBeforeElection withdraws judgement when the leader's disk was copied
 // before the election that made it leader: what its log became is then unknown.
-func (j *judgement) copiedBeforeElection(last *kraft.Change) {
+func copiedBeforeElection(p *Partition, last *kraft.Change) {
 	elected := last
-	changes := j.known.part.Changes
+	changes := p.metadata.part.Changes
 	for i := len(changes) - 1; i >= 0; i-- {
 		if changes[i].LeaderEpoch != last.LeaderEpoch {
 			break
 		}
 		elected = &changes[i]
 	}
-	r := &j.p.Ruling
+	r := &p.Ruling
 	d := r.leaderCopy.disk
 	switch {
 	case elected.FromSnapshot, r.leaderCopy.Hot() && r.leaderCopy.Log.LatestEpoch() >= last.LeaderEpoch:
@@ -158,11 +158,11 @@ func (j *judgement) copiedBeforeElection(last *kraft.Change) {
 }
 
 // whyStale says why the metadata do not speak for this partition.
-func (j *judgement) whyStale() string {
-	if last := j.known.last(); last != nil && last.Uncertain {
+func (p *Partition) whyStale() string {
+	if last := p.metadata.last(); last != nil && last.Uncertain {
 		return "the cluster metadata are damaged or have a gap before their last word on this partition"
 	}
-	if j.known.last() == nil && j.known.topic == nil {
+	if p.metadata.last() == nil && p.metadata.topic == nil {
 		return "the cluster metadata do not know this topic: they are older than these logs, or another cluster's"
 	}
 	return "the cluster metadata are older than these logs"
@@ -171,22 +171,22 @@ func (j *judgement) whyStale() string {
 // guessLeader names the replica with the newest epoch, then the longest log, then the
 // lowest id. Where replicas of the newest epoch fork, or logs without epochs do,
 // a guess would decide about acknowledged records, so nobody rules.
-func (j *judgement) guessLeader() error {
-	r := &j.p.Ruling
-	live := j.readableLive()
+func guessLeader(p *Partition) error {
+	r := &p.Ruling
+	live := p.readableLive()
 	because := "no cluster metadata"
-	if j.p.Stale {
-		because = j.whyStale()
+	if p.Stale {
+		because = p.whyStale()
 	}
 	if len(live) == 0 {
 		r.Why = because + "; no live replica among the inputs"
-		r.Judged = len(j.p.Live()) == 0
+		r.Judged = len(p.Live()) == 0
 		if !r.Judged {
 			r.Reason = "no live replica could be read"
 		}
 		return nil
 	}
-	newest := j.latestEpoch()
+	newest := p.latestEpoch()
 	var tied []*Copy
 	for _, c := range live {
 		if c.Log.LatestEpoch() == newest {
@@ -203,7 +203,7 @@ func (j *judgement) guessLeader() error {
 				if d.Kind == diff.EpochFork || d.Kind == diff.ContentFork {
 					r.Why = fmt.Sprintf("%s; brokers %s tie in the newest leader epoch (%d), but their logs differ in offsets %d–%d: a guess by length or id would decide about acknowledged records",
 						because, nameList(tied), newest, d.From, d.To-1)
-					j.leaderByLogs(because)
+					leaderByLogs(p, because)
 					return nil
 				}
 			}

@@ -13,12 +13,12 @@ import (
 // the disks were copied: lines later than every file of these brokers do not count, and
 // where a copy has changed the files' times nobody is taken, but what the logs say is in
 // Ruling.Why, as it is where the leader's log is not among the inputs.
-func (j *judgement) leaderByLogs(because string) {
-	reported := j.loggedLeaders()
+func leaderByLogs(p *Partition, because string) {
+	reported := loggedLeaders(p)
 	if len(reported) == 0 {
 		return
 	}
-	r := &j.p.Ruling
+	r := &p.Ruling
 	var says []string
 	for _, l := range reported {
 		if l.Leader < 0 {
@@ -29,7 +29,7 @@ func (j *judgement) leaderByLogs(because string) {
 	}
 	last := reported[len(reported)-1]
 	if len(reported) == 1 {
-		for _, c := range j.readableLive() {
+		for _, c := range p.readableLive() {
 			if c.Broker.Known && c.Broker.ID == last.Leader {
 				ref := c.Broker
 				r.Leader, r.leaderCopy, r.Guess = &ref, c, true
@@ -46,13 +46,13 @@ func (j *judgement) leaderByLogs(because string) {
 
 // loggedLeaders are the lines of the brokers' text logs that name who led when the disks were
 // copied: one, or, where the time of the copy is not known, all that can be, in order.
-func (j *judgement) loggedLeaders() []*LogLine {
-	copied := j.copiedAt()
+func loggedLeaders(p *Partition) []*LogLine {
+	copied := copiedAt(p)
 	var reported []*LogLine
-	lines := j.inc.ServerLines(j.g.cluster, j.p.Topic, j.p.Number, j.p.TopicID)
+	lines := p.serverLines
 	for i := range lines {
 		l := &lines[i]
-		if l.Kind != serverlog.LeaderKnown || l.Leader == serverlog.NotSaid || l.Epoch < j.latestEpoch() || l.TimeMs < 0 || copied >= 0 && l.TimeMs > copied {
+		if l.Kind != serverlog.LeaderKnown || l.Leader == serverlog.NotSaid || l.Epoch < p.latestEpoch() || l.TimeMs < 0 || copied >= 0 && l.TimeMs > copied {
 			continue
 		}
 		switch n := len(reported); {
@@ -70,12 +70,12 @@ func (j *judgement) loggedLeaders() []*LogLine {
 
 // copiedAt is by when the disks of the live replicas were copied, ms, by the newest of
 // their files' times; -1 where a copy has changed these.
-func (j *judgement) copiedAt() int64 {
+func copiedAt(p *Partition) int64 {
 	at := int64(-1)
-	cl := j.g.cluster
+	cl := p.Cluster
 	for _, b := range cl.Brokers {
 		d := cl.disks[b]
-		if !slices.ContainsFunc(j.readableLive(), func(c *Copy) bool { return c.disk == d }) {
+		if !slices.ContainsFunc(p.readableLive(), func(c *Copy) bool { return c.disk == d }) {
 			continue
 		}
 		if d.newest.IsZero() || whyTimesLost(b, d) != "" {

@@ -89,14 +89,14 @@ func (n *ignoredEvidence) add(t *truncation) {
 	}
 }
 
-// LaterNotes are the notes about evidence that does not count: lines of text logs that are later
+// notes are the notes about evidence that does not count: lines of text logs that are later
 // than the copied directories and so tell nothing of them, and commits of no plausible offset. They are known when all partitions were judged.
-func (inc *Incident) LaterNotes() []logdir.Note {
-	inc.ignored.mu.Lock()
-	defer inc.ignored.mu.Unlock()
+func (n *ignoredEvidence) notes() []logdir.Note {
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	var out []logdir.Note
-	for _, name := range slices.Sorted(maps.Keys(inc.ignored.byFile)) {
-		f := inc.ignored.byFile[name]
+	for _, name := range slices.Sorted(maps.Keys(n.byFile)) {
+		f := n.byFile[name]
 		what, when := "truncations", ""
 		if f.count == 1 {
 			what = "truncation"
@@ -107,11 +107,11 @@ func (inc *Incident) LaterNotes() []logdir.Note {
 		out = append(out, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{name},
 			Text: fmt.Sprintf("server log %q tells of %d %s after these directories were copied%s: what was cut off then is not counted here", name, f.count, what, when)})
 	}
-	keys := slices.SortedFunc(maps.Keys(inc.ignored.commits), func(a, b ignoredCommitKey) int {
+	keys := slices.SortedFunc(maps.Keys(n.commits), func(a, b ignoredCommitKey) int {
 		return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.why, b.why))
 	})
 	for _, k := range keys {
-		d := inc.ignored.commits[k]
+		d := n.commits[k]
 		more := ""
 		if d.count > 1 {
 			more = fmt.Sprintf(" (the highest of %d such commits)", d.count)
@@ -128,7 +128,7 @@ type clusterPartition struct {
 
 // indexServerLogs sorts the lines of --server-log by partition. A file that is not of
 // these brokers is an error.
-func (inc *Incident) indexServerLogs() {
+func (inc *Inputs) indexServerLogs() {
 	inc.lines = serverLines{map[clusterPartition][]LogLine{}, map[*Cluster][]LogLine{}}
 	for _, f := range inc.opt.ServerLogs {
 		if f.Err != nil {
@@ -222,7 +222,7 @@ func sortLines(list []LogLine) {
 
 // clusterOf finds the cluster that a text log belongs to; nil, and why, when it is of
 // none of these.
-func (inc *Incident) clusterOf(f *serverlog.File) (*Cluster, string) {
+func (inc *Inputs) clusterOf(f *serverlog.File) (*Cluster, string) {
 	if f.Lines == 0 {
 		return nil, "it is empty"
 	}
@@ -271,7 +271,7 @@ func (inc *Incident) clusterOf(f *serverlog.File) (*Cluster, string) {
 }
 
 // topicNames maps topic ids to names by the metadata and the directories.
-func (inc *Incident) topicNames(cl *Cluster) map[string]string {
+func (inc *Inputs) topicNames(cl *Cluster) map[string]string {
 	out := map[string]string{}
 	if cl.Metadata != nil {
 		for id, t := range cl.Metadata.Topics {
@@ -292,7 +292,7 @@ func (inc *Incident) topicNames(cl *Cluster) map[string]string {
 
 // topicIDsIn counts topics of a text log that have the id they have in a cluster, and
 // those that have the name of one there and another id.
-func (inc *Incident) topicIDsIn(cl *Cluster, f *serverlog.File) (same, other int) {
+func (inc *Inputs) topicIDsIn(cl *Cluster, f *serverlog.File) (same, other int) {
 	names := inc.topicNames(cl)
 	byName := map[string]bool{}
 	for _, n := range names {
@@ -317,7 +317,7 @@ func (inc *Incident) topicIDsIn(cl *Cluster, f *serverlog.File) (same, other int
 
 // nodeIDs are the ids of brokers and controllers that a cluster is known to have; nil
 // when only the metadata could tell and there are none.
-func (inc *Incident) nodeIDs(cl *Cluster) []int32 {
+func (inc *Inputs) nodeIDs(cl *Cluster) []int32 {
 	if cl.Metadata == nil {
 		return nil
 	}
@@ -333,12 +333,12 @@ func (inc *Incident) nodeIDs(cl *Cluster) []int32 {
 	return out
 }
 
-func (inc *Incident) noteLog(f *serverlog.File, text string) {
+func (inc *Inputs) noteLog(f *serverlog.File, text string) {
 	inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{f.Name}, Text: fmt.Sprintf("server log %q %s", f.Name, text)})
 }
 
 // describeLog says what a reader should know before believing the lines of a file.
-func (inc *Incident) describeLog(f *serverlog.File) {
+func (inc *Inputs) describeLog(f *serverlog.File) {
 	if f.Dropped > 0 {
 		inc.noteLog(f, fmt.Sprintf("is too large to keep: %d of its lines about partitions were left out; --topic and --partition make room", f.Dropped))
 	}
@@ -362,7 +362,7 @@ func (inc *Incident) describeLog(f *serverlog.File) {
 
 // ServerLines are the lines of the brokers' text logs about a partition, in order;
 // lines that name another topic id are left out.
-func (inc *Incident) ServerLines(cl *Cluster, topic string, number int32, topicID string) []LogLine {
+func (inc *Inputs) ServerLines(cl *Cluster, topic string, number int32, topicID string) []LogLine {
 	list := inc.lines.byPartition[clusterPartition{cl, fmt.Sprintf("%s-%d", topic, number)}]
 	if topicID == "" {
 		return list
@@ -372,7 +372,7 @@ func (inc *Incident) ServerLines(cl *Cluster, topic string, number int32, topicI
 
 // CutByServerLog reports whether a text log tells that a broker cut something off its log
 // of a partition.
-func (inc *Incident) CutByServerLog(cl *Cluster, topic string, number int32) bool {
+func (inc *Inputs) CutByServerLog(cl *Cluster, topic string, number int32) bool {
 	return slices.ContainsFunc(inc.lines.byPartition[clusterPartition{cl, fmt.Sprintf("%s-%d", topic, number)}], func(l LogLine) bool {
 		switch l.Kind {
 		case serverlog.Truncated, serverlog.TruncatedBelow, serverlog.TruncatedFully:

@@ -29,7 +29,7 @@ func (w *leaderPrediction) uncleanSetting(m *kraft.Log, topic string) UncleanSet
 	if value, source, ok := m.Effective(math.MaxInt64, topic, controller, uncleanEnable); ok {
 		return UncleanSetting{Enabled: isTrue(value), Source: source}
 	}
-	static := w.j.inc.opt.ServerProperties
+	static := w.inc.opt.ServerProperties
 	if enabled := isTrue(static[uncleanEnable]); enabled || strings.Contains(static["process.roles"], "controller") {
 		return UncleanSetting{Enabled: enabled, Source: "--server-properties"}
 	}

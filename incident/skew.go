@@ -18,7 +18,7 @@ import (
 const copySlack = 2 * time.Second
 
 // findWindows decides for each broker of a cluster whether it was copied while it ran.
-func (inc *Incident) findWindows(cl *Cluster) {
+func (inc *Inputs) findWindows(cl *Cluster) {
 	var nodes []copywindow.Node
 	for _, b := range cl.Brokers {
 		nodes = append(nodes, copywindow.Node{Broker: b, Metadata: cl.disks[b].metadata})
@@ -56,21 +56,21 @@ const (
 )
 
 // classifyEnds classifies the end of every log that its broker may have been appending to.
-func (j *judgement) classifyEnds() {
-	for _, c := range j.p.Copies {
+func classifyEnds(inc *Inputs, p *Partition) {
+	for _, c := range p.Copies {
 		if !c.readable() || c.State != replica.Live && c.State != replica.Future {
 			continue
 		}
-		c.end = j.classifyEnd(c)
+		c.end = classifyEnd(inc, p, c)
 		for _, mark := range []*int64{c.Log.HighWatermark, c.Log.RecoveryPoint} {
 			if mark != nil {
-				j.beyondEnd(c, *mark)
+				beyondEnd(p, c, *mark)
 			}
 		}
 	}
 }
 
-func (j *judgement) classifyEnd(c *Copy) logEnd {
+func classifyEnd(inc *Inputs, p *Partition, c *Copy) logEnd {
 	w, l := c.disk.window, c.Log
 	short := l.HighWatermark != nil && *l.HighWatermark > l.LogEndOffset
 	switch {
@@ -78,19 +78,19 @@ func (j *judgement) classifyEnd(c *Copy) logEnd {
 		return endFinal
 	case short && len(l.Segments) > 0 && w.WrittenAfter(l.Segments[len(l.Segments)-1].Log, l.HighWatermarkFile):
 		return endFinal // the log was read after the checkpoint, and still lacks what that names
-	case w.State == copywindow.Running && (!short || j.nextWriteMs(c) >= w.SettledBeforeMs()):
+	case w.State == copywindow.Running && (!short || nextWriteMs(inc, p, c) >= w.SettledBeforeMs()):
 		return endGrowing
-	case w.Hot(), c.disk.metadata != nil && w.ToMs > 0 && j.nextWriteMs(c) >= w.SettledBeforeMs():
+	case w.Hot(), c.disk.metadata != nil && w.ToMs > 0 && nextWriteMs(inc, p, c) >= w.SettledBeforeMs():
 		return endUncertain
 	}
 	return endFinal
 }
 
 // nextWriteMs is the earliest time at which the record after the end of a log can have been written.
-func (j *judgement) nextWriteMs(c *Copy) int64 {
+func nextWriteMs(inc *Inputs, p *Partition, c *Copy) int64 {
 	ms, end := c.Log.MaxTimestamp, c.Log.LogEndOffset
-	for _, other := range j.readableLive() {
-		if !c.Hot() || j.inc.opt.FilesOnly || other.Log.LogEndOffset <= end {
+	for _, other := range p.readableLive() {
+		if !c.Hot() || inc.opt.FilesOnly || other.Log.LogEndOffset <= end {
 			continue
 		}
 		for b, err := range other.Log.Blocks(end, end+1) {
@@ -104,45 +104,45 @@ func (j *judgement) nextWriteMs(c *Copy) int64 {
 
 // beyondEnd reports whether the moment of the copy may explain that a log does not reach an offset.
 // Where that is not certain it records the range as undetermined.
-func (j *judgement) beyondEnd(c *Copy, to int64) bool {
+func beyondEnd(p *Partition, c *Copy, to int64) bool {
 	if c.end == endUncertain && to > c.Log.LogEndOffset {
-		j.addUndetermined(c, c.Log.LogEndOffset, to, "the log was copied before these offsets were written, or it lost its tail")
+		addUndetermined(p, c, c.Log.LogEndOffset, to, "the log was copied before these offsets were written, or it lost its tail")
 	}
 	return c.end != endFinal
 }
 
 // addUndetermined keeps one range for each broker and reason.
-func (j *judgement) addUndetermined(c *Copy, from, to int64, why string) {
-	for i := range j.p.Undetermined {
-		if u := &j.p.Undetermined[i]; u.Broker == c.Broker && u.Why == why {
+func addUndetermined(p *Partition, c *Copy, from, to int64, why string) {
+	for i := range p.Undetermined {
+		if u := &p.Undetermined[i]; u.Broker == c.Broker && u.Why == why {
 			u.From, u.To = min(u.From, from), max(u.To, to)
 			return
 		}
 	}
-	j.p.Undetermined = append(j.p.Undetermined, Undetermined{Broker: c.Broker, From: from, To: to, Why: why})
+	p.Undetermined = append(p.Undetermined, Undetermined{Broker: c.Broker, From: from, To: to, Why: why})
 }
 
 // copiedLater reports whether the records [from, to) that holder has beyond the end of a log may
 // have reached that log after it was copied.
-func (j *judgement) copiedLater(log, holder *Copy, from, to int64) (bool, error) {
+func copiedLater(p *Partition, log, holder *Copy, from, to int64) (bool, error) {
 	if from < log.Log.LogEndOffset {
 		return false, nil
 	}
-	if log.end == endGrowing && j.continuesLog(log, holder, from) {
+	if log.end == endGrowing && continuesLog(p, log, holder, from) {
 		return true, nil
 	}
 	if later, err := writtenAfterMetadata(log, holder, from, to); later || err != nil {
 		return later, err
 	}
-	if log.end == endFinal || !j.continuesLog(log, holder, from) {
+	if log.end == endFinal || !continuesLog(p, log, holder, from) {
 		return false, nil
 	}
-	return log != j.p.Ruling.leaderCopy || j.beyondEnd(log, to), nil
+	return log != p.Ruling.leaderCopy || beyondEnd(p, log, to), nil
 }
 
 // continuesLog reports whether what holder has from an offset on can be the continuation of a log:
 // both agree where that ends, and no election has replaced those records.
-func (j *judgement) continuesLog(log, holder *Copy, from int64) bool {
+func continuesLog(p *Partition, log, holder *Copy, from int64) bool {
 	epochs := holder.Log.Lineage.In(from, math.MaxInt64)
 	if len(epochs) == 0 {
 		return true
@@ -154,7 +154,7 @@ func (j *judgement) continuesLog(log, holder *Copy, from int64) bool {
 	if left, ok := startAtOrAfter(log, epochs[0]+1); ok && left <= from {
 		return false
 	}
-	return !slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > epochs[0] })
+	return !slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > epochs[0] })
 }
 
 // writtenAfterMetadata compares copies taken at different times: the holder's metadata reach
@@ -178,22 +178,22 @@ func writtenAfterMetadata(log, holder *Copy, from, to int64) (bool, error) {
 
 // withoutCopySkew leaves out what a log lacks only because of the moment at which it was copied.
 // A replica that does not lead is taken as it was copied, unless it was running and in sync.
-func (j *judgement) withoutCopySkew(log, holder *Copy, list []diff.Gone) ([]diff.Gone, error) {
-	r := &j.p.Ruling
+func withoutCopySkew(p *Partition, log, holder *Copy, list []diff.Gone) ([]diff.Gone, error) {
+	r := &p.Ruling
 	inSync := log.Hot() && r.Leader != nil && (r.Guess || slices.Contains(r.Eligible, log.Broker.ID))
 	if log != r.leaderCopy && !inSync {
 		return list, nil
 	}
 	var out []diff.Gone
 	for _, g := range list {
-		later, err := j.copiedLater(log, holder, g.From, g.To)
+		later, err := copiedLater(p, log, holder, g.From, g.To)
 		if err != nil {
 			return nil, err
 		}
 		switch {
 		case later:
-		case g.Reason == diff.Latest && j.cleanedMeanwhile(log, g.From, g.To):
-		case g.Reason == diff.Absent && j.deletedMeanwhile(log, g.From, g.To):
+		case g.Reason == diff.Latest && cleanedMeanwhile(p, log, g.From, g.To):
+		case g.Reason == diff.Absent && deletedMeanwhile(p, log, g.From, g.To):
 		default:
 			out = append(out, g)
 		}
@@ -202,20 +202,20 @@ func (j *judgement) withoutCopySkew(log, holder *Copy, list []diff.Gone) ([]diff
 }
 
 // markCopySkew marks a divergence that comes from the moments at which its two logs were copied.
-func (j *judgement) markCopySkew(d *diff.Divergence, sides [2]*Copy) (err error) {
+func markCopySkew(p *Partition, d *diff.Divergence, sides [2]*Copy) (err error) {
 	switch d.Kind {
 	case diff.LeaderBehind:
-		d.CopiedLater, err = j.copiedLater(sides[0], sides[1], d.From, d.To)
+		d.CopiedLater, err = copiedLater(p, sides[0], sides[1], d.From, d.To)
 	case diff.RecordLoss:
-		if j.cleanedMeanwhile(sides[d.Bad], d.From, d.To) {
+		if cleanedMeanwhile(p, sides[d.Bad], d.From, d.To) {
 			d.Kind, d.Bad = diff.Compaction, -1
 		}
 	case diff.MissingRange:
 		c := sides[d.Bad]
-		if d.From >= c.Log.LogEndOffset && j.beyondEnd(c, d.To) {
+		if d.From >= c.Log.LogEndOffset && beyondEnd(p, c, d.To) {
 			d.Kind, d.Bad = diff.Behind, -1
 		} else {
-			d.CopiedLater = j.deletedMeanwhile(c, d.From, d.To)
+			d.CopiedLater = deletedMeanwhile(p, c, d.From, d.To)
 		}
 	}
 	return err
@@ -223,13 +223,13 @@ func (j *judgement) markCopySkew(d *diff.Divergence, sides [2]*Copy) (err error)
 
 // withoutSkewedTraces leaves out traces of offsets that a running broker wrote or deleted while its
 // log was being copied.
-func (j *judgement) withoutSkewedTraces(log *Copy, traces []Loss) []Loss {
+func withoutSkewedTraces(p *Partition, log *Copy, traces []Loss) []Loss {
 	return slices.DeleteFunc(traces, func(l Loss) bool {
 		switch {
 		case l.From == nil || l.To == nil:
 			return false
 		case l.Cause == CauseMissingRange:
-			return j.deletedMeanwhile(log, *l.From, *l.To)
+			return deletedMeanwhile(p, log, *l.From, *l.To)
 		case l.Cause == CauseDamage || l.Cause == CauseUnclean || *l.From < log.Log.LogEndOffset:
 			return false
 		}
@@ -239,15 +239,15 @@ func (j *judgement) withoutSkewedTraces(log *Copy, traces []Loss) []Loss {
 			}
 		}
 		if l.Acknowledged != commitment.AckedUnknown {
-			if slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean }) {
+			if slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean }) {
 				return false
 			}
 			// Producers go on after a snapshot of a serving leader, and so does their log.
 			if w := log.disk.window; !w.Hot() && w.MayBeLater(w.ToMs) {
-				j.addUndetermined(log, *l.From, *l.To, "they were acknowledged after the copy was taken, or the log lost its tail")
+				addUndetermined(p, log, *l.From, *l.To, "they were acknowledged after the copy was taken, or the log lost its tail")
 				return true
 			}
 		}
-		return log.Hot() && j.beyondEnd(log, *l.To)
+		return log.Hot() && beyondEnd(p, log, *l.To)
 	})
 }

@@ -108,7 +108,7 @@ func (g *GoneRecords) Counts() bool { return g.Committed != commitment.No }
 
 // Start predicts the next start of every broker. The failed reads are in each Started.Errors; the
 // error is that of the context.
-func (inc *Incident) Start(ctx context.Context, opt StartOptions) (*Starts, error) {
+func (inc *Inputs) Start(ctx context.Context, opt StartOptions) (*Starts, error) {
 	out := &Starts{byDir: map[*logdir.Partition]startedDir{}}
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {
@@ -195,53 +195,53 @@ func membership(m *kraft.Log, id int32, p *logdir.Partition) broker.Membership {
 }
 
 // predictStarts joins the starts of the partition's directories with what is known of its records.
-func (j *judgement) predictStarts() error {
-	for _, m := range j.g.dirs {
-		ps := j.startOf(m.dir)
+func predictStarts(inc *Inputs, p *Partition) error {
+	for _, m := range p.dirs {
+		ps := startOf(inc, p, m.dir)
 		if ps == nil {
 			continue
 		}
 		if ps.Loaded != nil {
-			if err := j.droppedAtStart(m.dir, ps); err != nil {
+			if err := droppedAtStart(p, m.dir, ps); err != nil {
 				return err
 			}
-			if err := j.predictFollowing(m.dir, ps); err != nil {
+			if err := predictFollowing(inc, p, m.dir, ps); err != nil {
 				return err
 			}
-			j.discountCopying(ps)
+			discountCopying(p, ps)
 		}
-		j.p.Starts = append(j.p.Starts, ps)
+		p.Starts = append(p.Starts, ps)
 	}
 	return nil
 }
 
 // startOf is the start of a directory, with nothing said of its records.
-func (j *judgement) startOf(dir *logdir.Partition) *PartitionStart {
-	at, ok := j.inc.opt.Starts.byDir[dir]
+func startOf(inc *Inputs, p *Partition, dir *logdir.Partition) *PartitionStart {
+	at, ok := inc.opt.Starts.byDir[dir]
 	if !ok {
 		return nil
 	}
-	ps := &PartitionStart{StartedPartition: at.partition, Start: at.start, Dir: at.dir, Compacted: j.p.Ruling.Policy == compactPolicy, RemovedAt: -1}
-	if j.known != nil && j.known.removed {
-		ps.RemovedAt = j.known.topic.RemovedAt
+	ps := &PartitionStart{StartedPartition: at.partition, Start: at.start, Dir: at.dir, Compacted: p.compacted(), RemovedAt: -1}
+	if p.metadata.removed {
+		ps.RemovedAt = p.metadata.topic.RemovedAt
 	}
 	return ps
 }
 
 // listStarts adds the directories of a partition that could not be judged.
-func (j *judgement) listStarts() {
-	for _, m := range j.g.dirs {
-		known := slices.ContainsFunc(j.p.Starts, func(s *PartitionStart) bool { return s.Partition == m.dir })
-		if ps := j.startOf(m.dir); ps != nil && !known {
-			j.p.Starts = append(j.p.Starts, ps)
+func listStarts(inc *Inputs, p *Partition) {
+	for _, m := range p.dirs {
+		known := slices.ContainsFunc(p.Starts, func(s *PartitionStart) bool { return s.Partition == m.dir })
+		if ps := startOf(inc, p, m.dir); ps != nil && !known {
+			p.Starts = append(p.Starts, ps)
 		}
 	}
 }
 
 // droppedAtStart finds the records that a start takes away with the files of a directory.
-func (j *judgement) droppedAtStart(dir *logdir.Partition, ps *PartitionStart) error {
-	for _, c := range j.p.Copies {
-		if c.Dir != dir.Dir || !c.readable() || j.g.dirOf(c) != dir {
+func droppedAtStart(p *Partition, dir *logdir.Partition, ps *PartitionStart) error {
+	for _, c := range p.Copies {
+		if c.Dir != dir.Dir || !c.readable() || p.dirOf(c) != dir {
 			continue
 		}
 		for i, seg := range c.Log.Segments {
@@ -265,7 +265,7 @@ func (j *judgement) droppedAtStart(dir *logdir.Partition, ps *PartitionStart) er
 			if len(spans) == 0 {
 				continue
 			}
-			list, err := j.lostWith(c, spans)
+			list, err := lostWith(p, c, spans)
 			if err != nil {
 				return err
 			}
@@ -322,13 +322,12 @@ func spansFrom(c *Copy, segment int, position int64) ([]replica.Span, error) {
 
 // lostWith is the part of spans of a copy whose records the ruling log lacks, or, where nobody rules
 // or the copy itself does, those that no other live copy holds.
-func (j *judgement) lostWith(c *Copy, spans []replica.Span) ([]GoneRecords, error) {
-	p := j.p
+func lostWith(p *Partition, c *Copy, spans []replica.Span) ([]GoneRecords, error) {
 	if leader := p.Ruling.leaderCopy; p.Ruling.Judged && leader != nil && leader != c {
 		return lossesWith(p.Losses, c, spans)
 	}
-	compacted := p.Ruling.Policy == compactPolicy
-	for _, other := range j.readableLive() {
+	compacted := p.compacted()
+	for _, other := range p.readableLive() {
 		if other == c || other.Log.Empty() {
 			continue
 		}
@@ -417,6 +416,3 @@ func overlaps(a, b []replica.Span) []replica.Span {
 	}
 	return out
 }
-
-// ExpectStarts makes Partitions say what these starts take away, for which the copies are compared.
-func (inc *Incident) ExpectStarts(s *Starts) { inc.opt.Starts, inc.opt.Compare = s, true }

@@ -88,18 +88,18 @@ func countGone(list []GoneRecords, grade commitment.Grade) int64 {
 
 // predictFollowing predicts what a live replica cuts off after its start, as a follower of who rules.
 // That is no act of the start, but nobody who asks about a start asks for less.
-func (j *judgement) predictFollowing(dir *logdir.Partition, ps *PartitionStart) error {
-	p, r := j.p, &j.p.Ruling
+func predictFollowing(inc *Inputs, p *Partition, dir *logdir.Partition, ps *PartitionStart) error {
+	r := &p.Ruling
 	at := slices.IndexFunc(p.Copies, func(c *Copy) bool {
-		return c.State == replica.Live && (!c.Extra || j.otherCopyOfBroker(c)) && j.g.dirOf(c) == dir
+		return c.State == replica.Live && (!c.Extra || p.otherCopyOfBroker(c)) && p.dirOf(c) == dir
 	})
-	if at < 0 || !p.Copies[at].readable() || ps.Loaded.Outcome != broker.OK || r.Removed || j.known.foreign {
+	if at < 0 || !p.Copies[at].readable() || ps.Loaded.Outcome != broker.OK || r.Removed || p.metadata.foreign {
 		return nil
 	}
 	me := p.Copies[at]
 	mine := ps.State(me.Broker.ID)
 	mine.Legacy = usesOldFormat(me, ps.Start.Version)
-	if err := j.belowWatermark(me, ps); err != nil {
+	if err := belowWatermark(inc, p, me, ps); err != nil {
 		return err
 	}
 	if ps.Cut.Bytes == 0 && me.Log.LogEndOffset > ps.LogEndOffset {
@@ -121,7 +121,7 @@ func (j *judgement) predictFollowing(dir *logdir.Partition, ps *PartitionStart) 
 	case !r.Judged:
 		return nil
 	}
-	lead := j.startedState(r.leaderCopy, ps.Start.Version)
+	lead := startedState(inc, p, r.leaderCopy, ps.Start.Version)
 	f := &Follows{Leader: r.leaderCopy.Broker, Guess: r.Guess,
 		Truncation: broker.Truncate(ps.Start.Version.Era(), broker.BecomeLeader(lead, p.leadingEpoch(r.leaderCopy)), mine)}
 	spans, err := droppedOffsets(me, mine, f.Truncation)
@@ -136,16 +136,16 @@ func (j *judgement) predictFollowing(dir *logdir.Partition, ps *PartitionStart) 
 }
 
 // otherCopyOfBroker reports whether c is extra only because its broker was copied twice.
-func (j *judgement) otherCopyOfBroker(c *Copy) bool {
-	dir := j.g.dirOf(c)
-	return c.Extra && dir != nil && !slices.ContainsFunc(j.g.dirs, func(m replicaDir) bool {
+func (p *Partition) otherCopyOfBroker(c *Copy) bool {
+	dir := p.dirOf(c)
+	return c.Extra && dir != nil && !slices.ContainsFunc(p.dirs, func(m replicaDir) bool {
 		return m.dir != dir && m.dir.State == logdir.Live && m.broker == dir.LogDir.Broker
 	})
 }
 
 // startedState is a replica after its broker's start.
-func (j *judgement) startedState(c *Copy, v broker.Version) broker.State {
-	if ps := j.startOf(j.g.dirOf(c)); ps != nil && ps.Loaded != nil && ps.Loaded.Outcome == broker.OK {
+func startedState(inc *Inputs, p *Partition, c *Copy, v broker.Version) broker.State {
+	if ps := startOf(inc, p, p.dirOf(c)); ps != nil && ps.Loaded != nil && ps.Loaded.Outcome == broker.OK {
 		s := ps.State(c.Broker.ID)
 		s.Legacy = usesOldFormat(c, v)
 		return s
@@ -156,21 +156,21 @@ func (j *judgement) startedState(c *Copy, v broker.Version) broker.State {
 
 // belowWatermark finds what had been committed and is no longer in the log when the start has cut
 // it, and who has it, all of it whole, also after the start of its own broker.
-func (j *judgement) belowWatermark(me *Copy, ps *PartitionStart) error {
+func belowWatermark(inc *Inputs, p *Partition, me *Copy, ps *PartitionStart) error {
 	if ps.Cut.Bytes == 0 || me.Log.HighWatermark == nil || *me.Log.HighWatermark <= ps.LogEndOffset {
 		return nil
 	}
 	s := replica.Span{From: ps.LogEndOffset, To: *me.Log.HighWatermark}
 	ps.BelowWatermark = s
-	for _, c := range j.readableLive() {
+	for _, c := range p.readableLive() {
 		if c == me || c.Log.LogStartOffset > s.From || c.Log.LogEndOffset < s.To {
 			continue
 		}
-		if own := j.startOf(j.g.dirOf(c)); own != nil && own.Loaded != nil && own.LogEndOffset < s.To {
+		if own := startOf(inc, p, p.dirOf(c)); own != nil && own.Loaded != nil && own.LogEndOffset < s.To {
 			ps.WatermarkCutBy = append(ps.WatermarkCutBy, c.Broker)
 			continue
 		}
-		whole, err := j.intactOver(c, s)
+		whole, err := intactOver(p, c, s)
 		if err != nil {
 			return err
 		}
@@ -185,18 +185,18 @@ func (j *judgement) belowWatermark(me *Copy, ps *PartitionStart) error {
 
 // intactOver reports whether nothing in a range of a copy's offsets is damaged, or missing though
 // the topic is not compacted.
-func (j *judgement) intactOver(c *Copy, s replica.Span) (bool, error) {
+func intactOver(p *Partition, c *Copy, s replica.Span) (bool, error) {
 	next := s.From
 	for b, err := range c.Log.Blocks(s.From, s.To) {
 		switch {
 		case err != nil:
 			return false, err
-		case !b.Whole(), b.Base > next && j.p.Ruling.Policy != compactPolicy && !c.Log.Sparse:
+		case !b.Whole(), b.Base > next && !p.compacted() && !c.Log.Sparse:
 			return false, nil
 		}
 		next = max(next, b.Next())
 	}
-	return next >= s.To || j.p.Ruling.Policy == compactPolicy, nil
+	return next >= s.To || p.compacted(), nil
 }
 
 // droppedOffsets is the offsets that a follower drops: from the batch that the cut lies inside of to its

@@ -54,16 +54,16 @@ func swapFiles(p *logdir.Partition) (l leftBySwap) {
 
 // interruptedSwap judges a replacement of segments that did not end: how far it came, what the next
 // start makes of it, and whether that takes records away.
-func (j *judgement) interruptedSwap(ctx context.Context, c *Copy, s check.Subject) []finding.Finding {
+func interruptedSwap(ctx context.Context, inc *Inputs, p *Partition, c *Copy, s check.Subject) []finding.Finding {
 	if c.State != replica.Live && c.State != replica.Future {
 		return nil
 	}
 	left := swapFiles(c.Log.Partition)
 	switch {
 	case len(left.cleaned) > 0:
-		return []finding.Finding{j.swapIncomplete(c, s, left)}
+		return []finding.Finding{swapIncomplete(c, s, left)}
 	case len(left.swaps) > 0:
-		return j.swapComplete(ctx, c, s, left)
+		return swapComplete(ctx, inc, p, c, s, left)
 	case s.Compacted:
 		return swapDone(c, s, left)
 	}
@@ -75,7 +75,7 @@ func swapFinding(s check.Subject, severity finding.Severity, f *logdir.File, sum
 }
 
 // swapIncomplete: LogLoader.removeTempFilesAndCollectSwapFiles.
-func (j *judgement) swapIncomplete(c *Copy, s check.Subject, left leftBySwap) finding.Finding {
+func swapIncomplete(c *Copy, s check.Subject, left leftBySwap) finding.Finding {
 	lowest := left.cleaned[0].BaseOffset
 	for _, f := range left.cleaned {
 		lowest = min(lowest, f.BaseOffset)
@@ -100,16 +100,16 @@ func (j *judgement) swapIncomplete(c *Copy, s check.Subject, left leftBySwap) fi
 
 // swapComplete: LogLoader, passes 2 and 3. Model and view agree on what stays; what the log then lacks
 // is told by comparing its records with those of the originals.
-func (j *judgement) swapComplete(ctx context.Context, c *Copy, s check.Subject, left leftBySwap) []finding.Finding {
+func swapComplete(ctx context.Context, inc *Inputs, p *Partition, c *Copy, s check.Subject, left leftBySwap) []finding.Finding {
 	severity, why := finding.Note, "a kill in the middle of it leaves that"
 	if c.Log.Partition.LogDir.CleanShutdown {
 		severity, why = finding.Warning, "a broker that stops cleanly leaves no such files: they were renamed or copied by somebody else"
 	}
-	version, _ := j.g.cluster.ReleaseFor(broker.Latest, false)
+	version, _ := p.Cluster.ReleaseFor(broker.Latest, false)
 	loaded, err := loadCopy(ctx, c.Log.Partition, version)
 	if err != nil {
 		if ctx.Err() == nil {
-			j.p.Errors = append(j.p.Errors, failedRead(c.Dir, err))
+			p.Errors = append(p.Errors, failedRead(c.Dir, err))
 		}
 		return nil
 	}
@@ -154,14 +154,14 @@ func (j *judgement) swapComplete(ctx context.Context, c *Copy, s check.Subject, 
 	if loaded.Outcome != broker.OK && loaded.Outcome != broker.BecomesStray {
 		f.Evidence = append(f.Evidence, evidencef("that start fails: %s", loaded.Why))
 	}
-	if !j.inc.opt.FilesOnly {
-		j.swapCovers(c, &f)
+	if !inc.opt.FilesOnly {
+		swapCovers(p, c, &f)
 	}
 	return []finding.Finding{f}
 }
 
 // swapCovers makes a loss of it if the swap is less than what it replaces.
-func (j *judgement) swapCovers(c *Copy, f *finding.Finding) {
+func swapCovers(p *Partition, c *Copy, f *finding.Finding) {
 	for i, seg := range c.Log.Segments {
 		if seg.Suffix != logdir.Swap {
 			continue
@@ -187,16 +187,16 @@ func (j *judgement) swapCovers(c *Copy, f *finding.Finding) {
 	}
 	var lost []string
 	n := 0
-	for _, o := range j.p.Copies {
+	for _, o := range p.Copies {
 		if o.Log == nil || !o.readable() || o.Dir != c.Dir || o.Broker != c.Broker || o.State != replica.Replaced && o.State != replica.Deleted {
 			continue
 		}
-		gone, err := diff.Missing(c.Content(), o.Content(), c.Log.LogStartOffset, j.p.Ruling.Policy == compactPolicy)
+		gone, err := diff.Missing(c.Content(), o.Content(), c.Log.LogStartOffset, p.compacted())
 		if err != nil {
-			j.p.Errors = append(j.p.Errors, failedRead(o.Dir, err))
+			p.Errors = append(p.Errors, failedRead(o.Dir, err))
 			return
 		}
-		if o.State == replica.Deleted && !j.swapReplaces(c, o) {
+		if o.State == replica.Deleted && !swapReplaces(c, o) {
 			continue
 		}
 		for _, g := range gone {
@@ -223,7 +223,7 @@ func (j *judgement) swapCovers(c *Copy, f *finding.Finding) {
 }
 
 // swapReplaces reports whether a .deleted file lies in the place of a swap.
-func (j *judgement) swapReplaces(c, o *Copy) bool {
+func swapReplaces(c, o *Copy) bool {
 	for _, s := range c.Log.Segments {
 		if s.Suffix == logdir.Swap && len(o.Log.Segments) > 0 && s.BaseOffset <= o.Log.Segments[0].BaseOffset {
 			return true

@@ -24,7 +24,7 @@ type tieredRun struct {
 }
 
 // remoteRuns are the runs of this partition's finished remote segments, by epoch.
-func (j *judgement) remoteRuns() []tieredRun {
+func (j *Finder) remoteRuns() []tieredRun {
 	if j.tieredOnce {
 		return j.tieredRuns
 	}
@@ -32,7 +32,7 @@ func (j *judgement) remoteRuns() []tieredRun {
 	if slices.Contains(internalTopics, j.p.Topic) || j.p.Topic == remoteLogTopic {
 		return nil
 	}
-	for _, s := range j.inc.RemoteSegments(j.ctx).Of(j.p) {
+	for _, s := range j.topics.RemoteSegments(j.ctx).Of(j.p) {
 		if !s.Known || !s.Finished {
 			continue
 		}
@@ -56,7 +56,7 @@ func (j *judgement) remoteRuns() []tieredRun {
 const remoteLogTopic = "__remote_log_metadata"
 
 // tieredWitness prepares the remote segments as a witness.
-func (j *judgement) tieredWitness() commitment.Witness {
+func (j *Finder) tieredWitness() commitment.Witness {
 	w := &commitment.Tiered{}
 	for _, r := range j.remoteRuns() {
 		w.Segments = append(w.Segments, r.TieredSegment)
@@ -68,7 +68,7 @@ func (j *judgement) tieredWitness() commitment.Witness {
 }
 
 // alsoRemote adds the remote tier to the holders of a loss that it holds whole.
-func (j *judgement) alsoRemote(l *Loss, e int32) {
+func (j *Finder) alsoRemote(l *Loss, e int32) {
 	for _, r := range j.remoteRuns() {
 		if r.held && r.Epoch == e && r.From <= *l.From && *l.To <= r.To {
 			l.HeldBy = append(slices.Clone(l.HeldBy), remoteTier)
@@ -81,13 +81,13 @@ func (j *judgement) alsoRemote(l *Loss, e int32) {
 // onlyRemote finds records that the remote tier holds in an epoch that the ruling log
 // left below them, and no copy among the inputs does: brokers do not serve them any
 // more, since their epoch is not in the leader's lineage there.
-func (j *judgement) onlyRemote(leader *Copy) []Loss {
-	if j.p.Ruling.Policy == compactPolicy || leader.Log.LatestEpoch() < 0 {
+func (j *Finder) onlyRemote(leader *Copy) []Loss {
+	if j.p.compacted() || leader.Log.LatestEpoch() < 0 {
 		return nil
 	}
 	var out []Loss
 	for _, r := range j.remoteRuns() {
-		left, ok := j.epochEnd(leader, r.Epoch)
+		left, ok := epochEnd(leader, r.Epoch)
 		if !ok {
 			continue
 		}
@@ -98,7 +98,7 @@ func (j *judgement) onlyRemote(leader *Copy) []Loss {
 		w := &commitment.Tiered{Segments: []commitment.TieredSegment{r.TieredSegment}}
 		for _, x := range j.notInCopies(leader, s, []int32{r.Epoch}) {
 			proof, _ := w.Testify(&commitment.Piece{From: x.From, To: x.To, Epoch: r.Epoch})
-			cause, election := j.traceCause(leader, x.From, r.Epoch)
+			cause, election := traceCause(j.p, leader, x.From, r.Epoch)
 			l := trace(ptr(x.From), ptr(x.To), commitment.Yes, cause, proof)
 			l.Epochs, l.Election = []int32{r.Epoch}, election
 			if r.held {

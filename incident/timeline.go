@@ -79,7 +79,7 @@ type Timeline struct {
 	// Notes say what to make of the times, for people.
 	Notes  []string
 	opt    TimelineOptions
-	inc    *Incident
+	inc    *Inputs
 	events []TimelineEvent
 	names  map[clusterPartition]string // partitions that were added, with their topic id
 	dirs   map[*disk]bool
@@ -87,7 +87,7 @@ type Timeline struct {
 }
 
 // NewTimeline begins with what the metadata tell.
-func (inc *Incident) NewTimeline(histories []*History, opt TimelineOptions) *Timeline {
+func (inc *Inputs) NewTimeline(histories []*History, opt TimelineOptions) *Timeline {
 	opt.ToMs = cmp.Or(opt.ToMs, math.MaxInt64)
 	t := &Timeline{opt: opt, inc: inc, names: map[clusterPartition]string{}, dirs: map[*disk]bool{}, ids: map[*Cluster]*History{}}
 	for _, h := range histories {

@@ -132,7 +132,7 @@ func leaderOfEpoch(changes []kraft.Change, e int32) int32 {
 // holes adds the offsets that a live log of a delete-policy topic misses; their time is
 // that of the batch behind them.
 func (t *Timeline) holes(p *Partition, c *Copy) error {
-	if c.State != replica.Live || p.Ruling.Policy == compactPolicy || c.Log.Sparse {
+	if c.State != replica.Live || p.compacted() || c.Log.Sparse {
 		return nil
 	}
 	n := 0

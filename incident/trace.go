@@ -20,25 +20,25 @@ func startAtOrAfter(c *Copy, e int32) (int64, bool) {
 // findTraces finds losses of which no copy is left: offsets that checkpoint files
 // name beyond every log's end, elections that threw a line away, bytes damaged
 // in every copy, acknowledgements without a record.
-func (j *judgement) findTraces(leader *Copy) ([]Loss, error) {
-	out, err := j.intactNowhere(leader)
+func (j *Finder) findTraces(leader *Copy) ([]Loss, error) {
+	out, err := intactNowhere(j.p, leader)
 	if err != nil {
 		return nil, err
 	}
-	out = append(out, j.uncleanElectionTraces(leader)...)
+	out = append(out, uncleanElectionTraces(j.p, leader)...)
 	cut, err := j.truncationTraces(leader)
 	if err != nil {
 		return nil, err
 	}
 	out = append(out, cut...)
-	out = append(out, j.consumedTraces(j.ctx, leader)...)
-	out = append(out, j.readBeyondEveryEnd(j.ctx, leader)...)
+	out = append(out, j.consumedTraces(leader)...)
+	out = append(out, j.readBeyondEveryEnd(leader)...)
 	out = append(out, j.onlyRemote(leader)...)
 	acked, err := j.ackedWithoutRecord(leader.Log.LogStartOffset)
 	if err != nil {
 		return nil, err
 	}
-	out = mergeTraces(j.withoutSkewedTraces(leader, append(out, acked...)))
+	out = mergeTraces(withoutSkewedTraces(j.p, leader, append(out, acked...)))
 	for i := range out {
 		if l := &out[i]; l.Election != nil && l.Records != nil && l.Acknowledged == commitment.AckedUnknown {
 			if l.Unclassified, err = transactionsNear(leader, *l.From); err != nil {
@@ -61,10 +61,10 @@ func transactionsNear(c *Copy, offset int64) (bool, error) {
 }
 
 // intactNowhere finds the offsets that a log shows or its checkpoints name, and that no copy has whole.
-func (j *judgement) intactNowhere(c *Copy) ([]Loss, error) {
-	out := j.beyondEnds(c)
-	for _, find := range []func(*Copy) ([]Loss, error){j.damagedEverywhere, j.missingEverywhere, j.tornEverywhere} {
-		more, err := find(c)
+func intactNowhere(p *Partition, c *Copy) ([]Loss, error) {
+	out := beyondEnds(p, c)
+	for _, find := range []func(*Partition, *Copy) ([]Loss, error){damagedEverywhere, missingEverywhere, tornEverywhere} {
+		more, err := find(p, c)
 		if err != nil {
 			return nil, err
 		}
@@ -84,9 +84,9 @@ func trace(from, to *int64, grade commitment.Grade, cause string, evidence ...co
 
 // beyondEnds looks for high watermarks, recovery points and epoch starts above
 // the log end of every copy: more was there once.
-func (j *judgement) beyondEnds(leader *Copy) []Loss {
+func beyondEnds(p *Partition, leader *Copy) []Loss {
 	reached := int64(0)
-	for _, c := range j.p.Copies {
+	for _, c := range p.Copies {
 		if c.readable() {
 			reached = max(reached, c.Log.LogEndOffset)
 		}
@@ -94,7 +94,7 @@ func (j *judgement) beyondEnds(leader *Copy) []Loss {
 	var out []Loss
 	top := reached
 	var proofs []commitment.Evidence
-	settled := slices.DeleteFunc(j.readableLive(), func(c *Copy) bool { return c.end != endFinal })
+	settled := slices.DeleteFunc(p.readableLive(), func(c *Copy) bool { return c.end != endFinal })
 	for _, c := range settled {
 		if hw := c.Log.HighWatermark; hw != nil && *hw > reached {
 			top = max(top, *hw)
@@ -143,8 +143,8 @@ func damagedAt(c *Copy, from, to int64) bool {
 
 // damagedEverywhere finds offsets that are damaged in the ruling log and whole
 // in no copy.
-func (j *judgement) damagedEverywhere(leader *Copy) ([]Loss, error) {
-	compacted := j.p.Ruling.Policy == compactPolicy
+func damagedEverywhere(p *Partition, leader *Copy) ([]Loss, error) {
+	compacted := p.compacted()
 	if !slices.ContainsFunc(unreadableKinds, func(k replica.AnomalyKind) bool { return leader.Log.Anomalies.Counts[k] > 0 }) {
 		return nil, nil
 	}
@@ -158,14 +158,14 @@ func (j *judgement) damagedEverywhere(leader *Copy) ([]Loss, error) {
 		if b.Whole() || compacted && b.Flaws&replica.Unreadable != 0 {
 			continue
 		}
-		rest, err := j.heldNowhere(leader, replica.Span{From: max(b.Base, leader.Log.LogStartOffset), To: b.Next()})
+		rest, err := heldNowhere(p, leader, replica.Span{From: max(b.Base, leader.Log.LogStartOffset), To: b.Next()})
 		if err != nil {
 			return nil, err
 		}
 		for _, s := range rest {
 			var proofs []commitment.Evidence
 			if !compacted {
-				proofs = j.watermarksAbove(s.To)
+				proofs = watermarksAbove(p, s.To)
 			}
 			l := trace(ptr(s.From), ptr(s.To), commitment.Weigh(proofs), CauseDamage, proofs...)
 			l.ToExact = true
@@ -185,8 +185,8 @@ func (j *judgement) damagedEverywhere(leader *Copy) ([]Loss, error) {
 
 // missingEverywhere finds gaps in the offsets of the ruling log of a delete-policy
 // topic that no copy fills.
-func (j *judgement) missingEverywhere(leader *Copy) ([]Loss, error) {
-	if j.p.Ruling.Policy == compactPolicy || leader.Log.Sparse {
+func missingEverywhere(p *Partition, leader *Copy) ([]Loss, error) {
+	if p.compacted() || leader.Log.Sparse {
 		return nil, nil
 	}
 	var out []Loss
@@ -200,13 +200,13 @@ func (j *judgement) missingEverywhere(leader *Copy) ([]Loss, error) {
 		if base := leader.Log.Segments[a.Segment].BaseOffset; a.Kind == replica.Gap && a.To-base > math.MaxInt32 && a.From-base <= math.MaxInt32 {
 			continue
 		}
-		rest, err := j.heldNowhere(leader, replica.Span{From: max(a.From, leader.Log.LogStartOffset), To: a.To})
+		rest, err := heldNowhere(p, leader, replica.Span{From: max(a.From, leader.Log.LogStartOffset), To: a.To})
 		if err != nil {
 			return nil, err
 		}
-		for _, l := range j.gapLosses(rest, CauseMissingRange) {
+		for _, l := range gapLosses(p, rest, CauseMissingRange) {
 			// So it is once such a segment was split, too; unless the topic is known not to be compacted.
-			if a.To-a.From > math.MaxInt32 && j.p.Ruling.PolicySource != "metadata" {
+			if a.To-a.From > math.MaxInt32 && p.Ruling.PolicySource != "metadata" {
 				l.Records, l.Committed, l.Evidence = nil, commitment.Unknown, nil
 			}
 			out = append(out, l)
@@ -218,19 +218,19 @@ func (j *judgement) missingEverywhere(leader *Copy) ([]Loss, error) {
 // tornEverywhere finds what a segment with later ones lost at its torn end, and no copy has. Unlike a gap
 // this shows on a compacted topic, too: bytes of a batch are there. Where no batch follows, nothing there
 // can have superseded its records; where some do, nobody knows.
-func (j *judgement) tornEverywhere(leader *Copy) ([]Loss, error) {
+func tornEverywhere(p *Partition, leader *Copy) ([]Loss, error) {
 	tears, err := leader.Log.Tears()
 	if err != nil {
 		return nil, err
 	}
-	compacted := j.p.Ruling.Policy == compactPolicy || leader.Log.Sparse
+	compacted := p.compacted() || leader.Log.Sparse
 	var out []Loss
 	for _, t := range tears {
-		rest, err := j.heldNowhere(leader, replica.Span{From: t.From, To: t.To})
+		rest, err := heldNowhere(p, leader, replica.Span{From: t.From, To: t.To})
 		if err != nil {
 			return nil, err
 		}
-		for _, l := range j.gapLosses(rest, CauseDamage) {
+		for _, l := range gapLosses(p, rest, CauseDamage) {
 			if compacted {
 				// How many of these offsets the cleaner had emptied is not known.
 				l.Records = nil
@@ -246,17 +246,17 @@ func (j *judgement) tornEverywhere(leader *Copy) ([]Loss, error) {
 
 // gapLosses makes losses of offsets that were there and are in no copy. High watermarks prove those below
 // them.
-func (j *judgement) gapLosses(spans []replica.Span, cause string) []Loss {
+func gapLosses(p *Partition, spans []replica.Span, cause string) []Loss {
 	var out []Loss
 	for _, s := range spans {
 		for s.From < s.To {
 			to := s.To
-			for _, c := range j.readableLive() {
+			for _, c := range p.readableLive() {
 				if hw := c.Log.HighWatermark; hw != nil && s.From < *hw {
 					to = min(to, *hw)
 				}
 			}
-			proofs := j.watermarksAbove(to)
+			proofs := watermarksAbove(p, to)
 			l := trace(ptr(s.From), ptr(to), commitment.Weigh(proofs), cause, proofs...)
 			l.ToExact = true
 			out = append(out, l)
@@ -268,9 +268,9 @@ func (j *judgement) gapLosses(spans []replica.Span, cause string) []Loss {
 
 // heldNowhere returns the parts of a range that no copy but the ruling log could
 // hold: no whole batch of another copy stands there.
-func (j *judgement) heldNowhere(leader *Copy, s replica.Span) ([]replica.Span, error) {
+func heldNowhere(p *Partition, leader *Copy, s replica.Span) ([]replica.Span, error) {
 	rest := []replica.Span{s}
-	for _, c := range j.p.Copies {
+	for _, c := range p.Copies {
 		if c == leader || !c.readable() {
 			continue
 		}
@@ -291,9 +291,9 @@ func (j *judgement) heldNowhere(leader *Copy, s replica.Span) ([]replica.Span, e
 
 // watermarksAbove returns the checkpointed high watermarks of live replicas that
 // stand at or above an end offset, as proof that offsets below it were committed.
-func (j *judgement) watermarksAbove(end int64) []commitment.Evidence {
+func watermarksAbove(p *Partition, end int64) []commitment.Evidence {
 	var proofs []commitment.Evidence
-	for _, c := range j.readableLive() {
+	for _, c := range p.readableLive() {
 		if hw := c.Log.HighWatermark; hw != nil && *hw >= end {
 			proofs = append(proofs, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: c.Log.HighWatermarkFile.Path,
 				Claim: fmt.Sprintf("broker %s's checkpointed high watermark is %d, above these offsets", c.Broker.Name, *hw)})
@@ -321,11 +321,11 @@ func cutOut(list []replica.Span, s replica.Span) []replica.Span {
 
 // uncleanElectionTraces finds unclean elections whose loser's line the ruling log did not
 // keep and of which no copy tells any more.
-func (j *judgement) uncleanElectionTraces(leader *Copy) []Loss {
-	if j.known.part == nil || j.p.Stale {
+func uncleanElectionTraces(p *Partition, leader *Copy) []Loss {
+	if p.metadata.part == nil || p.Stale {
 		return nil
 	}
-	changes := j.known.part.Changes
+	changes := p.metadata.part.Changes
 	var out []Loss
 	previous := int32(-1) // epoch of the previous unclean election
 	for i := range changes {
@@ -333,7 +333,7 @@ func (j *judgement) uncleanElectionTraces(leader *Copy) []Loss {
 		if !c.LeaderWritten || c.Leader < 0 || !c.Unclean {
 			continue
 		}
-		if l, ok := j.uncleanElectionTrace(leader, changes, i, previous); ok {
+		if l, ok := uncleanElectionTrace(p, leader, changes, i, previous); ok {
 			out = append(out, l)
 		}
 		previous = c.LeaderEpoch
@@ -341,7 +341,7 @@ func (j *judgement) uncleanElectionTraces(leader *Copy) []Loss {
 	return out
 }
 
-func (j *judgement) uncleanElectionTrace(leader *Copy, changes []kraft.Change, i int, previous int32) (Loss, bool) {
+func uncleanElectionTrace(p *Partition, leader *Copy, changes []kraft.Change, i int, previous int32) (Loss, bool) {
 	c := &changes[i]
 	loser, loserEpoch := int32(-1), int32(-1)
 	for k := i - 1; k >= 0; k-- {
@@ -356,7 +356,7 @@ func (j *judgement) uncleanElectionTrace(leader *Copy, changes []kraft.Change, i
 	// Kept: a later unclean election went back to the loser's line.
 	for k := i + 1; k < len(changes); k++ {
 		if v := &changes[k]; v.Unclean && v.LeaderWritten && v.Leader >= 0 {
-			if j.hasEpoch(leader, loserEpoch) && !j.hasEpochBetween(leader, c.LeaderEpoch, v.LeaderEpoch) {
+			if hasEpoch(leader, loserEpoch) && !hasEpochBetween(leader, c.LeaderEpoch, v.LeaderEpoch) {
 				return Loss{}, false
 			}
 			break
@@ -368,7 +368,7 @@ func (j *judgement) uncleanElectionTrace(leader *Copy, changes []kraft.Change, i
 		returned = returned || slices.Contains(changes[k].ISR, loser)
 	}
 	if !returned {
-		for _, x := range j.p.Copies {
+		for _, x := range p.Copies {
 			if x.readable() && x.Broker.Known && x.Broker.ID == loser {
 				return Loss{}, false
 			}
@@ -401,27 +401,27 @@ func (j *judgement) uncleanElectionTrace(leader *Copy, changes []kraft.Change, i
 		}
 	}
 	// Told as well: files set aside on the loser still hold some of that line.
-	for i := range j.p.Losses {
-		x := &j.p.Losses[i]
+	for i := range p.Losses {
+		x := &p.Losses[i]
 		reported := slices.ContainsFunc(x.HeldBy, func(b BrokerRef) bool { return b.Known && b.ID == loser })
 		if reported && slices.ContainsFunc(x.Epochs, func(e int32) bool { return slices.Contains(epochs, e) }) {
 			return Loss{}, false
 		}
 	}
-	l := trace(from, nil, commitment.Unknown, CauseUnclean, commitment.Evidence{Kind: commitment.UncleanElectionKind, Says: commitment.Unknown, Source: j.metadataSource(c.Offset),
+	l := trace(from, nil, commitment.Unknown, CauseUnclean, commitment.Evidence{Kind: commitment.UncleanElectionKind, Says: commitment.Unknown, Source: metadataSource(p, c.Offset),
 		Claim: fmt.Sprintf("broker %d was elected uncleanly for epoch %d after broker %d had led; records may have existed; how many is not recorded", c.Leader, c.LeaderEpoch, loser)})
 	l.Epochs, l.Election = epochs, electionOf(c)
 	return l, true
 }
 
-func (j *judgement) hasEpoch(c *Copy, e int32) bool {
+func hasEpoch(c *Copy, e int32) bool {
 	if c.Log.Lineage.Has(e) {
 		return true
 	}
 	return slices.ContainsFunc(c.Log.Checkpoint, func(x epoch.Entry) bool { return x.Epoch == e })
 }
 
-func (j *judgement) hasEpochBetween(c *Copy, from, to int32) bool {
+func hasEpochBetween(c *Copy, from, to int32) bool {
 	for _, r := range c.Log.Lineage {
 		if r.Epoch >= from && r.Epoch < to {
 			return true
@@ -431,9 +431,9 @@ func (j *judgement) hasEpochBetween(c *Copy, from, to int32) bool {
 }
 
 // ackedWithoutRecord finds acknowledgements of offsets from start on whose record no copy has.
-func (j *judgement) ackedWithoutRecord(start int64) ([]Loss, error) {
+func (j *Finder) ackedWithoutRecord(start int64) ([]Loss, error) {
 	log := j.inc.opt.Acks
-	if log == nil || j.p.Ruling.Policy == compactPolicy {
+	if log == nil || j.p.compacted() {
 		return nil, nil
 	}
 	acks := log.Of(j.p.Name, start, math.MaxInt64)

@@ -14,27 +14,27 @@ import (
 
 // truncationTraces finds what brokers cut off by the word of their own logs, where the
 // ruling log has other records or none, and no copy holds what was cut.
-func (j *judgement) truncationTraces(leader *Copy) ([]Loss, error) {
-	lines := j.inc.ServerLines(j.g.cluster, j.p.Topic, j.p.Number, j.p.TopicID)
-	if len(lines) == 0 || j.p.Ruling.Policy == compactPolicy {
+func (j *Finder) truncationTraces(leader *Copy) ([]Loss, error) {
+	lines := j.p.serverLines
+	if len(lines) == 0 || j.p.compacted() {
 		return nil, nil
 	}
 	var out []Loss
 	for _, t := range truncationsOf(lines) {
-		if j.afterTheCopies(leader, &t) {
-			j.inc.ignored.add(&t)
+		if afterTheCopies(j.p, leader, &t) {
+			j.ignored.add(&t)
 			continue
 		}
-		j.inferFollowedEpoch(leader, &t)
-		epochs := j.epochsCut(leader, &t)
-		lost, err := j.lostOf(leader, &t, epochs)
+		inferFollowedEpoch(j.p, leader, &t)
+		epochs := epochsCut(j.p, leader, &t)
+		lost, err := lostOf(leader, &t, epochs)
 		if err != nil {
 			return nil, err
 		}
 		for _, s := range lost {
 			for _, x := range j.notInCopies(leader, s, epochs) {
 				for _, piece := range t.pieces(x) {
-					out = append(out, j.truncationTrace(leader, &t, piece, epochs))
+					out = append(out, truncationTrace(j.p, leader, &t, piece, epochs))
 				}
 			}
 		}
@@ -46,12 +46,12 @@ func (j *judgement) truncationTraces(leader *Copy) ([]Loss, error) {
 // copied: the epoch that the broker followed is newer than all they know or, where no
 // epoch is known, the clock of the line is past the newest file of the ruling log's disk and
 // of the disk that it was cut on. (The former may have been idle for long.)
-func (j *judgement) afterTheCopies(leader *Copy, t *truncation) bool {
+func afterTheCopies(p *Partition, leader *Copy, t *truncation) bool {
 	newest := leader.Log.LatestEpoch()
 	for _, e := range leader.Log.Checkpoint {
 		newest = max(newest, e.Epoch)
 	}
-	if last := j.known.last(); last != nil {
+	if last := p.metadata.last(); last != nil {
 		newest = max(newest, last.LeaderEpoch)
 	}
 	if t.epoch >= 0 && newest >= 0 {
@@ -59,7 +59,7 @@ func (j *judgement) afterTheCopies(leader *Copy, t *truncation) bool {
 	}
 	at := t.lines[len(t.lines)-1].TimeMs
 	written := leader.disk.newest
-	for _, c := range j.readableLive() {
+	for _, c := range p.readableLive() {
 		if c.Broker.Known && c.Broker.ID == t.broker && c.disk.newest.After(written) {
 			written = c.disk.newest
 		}
@@ -70,7 +70,7 @@ func (j *judgement) afterTheCopies(leader *Copy, t *truncation) bool {
 // inferFollowedEpoch fills in the leader epoch that a broker followed when it cut, where its lines do not
 // tell: the ruling log begins an epoch at the very offset to which the broker cut, below its high
 // watermark, and the metadata know no later election that parted the lines again.
-func (j *judgement) inferFollowedEpoch(leader *Copy, t *truncation) {
+func inferFollowedEpoch(p *Partition, leader *Copy, t *truncation) {
 	if t.epoch >= 0 || !t.split {
 		return
 	}
@@ -79,7 +79,7 @@ func (j *judgement) inferFollowedEpoch(leader *Copy, t *truncation) {
 		return
 	}
 	e := leader.Log.Lineage[i].Epoch
-	if j.known.part != nil && slices.ContainsFunc(j.known.part.Changes, func(c kraft.Change) bool { return c.LeaderEpoch > e && (c.Unclean || c.Uncertain) }) {
+	if p.metadata.part != nil && slices.ContainsFunc(p.metadata.part.Changes, func(c kraft.Change) bool { return c.LeaderEpoch > e && (c.Unclean || c.Uncertain) }) {
 		return
 	}
 	t.epoch = e
@@ -90,9 +90,9 @@ const unknownEnd = int64(1)<<62 - 1
 
 // epochsCut are the leader epochs, by the metadata, that the records cut off can be of.
 // Empty without metadata.
-func (j *judgement) epochsCut(leader *Copy, t *truncation) []int32 {
+func epochsCut(p *Partition, leader *Copy, t *truncation) []int32 {
 	out := []int32{}
-	if j.known.part == nil || t.epoch < 0 {
+	if p.metadata.part == nil || t.epoch < 0 {
 		return out
 	}
 	oldest, newest := t.oldest, t.newest
@@ -102,7 +102,7 @@ func (j *judgement) epochsCut(leader *Copy, t *truncation) []int32 {
 	if newest < oldest || newest >= t.epoch {
 		newest = t.epoch - 1
 	}
-	for _, c := range j.known.part.Changes {
+	for _, c := range p.metadata.part.Changes {
 		if c.Leader >= 0 && c.LeaderEpoch >= oldest && c.LeaderEpoch <= newest && !slices.Contains(out, c.LeaderEpoch) {
 			out = append(out, c.LeaderEpoch)
 		}
@@ -113,7 +113,7 @@ func (j *judgement) epochsCut(leader *Copy, t *truncation) []int32 {
 // lostOf returns the parts of what was cut off that the ruling log cannot hold: it
 // has records there of another epoch than the ones cut off, or it ends below. Where no epoch is known, only a leader that refused the offsets, and the
 // broker that cut them off, are known not to have had them.
-func (j *judgement) lostOf(leader *Copy, t *truncation, epochs []int32) ([]replica.Span, error) {
+func lostOf(leader *Copy, t *truncation, epochs []int32) ([]replica.Span, error) {
 	from, to := max(t.to, leader.Log.LogStartOffset), t.end
 	switch {
 	case to < 0 && t.split:
@@ -127,11 +127,11 @@ func (j *judgement) lostOf(leader *Copy, t *truncation, epochs []int32) ([]repli
 	whole := []replica.Span{{From: from, To: to}}
 	if t.epoch < 0 || leader.Log.LatestEpoch() < 0 {
 		if t.leader != serverlog.NotSaid && leader.Broker.Known && (leader.Broker.ID == t.broker || leader.Broker.ID == t.leader) {
-			return j.writtenSince(leader, t, whole)
+			return writtenSince(leader, t, whole)
 		}
 		if t.split {
 			// The leader had parted from these records, and the ruling log has none that old.
-			return j.writtenSince(leader, t, whole)
+			return writtenSince(leader, t, whole)
 		}
 		return nil, nil
 	}
@@ -145,7 +145,7 @@ func (j *judgement) lostOf(leader *Copy, t *truncation, epochs []int32) ([]repli
 
 // writtenSince takes away what the ruling log holds from before the cut, by the
 // records' own times: without epochs these may be the very records.
-func (j *judgement) writtenSince(leader *Copy, t *truncation, list []replica.Span) ([]replica.Span, error) {
+func writtenSince(leader *Copy, t *truncation, list []replica.Span) ([]replica.Span, error) {
 	at := t.lines[len(t.lines)-1].TimeMs
 	for b, err := range leader.Log.Blocks(list[0].From, list[0].To) {
 		if err != nil {
@@ -160,12 +160,12 @@ func (j *judgement) writtenSince(leader *Copy, t *truncation, list []replica.Spa
 
 // notInCopies takes away what some copy accounts for: records that a copy holds and the
 // ruling log does not are told as such.
-func (j *judgement) notInCopies(leader *Copy, s replica.Span, epochs []int32) []replica.Span {
+func (j *Finder) notInCopies(leader *Copy, s replica.Span, epochs []int32) []replica.Span {
 	rest := []replica.Span{s}
 	for _, again := range j.retried {
 		rest = cutOut(rest, again)
 	}
-	_, election := j.traceCause(leader, s.From, epochs...)
+	_, election := traceCause(j.p, leader, s.From, epochs...)
 	for i := range j.p.Losses {
 		l := &j.p.Losses[i]
 		if l.Basis == "copy" && l.From != nil && l.To != nil && (sameHistory(l.Epochs, epochs) || !differentElections(l.Election, election)) {
@@ -188,7 +188,7 @@ func (t *truncation) pieces(s replica.Span) []replica.Span {
 	return []replica.Span{s}
 }
 
-func (j *judgement) truncationTrace(leader *Copy, t *truncation, s replica.Span, epochs []int32) Loss {
+func truncationTrace(p *Partition, leader *Copy, t *truncation, s replica.Span, epochs []int32) Loss {
 	last := &t.lines[len(t.lines)-1]
 	who := fmt.Sprintf("broker %d", t.broker)
 	if t.broker < 0 {
@@ -215,10 +215,10 @@ func (j *judgement) truncationTrace(leader *Copy, t *truncation, s replica.Span,
 		to = nil
 	}
 	evidence := []commitment.Evidence{e}
-	if proof, ok := j.neverCommitted(t, epochs); ok {
+	if proof, ok := neverCommitted(p, t, epochs); ok {
 		evidence = append(evidence, proof)
 	}
-	cause, election := j.traceCause(leader, s.From, epochs...)
+	cause, election := traceCause(p, leader, s.From, epochs...)
 	l := trace(ptr(s.From), to, commitment.Weigh(evidence), cause, evidence...)
 	l.Epochs, l.ToExact = slices.Clone(epochs), to != nil && (t.end >= 0 || s.To < t.watermark)
 	l.Election = election
@@ -236,19 +236,19 @@ func clockOf(l *LogLine) string {
 // neverCommitted is the proof against records that a follower cut off: the leader
 // that it followed, and every one between, was elected cleanly, so it had all that was
 // committed, and its log had gone another way from there on.
-func (j *judgement) neverCommitted(t *truncation, epochs []int32) (commitment.Evidence, bool) {
-	if len(epochs) == 0 || j.p.Stale {
+func neverCommitted(p *Partition, t *truncation, epochs []int32) (commitment.Evidence, bool) {
+	if len(epochs) == 0 || p.Stale {
 		return commitment.Evidence{}, false
 	}
 	e := slices.Min(epochs)
 	reached, last := false, (*kraft.Change)(nil)
-	for i := range j.known.part.Changes {
-		c := &j.known.part.Changes[i]
+	for i := range p.metadata.part.Changes {
+		c := &p.metadata.part.Changes[i]
 		reached = reached || c.LeaderEpoch == e
 		if c.LeaderEpoch <= e || c.LeaderEpoch > t.epoch || !c.LeaderWritten || c.Leader < 0 {
 			continue
 		}
-		if !reached || c.Unclean || c.Uncertain || last == nil && j.uncleanRestart(e, c) {
+		if !reached || c.Unclean || c.Uncertain || last == nil && uncleanRestart(p, e, c) {
 			return commitment.Evidence{}, false
 		}
 		last = c
@@ -256,6 +256,6 @@ func (j *judgement) neverCommitted(t *truncation, epochs []int32) (commitment.Ev
 	if last == nil {
 		return commitment.Evidence{}, false
 	}
-	return commitment.Evidence{Kind: commitment.CleanElectionKind, Says: commitment.No, Source: j.metadataSource(last.Offset),
+	return commitment.Evidence{Kind: commitment.CleanElectionKind, Says: commitment.No, Source: metadataSource(p, last.Offset),
 		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d, and its log had gone another way from %d on: a leader from the ISR or ELR has every committed record", last.Leader, last.LeaderEpoch, t.to)}, true
 }

@@ -48,7 +48,7 @@ func (w *coordinator) transactionalID(producer int64) string {
 // decided finds a decision on a transaction of which the partition has no marker: it names
 // the partition, and was taken after the producer's last marker there was written. With
 // transaction.version 2 it carries the next producer epoch (KIP-890).
-func (w *coordinator) decided(x *OpenTransaction, p *Partition) (internaltopic.Transaction, bool) {
+func (w *coordinator) decided(x *replica.Transaction, p *Partition) (internaltopic.Transaction, bool) {
 	s := w.producers[x.ProducerID]
 	if s == nil {
 		return internaltopic.Transaction{}, false
@@ -70,19 +70,19 @@ type coordinators struct {
 }
 
 // of is the word of a cluster's coordinators.
-func (c *coordinators) of(ctx context.Context, inc *Incident, cl *Cluster) *coordinator {
-	c.once.Do(func() { c.read(ctx, inc) })
+func (c *coordinators) of(ctx context.Context, t *TopicReader, cl *Cluster) *coordinator {
+	c.once.Do(func() { c.read(ctx, t) })
 	if w := c.byCluster[cl]; w != nil {
 		return w
 	}
 	return &coordinator{unknown: "__transaction_state is not among the inputs", newestMs: -1}
 }
 
-func (c *coordinators) read(ctx context.Context, inc *Incident) {
+func (c *coordinators) read(ctx context.Context, t *TopicReader) {
 	c.byCluster = map[*Cluster]*coordinator{}
 	ids := map[*Cluster]map[string]*statesOfID{}
 	var mu sync.Mutex
-	r := internalReader{inc: inc, topic: internaltopic.TransactionState, begin: func(p *InternalPartition, _ *InternalCopy, _ bool) collector {
+	r := internalReader{TopicReader: t, topic: internaltopic.TransactionState, begin: func(p *InternalPartition, _ *InternalCopy, _ bool) collector {
 		mu.Lock()
 		defer mu.Unlock()
 		if ids[p.Cluster] == nil {
@@ -213,18 +213,18 @@ func (c *stateCollector) end()                             {}
 // TransactionJudge tells the transactions of one partition after the other. It reads
 // __transaction_state of all inputs once, and only if a transaction is open somewhere.
 type TransactionJudge struct {
-	inc          *Incident
+	source       *TopicReader
 	opt          TransactionOptions
 	coordinators coordinators
 }
 
-// TransactionJudge makes one. The Incident was opened with Options.Transactions.
-func (inc *Incident) TransactionJudge(opt TransactionOptions) *TransactionJudge {
+// NewJudge returns a judge for partitions that were read with Options.Transactions.
+func NewJudge(source *TopicReader, opt TransactionOptions) *TransactionJudge {
 	if opt.MaxTimeout <= 0 {
-		opt.MaxTimeout = cmp.Or(inc.opt.MaxTransactionTimeout, MaxTransactionTimeout)
-		opt.assumed = inc.opt.MaxTransactionTimeout == 0
+		opt.MaxTimeout = cmp.Or(source.Inputs.opt.MaxTransactionTimeout, MaxTransactionTimeout)
+		opt.assumed = source.Inputs.opt.MaxTransactionTimeout == 0
 	}
-	return &TransactionJudge{inc: inc, opt: opt}
+	return &TransactionJudge{source: source, opt: opt}
 }
 
 // Errors are failed reads of __transaction_state so far.
@@ -232,7 +232,7 @@ func (j *TransactionJudge) Errors() []logdir.PathError { return j.coordinators.e
 
 // TransactionalID is the transactional id that had a producer id last, "" unknown.
 func (j *TransactionJudge) TransactionalID(ctx context.Context, p *Partition, producer int64) string {
-	return j.coordinators.of(ctx, j.inc, p.Cluster).transactionalID(producer)
+	return j.coordinators.of(ctx, j.source, p.Cluster).transactionalID(producer)
 }
 
 // Judge tells the transactions of a partition. Live replicas with transactions that are not
@@ -269,7 +269,7 @@ func (j *TransactionJudge) judgeOpen(ctx context.Context, p *Partition, out *Tra
 	if !slices.ContainsFunc(out.Copies, func(c CopyTransactions) bool { return len(c.TransactionTally.Open) > 0 }) {
 		return
 	}
-	w := j.coordinators.of(ctx, j.inc, p.Cluster)
+	w := j.coordinators.of(ctx, j.source, p.Cluster)
 	h := hanging{p: p, opt: j.opt, coordinator: w}
 	h.all(out.Copies)
 	for _, c := range out.Copies {

@@ -153,7 +153,7 @@ func (j *hanging) uncertain(c *Copy, x *OpenTransaction) string {
 		return "the cleaner has removed all its records, which it does only behind the end of a transaction: Kafka takes the empty batch for an open one only if it has to read the log again"
 	case x.Mixed:
 		return "its producer also wrote outside of it meanwhile, which a broker refuses (InvalidTxnStateException)"
-	case x.Gap && j.p.Ruling.Policy != compactPolicy && !c.Log.Sparse:
+	case x.Gap && !j.p.compacted() && !c.Log.Sparse:
 		return "offsets behind its beginning are missing: its marker may have been among them"
 	}
 	return ""
@@ -175,7 +175,7 @@ func (j *hanging) byCoordinator(c *Copy, x *OpenTransaction) bool {
 		x.Why = fmt.Sprintf("__transaction_state has a later state of %s than this copy, which ends at %s, can know of", timeText(s.UpdateMs), timeText(copied))
 		return true
 	}
-	if d, ok := w.decided(x, j.p); ok {
+	if d, ok := w.decided(&x.Transaction, j.p); ok {
 		x.Decision = "abort"
 		if d.StartMs >= 0 {
 			x.SinceMs, x.SinceCoordinator = d.StartMs, true

@@ -4,9 +4,9 @@ package incident
 // topic it has now. replication-offset-checkpoint knows topics by name and is written every
 // five seconds: after a topic was deleted and made anew under its name, with another id, the
 // line of the old one can still be there.
-func (j *judgement) dropStaleWatermarks() {
-	for _, c := range j.p.Live() {
-		if c.readable() && c.Log.HighWatermark != nil && c.Log.HighWatermarkFile != nil && j.olderThanTopic(c) {
+func dropStaleWatermarks(p *Partition) {
+	for _, c := range p.Live() {
+		if c.readable() && c.Log.HighWatermark != nil && c.Log.HighWatermarkFile != nil && olderThanTopic(p, c) {
 			c.Log.HighWatermark = nil
 		}
 	}
@@ -17,13 +17,13 @@ func (j *judgement) dropStaleWatermarks() {
 // written, which a broker does when it makes the directory. That file's own time counts only
 // if the copy kept it: then it is no later than the newest record and the end of the disk's
 // metadata.
-func (j *judgement) olderThanTopic(c *Copy) bool {
+func olderThanTopic(p *Partition, c *Copy) bool {
 	file := c.Log.HighWatermarkFile.ModTime
 	if file.IsZero() {
 		return false
 	}
 	written := file.UnixMilli()
-	if k := j.known.part; k != nil && len(k.Changes) > 0 && !k.Changes[0].FromSnapshot && !k.Changes[0].Uncertain && written < k.Changes[0].TimeMs-clockMargin.Milliseconds() {
+	if k := p.metadata.part; k != nil && len(k.Changes) > 0 && !k.Changes[0].FromSnapshot && !k.Changes[0].Uncertain && written < k.Changes[0].TimeMs-clockMargin.Milliseconds() {
 		return true
 	}
 	meta := c.Log.Partition.MetaFile

@@ -27,7 +27,7 @@ var (
 	backgroundSlots = make(chan struct{}, max(cores-1, 1))
 )
 
-func (inc *Incident) slotsOf() chan struct{} {
+func (inc *Inputs) slotsOf() chan struct{} {
 	switch {
 	case inc.slots != nil:
 		return inc.slots

@@ -1,0 +1,111 @@
+package incident
+
+import (
+	"context"
+	"iter"
+
+	"kafsck/logdir"
+)
+
+// Incident is all inputs of one run, with the cluster metadata read.
+type Incident struct {
+	Case     *logdir.Case
+	Clusters []*Cluster
+	Errors   []logdir.PathError // failed reads of metadata
+	// Notes are remarks on the inputs other than the directories.
+	Notes []logdir.Note
+	// HotCopies are the brokers that were copied while they ran.
+	HotCopies []HotCopy
+
+	opt      Options
+	slots    chan struct{}
+	internal lazyInternal
+	lines    serverLines
+	ignored  ignoredEvidence
+	space    spaceSigns
+	txns     *TransactionJudge
+}
+
+func (inc *Incident) inputs() *Inputs {
+	return &Inputs{Case: inc.Case, Clusters: inc.Clusters, HotCopies: inc.HotCopies, opt: &inc.opt, lines: inc.lines, slots: inc.slots}
+}
+
+func (inc *Incident) topics() *TopicReader {
+	return &TopicReader{Inputs: inc.inputs(), Cache: &inc.internal, Judge: func(ctx context.Context, opt Options, g *partitionDirs) *Partition {
+		return (&Incident{Case: inc.Case, Clusters: inc.Clusters, opt: opt}).judge(ctx, g)
+	}}
+}
+
+// Refs lists the selected partitions in the order of Partitions. Nothing is read.
+func (inc *Incident) Refs() []Ref {
+	groups := inc.inputs().listPartitions()
+	out := make([]Ref, len(groups))
+	for i, g := range groups {
+		out[i] = g.ref()
+	}
+	return out
+}
+
+// One judges a single partition, nil if there is none of that name and id (or it is not
+// selected), or if ctx ends.
+func (inc *Incident) One(ctx context.Context, want Ref) *Partition {
+	for _, g := range inc.inputs().listPartitions() {
+		r := g.ref()
+		if r.Name != want.Name || r.TopicID != want.TopicID || r.Cluster.ID != want.Cluster.ID {
+			continue
+		}
+		p := inc.judge(ctx, g)
+		if ctx.Err() != nil {
+			return nil
+		}
+		return p
+	}
+	return nil
+}
+
+// With is the same inputs under other options, without reading the metadata again. It
+// does not wait for what the other one reads, and what was read of Kafka's own topics is
+// not shared.
+func (inc *Incident) With(change func(*Options)) *Incident {
+	other := &Incident{Case: inc.Case, Clusters: inc.Clusters, Errors: inc.Errors, Notes: inc.Notes, HotCopies: inc.HotCopies, opt: inc.opt, lines: inc.lines}
+	change(&other.opt)
+	other.slots = newReadSlots(&other.opt)
+	other.txns = other.TransactionJudge(TransactionOptions{})
+	return other
+}
+
+// Brokers are all brokers of the inputs as they are referred to, in the order of the
+// clusters.
+func (inc *Incident) Brokers() []BrokerRef {
+	var out []BrokerRef
+	for _, cl := range inc.Clusters {
+		for _, b := range cl.Brokers {
+			out = append(out, cl.brokerRefs[b])
+		}
+	}
+	return out
+}
+
+// Open reads the metadata of every disk and sorts brokers into clusters.
+func Open(c *logdir.Case, opt Options) *Incident {
+	inc := &Incident{Case: c, opt: opt}
+	in := inc.inputs()
+	openInputs(in)
+	inc.Clusters, inc.HotCopies, inc.lines, inc.Errors, inc.Notes = in.Clusters, in.HotCopies, in.lines, in.Errors, in.Notes
+	inc.txns = inc.TransactionJudge(TransactionOptions{})
+	return inc
+}
+
+// Logs reads and rules the partitions that match, without comparing their copies: where
+// they begin and end, for positions to be held against.
+func (inc *Incident) Logs(ctx context.Context, match func(topic string, partition int32) bool) iter.Seq[*Partition] {
+	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, opt: inc.opt}
+	sub.opt.Compare, sub.opt.Files, sub.opt.Records, sub.opt.Tell = false, false, false, false
+	sub.opt.Match = func(topic string, partition int32) bool {
+		return (inc.opt.Match == nil || inc.opt.Match(topic, partition)) && match(topic, partition)
+	}
+	return sub.Partitions(ctx)
+}
+
+// ExpectStarts makes Partitions say what these starts take away, for which the copies are compared.
+func (inc *Incident) ExpectStarts(s *Starts) { inc.opt.Starts, inc.opt.Compare = s, true }

@@ -1,0 +1,137 @@
+package incident
+
+import (
+	"context"
+	"iter"
+	"sync"
+)
+
+// judge takes one partition through the stages that the options ask for.
+func (inc *Incident) judge(ctx context.Context, g *partitionDirs) *Partition {
+	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
+	p := readPartition(ctx, in, g)
+	defer inc.finish(p)
+	if opt.Files {
+		checkUnreadable(ctx, in, p)
+	}
+	prepare(ctx, in, p)
+	if !opt.FilesOnly && !succeeded(p, findLeader(in, p)) {
+		return p
+	}
+	checkCopies(ctx, in, p)
+	if opt.Transactions {
+		p.Findings = append(p.Findings, inc.txns.Findings(ctx, p)...)
+	}
+	if opt.Files {
+		checkRemoteLineage(ctx, in, source, p)
+		inc.space.add(p)
+	}
+	if opt.FilesOnly || !opt.Compare || ctx.Err() != nil || !succeeded(p, compareReplicas(in, p)) {
+		return p
+	}
+	losses := NewFinder(ctx, source, &inc.ignored, p)
+	succeeded(p, losses.findLosses())
+	if opt.Leadership != nil {
+		succeeded(p, predictLeaders(ctx, in, source, p, losses))
+	}
+	if opt.Starts != nil {
+		succeeded(p, predictStarts(in, p))
+	}
+	if opt.Tell {
+		p.reportComparison()
+	}
+	return p
+}
+
+// succeeded reports whether err is nil. After a failed read it withdraws all conclusions about p.
+func succeeded(p *Partition, err error) bool {
+	if err != nil {
+		p.Errors = append(p.Errors, failedRead(p.Name, err))
+		p.Ruling.Judged, p.Ruling.Reason = false, "a copy could not be read: "+err.Error()
+		p.Divergences, p.Losses, p.Candidates = nil, nil, nil
+	}
+	return err == nil
+}
+
+// finish completes a partition, however far it got, and closes its files.
+func (inc *Incident) finish(p *Partition) {
+	if inc.opt.Starts != nil {
+		listStarts(inc.inputs(), p)
+	}
+	for _, c := range p.Copies {
+		if c.Log != nil {
+			c.Log.Release()
+		}
+	}
+	p.Errors = unreported(p.Errors, inc.Case.Errors)
+}
+
+// Partitions judges every partition, in the order of their names. Work runs
+// ahead on all cores; a partition is handed over when it and all before it are
+// done. The iteration ends early with ctx.
+func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
+	return func(yield func(*Partition) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		groups := inc.inputs().listPartitions()
+		results := make([]chan result, len(groups))
+		for i := range results {
+			results[i] = make(chan result, 1)
+		}
+		workers := min(inc.opt.workers(), len(groups))
+		// A token is taken for each partition begun and given back when it is handed
+		// over, so that finished stories do not pile up behind a slow one.
+		tokens := make(chan struct{}, 2*max(workers, 1))
+		next := make(chan int)
+		var wg sync.WaitGroup
+		wg.Add(1)
+		go func() {
+			defer wg.Done()
+			defer close(next)
+			for i := range groups {
+				select {
+				case tokens <- struct{}{}:
+				case <-ctx.Done():
+					return
+				}
+				select {
+				case next <- i:
+				case <-ctx.Done():
+					return
+				}
+			}
+		}()
+		for range workers {
+			wg.Add(1)
+			go func() {
+				defer wg.Done()
+				for i := range next {
+					var r result
+					r.panicked = guard(func() { r.partition = inc.judge(ctx, groups[i]) })
+					results[i] <- r
+				}
+			}()
+		}
+		defer wg.Wait()
+		defer cancel()
+		for i := range results {
+			select {
+			case r := <-results[i]:
+				if r.panicked != nil {
+					panic(r.panicked)
+				}
+				if ctx.Err() != nil || !yield(r.partition) {
+					return
+				}
+				<-tokens
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+}
+
+// result is a finished story, or the panic that ended it.
+type result struct {
+	partition *Partition
+	panicked  *caughtPanic
+}

@@ -1,0 +1,89 @@
+package incident
+
+import (
+	"context"
+
+	"kafsck/finding"
+	"kafsck/logdir"
+)
+
+// Groups reads __consumer_offsets once: every commit in every copy, and each group's final state.
+func (inc *Incident) Groups(ctx context.Context) *Groups { return inc.topics().Groups(ctx) }
+
+// GroupsAsOf is Groups for an earlier moment. It reads the topic on every call.
+func (inc *Incident) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
+	return inc.topics().GroupsAsOf(ctx, asOf)
+}
+
+// TransactionLog reads __transaction_state once.
+func (inc *Incident) TransactionLog(ctx context.Context) *TransactionLog {
+	return inc.topics().TransactionLog(ctx)
+}
+
+// RemoteSegments reads __remote_log_metadata once.
+func (inc *Incident) RemoteSegments(ctx context.Context) *RemoteSegments {
+	return inc.topics().RemoteSegments(ctx)
+}
+
+// Histories returns the metadata history of each cluster.
+func (inc *Incident) Histories(opt HistoryOptions) []*History { return inc.inputs().Histories(opt) }
+
+// NewTimeline starts a timeline with the events of the histories.
+func (inc *Incident) NewTimeline(histories []*History, opt TimelineOptions) *Timeline {
+	return inc.inputs().NewTimeline(histories, opt)
+}
+
+// Start predicts the next start of every broker. The error is ctx's; failed reads are in Started.Errors.
+func (inc *Incident) Start(ctx context.Context, opt StartOptions) (*Starts, error) {
+	return inc.inputs().Start(ctx, opt)
+}
+
+// MetadataRestores lists the voters whose metadata must be restored from another node.
+func (inc *Incident) MetadataRestores() []MetadataRestore { return inc.inputs().MetadataRestores() }
+
+// ThrottlesInForce lists the throttles that the metadata set for the brokers and topics of a plan.
+func (inc *Incident) ThrottlesInForce(p *CatchupPlan) []ThrottleInForce {
+	return inc.inputs().ThrottlesInForce(p)
+}
+
+// RatesInForce returns the throttle rates in the metadata; nil unless there is one cluster with metadata.
+func (inc *Incident) RatesInForce() *RatesInForce { return inc.inputs().RatesInForce() }
+
+// MissingPartitions names assigned partitions that had records and have no directory among the inputs.
+func (inc *Incident) MissingPartitions() []logdir.PathError { return inc.inputs().MissingPartitions() }
+
+// ServerLines returns the server log lines about a partition, in order.
+func (inc *Incident) ServerLines(cl *Cluster, topic string, number int32, topicID string) []LogLine {
+	return inc.inputs().ServerLines(cl, topic, number, topicID)
+}
+
+// CutByServerLog reports whether a server log shows a truncation of the partition.
+func (inc *Incident) CutByServerLog(cl *Cluster, topic string, number int32) bool {
+	return inc.inputs().CutByServerLog(cl, topic, number)
+}
+
+// LaterNotes names the evidence that was ignored. Call it after Partitions.
+func (inc *Incident) LaterNotes() []logdir.Note { return inc.ignored.notes() }
+
+// LaterFindings returns the findings that need all partitions. Call it after Partitions.
+func (inc *Incident) LaterFindings() []finding.Finding { return inc.space.findings(inc.Clusters) }
+
+// TransactionJudge returns a judge of transactions. It needs Options.Transactions.
+func (inc *Incident) TransactionJudge(opt TransactionOptions) *TransactionJudge {
+	return NewJudge(inc.topics(), opt)
+}
+
+// Findings checks what belongs to no single partition: log directories, brokers and the metadata.
+func (inc *Incident) Findings() []finding.Finding {
+	in := inc.inputs()
+	out := in.Findings()
+	inc.Errors = append(inc.Errors, in.Errors...)
+	return out
+}
+
+// VerifyAcks moves acks files that do not describe these logs to Errors. Call it before Partitions.
+func (inc *Incident) VerifyAcks(ctx context.Context) {
+	in := inc.inputs()
+	in.VerifyAcks(ctx)
+	inc.Errors = append(inc.Errors, in.Errors...)
+}
