@@ -4,10 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/batch"
 	"kafsck/check"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -77,7 +76,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 func describeFlip(raw []byte, f batch.Flip) string {
 	switch {
 	case f.Field == "records":
-		return fmt.Sprintf("the records, %s bytes behind the header", humanize.Comma(f.Position-batch.HeaderSize))
+		return fmt.Sprintf("the records, %s bytes behind the header", words.Comma(f.Position-batch.HeaderSize))
 	case f.Field == "crc":
 		return "the stored CRC itself"
 	}

@@ -141,14 +141,14 @@ func readTraces(p *Partition, c *placed, s replica.Span) []Loss {
 	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Yes, Claim: mark.Claim(), Source: mark.Source}
 	reach := max(s.From, highestOffsetSeen(p))
 	if c.epoch >= 0 || s.To <= reach {
-		return []Loss{trace(ptr(s.From), ptr(s.To), commitment.Yes, CauseUnknown, proof)}
+		return []Loss{trace(new(s.From), new(s.To), commitment.Yes, CauseUnknown, proof)}
 	}
 	var out []Loss
 	if s.From < reach {
-		out = append(out, trace(ptr(s.From), ptr(reach), commitment.Yes, CauseUnknown, proof))
+		out = append(out, trace(new(s.From), new(reach), commitment.Yes, CauseUnknown, proof))
 	}
 	proof.Says, proof.Claim = commitment.Unknown, mark.Told()+fmt.Sprintf("; nothing else here reaches beyond %d, and any client may commit any offset: no proof that these were records", reach)
-	return append(out, trace(ptr(reach), ptr(s.To), commitment.Unknown, CauseUnknown, proof))
+	return append(out, trace(new(reach), new(s.To), commitment.Unknown, CauseUnknown, proof))
 }
 
 func (p *placed) mark() commitment.GroupCommit {
@@ -248,7 +248,7 @@ func (j *Finder) readInUnknownEpoch(leader *Copy, c *placed) []Loss {
 	mark := c.mark()
 	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Unknown, Source: mark.Source,
 		Claim: mark.Told() + "; no log and no metadata here know that epoch: they are older than the commit, or lost what it led to"}
-	l := trace(ptr(s.From), ptr(s.To), commitment.Unknown, CauseUnknown, proof)
+	l := trace(new(s.From), new(s.To), commitment.Unknown, CauseUnknown, proof)
 	l.Epochs = []int32{c.epoch}
 	return []Loss{l}
 }

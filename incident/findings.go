@@ -7,11 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/check"
 	"kafsck/epoch"
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -61,7 +60,7 @@ func (p *Partition) addHolderEvidence() {
 				continue
 			}
 		}
-		for _, said := range p.describeHolders(f, map[bool]string{true: "missing", false: "damaged"}[gap]) {
+		for _, said := range p.describeHolders(f, words.If(gap, "missing", "damaged")) {
 			f.Evidence = append(f.Evidence, finding.Evidence{Claim: said})
 		}
 		if !gap && f.At.From >= 0 && f.At.To > f.At.From && !p.anyWhole(f) {
@@ -80,7 +79,7 @@ func (p *Partition) describeHolders(f *finding.Finding, state string) []string {
 		said := "no other replica among the inputs holds them"
 		switch {
 		case len(whole) > 0:
-			said = "whole on " + onBrokers(whole)
+			said = "whole on " + brokerList(whole)
 		case same == others && others > 0:
 			said = fmt.Sprintf("%s on all %d replicas among the inputs, so no replica can repair it", state, others+1)
 		}
@@ -95,14 +94,14 @@ func (p *Partition) describeHolders(f *finding.Finding, state string) []string {
 		slices.SortFunc(list, func(a, b finding.Range) int { return cmp.Compare(a.From, b.From) })
 		phrases := []string{}
 		for _, r := range list[:min(len(list), most)] {
-			phrases = append(phrases, strings.TrimPrefix(strings.TrimPrefix(offsetsOf(r.From, r.To), "offsets "), "offset "))
+			phrases = append(phrases, strings.TrimPrefix(strings.TrimPrefix(words.Offsets(r.From, r.To), "offsets "), "offset "))
 		}
 		if n := len(list) - most; n > 0 {
-			phrases = append(phrases, fmt.Sprintf("%s more ranges", humanize.Comma(int64(n))))
+			phrases = append(phrases, fmt.Sprintf("%s more ranges", words.Comma(int64(n))))
 		}
-		what := offsetsOf(list[0].From, list[0].To)
+		what := words.Offsets(list[0].From, list[0].To)
 		if len(list) > 1 {
-			what = "offsets " + listed(phrases)
+			what = "offsets " + words.List(phrases)
 		}
 		out = append(out, what+": "+said)
 	}
@@ -144,13 +143,6 @@ func (c *Copy) overlapsDamage(from, to int64) bool {
 		}
 		return false
 	})
-}
-
-func onBrokers(names []string) string {
-	if len(names) == 1 {
-		return "broker " + names[0]
-	}
-	return "brokers " + listed(names)
 }
 
 // epochDifferences compares leader-epoch-checkpoint with the batches of each copy.
@@ -257,7 +249,7 @@ func checkLeftover(inc *Inputs, p *Partition, c, live *Copy) {
 	if c.State == replica.Stray && live != nil && live.readable() && end > live.Log.LogEndOffset && p.TopicID != "" && !inc.opt.FilesOnly {
 		p.addFinding("leftover-directory", finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the -stray directory is of the same topic and reaches %d, the live one ends at %d: no broker serves what lies between", end, live.Log.LogEndOffset),
-			fmt.Sprintf("Copy this directory, and save %s, which the live one lacks (kafsck dump --records), before anybody deletes it. No plan takes it out.", offsetsOf(live.Log.LogEndOffset, end)))
+			fmt.Sprintf("Copy this directory, and save %s, which the live one lacks (kafsck dump --records), before anybody deletes it. No plan takes it out.", words.Offsets(live.Log.LogEndOffset, end)))
 		p.addEvidence(describeCopy(live), describeCopy(c))
 		return
 	}
@@ -308,7 +300,7 @@ func describeCopy(c *Copy) finding.Evidence {
 		return evidencef("%s could not be read", c.Dir)
 	}
 	l := c.Log
-	return evidencef("%s: offsets from %d, log end %d, newest epoch %d, %s bytes", c.Dir, l.LogStartOffset, l.LogEndOffset, l.LatestEpoch(), humanize.Comma(l.Bytes))
+	return evidencef("%s: offsets from %d, log end %d, newest epoch %d, %s bytes", c.Dir, l.LogStartOffset, l.LogEndOffset, l.LatestEpoch(), words.Comma(l.Bytes))
 }
 
 func evidencef(format string, args ...any) finding.Evidence {
@@ -371,12 +363,4 @@ func (inc *Inputs) Findings() []finding.Finding {
 		whole = append(whole, inc.splitClusterFindings()...)
 	}
 	return append(out, whole...)
-}
-
-// listed joins words as a sentence does.
-func listed(phrases []string) string {
-	if len(phrases) < 2 {
-		return strings.Join(phrases, "")
-	}
-	return strings.Join(phrases[:len(phrases)-1], ", ") + " and " + phrases[len(phrases)-1]
 }

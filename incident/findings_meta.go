@@ -7,6 +7,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/kafkacmd"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -54,7 +55,7 @@ func (inc *Inputs) suggestMetaProperties(cl *Cluster, b *logdir.Broker, d *logdi
 			f.Next = "Move what is left of the file aside: while it is there kafka-storage.sh format only says that the directory is formatted. Then write" + strings.TrimPrefix(f.Next, "Write")
 		}
 		if len(lacks) > 0 {
-			f.Next += fmt.Sprintf(", with %s", listed(lacks))
+			f.Next += fmt.Sprintf(", with %s", words.List(lacks))
 		}
 		switch {
 		case directory != "":
@@ -92,7 +93,7 @@ func (inc *Inputs) otherCluster(d *logdir.LogDir) (id, from string) {
 	if n := len(names); n > most {
 		names = append(names[:most], fmt.Sprintf("%d more", n-most))
 	}
-	return id, "meta.properties of " + onBrokers(names)
+	return id, "meta.properties of " + brokerList(names)
 }
 
 // directoryOf is the directory.id that is left of those with which the metadata know the broker, when

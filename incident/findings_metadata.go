@@ -11,11 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/batch"
 	"kafsck/check"
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -320,7 +319,7 @@ func (b *metadataBatch) record(offset int64) metadataRecord {
 	rec, err := kraft.DecodeRecord(r.Value)
 	text, failed := json.Marshal(rec)
 	if err := errors.Join(err, failed); err != nil || json.Unmarshal(text, &parts) != nil {
-		m.words = fmt.Sprintf("a record of %s bytes that cannot be decoded", humanize.Comma(int64(len(r.Value))))
+		m.words = fmt.Sprintf("a record of %s bytes that cannot be decoded", words.Comma(int64(len(r.Value))))
 		return m
 	}
 	m.words, m.fields = fmt.Sprint(rec.Type()), parts.Data

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -56,7 +57,7 @@ func (inc *Inputs) copiedIDs(cl *Cluster) []finding.Finding {
 		}
 		slices.Sort(names)
 		reported := names[:min(len(names), maxNames)]
-		text := listed(reported)
+		text := words.List(reported)
 		if n := len(names) - len(reported); n > 0 {
 			text = fmt.Sprintf("%s and %d more", strings.Join(reported, ", "), n)
 		}

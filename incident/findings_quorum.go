@@ -29,7 +29,7 @@ func (inc *Inputs) quorumFindings(cl *Cluster, list []finding.Finding) []finding
 		if ok && s.dir != nil && !reported && (s.end < s.reached || fatal) {
 			summary := "the metadata log is empty"
 			if s.end < s.reached {
-				summary = "the metadata log lacks " + offsetsOf(s.end, s.reached) + ", which the files beside it prove it had: segments were removed, cut short or left out of the copy"
+				summary = "the metadata log lacks " + words.Offsets(s.end, s.reached) + ", which the files beside it prove it had: segments were removed, cut short or left out of the copy"
 			}
 			list = append(list, finding.Finding{Code: "metadata-log-damaged", Severity: finding.Warning, Count: 1, At: check.Subject{Broker: name}.At(s.dir.Dir), Summary: summary, Next: check.Next("metadata-log-damaged")})
 		}

@@ -5,9 +5,8 @@ import (
 	"hash/crc32"
 	"iter"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -111,14 +110,14 @@ func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 			if first < 0 {
 				return "they hold no common offset", unknown, nil
 			}
-			return fmt.Sprintf("all %s records that both hold (%s) are the same, epochs included", humanize.Comma(records), offsetsOf(first, last)), oneTopic, nil
+			return fmt.Sprintf("all %s records that both hold (%s) are the same, epochs included", words.Comma(records), words.Offsets(first, last)), oneTopic, nil
 		}
 		if x != y {
 			at := min(x.from, y.from)
 			if first < 0 {
 				return fmt.Sprintf("they differ from the first offset that both hold, %d, on", max(at, from)), "no common prefix, so the topic was created again", nil
 			}
-			return fmt.Sprintf("the first %s records (%s) are the same, epochs included, and they differ from offset %d on", humanize.Comma(records), offsetsOf(first, last), at), "one topic whose logs part there", nil
+			return fmt.Sprintf("the first %s records (%s) are the same, epochs included, and they differ from offset %d on", words.Comma(records), words.Offsets(first, last), at), "one topic whose logs part there", nil
 		}
 		if first < 0 {
 			first = x.from
@@ -126,7 +125,7 @@ func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 		last = x.next
 		records += x.records
 	}
-	return fmt.Sprintf("the first %s records that both hold (%s) are the same, epochs included; the rest was not compared", humanize.Comma(records), offsetsOf(first, last)), "most likely one and the same topic", nil
+	return fmt.Sprintf("the first %s records that both hold (%s) are the same, epochs included; the rest was not compared", words.Comma(records), words.Offsets(first, last)), "most likely one and the same topic", nil
 }
 
 // OneTopic reports whether two directories of one partition name, under different topic ids, are one

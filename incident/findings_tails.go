@@ -5,6 +5,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -19,7 +20,7 @@ func gradeTails(ctx context.Context, c *Copy, list []finding.Finding) []finding.
 		// After a failed read the finding stays a warning.
 		if loaded, err := loadCopy(ctx, c.Log.Partition, broker.Latest); err == nil && loaded.Outcome == broker.OK && loaded.LogEndOffset < c.Log.LogEndOffset {
 			f.Severity = finding.Damage
-			f.Summary += "; the next start hides " + offsetsOf(loaded.LogEndOffset, c.Log.LogEndOffset)
+			f.Summary += "; the next start hides " + words.Offsets(loaded.LogEndOffset, c.Log.LogEndOffset)
 		}
 	}
 	return list

@@ -56,7 +56,7 @@ func (g *grader) grade(x part) ([]Loss, error) {
 				piece := commitment.Piece{From: from, To: to, Epoch: b.Epoch, MaxTimestamp: b.MaxTimestamp, Copies: indexes, Brokers: brokers}
 				l := g.gradePiece(common, &piece, x.Unsure)
 				if b.Control() {
-					l.DataRecords = ptr(0)
+					l.DataRecords = new(int64)
 				} else if aborted {
 					l.AbortedRecords = *l.Records
 				}
@@ -69,7 +69,7 @@ func (g *grader) grade(x part) ([]Loss, error) {
 
 // gradePiece completes l for a piece that has a record at every offset.
 func (g *grader) gradePiece(l Loss, p *commitment.Piece, unsure bool) Loss {
-	l.From, l.To, l.Records, l.DataRecords = ptr(p.From), ptr(p.To), ptr(p.To-p.From), ptr(p.To-p.From)
+	l.From, l.To, l.Records, l.DataRecords = new(p.From), new(p.To), new(p.To-p.From), new(p.To-p.From)
 	l.FirstMs, l.LastMs, l.Epochs = p.MaxTimestamp, p.MaxTimestamp, []int32{}
 	if p.Epoch >= 0 {
 		l.Epochs = []int32{p.Epoch}

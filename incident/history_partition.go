@@ -257,7 +257,7 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *Partition) {
 	case graded(commitment.Yes):
 		tell(LostYes, "records that had been committed are not in the log of the leader")
 	case graded(commitment.Unknown) && u.onlyTraces() && len(x.absentHolders(c)) > 0:
-		tell(LostUnknown, "no copy here holds what the election may have thrown away; %s, which led before or was in the ISR, may hold it and is not among the inputs: copy that disk", numbersOf(x.absentHolders(c)))
+		tell(LostUnknown, "no copy here holds what the election may have thrown away; %s, which led before or was in the ISR, may hold it and is not among the inputs: copy that disk", brokerList(x.absentHolders(c)))
 		u.AskFor = x.absentHolders(c)
 	case graded(commitment.Unknown):
 		tell(LostMaybe, "nothing proves that the lost records had been committed, nor that they had not")
@@ -268,7 +268,7 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *Partition) {
 	case c.Uncertain:
 		tell(LostUnknown, "metadata are missing or damaged before this record")
 	case len(x.absentHolders(c)) > 0:
-		tell(LostUnknown, "no copy here holds anything that the log of the leader lacks for it, but %s, which led before or was in the ISR, is not among the inputs: copy that disk", numbersOf(x.absentHolders(c)))
+		tell(LostUnknown, "no copy here holds anything that the log of the leader lacks for it, but %s, which led before or was in the ISR, is not among the inputs: copy that disk", brokerList(x.absentHolders(c)))
 		u.AskFor = x.absentHolders(c)
 	default:
 		tell(LostNothing, "no copy holds anything, and nothing else tells of anything, that the log of the leader lacks for it")

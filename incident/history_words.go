@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/words"
 	"kafsck/kraft"
 )
 
@@ -35,10 +36,10 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 	}
 	left, joined := difference(prev.ISR, c.ISR)
 	if len(left) > 0 && !c.FromSnapshot {
-		say("%s left the ISR", numbersOf(left))
+		say("%s left the ISR", brokerList(left))
 	}
 	if len(joined) > 0 && !c.FromSnapshot {
-		say("%s joined the ISR", numbersOf(joined))
+		say("%s joined the ISR", brokerList(joined))
 	}
 	phrases = append(phrases, describeReassignment(prev, c)...)
 	if prev.Recovering && !c.Recovering {
@@ -89,18 +90,18 @@ func describeELR(prev, c *kraft.Change) string {
 	left, joined := difference(prev.ELR, c.ELR)
 	switch {
 	case len(c.ELR) == 0 && len(left) == 1:
-		return fmt.Sprintf("ELR emptied: %s is no longer eligible to lead", numbersOf(left))
+		return fmt.Sprintf("ELR emptied: %s is no longer eligible to lead", brokerList(left))
 	case len(c.ELR) == 0 && len(left) > 1:
-		return fmt.Sprintf("ELR emptied: %s are no longer eligible to lead", numbersOf(left))
+		return fmt.Sprintf("ELR emptied: %s are no longer eligible to lead", brokerList(left))
 	case len(left)+len(joined) == 0:
 		return fmt.Sprintf("last known ELR is now %s", idList(c.LastKnownELR))
 	}
 	var phrases []string
 	if len(left) > 0 {
-		phrases = append(phrases, fmt.Sprintf("%s left the ELR", numbersOf(left)))
+		phrases = append(phrases, fmt.Sprintf("%s left the ELR", brokerList(left)))
 	}
 	if len(joined) > 0 {
-		phrases = append(phrases, fmt.Sprintf("%s joined the ELR", numbersOf(joined)))
+		phrases = append(phrases, fmt.Sprintf("%s joined the ELR", brokerList(joined)))
 	}
 	return strings.Join(phrases, "; ")
 }
@@ -146,17 +147,6 @@ func describeReassignment(prev, c *kraft.Change) []string {
 		phrases = append(phrases, fmt.Sprintf("replicas are now %v", c.Replicas))
 	}
 	return phrases
-}
-
-func numbersOf(ids []int32) string {
-	phrases := make([]string, len(ids))
-	for i, id := range ids {
-		phrases[i] = fmt.Sprint(id)
-	}
-	if len(phrases) == 1 {
-		return "broker " + phrases[0]
-	}
-	return "brokers " + listed(phrases)
 }
 
 // Says tells an event in words.
@@ -205,18 +195,10 @@ func (e *MetadataEvent) Says() string {
 	case BrokerDirsChanged:
 		phrases = fmt.Sprintf("broker %d reports other log directories", e.Broker)
 	case MetadataGap:
-		phrases = fmt.Sprintf("metadata offsets %s are in no copy", offsetsBetween(e.Offset, e.To))
+		phrases = fmt.Sprintf("metadata offsets %s are in no copy", words.Span(e.Offset, e.To))
 	}
 	if e.FromSnapshot {
 		phrases += " (from a snapshot: so at this time or before)"
 	}
 	return phrases
-}
-
-// offsetsBetween prints [from, to) inclusively.
-func offsetsBetween(from, to int64) string {
-	if to <= from+1 {
-		return fmt.Sprint(from)
-	}
-	return fmt.Sprintf("%d–%d", from, to-1)
 }

@@ -232,8 +232,6 @@ func subtract(list []diff.Gone, spans []replica.Span) []diff.Gone {
 	return out
 }
 
-func ptr(v int64) *int64 { return &v }
-
 // appendLoss joins a loss to the one before it when they touch and every answer
 // is the same.
 func appendLoss(list []Loss, l Loss) []Loss {
@@ -260,9 +258,9 @@ func joinLoss(a, b *Loss) {
 	if slices.ContainsFunc(a.Evidence, passed) {
 		a.Evidence = slices.DeleteFunc(slices.Clone(a.Evidence), passed)
 	}
-	a.Records = ptr(*a.Records + *b.Records)
+	a.Records = new(*a.Records + *b.Records)
 	a.LastMs = max(a.LastMs, b.LastMs)
-	a.DataRecords = ptr(*a.DataRecords + *b.DataRecords)
+	a.DataRecords = new(*a.DataRecords + *b.DataRecords)
 	a.AbortedRecords += b.AbortedRecords
 	a.Epochs = appendNew(a.Epochs, b.Epochs)
 }

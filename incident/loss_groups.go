@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/dustin/go-humanize"
+	"kafsck/internal/words"
 )
 
 // addReaders names, for each loss, the consumer groups that had read inside it, and what
@@ -152,9 +152,9 @@ func (j *Finder) groupsUnknown() string {
 	case len(g.Errors) > 0:
 		return fmt.Sprintf("a copy of __consumer_offsets could not be read: %v", g.Errors[0])
 	case skipped > 0:
-		return fmt.Sprintf("%s batches or stretches of __consumer_offsets are damaged", humanize.Comma(skipped))
+		return fmt.Sprintf("%s batches or stretches of __consumer_offsets are damaged", words.Comma(skipped))
 	case len(g.Undecoded) > 0:
-		return fmt.Sprintf("%s records of __consumer_offsets could not be decoded: %s", humanize.Comma(g.Undecoded[0].Count), g.Undecoded[0].Reason)
+		return fmt.Sprintf("%s records of __consumer_offsets could not be decoded: %s", words.Comma(g.Undecoded[0].Count), g.Undecoded[0].Reason)
 	}
 	return ""
 }

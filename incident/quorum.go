@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/internal/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -101,7 +102,7 @@ func (q *quorumLoss) describe(b *logdir.Broker) string {
 	case s.dir == nil:
 		what = "its metadata directory is gone, or on a disk that was not given"
 	case s.end < s.reached:
-		what = "after a start it lacks metadata " + offsetsOf(s.end, s.reached)
+		what = "after a start it lacks metadata " + words.Offsets(s.end, s.reached)
 	}
 	return fmt.Sprintf("node %d %s, and %s", b.ID, role, what)
 }

@@ -231,11 +231,3 @@ func nameList(copies []*Copy) string {
 	}
 	return "[" + strings.Join(out, ", ") + "]"
 }
-
-func idList(list []int32) string {
-	var out []string
-	for _, x := range list {
-		out = append(out, fmt.Sprint(x))
-	}
-	return "[" + strings.Join(out, ", ") + "]"
-}

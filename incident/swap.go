@@ -6,12 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/broker"
 	"kafsck/check"
 	"kafsck/diff"
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -123,7 +122,7 @@ func swapComplete(ctx context.Context, inc *Inputs, p *Partition, c *Copy, s che
 		case strings.HasSuffix(a.File, ".log"):
 			text := a.File
 			if a.ToOffset > a.From {
-				text += fmt.Sprintf(" (%s)", offsetsOf(a.From, a.ToOffset))
+				text += fmt.Sprintf(" (%s)", words.Offsets(a.From, a.ToOffset))
 			}
 			originals = append(originals, text)
 		default:
@@ -144,11 +143,11 @@ func swapComplete(ctx context.Context, inc *Inputs, p *Partition, c *Copy, s che
 	if len(originals) > 0 {
 		beside := ""
 		if others > 0 {
-			beside = fmt.Sprintf(", and %s beside them", counted(others, "file"))
+			beside = fmt.Sprintf(", and %s beside them", words.Count(others, "file", "files"))
 		}
 		f.Evidence = append(f.Evidence, evidencef("it deletes %s%s", named(originals), beside))
 	} else if others > 0 {
-		f.Evidence = append(f.Evidence, evidencef("it deletes %s", counted(others, "other file")))
+		f.Evidence = append(f.Evidence, evidencef("it deletes %s", words.Count(others, "other file", "other files")))
 	}
 	f.Evidence = append(f.Evidence, evidencef("%s", why))
 	if loaded.Outcome != broker.OK && loaded.Outcome != broker.BecomesStray {
@@ -204,7 +203,7 @@ func swapCovers(p *Partition, c *Copy, f *finding.Finding) {
 				f.At.From, f.At.To = g.From, g.To
 			}
 			if n <= maxSwapFiles {
-				lost = append(lost, offsetsOf(g.From, g.To))
+				lost = append(lost, words.Offsets(g.From, g.To))
 			}
 		}
 	}
@@ -244,7 +243,7 @@ func swapDone(c *Copy, s check.Subject, left leftBySwap) []finding.Finding {
 	if len(inside) == 0 {
 		return nil
 	}
-	f := swapFinding(s, finding.Note, inside[0], fmt.Sprintf("a replacement of segments is finished; %s of what it replaced wait to be deleted", counted(len(inside), ".log.deleted file")))
+	f := swapFinding(s, finding.Note, inside[0], fmt.Sprintf("a replacement of segments is finished; %s of what it replaced wait to be deleted", words.Count(len(inside), ".log.deleted file", ".log.deleted files")))
 	f.At.From = inside[0].BaseOffset
 	f.Count = len(inside)
 	f.Evidence = append(f.Evidence, evidencef("the next start deletes %s", fileNames(inside)))
@@ -265,11 +264,4 @@ func named(names []string) string {
 		return fmt.Sprintf("%s and %d more files", strings.Join(names[:maxSwapFiles], ", "), n-maxSwapFiles)
 	}
 	return strings.Join(names, ", ")
-}
-
-func counted(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%s %ss", humanize.Comma(int64(n)), what)
 }

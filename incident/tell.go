@@ -1,15 +1,15 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -27,14 +27,6 @@ func (p *Partition) reportComparison() {
 	if !stuck {
 		p.reportLeaderBehind()
 	}
-}
-
-// offsetsOf names the offsets [from, to), shown inclusively.
-func offsetsOf(from, to int64) string {
-	if to <= from+1 {
-		return fmt.Sprintf("offset %d", from)
-	}
-	return fmt.Sprintf("offsets %d–%d", from, to-1)
 }
 
 // epochsOf names epochs; -1 is that of messages that carry none.
@@ -84,8 +76,8 @@ func (p *Partition) reportStuckFollowers() bool {
 			}
 		}
 		p.addRangeFinding("leader-batch-bad-followers-stuck", finding.Loss, leader, a.From, leader.Log.LogEndOffset,
-			fmt.Sprintf("all other replicas end at %d, where the log of %s is damaged: following it they can never pass that, and it alone holds %s", a.From, p.describeLeader(), offsetsOf(a.To, leader.Log.LogEndOffset)),
-			evidencef("%s position %d, %s bytes, %s: %s", leader.Log.Segments[a.Segment].Log.Path, a.Position, humanize.Comma(a.Length), offsetsOf(a.From, a.To), orElse(a.Detail, "not readable")))
+			fmt.Sprintf("all other replicas end at %d, where the log of %s is damaged: following it they can never pass that, and it alone holds %s", a.From, p.describeLeader(), words.Offsets(a.To, leader.Log.LogEndOffset)),
+			evidencef("%s position %d, %s bytes, %s: %s", leader.Log.Segments[a.Segment].Log.Path, a.Position, words.Comma(a.Length), words.Offsets(a.From, a.To), cmp.Or(a.Detail, "not readable")))
 		f := &p.Findings[len(p.Findings)-1]
 		f.At.File, f.At.Position, f.At.Length = leader.Log.Segments[a.Segment].Log.Path, a.Position, a.Length
 		if d := leader.Log.Partition.LogDir; !d.CleanShutdown && !d.Bare && !d.Partial && !d.Incomplete {
@@ -103,13 +95,6 @@ func (p *Partition) describeLeader() string {
 		return "broker " + p.Ruling.Leader.Name + " (guessed to be the leader)"
 	}
 	return name
-}
-
-func orElse(s, otherwise string) string {
-	if s == "" {
-		return otherwise
-	}
-	return s
 }
 
 // reportForks: the replicas hold different records.
@@ -133,10 +118,10 @@ func (p *Partition) reportForks() {
 		}
 		if len(evidence) < 4 {
 			if d.Kind == diff.RecordLoss && d.Bad >= 0 {
-				evidence = append(evidence, evidencef("%s: the latest value of a key is not in the log of broker %s; compared: brokers %s and %s", offsetsOf(d.From, d.To), [2]*Copy{d.A, d.B}[d.Bad].Broker.Name, d.A.Broker.Name, d.B.Broker.Name))
+				evidence = append(evidence, evidencef("%s: the latest value of a key is not in the log of broker %s; compared: brokers %s and %s", words.Offsets(d.From, d.To), [2]*Copy{d.A, d.B}[d.Bad].Broker.Name, d.A.Broker.Name, d.B.Broker.Name))
 				continue
 			}
-			evidence = append(evidence, evidencef("brokers %s and %s, %s at %s: %s against %s", d.A.Broker.Name, d.B.Broker.Name, d.Kind, offsetsOf(d.From, d.To), epochsOf(d.Sides[0].Epochs), epochsOf(d.Sides[1].Epochs)))
+			evidence = append(evidence, evidencef("brokers %s and %s, %s at %s: %s against %s", d.A.Broker.Name, d.B.Broker.Name, d.Kind, words.Offsets(d.From, d.To), epochsOf(d.Sides[0].Epochs), epochsOf(d.Sides[1].Epochs)))
 		}
 	}
 	if first == nil {
@@ -223,7 +208,7 @@ func (p *Partition) reportCommittedLoss() {
 		}
 		to = max(to, *l.To)
 		if len(evidence) < 4 {
-			e := evidencef("%s, %s, held by %s", offsetsOf(*l.From, *l.To), epochsOf(l.Epochs), describeBrokers(l.HeldBy))
+			e := evidencef("%s, %s, held by %s", words.Offsets(*l.From, *l.To), epochsOf(l.Epochs), describeBrokers(l.HeldBy))
 			for _, x := range l.Evidence {
 				if x.Says == commitment.Yes {
 					e.Claim += ": " + x.Claim
@@ -236,9 +221,9 @@ func (p *Partition) reportCommittedLoss() {
 	if holder == nil {
 		return
 	}
-	summary := fmt.Sprintf("committed records are gone from the log of %s and survive on other copies only: %s", p.describeLeader(), offsetsOf(from, to))
+	summary := fmt.Sprintf("committed records are gone from the log of %s and survive on other copies only: %s", p.describeLeader(), words.Offsets(from, to))
 	if code == "epoch-skips-committed-range" {
-		summary = fmt.Sprintf("a newer leader epoch begins at %d, below the high watermark of the one before: it replaced committed records at %s", from, offsetsOf(from, to))
+		summary = fmt.Sprintf("a newer leader epoch begins at %d, below the high watermark of the one before: it replaced committed records at %s", from, words.Offsets(from, to))
 	}
 	p.addRangeFinding(code, finding.Loss, holder, from, to, summary, evidence...)
 	p.Findings[len(p.Findings)-1].Count = n
@@ -287,7 +272,7 @@ func (p *Partition) notePendingSwap() {
 		switch {
 		case f.Code != "interrupted-swap" || f.At.Broker != p.Ruling.leaderCopy.Broker.Name:
 		case len(others) > 0:
-			f.Evidence = append(f.Evidence, evidencef("nothing is gone yet; such records are on %s as well", listed(others)))
+			f.Evidence = append(f.Evidence, evidencef("nothing is gone yet; such records are on %s as well", words.List(others)))
 		default:
 			f.Evidence = append(f.Evidence, evidencef("nothing is gone yet; no other replica among the inputs holds these records"))
 		}
@@ -316,7 +301,7 @@ func describeBrokers(refs []BrokerRef) string {
 		}
 		phrases = append(phrases, "broker "+b.Name)
 	}
-	return listed(phrases)
+	return words.List(phrases)
 }
 
 // beyondLeaderEnd reports whether a loss is the end of logs that are longer than the
@@ -346,7 +331,7 @@ func (p *Partition) reportLeaderBehind() {
 		if hw := d.B.Log.HighWatermark; hw != nil {
 			below = max(min(*hw, d.To)-d.From, 0)
 		}
-		evidence = append(evidence, evidencef("broker %s ends at %d, %s offsets above the leader's end; %s of them lie below its stored high watermark", d.B.Broker.Name, d.To, humanize.Comma(d.To-d.From), humanize.Comma(below)))
+		evidence = append(evidence, evidencef("broker %s ends at %d, %s offsets above the leader's end; %s of them lie below its stored high watermark", d.B.Broker.Name, d.To, words.Comma(d.To-d.From), words.Comma(below)))
 	}
 	counts := slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Counts() && longest != nil && lossOverlaps(&l, longest) })
 	if longest == nil || !counts {
@@ -354,7 +339,7 @@ func (p *Partition) reportLeaderBehind() {
 	}
 	if leader.Log.LatestEpoch() <= longest.B.Log.Lineage.Latest() {
 		p.addRangeFinding("replica-ahead-of-leader", finding.Loss, longest.B, longest.From, longest.To,
-			fmt.Sprintf("broker %s holds %s offsets more than %s, in the newest epoch of both (%s): that log lost its tail", longest.B.Broker.Name, humanize.Comma(longest.To-longest.From), p.describeLeader(), offsetsOf(longest.From, longest.To)), evidence...)
+			fmt.Sprintf("broker %s holds %s offsets more than %s, in the newest epoch of both (%s): that log lost its tail", longest.B.Broker.Name, words.Comma(longest.To-longest.From), p.describeLeader(), words.Offsets(longest.From, longest.To)), evidence...)
 		return
 	}
 	// Offsets that two or more replicas held may have been acknowledged to acks=all
@@ -367,12 +352,12 @@ func (p *Partition) reportLeaderBehind() {
 	}
 	slices.Sort(ends)
 	slices.Reverse(ends)
-	estimate := []finding.Evidence{evidencef("acks=1: the longest log counts, %s records", humanize.Comma(ends[0]-longest.From))}
+	estimate := []finding.Evidence{evidencef("acks=1: the longest log counts, %s records", words.Comma(ends[0]-longest.From))}
 	if len(ends) > 1 {
-		estimate = append(estimate, evidencef("acks=all with min.insync.replicas 2: what two replicas held counts, %s records", humanize.Comma(ends[1]-longest.From)))
+		estimate = append(estimate, evidencef("acks=all with min.insync.replicas 2: what two replicas held counts, %s records", words.Comma(ends[1]-longest.From)))
 	} else {
 		estimate = append(estimate, evidencef("acks=all with min.insync.replicas 2: 0 records, if the replicas among these inputs are all"))
 	}
 	p.addRangeFinding("unclean-election-estimate", finding.Loss, longest.B, longest.From, longest.To,
-		fmt.Sprintf("broker %s leads in epoch %d and lacks what other replicas wrote before it: up to %s records from offset %d on", leader.Broker.Name, leader.Log.LatestEpoch(), humanize.Comma(ends[0]-longest.From), longest.From), append(estimate, evidence...)...)
+		fmt.Sprintf("broker %s leads in epoch %d and lacks what other replicas wrote before it: up to %s records from offset %d on", leader.Broker.Name, leader.Log.LatestEpoch(), words.Comma(ends[0]-longest.From), longest.From), append(estimate, evidence...)...)
 }

@@ -99,7 +99,7 @@ func (j *Finder) onlyRemote(leader *Copy) []Loss {
 		for _, x := range j.notInCopies(leader, s, []int32{r.Epoch}) {
 			proof, _ := w.Testify(&commitment.Piece{From: x.From, To: x.To, Epoch: r.Epoch})
 			cause, election := traceCause(j.p, leader, x.From, r.Epoch)
-			l := trace(ptr(x.From), ptr(x.To), commitment.Yes, cause, proof)
+			l := trace(new(x.From), new(x.To), commitment.Yes, cause, proof)
 			l.Epochs, l.Election = []int32{r.Epoch}, election
 			if r.held {
 				l.HeldBy, l.Copies = []BrokerRef{remoteTier}, []CopyRef{{Broker: remoteTier, State: RemoteState, File: r.ID}}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kafsck/batch"
+	"kafsck/internal/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -48,7 +49,13 @@ func (t *Timeline) Add(p *Partition) {
 	}
 	for _, k := range order {
 		e := writes[k]
-		e.Says += " (" + whereSeen(e.Brokers) + ")"
+		var names []string
+		for _, b := range e.Brokers {
+			if !slices.Contains(names, b.Name) {
+				names = append(names, b.Name)
+			}
+		}
+		e.Says += " (on " + brokerList(names) + ")"
 		t.add(*e)
 	}
 	t.traces(p)
@@ -60,19 +67,6 @@ type write struct {
 	epoch int32
 	from  int64
 	ms    int64
-}
-
-func whereSeen(brokers []BrokerRef) string {
-	var names []string
-	for _, b := range brokers {
-		if !slices.Contains(names, b.Name) {
-			names = append(names, b.Name)
-		}
-	}
-	if len(names) == 1 {
-		return "on broker " + names[0]
-	}
-	return "on brokers " + listed(names)
 }
 
 // writesOf is the first and the last batch of each epoch in one copy, by their largest
@@ -99,9 +93,9 @@ func (t *Timeline) writesOf(p *Partition, c *Copy) ([]TimelineEvent, error) {
 				e := event(p.Cluster, end.kind)
 				e.Partition, e.TopicID, e.Epoch, e.From, e.To, e.rank = p.Name, p.TopicID, r.Epoch, b.Base, b.Next(), rankBatch
 				e.Brokers, e.Source = []BrokerRef{c.Broker}, c.Dir
-				e.Says = fmt.Sprintf("%s of epoch %d: offsets %s", end.says, r.Epoch, offsetsBetween(b.Base, b.Next()))
+				e.Says = fmt.Sprintf("%s of epoch %d: offsets %s", end.says, r.Epoch, words.Span(b.Base, b.Next()))
 				if r.Epoch < 0 {
-					e.Says = fmt.Sprintf("%s without a leader epoch: offsets %s", end.says, offsetsBetween(b.Base, b.Next()))
+					e.Says = fmt.Sprintf("%s without a leader epoch: offsets %s", end.says, words.Span(b.Base, b.Next()))
 				}
 				if c.State != replica.Live {
 					e.Says += ", " + string(c.State)
@@ -147,7 +141,7 @@ func (t *Timeline) holes(p *Partition, c *Copy) error {
 		e := event(p.Cluster, TimeGap)
 		e.Partition, e.TopicID, e.From, e.To, e.rank = p.Name, p.TopicID, a.From, a.To, rankBatch
 		e.Brokers, e.Source = []BrokerRef{c.Broker}, c.Dir
-		e.Says = fmt.Sprintf("offsets %s are missing on broker %s; the time is that of the batch behind them", offsetsBetween(a.From, a.To), c.Broker.Name)
+		e.Says = fmt.Sprintf("offsets %s are missing on broker %s; the time is that of the batch behind them", words.Span(a.From, a.To), c.Broker.Name)
 		for b, err := range c.Log.Blocks(a.To, a.To+1) {
 			if err != nil {
 				return err
@@ -223,7 +217,7 @@ func (t *Timeline) traces(p *Partition) {
 			where = fmt.Sprintf("offset %d and above", *l.From)
 			if l.To != nil {
 				e.To = *l.To
-				where = "offsets " + offsetsBetween(*l.From, *l.To)
+				where = "offsets " + words.Span(*l.From, *l.To)
 			}
 		}
 		e.Says = fmt.Sprintf("records are gone and in no copy: %s (committed: %s)", where, l.Committed)

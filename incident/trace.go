@@ -77,7 +77,7 @@ func intactNowhere(p *Partition, c *Copy) ([]Loss, error) {
 func trace(from, to *int64, grade commitment.Grade, cause string, evidence ...commitment.Evidence) Loss {
 	l := Loss{From: from, To: to, Epochs: []int32{}, Basis: "trace", Committed: grade, Acknowledged: commitment.AckedUnknown, Evidence: evidence, Cause: cause, FirstMs: -1, LastMs: -1}
 	if from != nil && to != nil {
-		l.Records = ptr(*to - *from)
+		l.Records = new(*to - *from)
 	}
 	return l
 }
@@ -107,7 +107,7 @@ func beyondEnds(p *Partition, leader *Copy) []Loss {
 		}
 	}
 	if top > reached {
-		out = append(out, trace(ptr(reached), ptr(top), commitment.Yes, CauseUnknown, proofs...))
+		out = append(out, trace(new(reached), new(top), commitment.Yes, CauseUnknown, proofs...))
 	}
 	weak, below := top, top
 	proofs = nil
@@ -126,7 +126,7 @@ func beyondEnds(p *Partition, leader *Copy) []Loss {
 		}
 	}
 	if weak > below {
-		out = append(out, trace(ptr(below), ptr(weak), commitment.Unknown, CauseUnknown, proofs...))
+		out = append(out, trace(new(below), new(weak), commitment.Unknown, CauseUnknown, proofs...))
 	}
 	return out
 }
@@ -167,14 +167,14 @@ func damagedEverywhere(p *Partition, leader *Copy) ([]Loss, error) {
 			if !compacted {
 				proofs = watermarksAbove(p, s.To)
 			}
-			l := trace(ptr(s.From), ptr(s.To), commitment.Weigh(proofs), CauseDamage, proofs...)
+			l := trace(new(s.From), new(s.To), commitment.Weigh(proofs), CauseDamage, proofs...)
 			l.ToExact = true
 			if b.Epoch >= 0 {
 				l.Epochs = []int32{b.Epoch}
 			}
 			if n := len(out); n > 0 && *out[n-1].To == s.From && out[n-1].Committed == l.Committed {
 				out[n-1].To = l.To
-				out[n-1].Records = ptr(*out[n-1].To - *out[n-1].From)
+				out[n-1].Records = new(*out[n-1].To - *out[n-1].From)
 				continue
 			}
 			out = append(out, l)
@@ -257,7 +257,7 @@ func gapLosses(p *Partition, spans []replica.Span, cause string) []Loss {
 				}
 			}
 			proofs := watermarksAbove(p, to)
-			l := trace(ptr(s.From), ptr(to), commitment.Weigh(proofs), cause, proofs...)
+			l := trace(new(s.From), new(to), commitment.Weigh(proofs), cause, proofs...)
 			l.ToExact = true
 			out = append(out, l)
 			s.From = to
@@ -395,9 +395,9 @@ func uncleanElectionTrace(p *Partition, leader *Copy, changes []kraft.Change, i 
 	var from *int64
 	if previous <= highest {
 		if start, ok := startAtOrAfter(leader, c.LeaderEpoch); ok {
-			from = ptr(start)
+			from = new(start)
 		} else {
-			from = ptr(leader.Log.LogEndOffset)
+			from = new(leader.Log.LogEndOffset)
 		}
 	}
 	// Told as well: files set aside on the loser still hold some of that line.
@@ -475,11 +475,11 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]Loss, error) {
 			proof = []commitment.Evidence{{Kind: commitment.AcksKind, Says: commitment.Yes, Source: log.Name, Claim: "an acks=all producer was told ok for these records; no copy has them"}}
 		}
 		if n := len(out); n > 0 && *out[n-1].To == a.Offset && out[n-1].Acknowledged == acked {
-			out[n-1].To = ptr(a.Offset + 1)
-			out[n-1].Records = ptr(*out[n-1].To - *out[n-1].From)
+			out[n-1].To = new(a.Offset + 1)
+			out[n-1].Records = new(*out[n-1].To - *out[n-1].From)
 			continue
 		}
-		l := trace(ptr(a.Offset), ptr(a.Offset+1), grade, CauseUnknown, proof...)
+		l := trace(new(a.Offset), new(a.Offset+1), grade, CauseUnknown, proof...)
 		l.Acknowledged, l.ToExact = acked, false
 		out = append(out, l)
 	}

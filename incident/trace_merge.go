@@ -56,7 +56,7 @@ func mergeTraces(list []Loss) []Loss {
 			rest = append(rest, o)
 		case o.From != nil && *o.From < first:
 			// Below what the others tell nothing is known.
-			o.To, o.Records = ptr(first), ptr(first-*o.From)
+			o.To, o.Records = new(first), new(first-*o.From)
 			closed = append(closed, o)
 		}
 	}
@@ -87,7 +87,7 @@ func foldIn(list []Loss, l Loss) []Loss {
 				old.From = nil
 				break
 			}
-			old.From, old.Records = ptr(hi), mergedCount(&old, &old, *old.To-hi)
+			old.From, old.Records = new(hi), mergedCount(&old, &old, *old.To-hi)
 		}
 		if old.From != nil {
 			out = append(out, old)
@@ -102,13 +102,13 @@ func pieceOf(l Loss, from, to int64) []Loss {
 		return nil
 	}
 	l.ToExact = l.ToExact || to < *l.To
-	l.From, l.To, l.Records = ptr(from), ptr(to), mergedCount(&l, &l, to-from)
+	l.From, l.To, l.Records = new(from), new(to), mergedCount(&l, &l, to-from)
 	return []Loss{l}
 }
 
 func mergeOverlap(a, b Loss, from, to int64) Loss {
 	exact := a.ToExact && to == *a.To || b.ToExact && to == *b.To || to < *a.To || to < *b.To
-	a.From, a.To, a.Records = ptr(from), ptr(to), mergedCount(&a, &b, to-from)
+	a.From, a.To, a.Records = new(from), new(to), mergedCount(&a, &b, to-from)
 	a.ToExact = exact
 	a.Evidence = appendEvidence(a.Evidence, b.Evidence)
 	a.Committed = commitment.Weigh(a.Evidence)
@@ -129,7 +129,7 @@ func mergedCount(a, b *Loss, n int64) *int64 {
 	if a.Records == nil || b.Records == nil {
 		return nil
 	}
-	return ptr(n)
+	return new(n)
 }
 
 func appendEvidence(list, more []commitment.Evidence) []commitment.Evidence {

@@ -210,7 +210,7 @@ func truncationTrace(p *Partition, leader *Copy, t *truncation, s replica.Span, 
 	default:
 		e.Claim = claim + fmt.Sprintf("; its log had ended at %d: nothing says that these records were replicated", t.end)
 	}
-	to := ptr(s.To)
+	to := new(s.To)
 	if s.To == unknownEnd {
 		to = nil
 	}
@@ -219,7 +219,7 @@ func truncationTrace(p *Partition, leader *Copy, t *truncation, s replica.Span, 
 		evidence = append(evidence, proof)
 	}
 	cause, election := traceCause(p, leader, s.From, epochs...)
-	l := trace(ptr(s.From), to, commitment.Weigh(evidence), cause, evidence...)
+	l := trace(new(s.From), to, commitment.Weigh(evidence), cause, evidence...)
 	l.Epochs, l.ToExact = slices.Clone(epochs), to != nil && (t.end >= 0 || s.To < t.watermark)
 	l.Election = election
 	return l

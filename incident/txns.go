@@ -130,9 +130,6 @@ func (t *Transactions) Any() bool {
 	return slices.ContainsFunc(t.Copies, func(c CopyTransactions) bool { return c.Any() })
 }
 
-// timeText is a timestamp in prose, UTC to the second.
-func timeText(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05Z") }
-
 // durationText is a time span of ms milliseconds in prose: what matters of it.
 func durationText(ms int64) string {
 	s := ms / 1000

@@ -3,6 +3,7 @@ package incident
 import (
 	"fmt"
 
+	"kafsck/internal/words"
 	"kafsck/internaltopic"
 	"kafsck/replica"
 )
@@ -117,7 +118,7 @@ func (j *hanging) judge(c *Copy, x *OpenTransaction) {
 		if x.OpenMs = newest - since; x.OpenMs > limit {
 			x.Hanging, x.Basis = true, ByClocks
 			x.Why = fmt.Sprintf("%s %s, and what was written last is of %s: %s without a marker, by the brokers' clocks; the coordinator aborts after %s at the latest (transaction.max.timeout.ms)",
-				how, timeText(since), timeText(newest), durationText(x.OpenMs), durationText(j.opt.MaxTimeout.Milliseconds()))
+				how, words.Time(since), words.Time(newest), durationText(x.OpenMs), durationText(j.opt.MaxTimeout.Milliseconds()))
 			if j.opt.assumed {
 				x.Why += ". That limit is assumed: with a higher one (--max-transaction-timeout) the transaction may still be alive, so run kafka-transactions.sh find-hanging before any abort"
 			}
@@ -130,7 +131,7 @@ func (j *hanging) judge(c *Copy, x *OpenTransaction) {
 		if ms := c.disk.newest.UnixMilli(); x.LastMs >= 0 && ms-x.LastMs > max(fileTimes.Milliseconds(), limit) {
 			x.Hanging, x.Basis, x.OpenMs = true, ByFileTimes, ms-x.LastMs
 			x.Why = fmt.Sprintf("its last batch is of %s, and the broker's files were written up to %s (a copy that did not keep file times shows when it was made): no marker came for %s; the coordinator aborts after %s at the latest (transaction.max.timeout.ms)",
-				timeText(x.LastMs), timeText(ms), durationText(x.OpenMs), durationText(j.opt.MaxTimeout.Milliseconds()))
+				words.Time(x.LastMs), words.Time(ms), durationText(x.OpenMs), durationText(j.opt.MaxTimeout.Milliseconds()))
 			return
 		}
 	}
@@ -172,7 +173,7 @@ func (j *hanging) byCoordinator(c *Copy, x *OpenTransaction) bool {
 		return false
 	}
 	if copied := copiedMs(c); copied >= 0 && s.UpdateMs > copied+copySlack.Milliseconds() {
-		x.Why = fmt.Sprintf("__transaction_state has a later state of %s than this copy, which ends at %s, can know of", timeText(s.UpdateMs), timeText(copied))
+		x.Why = fmt.Sprintf("__transaction_state has a later state of %s than this copy, which ends at %s, can know of", words.Time(s.UpdateMs), words.Time(copied))
 		return true
 	}
 	if d, ok := w.decided(&x.Transaction, j.p); ok {
@@ -185,17 +186,17 @@ func (j *hanging) byCoordinator(c *Copy, x *OpenTransaction) bool {
 		}
 		if s.UpdateMs > d.UpdateMs || s.Status != d.Status {
 			x.Hanging, x.Basis = true, ByCoordinator
-			x.Why = fmt.Sprintf("__transaction_state: the coordinator decided to %s it at %s and was done with it (%s at %s), but the marker is not here", x.Decision, timeText(d.UpdateMs), s.Status, timeText(s.UpdateMs))
+			x.Why = fmt.Sprintf("__transaction_state: the coordinator decided to %s it at %s and was done with it (%s at %s), but the marker is not here", x.Decision, words.Time(d.UpdateMs), s.Status, words.Time(s.UpdateMs))
 			return true
 		}
-		x.Why = fmt.Sprintf("__transaction_state: the coordinator decided to %s it at %s and was still writing markers: it will write this one when it runs", x.Decision, timeText(d.UpdateMs))
+		x.Why = fmt.Sprintf("__transaction_state: the coordinator decided to %s it at %s and was still writing markers: it will write this one when it runs", x.Decision, words.Time(d.UpdateMs))
 		return true
 	}
 	hangs := func(format string, args ...any) bool {
 		x.Hanging, x.Basis, x.Why = true, ByCoordinator, "__transaction_state: "+fmt.Sprintf(format, args...)
 		return true
 	}
-	state := fmt.Sprintf("%s, epoch %d, at %s", s.Status, s.ProducerEpoch, timeText(s.UpdateMs))
+	state := fmt.Sprintf("%s, epoch %d, at %s", s.Status, s.ProducerEpoch, words.Time(s.UpdateMs))
 	switch {
 	case s.ProducerID != x.ProducerID:
 		return hangs("its transactional id goes on as producer %d (%s): nobody will end what producer %d began", s.ProducerID, state, x.ProducerID)
@@ -209,9 +210,9 @@ func (j *hanging) byCoordinator(c *Copy, x *OpenTransaction) bool {
 		}
 		x.OpenMs = max(newest-s.StartMs, 0)
 		if over := newest - s.StartMs - int64(s.TimeoutMs); s.StartMs >= 0 && over > abortGrace.Milliseconds() {
-			return hangs("ongoing since %s, and its timeout of %s had passed for %s when the newest marker or state was written: the coordinator has not aborted it", timeText(s.StartMs), durationText(int64(s.TimeoutMs)), durationText(over))
+			return hangs("ongoing since %s, and its timeout of %s had passed for %s when the newest marker or state was written: the coordinator has not aborted it", words.Time(s.StartMs), durationText(int64(s.TimeoutMs)), durationText(over))
 		}
-		x.Why = fmt.Sprintf("__transaction_state: ongoing since %s; the coordinator aborts it when its timeout of %s has passed, unless its producer ends it", timeText(s.StartMs), durationText(int64(s.TimeoutMs)))
+		x.Why = fmt.Sprintf("__transaction_state: ongoing since %s; the coordinator aborts it when its timeout of %s has passed, unless its producer ends it", words.Time(s.StartMs), durationText(int64(s.TimeoutMs)))
 		return true
 	case s.Status == internaltopic.TransactionOngoing && s.ProducerEpoch == x.ProducerEpoch:
 		return hangs("its producer has a transaction (%s), but %s is not among its partitions: no marker will come here", state, j.p.Name)
