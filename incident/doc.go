@@ -1,19 +1,11 @@
-// Package incident tells the story over all inputs: for each partition who
-// rules, how the replicas differ, which records the ruling log does not have,
-// whether they had been committed, and who still holds them.
+// Package incident judges a set of copied log directories. For each partition it finds the leader,
+// how the replicas differ, which records the leader lacks, whether they were committed, and who
+// still holds them.
 //
-//	logdir.Case --> Open: cluster metadata of every disk, best one chosen
-//	            --> Partitions: for each partition, in name order
-//	                  replica.Read of every copy (in parallel)
-//	                  Ruling      metadata, --leader, or a guess that is called one
-//	                  diff.Pair   divergences
-//	                  diff.Missing + commitment.Court   losses with their proof
-//	                  traces      losses that left no copy
+// Open reads the cluster metadata. Incident.Partitions then takes each partition through the stages
+// in pipeline.go. Its logs are released when it has been yielded, so memory does not grow with the
+// number of partitions.
 //
-// A partition's logs are dropped when its story has been handed over, so memory
-// does not grow with the number of partitions.
-//
-// What it cannot know it says: a ruling leader whose disk is absent makes
-// "cannot tell", never "nothing lost". It never writes, and never lets stale
-// metadata speak for the present.
+// If the leader's disk is absent, the result is "cannot determine", never "nothing lost". Stale
+// metadata are not taken for the present state. The package writes no files.
 package incident

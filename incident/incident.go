@@ -4,6 +4,11 @@ import (
 	"context"
 	"iter"
 
+	"kafsck/incident/internal/findings"
+	"kafsck/incident/internal/loss"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/reader"
+	"kafsck/incident/internal/topics"
 	"kafsck/logdir"
 )
 
@@ -19,29 +24,29 @@ type Incident struct {
 
 	opt      Options
 	slots    chan struct{}
-	internal lazyInternal
-	lines    serverLines
-	ignored  ignoredEvidence
-	space    spaceSigns
+	internal topics.Cache
+	lines    model.ServerLines
+	ignored  loss.IgnoredEvidence
+	space    findings.SpaceSigns
 	txns     *TransactionJudge
 }
 
-func (inc *Incident) inputs() *Inputs {
-	return &Inputs{Case: inc.Case, Clusters: inc.Clusters, HotCopies: inc.HotCopies, opt: &inc.opt, lines: inc.lines, slots: inc.slots}
+func (inc *Incident) inputs() *model.Inputs {
+	return &model.Inputs{Case: inc.Case, Clusters: inc.Clusters, HotCopies: inc.HotCopies, Options: &inc.opt, Lines: inc.lines, Slots: inc.slots}
 }
 
-func (inc *Incident) topics() *TopicReader {
-	return &TopicReader{Inputs: inc.inputs(), Cache: &inc.internal, Judge: func(ctx context.Context, opt Options, g *partitionDirs) *Partition {
+func (inc *Incident) topics() *topics.Source {
+	return &topics.Source{Inputs: inc.inputs(), Cache: &inc.internal, Judge: func(ctx context.Context, opt Options, g *reader.PartitionDirs) *Partition {
 		return (&Incident{Case: inc.Case, Clusters: inc.Clusters, opt: opt}).judge(ctx, g)
 	}}
 }
 
 // Refs lists the selected partitions in the order of Partitions. Nothing is read.
 func (inc *Incident) Refs() []Ref {
-	groups := inc.inputs().listPartitions()
+	groups := reader.List(inc.inputs())
 	out := make([]Ref, len(groups))
 	for i, g := range groups {
-		out[i] = g.ref()
+		out[i] = g.Ref()
 	}
 	return out
 }
@@ -49,8 +54,8 @@ func (inc *Incident) Refs() []Ref {
 // One judges a single partition, nil if there is none of that name and id (or it is not
 // selected), or if ctx ends.
 func (inc *Incident) One(ctx context.Context, want Ref) *Partition {
-	for _, g := range inc.inputs().listPartitions() {
-		r := g.ref()
+	for _, g := range reader.List(inc.inputs()) {
+		r := g.Ref()
 		if r.Name != want.Name || r.TopicID != want.TopicID || r.Cluster.ID != want.Cluster.ID {
 			continue
 		}
@@ -69,7 +74,7 @@ func (inc *Incident) One(ctx context.Context, want Ref) *Partition {
 func (inc *Incident) With(change func(*Options)) *Incident {
 	other := &Incident{Case: inc.Case, Clusters: inc.Clusters, Errors: inc.Errors, Notes: inc.Notes, HotCopies: inc.HotCopies, opt: inc.opt, lines: inc.lines}
 	change(&other.opt)
-	other.slots = newReadSlots(&other.opt)
+	other.slots = reader.NewReadSlots(&other.opt)
 	other.txns = other.TransactionJudge(TransactionOptions{})
 	return other
 }
@@ -80,7 +85,7 @@ func (inc *Incident) Brokers() []BrokerRef {
 	var out []BrokerRef
 	for _, cl := range inc.Clusters {
 		for _, b := range cl.Brokers {
-			out = append(out, cl.brokerRefs[b])
+			out = append(out, cl.BrokerRefs[b])
 		}
 	}
 	return out
@@ -90,8 +95,8 @@ func (inc *Incident) Brokers() []BrokerRef {
 func Open(c *logdir.Case, opt Options) *Incident {
 	inc := &Incident{Case: c, opt: opt}
 	in := inc.inputs()
-	openInputs(in)
-	inc.Clusters, inc.HotCopies, inc.lines, inc.Errors, inc.Notes = in.Clusters, in.HotCopies, in.lines, in.Errors, in.Notes
+	reader.Open(in)
+	inc.Clusters, inc.HotCopies, inc.lines, inc.Errors, inc.Notes = in.Clusters, in.HotCopies, in.Lines, in.Errors, in.Notes
 	inc.txns = inc.TransactionJudge(TransactionOptions{})
 	return inc
 }

@@ -25,9 +25,9 @@ func TestPlanOfDivergence(t *testing.T) {
 		t.Fatalf("%d plans", len(plans))
 	}
 	c := plans[0].Course()
-	var topics, starts []string
+	var source, starts []string
 	for _, u := range c.Unset {
-		topics = append(topics, u.Topic+" "+u.Source)
+		source = append(source, u.Topic+" "+u.Source)
 	}
 	for _, s := range c.Starts {
 		var names []string
@@ -37,7 +37,7 @@ func TestPlanOfDivergence(t *testing.T) {
 		slices.Sort(names)
 		starts = append(starts, fmt.Sprint(s.Broker, names))
 	}
-	if got, want := fmt.Sprint(topics, c.Stop, starts), "[div-multi topic config div-unclean-shorter topic config] [3] [1 [div-multi-0 div-unclean-longer-0] 2 [div-unclean-shorter-0] 3 []]"; got != want {
+	if got, want := fmt.Sprint(source, c.Stop, starts), "[div-multi topic config div-unclean-shorter topic config] [3] [1 [div-multi-0 div-unclean-longer-0] 2 [div-unclean-shorter-0] 3 []]"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	if len(c.Conflicts) > 0 {

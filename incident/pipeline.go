@@ -4,41 +4,49 @@ import (
 	"context"
 	"iter"
 	"sync"
+
+	"kafsck/incident/internal/compare"
+	"kafsck/incident/internal/findings"
+	"kafsck/incident/internal/loss"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/predict"
+	"kafsck/incident/internal/reader"
+	"kafsck/logdir"
 )
 
 // judge takes one partition through the stages that the options ask for.
-func (inc *Incident) judge(ctx context.Context, g *partitionDirs) *Partition {
+func (inc *Incident) judge(ctx context.Context, g *reader.PartitionDirs) *Partition {
 	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
-	p := readPartition(ctx, in, g)
+	p := reader.Read(ctx, in, g)
 	defer inc.finish(p)
 	if opt.Files {
-		checkUnreadable(ctx, in, p)
+		findings.CheckUnreadable(ctx, in, p)
 	}
-	prepare(ctx, in, p)
-	if !opt.FilesOnly && !succeeded(p, findLeader(in, p)) {
+	compare.Prepare(ctx, in, p)
+	if !opt.FilesOnly && !succeeded(p, compare.FindLeader(in, p)) {
 		return p
 	}
-	checkCopies(ctx, in, p)
+	findings.CheckCopies(ctx, in, p)
 	if opt.Transactions {
 		p.Findings = append(p.Findings, inc.txns.Findings(ctx, p)...)
 	}
 	if opt.Files {
-		checkRemoteLineage(ctx, in, source, p)
-		inc.space.add(p)
+		findings.CheckRemoteLineage(ctx, in, source, p)
+		inc.space.Add(p)
 	}
-	if opt.FilesOnly || !opt.Compare || ctx.Err() != nil || !succeeded(p, compareReplicas(in, p)) {
+	if opt.FilesOnly || !opt.Compare || ctx.Err() != nil || !succeeded(p, compare.Replicas(in, p)) {
 		return p
 	}
-	losses := NewFinder(ctx, source, &inc.ignored, p)
-	succeeded(p, losses.findLosses())
+	losses := loss.NewFinder(ctx, source, &inc.ignored, p)
+	succeeded(p, losses.Find())
 	if opt.Leadership != nil {
-		succeeded(p, predictLeaders(ctx, in, source, p, losses))
+		succeeded(p, predict.Leaders(ctx, in, source, p, losses))
 	}
 	if opt.Starts != nil {
-		succeeded(p, predictStarts(in, p))
+		succeeded(p, predict.Starts(in, p))
 	}
 	if opt.Tell {
-		p.reportComparison()
+		findings.ReportComparison(p)
 	}
 	return p
 }
@@ -46,7 +54,7 @@ func (inc *Incident) judge(ctx context.Context, g *partitionDirs) *Partition {
 // succeeded reports whether err is nil. After a failed read it withdraws all conclusions about p.
 func succeeded(p *Partition, err error) bool {
 	if err != nil {
-		p.Errors = append(p.Errors, failedRead(p.Name, err))
+		p.Errors = append(p.Errors, model.FailedRead(p.Name, err))
 		p.Ruling.Judged, p.Ruling.Reason = false, "a copy could not be read: "+err.Error()
 		p.Divergences, p.Losses, p.Candidates = nil, nil, nil
 	}
@@ -56,7 +64,7 @@ func succeeded(p *Partition, err error) bool {
 // finish completes a partition, however far it got, and closes its files.
 func (inc *Incident) finish(p *Partition) {
 	if inc.opt.Starts != nil {
-		listStarts(inc.inputs(), p)
+		predict.ListStarts(inc.inputs(), p)
 	}
 	for _, c := range p.Copies {
 		if c.Log != nil {
@@ -72,12 +80,12 @@ func (inc *Incident) finish(p *Partition) {
 func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 	return func(yield func(*Partition) bool) {
 		ctx, cancel := context.WithCancel(ctx)
-		groups := inc.inputs().listPartitions()
+		groups := reader.List(inc.inputs())
 		results := make([]chan result, len(groups))
 		for i := range results {
 			results[i] = make(chan result, 1)
 		}
-		workers := min(inc.opt.workers(), len(groups))
+		workers := min(reader.Workers(&inc.opt), len(groups))
 		// A token is taken for each partition begun and given back when it is handed
 		// over, so that finished stories do not pile up behind a slow one.
 		tokens := make(chan struct{}, 2*max(workers, 1))
@@ -106,7 +114,7 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 				defer wg.Done()
 				for i := range next {
 					var r result
-					r.panicked = guard(func() { r.partition = inc.judge(ctx, groups[i]) })
+					r.panicked = reader.Guard(func() { r.partition = inc.judge(ctx, groups[i]) })
 					results[i] <- r
 				}
 			}()
@@ -133,5 +141,22 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 // result is a finished story, or the panic that ended it.
 type result struct {
 	partition *Partition
-	panicked  *caughtPanic
+	panicked  *reader.CaughtPanic
+}
+
+// unreported are the failed reads of list, each path once, but for those that the discovery of the
+// inputs told of.
+func unreported(list, reported []logdir.PathError) []logdir.PathError {
+	seen := map[string]bool{}
+	for _, e := range reported {
+		seen[e.Path] = true
+	}
+	var out []logdir.PathError
+	for _, e := range list {
+		if !seen[e.Path] {
+			seen[e.Path] = true
+			out = append(out, e)
+		}
+	}
+	return out
 }

@@ -4,6 +4,12 @@ import (
 	"context"
 
 	"kafsck/finding"
+	"kafsck/incident/internal/findings"
+	"kafsck/incident/internal/history"
+	"kafsck/incident/internal/predict"
+	"kafsck/incident/internal/quorum"
+	"kafsck/incident/internal/reader"
+	"kafsck/incident/internal/txns"
 	"kafsck/logdir"
 )
 
@@ -26,31 +32,35 @@ func (inc *Incident) RemoteSegments(ctx context.Context) *RemoteSegments {
 }
 
 // Histories returns the metadata history of each cluster.
-func (inc *Incident) Histories(opt HistoryOptions) []*History { return inc.inputs().Histories(opt) }
+func (inc *Incident) Histories(opt HistoryOptions) []*History {
+	return history.Histories(inc.inputs(), opt)
+}
 
 // NewTimeline starts a timeline with the events of the histories.
 func (inc *Incident) NewTimeline(histories []*History, opt TimelineOptions) *Timeline {
-	return inc.inputs().NewTimeline(histories, opt)
+	return history.NewTimeline(inc.inputs(), histories, opt)
 }
 
 // Start predicts the next start of every broker. The error is ctx's; failed reads are in Started.Errors.
 func (inc *Incident) Start(ctx context.Context, opt StartOptions) (*Starts, error) {
-	return inc.inputs().Start(ctx, opt)
+	return predict.StartBrokers(inc.inputs(), ctx, opt)
 }
 
 // MetadataRestores lists the voters whose metadata must be restored from another node.
-func (inc *Incident) MetadataRestores() []MetadataRestore { return inc.inputs().MetadataRestores() }
+func (inc *Incident) MetadataRestores() []MetadataRestore { return quorum.Restores(inc.inputs()) }
 
 // ThrottlesInForce lists the throttles that the metadata set for the brokers and topics of a plan.
 func (inc *Incident) ThrottlesInForce(p *CatchupPlan) []ThrottleInForce {
-	return inc.inputs().ThrottlesInForce(p)
+	return predict.Throttles(inc.inputs(), p)
 }
 
 // RatesInForce returns the throttle rates in the metadata; nil unless there is one cluster with metadata.
-func (inc *Incident) RatesInForce() *RatesInForce { return inc.inputs().RatesInForce() }
+func (inc *Incident) RatesInForce() *RatesInForce { return predict.ThrottleRates(inc.inputs()) }
 
 // MissingPartitions names assigned partitions that had records and have no directory among the inputs.
-func (inc *Incident) MissingPartitions() []logdir.PathError { return inc.inputs().MissingPartitions() }
+func (inc *Incident) MissingPartitions() []logdir.PathError {
+	return findings.MissingPartitions(inc.inputs())
+}
 
 // ServerLines returns the server log lines about a partition, in order.
 func (inc *Incident) ServerLines(cl *Cluster, topic string, number int32, topicID string) []LogLine {
@@ -63,20 +73,20 @@ func (inc *Incident) CutByServerLog(cl *Cluster, topic string, number int32) boo
 }
 
 // LaterNotes names the evidence that was ignored. Call it after Partitions.
-func (inc *Incident) LaterNotes() []logdir.Note { return inc.ignored.notes() }
+func (inc *Incident) LaterNotes() []logdir.Note { return inc.ignored.Notes() }
 
 // LaterFindings returns the findings that need all partitions. Call it after Partitions.
-func (inc *Incident) LaterFindings() []finding.Finding { return inc.space.findings(inc.Clusters) }
+func (inc *Incident) LaterFindings() []finding.Finding { return inc.space.Findings(inc.Clusters) }
 
 // TransactionJudge returns a judge of transactions. It needs Options.Transactions.
 func (inc *Incident) TransactionJudge(opt TransactionOptions) *TransactionJudge {
-	return NewJudge(inc.topics(), opt)
+	return txns.NewJudge(inc.topics(), opt)
 }
 
 // Findings checks what belongs to no single partition: log directories, brokers and the metadata.
 func (inc *Incident) Findings() []finding.Finding {
 	in := inc.inputs()
-	out := in.Findings()
+	out := findings.CheckInputs(in)
 	inc.Errors = append(inc.Errors, in.Errors...)
 	return out
 }
@@ -84,6 +94,6 @@ func (inc *Incident) Findings() []finding.Finding {
 // VerifyAcks moves acks files that do not describe these logs to Errors. Call it before Partitions.
 func (inc *Incident) VerifyAcks(ctx context.Context) {
 	in := inc.inputs()
-	in.VerifyAcks(ctx)
+	reader.VerifyAcks(in, ctx)
 	inc.Errors = append(inc.Errors, in.Errors...)
 }

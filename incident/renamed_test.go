@@ -27,12 +27,12 @@ func TestRenamed(t *testing.T) {
 			tree := fixture.Tree(t, name)
 			e := readExpected(t, tree)
 			for _, stage := range stages(t, tree) {
-				topics := map[string]bool{}
+				source := map[string]bool{}
 				for part := range e.Stages[stage].Partitions {
 					part, _, _ = strings.Cut(part, "#")
-					topics[part[:strings.LastIndex(part, "-")]] = true
+					source[part[:strings.LastIndex(part, "-")]] = true
 				}
-				got := stories(t, incident.Options{}, rename(t, below(tree, stage), topics))
+				got := stories(t, incident.Options{}, rename(t, below(tree, stage), source))
 				for part, want := range e.Stages[stage].Partitions {
 					at := strings.LastIndex(part, "-")
 					p := got[other(part[:at])+part[at:]]
@@ -105,9 +105,9 @@ func shift(p *expectedPartition) {
 }
 
 // rename returns a stage under other names.
-func rename(t *testing.T, stage fstest.MapFS, topics map[string]bool) fstest.MapFS {
+func rename(t *testing.T, stage fstest.MapFS, source map[string]bool) fstest.MapFS {
 	t.Helper()
-	names := slices.Collect(maps.Keys(topics))
+	names := slices.Collect(maps.Keys(source))
 	slices.SortFunc(names, func(a, b string) int { return len(b) - len(a) })
 	id := regexp.MustCompile(`(?m)^(node|broker)\.id=(\d+)`)
 	out := fstest.MapFS{}

@@ -1,0 +1,87 @@
+package compare
+
+import (
+	"context"
+
+	"kafsck/diff"
+	"kafsck/incident/internal/model"
+)
+
+// Replicas compares the live replicas: each with the ruling leader, or all pairs
+// where nobody rules or the leader's disk is absent.
+func Replicas(inc *model.Inputs, p *model.Partition) error {
+	if p.Ruling.Removed || p.Metadata.Foreign {
+		return nil
+	}
+	live := p.ReadableLive()
+	if leader := p.Ruling.LeaderCopy; leader != nil && p.Ruling.Judged {
+		for _, c := range live {
+			if c != leader {
+				if err := comparePair(inc, p, leader, c, leader); err != nil {
+					return err
+				}
+			}
+		}
+		return compareDuplicates(inc, p, leader)
+	}
+	for i, a := range live {
+		for _, b := range live[i+1:] {
+			if err := comparePair(inc, p, a, b, nil); err != nil {
+				return err
+			}
+		}
+	}
+	return compareDuplicates(inc, p, nil)
+}
+
+// compareDuplicates compares each second live directory of a broker with the one that it is to keep.
+func compareDuplicates(inc *model.Inputs, p *model.Partition, leader *model.Copy) error {
+	for _, c := range p.ReadableLive() {
+		for _, o := range p.Copies {
+			if !o.Extra || o.Broker != c.Broker || !o.Readable() {
+				continue
+			}
+			leads := leader
+			if leader != c {
+				leads = nil
+			}
+			if err := comparePair(inc, p, c, o, leads); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy) error {
+	opt := diff.Options{Ruler: -1, Compacted: p.Compacted(), All: inc.Options.All}
+	if leader == a {
+		opt.Ruler = 0
+	}
+	ds, err := diff.Pair(a.Content(), b.Content(), opt)
+	if err != nil {
+		return err
+	}
+	for _, d := range ds {
+		if err := markCopySkew(p, &d, [2]*model.Copy{a, b}); err != nil {
+			return err
+		}
+		if d.Kind == diff.Compaction && !opt.All {
+			continue
+		}
+		p.Divergences = append(p.Divergences, model.Divergence{Divergence: d, A: a, B: b, Ruled: leader == a})
+	}
+	return nil
+}
+
+// Prepare finds the cleanup policy, and removes from the logs what would mislead a comparison:
+// stale watermarks, traces of a hot copy and flipped epochs.
+func Prepare(ctx context.Context, inc *model.Inputs, p *model.Partition) {
+	dropStaleWatermarks(p)
+	findPolicy(p)
+	dropReplacedSegments(ctx, inc, p)
+	classifyEnds(inc, p)
+	if !inc.Options.FilesOnly {
+		correctEpochs(ctx, p)
+	}
+}

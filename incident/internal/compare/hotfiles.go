@@ -1,0 +1,63 @@
+package compare
+
+import (
+	"context"
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/reader"
+	"kafsck/replica"
+)
+
+// dropReplacedSegments rereads compacted logs that were copied in the middle of a swap: the
+// cleaner's new segment stands beside old ones that it replaces.
+func dropReplacedSegments(ctx context.Context, inc *model.Inputs, p *model.Partition) {
+	if !p.Compacted() {
+		return
+	}
+	for _, c := range p.ReadableLive() {
+		for c.Hot() && c.Readable() {
+			at := slices.IndexFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+				return a.Kind == replica.Backwards && a.Position == 0 && a.Segment > 0 && a.Segment < len(c.Log.Segments)-1
+			})
+			if at < 0 {
+				break
+			}
+			source, old := c.Log.Source, c.Log.Anomalies.Kept[at].Segment
+			source.Segments = slices.Delete(slices.Clone(source.Segments), old, old+1)
+			c.Log.Release()
+			// Files beside the log that cannot be read were reported by the first pass.
+			if c.Log, _, c.Err = reader.ReadLog(inc, ctx, source, nil); c.Err != nil {
+				p.Errors = append(p.Errors, model.FailedRead(c.Dir, c.Err))
+			}
+		}
+	}
+}
+
+// CleanedMeanwhile reports whether the cleaner may have replaced the segments of some offsets while
+// they were copied, and records them as undetermined if so.
+func CleanedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
+	if !c.Hot() || !p.Compacted() || model.DamagedAt(c, from, to) {
+		return false
+	}
+	AddUndetermined(p, c, from, to, "the cleaner replaced segments while they were copied, or their files are incomplete")
+	return true
+}
+
+// DeletedMeanwhile reports whether retention may have deleted the segments of some offsets after
+// older ones had been copied. Unless a log start confirms it, they are recorded as undetermined.
+func DeletedMeanwhile(p *model.Partition, c *model.Copy, from, to int64) bool {
+	if !c.Hot() || !slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+		return a.Kind == replica.SegmentGap && a.From <= from && to <= a.To
+	}) {
+		return false
+	}
+	start := int64(0)
+	for _, other := range p.ReadableLive() {
+		start = max(start, other.Log.LogStartOffset)
+	}
+	if start > 0 && start < to {
+		AddUndetermined(p, c, from, to, "retention deleted a segment while the log was copied, or that segment is lost")
+	}
+	return start > 0
+}

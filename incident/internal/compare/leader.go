@@ -1,0 +1,226 @@
+package compare
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/diff"
+	"kafsck/incident/internal/model"
+	"kafsck/kraft"
+	"kafsck/replica"
+)
+
+// findPolicy decides whether the topic is compacted: the metadata's cleanup.policy,
+// else a line of cleaner-offset-checkpoint, else a batch with fewer records than
+// offsets, else the topic's name.
+func findPolicy(p *model.Partition) {
+	r := &p.Ruling
+	r.Policy, r.PolicySource = model.DeletePolicy, "default"
+	if m := p.Cluster.Metadata; m != nil && p.Metadata.Topic != nil {
+		value, ok := m.Config(1<<62, kraft.ResourceTopic, p.Metadata.Topic.Name, "cleanup.policy")
+		if !ok {
+			value, ok = m.Config(1<<62, kraft.ResourceBroker, "", "log.cleanup.policy")
+		}
+		if ok {
+			r.PolicySource = "metadata"
+			if strings.Contains(value, model.CompactPolicy) {
+				r.Policy = model.CompactPolicy
+			}
+			return
+		}
+	}
+	for _, c := range p.Copies {
+		if c.Log == nil || c.State != replica.Live {
+			continue
+		}
+		if f := c.Log.Partition.LogDir.CleanerOffsets; f != nil && f.OffsetFile != nil {
+			if _, ok := f.Lookup(p.Topic, p.Number); ok {
+				r.Policy, r.PolicySource = model.CompactPolicy, "cleaner-checkpoint"
+				return
+			}
+		}
+	}
+	for _, c := range p.Copies {
+		if c.Readable() && c.Log.Sparse {
+			r.Policy, r.PolicySource = model.CompactPolicy, "batches"
+			return
+		}
+	}
+	if slices.Contains(model.InternalTopics, p.Topic) {
+		r.Policy, r.PolicySource = model.CompactPolicy, "internal-topic"
+	}
+}
+
+// FindLeader decides who rules: --leader, else the metadata unless they are stale,
+// else a guess. The error is a failed read.
+func FindLeader(inc *model.Inputs, p *model.Partition) error {
+	r := &p.Ruling
+	r.Judged = true
+	last := p.Metadata.Last()
+	if id, ok := inc.Options.Leaders[p.Name]; ok {
+		r.Why = "--leader says so"
+		setLeader(p, id)
+		return nil
+	}
+	switch {
+	case p.Metadata.Removed:
+		r.Removed = true
+		r.Why = fmt.Sprintf("metadata: topic was deleted (offset %d)", p.Metadata.Topic.RemovedAt)
+		return nil
+	case p.Metadata.Owner != "":
+		r.Why = fmt.Sprintf("metadata: the topic id is that of topic %s", p.Metadata.Owner)
+		return nil
+	case p.Metadata.Foreign:
+		r.Why = "metadata: no topic with this id; the name belongs to another topic"
+		return nil
+	case last == nil && p.Cluster.Metadata != nil && len(p.Live()) > 0:
+		p.Stale = true
+	case last != nil && (last.Uncertain || p.LatestEpoch() > last.LeaderEpoch):
+		p.Stale = true
+	}
+	if last == nil || p.Stale {
+		return guessLeader(p)
+	}
+	r.Eligible = slices.Clone(last.ISR)
+	if len(r.Eligible) == 0 {
+		r.Eligible = slices.Clone(last.ELR)
+	}
+	if last.Leader < 0 {
+		r.Why = fmt.Sprintf("metadata: no leader (epoch %d, ISR %s, ELR %s)", last.LeaderEpoch, model.IdList(last.ISR), model.IdList(last.ELR))
+		return nil
+	}
+	r.Why = fmt.Sprintf("metadata: leader of epoch %d, ISR %s", last.LeaderEpoch, model.IdList(last.ISR))
+	setLeader(p, last.Leader)
+	if r.LeaderCopy != nil {
+		copiedBeforeElection(p, last)
+	}
+	return nil
+}
+
+// setLeader sets the ruling leader and finds its live replica among the inputs.
+func setLeader(p *model.Partition, id int32) {
+	r := &p.Ruling
+	r.Leader = &model.BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)}
+	for _, c := range p.Live() {
+		if c.Broker.Known && c.Broker.ID == id {
+			if !c.Readable() {
+				r.Judged, r.Reason = false, fmt.Sprintf("the log of the ruling leader, broker %d, could not be read: %v", id, c.Err)
+				return
+			}
+			r.LeaderCopy = c
+			return
+		}
+	}
+	r.Judged = false
+	for _, b := range p.Cluster.Brokers {
+		if b.IDKnown && b.ID == id {
+			r.Reason = fmt.Sprintf("broker %d leads %s, but its directories hold no live replica of it", id, p.Name)
+			return
+		}
+	}
+	r.Reason = fmt.Sprintf("broker %d leads %s, and its disk is not among the inputs", id, p.Name)
+}
+
+// copiedBeforeElection withdraws judgement when the leader's disk was copied
+// before the election that made it leader: what its log became is then unknown.
+func copiedBeforeElection(p *model.Partition, last *kraft.Change) {
+	elected := last
+	changes := p.Metadata.Part.Changes
+	for i := len(changes) - 1; i >= 0; i-- {
+		if changes[i].LeaderEpoch != last.LeaderEpoch {
+			break
+		}
+		elected = &changes[i]
+	}
+	r := &p.Ruling
+	d := r.LeaderCopy.Disk
+	switch {
+	case elected.FromSnapshot, r.LeaderCopy.Hot() && r.LeaderCopy.Log.LatestEpoch() >= last.LeaderEpoch:
+		return
+	case d.Metadata != nil:
+		if d.Metadata.EndOffset > elected.Offset {
+			return
+		}
+	case d.Newest.IsZero() || d.Newest.UnixMilli() >= elected.TimeMs:
+		return
+	}
+	r.Judged = false
+	r.Reason = fmt.Sprintf("broker %d's disk was copied before it was elected for epoch %d: what its log holds now cannot be told", r.Leader.ID, last.LeaderEpoch)
+}
+
+// WhyStale says why the metadata do not speak for this partition.
+func WhyStale(p *model.Partition) string {
+	if last := p.Metadata.Last(); last != nil && last.Uncertain {
+		return "the cluster metadata are damaged or have a gap before their last word on this partition"
+	}
+	if p.Metadata.Last() == nil && p.Metadata.Topic == nil {
+		return "the cluster metadata do not know this topic: they are older than these logs, or another cluster's"
+	}
+	return "the cluster metadata are older than these logs"
+}
+
+// guessLeader names the replica with the newest epoch, then the longest log, then the
+// lowest id. Where replicas of the newest epoch fork, or logs without epochs do,
+// a guess would decide about acknowledged records, so nobody rules.
+func guessLeader(p *model.Partition) error {
+	r := &p.Ruling
+	live := p.ReadableLive()
+	because := "no cluster metadata"
+	if p.Stale {
+		because = WhyStale(p)
+	}
+	if len(live) == 0 {
+		r.Why = because + "; no live replica among the inputs"
+		r.Judged = len(p.Live()) == 0
+		if !r.Judged {
+			r.Reason = "no live replica could be read"
+		}
+		return nil
+	}
+	newest := p.LatestEpoch()
+	var tied []*model.Copy
+	for _, c := range live {
+		if c.Log.LatestEpoch() == newest {
+			tied = append(tied, c)
+		}
+	}
+	for i, a := range tied {
+		for _, b := range tied[i+1:] {
+			ds, err := diff.Pair(a.Content(), b.Content(), diff.Options{Ruler: -1, Compacted: r.Policy == model.CompactPolicy})
+			if err != nil {
+				return err
+			}
+			for _, d := range ds {
+				if d.Kind == diff.EpochFork || d.Kind == diff.ContentFork {
+					r.Why = fmt.Sprintf("%s; brokers %s tie in the newest leader epoch (%d), but their logs differ in offsets %d–%d: a guess by length or id would decide about acknowledged records",
+						because, nameList(tied), newest, d.From, d.To-1)
+					leaderByLogs(p, because)
+					return nil
+				}
+			}
+		}
+	}
+	best := slices.MinFunc(tied, func(a, b *model.Copy) int {
+		return cmp.Or(cmp.Compare(b.Log.LogEndOffset, a.Log.LogEndOffset), cmp.Compare(a.Broker.ID, b.Broker.ID), strings.Compare(a.Broker.Name, b.Broker.Name))
+	})
+	ref := best.Broker
+	r.Leader, r.LeaderCopy, r.Guess = &ref, best, true
+	r.Why = fmt.Sprintf("guess (%s): highest leader epoch in its lineage (%d)", because, newest)
+	if newest < 0 {
+		r.Why = fmt.Sprintf("guess (%s): no leader epochs", because)
+	}
+	if len(tied) > 1 {
+		r.Why += fmt.Sprintf(", shared by brokers %s: longest log, then lowest id", nameList(tied))
+	}
+	return nil
+}
+
+func nameList(copies []*model.Copy) string {
+	var out []string
+	for _, c := range copies {
+		out = append(out, c.Broker.Name)
+	}
+	return "[" + strings.Join(out, ", ") + "]"
+}

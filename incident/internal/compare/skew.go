@@ -1,0 +1,178 @@
+package compare
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/copywindow"
+	"kafsck/kraft"
+	"kafsck/replica"
+)
+
+// classifyEnds classifies the end of every log that its broker may have been appending to.
+func classifyEnds(inc *model.Inputs, p *model.Partition) {
+	for _, c := range p.Copies {
+		if !c.Readable() || c.State != replica.Live && c.State != replica.Future {
+			continue
+		}
+		c.End = classifyEnd(inc, p, c)
+		for _, mark := range []*int64{c.Log.HighWatermark, c.Log.RecoveryPoint} {
+			if mark != nil {
+				BeyondEnd(p, c, *mark)
+			}
+		}
+	}
+}
+
+func classifyEnd(inc *model.Inputs, p *model.Partition, c *model.Copy) model.LogEnd {
+	w, l := c.Disk.Window, c.Log
+	short := l.HighWatermark != nil && *l.HighWatermark > l.LogEndOffset
+	switch {
+	case w.State == copywindow.Stopped:
+		return model.EndFinal
+	case short && len(l.Segments) > 0 && w.WrittenAfter(l.Segments[len(l.Segments)-1].Log, l.HighWatermarkFile):
+		return model.EndFinal // the log was read after the checkpoint, and still lacks what that names
+	case w.State == copywindow.Running && (!short || nextWriteMs(inc, p, c) >= w.SettledBeforeMs()):
+		return model.EndGrowing
+	case w.Hot(), c.Disk.Metadata != nil && w.ToMs > 0 && nextWriteMs(inc, p, c) >= w.SettledBeforeMs():
+		return model.EndUncertain
+	}
+	return model.EndFinal
+}
+
+// nextWriteMs is the earliest time at which the record after the end of a log can have been written.
+func nextWriteMs(inc *model.Inputs, p *model.Partition, c *model.Copy) int64 {
+	ms, end := c.Log.MaxTimestamp, c.Log.LogEndOffset
+	for _, other := range p.ReadableLive() {
+		if !c.Hot() || inc.Options.FilesOnly || other.Log.LogEndOffset <= end {
+			continue
+		}
+		for b, err := range other.Log.Blocks(end, end+1) {
+			if err == nil && b.Whole() { // after a failed read the earlier time stands, which is the cautious one
+				return max(ms, b.MaxTimestamp)
+			}
+		}
+	}
+	return ms
+}
+
+// BeyondEnd reports whether the moment of the copy may explain that a log does not reach an offset.
+// Where that is not certain it records the range as undetermined.
+func BeyondEnd(p *model.Partition, c *model.Copy, to int64) bool {
+	if c.End == model.EndUncertain && to > c.Log.LogEndOffset {
+		AddUndetermined(p, c, c.Log.LogEndOffset, to, "the log was copied before these offsets were written, or it lost its tail")
+	}
+	return c.End != model.EndFinal
+}
+
+// AddUndetermined keeps one range for each broker and reason.
+func AddUndetermined(p *model.Partition, c *model.Copy, from, to int64, why string) {
+	for i := range p.Undetermined {
+		if u := &p.Undetermined[i]; u.Broker == c.Broker && u.Why == why {
+			u.From, u.To = min(u.From, from), max(u.To, to)
+			return
+		}
+	}
+	p.Undetermined = append(p.Undetermined, model.Undetermined{Broker: c.Broker, From: from, To: to, Why: why})
+}
+
+// CopiedLater reports whether the records [from, to) that holder has beyond the end of a log may
+// have reached that log after it was copied.
+func CopiedLater(p *model.Partition, log, holder *model.Copy, from, to int64) (bool, error) {
+	if from < log.Log.LogEndOffset {
+		return false, nil
+	}
+	if log.End == model.EndGrowing && continuesLog(p, log, holder, from) {
+		return true, nil
+	}
+	if later, err := writtenAfterMetadata(log, holder, from, to); later || err != nil {
+		return later, err
+	}
+	if log.End == model.EndFinal || !continuesLog(p, log, holder, from) {
+		return false, nil
+	}
+	return log != p.Ruling.LeaderCopy || BeyondEnd(p, log, to), nil
+}
+
+// continuesLog reports whether what holder has from an offset on can be the continuation of a log:
+// both agree where that ends, and no election has replaced those records.
+func continuesLog(p *model.Partition, log, holder *model.Copy, from int64) bool {
+	epochs := holder.Log.Lineage.In(from, math.MaxInt64)
+	if len(epochs) == 0 {
+		return true
+	}
+	last := log.Log.LogEndOffset - 1
+	if a, b := log.Log.Lineage.At(last), holder.Log.Lineage.At(last); a >= 0 && b >= 0 && a != b {
+		return false
+	}
+	if left, ok := model.StartAtOrAfter(log, epochs[0]+1); ok && left <= from {
+		return false
+	}
+	return !slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean && c.LeaderEpoch > epochs[0] })
+}
+
+// writtenAfterMetadata compares copies taken at different times: the holder's metadata reach
+// further, and its records are of the log's newest epoch and newer than the log's metadata.
+func writtenAfterMetadata(log, holder *model.Copy, from, to int64) (bool, error) {
+	r, h := log.Disk.Metadata, holder.Disk.Metadata
+	if r == nil || h == nil || h.EndOffset <= r.EndOffset || h.EndTimeMs-r.EndTimeMs <= model.CopySlack.Milliseconds() {
+		return false, nil
+	}
+	newest := log.Log.LatestEpoch()
+	for b, err := range holder.Log.Blocks(from, to) {
+		if err != nil {
+			return false, err
+		}
+		if newest >= 0 && b.Epoch != newest || b.MaxTimestamp < r.EndTimeMs-model.CopySlack.Milliseconds() {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// WithoutCopySkew leaves out what a log lacks only because of the moment at which it was copied.
+// A replica that does not lead is taken as it was copied, unless it was running and in sync.
+func WithoutCopySkew(p *model.Partition, log, holder *model.Copy, list []diff.Gone) ([]diff.Gone, error) {
+	r := &p.Ruling
+	inSync := log.Hot() && r.Leader != nil && (r.Guess || slices.Contains(r.Eligible, log.Broker.ID))
+	if log != r.LeaderCopy && !inSync {
+		return list, nil
+	}
+	var out []diff.Gone
+	for _, g := range list {
+		later, err := CopiedLater(p, log, holder, g.From, g.To)
+		if err != nil {
+			return nil, err
+		}
+		switch {
+		case later:
+		case g.Reason == diff.Latest && CleanedMeanwhile(p, log, g.From, g.To):
+		case g.Reason == diff.Absent && DeletedMeanwhile(p, log, g.From, g.To):
+		default:
+			out = append(out, g)
+		}
+	}
+	return out, nil
+}
+
+// markCopySkew marks a divergence that comes from the moments at which its two logs were copied.
+func markCopySkew(p *model.Partition, d *diff.Divergence, sides [2]*model.Copy) (err error) {
+	switch d.Kind {
+	case diff.LeaderBehind:
+		d.CopiedLater, err = CopiedLater(p, sides[0], sides[1], d.From, d.To)
+	case diff.RecordLoss:
+		if CleanedMeanwhile(p, sides[d.Bad], d.From, d.To) {
+			d.Kind, d.Bad = diff.Compaction, -1
+		}
+	case diff.MissingRange:
+		c := sides[d.Bad]
+		if d.From >= c.Log.LogEndOffset && BeyondEnd(p, c, d.To) {
+			d.Kind, d.Bad = diff.Behind, -1
+		} else {
+			d.CopiedLater = DeletedMeanwhile(p, c, d.From, d.To)
+		}
+	}
+	return err
+}

@@ -1,0 +1,350 @@
+package findings
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/words"
+	"kafsck/replica"
+)
+
+// ReportComparison makes findings of what the comparison found, for readers who ask what is
+// wrong and not how replicas differ. One cause is told once: a divergence that a
+// finding about one of its logs explains is left out.
+func ReportComparison(p *model.Partition) {
+	if p.Ruling.Removed {
+		return
+	}
+	stuck := reportStuckFollowers(p)
+	reportForks(p)
+	reportCommittedLoss(p)
+	if !stuck {
+		reportLeaderBehind(p)
+	}
+}
+
+// epochsOf names epochs; -1 is that of messages that carry none.
+func epochsOf(list []int32) string {
+	var phrases []string
+	for _, e := range list {
+		if e >= 0 {
+			phrases = append(phrases, fmt.Sprint(e))
+		}
+	}
+	switch len(phrases) {
+	case 0:
+		return "no epoch"
+	case 1:
+		return "epoch " + phrases[0]
+	}
+	return "epochs " + strings.Join(phrases, ", ")
+}
+
+func addRangeFinding(p *model.Partition, code finding.Code, severity finding.Severity, c *model.Copy, from, to int64, summary string, evidence ...finding.Evidence) {
+	addFinding(p, code, severity, c.Broker.Name, c.Dir, summary, "")
+	f := &p.Findings[len(p.Findings)-1]
+	f.At.From, f.At.To, f.Evidence = from, to, evidence
+}
+
+// reportStuckFollowers: the leader's log is damaged exactly where its followers end. The
+// checksum finding of that batch is the same cause and gives way.
+func reportStuckFollowers(p *model.Partition) bool {
+	leader := p.Ruling.LeaderCopy
+	if leader == nil || !leader.Readable() || len(p.Live()) < 2 {
+		return false
+	}
+	for _, a := range leader.Log.Anomalies.Kept {
+		if !slices.Contains(model.UnreadableKinds, a.Kind) || a.From < 0 || a.To >= leader.Log.LogEndOffset {
+			continue
+		}
+		for _, c := range p.Live() {
+			if c != leader && (!c.Readable() || c.Log.LogEndOffset != a.From) {
+				return false
+			}
+		}
+		for i := range p.Findings {
+			f := &p.Findings[i]
+			if f.Count == 1 && f.At.Broker == leader.Broker.Name && f.At.File == leader.Log.Segments[a.Segment].Log.Path && f.At.Position == a.Position {
+				p.Findings = slices.Delete(p.Findings, i, i+1)
+				break
+			}
+		}
+		addRangeFinding(p, "leader-batch-bad-followers-stuck", finding.Loss, leader, a.From, leader.Log.LogEndOffset,
+			fmt.Sprintf("all other replicas end at %d, where the log of %s is damaged: following it they can never pass that, and it alone holds %s", a.From, describeLeader(p), words.Offsets(a.To, leader.Log.LogEndOffset)),
+			model.Evidencef("%s position %d, %s bytes, %s: %s", leader.Log.Segments[a.Segment].Log.Path, a.Position, words.Comma(a.Length), words.Offsets(a.From, a.To), cmp.Or(a.Detail, "not readable")))
+		f := &p.Findings[len(p.Findings)-1]
+		f.At.File, f.At.Position, f.At.Length = leader.Log.Segments[a.Segment].Log.Path, a.Position, a.Length
+		if d := leader.Log.Partition.LogDir; !d.CleanShutdown && !d.Bare && !d.Partial && !d.Incomplete {
+			f.Next = "Do not start this broker: there is no clean shutdown marker, and a start may cut the log at the batch (kafsck predict start). What lies behind it exists nowhere else: save it first (kafsck dump --records --offsets); kafsck repair plan then says what can be cut out."
+		}
+		return true
+	}
+	return false
+}
+
+// describeLeader is the ruling leader as a sentence names it: what is a guess is told as one.
+func describeLeader(p *model.Partition) string {
+	name := "the leader, broker " + p.Ruling.Leader.Name
+	if p.Ruling.Guess {
+		return "broker " + p.Ruling.Leader.Name + " (guessed to be the leader)"
+	}
+	return name
+}
+
+// reportForks: the replicas hold different records.
+func reportForks(p *model.Partition) {
+	severity, n := finding.Note, 0
+	var first *model.Divergence
+	var evidence []finding.Evidence
+	for i := range p.Divergences {
+		d := &p.Divergences[i]
+		if d.A.Broker == d.B.Broker {
+			continue // duplicate-partition-dirs tells how the two differ
+		}
+		s, ok := forkSeverity(p, d)
+		if !ok {
+			continue
+		}
+		n++
+		severity = max(severity, s)
+		if first == nil {
+			first = d
+		}
+		if len(evidence) < 4 {
+			if d.Kind == diff.RecordLoss && d.Bad >= 0 {
+				evidence = append(evidence, model.Evidencef("%s: the latest value of a key is not in the log of broker %s; compared: brokers %s and %s", words.Offsets(d.From, d.To), [2]*model.Copy{d.A, d.B}[d.Bad].Broker.Name, d.A.Broker.Name, d.B.Broker.Name))
+				continue
+			}
+			evidence = append(evidence, model.Evidencef("brokers %s and %s, %s at %s: %s against %s", d.A.Broker.Name, d.B.Broker.Name, d.Kind, words.Offsets(d.From, d.To), epochsOf(d.Sides[0].Epochs), epochsOf(d.Sides[1].Epochs)))
+		}
+	}
+	if first == nil {
+		return
+	}
+	summary := fmt.Sprintf("replicas hold different records from offset %d on", first.From)
+	if n > 1 {
+		summary += fmt.Sprintf(" (%d ranges)", n)
+	}
+	if severity == finding.Warning {
+		summary += "; nothing proves that what the leader lacks was ever committed"
+	}
+	if slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return p.Pending(&l) && lossOverlaps(&l, first) }) {
+		summary += fmt.Sprintf("; broker %s still has them, in files that its next start deletes", p.Ruling.LeaderCopy.Broker.Name)
+	}
+	addRangeFinding(p, "divergence", severity, first.B, first.From, first.To, summary, evidence...)
+	p.Findings[len(p.Findings)-1].Count = n
+}
+
+// forkSeverity grades a divergence by what is lost with it. ok is false for what
+// is no fork, or told of otherwise.
+func forkSeverity(p *model.Partition, d *model.Divergence) (severity finding.Severity, ok bool) {
+	switch d.Kind {
+	case diff.EpochFork, diff.ContentFork:
+	case diff.SameEpochConflict:
+		return finding.Damage, true
+	case diff.RecordLoss:
+		return finding.Loss, d.Bad < 0 || !model.DamagedAt([2]*model.Copy{d.A, d.B}[d.Bad], d.From, d.To)
+	default:
+		return 0, false
+	}
+	if !d.Ruled {
+		return finding.Damage, true
+	}
+	for i := range p.Losses {
+		if l := &p.Losses[i]; l.Committed == commitment.Yes && lossOverlaps(l, d) {
+			return finding.Loss, true
+		}
+	}
+	// An epoch that is wholly on the losing side was led by a leader of whom the ruling
+	// log knows nothing: more than a tail that its successor had not fetched.
+	for _, e := range d.Sides[1].Epochs {
+		first := d.B.Log.Lineage.In(d.B.Log.LogStartOffset, d.From)
+		if !slices.Contains(first, e) && !p.Ruling.LeaderCopy.Log.Lineage.Has(e) {
+			return finding.Damage, true
+		}
+	}
+	return finding.Warning, true
+}
+
+func lossOverlaps(l *model.Loss, d *model.Divergence) bool {
+	return l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
+}
+
+// reportCommittedLoss: committed records that the ruling log lacks and some copy holds.
+func reportCommittedLoss(p *model.Partition) {
+	leader := p.Ruling.LeaderCopy
+	if leader == nil || !leader.Readable() {
+		return
+	}
+	code := finding.Code("acked-records-only-on")
+	var evidence []finding.Evidence
+	from, to, n := int64(-1), int64(-1), 0
+	var holder *model.Copy
+	notePendingSwap(p)
+	for i := range p.Losses {
+		l := &p.Losses[i]
+		if p.Pending(l) {
+			continue // interrupted-swap tells of it
+		}
+		if onlyDuplicateHolds(p, leader, l) {
+			continue // duplicate-partition-dirs tells of it, and from which offset on the two differ
+		}
+		if l.Committed != commitment.Yes || l.Basis != "copy" || len(l.HeldBy) == 0 || l.From == nil || l.To == nil || l.Cause == model.CauseDamage || beyondLeaderEnd(p, l) {
+			continue
+		}
+		n++
+		if holder == nil {
+			from, to = *l.From, *l.To
+			holder = copyOf(p, l)
+			if l.Cause != model.CauseUnclean && (leader.Log.HighWatermark == nil || *leader.Log.HighWatermark <= *l.From) && hasForkAt(p, *l.From) {
+				code = "epoch-skips-committed-range"
+			}
+		}
+		to = max(to, *l.To)
+		if len(evidence) < 4 {
+			e := model.Evidencef("%s, %s, held by %s", words.Offsets(*l.From, *l.To), epochsOf(l.Epochs), describeBrokers(l.HeldBy))
+			for _, x := range l.Evidence {
+				if x.Says == commitment.Yes {
+					e.Claim += ": " + x.Claim
+					break
+				}
+			}
+			evidence = append(evidence, e)
+		}
+	}
+	if holder == nil {
+		return
+	}
+	summary := fmt.Sprintf("committed records are gone from the log of %s and survive on other copies only: %s", describeLeader(p), words.Offsets(from, to))
+	if code == "epoch-skips-committed-range" {
+		summary = fmt.Sprintf("a newer leader epoch begins at %d, below the high watermark of the one before: it replaced committed records at %s", from, words.Offsets(from, to))
+	}
+	addRangeFinding(p, code, finding.Loss, holder, from, to, summary, evidence...)
+	p.Findings[len(p.Findings)-1].Count = n
+}
+
+// onlyDuplicateHolds reports whether only a second live directory of the same broker holds what is lost.
+func onlyDuplicateHolds(p *model.Partition, leader *model.Copy, l *model.Loss) bool {
+	return !slices.ContainsFunc(l.HeldBy, func(b model.BrokerRef) bool { return b != leader.Broker }) &&
+		slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.Extra && c.State == replica.Live && c.Broker == leader.Broker })
+}
+
+// notePendingSwap adds to the finding about an interrupted swap who else holds what the next start deletes.
+func notePendingSwap(p *model.Partition) {
+	var others []string
+	n := 0
+	for i := range p.Losses {
+		l := &p.Losses[i]
+		if !p.Pending(l) {
+			continue
+		}
+		n++
+		for _, b := range l.HeldBy {
+			if name := describeBrokers([]model.BrokerRef{b}); b != p.Ruling.LeaderCopy.Broker && !slices.Contains(others, name) {
+				others = append(others, name)
+			}
+		}
+	}
+	if n == 0 {
+		return
+	}
+	for i := range p.Findings {
+		f := &p.Findings[i]
+		switch {
+		case f.Code != "interrupted-swap" || f.At.Broker != p.Ruling.LeaderCopy.Broker.Name:
+		case len(others) > 0:
+			f.Evidence = append(f.Evidence, model.Evidencef("nothing is gone yet; such records are on %s as well", words.List(others)))
+		default:
+			f.Evidence = append(f.Evidence, model.Evidencef("nothing is gone yet; no other replica among the inputs holds these records"))
+		}
+	}
+}
+
+func hasForkAt(p *model.Partition, from int64) bool {
+	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind == diff.EpochFork && d.From <= from && from < d.To })
+}
+
+func copyOf(p *model.Partition, l *model.Loss) *model.Copy {
+	for _, c := range p.Copies {
+		if slices.Contains(l.HeldBy, c.Broker) && c.Readable() {
+			return c
+		}
+	}
+	return p.Ruling.LeaderCopy
+}
+
+func describeBrokers(refs []model.BrokerRef) string {
+	var phrases []string
+	for _, b := range refs {
+		if b.IsRemoteTier() {
+			phrases = append(phrases, "the "+b.Name)
+			continue
+		}
+		phrases = append(phrases, "broker "+b.Name)
+	}
+	return words.List(phrases)
+}
+
+// beyondLeaderEnd reports whether a loss is the end of logs that are longer than the
+// leader's; tellBehind tells those.
+func beyondLeaderEnd(p *model.Partition, l *model.Loss) bool {
+	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind == diff.LeaderBehind && d.Ruled && lossOverlaps(l, &d) })
+}
+
+// reportLeaderBehind: the leader's log is the shorter one. In its own newest epoch it lost
+// its tail; in a newer one it was elected without these records.
+func reportLeaderBehind(p *model.Partition) {
+	leader := p.Ruling.LeaderCopy
+	if leader == nil || !leader.Readable() {
+		return
+	}
+	var longest *model.Divergence
+	var evidence []finding.Evidence
+	for i := range p.Divergences {
+		d := &p.Divergences[i]
+		if d.Kind != diff.LeaderBehind || !d.Ruled || d.CopiedLater {
+			continue
+		}
+		if longest == nil || d.To > longest.To {
+			longest = d
+		}
+		below := int64(0)
+		if hw := d.B.Log.HighWatermark; hw != nil {
+			below = max(min(*hw, d.To)-d.From, 0)
+		}
+		evidence = append(evidence, model.Evidencef("broker %s ends at %d, %s offsets above the leader's end; %s of them lie below its stored high watermark", d.B.Broker.Name, d.To, words.Comma(d.To-d.From), words.Comma(below)))
+	}
+	counts := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && longest != nil && lossOverlaps(&l, longest) })
+	if longest == nil || !counts {
+		return
+	}
+	if leader.Log.LatestEpoch() <= longest.B.Log.Lineage.Latest() {
+		addRangeFinding(p, "replica-ahead-of-leader", finding.Loss, longest.B, longest.From, longest.To,
+			fmt.Sprintf("broker %s holds %s offsets more than %s, in the newest epoch of both (%s): that log lost its tail", longest.B.Broker.Name, words.Comma(longest.To-longest.From), describeLeader(p), words.Offsets(longest.From, longest.To)), evidence...)
+		return
+	}
+	// Offsets that two or more replicas held may have been acknowledged to acks=all
+	// producers with min.insync.replicas 2; those of one replica to acks=1 producers.
+	var ends []int64
+	for _, c := range p.Live() {
+		if c.Readable() && c != leader && c.Log.LogEndOffset > longest.From {
+			ends = append(ends, c.Log.LogEndOffset)
+		}
+	}
+	slices.Sort(ends)
+	slices.Reverse(ends)
+	estimate := []finding.Evidence{model.Evidencef("acks=1: the longest log counts, %s records", words.Comma(ends[0]-longest.From))}
+	if len(ends) > 1 {
+		estimate = append(estimate, model.Evidencef("acks=all with min.insync.replicas 2: what two replicas held counts, %s records", words.Comma(ends[1]-longest.From)))
+	} else {
+		estimate = append(estimate, model.Evidencef("acks=all with min.insync.replicas 2: 0 records, if the replicas among these inputs are all"))
+	}
+	addRangeFinding(p, "unclean-election-estimate", finding.Loss, longest.B, longest.From, longest.To,
+		fmt.Sprintf("broker %s leads in epoch %d and lacks what other replicas wrote before it: up to %s records from offset %d on", leader.Broker.Name, leader.Log.LatestEpoch(), words.Comma(ends[0]-longest.From), longest.From), append(estimate, evidence...)...)
+}

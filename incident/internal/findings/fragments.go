@@ -1,0 +1,135 @@
+package findings
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/reader"
+	"kafsck/logdir"
+	"kafsck/replica"
+	"kafsck/segment"
+)
+
+// CheckUnreadable checks the readable segments of every log that could not be read whole.
+func CheckUnreadable(ctx context.Context, inc *model.Inputs, p *model.Partition) {
+	var done []*logdir.Partition
+	for _, c := range p.Copies {
+		if dir := p.DirOf(c); c.Err != nil && ctx.Err() == nil && dir != nil && c.State == replica.State(dir.State.String()) && !slices.Contains(done, dir) {
+			done = append(done, dir)
+			checkFragments(inc, ctx, p, c, dir)
+		}
+	}
+}
+
+// fragmentCodes are the findings that rest on the bytes of one segment and the files
+// beside it, so that they hold whatever the rest of the log is. None speaks of
+// records that are gone.
+var fragmentCodes = map[finding.Code]bool{
+	"batch-crc-mismatch": true, "batch-magic-unknown": true, "log-bytes-unreadable": true, "log-bytes-zeroed": true, "embedded-batch": true,
+	"duplicate-offsets": true, "batch-below-segment": true,
+	"inner-record-invalid": true, "batch-codec-unknown": true, "lz4-header-checksum-wrong": true, "lz4-legacy-checksum": true,
+	"max-timestamp-mismatch": true, "records-not-decoded": true,
+	"index-misaligned": true, "index-out-of-order": true, "timeindex-out-of-order": true, "index-points-nowhere": true,
+	"index-wrong-offset": true, "timeindex-wrong": true, "index-missing": true, "timeindex-missing": true,
+	"txnindex-malformed": true, "producer-snapshot-corrupt": true,
+}
+
+// checkFragments checks what can be read of a directory whose log is incomplete. The
+// copy itself stays unread: nothing is compared with it.
+func checkFragments(inc *model.Inputs, ctx context.Context, p *model.Partition, c *model.Copy, dir *logdir.Partition) {
+	// Of gaps nothing is said: on a compacted topic they are normal.
+	s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: true}
+	if dir.State == logdir.Live || dir.State == logdir.Future {
+		p.Findings = append(p.Findings, check.Names(dir, s, kraftBroker(dir.LogDir))...)
+	}
+	reported := map[string]bool{}
+	if failed, ok := errors.AsType[*segment.ReadError](c.Err); ok {
+		reported[failed.Path] = true
+	}
+	more := 0
+	tell := func(e logdir.PathError) {
+		switch {
+		case reported[e.Path]:
+		case len(reported) >= reader.MaxFragmentErrors:
+			more++
+		default:
+			reported[e.Path] = true
+			p.Errors = append(p.Errors, e)
+		}
+	}
+	queue := fragments(dir)
+	for len(queue) > 0 && ctx.Err() == nil {
+		segs := queue[0]
+		queue = queue[1:]
+		part := *dir
+		part.Segments = nil
+		for _, x := range dir.Segments {
+			if x.BaseOffset >= segs[0].BaseOffset && x.BaseOffset <= segs[len(segs)-1].BaseOffset {
+				part.Segments = append(part.Segments, x)
+			}
+		}
+		l, unread, err := reader.ReadLog(inc, ctx, replica.Source{Partition: &part, State: replica.State(dir.State.String()), Segments: segs}, nil)
+		for _, e := range unread {
+			tell(e)
+		}
+		if err != nil {
+			failed, ok := errors.AsType[*segment.ReadError](err)
+			at := -1
+			if ok {
+				at = slices.IndexFunc(segs, func(x *logdir.Segment) bool { return x.Log.Path == failed.Path })
+			}
+			if at < 0 {
+				continue // interrupted
+			}
+			tell(model.UnreadFile(failed))
+			for _, rest := range [][]*logdir.Segment{segs[at+1:], segs[:at]} {
+				if len(rest) > 0 {
+					queue = slices.Insert(queue, 0, rest)
+				}
+			}
+			continue
+		}
+		c.Fragments.Segments += len(l.Segments)
+		c.Fragments.Batches += l.Batches
+		c.Fragments.Bytes += l.Bytes
+		c.Fragments.BytesVerified += l.BytesVerified
+		err = explainChecksums(ctx, l)
+		l.Release()
+		if err != nil {
+			continue // its bytes could be read a moment ago; the copy is told as unread already
+		}
+		for _, f := range check.Log(l, s) {
+			if fragmentCodes[f.Code] {
+				p.Findings = append(p.Findings, f)
+			}
+		}
+	}
+	if more > 0 {
+		p.Errors = append(p.Errors, logdir.PathError{Path: c.Dir, Err: fmt.Errorf("%d more files could not be read", more)})
+	}
+}
+
+// fragments are the runs of plain segments between those that cannot be opened.
+func fragments(p *logdir.Partition) [][]*logdir.Segment {
+	odd := p.OddLogs()
+	var out [][]*logdir.Segment
+	last := int64(-1)
+	for _, s := range p.Segments {
+		if s.Log == nil || s.Suffix != logdir.NoSuffix {
+			continue
+		}
+		apart := slices.ContainsFunc(odd, func(f *logdir.File) bool { return f.BaseOffset > last && f.BaseOffset < s.BaseOffset })
+		if n := len(out); n > 0 && !apart {
+			out[n-1] = append(out[n-1], s)
+		} else {
+			out = append(out, []*logdir.Segment{s})
+		}
+		last = s.BaseOffset
+	}
+	return out
+}

@@ -1,0 +1,102 @@
+package findings
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/quorum"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+)
+
+// CheckInputs judges what belongs to no single partition: the files of each log
+// directory, the directories of each broker, and the inputs as a whole. No log is
+// read for it.
+func CheckInputs(inc *model.Inputs) []finding.Finding {
+	var out []finding.Finding
+	for _, cl := range inc.Clusters {
+		first := len(out)
+		for _, b := range cl.Brokers {
+			name := cl.BrokerRefs[b].Name
+			for _, d := range b.Dirs {
+				own := check.LogDir(d, name, inc.Options.Match)
+				quorum.SuggestMetaProperties(inc, cl, b, d, own)
+				out = append(out, own...)
+				if d.Metadata != nil {
+					out = append(out, check.MetadataFiles(d.Metadata, name)...)
+				}
+				if m := cl.Disks[b].Metadata; m != nil && d.Metadata != nil {
+					out = append(out, check.StaleQuorumState(d.Metadata, name, m.RaftEpoch)...)
+					out = append(out, check.MetadataLog(d.Metadata, name, m)...)
+				}
+				if !inc.Options.FilesOnly {
+					out = append(out, remoteIndexCache(inc, d, name)...)
+				}
+			}
+			out = append(out, check.Broker(b, name, inc.Options.Match)...)
+		}
+		out = append(out, quorum.MetadataFindings(inc, cl)...)
+		out = append(out, copiedIDs(inc, cl)...)
+		out = append(out[:first], quorum.AddConsequences(inc, cl, out[first:])...)
+	}
+	known := func(topic string) bool {
+		return slices.ContainsFunc(inc.Clusters, func(c *model.Cluster) bool { return c.Metadata != nil && len(c.Metadata.TopicByName(topic)) > 0 })
+	}
+	whole := check.Case(inc.Case, inc.Options.Match, known)
+	addSameTopicEvidence(inc, whole)
+	if !slices.ContainsFunc(whole, func(f finding.Finding) bool { return f.Code == "cluster-id-mismatch" }) {
+		whole = append(whole, quorum.SplitClusterFindings(inc)...)
+	}
+	return append(out, whole...)
+}
+
+// MissingPartitions names the selected partitions that had records and are still assigned to
+// brokers among the inputs, but have no directory on any of them. They were removed or left out
+// of the copy; either way no verdict covers them. There is at most one error for each cluster.
+func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
+	for _, cl := range inc.Clusters {
+		if cl.Metadata == nil {
+			continue
+		}
+		present, dirs := map[string]bool{}, map[int32][]*logdir.LogDir{}
+		for _, b := range cl.Brokers {
+			for _, d := range b.Dirs {
+				for _, p := range d.Partitions {
+					present[p.Name()] = true
+				}
+				if b.IDKnown && !d.Partial && !d.Incomplete && d.HighWatermarks != nil && d.HighWatermarks.OffsetFile != nil {
+					dirs[b.ID] = append(dirs[b.ID], d)
+				}
+			}
+		}
+		watermarks := map[string]int64{}
+		for id, p := range cl.Metadata.Partitions {
+			t := cl.Metadata.Topics[id.Topic]
+			if t == nil || t.RemovedAt >= 0 || inc.Options.Match != nil && !inc.Options.Match(t.Name, id.Partition) {
+				continue
+			}
+			name := fmt.Sprintf("%s-%d", t.Name, id.Partition)
+			for _, node := range p.Changes[len(p.Changes)-1].Replicas {
+				for _, d := range dirs[node] {
+					if hw, _ := d.HighWatermarks.Lookup(t.Name, id.Partition); !present[name] && hw > watermarks[name] {
+						watermarks[name] = hw
+					}
+				}
+			}
+		}
+		if len(watermarks) == 0 {
+			continue
+		}
+		names := slices.Sorted(maps.Keys(watermarks))
+		more := ""
+		if len(names) > 1 {
+			more = "; likewise " + words.Some(names[1:], 3)
+		}
+		out = append(out, logdir.PathError{Path: names[0], Err: fmt.Errorf("no directory on any broker here, although it is still assigned and its high watermark is %d%s. It was removed, and a start creates it empty; or it was left out of the copy: then select what you copied with --topic", watermarks[names[0]], more)})
+	}
+	return out
+}

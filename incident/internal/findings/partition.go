@@ -1,0 +1,389 @@
+package findings
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"kafsck/broker"
+	"kafsck/check"
+	"kafsck/epoch"
+	"kafsck/finding"
+	"kafsck/incident/internal/compare"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/words"
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// CheckCopies judges what is wrong with the copies of a partition, each for itself and
+// side by side.
+func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
+	checkDirectories(inc, p)
+	differences := epochDifferences(inc, p)
+	for _, c := range p.Copies {
+		if !c.Readable() {
+			continue
+		}
+		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Compacted(),
+			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p)}
+		if err := explainChecksums(ctx, c.Log); err != nil {
+			if ctx.Err() == nil {
+				c.Err = err
+				p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
+			}
+			continue
+		}
+		p.Findings = append(p.Findings, withoutCopyArtifacts(p, c, slices.Concat(
+			gradeTails(ctx, c, check.Log(c.Log, s)),
+			check.Directory(c.Log, s, kraftBroker(c.Log.Partition.LogDir)),
+			interruptedSwap(ctx, inc, p, c, s),
+			check.Offsets(c.Log, s),
+			check.Epochs(c.Log, s, differences[c]),
+		))...)
+	}
+	markSalvageGaps(inc, p)
+	addHolderEvidence(p)
+}
+
+// addHolderEvidence adds to the damage of batches what the other replicas have there.
+func addHolderEvidence(p *model.Partition) {
+	if len(p.Live()) < 2 {
+		return
+	}
+	for i := range p.Findings {
+		f := &p.Findings[i]
+		gap := f.Code == "segment-gap" || f.Code == "offset-gap"
+		switch f.Code {
+		case "batch-crc-mismatch", "batch-magic-unknown", "log-bytes-unreadable", "log-bytes-zeroed":
+		default:
+			if !gap {
+				continue
+			}
+		}
+		for _, said := range describeHolders(p, f, words.If(gap, "missing", "damaged")) {
+			f.Evidence = append(f.Evidence, finding.Evidence{Claim: said})
+		}
+		if !gap && f.At.From >= 0 && f.At.To > f.At.From && !anyWhole(p, f) {
+			f.Next = "No replica among the inputs holds this whole, so none can repair it: save the records around it (kafsck dump --records), and look for replicas or backups that are not among the inputs. Do not restart a broker uncleanly before they are saved. kafsck repair plan says what can be cut out."
+		}
+	}
+}
+
+// describeHolders tells of the places of a finding who else has them, those with the same answer at once.
+func describeHolders(p *model.Partition, f *finding.Finding, state string) []string {
+	const most = 6 // ranges on a line
+	var answers []string
+	ranges := map[string][]finding.Range{}
+	for _, r := range f.Ranges {
+		whole, same, others := holdersOf(p, f.At.Broker, r.From, r.To)
+		said := "no other replica among the inputs holds them"
+		switch {
+		case len(whole) > 0:
+			said = "whole on " + model.BrokerList(whole)
+		case same == others && others > 0:
+			said = fmt.Sprintf("%s on all %d replicas among the inputs, so no replica can repair it", state, others+1)
+		}
+		if ranges[said] == nil {
+			answers = append(answers, said)
+		}
+		ranges[said] = append(ranges[said], r)
+	}
+	var out []string
+	for _, said := range answers {
+		list := ranges[said]
+		slices.SortFunc(list, func(a, b finding.Range) int { return cmp.Compare(a.From, b.From) })
+		phrases := []string{}
+		for _, r := range list[:min(len(list), most)] {
+			phrases = append(phrases, strings.TrimPrefix(strings.TrimPrefix(words.Offsets(r.From, r.To), "offsets "), "offset "))
+		}
+		if n := len(list) - most; n > 0 {
+			phrases = append(phrases, fmt.Sprintf("%s more ranges", words.Comma(int64(n))))
+		}
+		what := words.Offsets(list[0].From, list[0].To)
+		if len(list) > 1 {
+			what = "offsets " + words.List(phrases)
+		}
+		out = append(out, what+": "+said)
+	}
+	return out
+}
+
+// holdersOf names the live replicas on other brokers that hold all of [from, to), and
+// counts those that are damaged there, and all that could be read.
+func holdersOf(p *model.Partition, broker string, from, to int64) (whole []string, damaged, others int) {
+	for _, c := range p.Live() {
+		if c.Broker.Name == broker || !c.Readable() {
+			continue
+		}
+		others++
+		switch {
+		case overlapsDamage(c, from, to):
+			damaged++
+		case c.Log.LogStartOffset <= from && to <= c.Log.LogEndOffset:
+			whole = append(whole, c.Broker.Name)
+		}
+	}
+	return whole, damaged, others
+}
+
+// anyWhole reports whether another replica holds anything of what a finding speaks of.
+func anyWhole(p *model.Partition, f *finding.Finding) bool {
+	return slices.ContainsFunc(f.Ranges, func(r finding.Range) bool {
+		whole, _, _ := holdersOf(p, f.At.Broker, r.From, r.To)
+		return len(whole) > 0
+	})
+}
+
+// overlapsDamage reports whether something in [from, to) of the copy cannot be read.
+func overlapsDamage(c *model.Copy, from, to int64) bool {
+	return slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+		switch a.Kind {
+		case replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole, replica.Gap, replica.SegmentGap:
+			return a.From < to && from < a.To
+		}
+		return false
+	})
+}
+
+// epochDifferences compares leader-epoch-checkpoint with the batches of each copy.
+// Without batches only what the file says by itself can be told.
+func epochDifferences(inc *model.Inputs, p *model.Partition) map[*model.Copy][]epoch.Difference {
+	out := map[*model.Copy][]epoch.Difference{}
+	if !inc.Options.FilesOnly {
+		e := p.Epochs()
+		for i := range e.Copies {
+			out[e.Copies[i].Copy] = e.Copies[i].Differences
+		}
+		p.Errors = append(p.Errors, e.Errors...)
+		return out
+	}
+	for _, c := range p.Copies {
+		if !c.Readable() || c.Log.Partition.EpochsFile == nil || c.Log.Partition.Epochs == nil || c.Log.Partition.Epochs.Malformed != nil {
+			continue
+		}
+		for _, d := range epoch.Compare(epoch.Comparison{File: c.Log.Checkpoint, Loaded: c.Log.Loaded, LogStart: c.Log.LogStartOffset, LogEnd: c.Log.LogEndOffset, FirstBatch: -1, FirstBatchLast: -1, Live: true}) {
+			if d.Kind == epoch.NotMonotonic || d.Kind == epoch.BeyondEnd || d.Kind == epoch.AtEnd {
+				out[c] = append(out[c], d)
+			}
+		}
+		model.ExcuseEpochSkew(p, c, out[c])
+	}
+	return out
+}
+
+// kraftBroker reports whether the owner of a log directory belongs to a cluster
+// without ZooKeeper: it has a metadata log, or meta.properties of version 1.
+func kraftBroker(d *logdir.LogDir) bool {
+	if d.Broker == nil {
+		return d.Meta != nil && d.Meta.Version >= 1
+	}
+	return slices.ContainsFunc(d.Broker.Dirs, func(o *logdir.LogDir) bool {
+		return o.Metadata != nil || o.Meta != nil && o.Meta.Malformed == nil && o.Meta.Version >= 1
+	})
+}
+
+// checkDirectories adds findings about the partition as a whole.
+func checkDirectories(inc *model.Inputs, p *model.Partition) {
+	live := map[model.BrokerRef]*model.Copy{}
+	for _, c := range p.Copies {
+		if c.State == replica.Live && !c.Extra {
+			live[c.Broker] = c
+		}
+	}
+	for _, c := range p.Copies {
+		switch dir := p.DirOf(c); {
+		case model.OtherCopyOfBroker(p, c), dir != nil && dir.Renamed:
+			// Discovery has noted the copy; a renamed directory is a foreign-directory.
+		case c.Extra:
+			addFinding(p, "duplicate-partition-dirs", finding.Damage, c.Broker.Name, c.Dir,
+				fmt.Sprintf("broker %s has a second live directory of %s; a broker does not start with both", c.Broker.Name, p.Name), "")
+			addEvidence(p, describeCopy(live[c.Broker]), describeCopy(c))
+			adviseOnDuplicates(p, live[c.Broker], c, inc.Options.FilesOnly)
+		case c.State == replica.Future && live[c.Broker] != nil:
+			addFinding(p, "duplicate-partition-dirs", finding.Note, c.Broker.Name, c.Dir,
+				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "nothing: the broker goes on copying and swaps the directories when it is done")
+			addEvidence(p, describeCopy(live[c.Broker]), describeCopy(c))
+		case c.State == replica.Stray || c.State == replica.Delete:
+			checkLeftover(inc, p, c, live[c.Broker])
+		}
+	}
+	switch {
+	case p.Metadata.Owner != "":
+		addFinding(p, "topic-id-mismatch", finding.Damage, "", "",
+			fmt.Sprintf("by the metadata %s is the topic id of %s: partition.metadata was copied or edited", p.TopicID, p.Metadata.Owner), copiedIDNext)
+		p.Findings[len(p.Findings)-1].Kafka = copiedIDKafka
+		for _, c := range p.Copies {
+			addEvidence(p, model.Evidencef("broker %s: %s", c.Broker.Name, c.Dir))
+		}
+	case p.Metadata.Foreign && slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.State == replica.Live || c.State == replica.Future }):
+		addFinding(p, "topic-id-mismatch", finding.Warning, "", "",
+			fmt.Sprintf("the metadata know %s under another topic id than %s: these directories belong to another topic of the same name, and a broker sets them aside as -stray", p.Topic, p.TopicID), "")
+		for _, c := range p.Copies {
+			addEvidence(p, model.Evidencef("broker %s: %s", c.Broker.Name, c.Dir))
+		}
+	}
+	// Elections go on while running brokers are copied.
+	severity := finding.Warning
+	if leader := p.Ruling.LeaderCopy; leader != nil && leader.End == model.EndGrowing {
+		severity = finding.Note
+	}
+	if p.Stale {
+		addFinding(p, "metadata-stale", severity, "", "",
+			fmt.Sprintf("%s: %s (newest epoch in the logs: %d); who rules is a guess", p.Name, compare.WhyStale(p), p.LatestEpoch()), "")
+	}
+	if !p.Ruling.Judged && p.Ruling.Reason != "" && p.Ruling.Leader != nil {
+		if brokersWithData(inc) <= 1 {
+			severity = finding.Note // one broker's disk alone is normal use
+		}
+		addFinding(p, "leader-not-among-inputs", severity, p.Ruling.Leader.Name, "", p.Ruling.Reason,
+			fmt.Sprintf("copy broker %s's log directory and add it", p.Ruling.Leader.Name))
+	}
+}
+
+// checkLeftover judges a directory that was set aside whole.
+func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
+	if !c.Readable() {
+		return
+	}
+	end := c.Log.LogEndOffset
+	if c.State == replica.Stray && live != nil && live.Readable() && end > live.Log.LogEndOffset && p.TopicID != "" && !inc.Options.FilesOnly {
+		addFinding(p, "leftover-directory", finding.Loss, c.Broker.Name, c.Dir,
+			fmt.Sprintf("the -stray directory is of the same topic and reaches %d, the live one ends at %d: no broker serves what lies between", end, live.Log.LogEndOffset),
+			fmt.Sprintf("Copy this directory, and save %s, which the live one lacks (kafsck dump --records), before anybody deletes it. No plan takes it out.", words.Offsets(live.Log.LogEndOffset, end)))
+		addEvidence(p, describeCopy(live), describeCopy(c))
+		return
+	}
+	if c.State == replica.Delete && live != nil && live.Readable() && p.TopicID != "" && !inc.Options.FilesOnly && reachesFurthest(p, end) {
+		addFinding(p, "leftover-directory", finding.Loss, c.Broker.Name, c.Dir,
+			fmt.Sprintf("the -delete directory is of the same topic and reaches %d, which no live copy among the inputs does: the next start deletes it", end), "Copy the directory away before the broker starts: kafsck dump --records shows what it holds beyond the live ones.")
+		addEvidence(p, describeCopy(live), describeCopy(c))
+		return
+	}
+	if live == nil && isAssigned(p, c) {
+		addFinding(p, "leftover-directory", finding.Warning, c.Broker.Name, c.Dir,
+			fmt.Sprintf("by the cluster metadata the topic exists and broker %s has a replica of it, and the only directory of it there is a %s one", c.Broker.Name, c.State),
+			"It is all that this broker has of the partition: a start makes an empty directory and fetches anew. Where no other replica reaches as far (kafsck ls, kafsck diff), save what it holds first (kafsck dump --records).")
+		addEvidence(p, describeCopy(c))
+		return
+	}
+	what := "keeps it for ever"
+	if c.State == replica.Delete {
+		what = "deletes it soon after its start"
+	}
+	addFinding(p, "leftover-directory", finding.Note, c.Broker.Name, c.Dir, fmt.Sprintf("a %s directory is left; a broker %s", c.State, what), "")
+	addEvidence(p, describeCopy(c))
+}
+
+// reachesFurthest reports whether every live copy ends below an offset.
+func reachesFurthest(p *model.Partition, end int64) bool {
+	for _, c := range p.Live() {
+		if !c.Readable() || c.Log.LogEndOffset >= end {
+			return false
+		}
+	}
+	return true
+}
+
+// isAssigned reports whether the newest metadata give a broker a replica of the partition, under the
+// topic id that the directory has.
+func isAssigned(p *model.Partition, c *model.Copy) bool {
+	last := p.Metadata.Last()
+	return last != nil && p.Metadata.Topic != nil && !p.Metadata.Removed && c.Broker.Known && p.TopicID != "" && slices.Contains(last.Replicas, c.Broker.ID)
+}
+
+// describeCopy says what a directory holds.
+func describeCopy(c *model.Copy) finding.Evidence {
+	if c == nil {
+		return model.Evidencef("no live directory")
+	}
+	if !c.Readable() {
+		return model.Evidencef("%s could not be read", c.Dir)
+	}
+	l := c.Log
+	return model.Evidencef("%s: offsets from %d, log end %d, newest epoch %d, %s bytes", c.Dir, l.LogStartOffset, l.LogEndOffset, l.LatestEpoch(), words.Comma(l.Bytes))
+}
+
+// addEvidence adds evidence to the finding that was added last.
+func addEvidence(p *model.Partition, list ...finding.Evidence) {
+	f := &p.Findings[len(p.Findings)-1]
+	f.Evidence = append(f.Evidence, list...)
+}
+
+// brokersWithData counts the brokers with a partition among those selected.
+func brokersWithData(inc *model.Inputs) int {
+	have := map[*logdir.Broker]bool{}
+	for p := range inc.Case.AllPartitions() {
+		if inc.Options.Match == nil || inc.Options.Match(p.Topic, p.Partition) {
+			have[p.LogDir.Broker] = true
+		}
+	}
+	return len(have)
+}
+
+// addFinding records a judged fact about the partition as a whole. What to do is
+// what the code's entry says, unless next is more exact.
+func addFinding(p *model.Partition, code finding.Code, sev finding.Severity, broker, file, summary, next string) {
+	p.Findings = append(p.Findings, finding.Finding{
+		Code: code, Severity: sev, Count: 1, Summary: summary, Next: cmp.Or(next, check.Next(code)),
+		At: finding.Location{Partition: p.Name, TopicID: p.TopicID, Broker: broker, File: file, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1},
+	})
+}
+
+// retentionMs is the topic's retention.ms by the cluster metadata: -1 for ever, 0 unknown. The broker's
+// log.retention.ms goes before .minutes and .hours (KafkaConfig.logRetentionTimeMillis).
+func retentionMs(p *model.Partition) int64 {
+	m := p.Cluster.Metadata
+	if m == nil || p.Metadata.Topic == nil {
+		return 0
+	}
+	number := func(kind int8, resource, name string, unit time.Duration) (int64, bool) {
+		text, ok := m.Config(math.MaxInt64, kind, resource, name)
+		n, err := strconv.ParseInt(text, 10, 64)
+		if !ok || err != nil {
+			return 0, false
+		}
+		if ms := unit.Milliseconds(); n > 0 && n <= math.MaxInt64/ms {
+			return n * ms, true
+		}
+		return -1, true
+	}
+	for _, c := range []struct {
+		kind           int8
+		resource, name string
+		unit           time.Duration
+	}{
+		{kraft.ResourceTopic, p.Metadata.Topic.Name, "retention.ms", time.Millisecond},
+		{kraft.ResourceBroker, "", "log.retention.ms", time.Millisecond},
+		{kraft.ResourceBroker, "", "log.retention.minutes", time.Minute},
+		{kraft.ResourceBroker, "", "log.retention.hours", time.Hour},
+	} {
+		if n, ok := number(c.kind, c.resource, c.name, c.unit); ok {
+			return n
+		}
+	}
+	return 0
+}
+
+// gradeTails raises a torn tail beside a clean-shutdown marker to damage if the model of the
+// broker says that whole records then vanish behind the new log end.
+func gradeTails(ctx context.Context, c *model.Copy, list []finding.Finding) []finding.Finding {
+	for i := range list {
+		f := &list[i]
+		if f.Code != "torn-tail" || c.State != replica.Live || !c.Log.Partition.LogDir.CleanShutdown {
+			continue
+		}
+		// After a failed read the finding stays a warning.
+		if loaded, err := model.LoadCopy(ctx, c.Log.Partition, broker.Latest); err == nil && loaded.Outcome == broker.OK && loaded.LogEndOffset < c.Log.LogEndOffset {
+			f.Severity = finding.Damage
+			f.Summary += "; the next start hides " + words.Offsets(loaded.LogEndOffset, c.Log.LogEndOffset)
+		}
+	}
+	return list
+}

@@ -1,0 +1,167 @@
+package loss
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/epoch"
+	"kafsck/incident/internal/model"
+	"kafsck/kraft"
+	"kafsck/replica"
+)
+
+// causeOf names why the leader's log lacks the records of a part that epoch e wrote from an offset on.
+func causeOf(p *model.Partition, leader *model.Copy, g part, from int64, e int32) (string, *model.Election) {
+	switch g.Reason {
+	case diff.Rotten:
+		return model.CauseDamage, nil
+	case diff.Latest:
+		return model.CauseRecordLoss, nil
+	}
+	if removed := removingElection(p, leader, from, e, g.copies); removed != nil {
+		return electionCause(removed)
+	}
+	end := leader.Log.LogEndOffset
+	switch {
+	case g.Reason == diff.Absent && g.To <= end && g.From < end:
+		return model.CauseMissingRange, nil
+	case g.Reason == diff.Absent && g.From >= end && !g.forked && leader.Log.LatestEpoch() <= e:
+		return model.CauseLeaderBehind, nil // not when the leader went on in a newer epoch
+	}
+	return model.CauseUnknown, nil
+}
+
+// traceCause is cause for records from an offset on that no copy holds, written in one of epochs.
+func traceCause(p *model.Partition, leader *model.Copy, from int64, epochs ...int32) (cause string, election *model.Election) {
+	cause = model.CauseUnknown
+	for i, e := range slices.Sorted(slices.Values(epochs)) {
+		removed := removingElection(p, leader, from, e, nil)
+		if removed == nil || i > 0 && removed.Unclean != election.Unclean {
+			return model.CauseUnknown, nil
+		}
+		cause, election = electionCause(removed)
+	}
+	return cause, election
+}
+
+func electionCause(c *kraft.Change) (string, *model.Election) {
+	if c.Unclean {
+		return model.CauseUnclean, electionOf(c)
+	}
+	return model.CauseNotReplicated, electionOf(c)
+}
+
+// removingElection returns the election since which the leading log has lacked the record that
+// was written at an offset in epoch e. It is nil if no election in the metadata explains that.
+func removingElection(p *model.Partition, leader *model.Copy, offset int64, e int32, holders []*model.Copy) *kraft.Change {
+	if p.Stale || p.Metadata.Part == nil || e < 0 {
+		return nil
+	}
+	left, ok := model.StartAtOrAfter(leader, e+1)
+	if !ok {
+		left = leader.Log.LogEndOffset
+	}
+	// The elected replica may have brought an unreplicated tail of an older epoch with it.
+	if own := leader.EpochAt(offset); offset < left && (own < 0 || own >= e) {
+		return nil // a hole in the leader's own part of epoch e
+	}
+	// A replica that has cleaned the record away had it, too.
+	for _, c := range p.ReadableLive() {
+		if c.Index != leader.Index && c.EpochAt(offset) == e && len(holders) > 0 {
+			holders = append(slices.Clip(holders), c)
+		}
+	}
+	// Every leader that a holder went on to follow had the record.
+	for _, h := range holders {
+		for _, r := range h.Log.Lineage {
+			if !leader.Log.Lineage.Has(r.Epoch) {
+				e = max(e, r.Epoch)
+			}
+		}
+	}
+	changes := p.Metadata.Part.Changes
+	if !slices.ContainsFunc(changes, func(c kraft.Change) bool { return c.LeaderEpoch == e }) {
+		return nil
+	}
+	var firstPossible *kraft.Change
+	for i := range changes {
+		c := &changes[i]
+		if c.LeaderEpoch <= e || !c.LeaderWritten || c.Leader < 0 {
+			continue
+		}
+		start, known := epochStart(p, c.LeaderEpoch)
+		switch {
+		case known && start <= offset:
+			if c.Unclean || firstPossible == nil {
+				return c
+			}
+			return firstPossible
+		case slices.ContainsFunc(holders, func(h *model.Copy) bool { return h.State == replica.Live && h.Broker.ID == c.Leader }):
+			firstPossible = nil
+		case c.Unclean:
+			return c
+		case firstPossible == nil:
+			firstPossible = c
+		}
+	}
+	return firstPossible
+}
+
+// epochStart is the lowest offset at which a live replica starts epoch e. Retention and
+// compaction only ever move that offset up.
+func epochStart(p *model.Partition, e int32) (start int64, known bool) {
+	for _, c := range p.ReadableLive() {
+		for _, x := range slices.Concat(epoch.Cache(c.Log.Checkpoint), c.Log.Lineage.Rebuild()) {
+			if x.Epoch == e && (!known || x.StartOffset < start) {
+				start, known = x.StartOffset, true
+			}
+		}
+	}
+	return start, known
+}
+
+// sameElection reports whether one known election caused both losses. They were then part of one
+// leader's log, where an offset stands for one record.
+func sameElection(a, b *model.Election) bool { return a != nil && b != nil && *a == *b }
+
+// differentElections reports whether two losses are known to come from different forks. Only then
+// can one offset of different epochs be counted twice: the epoch of a trace is that of its last
+// record, and says little about those before.
+func differentElections(a, b *model.Election) bool { return a != nil && b != nil && *a != *b }
+
+// sameCause reports whether two losses have the same cause and the same election, or none.
+func sameCause(a, b *model.Loss) bool {
+	return a.Cause == b.Cause && (a.Election == b.Election || sameElection(a.Election, b.Election))
+}
+
+// electionOf describes the election that a change of the metadata is.
+func electionOf(c *kraft.Change) *model.Election {
+	return &model.Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs, Unclean: c.Unclean, FromSnapshot: c.FromSnapshot}
+}
+
+// successorStart is where the epoch of the leader elected next starts: in the log that is
+// judged where that is the ruling one, else in any copy that knows the epoch. A
+// replica that was not elected tells nothing of that leader by what it lacks.
+func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64, bool) {
+	if log == p.Ruling.LeaderCopy {
+		if start, ok := epoch.StartAtOrAfter(log.Log.Lineage, log.Log.Loaded, e); ok {
+			return start, true
+		}
+		return log.Log.LogEndOffset, true
+	}
+	for _, c := range p.ReadableLive() {
+		if !c.Log.Lineage.Has(e) && !epoch.Cache(c.Log.Checkpoint).Has(e) {
+			continue
+		}
+		if start, ok := epoch.StartAtOrAfter(c.Log.Lineage, c.Log.Checkpoint, e); ok {
+			return start, true
+		}
+	}
+	// Who was elected wrote nothing: its end is where its epoch starts.
+	for _, c := range p.ReadableLive() {
+		if c.Broker.Known && c.Broker.ID == leader {
+			return c.Log.LogEndOffset, true
+		}
+	}
+	return 0, false
+}

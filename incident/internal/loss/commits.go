@@ -1,0 +1,349 @@
+package loss
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/epoch"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/topics"
+	"kafsck/replica"
+)
+
+// farBeyond is how far, in offsets, a commit may lie beyond all else that is known of a short
+// log, and still be taken for what a group had read: a broker does not check what it is told
+// to commit. Beyond a longer log it may lie as far again as that is long.
+const farBeyond = 1 << 30
+
+// placed is a group commit on the line of a leader epoch.
+type placed struct {
+	topics.Commit
+	Epoch  int32
+	byTime bool
+}
+
+// PlacedCommits are the group commits of this partition that can be placed on a line: by
+// their own leader epoch, else by the epoch in force at their time. Deletions, and
+// offsets of transactions that never ended, are no word of a consumer. Those that cannot
+// be placed are kept in unplaced.
+func (j *Finder) PlacedCommits() []placed {
+	if j.placedOnce {
+		return j.placed
+	}
+	j.placedOnce = true
+	if slices.Contains(model.InternalTopics, j.p.Topic) {
+		return nil
+	}
+	reach := highestOffsetSeen(j.p)
+	for _, c := range j.topics.Groups(j.ctx).CommitsOf(j.p) {
+		if c.Deleted || c.Pending || c.Offset < 0 {
+			continue
+		}
+		if c.Offset-reach > max(reach, farBeyond) {
+			j.ignored.addCommit(&c, fmt.Sprintf("nothing else here reaches beyond %d, and any client may commit any offset: it proves nothing", reach))
+			continue
+		}
+		switch {
+		case c.LeaderEpoch >= 0:
+			if !recreatedSince(j.p, &c) {
+				j.placed = append(j.placed, placed{c, c.LeaderEpoch, false})
+			}
+		default:
+			if e, ok := epochInForce(j.p, c.CommitMs); ok {
+				j.placed = append(j.placed, placed{c, e, true})
+			} else if !recreatedSince(j.p, &c) {
+				j.unplaced = append(j.unplaced, c)
+			}
+		}
+	}
+	return j.placed
+}
+
+// recreatedSince reports whether a commit without topic id is older than the topic
+// that has its name now.
+func recreatedSince(p *model.Partition, c *topics.Commit) bool {
+	if !c.TopicID.IsZero() || p.Metadata.Part == nil || c.CommitMs < 0 || len(p.Metadata.Part.Changes) == 0 {
+		return false
+	}
+	first := &p.Metadata.Part.Changes[0]
+	return !first.FromSnapshot && c.CommitMs < first.TimeMs
+}
+
+// epochInForce is the leader epoch in force at a time, by the metadata: a consumer reads
+// from a leader, so in leaderless times it is the last one that had one. ok is false
+// outside the metadata's reach, and where an election that may have parted two lines is
+// too near to tell.
+func epochInForce(p *model.Partition, ms int64) (int32, bool) {
+	m := p.Cluster.Metadata
+	if ms < 0 || m == nil || p.Metadata.Part == nil || ms > m.EndTimeMs {
+		return -1, false
+	}
+	e, ok := int32(-1), false
+	changes := p.Metadata.Part.Changes
+	for i := range changes {
+		c := &changes[i]
+		if c.TimeMs > ms+model.ClockMargin.Milliseconds() {
+			break
+		}
+		// The first one may have followed an unclean election that the metadata no longer hold.
+		parts := c.Unclean || c.Uncertain || i == 0 && c.FromSnapshot
+		if parts && c.TimeMs > ms-model.CommitLag.Milliseconds() {
+			return -1, false
+		}
+		if c.TimeMs > ms {
+			continue
+		}
+		ok = !c.Uncertain
+		if c.Leader >= 0 {
+			e = c.LeaderEpoch
+		}
+	}
+	return e, ok && e >= 0
+}
+
+// readBeyondEveryEnd finds offsets that a group had read and that no copy reaches, by commits that
+// nothing places on a line: on whichever they were, it reached that far, and the ruling log,
+// copied later, does not. With commits placed by epoch readAndGone tells more.
+func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
+	if j.p.Compacted() || j.p.Ruling.Guess && !guessSuffices(j.p) {
+		return nil
+	}
+	j.PlacedCommits()
+	reached := highestLogEnd(j.p)
+	best := -1
+	for i := range j.unplaced {
+		c := &j.unplaced[i]
+		if c.Offset > reached && copiedAfter(leader, c.CommitMs) && (best < 0 || c.Offset > j.unplaced[best].Offset) {
+			best = i
+		}
+	}
+	if best < 0 {
+		return nil
+	}
+	return readTraces(j.p, &placed{j.unplaced[best], -1, true}, replica.Span{From: reached, To: j.unplaced[best].Offset})
+}
+
+// readTraces are the traces of a range that a group had read. The number is the client's: one
+// that a known epoch stands with, in the commit or by its time, is taken for what was read, as
+// far as it is plausible at all; of others only the offsets that something else reaches, too.
+func readTraces(p *model.Partition, c *placed, s replica.Span) []model.Loss {
+	mark := c.mark()
+	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Yes, Claim: mark.Claim(), Source: mark.Source}
+	reach := max(s.From, highestOffsetSeen(p))
+	if c.Epoch >= 0 || s.To <= reach {
+		return []model.Loss{trace(new(s.From), new(s.To), commitment.Yes, model.CauseUnknown, proof)}
+	}
+	var out []model.Loss
+	if s.From < reach {
+		out = append(out, trace(new(s.From), new(reach), commitment.Yes, model.CauseUnknown, proof))
+	}
+	proof.Says, proof.Claim = commitment.Unknown, mark.Told()+fmt.Sprintf("; nothing else here reaches beyond %d, and any client may commit any offset: no proof that these were records", reach)
+	return append(out, trace(new(reach), new(s.To), commitment.Unknown, model.CauseUnknown, proof))
+}
+
+func (p *placed) mark() commitment.GroupCommit {
+	return commitment.GroupCommit{Group: p.Group, Offset: p.Offset, Epoch: p.Epoch, ByTime: p.byTime, CommitMs: p.CommitMs,
+		Source: fmt.Sprintf("%s, __consumer_offsets-%d offset %d", p.File, p.OffsetsPartition, p.RecordOffset)}
+}
+
+// groupWitness prepares the commits as a witness on the copies' records.
+func (j *Finder) groupWitness(holders []*model.Copy) commitment.Witness {
+	w := &commitment.GroupCommits{Highest: map[int32]commitment.GroupCommit{}, Epochs: map[int][]int32{}}
+	for _, c := range j.PlacedCommits() {
+		if best, ok := w.Highest[c.Epoch]; !ok || c.Offset > best.Offset {
+			w.Highest[c.Epoch] = c.mark()
+		}
+	}
+	if len(w.Highest) == 0 {
+		return nil
+	}
+	for _, h := range holders {
+		for _, r := range h.Log.Lineage {
+			if !slices.Contains(w.Epochs[h.Index], r.Epoch) {
+				w.Epochs[h.Index] = append(w.Epochs[h.Index], r.Epoch)
+			}
+		}
+	}
+	return w
+}
+
+// consumedTraces finds offsets that a group had read on a line that the ruling log left
+// below them, and that no copy holds.
+func (j *Finder) consumedTraces(leader *model.Copy) []model.Loss {
+	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 {
+		return nil
+	}
+	highest := map[int32]placed{}       // by epoch, commits that carry it
+	highestByTime := map[int32]placed{} // and those that their time places
+	for _, c := range j.PlacedCommits() {
+		m := highest
+		if c.byTime {
+			m = highestByTime
+		}
+		if best, ok := m[c.Epoch]; !ok || c.Offset > best.Offset {
+			m[c.Epoch] = c
+		}
+	}
+	newest := newestKnownEpoch(j.p)
+	var out []model.Loss
+	for e, c := range highest {
+		if e > newest {
+			out = append(out, j.readInUnknownEpoch(leader, &c)...)
+			continue
+		}
+		out = append(out, j.readAfterFork(leader, &c)...)
+	}
+	for _, c := range highestByTime {
+		out = append(out, j.readAfterFork(leader, &c)...)
+	}
+	Sort(out)
+	return out
+}
+
+// readAfterFork finds what a group had read behind the place where the ruling log left the
+// commit's epoch.
+func (j *Finder) readAfterFork(leader *model.Copy, c *placed) []model.Loss {
+	left, ok := forkOffset(j.p, leader, c)
+	if !ok {
+		return nil
+	}
+	s := replica.Span{From: max(left, leader.Log.LogStartOffset), To: c.Offset}
+	if s.From >= s.To {
+		return nil
+	}
+	var out []model.Loss
+	for _, x := range j.notInCopies(leader, s, []int32{c.Epoch}) {
+		cause, election := traceCause(j.p, leader, x.From, c.Epoch)
+		for _, l := range readTraces(j.p, c, x) {
+			l.Epochs, l.Cause, l.Election = []int32{c.Epoch}, cause, election
+			out = append(out, l)
+		}
+	}
+	return out
+}
+
+// readInUnknownEpoch finds what a group had read in a leader epoch above all that the logs,
+// their checkpoint files and the metadata know: the record below its position is of that epoch,
+// and the ruling log's is not. If that log was copied before the commit, it may have the record
+// by now.
+func (j *Finder) readInUnknownEpoch(leader *model.Copy, c *placed) []model.Loss {
+	if copied := copyTime(leader); copied >= 0 && c.CommitMs >= 0 && !copiedAfter(leader, c.CommitMs) {
+		j.ignored.addCommit(&c.Commit, fmt.Sprintf("in leader epoch %d, which no log and no metadata here know: these are older than the commit, and what happened between is not known", c.Epoch))
+		return nil
+	}
+	s := replica.Span{From: max(min(leader.Log.LogEndOffset, c.Offset-1), leader.Log.LogStartOffset), To: c.Offset}
+	if s.From >= s.To {
+		return nil
+	}
+	mark := c.mark()
+	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Unknown, Source: mark.Source,
+		Claim: mark.Told() + "; no log and no metadata here know that epoch: they are older than the commit, or lost what it led to"}
+	l := trace(new(s.From), new(s.To), commitment.Unknown, model.CauseUnknown, proof)
+	l.Epochs = []int32{c.Epoch}
+	return []model.Loss{l}
+}
+
+// newestKnownEpoch is the highest leader epoch that a copy, the metadata or a broker's text log
+// knows of the partition.
+func newestKnownEpoch(p *model.Partition) int32 {
+	newest := int32(-1)
+	for _, c := range p.Copies {
+		if !c.Readable() {
+			continue
+		}
+		for _, r := range c.Log.Lineage {
+			newest = max(newest, r.Epoch)
+		}
+		for _, e := range c.Log.Checkpoint {
+			newest = max(newest, e.Epoch)
+		}
+	}
+	if last := p.Metadata.Last(); last != nil {
+		newest = max(newest, last.LeaderEpoch)
+	}
+	for _, l := range p.ServerLines {
+		newest = max(newest, l.Epoch)
+	}
+	return newest
+}
+
+// forkOffset is the offset at which the ruling log leaves a commit's epoch. ok is false
+// where it cannot be told whether it left it at all: in the epoch that it ends in, only
+// if it was copied after the commit, and it is the leader's for certain or all are shorter.
+func forkOffset(p *model.Partition, leader *model.Copy, c *placed) (int64, bool) {
+	if start, ok := epochEnd(leader, c.Epoch); ok {
+		return start, true
+	}
+	switch {
+	case !copiedAfter(leader, c.CommitMs):
+		return 0, false
+	case p.Ruling.Guess:
+		return highestLogEnd(p), guessSuffices(p)
+	}
+	return leader.Log.LogEndOffset, !p.Stale
+}
+
+// guessSuffices reports whether a guessed leader may stand for the partition when a group has
+// read more than there is: without metadata, and with more than one replica, all shorter. One
+// disk alone is more likely a follower that had not got so far.
+func guessSuffices(p *model.Partition) bool {
+	return p.Metadata.Part == nil && len(p.ReadableLive()) > 1
+}
+
+// highestLogEnd is the highest log end of all copies.
+func highestLogEnd(p *model.Partition) int64 {
+	end := int64(0)
+	for _, c := range p.Copies {
+		if c.Readable() {
+			end = max(end, c.Log.LogEndOffset)
+		}
+	}
+	return end
+}
+
+// highestOffsetSeen is the highest offset that a copy, its checkpoint files or a broker's text log
+// tells of.
+func highestOffsetSeen(p *model.Partition) int64 {
+	end := highestLogEnd(p)
+	for _, c := range p.Copies {
+		if !c.Readable() {
+			continue
+		}
+		for _, mark := range []*int64{c.Log.HighWatermark, c.Log.RecoveryPoint} {
+			if mark != nil {
+				end = max(end, *mark)
+			}
+		}
+		for _, e := range c.Log.Checkpoint {
+			end = max(end, e.StartOffset)
+		}
+	}
+	for _, l := range p.ServerLines {
+		end = max(end, l.Offset, l.From, l.End, l.HighWatermark)
+	}
+	return end
+}
+
+// copyTime is when the disk of a copy was copied, in ms; -1 unknown.
+func copyTime(c *model.Copy) int64 {
+	if d := c.Disk; d.Metadata != nil {
+		return d.Metadata.EndTimeMs
+	} else if !d.Newest.IsZero() {
+		return d.Newest.UnixMilli()
+	}
+	return -1
+}
+
+// copiedAfter reports whether the disk of a copy was surely copied after a time.
+func copiedAfter(c *model.Copy, ms int64) bool {
+	copied := copyTime(c)
+	return ms >= 0 && copied >= 0 && ms <= copied-model.ClockMargin.Milliseconds()
+}
+
+// epochEnd is the offset at which the ruling log goes on in a newer epoch than e; ok
+// is false if it does not.
+func epochEnd(leader *model.Copy, e int32) (int64, bool) {
+	start, ok := epoch.StartAtOrAfter(leader.Log.Lineage, leader.Log.Checkpoint, e+1)
+	return min(start, leader.Log.LogEndOffset), ok
+}

@@ -1,0 +1,122 @@
+package loss
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/epoch"
+	"kafsck/incident/internal/model"
+	"kafsck/kraft"
+)
+
+// uncleanElectionTraces finds unclean elections whose loser's line the ruling log did not
+// keep and of which no copy tells any more.
+func uncleanElectionTraces(p *model.Partition, leader *model.Copy) []model.Loss {
+	if p.Metadata.Part == nil || p.Stale {
+		return nil
+	}
+	changes := p.Metadata.Part.Changes
+	var out []model.Loss
+	previous := int32(-1) // epoch of the previous unclean election
+	for i := range changes {
+		c := &changes[i]
+		if !c.LeaderWritten || c.Leader < 0 || !c.Unclean {
+			continue
+		}
+		if l, ok := uncleanElectionTrace(p, leader, changes, i, previous); ok {
+			out = append(out, l)
+		}
+		previous = c.LeaderEpoch
+	}
+	return out
+}
+
+func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraft.Change, i int, previous int32) (model.Loss, bool) {
+	c := &changes[i]
+	loser, loserEpoch := int32(-1), int32(-1)
+	for k := i - 1; k >= 0; k-- {
+		if changes[k].Leader >= 0 {
+			loser, loserEpoch = changes[k].Leader, changes[k].LeaderEpoch
+			break
+		}
+	}
+	if loser < 0 || loser == c.Leader {
+		return model.Loss{}, false
+	}
+	// Kept: a later unclean election went back to the loser's line.
+	for k := i + 1; k < len(changes); k++ {
+		if v := &changes[k]; v.Unclean && v.LeaderWritten && v.Leader >= 0 {
+			if hasEpoch(leader, loserEpoch) && !hasEpochBetween(leader, c.LeaderEpoch, v.LeaderEpoch) {
+				return model.Loss{}, false
+			}
+			break
+		}
+	}
+	// Told: the loser has been down ever since and its copy is here.
+	returned := false
+	for k := i; k < len(changes); k++ {
+		returned = returned || slices.Contains(changes[k].ISR, loser)
+	}
+	if !returned {
+		for _, x := range p.Copies {
+			if x.Readable() && x.Broker.Known && x.Broker.ID == loser {
+				return model.Loss{}, false
+			}
+		}
+	}
+	highest := int32(-1)
+	for _, r := range leader.Log.Lineage {
+		if r.Epoch < c.LeaderEpoch {
+			highest = max(highest, r.Epoch)
+		}
+	}
+	for _, e := range leader.Log.Checkpoint {
+		if e.Epoch < c.LeaderEpoch {
+			highest = max(highest, e.Epoch)
+		}
+	}
+	epochs := []int32{}
+	for k := 0; k < i; k++ {
+		x := &changes[k]
+		if x.Leader >= 0 && x.LeaderEpoch >= max(previous, highest) && x.LeaderEpoch < c.LeaderEpoch && !slices.Contains(epochs, x.LeaderEpoch) {
+			epochs = append(epochs, x.LeaderEpoch)
+		}
+	}
+	var from *int64
+	if previous <= highest {
+		if start, ok := model.StartAtOrAfter(leader, c.LeaderEpoch); ok {
+			from = new(start)
+		} else {
+			from = new(leader.Log.LogEndOffset)
+		}
+	}
+	// Told as well: files set aside on the loser still hold some of that line.
+	for i := range p.Losses {
+		x := &p.Losses[i]
+		reported := slices.ContainsFunc(x.HeldBy, func(b model.BrokerRef) bool { return b.Known && b.ID == loser })
+		if reported && slices.ContainsFunc(x.Epochs, func(e int32) bool { return slices.Contains(epochs, e) }) {
+			return model.Loss{}, false
+		}
+	}
+	l := trace(from, nil, commitment.Unknown, model.CauseUnclean, commitment.Evidence{Kind: commitment.UncleanElectionKind, Says: commitment.Unknown, Source: metadataSource(p, c.Offset),
+		Claim: fmt.Sprintf("broker %d was elected uncleanly for epoch %d after broker %d had led; records may have existed; how many is not recorded", c.Leader, c.LeaderEpoch, loser)})
+	l.Epochs, l.Election = epochs, electionOf(c)
+	return l, true
+}
+
+func hasEpoch(c *model.Copy, e int32) bool {
+	if c.Log.Lineage.Has(e) {
+		return true
+	}
+	return slices.ContainsFunc(c.Log.Checkpoint, func(x epoch.Entry) bool { return x.Epoch == e })
+}
+
+func hasEpochBetween(c *model.Copy, from, to int32) bool {
+	for _, r := range c.Log.Lineage {
+		if r.Epoch >= from && r.Epoch < to {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.Log.Checkpoint, func(x epoch.Entry) bool { return x.Epoch >= from && x.Epoch < to })
+}

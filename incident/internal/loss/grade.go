@@ -1,0 +1,113 @@
+package loss
+
+import (
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/incident/internal/model"
+	"kafsck/replica"
+)
+
+// grader turns the ranges that one log lacks into counted and graded losses.
+type grader struct {
+	*Finder
+	leader    *model.Copy
+	witnesses commitment.Court
+	// from is the lowest lost offset; aborted is read from there on, when first needed.
+	from    int64
+	aborted map[*model.Copy]diff.Aborted
+}
+
+// grade walks the batches of one part in its first holder and gives each stretch its grade.
+// Stretches with the same answer are joined.
+func (g *grader) grade(x part) ([]model.Loss, error) {
+	holder := x.copies[0]
+	var indexes []int
+	common := model.Loss{Basis: "copy", ToExact: true, Acknowledged: commitment.AckedUnknown, HeldBy: slices.Clip(refsOf(x.copies))}
+	for _, c := range x.copies {
+		indexes = append(indexes, c.Index)
+		common.Copies = slices.Clip(append(common.Copies, c.Ref()))
+	}
+	brokers := brokersOf(x.copies)
+	var out []model.Loss
+	var causeEpoch int32
+	for b, err := range holder.Log.Blocks(x.From, x.To) {
+		if err != nil {
+			return nil, err
+		}
+		if !b.Whole() {
+			continue
+		}
+		if common.Cause == "" || b.Epoch != causeEpoch {
+			common.Cause, common.Election = causeOf(g.p, g.leader, x, max(b.Base, x.From), b.Epoch)
+			causeEpoch = b.Epoch
+		}
+		aborted, err := g.isAborted(&b, x.copies)
+		if err != nil {
+			return nil, err
+		}
+		runs, err := diff.RecordRuns(holder.Content(), &b, max(b.Base, x.From), min(b.Next(), x.To))
+		if err != nil {
+			return nil, err
+		}
+		for _, run := range runs {
+			from := run.From
+			for _, to := range append(g.witnesses.Cuts(run.From, run.To), run.To) {
+				piece := commitment.Piece{From: from, To: to, Epoch: b.Epoch, MaxTimestamp: b.MaxTimestamp, Copies: indexes, Brokers: brokers}
+				l := g.gradePiece(common, &piece, x.Unsure)
+				if b.Control() {
+					l.DataRecords = new(int64)
+				} else if aborted {
+					l.AbortedRecords = *l.Records
+				}
+				out, from = appendLoss(out, l), to
+			}
+		}
+	}
+	return out, nil
+}
+
+// gradePiece completes l for a piece that has a record at every offset.
+func (g *grader) gradePiece(l model.Loss, p *commitment.Piece, unsure bool) model.Loss {
+	l.From, l.To, l.Records, l.DataRecords = new(p.From), new(p.To), new(p.To-p.From), new(p.To-p.From)
+	l.FirstMs, l.LastMs, l.Epochs = p.MaxTimestamp, p.MaxTimestamp, []int32{}
+	if p.Epoch >= 0 {
+		l.Epochs = []int32{p.Epoch}
+	}
+	if !unsure { // a superseding record may have lain behind the holder's end
+		l.Evidence = g.witnesses.Hear(p)
+	}
+	if l.Cause == model.CauseUnclean {
+		// They outlasted the clean elections, if only because a producer sent them again.
+		l.Evidence = slices.DeleteFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.CleanElectionKind })
+	}
+	l.Committed = commitment.Weigh(l.Evidence)
+	for _, w := range g.witnesses {
+		if acks, ok := w.(*commitment.Acks); ok {
+			l.Acknowledged = acks.Of(p)
+		}
+	}
+	g.alsoRemote(&l, p.Epoch)
+	return l
+}
+
+// isAborted asks every holder, since a shorter one may end before the marker.
+func (g *grader) isAborted(b *replica.Block, holders []*model.Copy) (bool, error) {
+	if b.Legacy || !b.Attributes.Transactional() {
+		return false, nil
+	}
+	for _, c := range holders {
+		if g.aborted[c] == nil {
+			found, err := diff.FindAborted(c.Content(), g.from)
+			if err != nil {
+				return false, err
+			}
+			g.aborted[c] = found
+		}
+		if g.aborted[c].Holds(b) {
+			return true, nil
+		}
+	}
+	return false, nil
+}

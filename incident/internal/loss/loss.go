@@ -1,0 +1,319 @@
+package loss
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/incident/internal/compare"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/topics"
+	"kafsck/replica"
+)
+
+// Find finds what the ruling log lacks, or, where nobody rules, what each live
+// replica would lack if it led, and what acknowledged records no copy has.
+func (j *Finder) Find() error {
+	p := j.p
+	if p.Ruling.Removed || j.p.Metadata.Foreign || !p.Ruling.Judged {
+		return nil
+	}
+	defer nameAbsentHolders(p)
+	if leader := p.Ruling.LeaderCopy; leader != nil {
+		losses, retried, err := j.Under(leader)
+		if err != nil {
+			return err
+		}
+		p.Losses, j.retried = losses, retried
+		for _, s := range retried {
+			p.Retried += s.To - s.From
+		}
+		traces, err := j.findTraces(leader)
+		if err != nil {
+			return err
+		}
+		p.Losses = append(p.Losses, traces...)
+		Sort(p.Losses)
+		j.addReaders(p.Losses, nil)
+		return nil
+	}
+	start := int64(0)
+	for _, c := range j.p.ReadableLive() {
+		start = max(start, c.Log.LogStartOffset)
+		losses, _, err := j.Under(c)
+		if err != nil {
+			return err
+		}
+		Sort(losses)
+		j.addReaders(losses, c)
+		p.Candidates = append(p.Candidates, model.Candidate{Leader: c.Broker, Eligible: slices.Contains(p.Ruling.Eligible, c.Broker.ID), Losses: losses})
+	}
+	// What no copy has is lost, whoever leads.
+	acked, err := j.ackedWithoutRecord(start)
+	if err != nil {
+		return err
+	}
+	if live := j.p.ReadableLive(); len(live) > 0 {
+		gone, err := intactNowhere(j.p, slices.MaxFunc(live, func(a, b *model.Copy) int { return cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset) }))
+		if err != nil {
+			return err
+		}
+		acked = append(gone, acked...)
+	}
+	p.Losses = mergeTraces(acked)
+	j.addReaders(p.Losses, nil)
+	return nil
+}
+
+func Sort(list []model.Loss) {
+	slices.SortStableFunc(list, func(a, b model.Loss) int {
+		switch {
+		case a.From == nil && b.From == nil:
+			return 0
+		case a.From == nil:
+			return 1
+		case b.From == nil:
+			return -1
+		}
+		return cmp.Or(cmp.Compare(*a.From, *b.From), slices.Compare(a.Epochs, b.Epochs))
+	})
+}
+
+// Under finds the records that some copy holds and ruler does not, with
+// their grade. retried are those that stand in ruler at another offset.
+func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []replica.Span, err error) {
+	var holders []*model.Copy
+	for _, c := range j.p.Copies {
+		if c != leader && c.Readable() && c.State != replica.Cleaned && !c.Log.Empty() {
+			holders = append(holders, c)
+		}
+	}
+	compacted := j.p.Compacted()
+	gone := map[int][]diff.Gone{}
+	forked := map[int]bool{} // by copy: other records stand at the ruling log's end
+	for _, h := range holders {
+		list, err := diff.Missing(leader.Content(), h.Content(), leader.Log.LogStartOffset, compacted)
+		if err != nil {
+			return nil, nil, err
+		}
+		for i := range list {
+			if g := &list[i]; g.Reason == diff.Latest && model.DamagedAt(leader, g.From, g.To) {
+				g.Reason = diff.Rotten
+			}
+		}
+		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == leader.Log.LogEndOffset })
+		if list, err = compare.WithoutCopySkew(j.p, leader, h, list); err != nil {
+			return nil, nil, err
+		}
+		again, err := diff.Retried(leader.Content(), h.Content(), list)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, s := range again {
+			retried = append(cutOut(retried, s), s)
+		}
+		gone[h.Index] = subtract(list, again)
+	}
+	witnesses, err := j.witnesses(leader, holders, gone)
+	if err != nil {
+		return nil, nil, err
+	}
+	grader := &grader{Finder: j, leader: leader, witnesses: witnesses, from: math.MaxInt64, aborted: map[*model.Copy]diff.Aborted{}}
+	for _, list := range gone {
+		if len(list) > 0 {
+			grader.from = min(grader.from, list[0].From)
+		}
+	}
+	// Each content is told once: what an earlier holder has told is left out of the
+	// later ones', and each range is cut where the set of holders changes.
+	for i, h := range holders {
+		mine := gone[h.Index]
+		for _, earlier := range holders[:i] {
+			reported, err := diff.Held(h.Content(), earlier.Content(), SpansOf(mine))
+			if err != nil {
+				return nil, nil, err
+			}
+			mine = subtract(mine, reported)
+		}
+		parts := []part{}
+		for _, g := range mine {
+			parts = append(parts, part{Gone: g, copies: []*model.Copy{h}, forked: forked[h.Index]})
+		}
+		for _, later := range holders[i+1:] {
+			also, err := diff.Held(h.Content(), later.Content(), SpansOf(mine))
+			if err != nil {
+				return nil, nil, err
+			}
+			parts = shareParts(parts, also, later)
+		}
+		for _, x := range parts {
+			// A producer's retry can put the same records at the same offsets in the next epoch. A holder
+			// that has them there shows that the leader has only compacted them away.
+			if compacted && x.Reason == diff.Other && slices.ContainsFunc(x.copies, func(c *model.Copy) bool {
+				e := c.EpochAt(x.To - 1)
+				return e > h.EpochAt(x.To-1) && e == leader.EpochAt(x.To-1)
+			}) {
+				continue
+			}
+			list, err := grader.grade(x)
+			if err != nil {
+				return nil, nil, err
+			}
+			losses = append(losses, list...)
+		}
+	}
+	Sort(losses)
+	commitEarlier(j.p, losses)
+	losses = joinLosses(losses)
+	if compacted || slices.ContainsFunc(holders, func(h *model.Copy) bool { return h.Log.Sparse }) {
+		losses = joinCompactedForks(losses)
+	}
+	return losses, retried, findRepairSources(j.p, leader, losses)
+}
+
+// part is a range of gone records with all copies that hold them.
+type part struct {
+	diff.Gone
+	copies []*model.Copy
+	forked bool // the first copy had left the ruling log's line before the ruling log ends
+}
+
+// shareParts cuts parts where copy starts or stops holding them.
+func shareParts(parts []part, spans []replica.Span, c *model.Copy) []part {
+	var out []part
+	for _, p := range parts {
+		at := p.From
+		for _, s := range spans {
+			lo, hi := max(s.From, at), min(s.To, p.To)
+			if lo >= hi {
+				continue
+			}
+			if lo > at {
+				q := p
+				q.From, q.To = at, lo
+				out = append(out, q)
+			}
+			q := p
+			q.From, q.To = lo, hi
+			q.copies = append(slices.Clone(p.copies), c)
+			out = append(out, q)
+			at = hi
+		}
+		if at < p.To {
+			p.From = at
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+// subtract removes spans from ranges.
+func subtract(list []diff.Gone, spans []replica.Span) []diff.Gone {
+	var out []diff.Gone
+	for _, g := range list {
+		at := g.From
+		for _, s := range spans {
+			lo, hi := max(s.From, at), min(s.To, g.To)
+			if lo >= hi {
+				continue
+			}
+			if lo > at {
+				x := g
+				x.From, x.To = at, lo
+				out = append(out, x)
+			}
+			at = hi
+		}
+		if at < g.To {
+			g.From = at
+			out = append(out, g)
+		}
+	}
+	return out
+}
+
+// appendLoss joins a loss to the one before it when they touch and every answer
+// is the same.
+func appendLoss(list []model.Loss, l model.Loss) []model.Loss {
+	if n := len(list); n > 0 && canJoin(&list[n-1], &l) {
+		joinLoss(&list[n-1], &l)
+		return list
+	}
+	return append(list, l)
+}
+
+func canJoin(a, b *model.Loss) bool {
+	return a.Basis == "copy" && b.Basis == "copy" && *a.To == *b.From && a.Committed == b.Committed && a.Acknowledged == b.Acknowledged && sameCause(a, b) &&
+		slices.Equal(kinds(a.Evidence), kinds(b.Evidence)) && slices.Equal(a.Copies, b.Copies)
+}
+
+func joinLoss(a, b *model.Loss) {
+	a.To = b.To
+	// A high watermark inside the joined range does not lie above all of it.
+	passed := func(e commitment.Evidence) bool {
+		return e.Kind == commitment.HighWatermarkKind && !slices.Contains(b.Evidence, e) && slices.ContainsFunc(b.Evidence, func(x commitment.Evidence) bool {
+			return x.Kind == e.Kind && slices.Contains(a.Evidence, x)
+		})
+	}
+	if slices.ContainsFunc(a.Evidence, passed) {
+		a.Evidence = slices.DeleteFunc(slices.Clone(a.Evidence), passed)
+	}
+	a.Records = new(*a.Records + *b.Records)
+	a.LastMs = max(a.LastMs, b.LastMs)
+	a.DataRecords = new(*a.DataRecords + *b.DataRecords)
+	a.AbortedRecords += b.AbortedRecords
+	a.Epochs = appendNew(a.Epochs, b.Epochs)
+}
+
+// joinLosses joins losses of different parts that touch and agree. list is sorted.
+func joinLosses(list []model.Loss) []model.Loss {
+	var out []model.Loss
+next:
+	for _, l := range list {
+		for i := len(out) - 1; i >= 0 && i >= len(out)-4; i-- {
+			if canJoin(&out[i], &l) {
+				joinLoss(&out[i], &l)
+				continue next
+			}
+		}
+		out = append(out, l)
+	}
+	return out
+}
+
+func kinds(list []commitment.Evidence) []string {
+	var out []string
+	for _, e := range list {
+		if k := string(e.Kind) + "/" + string(e.Says); !slices.Contains(out, k) {
+			out = append(out, k)
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
+// Finder finds and grades the losses of one partition. It reads an internal topic only when it
+// needs evidence from it.
+type Finder struct {
+	ctx     context.Context
+	inc     *model.Inputs
+	topics  *topics.Source
+	ignored *IgnoredEvidence
+	p       *model.Partition
+
+	retried    []replica.Span  // lost offsets whose records the leader has at other offsets
+	placed     []placed        // group commits with a known leader epoch
+	unplaced   []topics.Commit // the others
+	placedOnce bool
+	tieredRuns []tieredRun
+	tieredOnce bool
+	byProducer map[int64][]topics.LoggedTransaction
+}
+
+// NewFinder returns a Finder for a partition whose replicas have been compared.
+func NewFinder(ctx context.Context, source *topics.Source, ignored *IgnoredEvidence, p *model.Partition) *Finder {
+	return &Finder{ctx: ctx, inc: source.Inputs, topics: source, ignored: ignored, p: p}
+}

@@ -1,0 +1,104 @@
+package loss
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident/internal/model"
+)
+
+// joinCompactedForks makes one range of each fork of a compacted partition. Every copy was cleaned
+// on its own schedule, so the holders change from record to record. list is sorted.
+func joinCompactedForks(list []model.Loss) []model.Loss {
+	var out []model.Loss
+	var open []int // indexes into out of ranges that may still grow
+	for _, l := range list {
+		if l.Cause == model.CauseRecordLoss || l.Cause == model.CauseDamage {
+			out = append(out, l)
+			continue
+		}
+		at := slices.IndexFunc(open, func(i int) bool { return sameCause(&out[i], &l) && *out[i].To <= *l.From })
+		switch {
+		case at < 0:
+			open = append(open, len(out))
+			out = append(out, l)
+		case out[open[at]].Committed != l.Committed:
+			open[at] = len(out)
+			out = append(out, l)
+		default:
+			addPart(&out[open[at]], l)
+		}
+	}
+	return out
+}
+
+// addPart extends a range by a later one that other copies may hold.
+func addPart(whole *model.Loss, l model.Loss) {
+	if len(whole.Parts) == 0 {
+		whole.Parts = []model.Loss{*whole}
+		whole.Epochs, whole.Evidence = slices.Clone(whole.Epochs), slices.Clone(whole.Evidence)
+		whole.HeldBy, whole.Copies = slices.Clone(whole.HeldBy), slices.Clone(whole.Copies)
+	}
+	whole.Parts = append(whole.Parts, l)
+	joinLoss(whole, &l)
+	whole.Copies = appendNew(whole.Copies, l.Copies)
+	whole.HeldBy = appendNew(whole.HeldBy, l.HeldBy)
+	slices.SortFunc(whole.HeldBy, func(a, b model.BrokerRef) int { return int(a.ID) - int(b.ID) })
+	for _, e := range l.Evidence {
+		// The proof of the highest offsets covers those below, so the last of a kind is kept.
+		whole.Evidence = append(slices.DeleteFunc(whole.Evidence, func(x commitment.Evidence) bool { return x.Kind == e.Kind }), e)
+	}
+	if whole.Acknowledged != l.Acknowledged {
+		whole.Acknowledged = commitment.AckedUnknown
+	}
+}
+
+// appendNew appends the elements of more that list does not have yet.
+func appendNew[T comparable](list, more []T) []T {
+	for _, x := range more {
+		if !slices.Contains(list, x) {
+			list = append(list, x)
+		}
+	}
+	return list
+}
+
+// commitEarlier grades records without proof of their own as committed where a later record of
+// the same history is: the high watermark passes offsets in order. list is sorted.
+func commitEarlier(p *model.Partition, list []model.Loss) {
+	nearest := map[int32]*model.Loss{} // by epoch, the lowest committed range so far
+	var epochs []int32
+	for i := len(list) - 1; i >= 0; i-- {
+		l := &list[i]
+		if len(l.Epochs) == 0 || l.Cause == model.CauseRecordLoss {
+			continue // a record-loss is uncertain because cleaning may explain it
+		}
+		for _, e := range epochs {
+			if later := nearest[e]; l.Committed == commitment.Unknown && precedes(p, l, later) {
+				l.Committed = commitment.Yes
+				l.Evidence = append(l.Evidence, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: commitment.Yes, Source: later.Copies[0].File,
+					Claim: fmt.Sprintf("offset %d of the same history is committed, and so is every record before it", *later.From)})
+			}
+		}
+		if l.Committed == commitment.Yes {
+			nearest[l.Epochs[0]], epochs = l, appendNew(epochs, l.Epochs[:1])
+		}
+	}
+}
+
+// precedes reports whether the records of a stood before those of b in one log.
+func precedes(p *model.Partition, a, b *model.Loss) bool {
+	e := slices.Max(a.Epochs)
+	if *a.To > *b.From || e > b.Epochs[0] || !sameCause(a, b) {
+		return false
+	}
+	if e == b.Epochs[0] {
+		return true
+	}
+	return slices.ContainsFunc(p.Copies, func(c *model.Copy) bool {
+		// Retention removes an epoch from the checkpoint together with its segments.
+		adjoins := *a.To == *b.From && slices.Contains(a.HeldBy, c.Broker)
+		return c.Readable() && c.EpochAt(*b.From) == b.Epochs[0] && (adjoins || c.EpochAt(*a.To-1) == e)
+	})
+}

@@ -1,0 +1,101 @@
+package loss
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident/internal/model"
+	"kafsck/replica"
+)
+
+// tieredRun is a run of offsets of one epoch in a remote segment.
+type tieredRun struct {
+	commitment.TieredSegment
+	held bool
+}
+
+// remoteRuns are the runs of this partition's finished remote segments, by epoch.
+func (j *Finder) remoteRuns() []tieredRun {
+	if j.tieredOnce {
+		return j.tieredRuns
+	}
+	j.tieredOnce = true
+	if slices.Contains(model.InternalTopics, j.p.Topic) || j.p.Topic == model.RemoteLogTopic {
+		return nil
+	}
+	for _, s := range j.topics.RemoteSegments(j.ctx).Of(j.p) {
+		if !s.Known || !s.Finished {
+			continue
+		}
+		for i, e := range s.Epochs {
+			to := s.To
+			if i+1 < len(s.Epochs) {
+				to = min(to, s.Epochs[i+1].Start)
+			}
+			from := max(s.From, e.Start)
+			if from >= to {
+				continue
+			}
+			at := s.FinishedAt
+			j.tieredRuns = append(j.tieredRuns, tieredRun{commitment.TieredSegment{From: from, To: to, Epoch: e.Epoch, ID: s.ID.String(),
+				Source: fmt.Sprintf("%s, %s-%d offset %d", at.File, model.RemoteLogTopic, at.Partition, at.Offset)}, s.Held()})
+		}
+	}
+	return j.tieredRuns
+}
+
+// tieredWitness prepares the remote segments as a witness.
+func (j *Finder) tieredWitness() commitment.Witness {
+	w := &commitment.Tiered{}
+	for _, r := range j.remoteRuns() {
+		w.Segments = append(w.Segments, r.TieredSegment)
+	}
+	if len(w.Segments) == 0 {
+		return nil
+	}
+	return w
+}
+
+// alsoRemote adds the remote tier to the holders of a loss that it holds whole.
+func (j *Finder) alsoRemote(l *model.Loss, e int32) {
+	for _, r := range j.remoteRuns() {
+		if r.held && r.Epoch == e && r.From <= *l.From && *l.To <= r.To {
+			l.HeldBy = append(slices.Clone(l.HeldBy), model.RemoteTier)
+			l.Copies = append(slices.Clone(l.Copies), model.CopyRef{Broker: model.RemoteTier, State: model.RemoteState, File: r.ID})
+			return
+		}
+	}
+}
+
+// onlyRemote finds records that the remote tier holds in an epoch that the ruling log
+// left below them, and no copy among the inputs does: brokers do not serve them any
+// more, since their epoch is not in the leader's lineage there.
+func (j *Finder) onlyRemote(leader *model.Copy) []model.Loss {
+	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 {
+		return nil
+	}
+	var out []model.Loss
+	for _, r := range j.remoteRuns() {
+		left, ok := epochEnd(leader, r.Epoch)
+		if !ok {
+			continue
+		}
+		s := replica.Span{From: max(r.From, left, leader.Log.LogStartOffset), To: r.To}
+		if s.From >= s.To {
+			continue
+		}
+		w := &commitment.Tiered{Segments: []commitment.TieredSegment{r.TieredSegment}}
+		for _, x := range j.notInCopies(leader, s, []int32{r.Epoch}) {
+			proof, _ := w.Testify(&commitment.Piece{From: x.From, To: x.To, Epoch: r.Epoch})
+			cause, election := traceCause(j.p, leader, x.From, r.Epoch)
+			l := trace(new(x.From), new(x.To), commitment.Yes, cause, proof)
+			l.Epochs, l.Election = []int32{r.Epoch}, election
+			if r.held {
+				l.HeldBy, l.Copies = []model.BrokerRef{model.RemoteTier}, []model.CopyRef{{Broker: model.RemoteTier, State: model.RemoteState, File: r.ID}}
+			}
+			out = append(out, l)
+		}
+	}
+	return out
+}

@@ -1,0 +1,409 @@
+package loss
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/incident/internal/compare"
+	"kafsck/incident/internal/model"
+	"kafsck/kraft"
+	"kafsck/replica"
+)
+
+// findTraces finds losses of which no copy is left: offsets that checkpoint files
+// name beyond every log's end, elections that threw a line away, bytes damaged
+// in every copy, acknowledgements without a record.
+func (j *Finder) findTraces(leader *model.Copy) ([]model.Loss, error) {
+	out, err := intactNowhere(j.p, leader)
+	if err != nil {
+		return nil, err
+	}
+	out = append(out, uncleanElectionTraces(j.p, leader)...)
+	cut, err := j.truncationTraces(leader)
+	if err != nil {
+		return nil, err
+	}
+	out = append(out, cut...)
+	out = append(out, j.consumedTraces(leader)...)
+	out = append(out, j.readBeyondEveryEnd(leader)...)
+	out = append(out, j.onlyRemote(leader)...)
+	acked, err := j.ackedWithoutRecord(leader.Log.LogStartOffset)
+	if err != nil {
+		return nil, err
+	}
+	out = mergeTraces(withoutSkewedTraces(j.p, leader, append(out, acked...)))
+	for i := range out {
+		if l := &out[i]; l.Election != nil && l.Records != nil && l.Acknowledged == commitment.AckedUnknown {
+			if l.Unclassified, err = transactionsNear(leader, *l.From); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return out, nil
+}
+
+// transactionsNear reports whether a log has transactional batches around an offset.
+func transactionsNear(c *model.Copy, offset int64) (bool, error) {
+	const reach = 1000
+	for b, err := range c.Log.Blocks(min(offset, c.Log.LogEndOffset)-reach, offset+reach) {
+		if err != nil || b.Whole() && !b.Legacy && b.Attributes.Transactional() {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// intactNowhere finds the offsets that a log shows or its checkpoints name, and that no copy has whole.
+func intactNowhere(p *model.Partition, c *model.Copy) ([]model.Loss, error) {
+	out := beyondEnds(p, c)
+	for _, find := range []func(*model.Partition, *model.Copy) ([]model.Loss, error){damagedEverywhere, missingEverywhere, tornEverywhere} {
+		more, err := find(p, c)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, more...)
+	}
+	return out, nil
+}
+
+// trace makes a loss without a copy.
+func trace(from, to *int64, grade commitment.Grade, cause string, evidence ...commitment.Evidence) model.Loss {
+	l := model.Loss{From: from, To: to, Epochs: []int32{}, Basis: "trace", Committed: grade, Acknowledged: commitment.AckedUnknown, Evidence: evidence, Cause: cause, FirstMs: -1, LastMs: -1}
+	if from != nil && to != nil {
+		l.Records = new(*to - *from)
+	}
+	return l
+}
+
+// beyondEnds looks for high watermarks, recovery points and epoch starts above
+// the log end of every copy: more was there once.
+func beyondEnds(p *model.Partition, leader *model.Copy) []model.Loss {
+	reached := int64(0)
+	for _, c := range p.Copies {
+		if c.Readable() {
+			reached = max(reached, c.Log.LogEndOffset)
+		}
+	}
+	var out []model.Loss
+	top := reached
+	var proofs []commitment.Evidence
+	settled := slices.DeleteFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.End != model.EndFinal })
+	for _, c := range settled {
+		if hw := c.Log.HighWatermark; hw != nil && *hw > reached {
+			top = max(top, *hw)
+			claim := fmt.Sprintf("broker %s's checkpointed high watermark is %d, and no copy reaches beyond %d: these offsets existed and were committed", c.Broker.Name, *hw, reached)
+			if c.Log.HasLegacy {
+				// LogSegment.truncateTo cuts where the message begins that holds the offset.
+				claim += "; a follower that cut its log at an offset inside a compressed message of an old format lost all of that message"
+			}
+			proofs = append(proofs, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: c.Log.HighWatermarkFile.Path, Claim: claim})
+		}
+	}
+	if top > reached {
+		out = append(out, trace(new(reached), new(top), commitment.Yes, model.CauseUnknown, proofs...))
+	}
+	weak, below := top, top
+	proofs = nil
+	for _, c := range settled {
+		if rp := c.Log.RecoveryPoint; rp != nil && *rp > below {
+			weak = max(weak, *rp)
+			proofs = append(proofs, commitment.Evidence{Kind: commitment.RecoveryPointKind, Says: commitment.Unknown, Source: c.Log.Partition.LogDir.RecoveryPoints.File.Path,
+				Claim: fmt.Sprintf("broker %s's recovery point is %d: records up to there were flushed; nothing says that they were replicated", c.Broker.Name, *rp)})
+		}
+		for _, e := range c.Log.Checkpoint {
+			if e.StartOffset > below {
+				weak = max(weak, e.StartOffset)
+				proofs = append(proofs, commitment.Evidence{Kind: commitment.EpochStartKind, Says: commitment.Unknown, Source: c.Log.Partition.EpochsFile.Path,
+					Claim: fmt.Sprintf("broker %s's leader-epoch-checkpoint starts epoch %d at %d: its log once reached that far", c.Broker.Name, e.Epoch, e.StartOffset)})
+			}
+		}
+	}
+	if weak > below {
+		out = append(out, trace(new(below), new(weak), commitment.Unknown, model.CauseUnknown, proofs...))
+	}
+	return out
+}
+
+// damagedEverywhere finds offsets that are damaged in the ruling log and whole
+// in no copy.
+func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
+	compacted := p.Compacted()
+	if !slices.ContainsFunc(model.UnreadableKinds, func(k replica.AnomalyKind) bool { return leader.Log.Anomalies.Counts[k] > 0 }) {
+		return nil, nil
+	}
+	var out []model.Loss
+	for b, err := range leader.Log.Blocks(leader.Log.LogStartOffset, math.MaxInt64) {
+		if err != nil {
+			return nil, err
+		}
+		// On a compacted topic nobody knows whether anything stood in a hole, or whether
+		// a damaged record was the latest of its key.
+		if b.Whole() || compacted && b.Flaws&replica.Unreadable != 0 {
+			continue
+		}
+		rest, err := heldNowhere(p, leader, replica.Span{From: max(b.Base, leader.Log.LogStartOffset), To: b.Next()})
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range rest {
+			var proofs []commitment.Evidence
+			if !compacted {
+				proofs = watermarksAbove(p, s.To)
+			}
+			l := trace(new(s.From), new(s.To), commitment.Weigh(proofs), model.CauseDamage, proofs...)
+			l.ToExact = true
+			if b.Epoch >= 0 {
+				l.Epochs = []int32{b.Epoch}
+			}
+			if n := len(out); n > 0 && *out[n-1].To == s.From && out[n-1].Committed == l.Committed {
+				out[n-1].To = l.To
+				out[n-1].Records = new(*out[n-1].To - *out[n-1].From)
+				continue
+			}
+			out = append(out, l)
+		}
+	}
+	return out, nil
+}
+
+// missingEverywhere finds gaps in the offsets of the ruling log of a delete-policy
+// topic that no copy fills.
+func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
+	if p.Compacted() || leader.Log.Sparse {
+		return nil, nil
+	}
+	var out []model.Loss
+	for _, a := range leader.Log.Anomalies.Kept {
+		if a.Kind != replica.Gap && a.Kind != replica.SegmentGap || a.To <= leader.Log.LogStartOffset {
+			continue
+		}
+		// Kafka rolls before an offset that does not fit the index (LogSegment.
+		// canConvertToRelativeOffset), so nothing was appended between these two and lost: the
+		// offsets come from a cleaner that merged segments (KAFKA-5413), or are wrong.
+		if base := leader.Log.Segments[a.Segment].BaseOffset; a.Kind == replica.Gap && a.To-base > math.MaxInt32 && a.From-base <= math.MaxInt32 {
+			continue
+		}
+		rest, err := heldNowhere(p, leader, replica.Span{From: max(a.From, leader.Log.LogStartOffset), To: a.To})
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range gapLosses(p, rest, model.CauseMissingRange) {
+			// So it is once such a segment was split, too; unless the topic is known not to be compacted.
+			if a.To-a.From > math.MaxInt32 && p.Ruling.PolicySource != "metadata" {
+				l.Records, l.Committed, l.Evidence = nil, commitment.Unknown, nil
+			}
+			out = append(out, l)
+		}
+	}
+	return out, nil
+}
+
+// tornEverywhere finds what a segment with later ones lost at its torn end, and no copy has. Unlike a gap
+// this shows on a compacted topic, too: bytes of a batch are there. Where no batch follows, nothing there
+// can have superseded its records; where some do, nobody knows.
+func tornEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
+	tears, err := leader.Log.Tears()
+	if err != nil {
+		return nil, err
+	}
+	compacted := p.Compacted() || leader.Log.Sparse
+	var out []model.Loss
+	for _, t := range tears {
+		rest, err := heldNowhere(p, leader, replica.Span{From: t.From, To: t.To})
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range gapLosses(p, rest, model.CauseDamage) {
+			if compacted {
+				// How many of these offsets the cleaner had emptied is not known.
+				l.Records = nil
+				if !t.Last {
+					l.Committed, l.Evidence = commitment.Unknown, nil
+				}
+			}
+			out = append(out, l)
+		}
+	}
+	return out, nil
+}
+
+// gapLosses makes losses of offsets that were there and are in no copy. High watermarks prove those below
+// them.
+func gapLosses(p *model.Partition, spans []replica.Span, cause string) []model.Loss {
+	var out []model.Loss
+	for _, s := range spans {
+		for s.From < s.To {
+			to := s.To
+			for _, c := range p.ReadableLive() {
+				if hw := c.Log.HighWatermark; hw != nil && s.From < *hw {
+					to = min(to, *hw)
+				}
+			}
+			proofs := watermarksAbove(p, to)
+			l := trace(new(s.From), new(to), commitment.Weigh(proofs), cause, proofs...)
+			l.ToExact = true
+			out = append(out, l)
+			s.From = to
+		}
+	}
+	return out
+}
+
+// heldNowhere returns the parts of a range that no copy but the ruling log could
+// hold: no whole batch of another copy stands there.
+func heldNowhere(p *model.Partition, leader *model.Copy, s replica.Span) ([]replica.Span, error) {
+	rest := []replica.Span{s}
+	for _, c := range p.Copies {
+		if c == leader || !c.Readable() {
+			continue
+		}
+		for b, err := range c.Log.Blocks(s.From, s.To) {
+			if err != nil {
+				return nil, err
+			}
+			if b.Whole() {
+				rest = cutOut(rest, replica.Span{From: b.Base, To: b.Next()})
+			}
+			if len(rest) == 0 {
+				return nil, nil
+			}
+		}
+	}
+	return rest, nil
+}
+
+// watermarksAbove returns the checkpointed high watermarks of live replicas that
+// stand at or above an end offset, as proof that offsets below it were committed.
+func watermarksAbove(p *model.Partition, end int64) []commitment.Evidence {
+	var proofs []commitment.Evidence
+	for _, c := range p.ReadableLive() {
+		if hw := c.Log.HighWatermark; hw != nil && *hw >= end {
+			proofs = append(proofs, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: c.Log.HighWatermarkFile.Path,
+				Claim: fmt.Sprintf("broker %s's checkpointed high watermark is %d, above these offsets", c.Broker.Name, *hw)})
+		}
+	}
+	return proofs
+}
+
+func cutOut(list []replica.Span, s replica.Span) []replica.Span {
+	var out []replica.Span
+	for _, x := range list {
+		if s.To <= x.From || s.From >= x.To {
+			out = append(out, x)
+			continue
+		}
+		if x.From < s.From {
+			out = append(out, replica.Span{From: x.From, To: s.From})
+		}
+		if s.To < x.To {
+			out = append(out, replica.Span{From: s.To, To: x.To})
+		}
+	}
+	return out
+}
+
+// ackedWithoutRecord finds acknowledgements of offsets from start on whose record no copy has.
+func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
+	log := j.inc.Options.Acks
+	if log == nil || j.p.Compacted() {
+		return nil, nil
+	}
+	acks := log.Of(j.p.Name, start, math.MaxInt64)
+	if len(acks) == 0 {
+		return nil, nil
+	}
+	type id struct {
+		offset int64
+		value  string
+	}
+	wanted := map[id]bool{}
+	last := start
+	for _, a := range acks {
+		wanted[id{a.Offset, a.Value}] = true
+		last = max(last, a.Offset)
+	}
+	for _, c := range j.p.Copies {
+		if !c.Readable() {
+			continue
+		}
+		for r, err := range diff.Records(c.Content(), []replica.Span{{From: start, To: last + 1}}) {
+			if err != nil {
+				return nil, err
+			}
+			delete(wanted, id{r.Offset, string(r.Value)})
+		}
+	}
+	var out []model.Loss
+	for _, a := range acks {
+		k := id{a.Offset, a.Value}
+		if !wanted[k] {
+			continue
+		}
+		delete(wanted, k)
+		grade, acked := commitment.Unknown, commitment.AckedLeader
+		var proof []commitment.Evidence
+		if a.All {
+			grade, acked = commitment.Yes, commitment.AckedAll
+			proof = []commitment.Evidence{{Kind: commitment.AcksKind, Says: commitment.Yes, Source: log.Name, Claim: "an acks=all producer was told ok for these records; no copy has them"}}
+		}
+		if n := len(out); n > 0 && *out[n-1].To == a.Offset && out[n-1].Acknowledged == acked {
+			out[n-1].To = new(a.Offset + 1)
+			out[n-1].Records = new(*out[n-1].To - *out[n-1].From)
+			continue
+		}
+		l := trace(new(a.Offset), new(a.Offset+1), grade, model.CauseUnknown, proof...)
+		l.Acknowledged, l.ToExact = acked, false
+		out = append(out, l)
+	}
+	return out, nil
+}
+
+// withoutSkewedTraces leaves out traces of offsets that a running broker wrote or deleted while its
+// log was being copied.
+func withoutSkewedTraces(p *model.Partition, log *model.Copy, traces []model.Loss) []model.Loss {
+	return slices.DeleteFunc(traces, func(l model.Loss) bool {
+		switch {
+		case l.From == nil || l.To == nil:
+			return false
+		case l.Cause == model.CauseMissingRange:
+			return compare.DeletedMeanwhile(p, log, *l.From, *l.To)
+		case l.Cause == model.CauseDamage || l.Cause == model.CauseUnclean || *l.From < log.Log.LogEndOffset:
+			return false
+		}
+		if len(l.Epochs) > 0 {
+			if left, ok := model.StartAtOrAfter(log, slices.Max(l.Epochs)+1); ok && left < *l.To {
+				return false
+			}
+		}
+		if l.Acknowledged != commitment.AckedUnknown {
+			if slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean }) {
+				return false
+			}
+			// Producers go on after a snapshot of a serving leader, and so does their log.
+			if w := log.Disk.Window; !w.Hot() && w.MayBeLater(w.ToMs) {
+				compare.AddUndetermined(p, log, *l.From, *l.To, "they were acknowledged after the copy was taken, or the log lost its tail")
+				return true
+			}
+		}
+		return log.Hot() && compare.BeyondEnd(p, log, *l.To)
+	})
+}
+
+// nameAbsentHolders names, for each loss by an election that left no copy here, the brokers
+// whose disks may hold it.
+func nameAbsentHolders(p *model.Partition) {
+	for i := range p.Losses {
+		l := &p.Losses[i]
+		if l.Election == nil || len(l.Copies) > 0 || !l.Counts() {
+			continue
+		}
+		for k := range p.Changes {
+			if p.Changes[k].Offset == l.Election.Offset {
+				l.AskFor = model.AbsentHolders(p, &p.Changes[k])
+			}
+		}
+	}
+}

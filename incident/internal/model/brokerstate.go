@@ -1,0 +1,72 @@
+package model
+
+import (
+	"cmp"
+	"context"
+
+	"kafsck/broker"
+	"kafsck/logdir"
+)
+
+// BrokerState returns what a broker of release v holds in memory of a readable copy after a
+// start that leaves its files unchanged.
+func (c *Copy) BrokerState(v broker.Version) broker.State {
+	s, _ := StateOf(c, v)
+	return s
+}
+
+// AfterStart is what a broker holds of a replica after its next start. offline says why
+// the start refuses it, with the state as it stands on disk. A directory without
+// partition.metadata is taken for a member: predict start tells of strays.
+func AfterStart(ctx context.Context, c *Copy, v broker.Version) (s broker.State, offline string, err error) {
+	return AfterStartOf(ctx, c, c.Log.Partition, v)
+}
+
+// AfterStartOf is afterStart of a directory that may differ from the copy's in its epochs.
+func AfterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.Version) (s broker.State, offline string, err error) {
+	loaded, err := LoadCopy(ctx, dir, v)
+	if err != nil {
+		return s, "", err
+	}
+	if loaded.Outcome != broker.OK && loaded.Outcome != broker.BecomesStray {
+		s, _ = StateOf(c, v)
+		return s, cmp.Or(loaded.Why, string(loaded.Outcome)), nil
+	}
+	s = loaded.State(c.Broker.ID)
+	s.Legacy = UsesOldFormat(c, v)
+	return s, "", nil
+}
+
+// LoadCopy predicts the load of a directory, with its lines in the checkpoint files.
+func LoadCopy(ctx context.Context, dir *logdir.Partition, v broker.Version) (*broker.Loaded, error) {
+	in := broker.LoadInput{Version: v, KeepStray: true, Clean: dir.LogDir.CleanShutdown}
+	for _, line := range []struct {
+		to   *int64
+		file *logdir.CheckpointFile
+	}{{&in.RecoveryPoint, dir.LogDir.RecoveryPoints}, {&in.LogStart, dir.LogDir.LogStarts}, {&in.HighWatermark, dir.LogDir.HighWatermarks}} {
+		if line.file != nil && line.file.Malformed == nil {
+			*line.to, _ = line.file.Line(dir)
+		}
+	}
+	return broker.Load(ctx, dir, in)
+}
+
+// StateOf is a replica as it stands on disk: what a broker holds of it after a start that
+// leaves it as it is. offline says why the start refuses it.
+func StateOf(c *Copy, v broker.Version) (s broker.State, offline string) {
+	l := c.Log
+	s = broker.State{Broker: c.Broker.ID, LogStart: l.LogStartOffset, LogEnd: l.LogEndOffset, Epochs: l.Loaded.TruncateFromEnd(l.LogEndOffset), Legacy: UsesOldFormat(c, v)}
+	if l.HighWatermark != nil {
+		s.HighWatermark = *l.HighWatermark
+	}
+	s.HighWatermark = min(max(s.HighWatermark, s.LogStart), s.LogEnd)
+	if f := l.Partition.Epochs; f != nil && f.Malformed != nil {
+		offline = "Kafka refuses its leader-epoch-checkpoint: " + f.Malformed.String()
+	}
+	return s, offline
+}
+
+// UsesOldFormat: since 3.0 every topic is of format 2, whatever its old segments hold.
+func UsesOldFormat(c *Copy, v broker.Version) bool {
+	return c.Log.HasLegacy && len(c.Log.Loaded) == 0 && v.Before(3, 0)
+}

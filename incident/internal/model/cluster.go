@@ -1,0 +1,93 @@
+package model
+
+import (
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/check"
+	"kafsck/internal/kafkacmd"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// Cluster is the brokers that belong together.
+type Cluster struct {
+	ID      string // cluster.id, "" unknown
+	Brokers []*logdir.Broker
+	// Metadata is the history that the readable copies of the metadata log tell together;
+	// of copies that contradict each other, the newest alone; nil without a copy.
+	Metadata       *kraft.Log
+	MetadataFrom   string // for people: whose copies, and where
+	MetadataCopies []MetadataDir
+	Joined         func() JoinedMetadata // of all copies; reads them once
+	JoinReported   bool                  // its failed reads are among Incident.Errors
+	Disks          map[*logdir.Broker]*Disk
+	BrokerRefs     map[*logdir.Broker]BrokerRef
+}
+
+// MetadataDir is one copy of the metadata log that could be read.
+type MetadataDir struct {
+	Broker BrokerRef
+	Dir    *logdir.Partition
+	Log    *kraft.Log // of the live files
+}
+
+// JoinedMetadata is one history of all copies of a cluster's metadata log.
+type JoinedMetadata struct {
+	Log    *kraft.Log // nil without a copy that says anything
+	Copies []JoinedCopy
+	Errors []logdir.PathError // failed reads
+}
+
+// JoinedCopy is a copy with how it stands to those before it.
+type JoinedCopy struct {
+	MetadataDir
+	Line kraft.Line
+}
+
+// IsRunning reports whether the newest metadata show a broker as registered and not fenced.
+func IsRunning(cl *Cluster, id int32) bool {
+	if cl.Metadata == nil || cl.Metadata.Brokers[id] == nil {
+		return false
+	}
+	events := cl.Metadata.Brokers[id].Events
+	last := events[len(events)-1]
+	return last.Kind != kraft.Unregistered && !last.Fenced
+}
+
+// VoterIDs are the ids of the metadata quorum, as far as the inputs name them.
+func VoterIDs(cl *Cluster) []int32 { return check.Voters(QuorumNodes(cl), cl.Metadata) }
+
+// QuorumNodes are the log directories in which the nodes keep their metadata logs, of a node without
+// one the first.
+func QuorumNodes(cl *Cluster) []check.MetadataNode {
+	var out []check.MetadataNode
+	for _, b := range cl.Brokers {
+		ref := cl.BrokerRefs[b]
+		with := slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
+		for i, d := range b.Dirs {
+			if d.Metadata == nil && (with || i > 0) {
+				continue
+			}
+			n := check.MetadataNode{Name: ref.Name, ID: ref.ID, Known: ref.Known, Dir: d}
+			if d.Meta != nil && d.Meta.Malformed == nil {
+				n.Directory = d.Meta.DirectoryID
+			}
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+const UncleanEnable = "unclean.leader.election.enable"
+
+// IsTrue parses a boolean setting as Kafka's ConfigDef does.
+func IsTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
+
+// MayIgnoreUnclean reports whether the metadata.version allows controllers older than 3.9, which
+// do not obey unclean.leader.election.enable.
+func MayIgnoreUnclean(cl *Cluster) bool {
+	v, _ := cl.ReleaseFor(broker.Latest, false)
+	return !kafkacmd.KRaftUnclean.In(v)
+}

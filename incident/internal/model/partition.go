@@ -1,0 +1,158 @@
+package model
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/finding"
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// Ruling says who rules a partition and how that is known.
+type Ruling struct {
+	Leader   *BrokerRef // nil: nobody rules
+	Why      string
+	Guess    bool
+	Judged   bool    // false: cannot tell, see Reason
+	Reason   string  // why it cannot be told
+	Eligible []int32 // who may be elected cleanly by the newest metadata: the ISR, else the ELR
+	Policy   string  // "delete" or "compact"
+	// PolicySource: "metadata", "cleaner-checkpoint", "batches", "internal-topic" or
+	// "default".
+	PolicySource string
+	// Removed: the topic was deleted.
+	Removed bool
+
+	// LeaderCopy is the leader's live replica; nil if it is not among the inputs or unreadable.
+	LeaderCopy *Copy `json:"-"`
+}
+
+// Divergence is a difference between two live replicas.
+type Divergence struct {
+	diff.Divergence
+	A, B  *Copy // sides 0 and 1
+	Ruled bool  // A is the ruling leader
+}
+
+// Partition is the story of one partition.
+type Partition struct {
+	Name    string // "t-0"
+	Topic   string
+	Number  int32
+	TopicID string // Kafka's text form, "" unknown
+	Cluster *Cluster
+	Copies  []*Copy // live replicas by broker, then what was set aside
+	// Changes is what the cluster metadata know of the partition, in metadata order, also
+	// of a deleted topic; nil without metadata of it.
+	Changes []kraft.Change
+	Ruling  Ruling
+	// Stale: the metadata are older than a log of this partition.
+	Stale       bool
+	Divergences []Divergence
+	Losses      []Loss
+	Candidates  []Candidate
+	// Undetermined ranges are neither lost nor known to be safe.
+	Undetermined []Undetermined
+	// Leadership is what Options.Leadership asked for; nil also where a topic was deleted
+	// or a copy could not be read.
+	Leadership *Leadership
+	// Starts are the next starts of its directories, with Options.Starts.
+	Starts []*PartitionStart
+	// Retried counts records that were lost and stand at another offset again.
+	Retried  int64
+	Findings []finding.Finding
+	Errors   []logdir.PathError
+
+	// Dirs are its directories among the inputs.
+	Dirs []ReplicaDir
+	// Metadata is its entry in the cluster metadata.
+	Metadata PartitionMetadata
+	// ServerLines are the lines of the brokers' text logs about it, in order.
+	ServerLines []LogLine
+}
+
+// Live returns the live replicas, one a broker.
+func (p *Partition) Live() []*Copy {
+	var out []*Copy
+	for _, c := range p.Copies {
+		if c.State == replica.Live && !c.Extra {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// Compacted reports whether the topic's cleanup policy includes compact.
+func (p *Partition) Compacted() bool { return p.Ruling.Policy == CompactPolicy }
+
+const (
+	DeletePolicy  = "delete"
+	CompactPolicy = "compact"
+)
+
+// InternalTopics are compacted whatever the metadata say.
+var InternalTopics = []string{"__consumer_offsets", "__transaction_state", "__share_group_state"}
+
+const RemoteLogTopic = "__remote_log_metadata"
+
+// PartitionMetadata is what the cluster metadata say of the partition.
+type PartitionMetadata struct {
+	Topic   *kraft.Topic
+	Part    *kraft.Partition // nil when the metadata do not know it
+	Removed bool
+	// Foreign: the metadata know the topic's name under another id only.
+	Foreign bool
+	// Owner is the topic that has this id by the metadata, "" where that is this one: then the
+	// partition is foreign, too.
+	Owner string
+}
+
+func (k *PartitionMetadata) Last() *kraft.Change {
+	if k.Part == nil || len(k.Part.Changes) == 0 {
+		return nil
+	}
+	return &k.Part.Changes[len(k.Part.Changes)-1]
+}
+
+func (p *Partition) ReadableLive() []*Copy {
+	var out []*Copy
+	for _, c := range p.Live() {
+		if c.Readable() {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+func (p *Partition) LatestEpoch() int32 {
+	latest := int32(-1)
+	for _, c := range p.ReadableLive() {
+		latest = max(latest, c.Log.LatestEpoch())
+	}
+	return latest
+}
+
+// DirOf is the directory of a copy.
+func (p *Partition) DirOf(c *Copy) *logdir.Partition {
+	for _, m := range p.Dirs {
+		if m.Dir.Dir == c.Dir {
+			return m.Dir
+		}
+	}
+	return nil
+}
+
+// OtherCopyOfBroker reports whether c is extra only because its broker was copied twice.
+func OtherCopyOfBroker(p *Partition, c *Copy) bool {
+	dir := p.DirOf(c)
+	return c.Extra && dir != nil && !slices.ContainsFunc(p.Dirs, func(m ReplicaDir) bool {
+		return m.Dir != dir && m.Dir.State == logdir.Live && m.Broker == dir.LogDir.Broker
+	})
+}
+
+type ReplicaDir struct {
+	Broker *logdir.Broker
+	Dir    *logdir.Partition
+}

@@ -1,0 +1,96 @@
+package predict
+
+import (
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident/internal/model"
+)
+
+// planned is a partition as the plan over all of them sees it.
+type planned struct {
+	ElectedPartition
+	kind   model.ElectionKind
+	wanted int32
+	leader int32 // now, -1 none
+	// before are the brokers that must not be up until the wanted one leads, as they would be
+	// elected in its place; byUnclean those of whom that is true only as long as
+	// unclean.leader.election.enable is true.
+	before, byUnclean []int32
+	unclean           model.UncleanSetting
+	// equals are as good as the wanted one, and are elected cleanly if they are up first.
+	equals []int32
+	// more is what is lost under another leader beyond what is lost anyway.
+	more map[int32]Cost
+}
+
+// ElectedPartition is a partition of an election.
+type ElectedPartition struct {
+	Name, Topic string
+	Number      int32
+}
+
+// Cost counts records that an election gives up.
+type Cost struct{ Committed, Maybe int64 }
+
+func (c Cost) less(o Cost) bool {
+	return c.Committed < o.Committed || c.Committed == o.Committed && c.Maybe < o.Maybe
+}
+
+// planOf is what a partition asks of the order in which brokers start; ok is false where
+// nothing depends on it.
+func planOf(p *model.Partition) (out planned, ok bool) {
+	l := p.Leadership
+	if l == nil || !l.Known || l.Election() == "" || !l.Recommended().Copy.Broker.Known {
+		return out, false
+	}
+	if l.Election() == model.Preferred && l.LeaderAbsent() {
+		return out, false
+	}
+	best := l.Recommended()
+	out = planned{ElectedPartition: ElectedPartition{p.Name, p.Topic, p.Number}, kind: l.Election(), wanted: best.Copy.Broker.ID, leader: l.Leader, unclean: l.Unclean, more: map[int32]Cost{}}
+	asked := map[int32]bool{out.wanted: true}
+	ok = out.kind == model.Unclean || out.kind == model.Preferred
+	dangerous := func(id int32) {
+		if asked[id] {
+			return
+		}
+		asked[id] = true
+		clean := slices.Contains(l.Electable(), id) || l.Leader < 0 && slices.Contains(l.LastKnownELR, id)
+		switch {
+		case clean || id == l.Leader || out.kind == model.Unclean && slices.Contains(l.Ahead(out.wanted), id):
+			out.before = append(out.before, id)
+		case l.Unclean.Enabled || l.Unclean.Unknown:
+			out.byUnclean = append(out.byUnclean, id)
+		}
+	}
+	for i := range l.Candidates {
+		c := &l.Candidates[i]
+		if !c.Copy.Broker.Known {
+			continue
+		}
+		if i < l.Best || !worse(c, best) {
+			if c.Eligible && out.kind == model.Automatic {
+				out.equals = append(out.equals, c.Copy.Broker.ID)
+			}
+			if out.kind != model.Unclean || !slices.Contains(l.Ahead(out.wanted), c.Copy.Broker.ID) {
+				asked[c.Copy.Broker.ID] = true
+			}
+		}
+		ok = ok || worse(c, best)
+		out.more[c.Copy.Broker.ID] = Cost{max(0, c.Lost[commitment.Yes]-best.Lost[commitment.Yes]), max(0, c.Lost[commitment.Unknown]-best.Lost[commitment.Unknown])}
+		dangerous(c.Copy.Broker.ID)
+	}
+	for i := range l.Absent {
+		if id := l.Absent[i].Broker; slices.Contains(l.Replicas, id) && !slices.Contains(l.Electable(), id) {
+			dangerous(id)
+		}
+	}
+	return out, ok
+}
+
+// worse reports whether a leads to more loss than b.
+func worse(a, b *model.Candidacy) bool {
+	return a.Lost[commitment.Yes] > b.Lost[commitment.Yes] || a.Lost[commitment.Unknown] > b.Lost[commitment.Unknown] ||
+		a.BrokenCount > b.BrokenCount || a.Forks() > b.Forks() || len(a.CutShort) > len(b.CutShort)
+}

@@ -1,0 +1,65 @@
+package predict
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"kafsck/incident/internal/loss"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/topics"
+)
+
+// findStrandedGroups finds the positions of consumer groups that the candidate does not bear out.
+func (w *leaderPrediction) findStrandedGroups(ctx context.Context, out *model.Candidacy) {
+	p := w.p
+	for _, c := range w.topics.Groups(ctx).Positions(p.Topic, p.Number) {
+		if !c.BelongsTo(p) || c.Deleted || c.Offset < 0 {
+			continue
+		}
+		g := model.StrandedGroup{Group: c.Group, Position: c.Offset, TimeMs: c.CommitMs, Beyond: c.Offset > out.State.LogEnd}
+		gone := false
+		gone, g.Guess = w.readLostRecords(out, &c)
+		if g.Beyond || gone {
+			out.Groups = append(out.Groups, g)
+		}
+	}
+	slices.SortFunc(out.Groups, func(a, b model.StrandedGroup) int {
+		return cmp.Or(cmp.Compare(b.Position, a.Position), cmp.Compare(a.Group, b.Group))
+	})
+}
+
+// readLostRecords reports whether a group has read records that the candidate lacks: some lie below
+// its position, and are of the line on which it committed. That is its own leader epoch, else
+// the one in force at the time of its commit; where neither is known, it is a guess.
+func (w *leaderPrediction) readLostRecords(out *model.Candidacy, c *topics.Commit) (gone, guess bool) {
+	if c.LeaderEpoch >= 0 && out.Copy.Log.Lineage.At(c.Offset-1) == c.LeaderEpoch {
+		return false, false
+	}
+	e, known := w.placedAt(c)
+	if !known {
+		e, known = c.LeaderEpoch, c.LeaderEpoch >= 0
+	}
+	gone = slices.ContainsFunc(out.Losses, func(l model.Loss) bool {
+		return l.From != nil && *l.From < c.Offset && (!known || loss.OnHistoryOf(out.Losses, &l, e))
+	})
+	return gone, gone && !known
+}
+
+// position is a commit as several copies of __consumer_offsets tell it.
+type position struct {
+	group            string
+	offset, commitMs int64
+}
+
+// placedAt is the epoch of the line on which a group committed; known false: it cannot be placed.
+func (w *leaderPrediction) placedAt(c *topics.Commit) (epoch int32, known bool) {
+	if w.epochs == nil {
+		w.epochs = map[position]int32{}
+		for _, p := range w.losses.PlacedCommits() {
+			w.epochs[position{p.Group, p.Offset, p.CommitMs}] = p.Epoch
+		}
+	}
+	epoch, known = w.epochs[position{c.Group, c.Offset, c.CommitMs}]
+	return epoch, known
+}

@@ -1,0 +1,292 @@
+package predict
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/incident/internal/compare"
+	"kafsck/incident/internal/loss"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/topics"
+	"kafsck/internal/kafkacmd"
+	"kafsck/kraft"
+	"kafsck/replica"
+)
+
+// Leaders tries each live replica as leader. The error is a failed read.
+func Leaders(ctx context.Context, inc *model.Inputs, source *topics.Source, p *model.Partition, losses *loss.Finder) error {
+	if p.Ruling.Removed || p.Metadata.Foreign {
+		return nil
+	}
+	opt := inc.Options.Leadership
+	w := &leaderPrediction{inc: inc, topics: source, p: p, losses: losses, opt: opt, pairs: map[[2]*model.Copy][]diff.Divergence{}}
+	w.version, w.hint = p.Cluster.ReleaseFor(opt.Version, opt.VersionGiven)
+	l, err := w.leadership(ctx)
+	if err != nil {
+		return err
+	}
+	p.Leadership = l
+	return nil
+}
+
+// leaderPrediction is the working state of the prediction for one partition.
+type leaderPrediction struct {
+	inc     *model.Inputs
+	topics  *topics.Source
+	p       *model.Partition
+	losses  *loss.Finder
+	opt     *model.LeaderOptions
+	version broker.Version
+	hint    *model.ReleaseHint
+	starts  []loadedCopy
+	pairs   map[[2]*model.Copy][]diff.Divergence
+	epochs  map[position]int32 // on which line a group committed; nil until asked for
+
+	eraMatters bool
+}
+
+func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, error) {
+	l := &model.Leadership{Version: w.version, Repaired: w.opt.Repaired, Hint: w.hint, Epoch: w.p.LatestEpoch(), Leader: -1}
+	for _, c := range w.p.ReadableLive() {
+		s, err := w.start(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		l.OldFormat = l.OldFormat || c.Log.HasLegacy && len(c.Log.Loaded) == 0
+		w.starts = append(w.starts, s)
+	}
+	if last := w.p.Metadata.Last(); last != nil {
+		l.Known, l.Epoch = !w.p.Stale, max(l.Epoch, last.LeaderEpoch)
+		l.Replicas, l.Leader, l.ISR, l.ELR, l.LastKnownELR = last.Replicas, last.Leader, last.ISR, last.ELR, last.LastKnownELR
+	}
+	if id, ok := w.inc.Options.Leaders[w.p.Name]; ok {
+		l.Leader = id
+	}
+	if m := w.p.Cluster.Metadata; m != nil && w.p.Metadata.Topic != nil {
+		l.Unclean = w.uncleanSetting(m, w.p.Metadata.Topic.Name)
+	}
+	w.absent(l)
+	for i := range w.starts {
+		c, err := w.candidacy(ctx, l, i)
+		if err != nil {
+			return nil, err
+		}
+		l.Candidates = append(l.Candidates, c)
+	}
+	l.EraMatters = w.eraMatters
+	w.cutShort(l)
+	rankCandidates(l)
+	if best := l.Recommended(); best != nil {
+		for i := range best.Followers {
+			if err := loss.FindKeptRepairSources(w.p, best.Copy, best.Followers[i].Copy, best.Followers[i].Kept); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return l, nil
+}
+
+// electionEpoch is the leader epoch in which a replica leads. Who leads goes on in the present one.
+// An election takes the next; where the leader of now must go first, that takes one as well
+// (ReplicationControlManager, PartitionChangeBuilder).
+func electionEpoch(l *model.Leadership, c *model.Candidacy) int32 {
+	more := int32(1)
+	switch {
+	case l.Known && c.Leads:
+		more = 0
+	case l.Known && l.Leader >= 0 && !c.Eligible:
+		more = 2
+	}
+	return l.Epoch + min(more, math.MaxInt32-l.Epoch)
+}
+
+// cutShort finds replicas that end below their own high watermark, and for each candidate
+// those whose missing records it does not have. That it has them is taken from its being as
+// long and of the same epoch where they part.
+func (w *leaderPrediction) cutShort(l *model.Leadership) {
+	for i := range w.starts {
+		c, state := w.starts[i].copy, &w.starts[i].asIs
+		hw := c.Log.HighWatermark
+		if hw == nil || *hw <= state.LogEnd || state.LogEnd < c.Log.LogEndOffset || c.End != model.EndFinal {
+			continue
+		}
+		short := model.CutShort{Broker: c.Broker, LogEnd: state.LogEnd, HighWatermark: *hw}
+		if f := c.Log.HighWatermarkFile; f != nil {
+			short.File = f.Path
+		}
+		for k := range l.Candidates {
+			x := &l.Candidates[k]
+			at := state.LogEnd - 1
+			if x.Copy != c && x.State.LogEnd >= *hw && x.Copy.Log.Lineage.At(at) == c.Log.Lineage.At(at) {
+				continue
+			}
+			x.CutShort = append(x.CutShort, short)
+		}
+	}
+}
+
+// absent names the replicas by the metadata that are not tried, and whoever else may hold
+// what an unclean election threw away.
+func (w *leaderPrediction) absent(l *model.Leadership) {
+	eligible := l.ISR
+	if len(eligible) == 0 {
+		eligible = l.ELR
+	}
+	var holders []int32
+	for i := range w.p.Changes {
+		if c := &w.p.Changes[i]; c.Unclean {
+			holders = append(holders, model.AbsentHolders(w.p, c)...)
+		}
+	}
+	asked := map[int32]bool{}
+	for _, id := range slices.Concat(l.Replicas, holders, []int32{l.Leader}) {
+		tried := slices.ContainsFunc(w.starts, func(s loadedCopy) bool { return s.copy.Broker.Known && s.copy.Broker.ID == id })
+		if asked[id] || tried || id < 0 {
+			continue
+		}
+		asked[id] = true
+		a := model.AbsentReplica{Broker: id, Leads: id == l.Leader, Eligible: slices.Contains(eligible, id), Holds: slices.Contains(holders, id),
+			LastKnown: l.Known && l.Leader < 0 && slices.Contains(l.LastKnownELR, id)}
+		for _, c := range w.p.Live() {
+			a.Unread = a.Unread || c.Broker.Known && c.Broker.ID == id
+		}
+		for _, cl := range w.inc.Clusters {
+			for _, b := range cl.Brokers {
+				if here := b.IDKnown && b.ID == id; here && cl == w.p.Cluster {
+					a.HasDisk = true
+				} else if here {
+					a.Foreign = true
+				}
+			}
+		}
+		l.Absent = append(l.Absent, a)
+	}
+}
+
+func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i int) (model.Candidacy, error) {
+	s := &w.starts[i]
+	c := s.copy
+	out := model.Candidacy{Copy: c, State: s.asIs, CannotLead: s.offline, CutByStart: replica.Span{From: s.asIs.LogEnd, To: c.Log.LogEndOffset}}
+	switch {
+	case w.opt.Repaired:
+		out.State, out.CannotLead = s.repaired, ""
+	case s.repairs:
+		out.State, out.RepairFirst = s.repaired, true
+	}
+	if c.Broker.Known {
+		out.Eligible = l.Known && slices.Contains(w.p.Ruling.Eligible, c.Broker.ID)
+		out.Leads = c.Broker.ID == l.Leader
+	}
+	out.Epoch = electionEpoch(l, &out)
+	var err error
+	measured, end := c, out.State.LogEnd
+	inStep := w.inSync(c)
+	if inStep {
+		measured = w.p.Ruling.LeaderCopy
+		end, out.CutByStart = measured.Log.LogEndOffset, replica.Span{}
+	}
+	if out.Losses, out.CopiedLater, err = w.lossesIf(measured, end); err != nil {
+		return out, err
+	}
+	out.Lost = map[commitment.Grade]int64{commitment.Yes: 0, commitment.Unknown: 0, commitment.No: 0}
+	for k := range out.Losses {
+		if n := out.Losses[k].Records; n != nil {
+			out.Lost[out.Losses[k].Committed] += *n
+		}
+	}
+	for k := range w.starts {
+		if k == i {
+			continue
+		}
+		f, err := w.predictTruncation(s, &w.starts[k], out.Epoch)
+		if err != nil {
+			return out, err
+		}
+		if inStep && w.inSync(f.Copy) {
+			f = model.FollowerFate{Copy: f.Copy, State: f.State, Offline: f.Offline, Base: -1, Truncation: broker.Truncation{To: f.State.LogEnd}}
+		}
+		out.Followers = append(out.Followers, f)
+	}
+	if inStep && out.LostAll() == 0 {
+		return out, nil // markers and group commits beyond its end were merely copied later
+	}
+	if err := w.findBrokenTransactions(ctx, &out); err != nil {
+		return out, err
+	}
+	w.findStrandedGroups(ctx, &out)
+	return out, nil
+}
+
+// lossesIf is what copies hold and c, which ends at end after its start, does not. The
+// judgement knows it already for who rules, or for all where nobody does.
+func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Loss, later int64, err error) {
+	if end < c.Log.LogEndOffset {
+		losses, _, err = w.losses.Under(clip(c, end))
+		loss.Sort(losses)
+		return losses, 0, err
+	}
+	if later, err = w.copiedLater(c); err != nil {
+		return nil, 0, err
+	}
+	if w.p.Ruling.LeaderCopy == c && w.p.Ruling.Judged {
+		for _, l := range w.p.Losses {
+			if l.Basis == "copy" {
+				losses = append(losses, l)
+			}
+		}
+		return losses, later, nil
+	}
+	for i := range w.p.Candidates {
+		if w.p.Candidates[i].Leader == c.Broker {
+			return w.p.Candidates[i].Losses, later, nil
+		}
+	}
+	losses, _, err = w.losses.Under(c)
+	loss.Sort(losses)
+	return losses, later, err
+}
+
+// copiedLater counts the offsets that are no loss because c's disk was copied too early
+// to have them.
+func (w *leaderPrediction) copiedLater(c *model.Copy) (int64, error) {
+	most := int64(0)
+	for _, h := range w.p.ReadableLive() {
+		if h == c || h.Log.LogEndOffset <= c.Log.LogEndOffset {
+			continue
+		}
+		later, err := compare.CopiedLater(w.p, c, h, c.Log.LogEndOffset, h.Log.LogEndOffset)
+		if err != nil {
+			return 0, err
+		}
+		if later {
+			most = max(most, h.Log.LogEndOffset-c.Log.LogEndOffset)
+		}
+	}
+	return most, nil
+}
+
+// uncleanSetting is what the last active controller applies to a topic: the metadata, else its
+// own properties file (ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic).
+func (w *leaderPrediction) uncleanSetting(m *kraft.Log, topic string) model.UncleanSetting {
+	// metadata.version only bounds the release from below, so it cannot rule the setting out.
+	if w.opt.VersionGiven && !kafkacmd.KRaftUnclean.In(w.version) {
+		return model.UncleanSetting{}
+	}
+	controller := int32(-1)
+	if n := len(m.Leaders); n > 0 {
+		controller = m.Leaders[n-1].LeaderID
+	}
+	if value, source, ok := m.Effective(math.MaxInt64, topic, controller, model.UncleanEnable); ok {
+		return model.UncleanSetting{Enabled: model.IsTrue(value), Source: source}
+	}
+	static := w.inc.Options.ServerProperties
+	if enabled := model.IsTrue(static[model.UncleanEnable]); enabled || strings.Contains(static["process.roles"], "controller") {
+		return model.UncleanSetting{Enabled: enabled, Source: "--server-properties"}
+	}
+	return model.UncleanSetting{Unknown: true} // a broker's file says nothing about the controller
+}

@@ -1,0 +1,277 @@
+package predict
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/incident/internal/loss"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/quorum"
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// StartOptions say how brokers are started.
+type StartOptions struct {
+	broker.StartOptions
+	// VersionGiven: somebody named the release; else Cluster.ReleaseFor decides for each cluster.
+	VersionGiven bool
+	// OneBroker takes all log directories among the inputs for disks of one broker, whatever their
+	// meta.properties say.
+	OneBroker bool
+}
+
+// StartBrokers predicts the next start of every broker. The failed reads are in each Started.Errors; the
+// error is that of the context.
+func StartBrokers(inc *model.Inputs, ctx context.Context, opt StartOptions) (*model.Starts, error) {
+	out := &model.Starts{ByDir: map[*logdir.Partition]model.StartedDir{}}
+	for _, cl := range inc.Clusters {
+		for _, b := range cl.Brokers {
+			out.Brokers = append(out.Brokers, &model.BrokerStart{Broker: cl.BrokerRefs[b], Cluster: cl, Started: &broker.Started{Broker: b}})
+		}
+	}
+	if opt.OneBroker && len(out.Brokers) > 1 {
+		first := out.Brokers[0]
+		one := *first.Started.Broker
+		one.Dirs = nil
+		for _, b := range inc.Case.Brokers {
+			one.Dirs = append(one.Dirs, b.Dirs...)
+		}
+		first.Started.Broker = &one
+		out.Brokers = out.Brokers[:1]
+	}
+	lostQuorums := map[*model.Cluster]*quorum.Loss{}
+	for _, cl := range inc.Clusters {
+		lostQuorums[cl] = quorum.Lost(inc, cl)
+	}
+	for _, s := range out.Brokers {
+		o := opt.StartOptions
+		o.Version, _ = s.Cluster.ReleaseFor(o.Version, opt.VersionGiven)
+		node, lost := s.Started.Broker, lostQuorums[s.Cluster]
+		var unread []logdir.PathError
+		o.RefusedFile, o.Refusal = quorum.StartRefusal(inc, s.Cluster, node, &unread)
+		assigned := s.Cluster.Metadata != nil && s.Broker.Known
+		if s.Asked = assigned || lost != nil && lost.ForgetsFrom >= 0; s.Asked {
+			o.Membership = func(p *logdir.Partition) broker.Membership {
+				switch {
+				case lost.Forgets(s.Cluster, p):
+					return broker.TopicGone
+				case assigned:
+					return membership(s.Cluster.Metadata, s.Broker.ID, p)
+				}
+				return broker.MemberUnknown
+			}
+		}
+		if lost != nil {
+			if _, ok := lost.Nodes[node]; ok {
+				s.MetadataLoss = lost.Describe(node)
+			}
+		}
+		started, err := broker.Start(ctx, s.Started.Broker, o)
+		if err != nil {
+			return nil, err
+		}
+		started.Errors = append(started.Errors, unread...)
+		s.Started = started
+		for _, d := range started.Dirs {
+			for _, sp := range d.Partitions {
+				out.ByDir[sp.Partition] = model.StartedDir{s, d, sp}
+			}
+		}
+	}
+	slices.SortStableFunc(out.Brokers, func(a, b *model.BrokerStart) int {
+		return cmp.Or(cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name))
+	})
+	return out, nil
+}
+
+// membership asks the newest metadata among the inputs whether a directory belongs on a broker. A
+// topic that they do not know may have been created since, so that only a deletion on record and an
+// assignment on record count against a directory.
+func membership(m *kraft.Log, id int32, p *logdir.Partition) broker.Membership {
+	if !p.HasTopicID {
+		return broker.MemberUnknown
+	}
+	t := m.Topics[p.TopicID]
+	switch {
+	case t == nil:
+		return broker.MemberUnknown
+	case t.RemovedAt >= 0:
+		return broker.TopicGone
+	}
+	part := m.Partitions[kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}]
+	if part == nil || len(part.Changes) == 0 {
+		return broker.MemberUnknown
+	}
+	if last := part.Changes[len(part.Changes)-1]; last.Members != nil && !slices.Contains(last.Replicas, id) {
+		return broker.Unassigned
+	}
+	return broker.Member
+}
+
+// Starts joins the starts of the partition's directories with what is known of its records.
+func Starts(inc *model.Inputs, p *model.Partition) error {
+	for _, m := range p.Dirs {
+		ps := startOf(inc, p, m.Dir)
+		if ps == nil {
+			continue
+		}
+		if ps.Loaded != nil {
+			if err := droppedAtStart(p, m.Dir, ps); err != nil {
+				return err
+			}
+			if err := predictFollowing(inc, p, m.Dir, ps); err != nil {
+				return err
+			}
+			discountCopying(p, ps)
+		}
+		p.Starts = append(p.Starts, ps)
+	}
+	return nil
+}
+
+// startOf is the start of a directory, with nothing said of its records.
+func startOf(inc *model.Inputs, p *model.Partition, dir *logdir.Partition) *model.PartitionStart {
+	at, ok := inc.Options.Starts.ByDir[dir]
+	if !ok {
+		return nil
+	}
+	ps := &model.PartitionStart{StartedPartition: at.Partition, Start: at.Start, Dir: at.Dir, Compacted: p.Compacted(), RemovedAt: -1}
+	if p.Metadata.Removed {
+		ps.RemovedAt = p.Metadata.Topic.RemovedAt
+	}
+	return ps
+}
+
+// ListStarts adds the directories of a partition that could not be judged.
+func ListStarts(inc *model.Inputs, p *model.Partition) {
+	for _, m := range p.Dirs {
+		known := slices.ContainsFunc(p.Starts, func(s *model.PartitionStart) bool { return s.Partition == m.Dir })
+		if ps := startOf(inc, p, m.Dir); ps != nil && !known {
+			p.Starts = append(p.Starts, ps)
+		}
+	}
+}
+
+// droppedAtStart finds the records that a start takes away with the files of a directory.
+func droppedAtStart(p *model.Partition, dir *logdir.Partition, ps *model.PartitionStart) error {
+	for _, c := range p.Copies {
+		if c.Dir != dir.Dir || !c.Readable() || p.DirOf(c) != dir {
+			continue
+		}
+		for i, seg := range c.Log.Segments {
+			if seg.Log == nil {
+				continue
+			}
+			action, position, ok := removalOf(ps.StartedPartition, path.Base(seg.Log.Path))
+			if !ok {
+				continue
+			}
+			spans, err := spansFrom(c, i, position)
+			if err != nil {
+				return err
+			}
+			own := c.State == replica.State(dir.State.String()) || c.State == replica.Replaced && !action.Replaced
+			if own && (dir.State == logdir.Live || dir.State == logdir.Future) {
+				if err := addCut(&ps.Cut, c, i, action, position, spans); err != nil {
+					return err
+				}
+			}
+			if len(spans) == 0 {
+				continue
+			}
+			list, err := lostWith(p, c, spans)
+			if err != nil {
+				return err
+			}
+			for _, g := range list {
+				g.File, g.State, g.Action = seg.Log.Path, c.State, action
+				ps.Gone = append(ps.Gone, g)
+			}
+		}
+	}
+	return nil
+}
+
+// removalOf finds the action by which a start takes a .log, or all behind a position of it.
+func removalOf(sp *broker.StartedPartition, name string) (action broker.Action, position int64, ok bool) {
+	for _, x := range sp.Actions {
+		if x.File != name || x.Bytes == 0 { // of a split segment the batches stay
+			continue
+		}
+		switch x.Action {
+		case broker.ActDelete, broker.ActMarkDeleted:
+			return x, 0, true
+		case broker.ActTruncate:
+			return x, x.Position, true
+		}
+	}
+	if sp.Partition.State == logdir.Delete {
+		return broker.Action{Action: broker.ActDelete, File: name, Why: "the whole directory is queued for deletion"}, 0, true
+	}
+	return broker.Action{}, 0, false
+}
+
+// spansFrom is the offsets of the whole batches of a segment at and behind a position.
+func spansFrom(c *model.Copy, segment int, position int64) ([]replica.Span, error) {
+	from, to := c.Log.Segments[segment].BaseOffset, c.Log.LogEndOffset
+	if segment+1 < len(c.Log.Segments) {
+		to = c.Log.Segments[segment+1].BaseOffset
+	}
+	var out []replica.Span
+	for b, err := range c.Log.Blocks(from, max(to, from)) {
+		if err != nil {
+			return nil, err
+		}
+		if b.Segment != segment || b.Position < position || !b.Whole() {
+			continue
+		}
+		if n := len(out); n > 0 && out[n-1].To == b.Base {
+			out[n-1].To = b.Next()
+		} else {
+			out = append(out, replica.Span{From: b.Base, To: b.Next()})
+		}
+	}
+	return out, nil
+}
+
+// lostWith is the part of spans of a copy whose records the ruling log lacks, or, where nobody rules
+// or the copy itself does, those that no other live copy holds.
+func lostWith(p *model.Partition, c *model.Copy, spans []replica.Span) ([]model.GoneRecords, error) {
+	if leader := p.Ruling.LeaderCopy; p.Ruling.Judged && leader != nil && leader != c {
+		return model.LossesWith(p.Losses, c, spans)
+	}
+	compacted := p.Compacted()
+	for _, other := range p.ReadableLive() {
+		if other == c || other.Log.Empty() {
+			continue
+		}
+		missing, err := diff.Missing(other.Content(), c.Content(), other.Log.LogStartOffset, compacted)
+		if err != nil {
+			return nil, err
+		}
+		spans = model.Overlaps(spans, loss.SpansOf(missing))
+	}
+	if n := len(c.Log.Lineage); c.State == replica.Live && (n == 0 || c.Log.Lineage[n-1].To >= c.Log.LogStartOffset) {
+		// What lies below the log start is expired already; not where all of the log does, since then the
+		// log start offset itself is in doubt.
+		spans = model.Overlaps(spans, []replica.Span{{From: c.Log.LogStartOffset, To: max(c.Log.LogEndOffset, c.Log.LogStartOffset)}})
+	}
+	var out []model.GoneRecords
+	for _, s := range spans {
+		n, err := model.CountRecords(c, s)
+		if err != nil {
+			return nil, err
+		}
+		if n > 0 {
+			out = append(out, model.GoneRecords{From: s.From, To: s.To, Records: n, Committed: commitment.Unknown})
+		}
+	}
+	return out, nil
+}

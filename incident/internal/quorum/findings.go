@@ -1,0 +1,115 @@
+package quorum
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+)
+
+// AddConsequences adds what the model of a node's start knows to the findings of a cluster, and
+// replaces advice to fetch the metadata again where there is nobody to fetch from.
+func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) []finding.Finding {
+	lost, voters := Lost(inc, cl), model.VoterIDs(cl)
+	for _, b := range cl.Brokers {
+		name := cl.BrokerRefs[b].Name
+		reported := slices.ContainsFunc(list, func(f finding.Finding) bool { return f.At.Broker == name && reportsMetadataLoss(&f) })
+		s, ok := metadataAfterStart(inc, cl, b)
+		fatal := false
+		if lost != nil {
+			_, fatal = lost.Nodes[b]
+		}
+		if ok && s.dir != nil && !reported && (s.end < s.reached || fatal) {
+			summary := "the metadata log is empty"
+			if s.end < s.reached {
+				summary = "the metadata log lacks " + words.Offsets(s.end, s.reached) + ", which the files beside it prove it had: segments were removed, cut short or left out of the copy"
+			}
+			list = append(list, finding.Finding{Code: "metadata-log-damaged", Severity: finding.Warning, Count: 1, At: check.Subject{Broker: name}.At(s.dir.Dir), Summary: summary, Next: check.Next("metadata-log-damaged")})
+		}
+		for i := range list {
+			switch f := &list[i]; {
+			case f.At.Broker != name:
+			case fatal && reportsMetadataLoss(f):
+				lost.explain(cl, b, f)
+				if slices.ContainsFunc(Restores(inc), func(r MetadataRestore) bool { return r.Target.Broker == b && r.Refusal == "" }) {
+					f.Next += " kafsck repair plan restores this node from the newest of them."
+				}
+			case b.IDKnown && slices.Equal(voters, []int32{b.ID}) && strings.HasPrefix(string(f.Code), "metadata-") && f.Severity >= finding.Damage:
+				f.Next = "This is the only voter, so it cannot fetch the metadata again: never remove its __cluster_metadata-0. Save a copy before any start. A damaged snapshot can be moved away if an older one is whole and the log continues from it. " + lastCopies(cl, nil, b)
+			}
+		}
+	}
+	return list
+}
+
+func reportsMetadataLoss(f *finding.Finding) bool {
+	return f.Code == "metadata-log-damaged" || f.Code == "voter-lost-state"
+}
+
+// explain gives a finding about a voter's metadata the consequence for the whole cluster.
+func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) {
+	f.Severity = max(f.Severity, finding.Warning)
+	f.Next = "Start no node before you have saved every __cluster_metadata-0. " + lastCopies(cl, q, b)
+	if q.Nodes[b].dir == nil {
+		f.Summary = q.Describe(b)
+		f.Next = "If metadata.log.dir names another disk, add it to the inputs. " + f.Next
+	} else {
+		f.Summary += "; " + q.Describe(b)
+	}
+	strays := map[string]bool{}
+	for _, o := range cl.Brokers {
+		for _, d := range o.Dirs {
+			for _, p := range d.Partitions {
+				if p.State == logdir.Live && q.Forgets(cl, p) {
+					strays[p.Name()] = true
+				}
+			}
+		}
+	}
+	f.Kafka = "Starts without the lost metadata. Brokers rename the directories of forgotten topics to -stray."
+	if len(strays) > 0 {
+		f.Severity = max(f.Severity, finding.Damage)
+		f.Summary += "; a start renames " + words.Some(slices.Sorted(maps.Keys(strays)), 3) + " to -stray"
+	}
+}
+
+// lastCopies says where the metadata survive, apart from node b and the voters of q, which may be nil.
+func lastCopies(cl *model.Cluster, q *Loss, b *logdir.Broker) string {
+	var dirs []string
+	for _, c := range cl.MetadataCopies {
+		owner := c.Dir.LogDir.Broker
+		if owner != b && (q == nil || q.Nodes[owner].dir == nil) && c.Log.EndOffset > 0 && len(c.Log.Damaged) == 0 {
+			dirs = append(dirs, c.Dir.Dir)
+		}
+	}
+	if len(dirs) == 0 {
+		return "There is nobody to fetch from, and no other copy among these inputs: look on the brokers and in backups. kafsck export saves the records without any metadata."
+	}
+	return "The copies in " + words.Some(dirs, 3) + " may be the last ones."
+}
+
+// SplitClusterFindings reports the smaller side of a cluster whose nodes name two cluster ids.
+func SplitClusterFindings(inc *model.Inputs) (out []finding.Finding) {
+	for _, cl := range inc.Clusters {
+		twin := twinCluster(inc, cl)
+		if twin == nil || cmp.Or(cmp.Compare(len(cl.Brokers), len(twin.Brokers)), cmp.Compare(cl.ID, twin.ID)) > 0 {
+			continue
+		}
+		for _, b := range cl.Brokers {
+			name := cl.BrokerRefs[b].Name
+			out = append(out, finding.Finding{Code: "cluster-id-mismatch", Severity: finding.Damage, Count: 1, At: check.Subject{Broker: name}.At(path.Join(b.Dirs[0].Path, "meta.properties")),
+				Summary: fmt.Sprintf("node %s has cluster.id %s, but holds the metadata records of cluster %s", name, cl.ID, twin.ID),
+				Kafka:   "Controllers reject nodes with another cluster id (INCONSISTENT_CLUSTER_ID).",
+				Next:    "This is one cluster with a wrong meta.properties. Find out which id is the original and correct the other in the file. Do not format the node."})
+		}
+	}
+	return out
+}

@@ -1,0 +1,196 @@
+package quorum
+
+import (
+	"fmt"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/incident/internal/model"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// joinCopies makes one history of all copies of the metadata log, with what Kafka has set
+// aside; the newest copy is the first, and counts where others contradict it.
+func joinCopies(cl *model.Cluster) model.JoinedMetadata {
+	var out model.JoinedMetadata
+	copies := slices.Clone(cl.MetadataCopies)
+	slices.SortStableFunc(copies, func(a, b model.MetadataDir) int {
+		switch {
+		case newerMetadata(a.Log, b.Log):
+			return -1
+		case newerMetadata(b.Log, a.Log):
+			return 1
+		}
+		return 0
+	})
+	if len(copies) == 0 {
+		return out
+	}
+	first := copies[0]
+	alone := func() {
+		out.Log = first.Log
+		out.Copies = []model.JoinedCopy{{first, kraft.Line{From: first.Log.StartOffset, To: first.Log.EndOffset, ForkAt: -1, Against: -1, RaftEpoch: -1, Other: -1, Adds: first.Log.Batches}}}
+	}
+	if len(copies) == 1 && !hasDeletedFiles(first.Dir) {
+		if first.Log.Batches > 0 || first.Log.EndOffset > 0 {
+			alone()
+		}
+		return out
+	}
+	var open metadataFiles
+	defer open.close()
+	var inputs []kraft.Input
+	var read []model.MetadataDir
+	for _, c := range copies {
+		in, err := open.input(c.Dir, true)
+		if err != nil {
+			out.Errors = append(out.Errors, model.FailedRead(c.Dir.Dir, err))
+			continue
+		}
+		inputs, read = append(inputs, in), append(read, c)
+	}
+	m, err := kraft.Merge(inputs)
+	if err != nil {
+		// The newest copy has been read as a whole before.
+		out.Errors = append(out.Errors, logdir.PathError{Path: first.Dir.Dir, Err: fmt.Errorf("joining the copies of the metadata log: %w", err)})
+		alone()
+		return out
+	}
+	if m.Log.EndOffset < 0 {
+		return out
+	}
+	out.Log = m.Log
+	for i, c := range read {
+		out.Copies = append(out.Copies, model.JoinedCopy{c, m.Copies[i]})
+	}
+	return out
+}
+
+// JoinMetadata lets the cluster's metadata reach as far back as any copy does, and be
+// as whole as all of them together. Copies that contradict each other stay apart: the
+// newest counts.
+func JoinMetadata(inc *model.Inputs, cl *model.Cluster) {
+	newest := newestCopy(cl)
+	if newest == nil || !joinAddsAnything(cl, newest) {
+		return
+	}
+	j := cl.Joined()
+	inc.Errors, cl.JoinReported = append(inc.Errors, j.Errors...), true
+	var reported []string
+	for i := range j.Copies {
+		c := &j.Copies[i]
+		if c.Line.ForkAt >= 0 {
+			inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteMetadata, Paths: []string{c.Dir.Dir, newest.Dir.Dir}, Text: fmt.Sprintf(
+				"the copies of the metadata log contradict each other: broker %s's (%q) parts from the others at metadata offset %d; broker %s's (%q), the newest, counts alone; see kafsck history",
+				c.Broker.Name, c.Dir.Dir, c.Line.ForkAt, newest.Broker.Name, newest.Dir.Dir)})
+			return
+		}
+		if c.Line.Adds > 0 || c.Line.Snapshots > 0 || c.Log == newest.Log {
+			reported = append(reported, from(&c.MetadataDir))
+		}
+	}
+	// A copy that ends elsewhere, or in another raft epoch, has the newest's place.
+	if l := j.Log; l == nil || l.EndOffset != newest.Log.EndOffset || l.RaftEpoch != newest.Log.RaftEpoch || l.Batches < newest.Log.Batches {
+		return
+	}
+	cl.Metadata = j.Log
+	if len(reported) > 1 {
+		cl.MetadataFrom = fmt.Sprintf("the metadata log joined from %d copies: %s", len(reported), strings.Join(reported, ", "))
+	}
+}
+
+// from says for people whose copy it is, and where it lies.
+func from(c *model.MetadataDir) string {
+	return "broker " + c.Broker.Name + "'s metadata log (" + c.Dir.Dir + ")"
+}
+
+// newestCopy is the copy that Cluster.Metadata was taken from.
+func newestCopy(cl *model.Cluster) *model.MetadataDir {
+	for i := range cl.MetadataCopies {
+		if cl.MetadataCopies[i].Log == cl.Metadata {
+			return &cl.MetadataCopies[i]
+		}
+	}
+	return nil
+}
+
+// joinAddsAnything reports whether joining the copies could tell more than the newest one does, or
+// something else. Most often it could not: the copies are equal, or the newest goes back
+// to offset 0; reading them all once more is spared then.
+func joinAddsAnything(cl *model.Cluster, newest *model.MetadataDir) bool {
+	l := newest.Log
+	damaged := len(l.Damaged) > 0 || len(l.Gaps) > 0
+	from := oldestMetadata(newest.Dir, false)
+	for i := range cl.MetadataCopies {
+		c := &cl.MetadataCopies[i]
+		other := c.Log != l
+		if other && (damaged || diverges(l, c.Log)) || from > 0 && oldestMetadata(c.Dir, true) < from {
+			return true
+		}
+	}
+	return false
+}
+
+// diverges reports whether a copy cannot be the past of the newest one. A raft epoch has one
+// leader, which never writes two batches at one offset: copies are of one line if they
+// tell the same elections of the quorum, and the last record of the one is of the epoch
+// that the other has there (KafkaRaftClient.validateOffsetAndEpoch).
+func diverges(newest, l *kraft.Log) bool {
+	switch {
+	case l.EndOffset <= 0:
+		return false
+	case l.EndOffset > newest.EndOffset:
+		return true
+	}
+	of := map[int32]*kraft.RaftLeader{}
+	epoch := newest.RaftEpoch // where l ends; without an election left before it, at most this one
+	elected := false
+	for i := range newest.Leaders {
+		e := &newest.Leaders[i]
+		of[e.RaftEpoch] = e
+		if e.Offset < l.EndOffset {
+			epoch, elected = e.RaftEpoch, true
+		}
+	}
+	for i := range l.Leaders {
+		e := &l.Leaders[i]
+		if o := of[e.RaftEpoch]; o != nil && (o.Offset != e.Offset || o.TimeMs != e.TimeMs || o.LeaderID != e.LeaderID) {
+			return true
+		}
+	}
+	if elected || l.EndOffset == newest.EndOffset {
+		return l.RaftEpoch != epoch
+	}
+	return l.RaftEpoch > epoch
+}
+
+// oldestMetadata is the lowest offset that the names of a copy's segments and snapshots
+// tell, with old of those set aside as well.
+func oldestMetadata(p *logdir.Partition, old bool) int64 {
+	lowest := int64(math.MaxInt64)
+	for _, s := range p.Segments {
+		if s.Log != nil && (s.Suffix == logdir.NoSuffix || old && s.Suffix == logdir.Deleted) {
+			lowest = min(lowest, s.BaseOffset)
+		}
+	}
+	snapshots := p.Snapshots
+	if old {
+		snapshots = slices.Concat(p.Snapshots, p.DeletedSnapshots)
+	}
+	for _, f := range snapshots {
+		end, _, _ := strings.Cut(path.Base(f.Name), "-")
+		if offset, err := strconv.ParseInt(end, 10, 64); err == nil {
+			lowest = min(lowest, offset)
+		}
+	}
+	return lowest
+}
+
+// hasDeletedFiles reports whether the directory has files that Kafka renamed to .deleted.
+func hasDeletedFiles(p *logdir.Partition) bool {
+	return len(p.DeletedSnapshots) > 0 || slices.ContainsFunc(p.Segments, func(s *logdir.Segment) bool { return s.Log != nil && s.Suffix == logdir.Deleted })
+}

@@ -1,0 +1,166 @@
+package quorum
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/words"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// metadataState is what a node has of the cluster metadata after its next start.
+type metadataState struct {
+	dir *logdir.Partition // nil: no metadata directory is among the inputs
+	// end is the offset up to which the node still knows the metadata. reached is the offset that
+	// its own files prove it once had.
+	end, reached int64
+}
+
+// lost reports whether the node has forgotten metadata that it had.
+func (s metadataState) lost() bool { return s.dir == nil || s.end < s.reached || s.end == 0 }
+
+// metadataAfterStart models the recovery of a node's metadata log. ok is false if the inputs are
+// too incomplete to say, or the log does not open at all.
+func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) (s metadataState, ok bool) {
+	at := slices.IndexFunc(cl.MetadataCopies, func(c model.MetadataDir) bool { return slices.Contains(b.Dirs, c.Dir.LogDir) })
+	if at < 0 {
+		return s, !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil || d.Partial || d.Incomplete || d.Bare })
+	}
+	dir, log := cl.MetadataCopies[at].Dir, cl.MetadataCopies[at].Log
+	s = metadataState{dir: dir, end: max(log.EndOffset, 0), reached: log.EndOffset}
+	if len(log.Damaged) > 0 { // recovery cuts the log at the first damaged batch
+		loaded, err := broker.Load(context.Background(), dir, broker.LoadInput{Version: broker.Latest, KeepStray: true})
+		if err != nil || loaded.Outcome != broker.OK {
+			return s, false
+		}
+		s.end = loaded.LogEndOffset
+		for _, x := range log.Snapshots {
+			s.end = max(s.end, x.EndOffset)
+		}
+	}
+	if s.end == 0 || !inc.CopiedRunning(cl.BrokerRefs[b]) {
+		for _, seg := range dir.Segments { // producer snapshots and indexes outlive a removed .log
+			if seg.Suffix == logdir.NoSuffix {
+				s.reached = max(s.reached, seg.BaseOffset)
+			}
+		}
+	}
+	return s, !dir.Incomplete
+}
+
+// Loss describes a quorum in which no majority of voters has kept its metadata.
+type Loss struct {
+	voters []int32
+	Nodes  map[*logdir.Broker]metadataState // the voters that lost theirs
+	// ForgetsFrom is the metadata offset from which no voter knows anything; -1 if one may.
+	ForgetsFrom int64
+}
+
+// Lost returns nil while a majority may be intact. A voter that is not among the inputs
+// counts as intact.
+func Lost(inc *model.Inputs, cl *model.Cluster) *Loss {
+	q := &Loss{voters: model.VoterIDs(cl), Nodes: map[*logdir.Broker]metadataState{}}
+	ids, certain := map[int32]bool{}, true
+	for _, b := range cl.Brokers {
+		if !b.IDKnown || !slices.Contains(q.voters, b.ID) {
+			continue
+		}
+		if s, ok := metadataAfterStart(inc, cl, b); ok && s.lost() {
+			q.Nodes[b], ids[b.ID] = s, true
+			q.ForgetsFrom, certain = max(q.ForgetsFrom, s.end), certain && s.dir != nil
+		}
+	}
+	if len(ids) == 0 || len(q.voters)-len(ids) > len(q.voters)/2 || neverStarted(cl) {
+		return nil
+	}
+	if !certain || len(ids) < len(q.voters) {
+		q.ForgetsFrom = -1
+	}
+	return q
+}
+
+// neverStarted reports whether a cluster was formatted and has done nothing since.
+func neverStarted(cl *model.Cluster) bool {
+	return cl.Metadata == nil && !slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool {
+		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
+			return len(d.Partitions) > 0 || d.Metadata != nil && len(d.Metadata.Segments) > 1
+		})
+	})
+}
+
+// Describe says what a voter has lost, and why no other voter makes up for it.
+func (q *Loss) Describe(b *logdir.Broker) string {
+	role := "is the only voter"
+	if len(q.voters) > 1 {
+		role = "is a voter in a quorum without an intact majority"
+	}
+	what := "its metadata log is empty"
+	switch s := q.Nodes[b]; {
+	case s.dir == nil:
+		what = "its metadata directory is gone, or on a disk that was not given"
+	case s.end < s.reached:
+		what = "after a start it lacks metadata " + words.Offsets(s.end, s.reached)
+	}
+	return fmt.Sprintf("node %d %s, and %s", b.ID, role, what)
+}
+
+// Forgets reports whether the quorum no longer knows the topic of a directory after its start.
+func (q *Loss) Forgets(cl *model.Cluster, p *logdir.Partition) bool {
+	if q == nil || q.ForgetsFrom < 0 || !p.HasTopicID {
+		return false
+	}
+	id := kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}
+	return !slices.ContainsFunc(cl.MetadataCopies, func(c model.MetadataDir) bool {
+		known := c.Log.Partitions[id]
+		return known != nil && known.Changes[0].Offset < q.ForgetsFrom
+	})
+}
+
+// StartRefusal names what ends the start of a KRaft node after its metadata log has opened.
+// why is "" if nothing does.
+func StartRefusal(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, unread *[]logdir.PathError) (file, why string) {
+	for _, d := range b.Dirs {
+		if bad := checkBootstrap(d, "", unread); len(bad) > 0 && d.Metadata != nil {
+			return d.Bootstrap.Path, "it is damaged, and is read at every start, even with a whole metadata log"
+		}
+	}
+	for _, c := range cl.MetadataCopies {
+		if n := len(c.Log.Snapshots); n > 0 && slices.Contains(b.Dirs, c.Dir.LogDir) && !c.Log.Snapshots[n-1].Complete {
+			return c.Dir.Dir + "/" + c.Log.Snapshots[n-1].Name, "the newest metadata snapshot is damaged, and Kafka does not fall back on an older one"
+		}
+	}
+	if twin := twinCluster(inc, cl); twin != nil && len(b.Dirs) > 0 && b.Dirs[0].MetaFile != nil {
+		voters := model.VoterIDs(cl)
+		foreign := 0
+		for _, o := range twin.Brokers {
+			foreign += model.BoolToInt(slices.Contains(voters, o.ID))
+		}
+		if foreign > 0 && len(voters)-foreign <= len(voters)/2 {
+			return b.Dirs[0].MetaFile.Path, fmt.Sprintf("its cluster.id is %s, but its controllers have %s (INCONSISTENT_CLUSTER_ID)", cl.ID, twin.ID)
+		}
+	}
+	return "", ""
+}
+
+// twinCluster finds nodes with another cluster.id whose metadata record the same broker process.
+// Incarnation ids are random, so they are one cluster with a wrong meta.properties.
+func twinCluster(inc *model.Inputs, cl *model.Cluster) *model.Cluster {
+	for _, o := range inc.Clusters {
+		if o == cl || o.ID == "" || cl.ID == "" || o.Metadata == nil || cl.Metadata == nil {
+			continue
+		}
+		for id, mine := range cl.Metadata.Brokers {
+			theirs := o.Metadata.Brokers[id]
+			if theirs != nil && slices.ContainsFunc(mine.Events, func(a kraft.BrokerEvent) bool {
+				return !a.IncarnationID.IsZero() && slices.ContainsFunc(theirs.Events, func(b kraft.BrokerEvent) bool { return a.IncarnationID == b.IncarnationID })
+			}) {
+				return o
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,94 @@
+package quorum
+
+import (
+	"slices"
+
+	"kafsck/check"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/wire"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// MetadataRestore says how a voter that lost its metadata can get them back from another node.
+type MetadataRestore struct {
+	Target *logdir.LogDir // the voter's metadata log directory
+	Why    string         // what it lost
+	// Refusal says why nothing can be restored; the fields below are set only without one.
+	Refusal string
+	Source  *logdir.Partition // the newest sound copy
+	Log     *kraft.Log        // its content
+	// Reached is the highest metadata offset that any node is known to have had.
+	Reached int64
+	// DirectoryID is the id under which a dynamic quorum knows the voter; zero for a static one.
+	DirectoryID wire.UUID
+	// Voters of the quorum, and the highest raft epoch that any node remembers.
+	Voters []int32
+	Epoch  int32
+}
+
+// Restores lists the voters to restore. There are none while a majority is intact: such a
+// voter must fetch from its quorum instead.
+func Restores(inc *model.Inputs) (out []MetadataRestore) {
+	for _, cl := range inc.Clusters {
+		lost := Lost(inc, cl)
+		if lost == nil {
+			continue
+		}
+		source, reached := newestSoundMetadata(inc, cl)
+		absent := slices.ContainsFunc(lost.voters, func(id int32) bool {
+			return !slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
+		})
+		for _, b := range cl.Brokers {
+			s, ok := lost.Nodes[b]
+			if !ok {
+				continue
+			}
+			r := MetadataRestore{Target: b.Dirs[0], Why: lost.Describe(b)}
+			if s.dir != nil {
+				r.Target = s.dir.LogDir
+			}
+			switch {
+			case source == nil || source.Log.EndOffset <= s.end:
+				r.Refusal = "no sound copy among the inputs has more of the metadata than this node keeps"
+			case absent:
+				r.Refusal = "a voter is not among the inputs, and restored voters could outvote its newer metadata: add its directory"
+			case s.dir == nil && len(b.Dirs) > 1:
+				r.Refusal = "the node has several disks: create an empty __cluster_metadata-0 in its metadata.log.dir, and plan again"
+			case r.Target.Partial || !wholeMeta(r.Target) || !wholeMeta(source.Dir.LogDir):
+				r.Refusal = "without both meta.properties files nothing proves that the copy is of this cluster"
+			default:
+				r.Source, r.Log, r.Reached = source.Dir, source.Log, reached
+				r.Voters = lost.voters
+				for _, c := range cl.MetadataCopies {
+					r.Epoch = max(r.Epoch, c.Log.RaftEpoch)
+					if q := c.Dir.QuorumState; q != nil && q.Malformed == nil {
+						r.Epoch = max(r.Epoch, q.LeaderEpoch)
+					}
+				}
+				for _, v := range source.Log.Voters {
+					if v.ID == b.ID && source.Log.KRaftVersion >= 1 {
+						r.DirectoryID = v.DirectoryID
+					}
+				}
+			}
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// newestSoundMetadata picks the newest copy that is undamaged and holds the whole state, or nil.
+// reached is the highest offset that any copy once had.
+func newestSoundMetadata(inc *model.Inputs, cl *model.Cluster) (best *model.MetadataDir, reached int64) {
+	for i := range cl.MetadataCopies {
+		c := &cl.MetadataCopies[i]
+		s, ok := metadataAfterStart(inc, cl, c.Dir.LogDir.Broker)
+		reached = max(reached, s.reached)
+		sound := ok && !s.lost() && len(check.MetadataLog(c.Dir, "", c.Log))+len(check.MetadataSnapshots(c.Dir, "", c.Log, nil)) == 0
+		if sound && (best == nil || newerMetadata(c.Log, best.Log)) {
+			best = c
+		}
+	}
+	return best, reached
+}

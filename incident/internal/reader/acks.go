@@ -1,0 +1,116 @@
+package reader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/incident/internal/model"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// ackSample compares the values of one acks file with the records at the same offsets.
+type ackSample struct {
+	file            *commitment.AckLog
+	same, different int
+	// unexplained are differences that a lost record does not explain: the file has only the
+	// start of the value, or the record is of the first leader epoch and so replaced no other.
+	unexplained int
+	first       string // where the first difference is
+}
+
+// sampleSize is how many matching values clear a file.
+const sampleSize = 200
+
+func (s *ackSample) cleared() bool { return s.same >= sampleSize && s.same > s.unexplained }
+
+// VerifyAcks moves the acks files that do not describe these logs from the evidence to Errors.
+// Each of their lines would otherwise count as a lost record, or as nothing. Call it before Partitions.
+func VerifyAcks(inc *model.Inputs, ctx context.Context) {
+	if inc.Options.Acks == nil {
+		return
+	}
+	samples := sampleAcks(inc, ctx)
+	anyMatch := slices.ContainsFunc(samples, func(s *ackSample) bool { return s.same > 0 })
+	known := map[string]bool{}
+	for p := range inc.Case.AllPartitions() {
+		known[p.Name()] = true
+	}
+	var usable []*commitment.AckLog
+	for _, s := range samples {
+		var err error
+		switch partitions := s.file.Partitions(); {
+		case len(partitions) == 0:
+			err = errors.New(`no line of this acks file is an acknowledgement with an "offset"; docs/json.md describes the format`)
+		case !slices.ContainsFunc(partitions, func(name string) bool { return known[name] }):
+			err = fmt.Errorf("this acks file is only about partitions that are not among the inputs, such as %s", partitions[0])
+		case s.unexplained > s.same || s.different > 0 && !anyMatch:
+			err = fmt.Errorf("the values in this acks file do not match the records at their offsets (first: %s), so it is not used; it needs whole values, as text, from this cluster", s.first)
+		default:
+			usable = append(usable, s.file)
+			continue
+		}
+		inc.Errors = append(inc.Errors, logdir.PathError{Path: s.file.Name, Err: err})
+	}
+	if len(usable) < len(samples) {
+		inc.Options.Acks = commitment.JoinAcks(usable, false)
+	}
+}
+
+// sampleAcks reads logs until every file is cleared; for a sound file that is one log.
+func sampleAcks(inc *model.Inputs, ctx context.Context) []*ackSample {
+	var samples []*ackSample
+	for _, f := range inc.Options.Acks.Files() {
+		samples = append(samples, &ackSample{file: f})
+	}
+	for p := range inc.Case.AllPartitions() {
+		open := slices.DeleteFunc(slices.Clone(samples), func(s *ackSample) bool {
+			return s.cleared() || len(s.file.Of(p.Name(), 0, math.MaxInt64)) == 0
+		})
+		if len(open) == 0 || ctx.Err() != nil {
+			continue
+		}
+		sources, _ := replica.View(p) // failed reads are reported when the partition is judged
+		for _, source := range sources {
+			if log, _, err := ReadLog(inc, ctx, source, nil); err == nil {
+				for _, s := range open {
+					s.compare(p.Name(), log)
+				}
+			}
+		}
+	}
+	return samples
+}
+
+func (s *ackSample) compare(partition string, log *replica.Log) {
+	acks := s.file.Of(partition, log.LogStartOffset, log.LogEndOffset)
+	if len(acks) == 0 {
+		return
+	}
+	span := replica.Span{From: acks[0].Offset, To: acks[len(acks)-1].Offset + 1}
+	for r, err := range diff.Records(diff.LogContent{Log: log}, []replica.Span{span}) {
+		if err != nil || s.cleared() {
+			return
+		}
+		here, value := s.file.Of(partition, r.Offset, r.Offset+1), string(r.Value)
+		switch {
+		case len(here) == 0 || value == "":
+		case slices.ContainsFunc(here, func(a commitment.Ack) bool { return a.Value == value }):
+			s.same++
+		default:
+			if s.different++; s.first == "" {
+				s.first = fmt.Sprintf("%s, offset %d", partition, r.Offset)
+			}
+			firstEpoch := len(log.Lineage) > 0 && log.Lineage[0].Epoch == 0 && r.Offset < log.Lineage[0].To
+			if firstEpoch || strings.HasPrefix(value, strings.TrimRight(here[0].Value, ".…")) {
+				s.unexplained++
+			}
+		}
+	}
+}

@@ -1,0 +1,165 @@
+package reader
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/incident/internal/model"
+	"kafsck/internal/wire"
+	"kafsck/kraft"
+)
+
+// Ref names a partition before it is judged.
+type Ref struct {
+	Name    string // "t-0"
+	Topic   string
+	Number  int32
+	TopicID string // Kafka's text form, "" unknown
+	Cluster *model.Cluster
+	// Brokers have a directory of it among the inputs, in the order of Cluster.Brokers.
+	Brokers []model.BrokerRef
+}
+
+func (g *PartitionDirs) Ref() Ref {
+	r := Ref{Name: g.name, Topic: g.topic, Number: g.Number, Cluster: g.Cluster}
+	if !g.id.IsZero() {
+		r.TopicID = g.id.String()
+	}
+	for _, m := range g.dirs {
+		b := g.Cluster.BrokerRefs[m.Broker]
+		if n := len(r.Brokers); n == 0 || r.Brokers[n-1] != b {
+			r.Brokers = append(r.Brokers, b)
+		}
+	}
+	return r
+}
+
+// PartitionDirs is the directories of one partition.
+type PartitionDirs struct {
+	Cluster *model.Cluster
+	name    string
+	topic   string
+	Number  int32
+	id      wire.UUID // zero when unknown
+	dirs    []model.ReplicaDir
+}
+
+// nameMayBeCut reports whether the name of the topic may be only the beginning of it.
+func (g *PartitionDirs) nameMayBeCut() bool {
+	return !slices.ContainsFunc(g.dirs, func(m model.ReplicaDir) bool { return !m.Dir.TopicCut })
+}
+
+// List sorts all partition directories by name and topic id: two ids under one name are two
+// topics, and two names under one id are two partitions to Kafka, which goes by the name
+// (LogManager.loadLog); their id was copied. A directory without an id joins the only id of its name,
+// and one whose name may be cut short the name under its id that begins so.
+func List(inc *model.Inputs) []*PartitionDirs {
+	var out []*PartitionDirs
+	for _, cl := range inc.Clusters {
+		type key struct {
+			id     wire.UUID
+			topic  string
+			number int32
+		}
+		byKey := map[key]*PartitionDirs{}
+		var nameless, cut []model.ReplicaDir
+		put := func(id wire.UUID, topic string, m model.ReplicaDir) {
+			k := key{id, topic, m.Dir.Partition}
+			g := byKey[k]
+			if g == nil {
+				g = &PartitionDirs{Cluster: cl, topic: topic, Number: m.Dir.Partition, id: id}
+				byKey[k] = g
+				out = append(out, g)
+			}
+			g.dirs = append(g.dirs, m)
+		}
+		for _, b := range cl.Brokers {
+			for _, ld := range b.Dirs {
+				for _, p := range ld.Partitions {
+					if inc.Options.Match != nil && !inc.Options.Match(p.Topic, p.Partition) {
+						continue
+					}
+					switch {
+					case !p.HasTopicID:
+						nameless = append(nameless, model.ReplicaDir{b, p})
+					case p.TopicCut:
+						cut = append(cut, model.ReplicaDir{b, p})
+					default:
+						put(p.TopicID, p.Topic, model.ReplicaDir{b, p})
+					}
+				}
+			}
+		}
+		for _, m := range cut {
+			topic := m.Dir.Topic
+			for k := range byKey {
+				if k.id == m.Dir.TopicID && k.number == m.Dir.Partition && strings.HasPrefix(k.topic, m.Dir.Topic) {
+					topic = max(topic, k.topic) // of several, one and the same in every run
+				}
+			}
+			put(m.Dir.TopicID, topic, m)
+		}
+		idsOf := map[string][]wire.UUID{} // of each topic
+		for _, g := range byKey {
+			if !g.id.IsZero() && !slices.Contains(idsOf[g.topic], g.id) {
+				idsOf[g.topic] = append(idsOf[g.topic], g.id)
+			}
+		}
+		for _, m := range nameless {
+			if ids := idsOf[m.Dir.Topic]; len(ids) == 1 {
+				put(ids[0], m.Dir.Topic, m)
+			} else {
+				put(wire.UUID{}, m.Dir.Topic, m)
+			}
+		}
+	}
+	for _, g := range out {
+		g.name = fmt.Sprintf("%s-%d", g.topic, g.Number)
+	}
+	slices.SortStableFunc(out, func(a, b *PartitionDirs) int {
+		return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.Number, b.Number), strings.Compare(a.id.String(), b.id.String()))
+	})
+	return out
+}
+
+// lookUpMetadata finds the partition in the metadata: by topic id, else by name among
+// the topics that exist.
+func lookUpMetadata(g *PartitionDirs, p *model.Partition) (k model.PartitionMetadata) {
+	m := p.Cluster.Metadata
+	if m == nil {
+		return k
+	}
+	id := g.id
+	if id.IsZero() {
+		for _, t := range m.TopicByName(p.Topic) {
+			if t.RemovedAt < 0 {
+				id = t.ID
+			}
+		}
+	}
+	if id.IsZero() {
+		return k
+	}
+	t := m.Topics[id]
+	if t != nil && t.Name != p.Topic && !g.nameMayBeCut() {
+		k.Foreign, k.Owner = true, t.Name
+		return k
+	}
+	part := m.Partitions[kraft.PartitionID{Topic: id, Partition: p.Number}]
+	if part != nil {
+		p.Changes = part.Changes
+	}
+	if t == nil {
+		k.Foreign = len(m.TopicByName(p.Topic)) > 0
+		return k
+	}
+	k.Topic = t
+	if t.RemovedAt >= 0 {
+		k.Removed = true
+		return k
+	}
+	k.Part = part
+	return k
+}

@@ -1,0 +1,179 @@
+package reader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/logdir"
+	"kafsck/replica"
+	"kafsck/segment"
+)
+
+const (
+	// maxRereads bounds the passes over a log whose index files fail one after the
+	// other in the middle; after that none of them is compared.
+	maxRereads = 4
+	// MaxFragmentErrors bounds the files named that could not be read in one directory.
+	MaxFragmentErrors = 16
+)
+
+// ReadLog reads a source. A file beside a .log that cannot be read is told of and
+// left out: what the log holds does not depend on it. The error is a .log that
+// cannot be read, or ctx's.
+func ReadLog(inc *model.Inputs, ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, []logdir.PathError, error) {
+	var unread []logdir.PathError
+	left := map[*logdir.File]bool{} // not compared
+	passes := 0
+	for {
+		l, err := readOnePass(inc, ctx, src, progress)
+		progress = nil // told already
+		failed, isRead := errors.AsType[*segment.ReadError](err)
+		var f *logdir.File
+		if isRead {
+			f = auxiliaryFile(src.Partition, failed.Path)
+		}
+		if f == nil || left[f] {
+			if err == nil {
+				unread = append(unread, tooLarge(l, inc.Options.Files)...)
+				dropMissingFileAnomalies(l, left)
+			}
+			return l, unread, err
+		}
+		left[f] = true
+		unread = append(unread, model.UnreadFile(failed))
+		passes++
+		given := 0
+		for other := range auxiliaryFiles(src.Partition) {
+			switch {
+			case left[other]:
+			case passes > maxRereads:
+				left[other] = true
+				given++
+			case passes == 1: // files of one kind tend to fail together
+				if err := tryOpen(other); err != nil {
+					left[other] = true
+					unread = append(unread, logdir.PathError{Path: other.Path, Err: err})
+				}
+			}
+		}
+		if given > 0 {
+			unread = append(unread, logdir.PathError{Path: src.Partition.Dir, Err: fmt.Errorf("%d more files beside the .log files were not read after these failed", given)})
+		}
+		src = withoutFiles(src, left)
+	}
+}
+
+func readOnePass(inc *model.Inputs, ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, error) {
+	if inc.Options.FilesOnly {
+		return replica.Glance(ctx, src)
+	}
+	return replica.Read(ctx, src, replica.Options{Progress: progress, NoReadAhead: noReadAhead(inc.Options), Files: inc.Options.Files, Records: inc.Options.Records, Transactions: inc.Options.Transactions, NowMs: inc.Options.NowMs})
+}
+
+func tryOpen(f *logdir.File) error {
+	r, err := f.Open()
+	if err != nil {
+		if pe, ok := errors.AsType[*fs.PathError](err); ok {
+			return fmt.Errorf("%s: %w", pe.Op, pe.Err)
+		}
+		return err
+	}
+	return r.Close()
+}
+
+// auxiliaryFiles yields the files of a directory's segments that are no .log.
+func auxiliaryFiles(p *logdir.Partition) func(func(*logdir.File) bool) {
+	return func(yield func(*logdir.File) bool) {
+		for _, s := range p.Segments {
+			for _, f := range []*logdir.File{s.Index, s.TimeIndex, s.TxnIndex, s.Snapshot} {
+				if f != nil && !yield(f) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// auxiliaryFile finds the file with a shown path among those that are no .log, nil if
+// there is none.
+func auxiliaryFile(p *logdir.Partition, path string) *logdir.File {
+	for f := range auxiliaryFiles(p) {
+		if f.Path == path {
+			return f
+		}
+	}
+	return nil
+}
+
+// withoutFiles is a source that lacks some of the files beside its .log.
+func withoutFiles(src replica.Source, left map[*logdir.File]bool) replica.Source {
+	p := *src.Partition
+	p.Segments = make([]*logdir.Segment, 0, len(src.Partition.Segments))
+	copies := map[*logdir.Segment]*logdir.Segment{}
+	for _, s := range src.Partition.Segments {
+		n := *s
+		for _, f := range []**logdir.File{&n.Index, &n.TimeIndex, &n.TxnIndex, &n.Snapshot} {
+			if *f != nil && left[*f] {
+				*f = nil
+			}
+		}
+		if n.Log != nil || n.Index != nil || n.TimeIndex != nil || n.TxnIndex != nil || n.Snapshot != nil {
+			p.Segments = append(p.Segments, &n)
+		}
+		copies[s] = &n
+	}
+	segs := make([]*logdir.Segment, 0, len(src.Segments))
+	for _, s := range src.Segments {
+		segs = append(segs, copies[s])
+	}
+	src.Partition, src.Segments = &p, segs
+	return src
+}
+
+// tooLarge tells of producer snapshots that nobody reads for their size.
+func tooLarge(l *replica.Log, files bool) []logdir.PathError {
+	if !files || l.State != replica.Live && l.State != replica.Future {
+		return nil
+	}
+	var out []logdir.PathError
+	for _, s := range l.Partition.Segments {
+		if f := s.Snapshot; f != nil && f.Size > segment.MaxSnapshot {
+			out = append(out, logdir.PathError{Path: f.Path, Err: fmt.Errorf("not read: %d bytes, at most %d are", f.Size, int64(segment.MaxSnapshot))})
+		}
+	}
+	return out
+}
+
+// dropMissingFileAnomalies drops what a pass says of files that it did not get to see: they
+// are there, but are no regular files or could not be read.
+func dropMissingFileAnomalies(l *replica.Log, left map[*logdir.File]bool) {
+	kinds := map[replica.AnomalyKind]logdir.Kind{
+		replica.IndexMissing: logdir.KindIndex, replica.TimeIndexMissing: logdir.KindTimeIndex,
+		replica.TxnIndexMismatch: logdir.KindTxnIndex, replica.TxnIndexBehind: logdir.KindTxnIndex,
+	}
+	type place struct {
+		base int64
+		kind logdir.Kind
+	}
+	there := map[place]bool{}
+	for f := range l.Partition.AllFiles() {
+		if f.Err != nil || left[f] {
+			there[place{f.BaseOffset, f.Kind}] = true
+		}
+	}
+	if len(there) == 0 {
+		return
+	}
+	l.Anomalies.Kept = slices.DeleteFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool {
+		kind, ok := kinds[a.Kind]
+		if !ok || !there[place{l.Segments[a.Segment].BaseOffset, kind}] {
+			return false
+		}
+		l.Anomalies.Counts[a.Kind]--
+		return true
+	})
+}

@@ -1,0 +1,57 @@
+package reader
+
+import (
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/quorum"
+	"kafsck/internal/copywindow"
+	"kafsck/logdir"
+)
+
+// joinUnknown puts brokers without a cluster id with the only known cluster.
+func joinUnknown(inc *model.Inputs) {
+	unknown := slices.IndexFunc(inc.Clusters, func(c *model.Cluster) bool { return c.ID == "" })
+	if unknown < 0 || len(inc.Clusters) != 2 {
+		return
+	}
+	known := inc.Clusters[1-unknown]
+	known.Brokers = append(known.Brokers, inc.Clusters[unknown].Brokers...)
+	inc.Clusters = []*model.Cluster{known}
+}
+
+// Open sorts the brokers into clusters and reads their metadata and server logs.
+func Open(inc *model.Inputs) {
+	byID := map[string]*model.Cluster{}
+	for _, b := range inc.Case.Brokers {
+		cl := byID[b.ClusterID]
+		if cl == nil {
+			cl = &model.Cluster{ID: b.ClusterID, Disks: map[*logdir.Broker]*model.Disk{}, BrokerRefs: map[*logdir.Broker]model.BrokerRef{}}
+			byID[b.ClusterID] = cl
+			inc.Clusters = append(inc.Clusters, cl)
+		}
+		cl.Brokers = append(cl.Brokers, b)
+	}
+	joinUnknown(inc)
+	for _, cl := range inc.Clusters {
+		quorum.ReadMetadata(inc, cl)
+		quorum.JoinMetadata(inc, cl)
+		findWindows(inc, cl)
+	}
+	indexServerLogs(inc)
+}
+
+// findWindows decides for each broker of a cluster whether it was copied while it ran.
+func findWindows(inc *model.Inputs, cl *model.Cluster) {
+	var nodes []copywindow.Node
+	for _, b := range cl.Brokers {
+		nodes = append(nodes, copywindow.Node{Broker: b, Metadata: cl.Disks[b].Metadata})
+	}
+	for i, w := range copywindow.Find(nodes, cl.Metadata) {
+		b := cl.Brokers[i]
+		cl.Disks[b].Window = w
+		if w.Hot() {
+			inc.HotCopies = append(inc.HotCopies, model.HotCopy{Broker: cl.BrokerRefs[b], FromMs: w.FromMs, ToMs: w.ToMs, Why: w.Why, Proved: w.State == copywindow.Running})
+		}
+	}
+}

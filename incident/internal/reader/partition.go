@@ -1,0 +1,106 @@
+package reader
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"kafsck/incident/internal/model"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// errIncomplete is the error of a copy whose directory could not be listed to
+// its end: what is missing from it may be what matters.
+var errIncomplete = errors.New("not everything in the directory could be listed")
+
+// readCopies reads every copy of a partition.
+func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *model.Partition) {
+	for _, m := range g.dirs {
+		ref, d := g.Cluster.BrokerRefs[m.Broker], g.Cluster.Disks[m.Broker]
+		sources, err := replica.View(m.Dir)
+		if odd := m.Dir.OddLogs(); err == nil && len(odd) > 0 {
+			err = fmt.Errorf("the log is not all there: %s: %w", odd[0].Name, odd[0].Err)
+		} else if err == nil && m.Dir.Incomplete {
+			err = errIncomplete
+		}
+		if err != nil {
+			p.Copies = append(p.Copies, &model.Copy{Broker: ref, State: replica.State(m.Dir.State.String()), Dir: m.Dir.Dir, Err: err, Disk: d})
+			continue
+		}
+		for _, s := range sources {
+			p.Copies = append(p.Copies, &model.Copy{Broker: ref, State: s.State, Dir: m.Dir.Dir, Log: &replica.Log{Source: s}, Disk: d})
+		}
+	}
+	var wg sync.WaitGroup
+	panics := make([]*CaughtPanic, len(p.Copies))
+	unread := make([][]logdir.PathError, len(p.Copies))
+	for i, c := range p.Copies {
+		if c.Err != nil {
+			continue
+		}
+		wg.Add(1)
+		go func() {
+			defer wg.Done()
+			slots := slotsOf(inc)
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			panics[i] = Guard(func() {
+				c.Log, unread[i], c.Err = ReadLog(inc, ctx, c.Log.Source, inc.Options.Progress)
+			})
+		}()
+	}
+	wg.Wait()
+	for _, c := range panics {
+		if c != nil {
+			panic(c)
+		}
+	}
+	for i := range p.Copies {
+		p.Errors = append(p.Errors, unread[i]...)
+	}
+	order := map[replica.State]int{replica.Live: 0, replica.Deleted: 1, replica.Swap: 2, replica.Replaced: 3, replica.Stray: 4, replica.Delete: 5, replica.Future: 6, replica.Cleaned: 7}
+	slices.SortStableFunc(p.Copies, func(a, b *model.Copy) int {
+		return cmp.Or(cmp.Compare(order[a.State], order[b.State]), cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name), cmp.Compare(liveEpoch(b), liveEpoch(a)), cmp.Compare(logEndOf(b), logEndOf(a)), cmp.Compare(a.Dir, b.Dir))
+	})
+	seen := map[model.BrokerRef]bool{}
+	for i, c := range p.Copies {
+		c.Index = i
+		if c.Err != nil && ctx.Err() == nil {
+			p.Errors = append(p.Errors, model.FailedRead(c.Dir, c.Err))
+		}
+		if c.State == replica.Live {
+			c.Extra = seen[c.Broker]
+			seen[c.Broker] = true
+		}
+	}
+}
+
+// liveEpoch orders two live directories of one broker: that of the newer leader epoch comes first, which
+// a leader has written last, and is the one to keep (see compareTwins).
+func liveEpoch(c *model.Copy) int32 {
+	if !c.Readable() || c.State != replica.Live {
+		return -1
+	}
+	return c.Log.LatestEpoch()
+}
+
+// logEndOf orders two directories of one broker and of one epoch: the longer one comes first.
+func logEndOf(c *model.Copy) int64 {
+	if !c.Readable() {
+		return -1
+	}
+	return c.Log.LogEndOffset
+}
+
+// Read reads every copy of a partition and adds what the metadata and server logs say about it.
+func Read(ctx context.Context, inc *model.Inputs, g *PartitionDirs) *model.Partition {
+	p := &model.Partition{Name: g.name, Topic: g.topic, Number: g.Number, TopicID: g.Ref().TopicID, Cluster: g.Cluster, Dirs: g.dirs}
+	p.Metadata = lookUpMetadata(g, p)
+	p.ServerLines = inc.ServerLines(p.Cluster, p.Topic, p.Number, p.TopicID)
+	readCopies(inc, ctx, g, p)
+	return p
+}

@@ -1,0 +1,248 @@
+package reader
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"kafsck/incident/internal/model"
+	"kafsck/logdir"
+	"kafsck/serverlog"
+)
+
+// indexServerLogs sorts the lines of --server-log by partition. A file that is not of
+// these brokers is an error.
+func indexServerLogs(inc *model.Inputs) {
+	inc.Lines = model.ServerLines{map[model.ClusterPartition][]model.LogLine{}, map[*model.Cluster][]model.LogLine{}}
+	for _, f := range inc.Options.ServerLogs {
+		if f.Err != nil {
+			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: %w; %d lines before it count", f.Err, f.Lines)})
+		}
+		if f.Err != nil && f.Lines == 0 {
+			continue
+		}
+		garbled := f.Garbled > f.Understood
+		if garbled {
+			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: the layout of %d lines is not understood; docs/inputs.md lists the layouts", f.Garbled)})
+		}
+		cl, why := clusterOf(inc, f)
+		if cl == nil {
+			noteLog(inc, f, "ignored: "+why)
+			if !garbled {
+				inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: errors.New("server log not used: " + why)})
+			}
+			continue
+		}
+		names, known, about := topicNames(inc, cl), partitionNames(cl), 0
+		for _, e := range f.Events {
+			l := model.LogLine{e, f.Name}
+			if l.Topic == "" && l.TopicID != "" {
+				l.Topic = names[l.TopicID]
+			}
+			if l.Topic == "" {
+				inc.Lines.Others[cl] = append(inc.Lines.Others[cl], l)
+				continue
+			}
+			k := model.ClusterPartition{cl, fmt.Sprintf("%s-%d", l.Topic, l.Partition)}
+			inc.Lines.ByPartition[k] = append(inc.Lines.ByPartition[k], l)
+			if known[k.Name] {
+				about++
+			}
+		}
+		describeLog(inc, f)
+		if about == 0 {
+			noteLog(inc, f, fmt.Sprintf("adds nothing: none of its %d lines is about a partition looked at here; is it of another cluster, or of another time?", f.Lines))
+		}
+	}
+	for _, list := range inc.Lines.ByPartition {
+		sortLines(list)
+	}
+	for _, list := range inc.Lines.Others {
+		sortLines(list)
+	}
+}
+
+// partitionNames are the partitions that a cluster's directories or metadata know.
+func partitionNames(cl *model.Cluster) map[string]bool {
+	out := map[string]bool{}
+	for _, b := range cl.Brokers {
+		for _, d := range b.Dirs {
+			for _, p := range d.Partitions {
+				out[p.Name()] = true
+			}
+		}
+	}
+	if cl.Metadata != nil {
+		for id := range cl.Metadata.Partitions {
+			if t := cl.Metadata.Topics[id.Topic]; t != nil {
+				out[fmt.Sprintf("%s-%d", t.Name, id.Partition)] = true
+			}
+		}
+	}
+	return out
+}
+
+// sortLines orders lines by time where they have one, but never the lines of one
+// file among themselves: clocks run backwards, files do not.
+func sortLines(list []model.LogLine) {
+	latest := map[string]int64{}
+	at := make([]int64, len(list))
+	for i := range list {
+		l := &list[i]
+		latest[l.File] = max(latest[l.File], l.TimeMs)
+		at[i] = latest[l.File]
+	}
+	order := make([]int, len(list))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(at[a], at[b]) })
+	sorted := make([]model.LogLine, len(list))
+	for i, k := range order {
+		sorted[i] = list[k]
+	}
+	copy(list, sorted)
+}
+
+// clusterOf finds the cluster that a text log belongs to; nil, and why, when it is of
+// none of these.
+func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
+	if f.Lines == 0 {
+		return nil, "it is empty"
+	}
+	if len(f.Events) == 0 && len(f.Brokers) == 0 && f.Understood == 0 {
+		return nil, "no line of it is one of a Kafka broker about a partition"
+	}
+	if f.Told >= 0 {
+		if id, ok := f.Broker(); len(f.Brokers) > 0 && (!ok || id != f.Told) {
+			return nil, fmt.Sprintf("its lines are broker %s's, not broker %d's", strings.Trim(model.IdList(f.Names()), "[]"), f.Told)
+		}
+	}
+	var candidates []*model.Cluster
+	for _, cl := range inc.Clusters {
+		if len(f.Clusters) == 0 || cl.ID == "" || slices.Contains(f.Clusters, cl.ID) {
+			candidates = append(candidates, cl)
+		}
+	}
+	if len(candidates) == 0 {
+		return nil, fmt.Sprintf("it is of cluster %q, and none of these directories is", strings.Join(f.Clusters, ", "))
+	}
+	// The topic ids that its lines name tell clusters apart where no line names the cluster.
+	var matching, proved []*model.Cluster
+	for _, cl := range candidates {
+		same, other := topicIDsIn(inc, cl, f)
+		if same > 0 {
+			proved = append(proved, cl)
+		}
+		if same > 0 || other == 0 {
+			matching = append(matching, cl)
+		}
+	}
+	switch {
+	case len(proved) == 1:
+		return proved[0], ""
+	case len(matching) == 0:
+		return nil, "its topics have the names of these, and other ids: it is of another cluster, or of topics that were deleted"
+	case len(matching) > 1:
+		return nil, "the inputs are of several clusters, and nothing in it says which one it is of"
+	}
+	cl := matching[0]
+	known := nodeIDs(inc, cl)
+	if known != nil && len(f.Brokers) > 0 && !slices.ContainsFunc(f.Names(), func(id int32) bool { return slices.Contains(known, id) }) {
+		return nil, fmt.Sprintf("it is broker %s's, and these directories and their cluster metadata know no such broker", strings.Trim(model.IdList(f.Names()), "[]"))
+	}
+	return cl, ""
+}
+
+// topicNames maps topic ids to names by the metadata and the directories.
+func topicNames(inc *model.Inputs, cl *model.Cluster) map[string]string {
+	out := map[string]string{}
+	if cl.Metadata != nil {
+		for id, t := range cl.Metadata.Topics {
+			out[id.String()] = t.Name
+		}
+	}
+	for _, b := range cl.Brokers {
+		for _, d := range b.Dirs {
+			for _, p := range d.Partitions {
+				if p.HasTopicID {
+					out[p.TopicID.String()] = p.Topic
+				}
+			}
+		}
+	}
+	return out
+}
+
+// topicIDsIn counts topics of a text log that have the id they have in a cluster, and
+// those that have the name of one there and another id.
+func topicIDsIn(inc *model.Inputs, cl *model.Cluster, f *serverlog.File) (same, other int) {
+	names := topicNames(inc, cl)
+	byName := map[string]bool{}
+	for _, n := range names {
+		byName[n] = true
+	}
+	seen := map[string]bool{}
+	for i := range f.Events {
+		e := &f.Events[i]
+		if e.TopicID == "" || seen[e.TopicID] {
+			continue
+		}
+		seen[e.TopicID] = true
+		switch {
+		case names[e.TopicID] != "":
+			same++
+		case e.Topic != "" && byName[e.Topic]:
+			other++
+		}
+	}
+	return same, other
+}
+
+// nodeIDs are the ids of brokers and controllers that a cluster is known to have; nil
+// when only the metadata could tell and there are none.
+func nodeIDs(inc *model.Inputs, cl *model.Cluster) []int32 {
+	if cl.Metadata == nil {
+		return nil
+	}
+	var out []int32
+	for id := range cl.Metadata.Brokers {
+		out = append(out, id)
+	}
+	for _, b := range cl.Brokers {
+		if b.IDKnown {
+			out = append(out, b.ID)
+		}
+	}
+	return out
+}
+
+func noteLog(inc *model.Inputs, f *serverlog.File, text string) {
+	inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{f.Name}, Text: fmt.Sprintf("server log %q %s", f.Name, text)})
+}
+
+// describeLog says what a reader should know before believing the lines of a file.
+func describeLog(inc *model.Inputs, f *serverlog.File) {
+	if f.Dropped > 0 {
+		noteLog(inc, f, fmt.Sprintf("is too large to keep: %d of its lines about partitions were left out; --topic and --partition make room", f.Dropped))
+	}
+	if f.Long > 0 {
+		noteLog(inc, f, fmt.Sprintf("has lines that are too long: of %d only the first 16 KiB were looked at", f.Long))
+	}
+	if f.NewestFirst {
+		noteLog(inc, f, "has its newest lines first: its lines are taken from its end to its beginning")
+	}
+	if f.BackwardsMs >= time.Second.Milliseconds() {
+		times := "once"
+		if f.Backwards > 1 {
+			times = fmt.Sprintf("%d times", f.Backwards)
+		}
+		noteLog(inc, f, fmt.Sprintf("has a clock that runs backwards: %s, by up to %s; lines are taken in the order in which they stand", times, time.Duration(f.BackwardsMs)*time.Millisecond))
+	}
+	if len(f.Brokers) != 1 && slices.ContainsFunc(f.Events, func(e serverlog.Event) bool { return e.Broker < 0 && e.Topic != "" }) {
+		noteLog(inc, f, "has lines that do not say which broker wrote them; --server-log ID=FILE tells, for a file of one broker")
+	}
+}

@@ -1,0 +1,81 @@
+package txns
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/topics"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// TransactionJudge tells the transactions of one partition after the other. It reads
+// __transaction_state of all inputs once, and only if a transaction is open somewhere.
+type TransactionJudge struct {
+	source       *topics.Source
+	opt          TransactionOptions
+	coordinators topics.Coordinators
+}
+
+// NewJudge returns a judge for partitions that were read with Options.Transactions.
+func NewJudge(source *topics.Source, opt TransactionOptions) *TransactionJudge {
+	if opt.MaxTimeout <= 0 {
+		opt.MaxTimeout = cmp.Or(source.Inputs.Options.MaxTransactionTimeout, MaxTransactionTimeout)
+		opt.assumed = source.Inputs.Options.MaxTransactionTimeout == 0
+	}
+	return &TransactionJudge{source: source, opt: opt}
+}
+
+// Errors are failed reads of __transaction_state so far.
+func (j *TransactionJudge) Errors() []logdir.PathError { return j.coordinators.Errors }
+
+// TransactionalID is the transactional id that had a producer id last, "" unknown.
+func (j *TransactionJudge) TransactionalID(ctx context.Context, p *model.Partition, producer int64) string {
+	return j.coordinators.Of(ctx, j.source, p.Cluster).TransactionalID(producer)
+}
+
+// Judge tells the transactions of a partition. Live replicas with transactions that are not
+// equal are read once more to compare their markers. Failed reads are told in Errors.
+func (j *TransactionJudge) Judge(ctx context.Context, p *model.Partition) *Transactions {
+	out := collect(p)
+	if out.Any() {
+		out.compareMarkers(ctx)
+		j.judgeOpen(ctx, p, out)
+	}
+	return out
+}
+
+// collect takes over what the pass found in each directory.
+func collect(p *model.Partition) *Transactions {
+	out := &Transactions{}
+	for _, c := range p.Copies {
+		switch c.State {
+		case replica.Live, replica.Future, replica.Stray, replica.Delete:
+		default:
+			continue // parts of a log: what is open at their end says nothing
+		}
+		if !c.Readable() || c.Log.Txns == nil {
+			continue
+		}
+		x := CopyTransactions{Copy: c, TransactionTally: c.Log.Txns, FirstUnstable: c.Log.FirstUnstableOffset()}
+		x.LastStable, x.Cut = c.Log.LastStableOffset()
+		out.Copies = append(out.Copies, x)
+	}
+	return out
+}
+
+func (j *TransactionJudge) judgeOpen(ctx context.Context, p *model.Partition, out *Transactions) {
+	if !slices.ContainsFunc(out.Copies, func(c CopyTransactions) bool { return len(c.TransactionTally.Open) > 0 }) {
+		return
+	}
+	w := j.coordinators.Of(ctx, j.source, p.Cluster)
+	h := hanging{p: p, opt: j.opt, coordinator: w}
+	h.all(out.Copies)
+	for _, c := range out.Copies {
+		if slices.ContainsFunc(c.Open, func(x OpenTransaction) bool { return x.TransactionalID == "" }) {
+			out.CoordinatorUnknown = w.Why()
+		}
+	}
+}
