@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -20,21 +21,39 @@ func Dir(path string) (FS, error) {
 	return &dirFS{root: root}, nil
 }
 
-type dirFS struct{ root *os.Root }
+type dirFS struct {
+	root    *os.Root
+	handles dirHandles
+}
 
-func (d *dirFS) Close() error { return d.root.Close() }
+func (d *dirFS) Close() error {
+	d.handles.close()
+	return d.root.Close()
+}
 
-// Open looks before it opens: see the package comment on pipes and devices. The second look, at the
-// open descriptor, is the one that counts; the first only avoids touching what is no file.
 func (d *dirFS) Open(name string) (File, error) {
-	info, err := d.Stat(name)
+	if parent, base := path.Split(name); parent != "" {
+		if dir := d.handles.get(d.root, parent); dir != nil {
+			if f, err := openRegular(dir, base, name); err == nil {
+				return f, nil
+			}
+		}
+	}
+	// Only the root can follow a link out of the file's own directory.
+	return openRegular(d.root, filepath.FromSlash(name), name)
+}
+
+// openRegular looks before it opens: see the package comment on pipes and devices. The second look, at the
+// open descriptor, is the one that counts; the first only avoids touching what is no file.
+func openRegular(dir *os.Root, relative, name string) (File, error) {
+	info, err := dir.Stat(relative)
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
 	if !info.Mode().IsRegular() {
 		return nil, pathError("open", name, ErrNotRegular)
 	}
-	f, err := d.root.Open(filepath.FromSlash(name))
+	f, err := dir.Open(relative)
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
