@@ -12,7 +12,8 @@
 //
 // [Read] makes one sequential pass with every CRC verified, in memory that does
 // not grow with the log: what it keeps of the content are fingerprints of offset
-// windows. [Log.Blocks] reads a part again, starting at the window's position.
+// windows and, on request, a table of the newest blocks. [Log.Blocks] answers from
+// that table, or reads a part again, starting at the window's position.
 //
 // A [Block] is copied out of the scan buffer and may be kept. Records borrow
 // memory until the next step of their iterator.

@@ -24,7 +24,8 @@ func (l *Log) Doubt(ctx context.Context, doubts []Doubt) error {
 	if err := l.future(again.NowMs); err != nil {
 		return err
 	}
-	return l.settleStart()
+	l.settleStart()
+	return nil
 }
 
 // doubted returns the epoch that a doubt gives a block.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/internal/budget"
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
@@ -166,11 +167,9 @@ func TestSparseFiles(t *testing.T) {
 // A log with a new producer in each batch: the state is bounded, and what it cannot say any
 // more is said.
 func TestTooManyProducers(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a log of half a million batches")
-	}
+	defer budget.Set(budget.Set(budget.Limits{Memory: budget.DefaultMemory >> 8}))
 	one := logtest.Batch{Records: logtest.Values("v"), Producer: &logtest.Producer{}}.Encode()
-	const n = 1<<19 + 10
+	const n = 1<<12 + 10
 	log := make([]byte, 0, n*len(one))
 	for i := range n {
 		at := len(log)
@@ -186,7 +185,7 @@ func TestTooManyProducers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !l.Producers.Overflow || len(l.Producers.All()) != 1<<19 || l.Anomalies.Counts[replica.NotCompared] != 1 || l.Anomalies.Counts[replica.ProducersNotCompared] != 1 || l.Anomalies.Counts[replica.SnapshotContent] != 0 {
+	if !l.Producers.Overflow || len(l.Producers.All()) != 1<<12 || l.Anomalies.Counts[replica.NotCompared] != 1 || l.Anomalies.Counts[replica.ProducersNotCompared] != 1 || l.Anomalies.Counts[replica.SnapshotContent] != 0 {
 		t.Errorf("%d producers, %s", len(l.Producers.All()), kinds(l))
 	}
 }

@@ -97,13 +97,7 @@ func (f *Fingerprint) widen() {
 // logs may differ. Outside of them both hold the same blocks, and between two
 // spans there is at least one such block. Spans are ascending.
 func (f *Fingerprint) Differing(o *Fingerprint) []Span {
-	a, b := f.clone(), o.clone()
-	for a.shift < b.shift {
-		a.widen()
-	}
-	for b.shift < a.shift {
-		b.widen()
-	}
+	a, b := f.widened(o.shift), o.widened(f.shift)
 	var spans []Span
 	joined := false // no equal window since the last span
 	mark := func(key int64) {
@@ -139,8 +133,25 @@ func (f *Fingerprint) Differing(o *Fingerprint) []Span {
 	return spans
 }
 
-func (f *Fingerprint) clone() *Fingerprint {
-	return &Fingerprint{shift: f.shift, windows: slices.Clone(f.windows)}
+// widened returns f, or a copy with wider windows if its own are narrower than shift says.
+func (f *Fingerprint) widened(shift uint) *Fingerprint {
+	if f.shift >= shift {
+		return f
+	}
+	wide := &Fingerprint{shift: f.shift, windows: slices.Clone(f.windows)}
+	for wide.shift < shift {
+		wide.widen()
+	}
+	return wide
+}
+
+// Coarsen shrinks the fingerprint to at most 56 KiB, for a log that is kept for long. Comparisons
+// then look at more blocks around each difference.
+func (f *Fingerprint) Coarsen() {
+	for len(f.windows) > maxWindows/16 {
+		f.widen()
+	}
+	f.windows = slices.Clone(f.windows)
 }
 
 // before returns the window to start reading at so that every block with an

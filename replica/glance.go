@@ -38,7 +38,8 @@ func Glance(ctx context.Context, src Source) (*Log, error) {
 		}
 		l.LogEndOffset, l.HasLegacy = end, legacy
 	}
-	return l, l.settleStart()
+	l.settleStart()
+	return l, nil
 }
 
 // glanceAt compares the sizes of the files of one segment.
@@ -102,7 +103,7 @@ func (l *Log) glanceAtSnapshot(i int, f *logdir.File) error {
 		return &segment.ReadError{Path: f.Path, Op: "open", Err: err}
 	}
 	defer r.Close()
-	p, err := segment.ReadSnapshot(r, f.Size)
+	p, err := segment.WalkSnapshot(r, f.Size, func(segment.ProducerEntry) {})
 	if err != nil {
 		return withPath(err, f.Path)
 	}

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"math"
@@ -56,12 +57,34 @@ func (c *indexCursor) open(file *logdir.File, shape func(io.ReaderAt, int64) (se
 		return nil
 	}
 	return withFile(file, func(f rofs.File) error {
+		f = inMemory(f, file.Size)
 		var err error
 		if c.shape, err = shape(f, file.Size); err != nil {
 			return err
 		}
 		return c.fill(f)
 	})
+}
+
+// inMemory reads a small file at once, since both its end and its start are needed.
+func inMemory(f rofs.File, size int64) rofs.File {
+	if size <= 0 || size > 16<<10 {
+		return f
+	}
+	data := make([]byte, size)
+	if n, _ := f.ReadAt(data, 0); n < len(data) {
+		return f // the caller meets the error at its exact position
+	}
+	return &memoryFile{f, *bytes.NewReader(data)}
+}
+
+type memoryFile struct {
+	rofs.File
+	content bytes.Reader
+}
+
+func (m *memoryFile) ReadAt(p []byte, position int64) (int, error) {
+	return m.content.ReadAt(p, position)
 }
 
 // withFile opens a file for the length of f. A read error gets the file's name.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -22,19 +23,25 @@ import (
 // that it found, and the blocks.
 func facts(t *testing.T, src Source, opt Options, careful bool, doubts []Doubt) (*Log, []Block) {
 	t.Helper()
+	opt.KeepBlocks = true
 	l := &Log{Source: src, dense: true, opt: opt, careful: careful, doubts: doubts}
 	l.readSmallFiles()
 	if err := l.pass(context.Background(), opt); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.settleStart(); err != nil {
-		t.Fatal(err)
-	}
+	l.settleStart()
 	var blocks []Block
 	s := stream{log: l, prevNext: -1, prevEpoch: -1, careful: careful}
 	if err := s.run(0, 0, func(b *Block) bool { blocks = append(blocks, *b); return true }); err != nil {
 		t.Fatal(err)
 	}
+	if l.Ascending {
+		var kept []Block
+		if err := l.newest.Get().each(math.MinInt64, func(b *Block) bool { kept = append(kept, *b); return true }); err != nil || !slices.Equal(kept, blocks) {
+			t.Errorf("the pass kept %+v (%v), the segments hold %+v", kept, err, blocks)
+		}
+	}
+	l.newest = nil
 	return l, blocks
 }
 

@@ -3,13 +3,21 @@ package replica
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"kafsck/batch"
+	"kafsck/internal/budget"
 	"kafsck/segment"
 )
 
-// maxProducers bounds how many producers are known at a time: about 100 MB.
-const maxProducers = 1 << 19
+// maxProducers bounds how many producers of one log are known: about 100 MB of the default budget.
+func maxProducers() int { return budget.Scale(1 << 20) }
+
+// manyProducers is how many producers the logs that are read at once may have together. A log with
+// more than its share waits for largeState, so that the limit does not depend on the number of jobs.
+const manyProducers = 1 << 18
+
+var largeState sync.Mutex
 
 // Producer is the state of one producer id, as Kafka keeps it, and what it takes
 // to explain it.
@@ -24,8 +32,8 @@ type Producer struct {
 	// LastMarker is the offset of the last transaction marker, -1 none.
 	LastMarker int64
 
-	seen   int64 // the snapshot that had it last
 	breaks int64 // that the pass had met at its last batch, -1 before the first
+	seen   int32 // the snapshot that had it last
 	fenced bool  // an older epoch has written: its sequences say nothing
 }
 
@@ -44,16 +52,17 @@ type Producers struct {
 	Complete bool
 	First    int64 // base offset of the first batch, -1 none
 	Next     int64 // behind the last batch
-	// Overflow says that there were more than 524,288 producers; those beyond are not known.
+	// Overflow says that there were more producers than the memory budget allows (1,048,576 by
+	// default); those beyond are not known.
 	Overflow bool
 
 	stepped bool  // an offset stepped back: this one or one before is wrong
 	breaks  int64 // places at which a batch may be missing
-	byID    map[int64]*Producer
-	last    *Producer   // of the batch before
-	slab    []Producer  // room for new ones
-	all     []*Producer // in order of their first batch
-	ongoing []openTxn   // by first offset; those before head and those that ended are over
+	table   producerTable
+	share   int       // see manyProducers; 0 never waits
+	hasTurn bool      // it holds largeState
+	last    *Producer // of the batch before
+	ongoing []openTxn // by first offset; those before head and those that ended are over
 	head    int
 	opened  int // how many are open
 }
@@ -66,10 +75,10 @@ type openTxn struct {
 func newProducers() *Producers { return &Producers{Complete: true, First: -1} }
 
 // All returns the producers in the order in which they were first seen.
-func (s *Producers) All() []*Producer { return s.all }
+func (s *Producers) All() []*Producer { return slices.Collect(s.table.all()) }
 
 // Get returns the state of a producer id, nil if it is not known.
-func (s *Producers) Get(id int64) *Producer { return s.byID[id] }
+func (s *Producers) Get(id int64) *Producer { return s.table.get(id) }
 
 // Open returns the producers with an open transaction, by its first offset.
 func (s *Producers) Open() []*Producer {
@@ -150,25 +159,28 @@ func (s *Producers) producer(id int64) *Producer {
 	if s.last != nil && s.last.ProducerID == id {
 		return s.last
 	}
-	p := s.byID[id]
+	p := s.table.get(id)
 	if p == nil {
-		if len(s.all) >= maxProducers {
+		if s.table.count >= maxProducers() {
 			s.Overflow = true
 			return nil
 		}
-		if s.byID == nil {
-			s.byID = map[int64]*Producer{}
+		if s.table.count+1 == s.share {
+			largeState.Lock()
+			s.hasTurn = true
 		}
-		if len(s.slab) == 0 {
-			s.slab = make([]Producer, min(max(8, len(s.all)), 4096))
-		}
-		p, s.slab = &s.slab[0], s.slab[1:]
-		*p = Producer{ProducerEntry: segment.ProducerEntry{ProducerID: id, ProducerEpoch: -1, LastSequence: -1, LastOffset: -1, Timestamp: -1, CoordinatorEpoch: -1, CurrentTxnFirstOffset: -1}, TxnFirstRecords: -1, TxnStarted: -1, LastMarker: -1, breaks: -1}
-		s.byID[id] = p
-		s.all = append(s.all, p)
+		p = s.table.add(Producer{ProducerEntry: segment.ProducerEntry{ProducerID: id, ProducerEpoch: -1, LastSequence: -1, LastOffset: -1, Timestamp: -1, CoordinatorEpoch: -1, CurrentTxnFirstOffset: -1}, TxnFirstRecords: -1, TxnStarted: -1, LastMarker: -1, breaks: -1})
 	}
 	s.last = p
 	return p
+}
+
+// endTurn lets the next log with many producers go on.
+func (s *Producers) endTurn() {
+	if s.hasTurn {
+		s.hasTurn = false
+		largeState.Unlock()
+	}
 }
 
 // data is ProducerAppendInfo.appendDataBatch and ProducerStateEntry.addBatch.

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"kafsck/batch"
+	"kafsck/internal/budget"
 )
 
 // producerWatch keeps the producer state beside the pass, and compares the
@@ -33,12 +34,16 @@ func newProducerWatch(l *Log) *producerWatch {
 		}
 	}
 	w.snaps.collect(l)
+	w.state.share = budget.PerJob(manyProducers)
 	l.Producers = w.state
 	return w
 }
 
 func (w *producerWatch) begin(seg int) error {
 	w.seg, w.prevEnd = seg, 0
+	if w.state.Overflow {
+		return nil
+	}
 	return w.beginTxns(w.log.Segments[seg])
 }
 
@@ -81,6 +86,9 @@ func (w *producerWatch) batch(position int64, h *batch.Header, raw []byte) error
 	}
 	if h.ProducerID >= 0 {
 		if p := w.state.producer(h.ProducerID); p == nil {
+			// Without all producers, no entry of a .txnindex can be judged from here on.
+			w.txns.stop()
+			w.later, w.nextLater = nil, math.MaxInt64
 			return nil
 		} else if !h.Attributes.Control() {
 			w.follows(p, position, h)

@@ -3,15 +3,13 @@ package replica
 import (
 	"context"
 	"fmt"
-	"math"
-	"runtime"
 	"slices"
 	"sync"
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/rofs"
+	"kafsck/internal/budget"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -55,7 +53,8 @@ type Log struct {
 	MaxTimestamp  int64           // ms, -1 none
 	EpochStarted  map[int32]int64 // max timestamp of the first batch of each epoch, ms
 
-	// Producers is the producer state at the log end; nil without Options.Files.
+	// Producers is the producer state at the log end; nil without Options.Files, or with
+	// Options.DropProducers.
 	Producers *Producers
 	// Txns is what it holds of transactions; nil without Options.Transactions.
 	Txns *TransactionTally
@@ -65,11 +64,13 @@ type Log struct {
 	// witness can tell whether it is real. At most 256, in file order.
 	ShortRuns []Run
 
-	opt         Options // of Read
-	careful     bool    // no short way for batches in line: for tests
-	mu          sync.Mutex
-	open        rofs.File // the segment that ReadRaw read last
-	openSegment int
+	opt     Options // of Read
+	careful bool    // no short way for batches in line: for tests
+	mu      sync.Mutex
+	raw     rawReader
+	// newest are the blocks that the pass kept, revisited the last long stretch that was read again.
+	newest, revisited *budget.Cached[blockTable]
+	first             Block // valid if Batches > 0
 
 	dense        bool
 	segmentTimes []int64 // largest timestamp of each segment, ms, -1 none
@@ -105,6 +106,15 @@ type Options struct {
 	// Transactions follows the transactions; the oldest and the newest .snapshot of a log
 	// that begins above offset 0 are read for it.
 	Transactions bool
+	// KeepBlocks keeps a table of the blocks, within the memory budget, so that Blocks need not read
+	// the segments again. It pays where the log will be compared.
+	KeepBlocks bool
+	// DropProducers frees the producer state once the files have been compared with it.
+	DropProducers bool
+	// Reread is told of the bytes that are read after the pass.
+	Reread Progress
+	// Frames is given every frame of the first pass, borrowed, with the index of its segment.
+	Frames func(seg int, f *segment.Frame)
 }
 
 // Read makes the one pass over a source. The error is a failed read (a
@@ -112,6 +122,7 @@ type Options struct {
 // judged.
 func Read(ctx context.Context, src Source, opt Options) (*Log, error) {
 	l := &Log{Source: src, dense: true, opt: opt}
+	l.opt.Frames = nil
 	l.readSmallFiles()
 	if err := l.pass(ctx, opt); err != nil {
 		return l, err
@@ -122,7 +133,8 @@ func Read(ctx context.Context, src Source, opt Options) (*Log, error) {
 	if err := l.future(opt.NowMs); err != nil {
 		return l, err
 	}
-	return l, l.settleStart()
+	l.settleStart()
+	return l, nil
 }
 
 func (l *Log) pass(ctx context.Context, opt Options) error {
@@ -144,9 +156,20 @@ func (l *Log) pass(ctx context.Context, opt Options) error {
 		before:  l.Fingerprint.add,
 		tally:   &t,
 		careful: l.careful,
-		ahead:   !opt.NoReadAhead && runtime.GOMAXPROCS(0) > 1,
+		ahead:   !opt.NoReadAhead && budget.Jobs() > 1,
 	}
+	l.newest, l.revisited = nil, nil
+	if opt.KeepBlocks {
+		t.startTable()
+	}
+	s.frames = opt.Frames
 	s.setWatchers(l.watchers(opt))
+	if producers := l.Producers; producers != nil {
+		defer producers.endTurn()
+		if opt.DropProducers {
+			l.Producers = nil
+		}
+	}
 	if opt.Records {
 		s.records = newRecordWatch(l)
 		defer s.records.abandon()
@@ -169,6 +192,9 @@ func (l *Log) pass(ctx context.Context, opt Options) error {
 		}
 	}
 	l.ShortRuns = t.runs.result()
+	if t.table != nil && l.Ascending {
+		l.newest = t.table.finish()
+	}
 	return nil
 }
 
@@ -225,7 +251,7 @@ func (l *Log) readSmallFiles() {
 	}
 }
 
-func (l *Log) settleStart() error {
+func (l *Log) settleStart() {
 	l.LogStartOffset, l.LogStartSource = 0, "segment"
 	if len(l.Segments) > 0 {
 		l.LogStartOffset = l.Segments[0].BaseOffset
@@ -243,17 +269,10 @@ func (l *Log) settleStart() error {
 	}
 	if len(l.Checkpoint) > 0 && l.LogStartSource == "segment" && len(l.Lineage) > 0 {
 		first := l.Checkpoint[0].StartOffset
-		for b, err := range l.Blocks(math.MinInt64, l.Lineage[0].From+1) {
-			if err != nil {
-				return err
-			}
-			if b.Base < first && first <= b.Last {
-				l.LogStartOffset, l.LogStartSource = first, "epoch-file"
-			}
-			break
+		if b := &l.first; b.Base < first && first <= b.Last {
+			l.LogStartOffset, l.LogStartSource = first, "epoch-file"
 		}
 	}
-	return nil
 }
 
 func (l *Log) hasCheckpointEntry(e int32, start int64) bool {
@@ -287,43 +306,4 @@ func (l *Log) Batch(b *Block, buf []byte) (batch.View, []byte, error) {
 	}
 	v, err := batch.ParseView(buf)
 	return v, buf, err
-}
-
-// ReadRaw reads length bytes at a position of a segment's .log into buf (grown as
-// needed). The file stays open for the next call; Release closes it. It may be called
-// from several goroutines. The error is a *segment.ReadError.
-func (l *Log) ReadRaw(seg int, position, length int64, buf []byte) ([]byte, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	f := l.Segments[seg].Log
-	if l.open == nil || l.openSegment != seg {
-		l.release()
-		r, err := f.Open()
-		if err != nil {
-			return buf, &segment.ReadError{Path: f.Path, Op: "open", Err: err}
-		}
-		l.open, l.openSegment = r, seg
-	}
-	if int64(cap(buf)) < length {
-		buf = make([]byte, length)
-	}
-	buf = buf[:length]
-	if _, err := l.open.ReadAt(buf, position); err != nil {
-		return buf, &segment.ReadError{Path: f.Path, Op: "read", Pos: position, Len: length, Err: err}
-	}
-	return buf, nil
-}
-
-// Release closes the file that ReadRaw keeps open.
-func (l *Log) Release() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.release()
-}
-
-func (l *Log) release() {
-	if l.open != nil {
-		l.open.Close() // nothing was written: a failed close loses nothing
-		l.open = nil
-	}
 }

@@ -22,7 +22,7 @@ import (
 //
 // Nothing expires: Kafka would forget producers that were idle for a day before the moment of
 // the start. Memory grows with producers and open transactions only, and ends with an error
-// beyond 524,288 producers.
+// beyond the memory budget (1,048,576 producers by default).
 //
 // Sources: ProducerStateManager, ProducerAppendInfo, LogSegment.recover and
 // updateProducerState, UnifiedLog.rebuildProducerState.
@@ -47,7 +47,7 @@ func NewRebuild(snap *segment.ProducerSnapshot, from int64) (*RebuildProducers, 
 	for i := range snap.Producers {
 		p := b.state.producer(snap.Producers[i].ProducerID)
 		if p == nil {
-			return nil, errTooManyProducers
+			return nil, tooManyProducers()
 		}
 		p.ProducerEntry = snap.Producers[i]
 		if p.open() {
@@ -59,7 +59,9 @@ func NewRebuild(snap *segment.ProducerSnapshot, from int64) (*RebuildProducers, 
 	return b, nil
 }
 
-var errTooManyProducers = fmt.Errorf("more than %d producers: more than kafsck holds in memory", maxProducers)
+func tooManyProducers() error {
+	return fmt.Errorf("more than %d producers do not fit in the memory budget; raise it with --memory", maxProducers())
+}
 
 // Read takes in a .log of size bytes. aborted gets the entries of its .txnindex; nil for
 // none.
@@ -81,7 +83,7 @@ func (b *RebuildProducers) Read(ctx context.Context, log io.ReaderAt, size int64
 		}
 		p := b.state.producer(h.ProducerID)
 		if p == nil {
-			return errTooManyProducers
+			return tooManyProducers()
 		}
 		if !h.Attributes.Control() {
 			b.state.data(p, h)
@@ -130,12 +132,12 @@ func (b *RebuildProducers) Read(ctx context.Context, log io.ReaderAt, size int64
 
 // Snapshot is the bytes of the .snapshot at the offset that has been reached.
 func (b *RebuildProducers) Snapshot() []byte {
-	list := make([]segment.ProducerEntry, len(b.state.all))
-	for i, p := range b.state.all {
-		list[i] = p.ProducerEntry
+	list := make([]segment.ProducerEntry, b.state.table.count)
+	for i := range list {
+		list[i] = b.state.table.at(i).ProducerEntry
 	}
 	return segment.AppendSnapshot(nil, list)
 }
 
 // Empty reports whether no producer is known.
-func (b *RebuildProducers) Empty() bool { return len(b.state.all) == 0 }
+func (b *RebuildProducers) Empty() bool { return b.state.table.count == 0 }

@@ -125,7 +125,7 @@ func (w *producerWatch) tooMany() {
 		return
 	}
 	a := w.anomaly(ProducersNotCompared)
-	a.Position, a.Detail = -1, fmt.Sprintf("the log has more than %d producers: sequences and epochs of those that came later were not compared", maxProducers)
+	a.Position, a.Detail = -1, fmt.Sprintf("the log has more than %d producers: the later ones, and .txnindex and .snapshot files from there on, were not checked", maxProducers())
 	w.log.Anomalies.add(a)
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"kafsck/internal/budget"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -23,7 +24,7 @@ type snapshotQueue struct {
 	at       int64 // offset of the next one that is compared, math.MaxInt64 without one
 	list     []*logdir.File
 	compared int64 // producers looked at so far
-	number   int64 // of the snapshot that is compared, from 1
+	number   int32 // of the snapshot that is compared, from 1
 }
 
 // collect takes the snapshots of the directory for its own log, and those with the
@@ -95,10 +96,19 @@ func (l *Log) begins(offset int64) bool {
 
 // snapshot reads one, and compares it with the state, which is that at its offset.
 func (w *producerWatch) snapshot(f *logdir.File, compare bool) error {
+	q := &w.snaps
+	q.number++
+	limit := int64(budget.Scale(maxCompared))
+	compare = compare && q.compared <= limit && !w.state.stepped
+	c := snapshotComparison{w: w, file: f}
 	var snap *segment.ProducerSnapshot
 	err := withFile(f, func(r rofs.File) error {
 		var err error
-		snap, err = segment.ReadSnapshot(r, f.Size)
+		snap, err = segment.WalkSnapshot(r, f.Size, func(e segment.ProducerEntry) {
+			if compare {
+				c.entry(&e)
+			}
+		})
 		return err
 	})
 	if err != nil {
@@ -115,63 +125,72 @@ func (w *producerWatch) snapshot(f *logdir.File, compare bool) error {
 		w.log.Anomalies.add(a)
 		return nil
 	}
-	q := &w.snaps
-	if !compare || q.compared > maxCompared || w.state.stepped {
+	if !compare {
 		return nil
 	}
-	if q.compared += int64(len(snap.Producers) + len(w.state.all)); q.compared > maxCompared {
+	if q.compared += int64(c.entries + w.state.table.count); q.compared > limit {
 		w.log.notCompared(w.seg, f, 0, "too many producers in too many snapshots: this one and those behind it were only decoded")
 		return nil
 	}
 	if w.state.Overflow {
-		w.log.notCompared(w.seg, f, 0, fmt.Sprintf("the log has more than %d producers", maxProducers))
-		q.compared = maxCompared + 1
+		w.log.notCompared(w.seg, f, 0, fmt.Sprintf("the log has more than %d producers", maxProducers()))
+		q.compared = limit + 1
 		return nil
 	}
-	w.compareSnapshot(f, snap)
+	c.finish()
 	return nil
 }
 
-func (w *producerWatch) compareSnapshot(f *logdir.File, snap *segment.ProducerSnapshot) {
-	q := &w.snaps
-	q.number++
-	bad := 0
-	tell := func(i int, p *segment.ProducerEntry, field, want, got string) bool {
-		a := w.anomaly(SnapshotContent)
-		a.File, a.Position, a.Length = f, int64(10+segment.SnapshotEntrySize*i), segment.SnapshotEntrySize
-		if i < 0 {
-			a.Position, a.Length = f.Size, 0
-		}
-		if p.HasBatch() {
-			a.From, a.To = p.FirstOffset(), addOffset(p.LastOffset, 1)
-		}
-		a.Want, a.Got, a.Detail = want, got, fmt.Sprintf("producer %d: %s", p.ProducerID, field)
-		w.log.Anomalies.add(a)
-		if bad++; bad == maxBad {
-			w.log.notCompared(w.seg, f, a.Position, fmt.Sprintf("after %d wrong producers", maxBad))
-		}
-		return bad < maxBad
+// snapshotComparison compares the entries of a snapshot with the state while they are read. What it
+// finds counts only if the file then turns out to be sound.
+type snapshotComparison struct {
+	w       *producerWatch
+	file    *logdir.File
+	entries int
+	wrong   []Anomaly
+}
+
+func (c *snapshotComparison) entry(e *segment.ProducerEntry) {
+	position := segment.ProducerPos(c.entries)
+	if c.entries++; len(c.wrong) == maxBad {
+		return
 	}
-	for i := range snap.Producers {
-		e := &snap.Producers[i]
-		p := w.state.Get(e.ProducerID)
-		field, want, got := w.contradiction(e, p, f.BaseOffset)
-		if p != nil && p.seen == q.number {
+	p := c.w.state.Get(e.ProducerID)
+	field, want, got := c.w.contradiction(e, p, c.file.BaseOffset)
+	if p != nil {
+		if p.seen == c.w.snaps.number {
 			field, want, got = "twice", "one entry", "another one"
 		}
-		if p != nil {
-			p.seen = q.number
-		}
-		if field != "" && !tell(i, e, field, want, got) {
-			return
+		p.seen = c.w.snaps.number
+	}
+	if field != "" {
+		c.add(position, segment.SnapshotEntrySize, e, field, want, got)
+	}
+}
+
+func (c *snapshotComparison) add(position, length int64, p *segment.ProducerEntry, field, want, got string) {
+	a := c.w.anomaly(SnapshotContent)
+	a.File, a.Position, a.Length = c.file, position, length
+	if p.HasBatch() {
+		a.From, a.To = p.FirstOffset(), addOffset(p.LastOffset, 1)
+	}
+	a.Want, a.Got, a.Detail = want, got, fmt.Sprintf("producer %d: %s", p.ProducerID, field)
+	c.wrong = append(c.wrong, a)
+}
+
+// finish adds the producers that the snapshot lacks, and reports everything.
+func (c *snapshotComparison) finish() {
+	w, f := c.w, c.file
+	for p := range w.state.table.all() {
+		if len(c.wrong) < maxBad && p.seen != w.snaps.number && p.lastEvent() >= w.floor && p.lastEvent() < f.BaseOffset && !w.expired(f, p) {
+			c.add(f.Size, 0, &p.ProducerEntry, "missing", fmt.Sprintf("an entry: its last batch or marker is at offset %d", p.lastEvent()), "none")
 		}
 	}
-	for _, p := range w.state.all {
-		if p.seen != q.number && p.lastEvent() >= w.floor && p.lastEvent() < f.BaseOffset && !w.expired(f, p) {
-			if !tell(-1, &p.ProducerEntry, "missing", fmt.Sprintf("an entry: its last batch or marker is at offset %d", p.lastEvent()), "none") {
-				return
-			}
-		}
+	for _, a := range c.wrong {
+		w.log.Anomalies.add(a)
+	}
+	if len(c.wrong) == maxBad {
+		w.log.notCompared(w.seg, f, c.wrong[maxBad-1].Position, fmt.Sprintf("after %d wrong producers", maxBad))
 	}
 }
 

@@ -3,7 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
-	"iter"
+	"io"
 	"math"
 	"math/bits"
 
@@ -33,6 +33,8 @@ type stream struct {
 	skipped    skipped // what they are told next; here so that it is not allocated
 	// records decodes what is in the batches; nil to look at headers only.
 	records *recordWatch
+	// frames is Options.Frames.
+	frames func(seg int, f *segment.Frame)
 	// tally counts the frames and takes the batches in line, of which neither before nor
 	// yield is told. nil to have a block made of each.
 	tally *tally
@@ -88,7 +90,11 @@ func (s *stream) file(i int, position int64, yield func(*Block) bool) (goOn bool
 	s.base = seg.BaseOffset
 	s.seg = i
 	s.join()
-	for run, err := range segment.Runs(f, seg.Log.Size, segment.ScanOptions{From: position, NextOffset: lowest, ReadAhead: s.ahead}) {
+	var r io.ReaderAt = f
+	if s.tally == nil {
+		r = rereader{f, s.log, i}
+	}
+	for run, err := range segment.Runs(r, seg.Log.Size, segment.ScanOptions{From: position, NextOffset: lowest, ReadAhead: s.ahead, Reuse: true}) {
 		if err == nil {
 			goOn, err = s.take(run, yield)
 		}
@@ -110,6 +116,9 @@ func (s *stream) file(i int, position int64, yield func(*Block) bool) (goOn bool
 
 // take takes the next part of a file: batches in line together, all others one by one.
 func (s *stream) take(run *segment.Run, yield func(*Block) bool) (goOn bool, err error) {
+	if s.frames != nil {
+		s.showFrames(run)
+	}
 	if run.Odd != nil {
 		return s.takeFrame(run.Odd, yield)
 	}
@@ -136,6 +145,16 @@ func (s *stream) take(run *segment.Run, yield func(*Block) bool) (goOn bool, err
 		return s.tally.tell(), nil
 	}
 	return true, nil
+}
+
+func (s *stream) showFrames(run *segment.Run) {
+	if run.Odd != nil {
+		s.frames(s.seg, run.Odd)
+	}
+	for i := range run.Sound {
+		run.Frame(i, &s.frame)
+		s.frames(s.seg, &s.frame)
+	}
 }
 
 // takeFrame takes a frame that the line does not.
@@ -426,30 +445,6 @@ func firstOffset(raw []byte, otherwise int64) int64 {
 		break
 	}
 	return otherwise
-}
-
-// Blocks reads the blocks that hold an offset in [from, to), ascending as the
-// files have them. The error, if any, comes last and is a failed read.
-func (l *Log) Blocks(from, to int64) iter.Seq2[Block, error] {
-	return func(yield func(Block, error) bool) {
-		s := stream{log: l, prevNext: -1, prevEpoch: -1}
-		seg, pos := 0, int64(0)
-		if w := l.Fingerprint.before(from); w != nil {
-			seg, pos, s.prevNext, s.prevEpoch = w.segment, w.position, w.prevNext, w.prevEpoch
-		}
-		err := s.run(seg, pos, func(b *Block) bool {
-			if b.Base >= to && uint64(b.Base-to) >= l.stepBack {
-				return false
-			}
-			if b.Last < from || b.Base >= to {
-				return true
-			}
-			return yield(*b, nil)
-		})
-		if err != nil {
-			yield(Block{}, err)
-		}
-	}
 }
 
 // withPath adds the file's name to a read error that lacks it.

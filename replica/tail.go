@@ -25,7 +25,7 @@ func ReadTail(s *logdir.Segment, limit int64) (tail Tail, ok bool, err error) {
 	}
 	defer r.Close()
 	for _, size := range []int64{min(usualTailBytes, limit), limit} {
-		for f, err := range segment.Scan(r, s.Log.Size, segment.ScanOptions{From: max(s.Log.Size-size, 0), NextOffset: -1}) {
+		for f, err := range segment.Scan(r, s.Log.Size, segment.ScanOptions{From: max(s.Log.Size-size, 0), NextOffset: -1, Reuse: true}) {
 			if err != nil {
 				return tail, false, withPath(err, s.Log.Path)
 			}

@@ -3,7 +3,9 @@ package replica
 import (
 	"context"
 	"fmt"
+	"math"
 
+	"kafsck/internal/budget"
 	"kafsck/segment"
 )
 
@@ -16,6 +18,31 @@ type tally struct {
 	untold      int64 // bytes that progress does not know of
 	runs        runWatch
 	lastSegment int // of the last block, -1 before the first
+
+	table *tableBuilder // nil while no blocks are kept
+	size  int64         // of all segments; 0 without Options.KeepBlocks
+}
+
+func (t *tally) startTable() {
+	t.table = newTableBuilder(math.MinInt64, math.MaxInt64, false)
+	for _, s := range t.log.Segments {
+		t.size += s.Log.Size
+	}
+}
+
+// pauseTable keeps no blocks while the rest of the log would push them out of the table anyway.
+func (t *tally) pauseTable() {
+	l := t.log
+	if t.size == 0 || l.Batches == 0 {
+		return
+	}
+	rest := (t.size - l.Bytes) / max(l.Bytes/l.Batches, 1) * usualRowBytes
+	switch limit := int64(budget.PerJob(tableBytes)); {
+	case rest > 2*limit:
+		t.table = nil
+	case rest <= limit && t.table == nil:
+		t.table = newTableBuilder(l.LogEndOffset, math.MaxInt64, false)
+	}
 }
 
 // tellEvery is how many bytes pass between two looks at the context and calls of Progress.
@@ -27,6 +54,7 @@ func (t *tally) tell() bool {
 		t.progress(t.untold)
 	}
 	t.untold = 0
+	t.pauseTable()
 	t.err = t.ctx.Err()
 	return t.err == nil
 }
@@ -45,6 +73,12 @@ func (t *tally) frame(f *segment.Frame) bool {
 func (t *tally) block(b *Block) bool {
 	t.log.account(b, t.lastSegment >= 0)
 	t.runs.see(b)
+	if t.lastSegment < 0 {
+		t.log.first = *b
+	}
+	if t.table != nil {
+		t.table.add(b)
+	}
 	t.lastSegment = b.Segment
 	return true
 }
@@ -99,7 +133,7 @@ func (s *stream) inLine(run *segment.Run, i int) (int, error) {
 	if !x.open {
 		return 0, nil
 	}
-	told := len(s.watch) > 0
+	told, table := len(s.watch) > 0, s.tally.table
 	list := run.Sound[i:]
 	for n := range list {
 		h, position := &list[n].Header, list[n].Pos
@@ -122,6 +156,12 @@ func (s *stream) inLine(run *segment.Run, i int) (int, error) {
 		}
 		x.bytes += size
 		x.maxTime = max(x.maxTime, h.MaxTimestamp)
+		if table != nil {
+			b := &s.incoming
+			fromHeader(b, h)
+			b.Segment, b.Position, b.Length = s.seg, position, size
+			table.add(b)
+		}
 		if odd(h) {
 			if h.RecordCount <= h.LastOffsetDelta && h.RecordCount >= 0 && !h.Attributes.Control() {
 				s.log.Sparse, s.log.dense = true, false

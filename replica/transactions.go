@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"context"
 	"iter"
-	"runtime"
 	"slices"
+
+	"kafsck/internal/budget"
 )
 
 // TransactionState says how a transaction ended.
@@ -182,7 +183,7 @@ func (l *Log) Transactions(ctx context.Context) iter.Seq2[Transaction, error] {
 			stopped = stopped || !yield(*t, nil)
 			return !stopped
 		}
-		s := stream{log: l, prevNext: -1, prevEpoch: -1, ahead: !l.opt.NoReadAhead && runtime.GOMAXPROCS(0) > 1, watch: []watcher{w}}
+		s := stream{log: l, prevNext: -1, prevEpoch: -1, ahead: !l.opt.NoReadAhead && budget.Jobs() > 1, watch: []watcher{w}}
 		n := 0
 		err := s.run(0, 0, func(*Block) bool {
 			n++

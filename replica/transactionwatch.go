@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/internal/budget"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -31,6 +32,7 @@ type transactionWatch struct {
 	lastMarker map[int64]lastMarker
 	waiting    []*Transaction // for a marker behind their last batch
 	lost       lostMarkers
+	spare      *Transaction // a finished one, for reuse
 
 	seg     int
 	prevEnd int64 // position behind the last batch of the segment
@@ -86,9 +88,14 @@ func (w *transactionWatch) begunBelow() error {
 			continue
 		}
 		var snap *segment.ProducerSnapshot
+		var open []segment.ProducerEntry
 		err := withFile(f, func(r rofs.File) error {
 			var err error
-			snap, err = segment.ReadSnapshot(r, f.Size)
+			snap, err = segment.WalkSnapshot(r, f.Size, func(e segment.ProducerEntry) {
+				if first := e.CurrentTxnFirstOffset; first >= 0 && first < base {
+					open = append(open, e)
+				}
+			})
 			return err
 		})
 		if err != nil {
@@ -97,9 +104,8 @@ func (w *transactionWatch) begunBelow() error {
 		if snap.Problem != nil {
 			continue // Kafka deletes it
 		}
-		for i := range snap.Producers {
-			e := &snap.Producers[i]
-			if first := e.CurrentTxnFirstOffset; first < 0 || first >= base || w.open[e.ProducerID] != nil || w.full() {
+		for _, e := range open {
+			if w.open[e.ProducerID] != nil || w.full() {
 				continue
 			}
 			t := &Transaction{ProducerID: e.ProducerID, ProducerEpoch: e.ProducerEpoch, FirstEpoch: e.ProducerEpoch, State: TransactionOpen,
@@ -167,10 +173,9 @@ func (w *transactionWatch) batch(position int64, h *batch.Header, raw []byte) er
 
 // full reports whether no further open transaction can be kept.
 func (w *transactionWatch) full() bool {
-	if len(w.open) >= maxOpen {
-		w.sum.Overflow = true
-	}
-	return len(w.open) >= maxOpen
+	full := len(w.open) >= budget.Scale(maxOpen)
+	w.sum.Overflow = w.sum.Overflow || full
+	return full
 }
 
 // data is ProducerAppendInfo.appendDataBatch: the first transactional batch begins a
@@ -187,7 +192,10 @@ func (w *transactionWatch) data(position int64, h *batch.Header) {
 		if w.full() {
 			return
 		}
-		t = &Transaction{ProducerID: h.ProducerID, FirstEpoch: h.ProducerEpoch, State: TransactionOpen, First: h.BaseOffset, Marker: -1, MarkerEpoch: -1,
+		if t, w.spare = w.spare, nil; t == nil {
+			t = new(Transaction)
+		}
+		*t = Transaction{ProducerID: h.ProducerID, FirstEpoch: h.ProducerEpoch, State: TransactionOpen, First: h.BaseOffset, Marker: -1, MarkerEpoch: -1,
 			CoordinatorEpoch: -1, CoordinatorBefore: -1, FirstMs: h.MaxTimestamp, MarkerMs: -1, BeforeMs: -1, AfterMs: -1, Emptied: -1, Segment: w.seg, Position: position, holes: w.holes, gaps: w.gaps}
 		if m, known := w.lastMarker[h.ProducerID]; known {
 			t.CoordinatorEpoch, t.CoordinatorBefore, t.BeforeMs = m.coordinatorEpoch, m.coordinatorEpoch, m.ms
@@ -221,7 +229,7 @@ func (w *transactionWatch) marker(position int64, h *batch.Header, c *batch.Cont
 		}
 	}
 	delete(w.open, h.ProducerID)
-	if len(w.lastMarker) >= maxClosed {
+	if len(w.lastMarker) >= budget.Scale(maxClosed) {
 		clear(w.lastMarker)
 	}
 	w.lastMarker[h.ProducerID] = lastMarker{c.CoordinatorEpoch, timestamp}
@@ -238,6 +246,7 @@ func (w *transactionWatch) marker(position int64, h *batch.Header, c *batch.Cont
 		return err
 	}
 	w.finish(t)
+	w.spare = t
 	return nil
 }
 

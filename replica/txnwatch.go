@@ -270,7 +270,7 @@ type laterStart struct {
 func (w *producerWatch) passLater(h *batch.Header, last int64) {
 	begins := int64(-1)
 	if h.Attributes.Transactional() && !h.Attributes.Control() && h.ProducerID >= 0 {
-		if p := w.state.byID[h.ProducerID]; p == nil || !p.open() {
+		if p := w.state.Get(h.ProducerID); p == nil || !p.open() {
 			begins = h.BaseOffset
 		}
 	}

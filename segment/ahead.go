@@ -21,9 +21,9 @@ type ahead struct {
 const aheadRoom = 256 << 10
 
 // readAhead makes the window read ahead from now on.
-func (w *window) readAhead() {
+func (w *window) readAhead(mem *buffers) {
 	n := len(w.buf) + aheadRoom
-	w.ahead = ahead{current: make([]byte, n), spare: make([]byte, n), done: make(chan int, 1)}
+	w.ahead = ahead{current: sized(&mem.current, n), spare: sized(&mem.spare, n), done: make(chan int, 1)}
 	w.buf = w.ahead.current[aheadRoom:]
 }
 

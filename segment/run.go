@@ -57,7 +57,12 @@ func Runs(r io.ReaderAt, size int64, opt ScanOptions) iter.Seq2[*Run, error] {
 		if from >= size {
 			return
 		}
-		s := newScanner(r, from, size, opt)
+		mem := new(buffers)
+		if opt.Reuse {
+			mem = sharedBuffers.Get().(*buffers)
+			defer sharedBuffers.Put(mem)
+		}
+		s := newScanner(r, from, size, opt, mem)
 		defer s.main.settle()
 		if err := s.run(yield); err != nil {
 			yield(nil, err)

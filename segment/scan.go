@@ -39,6 +39,9 @@ type ScanOptions struct {
 	// ReadAhead reads the next buffer while the frames of one are looked at. It pays for
 	// whole files when there is a core to spare; r must then allow two reads at once.
 	ReadAhead bool
+	// Reuse passes the buffers on to other scans when this one ends. Not even the last frame may be
+	// used after the loop then.
+	Reuse bool
 }
 
 // Scan yields the frames of a file of size bytes, read by r. They tile [From, size); see
@@ -100,7 +103,7 @@ type scanner struct {
 	odd     Frame // what out.Odd points to
 }
 
-func newScanner(r io.ReaderAt, from, size int64, opt ScanOptions) *scanner {
+func newScanner(r io.ReaderAt, from, size int64, opt ScanOptions, mem *buffers) *scanner {
 	n := int64(opt.BufferSize)
 	if n <= 0 {
 		n = DefaultBufferSize
@@ -111,11 +114,11 @@ func newScanner(r io.ReaderAt, from, size int64, opt ScanOptions) *scanner {
 	if !opt.ReadAhead {
 		first = min(n, firstBuffer)
 	}
-	s.main = window{r: r, size: size, buf: make([]byte, first), pos: from, most: int(n)}
+	s.main = window{r: r, size: size, buf: sized(&mem.current, int(first)), pos: from, most: int(n)}
 	if opt.ReadAhead && n < size-from {
-		s.main.readAhead()
+		s.main.readAhead(mem)
 	}
-	s.out.list = make([]SoundBatch, min(maxRun, 1+(size-from)/batch.HeaderSize))
+	s.out.list = sized(&mem.list, int(min(maxRun, 1+(size-from)/batch.HeaderSize)))
 	s.search = search{scanner: s, span: size - from, side: window{r: r, size: size}, sure: -1}
 	return s
 }

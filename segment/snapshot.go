@@ -7,13 +7,15 @@ import (
 	"io"
 
 	"kafsck/batch"
+	"kafsck/internal/budget"
 )
 
 const (
 	snapshotHead = 10
 	// SnapshotEntrySize is the size of a producer in a .snapshot, in bytes.
 	SnapshotEntrySize = 46
-	// MaxSnapshot is the size in bytes up to which a .snapshot is read: 1.4 million producers.
+	// MaxSnapshot is the size in bytes up to which a .snapshot is read under the default memory
+	// budget: 1.4 million producers.
 	MaxSnapshot = 64 << 20
 )
 
@@ -113,6 +115,13 @@ func (p *SnapshotProblem) Limit() bool { return p.Kind == "too large" }
 //
 // The error is nil or a *ReadError; then nothing else is returned.
 func ReadSnapshot(r io.ReaderAt, size int64) (*ProducerSnapshot, error) {
+	return WalkSnapshot(r, size, nil)
+}
+
+// WalkSnapshot is ReadSnapshot that passes each producer to a function instead of keeping it, unless
+// that is nil. Whether the file is sound is known only afterwards.
+func WalkSnapshot(r io.ReaderAt, size int64, each func(ProducerEntry)) (*ProducerSnapshot, error) {
+	limit := int64(max(budget.Scale(MaxSnapshot), MaxSnapshot))
 	s := new(ProducerSnapshot)
 	if size < snapshotHead {
 		s.Problem = &SnapshotProblem{Kind: "short", Position: max(size, 0), Want: "at least 10 bytes", Got: fmt.Sprintf("the file has %d bytes", max(size, 0))}
@@ -129,8 +138,8 @@ func ReadSnapshot(r io.ReaderAt, size int64) (*ProducerSnapshot, error) {
 	case s.Version != 1:
 		s.Problem = &SnapshotProblem{Kind: "version", Position: 0, Want: "1", Got: fmt.Sprint(s.Version)}
 		return s, nil
-	case size > MaxSnapshot:
-		s.Problem = &SnapshotProblem{Kind: "too large", Position: MaxSnapshot, Want: fmt.Sprintf("at most %d bytes", MaxSnapshot), Got: fmt.Sprintf("%d bytes", size)}
+	case size > limit:
+		s.Problem = &SnapshotProblem{Kind: "too large", Position: limit, Want: fmt.Sprintf("at most %d bytes", limit), Got: fmt.Sprintf("%d bytes", size)}
 		return s, nil
 	}
 
@@ -140,7 +149,12 @@ func ReadSnapshot(r io.ReaderAt, size int64) (*ProducerSnapshot, error) {
 	if int64(s.Count) == whole {
 		s.TrailingBytes = size - end
 	}
-	if err := s.content(r, head[6:], whole, end, size); err != nil {
+	if each == nil {
+		// Memory follows the bytes of the file, not the count: whole producers are there.
+		s.Producers = make([]ProducerEntry, 0, whole)
+		each = func(e ProducerEntry) { s.Producers = append(s.Producers, e) }
+	}
+	if err := s.content(r, head[6:], end, size, each); err != nil {
 		return nil, err
 	}
 	switch {
@@ -154,10 +168,8 @@ func ReadSnapshot(r io.ReaderAt, size int64) (*ProducerSnapshot, error) {
 
 // content reads the producers, which end before end, and computes the CRCs. covered are the
 // bytes before that the CRC covers.
-func (s *ProducerSnapshot) content(r io.ReaderAt, covered []byte, whole, end, size int64) error {
+func (s *ProducerSnapshot) content(r io.ReaderAt, covered []byte, end, size int64, each func(ProducerEntry)) error {
 	crc := crc32.Update(0, castagnoli, covered)
-	// Memory follows the bytes of the file, not the count: whole producers are there.
-	s.Producers = make([]ProducerEntry, 0, whole)
 	buf := make([]byte, min(size-snapshotHead, entryBuffer/SnapshotEntrySize*SnapshotEntrySize))
 	for pos := int64(snapshotHead); pos < size; {
 		stop := size
@@ -171,7 +183,7 @@ func (s *ProducerSnapshot) content(r io.ReaderAt, covered []byte, whole, end, si
 		crc = crc32.Update(crc, castagnoli, p)
 		if pos < end {
 			for b := p; len(b) > 0; b = b[SnapshotEntrySize:] {
-				s.Producers = append(s.Producers, producerEntry((*[SnapshotEntrySize]byte)(b)))
+				each(producerEntry((*[SnapshotEntrySize]byte)(b)))
 			}
 		}
 		if pos += int64(len(p)); pos == end {

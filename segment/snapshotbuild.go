@@ -13,6 +13,7 @@ import (
 func AppendSnapshot(b []byte, list []ProducerEntry) []byte {
 	sortAsHashMap(list)
 	start := len(b)
+	b = slices.Grow(b, int(ProducerPos(len(list))))
 	b = append(b, 0, 1, 0, 0, 0, 0)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(list)))
 	for i := range list {

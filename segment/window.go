@@ -68,7 +68,7 @@ func (w *window) need(pos, n int64) ([]byte, error) {
 func (w *window) move(pos int64) {
 	rest := w.from(pos)
 	if w.n > 0 && len(w.buf) < w.most {
-		w.buf = make([]byte, min(4*len(w.buf), w.most))
+		w.buf = sized(&w.buf, min(4*len(w.buf), w.most))
 	}
 	w.n = copy(w.buf, rest)
 	w.pos = pos

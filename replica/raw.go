@@ -1,0 +1,127 @@
+package replica
+
+import (
+	"io"
+	"slices"
+
+	"kafsck/internal/rofs"
+	"kafsck/segment"
+)
+
+// maxRawAhead bounds how far ReadRaw reads ahead, in bytes.
+const maxRawAhead = 256 << 10
+
+// rawReader is the state of ReadRaw between calls.
+type rawReader struct {
+	file    rofs.File
+	segment int
+	// end is where the last call ended, and run how many bytes were asked for in sequence before it.
+	end, run int64
+	// recent are the last two reads, its own or those of Blocks, which runs a batch ahead of it.
+	recent [2]extent
+}
+
+// extent is a part of a segment in memory.
+type extent struct {
+	segment  int
+	position int64
+	data     []byte
+}
+
+// replace returns room for a new extent in place of the older one.
+func (r *rawReader) replace(seg int, position int64, size int) []byte {
+	r.recent[0], r.recent[1] = r.recent[1], extent{seg, position, slices.Grow(r.recent[0].data[:0], size)[:size]}
+	return r.recent[1].data
+}
+
+// ReadRaw reads length bytes at a position of a segment's .log into buf (grown as
+// needed). The file stays open for the next call; Release closes it. It may be called
+// from several goroutines. The error is a *segment.ReadError.
+func (l *Log) ReadRaw(seg int, position, length int64, buf []byte) ([]byte, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r, f := &l.raw, l.Segments[seg].Log
+	if r.file == nil || r.segment != seg {
+		r.close()
+		file, err := f.Open()
+		if err != nil {
+			return buf, &segment.ReadError{Path: f.Path, Op: "open", Err: err}
+		}
+		r.file, r.segment = file, seg
+	}
+	if int64(cap(buf)) < length {
+		buf = make([]byte, length)
+	}
+	buf = buf[:length]
+	n, err := r.read(buf, position, f.Size)
+	l.reportReread(n)
+	if err != nil {
+		return buf, &segment.ReadError{Path: f.Path, Op: "read", Pos: position, Len: length, Err: err}
+	}
+	return buf, nil
+}
+
+// read fills p and returns how many bytes it took from the file.
+func (r *rawReader) read(p []byte, position, fileSize int64) (int, error) {
+	if position != r.end {
+		r.run = 0
+	}
+	r.end, r.run = position+int64(len(p)), r.run+int64(len(p))
+	for _, e := range &r.recent {
+		if at := position - e.position; e.segment == r.segment && at >= 0 && at < int64(len(e.data)) {
+			n := copy(p, e.data[at:])
+			p, position = p[n:], position+int64(n)
+		}
+	}
+	if len(p) == 0 {
+		return 0, nil
+	}
+	if ahead := int(min(r.run/4, maxRawAhead, fileSize-position)); ahead > len(p) {
+		data := r.replace(r.segment, position, ahead)
+		if n, _ := r.file.ReadAt(data, position); n == ahead {
+			copy(p, data)
+			return n, nil
+		}
+		r.recent[1].data, r.run = data[:0], 0 // a bad sector further on must not hide this batch
+	}
+	return r.file.ReadAt(p, position)
+}
+
+func (r *rawReader) close() {
+	if r.file != nil {
+		r.file.Close() // nothing was written: a failed close loses nothing
+		r.file = nil
+	}
+}
+
+// Release closes the file that ReadRaw keeps open, and frees its buffers.
+func (l *Log) Release() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.raw.close()
+	l.raw = rawReader{}
+}
+
+// rereader reads a segment after the pass. While ReadRaw is in use it shares the bytes with it.
+type rereader struct {
+	file    io.ReaderAt
+	log     *Log
+	segment int
+}
+
+func (r rereader) ReadAt(p []byte, position int64) (int, error) {
+	n, err := r.file.ReadAt(p, position)
+	r.log.reportReread(n)
+	r.log.mu.Lock()
+	defer r.log.mu.Unlock()
+	if r.log.raw.file != nil && n <= segment.DefaultBufferSize {
+		copy(r.log.raw.replace(r.segment, position, n), p)
+	}
+	return n, err
+}
+
+func (l *Log) reportReread(bytes int) {
+	if l.opt.Reread != nil && bytes > 0 {
+		l.opt.Reread(int64(bytes))
+	}
+}
