@@ -26,6 +26,17 @@ func (a Aborted) covers(producer, offset int64) bool {
 // FindAborted reads the transaction markers from an offset on. An abort marker covers what its
 // producer wrote since the marker before it. An error is a failed read.
 func FindAborted(c Content, from int64) (Aborted, error) {
+	return remember(c, c, replica.Span{From: from, To: math.MaxInt64}, containsSpan, func() (Aborted, int, error) {
+		found, err := readAborted(c, from)
+		bytes := 0
+		for _, spans := range found {
+			bytes += 64 + 16*cap(spans)
+		}
+		return found, bytes, err
+	})
+}
+
+func readAborted(c Content, from int64) (Aborted, error) {
 	lastMarker := map[int64]int64{}
 	out := Aborted{}
 	d := batch.NewDecompressor(maxBatchBytes)
@@ -36,7 +47,8 @@ func FindAborted(c Content, from int64) (Aborted, error) {
 		if !b.Whole() || !b.Control() || !b.Attributes.Transactional() {
 			continue
 		}
-		for r, err := range c.Records(&b, d) {
+		marker := b
+		for r, err := range c.Records(&marker, d) {
 			if err != nil {
 				if readErr := readOr(err, nil); readErr != nil {
 					return nil, readErr

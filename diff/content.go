@@ -3,10 +3,12 @@ package diff
 import (
 	"errors"
 	"iter"
+	"sync"
 
 	"kafsck/batch"
 	"kafsck/epoch"
 	"kafsck/replica"
+	"kafsck/segment"
 )
 
 // Content is what a comparison needs to know of one copy of a partition.
@@ -66,6 +68,8 @@ func (c LogContent) Differing(o Content) []replica.Span {
 	return o.Differing(c)
 }
 
+var batchBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // Records implements Content. What ends inside the last message of a compressed one is no
 // error: brokers read it like that.
 func (c LogContent) Records(b *replica.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
@@ -73,12 +77,21 @@ func (c LogContent) Records(b *replica.Block, d *batch.Decompressor) iter.Seq2[b
 		return c.messages(b, d)
 	}
 	return func(yield func(batch.Record, error) bool) {
-		v, _, err := c.Log.Batch(b, nil)
+		buf := batchBuffers.Get().(*[]byte)
+		defer batchBuffers.Put(buf)
+		v, raw, err := c.Log.Batch(b, *buf)
+		if cap(raw) <= segment.DefaultBufferSize {
+			*buf = raw
+		}
 		if err != nil {
 			yield(batch.Record{}, err)
 			return
 		}
 		shift := b.Base - v.BaseOffset // a wrong base offset was corrected
+		if shift == 0 {
+			v.Records(d)(yield)
+			return
+		}
 		for r, err := range v.Records(d) {
 			r.Offset += shift
 			if !yield(r, err) || err != nil {

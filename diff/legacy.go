@@ -4,8 +4,6 @@ import (
 	"errors"
 	"iter"
 
-	"github.com/zeebo/xxh3"
-
 	"kafsck/batch"
 	"kafsck/replica"
 )
@@ -115,7 +113,6 @@ func recordRuns(sides [2]Content, c *chunk) (runs []recordRun, ok bool, err erro
 func blockRecords(c Content, blocks []replica.Block) iter.Seq2[entry, error] {
 	return func(yield func(entry, error) bool) {
 		d := batch.NewDecompressor(maxBatchBytes)
-		h := xxh3.New()
 		for i := range blocks {
 			b := &blocks[i]
 			for r, err := range c.Records(b, d) {
@@ -124,7 +121,7 @@ func blockRecords(c Content, blocks []replica.Block) iter.Seq2[entry, error] {
 					return
 				}
 				e := entry{offset: r.Offset, control: b.Control(), block: b}
-				e.fill(h, &r)
+				e.fill(&r)
 				if !yield(e, nil) {
 					return
 				}

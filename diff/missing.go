@@ -5,8 +5,7 @@ import (
 	"errors"
 	"math"
 	"slices"
-
-	"github.com/zeebo/xxh3"
+	"sort"
 
 	"kafsck/batch"
 	"kafsck/replica"
@@ -41,25 +40,39 @@ func Missing(log, holder Content, from int64, compacted bool) ([]Gone, error) {
 	if compacted {
 		return missingCompacted(log, holder, from)
 	}
-	m := &missing{log: log, holder: holder, d: batch.NewDecompressor(maxBatchBytes), h: xxh3.New()}
-	spans, err := differing(log, holder, from, endHolder)
-	if err != nil {
-		return nil, err
-	}
-	for _, span := range spans {
-		if err := m.span(span); err != nil {
-			return nil, err
+	gone, err := missingIn(log, holder, replica.Span{From: from, To: endHolder}, sameSpan)
+	return slices.Clone(gone), err
+}
+
+// missingIn compares the records in a span by offset. The result must not be changed.
+func missingIn(log, holder Content, in replica.Span, reuse spanTest) ([]Gone, error) {
+	return remember(log, holder, in, reuse, func() ([]Gone, int, error) {
+		spans, err := differing(log, holder, in.From, in.To)
+		if err != nil || len(spans) == 0 {
+			return nil, notKept, err
 		}
-	}
-	return m.found, nil
+		m := &missing{log: log, holder: holder, d: batch.NewDecompressor(maxBatchBytes)}
+		for _, span := range spans {
+			if err := m.span(span); err != nil {
+				return nil, notKept, err
+			}
+		}
+		return m.found, goneBytes * len(m.found), nil
+	})
+}
+
+// overlapping returns the ranges of an ascending list that have an offset in a span.
+func overlapping(list []Gone, s replica.Span) []Gone {
+	list = list[sort.Search(len(list), func(i int) bool { return list[i].To > s.From }):]
+	return list[:sort.Search(len(list), func(i int) bool { return list[i].From >= s.To })]
 }
 
 type missing struct {
 	log, holder Content
 	d           *batch.Decompressor
-	h           *xxh3.Hasher
 	found       []Gone
 	overlap     []theirs
+	current     replica.Block // of the holder; here so that it is not allocated
 }
 
 // theirs is a block of the log that overlaps the holder's current block, with
@@ -99,7 +112,8 @@ func (m *missing) span(span replica.Span) error {
 		if their.Err != nil {
 			return their.Err
 		}
-		if err := m.block(&b, span.From); err != nil {
+		m.current = b
+		if err := m.block(&m.current, span.From); err != nil {
 			return err
 		}
 	}
@@ -141,7 +155,7 @@ func (m *missing) block(b *replica.Block, from int64) error {
 		m.add(Gone{From: max(from, b.Base), To: b.Next(), Reason: Other}) // their bytes differ
 		return nil
 	}
-	mine, err := entries(m.holder, b, m.d, m.h)
+	mine, err := appendEntries(nil, m.holder, b, m.d)
 	if errors.Is(err, errUndecodable) {
 		m.add(Gone{From: max(from, b.Base), To: b.Next(), Reason: Other})
 		return nil
@@ -154,7 +168,7 @@ func (m *missing) block(b *replica.Block, from int64) error {
 		if t.decoded || !t.block.Whole() {
 			continue
 		}
-		t.entries, err = entries(m.log, &t.block, m.d, m.h)
+		t.entries, err = appendEntries(nil, m.log, &t.block, m.d)
 		if err != nil && !errors.Is(err, errUndecodable) {
 			return err
 		}
@@ -251,7 +265,7 @@ func Held(holder, other Content, spans []replica.Span) ([]replica.Span, error) {
 	var out []replica.Span
 	for _, s := range spans {
 		at := max(s.From, startOther)
-		for _, g := range lacks {
+		for _, g := range overlapping(lacks, s) {
 			if g.To <= at || g.From >= s.To {
 				continue
 			}
@@ -268,24 +282,15 @@ func Held(holder, other Content, spans []replica.Span) ([]replica.Span, error) {
 }
 
 // exactlyMissing compares by offset only, whatever the cleanup policy: it asks
-// whether a copy of these very records exists.
+// whether a copy of these very records exists. The result ascends and may reach beyond the spans.
 func exactlyMissing(log, holder Content, spans []replica.Span) ([]Gone, error) {
 	from, to := int64(math.MaxInt64), int64(math.MinInt64)
 	for _, s := range spans {
 		from, to = min(from, s.From), max(to, s.To)
 	}
 	startLog, _ := log.Bounds()
-	m := &missing{log: log, holder: holder, d: batch.NewDecompressor(maxBatchBytes), h: xxh3.New()}
-	windows, err := differing(log, holder, max(from, startLog), to)
-	if err != nil {
-		return nil, err
-	}
-	for _, span := range windows {
-		if err := m.span(span); err != nil {
-			return nil, err
-		}
-	}
-	return m.found, nil
+	gone, err := missingIn(log, holder, replica.Span{From: max(from, startLog), To: to}, containsSpan)
+	return inOrder(slices.Clone(gone)), err
 }
 
 // Conflicts returns the parts of spans in which log holds other whole records
@@ -299,12 +304,9 @@ func Conflicts(log, holder Content, spans []replica.Span) ([]replica.Span, error
 		return nil, err
 	}
 	var out []replica.Span
-	for _, g := range lacks {
-		if g.Reason != Other {
-			continue
-		}
-		for _, s := range spans {
-			if lo, hi := max(s.From, g.From), min(s.To, g.To); lo < hi {
+	for _, s := range spans {
+		for _, g := range overlapping(lacks, s) {
+			if lo, hi := max(s.From, g.From), min(s.To, g.To); lo < hi && g.Reason == Other {
 				out = append(out, replica.Span{From: lo, To: hi})
 			}
 		}

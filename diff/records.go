@@ -1,9 +1,9 @@
 package diff
 
 import (
-	"encoding/binary"
 	"errors"
 	"iter"
+	"math/bits"
 
 	"github.com/zeebo/xxh3"
 
@@ -48,53 +48,46 @@ func (e *entry) sameRecord(o *entry) bool {
 	return e.timestamp == o.timestamp && (e.headers == o.headers || a != b)
 }
 
-// fill takes over what makes a record the same record. Lengths are hashed too, so that no
-// two fields can trade bytes.
-func (e *entry) fill(h *xxh3.Hasher, r *batch.Record) {
-	h.Reset()
-	var n [8]byte
-	put := func(b []byte) {
-		size := int64(len(b))
-		if b == nil {
-			size = -1
-		}
-		binary.BigEndian.PutUint64(n[:], uint64(size))
-		h.Write(n[:])
-		h.Write(b)
+// fill takes over what makes a record the same record.
+func (e *entry) fill(r *batch.Record) {
+	e.timestamp, e.hasKey, e.null = r.Timestamp, r.Key != nil, r.Value == nil
+	e.key = hashField(r.Key)
+	e.content = chain(e.key, hashField(r.Value))
+	for _, h := range r.Headers {
+		e.headers = chain(chain(e.headers, xxh3.HashString128(h.Key)), hashField(h.Value))
 	}
-	e.timestamp = r.Timestamp
-	put(r.Key)
-	put(r.Value)
-	e.content = h.Sum128()
-	if len(r.Headers) > 0 {
-		h.Reset()
-		for _, x := range r.Headers {
-			put([]byte(x.Key))
-			put(x.Value)
-		}
-		e.headers = h.Sum128()
+}
+
+// hashField is zero for null, which differs from empty.
+func hashField(b []byte) xxh3.Uint128 {
+	if b == nil {
+		return xxh3.Uint128{}
 	}
-	e.hasKey, e.null = r.Key != nil, r.Value == nil
-	if e.hasKey {
-		e.key = xxh3.Hash128(r.Key)
-	}
+	return xxh3.Hash128(b)
+}
+
+// chain combines two hashes so that their order matters.
+func chain(a, b xxh3.Uint128) xxh3.Uint128 {
+	const odd = 0x9e3779b97f4a7c15
+	return xxh3.Uint128{Hi: bits.RotateLeft64(a.Hi*odd, 31) ^ b.Hi, Lo: bits.RotateLeft64(a.Lo*odd, 31) ^ b.Lo}
 }
 
 // errUndecodable says that a batch with a good CRC does not hold records that
 // can be decoded. It is a fact about the bytes, not a failed read.
 var errUndecodable = errors.New("records cannot be decoded")
 
-// entries decodes the records of one block. A failed read is returned as such;
+// appendEntries decodes the records of one block. A failed read is returned as such;
 // bytes that are no records give errUndecodable.
-func entries(c Content, b *replica.Block, d *batch.Decompressor, h *xxh3.Hasher) ([]entry, error) {
-	var out []entry
+func appendEntries(out []entry, c Content, b *replica.Block, d *batch.Decompressor) ([]entry, error) {
+	control := b.Control()
 	for r, err := range c.Records(b, d) {
 		if err != nil {
 			return nil, readOr(err, errUndecodable)
 		}
-		e := entry{offset: r.Offset, control: b.Control(), block: b}
-		e.fill(h, &r)
-		out = append(out, e)
+		out = append(out, entry{})
+		e := &out[len(out)-1]
+		e.offset, e.control, e.block = r.Offset, control, b
+		e.fill(&r)
 	}
 	return out, nil
 }
@@ -107,49 +100,6 @@ func readOr(err, other error) error {
 		return err
 	}
 	return other
-}
-
-// stream yields every record of whole blocks in [from, to) in offset order.
-// Blocks that are not whole or cannot be decoded go to lost, which may be nil.
-func stream(c Content, from, to int64, lost func(*replica.Block)) iter.Seq2[entry, error] {
-	return func(yield func(entry, error) bool) {
-		d := batch.NewDecompressor(maxBatchBytes)
-		h := xxh3.New()
-		for b, err := range c.Blocks(from, to) {
-			if err != nil {
-				yield(entry{}, err)
-				return
-			}
-			block := b
-			if !b.Whole() {
-				if lost != nil {
-					lost(&block)
-				}
-				continue
-			}
-			list, err := entries(c, &block, d, h)
-			if errors.Is(err, errUndecodable) {
-				if lost != nil {
-					lost(&block)
-				}
-				// Without its records the batch stands for itself: equal only to the same bytes.
-				whole := entry{offset: max(b.Base, from), content: xxh3.Uint128{Hi: uint64(b.Length), Lo: uint64(b.CRC)}, opaque: true, block: &block}
-				if !yield(whole, nil) {
-					return
-				}
-				continue
-			}
-			if err != nil {
-				yield(entry{}, err)
-				return
-			}
-			for _, e := range list {
-				if e.offset >= from && e.offset < to && !yield(e, nil) {
-					return
-				}
-			}
-		}
-	}
 }
 
 // Records yields the records of whole blocks in spans, in offset order; keys and

@@ -32,7 +32,7 @@ func Retried(log, holder Content, gone []Gone) ([]replica.Span, error) {
 	if err != nil || len(producers) == 0 {
 		return nil, err
 	}
-	m := &retryMatch{log: log, holder: holder, gone: gone, d: batch.NewDecompressor(maxBatchBytes), h: xxh3.New()}
+	m := &retryMatch{log: log, holder: holder, gone: gone, d: batch.NewDecompressor(maxBatchBytes)}
 	for b, err := range log.Blocks(from, math.MaxInt64) {
 		if err != nil {
 			return nil, err
@@ -93,14 +93,13 @@ type retryMatch struct {
 	log, holder Content
 	gone        []Gone
 	d           *batch.Decompressor
-	h           *xxh3.Hasher
 	known       map[recordKey]xxh3.Uint128
 	found       []replica.Span
 }
 
 // learn remembers the records of one block of the log.
 func (m *retryMatch) learn(b *replica.Block) error {
-	list, err := entries(m.log, b, m.d, m.h)
+	list, err := appendEntries(nil, m.log, b, m.d)
 	if errors.Is(err, errUndecodable) {
 		return nil
 	}
@@ -133,7 +132,7 @@ func (m *retryMatch) settle() error {
 				continue
 			}
 			block := b
-			list, err := entries(m.holder, &block, m.d, m.h)
+			list, err := appendEntries(nil, m.holder, &block, m.d)
 			if errors.Is(err, errUndecodable) {
 				continue
 			}
@@ -163,14 +162,20 @@ const maxInFlight = 5
 // the log has a later record of the same key.
 type resentTail struct {
 	batches map[int64][]int64 // base offsets by producer id
-	records []candidate
+	records []resentRecord
+}
+
+type resentRecord struct {
+	key      xxh3.Uint128
+	offset   int64
+	producer int64 // -1 outside a transaction
 }
 
 // add takes a record that log lacks if log is still in an older epoch there, and the record is in
 // one of its producer's first batches.
 func (t *resentTail) add(log Content, e *entry) bool {
 	b := e.block
-	if own := log.Cache().EpochFor(e.offset); own < 0 || own >= b.Epoch || b.ProducerID < 0 || explained(e) || len(t.records) == maxCandidates {
+	if own := log.Cache().EpochFor(e.offset); own < 0 || own >= b.Epoch || b.ProducerID < 0 || explained(e) {
 		return false
 	}
 	if seen := t.batches[b.ProducerID]; !slices.Contains(seen, b.Base) {
@@ -182,8 +187,43 @@ func (t *resentTail) add(log Content, e *entry) bool {
 		}
 		t.batches[b.ProducerID] = append(seen, b.Base)
 	}
-	t.records = append(t.records, toCandidate(1, e))
+	r := resentRecord{e.key, e.offset, -1}
+	if b.Attributes.Transactional() {
+		r.producer = b.ProducerID
+	}
+	t.records = append(t.records, r)
 	return true
+}
+
+// notCleaned returns the records whose absence from log its own compaction does not explain.
+func (t *resentTail) notCleaned(log Content) ([]Gone, error) {
+	if len(t.records) == 0 {
+		return nil, nil
+	}
+	from := t.records[0].offset
+	aborted, err := FindAborted(log, from)
+	if err != nil {
+		return nil, err
+	}
+	newest := make(map[xxh3.Uint128]int64, len(t.records))
+	for _, r := range t.records {
+		newest[r.key] = -1
+	}
+	for e, err := range stream(log, from, math.MaxInt64) {
+		if err != nil {
+			return nil, err
+		}
+		if at, wanted := newest[e.key]; wanted && e.hasKey && !e.control && e.offset > at && !aborted.Holds(e.block) {
+			newest[e.key] = e.offset
+		}
+	}
+	var out []Gone
+	for _, r := range t.records {
+		if newest[r.key] <= r.offset && !aborted.covers(r.producer, r.offset) {
+			out = appendGone(out, Gone{From: r.offset, To: r.offset + 1, Reason: Other})
+		}
+	}
+	return out, nil
 }
 
 func appendSpan(list []replica.Span, s replica.Span) []replica.Span {

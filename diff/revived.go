@@ -7,8 +7,12 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"kafsck/internal/budget"
 	"kafsck/replica"
 )
+
+// maxRevivedKeys bounds the keys that Revived follows under the default budget.
+const maxRevivedKeys = 1 << 20
 
 // Revival is what a compacted log gets back with batches of a replica that was cleaned less, and should not.
 type Revival struct {
@@ -44,7 +48,7 @@ func Revived(log, holder Content, taken []replica.Span, cleaned int64) (r Reviva
 	}
 	keys := map[xxh3.Uint128]fate{}
 	open, markers := map[int64]bool{}, map[int64]bool{} // by producer; by offset
-	for e, err := range stream(holder, taken[0].From, max(end, taken[len(taken)-1].To), nil) {
+	for e, err := range stream(holder, taken[0].From, max(end, taken[len(taken)-1].To)) {
 		if err != nil {
 			return r, err
 		}
@@ -64,7 +68,7 @@ func Revived(log, holder Content, taken []replica.Span, cleaned int64) (r Reviva
 		case !e.hasKey || aborted[1].Holds(e.block):
 		case takes && e.null:
 			delete(keys, e.key)
-		case takes && (known || len(keys) < maxCandidates):
+		case takes && (known || len(keys) < budget.Scale(maxRevivedKeys)):
 			keys[e.key] = fate{offset: e.offset}
 		case takes:
 			r.Unsure = true
@@ -72,7 +76,7 @@ func Revived(log, holder Content, taken []replica.Span, cleaned int64) (r Reviva
 			keys[e.key] = fate{f.offset, e.null}
 		}
 	}
-	for e, err := range stream(log, taken[0].From, math.MaxInt64, nil) {
+	for e, err := range stream(log, taken[0].From, math.MaxInt64) {
 		if err != nil {
 			return r, err
 		}

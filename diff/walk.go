@@ -9,13 +9,14 @@ import (
 // chunk is a minimal stretch of blocks, at most one side empty, after which both
 // sides may be compared afresh.
 type chunk struct {
-	from, to int64
-	ends     [2]int64
-	epochs   [2][]int32
-	first    [2]*replica.Block
-	flaws    [2]replica.Flaw
-	whole    [2]bool // every block of the side is whole
-	again    [2]bool // the side has stored these offsets before: its segments overlap
+	from, to    int64
+	ends        [2]int64
+	epochs      [2][]int32
+	first       [2]*replica.Block
+	firstBlocks [2]replica.Block // what first points to
+	flaws       [2]replica.Flaw
+	whole       [2]bool // every block of the side is whole
+	again       [2]bool // the side has stored these offsets before: its segments overlap
 
 	// Messages of old formats: see keep.
 	legacy  bool
@@ -54,8 +55,8 @@ func (s *side) advance() {
 func (c *chunk) take(side int, b replica.Block) {
 	c.keep(side, &b)
 	if c.first[side] == nil {
-		x := b
-		c.first[side] = &x
+		c.firstBlocks[side] = b
+		c.first[side] = &c.firstBlocks[side]
 		c.whole[side] = true
 		c.ends[side] = b.Next()
 	}
@@ -79,6 +80,7 @@ func differences(a, b Content, from, to int64, equal func(at int64), differ func
 	cs := [2]*side{newSide(a, from, to), newSide(b, from, to)}
 	defer cs[0].Stop()
 	defer cs[1].Stop()
+	c := new(chunk) // differ borrows it
 	for cs[0].OK || cs[1].OK {
 		x, y := cs[0], cs[1]
 		if x.OK && y.OK && x.Block.Same(&y.Block) {
@@ -87,7 +89,7 @@ func differences(a, b Content, from, to int64, equal func(at int64), differ func
 			y.advance()
 			continue
 		}
-		c := &chunk{}
+		*c = chunk{epochs: [2][]int32{c.epochs[0][:0], c.epochs[1][:0]}}
 		switch {
 		case x.again:
 			c.from, c.again[0] = x.Block.Base, true

@@ -1,0 +1,157 @@
+package diff
+
+import (
+	"encoding/binary"
+
+	"github.com/zeebo/xxh3"
+
+	"kafsck/internal/budget"
+	"kafsck/internal/spill"
+)
+
+// Under the default budget, for all jobs together.
+const (
+	// maxKeys is how many candidates are kept in hash tables.
+	maxKeys = 1 << 18
+	// bucketBytes is how much of the buckets stays in memory.
+	bucketBytes = 64 << 20
+)
+
+const (
+	bucketBits = 7
+	bucketPage = 16 << 10
+)
+
+// candidate is a record that only one side of a compacted topic holds, inside the other's range.
+type candidate struct {
+	offset int64
+	epoch  int32
+	side   uint8 // the side that holds it
+	inFork bool  // it lies in a fork, which Pair reports as a whole
+}
+
+// latestKeys finds the candidates that no later record with the same key supersedes. It is given
+// the records in offset order. When the candidates outgrow their table, they and all further records
+// are split by key into buckets, which spill to disk, and each bucket is then resolved on its own.
+// The logs are read once however many keys they have.
+type latestKeys struct {
+	pending map[xxh3.Uint128]candidate
+	limit   int
+	store   *spill.Store
+	buckets []bucket // nil until the table is full
+	shift   uint     // bits of the key that have chosen outer buckets
+	err     error
+}
+
+// bucket is a sequence of: key, distance from the previous offset, flags, and a candidate's epoch.
+type bucket struct {
+	pages  []spill.Page
+	open   []byte
+	offset int64
+}
+
+const (
+	flagSide = 1 << iota
+	flagInFork
+	flagCandidate
+)
+
+func newLatestKeys() *latestKeys {
+	return &latestKeys{pending: map[xxh3.Uint128]candidate{}, limit: budget.PerJob(maxKeys), store: &spill.Store{Memory: budget.PerJob(bucketBytes)}}
+}
+
+// waiting reports whether further records can change the result.
+func (k *latestKeys) waiting() bool { return len(k.pending) > 0 || k.buckets != nil }
+
+// supersede takes a record that is no candidate.
+func (k *latestKeys) supersede(key xxh3.Uint128, offset int64) {
+	if k.buckets != nil {
+		k.write(key, candidate{offset: offset}, 0)
+	} else if c, ok := k.pending[key]; ok && c.offset < offset {
+		delete(k.pending, key)
+	}
+}
+
+// add takes a candidate, which supersedes earlier ones like any record.
+func (k *latestKeys) add(key xxh3.Uint128, c candidate) {
+	if k.buckets != nil {
+		k.write(key, c, flagCandidate)
+		return
+	}
+	if k.pending[key] = c; len(k.pending) > k.limit && k.shift < 64 {
+		k.buckets = make([]bucket, 1<<bucketBits)
+		for key, c := range k.pending {
+			k.write(key, c, flagCandidate)
+		}
+		k.pending = nil
+	}
+}
+
+func (k *latestKeys) write(key xxh3.Uint128, c candidate, flags byte) {
+	b := &k.buckets[key.Lo>>k.shift%(1<<bucketBits)]
+	if flags |= c.side; c.inFork {
+		flags |= flagInFork
+	}
+	p := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b.open, key.Hi), key.Lo)
+	p = append(binary.AppendVarint(p, c.offset-b.offset), flags)
+	if flags&flagCandidate != 0 {
+		p = binary.AppendVarint(p, int64(c.epoch))
+	}
+	if len(p) > bucketPage-64 {
+		if k.err == nil {
+			var page spill.Page
+			page, k.err = k.store.Put(p)
+			b.pages = append(b.pages, page)
+		}
+		p = p[:0]
+	}
+	b.open, b.offset = p, c.offset
+}
+
+// replay takes a page of a bucket. It is given the offset that the page before it returned.
+func (k *latestKeys) replay(p []byte, offset int64) int64 {
+	for len(p) > 0 {
+		key := xxh3.Uint128{Hi: binary.LittleEndian.Uint64(p), Lo: binary.LittleEndian.Uint64(p[8:])}
+		distance, n := binary.Varint(p[16:])
+		flags := p[16+n]
+		offset, p = offset+distance, p[17+n:]
+		if flags&flagCandidate == 0 {
+			k.supersede(key, offset)
+			continue
+		}
+		epoch, n := binary.Varint(p)
+		p = p[n:]
+		k.add(key, candidate{offset, int32(epoch), flags & flagSide, flags&flagInFork != 0})
+	}
+	return offset
+}
+
+// appendLatest appends the candidates that are left, in any order.
+func (k *latestKeys) appendLatest(out []candidate) ([]candidate, error) {
+	if k.err != nil {
+		return nil, k.err
+	}
+	for _, c := range k.pending {
+		out = append(out, c)
+	}
+	var buf []byte
+	table := map[xxh3.Uint128]candidate{}
+	for _, b := range k.buckets {
+		clear(table)
+		part := latestKeys{pending: table, limit: k.limit, store: k.store, shift: k.shift + bucketBits}
+		offset := int64(0)
+		for _, page := range b.pages {
+			data, err := k.store.Get(page, &buf)
+			if err != nil {
+				return nil, err
+			}
+			offset = part.replay(data, offset)
+		}
+		part.replay(b.open, offset)
+		var err error
+		if out, err = part.appendLatest(out); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}

@@ -1,0 +1,269 @@
+package diff
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kafsck/batch"
+	"kafsck/epoch"
+	"kafsck/replica"
+)
+
+// recordDiff is how two logs of a compacted topic differ in a span that both cover. It answers Pair
+// and, in both directions, Missing. It is shared and must not be changed.
+type recordDiff struct {
+	conflicts  []Divergence
+	endsForked bool         // the last conflict is a fork that reaches the end of the span
+	skew       []Divergence // at most one, around the records that only one side holds
+	latest     []candidate  // those that compaction does not explain, by offset
+	// By the side that holds them: records in whose place the other side has another history, and
+	// those of them that may be retries.
+	replaced [2][]Gone
+	resent   [2]resentTail
+}
+
+// compareRecords walks two logs once. swapped says that side 0 of the result is b.
+func compareRecords(a, b Content, span replica.Span) (d *recordDiff, swapped bool, err error) {
+	if _, classes := sharing(a, b); classes[0] > classes[1] {
+		a, b, swapped = b, a, true
+	}
+	d, err = remember(a, b, span, sameSpan, func() (*recordDiff, int, error) {
+		w := &recordWalk{span: span, out: new(recordDiff), keys: newLatestKeys(), d: batch.NewDecompressor(maxBatchBytes)}
+		defer w.keys.store.Close()
+		for i, c := range []Content{a, b} {
+			w.sides[i] = walkSide{Content: c, cache: c.Cache(), lineage: c.Lineage(), latestEpoch: c.Lineage().Latest()}
+		}
+		err := w.run()
+		return w.out, w.out.bytes(), err
+	})
+	return d, swapped, err
+}
+
+func (d *recordDiff) bytes() int {
+	return 200*len(d.conflicts) + 16*len(d.latest) + goneBytes*(len(d.replaced[0])+len(d.replaced[1])) + 32*(len(d.resent[0].records)+len(d.resent[1].records))
+}
+
+// recordWalk makes a recordDiff.
+type recordWalk struct {
+	sides   [2]walkSide
+	span    replica.Span
+	out     *recordDiff
+	regions pairWalk
+	skew    *region
+	keys    *latestKeys
+	d       *batch.Decompressor
+	err     error
+}
+
+type walkSide struct {
+	Content
+	cache       epoch.Cache
+	lineage     epoch.Lineage
+	latestEpoch int32
+	aborted     Aborted // nil until a transaction is met
+}
+
+func (w *recordWalk) run() error {
+	spans, err := differing(w.sides[0].Content, w.sides[1].Content, w.span.From, w.span.To)
+	if err != nil {
+		return err
+	}
+	done := w.span.From
+	for _, s := range spans {
+		if s.From = max(s.From, done); s.From >= s.To {
+			continue
+		}
+		if s.To, err = w.reach(s.To); err != nil {
+			return err
+		}
+		w.scanKeys(done, s.From, 0, 1)
+		if w.compare(s); w.err != nil {
+			return w.err
+		}
+		done = s.To
+	}
+	w.scanKeys(done, w.span.To, 0, 1)
+	for side := range w.sides {
+		w.scanKeys(w.span.To, math.MaxInt64, side)
+	}
+	if w.err != nil {
+		return w.err
+	}
+	w.out.endsForked = w.inFork()
+	w.regions.close(nil)
+	w.out.conflicts = w.regions.found
+	if w.skew != nil {
+		w.out.skew = []Divergence{w.skew.divergence()}
+	}
+	w.out.latest, err = w.keys.appendLatest(nil)
+	slices.SortFunc(w.out.latest, func(x, y candidate) int { return cmp.Compare(x.offset, y.offset) })
+	return err
+}
+
+// reach is where the blocks end that begin below an offset: a span tells where differing blocks begin, and
+// the records of the last one go on behind it.
+func (w *recordWalk) reach(to int64) (int64, error) {
+	end := to
+	for i := range w.sides {
+		for b, err := range w.sides[i].Blocks(to-1, to) {
+			if err != nil {
+				return 0, err
+			}
+			end = max(end, b.Next())
+		}
+	}
+	return min(end, w.span.To), nil
+}
+
+// scanKeys looks for superseding records in a stretch that is the same on the given sides.
+func (w *recordWalk) scanKeys(from, to int64, sides ...int) {
+	if from >= to || !w.keys.waiting() {
+		return
+	}
+	r := newRecordCursor(w.sides[sides[0]].Content, replica.Span{From: from, To: to}, w.d)
+	defer r.stop()
+	for ; r.head != nil && w.keys.waiting() && w.err == nil; r.advance() {
+		for _, side := range sides {
+			if w.supersede(side, r.head) {
+				break
+			}
+		}
+	}
+	w.err = cmp.Or(w.err, r.err)
+}
+
+// supersede passes a record to the keys if it replaces older ones, and reports whether it did.
+func (w *recordWalk) supersede(side int, e *entry) bool {
+	if !w.keys.waiting() || e.control || !e.hasKey || w.isAborted(side, e) {
+		return false
+	}
+	w.keys.supersede(e.key, e.offset)
+	return true
+}
+
+func (w *recordWalk) isAborted(side int, e *entry) bool {
+	if !e.block.Attributes.Transactional() {
+		return false
+	}
+	s := &w.sides[side]
+	if s.aborted == nil && w.err == nil {
+		s.aborted, w.err = FindAborted(s.Content, e.block.Base)
+	}
+	return s.aborted.Holds(e.block)
+}
+
+// compare walks the records of both sides in step.
+func (w *recordWalk) compare(s replica.Span) {
+	var c [2]*recordCursor
+	for i := range c {
+		c[i] = newRecordCursor(w.sides[i].Content, s, w.d)
+		defer c[i].stop()
+	}
+	c[0].twin, c[1].twin = c[1], c[0]
+	passed := [2]int32{-1, -1} // the highest epoch so far
+	step := func(i int) {
+		passed[i] = max(passed[i], c[i].block.Epoch)
+		c[i].advance()
+	}
+	for w.err == nil && w.keys.err == nil && c[0].err == nil && c[1].err == nil {
+		switch x, y := c[0].head, c[1].head; {
+		case x == nil && y == nil:
+			return
+		case y == nil || x != nil && x.offset < y.offset:
+			w.alone(0, x, w.sides[1].forkedAway(x, passed[1], y))
+			step(0)
+		case x == nil || y.offset < x.offset:
+			w.alone(1, y, w.sides[0].forkedAway(y, passed[0], x))
+			step(1)
+		default:
+			w.both(x, y)
+			step(0)
+			step(1)
+		}
+	}
+	w.err = cmp.Or(w.err, w.keys.err, c[0].err, c[1].err)
+}
+
+// both takes an offset at which each side has a record.
+func (w *recordWalk) both(x, y *entry) {
+	same := x.sameRecord(y)
+	if !w.supersede(0, x) || !same {
+		w.supersede(1, y)
+	}
+	kind := SameEpochConflict
+	switch a, b := x.block, y.block; {
+	case same && (a.Epoch == b.Epoch || a.Legacy || b.Legacy):
+		w.regions.equal(x.offset)
+		return
+	case a.Epoch < 0 || b.Epoch < 0:
+		kind = ContentFork
+	case a.Epoch != b.Epoch:
+		kind = EpochFork
+	}
+	for side, e := range []*entry{x, y} {
+		if w.conflict(kind, side, e); !same {
+			w.replace(side, e)
+		}
+	}
+}
+
+// alone takes a record that only one side holds.
+func (w *recordWalk) alone(side int, e *entry, forked bool) {
+	inFork := forked || w.inFork()
+	if inFork {
+		w.conflict(EpochFork, side, e)
+	} else {
+		if w.skew == nil {
+			w.skew = newRegion(Compaction, -1, e.offset)
+		}
+		w.skew.add(side, e.offset+1, []int32{e.block.Epoch})
+	}
+	if forked && !w.out.resent[side].add(w.sides[1-side].Content, e) {
+		w.replace(side, e)
+	}
+	switch {
+	case forked || explained(e):
+		w.supersede(side, e)
+	case !w.isAborted(side, e):
+		w.keys.add(e.key, candidate{e.offset, e.block.Epoch, uint8(side), inFork})
+	}
+}
+
+func (w *recordWalk) inFork() bool { return w.regions.open != nil && w.regions.open.kind == EpochFork }
+
+// conflict adds a record to the open region. A fork goes on through whatever else differs.
+func (w *recordWalk) conflict(kind Kind, side int, e *entry) {
+	p := &w.regions
+	if p.open == nil || p.open.kind != kind && !w.inFork() {
+		p.close(nil)
+		p.open = newRegion(kind, -1, e.offset)
+	}
+	p.open.add(side, e.offset+1, []int32{e.block.Epoch})
+}
+
+func (w *recordWalk) replace(side int, e *entry) {
+	w.out.replaced[side] = appendGone(w.out.replaced[side], Gone{From: e.offset, To: e.offset + 1, Reason: Other})
+}
+
+// explained reports whether cleaning alone may drop a record: tombstones and
+// transaction markers expire, records without a key are dropped.
+func explained(e *entry) bool { return e.control || !e.hasKey || e.null }
+
+// forkedAway reports whether this log has another history at the offset of a record that it lacks:
+// it has already passed to a newer epoch, or its next record is still of an older one. Its epoch cache
+// knows where an epoch began whose first records were cleaned away.
+func (s *walkSide) forkedAway(e *entry, passed int32, next *entry) bool {
+	ahead := int32(math.MaxInt32)
+	if next != nil {
+		ahead = next.block.Epoch
+	}
+	if cached := s.cache.EpochFor(e.offset); cached <= ahead {
+		passed = max(passed, cached)
+	}
+	if n := len(s.lineage); n > 0 && e.offset < s.lineage[n-1].To {
+		ahead = min(ahead, s.latestEpoch)
+	}
+	at := e.block.Epoch
+	return at >= 0 && (passed > at || ahead >= 0 && ahead < at)
+}
