@@ -30,39 +30,31 @@ const maxSnapshotExamples = 4
 // What a snapshot says of topics, partitions, configurations, brokers and feature levels is compared;
 // other records are not. The error is a failed read and says nothing about the bytes.
 func CompareSnapshots(in Input) ([]SnapshotDifference, error) {
-	l := &Log{StartOffset: -1, EndOffset: -1, RaftEpoch: -1, EndTimeMs: -1, SnapshotEnd: -1, OpenTransaction: -1}
-	rd := &reader{
-		log: l, replayer: newReplayer(l), decompressor: batch.NewDecompressor(batch.DefaultLimit),
-		next: -1, epoch: -1, suspect: -1,
-	}
-	segments := l.segments(in.Logs)
-	if err := rd.verifyAll(l.snapshots(in.Snapshots)); err != nil {
+	in.CompareSnapshots = true
+	l, err := Read(in)
+	if err != nil {
 		return nil, err
 	}
-	var out []SnapshotDifference
-	rd.compare = func(f snapshotFile) error {
-		state := newReplayer(&Log{})
-		sound, err := rd.fill(f, state)
-		if err != nil || !sound {
-			return err
-		}
-		d := SnapshotDifference{Name: f.info.Name, EndOffset: f.info.EndOffset}
-		rd.replayer.differ(state, func(format string, args ...any) {
-			if d.Count++; len(d.Examples) < maxSnapshotExamples {
-				d.Examples = append(d.Examples, fmt.Sprintf(format, args...))
-			}
-		})
-		if d.Count > 0 {
-			out = append(out, d)
-		}
-		return nil
+	return l.SnapshotDifferences, nil
+}
+
+// compareSnapshot compares the state of the replay with the snapshot that ends there.
+func (rd *reader) compareSnapshot(f snapshotFile) error {
+	state := newReplayer(&Log{})
+	sound, err := rd.fill(f, state)
+	if err != nil || !sound {
+		return err
 	}
-	for i := range segments {
-		if err := rd.segment(&segments[i], i+1 == len(segments)); err != nil {
-			return nil, err
+	d := SnapshotDifference{Name: f.info.Name, EndOffset: f.info.EndOffset}
+	rd.replayer.differ(state, func(format string, args ...any) {
+		if d.Count++; len(d.Examples) < maxSnapshotExamples {
+			d.Examples = append(d.Examples, fmt.Sprintf(format, args...))
 		}
+	})
+	if d.Count > 0 {
+		rd.log.SnapshotDifferences = append(rd.log.SnapshotDifferences, d)
 	}
-	return out, rd.finish(segments)
+	return nil
 }
 
 // fill makes the state of an empty replayer that of a complete snapshot.

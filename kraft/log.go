@@ -19,6 +19,8 @@ type File struct {
 type Input struct {
 	Logs      []File // 00000000000000000367.log
 	Snapshots []File // 00000000000000000367-0000000002.checkpoint
+	// CompareSnapshots makes Read do the work of [CompareSnapshots] in the same pass.
+	CompareSnapshots bool
 }
 
 // Damage is a place that could not be used.
@@ -50,9 +52,10 @@ type Log struct {
 	EndTimeMs   int64 // largest timestamp of the last batch; without batches, of the snapshot's header; -1 none
 
 	// The snapshot that replay began with; -1 and empty if the log starts at 0.
-	SnapshotEnd  int64
-	SnapshotName string
-	Snapshots    []Snapshot // all that were given, by end offset
+	SnapshotEnd         int64
+	SnapshotName        string
+	Snapshots           []Snapshot           // all that were given, by end offset
+	SnapshotDifferences []SnapshotDifference // with Input.CompareSnapshots
 
 	Damaged        []Damage // in reading order, at most 10,000
 	DamagedDropped int      // how many more there were
@@ -84,6 +87,7 @@ type Log struct {
 	Bytes   int64 // read, segments and snapshots
 
 	configs map[configKey][]int // positions in Configs
+	batches runningSum
 }
 
 // Snapshot is a snapshot file.

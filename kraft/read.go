@@ -23,8 +23,8 @@ type reader struct {
 	lost      int64          // bytes given up since the last batch applied
 	// left is where each copy of a merge leaves the common line; nil without a merge.
 	left []int64
-	// compare, if not nil, is given every snapshot at whose end the replay has a certain state.
-	compare func(f snapshotFile) error
+	// compare is Input.CompareSnapshots.
+	compare bool
 	// emit, if not nil, takes the batches instead of the replayer.
 	emit func(f *segmentFile, pos int64, v batch.View) error
 
@@ -55,6 +55,7 @@ func Read(in Input) (*Log, error) {
 		log: l, replayer: newReplayer(l), decompressor: batch.NewDecompressor(batch.DefaultLimit),
 		next: -1, epoch: -1, suspect: -1,
 	}
+	rd.compare = in.CompareSnapshots
 	segments := l.segments(in.Logs)
 	snapshots := l.snapshots(in.Snapshots)
 	for _, f := range segments {
@@ -102,26 +103,39 @@ func (rd *reader) segment(f *segmentFile, last bool) error {
 	}
 	first := true
 	l.Bytes += f.Size
-	for frame, err := range segment.Scan(f.R, f.Size, segment.ScanOptions{NextOffset: f.base}) {
+	var sound segment.Frame
+	for run, err := range segment.Runs(f.R, f.Size, segment.ScanOptions{NextOffset: f.base, Reuse: true}) {
 		if err != nil {
 			return named(err, f.Name)
 		}
-		if last && frame.End() == f.Size && (frame.Kind == segment.Torn || frame.Kind == segment.Zeros) {
-			l.TornTail = true
-			continue
+		for i := 0; i < max(len(run.Sound), 1); i++ {
+			frame := run.Odd
+			if frame == nil {
+				if !first {
+					if i = rd.skipNoOps(f, run, i); i == len(run.Sound) {
+						break
+					}
+				}
+				frame = &sound
+				run.Frame(i, frame)
+			}
+			if last && frame.End() == f.Size && (frame.Kind == segment.Torn || frame.Kind == segment.Zeros) {
+				l.TornTail = true
+				continue
+			}
+			if d, bad := frameDamage(f.Name, frame); bad {
+				l.damage(d)
+				rd.lost += frame.Len
+				continue
+			}
+			if f.old && l.StartOffset >= 0 && frame.Batch.NextOffset() > l.StartOffset {
+				return nil // set aside because the log begins anew here
+			}
+			if err := rd.follow(heldBatch{file: f, pos: frame.Pos, view: frame.Batch, first: first}); err != nil {
+				return err
+			}
+			first = false
 		}
-		if d, bad := frameDamage(f.Name, &frame); bad {
-			l.damage(d)
-			rd.lost += frame.Len
-			continue
-		}
-		if f.old && l.StartOffset >= 0 && frame.Batch.NextOffset() > l.StartOffset {
-			break // set aside because the log begins anew here
-		}
-		if err := rd.follow(heldBatch{file: f, pos: frame.Pos, view: frame.Batch, first: first}); err != nil {
-			return err
-		}
-		first = false
 	}
 	return nil
 }
@@ -145,8 +159,7 @@ func (rd *reader) follow(b heldBatch) error {
 		rd.misplaced(b.file, b.pos, b.view)
 		return nil
 	}
-	b.view, b.before = b.view.Clone(), rd.lost
-	rd.held = &b
+	rd.held = &heldBatch{b.file, b.pos, b.view.Clone(), rd.lost, b.first}
 	return nil
 }
 
@@ -183,6 +196,7 @@ func (rd *reader) batch(f *segmentFile, pos int64, v batch.View) error {
 	}
 	rd.next, rd.lost = v.NextOffset(), 0
 	l.Batches++
+	l.batches.add(f, pos, &v.Header)
 	l.EndOffset, l.EndTimeMs = v.NextOffset(), v.MaxTimestamp
 
 	fail := func(offset int64, err error) {
@@ -244,8 +258,8 @@ func (rd *reader) loadUpTo(offset int64) error {
 		if rd.left != nil && rd.left[f.copy] < end {
 			continue // of a line that was given up
 		}
-		if end == rd.next && rd.certain && rd.compare != nil {
-			if err := rd.compare(f); err != nil {
+		if end == rd.next && rd.certain && rd.compare {
+			if err := rd.compareSnapshot(f); err != nil {
 				return err
 			}
 		}
