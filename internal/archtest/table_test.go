@@ -27,8 +27,8 @@ var layers = [][]string{
 	{"checkpoint", "segment"},
 	{"batch"},
 	{"internal/schema", "internal/textfile"},
-	{"internal/archive", "internal/parse"},
-	{"finding", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
+	{"internal/archive", "internal/parse", "internal/spill"},
+	{"finding", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/budget", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
 	{"internal/archtest", "internal/logtest", "internal/fixture", "internal/busytest"},
 }
 
@@ -94,13 +94,13 @@ var product = rules{
 		"incident/internal/txns":     {"finding", "incident/internal/model", "incident/internal/topics", "internal/kafkacmd", "internal/words", "internaltopic", "logdir", "replica"},
 
 		"commitment": {"internal/textfile", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
-		"diff":       {"replica", "epoch", "logdir", "segment", "batch", "finding"},
+		"diff":       {"internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
 		"check":      {"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"broker":     {"replica", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 
 		"internal/logseek": {"logdir", "segment", "batch", "internal/rofs"},
 
-		"replica": {"internal/logseek", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
+		"replica": {"internal/budget", "internal/spill", "internal/logseek", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 		"query":   {"internal/parse", "internaltopic", "kraft", "checkpoint", "segment", "batch", "internal/wire"},
 
 		"epoch":         {"checkpoint", "segment", "batch"},
@@ -111,12 +111,14 @@ var product = rules{
 		"manifest":      {"internal/textfile", "internal/rofs"},
 
 		"checkpoint": {"internal/wire"},
-		"segment":    {"batch", "internal/wire", "internal/rofs"},
+		"segment":    {"internal/budget", "batch", "internal/wire", "internal/rofs"},
 		"batch":      {"internal/wire"},
 
 		"internal/textfile": {"internal/archive"},
 		"internal/archive":  {"internal/outfile", "internal/rofs"},
 		"internal/parse":    {},
+		"internal/spill":    {"internal/budget", "internal/outfile"},
+		"internal/budget":   {},
 		"internal/schema":   {"internal/javatext", "internal/wire"},
 
 		"finding":            {},

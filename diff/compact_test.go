@@ -1,0 +1,76 @@
+package diff_test
+
+import (
+	"math/rand/v2"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"kafsck/diff"
+	"kafsck/internal/budget"
+	"kafsck/internal/logtest"
+)
+
+// cleanedPair makes two replicas that were cleaned up to different offsets. lost are the latest
+// values that only the other one has.
+func cleanedPair(t *testing.T) (logs [2]diff.LogContent, lost [2][]int64) {
+	random := rand.New(rand.NewPCG(1, 2))
+	keys, latest := make([]int, 150_000), map[int]int{}
+	for offset := range keys {
+		keys[offset] = random.IntN(len(keys) / 3)
+		latest[keys[offset]] = offset
+	}
+	for side, cleanedTo := range []int{20_000, 120_000} {
+		var batches [][]byte
+		for base := 0; base < len(keys); base += 50 {
+			b := logtest.Batch{BaseOffset: int64(base), LastDelta: 49}
+			for i, key := range keys[base : base+50] {
+				switch offset := base + i; {
+				case latest[key] == offset && offset%997 == side:
+					lost[side] = append(lost[side], int64(offset))
+				case latest[key] == offset || offset >= cleanedTo:
+					b.Deltas = append(b.Deltas, int32(i))
+					b.Records = append(b.Records, logtest.Record{Key: []byte(strconv.Itoa(key)), Value: []byte("v")})
+				}
+			}
+			batches = append(batches, b.Encode())
+		}
+		logs[side] = content(t, 0, batches...)
+	}
+	return logs, lost
+}
+
+func TestCompactedUnderAnyBudget(t *testing.T) {
+	defer budget.Set(budget.Set(budget.Limits{}))
+	logs, lost := cleanedPair(t)
+	opt := diff.Options{Ruler: -1, Compacted: true, All: true}
+	want, err := diff.Pair(logs[1], logs[0], opt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// One table; buckets on disk; buckets that are split again.
+	for _, memory := range []int64{budget.DefaultMemory, 1 << 20, 64 << 10} {
+		budget.Set(budget.Limits{Memory: memory, Jobs: 1, TmpDir: t.TempDir()})
+		var shared diff.Shared
+		c := []diff.Content{shared.Content(logs[0].Log), shared.Content(logs[1].Log)}
+		for side := range c {
+			gone, err := diff.Missing(c[side], c[1-side], 0, true)
+			if err != nil || len(gone) == 0 || !slices.EqualFunc(gone, lost[side], func(g diff.Gone, at int64) bool {
+				return g == diff.Gone{From: at, To: at + 1, Reason: diff.Latest}
+			}) {
+				t.Errorf("memory %d: side %d lacks %v (%v), want %v", memory, side, gone, err, lost[side])
+			}
+		}
+		if got, err := diff.Pair(c[1], c[0], opt); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("memory %d: shared comparison gives %v (%v), want %v", memory, got, err, want)
+		}
+	}
+
+	budget.Set(budget.Limits{Memory: 1 << 20, Jobs: 1, TmpDir: filepath.Join(t.TempDir(), "absent")})
+	if _, err := diff.Pair(logs[0], logs[1], opt); err == nil || !strings.Contains(err.Error(), "--tmp-dir") {
+		t.Errorf("without a temporary directory: %v", err)
+	}
+}
