@@ -45,15 +45,15 @@ func (d *dirFS) Open(name string) (File, error) {
 
 // openRegular looks before it opens: see the package comment on pipes and devices. The second look, at the
 // open descriptor, is the one that counts; the first only avoids touching what is no file.
-func openRegular(dir *os.Root, relative, name string) (File, error) {
-	info, err := dir.Stat(relative)
+func openRegular(root *os.Root, relative, name string) (File, error) {
+	info, err := root.Stat(relative)
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
 	if !info.Mode().IsRegular() {
 		return nil, pathError("open", name, ErrNotRegular)
 	}
-	f, err := dir.Open(relative)
+	f, err := root.Open(relative)
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
