@@ -16,7 +16,7 @@ type answer struct {
 	// judged: the summary counts divergences, losses and findings.
 	judged bool
 	// bits are the exit bits of a partition. It is called once for each, before the others.
-	bits func(*incident.Partition) int
+	bits func(*incident.Partition) verdict.Status
 	// verdict, if set, takes the place of bits: it gives the exit code and a line of JSON.
 	verdict *verdict.Case
 	// whole writes JSON lines about the inputs as a whole; may be nil.
@@ -47,8 +47,8 @@ func (s *session) give(ctx context.Context, x answer) error {
 	s.scope.HotCopies = s.inc.HotCopies
 	if v := x.verdict; v != nil {
 		v.Unread = len(s.errors())
-		x.bits = func(p *incident.Partition) int { return int(v.Add(p).Status) }
-		s.app.fail(int(v.Status()))
+		x.bits = func(p *incident.Partition) verdict.Status { return v.Add(p).Status }
+		s.app.fail(v.Status())
 	}
 	switch {
 	case s.app.json:
@@ -108,11 +108,9 @@ func (s *session) endJSON(ctx context.Context, j *report.JSON, judged bool) erro
 }
 
 // endQuiet goes through all partitions for the exit code alone.
-func (s *session) endQuiet(ctx context.Context, bits func(*incident.Partition) int) error {
+func (s *session) endQuiet(ctx context.Context, bits func(*incident.Partition) verdict.Status) error {
 	for p := range s.partitions(ctx, bits) {
-		for _, e := range p.Errors {
-			s.app.complain("%s", e)
-		}
+		s.app.complainAll(p.Errors)
 	}
 	s.explainErrors()
 	return done(ctx, nil)

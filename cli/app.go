@@ -14,6 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/internal/archive"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -42,6 +44,7 @@ type app struct {
 	needsDisk  bool            // it cannot work on archives
 	opener     *archive.Opener // nil until it runs
 	stdinTaken bool
+	version    string // of kafsck, for output that names its writer
 }
 
 // Main runs kafsck with args (without the program's name) and returns its exit
@@ -52,7 +55,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	debug.SetMemoryLimit(192 << 20)
 	words.SetWidth(terminalWidth(stdout))
 	out := bufio.NewWriterSize(stdout, 64<<10)
-	a := &app{stdin: stdin, stdout: out, stderr: stderr, rawOut: stdout, rawErr: stderr}
+	a := &app{stdin: stdin, stdout: out, stderr: stderr, rawOut: stdout, rawErr: stderr, version: version()}
 	ctx, end := stopBySignal()
 	defer end()
 
@@ -173,18 +176,25 @@ func pathFirst(err error) string {
 // stop. Names in it are escaped.
 func (a *app) complain(format string, args ...any) {
 	for line := range strings.Lines(fmt.Sprintf(format, args...)) {
-		fmt.Fprintf(a.stderr, "kafsck: %s\n", report.Escape(strings.TrimRight(line, "\n")))
+		fmt.Fprintf(a.stderr, "kafsck: %s\n", visible.Escape(strings.TrimRight(line, "\n")))
+	}
+}
+
+// complainAll reports failed reads on stderr.
+func (a *app) complainAll(list []logdir.PathError) {
+	for _, e := range list {
+		a.complain("%s", e)
 	}
 }
 
 // fail adds exit bits.
-func (a *app) fail(bits int) { a.bits |= bits }
+func (a *app) fail(bits verdict.Status) { a.bits |= int(bits) }
 
 // jsonWriter begins JSON output: the first object names command and version.
 // Every command that supports --json ends with its Summary.
 func (a *app) jsonWriter(command string) *report.JSON {
 	a.begun = true
-	return report.NewJSON(a.stdout, command, version())
+	return report.NewJSON(a.stdout, command, a.version)
 }
 
 // needPaths is the argument rule of commands that take PATH...

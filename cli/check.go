@@ -10,6 +10,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/parse"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -95,20 +96,18 @@ func checkCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, 
 		return err
 	}
 	defer s.close()
-	failOn := finding.Severity(o.judge.failOn)
-	a.fail(listBits(s.findings, failOn))
+	question := verdict.Question{FailOn: finding.Severity(o.judge.failOn)}
+	a.fail(question.FindingStatus(s.findings))
 	var later []finding.Finding
 	return s.give(ctx, answer{
 		verb: "check", judged: true,
-		bits: func(p *incident.Partition) int {
-			return findingBits(p, failOn) | undecodedBits(p) | undeterminedBits(p)
-		},
+		bits:  question.CheckStatus,
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },
 		lines: (*report.JSON).Findings,
 		later: func() {
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
-			a.fail(listBits(later, failOn))
+			a.fail(question.FindingStatus(later))
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
 		text: func() (func(*incident.Partition), func() error) {

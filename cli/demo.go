@@ -17,6 +17,8 @@ import (
 	"kafsck/internal/demodata"
 	"kafsck/internal/outfile"
 	"kafsck/internal/rofs"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -111,7 +113,7 @@ func runDemo(ctx context.Context, a *app) error {
 	if err != nil {
 		return err
 	}
-	d.Lesson(int64(len(acks.Of(demoPartition, 0, math.MaxInt64))), acked, report.Command("kafsck", "demo", "--extract", demoName))
+	d.Lesson(int64(len(acks.Of(demoPartition, 0, math.MaxInt64))), acked, visible.Command("kafsck", "demo", "--extract", demoName))
 	if a.quiet {
 		return nil
 	}
@@ -138,14 +140,14 @@ func demoCase() (*logdir.Case, error) {
 func demoSteps(acks *commitment.AckLog) []demoStep {
 	in := []string{demoName}
 	return []demoStep{
-		{demoSaysTriage, report.Command("kafsck", demoName), func(ctx context.Context, sub *app, c *logdir.Case) error {
+		{demoSaysTriage, visible.Command("kafsck", demoName), func(ctx context.Context, sub *app, c *logdir.Case) error {
 			o := &triageOptions{judge: judgeOptions{failOn: severityFlag(finding.Warning)}}
 			return triageCase(ctx, sub, newRootCommand(sub), c, in, o, incident.Options{})
 		}},
-		{demoSaysDiff, report.Command("kafsck", "diff", demoName), func(ctx context.Context, sub *app, c *logdir.Case) error {
+		{demoSaysDiff, visible.Command("kafsck", "diff", demoName), func(ctx context.Context, sub *app, c *logdir.Case) error {
 			return diffCase(ctx, sub, newDiffCommand(sub), c, in, &diffOptions{}, incident.Options{})
 		}},
-		{demoSaysLoss, report.Command("kafsck", "loss", "--acks", acks.Name, demoName), func(ctx context.Context, sub *app, c *logdir.Case) error {
+		{demoSaysLoss, visible.Command("kafsck", "loss", "--acks", acks.Name, demoName), func(ctx context.Context, sub *app, c *logdir.Case) error {
 			cmd := newLossCommand(sub)
 			cmd.SetContext(ctx)
 			if err := cmd.ParseFlags([]string{"--acks", acks.Name}); err != nil {
@@ -164,7 +166,7 @@ func demoAcked(ctx context.Context, acks *commitment.AckLog) (int64, error) {
 	}
 	defer s.close()
 	acked := int64(0)
-	for p := range s.partitions(ctx, lossBits) {
+	for p := range s.inc.Partitions(ctx) {
 		for i := range p.Losses {
 			if l := &p.Losses[i]; l.Acknowledged == commitment.AckedAll && l.Records != nil {
 				acked += *l.Records
@@ -181,7 +183,7 @@ func demoJSON(ctx context.Context, a *app, acks *commitment.AckLog) error {
 		return err
 	}
 	defer s.close()
-	noBits := func(*incident.Partition) int { return 0 }
+	noBits := func(*incident.Partition) verdict.Status { return 0 }
 	if a.quiet {
 		return s.endQuiet(ctx, noBits)
 	}
@@ -226,10 +228,10 @@ func runExtract(a *app, dir string) error {
 	if dir == "demo" {
 		dir = "./demo" // or it would be read as the command
 	}
-	in := func(words ...string) string { return report.Command(append([]string{"kafsck"}, words...)...) }
+	in := func(words ...string) string { return visible.Command(append([]string{"kafsck"}, words...)...) }
 	acks := dir + "/" + demodata.Acks
 	for _, line := range []string{
-		fmt.Sprintf("Wrote broker-1, broker-2, broker-3 and %s to %s. Try:", demodata.Acks, report.Escape(dir)),
+		fmt.Sprintf("Wrote broker-1, broker-2, broker-3 and %s to %s. Try:", demodata.Acks, visible.Escape(dir)),
 		"  " + in(dir),
 		"  " + in("diff", dir),
 		"  " + in("loss", "--acks", acks, "--acks-complete", dir),

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -57,7 +58,7 @@ func diffCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, a
 	defer s.close()
 	return s.give(ctx, answer{
 		verb: "diff", judged: true,
-		bits: func(p *incident.Partition) int { return divergenceBits(p) | judgedBits(p) | undeterminedBits(p) },
+		bits: verdict.DiffStatus,
 		lines: func(j *report.JSON, p *incident.Partition) {
 			j.Ruling(p)
 			j.Divergences(p)

@@ -30,6 +30,7 @@ type kafkaFlags struct {
 	offsets, transactions, metadata bool
 	remote, share                   bool
 	keyDecoder, valueDecoder        string
+	decoderGiven                    bool // naming a class turns on keys and values, even the default class
 }
 
 // kafkaFlagNames are the flags that mean something with --format kafka only.
@@ -61,7 +62,7 @@ func (k *kafkaFlags) addFlags(flags *pflag.FlagSet) {
 }
 
 // options makes those of the printer, or says what is wrong with the command line.
-func (k *kafkaFlags) options(flags *pflag.FlagSet) (report.KafkaOptions, error) {
+func (k *kafkaFlags) options() (report.KafkaOptions, error) {
 	opt := report.KafkaOptions{SkipMetadata: k.skipMetadata}
 	for _, c := range []struct {
 		class, flag string
@@ -92,7 +93,7 @@ func (k *kafkaFlags) options(flags *pflag.FlagSet) (report.KafkaOptions, error) 
 	case k.share:
 		p.Topic = internaltopic.ShareGroupState
 	}
-	opt.Contents = k.print || opt.Parser.Topic != 0 || opt.Parser.Metadata || flags.Changed("key-decoder-class") || flags.Changed("value-decoder-class")
+	opt.Contents = k.print || opt.Parser.Topic != 0 || opt.Parser.Metadata || k.decoderGiven
 	return opt, nil
 }
 
@@ -110,8 +111,8 @@ type kafkaDump struct {
 }
 
 // runDumpKafka prints FILEs.
-func runDumpKafka(ctx context.Context, a *app, args []string, k *kafkaFlags, flags *pflag.FlagSet) error {
-	opt, err := k.options(flags)
+func runDumpKafka(ctx context.Context, a *app, args []string, k *kafkaFlags) error {
+	opt, err := k.options()
 	if err != nil {
 		return err
 	}

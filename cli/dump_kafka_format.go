@@ -59,7 +59,8 @@ func addDumpFormat(a *app, cmd *cobra.Command) {
 		case "json":
 			a.json = true
 		case "kafka":
-			return runDumpKafka(cmd.Context(), a, list, &k, flags)
+			k.decoderGiven = flags.Changed("key-decoder-class") || flags.Changed("value-decoder-class")
+			return runDumpKafka(cmd.Context(), a, list, &k)
 		}
 		return run(cmd, list)
 	}

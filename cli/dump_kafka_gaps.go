@@ -131,7 +131,7 @@ func compactedBy(path string) string {
 		return ""
 	}
 	defer rofs.Close(fsys)
-	b, err := rofs.ReadFile(fsys, "cleaner-offset-checkpoint", maxTextFile)
+	b, err := rofs.ReadFile(fsys, "cleaner-offset-checkpoint", 32<<20)
 	if err != nil {
 		return ""
 	}

@@ -9,7 +9,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/rofs"
-	"kafsck/report"
+	"kafsck/internal/visible"
 	"kafsck/segment"
 )
 
@@ -291,6 +291,6 @@ func (l *kafkaLog) hidden(ctx context.Context, f rofs.File) {
 		}
 	}
 	if n > 0 {
-		l.d.say("%s: among these bytes are %d batches that kafka-dump-log does not find, the first at position %d: kafsck dump %s", l.path, n, first, report.ShellWord(l.path))
+		l.d.say("%s: among these bytes are %d batches that kafka-dump-log does not find, the first at position %d: kafsck dump %s", l.path, n, first, visible.Word(l.path))
 	}
 }

@@ -31,11 +31,7 @@ func (l *logDump) records(ctx context.Context, f *segment.Frame) {
 			continue
 		}
 		rec := report.DumpRecord{Frame: f, Record: &r, TimestampType: timestampType}
-		if f.Batch.Attributes.Control() {
-			l.control(&rec)
-		} else {
-			l.decode(&rec)
-		}
+		decodeRecord(&rec, l.decoder)
 		l.record(&rec)
 	}
 }
@@ -59,7 +55,7 @@ func (l *logDump) legacyRecords(ctx context.Context, f *segment.Frame) {
 			continue
 		}
 		rec := report.DumpRecord{Frame: f, Record: &r.Record, TimestampType: r.TimestampType, Legacy: &r, BadCRC: batch.CheckLegacyCRC(r.Raw) != nil}
-		l.decode(&rec)
+		decodeRecord(&rec, l.decoder)
 		l.record(&rec)
 	}
 }
@@ -106,7 +102,7 @@ func (l *logDump) strict(rec *report.DumpRecord) {
 }
 
 // control decodes a control record.
-func (l *logDump) control(rec *report.DumpRecord) {
+func decodeControl(rec *report.DumpRecord) {
 	c, err := batch.ParseControl(rec.Key, rec.Value)
 	if err != nil {
 		rec.Why = err.Error()
@@ -120,8 +116,11 @@ func (l *logDump) control(rec *report.DumpRecord) {
 
 // decode decodes a record of one of Kafka's own topics. What is not known, because a newer
 // Kafka wrote it, is no damage; what does not fit what is known is.
-func (l *logDump) decode(rec *report.DumpRecord) {
-	kind := l.decoder
+func decodeRecord(rec *report.DumpRecord, kind dumpKind) {
+	if rec.Legacy == nil && rec.Frame.Batch.Attributes.Control() {
+		decodeControl(rec)
+		return
+	}
 	if kind == dumpMetadata {
 		m, err := kraft.DecodeRecord(rec.Value)
 		rec.Secret = kraft.HoldsSecret(rec.Value)

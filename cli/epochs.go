@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -65,7 +66,7 @@ func epochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 	}
 	defer s.close()
 	var e *incident.Epochs // of the partition at hand
-	bits := func(p *incident.Partition) int {
+	bits := func(p *incident.Partition) verdict.Status {
 		e = p.Epochs()
 		for _, failed := range e.Errors {
 			same := func(x logdir.PathError) bool { return x.Path == failed.Path }
@@ -76,7 +77,7 @@ func epochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 				}
 			}
 		}
-		return epochsBits(e)
+		return verdict.EpochsStatus(e)
 	}
 	return s.give(ctx, answer{
 		verb: "epochs", bits: bits,
@@ -86,16 +87,6 @@ func epochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 			return func(p *incident.Partition) { t.Add(p, e) }, func() error { s.explainErrors(); return t.Print(a.stdout) }
 		},
 	})
-}
-
-// epochsBits: a file that does not fit its log, batches whose epoch nothing bears
-// out, or replicas that parted.
-func epochsBits(e *incident.Epochs) int {
-	if slices.ContainsFunc(e.Copies, func(c incident.CopyEpochs) bool { return !c.Agree || c.SuspectCount > 0 }) ||
-		slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool { return p.Parted }) {
-		return exitFindings
-	}
-	return 0
 }
 
 // columns is the width of the terminal that out is, else 80.

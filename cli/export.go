@@ -12,6 +12,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/archive"
 	"kafsck/internal/outfile"
 	"kafsck/internal/parse"
 	"kafsck/internal/words"
@@ -23,7 +24,6 @@ import (
 type exportOptions struct {
 	maxBatch  batchSizeFlag
 	input     inputOptions
-	judge     judgeOptions
 	out       string
 	format    exportFormat
 	from      string
@@ -83,7 +83,7 @@ func (f *gradeFlag) Set(s string) error {
 }
 
 func newExportCommand(a *app) *cobra.Command {
-	o := &exportOptions{offsets: everyOffset}
+	o, judge := &exportOptions{offsets: everyOffset}, &judgeOptions{}
 	cmd := &cobra.Command{
 		Use:   "export PATH... [--out FILE|DIR]",
 		Short: "Export records, or only the lost ones, as JSON Lines or Parquet",
@@ -128,7 +128,7 @@ after an error or an interrupt there is no file.
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.fromSet = cmd.Flags().Changed("from")
-			return runExport(cmd.Context(), a, cmd, args, o)
+			return runExport(cmd.Context(), a, cmd, args, o, judge)
 		},
 	}
 	f := cmd.Flags()
@@ -146,8 +146,8 @@ after an error or an interrupt there is no file.
 	f.Var(&o.grades, "grade", "with --lost: only losses with these answers to \"was it committed\": yes,unknown,no")
 	f.Var(&o.maxBatch, "max-batch-size", "export batches of up to this `SIZE`, decompressed; each is held in memory (default 64MiB)")
 	f.BoolVar(&o.redact, "redact", false, "leave keys, values and header values out; their sizes and SHA-256 stay")
-	o.judge.addFlags(f)
-	o.judge.addGradeFlags(f)
+	judge.addFlags(f)
+	judge.addGradeFlags(f)
 	addFullFlag(cmd)
 	return cmd
 }
@@ -176,11 +176,11 @@ func (o *exportOptions) check() error {
 	return nil
 }
 
-func runExport(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *exportOptions) error {
+func runExport(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *exportOptions, judge *judgeOptions) error {
 	if err := o.check(); err != nil {
 		return err
 	}
-	opt, err := o.judge.options(cmd)
+	opt, err := judge.options(cmd)
 	if err != nil {
 		return err
 	}
@@ -210,16 +210,16 @@ func runExport(ctx context.Context, a *app, cmd *cobra.Command, args []string, o
 
 // within reports whether a path is or lies below a directory, symbolic links resolved.
 func within(path, dir string) bool {
-	host, err := realPath(path)
-	root, err2 := realPath(dir)
+	host, err := archive.RealPath(path)
+	root, err2 := archive.RealPath(dir)
 	return err == nil && err2 == nil && (host == root || strings.HasPrefix(host, root+string(os.PathSeparator)))
 }
 
 // exporter is one run of export.
 type exporter struct {
-	*session
+	exportSource
+	app     *app
 	o       *exportOptions
-	from    []*logdir.Broker // that --from names; nil none
 	target  *exportTarget
 	judge   *incident.TransactionJudge
 	where   *exportWhere
@@ -230,32 +230,48 @@ type exporter struct {
 
 // exportCase is runExport for inputs that are discovered already.
 func exportCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *exportOptions, opt incident.Options, t *exportTarget) error {
-	x := &exporter{o: o, target: t}
-	var err error
-	if x.where, err = newExportWhere(o.where); err != nil {
+	x, err := newExporter(c, o, &opt, t)
+	if err != nil {
 		c.Close()
 		return err
 	}
-	if o.against != "" {
-		if err := x.takeAgainst(c, &opt); err != nil {
-			c.Close()
-			return err
-		}
-	}
-	opt.Transactions, opt.Compare = true, o.lost
 	s, err := a.openCase(cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	x.session = s
-	if o.fromSet {
-		if x.from, err = s.brokerOf("--from", o.from, &o.input); err != nil {
-			return err
-		}
+	from, err := s.brokerOf("--from", o.from, &o.input)
+	if err != nil {
+		return err
 	}
-	x.judge = s.inc.TransactionJudge(incident.TransactionOptions{})
-	x.text = report.Export{Out: o.out, Lost: o.lost, Redacted: o.redact, Full: s.paths.Full || s.paths.Proof, Next: func(p string) string { return s.paths.Again("check", "--partition", p) }}
+	return x.run(ctx, exportSource{inc: s.inc, from: from, paths: s.paths, progress: s.progress, errors: s.errors})
+}
+
+// exportSource is the opened inputs of an export.
+type exportSource struct {
+	inc      *incident.Incident
+	from     []*logdir.Broker // named by --from, else nil
+	paths    *report.Paths
+	progress *progress
+	errors   func() []logdir.PathError // failed reads that belong to no partition
+}
+
+// newExporter checks --where and --against, and sets in opt what the export needs of the incident.
+func newExporter(c *logdir.Case, o *exportOptions, opt *incident.Options, t *exportTarget) (x *exporter, err error) {
+	x = &exporter{app: t.app, o: o, target: t}
+	opt.Transactions, opt.Compare = true, o.lost
+	if x.where, err = newExportWhere(o.where); err == nil && o.against != "" {
+		err = x.takeAgainst(c, opt)
+	}
+	return x, err
+}
+
+// run exports every partition, commits the target and prints the report.
+func (x *exporter) run(ctx context.Context, s exportSource) error {
+	a, o, t := x.app, x.o, x.target
+	x.exportSource, x.judge = s, s.inc.TransactionJudge(incident.TransactionOptions{})
+	x.text = report.Export{Out: o.out, Lost: o.lost, Redacted: o.redact, Full: s.paths.Full || s.paths.Proof, Unread: len(s.errors()),
+		Next: func(p string) string { return s.paths.Again("check", "--partition", p) }}
 	if err := x.target.begin(x); err != nil {
 		return err
 	}
@@ -267,9 +283,7 @@ func exportCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 			if ctx.Err() != nil {
 				return errInterrupted
 			}
-			for _, e := range p.Errors {
-				a.complain("%s", e)
-			}
+			a.complainAll(p.Errors)
 			return x.nothing(err)
 		}
 	}
@@ -277,8 +291,8 @@ func exportCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 	if ctx.Err() != nil {
 		return errInterrupted
 	}
-	s.explainErrors()
-	x.text.Unread = x.scope.Errors
+	a.complainAll(s.errors())
+
 	if n := len(x.text.Untold); n > 0 {
 		a.fail(exitIncomplete)
 		for _, line := range x.text.LeftOutLines() {
@@ -336,7 +350,7 @@ func (x *exporter) finish() error {
 		return x.text.Print(a.stderr)
 	case x.lines != nil:
 		x.lines.LeftOut(&x.text)
-		x.lines.ExportSummary(a.bits, x.text.List, x.scope.Errors, x.o.redact)
+		x.lines.ExportSummary(a.bits, x.text.List, x.text.Unread, x.o.redact)
 		return x.lines.Err()
 	}
 	return x.text.Print(a.stdout)

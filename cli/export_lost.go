@@ -10,6 +10,8 @@ import (
 	"kafsck/commitment"
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/internal/archive"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report"
@@ -18,7 +20,7 @@ import (
 
 // takeAgainst makes the broker of --against the leader of all partitions there.
 func (x *exporter) takeAgainst(c *logdir.Case, opt *incident.Options) error {
-	host, err := realPath(x.o.against)
+	host, err := archive.RealPath(x.o.against)
 	if err != nil {
 		return fmt.Errorf("--against %s: %w", x.o.against, segment.PlainCause(err))
 	}
@@ -81,7 +83,7 @@ func (x *exporter) lostOf(ctx context.Context, p *incident.Partition, out *repor
 		return nil // deleted on purpose, as kafsck loss has it: nothing is lost
 	}
 	x.text.AddLosses(p)
-	x.app.fail(undeterminedBits(p))
+	x.app.fail(verdict.HotCopyStatus(p))
 	log, why := x.newLog(p)
 	if log == nil {
 		x.text.LeaveOut(p, why)

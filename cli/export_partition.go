@@ -19,11 +19,9 @@ import (
 func (x *exporter) partition(ctx context.Context, p *incident.Partition) error {
 	if len(p.Errors) > 0 {
 		x.app.fail(exitIncomplete)
-		x.scope.Errors += len(p.Errors)
+		x.text.Unread += len(p.Errors)
 		if x.o.lost {
-			for _, e := range p.Errors {
-				x.app.complain("%s", e)
-			}
+			x.app.complainAll(p.Errors)
 		} else if !p.Ruling.Judged && !x.o.fromSet {
 			return fmt.Errorf("%s: a copy could not be read", p.Name)
 		}

@@ -78,11 +78,11 @@ func (t *exportTarget) begin(x *exporter) error {
 	}
 	if t.writes() && a.json && !a.quiet {
 		x.lines = a.jsonWriter("export")
-		x.lines.Notes(x.c.Notes)
+		x.lines.Notes(x.inc.Case.Notes)
 		x.lines.Errors(x.errors())
 	}
 	if !t.writes() {
-		t.one.json.Notes(x.c.Notes)
+		t.one.json.Notes(x.inc.Case.Notes)
 		t.one.json.Errors(x.errors())
 	}
 	return nil
@@ -90,12 +90,12 @@ func (t *exportTarget) begin(x *exporter) error {
 
 func (t *exportTarget) writer(w io.Writer) *exportWriter {
 	if t.format == formatParquet {
-		p := export.NewParquet(w, "kafsck "+version(), t.redact)
+		p := export.NewParquet(w, "kafsck "+t.app.version, t.redact)
 		return &exportWriter{Write: p.Write, parquet: p}
 	}
 	lines := export.NewJSONL(w)
 	lines.Redact = t.redact
-	return &exportWriter{Write: lines.Write, json: report.NewJSON(w, "export", version()), redact: t.redact}
+	return &exportWriter{Write: lines.Write, json: report.NewJSON(w, "export", t.app.version), redact: t.redact}
 }
 
 // partition is where a partition's records go.
@@ -168,10 +168,10 @@ func (t *exportTarget) noteLeftOut(x *exporter) error {
 		if err != nil {
 			return err
 		}
-		return errors.Join(write(report.NewJSON(f, "export", version())), f.Close())
+		return errors.Join(write(report.NewJSON(f, "export", t.app.version)), f.Close())
 	case t.one.parquet != nil:
 		var lines strings.Builder
-		err := write(report.NewJSON(&lines, "export", version()))
+		err := write(report.NewJSON(&lines, "export", t.app.version))
 		t.one.parquet.SetLeftOut(lines.String())
 		return err
 	}
@@ -184,7 +184,7 @@ func (t *exportTarget) commit(x *exporter) error {
 		return fmt.Errorf("writing the result: %w", err)
 	}
 	if t.one != nil {
-		if err := t.one.close(t.app.bits, x.text.List, x.scope.Errors); err != nil {
+		if err := t.one.close(t.app.bits, x.text.List, x.text.Unread); err != nil {
 			return fmt.Errorf("writing the result: %w", err)
 		}
 	}

@@ -41,7 +41,7 @@ func named(name string) matcher {
 // numbered matches a partition by number, by range of numbers, or by name.
 func numbered(topic string, partition int32) matcher {
 	return func(pattern string) bool {
-		if number := itoa(partition); named(number)(pattern) || named(topic+"-"+number)(pattern) {
+		if number := fmt.Sprint(partition); named(number)(pattern) || named(topic+"-"+number)(pattern) {
 			return true
 		}
 		if strings.ContainsFunc(pattern, func(r rune) bool { return r == ',' || unicode.IsLetter(r) }) {

@@ -12,6 +12,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/parse"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -141,10 +142,10 @@ func groupsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 	s.scope.Errors += len(failed)
 	for _, p := range g.Partitions {
 		p.Story.Errors = nil // counted among g.Errors
-		s.scope.Add(p.Story, absent(p.Story))
+		s.scope.Add(p.Story, verdict.AbsentBrokers(p.Story))
 	}
 	for p := range s.inc.Logs(ctx, views.Wants()) {
-		s.scope.Add(p, absent(p))
+		s.scope.Add(p, verdict.AbsentBrokers(p))
 		views.Meet(p)
 		failed = slices.Concat(failed, p.Errors)
 	}
@@ -164,14 +165,7 @@ func groupsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 		}
 		s.notUsed(o.groups.unmatched("--group", found))
 	}
-	if !slices.ContainsFunc(g.Partitions, func(p *incident.InternalPartition) bool { return p.From != nil }) {
-		a.fail(exitIncomplete) // nothing can be told of any group
-	}
-	for _, v := range views {
-		if v.Harmed() > 0 {
-			a.fail(exitFindings)
-		}
-	}
+	a.fail(verdict.GroupsStatus(g, views))
 	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: homeless,
 		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0}
 	switch {
@@ -188,9 +182,7 @@ func groupsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 	}
 	s.progress.finish()
 	s.explainErrors()
-	for _, e := range failed {
-		a.complain("%s", e)
-	}
+	a.complainAll(failed)
 	return done(ctx, err)
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -93,7 +94,7 @@ func runHistory(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 
 // historyCase is runHistory for inputs that are discovered already.
 func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *historyOptions, opt incident.Options) error {
-	r := &historyRun{app: a, o: o, stories: map[storyKey]*incident.PartitionHistory{}}
+	r := &historyRun{app: a, o: o}
 	s, err := r.open(cmd, c, args, opt)
 	if err != nil {
 		return err
@@ -101,15 +102,15 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 	defer s.close()
 	window := incident.HistoryOptions{FromMs: o.from.ms, ToMs: o.to.ms}
 	r.histories = s.inc.Histories(window)
-	r.index()
+	r.elections = verdict.NewElections(r.histories)
 	if !o.all && len(opt.ServerLogs) > 0 {
-		r.truncated(s.inc)
+		r.elections.NeedTruncated(s.inc, o.input.selects)
 	}
 	if err := r.known(); err != nil {
 		return err
 	}
 	s.notUsed(o.input.unmatched(c, metadataPartitions(s.inc)...))
-	s.progress = a.newProgress(r.bytes(c))
+	s.progress = a.newProgress(logBytes(c, r.reads))
 	skew := incident.TimelineOptions{Skew: o.skew, FromMs: window.FromMs, ToMs: window.ToMs}
 	var line *incident.Timeline
 	if o.all {
@@ -122,12 +123,10 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 	s.scope.HotCopies = s.inc.HotCopies
 	t := &report.History{Paths: s.paths, Scope: &s.scope, Histories: r.histories, Limit: o.limit, Churn: o.churn}
 	var failed []logdir.PathError
-	if o.all || len(r.needed) > 0 {
-		for p := range s.partitions(ctx, r.bits) {
+	if o.all || len(r.elections.Needed) > 0 {
+		for p := range s.partitions(ctx, r.elections.Add) {
 			read := len(p.Errors)
-			r.other(p)
 			t.Add(p)
-			a.fail(undeterminedBits(p))
 			if line != nil {
 				line.Add(p)
 				s.scope.Errors += len(p.Errors) - read
@@ -147,7 +146,7 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 			a.fail(exitIncomplete)
 			s.scope.Errors += len(h.Errors)
 		}
-		a.fail(metadataBits(h))
+		a.fail(verdict.MetadataStatus(h))
 	}
 	var rows *report.Timeline
 	if line != nil {
@@ -182,7 +181,7 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 	}
 	r.complain(failed)
 	s.explainErrors()
-	t.Timeline, t.Others = rows, r.others
+	t.Timeline, t.Others = rows, r.elections.Others
 	t.Notes(c.Notes)
 	return done(ctx, t.Print(a.stdout))
 }
@@ -192,18 +191,12 @@ type historyRun struct {
 	app       *app
 	o         *historyOptions
 	histories []*incident.History
-	stories   map[storyKey]*incident.PartitionHistory
-	// others are partitions with losses that no unclean election in the metadata accounts for.
-	others []*incident.Partition
-	// needed are the names of partitions whose logs have to be read, nil before that is known.
-	needed map[string]bool
+	elections *verdict.Elections // nil until the metadata are read
 }
 
-// storyKey names a partition as the logs know it.
-type storyKey struct {
-	cluster   *incident.Cluster
-	id        string // "" where the directory does not tell
-	partition string
+// reads reports whether the logs of a partition have to be read.
+func (r *historyRun) reads(topic string, partition int32) bool {
+	return r.o.input.selects(topic, partition) && (r.o.all || r.elections == nil || r.elections.Needed[fmt.Sprintf("%s-%d", topic, partition)])
 }
 
 // open reads the metadata. Partition directories are no condition: a controller has none.
@@ -218,9 +211,7 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 		r.app.fail(exitIncomplete)
 	}
 	opt.Compare = true
-	opt.Match = func(topic string, partition int32) bool {
-		return r.o.input.selects(topic, partition) && (r.o.all || r.needed == nil || r.needed[fmt.Sprintf("%s-%d", topic, partition)])
-	}
+	opt.Match = r.reads
 	opt.Progress = func(n int64) {
 		if s.progress != nil {
 			s.progress.add(n)
@@ -237,57 +228,6 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
 	s.paths = s.newPaths(cmd, args, &r.o.input, len(opt.ServerLogs) > 0)
 	return s, nil
-}
-
-// index finds the partitions whose logs are needed: those of which it is the question
-// what an unclean election lost.
-func (r *historyRun) index() {
-	needed := map[string]bool{}
-	for _, h := range r.histories {
-		for _, p := range h.Partitions {
-			r.stories[storyKey{h.Cluster, p.Topic.ID.String(), p.Name}] = p
-			if p.Topic.RemovedAt < 0 {
-				r.stories[storyKey{h.Cluster, "", p.Name}] = p
-			}
-			for i := range p.Unclean {
-				if !p.Unclean[i].SameLeader && p.Topic.RemovedAt < 0 {
-					needed[p.Name] = true
-				}
-			}
-		}
-	}
-	r.needed = needed
-}
-
-// truncated adds the partitions of which a text log tells that something was cut off: its
-// lines may be all that is left of it.
-func (r *historyRun) truncated(inc *incident.Incident) {
-	for _, cl := range inc.Clusters {
-		for _, b := range cl.Brokers {
-			for _, d := range b.Dirs {
-				for _, p := range d.Partitions {
-					if r.o.input.selects(p.Topic, p.Partition) && !r.needed[p.Name()] && inc.CutByServerLog(cl, p.Topic, p.Partition) {
-						r.needed[p.Name()] = true
-					}
-				}
-			}
-		}
-	}
-}
-
-// other keeps what is to be said of losses that belong to none of the unclean elections.
-func (r *historyRun) other(p *incident.Partition) {
-	x := r.stories[storyKey{p.Cluster, p.TopicID, p.Name}]
-	slim := &incident.Partition{Name: p.Name, Topic: p.Topic, Number: p.Number, TopicID: p.TopicID, Cluster: p.Cluster, Ruling: p.Ruling}
-	for i := range p.Losses {
-		if l := &p.Losses[i]; l.Counts() && (x == nil || !x.Tells(l)) {
-			slim.Losses = append(slim.Losses, *l)
-		}
-	}
-	if len(slim.Losses) > 0 {
-		r.others = append(r.others, slim)
-		r.app.fail(exitFindings)
-	}
 }
 
 // metadataPartitions lists the partitions that the cluster metadata know.
@@ -332,64 +272,6 @@ func (r *historyRun) known() error {
 	return usagef("no partition directory matches --topic and --partition")
 }
 
-// bytes is the size of the logs that will be read.
-func (r *historyRun) bytes(c *logdir.Case) int64 {
-	var n int64
-	for p := range c.AllPartitions() {
-		if !r.o.input.selects(p.Topic, p.Partition) || !r.o.all && !r.needed[p.Name()] {
-			continue
-		}
-		for _, seg := range p.Segments {
-			if seg.Log != nil {
-				n += max(seg.Log.Size, 0)
-			}
-		}
-	}
-	return n
-}
-
-// bits joins the story of a partition's logs with its history, and gives its exit bits.
-func (r *historyRun) bits(p *incident.Partition) int {
-	x := r.stories[storyKey{p.Cluster, p.TopicID, p.Name}]
-	if x == nil {
-		return 0
-	}
-	x.Join(p)
-	bits := 0
-	for i := range x.Unclean {
-		u := &x.Unclean[i]
-		switch {
-		case u.Lost == incident.LostYes, u.Lost == incident.LostMaybe:
-			bits |= exitFindings
-		case u.Lost == incident.LostUnknown && len(u.AskFor) > 0:
-			bits |= exitIncomplete
-		case u.Lost == incident.LostUnknown:
-			bits |= judgedBits(p)
-		}
-	}
-	return bits
-}
-
-// metadataBits: metadata that are not what a healthy cluster leaves behind.
-func metadataBits(h *incident.History) int {
-	if h.Log == nil {
-		if len(h.Unreadable()) > 0 {
-			return exitFindings
-		}
-		return 0
-	}
-	if len(h.Log.Gaps) > 0 {
-		return exitFindings
-	}
-	for i := range h.Copies {
-		c := &h.Copies[i]
-		if c.Line.ForkAt >= 0 || len(c.Log.Damaged)+c.Log.DamagedDropped > 0 {
-			return exitFindings
-		}
-	}
-	return 0
-}
-
 // lines writes the JSON lines.
 func (r *historyRun) lines(j *report.JSON, rows *report.Timeline) {
 	for _, h := range r.histories {
@@ -405,7 +287,7 @@ func (r *historyRun) lines(j *report.JSON, rows *report.Timeline) {
 		}
 		j.BrokerHistories(h)
 	}
-	for _, p := range r.others {
+	for _, p := range r.elections.Others {
 		j.Losses(p)
 	}
 	if rows != nil {
@@ -416,12 +298,8 @@ func (r *historyRun) lines(j *report.JSON, rows *report.Timeline) {
 
 // complain tells of failed reads on stderr.
 func (r *historyRun) complain(failed []logdir.PathError) {
-	for _, e := range failed {
-		r.app.complain("%s", e)
-	}
+	r.app.complainAll(failed)
 	for _, h := range r.histories {
-		for _, e := range h.Errors {
-			r.app.complain("%s", e)
-		}
+		r.app.complainAll(h.Errors)
 	}
 }

@@ -21,7 +21,7 @@ func addFullFlag(cmd *cobra.Command) {
 func (s *session) newPaths(cmd *cobra.Command, args []string, in *inputOptions, serverLogs bool) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	return &report.Paths{
-		Typed: locate(s.c), Again: s.again(cmd, args), Ambiguous: s.ambiguous(in), Mixed: report.MixedClusters(s.c.Brokers),
+		Typed: locate(s.c), Again: s.again(cmd, args), Ambiguous: ambiguous(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: serverLogs, Full: full, Proof: len(in.partitions) > 0, OutDir: outsideOf(args),
 	}
 }

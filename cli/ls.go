@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -45,7 +46,7 @@ func lsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, arg
 		return err
 	}
 	defer s.close()
-	bits := func(*incident.Partition) int { return 0 }
+	bits := func(*incident.Partition) verdict.Status { return 0 }
 	switch {
 	case a.json:
 		j := a.jsonWriter("ls")

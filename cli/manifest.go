@@ -16,6 +16,7 @@ import (
 
 	"kafsck/internal/outfile"
 	"kafsck/internal/rofs"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/report"
@@ -260,7 +261,7 @@ func (a *app) printManifest(ctx context.Context, files, others []listed) error {
 	}
 	shown := func(s string) string { return s }
 	if isTerminal(a.rawOut) {
-		shown = report.Escape // a list for sha256sum needs the bytes; a person must not be driven by them
+		shown = visible.Escape // a list for sha256sum needs the bytes; a person must not be driven by them
 	}
 	_, err := a.sums(ctx, files, func(l *listed, sum string) error {
 		if a.quiet {

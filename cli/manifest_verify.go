@@ -148,7 +148,7 @@ func (a *app) cite(ctx context.Context, name string, args []string) (*manifest.C
 	}
 	if i := slices.IndexFunc(held, func(f report.InputFile) bool { return f.State != manifest.Same }); i >= 0 {
 		return nil, &failure{exitRefused, fmt.Errorf("the inputs are not those of %s (%s: %s). Give the PATHs that the list was made of; all differences: %s",
-			visible.Word(name), visible.Word(held[i].Path), held[i].State, report.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))}
+			visible.Word(name), visible.Word(held[i].Path), held[i].State, visible.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))}
 	}
 	return &manifest.Citation{File: name, SHA256: sum, Files: len(held)}, nil
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -9,8 +10,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/internal/archive"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
-	"kafsck/report"
 )
 
 // locate returns the function that gives a shown path the way the user would
@@ -101,7 +102,7 @@ func againOf(cmd *cobra.Command, args []string) func(verb string, extra ...strin
 		for _, a := range args {
 			words = append(words, notFlag(a))
 		}
-		return report.Command(words...)
+		return visible.Command(words...)
 	}
 }
 
@@ -147,11 +148,11 @@ func carried(cmd, verb *cobra.Command, extra []string) []string {
 		switch v := f.Value.(type) {
 		case *brokerFlag:
 			for _, b := range *v {
-				flags = append(flags, "--broker", itoa(b.ID)+"="+b.Path)
+				flags = append(flags, "--broker", fmt.Sprint(b.ID)+"="+b.Path)
 			}
 		case *leaderFlag:
 			for name, id := range sorted(*v) {
-				flags = append(flags, "--leader", name+"="+itoa(id))
+				flags = append(flags, "--leader", name+"="+fmt.Sprint(id))
 			}
 		case *globFlag:
 			if named || f.Name != "topic" && f.Name != "partition" {
@@ -181,7 +182,7 @@ func carried(cmd, verb *cobra.Command, extra []string) []string {
 			for _, l := range *logs {
 				word := l.path
 				if l.broker >= 0 {
-					word = itoa(l.broker) + "=" + l.path
+					word = fmt.Sprint(l.broker) + "=" + l.path
 				}
 				flags = append(flags, "--server-log", word)
 			}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/repair"
@@ -21,7 +22,7 @@ func (s *session) planning() *planning { return &planning{s: s, hashing: &progre
 
 // seen takes a partition that was judged.
 func (p *planning) seen(x *incident.Partition) {
-	p.s.scope.Add(x, absent(x))
+	p.s.scope.Add(x, verdict.AbsentBrokers(x))
 	if p.unread = append(p.unread, x.Errors...); len(x.Errors) > 0 {
 		p.s.app.fail(exitIncomplete)
 	}

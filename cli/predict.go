@@ -15,13 +15,3 @@ follower takes to catch up. Nothing is ever performed.`,
 	cmd.AddCommand(newPredictStartCommand(a), newPredictLeaderCommand(a), newPredictCatchupCommand(a))
 	return cmd
 }
-
-func predictionBits(findings, incomplete bool) (bits int) {
-	if findings {
-		bits |= exitFindings
-	}
-	if incomplete {
-		bits |= exitIncomplete
-	}
-	return bits
-}

@@ -13,6 +13,8 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/parse"
+	"kafsck/internal/verdict"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report"
@@ -60,8 +62,8 @@ whether it had been committed. Nothing is ever performed.` + pathHelp + exitHelp
   kafsck predict catchup --follower 3 --throttle 50MiB --write-rate 8MB copies/
   kafsck predict catchup --follower 3 --leader orders-0=2 copies/broker-2 copies/broker-3
 
-  1 TiB to fetch takes ` + report.Duration(tebibyteSeconds(1)) + ` at 1 MiB/s, and ` + report.Duration(tebibyteSeconds(50)) + ` at 50 MiB/s. While
-  producers write 25 MiB/s to the same partitions, it takes ` + report.Duration(tebibyteSeconds(50-25)) + ` at
+  1 TiB to fetch takes ` + words.Duration(tebibyteSeconds(1)) + ` at 1 MiB/s, and ` + words.Duration(tebibyteSeconds(50)) + ` at 50 MiB/s. While
+  producers write 25 MiB/s to the same partitions, it takes ` + words.Duration(tebibyteSeconds(50-25)) + ` at
   50 MiB/s, and never ends at 25 MiB/s.`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runCatchup(cmd.Context(), a, cmd, args, o) },
@@ -122,7 +124,7 @@ func catchupCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 	var list []incident.FollowerCatchup
 	var untold []incident.CatchupUntold
 	names := map[string]bool{}
-	bits := func(p *incident.Partition) int {
+	bits := func(p *incident.Partition) verdict.Status {
 		names[p.Name] = true
 		before := len(p.Errors)
 		found, not := p.Catchups(ctx, how)
@@ -132,12 +134,8 @@ func catchupCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 		untold = append(untold, unread...)
 		if not != nil {
 			untold = append(untold, *not)
-			return exitIncomplete
 		}
-		if len(unread) > 0 {
-			return exitIncomplete
-		}
-		return 0
+		return verdict.StatusOf(false, not != nil || len(unread) > 0)
 	}
 	for p := range s.partitions(ctx, bits) {
 		switch {
@@ -145,9 +143,7 @@ func catchupCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 			j.Ruling(p)
 			j.Errors(p.Errors)
 		case a.quiet:
-			for _, e := range p.Errors {
-				a.complain("%s", e)
-			}
+			a.complainAll(p.Errors)
 		}
 	}
 	s.progress.finish()
@@ -163,7 +159,7 @@ func catchupCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 		Throttle: float64(o.throttle), LeaderThrottle: float64(o.leaderThrottle), Move: float64(o.moveThrottle),
 		Write: o.write.all, WriteOf: o.write.of, DeleteDelay: o.deleteDelay, InForce: s.inc.RatesInForce(),
 	})
-	a.fail(catchupBits(plan))
+	a.fail(verdict.CatchupStatus(plan))
 	switch {
 	case j != nil:
 		j.Catchups(plan, s.inc.ThrottlesInForce(plan), how.Version)
@@ -187,16 +183,6 @@ func unreadReplicas(p *incident.Partition, follower *int32) []incident.CatchupUn
 		}
 	}
 	return out
-}
-
-// catchupBits: a follower that throws something away, or does not get to the end.
-func catchupBits(p *incident.CatchupPlan) int {
-	for i := range p.Followers {
-		if t := &p.Followers[i]; t.Way == broker.Rebuild || t.Truncates() || t.Never() {
-			return exitFindings
-		}
-	}
-	return 0
 }
 
 // rateFlag is a number of bytes a second.

@@ -127,15 +127,15 @@ func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdi
 	var failed error
 	err = s.give(ctx, answer{
 		verb: "predict leader", judged: true,
-		bits: func(p *incident.Partition) int {
+		bits: func(p *incident.Partition) verdict.Status {
 			t.Add(p)
-			return leadershipBits(p)
+			return verdict.LeadershipStatus(p)
 		},
 		later: func() {
 			if t.HasSteps() { // a fault in any other partition can keep a broker from starting
 				how := broker.StartOptions{Version: opt.Leadership.Version, NowMs: time.Now().UnixMilli()}
 				t.Starts, failed = s.inc.Start(ctx, incident.StartOptions{StartOptions: how, VersionGiven: opt.Leadership.VersionGiven})
-				a.fail(predictionBits(len(verdict.FailingStarts(t.Starts)) > 0, false))
+				a.fail(verdict.StatusOf(len(verdict.FailingStarts(t.Starts)) > 0, false))
 			}
 			if dir != nil && failed == nil {
 				failed = writeElectionFiles(dir, t.Files())
@@ -163,14 +163,6 @@ func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdi
 		},
 	})
 	return cmp.Or(err, failed)
-}
-
-func leadershipBits(p *incident.Partition) int {
-	if p.Leadership == nil {
-		return 0
-	}
-	v := verdict.ChooseLeader(p)
-	return predictionBits(v.Findings, v.Incomplete)
 }
 
 // writeElectionFiles writes the files that the printed commands read into a new directory.

@@ -104,7 +104,7 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 		a.fail(exitIncomplete)
 	}
 	for _, b := range starts.Brokers {
-		a.fail(startBits(verdict.NodeEffects(b)))
+		a.fail(verdict.StartStatus(verdict.NodeEffects(b)))
 		for _, failed := range b.Errors {
 			if !slices.ContainsFunc(s.errors(), func(x logdir.PathError) bool { return x.Error() == failed.Error() }) {
 				s.inc.Errors = append(s.inc.Errors, failed)
@@ -114,7 +114,7 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 	}
 	return s.give(ctx, answer{
 		verb: "predict start",
-		bits: func(p *incident.Partition) int { return startBits(new(verdict.StartTally).Add(p)) },
+		bits: func(p *incident.Partition) verdict.Status { return verdict.StartStatus(new(verdict.StartTally).Add(p)) },
 		whole: func(j *report.JSON) {
 			for _, b := range starts.Brokers {
 				j.BrokerStart(b)
@@ -127,5 +127,3 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 		},
 	})
 }
-
-func startBits(e verdict.StartEffects) int { return predictionBits(e.Findings(), e.Incomplete()) }

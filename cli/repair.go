@@ -14,6 +14,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/archive"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/apply"
@@ -113,7 +114,7 @@ func runRepairEpochs(ctx context.Context, a *app, cmd *cobra.Command, args []str
 	inputs := slices.Concat(args, o.with)
 	var keepOut []string
 	for _, in := range inputs {
-		if host, err := realPath(in); err == nil {
+		if host, err := archive.RealPath(in); err == nil {
 			keepOut = append(keepOut, host)
 		}
 	}
@@ -126,9 +127,6 @@ func runRepairEpochs(ctx context.Context, a *app, cmd *cobra.Command, args []str
 	}
 	return repairEpochsCase(ctx, a, cmd, c, args, o, keepOut)
 }
-
-// realPath is the absolute path without symbolic links, as logdir gives it.
-func realPath(path string) (string, error) { return archive.RealPath(path) }
 
 // outcome gives a refusal its exit code.
 func outcome(err error) error {
@@ -172,7 +170,7 @@ func repairEpochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir
 		}
 		return beside
 	})
-	for p := range s.partitions(ctx, func(*incident.Partition) int { return 0 }) {
+	for p := range s.partitions(ctx, func(*incident.Partition) verdict.Status { return 0 }) {
 		unread = append(unread, p.Errors...)
 		if len(unread) > 0 {
 			continue
@@ -209,7 +207,7 @@ func repairEpochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir
 		if aside = append(aside, unwritable...); len(aside) > 0 {
 			a.fail(exitIncomplete)
 		}
-		if err := t.write(o, append(keepOut, around(c)...), files); err != nil {
+		if err := t.write(o.out, o.changed, append(keepOut, around(c)...), files); err != nil {
 			stop = outcome(err)
 		} else {
 			ctx = a.written(ctx)
@@ -220,15 +218,13 @@ func repairEpochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir
 
 func (a *app) printRepairedEpochs(ctx context.Context, s *session, files []report.RepairedFile, unread []logdir.PathError, stop error, out string) error {
 	if f, ok := errors.AsType[*failure](stop); ok {
-		a.fail(f.bits)
+		a.bits |= f.bits
 		for i := range files {
 			files[i].Written = ""
 		}
 	}
 	if !a.json || stop == nil {
-		for _, e := range unread {
-			a.complain("%s", e)
-		}
+		a.complainAll(unread)
 	}
 	switch {
 	case a.json:
@@ -337,11 +333,11 @@ func (t *repairTargets) writable(files []report.RepairedFile) (kept []report.Rep
 }
 
 // write has the files written that should be, and notes their names.
-func (t *repairTargets) write(o *repairEpochsOptions, keepOut []string, files []report.RepairedFile) error {
+func (t *repairTargets) write(out string, onlyChanged bool, keepOut []string, files []report.RepairedFile) error {
 	var list []apply.File
 	for i := range files {
 		p := files[i].Plan
-		if !p.Changed && o.changed {
+		if !p.Changed && onlyChanged {
 			continue
 		}
 		dir, ok := t.below(p.Inputs[0].Partition)
@@ -354,7 +350,7 @@ func (t *repairTargets) write(o *repairEpochsOptions, keepOut []string, files []
 	if len(list) == 0 {
 		return nil
 	}
-	return apply.Epochs(o.out, keepOut, list)
+	return apply.Epochs(out, keepOut, list)
 }
 
 // noPart reports whether a path is a link that was not followed, under a name that

@@ -140,10 +140,8 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 		Seen: func(p *incident.Partition) {
 			work.seen(p)
 			t.Add(p)
-			if len(p.Undetermined) > 0 {
-				a.fail(exitIncomplete)
-			}
-			if bits := undecodedBits(p); bits != 0 {
+			a.fail(verdict.HotCopyStatus(p))
+			if bits := verdict.DecodeStatus(p); bits != 0 {
 				a.fail(bits)
 				t.Undecoded = true
 			}
@@ -180,9 +178,7 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 		j.Summary(&s.scope, a.bits, false)
 		return done(ctx, j.Err())
 	}
-	for _, e := range slices.Concat(s.errors(), work.unread) {
-		a.complain("%s", e)
-	}
+	a.complainAll(slices.Concat(s.errors(), work.unread))
 	if a.quiet {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"kafsck/internal/archive"
 	"kafsck/internal/fixture"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -182,7 +183,7 @@ func TestRepairLiveWitness(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Brokers[1].Dirs[0].Live = true
-	root, err := realPath(own)
+	root, err := archive.RealPath(own)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/internal/visible"
 	"kafsck/repair/apply"
 	"kafsck/report"
 )
@@ -82,7 +83,7 @@ func runRepairUndo(ctx context.Context, a *app, path string) error {
 	}
 	fmt.Fprintf(a.stdout, "UNDONE  the repair of plan %s: %s\n", u.Plan, strings.Join(did, ", "))
 	for _, r := range u.Roots {
-		fmt.Fprintf(a.stdout, "  %s\n", report.Escape(r))
+		fmt.Fprintf(a.stdout, "  %s\n", visible.Escape(r))
 	}
 	return nil
 }

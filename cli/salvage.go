@@ -9,6 +9,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/repair"
 	"kafsck/repair/apply"
 	"kafsck/report"
@@ -133,18 +134,11 @@ func runSalvage(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 		return err
 	}
 	if len(plan.Salvaged.Partitions) == 0 {
-		for _, e := range work.unread {
-			a.complain("%s", e)
-		}
+		a.complainAll(work.unread)
 		s.explainErrors()
 		return s.nothingFound(args)
 	}
-	if gaps, _ := plan.Salvaged.Gaps(); gaps > 0 || plan.Salvaged.Apart() {
-		a.fail(exitFindings)
-	}
-	if slices.ContainsFunc(plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Root < 0 || p.Revives || p.TransactionCount > 0 }) {
-		a.fail(exitFindings)
-	}
+	a.fail(verdict.SalvageStatus(plan.Salvaged))
 	plan.Paths, plan.Manifest = args, s.scope.Manifest
 	if err := file.write(plan); err != nil {
 		return err
@@ -168,9 +162,7 @@ func runSalvage(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 		j.Summary(&s.scope, a.bits, false)
 		return done(ctx, j.Err())
 	}
-	for _, e := range slices.Concat(s.errors(), work.unread) {
-		a.complain("%s", e)
-	}
+	a.complainAll(slices.Concat(s.errors(), work.unread))
 	if a.quiet {
 		return nil
 	}

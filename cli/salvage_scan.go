@@ -17,6 +17,8 @@ import (
 	"kafsck/broker"
 	"kafsck/checkpoint"
 	"kafsck/internal/rofs"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/repair/apply"
@@ -177,11 +179,9 @@ func runSalvageScan(ctx context.Context, a *app, cmd *cobra.Command, args []stri
 	if err != nil {
 		return &failure{exitIncomplete, err}
 	}
-	a.fail(carvedBits(found))
+	a.fail(verdict.CarvingStatus(found))
 	if opt.Known != nil && !a.json {
-		for _, e := range opt.Known.Errors {
-			a.complain("%s", e)
-		}
+		a.complainAll(opt.Known.Errors)
 	}
 	t := &report.Carving{Carving: found, PlanFile: o.plan, Typed: args, WithOut: scanAgain(cmd, o, args)}
 	t.Join = func(partition string, dirs []string) string {
@@ -214,9 +214,7 @@ func runSalvageScan(ctx context.Context, a *app, cmd *cobra.Command, args []stri
 	case a.quiet:
 		return nil
 	}
-	for _, e := range found.KnownErrors {
-		a.complain("%s", e)
-	}
+	a.complainAll(found.KnownErrors)
 	return done(ctx, t.Print(a.stdout))
 }
 
@@ -239,24 +237,6 @@ func (a *app) writeCarved(ctx context.Context, t *report.Carving, file *planFile
 	return err
 }
 
-// carvedBits: 1 where something is missing, damaged or doubtful, or nothing was found; 2 where not all
-// was searched.
-func carvedBits(t *repair.Carving) int {
-	bits := 0
-	if len(t.Logs) == 0 || t.Embedded+t.Lone+t.Loose+t.Amid+t.Damaged > 0 {
-		bits |= exitFindings
-	}
-	for i := range t.Logs {
-		if len(t.Logs[i].Holes)+len(t.Logs[i].Doubts) > 0 {
-			bits |= exitFindings
-		}
-	}
-	if t.Stats.Unread+t.Stats.Untested+t.Unsorted > 0 || len(t.KnownErrors) > 0 {
-		bits |= exitIncomplete
-	}
-	return bits
-}
-
 func carvedBytes(t *repair.Carving) int64 {
 	var n int64
 	for i := range t.Logs {
@@ -271,5 +251,5 @@ func scanAgain(cmd *cobra.Command, o *salvageOptions, args []string) string {
 	for _, p := range args {
 		words = append(words, notFlag(p))
 	}
-	return report.Command(append(words, "--out", "carved")...)
+	return visible.Command(append(words, "--out", "carved")...)
 }

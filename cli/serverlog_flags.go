@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -40,9 +41,7 @@ func (f *serverLogFlag) Set(s string) error {
 	return nil
 }
 
-// readServerLogs reads the logs that the user named. One that cannot be opened is bad usage:
-// the answer would not be the one asked for. A read that fails later, such as that of a .gz that
-// is cut, leaves the lines before it; File.Err tells.
+// readServerLogs reads the logs of --server-log in the zone of --server-log-zone.
 func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, error) {
 	zone, err := serverlog.ParseZone(o.serverLogZone)
 	if o.serverLogZone == "" {
@@ -54,11 +53,16 @@ func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, er
 	if cmd.Flags().Changed("server-log-zone") && len(o.serverLogs) == 0 {
 		return nil, usagef("--server-log-zone needs --server-log FILE")
 	}
-	a := appOf(cmd)
+	return readLogFiles(cmd.Context(), appOf(cmd), o.serverLogs, serverlog.Options{Zone: zone, Match: selectionOf(cmd)})
+}
+
+// readLogFiles reads the files and folders of --server-log, each file once. A read that fails midway,
+// as in a truncated .gz, keeps the lines before it and sets File.Err.
+func readLogFiles(ctx context.Context, a *app, values serverLogFlag, opt serverlog.Options) ([]*serverlog.File, error) {
 	var files []sideFile
 	var writers []int32
 	var total int64
-	for _, value := range o.serverLogs {
+	for _, value := range values {
 		found, err := a.sideFiles(value.path)
 		if err != nil {
 			return nil, usagef("--server-log: %v", err)
@@ -80,9 +84,10 @@ func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, er
 		if err != nil {
 			return nil, usagef("--server-log: %v", err)
 		}
-		log, _ := serverlog.Read(cmd.Context(), file.name, counted{r, bar}, serverlog.Options{Zone: zone, Broker: writers[i], Match: selectionOf(cmd)})
+		opt.Broker = writers[i]
+		log, _ := serverlog.Read(ctx, file.name, counted{r, bar}, opt)
 		r.Close()
-		if cmd.Context().Err() != nil {
+		if ctx.Err() != nil {
 			return nil, errInterrupted
 		}
 		logs = append(logs, log)

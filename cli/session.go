@@ -14,6 +14,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/internal/wire"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -62,7 +63,7 @@ func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *in
 	if !opt.FilesOnly {
 		s.read = in.selects
 	}
-	s.progress = a.newProgress(s.bytes(in))
+	s.progress = a.newProgress(logBytes(c, in.selects))
 	opt.Progress = s.progress.add
 	if opt.Files || opt.Tell {
 		opt.Salvaged = salvageGaps(c)
@@ -237,11 +238,10 @@ func (s *session) nothingFound(args []string) error {
 	return fmt.Errorf("nothing of Kafka's in %s: %s, no log directory (meta.properties, replication-offset-checkpoint), no folder of those", strings.Join(args, ", "), what)
 }
 
-// bytes is the size of all selected .log files, for progress.
-func (s *session) bytes(in *inputOptions) int64 {
-	var n int64
-	for p := range s.c.AllPartitions() {
-		if !in.selects(p.Topic, p.Partition) {
+// logBytes returns the size of the .log files of the selected partitions.
+func logBytes(c *logdir.Case, selects func(topic string, partition int32) bool) (n int64) {
+	for p := range c.AllPartitions() {
+		if !selects(p.Topic, p.Partition) {
 			continue
 		}
 		for _, seg := range p.Segments {
@@ -255,13 +255,13 @@ func (s *session) bytes(in *inputOptions) int64 {
 
 // ambiguous finds partition names that exist under several topic ids or
 // clusters.
-func (s *session) ambiguous(in *inputOptions) map[string]bool {
+func ambiguous(c *logdir.Case, in *inputOptions) map[string]bool {
 	type identity struct {
 		id      wire.UUID
 		cluster string
 	}
 	first, out := map[string]identity{}, map[string]bool{}
-	for p := range s.c.AllPartitions() {
+	for p := range c.AllPartitions() {
 		if !in.selects(p.Topic, p.Partition) || !p.HasTopicID && p.LogDir.Broker.ClusterID == "" {
 			continue
 		}
@@ -279,10 +279,10 @@ func (s *session) ambiguous(in *inputOptions) map[string]bool {
 
 // partitions judges all partitions, counts them, and collects the exit bits that
 // bits gives. It ends early when the user interrupts: then the context says so.
-func (s *session) partitions(ctx context.Context, bits func(*incident.Partition) int) iter.Seq[*incident.Partition] {
+func (s *session) partitions(ctx context.Context, bits func(*incident.Partition) verdict.Status) iter.Seq[*incident.Partition] {
 	return func(yield func(*incident.Partition) bool) {
 		for p := range s.inc.Partitions(ctx) {
-			s.scope.Add(p, absent(p))
+			s.scope.Add(p, verdict.AbsentBrokers(p))
 			s.app.fail(bits(p))
 			if len(p.Errors) > 0 {
 				s.app.fail(exitIncomplete)
@@ -303,24 +303,7 @@ func (s *session) explainErrors() {
 	if s.inc != nil {
 		list = s.errors()
 	}
-	for _, e := range list {
-		s.app.complain("%s", e)
-	}
-}
-
-// absent are the brokers that by the metadata have a replica of p and none among
-// the inputs.
-func absent(p *incident.Partition) []int32 {
-	if p.TopicID == "" || len(p.Changes) == 0 {
-		return nil
-	}
-	var out []int32
-	for _, id := range p.Changes[len(p.Changes)-1].Replicas {
-		if !slices.ContainsFunc(p.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) {
-			out = append(out, id)
-		}
-	}
-	return out
+	s.app.complainAll(list)
 }
 
 // done turns the end of a loop over partitions into the command's error.

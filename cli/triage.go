@@ -45,7 +45,7 @@ func triageCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
 			v.AddFindings(later)
-			a.fail(int(v.Status()))
+			a.fail(v.Status())
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
 		lines: func(j *report.JSON, p *incident.Partition) {

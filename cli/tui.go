@@ -162,7 +162,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 		return nil, err
 	}
 	return &tui.Source{
-		Incident: s.inc, Findings: s.findings, Bytes: s.bytes(b.input),
+		Incident: s.inc, Findings: s.findings, Bytes: logBytes(c, b.input.selects),
 		Typed: s.paths.Typed, Close: s.close,
 	}, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/parse"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report"
@@ -136,7 +137,7 @@ func txnsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, a
 			}
 		}
 	}
-	bits := func(p *incident.Partition) int {
+	bits := func(p *incident.Partition) verdict.Status {
 		tx = judge.Judge(ctx, p)
 		fail(p, tx.Errors...)
 		fail(p, judge.Errors()[told:]...)
@@ -144,10 +145,7 @@ func txnsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, a
 		if o.filtered() {
 			tx.Keep(o.keeps)
 		}
-		if tx.Counts() {
-			return exitFindings
-		}
-		return 0
+		return verdict.StatusOf(tx.Counts(), false)
 	}
 	// each calls f for every finished transaction of a copy that is asked for, until f is done.
 	each := func(p *incident.Partition, c *incident.Copy, f func(x *replica.Transaction, id string) bool) {

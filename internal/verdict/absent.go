@@ -6,6 +6,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/kraft"
+	"kafsck/logdir"
 )
 
 // PassedOver returns the brokers that have not followed since an unclean election of another one,
@@ -43,4 +44,14 @@ func WhyUndetermined(p *incident.Partition) string {
 		return p.Ruling.Reason + "; there was an unclean election, so keep broker " + passed[0].Name + " stopped: it may hold the last copy of records"
 	}
 	return p.Ruling.Reason
+}
+
+// AbsentBrokers returns the brokers that have a replica of p by the metadata, but are not among the inputs.
+func AbsentBrokers(p *incident.Partition) []int32 {
+	if p.TopicID == "" || len(p.Changes) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(p.Changes[len(p.Changes)-1].Replicas), func(id int32) bool {
+		return slices.ContainsFunc(p.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
+	})
 }

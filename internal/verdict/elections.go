@@ -1,0 +1,93 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/incident"
+)
+
+// Elections relates the unclean elections in the metadata to the losses that the logs show.
+type Elections struct {
+	// Needed names the partitions whose logs have to be read.
+	Needed map[string]bool
+	// Others holds the losses that no unclean election accounts for.
+	Others []*incident.Partition
+
+	histories map[historyKey]*incident.PartitionHistory
+}
+
+type historyKey struct {
+	cluster            *incident.Cluster
+	topicID, partition string // topicID is "" for a directory without one
+}
+
+// NewElections finds the partitions in which an unclean election may have lost records.
+func NewElections(histories []*incident.History) *Elections {
+	e := &Elections{Needed: map[string]bool{}, histories: map[historyKey]*incident.PartitionHistory{}}
+	for _, h := range histories {
+		for _, p := range h.Partitions {
+			e.histories[historyKey{h.Cluster, p.Topic.ID.String(), p.Name}] = p
+			if p.Topic.RemovedAt >= 0 {
+				continue
+			}
+			e.histories[historyKey{h.Cluster, "", p.Name}] = p
+			if slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) {
+				e.Needed[p.Name] = true
+			}
+		}
+	}
+	return e
+}
+
+// NeedTruncated adds the selected partitions that a server log shows to have been truncated: its
+// lines may be the only trace of the loss.
+func (e *Elections) NeedTruncated(inc *incident.Incident, selects func(topic string, partition int32) bool) {
+	for _, cl := range inc.Clusters {
+		for _, b := range cl.Brokers {
+			for _, d := range b.Dirs {
+				for _, p := range d.Partitions {
+					if selects(p.Topic, p.Partition) && !e.Needed[p.Name()] && inc.CutByServerLog(cl, p.Topic, p.Partition) {
+						e.Needed[p.Name()] = true
+					}
+				}
+			}
+		}
+	}
+}
+
+// Add joins a judged partition with its history and returns its status.
+func (e *Elections) Add(p *incident.Partition) Status {
+	status := HotCopyStatus(p)
+	h := e.histories[historyKey{p.Cluster, p.TopicID, p.Name}]
+	if h != nil {
+		h.Join(p)
+		for _, u := range h.Unclean {
+			status |= StatusOf(u.Lost == incident.LostYes || u.Lost == incident.LostMaybe,
+				u.Lost == incident.LostUnknown && (len(u.AskFor) > 0 || !p.Ruling.Judged))
+		}
+	}
+	other := &incident.Partition{Name: p.Name, Topic: p.Topic, Number: p.Number, TopicID: p.TopicID, Cluster: p.Cluster, Ruling: p.Ruling}
+	for i := range p.Losses {
+		if l := &p.Losses[i]; l.Counts() && (h == nil || !h.Tells(l)) {
+			other.Losses = append(other.Losses, *l)
+		}
+	}
+	if len(other.Losses) > 0 {
+		e.Others = append(e.Others, other)
+		status |= Problem
+	}
+	return status
+}
+
+// MetadataStatus is Problem if the metadata are damaged or have a gap, or their copies fork.
+func MetadataStatus(h *incident.History) Status {
+	if h.Log == nil {
+		return StatusOf(len(h.Unreadable()) > 0, false)
+	}
+	problem := len(h.Log.Gaps) > 0
+	for i := range h.Copies {
+		c := &h.Copies[i]
+		problem = problem || c.Line.ForkAt >= 0 || len(c.Log.Damaged)+c.Log.DamagedDropped > 0
+	}
+	return StatusOf(problem, false)
+}

@@ -1,0 +1,83 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/repair"
+)
+
+// StatusOf combines the two bits of a Status.
+func StatusOf(problem, incomplete bool) (s Status) {
+	if problem {
+		s |= Problem
+	}
+	if incomplete {
+		s |= Incomplete
+	}
+	return s
+}
+
+// HotCopyStatus is Incomplete if a copy of a running broker leaves open whether records are lost.
+func HotCopyStatus(p *incident.Partition) Status { return StatusOf(false, len(p.Undetermined) > 0) }
+
+// DecodeStatus is Incomplete if some batches were too large to decode their records.
+func DecodeStatus(p *incident.Partition) Status {
+	return StatusOf(false, slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == "records-not-decoded" }))
+}
+
+// CheckStatus is the status of a partition in kafsck check.
+func (q Question) CheckStatus(p *incident.Partition) Status {
+	return q.FindingStatus(p.Findings) | DecodeStatus(p) | HotCopyStatus(p)
+}
+
+// DiffStatus is the status of a partition in kafsck diff.
+func DiffStatus(p *incident.Partition) Status {
+	return StatusOf(Diverges(p), !p.Ruling.Judged) | HotCopyStatus(p)
+}
+
+// EpochsStatus is Problem for a wrong epoch file, a batch with an unconfirmed epoch, or diverged replicas.
+func EpochsStatus(e *incident.Epochs) Status {
+	return StatusOf(slices.ContainsFunc(e.Copies, func(c incident.CopyEpochs) bool { return !c.Agree || c.SuspectCount > 0 }) ||
+		slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool { return p.Parted }), false)
+}
+
+// GroupsStatus is Problem if a group cannot resume, and Incomplete if no commits could be read at all.
+func GroupsStatus(g *incident.Groups, views incident.GroupViews) Status {
+	return StatusOf(slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Harmed() > 0 }),
+		!slices.ContainsFunc(g.Partitions, func(p *incident.InternalPartition) bool { return p.From != nil }))
+}
+
+// StartStatus is the status of a predicted start.
+func StartStatus(e StartEffects) Status { return StatusOf(e.Findings(), e.Incomplete()) }
+
+// LeadershipStatus is the status of a partition in kafsck predict leader.
+func LeadershipStatus(p *incident.Partition) Status {
+	if p.Leadership == nil {
+		return 0
+	}
+	choice := ChooseLeader(p)
+	return StatusOf(choice.Findings, choice.Incomplete)
+}
+
+// CatchupStatus is Problem if a follower drops data or never catches up.
+func CatchupStatus(p *incident.CatchupPlan) Status {
+	return StatusOf(slices.ContainsFunc(p.Followers, func(t incident.TimedCatchup) bool { return t.Way == broker.Rebuild || t.Truncates() || t.Never() }), false)
+}
+
+// SalvageStatus is Problem if the result lacks batches, revives deleted keys or changes the outcome of a transaction.
+func SalvageStatus(s *repair.Salvaged) Status {
+	gaps, _ := s.Gaps()
+	return StatusOf(gaps > 0 || s.Apart() ||
+		slices.ContainsFunc(s.Partitions, func(p repair.SalvagedPartition) bool { return p.Root < 0 || p.Revives || p.TransactionCount > 0 }), false)
+}
+
+// CarvingStatus is Problem if a scan found no log, or anything missing, damaged or doubtful. It is
+// Incomplete if part of the file was not searched.
+func CarvingStatus(c *repair.Carving) Status {
+	doubtful := slices.ContainsFunc(c.Logs, func(l repair.CarvedLog) bool { return len(l.Holes)+len(l.Doubts) > 0 })
+	return StatusOf(len(c.Logs) == 0 || c.Embedded+c.Lone+c.Loose+c.Amid+c.Damaged > 0 || doubtful,
+		c.Stats.Unread+c.Stats.Untested+c.Unsorted > 0 || len(c.KnownErrors) > 0)
+}
