@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 
+	"github.com/spf13/cobra"
+
 	"kafsck/incident"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
@@ -33,13 +35,25 @@ type answer struct {
 }
 
 // inputs are the arguments of a verb that judges: discovered directories and options.
-func (a *app) inputs(args []string, in *inputOptions, judge func() (incident.Options, error)) (*logdir.Case, incident.Options, error) {
-	opt, err := judge()
+func (a *app) inputs(cmd *cobra.Command, args []string, in *inputOptions, judge *judgeOptions) (*logdir.Case, incident.Options, error) {
+	opt, err := judge.options(cmd)
 	if err != nil {
 		return nil, opt, err
 	}
 	c, err := a.discover(args, in.brokers)
 	return c, opt, err
+}
+
+// judging returns the RunE of a verb that needs nothing done before its inputs are loaded.
+func judging[O any](a *app, in *inputOptions, judge *judgeOptions, o O,
+	run func(context.Context, *app, *cobra.Command, *logdir.Case, []string, O, incident.Options) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		c, opt, err := a.inputs(cmd, args, in, judge)
+		if err != nil {
+			return err
+		}
+		return run(cmd.Context(), a, cmd, c, args, o, opt)
+	}
 }
 
 // give gives the answer in the form that was asked for.

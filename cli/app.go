@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -198,10 +199,14 @@ func (a *app) jsonWriter(command string) *report.JSON {
 }
 
 // needPaths is the argument rule of commands that take PATH...
-func needPaths(cmd *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return usagef("%s needs a PATH: a log directory, a partition directory, or a folder of several", cmd.CommandPath()).
-			hint("%s", cmd.UseLine())
+var needPaths = needArgs(math.MaxInt, "a PATH: a log directory, a partition directory, or a folder of several")
+
+// needArgs accepts from one to most arguments, and otherwise says what the command needs.
+func needArgs(most int, what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 || len(args) > most {
+			return usagef("%s needs %s", cmd.CommandPath(), what).hint("%s", cmd.UseLine())
+		}
+		return nil
 	}
-	return nil
 }

@@ -6,9 +6,8 @@ import (
 	"io/fs"
 	"strings"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/internal/rofs"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -42,9 +41,9 @@ func (x *changed) look(f *logdir.File) {
 		x.failed = append(x.failed, logdir.PathError{Path: f.Path, Err: fmt.Errorf("asking whether it changed: %w", segment.PlainCause(err))})
 		return
 	case info.Size() > f.Size:
-		what = fmt.Sprintf("grew by %s bytes", humanize.Comma(info.Size()-f.Size))
+		what = fmt.Sprintf("grew by %s bytes", words.Comma(info.Size()-f.Size))
 	case info.Size() < f.Size:
-		what = fmt.Sprintf("shrank by %s bytes", humanize.Comma(f.Size-info.Size()))
+		what = fmt.Sprintf("shrank by %s bytes", words.Comma(f.Size-info.Size()))
 	case !info.ModTime().Equal(f.ModTime):
 		what = "was written to"
 	default:
@@ -65,10 +64,10 @@ func (x *changed) notes() []logdir.Note {
 	}
 	text := fmt.Sprintf("%s %s while it was read", x.paths[0], x.first)
 	if x.n > 1 {
-		text = fmt.Sprintf("%s .log files changed while they were read: %s %s; ", humanize.Comma(int64(x.n)), x.paths[0], x.first)
+		text = fmt.Sprintf("%s .log files changed while they were read: %s %s; ", words.Comma(x.n), x.paths[0], x.first)
 		text += "also " + strings.Join(x.paths[1:], ", ")
 		if more := x.n - len(x.paths); more > 0 {
-			text += fmt.Sprintf(" and %s more", humanize.Comma(int64(more)))
+			text += fmt.Sprintf(" and %s more", words.Comma(more))
 		}
 	}
 	text += ": a process is writing here, and what is said of the end of these logs may hold no longer. For a certain answer stop the broker, or look at a copy."
@@ -82,17 +81,13 @@ func (s *session) changes() []logdir.Note {
 		return nil
 	}
 	var x changed
-	for _, b := range s.c.Brokers {
-		for _, d := range b.Dirs {
-			for _, p := range partitionsOf(d) {
-				if p != d.Metadata && !s.read(p.Topic, p.Partition) {
-					continue
-				}
-				for _, seg := range p.Segments {
-					if seg.Log != nil {
-						x.look(seg.Log)
-					}
-				}
+	for _, p := range allPartitions(s.c) {
+		if p != p.LogDir.Metadata && !s.read(p.Topic, p.Partition) {
+			continue
+		}
+		for _, seg := range p.Segments {
+			if seg.Log != nil {
+				x.look(seg.Log)
 			}
 		}
 	}

@@ -35,7 +35,7 @@ func TestChangedWhileRead(t *testing.T) {
 			return triageCase(t.Context(), a, &cobra.Command{Use: "kafsck"}, c, []string{dir}, &triageOptions{}, incident.Options{})
 		},
 		"dump": func(a *app, c *logdir.Case) error {
-			d := newDumper(a, &dumpOptions{offsets: everyOffset, values: "auto"})
+			d := newDumper(a, &dumpOptions{values: "auto"})
 			d.wholeCase(t.Context(), c)
 			return d.finish(t.Context())
 		},

@@ -58,7 +58,7 @@ start repairs is a note.
   kafsck check --level records --topic orders copies/
   kafsck explain batch-crc-mismatch`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runCheck(cmd.Context(), a, cmd, args, o) },
+		RunE: judging(a, &o.input, &o.judge, o, checkCase),
 	}
 	o.input.addFlags(cmd.Flags())
 	o.input.addManifest(cmd.Flags())
@@ -71,15 +71,7 @@ start repairs is a note.
 	return cmd
 }
 
-func runCheck(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *checkOptions) error {
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
-	if err != nil {
-		return err
-	}
-	return checkCase(ctx, a, cmd, c, args, o, opt)
-}
-
-// checkCase is runCheck for inputs that are discovered already.
+// checkCase runs the verb on discovered inputs.
 func checkCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *checkOptions, opt incident.Options) error {
 	var err error
 	if opt.RemoteSegments, err = o.remote.read(a, c); err != nil {

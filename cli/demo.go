@@ -3,7 +3,6 @@ package cli
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -213,16 +212,9 @@ func runExtract(a *app, dir string) error {
 	if dir == "" {
 		return usagef("--extract needs the name of a directory to write")
 	}
-	err := extractDemo(dir)
-	a.finished = err == nil
-	if err != nil {
-		if errors.Is(err, outfile.ErrExists) {
-			return &failure{exitRefused, fmt.Errorf("%s exists and is not empty; nothing was written", dir)}
-		}
-		return &failure{exitIncomplete, err}
-	}
-	if a.quiet {
-		return nil
+	err := refuseExisting(dir, extractDemo(dir))
+	if a.finished = err == nil; err != nil || a.quiet {
+		return err
 	}
 	dir = notFlag(dir)
 	if dir == "demo" {

@@ -30,7 +30,7 @@ compared with the leader's, or with all others where nobody leads.` + pathHelp +
 		Example: `  kafsck diff copies/
   kafsck diff --partition orders-3 broker-1/ broker-2/`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runDiff(cmd.Context(), a, cmd, args, o) },
+		RunE: judging(a, &o.input, &o.judge, o, diffCase),
 	}
 	o.input.addFlags(cmd.Flags())
 	o.input.addManifest(cmd.Flags())
@@ -40,15 +40,7 @@ compared with the leader's, or with all others where nobody leads.` + pathHelp +
 	return cmd
 }
 
-func runDiff(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *diffOptions) error {
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
-	if err != nil {
-		return err
-	}
-	return diffCase(ctx, a, cmd, c, args, o, opt)
-}
-
-// diffCase is runDiff for inputs that are discovered already.
+// diffCase runs the verb on discovered inputs.
 func diffCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *diffOptions, opt incident.Options) error {
 	opt.Compare = true
 	s, err := a.openCase(cmd, c, args, &o.input, opt)

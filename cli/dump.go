@@ -7,13 +7,12 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strconv"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/internal/parse"
+	"kafsck/internal/words"
 	"kafsck/report"
 )
 
@@ -33,7 +32,7 @@ type dumpOptions struct {
 }
 
 func newDumpCommand(a *app) *cobra.Command {
-	opt := dumpOptions{offsets: everyOffset, values: valueFormat(report.ValueAuto)}
+	opt := dumpOptions{values: valueFormat(report.ValueAuto)}
 	cmd := &cobra.Command{
 		Use:   "dump FILE|PATH...",
 		Short: "Show what is in log segments, index files and checkpoint files",
@@ -67,12 +66,7 @@ counts.
   kafsck dump --epochs 7.. --where 'codec == "zstd" && producerId == 4000' broker-1/orders-0
   kafsck dump --records --where 'header("trace") == "a17" || value == nil' broker-1/orders-0
   kafsck dump --indexes --times 2026-11-30T01:52:00Z..2026-11-30T01:53:00Z broker-1/orders-0`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return usagef("%s needs a FILE or PATH", cmd.CommandPath()).hint("%s", cmd.UseLine())
-			}
-			return nil
-		},
+		Args: needArgs(math.MaxInt, "a FILE or PATH"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return runDump(cmd.Context(), a, args, &opt)
 		},
@@ -86,10 +80,10 @@ counts.
 	flags.Var(&opt.times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or a count since 1970")
 	flags.Var(&opt.epochs, "epochs", "only batches and records of the leader epochs `A..B`, both included; A.., ..B or N")
 	flags.Var(&opt.where, "where", "only lines of which this `EXPR` holds: 'codec == \"zstd\" && offset >= 1000'; see above")
-	flags.Var(&opt.values, "value-format", "how keys and values are shown: "+joinFormats(", ")+"; JSON has base64")
+	flags.Var(&opt.values, "value-format", "how keys and values are shown: "+words.Join(report.ValueFormats, ", ")+"; JSON has base64")
 	flags.BoolVar(&opt.full, "full", false, "do not cut long keys, values and lists")
 	flags.BoolVar(&opt.strict, "strict", false, "exit 1 for records of a type or version that kafsck does not know, and name each")
-	flags.Var(&opt.as, "as", "decode every FILE as this `KIND`, whatever its name: "+kindNames(", "))
+	flags.Var(&opt.as, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dumpKinds, ", "))
 	addDumpFormat(a, cmd)
 	return cmd
 }
@@ -137,7 +131,7 @@ func (d *dumper) finish(ctx context.Context) error {
 		d.a.fail(exitIncomplete)
 	}
 	if d.sum.Files > 0 && (d.where != nil && !d.named || d.where == nil && d.opt.ranged() && d.sum.Batches == 0 && d.sum.Entries == 0) {
-		if d.indexes || d.opt.positions.set || d.opt.times.set || d.opt.epochs.set || d.where != nil {
+		if d.indexes || d.opt.positions.given || d.opt.times.given || d.opt.epochs.given || d.where != nil {
 			d.out.Note("Nothing matches %s", d.opt.ranges())
 		} else {
 			d.out.Note("No batch holds any of the offsets %s.", d.opt.offsets.String())
@@ -160,43 +154,6 @@ func (d *dumper) finish(ctx context.Context) error {
 	return err
 }
 
-// offsetRange is the value of --offsets, both ends included.
-type offsetRange struct{ first, last int64 }
-
-var everyOffset = offsetRange{math.MinInt64, math.MaxInt64}
-
-func (r *offsetRange) String() string {
-	if *r == everyOffset {
-		return ""
-	}
-	if r.first == r.last {
-		return strconv.FormatInt(r.first, 10)
-	}
-	var b strings.Builder
-	if r.first != math.MinInt64 {
-		fmt.Fprint(&b, r.first)
-	}
-	b.WriteString("..")
-	if r.last != math.MaxInt64 {
-		fmt.Fprint(&b, r.last)
-	}
-	return b.String()
-}
-
-func (r *offsetRange) Type() string { return "range" }
-
-// Set parses A..B, A.., ..B and N.
-func (r *offsetRange) Set(s string) error {
-	span, err := parse.Numbers(s, "offset", math.MaxInt64)
-	if err == nil {
-		*r = offsetRange{span.First, span.Last}
-	}
-	return err
-}
-
-// meets reports whether any offset of first … last, both included, is in the range.
-func (r *offsetRange) meets(first, last int64) bool { return first <= r.last && last >= r.first }
-
 // valueFormat is the value of --value-format.
 type valueFormat report.ValueFormat
 
@@ -205,16 +162,8 @@ func (f *valueFormat) Type() string   { return "format" }
 
 func (f *valueFormat) Set(s string) error {
 	if s = parse.Word(s); !slices.Contains(report.ValueFormats, report.ValueFormat(s)) {
-		return fmt.Errorf("want %s", joinFormats(", "))
+		return fmt.Errorf("want %s", words.Join(report.ValueFormats, ", "))
 	}
 	*f = valueFormat(s)
 	return nil
-}
-
-func joinFormats(sep string) string {
-	names := make([]string, len(report.ValueFormats))
-	for i, f := range report.ValueFormats {
-		names[i] = string(f)
-	}
-	return strings.Join(names, sep)
 }

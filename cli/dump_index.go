@@ -24,38 +24,21 @@ type indexDump struct {
 }
 
 // index decodes an index file or a snapshot.
-func (d *dumper) index(ctx context.Context, t *dumpTarget) {
-	f, err := t.file.Open()
-	if err != nil {
-		d.failed(t.shown, segment.PlainCause(err))
-		return
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		d.failed(t.shown, segment.PlainCause(err))
-		return
-	}
-	x := &indexDump{d: d, t: t, file: f, size: info.Size(), base: max(t.base, 0)}
-	d.sum.Files++
-	d.sum.Bytes += x.size
+func (d *dumper) index(ctx context.Context, t *dumpTarget, f rofs.File, size int64) error {
 	if !d.opt.hasValues(t.kind) {
 		d.out.Note("%s: nothing in a .%s has all that %s asks for", t.shown, t.kind, d.opt.ranges())
-		return
+		return nil
 	}
+	x := &indexDump{d: d, t: t, file: f, size: size, base: max(t.base, 0)}
 	switch t.kind {
 	case dumpIndex:
-		err = x.offsets(ctx)
+		return x.offsets(ctx)
 	case dumpTimeIndex:
-		err = x.times(ctx)
+		return x.times(ctx)
 	case dumpTxnIndex:
-		err = x.aborted(ctx)
-	case dumpSnapshot:
-		err = x.snapshot(ctx)
+		return x.aborted(ctx)
 	}
-	if err != nil {
-		d.failed(t.shown, segment.PlainCause(err))
-	}
+	return x.snapshot(ctx)
 }
 
 // announce names the file, at once or, where a range was asked for, with the first entry in it:
@@ -155,7 +138,7 @@ func (x *indexDump) offsets(ctx context.Context) error {
 			flaw.Damage = "the position is below 0"
 		}
 		switch {
-		case !opt.offsets.meets(e.Offset, e.Offset) || !opt.positions.meets(e.Position, e.Position):
+		case !opt.offsets.contains(e.Offset) || !opt.positions.contains(e.Position):
 		case zero:
 			x.zero(e.Number)
 		case !x.d.where.match(query.Line{Kind: query.IndexEntry, Offset: &e, OutOfOrder: flaw.OutOfOrder, Damage: flaw.Damage}):
@@ -191,7 +174,7 @@ func (x *indexDump) times(ctx context.Context) error {
 			flaw.Damage = "the timestamp is below 0"
 		}
 		switch {
-		case !opt.offsets.meets(e.Offset, e.Offset) || !opt.times.meets(e.Timestamp, e.Timestamp):
+		case !opt.offsets.contains(e.Offset) || !opt.times.contains(e.Timestamp):
 		case zero:
 			x.zero(e.Number)
 		case !x.d.where.match(query.Line{Kind: query.TimeEntry, Time: &e, OutOfOrder: flaw.OutOfOrder, Damage: flaw.Damage}):
@@ -246,9 +229,9 @@ func (x *indexDump) snapshot(ctx context.Context) error {
 			return nil
 		}
 		e := &s.Producers[i]
-		in := opt.offsets == everyOffset || e.HasBatch() && opt.offsets.meets(e.FirstOffset(), e.LastOffset) ||
+		in := !opt.offsets.given || e.HasBatch() && opt.offsets.meets(e.FirstOffset(), e.LastOffset) ||
 			e.CurrentTxnFirstOffset >= 0 && opt.offsets.meets(e.CurrentTxnFirstOffset, max(e.LastOffset, e.CurrentTxnFirstOffset))
-		if in && opt.times.meets(e.Timestamp, e.Timestamp) && x.d.where.match(query.Line{Kind: query.Producer, Producer: e, Number: int64(i)}) {
+		if in && opt.times.contains(e.Timestamp) && x.d.where.match(query.Line{Kind: query.Producer, Producer: e, Number: int64(i)}) {
 			x.entry()
 			x.d.out.Producer(i, e)
 		}

@@ -118,7 +118,7 @@ func TestDumpRanges(t *testing.T) {
 		{" 5 .. 9 ", 5, 9, "5..9"},
 	} {
 		var r byteRange
-		if err := r.Set(c.text); err != nil || r != (byteRange{true, c.first, c.last}) || r.String() != c.shown {
+		if err := r.Set(c.text); err != nil || r != (byteRange{bounds{true, c.first, c.last}}) || r.String() != c.shown {
 			t.Errorf("%q: %+v, %v", c.text, r, err)
 		}
 	}
@@ -134,7 +134,7 @@ func TestDumpRanges(t *testing.T) {
 		{"0..1", 0, 1},
 	} {
 		var r timeRange
-		if err := r.Set(c.text); err != nil || r != (timeRange{true, c.first, c.last}) {
+		if err := r.Set(c.text); err != nil || r != (timeRange{bounds{true, c.first, c.last}}) {
 			t.Errorf("%q: %+v, %v", c.text, r, err)
 		}
 		var again timeRange

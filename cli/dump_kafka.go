@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"math"
 	"path/filepath"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/internal/rofs"
+	"kafsck/internal/words"
 	"kafsck/internaltopic"
 	"kafsck/report"
 	"kafsck/segment"
@@ -70,11 +70,7 @@ func (k *kafkaFlags) options() (report.KafkaOptions, error) {
 	}{{k.keyDecoder, "key-decoder-class", &opt.Parser.Key}, {k.valueDecoder, "value-decoder-class", &opt.Parser.Value}} {
 		d := report.KafkaDecoder(strings.TrimPrefix(c.class, kafkaDecoderPackage))
 		if !slices.Contains(report.KafkaDecoders, d) || string(d) == c.class {
-			var known []string
-			for _, d := range report.KafkaDecoders {
-				known = append(known, kafkaDecoderPackage+string(d))
-			}
-			return opt, usagef("--%s %s: kafsck does not have this class", c.flag, c.class).hint("it has %s", strings.Join(known, ", "))
+			return opt, usagef("--%s %s: kafsck does not have this class", c.flag, c.class).hint("it has %s", kafkaDecoderPackage+words.Join(report.KafkaDecoders, ", "+kafkaDecoderPackage))
 		}
 		*c.to = d
 	}
@@ -280,5 +276,3 @@ func baseOffset(name string) (int64, error) {
 	}
 	return n, nil
 }
-
-func isMissing(err error) bool { return errors.Is(err, fs.ErrNotExist) }

@@ -3,8 +3,6 @@ package cli
 import (
 	"encoding/binary"
 	"path/filepath"
-	"strconv"
-	"strings"
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
@@ -181,8 +179,4 @@ func (p *kafkaPairs) each(yield func(a, b int64, why byte)) {
 		yield(last, last+e, buf[n+m])
 		buf = buf[n+m+1:]
 	}
-}
-
-func pairText(first string, a int64, second string, b int64) string {
-	return strings.Join([]string{first, strconv.FormatInt(a, 10), second, strconv.FormatInt(b, 10)}, "")
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"io/fs"
 	"iter"
 	"math"
 	"path/filepath"
@@ -48,7 +49,7 @@ func (d *kafkaDump) openIndex(path, name string) *kafkaIndex {
 		d.threw(path, "%s has %d bytes, more than the %d of the largest segment", beside, x.logSize, math.MaxInt32)
 	}
 	if x.f, x.size, err = d.open(path); err != nil {
-		if isMissing(err) && x.log != nil { // Kafka makes an empty file, and throws then
+		if errors.Is(err, fs.ErrNotExist) && x.log != nil { // Kafka makes an empty file, and throws then
 			d.threw(path, "there is no such file")
 		} else {
 			d.unread(path, err)
@@ -258,9 +259,6 @@ func (w *kafkaWalk) reaches(offset int64) bool {
 		if w.far = max(w.far, last); last >= offset {
 			return true
 		}
-	}
-	if w.far < offset {
-		w.far = max(w.far, 0)
 	}
 	return false
 }

@@ -87,7 +87,7 @@ func (l *kafkaLog) print(ctx context.Context, f rofs.File, name string) {
 		threw, isThrew := errors.AsType[*kafkaThrew](err)
 		switch {
 		case err == nil:
-			l.batch(ctx, &b)
+			l.batch(&b)
 			continue
 		case err == errKafkaEnd:
 			if rest := c.size - c.pos; rest > 0 && d.k.maxBytes == math.MaxInt32 {
@@ -104,14 +104,14 @@ func (l *kafkaLog) print(ctx context.Context, f rofs.File, name string) {
 }
 
 // batch prints a batch and, with deep iteration, its records.
-func (l *kafkaLog) batch(ctx context.Context, b *kafkaBatch) {
+func (l *kafkaLog) batch(b *kafkaBatch) {
 	valid, err := l.chain.valid(b)
 	if err != nil {
 		l.d.unread(l.path, err)
 		return
 	}
 	if b.magic < 2 {
-		l.legacy(ctx, b, valid)
+		l.legacy(b, valid)
 		return
 	}
 	if len(b.head) < batch.HeaderSize {
@@ -124,12 +124,12 @@ func (l *kafkaLog) batch(ctx context.Context, b *kafkaBatch) {
 		return
 	}
 	if l.d.deep {
-		l.records(ctx, b.pos, b.total, &batch.View{Header: h, Raw: b.raw})
+		l.records(b.pos, b.total, &batch.View{Header: h, Raw: b.raw})
 	}
 }
 
 // records prints those of a batch of magic 2 or above.
-func (l *kafkaLog) records(ctx context.Context, pos, total int64, v *batch.View) {
+func (l *kafkaLog) records(pos, total int64, v *batch.View) {
 	switch {
 	case total < batch.HeaderSize:
 		l.d.threw(l.path, "batch at position %d: it is shorter than its header", pos)
@@ -158,9 +158,6 @@ func (l *kafkaLog) records(ctx context.Context, pos, total int64, v *batch.View)
 			l.d.threw(l.path, "record with offset %d: %s", r.Offset, err)
 		}
 	}
-	if l.d.stopped(ctx) {
-		return
-	}
 }
 
 func (l *kafkaLog) tooLarge(pos, total int64) {
@@ -182,7 +179,7 @@ func (l *kafkaLog) recordsEnd(pos int64, err error) {
 }
 
 // legacy prints a message of magic 0 or 1 and what is in it.
-func (l *kafkaLog) legacy(ctx context.Context, b *kafkaBatch, valid bool) {
+func (l *kafkaLog) legacy(b *kafkaBatch, valid bool) {
 	if b.magic < 0 {
 		l.d.out.LegacyCut(b.offset)
 		l.d.threw(l.path, "message at position %d: magic %d", b.pos, b.magic)
@@ -235,7 +232,7 @@ func (l *kafkaLog) behind(ctx context.Context, f rofs.File, threw *kafkaThrew) {
 		zeros = zeros && frame.Kind == segment.Zeros
 		if frame.Kind == segment.Batch || frame.Kind == segment.Legacy {
 			found++
-			l.frame(ctx, &frame)
+			l.frame(&frame)
 		}
 	}
 	switch {
@@ -250,14 +247,14 @@ func (l *kafkaLog) behind(ctx context.Context, f rofs.File, threw *kafkaThrew) {
 }
 
 // frame prints a batch that kafsck found beyond Kafka's reach.
-func (l *kafkaLog) frame(ctx context.Context, f *segment.Frame) {
+func (l *kafkaLog) frame(f *segment.Frame) {
 	b := kafkaBatch{pos: f.Pos, total: f.Len, magic: 2, raw: f.Raw}
 	if f.Kind == segment.Legacy {
 		b.magic, b.offset = f.Legacy.Magic, f.Legacy.Offset
 	}
 	if f.Raw != nil {
 		b.head = f.Raw[:min(batch.HeaderSize, len(f.Raw))]
-		l.batch(ctx, &b)
+		l.batch(&b)
 		return
 	}
 	valid := !errors.Is(f.Damage, batch.ErrCRC)

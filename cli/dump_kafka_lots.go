@@ -122,7 +122,7 @@ func (x *kafkaLots) receive(ctx context.Context) {
 		for i := range lot.batches {
 			b := &lot.batches[i]
 			raw := lot.raw[b.from:b.to:b.to]
-			x.l.batch(ctx, &kafkaBatch{pos: b.pos, total: int64(len(raw)), magic: 2, head: raw[:batch.HeaderSize], raw: raw})
+			x.l.batch(&kafkaBatch{pos: b.pos, total: int64(len(raw)), magic: 2, head: raw[:batch.HeaderSize], raw: raw})
 		}
 		return
 	}

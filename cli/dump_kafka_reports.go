@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -59,7 +60,7 @@ func (d *kafkaDump) report(r *kafkaReports, title, first, second string, order i
 		rep := r.of[file]
 		fmt.Fprintln(d.a.stderr, title+file)
 		rep.pairs.inOrder(order, func(a, b int64, why byte) {
-			fmt.Fprintln(d.a.stderr, pairText(first, a, second, b))
+			fmt.Fprintf(d.a.stderr, "%s%d%s%d\n", first, a, second, b)
 			if not := rep.isFalse(why); not != "" {
 				d.a.complain("a false report: %s", not)
 			}
@@ -85,15 +86,7 @@ func (p *kafkaPairs) inOrder(order int, yield func(a, b int64, why byte)) {
 	}
 	list := make([]pair, 0, p.n)
 	p.each(func(a, b int64, why byte) { list = append(list, pair{a, b, why}) })
-	slices.SortStableFunc(list, func(x, y pair) int {
-		switch {
-		case x.a < y.a:
-			return -1
-		case x.a > y.a:
-			return 1
-		}
-		return 0
-	})
+	slices.SortStableFunc(list, func(x, y pair) int { return cmp.Compare(x.a, y.a) })
 	kept := list[:0]
 	for i, x := range list {
 		if i+1 < len(list) && list[i+1].a == x.a {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"io"
 	"path/filepath"
@@ -304,9 +305,7 @@ func (l *kafkaLookup) entry(i int64) (offset, position int64, err error) {
 		}
 	}
 	b := l.block[at-l.at:]
-	word := func(b []byte) int64 {
-		return int64(int32(uint32(b[0])<<24 | uint32(b[1])<<16 | uint32(b[2])<<8 | uint32(b[3])))
-	}
+	word := func(b []byte) int64 { return int64(int32(binary.BigEndian.Uint32(b))) }
 	return l.base + word(b), word(b[4:]), nil
 }
 

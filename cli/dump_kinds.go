@@ -3,10 +3,12 @@ package cli
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
 	"kafsck/internal/parse"
+	"kafsck/internal/words"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )
@@ -90,10 +92,8 @@ func kindOfFile(f *logdir.File) dumpKind {
 		if strings.HasSuffix(name, ".checkpoint.part") {
 			return dumpMetadata
 		}
-		for _, k := range dumpKinds {
-			if k == dumpKind(name) {
-				return k
-			}
+		if slices.Contains(dumpKinds, dumpKind(name)) {
+			return dumpKind(name)
 		}
 	}
 	if f.Kind == logdir.KindBadSegmentName || f.Kind == logdir.KindOther {
@@ -164,21 +164,10 @@ func (k *dumpKind) String() string { return string(*k) }
 func (k *dumpKind) Type() string   { return "kind" }
 
 func (k *dumpKind) Set(s string) error {
-	for _, known := range dumpKinds {
-		if dumpKind(parse.Word(s)) == known {
-			*k = known
-			return nil
-		}
+	if *k = dumpKind(parse.Word(s)); slices.Contains(dumpKinds, *k) {
+		return nil
 	}
-	return fmt.Errorf("want one of %s", kindNames(", "))
-}
-
-func kindNames(sep string) string {
-	names := make([]string, len(dumpKinds))
-	for i, k := range dumpKinds {
-		names[i] = string(k)
-	}
-	return strings.Join(names, sep)
+	return fmt.Errorf("want one of %s", words.Join(dumpKinds, ", "))
 }
 
 // knownFiles says what dump decodes.

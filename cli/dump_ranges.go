@@ -1,121 +1,88 @@
 package cli
 
 import (
+	"fmt"
 	"math"
-	"strconv"
 	"strings"
 	"time"
 
 	"kafsck/internal/parse"
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 
-// A range has both ends included. The zero value of those below is everything.
-
-// byteRange is the value of --positions: bytes in a .log.
-type byteRange struct {
-	set         bool
+// bounds is a range with both ends included. The zero value is everything.
+type bounds struct {
+	given       bool
 	first, last int64
 }
 
-func (r *byteRange) String() string { return rangeText(r.set, r.first, r.last, number) }
-func (r *byteRange) Type() string   { return "range" }
+// The values of --offsets, --positions, --times and --epochs.
+type (
+	offsetRange struct{ bounds }
+	byteRange   struct{ bounds } // in a .log
+	timeRange   struct{ bounds } // milliseconds since 1970
+	epochRange  struct{ bounds }
+)
 
-// Set parses A..B, A.., ..B and N.
-func (r *byteRange) Set(s string) error {
-	span, err := parse.Numbers(s, "position", math.MaxInt64)
+func (r *byteRange) Set(s string) error { return r.take(parse.Numbers(s, "position", math.MaxInt64)) }
+func (r *timeRange) Set(s string) error { return r.take(parse.Times(s)) }
+
+func (r *offsetRange) Set(s string) error {
+	err := r.take(parse.Numbers(s, "offset", math.MaxInt64))
+	r.given = r.given && (r.first > math.MinInt64 || r.last < math.MaxInt64)
+	return err
+}
+
+func (r *epochRange) Set(s string) error {
+	err := r.take(parse.Numbers(s, "leader epoch", math.MaxInt32))
+	r.first = max(r.first, 0) // -1 means unknown, and is in no range
+	return err
+}
+
+func (r *bounds) take(span parse.Span, err error) error {
 	if err == nil {
-		*r = byteRange{true, span.First, span.Last}
+		*r = bounds{true, span.First, span.Last}
 	}
 	return err
 }
 
-// meets reports whether any position of first … last, both included, is in the range.
-func (r *byteRange) meets(first, last int64) bool {
-	return !r.set || first <= r.last && last >= r.first
-}
+// meets reports whether the range overlaps first..last.
+func (r *bounds) meets(first, last int64) bool { return !r.given || first <= r.last && last >= r.first }
 
-// timeRange is the value of --times, in ms since 1970.
-type timeRange struct {
-	set         bool
-	first, last int64
-}
+// contains reports whether n is in the range.
+func (r *bounds) contains(n int64) bool { return r.meets(n, n) }
+
+func (r *bounds) Type() string   { return "range" }
+func (r *bounds) String() string { return r.format(func(n int64) string { return fmt.Sprint(n) }) }
 
 func (r *timeRange) String() string {
-	return rangeText(r.set, r.first, r.last, func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") })
+	return r.format(func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") })
 }
 
-func (r *timeRange) Type() string { return "range" }
-
-// Set parses A..B, A.., ..B and one time.
-func (r *timeRange) Set(s string) error {
-	span, err := parse.Times(s)
-	if err == nil {
-		*r = timeRange{true, span.First, span.Last}
-	}
-	return err
-}
-
-// meets reports whether any time of first … last, both included, is in the range.
-func (r *timeRange) meets(first, last int64) bool {
-	return !r.set || first <= r.last && last >= r.first
-}
-
-func number(n int64) string { return strconv.FormatInt(n, 10) }
-
-func rangeText(set bool, first, last int64, show func(int64) string) string {
-	if !set {
+func (r *bounds) format(show func(int64) string) string {
+	switch {
+	case !r.given:
 		return ""
+	case r.first == r.last:
+		return show(r.first)
 	}
-	if first == last {
-		return show(first)
-	}
-	text := ".."
-	if first != math.MinInt64 {
-		text = show(first) + text
-	}
-	if last != math.MaxInt64 {
-		text += show(last)
-	}
-	return text
-}
-
-// epochRange is the value of --epochs: leader epochs of batches.
-type epochRange struct {
-	set         bool
-	first, last int64
-}
-
-func (r *epochRange) String() string { return rangeText(r.set, r.first, r.last, number) }
-func (r *epochRange) Type() string   { return "range" }
-
-// Set parses A..B, A.., ..B and N.
-func (r *epochRange) Set(s string) error {
-	span, err := parse.Numbers(s, "leader epoch", math.MaxInt32)
-	if err == nil {
-		*r = epochRange{true, max(span.First, 0), span.Last}
-	}
-	return err
-}
-
-// meets reports whether an epoch is in the range; -1, which says that it is not known, is in none.
-func (r *epochRange) meets(epoch int32) bool {
-	return !r.set || r.first <= int64(epoch) && int64(epoch) <= r.last
+	return words.If(r.first == math.MinInt64, "", show(r.first)) + ".." + words.If(r.last == math.MaxInt64, "", show(r.last))
 }
 
 // inEpochs reports whether a batch has an epoch that was asked for. Messages of the old formats
 // have none.
 func (l *logDump) inEpochs(f *segment.Frame) bool {
 	if f.Kind == segment.Legacy {
-		return !l.d.opt.epochs.set
+		return !l.d.opt.epochs.given
 	}
-	return l.d.opt.epochs.meets(f.Batch.PartitionLeaderEpoch)
+	return l.d.opt.epochs.contains(int64(f.Batch.PartitionLeaderEpoch))
 }
 
 // ranged tells that only a part of a file was asked for by a range.
 func (o *dumpOptions) ranged() bool {
-	return o.offsets != everyOffset || o.positions.set || o.times.set || o.epochs.set
+	return o.offsets.given || o.positions.given || o.times.given || o.epochs.given
 }
 
 // partial tells that only a part of a file was asked for.
@@ -123,23 +90,9 @@ func (o *dumpOptions) partial() bool { return o.ranged() || o.where != "" }
 
 // ranges are the ranges asked for, as they are typed.
 func (o *dumpOptions) ranges() string {
-	var list []string
-	if o.offsets != everyOffset {
-		list = append(list, "--offsets "+o.offsets.String())
-	}
-	if o.positions.set {
-		list = append(list, "--positions "+o.positions.String())
-	}
-	if o.times.set {
-		list = append(list, "--times "+o.times.String())
-	}
-	if o.epochs.set {
-		list = append(list, "--epochs "+o.epochs.String())
-	}
-	if o.where != "" {
-		list = append(list, "--where "+visible.Word(string(o.where)))
-	}
-	return strings.Join(list, " ")
+	return strings.TrimSpace(words.Prefixed(" --offsets ", o.offsets.String()) + words.Prefixed(" --positions ", o.positions.String()) +
+		words.Prefixed(" --times ", o.times.String()) + words.Prefixed(" --epochs ", o.epochs.String()) +
+		words.If(o.where == "", "", " --where "+visible.Word(string(o.where))))
 }
 
 // hasValues tells whether what a file of a kind holds has what the ranges ask for: an
@@ -148,16 +101,16 @@ func (o *dumpOptions) hasValues(k dumpKind) bool {
 	if k.isLog() {
 		return true
 	}
-	if k.isIndex() && o.epochs.set {
+	if k.isIndex() && o.epochs.given {
 		return false
 	}
 	switch k {
 	case dumpIndex:
-		return !o.times.set
+		return !o.times.given
 	case dumpTimeIndex, dumpSnapshot:
-		return !o.positions.set
+		return !o.positions.given
 	case dumpTxnIndex:
-		return !o.positions.set && !o.times.set
+		return !o.positions.given && !o.times.given
 	}
 	return !o.ranged() // text
 }

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
+	"kafsck/internal/rofs"
 	"kafsck/query"
 	"kafsck/report"
 	"kafsck/segment"
@@ -18,13 +19,10 @@ const maxTextFile = 32 << 20
 // one decodes one file.
 func (d *dumper) one(ctx context.Context, t *dumpTarget) {
 	d.where.in(t)
-	if t.kind.isLog() {
-		d.log(ctx, t)
-		return
-	}
-	if t.kind.isIndex() {
-		d.indexes = true
-		d.index(ctx, t)
+	if t.kind.isLog() || t.kind.isIndex() {
+		if err := d.binaryFile(ctx, t); err != nil {
+			d.failed(t.shown, segment.PlainCause(err))
+		}
 		return
 	}
 	if t.kind == dumpOther {
@@ -94,43 +92,51 @@ func (d *dumper) name(t *dumpTarget, size int64) {
 	d.out.File(&report.DumpFile{Path: t.shown, Size: size, Partition: t.owner.partition, TopicID: t.owner.topicID, Broker: t.owner.broker, Ignored: t.ignored()})
 }
 
-// log decodes a file of batches.
-func (d *dumper) log(ctx context.Context, t *dumpTarget) {
+// binaryFile opens and decodes a log, an index or a producer snapshot.
+func (d *dumper) binaryFile(ctx context.Context, t *dumpTarget) error {
+	d.indexes = d.indexes || t.kind.isIndex()
 	f, err := t.file.Open()
 	if err != nil {
-		d.failed(t.shown, segment.PlainCause(err))
-		return
+		return err
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		d.failed(t.shown, segment.PlainCause(err))
-		return
+		return err
 	}
-	l := logDump{d: d, t: t, size: info.Size(), next: t.base, decompressor: batch.NewDecompressor(batch.DefaultLimit), decoder: t.owner.decoder}
+	d.sum.Files++
+	d.sum.Bytes += info.Size()
+	if t.kind.isIndex() {
+		return d.index(ctx, t, f, info.Size())
+	}
+	return d.log(ctx, t, f, info.Size())
+}
+
+// log decodes a file of batches.
+func (d *dumper) log(ctx context.Context, t *dumpTarget, f rofs.File, size int64) error {
+	l := logDump{d: d, t: t, size: size, next: t.base, decompressor: batch.NewDecompressor(batch.DefaultLimit), decoder: t.owner.decoder}
 	if t.kind != dumpLog {
 		l.decoder = t.kind
 	}
 	if !d.opt.partial() {
 		l.begin() // else only a log with something to show is named
 	}
-	defer l.count()
 	defer d.changed.look(t.file)
-	for frame, err := range segment.Scan(f, info.Size(), segment.ScanOptions{NextOffset: t.base}) {
+	for frame, err := range segment.Scan(f, size, segment.ScanOptions{NextOffset: t.base}) {
 		if err != nil {
 			l.flush(math.MaxInt64, false)
-			d.failed(t.shown, segment.PlainCause(err))
-			return
+			return err
 		}
 		if d.stopped(ctx) {
-			return
+			return nil
 		}
-		if d.opt.positions.set && frame.Pos > d.opt.positions.last {
+		if d.opt.positions.given && frame.Pos > d.opt.positions.last {
 			break
 		}
 		l.take(ctx, &frame)
 	}
 	l.flush(math.MaxInt64, false)
+	return nil
 }
 
 // logDump is the state of one log.
@@ -162,12 +168,6 @@ func (l *logDump) begin() {
 	}
 }
 
-// count adds a log that was read, with or without something to show.
-func (l *logDump) count() {
-	l.d.sum.Files++
-	l.d.sum.Bytes += l.size
-}
-
 func (l *logDump) take(ctx context.Context, f *segment.Frame) {
 	var first, last int64
 	switch f.Kind {
@@ -189,7 +189,7 @@ func (l *logDump) take(ctx context.Context, f *segment.Frame) {
 		}
 		return
 	}
-	wanted := (l.d.opt.offsets.meets(first, last) || last < first && l.d.opt.offsets.meets(first, first)) &&
+	wanted := (l.d.opt.offsets.meets(first, last) || last < first && l.d.opt.offsets.contains(first)) &&
 		l.d.opt.positions.meets(f.Pos, f.End()-1) && l.inEpochs(f) && l.inTimes(f) && l.d.where.batch(f)
 	l.flush(first, wanted)
 	if last >= first && last < math.MaxInt64 {
@@ -224,14 +224,14 @@ func (l *logDump) showBatch() {
 // inTimes reports whether a batch or message could hold a timestamp that was asked for.
 func (l *logDump) inTimes(f *segment.Frame) bool {
 	times := &l.d.opt.times
-	if !times.set {
+	if !times.given {
 		return true
 	}
 	if f.Kind == segment.Legacy {
 		if f.Legacy.Codec() != batch.None {
 			return times.meets(0, f.Legacy.Timestamp) // a wrapper has that of its latest message
 		}
-		return times.meets(f.Legacy.Timestamp, f.Legacy.Timestamp)
+		return times.contains(f.Legacy.Timestamp)
 	}
 	h := &f.Batch.Header
 	first := h.BaseTimestamp
@@ -252,7 +252,7 @@ func (l *logDump) inTimes(f *segment.Frame) bool {
 		if err != nil {
 			return true // it is shown that they cannot be decoded
 		}
-		if times.meets(r.Timestamp, r.Timestamp) {
+		if times.contains(r.Timestamp) {
 			return true
 		}
 	}
@@ -263,7 +263,7 @@ func (l *logDump) inTimes(f *segment.Frame) bool {
 // where the next batch begins. It has no times and epochs: it is in a range of them if the
 // batch before it or the next one is.
 func (l *logDump) flush(end int64, next bool) {
-	if len(l.waiting) > 0 && l.d.opt.offsets.meets(l.next, max(end, l.next)) && (!l.d.opt.times.set && !l.d.opt.epochs.set || l.shown || next) {
+	if len(l.waiting) > 0 && l.d.opt.offsets.meets(l.next, max(end, l.next)) && (!l.d.opt.times.given && !l.d.opt.epochs.given || l.shown || next) {
 		for i := range l.waiting {
 			l.show(&l.waiting[i])
 		}

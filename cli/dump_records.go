@@ -65,7 +65,7 @@ func tooLarge(f *segment.Frame) error {
 }
 
 func (l *logDump) inRanges(r *batch.Record) bool {
-	return l.d.opt.offsets.meets(r.Offset, r.Offset) && l.d.opt.times.meets(r.Timestamp, r.Timestamp)
+	return l.d.opt.offsets.contains(r.Offset) && l.d.opt.times.contains(r.Timestamp)
 }
 
 // record prints a record, and counts it with what became of it.

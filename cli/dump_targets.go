@@ -141,13 +141,9 @@ func (d *dumper) fileArg(ctx context.Context, arg string) {
 var errUnknownKind = fmt.Errorf("not a kind of file that dump decodes")
 
 func onlyFile(c *logdir.Case) *logdir.File {
-	for _, b := range c.Brokers {
-		for _, ld := range b.Dirs {
-			for _, p := range partitionsOf(ld) {
-				for f := range p.AllFiles() {
-					return f
-				}
-			}
+	for _, p := range allPartitions(c) {
+		for f := range p.AllFiles() {
+			return f
 		}
 	}
 	for _, f := range c.Unknown {
@@ -156,6 +152,17 @@ func onlyFile(c *logdir.Case) *logdir.File {
 	return nil
 }
 
+// allPartitions returns every partition directory of c, including those of the metadata log.
+func allPartitions(c *logdir.Case) (list []*logdir.Partition) {
+	for _, b := range c.Brokers {
+		for _, d := range b.Dirs {
+			list = append(list, partitionsOf(d)...)
+		}
+	}
+	return list
+}
+
+// partitionsOf is allPartitions for one log directory.
 func partitionsOf(ld *logdir.LogDir) []*logdir.Partition {
 	if ld.Metadata == nil {
 		return ld.Partitions
@@ -175,12 +182,8 @@ func (d *dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) dump
 	if _, err := logdir.ParseDirName(filepath.Base(dir)); err == nil && ofPartition(f.Kind) {
 		c, _ := logdir.Discover([]string{dir}, logdir.Options{BrokerIDs: ids, Opener: d.a.opener, AsBroker: true})
 		defer c.Close()
-		for _, b := range c.Brokers {
-			for _, ld := range b.Dirs {
-				for _, p := range partitionsOf(ld) {
-					return ownerOfPartition(p)
-				}
-			}
+		for _, p := range allPartitions(c) {
+			return ownerOfPartition(p)
 		}
 		return dumpOwner{}
 	}

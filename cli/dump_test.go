@@ -25,30 +25,30 @@ func TestOffsetRange(t *testing.T) {
 		text string
 		want offsetRange
 	}{
-		{"100..199", offsetRange{100, 199}},
-		{"100..", offsetRange{100, math.MaxInt64}},
-		{"..9", offsetRange{math.MinInt64, 9}},
-		{"1-2", offsetRange{1, 2}},
-		{"7", offsetRange{7, 7}},
-		{"0..0", offsetRange{0, 0}},
-		{"0..9223372036854775807", offsetRange{0, math.MaxInt64}},
+		{"100..199", offsetRange{bounds{true, 100, 199}}},
+		{"100..", offsetRange{bounds{true, 100, math.MaxInt64}}},
+		{"..9", offsetRange{bounds{true, math.MinInt64, 9}}},
+		{"1-2", offsetRange{bounds{true, 1, 2}}},
+		{"7", offsetRange{bounds{true, 7, 7}}},
+		{"0..0", offsetRange{bounds{true, 0, 0}}},
+		{"0..9223372036854775807", offsetRange{bounds{true, 0, math.MaxInt64}}},
 	} {
-		r := everyOffset
+		r := offsetRange{}
 		if err := r.Set(c.text); err != nil || r != c.want {
 			t.Errorf("%s: %+v, %v", c.text, r, err)
 		}
-		again := everyOffset
+		again := offsetRange{}
 		if err := again.Set(r.String()); err != nil || again != r {
 			t.Errorf("%s: printed as %s, read as %+v, %v", c.text, r.String(), again, err)
 		}
 	}
 	for _, text := range []string{"", "a", "1..b", "-1", "5..4", "1...2", "..-1", "9223372036854775808", "1..2..3"} {
-		r := everyOffset
-		if err := r.Set(text); err == nil || r != everyOffset {
+		r := offsetRange{}
+		if err := r.Set(text); err == nil || r != (offsetRange{}) {
 			t.Errorf("%q: %+v, %v", text, r, err)
 		}
 	}
-	if everyOffset.String() != "" {
+	if new(offsetRange).String() != "" {
 		t.Error("everything has a text")
 	}
 }
@@ -199,7 +199,7 @@ func TestDumpFailedReads(t *testing.T) {
 		var out, errs bytes.Buffer
 		a := &app{stdout: &out, stderr: &errs, json: asJSON}
 		c, _ := logdir.DiscoverFS(rofs.Fault(rofs.FromFS(files), fault), "x", logdir.Options{})
-		d := newDumper(a, &dumpOptions{records: true, indexes: true, offsets: everyOffset, values: valueFormat(report.ValueAuto)})
+		d := newDumper(a, &dumpOptions{records: true, indexes: true, values: valueFormat(report.ValueAuto)})
 		d.wholeCase(context.Background(), c)
 		if err := d.finish(context.Background()); err != nil {
 			t.Fatal(err)
@@ -279,7 +279,7 @@ func TestDumpStopsWhenNobodyReads(t *testing.T) {
 		for _, failure := range []error{syscall.EPIPE, syscall.ENOSPC} {
 			w := &failingWriter{room: 1000, err: failure}
 			a := &app{stdout: w, stderr: &bytes.Buffer{}, json: asJSON}
-			err := runDump(context.Background(), a, []string{dir}, &dumpOptions{records: true, offsets: everyOffset, values: valueFormat(report.ValueAuto)})
+			err := runDump(context.Background(), a, []string{dir}, &dumpOptions{records: true, values: valueFormat(report.ValueAuto)})
 			if want := failure != syscall.EPIPE; errors.Is(err, failure) != want {
 				t.Errorf("json %t, %v: got %v", asJSON, failure, err)
 			}
@@ -295,7 +295,7 @@ func TestDumpInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	a := &app{stdout: &bytes.Buffer{}, stderr: &bytes.Buffer{}}
-	if err := runDump(ctx, a, []string{dir}, &dumpOptions{offsets: everyOffset}); !errors.Is(err, errInterrupted) {
+	if err := runDump(ctx, a, []string{dir}, &dumpOptions{}); !errors.Is(err, errInterrupted) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -59,7 +59,7 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 		},
 		"dump": func(a *app, c *logdir.Case) error {
 			defer c.Close()
-			d := newDumper(a, &dumpOptions{records: true, offsets: everyOffset, values: valueFormat(report.ValueAuto)})
+			d := newDumper(a, &dumpOptions{records: true, values: valueFormat(report.ValueAuto)})
 			d.wholeCase(context.Background(), c)
 			return d.finish(context.Background())
 		},

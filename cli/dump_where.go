@@ -2,11 +2,11 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/query"
 	"kafsck/report"
 	"kafsck/segment"
@@ -76,13 +76,8 @@ func whereComplaint(err error) error {
 	}
 	line, carets := e.Pointer(visible.Escape)
 	u := usagef("--where, %s\n  %s\n  %s", visible.Escape(e.Error()), line, carets)
-	if n := e.Names; len(n) > 0 {
-		more := ""
-		if len(n) > shownNames {
-			more = fmt.Sprintf(", and %d more", len(n)-shownNames)
-			n = n[:shownNames]
-		}
-		u.hint("there is %s%s", strings.Join(n, ", "), more)
+	if len(e.Names) > 0 {
+		u.hint("known names: %s", words.Some(e.Names, shownNames))
 	}
 	return u.hint("all names, with examples: kafsck dump --help")
 }
@@ -104,26 +99,15 @@ func whereHelp() string {
 It is asked of records where --records shows them, else of batches; and of entries and files. A
 line that lacks a name in it does not match. Names of a batch:
 ` + nameList(query.Batch) + `of a record (--records), which has its batch's, too:
-` + nameList(query.Record, query.Batch) + `of all others: docs/where.md, or what --json shows.
+` + nameList(query.Record, query.Batch.Names()...) + `of all others: docs/where.md, or what --json shows.
 
 `
 }
 
 // nameList are the names of a kind that another one does not have, in lines that fit.
-func nameList(k *query.Kind, but ...*query.Kind) string {
-	var b strings.Builder
-	line := " "
-	for _, name := range k.Names() {
-		if slices.ContainsFunc(but, func(o *query.Kind) bool { return slices.Contains(o.Names(), name) }) {
-			continue
-		}
-		if len(line)+len(name) > 85 {
-			b.WriteString(line + "\n")
-			line = " "
-		}
-		line += " " + name
-	}
-	return b.String() + line + "\n"
+func nameList(k *query.Kind, except ...string) string {
+	names := slices.DeleteFunc(slices.Clone(k.Names()), func(name string) bool { return slices.Contains(except, name) })
+	return strings.Join(visible.Wrap("  ", "  ", strings.Join(names, " "), 86), "\n") + "\n"
 }
 
 // in says which file is read.
@@ -144,10 +128,6 @@ func (w *whereFilter) match(l query.Line) bool {
 	}
 	w.line = l
 	w.line.At = w.at
-	return w.asked()
-}
-
-func (w *whereFilter) asked() bool {
 	if !w.cond.Asks(w.line.Kind) {
 		w.lacking[w.line.Kind] = true
 		return false
@@ -157,9 +137,6 @@ func (w *whereFilter) asked() bool {
 
 // frame asks of bytes that are no batch.
 func (w *whereFilter) frame(f *segment.Frame) bool {
-	if w == nil {
-		return true
-	}
 	return w.match(query.Line{Kind: query.KindOfFrame(f), Frame: f})
 }
 

@@ -58,7 +58,7 @@ func runEpochs(ctx context.Context, a *app, cmd *cobra.Command, args []string, o
 	return epochsCase(ctx, a, cmd, c, args, o)
 }
 
-// epochsCase is runEpochs for inputs that are discovered already.
+// epochsCase runs the verb on discovered inputs.
 func epochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *epochsOptions) error {
 	s, err := a.openCase(cmd, c, args, &o.input, incident.Options{})
 	if err != nil {

@@ -63,13 +63,7 @@ type gradeFlag []commitment.Grade
 
 func (f *gradeFlag) Type() string { return "grades" }
 
-func (f *gradeFlag) String() string {
-	var words []string
-	for _, g := range *f {
-		words = append(words, string(g))
-	}
-	return strings.Join(words, ",")
-}
+func (f *gradeFlag) String() string { return words.Join(*f, ",") }
 
 func (f *gradeFlag) Set(s string) error {
 	for _, word := range parse.List(s) {
@@ -83,7 +77,7 @@ func (f *gradeFlag) Set(s string) error {
 }
 
 func newExportCommand(a *app) *cobra.Command {
-	o, judge := &exportOptions{offsets: everyOffset}, &judgeOptions{}
+	o, judge := &exportOptions{}, &judgeOptions{}
 	cmd := &cobra.Command{
 		Use:   "export PATH... [--out FILE|DIR]",
 		Short: "Export records, or only the lost ones, as JSON Lines or Parquet",
@@ -228,7 +222,7 @@ type exporter struct {
 	lines   *report.JSON // of --json beside --out; nil: none
 }
 
-// exportCase is runExport for inputs that are discovered already.
+// exportCase runs the verb on discovered inputs.
 func exportCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *exportOptions, opt incident.Options, t *exportTarget) error {
 	x, err := newExporter(c, o, &opt, t)
 	if err != nil {
@@ -272,9 +266,7 @@ func (x *exporter) run(ctx context.Context, s exportSource) error {
 	x.exportSource, x.judge = s, s.inc.TransactionJudge(incident.TransactionOptions{})
 	x.text = report.Export{Out: o.out, Lost: o.lost, Redacted: o.redact, Full: s.paths.Full || s.paths.Proof, Unread: len(s.errors()),
 		Next: func(p string) string { return s.paths.Again("check", "--partition", p) }}
-	if err := x.target.begin(x); err != nil {
-		return err
-	}
+	t.begin(x)
 	partitions := 0
 	for p := range s.inc.Partitions(ctx) {
 		partitions++

@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
@@ -42,9 +44,7 @@ func (x *exporter) takeAgainst(c *logdir.Case, opt *incident.Options) error {
 	if len(leaders) == 0 {
 		return usagef("--against %s: there is no partition that was asked for", x.o.against)
 	}
-	for name, id := range opt.Leaders {
-		leaders[name] = id
-	}
+	maps.Copy(leaders, opt.Leaders)
 	opt.Leaders = leaders
 	return nil
 }
@@ -59,7 +59,7 @@ func (x *exporter) newLog(p *incident.Partition) (c *incident.Copy, why string) 
 		return nil, "a copy could not be read"
 	}
 	if !p.Ruling.Judged || p.Ruling.Leader == nil {
-		return nil, "cannot determine what is lost; " + reasonOf(p)
+		return nil, "cannot determine what is lost; " + cmp.Or(p.Ruling.Reason, p.Ruling.Why)
 	}
 	for _, c := range p.Live() {
 		if c.Broker == *p.Ruling.Leader {

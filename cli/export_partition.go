@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -48,10 +49,10 @@ func (x *exporter) partition(ctx context.Context, p *incident.Partition) error {
 	src := x.source(p, c, x.hanging(ctx, p))
 	out.Broker, out.State, out.Dir, out.Why = c.Broker, c.State, c.Dir, why
 	out.From, out.To, out.LogEnd = c.Log.LogStartOffset, c.Log.LogEndOffset, c.Log.LogEndOffset
-	if n := len(c.Log.Segments); n > 0 && x.o.offsets == everyOffset {
+	if n := len(c.Log.Segments); n > 0 && !x.o.offsets.given {
 		out.BelowStart = c.Log.LogStartOffset > c.Log.Segments[0].BaseOffset
 	}
-	if x.o.offsets != everyOffset {
+	if x.o.offsets.given {
 		out.From, out.To = max(x.o.offsets.first, 0), out.LogEnd
 		if x.o.offsets.last < math.MaxInt64 {
 			out.To = min(out.To, x.o.offsets.last+1)
@@ -130,14 +131,7 @@ func (x *exporter) copyOf(p *incident.Partition) (c *incident.Copy, why string, 
 	if first.State == replica.Live && !slices.ContainsFunc(readable, func(c *incident.Copy) bool { return !c.Log.SameBlocks(first.Log) }) {
 		return first, "no leader is known, and all replicas here hold the same", nil
 	}
-	return nil, "no leader is known (" + reasonOf(p) + "), and the replicas here differ: name one with --from BROKER", nil
-}
-
-func reasonOf(p *incident.Partition) string {
-	if p.Ruling.Reason != "" {
-		return p.Ruling.Reason
-	}
-	return p.Ruling.Why
+	return nil, "no leader is known (" + cmp.Or(p.Ruling.Reason, p.Ruling.Why) + "), and the replicas here differ: name one with --from BROKER", nil
 }
 
 // hanging tells hanging transactions from open ones.
@@ -176,9 +170,9 @@ func (x *exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 func (x *exporter) keeps(r *export.Record) bool {
 	o := x.o
 	switch {
-	case o.lost && !o.offsets.meets(r.Offset, r.Offset):
+	case o.lost && !o.offsets.contains(r.Offset):
 		return false
-	case !o.times.meets(r.Timestamp, r.Timestamp) || !o.epochs.meets(r.LeaderEpoch):
+	case !o.times.contains(r.Timestamp) || !o.epochs.contains(int64(r.LeaderEpoch)):
 		return false
 	case o.committed && (r.Control || r.State != export.None && r.State != export.Committed && r.State != export.Unknown):
 		return false
@@ -228,23 +222,22 @@ func (x *exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 		}
 	}
 	x.text.List = append(x.text.List, out)
-	if w.json != nil {
-		w.json.Exported(out)
-	}
-	if x.lines != nil {
-		x.lines.Exported(out)
-	}
+	x.eachJSON(w, func(j *report.JSON) { j.Exported(out) })
 	return w.end(x, out)
+}
+
+// eachJSON writes a line to the export, unless that is Parquet, and to the output of --json.
+func (x *exporter) eachJSON(w *exportWriter, write func(*report.JSON)) {
+	for _, j := range []*report.JSON{w.json, x.lines} {
+		if j != nil {
+			write(j)
+		}
+	}
 }
 
 func (x *exporter) missing(w *exportWriter, out *report.ExportedPartition, from, to int64) {
 	out.Lacks(from, to)
-	if w.json != nil {
-		w.json.Missing(out, from, to)
-	}
-	if x.lines != nil {
-		x.lines.Missing(out, from, to)
-	}
+	x.eachJSON(w, func(j *report.JSON) { j.Missing(out, from, to) })
 }
 
 func (x *exporter) skipped(w *exportWriter, out *report.ExportedPartition, k export.Skipped) {
@@ -259,10 +252,5 @@ func (x *exporter) skipped(w *exportWriter, out *report.ExportedPartition, k exp
 	if len(out.Skipped) < report.MaxSkipped {
 		out.Skipped = append(out.Skipped, s)
 	}
-	if w.json != nil {
-		w.json.NotExported(out.Partition, out.TopicID, &s)
-	}
-	if x.lines != nil {
-		x.lines.NotExported(out.Partition, out.TopicID, &s)
-	}
+	x.eachJSON(w, func(j *report.JSON) { j.NotExported(out.Partition, out.TopicID, &s) })
 }

@@ -43,29 +43,18 @@ func (t *exportTarget) open(name string, inputs []string) error {
 	if t.name = name; name == "" {
 		return nil
 	}
-	for _, p := range inputs {
-		if inside(name, p) || within(name, p) {
-			return &failure{exitRefused, fmt.Errorf("%s lies below the input %s, which is never changed; nothing was written", name, p)}
-		}
-	}
 	var err error
 	if info, e := os.Stat(name); strings.HasSuffix(name, string(os.PathSeparator)) || e == nil && info.IsDir() {
-		t.dir, err = outfile.NewDir(name)
+		t.dir, err = createDir(name, inputs)
 		t.taken = map[string]bool{}
 	} else {
-		t.file, err = outfile.Create(name)
-	}
-	if errors.Is(err, outfile.ErrExists) {
-		if info, e := os.Stat(name); e == nil && info.IsDir() {
-			return &failure{exitRefused, fmt.Errorf("%s is not empty: name a new folder, or an empty one; nothing was written", name)}
-		}
-		return &failure{exitRefused, fmt.Errorf("%s exists; nothing was written", name)}
+		t.file, err = createFile(name, inputs)
 	}
 	return err
 }
 
 // begin begins the lines.
-func (t *exportTarget) begin(x *exporter) error {
+func (t *exportTarget) begin(x *exporter) {
 	a := t.app
 	switch {
 	case t.file != nil:
@@ -85,7 +74,6 @@ func (t *exportTarget) begin(x *exporter) error {
 		t.one.json.Notes(x.inc.Case.Notes)
 		t.one.json.Errors(x.errors())
 	}
-	return nil
 }
 
 func (t *exportTarget) writer(w io.Writer) *exportWriter {

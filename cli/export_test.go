@@ -313,7 +313,7 @@ func TestExportLeavesNoFileBehind(t *testing.T) {
 					var stdout, errs bytes.Buffer
 					a := &app{stdout: &stdout, stderr: &errs}
 					code := a.guard(func() int {
-						o := &exportOptions{offsets: everyOffset, lost: lost, out: file, format: formatJSONL}
+						o := &exportOptions{lost: lost, out: file, format: formatJSONL}
 						target := &exportTarget{app: a, format: o.format}
 						defer target.discard()
 						if err := target.open(file, nil); err != nil {

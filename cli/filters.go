@@ -6,6 +6,7 @@ import (
 	"math"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -81,6 +82,13 @@ func (o *inputOptions) selects(topic string, partition int32) bool {
 	return o.topics.match(topic) && o.partitions.accepts(numbered(topic, partition))
 }
 
+// isPartitionName reports whether name has the form TOPIC-NUMBER.
+func isPartitionName(name string) bool {
+	dash := strings.LastIndexByte(name, '-')
+	_, err := strconv.ParseInt(name[dash+1:], 10, 32)
+	return dash > 0 && err == nil
+}
+
 // partitionID names a partition.
 type partitionID struct {
 	topic  string
@@ -93,12 +101,8 @@ func (o *inputOptions) unmatched(c *logdir.Case, others ...partitionID) []logdir
 	if len(o.topics)+len(o.partitions) == 0 {
 		return nil
 	}
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			for _, p := range partitionsOf(d) {
-				others = append(others, partitionID{p.Topic, p.Partition})
-			}
-		}
+	for _, p := range allPartitions(c) {
+		others = append(others, partitionID{p.Topic, p.Partition})
 	}
 	var topics, partitions []matcher
 	for _, p := range others {

@@ -41,16 +41,9 @@ func (f *leaderFlag) Set(s string) error { return eachItem(s, f.add) }
 
 func (f *leaderFlag) add(s string) error {
 	i := strings.LastIndexByte(s, '=')
-	if i < 0 {
-		return fmt.Errorf("want PARTITION=ID, such as orders-0=2")
-	}
+	name := s[:max(i, 0)]
 	id, err := strconv.ParseInt(s[i+1:], 10, 32)
-	name := s[:i]
-	dash := strings.LastIndexByte(name, '-')
-	if err != nil || id < 0 || dash <= 0 {
-		return fmt.Errorf("want PARTITION=ID, such as orders-0=2")
-	}
-	if number, err := strconv.ParseInt(name[dash+1:], 10, 32); err != nil || number < 0 {
+	if err != nil || id < 0 || !isPartitionName(name) {
 		return fmt.Errorf("want PARTITION=ID, such as orders-0=2")
 	}
 	if *f == nil {

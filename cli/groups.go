@@ -111,7 +111,7 @@ func runGroups(ctx context.Context, a *app, cmd *cobra.Command, args []string, o
 	return groupsCase(ctx, a, cmd, c, args, o)
 }
 
-// groupsCase is runGroups for inputs that are discovered already.
+// groupsCase runs the verb on discovered inputs.
 func groupsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *groupsOptions) error {
 	// --topic and --partition choose positions: the directories of other topics do not matter,
 	// and __consumer_offsets always does.
@@ -216,17 +216,10 @@ func (o *groupsOptions) onePartition(views incident.GroupViews) error {
 func (o *groupsOptions) homeless(inc *incident.Incident, g *incident.Groups, views incident.GroupViews) []string {
 	var out []string
 	for _, name := range o.groups {
-		if strings.ContainsAny(name, `*?[\,`) {
+		if strings.ContainsAny(name, `*?[\,`) || slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Group == name }) {
 			continue
 		}
-		found := false
-		for _, v := range views {
-			found = found || v.Group == name
-		}
 		for _, cl := range inc.Clusters {
-			if found {
-				break
-			}
 			if why := g.WhyAbsent(cl, name); why != "" {
 				out = append(out, why)
 			}

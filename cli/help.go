@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+
+	"kafsck/internal/visible"
 )
 
 // helpWidth is the number of columns that every help text fits.
@@ -85,6 +87,10 @@ func commandList(commands []*cobra.Command) string {
 	return b.String()
 }
 
+func wrapHelp(text, first, indent string) string {
+	return strings.Join(visible.Wrap(first, indent, text, helpWidth), "\n")
+}
+
 // fitDescription wraps only the lines that are too long, so that tables keep their layout.
 func fitDescription(text string) string {
 	if before, codes, ok := strings.Cut(text, "Exit codes:"); ok {
@@ -102,21 +108,4 @@ func fitDescription(text string) string {
 		}
 	}
 	return strings.Join(lines, "\n")
-}
-
-// wrapHelp fills lines with the words of text. The first begins with prefix, the others with indent.
-func wrapHelp(text, prefix, indent string) string {
-	var lines []string
-	line := prefix
-	for i, word := range strings.Fields(text) {
-		switch {
-		case i == 0:
-			line += word
-		case utf8.RuneCountInString(line+" "+word) > helpWidth:
-			lines, line = append(lines, line), indent+word
-		default:
-			line += " " + word
-		}
-	}
-	return strings.Join(append(lines, line), "\n")
 }

@@ -85,14 +85,14 @@ func runHistory(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 	case o.from.set && o.to.set && o.to.ms <= o.from.ms:
 		return usagef("--to is not after --from")
 	}
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
+	c, opt, err := a.inputs(cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
 	return historyCase(ctx, a, cmd, c, args, o, opt)
 }
 
-// historyCase is runHistory for inputs that are discovered already.
+// historyCase runs the verb on discovered inputs.
 func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *historyOptions, opt incident.Options) error {
 	r := &historyRun{app: a, o: o}
 	s, err := r.open(cmd, c, args, opt)
@@ -159,28 +159,28 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 		}
 		rows.Notes = line.Notes
 	}
-	switch {
-	case a.json:
+	if a.json {
 		j := a.jsonWriter("history")
 		j.Notes(c.Notes)
 		j.Errors(s.errors())
 		r.lines(j, rows)
 		j.Errors(failed)
 		return s.endJSON(ctx, j, false)
+	}
+	a.complainAll(failed)
+	for _, h := range r.histories {
+		a.complainAll(h.Errors)
+	}
+	s.explainErrors()
+	switch {
 	case a.quiet:
-		r.complain(failed)
-		s.explainErrors()
 		return nil
 	case o.csv:
-		r.complain(failed)
-		s.explainErrors()
 		for _, n := range line.Notes {
 			a.complain("note: %s", n)
 		}
 		return done(ctx, rows.CSV(a.stdout))
 	}
-	r.complain(failed)
-	s.explainErrors()
 	t.Timeline, t.Others = rows, r.elections.Others
 	t.Notes(c.Notes)
 	return done(ctx, t.Print(a.stdout))
@@ -212,11 +212,7 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 	}
 	opt.Compare = true
 	opt.Match = r.reads
-	opt.Progress = func(n int64) {
-		if s.progress != nil {
-			s.progress.add(n)
-		}
-	}
+	opt.Progress = func(n int64) { s.progress.add(n) } // historyCase replaces the bar
 	s.progress = r.app.newProgress(0)
 	s.inc = incident.Open(c, opt)
 	s.inc.VerifyAcks(cmd.Context())
@@ -293,13 +289,5 @@ func (r *historyRun) lines(j *report.JSON, rows *report.Timeline) {
 	if rows != nil {
 		j.Timeline(rows.Events)
 		j.TimelineNotes(rows.Notes)
-	}
-}
-
-// complain tells of failed reads on stderr.
-func (r *historyRun) complain(failed []logdir.PathError) {
-	r.app.complainAll(failed)
-	for _, h := range r.histories {
-		r.app.complainAll(h.Errors)
 	}
 }

@@ -33,7 +33,7 @@ under each replica.` + pathHelp + exitHelp(
   kafsck loss --server-log logs/broker-1.log --server-log logs/broker-2.log.gz copies/
   kafsck loss --topic 'orders*' --acks acks.jsonl copies/broker-1 copies/broker-2`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runLoss(cmd.Context(), a, cmd, args, o) },
+		RunE: judging(a, &o.input, &o.judge, o, lossCase),
 	}
 	o.input.addFlags(cmd.Flags())
 	o.input.addManifest(cmd.Flags())
@@ -43,15 +43,7 @@ under each replica.` + pathHelp + exitHelp(
 	return cmd
 }
 
-func runLoss(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *lossOptions) error {
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
-	if err != nil {
-		return err
-	}
-	return lossCase(ctx, a, cmd, c, args, o, opt)
-}
-
-// lossCase is runLoss for inputs that are discovered already.
+// lossCase runs the verb on discovered inputs.
 func lossCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *lossOptions, opt incident.Options) error {
 	opt.Compare = true
 	s, err := a.openCase(cmd, c, args, &o.input, opt)

@@ -39,7 +39,7 @@ func runLs(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *ls
 	return lsCase(ctx, a, cmd, c, args, o)
 }
 
-// lsCase is runLs for inputs that are discovered already.
+// lsCase runs the verb on discovered inputs.
 func lsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *lsOptions) error {
 	s, err := a.openCase(cmd, c, args, &o.input, incident.Options{})
 	if err != nil {

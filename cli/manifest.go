@@ -3,7 +3,6 @@ package cli
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/outfile"
 	"kafsck/internal/rofs"
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/report"
@@ -104,49 +103,24 @@ func runManifest(ctx context.Context, a *app, args []string, o *manifestOptions)
 	if o.out == "" {
 		return a.printManifest(ctx, files, others)
 	}
-	for _, p := range args {
-		if inside(o.out, p) {
-			return &failure{exitRefused, fmt.Errorf("%s lies below the input %s, which is never changed; nothing was written", o.out, p)}
-		}
-	}
 	a.left = nothingWritten
-	f, err := outfile.Create(o.out)
-	if errors.Is(err, outfile.ErrExists) {
-		return &failure{exitRefused, fmt.Errorf("%s exists; nothing was written", o.out)}
-	}
+	f, err := createFile(o.out, args)
 	if err != nil {
 		return err
 	}
 	defer f.Discard()
 	w := bufio.NewWriter(f)
-	n, err := a.sums(ctx, files, func(l *listed, sum string) error {
-		_, err := fmt.Fprintln(w, manifest.Entry{Path: l.name, SHA256: sum}.Line())
-		return err
-	})
-	for i := range others {
-		if err == nil {
-			_, err = fmt.Fprintln(w, others[i].line())
-		}
-	}
+	n, err := writeList(ctx, a, w, false, files, others)
 	if err == nil {
 		err = w.Flush()
 	}
 	if err == nil {
-		err = f.Commit()
+		err = refuseExisting(o.out, f.Commit())
 	}
-	a.finished = err == nil
-	if errors.Is(err, outfile.ErrExists) {
-		return &failure{exitRefused, fmt.Errorf("%s exists; nothing was written", o.out)}
-	}
-	if err != nil || a.quiet {
+	if a.finished = err == nil; err != nil || a.quiet {
 		return err
 	}
 	return report.ManifestWritten(a.stdout, o.out, n.files, n.bytes, leftOut(others), args)
-}
-
-// line is that of a name without a checksum.
-func (l *listed) line() string {
-	return manifest.Entry{Path: l.name, Other: l.file.Other}.Line()
 }
 
 // leftOut counts the names that may hide data: what they lead to has no checksum.
@@ -158,13 +132,6 @@ func leftOut(others []listed) int {
 		}
 	}
 	return n
-}
-
-// inside reports whether a file lies below a directory, symbolic links resolved; a file in a folder
-// that is not there lies nowhere.
-func inside(file, dir string) bool {
-	in, err := outfile.Inside(file, dir)
-	return err == nil && in
 }
 
 // openTrees lists the files of all PATHs, and what is none: links, pipes, empty folders. What cannot
@@ -259,23 +226,26 @@ func (a *app) printManifest(ctx context.Context, files, others []listed) error {
 		}
 		return a.endManifest(j, n, err)
 	}
-	shown := func(s string) string { return s }
-	if isTerminal(a.rawOut) {
-		shown = visible.Escape // a list for sha256sum needs the bytes; a person must not be driven by them
+	w := a.stdout
+	if a.quiet {
+		w = io.Discard
 	}
-	_, err := a.sums(ctx, files, func(l *listed, sum string) error {
-		if a.quiet {
-			return nil
-		}
-		_, err := io.WriteString(a.stdout, shown(manifest.Entry{Path: l.name, SHA256: sum}.Line())+"\n")
-		return err
-	})
-	for i := range others {
-		if err == nil && !a.quiet {
-			_, err = io.WriteString(a.stdout, shown(others[i].line())+"\n")
-		}
-	}
+	_, err := writeList(ctx, a, w, isTerminal(a.rawOut), files, others)
 	return err
+}
+
+// writeList writes the manifest. sha256sum needs the names unchanged; on a terminal they are escaped.
+func writeList(ctx context.Context, a *app, w io.Writer, escape bool, files, others []listed) (total, error) {
+	write := func(l *listed, sum string) error {
+		line := manifest.Entry{Path: l.name, SHA256: sum, Other: l.file.Other}.Line()
+		_, err := fmt.Fprintln(w, words.If(escape, visible.Escape(line), line))
+		return err
+	}
+	n, err := a.sums(ctx, files, write)
+	for i := 0; i < len(others) && err == nil; i++ {
+		err = write(&others[i], "")
+	}
+	return n, err
 }
 
 func (a *app) endManifest(j *report.JSON, n total, err error) error {

@@ -1,9 +1,6 @@
 package cli
 
 import (
-	"errors"
-	"fmt"
-
 	"kafsck/internal/outfile"
 	"kafsck/repair"
 )
@@ -20,15 +17,8 @@ func newPlanFile(name string, inputs []string) (*planFile, error) {
 	if name == "" {
 		return nil, nil
 	}
-	for _, p := range inputs {
-		if inside(name, p) {
-			return nil, &failure{exitRefused, fmt.Errorf("%s lies below the input %s, which is never changed; nothing was written", name, p)}
-		}
-	}
-	f := &planFile{name: name}
-	file, err := outfile.Create(name)
-	f.file = file
-	return f, f.refused(err)
+	file, err := createFile(name, inputs)
+	return &planFile{name, file}, err
 }
 
 // write writes the plan.
@@ -43,14 +33,7 @@ func (f *planFile) write(plan *repair.Plan) error {
 	if _, err := f.file.Write(b); err != nil {
 		return err
 	}
-	return f.refused(f.file.Commit())
-}
-
-func (f *planFile) refused(err error) error {
-	if errors.Is(err, outfile.ErrExists) {
-		return &failure{exitRefused, fmt.Errorf("%s exists; nothing was written", f.name)}
-	}
-	return err
+	return refuseExisting(f.name, f.file.Commit())
 }
 
 func (f *planFile) close() {

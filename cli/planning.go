@@ -3,12 +3,15 @@ package cli
 import (
 	"context"
 	"errors"
+	"io"
+	"slices"
 
 	"kafsck/incident"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/repair"
+	"kafsck/report"
 )
 
 // planning is a plan under way: what repair plan and salvage tell meanwhile, and what they count.
@@ -47,6 +50,23 @@ func (p *planning) end(ctx context.Context, err error) error {
 		return planFailed(err)
 	}
 	return nil
+}
+
+// print writes the result as JSON or as text.
+func (p *planning) print(ctx context.Context, verb string, lines func(*report.JSON), text func(io.Writer) error) error {
+	a, failed := p.s.app, slices.Concat(p.s.errors(), p.unread)
+	if a.json {
+		j := a.jsonWriter(verb)
+		j.Notes(p.s.c.Notes)
+		j.Errors(failed)
+		lines(j)
+		j.Summary(&p.s.scope, a.bits, false)
+		return done(ctx, j.Err())
+	}
+	if a.complainAll(failed); a.quiet {
+		return nil
+	}
+	return done(ctx, text(a.stdout))
 }
 
 // planFailed gives a plan that could not be made its exit code.

@@ -100,7 +100,7 @@ func runCatchup(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 		}
 		how.Follower = &o.follower
 	}
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
+	c, opt, err := a.inputs(cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func runCatchup(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 	return catchupCase(ctx, a, cmd, c, args, o, opt, how)
 }
 
-// catchupCase is runCatchup for inputs that are discovered already.
+// catchupCase runs the verb on discovered inputs.
 func catchupCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *catchupOptions, opt incident.Options, how incident.CatchupOptions) error {
 	s, err := a.openCase(cmd, c, args, &o.input, opt)
 	if err != nil {

@@ -3,8 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -89,14 +87,14 @@ func runPredictLeader(ctx context.Context, a *app, cmd *cobra.Command, args []st
 	if o.withRepair != "" && o.withRepair != "epochs" {
 		return usagef("--with-repair %s: want epochs", o.withRepair)
 	}
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
+	c, opt, err := a.inputs(cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
 	return predictLeaderCase(ctx, a, cmd, c, args, o, opt)
 }
 
-// predictLeaderCase is runPredictLeader for inputs that are discovered already.
+// predictLeaderCase runs the verb on discovered inputs.
 func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *predictLeaderOptions, opt incident.Options) error {
 	opt.Compare = true
 	opt.Leadership = &incident.LeaderOptions{
@@ -118,7 +116,7 @@ func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdi
 	var plans incident.Plans
 	var dir *outfile.Dir
 	if o.out != "" {
-		if dir, err = newElectionDir(o.out, args); err != nil {
+		if dir, err = createDir(o.out, args); err != nil {
 			return err
 		}
 		defer dir.Discard()
@@ -176,18 +174,4 @@ func writeElectionFiles(dir *outfile.Dir, files map[string]string) error {
 		}
 	}
 	return dir.Commit()
-}
-
-// newElectionDir begins the directory of --out, before anything is read.
-func newElectionDir(name string, inputs []string) (*outfile.Dir, error) {
-	for _, p := range inputs {
-		if inside(name, p) {
-			return nil, &failure{exitRefused, fmt.Errorf("%s lies below the input %s, which is never changed; nothing was written", name, p)}
-		}
-	}
-	dir, err := outfile.NewDir(name)
-	if errors.Is(err, outfile.ErrExists) {
-		err = &failure{exitRefused, fmt.Errorf("%s exists; name a new or empty directory. Nothing was written", name)}
-	}
-	return dir, err
 }

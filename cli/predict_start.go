@@ -79,7 +79,7 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 	if o.clean && o.unclean {
 		return usagef("--clean and --unclean contradict each other")
 	}
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
+	c, opt, err := a.inputs(cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}

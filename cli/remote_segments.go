@@ -22,11 +22,7 @@ func (f *remoteListFlag) Type() string   { return "PARTITION=FILE" }
 
 func (f *remoteListFlag) Set(s string) error {
 	name, file, ok := strings.Cut(s, "=")
-	dash := strings.LastIndexByte(name, '-')
-	if !ok || file == "" || dash <= 0 {
-		return fmt.Errorf("want PARTITION=FILE, such as orders-0=remote.json")
-	}
-	if number, err := strconv.ParseInt(name[dash+1:], 10, 32); err != nil || number < 0 {
+	if !ok || file == "" || !isPartitionName(name) {
 		return fmt.Errorf("want PARTITION=FILE, such as orders-0=remote.json")
 	}
 	if *f == nil {

@@ -77,12 +77,7 @@ Inputs are opened read-only and never changed.` + exitHelp(
 		Example: `  kafsck repair epochs copies/broker-1/orders-0 --out repaired --with copies/broker-2
   kafsck repair epochs copies/ --out repaired --partition 'orders-*'
   kafsck repair epochs copies/broker-1/orders-0 --out repaired --source headers`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usagef("%s needs one PATH: a partition directory, a log directory, or a folder of brokers", cmd.CommandPath()).hint("%s", cmd.UseLine())
-			}
-			return nil
-		},
+		Args: needArgs(1, "one PATH: a partition directory, a log directory, or a folder of brokers"),
 		RunE: func(cmd *cobra.Command, args []string) error { return runRepairEpochs(cmd.Context(), a, cmd, args, o) },
 	}
 	f := cmd.Flags()
@@ -136,7 +131,7 @@ func outcome(err error) error {
 	return &failure{exitIncomplete, err}
 }
 
-// repairEpochsCase is runRepairEpochs for inputs that are discovered already. args
+// repairEpochsCase runs the verb on discovered inputs. args
 // is the PATH, and keepOut begins with where it lies.
 func repairEpochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *repairEpochsOptions, keepOut []string) error {
 	t := &repairTargets{root: keepOut[0]}

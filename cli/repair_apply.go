@@ -56,12 +56,7 @@ what is left.` + exitHelp(
 		Example: `  kafsck repair apply plan.json --out repaired
   kafsck repair apply plan.json --out repaired --confirm a3
   kafsck repair apply plan.json --in-place`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usagef("%s needs one PLAN, which kafsck repair plan --out writes", cmd.CommandPath()).hint("%s", cmd.UseLine())
-			}
-			return nil
-		},
+		Args: needArgs(1, "one PLAN, which kafsck repair plan --out writes"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return runRepairApply(cmd.Context(), a, cmd, args[0], o)
 		},
@@ -124,19 +119,14 @@ func runRepairApply(ctx context.Context, a *app, cmd *cobra.Command, name string
 		a.left = nothingChanged
 	}
 	began := time.Now()
-	bar := &applyProgress{app: a}
-	done, err := apply.Run(ctx, plan, apply.Options{Out: o.out, KeepOut: stillThere(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace, Kafsck: version(), Progress: bar.at})
-	bar.finish()
+	done, err := a.applySalvage(ctx, plan, apply.Options{Out: o.out, KeepOut: stillThere(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace})
 	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil {
 		err = fmt.Errorf("%w. The inputs are unchanged. If the plan was not edited, --skip its actions on this partition, and give that to kafsck salvage", err)
 	}
 	if err != nil {
-		return applyFailure(ctx, err)
+		return err
 	}
 	a.written(ctx)
-	if !done.Complete() {
-		a.fail(exitFindings)
-	}
 	switch {
 	case a.json:
 		j := a.jsonWriter("repair apply")

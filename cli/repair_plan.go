@@ -117,7 +117,7 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 	if err != nil {
 		return err
 	}
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
+	c, opt, err := a.inputs(cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
@@ -170,20 +170,8 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 	if o.out != "" {
 		ctx = a.written(ctx)
 	}
-	if a.json {
-		j := a.jsonWriter("repair plan")
-		j.Notes(s.c.Notes)
-		j.Errors(slices.Concat(s.errors(), work.unread))
-		j.RepairPlan(plan)
-		j.Summary(&s.scope, a.bits, false)
-		return done(ctx, j.Err())
-	}
-	a.complainAll(slices.Concat(s.errors(), work.unread))
-	if a.quiet {
-		return nil
-	}
 	t.Plan, t.Notes = plan, notes
-	return done(ctx, t.Print(a.stdout))
+	return work.print(ctx, "repair plan", func(j *report.JSON) { j.RepairPlan(plan) }, t.Print)
 }
 
 // asked are the flags that choose what is planned.
@@ -238,7 +226,7 @@ func (o *repairPlanOptions) truncations() ([]repair.Truncation, error) {
 			return nil, usagef("%s: want [BROKER:]TOPIC-PARTITION@%s, such as 1:orders-0@%d", t.Typed, unit, map[bool]int{true: 7, false: 1200}[bits == 32])
 		}
 		if t.Offset = number; bits == 32 {
-			t.Offset, t.Epoch = 0, &[]int32{int32(number)}[0]
+			t.Offset, t.Epoch = 0, new(int32(number))
 		}
 		out = append(out, t)
 	}
@@ -265,7 +253,7 @@ func nameCopy(t *repair.Truncation, name string) bool {
 		if err != nil || id < 0 {
 			return false
 		}
-		name, t.Broker = rest, &[]int32{int32(id)}[0]
+		name, t.Broker = rest, new(int32(id))
 	}
 	dir, err := logdir.ParseDirName(name)
 	t.Topic, t.Partition = dir.Topic, dir.Partition

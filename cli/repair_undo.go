@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/repair/apply"
 	"kafsck/report"
 )
@@ -28,13 +29,8 @@ aside, and when the directory or its backup was moved. Then nothing is changed.`
 			"2  something could not be read or written: the same command goes on",
 			"4  refused: a broker runs, or has run, on the directory; another kafsck does; an original is missing; there is no journal"),
 		Example: `  kafsck repair undo /var/lib/kafka/data`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 1 {
-				return usagef("%s needs the directory that was repaired in place, or its journal", cmd.CommandPath()).hint("%s", cmd.UseLine())
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, args []string) error { return runRepairUndo(cmd.Context(), a, args[0]) },
+		Args:    needArgs(1, "the directory that was repaired in place, or its journal"),
+		RunE:    func(cmd *cobra.Command, args []string) error { return runRepairUndo(cmd.Context(), a, args[0]) },
 	}
 }
 
@@ -44,14 +40,6 @@ type undoneLine struct {
 	Roots []string `json:"roots"`
 	Files int      `json:"files"`
 	Taken int      `json:"takenOut"` // files that the repair had added
-}
-
-// files counts in words: "1 file was", "2 files were".
-func files(n int) string {
-	if n == 1 {
-		return "1 file was"
-	}
-	return fmt.Sprintf("%d files were", n)
 }
 
 func runRepairUndo(ctx context.Context, a *app, path string) error {
@@ -72,10 +60,10 @@ func runRepairUndo(ctx context.Context, a *app, path string) error {
 	}
 	var did []string
 	if u.Files > 0 {
-		did = append(did, files(u.Files)+" put back")
+		did = append(did, words.Count(u.Files, "file was", "files were")+" put back")
 	}
 	if u.Taken > 0 {
-		did = append(did, files(u.Taken)+" taken out that the repair had added")
+		did = append(did, words.Count(u.Taken, "file was", "files were")+" taken out that the repair had added")
 	}
 	if len(did) == 0 {
 		fmt.Fprintf(a.stdout, "NOTHING TO UNDO  the repair of plan %s had been stopped before it moved a file; what it had made is removed\n", u.Plan)

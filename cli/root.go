@@ -53,7 +53,7 @@ one screen.` + pathHelp + exitHelp(
 			if err := pathsOrHint(cmd, args); err != nil {
 				return err
 			}
-			return runTriage(cmd.Context(), a, cmd, args, o)
+			return judging(a, &o.input, &o.judge, o, triageCase)(cmd, args)
 		},
 	}
 	cmd.SetVersionTemplate("kafsck {{.Version}}\n")

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -66,7 +65,12 @@ and never changed; cluster metadata are not salvaged.
 			return needPaths(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if o.scan != "" {
+			switch {
+			case o.out != "" && o.plan != "":
+				return usagef("--plan only writes a plan: apply it with kafsck repair apply")
+			case o.out == "" && (o.link || o.resume):
+				return usagef("--link and --resume need --out DIR")
+			case o.scan != "":
 				return runSalvageScan(cmd.Context(), a, cmd, args, o)
 			}
 			return runSalvage(cmd.Context(), a, cmd, args, o)
@@ -87,30 +91,16 @@ and never changed; cluster metadata are not salvaged.
 }
 
 func runSalvage(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *salvageOptions) error {
-	switch {
-	case o.out != "" && o.plan != "":
-		return usagef("--plan writes a plan alone: carry it out with kafsck repair apply")
-	case o.out == "" && (o.link || o.resume):
-		return usagef("--link and --resume need --out DIR")
-	}
-	if o.out != "" {
-		if err := apply.MayCreate(o.out, args); err != nil {
-			return applyFailure(ctx, err)
-		}
-	}
-	if o.out+o.plan != "" {
-		a.left = nothingWritten
-	}
-	file, err := newPlanFile(o.plan, args)
+	file, err := o.beginOutput(ctx, a, args)
 	defer file.close()
 	if err != nil {
 		return err
 	}
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return incident.Options{Leaders: o.leaders}, nil })
+	c, err := a.discover(args, o.input.brokers)
 	if err != nil {
 		return err
 	}
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+	s, err := a.openCase(cmd, c, args, &o.input, incident.Options{Leaders: o.leaders})
 	if err != nil {
 		return err
 	}
@@ -154,19 +144,20 @@ func runSalvage(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 		}
 		ctx = a.written(ctx)
 	}
-	if a.json {
-		j := a.jsonWriter("salvage")
-		j.Notes(s.c.Notes)
-		j.Errors(slices.Concat(s.errors(), work.unread))
-		j.Salvage(plan, t.Done)
-		j.Summary(&s.scope, a.bits, false)
-		return done(ctx, j.Err())
+	return work.print(ctx, "salvage", func(j *report.JSON) { j.Salvage(plan, t.Done) }, t.Print)
+}
+
+// beginOutput checks --out and begins the file of --plan, before anything is read.
+func (o *salvageOptions) beginOutput(ctx context.Context, a *app, inputs []string) (*planFile, error) {
+	if o.out != "" {
+		if err := apply.MayCreate(o.out, inputs); err != nil {
+			return nil, applyFailure(ctx, err)
+		}
 	}
-	a.complainAll(slices.Concat(s.errors(), work.unread))
-	if a.quiet {
-		return nil
+	if o.out+o.plan != "" {
+		a.left = nothingWritten
 	}
-	return done(ctx, t.Print(a.stdout))
+	return newPlanFile(o.plan, inputs)
 }
 
 // applySalvage carries the plan of a salvage out.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dustin/go-humanize"
+	"kafsck/internal/words"
 )
 
 // scanProgress is a bar on a terminal; elsewhere, as a disk takes hours and nobody may be there, a line a
@@ -45,12 +45,12 @@ func (p *scanProgress) add(bytes int64) {
 }
 
 func (p *scanProgress) line(since time.Duration) string {
-	line := "searched " + humanize.IBytes(uint64(p.at))
+	line := "searched " + words.Bytes(p.at)
 	if p.size > 0 {
-		line += " of " + humanize.IBytes(uint64(p.size))
+		line += " of " + words.Bytes(p.size)
 	}
 	each := float64(p.at) / since.Seconds()
-	line += ", " + humanize.IBytes(uint64(each)) + "/s"
+	line += ", " + words.Bytes(int64(each)) + "/s"
 	if p.size > p.at && each > 0 {
 		line += fmt.Sprintf(", about %v left", time.Duration(float64(p.size-p.at)/each*float64(time.Second)).Round(10*time.Second))
 	}

@@ -16,6 +16,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/checkpoint"
+	"kafsck/internal/archive"
 	"kafsck/internal/rofs"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
@@ -113,14 +114,10 @@ func (s *scanned) changed(name string) string {
 // runSalvageScan looks for batches in a file.
 func runSalvageScan(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *salvageOptions) error {
 	switch {
-	case o.out != "" && o.plan != "":
-		return usagef("--plan writes a plan alone: carry it out with kafsck repair apply")
 	case o.prefer != "" || len(o.leaders) > 0:
 		return usagef("--prefer and --leader are for salvage of PATHs: with --scan the PATHs only tell which partition a batch is of")
 	case o.input.manifest != "":
 		return usagef("--manifest is for salvage of PATHs: the plan of a scan has the SHA-256 of the file itself")
-	case o.out == "" && (o.link || o.resume):
-		return usagef("--link and --resume need --out DIR")
 	}
 	file, err := openScanned(o.scan)
 	if err != nil {
@@ -132,21 +129,11 @@ func runSalvageScan(ctx context.Context, a *app, cmd *cobra.Command, args []stri
 	}
 	var keepOut []string
 	for _, p := range append([]string{file.dir}, args...) {
-		if host, err := filepath.Abs(p); p != "" && err == nil {
-			if host, err = filepath.EvalSymlinks(host); err == nil {
-				keepOut = append(keepOut, host)
-			}
+		if host, err := archive.RealPath(p); p != "" && err == nil {
+			keepOut = append(keepOut, host)
 		}
 	}
-	if o.out != "" {
-		if err := apply.MayCreate(o.out, keepOut); err != nil {
-			return applyFailure(ctx, err)
-		}
-	}
-	if o.out+o.plan != "" {
-		a.left = nothingWritten
-	}
-	plan, err := newPlanFile(o.plan, keepOut)
+	plan, err := o.beginOutput(ctx, a, keepOut)
 	defer plan.close()
 	if err != nil {
 		return err

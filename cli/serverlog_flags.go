@@ -137,16 +137,11 @@ func (c counted) Read(p []byte) (int, error) {
 
 // selectionOf is what --topic and --partition of a command select.
 func selectionOf(cmd *cobra.Command) func(topic string, partition int32) bool {
-	var in inputOptions
-	if f := cmd.Flags().Lookup("topic"); f != nil {
-		if v, ok := f.Value.(*globFlag); ok {
-			in.topics = *v
+	patterns := func(flag string) globFlag {
+		if f := cmd.Flags().Lookup(flag); f != nil {
+			return *f.Value.(*globFlag)
 		}
+		return nil
 	}
-	if f := cmd.Flags().Lookup("partition"); f != nil {
-		if v, ok := f.Value.(*globFlag); ok {
-			in.partitions = *v
-		}
-	}
-	return in.selects
+	return (&inputOptions{topics: patterns("topic"), partitions: patterns("partition")}).selects
 }

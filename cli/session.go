@@ -16,6 +16,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/verdict"
 	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report"
 )
@@ -137,7 +138,7 @@ func (s *session) selectPartitions(args []string, in *inputOptions, leaders map[
 func (s *session) known(leaders map[string]int32) error {
 	for _, name := range slices.Sorted(maps.Keys(leaders)) {
 		if id := leaders[name]; !s.knows(id) {
-			return usagef("--leader %s=%d: no broker %d, neither among the inputs (%s) nor in the metadata", name, id, id, s.brokerNames()).hint("a directory without meta.properties gets its id with --broker ID=PATH")
+			return usagef("--leader %s=%d: no broker %d, neither among the inputs (%s) nor in the metadata", name, id, id, strings.Join(brokerNames(s.c.Brokers), ", ")).hint("a directory without meta.properties gets its id with --broker ID=PATH")
 		}
 	}
 	return nil
@@ -153,17 +154,13 @@ func (s *session) knows(id int32) bool {
 }
 
 // brokerNames lists the brokers among the inputs: the id, else the folder.
-func (s *session) brokerNames() string {
-	var names []string
-	for _, b := range s.c.Brokers {
+func brokerNames(brokers []*logdir.Broker) (names []string) {
+	for _, b := range brokers {
 		if x := b.String(); !slices.Contains(names, x) {
 			names = append(names, x)
 		}
 	}
-	if more := len(names) - maxBrokerNames; more > 0 {
-		names = append(names[:maxBrokerNames], fmt.Sprintf("%d more", more))
-	}
-	return strings.Join(names, ", ")
+	return words.First(names, maxBrokerNames)
 }
 
 // maxBrokerNames bounds the names in a message.
@@ -187,15 +184,10 @@ func (s *session) brokerOf(flag, name string, in *inputOptions) ([]*logdir.Broke
 	if len(named) == 0 {
 		named = of(func(b *logdir.Broker) bool { return b.Name == name })
 	}
-	var list []string
-	for _, b := range named {
-		if x := b.String(); !slices.Contains(list, x) {
-			list = append(list, x)
-		}
-	}
+	list := brokerNames(named)
 	switch {
 	case len(named) == 0:
-		return nil, usagef("%s %s: no broker among the inputs has this id or folder; they are %s", flag, name, s.brokerNames())
+		return nil, usagef("%s %s: no broker among the inputs has this id or folder; they are %s", flag, name, strings.Join(brokerNames(s.c.Brokers), ", "))
 	case len(list) > 1:
 		return nil, usagef("%s %s: that is the folder of brokers %s; give the id", flag, name, strings.Join(list, ", "))
 	}

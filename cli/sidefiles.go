@@ -11,12 +11,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/internal/archive"
 	"kafsck/internal/parse"
 	"kafsck/internal/rofs"
 	"kafsck/internal/textfile"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -163,7 +162,7 @@ func (a *app) readText(name string, limit int64) ([]byte, error) {
 		data, err = io.ReadAll(io.LimitReader(text, limit+1))
 	}
 	if int64(len(data)) > limit {
-		err = fmt.Errorf("%w: at most %s are read", rofs.ErrTooLarge, humanize.IBytes(uint64(limit)))
+		err = fmt.Errorf("%w: at most %s are read", rofs.ErrTooLarge, words.Bytes(limit))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, segment.PlainCause(err))

@@ -19,16 +19,7 @@ type triageOptions struct {
 	judge judgeOptions
 }
 
-// runTriage looks at everything and gives the verdict.
-func runTriage(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *triageOptions) error {
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
-	if err != nil {
-		return err
-	}
-	return triageCase(ctx, a, cmd, c, args, o, opt)
-}
-
-// triageCase is runTriage for inputs that are discovered already.
+// triageCase runs the verb on discovered inputs.
 func triageCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *triageOptions, opt incident.Options) error {
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
 	s, err := a.openCase(cmd, c, args, &o.input, opt)

@@ -7,15 +7,12 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/outfile"
 	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/tui"
@@ -170,26 +167,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 // saveBeside writes a file that the user named, which must not exist and must not lie in
 // an input.
 func saveBeside(name string, inputs []string, write func(io.Writer) error) error {
-	dir, err := filepath.Abs(filepath.Dir(name))
-	if err == nil {
-		dir, err = filepath.EvalSymlinks(dir)
-	}
-	if err != nil {
-		return err
-	}
-	for _, in := range inputs {
-		host, err := filepath.Abs(in)
-		if err == nil {
-			host, err = filepath.EvalSymlinks(host)
-		}
-		if err != nil {
-			continue // such as the name of an embedded tree
-		}
-		if rest, err := filepath.Rel(host, dir); err == nil && rest != ".." && !strings.HasPrefix(rest, ".."+string(filepath.Separator)) {
-			return fmt.Errorf("%s lies in an input, and inputs are never changed", name)
-		}
-	}
-	f, err := outfile.Create(name)
+	f, err := createFile(name, inputs)
 	if err != nil {
 		return err
 	}

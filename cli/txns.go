@@ -80,7 +80,7 @@ tell: no transaction stays open for longer than transaction.max.timeout.ms.` + p
   kafsck txns --state hanging --json copies/
   kafsck txns --transactional-id 'billing-*' copies/`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runTxns(cmd.Context(), a, cmd, args, o) },
+		RunE: judging(a, &o.input, &o.judge, o, txnsCase),
 	}
 	f := cmd.Flags()
 	o.input.addFlags(f)
@@ -110,15 +110,7 @@ func (o *txnsOptions) keeps(state string, x *replica.Transaction, id string) boo
 		(len(o.ids) == 0 || id != "" && o.ids.match(id))
 }
 
-func runTxns(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *txnsOptions) error {
-	c, opt, err := a.inputs(args, &o.input, func() (incident.Options, error) { return o.judge.options(cmd) })
-	if err != nil {
-		return err
-	}
-	return txnsCase(ctx, a, cmd, c, args, o, opt)
-}
-
-// txnsCase is runTxns for inputs that are discovered already.
+// txnsCase runs the verb on discovered inputs.
 func txnsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *txnsOptions, opt incident.Options) error {
 	opt.Transactions = true
 	s, err := a.openCase(cmd, c, args, &o.input, opt)
