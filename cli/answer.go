@@ -6,6 +6,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -34,21 +37,21 @@ type answer struct {
 	text func() (add func(*incident.Partition), print func() error)
 }
 
-// inputs are the arguments of a verb that judges: discovered directories and options.
-func (a *app) inputs(cmd *cobra.Command, args []string, in *inputOptions, judge *judgeOptions) (*logdir.Case, incident.Options, error) {
+// loadInputs are the arguments of a verb that judges: discovered directories and options.
+func loadInputs(a *console.App, cmd *cobra.Command, args []string, in *input.InputOptions, judge *judgeOptions) (*logdir.Case, incident.Options, error) {
 	opt, err := judge.options(cmd)
 	if err != nil {
 		return nil, opt, err
 	}
-	c, err := a.discover(args, in.brokers)
+	c, err := input.Discover(a, args, in.Brokers)
 	return c, opt, err
 }
 
 // judging returns the RunE of a verb that needs nothing done before its inputs are loaded.
-func judging[O any](a *app, in *inputOptions, judge *judgeOptions, o O,
-	run func(context.Context, *app, *cobra.Command, *logdir.Case, []string, O, incident.Options) error) func(*cobra.Command, []string) error {
+func judging[O any](a *console.App, in *input.InputOptions, judge *judgeOptions, o O,
+	run func(context.Context, *console.App, *cobra.Command, *logdir.Case, []string, O, incident.Options) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		c, opt, err := a.inputs(cmd, args, in, judge)
+		c, opt, err := loadInputs(a, cmd, args, in, judge)
 		if err != nil {
 			return err
 		}
@@ -62,11 +65,11 @@ func (s *session) give(ctx context.Context, x answer) error {
 	if v := x.verdict; v != nil {
 		v.Unread = len(s.errors())
 		x.bits = func(p *incident.Partition) verdict.Status { return v.Add(p).Status }
-		s.app.fail(v.Status())
+		s.app.Fail(v.Status())
 	}
 	switch {
-	case s.app.json:
-		j := s.app.jsonWriter(x.verb)
+	case s.app.JSON:
+		j := s.app.JSONWriter(x.verb)
 		j.Notes(s.c.Notes)
 		j.Errors(s.errors())
 		if x.whole != nil {
@@ -88,7 +91,7 @@ func (s *session) give(ctx context.Context, x answer) error {
 			j.Verdict(v)
 		}
 		return s.endJSON(ctx, j, x.judged)
-	case s.app.quiet:
+	case s.app.Quiet:
 		err := s.endQuiet(ctx, x.bits)
 		x.judgeLater(ctx)
 		return err
@@ -97,9 +100,9 @@ func (s *session) give(ctx context.Context, x answer) error {
 	for p := range s.partitions(ctx, x.bits) {
 		add(p)
 	}
-	s.progress.finish()
+	s.progress.Finish()
 	if ctx.Err() != nil {
-		return errInterrupted
+		return exit.ErrInterrupted
 	}
 	x.judgeLater(ctx)
 	return done(ctx, print())
@@ -114,9 +117,9 @@ func (x *answer) judgeLater(ctx context.Context) {
 // endJSON writes the summary, unless the run was interrupted.
 func (s *session) endJSON(ctx context.Context, j *report.JSON, judged bool) error {
 	if ctx.Err() == nil {
-		j.Summary(&s.scope, s.app.bits, judged)
+		j.Summary(&s.scope, s.app.Bits, judged)
 	}
-	s.progress.finish()
+	s.progress.Finish()
 	s.explainErrors()
 	return done(ctx, j.Err())
 }
@@ -124,7 +127,7 @@ func (s *session) endJSON(ctx context.Context, j *report.JSON, judged bool) erro
 // endQuiet goes through all partitions for the exit code alone.
 func (s *session) endQuiet(ctx context.Context, bits func(*incident.Partition) verdict.Status) error {
 	for p := range s.partitions(ctx, bits) {
-		s.app.complainAll(p.Errors)
+		s.app.ComplainAll(p.Errors)
 	}
 	s.explainErrors()
 	return done(ctx, nil)

@@ -1,16 +1,13 @@
 package cli
 
 import (
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/rofs"
-	"kafsck/logdir"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 )
 
 var (
@@ -43,45 +40,13 @@ func groupArguments(root *cobra.Command, args []string) ([]string, error) {
 			value, out = args[i], append(out, args[i])
 		}
 		if earlier, repeated := values[name]; repeated && earlier != value && slices.Contains(singleFlags, name) {
-			return nil, usagef("--%s is given twice, as %q and %q; it takes one value", name, earlier, value)
+			return nil, exit.Usagef("--%s is given twice, as %q and %q; it takes one value", name, earlier, value)
 		}
 		values[name] = value
-		for slices.Contains(fileListFlags, name) && i+1 < len(args) && isSideInput(args[i+1], value) {
+		for slices.Contains(fileListFlags, name) && i+1 < len(args) && input.IsSideInput(args[i+1], value) {
 			i++
 			out = append(out, "--"+name, args[i])
 		}
 	}
 	return out, nil
-}
-
-// isSideInput reports whether name is a file that is no data of Kafka's, or a folder of only such
-// files beside first.
-func isSideInput(name, first string) bool {
-	name = filepath.Clean(name)
-	info, err := os.Stat(name)
-	if err != nil || strings.HasPrefix(name, "-") || info.IsDir() && (filepath.Dir(name) != filepath.Dir(filepath.Clean(first)) || filepath.Dir(name) == ".") {
-		return false
-	}
-	if info.Mode()&fs.ModeNamedPipe != 0 {
-		return true
-	}
-	if name, err = filepath.EvalSymlinks(name); err != nil {
-		return false
-	}
-	files := 0
-	err = filepath.WalkDir(name, func(file string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() {
-			return err
-		}
-		dir, err := rofs.Dir(filepath.Dir(file))
-		if err != nil {
-			return err
-		}
-		defer rofs.Close(dir)
-		if files++; !e.Type().IsRegular() || logdir.IsData(dir, e.Name()) {
-			return fs.ErrInvalid
-		}
-		return nil
-	})
-	return err == nil && files > 0
 }

@@ -11,7 +11,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/dump"
+	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
+	"kafsck/internal/input"
 	"kafsck/logdir"
 )
 
@@ -27,17 +31,17 @@ func TestChangedWhileRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	verbs := map[string]func(a *app, c *logdir.Case) error{
-		"check": func(a *app, c *logdir.Case) error {
+	verbs := map[string]func(a *console.App, c *logdir.Case) error{
+		"check": func(a *console.App, c *logdir.Case) error {
 			return checkCase(t.Context(), a, newCheckCommand(a), c, []string{dir}, &checkOptions{level: "batches"}, incident.Options{})
 		},
-		"triage": func(a *app, c *logdir.Case) error {
+		"triage": func(a *console.App, c *logdir.Case) error {
 			return triageCase(t.Context(), a, &cobra.Command{Use: "kafsck"}, c, []string{dir}, &triageOptions{}, incident.Options{})
 		},
-		"dump": func(a *app, c *logdir.Case) error {
-			d := newDumper(a, &dumpOptions{values: "auto"})
-			d.wholeCase(t.Context(), c)
-			return d.finish(t.Context())
+		"dump": func(a *console.App, c *logdir.Case) error {
+			d := dump.NewDumper(a, &dump.DumpOptions{Values: "auto"})
+			d.WholeCase(t.Context(), c)
+			return d.Finish(t.Context())
 		},
 	}
 	for _, what := range []struct {
@@ -54,15 +58,15 @@ func TestChangedWhileRead(t *testing.T) {
 					t.Fatal(err)
 				}
 				var out, errs bytes.Buffer
-				a := &app{stdout: &out, stderr: &errs, rawOut: &out, rawErr: &errs, json: json}
-				c, err := a.discover([]string{dir}, nil)
+				a := &console.App{Stdout: &out, Stderr: &errs, RawOut: &out, RawErr: &errs, JSON: json}
+				c, err := input.Discover(a, []string{dir}, nil)
 				if err != nil {
 					t.Fatal(err)
 				}
 				if err := what.change(); err != nil {
 					t.Fatal(err)
 				}
-				if err := run(a, c); err != nil || errs.Len() > 0 || a.bits&exitIncomplete != 0 {
+				if err := run(a, c); err != nil || errs.Len() > 0 || a.Bits&exit.ExitIncomplete != 0 {
 					t.Errorf("%s, %s: %v, %s", verb, what.says, err, errs.String())
 				}
 				got := strings.Join(strings.Fields(out.String()), " ")
@@ -76,44 +80,5 @@ func TestChangedWhileRead(t *testing.T) {
 				}
 			}
 		}
-	}
-}
-
-// TestChanged has what a run cannot be made to see in time.
-func TestChanged(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "t-0")
-	var names []string
-	for _, n := range []string{"0", "1", "2", "3", "4", "5", "6"} {
-		names = append(names, filepath.Join(dir, strings.Repeat("0", 19)+n+".log"))
-		write(t, names[len(names)-1], "12345")
-	}
-	c, _ := logdir.Discover([]string{dir}, logdir.Options{})
-	defer c.Close()
-	if err := os.Remove(names[0]); err != nil {
-		t.Fatal(err)
-	}
-	for _, n := range names[1:] {
-		write(t, n, "1")
-	}
-	var x changed
-	for p := range c.AllPartitions() {
-		for f := range p.AllFiles() {
-			x.look(f)
-		}
-	}
-	notes := x.notes()
-	if len(notes) != 1 || !strings.HasPrefix(notes[0].Text, "7 .log files changed while they were read: ") || !strings.Contains(notes[0].Text, "0.log was deleted or renamed; also ") || !strings.Contains(notes[0].Text, "4.log and 2 more: ") {
-		t.Errorf("%v", notes)
-	}
-	x = changed{}
-	for p := range c.AllPartitions() {
-		for f := range p.AllFiles() {
-			if f.BaseOffset == 3 {
-				x.look(f)
-			}
-		}
-	}
-	if notes := x.notes(); len(notes) != 1 || !strings.Contains(notes[0].Text, "3.log shrank by 4 bytes while it was read") {
-		t.Errorf("%v", notes)
 	}
 }

@@ -9,6 +9,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/input"
 	"kafsck/internal/parse"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
@@ -17,11 +19,11 @@ import (
 
 // checkOptions are the flags of kafsck check.
 type checkOptions struct {
-	input inputOptions
+	input input.InputOptions
 	judge judgeOptions
 	level levelFlag
 	// remote lists the remote segments of partitions.
-	remote remoteListFlag
+	remote input.RemoteListFlag
 }
 
 // levelFlag is --level.
@@ -39,7 +41,7 @@ func (f *levelFlag) Set(s string) error {
 	return fmt.Errorf("want files, batches or records")
 }
 
-func newCheckCommand(a *app) *cobra.Command {
+func newCheckCommand(a *console.App) *cobra.Command {
 	o := &checkOptions{level: levelFlag(report.LevelBatches)}
 	cmd := &cobra.Command{
 		Use:   "check PATH...",
@@ -60,8 +62,8 @@ start repairs is a note.
 		Args: needPaths,
 		RunE: judging(a, &o.input, &o.judge, o, checkCase),
 	}
-	o.input.addFlags(cmd.Flags())
-	o.input.addManifest(cmd.Flags())
+	addInputFlags(&o.input, cmd.Flags())
+	addManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addFailOnFlag(cmd.Flags())
 	addMaxTimeoutFlag(cmd, &o.judge)
@@ -72,9 +74,9 @@ start repairs is a note.
 }
 
 // checkCase runs the verb on discovered inputs.
-func checkCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *checkOptions, opt incident.Options) error {
+func checkCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *checkOptions, opt incident.Options) error {
 	var err error
-	if opt.RemoteSegments, err = o.remote.read(a, c); err != nil {
+	if opt.RemoteSegments, err = o.remote.Read(a, c); err != nil {
 		return err
 	}
 	level := report.Level(o.level)
@@ -83,13 +85,13 @@ func checkCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, 
 	opt.Records = level == report.LevelRecords
 	opt.Transactions = level != report.LevelFiles
 	opt.NowMs = time.Now().UnixMilli()
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
 	question := verdict.Question{FailOn: finding.Severity(o.judge.failOn)}
-	a.fail(question.FindingStatus(s.findings))
+	a.Fail(question.FindingStatus(s.findings))
 	var later []finding.Finding
 	return s.give(ctx, answer{
 		verb: "check", judged: true,
@@ -99,7 +101,7 @@ func checkCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, 
 		later: func() {
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
-			a.fail(question.FindingStatus(later))
+			a.Fail(question.FindingStatus(later))
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
 		text: func() (func(*incident.Partition), func() error) {
@@ -111,7 +113,7 @@ func checkCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, 
 				t.Findings("", later)
 				t.Notes(s.changes())
 				t.Errors(s.late)
-				return t.Print(a.stdout)
+				return t.Print(a.Stdout)
 			}
 		},
 	})

@@ -1,8 +1,13 @@
 package cli
 
-import "github.com/spf13/cobra"
+import (
+	"github.com/spf13/cobra"
 
-func newCompletionCommand(a *app) *cobra.Command {
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+)
+
+func newCompletionCommand(a *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish|powershell",
 		Short: "Print the shell's completion script",
@@ -13,20 +18,20 @@ func newCompletionCommand(a *app) *cobra.Command {
 		DisableFlagsInUseLine: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return usagef("completion needs one shell: bash, zsh, fish or powershell")
+				return exit.Usagef("completion needs one shell: bash, zsh, fish or powershell")
 			}
 			root := cmd.Root()
 			switch args[0] {
 			case "bash":
-				return root.GenBashCompletionV2(a.stdout, true)
+				return root.GenBashCompletionV2(a.Stdout, true)
 			case "zsh":
-				return root.GenZshCompletion(a.stdout)
+				return root.GenZshCompletion(a.Stdout)
 			case "fish":
-				return root.GenFishCompletion(a.stdout, true)
+				return root.GenFishCompletion(a.Stdout, true)
 			case "powershell":
-				return root.GenPowerShellCompletionWithDesc(a.stdout)
+				return root.GenPowerShellCompletionWithDesc(a.Stdout)
 			}
-			return usagef("completion: no such shell %q; there are bash, zsh, fish and powershell", args[0])
+			return exit.Usagef("completion: no such shell %q; there are bash, zsh, fish and powershell", args[0])
 		},
 	}
 }

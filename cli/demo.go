@@ -13,7 +13,10 @@ import (
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/console"
 	"kafsck/internal/demodata"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/outfile"
 	"kafsck/internal/rofs"
 	"kafsck/internal/verdict"
@@ -25,7 +28,7 @@ import (
 // demoName is what the embedded directories are called in the demo's commands.
 const demoName = "unclean-election"
 
-func newDemoCommand(a *app) *cobra.Command {
+func newDemoCommand(a *console.App) *cobra.Command {
 	var extract string
 	var browse bool
 	cmd := &cobra.Command{
@@ -47,7 +50,7 @@ With --json the demo is the JSON Lines of "kafsck loss" on them.` + exitHelp(
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch extracted := cmd.Flags().Changed("extract"); {
 			case extracted && browse:
-				return usagef("--extract and --tui are two things; give one of them")
+				return exit.Usagef("--extract and --tui are two things; give one of them")
 			case extracted:
 				return runExtract(a, extract)
 			case browse:
@@ -81,16 +84,16 @@ const (
 type demoStep struct {
 	says string
 	line string
-	run  func(ctx context.Context, sub *app, c *logdir.Case) error
+	run  func(ctx context.Context, sub *console.App, c *logdir.Case) error
 }
 
 // runDemo tells the incident. Its exit code is 0: that records were lost is the story.
-func runDemo(ctx context.Context, a *app) error {
+func runDemo(ctx context.Context, a *console.App) error {
 	acks, err := demoAcks()
 	if err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		return demoJSON(ctx, a, acks)
 	}
 	d := &report.Demo{}
@@ -102,7 +105,7 @@ func runDemo(ctx context.Context, a *app) error {
 		}
 		var out bytes.Buffer
 		// Exit bits and progress of a step are its own.
-		sub := &app{stdin: a.stdin, stdout: &out, stderr: a.stderr, rawOut: &out, rawErr: io.Discard}
+		sub := &console.App{Stdin: a.Stdin, Stdout: &out, Stderr: a.Stderr, RawOut: &out, RawErr: io.Discard}
 		if err := step.run(ctx, sub, c); err != nil {
 			return err
 		}
@@ -113,10 +116,10 @@ func runDemo(ctx context.Context, a *app) error {
 		return err
 	}
 	d.Lesson(int64(len(acks.Of(demoPartition, 0, math.MaxInt64))), acked, visible.Command("kafsck", "demo", "--extract", demoName))
-	if a.quiet {
+	if a.Quiet {
 		return nil
 	}
-	return d.Print(a.stdout)
+	return d.Print(a.Stdout)
 }
 
 const demoPartition = "unclean-demo-0"
@@ -139,14 +142,14 @@ func demoCase() (*logdir.Case, error) {
 func demoSteps(acks *commitment.AckLog) []demoStep {
 	in := []string{demoName}
 	return []demoStep{
-		{demoSaysTriage, visible.Command("kafsck", demoName), func(ctx context.Context, sub *app, c *logdir.Case) error {
+		{demoSaysTriage, visible.Command("kafsck", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
 			o := &triageOptions{judge: judgeOptions{failOn: severityFlag(finding.Warning)}}
 			return triageCase(ctx, sub, newRootCommand(sub), c, in, o, incident.Options{})
 		}},
-		{demoSaysDiff, visible.Command("kafsck", "diff", demoName), func(ctx context.Context, sub *app, c *logdir.Case) error {
+		{demoSaysDiff, visible.Command("kafsck", "diff", demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
 			return diffCase(ctx, sub, newDiffCommand(sub), c, in, &diffOptions{}, incident.Options{})
 		}},
-		{demoSaysLoss, visible.Command("kafsck", "loss", "--acks", acks.Name, demoName), func(ctx context.Context, sub *app, c *logdir.Case) error {
+		{demoSaysLoss, visible.Command("kafsck", "loss", "--acks", acks.Name, demoName), func(ctx context.Context, sub *console.App, c *logdir.Case) error {
 			cmd := newLossCommand(sub)
 			cmd.SetContext(ctx)
 			if err := cmd.ParseFlags([]string{"--acks", acks.Name}); err != nil {
@@ -159,7 +162,7 @@ func demoSteps(acks *commitment.AckLog) []demoStep {
 
 // demoAcked counts the lost records that a producer was told are safe.
 func demoAcked(ctx context.Context, acks *commitment.AckLog) (int64, error) {
-	s, err := demoSession(ctx, &app{stdout: io.Discard, stderr: io.Discard, rawErr: io.Discard, quiet: true}, acks)
+	s, err := demoSession(ctx, &console.App{Stdout: io.Discard, Stderr: io.Discard, RawErr: io.Discard, Quiet: true}, acks)
 	if err != nil {
 		return 0, err
 	}
@@ -176,17 +179,17 @@ func demoAcked(ctx context.Context, acks *commitment.AckLog) (int64, error) {
 }
 
 // demoJSON is loss --json on the embedded directories, with exit code 0.
-func demoJSON(ctx context.Context, a *app, acks *commitment.AckLog) error {
+func demoJSON(ctx context.Context, a *console.App, acks *commitment.AckLog) error {
 	s, err := demoSession(ctx, a, acks)
 	if err != nil {
 		return err
 	}
 	defer s.close()
 	noBits := func(*incident.Partition) verdict.Status { return 0 }
-	if a.quiet {
+	if a.Quiet {
 		return s.endQuiet(ctx, noBits)
 	}
-	j := a.jsonWriter("demo")
+	j := a.JSONWriter("demo")
 	for p := range s.partitions(ctx, noBits) {
 		j.Ruling(p)
 		j.Losses(p)
@@ -194,29 +197,29 @@ func demoJSON(ctx context.Context, a *app, acks *commitment.AckLog) error {
 	return s.endJSON(ctx, j, true)
 }
 
-func demoSession(ctx context.Context, sub *app, acks *commitment.AckLog) (*session, error) {
+func demoSession(ctx context.Context, sub *console.App, acks *commitment.AckLog) (*session, error) {
 	c, err := demoCase()
 	if err != nil {
 		return nil, err
 	}
 	cmd := newLossCommand(sub)
 	cmd.SetContext(ctx)
-	return sub.openCase(cmd, c, []string{demoName}, &inputOptions{}, incident.Options{Compare: true, Acks: acks})
+	return openCase(sub, cmd, c, []string{demoName}, &input.InputOptions{}, incident.Options{Compare: true, Acks: acks})
 }
 
 // runExtract writes the recorded directories to dir.
-func runExtract(a *app, dir string) error {
-	if a.json {
-		return usagef("demo --extract has no JSON output")
+func runExtract(a *console.App, dir string) error {
+	if a.JSON {
+		return exit.Usagef("demo --extract has no JSON output")
 	}
 	if dir == "" {
-		return usagef("--extract needs the name of a directory to write")
+		return exit.Usagef("--extract needs the name of a directory to write")
 	}
-	err := refuseExisting(dir, extractDemo(dir))
-	if a.finished = err == nil; err != nil || a.quiet {
+	err := console.RefuseExisting(dir, extractDemo(dir))
+	if a.Finished = err == nil; err != nil || a.Quiet {
 		return err
 	}
-	dir = notFlag(dir)
+	dir = input.NotFlag(dir)
 	if dir == "demo" {
 		dir = "./demo" // or it would be read as the command
 	}
@@ -229,7 +232,7 @@ func runExtract(a *app, dir string) error {
 		"  " + in("loss", "--acks", acks, "--acks-complete", dir),
 		"  " + in("dump", "--records", "--offsets", "95..104", dir+"/broker-1/"+demoPartition, dir+"/broker-2/"+demoPartition),
 	} {
-		if _, err := fmt.Fprintln(a.stdout, line); err != nil {
+		if _, err := fmt.Fprintln(a.Stdout, line); err != nil {
 			return err
 		}
 	}

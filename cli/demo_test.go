@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"kafsck/internal/demodata"
+	"kafsck/internal/exit"
 )
 
 // What the demo shows under each prompt is what that command prints on the extracted
@@ -37,7 +38,7 @@ func TestDemoIsReal(t *testing.T) {
 	}
 	for _, command := range commands[:last] {
 		out, errs, code := typed(t, strings.Fields(command)...)
-		if code != exitFindings || errs != "" {
+		if code != exit.ExitFindings || errs != "" {
 			t.Errorf("%s: exit code %d, stderr: %s", command, code, errs)
 		}
 		if want := "$ kafsck " + command + "\n" + out; !strings.Contains(story, want) {
@@ -131,7 +132,7 @@ func TestDemoExtract(t *testing.T) {
 		}
 		// Nothing is written over what is there.
 		out, errs, code := typed(t, "demo", "--extract", target)
-		if code != exitRefused || out != "" || !strings.Contains(errs, "exists and is not empty; nothing was written") {
+		if code != exit.ExitRefused || out != "" || !strings.Contains(errs, "exists and is not empty; nothing was written") {
 			t.Errorf("exit code %d\n%s%s", code, out, errs)
 		}
 	}
@@ -139,14 +140,14 @@ func TestDemoExtract(t *testing.T) {
 		t.Errorf("%d entries are left, want 2: %v", len(entries), err)
 	}
 	for code, args := range map[int][]string{
-		exitIncomplete: {"demo", "--extract", filepath.Join(dir, "no", "such")},
-		exitUsage:      {"demo", "--extract", "", "--json"},
+		exit.ExitIncomplete: {"demo", "--extract", filepath.Join(dir, "no", "such")},
+		exit.ExitUsage:      {"demo", "--extract", "", "--json"},
 	} {
 		if _, errs, got := typed(t, args...); got != code || errs == "" {
 			t.Errorf("%q: exit code %d, want %d; stderr: %s", args, got, code, errs)
 		}
 	}
-	if _, _, code := typed(t, "demo", "--extract", ""); code != exitUsage {
+	if _, _, code := typed(t, "demo", "--extract", ""); code != exit.ExitUsage {
 		t.Errorf("an empty name: exit code %d", code)
 	}
 }

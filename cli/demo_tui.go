@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/input"
 	"kafsck/logdir"
 )
 
@@ -26,15 +28,15 @@ var demoTour = []string{
 }
 
 // demoBrowse opens the browser on the embedded incident.
-func demoBrowse(ctx context.Context, a *app) error {
+func demoBrowse(ctx context.Context, a *console.App) error {
 	acks, err := demoAcks()
 	if err != nil {
 		return err
 	}
 	cmd := newTUICommand(a)
 	cmd.SetContext(ctx)
-	return a.browse(ctx, browse{
-		cmd: cmd, args: []string{demoName}, input: &inputOptions{}, judge: incident.Options{Acks: acks}, tour: demoTour,
+	return runBrowser(ctx, a, browse{
+		cmd: cmd, args: []string{demoName}, input: &input.InputOptions{}, judge: incident.Options{Acks: acks}, tour: demoTour,
 		discover: func() (*logdir.Case, error) { return demoCase() },
 	})
 }

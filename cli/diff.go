@@ -6,17 +6,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/input"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
 
 type diffOptions struct {
-	input inputOptions
+	input input.InputOptions
 	judge judgeOptions
 }
 
-func newDiffCommand(a *app) *cobra.Command {
+func newDiffCommand(a *console.App) *cobra.Command {
 	o := &diffOptions{}
 	cmd := &cobra.Command{
 		Use:   "diff PATH...",
@@ -32,8 +34,8 @@ compared with the leader's, or with all others where nobody leads.` + pathHelp +
 		Args: needPaths,
 		RunE: judging(a, &o.input, &o.judge, o, diffCase),
 	}
-	o.input.addFlags(cmd.Flags())
-	o.input.addManifest(cmd.Flags())
+	addInputFlags(&o.input, cmd.Flags())
+	addManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
 	addFullFlag(cmd)
@@ -41,9 +43,9 @@ compared with the leader's, or with all others where nobody leads.` + pathHelp +
 }
 
 // diffCase runs the verb on discovered inputs.
-func diffCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *diffOptions, opt incident.Options) error {
+func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *diffOptions, opt incident.Options) error {
 	opt.Compare = true
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
@@ -57,7 +59,7 @@ func diffCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, a
 		},
 		text: func() (func(*incident.Partition), func() error) {
 			t := &report.Diff{Paths: s.paths, Scope: &s.scope}
-			return t.Add, func() error { s.explainErrors(); return t.Print(a.stdout) }
+			return t.Add, func() error { s.explainErrors(); return t.Print(a.Stdout) }
 		},
 	})
 }

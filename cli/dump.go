@@ -1,38 +1,18 @@
 package cli
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"io"
 	"math"
-	"slices"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/parse"
+	"kafsck/internal/console"
+	"kafsck/internal/dump"
 	"kafsck/internal/words"
 	"kafsck/report"
 )
 
-type dumpOptions struct {
-	input     inputOptions
-	records   bool
-	indexes   bool
-	offsets   offsetRange
-	positions byteRange
-	times     timeRange
-	epochs    epochRange
-	where     whereText
-	values    valueFormat
-	full      bool
-	strict    bool
-	as        dumpKind
-}
-
-func newDumpCommand(a *app) *cobra.Command {
-	opt := dumpOptions{values: valueFormat(report.ValueAuto)}
+func newDumpCommand(a *console.App) *cobra.Command {
+	opt := dump.DumpOptions{Values: dump.ValueFormat(report.ValueAuto)}
 	cmd := &cobra.Command{
 		Use:   "dump FILE|PATH...",
 		Short: "Show what is in log segments, index files and checkpoint files",
@@ -54,7 +34,7 @@ is in no such range: a .index has no times, a .timeindex no positions. A batch h
 the times from that of its first record to the largest; with --records each record
 counts.
 
-` + whereHelp() + knownFiles() + exitHelp(
+` + dump.WhereHelp() + dump.KnownFiles() + exitHelp(
 			"0  done; the zeros or the torn batch that a kill leaves at the end of a log are no findings",
 			"1  a CRC does not verify, bytes or records cannot be decoded, an index file does not end with an entry\n     or has a value below 0, or Kafka would refuse a file",
 			"2  something could not be read, is no file that dump knows, or is beyond a limit of kafsck (3: both)"),
@@ -68,102 +48,22 @@ counts.
   kafsck dump --indexes --times 2026-11-30T01:52:00Z..2026-11-30T01:53:00Z broker-1/orders-0`,
 		Args: needArgs(math.MaxInt, "a FILE or PATH"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return runDump(cmd.Context(), a, args, &opt)
+			return dump.RunDump(cmd.Context(), a, args, &opt)
 		},
 	}
 	flags := cmd.Flags()
-	opt.input.addFlags(flags)
-	flags.BoolVar(&opt.records, "records", false, "show the records of each batch")
-	flags.BoolVar(&opt.indexes, "indexes", false, "of a PATH, show also .index, .timeindex, .txnindex and .snapshot files")
-	flags.Var(&opt.offsets, "offsets", "only batches, records and entries with offsets `A..B`, both included; A.., ..B or N")
-	flags.Var(&opt.positions, "positions", "only what touches the bytes `A..B` of the .log: batches, and entries of its .index")
-	flags.Var(&opt.times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or a count since 1970")
-	flags.Var(&opt.epochs, "epochs", "only batches and records of the leader epochs `A..B`, both included; A.., ..B or N")
-	flags.Var(&opt.where, "where", "only lines of which this `EXPR` holds: 'codec == \"zstd\" && offset >= 1000'; see above")
-	flags.Var(&opt.values, "value-format", "how keys and values are shown: "+words.Join(report.ValueFormats, ", ")+"; JSON has base64")
-	flags.BoolVar(&opt.full, "full", false, "do not cut long keys, values and lists")
-	flags.BoolVar(&opt.strict, "strict", false, "exit 1 for records of a type or version that kafsck does not know, and name each")
-	flags.Var(&opt.as, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dumpKinds, ", "))
+	addInputFlags(&opt.Input, flags)
+	flags.BoolVar(&opt.Records, "records", false, "show the records of each batch")
+	flags.BoolVar(&opt.Indexes, "indexes", false, "of a PATH, show also .index, .timeindex, .txnindex and .snapshot files")
+	flags.Var(&opt.Offsets, "offsets", "only batches, records and entries with offsets `A..B`, both included; A.., ..B or N")
+	flags.Var(&opt.Positions, "positions", "only what touches the bytes `A..B` of the .log: batches, and entries of its .index")
+	flags.Var(&opt.Times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or a count since 1970")
+	flags.Var(&opt.Epochs, "epochs", "only batches and records of the leader epochs `A..B`, both included; A.., ..B or N")
+	flags.Var(&opt.Where, "where", "only lines of which this `EXPR` holds: 'codec == \"zstd\" && offset >= 1000'; see above")
+	flags.Var(&opt.Values, "value-format", "how keys and values are shown: "+words.Join(report.ValueFormats, ", ")+"; JSON has base64")
+	flags.BoolVar(&opt.Full, "full", false, "do not cut long keys, values and lists")
+	flags.BoolVar(&opt.Strict, "strict", false, "exit 1 for records of a type or version that kafsck does not know, and name each")
+	flags.Var(&opt.As, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dump.DumpKinds, ", "))
 	addDumpFormat(a, cmd)
 	return cmd
-}
-
-// selective tells that some partitions of a PATH were asked for, or a range.
-func (o *dumpOptions) selective() bool {
-	return len(o.input.topics) > 0 || len(o.input.partitions) > 0 || o.ranged()
-}
-
-// runDump prints every file that args name.
-func runDump(ctx context.Context, a *app, args []string, opt *dumpOptions) error {
-	where, err := newWhereFilter(opt)
-	if err != nil {
-		return err
-	}
-	d := newDumper(a, opt)
-	d.where = where
-	d.args(ctx, args)
-	return d.finish(ctx)
-}
-
-// newDumper begins the output.
-func newDumper(a *app, opt *dumpOptions) *dumper {
-	d := &dumper{a: a, opt: opt}
-	w := a.stdout
-	if a.quiet {
-		w = io.Discard
-	}
-	if a.json && !a.quiet {
-		d.out = report.NewDumpJSON(a.jsonWriter("dump"), opt.values == valueFormat(report.ValueRedacted))
-	} else {
-		d.out = report.NewDumpText(w, report.DumpTextOptions{Values: report.ValueFormat(opt.values), Full: opt.full})
-	}
-	return d
-}
-
-// finish ends the output with its summary.
-func (d *dumper) finish(ctx context.Context) error {
-	if ctx.Err() != nil {
-		return errInterrupted
-	}
-	if d.sum.Files == 0 && d.sum.Failed == 0 {
-		d.a.complain("nothing to show here")
-		d.a.complain("%s", knownFiles())
-		d.a.fail(exitIncomplete)
-	}
-	if d.sum.Files > 0 && (d.where != nil && !d.named || d.where == nil && d.opt.ranged() && d.sum.Batches == 0 && d.sum.Entries == 0) {
-		if d.indexes || d.opt.positions.given || d.opt.times.given || d.opt.epochs.given || d.where != nil {
-			d.out.Note("Nothing matches %s", d.opt.ranges())
-		} else {
-			d.out.Note("No batch holds any of the offsets %s.", d.opt.offsets.String())
-		}
-	}
-	if notes := d.changed.notes(); len(notes) > 0 {
-		d.out.Notes(notes)
-	}
-	for _, f := range d.changed.failed {
-		d.failed(f.Path, f.Err)
-	}
-	d.sum.NotAsked = d.where.notAsked()
-	d.where.tell(d.out)
-	d.sum.ExitCode = d.a.bits
-	d.out.Summary(&d.sum)
-	err := d.out.Err()
-	if errors.Is(err, syscall.EPIPE) {
-		return nil // the reader has seen enough
-	}
-	return err
-}
-
-// valueFormat is the value of --value-format.
-type valueFormat report.ValueFormat
-
-func (f *valueFormat) String() string { return string(*f) }
-func (f *valueFormat) Type() string   { return "format" }
-
-func (f *valueFormat) Set(s string) error {
-	if s = parse.Word(s); !slices.Contains(report.ValueFormats, report.ValueFormat(s)) {
-		return fmt.Errorf("want %s", words.Join(report.ValueFormats, ", "))
-	}
-	*f = valueFormat(s)
-	return nil
 }

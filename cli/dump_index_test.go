@@ -3,7 +3,6 @@ package cli
 import (
 	"encoding/json"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 )
@@ -104,61 +104,6 @@ func TestDumpIndexFieldsAreDocumented(t *testing.T) {
 	requireDocumented(t, out, "index-file", "producer-snapshot")
 }
 
-func TestDumpRanges(t *testing.T) {
-	const second = 1796003509000 // 2026-11-30T01:51:49Z
-	for _, c := range []struct {
-		text        string
-		first, last int64
-		shown       string
-	}{
-		{"5", 5, 5, "5"},
-		{"5..9", 5, 9, "5..9"},
-		{"..9", math.MinInt64, 9, "..9"},
-		{"5..", 5, math.MaxInt64, "5.."},
-		{" 5 .. 9 ", 5, 9, "5..9"},
-	} {
-		var r byteRange
-		if err := r.Set(c.text); err != nil || r != (byteRange{bounds{true, c.first, c.last}}) || r.String() != c.shown {
-			t.Errorf("%q: %+v, %v", c.text, r, err)
-		}
-	}
-	for _, c := range []struct {
-		text        string
-		first, last int64
-	}{
-		{"2026-11-30T01:51:49Z", second, second + 999},
-		{"2026-11-30T02:51:49+01:00..", second, math.MaxInt64},
-		{"2026-11-30T01:51:49.000Z", second, second},
-		{"..2026-11-30T01:51:49.5Z", math.MinInt64, second + 500},
-		{"1796003509000..2026-11-30T01:51:49Z", second, second + 999},
-		{"0..1", 0, 1},
-	} {
-		var r timeRange
-		if err := r.Set(c.text); err != nil || r != (timeRange{bounds{true, c.first, c.last}}) {
-			t.Errorf("%q: %+v, %v", c.text, r, err)
-		}
-		var again timeRange
-		if err := again.Set(r.String()); err != nil || again != r {
-			t.Errorf("%q: %s reads as %+v, %v", c.text, r.String(), again, err)
-		}
-	}
-	for _, text := range []string{"", "-1", "9..5", "x", "5..x", "2026-11-31", "1969-12-31T23:59:59Z", "99999999999999999999"} {
-		var b byteRange
-		var ms timeRange
-		if err := b.Set(text); err == nil {
-			t.Errorf("%q is taken as positions", text)
-		}
-		if err := ms.Set(text); err == nil {
-			t.Errorf("%q is taken as times", text)
-		}
-	}
-	var all byteRange
-	var ever timeRange
-	if !all.meets(7, 7) || !ever.meets(-1, -1) || all.String() != "" || ever.String() != "" {
-		t.Error("the zero range is not everything")
-	}
-}
-
 // Which batches and records lie in a range of positions or times.
 func TestDumpRangesOfALog(t *testing.T) {
 	batch := func(base int64, times ...int64) logtest.Batch {
@@ -203,7 +148,7 @@ func TestDumpRangesOfALog(t *testing.T) {
 			code := 0
 			for _, w := range c.want {
 				if w == "junk" {
-					code = exitFindings
+					code = exit.ExitFindings
 				}
 			}
 			got := shown(dumpLines(t, code, append(c.args, path)...))
@@ -230,24 +175,24 @@ func TestDumpIndexExitCodes(t *testing.T) {
 		{"0.index", "", 0, "no entries"},
 		{"0.index", sound, 0, "2 entries"},
 		{"0.index", sound + "0000000000000000", 0, "2 entries, and 1 unused entry of zero bytes: preallocated"},
-		{"0.index", sound + "000000", exitFindings, "MALFORMED: 3 bytes at the end, no whole entry; Kafka ignores them"},
-		{"0.index", sound + "ff", exitFindings, "MALFORMED: 1 byte at the end, no whole entry; Kafka ignores it"},
+		{"0.index", sound + "000000", exit.ExitFindings, "MALFORMED: 3 bytes at the end, no whole entry; Kafka ignores them"},
+		{"0.index", sound + "ff", exit.ExitFindings, "MALFORMED: 1 byte at the end, no whole entry; Kafka ignores it"},
 		{"0.index", "00000000000000000000000000000000" + sound, 0, "1 entry of zero bytes at position 8, with others behind them"},
 		{"0.index", sound + "0000000000000000" + "0000000900000190", 0, "1 entry of zero bytes at position 16, with others behind them"},
 		{"0.timeindex", "0000018bcfe5680000000003" + "000000000000000000000000" + "0000018bcfe5690000000005", 0, "1 entry of zero bytes at position 12, with others behind them"},
 		{"0.index", sound + sound, 0, "out of order at position 16: not above the entry before it"},
-		{"0.index", "ffffffff00000050", exitFindings, "DAMAGED at position 0: the relative offset is below 0"},
-		{"0.index", "00000003f0000050", exitFindings, "DAMAGED at position 0: the position is below 0"},
+		{"0.index", "ffffffff00000050", exit.ExitFindings, "DAMAGED at position 0: the relative offset is below 0"},
+		{"0.index", "00000003f0000050", exit.ExitFindings, "DAMAGED at position 0: the position is below 0"},
 		{"0.timeindex", "0000018bcfe5680000000003", 0, "2023-11-14T22:13:20.000Z       3"},
-		{"0.timeindex", "8000018bcfe5680000000003", exitFindings, "DAMAGED at position 0: the timestamp is below 0"},
-		{"0.timeindex", "0000018bcfe5680080000003", exitFindings, "DAMAGED at position 0: the relative offset is below 0"},
+		{"0.timeindex", "8000018bcfe5680000000003", exit.ExitFindings, "DAMAGED at position 0: the timestamp is below 0"},
+		{"0.timeindex", "0000018bcfe5680080000003", exit.ExitFindings, "DAMAGED at position 0: the relative offset is below 0"},
 		{"0.timeindex", "0000018bcfe56800000000030000018bcfe5680000000004", 0, "out of order at position 12"},
-		{"0.txnindex", "0100" + strings.Repeat("00", 32), exitFindings, "MALFORMED at position 0: version 256; Kafka refuses it and all that follows"},
-		{"0.txnindex", strings.Repeat("00", 40), exitFindings, "MALFORMED: 6 bytes at the end"},
-		{"0.snapshot", "0001", exitFindings, "MALFORMED: the file has 2 bytes, want at least 10 bytes"},
+		{"0.txnindex", "0100" + strings.Repeat("00", 32), exit.ExitFindings, "MALFORMED at position 0: version 256; Kafka refuses it and all that follows"},
+		{"0.txnindex", strings.Repeat("00", 40), exit.ExitFindings, "MALFORMED: 6 bytes at the end"},
+		{"0.snapshot", "0001", exit.ExitFindings, "MALFORMED: the file has 2 bytes, want at least 10 bytes"},
 		{"0.snapshot", "000148674bc700000000", 0, "version 1, 0 producers, as known at offset 0"},
-		{"0.snapshot", "000148674bc70000000000", exitFindings, "it does without the last 1 byte: left of a longer file that this one was written over"},
-		{"0.snapshot", "000248674bc700000000", exitFindings, "MALFORMED: version at position 0: 2, want 1"},
+		{"0.snapshot", "000148674bc70000000000", exit.ExitFindings, "it does without the last 1 byte: left of a longer file that this one was written over"},
+		{"0.snapshot", "000248674bc700000000", exit.ExitFindings, "MALFORMED: version at position 0: 2, want 1"},
 	} {
 		base, kind, _ := strings.Cut(c.name, ".")
 		name := strings.Repeat("0", 20-len(base)) + base + "." + kind

@@ -16,6 +16,9 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/dump"
+	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
@@ -47,21 +50,21 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 		return nil
 	}
 	judge := judgeOptions{failOn: severityFlag(finding.Warning)}
-	verbs := map[string]func(a *app, c *logdir.Case) error{
-		"check": func(a *app, c *logdir.Case) error {
+	verbs := map[string]func(a *console.App, c *logdir.Case) error{
+		"check": func(a *console.App, c *logdir.Case) error {
 			return checkCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &checkOptions{level: levelFlag(report.LevelBatches), judge: judge}, incident.Options{})
 		},
-		"triage": func(a *app, c *logdir.Case) error {
+		"triage": func(a *console.App, c *logdir.Case) error {
 			return triageCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &triageOptions{judge: judge}, incident.Options{})
 		},
-		"ls": func(a *app, c *logdir.Case) error {
+		"ls": func(a *console.App, c *logdir.Case) error {
 			return lsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &lsOptions{})
 		},
-		"dump": func(a *app, c *logdir.Case) error {
+		"dump": func(a *console.App, c *logdir.Case) error {
 			defer c.Close()
-			d := newDumper(a, &dumpOptions{records: true, values: valueFormat(report.ValueAuto)})
-			d.wholeCase(context.Background(), c)
-			return d.finish(context.Background())
+			d := dump.NewDumper(a, &dump.DumpOptions{Records: true, Values: dump.ValueFormat(report.ValueAuto)})
+			d.WholeCase(context.Background(), c)
+			return d.Finish(context.Background())
 		},
 	}
 	for verb, run := range verbs {
@@ -71,14 +74,14 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 				t.Fatal(err)
 			}
 			var out, errs bytes.Buffer
-			a := &app{stdout: &out, stderr: &errs, json: asJSON}
-			code := a.guard(func() int {
+			a := &console.App{Stdout: &out, Stderr: &errs, JSON: asJSON}
+			code := guard(a, func() int {
 				if err := run(a, c); err != nil {
-					return a.explain(err)
+					return reportError(a, err)
 				}
-				return a.bits
+				return a.Bits
 			})
-			if code != exitIncomplete && code != exitIncomplete|exitFindings {
+			if code != exit.ExitIncomplete && code != exit.ExitIncomplete|exit.ExitFindings {
 				t.Errorf("%s: exit code %d", verb, code)
 			}
 			if all := out.String() + errs.String(); !strings.Contains(all, bad) || !strings.Contains(strings.Join(strings.Fields(all), " "), "input/output error") {
@@ -141,7 +144,7 @@ func TestDumpBeyond2GiB(t *testing.T) {
 	if _, err := file.WriteAt(batch.Encode(), far); err != nil {
 		t.Fatal(err)
 	}
-	if got := dumpLines(t, exitFindings, path); len(got) != 3 || got[2].Position != far || got[2].From != 2 {
+	if got := dumpLines(t, exit.ExitFindings, path); len(got) != 3 || got[2].Position != far || got[2].From != 2 {
 		t.Errorf("got %+v", got)
 	}
 	got := dumpLines(t, 0, "--positions", fmt.Sprintf("%d..", far), path)

@@ -11,18 +11,20 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/input"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
 
 type epochsOptions struct {
-	input inputOptions
+	input input.InputOptions
 	all   bool
 	ascii bool
 }
 
-func newEpochsCommand(a *app) *cobra.Command {
+func newEpochsCommand(a *console.App) *cobra.Command {
 	o := &epochsOptions{}
 	cmd := &cobra.Command{
 		Use:   "epochs PATH...",
@@ -42,16 +44,16 @@ a healthy broker leaves such a one behind. Partitions that agree are summed up;
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runEpochs(cmd.Context(), a, cmd, args, o) },
 	}
-	o.input.addFlags(cmd.Flags())
-	o.input.addManifest(cmd.Flags())
+	addInputFlags(&o.input, cmd.Flags())
+	addManifestFlag(&o.input, cmd.Flags())
 	cmd.Flags().BoolVar(&o.all, "all", false, "every partition in full, and every epoch")
 	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "bars of plain ASCII characters (as where the locale is not UTF-8)")
 	addFullFlag(cmd)
 	return cmd
 }
 
-func runEpochs(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *epochsOptions) error {
-	c, err := a.discover(args, o.input.brokers)
+func runEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *epochsOptions) error {
+	c, err := input.Discover(a, args, o.input.Brokers)
 	if err != nil {
 		return err
 	}
@@ -59,8 +61,8 @@ func runEpochs(ctx context.Context, a *app, cmd *cobra.Command, args []string, o
 }
 
 // epochsCase runs the verb on discovered inputs.
-func epochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *epochsOptions) error {
-	s, err := a.openCase(cmd, c, args, &o.input, incident.Options{})
+func epochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *epochsOptions) error {
+	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{})
 	if err != nil {
 		return err
 	}
@@ -83,14 +85,14 @@ func epochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 		verb: "epochs", bits: bits,
 		lines: func(j *report.JSON, p *incident.Partition) { j.Epochs(p, e) },
 		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Epochs{Paths: s.paths, Scope: &s.scope, All: o.all || s.paths.Full, Width: columns(a.rawOut), ASCII: o.ascii || !utf8Locale()}
-			return func(p *incident.Partition) { t.Add(p, e) }, func() error { s.explainErrors(); return t.Print(a.stdout) }
+			t := &report.Epochs{Paths: s.paths, Scope: &s.scope, All: o.all || s.paths.Full, Width: columns(a.RawOut), ASCII: o.ascii || !utf8Locale()}
+			return func(p *incident.Partition) { t.Add(p, e) }, func() error { s.explainErrors(); return t.Print(a.Stdout) }
 		},
 	})
 }
 
 // columns is the width of the terminal that out is, else 80.
-func columns(out io.Writer) int { return cmp.Or(terminalWidth(out), 80) }
+func columns(out io.Writer) int { return cmp.Or(console.TerminalWidth(out), 80) }
 
 // utf8Locale reports whether the locale's characters are UTF-8, as POSIX looks it
 // up: the first of these variables that is set decides.

@@ -7,10 +7,12 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
 	"kafsck/report"
 )
 
-func newExplainCommand(a *app) *cobra.Command {
+func newExplainCommand(a *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "explain [CODE]",
 		Short: "Explain a finding: its cause, what Kafka does, and what to do",
@@ -31,28 +33,28 @@ Without a CODE all codes are listed.` + exitHelp(
 	}
 }
 
-func runExplain(cmd *cobra.Command, a *app, args []string) error {
+func runExplain(cmd *cobra.Command, a *console.App, args []string) error {
 	codes := check.Codes()
 	if len(args) == 1 {
 		c, ok := check.Lookup(finding.Code(strings.ToLower(strings.ReplaceAll(args[0], "_", "-"))))
 		if !ok {
-			e := usagef("there is no finding %q", args[0])
+			e := exit.Usagef("there is no finding %q", args[0])
 			for _, near := range check.Near(args[0]) {
-				e.hint("did you mean \"kafsck explain %s\"?", near)
+				e.Hint("did you mean \"kafsck explain %s\"?", near)
 			}
-			return e.hint("kafsck explain lists all codes")
+			return e.Hint("kafsck explain lists all codes")
 		}
 		codes = []check.Code{c}
 	}
 	switch {
-	case a.quiet:
+	case a.Quiet:
 		return nil
-	case a.json:
-		j := a.jsonWriter("explain")
+	case a.JSON:
+		j := a.JSONWriter("explain")
 		j.Codes(codes)
 		return done(cmd.Context(), j.Err())
 	case len(args) == 1:
-		return done(cmd.Context(), report.Explain(a.stdout, codes[0]))
+		return done(cmd.Context(), report.Explain(a.Stdout, codes[0]))
 	}
-	return done(cmd.Context(), report.ListCodes(a.stdout, codes))
+	return done(cmd.Context(), report.ListCodes(a.Stdout, codes))
 }

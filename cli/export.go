@@ -2,82 +2,23 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"kafsck/commitment"
 	"kafsck/incident"
-	"kafsck/internal/archive"
-	"kafsck/internal/outfile"
-	"kafsck/internal/parse"
-	"kafsck/internal/words"
+	"kafsck/internal/console"
+	"kafsck/internal/dump"
+	"kafsck/internal/exportrun"
+	"kafsck/internal/input"
 	"kafsck/logdir"
-	"kafsck/report"
 	"kafsck/segment"
 )
 
-type exportOptions struct {
-	maxBatch  batchSizeFlag
-	input     inputOptions
-	out       string
-	format    exportFormat
-	from      string
-	fromSet   bool
-	offsets   offsetRange
-	times     timeRange
-	epochs    epochRange
-	where     whereText
-	committed bool
-	lost      bool
-	against   string
-	grades    gradeFlag
-	redact    bool
-}
-
-// exportFormat is --format.
-type exportFormat string
-
-const (
-	formatJSONL   exportFormat = "jsonl"
-	formatParquet exportFormat = "parquet"
-)
-
-func (f *exportFormat) String() string { return string(*f) }
-func (f *exportFormat) Type() string   { return "format" }
-
-func (f *exportFormat) Set(s string) error {
-	if x := exportFormat(parse.Word(s)); x == formatJSONL || x == formatParquet {
-		*f = x
-		return nil
-	}
-	return errors.New("want jsonl or parquet")
-}
-
-// gradeFlag is --grade: grades of losses, separated by commas.
-type gradeFlag []commitment.Grade
-
-func (f *gradeFlag) Type() string { return "grades" }
-
-func (f *gradeFlag) String() string { return words.Join(*f, ",") }
-
-func (f *gradeFlag) Set(s string) error {
-	for _, word := range parse.List(s) {
-		g := commitment.Grade(parse.Word(word))
-		if g != commitment.Yes && g != commitment.Unknown && g != commitment.No {
-			return errors.New("want some of yes, unknown and no, such as yes,unknown")
-		}
-		*f = append(*f, g)
-	}
-	return nil
-}
-
-func newExportCommand(a *app) *cobra.Command {
-	o, judge := &exportOptions{}, &judgeOptions{}
+func newExportCommand(a *console.App) *cobra.Command {
+	o, judge := &exportrun.ExportOptions{}, &judgeOptions{}
 	cmd := &cobra.Command{
 		Use:   "export PATH... [--out FILE|DIR]",
 		Short: "Export records, or only the lost ones, as JSON Lines or Parquet",
@@ -105,7 +46,7 @@ FILE that ends with .parquet is one; an existing empty folder, or a name that en
 with /, gets a file for each partition. What is written appears when it is whole:
 after an error or an interrupt there is no file.
 
-` + whereHelp() + strings.TrimPrefix(pathHelp, "\n\n") + exitHelp(
+` + dump.WhereHelp() + strings.TrimPrefix(pathHelp, "\n\n") + exitHelp(
 			"0  exported all that was asked for",
 			"1  something is damaged, missing, or lost without a copy here, or with --committed its",
 			"   transaction's end is not known, and was not exported; all the rest was",
@@ -121,57 +62,33 @@ after an error or an interrupt there is no file.
   kafsck export --times 2026-11-30T01:00:00Z.. --where 'key == "order-17"' copies/`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.fromSet = cmd.Flags().Changed("from")
+			o.FromSet = cmd.Flags().Changed("from")
 			return runExport(cmd.Context(), a, cmd, args, o, judge)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.out, "out", "", "write to the new `FILE`, or one file for each partition into the new DIR/")
-	f.Var(&o.format, "format", "jsonl or parquet; by the name of FILE, else jsonl")
-	f.StringVar(&o.from, "from", "", "export the replica of this `BROKER`, by id or folder, not the leader's")
-	o.input.addFlags(f)
-	f.Var(&o.offsets, "offsets", "only records with offsets `A..B`, both included; A.., ..B or N")
-	f.Var(&o.times, "times", "only records with timestamps `A..B`: dates, times, or a count since 1970")
-	f.Var(&o.epochs, "epochs", "only records of the leader epochs `A..B`, both included; A.., ..B or N")
-	f.Var(&o.where, "where", "only records of which this `EXPR` holds")
-	f.BoolVar(&o.committed, "committed", false, "only what a read_committed consumer gets: no aborted or open transactions, no control records, up to the last stable offset")
-	f.BoolVar(&o.lost, "lost", false, "only records that the leader's log lacks and a copy has")
-	f.StringVar(&o.against, "against", "", "with --lost: the new log is that in `LEADER_DIR`, and its broker the leader")
-	f.Var(&o.grades, "grade", "with --lost: only losses with these answers to \"was it committed\": yes,unknown,no")
-	f.Var(&o.maxBatch, "max-batch-size", "export batches of up to this `SIZE`, decompressed; each is held in memory (default 64MiB)")
-	f.BoolVar(&o.redact, "redact", false, "leave keys, values and header values out; their sizes and SHA-256 stay")
+	f.StringVar(&o.Out, "out", "", "write to the new `FILE`, or one file for each partition into the new DIR/")
+	f.Var(&o.Format, "format", "jsonl or parquet; by the name of FILE, else jsonl")
+	f.StringVar(&o.From, "from", "", "export the replica of this `BROKER`, by id or folder, not the leader's")
+	addInputFlags(&o.Input, f)
+	f.Var(&o.Offsets, "offsets", "only records with offsets `A..B`, both included; A.., ..B or N")
+	f.Var(&o.Times, "times", "only records with timestamps `A..B`: dates, times, or a count since 1970")
+	f.Var(&o.Epochs, "epochs", "only records of the leader epochs `A..B`, both included; A.., ..B or N")
+	f.Var(&o.Where, "where", "only records of which this `EXPR` holds")
+	f.BoolVar(&o.Committed, "committed", false, "only what a read_committed consumer gets: no aborted or open transactions, no control records, up to the last stable offset")
+	f.BoolVar(&o.Lost, "lost", false, "only records that the leader's log lacks and a copy has")
+	f.StringVar(&o.Against, "against", "", "with --lost: the new log is that in `LEADER_DIR`, and its broker the leader")
+	f.Var(&o.Grades, "grade", "with --lost: only losses with these answers to \"was it committed\": yes,unknown,no")
+	f.Var(&o.MaxBatch, "max-batch-size", "export batches of up to this `SIZE`, decompressed; each is held in memory (default 64MiB)")
+	f.BoolVar(&o.Redact, "redact", false, "leave keys, values and header values out; their sizes and SHA-256 stay")
 	judge.addFlags(f)
 	judge.addGradeFlags(f)
 	addFullFlag(cmd)
 	return cmd
 }
 
-// check refuses what cannot be meant, and settles the format.
-func (o *exportOptions) check() error {
-	switch {
-	case !o.lost && o.against != "":
-		return usagef("--against is for --lost")
-	case !o.lost && len(o.grades) > 0:
-		return usagef("--grade is for --lost")
-	case o.fromSet && o.from == "":
-		return usagef("--from wants a broker, by id or folder")
-	case o.lost && o.fromSet:
-		return usagef("--from is not for --lost, which takes each record from a copy that has it")
-	}
-	if o.format == "" {
-		o.format = formatJSONL
-		if strings.HasSuffix(o.out, ".parquet") {
-			o.format = formatParquet
-		}
-	}
-	if o.format == formatParquet && o.out == "" {
-		return usagef("Parquet is not for standard output").hint("give --out FILE")
-	}
-	return nil
-}
-
-func runExport(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *exportOptions, judge *judgeOptions) error {
-	if err := o.check(); err != nil {
+func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *exportrun.ExportOptions, judge *judgeOptions) error {
+	if err := o.Check(); err != nil {
 		return err
 	}
 	opt, err := judge.options(cmd)
@@ -179,171 +96,44 @@ func runExport(ctx context.Context, a *app, cmd *cobra.Command, args []string, o
 		return err
 	}
 	inputs := slices.Clone(args)
-	if o.against != "" {
-		if _, err := a.opener.Stat(o.against); err != nil {
-			return fmt.Errorf("--against %s: %w", o.against, segment.PlainCause(err))
+	if o.Against != "" {
+		if _, err := a.Opener.Stat(o.Against); err != nil {
+			return fmt.Errorf("--against %s: %w", o.Against, segment.PlainCause(err))
 		}
-		if !slices.ContainsFunc(args, func(p string) bool { return o.against == p || within(o.against, p) }) {
-			inputs = append(inputs, o.against)
+		if !slices.ContainsFunc(args, func(p string) bool { return o.Against == p || console.Within(o.Against, p) }) {
+			inputs = append(inputs, o.Against)
 		}
 	}
-	t := &exportTarget{app: a, format: o.format, redact: o.redact}
-	defer t.discard()
-	if o.out != "" {
-		a.left = nothingWritten
+	t := &exportrun.ExportTarget{App: a, Format: o.Format, Redact: o.Redact}
+	defer t.Discard()
+	if o.Out != "" {
+		a.Left = console.NothingWritten
 	}
-	if err := t.open(o.out, inputs); err != nil {
+	if err := t.Open(o.Out, inputs); err != nil {
 		return err
 	}
-	c, err := a.discover(inputs, o.input.brokers)
+	c, err := input.Discover(a, inputs, o.Input.Brokers)
 	if err != nil {
 		return err
 	}
 	return exportCase(ctx, a, cmd, c, args, o, opt, t)
 }
 
-// within reports whether a path is or lies below a directory, symbolic links resolved.
-func within(path, dir string) bool {
-	host, err := archive.RealPath(path)
-	root, err2 := archive.RealPath(dir)
-	return err == nil && err2 == nil && (host == root || strings.HasPrefix(host, root+string(os.PathSeparator)))
-}
-
-// exporter is one run of export.
-type exporter struct {
-	exportSource
-	app     *app
-	o       *exportOptions
-	target  *exportTarget
-	judge   *incident.TransactionJudge
-	where   *exportWhere
-	against string // host path
-	text    report.Export
-	lines   *report.JSON // of --json beside --out; nil: none
-}
-
 // exportCase runs the verb on discovered inputs.
-func exportCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *exportOptions, opt incident.Options, t *exportTarget) error {
-	x, err := newExporter(c, o, &opt, t)
+func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *exportrun.ExportOptions, opt incident.Options, t *exportrun.ExportTarget) error {
+	x, err := exportrun.NewExporter(c, o, &opt, t)
 	if err != nil {
 		c.Close()
 		return err
 	}
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+	s, err := openCase(a, cmd, c, args, &o.Input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	from, err := s.brokerOf("--from", o.from, &o.input)
+	from, err := s.brokerOf("--from", o.From, &o.Input)
 	if err != nil {
 		return err
 	}
-	return x.run(ctx, exportSource{inc: s.inc, from: from, paths: s.paths, progress: s.progress, errors: s.errors})
-}
-
-// exportSource is the opened inputs of an export.
-type exportSource struct {
-	inc      *incident.Incident
-	from     []*logdir.Broker // named by --from, else nil
-	paths    *report.Paths
-	progress *progress
-	errors   func() []logdir.PathError // failed reads that belong to no partition
-}
-
-// newExporter checks --where and --against, and sets in opt what the export needs of the incident.
-func newExporter(c *logdir.Case, o *exportOptions, opt *incident.Options, t *exportTarget) (x *exporter, err error) {
-	x = &exporter{app: t.app, o: o, target: t}
-	opt.Transactions, opt.Compare = true, o.lost
-	if x.where, err = newExportWhere(o.where); err == nil && o.against != "" {
-		err = x.takeAgainst(c, opt)
-	}
-	return x, err
-}
-
-// run exports every partition, commits the target and prints the report.
-func (x *exporter) run(ctx context.Context, s exportSource) error {
-	a, o, t := x.app, x.o, x.target
-	x.exportSource, x.judge = s, s.inc.TransactionJudge(incident.TransactionOptions{})
-	x.text = report.Export{Out: o.out, Lost: o.lost, Redacted: o.redact, Full: s.paths.Full || s.paths.Proof, Unread: len(s.errors()),
-		Next: func(p string) string { return s.paths.Again("check", "--partition", p) }}
-	t.begin(x)
-	partitions := 0
-	for p := range s.inc.Partitions(ctx) {
-		partitions++
-		if err := x.partition(ctx, p); err != nil {
-			s.progress.finish()
-			if ctx.Err() != nil {
-				return errInterrupted
-			}
-			a.complainAll(p.Errors)
-			return x.nothing(err)
-		}
-	}
-	s.progress.finish()
-	if ctx.Err() != nil {
-		return errInterrupted
-	}
-	a.complainAll(s.errors())
-
-	if n := len(x.text.Untold); n > 0 {
-		a.fail(exitIncomplete)
-		for _, line := range x.text.LeftOutLines() {
-			a.complain("left out: %s", line)
-		}
-		how := "name the replica with --from BROKER, or choose the others with --topic and --partition"
-		if o.lost {
-			how = "name their leaders with --leader, or export again once they have one"
-		}
-		// Lost records may be the last copies, so those that are known are saved in any case.
-		if t.writes() && (!o.lost || n == partitions) {
-			return x.nothing(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
-		}
-		a.complain("hint: %s", how)
-	}
-	return x.finish()
-}
-
-// nothing ends a run that got nowhere.
-func (x *exporter) nothing(err error) error {
-	if _, usage := errors.AsType[*usageError](err); usage {
-		return err
-	}
-	if errors.Is(err, outfile.ErrExists) {
-		return &failure{exitRefused, err}
-	}
-	if x.target.writes() {
-		err = fmt.Errorf("%w; nothing was written", err)
-	}
-	if f, ok := errors.AsType[*failure](err); ok {
-		return &failure{f.bits, err}
-	}
-	return &failure{exitIncomplete, err}
-}
-
-// finish ends the output and tells what is in it.
-func (x *exporter) finish() error {
-	a := x.app
-	for _, p := range x.text.List {
-		if p.SkippedN-p.TooLarge+p.MissingN+p.Undecided.Records+p.Overlaps.Records > 0 || p.Against != nil && p.Against.NoCopy+p.Against.Untold > 0 {
-			a.fail(exitFindings)
-		}
-	}
-	if err := x.target.commit(x); err != nil {
-		return x.nothing(err)
-	}
-	a.finished = true
-	switch {
-	case a.quiet:
-		return nil
-	case !x.target.writes(): // the lines are on standard output
-		if a.json {
-			return nil
-		}
-		return x.text.Print(a.stderr)
-	case x.lines != nil:
-		x.lines.LeftOut(&x.text)
-		x.lines.ExportSummary(a.bits, x.text.List, x.text.Unread, x.o.redact)
-		return x.lines.Err()
-	}
-	return x.text.Print(a.stdout)
+	return x.Run(ctx, exportrun.ExportSource{Inc: s.inc, From: from, Paths: s.paths, Progress: s.progress, Errors: s.errors})
 }

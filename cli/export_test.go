@@ -17,6 +17,9 @@ import (
 
 	"kafsck/export"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/exportrun"
 	"kafsck/internal/fixture"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -244,7 +247,7 @@ func TestExportCountsWhatLossCounts(t *testing.T) {
 					continue
 				}
 				code, out, _ := kafsck("loss", "--json", stage)
-				if code&exitIncomplete != 0 || code > 3 {
+				if code&exit.ExitIncomplete != 0 || code > 3 {
 					continue
 				}
 				want := map[string]int64{}
@@ -259,7 +262,7 @@ func TestExportCountsWhatLossCounts(t *testing.T) {
 				}
 				got := map[string]int64{}
 				code, out, errs := kafsck("export", "--lost", stage)
-				if code > 3 || code&exitIncomplete != 0 && !strings.Contains(errs, "no leader") {
+				if code > 3 || code&exit.ExitIncomplete != 0 && !strings.Contains(errs, "no leader") {
 					t.Errorf("%s: exit code %d: %s", stage, code, errs)
 				}
 				for r, err := range export.ReadJSONL(strings.NewReader(out)) {
@@ -311,18 +314,18 @@ func TestExportLeavesNoFileBehind(t *testing.T) {
 					n++
 					file := filepath.Join(out, fmt.Sprintf("%d.jsonl", n))
 					var stdout, errs bytes.Buffer
-					a := &app{stdout: &stdout, stderr: &errs}
-					code := a.guard(func() int {
-						o := &exportOptions{lost: lost, out: file, format: formatJSONL}
-						target := &exportTarget{app: a, format: o.format}
-						defer target.discard()
-						if err := target.open(file, nil); err != nil {
-							return a.explain(err)
+					a := &console.App{Stdout: &stdout, Stderr: &errs}
+					code := guard(a, func() int {
+						o := &exportrun.ExportOptions{Lost: lost, Out: file, Format: exportrun.FormatJSONL}
+						target := &exportrun.ExportTarget{App: a, Format: o.Format}
+						defer target.Discard()
+						if err := target.Open(file, nil); err != nil {
+							return reportError(a, err)
 						}
 						if err := exportCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{}, target); err != nil {
-							return a.explain(err)
+							return reportError(a, err)
 						}
-						return a.bits
+						return a.Bits
 					})
 					data, readErr := os.ReadFile(file)
 					switch {
@@ -330,7 +333,7 @@ func TestExportLeavesNoFileBehind(t *testing.T) {
 						if code != 0 || readErr != nil {
 							t.Errorf("nothing fails, lost %v: exit code %d, %v\n%s", lost, code, readErr, errs.String())
 						}
-					case code&exitIncomplete == 0 || code > 3:
+					case code&exit.ExitIncomplete == 0 || code > 3:
 						t.Errorf("%s %d of %s fails, lost %v: exit code %d\n%s%s", op, nth, name, lost, code, stdout.String(), errs.String())
 					case readErr == nil:
 						// What was not needed could not be read: then all records are there.

@@ -14,6 +14,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -30,35 +32,35 @@ func TestFailedReads(t *testing.T) {
 	if !fixture.Exhaustive() {
 		names = sampled(names, 7)
 	}
-	commands := map[string]func(a *app, c *logdir.Case) error{
-		"triage": func(a *app, c *logdir.Case) error {
+	commands := map[string]func(a *console.App, c *logdir.Case) error{
+		"triage": func(a *console.App, c *logdir.Case) error {
 			o := &triageOptions{judge: judgeOptions{failOn: severityFlag(finding.Warning)}}
 			return triageCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{})
 		},
-		"diff": func(a *app, c *logdir.Case) error {
+		"diff": func(a *console.App, c *logdir.Case) error {
 			return diffCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &diffOptions{}, incident.Options{})
 		},
-		"loss": func(a *app, c *logdir.Case) error {
+		"loss": func(a *console.App, c *logdir.Case) error {
 			return lossCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &lossOptions{}, incident.Options{})
 		},
-		"check": func(a *app, c *logdir.Case) error {
+		"check": func(a *console.App, c *logdir.Case) error {
 			o := &checkOptions{level: levelFlag(report.LevelRecords), judge: judgeOptions{failOn: severityFlag(finding.Warning)}}
 			return checkCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{})
 		},
-		"check files": func(a *app, c *logdir.Case) error {
+		"check files": func(a *console.App, c *logdir.Case) error {
 			o := &checkOptions{level: levelFlag(report.LevelFiles), judge: judgeOptions{failOn: severityFlag(finding.Warning)}}
 			return checkCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{})
 		},
-		"history": func(a *app, c *logdir.Case) error {
+		"history": func(a *console.App, c *logdir.Case) error {
 			return historyCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &historyOptions{}, incident.Options{})
 		},
-		"history all": func(a *app, c *logdir.Case) error {
+		"history all": func(a *console.App, c *logdir.Case) error {
 			return historyCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &historyOptions{all: true}, incident.Options{})
 		},
-		"epochs": func(a *app, c *logdir.Case) error {
+		"epochs": func(a *console.App, c *logdir.Case) error {
 			return epochsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &epochsOptions{})
 		},
-		"ls": func(a *app, c *logdir.Case) error {
+		"ls": func(a *console.App, c *logdir.Case) error {
 			return lsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, &lsOptions{})
 		},
 	}
@@ -84,18 +86,18 @@ func TestFailedReads(t *testing.T) {
 						t.Fatal(err)
 					}
 					var out, errs bytes.Buffer
-					a := &app{stdout: &out, stderr: &errs, json: json}
-					code := a.guard(func() int {
+					a := &console.App{Stdout: &out, Stderr: &errs, JSON: json}
+					code := guard(a, func() int {
 						if err := run(a, c); err != nil {
-							return a.explain(err)
+							return reportError(a, err)
 						}
-						return a.bits
+						return a.Bits
 					})
 					if !asked {
 						continue // this command does not need it
 					}
 					all := out.String() + errs.String()
-					if code&exitIncomplete == 0 || code > 3 {
+					if code&exit.ExitIncomplete == 0 || code > 3 {
 						t.Errorf("%s of %s fails, %s: exit code %d\n%s", op, name, verb, code, all)
 					}
 					if !strings.Contains(strings.Join(strings.Fields(all), " "), "input/output error") { // lines are wrapped

@@ -2,6 +2,9 @@ package cli
 
 import (
 	"fmt"
+	"iter"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -11,25 +14,11 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/parse"
-	"kafsck/logdir"
+	"kafsck/serverlog"
 )
-
-// brokerFlag is --broker ID=PATH, repeatable.
-type brokerFlag []logdir.BrokerID
-
-func (f *brokerFlag) String() string { return "" }
-func (f *brokerFlag) Type() string   { return "ID=PATH" }
-
-func (f *brokerFlag) Set(s string) error {
-	id, p, ok := strings.Cut(s, "=")
-	n, err := strconv.ParseInt(id, 10, 32)
-	if !ok || err != nil || n < 0 || p == "" {
-		return fmt.Errorf("want ID=PATH, such as 1=copies/host-a")
-	}
-	*f = append(*f, logdir.BrokerID{Path: p, ID: int32(n)})
-	return nil
-}
 
 // leaderFlag is --leader TOPIC-PARTITION=ID, repeatable.
 type leaderFlag map[string]int32
@@ -43,7 +32,7 @@ func (f *leaderFlag) add(s string) error {
 	i := strings.LastIndexByte(s, '=')
 	name := s[:max(i, 0)]
 	id, err := strconv.ParseInt(s[i+1:], 10, 32)
-	if err != nil || id < 0 || !isPartitionName(name) {
+	if err != nil || id < 0 || !input.IsPartitionName(name) {
 		return fmt.Errorf("want PARTITION=ID, such as orders-0=2")
 	}
 	if *f == nil {
@@ -90,33 +79,25 @@ func (f *severityFlag) Set(s string) error {
 	return nil
 }
 
-// inputOptions say which inputs are looked at.
-type inputOptions struct {
-	brokers    brokerFlag
-	topics     globFlag
-	partitions globFlag
-	manifest   string
+func addInputFlags(o *input.InputOptions, f *pflag.FlagSet) {
+	f.Var(&o.Brokers, "broker", "broker id of a directory without meta.properties (repeatable)")
+	f.Var(&o.Topics, "topic", "only topics that match, such as 'orders*' (repeatable)")
+	f.Var(&o.Partitions, "partition", "only partitions that match by number or name, such as 3 or 'orders-*' (repeatable)")
 }
 
-func (o *inputOptions) addFlags(f *pflag.FlagSet) {
-	f.Var(&o.brokers, "broker", "broker id of a directory without meta.properties (repeatable)")
-	f.Var(&o.topics, "topic", "only topics that match, such as 'orders*' (repeatable)")
-	f.Var(&o.partitions, "partition", "only partitions that match by number or name, such as 3 or 'orders-*' (repeatable)")
-}
-
-// addManifest is for verbs whose answer is kept as evidence.
-func (o *inputOptions) addManifest(f *pflag.FlagSet) {
-	f.StringVar(&o.manifest, "manifest", "", "hold the PATHs against this `FILE` of kafsck manifest first, and cite it; exit code 4 if they differ")
+// addManifestFlag is for verbs whose answer is kept as evidence.
+func addManifestFlag(o *input.InputOptions, f *pflag.FlagSet) {
+	f.StringVar(&o.Manifest, "manifest", "", "hold the PATHs against this `FILE` of kafsck manifest first, and cite it; exit code 4 if they differ")
 }
 
 // judgeOptions steer the judgement.
 type judgeOptions struct {
 	leaders          leaderFlag
 	minISR           int
-	serverProperties fileList
-	acks             fileList
+	serverProperties input.FileList
+	acks             input.FileList
 	acksComplete     bool
-	serverLogs       serverLogFlag
+	serverLogs       input.ServerLogFlag
 	serverLogZone    string
 	all              bool
 	failOn           severityFlag
@@ -154,23 +135,23 @@ func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
 	opt := incident.Options{Leaders: o.leaders, All: o.all}
 	if cmd.Flags().Changed("min-isr") {
 		if o.minISR < 1 {
-			return opt, usagef("--min-isr %d: want a number above 0", o.minISR)
+			return opt, exit.Usagef("--min-isr %d: want a number above 0", o.minISR)
 		}
 		opt.MinISR, opt.MinISRSource = o.minISR, "--min-isr"
 	}
 	if len(o.serverProperties) > 0 {
 		if opt.MinISR > 0 {
-			return opt, usagef("--min-isr and --server-properties say the same; give one of them")
+			return opt, exit.Usagef("--min-isr and --server-properties say the same; give one of them")
 		}
-		if err := appOf(cmd).readServerProperties(o.serverProperties, &opt); err != nil {
+		if err := input.ReadServerProperties(appOf(cmd), o.serverProperties, &opt); err != nil {
 			return opt, err
 		}
 	}
 	if o.acksComplete && len(o.acks) == 0 {
-		return opt, usagef("--acks-complete needs --acks FILE")
+		return opt, exit.Usagef("--acks-complete needs --acks FILE")
 	}
 	var err error
-	if opt.Acks, err = appOf(cmd).readAcks(o.acks, o.acksComplete); err != nil {
+	if opt.Acks, err = input.ReadAcks(appOf(cmd), o.acks, o.acksComplete); err != nil {
 		return opt, err
 	}
 	if opt.MaxTransactionTimeout, err = maxTransactionTimeout(cmd, opt.ServerProperties); err != nil {
@@ -178,4 +159,46 @@ func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
 	}
 	opt.ServerLogs, err = o.readServerLogs(cmd)
 	return opt, err
+}
+
+// addFullFlag gives --full to a verb whose text is summarised when many partitions are affected.
+func addFullFlag(cmd *cobra.Command) {
+	cmd.Flags().Bool("full", false, "show every affected partition instead of a summary")
+}
+
+// sorted iterates over a map in the order of its keys.
+func sorted[V any](m map[string]V) iter.Seq2[string, V] {
+	return func(yield func(string, V) bool) {
+		for _, k := range slices.Sorted(maps.Keys(m)) {
+			if !yield(k, m[k]) {
+				return
+			}
+		}
+	}
+}
+
+// readServerLogs reads the logs of --server-log in the zone of --server-log-zone.
+func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, error) {
+	zone, err := serverlog.ParseZone(o.serverLogZone)
+	if o.serverLogZone == "" {
+		zone, err = time.UTC, nil
+	}
+	if err != nil {
+		return nil, exit.Usagef("--server-log-zone %s: want UTC, an offset such as +02:00, or a name that this machine knows, such as Europe/Berlin", o.serverLogZone)
+	}
+	if cmd.Flags().Changed("server-log-zone") && len(o.serverLogs) == 0 {
+		return nil, exit.Usagef("--server-log-zone needs --server-log FILE")
+	}
+	return input.ReadLogFiles(cmd.Context(), appOf(cmd), o.serverLogs, serverlog.Options{Zone: zone, Match: selectionOf(cmd)})
+}
+
+// selectionOf is what --topic and --partition of a command select.
+func selectionOf(cmd *cobra.Command) func(topic string, partition int32) bool {
+	patterns := func(flag string) input.GlobFlag {
+		if f := cmd.Flags().Lookup(flag); f != nil {
+			return *f.Value.(*input.GlobFlag)
+		}
+		return nil
+	}
+	return (&input.InputOptions{Topics: patterns("topic"), Partitions: patterns("partition")}).Selects
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/parse"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
@@ -18,9 +21,9 @@ import (
 )
 
 type groupsOptions struct {
-	input   inputOptions
+	input   input.InputOptions
 	leaders leaderFlag
-	groups  globFlag
+	groups  input.GlobFlag
 	asOf    asOfFlag
 	members bool
 	all     bool
@@ -61,7 +64,7 @@ func (f *asOfFlag) Set(s string) error {
 	return fmt.Errorf("want a time such as 2026-11-30T01:52:00Z, an offset of __consumer_offsets such as 1200, or its partition and an offset such as 7:1200")
 }
 
-func newGroupsCommand(a *app) *cobra.Command {
+func newGroupsCommand(a *console.App) *cobra.Command {
 	o := &groupsOptions{asOf: asOfFlag{partition: -1}}
 	cmd := &cobra.Command{
 		Use:   "groups PATH...",
@@ -93,7 +96,7 @@ coordinator knows.` + pathHelp + exitHelp(
 		RunE: func(cmd *cobra.Command, args []string) error { return runGroups(cmd.Context(), a, cmd, args, o) },
 	}
 	f := cmd.Flags()
-	o.input.addFlags(f)
+	addInputFlags(&o.input, f)
 	f.Var(&o.groups, "group", "only groups that match, such as 'billing*' (repeatable)")
 	f.Var(&o.asOf, "as-of", "positions as of a time, or as of an offset in __consumer_offsets")
 	f.BoolVar(&o.members, "members", false, "each member with what it is assigned")
@@ -103,8 +106,8 @@ coordinator knows.` + pathHelp + exitHelp(
 	return cmd
 }
 
-func runGroups(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *groupsOptions) error {
-	c, err := a.discover(args, o.input.brokers)
+func runGroups(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *groupsOptions) error {
+	c, err := input.Discover(a, args, o.input.Brokers)
 	if err != nil {
 		return err
 	}
@@ -112,29 +115,29 @@ func runGroups(ctx context.Context, a *app, cmd *cobra.Command, args []string, o
 }
 
 // groupsCase runs the verb on discovered inputs.
-func groupsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *groupsOptions) error {
+func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *groupsOptions) error {
 	// --topic and --partition choose positions: the directories of other topics do not matter,
 	// and __consumer_offsets always does.
-	in := inputOptions{brokers: o.input.brokers}
-	s, err := a.openCase(cmd, c, args, &in, incident.Options{Leaders: o.leaders})
+	in := input.InputOptions{Brokers: o.input.Brokers}
+	s, err := openCase(a, cmd, c, args, &in, incident.Options{Leaders: o.leaders})
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	s.scope.HotCopies, s.paths.Proof = s.inc.HotCopies, len(o.input.partitions) > 0
+	s.scope.HotCopies, s.paths.Proof = s.inc.HotCopies, len(o.input.Partitions) > 0
 	g := s.inc.GroupsAsOf(ctx, o.asOf.moment)
 	if ctx.Err() != nil {
-		return errInterrupted
+		return exit.ErrInterrupted
 	}
-	filter, committed := o.filter(), map[partitionID]bool{}
+	filter, committed := o.filter(), map[input.PartitionID]bool{}
 	if selects := filter.Partition; selects != nil {
 		filter.Partition = func(topic string, partition int32) bool {
-			committed[partitionID{topic, partition}] = true
+			committed[input.PartitionID{topic, partition}] = true
 			return selects(topic, partition)
 		}
 	}
 	views := g.Views(filter)
-	s.notUsed(o.input.unmatched(c, slices.Collect(maps.Keys(committed))...))
+	s.notUsed(o.input.Unmatched(c, slices.Collect(maps.Keys(committed))...))
 	if err := o.onePartition(views); err != nil {
 		return err
 	}
@@ -150,49 +153,49 @@ func groupsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 		failed = slices.Concat(failed, p.Errors)
 	}
 	if len(failed) > 0 {
-		a.fail(exitIncomplete)
+		a.Fail(exit.ExitIncomplete)
 	}
 	if ctx.Err() != nil {
-		return errInterrupted
+		return exit.ErrInterrupted
 	}
 	homeless := o.homeless(s.inc, g, views)
 	if len(homeless) > 0 {
-		a.fail(exitIncomplete)
+		a.Fail(exit.ExitIncomplete)
 	} else {
-		var found []matcher
+		var found []input.Matcher
 		for _, v := range views {
-			found = append(found, named(v.Group))
+			found = append(found, input.Named(v.Group))
 		}
-		s.notUsed(o.groups.unmatched("--group", found))
+		s.notUsed(o.groups.Unmatched("--group", found))
 	}
-	a.fail(verdict.GroupsStatus(g, views))
+	a.Fail(verdict.GroupsStatus(g, views))
 	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: homeless,
 		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0}
 	switch {
-	case a.json:
-		j := a.jsonWriter("groups")
+	case a.JSON:
+		j := a.JSONWriter("groups")
 		j.Notes(s.c.Notes)
 		j.Errors(s.errors())
 		j.Groups(x)
 		j.Errors(failed)
 		return s.endJSON(ctx, j, false)
-	case a.quiet:
+	case a.Quiet:
 	default:
-		err = x.Print(a.stdout)
+		err = x.Print(a.Stdout)
 	}
-	s.progress.finish()
+	s.progress.Finish()
 	s.explainErrors()
-	a.complainAll(failed)
+	a.ComplainAll(failed)
 	return done(ctx, err)
 }
 
 func (o *groupsOptions) filter() incident.GroupFilter {
 	f := incident.GroupFilter{OffsetsPartition: o.asOf.partition}
 	if len(o.groups) > 0 {
-		f.Group = func(group string) bool { return o.groups.match(group) }
+		f.Group = func(group string) bool { return o.groups.Match(group) }
 	}
-	if len(o.input.topics)+len(o.input.partitions) > 0 {
-		f.Partition = o.input.selects
+	if len(o.input.Topics)+len(o.input.Partitions) > 0 {
+		f.Partition = o.input.Selects
 	}
 	return f
 }
@@ -204,8 +207,8 @@ func (o *groupsOptions) onePartition(views incident.GroupViews) error {
 	}
 	for _, v := range views {
 		if v.Partition != views[0].Partition || v.Cluster != views[0].Cluster {
-			return usagef("--as-of %s: these groups live in several partitions of __consumer_offsets, and offsets count in one", o.asOf.text).
-				hint("name one, such as --as-of %d:%s, or one group with --group", views[0].Partition, o.asOf.text)
+			return exit.Usagef("--as-of %s: these groups live in several partitions of __consumer_offsets, and offsets count in one", o.asOf.text).
+				Hint("name one, such as --as-of %d:%s, or one group with --group", views[0].Partition, o.asOf.text)
 		}
 	}
 	return nil

@@ -15,6 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
@@ -29,15 +31,15 @@ func groupsOf(t *testing.T, fsys rofs.FS, json bool, o *groupsOptions) (code int
 		t.Fatal(err)
 	}
 	var stdout, stderr bytes.Buffer
-	a := &app{stdout: &stdout, stderr: &stderr, json: json}
+	a := &console.App{Stdout: &stdout, Stderr: &stderr, JSON: json}
 	if o == nil {
 		o = &groupsOptions{asOf: asOfFlag{partition: -1}}
 	}
-	code = a.guard(func() int {
+	code = guard(a, func() int {
 		if err := groupsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o); err != nil {
-			return a.explain(err)
+			return reportError(a, err)
 		}
-		return a.bits
+		return a.Bits
 	})
 	return code, stdout.String(), stderr.String()
 }
@@ -68,7 +70,7 @@ func TestGroupsFailedReads(t *testing.T) {
 				continue
 			}
 			failed++
-			if code&exitIncomplete == 0 || code > 3 {
+			if code&exit.ExitIncomplete == 0 || code > 3 {
 				t.Errorf("%s of %s fails: exit code %d\n%s%s", op, name, code, out, errs)
 			}
 			if !strings.Contains(out+errs, "input/output error") {

@@ -11,10 +11,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
+
+	"kafsck/internal/console"
 )
 
 func commandTree() *cobra.Command {
-	root := newRootCommand(&app{})
+	root := newRootCommand(&console.App{})
 	root.InitDefaultHelpCmd()
 	for _, cmd := range allCommands(root) {
 		cmd.InitDefaultHelpFlag()

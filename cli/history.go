@@ -8,13 +8,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
 
 type historyOptions struct {
-	input    inputOptions
+	input    input.InputOptions
 	judge    judgeOptions
 	all      bool
 	csv      bool
@@ -24,7 +27,7 @@ type historyOptions struct {
 	skew     skewFlag
 }
 
-func newHistoryCommand(a *app) *cobra.Command {
+func newHistoryCommand(a *console.App) *cobra.Command {
 	o := &historyOptions{}
 	cmd := &cobra.Command{
 		Use:   "history PATH...",
@@ -59,7 +62,7 @@ broker's clock.` + pathHelp + exitHelp(
 		RunE: func(cmd *cobra.Command, args []string) error { return runHistory(cmd.Context(), a, cmd, args, o) },
 	}
 	f := cmd.Flags()
-	o.input.addFlags(f)
+	addInputFlags(&o.input, f)
 	f.BoolVar(&o.all, "all", false, "one timeline of all that carries a time")
 	f.BoolVar(&o.csv, "csv", false, "the timeline as CSV (as --all does); its column to is the offset behind the last, as in --json")
 	f.BoolVar(&o.churn, "churn", false, "totals of every partition and broker, not only of the busiest")
@@ -73,19 +76,19 @@ broker's clock.` + pathHelp + exitHelp(
 	return cmd
 }
 
-func runHistory(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *historyOptions) error {
+func runHistory(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *historyOptions) error {
 	o.all = o.all || o.csv
 	switch {
-	case o.csv && a.json:
-		return usagef("--csv and --json are two forms of one answer; give one of them")
+	case o.csv && a.JSON:
+		return exit.Usagef("--csv and --json are two forms of one answer; give one of them")
 	case o.limit < 0:
-		return usagef("--limit %d: want a number of rows, 0 for all", o.limit)
+		return exit.Usagef("--limit %d: want a number of rows, 0 for all", o.limit)
 	case len(o.skew) > 0 && !o.all:
-		return usagef("--skew needs --all: only a timeline joins several clocks")
+		return exit.Usagef("--skew needs --all: only a timeline joins several clocks")
 	case o.from.set && o.to.set && o.to.ms <= o.from.ms:
-		return usagef("--to is not after --from")
+		return exit.Usagef("--to is not after --from")
 	}
-	c, opt, err := a.inputs(cmd, args, &o.input, &o.judge)
+	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
@@ -93,7 +96,7 @@ func runHistory(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 }
 
 // historyCase runs the verb on discovered inputs.
-func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *historyOptions, opt incident.Options) error {
+func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *historyOptions, opt incident.Options) error {
 	r := &historyRun{app: a, o: o}
 	s, err := r.open(cmd, c, args, opt)
 	if err != nil {
@@ -104,13 +107,13 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 	r.histories = s.inc.Histories(window)
 	r.elections = verdict.NewElections(r.histories)
 	if !o.all && len(opt.ServerLogs) > 0 {
-		r.elections.NeedTruncated(s.inc, o.input.selects)
+		r.elections.NeedTruncated(s.inc, o.input.Selects)
 	}
 	if err := r.known(); err != nil {
 		return err
 	}
-	s.notUsed(o.input.unmatched(c, metadataPartitions(s.inc)...))
-	s.progress = a.newProgress(logBytes(c, r.reads))
+	s.notUsed(o.input.Unmatched(c, input.MetadataPartitions(s.inc)...))
+	s.progress = a.NewProgress(input.LogBytes(c, r.reads))
 	skew := incident.TimelineOptions{Skew: o.skew, FromMs: window.FromMs, ToMs: window.ToMs}
 	var line *incident.Timeline
 	if o.all {
@@ -132,21 +135,21 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 				s.scope.Errors += len(p.Errors) - read
 			}
 			if len(p.Errors) > 0 {
-				a.fail(exitIncomplete)
+				a.Fail(exit.ExitIncomplete)
 			}
 			failed = append(failed, p.Errors...)
 		}
 	}
-	s.progress.finish()
+	s.progress.Finish()
 	if ctx.Err() != nil {
-		return errInterrupted
+		return exit.ErrInterrupted
 	}
 	for _, h := range r.histories {
 		if len(h.Errors) > 0 {
-			a.fail(exitIncomplete)
+			a.Fail(exit.ExitIncomplete)
 			s.scope.Errors += len(h.Errors)
 		}
-		a.fail(verdict.MetadataStatus(h))
+		a.Fail(verdict.MetadataStatus(h))
 	}
 	var rows *report.Timeline
 	if line != nil {
@@ -159,36 +162,36 @@ func historyCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 		}
 		rows.Notes = line.Notes
 	}
-	if a.json {
-		j := a.jsonWriter("history")
+	if a.JSON {
+		j := a.JSONWriter("history")
 		j.Notes(c.Notes)
 		j.Errors(s.errors())
 		r.lines(j, rows)
 		j.Errors(failed)
 		return s.endJSON(ctx, j, false)
 	}
-	a.complainAll(failed)
+	a.ComplainAll(failed)
 	for _, h := range r.histories {
-		a.complainAll(h.Errors)
+		a.ComplainAll(h.Errors)
 	}
 	s.explainErrors()
 	switch {
-	case a.quiet:
+	case a.Quiet:
 		return nil
 	case o.csv:
 		for _, n := range line.Notes {
-			a.complain("note: %s", n)
+			a.Complain("note: %s", n)
 		}
-		return done(ctx, rows.CSV(a.stdout))
+		return done(ctx, rows.CSV(a.Stdout))
 	}
 	t.Timeline, t.Others = rows, r.elections.Others
 	t.Notes(c.Notes)
-	return done(ctx, t.Print(a.stdout))
+	return done(ctx, t.Print(a.Stdout))
 }
 
 // historyRun is the working state of one run.
 type historyRun struct {
-	app       *app
+	app       *console.App
 	o         *historyOptions
 	histories []*incident.History
 	elections *verdict.Elections // nil until the metadata are read
@@ -196,7 +199,7 @@ type historyRun struct {
 
 // reads reports whether the logs of a partition have to be read.
 func (r *historyRun) reads(topic string, partition int32) bool {
-	return r.o.input.selects(topic, partition) && (r.o.all || r.elections == nil || r.elections.Needed[fmt.Sprintf("%s-%d", topic, partition)])
+	return r.o.input.Selects(topic, partition) && (r.o.all || r.elections == nil || r.elections.Needed[fmt.Sprintf("%s-%d", topic, partition)])
 }
 
 // open reads the metadata. Partition directories are no condition: a controller has none.
@@ -208,17 +211,17 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 		return nil, s.nothingFound(args)
 	}
 	if len(c.Errors) > 0 {
-		r.app.fail(exitIncomplete)
+		r.app.Fail(exit.ExitIncomplete)
 	}
 	opt.Compare = true
 	opt.Match = r.reads
-	opt.Progress = func(n int64) { s.progress.add(n) } // historyCase replaces the bar
-	s.progress = r.app.newProgress(0)
+	opt.Progress = func(n int64) { s.progress.Add(n) } // historyCase replaces the bar
+	s.progress = r.app.NewProgress(0)
 	s.inc = incident.Open(c, opt)
 	s.inc.VerifyAcks(cmd.Context())
 	c.Notes = append(c.Notes, s.inc.Notes...)
 	if len(s.inc.Errors) > 0 {
-		r.app.fail(exitIncomplete)
+		r.app.Fail(exit.ExitIncomplete)
 	}
 	s.scope.Brokers = len(c.Brokers)
 	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
@@ -226,24 +229,9 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 	return s, nil
 }
 
-// metadataPartitions lists the partitions that the cluster metadata know.
-func metadataPartitions(inc *incident.Incident) (list []partitionID) {
-	for _, cl := range inc.Clusters {
-		if cl.Metadata == nil {
-			continue
-		}
-		for id := range cl.Metadata.Partitions {
-			if t := cl.Metadata.Topics[id.Topic]; t != nil {
-				list = append(list, partitionID{t.Name, id.Partition})
-			}
-		}
-	}
-	return list
-}
-
 // known makes sure that --topic and --partition name something.
 func (r *historyRun) known() error {
-	if len(r.o.input.topics)+len(r.o.input.partitions) == 0 {
+	if len(r.o.input.Topics)+len(r.o.input.Partitions) == 0 {
 		return nil
 	}
 	metadata := false
@@ -255,7 +243,7 @@ func (r *historyRun) known() error {
 		for _, b := range h.Cluster.Brokers {
 			for _, d := range b.Dirs {
 				for _, p := range d.Partitions {
-					if r.o.input.selects(p.Topic, p.Partition) {
+					if r.o.input.Selects(p.Topic, p.Partition) {
 						return nil
 					}
 				}
@@ -263,9 +251,9 @@ func (r *historyRun) known() error {
 		}
 	}
 	if metadata {
-		return usagef("neither the metadata nor the directories know a partition that matches --topic and --partition")
+		return exit.Usagef("neither the metadata nor the directories know a partition that matches --topic and --partition")
 	}
-	return usagef("no partition directory matches --topic and --partition")
+	return exit.Usagef("no partition directory matches --topic and --partition")
 }
 
 // lines writes the JSON lines.

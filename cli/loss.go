@@ -6,17 +6,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/input"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
 
 type lossOptions struct {
-	input inputOptions
+	input input.InputOptions
 	judge judgeOptions
 }
 
-func newLossCommand(a *app) *cobra.Command {
+func newLossCommand(a *console.App) *cobra.Command {
 	o := &lossOptions{}
 	cmd := &cobra.Command{
 		Use:   "loss PATH...",
@@ -35,8 +37,8 @@ under each replica.` + pathHelp + exitHelp(
 		Args: needPaths,
 		RunE: judging(a, &o.input, &o.judge, o, lossCase),
 	}
-	o.input.addFlags(cmd.Flags())
-	o.input.addManifest(cmd.Flags())
+	addInputFlags(&o.input, cmd.Flags())
+	addManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	addFullFlag(cmd)
@@ -44,9 +46,9 @@ under each replica.` + pathHelp + exitHelp(
 }
 
 // lossCase runs the verb on discovered inputs.
-func lossCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *lossOptions, opt incident.Options) error {
+func lossCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *lossOptions, opt incident.Options) error {
 	opt.Compare = true
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
@@ -64,7 +66,7 @@ func lossCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, a
 			return t.Add, func() error {
 				t.Notes(append(s.inc.LaterNotes(), s.changes()...))
 				s.explainErrors()
-				return t.Print(a.stdout)
+				return t.Print(a.Stdout)
 			}
 		},
 	})

@@ -6,14 +6,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
 
-type lsOptions struct{ input inputOptions }
+type lsOptions struct{ input input.InputOptions }
 
-func newLsCommand(a *app) *cobra.Command {
+func newLsCommand(a *console.App) *cobra.Command {
 	o := &lsOptions{}
 	cmd := &cobra.Command{
 		Use:   "ls PATH...",
@@ -27,12 +30,12 @@ The logs are read, since only their last batch tells where they end.` + pathHelp
 		Args:    needPaths,
 		RunE:    func(cmd *cobra.Command, args []string) error { return runLs(cmd.Context(), a, cmd, args, o) },
 	}
-	o.input.addFlags(cmd.Flags())
+	addInputFlags(&o.input, cmd.Flags())
 	return cmd
 }
 
-func runLs(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *lsOptions) error {
-	c, err := a.discover(args, o.input.brokers)
+func runLs(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *lsOptions) error {
+	c, err := input.Discover(a, args, o.input.Brokers)
 	if err != nil {
 		return err
 	}
@@ -40,16 +43,16 @@ func runLs(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *ls
 }
 
 // lsCase runs the verb on discovered inputs.
-func lsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *lsOptions) error {
-	s, err := a.openCase(cmd, c, args, &o.input, incident.Options{})
+func lsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *lsOptions) error {
+	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{})
 	if err != nil {
 		return err
 	}
 	defer s.close()
 	bits := func(*incident.Partition) verdict.Status { return 0 }
 	switch {
-	case a.json:
-		j := a.jsonWriter("ls")
+	case a.JSON:
+		j := a.JSONWriter("ls")
 		j.Notes(s.c.Notes)
 		j.LogDirs(s.c)
 		j.Errors(s.errors())
@@ -58,7 +61,7 @@ func lsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, arg
 			j.Errors(p.Errors)
 		}
 		return s.endJSON(ctx, j, false)
-	case a.quiet:
+	case a.Quiet:
 		return s.endQuiet(ctx, bits)
 	}
 	t := &report.Listing{Case: s.c, Scope: &s.scope}
@@ -66,9 +69,9 @@ func lsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, arg
 	for p := range s.partitions(ctx, bits) {
 		t.Add(p)
 	}
-	s.progress.finish()
+	s.progress.Finish()
 	if ctx.Err() != nil {
-		return errInterrupted
+		return exit.ErrInterrupted
 	}
-	return done(ctx, t.Print(a.stdout))
+	return done(ctx, t.Print(a.Stdout))
 }

@@ -2,95 +2,15 @@ package cli
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"kafsck/internal/archive"
+	"kafsck/internal/input"
 	"kafsck/internal/visible"
-	"kafsck/logdir"
 )
-
-// locate returns the function that gives a shown path the way the user would
-// type it: shown paths are relative to a PATH, and begin with its base name when
-// there are several.
-func locate(c *logdir.Case) func(string) string {
-	type place struct{ shown, host string }
-	var places []place
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			places = append(places, place{d.Path, d.HostPath})
-			if d.Metadata != nil {
-				places = append(places, place{d.Metadata.Dir, d.Metadata.HostPath})
-			}
-		}
-	}
-	for p := range c.AllPartitions() {
-		places = append(places, place{p.Dir, p.HostPath})
-	}
-	dirs, onDisk := map[string]string{}, 0
-	for _, p := range places {
-		dirs[p.shown] = p.host
-		if p.host != "" {
-			onDisk++
-		}
-	}
-	typed := typedPaths(c.Inputs)
-	return func(shown string) string {
-		dir, name := shown, ""
-		for {
-			if host := dirs[dir]; host != "" {
-				if s, ok := typed(filepath.Join(host, filepath.FromSlash(name))); ok {
-					return s
-				}
-			}
-			i := strings.LastIndexByte(dir, '/')
-			if i < 0 {
-				break
-			}
-			dir, name = dir[:i], shown[i+1:]
-		}
-		if host := dirs["."]; host != "" {
-			if s, ok := typed(filepath.Join(host, filepath.FromSlash(shown))); ok {
-				return s
-			}
-		}
-		if len(dirs) > 0 && onDisk == 0 && len(c.Inputs) == 1 {
-			return notFlag(filepath.Join(c.Inputs[0], filepath.FromSlash(shown))) // an embedded tree
-		}
-		return shown
-	}
-}
-
-// typedPaths returns the function that writes an absolute path as one below a PATH, if it is.
-func typedPaths(paths []string) func(host string) (string, bool) {
-	type input struct{ typed, host string }
-	var inputs []input
-	for _, typed := range paths {
-		if host, err := archive.RealPath(typed); err == nil {
-			inputs = append(inputs, input{typed, host})
-		}
-	}
-	return func(host string) (string, bool) {
-		for _, in := range inputs {
-			if rest, err := filepath.Rel(in.host, host); err == nil && filepath.IsLocal(rest) {
-				return notFlag(filepath.Join(in.typed, rest)), true
-			}
-		}
-		return "", false
-	}
-}
-
-// notFlag keeps a path from being read as a flag.
-func notFlag(path string) string {
-	if strings.HasPrefix(path, "-") {
-		return "." + string(filepath.Separator) + path
-	}
-	return path
-}
 
 // againOf returns the function that writes the command line of another verb
 // over the same inputs, with the flags of this call that the other verb knows too and
@@ -100,7 +20,7 @@ func againOf(cmd *cobra.Command, args []string) func(verb string, extra ...strin
 	return func(verb string, extra ...string) string {
 		words := againWords(cmd, verb, extra)
 		for _, a := range args {
-			words = append(words, notFlag(a))
+			words = append(words, input.NotFlag(a))
 		}
 		return visible.Command(words...)
 	}
@@ -146,7 +66,7 @@ func carried(cmd, verb *cobra.Command, extra []string) []string {
 			return
 		}
 		switch v := f.Value.(type) {
-		case *brokerFlag:
+		case *input.BrokerFlag:
 			for _, b := range *v {
 				flags = append(flags, "--broker", fmt.Sprint(b.ID)+"="+b.Path)
 			}
@@ -154,7 +74,7 @@ func carried(cmd, verb *cobra.Command, extra []string) []string {
 			for name, id := range sorted(*v) {
 				flags = append(flags, "--leader", name+"="+fmt.Sprint(id))
 			}
-		case *globFlag:
+		case *input.GlobFlag:
 			if named || f.Name != "topic" && f.Name != "partition" {
 				return
 			}
@@ -166,7 +86,7 @@ func carried(cmd, verb *cobra.Command, extra []string) []string {
 	for _, name := range carriedValues {
 		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && verb.Flags().Lookup(name) != nil && !slices.Contains(extra, "--"+name) {
 			values := []string{f.Value.String()}
-			if list, ok := f.Value.(*fileList); ok {
+			if list, ok := f.Value.(*input.FileList); ok {
 				values = *list
 			}
 			for _, v := range values {
@@ -178,15 +98,40 @@ func carried(cmd, verb *cobra.Command, extra []string) []string {
 		flags = append(flags, "--acks-complete")
 	}
 	if f := cmd.Flags().Lookup("server-log"); f != nil && verb.Flags().Lookup(f.Name) != nil {
-		if logs, ok := f.Value.(*serverLogFlag); ok {
+		if logs, ok := f.Value.(*input.ServerLogFlag); ok {
 			for _, l := range *logs {
-				word := l.path
-				if l.broker >= 0 {
-					word = fmt.Sprint(l.broker) + "=" + l.path
+				word := l.Path
+				if l.Broker >= 0 {
+					word = fmt.Sprint(l.Broker) + "=" + l.Path
 				}
 				flags = append(flags, "--server-log", word)
 			}
 		}
 	}
 	return flags
+}
+
+// again is againOf, with the steps that unpack archives in front of a verb that needs directories.
+func (s *session) again(cmd *cobra.Command, args []string) func(verb string, extra ...string) string {
+	plain, packed := againOf(cmd, args), input.ArchivesOf(s.c)
+	if len(packed) == 0 {
+		return plain
+	}
+	u := input.PlanUnpacking(packed, input.TypedPaths(s.c.Inputs))
+	paths := u.Paths(s.c, args)
+	return func(verb string, extra ...string) string {
+		if !input.NeedsDisk([]string{verb}, func(name string) bool { return slices.Contains(extra, "--"+name) }) {
+			return plain(verb, extra...)
+		}
+		words := againWords(cmd, verb, extra)
+		if i := slices.Index(words, "--manifest"); i >= 0 {
+			words = slices.Delete(words, i, i+2) // it lists the archives
+		}
+		for i := 1; i < len(words); i++ {
+			if id, dir, ok := strings.Cut(words[i], "="); ok && words[i-1] == "--broker" {
+				words[i] = id + "=" + u.PlaceOf(dir)
+			}
+		}
+		return strings.Join(u.Steps, " && ") + " && " + visible.Command(append(words, paths...)...)
+	}
 }

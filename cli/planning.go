@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/manifest"
@@ -18,34 +20,34 @@ import (
 type planning struct {
 	s       *session
 	unread  []logdir.PathError // failed reads of partitions
-	hashing *progress
+	hashing *console.Progress
 }
 
-func (s *session) planning() *planning { return &planning{s: s, hashing: &progress{}} }
+func (s *session) planning() *planning { return &planning{s: s, hashing: &console.Progress{}} }
 
 // seen takes a partition that was judged.
 func (p *planning) seen(x *incident.Partition) {
 	p.s.scope.Add(x, verdict.AbsentBrokers(x))
 	if p.unread = append(p.unread, x.Errors...); len(x.Errors) > 0 {
-		p.s.app.fail(exitIncomplete)
+		p.s.app.Fail(exit.ExitIncomplete)
 	}
 }
 
 // hash begins the second bar: bytes of inputs that are hashed, in all.
 func (p *planning) hash(total int64) {
-	p.s.progress.finish()
-	p.hashing = p.s.app.newProgress(total)
+	p.s.progress.Finish()
+	p.hashing = p.s.app.NewProgress(total)
 }
 
-func (p *planning) hashed(n int64) { p.hashing.add(n) }
+func (p *planning) hashed(n int64) { p.hashing.Add(n) }
 
 // end ends the bars and gives what ended the plan its exit code; err is nil when there is a plan.
 func (p *planning) end(ctx context.Context, err error) error {
-	p.s.progress.finish()
-	p.hashing.finish()
+	p.s.progress.Finish()
+	p.hashing.Finish()
 	switch {
 	case ctx.Err() != nil:
-		return errInterrupted
+		return exit.ErrInterrupted
 	case err != nil:
 		return planFailed(err)
 	}
@@ -55,33 +57,33 @@ func (p *planning) end(ctx context.Context, err error) error {
 // print writes the result as JSON or as text.
 func (p *planning) print(ctx context.Context, verb string, lines func(*report.JSON), text func(io.Writer) error) error {
 	a, failed := p.s.app, slices.Concat(p.s.errors(), p.unread)
-	if a.json {
-		j := a.jsonWriter(verb)
+	if a.JSON {
+		j := a.JSONWriter(verb)
 		j.Notes(p.s.c.Notes)
 		j.Errors(failed)
 		lines(j)
-		j.Summary(&p.s.scope, a.bits, false)
+		j.Summary(&p.s.scope, a.Bits, false)
 		return done(ctx, j.Err())
 	}
-	if a.complainAll(failed); a.quiet {
+	if a.ComplainAll(failed); a.Quiet {
 		return nil
 	}
-	return done(ctx, text(a.stdout))
+	return done(ctx, text(a.Stdout))
 }
 
 // planFailed gives a plan that could not be made its exit code.
 func planFailed(err error) error {
 	if x, ok := errors.AsType[*repair.Unnamed](err); ok {
-		return usagef("%s", x)
+		return exit.Usagef("%s", x)
 	}
 	if x, ok := errors.AsType[*repair.Uncut](err); ok {
-		return usagef("%s", x)
+		return exit.Usagef("%s", x)
 	}
 	if x, ok := errors.AsType[*repair.NeedRelease](err); ok {
-		return usagef("%s", x)
+		return exit.Usagef("%s", x)
 	}
 	if _, ok := errors.AsType[*repair.Running](err); ok || repair.Changed(err) || errors.Is(err, manifest.ErrChanging) {
-		return &failure{exitRefused, err}
+		return &exit.Failure{exit.ExitRefused, err}
 	}
-	return &failure{exitIncomplete, err}
+	return &exit.Failure{exit.ExitIncomplete, err}
 }

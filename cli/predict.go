@@ -1,8 +1,12 @@
 package cli
 
-import "github.com/spf13/cobra"
+import (
+	"github.com/spf13/cobra"
 
-func newPredictCommand(a *app) *cobra.Command {
+	"kafsck/internal/console"
+)
+
+func newPredictCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "predict",
 		Short: "Predict what Kafka does at a start, after an election, or while catching up",

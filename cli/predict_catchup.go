@@ -12,6 +12,9 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/parse"
 	"kafsck/internal/verdict"
 	"kafsck/internal/words"
@@ -21,7 +24,7 @@ import (
 )
 
 type catchupOptions struct {
-	input          inputOptions
+	input          input.InputOptions
 	judge          judgeOptions
 	follower       int32
 	throttle       rateFlag
@@ -33,7 +36,7 @@ type catchupOptions struct {
 	all            bool
 }
 
-func newPredictCatchupCommand(a *app) *cobra.Command {
+func newPredictCatchupCommand(a *console.App) *cobra.Command {
 	o := &catchupOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
 		Use:   "catchup PATH...",
@@ -68,7 +71,7 @@ whether it had been committed. Nothing is ever performed.` + pathHelp + exitHelp
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runCatchup(cmd.Context(), a, cmd, args, o) },
 	}
-	o.input.addFlags(cmd.Flags())
+	addInputFlags(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	f := cmd.Flags()
 	f.Int32Var(&o.follower, "follower", -1, "only the replicas of this broker `ID`; disks that are not among the inputs count as empty")
@@ -89,18 +92,18 @@ func tebibyteSeconds(mib float64) float64 {
 	return broker.CatchUpTimes([]broker.Flow{{Bytes: 1 << 40, Through: []int{0}}}, []float64{mib * (1 << 20)}, 0)[0].Seconds
 }
 
-func runCatchup(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *catchupOptions) error {
+func runCatchup(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *catchupOptions) error {
 	if o.deleteDelay < 0 {
-		return usagef("--delete-delay %s: want 0 or more", o.deleteDelay)
+		return exit.Usagef("--delete-delay %s: want 0 or more", o.deleteDelay)
 	}
 	how := incident.CatchupOptions{Version: broker.Version(o.kafka), VersionGiven: cmd.Flags().Changed("kafka")}
 	if cmd.Flags().Changed("follower") {
 		if o.follower < 0 {
-			return usagef("--follower %d: want a broker id", o.follower)
+			return exit.Usagef("--follower %d: want a broker id", o.follower)
 		}
 		how.Follower = &o.follower
 	}
-	c, opt, err := a.inputs(cmd, args, &o.input, &o.judge)
+	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
@@ -109,15 +112,15 @@ func runCatchup(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 }
 
 // catchupCase runs the verb on discovered inputs.
-func catchupCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *catchupOptions, opt incident.Options, how incident.CatchupOptions) error {
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+func catchupCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *catchupOptions, opt incident.Options, how incident.CatchupOptions) error {
+	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
 	var j *report.JSON
-	if a.json && !a.quiet {
-		j = a.jsonWriter("predict catchup")
+	if a.JSON && !a.Quiet {
+		j = a.JSONWriter("predict catchup")
 		j.Notes(s.c.Notes)
 		j.Errors(s.errors())
 	}
@@ -142,35 +145,35 @@ func catchupCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case
 		case j != nil:
 			j.Ruling(p)
 			j.Errors(p.Errors)
-		case a.quiet:
-			a.complainAll(p.Errors)
+		case a.Quiet:
+			a.ComplainAll(p.Errors)
 		}
 	}
-	s.progress.finish()
+	s.progress.Finish()
 	if ctx.Err() != nil {
-		return errInterrupted
+		return exit.ErrInterrupted
 	}
 	for name := range sorted(o.write.of) {
 		if !names[name] {
-			return usagef("--write-rate: no partition %q among the inputs", name)
+			return exit.Usagef("--write-rate: no partition %q among the inputs", name)
 		}
 	}
 	plan := incident.PlanCatchups(list, untold, incident.Rates{
 		Throttle: float64(o.throttle), LeaderThrottle: float64(o.leaderThrottle), Move: float64(o.moveThrottle),
 		Write: o.write.all, WriteOf: o.write.of, DeleteDelay: o.deleteDelay, InForce: s.inc.RatesInForce(),
 	})
-	a.fail(verdict.CatchupStatus(plan))
+	a.Fail(verdict.CatchupStatus(plan))
 	switch {
 	case j != nil:
 		j.Catchups(plan, s.inc.ThrottlesInForce(plan), how.Version)
 		return s.endJSON(ctx, j, false)
-	case a.quiet:
+	case a.Quiet:
 		s.explainErrors()
 		return done(ctx, nil)
 	}
 	s.explainErrors()
 	t := &report.Catchups{Paths: s.paths, Scope: &s.scope, Plan: plan, InForce: s.inc.ThrottlesInForce(plan), Follower: how.Follower, Version: how.Version, Assumed: !cmd.Flags().Changed("kafka"), Clusters: s.inc.Clusters, All: o.all}
-	return done(ctx, t.Print(a.stdout))
+	return done(ctx, t.Print(a.Stdout))
 }
 
 // unreadReplicas are the followers of a partition of which nothing is known because they could not be

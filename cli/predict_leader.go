@@ -11,6 +11,9 @@ import (
 	"kafsck/broker"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/outfile"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
@@ -19,7 +22,7 @@ import (
 )
 
 type predictLeaderOptions struct {
-	input      inputOptions
+	input      input.InputOptions
 	judge      judgeOptions
 	kafka      versionFlag
 	withRepair string
@@ -41,7 +44,7 @@ func (f *versionFlag) Set(s string) error {
 	return err
 }
 
-func newPredictLeaderCommand(a *app) *cobra.Command {
+func newPredictLeaderCommand(a *console.App) *cobra.Command {
 	o := &predictLeaderOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
 		Use:   "leader PATH...",
@@ -71,8 +74,8 @@ of the text when whoever leads may go on to lead, and no follower drops anything
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runPredictLeader(cmd.Context(), a, cmd, args, o) },
 	}
-	o.input.addFlags(cmd.Flags())
-	o.input.addManifest(cmd.Flags())
+	addInputFlags(&o.input, cmd.Flags())
+	addManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	cmd.Flags().Var(&o.kafka, "kafka", "release of the brokers, such as 3.9: it decides how followers truncate")
@@ -83,11 +86,11 @@ of the text when whoever leads may go on to lead, and no follower drops anything
 	return cmd
 }
 
-func runPredictLeader(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *predictLeaderOptions) error {
+func runPredictLeader(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *predictLeaderOptions) error {
 	if o.withRepair != "" && o.withRepair != "epochs" {
-		return usagef("--with-repair %s: want epochs", o.withRepair)
+		return exit.Usagef("--with-repair %s: want epochs", o.withRepair)
 	}
-	c, opt, err := a.inputs(cmd, args, &o.input, &o.judge)
+	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
@@ -95,7 +98,7 @@ func runPredictLeader(ctx context.Context, a *app, cmd *cobra.Command, args []st
 }
 
 // predictLeaderCase runs the verb on discovered inputs.
-func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *predictLeaderOptions, opt incident.Options) error {
+func predictLeaderCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *predictLeaderOptions, opt incident.Options) error {
 	opt.Compare = true
 	opt.Leadership = &incident.LeaderOptions{
 		Version: broker.Version(o.kafka), VersionGiven: cmd.Flags().Changed("kafka"), Repaired: o.withRepair != "",
@@ -107,7 +110,7 @@ func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdi
 			return plan.Cache(), nil
 		},
 	}
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
@@ -116,12 +119,12 @@ func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdi
 	var plans incident.Plans
 	var dir *outfile.Dir
 	if o.out != "" {
-		if dir, err = createDir(o.out, args); err != nil {
+		if dir, err = console.CreateDir(o.out, args); err != nil {
 			return err
 		}
 		defer dir.Discard()
 	}
-	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, Part: len(o.input.partitions)+len(o.input.topics) > 0}
+	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, Part: len(o.input.Partitions)+len(o.input.Topics) > 0}
 	var failed error
 	err = s.give(ctx, answer{
 		verb: "predict leader", judged: true,
@@ -133,7 +136,7 @@ func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdi
 			if t.HasSteps() { // a fault in any other partition can keep a broker from starting
 				how := broker.StartOptions{Version: opt.Leadership.Version, NowMs: time.Now().UnixMilli()}
 				t.Starts, failed = s.inc.Start(ctx, incident.StartOptions{StartOptions: how, VersionGiven: opt.Leadership.VersionGiven})
-				a.fail(verdict.StatusOf(len(verdict.FailingStarts(t.Starts)) > 0, false))
+				a.Fail(verdict.StatusOf(len(verdict.FailingStarts(t.Starts)) > 0, false))
 			}
 			if dir != nil && failed == nil {
 				failed = writeElectionFiles(dir, t.Files())
@@ -156,7 +159,7 @@ func predictLeaderCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdi
 				if failed != nil {
 					return failed
 				}
-				return t.Print(a.stdout)
+				return t.Print(a.Stdout)
 			}
 		},
 	})

@@ -9,13 +9,16 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )
 
 type predictStartOptions struct {
-	input     inputOptions
+	input     input.InputOptions
 	judge     judgeOptions
 	kafka     versionFlag
 	clean     bool
@@ -24,7 +27,7 @@ type predictStartOptions struct {
 	all       bool
 }
 
-func newPredictStartCommand(a *app) *cobra.Command {
+func newPredictStartCommand(a *console.App) *cobra.Command {
 	o := &predictStartOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
 		Use:   "start PATH...",
@@ -62,8 +65,8 @@ to that log directory already (KAFKA-16082).` + pathHelp + exitHelp(
 		RunE: func(cmd *cobra.Command, args []string) error { return runPredictStart(cmd.Context(), a, cmd, args, o) },
 	}
 	f := cmd.Flags()
-	o.input.addFlags(f)
-	o.input.addManifest(f)
+	addInputFlags(&o.input, f)
+	addManifestFlag(&o.input, f)
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that is started, such as 3.9 or 2.8")
@@ -75,15 +78,15 @@ to that log directory already (KAFKA-16082).` + pathHelp + exitHelp(
 	return cmd
 }
 
-func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *predictStartOptions) error {
+func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *predictStartOptions) error {
 	if o.clean && o.unclean {
-		return usagef("--clean and --unclean contradict each other")
+		return exit.Usagef("--clean and --unclean contradict each other")
 	}
-	c, opt, err := a.inputs(cmd, args, &o.input, &o.judge)
+	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
@@ -101,10 +104,10 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 	if missing := s.inc.MissingPartitions(); len(missing) > 0 {
 		s.inc.Errors = append(s.inc.Errors, missing...)
 		s.scope.Errors += len(missing)
-		a.fail(exitIncomplete)
+		a.Fail(exit.ExitIncomplete)
 	}
 	for _, b := range starts.Brokers {
-		a.fail(verdict.StartStatus(verdict.NodeEffects(b)))
+		a.Fail(verdict.StartStatus(verdict.NodeEffects(b)))
 		for _, failed := range b.Errors {
 			if !slices.ContainsFunc(s.errors(), func(x logdir.PathError) bool { return x.Error() == failed.Error() }) {
 				s.inc.Errors = append(s.inc.Errors, failed)
@@ -123,7 +126,7 @@ func runPredictStart(ctx context.Context, a *app, cmd *cobra.Command, args []str
 		lines: func(j *report.JSON, p *incident.Partition) { j.Start(p) },
 		text: func() (func(*incident.Partition), func() error) {
 			t := &report.Starts{Paths: s.paths, Scope: &s.scope, Brokers: starts.Brokers, Clusters: s.inc.Clusters, Errors: s.errors(), Assumed: !cmd.Flags().Changed("kafka"), All: o.all}
-			return t.Add, func() error { s.explainErrors(); return t.Print(a.stdout) }
+			return t.Add, func() error { s.explainErrors(); return t.Print(a.Stdout) }
 		},
 	})
 }

@@ -15,7 +15,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
+	"kafsck/internal/input"
 	"kafsck/logdir"
 )
 
@@ -180,7 +183,7 @@ func onlyTheBrowserTouchesTheTerminal(t *testing.T, program string) {
 // TestVerbsOfThePTYTest: a verb that is new must stand in the test above.
 func TestVerbsOfThePTYTest(t *testing.T) {
 	known := "ls check diff loss epochs history txns groups dump explain demo completion predict repair salvage manifest export tui help"
-	for _, c := range newRootCommand(&app{}).Commands() {
+	for _, c := range newRootCommand(&console.App{}).Commands() {
 		if !strings.Contains(" "+known+" ", " "+c.Name()+" ") {
 			t.Errorf("add %s to onlyTheBrowserTouchesTheTerminal", c.Name())
 		}
@@ -244,7 +247,7 @@ func browserOnAClosedTerminal(t *testing.T, program string) {
 	r.other.Close()
 	r.ends()
 
-	for signal, want := range map[syscall.Signal]int{syscall.SIGHUP: exitHungUp, syscall.SIGTERM: exitTerminated} {
+	for signal, want := range map[syscall.Signal]int{syscall.SIGHUP: exit.ExitHungUp, syscall.SIGTERM: exit.ExitTerminated} {
 		r = runOnTerminal(t, program, "tui", dir)
 		r.sees("LOST: 100")
 		if err := r.cmd.Process.Signal(signal); err != nil {
@@ -271,7 +274,7 @@ func browserThatCannotOpen(t *testing.T, program string) {
 	r := runOnTerminal(t, program, "tui", t.TempDir())
 	r.sees("NOT READ")
 	r.typed("q")
-	if code := r.ends(); code != exitIncomplete {
+	if code := r.ends(); code != exit.ExitIncomplete {
 		t.Errorf("exit code %d", code)
 	}
 	r.restored()
@@ -290,12 +293,12 @@ func TestBrowserAfterACrash(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a := &app{stdin: terminal, stdout: terminal, rawOut: terminal, stderr: &errs, rawErr: terminal}
-		err = a.browse(t.Context(), browse{
-			cmd: newTUICommand(a), args: []string{"x"}, input: &inputOptions{},
+		a := &console.App{Stdin: terminal, Stdout: terminal, RawOut: terminal, Stderr: &errs, RawErr: terminal}
+		err = runBrowser(t.Context(), a, browse{
+			cmd: newTUICommand(a), args: []string{"x"}, input: &input.InputOptions{},
 			discover: func() (*logdir.Case, error) { panic("broken invariant") },
 		})
-		code = a.explain(err)
+		code = reportError(a, err)
 		after, err := unix.IoctlGetTermios(int(terminal.Fd()), unix.TCGETS)
 		if err != nil {
 			t.Fatal(err)
@@ -304,7 +307,7 @@ func TestBrowserAfterACrash(t *testing.T) {
 			t.Errorf("the mode of the terminal is %+v, was %+v", after, before)
 		}
 	})
-	if code != exitBug || !strings.Contains(errs.String(), "a bug of ours: broken invariant") || !strings.Contains(errs.String(), "pty_linux_test.go") {
+	if code != exit.ExitBug || !strings.Contains(errs.String(), "a bug of ours: broken invariant") || !strings.Contains(errs.String(), "pty_linux_test.go") {
 		t.Errorf("exit code %d, %s", code, errs.String())
 	}
 	if s := string(got); strings.LastIndex(s, altScreenOff) < strings.LastIndex(s, altScreenOn) || strings.LastIndex(s, cursorOn) < strings.LastIndex(s, "\x1b[?25l") {

@@ -4,16 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
 	"kafsck/internal/archive"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
+	"kafsck/internal/repairrun"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/repair"
@@ -21,7 +22,7 @@ import (
 	"kafsck/report"
 )
 
-func newRepairCommand(a *app) *cobra.Command {
+func newRepairCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "repair",
 		Short: "Plan, apply or undo a repair of damaged files",
@@ -29,7 +30,7 @@ func newRepairCommand(a *app) *cobra.Command {
 read-only and never changed; putting a file in place is left to you.`,
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return usagef("repair needs to know what").hint("kafsck repair plan PATH... --out plan.json").hint("kafsck repair epochs PATH --out DIR")
+			return exit.Usagef("repair needs to know what").Hint("kafsck repair plan PATH... --out plan.json").Hint("kafsck repair epochs PATH --out DIR")
 		},
 	}
 	cmd.AddCommand(newRepairEpochsCommand(a))
@@ -41,7 +42,7 @@ read-only and never changed; putting a file in place is left to you.`,
 }
 
 type repairEpochsOptions struct {
-	input    inputOptions
+	input    input.InputOptions
 	out      string
 	with     []string
 	source   string
@@ -49,7 +50,7 @@ type repairEpochsOptions struct {
 	changed  bool
 }
 
-func newRepairEpochsCommand(a *app) *cobra.Command {
+func newRepairEpochsCommand(a *console.App) *cobra.Command {
 	o := &repairEpochsOptions{}
 	cmd := &cobra.Command{
 		Use:   "epochs PATH --out DIR [--with PATH...]",
@@ -86,26 +87,26 @@ Inputs are opened read-only and never changed.` + exitHelp(
 	f.StringVar(&o.source, "source", "merge", "take entries from the `headers` alone, or merge the old file and other replicas")
 	f.BoolVar(&o.keepTail, "keep-empty-tail", false, "keep the entry of a leader that has written nothing (it starts at the log end)")
 	f.BoolVar(&o.changed, "changed", false, "write only the files that Kafka would hold other epochs with")
-	o.input.addFlags(f)
+	addInputFlags(&o.input, f)
 	return cmd
 }
 
-func runRepairEpochs(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *repairEpochsOptions) error {
+func runRepairEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairEpochsOptions) error {
 	switch {
 	case o.out == "":
-		return usagef("repair epochs needs --out DIR, a directory that does not exist").hint("%s", cmd.UseLine())
+		return exit.Usagef("repair epochs needs --out DIR, a directory that does not exist").Hint("%s", cmd.UseLine())
 	case o.source != "merge" && o.source != "headers":
-		return usagef("--source %s: want headers or merge", o.source)
+		return exit.Usagef("--source %s: want headers or merge", o.source)
 	case o.source == "headers" && len(o.with) > 0:
-		return usagef("--source headers takes nothing from other replicas: leave --with out")
+		return exit.Usagef("--source headers takes nothing from other replicas: leave --with out")
 	}
 	if file, _, packed := archive.Split(args[0]); packed {
-		return unpackFirst(file)
+		return input.UnpackFirst(file)
 	}
 	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
-		return usagef("%s is a file: the checkpoint belongs to a partition directory", args[0])
+		return exit.Usagef("%s is a file: the checkpoint belongs to a partition directory", args[0])
 	}
-	a.left = nothingWritten
+	a.Left = console.NothingWritten
 	inputs := slices.Concat(args, o.with)
 	var keepOut []string
 	for _, in := range inputs {
@@ -116,7 +117,7 @@ func runRepairEpochs(ctx context.Context, a *app, cmd *cobra.Command, args []str
 	if err := apply.MayCreate(o.out, keepOut); err != nil {
 		return outcome(err)
 	}
-	c, err := a.discover(inputs, o.input.brokers)
+	c, err := input.Discover(a, inputs, o.input.Brokers)
 	if err != nil {
 		return err
 	}
@@ -126,28 +127,28 @@ func runRepairEpochs(ctx context.Context, a *app, cmd *cobra.Command, args []str
 // outcome gives a refusal its exit code.
 func outcome(err error) error {
 	if _, ok := errors.AsType[*apply.Refused](err); ok {
-		return &failure{exitRefused, err}
+		return &exit.Failure{exit.ExitRefused, err}
 	}
-	return &failure{exitIncomplete, err}
+	return &exit.Failure{exit.ExitIncomplete, err}
 }
 
 // repairEpochsCase runs the verb on discovered inputs. args
 // is the PATH, and keepOut begins with where it lies.
-func repairEpochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *repairEpochsOptions, keepOut []string) error {
-	t := &repairTargets{root: keepOut[0]}
+func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *repairEpochsOptions, keepOut []string) error {
+	t := &repairrun.RepairTargets{Root: keepOut[0]}
 	in := o.input
-	in.partitions = t.selected(c, &o.input)
-	if len(in.partitions) == 0 {
+	in.Partitions = t.Selected(c, &o.input)
+	if len(in.Partitions) == 0 {
 		c.Close()
 		if len(c.Errors) > 0 {
-			return &failure{exitIncomplete, c.Errors[0]}
+			return &exit.Failure{exit.ExitIncomplete, c.Errors[0]}
 		}
-		if len(o.input.topics)+len(o.input.partitions) == 0 {
+		if len(o.input.Topics)+len(o.input.Partitions) == 0 {
 			return fmt.Errorf("no partition directory to repair in %s", args[0])
 		}
-		return usagef("no partition directory of %s matches --topic and --partition", args[0])
+		return exit.Usagef("no partition directory of %s matches --topic and --partition", args[0])
 	}
-	s, err := a.openCase(cmd, c, args, &in, incident.Options{})
+	s, err := openCase(a, cmd, c, args, &in, incident.Options{})
 	if err != nil {
 		return err
 	}
@@ -156,10 +157,10 @@ func repairEpochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir
 	var files []report.RepairedFile
 	var aside []logdir.PathError // told, but no checkpoint rests on it
 	unread := slices.DeleteFunc(s.errors(), func(e logdir.PathError) bool {
-		if outside(c, &in, e.Path) {
+		if repairrun.Outside(c, &in, e.Path) {
 			return true
 		}
-		beside := noPart(c, e.Path)
+		beside := repairrun.NoPart(c, e.Path)
 		if beside {
 			aside = append(aside, e)
 		}
@@ -171,7 +172,7 @@ func repairEpochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir
 			continue
 		}
 		for _, cp := range p.Copies {
-			if cp.Log == nil || !repair.Regenerates(cp) || !t.holds(cp.Log.Partition) {
+			if cp.Log == nil || !repair.Regenerates(cp) || !t.Holds(cp.Log.Partition) {
 				continue
 			}
 			plan, err := repair.PlanEpochs(ctx, p, cp, opt)
@@ -179,51 +180,51 @@ func repairEpochsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir
 				unread = append(unread, logdir.PathError{Path: cp.Dir, Err: err})
 				break
 			}
-			plan.Notes = append(plan.Notes, liveWitnesses(plan)...)
+			plan.Notes = append(plan.Notes, repairrun.LiveWitnesses(plan)...)
 			files = append(files, s.paths.RepairedFile(p, plan))
 		}
 	}
-	s.progress.finish()
+	s.progress.Finish()
 	if ctx.Err() != nil {
-		return errInterrupted
+		return exit.ErrInterrupted
 	}
 	var stop error
 	switch {
 	case len(unread) > 0 && !slices.ContainsFunc(unread, func(e logdir.PathError) bool { return !repair.Changed(e.Err) }):
-		files, a.bits = nil, a.bits&^exitIncomplete
-		stop = &failure{exitRefused, errors.New("an input changed while it was read; nothing was written")}
+		files, a.Bits = nil, a.Bits&^exit.ExitIncomplete
+		stop = &exit.Failure{exit.ExitRefused, errors.New("an input changed while it was read; nothing was written")}
 	case len(unread) > 0:
-		a.fail(exitIncomplete)
+		a.Fail(exit.ExitIncomplete)
 		files = nil
-		stop = &failure{exitIncomplete, errors.New("nothing was written: not everything could be read")}
+		stop = &exit.Failure{exit.ExitIncomplete, errors.New("nothing was written: not everything could be read")}
 	default:
 		var unwritable []logdir.PathError
-		files, unwritable = t.writable(files)
+		files, unwritable = t.Writable(files)
 		if aside = append(aside, unwritable...); len(aside) > 0 {
-			a.fail(exitIncomplete)
+			a.Fail(exit.ExitIncomplete)
 		}
-		if err := t.write(o.out, o.changed, append(keepOut, around(c)...), files); err != nil {
+		if err := t.Write(o.out, o.changed, append(keepOut, repairrun.Around(c)...), files); err != nil {
 			stop = outcome(err)
 		} else {
-			ctx = a.written(ctx)
+			ctx = a.Written(ctx)
 		}
 	}
-	return a.printRepairedEpochs(ctx, s, files, append(aside, unread...), stop, o.out)
+	return printRepairedEpochs(ctx, a, s, files, append(aside, unread...), stop, o.out)
 }
 
-func (a *app) printRepairedEpochs(ctx context.Context, s *session, files []report.RepairedFile, unread []logdir.PathError, stop error, out string) error {
-	if f, ok := errors.AsType[*failure](stop); ok {
-		a.bits |= f.bits
+func printRepairedEpochs(ctx context.Context, a *console.App, s *session, files []report.RepairedFile, unread []logdir.PathError, stop error, out string) error {
+	if f, ok := errors.AsType[*exit.Failure](stop); ok {
+		a.Bits |= f.Bits
 		for i := range files {
 			files[i].Written = ""
 		}
 	}
-	if !a.json || stop == nil {
-		a.complainAll(unread)
+	if !a.JSON || stop == nil {
+		a.ComplainAll(unread)
 	}
 	switch {
-	case a.json:
-		j := a.jsonWriter("repair epochs")
+	case a.JSON:
+		j := a.JSONWriter("repair epochs")
 		j.Notes(s.c.Notes)
 		j.Errors(unread)
 		for i := range files {
@@ -232,153 +233,14 @@ func (a *app) printRepairedEpochs(ctx context.Context, s *session, files []repor
 		if stop != nil {
 			j.Errors([]logdir.PathError{{Path: out, Err: stop}})
 		}
-		j.Summary(&s.scope, a.bits, false)
+		j.Summary(&s.scope, a.Bits, false)
 		if err := done(ctx, j.Err()); err != nil {
 			return err
 		}
 		return stop
-	case stop != nil || a.quiet:
+	case stop != nil || a.Quiet:
 		return stop
 	}
 	t := &report.RepairedEpochs{Paths: s.paths, Scope: &s.scope, Out: out, Files: files}
-	return done(ctx, t.Print(a.stdout))
-}
-
-// around are the folders in which the partition directories lie: log directories,
-// where a broker stumbles over a foreign one, even if only a partition was given.
-func around(c *logdir.Case) []string {
-	var out []string
-	for p := range c.AllPartitions() {
-		if dir := filepath.Dir(p.HostPath); p.HostPath != "" && !slices.Contains(out, dir) {
-			out = append(out, dir)
-		}
-	}
-	return out
-}
-
-// repairTargets are the partition directories below PATH, and what their files are
-// called below the output directory.
-type repairTargets struct {
-	root string // PATH without symbolic links, "" for a tree that is not on disk
-}
-
-// holds reports whether a partition directory lies below PATH.
-func (t *repairTargets) holds(p *logdir.Partition) bool {
-	_, ok := t.below(p)
-	return ok
-}
-
-func (t *repairTargets) below(p *logdir.Partition) (string, bool) {
-	if p.HostPath == "" {
-		return p.Dir, true
-	}
-	rel, err := filepath.Rel(t.root, p.HostPath)
-	if err != nil || rel == ".." || strings.HasPrefix(rel, ".."+string(filepath.Separator)) {
-		return "", false
-	}
-	if rel == "." {
-		rel = filepath.Base(p.HostPath)
-	}
-	return filepath.ToSlash(rel), true
-}
-
-// selected names the partitions that have a directory below PATH and that the
-// flags select.
-func (t *repairTargets) selected(c *logdir.Case, in *inputOptions) globFlag {
-	var names globFlag
-	for p := range c.AllPartitions() {
-		if !in.selects(p.Topic, p.Partition) || !t.holds(p) || p.State == logdir.Delete {
-			continue
-		}
-		if !slices.Contains(names, p.Name()) {
-			names = append(names, p.Name())
-		}
-	}
-	return names
-}
-
-// liveWitnesses says which other directories a plan rests on while a broker may
-// write to them.
-func liveWitnesses(p *repair.EpochPlan) []string {
-	var out []string
-	own := p.Inputs[0].Partition.LogDir
-	for _, in := range p.Inputs {
-		if d := in.Partition.LogDir; d != own && d.Live {
-			note := fmt.Sprintf("a running broker holds the lock on %s, from which epochs may be taken: its files go on changing", d.Path)
-			if !slices.Contains(out, note) {
-				out = append(out, note)
-			}
-		}
-	}
-	return out
-}
-
-// writable drops files whose names cannot be written below an output directory: that
-// takes names that are UTF-8.
-func (t *repairTargets) writable(files []report.RepairedFile) (kept []report.RepairedFile, unwritable []logdir.PathError) {
-	for _, f := range files {
-		name, _ := t.below(f.Plan.Inputs[0].Partition)
-		if fs.ValidPath(name) {
-			kept = append(kept, f)
-			continue
-		}
-		unwritable = append(unwritable, logdir.PathError{Path: f.Plan.Dir, Err: errors.New("its name is not UTF-8, so no file was written for it; give it as a PATH under another name")})
-	}
-	return kept, unwritable
-}
-
-// write has the files written that should be, and notes their names.
-func (t *repairTargets) write(out string, onlyChanged bool, keepOut []string, files []report.RepairedFile) error {
-	var list []apply.File
-	for i := range files {
-		p := files[i].Plan
-		if !p.Changed && onlyChanged {
-			continue
-		}
-		dir, ok := t.below(p.Inputs[0].Partition)
-		if !ok {
-			panic(fmt.Sprintf("repair: %s is no target", p.Dir))
-		}
-		files[i].Written = dir + "/leader-epoch-checkpoint"
-		list = append(list, apply.File{Name: files[i].Written, Plan: p})
-	}
-	if len(list) == 0 {
-		return nil
-	}
-	return apply.Epochs(out, keepOut, list)
-}
-
-// noPart reports whether a path is a link that was not followed, under a name that
-// is nothing to a broker: no partition, and no file that says something of one.
-func noPart(c *logdir.Case, path string) bool {
-	is := func(f *logdir.File) bool {
-		return f.Path == path && f.Link && (f.Kind == logdir.KindOther || f.Kind == logdir.KindTemporary)
-	}
-	for _, b := range c.Brokers {
-		for _, d := range b.Dirs {
-			if slices.ContainsFunc(d.Unknown, func(f *logdir.File) bool {
-				_, err := logdir.ParseDirName(f.Name)
-				return err != nil && is(f)
-			}) {
-				return true
-			}
-			for _, p := range d.Partitions {
-				if slices.ContainsFunc(p.Unknown, is) {
-					return true
-				}
-			}
-		}
-	}
-	return false
-}
-
-// outside reports whether a path lies in a partition directory that is not
-// selected: what cannot be read there does not matter.
-func outside(c *logdir.Case, in *inputOptions, path string) bool {
-	for p := range c.AllPartitions() {
-		if !in.selects(p.Topic, p.Partition) && (path == p.Dir || strings.HasPrefix(path, p.Dir+"/")) {
-			return true
-		}
-	}
-	return false
+	return done(ctx, t.Print(a.Stdout))
 }

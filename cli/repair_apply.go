@@ -4,15 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"kafsck/repair"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/repairrun"
 	"kafsck/repair/apply"
 	"kafsck/report"
 )
@@ -24,7 +22,7 @@ type repairApplyOptions struct {
 	only, skip, confirm []string
 }
 
-func newRepairApplyCommand(a *app) *cobra.Command {
+func newRepairApplyCommand(a *console.App) *cobra.Command {
 	o := &repairApplyOptions{}
 	cmd := &cobra.Command{
 		Use:   "apply PLAN --out DIR",
@@ -72,68 +70,45 @@ what is left.` + exitHelp(
 	return cmd
 }
 
-// maxPlan bounds what is read of a plan.
-const maxPlan = 1 << 30
-
-func readPlan(name string) (*repair.Plan, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, maxPlan+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(b) > maxPlan {
-		return nil, usagef("%s is larger than any plan", name)
-	}
-	p, err := repair.Decode(b)
-	if err != nil {
-		return nil, &failure{exitRefused, fmt.Errorf("%s: %w; nothing was written", name, err)}
-	}
-	return p, nil
-}
-
-func runRepairApply(ctx context.Context, a *app, cmd *cobra.Command, name string, o *repairApplyOptions) error {
+func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, name string, o *repairApplyOptions) error {
 	switch {
 	case o.inPlace && (o.out != "" || o.link || o.resume):
-		return usagef("--in-place takes neither --out nor --link nor --resume (a stopped run goes on by itself)")
+		return exit.Usagef("--in-place takes neither --out nor --link nor --resume (a stopped run goes on by itself)")
 	case !o.inPlace && o.out == "":
-		return usagef("repair apply needs --out DIR, a directory that does not exist").hint("%s", cmd.UseLine())
+		return exit.Usagef("repair apply needs --out DIR, a directory that does not exist").Hint("%s", cmd.UseLine())
 	}
-	plan, err := readPlan(name)
+	plan, err := repairrun.ReadPlan(name)
 	if err != nil {
 		return err
 	}
 	if err := plan.Confirm(o.confirm...); err != nil {
-		return usagef("--confirm: %v", err)
+		return exit.Usagef("--confirm: %v", err)
 	}
 	if len(o.only)+len(o.skip) > 0 {
 		if err := plan.Select(o.only, o.skip); err != nil {
-			return usagef("%v", err)
+			return exit.Usagef("%v", err)
 		}
 	}
-	a.left = nothingWritten
+	a.Left = console.NothingWritten
 	if o.inPlace {
-		a.left = nothingChanged
+		a.Left = console.NothingChanged
 	}
 	began := time.Now()
-	done, err := a.applySalvage(ctx, plan, apply.Options{Out: o.out, KeepOut: stillThere(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace})
+	done, err := applyPlan(ctx, a, plan, apply.Options{Out: o.out, KeepOut: repairrun.StillThere(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace})
 	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil {
 		err = fmt.Errorf("%w. The inputs are unchanged. If the plan was not edited, --skip its actions on this partition, and give that to kafsck salvage", err)
 	}
 	if err != nil {
 		return err
 	}
-	a.written(ctx)
+	a.Written(ctx)
 	switch {
-	case a.json:
-		j := a.jsonWriter("repair apply")
+	case a.JSON:
+		j := a.JSONWriter("repair apply")
 		j.Applied(done)
-		j.Summary(&report.Scope{Bytes: done.Files.Bytes, Manifest: plan.Manifest}, a.bits, false)
+		j.Summary(&report.Scope{Bytes: done.Files.Bytes, Manifest: plan.Manifest}, a.Bits, false)
 		return j.Err()
-	case a.quiet:
+	case a.Quiet:
 		return nil
 	}
 	lasted := time.Since(began)
@@ -141,55 +116,19 @@ func runRepairApply(ctx context.Context, a *app, cmd *cobra.Command, name string
 	if lasted >= 10*time.Second { // worth a word
 		t.Lasted = lasted.Round(time.Second).String()
 	}
-	return t.Print(a.stdout)
-}
-
-// stillThere leaves out the paths of copies that were moved since the plan was made, of which the
-// roots of the plan tell where they are now.
-func stillThere(paths []string) []string {
-	return slices.DeleteFunc(slices.Clone(paths), func(p string) bool {
-		_, err := os.Stat(p)
-		return err != nil
-	})
+	return t.Print(a.Stdout)
 }
 
 // applyFailure gives what ended a repair its exit code.
 func applyFailure(ctx context.Context, err error) error {
 	if _, ok := errors.AsType[*apply.Refused](err); ok {
-		return &failure{exitRefused, err}
+		return &exit.Failure{exit.ExitRefused, err}
 	}
 	if _, ok := errors.AsType[*apply.Failed](err); ok {
-		return &failure{exitFindings, err}
+		return &exit.Failure{exit.ExitFindings, err}
 	}
 	if ctx.Err() != nil {
-		return &failure{exitInterrupted, err}
+		return &exit.Failure{exit.ExitInterrupted, err}
 	}
-	return &failure{exitIncomplete, err}
-}
-
-// applyProgress draws a bar with the time that is left; how much there is to read is known
-// once the plan was held against the names.
-type applyProgress struct {
-	app  *app
-	mu   sync.Mutex
-	bar  *progress
-	read int64
-}
-
-func (p *applyProgress) at(read, total int64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.bar == nil {
-		p.bar = p.app.newProgress(total)
-	}
-	if read > p.read {
-		p.bar.add(read - p.read)
-		p.read = read
-	}
-}
-
-func (p *applyProgress) finish() {
-	if p.bar != nil {
-		p.bar.finish()
-	}
+	return &exit.Failure{exit.ExitIncomplete, err}
 }

@@ -13,15 +13,18 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
+	"kafsck/internal/repairrun"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/repair"
-	"kafsck/repair/apply"
 	"kafsck/report"
 )
 
 type repairPlanOptions struct {
-	input      inputOptions
+	input      input.InputOptions
 	judge      judgeOptions
 	kafka      versionFlag
 	only, skip []string
@@ -34,7 +37,7 @@ type repairPlanOptions struct {
 	level      levelFlag
 }
 
-func newRepairPlanCommand(a *app) *cobra.Command {
+func newRepairPlanCommand(a *console.App) *cobra.Command {
 	o := &repairPlanOptions{kafka: versionFlag(broker.Latest), level: levelFlag(report.LevelBatches)}
 	cmd := &cobra.Command{
 		Use:   "plan PATH... [--out PLAN.json]",
@@ -74,8 +77,8 @@ has changed.` + pathHelp + exitHelp(
 		RunE: func(cmd *cobra.Command, args []string) error { return runRepairPlan(cmd.Context(), a, cmd, args, o) },
 	}
 	f := cmd.Flags()
-	o.input.addFlags(f)
-	o.input.addManifest(f)
+	addInputFlags(&o.input, f)
+	addManifestFlag(&o.input, f)
 	o.judge.addFlags(f)
 	f.Var(&o.kafka, "kafka", fmt.Sprintf("the `RELEASE` of Kafka that is to start on the result, such as 3.9 (default: what the directories and the metadata say, else %s)", broker.Latest))
 	f.StringSliceVar(&o.only, "only", nil, "these actions alone, by `KIND` or id; that confirms them")
@@ -93,13 +96,13 @@ has changed.` + pathHelp + exitHelp(
 	return cmd
 }
 
-func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *repairPlanOptions) error {
+func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *repairPlanOptions) error {
 	if cmd.Flags().Changed("confirm") {
-		return usagef("--confirm belongs to kafsck repair apply, which does what the plan says: this only plans. An action that drops records is confirmed there with --confirm ID, here with --only ID, or by \"confirmed\": true in the plan").
-			hint("kafsck repair apply PLAN --out DIR --confirm ID")
+		return exit.Usagef("--confirm belongs to kafsck repair apply, which does what the plan says: this only plans. An action that drops records is confirmed there with --confirm ID, here with --only ID, or by \"confirmed\": true in the plan").
+			Hint("kafsck repair apply PLAN --out DIR --confirm ID")
 	}
 	if report.Level(o.level) == report.LevelFiles {
-		return usagef("--level files: a plan rests on all batches; want batches or records")
+		return exit.Usagef("--level files: a plan rests on all batches; want batches or records")
 	}
 	cuts, err := o.truncations()
 	if err != nil {
@@ -110,21 +113,21 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 		return err
 	}
 	if o.out != "" {
-		a.left = nothingWritten
+		a.Left = console.NothingWritten
 	}
-	file, err := newPlanFile(o.out, args)
-	defer file.close()
+	file, err := repairrun.NewPlanFile(o.out, args)
+	defer file.Close()
 	if err != nil {
 		return err
 	}
-	c, opt, err := a.inputs(cmd, args, &o.input, &o.judge)
+	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err
 	}
 	opt.Files, opt.Tell, opt.Compare, opt.Transactions = true, true, true, true
 	opt.Records = report.Level(o.level) == report.LevelRecords
 	opt.NowMs = time.Now().UnixMilli()
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
@@ -140,9 +143,9 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 		Seen: func(p *incident.Partition) {
 			work.seen(p)
 			t.Add(p)
-			a.fail(verdict.HotCopyStatus(p))
+			a.Fail(verdict.HotCopyStatus(p))
 			if bits := verdict.DecodeStatus(p); bits != 0 {
-				a.fail(bits)
+				a.Fail(bits)
 				t.Undecoded = true
 			}
 			for _, f := range p.Findings {
@@ -158,17 +161,17 @@ func runRepairPlan(ctx context.Context, a *app, cmd *cobra.Command, args []strin
 		return err
 	}
 	plan.Paths, plan.Manifest = args, s.scope.Manifest
-	if err := dropUnfit(plan); err != nil {
+	if err := repairrun.DropUnfit(plan); err != nil {
 		return err
 	}
-	if err := file.write(plan); err != nil {
+	if err := file.Write(plan); err != nil {
 		return err
 	}
 	if verdict.PlanNeedsAttention(plan) {
-		a.fail(exitFindings)
+		a.Fail(exit.ExitFindings)
 	}
 	if o.out != "" {
-		ctx = a.written(ctx)
+		ctx = a.Written(ctx)
 	}
 	t.Plan, t.Notes = plan, notes
 	return work.print(ctx, "repair plan", func(j *report.JSON) { j.RepairPlan(plan) }, t.Print)
@@ -188,29 +191,6 @@ func (o *repairPlanOptions) asked() []string {
 	return out
 }
 
-// dropUnfit leaves actions out that repair apply would refuse, and tells of them: a plan is what can be
-// done.
-func dropUnfit(plan *repair.Plan) error {
-	for {
-		id, err := apply.Fits(plan)
-		if err == nil {
-			return nil
-		}
-		i := slices.IndexFunc(plan.Actions, func(a repair.Action) bool { return a.ID == id })
-		if i < 0 {
-			return &failure{exitBug, fmt.Errorf("the plan that was made cannot be carried out, which is a bug of kafsck: %w", err)}
-		}
-		a := plan.Actions[i]
-		for _, code := range a.Findings {
-			plan.Left = append(plan.Left, repair.Left{Code: code, Partition: a.Partition, Root: &a.Root, Why: fmt.Sprintf("the action that was planned for it cannot be carried out, which is a bug of kafsck (%v)", err),
-				Next: "Report it, with kafsck check --json of this directory."})
-		}
-		if err := plan.Select(nil, []string{id}); err != nil {
-			return err
-		}
-	}
-}
-
 // truncations are the cuts of --truncate and --truncate-epoch.
 func (o *repairPlanOptions) truncations() ([]repair.Truncation, error) {
 	var out []repair.Truncation
@@ -223,7 +203,7 @@ func (o *repairPlanOptions) truncations() ([]repair.Truncation, error) {
 		at := strings.LastIndexByte(typed, '@')
 		number, err := strconv.ParseInt(typed[at+1:], 10, bits)
 		if at < 0 || err != nil || number < 0 || !nameCopy(&t, typed[:at]) {
-			return nil, usagef("%s: want [BROKER:]TOPIC-PARTITION@%s, such as 1:orders-0@%d", t.Typed, unit, map[bool]int{true: 7, false: 1200}[bits == 32])
+			return nil, exit.Usagef("%s: want [BROKER:]TOPIC-PARTITION@%s, such as 1:orders-0@%d", t.Typed, unit, map[bool]int{true: 7, false: 1200}[bits == 32])
 		}
 		if t.Offset = number; bits == 32 {
 			t.Offset, t.Epoch = 0, new(int32(number))
@@ -239,7 +219,7 @@ func (o *repairPlanOptions) rescans() ([]repair.Truncation, error) {
 	for _, typed := range o.rescan {
 		t := repair.Truncation{Typed: "--rescan " + typed}
 		if !nameCopy(&t, typed) {
-			return nil, usagef("%s: want [BROKER:]TOPIC-PARTITION, such as 1:orders-0", t.Typed)
+			return nil, exit.Usagef("%s: want [BROKER:]TOPIC-PARTITION, such as 1:orders-0", t.Typed)
 		}
 		out = append(out, t)
 	}

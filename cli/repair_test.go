@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"kafsck/internal/archive"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -53,18 +55,18 @@ func TestRepairFailedReads(t *testing.T) {
 				run++
 				out := filepath.Join(outs, strconv.Itoa(run))
 				var stdout, stderr bytes.Buffer
-				a := &app{stdout: &stdout, stderr: &stderr, rawErr: &stderr, json: json}
+				a := &console.App{Stdout: &stdout, Stderr: &stderr, RawErr: &stderr, JSON: json}
 				o := &repairEpochsOptions{out: out, source: "merge"}
 				code := 0
 				if err := repairEpochsCase(context.Background(), a, newRepairEpochsCommand(a), c, []string{"x"}, o, []string{""}); err != nil {
-					a.explain(err)
+					reportError(a, err)
 				}
-				code = a.bits
+				code = a.Bits
 				_, statErr := os.Lstat(out)
 				written := !errors.Is(statErr, fs.ErrNotExist)
 				text := stdout.String() + stderr.String()
 				switch {
-				case asked && code&exitIncomplete == 0:
+				case asked && code&exit.ExitIncomplete == 0:
 					t.Errorf("%s %s: exit code %d\n%s", op, name, code, text)
 				case asked && written:
 					t.Errorf("%s %s: written all the same", op, name)
@@ -110,7 +112,7 @@ func TestRepairOtherNames(t *testing.T) {
 	}
 	out := filepath.Join(t.TempDir(), "out")
 	code, _, stderr := kafsck("repair", "epochs", dir, "--out", out)
-	if code != exitIncomplete || !strings.Contains(stderr, `bad\xff\xfe-1: its name is not UTF-8`) {
+	if code != exit.ExitIncomplete || !strings.Contains(stderr, `bad\xff\xfe-1: its name is not UTF-8`) {
 		t.Errorf("exit code %d, %s", code, stderr)
 	}
 	if _, err := os.Stat(filepath.Join(out, "t-0", "leader-epoch-checkpoint")); err != nil {
@@ -159,13 +161,13 @@ func TestRepairWhileWritten(t *testing.T) {
 		}
 		out := filepath.Join(t.TempDir(), "out")
 		var stdout, stderr bytes.Buffer
-		a := &app{stdout: &stdout, stderr: &stderr, rawErr: &stderr}
+		a := &console.App{Stdout: &stdout, Stderr: &stderr, RawErr: &stderr}
 		err = repairEpochsCase(context.Background(), a, newRepairEpochsCommand(a), found, []string{"x"}, &repairEpochsOptions{out: out, source: "merge"}, []string{""})
 		if err != nil {
-			a.explain(err)
+			reportError(a, err)
 		}
-		if a.bits != exitRefused || !strings.Contains(stderr.String(), "changed") {
-			t.Errorf("%s at open %d: exit code %d, %s", c.file, c.open, a.bits, stderr.String())
+		if a.Bits != exit.ExitRefused || !strings.Contains(stderr.String(), "changed") {
+			t.Errorf("%s at open %d: exit code %d, %s", c.file, c.open, a.Bits, stderr.String())
 		}
 		if _, err := os.Lstat(out); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s at open %d: written all the same", c.file, c.open)
@@ -188,7 +190,7 @@ func TestRepairLiveWitness(t *testing.T) {
 		t.Fatal(err)
 	}
 	var stdout, stderr bytes.Buffer
-	a := &app{stdout: &stdout, stderr: &stderr, rawErr: &stderr}
+	a := &console.App{Stdout: &stdout, Stderr: &stderr, RawErr: &stderr}
 	o := &repairEpochsOptions{out: filepath.Join(t.TempDir(), "out"), source: "merge"}
 	if err := repairEpochsCase(context.Background(), a, newRepairEpochsCommand(a), c, []string{own}, o, []string{root}); err != nil {
 		t.Error(err)

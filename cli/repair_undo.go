@@ -7,13 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/internal/console"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/repair/apply"
 	"kafsck/report"
 )
 
-func newRepairUndoCommand(a *app) *cobra.Command {
+func newRepairUndoCommand(a *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "undo DIR|JOURNAL",
 		Short: "Undo repair apply --in-place",
@@ -42,20 +43,20 @@ type undoneLine struct {
 	Taken int      `json:"takenOut"` // files that the repair had added
 }
 
-func runRepairUndo(ctx context.Context, a *app, path string) error {
-	a.left = nothingChanged
+func runRepairUndo(ctx context.Context, a *console.App, path string) error {
+	a.Left = console.NothingChanged
 	u, err := apply.Undo(ctx, path)
 	if err != nil {
 		return applyFailure(ctx, err)
 	}
-	a.written(ctx)
+	a.Written(ctx)
 	switch {
-	case a.json:
-		j := a.jsonWriter("repair undo")
+	case a.JSON:
+		j := a.JSONWriter("repair undo")
 		j.Line(undoneLine{"repair-undone", u.Plan, u.Roots, u.Files, u.Taken})
-		j.Summary(&report.Scope{}, a.bits, false)
+		j.Summary(&report.Scope{}, a.Bits, false)
 		return j.Err()
-	case a.quiet:
+	case a.Quiet:
 		return nil
 	}
 	var did []string
@@ -66,12 +67,12 @@ func runRepairUndo(ctx context.Context, a *app, path string) error {
 		did = append(did, words.Count(u.Taken, "file was", "files were")+" taken out that the repair had added")
 	}
 	if len(did) == 0 {
-		fmt.Fprintf(a.stdout, "NOTHING TO UNDO  the repair of plan %s had been stopped before it moved a file; what it had made is removed\n", u.Plan)
+		fmt.Fprintf(a.Stdout, "NOTHING TO UNDO  the repair of plan %s had been stopped before it moved a file; what it had made is removed\n", u.Plan)
 		return nil
 	}
-	fmt.Fprintf(a.stdout, "UNDONE  the repair of plan %s: %s\n", u.Plan, strings.Join(did, ", "))
+	fmt.Fprintf(a.Stdout, "UNDONE  the repair of plan %s: %s\n", u.Plan, strings.Join(did, ", "))
 	for _, r := range u.Roots {
-		fmt.Fprintf(a.stdout, "  %s\n", visible.Escape(r))
+		fmt.Fprintf(a.Stdout, "  %s\n", visible.Escape(r))
 	}
 	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"testing"
+
+	"kafsck/internal/exit"
 )
 
 // restore plans and applies a restore in place. Afterwards every node starts and keeps its partitions.
@@ -12,7 +14,7 @@ func (s scene) restore(actions int) {
 	plan := filepath.Join(s.TempDir(), "plan.json")
 	s.expect("repair plan --out "+plan, 1, fmt.Sprintf("^PLAN %d action", actions), "restore-metadata.*needs --confirm")
 	code, text := prose("repair", "apply", plan, "--confirm", "restore-metadata", "--in-place")
-	if code > exitFindings {
+	if code > exit.ExitFindings {
 		s.Fatalf("exit code %d: %s", code, text)
 	}
 	s.remove("*.kafsck-*")

@@ -12,6 +12,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/check"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 )
 
 const pathHelp = `
@@ -25,7 +28,7 @@ func exitHelp(lines ...string) string {
 	return "\n\nExit codes:\n  " + strings.Join(lines, "\n  ") + "\n  64 bad usage, 70 internal error, 130 interrupted (143 by SIGTERM, 129 by SIGHUP)"
 }
 
-func newRootCommand(a *app) *cobra.Command {
+func newRootCommand(a *console.App) *cobra.Command {
 	o := &triageOptions{}
 	cmd := &cobra.Command{
 		Use:   "kafsck PATH...",
@@ -58,20 +61,20 @@ one screen.` + pathHelp + exitHelp(
 	}
 	cmd.SetVersionTemplate("kafsck {{.Version}}\n")
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		e := usagef("%s", flagComplaint(err))
+		e := exit.Usagef("%s", flagComplaint(err))
 		if near := nearFlag(cmd, err); near != "" {
-			e.hint("did you mean --%s?", near)
+			e.Hint("did you mean --%s?", near)
 		}
-		return e.hint("%s --help", cmd.CommandPath())
+		return e.Hint("%s --help", cmd.CommandPath())
 	})
 	cmd.CompletionOptions.DisableDefaultCmd = true
 	cmd.SuggestionsMinimumDistance = 2
 
-	cmd.PersistentFlags().BoolVar(&a.json, "json", false, "JSON Lines instead of text (docs/json.md)")
-	cmd.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "the exit code and errors only")
-	a.addOpener(cmd)
-	o.input.addFlags(cmd.Flags())
-	o.input.addManifest(cmd.Flags())
+	cmd.PersistentFlags().BoolVar(&a.JSON, "json", false, "JSON Lines instead of text (docs/json.md)")
+	cmd.PersistentFlags().BoolVarP(&a.Quiet, "quiet", "q", false, "the exit code and errors only")
+	addOpener(a, cmd)
+	addInputFlags(&o.input, cmd.Flags())
+	addManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
@@ -122,12 +125,12 @@ func noCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	e := usagef("there is no command %q", strings.TrimPrefix(cmd.CommandPath(), "kafsck ")+" "+args[0])
+	e := exit.Usagef("there is no command %q", strings.TrimPrefix(cmd.CommandPath(), "kafsck ")+" "+args[0])
 	cmd.SuggestionsMinimumDistance = 2
 	for _, s := range cmd.SuggestionsFor(args[0]) {
-		e.hint("did you mean \"%s %s\"?", cmd.CommandPath(), s)
+		e.Hint("did you mean \"%s %s\"?", cmd.CommandPath(), s)
 	}
-	return e.hint("%s --help", cmd.CommandPath())
+	return e.Hint("%s --help", cmd.CommandPath())
 }
 
 // ownDefaults leaves the saying of a default to the help texts that say it themselves.
@@ -152,10 +155,10 @@ func refuseArgs(cmd *cobra.Command) {
 		}
 		sub.Args = func(cmd *cobra.Command, args []string) error {
 			err := rule(cmd, args)
-			if _, ok := errors.AsType[*usageError](err); ok || err == nil {
+			if _, ok := errors.AsType[*exit.UsageError](err); ok || err == nil {
 				return err
 			}
-			return usagef("%s: %v", cmd.CommandPath(), err).hint("%s --help", cmd.CommandPath())
+			return exit.Usagef("%s: %v", cmd.CommandPath(), err).Hint("%s --help", cmd.CommandPath())
 		}
 	}
 }
@@ -170,7 +173,7 @@ func newHelpCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			of, rest, err := cmd.Root().Find(args)
 			if err != nil || len(rest) > 0 {
-				return usagef("help: there is no command %q", strings.Join(args, " ")).hint("kafsck --help lists the commands")
+				return exit.Usagef("help: there is no command %q", strings.Join(args, " ")).Hint("kafsck --help lists the commands")
 			}
 			of.InitDefaultHelpFlag()
 			return of.Help()
@@ -182,20 +185,20 @@ func newHelpCommand() *cobra.Command {
 // path: a mistyped command must not look like a path without findings.
 func pathsOrHint(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
-		return usagef("no PATH given").hint("kafsck PATH...  looks at log directories and gives a verdict").hint("kafsck --help   lists the commands")
+		return exit.Usagef("no PATH given").Hint("kafsck PATH...  looks at log directories and gives a verdict").Hint("kafsck --help   lists the commands")
 	}
 	first := args[0]
-	if _, err := os.Lstat(first); !os.IsNotExist(err) || first == stdinName {
+	if _, err := os.Lstat(first); !os.IsNotExist(err) || first == input.StdinName {
 		return nil // what is there and cannot be read is told as such
 	}
-	e := usagef("%q is neither a command nor an existing path", first)
+	e := exit.Usagef("%q is neither a command nor an existing path", first)
 	for _, s := range cmd.SuggestionsFor(first) {
-		e.hint("did you mean \"kafsck %s\"?", s)
+		e.Hint("did you mean \"kafsck %s\"?", s)
 	}
 	if dir := nearest(first); dir != "" {
-		e.hint("%s exists, what lies below it does not", dir)
+		e.Hint("%s exists, what lies below it does not", dir)
 	}
-	return e.hint("kafsck --help lists the commands")
+	return e.Hint("kafsck --help lists the commands")
 }
 
 // nearest is the longest existing folder of a path that does not exist, "" when

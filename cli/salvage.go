@@ -8,6 +8,10 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
+	"kafsck/internal/repairrun"
 	"kafsck/internal/verdict"
 	"kafsck/repair"
 	"kafsck/repair/apply"
@@ -15,7 +19,7 @@ import (
 )
 
 type salvageOptions struct {
-	input        inputOptions
+	input        input.InputOptions
 	leaders      leaderFlag
 	prefer       string
 	kafka        versionFlag
@@ -25,7 +29,7 @@ type salvageOptions struct {
 	scan         string
 }
 
-func newSalvageCommand(a *app) *cobra.Command {
+func newSalvageCommand(a *console.App) *cobra.Command {
 	o := &salvageOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
 		Use:   "salvage PATH... [--out DIR]",
@@ -67,9 +71,9 @@ and never changed; cluster metadata are not salvaged.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case o.out != "" && o.plan != "":
-				return usagef("--plan only writes a plan: apply it with kafsck repair apply")
+				return exit.Usagef("--plan only writes a plan: apply it with kafsck repair apply")
 			case o.out == "" && (o.link || o.resume):
-				return usagef("--link and --resume need --out DIR")
+				return exit.Usagef("--link and --resume need --out DIR")
 			case o.scan != "":
 				return runSalvageScan(cmd.Context(), a, cmd, args, o)
 			}
@@ -77,8 +81,8 @@ and never changed; cluster metadata are not salvaged.
 		},
 	}
 	f := cmd.Flags()
-	o.input.addFlags(f)
-	o.input.addManifest(f)
+	addInputFlags(&o.input, f)
+	addManifestFlag(&o.input, f)
 	f.Var(&o.leaders, "leader", "take this broker as the leader, whatever the metadata say, such as orders-0=2 (repeatable)")
 	f.StringVar(&o.prefer, "prefer", "", "follow the line of this `BROKER`, by id or folder, wherever it has a copy")
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that is to start on the result, such as 3.9")
@@ -90,17 +94,17 @@ and never changed; cluster metadata are not salvaged.
 	return cmd
 }
 
-func runSalvage(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *salvageOptions) error {
+func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *salvageOptions) error {
 	file, err := o.beginOutput(ctx, a, args)
-	defer file.close()
+	defer file.Close()
 	if err != nil {
 		return err
 	}
-	c, err := a.discover(args, o.input.brokers)
+	c, err := input.Discover(a, args, o.input.Brokers)
 	if err != nil {
 		return err
 	}
-	s, err := a.openCase(cmd, c, args, &o.input, incident.Options{Leaders: o.leaders})
+	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{Leaders: o.leaders})
 	if err != nil {
 		return err
 	}
@@ -124,53 +128,53 @@ func runSalvage(ctx context.Context, a *app, cmd *cobra.Command, args []string, 
 		return err
 	}
 	if len(plan.Salvaged.Partitions) == 0 {
-		a.complainAll(work.unread)
+		a.ComplainAll(work.unread)
 		s.explainErrors()
 		return s.nothingFound(args)
 	}
-	a.fail(verdict.SalvageStatus(plan.Salvaged))
+	a.Fail(verdict.SalvageStatus(plan.Salvaged))
 	plan.Paths, plan.Manifest = args, s.scope.Manifest
-	if err := file.write(plan); err != nil {
+	if err := file.Write(plan); err != nil {
 		return err
 	}
 	if o.plan != "" {
-		ctx = a.written(ctx)
+		ctx = a.Written(ctx)
 	}
 	s.scope.HotCopies = s.inc.HotCopies
 	t := &report.Salvage{Plan: plan, Paths: s.paths, Scope: &s.scope, File: o.plan, Args: args}
 	if o.out != "" {
-		if t.Done, err = a.applySalvage(ctx, plan, apply.Options{Out: o.out, Link: o.link, Resume: o.resume, KeepOut: args}); err != nil {
+		if t.Done, err = applyPlan(ctx, a, plan, apply.Options{Out: o.out, Link: o.link, Resume: o.resume, KeepOut: args}); err != nil {
 			return err
 		}
-		ctx = a.written(ctx)
+		ctx = a.Written(ctx)
 	}
 	return work.print(ctx, "salvage", func(j *report.JSON) { j.Salvage(plan, t.Done) }, t.Print)
 }
 
 // beginOutput checks --out and begins the file of --plan, before anything is read.
-func (o *salvageOptions) beginOutput(ctx context.Context, a *app, inputs []string) (*planFile, error) {
+func (o *salvageOptions) beginOutput(ctx context.Context, a *console.App, inputs []string) (*repairrun.PlanFile, error) {
 	if o.out != "" {
 		if err := apply.MayCreate(o.out, inputs); err != nil {
 			return nil, applyFailure(ctx, err)
 		}
 	}
 	if o.out+o.plan != "" {
-		a.left = nothingWritten
+		a.Left = console.NothingWritten
 	}
-	return newPlanFile(o.plan, inputs)
+	return repairrun.NewPlanFile(o.plan, inputs)
 }
 
-// applySalvage carries the plan of a salvage out.
-func (a *app) applySalvage(ctx context.Context, plan *repair.Plan, opt apply.Options) (*repair.Done, error) {
-	bar := &applyProgress{app: a}
-	opt.Kafsck, opt.Progress = version(), bar.at
+// applyPlan carries the plan of a salvage out.
+func applyPlan(ctx context.Context, a *console.App, plan *repair.Plan, opt apply.Options) (*repair.Done, error) {
+	bar := &console.ApplyProgress{App: a}
+	opt.Kafsck, opt.Progress = version(), bar.At
 	done, err := apply.Run(ctx, plan, opt)
-	bar.finish()
+	bar.Finish()
 	if err != nil {
 		return nil, applyFailure(ctx, err)
 	}
 	if !done.Complete() {
-		a.fail(exitFindings)
+		a.Fail(exit.ExitFindings)
 	}
 	return done, nil
 }

@@ -4,20 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/broker"
-	"kafsck/checkpoint"
 	"kafsck/internal/archive"
-	"kafsck/internal/rofs"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
+	"kafsck/internal/repairrun"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/logdir"
@@ -27,120 +24,36 @@ import (
 	"kafsck/segment"
 )
 
-// scanned is a file of any kind, open for reading.
-type scanned struct {
-	io.ReaderAt
-	close  func()
-	size   int64 // below 0 not known
-	device bool
-	info   fs.FileInfo
-	hole   func(pos int64) (end int64) // nil: nobody knows
-
-	within, topicID string // the partition directory that it lies in as a segment
-	dir             string // the log directory above that
-}
-
-// openScanned opens what --scan names: a file, or a device that can be read at positions.
-func openScanned(name string) (*scanned, error) {
-	info, err := os.Stat(name)
-	if err != nil {
-		return nil, err
-	}
-	switch mode := info.Mode(); {
-	case mode.IsDir():
-		return nil, usagef("--scan %s: it is a directory; give it as a PATH, and --scan a file or a disk image", name)
-	case mode.IsRegular():
-	case mode&fs.ModeDevice != 0 && mode&fs.ModeCharDevice == 0:
-		f, err := os.Open(name)
-		if err != nil {
-			return nil, err
-		}
-		s := &scanned{ReaderAt: f, close: func() { f.Close() }, size: -1, device: true, info: info}
-		if end, err := f.Seek(0, io.SeekEnd); err == nil && end > 0 {
-			s.size = end
-		}
-		return s, nil
-	default:
-		return nil, usagef("--scan %s: it is neither a file nor a disk", name)
-	}
-	host, err := filepath.Abs(name)
-	if err == nil {
-		host, err = filepath.EvalSymlinks(host)
-	}
-	if err != nil {
-		return nil, err
-	}
-	folder := filepath.Dir(host)
-	fsys, err := rofs.Dir(folder)
-	if err != nil {
-		return nil, err
-	}
-	f, err := fsys.Open(filepath.Base(host))
-	if err != nil {
-		rofs.Close(fsys)
-		return nil, err
-	}
-	s := &scanned{ReaderAt: f, close: func() { f.Close(); rofs.Close(fsys) }, size: info.Size(), info: info, hole: rofs.Holes(f)}
-	if d, err := logdir.ParseDirName(filepath.Base(folder)); err == nil && isSegmentLog(filepath.Base(host)) {
-		s.within, s.dir = fmt.Sprintf("%s-%d", d.Topic, d.Partition), filepath.Dir(folder)
-		if b, err := rofs.ReadFile(fsys, "partition.metadata", 1<<16); err == nil {
-			if m := checkpoint.ParsePartitionMetadata(b); m.Malformed == nil {
-				s.topicID = m.TopicID.String()
-			}
-		}
-	}
-	return s, nil
-}
-
-// isSegmentLog reports whether a file is a .log by its name, set aside or not.
-func isSegmentLog(name string) bool {
-	number, rest, _ := strings.Cut(name, ".")
-	return len(number) == 20 && strings.Trim(number, "0123456789") == "" && (rest == "log" || strings.HasPrefix(rest, "log."))
-}
-
-// changed says what happened to the file while it was searched, "" nothing.
-func (s *scanned) changed(name string) string {
-	now, err := os.Stat(name)
-	switch {
-	case s.device:
-	case err != nil:
-		return err.Error()
-	case now.Size() != s.info.Size() || !now.ModTime().Equal(s.info.ModTime()):
-		return name + " was written to while it was searched: what is said of it is of no one moment"
-	}
-	return ""
-}
-
 // runSalvageScan looks for batches in a file.
-func runSalvageScan(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *salvageOptions) error {
+func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *salvageOptions) error {
 	switch {
 	case o.prefer != "" || len(o.leaders) > 0:
-		return usagef("--prefer and --leader are for salvage of PATHs: with --scan the PATHs only tell which partition a batch is of")
-	case o.input.manifest != "":
-		return usagef("--manifest is for salvage of PATHs: the plan of a scan has the SHA-256 of the file itself")
+		return exit.Usagef("--prefer and --leader are for salvage of PATHs: with --scan the PATHs only tell which partition a batch is of")
+	case o.input.Manifest != "":
+		return exit.Usagef("--manifest is for salvage of PATHs: the plan of a scan has the SHA-256 of the file itself")
 	}
-	file, err := openScanned(o.scan)
+	file, err := input.OpenScanned(o.scan)
 	if err != nil {
 		return err
 	}
-	defer file.close()
-	if file.device && o.out+o.plan != "" {
-		return &failure{exitRefused, fmt.Errorf("%s is a device: copy it to a file first (dd, or ddrescue where sectors are bad), and scan that; nothing was written", o.scan)}
+	defer file.Close()
+	if file.Device && o.out+o.plan != "" {
+		return &exit.Failure{exit.ExitRefused, fmt.Errorf("%s is a device: copy it to a file first (dd, or ddrescue where sectors are bad), and scan that; nothing was written", o.scan)}
 	}
 	var keepOut []string
-	for _, p := range append([]string{file.dir}, args...) {
+	for _, p := range append([]string{file.Dir}, args...) {
 		if host, err := archive.RealPath(p); p != "" && err == nil {
 			keepOut = append(keepOut, host)
 		}
 	}
 	plan, err := o.beginOutput(ctx, a, keepOut)
-	defer plan.close()
+	defer plan.Close()
 	if err != nil {
 		return err
 	}
-	opt := repair.CarveOptions{File: o.scan, Size: file.size, Within: file.within, WithinID: file.topicID, Hash: o.out+o.plan != "", Hole: file.hole, Match: o.input.selects}
+	opt := repair.CarveOptions{File: o.scan, Size: file.Size, Within: file.Within, WithinID: file.TopicID, Hash: o.out+o.plan != "", Hole: file.Hole, Match: o.input.Selects}
 	if len(args) > 0 {
-		c, err := a.discover(args, o.input.brokers)
+		c, err := input.Discover(a, args, o.input.Brokers)
 		if err != nil {
 			return err
 		}
@@ -148,65 +61,65 @@ func runSalvageScan(ctx context.Context, a *app, cmd *cobra.Command, args []stri
 		opt.Known = c
 	}
 	var j *report.JSON
-	if a.json {
-		j = a.jsonWriter("salvage")
+	if a.JSON {
+		j = a.JSONWriter("salvage")
 		opt.Each = func(x *segment.Carved) { j.Carved(o.scan, x) }
 		if opt.Known != nil {
 			j.Notes(opt.Known.Notes)
 			j.Errors(opt.Known.Errors)
 		}
 	}
-	bar := a.newScanProgress(file.size)
-	opt.Progress = bar.add
+	bar := a.NewScanProgress(file.Size)
+	opt.Progress = bar.Add
 	found, err := repair.Carve(ctx, file, opt)
-	bar.finish()
+	bar.Finish()
 	if ctx.Err() != nil {
-		return errInterrupted
+		return exit.ErrInterrupted
 	}
 	if err != nil {
-		return &failure{exitIncomplete, err}
+		return &exit.Failure{exit.ExitIncomplete, err}
 	}
-	a.fail(verdict.CarvingStatus(found))
-	if opt.Known != nil && !a.json {
-		a.complainAll(opt.Known.Errors)
+	a.Fail(verdict.CarvingStatus(found))
+	if opt.Known != nil && !a.JSON {
+		a.ComplainAll(opt.Known.Errors)
 	}
 	t := &report.Carving{Carving: found, PlanFile: o.plan, Typed: args, WithOut: scanAgain(cmd, o, args)}
 	t.Join = func(partition string, dirs []string) string {
 		return againOf(cmd, append(slices.Clone(args), dirs...))("salvage", "--partition", partition, "--out", "joined")
 	}
-	if why := file.changed(o.scan); why != "" {
+	if why := file.Changed(o.scan); why != "" {
 		found.KnownErrors = append(found.KnownErrors, logdir.PathError{Path: o.scan, Err: errors.New(why)})
-		a.fail(exitIncomplete)
+		a.Fail(exit.ExitIncomplete)
 	}
 	if opt.Hash && len(found.Logs) > 0 {
-		if err := a.writeCarved(ctx, t, plan, o, keepOut); err != nil {
+		if err := writeCarved(ctx, a, t, plan, o, keepOut); err != nil {
 			return err
 		}
 		if t.NotWritten == "" {
-			ctx = a.written(ctx)
+			ctx = a.Written(ctx)
 		}
 	} else {
 		t.PlanFile = ""
 	}
 	switch {
-	case a.json:
+	case a.JSON:
 		j.Carving(found)
 		if t.Plan != nil {
 			j.CarvedPlan(t.Plan, t.Done)
 		}
 		j.Errors(found.KnownErrors)
 		scope := report.Scope{Partitions: len(found.Logs), Batches: found.Batches, Bytes: found.Size, BytesVerified: carvedBytes(found), Errors: len(found.Unread) + len(found.KnownErrors)}
-		j.Summary(&scope, a.bits, false)
+		j.Summary(&scope, a.Bits, false)
 		return done(ctx, j.Err())
-	case a.quiet:
+	case a.Quiet:
 		return nil
 	}
-	a.complainAll(found.KnownErrors)
-	return done(ctx, t.Print(a.stdout))
+	a.ComplainAll(found.KnownErrors)
+	return done(ctx, t.Print(a.Stdout))
 }
 
 // writeCarved plans the logs, and writes the plan or carries it out.
-func (a *app) writeCarved(ctx context.Context, t *report.Carving, file *planFile, o *salvageOptions, keepOut []string) error {
+func writeCarved(ctx context.Context, a *console.App, t *report.Carving, file *repairrun.PlanFile, o *salvageOptions, keepOut []string) error {
 	if t.Stats.Unread > 0 || t.SHA256 == "" {
 		t.NotWritten = fmt.Sprintf("%d bytes of %s could not be read, and a plan rests on the SHA-256 of all of them. Copy it with GNU ddrescue, which puts zeros in their place, and scan the copy.", t.Stats.Unread, o.scan)
 		t.PlanFile = ""
@@ -214,13 +127,13 @@ func (a *app) writeCarved(ctx context.Context, t *report.Carving, file *planFile
 	}
 	plan, err := t.Carving.Plan(repair.CarvePlanOptions{Kafsck: version(), Kafka: broker.Version(o.kafka), Now: time.Now()})
 	if err != nil {
-		return &failure{exitIncomplete, err}
+		return &exit.Failure{exit.ExitIncomplete, err}
 	}
 	t.Plan = plan
 	if file != nil {
-		return file.write(plan)
+		return file.Write(plan)
 	}
-	t.Done, err = a.applySalvage(ctx, plan, apply.Options{Out: o.out, Link: o.link, Resume: o.resume, KeepOut: keepOut})
+	t.Done, err = applyPlan(ctx, a, plan, apply.Options{Out: o.out, Link: o.link, Resume: o.resume, KeepOut: keepOut})
 	return err
 }
 
@@ -236,7 +149,7 @@ func carvedBytes(t *repair.Carving) int64 {
 func scanAgain(cmd *cobra.Command, o *salvageOptions, args []string) string {
 	words := append([]string{"kafsck", "salvage", "--scan", o.scan}, carried(cmd, cmd, nil)...)
 	for _, p := range args {
-		words = append(words, notFlag(p))
+		words = append(words, input.NotFlag(p))
 	}
 	return visible.Command(append(words, "--out", "carved")...)
 }

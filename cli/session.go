@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,8 +15,11 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
+	"kafsck/internal/manifestrun"
 	"kafsck/internal/verdict"
-	"kafsck/internal/wire"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -24,12 +28,12 @@ import (
 // session is the inputs of one command, discovered and opened, with what its
 // printers need.
 type session struct {
-	app      *app
+	app      *console.App
 	c        *logdir.Case
 	inc      *incident.Incident
 	scope    report.Scope
 	paths    *report.Paths
-	progress *progress
+	progress *console.Progress
 	// read tells the partitions of which the .log files are read; nil none.
 	read func(topic string, partition int32) bool
 	// findings are those that belong to no partition; empty where the command does
@@ -41,36 +45,36 @@ type session struct {
 
 // openCase reads the metadata of inputs that are discovered, and counts what
 // could not be read.
-func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *inputOptions, opt incident.Options) (*session, error) {
+func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.InputOptions, opt incident.Options) (*session, error) {
 	s := &session{app: a, c: c}
 	if err := s.selectPartitions(args, in, opt.Leaders, !opt.Compare || opt.Files); err != nil {
 		c.Close()
 		return nil, err
 	}
-	if in.manifest == "" && cmd.Flags().Changed("manifest") {
+	if in.Manifest == "" && cmd.Flags().Changed("manifest") {
 		c.Close()
-		return nil, usagef("--manifest needs the name of a list")
+		return nil, exit.Usagef("--manifest needs the name of a list")
 	}
 	var err error
-	if s.scope.Manifest, err = a.cite(cmd.Context(), in.manifest, args); err != nil {
+	if s.scope.Manifest, err = manifestrun.Cite(cmd.Context(), a, in.Manifest, args); err != nil {
 		c.Close()
 		return nil, err
 	}
-	c.Errors = append(c.Errors, in.unmatched(c)...)
+	c.Errors = append(c.Errors, in.Unmatched(c)...)
 	if len(c.Errors) > 0 {
-		a.fail(exitIncomplete)
+		a.Fail(exit.ExitIncomplete)
 	}
-	opt.Match = in.selects
+	opt.Match = in.Selects
 	if !opt.FilesOnly {
-		s.read = in.selects
+		s.read = in.Selects
 	}
-	s.progress = a.newProgress(logBytes(c, in.selects))
-	opt.Progress = s.progress.add
+	s.progress = a.NewProgress(input.LogBytes(c, in.Selects))
+	opt.Progress = s.progress.Add
 	if opt.Files || opt.Tell {
-		opt.Salvaged = salvageGaps(c)
+		opt.Salvaged = input.SalvageGaps(c)
 	}
 	if opt.Compare {
-		c.Notes = append(c.Notes, repairNotes(c, in)...)
+		c.Notes = append(c.Notes, input.RepairNotes(c, in)...)
 	}
 	s.inc = incident.Open(c, opt)
 	s.inc.VerifyAcks(cmd.Context())
@@ -89,7 +93,7 @@ func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *in
 		s.inc.Errors = append(s.inc.Errors, s.inc.MissingPartitions()...)
 	}
 	if len(s.inc.Errors) > 0 {
-		a.fail(exitIncomplete)
+		a.Fail(exit.ExitIncomplete)
 	}
 	s.scope.Brokers = len(c.Brokers)
 	s.scope.MetadataLogs = s.metadataLogs()
@@ -99,17 +103,17 @@ func (a *app) openCase(cmd *cobra.Command, c *logdir.Case, args []string, in *in
 }
 
 func (s *session) close() {
-	s.progress.finish()
+	s.progress.Finish()
 	s.c.Close()
 }
 
 // selectPartitions makes sure that there is something to answer about, and that
 // every name on the command line means something.
-func (s *session) selectPartitions(args []string, in *inputOptions, leaders map[string]int32, mayBeEmpty bool) error {
+func (s *session) selectPartitions(args []string, in *input.InputOptions, leaders map[string]int32, mayBeEmpty bool) error {
 	all, names := 0, map[string]bool{}
 	for p := range s.c.AllPartitions() {
 		all++
-		if in.selects(p.Topic, p.Partition) {
+		if in.Selects(p.Topic, p.Partition) {
 			names[p.Name()] = true
 		}
 	}
@@ -119,15 +123,15 @@ func (s *session) selectPartitions(args []string, in *inputOptions, leaders map[
 	}
 	if all > 0 && len(names) == 0 {
 		s.explainErrors()
-		e := usagef("none of the %d partition directories matches --topic and --partition", all)
-		for _, filter := range in.unmatched(s.c) {
-			e.hint("%s", filter)
+		e := exit.Usagef("none of the %d partition directories matches --topic and --partition", all)
+		for _, filter := range in.Unmatched(s.c) {
+			e.Hint("%s", filter)
 		}
 		return e
 	}
 	for name := range leaders {
 		if !names[name] {
-			return usagef("--leader %s=%d: no such partition among the inputs", name, leaders[name])
+			return exit.Usagef("--leader %s=%d: no such partition among the inputs", name, leaders[name])
 		}
 	}
 	return nil
@@ -138,7 +142,7 @@ func (s *session) selectPartitions(args []string, in *inputOptions, leaders map[
 func (s *session) known(leaders map[string]int32) error {
 	for _, name := range slices.Sorted(maps.Keys(leaders)) {
 		if id := leaders[name]; !s.knows(id) {
-			return usagef("--leader %s=%d: no broker %d, neither among the inputs (%s) nor in the metadata", name, id, id, strings.Join(brokerNames(s.c.Brokers), ", ")).hint("a directory without meta.properties gets its id with --broker ID=PATH")
+			return exit.Usagef("--leader %s=%d: no broker %d, neither among the inputs (%s) nor in the metadata", name, id, id, strings.Join(brokerNames(s.c.Brokers), ", ")).Hint("a directory without meta.properties gets its id with --broker ID=PATH")
 		}
 	}
 	return nil
@@ -168,7 +172,7 @@ const maxBrokerNames = 12
 
 // brokerOf finds the broker that a flag names by id or by folder: several are copies of one. An empty
 // name is none. One that no input has, or that has nothing of what is asked for, is bad usage.
-func (s *session) brokerOf(flag, name string, in *inputOptions) ([]*logdir.Broker, error) {
+func (s *session) brokerOf(flag, name string, in *input.InputOptions) ([]*logdir.Broker, error) {
 	if name == "" {
 		return nil, nil
 	}
@@ -187,16 +191,16 @@ func (s *session) brokerOf(flag, name string, in *inputOptions) ([]*logdir.Broke
 	list := brokerNames(named)
 	switch {
 	case len(named) == 0:
-		return nil, usagef("%s %s: no broker among the inputs has this id or folder; they are %s", flag, name, strings.Join(brokerNames(s.c.Brokers), ", "))
+		return nil, exit.Usagef("%s %s: no broker among the inputs has this id or folder; they are %s", flag, name, strings.Join(brokerNames(s.c.Brokers), ", "))
 	case len(list) > 1:
-		return nil, usagef("%s %s: that is the folder of brokers %s; give the id", flag, name, strings.Join(list, ", "))
+		return nil, exit.Usagef("%s %s: that is the folder of brokers %s; give the id", flag, name, strings.Join(list, ", "))
 	}
 	for p := range s.c.AllPartitions() {
-		if in.selects(p.Topic, p.Partition) && slices.Contains(named, p.LogDir.Broker) {
+		if in.Selects(p.Topic, p.Partition) && slices.Contains(named, p.LogDir.Broker) {
 			return named, nil
 		}
 	}
-	return nil, usagef("%s %s: broker %s has no copy of a partition that is asked for", flag, name, list[0])
+	return nil, exit.Usagef("%s %s: broker %s has no copy of a partition that is asked for", flag, name, list[0])
 }
 
 // anyLogDir reports whether there is a log directory with something in it to
@@ -230,54 +234,15 @@ func (s *session) nothingFound(args []string) error {
 	return fmt.Errorf("nothing of Kafka's in %s: %s, no log directory (meta.properties, replication-offset-checkpoint), no folder of those", strings.Join(args, ", "), what)
 }
 
-// logBytes returns the size of the .log files of the selected partitions.
-func logBytes(c *logdir.Case, selects func(topic string, partition int32) bool) (n int64) {
-	for p := range c.AllPartitions() {
-		if !selects(p.Topic, p.Partition) {
-			continue
-		}
-		for _, seg := range p.Segments {
-			if seg.Log != nil {
-				n += max(seg.Log.Size, 0)
-			}
-		}
-	}
-	return n
-}
-
-// ambiguous finds partition names that exist under several topic ids or
-// clusters.
-func ambiguous(c *logdir.Case, in *inputOptions) map[string]bool {
-	type identity struct {
-		id      wire.UUID
-		cluster string
-	}
-	first, out := map[string]identity{}, map[string]bool{}
-	for p := range c.AllPartitions() {
-		if !in.selects(p.Topic, p.Partition) || !p.HasTopicID && p.LogDir.Broker.ClusterID == "" {
-			continue
-		}
-		me := identity{p.TopicID, p.LogDir.Broker.ClusterID}
-		known, ok := first[p.Name()]
-		switch {
-		case !ok:
-			first[p.Name()] = me
-		case !known.id.IsZero() && !me.id.IsZero() && known.id != me.id, known.cluster != "" && me.cluster != "" && known.cluster != me.cluster:
-			out[p.Name()] = true
-		}
-	}
-	return out
-}
-
 // partitions judges all partitions, counts them, and collects the exit bits that
 // bits gives. It ends early when the user interrupts: then the context says so.
 func (s *session) partitions(ctx context.Context, bits func(*incident.Partition) verdict.Status) iter.Seq[*incident.Partition] {
 	return func(yield func(*incident.Partition) bool) {
 		for p := range s.inc.Partitions(ctx) {
 			s.scope.Add(p, verdict.AbsentBrokers(p))
-			s.app.fail(bits(p))
+			s.app.Fail(bits(p))
 			if len(p.Errors) > 0 {
-				s.app.fail(exitIncomplete)
+				s.app.Fail(exit.ExitIncomplete)
 			}
 			if !yield(p) {
 				return
@@ -295,16 +260,68 @@ func (s *session) explainErrors() {
 	if s.inc != nil {
 		list = s.errors()
 	}
-	s.app.complainAll(list)
+	s.app.ComplainAll(list)
 }
 
 // done turns the end of a loop over partitions into the command's error.
 func done(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
-		return errInterrupted
+		return exit.ErrInterrupted
 	}
 	if err != nil {
-		return &failure{exitIncomplete, errors.Join(errors.New("writing the result"), err)}
+		return &exit.Failure{exit.ExitIncomplete, errors.Join(errors.New("writing the result"), err)}
 	}
 	return nil
+}
+
+// notUsed reports inputs or filters that a verb found no use for after the case was opened.
+func (s *session) notUsed(errs []logdir.PathError) {
+	if len(errs) > 0 {
+		s.c.Errors = append(s.c.Errors, errs...)
+		s.scope.Errors += len(errs)
+		s.app.Fail(exit.ExitIncomplete)
+	}
+}
+
+// changes are the notes about files that changed while the partitions were read. Files that could
+// not be asked are failed reads from then on, in s.late and among the errors.
+func (s *session) changes() []logdir.Note {
+	if s.read == nil {
+		return nil
+	}
+	var x input.Changed
+	for _, p := range input.AllPartitions(s.c) {
+		if p != p.LogDir.Metadata && !s.read(p.Topic, p.Partition) {
+			continue
+		}
+		for _, seg := range p.Segments {
+			if seg.Log != nil {
+				x.Look(seg.Log)
+			}
+		}
+	}
+	if s.late = x.Failed; len(s.late) > 0 {
+		s.app.Fail(exit.ExitIncomplete)
+	}
+	return x.Notes()
+}
+
+// growMemoryLimit is for verbs that keep something of every replica: a plan, or predicted starts.
+// Under a fixed limit a large cluster would keep the garbage collector running without pause.
+func (s *session) growMemoryLimit() {
+	const bytesPerReplica = 16 << 10
+	limit := debug.SetMemoryLimit(-1)
+	for range s.c.AllPartitions() {
+		limit = verdict.Sum(limit, bytesPerReplica)
+	}
+	debug.SetMemoryLimit(limit)
+}
+
+// newPaths tells the printers how to name things and how much to show.
+func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.InputOptions, serverLogs bool) *report.Paths {
+	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
+	return &report.Paths{
+		Typed: input.Locate(s.c), Again: s.again(cmd, args), Ambiguous: input.Ambiguous(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
+		ServerLogs: serverLogs, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
+	}
 }

@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"time"
 
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
 	"kafsck/repair/apply"
 )
 
@@ -22,11 +24,11 @@ type stopped struct {
 func (s *stopped) Error() string { return s.word }
 
 var (
-	interrupted = &stopped{os.Interrupt, "interrupted", exitInterrupted}
+	interrupted = &stopped{os.Interrupt, "interrupted", exit.ExitInterrupted}
 	stopSignals = []*stopped{
 		interrupted,
-		{syscall.SIGTERM, "terminated (SIGTERM)", exitTerminated},
-		{syscall.SIGHUP, "hung up (SIGHUP)", exitHungUp},
+		{syscall.SIGTERM, "terminated (SIGTERM)", exit.ExitTerminated},
+		{syscall.SIGHUP, "hung up (SIGHUP)", exit.ExitHungUp},
 	}
 )
 
@@ -64,13 +66,13 @@ func stopBySignal() (ctx context.Context, end func()) {
 	}
 }
 
-// stop ends a run that a signal stopped: what happened, what is left, how to go on.
-func (a *app) stop(by error, err error) int {
+// reportSignal ends a run that a signal stopped: what happened, what is left, how to go on.
+func reportSignal(a *console.App, by error, err error) int {
 	s, ok := errors.AsType[*stopped](by)
 	if !ok {
 		s = interrupted
 	}
-	left := a.left
+	left := a.Left
 	if l, ok := errors.AsType[interface {
 		error
 		Left() string
@@ -80,7 +82,7 @@ func (a *app) stop(by error, err error) int {
 	if left == "" {
 		left = "the result is not complete"
 	}
-	a.complain("%s; %s", s.word, left)
+	a.Complain("%s; %s", s.word, left)
 	return s.code
 }
 
@@ -92,16 +94,3 @@ func decided(err error) bool {
 	_, ok := errors.AsType[*apply.Failed](err)
 	return ok
 }
-
-// written says that what the command writes is in its place: a signal now comes too late, and what
-// remains to be told is told.
-func (a *app) written(ctx context.Context) context.Context {
-	a.finished = true
-	return context.WithoutCancel(ctx)
-}
-
-// Words for what a run leaves that a signal stopped.
-const (
-	nothingWritten = "nothing was written"
-	nothingChanged = "nothing was changed"
-)

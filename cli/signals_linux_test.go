@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
 )
 
@@ -74,7 +75,7 @@ func stoppedBySignals(t *testing.T, program string) {
 	}
 	write(t, filepath.Join(copies, "orders-0", "leader-epoch-checkpoint"), "half a block")
 	plan := filepath.Join(dir, "plan.json")
-	if code, _, errs := kafsck("repair", "plan", copies, "--out", plan); code != exitFindings {
+	if code, _, errs := kafsck("repair", "plan", copies, "--out", plan); code != exit.ExitFindings {
 		t.Fatal(code, errs)
 	}
 	// A file that takes longer to read than this test lasts, and that takes no room.

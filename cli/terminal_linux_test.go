@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"kafsck/internal/console"
 	"kafsck/internal/fixture"
 )
 
@@ -73,14 +74,14 @@ func TestNoEscapeSequences(t *testing.T) {
 		}
 	}
 	got := screen(t, func(terminal *os.File) {
-		a := &app{stdout: terminal, stderr: terminal, rawOut: terminal, rawErr: terminal}
-		p := a.newProgress(worthwhile)
+		a := &console.App{Stdout: terminal, Stderr: terminal, RawOut: terminal, RawErr: terminal}
+		p := a.NewProgress(console.Worthwhile)
 		for range 4 {
-			p.add(worthwhile / 8)
+			p.Add(console.Worthwhile / 8)
 			time.Sleep(250 * time.Millisecond)
 		}
-		p.finish()
-		p.add(1)
+		p.Finish()
+		p.Add(1)
 	})
 	if !bytes.Contains(got, []byte("reading")) || bytes.ContainsRune(got, 0x1b) {
 		t.Errorf("the bar: %q", got)
@@ -92,15 +93,15 @@ func TestNoEscapeSequences(t *testing.T) {
 func TestProgressIsOutOfTheWay(t *testing.T) {
 	_, terminal := pty(t)
 	for _, c := range []struct {
-		app   app
+		app   console.App
 		total int64
 	}{
-		{app{rawErr: &bytes.Buffer{}}, worthwhile},
-		{app{rawErr: terminal}, worthwhile - 1},
-		{app{rawErr: terminal, quiet: true}, worthwhile},
-		{app{rawErr: terminal, rawOut: terminal, json: true}, worthwhile},
+		{console.App{RawErr: &bytes.Buffer{}}, console.Worthwhile},
+		{console.App{RawErr: terminal}, console.Worthwhile - 1},
+		{console.App{RawErr: terminal, Quiet: true}, console.Worthwhile},
+		{console.App{RawErr: terminal, RawOut: terminal, JSON: true}, console.Worthwhile},
 	} {
-		if p := c.app.newProgress(c.total); p.bar != nil {
+		if p := c.app.NewProgress(c.total); p.Bar != nil {
 			t.Errorf("a bar is drawn for %+v", c)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/input"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -15,14 +17,14 @@ import (
 
 // triageOptions are the flags of kafsck PATH...
 type triageOptions struct {
-	input inputOptions
+	input input.InputOptions
 	judge judgeOptions
 }
 
 // triageCase runs the verb on discovered inputs.
-func triageCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *triageOptions, opt incident.Options) error {
+func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *triageOptions, opt incident.Options) error {
 	opt.Compare, opt.Files, opt.Transactions = true, true, true
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
@@ -36,7 +38,7 @@ func triageCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
 			v.AddFindings(later)
-			a.fail(v.Status())
+			a.Fail(v.Status())
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
 		lines: func(j *report.JSON, p *incident.Partition) {
@@ -54,7 +56,7 @@ func triageCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case,
 				t.Findings(later)
 				t.Notes(slices.Concat(s.c.Notes, s.inc.LaterNotes(), s.changes()))
 				t.Errors(s.late)
-				return t.Print(a.stdout, a.bits)
+				return t.Print(a.Stdout, a.Bits)
 			}
 		},
 	})

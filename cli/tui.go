@@ -13,6 +13,9 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/parse"
 	"kafsck/logdir"
 	"kafsck/tui"
@@ -20,13 +23,13 @@ import (
 
 // tuiOptions are the flags of kafsck tui.
 type tuiOptions struct {
-	input inputOptions
+	input input.InputOptions
 	judge judgeOptions
 	kafka versionFlag
 	theme string
 }
 
-func newTUICommand(a *app) *cobra.Command {
+func newTUICommand(a *console.App) *cobra.Command {
 	o := &tuiOptions{kafka: versionFlag(broker.Latest)}
 	cmd := &cobra.Command{
 		Use:   "tui PATH...",
@@ -42,7 +45,7 @@ is lost, down to the bytes of a batch. It opens at once and reads in the backgro
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error { return runTUI(cmd.Context(), a, cmd, args, o) },
 	}
-	o.input.addFlags(cmd.Flags())
+	addInputFlags(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	cmd.Flags().Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that starts and leaders are predicted for, such as 3.9 or 2.8")
@@ -50,24 +53,24 @@ is lost, down to the bytes of a batch. It opens at once and reads in the backgro
 	return cmd
 }
 
-func runTUI(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *tuiOptions) error {
+func runTUI(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *tuiOptions) error {
 	opt, err := o.judge.options(cmd)
 	if err != nil {
 		return err
 	}
 	for _, path := range args {
 		if _, err := os.Lstat(path); err != nil && os.IsNotExist(err) {
-			return usagef("%s: there is no such file or directory", path)
+			return exit.Usagef("%s: there is no such file or directory", path)
 		}
 	}
 	release := broker.Version{}
 	if cmd.Flags().Changed("kafka") {
 		release = broker.Version(o.kafka)
 	}
-	return a.browse(ctx, browse{
+	return runBrowser(ctx, a, browse{
 		cmd: cmd, args: args, input: &o.input, judge: opt, theme: parse.Word(o.theme), kafka: release,
 		discover: func() (*logdir.Case, error) {
-			return logdir.Discover(args, a.discoveryOptions(o.input.brokers))
+			return logdir.Discover(args, input.DiscoveryOptions(a, o.input.Brokers))
 		},
 	})
 }
@@ -76,7 +79,7 @@ func runTUI(ctx context.Context, a *app, cmd *cobra.Command, args []string, o *t
 type browse struct {
 	cmd      *cobra.Command
 	args     []string
-	input    *inputOptions
+	input    *input.InputOptions
 	judge    incident.Options
 	theme    string
 	kafka    broker.Version
@@ -84,26 +87,26 @@ type browse struct {
 	discover func() (*logdir.Case, error)
 }
 
-// browse opens the browser and waits for its end.
-func (a *app) browse(ctx context.Context, b browse) error {
+// runBrowser opens the browser and waits for its end.
+func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	name := b.cmd.CommandPath()
 	if b.tour != nil {
 		name = "kafsck demo --tui"
 	}
-	in, inOK := a.stdin.(*os.File)
-	out, outOK := a.rawOut.(*os.File)
+	in, inOK := a.Stdin.(*os.File)
+	out, outOK := a.RawOut.(*os.File)
 	switch {
-	case a.json || a.quiet:
-		return usagef("%s has neither --json nor --quiet: it is for people", name).hint("%s", a.textVerbs(b))
-	case !inOK || !outOK || !isTerminal(in) || !isTerminal(out):
-		return usagef("%s needs a terminal", name).hint("%s", a.textVerbs(b))
+	case a.JSON || a.Quiet:
+		return exit.Usagef("%s has neither --json nor --quiet: it is for people", name).Hint("%s", textVerbs(b))
+	case !inOK || !outOK || !console.IsTerminal(in) || !console.IsTerminal(out):
+		return exit.Usagef("%s needs a terminal", name).Hint("%s", textVerbs(b))
 	}
 	if b.theme != "" && b.theme != "dark" && b.theme != "light" && b.theme != "plain" {
-		return usagef("--theme %s: want dark, light or plain", b.theme)
+		return exit.Usagef("--theme %s: want dark, light or plain", b.theme)
 	}
-	a.openArchivesEarly(b.args)
+	input.OpenArchivesEarly(a, b.args)
 	again := againOf(b.cmd, b.args)
-	a.left = "the browser was closed"
+	a.Left = "the browser was closed"
 	// Unlike other verbs, the browser is of no use without its terminal, even under nohup.
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
 	defer stop()
@@ -120,12 +123,12 @@ func (a *app) browse(ctx context.Context, b browse) error {
 	var crash *tui.Crash
 	switch {
 	case errors.As(err, &crash):
-		a.complain("a bug of ours: %v", crash.Value)
-		a.complain("nothing was changed; please report this with the lines below")
-		fmt.Fprintf(a.stderr, "%s", crash.Stack)
-		return &failure{exitBug, errors.New("the browser ended")}
+		a.Complain("a bug of ours: %v", crash.Value)
+		a.Complain("nothing was changed; please report this with the lines below")
+		fmt.Fprintf(a.Stderr, "%s", crash.Stack)
+		return &exit.Failure{exit.ExitBug, errors.New("the browser ended")}
 	case ctx.Err() != nil: // Main reports any signal that it handles itself
-		return &failure{exitHungUp, errors.New("hung up (SIGHUP); " + a.left)}
+		return &exit.Failure{exit.ExitHungUp, errors.New("hung up (SIGHUP); " + a.Left)}
 	case errors.Is(err, tui.ErrClosed):
 		return nil // nobody is there to be told
 	}
@@ -133,7 +136,7 @@ func (a *app) browse(ctx context.Context, b browse) error {
 }
 
 // textVerbs names what gives the same without a terminal.
-func (a *app) textVerbs(b browse) string {
+func textVerbs(b browse) string {
 	if b.tour != nil {
 		return "kafsck demo tells the same as text"
 	}
@@ -151,15 +154,15 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 		return nil, ctx.Err()
 	}
 	// Exit bits, progress and complaints are not for a browser: it shows them itself.
-	quiet := &app{stdout: io.Discard, stderr: io.Discard, rawOut: io.Discard, rawErr: io.Discard, quiet: true}
+	quiet := &console.App{Stdout: io.Discard, Stderr: io.Discard, RawOut: io.Discard, RawErr: io.Discard, Quiet: true}
 	opt := b.judge
 	opt.Compare, opt.Files, opt.Tell, opt.Transactions, opt.Background = true, true, true, true, true
-	s, err := quiet.openCase(b.cmd, c, b.args, b.input, opt)
+	s, err := openCase(quiet, b.cmd, c, b.args, b.input, opt)
 	if err != nil {
 		return nil, err
 	}
 	return &tui.Source{
-		Incident: s.inc, Findings: s.findings, Bytes: logBytes(c, b.input.selects),
+		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.input.Selects),
 		Typed: s.paths.Typed, Close: s.close,
 	}, nil
 }
@@ -167,7 +170,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 // saveBeside writes a file that the user named, which must not exist and must not lie in
 // an input.
 func saveBeside(name string, inputs []string, write func(io.Writer) error) error {
-	f, err := createFile(name, inputs)
+	f, err := console.CreateFile(name, inputs)
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
 	"kafsck/internal/parse"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
@@ -16,11 +19,11 @@ import (
 )
 
 type txnsOptions struct {
-	input     inputOptions
+	input     input.InputOptions
 	judge     judgeOptions
 	all       bool
 	producers producerFlag
-	ids       globFlag
+	ids       input.GlobFlag
 	states    stateFlag
 }
 
@@ -58,7 +61,7 @@ func (f *stateFlag) add(s string) error {
 	return fmt.Errorf("want open, hanging, committed or aborted")
 }
 
-func newTxnsCommand(a *app) *cobra.Command {
+func newTxnsCommand(a *console.App) *cobra.Command {
 	o := &txnsOptions{}
 	cmd := &cobra.Command{
 		Use:   "txns PATH...",
@@ -83,7 +86,7 @@ tell: no transaction stays open for longer than transaction.max.timeout.ms.` + p
 		RunE: judging(a, &o.input, &o.judge, o, txnsCase),
 	}
 	f := cmd.Flags()
-	o.input.addFlags(f)
+	addInputFlags(&o.input, f)
 	o.judge.addFlags(f)
 	f.BoolVar(&o.all, "all", false, "finished transactions, too, and partitions with nothing else")
 	f.Var(&o.producers, "producer-id", "only transactions of this producer id (repeatable)")
@@ -107,13 +110,13 @@ func (o *txnsOptions) finished() bool {
 func (o *txnsOptions) keeps(state string, x *replica.Transaction, id string) bool {
 	return (len(o.producers) == 0 || slices.Contains(o.producers, x.ProducerID)) &&
 		(len(o.states) == 0 || slices.Contains(o.states, state)) &&
-		(len(o.ids) == 0 || id != "" && o.ids.match(id))
+		(len(o.ids) == 0 || id != "" && o.ids.Match(id))
 }
 
 // txnsCase runs the verb on discovered inputs.
-func txnsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, args []string, o *txnsOptions, opt incident.Options) error {
+func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *txnsOptions, opt incident.Options) error {
 	opt.Transactions = true
-	s, err := a.openCase(cmd, c, args, &o.input, opt)
+	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err
 	}
@@ -145,7 +148,7 @@ func txnsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, a
 			if err != nil {
 				if ctx.Err() == nil {
 					fail(p, logdir.PathError{Path: c.Dir, Err: err})
-					a.fail(exitIncomplete)
+					a.Fail(exit.ExitIncomplete)
 				}
 				return
 			}
@@ -181,7 +184,7 @@ func txnsCase(ctx context.Context, a *app, cmd *cobra.Command, c *logdir.Case, a
 				}
 				t.Add(p, tx, finished)
 			}
-			return add, func() error { s.explainErrors(); return t.Print(a.stdout) }
+			return add, func() error { s.explainErrors(); return t.Print(a.Stdout) }
 		},
 	})
 }

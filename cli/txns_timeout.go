@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
+	"kafsck/internal/exit"
 )
 
 const maxTimeoutFlag = "max-transaction-timeout"
@@ -25,7 +26,7 @@ func maxTransactionTimeout(cmd *cobra.Command, properties map[string]string) (ti
 	if cmd.Flags().Changed(maxTimeoutFlag) {
 		limit := time.Duration(*cmd.Flags().Lookup(maxTimeoutFlag).Value.(*durationFlag))
 		if limit <= 0 {
-			return 0, usagef("--%s %s: want a time above 0, such as 15m", maxTimeoutFlag, limit)
+			return 0, exit.Usagef("--%s %s: want a time above 0, such as 15m", maxTimeoutFlag, limit)
 		}
 		return limit, nil
 	}
@@ -35,7 +36,7 @@ func maxTransactionTimeout(cmd *cobra.Command, properties map[string]string) (ti
 	}
 	ms, err := strconv.ParseInt(strings.TrimSpace(value), 10, 32)
 	if err != nil || ms < 1 {
-		return 0, usagef("--server-properties: transaction.max.timeout.ms=%s: want a number of milliseconds above 0", value)
+		return 0, exit.Usagef("--server-properties: transaction.max.timeout.ms=%s: want a number of milliseconds above 0", value)
 	}
 	return time.Duration(ms) * time.Millisecond, nil
 }

@@ -1,0 +1,114 @@
+package cli
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"kafsck/internal/console"
+	"kafsck/internal/dumpcompat"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
+	"kafsck/report"
+)
+
+// dumpFormats are the values of --format.
+var dumpFormats = []string{"text", "json", "kafka"}
+
+const kafkaHelp = `
+--format kafka prints what kafka-dump-log of Kafka 4.3.1 prints, byte for byte, for the
+same FILEs and the same options (below, under their names there), so that a script only
+needs another program. Where kafka-dump-log ends with an exception kafsck prints the
+same lines up to there, says so on stderr, and goes on; its reports of mismatches and
+gaps are followed on stderr by a line of kafsck's where they are false. Secrets in
+metadata records are shown, as kafka-dump-log does. Exit code: 2 if something could not
+be read, else 0.
+`
+
+// addDumpFormat adds --format, and the options of kafka-dump-log, to dump.
+func addDumpFormat(a *console.App, cmd *cobra.Command) {
+	var format string
+	var k dumpcompat.KafkaFlags
+	flags := cmd.Flags()
+	own := ownFlags(flags)
+	flags.StringVar(&format, "format", "text", "output as `FORMAT`: "+strings.Join(dumpFormats, ", ")+" (as kafka-dump-log); json is --json")
+	addKafkaFlags(&k, flags)
+	cmd.Long = strings.Replace(cmd.Long, "\nExit codes:", kafkaHelp+"\nExit codes:", 1)
+	cmd.Example += "\n  kafsck dump --format kafka --print-data-log --files orders-0/00000000000000000000.log"
+	args, run := cmd.Args, cmd.RunE
+	cmd.Args = func(cmd *cobra.Command, list []string) error {
+		switch format = parse.Word(format); {
+		case !slices.Contains(dumpFormats, format):
+			return exit.Usagef("--format %s: want %s", format, strings.Join(dumpFormats, ", "))
+		case format == "kafka":
+			if name := firstChanged(flags, own); name != "" {
+				return exit.Usagef("--%s is not for --format kafka, which has the options of kafka-dump-log only", name)
+			}
+			if a.JSON {
+				return exit.Usagef("--json and --format kafka are two formats: leave one out")
+			}
+			return nil
+		case flags.Changed("format") && format == "text" && a.JSON:
+			return exit.Usagef("--json and --format text are two formats: leave one out")
+		}
+		if name := firstChanged(flags, kafkaFlagNames); name != "" {
+			return exit.Usagef("--%s is an option of kafka-dump-log: it needs --format kafka", name)
+		}
+		return args(cmd, list)
+	}
+	cmd.RunE = func(cmd *cobra.Command, list []string) error {
+		switch format {
+		case "json":
+			a.JSON = true
+		case "kafka":
+			k.DecoderGiven = flags.Changed("key-decoder-class") || flags.Changed("value-decoder-class")
+			return dumpcompat.RunDumpKafka(cmd.Context(), a, list, &k)
+		}
+		return run(cmd, list)
+	}
+}
+
+// ownFlags are the flags that are there by now.
+func ownFlags(flags *pflag.FlagSet) []string {
+	var names []string
+	flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+	return names
+}
+
+func firstChanged(flags *pflag.FlagSet, names []string) string {
+	for _, name := range names {
+		if flags.Changed(name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// kafkaFlagNames are the flags that mean something with --format kafka only.
+var kafkaFlagNames = []string{
+	"files", "deep-iteration", "print-data-log", "skip-record-metadata", "verify-index-only", "index-sanity-check", "max-message-size", "max-bytes",
+	"offsets-decoder", "transaction-log-decoder", "cluster-metadata-decoder", "remote-log-metadata-decoder", "share-group-state-decoder",
+	"key-decoder-class", "value-decoder-class",
+}
+
+func addKafkaFlags(k *dumpcompat.KafkaFlags, flags *pflag.FlagSet) {
+	const only = "with --format kafka: "
+	flags.StringArrayVar(&k.Files, "files", nil, only+"the `FILES` to dump, separated by commas; the same as FILE...")
+	flags.BoolVar(&k.Deep, "deep-iteration", false, only+"a line for each record, too")
+	flags.BoolVar(&k.Print, "print-data-log", false, only+"keys and values of the records, too")
+	flags.BoolVar(&k.SkipMetadata, "skip-record-metadata", false, only+"of the records only keys and values")
+	flags.BoolVar(&k.VerifyOnly, "verify-index-only", false, only+"hold index files against the log, do not print their entries")
+	flags.BoolVar(&k.SanityOnly, "index-sanity-check", false, only+"of index files only the check that a broker does when it starts")
+	flags.Int32Var(&k.MaxMessageSize, "max-message-size", 5<<20, only+"`BYTES` to look for a batch in at the position of an index entry")
+	flags.Int32Var(&k.MaxBytes, "max-bytes", math.MaxInt32, only+"read the first `BYTES` of a log")
+	flags.BoolVar(&k.Offsets, "offsets-decoder", false, only+"records of __consumer_offsets as JSON")
+	flags.BoolVar(&k.Transactions, "transaction-log-decoder", false, only+"records of __transaction_state as JSON")
+	flags.BoolVar(&k.Metadata, "cluster-metadata-decoder", false, only+"records of __cluster_metadata as JSON")
+	flags.BoolVar(&k.Remote, "remote-log-metadata-decoder", false, only+"records of __remote_log_metadata as text")
+	flags.BoolVar(&k.Share, "share-group-state-decoder", false, only+"records of __share_group_state as JSON")
+	flags.StringVar(&k.KeyDecoder, "key-decoder-class", dumpcompat.KafkaDecoderPackage+string(report.StringDecoder), only+"`CLASS` that decodes keys")
+	flags.StringVar(&k.ValueDecoder, "value-decoder-class", dumpcompat.KafkaDecoderPackage+string(report.StringDecoder), only+"`CLASS` that decodes values")
+}

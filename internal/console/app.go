@@ -1,0 +1,78 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"kafsck/internal/archive"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/logdir"
+	"kafsck/report"
+)
+
+// App is one run of kafsck: its streams, the flags that every command has, and
+// the exit bits collected so far.
+type App struct {
+	Stdin  io.Reader
+	Stdout io.Writer // the result; buffered, flushed by Main
+	Stderr io.Writer // everything else
+	// terminal streams, for progress only
+	RawOut, RawErr io.Writer
+
+	JSON  bool // --json
+	Quiet bool // --quiet: the exit code and errors only
+	Bits  int  // exit bits collected so far
+
+	Begun    bool   // JSON output has begun
+	Finished bool   // what the command writes is in its place; see written
+	Left     string // what a run leaves that a signal stops; "" an incomplete result
+
+	Unread []logdir.PathError // inputs that could not be read
+
+	Verb       []string        // the command that runs, such as "repair", "plan"
+	NeedsDisk  bool            // it cannot work on archives
+	Opener     *archive.Opener // nil until it runs
+	StdinTaken bool
+	Version    string // of kafsck, for output that names its writer
+}
+
+// Complain writes one message to stderr: the program's name, no capital, no full
+// stop. Names in it are escaped.
+func (a *App) Complain(format string, args ...any) {
+	for line := range strings.Lines(fmt.Sprintf(format, args...)) {
+		fmt.Fprintf(a.Stderr, "kafsck: %s\n", visible.Escape(strings.TrimRight(line, "\n")))
+	}
+}
+
+// ComplainAll reports failed reads on stderr.
+func (a *App) ComplainAll(list []logdir.PathError) {
+	for _, e := range list {
+		a.Complain("%s", e)
+	}
+}
+
+// Fail adds exit bits.
+func (a *App) Fail(bits verdict.Status) { a.Bits |= int(bits) }
+
+// JSONWriter begins JSON output: the first object names command and version.
+// Every command that supports --json ends with its Summary.
+func (a *App) JSONWriter(command string) *report.JSON {
+	a.Begun = true
+	return report.NewJSON(a.Stdout, command, a.Version)
+}
+
+// Written says that what the command writes is in its place: a signal now comes too late, and what
+// remains to be told is told.
+func (a *App) Written(ctx context.Context) context.Context {
+	a.Finished = true
+	return context.WithoutCancel(ctx)
+}
+
+// Words for what a run leaves that a signal stopped.
+const (
+	NothingWritten = "nothing was written"
+	NothingChanged = "nothing was changed"
+)

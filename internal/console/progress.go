@@ -1,0 +1,106 @@
+package console
+
+import (
+	"io"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/schollz/progressbar/v3"
+	"golang.org/x/term"
+)
+
+// Progress draws a bar on a terminal while a lot is read; elsewhere, and for
+// what is read in a moment, it is nothing. It writes no escape sequence.
+type Progress struct {
+	mu  sync.Mutex
+	Bar *progressbar.ProgressBar // nil: nothing is drawn
+}
+
+// Worthwhile is how many bytes take long enough to look at a bar.
+const Worthwhile = 256 << 20
+
+// WorthwhilePacked is the same for compressed bytes.
+const WorthwhilePacked = 8 << 20
+
+func (a *App) NewProgress(total int64) *Progress { return a.NewBar("reading", total, Worthwhile) }
+
+func (a *App) NewBar(what string, total, least int64) *Progress {
+	p := &Progress{}
+	// JSON lines on the same terminal would run through the bar.
+	if total < least || a.Quiet || !IsTerminal(a.RawErr) || a.JSON && IsTerminal(a.RawOut) {
+		return p
+	}
+	p.Bar = progressbar.NewOptions64(total,
+		progressbar.OptionSetWriter(a.Stderr),
+		progressbar.OptionSetDescription(what),
+		progressbar.OptionShowBytes(true),
+		progressbar.OptionSetWidth(30),
+		progressbar.OptionThrottle(200*time.Millisecond),
+		progressbar.OptionUseANSICodes(false),
+		progressbar.OptionClearOnFinish(),
+	)
+	return p
+}
+
+func IsTerminal(w any) bool {
+	f, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// Add tells of bytes read; several goroutines may call it.
+func (p *Progress) Add(bytes int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.Bar != nil {
+		p.Bar.Add64(bytes)
+	}
+}
+
+// Finish removes the bar, so that the result stands alone. Later calls of add do
+// nothing.
+func (p *Progress) Finish() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.Bar != nil {
+		p.Bar.Clear()
+		p.Bar = nil
+	}
+}
+
+// TerminalWidth returns the number of columns of out, or 0 if it is not a terminal.
+func TerminalWidth(out io.Writer) int {
+	if f, ok := out.(*os.File); ok {
+		if w, _, err := term.GetSize(int(f.Fd())); err == nil && w > 0 {
+			return min(max(w, 40), 400)
+		}
+	}
+	return 0
+}
+
+// ApplyProgress draws a bar with the time that is left; how much there is to read is known
+// once the plan was held against the names.
+type ApplyProgress struct {
+	App  *App
+	mu   sync.Mutex
+	bar  *Progress
+	read int64
+}
+
+func (p *ApplyProgress) At(read, total int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.bar == nil {
+		p.bar = p.App.NewProgress(total)
+	}
+	if read > p.read {
+		p.bar.Add(read - p.read)
+		p.read = read
+	}
+}
+
+func (p *ApplyProgress) Finish() {
+	if p.bar != nil {
+		p.bar.Finish()
+	}
+}

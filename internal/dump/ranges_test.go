@@ -1,0 +1,94 @@
+package dump
+
+import (
+	"math"
+	"testing"
+)
+
+func TestOffsetRange(t *testing.T) {
+	for _, c := range []struct {
+		text string
+		want OffsetRange
+	}{
+		{"100..199", OffsetRange{bounds{true, 100, 199}}},
+		{"100..", OffsetRange{bounds{true, 100, math.MaxInt64}}},
+		{"..9", OffsetRange{bounds{true, math.MinInt64, 9}}},
+		{"1-2", OffsetRange{bounds{true, 1, 2}}},
+		{"7", OffsetRange{bounds{true, 7, 7}}},
+		{"0..0", OffsetRange{bounds{true, 0, 0}}},
+		{"0..9223372036854775807", OffsetRange{bounds{true, 0, math.MaxInt64}}},
+	} {
+		r := OffsetRange{}
+		if err := r.Set(c.text); err != nil || r != c.want {
+			t.Errorf("%s: %+v, %v", c.text, r, err)
+		}
+		again := OffsetRange{}
+		if err := again.Set(r.String()); err != nil || again != r {
+			t.Errorf("%s: printed as %s, read as %+v, %v", c.text, r.String(), again, err)
+		}
+	}
+	for _, text := range []string{"", "a", "1..b", "-1", "5..4", "1...2", "..-1", "9223372036854775808", "1..2..3"} {
+		r := OffsetRange{}
+		if err := r.Set(text); err == nil || r != (OffsetRange{}) {
+			t.Errorf("%q: %+v, %v", text, r, err)
+		}
+	}
+	if new(OffsetRange).String() != "" {
+		t.Error("everything has a text")
+	}
+}
+
+func TestDumpRanges(t *testing.T) {
+	const second = 1796003509000 // 2026-11-30T01:51:49Z
+	for _, c := range []struct {
+		text        string
+		first, last int64
+		shown       string
+	}{
+		{"5", 5, 5, "5"},
+		{"5..9", 5, 9, "5..9"},
+		{"..9", math.MinInt64, 9, "..9"},
+		{"5..", 5, math.MaxInt64, "5.."},
+		{" 5 .. 9 ", 5, 9, "5..9"},
+	} {
+		var r byteRange
+		if err := r.Set(c.text); err != nil || r != (byteRange{bounds{true, c.first, c.last}}) || r.String() != c.shown {
+			t.Errorf("%q: %+v, %v", c.text, r, err)
+		}
+	}
+	for _, c := range []struct {
+		text        string
+		first, last int64
+	}{
+		{"2026-11-30T01:51:49Z", second, second + 999},
+		{"2026-11-30T02:51:49+01:00..", second, math.MaxInt64},
+		{"2026-11-30T01:51:49.000Z", second, second},
+		{"..2026-11-30T01:51:49.5Z", math.MinInt64, second + 500},
+		{"1796003509000..2026-11-30T01:51:49Z", second, second + 999},
+		{"0..1", 0, 1},
+	} {
+		var r TimeRange
+		if err := r.Set(c.text); err != nil || r != (TimeRange{bounds{true, c.first, c.last}}) {
+			t.Errorf("%q: %+v, %v", c.text, r, err)
+		}
+		var again TimeRange
+		if err := again.Set(r.String()); err != nil || again != r {
+			t.Errorf("%q: %s reads as %+v, %v", c.text, r.String(), again, err)
+		}
+	}
+	for _, text := range []string{"", "-1", "9..5", "x", "5..x", "2026-11-31", "1969-12-31T23:59:59Z", "99999999999999999999"} {
+		var b byteRange
+		var ms TimeRange
+		if err := b.Set(text); err == nil {
+			t.Errorf("%q is taken as positions", text)
+		}
+		if err := ms.Set(text); err == nil {
+			t.Errorf("%q is taken as times", text)
+		}
+	}
+	var all byteRange
+	var ever TimeRange
+	if !all.meets(7, 7) || !ever.meets(-1, -1) || all.String() != "" || ever.String() != "" {
+		t.Error("the zero range is not everything")
+	}
+}

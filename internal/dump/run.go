@@ -1,0 +1,113 @@
+package dump
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"syscall"
+
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
+	"kafsck/report"
+)
+
+type DumpOptions struct {
+	Input     input.InputOptions
+	Records   bool
+	Indexes   bool
+	Offsets   OffsetRange
+	Positions byteRange
+	Times     TimeRange
+	Epochs    EpochRange
+	Where     WhereText
+	Values    ValueFormat
+	Full      bool
+	Strict    bool
+	As        dumpKind
+}
+
+// selective tells that some partitions of a PATH were asked for, or a range.
+func (o *DumpOptions) selective() bool {
+	return len(o.Input.Topics) > 0 || len(o.Input.Partitions) > 0 || o.ranged()
+}
+
+// RunDump prints every file that args name.
+func RunDump(ctx context.Context, a *console.App, args []string, opt *DumpOptions) error {
+	where, err := newWhereFilter(opt)
+	if err != nil {
+		return err
+	}
+	d := NewDumper(a, opt)
+	d.where = where
+	d.args(ctx, args)
+	return d.Finish(ctx)
+}
+
+// NewDumper begins the output.
+func NewDumper(a *console.App, opt *DumpOptions) *dumper {
+	d := &dumper{a: a, opt: opt}
+	w := a.Stdout
+	if a.Quiet {
+		w = io.Discard
+	}
+	if a.JSON && !a.Quiet {
+		d.out = report.NewDumpJSON(a.JSONWriter("dump"), opt.Values == ValueFormat(report.ValueRedacted))
+	} else {
+		d.out = report.NewDumpText(w, report.DumpTextOptions{Values: report.ValueFormat(opt.Values), Full: opt.Full})
+	}
+	return d
+}
+
+// Finish ends the output with its summary.
+func (d *dumper) Finish(ctx context.Context) error {
+	if ctx.Err() != nil {
+		return exit.ErrInterrupted
+	}
+	if d.sum.Files == 0 && d.sum.Failed == 0 {
+		d.a.Complain("nothing to show here")
+		d.a.Complain("%s", KnownFiles())
+		d.a.Fail(exit.ExitIncomplete)
+	}
+	if d.sum.Files > 0 && (d.where != nil && !d.named || d.where == nil && d.opt.ranged() && d.sum.Batches == 0 && d.sum.Entries == 0) {
+		if d.indexes || d.opt.Positions.Given || d.opt.Times.Given || d.opt.Epochs.Given || d.where != nil {
+			d.out.Note("Nothing matches %s", d.opt.ranges())
+		} else {
+			d.out.Note("No batch holds any of the offsets %s.", d.opt.Offsets.String())
+		}
+	}
+	if notes := d.changed.Notes(); len(notes) > 0 {
+		d.out.Notes(notes)
+	}
+	for _, f := range d.changed.Failed {
+		d.failed(f.Path, f.Err)
+	}
+	d.sum.NotAsked = d.where.notAsked()
+	d.where.tell(d.out)
+	d.sum.ExitCode = d.a.Bits
+	d.out.Summary(&d.sum)
+	err := d.out.Err()
+	if errors.Is(err, syscall.EPIPE) {
+		return nil // the reader has seen enough
+	}
+	return err
+}
+
+// ValueFormat is the value of --value-format.
+type ValueFormat report.ValueFormat
+
+func (f *ValueFormat) String() string { return string(*f) }
+
+func (f *ValueFormat) Type() string { return "format" }
+
+func (f *ValueFormat) Set(s string) error {
+	if s = parse.Word(s); !slices.Contains(report.ValueFormats, report.ValueFormat(s)) {
+		return fmt.Errorf("want %s", words.Join(report.ValueFormats, ", "))
+	}
+	*f = ValueFormat(s)
+	return nil
+}

@@ -1,0 +1,251 @@
+package dumpcompat
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/rofs"
+	"kafsck/internal/words"
+	"kafsck/internaltopic"
+	"kafsck/report"
+	"kafsck/segment"
+)
+
+// KafkaFlags are the options of kafka-dump-log, under its names.
+type KafkaFlags struct {
+	Files                           []string
+	Deep, Print, SkipMetadata       bool
+	VerifyOnly, SanityOnly          bool
+	MaxMessageSize, MaxBytes        int32
+	Offsets, Transactions, Metadata bool
+	Remote, Share                   bool
+	KeyDecoder, ValueDecoder        string
+	DecoderGiven                    bool // naming a class turns on keys and values, even the default class
+}
+
+const KafkaDecoderPackage = "org.apache.kafka.tools.api."
+
+// options makes those of the printer, or says what is wrong with the command line.
+func (k *KafkaFlags) options() (report.KafkaOptions, error) {
+	opt := report.KafkaOptions{SkipMetadata: k.SkipMetadata}
+	for _, c := range []struct {
+		class, flag string
+		to          *report.KafkaDecoder
+	}{{k.KeyDecoder, "key-decoder-class", &opt.Parser.Key}, {k.ValueDecoder, "value-decoder-class", &opt.Parser.Value}} {
+		d := report.KafkaDecoder(strings.TrimPrefix(c.class, KafkaDecoderPackage))
+		if !slices.Contains(report.KafkaDecoders, d) || string(d) == c.class {
+			return opt, exit.Usagef("--%s %s: kafsck does not have this class", c.flag, c.class).Hint("it has %s", KafkaDecoderPackage+words.Join(report.KafkaDecoders, ", "+KafkaDecoderPackage))
+		}
+		*c.to = d
+	}
+	if k.MaxBytes < 0 || k.MaxMessageSize < 0 {
+		return opt, exit.Usagef("--max-bytes and --max-message-size cannot be below 0")
+	}
+	switch p := &opt.Parser; { // in this order, as Kafka
+	case k.Offsets:
+		p.Topic = internaltopic.ConsumerOffsets
+	case k.Transactions:
+		p.Topic = internaltopic.TransactionState
+	case k.Metadata:
+		p.Metadata = true
+	case k.Remote:
+		p.Topic = internaltopic.RemoteLogMetadata
+	case k.Share:
+		p.Topic = internaltopic.ShareGroupState
+	}
+	opt.Contents = k.Print || opt.Parser.Topic != 0 || opt.Parser.Metadata || k.DecoderGiven
+	return opt, nil
+}
+
+// kafkaDump is one run of dump --format kafka: what kafka-dump-log prints, and a line on stderr
+// wherever that would have ended with an exception, or says what is not so.
+type kafkaDump struct {
+	a    *console.App
+	k    *KafkaFlags
+	out  *report.Kafka
+	deep bool
+
+	mismatches, nonConsecutive kafkaReports
+	timeMismatches, timeOrder  kafkaReports
+	notFound                   kafkaReports
+}
+
+// RunDumpKafka prints FILEs.
+func RunDumpKafka(ctx context.Context, a *console.App, args []string, k *KafkaFlags) error {
+	opt, err := k.options()
+	if err != nil {
+		return err
+	}
+	names := slices.Clone(args)
+	for _, list := range k.Files {
+		names = append(names, javaSplit(list)...)
+	}
+	if len(names) == 0 {
+		return exit.Usagef("kafsck dump --format kafka needs a FILE, or --files FILE,FILE")
+	}
+	var w io.Writer = a.Stdout
+	var terminal *terminalText
+	switch {
+	case a.Quiet:
+		w = io.Discard
+	case console.IsTerminal(a.RawOut):
+		terminal = &terminalText{w: w}
+		w = terminal
+	}
+	d := &kafkaDump{a: a, k: k, out: report.NewKafka(w, opt), deep: k.Deep || opt.Contents}
+	if opt.Contents && (opt.Parser.Key == report.DefaultDecoder || opt.Parser.Value == report.DefaultDecoder) {
+		d.say("DefaultDecoder: kafka-dump-log prints where the bytes lie in its memory, kafsck prints them in base64")
+	}
+	for _, name := range names {
+		if d.stopped(ctx) {
+			break
+		}
+		d.file(ctx, javaPath(name))
+	}
+	if ctx.Err() != nil {
+		return exit.ErrInterrupted
+	}
+	if !d.stopped(ctx) {
+		d.reports()
+	}
+	err = d.out.Flush()
+	if terminal != nil {
+		if err == nil {
+			err = terminal.Flush()
+		}
+		if terminal.escaped {
+			d.say(`control characters are shown as \x1b and the like on a terminal; a pipe or a file gets them as kafka-dump-log writes them`)
+		}
+	}
+	if errors.Is(err, syscall.EPIPE) {
+		return nil
+	}
+	return err
+}
+
+func (d *kafkaDump) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.out.Err() != nil }
+
+// javaSplit is String.split(","): empty strings at the end are dropped.
+func javaSplit(list string) []string {
+	parts := strings.Split(list, ",")
+	for len(parts) > 1 && parts[len(parts)-1] == "" {
+		parts = parts[:len(parts)-1]
+	}
+	return parts
+}
+
+// javaPath is the path that java.io.File keeps: no repeated slashes, none at the end.
+func javaPath(p string) string {
+	for strings.Contains(p, "//") {
+		p = strings.ReplaceAll(p, "//", "/")
+	}
+	if len(p) > 1 {
+		p = strings.TrimSuffix(p, "/")
+	}
+	return p
+}
+
+// absolute is File.getAbsolutePath: the working directory before a relative path, and nothing else.
+func absolute(p string) string {
+	if filepath.IsAbs(p) {
+		return p
+	}
+	dir, err := filepath.Abs(".")
+	if err != nil {
+		return p
+	}
+	return strings.TrimSuffix(dir, "/") + "/" + p
+}
+
+// file prints one file by what follows the last dot of its name.
+func (d *kafkaDump) file(ctx context.Context, path string) {
+	d.out.Line("Dumping ", path)
+	name := path[strings.LastIndexByte(path, '/')+1:]
+	suffix := ""
+	if i := strings.LastIndexByte(name, '.'); i >= 0 {
+		suffix = name[i:]
+	}
+	switch suffix {
+	case ".log", ".checkpoint":
+		d.log(ctx, path, name)
+	case ".index":
+		d.index(ctx, path, name)
+	case ".timeindex":
+		d.timeIndex(ctx, path, name)
+	case ".snapshot":
+		d.snapshot(path)
+	case ".txnindex":
+		d.txnIndex(path)
+	default:
+		d.stderr("Ignoring unknown file " + path)
+	}
+}
+
+// stderr writes a line of kafka-dump-log, say one of ours; the lines before are out by then.
+func (d *kafkaDump) stderr(line string) {
+	d.flush()
+	fmt.Fprintln(d.a.Stderr, line)
+}
+
+func (d *kafkaDump) say(format string, args ...any) {
+	d.flush()
+	d.a.Complain(format, args...)
+}
+
+func (d *kafkaDump) flush() {
+	d.out.Flush()
+	if w, ok := d.a.Stdout.(interface{ Flush() error }); ok {
+		w.Flush()
+	}
+}
+
+// threw tells where kafka-dump-log would have ended with an exception. kafsck goes on.
+func (d *kafkaDump) threw(path, format string, args ...any) {
+	d.out.CutLine()
+	d.say("%s: kafka-dump-log ends here with an exception, kafsck goes on: %s", path, fmt.Sprintf(format, args...))
+	d.a.Fail(exit.ExitIncomplete)
+}
+
+// unread tells of a file that could not be read.
+func (d *kafkaDump) unread(path string, err error) {
+	d.out.CutLine()
+	d.say("%s: %s", path, segment.PlainCause(err))
+	d.a.Fail(exit.ExitIncomplete)
+}
+
+// open opens a file that the user named; size is that of now.
+func (d *kafkaDump) open(path string) (f rofs.File, size int64, err error) {
+	dir, err := d.a.Opener.Dir(filepath.Dir(path))
+	if err != nil {
+		return nil, 0, err
+	}
+	defer rofs.Close(dir)
+	if f, err = dir.Open(filepath.Base(path)); err != nil {
+		return nil, 0, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		f.Close()
+		return nil, 0, err
+	}
+	return f, info.Size(), nil
+}
+
+// baseOffset is the number before the first dot of a file's name, as Kafka reads it.
+func baseOffset(name string) (int64, error) {
+	first, _, _ := strings.Cut(name, ".")
+	n, err := strconv.ParseInt(first, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("the name does not begin with an offset: %q", first)
+	}
+	return n, nil
+}

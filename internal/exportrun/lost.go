@@ -1,0 +1,192 @@
+package exportrun
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"kafsck/commitment"
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/archive"
+	"kafsck/internal/exit"
+	"kafsck/internal/verdict"
+	"kafsck/logdir"
+	"kafsck/replica"
+	"kafsck/report"
+	"kafsck/segment"
+)
+
+// takeAgainst makes the broker of --against the leader of all partitions there.
+func (x *exporter) takeAgainst(c *logdir.Case, opt *incident.Options) error {
+	host, err := archive.RealPath(x.o.Against)
+	if err != nil {
+		return fmt.Errorf("--against %s: %w", x.o.Against, segment.PlainCause(err))
+	}
+	x.against = host
+	leaders := map[string]int32{}
+	for p := range c.AllPartitions() {
+		if p.State != logdir.Live || !x.isAgainst(p) || !x.o.Input.Selects(p.Topic, p.Partition) {
+			continue
+		}
+		b := p.LogDir.Broker
+		switch id, told := opt.Leaders[p.Name()]; {
+		case !b.IDKnown:
+			return exit.Usagef("--against %s: whose directory it is is not known, it has no meta.properties", x.o.Against).Hint("name the broker: --broker ID=%s", x.o.Against)
+		case told && id != b.ID:
+			return exit.Usagef("--leader %s=%d, and --against is the directory of broker %d", p.Name(), id, b.ID)
+		}
+		leaders[p.Name()] = b.ID
+	}
+	if len(leaders) == 0 {
+		return exit.Usagef("--against %s: there is no partition that was asked for", x.o.Against)
+	}
+	maps.Copy(leaders, opt.Leaders)
+	opt.Leaders = leaders
+	return nil
+}
+
+func (x *exporter) isAgainst(p *logdir.Partition) bool {
+	return x.against != "" && (p.HostPath == x.against || strings.HasPrefix(p.HostPath, x.against+"/"))
+}
+
+// newLog is the log that lost records are held against; nil: none, and why.
+func (x *exporter) newLog(p *incident.Partition) (c *incident.Copy, why string) {
+	if len(p.Errors) > 0 {
+		return nil, "a copy could not be read"
+	}
+	if !p.Ruling.Judged || p.Ruling.Leader == nil {
+		return nil, "cannot determine what is lost; " + cmp.Or(p.Ruling.Reason, p.Ruling.Why)
+	}
+	for _, c := range p.Live() {
+		if c.Broker == *p.Ruling.Leader {
+			for _, other := range p.Copies {
+				if other.Log != nil && other != c && other.State == replica.Live && x.isAgainst(other.Log.Partition) {
+					return nil, fmt.Sprintf("%s and %s are both broker %s's; leave the older one out", c.Dir, other.Dir, c.Broker.Name)
+				}
+			}
+			if x.against != "" && x.isAgainst(c.Log.Partition) {
+				return c, "the new log (--against)"
+			}
+			return c, "the leader's log (" + p.Ruling.Why + ")"
+		}
+	}
+	return nil, "the leader's log is not among the inputs"
+}
+
+// lostOf exports what a partition lost.
+func (x *exporter) lostOf(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
+	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
+		return nil // deleted on purpose, as kafsck loss has it: nothing is lost
+	}
+	x.text.AddLosses(p)
+	x.app.Fail(verdict.HotCopyStatus(p))
+	log, why := x.newLog(p)
+	if log == nil {
+		x.text.LeaveOut(p, why)
+		return nil
+	}
+	a := &report.ExportedAgainst{Broker: log.Broker, Dir: log.Dir, Marks: map[string]int64{}, Grades: map[commitment.Grade]int64{}, Retried: p.Retried}
+	out.Broker, out.State, out.Dir, out.Why, out.Against = log.Broker, log.State, log.Dir, why, a
+	out.LogEnd, out.From = log.Log.LogEndOffset, 1 // no range of its own: To is 0
+	hanging := x.hanging(ctx, p)
+	var sources []*export.Source
+	for l := range incident.Pieces(p.Losses) {
+		if len(x.o.Grades) > 0 && !slices.Contains(x.o.Grades, l.Committed) {
+			x.text.OtherGrades.Add(l)
+			continue
+		}
+		c, remote := holderOf(p, l)
+		switch {
+		case c != nil:
+		case remote:
+			a.Untold++
+			continue
+		default:
+			if l.Counts() {
+				a.NoCopy++
+			}
+			continue
+		}
+		if !slices.Contains(a.Copies, c.Dir) {
+			a.Copies = append(a.Copies, c.Dir)
+		}
+		s := x.source(p, c, hanging)
+		s.From, s.To = *l.From, pastDamage(c.Log, *l.To)
+		s.Lost = &export.Lost{Committed: string(l.Committed), Acknowledged: string(l.Acknowledged), Cause: l.Cause}
+		sources = append(sources, s)
+	}
+	if len(sources) == 0 && a.NoCopy+a.Untold == 0 {
+		return nil
+	}
+	lost := func() iter.Seq2[*export.Record, error] { return x.lostRecords(ctx, sources) }
+	// What is skipped is told when the records are given out, not when they are counted.
+	told := make([]*export.Source, len(sources))
+	for i, s := range sources {
+		again := *s
+		told[i] = &again
+	}
+	first := true
+	both := func() iter.Seq2[*export.Record, error] {
+		if first {
+			first = false
+			return lost()
+		}
+		return x.lostRecords(ctx, told)
+	}
+	return x.write(p, out, export.Compare(ctx, both, x.source(p, log, hanging).Everything()), told...)
+}
+
+// pastDamage moves the end of a lost range behind what is damaged right there in the copy that holds it. No
+// loss counts records that cannot be read, but whoever exports the others must hear of them.
+func pastDamage(log *replica.Log, to int64) int64 {
+	for _, a := range log.Anomalies.Kept {
+		if (a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes || a.Kind == replica.ZeroHole) && a.From == to && a.To > to {
+			to = a.To
+		}
+	}
+	return to
+}
+
+// lostRecords are the records of all sources that the filters keep.
+func (x *exporter) lostRecords(ctx context.Context, sources []*export.Source) iter.Seq2[*export.Record, error] {
+	return func(yield func(*export.Record, error) bool) {
+		for _, s := range sources {
+			for r, err := range s.Records(ctx) {
+				if err == nil && !x.keeps(r) {
+					continue
+				}
+				if !yield(r, err) || err != nil {
+					return
+				}
+			}
+		}
+	}
+}
+
+// holderOf is a copy among the inputs that has the records of a loss; remote: only the remote
+// tier has them.
+func holderOf(p *incident.Partition, l *incident.Loss) (c *incident.Copy, remote bool) {
+	if l.Basis != "copy" || l.From == nil || l.To == nil {
+		return nil, false
+	}
+	for _, ref := range l.Copies {
+		if ref.State == incident.RemoteState {
+			remote = true
+			continue
+		}
+		for _, c := range p.Copies {
+			if c.Log == nil || c.Err != nil || c.Broker != ref.Broker || c.State != ref.State {
+				continue
+			}
+			if c.Dir == ref.File || len(c.Log.Segments) > 0 && c.Log.Segments[0].Log.Path == ref.File {
+				return c, false
+			}
+		}
+	}
+	return nil, remote
+}

@@ -1,0 +1,110 @@
+package exportrun
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+
+	"kafsck/commitment"
+	"kafsck/internal/dump"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
+	"kafsck/internal/parse"
+	"kafsck/internal/words"
+)
+
+// batchSizeFlag is --max-batch-size, in bytes; 0 is the default.
+type batchSizeFlag int32
+
+func (f *batchSizeFlag) String() string { return strconv.Itoa(int(*f)) }
+func (f *batchSizeFlag) Type() string   { return "SIZE" }
+
+func (f *batchSizeFlag) Set(s string) error {
+	n, err := parse.Size(s)
+	if err != nil || n < 1 || n > math.MaxInt32 {
+		return errors.New("want a size below 2GiB, such as 256MiB")
+	}
+	*f = batchSizeFlag(n)
+	return nil
+}
+
+type ExportOptions struct {
+	MaxBatch  batchSizeFlag
+	Input     input.InputOptions
+	Out       string
+	Format    exportFormat
+	From      string
+	FromSet   bool
+	Offsets   dump.OffsetRange
+	Times     dump.TimeRange
+	Epochs    dump.EpochRange
+	Where     dump.WhereText
+	Committed bool
+	Lost      bool
+	Against   string
+	Grades    gradeFlag
+	Redact    bool
+}
+
+// exportFormat is --format.
+type exportFormat string
+
+const (
+	FormatJSONL   exportFormat = "jsonl"
+	formatParquet exportFormat = "parquet"
+)
+
+func (f *exportFormat) String() string { return string(*f) }
+
+func (f *exportFormat) Type() string { return "format" }
+
+func (f *exportFormat) Set(s string) error {
+	if x := exportFormat(parse.Word(s)); x == FormatJSONL || x == formatParquet {
+		*f = x
+		return nil
+	}
+	return errors.New("want jsonl or parquet")
+}
+
+// gradeFlag is --grade: grades of losses, separated by commas.
+type gradeFlag []commitment.Grade
+
+func (f *gradeFlag) Type() string { return "grades" }
+
+func (f *gradeFlag) String() string { return words.Join(*f, ",") }
+
+func (f *gradeFlag) Set(s string) error {
+	for _, word := range parse.List(s) {
+		g := commitment.Grade(parse.Word(word))
+		if g != commitment.Yes && g != commitment.Unknown && g != commitment.No {
+			return errors.New("want some of yes, unknown and no, such as yes,unknown")
+		}
+		*f = append(*f, g)
+	}
+	return nil
+}
+
+// Check refuses what cannot be meant, and settles the format.
+func (o *ExportOptions) Check() error {
+	switch {
+	case !o.Lost && o.Against != "":
+		return exit.Usagef("--against is for --lost")
+	case !o.Lost && len(o.Grades) > 0:
+		return exit.Usagef("--grade is for --lost")
+	case o.FromSet && o.From == "":
+		return exit.Usagef("--from wants a broker, by id or folder")
+	case o.Lost && o.FromSet:
+		return exit.Usagef("--from is not for --lost, which takes each record from a copy that has it")
+	}
+	if o.Format == "" {
+		o.Format = FormatJSONL
+		if strings.HasSuffix(o.Out, ".parquet") {
+			o.Format = formatParquet
+		}
+	}
+	if o.Format == formatParquet && o.Out == "" {
+		return exit.Usagef("Parquet is not for standard output").Hint("give --out FILE")
+	}
+	return nil
+}

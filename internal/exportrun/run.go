@@ -1,0 +1,136 @@
+package exportrun
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/dump"
+	"kafsck/internal/exit"
+	"kafsck/internal/outfile"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/report"
+)
+
+// exporter is one run of export.
+type exporter struct {
+	ExportSource
+	app     *console.App
+	o       *ExportOptions
+	target  *ExportTarget
+	judge   *incident.TransactionJudge
+	where   *dump.ExportWhere
+	against string // host path
+	text    report.Export
+	lines   *report.JSON // of --json beside --out; nil: none
+}
+
+// ExportSource is the opened inputs of an export.
+type ExportSource struct {
+	Inc      *incident.Incident
+	From     []*logdir.Broker // named by --from, else nil
+	Paths    *report.Paths
+	Progress *console.Progress
+	Errors   func() []logdir.PathError // failed reads that belong to no partition
+}
+
+// NewExporter checks --where and --against, and sets in opt what the export needs of the incident.
+func NewExporter(c *logdir.Case, o *ExportOptions, opt *incident.Options, t *ExportTarget) (x *exporter, err error) {
+	x = &exporter{app: t.App, o: o, target: t}
+	opt.Transactions, opt.Compare = true, o.Lost
+	if x.where, err = dump.NewExportWhere(o.Where); err == nil && o.Against != "" {
+		err = x.takeAgainst(c, opt)
+	}
+	return x, err
+}
+
+// Run exports every partition, commits the target and prints the report.
+func (x *exporter) Run(ctx context.Context, s ExportSource) error {
+	a, o, t := x.app, x.o, x.target
+	x.ExportSource, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
+	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
+		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
+	t.begin(x)
+	partitions := 0
+	for p := range s.Inc.Partitions(ctx) {
+		partitions++
+		if err := x.partition(ctx, p); err != nil {
+			s.Progress.Finish()
+			if ctx.Err() != nil {
+				return exit.ErrInterrupted
+			}
+			a.ComplainAll(p.Errors)
+			return x.nothing(err)
+		}
+	}
+	s.Progress.Finish()
+	if ctx.Err() != nil {
+		return exit.ErrInterrupted
+	}
+	a.ComplainAll(s.Errors())
+
+	if n := len(x.text.Untold); n > 0 {
+		a.Fail(exit.ExitIncomplete)
+		for _, line := range x.text.LeftOutLines() {
+			a.Complain("left out: %s", line)
+		}
+		how := "name the replica with --from BROKER, or choose the others with --topic and --partition"
+		if o.Lost {
+			how = "name their leaders with --leader, or export again once they have one"
+		}
+		// Lost records may be the last copies, so those that are known are saved in any case.
+		if t.writes() && (!o.Lost || n == partitions) {
+			return x.nothing(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
+		}
+		a.Complain("hint: %s", how)
+	}
+	return x.finish()
+}
+
+// nothing ends a run that got nowhere.
+func (x *exporter) nothing(err error) error {
+	if _, usage := errors.AsType[*exit.UsageError](err); usage {
+		return err
+	}
+	if errors.Is(err, outfile.ErrExists) {
+		return &exit.Failure{exit.ExitRefused, err}
+	}
+	if x.target.writes() {
+		err = fmt.Errorf("%w; nothing was written", err)
+	}
+	if f, ok := errors.AsType[*exit.Failure](err); ok {
+		return &exit.Failure{f.Bits, err}
+	}
+	return &exit.Failure{exit.ExitIncomplete, err}
+}
+
+// finish ends the output and tells what is in it.
+func (x *exporter) finish() error {
+	a := x.app
+	for _, p := range x.text.List {
+		if p.SkippedN-p.TooLarge+p.MissingN+p.Undecided.Records+p.Overlaps.Records > 0 || p.Against != nil && p.Against.NoCopy+p.Against.Untold > 0 {
+			a.Fail(exit.ExitFindings)
+		}
+	}
+	if err := x.target.commit(x); err != nil {
+		return x.nothing(err)
+	}
+	a.Finished = true
+	switch {
+	case a.Quiet:
+		return nil
+	case !x.target.writes(): // the lines are on standard output
+		if a.JSON {
+			return nil
+		}
+		return x.text.Print(a.Stderr)
+	case x.lines != nil:
+		x.lines.LeftOut(&x.text)
+		x.lines.ExportSummary(a.Bits, x.text.List, x.text.Unread, x.o.Redact)
+		return x.lines.Err()
+	}
+	return x.text.Print(a.Stdout)
+}

@@ -1,0 +1,198 @@
+package exportrun
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/outfile"
+	"kafsck/report"
+)
+
+// ExportTarget is where an export goes: standard output, one file, or a directory with a file
+// for each partition.
+type ExportTarget struct {
+	App    *console.App
+	Format exportFormat
+	Redact bool
+	file   *outfile.File
+	dir    *outfile.Dir
+	name   string // as typed
+	taken  map[string]bool
+	one    *exportWriter // of standard output and of one file
+}
+
+// exportWriter is one file under way.
+type exportWriter struct {
+	Write   func(*export.Record) error
+	json    *report.JSON // nil: Parquet has no other lines
+	redact  bool
+	parquet *export.Parquet
+	file    *outfile.DirFile // of its own, in a directory
+}
+
+// writes reports whether files are written.
+func (t *ExportTarget) writes() bool { return t.file != nil || t.dir != nil }
+
+// Open begins the output, before anything is read.
+func (t *ExportTarget) Open(name string, inputs []string) error {
+	if t.name = name; name == "" {
+		return nil
+	}
+	var err error
+	if info, e := os.Stat(name); strings.HasSuffix(name, string(os.PathSeparator)) || e == nil && info.IsDir() {
+		t.dir, err = console.CreateDir(name, inputs)
+		t.taken = map[string]bool{}
+	} else {
+		t.file, err = console.CreateFile(name, inputs)
+	}
+	return err
+}
+
+// begin begins the lines.
+func (t *ExportTarget) begin(x *exporter) {
+	a := t.App
+	switch {
+	case t.file != nil:
+		t.one = t.writer(t.file)
+	case t.dir == nil && a.Quiet:
+		t.one = t.writer(io.Discard)
+	case t.dir == nil:
+		a.Begun = true
+		t.one = t.writer(a.Stdout)
+	}
+	if t.writes() && a.JSON && !a.Quiet {
+		x.lines = a.JSONWriter("export")
+		x.lines.Notes(x.Inc.Case.Notes)
+		x.lines.Errors(x.Errors())
+	}
+	if !t.writes() {
+		t.one.json.Notes(x.Inc.Case.Notes)
+		t.one.json.Errors(x.Errors())
+	}
+}
+
+func (t *ExportTarget) writer(w io.Writer) *exportWriter {
+	if t.Format == formatParquet {
+		p := export.NewParquet(w, "kafsck "+t.App.Version, t.Redact)
+		return &exportWriter{Write: p.Write, parquet: p}
+	}
+	lines := export.NewJSONL(w)
+	lines.Redact = t.Redact
+	return &exportWriter{Write: lines.Write, json: report.NewJSON(w, "export", t.App.Version), redact: t.Redact}
+}
+
+// partition is where a partition's records go.
+func (t *ExportTarget) partition(x *exporter, p *incident.Partition, out *report.ExportedPartition) (*exportWriter, error) {
+	if t.dir == nil {
+		out.File = t.name
+		return t.one, nil
+	}
+	name := p.Name + "." + string(t.Format)
+	if t.taken[name] {
+		name = p.Name + "." + p.TopicID + "." + string(t.Format) // two topics had the name
+	}
+	if t.taken[name] {
+		return nil, fmt.Errorf("two partitions would be written to %s: give the inputs of one cluster", name)
+	}
+	t.taken[name] = true
+	f, err := t.dir.Create(name)
+	if err != nil {
+		return nil, err
+	}
+	out.File = strings.TrimSuffix(t.name, string(os.PathSeparator)) + string(os.PathSeparator) + name
+	w := t.writer(f)
+	w.file = f
+	return w, nil
+}
+
+// end ends the file of a partition, where it has one of its own.
+func (w *exportWriter) end(x *exporter, out *report.ExportedPartition) error {
+	if w.file == nil {
+		return nil
+	}
+	bits := 0
+	if out.SkippedN > 0 {
+		bits = exit.ExitFindings
+	}
+	if err := w.close(bits, []*report.ExportedPartition{out}, 0); err != nil {
+		return err
+	}
+	return w.file.Close()
+}
+
+// close writes what stands at the end of a file.
+func (w *exportWriter) close(bits int, list []*report.ExportedPartition, errors int) error {
+	if w.parquet != nil {
+		return w.parquet.Close()
+	}
+	w.json.ExportSummary(bits, list, errors, w.redact)
+	return w.json.Err()
+}
+
+// LeftOutFile lists what an export to a directory lacks. Readers of Parquet data sets skip names
+// that begin with an underscore.
+const LeftOutFile = "_left-out.jsonl"
+
+// noteLeftOut records in the output which partitions and inputs are missing from it.
+func (t *ExportTarget) noteLeftOut(x *exporter) error {
+	if len(x.text.Untold)+len(x.Errors()) == 0 {
+		return nil
+	}
+	write := func(j *report.JSON) error {
+		if t.writes() { // standard output began with the errors
+			j.Errors(x.Errors())
+		}
+		j.LeftOut(&x.text)
+		return j.Err()
+	}
+	switch {
+	case t.dir != nil:
+		f, err := t.dir.Create(LeftOutFile)
+		if err != nil {
+			return err
+		}
+		return errors.Join(write(report.NewJSON(f, "export", t.App.Version)), f.Close())
+	case t.one.parquet != nil:
+		var lines strings.Builder
+		err := write(report.NewJSON(&lines, "export", t.App.Version))
+		t.one.parquet.SetLeftOut(lines.String())
+		return err
+	}
+	return write(t.one.json)
+}
+
+// commit makes the output appear.
+func (t *ExportTarget) commit(x *exporter) error {
+	if err := t.noteLeftOut(x); err != nil {
+		return fmt.Errorf("writing the result: %w", err)
+	}
+	if t.one != nil {
+		if err := t.one.close(t.App.Bits, x.text.List, x.text.Unread); err != nil {
+			return fmt.Errorf("writing the result: %w", err)
+		}
+	}
+	switch {
+	case t.file != nil:
+		return t.file.Commit()
+	case t.dir != nil:
+		return t.dir.Commit()
+	}
+	return nil
+}
+
+// Discard gives up what was not committed.
+func (t *ExportTarget) Discard() {
+	if t.file != nil {
+		t.file.Discard()
+	}
+	if t.dir != nil {
+		t.dir.Discard()
+	}
+}

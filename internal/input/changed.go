@@ -1,0 +1,75 @@
+package input
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"kafsck/internal/rofs"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+// maxChanged is how many files a note about changes names.
+const maxChanged = 5
+
+// Changed are the .log files of partitions that are not as they were when they were listed:
+// something writes to them, and what was read of them is of no one moment.
+type Changed struct {
+	paths []string // at most maxChanged
+	n     int
+	first string // what happened to the first
+	// Failed are the files that could not be asked: what was read of them may be of no one
+	// moment, and nothing tells.
+	Failed []logdir.PathError
+}
+
+// Look asks for size and time of a file once more.
+func (x *Changed) Look(f *logdir.File) {
+	if f.Kind != logdir.KindLog || f.Err != nil || !f.Mode.IsRegular() {
+		return
+	}
+	fsys, name := f.Source()
+	info, err := rofs.Stat(fsys, name)
+	what := ""
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		what = "was deleted or renamed"
+	case err != nil:
+		x.Failed = append(x.Failed, logdir.PathError{Path: f.Path, Err: fmt.Errorf("asking whether it changed: %w", segment.PlainCause(err))})
+		return
+	case info.Size() > f.Size:
+		what = fmt.Sprintf("grew by %s bytes", words.Comma(info.Size()-f.Size))
+	case info.Size() < f.Size:
+		what = fmt.Sprintf("shrank by %s bytes", words.Comma(f.Size-info.Size()))
+	case !info.ModTime().Equal(f.ModTime):
+		what = "was written to"
+	default:
+		return
+	}
+	if x.n++; x.n == 1 {
+		x.first = what
+	}
+	if len(x.paths) < maxChanged {
+		x.paths = append(x.paths, f.Path)
+	}
+}
+
+// Notes is the note about it, if there is one.
+func (x *Changed) Notes() []logdir.Note {
+	if x.n == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("%s %s while it was read", x.paths[0], x.first)
+	if x.n > 1 {
+		text = fmt.Sprintf("%s .log files changed while they were read: %s %s; ", words.Comma(x.n), x.paths[0], x.first)
+		text += "also " + strings.Join(x.paths[1:], ", ")
+		if more := x.n - len(x.paths); more > 0 {
+			text += fmt.Sprintf(" and %s more", words.Comma(more))
+		}
+	}
+	text += ": a process is writing here, and what is said of the end of these logs may hold no longer. For a certain answer stop the broker, or look at a copy."
+	return []logdir.Note{{Kind: logdir.NoteChanged, Paths: x.paths, Text: text}}
+}

@@ -1,0 +1,122 @@
+package input
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"kafsck/internal/archive"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/wire"
+	"kafsck/logdir"
+)
+
+// DiscoveryOptions are the same for every verb and the browser.
+func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options {
+	verb := strings.Join(a.Verb, " ")
+	asBroker := a.NeedsDisk || verb == "salvage" || verb == "predict start"
+	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk}
+}
+
+// Discover looks at paths. What was not read is in the case's Errors and sets exit bit 2. An
+// error means that there is nothing to go on with.
+func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdir.Case, error) {
+	for _, p := range paths {
+		if file, _, packed := archive.Split(p); packed && a.NeedsDisk {
+			return nil, UnpackFirst(file)
+		}
+		if _, err := os.Lstat(p); p == StdinName && err != nil {
+			return nil, errStdinPath
+		}
+	}
+	c, err := logdir.Discover(paths, DiscoveryOptions(a, brokers))
+	if err != nil {
+		return nil, err
+	}
+	if packed := ArchivesOf(c); len(packed) > 0 && a.NeedsDisk {
+		c.Close()
+		return nil, UnpackFirst(packed[0].Path)
+	}
+	if a.Unread = c.Errors; len(a.Unread) > 0 {
+		a.Fail(exit.ExitIncomplete)
+	}
+	return c, nil
+}
+
+var errStdinPath = exit.Usagef("standard input cannot be a PATH").Hint("save it to a file; only kafsck dump - reads a segment from a pipe")
+
+// OpenArchivesEarly decompresses the archives among paths, and directly in them, while a progress
+// bar can still be drawn. Discovery reports the failures.
+func OpenArchivesEarly(a *console.App, paths []string) {
+	if a.Opener == nil {
+		return
+	}
+	for _, p := range paths {
+		a.Opener.Stat(p)
+		entries, _ := os.ReadDir(p)
+		for _, e := range entries {
+			if e.Type().IsRegular() {
+				a.Opener.Stat(filepath.Join(p, e.Name()))
+			}
+		}
+	}
+	a.Opener.Progress = nil
+}
+
+// AllPartitions returns every partition directory of c, including those of the metadata log.
+func AllPartitions(c *logdir.Case) (list []*logdir.Partition) {
+	for _, b := range c.Brokers {
+		for _, d := range b.Dirs {
+			list = append(list, PartitionsOf(d)...)
+		}
+	}
+	return list
+}
+
+// PartitionsOf is allPartitions for one log directory.
+func PartitionsOf(ld *logdir.LogDir) []*logdir.Partition {
+	if ld.Metadata == nil {
+		return ld.Partitions
+	}
+	return append([]*logdir.Partition{ld.Metadata}, ld.Partitions...)
+}
+
+// LogBytes returns the size of the .log files of the selected partitions.
+func LogBytes(c *logdir.Case, selects func(topic string, partition int32) bool) (n int64) {
+	for p := range c.AllPartitions() {
+		if !selects(p.Topic, p.Partition) {
+			continue
+		}
+		for _, seg := range p.Segments {
+			if seg.Log != nil {
+				n += max(seg.Log.Size, 0)
+			}
+		}
+	}
+	return n
+}
+
+// Ambiguous finds partition names that exist under several topic ids or
+// clusters.
+func Ambiguous(c *logdir.Case, in *InputOptions) map[string]bool {
+	type identity struct {
+		id      wire.UUID
+		cluster string
+	}
+	first, out := map[string]identity{}, map[string]bool{}
+	for p := range c.AllPartitions() {
+		if !in.Selects(p.Topic, p.Partition) || !p.HasTopicID && p.LogDir.Broker.ClusterID == "" {
+			continue
+		}
+		me := identity{p.TopicID, p.LogDir.Broker.ClusterID}
+		known, ok := first[p.Name()]
+		switch {
+		case !ok:
+			first[p.Name()] = me
+		case !known.id.IsZero() && !me.id.IsZero() && known.id != me.id, known.cluster != "" && me.cluster != "" && known.cluster != me.cluster:
+			out[p.Name()] = true
+		}
+	}
+	return out
+}

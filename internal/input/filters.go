@@ -1,0 +1,155 @@
+package input
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"kafsck/incident"
+	"kafsck/internal/parse"
+	"kafsck/logdir"
+)
+
+// GlobFlag is a repeatable list of shell patterns.
+type GlobFlag []string
+
+func (f *GlobFlag) String() string { return strings.Join(*f, ",") }
+func (f *GlobFlag) Type() string   { return "GLOB" }
+
+func (f *GlobFlag) Set(s string) error {
+	if _, err := path.Match(s, ""); err != nil {
+		return fmt.Errorf("not a pattern: %w", err)
+	}
+	*f = append(*f, s)
+	return nil
+}
+
+// Matcher reports whether one pattern matches something.
+type Matcher func(pattern string) bool
+
+func Named(name string) Matcher {
+	return func(pattern string) bool {
+		// A name may hold a slash only by damage; then it matches nothing but itself.
+		ok, _ := path.Match(pattern, name)
+		return ok || pattern == name
+	}
+}
+
+// numbered matches a partition by number, by range of numbers, or by name.
+func numbered(topic string, partition int32) Matcher {
+	return func(pattern string) bool {
+		if number := fmt.Sprint(partition); Named(number)(pattern) || Named(topic+"-"+number)(pattern) {
+			return true
+		}
+		if strings.ContainsFunc(pattern, func(r rune) bool { return r == ',' || unicode.IsLetter(r) }) {
+			return false
+		}
+		span, err := parse.Numbers(pattern, "partition", math.MaxInt32)
+		return err == nil && span.First <= int64(partition) && int64(partition) <= span.Last
+	}
+}
+
+// accepts tries each value whole before it splits it, since a group's name may hold a comma.
+func (f GlobFlag) accepts(m Matcher) bool {
+	return len(f) == 0 || slices.ContainsFunc(f, func(value string) bool {
+		return m(value) || strings.ContainsAny(value, ", ") && slices.ContainsFunc(parse.List(value), m)
+	})
+}
+
+func (f GlobFlag) Match(name string) bool { return f.accepts(Named(name)) }
+
+// Unmatched returns an error for each pattern of a flag that matches none of the candidates.
+func (f GlobFlag) Unmatched(flag string, candidates []Matcher) (errs []logdir.PathError) {
+	matches := func(pattern string) bool {
+		return slices.ContainsFunc(candidates, func(m Matcher) bool { return m(pattern) })
+	}
+	for _, value := range f {
+		if matches(value) {
+			continue
+		}
+		for _, pattern := range slices.DeleteFunc(parse.List(value), matches) {
+			errs = append(errs, logdir.PathError{Path: flag + " " + pattern, Err: errors.New("matches nothing among the inputs; check the spelling and the letter case")})
+		}
+	}
+	return errs
+}
+
+func (o *InputOptions) Selects(topic string, partition int32) bool {
+	return o.Topics.Match(topic) && o.Partitions.accepts(numbered(topic, partition))
+}
+
+// IsPartitionName reports whether name has the form TOPIC-NUMBER.
+func IsPartitionName(name string) bool {
+	dash := strings.LastIndexByte(name, '-')
+	_, err := strconv.ParseInt(name[dash+1:], 10, 32)
+	return dash > 0 && err == nil
+}
+
+// PartitionID names a partition.
+type PartitionID struct {
+	topic  string
+	number int32
+}
+
+// Unmatched names the values of --topic and --partition that select neither a directory of c nor
+// one of the other partitions that a verb knows of.
+func (o *InputOptions) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.PathError {
+	if len(o.Topics)+len(o.Partitions) == 0 {
+		return nil
+	}
+	for _, p := range AllPartitions(c) {
+		others = append(others, PartitionID{p.Topic, p.Partition})
+	}
+	var topics, partitions []Matcher
+	for _, p := range others {
+		if o.Topics.Match(p.topic) {
+			topics, partitions = append(topics, Named(p.topic)), append(partitions, numbered(p.topic, p.number))
+		}
+	}
+	return append(o.Topics.Unmatched("--topic", topics), o.Partitions.Unmatched("--partition", partitions)...)
+}
+
+// InputOptions say which inputs are looked at.
+type InputOptions struct {
+	Brokers    BrokerFlag
+	Topics     GlobFlag
+	Partitions GlobFlag
+	Manifest   string
+}
+
+// BrokerFlag is --broker ID=PATH, repeatable.
+type BrokerFlag []logdir.BrokerID
+
+func (f *BrokerFlag) String() string { return "" }
+
+func (f *BrokerFlag) Type() string { return "ID=PATH" }
+
+func (f *BrokerFlag) Set(s string) error {
+	id, p, ok := strings.Cut(s, "=")
+	n, err := strconv.ParseInt(id, 10, 32)
+	if !ok || err != nil || n < 0 || p == "" {
+		return fmt.Errorf("want ID=PATH, such as 1=copies/host-a")
+	}
+	*f = append(*f, logdir.BrokerID{Path: p, ID: int32(n)})
+	return nil
+}
+
+// MetadataPartitions lists the partitions that the cluster metadata know.
+func MetadataPartitions(inc *incident.Incident) (list []PartitionID) {
+	for _, cl := range inc.Clusters {
+		if cl.Metadata == nil {
+			continue
+		}
+		for id := range cl.Metadata.Partitions {
+			if t := cl.Metadata.Topics[id.Topic]; t != nil {
+				list = append(list, PartitionID{t.Name, id.Partition})
+			}
+		}
+	}
+	return list
+}

@@ -1,0 +1,134 @@
+package input
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/logdir"
+	"kafsck/repair"
+)
+
+// maxBeside bounds a gaps.json or repair.json that is read, in bytes.
+const maxBeside = 64 << 20
+
+// SalvageGaps reads the gap lists beside log directories that kafsck salvage made (OUT/gaps.json beside
+// OUT/salvaged). They only explain: what cannot be read, or is no gap list, explains nothing.
+func SalvageGaps(c *logdir.Case) map[string][]incident.SalvageGap {
+	lists := map[string]*repair.Salvaged{}
+	out := map[string][]incident.SalvageGap{}
+	for p := range c.AllPartitions() {
+		if p.HostPath == "" {
+			continue
+		}
+		name := filepath.Join(filepath.Dir(filepath.Dir(p.HostPath)), "gaps.json")
+		list, seen := lists[name]
+		if !seen {
+			list = readGapList(name)
+			lists[name] = list
+		}
+		if list == nil {
+			continue
+		}
+		if x := inGapList(list, p); x != nil {
+			for _, g := range x.Gaps {
+				out[p.HostPath] = append(out[p.HostPath], incident.SalvageGap{From: g.From, To: g.To, Unproven: g.Why == repair.GapUnproven})
+			}
+		}
+	}
+	return out
+}
+
+// inGapList finds a partition directory in a gap list. Two of a name are of two topics, and lie in two log
+// directories of the result.
+func inGapList(list *repair.Salvaged, p *logdir.Partition) *repair.SalvagedPartition {
+	var found *repair.SalvagedPartition
+	for i := range list.Partitions {
+		x := &list.Partitions[i]
+		if x.Dir != filepath.Base(p.HostPath) {
+			continue
+		}
+		if p.HasTopicID && x.TopicID == p.TopicID.String() {
+			return x
+		}
+		if found != nil {
+			return nil
+		}
+		found = x
+	}
+	return found
+}
+
+func readGapList(name string) *repair.Salvaged {
+	var list repair.Salvaged
+	if !readBeside(name, &list) || list.Type != "salvage" || list.Version != 1 {
+		return nil
+	}
+	return &list
+}
+
+// readBeside decodes a document that a repair or a salvage left beside its result, and reports whether there is one.
+func readBeside(name string, into any) bool {
+	info, err := os.Lstat(name)
+	if err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	f, err := os.Open(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return json.NewDecoder(io.LimitReader(f, maxBeside)).Decode(into) == nil
+}
+
+// maxRootDepth is how far below OUT a log directory of a repair is looked for: OUT/broker-1/disk2.
+const maxRootDepth = 3
+
+// RepairNotes tells of logs that a repair ended below their high watermark, as long as its repair.json lies
+// above them. The repair had to lower the line, so that nothing in the directory shows the loss any more.
+func RepairNotes(c *logdir.Case, in *InputOptions) (notes []logdir.Note) {
+	read := map[string]*repair.Done{}
+	for p := range c.AllPartitions() {
+		if p.HostPath == "" || !in.Selects(p.Topic, p.Partition) {
+			continue
+		}
+		out := filepath.Dir(p.HostPath)
+		for range maxRootDepth {
+			out = filepath.Dir(out)
+			d := read[out]
+			if d == nil {
+				d = &repair.Done{}
+				if !readBeside(filepath.Join(out, "repair.json"), d) || d.Version != repair.DoneVersion {
+					d.Plan = nil
+				}
+				read[out] = d
+			}
+			if gone := committedOf(d, out, p); gone != nil {
+				notes = append(notes, logdir.Note{Kind: logdir.NoteRepaired, Paths: []string{p.Dir}, Text: fmt.Sprintf(
+					"%s was repaired, and by repair.json it ends at %d where offsets up to %d were committed. Nothing in it shows that any more: ask kafsck loss about the original copies",
+					p.Dir, gone.From, gone.To-1)})
+				break
+			}
+		}
+	}
+	return notes
+}
+
+// committedOf is what a repair into out left committed above the end of a partition directory, nil nothing.
+func committedOf(d *repair.Done, out string, p *logdir.Partition) *repair.PlanCommitted {
+	if d.Plan == nil {
+		return nil
+	}
+	for i := range d.Plan.Actions {
+		a := &d.Plan.Actions[i]
+		if a.Committed != nil && a.Root >= 0 && a.Root < len(d.Plan.Roots) &&
+			filepath.Join(out, d.Plan.Roots[a.Root].Name, a.Dir) == p.HostPath && slices.Contains(d.Carried, a.ID) {
+			return a.Committed
+		}
+	}
+	return nil
+}

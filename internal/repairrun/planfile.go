@@ -1,0 +1,106 @@
+package repairrun
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/outfile"
+	"kafsck/repair"
+	"kafsck/repair/apply"
+)
+
+// PlanFile is the document that a plan is written to; nil: none was asked for.
+type PlanFile struct {
+	name string
+	file *outfile.File
+}
+
+// NewPlanFile begins the document name, "" none: before anything is read, so that a refusal costs
+// nothing. Close it whatever happens; without write it then never was there.
+func NewPlanFile(name string, inputs []string) (*PlanFile, error) {
+	if name == "" {
+		return nil, nil
+	}
+	file, err := console.CreateFile(name, inputs)
+	return &PlanFile{name, file}, err
+}
+
+// Write writes the plan.
+func (f *PlanFile) Write(plan *repair.Plan) error {
+	if f == nil {
+		return nil
+	}
+	b, err := plan.Encode()
+	if err != nil {
+		return err
+	}
+	if _, err := f.file.Write(b); err != nil {
+		return err
+	}
+	return console.RefuseExisting(f.name, f.file.Commit())
+}
+
+func (f *PlanFile) Close() {
+	if f != nil && f.file != nil {
+		f.file.Discard()
+	}
+}
+
+// maxPlan bounds what is read of a plan.
+const maxPlan = 1 << 30
+
+func ReadPlan(name string) (*repair.Plan, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	b, err := io.ReadAll(io.LimitReader(f, maxPlan+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(b) > maxPlan {
+		return nil, exit.Usagef("%s is larger than any plan", name)
+	}
+	p, err := repair.Decode(b)
+	if err != nil {
+		return nil, &exit.Failure{exit.ExitRefused, fmt.Errorf("%s: %w; nothing was written", name, err)}
+	}
+	return p, nil
+}
+
+// DropUnfit leaves actions out that repair apply would refuse, and tells of them: a plan is what can be
+// done.
+func DropUnfit(plan *repair.Plan) error {
+	for {
+		id, err := apply.Fits(plan)
+		if err == nil {
+			return nil
+		}
+		i := slices.IndexFunc(plan.Actions, func(a repair.Action) bool { return a.ID == id })
+		if i < 0 {
+			return &exit.Failure{exit.ExitBug, fmt.Errorf("the plan that was made cannot be carried out, which is a bug of kafsck: %w", err)}
+		}
+		a := plan.Actions[i]
+		for _, code := range a.Findings {
+			plan.Left = append(plan.Left, repair.Left{Code: code, Partition: a.Partition, Root: &a.Root, Why: fmt.Sprintf("the action that was planned for it cannot be carried out, which is a bug of kafsck (%v)", err),
+				Next: "Report it, with kafsck check --json of this directory."})
+		}
+		if err := plan.Select(nil, []string{id}); err != nil {
+			return err
+		}
+	}
+}
+
+// StillThere leaves out the paths of copies that were moved since the plan was made, of which the
+// roots of the plan tell where they are now.
+func StillThere(paths []string) []string {
+	return slices.DeleteFunc(slices.Clone(paths), func(p string) bool {
+		_, err := os.Stat(p)
+		return err != nil
+	})
+}
