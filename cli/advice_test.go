@@ -98,7 +98,7 @@ func TestAdviceOnABusyCluster(t *testing.T) {
 	if err := json.Unmarshal(data, &elect); err != nil || len(elect.Partitions) != 31 || !bytes.Contains(steps, []byte(files[0])) {
 		t.Errorf("%d partitions, %v\n%s", len(elect.Partitions), err, steps)
 	}
-	expectProse(t, "predict leader --out "+out, broken, exit.ExitRefused, "exists")
+	expectProse(t, "predict leader --out "+out, broken, exit.Refused, "exists")
 }
 
 // The only replica has 300 committed records. Recovery cuts it at the first of three faults.
@@ -126,7 +126,7 @@ func TestRepairsComeBeforeElections(t *testing.T) {
 	plan := filepath.Join(t.TempDir(), "plan.json")
 	expectProse(t, "repair plan --out "+plan, dir, 1, "rewrite-epochs", "truncate")
 	out := filepath.Join(t.TempDir(), "repaired")
-	if code, text := prose("repair", "apply", plan, "--confirm", "truncate", "--out", out); code > exit.ExitFindings || strings.Contains(text, "must be confirmed") {
+	if code, text := prose("repair", "apply", plan, "--confirm", "truncate", "--out", out); code > exit.Findings || strings.Contains(text, "must be confirmed") {
 		t.Errorf("--confirm by kind: exit code %d: %s", code, text)
 	}
 	if _, text := prose("predict", "start", out+"/broker-1"); !strings.Contains(text, "broker 1 starts") {
@@ -236,9 +236,9 @@ func TestAdviceOnHealthyHotCopies(t *testing.T) {
 	for _, stage := range []string{"name-order", "reverse-order", "during-cleaning", "fast", "kafka-3.9"} {
 		for _, verb := range []string{"predict start", "predict leader", "repair plan"} {
 			code, out, _ := kafsck(append(strings.Fields(verb), filepath.Join(root, stage))...)
-			allowed := exit.ExitIncomplete
+			allowed := exit.Incomplete
 			if stage == "kafka-3.9" && verb == "repair plan" {
-				allowed |= exit.ExitFindings // one follower really has an uncommitted record of an earlier leader
+				allowed |= exit.Findings // one follower really has an uncommitted record of an earlier leader
 			}
 			if code&^allowed != 0 || strings.HasPrefix(out, "PLAN") || strings.Count(out, "\n") > 100 || strings.Contains(out, "To do") {
 				t.Errorf("%s %s: exit code %d\n%s", verb, stage, code, out)

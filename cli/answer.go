@@ -14,9 +14,9 @@ import (
 	"kafsck/report"
 )
 
-// answer is what a verb makes of its inputs, partition by partition: the same walk
+// verbOutput is what a verb makes of its inputs, partition by partition: the same walk
 // for JSON, for the exit code alone, and for text.
-type answer struct {
+type verbOutput struct {
 	verb string
 	// judged: the summary counts divergences, losses and findings.
 	judged bool
@@ -38,7 +38,7 @@ type answer struct {
 }
 
 // loadInputs are the arguments of a verb that judges: discovered directories and options.
-func loadInputs(a *console.App, cmd *cobra.Command, args []string, in *input.InputOptions, judge *judgeOptions) (*logdir.Case, incident.Options, error) {
+func loadInputs(a *console.App, cmd *cobra.Command, args []string, in *input.Options, judge *judgeOptions) (*logdir.Case, incident.Options, error) {
 	opt, err := judge.options(cmd)
 	if err != nil {
 		return nil, opt, err
@@ -48,7 +48,7 @@ func loadInputs(a *console.App, cmd *cobra.Command, args []string, in *input.Inp
 }
 
 // judging returns the RunE of a verb that needs nothing done before its inputs are loaded.
-func judging[O any](a *console.App, in *input.InputOptions, judge *judgeOptions, o O,
+func judging[O any](a *console.App, in *input.Options, judge *judgeOptions, o O,
 	run func(context.Context, *console.App, *cobra.Command, *logdir.Case, []string, O, incident.Options) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		c, opt, err := loadInputs(a, cmd, args, in, judge)
@@ -59,8 +59,8 @@ func judging[O any](a *console.App, in *input.InputOptions, judge *judgeOptions,
 	}
 }
 
-// give gives the answer in the form that was asked for.
-func (s *session) give(ctx context.Context, x answer) error {
+// writeOutput gives the answer in the form that was asked for.
+func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	s.scope.HotCopies = s.inc.HotCopies
 	if v := x.verdict; v != nil {
 		v.Unread = len(s.errors())
@@ -105,10 +105,10 @@ func (s *session) give(ctx context.Context, x answer) error {
 		return exit.ErrInterrupted
 	}
 	x.judgeLater(ctx)
-	return done(ctx, print())
+	return finishError(ctx, print())
 }
 
-func (x *answer) judgeLater(ctx context.Context) {
+func (x *verbOutput) judgeLater(ctx context.Context) {
 	if x.later != nil && ctx.Err() == nil {
 		x.later()
 	}
@@ -121,7 +121,7 @@ func (s *session) endJSON(ctx context.Context, j *report.JSON, judged bool) erro
 	}
 	s.progress.Finish()
 	s.explainErrors()
-	return done(ctx, j.Err())
+	return finishError(ctx, j.Err())
 }
 
 // endQuiet goes through all partitions for the exit code alone.
@@ -130,5 +130,5 @@ func (s *session) endQuiet(ctx context.Context, bits func(*incident.Partition) v
 		s.app.ComplainAll(p.Errors)
 	}
 	s.explainErrors()
-	return done(ctx, nil)
+	return finishError(ctx, nil)
 }

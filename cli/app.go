@@ -43,7 +43,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 			err = fmt.Errorf("writing the result: %w", flushErr)
 		}
 		switch {
-		case ctx.Err() != nil && !a.Finished && !decided(err):
+		case ctx.Err() != nil && !a.Finished && !isRepairOutcome(err):
 			return reportSignal(a, context.Cause(ctx), err)
 		case errors.Is(err, syscall.EPIPE):
 			return a.Bits // whoever read the result has seen enough
@@ -62,7 +62,7 @@ func guard(a *console.App, run func() int) (code int) {
 			a.Complain("a bug of ours: %v", r)
 			a.Complain("nothing was changed; please report this with the lines below")
 			fmt.Fprintf(a.Stderr, "%s", debug.Stack())
-			code = exit.ExitBug
+			code = exit.Bug
 		}
 	}()
 	return run()
@@ -97,7 +97,7 @@ func execute(ctx context.Context, a *console.App, args []string) error {
 // line are there whatever happened, and what went wrong stands between. A command line
 // that cannot be meant has no output.
 func failedJSON(a *console.App, cmd *cobra.Command, err error) {
-	if _, usage := errors.AsType[*exit.UsageError](err); usage || !a.JSON || a.Quiet || a.Begun {
+	if _, usage := errors.AsType[*exit.UsageError](err); usage || !a.JSON || a.Quiet || a.JSONBegun {
 		return
 	}
 	name := "triage"
@@ -119,7 +119,7 @@ func exitCodeOf(a *console.App, err error) int {
 	if f, ok := errors.AsType[*exit.Failure](err); ok {
 		return a.Bits | f.Bits
 	}
-	return a.Bits | exit.ExitIncomplete
+	return a.Bits | exit.Incomplete
 }
 
 // reportError prints an error the way people can use it and returns the exit code.
@@ -129,7 +129,7 @@ func reportError(a *console.App, err error) int {
 		for _, h := range usage.Hints {
 			a.Complain("hint: %s", h)
 		}
-		return exit.ExitUsage
+		return exit.Usage
 	}
 	if errors.Is(err, exit.ErrInterrupted) {
 		return reportSignal(a, interrupted, err)
@@ -187,7 +187,7 @@ func addOpener(a *console.App, root *cobra.Command) {
 		a.Verb = strings.Fields(cmd.CommandPath())[1:]
 		a.NeedsDisk = input.NeedsDisk(a.Verb, cmd.Flags().Changed)
 		a.Opener = &archive.Opener{Context: cmd.Context(), TmpDir: *tmpDir, Progress: func(name string, size int64) (func(int64), func()) {
-			bar := a.NewBar("decompressing "+visible.Escape(name), size, console.WorthwhilePacked)
+			bar := a.NewBar("decompressing "+visible.Escape(name), size, console.MinBarBytesPacked)
 			return bar.Add, bar.Finish
 		}}
 		return nil

@@ -39,8 +39,8 @@ func TestChangedWhileRead(t *testing.T) {
 			return triageCase(t.Context(), a, &cobra.Command{Use: "kafsck"}, c, []string{dir}, &triageOptions{}, incident.Options{})
 		},
 		"dump": func(a *console.App, c *logdir.Case) error {
-			d := dump.NewDumper(a, &dump.DumpOptions{Values: "auto"})
-			d.WholeCase(t.Context(), c)
+			d := dump.New(a, &dump.Options{Values: "auto"})
+			d.DumpCase(t.Context(), c)
 			return d.Finish(t.Context())
 		},
 	}
@@ -66,7 +66,7 @@ func TestChangedWhileRead(t *testing.T) {
 				if err := what.change(); err != nil {
 					t.Fatal(err)
 				}
-				if err := run(a, c); err != nil || errs.Len() > 0 || a.Bits&exit.ExitIncomplete != 0 {
+				if err := run(a, c); err != nil || errs.Len() > 0 || a.Bits&exit.Incomplete != 0 {
 					t.Errorf("%s, %s: %v, %s", verb, what.says, err, errs.String())
 				}
 				got := strings.Join(strings.Fields(out.String()), " ")

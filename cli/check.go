@@ -19,7 +19,7 @@ import (
 
 // checkOptions are the flags of kafsck check.
 type checkOptions struct {
-	input input.InputOptions
+	input input.Options
 	judge judgeOptions
 	level levelFlag
 	// remote lists the remote segments of partitions.
@@ -93,7 +93,7 @@ func checkCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdi
 	question := verdict.Question{FailOn: finding.Severity(o.judge.failOn)}
 	a.Fail(question.FindingStatus(s.findings))
 	var later []finding.Finding
-	return s.give(ctx, answer{
+	return s.writeOutput(ctx, verbOutput{
 		verb: "check", judged: true,
 		bits:  question.CheckStatus,
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },

@@ -204,7 +204,7 @@ func demoSession(ctx context.Context, sub *console.App, acks *commitment.AckLog)
 	}
 	cmd := newLossCommand(sub)
 	cmd.SetContext(ctx)
-	return openCase(sub, cmd, c, []string{demoName}, &input.InputOptions{}, incident.Options{Compare: true, Acks: acks})
+	return openCase(sub, cmd, c, []string{demoName}, &input.Options{}, incident.Options{Compare: true, Acks: acks})
 }
 
 // runExtract writes the recorded directories to dir.

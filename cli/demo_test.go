@@ -38,7 +38,7 @@ func TestDemoIsReal(t *testing.T) {
 	}
 	for _, command := range commands[:last] {
 		out, errs, code := typed(t, strings.Fields(command)...)
-		if code != exit.ExitFindings || errs != "" {
+		if code != exit.Findings || errs != "" {
 			t.Errorf("%s: exit code %d, stderr: %s", command, code, errs)
 		}
 		if want := "$ kafsck " + command + "\n" + out; !strings.Contains(story, want) {
@@ -132,7 +132,7 @@ func TestDemoExtract(t *testing.T) {
 		}
 		// Nothing is written over what is there.
 		out, errs, code := typed(t, "demo", "--extract", target)
-		if code != exit.ExitRefused || out != "" || !strings.Contains(errs, "exists and is not empty; nothing was written") {
+		if code != exit.Refused || out != "" || !strings.Contains(errs, "exists and is not empty; nothing was written") {
 			t.Errorf("exit code %d\n%s%s", code, out, errs)
 		}
 	}
@@ -140,14 +140,14 @@ func TestDemoExtract(t *testing.T) {
 		t.Errorf("%d entries are left, want 2: %v", len(entries), err)
 	}
 	for code, args := range map[int][]string{
-		exit.ExitIncomplete: {"demo", "--extract", filepath.Join(dir, "no", "such")},
-		exit.ExitUsage:      {"demo", "--extract", "", "--json"},
+		exit.Incomplete: {"demo", "--extract", filepath.Join(dir, "no", "such")},
+		exit.Usage:      {"demo", "--extract", "", "--json"},
 	} {
 		if _, errs, got := typed(t, args...); got != code || errs == "" {
 			t.Errorf("%q: exit code %d, want %d; stderr: %s", args, got, code, errs)
 		}
 	}
-	if _, _, code := typed(t, "demo", "--extract", ""); code != exit.ExitUsage {
+	if _, _, code := typed(t, "demo", "--extract", ""); code != exit.Usage {
 		t.Errorf("an empty name: exit code %d", code)
 	}
 }

@@ -36,7 +36,7 @@ func demoBrowse(ctx context.Context, a *console.App) error {
 	cmd := newTUICommand(a)
 	cmd.SetContext(ctx)
 	return runBrowser(ctx, a, browse{
-		cmd: cmd, args: []string{demoName}, input: &input.InputOptions{}, judge: incident.Options{Acks: acks}, tour: demoTour,
+		cmd: cmd, args: []string{demoName}, input: &input.Options{}, judge: incident.Options{Acks: acks}, tour: demoTour,
 		discover: func() (*logdir.Case, error) { return demoCase() },
 	})
 }

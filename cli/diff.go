@@ -14,7 +14,7 @@ import (
 )
 
 type diffOptions struct {
-	input input.InputOptions
+	input input.Options
 	judge judgeOptions
 }
 
@@ -50,7 +50,7 @@ func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		return err
 	}
 	defer s.close()
-	return s.give(ctx, answer{
+	return s.writeOutput(ctx, verbOutput{
 		verb: "diff", judged: true,
 		bits: verdict.DiffStatus,
 		lines: func(j *report.JSON, p *incident.Partition) {

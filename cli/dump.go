@@ -12,7 +12,7 @@ import (
 )
 
 func newDumpCommand(a *console.App) *cobra.Command {
-	opt := dump.DumpOptions{Values: dump.ValueFormat(report.ValueAuto)}
+	opt := dump.Options{Values: dump.ValueFormat(report.ValueAuto)}
 	cmd := &cobra.Command{
 		Use:   "dump FILE|PATH...",
 		Short: "Show what is in log segments, index files and checkpoint files",
@@ -48,7 +48,7 @@ counts.
   kafsck dump --indexes --times 2026-11-30T01:52:00Z..2026-11-30T01:53:00Z broker-1/orders-0`,
 		Args: needArgs(math.MaxInt, "a FILE or PATH"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return dump.RunDump(cmd.Context(), a, args, &opt)
+			return dump.Run(cmd.Context(), a, args, &opt)
 		},
 	}
 	flags := cmd.Flags()
@@ -63,7 +63,7 @@ counts.
 	flags.Var(&opt.Values, "value-format", "how keys and values are shown: "+words.Join(report.ValueFormats, ", ")+"; JSON has base64")
 	flags.BoolVar(&opt.Full, "full", false, "do not cut long keys, values and lists")
 	flags.BoolVar(&opt.Strict, "strict", false, "exit 1 for records of a type or version that kafsck does not know, and name each")
-	flags.Var(&opt.As, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dump.DumpKinds, ", "))
+	flags.Var(&opt.As, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dump.Kinds, ", "))
 	addDumpFormat(a, cmd)
 	return cmd
 }

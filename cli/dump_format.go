@@ -31,7 +31,7 @@ be read, else 0.
 // addDumpFormat adds --format, and the options of kafka-dump-log, to dump.
 func addDumpFormat(a *console.App, cmd *cobra.Command) {
 	var format string
-	var k dumpcompat.KafkaFlags
+	var k dumpcompat.Options
 	flags := cmd.Flags()
 	own := ownFlags(flags)
 	flags.StringVar(&format, "format", "text", "output as `FORMAT`: "+strings.Join(dumpFormats, ", ")+" (as kafka-dump-log); json is --json")
@@ -65,7 +65,7 @@ func addDumpFormat(a *console.App, cmd *cobra.Command) {
 			a.JSON = true
 		case "kafka":
 			k.DecoderGiven = flags.Changed("key-decoder-class") || flags.Changed("value-decoder-class")
-			return dumpcompat.RunDumpKafka(cmd.Context(), a, list, &k)
+			return dumpcompat.Run(cmd.Context(), a, list, &k)
 		}
 		return run(cmd, list)
 	}
@@ -94,7 +94,7 @@ var kafkaFlagNames = []string{
 	"key-decoder-class", "value-decoder-class",
 }
 
-func addKafkaFlags(k *dumpcompat.KafkaFlags, flags *pflag.FlagSet) {
+func addKafkaFlags(k *dumpcompat.Options, flags *pflag.FlagSet) {
 	const only = "with --format kafka: "
 	flags.StringArrayVar(&k.Files, "files", nil, only+"the `FILES` to dump, separated by commas; the same as FILE...")
 	flags.BoolVar(&k.Deep, "deep-iteration", false, only+"a line for each record, too")
@@ -109,6 +109,6 @@ func addKafkaFlags(k *dumpcompat.KafkaFlags, flags *pflag.FlagSet) {
 	flags.BoolVar(&k.Metadata, "cluster-metadata-decoder", false, only+"records of __cluster_metadata as JSON")
 	flags.BoolVar(&k.Remote, "remote-log-metadata-decoder", false, only+"records of __remote_log_metadata as text")
 	flags.BoolVar(&k.Share, "share-group-state-decoder", false, only+"records of __share_group_state as JSON")
-	flags.StringVar(&k.KeyDecoder, "key-decoder-class", dumpcompat.KafkaDecoderPackage+string(report.StringDecoder), only+"`CLASS` that decodes keys")
-	flags.StringVar(&k.ValueDecoder, "value-decoder-class", dumpcompat.KafkaDecoderPackage+string(report.StringDecoder), only+"`CLASS` that decodes values")
+	flags.StringVar(&k.KeyDecoder, "key-decoder-class", dumpcompat.DecoderPackage+string(report.StringDecoder), only+"`CLASS` that decodes keys")
+	flags.StringVar(&k.ValueDecoder, "value-decoder-class", dumpcompat.DecoderPackage+string(report.StringDecoder), only+"`CLASS` that decodes values")
 }

@@ -148,7 +148,7 @@ func TestDumpRangesOfALog(t *testing.T) {
 			code := 0
 			for _, w := range c.want {
 				if w == "junk" {
-					code = exit.ExitFindings
+					code = exit.Findings
 				}
 			}
 			got := shown(dumpLines(t, code, append(c.args, path)...))
@@ -175,24 +175,24 @@ func TestDumpIndexExitCodes(t *testing.T) {
 		{"0.index", "", 0, "no entries"},
 		{"0.index", sound, 0, "2 entries"},
 		{"0.index", sound + "0000000000000000", 0, "2 entries, and 1 unused entry of zero bytes: preallocated"},
-		{"0.index", sound + "000000", exit.ExitFindings, "MALFORMED: 3 bytes at the end, no whole entry; Kafka ignores them"},
-		{"0.index", sound + "ff", exit.ExitFindings, "MALFORMED: 1 byte at the end, no whole entry; Kafka ignores it"},
+		{"0.index", sound + "000000", exit.Findings, "MALFORMED: 3 bytes at the end, no whole entry; Kafka ignores them"},
+		{"0.index", sound + "ff", exit.Findings, "MALFORMED: 1 byte at the end, no whole entry; Kafka ignores it"},
 		{"0.index", "00000000000000000000000000000000" + sound, 0, "1 entry of zero bytes at position 8, with others behind them"},
 		{"0.index", sound + "0000000000000000" + "0000000900000190", 0, "1 entry of zero bytes at position 16, with others behind them"},
 		{"0.timeindex", "0000018bcfe5680000000003" + "000000000000000000000000" + "0000018bcfe5690000000005", 0, "1 entry of zero bytes at position 12, with others behind them"},
 		{"0.index", sound + sound, 0, "out of order at position 16: not above the entry before it"},
-		{"0.index", "ffffffff00000050", exit.ExitFindings, "DAMAGED at position 0: the relative offset is below 0"},
-		{"0.index", "00000003f0000050", exit.ExitFindings, "DAMAGED at position 0: the position is below 0"},
+		{"0.index", "ffffffff00000050", exit.Findings, "DAMAGED at position 0: the relative offset is below 0"},
+		{"0.index", "00000003f0000050", exit.Findings, "DAMAGED at position 0: the position is below 0"},
 		{"0.timeindex", "0000018bcfe5680000000003", 0, "2023-11-14T22:13:20.000Z       3"},
-		{"0.timeindex", "8000018bcfe5680000000003", exit.ExitFindings, "DAMAGED at position 0: the timestamp is below 0"},
-		{"0.timeindex", "0000018bcfe5680080000003", exit.ExitFindings, "DAMAGED at position 0: the relative offset is below 0"},
+		{"0.timeindex", "8000018bcfe5680000000003", exit.Findings, "DAMAGED at position 0: the timestamp is below 0"},
+		{"0.timeindex", "0000018bcfe5680080000003", exit.Findings, "DAMAGED at position 0: the relative offset is below 0"},
 		{"0.timeindex", "0000018bcfe56800000000030000018bcfe5680000000004", 0, "out of order at position 12"},
-		{"0.txnindex", "0100" + strings.Repeat("00", 32), exit.ExitFindings, "MALFORMED at position 0: version 256; Kafka refuses it and all that follows"},
-		{"0.txnindex", strings.Repeat("00", 40), exit.ExitFindings, "MALFORMED: 6 bytes at the end"},
-		{"0.snapshot", "0001", exit.ExitFindings, "MALFORMED: the file has 2 bytes, want at least 10 bytes"},
+		{"0.txnindex", "0100" + strings.Repeat("00", 32), exit.Findings, "MALFORMED at position 0: version 256; Kafka refuses it and all that follows"},
+		{"0.txnindex", strings.Repeat("00", 40), exit.Findings, "MALFORMED: 6 bytes at the end"},
+		{"0.snapshot", "0001", exit.Findings, "MALFORMED: the file has 2 bytes, want at least 10 bytes"},
 		{"0.snapshot", "000148674bc700000000", 0, "version 1, 0 producers, as known at offset 0"},
-		{"0.snapshot", "000148674bc70000000000", exit.ExitFindings, "it does without the last 1 byte: left of a longer file that this one was written over"},
-		{"0.snapshot", "000248674bc700000000", exit.ExitFindings, "MALFORMED: version at position 0: 2, want 1"},
+		{"0.snapshot", "000148674bc70000000000", exit.Findings, "it does without the last 1 byte: left of a longer file that this one was written over"},
+		{"0.snapshot", "000248674bc700000000", exit.Findings, "MALFORMED: version at position 0: 2, want 1"},
 	} {
 		base, kind, _ := strings.Cut(c.name, ".")
 		name := strings.Repeat("0", 20-len(base)) + base + "." + kind

@@ -93,7 +93,7 @@ func TestDumpRange(t *testing.T) {
 func TestDumpZeros(t *testing.T) {
 	dir := logtest.Dir(t, "topic t-0 ; segment 0\nbatch records=2\nraw zeros=200\nbatch base=2\ntail zeros=100")
 	want := []string{"batch 0..1", "zeros at", "batch 2..2", "zeros at"}
-	got := shown(dumpLines(t, exit.ExitFindings, dir))
+	got := shown(dumpLines(t, exit.Findings, dir))
 	for i := range got {
 		if strings.HasPrefix(got[i], "zeros at") {
 			got[i] = "zeros at"
@@ -114,13 +114,13 @@ func TestDumpDamage(t *testing.T) {
 		want []string
 		text string
 	}{
-		{"batch records=3 ; batch ; damage batch=0 field=payload flip=66", exit.ExitFindings, []string{"batch 0..2", "record 0", "record 1", "record 2", "batch 3..3", "record 3"}, "BAD"},
-		{"batch records=3 ; damage batch=0 field=count set=4 fixcrc", exit.ExitFindings, []string{"batch 0..2", "record 0", "record 1", "record 2", "undecoded"}, "the records cannot be decoded: malformed record"},
-		{"batch records=3 codec=zstd ; damage batch=0 field=payload flip=7 fixcrc", exit.ExitFindings, []string{"batch 0..2", "undecoded"}, "the records cannot be decoded: cannot decompress"},
-		{"batch records=3 ; damage batch=0 field=attributes set=7 fixcrc", exit.ExitFindings, []string{"batch 0..2", "undecoded"}, "invalid(7)"},
-		{"batch ; batch ; damage batch=0 field=length flip=3 ; batch", exit.ExitFindings, []string{"batch 0..0", "record 0", "batch 1..1", "record 1", "batch 2..2", "record 2"}, "bad length"},
+		{"batch records=3 ; batch ; damage batch=0 field=payload flip=66", exit.Findings, []string{"batch 0..2", "record 0", "record 1", "record 2", "batch 3..3", "record 3"}, "BAD"},
+		{"batch records=3 ; damage batch=0 field=count set=4 fixcrc", exit.Findings, []string{"batch 0..2", "record 0", "record 1", "record 2", "undecoded"}, "the records cannot be decoded: malformed record"},
+		{"batch records=3 codec=zstd ; damage batch=0 field=payload flip=7 fixcrc", exit.Findings, []string{"batch 0..2", "undecoded"}, "the records cannot be decoded: cannot decompress"},
+		{"batch records=3 ; damage batch=0 field=attributes set=7 fixcrc", exit.Findings, []string{"batch 0..2", "undecoded"}, "invalid(7)"},
+		{"batch ; batch ; damage batch=0 field=length flip=3 ; batch", exit.Findings, []string{"batch 0..0", "record 0", "batch 1..1", "record 1", "batch 2..2", "record 2"}, "bad length"},
 		{"message magic=1 ; message magic=0 count=2 codec=gzip", 0, []string{"legacy at 0", "record 0", "legacy at 38", "record 1", "record 2"}, "message format 0, wrapper: the offset is that of its last message"},
-		{"message magic=1 ; message magic=1 ; damage batch=0 field=crc flip=1", exit.ExitFindings, []string{"legacy at 0", "record 0", "legacy at 38", "record 1"}, "checksum mismatch"},
+		{"message magic=1 ; message magic=1 ; damage batch=0 field=crc flip=1", exit.Findings, []string{"legacy at 0", "record 0", "legacy at 38", "record 1"}, "checksum mismatch"},
 		{"batch ; torn bytes=60", 0, []string{"torn at 0"}, "torn: a batch that does not end in this file"},
 	} {
 		file := filepath.Join(logtest.Dir(t, "topic t-0 ; segment 0\n"+c.spec), "t-0", logtest.LogName(0))
@@ -137,7 +137,7 @@ func TestDumpDamage(t *testing.T) {
 // A record of a batch whose CRC does not verify says so wherever it goes.
 func TestDumpBadCRCIsOnTheRecord(t *testing.T) {
 	file := filepath.Join(logtest.Dir(t, "topic t-0 ; segment 0\nbatch records=1 ; damage batch=0 field=crc flip=0 ; batch"), "t-0")
-	for _, d := range dumpLines(t, exit.ExitFindings, "--records", file) {
+	for _, d := range dumpLines(t, exit.Findings, "--records", file) {
 		if d.Type == "record" && (d.Offset == 0) != (d.CRCOk != nil && !*d.CRCOk) {
 			t.Errorf("record %d: crcOk %v", d.Offset, d.CRCOk)
 		}
@@ -168,8 +168,8 @@ func TestDumpFailedReads(t *testing.T) {
 		var out, errs bytes.Buffer
 		a := &console.App{Stdout: &out, Stderr: &errs, JSON: asJSON}
 		c, _ := logdir.DiscoverFS(rofs.Fault(rofs.FromFS(files), fault), "x", logdir.Options{})
-		d := dump.NewDumper(a, &dump.DumpOptions{Records: true, Indexes: true, Values: dump.ValueFormat(report.ValueAuto)})
-		d.WholeCase(context.Background(), c)
+		d := dump.New(a, &dump.Options{Records: true, Indexes: true, Values: dump.ValueFormat(report.ValueAuto)})
+		d.DumpCase(context.Background(), c)
 		if err := d.Finish(context.Background()); err != nil {
 			t.Fatal(err)
 		}
@@ -194,7 +194,7 @@ func TestDumpFailedReads(t *testing.T) {
 			}
 			for _, asJSON := range []bool{true, false} {
 				out, errs, bits := run(asJSON, fault)
-				if bits != exit.ExitIncomplete {
+				if bits != exit.Incomplete {
 					t.Errorf("%s %s: exit bits %d\n%s", op, name, bits, errs)
 				}
 				if !strings.Contains(errs, name+": ") || !strings.Contains(out, "input/output error") {
@@ -220,7 +220,7 @@ func TestDumpFailedReads(t *testing.T) {
 			}
 			return nil
 		})
-		if bits != exit.ExitIncomplete || !strings.Contains(out, `"type":"error","path":"`+log+`"`) {
+		if bits != exit.Incomplete || !strings.Contains(out, `"type":"error","path":"`+log+`"`) {
 			t.Fatalf("position %d: exit bits %d\n%s", pos, bits, out)
 		}
 	}
@@ -248,7 +248,7 @@ func TestDumpStopsWhenNobodyReads(t *testing.T) {
 		for _, failure := range []error{syscall.EPIPE, syscall.ENOSPC} {
 			w := &failingWriter{room: 1000, err: failure}
 			a := &console.App{Stdout: w, Stderr: &bytes.Buffer{}, JSON: asJSON}
-			err := dump.RunDump(context.Background(), a, []string{dir}, &dump.DumpOptions{Records: true, Values: dump.ValueFormat(report.ValueAuto)})
+			err := dump.Run(context.Background(), a, []string{dir}, &dump.Options{Records: true, Values: dump.ValueFormat(report.ValueAuto)})
 			if want := failure != syscall.EPIPE; errors.Is(err, failure) != want {
 				t.Errorf("json %t, %v: got %v", asJSON, failure, err)
 			}
@@ -264,7 +264,7 @@ func TestDumpInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	a := &console.App{Stdout: &bytes.Buffer{}, Stderr: &bytes.Buffer{}}
-	if err := dump.RunDump(ctx, a, []string{dir}, &dump.DumpOptions{}); !errors.Is(err, exit.ErrInterrupted) {
+	if err := dump.Run(ctx, a, []string{dir}, &dump.Options{}); !errors.Is(err, exit.ErrInterrupted) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -328,11 +328,11 @@ func TestDumpUnknownFiles(t *testing.T) {
 	dir := logtest.Dir(t, "topic t-0 ; segment 0\nbatch\nfile 00000000000000000000.index zeros=8\nfile tail.bin text=x\nfile 7.log text=\nfile leader-epoch-checkpoint.bak text=\"0\\n1\\n0 0\\n\"")
 	at := func(name string) string { return filepath.Join(dir, "t-0", name) }
 	_, errs, code := typed(t, "dump", at("tail.bin"), at("leader-epoch-checkpoint.bak"), at(logtest.LogName(0)))
-	if code != exit.ExitIncomplete || strings.Count(errs, "dump does not know this kind of file") != 2 || !strings.Contains(errs, "leader-epoch-checkpoint, the four *-offset-checkpoint files") {
+	if code != exit.Incomplete || strings.Count(errs, "dump does not know this kind of file") != 2 || !strings.Contains(errs, "leader-epoch-checkpoint, the four *-offset-checkpoint files") {
 		t.Errorf("exit code %d, stderr:\n%s", code, errs)
 	}
 	want := []string{"error", "batch 0..0"}
-	if d := cmp.Diff(want, shown(dumpLines(t, exit.ExitIncomplete, at("tail.bin"), at(logtest.LogName(0))))); d != "" {
+	if d := cmp.Diff(want, shown(dumpLines(t, exit.Incomplete, at("tail.bin"), at(logtest.LogName(0))))); d != "" {
 		t.Error(d)
 	}
 	// In a directory other files are no trouble.
@@ -342,13 +342,13 @@ func TestDumpUnknownFiles(t *testing.T) {
 	if d := cmp.Diff([]string{"epoch-checkpoint"}, shown(dumpLines(t, 0, "--as", "leader-epoch-checkpoint", at("leader-epoch-checkpoint.bak")))); d != "" {
 		t.Error(d)
 	}
-	if _, errs, code := typed(t, "dump", "--as", "parquet", at("tail.bin")); code != exit.ExitUsage || !strings.Contains(errs, "want one of log, metadata-log") {
+	if _, errs, code := typed(t, "dump", "--as", "parquet", at("tail.bin")); code != exit.Usage || !strings.Contains(errs, "want one of log, metadata-log") {
 		t.Errorf("exit code %d, stderr: %s", code, errs)
 	}
-	if _, errs, code := typed(t, "dump", filepath.Join(dir, "nothing-here")); code != exit.ExitIncomplete || !strings.Contains(errs, "no such file") {
+	if _, errs, code := typed(t, "dump", filepath.Join(dir, "nothing-here")); code != exit.Incomplete || !strings.Contains(errs, "no such file") {
 		t.Errorf("exit code %d, stderr: %s", code, errs)
 	}
-	if _, errs, code := typed(t, "dump", t.TempDir()); code != exit.ExitIncomplete || !strings.Contains(errs, "nothing to show here") {
+	if _, errs, code := typed(t, "dump", t.TempDir()); code != exit.Incomplete || !strings.Contains(errs, "nothing to show here") {
 		t.Errorf("an empty directory: exit code %d, stderr: %s", code, errs)
 	}
 }
@@ -379,7 +379,7 @@ func TestDumpQuiet(t *testing.T) {
 	dir := logtest.Dir(t, "topic t-0 ; segment 0\nbatch ; damage batch=0 field=crc flip=0")
 	for _, more := range [][]string{{}, {"--json"}} {
 		out, errs, code := typed(t, append([]string{"dump", "-q", dir}, more...)...)
-		if out != "" || errs != "" || code != exit.ExitFindings {
+		if out != "" || errs != "" || code != exit.Findings {
 			t.Errorf("%q %q, exit code %d", out, errs, code)
 		}
 	}

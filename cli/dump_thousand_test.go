@@ -62,8 +62,8 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 		},
 		"dump": func(a *console.App, c *logdir.Case) error {
 			defer c.Close()
-			d := dump.NewDumper(a, &dump.DumpOptions{Records: true, Values: dump.ValueFormat(report.ValueAuto)})
-			d.WholeCase(context.Background(), c)
+			d := dump.New(a, &dump.Options{Records: true, Values: dump.ValueFormat(report.ValueAuto)})
+			d.DumpCase(context.Background(), c)
 			return d.Finish(context.Background())
 		},
 	}
@@ -81,7 +81,7 @@ func TestOneUnreadableFileOfAThousand(t *testing.T) {
 				}
 				return a.Bits
 			})
-			if code != exit.ExitIncomplete && code != exit.ExitIncomplete|exit.ExitFindings {
+			if code != exit.Incomplete && code != exit.Incomplete|exit.Findings {
 				t.Errorf("%s: exit code %d", verb, code)
 			}
 			if all := out.String() + errs.String(); !strings.Contains(all, bad) || !strings.Contains(strings.Join(strings.Fields(all), " "), "input/output error") {
@@ -144,7 +144,7 @@ func TestDumpBeyond2GiB(t *testing.T) {
 	if _, err := file.WriteAt(batch.Encode(), far); err != nil {
 		t.Fatal(err)
 	}
-	if got := dumpLines(t, exit.ExitFindings, path); len(got) != 3 || got[2].Position != far || got[2].From != 2 {
+	if got := dumpLines(t, exit.Findings, path); len(got) != 3 || got[2].Position != far || got[2].From != 2 {
 		t.Errorf("got %+v", got)
 	}
 	got := dumpLines(t, 0, "--positions", fmt.Sprintf("%d..", far), path)

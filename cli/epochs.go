@@ -19,7 +19,7 @@ import (
 )
 
 type epochsOptions struct {
-	input input.InputOptions
+	input input.Options
 	all   bool
 	ascii bool
 }
@@ -81,7 +81,7 @@ func epochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		}
 		return verdict.EpochsStatus(e)
 	}
-	return s.give(ctx, answer{
+	return s.writeOutput(ctx, verbOutput{
 		verb: "epochs", bits: bits,
 		lines: func(j *report.JSON, p *incident.Partition) { j.Epochs(p, e) },
 		text: func() (func(*incident.Partition), func() error) {

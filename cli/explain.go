@@ -52,9 +52,9 @@ func runExplain(cmd *cobra.Command, a *console.App, args []string) error {
 	case a.JSON:
 		j := a.JSONWriter("explain")
 		j.Codes(codes)
-		return done(cmd.Context(), j.Err())
+		return finishError(cmd.Context(), j.Err())
 	case len(args) == 1:
-		return done(cmd.Context(), report.Explain(a.Stdout, codes[0]))
+		return finishError(cmd.Context(), report.Explain(a.Stdout, codes[0]))
 	}
-	return done(cmd.Context(), report.ListCodes(a.Stdout, codes))
+	return finishError(cmd.Context(), report.ListCodes(a.Stdout, codes))
 }

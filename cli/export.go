@@ -18,7 +18,7 @@ import (
 )
 
 func newExportCommand(a *console.App) *cobra.Command {
-	o, judge := &exportrun.ExportOptions{}, &judgeOptions{}
+	o, judge := &exportrun.Options{}, &judgeOptions{}
 	cmd := &cobra.Command{
 		Use:   "export PATH... [--out FILE|DIR]",
 		Short: "Export records, or only the lost ones, as JSON Lines or Parquet",
@@ -87,7 +87,7 @@ after an error or an interrupt there is no file.
 	return cmd
 }
 
-func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *exportrun.ExportOptions, judge *judgeOptions) error {
+func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *exportrun.Options, judge *judgeOptions) error {
 	if err := o.Check(); err != nil {
 		return err
 	}
@@ -104,10 +104,10 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 			inputs = append(inputs, o.Against)
 		}
 	}
-	t := &exportrun.ExportTarget{App: a, Format: o.Format, Redact: o.Redact}
+	t := &exportrun.Target{App: a, Format: o.Format, Redact: o.Redact}
 	defer t.Discard()
 	if o.Out != "" {
-		a.Left = console.NothingWritten
+		a.Aftermath = console.NothingWritten
 	}
 	if err := t.Open(o.Out, inputs); err != nil {
 		return err
@@ -120,8 +120,8 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 }
 
 // exportCase runs the verb on discovered inputs.
-func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *exportrun.ExportOptions, opt incident.Options, t *exportrun.ExportTarget) error {
-	x, err := exportrun.NewExporter(c, o, &opt, t)
+func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *exportrun.Options, opt incident.Options, t *exportrun.Target) error {
+	x, err := exportrun.New(c, o, &opt, t)
 	if err != nil {
 		c.Close()
 		return err
@@ -135,5 +135,5 @@ func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	if err != nil {
 		return err
 	}
-	return x.Run(ctx, exportrun.ExportSource{Inc: s.inc, From: from, Paths: s.paths, Progress: s.progress, Errors: s.errors})
+	return x.Run(ctx, exportrun.Source{Inc: s.inc, From: from, Paths: s.paths, Progress: s.progress, Errors: s.errors})
 }

@@ -16,7 +16,7 @@ func TestExportOfAHugeBatch(t *testing.T) {
 		logs, _ := filepath.Glob(dir + "/*/t-0/*.log")
 		rewrite(t, logs[0], func([]byte) []byte { return logtest.Batch{Codec: codec, Records: records}.Encode() })
 		export := "export --redact --out " + t.TempDir()
-		expectProse(t, export+"/a.jsonl", dir, exit.ExitIncomplete, "INCOMPLETE.*--max-batch-size", "!DAMAGED")
+		expectProse(t, export+"/a.jsonl", dir, exit.Incomplete, "INCOMPLETE.*--max-batch-size", "!DAMAGED")
 		expectProse(t, export+"/b.jsonl --max-batch-size 100MiB", dir, 0, "65 records")
 	}
 }

@@ -247,7 +247,7 @@ func TestExportCountsWhatLossCounts(t *testing.T) {
 					continue
 				}
 				code, out, _ := kafsck("loss", "--json", stage)
-				if code&exit.ExitIncomplete != 0 || code > 3 {
+				if code&exit.Incomplete != 0 || code > 3 {
 					continue
 				}
 				want := map[string]int64{}
@@ -262,7 +262,7 @@ func TestExportCountsWhatLossCounts(t *testing.T) {
 				}
 				got := map[string]int64{}
 				code, out, errs := kafsck("export", "--lost", stage)
-				if code > 3 || code&exit.ExitIncomplete != 0 && !strings.Contains(errs, "no leader") {
+				if code > 3 || code&exit.Incomplete != 0 && !strings.Contains(errs, "no leader") {
 					t.Errorf("%s: exit code %d: %s", stage, code, errs)
 				}
 				for r, err := range export.ReadJSONL(strings.NewReader(out)) {
@@ -316,8 +316,8 @@ func TestExportLeavesNoFileBehind(t *testing.T) {
 					var stdout, errs bytes.Buffer
 					a := &console.App{Stdout: &stdout, Stderr: &errs}
 					code := guard(a, func() int {
-						o := &exportrun.ExportOptions{Lost: lost, Out: file, Format: exportrun.FormatJSONL}
-						target := &exportrun.ExportTarget{App: a, Format: o.Format}
+						o := &exportrun.Options{Lost: lost, Out: file, Format: exportrun.FormatJSONL}
+						target := &exportrun.Target{App: a, Format: o.Format}
 						defer target.Discard()
 						if err := target.Open(file, nil); err != nil {
 							return reportError(a, err)
@@ -333,7 +333,7 @@ func TestExportLeavesNoFileBehind(t *testing.T) {
 						if code != 0 || readErr != nil {
 							t.Errorf("nothing fails, lost %v: exit code %d, %v\n%s", lost, code, readErr, errs.String())
 						}
-					case code&exit.ExitIncomplete == 0 || code > 3:
+					case code&exit.Incomplete == 0 || code > 3:
 						t.Errorf("%s %d of %s fails, lost %v: exit code %d\n%s%s", op, nth, name, lost, code, stdout.String(), errs.String())
 					case readErr == nil:
 						// What was not needed could not be read: then all records are there.

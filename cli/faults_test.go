@@ -97,7 +97,7 @@ func TestFailedReads(t *testing.T) {
 						continue // this command does not need it
 					}
 					all := out.String() + errs.String()
-					if code&exit.ExitIncomplete == 0 || code > 3 {
+					if code&exit.Incomplete == 0 || code > 3 {
 						t.Errorf("%s of %s fails, %s: exit code %d\n%s", op, name, verb, code, all)
 					}
 					if !strings.Contains(strings.Join(strings.Fields(all), " "), "input/output error") { // lines are wrapped

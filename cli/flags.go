@@ -79,14 +79,14 @@ func (f *severityFlag) Set(s string) error {
 	return nil
 }
 
-func addInputFlags(o *input.InputOptions, f *pflag.FlagSet) {
+func addInputFlags(o *input.Options, f *pflag.FlagSet) {
 	f.Var(&o.Brokers, "broker", "broker id of a directory without meta.properties (repeatable)")
 	f.Var(&o.Topics, "topic", "only topics that match, such as 'orders*' (repeatable)")
 	f.Var(&o.Partitions, "partition", "only partitions that match by number or name, such as 3 or 'orders-*' (repeatable)")
 }
 
 // addManifestFlag is for verbs whose answer is kept as evidence.
-func addManifestFlag(o *input.InputOptions, f *pflag.FlagSet) {
+func addManifestFlag(o *input.Options, f *pflag.FlagSet) {
 	f.StringVar(&o.Manifest, "manifest", "", "hold the PATHs against this `FILE` of kafsck manifest first, and cite it; exit code 4 if they differ")
 }
 
@@ -189,16 +189,16 @@ func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, er
 	if cmd.Flags().Changed("server-log-zone") && len(o.serverLogs) == 0 {
 		return nil, exit.Usagef("--server-log-zone needs --server-log FILE")
 	}
-	return input.ReadLogFiles(cmd.Context(), appOf(cmd), o.serverLogs, serverlog.Options{Zone: zone, Match: selectionOf(cmd)})
+	return input.ReadServerLogs(cmd.Context(), appOf(cmd), o.serverLogs, serverlog.Options{Zone: zone, Match: selectionOf(cmd)})
 }
 
 // selectionOf is what --topic and --partition of a command select.
 func selectionOf(cmd *cobra.Command) func(topic string, partition int32) bool {
-	patterns := func(flag string) input.GlobFlag {
+	patterns := func(flag string) input.Patterns {
 		if f := cmd.Flags().Lookup(flag); f != nil {
-			return *f.Value.(*input.GlobFlag)
+			return *f.Value.(*input.Patterns)
 		}
 		return nil
 	}
-	return (&input.InputOptions{Topics: patterns("topic"), Partitions: patterns("partition")}).Selects
+	return (&input.Options{Topics: patterns("topic"), Partitions: patterns("partition")}).Selects
 }

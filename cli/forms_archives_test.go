@@ -33,7 +33,7 @@ func TestFormsOfArchives(t *testing.T) {
 		runForm(t, "copies").equals(clean)
 		runForm(t, paths...).equals(clean)
 		runForm(t, pack("copies", "no-extension")).equals(clean)
-		runForm(t, "repair", "plan", "copies").exits(exit.ExitUsage).says("unpack")
+		runForm(t, "repair", "plan", "copies").exits(exit.Usage).says("unpack")
 	})
 	form(t, "one broker", func(t *testing.T) {
 		sure(0, os.Rename(linkTree(h.held, "copies")+"/"+h.holder, "one"))
@@ -56,9 +56,9 @@ func TestFormsOfArchives(t *testing.T) {
 			run(whole).equals(run(h.held))
 		}
 		for _, command := range []string{"repair plan", "repair epochs", "salvage"} {
-			runForm(t, append(strings.Fields(command), whole, "--out", "new")...).exits(exit.ExitUsage).says("unpack")
+			runForm(t, append(strings.Fields(command), whole, "--out", "new")...).exits(exit.Usage).says("unpack")
 		}
-		runForm(t, whole, "--tmp-dir", "nowhere").exits(exit.ExitUsage)
+		runForm(t, whole, "--tmp-dir", "nowhere").exits(exit.Usage)
 	})
 	form(t, "printed repair", func(t *testing.T) {
 		if _, err := exec.LookPath("sh"); err != nil {
@@ -71,7 +71,7 @@ func TestFormsOfArchives(t *testing.T) {
 			_, text, _ := kafsck("check", path)
 			command := regexp.MustCompile(`mkdir .*kafsck repair plan.*`).FindString(text)
 			words := sure(exec.Command("sh", "-c", `kafsck() { printf '%s\n' "$@"; }; `+command).Output())
-			runForm(t, strings.Split(strings.TrimSpace(string(words)), "\n")...).exits(exit.ExitFindings).says("epoch-file-malformed")
+			runForm(t, strings.Split(strings.TrimSpace(string(words)), "\n")...).exits(exit.Findings).says("epoch-file-malformed")
 			os.Remove("plan.json")
 		}
 	})
@@ -80,9 +80,9 @@ func TestFormsOfArchives(t *testing.T) {
 func TestFormsOfTheBusyCluster(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "the busy recording in every kind of archive")
 	dir := fixture.Unpack(t, "busy") + "/incident"
-	want := runForm(t, "loss", dir).exits(exit.ExitFindings).of("loss")
+	want := runForm(t, "loss", dir).exits(exit.Findings).of("loss")
 	for _, kind := range archiveKinds {
-		got := runForm(t, "loss", pack(dir, t.TempDir()+"/a"+kind)).exits(exit.ExitFindings).of("loss")
+		got := runForm(t, "loss", pack(dir, t.TempDir()+"/a"+kind)).exits(exit.Findings).of("loss")
 		if len(got) == 0 || fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Errorf("%s: its %d loss lines differ from the directory's %d", kind, len(got), len(want))
 		}

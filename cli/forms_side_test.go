@@ -83,8 +83,8 @@ func TestFormsOfAcks(t *testing.T) {
 	changed(`("value":"[^"]{6})[^"]*`, `$1`).loses(0).notRead("a.jsonl", "values")
 	changed(`"value":"`, `${0}x`).loses(0).notRead("a.jsonl", "values")
 	runForm(t, h.gone, "--acks", "a.jsonl", "acks.jsonl").loses(100).notRead("a.jsonl")
-	changed(`"value"`, `"payload"`).exits(exit.ExitUsage).says("value")
-	changed(`"all"`, `"quorum"`).exits(exit.ExitUsage).says("quorum")
+	changed(`"value"`, `"payload"`).exits(exit.Usage).says("value")
+	changed(`"all"`, `"quorum"`).exits(exit.Usage).says("quorum")
 }
 
 func TestFormsOfManifests(t *testing.T) {
@@ -114,7 +114,7 @@ func TestFormsOfManifests(t *testing.T) {
 	inside := put("top/copies/SUMS", fmt.Sprintf("%s%064d  ./SUMS\n", found, 0))
 	runForm(t, "manifest", "top/copies", "--verify", inside).exits(0)
 	put("top/copies/meta.properties", take("top/copies/meta.properties")+"#")
-	runForm(t, "manifest", "top/copies", "--verify", inside).exits(exit.ExitFindings).says("changed")
+	runForm(t, "manifest", "top/copies", "--verify", inside).exits(exit.Findings).says("changed")
 }
 
 func TestFormsOfSettings(t *testing.T) {
@@ -122,13 +122,13 @@ func TestFormsOfSettings(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const flag = "--server-properties"
 	for name, text := range encodings("min.insync.replicas=two\n") {
-		runForm(t, h.held, flag, put(name, text)).exits(exit.ExitUsage).says("replicas=two is")
+		runForm(t, h.held, flag, put(name, text)).exits(exit.Usage).says("replicas=two is")
 	}
 	two := put("config/server.properties", "min.insync.replicas=2\n")
-	runForm(t, h.held, flag, put("config/log4j.properties", "log4j.rootLogger=INFO\n")).exits(exit.ExitUsage)
+	runForm(t, h.held, flag, put("config/log4j.properties", "log4j.rootLogger=INFO\n")).exits(exit.Usage)
 	runForm(t, h.held, flag, "config").equals(runForm(t, h.held, "--min-isr", "2"))
-	runForm(t, h.held, flag, two, put("other", "node.id=2\n")).exits(exit.ExitUsage).says("is 2 by")
-	runForm(t, h.held, flag, put("env", "KAFKA_MIN_INSYNC_REPLICAS=2\n")).exits(exit.ExitUsage).says("spell it")
+	runForm(t, h.held, flag, two, put("other", "node.id=2\n")).exits(exit.Usage).says("is 2 by")
+	runForm(t, h.held, flag, put("env", "KAFKA_MIN_INSYNC_REPLICAS=2\n")).exits(exit.Usage).says("spell it")
 	for name, text := range encodings(`[{"startOffset":0,"endOffset":9}]` + "\n") {
 		runForm(t, "check", h.held, "--remote-segments", "absent-0="+put(name, text)).notRead(name, "absent-0")
 	}
@@ -157,6 +157,6 @@ func TestFormsOfFlags(t *testing.T) {
 		runForm(t, verb, h.held, "--partition", "0,77").notRead("--partition 77")
 	}
 	runForm(t, h.held, "--broker", "7=elsewhere").notRead("elsewhere")
-	runForm(t, "dump", h.held, "--offsets", "1", "--offsets", "2").exits(exit.ExitUsage).says("twice")
-	runForm(t, "dump", h.held, "--records", "--where", "timestamp > 1796003529").exits(exit.ExitUsage).says("seconds")
+	runForm(t, "dump", h.held, "--offsets", "1", "--offsets", "2").exits(exit.Usage).says("twice")
+	runForm(t, "dump", h.held, "--records", "--where", "timestamp > 1796003529").exits(exit.Usage).says("seconds")
 }

@@ -101,7 +101,7 @@ func (r formResult) facts() []string {
 
 func (r formResult) equals(clean formResult) formResult {
 	r.t.Helper()
-	if got, want := r.facts(), clean.facts(); clean.code > exit.ExitFindings || !slices.Equal(got, want) {
+	if got, want := r.facts(), clean.facts(); clean.code > exit.Findings || !slices.Equal(got, want) {
 		r.t.Errorf("exit %d, clean %d; %d lines, clean %d; not in the clean result: %.3000s\n%.400s", r.code, clean.code, len(got), len(want),
 			strings.Join(slices.DeleteFunc(got, func(s string) bool { return slices.Contains(want, s) }), "\n"), r.output)
 	}
@@ -129,7 +129,7 @@ func (r formResult) exits(code int) formResult {
 func (r formResult) notRead(texts ...string) formResult {
 	r.t.Helper()
 	r.output = fmt.Sprint(r.of("error"))
-	return r.exits(r.code&exit.ExitFindings | exit.ExitIncomplete).says(texts...)
+	return r.exits(r.code&exit.Findings | exit.Incomplete).says(texts...)
 }
 
 func (r formResult) loses(want int) formResult {

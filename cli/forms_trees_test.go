@@ -31,7 +31,7 @@ func (h *handover) testFolders(t *testing.T) {
 		runForm(t, sure(filepath.Glob("copies/*"))...).notRead(h.holder, "mounted")
 		for _, verb := range []string{"", "loss", "diff", "check", "epochs", "txns", "history", "groups", "predict start", "predict leader", "predict catchup", "export --lost"} {
 			code, out, errs := kafsck(append(strings.Fields(verb), "copies")...)
-			if text := "\n" + out + errs; code&exit.ExitIncomplete == 0 || strings.Contains(text, "\nOK ") || !strings.Contains(text, h.holder) {
+			if text := "\n" + out + errs; code&exit.Incomplete == 0 || strings.Contains(text, "\nOK ") || !strings.Contains(text, h.holder) {
 				t.Errorf("kafsck %s: exit %d%s", verb, code, text)
 			}
 		}
@@ -66,7 +66,7 @@ func (h *handover) testFolders(t *testing.T) {
 		if r := runForm(t, "copies").loses(100).says("copies of one directory"); strings.Contains(r.output, "duplicate-partition-dirs") {
 			t.Error("two copies are taken for two disks")
 		}
-		runForm(t, "predict", "start", "copies").exits(exit.ExitFindings)
+		runForm(t, "predict", "start", "copies").exits(exit.Findings)
 	})
 	form(t, "large checkpoint", func(t *testing.T) {
 		var text strings.Builder
@@ -94,7 +94,7 @@ func (h *handover) testSegments(t *testing.T) {
 		put(segment+".1.gz", gzipped(take(segment)))
 		put(segment, "")
 		runForm(t, "copies").loses(100)
-		runForm(t, "check", "copies").exits(exit.ExitFindings).says(".log.1.gz", "bring it back")
+		runForm(t, "check", "copies").exits(exit.Findings).says(".log.1.gz", "bring it back")
 	})
 	form(t, "copy beside the segment", func(t *testing.T) {
 		linkTree(h.held, "copies")

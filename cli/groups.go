@@ -21,9 +21,9 @@ import (
 )
 
 type groupsOptions struct {
-	input   input.InputOptions
+	input   input.Options
 	leaders leaderFlag
-	groups  input.GlobFlag
+	groups  input.Patterns
 	asOf    asOfFlag
 	members bool
 	all     bool
@@ -118,7 +118,7 @@ func runGroups(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *groupsOptions) error {
 	// --topic and --partition choose positions: the directories of other topics do not matter,
 	// and __consumer_offsets always does.
-	in := input.InputOptions{Brokers: o.input.Brokers}
+	in := input.Options{Brokers: o.input.Brokers}
 	s, err := openCase(a, cmd, c, args, &in, incident.Options{Leaders: o.leaders})
 	if err != nil {
 		return err
@@ -153,23 +153,23 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		failed = slices.Concat(failed, p.Errors)
 	}
 	if len(failed) > 0 {
-		a.Fail(exit.ExitIncomplete)
+		a.Fail(exit.Incomplete)
 	}
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
-	homeless := o.homeless(s.inc, g, views)
-	if len(homeless) > 0 {
-		a.Fail(exit.ExitIncomplete)
+	missing := o.missingGroups(s.inc, g, views)
+	if len(missing) > 0 {
+		a.Fail(exit.Incomplete)
 	} else {
 		var found []input.Matcher
 		for _, v := range views {
-			found = append(found, input.Named(v.Group))
+			found = append(found, input.MatchName(v.Group))
 		}
 		s.notUsed(o.groups.Unmatched("--group", found))
 	}
 	a.Fail(verdict.GroupsStatus(g, views))
-	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: homeless,
+	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: missing,
 		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0}
 	switch {
 	case a.JSON:
@@ -186,7 +186,7 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	s.progress.Finish()
 	s.explainErrors()
 	a.ComplainAll(failed)
-	return done(ctx, err)
+	return finishError(ctx, err)
 }
 
 func (o *groupsOptions) filter() incident.GroupFilter {
@@ -214,9 +214,9 @@ func (o *groupsOptions) onePartition(views incident.GroupViews) error {
 	return nil
 }
 
-// homeless are groups asked for by name that were not found because their partition of
+// missingGroups are groups asked for by name that were not found because their partition of
 // __consumer_offsets is not among the inputs.
-func (o *groupsOptions) homeless(inc *incident.Incident, g *incident.Groups, views incident.GroupViews) []string {
+func (o *groupsOptions) missingGroups(inc *incident.Incident, g *incident.Groups, views incident.GroupViews) []string {
 	var out []string
 	for _, name := range o.groups {
 		if strings.ContainsAny(name, `*?[\,`) || slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Group == name }) {

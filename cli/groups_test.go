@@ -70,7 +70,7 @@ func TestGroupsFailedReads(t *testing.T) {
 				continue
 			}
 			failed++
-			if code&exit.ExitIncomplete == 0 || code > 3 {
+			if code&exit.Incomplete == 0 || code > 3 {
 				t.Errorf("%s of %s fails: exit code %d\n%s%s", op, name, code, out, errs)
 			}
 			if !strings.Contains(out+errs, "input/output error") {

@@ -17,7 +17,7 @@ import (
 )
 
 type historyOptions struct {
-	input    input.InputOptions
+	input    input.Options
 	judge    judgeOptions
 	all      bool
 	csv      bool
@@ -109,7 +109,7 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 	if !o.all && len(opt.ServerLogs) > 0 {
 		r.elections.NeedTruncated(s.inc, o.input.Selects)
 	}
-	if err := r.known(); err != nil {
+	if err := r.checkSelection(); err != nil {
 		return err
 	}
 	s.notUsed(o.input.Unmatched(c, input.MetadataPartitions(s.inc)...))
@@ -135,7 +135,7 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 				s.scope.Errors += len(p.Errors) - read
 			}
 			if len(p.Errors) > 0 {
-				a.Fail(exit.ExitIncomplete)
+				a.Fail(exit.Incomplete)
 			}
 			failed = append(failed, p.Errors...)
 		}
@@ -146,7 +146,7 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 	}
 	for _, h := range r.histories {
 		if len(h.Errors) > 0 {
-			a.Fail(exit.ExitIncomplete)
+			a.Fail(exit.Incomplete)
 			s.scope.Errors += len(h.Errors)
 		}
 		a.Fail(verdict.MetadataStatus(h))
@@ -182,11 +182,11 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		for _, n := range line.Notes {
 			a.Complain("note: %s", n)
 		}
-		return done(ctx, rows.CSV(a.Stdout))
+		return finishError(ctx, rows.CSV(a.Stdout))
 	}
 	t.Timeline, t.Others = rows, r.elections.Others
 	t.Notes(c.Notes)
-	return done(ctx, t.Print(a.Stdout))
+	return finishError(ctx, t.Print(a.Stdout))
 }
 
 // historyRun is the working state of one run.
@@ -211,7 +211,7 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 		return nil, s.nothingFound(args)
 	}
 	if len(c.Errors) > 0 {
-		r.app.Fail(exit.ExitIncomplete)
+		r.app.Fail(exit.Incomplete)
 	}
 	opt.Compare = true
 	opt.Match = r.reads
@@ -221,7 +221,7 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 	s.inc.VerifyAcks(cmd.Context())
 	c.Notes = append(c.Notes, s.inc.Notes...)
 	if len(s.inc.Errors) > 0 {
-		r.app.Fail(exit.ExitIncomplete)
+		r.app.Fail(exit.Incomplete)
 	}
 	s.scope.Brokers = len(c.Brokers)
 	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
@@ -229,8 +229,8 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 	return s, nil
 }
 
-// known makes sure that --topic and --partition name something.
-func (r *historyRun) known() error {
+// checkSelection makes sure that --topic and --partition name something.
+func (r *historyRun) checkSelection() error {
 	if len(r.o.input.Topics)+len(r.o.input.Partitions) == 0 {
 		return nil
 	}

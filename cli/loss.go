@@ -14,7 +14,7 @@ import (
 )
 
 type lossOptions struct {
-	input input.InputOptions
+	input input.Options
 	judge judgeOptions
 }
 
@@ -53,7 +53,7 @@ func lossCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		return err
 	}
 	defer s.close()
-	return s.give(ctx, answer{
+	return s.writeOutput(ctx, verbOutput{
 		verb: "loss", judged: true,
 		verdict: &verdict.Case{Question: verdict.Question{LossOnly: true}},
 		lines: func(j *report.JSON, p *incident.Partition) {

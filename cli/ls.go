@@ -14,7 +14,7 @@ import (
 	"kafsck/report"
 )
 
-type lsOptions struct{ input input.InputOptions }
+type lsOptions struct{ input input.Options }
 
 func newLsCommand(a *console.App) *cobra.Command {
 	o := &lsOptions{}
@@ -73,5 +73,5 @@ func lsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.C
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
-	return done(ctx, t.Print(a.Stdout))
+	return finishError(ctx, t.Print(a.Stdout))
 }

@@ -100,7 +100,7 @@ func TestRecordedAnswers(t *testing.T) {
 					for _, d := range w.Divergences {
 						expect = append(expect, divergence(d))
 						if d["kind"] != "behind" && d["kind"] != "compaction" {
-							bad = exit.ExitFindings
+							bad = exit.Findings
 						}
 					}
 					name, _, _ := strings.Cut(p, "#")
@@ -147,7 +147,7 @@ func TestHostileNames(t *testing.T) {
 		for _, extra := range [][]string{nil, {"--json"}, {"--quiet"}} {
 			run := slices.Concat(args, extra, []string{dir, filepath.Join(dir, "missing\x1b[31m")})
 			code, stdout, stderr := kafsck(run...)
-			if code == exit.ExitBug {
+			if code == exit.Bug {
 				t.Fatalf("%q: %s", run, stderr)
 			}
 			for _, text := range []string{stdout, stderr} {
@@ -193,7 +193,7 @@ func TestManyPartitions(t *testing.T) {
 		}
 	}
 	code, out, _ := kafsck(dir)
-	if code != exit.ExitFindings || strings.Count(out, "\n") > 20 {
+	if code != exit.Findings || strings.Count(out, "\n") > 20 {
 		t.Errorf("exit code %d, %d lines:\n%s", code, strings.Count(out, "\n"), out)
 	}
 	if !strings.HasPrefix(out, "LOST?  6,000 records that may have been committed, in 60 partitions\n") || !strings.Contains(out, "Next: kafsck export --lost") {
@@ -217,7 +217,7 @@ func TestInterrupted(t *testing.T) {
 			var out, errs bytes.Buffer
 			a := &console.App{Stdout: &out, Stderr: &errs}
 			run := slices.Concat(args, extra, []string{dir})
-			if code := reportError(a, execute(ctx, a, run)); code != exit.ExitInterrupted || strings.Contains(out.String(), "summary") || strings.Contains(out.String(), "Checked:") {
+			if code := reportError(a, execute(ctx, a, run)); code != exit.Interrupted || strings.Contains(out.String(), "summary") || strings.Contains(out.String(), "Checked:") {
 				t.Errorf("%q: exit code %d, %s%s", run, code, out.String(), errs.String())
 			}
 		}
@@ -227,7 +227,7 @@ func TestInterrupted(t *testing.T) {
 func TestBugOfOurs(t *testing.T) {
 	var errs bytes.Buffer
 	a := &console.App{Stderr: &errs}
-	if code := guard(a, func() int { panic("broken invariant \x1b") }); code != exit.ExitBug {
+	if code := guard(a, func() int { panic("broken invariant \x1b") }); code != exit.Bug {
 		t.Errorf("exit code %d", code)
 	}
 	if got := errs.String(); !strings.HasPrefix(got, "kafsck: a bug of ours: broken invariant \\x1b\n") || !strings.Contains(got, "main_test.go") {
@@ -243,7 +243,7 @@ func TestResultCannotBeWritten(t *testing.T) {
 	dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-a")
 	for _, args := range [][]string{{dir}, {"ls", dir}, {"diff", "--json", dir}, {"loss", dir}, {"completion", "bash"}, {"--help"}} {
 		var errs bytes.Buffer
-		if code := Main(args, strings.NewReader(""), failing{io.ErrShortWrite}, &errs); code&exit.ExitIncomplete == 0 || !strings.Contains(errs.String(), "writing the result") {
+		if code := Main(args, strings.NewReader(""), failing{io.ErrShortWrite}, &errs); code&exit.Incomplete == 0 || !strings.Contains(errs.String(), "writing the result") {
 			t.Errorf("%q: exit code %d, %s", args, code, errs.String())
 		}
 	}

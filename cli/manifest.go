@@ -9,7 +9,7 @@ import (
 )
 
 func newManifestCommand(a *console.App) *cobra.Command {
-	o := &manifestrun.ManifestOptions{}
+	o := &manifestrun.Options{}
 	cmd := &cobra.Command{
 		Use:   "manifest PATH... [--out FILE | --verify FILE]",
 		Short: "Record or verify the SHA-256 of every input file",
@@ -41,7 +41,7 @@ written to while it is read has no checksum: stop its broker, or copy first.` + 
 			if o.Out != "" && a.JSON {
 				return exit.Usagef("--out writes a list for sha256sum, --json prints lines; give one of them")
 			}
-			return manifestrun.RunManifest(cmd.Context(), a, args, o)
+			return manifestrun.Run(cmd.Context(), a, args, o)
 		},
 	}
 	cmd.Flags().StringVar(&o.Out, "out", "", "write the list to the new `FILE` instead of standard output")

@@ -106,7 +106,7 @@ func runShown(t *testing.T, dir, command string) string {
 	cmd := exec.Command("sh", "-c", command)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "COLUMNS=")
 	out, err := cmd.CombinedOutput()
-	if findings := strings.HasPrefix(command, "kafsck ") && cmd.ProcessState.ExitCode() == exit.ExitFindings; err != nil && !findings {
+	if findings := strings.HasPrefix(command, "kafsck ") && cmd.ProcessState.ExitCode() == exit.Findings; err != nil && !findings {
 		t.Errorf("%s: %v\n%s", command, err, out)
 	}
 	return string(out)

@@ -12,13 +12,13 @@ import (
 	"kafsck/internal/visible"
 )
 
-// againOf returns the function that writes the command line of another verb
+// followUpCommand returns the function that writes the command line of another verb
 // over the same inputs, with the flags of this call that the other verb knows too and
 // that decide what is looked at, who rules, and by what evidence. Without them the next
 // command would give another answer than this one.
-func againOf(cmd *cobra.Command, args []string) func(verb string, extra ...string) string {
+func followUpCommand(cmd *cobra.Command, args []string) func(verb string, extra ...string) string {
 	return func(verb string, extra ...string) string {
-		words := againWords(cmd, verb, extra)
+		words := followUpWords(cmd, verb, extra)
 		for _, a := range args {
 			words = append(words, input.NotFlag(a))
 		}
@@ -26,14 +26,14 @@ func againOf(cmd *cobra.Command, args []string) func(verb string, extra ...strin
 	}
 }
 
-// againWords is such a command line without its PATHs.
-func againWords(cmd *cobra.Command, verb string, extra []string) []string {
+// followUpWords is such a command line without its PATHs.
+func followUpWords(cmd *cobra.Command, verb string, extra []string) []string {
 	words := []string{"kafsck"}
 	if verb != "" {
 		words = append(words, verb)
 	}
 	words = append(words, extra...)
-	words = append(words, carried(cmd, verbOf(cmd.Root(), words[1:]), extra)...)
+	words = append(words, carriedFlags(cmd, verbOf(cmd.Root(), words[1:]), extra)...)
 	if dir, _ := cmd.Flags().GetString("tmp-dir"); dir != "" {
 		words = append(words, "--tmp-dir", dir)
 	}
@@ -56,9 +56,9 @@ func verbOf(root *cobra.Command, words []string) *cobra.Command {
 // carriedValues are the flags with one value that another verb needs for the same answer.
 var carriedValues = []string{"min-isr", "server-properties", "acks", "server-log-zone", maxTimeoutFlag, "kafka", "prefer", "manifest"}
 
-// carried are the flags of a call that a verb must have again. Partitions that extra words
+// carriedFlags are the flags of a call that a verb must have again. Partitions that extra words
 // name take the place of those of the call.
-func carried(cmd, verb *cobra.Command, extra []string) []string {
+func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 	var flags []string
 	named := slices.Contains(extra, "--partition")
 	cmd.Flags().Visit(func(f *pflag.Flag) {
@@ -74,7 +74,7 @@ func carried(cmd, verb *cobra.Command, extra []string) []string {
 			for name, id := range sorted(*v) {
 				flags = append(flags, "--leader", name+"="+fmt.Sprint(id))
 			}
-		case *input.GlobFlag:
+		case *input.Patterns:
 			if named || f.Name != "topic" && f.Name != "partition" {
 				return
 			}
@@ -113,7 +113,7 @@ func carried(cmd, verb *cobra.Command, extra []string) []string {
 
 // again is againOf, with the steps that unpack archives in front of a verb that needs directories.
 func (s *session) again(cmd *cobra.Command, args []string) func(verb string, extra ...string) string {
-	plain, packed := againOf(cmd, args), input.ArchivesOf(s.c)
+	plain, packed := followUpCommand(cmd, args), input.ArchivesOf(s.c)
 	if len(packed) == 0 {
 		return plain
 	}
@@ -123,7 +123,7 @@ func (s *session) again(cmd *cobra.Command, args []string) func(verb string, ext
 		if !input.NeedsDisk([]string{verb}, func(name string) bool { return slices.Contains(extra, "--"+name) }) {
 			return plain(verb, extra...)
 		}
-		words := againWords(cmd, verb, extra)
+		words := followUpWords(cmd, verb, extra)
 		if i := slices.Index(words, "--manifest"); i >= 0 {
 			words = slices.Delete(words, i, i+2) // it lists the archives
 		}

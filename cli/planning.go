@@ -29,7 +29,7 @@ func (s *session) planning() *planning { return &planning{s: s, hashing: &consol
 func (p *planning) seen(x *incident.Partition) {
 	p.s.scope.Add(x, verdict.AbsentBrokers(x))
 	if p.unread = append(p.unread, x.Errors...); len(x.Errors) > 0 {
-		p.s.app.Fail(exit.ExitIncomplete)
+		p.s.app.Fail(exit.Incomplete)
 	}
 }
 
@@ -63,12 +63,12 @@ func (p *planning) print(ctx context.Context, verb string, lines func(*report.JS
 		j.Errors(failed)
 		lines(j)
 		j.Summary(&p.s.scope, a.Bits, false)
-		return done(ctx, j.Err())
+		return finishError(ctx, j.Err())
 	}
 	if a.ComplainAll(failed); a.Quiet {
 		return nil
 	}
-	return done(ctx, text(a.Stdout))
+	return finishError(ctx, text(a.Stdout))
 }
 
 // planFailed gives a plan that could not be made its exit code.
@@ -83,7 +83,7 @@ func planFailed(err error) error {
 		return exit.Usagef("%s", x)
 	}
 	if _, ok := errors.AsType[*repair.Running](err); ok || repair.Changed(err) || errors.Is(err, manifest.ErrChanging) {
-		return &exit.Failure{exit.ExitRefused, err}
+		return &exit.Failure{Bits: exit.Refused, Err: err}
 	}
-	return &exit.Failure{exit.ExitIncomplete, err}
+	return &exit.Failure{Bits: exit.Incomplete, Err: err}
 }

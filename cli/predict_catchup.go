@@ -24,7 +24,7 @@ import (
 )
 
 type catchupOptions struct {
-	input          input.InputOptions
+	input          input.Options
 	judge          judgeOptions
 	follower       int32
 	throttle       rateFlag
@@ -169,11 +169,11 @@ func catchupCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		return s.endJSON(ctx, j, false)
 	case a.Quiet:
 		s.explainErrors()
-		return done(ctx, nil)
+		return finishError(ctx, nil)
 	}
 	s.explainErrors()
 	t := &report.Catchups{Paths: s.paths, Scope: &s.scope, Plan: plan, InForce: s.inc.ThrottlesInForce(plan), Follower: how.Follower, Version: how.Version, Assumed: !cmd.Flags().Changed("kafka"), Clusters: s.inc.Clusters, All: o.all}
-	return done(ctx, t.Print(a.Stdout))
+	return finishError(ctx, t.Print(a.Stdout))
 }
 
 // unreadReplicas are the followers of a partition of which nothing is known because they could not be

@@ -22,7 +22,7 @@ import (
 )
 
 type predictLeaderOptions struct {
-	input      input.InputOptions
+	input      input.Options
 	judge      judgeOptions
 	kafka      versionFlag
 	withRepair string
@@ -126,7 +126,7 @@ func predictLeaderCase(ctx context.Context, a *console.App, cmd *cobra.Command, 
 	}
 	t := &report.Leaders{Paths: s.paths, Scope: &s.scope, All: o.all, Out: o.out, Part: len(o.input.Partitions)+len(o.input.Topics) > 0}
 	var failed error
-	err = s.give(ctx, answer{
+	err = s.writeOutput(ctx, verbOutput{
 		verb: "predict leader", judged: true,
 		bits: func(p *incident.Partition) verdict.Status {
 			t.Add(p)

@@ -18,7 +18,7 @@ import (
 )
 
 type predictStartOptions struct {
-	input     input.InputOptions
+	input     input.Options
 	judge     judgeOptions
 	kafka     versionFlag
 	clean     bool
@@ -98,13 +98,13 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	}
 	starts, err := s.inc.Start(ctx, how)
 	if err != nil {
-		return done(ctx, err)
+		return finishError(ctx, err)
 	}
 	s.inc.ExpectStarts(starts)
 	if missing := s.inc.MissingPartitions(); len(missing) > 0 {
 		s.inc.Errors = append(s.inc.Errors, missing...)
 		s.scope.Errors += len(missing)
-		a.Fail(exit.ExitIncomplete)
+		a.Fail(exit.Incomplete)
 	}
 	for _, b := range starts.Brokers {
 		a.Fail(verdict.StartStatus(verdict.NodeEffects(b)))
@@ -115,7 +115,7 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 			}
 		}
 	}
-	return s.give(ctx, answer{
+	return s.writeOutput(ctx, verbOutput{
 		verb: "predict start",
 		bits: func(p *incident.Partition) verdict.Status { return verdict.StartStatus(new(verdict.StartTally).Add(p)) },
 		whole: func(j *report.JSON) {

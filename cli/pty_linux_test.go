@@ -247,7 +247,7 @@ func browserOnAClosedTerminal(t *testing.T, program string) {
 	r.other.Close()
 	r.ends()
 
-	for signal, want := range map[syscall.Signal]int{syscall.SIGHUP: exit.ExitHungUp, syscall.SIGTERM: exit.ExitTerminated} {
+	for signal, want := range map[syscall.Signal]int{syscall.SIGHUP: exit.HungUp, syscall.SIGTERM: exit.Terminated} {
 		r = runOnTerminal(t, program, "tui", dir)
 		r.sees("LOST: 100")
 		if err := r.cmd.Process.Signal(signal); err != nil {
@@ -274,7 +274,7 @@ func browserThatCannotOpen(t *testing.T, program string) {
 	r := runOnTerminal(t, program, "tui", t.TempDir())
 	r.sees("NOT READ")
 	r.typed("q")
-	if code := r.ends(); code != exit.ExitIncomplete {
+	if code := r.ends(); code != exit.Incomplete {
 		t.Errorf("exit code %d", code)
 	}
 	r.restored()
@@ -295,7 +295,7 @@ func TestBrowserAfterACrash(t *testing.T) {
 		}
 		a := &console.App{Stdin: terminal, Stdout: terminal, RawOut: terminal, Stderr: &errs, RawErr: terminal}
 		err = runBrowser(t.Context(), a, browse{
-			cmd: newTUICommand(a), args: []string{"x"}, input: &input.InputOptions{},
+			cmd: newTUICommand(a), args: []string{"x"}, input: &input.Options{},
 			discover: func() (*logdir.Case, error) { panic("broken invariant") },
 		})
 		code = reportError(a, err)
@@ -307,7 +307,7 @@ func TestBrowserAfterACrash(t *testing.T) {
 			t.Errorf("the mode of the terminal is %+v, was %+v", after, before)
 		}
 	})
-	if code != exit.ExitBug || !strings.Contains(errs.String(), "a bug of ours: broken invariant") || !strings.Contains(errs.String(), "pty_linux_test.go") {
+	if code != exit.Bug || !strings.Contains(errs.String(), "a bug of ours: broken invariant") || !strings.Contains(errs.String(), "pty_linux_test.go") {
 		t.Errorf("exit code %d, %s", code, errs.String())
 	}
 	if s := string(got); strings.LastIndex(s, altScreenOff) < strings.LastIndex(s, altScreenOn) || strings.LastIndex(s, cursorOn) < strings.LastIndex(s, "\x1b[?25l") {

@@ -37,12 +37,12 @@ read-only and never changed; putting a file in place is left to you.`,
 	cmd.AddCommand(newRepairPlanCommand(a))
 	cmd.AddCommand(newRepairApplyCommand(a))
 	cmd.AddCommand(newRepairUndoCommand(a))
-	refuseArgs(cmd)
+	wrapArgErrors(cmd)
 	return cmd
 }
 
 type repairEpochsOptions struct {
-	input    input.InputOptions
+	input    input.Options
 	out      string
 	with     []string
 	source   string
@@ -106,7 +106,7 @@ func runRepairEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
 		return exit.Usagef("%s is a file: the checkpoint belongs to a partition directory", args[0])
 	}
-	a.Left = console.NothingWritten
+	a.Aftermath = console.NothingWritten
 	inputs := slices.Concat(args, o.with)
 	var keepOut []string
 	for _, in := range inputs {
@@ -115,7 +115,7 @@ func runRepairEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 		}
 	}
 	if err := apply.MayCreate(o.out, keepOut); err != nil {
-		return outcome(err)
+		return refusalOrFailure(err)
 	}
 	c, err := input.Discover(a, inputs, o.input.Brokers)
 	if err != nil {
@@ -124,24 +124,24 @@ func runRepairEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	return repairEpochsCase(ctx, a, cmd, c, args, o, keepOut)
 }
 
-// outcome gives a refusal its exit code.
-func outcome(err error) error {
+// refusalOrFailure gives a refusal its exit code.
+func refusalOrFailure(err error) error {
 	if _, ok := errors.AsType[*apply.Refused](err); ok {
-		return &exit.Failure{exit.ExitRefused, err}
+		return &exit.Failure{Bits: exit.Refused, Err: err}
 	}
-	return &exit.Failure{exit.ExitIncomplete, err}
+	return &exit.Failure{Bits: exit.Incomplete, Err: err}
 }
 
 // repairEpochsCase runs the verb on discovered inputs. args
 // is the PATH, and keepOut begins with where it lies.
 func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *repairEpochsOptions, keepOut []string) error {
-	t := &repairrun.RepairTargets{Root: keepOut[0]}
+	t := &repairrun.EpochTargets{Root: keepOut[0]}
 	in := o.input
 	in.Partitions = t.Selected(c, &o.input)
 	if len(in.Partitions) == 0 {
 		c.Close()
 		if len(c.Errors) > 0 {
-			return &exit.Failure{exit.ExitIncomplete, c.Errors[0]}
+			return &exit.Failure{Bits: exit.Incomplete, Err: c.Errors[0]}
 		}
 		if len(o.input.Topics)+len(o.input.Partitions) == 0 {
 			return fmt.Errorf("no partition directory to repair in %s", args[0])
@@ -157,10 +157,10 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 	var files []report.RepairedFile
 	var aside []logdir.PathError // told, but no checkpoint rests on it
 	unread := slices.DeleteFunc(s.errors(), func(e logdir.PathError) bool {
-		if repairrun.Outside(c, &in, e.Path) {
+		if repairrun.IsUnselected(c, &in, e.Path) {
 			return true
 		}
-		beside := repairrun.NoPart(c, e.Path)
+		beside := repairrun.IsUnrelatedLink(c, e.Path)
 		if beside {
 			aside = append(aside, e)
 		}
@@ -180,7 +180,7 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 				unread = append(unread, logdir.PathError{Path: cp.Dir, Err: err})
 				break
 			}
-			plan.Notes = append(plan.Notes, repairrun.LiveWitnesses(plan)...)
+			plan.Notes = append(plan.Notes, repairrun.RunningBrokerNotes(plan)...)
 			files = append(files, s.paths.RepairedFile(p, plan))
 		}
 	}
@@ -191,22 +191,22 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 	var stop error
 	switch {
 	case len(unread) > 0 && !slices.ContainsFunc(unread, func(e logdir.PathError) bool { return !repair.Changed(e.Err) }):
-		files, a.Bits = nil, a.Bits&^exit.ExitIncomplete
-		stop = &exit.Failure{exit.ExitRefused, errors.New("an input changed while it was read; nothing was written")}
+		files, a.Bits = nil, a.Bits&^exit.Incomplete
+		stop = &exit.Failure{Bits: exit.Refused, Err: errors.New("an input changed while it was read; nothing was written")}
 	case len(unread) > 0:
-		a.Fail(exit.ExitIncomplete)
+		a.Fail(exit.Incomplete)
 		files = nil
-		stop = &exit.Failure{exit.ExitIncomplete, errors.New("nothing was written: not everything could be read")}
+		stop = &exit.Failure{Bits: exit.Incomplete, Err: errors.New("nothing was written: not everything could be read")}
 	default:
 		var unwritable []logdir.PathError
 		files, unwritable = t.Writable(files)
 		if aside = append(aside, unwritable...); len(aside) > 0 {
-			a.Fail(exit.ExitIncomplete)
+			a.Fail(exit.Incomplete)
 		}
-		if err := t.Write(o.out, o.changed, append(keepOut, repairrun.Around(c)...), files); err != nil {
-			stop = outcome(err)
+		if err := t.Write(o.out, o.changed, append(keepOut, repairrun.ParentDirs(c)...), files); err != nil {
+			stop = refusalOrFailure(err)
 		} else {
-			ctx = a.Written(ctx)
+			ctx = a.Committed(ctx)
 		}
 	}
 	return printRepairedEpochs(ctx, a, s, files, append(aside, unread...), stop, o.out)
@@ -234,7 +234,7 @@ func printRepairedEpochs(ctx context.Context, a *console.App, s *session, files 
 			j.Errors([]logdir.PathError{{Path: out, Err: stop}})
 		}
 		j.Summary(&s.scope, a.Bits, false)
-		if err := done(ctx, j.Err()); err != nil {
+		if err := finishError(ctx, j.Err()); err != nil {
 			return err
 		}
 		return stop
@@ -242,5 +242,5 @@ func printRepairedEpochs(ctx context.Context, a *console.App, s *session, files 
 		return stop
 	}
 	t := &report.RepairedEpochs{Paths: s.paths, Scope: &s.scope, Out: out, Files: files}
-	return done(ctx, t.Print(a.Stdout))
+	return finishError(ctx, t.Print(a.Stdout))
 }

@@ -89,19 +89,19 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, nam
 			return exit.Usagef("%v", err)
 		}
 	}
-	a.Left = console.NothingWritten
+	a.Aftermath = console.NothingWritten
 	if o.inPlace {
-		a.Left = console.NothingChanged
+		a.Aftermath = console.NothingChanged
 	}
 	began := time.Now()
-	done, err := applyPlan(ctx, a, plan, apply.Options{Out: o.out, KeepOut: repairrun.StillThere(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace})
+	done, err := applyPlan(ctx, a, plan, apply.Options{Out: o.out, KeepOut: repairrun.ExistingPaths(plan.Paths), Link: o.link, Resume: o.resume, InPlace: o.inPlace})
 	if _, failed := errors.AsType[*apply.Failed](err); failed && plan.Salvaged == nil {
 		err = fmt.Errorf("%w. The inputs are unchanged. If the plan was not edited, --skip its actions on this partition, and give that to kafsck salvage", err)
 	}
 	if err != nil {
 		return err
 	}
-	a.Written(ctx)
+	a.Committed(ctx)
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("repair apply")
@@ -122,13 +122,13 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, nam
 // applyFailure gives what ended a repair its exit code.
 func applyFailure(ctx context.Context, err error) error {
 	if _, ok := errors.AsType[*apply.Refused](err); ok {
-		return &exit.Failure{exit.ExitRefused, err}
+		return &exit.Failure{Bits: exit.Refused, Err: err}
 	}
 	if _, ok := errors.AsType[*apply.Failed](err); ok {
-		return &exit.Failure{exit.ExitFindings, err}
+		return &exit.Failure{Bits: exit.Findings, Err: err}
 	}
 	if ctx.Err() != nil {
-		return &exit.Failure{exit.ExitInterrupted, err}
+		return &exit.Failure{Bits: exit.Interrupted, Err: err}
 	}
-	return &exit.Failure{exit.ExitIncomplete, err}
+	return &exit.Failure{Bits: exit.Incomplete, Err: err}
 }

@@ -24,7 +24,7 @@ import (
 )
 
 type repairPlanOptions struct {
-	input      input.InputOptions
+	input      input.Options
 	judge      judgeOptions
 	kafka      versionFlag
 	only, skip []string
@@ -113,7 +113,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		return err
 	}
 	if o.out != "" {
-		a.Left = console.NothingWritten
+		a.Aftermath = console.NothingWritten
 	}
 	file, err := repairrun.NewPlanFile(o.out, args)
 	defer file.Close()
@@ -161,17 +161,17 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		return err
 	}
 	plan.Paths, plan.Manifest = args, s.scope.Manifest
-	if err := repairrun.DropUnfit(plan); err != nil {
+	if err := repairrun.DropInvalidActions(plan); err != nil {
 		return err
 	}
 	if err := file.Write(plan); err != nil {
 		return err
 	}
 	if verdict.PlanNeedsAttention(plan) {
-		a.Fail(exit.ExitFindings)
+		a.Fail(exit.Findings)
 	}
 	if o.out != "" {
-		ctx = a.Written(ctx)
+		ctx = a.Committed(ctx)
 	}
 	t.Plan, t.Notes = plan, notes
 	return work.print(ctx, "repair plan", func(j *report.JSON) { j.RepairPlan(plan) }, t.Print)
@@ -202,7 +202,7 @@ func (o *repairPlanOptions) truncations() ([]repair.Truncation, error) {
 		t := repair.Truncation{Typed: flag + " " + typed}
 		at := strings.LastIndexByte(typed, '@')
 		number, err := strconv.ParseInt(typed[at+1:], 10, bits)
-		if at < 0 || err != nil || number < 0 || !nameCopy(&t, typed[:at]) {
+		if at < 0 || err != nil || number < 0 || !parseReplica(&t, typed[:at]) {
 			return nil, exit.Usagef("%s: want [BROKER:]TOPIC-PARTITION@%s, such as 1:orders-0@%d", t.Typed, unit, map[bool]int{true: 7, false: 1200}[bits == 32])
 		}
 		if t.Offset = number; bits == 32 {
@@ -218,7 +218,7 @@ func (o *repairPlanOptions) rescans() ([]repair.Truncation, error) {
 	var out []repair.Truncation
 	for _, typed := range o.rescan {
 		t := repair.Truncation{Typed: "--rescan " + typed}
-		if !nameCopy(&t, typed) {
+		if !parseReplica(&t, typed) {
 			return nil, exit.Usagef("%s: want [BROKER:]TOPIC-PARTITION, such as 1:orders-0", t.Typed)
 		}
 		out = append(out, t)
@@ -226,8 +226,8 @@ func (o *repairPlanOptions) rescans() ([]repair.Truncation, error) {
 	return out, nil
 }
 
-// nameCopy takes [BROKER:]TOPIC-PARTITION apart, and reports whether it is that.
-func nameCopy(t *repair.Truncation, name string) bool {
+// parseReplica takes [BROKER:]TOPIC-PARTITION apart, and reports whether it is that.
+func parseReplica(t *repair.Truncation, name string) bool {
 	if broker, rest, ok := strings.Cut(name, ":"); ok {
 		id, err := strconv.ParseInt(broker, 10, 32)
 		if err != nil || id < 0 {

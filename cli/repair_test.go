@@ -66,7 +66,7 @@ func TestRepairFailedReads(t *testing.T) {
 				written := !errors.Is(statErr, fs.ErrNotExist)
 				text := stdout.String() + stderr.String()
 				switch {
-				case asked && code&exit.ExitIncomplete == 0:
+				case asked && code&exit.Incomplete == 0:
 					t.Errorf("%s %s: exit code %d\n%s", op, name, code, text)
 				case asked && written:
 					t.Errorf("%s %s: written all the same", op, name)
@@ -112,7 +112,7 @@ func TestRepairOtherNames(t *testing.T) {
 	}
 	out := filepath.Join(t.TempDir(), "out")
 	code, _, stderr := kafsck("repair", "epochs", dir, "--out", out)
-	if code != exit.ExitIncomplete || !strings.Contains(stderr, `bad\xff\xfe-1: its name is not UTF-8`) {
+	if code != exit.Incomplete || !strings.Contains(stderr, `bad\xff\xfe-1: its name is not UTF-8`) {
 		t.Errorf("exit code %d, %s", code, stderr)
 	}
 	if _, err := os.Stat(filepath.Join(out, "t-0", "leader-epoch-checkpoint")); err != nil {
@@ -166,7 +166,7 @@ func TestRepairWhileWritten(t *testing.T) {
 		if err != nil {
 			reportError(a, err)
 		}
-		if a.Bits != exit.ExitRefused || !strings.Contains(stderr.String(), "changed") {
+		if a.Bits != exit.Refused || !strings.Contains(stderr.String(), "changed") {
 			t.Errorf("%s at open %d: exit code %d, %s", c.file, c.open, a.Bits, stderr.String())
 		}
 		if _, err := os.Lstat(out); !errors.Is(err, fs.ErrNotExist) {

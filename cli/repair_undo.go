@@ -44,12 +44,12 @@ type undoneLine struct {
 }
 
 func runRepairUndo(ctx context.Context, a *console.App, path string) error {
-	a.Left = console.NothingChanged
+	a.Aftermath = console.NothingChanged
 	u, err := apply.Undo(ctx, path)
 	if err != nil {
 		return applyFailure(ctx, err)
 	}
-	a.Written(ctx)
+	a.Committed(ctx)
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("repair undo")

@@ -14,7 +14,7 @@ func (s scene) restore(actions int) {
 	plan := filepath.Join(s.TempDir(), "plan.json")
 	s.expect("repair plan --out "+plan, 1, fmt.Sprintf("^PLAN %d action", actions), "restore-metadata.*needs --confirm")
 	code, text := prose("repair", "apply", plan, "--confirm", "restore-metadata", "--in-place")
-	if code > exit.ExitFindings {
+	if code > exit.Findings {
 		s.Fatalf("exit code %d: %s", code, text)
 	}
 	s.remove("*.kafsck-*")

@@ -61,7 +61,7 @@ one screen.` + pathHelp + exitHelp(
 	}
 	cmd.SetVersionTemplate("kafsck {{.Version}}\n")
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
-		e := exit.Usagef("%s", flagComplaint(err))
+		e := exit.Usagef("%s", describeFlagError(err))
 		if near := nearFlag(cmd, err); near != "" {
 			e.Hint("did you mean --%s?", near)
 		}
@@ -85,14 +85,14 @@ one screen.` + pathHelp + exitHelp(
 	cmd.AddCommand(newLsCommand(a), newCheckCommand(a), newDiffCommand(a), newLossCommand(a), newEpochsCommand(a), newHistoryCommand(a), newTxnsCommand(a), newGroupsCommand(a), newPredictCommand(a), newDumpCommand(a), newRepairCommand(a), newSalvageCommand(a), newManifestCommand(a), newExportCommand(a), newExplainCommand(a), newDemoCommand(a), newTUICommand(a), newCompletionCommand(a))
 	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) { fmt.Fprint(cmd.OutOrStdout(), helpText(cmd)) })
 	cmd.SetHelpCommand(newHelpCommand())
-	refuseArgs(cmd)
-	ownDefaults(cmd)
+	wrapArgErrors(cmd)
+	hideStatedDefaults(cmd)
 	return cmd
 }
 
-// flagComplaint is what is wrong with a flag, in the words of a user: a number that does
+// describeFlagError is what is wrong with a flag, in the words of a user: a number that does
 // not parse is told without the name of the function that tried.
-func flagComplaint(err error) string {
+func describeFlagError(err error) string {
 	number, ok := errors.AsType[*strconv.NumError](err)
 	if !ok {
 		return err.Error()
@@ -133,22 +133,22 @@ func noCommand(cmd *cobra.Command, args []string) error {
 	return e.Hint("%s --help", cmd.CommandPath())
 }
 
-// ownDefaults leaves the saying of a default to the help texts that say it themselves.
-func ownDefaults(cmd *cobra.Command) {
+// hideStatedDefaults leaves the saying of a default to the help texts that say it themselves.
+func hideStatedDefaults(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if strings.Contains(f.Usage, "(default") {
 			f.DefValue = ""
 		}
 	})
 	for _, sub := range cmd.Commands() {
-		ownDefaults(sub)
+		hideStatedDefaults(sub)
 	}
 }
 
-// refuseArgs makes bad usage of whatever a command's argument rule refuses.
-func refuseArgs(cmd *cobra.Command) {
+// wrapArgErrors makes bad usage of whatever a command's argument rule refuses.
+func wrapArgErrors(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
-		refuseArgs(sub)
+		wrapArgErrors(sub)
 		rule := sub.Args
 		if rule == nil {
 			continue

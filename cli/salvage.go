@@ -19,7 +19,7 @@ import (
 )
 
 type salvageOptions struct {
-	input        input.InputOptions
+	input        input.Options
 	leaders      leaderFlag
 	prefer       string
 	kafka        versionFlag
@@ -109,9 +109,9 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 		return err
 	}
 	defer s.close()
-	version_ := broker.Version(o.kafka)
+	release := broker.Version(o.kafka)
 	if !cmd.Flags().Changed("kafka") && len(s.inc.Clusters) == 1 {
-		version_, _ = s.inc.Clusters[0].ReleaseFor(version_, false)
+		release, _ = s.inc.Clusters[0].ReleaseFor(release, false)
 	}
 	prefer, err := s.brokerOf("--prefer", o.prefer, &o.input)
 	if err != nil {
@@ -119,7 +119,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	}
 	work := s.planning()
 	plan, err := repair.Salvage(ctx, s.inc, repair.SalvageOptions{
-		Kafsck: version(), Kafka: version_, Now: time.Now(), Prefer: prefer, Typed: s.paths.Typed,
+		Kafsck: version(), Kafka: release, Now: time.Now(), Prefer: prefer, Typed: s.paths.Typed,
 		Seen:     work.seen,
 		Hash:     work.hash,
 		Progress: work.hashed,
@@ -138,7 +138,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 		return err
 	}
 	if o.plan != "" {
-		ctx = a.Written(ctx)
+		ctx = a.Committed(ctx)
 	}
 	s.scope.HotCopies = s.inc.HotCopies
 	t := &report.Salvage{Plan: plan, Paths: s.paths, Scope: &s.scope, File: o.plan, Args: args}
@@ -146,7 +146,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 		if t.Done, err = applyPlan(ctx, a, plan, apply.Options{Out: o.out, Link: o.link, Resume: o.resume, KeepOut: args}); err != nil {
 			return err
 		}
-		ctx = a.Written(ctx)
+		ctx = a.Committed(ctx)
 	}
 	return work.print(ctx, "salvage", func(j *report.JSON) { j.Salvage(plan, t.Done) }, t.Print)
 }
@@ -159,7 +159,7 @@ func (o *salvageOptions) beginOutput(ctx context.Context, a *console.App, inputs
 		}
 	}
 	if o.out+o.plan != "" {
-		a.Left = console.NothingWritten
+		a.Aftermath = console.NothingWritten
 	}
 	return repairrun.NewPlanFile(o.plan, inputs)
 }
@@ -167,14 +167,14 @@ func (o *salvageOptions) beginOutput(ctx context.Context, a *console.App, inputs
 // applyPlan carries the plan of a salvage out.
 func applyPlan(ctx context.Context, a *console.App, plan *repair.Plan, opt apply.Options) (*repair.Done, error) {
 	bar := &console.ApplyProgress{App: a}
-	opt.Kafsck, opt.Progress = version(), bar.At
+	opt.Kafsck, opt.Progress = version(), bar.Update
 	done, err := apply.Run(ctx, plan, opt)
 	bar.Finish()
 	if err != nil {
 		return nil, applyFailure(ctx, err)
 	}
 	if !done.Complete() {
-		a.Fail(exit.ExitFindings)
+		a.Fail(exit.Findings)
 	}
 	return done, nil
 }

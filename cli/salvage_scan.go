@@ -32,13 +32,13 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	case o.input.Manifest != "":
 		return exit.Usagef("--manifest is for salvage of PATHs: the plan of a scan has the SHA-256 of the file itself")
 	}
-	file, err := input.OpenScanned(o.scan)
+	file, err := input.OpenImage(o.scan)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
 	if file.Device && o.out+o.plan != "" {
-		return &exit.Failure{exit.ExitRefused, fmt.Errorf("%s is a device: copy it to a file first (dd, or ddrescue where sectors are bad), and scan that; nothing was written", o.scan)}
+		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s is a device: copy it to a file first (dd, or ddrescue where sectors are bad), and scan that; nothing was written", o.scan)}
 	}
 	var keepOut []string
 	for _, p := range append([]string{file.Dir}, args...) {
@@ -77,7 +77,7 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 		return exit.ErrInterrupted
 	}
 	if err != nil {
-		return &exit.Failure{exit.ExitIncomplete, err}
+		return &exit.Failure{Bits: exit.Incomplete, Err: err}
 	}
 	a.Fail(verdict.CarvingStatus(found))
 	if opt.Known != nil && !a.JSON {
@@ -85,18 +85,18 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 	}
 	t := &report.Carving{Carving: found, PlanFile: o.plan, Typed: args, WithOut: scanAgain(cmd, o, args)}
 	t.Join = func(partition string, dirs []string) string {
-		return againOf(cmd, append(slices.Clone(args), dirs...))("salvage", "--partition", partition, "--out", "joined")
+		return followUpCommand(cmd, append(slices.Clone(args), dirs...))("salvage", "--partition", partition, "--out", "joined")
 	}
 	if why := file.Changed(o.scan); why != "" {
 		found.KnownErrors = append(found.KnownErrors, logdir.PathError{Path: o.scan, Err: errors.New(why)})
-		a.Fail(exit.ExitIncomplete)
+		a.Fail(exit.Incomplete)
 	}
 	if opt.Hash && len(found.Logs) > 0 {
 		if err := writeCarved(ctx, a, t, plan, o, keepOut); err != nil {
 			return err
 		}
 		if t.NotWritten == "" {
-			ctx = a.Written(ctx)
+			ctx = a.Committed(ctx)
 		}
 	} else {
 		t.PlanFile = ""
@@ -110,12 +110,12 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 		j.Errors(found.KnownErrors)
 		scope := report.Scope{Partitions: len(found.Logs), Batches: found.Batches, Bytes: found.Size, BytesVerified: carvedBytes(found), Errors: len(found.Unread) + len(found.KnownErrors)}
 		j.Summary(&scope, a.Bits, false)
-		return done(ctx, j.Err())
+		return finishError(ctx, j.Err())
 	case a.Quiet:
 		return nil
 	}
 	a.ComplainAll(found.KnownErrors)
-	return done(ctx, t.Print(a.Stdout))
+	return finishError(ctx, t.Print(a.Stdout))
 }
 
 // writeCarved plans the logs, and writes the plan or carries it out.
@@ -127,7 +127,7 @@ func writeCarved(ctx context.Context, a *console.App, t *report.Carving, file *r
 	}
 	plan, err := t.Carving.Plan(repair.CarvePlanOptions{Kafsck: version(), Kafka: broker.Version(o.kafka), Now: time.Now()})
 	if err != nil {
-		return &exit.Failure{exit.ExitIncomplete, err}
+		return &exit.Failure{Bits: exit.Incomplete, Err: err}
 	}
 	t.Plan = plan
 	if file != nil {
@@ -147,7 +147,7 @@ func carvedBytes(t *repair.Carving) int64 {
 
 // scanAgain is the command line that writes what was found, with the flags of this one that matter for that.
 func scanAgain(cmd *cobra.Command, o *salvageOptions, args []string) string {
-	words := append([]string{"kafsck", "salvage", "--scan", o.scan}, carried(cmd, cmd, nil)...)
+	words := append([]string{"kafsck", "salvage", "--scan", o.scan}, carriedFlags(cmd, cmd, nil)...)
 	for _, p := range args {
 		words = append(words, input.NotFlag(p))
 	}

@@ -45,7 +45,7 @@ type session struct {
 
 // openCase reads the metadata of inputs that are discovered, and counts what
 // could not be read.
-func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.InputOptions, opt incident.Options) (*session, error) {
+func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.Options, opt incident.Options) (*session, error) {
 	s := &session{app: a, c: c}
 	if err := s.selectPartitions(args, in, opt.Leaders, !opt.Compare || opt.Files); err != nil {
 		c.Close()
@@ -62,7 +62,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	}
 	c.Errors = append(c.Errors, in.Unmatched(c)...)
 	if len(c.Errors) > 0 {
-		a.Fail(exit.ExitIncomplete)
+		a.Fail(exit.Incomplete)
 	}
 	opt.Match = in.Selects
 	if !opt.FilesOnly {
@@ -79,7 +79,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	s.inc = incident.Open(c, opt)
 	s.inc.VerifyAcks(cmd.Context())
 	if opt.Leadership == nil { // a prediction may ask what holds with nobody of the known as leader
-		if err := s.known(opt.Leaders); err != nil {
+		if err := s.checkLeaders(opt.Leaders); err != nil {
 			s.close()
 			return nil, err
 		}
@@ -93,7 +93,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 		s.inc.Errors = append(s.inc.Errors, s.inc.MissingPartitions()...)
 	}
 	if len(s.inc.Errors) > 0 {
-		a.Fail(exit.ExitIncomplete)
+		a.Fail(exit.Incomplete)
 	}
 	s.scope.Brokers = len(c.Brokers)
 	s.scope.MetadataLogs = s.metadataLogs()
@@ -109,7 +109,7 @@ func (s *session) close() {
 
 // selectPartitions makes sure that there is something to answer about, and that
 // every name on the command line means something.
-func (s *session) selectPartitions(args []string, in *input.InputOptions, leaders map[string]int32, mayBeEmpty bool) error {
+func (s *session) selectPartitions(args []string, in *input.Options, leaders map[string]int32, mayBeEmpty bool) error {
 	all, names := 0, map[string]bool{}
 	for p := range s.c.AllPartitions() {
 		all++
@@ -137,18 +137,18 @@ func (s *session) selectPartitions(args []string, in *input.InputOptions, leader
 	return nil
 }
 
-// known makes sure that the brokers which --leader names are some of the inputs, or of the metadata:
+// checkLeaders makes sure that the brokers which --leader names are some of the inputs, or of the metadata:
 // an id that nobody has would take the leader away that is known.
-func (s *session) known(leaders map[string]int32) error {
+func (s *session) checkLeaders(leaders map[string]int32) error {
 	for _, name := range slices.Sorted(maps.Keys(leaders)) {
-		if id := leaders[name]; !s.knows(id) {
+		if id := leaders[name]; !s.hasBroker(id) {
 			return exit.Usagef("--leader %s=%d: no broker %d, neither among the inputs (%s) nor in the metadata", name, id, id, strings.Join(brokerNames(s.c.Brokers), ", ")).Hint("a directory without meta.properties gets its id with --broker ID=PATH")
 		}
 	}
 	return nil
 }
 
-func (s *session) knows(id int32) bool {
+func (s *session) hasBroker(id int32) bool {
 	if slices.ContainsFunc(s.c.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id }) {
 		return true
 	}
@@ -172,7 +172,7 @@ const maxBrokerNames = 12
 
 // brokerOf finds the broker that a flag names by id or by folder: several are copies of one. An empty
 // name is none. One that no input has, or that has nothing of what is asked for, is bad usage.
-func (s *session) brokerOf(flag, name string, in *input.InputOptions) ([]*logdir.Broker, error) {
+func (s *session) brokerOf(flag, name string, in *input.Options) ([]*logdir.Broker, error) {
 	if name == "" {
 		return nil, nil
 	}
@@ -242,7 +242,7 @@ func (s *session) partitions(ctx context.Context, bits func(*incident.Partition)
 			s.scope.Add(p, verdict.AbsentBrokers(p))
 			s.app.Fail(bits(p))
 			if len(p.Errors) > 0 {
-				s.app.Fail(exit.ExitIncomplete)
+				s.app.Fail(exit.Incomplete)
 			}
 			if !yield(p) {
 				return
@@ -263,13 +263,13 @@ func (s *session) explainErrors() {
 	s.app.ComplainAll(list)
 }
 
-// done turns the end of a loop over partitions into the command's error.
-func done(ctx context.Context, err error) error {
+// finishError turns the end of a loop over partitions into the command's error.
+func finishError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
 	if err != nil {
-		return &exit.Failure{exit.ExitIncomplete, errors.Join(errors.New("writing the result"), err)}
+		return &exit.Failure{Bits: exit.Incomplete, Err: errors.Join(errors.New("writing the result"), err)}
 	}
 	return nil
 }
@@ -279,7 +279,7 @@ func (s *session) notUsed(errs []logdir.PathError) {
 	if len(errs) > 0 {
 		s.c.Errors = append(s.c.Errors, errs...)
 		s.scope.Errors += len(errs)
-		s.app.Fail(exit.ExitIncomplete)
+		s.app.Fail(exit.Incomplete)
 	}
 }
 
@@ -289,19 +289,19 @@ func (s *session) changes() []logdir.Note {
 	if s.read == nil {
 		return nil
 	}
-	var x input.Changed
+	var x input.Changes
 	for _, p := range input.AllPartitions(s.c) {
 		if p != p.LogDir.Metadata && !s.read(p.Topic, p.Partition) {
 			continue
 		}
 		for _, seg := range p.Segments {
 			if seg.Log != nil {
-				x.Look(seg.Log)
+				x.Check(seg.Log)
 			}
 		}
 	}
 	if s.late = x.Failed; len(s.late) > 0 {
-		s.app.Fail(exit.ExitIncomplete)
+		s.app.Fail(exit.Incomplete)
 	}
 	return x.Notes()
 }
@@ -318,10 +318,10 @@ func (s *session) growMemoryLimit() {
 }
 
 // newPaths tells the printers how to name things and how much to show.
-func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.InputOptions, serverLogs bool) *report.Paths {
+func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, serverLogs bool) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	return &report.Paths{
-		Typed: input.Locate(s.c), Again: s.again(cmd, args), Ambiguous: input.Ambiguous(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
+		Typed: input.Locate(s.c), Again: s.again(cmd, args), Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: serverLogs, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
 	}
 }

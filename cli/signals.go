@@ -13,28 +13,28 @@ import (
 	"kafsck/repair/apply"
 )
 
-// stopped is why a run ends before its time: a signal, with what it is called and the
+// stopSignal is why a run ends before its time: a signal, with what it is called and the
 // exit code, which is that of a shell for a program that the signal killed.
-type stopped struct {
+type stopSignal struct {
 	signal os.Signal
 	word   string
 	code   int
 }
 
-func (s *stopped) Error() string { return s.word }
+func (s *stopSignal) Error() string { return s.word }
 
 var (
-	interrupted = &stopped{os.Interrupt, "interrupted", exit.ExitInterrupted}
-	stopSignals = []*stopped{
+	interrupted = &stopSignal{os.Interrupt, "interrupted", exit.Interrupted}
+	stopSignals = []*stopSignal{
 		interrupted,
-		{syscall.SIGTERM, "terminated (SIGTERM)", exit.ExitTerminated},
-		{syscall.SIGHUP, "hung up (SIGHUP)", exit.ExitHungUp},
+		{syscall.SIGTERM, "terminated (SIGTERM)", exit.Terminated},
+		{syscall.SIGHUP, "hung up (SIGHUP)", exit.HungUp},
 	}
 )
 
-// oneStop is how long after the first signal others are the same one: a terminal that is closed
+// signalGrace is how long after the first signal others are the same one: a terminal that is closed
 // and timeout(1) send theirs twice, to the process and to its group.
-const oneStop = 200 * time.Millisecond
+const signalGrace = 200 * time.Millisecond
 
 // stopBySignal returns a context that ends with the first signal that asks the program to stop; its
 // cause is a *stopped. After that the usual way of dying is restored, so that a second one works
@@ -55,7 +55,7 @@ func stopBySignal() (ctx context.Context, end func()) {
 					cancel(s)
 				}
 			}
-			time.Sleep(oneStop)
+			time.Sleep(signalGrace)
 			signal.Stop(arrived)
 		case <-ctx.Done():
 		}
@@ -68,11 +68,11 @@ func stopBySignal() (ctx context.Context, end func()) {
 
 // reportSignal ends a run that a signal stopped: what happened, what is left, how to go on.
 func reportSignal(a *console.App, by error, err error) int {
-	s, ok := errors.AsType[*stopped](by)
+	s, ok := errors.AsType[*stopSignal](by)
 	if !ok {
 		s = interrupted
 	}
-	left := a.Left
+	left := a.Aftermath
 	if l, ok := errors.AsType[interface {
 		error
 		Left() string
@@ -86,8 +86,8 @@ func reportSignal(a *console.App, by error, err error) int {
 	return s.code
 }
 
-// decided reports whether a repair was refused, or failed, whatever signal came meanwhile.
-func decided(err error) bool {
+// isRepairOutcome reports whether a repair was refused, or failed, whatever signal came meanwhile.
+func isRepairOutcome(err error) bool {
 	if _, ok := errors.AsType[*apply.Refused](err); ok {
 		return true
 	}

@@ -38,7 +38,7 @@ func signalled(t *testing.T, program, folder string, signals []syscall.Signal, a
 	}
 	for i, s := range signals {
 		if i > 0 {
-			time.Sleep(2 * oneStop)
+			time.Sleep(2 * signalGrace)
 		}
 		if err := cmd.Process.Signal(s); err != nil {
 			t.Errorf("%q: %v", args, err)
@@ -75,7 +75,7 @@ func stoppedBySignals(t *testing.T, program string) {
 	}
 	write(t, filepath.Join(copies, "orders-0", "leader-epoch-checkpoint"), "half a block")
 	plan := filepath.Join(dir, "plan.json")
-	if code, _, errs := kafsck("repair", "plan", copies, "--out", plan); code != exit.ExitFindings {
+	if code, _, errs := kafsck("repair", "plan", copies, "--out", plan); code != exit.Findings {
 		t.Fatal(code, errs)
 	}
 	// A file that takes longer to read than this test lasts, and that takes no room.

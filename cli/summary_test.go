@@ -43,7 +43,7 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 
 	file := filepath.Join(t.TempDir(), "lost.jsonl")
 	code, out, errs := kafsck("export", "--lost", "--out", file, dir)
-	if code&exit.ExitIncomplete == 0 || !strings.Contains(errs, "safe (12)") || strings.Count(out+errs, "\n") > 40 {
+	if code&exit.Incomplete == 0 || !strings.Contains(errs, "safe (12)") || strings.Count(out+errs, "\n") > 40 {
 		t.Errorf("export: exit code %d\n%s%s", code, out, errs)
 	}
 	data, err := os.ReadFile(file)
@@ -88,7 +88,7 @@ func TestExportNamesWhatItLeftOut(t *testing.T) {
 		tmp := t.TempDir()
 		code, _, errs := kafsck("export", "--lost", "--out", tmp+"/"+out, dir)
 		data, err := os.ReadFile(filepath.Join(tmp, file))
-		if code != exit.ExitIncomplete || !strings.Contains(errs, "left out: div-unclean-longer-0") || !strings.Contains(string(data), `"left-out","partition":"div-unclean-longer-0"`) {
+		if code != exit.Incomplete || !strings.Contains(errs, "left out: div-unclean-longer-0") || !strings.Contains(string(data), `"left-out","partition":"div-unclean-longer-0"`) {
 			t.Errorf("%s: exit code %d, %v\n%s", out, code, err, errs)
 		}
 	}
@@ -98,7 +98,7 @@ func TestUnreadInputIsNeverOK(t *testing.T) {
 	dir := filepath.Join(fixture.Unpack(t, "base"), "B1")
 	for _, verb := range []string{"", "loss", "diff", "epochs", "check", "history", "groups"} {
 		code, out, _ := kafsck(append(strings.Fields(verb), dir, filepath.Join(dir, "missing"))...)
-		if code&exit.ExitIncomplete == 0 || strings.Contains("\n"+out, "\nOK ") {
+		if code&exit.Incomplete == 0 || strings.Contains("\n"+out, "\nOK ") {
 			t.Errorf("kafsck %s: exit code %d\n%s", verb, code, out)
 		}
 	}

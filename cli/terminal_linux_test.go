@@ -75,9 +75,9 @@ func TestNoEscapeSequences(t *testing.T) {
 	}
 	got := screen(t, func(terminal *os.File) {
 		a := &console.App{Stdout: terminal, Stderr: terminal, RawOut: terminal, RawErr: terminal}
-		p := a.NewProgress(console.Worthwhile)
+		p := a.NewProgress(console.MinBarBytes)
 		for range 4 {
-			p.Add(console.Worthwhile / 8)
+			p.Add(console.MinBarBytes / 8)
 			time.Sleep(250 * time.Millisecond)
 		}
 		p.Finish()
@@ -96,10 +96,10 @@ func TestProgressIsOutOfTheWay(t *testing.T) {
 		app   console.App
 		total int64
 	}{
-		{console.App{RawErr: &bytes.Buffer{}}, console.Worthwhile},
-		{console.App{RawErr: terminal}, console.Worthwhile - 1},
-		{console.App{RawErr: terminal, Quiet: true}, console.Worthwhile},
-		{console.App{RawErr: terminal, RawOut: terminal, JSON: true}, console.Worthwhile},
+		{console.App{RawErr: &bytes.Buffer{}}, console.MinBarBytes},
+		{console.App{RawErr: terminal}, console.MinBarBytes - 1},
+		{console.App{RawErr: terminal, Quiet: true}, console.MinBarBytes},
+		{console.App{RawErr: terminal, RawOut: terminal, JSON: true}, console.MinBarBytes},
 	} {
 		if p := c.app.NewProgress(c.total); p.Bar != nil {
 			t.Errorf("a bar is drawn for %+v", c)

@@ -17,7 +17,7 @@ import (
 
 // triageOptions are the flags of kafsck PATH...
 type triageOptions struct {
-	input input.InputOptions
+	input input.Options
 	judge judgeOptions
 }
 
@@ -31,7 +31,7 @@ func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	defer s.close()
 	v := verdict.Begin(s.inc, s.findings, finding.Severity(o.judge.failOn))
 	var later []finding.Finding
-	return s.give(ctx, answer{
+	return s.writeOutput(ctx, verbOutput{
 		verb: "triage", judged: true, verdict: v,
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },
 		later: func() {

@@ -23,7 +23,7 @@ import (
 
 // tuiOptions are the flags of kafsck tui.
 type tuiOptions struct {
-	input input.InputOptions
+	input input.Options
 	judge judgeOptions
 	kafka versionFlag
 	theme string
@@ -79,7 +79,7 @@ func runTUI(ctx context.Context, a *console.App, cmd *cobra.Command, args []stri
 type browse struct {
 	cmd      *cobra.Command
 	args     []string
-	input    *input.InputOptions
+	input    *input.Options
 	judge    incident.Options
 	theme    string
 	kafka    broker.Version
@@ -105,8 +105,8 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 		return exit.Usagef("--theme %s: want dark, light or plain", b.theme)
 	}
 	input.OpenArchivesEarly(a, b.args)
-	again := againOf(b.cmd, b.args)
-	a.Left = "the browser was closed"
+	again := followUpCommand(b.cmd, b.args)
+	a.Aftermath = "the browser was closed"
 	// Unlike other verbs, the browser is of no use without its terminal, even under nohup.
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
 	defer stop()
@@ -126,9 +126,9 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 		a.Complain("a bug of ours: %v", crash.Value)
 		a.Complain("nothing was changed; please report this with the lines below")
 		fmt.Fprintf(a.Stderr, "%s", crash.Stack)
-		return &exit.Failure{exit.ExitBug, errors.New("the browser ended")}
+		return &exit.Failure{Bits: exit.Bug, Err: errors.New("the browser ended")}
 	case ctx.Err() != nil: // Main reports any signal that it handles itself
-		return &exit.Failure{exit.ExitHungUp, errors.New("hung up (SIGHUP); " + a.Left)}
+		return &exit.Failure{Bits: exit.HungUp, Err: errors.New("hung up (SIGHUP); " + a.Aftermath)}
 	case errors.Is(err, tui.ErrClosed):
 		return nil // nobody is there to be told
 	}
@@ -140,7 +140,7 @@ func textVerbs(b browse) string {
 	if b.tour != nil {
 		return "kafsck demo tells the same as text"
 	}
-	return fmt.Sprintf("as text or with --json: %s, and the verbs ls, check, diff, loss, epochs, dump, history (kafsck --help)", againOf(b.cmd, b.args)(""))
+	return fmt.Sprintf("as text or with --json: %s, and the verbs ls, check, diff, loss, epochs, dump, history (kafsck --help)", followUpCommand(b.cmd, b.args)(""))
 }
 
 // open finds the inputs and reads their metadata; nothing is judged yet.

@@ -19,11 +19,11 @@ import (
 )
 
 type txnsOptions struct {
-	input     input.InputOptions
+	input     input.Options
 	judge     judgeOptions
 	all       bool
 	producers producerFlag
-	ids       input.GlobFlag
+	ids       input.Patterns
 	states    stateFlag
 }
 
@@ -148,7 +148,7 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 			if err != nil {
 				if ctx.Err() == nil {
 					fail(p, logdir.PathError{Path: c.Dir, Err: err})
-					a.Fail(exit.ExitIncomplete)
+					a.Fail(exit.Incomplete)
 				}
 				return
 			}
@@ -161,7 +161,7 @@ func txnsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 			}
 		}
 	}
-	return s.give(ctx, answer{
+	return s.writeOutput(ctx, verbOutput{
 		verb: "txns", bits: bits,
 		lines: func(j *report.JSON, p *incident.Partition) {
 			if o.finished() {

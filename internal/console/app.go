@@ -26,9 +26,9 @@ type App struct {
 	Quiet bool // --quiet: the exit code and errors only
 	Bits  int  // exit bits collected so far
 
-	Begun    bool   // JSON output has begun
-	Finished bool   // what the command writes is in its place; see written
-	Left     string // what a run leaves that a signal stops; "" an incomplete result
+	JSONBegun bool   // JSON output has begun
+	Finished  bool   // what the command writes is in its place; see written
+	Aftermath string // what a run leaves that a signal stops; "" an incomplete result
 
 	Unread []logdir.PathError // inputs that could not be read
 
@@ -60,13 +60,13 @@ func (a *App) Fail(bits verdict.Status) { a.Bits |= int(bits) }
 // JSONWriter begins JSON output: the first object names command and version.
 // Every command that supports --json ends with its Summary.
 func (a *App) JSONWriter(command string) *report.JSON {
-	a.Begun = true
+	a.JSONBegun = true
 	return report.NewJSON(a.Stdout, command, a.Version)
 }
 
-// Written says that what the command writes is in its place: a signal now comes too late, and what
+// Committed says that what the command writes is in its place: a signal now comes too late, and what
 // remains to be told is told.
-func (a *App) Written(ctx context.Context) context.Context {
+func (a *App) Committed(ctx context.Context) context.Context {
 	a.Finished = true
 	return context.WithoutCancel(ctx)
 }

@@ -27,7 +27,7 @@ func create[T any](name string, inputs []string, begin func(string) (*T, error))
 	for _, p := range inputs {
 		// If the parent of name is missing, begin reports that.
 		if inside, _ := outfile.Inside(name, p); inside || Within(name, p) {
-			return nil, &exit.Failure{exit.ExitRefused, fmt.Errorf("%s lies below the input %s, which is never changed; nothing was written", name, p)}
+			return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s lies below the input %s, which is never changed; nothing was written", name, p)}
 		}
 	}
 	out, err := begin(name)
@@ -40,9 +40,9 @@ func RefuseExisting(name string, err error) error {
 		return err
 	}
 	if entries, _ := os.ReadDir(name); len(entries) > 0 {
-		return &exit.Failure{exit.ExitRefused, fmt.Errorf("%s exists and is not empty: choose a new name; nothing was written", name)}
+		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s exists and is not empty: choose a new name; nothing was written", name)}
 	}
-	return &exit.Failure{exit.ExitRefused, fmt.Errorf("%s exists; nothing was written", name)}
+	return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s exists; nothing was written", name)}
 }
 
 // Within reports whether a path is or lies below a directory, symbolic links resolved.

@@ -17,13 +17,13 @@ type Progress struct {
 	Bar *progressbar.ProgressBar // nil: nothing is drawn
 }
 
-// Worthwhile is how many bytes take long enough to look at a bar.
-const Worthwhile = 256 << 20
+// MinBarBytes is how many bytes take long enough to look at a bar.
+const MinBarBytes = 256 << 20
 
-// WorthwhilePacked is the same for compressed bytes.
-const WorthwhilePacked = 8 << 20
+// MinBarBytesPacked is the same for compressed bytes.
+const MinBarBytesPacked = 8 << 20
 
-func (a *App) NewProgress(total int64) *Progress { return a.NewBar("reading", total, Worthwhile) }
+func (a *App) NewProgress(total int64) *Progress { return a.NewBar("reading", total, MinBarBytes) }
 
 func (a *App) NewBar(what string, total, least int64) *Progress {
 	p := &Progress{}
@@ -87,7 +87,7 @@ type ApplyProgress struct {
 	read int64
 }
 
-func (p *ApplyProgress) At(read, total int64) {
+func (p *ApplyProgress) Update(read, total int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.bar == nil {

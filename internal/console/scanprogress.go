@@ -7,44 +7,44 @@ import (
 	"kafsck/internal/words"
 )
 
-// scanProgress is a bar on a terminal; elsewhere, as a disk takes hours and nobody may be there, a line a
+// ScanProgress is a bar on a terminal; elsewhere, as a disk takes hours and nobody may be there, a line a
 // minute.
 //
 //	kafsck: searched 118 GiB of 500 GiB, 1.9 GiB/s, about 3m20s left
-type scanProgress struct {
+type ScanProgress struct {
 	*Progress
-	app         *App
-	size, at    int64 // bytes; size below 0: not known
-	began, told time.Time
-	now         func() time.Time
+	app               *App
+	size, at          int64 // bytes; size below 0: not known
+	began, lastReport time.Time
+	now               func() time.Time
 }
 
-// tellScan is how long a search says nothing.
-const tellScan = time.Minute
+// reportInterval is how long a search says nothing.
+const reportInterval = time.Minute
 
-func (a *App) NewScanProgress(size int64) *scanProgress {
-	p := &scanProgress{Progress: a.NewProgress(size), app: a, size: size, now: time.Now}
+func (a *App) NewScanProgress(size int64) *ScanProgress {
+	p := &ScanProgress{Progress: a.NewProgress(size), app: a, size: size, now: time.Now}
 	p.began = p.now()
-	p.told = p.began
+	p.lastReport = p.began
 	return p
 }
 
 // Add tells of bytes searched; one goroutine calls it.
-func (p *scanProgress) Add(bytes int64) {
+func (p *ScanProgress) Add(bytes int64) {
 	p.at += bytes
 	if p.Progress.Bar != nil {
 		p.Progress.Add(bytes)
 		return
 	}
 	now := p.now()
-	if now.Sub(p.told) < tellScan || p.app.Quiet {
+	if now.Sub(p.lastReport) < reportInterval || p.app.Quiet {
 		return
 	}
-	p.told = now
+	p.lastReport = now
 	p.app.Complain("%s", p.line(now.Sub(p.began)))
 }
 
-func (p *scanProgress) line(since time.Duration) string {
+func (p *ScanProgress) line(since time.Duration) string {
 	line := "searched " + words.Bytes(p.at)
 	if p.size > 0 {
 		line += " of " + words.Bytes(p.size)

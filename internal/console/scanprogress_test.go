@@ -12,7 +12,7 @@ func TestScanProgress(t *testing.T) {
 	clock := time.Unix(0, 0)
 	p := (&App{Stderr: &out}).NewScanProgress(500 << 30)
 	p.now = func() time.Time { return clock }
-	p.began, p.told = clock, clock
+	p.began, p.lastReport = clock, clock
 	for range 130 {
 		clock = clock.Add(time.Second)
 		p.Add(2 << 30)

@@ -14,8 +14,8 @@ import (
 
 // indexDump is the state of one index file or snapshot.
 type indexDump struct {
-	d    *dumper
-	t    *dumpTarget
+	d    *Dumper
+	t    *target
 	file rofs.File
 	size int64
 	base int64  // base offset in the name; 0 without one
@@ -25,18 +25,18 @@ type indexDump struct {
 }
 
 // index decodes an index file or a snapshot.
-func (d *dumper) index(ctx context.Context, t *dumpTarget, f rofs.File, size int64) error {
+func (d *Dumper) index(ctx context.Context, t *target, f rofs.File, size int64) error {
 	if !d.opt.hasValues(t.kind) {
 		d.out.Note("%s: nothing in a .%s has all that %s asks for", t.shown, t.kind, d.opt.ranges())
 		return nil
 	}
 	x := &indexDump{d: d, t: t, file: f, size: size, base: max(t.base, 0)}
 	switch t.kind {
-	case dumpIndex:
+	case kindIndex:
 		return x.offsets(ctx)
-	case dumpTimeIndex:
+	case kindTimeIndex:
 		return x.times(ctx)
-	case dumpTxnIndex:
+	case kindTxnIndex:
 		return x.aborted(ctx)
 	}
 	return x.snapshot(ctx)
@@ -46,8 +46,8 @@ func (d *dumper) index(ctx context.Context, t *dumpTarget, f rofs.File, size int
 // a file that has nothing to show is not named.
 func (x *indexDump) announce(head func()) {
 	x.head = func() {
-		x.d.name(x.t, x.size)
-		if x.t.base < 0 && x.t.kind != dumpSnapshot && x.t.kind != dumpTxnIndex {
+		x.d.printHeading(x.t, x.size)
+		if x.t.base < 0 && x.t.kind != kindSnapshot && x.t.kind != kindTxnIndex {
 			x.d.out.Note("  the file's name has no base offset: offsets count from 0")
 		}
 		head()
@@ -57,8 +57,8 @@ func (x *indexDump) announce(head func()) {
 	}
 }
 
-// asked announces the file if it is itself what --where asks for.
-func (x *indexDump) asked(line query.Line) {
+// announceIfMatched announces the file if it is itself what --where asks for.
+func (x *indexDump) announceIfMatched(line query.Line) {
 	if x.d.where != nil && !x.d.opt.ranged() && x.d.where.match(line) {
 		x.begin()
 	}
@@ -95,29 +95,29 @@ func (x *indexDump) endZeros(width int64) {
 	x.zeros = 0
 }
 
-// damaged sets the exit code for bytes that no broker writes, which are shown.
-func (x *indexDump) damaged(is bool) {
+// failIf sets the exit code for bytes that no broker writes, which are shown.
+func (x *indexDump) failIf(is bool) {
 	if is {
 		x.begin()
-		x.d.a.Fail(exit.ExitFindings)
+		x.d.a.Fail(exit.Findings)
 	}
 }
 
-// shaped announces an index file.
-func (x *indexDump) shaped(of func(io.ReaderAt, int64) (segment.IndexShape, error)) error {
+// announceShape announces an index file.
+func (x *indexDump) announceShape(of func(io.ReaderAt, int64) (segment.IndexShape, error)) error {
 	s, err := of(x.file, x.size)
 	if err != nil {
-		x.d.name(x.t, x.size)
+		x.d.printHeading(x.t, x.size)
 		return err
 	}
 	x.announce(func() { x.d.out.Index(&report.DumpIndex{Kind: string(x.t.kind), IndexShape: s}) })
-	x.asked(query.Line{Kind: query.IndexFile, IndexKind: string(x.t.kind), Index: s})
-	x.damaged(s.Remainder > 0)
+	x.announceIfMatched(query.Line{Kind: query.IndexFile, IndexKind: string(x.t.kind), Index: s})
+	x.failIf(s.Remainder > 0)
 	return nil
 }
 
 func (x *indexDump) offsets(ctx context.Context) error {
-	if err := x.shaped(segment.ShapeOfIndex); err != nil {
+	if err := x.announceShape(segment.ShapeOfIndex); err != nil {
 		return err
 	}
 	opt := x.d.opt
@@ -145,7 +145,7 @@ func (x *indexDump) offsets(ctx context.Context) error {
 		case !x.d.where.match(query.Line{Kind: query.IndexEntry, Offset: &e, OutOfOrder: flaw.OutOfOrder, Damage: flaw.Damage}):
 		default:
 			x.entry()
-			x.damaged(flaw.Damage != "")
+			x.failIf(flaw.Damage != "")
 			x.d.out.IndexEntry(&e, flaw)
 		}
 	}
@@ -153,7 +153,7 @@ func (x *indexDump) offsets(ctx context.Context) error {
 }
 
 func (x *indexDump) times(ctx context.Context) error {
-	if err := x.shaped(segment.ShapeOfTimeIndex); err != nil {
+	if err := x.announceShape(segment.ShapeOfTimeIndex); err != nil {
 		return err
 	}
 	opt := x.d.opt
@@ -181,7 +181,7 @@ func (x *indexDump) times(ctx context.Context) error {
 		case !x.d.where.match(query.Line{Kind: query.TimeEntry, Time: &e, OutOfOrder: flaw.OutOfOrder, Damage: flaw.Damage}):
 		default:
 			x.entry()
-			x.damaged(flaw.Damage != "")
+			x.failIf(flaw.Damage != "")
 			x.d.out.TimeEntry(&e, flaw)
 		}
 	}
@@ -190,9 +190,9 @@ func (x *indexDump) times(ctx context.Context) error {
 
 func (x *indexDump) aborted(ctx context.Context) error {
 	shape := segment.IndexShape{Entries: x.size / segment.TxnEntrySize, Remainder: x.size % segment.TxnEntrySize}
-	x.announce(func() { x.d.out.Index(&report.DumpIndex{Kind: string(dumpTxnIndex), IndexShape: shape}) })
-	x.asked(query.Line{Kind: query.IndexFile, IndexKind: string(dumpTxnIndex), Index: shape})
-	x.damaged(shape.Remainder > 0)
+	x.announce(func() { x.d.out.Index(&report.DumpIndex{Kind: string(kindTxnIndex), IndexShape: shape}) })
+	x.announceIfMatched(query.Line{Kind: query.IndexFile, IndexKind: string(kindTxnIndex), Index: shape})
+	x.failIf(shape.Remainder > 0)
 	opt := x.d.opt
 	for e, err := range segment.ScanTxnIndex(x.file, x.size) {
 		if err != nil || e.Number&1023 == 0 && x.d.stopped(ctx) {
@@ -201,7 +201,7 @@ func (x *indexDump) aborted(ctx context.Context) error {
 		// A refused entry is shown whatever was asked for: nothing behind it can be.
 		if e.Refused() || opt.Offsets.meets(e.FirstOffset, e.LastOffset) && x.d.where.match(query.Line{Kind: query.AbortedTxn, Aborted: &e}) {
 			x.entry()
-			x.damaged(e.Refused())
+			x.failIf(e.Refused())
 			x.d.out.AbortedTxn(&e)
 		}
 	}
@@ -211,18 +211,18 @@ func (x *indexDump) aborted(ctx context.Context) error {
 func (x *indexDump) snapshot(ctx context.Context) error {
 	s, err := segment.ReadSnapshot(x.file, x.size)
 	if err != nil {
-		x.d.name(x.t, x.size)
+		x.d.printHeading(x.t, x.size)
 		return err
 	}
 	x.announce(func() { x.d.out.Snapshot(&report.DumpSnapshot{ProducerSnapshot: s, Offset: x.t.base}) })
-	x.asked(query.Line{Kind: query.Snapshot, Snapshot: s, SnapshotAt: x.t.base})
+	x.announceIfMatched(query.Line{Kind: query.Snapshot, Snapshot: s, SnapshotAt: x.t.base})
 	switch {
 	case s.Problem == nil:
 	case s.Problem.Limit():
 		x.begin()
-		x.d.a.Fail(exit.ExitIncomplete)
+		x.d.a.Fail(exit.Incomplete)
 	default:
-		x.damaged(true)
+		x.failIf(true)
 	}
 	opt := x.d.opt
 	for i := range s.Producers {

@@ -13,59 +13,59 @@ import (
 	"kafsck/logdir"
 )
 
-// dumpKind is a kind of file that dump decodes, and the value of --as.
-type dumpKind string
+// Kind is a kind of file that dump decodes, and the value of --as.
+type Kind string
 
 // The kinds. Those of text files are the names of the files.
 const (
-	dumpNothing      dumpKind = ""
-	dumpLog          dumpKind = "log"
-	dumpMetadata     dumpKind = "metadata-log"
-	dumpGroups       dumpKind = "consumer-offsets"
-	dumpTransactions dumpKind = "transaction-state"
-	dumpShareGroups  dumpKind = "share-group-state"
-	dumpRemoteLog    dumpKind = "remote-log-metadata"
-	dumpIndex        dumpKind = "index"
-	dumpTimeIndex    dumpKind = "timeindex"
-	dumpTxnIndex     dumpKind = "txnindex"
-	dumpSnapshot     dumpKind = "snapshot"
-	dumpEpochs       dumpKind = "leader-epoch-checkpoint"
-	dumpWatermarks   dumpKind = "replication-offset-checkpoint"
-	dumpRecovery     dumpKind = "recovery-point-offset-checkpoint"
-	dumpLogStarts    dumpKind = "log-start-offset-checkpoint"
-	dumpCleaner      dumpKind = "cleaner-offset-checkpoint"
-	dumpPartition    dumpKind = "partition.metadata"
-	dumpProperties   dumpKind = "meta.properties"
-	dumpQuorum       dumpKind = "quorum-state"
-	dumpCleanStopped dumpKind = ".kafka_cleanshutdown"
-	dumpOther        dumpKind = "other" // a file whose content says nothing, or is not decoded; not for --as
+	kindNone          Kind = ""
+	kindLog           Kind = "log"
+	kindMetadata      Kind = "metadata-log"
+	kindGroups        Kind = "consumer-offsets"
+	kindTransactions  Kind = "transaction-state"
+	kindShareGroups   Kind = "share-group-state"
+	kindRemoteLog     Kind = "remote-log-metadata"
+	kindIndex         Kind = "index"
+	kindTimeIndex     Kind = "timeindex"
+	kindTxnIndex      Kind = "txnindex"
+	kindSnapshot      Kind = "snapshot"
+	kindEpochs        Kind = "leader-epoch-checkpoint"
+	kindWatermarks    Kind = "replication-offset-checkpoint"
+	kindRecovery      Kind = "recovery-point-offset-checkpoint"
+	kindLogStarts     Kind = "log-start-offset-checkpoint"
+	kindCleaner       Kind = "cleaner-offset-checkpoint"
+	kindPartition     Kind = "partition.metadata"
+	kindProperties    Kind = "meta.properties"
+	kindQuorum        Kind = "quorum-state"
+	kindCleanShutdown Kind = ".kafka_cleanshutdown"
+	kindOther         Kind = "other" // a file whose content says nothing, or is not decoded; not for --as
 )
 
-var DumpKinds = []dumpKind{
-	dumpLog, dumpMetadata, dumpGroups, dumpTransactions, dumpShareGroups, dumpRemoteLog,
-	dumpIndex, dumpTimeIndex, dumpTxnIndex, dumpSnapshot,
-	dumpEpochs, dumpWatermarks, dumpRecovery, dumpLogStarts, dumpCleaner, dumpPartition, dumpProperties, dumpQuorum, dumpCleanStopped,
+var Kinds = []Kind{
+	kindLog, kindMetadata, kindGroups, kindTransactions, kindShareGroups, kindRemoteLog,
+	kindIndex, kindTimeIndex, kindTxnIndex, kindSnapshot,
+	kindEpochs, kindWatermarks, kindRecovery, kindLogStarts, kindCleaner, kindPartition, kindProperties, kindQuorum, kindCleanShutdown,
 }
 
 // kindOf tells by its name how to decode a file.
-var kindOf = map[logdir.Kind]dumpKind{
-	logdir.KindLog:               dumpLog,
-	logdir.KindIndex:             dumpIndex,
-	logdir.KindTimeIndex:         dumpTimeIndex,
-	logdir.KindTxnIndex:          dumpTxnIndex,
-	logdir.KindProducerSnapshot:  dumpSnapshot,
-	logdir.KindMetadataSnapshot:  dumpMetadata,
-	logdir.KindBootstrap:         dumpMetadata,
-	logdir.KindEpochs:            dumpEpochs,
-	logdir.KindHighWatermarks:    dumpWatermarks,
-	logdir.KindRecoveryPoints:    dumpRecovery,
-	logdir.KindLogStarts:         dumpLogStarts,
-	logdir.KindCleanerOffsets:    dumpCleaner,
-	logdir.KindPartitionMetadata: dumpPartition,
-	logdir.KindMetaProperties:    dumpProperties,
-	logdir.KindQuorumState:       dumpQuorum,
-	logdir.KindCleanShutdown:     dumpCleanStopped,
-	logdir.KindLock:              dumpOther,
+var kindOf = map[logdir.Kind]Kind{
+	logdir.KindLog:               kindLog,
+	logdir.KindIndex:             kindIndex,
+	logdir.KindTimeIndex:         kindTimeIndex,
+	logdir.KindTxnIndex:          kindTxnIndex,
+	logdir.KindProducerSnapshot:  kindSnapshot,
+	logdir.KindMetadataSnapshot:  kindMetadata,
+	logdir.KindBootstrap:         kindMetadata,
+	logdir.KindEpochs:            kindEpochs,
+	logdir.KindHighWatermarks:    kindWatermarks,
+	logdir.KindRecoveryPoints:    kindRecovery,
+	logdir.KindLogStarts:         kindLogStarts,
+	logdir.KindCleanerOffsets:    kindCleaner,
+	logdir.KindPartitionMetadata: kindPartition,
+	logdir.KindMetaProperties:    kindProperties,
+	logdir.KindQuorumState:       kindQuorum,
+	logdir.KindCleanShutdown:     kindCleanShutdown,
+	logdir.KindLock:              kindOther,
 }
 
 // otherFiles says what the files are that have no lines of their own, by name.
@@ -80,37 +80,37 @@ var otherFiles = map[string]string{
 // kindOfFile tells how to decode a file, dumpNothing if its name does not tell. A log or
 // index whose name is no base offset is one to dump, if not to a broker, and a text file
 // that was not renamed into its place reads like the finished one.
-func kindOfFile(f *logdir.File) dumpKind {
+func kindOfFile(f *logdir.File) Kind {
 	if k, known := kindOf[f.Kind]; known {
 		return k
 	}
 	if otherFiles[f.Name] != "" {
-		return dumpOther
+		return kindOther
 	}
 	name, unfinished := strings.CutSuffix(f.Name, ".tmp")
 	if f.Kind == logdir.KindTemporary {
 		if strings.HasSuffix(name, ".checkpoint.part") {
-			return dumpMetadata
+			return kindMetadata
 		}
-		if slices.Contains(DumpKinds, dumpKind(name)) {
-			return dumpKind(name)
+		if slices.Contains(Kinds, Kind(name)) {
+			return Kind(name)
 		}
 	}
 	if f.Kind == logdir.KindBadSegmentName || f.Kind == logdir.KindOther {
 		// A remote index that was not fetched to its end is a .tmp, too.
 		suffix := logdir.SuffixOf(f.Name)
-		switch k := dumpKind(strings.TrimPrefix(path.Ext(strings.TrimSuffix(name, suffix.String())), ".")); k {
-		case dumpLog, dumpSnapshot:
+		switch k := Kind(strings.TrimPrefix(path.Ext(strings.TrimSuffix(name, suffix.String())), ".")); k {
+		case kindLog, kindSnapshot:
 			if !unfinished {
 				return k
 			}
-		case dumpIndex, dumpTimeIndex, dumpTxnIndex:
+		case kindIndex, kindTimeIndex, kindTxnIndex:
 			return k
 		case "leader_epoch_checkpoint": // LocalTieredStorage and others name remote ones like this
-			return dumpEpochs
+			return kindEpochs
 		}
 	}
-	return dumpNothing
+	return kindNone
 }
 
 // baseOffsetOf is the base offset in a file's name; -1 none. Files of remote segments have an
@@ -132,42 +132,42 @@ func baseOffsetOf(f *logdir.File) int64 {
 }
 
 // topicDecoders are the kinds that are logs of an internal topic.
-var topicDecoders = map[dumpKind]internaltopic.Topic{
-	dumpGroups:       internaltopic.ConsumerOffsets,
-	dumpTransactions: internaltopic.TransactionState,
-	dumpShareGroups:  internaltopic.ShareGroupState,
-	dumpRemoteLog:    internaltopic.RemoteLogMetadata,
+var topicDecoders = map[Kind]internaltopic.Topic{
+	kindGroups:       internaltopic.ConsumerOffsets,
+	kindTransactions: internaltopic.TransactionState,
+	kindShareGroups:  internaltopic.ShareGroupState,
+	kindRemoteLog:    internaltopic.RemoteLogMetadata,
 }
 
 // decoderOf tells what the records of a log are, from the name of its topic; dumpNothing:
 // what a producer sent.
-func decoderOf(topic string) dumpKind {
+func decoderOf(topic string) Kind {
 	t, ok := internaltopic.TopicOf(topic)
 	if !ok {
-		return dumpNothing
+		return kindNone
 	}
-	return dumpKind(t.Kind())
+	return Kind(t.Kind())
 }
 
 // isLog tells files that are framed in batches.
-func (k dumpKind) isLog() bool {
+func (k Kind) isLog() bool {
 	_, internal := topicDecoders[k]
-	return internal || k == dumpLog || k == dumpMetadata
+	return internal || k == kindLog || k == kindMetadata
 }
 
 // isIndex tells the files beside a .log that Kafka can make anew from it.
-func (k dumpKind) isIndex() bool {
-	return k == dumpIndex || k == dumpTimeIndex || k == dumpTxnIndex || k == dumpSnapshot
+func (k Kind) isIndex() bool {
+	return k == kindIndex || k == kindTimeIndex || k == kindTxnIndex || k == kindSnapshot
 }
 
-func (k *dumpKind) String() string { return string(*k) }
-func (k *dumpKind) Type() string   { return "kind" }
+func (k *Kind) String() string { return string(*k) }
+func (k *Kind) Type() string   { return "kind" }
 
-func (k *dumpKind) Set(s string) error {
-	if *k = dumpKind(parse.Word(s)); slices.Contains(DumpKinds, *k) {
+func (k *Kind) Set(s string) error {
+	if *k = Kind(parse.Word(s)); slices.Contains(Kinds, *k) {
 		return nil
 	}
-	return fmt.Errorf("want one of %s", words.Join(DumpKinds, ", "))
+	return fmt.Errorf("want one of %s", words.Join(Kinds, ", "))
 }
 
 // KnownFiles says what dump decodes.

@@ -21,12 +21,12 @@ type bounds struct {
 // The values of --offsets, --positions, --times and --epochs.
 type (
 	OffsetRange struct{ bounds }
-	byteRange   struct{ bounds } // in a .log
+	ByteRange   struct{ bounds } // in a .log
 	TimeRange   struct{ bounds } // milliseconds since 1970
 	EpochRange  struct{ bounds }
 )
 
-func (r *byteRange) Set(s string) error { return r.take(parse.Numbers(s, "position", math.MaxInt64)) }
+func (r *ByteRange) Set(s string) error { return r.take(parse.Numbers(s, "position", math.MaxInt64)) }
 func (r *TimeRange) Set(s string) error { return r.take(parse.Times(s)) }
 
 func (r *OffsetRange) Set(s string) error {
@@ -81,15 +81,15 @@ func (l *logDump) inEpochs(f *segment.Frame) bool {
 }
 
 // ranged tells that only a part of a file was asked for by a range.
-func (o *DumpOptions) ranged() bool {
+func (o *Options) ranged() bool {
 	return o.Offsets.Given || o.Positions.Given || o.Times.Given || o.Epochs.Given
 }
 
 // partial tells that only a part of a file was asked for.
-func (o *DumpOptions) partial() bool { return o.ranged() || o.Where != "" }
+func (o *Options) partial() bool { return o.ranged() || o.Where != "" }
 
 // ranges are the ranges asked for, as they are typed.
-func (o *DumpOptions) ranges() string {
+func (o *Options) ranges() string {
 	return strings.TrimSpace(words.Prefixed(" --offsets ", o.Offsets.String()) + words.Prefixed(" --positions ", o.Positions.String()) +
 		words.Prefixed(" --times ", o.Times.String()) + words.Prefixed(" --epochs ", o.Epochs.String()) +
 		words.If(o.Where == "", "", " --where "+visible.Word(string(o.Where))))
@@ -97,7 +97,7 @@ func (o *DumpOptions) ranges() string {
 
 // hasValues tells whether what a file of a kind holds has what the ranges ask for: an
 // offset, a position in the .log, a time, a leader epoch. Where not, nothing of it can be in them.
-func (o *DumpOptions) hasValues(k dumpKind) bool {
+func (o *Options) hasValues(k Kind) bool {
 	if k.isLog() {
 		return true
 	}
@@ -105,11 +105,11 @@ func (o *DumpOptions) hasValues(k dumpKind) bool {
 		return false
 	}
 	switch k {
-	case dumpIndex:
+	case kindIndex:
 		return !o.Times.Given
-	case dumpTimeIndex, dumpSnapshot:
+	case kindTimeIndex, kindSnapshot:
 		return !o.Positions.Given
-	case dumpTxnIndex:
+	case kindTxnIndex:
 		return !o.Positions.Given && !o.Times.Given
 	}
 	return !o.ranged() // text

@@ -51,8 +51,8 @@ func TestDumpRanges(t *testing.T) {
 		{"5..", 5, math.MaxInt64, "5.."},
 		{" 5 .. 9 ", 5, 9, "5..9"},
 	} {
-		var r byteRange
-		if err := r.Set(c.text); err != nil || r != (byteRange{bounds{true, c.first, c.last}}) || r.String() != c.shown {
+		var r ByteRange
+		if err := r.Set(c.text); err != nil || r != (ByteRange{bounds{true, c.first, c.last}}) || r.String() != c.shown {
 			t.Errorf("%q: %+v, %v", c.text, r, err)
 		}
 	}
@@ -77,7 +77,7 @@ func TestDumpRanges(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"", "-1", "9..5", "x", "5..x", "2026-11-31", "1969-12-31T23:59:59Z", "99999999999999999999"} {
-		var b byteRange
+		var b ByteRange
 		var ms TimeRange
 		if err := b.Set(text); err == nil {
 			t.Errorf("%q is taken as positions", text)
@@ -86,7 +86,7 @@ func TestDumpRanges(t *testing.T) {
 			t.Errorf("%q is taken as times", text)
 		}
 	}
-	var all byteRange
+	var all ByteRange
 	var ever TimeRange
 	if !all.meets(7, 7) || !ever.meets(-1, -1) || all.String() != "" || ever.String() != "" {
 		t.Error("the zero range is not everything")

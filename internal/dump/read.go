@@ -17,17 +17,17 @@ import (
 // maxTextFile bounds the text files that dump reads, in bytes.
 const maxTextFile = 32 << 20
 
-// one decodes one file.
-func (d *dumper) one(ctx context.Context, t *dumpTarget) {
-	d.where.in(t)
+// dumpFile decodes one file.
+func (d *Dumper) dumpFile(ctx context.Context, t *target) {
+	d.where.setFile(t)
 	if t.kind.isLog() || t.kind.isIndex() {
 		if err := d.binaryFile(ctx, t); err != nil {
 			d.failed(t.shown, segment.PlainCause(err))
 		}
 		return
 	}
-	if t.kind == dumpOther {
-		if d.keeps(t, max(t.file.Size, 0), query.Line{Kind: query.OtherFile, Name: t.file.Name, Why: otherFiles[t.file.Name]}) {
+	if t.kind == kindOther {
+		if d.matchFile(t, max(t.file.Size, 0), query.Line{Kind: query.OtherFile, Name: t.file.Name, Why: otherFiles[t.file.Name]}) {
 			d.out.Other(t.file.Name, otherFiles[t.file.Name])
 		}
 		return
@@ -41,60 +41,60 @@ func (d *dumper) one(ctx context.Context, t *dumpTarget) {
 	var line query.Line
 	var show func()
 	switch t.kind {
-	case dumpEpochs:
+	case kindEpochs:
 		f := checkpoint.ParseEpochs(b)
 		line, bad = query.Line{Kind: query.EpochFile, Epochs: f}, f.Malformed
 		show = func() { d.out.Epochs(f) }
-	case dumpWatermarks, dumpRecovery, dumpLogStarts, dumpCleaner:
+	case kindWatermarks, kindRecovery, kindLogStarts, kindCleaner:
 		f := checkpoint.ParseOffsets(b)
 		line, bad = query.Line{Kind: query.OffsetFile, Offsets: f, Name: string(t.kind)}, f.Malformed
 		show = func() { d.out.Offsets(string(t.kind), f) }
-	case dumpPartition:
+	case kindPartition:
 		f := checkpoint.ParsePartitionMetadata(b)
 		line, bad = query.Line{Kind: query.PartitionFile, Partition: f}, f.Malformed
 		show = func() { d.out.PartitionMetadata(f) }
-	case dumpProperties:
+	case kindProperties:
 		f := checkpoint.ParseMetaProperties(b)
 		line, bad = query.Line{Kind: query.PropertiesFile, Properties: f}, f.Malformed
 		show = func() { d.out.MetaProperties(f) }
-	case dumpQuorum:
+	case kindQuorum:
 		f := checkpoint.ParseQuorumState(b)
 		line, bad = query.Line{Kind: query.QuorumFile, Quorum: f}, f.Malformed
 		show = func() { d.out.QuorumState(f) }
-	case dumpCleanStopped:
+	case kindCleanShutdown:
 		f := checkpoint.ParseCleanShutdown(b)
 		line = query.Line{Kind: query.ShutdownFile, Shutdown: f}
 		show = func() { d.out.CleanShutdown(f) }
 	default:
 		panic("cli: dump of unknown kind " + string(t.kind))
 	}
-	if !d.keeps(t, int64(len(b)), line) {
+	if !d.matchFile(t, int64(len(b)), line) {
 		return
 	}
 	show()
 	if bad != nil && !t.ignored() {
-		d.a.Fail(exit.ExitFindings)
+		d.a.Fail(exit.Findings)
 	}
 }
 
-// keeps counts a file that is one line, and names it if that is asked for.
-func (d *dumper) keeps(t *dumpTarget, size int64, line query.Line) bool {
+// matchFile counts a file that is one line, and names it if that is asked for.
+func (d *Dumper) matchFile(t *target, size int64, line query.Line) bool {
 	d.sum.Files++
 	d.sum.Bytes += size
 	if !d.where.match(line) {
 		return false
 	}
-	d.name(t, size)
+	d.printHeading(t, size)
 	return true
 }
 
-func (d *dumper) name(t *dumpTarget, size int64) {
+func (d *Dumper) printHeading(t *target, size int64) {
 	d.named = true
 	d.out.File(&report.DumpFile{Path: t.shown, Size: size, Partition: t.owner.partition, TopicID: t.owner.topicID, Broker: t.owner.broker, Ignored: t.ignored()})
 }
 
 // binaryFile opens and decodes a log, an index or a producer snapshot.
-func (d *dumper) binaryFile(ctx context.Context, t *dumpTarget) error {
+func (d *Dumper) binaryFile(ctx context.Context, t *target) error {
 	d.indexes = d.indexes || t.kind.isIndex()
 	f, err := t.file.Open()
 	if err != nil {
@@ -114,15 +114,15 @@ func (d *dumper) binaryFile(ctx context.Context, t *dumpTarget) error {
 }
 
 // log decodes a file of batches.
-func (d *dumper) log(ctx context.Context, t *dumpTarget, f rofs.File, size int64) error {
+func (d *Dumper) log(ctx context.Context, t *target, f rofs.File, size int64) error {
 	l := logDump{d: d, t: t, size: size, next: t.base, decompressor: batch.NewDecompressor(batch.DefaultLimit), decoder: t.owner.decoder}
-	if t.kind != dumpLog {
+	if t.kind != kindLog {
 		l.decoder = t.kind
 	}
 	if !d.opt.partial() {
 		l.begin() // else only a log with something to show is named
 	}
-	defer d.changed.Look(t.file)
+	defer d.changed.Check(t.file)
 	for frame, err := range segment.Scan(f, size, segment.ScanOptions{NextOffset: t.base}) {
 		if err != nil {
 			l.flush(math.MaxInt64, false)
@@ -134,7 +134,7 @@ func (d *dumper) log(ctx context.Context, t *dumpTarget, f rofs.File, size int64
 		if d.opt.Positions.Given && frame.Pos > d.opt.Positions.Last {
 			break
 		}
-		l.take(ctx, &frame)
+		l.addFrame(ctx, &frame)
 	}
 	l.flush(math.MaxInt64, false)
 	return nil
@@ -142,12 +142,12 @@ func (d *dumper) log(ctx context.Context, t *dumpTarget, f rofs.File, size int64
 
 // logDump is the state of one log.
 type logDump struct {
-	d            *dumper
-	t            *dumpTarget
+	d            *Dumper
+	t            *target
 	size         int64
 	begun        bool
 	decompressor *batch.Decompressor
-	decoder      dumpKind // what its records are; dumpNothing: what producers sent
+	decoder      Kind // what its records are; dumpNothing: what producers sent
 
 	// Bytes that are no batch have no offsets: whether they could hold some that were
 	// asked for shows only with the next batch. Until then they wait here.
@@ -156,7 +156,7 @@ type logDump struct {
 	shown   bool  // the last batch was shown
 	zeros   bool  // the last frame shown was zeros
 
-	unshown *segment.Frame // of which --where will have records, or not; nil none
+	heldBack *segment.Frame // of which --where will have records, or not; nil none
 }
 
 // maxWaiting bounds logDump.waiting; beyond it bytes are shown, asked for or not.
@@ -165,11 +165,11 @@ const maxWaiting = 1000
 func (l *logDump) begin() {
 	if !l.begun {
 		l.begun = true
-		l.d.name(l.t, l.size)
+		l.d.printHeading(l.t, l.size)
 	}
 }
 
-func (l *logDump) take(ctx context.Context, f *segment.Frame) {
+func (l *logDump) addFrame(ctx context.Context, f *segment.Frame) {
 	var first, last int64
 	switch f.Kind {
 	case segment.Batch:
@@ -200,8 +200,8 @@ func (l *logDump) take(ctx context.Context, f *segment.Frame) {
 		l.zeros = false
 		return
 	}
-	if l.unshown = nil; l.d.where.ofRecords() {
-		l.unshown = f // until one of its records is shown
+	if l.heldBack = nil; l.d.where.filtersRecords() {
+		l.heldBack = f // until one of its records is shown
 	} else {
 		l.show(f)
 	}
@@ -216,8 +216,8 @@ func (l *logDump) take(ctx context.Context, f *segment.Frame) {
 
 // showBatch shows the batch of a record that is shown.
 func (l *logDump) showBatch() {
-	if f := l.unshown; f != nil {
-		l.unshown = nil
+	if f := l.heldBack; f != nil {
+		l.heldBack = nil
 		l.show(f)
 	}
 }
@@ -283,7 +283,7 @@ func (l *logDump) show(f *segment.Frame) {
 	switch f.Kind {
 	case segment.Batch, segment.Legacy:
 		if hole {
-			l.d.a.Fail(exit.ExitFindings) // zeros before the end of the log
+			l.d.a.Fail(exit.Findings) // zeros before the end of the log
 		}
 		s.Batches++
 		if f.Kind == segment.Legacy {
@@ -298,7 +298,7 @@ func (l *logDump) show(f *segment.Frame) {
 			s.Verified += f.Len
 		}
 		if f.Damage != nil {
-			l.d.a.Fail(exit.ExitFindings)
+			l.d.a.Fail(exit.Findings)
 			if !errors.Is(f.Damage, batch.ErrCRC) {
 				s.Flawed++
 			}
@@ -306,9 +306,9 @@ func (l *logDump) show(f *segment.Frame) {
 	case segment.Junk:
 		s.Other += f.Len
 		if errors.Is(f.Damage, segment.ErrBudget) {
-			l.d.a.Fail(exit.ExitIncomplete)
+			l.d.a.Fail(exit.Incomplete)
 		}
-		l.d.a.Fail(exit.ExitFindings)
+		l.d.a.Fail(exit.Findings)
 	default: // zeros and a torn batch at the end are what a kill leaves behind
 		s.Other += f.Len
 	}

@@ -78,7 +78,7 @@ func (l *logDump) record(rec *report.DumpRecord) {
 	s := &l.d.sum
 	s.Shown++
 	if rec.BadCRC && rec.Frame.Damage == nil {
-		l.d.a.Fail(exit.ExitFindings) // of a message in a wrapper that is whole
+		l.d.a.Fail(exit.Findings) // of a message in a wrapper that is whole
 	}
 	switch {
 	case rec.Why == "":
@@ -87,7 +87,7 @@ func (l *logDump) record(rec *report.DumpRecord) {
 		l.strict(rec)
 	default:
 		s.Undecoded++
-		l.d.a.Fail(exit.ExitFindings)
+		l.d.a.Fail(exit.Findings)
 		l.strict(rec)
 	}
 	l.d.out.Record(rec)
@@ -98,7 +98,7 @@ func (l *logDump) record(rec *report.DumpRecord) {
 func (l *logDump) strict(rec *report.DumpRecord) {
 	if l.d.opt.Strict {
 		l.d.a.Complain("%s: offset %d: %s", l.t.shown, rec.Offset, rec.Why)
-		l.d.a.Fail(exit.ExitFindings)
+		l.d.a.Fail(exit.Findings)
 	}
 }
 
@@ -117,12 +117,12 @@ func decodeControl(rec *report.DumpRecord) {
 
 // decode decodes a record of one of Kafka's own topics. What is not known, because a newer
 // Kafka wrote it, is no damage; what does not fit what is known is.
-func decodeRecord(rec *report.DumpRecord, kind dumpKind) {
+func decodeRecord(rec *report.DumpRecord, kind Kind) {
 	if rec.Legacy == nil && rec.Frame.Batch.Attributes.Control() {
 		decodeControl(rec)
 		return
 	}
-	if kind == dumpMetadata {
+	if kind == kindMetadata {
 		m, err := kraft.DecodeRecord(rec.Value)
 		rec.Secret = kraft.HoldsSecret(rec.Value)
 		if err == nil {
@@ -154,9 +154,9 @@ func (l *logDump) undecoded(err error) {
 	l.showBatch()
 	limit := errors.Is(err, batch.ErrTooLarge)
 	if limit {
-		l.d.a.Fail(exit.ExitIncomplete)
+		l.d.a.Fail(exit.Incomplete)
 	} else {
-		l.d.a.Fail(exit.ExitFindings)
+		l.d.a.Fail(exit.Findings)
 	}
 	l.d.out.Undecoded(err.Error(), limit)
 }

@@ -16,41 +16,41 @@ import (
 	"kafsck/report"
 )
 
-type DumpOptions struct {
-	Input     input.InputOptions
+type Options struct {
+	Input     input.Options
 	Records   bool
 	Indexes   bool
 	Offsets   OffsetRange
-	Positions byteRange
+	Positions ByteRange
 	Times     TimeRange
 	Epochs    EpochRange
-	Where     WhereText
+	Where     Expression
 	Values    ValueFormat
 	Full      bool
 	Strict    bool
-	As        dumpKind
+	As        Kind
 }
 
 // selective tells that some partitions of a PATH were asked for, or a range.
-func (o *DumpOptions) selective() bool {
+func (o *Options) selective() bool {
 	return len(o.Input.Topics) > 0 || len(o.Input.Partitions) > 0 || o.ranged()
 }
 
-// RunDump prints every file that args name.
-func RunDump(ctx context.Context, a *console.App, args []string, opt *DumpOptions) error {
+// Run prints every file that args name.
+func Run(ctx context.Context, a *console.App, args []string, opt *Options) error {
 	where, err := newWhereFilter(opt)
 	if err != nil {
 		return err
 	}
-	d := NewDumper(a, opt)
+	d := New(a, opt)
 	d.where = where
 	d.args(ctx, args)
 	return d.Finish(ctx)
 }
 
-// NewDumper begins the output.
-func NewDumper(a *console.App, opt *DumpOptions) *dumper {
-	d := &dumper{a: a, opt: opt}
+// New begins the output.
+func New(a *console.App, opt *Options) *Dumper {
+	d := &Dumper{a: a, opt: opt}
 	w := a.Stdout
 	if a.Quiet {
 		w = io.Discard
@@ -64,14 +64,14 @@ func NewDumper(a *console.App, opt *DumpOptions) *dumper {
 }
 
 // Finish ends the output with its summary.
-func (d *dumper) Finish(ctx context.Context) error {
+func (d *Dumper) Finish(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
 	if d.sum.Files == 0 && d.sum.Failed == 0 {
 		d.a.Complain("nothing to show here")
 		d.a.Complain("%s", KnownFiles())
-		d.a.Fail(exit.ExitIncomplete)
+		d.a.Fail(exit.Incomplete)
 	}
 	if d.sum.Files > 0 && (d.where != nil && !d.named || d.where == nil && d.opt.ranged() && d.sum.Batches == 0 && d.sum.Entries == 0) {
 		if d.indexes || d.opt.Positions.Given || d.opt.Times.Given || d.opt.Epochs.Given || d.where != nil {
@@ -86,8 +86,8 @@ func (d *dumper) Finish(ctx context.Context) error {
 	for _, f := range d.changed.Failed {
 		d.failed(f.Path, f.Err)
 	}
-	d.sum.NotAsked = d.where.notAsked()
-	d.where.tell(d.out)
+	d.sum.NotAsked = d.where.skippedKinds()
+	d.where.printSkipped(d.out)
 	d.sum.ExitCode = d.a.Bits
 	d.out.Summary(&d.sum)
 	err := d.out.Err()

@@ -20,47 +20,47 @@ import (
 	"kafsck/report"
 )
 
-// dumper decodes files one after the other.
-type dumper struct {
+// Dumper decodes files one after the other.
+type Dumper struct {
 	a   *console.App
-	opt *DumpOptions
+	opt *Options
 	out report.Dump
 	sum report.DumpSummary
 
 	where *whereFilter // nil: everything is shown
 	named bool         // a file had something to show
 
-	changed input.Changed // .log files that changed while they were read
+	changed input.Changes // .log files that changed while they were read
 
 	indexes   bool // an index file or a snapshot was read
 	explained bool // it was told what dump decodes
 }
 
-// dumpTarget is one file to decode.
-type dumpTarget struct {
+// target is one file to decode.
+type target struct {
 	file  *logdir.File
-	kind  dumpKind
+	kind  Kind
 	shown string // path
-	owner dumpOwner
+	owner fileOwner
 	base  int64 // base offset in the file's name, -1 none
 }
 
 // ignored tells files that a broker does not read: a write that was not finished.
-func (t *dumpTarget) ignored() bool { return t.file.Kind == logdir.KindTemporary }
+func (t *target) ignored() bool { return t.file.Kind == logdir.KindTemporary }
 
-// dumpOwner is what a file belongs to.
-type dumpOwner struct {
+// fileOwner is what a file belongs to.
+type fileOwner struct {
 	partition string // "t-0", "" none or unknown
 	topicID   string
 	broker    *incident.BrokerRef
-	decoder   dumpKind // what the records of its log are; dumpNothing: what producers sent
+	decoder   Kind // what the records of its log are; dumpNothing: what producers sent
 }
 
 // stopped tells that nothing more should be read.
-func (d *dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.out.Err() != nil }
+func (d *Dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.out.Err() != nil }
 
 // args decodes FILEs in their order, then all PATHs in the order of discovery.
-func (d *dumper) args(ctx context.Context, args []string) {
+func (d *Dumper) args(ctx context.Context, args []string) {
 	var dirs []string
 	for _, arg := range args {
 		if d.stopped(ctx) {
@@ -82,11 +82,11 @@ func (d *dumper) args(ctx context.Context, args []string) {
 	c, _ := logdir.Discover(dirs, input.DiscoveryOptions(d.a, d.opt.Input.Brokers)) // the error is in Errors
 	defer c.Close()
 	c.Errors = append(c.Errors, d.opt.Input.Unmatched(c)...)
-	d.WholeCase(ctx, c)
+	d.DumpCase(ctx, c)
 }
 
 // stdinArg decodes standard input, as a segment unless --as says otherwise.
-func (d *dumper) stdinArg(ctx context.Context) {
+func (d *Dumper) stdinArg(ctx context.Context) {
 	const name = "standard input"
 	r, err := input.OpenSide(d.a, input.StdinName)
 	var fsys rofs.FS
@@ -105,12 +105,12 @@ func (d *dumper) stdinArg(ctx context.Context) {
 	} else if file.Size == 0 {
 		d.failed(name, errors.New("it is empty"))
 	} else {
-		d.one(ctx, &dumpTarget{file: file, kind: cmp.Or(d.opt.As, dumpLog), shown: name, base: -1})
+		d.dumpFile(ctx, &target{file: file, kind: cmp.Or(d.opt.As, kindLog), shown: name, base: -1})
 	}
 }
 
 // fileArg decodes one FILE.
-func (d *dumper) fileArg(ctx context.Context, arg string) {
+func (d *Dumper) fileArg(ctx context.Context, arg string) {
 	c, _ := logdir.Discover([]string{arg}, input.DiscoveryOptions(d.a, nil)) // the error is in Errors
 	defer c.Close()
 	for _, e := range c.Errors {
@@ -120,17 +120,17 @@ func (d *dumper) fileArg(ctx context.Context, arg string) {
 	if f == nil {
 		return
 	}
-	t := dumpTarget{file: f, kind: d.opt.As, shown: filepath.ToSlash(arg), base: baseOffsetOf(f)}
-	if t.kind == dumpNothing {
+	t := target{file: f, kind: d.opt.As, shown: filepath.ToSlash(arg), base: baseOffsetOf(f)}
+	if t.kind == kindNone {
 		t.kind = kindOfFile(f)
 	}
-	if t.kind == dumpNothing {
+	if t.kind == kindNone {
 		d.a.Complain("%s: dump does not know this kind of file", arg)
 		if !d.explained {
 			d.explained = true
 			d.a.Complain("%s", KnownFiles())
 		}
-		d.a.Fail(exit.ExitIncomplete)
+		d.a.Fail(exit.Incomplete)
 		d.sum.Failed++
 		if d.a.JSON {
 			d.out.Failed(t.shown, errUnknownKind)
@@ -138,7 +138,7 @@ func (d *dumper) fileArg(ctx context.Context, arg string) {
 		return
 	}
 	t.owner = d.ownerOf(arg, f, d.opt.Input.Brokers)
-	d.one(ctx, &t)
+	d.dumpFile(ctx, &t)
 }
 
 var errUnknownKind = fmt.Errorf("not a kind of file that dump decodes")
@@ -158,42 +158,42 @@ func onlyFile(c *logdir.Case) *logdir.File {
 // ownerOf looks around a FILE for what it belongs to: the directory it lies in, if that
 // is a partition's, with the log directory around it; or the meta.properties beside it.
 // Trouble there is no trouble with the file.
-func (d *dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) dumpOwner {
+func (d *Dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) fileOwner {
 	abs, err := filepath.Abs(arg)
 	if err != nil {
-		return dumpOwner{}
+		return fileOwner{}
 	}
 	dir := filepath.Dir(abs)
-	if _, err := logdir.ParseDirName(filepath.Base(dir)); err == nil && ofPartition(f.Kind) {
+	if _, err := logdir.ParseDirName(filepath.Base(dir)); err == nil && isPartitionFile(f.Kind) {
 		c, _ := logdir.Discover([]string{dir}, logdir.Options{BrokerIDs: ids, Opener: d.a.Opener, AsBroker: true})
 		defer c.Close()
 		for _, p := range input.AllPartitions(c) {
 			return ownerOfPartition(p)
 		}
-		return dumpOwner{}
+		return fileOwner{}
 	}
 	if filepath.Base(dir) == remoteIndexCache {
 		dir = filepath.Dir(dir)
 	}
 	fsys, err := d.a.Opener.Dir(dir)
 	if err != nil {
-		return dumpOwner{}
+		return fileOwner{}
 	}
 	defer rofs.Close(fsys)
 	const enough = 1 << 20
 	b, err := rofs.ReadFile(fsys, "meta.properties", enough)
 	if err != nil {
-		return dumpOwner{}
+		return fileOwner{}
 	}
 	if m := checkpoint.ParseMetaProperties(b); m.HasNodeID {
-		return dumpOwner{broker: &incident.BrokerRef{ID: m.NodeID, Known: true, Name: strconv.Itoa(int(m.NodeID))}}
+		return fileOwner{broker: &incident.BrokerRef{ID: m.NodeID, Known: true, Name: strconv.Itoa(int(m.NodeID))}}
 	}
-	return dumpOwner{}
+	return fileOwner{}
 }
 
-// ofPartition tells files that lie in partition directories: where one lies, looking at
+// isPartitionFile tells files that lie in partition directories: where one lies, looking at
 // the directory is not a walk through a disk.
-func ofPartition(k logdir.Kind) bool {
+func isPartitionFile(k logdir.Kind) bool {
 	switch k {
 	case logdir.KindLog, logdir.KindIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot,
 		logdir.KindMetadataSnapshot, logdir.KindEpochs, logdir.KindPartitionMetadata, logdir.KindQuorumState:
@@ -202,10 +202,10 @@ func ofPartition(k logdir.Kind) bool {
 	return false
 }
 
-func ownerOfPartition(p *logdir.Partition) dumpOwner {
-	o := dumpOwner{broker: brokerRef(p.LogDir.Broker), decoder: decoderOf(p.Topic)}
+func ownerOfPartition(p *logdir.Partition) fileOwner {
+	o := fileOwner{broker: brokerRef(p.LogDir.Broker), decoder: decoderOf(p.Topic)}
 	if p == p.LogDir.Metadata {
-		o.decoder = dumpMetadata
+		o.decoder = kindMetadata
 	}
 	if p.Partition >= 0 {
 		o.partition = p.Name()
@@ -223,8 +223,8 @@ func brokerRef(b *logdir.Broker) *incident.BrokerRef {
 	return &incident.BrokerRef{ID: b.ID, Known: b.IDKnown, Name: b.String()}
 }
 
-// WholeCase decodes everything in directories that dump knows.
-func (d *dumper) WholeCase(ctx context.Context, c *logdir.Case) {
+// DumpCase decodes everything in directories that dump knows.
+func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	d.out.Notes(c.Notes)
 	for _, e := range c.Errors {
 		d.failed(e.Path, e.Err)
@@ -234,10 +234,10 @@ func (d *dumper) WholeCase(ctx context.Context, c *logdir.Case) {
 			if !ld.Partial && !d.opt.selective() { // what lies around a partition was not asked for
 				for f := range ld.AllFiles() {
 					if f.Kind == logdir.KindRemoteIndexCache {
-						d.indexCache(ctx, f, dumpOwner{broker: brokerRef(b)})
+						d.indexCache(ctx, f, fileOwner{broker: brokerRef(b)})
 						continue
 					}
-					d.entry(ctx, f, dumpOwner{broker: brokerRef(b)})
+					d.entry(ctx, f, fileOwner{broker: brokerRef(b)})
 				}
 			}
 			for _, p := range input.PartitionsOf(ld) {
@@ -255,7 +255,7 @@ type segmentName struct {
 	suffix logdir.Suffix
 }
 
-func (d *dumper) partition(ctx context.Context, p *logdir.Partition) {
+func (d *Dumper) partition(ctx context.Context, p *logdir.Partition) {
 	owner := ownerOfPartition(p)
 	next := map[segmentName]int64{} // base offset of the next segment of the same suffix
 	last := map[logdir.Suffix]int64{}
@@ -291,9 +291,9 @@ func (d *dumper) partition(ctx context.Context, p *logdir.Partition) {
 }
 
 // entry decodes one file of a directory, if it can be.
-func (d *dumper) entry(ctx context.Context, f *logdir.File, owner dumpOwner) {
+func (d *Dumper) entry(ctx context.Context, f *logdir.File, owner fileOwner) {
 	kind := kindOfFile(f)
-	if d.stopped(ctx) || kind == dumpNothing || kind == dumpOther || !f.Mode.IsRegular() || f.Err != nil {
+	if d.stopped(ctx) || kind == kindNone || kind == kindOther || !f.Mode.IsRegular() || f.Err != nil {
 		return
 	}
 	switch {
@@ -301,17 +301,17 @@ func (d *dumper) entry(ctx context.Context, f *logdir.File, owner dumpOwner) {
 		if !d.opt.Indexes || !d.opt.hasValues(kind) {
 			return
 		}
-	case d.opt.ranged() && kind != dumpLog:
+	case d.opt.ranged() && kind != kindLog:
 		return // text has no records, and a snapshot's count from 0
 	}
-	d.one(ctx, &dumpTarget{file: f, kind: kind, shown: f.Path, owner: owner, base: baseOffsetOf(f)})
+	d.dumpFile(ctx, &target{file: f, kind: kind, shown: f.Path, owner: owner, base: baseOffsetOf(f)})
 }
 
 // remoteIndexCache is the directory of indexes that were fetched from a remote tier.
 const remoteIndexCache = "remote-log-index-cache"
 
 // indexCache decodes the indexes in it.
-func (d *dumper) indexCache(ctx context.Context, f *logdir.File, owner dumpOwner) {
+func (d *Dumper) indexCache(ctx context.Context, f *logdir.File, owner fileOwner) {
 	if !d.opt.Indexes {
 		return
 	}
@@ -329,9 +329,9 @@ func (d *dumper) indexCache(ctx context.Context, f *logdir.File, owner dumpOwner
 }
 
 // failed tells of a file that could not be read, or not to its end.
-func (d *dumper) failed(path string, err error) {
+func (d *Dumper) failed(path string, err error) {
 	d.sum.Failed++
-	d.a.Fail(exit.ExitIncomplete)
+	d.a.Fail(exit.Incomplete)
 	d.a.Complain("%s: %s", path, err)
 	d.out.Failed(path, err)
 }

@@ -18,26 +18,26 @@ import (
 // to all.
 type whereFilter struct {
 	cond    *query.Condition
-	match1  *query.Matcher
+	matcher *query.Matcher
 	at      query.Place
 	records bool
 	line    query.Line           // the one that is asked about, kept to be used again
 	lacking map[*query.Kind]bool // kinds of lines that came and were not asked
 }
 
-// WhereText is the value of --where.
-type WhereText string
+// Expression is the value of --where.
+type Expression string
 
-func (w *WhereText) String() string { return string(*w) }
-func (w *WhereText) Type() string   { return "EXPR" }
+func (w *Expression) String() string { return string(*w) }
+func (w *Expression) Type() string   { return "EXPR" }
 
 // Set refuses an empty expression, which a script has from a variable that is not set: it would
 // have all lines, as without the flag.
-func (w *WhereText) Set(s string) error {
+func (w *Expression) Set(s string) error {
 	if strings.TrimSpace(s) == "" {
 		return errors.New("the expression is empty")
 	}
-	*w = WhereText(s)
+	*w = Expression(s)
 	return nil
 }
 
@@ -45,7 +45,7 @@ func (w *WhereText) Set(s string) error {
 const shownNames = 8
 
 // newWhereFilter checks the expression of --where; nil if there is none.
-func newWhereFilter(opt *DumpOptions) (*whereFilter, error) {
+func newWhereFilter(opt *Options) (*whereFilter, error) {
 	if opt.Where == "" {
 		return nil, nil
 	}
@@ -54,9 +54,9 @@ func newWhereFilter(opt *DumpOptions) (*whereFilter, error) {
 		if all, e := query.Compile(string(opt.Where), query.DumpKinds); !opt.Records && e == nil && (all.Asks(query.Record) || all.Asks(query.LegacyRecord)) {
 			return nil, exit.Usagef("--where asks for what only records have").Hint("add --records: a record has its batch's fields, too")
 		}
-		return nil, whereComplaint(err)
+		return nil, whereUsageError(err)
 	}
-	return &whereFilter{cond: c, match1: c.Matcher(), records: opt.Records, lacking: map[*query.Kind]bool{}}, nil
+	return &whereFilter{cond: c, matcher: c.Matcher(), records: opt.Records, lacking: map[*query.Kind]bool{}}, nil
 }
 
 // dumpedKinds are the kinds of lines that --where is asked of: records, where they are shown, and
@@ -70,8 +70,8 @@ func dumpedKinds(records bool) []*query.Kind {
 	})
 }
 
-// whereComplaint says what is wrong with an expression, and where.
-func whereComplaint(err error) error {
+// whereUsageError says what is wrong with an expression, and where.
+func whereUsageError(err error) error {
 	e, ok := errors.AsType[*query.Error](err)
 	if !ok {
 		return err
@@ -112,8 +112,8 @@ func nameList(k *query.Kind, except ...string) string {
 	return strings.Join(visible.Wrap("  ", "  ", strings.Join(names, " "), 86), "\n") + "\n"
 }
 
-// in says which file is read.
-func (w *whereFilter) in(t *dumpTarget) {
+// setFile says which file is read.
+func (w *whereFilter) setFile(t *target) {
 	if w == nil {
 		return
 	}
@@ -134,7 +134,7 @@ func (w *whereFilter) match(l query.Line) bool {
 		w.lacking[w.line.Kind] = true
 		return false
 	}
-	return w.match1.Match(&w.line)
+	return w.matcher.Match(&w.line)
 }
 
 // frame asks of bytes that are no batch.
@@ -160,8 +160,8 @@ func (w *whereFilter) batch(f *segment.Frame) bool {
 	return true
 }
 
-// ofRecords tells that a batch is to be shown only above a record of it.
-func (w *whereFilter) ofRecords() bool { return w != nil && w.records }
+// filtersRecords tells that a batch is to be shown only above a record of it.
+func (w *whereFilter) filtersRecords() bool { return w != nil && w.records }
 
 // record asks of a record.
 func (w *whereFilter) record(r *report.DumpRecord) bool {
@@ -181,8 +181,8 @@ func (w *whereFilter) record(r *report.DumpRecord) bool {
 	return w.match(l)
 }
 
-// notAsked are the kinds of lines that came and lack a name of the expression, with the name.
-func (w *whereFilter) notAsked() []string {
+// skippedKinds are the kinds of lines that came and lack a name of the expression, with the name.
+func (w *whereFilter) skippedKinds() []string {
 	if w == nil {
 		return nil
 	}
@@ -195,8 +195,8 @@ func (w *whereFilter) notAsked() []string {
 	return list
 }
 
-// tell says of what kinds of lines the expression was not asked.
-func (w *whereFilter) tell(out report.Dump) {
+// printSkipped says of what kinds of lines the expression was not asked.
+func (w *whereFilter) printSkipped(out report.Dump) {
 	if w == nil {
 		return
 	}
@@ -213,26 +213,26 @@ func (w *whereFilter) tell(out report.Dump) {
 	for _, name := range names {
 		out.Note("Not asked, since they have no %s: %s.", visible.Escape(name), strings.Join(kinds[name], ", "))
 	}
-	if n := w.match1.Failed; n > 0 {
-		out.Note("--where could not be asked of %d lines: %s", n, visible.Escape(w.match1.Err.Error()))
+	if n := w.matcher.Failed; n > 0 {
+		out.Note("--where could not be asked of %d lines: %s", n, visible.Escape(w.matcher.Err.Error()))
 	}
 }
 
-// ExportWhere is --where of export: it is asked of records. nil keeps all.
-type ExportWhere struct{ filter *whereFilter }
+// RecordFilter is --where of export: it is asked of records. nil keeps all.
+type RecordFilter struct{ filter *whereFilter }
 
-func NewExportWhere(expr WhereText) (*ExportWhere, error) {
-	f, err := newWhereFilter(&DumpOptions{Where: expr, Records: true})
+func NewRecordFilter(expr Expression) (*RecordFilter, error) {
+	f, err := newWhereFilter(&Options{Where: expr, Records: true})
 	if f == nil || err != nil {
 		return nil, err
 	}
 	if !f.cond.Asks(query.Record) && !f.cond.Asks(query.LegacyRecord) {
 		return nil, exit.Usagef("--where asks for what records do not have: %s", f.cond.Lacks(query.Record)).Hint("all names, with examples: kafsck export --help")
 	}
-	return &ExportWhere{f}, nil
+	return &RecordFilter{f}, nil
 }
 
-func (w *ExportWhere) Keeps(r *export.Record) bool {
+func (w *RecordFilter) Keeps(r *export.Record) bool {
 	if w == nil {
 		return true
 	}

@@ -11,14 +11,14 @@ import (
 	"kafsck/segment"
 )
 
-// kafkaChain follows offsets and sizes through a log, exactly as far as Kafka does and no further
+// batchReader follows offsets and sizes through a log, exactly as far as Kafka does and no further
 // (FileLogInputStream.nextBatch). It reads forward in large pieces.
 //
 //	0        8    12         16 17
 //	+--------+----+----------+--+------ …   the next batch begins 12 + size bytes on
 //	| offset |size| …        |m |           17 bytes or less at the end are not looked at
 //	+--------+----+----------+--+------ …   size below 14: Kafka throws; beyond the end: it stops
-type kafkaChain struct {
+type batchReader struct {
 	r    io.ReaderAt
 	size int64 // of the file
 	end  int64 // where the slice ends that Kafka reads
@@ -29,14 +29,14 @@ type kafkaChain struct {
 	mem []byte // what buf is a part of
 }
 
-const kafkaRead = 1 << 20
+const readSize = 1 << 20
 
-func newKafkaChain(r io.ReaderAt, size int64) *kafkaChain {
-	return &kafkaChain{r: r, size: size, end: size}
+func newBatchReader(r io.ReaderAt, size int64) *batchReader {
+	return &batchReader{r: r, size: size, end: size}
 }
 
-// kafkaBatch is one link of the chain. Raw and head are borrowed until the next one.
-type kafkaBatch struct {
+// rawBatch is one link of the chain. Raw and head are borrowed until the next one.
+type rawBatch struct {
 	pos, total int64
 	magic      int8
 	offset     int64  // the first eight bytes
@@ -44,19 +44,19 @@ type kafkaBatch struct {
 	raw        []byte // the whole batch, nil if it has more than segment.MaxRaw bytes or was not asked for
 }
 
-// kafkaThrew is what Kafka throws at a position.
-type kafkaThrew struct {
+// exception is what Kafka throws at a position.
+type exception struct {
 	pos int64
 	why string
 }
 
-func (e *kafkaThrew) Error() string { return fmt.Sprintf("at position %d: %s", e.pos, e.why) }
+func (e *exception) Error() string { return fmt.Sprintf("at position %d: %s", e.pos, e.why) }
 
-// errKafkaEnd says that Kafka goes no further, without an exception.
-var errKafkaEnd = errors.New("end of the chain")
+// errEnd says that Kafka goes no further, without an exception.
+var errEnd = errors.New("end of the chain")
 
 // bytes returns n bytes from pos on, which the file must have.
-func (c *kafkaChain) bytes(pos, n int64) ([]byte, error) {
+func (c *batchReader) bytes(pos, n int64) ([]byte, error) {
 	if pos < c.at || pos+n > c.at+int64(len(c.buf)) {
 		if err := c.load(pos, n); err != nil {
 			return nil, err
@@ -66,9 +66,9 @@ func (c *kafkaChain) bytes(pos, n int64) ([]byte, error) {
 	return b[:n:n], nil
 }
 
-func (c *kafkaChain) load(pos, n int64) error {
-	want := min(max(n, kafkaRead), c.size-pos)
-	if int64(cap(c.mem)) < want || int64(cap(c.mem)) > 4*max(want, kafkaRead) {
+func (c *batchReader) load(pos, n int64) error {
+	want := min(max(n, readSize), c.size-pos)
+	if int64(cap(c.mem)) < want || int64(cap(c.mem)) > 4*max(want, readSize) {
 		c.mem = make([]byte, want)
 	}
 	kept := 0
@@ -88,9 +88,9 @@ func (c *kafkaChain) load(pos, n int64) error {
 }
 
 // next returns the batch at pos and moves on behind it; whole: with its bytes.
-func (c *kafkaChain) next(b *kafkaBatch, whole bool) error {
+func (c *batchReader) next(b *rawBatch, whole bool) error {
 	if c.pos >= c.end-17 {
-		return errKafkaEnd
+		return errEnd
 	}
 	head, err := c.bytes(c.pos, min(batch.HeaderSize, c.size-c.pos))
 	if err != nil {
@@ -98,13 +98,13 @@ func (c *kafkaChain) next(b *kafkaBatch, whole bool) error {
 	}
 	size := int32(binary.BigEndian.Uint32(head[8:]))
 	if size < batch.LegacyMinSize {
-		return &kafkaThrew{c.pos, fmt.Sprintf("the record size %d is below the least, %d", size, batch.LegacyMinSize)}
+		return &exception{c.pos, fmt.Sprintf("the record size %d is below the least, %d", size, batch.LegacyMinSize)}
 	}
 	total := batch.LogOverhead + int64(size)
 	if c.pos+total > c.end {
-		return errKafkaEnd
+		return errEnd
 	}
-	*b = kafkaBatch{pos: c.pos, total: total, magic: int8(head[16]), offset: int64(binary.BigEndian.Uint64(head)), head: head}
+	*b = rawBatch{pos: c.pos, total: total, magic: int8(head[16]), offset: int64(binary.BigEndian.Uint64(head)), head: head}
 	if whole && total <= segment.MaxRaw {
 		n := min(max(total, batch.HeaderSize), c.size-c.pos)
 		all, err := c.bytes(c.pos, n)
@@ -118,7 +118,7 @@ func (c *kafkaChain) next(b *kafkaBatch, whole bool) error {
 }
 
 // lastOffset is that of the batch as Kafka computes it; it needs the header of magic 2.
-func (b *kafkaBatch) lastOffset() (int64, error) {
+func (b *rawBatch) lastOffset() (int64, error) {
 	if b.magic < 2 {
 		return b.offset, nil
 	}
@@ -128,12 +128,12 @@ func (b *kafkaBatch) lastOffset() (int64, error) {
 	return b.offset + int64(int32(binary.BigEndian.Uint32(b.head[23:]))), nil
 }
 
-func (b *kafkaBatch) short() error {
-	return &kafkaThrew{b.pos, "the file ends within the header of the batch"}
+func (b *rawBatch) short() error {
+	return &exception{b.pos, "the file ends within the header of the batch"}
 }
 
 // maxTimestamp is the largest timestamp by the header; -1 if it has none.
-func (b *kafkaBatch) maxTimestamp() int64 {
+func (b *rawBatch) maxTimestamp() int64 {
 	switch {
 	case b.magic >= 2 && len(b.head) >= batch.HeaderSize:
 		return int64(binary.BigEndian.Uint64(b.head[35:]))
@@ -144,7 +144,7 @@ func (b *kafkaBatch) maxTimestamp() int64 {
 }
 
 // valid is RecordBatch.isValid.
-func (c *kafkaChain) valid(b *kafkaBatch) (bool, error) {
+func (c *batchReader) valid(b *rawBatch) (bool, error) {
 	covered, stored, table := int64(21), uint32(0), castagnoli
 	if b.magic < 2 {
 		covered, stored, table = 16, binary.BigEndian.Uint32(b.head[12:]), crc32.IEEETable
@@ -158,7 +158,7 @@ func (c *kafkaChain) valid(b *kafkaBatch) (bool, error) {
 		return crc32.Checksum(b.raw[covered:], table) == stored, nil
 	}
 	var crc uint32
-	piece := make([]byte, kafkaRead)
+	piece := make([]byte, readSize)
 	for at := b.pos + covered; at < b.pos+b.total; {
 		p := piece[:min(int64(len(piece)), b.pos+b.total-at)]
 		if n, err := c.r.ReadAt(p, at); n < len(p) {

@@ -11,10 +11,10 @@ import (
 	"kafsck/logdir"
 )
 
-// kafkaGaps finds what kafka-dump-log reports as "Non-consecutive offsets": records whose offset
+// gapFinder finds what kafka-dump-log reports as "Non-consecutive offsets": records whose offset
 // is not the one of the record before + 1, where the first record of a file is expected to have
 // offset 0. It also looks for signs that the log was compacted, which leaves such gaps.
-type kafkaGaps struct {
+type gapFinder struct {
 	path string
 	last int64 // offset of the last record, -1 before the first
 	any  bool
@@ -25,7 +25,7 @@ type kafkaGaps struct {
 	known   bool  // start and pending are known
 	within  bool  // a record of this batch was read
 	cleaned bool  // a batch has fewer records than when it was written
-	pairs   kafkaPairs
+	pairs   pairList
 }
 
 // Why a gap is reported.
@@ -36,17 +36,17 @@ const (
 	gapHole           // between batches
 )
 
-func newKafkaGaps(path string) *kafkaGaps { return &kafkaGaps{path: path, last: -1} }
+func newGapFinder(path string) *gapFinder { return &gapFinder{path: path, last: -1} }
 
 // batch begins a batch of magic 2.
-func (g *kafkaGaps) batch(h *batch.Header) {
+func (g *gapFinder) batch(h *batch.Header) {
 	g.start, g.known, g.within = h.BaseOffset, true, false
 	g.cleaned = g.cleaned || int64(h.RecordCount) < int64(h.LastOffsetDelta)+1 || h.Attributes.DeleteHorizon()
 	g.pending = h.NextOffset()
 }
 
 // emptied takes a batch of which the cleaner left the header.
-func (g *kafkaGaps) emptied(h *batch.Header) {
+func (g *gapFinder) emptied(h *batch.Header) {
 	g.cleaned = true
 	if g.end == h.BaseOffset {
 		g.end = h.NextOffset()
@@ -54,10 +54,10 @@ func (g *kafkaGaps) emptied(h *batch.Header) {
 }
 
 // message begins a message of magic 0 or 1.
-func (g *kafkaGaps) message() { g.known, g.within = false, false }
+func (g *gapFinder) message() { g.known, g.within = false, false }
 
 // record takes the offset of the next record.
-func (g *kafkaGaps) record(offset int64) {
+func (g *gapFinder) record(offset int64) {
 	if offset != g.last+1 {
 		why := gapHole
 		switch {
@@ -79,7 +79,7 @@ func (g *kafkaGaps) record(offset int64) {
 }
 
 // run takes the offsets of records in a row.
-func (g *kafkaGaps) run(r offsetRun) {
+func (g *gapFinder) run(r offsetRun) {
 	g.record(r.first)
 	g.last = r.last
 	if !g.known {
@@ -88,7 +88,7 @@ func (g *kafkaGaps) run(r offsetRun) {
 }
 
 // report hands over what was found.
-func (g *kafkaGaps) report(to *kafkaReports) {
+func (g *gapFinder) report(to *reportSet) {
 	if g.pairs.n == 0 {
 		return
 	}
@@ -141,8 +141,8 @@ func compactedBy(path string) string {
 	return ""
 }
 
-// kafkaPairs are two numbers and a reason each, as they were found, in few bytes.
-type kafkaPairs struct {
+// pairList are two numbers and a reason each, as they were found, in few bytes.
+type pairList struct {
 	n        int
 	buf      []byte
 	last     int64
@@ -154,7 +154,7 @@ type kafkaPairs struct {
 // runs out of memory before.
 const maxPairs = 48 << 20
 
-func (p *kafkaPairs) add(a, b int64, why byte) {
+func (p *pairList) add(a, b int64, why byte) {
 	if len(p.buf) > maxPairs {
 		p.dropped++
 		return
@@ -170,7 +170,7 @@ func (p *kafkaPairs) add(a, b int64, why byte) {
 }
 
 // each hands out the pairs in their order.
-func (p *kafkaPairs) each(yield func(a, b int64, why byte)) {
+func (p *pairList) each(yield func(a, b int64, why byte)) {
 	last := int64(0)
 	for buf := p.buf; len(buf) > 0; {
 		d, n := binary.Varint(buf)

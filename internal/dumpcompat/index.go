@@ -16,9 +16,9 @@ import (
 	"kafsck/segment"
 )
 
-// kafkaIndex is the state of an .index or .timeindex that is held against its log.
-type kafkaIndex struct {
-	d    *kafkaDump
+// indexDump is the state of an .index or .timeindex that is held against its log.
+type indexDump struct {
+	d    *dumper
 	path string
 	base int64
 
@@ -27,14 +27,14 @@ type kafkaIndex struct {
 	log     rofs.File // nil: it could not be opened, entries are printed unchecked
 	logSize int64
 
-	chain *kafkaChain // of the log, for looks at one place
-	walk  kafkaWalk   // of the log, from its beginning
-	pairs kafkaPairs
+	chain *batchReader // of the log, for looks at one place
+	walk  logWalk      // of the log, from its beginning
+	pairs pairList
 }
 
 // openIndex opens an index and what Kafka wants beside it. It is nil if the index cannot be read.
-func (d *kafkaDump) openIndex(path, name string) *kafkaIndex {
-	x := &kafkaIndex{d: d, path: path}
+func (d *dumper) openIndex(path, name string) *indexDump {
+	x := &indexDump{d: d, path: path}
 	base, err := baseOffset(name)
 	if err != nil {
 		d.threw(path, "%s", err)
@@ -58,13 +58,13 @@ func (d *kafkaDump) openIndex(path, name string) *kafkaIndex {
 		return nil
 	}
 	if x.log != nil {
-		x.chain = newKafkaChain(x.log, x.logSize)
-		x.walk = kafkaWalk{chain: newKafkaChain(x.log, x.logSize), last: -1, times: -1}
+		x.chain = newBatchReader(x.log, x.logSize)
+		x.walk = logWalk{chain: newBatchReader(x.log, x.logSize), last: -1, times: -1}
 	}
 	return x
 }
 
-func (x *kafkaIndex) close() {
+func (x *indexDump) close() {
 	for _, f := range []rofs.File{x.f, x.log} {
 		if f != nil {
 			f.Close()
@@ -73,7 +73,7 @@ func (x *kafkaIndex) close() {
 }
 
 // index prints an .index.
-func (d *kafkaDump) index(ctx context.Context, path, name string) {
+func (d *dumper) index(ctx context.Context, path, name string) {
 	x := d.openIndex(path, name)
 	if x == nil {
 		return
@@ -84,7 +84,7 @@ func (d *kafkaDump) index(ctx context.Context, path, name string) {
 		return
 	}
 	if d.k.SanityOnly {
-		x.sane()
+		x.sanityCheck()
 		return
 	}
 	before := segment.OffsetEntry{Offset: math.MinInt64, Position: math.MinInt64}
@@ -103,11 +103,11 @@ func (d *kafkaDump) index(ctx context.Context, path, name string) {
 			d.out.Line("offset: ", strconv.FormatInt(e.Offset, 10), " position: ", strconv.FormatInt(e.Position, 10))
 		}
 	}
-	d.mismatches.add(absolute(path), &x.pairs, mismatchIsFalse)
+	d.mismatches.add(absolute(path), &x.pairs, falseAlarmReason)
 }
 
-// sane does the check of a broker's start (OffsetIndex.sanityCheck).
-func (x *kafkaIndex) sane() {
+// sanityCheck does the check of a broker's start (OffsetIndex.sanityCheck).
+func (x *indexDump) sanityCheck() {
 	var last segment.OffsetEntry
 	for e, err := range offsetEntries(tail(x.f, x.size, segment.IndexEntrySize), segment.IndexEntrySize, x.base) {
 		if err != nil {
@@ -134,7 +134,7 @@ const (
 	entryEarlier        // of a time index: the time is that of an earlier batch
 )
 
-func mismatchIsFalse(why byte) string {
+func falseAlarmReason(why byte) string {
 	switch why {
 	case entryUnused:
 		return "the file was made to its full size at once, and no entry is in it yet"
@@ -154,7 +154,7 @@ func mismatchIsFalse(why byte) string {
 
 // check looks at the batch that an entry points to, as Kafka does, and then whether it is really
 // wrong that its last offset is another one.
-func (x *kafkaIndex) check(e, before *segment.OffsetEntry) {
+func (x *indexDump) check(e, before *segment.OffsetEntry) {
 	last, err := x.lastOffsetAt(e.Position)
 	if err != nil {
 		x.d.threwOrUnread(x.path, "entry with offset "+strconv.FormatInt(e.Offset, 10), err)
@@ -177,44 +177,44 @@ func (x *kafkaIndex) check(e, before *segment.OffsetEntry) {
 }
 
 // lastOffsetAt is that of the batch at a position.
-func (x *kafkaIndex) lastOffsetAt(position int64) (int64, error) {
+func (x *indexDump) lastOffsetAt(position int64) (int64, error) {
 	if position < 0 || position > x.logSize {
-		return 0, &kafkaThrew{position, "the log has " + strconv.FormatInt(x.logSize, 10) + " bytes"}
+		return 0, &exception{position, "the log has " + strconv.FormatInt(x.logSize, 10) + " bytes"}
 	}
 	x.chain.pos, x.chain.end = position, min(position+int64(x.d.k.MaxMessageSize), x.logSize)
-	var b kafkaBatch
-	if err := x.chain.next(&b, false); err == errKafkaEnd {
-		return 0, &kafkaThrew{position, "there is no batch of the log, or it is larger than --max-message-size"}
+	var b rawBatch
+	if err := x.chain.next(&b, false); err == errEnd {
+		return 0, &exception{position, "there is no batch of the log, or it is larger than --max-message-size"}
 	} else if err != nil {
 		return 0, err
 	}
 	return b.lastOffset()
 }
 
-func (d *kafkaDump) threwOrUnread(path, what string, err error) {
-	if t, ok := errors.AsType[*kafkaThrew](err); ok {
+func (d *dumper) threwOrUnread(path, what string, err error) {
+	if t, ok := errors.AsType[*exception](err); ok {
 		d.threw(path, "%s: %s", what, t)
 		return
 	}
 	d.unread(path, err)
 }
 
-// kafkaWalk goes through a log once, in the order of positions that are asked for.
-type kafkaWalk struct {
-	chain *kafkaChain
+// logWalk goes through a log once, in the order of positions that are asked for.
+type logWalk struct {
+	chain *batchReader
 	last  int64 // the largest last offset of the batches before chain.pos, -1 none
 	times int64 // their largest timestamp, -1 none
 	err   error // why it ended
 
 	peeked bool // next is the batch at chain.pos
-	next   kafkaBatch
+	next   rawBatch
 	nextAt int64 // its last offset
 
 	far int64 // an offset that the log is known to reach
 }
 
 // peek looks at the next batch without going behind it.
-func (w *kafkaWalk) peek() bool {
+func (w *logWalk) peek() bool {
 	if w.peeked {
 		return true
 	}
@@ -230,13 +230,13 @@ func (w *kafkaWalk) peek() bool {
 	return w.peeked
 }
 
-func (w *kafkaWalk) step() {
+func (w *logWalk) step() {
 	w.last, w.times = max(w.last, w.nextAt), max(w.times, w.next.maxTimestamp())
 	w.chain.pos, w.peeked = w.next.pos+w.next.total, false
 }
 
 // to goes on to a position and reports whether a batch begins there.
-func (w *kafkaWalk) to(position int64) bool {
+func (w *logWalk) to(position int64) bool {
 	for w.chain.pos < position && w.peek() {
 		w.step()
 	}
@@ -244,13 +244,13 @@ func (w *kafkaWalk) to(position int64) bool {
 }
 
 // reaches reports whether the log has a batch with this last offset or a later one.
-func (w *kafkaWalk) reaches(offset int64) bool {
+func (w *logWalk) reaches(offset int64) bool {
 	if offset <= max(w.last, w.far) {
 		return true
 	}
-	ahead := newKafkaChain(w.chain.r, w.chain.size)
+	ahead := newBatchReader(w.chain.r, w.chain.size)
 	ahead.pos = w.chain.pos
-	var b kafkaBatch
+	var b rawBatch
 	for ahead.next(&b, false) == nil {
 		last, err := b.lastOffset()
 		if err != nil {

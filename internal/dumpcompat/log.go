@@ -14,19 +14,19 @@ import (
 	"kafsck/segment"
 )
 
-// kafkaLog is the state of one .log or .checkpoint.
-type kafkaLog struct {
-	d            *kafkaDump
+// logDump is the state of one .log or .checkpoint.
+type logDump struct {
+	d            *dumper
 	path         string
-	chain        *kafkaChain
+	chain        *batchReader
 	decompressor *batch.Decompressor
-	gaps         *kafkaGaps
-	lots         *kafkaLots // nil: one core
-	reads        int64      // batches, to look for an interrupt now and then
+	gaps         *gapFinder
+	pipeline     *pipeline // nil: one core
+	reads        int64     // batches, to look for an interrupt now and then
 }
 
 // log prints a .log or .checkpoint.
-func (d *kafkaDump) log(ctx context.Context, path, name string) {
+func (d *dumper) log(ctx context.Context, path, name string) {
 	if strings.HasSuffix(name, ".log") {
 		if base, err := baseOffset(name); err == nil {
 			d.out.Line("Log starting offset: ", strconv.FormatInt(base, 10))
@@ -49,11 +49,11 @@ func (d *kafkaDump) log(ctx context.Context, path, name string) {
 	if size > math.MaxInt32 {
 		d.threw(path, "the file has %d bytes, more than the %d of the largest segment", size, math.MaxInt32)
 	}
-	l := &kafkaLog{d: d, path: path, chain: newKafkaChain(f, size), decompressor: batch.NewDecompressor(batch.DefaultLimit), gaps: newKafkaGaps(path)}
+	l := &logDump{d: d, path: path, chain: newBatchReader(f, size), decompressor: batch.NewDecompressor(batch.DefaultLimit), gaps: newGapFinder(path)}
 	if l.chain.end > int64(d.k.MaxBytes) && d.k.MaxBytes != math.MaxInt32 {
 		l.chain.end = int64(d.k.MaxBytes)
 	}
-	l.lots = newKafkaLots(l)
+	l.pipeline = newPipeline(l)
 	l.print(ctx, f, name)
 	if d.deep {
 		l.gaps.report(&d.nonConsecutive)
@@ -71,32 +71,32 @@ func snapshotName(name string) (end, epoch string, ok bool) {
 }
 
 // print prints the batches that Kafka finds, and what lies behind where it throws.
-func (l *kafkaLog) print(ctx context.Context, f rofs.File, name string) {
+func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 	d, c := l.d, l.chain
-	var b kafkaBatch
+	var b rawBatch
 	for {
 		if l.reads++; l.reads&63 == 0 && d.stopped(ctx) {
-			l.lots.drain(ctx)
+			l.pipeline.drain(ctx)
 			return
 		}
 		err := c.next(&b, true)
-		if err == nil && l.lots.takes(&b) {
-			l.lots.add(ctx, &b)
+		if err == nil && l.pipeline.accepts(&b) {
+			l.pipeline.add(ctx, &b)
 			continue
 		}
-		l.lots.drain(ctx)
-		threw, isThrew := errors.AsType[*kafkaThrew](err)
+		l.pipeline.drain(ctx)
+		threw, isThrew := errors.AsType[*exception](err)
 		switch {
 		case err == nil:
 			l.batch(&b)
 			continue
-		case err == errKafkaEnd:
+		case err == errEnd:
 			if rest := c.size - c.pos; rest > 0 && d.k.MaxBytes == math.MaxInt32 {
 				d.out.Line("Found ", strconv.FormatInt(rest, 10), " invalid bytes at the end of ", name)
-				l.hidden(ctx, f)
+				l.warnOfHiddenBatches(ctx, f)
 			}
 		case isThrew:
-			l.behind(ctx, f, threw)
+			l.printAfterException(ctx, f, threw)
 		default:
 			d.unread(l.path, err)
 		}
@@ -105,7 +105,7 @@ func (l *kafkaLog) print(ctx context.Context, f rofs.File, name string) {
 }
 
 // batch prints a batch and, with deep iteration, its records.
-func (l *kafkaLog) batch(b *kafkaBatch) {
+func (l *logDump) batch(b *rawBatch) {
 	valid, err := l.chain.valid(b)
 	if err != nil {
 		l.d.unread(l.path, err)
@@ -130,7 +130,7 @@ func (l *kafkaLog) batch(b *kafkaBatch) {
 }
 
 // records prints those of a batch of magic 2 or above.
-func (l *kafkaLog) records(pos, total int64, v *batch.View) {
+func (l *logDump) records(pos, total int64, v *batch.View) {
 	switch {
 	case total < batch.HeaderSize:
 		l.d.threw(l.path, "batch at position %d: it is shorter than its header", pos)
@@ -146,8 +146,8 @@ func (l *kafkaLog) records(pos, total int64, v *batch.View) {
 	for r, err := range v.Records(l.decompressor) {
 		if errors.Is(err, batch.ErrCodec) && v.Attributes.Codec() == batch.Zstd {
 			l.d.out.CutLine()
-			l.d.say("%s: batch at position %d: %s; kafka-dump-log ends here with an exception, or prints what its library makes of the bytes", l.path, pos, err)
-			l.d.a.Fail(exit.ExitIncomplete)
+			l.d.warn("%s: batch at position %d: %s; kafka-dump-log ends here with an exception, or prints what its library makes of the bytes", l.path, pos, err)
+			l.d.a.Fail(exit.Incomplete)
 			return
 		}
 		if err != nil {
@@ -161,26 +161,26 @@ func (l *kafkaLog) records(pos, total int64, v *batch.View) {
 	}
 }
 
-func (l *kafkaLog) tooLarge(pos, total int64) {
-	l.d.say("%s: the batch at position %d has %d bytes, kafsck holds at most %d in memory: its records are not shown", l.path, pos, total, segment.MaxRaw)
-	l.d.a.Fail(exit.ExitIncomplete)
+func (l *logDump) tooLarge(pos, total int64) {
+	l.d.warn("%s: the batch at position %d has %d bytes, kafsck holds at most %d in memory: its records are not shown", l.path, pos, total, segment.MaxRaw)
+	l.d.a.Fail(exit.Incomplete)
 }
 
 // recordsEnd tells why there are no more records in a batch.
-func (l *kafkaLog) recordsEnd(pos int64, err error) {
+func (l *logDump) recordsEnd(pos int64, err error) {
 	switch {
 	case errors.Is(err, batch.ErrTorn): // Kafka takes that for the end
 	case errors.Is(err, batch.ErrTooLarge):
 		l.d.out.CutLine()
-		l.d.say("%s: batch at position %d: %s; a limit of kafsck, the rest of its records is not shown", l.path, pos, err)
-		l.d.a.Fail(exit.ExitIncomplete)
+		l.d.warn("%s: batch at position %d: %s; a limit of kafsck, the rest of its records is not shown", l.path, pos, err)
+		l.d.a.Fail(exit.Incomplete)
 	default:
 		l.d.threw(l.path, "batch at position %d: %s", pos, err)
 	}
 }
 
 // legacy prints a message of magic 0 or 1 and what is in it.
-func (l *kafkaLog) legacy(b *kafkaBatch, valid bool) {
+func (l *logDump) legacy(b *rawBatch, valid bool) {
 	if b.magic < 0 {
 		l.d.out.LegacyCut(b.offset)
 		l.d.threw(l.path, "message at position %d: magic %d", b.pos, b.magic)
@@ -211,9 +211,9 @@ func (l *kafkaLog) legacy(b *kafkaBatch, valid bool) {
 	}
 }
 
-// behind prints the batches behind the place where Kafka throws, where there are any. A log that
+// printAfterException prints the batches behind the place where Kafka throws, where there are any. A log that
 // was made to its full size at once ends with zeros, and nothing in it is unread.
-func (l *kafkaLog) behind(ctx context.Context, f rofs.File, threw *kafkaThrew) {
+func (l *logDump) printAfterException(ctx context.Context, f rofs.File, threw *exception) {
 	d := l.d
 	zeros, found := true, 0
 	bits := d.a.Bits
@@ -239,17 +239,17 @@ func (l *kafkaLog) behind(ctx context.Context, f rofs.File, threw *kafkaThrew) {
 	switch {
 	case zeros:
 		d.a.Bits = bits
-		d.say("%s: zeros from position %d to the end: a preallocated log that was not closed; no batch is left out", l.path, threw.pos)
+		d.warn("%s: zeros from position %d to the end: a preallocated log that was not closed; no batch is left out", l.path, threw.pos)
 	case found == 0:
-		d.say("%s: no batch behind position %d", l.path, threw.pos)
+		d.warn("%s: no batch behind position %d", l.path, threw.pos)
 	default:
-		d.say("%s: %d batches and messages behind position %d are printed, too", l.path, found, threw.pos)
+		d.warn("%s: %d batches and messages behind position %d are printed, too", l.path, found, threw.pos)
 	}
 }
 
 // frame prints a batch that kafsck found beyond Kafka's reach.
-func (l *kafkaLog) frame(f *segment.Frame) {
-	b := kafkaBatch{pos: f.Pos, total: f.Len, magic: 2, raw: f.Raw}
+func (l *logDump) frame(f *segment.Frame) {
+	b := rawBatch{pos: f.Pos, total: f.Len, magic: 2, raw: f.Raw}
 	if f.Kind == segment.Legacy {
 		b.magic, b.offset = f.Legacy.Magic, f.Legacy.Offset
 	}
@@ -269,9 +269,9 @@ func (l *kafkaLog) frame(f *segment.Frame) {
 	}
 }
 
-// hidden says whether there are batches in what Kafka calls invalid bytes. They are not printed:
+// warnOfHiddenBatches says whether there are batches in what Kafka calls invalid bytes. They are not printed:
 // kafka-dump-log ends without an exception here, and so the output is the same.
-func (l *kafkaLog) hidden(ctx context.Context, f rofs.File) {
+func (l *logDump) warnOfHiddenBatches(ctx context.Context, f rofs.File) {
 	n := 0
 	first := int64(0)
 	for frame, err := range segment.Scan(f, l.chain.size, segment.ScanOptions{From: l.chain.pos, NextOffset: -1}) {
@@ -289,6 +289,6 @@ func (l *kafkaLog) hidden(ctx context.Context, f rofs.File) {
 		}
 	}
 	if n > 0 {
-		l.d.say("%s: among these bytes are %d batches that kafka-dump-log does not find, the first at position %d: kafsck dump %s", l.path, n, first, visible.Word(l.path))
+		l.d.warn("%s: among these bytes are %d batches that kafka-dump-log does not find, the first at position %d: kafsck dump %s", l.path, n, first, visible.Word(l.path))
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"kafsck/report"
 )
 
-// kafkaLots makes the lines of whole batches on all cores. Batches are gathered into lots, each
+// pipeline makes the lines of whole batches on all cores. Batches are gathered into lots, each
 // lot is printed into memory by a worker, and the lots come out in their order:
 //
 //	log      | b | b | b | b | b | b | b | … |
@@ -18,36 +18,36 @@ import (
 //
 // Only what needs no word on stderr is printed this way. A lot with anything else in it, an
 // exception of Kafka's or lines without measure, is printed again batch by batch by kafkaLog.
-type kafkaLots struct {
-	l       *kafkaLog
-	lot     *kafkaLot   // being gathered
-	pending []*kafkaLot // with workers, the oldest first
-	free    []*kafkaLot
-	most    int // lots under way
+type pipeline struct {
+	l          *logDump
+	current    *chunk   // being gathered
+	pending    []*chunk // with workers, the oldest first
+	free       []*chunk
+	maxPending int // lots under way
 }
 
 const (
-	lotBytes = 512 << 10 // of batches in a lot
-	// maxLotText bounds the lines of a lot in bytes, and lotLimit what is decompressed of one
+	chunkBytes = 512 << 10 // of batches in a lot
+	// maxChunkText bounds the lines of a lot in bytes, and lotLimit what is decompressed of one
 	// batch: what is larger is printed as it is read.
-	maxLotText = 8 << 20
-	lotLimit   = 4 << 20
+	maxChunkText         = 8 << 20
+	chunkDecompressLimit = 4 << 20
 )
 
-// kafkaLot are some batches in a row and their lines.
-type kafkaLot struct {
+// chunk are some batches in a row and their lines.
+type chunk struct {
 	raw     []byte
-	batches []lotBatch
+	batches []chunkBatch
 	runs    []offsetRun // of all batches
 
 	text         bytes.Buffer
 	out          *report.Kafka
 	decompressor *batch.Decompressor
-	odd          bool
+	failed       bool
 	done         chan struct{}
 }
 
-type lotBatch struct {
+type chunkBatch struct {
 	pos      int64
 	from, to int // in kafkaLot.raw
 	header   batch.Header
@@ -57,79 +57,79 @@ type lotBatch struct {
 // offsetRun are records with consecutive offsets, both inclusive.
 type offsetRun struct{ first, last int64 }
 
-// newKafkaLots returns nil where one core is all there is.
-func newKafkaLots(l *kafkaLog) *kafkaLots {
+// newPipeline returns nil where one core is all there is.
+func newPipeline(l *logDump) *pipeline {
 	if cores := runtime.GOMAXPROCS(0); cores > 1 && l.d.deep {
-		return &kafkaLots{l: l, most: min(cores, 8)}
+		return &pipeline{l: l, maxPending: min(cores, 8)}
 	}
 	return nil
 }
 
-// takes reports whether a batch can be printed in a lot.
-func (x *kafkaLots) takes(b *kafkaBatch) bool {
-	return x != nil && b.magic >= 2 && b.total >= batch.HeaderSize && b.total <= lotBytes && b.raw != nil
+// accepts reports whether a batch can be printed in a lot.
+func (x *pipeline) accepts(b *rawBatch) bool {
+	return x != nil && b.magic >= 2 && b.total >= batch.HeaderSize && b.total <= chunkBytes && b.raw != nil
 }
 
 // add takes a batch, which must be one that takes accepts.
-func (x *kafkaLots) add(ctx context.Context, b *kafkaBatch) {
-	if x.lot != nil && len(x.lot.raw)+len(b.raw) > lotBytes {
+func (x *pipeline) add(ctx context.Context, b *rawBatch) {
+	if x.current != nil && len(x.current.raw)+len(b.raw) > chunkBytes {
 		x.send(ctx)
 	}
-	if x.lot == nil {
-		x.lot = x.fresh()
+	if x.current == nil {
+		x.current = x.fresh()
 	}
-	from := len(x.lot.raw)
-	x.lot.raw = append(x.lot.raw, b.raw...)
-	x.lot.batches = append(x.lot.batches, lotBatch{pos: b.pos, from: from, to: len(x.lot.raw)})
+	from := len(x.current.raw)
+	x.current.raw = append(x.current.raw, b.raw...)
+	x.current.batches = append(x.current.batches, chunkBatch{pos: b.pos, from: from, to: len(x.current.raw)})
 }
 
-func (x *kafkaLots) fresh() *kafkaLot {
+func (x *pipeline) fresh() *chunk {
 	if n := len(x.free); n > 0 {
-		lot := x.free[n-1]
+		part := x.free[n-1]
 		x.free = x.free[:n-1]
-		lot.raw, lot.batches, lot.runs, lot.odd = lot.raw[:0], lot.batches[:0], lot.runs[:0], false
-		lot.text.Reset()
-		return lot
+		part.raw, part.batches, part.runs, part.failed = part.raw[:0], part.batches[:0], part.runs[:0], false
+		part.text.Reset()
+		return part
 	}
-	lot := &kafkaLot{raw: make([]byte, 0, lotBytes), decompressor: batch.NewDecompressor(lotLimit), done: make(chan struct{}, 1)}
-	lot.out = report.NewKafka(&lot.text, x.l.d.out.Options())
-	return lot
+	part := &chunk{raw: make([]byte, 0, chunkBytes), decompressor: batch.NewDecompressor(chunkDecompressLimit), done: make(chan struct{}, 1)}
+	part.out = report.NewKafka(&part.text, x.l.d.out.Options())
+	return part
 }
 
 // send gives the lot that was gathered to a worker.
-func (x *kafkaLots) send(ctx context.Context) {
-	if len(x.pending) == x.most {
+func (x *pipeline) send(ctx context.Context) {
+	if len(x.pending) == x.maxPending {
 		x.receive(ctx)
 	}
-	lot := x.lot
-	x.lot, x.pending = nil, append(x.pending, lot)
+	part := x.current
+	x.current, x.pending = nil, append(x.pending, part)
 	go func() {
-		lot.odd = !lot.print()
-		lot.done <- struct{}{}
+		part.failed = !part.print()
+		part.done <- struct{}{}
 	}()
 }
 
 // receive prints the oldest lot.
-func (x *kafkaLots) receive(ctx context.Context) {
-	lot := x.pending[0]
+func (x *pipeline) receive(ctx context.Context) {
+	part := x.pending[0]
 	x.pending = x.pending[1:]
-	<-lot.done
-	x.free = append(x.free, lot)
+	<-part.done
+	x.free = append(x.free, part)
 	switch {
 	case x.l.d.stopped(ctx):
 		return
-	case lot.odd:
-		for i := range lot.batches {
-			b := &lot.batches[i]
-			raw := lot.raw[b.from:b.to:b.to]
-			x.l.batch(&kafkaBatch{pos: b.pos, total: int64(len(raw)), magic: 2, head: raw[:batch.HeaderSize], raw: raw})
+	case part.failed:
+		for i := range part.batches {
+			b := &part.batches[i]
+			raw := part.raw[b.from:b.to:b.to]
+			x.l.batch(&rawBatch{pos: b.pos, total: int64(len(raw)), magic: 2, head: raw[:batch.HeaderSize], raw: raw})
 		}
 		return
 	}
-	x.l.d.out.Text(lot.text.Bytes())
-	runs := lot.runs
-	for i := range lot.batches {
-		b := &lot.batches[i]
+	x.l.d.out.Text(part.text.Bytes())
+	runs := part.runs
+	for i := range part.batches {
+		b := &part.batches[i]
 		if b.header.RecordCount == 0 {
 			x.l.gaps.emptied(&b.header)
 			continue
@@ -143,11 +143,11 @@ func (x *kafkaLots) receive(ctx context.Context) {
 }
 
 // drain prints all that was taken so far.
-func (x *kafkaLots) drain(ctx context.Context) {
+func (x *pipeline) drain(ctx context.Context) {
 	if x == nil {
 		return
 	}
-	if x.lot != nil {
+	if x.current != nil {
 		x.send(ctx)
 	}
 	for len(x.pending) > 0 {
@@ -156,37 +156,37 @@ func (x *kafkaLots) drain(ctx context.Context) {
 }
 
 // print makes the lines of a lot and reports whether they are all there is to say.
-func (lot *kafkaLot) print() bool {
-	for i := range lot.batches {
-		b := &lot.batches[i]
-		raw := lot.raw[b.from:b.to:b.to]
+func (part *chunk) print() bool {
+	for i := range part.batches {
+		b := &part.batches[i]
+		raw := part.raw[b.from:b.to:b.to]
 		h, _ := batch.ParseHeader(raw) // filled in whatever is wrong
 		b.header, b.runs = h, 0
 		v := batch.View{Header: h, Raw: raw}
-		if lot.out.Batch(&h, b.pos, v.ComputedCRC() == h.CRC) != nil {
-			return lot.giveUp()
+		if part.out.Batch(&h, b.pos, v.ComputedCRC() == h.CRC) != nil {
+			return part.giveUp()
 		}
 		if h.RecordCount == 0 {
 			continue
 		}
-		for r, err := range v.Records(lot.decompressor) {
-			if err != nil || lot.out.Record(&h, &r) != nil || lot.text.Len() > maxLotText {
-				return lot.giveUp()
+		for r, err := range v.Records(part.decompressor) {
+			if err != nil || part.out.Record(&h, &r) != nil || part.text.Len() > maxChunkText {
+				return part.giveUp()
 			}
-			if k := len(lot.runs) - 1; b.runs > 0 && r.Offset == lot.runs[k].last+1 {
-				lot.runs[k].last++
+			if k := len(part.runs) - 1; b.runs > 0 && r.Offset == part.runs[k].last+1 {
+				part.runs[k].last++
 			} else {
-				lot.runs = append(lot.runs, offsetRun{r.Offset, r.Offset})
+				part.runs = append(part.runs, offsetRun{r.Offset, r.Offset})
 				b.runs++
 			}
 		}
 	}
-	return lot.out.Flush() == nil
+	return part.out.Flush() == nil
 }
 
 // giveUp drops the lines.
-func (lot *kafkaLot) giveUp() bool {
-	lot.out.Flush()
-	lot.text = bytes.Buffer{}
+func (part *chunk) giveUp() bool {
+	part.out.Flush()
+	part.text = bytes.Buffer{}
 	return false
 }

@@ -11,7 +11,7 @@ import (
 
 // snapshot prints the producers of a .snapshot. Of one that it does not read Kafka prints
 // nothing but the reason, and goes on.
-func (d *kafkaDump) snapshot(path string) {
+func (d *dumper) snapshot(path string) {
 	f, size, err := d.open(path)
 	if err != nil {
 		d.unread(path, err)
@@ -33,8 +33,8 @@ func (d *kafkaDump) snapshot(path string) {
 		case p.Kind == "crc":
 			d.stderr(fmt.Sprintf("Snapshot is corrupt (CRC is no longer valid). Stored crc: %d. Computed crc: %d", s.StoredCRC, s.ComputedCRC))
 		default:
-			d.say("%s: %s", path, p)
-			d.a.Fail(exit.ExitIncomplete)
+			d.warn("%s: %s", path, p)
+			d.a.Fail(exit.Incomplete)
 		}
 		return
 	}
@@ -57,7 +57,7 @@ func (d *kafkaDump) snapshot(path string) {
 
 // txnIndex prints the aborted transactions of a .txnindex. Kafka reads them all before it prints
 // the first, and throws for one whose version it does not know.
-func (d *kafkaDump) txnIndex(path string) {
+func (d *dumper) txnIndex(path string) {
 	f, size, err := d.open(path)
 	if err != nil {
 		d.unread(path, err)

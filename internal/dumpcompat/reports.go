@@ -8,20 +8,20 @@ import (
 	"kafsck/internal/javatext"
 )
 
-// kafkaReports are the reports of one kind that kafka-dump-log prints at its end, by file.
-type kafkaReports struct {
+// reportSet are the reports of one kind that kafka-dump-log prints at its end, by file.
+type reportSet struct {
 	files []string // as they came
-	of    map[string]*kafkaReport
+	of    map[string]*fileReport
 }
 
-type kafkaReport struct {
-	pairs   *kafkaPairs
+type fileReport struct {
+	pairs   *pairList
 	isFalse func(why byte) string // why a report is false, "" it is not
 }
 
 // add takes the reports about a file; of a file that is named twice the later ones join the
 // earlier ones.
-func (r *kafkaReports) add(file string, pairs *kafkaPairs, isFalse func(byte) string) {
+func (r *reportSet) add(file string, pairs *pairList, isFalse func(byte) string) {
 	if pairs.n == 0 {
 		return
 	}
@@ -30,15 +30,15 @@ func (r *kafkaReports) add(file string, pairs *kafkaPairs, isFalse func(byte) st
 		return
 	}
 	if r.of == nil {
-		r.of = map[string]*kafkaReport{}
+		r.of = map[string]*fileReport{}
 	}
 	r.files = append(r.files, file)
-	r.of[file] = &kafkaReport{pairs, isFalse}
+	r.of[file] = &fileReport{pairs, isFalse}
 }
 
 // reports prints what kafka-dump-log does after all files, on stderr and in its order, and
 // behind each report that is false a line that says so.
-func (d *kafkaDump) reports() {
+func (d *dumper) reports() {
 	d.flush()
 	d.report(&d.mismatches, "Mismatches in :", "  Index offset: ", ", log offset: ", descending)
 	d.report(&d.timeMismatches, "Found timestamp mismatch in :", "  Index timestamp: ", ", log timestamp: ", asFound)
@@ -55,7 +55,7 @@ const (
 	descending
 )
 
-func (d *kafkaDump) report(r *kafkaReports, title, first, second string, order int) {
+func (d *dumper) report(r *reportSet, title, first, second string, order int) {
 	for _, file := range javatext.HashOrder(r.files) {
 		rep := r.of[file]
 		fmt.Fprintln(d.a.Stderr, title+file)
@@ -75,7 +75,7 @@ func (d *kafkaDump) report(r *kafkaReports, title, first, second string, order i
 const maxSorted = 2 << 20
 
 // inOrder hands out the pairs as Kafka prints them.
-func (p *kafkaPairs) inOrder(order int, yield func(a, b int64, why byte)) {
+func (p *pairList) inOrder(order int, yield func(a, b int64, why byte)) {
 	if order == asFound || order == ascending && !p.unsorted || p.n > maxSorted {
 		p.each(yield)
 		return

@@ -20,8 +20,8 @@ import (
 	"kafsck/segment"
 )
 
-// KafkaFlags are the options of kafka-dump-log, under its names.
-type KafkaFlags struct {
+// Options are the options of kafka-dump-log, under its names.
+type Options struct {
 	Files                           []string
 	Deep, Print, SkipMetadata       bool
 	VerifyOnly, SanityOnly          bool
@@ -32,18 +32,18 @@ type KafkaFlags struct {
 	DecoderGiven                    bool // naming a class turns on keys and values, even the default class
 }
 
-const KafkaDecoderPackage = "org.apache.kafka.tools.api."
+const DecoderPackage = "org.apache.kafka.tools.api."
 
 // options makes those of the printer, or says what is wrong with the command line.
-func (k *KafkaFlags) options() (report.KafkaOptions, error) {
+func (k *Options) options() (report.KafkaOptions, error) {
 	opt := report.KafkaOptions{SkipMetadata: k.SkipMetadata}
 	for _, c := range []struct {
 		class, flag string
 		to          *report.KafkaDecoder
 	}{{k.KeyDecoder, "key-decoder-class", &opt.Parser.Key}, {k.ValueDecoder, "value-decoder-class", &opt.Parser.Value}} {
-		d := report.KafkaDecoder(strings.TrimPrefix(c.class, KafkaDecoderPackage))
+		d := report.KafkaDecoder(strings.TrimPrefix(c.class, DecoderPackage))
 		if !slices.Contains(report.KafkaDecoders, d) || string(d) == c.class {
-			return opt, exit.Usagef("--%s %s: kafsck does not have this class", c.flag, c.class).Hint("it has %s", KafkaDecoderPackage+words.Join(report.KafkaDecoders, ", "+KafkaDecoderPackage))
+			return opt, exit.Usagef("--%s %s: kafsck does not have this class", c.flag, c.class).Hint("it has %s", DecoderPackage+words.Join(report.KafkaDecoders, ", "+DecoderPackage))
 		}
 		*c.to = d
 	}
@@ -66,21 +66,21 @@ func (k *KafkaFlags) options() (report.KafkaOptions, error) {
 	return opt, nil
 }
 
-// kafkaDump is one run of dump --format kafka: what kafka-dump-log prints, and a line on stderr
+// dumper is one run of dump --format kafka: what kafka-dump-log prints, and a line on stderr
 // wherever that would have ended with an exception, or says what is not so.
-type kafkaDump struct {
+type dumper struct {
 	a    *console.App
-	k    *KafkaFlags
+	k    *Options
 	out  *report.Kafka
 	deep bool
 
-	mismatches, nonConsecutive kafkaReports
-	timeMismatches, timeOrder  kafkaReports
-	notFound                   kafkaReports
+	mismatches, nonConsecutive reportSet
+	timeMismatches, timeOrder  reportSet
+	notFound                   reportSet
 }
 
-// RunDumpKafka prints FILEs.
-func RunDumpKafka(ctx context.Context, a *console.App, args []string, k *KafkaFlags) error {
+// Run prints FILEs.
+func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
 	opt, err := k.options()
 	if err != nil {
 		return err
@@ -101,9 +101,9 @@ func RunDumpKafka(ctx context.Context, a *console.App, args []string, k *KafkaFl
 		terminal = &terminalText{w: w}
 		w = terminal
 	}
-	d := &kafkaDump{a: a, k: k, out: report.NewKafka(w, opt), deep: k.Deep || opt.Contents}
+	d := &dumper{a: a, k: k, out: report.NewKafka(w, opt), deep: k.Deep || opt.Contents}
 	if opt.Contents && (opt.Parser.Key == report.DefaultDecoder || opt.Parser.Value == report.DefaultDecoder) {
-		d.say("DefaultDecoder: kafka-dump-log prints where the bytes lie in its memory, kafsck prints them in base64")
+		d.warn("DefaultDecoder: kafka-dump-log prints where the bytes lie in its memory, kafsck prints them in base64")
 	}
 	for _, name := range names {
 		if d.stopped(ctx) {
@@ -123,7 +123,7 @@ func RunDumpKafka(ctx context.Context, a *console.App, args []string, k *KafkaFl
 			err = terminal.Flush()
 		}
 		if terminal.escaped {
-			d.say(`control characters are shown as \x1b and the like on a terminal; a pipe or a file gets them as kafka-dump-log writes them`)
+			d.warn(`control characters are shown as \x1b and the like on a terminal; a pipe or a file gets them as kafka-dump-log writes them`)
 		}
 	}
 	if errors.Is(err, syscall.EPIPE) {
@@ -132,7 +132,7 @@ func RunDumpKafka(ctx context.Context, a *console.App, args []string, k *KafkaFl
 	return err
 }
 
-func (d *kafkaDump) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.out.Err() != nil }
+func (d *dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.out.Err() != nil }
 
 // javaSplit is String.split(","): empty strings at the end are dropped.
 func javaSplit(list string) []string {
@@ -167,7 +167,7 @@ func absolute(p string) string {
 }
 
 // file prints one file by what follows the last dot of its name.
-func (d *kafkaDump) file(ctx context.Context, path string) {
+func (d *dumper) file(ctx context.Context, path string) {
 	d.out.Line("Dumping ", path)
 	name := path[strings.LastIndexByte(path, '/')+1:]
 	suffix := ""
@@ -191,17 +191,17 @@ func (d *kafkaDump) file(ctx context.Context, path string) {
 }
 
 // stderr writes a line of kafka-dump-log, say one of ours; the lines before are out by then.
-func (d *kafkaDump) stderr(line string) {
+func (d *dumper) stderr(line string) {
 	d.flush()
 	fmt.Fprintln(d.a.Stderr, line)
 }
 
-func (d *kafkaDump) say(format string, args ...any) {
+func (d *dumper) warn(format string, args ...any) {
 	d.flush()
 	d.a.Complain(format, args...)
 }
 
-func (d *kafkaDump) flush() {
+func (d *dumper) flush() {
 	d.out.Flush()
 	if w, ok := d.a.Stdout.(interface{ Flush() error }); ok {
 		w.Flush()
@@ -209,21 +209,21 @@ func (d *kafkaDump) flush() {
 }
 
 // threw tells where kafka-dump-log would have ended with an exception. kafsck goes on.
-func (d *kafkaDump) threw(path, format string, args ...any) {
+func (d *dumper) threw(path, format string, args ...any) {
 	d.out.CutLine()
-	d.say("%s: kafka-dump-log ends here with an exception, kafsck goes on: %s", path, fmt.Sprintf(format, args...))
-	d.a.Fail(exit.ExitIncomplete)
+	d.warn("%s: kafka-dump-log ends here with an exception, kafsck goes on: %s", path, fmt.Sprintf(format, args...))
+	d.a.Fail(exit.Incomplete)
 }
 
 // unread tells of a file that could not be read.
-func (d *kafkaDump) unread(path string, err error) {
+func (d *dumper) unread(path string, err error) {
 	d.out.CutLine()
-	d.say("%s: %s", path, segment.PlainCause(err))
-	d.a.Fail(exit.ExitIncomplete)
+	d.warn("%s: %s", path, segment.PlainCause(err))
+	d.a.Fail(exit.Incomplete)
 }
 
 // open opens a file that the user named; size is that of now.
-func (d *kafkaDump) open(path string) (f rofs.File, size int64, err error) {
+func (d *dumper) open(path string) (f rofs.File, size int64, err error) {
 	dir, err := d.a.Opener.Dir(filepath.Dir(path))
 	if err != nil {
 		return nil, 0, err

@@ -13,27 +13,27 @@ import (
 	"kafsck/segment"
 )
 
-// kafkaTimes is the state of a .timeindex.
-type kafkaTimes struct {
-	*kafkaIndex
-	lookup       kafkaLookup
+// timeIndexDump is the state of a .timeindex.
+type timeIndexDump struct {
+	*indexDump
+	lookup       offsetLookup
 	decompressor *batch.Decompressor
-	previous     int64       // timestamp of the entry before, -1 none
-	cursor       kafkaCursor // where the entry before was found
-	broken       *kafkaThrew // Kafka cannot read the log to its end
-	told         bool
+	previous     int64        // timestamp of the entry before, -1 none
+	cursor       searchCursor // where the entry before was found
+	broken       *exception   // Kafka cannot read the log to its end
+	reported     bool
 
-	order, missing kafkaPairs
+	order, missing pairList
 }
 
 // timeIndex prints a .timeindex.
-func (d *kafkaDump) timeIndex(ctx context.Context, path, name string) {
+func (d *dumper) timeIndex(ctx context.Context, path, name string) {
 	x := d.openIndex(path, name)
 	if x == nil {
 		return
 	}
 	defer x.close()
-	t := &kafkaTimes{kafkaIndex: x, previous: -1, decompressor: batch.NewDecompressor(batch.DefaultLimit)}
+	t := &timeIndexDump{indexDump: x, previous: -1, decompressor: batch.NewDecompressor(batch.DefaultLimit)}
 	if x.log != nil {
 		first, _, _ := strings.Cut(name, ".")
 		beside := filepath.Join(filepath.Dir(path), first+".index")
@@ -44,21 +44,21 @@ func (d *kafkaDump) timeIndex(ctx context.Context, path, name string) {
 			x.log = nil
 		} else {
 			defer f.Close()
-			t.lookup = kafkaLookup{r: f, entries: size / segment.IndexEntrySize, base: x.base}
+			t.lookup = offsetLookup{r: f, entries: size / segment.IndexEntrySize, base: x.base}
 		}
 	}
 	if d.k.SanityOnly {
-		t.sane()
+		t.sanityCheck()
 		return
 	}
 	t.entries(ctx)
-	d.timeMismatches.add(absolute(path), &t.pairs, mismatchIsFalse)
-	d.timeOrder.add(absolute(path), &t.order, mismatchIsFalse)
-	d.notFound.add(absolute(path), &t.missing, mismatchIsFalse)
+	d.timeMismatches.add(absolute(path), &t.pairs, falseAlarmReason)
+	d.timeOrder.add(absolute(path), &t.order, falseAlarmReason)
+	d.notFound.add(absolute(path), &t.missing, falseAlarmReason)
 }
 
-// sane does the check of a broker's start (TimeIndex.sanityCheck).
-func (t *kafkaTimes) sane() {
+// sanityCheck does the check of a broker's start (TimeIndex.sanityCheck).
+func (t *timeIndexDump) sanityCheck() {
 	var first, last segment.TimeEntry
 	if t.size >= segment.TimeEntrySize {
 		for _, at := range []struct {
@@ -76,7 +76,7 @@ func (t *kafkaTimes) sane() {
 		if last.Timestamp < first.Timestamp {
 			t.d.threw(t.path, "the last timestamp %d is below the first %d", last.Timestamp, first.Timestamp)
 			if last.Timestamp == 0 && last.Relative == 0 {
-				t.d.say("%s: a false report: the file was made to its full size at once, its unused rest is zeros", t.path)
+				t.d.warn("%s: a false report: the file was made to its full size at once, its unused rest is zeros", t.path)
 			}
 			return
 		}
@@ -93,7 +93,7 @@ func tail(r io.ReaderAt, size, width int64) io.ReaderAt {
 	return io.NewSectionReader(r, (size/width-1)*width, width)
 }
 
-func (t *kafkaTimes) entries(ctx context.Context) {
+func (t *timeIndexDump) entries(ctx context.Context) {
 	for e, err := range timeEntries(t.f, t.size, t.base) {
 		if err != nil {
 			t.d.unread(t.path, err)
@@ -104,7 +104,7 @@ func (t *kafkaTimes) entries(ctx context.Context) {
 		}
 		if t.log != nil {
 			if e.Number == 0 {
-				t.readable()
+				t.findException()
 			}
 			if err := t.checkTime(&e); err != nil {
 				t.d.threwOrUnread(t.path, "entry with offset "+strconv.FormatInt(e.Offset, 10), err)
@@ -117,37 +117,37 @@ func (t *kafkaTimes) entries(ctx context.Context) {
 	}
 }
 
-// readable finds out whether Kafka reads the log to its end, which it does for every entry.
-func (t *kafkaTimes) readable() {
-	c := newKafkaChain(t.log, t.logSize)
-	var b kafkaBatch
+// findException finds out whether Kafka reads the log to its end, which it does for every entry.
+func (t *timeIndexDump) findException() {
+	c := newBatchReader(t.log, t.logSize)
+	var b rawBatch
 	var err error
 	for err == nil {
 		err = c.next(&b, false)
 	}
-	if threw, ok := errors.AsType[*kafkaThrew](err); ok {
+	if threw, ok := errors.AsType[*exception](err); ok {
 		t.broken = threw
 	}
 }
 
-// kafkaCursor is a batch that was found, and how far the log is known to be in order.
-type kafkaCursor struct {
+// searchCursor is a batch that was found, and how far the log is known to be in order.
+type searchCursor struct {
 	pos     int64
 	wanted  int64
 	ordered bool
 }
 
 // checkTime holds an entry against the batch that it names.
-func (t *kafkaTimes) checkTime(e *segment.TimeEntry) error {
+func (t *timeIndexDump) checkTime(e *segment.TimeEntry) error {
 	position, err := t.lookup.position(e.Offset)
 	if err != nil {
 		return err
 	}
 	if position < 0 || position > t.logSize {
-		return &kafkaThrew{position, "the log has " + strconv.FormatInt(t.logSize, 10) + " bytes"}
+		return &exception{position, "the log has " + strconv.FormatInt(t.logSize, 10) + " bytes"}
 	}
-	if t.broken != nil && position <= t.broken.pos && !t.told {
-		t.told = true
+	if t.broken != nil && position <= t.broken.pos && !t.reported {
+		t.reported = true
 		t.d.threw(t.path, "log: %s", t.broken)
 	}
 	found, last, err := t.find(position, e.Offset)
@@ -155,10 +155,10 @@ func (t *kafkaTimes) checkTime(e *segment.TimeEntry) error {
 	case err != nil:
 		return err
 	case found == nil:
-		t.missing.add(e.Offset, -1, t.judge(e, false))
+		t.missing.add(e.Offset, -1, t.classify(e, false))
 		return nil
 	case last != e.Offset:
-		t.missing.add(e.Offset, last, t.judge(e, false))
+		t.missing.add(e.Offset, last, t.classify(e, false))
 		return nil
 	}
 	largest, err := t.largest(found)
@@ -166,7 +166,7 @@ func (t *kafkaTimes) checkTime(e *segment.TimeEntry) error {
 		return err
 	}
 	if largest != e.Timestamp {
-		t.pairs.add(e.Timestamp, largest, t.judge(e, true))
+		t.pairs.add(e.Timestamp, largest, t.classify(e, true))
 	}
 	if t.previous >= e.Timestamp {
 		t.order.add(e.Timestamp, t.previous, entryReal)
@@ -175,22 +175,22 @@ func (t *kafkaTimes) checkTime(e *segment.TimeEntry) error {
 }
 
 // find returns the first batch from position on that reaches offset, nil if none does.
-func (t *kafkaTimes) find(position, offset int64) (*kafkaBatch, int64, error) {
+func (t *timeIndexDump) find(position, offset int64) (*rawBatch, int64, error) {
 	c := t.chain
 	c.pos, c.end = position, t.logSize
 	// Mostly entries and batches go up: then the search may begin where the last one ended.
 	if t.cursor.ordered && t.cursor.pos > position && offset >= t.cursor.wanted {
 		c.pos = t.cursor.pos
 	}
-	var b kafkaBatch
+	var b rawBatch
 	before := int64(-1)
 	ordered := true
 	for {
 		err := c.next(&b, false)
-		if err == errKafkaEnd {
+		if err == errEnd {
 			return nil, 0, nil
 		}
-		if _, threw := errors.AsType[*kafkaThrew](err); threw {
+		if _, threw := errors.AsType[*exception](err); threw {
 			return nil, 0, nil // told before
 		}
 		if err != nil {
@@ -203,14 +203,14 @@ func (t *kafkaTimes) find(position, offset int64) (*kafkaBatch, int64, error) {
 		ordered = ordered && last > before
 		before = last
 		if last >= offset {
-			t.cursor = kafkaCursor{b.pos, offset, ordered}
+			t.cursor = searchCursor{b.pos, offset, ordered}
 			return &b, last, nil
 		}
 	}
 }
 
 // largest is the largest timestamp of the records in a batch.
-func (t *kafkaTimes) largest(b *kafkaBatch) (int64, error) {
+func (t *timeIndexDump) largest(b *rawBatch) (int64, error) {
 	c := t.chain
 	c.pos = b.pos
 	largest := int64(-1)
@@ -220,7 +220,7 @@ func (t *kafkaTimes) largest(b *kafkaBatch) (int64, error) {
 	if b.raw == nil {
 		return 0, &segment.ReadError{Op: "read", Pos: b.pos, Err: batch.ErrTooLarge}
 	}
-	threw := func(err error) error { return &kafkaThrew{b.pos, err.Error()} }
+	threw := func(err error) error { return &exception{b.pos, err.Error()} }
 	if b.magic < 2 {
 		for r, err := range batch.LegacyRecords(b.raw, t.decompressor) {
 			if errors.Is(err, batch.ErrTorn) {
@@ -250,9 +250,9 @@ func (t *kafkaTimes) largest(b *kafkaBatch) (int64, error) {
 	return largest, nil
 }
 
-// judge says whether a lookup by an entry is right, though Kafka's tool reports it: no record up
+// classify says whether a lookup by an entry is right, though Kafka's tool reports it: no record up
 // to its offset has a later time. The log is walked once for all entries.
-func (t *kafkaTimes) judge(e *segment.TimeEntry, found bool) byte {
+func (t *timeIndexDump) classify(e *segment.TimeEntry, found bool) byte {
 	if e.Number == 0 && e.Relative == 0 && e.Timestamp == 0 {
 		return entryUnused
 	}
@@ -281,9 +281,9 @@ func (t *kafkaTimes) judge(e *segment.TimeEntry, found bool) byte {
 	return entryReal
 }
 
-// kafkaLookup finds the position for an offset in an .index by the search that Kafka does, which
+// offsetLookup finds the position for an offset in an .index by the search that Kafka does, which
 // goes astray in one with zeros at its end as Kafka does (AbstractIndex.indexSlotRangeFor).
-type kafkaLookup struct {
+type offsetLookup struct {
 	r       io.ReaderAt
 	entries int64
 	base    int64
@@ -294,7 +294,7 @@ type kafkaLookup struct {
 // warmEntries are those at the end that Kafka looks at first.
 const warmEntries = 8192 / segment.IndexEntrySize
 
-func (l *kafkaLookup) entry(i int64) (offset, position int64, err error) {
+func (l *offsetLookup) entry(i int64) (offset, position int64, err error) {
 	at := i * segment.IndexEntrySize
 	if at < l.at || at+segment.IndexEntrySize > l.at+l.n {
 		l.at = at &^ 4095
@@ -309,7 +309,7 @@ func (l *kafkaLookup) entry(i int64) (offset, position int64, err error) {
 	return l.base + word(b), word(b[4:]), nil
 }
 
-func (l *kafkaLookup) position(offset int64) (int64, error) {
+func (l *offsetLookup) position(offset int64) (int64, error) {
 	if l.entries == 0 {
 		return 0, nil
 	}

@@ -7,14 +7,14 @@ import (
 
 // Exit bits and codes; see the package comment.
 const (
-	ExitFindings    = 1
-	ExitIncomplete  = 2
-	ExitRefused     = 4
-	ExitUsage       = 64
-	ExitBug         = 70
-	ExitHungUp      = 129
-	ExitInterrupted = 130
-	ExitTerminated  = 143
+	Findings    = 1
+	Incomplete  = 2
+	Refused     = 4
+	Usage       = 64
+	Bug         = 70
+	HungUp      = 129
+	Interrupted = 130
+	Terminated  = 143
 )
 
 // UsageError is a command line that cannot be meant: exit code 64. Hints stand

@@ -21,8 +21,8 @@ import (
 	"kafsck/segment"
 )
 
-// takeAgainst makes the broker of --against the leader of all partitions there.
-func (x *exporter) takeAgainst(c *logdir.Case, opt *incident.Options) error {
+// applyAgainst makes the broker of --against the leader of all partitions there.
+func (x *Exporter) applyAgainst(c *logdir.Case, opt *incident.Options) error {
 	host, err := archive.RealPath(x.o.Against)
 	if err != nil {
 		return fmt.Errorf("--against %s: %w", x.o.Against, segment.PlainCause(err))
@@ -34,10 +34,10 @@ func (x *exporter) takeAgainst(c *logdir.Case, opt *incident.Options) error {
 			continue
 		}
 		b := p.LogDir.Broker
-		switch id, told := opt.Leaders[p.Name()]; {
+		switch id, reporting := opt.Leaders[p.Name()]; {
 		case !b.IDKnown:
 			return exit.Usagef("--against %s: whose directory it is is not known, it has no meta.properties", x.o.Against).Hint("name the broker: --broker ID=%s", x.o.Against)
-		case told && id != b.ID:
+		case reporting && id != b.ID:
 			return exit.Usagef("--leader %s=%d, and --against is the directory of broker %d", p.Name(), id, b.ID)
 		}
 		leaders[p.Name()] = b.ID
@@ -50,12 +50,12 @@ func (x *exporter) takeAgainst(c *logdir.Case, opt *incident.Options) error {
 	return nil
 }
 
-func (x *exporter) isAgainst(p *logdir.Partition) bool {
+func (x *Exporter) isAgainst(p *logdir.Partition) bool {
 	return x.against != "" && (p.HostPath == x.against || strings.HasPrefix(p.HostPath, x.against+"/"))
 }
 
-// newLog is the log that lost records are held against; nil: none, and why.
-func (x *exporter) newLog(p *incident.Partition) (c *incident.Copy, why string) {
+// leaderLog is the log that lost records are held against; nil: none, and why.
+func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why string) {
 	if len(p.Errors) > 0 {
 		return nil, "a copy could not be read"
 	}
@@ -78,14 +78,14 @@ func (x *exporter) newLog(p *incident.Partition) (c *incident.Copy, why string) 
 	return nil, "the leader's log is not among the inputs"
 }
 
-// lostOf exports what a partition lost.
-func (x *exporter) lostOf(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
+// exportLost exports what a partition lost.
+func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
 	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
 		return nil // deleted on purpose, as kafsck loss has it: nothing is lost
 	}
 	x.text.AddLosses(p)
 	x.app.Fail(verdict.HotCopyStatus(p))
-	log, why := x.newLog(p)
+	log, why := x.leaderLog(p)
 	if log == nil {
 		x.text.LeaveOut(p, why)
 		return nil
@@ -125,10 +125,10 @@ func (x *exporter) lostOf(ctx context.Context, p *incident.Partition, out *repor
 	}
 	lost := func() iter.Seq2[*export.Record, error] { return x.lostRecords(ctx, sources) }
 	// What is skipped is told when the records are given out, not when they are counted.
-	told := make([]*export.Source, len(sources))
+	reporting := make([]*export.Source, len(sources))
 	for i, s := range sources {
 		again := *s
-		told[i] = &again
+		reporting[i] = &again
 	}
 	first := true
 	both := func() iter.Seq2[*export.Record, error] {
@@ -136,9 +136,9 @@ func (x *exporter) lostOf(ctx context.Context, p *incident.Partition, out *repor
 			first = false
 			return lost()
 		}
-		return x.lostRecords(ctx, told)
+		return x.lostRecords(ctx, reporting)
 	}
-	return x.write(p, out, export.Compare(ctx, both, x.source(p, log, hanging).Everything()), told...)
+	return x.write(p, out, export.Compare(ctx, both, x.source(p, log, hanging).Everything()), reporting...)
 }
 
 // pastDamage moves the end of a lost range behind what is damaged right there in the copy that holds it. No
@@ -153,7 +153,7 @@ func pastDamage(log *replica.Log, to int64) int64 {
 }
 
 // lostRecords are the records of all sources that the filters keep.
-func (x *exporter) lostRecords(ctx context.Context, sources []*export.Source) iter.Seq2[*export.Record, error] {
+func (x *Exporter) lostRecords(ctx context.Context, sources []*export.Source) iter.Seq2[*export.Record, error] {
 	return func(yield func(*export.Record, error) bool) {
 		for _, s := range sources {
 			for r, err := range s.Records(ctx) {

@@ -29,17 +29,17 @@ func (f *batchSizeFlag) Set(s string) error {
 	return nil
 }
 
-type ExportOptions struct {
+type Options struct {
 	MaxBatch  batchSizeFlag
-	Input     input.InputOptions
+	Input     input.Options
 	Out       string
-	Format    exportFormat
+	Format    Format
 	From      string
 	FromSet   bool
 	Offsets   dump.OffsetRange
 	Times     dump.TimeRange
 	Epochs    dump.EpochRange
-	Where     dump.WhereText
+	Where     dump.Expression
 	Committed bool
 	Lost      bool
 	Against   string
@@ -47,20 +47,20 @@ type ExportOptions struct {
 	Redact    bool
 }
 
-// exportFormat is --format.
-type exportFormat string
+// Format is --format.
+type Format string
 
 const (
-	FormatJSONL   exportFormat = "jsonl"
-	formatParquet exportFormat = "parquet"
+	FormatJSONL   Format = "jsonl"
+	formatParquet Format = "parquet"
 )
 
-func (f *exportFormat) String() string { return string(*f) }
+func (f *Format) String() string { return string(*f) }
 
-func (f *exportFormat) Type() string { return "format" }
+func (f *Format) Type() string { return "format" }
 
-func (f *exportFormat) Set(s string) error {
-	if x := exportFormat(parse.Word(s)); x == FormatJSONL || x == formatParquet {
+func (f *Format) Set(s string) error {
+	if x := Format(parse.Word(s)); x == FormatJSONL || x == formatParquet {
 		*f = x
 		return nil
 	}
@@ -86,7 +86,7 @@ func (f *gradeFlag) Set(s string) error {
 }
 
 // Check refuses what cannot be meant, and settles the format.
-func (o *ExportOptions) Check() error {
+func (o *Options) Check() error {
 	switch {
 	case !o.Lost && o.Against != "":
 		return exit.Usagef("--against is for --lost")

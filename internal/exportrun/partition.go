@@ -18,9 +18,9 @@ import (
 )
 
 // partition exports one partition, or says why not. An error ends the run.
-func (x *exporter) partition(ctx context.Context, p *incident.Partition) error {
+func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	if len(p.Errors) > 0 {
-		x.app.Fail(exit.ExitIncomplete)
+		x.app.Fail(exit.Incomplete)
 		x.text.Unread += len(p.Errors)
 		if x.o.Lost {
 			x.app.ComplainAll(p.Errors)
@@ -37,9 +37,9 @@ func (x *exporter) partition(ctx context.Context, p *incident.Partition) error {
 		}
 	}()
 	if x.o.Lost {
-		return x.lostOf(ctx, p, out)
+		return x.exportLost(ctx, p, out)
 	}
-	c, why, err := x.copyOf(p)
+	c, why, err := x.chooseCopy(p)
 	if err != nil {
 		return err
 	}
@@ -79,8 +79,8 @@ func (x *exporter) partition(ctx context.Context, p *incident.Partition) error {
 	return x.write(p, out, src.Records(ctx), src)
 }
 
-// copyOf chooses the replica that is exported; nil: none, and why.
-func (x *exporter) copyOf(p *incident.Partition) (c *incident.Copy, why string, err error) {
+// chooseCopy chooses the replica that is exported; nil: none, and why.
+func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why string, err error) {
 	live := p.Live()
 	if len(live) == 0 {
 		live = p.Copies // what was set aside is all that there is
@@ -136,7 +136,7 @@ func (x *exporter) copyOf(p *incident.Partition) (c *incident.Copy, why string, 
 }
 
 // hanging tells hanging transactions from open ones.
-func (x *exporter) hanging(ctx context.Context, p *incident.Partition) func(c *incident.Copy) func(producer, first int64) bool {
+func (x *Exporter) hanging(ctx context.Context, p *incident.Partition) func(c *incident.Copy) func(producer, first int64) bool {
 	tx := x.judge.Judge(ctx, p)
 	return func(c *incident.Copy) func(producer, first int64) bool {
 		for i := range tx.Copies {
@@ -159,7 +159,7 @@ func compacted(p *incident.Partition, c *incident.Copy) bool {
 	return p.Ruling.Policy == "compact" || c.Log.Sparse
 }
 
-func (x *exporter) source(p *incident.Partition, c *incident.Copy, hanging func(*incident.Copy) func(producer, first int64) bool) *export.Source {
+func (x *Exporter) source(p *incident.Partition, c *incident.Copy, hanging func(*incident.Copy) func(producer, first int64) bool) *export.Source {
 	at := export.Place{Partition: p.Name, TopicID: p.TopicID, Broker: -1, BrokerName: c.Broker.Name}
 	if c.Broker.Known {
 		at.Broker = c.Broker.ID
@@ -168,7 +168,7 @@ func (x *exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 }
 
 // keeps tells whether a record is exported. Offsets were chosen before.
-func (x *exporter) keeps(r *export.Record) bool {
+func (x *Exporter) keeps(r *export.Record) bool {
 	o := x.o
 	switch {
 	case o.Lost && !o.Offsets.Contains(r.Offset):
@@ -182,7 +182,7 @@ func (x *exporter) keeps(r *export.Record) bool {
 }
 
 // write writes the records of a partition. Those that sources skip are told.
-func (x *exporter) write(p *incident.Partition, out *report.ExportedPartition, records iter.Seq2[*export.Record, error], sources ...*export.Source) error {
+func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, records iter.Seq2[*export.Record, error], sources ...*export.Source) error {
 	w, err := x.target.partition(x, p, out)
 	if err != nil {
 		return err
@@ -228,7 +228,7 @@ func (x *exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 }
 
 // eachJSON writes a line to the export, unless that is Parquet, and to the output of --json.
-func (x *exporter) eachJSON(w *exportWriter, write func(*report.JSON)) {
+func (x *Exporter) eachJSON(w *fileWriter, write func(*report.JSON)) {
 	for _, j := range []*report.JSON{w.json, x.lines} {
 		if j != nil {
 			write(j)
@@ -236,15 +236,15 @@ func (x *exporter) eachJSON(w *exportWriter, write func(*report.JSON)) {
 	}
 }
 
-func (x *exporter) missing(w *exportWriter, out *report.ExportedPartition, from, to int64) {
+func (x *Exporter) missing(w *fileWriter, out *report.ExportedPartition, from, to int64) {
 	out.Lacks(from, to)
 	x.eachJSON(w, func(j *report.JSON) { j.Missing(out, from, to) })
 }
 
-func (x *exporter) skipped(w *exportWriter, out *report.ExportedPartition, k export.Skipped) {
+func (x *Exporter) skipped(w *fileWriter, out *report.ExportedPartition, k export.Skipped) {
 	if k.Limit {
 		out.TooLarge++
-		x.app.Fail(exit.ExitIncomplete)
+		x.app.Fail(exit.Incomplete)
 	}
 	s := report.ExportSkipped{Broker: incident.BrokerRef{ID: k.Broker, Known: k.Broker >= 0, Name: k.BrokerName}, File: k.File, Position: k.Position, Length: k.Length,
 		From: k.From, To: k.To, Reason: k.Reason, Limit: k.Limit}

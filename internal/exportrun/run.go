@@ -15,21 +15,21 @@ import (
 	"kafsck/report"
 )
 
-// exporter is one run of export.
-type exporter struct {
-	ExportSource
+// Exporter is one run of export.
+type Exporter struct {
+	Source
 	app     *console.App
-	o       *ExportOptions
-	target  *ExportTarget
+	o       *Options
+	target  *Target
 	judge   *incident.TransactionJudge
-	where   *dump.ExportWhere
+	where   *dump.RecordFilter
 	against string // host path
 	text    report.Export
 	lines   *report.JSON // of --json beside --out; nil: none
 }
 
-// ExportSource is the opened inputs of an export.
-type ExportSource struct {
+// Source is the opened inputs of an export.
+type Source struct {
 	Inc      *incident.Incident
 	From     []*logdir.Broker // named by --from, else nil
 	Paths    *report.Paths
@@ -37,20 +37,20 @@ type ExportSource struct {
 	Errors   func() []logdir.PathError // failed reads that belong to no partition
 }
 
-// NewExporter checks --where and --against, and sets in opt what the export needs of the incident.
-func NewExporter(c *logdir.Case, o *ExportOptions, opt *incident.Options, t *ExportTarget) (x *exporter, err error) {
-	x = &exporter{app: t.App, o: o, target: t}
+// New checks --where and --against, and sets in opt what the export needs of the incident.
+func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Exporter, err error) {
+	x = &Exporter{app: t.App, o: o, target: t}
 	opt.Transactions, opt.Compare = true, o.Lost
-	if x.where, err = dump.NewExportWhere(o.Where); err == nil && o.Against != "" {
-		err = x.takeAgainst(c, opt)
+	if x.where, err = dump.NewRecordFilter(o.Where); err == nil && o.Against != "" {
+		err = x.applyAgainst(c, opt)
 	}
 	return x, err
 }
 
 // Run exports every partition, commits the target and prints the report.
-func (x *exporter) Run(ctx context.Context, s ExportSource) error {
+func (x *Exporter) Run(ctx context.Context, s Source) error {
 	a, o, t := x.app, x.o, x.target
-	x.ExportSource, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
+	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
 	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
 	t.begin(x)
@@ -63,7 +63,7 @@ func (x *exporter) Run(ctx context.Context, s ExportSource) error {
 				return exit.ErrInterrupted
 			}
 			a.ComplainAll(p.Errors)
-			return x.nothing(err)
+			return x.abort(err)
 		}
 	}
 	s.Progress.Finish()
@@ -73,7 +73,7 @@ func (x *exporter) Run(ctx context.Context, s ExportSource) error {
 	a.ComplainAll(s.Errors())
 
 	if n := len(x.text.Untold); n > 0 {
-		a.Fail(exit.ExitIncomplete)
+		a.Fail(exit.Incomplete)
 		for _, line := range x.text.LeftOutLines() {
 			a.Complain("left out: %s", line)
 		}
@@ -83,40 +83,40 @@ func (x *exporter) Run(ctx context.Context, s ExportSource) error {
 		}
 		// Lost records may be the last copies, so those that are known are saved in any case.
 		if t.writes() && (!o.Lost || n == partitions) {
-			return x.nothing(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
+			return x.abort(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
 		}
 		a.Complain("hint: %s", how)
 	}
 	return x.finish()
 }
 
-// nothing ends a run that got nowhere.
-func (x *exporter) nothing(err error) error {
+// abort ends a run that got nowhere.
+func (x *Exporter) abort(err error) error {
 	if _, usage := errors.AsType[*exit.UsageError](err); usage {
 		return err
 	}
 	if errors.Is(err, outfile.ErrExists) {
-		return &exit.Failure{exit.ExitRefused, err}
+		return &exit.Failure{Bits: exit.Refused, Err: err}
 	}
 	if x.target.writes() {
 		err = fmt.Errorf("%w; nothing was written", err)
 	}
 	if f, ok := errors.AsType[*exit.Failure](err); ok {
-		return &exit.Failure{f.Bits, err}
+		return &exit.Failure{Bits: f.Bits, Err: err}
 	}
-	return &exit.Failure{exit.ExitIncomplete, err}
+	return &exit.Failure{Bits: exit.Incomplete, Err: err}
 }
 
 // finish ends the output and tells what is in it.
-func (x *exporter) finish() error {
+func (x *Exporter) finish() error {
 	a := x.app
 	for _, p := range x.text.List {
 		if p.SkippedN-p.TooLarge+p.MissingN+p.Undecided.Records+p.Overlaps.Records > 0 || p.Against != nil && p.Against.NoCopy+p.Against.Untold > 0 {
-			a.Fail(exit.ExitFindings)
+			a.Fail(exit.Findings)
 		}
 	}
 	if err := x.target.commit(x); err != nil {
-		return x.nothing(err)
+		return x.abort(err)
 	}
 	a.Finished = true
 	switch {

@@ -15,21 +15,21 @@ import (
 	"kafsck/report"
 )
 
-// ExportTarget is where an export goes: standard output, one file, or a directory with a file
+// Target is where an export goes: standard output, one file, or a directory with a file
 // for each partition.
-type ExportTarget struct {
+type Target struct {
 	App    *console.App
-	Format exportFormat
+	Format Format
 	Redact bool
 	file   *outfile.File
 	dir    *outfile.Dir
 	name   string // as typed
 	taken  map[string]bool
-	one    *exportWriter // of standard output and of one file
+	shared *fileWriter // of standard output and of one file
 }
 
-// exportWriter is one file under way.
-type exportWriter struct {
+// fileWriter is one file under way.
+type fileWriter struct {
 	Write   func(*export.Record) error
 	json    *report.JSON // nil: Parquet has no other lines
 	redact  bool
@@ -38,10 +38,10 @@ type exportWriter struct {
 }
 
 // writes reports whether files are written.
-func (t *ExportTarget) writes() bool { return t.file != nil || t.dir != nil }
+func (t *Target) writes() bool { return t.file != nil || t.dir != nil }
 
 // Open begins the output, before anything is read.
-func (t *ExportTarget) Open(name string, inputs []string) error {
+func (t *Target) Open(name string, inputs []string) error {
 	if t.name = name; name == "" {
 		return nil
 	}
@@ -56,16 +56,16 @@ func (t *ExportTarget) Open(name string, inputs []string) error {
 }
 
 // begin begins the lines.
-func (t *ExportTarget) begin(x *exporter) {
+func (t *Target) begin(x *Exporter) {
 	a := t.App
 	switch {
 	case t.file != nil:
-		t.one = t.writer(t.file)
+		t.shared = t.writer(t.file)
 	case t.dir == nil && a.Quiet:
-		t.one = t.writer(io.Discard)
+		t.shared = t.writer(io.Discard)
 	case t.dir == nil:
-		a.Begun = true
-		t.one = t.writer(a.Stdout)
+		a.JSONBegun = true
+		t.shared = t.writer(a.Stdout)
 	}
 	if t.writes() && a.JSON && !a.Quiet {
 		x.lines = a.JSONWriter("export")
@@ -73,26 +73,26 @@ func (t *ExportTarget) begin(x *exporter) {
 		x.lines.Errors(x.Errors())
 	}
 	if !t.writes() {
-		t.one.json.Notes(x.Inc.Case.Notes)
-		t.one.json.Errors(x.Errors())
+		t.shared.json.Notes(x.Inc.Case.Notes)
+		t.shared.json.Errors(x.Errors())
 	}
 }
 
-func (t *ExportTarget) writer(w io.Writer) *exportWriter {
+func (t *Target) writer(w io.Writer) *fileWriter {
 	if t.Format == formatParquet {
 		p := export.NewParquet(w, "kafsck "+t.App.Version, t.Redact)
-		return &exportWriter{Write: p.Write, parquet: p}
+		return &fileWriter{Write: p.Write, parquet: p}
 	}
 	lines := export.NewJSONL(w)
 	lines.Redact = t.Redact
-	return &exportWriter{Write: lines.Write, json: report.NewJSON(w, "export", t.App.Version), redact: t.Redact}
+	return &fileWriter{Write: lines.Write, json: report.NewJSON(w, "export", t.App.Version), redact: t.Redact}
 }
 
 // partition is where a partition's records go.
-func (t *ExportTarget) partition(x *exporter, p *incident.Partition, out *report.ExportedPartition) (*exportWriter, error) {
+func (t *Target) partition(x *Exporter, p *incident.Partition, out *report.ExportedPartition) (*fileWriter, error) {
 	if t.dir == nil {
 		out.File = t.name
-		return t.one, nil
+		return t.shared, nil
 	}
 	name := p.Name + "." + string(t.Format)
 	if t.taken[name] {
@@ -113,13 +113,13 @@ func (t *ExportTarget) partition(x *exporter, p *incident.Partition, out *report
 }
 
 // end ends the file of a partition, where it has one of its own.
-func (w *exportWriter) end(x *exporter, out *report.ExportedPartition) error {
+func (w *fileWriter) end(x *Exporter, out *report.ExportedPartition) error {
 	if w.file == nil {
 		return nil
 	}
 	bits := 0
 	if out.SkippedN > 0 {
-		bits = exit.ExitFindings
+		bits = exit.Findings
 	}
 	if err := w.close(bits, []*report.ExportedPartition{out}, 0); err != nil {
 		return err
@@ -128,7 +128,7 @@ func (w *exportWriter) end(x *exporter, out *report.ExportedPartition) error {
 }
 
 // close writes what stands at the end of a file.
-func (w *exportWriter) close(bits int, list []*report.ExportedPartition, errors int) error {
+func (w *fileWriter) close(bits int, list []*report.ExportedPartition, errors int) error {
 	if w.parquet != nil {
 		return w.parquet.Close()
 	}
@@ -141,7 +141,7 @@ func (w *exportWriter) close(bits int, list []*report.ExportedPartition, errors 
 const LeftOutFile = "_left-out.jsonl"
 
 // noteLeftOut records in the output which partitions and inputs are missing from it.
-func (t *ExportTarget) noteLeftOut(x *exporter) error {
+func (t *Target) noteLeftOut(x *Exporter) error {
 	if len(x.text.Untold)+len(x.Errors()) == 0 {
 		return nil
 	}
@@ -159,22 +159,22 @@ func (t *ExportTarget) noteLeftOut(x *exporter) error {
 			return err
 		}
 		return errors.Join(write(report.NewJSON(f, "export", t.App.Version)), f.Close())
-	case t.one.parquet != nil:
+	case t.shared.parquet != nil:
 		var lines strings.Builder
 		err := write(report.NewJSON(&lines, "export", t.App.Version))
-		t.one.parquet.SetLeftOut(lines.String())
+		t.shared.parquet.SetLeftOut(lines.String())
 		return err
 	}
-	return write(t.one.json)
+	return write(t.shared.json)
 }
 
 // commit makes the output appear.
-func (t *ExportTarget) commit(x *exporter) error {
+func (t *Target) commit(x *Exporter) error {
 	if err := t.noteLeftOut(x); err != nil {
 		return fmt.Errorf("writing the result: %w", err)
 	}
-	if t.one != nil {
-		if err := t.one.close(t.App.Bits, x.text.List, x.text.Unread); err != nil {
+	if t.shared != nil {
+		if err := t.shared.close(t.App.Bits, x.text.List, x.text.Unread); err != nil {
 			return fmt.Errorf("writing the result: %w", err)
 		}
 	}
@@ -188,7 +188,7 @@ func (t *ExportTarget) commit(x *exporter) error {
 }
 
 // Discard gives up what was not committed.
-func (t *ExportTarget) Discard() {
+func (t *Target) Discard() {
 	if t.file != nil {
 		t.file.Discard()
 	}

@@ -15,9 +15,9 @@ import (
 // maxChanged is how many files a note about changes names.
 const maxChanged = 5
 
-// Changed are the .log files of partitions that are not as they were when they were listed:
+// Changes are the .log files of partitions that are not as they were when they were listed:
 // something writes to them, and what was read of them is of no one moment.
-type Changed struct {
+type Changes struct {
 	paths []string // at most maxChanged
 	n     int
 	first string // what happened to the first
@@ -26,8 +26,8 @@ type Changed struct {
 	Failed []logdir.PathError
 }
 
-// Look asks for size and time of a file once more.
-func (x *Changed) Look(f *logdir.File) {
+// Check asks for size and time of a file once more.
+func (x *Changes) Check(f *logdir.File) {
 	if f.Kind != logdir.KindLog || f.Err != nil || !f.Mode.IsRegular() {
 		return
 	}
@@ -58,7 +58,7 @@ func (x *Changed) Look(f *logdir.File) {
 }
 
 // Notes is the note about it, if there is one.
-func (x *Changed) Notes() []logdir.Note {
+func (x *Changes) Notes() []logdir.Note {
 	if x.n == 0 {
 		return nil
 	}

@@ -26,21 +26,21 @@ func TestChanged(t *testing.T) {
 	for _, n := range names[1:] {
 		overwrite(t, n, "1")
 	}
-	var x Changed
+	var x Changes
 	for p := range c.AllPartitions() {
 		for f := range p.AllFiles() {
-			x.Look(f)
+			x.Check(f)
 		}
 	}
 	notes := x.Notes()
 	if len(notes) != 1 || !strings.HasPrefix(notes[0].Text, "7 .log files changed while they were read: ") || !strings.Contains(notes[0].Text, "0.log was deleted or renamed; also ") || !strings.Contains(notes[0].Text, "4.log and 2 more: ") {
 		t.Errorf("%v", notes)
 	}
-	x = Changed{}
+	x = Changes{}
 	for p := range c.AllPartitions() {
 		for f := range p.AllFiles() {
 			if f.BaseOffset == 3 {
-				x.Look(f)
+				x.Check(f)
 			}
 		}
 	}

@@ -39,7 +39,7 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 		return nil, UnpackFirst(packed[0].Path)
 	}
 	if a.Unread = c.Errors; len(a.Unread) > 0 {
-		a.Fail(exit.ExitIncomplete)
+		a.Fail(exit.Incomplete)
 	}
 	return c, nil
 }
@@ -97,9 +97,9 @@ func LogBytes(c *logdir.Case, selects func(topic string, partition int32) bool) 
 	return n
 }
 
-// Ambiguous finds partition names that exist under several topic ids or
+// AmbiguousNames finds partition names that exist under several topic ids or
 // clusters.
-func Ambiguous(c *logdir.Case, in *InputOptions) map[string]bool {
+func AmbiguousNames(c *logdir.Case, in *Options) map[string]bool {
 	type identity struct {
 		id      wire.UUID
 		cluster string

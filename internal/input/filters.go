@@ -15,13 +15,13 @@ import (
 	"kafsck/logdir"
 )
 
-// GlobFlag is a repeatable list of shell patterns.
-type GlobFlag []string
+// Patterns is a repeatable list of shell patterns.
+type Patterns []string
 
-func (f *GlobFlag) String() string { return strings.Join(*f, ",") }
-func (f *GlobFlag) Type() string   { return "GLOB" }
+func (f *Patterns) String() string { return strings.Join(*f, ",") }
+func (f *Patterns) Type() string   { return "GLOB" }
 
-func (f *GlobFlag) Set(s string) error {
+func (f *Patterns) Set(s string) error {
 	if _, err := path.Match(s, ""); err != nil {
 		return fmt.Errorf("not a pattern: %w", err)
 	}
@@ -32,7 +32,7 @@ func (f *GlobFlag) Set(s string) error {
 // Matcher reports whether one pattern matches something.
 type Matcher func(pattern string) bool
 
-func Named(name string) Matcher {
+func MatchName(name string) Matcher {
 	return func(pattern string) bool {
 		// A name may hold a slash only by damage; then it matches nothing but itself.
 		ok, _ := path.Match(pattern, name)
@@ -40,10 +40,10 @@ func Named(name string) Matcher {
 	}
 }
 
-// numbered matches a partition by number, by range of numbers, or by name.
-func numbered(topic string, partition int32) Matcher {
+// matchPartition matches a partition by number, by range of numbers, or by name.
+func matchPartition(topic string, partition int32) Matcher {
 	return func(pattern string) bool {
-		if number := fmt.Sprint(partition); Named(number)(pattern) || Named(topic+"-"+number)(pattern) {
+		if number := fmt.Sprint(partition); MatchName(number)(pattern) || MatchName(topic+"-"+number)(pattern) {
 			return true
 		}
 		if strings.ContainsFunc(pattern, func(r rune) bool { return r == ',' || unicode.IsLetter(r) }) {
@@ -55,16 +55,16 @@ func numbered(topic string, partition int32) Matcher {
 }
 
 // accepts tries each value whole before it splits it, since a group's name may hold a comma.
-func (f GlobFlag) accepts(m Matcher) bool {
+func (f Patterns) accepts(m Matcher) bool {
 	return len(f) == 0 || slices.ContainsFunc(f, func(value string) bool {
 		return m(value) || strings.ContainsAny(value, ", ") && slices.ContainsFunc(parse.List(value), m)
 	})
 }
 
-func (f GlobFlag) Match(name string) bool { return f.accepts(Named(name)) }
+func (f Patterns) Match(name string) bool { return f.accepts(MatchName(name)) }
 
 // Unmatched returns an error for each pattern of a flag that matches none of the candidates.
-func (f GlobFlag) Unmatched(flag string, candidates []Matcher) (errs []logdir.PathError) {
+func (f Patterns) Unmatched(flag string, candidates []Matcher) (errs []logdir.PathError) {
 	matches := func(pattern string) bool {
 		return slices.ContainsFunc(candidates, func(m Matcher) bool { return m(pattern) })
 	}
@@ -79,8 +79,8 @@ func (f GlobFlag) Unmatched(flag string, candidates []Matcher) (errs []logdir.Pa
 	return errs
 }
 
-func (o *InputOptions) Selects(topic string, partition int32) bool {
-	return o.Topics.Match(topic) && o.Partitions.accepts(numbered(topic, partition))
+func (o *Options) Selects(topic string, partition int32) bool {
+	return o.Topics.Match(topic) && o.Partitions.accepts(matchPartition(topic, partition))
 }
 
 // IsPartitionName reports whether name has the form TOPIC-NUMBER.
@@ -98,7 +98,7 @@ type PartitionID struct {
 
 // Unmatched names the values of --topic and --partition that select neither a directory of c nor
 // one of the other partitions that a verb knows of.
-func (o *InputOptions) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.PathError {
+func (o *Options) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.PathError {
 	if len(o.Topics)+len(o.Partitions) == 0 {
 		return nil
 	}
@@ -108,17 +108,17 @@ func (o *InputOptions) Unmatched(c *logdir.Case, others ...PartitionID) []logdir
 	var topics, partitions []Matcher
 	for _, p := range others {
 		if o.Topics.Match(p.topic) {
-			topics, partitions = append(topics, Named(p.topic)), append(partitions, numbered(p.topic, p.number))
+			topics, partitions = append(topics, MatchName(p.topic)), append(partitions, matchPartition(p.topic, p.number))
 		}
 	}
 	return append(o.Topics.Unmatched("--topic", topics), o.Partitions.Unmatched("--partition", partitions)...)
 }
 
-// InputOptions say which inputs are looked at.
-type InputOptions struct {
+// Options say which inputs are looked at.
+type Options struct {
 	Brokers    BrokerFlag
-	Topics     GlobFlag
-	Partitions GlobFlag
+	Topics     Patterns
+	Partitions Patterns
 	Manifest   string
 }
 

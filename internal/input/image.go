@@ -14,8 +14,8 @@ import (
 	"kafsck/logdir"
 )
 
-// scanned is a file of any kind, open for reading.
-type scanned struct {
+// Image is a file of any kind, open for reading.
+type Image struct {
 	io.ReaderAt
 	Close  func()
 	Size   int64 // below 0 not known
@@ -27,8 +27,8 @@ type scanned struct {
 	Dir             string // the log directory above that
 }
 
-// OpenScanned opens what --scan names: a file, or a device that can be read at positions.
-func OpenScanned(name string) (*scanned, error) {
+// OpenImage opens what --scan names: a file, or a device that can be read at positions.
+func OpenImage(name string) (*Image, error) {
 	info, err := os.Stat(name)
 	if err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func OpenScanned(name string) (*scanned, error) {
 		if err != nil {
 			return nil, err
 		}
-		s := &scanned{ReaderAt: f, Close: func() { f.Close() }, Size: -1, Device: true, info: info}
+		s := &Image{ReaderAt: f, Close: func() { f.Close() }, Size: -1, Device: true, info: info}
 		if end, err := f.Seek(0, io.SeekEnd); err == nil && end > 0 {
 			s.Size = end
 		}
@@ -67,7 +67,7 @@ func OpenScanned(name string) (*scanned, error) {
 		rofs.Close(fsys)
 		return nil, err
 	}
-	s := &scanned{ReaderAt: f, Close: func() { f.Close(); rofs.Close(fsys) }, Size: info.Size(), info: info, Hole: rofs.Holes(f)}
+	s := &Image{ReaderAt: f, Close: func() { f.Close(); rofs.Close(fsys) }, Size: info.Size(), info: info, Hole: rofs.Holes(f)}
 	if d, err := logdir.ParseDirName(filepath.Base(folder)); err == nil && isSegmentLog(filepath.Base(host)) {
 		s.Within, s.Dir = fmt.Sprintf("%s-%d", d.Topic, d.Partition), filepath.Dir(folder)
 		if b, err := rofs.ReadFile(fsys, "partition.metadata", 1<<16); err == nil {
@@ -86,7 +86,7 @@ func isSegmentLog(name string) bool {
 }
 
 // Changed says what happened to the file while it was searched, "" nothing.
-func (s *scanned) Changed(name string) string {
+func (s *Image) Changed(name string) string {
 	now, err := os.Stat(name)
 	switch {
 	case s.Device:

@@ -13,8 +13,8 @@ import (
 	"kafsck/repair"
 )
 
-// maxBeside bounds a gaps.json or repair.json that is read, in bytes.
-const maxBeside = 64 << 20
+// maxDocument bounds a gaps.json or repair.json that is read, in bytes.
+const maxDocument = 64 << 20
 
 // SalvageGaps reads the gap lists beside log directories that kafsck salvage made (OUT/gaps.json beside
 // OUT/salvaged). They only explain: what cannot be read, or is no gap list, explains nothing.
@@ -65,14 +65,14 @@ func inGapList(list *repair.Salvaged, p *logdir.Partition) *repair.SalvagedParti
 
 func readGapList(name string) *repair.Salvaged {
 	var list repair.Salvaged
-	if !readBeside(name, &list) || list.Type != "salvage" || list.Version != 1 {
+	if !readDocument(name, &list) || list.Type != "salvage" || list.Version != 1 {
 		return nil
 	}
 	return &list
 }
 
-// readBeside decodes a document that a repair or a salvage left beside its result, and reports whether there is one.
-func readBeside(name string, into any) bool {
+// readDocument decodes a document that a repair or a salvage left beside its result, and reports whether there is one.
+func readDocument(name string, into any) bool {
 	info, err := os.Lstat(name)
 	if err != nil || !info.Mode().IsRegular() {
 		return false
@@ -82,7 +82,7 @@ func readBeside(name string, into any) bool {
 		return false
 	}
 	defer f.Close()
-	return json.NewDecoder(io.LimitReader(f, maxBeside)).Decode(into) == nil
+	return json.NewDecoder(io.LimitReader(f, maxDocument)).Decode(into) == nil
 }
 
 // maxRootDepth is how far below OUT a log directory of a repair is looked for: OUT/broker-1/disk2.
@@ -90,7 +90,7 @@ const maxRootDepth = 3
 
 // RepairNotes tells of logs that a repair ended below their high watermark, as long as its repair.json lies
 // above them. The repair had to lower the line, so that nothing in the directory shows the loss any more.
-func RepairNotes(c *logdir.Case, in *InputOptions) (notes []logdir.Note) {
+func RepairNotes(c *logdir.Case, in *Options) (notes []logdir.Note) {
 	read := map[string]*repair.Done{}
 	for p := range c.AllPartitions() {
 		if p.HostPath == "" || !in.Selects(p.Topic, p.Partition) {
@@ -102,12 +102,12 @@ func RepairNotes(c *logdir.Case, in *InputOptions) (notes []logdir.Note) {
 			d := read[out]
 			if d == nil {
 				d = &repair.Done{}
-				if !readBeside(filepath.Join(out, "repair.json"), d) || d.Version != repair.DoneVersion {
+				if !readDocument(filepath.Join(out, "repair.json"), d) || d.Version != repair.DoneVersion {
 					d.Plan = nil
 				}
 				read[out] = d
 			}
-			if gone := committedOf(d, out, p); gone != nil {
+			if gone := droppedCommitted(d, out, p); gone != nil {
 				notes = append(notes, logdir.Note{Kind: logdir.NoteRepaired, Paths: []string{p.Dir}, Text: fmt.Sprintf(
 					"%s was repaired, and by repair.json it ends at %d where offsets up to %d were committed. Nothing in it shows that any more: ask kafsck loss about the original copies",
 					p.Dir, gone.From, gone.To-1)})
@@ -118,8 +118,8 @@ func RepairNotes(c *logdir.Case, in *InputOptions) (notes []logdir.Note) {
 	return notes
 }
 
-// committedOf is what a repair into out left committed above the end of a partition directory, nil nothing.
-func committedOf(d *repair.Done, out string, p *logdir.Partition) *repair.PlanCommitted {
+// droppedCommitted is what a repair into out left committed above the end of a partition directory, nil nothing.
+func droppedCommitted(d *repair.Done, out string, p *logdir.Partition) *repair.PlanCommitted {
 	if d.Plan == nil {
 		return nil
 	}

@@ -40,9 +40,9 @@ func (f *ServerLogFlag) Set(s string) error {
 	return nil
 }
 
-// ReadLogFiles reads the files and folders of --server-log, each file once. A read that fails midway,
+// ReadServerLogs reads the files and folders of --server-log, each file once. A read that fails midway,
 // as in a truncated .gz, keeps the lines before it and sets File.Err.
-func ReadLogFiles(ctx context.Context, a *console.App, values ServerLogFlag, opt serverlog.Options) ([]*serverlog.File, error) {
+func ReadServerLogs(ctx context.Context, a *console.App, values ServerLogFlag, opt serverlog.Options) ([]*serverlog.File, error) {
 	var files []sideFile
 	var writers []int32
 	var total int64
@@ -69,14 +69,14 @@ func ReadLogFiles(ctx context.Context, a *console.App, values ServerLogFlag, opt
 			return nil, exit.Usagef("--server-log: %v", err)
 		}
 		opt.Broker = writers[i]
-		log, _ := serverlog.Read(ctx, file.name, counted{r, bar}, opt)
+		log, _ := serverlog.Read(ctx, file.name, countingReader{r, bar}, opt)
 		r.Close()
 		if ctx.Err() != nil {
 			return nil, exit.ErrInterrupted
 		}
 		logs = append(logs, log)
 	}
-	return withoutClutter(logs, files), nil
+	return dropUnrelated(logs, files), nil
 }
 
 var (
@@ -85,9 +85,9 @@ var (
 	anyLog   = regexp.MustCompile(`(?i)\.log|\.out\b|server|broker`)
 )
 
-// withoutClutter drops the files that are expected to say nothing about partitions, provided that
+// dropUnrelated drops the files that are expected to say nothing about partitions, provided that
 // another one does. The remaining ones are used, or reported as not used.
-func withoutClutter(logs []*serverlog.File, files []sideFile) (kept []*serverlog.File) {
+func dropUnrelated(logs []*serverlog.File, files []sideFile) (kept []*serverlog.File) {
 	useful := func(f *serverlog.File) bool { return len(f.Events)+len(f.Brokers) > 0 }
 	if !slices.ContainsFunc(logs, useful) {
 		return logs
@@ -106,14 +106,14 @@ func withoutClutter(logs []*serverlog.File, files []sideFile) (kept []*serverlog
 	return kept
 }
 
-// counted tells a bar of the bytes that are read of a file.
-type counted struct {
+// countingReader tells a bar of the bytes that are read of a file.
+type countingReader struct {
 	r   io.Reader
 	bar *console.Progress
 }
 
 // Read implements io.Reader.
-func (c counted) Read(p []byte) (int, error) {
+func (c countingReader) Read(p []byte) (int, error) {
 	n, err := c.r.Read(p)
 	c.bar.Add(int64(n))
 	return n, err

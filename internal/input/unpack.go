@@ -43,8 +43,8 @@ func ArchivesOf(c *logdir.Case) (list []*archive.Archive) {
 	return list
 }
 
-// unpacking is the shell commands that unpack archives into one new folder.
-type unpacking struct {
+// Unpacking is the shell commands that unpack archives into one new folder.
+type Unpacking struct {
 	folder string
 	Steps  []string
 	places []unpacked // outer archives first
@@ -52,7 +52,7 @@ type unpacking struct {
 
 type unpacked struct{ archive, dir string }
 
-func PlanUnpacking(packed []*archive.Archive, typed func(host string) (string, bool)) *unpacking {
+func PlanUnpacking(packed []*archive.Archive, typed func(host string) (string, bool)) *Unpacking {
 	// The folder is named after these very archives, so that two incidents are never mixed in it.
 	id := crc32.NewIEEE()
 	for _, a := range packed {
@@ -60,7 +60,7 @@ func PlanUnpacking(packed []*archive.Archive, typed func(host string) (string, b
 			fmt.Fprintln(id, a.Path, info.Size(), info.ModTime().UnixNano())
 		}
 	}
-	u := &unpacking{folder: fmt.Sprintf("unpacked-%08x", id.Sum32())}
+	u := &Unpacking{folder: fmt.Sprintf("unpacked-%08x", id.Sum32())}
 	mkdir := []string{"mkdir", "-p"}
 	for i, a := range packed {
 		file := u.PlaceOf(a.Path)
@@ -82,7 +82,7 @@ func PlanUnpacking(packed []*archive.Archive, typed func(host string) (string, b
 }
 
 // PlaceOf returns where a path is after the unpacking.
-func (u *unpacking) PlaceOf(name string) string {
+func (u *Unpacking) PlaceOf(name string) string {
 	host, _ := archive.RealPath(name)
 	for _, p := range slices.Backward(u.places) {
 		if rest, err := filepath.Rel(p.archive, host); err == nil && filepath.IsLocal(rest) {
@@ -93,7 +93,7 @@ func (u *unpacking) PlaceOf(name string) string {
 }
 
 // Paths returns the PATHs that stand for args after the unpacking.
-func (u *unpacking) Paths(c *logdir.Case, args []string) (paths []string) {
+func (u *Unpacking) Paths(c *logdir.Case, args []string) (paths []string) {
 	whole := false
 	for _, arg := range args {
 		_, rest, packed := archive.Split(arg)

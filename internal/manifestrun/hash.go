@@ -15,7 +15,7 @@ type total struct{ files, bytes int64 }
 
 // hashFiles reads all files, several at a time, and calls each in their order for every one that
 // could be read. Others are complained about.
-func hashFiles(ctx context.Context, a *console.App, files []listed, each func(l *listed, sum string) error) (total, error) {
+func hashFiles(ctx context.Context, a *console.App, files []treeFile, each func(l *treeFile, sum string) error) (total, error) {
 	var all total
 	var bytes int64
 	for _, l := range files {

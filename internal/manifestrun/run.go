@@ -22,7 +22,7 @@ import (
 	"kafsck/segment"
 )
 
-type ManifestOptions struct {
+type Options struct {
 	Out    string
 	Verify string
 }
@@ -33,14 +33,14 @@ type tree struct {
 	prefix string // of the names in the list, "" or "name/"
 }
 
-// listed is a file with the tree that it lies in.
-type listed struct {
+// treeFile is a file with the tree that it lies in.
+type treeFile struct {
 	tree *tree
 	name string // in the list
 	file manifest.File
 }
 
-func RunManifest(ctx context.Context, a *console.App, args []string, o *ManifestOptions) error {
+func Run(ctx context.Context, a *console.App, args []string, o *Options) error {
 	var entries []manifest.Entry
 	if o.Verify != "" {
 		var err error
@@ -62,7 +62,7 @@ func RunManifest(ctx context.Context, a *console.App, args []string, o *Manifest
 	if o.Out == "" {
 		return printManifest(ctx, a, files, others)
 	}
-	a.Left = console.NothingWritten
+	a.Aftermath = console.NothingWritten
 	f, err := console.CreateFile(o.Out, args)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func RunManifest(ctx context.Context, a *console.App, args []string, o *Manifest
 }
 
 // leftOut counts the names that may hide data: what they lead to has no checksum.
-func leftOut(others []listed) int {
+func leftOut(others []treeFile) int {
 	n := 0
 	for i := range others {
 		if !others[i].file.Other.EmptyFolder() {
@@ -95,7 +95,7 @@ func leftOut(others []listed) int {
 
 // openTrees lists the files of all PATHs, and what is none: links, pipes, empty folders. What cannot
 // be looked at is complained about.
-func openTrees(a *console.App, args []string, entries []manifest.Entry) (files, others []listed, closeAll func(), err error) {
+func openTrees(a *console.App, args []string, entries []manifest.Entry) (files, others []treeFile, closeAll func(), err error) {
 	var open []rofs.FS
 	closeAll = func() {
 		for _, fsys := range open {
@@ -142,7 +142,7 @@ func openTrees(a *console.App, args []string, entries []manifest.Entry) (files, 
 			})
 		}
 		for _, f := range found {
-			l := listed{t, t.prefix + f.Path, f}
+			l := treeFile{t, t.prefix + f.Path, f}
 			if f.Other != "" {
 				others = append(others, l)
 				if !f.Other.EmptyFolder() {
@@ -167,16 +167,16 @@ func isWholeFile(arg string, entries []manifest.Entry) bool {
 
 // cannotRead keeps a failed read for the JSON lines and complains about it.
 func cannotRead(a *console.App, name string, err error) {
-	a.Fail(exit.ExitIncomplete)
+	a.Fail(exit.Incomplete)
 	err = segment.PlainCause(err)
 	a.Unread = append(a.Unread, logdir.PathError{Path: name, Err: err})
 	a.Complain("%s: %v", name, err)
 }
 
-func printManifest(ctx context.Context, a *console.App, files, others []listed) error {
+func printManifest(ctx context.Context, a *console.App, files, others []treeFile) error {
 	if a.JSON && !a.Quiet {
 		j := a.JSONWriter("manifest")
-		n, err := hashFiles(ctx, a, files, func(l *listed, sum string) error {
+		n, err := hashFiles(ctx, a, files, func(l *treeFile, sum string) error {
 			j.InputFile(&report.InputFile{Path: l.name, File: &l.file, SHA256: sum})
 			return j.Err()
 		})
@@ -194,8 +194,8 @@ func printManifest(ctx context.Context, a *console.App, files, others []listed) 
 }
 
 // writeList writes the manifest. sha256sum needs the names unchanged; on a terminal they are escaped.
-func writeList(ctx context.Context, a *console.App, w io.Writer, escape bool, files, others []listed) (total, error) {
-	write := func(l *listed, sum string) error {
+func writeList(ctx context.Context, a *console.App, w io.Writer, escape bool, files, others []treeFile) (total, error) {
+	write := func(l *treeFile, sum string) error {
 		line := manifest.Entry{Path: l.name, SHA256: sum, Other: l.file.Other}.Line()
 		_, err := fmt.Fprintln(w, words.If(escape, visible.Escape(line), line))
 		return err

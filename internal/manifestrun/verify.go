@@ -44,11 +44,11 @@ func readManifest(a *console.App, flag, name string) (entries []manifest.Entry, 
 
 // compareWithList gives every name of a list or of the inputs its state. What cannot be read is complained about
 // and left out.
-func compareWithList(ctx context.Context, a *console.App, files, others []listed, name string, entries []manifest.Entry) ([]report.InputFile, total, error) {
+func compareWithList(ctx context.Context, a *console.App, files, others []treeFile, name string, entries []manifest.Entry) ([]report.InputFile, total, error) {
 	if len(entries)+len(files)+len(others) == 0 {
 		return nil, total{}, exit.Usagef("%s has no line, and below the PATHs there is no file: nothing was compared", name)
 	}
-	byName := make(map[string]*listed, len(files))
+	byName := make(map[string]*treeFile, len(files))
 	found := make([]manifest.File, len(files))
 	for i := range files {
 		byName[files[i].name] = &files[i]
@@ -75,14 +75,14 @@ func compareWithList(ctx context.Context, a *console.App, files, others []listed
 	for _, t := range twice {
 		a.Complain("%s stands in %s more than once; its last line counts", visible.Word(t), visible.Word(name))
 	}
-	var read []listed
+	var read []treeFile
 	for _, p := range pairs {
 		if p.File != nil && p.Listed != "" && p.File.Other == "" {
 			read = append(read, *byName[p.Path])
 		}
 	}
 	sums := make(map[string]string, len(read))
-	n, err := hashFiles(ctx, a, read, func(l *listed, sum string) error { sums[l.name] = sum; return nil })
+	n, err := hashFiles(ctx, a, read, func(l *treeFile, sum string) error { sums[l.name] = sum; return nil })
 	if err != nil {
 		return nil, n, err
 	}
@@ -97,8 +97,8 @@ func compareWithList(ctx context.Context, a *console.App, files, others []listed
 }
 
 // verifyManifest holds files against a list, and tells how they differ.
-func verifyManifest(ctx context.Context, a *console.App, files, others []listed, name string, entries []manifest.Entry) error {
-	held, n, err := compareWithList(ctx, a, files, others, name, entries)
+func verifyManifest(ctx context.Context, a *console.App, files, others []treeFile, name string, entries []manifest.Entry) error {
+	compared, n, err := compareWithList(ctx, a, files, others, name, entries)
 	if err != nil {
 		return err
 	}
@@ -107,16 +107,16 @@ func verifyManifest(ctx context.Context, a *console.App, files, others []listed,
 	if a.JSON && !a.Quiet {
 		j = a.JSONWriter("manifest")
 	}
-	for _, f := range held {
+	for _, f := range compared {
 		v.Add(f)
 		if j != nil {
 			j.InputFile(&f)
 		}
 	}
 	if len(v.Different) > 0 {
-		a.Fail(exit.ExitFindings)
+		a.Fail(exit.Findings)
 	}
-	v.Incomplete = a.Bits&exit.ExitIncomplete != 0
+	v.Incomplete = a.Bits&exit.Incomplete != 0
 	switch {
 	case j != nil:
 		return endManifest(a, j, n, nil)
@@ -142,16 +142,16 @@ func Cite(ctx context.Context, a *console.App, name string, args []string) (*man
 		return nil, err
 	}
 	unread := len(a.Unread)
-	held, _, err := compareWithList(ctx, a, files, others, name, entries)
+	compared, _, err := compareWithList(ctx, a, files, others, name, entries)
 	if err != nil {
 		return nil, err
 	}
 	if len(a.Unread) > unread {
-		return nil, &exit.Failure{exit.ExitIncomplete, fmt.Errorf("not all inputs could be held against %s; leave --manifest out to go on with the rest", visible.Word(name))}
+		return nil, &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("not all inputs could be held against %s; leave --manifest out to go on with the rest", visible.Word(name))}
 	}
-	if i := slices.IndexFunc(held, func(f report.InputFile) bool { return f.State != manifest.Same }); i >= 0 {
-		return nil, &exit.Failure{exit.ExitRefused, fmt.Errorf("the inputs are not those of %s (%s: %s). Give the PATHs that the list was made of; all differences: %s",
-			visible.Word(name), visible.Word(held[i].Path), held[i].State, visible.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))}
+	if i := slices.IndexFunc(compared, func(f report.InputFile) bool { return f.State != manifest.Same }); i >= 0 {
+		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("the inputs are not those of %s (%s: %s). Give the PATHs that the list was made of; all differences: %s",
+			visible.Word(name), visible.Word(compared[i].Path), compared[i].State, visible.Command(append([]string{"kafsck", "manifest", "--verify", name}, args...)...))}
 	}
-	return &manifest.Citation{File: name, SHA256: sum, Files: len(held)}, nil
+	return &manifest.Citation{File: name, SHA256: sum, Files: len(compared)}, nil
 }

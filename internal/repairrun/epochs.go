@@ -15,19 +15,19 @@ import (
 	"kafsck/report"
 )
 
-// RepairTargets are the partition directories below PATH, and what their files are
+// EpochTargets are the partition directories below PATH, and what their files are
 // called below the output directory.
-type RepairTargets struct {
+type EpochTargets struct {
 	Root string // PATH without symbolic links, "" for a tree that is not on disk
 }
 
 // Holds reports whether a partition directory lies below PATH.
-func (t *RepairTargets) Holds(p *logdir.Partition) bool {
+func (t *EpochTargets) Holds(p *logdir.Partition) bool {
 	_, ok := t.below(p)
 	return ok
 }
 
-func (t *RepairTargets) below(p *logdir.Partition) (string, bool) {
+func (t *EpochTargets) below(p *logdir.Partition) (string, bool) {
 	if p.HostPath == "" {
 		return p.Dir, true
 	}
@@ -43,8 +43,8 @@ func (t *RepairTargets) below(p *logdir.Partition) (string, bool) {
 
 // Selected names the partitions that have a directory below PATH and that the
 // flags select.
-func (t *RepairTargets) Selected(c *logdir.Case, in *input.InputOptions) input.GlobFlag {
-	var names input.GlobFlag
+func (t *EpochTargets) Selected(c *logdir.Case, in *input.Options) input.Patterns {
+	var names input.Patterns
 	for p := range c.AllPartitions() {
 		if !in.Selects(p.Topic, p.Partition) || !t.Holds(p) || p.State == logdir.Delete {
 			continue
@@ -58,7 +58,7 @@ func (t *RepairTargets) Selected(c *logdir.Case, in *input.InputOptions) input.G
 
 // Writable drops files whose names cannot be written below an output directory: that
 // takes names that are UTF-8.
-func (t *RepairTargets) Writable(files []report.RepairedFile) (kept []report.RepairedFile, unwritable []logdir.PathError) {
+func (t *EpochTargets) Writable(files []report.RepairedFile) (kept []report.RepairedFile, unwritable []logdir.PathError) {
 	for _, f := range files {
 		name, _ := t.below(f.Plan.Inputs[0].Partition)
 		if fs.ValidPath(name) {
@@ -71,7 +71,7 @@ func (t *RepairTargets) Writable(files []report.RepairedFile) (kept []report.Rep
 }
 
 // Write has the files written that should be, and notes their names.
-func (t *RepairTargets) Write(out string, onlyChanged bool, keepOut []string, files []report.RepairedFile) error {
+func (t *EpochTargets) Write(out string, onlyChanged bool, keepOut []string, files []report.RepairedFile) error {
 	var list []apply.File
 	for i := range files {
 		p := files[i].Plan
@@ -91,9 +91,9 @@ func (t *RepairTargets) Write(out string, onlyChanged bool, keepOut []string, fi
 	return apply.Epochs(out, keepOut, list)
 }
 
-// Around are the folders in which the partition directories lie: log directories,
+// ParentDirs are the folders in which the partition directories lie: log directories,
 // where a broker stumbles over a foreign one, even if only a partition was given.
-func Around(c *logdir.Case) []string {
+func ParentDirs(c *logdir.Case) []string {
 	var out []string
 	for p := range c.AllPartitions() {
 		if dir := filepath.Dir(p.HostPath); p.HostPath != "" && !slices.Contains(out, dir) {
@@ -103,9 +103,9 @@ func Around(c *logdir.Case) []string {
 	return out
 }
 
-// LiveWitnesses says which other directories a plan rests on while a broker may
+// RunningBrokerNotes says which other directories a plan rests on while a broker may
 // write to them.
-func LiveWitnesses(p *repair.EpochPlan) []string {
+func RunningBrokerNotes(p *repair.EpochPlan) []string {
 	var out []string
 	own := p.Inputs[0].Partition.LogDir
 	for _, in := range p.Inputs {
@@ -119,9 +119,9 @@ func LiveWitnesses(p *repair.EpochPlan) []string {
 	return out
 }
 
-// NoPart reports whether a path is a link that was not followed, under a name that
+// IsUnrelatedLink reports whether a path is a link that was not followed, under a name that
 // is nothing to a broker: no partition, and no file that says something of one.
-func NoPart(c *logdir.Case, path string) bool {
+func IsUnrelatedLink(c *logdir.Case, path string) bool {
 	is := func(f *logdir.File) bool {
 		return f.Path == path && f.Link && (f.Kind == logdir.KindOther || f.Kind == logdir.KindTemporary)
 	}
@@ -143,9 +143,9 @@ func NoPart(c *logdir.Case, path string) bool {
 	return false
 }
 
-// Outside reports whether a path lies in a partition directory that is not
+// IsUnselected reports whether a path lies in a partition directory that is not
 // selected: what cannot be read there does not matter.
-func Outside(c *logdir.Case, in *input.InputOptions, path string) bool {
+func IsUnselected(c *logdir.Case, in *input.Options, path string) bool {
 	for p := range c.AllPartitions() {
 		if !in.Selects(p.Topic, p.Partition) && (path == p.Dir || strings.HasPrefix(path, p.Dir+"/")) {
 			return true

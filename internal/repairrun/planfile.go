@@ -68,14 +68,14 @@ func ReadPlan(name string) (*repair.Plan, error) {
 	}
 	p, err := repair.Decode(b)
 	if err != nil {
-		return nil, &exit.Failure{exit.ExitRefused, fmt.Errorf("%s: %w; nothing was written", name, err)}
+		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s: %w; nothing was written", name, err)}
 	}
 	return p, nil
 }
 
-// DropUnfit leaves actions out that repair apply would refuse, and tells of them: a plan is what can be
+// DropInvalidActions leaves actions out that repair apply would refuse, and tells of them: a plan is what can be
 // done.
-func DropUnfit(plan *repair.Plan) error {
+func DropInvalidActions(plan *repair.Plan) error {
 	for {
 		id, err := apply.Fits(plan)
 		if err == nil {
@@ -83,7 +83,7 @@ func DropUnfit(plan *repair.Plan) error {
 		}
 		i := slices.IndexFunc(plan.Actions, func(a repair.Action) bool { return a.ID == id })
 		if i < 0 {
-			return &exit.Failure{exit.ExitBug, fmt.Errorf("the plan that was made cannot be carried out, which is a bug of kafsck: %w", err)}
+			return &exit.Failure{Bits: exit.Bug, Err: fmt.Errorf("the plan that was made cannot be carried out, which is a bug of kafsck: %w", err)}
 		}
 		a := plan.Actions[i]
 		for _, code := range a.Findings {
@@ -96,9 +96,9 @@ func DropUnfit(plan *repair.Plan) error {
 	}
 }
 
-// StillThere leaves out the paths of copies that were moved since the plan was made, of which the
+// ExistingPaths leaves out the paths of copies that were moved since the plan was made, of which the
 // roots of the plan tell where they are now.
-func StillThere(paths []string) []string {
+func ExistingPaths(paths []string) []string {
 	return slices.DeleteFunc(slices.Clone(paths), func(p string) bool {
 		_, err := os.Stat(p)
 		return err != nil
