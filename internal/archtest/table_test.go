@@ -6,7 +6,16 @@ package archtest
 var layers = [][]string{
 	{"."},
 	{"cli"},
+	{"internal/exportrun"},
+	{"internal/dump", "internal/dumpcompat", "internal/manifestrun", "internal/repairrun"},
+	{"internal/input"},
+	{"internal/console"},
 	{"tui", "report", "repair/apply", "export"},
+	{
+		"report/internal/diagnosis", "report/internal/election", "report/internal/restart", "report/internal/history",
+		"report/internal/clients", "report/internal/recovery", "report/internal/inventory", "report/internal/dumptext",
+	},
+	{"report/internal/page"},
 	{"internal/verdict"},
 	{"repair"},
 	{"repair/internal/actions", "repair/internal/salvage", "repair/internal/carve"},
@@ -28,7 +37,7 @@ var layers = [][]string{
 	{"batch"},
 	{"internal/schema", "internal/textfile"},
 	{"internal/archive", "internal/parse", "internal/spill"},
-	{"finding", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/budget", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
+	{"finding", "internal/exit", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/budget", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
 	{"internal/archtest", "internal/logtest", "internal/fixture", "internal/busytest"},
 }
 
@@ -39,14 +48,6 @@ var product = rules{
 	Layers: layers,
 	Imports: map[string][]string{
 		".": {"cli"},
-		"cli": {
-			"internal/archive", "internal/parse", "internal/textfile",
-			"internal/verdict", "internal/words",
-			"tui", "report", "repair/apply", "export",
-			"repair", "incident", "commitment", "diff", "check", "broker",
-			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest", "checkpoint", "segment", "batch",
-			"finding", "internal/javatext", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/visible", "internal/quietterm",
-		},
 
 		"tui": {
 			"internal/parse", "internal/logseek",
@@ -55,16 +56,80 @@ var product = rules{
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
 			"finding", "internal/wire", "internal/visible", "internal/quietterm",
 		},
-		"report": {
-			"internal/kafkacmd",
-			"internal/verdict", "internal/words",
-			"repair", "incident", "commitment", "diff", "check", "broker",
-			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest", "checkpoint", "segment", "batch",
-			"finding", "internal/javatext", "internal/wire", "internal/outfile", "internal/visible",
-		},
 		"repair/apply": {
 			"repair", "incident", "check", "broker", "replica", "epoch", "logdir", "manifest", "checkpoint", "segment", "batch",
 			"finding", "internal/wire", "internal/rofs", "internal/outfile",
+		},
+		"cli": {
+			"broker", "check", "commitment", "epoch", "finding", "incident", "internal/archive", "internal/console", "internal/demodata", "internal/dump",
+			"internal/dumpcompat", "internal/exit", "internal/exportrun", "internal/input", "internal/manifestrun", "internal/outfile", "internal/parse",
+			"internal/repairrun", "internal/rofs", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "repair/apply",
+			"replica", "report", "segment", "serverlog", "tui",
+		},
+		"report": {
+			"batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible",
+			"internal/words", "kraft", "logdir", "manifest", "repair", "replica", "report/internal/clients", "report/internal/diagnosis",
+			"report/internal/dumptext", "report/internal/election", "report/internal/history", "report/internal/inventory", "report/internal/page",
+			"report/internal/recovery", "report/internal/restart", "segment",
+		},
+		"report/internal/clients": {
+			"incident", "internal/visible", "internal/words", "internaltopic", "replica", "report/internal/page",
+		},
+		"report/internal/diagnosis": {
+			"check", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "replica",
+			"report/internal/page",
+		},
+		"report/internal/dumptext": {
+			"batch", "checkpoint", "incident", "internal/javatext", "internal/visible", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir",
+			"report/internal/page", "segment",
+		},
+		"report/internal/election": {
+			"broker", "commitment", "diff", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "replica",
+			"report/internal/page",
+		},
+		"report/internal/history": {
+			"incident", "internal/verdict", "internal/visible", "internal/words", "kraft", "logdir", "report/internal/page",
+		},
+		"report/internal/inventory": {
+			"commitment", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "replica", "report/internal/page",
+		},
+		"report/internal/page": {
+			"broker", "commitment", "diff", "finding", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir",
+			"manifest", "repair", "replica",
+		},
+		"report/internal/recovery": {
+			"broker", "diff", "epoch", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir", "repair", "replica",
+			"report/internal/page",
+		},
+		"report/internal/restart": {
+			"broker", "commitment", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir", "report/internal/page",
+		},
+		"internal/exit": {},
+		"internal/console": {
+			"internal/archive", "internal/exit", "internal/outfile", "internal/verdict", "internal/visible", "internal/words", "logdir", "report",
+		},
+		"internal/input": {
+			"check", "checkpoint", "commitment", "incident", "internal/archive", "internal/console", "internal/exit", "internal/parse", "internal/rofs",
+			"internal/textfile", "internal/visible", "internal/wire", "internal/words", "internaltopic", "logdir", "repair", "segment", "serverlog",
+		},
+		"internal/dump": {
+			"batch", "checkpoint", "export", "incident", "internal/archive", "internal/console", "internal/exit", "internal/input", "internal/parse",
+			"internal/rofs", "internal/visible", "internal/words", "internaltopic", "kraft", "logdir", "query", "report", "segment",
+		},
+		"internal/dumpcompat": {
+			"batch", "checkpoint", "internal/console", "internal/exit", "internal/javatext", "internal/rofs", "internal/visible", "internal/words",
+			"internaltopic", "logdir", "report", "segment",
+		},
+		"internal/exportrun": {
+			"commitment", "export", "incident", "internal/archive", "internal/console", "internal/dump", "internal/exit", "internal/input", "internal/outfile",
+			"internal/parse", "internal/verdict", "internal/words", "logdir", "replica", "report", "segment",
+		},
+		"internal/manifestrun": {
+			"internal/archive", "internal/console", "internal/exit", "internal/input", "internal/rofs", "internal/visible", "internal/words", "logdir",
+			"manifest", "report", "segment",
+		},
+		"internal/repairrun": {
+			"internal/console", "internal/exit", "internal/input", "internal/outfile", "logdir", "repair", "repair/apply", "report",
 		},
 		"export": {
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
@@ -140,7 +205,7 @@ var product = rules{
 	// Remedies says, for some packages, what to do instead of importing them.
 	Remedies: map[string]string{
 		"finding":          "decoders and readers state facts; check, diff, commitment or incident turn them into findings",
-		"internal/outfile": "only repair/apply writes log data; a file that the user named is written by cli, export or report",
+		"internal/outfile": "only repair/apply writes log data; a file that the user named is created through internal/console",
 		"internal/logtest": "it is for tests only",
 		"internal/fixture": "it is for tests only",
 	},
@@ -171,14 +236,14 @@ var product = rules{
 		"github.com/pierrec/lz4/v4":         {"batch", "internal/logtest"},
 		"github.com/spf13/cobra":            {"cli"},
 		"github.com/spf13/pflag":            {"cli"},
-		"github.com/schollz/progressbar/v3": {"cli"},
-		"github.com/dustin/go-humanize":     {"internal/archive", "internal/parse", "check", "cli", "incident", "replica", "report", "tui", "internal/words"},
-		"github.com/charmbracelet":          {"tui"},
+		"github.com/schollz/progressbar/v3": {"internal/console"},
+		"github.com/dustin/go-humanize":     {"internal/archive", "internal/parse", "check", "incident", "replica", "report/internal/restart", "tui", "internal/words"},
+		"github.com/charmbracelet":          {"internal/visible", "tui"},
 		"github.com/expr-lang/expr":         {"query"},
 		"github.com/parquet-go/parquet-go":  {"export"},
 		"github.com/zeebo/xxh3":             {"diff", "replica"},
 		"golang.org/x/text":                 {"internal/textfile"},
-		"golang.org/x/term":                 {"cli", "tui"},
+		"golang.org/x/term":                 {"internal/console", "tui"},
 		"golang.org/x/sys":                  {"cli", "logdir", "repair/apply", "internal/rofs", "internal/outfile"},
 		"github.com/google/go-cmp":          {"internal/logtest"},
 		"github.com/rogpeppe/go-internal":   {"internal/logtest"},
