@@ -132,7 +132,7 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	filter, committed := o.filter(), map[input.PartitionID]bool{}
 	if selects := filter.Partition; selects != nil {
 		filter.Partition = func(topic string, partition int32) bool {
-			committed[input.PartitionID{topic, partition}] = true
+			committed[input.PartitionID{Topic: topic, Number: partition}] = true
 			return selects(topic, partition)
 		}
 	}

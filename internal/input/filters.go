@@ -92,8 +92,8 @@ func IsPartitionName(name string) bool {
 
 // PartitionID names a partition.
 type PartitionID struct {
-	topic  string
-	number int32
+	Topic  string
+	Number int32
 }
 
 // Unmatched names the values of --topic and --partition that select neither a directory of c nor
@@ -107,8 +107,8 @@ func (o *Options) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.Path
 	}
 	var topics, partitions []Matcher
 	for _, p := range others {
-		if o.Topics.Match(p.topic) {
-			topics, partitions = append(topics, MatchName(p.topic)), append(partitions, matchPartition(p.topic, p.number))
+		if o.Topics.Match(p.Topic) {
+			topics, partitions = append(topics, MatchName(p.Topic)), append(partitions, matchPartition(p.Topic, p.Number))
 		}
 	}
 	return append(o.Topics.Unmatched("--topic", topics), o.Partitions.Unmatched("--partition", partitions)...)
