@@ -101,8 +101,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	return inc
 }
 
-// Logs reads and rules the partitions that match, without comparing their copies: where
-// they begin and end, for positions to be held against.
+// Logs reads the matching partitions and finds their leaders, without comparing replicas.
 func (inc *Incident) Logs(ctx context.Context, match func(topic string, partition int32) bool) iter.Seq[*Partition] {
 	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, opt: inc.opt}
 	sub.opt.Compare, sub.opt.Files, sub.opt.Records, sub.opt.Tell = false, false, false, false
@@ -112,5 +111,5 @@ func (inc *Incident) Logs(ctx context.Context, match func(topic string, partitio
 	return sub.Partitions(ctx)
 }
 
-// ExpectStarts makes Partitions say what these starts take away, for which the copies are compared.
+// ExpectStarts makes Partitions say what these starts remove, for which the copies are compared.
 func (inc *Incident) ExpectStarts(s *Starts) { inc.opt.Starts, inc.opt.Compare = s, true }

@@ -86,8 +86,7 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 			results[i] = make(chan result, 1)
 		}
 		workers := min(reader.Workers(&inc.opt), len(groups))
-		// A token is taken for each partition begun and given back when it is handed
-		// over, so that finished stories do not pile up behind a slow one.
+		// Tokens bound the partitions in progress, so that results do not pile up behind a slow one.
 		tokens := make(chan struct{}, 2*max(workers, 1))
 		next := make(chan int)
 		var wg sync.WaitGroup
@@ -138,14 +137,13 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 	}
 }
 
-// result is a finished story, or the panic that ended it.
+// result is a judged partition, or the panic that ended it.
 type result struct {
 	partition *Partition
 	panicked  *reader.CaughtPanic
 }
 
-// unreported are the failed reads of list, each path once, but for those that the discovery of the
-// inputs told of.
+// unreported returns the errors of list whose paths are not in reported, each path once.
 func unreported(list, reported []logdir.PathError) []logdir.PathError {
 	seen := map[string]bool{}
 	for _, e := range reported {

@@ -7,8 +7,8 @@ import (
 	"kafsck/incident/internal/model"
 )
 
-// Replicas compares the live replicas: each with the ruling leader, or all pairs
-// where nobody rules or the leader's disk is absent.
+// Replicas compares the live replicas: each with the leader, or all pairs where there is no leader or the
+// leader's disk is absent.
 func Replicas(inc *model.Inputs, p *model.Partition) error {
 	if p.Ruling.Removed || p.Metadata.Foreign {
 		return nil

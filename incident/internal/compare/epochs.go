@@ -10,10 +10,9 @@ import (
 	"kafsck/replica"
 )
 
-// No CRC covers the leader epoch in a batch's header. Where one batch differs from
-// both neighbours the log itself shows it (replica.SuspectEpoch). Everywhere else a
-// short run of batches with an epoch of its own is either an election or a flip, and
-// only somebody else can tell:
+// No CRC covers the leader epoch in a batch header. A batch that differs from both neighbours is caught by
+// the log alone (replica.SuspectEpoch). Any other short run with its own epoch is an election or a bit
+// flip, and needs outside evidence:
 //
 //	log       0 0 0 99 2 2 5 5     a flip: 99 is in nobody's books, and 2 follows it
 //	log       0 0 0  1 2 2 5 5     an election of which one batch is left, or a flip
@@ -41,7 +40,7 @@ func correctEpochs(ctx context.Context, p *model.Partition) {
 	}
 }
 
-// suspectEpochs collects what the witnesses say of one log.
+// suspectEpochs returns the epoch corrections for one log.
 func suspectEpochs(p *model.Partition, c *model.Copy) ([]replica.Doubt, error) {
 	var out []replica.Doubt
 	for i := range c.Log.ShortRuns {
@@ -108,11 +107,10 @@ func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica.Doub
 	return out, nil
 }
 
-// confirmSuspects looks again at batches that were corrected for the sake of their neighbours.
-// In 0 0 2 0 2 2 either the third or the fourth batch is wrong, and the log alone corrects
-// the third. A copy that has it under the same epoch tells that it is right; without one the
-// reading that Kafka's recovery has is kept, in which epoch 2 begins earlier: a follower
-// then truncates too much and fetches that again, rather than too little.
+// confirmSuspects rechecks batches that were corrected to match their neighbours. In 0 0 2 0 2 2 the third
+// or the fourth batch is wrong, and the log alone corrects the third. Another copy can confirm the third.
+// Without one, Kafka's reading is kept, in which epoch 2 starts earlier: a follower then truncates too
+// much rather than too little.
 func confirmSuspects(p *model.Partition, c *model.Copy) ([]replica.Doubt, error) {
 	var out []replica.Doubt
 	for _, a := range c.Log.Anomalies.Kept {
@@ -163,8 +161,7 @@ func epochResumes(l *replica.Log, b *replica.Block, lower int32) (bool, error) {
 	return false, nil
 }
 
-// rightEpoch decides about one batch of a short run of which no other copy tells. right is
-// the epoch of a neighbour of the run.
+// rightEpoch judges a batch of a short run that no other copy has. right is a neighbour's epoch.
 func rightEpoch(p *model.Partition, c *model.Copy, r *replica.Run, b *replica.Block) (right int32, suspect bool) {
 	switch {
 	case neverElected(p, c.Log, r.Epoch, b.MaxTimestamp):
@@ -212,11 +209,9 @@ func neighbour(r *replica.Run, e int32) int32 {
 	return r.After
 }
 
-// epochByCopies asks the other copies. One with the same batch (offsets, and bytes under the
-// CRC) knows its epoch; if that is another one, it counts only where it is not itself
-// the one that was flipped (see stands), and fits between the neighbours here. One without the
-// batch, which ends before or went on under another leader, can only confirm: it knows the
-// epoch or says nothing.
+// epochByCopies looks up a batch in the other copies. A different epoch there counts if that copy confirms
+// it (confirmsEpoch) and it fits between the neighbours here. A copy without the batch can only confirm
+// that the epoch existed.
 func epochByCopies(copies []*model.Copy, c *model.Copy, r *replica.Run, batch *replica.Block) (says int32, known bool, err error) {
 	for _, o := range copies {
 		if o == c || !o.Readable() {
@@ -245,8 +240,8 @@ func epochByCopies(copies []*model.Copy, c *model.Copy, r *replica.Run, batch *r
 	return says, known, nil
 }
 
-// confirmsEpoch reports whether a copy's word for its epoch of a batch counts against run r: more
-// than one of its batches has that epoch there; or its epoch file has, and r is out of line.
+// confirmsEpoch reports whether a copy's epoch for a batch outweighs run r: several of its batches have
+// that epoch, or its checkpoint has it and r is out of order.
 func confirmsEpoch(l *replica.Log, b *replica.Block, r *replica.Run) bool {
 	for _, x := range l.Lineage {
 		if x.Epoch == b.Epoch && x.From <= b.Base && b.Base < x.To && (x.From < b.Base || x.To > b.Next()) {
@@ -256,10 +251,10 @@ func confirmsEpoch(l *replica.Log, b *replica.Block, r *replica.Run) bool {
 	return epochFallsAfter(r) && slices.ContainsFunc(l.Checkpoint, func(x epoch.Entry) bool { return x.Epoch == b.Epoch && x.StartOffset <= b.Base })
 }
 
-// epochByCheckpoint asks the directory's own epoch file, which does not know the run's epoch. It
-// can be wrong itself: an entry may be missing from it. So it counts only where a neighbour
-// of the run has the epoch that the file has there, and the run is out of line besides: alone
-// at an end of the log, or with a lower epoch behind it.
+// epochByCheckpoint asks the directory's own epoch file, which does not know the run's epoch. It can be
+// wrong itself: an entry may be missing from it. So it counts only where a neighbour of the run has the
+// epoch that the file has there, and the run is out of line besides: alone at an end of the log, or with a
+// lower epoch after it.
 func epochByCheckpoint(l *replica.Log, r *replica.Run, b *replica.Block) (right int32, suspect bool) {
 	f := epoch.Load(l.Checkpoint).EpochFor(b.Base)
 	switch {
@@ -284,9 +279,8 @@ func fitsRest(l *replica.Log, r *replica.Run) bool {
 	return slices.Equal(rest.Rebuild().TruncateFromStart(l.LogStartOffset), epoch.Load(l.Checkpoint).TruncateFromStart(l.LogStartOffset))
 }
 
-// hidesLaterEpochs reports whether, with nobody to ask, a run must not be obeyed all the same: all
-// that follows it, at least as much as itself, has lower epochs. Recovery would take it
-// for the newest epoch and ignore every later one.
+// hidesLaterEpochs reports whether only lower epochs follow a run. Recovery would take it for the newest
+// epoch and ignore all later ones.
 func hidesLaterEpochs(l *replica.Log, r *replica.Run) bool {
 	if !epochFallsAfter(r) {
 		return false

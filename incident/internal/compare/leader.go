@@ -53,8 +53,8 @@ func findPolicy(p *model.Partition) {
 	}
 }
 
-// FindLeader decides who rules: --leader, else the metadata unless they are stale,
-// else a guess. The error is a failed read.
+// FindLeader decides the leader: --leader, else the metadata unless they are stale, else a guess. The
+// error is a failed read.
 func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	r := &p.Ruling
 	r.Judged = true
@@ -99,7 +99,7 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	return nil
 }
 
-// setLeader sets the ruling leader and finds its live replica among the inputs.
+// setLeader sets the leader and finds its live replica among the inputs.
 func setLeader(p *model.Partition, id int32) {
 	r := &p.Ruling
 	r.Leader = &model.BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)}
@@ -150,7 +150,7 @@ func copiedBeforeElection(p *model.Partition, last *kraft.Change) {
 	r.Reason = fmt.Sprintf("broker %d's disk was copied before it was elected for epoch %d: what its log holds now cannot be told", r.Leader.ID, last.LeaderEpoch)
 }
 
-// WhyStale says why the metadata do not speak for this partition.
+// WhyStale explains why the metadata cannot be used for this partition.
 func WhyStale(p *model.Partition) string {
 	if last := p.Metadata.Last(); last != nil && last.Uncertain {
 		return "the cluster metadata are damaged or have a gap before their last word on this partition"
@@ -161,9 +161,9 @@ func WhyStale(p *model.Partition) string {
 	return "the cluster metadata are older than these logs"
 }
 
-// guessLeader names the replica with the newest epoch, then the longest log, then the
-// lowest id. Where replicas of the newest epoch fork, or logs without epochs do,
-// a guess would decide about acknowledged records, so nobody rules.
+// guessLeader names the replica with the newest epoch, then the longest log, then the lowest id. Where
+// replicas of the newest epoch fork, or logs without epochs do, a guess would decide about acknowledged
+// records, so there is no leader.
 func guessLeader(p *model.Partition) error {
 	r := &p.Ruling
 	live := p.ReadableLive()

@@ -9,11 +9,10 @@ import (
 	"kafsck/serverlog"
 )
 
-// leaderByLogs makes the leader that the brokers' text logs name the ruling one, as a
-// guess: no metadata confirm it. Where several led one after the other it depends on when
-// the disks were copied: lines later than every file of these brokers do not count, and
-// where a copy has changed the files' times nobody is taken, but what the logs say is in
-// Ruling.Why, as it is where the leader's log is not among the inputs.
+// leaderByLogs makes the leader that the server logs name the leader's, as a guess: no metadata confirm
+// it. Where several led one after the other it depends on when the disks were copied: lines later than
+// every file of these brokers do not count, and where a copy has changed the files' times nobody is taken,
+// but what the logs say is in Ruling.Why, as it is where the leader's log is not among the inputs.
 func leaderByLogs(p *model.Partition, because string) {
 	reported := loggedLeaders(p)
 	if len(reported) == 0 {
@@ -45,8 +44,8 @@ func leaderByLogs(p *model.Partition, because string) {
 	}
 }
 
-// loggedLeaders are the lines of the brokers' text logs that name who led when the disks were
-// copied: one, or, where the time of the copy is not known, all that can be, in order.
+// loggedLeaders are the lines of the server logs that name who led when the disks were copied: one, or,
+// where the time of the copy is not known, all that can be, in order.
 func loggedLeaders(p *model.Partition) []*model.LogLine {
 	copied := copiedAt(p)
 	var reported []*model.LogLine

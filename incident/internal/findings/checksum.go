@@ -17,8 +17,7 @@ const (
 	maxExplainedBytes = 64 << 20
 )
 
-// explainChecksums looks for a single flipped bit behind each CRC mismatch, and
-// tells batches of which only the magic byte is wrong from the others.
+// explainChecksums looks for a single flipped bit, or a wrong magic byte, that explains each CRC mismatch.
 func explainChecksums(ctx context.Context, l *replica.Log) error {
 	if l.Anomalies.Counts[replica.BadChecksum] == 0 {
 		return nil
@@ -48,7 +47,7 @@ func explainChecksums(ctx context.Context, l *replica.Log) error {
 func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 	flip, ok := batch.FindFlip(raw)
 	if len(raw) >= batch.HeaderSize && raw[16] == 2 {
-		v, _ := batch.ParseView(raw) // a wrong length is told below
+		v, _ := batch.ParseView(raw) // a wrong length is reported below
 		a.Want, a.Got = fmt.Sprintf("0x%08x", v.ComputedCRC()), fmt.Sprintf("0x%08x", v.CRC)
 	}
 	switch {

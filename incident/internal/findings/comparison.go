@@ -14,9 +14,8 @@ import (
 	"kafsck/replica"
 )
 
-// ReportComparison makes findings of what the comparison found, for readers who ask what is
-// wrong and not how replicas differ. One cause is told once: a divergence that a
-// finding about one of its logs explains is left out.
+// ReportComparison turns divergences and losses into findings. It omits those that an existing finding
+// explains.
 func ReportComparison(p *model.Partition) {
 	if p.Ruling.Removed {
 		return
@@ -88,7 +87,7 @@ func reportStuckFollowers(p *model.Partition) bool {
 	return false
 }
 
-// describeLeader is the ruling leader as a sentence names it: what is a guess is told as one.
+// describeLeader names the leader, and says so if it is a guess.
 func describeLeader(p *model.Partition) string {
 	name := "the leader, broker " + p.Ruling.Leader.Name
 	if p.Ruling.Guess {
@@ -105,7 +104,7 @@ func reportForks(p *model.Partition) {
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
 		if d.A.Broker == d.B.Broker {
-			continue // duplicate-partition-dirs tells how the two differ
+			continue // reported as duplicate-partition-dirs
 		}
 		s, ok := forkSeverity(p, d)
 		if !ok {
@@ -141,8 +140,7 @@ func reportForks(p *model.Partition) {
 	p.Findings[len(p.Findings)-1].Count = n
 }
 
-// forkSeverity grades a divergence by what is lost with it. ok is false for what
-// is no fork, or told of otherwise.
+// forkSeverity grades a divergence by its losses. ok is false if it is no fork or is reported elsewhere.
 func forkSeverity(p *model.Partition, d *model.Divergence) (severity finding.Severity, ok bool) {
 	switch d.Kind {
 	case diff.EpochFork, diff.ContentFork:
@@ -161,8 +159,8 @@ func forkSeverity(p *model.Partition, d *model.Divergence) (severity finding.Sev
 			return finding.Loss, true
 		}
 	}
-	// An epoch that is wholly on the losing side was led by a leader of whom the ruling
-	// log knows nothing: more than a tail that its successor had not fetched.
+	// An epoch that is wholly on the losing side was led by a leader of whom the leader's log knows nothing:
+	// more than a tail that its successor had not fetched.
 	for _, e := range d.Sides[1].Epochs {
 		first := d.B.Log.Lineage.In(d.B.Log.LogStartOffset, d.From)
 		if !slices.Contains(first, e) && !p.Ruling.LeaderCopy.Log.Lineage.Has(e) {
@@ -176,7 +174,7 @@ func lossOverlaps(l *model.Loss, d *model.Divergence) bool {
 	return l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
 }
 
-// reportCommittedLoss: committed records that the ruling log lacks and some copy holds.
+// reportCommittedLoss: committed records that the leader's log lacks and some copy holds.
 func reportCommittedLoss(p *model.Partition) {
 	leader := p.Ruling.LeaderCopy
 	if leader == nil || !leader.Readable() {
@@ -190,10 +188,10 @@ func reportCommittedLoss(p *model.Partition) {
 	for i := range p.Losses {
 		l := &p.Losses[i]
 		if p.Pending(l) {
-			continue // interrupted-swap tells of it
+			continue // reported as interrupted-swap
 		}
 		if onlyDuplicateHolds(p, leader, l) {
-			continue // duplicate-partition-dirs tells of it, and from which offset on the two differ
+			continue // reported as duplicate-partition-dirs
 		}
 		if l.Committed != commitment.Yes || l.Basis != "copy" || len(l.HeldBy) == 0 || l.From == nil || l.To == nil || l.Cause == model.CauseDamage || beyondLeaderEnd(p, l) {
 			continue
@@ -291,8 +289,7 @@ func describeBrokers(refs []model.BrokerRef) string {
 	return words.List(phrases)
 }
 
-// beyondLeaderEnd reports whether a loss is the end of logs that are longer than the
-// leader's; tellBehind tells those.
+// beyondLeaderEnd reports whether a loss lies past the leader's log end; see reportLeaderBehind.
 func beyondLeaderEnd(p *model.Partition, l *model.Loss) bool {
 	return slices.ContainsFunc(p.Divergences, func(d model.Divergence) bool { return d.Kind == diff.LeaderBehind && d.Ruled && lossOverlaps(l, &d) })
 }

@@ -26,9 +26,7 @@ func CheckUnreadable(ctx context.Context, inc *model.Inputs, p *model.Partition)
 	}
 }
 
-// fragmentCodes are the findings that rest on the bytes of one segment and the files
-// beside it, so that they hold whatever the rest of the log is. None speaks of
-// records that are gone.
+// fragmentCodes are the findings that depend on one segment only, and so hold for an incomplete log.
 var fragmentCodes = map[finding.Code]bool{
 	"batch-crc-mismatch": true, "batch-magic-unknown": true, "log-bytes-unreadable": true, "log-bytes-zeroed": true, "embedded-batch": true,
 	"duplicate-offsets": true, "batch-below-segment": true,
@@ -42,7 +40,7 @@ var fragmentCodes = map[finding.Code]bool{
 // checkFragments checks what can be read of a directory whose log is incomplete. The
 // copy itself stays unread: nothing is compared with it.
 func checkFragments(inc *model.Inputs, ctx context.Context, p *model.Partition, c *model.Copy, dir *logdir.Partition) {
-	// Of gaps nothing is said: on a compacted topic they are normal.
+	// Compacted suppresses findings about gaps.
 	s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: true}
 	if dir.State == logdir.Live || dir.State == logdir.Future {
 		p.Findings = append(p.Findings, check.Names(dir, s, kraftBroker(dir.LogDir))...)
@@ -101,7 +99,7 @@ func checkFragments(inc *model.Inputs, ctx context.Context, p *model.Partition, 
 		err = explainChecksums(ctx, l)
 		l.Release()
 		if err != nil {
-			continue // its bytes could be read a moment ago; the copy is told as unread already
+			continue // the copy is already reported as unread
 		}
 		for _, f := range check.Log(l, s) {
 			if fragmentCodes[f.Code] {

@@ -76,7 +76,7 @@ func addHolderEvidence(p *model.Partition) {
 	}
 }
 
-// describeHolders tells of the places of a finding who else has them, those with the same answer at once.
+// describeHolders says who else has each range of a finding. Ranges with the same answer share a line.
 func describeHolders(p *model.Partition, f *finding.Finding, state string) []string {
 	const most = 6 // ranges on a line
 	var answers []string
@@ -133,7 +133,7 @@ func holdersOf(p *model.Partition, broker string, from, to int64) (whole []strin
 	return whole, damaged, others
 }
 
-// anyWhole reports whether another replica holds anything of what a finding speaks of.
+// anyWhole reports whether another replica holds any range of a finding intact.
 func anyWhole(p *model.Partition, f *finding.Finding) bool {
 	return slices.ContainsFunc(f.Ranges, func(r finding.Range) bool {
 		whole, _, _ := holdersOf(p, f.At.Broker, r.From, r.To)
@@ -152,8 +152,8 @@ func overlapsDamage(c *model.Copy, from, to int64) bool {
 	})
 }
 
-// epochDifferences compares leader-epoch-checkpoint with the batches of each copy.
-// Without batches only what the file says by itself can be told.
+// epochDifferences compares leader-epoch-checkpoint with the batches of each copy. Without batches only
+// what the file says by itself can be determined.
 func epochDifferences(inc *model.Inputs, p *model.Partition) map[*model.Copy][]epoch.Difference {
 	out := map[*model.Copy][]epoch.Difference{}
 	if !inc.Options.FilesOnly {
@@ -336,8 +336,8 @@ func addFinding(p *model.Partition, code finding.Code, sev finding.Severity, bro
 	})
 }
 
-// retentionMs is the topic's retention.ms by the cluster metadata: -1 for ever, 0 unknown. The broker's
-// log.retention.ms goes before .minutes and .hours (KafkaConfig.logRetentionTimeMillis).
+// retentionMs is the topic's retention.ms in the metadata: -1 unlimited, 0 unknown. log.retention.ms takes
+// precedence over .minutes and .hours (KafkaConfig.logRetentionTimeMillis).
 func retentionMs(p *model.Partition) int64 {
 	m := p.Cluster.Metadata
 	if m == nil || p.Metadata.Topic == nil {
@@ -371,8 +371,8 @@ func retentionMs(p *model.Partition) int64 {
 	return 0
 }
 
-// gradeTails raises a torn tail beside a clean-shutdown marker to damage if the model of the
-// broker says that whole records then vanish behind the new log end.
+// gradeTails raises a torn tail beside a clean-shutdown marker to damage if the model of the broker says
+// that whole records then vanish after the new log end.
 func gradeTails(ctx context.Context, c *model.Copy, list []finding.Finding) []finding.Finding {
 	for i := range list {
 		f := &list[i]

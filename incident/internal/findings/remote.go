@@ -113,9 +113,8 @@ func cachedIndexFlaw(r interface {
 	return "", nil
 }
 
-// CheckRemoteLineage compares the segments in the remote tier with the leader epochs of the log that
-// rules, else with those of every live copy: what fits one of them is in order. Without a list it
-// says so where the partition is tiered.
+// CheckRemoteLineage checks that remote segments match the leader's epochs or, without a leader, those of
+// some live copy. A tiered partition without a segment list is reported as not checked.
 func CheckRemoteLineage(ctx context.Context, inc *model.Inputs, source *topics.Source, p *model.Partition) {
 	if inc.Options.FilesOnly || strings.HasPrefix(p.Topic, "__") {
 		return
@@ -160,8 +159,8 @@ func CheckRemoteLineage(ctx context.Context, inc *model.Inputs, source *topics.S
 	p.Findings = append(p.Findings, best...)
 }
 
-// remoteList is what the inputs say of the partition's remote segments: a list that was given, else
-// the complete segments of __remote_log_metadata. listed is false where neither tells anything.
+// remoteList returns the remote segments from the user's list, else from __remote_log_metadata. listed is
+// false if neither covers the partition.
 func remoteList(ctx context.Context, inc *model.Inputs, source *topics.Source, p *model.Partition) (list []check.RemoteSegment, listed bool) {
 	if given, ok := inc.Options.RemoteSegments[p.Name]; ok {
 		return given, true

@@ -7,9 +7,8 @@ import (
 	"kafsck/incident/internal/model"
 )
 
-// markSalvageGaps says of gaps in a log which kafsck salvage made, and named in its gap list, just that: the
-// records are missing, but to look for them among the copies again is no use. Gaps that the list does
-// not name are told as in any other log.
+// markSalvageGaps marks the gaps that kafsck salvage has listed, since searching the copies again is
+// useless.
 func markSalvageGaps(inc *model.Inputs, p *model.Partition) {
 	for _, c := range p.Copies {
 		if c.Log == nil {

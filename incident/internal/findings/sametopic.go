@@ -84,9 +84,8 @@ func firstOffset(p *logdir.Partition) int64 {
 	return -1
 }
 
-// compareHistories compares two directories of one partition name: batch by batch, epochs included, from the
-// first offset that both may hold on, and at most 20,000 batches. fact says in words how far they
-// are the same, means what that tells of their topics; the error is a failed read.
+// compareHistories compares up to maxComparedBatches of two directories, from their first common offset.
+// fact says how far they agree, and means what follows for their topics.
 func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 	const unknown = "no record tells whether they are the same topic"
 	from := max(firstOffset(a), firstOffset(b))
@@ -136,7 +135,7 @@ func OneTopic(a, b *logdir.Partition) (bool, error) {
 	return means == oneTopic, err
 }
 
-// oneTopic is what onePast says of logs that are the same in all that both hold.
+// oneTopic is the conclusion for logs that agree wherever they overlap.
 const oneTopic = "one and the same topic"
 
 // sameTopic compares a live directory with one of the same name under another topic id, nil where
@@ -180,8 +179,8 @@ func addSameTopicEvidence(inc *model.Inputs, list []finding.Finding) {
 	}
 }
 
-// adviseOnDuplicates adds to the finding that was added last how two live directories of one broker stand
-// to each other, and which of them to keep: the newest leader epoch first, then the longer log.
+// adviseOnDuplicates adds to the last finding how two live directories of one broker differ, and which to
+// keep: the one with the newest epoch, then the longer one.
 func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 	f := &p.Findings[len(p.Findings)-1]
 	if a == nil || !a.Readable() || !b.Readable() {

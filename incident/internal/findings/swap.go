@@ -98,8 +98,7 @@ func swapIncomplete(c *model.Copy, s check.Subject, left leftBySwap) finding.Fin
 	return f
 }
 
-// swapComplete: LogLoader, passes 2 and 3. Model and view agree on what stays; what the log then lacks
-// is told by comparing its records with those of the originals.
+// swapComplete follows passes 2 and 3 of LogLoader, and compares the result with the original segments.
 func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding {
 	severity, why := finding.Note, "a kill in the middle of it leaves that"
 	if c.Log.Partition.LogDir.CleanShutdown {

@@ -21,8 +21,8 @@ const (
 // maxNames bounds the directories that one finding names.
 const maxNames = 5
 
-// copiedIDs finds topic ids that directories of several topics carry. Of ids that the metadata know
-// remark tells, partition by partition.
+// copiedIDs finds topic ids that several topics share. checkDirectories handles ids that are in the
+// metadata.
 func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 	byID := map[wire.UUID][]*logdir.Partition{}
 	var order []wire.UUID

@@ -10,9 +10,8 @@ import (
 	"kafsck/kraft"
 )
 
-// Happened tells a change of a partition in words, against the state before it; prev
-// is nil for the first. u is the change's own entry among the unclean elections, nil
-// if it is none.
+// Happened describes a change of a partition. prev is the state before it, nil for the first. u is its
+// entry among the unclean elections, or nil.
 func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 	var phrases []string
 	say := func(format string, args ...any) { phrases = append(phrases, fmt.Sprintf(format, args...)) }
@@ -59,7 +58,7 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 	return strings.Join(phrases, "; ")
 }
 
-// describeLeadership tells who leads now, where the record says so.
+// describeLeadership describes a change of leader.
 func describeLeadership(prev, c *kraft.Change, u *UncleanElection) []string {
 	switch {
 	case !c.LeaderWritten && u == nil:
@@ -86,7 +85,7 @@ func describeLeadership(prev, c *kraft.Change, u *UncleanElection) []string {
 	return []string{fmt.Sprintf("broker %d elected", c.Leader)}
 }
 
-// describeELR tells how the eligible leader replicas changed.
+// describeELR describes a change of the eligible leader replicas.
 func describeELR(prev, c *kraft.Change) string {
 	left, joined := difference(prev.ELR, c.ELR)
 	switch {
@@ -107,7 +106,7 @@ func describeELR(prev, c *kraft.Change) string {
 	return strings.Join(phrases, "; ")
 }
 
-// Happened tells change i of a partition in words, and why where another record says so.
+// Happened describes change i of a partition, with its reason if another record gives one.
 func (h *History) Happened(p *PartitionHistory, i int) string {
 	var prev *kraft.Change
 	if i > 0 {
@@ -121,9 +120,8 @@ func (h *History) Happened(p *PartitionHistory, i int) string {
 	return said
 }
 
-// minISRSet reports whether min.insync.replicas of the topic, of a broker or of the cluster
-// was written in the batch of a change, behind metadata offset from: the controller clears
-// the ELR with it (KIP-966).
+// minISRSet reports whether min.insync.replicas of the topic, of a broker or of the cluster was written in
+// the batch of a change, after metadata offset from: the controller clears the ELR with it (KIP-966).
 func (h *History) minISRSet(topic string, from int64, at *kraft.Change) bool {
 	for i := range h.Log.Configs {
 		c := &h.Log.Configs[i]
@@ -134,7 +132,7 @@ func (h *History) minISRSet(topic string, from int64, at *kraft.Change) bool {
 	return false
 }
 
-// describeReassignment tells of a reassignment.
+// describeReassignment describes a change of the replica set.
 func describeReassignment(prev, c *kraft.Change) []string {
 	var phrases []string
 	moved := !slices.Equal(prev.Replicas, c.Replicas)
@@ -150,7 +148,7 @@ func describeReassignment(prev, c *kraft.Change) []string {
 	return phrases
 }
 
-// Says tells an event in words.
+// Says describes the event.
 func (e *MetadataEvent) Says() string {
 	value := func() string {
 		if e.Value == nil {

@@ -14,11 +14,10 @@ import (
 	"kafsck/logdir"
 )
 
-// History is what the cluster metadata of one cluster tell over time.
+// History is the metadata history of one cluster.
 type History struct {
 	Cluster *model.Cluster
-	// Log is the history that all copies tell together; nil without a metadata log, as
-	// of a ZooKeeper cluster.
+	// Log is joined from all copies; nil without a metadata log, as with ZooKeeper.
 	Log    *kraft.Log
 	Copies []MetadataCopy // newest first
 	Reach  Reach
@@ -43,7 +42,7 @@ type HistoryOptions struct {
 	FromMs, ToMs int64
 }
 
-// MetadataCopy is one copy of the metadata log, and how it stands to the others.
+// MetadataCopy is one copy of the metadata log, compared with the others.
 type MetadataCopy struct {
 	Broker model.BrokerRef
 	Dir    string
@@ -64,8 +63,8 @@ type Reach struct {
 	Snapshot string
 	// To is the end, exclusive; ToMs the time of the last record.
 	To, ToMs int64
-	// Oldest is the metadata offset of the oldest state that is known, exclusive end:
-	// below From where older snapshots are left, with holes behind them.
+	// Oldest is the metadata offset of the oldest state that is known, exclusive end: below From where older
+	// snapshots are left, with holes after them.
 	Oldest, OldestMs int64
 }
 
@@ -126,7 +125,7 @@ var historyConfigs = []string{"min.insync.replicas", "unclean.leader.election.en
 // metadata record of it.
 var historyFeatures = []string{"metadata.version", "eligible.leader.replicas.version", "kraft.version"}
 
-// Histories tells the history of each cluster among the inputs.
+// Histories returns the history of each cluster among the inputs.
 func Histories(inc *model.Inputs, opt HistoryOptions) []*History {
 	var out []*History
 	for _, cl := range inc.Clusters {
@@ -166,7 +165,7 @@ func (h *History) within(ms int64) bool { return ms < 0 || h.FromMs <= ms && ms 
 // Windowed reports whether only a part of the time was asked for.
 func (h *History) Windowed() bool { return h.FromMs > 0 || h.ToMs < math.MaxInt64 }
 
-// merge takes the history that all copies of the metadata log tell together.
+// merge takes the log that is joined from all copies.
 func (h *History) merge(cl *model.Cluster) {
 	j := cl.Joined()
 	h.Log = j.Log

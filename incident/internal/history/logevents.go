@@ -20,8 +20,7 @@ const maxTimelineEpochs = 1_000
 // maxTimelineGaps bounds the holes of one copy that get rows.
 const maxTimelineGaps = 20
 
-// Add takes in what the logs of a partition tell. A failed read is added to the
-// partition's errors.
+// Add adds the events in the logs of a partition. A failed read is added to the partition's errors.
 func (t *Timeline) Add(p *model.Partition) {
 	t.names[model.ClusterPartition{p.Cluster, p.Name}] = p.TopicID
 	writes := map[write]*TimelineEvent{}
@@ -61,7 +60,7 @@ func (t *Timeline) Add(p *model.Partition) {
 	t.traces(p)
 }
 
-// write tells the writes of one epoch apart; replicas of one line have the same.
+// write identifies a write event, so that replicas with the same history share one row.
 type write struct {
 	kind  string
 	epoch int32
@@ -123,8 +122,8 @@ func leaderOfEpoch(changes []kraft.Change, e int32) int32 {
 	return -1
 }
 
-// holes adds the offsets that a live log of a delete-policy topic misses; their time is
-// that of the batch behind them.
+// holes adds the offsets that a live log of a delete-policy topic misses; their time is that of the batch
+// after them.
 func (t *Timeline) holes(p *model.Partition, c *model.Copy) error {
 	if c.State != replica.Live || p.Compacted() || c.Log.Sparse {
 		return nil

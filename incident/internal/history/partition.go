@@ -11,12 +11,12 @@ import (
 	"kafsck/logdir"
 )
 
-// PartitionHistory is what the metadata tell of one partition.
+// PartitionHistory is the metadata history of one partition.
 type PartitionHistory struct {
 	Name   string // "t-0"
 	Number int32
 	Topic  *kraft.Topic
-	// Again: the topic's name stands for several topics, one after the other.
+	// Again: the topic was deleted and created again under this name.
 	Again   bool
 	Changes []kraft.Change // in metadata order, never empty
 	Unclean []UncleanElection
@@ -37,8 +37,7 @@ func (p *PartitionHistory) Last() *kraft.Change { return &p.Changes[len(p.Change
 // UncleanElection is the election of a leader that may lack committed records.
 type UncleanElection struct {
 	Index int // in PartitionHistory.Changes
-	// Before is the state that the election found, nil where it is not known for
-	// certain: then the leader recovery state alone tells of the election.
+	// Before is the state before the election; nil if only the leader recovery state shows the election.
 	Before *kraft.Change
 	// SameLeader: the last leader before was the same broker.
 	SameLeader bool
@@ -48,14 +47,14 @@ type UncleanElection struct {
 	// MayBeIgnored: the setting was true, but the controller may have been too old to obey it.
 	MayBeIgnored bool
 	Lost         Lost
-	Why          string // for people
-	// Losses are what the election threw away, those graded no among them.
+	Why          string // as text
+	// Losses are what the election discarded, those graded no among them.
 	Losses []model.Loss
-	// AskFor are brokers that are not among the inputs and may hold what was thrown away.
+	// AskFor are brokers that are not among the inputs and may hold what was discarded.
 	AskFor []int32
 }
 
-// onlyTraces reports whether no copy holds anything of what was thrown away.
+// onlyTraces reports whether no copy holds anything of what was discarded.
 func (u *UncleanElection) onlyTraces() bool {
 	return !slices.ContainsFunc(u.Losses, func(l model.Loss) bool { return len(l.Copies) > 0 })
 }
@@ -68,7 +67,7 @@ const (
 	LostYes     Lost = "yes"     // committed ones, with proof
 	LostMaybe   Lost = "maybe"   // records, and whether they had been committed is not known
 	LostNothing Lost = "no"      //
-	LostUnknown Lost = "unknown" // cannot be told
+	LostUnknown Lost = "unknown" // cannot be determined
 )
 
 // Churn counts what happened to a partition.
@@ -91,7 +90,7 @@ type Churn struct {
 	Gaps bool
 }
 
-// BrokerHistory is what the metadata tell of one broker.
+// BrokerHistory is the metadata history of one broker.
 type BrokerHistory struct {
 	ID                                int32
 	Registered, Unregistered          int // Registered counts starts of its process
@@ -211,7 +210,7 @@ func (p *PartitionHistory) findUnclean(h *History) {
 	}
 }
 
-// Join takes over what the logs tell of this partition's unclean elections.
+// Join attaches the losses of a judged partition to its unclean elections.
 func (p *PartitionHistory) Join(x *model.Partition) {
 	p.Here = true
 	for i := range p.Unclean {
@@ -289,8 +288,8 @@ func (p *PartitionHistory) Tells(l *model.Loss) bool {
 
 func equal(a, b *int64) bool { return a == nil && b == nil || a != nil && b != nil && *a == *b }
 
-// lostBy is the election that threw away a loss: the first unclean one of another
-// broker behind the newest epoch of the lost records. -1 if none fits.
+// lostBy is the election that discarded a loss: the first unclean one of another broker after the newest
+// epoch of the lost records. -1 if none fits.
 func (p *PartitionHistory) lostBy(l *model.Loss) int {
 	for _, u := range p.Unclean {
 		if l.Election != nil && p.Changes[u.Index].Offset == l.Election.Offset {

@@ -13,11 +13,11 @@ import (
 	"kafsck/serverlog"
 )
 
-// TimelineOptions steer how sources are joined.
+// TimelineOptions control how sources are joined.
 type TimelineOptions struct {
-	// Skew is how far a node's clock was ahead of the true time, by id; negative behind.
-	// It is taken off that node's times: files, text logs, metadata records that it
-	// wrote as controller, batches that it stamped as leader (LogAppendTime).
+	// Skew is how far a node's clock was ahead of the true time, by id; negative behind. It is taken off that
+	// node's times: files, server logs, metadata records that it wrote as controller, batches that it stamped
+	// as leader (LogAppendTime).
 	Skew map[int32]time.Duration
 	// FromMs and ToMs are a window, half open; ToMs 0 is without end. What has no time is kept.
 	FromMs, ToMs int64
@@ -29,7 +29,7 @@ type Clock string
 // The clocks. None of them is exact.
 const (
 	ControllerClock Clock = "controller" // the active controller wrote it into a metadata record
-	BrokerClock     Clock = "broker"     // a broker wrote it into its text log or, as LogAppendTime, into a batch
+	BrokerClock     Clock = "broker"     // a broker wrote it into its server log or, as LogAppendTime, into a batch
 	ClientClock     Clock = "client"     // a producer wrote it into a batch (CreateTime): it may be anything
 	FileClock       Clock = "file"       // modification time of a file; a copy may have changed it
 	NoClock         Clock = ""           // no time
@@ -57,7 +57,7 @@ type TimelineEvent struct {
 	Says           string
 	Source         string
 
-	key  int64 // by which it is placed; -1 behind all others
+	key  int64 // by which it is placed; -1 after all others
 	rank int   // of several at one time
 }
 
@@ -77,7 +77,7 @@ const (
 
 // Timeline joins all that carries a time.
 type Timeline struct {
-	// Notes say what to make of the times, for people.
+	// Notes say what to make of the times, as text.
 	Notes  []string
 	opt    TimelineOptions
 	inc    *model.Inputs
@@ -87,7 +87,7 @@ type Timeline struct {
 	ids    map[*model.Cluster]*History
 }
 
-// NewTimeline begins with what the metadata tell.
+// NewTimeline starts a timeline with the events of the histories.
 func NewTimeline(inc *model.Inputs, histories []*History, opt TimelineOptions) *Timeline {
 	opt.ToMs = cmp.Or(opt.ToMs, math.MaxInt64)
 	t := &Timeline{opt: opt, inc: inc, names: map[model.ClusterPartition]string{}, dirs: map[*model.Disk]bool{}, ids: map[*model.Cluster]*History{}}
@@ -125,8 +125,7 @@ func (t *Timeline) add(e TimelineEvent) {
 	}
 }
 
-// inOrder places rows that have an order of their own: none before the one ahead of it,
-// whatever its clock said.
+// inOrder keeps rows in their given order even where their clock ran backwards.
 func inOrder(list []TimelineEvent) {
 	latest := int64(-1)
 	for i := range list {
@@ -139,7 +138,7 @@ func inOrder(list []TimelineEvent) {
 	}
 }
 
-// metadata adds what the metadata tell, in metadata order.
+// metadata adds the events of a history, in metadata order.
 func (t *Timeline) metadata(h *History) {
 	var list []TimelineEvent
 	for i := range h.Events {
@@ -197,15 +196,15 @@ func (t *Timeline) Events() []TimelineEvent {
 	return t.events
 }
 
-// Rows at one time: metadata (0), text logs, batches, files.
+// Rows at one time: metadata (0), server logs, batches, files.
 const (
 	rankServerLog = 1
 	rankBatch     = 2
 	rankFile      = 3
 )
 
-// ServerLogs adds the lines of --server-log: those about the partitions that are here,
-// and those about a broker as a whole. It is called once, behind all partitions.
+// ServerLogs adds the lines of --server-log: those about the partitions that are here, and those about a
+// broker as a whole. It is called once, after all partitions.
 func (t *Timeline) ServerLogs(ctx context.Context) {
 	byFile := map[string][]TimelineEvent{}
 	take := func(cl *model.Cluster, partition, topicID string, lines []model.LogLine) {
@@ -250,9 +249,9 @@ func (t *Timeline) ServerLogs(ctx context.Context) {
 	}
 }
 
-// replayed is the metadata offset of the unclean election that a line of a controller's log
-// tells of, -1 none: every controller logs each of them when it applies the record, also
-// when it starts and reads its metadata log again (ReplicationControlManager.replay).
+// replayed returns the metadata offset of the unclean election in a controller's log line, or -1. Every
+// controller logs it whenever it applies the record, also after a restart
+// (ReplicationControlManager.replay).
 func (t *Timeline) replayed(cl *model.Cluster, partition, topicID string, l *model.LogLine) int64 {
 	h := t.ids[cl]
 	if l.Kind != serverlog.UncleanElection || h == nil {

@@ -139,9 +139,8 @@ func electionOf(c *kraft.Change) *model.Election {
 	return &model.Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs, Unclean: c.Unclean, FromSnapshot: c.FromSnapshot}
 }
 
-// successorStart is where the epoch of the leader elected next starts: in the log that is
-// judged where that is the ruling one, else in any copy that knows the epoch. A
-// replica that was not elected tells nothing of that leader by what it lacks.
+// successorStart returns where the next leader's epoch starts: in log if that leads, else in any copy that
+// knows the epoch. What an unelected replica lacks proves nothing about that leader.
 func successorStart(p *model.Partition, log *model.Copy, leader, e int32) (int64, bool) {
 	if log == p.Ruling.LeaderCopy {
 		if start, ok := epoch.StartAtOrAfter(log.Log.Lineage, log.Log.Loaded, e); ok {

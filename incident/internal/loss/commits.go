@@ -11,22 +11,19 @@ import (
 	"kafsck/replica"
 )
 
-// farBeyond is how far, in offsets, a commit may lie beyond all else that is known of a short
-// log, and still be taken for what a group had read: a broker does not check what it is told
-// to commit. Beyond a longer log it may lie as far again as that is long.
+// farBeyond limits how far a plausible commit lies past all other known offsets, since brokers accept any
+// offset. For a longer log the limit is its length.
 const farBeyond = 1 << 30
 
-// placed is a group commit on the line of a leader epoch.
+// placed is a group commit with a known leader epoch.
 type placed struct {
 	topics.Commit
 	Epoch  int32
 	byTime bool
 }
 
-// PlacedCommits are the group commits of this partition that can be placed on a line: by
-// their own leader epoch, else by the epoch in force at their time. Deletions, and
-// offsets of transactions that never ended, are no word of a consumer. Those that cannot
-// be placed are kept in unplaced.
+// PlacedCommits returns the group commits whose leader epoch is known, from the commit or from its time.
+// The others are kept in unplaced. Deletions and uncommitted transactional offsets are skipped.
 func (j *Finder) PlacedCommits() []placed {
 	if j.placedOnce {
 		return j.placed
@@ -70,10 +67,8 @@ func recreatedSince(p *model.Partition, c *topics.Commit) bool {
 	return !first.FromSnapshot && c.CommitMs < first.TimeMs
 }
 
-// epochInForce is the leader epoch in force at a time, by the metadata: a consumer reads
-// from a leader, so in leaderless times it is the last one that had one. ok is false
-// outside the metadata's reach, and where an election that may have parted two lines is
-// too near to tell.
+// epochInForce returns the last epoch with a leader at a given time. ok is false outside the metadata's
+// time range, and near an election that may have forked the log.
 func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 	m := p.Cluster.Metadata
 	if ms < 0 || m == nil || p.Metadata.Part == nil || ms > m.EndTimeMs {
@@ -102,9 +97,8 @@ func epochInForce(p *model.Partition, ms int64) (int32, bool) {
 	return e, ok && e >= 0
 }
 
-// readBeyondEveryEnd finds offsets that a group had read and that no copy reaches, by commits that
-// nothing places on a line: on whichever they were, it reached that far, and the ruling log,
-// copied later, does not. With commits placed by epoch readAndGone tells more.
+// readBeyondEveryEnd finds offsets past every log end that a group had read, using commits without an
+// epoch. consumedTraces handles those with one.
 func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
 	if j.p.Compacted() || j.p.Ruling.Guess && !guessSuffices(j.p) {
 		return nil
@@ -124,9 +118,8 @@ func (j *Finder) readBeyondEveryEnd(leader *model.Copy) []model.Loss {
 	return readTraces(j.p, &placed{j.unplaced[best], -1, true}, replica.Span{From: reached, To: j.unplaced[best].Offset})
 }
 
-// readTraces are the traces of a range that a group had read. The number is the client's: one
-// that a known epoch stands with, in the commit or by its time, is taken for what was read, as
-// far as it is plausible at all; of others only the offsets that something else reaches, too.
+// readTraces returns the traces of a range that a group had read. The offset comes from a client, so
+// without a known epoch it is trusted only as far as other evidence reaches.
 func readTraces(p *model.Partition, c *placed, s replica.Span) []model.Loss {
 	mark := c.mark()
 	proof := commitment.Evidence{Kind: commitment.GroupCommitKind, Says: commitment.Yes, Claim: mark.Claim(), Source: mark.Source}
@@ -168,8 +161,7 @@ func (j *Finder) groupWitness(holders []*model.Copy) commitment.Witness {
 	return w
 }
 
-// consumedTraces finds offsets that a group had read on a line that the ruling log left
-// below them, and that no copy holds.
+// consumedTraces finds offsets that a group had read on an abandoned fork, and that no copy holds.
 func (j *Finder) consumedTraces(leader *model.Copy) []model.Loss {
 	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 {
 		return nil
@@ -201,8 +193,8 @@ func (j *Finder) consumedTraces(leader *model.Copy) []model.Loss {
 	return out
 }
 
-// readAfterFork finds what a group had read behind the place where the ruling log left the
-// commit's epoch.
+// readAfterFork finds what a group had read after the place where the leader's log left the commit's
+// epoch.
 func (j *Finder) readAfterFork(leader *model.Copy, c *placed) []model.Loss {
 	left, ok := forkOffset(j.p, leader, c)
 	if !ok {
@@ -223,10 +215,9 @@ func (j *Finder) readAfterFork(leader *model.Copy, c *placed) []model.Loss {
 	return out
 }
 
-// readInUnknownEpoch finds what a group had read in a leader epoch above all that the logs,
-// their checkpoint files and the metadata know: the record below its position is of that epoch,
-// and the ruling log's is not. If that log was copied before the commit, it may have the record
-// by now.
+// readInUnknownEpoch finds what a group had read in a leader epoch above all that the logs, their
+// checkpoint files and the metadata know: the record below its position is of that epoch, and the leader's
+// is not. If that log was copied before the commit, it may have the record by now.
 func (j *Finder) readInUnknownEpoch(leader *model.Copy, c *placed) []model.Loss {
 	if copied := copyTime(leader); copied >= 0 && c.CommitMs >= 0 && !copiedAfter(leader, c.CommitMs) {
 		j.ignored.addCommit(&c.Commit, fmt.Sprintf("in leader epoch %d, which no log and no metadata here know: these are older than the commit, and what happened between is not known", c.Epoch))
@@ -244,8 +235,8 @@ func (j *Finder) readInUnknownEpoch(leader *model.Copy, c *placed) []model.Loss 
 	return []model.Loss{l}
 }
 
-// newestKnownEpoch is the highest leader epoch that a copy, the metadata or a broker's text log
-// knows of the partition.
+// newestKnownEpoch is the highest leader epoch that a copy, the metadata or a server log knows of the
+// partition.
 func newestKnownEpoch(p *model.Partition) int32 {
 	newest := int32(-1)
 	for _, c := range p.Copies {
@@ -268,9 +259,9 @@ func newestKnownEpoch(p *model.Partition) int32 {
 	return newest
 }
 
-// forkOffset is the offset at which the ruling log leaves a commit's epoch. ok is false
-// where it cannot be told whether it left it at all: in the epoch that it ends in, only
-// if it was copied after the commit, and it is the leader's for certain or all are shorter.
+// forkOffset is the offset at which the leader's log leaves a commit's epoch. ok is false where it cannot
+// be determined whether it left it at all: in the epoch that it ends in, only if it was copied after the
+// commit, and it is the leader's for certain or all are shorter.
 func forkOffset(p *model.Partition, leader *model.Copy, c *placed) (int64, bool) {
 	if start, ok := epochEnd(leader, c.Epoch); ok {
 		return start, true
@@ -284,9 +275,8 @@ func forkOffset(p *model.Partition, leader *model.Copy, c *placed) (int64, bool)
 	return leader.Log.LogEndOffset, !p.Stale
 }
 
-// guessSuffices reports whether a guessed leader may stand for the partition when a group has
-// read more than there is: without metadata, and with more than one replica, all shorter. One
-// disk alone is more likely a follower that had not got so far.
+// guessSuffices reports whether a commit past a guessed leader's end shows a loss. That takes several
+// replicas and no metadata: a single disk is more likely a lagging follower.
 func guessSuffices(p *model.Partition) bool {
 	return p.Metadata.Part == nil && len(p.ReadableLive()) > 1
 }
@@ -302,8 +292,7 @@ func highestLogEnd(p *model.Partition) int64 {
 	return end
 }
 
-// highestOffsetSeen is the highest offset that a copy, its checkpoint files or a broker's text log
-// tells of.
+// highestOffsetSeen is the highest offset in any copy, checkpoint file or server log.
 func highestOffsetSeen(p *model.Partition) int64 {
 	end := highestLogEnd(p)
 	for _, c := range p.Copies {
@@ -341,8 +330,7 @@ func copiedAfter(c *model.Copy, ms int64) bool {
 	return ms >= 0 && copied >= 0 && ms <= copied-model.ClockMargin.Milliseconds()
 }
 
-// epochEnd is the offset at which the ruling log goes on in a newer epoch than e; ok
-// is false if it does not.
+// epochEnd returns where the leader's log continues in an epoch above e; ok is false if it does not.
 func epochEnd(leader *model.Copy, e int32) (int64, bool) {
 	start, ok := epoch.StartAtOrAfter(leader.Log.Lineage, leader.Log.Checkpoint, e+1)
 	return min(start, leader.Log.LogEndOffset), ok

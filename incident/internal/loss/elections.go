@@ -10,8 +10,7 @@ import (
 	"kafsck/kraft"
 )
 
-// uncleanElectionTraces finds unclean elections whose loser's line the ruling log did not
-// keep and of which no copy tells any more.
+// uncleanElectionTraces finds unclean elections that abandoned a fork of which no copy is left.
 func uncleanElectionTraces(p *model.Partition, leader *model.Copy) []model.Loss {
 	if p.Metadata.Part == nil || p.Stale {
 		return nil
@@ -44,7 +43,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 	if loser < 0 || loser == c.Leader {
 		return model.Loss{}, false
 	}
-	// Kept: a later unclean election went back to the loser's line.
+	// A later unclean election may have returned to the old leader's fork.
 	for k := i + 1; k < len(changes); k++ {
 		if v := &changes[k]; v.Unclean && v.LeaderWritten && v.Leader >= 0 {
 			if hasEpoch(leader, loserEpoch) && !hasEpochBetween(leader, c.LeaderEpoch, v.LeaderEpoch) {
@@ -53,7 +52,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 			break
 		}
 	}
-	// Told: the loser has been down ever since and its copy is here.
+	// If the old leader has stayed down, its copy already shows the loss.
 	returned := false
 	for k := i; k < len(changes); k++ {
 		returned = returned || slices.Contains(changes[k].ISR, loser)
@@ -91,7 +90,7 @@ func uncleanElectionTrace(p *model.Partition, leader *model.Copy, changes []kraf
 			from = new(leader.Log.LogEndOffset)
 		}
 	}
-	// Told as well: files set aside on the loser still hold some of that line.
+	// So do files that the old leader set aside.
 	for i := range p.Losses {
 		x := &p.Losses[i]
 		reported := slices.ContainsFunc(x.HeldBy, func(b model.BrokerRef) bool { return b.Known && b.ID == loser })

@@ -75,7 +75,7 @@ func (g *grader) gradePiece(l model.Loss, p *commitment.Piece, unsure bool) mode
 	if p.Epoch >= 0 {
 		l.Epochs = []int32{p.Epoch}
 	}
-	if !unsure { // a superseding record may have lain behind the holder's end
+	if !unsure { // a superseding record may have lain after the holder's end
 		l.Evidence = g.witnesses.Hear(p)
 	}
 	if l.Cause == model.CauseUnclean {

@@ -11,8 +11,8 @@ import (
 	"kafsck/internal/words"
 )
 
-// addReaders names, for each loss, the consumer groups that had read inside it, and what
-// they meet when they come back, if a log leads; nil: the one that rules.
+// addReaders adds to each loss the consumer groups that had read into it, and what they find when they
+// resume under leader. nil means the current leader.
 func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 	if len(losses) == 0 {
 		return
@@ -71,8 +71,8 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 	}
 }
 
-// unplacedIn says that a group may have read inside a loss, by a commit that nothing places on
-// a line; "" if there is none that is not named already.
+// unplacedIn describes further groups that may have read into a loss, by commits without an epoch; "" if
+// none.
 func (j *Finder) unplacedIn(l *model.Loss) string {
 	var groups []string
 	for i := range j.unplaced {
@@ -89,8 +89,8 @@ func (j *Finder) unplacedIn(l *model.Loss) string {
 	return fmt.Sprintf("%d groups committed offsets behind the first of them without a leader epoch, and by the times they may have read these records or others", len(groups))
 }
 
-// OnHistoryOf reports whether a commit in epoch e is on the line of a loss: in its own
-// epochs, or in a later one of records that the same copies hold behind it.
+// OnHistoryOf reports whether epoch e belongs to the fork of a loss: it is one of its epochs, or a later
+// one of the same holders.
 func OnHistoryOf(losses []model.Loss, l *model.Loss, e int32) bool {
 	if slices.Contains(l.Epochs, e) {
 		return true

@@ -12,8 +12,7 @@ import (
 	"kafsck/logdir"
 )
 
-// IgnoredEvidence collects what is told of evidence that does not count: by file, the truncations
-// that happened after the directories were copied; by partition and reason, group commits.
+// IgnoredEvidence collects implausible group commits, and truncations that happened after the copy.
 type IgnoredEvidence struct {
 	mu      sync.Mutex
 	byFile  map[string]*laterTruncations
@@ -72,8 +71,7 @@ func (n *IgnoredEvidence) add(t *truncation) {
 	}
 }
 
-// Notes are the notes about evidence that does not count: lines of text logs that are later
-// than the copied directories and so tell nothing of them, and commits of no plausible offset. They are known when all partitions were judged.
+// Notes describes the ignored evidence. It is complete once all partitions are judged.
 func (n *IgnoredEvidence) Notes() []logdir.Note {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 	"kafsck/replica"
 )
 
-// Find finds what the ruling log lacks, or, where nobody rules, what each live
-// replica would lack if it led, and what acknowledged records no copy has.
+// Find finds what the leader's log lacks, or, where there is no leader, what each live replica would lack
+// if it led, and what acknowledged records no copy has.
 func (j *Finder) Find() error {
 	p := j.p
 	if p.Ruling.Removed || j.p.Metadata.Foreign || !p.Ruling.Judged {
@@ -82,8 +82,8 @@ func Sort(list []model.Loss) {
 	})
 }
 
-// Under finds the records that some copy holds and ruler does not, with
-// their grade. retried are those that stand in ruler at another offset.
+// Under finds and grades the records that some copy holds and leader lacks. retried are those that leader
+// has at another offset.
 func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []replica.Span, err error) {
 	var holders []*model.Copy
 	for _, c := range j.p.Copies {
@@ -93,7 +93,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 	}
 	compacted := j.p.Compacted()
 	gone := map[int][]diff.Gone{}
-	forked := map[int]bool{} // by copy: other records stand at the ruling log's end
+	forked := map[int]bool{} // by copy: it has other records at the leader's end
 	for _, h := range holders {
 		list, err := diff.Missing(leader.Content(), h.Content(), leader.Log.LogStartOffset, compacted)
 		if err != nil {
@@ -127,8 +127,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 			grader.from = min(grader.from, list[0].From)
 		}
 	}
-	// Each content is told once: what an earlier holder has told is left out of the
-	// later ones', and each range is cut where the set of holders changes.
+	// Each record is reported for its first holder only, and ranges are split where the holders change.
 	for i, h := range holders {
 		mine := gone[h.Index]
 		for _, earlier := range holders[:i] {
@@ -178,7 +177,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 type part struct {
 	diff.Gone
 	copies []*model.Copy
-	forked bool // the first copy had left the ruling log's line before the ruling log ends
+	forked bool // the first copy had left the leader's line before the leader's log ends
 }
 
 // shareParts cuts parts where copy starts or stops holding them.

@@ -9,10 +9,8 @@ import (
 	"kafsck/incident/internal/model"
 )
 
-// mergeTraces makes one story of traces that tell of the same records: ranges that
-// overlap, of epochs that can be the same, are cut at each other's ends, and what stands
-// twice is told once with all its proofs. A trace without an end only says that records
-// may have existed; where another says which, it becomes one more proof of that.
+// mergeTraces merges overlapping traces of the same records and combines their evidence. A trace without
+// an end only shows that records may have existed, so it becomes evidence for one that says which.
 func mergeTraces(list []model.Loss) []model.Loss {
 	closed := []model.Loss{}
 	end := int64(math.MinInt64) // nothing in closed reaches beyond it
@@ -56,7 +54,7 @@ func mergeTraces(list []model.Loss) []model.Loss {
 		case !absorbed:
 			rest = append(rest, o)
 		case o.From != nil && *o.From < first:
-			// Below what the others tell nothing is known.
+			// Nothing is known below the other traces.
 			o.To, o.Records = new(first), new(first-*o.From)
 			closed = append(closed, o)
 		}
@@ -125,7 +123,7 @@ func mergeOverlap(a, b model.Loss, from, to int64) model.Loss {
 	return a
 }
 
-// mergedCount is how many records a trace made of two others tells of: nil where one does not say.
+// mergedCount is n, or nil if either trace has no record count.
 func mergedCount(a, b *model.Loss, n int64) *int64 {
 	if a.Records == nil || b.Records == nil {
 		return nil

@@ -8,11 +8,10 @@ import (
 	"kafsck/replica"
 )
 
-// maxMendBytes bounds what is read to see whether another replica mends a log: behind that nothing
-// is said of it.
+// maxMendBytes limits the bytes read to find a repair source.
 const maxMendBytes = 256 << 20
 
-// maxMends bounds the places that are looked at: of the others nothing is said.
+// maxMends limits the ranges for which a repair source is sought.
 const maxMends = 256
 
 // findRepairSources finds for losses of a log that is damaged, or cut by its start at damage, the replicas that
@@ -164,7 +163,7 @@ func enclosing(p *model.Partition, c *model.Copy, prev, next *replica.Block) (ou
 	return out, nil
 }
 
-// FindKeptRepairSources finds for the ranges in which a follower stays different who mends it, or the leader.
+// FindKeptRepairSources finds the replicas that can repair the ranges in which follower and leader differ.
 func FindKeptRepairSources(p *model.Partition, leader, follower *model.Copy, kept []model.KeptRange) error {
 	for i := range kept[:min(len(kept), maxMends)] {
 		k := &kept[i]

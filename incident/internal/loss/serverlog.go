@@ -13,8 +13,8 @@ import (
 	"kafsck/serverlog"
 )
 
-// truncationTraces finds what brokers cut off by the word of their own logs, where the
-// ruling log has other records or none, and no copy holds what was cut.
+// truncationTraces finds truncations in the server logs whose records neither the leader nor any copy
+// holds.
 func (j *Finder) truncationTraces(leader *model.Copy) ([]model.Loss, error) {
 	lines := j.p.ServerLines
 	if len(lines) == 0 || j.p.Compacted() {
@@ -43,10 +43,10 @@ func (j *Finder) truncationTraces(leader *model.Copy) ([]model.Loss, error) {
 	return out, nil
 }
 
-// afterTheCopies reports whether a truncation happened after these directories were
-// copied: the epoch that the broker followed is newer than all they know or, where no
-// epoch is known, the clock of the line is past the newest file of the ruling log's disk and
-// of the disk that it was cut on. (The former may have been idle for long.)
+// afterTheCopies reports whether a truncation happened after these directories were copied: the epoch that
+// the broker followed is newer than all they know or, where no epoch is known, the clock of the line is
+// past the newest file of the leader's disk and of the disk that it was cut on. (The former may have been
+// idle for long.)
 func afterTheCopies(p *model.Partition, leader *model.Copy, t *truncation) bool {
 	newest := leader.Log.LatestEpoch()
 	for _, e := range leader.Log.Checkpoint {
@@ -68,9 +68,8 @@ func afterTheCopies(p *model.Partition, leader *model.Copy, t *truncation) bool 
 	return at >= 0 && !written.IsZero() && at > written.UnixMilli()+model.CopySlack.Milliseconds()
 }
 
-// inferFollowedEpoch fills in the leader epoch that a broker followed when it cut, where its lines do not
-// tell: the ruling log begins an epoch at the very offset to which the broker cut, below its high
-// watermark, and the metadata know no later election that parted the lines again.
+// inferFollowedEpoch infers the epoch that a broker followed when it truncated: the leader starts an epoch
+// at exactly that offset, and no later election forked the log again.
 func inferFollowedEpoch(p *model.Partition, leader *model.Copy, t *truncation) {
 	if t.epoch >= 0 || !t.split {
 		return
@@ -86,7 +85,7 @@ func inferFollowedEpoch(p *model.Partition, leader *model.Copy, t *truncation) {
 	t.epoch = e
 }
 
-// unknownEnd marks the end of a range that no line tells.
+// unknownEnd marks a range whose end was not logged.
 const unknownEnd = int64(1)<<62 - 1
 
 // epochsCut are the leader epochs, by the metadata, that the records cut off can be of.
@@ -111,14 +110,14 @@ func epochsCut(p *model.Partition, leader *model.Copy, t *truncation) []int32 {
 	return out
 }
 
-// lostOf returns the parts of what was cut off that the ruling log cannot hold: it
-// has records there of another epoch than the ones cut off, or it ends below. Where no epoch is known, only a leader that refused the offsets, and the
-// broker that cut them off, are known not to have had them.
+// lostOf returns the parts of what was cut off that the leader's log cannot hold: it has records there of
+// another epoch than the ones cut off, or it ends below. Where no epoch is known, only a leader that
+// refused the offsets, and the broker that cut them off, are known not to have had them.
 func lostOf(leader *model.Copy, t *truncation, epochs []int32) ([]replica.Span, error) {
 	from, to := max(t.to, leader.Log.LogStartOffset), t.end
 	switch {
 	case to < 0 && t.split:
-		to = t.watermark // what lay above it is not told, nor that there was anything
+		to = t.watermark // nothing shows that records lay above it
 	case to < 0:
 		to = unknownEnd
 	}
@@ -131,7 +130,7 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32) ([]replica.Span, 
 			return writtenSince(leader, t, whole)
 		}
 		if t.split {
-			// The leader had parted from these records, and the ruling log has none that old.
+			// The log had forked here, so only older records of the leader can be the same.
 			return writtenSince(leader, t, whole)
 		}
 		return nil, nil
@@ -144,8 +143,8 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32) ([]replica.Span, 
 	return whole, nil
 }
 
-// writtenSince takes away what the ruling log holds from before the cut, by the
-// records' own times: without epochs these may be the very records.
+// writtenSince removes what the leader's log holds from before the cut, by the records' own times: without
+// epochs these may be the very records.
 func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]replica.Span, error) {
 	at := t.lines[len(t.lines)-1].TimeMs
 	for b, err := range leader.Log.Blocks(list[0].From, list[0].To) {
@@ -159,8 +158,7 @@ func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]rep
 	return list, nil
 }
 
-// notInCopies takes away what some copy accounts for: records that a copy holds and the
-// ruling log does not are told as such.
+// notInCopies removes from s the offsets that are already reported as a loss with a copy.
 func (j *Finder) notInCopies(leader *model.Copy, s replica.Span, epochs []int32) []replica.Span {
 	rest := []replica.Span{s}
 	for _, again := range j.retried {

@@ -68,9 +68,9 @@ func (j *Finder) alsoRemote(l *model.Loss, e int32) {
 	}
 }
 
-// onlyRemote finds records that the remote tier holds in an epoch that the ruling log
-// left below them, and no copy among the inputs does: brokers do not serve them any
-// more, since their epoch is not in the leader's lineage there.
+// onlyRemote finds records that the remote tier holds in an epoch that the leader's log left below them,
+// and no copy among the inputs does: brokers do not serve them any more, since their epoch is not in the
+// leader's lineage there.
 func (j *Finder) onlyRemote(leader *model.Copy) []model.Loss {
 	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 {
 		return nil

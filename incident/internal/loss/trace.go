@@ -127,8 +127,7 @@ func beyondEnds(p *model.Partition, leader *model.Copy) []model.Loss {
 	return out
 }
 
-// damagedEverywhere finds offsets that are damaged in the ruling log and whole
-// in no copy.
+// damagedEverywhere finds offsets that are damaged in the leader's log and whole in no copy.
 func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
 	compacted := p.Compacted()
 	if !slices.ContainsFunc(model.UnreadableKinds, func(k replica.AnomalyKind) bool { return leader.Log.Anomalies.Counts[k] > 0 }) {
@@ -169,8 +168,8 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 	return out, nil
 }
 
-// missingEverywhere finds gaps in the offsets of the ruling log of a delete-policy
-// topic that no copy fills.
+// missingEverywhere finds gaps in the offsets of the leader's log of a delete-policy topic that no copy
+// fills.
 func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
 	if p.Compacted() || leader.Log.Sparse {
 		return nil, nil
@@ -252,8 +251,7 @@ func gapLosses(p *model.Partition, spans []replica.Span, cause string) []model.L
 	return out
 }
 
-// heldNowhere returns the parts of a range that no copy but the ruling log could
-// hold: no whole batch of another copy stands there.
+// heldNowhere returns the parts of a range for which no other copy has an intact batch.
 func heldNowhere(p *model.Partition, leader *model.Copy, s replica.Span) ([]replica.Span, error) {
 	rest := []replica.Span{s}
 	for _, c := range p.Copies {
@@ -275,8 +273,7 @@ func heldNowhere(p *model.Partition, leader *model.Copy, s replica.Span) ([]repl
 	return rest, nil
 }
 
-// watermarksAbove returns the checkpointed high watermarks of live replicas that
-// stand at or above an end offset, as proof that offsets below it were committed.
+// watermarksAbove returns the high watermarks at or above end, as proof that lower offsets were committed.
 func watermarksAbove(p *model.Partition, end int64) []commitment.Evidence {
 	var proofs []commitment.Evidence
 	for _, c := range p.ReadableLive() {

@@ -60,8 +60,8 @@ func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.G
 	return w, nil
 }
 
-// transactionRuns lists the runs of transactional records in the lost ranges of a copy whose
-// producers the coordinators know, each with its end by the marker behind it in that copy.
+// transactionRuns lists the runs of transactional records in the lost ranges of a copy whose producers the
+// coordinators know, each with its end by the marker after it in that copy.
 func (j *Finder) transactionRuns(h *model.Copy, gone []diff.Gone) ([]inTransaction, error) {
 	var runs []inTransaction
 	for _, g := range gone {
@@ -118,17 +118,16 @@ func (j *Finder) loggedOf(producer int64) []topics.LoggedTransaction {
 	return list
 }
 
-// completeCommit finds the transaction that a run of records belongs to, if it is complete, and
-// says what ties the two together. With transaction.version 2 every transaction has a producer
-// epoch of its own: the Ongoing state carries that of its records, and from the decision on
-// the state, like the marker, carries the next one (KIP-890), so the epoch alone tells. Before
-// it many transactions share an epoch, and clocks must tell:
+// completeCommit finds the completed transaction of a run of records, and says how they were matched. With
+// transaction.version 2 the producer epoch identifies it: the Ongoing state has that of the records, later
+// states and the marker the next one (KIP-890). Before that, transactions share an epoch and are matched
+// by time:
 //
 //	Ongoing ──── batches ──── PrepareCommit ── marker ── CompleteCommit
 //	StartMs      producer's                    leader's  Last.TimeMs
 //
-// The marker's clock is a broker's and goes first. The state's own UpdateMs is taken before the
-// markers are sent (TransactionMetadata.prepareComplete).
+// The marker has a broker's clock and takes precedence. The state's UpdateMs is set before the markers are
+// sent (TransactionMetadata.prepareComplete).
 func (j *Finder) completeCommit(x *inTransaction) (t topics.LoggedTransaction, how string, ok bool) {
 	if x.end.Marker >= 0 && x.end.State != replica.TransactionCommitted {
 		return t, "", false

@@ -14,7 +14,7 @@ import (
 // truncation is what a broker's log says that the broker cut off its copy.
 type truncation struct {
 	broker int32
-	// to and end bound the offsets cut off, [to, end); end is -1 where no line tells it.
+	// [to, end) are the truncated offsets; end is -1 if it was not logged.
 	to, end int64
 	// watermark is the broker's high watermark before the cut, -1 unknown: below it the
 	// records had been committed.
@@ -27,13 +27,12 @@ type truncation struct {
 	// follower or because this broker led that epoch from there on, newest because this broker
 	// took part in no later one. -1 unknown.
 	oldest, newest int32
-	// split: the leader's log and this one part at to, by the line that says so. The others may
-	// cut off what the leader has as well.
+	// split: a line says that the logs fork at to. Other truncations may drop records that the leader has.
 	split bool
 	lines []model.LogLine // what says so, in order
 }
 
-// follower is what the lines so far say of one broker's copy.
+// follower is the state of one broker's replica according to the lines so far.
 type follower struct {
 	start     *model.LogLine // it became a follower
 	answer    *model.LogLine
@@ -210,12 +209,12 @@ func (f *follower) cut(l *model.LogLine) (truncation, bool) {
 	return t, t.end < 0 || t.end > t.to
 }
 
-// inferEpochs tells which epochs the records cut off can be of.
+// inferEpochs bounds the epochs of the truncated records.
 func (f *follower) inferEpochs(t *truncation) {
 	if f.answer != nil && f.answer.Offset == t.to {
 		t.oldest = answeredEpoch(f.answer.Detail)
 		if t.oldest >= 0 && strings.Contains(f.answer.Text, "completed=false") {
-			t.oldest++ // the follower did not know that epoch: all of its own later ones go
+			t.oldest++ // the follower did not know that epoch, and drops all its later ones
 		}
 	}
 	for _, x := range f.led {

@@ -12,8 +12,7 @@ import (
 	"kafsck/replica"
 )
 
-// witnesses calls the witnesses for what ruler lacks of the lost records gone, by
-// copy index.
+// witnesses calls the witnesses for what leader lacks of the lost records gone, by copy index.
 func (j *Finder) witnesses(leader *model.Copy, holders []*model.Copy, gone map[int][]diff.Gone) (commitment.Court, error) {
 	var witnesses commitment.Court
 	for _, c := range holders {
@@ -72,8 +71,8 @@ func anyGone(gone map[int][]diff.Gone) bool {
 	return false
 }
 
-// gapBelowWatermark lets the ruling log's own watermark testify about what is missing, or cannot
-// be read, inside of it; nil where it knows nothing of that.
+// gapBelowWatermark uses the leader's high watermark as evidence for holes in its own log; nil without
+// any.
 func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.Copy, gone map[int][]diff.Gone) commitment.Witness {
 	l := leader.Log
 	if leader.State != replica.Live || leader.Override != nil || l.HighWatermark == nil || len(l.Checkpoint) == 0 {
@@ -105,7 +104,7 @@ func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.
 	return &commitment.GapBelowWatermark{Broker: d.Broker, Value: d.Value, Source: d.Source, Gaps: gaps, FileTime: d.FileTime}
 }
 
-// watermarkWitness prepares the line of one holder.
+// watermarkWitness uses the high watermark of one holder as evidence.
 func watermarkWitness(p *model.Partition, leader, c *model.Copy, holders []*model.Copy, gone []diff.Gone) (*commitment.HighWatermark, error) {
 	w := datedWatermark(p, c)
 	spans := SpansOf(gone)

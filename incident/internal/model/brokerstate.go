@@ -15,9 +15,8 @@ func (c *Copy) BrokerState(v broker.Version) broker.State {
 	return s
 }
 
-// AfterStart is what a broker holds of a replica after its next start. offline says why
-// the start refuses it, with the state as it stands on disk. A directory without
-// partition.metadata is taken for a member: predict start tells of strays.
+// AfterStart returns the state of a replica after its broker's next start. If the start refuses it,
+// offline says why and the state is that on disk. Stray directories are left to predict start.
 func AfterStart(ctx context.Context, c *Copy, v broker.Version) (s broker.State, offline string, err error) {
 	return AfterStartOf(ctx, c, c.Log.Partition, v)
 }
@@ -51,8 +50,7 @@ func LoadCopy(ctx context.Context, dir *logdir.Partition, v broker.Version) (*br
 	return broker.Load(ctx, dir, in)
 }
 
-// StateOf is a replica as it stands on disk: what a broker holds of it after a start that
-// leaves it as it is. offline says why the start refuses it.
+// StateOf returns the state of a replica as it is on disk. offline says why a start refuses it.
 func StateOf(c *Copy, v broker.Version) (s broker.State, offline string) {
 	l := c.Log
 	s = broker.State{Broker: c.Broker.ID, LogStart: l.LogStartOffset, LogEnd: l.LogEndOffset, Epochs: l.Loaded.TruncateFromEnd(l.LogEndOffset), Legacy: UsesOldFormat(c, v)}

@@ -16,7 +16,7 @@ type CatchupOptions struct {
 	// Follower is the broker that returns; nil takes every follower among the inputs.
 	Follower *int32
 	Version  broker.Version
-	// VersionGiven: somebody named the release; else Cluster.ReleaseFor decides.
+	// VersionGiven: the user named the release; otherwise Cluster.ReleaseFor decides.
 	VersionGiven bool
 }
 
@@ -55,8 +55,7 @@ type FollowerCatchup struct {
 	CutByStart replica.Span
 	How        broker.Cut
 	broker.Catchup
-	// Lost are the records that it throws away and that its leader lacks, if partitions were
-	// compared.
+	// Lost are the records that it discards and that its leader lacks, if partitions were compared.
 	Lost []GoneRecords
 }
 
@@ -69,9 +68,8 @@ type CatchupUntold struct {
 	Alone                   bool // the inputs hold one copy of it at most
 }
 
-// Catchups predicts, for the followers of a judged partition, what they throw away
-// and fetch, after the start of each broker that is down. untold is nil where it could be
-// predicted. A failed read is told in p.Errors.
+// Catchups predicts what each follower of a judged partition discards and fetches after its start. untold
+// is set if that cannot be predicted. Failed reads are added to p.Errors.
 func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []FollowerCatchup, untold *CatchupUntold) {
 	if p.Ruling.Removed || len(p.Live()) == 0 && !p.has(replica.Future) {
 		return nil, nil
@@ -118,7 +116,7 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 	return list, nil
 }
 
-// unreadable tells a failed read.
+// unreadable reports a failed read.
 func (p *Partition) unreadable(c *Copy, err error) *CatchupUntold {
 	p.Errors = append(p.Errors, FailedRead(c.Dir, err))
 	return &CatchupUntold{p.Name, p.TopicID, "a copy could not be read: " + err.Error(), len(p.Live()) < 2}
@@ -134,10 +132,9 @@ func (p *Partition) concerns(id int32) bool {
 	return p.liveOf(id) != nil || n > 0 && slices.Contains(p.Changes[n-1].Replicas, id)
 }
 
-// fetchSource is the replica that the followers fetch from: the ruling leader's; where
-// the metadata name none, that of the first eligible replica in the order of the
-// assignment, which is whom the controller elects (PartitionChangeBuilder.
-// electAnyLeader).
+// fetchSource is the replica that the followers fetch from: the leader's; where the metadata name none,
+// that of the first eligible replica in the order of the assignment, which is whom the controller elects
+// (PartitionChangeBuilder. electAnyLeader).
 func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 	r := &p.Ruling
 	switch {
@@ -167,10 +164,8 @@ func (p *Partition) liveOf(id int32) *Copy {
 	return nil
 }
 
-// leading is the state of the leader: it knows the epoch in which it leads, the one
-// of the metadata or, where these do not tell, the next after all that are known. A broker
-// that leads by the metadata is running, and has its log as it stands; any other one
-// starts first.
+// leading returns the state of c as leader. The leader in the metadata is running and keeps its log as it
+// is; any other broker starts first.
 func (p *Partition) leading(ctx context.Context, c *Copy, v broker.Version) (s broker.State, offline string, err error) {
 	if p.leadsByMetadata(c) {
 		s, offline = StateOf(c, v)
@@ -302,13 +297,13 @@ func (f *FollowerCatchup) predict(ctx context.Context, v broker.Version, lead br
 	}
 	t := broker.Truncate(v.Era(), lead, mine)
 	f.How = t.How
-	// What the start cuts off is thrown away like the rest.
+	// What the start cuts off is discarded like the rest.
 	mine.LogEnd = max(mine.LogEnd, before.LogEnd)
 	f.Catchup, err = broker.PlanCatchup(lead, mine, from, own, t)
 	return err
 }
 
-// lossesIf are the losses under a leader: those of the partition where it rules.
+// lossesIf returns the losses with the given replica as leader.
 func (p *Partition) lossesIf(leader *Copy) []Loss {
 	if p.Ruling.LeaderCopy == leader {
 		return p.Losses
@@ -321,7 +316,7 @@ func (p *Partition) lossesIf(leader *Copy) []Loss {
 	return nil
 }
 
-// lose fills in what the follower throws away and the leader does not have.
+// lose fills in what the follower discards and the leader does not have.
 func (f *FollowerCatchup) lose(losses []Loss, c *Copy) error {
 	t := broker.Truncation{To: f.TruncateTo, Rebuild: f.Way == broker.Rebuild}
 	spans, err := DroppedOffsets(c, broker.State{LogEnd: f.LogEnd}, t)

@@ -15,10 +15,9 @@ import (
 type Cluster struct {
 	ID      string // cluster.id, "" unknown
 	Brokers []*logdir.Broker
-	// Metadata is the history that the readable copies of the metadata log tell together;
-	// of copies that contradict each other, the newest alone; nil without a copy.
+	// Metadata is joined from all readable copies, or the newest alone if they conflict; nil without a copy.
 	Metadata       *kraft.Log
-	MetadataFrom   string // for people: whose copies, and where
+	MetadataFrom   string // as text: whose copies, and where
 	MetadataCopies []MetadataDir
 	Joined         func() JoinedMetadata // of all copies; reads them once
 	JoinReported   bool                  // its failed reads are among Incident.Errors
@@ -40,7 +39,7 @@ type JoinedMetadata struct {
 	Errors []logdir.PathError // failed reads
 }
 
-// JoinedCopy is a copy with how it stands to those before it.
+// JoinedCopy is a copy, compared with the newer ones.
 type JoinedCopy struct {
 	MetadataDir
 	Line kraft.Line

@@ -6,9 +6,7 @@ import (
 	"kafsck/broker"
 )
 
-// Contradicts says why the directories of a cluster cannot be those of a broker of a release, each a
-// sentence without its full stop: nothing that a start of it would do is to be expected then. None where
-// nothing speaks against it.
+// Contradicts lists the reasons why the directories cannot belong to release v, without full stops.
 //
 //	what is there                     releases
 //	meta.properties of version 0      before 4.0   (ZooKeeper)

@@ -17,10 +17,10 @@ type BrokerRef struct {
 	Name  string // the id as text, or the folder's name
 }
 
-// RemoteTier stands for the remote storage among the holders of records.
+// RemoteTier represents remote storage among the holders of records.
 var RemoteTier = BrokerRef{ID: -900, Name: "remote tier"}
 
-// IsRemoteTier tells the remote storage from brokers.
+// IsRemoteTier reports whether b is remote storage rather than a broker.
 func (b BrokerRef) IsRemoteTier() bool { return b == RemoteTier }
 
 // RemoteState is the state of a copy in the remote tier.
@@ -45,7 +45,7 @@ type Copy struct {
 
 	Disk *Disk
 	End  LogEnd
-	// Override stands in for that of Log in a copy that clip made.
+	// Override replaces Log as the source of batches and records; nil for a log on disk.
 	Override diff.Content
 }
 

@@ -21,9 +21,9 @@ type Epochs struct {
 	// Elections are the leader epochs that the metadata know, oldest first; nil
 	// without metadata of this partition.
 	Elections []Election
-	// Unwritten are the epochs of Elections with a leader of which no copy holds a
-	// batch, as far as that can be told: those above the oldest epoch that a copy
-	// still knows, and not such that a checkpoint gives offsets to.
+	// Unwritten are the epochs of Elections with a leader of which no copy holds a batch, as far as that can
+	// be determined: those above the oldest epoch that a copy still knows, and not such that a checkpoint
+	// gives offsets to.
 	Unwritten []int32
 	Errors    []logdir.PathError
 }
@@ -41,8 +41,7 @@ type CopyEpochs struct {
 	// Differences of the file from the batches, legitimate ones among them.
 	Differences []epoch.Difference
 	Agree       bool // all are legitimate
-	// Suspects are batches whose leader epoch nothing bears out, the first of them at
-	// most 256; SuspectCount counts all.
+	// Suspects are the first 256 batches with an unconfirmed leader epoch; SuspectCount counts all.
 	Suspects     []SuspectEpoch
 	SuspectCount int
 }
@@ -61,7 +60,7 @@ type EpochRange struct {
 	From, To     int64
 	InBatches    bool
 	InCheckpoint bool
-	InMetadata   *bool // nil: the metadata cannot tell
+	InMetadata   *bool // nil: unknown
 }
 
 // EpochPair is how far two live replicas were written under the same leaders.
@@ -90,8 +89,7 @@ const (
 	LeaderUnknown epoch.DifferenceKind = "leader-epoch-missing"
 )
 
-// Epochs tells the leader epochs of a judged partition. A failed read is told in
-// Errors, and the copy left out.
+// Epochs compares the leader epochs of a judged partition. Unreadable copies are listed in Errors.
 func (p *Partition) Epochs() *Epochs {
 	out := &Epochs{}
 	changes := p.Changes
@@ -102,7 +100,7 @@ func (p *Partition) Epochs() *Epochs {
 			continue // files that were set aside have no file of their own
 		}
 		if !c.Readable() {
-			continue // Partition.Errors tells why
+			continue // reported in Partition.Errors
 		}
 		e, err := p.epochsOf(c, changes)
 		if err != nil {
@@ -240,9 +238,8 @@ func rangesOf(l *replica.Log, changes []kraft.Change) []EpochRange {
 	return out
 }
 
-// inMetadata tells whether the controller ever assigned an epoch; nil where what
-// is left of the metadata does not reach back far enough. Each epoch is one above
-// the one before it, so that those between two known ones existed too.
+// inMetadata reports whether the controller ever assigned an epoch; nil if the metadata do not reach back
+// that far. Epochs are consecutive, so those between two known ones existed.
 func inMetadata(e int32, changes []kraft.Change) *bool {
 	if len(changes) == 0 {
 		return nil
@@ -262,7 +259,7 @@ func inMetadata(e int32, changes []kraft.Change) *bool {
 	return &known
 }
 
-// compareCopies adds what only the other replicas can tell.
+// compareCopies adds the differences that need several replicas.
 func (e *Epochs) compareCopies(p *Partition) {
 	var live []*CopyEpochs
 	for i := range e.Copies {

@@ -84,8 +84,7 @@ const (
 // set them: no broker writes all its files within so little.
 const copyTimes = 3 * time.Second
 
-// WhyTimesLost says why the file times of a broker's disks are those of a copy, "" if
-// nothing speaks for it.
+// WhyTimesLost explains why a broker's file times seem to have been set by the copy; "" if they do not.
 func WhyTimesLost(b *logdir.Broker, d *Disk) string {
 	var oldest, newest time.Time
 	n := 0

@@ -13,7 +13,7 @@ import (
 type Leadership struct {
 	Version  broker.Version
 	Repaired bool // predicted with regenerated epochs
-	// Hint is what speaks for another release than Version, which nobody named; nil: nothing.
+	// Hint is the evidence for the release if the user named none; may be nil.
 	Hint *ReleaseHint
 	// EraMatters: nobody named the release, and followers of an older one of those that it may
 	// be cut their logs elsewhere.
@@ -41,8 +41,8 @@ type Leadership struct {
 	OldFormat bool
 }
 
-// LeaderAbsent reports whether the metadata's leader is not among the inputs: whether it should go on
-// to lead cannot be told, and nobody must take over from it for what is here.
+// LeaderAbsent reports whether the leader is missing from the inputs, so that replacing it cannot be
+// advised.
 func (l *Leadership) LeaderAbsent() bool {
 	return slices.ContainsFunc(l.Absent, func(a AbsentReplica) bool { return a.Leads })
 }
@@ -75,8 +75,7 @@ type UncleanSetting struct {
 	Unknown bool
 }
 
-// CutShort is a replica that ends below its own high watermark: what lies between was
-// committed, and somebody or something took it off the log.
+// CutShort is a replica that ends below its own high watermark, and so has lost committed records.
 type CutShort struct {
 	Broker                BrokerRef
 	LogEnd, HighWatermark int64 // the missing offsets, [LogEnd, HighWatermark)
@@ -90,8 +89,8 @@ type Candidacy struct {
 	// nothing, "" if it does.
 	State      broker.State
 	CannotLead string
-	// RepairFirst: it is its leader-epoch-checkpoint alone that keeps it from leading, and
-	// everything here is said of it with regenerated epochs.
+	// RepairFirst: only its leader-epoch-checkpoint keeps it from leading. The prediction uses regenerated
+	// epochs.
 	RepairFirst bool
 	// Epoch is the one in which it leads; where it leads already, the present one.
 	Epoch    int32
@@ -126,15 +125,14 @@ type FollowerFate struct {
 	// Offline says why the replica does not start, "" if it does; then nothing else is set.
 	Offline string
 	broker.Truncation
-	// ThrownAway are records and bytes that it drops; Again of these records stand in the
-	// leader's log as well and are fetched again.
+	// ThrownAway counts the records that it drops, and Again those that it then fetches again.
 	ThrownAway, Again, ThrownAwayBytes int64
 	BelowHighWatermark                 bool // it drops offsets below its own high watermark
 	// Base is the first offset of the batch that To lies inside of, -1 if it lies inside of
 	// none. A truncation drops that batch of its own log whole; after a rebuild it is the
 	// leader's, and the new log begins with it, below its own log start.
 	Base int64
-	// Kept are the ranges in which it goes on to hold other records than the leader.
+	// Kept are the ranges in which it still differs from the leader.
 	Kept []KeptRange
 	// FetchBytes is what it fetches to reach the leader's end as it is now.
 	FetchBytes int64
@@ -151,7 +149,7 @@ type KeptRange struct {
 	MendedBy []BrokerRef
 }
 
-// Alternative is a follower's fate with other epoch caches.
+// Alternative is what a follower does with other epoch caches.
 type Alternative struct {
 	broker.Truncation
 	Kept []KeptRange
@@ -159,8 +157,8 @@ type Alternative struct {
 	Offline string
 }
 
-// BrokenTransaction is a transaction whose end the candidate does not have: it stays open
-// there from First on, and read_committed consumers get nothing behind it.
+// BrokenTransaction is a transaction whose end the candidate does not have: it stays open there from First
+// on, and read_committed consumers get nothing after it.
 type BrokenTransaction struct {
 	ProducerID    int64
 	ProducerEpoch int16
@@ -169,8 +167,7 @@ type BrokenTransaction struct {
 	HeldBy        BrokerRef
 }
 
-// StrandedGroup is a consumer group whose committed position the candidate's log does
-// not bear out.
+// StrandedGroup is a consumer group whose committed position does not match the candidate's log.
 type StrandedGroup struct {
 	Group    string
 	Position int64 // the next offset that it would read
@@ -216,11 +213,10 @@ const (
 	NoElection ElectionKind = "none"      // it leads
 	Automatic  ElectionKind = "automatic" // nobody leads, and it may be elected cleanly
 	Preferred  ElectionKind = "preferred" // another leads, and it is in the ISR
-	Unclean    ElectionKind = "unclean"   // it is in neither ISR nor ELR, or nothing tells
+	Unclean    ElectionKind = "unclean"   // it is not known to be in the ISR or ELR
 )
 
-// Election is what makes the recommended replica the leader; "" where nobody is
-// recommended for election: whoever is absent may have lost nothing.
+// Election is how the recommended replica becomes leader; "" if an absent replica may be better.
 func (l *Leadership) Election() ElectionKind {
 	best := l.Recommended()
 	switch {

@@ -10,7 +10,7 @@ import (
 	"kafsck/replica"
 )
 
-// Loss is a range of records that the ruling log does not have.
+// Loss is a range of records that the leader's log does not have.
 type Loss struct {
 	From, To     *int64 // [From, To); nil: not recorded
 	Records      *int64
@@ -70,15 +70,14 @@ type GroupLoss struct {
 	Group string // raw
 	// Read is the position up to which it had read on the lost line: [Loss.From, Read).
 	Read int64
-	// Position is where it stands now, the next offset that it reads.
+	// Position is the next offset that it reads.
 	Position int64
 	// CommitMs is when Position was committed, -1 unknown.
 	CommitMs int64
 	// LeaderEpoch of its last commit, -1 unknown.
 	LeaderEpoch int32
 	Meets       Meets
-	// LogEnd of the ruling log; GapFrom: the lines part there, and the ruling log has other
-	// records, or none, from it to Position. -1 not so.
+	// LogEnd is the leader's. GapFrom is the offset of the fork below Position, or -1.
 	LogEnd, GapFrom int64
 	Why             string // MeetsUnknown: why
 }
@@ -87,26 +86,24 @@ type GroupLoss struct {
 type Meets string
 
 const (
-	// MeetsReset: its position lies beyond the end of the ruling log, or it has none any
-	// more. The fetch is answered with OFFSET_OUT_OF_RANGE and auto.offset.reset decides:
-	// latest leaves out what is written until then, earliest reads everything again.
+	// MeetsReset: its position lies beyond the end of the leader's log, or it has none any more. The fetch is
+	// answered with OFFSET_OUT_OF_RANGE and auto.offset.reset decides: latest leaves out what is written until
+	// then, earliest reads everything again.
 	MeetsReset Meets = "reset"
-	// MeetsTruncation: its commit carries a leader epoch, so the consumer notices that the
-	// log was cut below its position (KIP-320, clients since 2.3): it goes on where the
-	// lines part, or throws LogTruncationException with auto.offset.reset=none.
+	// MeetsTruncation: its commit has a leader epoch, so the consumer notices the truncation (KIP-320, clients
+	// since 2.3). It resumes at the fork, or throws LogTruncationException with auto.offset.reset=none.
 	MeetsTruncation Meets = "truncation-detected"
-	// MeetsGap: other records stand below its position now, and it never reads those.
+	// MeetsGap: new records lie below its position, and it never reads them.
 	MeetsGap Meets = "gap"
-	// MeetsAgain: its position is not above the place where the lines part: what took the
-	// place of records that it had read already comes to it as new.
+	// MeetsAgain: its position is not above the fork, so it reads the replacements of records that it had
+	// read.
 	MeetsAgain Meets = "duplicates"
-	// MeetsNothing: it has come back already and reads on in the ruling log.
+	// MeetsNothing: it has come back already and reads on in the leader's log.
 	MeetsNothing Meets = "nothing"
 	MeetsUnknown Meets = "unknown"
 )
 
-// Candidate is what would be lost if a live replica led; only where nobody
-// rules.
+// Candidate is what would be lost if a live replica led; only where there is no leader.
 type Candidate struct {
 	Leader   BrokerRef
 	Eligible bool
@@ -158,9 +155,9 @@ func (p *Partition) Pending(l *Loss) bool {
 	})
 }
 
-// AbsentHolders are the brokers that are not among the inputs and may hold what an
-// election threw away: who led before, and who was in the ISR or the ELR, unless the
-// metadata say that it has followed since and so has cut its log.
+// AbsentHolders are the brokers that are not among the inputs and may hold what an election discarded: who
+// led before, and who was in the ISR or the ELR, unless the metadata say that it has followed since and so
+// has cut its log.
 func AbsentHolders(p *Partition, elected *kraft.Change) []int32 {
 	var out []int32
 	i := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return c.Offset == elected.Offset })

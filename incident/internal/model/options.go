@@ -14,10 +14,9 @@ import (
 	"kafsck/serverlog"
 )
 
-// Options steer the judgement.
+// Options select the partitions, the evidence and the stages of a run.
 type Options struct {
-	// Leaders names the ruling leader of a partition ("t-0") by broker id, against
-	// whatever metadata say.
+	// Leaders names the leader of a partition ("t-0") by broker id, against whatever metadata say.
 	Leaders map[string]int32
 	// MinISR is the static min.insync.replicas of the brokers, 0 unknown; MinISRSource
 	// says where it comes from.
@@ -28,7 +27,7 @@ type Options struct {
 	// MaxTransactionTimeout is the brokers' transaction.max.timeout.ms; 0: unknown.
 	MaxTransactionTimeout time.Duration
 	Acks                  *commitment.AckLog
-	// ServerLogs are text logs of brokers, as they were read.
+	// ServerLogs are server logs of brokers, as they were read.
 	ServerLogs []*serverlog.File
 	// Match selects partitions; nil takes all.
 	Match func(topic string, partition int32) bool
@@ -39,7 +38,7 @@ type Options struct {
 	// Files also checks the files beside each .log (indexes, producer snapshots) and
 	// those of the log directories; Records also decodes every record.
 	Files, Records bool
-	// NowMs is the wall clock, ms, that timestamps are held against; 0: they are not.
+	// NowMs is the current time for checks of timestamps; 0 skips them.
 	NowMs int64
 	// Transactions follows the transactions of every copy: see Incident.Transactions.
 	Transactions bool
@@ -59,7 +58,7 @@ type Options struct {
 	// Salvaged are, by the host path of a partition directory that kafsck salvage made, the offsets
 	// that its gap list names.
 	Salvaged map[string][]SalvageGap
-	// Starts asks what the next start of each broker takes away: see Incident.Start; nil: nothing.
+	// Starts asks what the next start of each broker removes: see Incident.Start; nil: nothing.
 	Starts *Starts
 }
 
@@ -73,8 +72,7 @@ type SalvageGap struct {
 // LeaderOptions ask what would happen with each replica as leader.
 type LeaderOptions struct {
 	Version broker.Version
-	// VersionGiven: somebody named the release; else it is an assumption, and the metadata or
-	// the directories may know better.
+	// VersionGiven: the user named the release; otherwise Cluster.ReleaseFor decides.
 	VersionGiven bool
 	// Regenerate returns the leader epochs that a repair would write for a copy. An
 	// error is a failed read.

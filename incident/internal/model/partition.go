@@ -10,13 +10,13 @@ import (
 	"kafsck/replica"
 )
 
-// Ruling says who rules a partition and how that is known.
+// Ruling says the leader a partition and how that is known.
 type Ruling struct {
-	Leader   *BrokerRef // nil: nobody rules
+	Leader   *BrokerRef // nil: there is no leader
 	Why      string
 	Guess    bool
-	Judged   bool    // false: cannot tell, see Reason
-	Reason   string  // why it cannot be told
+	Judged   bool    // false: cannot determine, see Reason
+	Reason   string  // why it cannot be determined
 	Eligible []int32 // who may be elected cleanly by the newest metadata: the ISR, else the ELR
 	Policy   string  // "delete" or "compact"
 	// PolicySource: "metadata", "cleaner-checkpoint", "batches", "internal-topic" or
@@ -33,10 +33,10 @@ type Ruling struct {
 type Divergence struct {
 	diff.Divergence
 	A, B  *Copy // sides 0 and 1
-	Ruled bool  // A is the ruling leader
+	Ruled bool  // A is the leader
 }
 
-// Partition is the story of one partition.
+// Partition is one partition with the results of every stage.
 type Partition struct {
 	Name    string // "t-0"
 	Topic   string
@@ -60,7 +60,7 @@ type Partition struct {
 	Leadership *Leadership
 	// Starts are the next starts of its directories, with Options.Starts.
 	Starts []*PartitionStart
-	// Retried counts records that were lost and stand at another offset again.
+	// Retried counts dropped records that were written again at another offset.
 	Retried  int64
 	Findings []finding.Finding
 	Errors   []logdir.PathError
@@ -69,7 +69,7 @@ type Partition struct {
 	Dirs []ReplicaDir
 	// Metadata is its entry in the cluster metadata.
 	Metadata PartitionMetadata
-	// ServerLines are the lines of the brokers' text logs about it, in order.
+	// ServerLines are the lines of the server logs about it, in order.
 	ServerLines []LogLine
 }
 
@@ -97,7 +97,7 @@ var InternalTopics = []string{"__consumer_offsets", "__transaction_state", "__sh
 
 const RemoteLogTopic = "__remote_log_metadata"
 
-// PartitionMetadata is what the cluster metadata say of the partition.
+// PartitionMetadata is the partition's entry in the cluster metadata.
 type PartitionMetadata struct {
 	Topic   *kraft.Topic
 	Part    *kraft.Partition // nil when the metadata do not know it

@@ -23,7 +23,7 @@ var metadataReleases = []struct {
 	{9, broker.Version{Major: 3, Minor: 5}}, {8, broker.Version{Major: 3, Minor: 4}}, {4, broker.Version{Major: 3, Minor: 3}},
 }
 
-// ReleaseHint is what the directories or the metadata of a cluster say of the release.
+// ReleaseHint is evidence of the Kafka release in the directories or the metadata.
 type ReleaseHint struct {
 	Brokers []BrokerRef // whose directories say so; empty: the metadata do
 	// Why is a sentence without its full stop; Flag is the flag that follows it.
@@ -31,9 +31,8 @@ type ReleaseHint struct {
 	Release   broker.Version // of the metadata; the newest that it can be where the directories say so
 }
 
-// OtherRelease reports what speaks for another release than the one that is assumed
-// because nobody has named one: directories of brokers with ZooKeeper, which Kafka 4 no
-// longer has, or a metadata.version of an older release. nil where nothing does.
+// OtherRelease returns evidence against the assumed release, or nil: ZooKeeper directories, which Kafka 4
+// no longer has, or an older metadata.version.
 func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
 	if !assumed.Before(4, 0) {
 		var old []BrokerRef
@@ -63,9 +62,8 @@ func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
 	return nil
 }
 
-// ReleaseFor is the release for which all predictions of a cluster are made: the one that somebody
-// has named, else that of its directories or metadata, else the assumed one. hint says what decided
-// where it is not the one that was asked for; nil: nothing.
+// ReleaseFor returns the release for predictions: the one named, else that of the directories or metadata,
+// else the assumed one. hint is set if the inputs decided.
 func (cl *Cluster) ReleaseFor(asked broker.Version, named bool) (v broker.Version, hint *ReleaseHint) {
 	v = cmp.Or(asked, broker.Latest)
 	if named {

@@ -7,7 +7,7 @@ import (
 	"kafsck/serverlog"
 )
 
-// LogLine is a line of a broker's text log about a partition.
+// LogLine is a line of a server log about a partition.
 type LogLine struct {
 	serverlog.Event
 	File string // as the user named it
@@ -16,7 +16,7 @@ type LogLine struct {
 // Source names the place of the line.
 func (l *LogLine) Source() string { return fmt.Sprintf("%s line %d", l.File, l.Line) }
 
-// ServerLines are the lines of all text logs that count, by the partition's name.
+// ServerLines are the lines of all server logs that count, by the partition's name.
 type ServerLines struct {
 	ByPartition map[ClusterPartition][]LogLine
 	Others      map[*Cluster][]LogLine // about no partition by name
@@ -27,8 +27,8 @@ type ClusterPartition struct {
 	Name    string
 }
 
-// ServerLines are the lines of the brokers' text logs about a partition, in order;
-// lines that name another topic id are left out.
+// ServerLines are the lines of the server logs about a partition, in order; lines that name another topic
+// id are left out.
 func (inc *Inputs) ServerLines(cl *Cluster, topic string, number int32, topicID string) []LogLine {
 	list := inc.Lines.ByPartition[ClusterPartition{cl, fmt.Sprintf("%s-%d", topic, number)}]
 	if topicID == "" {
@@ -37,8 +37,7 @@ func (inc *Inputs) ServerLines(cl *Cluster, topic string, number int32, topicID 
 	return slices.DeleteFunc(slices.Clone(list), func(l LogLine) bool { return l.TopicID != "" && l.TopicID != topicID })
 }
 
-// CutByServerLog reports whether a text log tells that a broker cut something off its log
-// of a partition.
+// CutByServerLog reports whether a server log shows a truncation of the partition.
 func (inc *Inputs) CutByServerLog(cl *Cluster, topic string, number int32) bool {
 	return slices.ContainsFunc(inc.Lines.ByPartition[ClusterPartition{cl, fmt.Sprintf("%s-%d", topic, number)}], func(l LogLine) bool {
 		switch l.Kind {

@@ -29,8 +29,7 @@ type BrokerStart struct {
 	Broker  BrokerRef
 	Cluster *Cluster
 	*broker.Started
-	// Asked: cluster metadata told which directories belong on the broker. Without, a start renames
-	// those that do not to -stray, and nothing here can tell which.
+	// Asked: the metadata say which directories belong on the broker. Otherwise strays cannot be predicted.
 	Asked bool
 	// MetadataLoss says that this voter has lost metadata which the quorum cannot replace; "" mostly.
 	MetadataLoss string
@@ -41,8 +40,8 @@ type PartitionStart struct {
 	*broker.StartedPartition
 	Start *BrokerStart
 	Dir   *broker.StartedDir
-	// Gone are the records that the start takes away and that no ruling log holds: the losses of the
-	// partition where it is known who rules, else what no other live copy among the inputs holds.
+	// Gone are the records that the start removes and that no leader's log holds: the losses of the partition
+	// where it is known the leader, else what no other live copy among the inputs holds.
 	Gone []GoneRecords
 	// Cut is what the start takes off the log itself.
 	Cut CutTotals
@@ -73,16 +72,16 @@ type PartitionStart struct {
 	CopiedRunning bool
 }
 
-// GoneRecords are records that a broker takes away: a start with one file, a follower off its log.
+// GoneRecords are records that a broker removes: a start with one file, a follower off its log.
 type GoneRecords struct {
 	File      string // shown path of the .log; "" of a follower
 	State     replica.State
 	Action    broker.Action
 	From, To  int64 // offsets [From, To)
 	Records   int64
-	Committed commitment.Grade // Unknown where nobody rules
-	// Lost: the ruling log lacks the records. False: nobody rules, or this is the ruling log itself, and
-	// no other live copy among the inputs holds them.
+	Committed commitment.Grade // Unknown where there is no leader
+	// Lost: the leader's log lacks the records. False: there is no leader, or this is the leader's log itself,
+	// and no other live copy among the inputs holds them.
 	Lost   bool
 	HeldBy []BrokerRef // brokers whose live logs hold them too
 	// Of is the loss that the records are part of; nil unless Lost.
@@ -96,7 +95,7 @@ func (g *GoneRecords) Counts() bool { return g.Committed != commitment.No }
 // none.
 type CutTotals struct {
 	Logs    int   // .log files that are cut or deleted
-	Bytes   int64 // all that goes
+	Bytes   int64 // in total
 	Records int64 // in whole batches
 	Zeros   int64 // bytes of zeros at the end of a file, as preallocation and a power cut leave them
 	Torn    int64 // bytes of a batch that was never written to its end
@@ -105,7 +104,7 @@ type CutTotals struct {
 	Replaced int64
 }
 
-// Harmless reports whether what goes away is zeros alone.
+// Harmless reports whether only zeros are removed.
 func (t *CutTotals) Harmless() bool { return t.Records == 0 && t.Bytes > 0 && t.Bytes == t.Zeros }
 
 // Follows is what a broker does to its log after its start, when it meets the leader.
@@ -113,7 +112,7 @@ type Follows struct {
 	Leader BrokerRef
 	Guess  bool // the leader is one
 	broker.Truncation
-	// Lost are the records that it throws away and that the leader lacks.
+	// Lost are the records that it discards and that the leader lacks.
 	Lost []GoneRecords
 }
 

@@ -12,7 +12,7 @@ import (
 	"kafsck/replica"
 )
 
-// addCut counts one segment that is taken away at and behind a position.
+// addCut counts one segment that is removed at and after a position.
 func addCut(t *model.CutTotals, c *model.Copy, segment int, x broker.Action, position int64, spans []replica.Span) error {
 	if x.Bytes == 0 {
 		return nil
@@ -48,7 +48,7 @@ func addCut(t *model.CutTotals, c *model.Copy, segment int, x broker.Action, pos
 	return nil
 }
 
-// predictFollowing predicts what a live replica cuts off after its start, as a follower of who rules.
+// predictFollowing predicts what a live replica cuts off after its start, as a follower of the leader.
 // That is no act of the start, but nobody who asks about a start asks for less.
 func predictFollowing(inc *model.Inputs, p *model.Partition, dir *logdir.Partition, ps *model.PartitionStart) error {
 	r := &p.Ruling

@@ -60,7 +60,7 @@ type BrokerCatchup struct {
 	// Replicas counts them by way; Truncated are those that cut off what they have.
 	Replicas  map[broker.Way]int
 	Truncated int
-	// FetchBytes is to be fetched, CutBytes and DeletedBytes are thrown away.
+	// FetchBytes is to be fetched, CutBytes and DeletedBytes are discarded.
 	FetchBytes, CutBytes, DeletedBytes int64
 	Write                              float64
 	Seconds                            float64 // of the slowest that is not stuck: NaN not known, +Inf never
@@ -68,7 +68,7 @@ type BrokerCatchup struct {
 	// the least of its leaders'. InForce: one of them is set already, by the metadata.
 	Rate, LeaderRate float64
 	InForce          bool
-	// Lost is what its replicas throw away and their leaders lack: records by grade.
+	// Lost is what its replicas discard and their leaders lack: records by grade.
 	Lost  map[commitment.Grade]int64
 	Never int // replicas that do not catch up for want of throughput
 	Needs []Need
@@ -129,7 +129,7 @@ func PlanCatchups(list []model.FollowerCatchup, untold []model.CatchupUntold, r 
 	return p
 }
 
-// needsTime: whoever has something to fetch.
+// needsTime reports whether a follower has anything to fetch.
 func needsTime(f *model.FollowerCatchup) bool { return f.FetchBytes > 0 }
 
 // link is a budget.

@@ -10,7 +10,7 @@ import (
 	"kafsck/incident/internal/topics"
 )
 
-// findStrandedGroups finds the positions of consumer groups that the candidate does not bear out.
+// findStrandedGroups finds the group positions that do not match the candidate's log.
 func (w *leaderPrediction) findStrandedGroups(ctx context.Context, out *model.Candidacy) {
 	p := w.p
 	for _, c := range w.topics.Groups(ctx).Positions(p.Topic, p.Number) {
@@ -46,7 +46,7 @@ func (w *leaderPrediction) readLostRecords(out *model.Candidacy, c *topics.Commi
 	return gone, gone && !known
 }
 
-// position is a commit as several copies of __consumer_offsets tell it.
+// position identifies a commit across the copies of __consumer_offsets.
 type position struct {
 	group            string
 	offset, commitMs int64

@@ -91,9 +91,8 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, e
 	return l, nil
 }
 
-// electionEpoch is the leader epoch in which a replica leads. Who leads goes on in the present one.
-// An election takes the next; where the leader of now must go first, that takes one as well
-// (ReplicationControlManager, PartitionChangeBuilder).
+// electionEpoch returns the epoch in which a replica would lead. The current leader keeps its epoch. An
+// election adds one, and stopping the current leader another (PartitionChangeBuilder).
 func electionEpoch(l *model.Leadership, c *model.Candidacy) int32 {
 	more := int32(1)
 	switch {
@@ -130,8 +129,7 @@ func (w *leaderPrediction) cutShort(l *model.Leadership) {
 	}
 }
 
-// absent names the replicas by the metadata that are not tried, and whoever else may hold
-// what an unclean election threw away.
+// absent lists the assigned replicas that are not candidates, and other possible holders of lost records.
 func (w *leaderPrediction) absent(l *model.Leadership) {
 	eligible := l.ISR
 	if len(eligible) == 0 {
@@ -222,8 +220,8 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 	return out, nil
 }
 
-// lossesIf is what copies hold and c, which ends at end after its start, does not. The
-// judgement knows it already for who rules, or for all where nobody does.
+// lossesIf is what copies hold and c, which ends at end after its start, does not. The judgement knows it
+// already for the leader, or for all where nobody does.
 func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Loss, later int64, err error) {
 	if end < c.Log.LogEndOffset {
 		losses, _, err = w.losses.Under(clip(c, end))

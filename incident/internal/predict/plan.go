@@ -34,7 +34,7 @@ func (ps *Plans) Add(p *model.Partition) {
 	(*ps)[i].list = append((*ps)[i].list, x)
 }
 
-// Course is the plan as a list of deeds, in this order.
+// Course is the plan as steps, in this order.
 type Course struct {
 	// Unset are the topics whose unclean.leader.election.enable is to be false before anything
 	// is started: their controller elects whoever is up first.
@@ -64,8 +64,8 @@ type BrokerElections struct {
 	Unclean   []ElectedPartition // by command
 }
 
-// PlanConflict is a partition whose best leader would have to be up before a broker that has
-// to be up before it for the sake of others.
+// PlanConflict is a partition whose best leader must start too late, because other partitions need another
+// broker first.
 type PlanConflict struct {
 	ElectedPartition
 	Wanted, First int32 // First is up earlier, and is elected
@@ -78,8 +78,7 @@ func (c *Course) Needed() bool {
 		slices.ContainsFunc(c.Starts, func(s BrokerElections) bool { return len(s.Automatic)+len(s.Unclean) > 0 })
 }
 
-// Course orders the deeds. Where partitions contradict each other, those give way that lose
-// the fewest records by it.
+// Course orders the steps. In a conflict it chooses the order that loses the fewest records.
 func (e *ElectionPlan) Course() *Course {
 	out := &Course{}
 	stop := map[int32]bool{}

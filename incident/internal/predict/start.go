@@ -20,7 +20,7 @@ import (
 // StartOptions say how brokers are started.
 type StartOptions struct {
 	broker.StartOptions
-	// VersionGiven: somebody named the release; else Cluster.ReleaseFor decides for each cluster.
+	// VersionGiven: the user named the release; otherwise Cluster.ReleaseFor decides.
 	VersionGiven bool
 	// OneBroker takes all log directories among the inputs for disks of one broker, whatever their
 	// meta.properties say.
@@ -136,7 +136,7 @@ func Starts(inc *model.Inputs, p *model.Partition) error {
 	return nil
 }
 
-// startOf is the start of a directory, with nothing said of its records.
+// startOf returns the start of a directory, without the effect on its records.
 func startOf(inc *model.Inputs, p *model.Partition, dir *logdir.Partition) *model.PartitionStart {
 	at, ok := inc.Options.Starts.ByDir[dir]
 	if !ok {
@@ -159,7 +159,7 @@ func ListStarts(inc *model.Inputs, p *model.Partition) {
 	}
 }
 
-// droppedAtStart finds the records that a start takes away with the files of a directory.
+// droppedAtStart finds the records that a start removes with the files of a directory.
 func droppedAtStart(p *model.Partition, dir *logdir.Partition, ps *model.PartitionStart) error {
 	for _, c := range p.Copies {
 		if c.Dir != dir.Dir || !c.Readable() || p.DirOf(c) != dir {
@@ -199,7 +199,7 @@ func droppedAtStart(p *model.Partition, dir *logdir.Partition, ps *model.Partiti
 	return nil
 }
 
-// removalOf finds the action by which a start takes a .log, or all behind a position of it.
+// removalOf finds the action by which a start takes a .log, or all after a position of it.
 func removalOf(sp *broker.StartedPartition, name string) (action broker.Action, position int64, ok bool) {
 	for _, x := range sp.Actions {
 		if x.File != name || x.Bytes == 0 { // of a split segment the batches stay
@@ -218,7 +218,7 @@ func removalOf(sp *broker.StartedPartition, name string) (action broker.Action, 
 	return broker.Action{}, 0, false
 }
 
-// spansFrom is the offsets of the whole batches of a segment at and behind a position.
+// spansFrom is the offsets of the whole batches of a segment at and after a position.
 func spansFrom(c *model.Copy, segment int, position int64) ([]replica.Span, error) {
 	from, to := c.Log.Segments[segment].BaseOffset, c.Log.LogEndOffset
 	if segment+1 < len(c.Log.Segments) {
@@ -241,8 +241,8 @@ func spansFrom(c *model.Copy, segment int, position int64) ([]replica.Span, erro
 	return out, nil
 }
 
-// lostWith is the part of spans of a copy whose records the ruling log lacks, or, where nobody rules
-// or the copy itself does, those that no other live copy holds.
+// lostWith is the part of spans of a copy whose records the leader's log lacks, or, where there is no
+// leader or the copy itself does, those that no other live copy holds.
 func lostWith(p *model.Partition, c *model.Copy, spans []replica.Span) ([]model.GoneRecords, error) {
 	if leader := p.Ruling.LeaderCopy; p.Ruling.Judged && leader != nil && leader != c {
 		return model.LossesWith(p.Losses, c, spans)

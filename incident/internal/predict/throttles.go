@@ -89,8 +89,8 @@ var throttleNames = map[string]struct{ rate, list string }{
 	"move":     {"replica.alter.log.dirs.io.max.bytes.per.second", ""},
 }
 
-// rate is a broker's rate in bytes a second, 0 without one. What is set for the broker goes before the
-// default of all (BrokerConfigHandler.processConfigChanges).
+// rate is a broker's rate in bytes a second, or 0. Its own setting overrides the cluster default
+// (BrokerConfigHandler.processConfigChanges).
 func (x *RatesInForce) rate(l link) float64 {
 	if x == nil || !l.broker.Known {
 		return 0

@@ -136,8 +136,7 @@ type metadataBatch struct {
 	records []batch.Record
 }
 
-// forkAt describes the copies at the base offset of a batch in which some of them differ; those that
-// had parted before are not asked.
+// forkAt describes the copies at a batch in which they differ, ignoring those that forked earlier.
 func forkAt(copies []model.JoinedCopy, at int64, doubts map[*kraft.Log]string) (*check.MetadataFork, error) {
 	k := &check.MetadataFork{Offset: at, Record: -1}
 	var found []*metadataBatch
@@ -167,7 +166,7 @@ func forkAt(copies []model.JoinedCopy, at int64, doubts map[*kraft.Log]string) (
 		k.Sides = append(k.Sides, check.ForkSide{Broker: c.Broker.Name, File: b.file.Path, Position: b.pos, Epoch: b.view.PartitionLeaderEpoch, Content: content, Snapshot: snapshot, Doubt: doubts[c.Log]})
 	}
 	if len(found) < 2 {
-		return nil, nil // cut into other batches; the records are told by history
+		return nil, nil // batched differently; history compares the records
 	}
 	k.Record = firstOther(found)
 	for i := range k.Sides {
@@ -221,7 +220,7 @@ func batchAt(p *logdir.Partition, at int64) (*metadataBatch, error) {
 		b := &metadataBatch{file: in, pos: frame.Pos, view: frame.Batch.Clone()}
 		for rec, err := range b.view.Records(batch.NewDecompressor(batch.DefaultLimit)) {
 			if err != nil {
-				break // said of the record that the other side has there
+				break // shown as an unreadable record
 			}
 			b.records = append(b.records, batch.Record{Offset: rec.Offset, Timestamp: rec.Timestamp, Key: bytes.Clone(rec.Key), Value: bytes.Clone(rec.Value)})
 		}
@@ -381,7 +380,7 @@ func commonPrefix(a, b []byte) int {
 	return n
 }
 
-// excerpt cuts a text to what stands around a position.
+// excerpt returns the text around a position.
 func excerpt(s string, at int) string {
 	const before, after = 16, 32
 	from, to := 0, len(s)

@@ -103,7 +103,7 @@ func JoinMetadata(inc *model.Inputs, cl *model.Cluster) {
 	}
 }
 
-// from says for people whose copy it is, and where it lies.
+// from says as text whose copy it is, and where it lies.
 func from(c *model.MetadataDir) string {
 	return "broker " + c.Broker.Name + "'s metadata log (" + c.Dir.Dir + ")"
 }
@@ -118,9 +118,8 @@ func newestCopy(cl *model.Cluster) *model.MetadataDir {
 	return nil
 }
 
-// joinAddsAnything reports whether joining the copies could tell more than the newest one does, or
-// something else. Most often it could not: the copies are equal, or the newest goes back
-// to offset 0; reading them all once more is spared then.
+// joinAddsAnything reports whether the other copies can add to the newest one or contradict it. Usually
+// they cannot, which saves reading them again.
 func joinAddsAnything(cl *model.Cluster, newest *model.MetadataDir) bool {
 	l := newest.Log
 	damaged := len(l.Damaged) > 0 || len(l.Gaps) > 0
@@ -135,10 +134,9 @@ func joinAddsAnything(cl *model.Cluster, newest *model.MetadataDir) bool {
 	return false
 }
 
-// diverges reports whether a copy cannot be the past of the newest one. A raft epoch has one
-// leader, which never writes two batches at one offset: copies are of one line if they
-// tell the same elections of the quorum, and the last record of the one is of the epoch
-// that the other has there (KafkaRaftClient.validateOffsetAndEpoch).
+// diverges reports whether a copy is not a prefix of the newest one. A raft leader never writes an offset
+// twice, so copies agree if they have the same elections and the same epoch where the shorter one ends
+// (KafkaRaftClient.validateOffsetAndEpoch).
 func diverges(newest, l *kraft.Log) bool {
 	switch {
 	case l.EndOffset <= 0:
@@ -168,8 +166,7 @@ func diverges(newest, l *kraft.Log) bool {
 	return l.RaftEpoch > epoch
 }
 
-// oldestMetadata is the lowest offset that the names of a copy's segments and snapshots
-// tell, with old of those set aside as well.
+// oldestMetadata is the lowest offset in a copy's file names; old includes .deleted files.
 func oldestMetadata(p *logdir.Partition, old bool) int64 {
 	lowest := int64(math.MaxInt64)
 	for _, s := range p.Segments {

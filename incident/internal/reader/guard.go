@@ -5,8 +5,7 @@ import (
 	"runtime/debug"
 )
 
-// CaughtPanic is a panic that was taken from one goroutine to be raised in another,
-// so that it reaches whoever called and does not end the process from within.
+// CaughtPanic carries a worker's panic to the caller's goroutine, where it can be recovered.
 type CaughtPanic struct {
 	value any
 	stack []byte
@@ -30,5 +29,5 @@ func Guard(f func()) (c *CaughtPanic) {
 // String shows the panic with the stack of the goroutine that raised it.
 func (c *CaughtPanic) String() string { return fmt.Sprintf("%v\n\n%s", c.value, c.stack) }
 
-// Error lets whoever recovers print it as any other panic value.
+// Error implements error.
 func (c *CaughtPanic) Error() string { return c.String() }

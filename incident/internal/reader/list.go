@@ -51,10 +51,9 @@ func (g *PartitionDirs) nameMayBeCut() bool {
 	return !slices.ContainsFunc(g.dirs, func(m model.ReplicaDir) bool { return !m.Dir.TopicCut })
 }
 
-// List sorts all partition directories by name and topic id: two ids under one name are two
-// topics, and two names under one id are two partitions to Kafka, which goes by the name
-// (LogManager.loadLog); their id was copied. A directory without an id joins the only id of its name,
-// and one whose name may be cut short the name under its id that begins so.
+// List groups directories into partitions by name and topic id. Two ids under one name are two topics; two
+// names under one id are two partitions (LogManager.loadLog). A directory without an id joins the only id
+// of its name, and one with a shortened name joins the matching name of its id.
 func List(inc *model.Inputs) []*PartitionDirs {
 	var out []*PartitionDirs
 	for _, cl := range inc.Clusters {

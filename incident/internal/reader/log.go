@@ -21,16 +21,15 @@ const (
 	MaxFragmentErrors = 16
 )
 
-// ReadLog reads a source. A file beside a .log that cannot be read is told of and
-// left out: what the log holds does not depend on it. The error is a .log that
-// cannot be read, or ctx's.
+// ReadLog reads a source. Unreadable indexes and snapshots are returned and skipped. The error is an
+// unreadable .log, or ctx's.
 func ReadLog(inc *model.Inputs, ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, []logdir.PathError, error) {
 	var unread []logdir.PathError
 	left := map[*logdir.File]bool{} // not compared
 	passes := 0
 	for {
 		l, err := readOnePass(inc, ctx, src, progress)
-		progress = nil // told already
+		progress = nil // counted by the first pass
 		failed, isRead := errors.AsType[*segment.ReadError](err)
 		var f *logdir.File
 		if isRead {
@@ -134,7 +133,7 @@ func withoutFiles(src replica.Source, left map[*logdir.File]bool) replica.Source
 	return src
 }
 
-// tooLarge tells of producer snapshots that nobody reads for their size.
+// tooLarge lists the producer snapshots that are too large to read.
 func tooLarge(l *replica.Log, files bool) []logdir.PathError {
 	if !files || l.State != replica.Live && l.State != replica.Future {
 		return nil
@@ -148,8 +147,7 @@ func tooLarge(l *replica.Log, files bool) []logdir.PathError {
 	return out
 }
 
-// dropMissingFileAnomalies drops what a pass says of files that it did not get to see: they
-// are there, but are no regular files or could not be read.
+// dropMissingFileAnomalies keeps files that exist but could not be read from being reported as missing.
 func dropMissingFileAnomalies(l *replica.Log, left map[*logdir.File]bool) {
 	kinds := map[replica.AnomalyKind]logdir.Kind{
 		replica.IndexMissing: logdir.KindIndex, replica.TimeIndexMissing: logdir.KindTimeIndex,

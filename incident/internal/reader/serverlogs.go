@@ -107,8 +107,7 @@ func sortLines(list []model.LogLine) {
 	copy(list, sorted)
 }
 
-// clusterOf finds the cluster that a text log belongs to; nil, and why, when it is of
-// none of these.
+// clusterOf finds the cluster that a server log belongs to; nil, and why, when it is of none of these.
 func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	if f.Lines == 0 {
 		return nil, "it is empty"
@@ -130,7 +129,7 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 	if len(candidates) == 0 {
 		return nil, fmt.Sprintf("it is of cluster %q, and none of these directories is", strings.Join(f.Clusters, ", "))
 	}
-	// The topic ids that its lines name tell clusters apart where no line names the cluster.
+	// Without a cluster id, topic ids identify the cluster.
 	var matching, proved []*model.Cluster
 	for _, cl := range candidates {
 		same, other := topicIDsIn(inc, cl, f)
@@ -177,8 +176,8 @@ func topicNames(inc *model.Inputs, cl *model.Cluster) map[string]string {
 	return out
 }
 
-// topicIDsIn counts topics of a text log that have the id they have in a cluster, and
-// those that have the name of one there and another id.
+// topicIDsIn counts topics of a server log that have the id they have in a cluster, and those that have
+// the name of one there and another id.
 func topicIDsIn(inc *model.Inputs, cl *model.Cluster, f *serverlog.File) (same, other int) {
 	names := topicNames(inc, cl)
 	byName := map[string]bool{}
@@ -202,8 +201,7 @@ func topicIDsIn(inc *model.Inputs, cl *model.Cluster, f *serverlog.File) (same, 
 	return same, other
 }
 
-// nodeIDs are the ids of brokers and controllers that a cluster is known to have; nil
-// when only the metadata could tell and there are none.
+// nodeIDs are the known brokers and controllers of a cluster; nil without metadata.
 func nodeIDs(inc *model.Inputs, cl *model.Cluster) []int32 {
 	if cl.Metadata == nil {
 		return nil

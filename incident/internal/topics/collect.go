@@ -63,8 +63,8 @@ func (g *Groups) nameTopics(inc *model.Inputs) {
 type groupsBuilder struct {
 	g  *Groups
 	mu sync.Mutex
-	// held are the rows of the copy that rules, by record offset, until its partition's other
-	// copies are read.
+	// held are the rows of the authoritative copy, by record offset, until its partition's other copies are
+	// read.
 	held map[*InternalPartition]rowList
 }
 
@@ -89,7 +89,7 @@ type openCommits struct {
 	rows []commitRow // as they count for positions, in file order
 }
 
-// notInRows stands for the index of a row that stands apart.
+// notInRows marks a position whose row is in apart.
 const notInRows = -1
 
 // groupCollector takes the records of one copy.
@@ -102,8 +102,7 @@ type groupCollector struct {
 	left int // how many rows there may be before they are thinned out again
 	open map[int64]*openCommits
 
-	// Of the copy whose word counts: positions are indexes into rows, or notInRows, then
-	// the row is in apart.
+	// Of the authoritative copy: positions are indexes into rows, or notInRows, then the row is in apart.
 	positions map[uint32]int
 	apart     map[uint32]commitRow
 	states    map[string]*groupFold
@@ -145,7 +144,7 @@ func (c *groupCollector) commit(oc *internaltopic.OffsetCommit, r *internalRecor
 	c.rows.add(row)
 	if c.rows.n > max(s.limit/2, c.left) {
 		c.rows = s.thinRows(c.rows)
-		c.left = 2 * c.rows.n // where each row stands alone, looking again soon is in vain
+		c.left = 2 * c.rows.n // if nothing could be dropped, trying again soon is useless
 		for i := range c.rows.n {
 			if r := c.rows.at(i); r.position {
 				c.positions[r.key] = i
@@ -213,7 +212,7 @@ func (c *groupCollector) keepPending(o *openCommits) {
 	s.pending = append(s.pending, o.rows...)
 }
 
-// end hands the rows over: those of the copy that rules, then of the others what it lacks.
+// end hands the rows over: those of the authoritative copy, then of the others what it lacks.
 func (c *groupCollector) end() {
 	s := c.b.g.store
 	c.rows = c.rows.without(func(r *commitRow) bool { return r.txn > 0 && s.aborted(r.txn) })

@@ -65,8 +65,8 @@ type commitStore struct {
 	// and pending the commits of open transactions: thinning must not take them away.
 	apart, pending []commitRow
 
-	// positions are, after all was read, the newest effective commits by the copies whose
-	// word counts: by cluster, group, topic and partition.
+	// positions are, after all was read, the newest effective commits by the authoritative copies: by cluster,
+	// group, topic and partition.
 	positions []*commitRow
 
 	once          sync.Once // after all was read
@@ -180,14 +180,14 @@ func (s *commitStore) thin(parts []rowList, want int) rowList {
 	}
 }
 
-// thinning is which rows go, in the order of the lists.
+// thinning marks the rows to drop, in the order of the lists.
 type thinning struct {
 	gone       []bool
 	left       int
-	farthestMs int64 // from one that goes to the one that follows it
+	farthestMs int64 // longest time from a dropped row to the next kept one
 }
 
-// markThinned picks the rows that may go with one span.
+// markThinned marks the rows that are superseded within ms.
 func markThinned(parts []rowList, ms int64) thinning {
 	type lineage struct {
 		key, file, txn uint32
@@ -248,7 +248,7 @@ func (s *commitStore) settleAll() {
 			s.positions = append(s.positions, r)
 			at[r.key] = int32(len(s.positions))
 		case cmp.Or(cmp.Compare(r.atMs, s.positions[i-1].atMs), cmp.Compare(s.files[r.file].partition, s.files[s.positions[i-1].file].partition)) > 0:
-			// The group stands in two partitions of __consumer_offsets: their number was changed.
+			// The group is in two partitions of __consumer_offsets: their number was changed.
 			s.positions[i-1] = r
 		}
 	}

@@ -26,7 +26,7 @@ type Coordinator struct {
 	producers map[int64]*producerStates
 }
 
-// producerStates is what transactional states say of one producer id.
+// producerStates are the transactional states of one producer id.
 type producerStates struct {
 	latest    internaltopic.Transaction   // of the transactional id that had it last
 	decisions []internaltopic.Transaction // PrepareCommit and PrepareAbort, by UpdateMs
@@ -70,7 +70,7 @@ type Coordinators struct {
 	Errors    []logdir.PathError
 }
 
-// Of is the word of a cluster's coordinators.
+// Of returns the state of a cluster's coordinators.
 func (c *Coordinators) Of(ctx context.Context, t *Source, cl *model.Cluster) *Coordinator {
 	c.once.Do(func() { c.read(ctx, t) })
 	if w := c.byCluster[cl]; w != nil {
@@ -194,7 +194,7 @@ func (c *stateCollector) record(r *internalRecord) {
 	if t.Status == internaltopic.TransactionPrepareCommit || t.Status == internaltopic.TransactionPrepareAbort {
 		for i := range s.decisions {
 			if d := &s.decisions[i]; d.UpdateMs == t.UpdateMs && d.Status == t.Status && d.ProducerEpoch == t.ProducerEpoch {
-				return // another copy said so
+				return // seen in another copy
 			}
 		}
 		if len(s.decisions) >= maxDecisions {

@@ -30,14 +30,14 @@ type Commit struct {
 	CommitMs, ExpireMs int64
 	Deleted            bool
 
-	// Transactional: sent in a transaction of ProducerID, and counts only behind its COMMIT
-	// marker, which stands at MarkerOffset of the same partition. Pending: there is no marker.
+	// Transactional: sent in a transaction of ProducerID, and counts only after its COMMIT marker, which
+	// stands at MarkerOffset of the same partition. Pending: there is no marker.
 	Transactional bool
 	Pending       bool
 	ProducerID    int64 // -1 none
 	MarkerOffset  int64 // -1 none
 
-	// Where the record stands; of several copies the one whose word counts.
+	// The place of the record, in the authoritative copy if that has it.
 	Broker           model.BrokerRef
 	State            replica.State
 	File             string // shown path of the .log
@@ -75,7 +75,7 @@ type GroupMember struct {
 	Assigned []internaltopic.AssignedPartitions
 }
 
-// GroupState is what the log says of a group as a whole.
+// GroupState is the state and membership of a group.
 type GroupState struct {
 	Cluster *model.Cluster
 	Group   string // raw
@@ -154,9 +154,8 @@ func (c *Commit) BelongsTo(p *model.Partition) bool {
 	return c.Cluster == p.Cluster && (c.TopicID.IsZero() || p.TopicID == "" || c.TopicID.String() == p.TopicID)
 }
 
-// Positions are the newest commits of each group for a partition of that name, as of AsOf
-// and by the copy whose word counts: at most one a group and cluster. Deleted ones are left
-// out.
+// Positions are the newest commits of each group for a partition of that name, as of AsOf and by the
+// authoritative copy: at most one a group and cluster. Deleted ones are left out.
 func (g *Groups) Positions(topic string, partition int32) []Commit {
 	var out []Commit
 	for _, r := range g.store.positionsOf(topic, partition) {

@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// nameChunk is how many bytes of names stand together. Names that share a chunk cost the
-// garbage collector nothing each.
+// nameChunk is the size of a block of names. Sharing blocks spares the garbage collector.
 const nameChunk = 256 << 10
 
 // nameTable numbers the names of groups and topics in the order in which they came.
@@ -64,7 +63,7 @@ func (h *hashIndex) find(hash uint64, same func(i uint32) bool) (uint32, bool) {
 	return 0, false
 }
 
-// add takes a number that is not there; hashOf tells the hash of those that are.
+// add inserts a new number; hashOf returns the hash of an existing one.
 func (h *hashIndex) add(hash uint64, i uint32, hashOf func(i uint32) uint64) {
 	if 2*(h.used+1) > len(h.slots) {
 		old := h.slots

@@ -11,8 +11,7 @@ import (
 type MeetingKind string
 
 const (
-	// InLog: the records from the position on are there, and those before it are the ones
-	// that the group had read, as far as epochs tell.
+	// InLog: the position is inside the log, and the epochs show no fork below it.
 	InLog MeetingKind = "in-log"
 	// BeyondEnd: above the log end. The consumer is told OFFSET_OUT_OF_RANGE and does what
 	// its auto.offset.reset says. If producers write past the position before it comes back,
@@ -32,13 +31,12 @@ const (
 	MeetingUnknown MeetingKind = "unknown"
 )
 
-// Meeting is what a group finds where it goes on reading.
+// Meeting is what a group finds when it resumes.
 type Meeting struct {
 	Kind MeetingKind
-	// LogStart and LogEnd are those of the log that rules, the log end exclusive; -1 unknown.
+	// LogStart and LogEnd are the leader's, the end exclusive; -1 unknown.
 	LogStart, LogEnd int64
-	// Lag is LogEnd - Offset; -1 unknown, or beyond the log end. A broker tells consumers of the high watermark
-	// instead, which is no higher.
+	// Lag is LogEnd - Offset; -1 if unknown or beyond the end. Brokers report lag up to the high watermark.
 	Lag int64
 	// From: the group had read [From, Offset) of a line that the log left; -1 if not so.
 	From int64
@@ -46,15 +44,15 @@ type Meeting struct {
 	// but follows from the time of the commit and the elections in the metadata.
 	Epoch  int32
 	ByTime bool
-	// Broker is whose log it is, and Basis how that is known: "ruling", "guess", or
-	// "longest" where nobody rules and all live copies agree on Kind.
+	// Broker is whose log it is, and Basis how that is known: "ruling", "guess", or "longest" where there is
+	// no leader and all live copies agree on Kind.
 	Broker model.BrokerRef
 	Basis  string
 	Why    string // Unknown: why
 	Absent bool   // Unknown: no copy of the partition is among the inputs
 }
 
-// Harmful reports whether the group will not simply go on: it is reset, or misses records.
+// Harmful reports whether the group is reset or misses records.
 func (m *Meeting) Harmful() bool { return m.Kind == BeyondEnd || m.Kind == Replaced }
 
 // Meet looks where the commit's position lies in the logs of p. p nil: no copy of the

@@ -15,7 +15,7 @@ import (
 // maxRemote bounds how many remote segments are kept.
 const maxRemote = 500_000
 
-// RemoteSegment is a copy of a segment in the remote tier, as __remote_log_metadata tells.
+// RemoteSegment is a segment in the remote tier, according to __remote_log_metadata.
 type RemoteSegment struct {
 	Cluster   *model.Cluster
 	Topic     string
@@ -137,7 +137,7 @@ func (c *remoteCollector) end() {
 	defer c.b.mu.Unlock()
 	have := map[wire.UUID]bool{}
 	if !c.from {
-		// Other copies add only what the one whose word counts has never heard of.
+		// Other copies add only what the authoritative copy has never heard of.
 		for i := range c.b.r.Segments {
 			if c.b.r.Segments[i].Cluster == c.p.Cluster {
 				have[c.b.r.Segments[i].ID] = true

@@ -30,7 +30,7 @@ func (r *commitRow) same(o *commitRow) bool {
 	return r.recordOffset == o.recordOffset && r.key == o.key && r.offset == o.offset && r.epoch == o.epoch && r.commitMs == o.commitMs && r.deleted == o.deleted
 }
 
-// rowChunk is how many rows stand together.
+// rowChunk is the number of rows in a block.
 const rowChunk = 16 << 10
 
 // rowList is a list that grows without being copied; rows never move.

@@ -14,7 +14,7 @@ type groupFold struct {
 	classic []GroupMember
 }
 
-// memberFold is a member's state: each part stands under a key of its own.
+// memberFold is a member's state, joined from records with different keys.
 type memberFold struct {
 	GroupMember
 	known bool // its metadata are there
@@ -143,8 +143,8 @@ func (f *groupFold) finish() *GroupState {
 	return o
 }
 
-// AllPositions are the newest commits of all groups, as of AsOf and by the copies whose
-// word counts, by cluster, group, topic and partition. Deleted ones are among them.
+// AllPositions are the newest commits of all groups, as of AsOf and by the authoritative copies, by
+// cluster, group, topic and partition. Deleted ones are among them.
 func (g *Groups) AllPositions() []Commit {
 	s := g.store
 	out := make([]Commit, 0, len(s.positions))
@@ -154,9 +154,9 @@ func (g *Groups) AllPositions() []Commit {
 	return out
 }
 
-// PendingCommits are those in transactions that have no marker as of AsOf, by the copies
-// whose word counts: read_committed or not, they are no positions yet. Until the marker
-// comes, a consumer that asks for the group's offset is told to wait (UNSTABLE_OFFSET_COMMIT).
+// PendingCommits are those in transactions that have no marker as of AsOf, by the authoritative copies:
+// read_committed or not, they are no positions yet. Until the marker comes, a consumer that asks for the
+// group's offset is told to wait (UNSTABLE_OFFSET_COMMIT).
 func (g *Groups) PendingCommits() []Commit {
 	var out []Commit
 	for i := range g.store.pending {

@@ -23,7 +23,7 @@ type InternalTopic struct {
 	// Undecoded counts records whose key or value is not decoded, by reason; at most 100
 	// reasons, copies counted apart.
 	Undecoded []Undecoded
-	// Errors are failed reads: what such a copy would have said is not known.
+	// Errors are failed reads.
 	Errors []logdir.PathError
 }
 
@@ -34,16 +34,15 @@ type Undecoded struct {
 	First  RecordRef
 }
 
-// InternalPartition is a partition of an internal topic and the copy whose word counts.
+// InternalPartition is a partition of an internal topic and the authoritative copy.
 type InternalPartition struct {
 	Cluster *model.Cluster
 	Topic   internaltopic.Topic
 	Number  int32
 	TopicID string // "" unknown
 	Ruling  model.Ruling
-	// From is the copy that says what holds now (positions, states): the ruling leader's,
-	// else the longest live one, else the longest of all. Every copy is evidence of what once
-	// was. nil if none could be read.
+	// From is the copy that says what holds now (positions, states): the leader's, else the longest live one,
+	// else the longest of all. Every copy is evidence of what once was. nil if none could be read.
 	From *InternalCopy
 	// Why says why From was taken.
 	Why    string
@@ -127,8 +126,8 @@ const maxReasons = 100
 func (r *internalReader) read(ctx context.Context) InternalTopic {
 	r.out.Topic = r.topic
 	r.undecoded = map[string]*Undecoded{}
-	// The topic's own partitions are judged like any other, to know who rules, but without a
-	// look at the files beside the logs.
+	// The topic's own partitions are judged like any other, to know the leader, but without a look at the
+	// files beside the logs.
 	sub := &model.Inputs{Clusters: r.Inputs.Clusters, Options: &model.Options{
 		Background: r.Inputs.Options.Background, Leaders: r.Inputs.Options.Leaders, MinISR: r.Inputs.Options.MinISR,
 		Match: func(topic string, _ int32) bool { return topic == r.topic.String() }}}
@@ -172,7 +171,7 @@ func (r *internalReader) read(ctx context.Context) InternalTopic {
 	return r.out
 }
 
-// partition reads the copies of one partition, the one whose word counts first.
+// partition reads the copies of one partition, the authoritative copy first.
 func (r *internalReader) partition(ctx context.Context, sub *model.Inputs, g *reader.PartitionDirs) *InternalPartition {
 	judged := r.Judge(ctx, *sub.Options, g)
 	p := &InternalPartition{Cluster: g.Cluster, Topic: r.topic, Number: g.Number, TopicID: judged.TopicID, Ruling: judged.Ruling, Story: judged}
@@ -221,7 +220,7 @@ func (r *internalReader) partition(ctx context.Context, sub *model.Inputs, g *re
 	return p
 }
 
-// choose finds the copy whose word counts, and says why.
+// choose finds the authoritative copy, and says why.
 func (p *InternalPartition) choose(judged *model.Partition) *model.Copy {
 	r := &judged.Ruling
 	if r.Judged && r.LeaderCopy != nil {

@@ -14,9 +14,8 @@ import (
 // maxLogged bounds how many transactions of __transaction_state are kept.
 const maxLogged = 500_000
 
-// LoggedTransaction is one transaction of a transactional id, as the records of
-// __transaction_state tell it in one copy. After compaction only its last record may be
-// left: then Partitions is empty, and was perhaps not.
+// LoggedTransaction is one transaction in one copy of __transaction_state. After compaction only its last
+// record may be left, and Partitions is then empty.
 type LoggedTransaction struct {
 	TransactionalID string // raw
 	ProducerID      int64
@@ -59,8 +58,7 @@ func (t *LoggedTransaction) Has(topic string, partition int32) bool {
 // TransactionLog is all that __transaction_state says.
 type TransactionLog struct {
 	InternalTopic
-	// Transactions by transactional id, then in the order of their records; what several
-	// copies tell alike comes once. Ids without any transaction yet (Empty) are among them.
+	// Transactions are sorted by id and record, without duplicates. Ids in state Empty are included.
 	Transactions []LoggedTransaction
 	// Dropped counts transactions beyond 500,000, the oldest of their id first.
 	Dropped int64
@@ -117,8 +115,7 @@ type transactionCollector struct {
 
 func (c *transactionCollector) marker(int64, bool, int64, int64) {}
 
-// record goes on with the newest transaction of an id, or begins one: at an Ongoing state
-// with another start, or when the newest is complete.
+// record updates the newest transaction of an id, or begins a new one.
 func (c *transactionCollector) record(r *internalRecord) {
 	t, ok := r.Transaction()
 	if !ok {
@@ -198,7 +195,7 @@ func (c *transactionCollector) end() {
 	c.b.l.Transactions = append(c.b.l.Transactions, c.list...)
 }
 
-// finish sorts, and leaves out what several copies tell alike.
+// finish sorts the transactions and removes duplicates.
 func (b *transactionBuilder) finish() {
 	l := b.l
 	slices.SortStableFunc(l.Transactions, func(a, b LoggedTransaction) int {

@@ -12,7 +12,7 @@ import (
 	"kafsck/internaltopic"
 )
 
-// GroupPosition is where a group stands in a partition, and what it finds there.
+// GroupPosition is a group's position in a partition, and what it finds there.
 type GroupPosition struct {
 	Commit
 	Meeting Meeting
@@ -105,7 +105,7 @@ func (v *GroupView) count(is func(m *Meeting) bool) int {
 	return n
 }
 
-// Harmed counts positions that the group cannot simply go on from.
+// Harmed counts the positions at which the group is reset or misses records.
 func (v *GroupView) Harmed() int { return v.count((*Meeting).Harmful) }
 
 // Live counts positions that are not deleted.
@@ -247,7 +247,7 @@ func (s *commitStore) compareViews(a, b *GroupView) int {
 	return strings.Compare(a.Group, b.Group)
 }
 
-// newestMs is the newest timestamp in the copy that says where r stands.
+// newestMs is the newest timestamp in the authoritative copy of r's partition.
 func (g *Groups) newestMs(r *commitRow) int64 {
 	cl, n := g.store.clusters[g.store.keys[r.key].cluster], g.store.files[r.file].partition
 	for _, p := range g.Partitions {
@@ -298,9 +298,8 @@ func (vs GroupViews) Meet(p *model.Partition) {
 // defaultOffsetsPartitions is Kafka's default of offsets.topic.num.partitions.
 const defaultOffsetsPartitions = 50
 
-// HomeOf is the partition of __consumer_offsets in which a group of the cluster lives, and
-// how many partitions that follows from: the metadata's number, or the default of 50 if all
-// groups that were found fit it. known is false where neither tells.
+// HomeOf returns a group's partition of __consumer_offsets and the partition count: that in the metadata,
+// or the default of 50 if all groups fit it. known is false otherwise.
 func (g *Groups) HomeOf(cl *model.Cluster, group string) (partition, of int32, known bool) {
 	of = g.Total(cl)
 	if of == 0 {

@@ -84,10 +84,9 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 	return f
 }
 
-// closedCleanly reports whether a broker closed the log in order: it left its marker, or had flushed all, or
-// the index of the active segment has been trimmed to its entries, which a running broker keeps at
-// segment.index.bytes (AbstractIndex.close). What a kill cut off goes on when the broker runs again,
-// and a copy of it that lost its file times looks as if nothing had come for long: no alarm.
+// closedCleanly reports whether the broker left a shutdown marker, flushed everything, or trimmed the
+// active index (AbstractIndex.close). After a kill, an open transaction continues at the next start, and
+// only looks old if the copy lost its file times.
 func closedCleanly(l *replica.Log) bool {
 	if l.Partition.LogDir.CleanShutdown || l.RecoveryPoint != nil && *l.RecoveryPoint >= l.LogEndOffset {
 		return true

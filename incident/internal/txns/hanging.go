@@ -17,8 +17,8 @@ type hanging struct {
 	coordinator *topics.Coordinator
 }
 
-// all judges the open transactions of every copy. The ruling leader's log says what holds,
-// else the longest one among the live replicas; a shorter one may merely be behind it.
+// all judges the open transactions of every copy. The leader's log says what holds, else the longest one
+// among the live replicas; a shorter one may merely be behind it.
 func (j *hanging) all(copies []CopyTransactions) {
 	var ref *CopyTransactions
 	for i := range copies {
@@ -92,8 +92,8 @@ func copiedMs(c *model.Copy) int64 {
 	return ms
 }
 
-// judge decides whether an open transaction hangs. The coordinator's word goes before what
-// the log itself shows, that before clocks, and brokers' clocks before those of producers.
+// judge decides whether an open transaction hangs. It uses the coordinator's state first, then the log,
+// then brokers' clocks, then producers' clocks.
 func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	x.Uncertain = j.uncertain(c, x)
 	limit := (j.opt.MaxTimeout + abortGrace).Milliseconds()

@@ -11,8 +11,8 @@ import (
 	"kafsck/replica"
 )
 
-// TransactionJudge tells the transactions of one partition after the other. It reads
-// __transaction_state of all inputs once, and only if a transaction is open somewhere.
+// TransactionJudge judges the transactions of partitions. It reads __transaction_state once, and only if a
+// transaction is open.
 type TransactionJudge struct {
 	source       *topics.Source
 	opt          TransactionOptions
@@ -36,8 +36,7 @@ func (j *TransactionJudge) TransactionalID(ctx context.Context, p *model.Partiti
 	return j.coordinators.Of(ctx, j.source, p.Cluster).TransactionalID(producer)
 }
 
-// Judge tells the transactions of a partition. Live replicas with transactions that are not
-// equal are read once more to compare their markers. Failed reads are told in Errors.
+// Judge returns the transactions of a partition. Replicas that differ are read again to compare markers.
 func (j *TransactionJudge) Judge(ctx context.Context, p *model.Partition) *Transactions {
 	out := collect(p)
 	if out.Any() {

@@ -82,8 +82,7 @@ func (t *Transactions) compareMarkers(ctx context.Context) {
 	}
 }
 
-// ended settles what the side's current transaction says of a marker that it lacks: if it
-// began with the other's records, those ended with it.
+// ended records a missing marker if the side's current transaction includes the records that it had ended.
 func (t *Transactions) ended(s *markerSide) {
 	l, ok := s.lacks[s.cur.ProducerID]
 	if !ok {
@@ -110,9 +109,8 @@ type lack struct {
 	has *model.Copy
 }
 
-// sameAs reports whether another replica's transaction began with the same records: a fork
-// has others at these offsets. The cleaner may have removed the first ones of either. Where
-// bytes cannot be read the marker is damaged, not missing: check tells of that.
+// sameAs reports whether another replica's transaction began with the same records, allowing for
+// compaction. A marker in unreadable bytes is damaged, not missing, and check reports it.
 func (l *lack) sameAs(x *replica.Transaction) bool {
 	switch {
 	case x.Damaged:
@@ -136,8 +134,7 @@ type markerSide struct {
 	lacks map[int64]lack // by producer id
 }
 
-// next takes the next finished transaction. Markers whose offsets step back end the walk of
-// this replica: check tells of such a log.
+// next takes the next finished transaction. It stops at offsets that run backwards, which check reports.
 func (s *markerSide) next() {
 	x, err, ok := s.pull()
 	s.have = ok && err == nil && x.Marker >= s.last && x.Marker >= 0

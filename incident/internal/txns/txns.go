@@ -24,7 +24,7 @@ const abortGrace = time.Minute
 // (transactional.id.expiration.ms).
 const fileTimes = 7 * 24 * time.Hour
 
-// TransactionOptions steer the judgement of open transactions.
+// TransactionOptions control how open transactions are judged.
 type TransactionOptions struct {
 	// MaxTimeout is transaction.max.timeout.ms of the brokers; 0: the default.
 	MaxTimeout time.Duration
@@ -42,8 +42,7 @@ type Transactions struct {
 	MissingCount int
 	// Contrary are offsets where two live replicas hold different markers.
 	Contrary []ContraryMarker
-	// CoordinatorUnknown says why the coordinator's word is not known, "" if it is: an open
-	// transaction then cannot be told from a hanging one by the coordinator.
+	// CoordinatorUnknown says why the coordinator's state is unknown; "" if it is known.
 	CoordinatorUnknown string
 	Errors             []logdir.PathError
 }
@@ -64,8 +63,8 @@ type CopyTransactions struct {
 // OpenTransaction is a transaction without a marker in a copy.
 type OpenTransaction struct {
 	replica.Transaction
-	// Hanging: nothing that is known will end it. Basis and Why say how that is known; Why
-	// also says why an open one is none, as far as that can be told.
+	// Hanging: nothing that is known will end it. Basis and Why say how that is known; Why also says why an
+	// open one is none, as far as that can be determined.
 	Hanging bool
 	Basis   HangingBasis
 	Why     string
@@ -152,8 +151,8 @@ func AbortCommand(p *model.Partition, x *OpenTransaction) []string {
 	return append(abortPrefix(p), "--start-offset", fmt.Sprint(x.First))
 }
 
-// AbortCommandBefore30 is the form for older brokers, which do not tell of their producers.
-// A producer without a marker yet has no coordinator epoch: 0 is at most any leader's.
+// AbortCommandBefore30 is the form for older brokers, which cannot look up the producer. A producer
+// without a marker has no coordinator epoch yet, and 0 is at most any leader's.
 func AbortCommandBefore30(p *model.Partition, x *OpenTransaction) []string {
 	return append(abortPrefix(p), "--producer-id", fmt.Sprint(x.ProducerID), "--producer-epoch", fmt.Sprint(x.ProducerEpoch),
 		"--coordinator-epoch", fmt.Sprint(max(x.CoordinatorEpoch, 0)))
