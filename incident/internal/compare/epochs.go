@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/replica"
@@ -75,7 +76,7 @@ func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica
 		if o == c || !o.Readable() {
 			continue
 		}
-		for b, err := range o.Log.Blocks(r.Base, r.Base+1) {
+		for b, err := range o.Content().Blocks(r.Base, r.Base+1) {
 			if err != nil || b.SameRecords(&r.Block) && b.Epoch == r.Epoch {
 				return nil, err
 			}
@@ -88,7 +89,7 @@ func flippedAtEdge(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica
 // have the same epoch, are right as well.
 func checkRun(p *model.Partition, c *model.Copy, r *replica.Run) ([]replica.Doubt, error) {
 	var out []replica.Doubt
-	for b, err := range c.Log.Blocks(r.Base, r.End) {
+	for b, err := range c.Content().Blocks(r.Base, r.End) {
 		if err != nil {
 			return nil, err
 		}
@@ -117,7 +118,7 @@ func confirmSuspects(p *model.Partition, c *model.Copy) ([]replica.Doubt, error)
 		if a.Kind != replica.EpochOutOfLine {
 			continue
 		}
-		for b, err := range c.Log.Blocks(a.From, a.From+1) {
+		for b, err := range c.Content().Blocks(a.From, a.From+1) {
 			if err != nil {
 				return nil, err
 			}
@@ -131,7 +132,7 @@ func confirmSuspects(p *model.Partition, c *model.Copy) ([]replica.Doubt, error)
 			}
 			real := known && says == b.WrittenEpoch
 			if !known {
-				if real, err = epochResumes(c.Log, &b, a.Epoch); err != nil {
+				if real, err = epochResumes(c.Content(), &b, a.Epoch); err != nil {
 					return nil, err
 				}
 			}
@@ -145,7 +146,7 @@ func confirmSuspects(p *model.Partition, c *model.Copy) ([]replica.Doubt, error)
 
 // epochResumes reports whether a higher epoch comes back after one batch of the lower one, and
 // stays.
-func epochResumes(l *replica.Log, b *replica.Block, lower int32) (bool, error) {
+func epochResumes(l diff.Content, b *replica.Block, lower int32) (bool, error) {
 	if b.WrittenEpoch <= lower {
 		return false, nil
 	}
@@ -218,7 +219,7 @@ func epochByCopies(copies []*model.Copy, c *model.Copy, r *replica.Run, batch *r
 			continue
 		}
 		held := false
-		for b, err := range o.Log.Blocks(batch.Base, batch.Base+1) {
+		for b, err := range o.Content().Blocks(batch.Base, batch.Base+1) {
 			if err != nil {
 				return 0, false, err
 			}

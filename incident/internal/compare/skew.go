@@ -49,7 +49,7 @@ func nextWriteMs(inc *model.Inputs, p *model.Partition, c *model.Copy) int64 {
 		if !c.Hot() || inc.Options.FilesOnly || other.Log.LogEndOffset <= end {
 			continue
 		}
-		for b, err := range other.Log.Blocks(end, end+1) {
+		for b, err := range other.Content().Blocks(end, end+1) {
 			if err == nil && b.Whole() { // after a failed read the earlier time stands, which is the cautious one
 				return max(ms, b.MaxTimestamp)
 			}
@@ -121,7 +121,7 @@ func writtenAfterMetadata(log, holder *model.Copy, from, to int64) (bool, error)
 		return false, nil
 	}
 	newest := log.Log.LatestEpoch()
-	for b, err := range holder.Log.Blocks(from, to) {
+	for b, err := range holder.Content().Blocks(from, to) {
 		if err != nil {
 			return false, err
 		}

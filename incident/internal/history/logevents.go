@@ -82,7 +82,7 @@ func (t *Timeline) writesOf(p *model.Partition, c *model.Copy) ([]TimelineEvent,
 			kind, says string
 			at         int64
 		}{{TimeFirstWrite, "first batch", r.From}, {TimeLastWrite, "last batch", r.To - 1}} {
-			for b, err := range c.Log.Blocks(end.at, end.at+1) {
+			for b, err := range c.Content().Blocks(end.at, end.at+1) {
 				if err != nil {
 					return out, err
 				}
@@ -141,7 +141,7 @@ func (t *Timeline) holes(p *model.Partition, c *model.Copy) error {
 		e.Partition, e.TopicID, e.From, e.To, e.rank = p.Name, p.TopicID, a.From, a.To, rankBatch
 		e.Brokers, e.Source = []model.BrokerRef{c.Broker}, c.Dir
 		e.Says = fmt.Sprintf("offsets %s are missing on broker %s; the time is that of the batch behind them", words.Span(a.From, a.To), c.Broker.Name)
-		for b, err := range c.Log.Blocks(a.To, a.To+1) {
+		for b, err := range c.Content().Blocks(a.To, a.To+1) {
 			if err != nil {
 				return err
 			}

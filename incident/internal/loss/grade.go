@@ -32,7 +32,7 @@ func (g *grader) grade(x part) ([]model.Loss, error) {
 	brokers := brokersOf(x.copies)
 	var out []model.Loss
 	var causeEpoch int32
-	for b, err := range holder.Log.Blocks(x.From, x.To) {
+	for b, err := range holder.Content().Blocks(x.From, x.To) {
 		if err != nil {
 			return nil, err
 		}

@@ -17,7 +17,7 @@ const maxMends = 256
 // findRepairSources finds for losses of a log that is damaged, or cut by its start at damage, the replicas that
 // have what it lacks: those from which a repair takes it, so that nothing is lost.
 func findRepairSources(p *model.Partition, leader *model.Copy, losses []model.Loss) error {
-	cut := leader.Override != nil
+	cut := leader.Clipped
 	own := leader
 	if cut {
 		i := slices.IndexFunc(p.Copies, func(c *model.Copy) bool { return c.Index == leader.Index })
@@ -66,7 +66,7 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) ([]model.B
 		bytes int64
 		open  bool
 	)
-	for b, err := range c.Log.Blocks(from, c.Log.LogEndOffset) {
+	for b, err := range c.Content().Blocks(from, c.Log.LogEndOffset) {
 		if err != nil {
 			return nil, err
 		}
@@ -116,7 +116,7 @@ func wholeBefore(c *model.Copy, at int64) (int64, error) {
 		}
 		found := int64(-1)
 		whole := false
-		for b, err := range c.Log.Blocks(at-1, at) {
+		for b, err := range c.Content().Blocks(at-1, at) {
 			if err != nil {
 				return -1, err
 			}
@@ -143,7 +143,7 @@ func enclosing(p *model.Partition, c *model.Copy, prev, next *replica.Block) (ou
 		}
 		at, epoch, met := prev.Base, prev.Epoch, false
 		same := false
-		for b, err := range o.Log.Blocks(prev.Base, next.Base+1) {
+		for b, err := range o.Content().Blocks(prev.Base, next.Base+1) {
 			if err != nil {
 				return nil, err
 			}

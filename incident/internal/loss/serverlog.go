@@ -147,7 +147,7 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32) ([]replica.Span, 
 // epochs these may be the very records.
 func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]replica.Span, error) {
 	at := t.lines[len(t.lines)-1].TimeMs
-	for b, err := range leader.Log.Blocks(list[0].From, list[0].To) {
+	for b, err := range leader.Content().Blocks(list[0].From, list[0].To) {
 		if err != nil {
 			return nil, err
 		}

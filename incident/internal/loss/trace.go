@@ -48,7 +48,7 @@ func (j *Finder) findTraces(leader *model.Copy) ([]model.Loss, error) {
 // transactionsNear reports whether a log has transactional batches around an offset.
 func transactionsNear(c *model.Copy, offset int64) (bool, error) {
 	const reach = 1000
-	for b, err := range c.Log.Blocks(min(offset, c.Log.LogEndOffset)-reach, offset+reach) {
+	for b, err := range c.Content().Blocks(min(offset, c.Log.LogEndOffset)-reach, offset+reach) {
 		if err != nil || b.Whole() && !b.Legacy && b.Attributes.Transactional() {
 			return err == nil, err
 		}
@@ -134,7 +134,7 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 		return nil, nil
 	}
 	var out []model.Loss
-	for b, err := range leader.Log.Blocks(leader.Log.LogStartOffset, math.MaxInt64) {
+	for b, err := range leader.Content().Blocks(leader.Log.LogStartOffset, math.MaxInt64) {
 		if err != nil {
 			return nil, err
 		}
@@ -204,7 +204,7 @@ func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 // this shows on a compacted topic, too: bytes of a batch are there. Where no batch follows, nothing there
 // can have superseded its records; where some do, nobody knows.
 func tornEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
-	tears, err := leader.Log.Tears()
+	tears, err := leader.Log.TearsIn(leader.Content().Blocks)
 	if err != nil {
 		return nil, err
 	}
@@ -258,7 +258,7 @@ func heldNowhere(p *model.Partition, leader *model.Copy, s replica.Span) ([]repl
 		if c == leader || !c.Readable() {
 			continue
 		}
-		for b, err := range c.Log.Blocks(s.From, s.To) {
+		for b, err := range c.Content().Blocks(s.From, s.To) {
 			if err != nil {
 				return nil, err
 			}

@@ -1,17 +1,20 @@
 package loss
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
+	"kafsck/batch"
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internaltopic"
 	"kafsck/replica"
+	"kafsck/segment"
 )
 
 // inTransaction is a run of lost records of one copy that one producer wrote with one epoch in
@@ -22,8 +25,9 @@ type inTransaction struct {
 	epoch    int16
 	firstMs  int64 // timestamps of its batches, ms, the producer's clock; -1 none
 	lastMs   int64
-	// How the copy says that the transaction ended; Marker -1: not.
-	end replica.Transaction
+	// marker is the offset at which the transaction ends in this copy, or -1.
+	marker, markerMs int64
+	committed        bool
 }
 
 // transactionWitness finds the lost records of each holder that belong to a transaction which
@@ -65,7 +69,7 @@ func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.G
 func (j *Finder) transactionRuns(h *model.Copy, gone []diff.Gone) ([]inTransaction, error) {
 	var runs []inTransaction
 	for _, g := range gone {
-		for b, err := range h.Log.Blocks(g.From, g.To) {
+		for b, err := range h.Content().Blocks(g.From, g.To) {
 			if err != nil {
 				return nil, err
 			}
@@ -79,30 +83,43 @@ func (j *Finder) transactionRuns(h *model.Copy, gone []diff.Gone) ([]inTransacti
 				}
 			}
 			runs = append(runs, inTransaction{span: replica.Span{From: b.Base, To: b.Next()}, producer: b.ProducerID, epoch: b.ProducerEpoch,
-				firstMs: b.MaxTimestamp, lastMs: b.MaxTimestamp, end: replica.Transaction{Marker: -1}})
+				firstMs: b.MaxTimestamp, lastMs: b.MaxTimestamp, marker: -1})
 		}
 	}
 	if len(runs) == 0 {
 		return nil, nil
 	}
-	byProducer := map[int64][]*inTransaction{}
-	for i := range runs {
-		byProducer[runs[i].producer] = append(byProducer[runs[i].producer], &runs[i])
-	}
-	for t, err := range h.Log.Transactions(j.ctx) {
-		if err != nil {
-			return nil, err
+	return runs, findMarkers(h.Content(), runs)
+}
+
+// findMarkers ends each run with the next marker of its producer. runs are in offset order.
+func findMarkers(c diff.Content, runs []inTransaction) error {
+	open, d := map[int64][]*inTransaction{}, new(batch.Decompressor)
+	for b, err := range c.Blocks(runs[0].span.From, math.MaxInt64) {
+		if err != nil || len(runs) == 0 && len(open) == 0 {
+			return err
 		}
-		list := byProducer[t.ProducerID]
-		if t.Marker < 0 || t.First < 0 || t.Damaged || len(list) == 0 {
+		for ; len(runs) > 0 && runs[0].span.From <= b.Base; runs = runs[1:] {
+			open[runs[0].producer] = append(open[runs[0].producer], &runs[0])
+		}
+		if !b.Whole() {
+			clear(open) // it may have been any producer's marker
+		}
+		if !b.Control() || len(open[b.ProducerID]) == 0 {
 			continue
 		}
-		at, _ := slices.BinarySearchFunc(list, t.First, func(x *inTransaction, o int64) int { return cmp.Compare(x.span.From, o) })
-		for ; at < len(list) && list[at].span.From <= t.Last; at++ {
-			list[at].end = t
+		for r, err := range c.Records(&b, d) {
+			if _, failed := errors.AsType[*segment.ReadError](err); failed || errors.Is(err, diff.ErrNoRecords) {
+				return err
+			}
+			marker, err := batch.ParseControl(r.Key, r.Value)
+			for _, x := range open[b.ProducerID] {
+				x.marker, x.markerMs, x.committed = b.Base, b.MaxTimestamp, err == nil && marker.Type == batch.ControlCommit
+			}
+			delete(open, b.ProducerID)
 		}
 	}
-	return runs, nil
+	return nil
 }
 
 // loggedOf are the transactions of a producer id in __transaction_state.
@@ -129,7 +146,7 @@ func (j *Finder) loggedOf(producer int64) []topics.LoggedTransaction {
 // The marker has a broker's clock and takes precedence. The state's UpdateMs is set before the markers are
 // sent (TransactionMetadata.prepareComplete).
 func (j *Finder) completeCommit(x *inTransaction) (t topics.LoggedTransaction, how string, ok bool) {
-	if x.end.Marker >= 0 && x.end.State != replica.TransactionCommitted {
+	if x.marker >= 0 && !x.committed {
 		return t, "", false
 	}
 	for _, t := range j.loggedOf(x.producer) {
@@ -141,9 +158,9 @@ func (j *Finder) completeCommit(x *inTransaction) (t topics.LoggedTransaction, h
 			return t, "by its producer epoch, which no other transaction has", true
 		case x.epoch != t.ProducerEpoch || t.FirstEpoch != x.epoch || t.StartMs < 0:
 			continue
-		case x.end.Marker >= 0:
-			if t.StartMs <= x.end.MarkerMs && x.end.MarkerMs <= t.Last.TimeMs {
-				return t, fmt.Sprintf("by the time of the marker behind them, offset %d", x.end.Marker), true
+		case x.marker >= 0:
+			if t.StartMs <= x.markerMs && x.markerMs <= t.Last.TimeMs {
+				return t, fmt.Sprintf("by the time of the marker behind them, offset %d", x.marker), true
 			}
 		case t.StartMs <= x.firstMs && x.lastMs <= t.UpdateMs:
 			return t, fmt.Sprintf("by the records' own times, %s, which are the producer's clock", time.UnixMilli(x.firstMs).UTC().Format("2006-01-02 15:04:05.000Z")), true

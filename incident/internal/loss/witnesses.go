@@ -75,7 +75,7 @@ func anyGone(gone map[int][]diff.Gone) bool {
 // any.
 func gapBelowWatermark(p *model.Partition, leader *model.Copy, holders []*model.Copy, gone map[int][]diff.Gone) commitment.Witness {
 	l := leader.Log
-	if leader.State != replica.Live || leader.Override != nil || l.HighWatermark == nil || len(l.Checkpoint) == 0 {
+	if leader.State != replica.Live || leader.Clipped || l.HighWatermark == nil || len(l.Checkpoint) == 0 {
 		return nil
 	}
 	var gaps []commitment.EpochSpan
@@ -248,7 +248,7 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 		if len(gone[h.Index]) == 0 {
 			continue
 		}
-		for b, err := range h.Log.Blocks(gone[h.Index][0].From, math.MaxInt64) {
+		for b, err := range h.Content().Blocks(gone[h.Index][0].From, math.MaxInt64) {
 			if err != nil {
 				return nil, err
 			}

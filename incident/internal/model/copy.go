@@ -47,6 +47,8 @@ type Copy struct {
 	End  LogEnd
 	// Override replaces Log as the source of batches and records; nil for a log on disk.
 	Override diff.Content
+	// Clipped marks the predicted state of a log whose start truncates it.
+	Clipped bool
 }
 
 // Extent is how much of a log was read.

@@ -156,7 +156,7 @@ func (p *Partition) epochsOf(c *Copy, changes []kraft.Change) (CopyEpochs, error
 			}
 		}
 	}
-	for b, err := range l.Blocks(math.MinInt64, math.MaxInt64) {
+	for b, err := range c.Content().Blocks(math.MinInt64, math.MaxInt64) {
 		if err != nil {
 			return out, err
 		}

@@ -162,7 +162,7 @@ func LossesWith(losses []Loss, c *Copy, spans []replica.Span) ([]GoneRecords, er
 // CountRecords counts the records of a copy in a span.
 func CountRecords(c *Copy, s replica.Span) (int64, error) {
 	var n int64
-	for b, err := range c.Log.Blocks(s.From, s.To) {
+	for b, err := range c.Content().Blocks(s.From, s.To) {
 		if err != nil {
 			return 0, err
 		}
@@ -201,7 +201,7 @@ func DroppedOffsets(c *Copy, mine broker.State, t broker.Truncation) ([]replica.
 	case t.To >= mine.LogEnd:
 		return nil, nil
 	default:
-		for b, err := range c.Log.Blocks(t.To, t.To+1) {
+		for b, err := range c.Content().Blocks(t.To, t.To+1) {
 			if err != nil {
 				return nil, err
 			}

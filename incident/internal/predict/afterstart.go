@@ -141,7 +141,7 @@ func belowWatermark(inc *model.Inputs, p *model.Partition, me *model.Copy, ps *m
 // the topic is not compacted.
 func intactOver(p *model.Partition, c *model.Copy, s replica.Span) (bool, error) {
 	next := s.From
-	for b, err := range c.Log.Blocks(s.From, s.To) {
+	for b, err := range c.Content().Blocks(s.From, s.To) {
 		switch {
 		case err != nil:
 			return false, err

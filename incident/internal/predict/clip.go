@@ -12,31 +12,32 @@ import (
 
 // clipped is a log as its broker's start leaves it: without what lies at or above end.
 type clipped struct {
-	diff.LogContent
+	diff.Content
 	end int64
 }
 
-// clip makes a copy out of c that ends at end, for lossesUnder: c itself then is one of the
+// clip makes a copy out of c that ends at end, for Finder.Under: c itself then is one of the
 // holders of what was cut off. Its log has the facts alone; blocks come by way of Content.
 func clip(c *model.Copy, end int64) *model.Copy {
 	l := c.Log
 	short := &replica.Log{Source: l.Source, LogStartOffset: min(l.LogStartOffset, end), LogStartSource: l.LogStartSource, LogEndOffset: end,
 		HighWatermark: l.HighWatermark, HighWatermarkFile: l.HighWatermarkFile, RecoveryPoint: l.RecoveryPoint,
 		Checkpoint: epoch.Cache(l.Checkpoint).TruncateFromEnd(end), Loaded: l.Loaded.TruncateFromEnd(end), HasLegacy: l.HasLegacy, EpochStarted: l.EpochStarted}
-	for _, r := range l.Lineage {
-		if r.From < end {
-			short.Lineage = append(short.Lineage, epoch.Range{Epoch: r.Epoch, From: r.From, To: min(r.To, end)})
-		}
-	}
-	return &model.Copy{Index: c.Index, Broker: c.Broker, State: c.State, Dir: c.Dir, Log: short, Disk: c.Disk, Override: &clipped{diff.LogContent{Log: l}, end}}
+	content := &clipped{c.Content(), end}
+	short.Lineage = content.Lineage()
+	return &model.Copy{Index: c.Index, Broker: c.Broker, State: c.State, Dir: c.Dir, Log: short, Disk: c.Disk, Clipped: true, Override: content}
 }
 
 // Bounds implements diff.Content.
-func (c *clipped) Bounds() (start, end int64) { return min(c.Log.LogStartOffset, c.end), c.end }
+func (c *clipped) Bounds() (start, end int64) {
+	start, _ = c.Content.Bounds()
+	return min(start, c.end), c.end
+}
 
 // Differing implements diff.Content: all that was cut off differs.
 func (c *clipped) Differing(o diff.Content) []replica.Span {
-	spans := append(c.LogContent.Differing(o), replica.Span{From: c.end, To: max(c.Log.LogEndOffset, c.end+1)})
+	_, end := c.Content.Bounds()
+	spans := append(c.Content.Differing(o), replica.Span{From: c.end, To: max(end, c.end+1)})
 	slices.SortFunc(spans, func(a, b replica.Span) int { return int(min(max(a.From-b.From, -1), 1)) })
 	var out []replica.Span
 	for _, s := range spans {
@@ -55,7 +56,7 @@ func (c *clipped) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
 		if from >= c.end {
 			return
 		}
-		for b, err := range c.Log.Blocks(from, min(to, c.end)) {
+		for b, err := range c.Content.Blocks(from, min(to, c.end)) {
 			if err == nil && b.Next() > c.end {
 				continue // a batch is cut as a whole
 			}
@@ -69,7 +70,7 @@ func (c *clipped) Blocks(from, to int64) iter.Seq2[replica.Block, error] {
 // Lineage implements diff.Content.
 func (c *clipped) Lineage() epoch.Lineage {
 	var out epoch.Lineage
-	for _, r := range c.Log.Lineage {
+	for _, r := range c.Content.Lineage() {
 		if r.From < c.end {
 			r.To = min(r.To, c.end)
 			out = append(out, r)
@@ -79,4 +80,4 @@ func (c *clipped) Lineage() epoch.Lineage {
 }
 
 // Cache implements diff.Content.
-func (c *clipped) Cache() epoch.Cache { return c.Log.Loaded.TruncateFromEnd(c.end) }
+func (c *clipped) Cache() epoch.Cache { return c.Content.Cache().TruncateFromEnd(c.end) }

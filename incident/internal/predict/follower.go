@@ -89,12 +89,11 @@ func (w *leaderPrediction) remainingDifferences(leader, follower *model.Copy, to
 
 // measure counts what a follower drops and fetches.
 func (w *leaderPrediction) measure(leader *model.Copy, end int64, f *model.FollowerFate) (err error) {
-	own, from := f.Copy.Log, f.To
-	holder := own
+	holder, from := f.Copy, f.To
 	if f.Rebuild {
-		from, holder = own.LogStartOffset, leader.Log
+		from, holder = f.Copy.Log.LogStartOffset, leader
 	}
-	for b, err := range holder.Blocks(f.To, f.To+1) {
+	for b, err := range holder.Content().Blocks(f.To, f.To+1) {
 		if err != nil {
 			return err
 		}
@@ -124,7 +123,7 @@ func (w *leaderPrediction) measure(leader *model.Copy, end int64, f *model.Follo
 		}
 	}
 	if !f.Stuck {
-		f.FetchBytes, err = bytesBetween(leader.Log, f.To, end)
+		f.FetchBytes, err = bytesBetween(leader, f.To, end)
 	}
 	return err
 }
@@ -146,7 +145,7 @@ func leaveHole(f *model.FollowerFate) {
 // batches there.
 func recordsAndBytes(c *model.Copy, spans []replica.Span) (records, bytes int64, err error) {
 	for _, s := range spans {
-		for b, err := range c.Log.Blocks(s.From, s.To) {
+		for b, err := range c.Content().Blocks(s.From, s.To) {
 			if err != nil {
 				return 0, 0, err
 			}
@@ -166,13 +165,13 @@ func recordsAndBytes(c *model.Copy, spans []replica.Span) (records, bytes int64,
 
 // bytesBetween is the size of the batches that hold an offset in [from, to). Only the first
 // and the last of their segments are read, the others count with their size.
-func bytesBetween(l *replica.Log, from, to int64) (int64, error) {
+func bytesBetween(c *model.Copy, from, to int64) (int64, error) {
 	if from >= to {
 		return 0, nil
 	}
 	var n int64
-	first := -1
-	for b, err := range l.Blocks(from, to) {
+	l, first := c.Log, -1
+	for b, err := range c.Content().Blocks(from, to) {
 		if err != nil {
 			return 0, err
 		}
@@ -196,7 +195,7 @@ func bytesBetween(l *replica.Log, from, to int64) (int64, error) {
 	for _, s := range l.Segments[first+1 : last] {
 		n += max(s.Log.Size, 0)
 	}
-	for b, err := range l.Blocks(l.Segments[last].BaseOffset, to) {
+	for b, err := range c.Content().Blocks(l.Segments[last].BaseOffset, to) {
 		if err != nil {
 			return 0, err
 		}

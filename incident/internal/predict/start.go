@@ -225,7 +225,7 @@ func spansFrom(c *model.Copy, segment int, position int64) ([]replica.Span, erro
 		to = c.Log.Segments[segment+1].BaseOffset
 	}
 	var out []replica.Span
-	for b, err := range c.Log.Blocks(from, max(to, from)) {
+	for b, err := range c.Content().Blocks(from, max(to, from)) {
 		if err != nil {
 			return nil, err
 		}

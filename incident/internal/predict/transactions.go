@@ -8,7 +8,6 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
-	"kafsck/replica"
 )
 
 // maxBroken bounds the broken transactions that are listed.
@@ -29,7 +28,7 @@ func (w *leaderPrediction) findBrokenTransactions(ctx context.Context, out *mode
 		if err != nil {
 			return err
 		}
-		if any, err := markersFrom(h.Log, cut); err != nil || !any {
+		if any, err := markersFrom(h, cut); err != nil || !any {
 			if err != nil {
 				return err
 			}
@@ -88,11 +87,11 @@ func (w *leaderPrediction) forkOffset(c, h *model.Copy) (int64, error) {
 
 // markersFrom reports whether a log has control batches of producers at or above an
 // offset.
-func markersFrom(l *replica.Log, from int64) (bool, error) {
-	if from >= l.LogEndOffset {
+func markersFrom(c *model.Copy, from int64) (bool, error) {
+	if from >= c.Log.LogEndOffset {
 		return false, nil
 	}
-	for b, err := range l.Blocks(from, math.MaxInt64) {
+	for b, err := range c.Content().Blocks(from, math.MaxInt64) {
 		if err != nil {
 			return false, err
 		}
