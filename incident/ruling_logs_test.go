@@ -30,7 +30,7 @@ func TestLeaderByServerLogs(t *testing.T) {
 				if w == nil || w.Leader == nil {
 					continue
 				}
-				if r := &without[part].Ruling; r.Leader != nil || !strings.Contains(r.Why, "by the brokers' text logs the leader was") {
+				if r := &without[part].Ruling; r.Leader != nil || !strings.Contains(r.Why, "according to the server logs the leader was") {
 					t.Errorf("%s %s %s: without times: leader %v, why %q", name, stage, part, r.Leader, r.Why)
 				}
 				if copied[stage] == "" {
@@ -38,7 +38,7 @@ func TestLeaderByServerLogs(t *testing.T) {
 				}
 				p := stories(t, incident.Options{ServerLogs: logs}, copiedAt(t, below(tree, stage), copied[stage]))[part]
 				r := &p.Ruling
-				if r.Leader == nil || r.Leader.ID != *w.Leader || !r.Guess || !strings.Contains(r.Why, "text logs") {
+				if r.Leader == nil || r.Leader.ID != *w.Leader || !r.Guess || !strings.Contains(r.Why, "server logs") {
 					t.Errorf("%s %s %s: leader %v, why %q; want %d", name, stage, part, r.Leader, r.Why, *w.Leader)
 				}
 				for _, l := range w.Losses {

@@ -106,7 +106,7 @@ func setLeader(p *model.Partition, id int32) {
 	for _, c := range p.Live() {
 		if c.Broker.Known && c.Broker.ID == id {
 			if !c.Readable() {
-				r.Judged, r.Reason = false, fmt.Sprintf("the log of the ruling leader, broker %d, could not be read: %v", id, c.Err)
+				r.Judged, r.Reason = false, fmt.Sprintf("the log of the leader, broker %d, could not be read: %v", id, c.Err)
 				return
 			}
 			r.LeaderCopy = c
@@ -147,13 +147,13 @@ func copiedBeforeElection(p *model.Partition, last *kraft.Change) {
 		return
 	}
 	r.Judged = false
-	r.Reason = fmt.Sprintf("broker %d's disk was copied before it was elected for epoch %d: what its log holds now cannot be told", r.Leader.ID, last.LeaderEpoch)
+	r.Reason = fmt.Sprintf("broker %d's disk was copied before it was elected for epoch %d: cannot determine what its log holds now", r.Leader.ID, last.LeaderEpoch)
 }
 
 // WhyStale explains why the metadata cannot be used for this partition.
 func WhyStale(p *model.Partition) string {
 	if last := p.Metadata.Last(); last != nil && last.Uncertain {
-		return "the cluster metadata are damaged or have a gap before their last word on this partition"
+		return "the cluster metadata are damaged or have a gap before their last record about this partition"
 	}
 	if p.Metadata.Last() == nil && p.Metadata.Topic == nil {
 		return "the cluster metadata do not know this topic: they are older than these logs, or another cluster's"

@@ -33,14 +33,14 @@ func leaderByLogs(p *model.Partition, because string) {
 			if c.Broker.Known && c.Broker.ID == last.Leader {
 				ref := c.Broker
 				r.Leader, r.LeaderCopy, r.Guess = &ref, c, true
-				r.Why = fmt.Sprintf("guess (%s): by the brokers' text logs the leader was %s", because, says[0])
+				r.Why = fmt.Sprintf("guess (%s): according to the server logs the leader was %s", because, says[0])
 				return
 			}
 		}
 	}
-	r.Why += "; by the brokers' text logs the leader was " + strings.Join(says, ", then ")
+	r.Why += "; according to the server logs the leader was " + strings.Join(says, ", then ")
 	if len(reported) > 1 {
-		r.Why += ": which of them when the disks were copied, the files' times do not tell"
+		r.Why += ": the file times do not show which of them led when the disks were copied"
 	}
 }
 

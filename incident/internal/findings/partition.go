@@ -236,7 +236,7 @@ func checkDirectories(inc *model.Inputs, p *model.Partition) {
 	}
 	if p.Stale {
 		addFinding(p, "metadata-stale", severity, "", "",
-			fmt.Sprintf("%s: %s (newest epoch in the logs: %d); who rules is a guess", p.Name, compare.WhyStale(p), p.LatestEpoch()), "")
+			fmt.Sprintf("%s: %s (newest epoch in the logs: %d); the leader is a guess", p.Name, compare.WhyStale(p), p.LatestEpoch()), "")
 	}
 	if !p.Ruling.Judged && p.Ruling.Reason != "" && p.Ruling.Leader != nil {
 		if brokersWithData(inc) <= 1 {
@@ -269,7 +269,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	if live == nil && isAssigned(p, c) {
 		addFinding(p, "leftover-directory", finding.Warning, c.Broker.Name, c.Dir,
 			fmt.Sprintf("by the cluster metadata the topic exists and broker %s has a replica of it, and the only directory of it there is a %s one", c.Broker.Name, c.State),
-			"It is all that this broker has of the partition: a start makes an empty directory and fetches anew. Where no other replica reaches as far (kafsck ls, kafsck diff), save what it holds first (kafsck dump --records).")
+			"It is all that this broker has of the partition: a start makes an empty directory and fetches everything again. Where no other replica reaches as far (kafsck ls, kafsck diff), save what it holds first (kafsck dump --records).")
 		addEvidence(p, describeCopy(c))
 		return
 	}

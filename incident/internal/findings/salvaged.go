@@ -45,5 +45,5 @@ func markListedGap(f *finding.Finding, gaps []model.SalvageGap) {
 	}
 	f.Summary += ", " + said
 	f.Listed = true
-	f.Next = "Nothing that kafsck salvage was given has these records: gaps.json beside the directory says what each copy has there. Should another copy turn up, salvage anew with it."
+	f.Next = "Nothing that kafsck salvage was given has these records: gaps.json beside the directory says what each copy has there. Should another copy turn up, salvage again with it."
 }

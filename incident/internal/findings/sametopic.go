@@ -87,7 +87,7 @@ func firstOffset(p *logdir.Partition) int64 {
 // compareHistories compares up to maxComparedBatches of two directories, from their first common offset.
 // fact says how far they agree, and means what follows for their topics.
 func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
-	const unknown = "no record tells whether they are the same topic"
+	const unknown = "no record shows whether they are the same topic"
 	from := max(firstOffset(a), firstOffset(b))
 	if from < 0 || firstOffset(a) < 0 || firstOffset(b) < 0 {
 		return "one of them holds no log", unknown, nil
@@ -117,7 +117,7 @@ func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 			if first < 0 {
 				return fmt.Sprintf("they differ from the first offset that both hold, %d, on", max(at, from)), "no common prefix, so the topic was created again", nil
 			}
-			return fmt.Sprintf("the first %s records (%s) are the same, epochs included, and they differ from offset %d on", words.Comma(records), words.Offsets(first, last), at), "one topic whose logs part there", nil
+			return fmt.Sprintf("the first %s records (%s) are the same, epochs included, and they differ from offset %d on", words.Comma(records), words.Offsets(first, last), at), "one topic whose logs diverge there", nil
 		}
 		if first < 0 {
 			first = x.from
@@ -214,6 +214,6 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 	}
 	f.Next = fmt.Sprintf("Keep %s: %s. Move %s out of the log directory, and do not delete it before the broker runs.", keep.Dir, why, other.Dir)
 	if other.Log.LogEndOffset > keep.Log.LogEndOffset {
-		f.Next += fmt.Sprintf(" It is the longer one (%d): what it holds beyond, kafsck loss tells.", other.Log.LogEndOffset)
+		f.Next += fmt.Sprintf(" It is the longer one (%d): kafsck loss shows its extra records.", other.Log.LogEndOffset)
 	}
 }

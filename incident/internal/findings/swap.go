@@ -179,7 +179,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 				where = a.File
 			}
 			f.Severity = finding.Loss
-			f.Summary = "a replacement of segments was interrupted, and its .swap file is cut short or damaged: the next start puts it in the place of the original all the same"
+			f.Summary = "a replacement of segments was interrupted, and its .swap file is cut short or damaged: the next start still replaces the original with it"
 			f.Evidence = append(f.Evidence, model.Evidencef("%s, position %d: %s; when that segment is recovered, Kafka cuts the log there and drops every later segment", where.Path, a.Position, strings.ReplaceAll(string(a.Kind), "-", " ")))
 			break
 		}
@@ -216,7 +216,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 	}
 	if f.Severity != finding.Loss {
 		f.Severity = finding.Loss
-		f.Summary = "a replacement of segments was interrupted, and its .swap files do not hold all that they replace: the next start deletes the originals all the same"
+		f.Summary = "a replacement of segments was interrupted, and its .swap files do not hold all that they replace: the next start still deletes the originals"
 	}
 	f.Evidence = append(f.Evidence, model.Evidencef("only the originals hold %s%s: the newest record of its key, or one that no later record replaces", strings.Join(lost, ", "), more))
 }

@@ -21,12 +21,12 @@ func Happened(prev, c *kraft.Change, u *UncleanElection) string {
 	case c.FromSnapshot:
 		say("what a snapshot has after a gap")
 	case prev == nil && c.Uncertain:
-		say("the first record behind a gap")
+		say("the first record after a gap")
 	case prev == nil:
 		say("created")
 	}
 	if c.Uncertain && prev != nil {
-		say("behind a gap, so the epoch may be wrong")
+		say("after a gap, so the epoch may be wrong")
 	}
 	if !c.FromSnapshot {
 		phrases = append(phrases, describeLeadership(prev, c, u)...)
@@ -78,7 +78,7 @@ func describeLeadership(prev, c *kraft.Change, u *UncleanElection) []string {
 	case prev == nil:
 		return []string{fmt.Sprintf("broker %d leads", c.Leader)}
 	case prev.Leader == c.Leader:
-		return []string{fmt.Sprintf("broker %d goes on in a new epoch", c.Leader)}
+		return []string{fmt.Sprintf("broker %d stays leader in a new epoch", c.Leader)}
 	case !slices.Contains(prev.ISR, c.Leader) && slices.Contains(prev.ELR, c.Leader):
 		return []string{fmt.Sprintf("broker %d elected, from the ELR", c.Leader)}
 	}

@@ -140,7 +140,7 @@ func (t *Timeline) holes(p *model.Partition, c *model.Copy) error {
 		e := event(p.Cluster, TimeGap)
 		e.Partition, e.TopicID, e.From, e.To, e.rank = p.Name, p.TopicID, a.From, a.To, rankBatch
 		e.Brokers, e.Source = []model.BrokerRef{c.Broker}, c.Dir
-		e.Says = fmt.Sprintf("offsets %s are missing on broker %s; the time is that of the batch behind them", words.Span(a.From, a.To), c.Broker.Name)
+		e.Says = fmt.Sprintf("offsets %s are missing on broker %s; the time is that of the next batch", words.Span(a.From, a.To), c.Broker.Name)
 		for b, err := range c.Content().Blocks(a.To, a.To+1) {
 			if err != nil {
 				return err

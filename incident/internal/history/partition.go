@@ -202,7 +202,7 @@ func (p *PartitionHistory) findUnclean(h *History) {
 		}
 		u.Why = "no copy of the partition is among the inputs"
 		if u.SameLeader {
-			u.Lost, u.Why = LostNothing, fmt.Sprintf("broker %d had led before, and its own log goes on; if its machine crashed, what it had not flushed is gone all the same, and no record tells", c.Leader)
+			u.Lost, u.Why = LostNothing, fmt.Sprintf("broker %d had led before, and its own log continues; if its machine crashed, unflushed records may still be lost without a trace", c.Leader)
 		} else if p.Topic.RemovedAt >= 0 {
 			u.Why = "the topic was deleted later"
 		}
@@ -238,7 +238,7 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 		last := p.Last()
 		switch {
 		case last.Uncertain:
-			tell(LostUnknown, "metadata are missing or damaged before their last word on this partition")
+			tell(LostUnknown, "metadata are missing or damaged before their last record about this partition")
 		default:
 			tell(LostUnknown, "the metadata are older than the logs")
 		}
@@ -271,7 +271,7 @@ func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {
 		tell(LostUnknown, "no copy here holds anything that the log of the leader lacks for it, but %s, which led before or was in the ISR, is not among the inputs: copy that disk", model.BrokerList(model.AbsentHolders(x, c)))
 		u.AskFor = model.AbsentHolders(x, c)
 	default:
-		tell(LostNothing, "no copy holds anything, and nothing else tells of anything, that the log of the leader lacks for it")
+		tell(LostNothing, "no copy and no other evidence shows records that this election lost")
 	}
 }
 

@@ -84,9 +84,9 @@ func (j *Finder) unplacedIn(l *model.Loss) string {
 	case len(groups) == 0:
 		return ""
 	case len(groups) == 1:
-		return fmt.Sprintf("group %s committed an offset behind the first of them without a leader epoch, and by its time it may have read these records or others", strconv.Quote(groups[0]))
+		return fmt.Sprintf("group %s committed an offset after the first of them without a leader epoch, and by its time it may have read these records or others", strconv.Quote(groups[0]))
 	}
-	return fmt.Sprintf("%d groups committed offsets behind the first of them without a leader epoch, and by the times they may have read these records or others", len(groups))
+	return fmt.Sprintf("%d groups committed offsets after the first of them without a leader epoch, and by the times they may have read these records or others", len(groups))
 }
 
 // OnHistoryOf reports whether epoch e belongs to the fork of a loss: it is one of its epochs, or a later

@@ -234,7 +234,7 @@ func clockOf(l *model.LogLine) string {
 
 // neverCommitted is the proof against records that a follower cut off: the leader
 // that it followed, and every one between, was elected cleanly, so it had all that was
-// committed, and its log had gone another way from there on.
+// committed, and its log had diverged from there on.
 func neverCommitted(p *model.Partition, t *truncation, epochs []int32) (commitment.Evidence, bool) {
 	if len(epochs) == 0 || p.Stale {
 		return commitment.Evidence{}, false
@@ -256,5 +256,5 @@ func neverCommitted(p *model.Partition, t *truncation, epochs []int32) (commitme
 		return commitment.Evidence{}, false
 	}
 	return commitment.Evidence{Kind: commitment.CleanElectionKind, Says: commitment.No, Source: metadataSource(p, last.Offset),
-		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d, and its log had gone another way from %d on: a leader from the ISR or ELR has every committed record", last.Leader, last.LeaderEpoch, t.to)}, true
+		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d, and its log had diverged from %d on: a leader from the ISR or ELR has every committed record", last.Leader, last.LeaderEpoch, t.to)}, true
 }

@@ -238,9 +238,9 @@ func describeLog(inc *model.Inputs, f *serverlog.File) {
 		if f.Backwards > 1 {
 			times = fmt.Sprintf("%d times", f.Backwards)
 		}
-		noteLog(inc, f, fmt.Sprintf("has a clock that runs backwards: %s, by up to %s; lines are taken in the order in which they stand", times, time.Duration(f.BackwardsMs)*time.Millisecond))
+		noteLog(inc, f, fmt.Sprintf("has a clock that runs backwards: %s, by up to %s; lines are taken in file order", times, time.Duration(f.BackwardsMs)*time.Millisecond))
 	}
 	if len(f.Brokers) != 1 && slices.ContainsFunc(f.Events, func(e serverlog.Event) bool { return e.Broker < 0 && e.Topic != "" }) {
-		noteLog(inc, f, "has lines that do not say which broker wrote them; --server-log ID=FILE tells, for a file of one broker")
+		noteLog(inc, f, "has lines that do not say which broker wrote them; --server-log ID=FILE names it, for a file of one broker")
 	}
 }

@@ -83,7 +83,7 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 	var all []Meeting
 	for _, l := range p.Live() {
 		if !l.Readable() {
-			m.Why = fmt.Sprintf("nobody rules, and broker %s's copy could not be read", l.Broker.Name)
+			m.Why = fmt.Sprintf("there is no leader, and broker %s's copy could not be read", l.Broker.Name)
 			return m
 		}
 		one := m
@@ -98,7 +98,7 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 	best := all[0]
 	for _, one := range all[1:] {
 		if one.Kind != best.Kind {
-			m.Why = "nobody rules, and the copies differ: " + p.Ruling.Why
+			m.Why = "there is no leader, and the copies differ: " + p.Ruling.Why
 			return m
 		}
 		if one.LogEnd > best.LogEnd {

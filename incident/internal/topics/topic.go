@@ -205,7 +205,7 @@ func (r *internalReader) partition(ctx context.Context, sub *model.Inputs, g *re
 			ic.Err = err
 			judged.Errors = append(judged.Errors, model.FailedRead(c.Dir, err))
 			if c == from {
-				p.From, p.Why = nil, "the copy that rules could not be read to its end"
+				p.From, p.Why = nil, "the chosen copy could not be read to its end"
 			}
 		}
 	}
@@ -242,7 +242,7 @@ func (p *InternalPartition) choose(judged *model.Partition) *model.Copy {
 	case best == nil:
 		p.Why = "no copy could be read"
 	case best.State == replica.Live:
-		p.Why = "the longest live copy, since nobody is known to rule: " + why
+		p.Why = "the longest live copy, since the leader is unknown: " + why
 	default:
 		p.Why = "the longest copy that was set aside, since no live one is among the inputs"
 	}

@@ -331,7 +331,7 @@ func (g *Groups) WhyAbsent(cl *model.Cluster, group string) string {
 	case known && g.Total(cl) > 0:
 		return fmt.Sprintf("group %s lives in __consumer_offsets-%d (partitions by the metadata: %d), and no copy of that one was read", strconv.Quote(group), home, of)
 	case known:
-		return fmt.Sprintf("group %s lives in __consumer_offsets-%d if the topic has the default of %d partitions, which the groups found here bear out, and no copy of that one was read", strconv.Quote(group), home, of)
+		return fmt.Sprintf("group %s lives in __consumer_offsets-%d if the topic has the default of %d partitions, which matches the groups found here, and no copy of that one was read", strconv.Quote(group), home, of)
 	case len(have) == 0:
 		return fmt.Sprintf("no partition of __consumer_offsets is among the inputs, so nothing is known of group %s", strconv.Quote(group))
 	}

@@ -72,7 +72,7 @@ func (j *TransactionJudge) finding(p *model.Partition, c *CopyTransactions, x *O
 		f.Summary = fmt.Sprintf("the transaction of producer %d (epoch %d) from offset %d has no marker and may hang: read-committed consumers stop at offset %d", x.ProducerID, x.ProducerEpoch, x.First, c.FirstUnstable)
 	}
 	if x.Decision == "commit" {
-		f.Next = "Do not abort it: the coordinator committed it. kafsck txns and kafsck diff tell whether another replica has the marker; have that lead."
+		f.Next = "Do not abort it: the coordinator committed it. kafsck txns and kafsck diff show whether another replica has the marker; make that one the leader."
 	}
 	f.Evidence = append(f.Evidence, model.Evidencef("%s", x.Why))
 	if x.TransactionalID != "" {

@@ -106,7 +106,7 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	}
 	if x.SpansEpochs() {
 		x.Hanging, x.Basis = true, ByEpoch
-		x.Why = fmt.Sprintf("no marker ended what the producer began with epoch %d, and it goes on with epoch %d: these records share the fate of its next transaction", x.FirstEpoch, x.ProducerEpoch)
+		x.Why = fmt.Sprintf("no marker ended what the producer began with epoch %d, and it continues with epoch %d: these records commit or abort with its next transaction", x.FirstEpoch, x.ProducerEpoch)
 		return
 	}
 	// Producers set the timestamps of their batches: only markers, and batches with
@@ -119,7 +119,7 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	if since >= 0 && newest >= since {
 		if x.OpenMs = newest - since; x.OpenMs > limit {
 			x.Hanging, x.Basis = true, ByClocks
-			x.Why = fmt.Sprintf("%s %s, and what was written last is of %s: %s without a marker, by the brokers' clocks; the coordinator aborts after %s at the latest (transaction.max.timeout.ms)",
+			x.Why = fmt.Sprintf("%s %s, and the last write was at %s: %s without a marker, by the brokers' clocks; the coordinator aborts after %s at the latest (transaction.max.timeout.ms)",
 				how, words.Time(since), words.Time(newest), durationText(x.OpenMs), durationText(j.opt.MaxTimeout.Milliseconds()))
 			if j.opt.assumed {
 				x.Why += ". That limit is assumed: with a higher one (--max-transaction-timeout) the transaction may still be alive, so run kafka-transactions.sh find-hanging before any abort"
@@ -132,7 +132,7 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 		// as if it had run on: only more than a week is taken for a sign.
 		if ms := c.Disk.Newest.UnixMilli(); x.LastMs >= 0 && ms-x.LastMs > max(fileTimes.Milliseconds(), limit) {
 			x.Hanging, x.Basis, x.OpenMs = true, ByFileTimes, ms-x.LastMs
-			x.Why = fmt.Sprintf("its last batch is of %s, and the broker's files were written up to %s (a copy that did not keep file times shows when it was made): no marker came for %s; the coordinator aborts after %s at the latest (transaction.max.timeout.ms)",
+			x.Why = fmt.Sprintf("its last batch was written at %s, and the broker's files were written up to %s (a copy that did not keep file times shows when it was made): no marker came for %s; the coordinator aborts after %s at the latest (transaction.max.timeout.ms)",
 				words.Time(x.LastMs), words.Time(ms), durationText(x.OpenMs), durationText(j.opt.MaxTimeout.Milliseconds()))
 			return
 		}
@@ -140,7 +140,7 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 	if x.Why == "" {
 		x.Why = "nothing shows that it hangs"
 		if j.coordinator.Why() != "" {
-			x.Why += ", but whether the coordinator still knows it cannot be told: " + j.coordinator.Why()
+			x.Why += ", but whether the coordinator still knows it cannot be determined: " + j.coordinator.Why()
 		}
 	}
 }
@@ -149,15 +149,15 @@ func (j *hanging) judge(c *model.Copy, x *OpenTransaction) {
 func (j *hanging) uncertain(c *model.Copy, x *OpenTransaction) string {
 	switch {
 	case x.Damaged:
-		return "bytes behind its beginning cannot be read: its marker may have been among them"
+		return "bytes after its start cannot be read: its marker may have been among them"
 	case x.Batches > 0 && x.Records == 0 && x.Emptied >= 0:
-		return fmt.Sprintf("the cleaner has removed all its records and emptied its marker at offset %d, which it does only behind the end of a transaction: Kafka takes the empty batch for an open one only if it has to read the log again", x.Emptied)
+		return fmt.Sprintf("the cleaner has removed all its records and emptied its marker at offset %d, which it does only after the end of a transaction: Kafka takes the empty batch for an open one only if it has to read the log again", x.Emptied)
 	case x.Batches > 0 && x.Records == 0:
-		return "the cleaner has removed all its records, which it does only behind the end of a transaction: Kafka takes the empty batch for an open one only if it has to read the log again"
+		return "the cleaner has removed all its records, which it does only after the end of a transaction: Kafka takes the empty batch for an open one only if it has to read the log again"
 	case x.Mixed:
 		return "its producer also wrote outside of it meanwhile, which a broker refuses (InvalidTxnStateException)"
 	case x.Gap && !j.p.Compacted() && !c.Log.Sparse:
-		return "offsets behind its beginning are missing: its marker may have been among them"
+		return "offsets after its start are missing: its marker may have been among them"
 	}
 	return ""
 }
@@ -201,7 +201,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	state := fmt.Sprintf("%s, epoch %d, at %s", s.Status, s.ProducerEpoch, words.Time(s.UpdateMs))
 	switch {
 	case s.ProducerID != x.ProducerID:
-		return hangs("its transactional id goes on as producer %d (%s): nobody will end what producer %d began", s.ProducerID, state, x.ProducerID)
+		return hangs("its transactional id continues as producer %d (%s): nobody will end what producer %d began", s.ProducerID, state, x.ProducerID)
 	case s.ProducerEpoch < x.ProducerEpoch:
 		x.Why = fmt.Sprintf("__transaction_state among the inputs is older than this transaction (%s)", state)
 		return false
@@ -221,5 +221,5 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 	case s.ProducerEpoch > x.ProducerEpoch && s.Status != internaltopic.TransactionPrepareAbort && s.Status != internaltopic.TransactionPrepareCommit:
 		return hangs("the producer has moved on (%s): nobody will end what it began with epoch %d", state, x.ProducerEpoch)
 	}
-	return hangs("the coordinator knows of no transaction that goes on (%s)", state)
+	return hangs("the coordinator knows of no ongoing transaction (%s)", state)
 }
