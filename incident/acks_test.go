@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -104,5 +105,24 @@ func TestLossesAreWhatProducersWereTold(t *testing.T) {
 	}
 	if compared < 10 {
 		t.Errorf("only %d losses compared", compared)
+	}
+}
+
+// Producers continue after a hot copy. An unclean election explains their later acknowledgements
+// only while the log has not outgrown it.
+func TestAcksPastTheEndAfterAnUncleanElection(t *testing.T) {
+	for stage, wantLost := range map[string]bool{"name-order": false, "fork": true} {
+		acks, err := commitment.ReadAcks(strings.NewReader(`{"topic":"ledger","partition":0,"offset":9000,"value":"v","acks":"all"}`), "acks.jsonl", false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		inc := openCase(t, incident.Options{Compare: true, Acks: acks, Match: func(topic string, n int32) bool { return topic == "ledger" && n == 0 }}, hotStage(t, stage))
+		for _, p := range inc.Clusters[0].Metadata.Partitions {
+			p.Changes[0].Unclean = true
+		}
+		p := inc.One(t.Context(), inc.Refs()[0])
+		if lost := slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.From != nil && *l.From == 9000 }); lost != wantLost {
+			t.Errorf("%s: offset 9000 lost: %v, want %v", stage, lost, wantLost)
+		}
 	}
 }

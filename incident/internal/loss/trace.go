@@ -358,9 +358,20 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 	return out, nil
 }
 
+// forkReachesEnd reports whether an unclean election can explain records past the end of a log: the
+// log has not grown since, or not past the records that the election lost.
+func forkReachesEnd(p *model.Partition, log *model.Copy, traces []model.Loss) bool {
+	end := log.Log.LogEndOffset
+	reaches := func(l model.Loss) bool { return l.From != nil && l.To != nil && *l.From < end && end <= *l.To }
+	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
+		return c.Unclean && (log.Log.Lineage.Latest() < c.LeaderEpoch || slices.ContainsFunc(p.Losses, reaches) || slices.ContainsFunc(traces, reaches))
+	})
+}
+
 // withoutSkewedTraces leaves out traces of offsets that a running broker wrote or deleted while its
 // log was being copied.
 func withoutSkewedTraces(p *model.Partition, log *model.Copy, traces []model.Loss) []model.Loss {
+	forked := forkReachesEnd(p, log, traces)
 	return slices.DeleteFunc(traces, func(l model.Loss) bool {
 		switch {
 		case l.From == nil || l.To == nil:
@@ -376,7 +387,7 @@ func withoutSkewedTraces(p *model.Partition, log *model.Copy, traces []model.Los
 			}
 		}
 		if l.Acknowledged != commitment.AckedUnknown {
-			if slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean }) {
+			if forked {
 				return false
 			}
 			// Producers go on after a snapshot of a serving leader, and so does their log.
