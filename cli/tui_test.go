@@ -1,13 +1,11 @@
 package cli
 
 import (
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
-
-	"kafsck/internal/outfile"
 )
 
 // TestSaveBeside: what the browser saves never replaces a file and never lies in an input.
@@ -23,7 +21,7 @@ func TestSaveBeside(t *testing.T) {
 	if err := saveBeside(ok, []string{input}, hello); err != nil {
 		t.Fatal(err)
 	}
-	if err := saveBeside(ok, []string{input}, hello); !errors.Is(err, outfile.ErrExists) {
+	if err := saveBeside(ok, []string{input}, hello); err == nil || !strings.Contains(err.Error(), "table.csv exists; nothing was written") {
 		t.Errorf("an existing file: %v", err)
 	}
 	for _, name := range []string{filepath.Join(input, "x.csv"), filepath.Join(dir, "link", "x.csv")} {

@@ -40,7 +40,7 @@ func RefuseExisting(name string, err error) error {
 		return err
 	}
 	if entries, _ := os.ReadDir(name); len(entries) > 0 {
-		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s exists and is not empty: choose a new name; nothing was written", name)}
+		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s exists and is not empty; nothing was written. Name a new or empty folder", name)}
 	}
 	return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s exists; nothing was written", name)}
 }
