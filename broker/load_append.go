@@ -103,8 +103,8 @@ func (l *loader) loadProducers(ps *producerState, f *modelFile, from, to int64) 
 		if !ok {
 			break
 		}
-		pos = w.end()
-		if w.legacy() {
+		pos = w.End()
+		if w.Legacy() {
 			continue
 		}
 		b, err := l.head(&w)
@@ -158,7 +158,7 @@ func (l *loader) appendBatch(a *appended, w *walked, h *[batch.HeaderSize]byte) 
 		}
 		var done *ended
 		if a.now.txnFirst != noTxn {
-			done = &ended{first: a.now.txnFirst, last: w.offset, aborted: m.abort}
+			done = &ended{first: a.now.txnFirst, last: w.Offset, aborted: m.abort}
 		}
 		a.now.epoch, a.now.timestamp, a.now.txnFirst = epoch, m.timestamp, noTxn
 		return done, nil
@@ -167,10 +167,10 @@ func (l *loader) appendBatch(a *appended, w *walked, h *[batch.HeaderSize]byte) 
 	a.now.timestamp = int64(binary.BigEndian.Uint64(h[maxTsPos:]))
 	switch open := a.now.txnFirst != noTxn; {
 	case open && !attributes.Transactional():
-		return nil, throwAt(unchecked, "InvalidTxnStateException", w.f.name, w.pos, "producer %d writes outside of its transaction, which is open since offset %d", a.now.id, a.now.txnFirst)
+		return nil, throwAt(unchecked, "InvalidTxnStateException", w.f.name, w.Pos, "producer %d writes outside of its transaction, which is open since offset %d", a.now.id, a.now.txnFirst)
 	case !open && attributes.Transactional():
-		a.now.txnFirst = w.offset
-		a.started = append(a.started, w.offset)
+		a.now.txnFirst = w.Offset
+		a.started = append(a.started, w.Offset)
 	}
 	return nil, nil
 }
@@ -187,10 +187,10 @@ type marker struct {
 // Sources: DefaultRecordBatch.iterator, EndTransactionMarker.deserialize, ControlRecordType.parse.
 func (l *loader) marker(w *walked, h *[batch.HeaderSize]byte, attributes batch.Attributes) (*marker, error) {
 	invalid := func(format string, args ...any) error {
-		return throwAt(corruptRecord, "InvalidRecordException", w.f.name, w.pos, format, args...)
+		return throwAt(corruptRecord, "InvalidRecordException", w.f.name, w.Pos, format, args...)
 	}
 	fatal := func(class, format string, args ...any) error {
-		return throwAt(unchecked, class, w.f.name, w.pos, format, args...)
+		return throwAt(unchecked, class, w.f.name, w.Pos, format, args...)
 	}
 	records := int32(binary.BigEndian.Uint32(h[countPos:]))
 	if records == 0 {
@@ -202,15 +202,15 @@ func (l *loader) marker(w *walked, h *[batch.HeaderSize]byte, attributes batch.A
 	if records < 0 {
 		return nil, invalid("a record count of %d", records)
 	}
-	if w.size() < batch.HeaderSize {
-		return nil, fatal("IllegalArgumentException", "a batch of %d bytes, less than its header", w.size())
+	if w.Size < batch.HeaderSize {
+		return nil, fatal("IllegalArgumentException", "a batch of %d bytes, less than its header", w.Size)
 	}
 	raw, err := l.whole(w)
 	if err != nil {
 		return nil, err
 	}
 	view := batch.View{Header: batch.Header{
-		BaseOffset: w.offset, Length: w.length, Magic: 2, Attributes: attributes,
+		BaseOffset: w.Offset, Length: w.Length(), Magic: 2, Attributes: attributes,
 		BaseTimestamp: int64(binary.BigEndian.Uint64(h[27:])), MaxTimestamp: int64(binary.BigEndian.Uint64(h[maxTsPos:])),
 		LastOffsetDelta: int32(binary.BigEndian.Uint32(h[deltaPos:])), BaseSequence: int32(binary.BigEndian.Uint32(h[53:])), RecordCount: records,
 	}, Raw: raw}
@@ -222,7 +222,7 @@ func (l *loader) marker(w *walked, h *[batch.HeaderSize]byte, attributes batch.A
 			case errors.Is(err, batch.ErrCodec):
 				return nil, fatal("KafkaException", "a control batch that cannot be decompressed: %v", err)
 			case errors.Is(err, batch.ErrTooLarge):
-				return nil, &tooLarge{file: w.f.name, pos: w.pos, size: w.size()}
+				return nil, &tooLarge{file: w.f.name, pos: w.Pos, size: w.Size}
 			}
 			return nil, invalid("%v", err)
 		}

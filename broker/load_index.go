@@ -129,15 +129,15 @@ func (l *loader) rebuild(x *offsetIndex) error {
 		if err != nil || !ok {
 			return err
 		}
-		if w.pos-lastIndexed > indexInterval {
+		if w.Pos-lastIndexed > indexInterval {
 			last, err := l.lastOffset(&w)
 			if err != nil {
 				return err
 			}
-			b.entries = append(b.entries, offsetEntry{int32(last - x.base), int32(w.pos)})
-			lastIndexed = w.pos
+			b.entries = append(b.entries, offsetEntry{int32(last - x.base), int32(w.Pos)})
+			lastIndexed = w.Pos
 		}
-		pos = w.end()
+		pos = w.End()
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"kafsck/batch"
+	"kafsck/internal/framing"
 	"kafsck/segment"
 )
 
@@ -131,7 +132,7 @@ func (l *loader) recoverBatches(s *modelSegment, ps *producerState) (cut int64, 
 	s.hasTx = false
 	s.known = false
 	valid, reason, err := l.recoverAll(s, index, times, ps)
-	l.out.ScanBytes += min(valid+walkHead, s.log.size)
+	l.out.ScanBytes += min(valid+framing.HeadSize, s.log.size)
 	if err != nil {
 		return 0, err
 	}
@@ -166,22 +167,22 @@ func (l *loader) recoverAll(s *modelSegment, index *offsetIndex, times *timeInde
 			return corruptAt(valid, err)
 		}
 		var h [batch.HeaderSize]byte
-		last := w.offset
+		last := w.Offset
 		maxTimestamp, err := l.maxTimestamp(&w)
 		if err != nil {
 			return valid, nil, err
 		}
-		if !w.legacy() {
+		if !w.Legacy() {
 			b, err := l.head(&w)
 			if err != nil {
 				return valid, nil, err
 			}
 			copy(h[:], b)
-			last = w.offset + int64(int32(binary.BigEndian.Uint32(h[deltaPos:])))
+			last = w.Offset + int64(int32(binary.BigEndian.Uint32(h[deltaPos:])))
 		}
 		if !inRange(s.base, last) {
 			l.overflowed = s
-			return valid, nil, throwAt(overflow, "LogSegmentOffsetOverflowException", s.log.name, w.pos, "offset %d does not fit a segment that begins at %d", last, s.base)
+			return valid, nil, throwAt(overflow, "LogSegmentOffsetOverflowException", s.log.name, w.Pos, "offset %d does not fit a segment that begins at %d", last, s.base)
 		}
 		if maxTimestamp > s.maxTimestamp {
 			s.maxTimestamp, s.maxOffset = maxTimestamp, last
@@ -195,12 +196,12 @@ func (l *loader) recoverAll(s *modelSegment, index *offsetIndex, times *timeInde
 			}
 			lastIndexed = valid
 		}
-		valid = w.end()
-		if w.legacy() {
+		valid = w.End()
+		if w.Legacy() {
 			continue
 		}
 		if l.epochsInRecovery {
-			if err := l.epochs.recovered(int32(binary.BigEndian.Uint32(h[epochPos:])), w.offset); err != nil {
+			if err := l.epochs.recovered(int32(binary.BigEndian.Uint32(h[epochPos:])), w.Offset); err != nil {
 				return valid, nil, err
 			}
 		}
@@ -275,7 +276,7 @@ func (l *loader) readNextOffset(s *modelSegment) (int64, error) {
 		if !ok {
 			break
 		}
-		last, some, pos = w, true, w.end()
+		last, some, pos = w, true, w.End()
 	}
 	if !some {
 		return s.base, nil
@@ -374,7 +375,7 @@ func (l *loader) readLargest(s *modelSegment, index *offsetIndex, times *timeInd
 			return err
 		}
 		s.maxTimestamp = max(s.maxTimestamp, t)
-		pos = w.end()
+		pos = w.End()
 	}
 }
 

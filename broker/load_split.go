@@ -100,8 +100,8 @@ func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end i
 		if !inRange(base, last) {
 			break
 		}
-		if w.magic < 0 || w.magic > 2 {
-			return part, 0, throwAt(unchecked, "CorruptRecordException", s.log.name, w.pos, "magic %d", w.magic)
+		if w.Magic < 0 || w.Magic > 2 {
+			return part, 0, throwAt(unchecked, "CorruptRecordException", s.log.name, w.Pos, "magic %d", w.Magic)
 		}
 		t, err := l.maxTimestamp(&w)
 		if err != nil {
@@ -112,7 +112,7 @@ func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end i
 			part.maxTimestamp, part.maxOffset = t, last
 		}
 		if part.sinceIndex > indexInterval {
-			if err := index.append(last, w.pos-pos); err != nil {
+			if err := index.append(last, w.Pos-pos); err != nil {
 				return part, 0, err
 			}
 			if err := times.maybeAppend(part.maxTimestamp, part.maxOffset, false); err != nil {
@@ -120,8 +120,8 @@ func (l *loader) splitOff(s *modelSegment, pos int64) (part *modelSegment, end i
 			}
 			part.sinceIndex = 0
 		}
-		part.sinceIndex += w.size()
-		end = w.end()
+		part.sinceIndex += w.Size
+		end = w.End()
 	}
 	if end == pos {
 		return part, 0, throwAt(unchecked, "IllegalStateException", s.log.name, pos, "Failed to append records")

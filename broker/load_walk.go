@@ -2,35 +2,20 @@ package broker
 
 import (
 	"encoding/binary"
-	"hash/crc32"
 
 	"kafsck/batch"
+	"kafsck/internal/framing"
 	"kafsck/segment"
 )
 
-// walked is a batch as a walk over a .log finds it, by its first 17 bytes.
-//
-//	0             8        12       16    17
-//	+-------------+--------+--------+-----+------------------ … -----+
-//	|   offset    | length | epoch  |magic|                          |
-//	|             |        | or CRC |     |                          |
-//	+-------------+--------+--------+-----+------------------ … -----+
-//	                       |<--------------- length ---------------->|
-//
-// Magic 2 and above is read as a batch, anything below as a message of magic 0 or 1, also what is
-// negative (FileLogInputStream.nextBatch).
+// walked is a batch or message in one of the model's files.
 type walked struct {
-	f      *modelFile
-	pos    int64
-	offset int64 // base offset of a batch, offset of a message
-	length int32 // ≥ 14
-	magic  int8
+	framing.Entry
+	f *modelFile
 }
 
 const (
-	walkHead  = batch.LogOverhead + 5 // up to and with the magic
 	epochPos  = 12
-	crcPos    = 17
 	attrPos   = 21
 	deltaPos  = 23
 	maxTsPos  = 35
@@ -39,33 +24,23 @@ const (
 	countPos  = 57
 )
 
-func (w *walked) size() int64  { return batch.LogOverhead + int64(w.length) }
-func (w *walked) end() int64   { return w.pos + w.size() }
-func (w *walked) legacy() bool { return w.magic < 2 }
-
-// next reads the batch at pos of a log that ends at end. ok is false where Kafka's walk ends without
-// a complaint: 17 bytes or less are left, or the batch goes beyond the end.
-//
-// Source: FileLogInputStream.nextBatch.
+// next reads the batch at pos of a log that ends at end. ok is false where Kafka stops reading.
 func (l *loader) next(f *modelFile, pos, end int64) (w walked, ok bool, err error) {
 	if l.steps++; l.steps%1024 == 0 && l.ctx.Err() != nil {
 		return walked{}, false, l.ctx.Err()
 	}
-	if pos >= end-walkHead {
+	e, err := framing.Next(l.readerOf(f), pos, end)
+	switch err {
+	case framing.ErrEnd:
 		return walked{}, false, nil
+	case framing.ErrLength:
+		return walked{}, false, throwAt(corruptRecord, "CorruptRecordException", f.name, pos, "a batch of length %d", e.Length())
 	}
-	b, err := l.bytes(f, pos, walkHead)
-	if err != nil {
-		return walked{}, false, err
-	}
-	w = walked{f: f, pos: pos, offset: int64(binary.BigEndian.Uint64(b)), length: int32(binary.BigEndian.Uint32(b[8:])), magic: int8(b[16])}
-	if w.length < batch.LegacyMinSize {
-		return walked{}, false, throwAt(corruptRecord, "CorruptRecordException", f.name, pos, "a batch of length %d", w.length)
-	}
-	if w.end() > end {
-		return walked{}, false, nil
-	}
-	return w, true, nil
+	return walked{e, f}, err == nil, err
+}
+
+func (l *loader) readerOf(f *modelFile) framing.Reader {
+	return func(pos, n int64) ([]byte, error) { return l.bytes(f, pos, n) }
 }
 
 // bytes borrows n bytes until the next call, from a .log or another file.
@@ -80,31 +55,31 @@ func (l *loader) bytes(f *modelFile, pos, n int64) ([]byte, error) {
 // next batch, or beyond the file, where the batch is too small for one
 // (FileChannelRecordBatch.loadBatchHeader).
 func (l *loader) head(w *walked) ([]byte, error) {
-	if w.pos+batch.HeaderSize > w.f.size {
-		return nil, throwAt(unchecked, "KafkaException", w.f.name, w.pos, "the header of the batch reaches beyond the file")
+	if w.Pos+batch.HeaderSize > w.f.size {
+		return nil, throwAt(unchecked, "KafkaException", w.f.name, w.Pos, "the header of the batch reaches beyond the file")
 	}
-	return l.bytes(w.f, w.pos, batch.HeaderSize)
+	return l.bytes(w.f, w.Pos, batch.HeaderSize)
 }
 
 // lastOffset is the offset of the batch's last record.
 func (l *loader) lastOffset(w *walked) (int64, error) {
-	if w.legacy() {
-		return w.offset, nil
+	if w.Legacy() {
+		return w.Offset, nil
 	}
 	b, err := l.head(w)
 	if err != nil {
 		return 0, err
 	}
-	return w.offset + int64(int32(binary.BigEndian.Uint32(b[deltaPos:]))), nil
+	return w.Offset + int64(int32(binary.BigEndian.Uint32(b[deltaPos:]))), nil
 }
 
 // maxTimestamp is the largest timestamp of the batch, -1 for none and always so in magic 0.
 func (l *loader) maxTimestamp(w *walked) (int64, error) {
 	switch {
-	case w.magic == 0:
+	case w.Magic == 0:
 		return -1, nil
-	case w.legacy():
-		b, err := l.bytes(w.f, w.pos+walkHead+1, 8)
+	case w.Legacy():
+		b, err := l.bytes(w.f, w.Pos+framing.HeadSize+1, 8)
 		if err != nil {
 			return 0, err
 		}
@@ -117,42 +92,25 @@ func (l *loader) maxTimestamp(w *walked) (int64, error) {
 	return int64(binary.BigEndian.Uint64(b[maxTsPos:])), nil
 }
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
 // ensureValid checks size and CRC of a batch or message: all that a recovery checks
 // (DefaultRecordBatch.ensureValid, LegacyRecord.ensureValid).
 func (l *loader) ensureValid(w *walked) error {
-	table, from, stored := castagnoli, int64(attrPos), int64(crcPos)
-	if w.legacy() {
-		table, from, stored = crc32.IEEETable, 16, 12
-	} else if w.size() < batch.HeaderSize {
-		return throwAt(corruptRecord, "CorruptRecordException", w.f.name, w.pos, "a batch of %d bytes, less than the 61 of its header", w.size())
+	if !w.Legacy() && w.Size < batch.HeaderSize {
+		return throwAt(corruptRecord, "CorruptRecordException", w.f.name, w.Pos, "a batch of %d bytes, less than the 61 of its header", w.Size)
 	}
-	b, err := l.bytes(w.f, w.pos+stored, 4)
-	if err != nil {
-		return err
+	want, sum, err := w.CRC(l.readerOf(w.f), readAhead/2)
+	if err == nil && sum != want {
+		return throwAt(corruptRecord, "CorruptRecordException", w.f.name, w.Pos, "CRC 0x%08x is stored, 0x%08x computed", want, sum)
 	}
-	want, sum := binary.BigEndian.Uint32(b), uint32(0)
-	for at, end := w.pos+from, w.end(); at < end; {
-		n := min(end-at, readAhead/2)
-		if b, err = l.bytes(w.f, at, n); err != nil {
-			return err
-		}
-		sum = crc32.Update(sum, table, b)
-		at += n
-	}
-	if sum != want {
-		return throwAt(corruptRecord, "CorruptRecordException", w.f.name, w.pos, "CRC 0x%08x is stored, 0x%08x computed", want, sum)
-	}
-	return nil
+	return err
 }
 
 // whole is the bytes of a batch. It is nil, without an error, for one larger than kafsck holds.
 func (l *loader) whole(w *walked) ([]byte, error) {
-	if w.size() > segment.MaxRaw {
-		return nil, &tooLarge{file: w.f.name, pos: w.pos, size: w.size()}
+	if w.Size > segment.MaxRaw {
+		return nil, &tooLarge{file: w.f.name, pos: w.Pos, size: w.Size}
 	}
-	return l.reader.small(w.f, w.pos, w.size())
+	return l.reader.small(w.f, w.Pos, w.Size)
 }
 
 // baseOffset is the offset of the first record. Of a compressed message of magic 0 or 1 it is found
@@ -160,34 +118,34 @@ func (l *loader) whole(w *walked) ([]byte, error) {
 //
 // Source: AbstractLegacyRecordBatch.DeepRecordsIterator.
 func (l *loader) baseOffset(w *walked) (int64, error) {
-	if !w.legacy() {
-		return w.offset, nil
+	if !w.Legacy() {
+		return w.Offset, nil
 	}
-	b, err := l.bytes(w.f, w.pos+walkHead, 1)
+	b, err := l.bytes(w.f, w.Pos+framing.HeadSize, 1)
 	if err != nil {
 		return 0, err
 	}
 	refuse := func(format string, args ...any) error {
-		return throwAt(unchecked, "InvalidRecordException", w.f.name, w.pos, format, args...)
+		return throwAt(unchecked, "InvalidRecordException", w.f.name, w.Pos, format, args...)
 	}
 	codec := batch.Codec(b[0] & 0x07)
 	switch {
 	case codec == batch.None:
-		return w.offset, nil
+		return w.Offset, nil
 	case codec > batch.Zstd:
-		return 0, throwAt(unchecked, "IllegalArgumentException", w.f.name, w.pos, "unknown compression %d", codec)
-	case w.magic < 0 || codec == batch.Zstd:
-		return 0, refuse("a compressed message of magic %d in %v", w.magic, codec)
+		return 0, throwAt(unchecked, "IllegalArgumentException", w.f.name, w.Pos, "unknown compression %d", codec)
+	case w.Magic < 0 || codec == batch.Zstd:
+		return 0, refuse("a compressed message of magic %d in %v", w.Magic, codec)
 	}
 	raw, err := l.whole(w)
 	if err != nil {
 		return 0, err
 	}
-	value, ok := legacyValue(raw[batch.LogOverhead:], w.magic)
+	value, ok := legacyValue(raw[batch.LogOverhead:], w.Magic)
 	if !ok {
 		return 0, refuse("a compressed message without a value")
 	}
-	inner, err := l.decompressor().DecompressLegacy(w.magic, codec, value)
+	inner, err := l.decompressor().DecompressLegacy(w.Magic, codec, value)
 	if err != nil {
 		return 0, refuse("a compressed message that cannot be read: %v", err)
 	}
@@ -202,7 +160,7 @@ func (l *loader) baseOffset(w *walked) (int64, error) {
 		}
 		last = int64(binary.BigEndian.Uint64(inner))
 		if n == 0 {
-			if first = last; inner[walkHead]&0x07 != 0 {
+			if first = last; inner[framing.HeadSize]&0x07 != 0 {
 				return 0, refuse("a compressed message within a compressed one")
 			}
 		}
@@ -212,12 +170,12 @@ func (l *loader) baseOffset(w *walked) (int64, error) {
 	switch {
 	case n == 0:
 		return 0, refuse("a compressed message with nothing in it")
-	case w.magic == 0 || w.offset == 0:
+	case w.Magic == 0 || w.Offset == 0:
 		return first, nil // magic 0: inner offsets are absolute; 0: some librdkafka
-	case w.offset < last:
-		return 0, refuse("a compressed message at offset %d with an inner offset %d", w.offset, last)
+	case w.Offset < last:
+		return 0, refuse("a compressed message at offset %d with an inner offset %d", w.Offset, last)
 	}
-	return w.offset - last + first, nil
+	return w.Offset - last + first, nil
 }
 
 // legacyValue cuts the value out of a message of magic 0 or 1, without offset and size.
@@ -263,7 +221,7 @@ type found struct {
 func (l *loader) search(f *modelFile, target, from int64) (found, error) {
 	at := func(w *walked) (found, error) {
 		base, err := l.baseOffset(w)
-		return found{ok: true, offset: base, pos: w.pos}, err
+		return found{ok: true, offset: base, pos: w.Pos}, err
 	}
 	byLast := l.in.Version.Before(4, 1)
 	var before walked
@@ -305,7 +263,7 @@ func (l *loader) search(f *modelFile, target, from int64) (found, error) {
 				return at(&w)
 			}
 		}
-		before, some, pos = w, true, w.end()
+		before, some, pos = w, true, w.End()
 	}
 	if some && !byLast {
 		last, err := l.lastOffset(&before)

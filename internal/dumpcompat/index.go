@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/internal/framing"
 	"kafsck/internal/rofs"
 	"kafsck/segment"
 )
@@ -183,7 +184,7 @@ func (x *indexDump) lastOffsetAt(position int64) (int64, error) {
 	}
 	x.chain.pos, x.chain.end = position, min(position+int64(x.d.k.MaxMessageSize), x.logSize)
 	var b rawBatch
-	if err := x.chain.next(&b, false); err == errEnd {
+	if err := x.chain.next(&b, false); err == framing.ErrEnd {
 		return 0, &exception{position, "there is no batch of the log, or it is larger than --max-message-size"}
 	} else if err != nil {
 		return 0, err
@@ -232,7 +233,7 @@ func (w *logWalk) peek() bool {
 
 func (w *logWalk) step() {
 	w.last, w.times = max(w.last, w.nextAt), max(w.times, w.next.maxTimestamp())
-	w.chain.pos, w.peeked = w.next.pos+w.next.total, false
+	w.chain.pos, w.peeked = w.next.End(), false
 }
 
 // to goes on to a position and reports whether a batch begins there.

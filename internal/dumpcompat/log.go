@@ -9,6 +9,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/exit"
+	"kafsck/internal/framing"
 	"kafsck/internal/rofs"
 	"kafsck/internal/visible"
 	"kafsck/segment"
@@ -90,7 +91,7 @@ func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 		case err == nil:
 			l.batch(&b)
 			continue
-		case err == errEnd:
+		case err == framing.ErrEnd:
 			if rest := c.size - c.pos; rest > 0 && d.k.MaxBytes == math.MaxInt32 {
 				d.out.Line("Found ", strconv.FormatInt(rest, 10), " invalid bytes at the end of ", name)
 				l.warnOfHiddenBatches(ctx, f)
@@ -111,7 +112,7 @@ func (l *logDump) batch(b *rawBatch) {
 		l.d.unread(l.path, err)
 		return
 	}
-	if b.magic < 2 {
+	if b.Legacy() {
 		l.legacy(b, valid)
 		return
 	}
@@ -120,12 +121,12 @@ func (l *logDump) batch(b *rawBatch) {
 		return
 	}
 	h, _ := batch.ParseHeader(b.head) // filled in whatever is wrong
-	if err := l.d.out.Batch(&h, b.pos, valid); err != nil {
-		l.d.threw(l.path, "batch at position %d: %s", b.pos, err)
+	if err := l.d.out.Batch(&h, b.Pos, valid); err != nil {
+		l.d.threw(l.path, "batch at position %d: %s", b.Pos, err)
 		return
 	}
 	if l.d.deep {
-		l.records(b.pos, b.total, &batch.View{Header: h, Raw: b.raw})
+		l.records(b.Pos, b.Size, &batch.View{Header: h, Raw: b.raw})
 	}
 }
 
@@ -181,27 +182,27 @@ func (l *logDump) recordsEnd(pos int64, err error) {
 
 // legacy prints a message of magic 0 or 1 and what is in it.
 func (l *logDump) legacy(b *rawBatch, valid bool) {
-	if b.magic < 0 {
-		l.d.out.LegacyCut(b.offset)
-		l.d.threw(l.path, "message at position %d: magic %d", b.pos, b.magic)
+	if b.Magic < 0 {
+		l.d.out.LegacyCut(b.Offset)
+		l.d.threw(l.path, "message at position %d: magic %d", b.Pos, b.Magic)
 		return
 	}
 	h, _ := batch.ParseLegacyHeader(b.head) // filled in whatever is wrong
-	if err := l.d.out.Legacy(&h, b.pos, valid); err != nil {
-		l.d.threw(l.path, "message at position %d: %s", b.pos, err)
+	if err := l.d.out.Legacy(&h, b.Pos, valid); err != nil {
+		l.d.threw(l.path, "message at position %d: %s", b.Pos, err)
 		return
 	}
 	if !l.d.deep {
 		return
 	}
 	if b.raw == nil {
-		l.tooLarge(b.pos, b.total)
+		l.tooLarge(b.Pos, b.Size)
 		return
 	}
 	l.gaps.message()
 	for r, err := range batch.LegacyRecords(b.raw, l.decompressor) {
 		if err != nil {
-			l.recordsEnd(b.pos, err)
+			l.recordsEnd(b.Pos, err)
 			return
 		}
 		l.gaps.record(r.Offset)
@@ -249,9 +250,9 @@ func (l *logDump) printAfterException(ctx context.Context, f rofs.File, threw *e
 
 // frame prints a batch that kafsck found beyond Kafka's reach.
 func (l *logDump) frame(f *segment.Frame) {
-	b := rawBatch{pos: f.Pos, total: f.Len, magic: 2, raw: f.Raw}
+	b := rawBatch{Entry: framing.Entry{Pos: f.Pos, Size: f.Len, Magic: 2}, raw: f.Raw}
 	if f.Kind == segment.Legacy {
-		b.magic, b.offset = f.Legacy.Magic, f.Legacy.Offset
+		b.Magic, b.Offset = f.Legacy.Magic, f.Legacy.Offset
 	}
 	if f.Raw != nil {
 		b.head = f.Raw[:min(batch.HeaderSize, len(f.Raw))]

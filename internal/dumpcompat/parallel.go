@@ -6,6 +6,7 @@ import (
 	"runtime"
 
 	"kafsck/batch"
+	"kafsck/internal/framing"
 	"kafsck/report"
 )
 
@@ -67,7 +68,7 @@ func newPipeline(l *logDump) *pipeline {
 
 // accepts reports whether a batch can be printed in a lot.
 func (x *pipeline) accepts(b *rawBatch) bool {
-	return x != nil && b.magic >= 2 && b.total >= batch.HeaderSize && b.total <= chunkBytes && b.raw != nil
+	return x != nil && b.Magic >= 2 && b.Size >= batch.HeaderSize && b.Size <= chunkBytes && b.raw != nil
 }
 
 // add takes a batch, which must be one that takes accepts.
@@ -80,7 +81,7 @@ func (x *pipeline) add(ctx context.Context, b *rawBatch) {
 	}
 	from := len(x.current.raw)
 	x.current.raw = append(x.current.raw, b.raw...)
-	x.current.batches = append(x.current.batches, chunkBatch{pos: b.pos, from: from, to: len(x.current.raw)})
+	x.current.batches = append(x.current.batches, chunkBatch{pos: b.Pos, from: from, to: len(x.current.raw)})
 }
 
 func (x *pipeline) fresh() *chunk {
@@ -122,7 +123,7 @@ func (x *pipeline) receive(ctx context.Context) {
 		for i := range part.batches {
 			b := &part.batches[i]
 			raw := part.raw[b.from:b.to:b.to]
-			x.l.batch(&rawBatch{pos: b.pos, total: int64(len(raw)), magic: 2, head: raw[:batch.HeaderSize], raw: raw})
+			x.l.batch(&rawBatch{Entry: framing.Entry{Pos: b.pos, Size: int64(len(raw)), Magic: 2}, head: raw[:batch.HeaderSize], raw: raw})
 		}
 		return
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"kafsck/batch"
+	"kafsck/internal/framing"
 	"kafsck/segment"
 )
 
@@ -187,7 +188,7 @@ func (t *timeIndexDump) find(position, offset int64) (*rawBatch, int64, error) {
 	ordered := true
 	for {
 		err := c.next(&b, false)
-		if err == errEnd {
+		if err == framing.ErrEnd {
 			return nil, 0, nil
 		}
 		if _, threw := errors.AsType[*exception](err); threw {
@@ -203,7 +204,7 @@ func (t *timeIndexDump) find(position, offset int64) (*rawBatch, int64, error) {
 		ordered = ordered && last > before
 		before = last
 		if last >= offset {
-			t.cursor = searchCursor{b.pos, offset, ordered}
+			t.cursor = searchCursor{b.Pos, offset, ordered}
 			return &b, last, nil
 		}
 	}
@@ -212,16 +213,16 @@ func (t *timeIndexDump) find(position, offset int64) (*rawBatch, int64, error) {
 // largest is the largest timestamp of the records in a batch.
 func (t *timeIndexDump) largest(b *rawBatch) (int64, error) {
 	c := t.chain
-	c.pos = b.pos
+	c.pos = b.Pos
 	largest := int64(-1)
 	if err := c.next(b, true); err != nil {
 		return 0, err
 	}
 	if b.raw == nil {
-		return 0, &segment.ReadError{Op: "read", Pos: b.pos, Err: batch.ErrTooLarge}
+		return 0, &segment.ReadError{Op: "read", Pos: b.Pos, Err: batch.ErrTooLarge}
 	}
-	threw := func(err error) error { return &exception{b.pos, err.Error()} }
-	if b.magic < 2 {
+	threw := func(err error) error { return &exception{b.Pos, err.Error()} }
+	if b.Legacy() {
 		for r, err := range batch.LegacyRecords(b.raw, t.decompressor) {
 			if errors.Is(err, batch.ErrTorn) {
 				break
@@ -235,7 +236,7 @@ func (t *timeIndexDump) largest(b *rawBatch) (int64, error) {
 	}
 	h, _ := batch.ParseHeader(b.head)
 	v := batch.View{Header: h, Raw: b.raw}
-	if b.total < batch.HeaderSize {
+	if b.Size < batch.HeaderSize {
 		return 0, threw(errors.New("it is shorter than its header"))
 	}
 	if h.RecordCount == 0 {
@@ -271,7 +272,7 @@ func (t *timeIndexDump) classify(e *segment.TimeEntry, found bool) byte {
 	case found && e.Timestamp == max(w.times, here):
 		return entryEarlier
 	case found:
-	case w.next.magic < 2 || w.next.offset <= e.Offset:
+	case w.next.Legacy() || w.next.Offset <= e.Offset:
 		if e.Timestamp <= here {
 			return entryInside
 		}
