@@ -6,9 +6,9 @@ import (
 	"math/bits"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"kafsck/epoch"
+	"kafsck/internal/visible"
 )
 
 // barStyle is the characters that bars are drawn with.
@@ -45,7 +45,7 @@ func drawBars(bars []bar, width int, style barStyle, indent string) (lines []str
 		if b.from < b.to {
 			low, high = min(low, b.from), max(high, b.to)
 		}
-		labels = max(labels, utf8.RuneCountInString(b.label))
+		labels = max(labels, visible.Width(b.label))
 	}
 	if low >= high {
 		return nil, false, false
@@ -59,7 +59,7 @@ func drawBars(bars []bar, width int, style barStyle, indent string) (lines []str
 	var ticks []int64
 	for _, b := range bars {
 		if b.from >= b.to {
-			lines = append(lines, fmt.Sprintf("%s%-*s  (no batches)", indent, labels, b.label))
+			lines = append(lines, fmt.Sprintf("%s%s  (no batches)", indent, visible.Pad(b.label, labels, false)))
 			continue
 		}
 		cells := slices.Repeat([]rune{' '}, room+1)
@@ -98,7 +98,7 @@ func drawBars(bars []bar, width int, style barStyle, indent string) (lines []str
 			}
 		}
 		gaps = gaps || slices.Contains(cells, style.gap)
-		lines = append(lines, fmt.Sprintf("%s%-*s  %s", indent, labels, b.label, strings.TrimRight(string(cells), " ")))
+		lines = append(lines, fmt.Sprintf("%s%s  %s", indent, visible.Pad(b.label, labels, false), strings.TrimRight(string(cells), " ")))
 	}
 	return append([]string{indent + strings.Repeat(" ", labels) + "  " + axis(ticks, low, high, room, column)}, lines...), crowded, gaps
 }

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"kafsck/batch"
 	"kafsck/incident"
@@ -106,19 +105,11 @@ func (t *dumpText) row(cells [columns]string, rest string) {
 		t.header = true
 		t.row(columnNames, "producer, flags")
 	}
-	var b strings.Builder
 	for i, c := range cells {
-		n := utf8.RuneCountInString(c)
-		t.widths[i] = max(t.widths[i], n)
-		pad := strings.Repeat(" ", t.widths[i]-n)
-		b.WriteString("  ")
-		if columnRight[i] {
-			b.WriteString(pad + c)
-		} else {
-			b.WriteString(c + pad)
-		}
+		t.widths[i] = max(t.widths[i], visible.Width(c))
+		cells[i] = visible.Pad(c, t.widths[i], columnRight[i])
 	}
-	t.line(strings.TrimRight(b.String()+"  "+rest, " "))
+	t.line(strings.TrimRight("  "+strings.Join(cells[:], "  ")+"  "+rest, " "))
 }
 
 // place is the beginning of a line about bytes that are no batch.

@@ -30,7 +30,7 @@ func (t *dumpText) decoded(b []byte, d *Decoded) []byte {
 	column := utf8.RuneCount(b)
 	put := func(word string) {
 		b = append(b, word...)
-		column += utf8.RuneCountInString(word)
+		column += visible.Width(word)
 	}
 	switch {
 	case d.Type == "" && d.TypeID < 0:
@@ -49,7 +49,7 @@ func (t *dumpText) decoded(b []byte, d *Decoded) []byte {
 			return
 		}
 		for _, w := range parts {
-			if column+1+utf8.RuneCountInString(w) > textColumns && column > len(decodedIndent) {
+			if column+1+visible.Width(w) > textColumns && column > len(decodedIndent) {
 				if lines++; lines > maxDecodedLines && !t.opt.Full {
 					return
 				}

@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
+	"kafsck/report/internal/page"
 	"kafsck/segment"
 )
 
@@ -16,16 +17,16 @@ import (
 // was printed in it, so that most rows stand in line.
 type columnSet struct {
 	names  []string
-	left   []bool // aligned left
+	right  []bool
 	widths []int
 	begun  bool
 }
 
 // columnsOf names the columns; one that begins with "<" is aligned left.
 func columnsOf(names ...string) columnSet {
-	c := columnSet{names: make([]string, len(names)), left: make([]bool, len(names)), widths: make([]int, len(names))}
+	c := columnSet{names: make([]string, len(names)), right: make([]bool, len(names)), widths: make([]int, len(names))}
 	for i, name := range names {
-		c.names[i], c.left[i] = strings.CutPrefix(name, "<")
+		c.names[i], c.right[i] = strings.TrimPrefix(name, "<"), name[0] != '<'
 		if c.widths[i] = len(c.names[i]); strings.HasSuffix(name, "timestamp") {
 			c.widths[i] = len(dumpTime(0))
 		}
@@ -36,23 +37,13 @@ func columnsOf(names ...string) columnSet {
 func (t *dumpText) indexRow(cells ...string) {
 	c := &t.index
 	for i, cell := range cells {
-		c.widths[i] = max(c.widths[i], utf8.RuneCountInString(cell))
+		c.widths[i] = max(c.widths[i], visible.Width(cell))
 	}
 	if !c.begun {
 		c.begun = true
 		t.indexRow(c.names...)
 	}
-	var b strings.Builder
-	for i, cell := range cells {
-		pad := strings.Repeat(" ", c.widths[i]-utf8.RuneCountInString(cell))
-		b.WriteString("  ")
-		if c.left[i] {
-			b.WriteString(cell + pad)
-		} else {
-			b.WriteString(pad + cell)
-		}
-	}
-	t.line(strings.TrimRight(b.String(), " "))
+	t.line(page.Row("  ", cells, c.widths, c.right))
 }
 
 func decimal(n int64) string { return strconv.FormatInt(n, 10) }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"kafsck/commitment"
 	"kafsck/incident"
@@ -237,7 +236,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 	row := func(label, format string, args ...any) {
 		prose := fmt.Sprintf(format, args...)
 		line := fmt.Sprintf("  %-13s %s", label, prose) // keeps the padding of aligned numbers
-		if utf8.RuneCountInString(line) > words.Width() && label != "next" {
+		if visible.Width(line) > words.Width() && label != "next" {
 			line = strings.Join(page.LabelRow(2, label, prose), "\n")
 		}
 		fmt.Fprintln(b, line)

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -46,11 +45,11 @@ func UnfoldHint(p *Paths, partition, verb string, extra ...string) []string {
 func WithCommand(first, prose, command string) []string {
 	lines := Wrap(first, prose)
 	last := &lines[len(lines)-1]
-	if utf8.RuneCountInString(*last)+1+utf8.RuneCountInString(command) <= words.Width() {
+	if visible.Width(*last)+1+visible.Width(command) <= words.Width() {
 		*last += " " + command
 		return lines
 	}
-	return append(lines, strings.Repeat(" ", max(utf8.RuneCountInString(first), 2))+command)
+	return append(lines, strings.Repeat(" ", max(visible.Width(first), 2))+command)
 }
 
 func LineCount(lines []string) int {

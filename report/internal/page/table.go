@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
@@ -41,32 +40,29 @@ func (t *Table) Note(line string) {
 	t.notes[len(t.Rows)-1] = append(t.notes[len(t.Rows)-1], line)
 }
 
+// Row lays out cells in columns of the given widths, each aligned left or right.
+func Row(indent string, cells []string, widths []int, right []bool) string {
+	padded := make([]string, len(cells))
+	for i, cell := range cells {
+		padded[i] = visible.Pad(cell, widths[i], right[i])
+	}
+	return strings.TrimRight(indent+strings.Join(padded, "  "), " ")
+}
+
+// Lines renders the table. A header of empty names is left out.
 func (t *Table) Lines(indent string) []string {
 	widths := make([]int, len(t.Header))
 	right := make([]bool, len(t.Header))
 	names := make([]string, len(t.Header))
 	for i, h := range t.Header {
 		names[i], right[i] = strings.CutPrefix(h, ">")
-		widths[i] = utf8.RuneCountInString(names[i])
+		widths[i] = visible.Width(names[i])
 		for _, r := range t.Rows {
-			widths[i] = max(widths[i], utf8.RuneCountInString(r[i]))
+			widths[i] = max(widths[i], visible.Width(r[i]))
 		}
 	}
 	line := func(cells []string) string {
-		var b strings.Builder
-		b.WriteString(indent)
-		for i, c := range cells {
-			if i > 0 {
-				b.WriteString("  ")
-			}
-			pad := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(c))
-			if right[i] {
-				b.WriteString(pad + c)
-			} else {
-				b.WriteString(c + pad)
-			}
-		}
-		return strings.TrimRight(b.String(), " ")
+		return Row(indent, cells, widths, right)
 	}
 	var out []string
 	if slices.ContainsFunc(names, func(n string) bool { return n != "" }) {
@@ -74,14 +70,14 @@ func (t *Table) Lines(indent string) []string {
 	}
 	wrapped := func(cells []string) []string {
 		last := len(cells) - 1
-		if whole := line(cells); !t.Wrap || utf8.RuneCountInString(whole) <= words.Width() || strings.TrimSpace(cells[last]) == "" {
+		if whole := line(cells); !t.Wrap || visible.Width(whole) <= words.Width() || strings.TrimSpace(cells[last]) == "" {
 			return []string{whole}
 		}
 		cells = slices.Clone(cells)
 		prose := cells[last]
 		cells[last] = "|" // holds the place
 		first := strings.TrimSuffix(line(cells), "|")
-		if utf8.RuneCountInString(first) > words.Width()/2+10 {
+		if visible.Width(first) > words.Width()/2+10 {
 			return append([]string{strings.TrimRight(first, " ")}, Wrap(indent+strings.Repeat(" ", 8), prose)...)
 		}
 		return Wrap(first, prose)

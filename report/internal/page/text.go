@@ -5,7 +5,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"kafsck/incident"
 	"kafsck/internal/visible"
@@ -39,21 +38,7 @@ func Brokers(refs []incident.BrokerRef) string {
 // Wrap wraps prose: the first line begins with first, the others with as
 // many spaces as first is wide. A word is never cut.
 func Wrap(first, prose string) []string {
-	indent := strings.Repeat(" ", min(utf8.RuneCountInString(first), words.Width()/2))
-	var out []string
-	line, empty := first, true
-	for _, word := range strings.Fields(prose) {
-		if !empty && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > words.Width() {
-			out = append(out, line)
-			line, empty = indent, true
-		}
-		if !empty {
-			line += " "
-		}
-		line += word
-		empty = false
-	}
-	return append(out, strings.TrimRight(line, " "))
+	return visible.Wrap(first, strings.Repeat(" ", min(visible.Width(first), words.Width()/2)), prose, words.Width())
 }
 
 // LabelRow is a row of a block of proof: a label in a column of its own.

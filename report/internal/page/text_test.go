@@ -77,3 +77,14 @@ func TestSums(t *testing.T) {
 		}
 	}
 }
+
+func TestWideCharactersTakeTwoColumns(t *testing.T) {
+	tab := Table{Header: []string{"GROUP", "LAG"}}
+	tab.Add("注文処理", "1")
+	if got := strings.Join(tab.Lines(""), "\n"); got != "GROUP     LAG\n注文処理  1" {
+		t.Error(got)
+	}
+	if got := Wrap("", strings.Repeat("注文処理 ", 13)); len(got) != 2 {
+		t.Errorf("116 columns are not wrapped: %q", got)
+	}
+}
