@@ -26,7 +26,7 @@ type Check struct {
 
 	groups   []*checkGroup
 	index    map[checkKey]*checkGroup
-	plan     planHint
+	plan     verdict.PlanHint
 	errors   []string
 	losses   verdict.Case
 	topics   page.TopicTable
@@ -108,7 +108,7 @@ func (t *Check) Findings(label string, list []finding.Finding) {
 			t.groups = append(t.groups, g)
 		}
 		g.n++
-		t.plan.add(&f)
+		t.plan.Add(&f)
 		t.counts[f.Severity]++
 		if len(g.shown) < shownOf(f.Severity) || page.ShowsAll(t.Paths) || page.ShowsDetail(t.Paths) && f.Severity > finding.Note {
 			g.shown = append(g.shown, checkItem{cmp.Or(label, visible.Escape(f.At.Partition)), f})
@@ -132,7 +132,7 @@ func (t *Check) Print(w io.Writer) error {
 		lines = append(lines, t.group(g)...)
 	}
 	bottom := slices.Concat(page.FirstSentences(t.Paths, "note     ", t.notes), []string{""}, t.bottom())
-	next := t.plan.lines(t.Paths)
+	next := planCommands(&t.plan, t.Paths)
 	lines = slices.Concat(top, lines, bottom, next)
 	if page.ShouldFold(t.Paths, t.affected, lines) {
 		if export := page.ExportCommand(t.Paths, t.losses.Gone); export != "" {
@@ -461,4 +461,25 @@ func (t *Check) undecoded() bool {
 func KafkaDoes(f *finding.Finding) string {
 	c, _ := check.Lookup(f.Code)
 	return cmp.Or(f.Kafka, c.Kafka)
+}
+
+// planCommands returns the next commands, or nil if a plan would have nothing to do.
+func planCommands(h *verdict.PlanHint, p *page.Paths) []string {
+	switch {
+	case p.Again == nil:
+		return nil
+	case !h.Planned && h.Listed:
+		return []string{"Next: " + p.Again("predict", "start") + " (what gaps.json lists, no plan mends)"}
+	case !h.Planned:
+		return nil
+	}
+	verb := []string{"plan"}
+	if h.Records {
+		verb = append(verb, "--level", "records")
+	}
+	out := []string{"Next: " + p.Again("repair", append(verb, "--out", "plan.json")...)}
+	if h.Salvage {
+		out = append(out, "      or, for the longest good log out of several damaged ones: "+p.Again("salvage"))
+	}
+	return out
 }

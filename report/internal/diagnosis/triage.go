@@ -299,7 +299,7 @@ func (t *Triage) next() []string {
 	if len(t.items) == 0 && t.Scope.Partitions == 0 {
 		return page.NextSteps(t.Paths.Again("history"))
 	}
-	classes, plan := t.verdict.Classes(), t.plan.lines(t.Paths)
+	classes, plan := t.verdict.Classes(), planCommands(&t.plan, t.Paths)
 	worse := slices.ContainsFunc(classes, func(c verdict.Class) bool { return c > verdict.Damaged && c != verdict.Repairable })
 	if len(plan) > 0 && !worse {
 		return plan

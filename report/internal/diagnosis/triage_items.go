@@ -55,7 +55,7 @@ type Triage struct {
 
 	verdict    verdict.Case
 	items      []item
-	plan       planHint
+	plan       verdict.PlanHint
 	leaderless int // without a leader, and no candidate would lose anything
 	elsewhere  int // partitions led by brokers that are not among the inputs
 	removed    int // of topics that were deleted
@@ -104,7 +104,7 @@ func (t *Triage) Add(x *incident.Partition) {
 	t.differences(x)
 	t.leadership(x, v.Leader)
 	for i := range x.Findings {
-		t.plan.add(&x.Findings[i])
+		t.plan.Add(&x.Findings[i])
 		if f := &x.Findings[i]; !verdict.Repeats(x, f) {
 			t.finding(page.PartitionLabel(t.Paths, x), strings.TrimPrefix(f.Summary, x.Name+": "), f)
 		}
@@ -267,7 +267,7 @@ func candidateLoss(topic string, losses []incident.Loss) string {
 func (t *Triage) Findings(list []finding.Finding) {
 	t.verdict.AddFindings(list)
 	for i := range list {
-		t.plan.add(&list[i])
+		t.plan.Add(&list[i])
 		t.finding(visible.Escape(list[i].At.Partition), list[i].Summary, &list[i])
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/report/internal/page"
@@ -48,7 +49,7 @@ func (t *Catchups) Print(w io.Writer) error {
 	}
 	out = append(out, t.verdict()...)
 	for i := range t.Plan.Brokers {
-		if b := &t.Plan.Brokers[i]; !caughtUp(b) || t.All {
+		if b := &t.Plan.Brokers[i]; !verdict.CaughtUp(b) || t.All {
 			out = append(append(out, ""), t.broker(b)...)
 		}
 	}
@@ -74,7 +75,7 @@ func (t *Catchups) verdict() []string {
 	var synced []incident.BrokerRef
 	for i := range t.Plan.Brokers {
 		b := &t.Plan.Brokers[i]
-		if caughtUp(b) {
+		if verdict.CaughtUp(b) {
 			if !b.Moves && !slices.Contains(synced, b.Follower) {
 				synced = append(synced, b.Follower)
 			}
@@ -103,12 +104,6 @@ func (t *Catchups) verdict() []string {
 		out = []string{"NOTHING    " + who + " among these inputs"}
 	}
 	return out
-}
-
-// caughtUp reports whether a broker has everything, and keeps it: a replica with nothing to fetch may
-// still cut its log.
-func caughtUp(b *incident.BrokerCatchup) bool {
-	return b.Replicas[broker.InSync] == b.Size() && b.Truncated == 0
 }
 
 // cuts is what a broker throws away and its leaders lack; nil for nothing.

@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/kafkacmd"
+	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/report/internal/page"
@@ -29,7 +30,7 @@ const maxTopicCommands = 3
 // have a rate alone. Where a rate is too small for the new data they set one that works;
 // where none can be told there are no commands.
 func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleCommand {
-	enough, ok := workingRates(p)
+	enough, ok := verdict.WorkingRates(p)
 	if !ok {
 		return nil
 	}
@@ -57,30 +58,6 @@ func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleComma
 		}
 	}
 	return out
-}
-
-// workingRates are the rates of a plan, each that new data use up alone replaced by twice what it must
-// exceed. ok is false where a replica does not catch up and no rate can be named.
-func workingRates(p *incident.CatchupPlan) (r incident.Rates, ok bool) {
-	r = p.Rates
-	raise := func(rate *float64, least float64) { *rate = max(*rate, 2*least) }
-	for i := range p.Brokers {
-		b := &p.Brokers[i]
-		if b.Never > 0 && len(b.Needs) == 0 {
-			return r, false
-		}
-		for _, n := range b.Needs {
-			switch n.Side {
-			case "follower":
-				raise(&r.Throttle, n.Rate)
-			case "leader":
-				raise(&r.LeaderThrottle, n.Rate)
-			case "move":
-				raise(&r.Move, n.Rate)
-			}
-		}
-	}
-	return r, true
 }
 
 // throttled is a broker or a topic with its configuration, name and value.
@@ -200,7 +177,7 @@ func (t *Catchups) throttles() []string {
 		remove = "Remove it when all replicas are in the ISR: one that stays slows the next recovery down. kafka-reassign-partitions.sh --verify removes throttles of its own accord, unless --preserve-throttles is given."
 	}
 	var out []string
-	enough, ok := workingRates(t.Plan)
+	enough, ok := verdict.WorkingRates(t.Plan)
 	switch raised := raisedProse(&t.Plan.Rates, &enough); {
 	case !ok:
 		out = append(out, page.Wrap("", "No commands for a throttle: new data use up every budget that is known. Give a greater rate.")...)

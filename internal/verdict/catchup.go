@@ -1,0 +1,35 @@
+package verdict
+
+import (
+	"kafsck/broker"
+	"kafsck/incident"
+)
+
+// WorkingRates returns the rates of a plan. A rate that new data alone would use up is replaced by twice that
+// minimum. ok is false if a replica never catches up and no rate would help.
+func WorkingRates(p *incident.CatchupPlan) (r incident.Rates, ok bool) {
+	r = p.Rates
+	raise := func(rate *float64, least float64) { *rate = max(*rate, 2*least) }
+	for i := range p.Brokers {
+		b := &p.Brokers[i]
+		if b.Never > 0 && len(b.Needs) == 0 {
+			return r, false
+		}
+		for _, n := range b.Needs {
+			switch n.Side {
+			case "follower":
+				raise(&r.Throttle, n.Rate)
+			case "leader":
+				raise(&r.LeaderThrottle, n.Rate)
+			case "move":
+				raise(&r.Move, n.Rate)
+			}
+		}
+	}
+	return r, true
+}
+
+// CaughtUp reports whether a broker has nothing to fetch and nothing to truncate.
+func CaughtUp(b *incident.BrokerCatchup) bool {
+	return b.Replicas[broker.InSync] == b.Size() && b.Truncated == 0
+}

@@ -1,0 +1,44 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/check"
+	"kafsck/finding"
+)
+
+// PlanHint determines from findings whether a repair plan or a salvage is worth suggesting.
+type PlanHint struct {
+	Planned bool                // a plan may have an action
+	Records bool                // an action needs --level records
+	Salvage bool                // several replicas of a partition are damaged, which calls for a salvage
+	Listed  bool                // a finding is a gap that an earlier salvage listed
+	damaged map[string][]string // brokers by partition
+}
+
+// localDamage lists the findings that leave the rest of a log intact.
+var localDamage = []finding.Code{"batch-crc-mismatch", "batch-magic-unknown", "log-bytes-unreadable", "log-bytes-zeroed", "segment-gap"}
+
+// Add takes in one finding.
+func (h *PlanHint) Add(f *finding.Finding) {
+	if f.Listed {
+		h.Listed = true
+		return
+	}
+	if !check.Planned(f) {
+		return
+	}
+	h.Planned = true
+	h.Records = h.Records || f.Code == "inner-record-invalid"
+	if f.Severity < finding.Damage || f.At.Partition == "" || !slices.Contains(localDamage, f.Code) {
+		return
+	}
+	if h.damaged == nil {
+		h.damaged = map[string][]string{}
+	}
+	key := f.At.TopicID + "/" + f.At.Partition
+	if !slices.Contains(h.damaged[key], f.At.Broker) {
+		h.damaged[key] = append(h.damaged[key], f.At.Broker)
+		h.Salvage = h.Salvage || len(h.damaged[key]) > 1
+	}
+}
