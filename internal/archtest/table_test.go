@@ -33,7 +33,7 @@ var layers = [][]string{
 	{"replica", "query"},
 	{"internal/logseek"},
 	{"epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest"},
-	{"checkpoint", "segment"},
+	{"checkpoint", "segment", "internal/framing"},
 	{"batch"},
 	{"internal/schema", "internal/textfile"},
 	{"internal/archive", "internal/parse", "internal/spill"},
@@ -117,6 +117,7 @@ var product = rules{
 			"internal/rofs", "internal/visible", "internal/words", "internaltopic", "kraft", "logdir", "query", "report", "segment",
 		},
 		"internal/dumpcompat": {
+			"internal/framing",
 			"batch", "checkpoint", "internal/console", "internal/exit", "internal/javatext", "internal/rofs", "internal/visible", "internal/words",
 			"internaltopic", "logdir", "report", "segment",
 		},
@@ -130,6 +131,9 @@ var product = rules{
 		},
 		"internal/repairrun": {
 			"internal/console", "internal/exit", "internal/input", "internal/outfile", "logdir", "repair", "repair/apply", "report",
+		},
+		"internal/framing": {
+			"batch",
 		},
 		"export": {
 			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
@@ -161,7 +165,7 @@ var product = rules{
 		"commitment": {"internal/textfile", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"diff":       {"internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
 		"check":      {"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
-		"broker":     {"replica", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
+		"broker":     {"internal/framing", "replica", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 
 		"internal/logseek": {"logdir", "segment", "batch", "internal/rofs"},
 
