@@ -139,9 +139,9 @@ func (w *work) cutBelow(o *incident.Copy, offset int64) bool {
 
 // rescan has the broker read a log from its first segment on at its next start, where the user asks for
 // that: no marker, and a recovery point at the log's first offset. Nothing is lost by it but time.
-func (w *work) rescan() error {
+func (w *work) rescan() {
 	if w.copy.State != replica.Live || w.copy.Extra || w.t.Partition != nil || len(w.log.Segments) == 0 {
-		return nil
+		return
 	}
 	for i := range w.opt.Rescan {
 		t := &w.opt.Rescan[i]
@@ -162,7 +162,6 @@ func (w *work) rescan() error {
 		if len(a.Edits) > 0 {
 			w.add(w.t, w.dir, a, nil)
 		}
-		return nil
+		return
 	}
-	return nil
 }

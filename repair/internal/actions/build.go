@@ -68,12 +68,12 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 			opt.Seen(p)
 		}
 		b.take(p.Findings)
-		if err := b.partition(p); err != nil {
-			return nil, err
+		if b.partition(p); b.Err() != nil {
+			break
 		}
 	}
-	if ctx.Err() != nil {
-		return nil, ctx.Err()
+	if err := b.Err(); err != nil {
+		return nil, err
 	}
 	if err := b.unasked(); err != nil {
 		return nil, err
@@ -199,7 +199,7 @@ func answer(a *plan.Action, list ...*found) {
 }
 
 // partition plans for all directories of a partition.
-func (b *builder) partition(p *incident.Partition) error {
+func (b *builder) partition(p *incident.Partition) {
 	first := len(b.Plan.Actions)
 	for _, c := range p.Copies {
 		if c.Err != nil || c.Log == nil || !epochfile.Regenerates(c) {
@@ -211,9 +211,6 @@ func (b *builder) partition(p *incident.Partition) error {
 			continue
 		}
 		w := &work{builder: b, t: t, p: p, copy: c, log: c.Log, dir: dir, firstAction: first}
-		if err := w.planDirectory(); err != nil {
-			return err
-		}
+		w.planDirectory()
 	}
-	return nil
 }

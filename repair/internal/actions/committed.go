@@ -13,13 +13,13 @@ import (
 )
 
 // uncommitted tells where the actions from index before on end a log below its high watermark.
-func (w *work) uncommitted(before int) error {
+func (w *work) uncommitted(before int) {
 	if w.t.Partition != nil || w.t.Dir.HighWatermarks == nil || w.t.Dir.HighWatermarks.Malformed != nil {
-		return nil
+		return
 	}
 	hw, ok := w.t.Dir.HighWatermarks.Line(w.dir)
 	if !ok || hw <= w.end {
-		return nil
+		return
 	}
 	at := -1
 	for i := before; i < len(w.Plan.Actions) && at < 0; i++ {
@@ -31,7 +31,7 @@ func (w *work) uncommitted(before int) error {
 		}
 	}
 	if at < 0 {
-		return nil
+		return
 	}
 	c := &plan.PlanCommitted{From: w.end, To: hw, HeldBy: []int32{}}
 	if n := len(w.log.Segments); n > 0 {
@@ -40,32 +40,23 @@ func (w *work) uncommitted(before int) error {
 			c.WasEnd = &last.BaseOffset
 		}
 	}
-	own, err := w.whole(w.end, hw)
-	if err != nil {
-		return err
-	}
+	own := w.whole(w.end, hw)
 	for _, o := range w.others() {
 		if o.Broker.Known && o.Broker.ID >= 0 && !w.cutBelow(o, hw) {
-			if err := w.against(c, own, o); err != nil {
-				return err
-			}
+			w.against(c, own, o)
 		}
 	}
 	slices.Sort(c.HeldBy)
 	c.Uncompared = slices.DeleteFunc(c.Uncompared, func(id int32) bool { return slices.Contains(c.HeldBy, id) })
 	slices.Sort(c.Uncompared)
 	w.Plan.Actions[at].Committed = c
-	return nil
 }
 
 // whole are the offsets of [from, to) for which this log has whole batches. A hole of a compacted log is
 // the cleaner's.
-func (w *work) whole(from, to int64) ([]replica.Span, error) {
+func (w *work) whole(from, to int64) []replica.Span {
 	var out []replica.Span
-	for b, err := range w.log.Blocks(from, to) {
-		if err != nil {
-			return nil, err
-		}
+	for b := range w.Blocks(w.log, from, to) {
 		lo, hi := max(b.Base, from), min(b.Next(), to)
 		if !b.Whole() || lo >= hi {
 			continue
@@ -76,23 +67,19 @@ func (w *work) whole(from, to int64) ([]replica.Span, error) {
 			out = append(out, replica.Span{From: lo, To: hi})
 		}
 	}
-	return out, nil
+	return out
 }
 
 // against holds what another copy has at the committed offsets against what this log has there, own.
-func (w *work) against(c *plan.PlanCommitted, own []replica.Span, o *incident.Copy) error {
+func (w *work) against(c *plan.PlanCommitted, own []replica.Span, o *incident.Copy) {
 	mine, theirs := diff.LogContent{Log: w.log}, diff.LogContent{Log: o.Log}
 	differs, err := diff.Conflicts(theirs, mine, own)
-	if err != nil {
-		return err
-	}
+	w.Check(err)
 	if n := len(differs); n > 0 {
 		c.Others = append(c.Others, plan.PlanOther{o.Broker.ID, differs[0].From, differs[n-1].To})
 	}
 	same, err := diff.Held(mine, theirs, own)
-	if err != nil {
-		return err
-	}
+	w.Check(err)
 	c.Part = c.Part || len(same) > 0
 	compared := len(own) == 1 && own[0].To == c.To && (own[0].From == c.From || w.log.Sparse)
 	switch {
@@ -102,15 +89,11 @@ func (w *work) against(c *plan.PlanCommitted, own []replica.Span, o *incident.Co
 			c.HeldBy = append(c.HeldBy, o.Broker.ID)
 		}
 	default:
-		goes, err := w.goesOn(o, c.From, c.To)
-		if err != nil {
-			return err
-		}
+		goes := w.goesOn(o, c.From, c.To)
 		if goes && !slices.Contains(c.Uncompared, o.Broker.ID) {
 			c.Uncompared = append(c.Uncompared, o.Broker.ID)
 		}
 	}
-	return nil
 }
 
 // touching makes one of spans that touch.
@@ -128,12 +111,9 @@ func touching(list []replica.Span) []replica.Span {
 
 // goesOn reports whether another copy has the last whole batch of this log below an offset, and whole
 // batches from there up to another one.
-func (w *work) goesOn(o *incident.Copy, from, to int64) (bool, error) {
+func (w *work) goesOn(o *incident.Copy, from, to int64) bool {
 	var last *replica.Block
-	for b, err := range w.log.Blocks(math.MinInt64, from) {
-		if err != nil {
-			return false, err
-		}
+	for b := range w.Blocks(w.log, math.MinInt64, from) {
 		if b.Whole() && b.Next() <= from {
 			x := b
 			last = &x
@@ -144,20 +124,18 @@ func (w *work) goesOn(o *incident.Copy, from, to int64) (bool, error) {
 		at = last.Base
 	}
 	next := from
-	for b, err := range o.Log.Blocks(at, to) {
+	for b := range w.Blocks(o.Log, at, to) {
 		switch {
-		case err != nil:
-			return false, err
 		case !met:
 			if !b.Same(last) {
-				return false, nil
+				return false
 			}
 			met = true
 		case !b.Whole() || b.Base > next && !o.Log.Sparse:
-			return false, nil
+			return false
 		default:
 			next = max(next, b.Next())
 		}
 	}
-	return met && next >= to, nil
+	return met && next >= to
 }

@@ -38,56 +38,48 @@ type work struct {
 	lineage           epoch.Cache // the epochs behind the repair
 }
 
-func (w *work) planDirectory() error {
+func (w *work) planDirectory() {
 	w.mended, w.end, w.start = map[int64]bool{}, w.log.LogEndOffset, w.log.LogStartOffset
 	if w.log.LogStartSource == "epoch-file" { // a start does not go by that
 		w.start = w.log.Segments[0].BaseOffset
 	}
 	before := len(w.Plan.Actions)
 	var err error
-	if w.epochs, err = epochfile.ForRepair(w.Ctx, w.p, w.copy); err != nil {
-		return err
+	if w.epochs, err = epochfile.ForRepair(w.Ctx, w.p, w.copy); !w.Check(err) {
+		return
 	}
 	w.lineage = w.epochs.Cache()
-	if err := w.facts(); err != nil {
-		return err
-	}
+	w.facts()
 	if start, known := assemble.RecoverLogStart(w.p, w.copy); known && w.t.Partition == nil {
 		w.start, w.dirs[w.t][len(w.dirs[w.t])-1].start = start, start
 	}
-	steps := []func() error{w.swaps, w.renames, w.mendLog, w.split, w.rewriteEpochs, w.indexes, w.snapshots, w.leftovers, w.partitionMeta, w.offsets, w.rescan}
+	steps := []func(){w.swaps, w.renames, w.mendLog, w.split, w.rewriteEpochs, w.indexes, w.snapshots, w.leftovers, w.partitionMeta, w.offsets, w.rescan}
 	if w.copy.State == replica.Stray {
 		steps = nil
 	}
 	for _, step := range steps {
-		if err := step(); err != nil {
-			return err
-		}
+		step()
 	}
 	w.dirs[w.t][len(w.dirs[w.t])-1].kept = w.end
 	if len(w.Plan.Actions) > before {
 		w.ground(before)
-		if err := w.transactions(before); err != nil {
-			return err
-		}
-		if err := w.uncommitted(before); err != nil {
-			return err
-		}
-		return w.promise()
+		w.transactions(before)
+		w.uncommitted(before)
+		w.promise()
+		return
 	}
 	if w.dir.State == logdir.Live { // an action of the log directory may change something of it yet
 		w.Unchanged = append(w.Unchanged, w.finds())
 	}
-	return nil
 }
 
-func (w *work) facts() error {
+func (w *work) facts() {
 	f := &dirFacts{dir: w.dir, start: w.log.LogStartOffset, end: w.log.LogEndOffset, epoch: w.log.Lineage.Latest()}
 	if n := len(w.log.Segments); n > 0 {
 		f.first, f.last = w.log.Segments[0].BaseOffset, w.log.Segments[n-1].BaseOffset
 	}
 	w.dirs[w.t] = append(w.dirs[w.t], f)
-	return w.alone(f)
+	w.alone(f)
 }
 
 // epochCodes are the findings that a new leader-epoch-checkpoint answers.
@@ -95,10 +87,10 @@ var epochCodes = []finding.Code{"epoch-file-malformed", "epoch-file-not-monotoni
 
 // rewriteEpochs regenerates leader-epoch-checkpoint, where a finding speaks of it and Kafka would
 // hold other epochs with the new file.
-func (w *work) rewriteEpochs() error {
+func (w *work) rewriteEpochs() {
 	list := slices.DeleteFunc(w.of(w.dir, epochCodes...), func(x *found) bool { return x.answered })
 	if len(list) == 0 {
-		return nil
+		return
 	}
 	if a := w.editor("leader-epoch-checkpoint"); a != nil && (!a.Confirm || !w.epochs.Changed || !slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(w.log.LogEndOffset))) {
 		// It follows from a change of the log. Where that waits for a word and the file is the same without it,
@@ -109,10 +101,10 @@ func (w *work) rewriteEpochs() error {
 				a.Findings = append(a.Findings, string(x.Code))
 			}
 		}
-		return nil
+		return
 	}
 	if !w.epochs.Changed {
-		return nil
+		return
 	}
 	text := string(checkpoint.FormatEpochs(w.lineage))
 	sources := map[epochfile.Source]bool{}
@@ -139,7 +131,6 @@ func (w *work) rewriteEpochs() error {
 		a.Undo = "remove the file: there was none"
 	}
 	w.add(w.t, w.dir, a, list)
-	return nil
 }
 
 // edited reports whether an action of this directory edits a file already.
@@ -186,14 +177,10 @@ func firstSummary(list []*found) string {
 
 // promise is what a start finds, computed from the facts; verified later where the result can be
 // built in memory.
-func (w *work) promise() error {
+func (w *work) promise() {
 	pr := w.finds()
-	var err error
-	if pr.Records, err = w.records(&pr); err != nil {
-		return err
-	}
+	pr.Records = w.records(&pr)
 	w.Plan.Promises = append(w.Plan.Promises, pr)
-	return nil
 }
 
 // finds is promise without the records, for which the batches are read.

@@ -18,10 +18,10 @@ import (
 
 // partitionMeta writes partition.metadata with the topic id that the other replicas or the metadata
 // know.
-func (w *work) partitionMeta() error {
+func (w *work) partitionMeta() {
 	list := w.of(w.dir, "partition-metadata-missing", "partition-metadata-malformed")
 	if len(list) == 0 || w.p.TopicID == "" {
-		return nil
+		return
 	}
 	var from []string
 	for _, o := range w.p.Copies {
@@ -34,7 +34,7 @@ func (w *work) partitionMeta() error {
 	}
 	slices.Sort(from)
 	if from = slices.Compact(from); len(from) == 0 {
-		return nil
+		return
 	}
 	text := "version: 0\ntopic_id: " + w.p.TopicID
 	undo := "the old file is in lost+found"
@@ -43,7 +43,6 @@ func (w *work) partitionMeta() error {
 	}
 	w.add(w.t, w.dir, plan.Action{Kind: plan.WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: firstSummary(list) + "; " + words.List(from) + " know the topic under this id", Undo: undo,
 		Edits: []plan.Edit{{Op: plan.Write, File: assemble.FilePath(w.dir, "partition.metadata"), Text: &text}}}, list)
-	return nil
 }
 
 // topicIDs gives a directory the topic id of its siblings, where most of them have another one and
@@ -228,18 +227,16 @@ func (b *builder) duplicate(x *found) {
 
 // alone splits what a second live directory of a broker has into what the one that stays has, too, and
 // what that lacks, and says which other brokers have all of that.
-func (w *work) alone(f *dirFacts) error {
+func (w *work) alone(f *dirFacts) {
 	at := slices.IndexFunc(w.p.Copies, func(c *incident.Copy) bool {
 		return c.State == replica.Live && !c.Extra && c.Broker == w.copy.Broker && c.Err == nil && c.Log != nil
 	})
 	if !w.copy.Extra || at < 0 || !w.copy.Broker.Known {
-		return nil
+		return
 	}
 	stays := w.p.Copies[at]
 	gone, err := diff.Missing(stays.Content(), w.copy.Content(), 0, w.p.Ruling.Policy == "compact")
-	if err != nil {
-		return err
-	}
+	w.Check(err)
 	for _, g := range gone {
 		l := plan.PlanLoss{From: g.From, To: g.To, HeldBy: []int32{}, Note: "what the directory that stays lacks"}
 		for _, o := range w.p.Live() {
@@ -247,9 +244,7 @@ func (w *work) alone(f *dirFacts) error {
 				continue
 			}
 			spans, err := diff.Held(w.copy.Content(), o.Content(), []replica.Span{{From: g.From, To: g.To}})
-			if err != nil {
-				return err
-			}
+			w.Check(err)
 			if len(spans) == 1 && spans[0].From <= g.From && spans[0].To >= g.To {
 				l.HeldBy = append(l.HeldBy, o.Broker.ID)
 			}
@@ -275,7 +270,6 @@ func (w *work) alone(f *dirFacts) error {
 	}
 	held(f.end)
 	f.alone, f.compared = all, true
-	return nil
 }
 
 // gone are the offsets that go with a directory as a whole.
@@ -307,7 +301,7 @@ func (b *builder) remoteCache(t *assemble.Target) {
 }
 
 // leftovers takes unfinished writes out.
-func (w *work) leftovers() error {
+func (w *work) leftovers() {
 	list := w.of(w.dir, "tmp-file-leftover")
 	var edits []plan.Edit
 	if len(list) > 0 {
@@ -321,5 +315,4 @@ func (w *work) leftovers() error {
 		w.add(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "unfinished write", "unfinished writes") + ": " + names(edits), Why: firstSummary(list) + "; nobody reads it",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
-	return nil
 }

@@ -43,9 +43,9 @@ var indexCodes = map[finding.Code][]replica.AnomalyKind{
 var indexKinds = map[string]plan.Kind{".index": plan.RebuildIndex, ".timeindex": plan.RebuildTimeIndex, ".txnindex": plan.RebuildTxnIndex}
 
 // indexes rebuilds index files from their .log, one action for each kind of file.
-func (w *work) indexes() error {
+func (w *work) indexes() {
 	if w.swapping() || len(w.of(w.dir, "segment-offset-overflow")) > 0 {
-		return nil // where a start splits a segment, it builds the indexes too
+		return // where a start splits a segment, it builds the indexes too
 	}
 	var list []*found
 	for _, x := range w.foundIn[w.dir] {
@@ -140,7 +140,6 @@ func (w *work) indexes() error {
 		w.add(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(e), "index file", "index files") + " without a .log: " + names(e), Why: because(list, "there is no .log beside them") + "; a broker deletes them at its start",
 			Undo: "the files are in lost+found", Edits: e}, list)
 	}
-	return nil
 }
 
 // proved says why a file that is built from a .log can be believed.

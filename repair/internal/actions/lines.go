@@ -14,9 +14,9 @@ import (
 )
 
 // offsets corrects the partition's lines in the checkpoints of its log directory.
-func (w *work) offsets() error {
+func (w *work) offsets() {
 	if w.t.Partition != nil || w.dir.State != logdir.Live {
-		return nil
+		return
 	}
 	first := w.log.LogStartOffset
 	if len(w.log.Segments) > 0 {
@@ -49,7 +49,6 @@ func (w *work) offsets() error {
 		}
 		w.add(w.t, w.dir, a, list)
 	}
-	return nil
 }
 
 // directories plans for the files of log directories, when all partitions are known.

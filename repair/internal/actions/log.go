@@ -44,7 +44,7 @@ type surgery struct {
 	unread   places               // of batches whose records cannot be read; nil where too many are to be listed
 }
 
-func (w *work) mendLog() error {
+func (w *work) mendLog() {
 	tails := w.of(w.dir, tailCodes...)
 	for _, x := range w.foundIn[w.dir] {
 		// In the copy of a running broker a harmless tail is a write that was under way.
@@ -54,13 +54,10 @@ func (w *work) mendLog() error {
 	}
 	list := append(tails, w.of(w.dir, logCodes...)...)
 	list = slices.DeleteFunc(list, func(x *found) bool { return x.Code == "index-orphan" && x.Severity < finding.Loss })
-	cut, why, err := w.divergent()
-	if err != nil {
-		return err
-	}
+	cut, why := w.divergent()
 	asked, askedWhy, err := w.asked()
-	if err != nil {
-		return err
+	if !w.Check(err) {
+		return
 	}
 	if asked != nil && (cut == nil || asked.From <= cut.From) {
 		if cut != nil {
@@ -73,38 +70,32 @@ func (w *work) mendLog() error {
 	}
 	values := lostValues(w.p, w.copy)
 	if w.copy.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *found) bool { return x.Severity > finding.Note }) {
-		return nil // what differs was being written or cleaned during the copy
+		return // what differs was being written or cleaned during the copy
 	}
 	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.log.Swapped || w.swapping() {
-		return nil
+		return
 	}
 	s := &surgery{work: w, cut: math.MaxInt64, cutFrom: -1, values: values}
 	if cut != nil {
 		s.cut = cut.From
 	}
-	if err := s.walk(); err != nil {
-		return err
-	}
+	s.walk()
 	if s.many {
 		if asked != nil {
-			return &Uncut{askedWhy, fmt.Sprintf("%s has more than %d damaged places, which is for kafsck salvage", w.copy.Dir, maxHoles)}
+			w.Check(&Uncut{askedWhy, fmt.Sprintf("%s has more than %d damaged places: use kafsck salvage", w.copy.Dir, maxHoles)})
 		}
-		return nil
+		return
 	}
-	if err := s.unprove(); err != nil {
-		return err
-	}
+	s.unprove()
 	for _, h := range s.holes {
-		if err := s.ask(h); err != nil {
-			return err
-		}
+		s.ask(h)
 	}
 	s.unfollowable()
-	return s.act(list, cut, why)
+	s.act(list, cut, why)
 }
 
 // walk reads the log once and sorts its bytes into what stays and what does not.
-func (s *surgery) walk() error {
+func (s *surgery) walk() {
 	n := len(s.log.Segments)
 	s.keep, s.size, s.tail, s.at = make([][]stretch, n), make([]int64, n), make([]int64, n), make([]int64, n)
 	for i, seg := range s.log.Segments {
@@ -127,11 +118,10 @@ func (s *surgery) walk() error {
 	}
 	s.unread = illegibles(s.log)
 	s.moved = map[batchPlace]int64{}
-	if err := s.inOrder(); err != nil || s.many {
-		return err
+	if !s.Check(s.inOrder()) || s.many {
+		return
 	}
 	s.close(n, nil)
-	return nil
 }
 
 func (s *surgery) block(b *replica.Block) {

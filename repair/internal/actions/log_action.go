@@ -27,32 +27,22 @@ type logAction struct {
 }
 
 // act makes that action, and all that follows from it.
-func (s *surgery) act(list []*found, cut *truncation, why string) error {
+func (s *surgery) act(list []*found, cut *truncation, why string) {
 	results := s.assemble()
 	if !slices.ContainsFunc(results, func(r result) bool { return r.changed || r.drop }) {
-		return nil
+		return
 	}
 	a := &logAction{s: s, changed: -1, reach: -1,
 		Action: plan.Action{Kind: plan.CutTail, Why: why, Undo: "the old files are in the input, and what the result lacks of them in lost+found"}}
 	for _, h := range s.holes {
-		if err := a.hole(h); err != nil {
-			return err
-		}
-		if err := a.doubles(h); err != nil {
-			return err
-		}
+		a.hole(h)
+		a.doubles(h)
 	}
 	a.turns()
-	if err := a.end(); err != nil {
-		return err
-	}
+	a.end()
 	s.spans(a.Loses)
-	if err := a.explain(list); err != nil {
-		return err
-	}
-	if err := a.cleanedOtherwise(); err != nil {
-		return err
-	}
+	a.explain(list)
+	a.cleanedOtherwise()
 	s.derive(&a.Action, results, a.changed)
 	for _, r := range results { // where the first segments go, the log begins behind them
 		if !r.drop {
@@ -71,7 +61,6 @@ func (s *surgery) act(list []*found, cut *truncation, why string) error {
 		answers = append(answers, cut.answers...)
 	}
 	s.add(s.t, s.dir, a.Action, answers)
-	return nil
 }
 
 // spans notes which offsets are whole again, and which are not.
@@ -112,7 +101,7 @@ func (a *logAction) say(format string, args ...any) {
 }
 
 // hole tells what becomes of the bytes and the offsets of a hole.
-func (a *logAction) hole(h *hole) error {
+func (a *logAction) hole(h *hole) {
 	switch {
 	case len(h.taken) > 0:
 		a.Kind = stronger(a.Kind, plan.TakeRange)
@@ -122,12 +111,12 @@ func (a *logAction) hole(h *hole) error {
 		}
 		if h.marker {
 			a.say("the marker of an aborted transaction at offset %d from broker %s", h.from, h.source.Broker.Name)
-			return nil
+			return
 		}
 		a.say("%s (%s) from %s", words.Offsets(h.taken[0].Base, h.taken[len(h.taken)-1].Last+1), words.Count(h.batches, "batch", "batches"), h.sourceNames())
 	case h.soft || h.gap || h.marker: // nobody has better, and nothing changes
 	case h.tooNew:
-		return a.tooNew(h)
+		a.tooNew(h)
 	case h.lost && h.from < h.to:
 		a.Kind, a.Confirm = stronger(a.Kind, plan.Quarantine), true
 		a.at(h.from)
@@ -141,17 +130,14 @@ func (a *logAction) hole(h *hole) error {
 			a.Loses = append(a.Loses, l)
 			a.say("%s whose records cannot be read, at %s, %s to lost+found (%d bytes), what stands around stays",
 				words.Count(h.blocks, "batch", "batches"), words.Offsets(h.from, h.to), map[bool]string{true: "goes", false: "go"}[h.blocks == 1], h.bytes)
-			return nil
+			return
 		}
 		if h.unproven {
 			l.Note = "damaged bytes stand on both sides of the batches here, and no offset is missing there: they may be what a record of the destroyed batch held, and no part of the log"
 		}
 		parts := []plan.PlanLoss{l}
 		if !h.unproven { // else what other copies have there bears nothing out: ask has looked
-			var err error
-			if parts, err = a.s.lostParts(h, l); err != nil {
-				return err
-			}
+			parts = a.s.lostParts(h, l)
 		}
 		a.Loses = append(a.Loses, parts...)
 		a.say("what is damaged at %s goes to lost+found (%d bytes), what stands around it stays", words.Offsets(h.from, h.to), h.bytes)
@@ -165,10 +151,7 @@ func (a *logAction) hole(h *hole) error {
 			a.say("%d bytes that hold no record go from between offsets %d and %d", h.bytes, h.from-1, h.next.Base)
 		}
 	case (h.lost || h.junk) && h.next == nil && len(h.doubles) == 0:
-		l, err := a.s.junk(h)
-		if err != nil {
-			return err
-		}
+		l := a.s.junk(h)
 		if a.Kind, a.Confirm = stronger(a.Kind, plan.Quarantine), true; l != nil {
 			a.Loses = append(a.Loses, *l)
 		}
@@ -182,27 +165,20 @@ func (a *logAction) hole(h *hole) error {
 			a.at(h.from)
 		}
 	}
-	return nil
 }
 
 // doubles tells of the batches of a hole whose offsets others have.
-func (a *logAction) doubles(h *hole) error {
+func (a *logAction) doubles(h *hole) {
 	for i := range h.doubles {
 		d := &h.doubles[i]
-		sure, err := a.s.kept(d)
-		if err != nil {
-			return err
-		}
+		sure := a.s.kept(d)
 		a.Kind, a.Confirm = stronger(a.Kind, plan.Quarantine), a.Confirm || !sure
 		a.at(d.Base)
 		if !sure {
 			a.choice = true
 		}
 		from, to := d.WrittenBase, d.WrittenBase+max(d.WrittenSpan(), 1)
-		l, err := a.s.second(d)
-		if err != nil {
-			return err
-		}
+		l := a.s.second(d)
 		if l != nil {
 			a.Loses = append(a.Loses, *l)
 			a.Confirm = true
@@ -211,13 +187,10 @@ func (a *logAction) doubles(h *hole) error {
 			a.say("the second batch at %s goes to lost+found, the first one stays", words.Offsets(from, to))
 		}
 	}
-	if l, err := a.s.furtherDoubles(h); err != nil {
-		return err
-	} else if l != nil {
+	if l := a.s.furtherDoubles(h); l != nil {
 		a.Loses, a.Confirm = append(a.Loses, *l), true
 		a.choice = true
 	}
-	return nil
 }
 
 // turns tells of batches that change places.
@@ -231,7 +204,7 @@ func (a *logAction) turns() {
 }
 
 // end tells of tails, and of a cut.
-func (a *logAction) end() error {
+func (a *logAction) end() {
 	if a.tails > 0 {
 		end := ""
 		if a.reach >= 0 {
@@ -242,19 +215,15 @@ func (a *logAction) end() error {
 	if a.s.cutFrom >= 0 {
 		a.Kind, a.Confirm = plan.Truncate, true
 		a.at(a.s.cutFrom)
-		held, err := a.s.holders(a.s.cutFrom, a.s.cutTo)
-		if err != nil {
-			return err
-		}
+		held := a.s.holders(a.s.cutFrom, a.s.cutTo)
 		recs := a.s.cutRecs
 		a.Loses = append(a.Loses, plan.PlanLoss{From: a.s.cutFrom, To: a.s.cutTo, Records: &recs, HeldBy: held})
 		a.say("the log is cut at offset %d, and lost+found has what goes: %s", a.s.cutFrom, words.Offsets(a.s.cutFrom, a.s.cutTo))
 	}
-	return nil
 }
 
 // explain makes the sentences of the action.
-func (a *logAction) explain(list []*found) error {
+func (a *logAction) explain(list []*found) {
 	if len(a.does) > 4 {
 		a.does = append(a.does[:3], fmt.Sprintf("%d more places", len(a.does)-3))
 	}
@@ -284,13 +253,9 @@ func (a *logAction) explain(list []*found) error {
 		a.Why += "; every batch stays, byte for byte"
 	case a.Kind == plan.CutTail:
 		a.Why += "; no whole batch stands there, so no whole record goes"
-		torn, err := a.s.torn(list)
-		if err != nil {
-			return err
-		}
+		torn := a.s.torn(list)
 		a.Why += torn
 	}
-	return nil
 }
 
 // strength orders the kinds that change a .log.

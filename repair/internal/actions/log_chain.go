@@ -138,7 +138,7 @@ func (h *hole) sourceNames() string {
 // lostParts are the losses of a hole, a range for each set of brokers that have whole batches there. That
 // the plan does not take them has its reason: they do not lead from the batch before the hole to the one
 // behind it.
-func (s *surgery) lostParts(h *hole, whole plan.PlanLoss) ([]plan.PlanLoss, error) {
+func (s *surgery) lostParts(h *hole, whole plan.PlanLoss) []plan.PlanLoss {
 	type span struct {
 		broker   int32
 		from, to int64
@@ -160,10 +160,8 @@ func (s *surgery) lostParts(h *hole, whole plan.PlanLoss) ([]plan.PlanLoss, erro
 			to = h.next.Next()
 		}
 		another := false // it has other batches around the hole: of another line
-		for b, err := range o.Log.Blocks(from, to) {
+		for b := range s.Blocks(o.Log, from, to) {
 			switch {
-			case err != nil:
-				return nil, err
 			case !b.Whole():
 			case b.Flaws == 0 && s.belies(&b):
 				another = true
@@ -184,7 +182,7 @@ func (s *surgery) lostParts(h *hole, whole plan.PlanLoss) ([]plan.PlanLoss, erro
 		spans = append(spans, mine...)
 	}
 	if len(spans) == 0 {
-		return []plan.PlanLoss{whole}, nil
+		return []plan.PlanLoss{whole}
 	}
 	slices.Sort(bounds)
 	bounds = slices.Compact(bounds)
@@ -224,5 +222,5 @@ func (s *surgery) lostParts(h *hole, whole plan.PlanLoss) ([]plan.PlanLoss, erro
 	if len(out) == 1 && whole.Records != nil {
 		out[0].Records = whole.Records
 	}
-	return out, nil
+	return out
 }

@@ -65,7 +65,7 @@ func (w *work) forks(o *incident.Copy, below int64) bool {
 
 // askCleaned fills a hole of a compacted log: with the very batches that its damaged headers name, else from
 // the replica that has most there.
-func (s *surgery) askCleaned(h *hole) error {
+func (s *surgery) askCleaned(h *hole) {
 	var most int64
 	for _, o := range s.others() {
 		if !s.p.Ruling.Judged && len(s.p.Errors) > 0 || s.forks(o, h.next.Next()) || o.Log.LogEndOffset < h.to || o.Log.LogStartOffset > max(h.from, s.log.LogStartOffset) {
@@ -74,10 +74,7 @@ func (s *surgery) askCleaned(h *hole) error {
 		if h.gap && epochfile.IsDamaged(o.Log) && !s.showsLack(h.from, h.to) {
 			continue // its values may be the latest only because it cannot read their tombstones
 		}
-		x, err := s.within(h, o)
-		if err != nil {
-			return err
-		}
+		x := s.within(h, o)
 		same := h.named() && x.sum == h.sum && x.bytes == h.bytes
 		if same || x.bytes > most {
 			h.source, h.taken, h.batches, h.same, most = o, x.blocks, x.batches, same, x.bytes
@@ -89,7 +86,6 @@ func (s *surgery) askCleaned(h *hole) error {
 	h.fewer = len(h.taken) > 0 && !h.same && (most < h.bytes || slices.ContainsFunc(lostValues(s.p, h.source), func(v replica.Span) bool {
 		return v.From < h.from // the sibling cleaned that value away for a tombstone which neither has now
 	}))
-	return nil
 }
 
 // named reports whether all bytes of a hole are batches whose headers still tell their offsets.
@@ -105,30 +101,27 @@ type offered struct {
 
 // within are a sibling's batches in a hole, none where one of them has a flaw or does not fit between the
 // hole's neighbours.
-func (s *surgery) within(h *hole, o *incident.Copy) (x offered, err error) {
+func (s *surgery) within(h *hole, o *incident.Copy) (x offered) {
 	epoch := int32(-1)
 	if h.prev != nil {
 		epoch = h.prev.Epoch
 	}
-	for b, err := range o.Log.Blocks(h.from, h.to) {
-		if err != nil {
-			return offered{}, err
-		}
+	for b := range s.Blocks(o.Log, h.from, h.to) {
 		if h.named() && !slices.ContainsFunc(h.wrecks, func(w replica.Block) bool { return b.Base <= w.Base && w.Base <= b.Last }) {
 			continue
 		}
 		if b.Flaws != 0 || b.Base < h.from || b.Next() > h.to || b.Epoch < epoch || h.next != nil && b.Epoch > h.next.Epoch || len(x.blocks) > maxHoles {
-			return offered{}, nil
+			return offered{}
 		}
 		if !h.soft && !h.names(&b) && !s.onLine(h, o, &b) {
-			return offered{}, nil
+			return offered{}
 		}
 		x.blocks, epoch = s.joined(x.blocks, &b), b.Epoch
 		x.batches++
 		x.bytes += b.Length
 		x.sum += b.CRC
 	}
-	return x, nil
+	return x
 }
 
 // onLine reports whether a sibling's block is one that this log had. A comparison sees no fork that lies in
@@ -150,10 +143,10 @@ func (s *surgery) belies(b *replica.Block) bool {
 
 // cleanedOtherwise asks for a word where batches of a replica that was cleaned at another time do not give
 // just what this log had.
-func (a *logAction) cleanedOtherwise() error {
+func (a *logAction) cleanedOtherwise() {
 	s := a.s
 	if !s.compacted() {
-		return nil
+		return
 	}
 	for _, o := range s.others() {
 		var spans []replica.Span
@@ -175,8 +168,8 @@ func (a *logAction) cleanedOtherwise() error {
 			continue
 		}
 		r, err := diff.Revived(s.copy.Content(), o.Content(), spans, assemble.ActiveBase(s.log))
-		if err != nil {
-			return err
+		if !a.s.Check(err) {
+			return
 		}
 		if said := assemble.DescribeRevival(r, "broker "+o.Broker.Name); said != "" {
 			a.Confirm, a.Why = true, a.Why+"; "+said+". Better have the broker fetch this replica anew"
@@ -186,7 +179,6 @@ func (a *logAction) cleanedOtherwise() error {
 			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; nothing in this replica shows that it lost them: if it is broker %s that lost their tombstones, deleted keys come back", o.Broker.Name)
 		}
 	}
-	return nil
 }
 
 // cleanAgain takes the cleaner's line down to a segment that gets batches which were cleaned at another time.

@@ -29,32 +29,27 @@ func (s *surgery) unfollowable() {
 }
 
 // tooNew tells of such a hole.
-func (a *logAction) tooNew(h *hole) error {
+func (a *logAction) tooNew(h *hole) {
 	a.Kind, a.Confirm, a.epochs = stronger(a.Kind, plan.Quarantine), true, true
 	a.at(h.from)
 	l := plan.PlanLoss{From: h.from, To: h.to, HeldBy: []int32{}, Note: "the records are whole, their leader epoch is wrong"}
 	if h.records <= h.to-h.from {
 		l.Records = &h.records
 	}
-	parts, err := a.s.lostParts(h, l)
+	parts := a.s.lostParts(h, l)
 	a.Loses = append(a.Loses, parts...)
 	a.say("what claims leader epoch %d, at %s, goes to lost+found", h.epoch, words.Offsets(h.from, h.to))
-	return err
 }
 
 // askEpoch looks for another replica that has the very batches of a soft hole under an epoch that fits.
-func (s *surgery) askEpoch(h *hole) error {
+func (s *surgery) askEpoch(h *hole) {
 	for _, o := range s.others() {
-		x, err := s.within(h, o)
-		if err != nil {
-			return err
-		}
+		x := s.within(h, o)
 		if x.batches > 0 && x.sum == h.sum {
 			h.source, h.taken, h.batches, h.same = o, x.blocks, x.batches, true
 			break
 		}
 	}
-	return nil
 }
 
 // fileFits reports whether the epoch file, as it lies there, has the right epoch for every batch of the

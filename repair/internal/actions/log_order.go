@@ -22,9 +22,7 @@ func (s *surgery) inOrder() error {
 			second.Flaws, second.Base, second.Last = replica.Misplaced, second.WrittenBase, first.Base-1 // that it fits behind as well is chance
 		}
 		if c.OK && first.Whole() && second.Flaws&^replica.SuspectEpoch == replica.Misplaced && follows(&first, second) {
-			if err := s.untangle(&first, second); err != nil {
-				return err
-			}
+			s.untangle(&first, second)
 		}
 		s.block(&first)
 	}
@@ -37,18 +35,12 @@ func (s *surgery) inOrder() error {
 //	| 0–9 | 36–37 | 30–31 | 50–59 |     compacted: other replicas must tell
 //
 // Batches that change places get each other's place in the file, and moved has where their bytes lie.
-func (s *surgery) untangle(first, second *replica.Block) error {
+func (s *surgery) untangle(first, second *replica.Block) {
 	if second.Base < s.after() || first.Base <= s.after() || first.Legacy || second.Legacy {
-		return nil
+		return
 	}
-	firstSays, err := s.witness(first, first.Next())
-	if err != nil {
-		return err
-	}
-	secondSays, err := s.witness(second, first.Next())
-	if err != nil {
-		return err
-	}
+	firstSays := s.witness(first, first.Next())
+	secondSays := s.witness(second, first.Next())
 	fills := second.Base == s.after() && second.Next() == first.Base
 	switch {
 	case firstSays == otherOffset && secondSays == otherOffset:
@@ -71,7 +63,6 @@ func (s *surgery) untangle(first, second *replica.Block) error {
 		first.Base, first.Last = s.after(), second.Base-1
 		second.Flaws &^= replica.Misplaced
 	}
-	return nil
 }
 
 // testimony is where other replicas have a batch.
@@ -84,16 +75,14 @@ const (
 )
 
 // witness looks in other replicas for a batch of this log, from the last one that stays up to an offset.
-func (s *surgery) witness(b *replica.Block, to int64) (testimony, error) {
+func (s *surgery) witness(b *replica.Block, to int64) testimony {
 	says := noOffset
 	for _, o := range s.others() {
-		for x, err := range o.Log.Blocks(s.after(), max(to, b.Next())) {
+		for x := range s.Blocks(o.Log, s.after(), max(to, b.Next())) {
 			switch {
-			case err != nil:
-				return noOffset, err
 			case x.Flaws != 0:
 			case x.CRC == b.CRC && x.Length == b.Length && x.Base == b.Base:
-				return sameOffset, nil
+				return sameOffset
 			case x.CRC == b.CRC && x.Length == b.Length:
 				says = otherOffset
 			case x.Base == b.Base && x.Last == b.Last && says == noOffset: // a cleaner changes the CRC, and keeps these
@@ -101,5 +90,5 @@ func (s *surgery) witness(b *replica.Block, to int64) (testimony, error) {
 			}
 		}
 	}
-	return says, nil
+	return says
 }

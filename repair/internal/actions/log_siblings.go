@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/logread"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
@@ -15,30 +16,29 @@ import (
 // ask looks for another replica that has what a hole lacks: the same batch on both sides of it, and
 // between them whole batches whose epochs lie between theirs. The end of a log is not asked for: its
 // leader sends it.
-func (s *surgery) ask(h *hole) error {
+func (s *surgery) ask(h *hole) {
 	switch {
 	case h.soft:
-		return s.askEpoch(h)
+		s.askEpoch(h)
+		return
 	case h.next == nil || h.from >= h.to || !h.lost && s.preallocated(h):
-		return nil
+		return
 	case s.compacted() && !h.marker && !h.unproven && !h.next.Legacy && len(h.unread) == 0:
-		return s.askCleaned(h)
+		s.askCleaned(h)
+		return
 	}
 	for _, o := range s.others() {
 		find := s.between
 		if h.marker {
 			find = s.markerOf
 		}
-		taken, err := find(h, o)
-		if err != nil {
-			return err
-		}
+		taken := find(h, o)
 		if len(taken) > 0 {
 			h.source, h.taken = o, taken
-			return nil
+			return
 		}
 	}
-	return s.chained(h)
+	s.Check(s.chained(h))
 }
 
 // others are the live replicas on other brokers that could be read.
@@ -50,36 +50,34 @@ func (w *work) others() []*incident.Copy {
 
 // enclosed hands out a sibling's blocks between the two batches around a hole, and reports whether
 // it has the same two and each was content with all of them.
-func (h *hole) enclosed(o *incident.Copy, each func(b *replica.Block) bool) (bool, error) {
+func (s *surgery) enclosed(h *hole, o *incident.Copy, each func(b *replica.Block) bool) bool {
 	from, met := min(h.from, h.next.Base), h.prev == nil
 	if !met {
 		from = h.prev.Base
 	}
 	var before replica.Block
-	for b, err := range o.Log.Blocks(from, h.next.Base+1) {
+	for b := range s.Blocks(o.Log, from, h.next.Base+1) {
 		apart := met && before.Length > 0 && b.Segment == before.Segment && b.Position != before.Position+before.Length
 		before = b
 		switch {
-		case err != nil:
-			return false, err
 		case apart: // bytes that are no batch stand there as well: what lies between may be a value's
-			return false, nil
+			return false
 		case !met:
 			if !b.Same(h.prev) {
-				return false, nil
+				return false
 			}
 			met = true
 		case b.Same(h.next):
-			return true, nil
+			return true
 		case b.Flaws != 0 || !each(&b):
-			return false, nil
+			return false
 		}
 	}
-	return false, nil
+	return false
 }
 
 // between are a sibling's batches in a hole, nil where it does not prove them.
-func (s *surgery) between(h *hole, o *incident.Copy) ([]replica.Block, error) {
+func (s *surgery) between(h *hole, o *incident.Copy) []replica.Block {
 	h.batches = 0
 	fit, dense := h.readable(o), !s.compacted() && !o.Log.Sparse
 	var taken []replica.Block // neighbours of one epoch as one
@@ -87,7 +85,7 @@ func (s *surgery) between(h *hole, o *incident.Copy) ([]replica.Block, error) {
 	if h.prev != nil {
 		epoch, at = h.prev.Epoch, h.prev.Next()
 	}
-	ok, err := h.enclosed(o, func(b *replica.Block) bool {
+	ok := s.enclosed(h, o, func(b *replica.Block) bool {
 		if !fit.takes(b) || b.Epoch < epoch || b.Epoch > h.next.Epoch || b.Base < at || dense && len(taken) > 0 && b.Base != at || !h.formatFits(b) || s.belies(b) && !h.names(b) || len(taken) > maxHoles {
 			return false
 		}
@@ -97,27 +95,27 @@ func (s *surgery) between(h *hole, o *incident.Copy) ([]replica.Block, error) {
 		return true
 	})
 	if !ok || len(taken) == 0 || !fit.all() || dense && (at != h.next.Base || h.prev != nil && taken[0].Base != h.prev.Next()) {
-		return nil, err
+		return nil
 	}
-	return taken, nil
+	return taken
 }
 
 // markerOf is a sibling's marker at the offset of a hole, nil where it does not prove it. What else it
 // has between the same two batches is for its cleaner.
-func (s *surgery) markerOf(h *hole, o *incident.Copy) ([]replica.Block, error) {
+func (s *surgery) markerOf(h *hole, o *incident.Copy) []replica.Block {
 	h.batches = 0
 	var marker []replica.Block
-	ok, err := h.enclosed(o, func(b *replica.Block) bool {
+	ok := s.enclosed(h, o, func(b *replica.Block) bool {
 		if b.Control() && b.Base == h.from && b.Last == h.from {
 			marker = []replica.Block{*b}
 		}
 		return b.Epoch >= h.prev.Epoch && b.Epoch <= h.next.Epoch
 	})
 	if !ok {
-		return nil, err
+		return nil
 	}
 	h.batches = len(marker)
-	return marker, nil
+	return marker
 }
 
 // joined adds a sibling's block to those that are taken: to the last one, where that lies right before it, has
@@ -144,13 +142,13 @@ func (s *surgery) begins(from, to int64) bool {
 
 // holders are the brokers of which another copy has all offsets of [from, to) of this log with the
 // same epochs and CRCs.
-func (w *work) holders(from, to int64) ([]int32, error) {
+func (w *work) holders(from, to int64) []int32 {
 	out := []int32{}
 	for _, o := range w.others() {
 		if !o.Broker.Known || o.Broker.ID < 0 || w.cutBelow(o, to) {
 			continue
 		}
-		mine, theirs := replica.NewCursor(w.log.Blocks(from, to)), replica.NewCursor(o.Log.Blocks(from, to))
+		mine, theirs := logread.Cursor(w.Blocks(w.log, from, to)), logread.Cursor(w.Blocks(o.Log, from, to))
 		same := mine.OK
 		for same && mine.OK {
 			if same = theirs.OK && mine.Block.Same(&theirs.Block); same {
@@ -158,45 +156,35 @@ func (w *work) holders(from, to int64) ([]int32, error) {
 				theirs.Advance()
 			}
 		}
-		err := mine.Err
-		if err == nil {
-			err = theirs.Err
-		}
 		mine.Stop()
 		theirs.Stop()
-		if err != nil {
-			return nil, err
-		}
 		if same && !slices.Contains(out, o.Broker.ID) {
 			out = append(out, o.Broker.ID)
 		}
 	}
-	return out, nil
+	return out
 }
 
 // junk is what goes with bytes at the end of a log that are no batch: the offsets up to the high
 // watermark, as this copy once had them, nil none.
-func (s *surgery) junk(h *hole) (*plan.PlanLoss, error) {
+func (s *surgery) junk(h *hole) *plan.PlanLoss {
 	hw, ok := s.t.Dir.HighWatermarks.Line(s.dir)
 	if !ok || hw <= h.from {
-		return nil, nil
+		return nil
 	}
 	l := &plan.PlanLoss{From: h.from, To: hw, HeldBy: []int32{}, Note: "no batch stands there; the high watermark says that there were records, and that they were committed"}
 	for _, o := range s.others() {
-		has, err := s.continues(o, h.from, hw)
-		if err != nil {
-			return nil, err
-		}
+		has := s.continues(o, h.from, hw)
 		if has && o.Broker.Known && o.Broker.ID >= 0 && !slices.Contains(l.HeldBy, o.Broker.ID) {
 			l.HeldBy = append(l.HeldBy, o.Broker.ID)
 		}
 	}
-	return l, nil
+	return l
 }
 
 // torn tells of a batch whose end never reached this copy, although it was committed: by the header
 // that is left of it, and by the high watermark.
-func (s *surgery) torn(list []*found) (string, error) {
+func (s *surgery) torn(list []*found) string {
 	for _, x := range list {
 		if x.Code != "torn-tail" || x.At.From < 0 || x.At.To <= x.At.From {
 			continue
@@ -212,47 +200,42 @@ func (s *surgery) torn(list []*found) (string, error) {
 		}
 		var whole []string
 		for _, o := range s.others() {
-			has, err := s.continues(o, x.At.From, x.At.To)
-			if err != nil {
-				return "", err
-			}
+			has := s.continues(o, x.At.From, x.At.To)
 			if has {
 				whole = append(whole, o.Broker.Name)
 			}
 		}
 		if len(whole) == 0 {
-			return said + ": no other copy here has them whole either; where one has, it must lead, not this one", nil
+			return said + ": no other copy here has them whole either; where one has, it must lead, not this one"
 		}
 		if len(whole) > 1 {
-			return said + fmt.Sprintf(": brokers %s have them whole, and one of them must lead, not this one", words.List(whole)), nil
+			return said + fmt.Sprintf(": brokers %s have them whole, and one of them must lead, not this one", words.List(whole))
 		}
-		return said + fmt.Sprintf(": broker %s has them whole and must lead, not this one", whole[0]), nil
+		return said + fmt.Sprintf(": broker %s has them whole and must lead, not this one", whole[0])
 	}
-	return "", nil
+	return ""
 }
 
 // continues reports whether another replica has the last batch that stays here, and behind it whole
 // batches for all offsets of [from, to).
-func (s *surgery) continues(o *incident.Copy, from, to int64) (bool, error) {
+func (s *surgery) continues(o *incident.Copy, from, to int64) bool {
 	at := from
 	if s.last != nil {
 		at = s.last.Base
 	}
 	met := s.last == nil
-	for b, err := range o.Log.Blocks(at, to) {
+	for b := range s.Blocks(o.Log, at, to) {
 		switch {
-		case err != nil:
-			return false, err
 		case !met:
 			if !b.Same(s.last) {
-				return false, nil
+				return false
 			}
 			met = true
 		case b.Flaws != 0 || b.Base > from && !o.Log.Sparse:
-			return false, nil
+			return false
 		default:
 			from = b.Next()
 		}
 	}
-	return met && from >= to, nil
+	return met && from >= to
 }

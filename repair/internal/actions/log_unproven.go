@@ -21,7 +21,7 @@ const leastOuter = 61 + 6
 //	            | header destroyed, 10–19      |
 //
 // Their CRCs prove nothing of that. An entry of the segment's index does: no index points into a batch.
-func (s *surgery) unprove() error {
+func (s *surgery) unprove() {
 	for i := 0; i+1 < len(s.holes); i++ {
 		a, b := s.holes[i], s.holes[i+1]
 		if !s.around(a, b) {
@@ -29,8 +29,8 @@ func (s *surgery) unprove() error {
 		}
 		from, to := a.next.Position, b.pos
 		indexed, err := s.indexed(a.next.Segment, from, to)
-		if err != nil {
-			return err
+		if !s.Check(err) {
+			return
 		}
 		if indexed {
 			continue
@@ -55,7 +55,6 @@ func (s *surgery) unprove() error {
 		s.holes = slices.Replace(s.holes, i, i+2, &m)
 		i--
 	}
-	return nil
 }
 
 // around reports whether two holes are damaged stretches with batches between them that may lie in a

@@ -18,20 +18,20 @@ import (
 // out: by the headers of the batches that the actions on this directory leave and bring. nil where
 // bytes stay that are no batch, or where a batch reaches over an end of the log and has fewer
 // records than offsets.
-func (w *work) records(p *plan.Promise) (*int64, error) {
+func (w *work) records(p *plan.Promise) *int64 {
 	logs := w.promised()
 	var total int64
 	var unzip batch.Decompressor
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		for _, s := range logs[name] {
 			n, known, err := w.count(s, p, &unzip)
-			if err != nil || !known {
-				return nil, err
+			if !w.Check(err) || !known {
+				return nil
 			}
 			total += n
 		}
 	}
-	return &total, nil
+	return &total
 }
 
 // promised are the .log files of the directory as the actions on it leave them, by name.

@@ -22,9 +22,9 @@ func (w *work) badSnapshots() []string {
 }
 
 // snapshots rebuilds producer snapshots from the batches, and takes out those that lie nowhere.
-func (w *work) snapshots() error {
+func (w *work) snapshots() {
 	if w.swapping() {
-		return nil
+		return
 	}
 	list := w.of(w.dir, "producer-snapshot-corrupt", "producer-snapshot-content")
 	if len(list) > 0 {
@@ -47,7 +47,7 @@ func (w *work) snapshots() error {
 	}
 	list = w.of(w.dir, "producer-snapshot-stray", "producer-snapshot-beyond-end")
 	if len(list) == 0 {
-		return nil
+		return
 	}
 	bases := map[int64]bool{w.end: true}
 	for _, seg := range w.log.Segments {
@@ -67,7 +67,6 @@ func (w *work) snapshots() error {
 		w.add(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " that no segment begins at: " + names(edits),
 			Why: firstSummary(list) + "; a load goes by those at the segments' base offsets and at the log end", Undo: "the files are in lost+found", Edits: edits}, list)
 	}
-	return nil
 }
 
 // mends reports whether an action of this directory changes its .log files.

@@ -16,10 +16,10 @@ import (
 //
 //	00000000000000000000.log   0, 2147483649, 2147483650   ->   00000000000000000000.log   0
 //	                                                            00000000002147483649.log   2147483649, 2147483650
-func (w *work) split() error {
+func (w *work) split() {
 	list := w.of(w.dir, "segment-offset-overflow")
 	if len(list) == 0 || w.mends() || w.swapping() || len(w.log.Segments) == 0 {
-		return nil
+		return
 	}
 	s := &surgery{work: w, cut: math.MaxInt64, cutFrom: -1}
 	var out []result
@@ -30,12 +30,9 @@ func (w *work) split() error {
 	for range out {
 		parts = append(parts, nil)
 	}
-	for b, err := range w.log.Blocks(math.MinInt64, math.MaxInt64) {
-		if err != nil {
-			return err
-		}
+	for b := range w.Blocks(w.log, math.MinInt64, math.MaxInt64) {
 		if b.Flaws&^replica.SuspectEpoch != 0 {
-			return nil // damage first
+			return // damage first
 		}
 		p := parts[b.Segment]
 		if k := len(p) - 1; k < 0 || b.Last-p[k].base > math.MaxInt32 {
@@ -71,7 +68,7 @@ func (w *work) split() error {
 		}
 	}
 	if wide == 0 {
-		return nil
+		return
 	}
 	a := plan.Action{Kind: plan.SplitSegment, Does: fmt.Sprintf("%s split, so that every offset fits its index; indexes and checkpoints follow", words.Count(wide, "segment is", "segments are")),
 		Why: firstSummary(list) + "; every batch stays, byte for byte", Undo: "the old files are in lost+found"}
@@ -83,5 +80,4 @@ func (w *work) split() error {
 		}
 	}
 	w.add(w.t, w.dir, a, list)
-	return nil
 }

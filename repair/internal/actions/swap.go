@@ -18,10 +18,10 @@ func (w *work) swapping() bool { return w.log.Swapped || w.settled }
 
 // swaps finishes or undoes an interrupted cleaning (LogLoader.load, passes 1 to 3): any .cleaned file
 // means that the set is incomplete, and so does one with fewer records than the originals.
-func (w *work) swaps() error {
+func (w *work) swaps() {
 	list := w.of(w.dir, "interrupted-swap")
 	if len(list) == 0 {
-		return nil
+		return
 	}
 	x := list[0]
 	var cleaned, swaps, deleted []*logdir.File
@@ -40,7 +40,7 @@ func (w *work) swaps() error {
 	}
 	switch {
 	case len(cleaned) > 0 || x.Severity >= finding.Loss:
-		return w.undoCleaning(list, append(cleaned, swaps...), deleted)
+		w.undoCleaning(list, append(cleaned, swaps...), deleted)
 	case len(swaps) > 0:
 		w.finishCleaning(list, swaps, deleted)
 	case len(deleted) > 0:
@@ -51,7 +51,6 @@ func (w *work) swaps() error {
 		w.add(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: words.Count(len(edits), "file", "files") + " that the cleaner replaced go: " + names(edits), Why: firstSummary(list) + "; the next start deletes them",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
-	return nil
 }
 
 func segmentKind(k logdir.Kind) bool {
@@ -60,7 +59,7 @@ func segmentKind(k logdir.Kind) bool {
 
 // undoCleaning takes the cleaner's output out. The originals must be there, under their own names or
 // as .deleted.
-func (w *work) undoCleaning(list []*found, output, deleted []*logdir.File) error {
+func (w *work) undoCleaning(list []*found, output, deleted []*logdir.File) {
 	var edits []plan.Edit
 	for _, f := range output {
 		edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
@@ -97,7 +96,6 @@ func (w *work) undoCleaning(list []*found, output, deleted []*logdir.File) error
 			x.answered = true
 		}
 	}
-	return nil
 }
 
 // originals are the base offsets with a .log under its own name.
@@ -164,7 +162,7 @@ func (w *work) finishCleaning(list []*found, swaps, deleted []*logdir.File) {
 }
 
 // renames finishes or undoes the renaming of a segment's files.
-func (w *work) renames() error {
+func (w *work) renames() {
 	for _, x := range w.of(w.dir, "partial-rename") {
 		var seg, twin *logdir.Segment
 		for _, s := range w.dir.Segments {
@@ -204,7 +202,6 @@ func (w *work) renames() error {
 			w.add(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: "the files of a deleted segment go: " + names(edits), Why: firstSummary([]*found{x}), Undo: "the files are in lost+found", Edits: edits}, []*found{x})
 		}
 	}
-	return nil
 }
 
 // asideEnd is the log end of a segment that was set aside.

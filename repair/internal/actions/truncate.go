@@ -21,9 +21,9 @@ type truncation struct {
 // A ruling leader that the metadata, or the user, name is followed. Where nobody rules, two or more
 // replicas that agree are followed by the one that does not, but never where committed records are
 // on its side alone.
-func (w *work) divergent() (*truncation, string, error) {
+func (w *work) divergent() (*truncation, string) {
 	if w.copy.State != replica.Live || w.copy.Extra || w.copy.Hot() { // a running follower truncates by itself
-		return nil, "", nil
+		return nil, ""
 	}
 	ruled := w.p.Ruling.Leader != nil && w.p.Ruling.Judged && !w.p.Ruling.Guess
 	from, to := int64(-1), int64(-1)
@@ -50,13 +50,13 @@ func (w *work) divergent() (*truncation, string, error) {
 		to = max(to, side.To)
 	}
 	if from < 0 {
-		return nil, "", nil
+		return nil, ""
 	}
 	t := &truncation{Span: replica.Span{From: from, To: to}}
 	for _, x := range w.foundFor[w.p.Name] {
 		if x.Code == "divergence" && x.At.From >= from {
 			if x.Severity == finding.Loss && !ruled {
-				return nil, "", nil
+				return nil, ""
 			}
 			if x.dir == w.dir || ruled {
 				t.answers = append(t.answers, x)
@@ -64,35 +64,32 @@ func (w *work) divergent() (*truncation, string, error) {
 		}
 	}
 	if ruled {
-		return t, fmt.Sprintf("broker %s is the leader (%s), and this log diverges from it at offset %d: it must be cut there to follow; export the records first", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from), nil
+		return t, fmt.Sprintf("broker %s is the leader (%s), and this log diverges from it at offset %d: it must be cut there to follow; export the records first", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from)
 	}
-	others, err := w.agree(from)
-	if err != nil || len(others) < 2 {
-		return nil, "", err
+	others := w.agree(from)
+	if len(others) < 2 {
+		return nil, ""
 	}
-	return t, fmt.Sprintf("the leader is unknown, and brokers %s hold the same batch at offset %d where this log has another; export the records first", words.List(others), from), nil
+	return t, fmt.Sprintf("the leader is unknown, and brokers %s hold the same batch at offset %d where this log has another; export the records first", words.List(others), from)
 }
 
 // agree names the other live replicas that reach beyond an offset, if all of them have the same batch
 // there.
-func (w *work) agree(from int64) ([]string, error) {
+func (w *work) agree(from int64) []string {
 	var names []string
 	var first *replica.Block
 	for _, o := range w.others() {
-		for b, err := range o.Log.Blocks(from, from+1) {
-			if err != nil {
-				return nil, err
-			}
+		for b := range w.Blocks(o.Log, from, from+1) {
 			if first == nil {
 				x := b
 				first = &x
 			}
 			if !b.Same(first) {
-				return nil, nil
+				return nil
 			}
 			names = append(names, o.Broker.Name)
 			break
 		}
 	}
-	return names, nil
+	return names
 }

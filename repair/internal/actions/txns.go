@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 
+	"kafsck/internal/logread"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -26,7 +27,7 @@ import (
 const maxTxns = 1000
 
 // transactions tells of the transactions that the actions from index before on end otherwise.
-func (w *work) transactions(before int) error {
+func (w *work) transactions(before int) {
 	at := -1
 	for i := before; i < len(w.Plan.Actions) && at < 0; i++ {
 		a := &w.Plan.Actions[i]
@@ -37,21 +38,18 @@ func (w *work) transactions(before int) error {
 		}
 	}
 	if at < 0 || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
-		return nil
+		return
 	}
 	after, err := assemble.FollowTxns(w.Ctx, w.promised(), w.end)
-	if err != nil || after == nil {
-		return err
+	if !w.Check(err) || after == nil {
+		return
 	}
 	markers, err := assemble.DamagedMarkers(w.log)
-	if err != nil {
-		return err
+	if !w.Check(err) {
+		return
 	}
 	a := &w.Plan.Actions[at]
-	for t, err := range w.log.Transactions(w.Ctx) {
-		if err != nil {
-			return err
-		}
+	for t := range logread.Each(w.Reader, w.log.Transactions(w.Ctx)) {
 		if t.First < 0 || t.Last < t.First || len(a.Transactions) >= maxTxns || w.restores(&t) {
 			continue
 		}
@@ -59,8 +57,8 @@ func (w *work) transactions(before int) error {
 		if x == nil {
 			continue
 		}
-		if x.Records, err = after.CountRecords(x); err != nil {
-			return err
+		if x.Records, err = after.CountRecords(x); !w.Check(err) {
+			return
 		}
 		if x.Records > 0 || x.Now == plan.TxnOpen {
 			a.Transactions = append(a.Transactions, *x)
@@ -71,7 +69,6 @@ func (w *work) transactions(before int) error {
 			a.Confirm = true
 		}
 	}
-	return nil
 }
 
 // restores reports whether all that was wrong within a transaction is put right. Then it ends as it was

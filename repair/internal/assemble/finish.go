@@ -13,6 +13,9 @@ import (
 
 // Finish keeps the roots that the plan speaks of, numbers them anew, and hashes what it rests on.
 func (b *Planner) Finish(begin, progress func(bytes int64)) error {
+	if err := b.Err(); err != nil {
+		return err
+	}
 	for i := range b.Plan.Actions {
 		a := &b.Plan.Actions[i]
 		b.Roots[a.Root].repaired = true

@@ -13,13 +13,14 @@ import (
 	"time"
 
 	"kafsck/broker"
+	"kafsck/internal/logread"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
 )
 
 // Planner is a plan under construction, with the input directories that it may refer to.
 type Planner struct {
-	Ctx         context.Context
+	*logread.Reader
 	Plan        *plan.Plan
 	Roots       []*Target
 	ByDir       map[string]*Target           // by shown path of a log directory or partition directory
@@ -31,7 +32,7 @@ type Planner struct {
 // NewPlanner makes a root of every log directory, and of every partition directory that was given
 // alone. typed, unless nil, turns a shown path into the one that the user would type.
 func NewPlanner(ctx context.Context, p *plan.Plan, c *logdir.Case, typed func(string) string) *Planner {
-	b := &Planner{Ctx: ctx, Plan: p, ByDir: map[string]*Target{}, ByPartition: map[string]*logdir.Partition{}}
+	b := &Planner{Reader: &logread.Reader{Ctx: ctx}, Plan: p, ByDir: map[string]*Target{}, ByPartition: map[string]*logdir.Partition{}}
 	add := func(d *logdir.LogDir, shown, host string, only *logdir.Partition) *Target {
 		spec := plan.Root{Name: b.rootName(c, shown, host, only), Partition: only != nil}
 		if d.Broker.IDKnown {

@@ -74,17 +74,10 @@ func (l *look) next() int64 {
 //
 // In a log with holes (compaction) order is all that most batches have: they are taken in ascending order,
 // and where that cannot be, most of them are believed; where it cannot be told who is right, none of these.
-func (x *source) taking() iter.Seq2[*look, error] {
-	return func(yield func(*look, error) bool) {
+func (x *source) taking() iter.Seq[*look] {
+	return func(yield func(*look) bool) {
 		c := chain{x: x, order: order{x: x, at: math.MinInt64, yield: yield}}
-		for b, err := range x.blocks(math.MinInt64) {
-			if err != nil {
-				c.settle(nil)
-				if c.order.flush(len(c.order.wait), false) {
-					yield(nil, err)
-				}
-				return
-			}
+		for b := range x.blocks(math.MinInt64) {
 			if !c.take(&look{Block: b}) {
 				return
 			}

@@ -112,10 +112,8 @@ func (w *salvaging) newest(x *source) int32 {
 		if said := x.file.EpochFor(r.From); said < 0 || said != x.file.EpochFor(r.To-1) {
 			return e
 		}
-		for b, err := range x.log.Blocks(r.From, r.From+1) {
-			if err != nil || good(&b) && b.Next() != r.To {
-				return e
-			}
+		if w.Find(x.log, r.From, func(b *replica.Block) bool { return good(b) && b.Next() != r.To }) != nil {
+			return e
 		}
 		rest = max(rest, x.file.EpochFor(r.From))
 	}

@@ -19,7 +19,7 @@ func (c *comparing) follow(b *replica.Block) {
 }
 
 // revivals tells of what comes back in a compacted log with the batches of copies that were cleaned less.
-func (w *salvaging) revivals() error {
+func (w *salvaging) revivals() {
 	for _, x := range w.sources {
 		if !w.compacted || x == w.ref {
 			continue
@@ -31,8 +31,8 @@ func (w *salvaging) revivals() error {
 			}
 		}
 		r, err := diff.Revived(w.ref.copy.Content(), x.copy.Content(), spans, assemble.ActiveBase(w.ref.log))
-		if err != nil {
-			return err
+		if !w.Check(err) {
+			return
 		}
 		r.Transactions = 0 // their markers were taken: see follow
 		if said := assemble.DescribeRevival(r, x.who()); said != "" {
@@ -43,7 +43,6 @@ func (w *salvaging) revivals() error {
 			w.note("%s was cleaned further and lacks values that the result has: their tombstones may have stood in the damaged bytes, so that deleted keys come back; --prefer %s follows that copy", x.who(), x.copy.Broker.Name)
 		}
 	}
-	return nil
 }
 
 // bytesBetween is how many bytes of a copy's .log files lie between two blocks; a is nil for its beginning.

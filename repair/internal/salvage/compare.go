@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/internal/logread"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/replica"
@@ -18,7 +19,6 @@ type lineCursor struct {
 	in    int64
 	block replica.Block
 	ok    bool
-	err   error
 	open  map[*source]*replica.Cursor
 }
 
@@ -39,13 +39,13 @@ func (c *lineCursor) advance() {
 	for c.at < len(c.w.line) && c.in == c.w.line[c.at].blocks {
 		c.at, c.in = c.at+1, 0
 	}
-	if c.at == len(c.w.line) || c.err != nil {
+	if c.at == len(c.w.line) || c.w.Err() != nil {
 		return
 	}
 	r := &c.w.line[c.at]
 	x := c.open[r.src]
 	if x == nil {
-		x = replica.NewCursor(r.src.blocks(r.from))
+		x = logread.Cursor(r.src.blocks(r.from))
 		c.open[r.src] = x
 	}
 	before := func() bool {
@@ -54,19 +54,16 @@ func (c *lineCursor) advance() {
 	for x.OK && before() {
 		x.Advance()
 	}
-	if c.in == 0 && x.Err == nil && (!x.OK || x.Block.Segment != r.seg || x.Block.Position != r.position) {
+	if c.in == 0 && (!x.OK || x.Block.Segment != r.seg || x.Block.Position != r.position) {
 		// Where offsets go backwards in a file, runs may not be in its order.
 		x.Stop()
-		x = replica.NewCursor(r.src.blocks(math.MinInt64))
+		x = logread.Cursor(r.src.blocks(math.MinInt64))
 		for c.open[r.src] = x; x.OK && before(); {
 			x.Advance()
 		}
 	}
-	if c.err = x.Err; c.err != nil {
-		return
-	}
 	if !x.OK {
-		c.err = epochfile.ErrChanging
+		c.w.Check(epochfile.ErrChanging)
 		return
 	}
 	next := r.from
@@ -130,18 +127,12 @@ type comparing struct {
 //
 // and where the chosen copy does not say otherwise, by its epoch file (belied) or by the room between its
 // batches (misfits); or where a damaged header of the chosen copy names the batch (twin).
-func (w *salvaging) compare(x *source) ([]lineRun, error) {
+func (w *salvaging) compare(x *source) []lineRun {
 	x.same, x.zones, x.waiting = nil, nil, false
 	c := &comparing{w: w, x: x, lo: -1, ever: x.ever, open: map[int64]bool{}}
 	l := w.walkLine()
 	defer l.stop()
-	for at, err := range x.taking() {
-		if err == nil {
-			err = w.Ctx.Err()
-		}
-		if err != nil {
-			return nil, err
-		}
+	for at := range x.taking() {
 		b := &at.Block
 		for l.ok && (at.ok || at.within) && l.block.Next() <= b.Base {
 			c.lo, c.before, c.beforeOf = l.block.Epoch, l.block, w.line[l.at].src
@@ -193,13 +184,10 @@ func (w *salvaging) compare(x *source) ([]lineRun, error) {
 			c.parted, c.common = true, false
 		}
 	}
-	if l.err != nil {
-		return nil, l.err
-	}
 	c.settle(false)
 	slices.SortFunc(x.same, func(a, b byteRun) int { return a.compare(b) })
 	slices.SortFunc(x.zones, func(a, b zone) int { return a.byteRun.compare(b.byteRun) })
-	return c.taken, nil
+	return c.taken
 }
 
 // compare orders stretches as they lie.

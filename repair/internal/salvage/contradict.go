@@ -60,17 +60,14 @@ type counted struct {
 // Harmless is, besides: the same records with another epoch in the header, or at the offset where they belong;
 // in a log that is compacted the same batch before or after cleaning, and one of which cleaning left nothing.
 // Cleaning keeps first and last offset and epoch, and what one leader wrote at an offset is one batch.
-func (w *salvaging) contradictions() error {
+func (w *salvaging) contradictions() {
 	once := map[counted]struct{}{}
 	for _, x := range w.sources {
-		if err := w.contradictionsOf(x, once); err != nil {
-			return err
-		}
+		w.contradictionsOf(x, once)
 	}
-	return nil
 }
 
-func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) error {
+func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) {
 	var rest, zones []zone
 	for _, z := range x.zones {
 		if z.why == zoneOffset || z.why.contradicts() {
@@ -80,15 +77,13 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) error
 		}
 	}
 	if len(zones) == 0 {
-		return nil
+		return
 	}
 	parts := make([][]zone, len(zones)) // by what was found
 	mixed := make([]bool, len(zones))
 	var list []*contradicting
-	settle := func() error {
-		if err := w.hold(list); err != nil {
-			return err
-		}
+	settle := func() {
+		w.hold(list)
 		for _, c := range list {
 			z := &zones[c.zone]
 			one := zone{byteRun: byteRun{c.block.Segment, c.block.Position, c.block.Length}, from: 0, to: -1, epoch: -1, why: c.why, blocks: 1, records: records(&c.block)}
@@ -114,15 +109,9 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) error
 			w.told.Contradicted = addContradicted(w.told.Contradicted, &one)
 		}
 		list = list[:0]
-		return nil
+		return
 	}
-	for b, err := range x.within(zones) {
-		if err == nil {
-			err = w.Ctx.Err()
-		}
-		if err != nil {
-			return err
-		}
+	for b := range x.within(zones) {
 		i, _ := slices.BinarySearchFunc(zones, byteRun{b.Segment, b.Position + 1, 0}, func(z zone, at byteRun) int { return z.compare(at) })
 		c := &contradicting{block: b, zone: i - 1, why: zones[i-1].why}
 		if n := x.wide[[2]int64{int64(b.Segment), b.Position}]; n > 0 {
@@ -130,19 +119,15 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) error
 		}
 		c.known = c.why != zoneOffset
 		if list = append(list, c); len(list) == maxContradicting {
-			if err := settle(); err != nil {
-				return err
-			}
+			settle()
 		}
 	}
-	if err := settle(); err != nil {
-		return err
-	}
+	settle()
 	x.zones = rest
 	for i := range zones {
 		switch {
 		case len(parts[i]) == 0: // no batch any more where there was one
-			return epochfile.ErrChanging
+			w.Check(epochfile.ErrChanging)
 		case mixed[i]:
 			x.zones = append(x.zones, parts[i]...)
 		default:
@@ -151,13 +136,12 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) error
 		}
 	}
 	slices.SortFunc(x.zones, func(a, b zone) int { return a.byteRun.compare(b.byteRun) })
-	return nil
 }
 
 // hold holds batches against the line.
-func (w *salvaging) hold(list []*contradicting) error {
+func (w *salvaging) hold(list []*contradicting) {
 	if len(list) == 0 {
-		return nil
+		return
 	}
 	byContent := slices.Clone(list)
 	slices.SortFunc(byContent, func(a, b *contradicting) int {
@@ -182,9 +166,6 @@ func (w *salvaging) hold(list []*contradicting) error {
 	line := w.walkLine()
 	defer line.stop()
 	for ; line.ok; line.advance() {
-		if err := w.Ctx.Err(); err != nil {
-			return err
-		}
 		l := &line.block
 		i, _ := slices.BinarySearchFunc(byContent, l, func(c *contradicting, l *replica.Block) int {
 			return cmp.Or(cmp.Compare(c.block.CRC, l.CRC), cmp.Compare(c.block.Length, l.Length))
@@ -197,9 +178,6 @@ func (w *salvaging) hold(list []*contradicting) error {
 			ahead = ahead[1:]
 		}
 	}
-	if line.err != nil {
-		return line.err
-	}
 	for _, c := range ahead {
 		cleaned(c, nil)
 	}
@@ -208,7 +186,6 @@ func (w *salvaging) hold(list []*contradicting) error {
 			c.why = zoneDenied
 		}
 	}
-	return nil
 }
 
 // found takes note of a batch of the line with the same checksum and length. At another offset it is the same

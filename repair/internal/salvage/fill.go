@@ -8,17 +8,14 @@ import (
 
 // fill takes what the line lacks from the other copies, live ones first, and before all else what
 // a damaged header of the chosen copy names. What one copy has may be proven only with what another one gave.
-func (w *salvaging) fill() error {
+func (w *salvaging) fill() {
 	order := slices.DeleteFunc(slices.Clone(w.sources), func(x *source) bool { return x == w.ref })
 	slices.SortStableFunc(order, func(a, b *source) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.log.Lineage.Latest(), a.log.Lineage.Latest()), cmp.Compare(b.next, a.next))
 	})
 	if w.twinsOnly = len(w.wrecks) > 0; w.twinsOnly {
 		for _, x := range order {
-			taken, err := w.compare(x)
-			if err != nil {
-				return err
-			}
+			taken := w.compare(x)
 			w.insert(taken)
 		}
 		w.twinsOnly = false
@@ -29,10 +26,7 @@ func (w *salvaging) fill() error {
 			if round > 0 && !x.waiting {
 				continue
 			}
-			taken, err := w.compare(x)
-			if err != nil {
-				return err
-			}
+			taken := w.compare(x)
 			progress = progress || len(taken) > 0
 			w.insert(taken)
 		}
@@ -40,7 +34,6 @@ func (w *salvaging) fill() error {
 			break
 		}
 	}
-	return nil
 }
 
 // insert puts runs of another copy into the line's holes, and in the place of a batch whose epoch
@@ -77,15 +70,12 @@ func (w *salvaging) insert(taken []lineRun) {
 
 // classify holds the copies against the finished line: the chosen one, and those of which batches were
 // left out that another may have given since. Nothing is taken any more, whatever may be proven by now.
-func (w *salvaging) classify() error {
+func (w *salvaging) classify() {
 	w.final = true
 	for _, x := range w.sources {
 		if x != w.ref && !x.waiting {
 			continue
 		}
-		if _, err := w.compare(x); err != nil {
-			return err
-		}
+		w.compare(x)
 	}
-	return nil
 }

@@ -170,7 +170,7 @@ var zoneSays = map[zoneWhy]string{
 }
 
 // keep makes the action of the partition, with all that goes to lost+found.
-func (w *salvaging) keep() error {
+func (w *salvaging) keep() {
 	for _, x := range w.sources {
 		told := &w.told.Copies[x.told]
 		for i := range x.zones {
@@ -188,9 +188,7 @@ func (w *salvaging) keep() error {
 			}
 		}
 		for i := range x.log.Segments {
-			if err := w.keepOf(x, i, told); err != nil {
-				return err
-			}
+			w.keepOf(x, i, told)
 		}
 		for _, s := range x.same {
 			told.SameBytes += s.length
@@ -202,12 +200,10 @@ func (w *salvaging) keep() error {
 		told.Taken += r.blocks
 		told.TakenBytes += r.length
 	}
-	if err := w.countApart(); err != nil {
-		return err
-	}
+	w.told.Other, w.told.Unproven = w.distinct(zoneOther), w.distinct(zoneUnproven, zoneAlone)
 	w.keepStrangers()
 	if len(w.edits) == 0 {
-		return nil
+		return
 	}
 	r := w.into
 	if r == nil { // bytes to keep and nothing to write: beside the other partitions
@@ -215,7 +211,6 @@ func (w *salvaging) keep() error {
 	}
 	a := plan.Action{Kind: plan.SalvageLog, Root: r.Index, Partition: w.p.Name, Dir: w.p.Name, Does: w.does(), Why: w.told.Why, Undo: "nothing of the inputs was changed", Edits: w.edits}
 	assemble.AddAction(w.Plan, a)
-	return nil
 }
 
 // anyRoot is a root for an action that only keeps bytes.
@@ -251,7 +246,7 @@ func (w *salvaging) does() string {
 //
 //	segment   |- same -|-- damaged --|- other line -|- same -|00000|
 //	kept                <----------->|<------------>          zeros are not
-func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) error {
+func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) {
 	f := x.log.Segments[seg].Log
 	name := assemble.FilePath(x.log.Partition, f.Name)
 	var parts []zone
@@ -302,10 +297,7 @@ func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) error {
 	var kept []zone
 	for _, z := range parts {
 		if z.why == zoneDamaged {
-			n, err := w.behindZeros(x, seg, z.position, z.length)
-			if err != nil {
-				return err
-			}
+			n := w.behindZeros(x, seg, z.position, z.length)
 			z.length = n
 		}
 		if z.length > 0 {
@@ -328,7 +320,6 @@ func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) error {
 		w.saved(x.t, name, z.position, z.length, f.Size, k)
 		told.KeptBytes += z.length
 	}
-	return nil
 }
 
 // saved adds the edit that keeps bytes of an input.
@@ -340,27 +331,24 @@ func (w *salvaging) saved(t *assemble.Target, name string, position, length, siz
 
 // behindZeros is the length of damaged bytes without the zeros that they end in: 0 where there is
 // nothing else.
-func (w *salvaging) behindZeros(x *source, seg int, position, length int64) (int64, error) {
+func (w *salvaging) behindZeros(x *source, seg int, position, length int64) int64 {
 	const chunk = 1 << 20
 	var buf []byte
 	for end := length; end > 0; {
-		if err := w.Ctx.Err(); err != nil {
-			return 0, err
-		}
 		n := min(end, chunk)
 		b, err := x.log.ReadRaw(seg, position+end-n, n, buf)
-		if err != nil {
-			return 0, err
+		if !w.Check(err) {
+			return 0
 		}
 		buf = b
 		for i := len(b) - 1; i >= 0; i-- {
 			if b[i] != 0 {
-				return min(length, end-n+int64(i)+1+zeroReach), nil
+				return min(length, end-n+int64(i)+1+zeroReach)
 			}
 		}
 		end -= n
 	}
-	return 0, nil
+	return 0
 }
 
 // keepStrangers keeps files that are called segments and whose names say no offset.

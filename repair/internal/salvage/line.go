@@ -8,6 +8,7 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/logread"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -50,6 +51,7 @@ type salvaging struct {
 
 // source is one copy of the partition.
 type source struct {
+	*logread.Reader
 	copy *incident.Copy
 	log  *replica.Log
 	t    *assemble.Target
@@ -169,7 +171,7 @@ func (w *salvaging) gather() bool {
 			continue
 		}
 		told := plan.SalvagedOf{Broker: c.Broker.Name, State: string(c.State), Dir: c.Dir}
-		x := &source{copy: c, log: c.Log, told: len(w.told.Copies), first: math.MaxInt64, next: math.MinInt64, astray: map[[2]int64]bool{}}
+		x := &source{Reader: w.Reader, copy: c, log: c.Log, told: len(w.told.Copies), first: math.MaxInt64, next: math.MinInt64, astray: map[[2]int64]bool{}}
 		switch {
 		case c.Err != nil:
 			told.Error = c.Err.Error()
@@ -203,71 +205,48 @@ func (w *salvaging) release() {
 }
 
 // run does all of it.
-func (w *salvaging) run() error {
+func (w *salvaging) run() {
 	for _, x := range w.sources {
-		if err := w.doubt(x); err != nil {
-			return err
-		}
+		w.doubt(x)
 	}
-	if err := w.wideEverywhere(); err != nil {
-		return err
-	}
+	w.wideEverywhere()
 	for _, x := range w.sources {
-		if err := w.survey(x); err != nil {
-			return err
-		}
+		w.survey(x)
 	}
-	if err := w.witness(); err != nil {
-		return err
-	}
+	w.witness()
 	w.choose()
 	w.lendInputs()
 	if w.ref == nil {
-		return w.nothing()
+		w.nothing()
+		return
 	}
-	if err := w.begin(); err != nil {
-		return err
-	}
-	if err := w.fill(); err != nil {
-		return err
-	}
-	if err := w.classify(); err != nil {
-		return err
-	}
-	if err := w.contradictions(); err != nil {
-		return err
-	}
-	if err := w.write(); err != nil {
-		return err
+	w.begin()
+	w.fill()
+	w.classify()
+	w.contradictions()
+	if w.write(); w.Err() != nil {
+		return
 	}
 	w.gaps()
-	if err := w.revivals(); err != nil {
-		return err
-	}
-	if err := w.transactions(); err != nil {
-		return err
-	}
-	return w.keep()
+	w.revivals()
+	w.transactions()
+	w.keep()
 }
 
 // nothing tells of a partition of which no batch is whole; its bytes go to lost+found.
-func (w *salvaging) nothing() error {
+func (w *salvaging) nothing() {
 	w.told.Why = "no copy has a whole batch"
 	w.note("nothing could be salvaged: there is no directory for it in the result")
 	for _, x := range w.sources {
-		if _, err := w.compare(x); err != nil {
-			return err
-		}
+		w.compare(x)
 	}
-	if err := w.contradictions(); err != nil {
-		return err
-	}
+	w.contradictions()
 	if slices.ContainsFunc(w.sources, func(x *source) bool {
 		return slices.ContainsFunc(x.zones, func(z zone) bool { return z.why == zoneAlone || z.why == zoneDenied })
 	}) {
 		w.told.Why = "no copy has a whole batch of which anything bears the offset out"
 	}
-	return w.keep()
+	w.keep()
 }
 
 // lendInputs makes every .log of every copy an input, and the small files that say something.
@@ -291,7 +270,7 @@ func (w *salvaging) lendInputs() {
 }
 
 // begin makes the line of the chosen copy's good batches.
-func (w *salvaging) begin() error {
+func (w *salvaging) begin() {
 	x := w.ref
 	w.told.Line = x.told
 	w.head = math.MinInt64
@@ -309,13 +288,7 @@ func (w *salvaging) begin() error {
 	var prev *replica.Block
 	var named []zone // damaged batches since prev whose headers tell their offsets
 	var namedBytes int64
-	for b, err := range x.taking() {
-		if err == nil {
-			err = w.Ctx.Err()
-		}
-		if err != nil {
-			return err
-		}
+	for b := range x.taking() {
 		if !b.ok {
 			why := w.misfit(x, b)
 			damaged = damaged || why != zoneDouble || b.Next() > at
@@ -358,9 +331,7 @@ func (w *salvaging) begin() error {
 			continue
 		}
 		ds, err := diff.Pair(x.copy.Content(), o.copy.Content(), diff.Options{Ruler: 0, Compacted: true})
-		if err != nil {
-			return err
-		}
+		w.Check(err)
 		for _, d := range ds {
 			if n := len(w.holes); d.Kind == diff.RecordLoss && d.Bad == 1 && n > 0 && d.From < w.holes[n-1].from && !epochfile.IsDamaged(o.log) {
 				o.further = true
@@ -383,7 +354,6 @@ func (w *salvaging) begin() error {
 		}
 		w.losses = append(w.losses, replica.Span{From: seg.BaseOffset, To: next})
 	}
-	return nil
 }
 
 // limits finds where, on the chosen copy's line, epochs began that none of its batches has: batches of

@@ -22,7 +22,7 @@ type order struct {
 	at      int64 // the offset behind the last one that was taken
 	segment int   // where that one ends
 	end     int64
-	yield   func(*look, error) bool
+	yield   func(*look) bool
 	stopped bool
 
 	wait  []*look // not yielded yet
@@ -123,7 +123,7 @@ func (o *order) out(l *look) bool {
 	if l.ok = l.ok && l.Base >= o.at; l.ok {
 		o.at, o.segment, o.end = l.Next(), l.Segment, l.Position+l.Length
 	}
-	o.stopped = !o.yield(l, nil)
+	o.stopped = !o.yield(l)
 	return !o.stopped
 }
 

@@ -79,12 +79,12 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 		if !named {
 			continue
 		}
-		if err := s.partition(p); err != nil {
-			return nil, err
+		if s.partition(p); b.Err() != nil {
+			break
 		}
 	}
-	if ctx.Err() != nil {
-		return nil, ctx.Err()
+	if err := b.Err(); err != nil {
+		return nil, err
 	}
 	s.directories()
 	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
@@ -201,20 +201,16 @@ func (s *salvage) lendFile(p *logdir.Partition, f *logdir.File) {
 }
 
 // partition salvages one partition.
-func (s *salvage) partition(p *incident.Partition) error {
+func (s *salvage) partition(p *incident.Partition) {
 	w := &salvaging{salvage: s, p: p, told: plan.SalvagedPartition{Partition: p.Name, TopicID: p.TopicID, Root: -1, Line: -1, Dir: p.Name,
 		Epochs: [][2]int64{}, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Open: []plan.OpenTxn{}, Transactions: []plan.PlanTxn{}, Notes: []string{}}}
 	w.compacted = w.cleans()
 	if !w.gather() {
-		return nil
+		return
 	}
 	defer w.release()
-	err := w.run()
-	if err != nil {
-		return err
-	}
+	w.run()
 	s.Plan.Salvaged.Partitions = append(s.Plan.Salvaged.Partitions, w.told)
-	return nil
 }
 
 // cleans reports whether something besides batches with fewer records than offsets says that the topic is

@@ -9,12 +9,12 @@ import (
 
 // blocks are the batches of a copy, in file order, with the offsets that their headers say: which of them
 // are wrong is for taking to find.
-func (x *source) blocks(from int64) iter.Seq2[replica.Block, error] {
+func (x *source) blocks(from int64) iter.Seq[replica.Block] {
 	if !x.log.Ascending {
 		from = math.MinInt64
 	}
-	return func(yield func(replica.Block, error) bool) {
-		for b, err := range x.log.Blocks(from, math.MaxInt64) {
+	return func(yield func(replica.Block) bool) {
+		for b := range x.Blocks(x.log, from, math.MaxInt64) {
 			if b.Astray() {
 				x.astray[[2]int64{int64(b.Segment), b.Position}] = true
 				b.Flaws, b.Epoch = b.Flaws&^(replica.Unreadable|replica.SuspectBase), b.WrittenEpoch
@@ -30,7 +30,7 @@ func (x *source) blocks(from int64) iter.Seq2[replica.Block, error] {
 					b.Flaws |= replica.SuspectBase
 				}
 			}
-			if !yield(b, err) {
+			if !yield(b) {
 				return
 			}
 		}
@@ -43,16 +43,10 @@ func (x *source) blocks(from int64) iter.Seq2[replica.Block, error] {
 //
 //	0.log    0 … 149      cut at 100
 //	100.log  100 … 199    rules from 100 on
-func (w *salvaging) survey(x *source) error {
+func (w *salvaging) survey(x *source) {
 	x.reset()
 	last, odd := int64(math.MinInt64), false
-	for b, err := range x.blocks(math.MinInt64) {
-		if err != nil {
-			return err
-		}
-		if err := w.Ctx.Err(); err != nil {
-			return err
-		}
+	for b := range x.blocks(math.MinInt64) {
 		if b.Flaws&replica.Misplaced != 0 && b.Flaws&(replica.BadCRC|replica.Unreadable|replica.SuspectBase) == 0 && b.Position == 0 {
 			base := x.log.Segments[b.Segment].BaseOffset
 			if b.Base >= base && b.Base < last {
@@ -76,10 +70,7 @@ func (w *salvaging) survey(x *source) error {
 	}
 	if odd || x.doubted { // offsets that are wrong may be among them
 		x.reset()
-		for b, err := range x.taking() {
-			if err != nil {
-				return err
-			}
+		for b := range x.taking() {
 			if b.ok {
 				x.count(&b.Block)
 			} else if b.sound {
@@ -90,7 +81,6 @@ func (w *salvaging) survey(x *source) error {
 	if x.first <= x.next {
 		w.told.Copies[x.told].From, w.told.Copies[x.told].To = x.first, x.next
 	}
-	return nil
 }
 
 func (x *source) reset() {

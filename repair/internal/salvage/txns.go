@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/internal/logread"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -23,17 +24,17 @@ type txnKey struct{ producer, from int64 }
 //
 // Without a gap, and with nothing torn behind the end, every marker of the line is in the result; unless damage in
 // a compacted log was filled from a copy that was cleaned further.
-func (w *salvaging) transactions() error {
+func (w *salvaging) transactions() {
 	if !w.result.txns || len(w.told.Gaps) == 0 && !w.torn && !(w.compacted && len(w.holes) > 0) {
-		return nil
+		return
 	}
 	after, err := assemble.FollowTxns(w.Ctx, w.laid(), w.result.end)
-	if err != nil || after == nil {
-		return err
+	if !w.Check(err) || after == nil {
+		return
 	}
 	changed := map[txnKey]*plan.PlanTxn{}
 	unsure := 0
-	err = w.copiesTxns(after, func(k txnKey, x *plan.PlanTxn) {
+	w.copiesTxns(after, func(k txnKey, x *plan.PlanTxn) {
 		if x == nil {
 			return
 		}
@@ -45,40 +46,31 @@ func (w *salvaging) transactions() error {
 			*o = *x
 		}
 	})
-	if err != nil {
-		return err
-	}
 	for _, x := range changed {
 		if x.Was == plan.TxnUnknown {
 			unsure++
 		}
 	}
 	if unsure > 0 && len(w.sources) > 1 { // of another copy the marker may be whole, and the result has it from there
-		err := w.copiesTxns(after, func(k txnKey, x *plan.PlanTxn) {
+		w.copiesTxns(after, func(k txnKey, x *plan.PlanTxn) {
 			if o := changed[k]; x == nil && o != nil && o.Was == plan.TxnUnknown {
 				delete(changed, k)
 			}
 		})
-		if err != nil {
-			return err
-		}
 	}
 	byProducer := map[int64][]*plan.PlanTxn{}
 	for _, x := range changed {
 		byProducer[x.ProducerID] = append(byProducer[x.ProducerID], x)
 	}
 	if len(changed) > 0 {
-		err = after.EachDataBatch(func(h *batch.Header) bool {
+		w.Check(after.EachDataBatch(func(h *batch.Header) bool {
 			for _, x := range byProducer[h.ProducerID] {
 				if h.BaseOffset >= x.From && h.BaseOffset < x.To {
 					x.Records += int64(max(h.RecordCount, 0))
 				}
 			}
 			return true
-		})
-	}
-	if err != nil {
-		return err
+		}))
 	}
 	for _, x := range changed {
 		if x.Records > 0 {
@@ -90,21 +82,18 @@ func (w *salvaging) transactions() error {
 	})
 	w.told.TransactionCount = len(w.told.Transactions)
 	w.told.Transactions = w.told.Transactions[:min(len(w.told.Transactions), maxOpenTold)]
-	return nil
 }
 
 // copiesTxns calls each with the transactions of the copies that begin in the result: x is nil where a copy has
 // its end for certain, and the result has the same.
-func (w *salvaging) copiesTxns(after *assemble.TxnOutcomes, each func(k txnKey, x *plan.PlanTxn)) error {
+func (w *salvaging) copiesTxns(after *assemble.TxnOutcomes, each func(k txnKey, x *plan.PlanTxn)) {
 	for _, s := range w.sources {
 		markers, err := assemble.DamagedMarkers(s.log)
-		if err != nil {
-			return err
+		if !w.Check(err) {
+			return
 		}
-		for t, err := range s.log.Transactions(w.Ctx) {
+		for t := range logread.Each(w.Reader, s.log.Transactions(w.Ctx)) {
 			switch {
-			case err != nil:
-				return err
 			case t.First < 0 || t.Last < t.First || t.Segment < 0 || !s.holds(&replica.Block{Segment: t.Segment, Position: t.Position}):
 				continue
 			}
@@ -124,7 +113,6 @@ func (w *salvaging) copiesTxns(after *assemble.TxnOutcomes, each func(k txnKey, 
 			each(txnKey{t.ProducerID, t.First}, x)
 		}
 	}
-	return nil
 }
 
 // laid are the segments of the result, by name.

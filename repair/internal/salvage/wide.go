@@ -102,20 +102,17 @@ func (c *wideBatches) end(x *source, sparse bool) {
 }
 
 // last is the last batch of a copy, if it claims more offsets than it has records.
-func (x *source) last() (*replica.Block, error) {
+func (x *source) last() *replica.Block {
 	end := x.log.LogEndOffset
 	if end <= 0 || !x.log.Sparse {
-		return nil, nil
+		return nil
 	}
-	for b, err := range x.log.Blocks(end-1, end) {
-		if err != nil {
-			return nil, err
-		}
+	for b := range x.Blocks(x.log, end-1, end) {
 		if good(&b) && b.Next() == end && offsetsTaken(&b) > 0 {
-			return &b, nil
+			return &b
 		}
 	}
-	return nil, nil
+	return nil
 }
 
 // checkpointed finds that the last batch claims too much because a checkpoint has just the offset behind its
@@ -130,48 +127,38 @@ func (w *salvaging) checkpointed(x *source, b *replica.Block) {
 
 // wideEverywhere finds them in the other copies, at whose end no batch shows that they are wrong, and decides
 // whether the log is a cleaned one.
-func (w *salvaging) wideEverywhere() error {
+func (w *salvaging) wideEverywhere() {
 	type same struct {
 		base, length int64
 		crc          uint32
 	}
 	known := map[same]int64{}
-	each := func(x *source, do func(b *replica.Block, at [2]int64)) error {
-		for b, err := range x.blocks(math.MinInt64) {
-			if err == nil {
-				err = w.Ctx.Err()
-			}
-			if err != nil {
-				return err
-			}
+	each := func(x *source, do func(b *replica.Block, at [2]int64)) {
+		for b := range x.blocks(math.MinInt64) {
 			do(&b, [2]int64{int64(b.Segment), b.Position})
 		}
-		return nil
+		return
 	}
 	for _, x := range w.sources {
 		if len(x.wide) == 0 {
 			continue
 		}
-		if err := each(x, func(b *replica.Block, at [2]int64) {
+		each(x, func(b *replica.Block, at [2]int64) {
 			if n := x.wide[at]; n > 0 {
 				known[same{b.Base, b.Length, b.CRC}] = n
 			}
-		}); err != nil {
-			return err
-		}
+		})
 	}
 	for _, x := range w.sources {
 		if len(known) > 0 && x.log.Sparse {
 			rest := false
-			if err := each(x, func(b *replica.Block, at [2]int64) {
+			each(x, func(b *replica.Block, at [2]int64) {
 				if n := known[same{b.Base, b.Length, b.CRC}]; n > 0 && good(b) {
 					x.widens(at, n)
 				} else if good(b) && (emptied(b) || offsetsTaken(b) > 0) {
 					rest = true
 				}
-			}); err != nil {
-				return err
-			}
+			})
 			x.cleaned = rest
 		}
 		w.compacted = w.compacted || x.cleaned
@@ -179,7 +166,6 @@ func (w *salvaging) wideEverywhere() error {
 	for _, x := range w.sources {
 		x.sparse = x.sparse || w.compacted
 	}
-	return nil
 }
 
 func (x *source) widens(at [2]int64, n int64) {

@@ -19,30 +19,22 @@ var doubts = []replica.AnomalyKind{replica.BadChecksum, replica.JunkBytes, repli
 	replica.Backwards, replica.Gap, replica.SegmentGap, replica.BelowSegment}
 
 // doubt finds out whether the offsets of a copy must be looked at one by one, and what is normal in it.
-func (w *salvaging) doubt(x *source) error {
+func (w *salvaging) doubt(x *source) {
 	x.sparse = w.compacted
 	for _, kind := range doubts {
 		x.doubted = x.doubted || x.log.Anomalies.Counts[kind] > 0
 	}
-	last, err := x.last()
-	if err != nil {
-		return err
-	}
+	last := x.last()
 	if x.cleaned = x.log.Sparse; !x.doubted && !x.log.HasLegacy && last == nil { // how many offsets a compressed message of format 0 or 1 has is inside it
-		return nil
+		return
 	}
 	var h holes
 	var wide wideBatches
 	amid := islands{x: x}
 	var unpack *batch.Decompressor
 	var raw []byte
-	for b, err := range x.blocks(math.MinInt64) {
-		if err == nil {
-			err = w.Ctx.Err()
-		}
-		if err != nil {
-			return err
-		}
+	var err error
+	for b := range x.blocks(math.MinInt64) {
 		if b.Flaws&(flawed&^replica.Misplaced) != 0 {
 			x.packed = x.packed || b.Flaws&replica.Unreadable == 0 && b.Codec != batch.None
 			if b.Flaws&(flawed&^replica.Misplaced) == replica.BadCRC {
@@ -55,8 +47,8 @@ func (w *salvaging) doubt(x *source) error {
 			if unpack == nil {
 				unpack = batch.NewDecompressor(0)
 			}
-			if raw, err = x.log.ReadRaw(b.Segment, b.Position, b.Length, raw); err != nil {
-				return err
+			if raw, err = x.log.ReadRaw(b.Segment, b.Position, b.Length, raw); !w.Check(err) {
+				return
 			}
 			first, last := int64(-1), int64(-1)
 			for r, err := range batch.LegacyRecords(raw, unpack) {
@@ -92,7 +84,6 @@ func (w *salvaging) doubt(x *source) error {
 	}
 	wide.end(x, x.sparse)
 	w.lastWide = w.lastWide || last != nil && wide.all == 1
-	return nil
 }
 
 // holes counts the places at which batches that lie side by side leave offsets out, as a cleaner leaves
@@ -206,19 +197,13 @@ const maxElsewhere = 8
 // is borne out there, or if two copies say so; where one says this and one that, neither is taken. These
 // batches have timestamps and mostly a producer with its sequence numbers, so that no two are alike; those without
 // a producer may be there twice, and count where one bit makes the difference.
-func (w *salvaging) witness() error {
+func (w *salvaging) witness() {
 	var list []*unborne
 	for _, x := range w.sources {
 		if !x.doubted {
 			continue
 		}
-		for l, err := range x.taking() {
-			if err == nil {
-				err = w.Ctx.Err()
-			}
-			if err != nil {
-				return err
-			}
+		for l := range x.taking() {
 			if l.sound && !l.borne && len(list) < maxUnborne {
 				u := &unborne{x: x, block: l.Block, alone: l.alone || l.Flaws&replica.SuspectBase != 0, amid: l.amid}
 				u.block.Base, u.block.Last = l.claim, l.claim+l.Last-l.Base
@@ -227,14 +212,10 @@ func (w *salvaging) witness() error {
 		}
 	}
 	if len(list) == 0 {
-		return nil
+		return
 	}
-	if err := w.askFiles(list); err != nil {
-		return err
-	}
-	if err := w.askCopies(list); err != nil {
-		return err
-	}
+	w.askFiles(list)
+	w.askCopies(list)
 	changed := map[*source]bool{}
 	for _, u := range list {
 		at := [2]int64{int64(u.block.Segment), u.block.Position}
@@ -260,11 +241,8 @@ func (w *salvaging) witness() error {
 		for i := range x.cut {
 			x.cut[i] = math.MaxInt64
 		}
-		if err := w.survey(x); err != nil {
-			return err
-		}
+		w.survey(x)
 	}
-	return nil
 }
 
 func with(m map[[2]int64]bool, at [2]int64) map[[2]int64]bool {
@@ -276,7 +254,7 @@ func with(m map[[2]int64]bool, at [2]int64) map[[2]int64]bool {
 }
 
 // askFiles asks the files beside the copies.
-func (w *salvaging) askFiles(list []*unborne) error {
+func (w *salvaging) askFiles(list []*unborne) {
 	type place struct {
 		x   *source
 		seg int
@@ -308,7 +286,6 @@ func (w *salvaging) askFiles(list []*unborne) error {
 			w.lendFile(p.x.log.Partition, s.Index)
 		}
 	}
-	return nil
 }
 
 // indexed marks the batches of which the index has the position with just their last offset, and reports
@@ -332,7 +309,7 @@ func indexed(s *logdir.Segment, batches map[int64]*unborne) (bool, error) {
 }
 
 // askCopies asks all copies.
-func (w *salvaging) askCopies(list []*unborne) error {
+func (w *salvaging) askCopies(list []*unborne) {
 	type place struct{ segment, position int64 }
 	same, begin, end := map[uint32][]*unborne{}, map[place][]*unborne{}, map[place][]*unborne{}
 	for _, u := range list {
@@ -345,13 +322,7 @@ func (w *salvaging) askCopies(list []*unborne) error {
 		}
 	}
 	for _, o := range w.sources {
-		for l, err := range o.taking() {
-			if err == nil {
-				err = w.Ctx.Err()
-			}
-			if err != nil {
-				return err
-			}
+		for l := range o.taking() {
 			for _, u := range same[l.CRC] {
 				if l.bears && l.Length == u.block.Length && l.Magic == u.block.Magic {
 					u.meet(o, l)
@@ -373,7 +344,6 @@ func (w *salvaging) askCopies(list []*unborne) error {
 			}
 		}
 	}
-	return nil
 }
 
 // meet takes note of the same batch elsewhere.

@@ -47,7 +47,7 @@ const maxProducers = 500_000
 
 // lay walks along the line and lays its batches into segments: those of the chosen copy, and beyond
 // its ends those of the copies that had more.
-func (w *salvaging) lay() error {
+func (w *salvaging) lay() {
 	o := &w.result
 	o.open = map[int64]plan.OpenTxn{}
 	seen := map[int64]struct{}{}
@@ -64,9 +64,6 @@ func (w *salvaging) lay() error {
 	l := w.walkLine()
 	defer l.stop()
 	for ; l.ok; l.advance() {
-		if err := w.Ctx.Err(); err != nil {
-			return err
-		}
 		b, x := &l.block, w.line[l.at].src
 		end := int64(math.MinInt64)
 		if prev != nil {
@@ -121,8 +118,8 @@ func (w *salvaging) lay() error {
 		y := *b
 		prev, from = &y, x
 	}
-	if l.err != nil {
-		return l.err
+	if w.Err() != nil {
+		return
 	}
 	for i, s := range ref.Segments {
 		if i == len(ref.Segments)-1 && (prev == nil || s.BaseOffset == prev.Next()) && (len(o.segments) == 0 || s.BaseOffset > o.last().Base) {
@@ -137,7 +134,6 @@ func (w *salvaging) lay() error {
 	if o.softLast && o.last().Base < o.end { // so that a recovery does not read it
 		o.segments = append(o.segments, assemble.NewSegment{Base: o.end})
 	}
-	return nil
 }
 
 func known(e int32) *int32 {
@@ -198,15 +194,15 @@ func (o *output) count(b *replica.Block, lastGap int64, seen map[int64]struct{})
 }
 
 // write makes the action of the partition.
-func (w *salvaging) write() error {
-	if err := w.lay(); err != nil {
-		return err
+func (w *salvaging) write() {
+	if w.lay(); w.Err() != nil {
+		return
 	}
 	o := &w.result
 	w.startLine()
 	cache, err := epochfile.ForNewLog(w.Ctx, w.p, w.ref.copy, o.lineage, o.start, o.end, o.line != nil)
-	if err != nil {
-		return err
+	if !w.Check(err) {
+		return
 	}
 	r := w.root(w.p, w.ref)
 	r.dirs[w.p.Name] = true
@@ -238,7 +234,6 @@ func (w *salvaging) write() error {
 		w.Plan.Promises = append(w.Plan.Promises, promise)
 	}
 	w.edits, w.into = n.Edits(r.Spec.Partition), r
-	return nil
 }
 
 // tellTail tells of what other copies gave behind the last whole batch of the chosen one, where bytes
@@ -293,14 +288,7 @@ func (w *salvaging) highWatermark() {
 		if h == nil || x.rank > 1 || x.first >= x.next || *h <= x.first {
 			continue
 		}
-		on := false
-		for b, err := range x.log.Blocks(min(*h, x.next)-1, min(*h, x.next)) {
-			if err != nil {
-				break
-			}
-			on = on || x.holds(&b)
-		}
-		if !on {
+		if w.Find(x.log, min(*h, x.next)-1, x.holds) == nil {
 			continue
 		}
 		w.reach(*h, "the high watermark of "+x.who())
