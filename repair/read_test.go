@@ -2,7 +2,9 @@ package repair_test
 
 import (
 	"errors"
+	"math"
 	"path"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -14,7 +16,7 @@ import (
 	"kafsck/repair"
 )
 
-// TestFailedReadYieldsNoPlan fails each read of a planner in turn, once. A plan made from a log that
+// TestFailedReadYieldsNoPlan fails each read of a planner in turn, and its retry. A plan made from a log that
 // only seemed to end there would drop sound batches.
 func TestFailedReadYieldsNoPlan(t *testing.T) {
 	const log = " clusterid=c ; topic t-0 id=AAAAAAAAAAAAAAAAAAAABQ ; segment 0\nbatch epoch=1 ; batch ; batch ; batch ; batch ; batch\n"
@@ -22,8 +24,9 @@ func TestFailedReadYieldsNoPlan(t *testing.T) {
 	for _, salvage := range []bool{false, true} {
 		for n := int64(1); ; n++ {
 			var left atomic.Int64 // reads until the failure, once the partition is judged
+			left.Store(math.MaxInt64)
 			c, err := logdir.DiscoverFS(rofs.Fault(files, func(op, name string, _, _ int64) error {
-				if op == "read" && path.Ext(name) == ".log" && left.Add(-1) == 0 {
+				if op == "read" && path.Ext(name) == ".log" && slices.Contains([]int64{0, -1}, left.Add(-1)) {
 					return syscall.EIO
 				}
 				return nil

@@ -129,14 +129,6 @@ func (b *builder) unasked() error {
 	return nil
 }
 
-// cutBelow reports whether the user has a copy cut below an offset, so that it does not hold what
-// goes.
-func (w *work) cutBelow(o *incident.Copy, offset int64) bool {
-	return slices.ContainsFunc(w.opt.Truncate, func(t Truncation) bool {
-		return t.of(w.p) && t.on(o) && (t.Epoch != nil || t.Offset < offset)
-	})
-}
-
 // rescan has the broker read a log from its first segment on at its next start, where the user asks for
 // that: no marker, and a recovery point at the log's first offset. Nothing is lost by it but time.
 func (w *work) rescan() {

@@ -7,6 +7,8 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/spans"
+	"kafsck/internal/splice"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -41,14 +43,22 @@ func (w *work) uncommitted(before int) {
 		}
 	}
 	own := w.whole(w.end, hw)
-	for _, o := range w.others() {
-		if o.Broker.Known && o.Broker.ID >= 0 && !w.cutBelow(o, hw) {
-			w.against(c, own, o)
+	var last *replica.Block // the last sound batch of the result
+	holders := w.holders(hw)
+	if len(holders) > 0 {
+		for b := range w.Blocks(w.log, math.MinInt64, w.end) {
+			if b.Whole() && b.Next() <= w.end {
+				last = &b
+			}
 		}
+	}
+	for _, o := range holders {
+		w.against(c, own, last, o)
 	}
 	slices.Sort(c.HeldBy)
 	c.Uncompared = slices.DeleteFunc(c.Uncompared, func(id int32) bool { return slices.Contains(c.HeldBy, id) })
 	slices.Sort(c.Uncompared)
+	c.HeldBy, c.Uncompared = slices.Compact(c.HeldBy), slices.Compact(c.Uncompared)
 	w.Plan.Actions[at].Committed = c
 }
 
@@ -71,7 +81,7 @@ func (w *work) whole(from, to int64) []replica.Span {
 }
 
 // against holds what another copy has at the committed offsets against what this log has there, own.
-func (w *work) against(c *plan.PlanCommitted, own []replica.Span, o *incident.Copy) {
+func (w *work) against(c *plan.PlanCommitted, own []replica.Span, last *replica.Block, o *incident.Copy) {
 	mine, theirs := diff.LogContent{Log: w.log}, diff.LogContent{Log: o.Log}
 	differs, err := diff.Conflicts(theirs, mine, own)
 	w.Check(err)
@@ -83,59 +93,10 @@ func (w *work) against(c *plan.PlanCommitted, own []replica.Span, o *incident.Co
 	c.Part = c.Part || len(same) > 0
 	compared := len(own) == 1 && own[0].To == c.To && (own[0].From == c.From || w.log.Sparse)
 	switch {
-	case len(differs) > 0 || !slices.Equal(touching(same), touching(own)):
+	case len(differs) > 0 || !slices.Equal(spans.Merge(same), own):
 	case compared:
-		if !slices.Contains(c.HeldBy, o.Broker.ID) {
-			c.HeldBy = append(c.HeldBy, o.Broker.ID)
-		}
-	default:
-		goes := w.goesOn(o, c.From, c.To)
-		if goes && !slices.Contains(c.Uncompared, o.Broker.ID) {
-			c.Uncompared = append(c.Uncompared, o.Broker.ID)
-		}
+		c.HeldBy = append(c.HeldBy, o.Broker.ID)
+	case splice.Continues(w.Reader, o.Log, last, c.From, c.To, replica.SuspectBase|replica.SuspectEpoch):
+		c.Uncompared = append(c.Uncompared, o.Broker.ID)
 	}
-}
-
-// touching makes one of spans that touch.
-func touching(list []replica.Span) []replica.Span {
-	var out []replica.Span
-	for _, s := range list {
-		if k := len(out) - 1; k >= 0 && out[k].To == s.From {
-			out[k].To = s.To
-		} else {
-			out = append(out, s)
-		}
-	}
-	return out
-}
-
-// goesOn reports whether another copy has the last whole batch of this log below an offset, and whole
-// batches from there up to another one.
-func (w *work) goesOn(o *incident.Copy, from, to int64) bool {
-	var last *replica.Block
-	for b := range w.Blocks(w.log, math.MinInt64, from) {
-		if b.Whole() && b.Next() <= from {
-			x := b
-			last = &x
-		}
-	}
-	at, met := from, last == nil
-	if last != nil {
-		at = last.Base
-	}
-	next := from
-	for b := range w.Blocks(o.Log, at, to) {
-		switch {
-		case !met:
-			if !b.Same(last) {
-				return false
-			}
-			met = true
-		case !b.Whole() || b.Base > next && !o.Log.Sparse:
-			return false
-		default:
-			next = max(next, b.Next())
-		}
-	}
-	return met && next >= to
 }

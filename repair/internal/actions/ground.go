@@ -7,6 +7,7 @@ import (
 
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/logedit"
 	"kafsck/repair/internal/plan"
 )
 
@@ -15,9 +16,9 @@ import (
 // that another would have begun with. An action that reads what another one writes is done only after it.
 func (w *work) ground(before int) {
 	actions := w.Plan.Actions[before:]
-	var segments []result
+	var segments []logedit.Segment
 	for _, name := range slices.Sorted(maps.Keys(w.promised())) {
-		segments = append(segments, result{base: offsetOf(name), name: path.Base(name)})
+		segments = append(segments, logedit.Segment{Base: offsetOf(name), Name: path.Base(name)})
 	}
 	writer := map[string]int{} // index of the action, by file
 	for i := range actions {

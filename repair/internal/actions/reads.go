@@ -3,6 +3,7 @@ package actions
 import (
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/logedit"
 	"kafsck/repair/internal/plan"
 )
 
@@ -10,27 +11,27 @@ import (
 type segmentSize struct{ base, size int64 }
 
 // sized remembers how large the segments of a changed log are in the result.
-func (s *surgery) sized(results []result) {
-	now := segmentsOf(s.dir)
+func (w *work) sized(results []logedit.Segment) {
+	now := segmentsOf(w.dir)
 	var out []segmentSize
 	for _, r := range results {
 		switch {
-		case r.drop:
-		case r.changed:
-			x := segmentSize{base: r.base}
-			for _, p := range r.pieces {
+		case r.Dropped:
+		case r.Changed:
+			x := segmentSize{base: r.Base}
+			for _, p := range r.Pieces {
 				x.size += p.Length
 			}
 			out = append(out, x)
 		default:
 			for _, x := range now {
-				if x.base == r.base {
+				if x.base == r.Base {
 					out = append(out, x)
 				}
 			}
 		}
 	}
-	s.sizes[s.dir] = out
+	w.sizes[w.dir] = out
 }
 
 // segmentsOf are the segments of a partition directory as they lie there, ascending.

@@ -43,8 +43,3 @@ func DescribeRevival(r diff.Revival, who string) string {
 
 // ActiveBase is where the newest segment of a log begins, which no cleaner touches.
 func ActiveBase(l *replica.Log) int64 { return l.Segments[len(l.Segments)-1].BaseOffset }
-
-// Twins reports whether a damaged batch was this one: its header, CRC field included, says so.
-func Twins(l, b *replica.Block) bool {
-	return l.Base == b.WrittenBase && l.Last == b.Last && l.CRC == b.CRC && l.Length == b.Length && l.WrittenEpoch == b.WrittenEpoch
-}

@@ -131,7 +131,3 @@ const MaxSegmentBytes = 1 << 30
 
 // LogName is the name of the segment that begins at an offset.
 func LogName(base int64) string { return fmt.Sprintf("%020d.log", base) }
-
-// MaxEnclosed is the most that can lie in a value: a broker takes no larger request (socket.request.max.bytes,
-// its default).
-const MaxEnclosed = 100 << 20

@@ -13,7 +13,9 @@ import (
 	"time"
 
 	"kafsck/broker"
+	"kafsck/incident"
 	"kafsck/internal/logread"
+	"kafsck/internal/placement"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
 )
@@ -182,4 +184,18 @@ func (b *Planner) FileOf(x plan.Piece) *logdir.File {
 
 func (r *Running) Error() string {
 	return r.Dir + ": a running broker holds the lock: stop it, or plan on a copy"
+}
+
+// Piece names bytes of a copy's log.
+func (b *Planner) Piece(c *incident.Copy, e placement.Extent) plan.Piece {
+	return plan.Piece{Root: b.ByDir[c.Dir].Index, File: FilePath(c.Log.Partition, c.Log.Segments[e.Segment].Log.Name), Position: e.Position, Length: e.Length}
+}
+
+// AppendPiece appends x, or extends the last piece if x continues it.
+func AppendPiece(list []plan.Piece, x plan.Piece) []plan.Piece {
+	if k := len(list) - 1; k >= 0 && list[k].Root == x.Root && list[k].File == x.File && list[k].Position+list[k].Length == x.Position {
+		list[k].Length += x.Length
+		return list
+	}
+	return append(list, x)
 }

@@ -3,7 +3,7 @@ package carve
 import (
 	"slices"
 
-	"kafsck/repair/internal/assemble"
+	"kafsck/internal/placement"
 )
 
 // amid takes pieces out of the data that may be the content of a value: bytes that belong to no batch lie
@@ -27,11 +27,11 @@ func (c *carving) amid() {
 		for ; n < len(c.runs) && c.runs[n].pos == last.end && c.runs[n].from == last.to; n++ {
 			last = c.runs[n]
 		}
-		if n == len(c.runs) || last.end-b.pos > assemble.MaxEnclosed {
+		if n == len(c.runs) || last.end-b.pos > placement.MaxValueBytes {
 			continue
 		}
 		next := c.runs[n]
-		if next.pos <= last.end || next.from != last.to || b.pos-a.end > assemble.MaxEnclosed || next.pos-last.end > assemble.MaxEnclosed ||
+		if next.pos <= last.end || next.from != last.to || b.pos-a.end > placement.MaxValueBytes || next.pos-last.end > placement.MaxValueBytes ||
 			b.pos%fileBlock == 0 && next.pos%fileBlock == 0 {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/internal/logread"
+	"kafsck/internal/placement"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )
@@ -35,7 +36,7 @@ func (w *salvaging) distinct(kinds ...zoneWhy) (sum *plan.Apart) {
 		}
 		least := slices.MinFunc(heads, func(a, b *replica.Cursor) int { return inOrder(&a.Block, &b.Block) }).Block
 		sum.Batches++
-		sum.Records += records(&least)
+		sum.Records += placement.Records(&least)
 		for _, c := range heads {
 			if inOrder(&c.Block, &least) == 0 {
 				c.Advance()
@@ -49,20 +50,11 @@ func inOrder(a, b *replica.Block) int {
 	return cmp.Or(cmp.Compare(a.Base, b.Base), cmp.Compare(a.Last, b.Last), cmp.Compare(a.WrittenEpoch, b.WrittenEpoch), cmp.Compare(a.CRC, b.CRC), cmp.Compare(a.Length, b.Length))
 }
 
-// within are the batches in some zones of a copy, in file order.
+// within yields the batches in some of a copy's zones, which must be sorted.
 func (x *source) within(zones []zone) iter.Seq[replica.Block] {
-	zones = slices.Clone(zones)
-	slices.SortFunc(zones, func(a, b zone) int { return a.compare(b.byteRun) })
 	return func(yield func(replica.Block) bool) {
-		for b := range x.blocks(math.MinInt64) {
-			i, found := slices.BinarySearchFunc(zones, byteRun{b.Segment, b.Position, 0}, func(z zone, at byteRun) int { return z.compare(at) })
-			if !found {
-				i--
-			}
-			if i < 0 || zones[i].seg != b.Segment || b.Position >= zones[i].position+zones[i].length {
-				continue
-			}
-			if !yield(b) {
+		for b := range x.log.Claimed(math.MinInt64) {
+			if _, inside := placement.Search(zones, placement.PlaceOf(&b)); inside && !yield(b) {
 				return
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/placement"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/replica"
 )
@@ -14,7 +15,7 @@ import (
 func (w *salvaging) choose() {
 	var with []*source
 	for _, x := range w.sources {
-		if x.first < x.next {
+		if x.log.Usable.From < x.log.Usable.To {
 			with = append(with, x)
 		}
 	}
@@ -23,11 +24,11 @@ func (w *salvaging) choose() {
 		return
 	}
 	tie := func(a, b *source) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(w.newest(b), w.newest(a)), cmp.Compare(b.next, a.next))
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(w.newest(b), w.newest(a)), cmp.Compare(b.log.Usable.To, a.log.Usable.To))
 	}
 	better := func(a, b *source) int {
 		sounder, _ := w.sounder(a, b)
-		return cmp.Or(tie(a, b), sounder, cmp.Compare(a.first, b.first), cmp.Compare(a.copy.Index, b.copy.Index))
+		return cmp.Or(tie(a, b), sounder, cmp.Compare(a.log.Usable.From, b.log.Usable.From), cmp.Compare(a.copy.Index, b.copy.Index))
 	}
 	if len(w.opt.Prefer) > 0 {
 		mine := slices.DeleteFunc(slices.Clone(with), func(x *source) bool {
@@ -73,7 +74,7 @@ func (w *salvaging) choose() {
 		why = fmt.Sprintf("%s, but no whole batch of broker %s is among the inputs", why, w.p.Ruling.Leader.Name)
 	}
 	if e := w.newest(w.ref); e >= 0 {
-		w.told.Why = fmt.Sprintf("%s has the newest chain of epochs, up to epoch %d at offset %d; nobody is known to rule (%s)", w.ref.who(), e, w.ref.next-1, why)
+		w.told.Why = fmt.Sprintf("%s has the newest chain of epochs, up to epoch %d at offset %d; nobody is known to rule (%s)", w.ref.who(), e, w.ref.log.Usable.To-1, why)
 	} else {
 		w.told.Why = fmt.Sprintf("%s has the longest log; nobody is known to rule (%s)", w.ref.who(), why)
 	}
@@ -83,13 +84,13 @@ func (w *salvaging) choose() {
 // fewer offsets, that has fewer batches which contradict others of it, that has more records. Of a compacted
 // log the cleaner decides how many there are.
 func (w *salvaging) sounder(a, b *source) (int, string) {
-	if c := cmp.Compare(b.covers, a.covers); c != 0 && !w.compacted {
+	if c := cmp.Compare(b.log.Usable.Offsets, a.log.Usable.Offsets); c != 0 && !w.compacted {
 		return c, "fewest offsets missing"
 	}
-	if c := cmp.Compare(a.odd, b.odd); c != 0 {
+	if c := cmp.Compare(a.log.Usable.Rejected, b.log.Usable.Rejected); c != 0 {
 		return c, "fewest batches that contradict others"
 	}
-	if c := cmp.Compare(b.records, a.records); c != 0 && !w.compacted {
+	if c := cmp.Compare(b.log.Usable.Records, a.log.Usable.Records); c != 0 && !w.compacted {
 		return c, "most records"
 	}
 	return 0, ""
@@ -100,7 +101,7 @@ func (w *salvaging) sounder(a, b *source) (int, string) {
 // one there, nor any other copy or the metadata know of it.
 func (w *salvaging) newest(x *source) int32 {
 	e := x.log.Lineage.Latest()
-	if e < 0 || len(x.file) == 0 || x.file.Has(e) {
+	if e < 0 || len(x.log.Epochs) == 0 || x.log.Epochs.Has(e) {
 		return e
 	}
 	rest := int32(-1)
@@ -109,16 +110,16 @@ func (w *salvaging) newest(x *source) int32 {
 			rest = max(rest, r.Epoch)
 			continue
 		}
-		if said := x.file.EpochFor(r.From); said < 0 || said != x.file.EpochFor(r.To-1) {
+		if said := x.log.Epochs.EpochFor(r.From); said < 0 || said != x.log.Epochs.EpochFor(r.To-1) {
 			return e
 		}
-		if w.Find(x.log, r.From, func(b *replica.Block) bool { return good(b) && b.Next() != r.To }) != nil {
+		if w.Find(x.copy.Log, r.From, func(b *replica.Block) bool { return placement.Flawless(b) && b.Next() != r.To }) != nil {
 			return e
 		}
-		rest = max(rest, x.file.EpochFor(r.From))
+		rest = max(rest, x.log.Epochs.EpochFor(r.From))
 	}
 	for _, o := range w.sources {
-		if o != x && (o.log.Lineage.Has(e) || o.file.Has(e)) {
+		if o != x && (o.log.Lineage.Has(e) || o.log.Epochs.Has(e)) {
 			return e
 		}
 	}

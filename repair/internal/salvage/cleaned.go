@@ -30,7 +30,7 @@ func (w *salvaging) revivals() {
 				spans = append(spans, replica.Span{From: r.from, To: r.to})
 			}
 		}
-		r, err := diff.Revived(w.ref.copy.Content(), x.copy.Content(), spans, assemble.ActiveBase(w.ref.log))
+		r, err := diff.Revived(w.ref.copy.Content(), x.copy.Content(), spans, assemble.ActiveBase(w.ref.copy.Log))
 		if !w.Check(err) {
 			return
 		}

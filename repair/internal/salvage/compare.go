@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/epoch"
 	"kafsck/internal/logread"
-	"kafsck/repair/internal/assemble"
+	"kafsck/internal/placement"
+	"kafsck/internal/splice"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/replica"
 )
@@ -45,19 +45,19 @@ func (c *lineCursor) advance() {
 	r := &c.w.line[c.at]
 	x := c.open[r.src]
 	if x == nil {
-		x = logread.Cursor(r.src.blocks(r.from))
+		x = logread.Cursor(r.src.log.Claimed(r.from))
 		c.open[r.src] = x
 	}
 	before := func() bool {
-		return x.Block.Segment < r.seg || x.Block.Segment == r.seg && x.Block.Position < r.position
+		return x.Block.Segment < r.Segment || x.Block.Segment == r.Segment && x.Block.Position < r.Position
 	}
 	for x.OK && before() {
 		x.Advance()
 	}
-	if c.in == 0 && (!x.OK || x.Block.Segment != r.seg || x.Block.Position != r.position) {
+	if c.in == 0 && (!x.OK || x.Block.Segment != r.Segment || x.Block.Position != r.Position) {
 		// Where offsets go backwards in a file, runs may not be in its order.
 		x.Stop()
-		x = logread.Cursor(r.src.blocks(math.MinInt64))
+		x = logread.Cursor(r.src.log.Claimed(math.MinInt64))
 		for c.open[r.src] = x; x.OK && before(); {
 			x.Advance()
 		}
@@ -82,14 +82,13 @@ func (c *lineCursor) advance() {
 // offer is a run of batches for which the line has nothing.
 type offer struct {
 	lineRun
-	lo, hi     int32 // epochs of the line's batches around it; -1 the line begins, MaxInt32 it ends there
-	head, tail bool
-	hole       blank
+
+	hole blank
 }
 
 // blank is what the line lacks between two of its batches.
 type blank struct {
-	from, to int64 // offsets; MinInt64, MaxInt64 the line begins or ends there
+	splice.Bounds
 	// room is how many bytes the chosen copy has there, -1 unknown: where it holds both batches in
 	// one segment, what stood between them has exactly these.
 	room int64
@@ -102,11 +101,9 @@ type comparing struct {
 	offers []offer
 	taken  []lineRun
 
-	common    bool  // a batch was the same since the two last parted
-	commonEnd int64 // behind it
-	ever      bool
-	parted    bool // other batches at the same offsets since then
-	lo        int32
+	common    bool           // a batch was the same since the two last parted
+	commonEnd int64          // behind it
+	parted    bool           // other batches at the same offsets since then
 	open      map[int64]bool // see follow
 	before    replica.Block  // the line's batch before
 	beforeOf  *source        // whose it is, nil none
@@ -129,24 +126,24 @@ type comparing struct {
 // batches (misfits); or where a damaged header of the chosen copy names the batch (twin).
 func (w *salvaging) compare(x *source) []lineRun {
 	x.same, x.zones, x.waiting = nil, nil, false
-	c := &comparing{w: w, x: x, lo: -1, ever: x.ever, open: map[int64]bool{}}
+	c := &comparing{w: w, x: x, open: map[int64]bool{}}
 	l := w.walkLine()
 	defer l.stop()
-	for at := range x.taking() {
+	for at := range x.log.Confirmed() {
 		b := &at.Block
-		for l.ok && (at.ok || at.within) && l.block.Next() <= b.Base {
-			c.lo, c.before, c.beforeOf = l.block.Epoch, l.block, w.line[l.at].src
+		for l.ok && (at.Class == placement.Usable || at.InOrder) && l.block.Next() <= b.Base {
+			c.before, c.beforeOf = l.block, w.line[l.at].src
 			c.follow(&l.block)
 			l.advance()
 		}
 		meets := l.ok && l.block.Base < b.Next()
 		switch {
-		case !at.ok:
-			why := w.misfit(x, at)
-			if at.placed {
+		case at.Class != placement.Usable:
+			why := zoneOf[at.Class]
+			if at.Relocated {
 				b.Flaws &^= replica.SuspectBase // the offsets are known
 			}
-			if x.zone(b, why); meets && b.Flaws == replica.BadCRC && assemble.Twins(&l.block, b) {
+			if x.zone(b, why); meets && b.Flaws == replica.BadCRC && splice.Twins(&l.block, b) {
 				c.anchor(&l.block)
 			}
 		case !meets && w.twin(b) && b.Next() > w.head:
@@ -166,10 +163,10 @@ func (w *salvaging) compare(x *source) []lineRun {
 			c.taken = appendRun(c.taken, x, b, false) // the same records with the right epoch
 			x.keepSame(b)
 			c.anchor(&l.block)
-		case l.block.SameRecords(b) && (l.block.Epoch == b.Epoch || x.said(&l.block) && !x.said(b)):
+		case l.block.SameRecords(b) && (l.block.Epoch == b.Epoch || x.log.EpochMatches(&l.block) && !x.log.EpochMatches(b)):
 			x.zone(b, zoneEpoch)
 			c.anchor(&l.block)
-		case !w.final && b.Flaws == 0 && l.block.SameRecords(b) && w.line[l.at].src.said(b) && !w.line[l.at].src.said(&l.block):
+		case !w.final && b.Flaws == 0 && l.block.SameRecords(b) && w.line[l.at].src.log.EpochMatches(b) && !w.line[l.at].src.log.EpochMatches(&l.block):
 			run := appendRun(nil, x, b, false)[0] // the epoch file beside the line's batch says so
 			run.instead = true
 			c.taken = append(c.taken, run)
@@ -185,14 +182,9 @@ func (w *salvaging) compare(x *source) []lineRun {
 		}
 	}
 	c.settle(false)
-	slices.SortFunc(x.same, func(a, b byteRun) int { return a.compare(b) })
-	slices.SortFunc(x.zones, func(a, b zone) int { return a.byteRun.compare(b.byteRun) })
+	slices.SortFunc(x.same, func(a, b placement.Extent) int { return a.Compare(b.Place) })
+	slices.SortFunc(x.zones, func(a, b zone) int { return a.Compare(b.Place) })
 	return c.taken
-}
-
-// compare orders stretches as they lie.
-func (s byteRun) compare(o byteRun) int {
-	return cmp.Or(cmp.Compare(s.seg, o.seg), cmp.Compare(s.position, o.position))
 }
 
 // identical reports whether two batches are the same bytes at the same offsets.
@@ -200,32 +192,19 @@ func identical(a, b *replica.Block) bool {
 	return a.SameRecords(b) && a.WrittenBase == b.WrittenBase && a.WrittenEpoch == b.WrittenEpoch && a.Epoch == b.Epoch
 }
 
-// misfit says why a block cannot be taken.
-func (w *salvaging) misfit(x *source, b *look) zoneWhy {
-	switch {
-	case b.alone:
-		return zoneAlone
-	case b.Flaws&(replica.BadCRC|replica.Unreadable) != 0:
-		return zoneDamaged
-	case b.Flaws&replica.SuspectBase != 0:
-		return zoneOffset
-	case !possible(&b.Block):
-		return zoneImpossible
-	case b.wide:
-		return zoneWide
-	case b.Base >= x.cut[b.Segment]:
-		return zoneShadow
-	}
-	return zoneDouble
+// zoneOf maps the class of an unusable batch to its zone.
+var zoneOf = map[placement.Class]zoneWhy{
+	placement.Damaged: zoneDamaged, placement.WrongOffset: zoneOffset, placement.Impossible: zoneImpossible, placement.TooWide: zoneWide,
+	placement.Shadowed: zoneShadow, placement.Duplicate: zoneDouble, placement.Unconfirmed: zoneAlone,
 }
 
 // keepSame notes bytes that the result has as well.
 func (x *source) keepSame(b *replica.Block) {
-	if k := len(x.same) - 1; k >= 0 && x.same[k].seg == b.Segment && x.same[k].position+x.same[k].length == b.Position {
-		x.same[k].length += b.Length
+	if k := len(x.same) - 1; k >= 0 && x.same[k].End() == placement.PlaceOf(b) {
+		x.same[k].Length += b.Length
 		return
 	}
-	x.same = append(x.same, byteRun{b.Segment, b.Position, b.Length})
+	x.same = append(x.same, placement.ExtentOf(b))
 }
 
 // zone notes what a copy has that is not in the result.
@@ -237,7 +216,7 @@ func (x *source) zone(b *replica.Block, why zoneWhy) {
 	if why == zoneImpossible && b.Base >= 0 && b.Base < math.MaxInt64-math.MaxInt32 {
 		to = b.Base + int64(max(b.Records, 0)) // its last offset is nonsense
 	}
-	x.addZone(zone{byteRun: byteRun{b.Segment, b.Position, b.Length}, from: from, to: to, epoch: e, why: why, blocks: 1, records: records(b)})
+	x.addZone(zone{Extent: placement.ExtentOf(b), from: from, to: to, epoch: e, why: why, blocks: 1, records: placement.Records(b)})
 }
 
 func (x *source) addZone(z zone) { x.zones = appendZone(x.zones, z) }
@@ -245,8 +224,8 @@ func (x *source) addZone(z zone) { x.zones = appendZone(x.zones, z) }
 // appendZone adds a zone to the last one, or begins one.
 func appendZone(list []zone, z zone) []zone {
 	if k := len(list) - 1; k >= 0 {
-		if o := &list[k]; o.seg == z.seg && o.position+o.length == z.position && o.why == z.why && z.from <= z.to && z.from >= o.to {
-			o.length += z.length
+		if o := &list[k]; o.End() == z.Place && o.why == z.why && z.from <= z.to && z.from >= o.to {
+			o.Length += z.Length
 			o.to, o.blocks, o.records = z.to, o.blocks+z.blocks, o.records+z.records
 			if o.epoch != z.epoch {
 				o.epoch, o.mixed = -1, true
@@ -269,11 +248,8 @@ func (c *comparing) offer(l *lineCursor, b *replica.Block) {
 		return
 	}
 	c.follow(b)
-	o := offer{lo: c.lo, hi: math.MaxInt32, head: c.lo < 0 && (len(w.line) == 0 || b.Base < w.line[0].from), tail: !l.ok, hole: c.hole(l)}
-	if l.ok {
-		o.hi = l.block.Epoch
-	}
-	if k := len(c.offers) - 1; k >= 0 && c.offers[k].hole == o.hole && c.offers[k].lo == o.lo && c.offers[k].hi == o.hi && c.offers[k].tail == o.tail && c.offers[k].head == o.head {
+	o := offer{hole: c.hole(l)}
+	if k := len(c.offers) - 1; k >= 0 && c.offers[k].hole == o.hole {
 		list := appendRun([]lineRun{c.offers[k].lineRun}, c.x, b, w.compacted)
 		if c.offers[k].lineRun = list[0]; len(list) == 1 {
 			return
@@ -285,14 +261,15 @@ func (c *comparing) offer(l *lineCursor, b *replica.Block) {
 
 // hole is the one in front of the line's next batch.
 func (c *comparing) hole(l *lineCursor) blank {
-	h := blank{math.MinInt64, math.MaxInt64, -1}
-	if c.beforeOf != nil {
-		h.from = c.before.Next()
+	h := blank{splice.Bounds{Before: -1, After: math.MaxInt32, Head: c.beforeOf == nil, Tail: !l.ok}, -1}
+	h.From, h.To = math.MinInt64, math.MaxInt64
+	if !h.Head {
+		h.From, h.Before = c.before.Next(), c.before.Epoch
 	}
-	if !l.ok {
+	if h.Tail {
 		return h
 	}
-	h.to = l.block.Base
+	h.To, h.After = l.block.Base, l.block.Epoch
 	ref := c.w.ref
 	switch {
 	case c.w.line[l.at].src != ref:
@@ -300,7 +277,7 @@ func (c *comparing) hole(l *lineCursor) blank {
 		h.room = l.block.Position - c.before.Position - c.before.Length
 	case c.beforeOf == nil && l.block.Segment == 0:
 		h.room = l.block.Position
-		h.from = ref.log.Segments[0].BaseOffset
+		h.From = ref.log.Segments[0].BaseOffset
 	}
 	return h
 }
@@ -309,39 +286,23 @@ func (c *comparing) hole(l *lineCursor) blank {
 // have just as many bytes as it, others no more. What is compacted fills nothing.
 func (c *comparing) misfits(of []offer) bool {
 	h := of[0].hole
-	if h.room < 0 || h.room == 0 && of[0].head || c.w.compacted {
+	if h.room < 0 || h.room == 0 && h.Head || c.w.compacted {
 		return false
 	}
-	bytes, at, full := int64(0), h.from, true
+	bytes, at, full := int64(0), h.From, true
 	for i := range of {
 		full = full && of[i].from == at
 		at = of[i].to
-		bytes += of[i].length
+		bytes += of[i].Length
 	}
-	return bytes > h.room || full && at == h.to && bytes != h.room
-}
-
-// belied reports whether the chosen copy's epoch file says that another leader wrote these offsets.
-func (c *comparing) belied(o *offer) bool {
-	w := c.w
-	said := w.epochAt(o.from)
-	if said < 0 || said == o.epoch {
-		return false
-	}
-	// A file may lag behind the log, and one that came from a cleaned log has later starts.
-	return said > o.epoch || !w.compacted && !o.tail && w.epochAt(o.hole.to) == o.hi
-}
-
-// said reports whether the epoch file beside a copy has a batch's offsets in the batch's epoch.
-func (x *source) said(b *replica.Block) bool {
-	return x.file.EpochFor(b.Base) == b.Epoch && x.file.EpochFor(b.Last) == b.Epoch
+	return bytes > h.room || full && at == h.To && bytes != h.room
 }
 
 // twin reports whether the header of a damaged batch of the chosen copy says that it was this one.
 func (w *salvaging) twin(b *replica.Block) bool {
 	i, found := slices.BinarySearchFunc(w.wrecks, b.Base, func(a replica.Block, at int64) int { return cmp.Compare(a.WrittenBase, at) })
 	for ; found && i < len(w.wrecks) && w.wrecks[i].WrittenBase == b.Base; i++ {
-		if assemble.Twins(b, &w.wrecks[i]) {
+		if splice.Twins(b, &w.wrecks[i]) {
 			return true
 		}
 	}
@@ -351,7 +312,7 @@ func (w *salvaging) twin(b *replica.Block) bool {
 // lacks reports whether, in a compacted log, a batch lies where the chosen copy is damaged or ends, or
 // lacks the latest value of a key, and not where the cleaner took batches out.
 func (w *salvaging) lacks(b *replica.Block) bool {
-	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.next) || len(w.ref.log.Segments) > 0 && b.Next() <= w.ref.log.Segments[0].BaseOffset {
+	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.log.Usable.To) || len(w.ref.log.Segments) > 0 && b.Next() <= w.ref.log.Segments[0].BaseOffset {
 		return true
 	}
 	for _, l := range w.losses {
@@ -371,8 +332,7 @@ func (w *salvaging) lacks(b *replica.Block) bool {
 // anchor: the copy has this batch of the line too.
 func (c *comparing) anchor(b *replica.Block) {
 	c.settle(true)
-	c.common, c.commonEnd, c.ever, c.parted = true, b.Next(), true, false
-	c.x.ever = true
+	c.common, c.commonEnd, c.x.ever, c.parted = true, b.Next(), true, false
 }
 
 // settle decides on what was offered since the last common batch; behind says that the next one is
@@ -390,57 +350,34 @@ func (c *comparing) settle(behind bool) {
 			}
 			misfit = c.misfits(c.offers[i : i+n])
 		}
-		ok := !w.final && !w.twinsOnly && !misfit && !c.belied(o) && !c.parted && o.epoch >= last && c.proven(o, behind)
+		ok := !w.final && !w.twinsOnly && !misfit && !c.parted && o.epoch >= last && c.proven(o, behind)
 		if !ok {
 			why := zoneUnproven
-			if c.parted {
-				why = zoneOther
-			} else if o.tail && c.superseded(o) {
+			if c.parted || o.hole.Tail && w.target.Superseded(o.epoch, o.from) {
 				why = zoneOther
 			}
-			c.refuseOne(o, why)
+			c.x.waiting = c.x.waiting || why == zoneUnproven
+			c.x.addZone(zone{Extent: o.Extent, from: o.from, to: o.to, epoch: o.epoch, why: why, blocks: o.blocks, records: o.records})
 			continue
 		}
 		last = o.epoch
 		c.taken = append(c.taken, o.lineRun)
-		c.x.same = append(c.x.same, byteRun{o.seg, o.position, o.length})
+		c.x.same = append(c.x.same, o.Extent)
 	}
 	c.offers = c.offers[:0]
 }
 
+// proven reports whether an offer belongs to the line.
 func (c *comparing) proven(o *offer, behind bool) bool {
-	w := c.w
-	if o.soft || o.hi != math.MaxInt32 && o.epoch > o.hi || o.epoch < o.lo {
-		return false
+	w, x := c.w, c.x
+	accepted := splice.Enclosed | splice.SameLeader | splice.Checkpoint | splice.Continuation
+	// The reference's own .deleted segments need no proof if they end where its log begins.
+	if !x.ever && o.hole.Head && x.copy.State == replica.Deleted && x.log.Partition == w.ref.log.Partition && x.log.Usable.To == o.hole.To {
+		accepted = splice.Compatible
 	}
-	// What two brokers hold of one leader epoch is one leader's log, if it is the same topic.
-	known := o.epoch >= 0 && (c.ever || w.p.TopicID != "" && c.x.log.Partition.HasTopicID)
-	switch {
-	case behind && (c.common || o.head), known && o.epoch == o.hi:
-		return true
-	case known && !o.tail && w.epochAt(o.from) == o.epoch && w.epochAt(o.to-1) == o.epoch:
-		return true
-	case o.tail:
-		n := len(w.line)
-		return n > 0 && !c.superseded(o) && (c.common && c.commonEnd >= w.end() || known && o.epoch == w.line[n-1].epoch)
-	}
-	// Segments that were renamed away below the log in the same directory ended where it begins.
-	return !c.ever && o.head && c.x.copy.State == replica.Deleted && c.x.log.Partition == w.ref.log.Partition && len(w.line) > 0 && c.x.next == w.line[0].from
-}
-
-// epochAt is the epoch in which an offset was written by the epoch file of the chosen copy, -1 unknown.
-func (w *salvaging) epochAt(offset int64) int32 {
-	return w.file.EpochFor(offset)
-}
-
-// superseded reports whether a later epoch began on the line where a batch of an earlier one stands.
-func (c *comparing) superseded(o *offer) bool {
-	return slices.ContainsFunc(c.w.later, func(e epoch.Entry) bool { return e.Epoch > o.epoch && e.StartOffset <= o.from })
-}
-
-func (c *comparing) refuseOne(o *offer, why zoneWhy) {
-	if why == zoneUnproven {
-		c.x.waiting = true
-	}
-	c.x.addZone(zone{byteRun: byteRun{o.seg, o.position, o.length}, from: o.from, to: o.to, epoch: o.epoch, why: why, blocks: o.blocks, records: o.records})
+	return !o.soft && accepted&w.target.Prove(splice.Offer{
+		Span: replica.Span{From: o.from, To: o.to}, Epoch: o.epoch, Hole: o.hole.Bounds,
+		SameBefore: c.common && (!o.hole.Tail || c.commonEnd >= w.end()), SameAfter: behind,
+		SameTopic: x.ever || w.p.TopicID != "" && x.log.Partition.HasTopicID,
+	}) != 0
 }

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"kafsck/internal/placement"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -86,7 +87,7 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) {
 		w.hold(list)
 		for _, c := range list {
 			z := &zones[c.zone]
-			one := zone{byteRun: byteRun{c.block.Segment, c.block.Position, c.block.Length}, from: 0, to: -1, epoch: -1, why: c.why, blocks: 1, records: records(&c.block)}
+			one := zone{Extent: placement.ExtentOf(&c.block), from: 0, to: -1, epoch: -1, why: c.why, blocks: 1, records: placement.Records(&c.block)}
 			key := counted{-1, c.block.WrittenSpan(), c.block.Length, c.block.CRC}
 			if c.known {
 				one.from, one.to, one.epoch, key.base = c.block.Base, c.block.Next(), c.block.Epoch, c.block.Base
@@ -112,11 +113,9 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) {
 		return
 	}
 	for b := range x.within(zones) {
-		i, _ := slices.BinarySearchFunc(zones, byteRun{b.Segment, b.Position + 1, 0}, func(z zone, at byteRun) int { return z.compare(at) })
-		c := &contradicting{block: b, zone: i - 1, why: zones[i-1].why}
-		if n := x.wide[[2]int64{int64(b.Segment), b.Position}]; n > 0 {
-			c.block.Last = b.Base + n - 1
-		}
+		i, _ := placement.Search(zones, placement.PlaceOf(&b))
+		c := &contradicting{block: b, zone: i, why: zones[i].why}
+		x.log.Narrow(&c.block)
 		c.known = c.why != zoneOffset
 		if list = append(list, c); len(list) == maxContradicting {
 			settle()
@@ -135,7 +134,7 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) {
 			x.zones = append(x.zones, zones[i])
 		}
 	}
-	slices.SortFunc(x.zones, func(a, b zone) int { return a.byteRun.compare(b.byteRun) })
+	slices.SortFunc(x.zones, func(a, b zone) int { return a.Compare(b.Place) })
 }
 
 // hold holds batches against the line.

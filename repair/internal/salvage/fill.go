@@ -11,7 +11,7 @@ import (
 func (w *salvaging) fill() {
 	order := slices.DeleteFunc(slices.Clone(w.sources), func(x *source) bool { return x == w.ref })
 	slices.SortStableFunc(order, func(a, b *source) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.log.Lineage.Latest(), a.log.Lineage.Latest()), cmp.Compare(b.next, a.next))
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.log.Lineage.Latest(), a.log.Lineage.Latest()), cmp.Compare(b.log.Usable.To, a.log.Usable.To))
 	})
 	if w.twinsOnly = len(w.wrecks) > 0; w.twinsOnly {
 		for _, x := range order {

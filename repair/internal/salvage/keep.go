@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/placement"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -43,7 +44,7 @@ func (w *salvaging) gaps() {
 			}
 		}
 	}
-	for _, e := range w.later {
+	for _, e := range w.target.Later {
 		w.reach(e.StartOffset, fmt.Sprintf("the epoch file of %s, in which epoch %d begins there", w.ref.who(), e.Epoch))
 	}
 	if p := w.ref.log.RecoveryPoint; p != nil {
@@ -140,11 +141,11 @@ func (x *source) asked() func(outHole) plan.GapHas {
 			return plan.HasOther
 		case found[2]:
 			return plan.HasDamage
-		case x.first >= x.next:
+		case x.log.Usable.From >= x.log.Usable.To:
 			return plan.HasNothing
-		case h.to <= x.first && h.from < x.log.Segments[0].BaseOffset:
+		case h.to <= x.log.Usable.From && h.from < x.log.Segments[0].BaseOffset:
 			return plan.HasNotYet
-		case h.from >= x.next:
+		case h.from >= x.log.Usable.To:
 			return plan.HasEnded
 		}
 		return plan.HasNothing
@@ -191,14 +192,14 @@ func (w *salvaging) keep() {
 			w.keepOf(x, i, told)
 		}
 		for _, s := range x.same {
-			told.SameBytes += s.length
+			told.SameBytes += s.Length
 		}
 	}
 	for i := range w.line {
 		r := &w.line[i]
 		told := &w.told.Copies[r.src.told]
 		told.Taken += r.blocks
-		told.TakenBytes += r.length
+		told.TakenBytes += r.Length
 	}
 	w.told.Other, w.told.Unproven = w.distinct(zoneOther), w.distinct(zoneUnproven, zoneAlone)
 	w.keepStrangers()
@@ -255,34 +256,34 @@ func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) {
 		if from >= to {
 			return
 		}
-		if k := len(parts) - 1; k >= 0 && parts[k].why == zoneDamaged && parts[k].position+parts[k].length == from {
-			parts[k].length += to - from
+		if k := len(parts) - 1; k >= 0 && parts[k].why == zoneDamaged && parts[k].Position+parts[k].Length == from {
+			parts[k].Length += to - from
 			return
 		}
-		parts = append(parts, zone{byteRun: byteRun{seg, from, to - from}, from: 0, to: -1, epoch: -1, why: zoneDamaged})
+		parts = append(parts, zone{Extent: placement.Extent{Place: placement.Place{Segment: seg, Position: from}, Length: to - from}, from: 0, to: -1, epoch: -1, why: zoneDamaged})
 	}
-	si, _ := slices.BinarySearchFunc(x.same, byteRun{seg, 0, 0}, func(a, t byteRun) int { return a.compare(t) })
-	zi, _ := slices.BinarySearchFunc(x.zones, byteRun{seg, 0, 0}, func(a zone, t byteRun) int { return a.byteRun.compare(t) })
+	si, _ := placement.Search(x.same, placement.Place{Segment: seg})
+	zi, _ := placement.Search(x.zones, placement.Place{Segment: seg})
 	for at < f.Size {
 		var nextSame, nextZone int64 = math.MaxInt64, math.MaxInt64
-		if si < len(x.same) && x.same[si].seg == seg {
-			nextSame = x.same[si].position
+		if si < len(x.same) && x.same[si].Segment == seg {
+			nextSame = x.same[si].Position
 		}
-		if zi < len(x.zones) && x.zones[zi].seg == seg {
-			nextZone = x.zones[zi].position
+		if zi < len(x.zones) && x.zones[zi].Segment == seg {
+			nextZone = x.zones[zi].Position
 		}
 		switch {
 		case nextSame <= nextZone && nextSame < math.MaxInt64:
 			odd(at, nextSame)
-			at = max(at, nextSame+x.same[si].length)
+			at = max(at, nextSame+x.same[si].Length)
 			si++
 		case nextZone < math.MaxInt64:
 			odd(at, nextZone)
 			z := x.zones[zi]
-			if end := z.position + z.length; end > at {
-				z.length, z.position = end-max(z.position, at), max(z.position, at)
-				if k := len(parts) - 1; k >= 0 && z.why == zoneDamaged && parts[k].why == zoneDamaged && parts[k].position+parts[k].length == z.position && parts[k].from > parts[k].to {
-					z.length, z.position = z.length+parts[k].length, parts[k].position
+			if end := z.Position + z.Length; end > at {
+				z.Length, z.Position = end-max(z.Position, at), max(z.Position, at)
+				if k := len(parts) - 1; k >= 0 && z.why == zoneDamaged && parts[k].why == zoneDamaged && parts[k].Position+parts[k].Length == z.Position && parts[k].from > parts[k].to {
+					z.Length, z.Position = z.Length+parts[k].Length, parts[k].Position
 					parts = parts[:k]
 				}
 				parts = append(parts, z)
@@ -297,15 +298,15 @@ func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) {
 	var kept []zone
 	for _, z := range parts {
 		if z.why == zoneDamaged {
-			n := w.behindZeros(x, seg, z.position, z.length)
-			z.length = n
+			n := w.behindZeros(x, seg, z.Position, z.Length)
+			z.Length = n
 		}
-		if z.length > 0 {
+		if z.Length > 0 {
 			kept = append(kept, z)
 		}
 	}
 	if len(kept) > maxKept {
-		kept = []zone{{byteRun: byteRun{seg, 0, f.Size}, from: 0, to: -1, epoch: -1, zeros: true, blocks: int64(len(kept))}}
+		kept = []zone{{Extent: placement.Extent{Place: placement.Place{Segment: seg, Position: 0}, Length: f.Size}, from: 0, to: -1, epoch: -1, zeros: true, blocks: int64(len(kept))}}
 	}
 	for _, z := range kept {
 		k := &plan.Kept{Why: zoneSays[z.why]}
@@ -317,8 +318,8 @@ func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) {
 			k.From, k.To = &from, &to
 			k.Epoch = known(z.epoch)
 		}
-		w.saved(x.t, name, z.position, z.length, f.Size, k)
-		told.KeptBytes += z.length
+		w.saved(x.t, name, z.Position, z.Length, f.Size, k)
+		told.KeptBytes += z.Length
 	}
 }
 

@@ -8,7 +8,8 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/logread"
+	"kafsck/internal/placement"
+	"kafsck/internal/splice"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -37,9 +38,8 @@ type salvaging struct {
 	holes     []zone          // of the chosen copy, where bytes are damaged
 	wrecks    []replica.Block // its damaged batches whose headers can be read, by written offset
 	losses    []replica.Span  // where the chosen copy lacks a segment, or the latest value of a key; compacted
-	file      epoch.Cache     // the chosen copy's epoch file, as it lies there; nil malformed
+	target    splice.Target   // the epochs of the reference
 	torn      bool            // bytes that are no batch lie behind its last one
-	later     []epoch.Entry   // epochs above those of its batches, and where they began
 	final     bool            // the line is finished
 	twinsOnly bool            // nothing is taken but what a damaged header names
 	reached   int64           // something says that the log once went on to here, exclusive
@@ -51,55 +51,22 @@ type salvaging struct {
 
 // source is one copy of the partition.
 type source struct {
-	*logread.Reader
 	copy *incident.Copy
-	log  *replica.Log
+	log  *placement.Log
 	t    *assemble.Target
 	told int // index in SalvagedPartition.Copies
-	rank int // live 0, then what is set aside
+	rank int // 0 for a live copy, higher for those set aside
 
-	// cut is where each segment of the log ends for this salvage: behind, another segment has other
-	// batches at the same offsets, which a broker reads in place of these. MaxInt64: nowhere.
-	cut []int64
-
-	first, next int64 // offsets of its good batches, first > next none
-	covers      int64 // offsets that these have
-	records     int64 // and records, by their headers
-	odd         int64 // whole batches that cannot be taken: others contradict them, or nothing bears them out
-	same        []byteRun
-	zones       []zone // of offsets that it has otherwise
-	waiting     bool   // it has good batches that the line lacks
-	ever        bool   // a batch of it is in the line
-	file        epoch.Cache
-
-	further bool      // it is sound, and lacks a latest value that the chosen copy has in front of its damage
-	cleaned bool      // some batch has fewer records than offsets, and is not wrong
-	doubted bool      // some offsets may be wrong: bytes are damaged, or offsets do not go on
-	sparse  bool      // there are holes between batches that lie side by side: a cleaner or a salvage took some out
-	packed  bool      // some batch is compressed, or may have been
-	islands []byteRun // whole batches that may be the content of a value, in file order
-	// By segment and position: batches whose offsets nothing beside them bears out or which are in a log
-	// with holes, and that something else bears out; or that other copies have at other offsets, which
-	// then are right, or may be.
-	vouched, moved, contested map[[2]int64]bool
-	astray                    map[[2]int64]bool // see replica.Block.Astray
-	// By segment and position: how many offsets the records take of a batch that claims more, which others have.
-	wide map[[2]int64]int64
-	// The first and the last offset in compressed messages of format 0 or 1, where the header or
-	// the neighbours say another one.
-	inside map[[2]int64][2]int64
-}
-
-// byteRun is a run of bytes of a segment.
-type byteRun struct {
-	seg      int
-	position int64
-	length   int64
+	same    []placement.Extent // bytes that the result has too
+	zones   []zone             // all other batches
+	waiting bool               // it has usable batches that the line lacks
+	ever    bool               // it shares a batch with the line
+	further bool               // it is sound, but lacks a latest value that the reference has before its damage
 }
 
 // zone is a run of offsets of a copy that is not in the result as it stands there, and the bytes.
 type zone struct {
-	byteRun
+	placement.Extent
 	from, to int64 // offsets [from, to), from > to unknown
 	epoch    int32 // -1 several or unknown
 	mixed    bool
@@ -130,10 +97,8 @@ const (
 
 // run is a run of neighbouring batches of a copy in the line.
 type lineRun struct {
-	src      *source
-	seg      int
-	position int64
-	length   int64
+	src *source
+	placement.Extent
 	from, to int64 // offsets: first base, last next
 	blocks   int64
 	records  int64
@@ -146,24 +111,6 @@ type lineRun struct {
 // maxWrecks bounds the damaged headers that are remembered as evidence.
 const maxWrecks = 200_000
 
-const flawed = replica.BadCRC | replica.Unreadable | replica.SuspectBase | replica.Misplaced
-
-// good reports whether a batch can stand in a result where it claims to stand.
-func good(b *replica.Block) bool {
-	return b.Flaws&flawed == 0 && possible(b)
-}
-
-// records is how many a batch has by its header: never more than it has offsets.
-func records(b *replica.Block) int64 {
-	return max(0, min(int64(b.Records), b.WrittenSpan()))
-}
-
-// possible reports whether a log can have a batch's offsets: behind the last one another must be countable, and
-// replica cuts what is beyond 2^63−2 off there.
-func possible(b *replica.Block) bool {
-	return b.Base >= 0 && b.Last >= b.Base && b.Last < math.MaxInt64-1
-}
-
 // gather finds the copies that could be read, and reports whether there is one.
 func (w *salvaging) gather() bool {
 	for _, c := range w.p.Copies {
@@ -171,7 +118,7 @@ func (w *salvaging) gather() bool {
 			continue
 		}
 		told := plan.SalvagedOf{Broker: c.Broker.Name, State: string(c.State), Dir: c.Dir}
-		x := &source{Reader: w.Reader, copy: c, log: c.Log, told: len(w.told.Copies), first: math.MaxInt64, next: math.MinInt64, astray: map[[2]int64]bool{}}
+		x := &source{copy: c, told: len(w.told.Copies)}
 		switch {
 		case c.Err != nil:
 			told.Error = c.Err.Error()
@@ -187,13 +134,7 @@ func (w *salvaging) gather() bool {
 		if c.Extra {
 			x.rank++
 		}
-		if f := x.log.Partition.Epochs; f != nil && f.Malformed == nil {
-			x.file = epoch.Load(f.Entries)
-		}
 		w.sources = append(w.sources, x)
-		for range c.Log.Segments {
-			x.cut = append(x.cut, math.MaxInt64)
-		}
 	}
 	return len(w.sources) > 0
 }
@@ -206,14 +147,7 @@ func (w *salvaging) release() {
 
 // run does all of it.
 func (w *salvaging) run() {
-	for _, x := range w.sources {
-		w.doubt(x)
-	}
-	w.wideEverywhere()
-	for _, x := range w.sources {
-		w.survey(x)
-	}
-	w.witness()
+	w.survey()
 	w.choose()
 	w.lendInputs()
 	if w.ref == nil {
@@ -288,16 +222,16 @@ func (w *salvaging) begin() {
 	var prev *replica.Block
 	var named []zone // damaged batches since prev whose headers tell their offsets
 	var namedBytes int64
-	for b := range x.taking() {
-		if !b.ok {
-			why := w.misfit(x, b)
+	for b := range x.log.Confirmed() {
+		if b.Class != placement.Usable {
+			why := zoneOf[b.Class]
 			damaged = damaged || why != zoneDouble || b.Next() > at
 			if b.Flaws == replica.BadCRC && !b.Legacy && len(named) < maxWrecks {
 				named, namedBytes = append(named, zone{from: b.Base, to: b.Next(), why: zoneDamaged}), namedBytes+b.Length
 			}
-			if len(w.wrecks) < maxWrecks && (b.Flaws == replica.BadCRC || b.placed) {
+			if len(w.wrecks) < maxWrecks && (b.Flaws == replica.BadCRC || b.Relocated) {
 				wreck := b.Block
-				if b.placed {
+				if b.Relocated {
 					wreck.WrittenBase = b.Base
 				}
 				w.wrecks = append(w.wrecks, wreck)
@@ -333,7 +267,7 @@ func (w *salvaging) begin() {
 		ds, err := diff.Pair(x.copy.Content(), o.copy.Content(), diff.Options{Ruler: 0, Compacted: true})
 		w.Check(err)
 		for _, d := range ds {
-			if n := len(w.holes); d.Kind == diff.RecordLoss && d.Bad == 1 && n > 0 && d.From < w.holes[n-1].from && !epochfile.IsDamaged(o.log) {
+			if n := len(w.holes); d.Kind == diff.RecordLoss && d.Bad == 1 && n > 0 && d.From < w.holes[n-1].from && !epochfile.IsDamaged(o.copy.Log) {
 				o.further = true
 			}
 			if d.Kind == diff.RecordLoss && d.Bad == 0 {
@@ -361,12 +295,11 @@ func (w *salvaging) begin() {
 func (w *salvaging) limits() {
 	x := w.ref
 	newest := x.log.Lineage.Latest()
-	w.file = nil
+	w.target = splice.Target{Compacted: w.compacted, Epochs: x.log.Epochs, Trust: splice.IfDifferent}
 	if f := x.log.Partition.Epochs; f != nil && f.Malformed == nil {
-		w.file = epoch.Load(f.Entries)
 		for _, e := range f.Entries {
 			if e.Epoch > newest && e.StartOffset >= w.end() {
-				w.later = append(w.later, e)
+				w.target.Later = append(w.target.Later, e)
 			}
 		}
 	}
@@ -375,8 +308,8 @@ func (w *salvaging) limits() {
 		short = short || line != nil && *line > w.end()
 	}
 	c := epochfile.NewestLeadership(w.p)
-	if c != nil && !w.p.Stale && !c.Uncertain && !short && len(w.later) == 0 && x.copy.State == replica.Live && x.copy.Broker.Known && c.Leader == x.copy.Broker.ID && c.LeaderEpoch > newest {
-		w.later = append(w.later, epoch.Entry{Epoch: c.LeaderEpoch, StartOffset: w.end()})
+	if c != nil && !w.p.Stale && !c.Uncertain && !short && len(w.target.Later) == 0 && x.copy.State == replica.Live && x.copy.Broker.Known && c.Leader == x.copy.Broker.ID && c.LeaderEpoch > newest {
+		w.target.Later = append(w.target.Later, epoch.Entry{Epoch: c.LeaderEpoch, StartOffset: w.end()})
 	}
 }
 
@@ -394,15 +327,15 @@ const maxLineRuns = 300_000
 func appendRun(line []lineRun, x *source, b *replica.Block, sparse bool) []lineRun {
 	soft := b.Flaws&replica.SuspectEpoch != 0
 	if k := len(line) - 1; k >= 0 && !soft {
-		if r := &line[k]; r.src == x && r.seg == b.Segment && r.position+r.length == b.Position && r.epoch == b.Epoch && !r.soft && (sparse || r.to == b.Base) && r.legacy == b.Legacy {
-			r.length += b.Length
+		if r := &line[k]; r.src == x && r.End() == placement.PlaceOf(b) && r.epoch == b.Epoch && !r.soft && (sparse || r.to == b.Base) && r.legacy == b.Legacy {
+			r.Length += b.Length
 			r.to = b.Next()
 			r.blocks++
-			r.records += records(b)
+			r.records += placement.Records(b)
 			return line
 		}
 	}
-	return append(line, lineRun{src: x, seg: b.Segment, position: b.Position, length: b.Length, from: b.Base, to: b.Next(), blocks: 1, records: records(b), epoch: b.Epoch, soft: soft, legacy: b.Legacy})
+	return append(line, lineRun{src: x, Extent: placement.ExtentOf(b), from: b.Base, to: b.Next(), blocks: 1, records: placement.Records(b), epoch: b.Epoch, soft: soft, legacy: b.Legacy})
 }
 
 // end is the offset behind the line's last batch.
@@ -411,4 +344,25 @@ func (w *salvaging) end() int64 {
 		return w.line[n-1].to
 	}
 	return math.MinInt64
+}
+
+// survey classifies the batches of all copies.
+func (w *salvaging) survey() {
+	var logs []*placement.Log
+	for _, x := range w.sources {
+		x.log = placement.Open(w.Reader, x.copy.Log, nil)
+		logs = append(logs, x.log)
+	}
+	w.compacted, w.lastWide = placement.Survey(logs, w.cleans())
+	for _, x := range w.sources {
+		if u := x.log.Usable; u.From <= u.To {
+			w.told.Copies[x.told].From, w.told.Copies[x.told].To = u.From, u.To
+		}
+		for _, f := range x.log.Indexes {
+			w.lendFile(x.log.Partition, f)
+		}
+		for _, err := range x.log.IndexErrors {
+			w.note("an index of %s could not be read: %v", x.who(), err)
+		}
+	}
 }

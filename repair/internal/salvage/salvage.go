@@ -204,7 +204,7 @@ func (s *salvage) lendFile(p *logdir.Partition, f *logdir.File) {
 func (s *salvage) partition(p *incident.Partition) {
 	w := &salvaging{salvage: s, p: p, told: plan.SalvagedPartition{Partition: p.Name, TopicID: p.TopicID, Root: -1, Line: -1, Dir: p.Name,
 		Epochs: [][2]int64{}, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Open: []plan.OpenTxn{}, Transactions: []plan.PlanTxn{}, Notes: []string{}}}
-	w.compacted = w.cleans()
+
 	if !w.gather() {
 		return
 	}

@@ -88,7 +88,7 @@ func (w *salvaging) transactions() {
 // its end for certain, and the result has the same.
 func (w *salvaging) copiesTxns(after *assemble.TxnOutcomes, each func(k txnKey, x *plan.PlanTxn)) {
 	for _, s := range w.sources {
-		markers, err := assemble.DamagedMarkers(s.log)
+		markers, err := assemble.DamagedMarkers(s.copy.Log)
 		if !w.Check(err) {
 			return
 		}

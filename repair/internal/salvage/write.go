@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/internal/placement"
 	"kafsck/internal/words"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -97,7 +98,7 @@ func (w *salvaging) lay() {
 		}
 		if k := len(o.segments); k > 0 && !roll {
 			s := o.last()
-			outside := len(ref.Segments) == 0 || b.Base < ref.Segments[0].BaseOffset || b.Base >= w.ref.next
+			outside := len(ref.Segments) == 0 || b.Base < ref.Segments[0].BaseOffset || b.Base >= w.ref.log.Usable.To
 			switch {
 			case x != w.ref && outside && own >= end && own <= b.Base && own > s.Base && (from != x || prev.Segment != b.Segment):
 				base, roll = own, true
@@ -166,7 +167,7 @@ func (o *output) count(b *replica.Block, lastGap int64, seen map[int64]struct{})
 		o.legacy = true
 		return
 	}
-	o.records += records(b)
+	o.records += placement.Records(b)
 	if b.ProducerID < 0 {
 		return
 	}
@@ -239,16 +240,16 @@ func (w *salvaging) write() {
 // tellTail tells of what other copies gave behind the last whole batch of the chosen one, where bytes
 // that are no batch lie, or it once reached further: what stood there, another line even, nobody can tell any more.
 func (w *salvaging) tellTail() {
-	short := slices.ContainsFunc([]*int64{w.ref.log.HighWatermark, w.ref.log.RecoveryPoint, &w.ref.log.LogEndOffset}, func(at *int64) bool { return at != nil && *at > w.ref.next })
-	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.next }); i >= 0 && (w.torn || short) && w.ref.rank == 0 {
-		w.note("behind offset %d nothing of %s is whole: the result goes on with what %s has there, and whether that is what it had cannot be told", w.ref.next-1, w.ref.who(), w.line[i].src.who())
+	short := slices.ContainsFunc([]*int64{w.ref.log.HighWatermark, w.ref.log.RecoveryPoint, &w.ref.log.LogEndOffset}, func(at *int64) bool { return at != nil && *at > w.ref.log.Usable.To })
+	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.log.Usable.To }); i >= 0 && (w.torn || short) && w.ref.rank == 0 {
+		w.note("behind offset %d nothing of %s is whole: the result goes on with what %s has there, and whether that is what it had cannot be told", w.ref.log.Usable.To-1, w.ref.who(), w.line[i].src.who())
 	}
 }
 
 // tellWide tells of a log end that one batch alone claims.
 func (w *salvaging) tellWide() {
 	if b := w.result.lastBlock; b != nil && w.lastWide && !w.cleans() {
-		if n := offsetsTaken(b); n > 0 {
+		if n := placement.NeededWidth(b); n > 0 {
 			w.note("the last batch claims offsets %d–%d, and has %s: only cleaning leaves such a batch, and nothing else shows that this log was cleaned. The log end may be too high", b.Base, b.Last, words.Count(int(min(n, math.MaxInt32)), "record", "records"))
 		}
 	}
@@ -285,10 +286,10 @@ func (w *salvaging) highWatermark() {
 	best, by, lowered := int64(-1), "", false
 	for _, x := range w.sources {
 		h := x.log.HighWatermark
-		if h == nil || x.rank > 1 || x.first >= x.next || *h <= x.first {
+		if h == nil || x.rank > 1 || x.log.Usable.From >= x.log.Usable.To || *h <= x.log.Usable.From {
 			continue
 		}
-		if w.Find(x.log, min(*h, x.next)-1, x.holds) == nil {
+		if w.Find(x.copy.Log, min(*h, x.log.Usable.To)-1, x.holds) == nil {
 			continue
 		}
 		w.reach(*h, "the high watermark of "+x.who())
@@ -309,11 +310,8 @@ func (w *salvaging) highWatermark() {
 
 // holds reports whether the result has a batch of this copy as well.
 func (x *source) holds(b *replica.Block) bool {
-	i, found := slices.BinarySearchFunc(x.same, byteRun{b.Segment, b.Position, 0}, func(a, t byteRun) int { return a.compare(t) })
-	if found {
-		return true
-	}
-	return i > 0 && x.same[i-1].seg == b.Segment && b.Position < x.same[i-1].position+x.same[i-1].length
+	_, inside := placement.Search(x.same, placement.PlaceOf(b))
+	return inside
 }
 
 // reach notes that something says the log once went on to an offset.

@@ -9,58 +9,75 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/logedit"
 	"kafsck/repair/internal/plan"
+	"kafsck/replica"
 )
 
 // derive adds what follows from a change inside the .log files: their index files, the producer
 // snapshots above it, the epoch file, and the lines and the marker that would make a broker trust
 // what is gone. changed is the first offset at which another record stands than before, -1 none.
-func (s *surgery) derive(a *plan.Action, results []result, changed int64) {
+func (w *work) derive(edit *logedit.Result) {
+	a, results, changed := &edit.Action, edit.Segments, edit.Changed
 	lastBase, firstChanged := int64(0), int64(math.MaxInt64)
 	bases := map[int64]bool{}
 	for _, r := range results {
-		name := assemble.FilePath(s.dir, r.name)
+		name := assemble.FilePath(w.dir, r.Name)
 		switch {
-		case r.drop:
+		case r.Dropped:
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: name})
-			a.Edits = append(a.Edits, s.dropIndexes(r.base)...)
-			s.work.mended[r.base] = true
-			firstChanged = min(firstChanged, r.base)
+			a.Edits = append(a.Edits, w.dropIndexes(r.Base)...)
+			w.mended[r.Base] = true
+			firstChanged = min(firstChanged, r.Base)
 			continue
-		case r.changed:
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Compose, File: name, Pieces: r.pieces})
-			a.Edits = append(a.Edits, s.rebuiltIndexes(r.base, len(r.pieces) == 0)...)
-			s.work.mended[r.base] = true
-			firstChanged = min(firstChanged, r.base)
-		case changed >= 0 && r.base > changed && s.transactional(r.base) && !s.emptySegment(r.base):
+		case r.Changed:
+			a.Edits = append(a.Edits, plan.Edit{Op: plan.Compose, File: name, Pieces: r.Pieces})
+			a.Edits = append(a.Edits, w.rebuiltIndexes(r.Base, len(r.Pieces) == 0)...)
+			w.mended[r.Base] = true
+			firstChanged = min(firstChanged, r.Base)
+		case changed >= 0 && r.Base > changed && w.transactional(r.Base) && !w.emptySegment(r.Base):
 			// A transaction that is aborted here may have begun, or stayed open, in what was changed.
-			a.Edits = append(a.Edits, s.rebuild(fmt.Sprintf("%020d.txnindex", r.base), r.base))
+			a.Edits = append(a.Edits, w.rebuild(fmt.Sprintf("%020d.txnindex", r.Base), r.Base))
 		}
-		bases[r.base] = true
-		lastBase = r.base
+		bases[r.Base] = true
+		lastBase = r.Base
 	}
-	for _, h := range s.holes {
-		for _, base := range s.orphansIn(h.from, h.to) {
-			if len(h.taken) > 0 && !s.mended[base] { // its offsets are back, in another segment
-				a.Edits = append(a.Edits, s.dropIndexes(base)...)
-				s.mended[base] = true
-			}
+	for _, base := range logedit.Orphans(w.dir) {
+		if spans.Contains(edit.Filled, base, base+1) && !w.mended[base] { // its offsets are back, in another segment
+			a.Edits = append(a.Edits, w.dropIndexes(base)...)
+			w.mended[base] = true
 		}
 	}
-	s.sized(results)
-	end := s.newEnd(lastBase)
-	s.work.end = end
+	w.sized(results)
+	w.end = max(edit.End, lastBase)
 	if changed >= 0 {
-		s.derivedSnapshots(a, results, bases, changed, end)
+		w.derivedSnapshots(a, results, bases, changed, w.end)
 	}
-	// The epoch file.
-	lineage := s.lineage.TruncateFromEnd(end)
-	placed := slices.Clone(s.turned)
-	for _, h := range s.holes {
-		placed = append(placed, h.taken...)
+	w.deriveEpochs(edit)
+	cleanFrom := max(firstChanged, w.start)
+	if i := slices.IndexFunc(results, func(r logedit.Segment) bool { return !r.Dropped }); i >= 0 {
+		w.start = max(w.start, results[i].Base)
 	}
+	if w.t.Partition != nil {
+		a.Why += "; the lines of this partition in its log directory's checkpoints, and the marker .kafka_cleanshutdown, are not in the result: plan on the whole log directory before a broker uses it"
+		return
+	}
+	// Below its checkpoint the cleaner takes each key to be unique, so an old value from a replica that was
+	// cleaned less would outlive its tombstone.
+	f := w.t.Dir.CleanerOffsets
+	if at, ok := f.Line(w.dir); ok && f.Malformed == nil && at > max(cleanFrom, edit.Reclean) && w.copy.State == replica.Live {
+		w.line(a, plan.CleanerOffsets, &cleanFrom)
+	}
+	w.lower(a, firstChanged, w.end, lastBase)
+}
+
+// deriveEpochs updates leader-epoch-checkpoint for the edited log.
+func (w *work) deriveEpochs(edit *logedit.Result) {
+	a, placed, end := &edit.Action, edit.Placed, w.end
+	lineage := w.lineage.TruncateFromEnd(end)
 	for _, b := range placed {
 		for i, e := range lineage { // a wrong header had let an epoch begin here
 			if e.Epoch > b.Epoch && e.StartOffset >= b.Base && e.StartOffset <= b.Last && b.Epoch >= 0 {
@@ -68,29 +85,23 @@ func (s *surgery) derive(a *plan.Action, results []result, changed int64) {
 				break
 			}
 		}
-		if from := max(b.Base, s.start); from < min(b.Next(), end) && b.Epoch > lineage.EpochFor(from) {
+		if from := max(b.Base, w.start); from < min(b.Next(), end) && b.Epoch > lineage.EpochFor(from) {
 			lineage = insertEpoch(lineage, b.Epoch, from)
 		}
 	}
-	fits := len(placed) > 0 && s.fileFits(placed)
+	fits := len(placed) > 0 && w.fileFits(edit.Kept, placed)
 	if fits {
-		lineage = s.epochs.Old.Loaded.TruncateFromEnd(end)
-		for _, x := range s.of(s.dir, epochCodes...) {
+		lineage = w.epochs.Old.Loaded.TruncateFromEnd(end)
+		for _, x := range w.of(w.dir, epochCodes...) {
 			x.answered = true // it was the log that was wrong
 		}
 	}
-	s.lineage = lineage
-	if s.epochs.Changed && !fits || !slices.Equal(s.epochs.Old.Loaded.TruncateFromEnd(end), lineage.TruncateFromEnd(end)) ||
-		slices.ContainsFunc(s.epochs.Old.Written, func(e epoch.Entry) bool { return e.StartOffset > end }) {
+	w.lineage = lineage
+	if w.epochs.Changed && !fits || !slices.Equal(w.epochs.Old.Loaded.TruncateFromEnd(end), lineage.TruncateFromEnd(end)) ||
+		slices.ContainsFunc(w.epochs.Old.Written, func(e epoch.Entry) bool { return e.StartOffset > end }) {
 		text := string(checkpoint.FormatEpochs(lineage))
-		a.Edits = append(a.Edits, plan.Edit{Op: plan.Write, File: assemble.FilePath(s.dir, "leader-epoch-checkpoint"), Text: &text})
+		a.Edits = append(a.Edits, plan.Edit{Op: plan.Write, File: assemble.FilePath(w.dir, "leader-epoch-checkpoint"), Text: &text})
 	}
-	if s.t.Partition != nil {
-		a.Why += "; the lines of this partition in its log directory's checkpoints, and the marker .kafka_cleanshutdown, are not in the result: plan on the whole log directory before a broker uses it"
-		return
-	}
-	s.cleanAgain(a, firstChanged)
-	s.lower(a, firstChanged, end, lastBase)
 }
 
 // insertEpoch puts an entry in its place, instead of a later start of its epoch, if epochs and starts go on growing.
@@ -104,20 +115,6 @@ func insertEpoch(c epoch.Cache, e int32, start int64) epoch.Cache {
 		return c
 	}
 	return slices.Insert(out, at, epoch.Entry{Epoch: e, StartOffset: start})
-}
-
-// newEnd is the log end behind the repair.
-func (s *surgery) newEnd(lastBase int64) int64 {
-	end := lastBase
-	if s.last != nil {
-		end = max(end, s.last.Next())
-	}
-	for _, h := range s.holes {
-		if k := len(h.taken); k > 0 {
-			end = max(end, h.taken[k-1].Next())
-		}
-	}
-	return end
 }
 
 // segmentFiles are the files of a segment that carry no suffix, by base offset.
@@ -182,25 +179,25 @@ func (w *work) rebuild(name string, base int64) plan.Edit {
 
 // derivedSnapshots rebuilds the producer snapshots above a change that a load would use, and takes
 // the others out.
-func (s *surgery) derivedSnapshots(a *plan.Action, results []result, bases map[int64]bool, changed, end int64) {
-	for _, seg := range s.dir.Segments {
+func (w *work) derivedSnapshots(a *plan.Action, results []logedit.Segment, bases map[int64]bool, changed, end int64) {
+	for _, seg := range w.dir.Segments {
 		f := seg.Snapshot
-		if f == nil || f.Suffix != logdir.NoSuffix || f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == assemble.FilePath(s.dir, f.Name) }) {
+		if f == nil || f.Suffix != logdir.NoSuffix || f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == assemble.FilePath(w.dir, f.Name) }) {
 			continue
 		}
 		if f.BaseOffset > end || !bases[f.BaseOffset] && f.BaseOffset != end {
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(s.dir, f.Name)})
+			a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
 			continue
 		}
-		if len(logsBetween(s.dir, results, -1, f.BaseOffset)) == 0 {
+		if len(logsBetween(w.dir, results, -1, f.BaseOffset)) == 0 {
 			// The log begins here now. What the snapshot says of producers is all that is left of them, as
 			// where retention took the segments below.
-			if slices.Contains(s.badSnapshots(), f.Name) {
-				a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(s.dir, f.Name)})
+			if slices.Contains(w.badSnapshots(), f.Name) {
+				a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
 			}
 			continue
 		}
-		a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(s.dir, f.Name)})
+		a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, f.Name)})
 	}
 }
 
@@ -215,21 +212,21 @@ func offsetOf(name string) int64 {
 }
 
 // logsBetween are the .log files of the result that hold offsets of [from, to); from -1: all below to.
-func logsBetween(dir *logdir.Partition, results []result, from, to int64) []string {
+func logsBetween(dir *logdir.Partition, results []logedit.Segment, from, to int64) []string {
 	var out []string
 	for i, r := range results {
-		if r.drop || r.base >= to {
+		if r.Dropped || r.Base >= to {
 			continue
 		}
 		next := int64(math.MaxInt64)
 		for _, o := range results[i+1:] {
-			if !o.drop {
-				next = o.base
+			if !o.Dropped {
+				next = o.Base
 				break
 			}
 		}
 		if next > from {
-			out = append(out, assemble.FilePath(dir, r.name))
+			out = append(out, assemble.FilePath(dir, r.Name))
 		}
 	}
 	return out
@@ -276,4 +273,21 @@ type lineKey struct {
 	root        *assemble.Target
 	file, topic string
 	partition   int32
+}
+
+// fileFits reports whether the epoch file, as it lies there, has the right epoch for every batch of the
+// result from the log start on. Then it knows better than what was rebuilt from the damaged log.
+func (w *work) fileFits(kept epoch.Lineage, placed []replica.Block) bool {
+	f := w.dir.Epochs
+	if f == nil || f.Malformed != nil || len(f.Entries) == 0 || !slices.Equal(epoch.Load(f.Entries), f.Entries) {
+		return false
+	}
+	runs := slices.Clone(kept)
+	for _, b := range placed {
+		runs = append(runs, epoch.Range{Epoch: b.Epoch, From: b.Base, To: b.Next()})
+	}
+	old := epoch.Cache(f.Entries)
+	return !slices.ContainsFunc(runs, func(r epoch.Range) bool {
+		return r.To > w.start && (old.EpochFor(max(r.From, w.start)) != r.Epoch || old.EpochFor(r.To-1) != r.Epoch)
+	})
 }

@@ -1,0 +1,75 @@
+package placement
+
+import (
+	"slices"
+
+	"kafsck/replica"
+)
+
+// holeCounter determines whether adjacent batches skip offsets the way a cleaner leaves them. One wrong
+// offset does not look like that, because the next batch lies below it, but two may.
+//
+//	|--0–9--|--20–29--|--30–39--|      a hole
+//	|--0–9--|--74–83--|--20–29--|      a wrong offset
+//	|--0–9--|--20–29--|--40–49--|      doubtful: counts if there are many, or little else
+type holeCounter struct {
+	blocks, joints      int // a joint: a batch that continues its predecessor or its file name
+	all, sure, doubtful int // holes
+
+	run        int   // adjacent blocks so far
+	pending    []int // positions in the run of blocks after a hole, until two more have followed
+	prev       replica.Block
+	joined     bool // prev is a joint
+	afterJoint bool // the last pending hole follows a joint
+}
+
+// add takes the next sound block, of a segment with this base offset.
+func (h *holeCounter) add(b *replica.Block, base int64) {
+	joined := false
+	switch {
+	case h.run == 0 || !Adjacent(&h.prev, b):
+		h.countPending()
+		h.pending, h.run = h.pending[:0], 0
+		if b.Position == 0 && b.Base == base {
+			h.joints++
+		} else if b.Position == 0 && b.Base > base {
+			h.all++
+		}
+	case b.Base < h.prev.Next():
+		h.pending = slices.DeleteFunc(h.pending, func(i int) bool { return i >= h.run-2 })
+	case b.Base > h.prev.Next():
+		h.pending, h.afterJoint = append(h.pending, h.run), h.joined
+		h.all++
+	default:
+		joined = true
+		h.joints++
+		if n := len(h.pending); n > 0 && h.pending[n-1] == h.run-1 && h.afterJoint {
+			h.pending = h.pending[:n-1]
+			h.sure++
+		}
+	}
+	h.countPending()
+	h.run++
+	h.blocks++
+	h.prev, h.joined = *b, joined
+}
+
+// addDamaged takes a block that only fails its CRC. Its header counts if it continues the run.
+func (h *holeCounter) addDamaged(b *replica.Block) {
+	if h.run > 0 && Adjacent(&h.prev, b) && b.WrittenBase == h.prev.Next() && validWidth(b.WrittenSpan()) {
+		b.Base, b.Last = b.WrittenBase, b.WrittenBase+b.WrittenSpan()-1
+		h.add(b, -1)
+	}
+}
+
+func (h *holeCounter) countPending() {
+	before := len(h.pending)
+	h.pending = slices.DeleteFunc(h.pending, func(i int) bool { return i <= h.run-2 })
+	h.doubtful += before - len(h.pending)
+}
+
+// normal reports, after the last block, whether holes are normal in the log.
+func (h *holeCounter) normal() bool {
+	h.countPending()
+	return h.sure > 0 || h.doubtful >= max(4, h.blocks/16) || h.all > h.joints
+}

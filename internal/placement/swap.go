@@ -1,0 +1,117 @@
+package placement
+
+import (
+	"math"
+
+	"kafsck/replica"
+)
+
+// settledBlock replaces a block that was out of order.
+type settledBlock struct {
+	replica.Block
+	swapped bool
+}
+
+// shiftedExtent is a swapped batch at its proper position. Its bytes are shift further on.
+type shiftedExtent struct {
+	Extent
+	shift int64
+}
+
+// findSwaps examines each batch that steps back into the gap before its predecessor. A reader trusts
+// the first of the two, but that one may be wrong, or they may only have changed places.
+//
+//	| 0–9 | 20–29 | 10–19 | 30–39 |     swapped: the second fills the gap exactly
+//	| 0–9 | 36–37 | 30–31 | 50–59 |     compacted: other copies must decide
+func (l *Log) findSwaps(others []*replica.Log) {
+	var first replica.Block
+	end, floor := l.Segments[0].BaseOffset, int32(math.MinInt32) // of the last flawless batch before first
+	swapped := false
+	for second := range l.read.Blocks(l.Log, math.MinInt64, math.MaxInt64) {
+		was := [2]replica.Block{first, second}
+		if second.Flaws == replica.SuspectBase && second.WrittenBase == end && end+second.WrittenSpan() == first.Base {
+			second.Flaws, second.Base, second.Last = replica.Misplaced, end, first.Base-1 // it also fitted behind first, by chance
+		}
+		stepsBack := first.Length > 0 && first.Whole() && second.Flaws&^replica.SuspectEpoch == replica.Misplaced &&
+			Adjacent(&first, &second) && second.Base >= end && first.Base > end && !first.Legacy && !second.Legacy
+		if swapped = stepsBack && !swapped && l.arbitrate(&first, &second, end, others); swapped {
+			l.swap(&first, &second, floor)
+		}
+		for i, b := range [2]replica.Block{first, second} {
+			if b != was[i] {
+				l.settled[PlaceOf(&was[i])] = settledBlock{b, swapped}
+			}
+		}
+		if first.Length > 0 && first.Flaws&flawed == 0 {
+			end, floor = first.Next(), first.Epoch
+		}
+		if first = second; len(l.settled) >= maxTracked {
+			return
+		}
+	}
+}
+
+// arbitrate reports whether two batches are swapped. If not, it marks those that other copies refute.
+func (l *Log) arbitrate(first, second *replica.Block, end int64, others []*replica.Log) bool {
+	a, b := l.lookUp(first, end, first.Next(), others), l.lookUp(second, end, first.Next(), others)
+	fills := second.Base == end && second.Next() == first.Base
+	switch {
+	case a == refuted && b == refuted:
+		first.Flaws, second.Flaws = replica.SuspectBase, replica.SuspectBase
+	case second.Next() <= first.Base && (fills || a == confirmed && b == confirmed):
+		return true
+	case a == refuted && second.Base > end:
+		first.Flaws |= replica.SuspectBase
+		first.Base, first.Last = end, second.Base-1
+		second.Flaws &^= replica.Misplaced
+	}
+	return false
+}
+
+// lookUp searches the offsets [from, to) of other copies for b.
+func (l *Log) lookUp(b *replica.Block, from, to int64, others []*replica.Log) (result support) {
+	for _, o := range others {
+		for x := range l.read.Blocks(o, from, max(to, b.Next())) {
+			switch same := x.CRC == b.CRC && x.Length == b.Length; {
+			case x.Flaws != 0:
+			case same && x.Base == b.Base:
+				return confirmed
+			case same:
+				result = refuted
+			case x.Base == b.Base && x.Last == b.Last && result == unsupported: // cleaning changes only the CRC
+				result = confirmed
+			}
+		}
+	}
+	return result
+}
+
+// swap exchanges two batches and their positions. floor is the epoch of the batch before them.
+func (l *Log) swap(first, second *replica.Block, floor int32) {
+	*first, *second = *second, *first
+	first.Position, second.Position = second.Position, second.Position+first.Length
+	first.Flaws &^= replica.Misplaced
+	if floor <= first.WrittenEpoch && first.WrittenEpoch <= second.WrittenEpoch && second.WrittenEpoch <= l.LatestEpoch() {
+		for _, b := range []*replica.Block{first, second} { // only their order made the epochs suspect
+			b.Flaws, b.Epoch = b.Flaws&^replica.SuspectEpoch, b.WrittenEpoch
+		}
+	}
+	l.Swaps = append(l.Swaps, [2]replica.Block{*first, *second})
+	l.shifted = append(l.shifted, shiftedExtent{ExtentOf(first), second.Length}, shiftedExtent{ExtentOf(second), -first.Length})
+}
+
+// Stored returns where the file has the bytes of e: at e itself, unless it includes swapped batches.
+func (l *Log) Stored(e Extent) (parts []Extent) {
+	for e.Length > 0 {
+		part := e
+		if i, inside := Search(l.shifted, e.Place); inside {
+			part.Length = min(e.Length, l.shifted[i].End().Position-e.Position)
+			part.Position += l.shifted[i].shift
+		} else if i < len(l.shifted) && l.shifted[i].Segment == e.Segment {
+			part.Length = min(e.Length, l.shifted[i].Position-e.Position)
+		}
+		parts = append(parts, part)
+		e.Position, e.Length = e.Position+part.Length, e.Length-part.Length
+	}
+	return parts
+}

@@ -1,0 +1,71 @@
+package spans
+
+import "slices"
+
+type span = struct{ From, To int64 }
+
+// Append adds s to a list, merging it into the last range if it begins inside or right after that one.
+func Append[S ~span](list []S, s S) []S {
+	if n := len(list); n > 0 {
+		if last, next := span(list[n-1]), span(s); last.From <= next.From && next.From <= last.To {
+			list[n-1] = S{last.From, max(last.To, next.To)}
+			return list
+		}
+	}
+	return append(list, s)
+}
+
+// Merge joins the ranges of an ascending list that touch or overlap.
+func Merge[S ~span](list []S) (out []S) {
+	for _, s := range list {
+		out = Append(out, s)
+	}
+	return out
+}
+
+// Clip returns the parts of the ranges that lie in [from, to).
+func Clip[S ~span](list []S, from, to int64) (out []S) {
+	for _, s := range list {
+		if lo, hi := max(span(s).From, from), min(span(s).To, to); lo < hi {
+			out = append(out, S{lo, hi})
+		}
+	}
+	return out
+}
+
+// Intersect returns the offsets that lie in both lists.
+func Intersect[S ~span](a, b []S) (out []S) {
+	for _, s := range a {
+		out = append(out, Clip(b, span(s).From, span(s).To)...)
+	}
+	return out
+}
+
+// Gaps returns the parts of [from, to) that a list, sorted by From, does not cover.
+func Gaps[S ~span](list []S, from, to int64) (out []S) {
+	for _, s := range append(Clip(list, from, to), S{to, to}) {
+		if from < span(s).From {
+			out = append(out, S{from, span(s).From})
+		}
+		from = max(from, span(s).To)
+	}
+	return out
+}
+
+// Remove returns the ranges without the offsets [from, to).
+func Remove[S ~span](list []S, from, to int64) (out []S) {
+	for _, s := range list {
+		out = append(out, Gaps([]S{{from, to}}, span(s).From, span(s).To)...)
+	}
+	return out
+}
+
+// Overlaps reports whether some range shares an offset with [from, to).
+func Overlaps[S ~span](list []S, from, to int64) bool {
+	return slices.ContainsFunc(list, func(s S) bool { return span(s).From < to && from < span(s).To })
+}
+
+// Contains reports whether a single range has all of [from, to).
+func Contains[S ~span](list []S, from, to int64) bool {
+	return slices.ContainsFunc(list, func(s S) bool { return span(s).From <= from && to <= span(s).To })
+}

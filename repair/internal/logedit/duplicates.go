@@ -1,0 +1,90 @@
+package logedit
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/internal/logread"
+	"kafsck/internal/placement"
+	"kafsck/internal/words"
+	"kafsck/repair/internal/plan"
+	"kafsck/replica"
+)
+
+// maxDoubles bounds the duplicates of a hole that are examined one by one, each with its own lookups.
+const maxDoubles = 64
+
+// doubles drops the batches of a hole whose offsets earlier batches have.
+func (a *logAction) doubles(h *hole) {
+	for i := range h.doubles {
+		d := &h.doubles[i]
+		from, to := d.WrittenBase, d.WrittenBase+max(d.WrittenSpan(), 1)
+		a.Kind, a.choice = stronger(a.Kind, plan.Quarantine), a.choice || !a.s.firstIsRight(d)
+		a.Loses = append(a.Loses, a.s.duplicateLoss(d, from, to)...)
+		if a.at(d.Base); i < 3 {
+			a.say("the second batch at %s goes to lost+found, the first one stays", words.Offsets(from, to))
+		}
+	}
+	if l := a.s.furtherDoubles(h); l != nil {
+		a.Loses, a.choice = append(a.Loses, *l), true
+	}
+	a.Confirm = a.Confirm || a.choice || len(a.Loses) > 0
+}
+
+func repeats(d, b *replica.Block) bool {
+	return b.Whole() && b.CRC == d.CRC && b.Base == d.WrittenBase && b.Length == d.Length
+}
+
+// duplicateLoss returns the records lost by dropping d, the later of two batches with offsets [from, to).
+func (s *surgery) duplicateLoss(d *replica.Block, from, to int64) []plan.PlanLoss {
+	holds := func(l *replica.Log) bool {
+		return s.Find(l, from, func(b *replica.Block) bool { return repeats(d, b) }) != nil
+	}
+	if from < 0 || holds(s.Copy.Log) {
+		return nil
+	}
+	l := plan.PlanLoss{From: from, To: to, HeldBy: brokersWith(s.Others, holds), Note: "another batch at these offsets stays"}
+	if d.Control() {
+		l.Records, l.Note = new(int64), "the marker of a transaction; "+l.Note
+	} else if n := int64(d.Records); n >= 0 && n <= to-from {
+		l.Records = &n
+	}
+	return []plan.PlanLoss{l}
+}
+
+// firstIsRight reports whether the batch that stays instead of d is identical to it, or is in another replica.
+func (s *surgery) firstIsRight(d *replica.Block) bool {
+	first := s.Find(s.Copy.Log, d.Base, func(b *replica.Block) bool { return b.Flaws == 0 })
+	return first != nil && (repeats(d, first) && first.Epoch == d.WrittenEpoch ||
+		slices.ContainsFunc(s.donors, func(o *replica.Log) bool { return s.Find(o, d.Base, first.Same) != nil }))
+}
+
+// furtherDoubles is what goes with the doubles of a hole beyond maxDoubles, as one range: nil where each is
+// a batch that stays, once more.
+func (s *surgery) furtherDoubles(h *hole) *plan.PlanLoss {
+	if h.more == 0 {
+		return nil
+	}
+	stays := logread.Cursor(s.Blocks(s.Copy.Log, math.MinInt64, math.MaxInt64))
+	defer stays.Stop()
+	last, left := h.doubles[len(h.doubles)-1], h.more
+	var l *plan.PlanLoss
+	for b := range s.log.Plausible() {
+		if b.Class != placement.Duplicate || b.Segment < last.Segment || b.Segment == last.Segment && b.Position <= last.Position {
+			continue
+		}
+		for stays.OK && (!stays.Block.Whole() || stays.Block.Base < b.Base) {
+			stays.Advance()
+		}
+		if b.Flaws = 0; b.Base >= 0 && !(stays.OK && stays.Block.SameRecords(&b.Block)) {
+			if l == nil {
+				l = &plan.PlanLoss{From: b.Base, HeldBy: []int32{}, Note: "other batches at these offsets stay; too many to look for in other copies"}
+			}
+			l.From, l.To = min(l.From, b.Base), max(l.To, b.Next(), b.Base+1)
+		}
+		if left--; left == 0 {
+			break
+		}
+	}
+	return l
+}

@@ -1,0 +1,191 @@
+package logedit
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/epoch"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/placement"
+	"kafsck/internal/spans"
+	"kafsck/internal/splice"
+	"kafsck/logdir"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+	"kafsck/replica"
+)
+
+// MaxHoles bounds the damaged places of one log that a plan repairs. More are a case for salvage.
+const MaxHoles = 4096
+
+// Input is a replica to repair.
+type Input struct {
+	*assemble.Planner
+	Partition *incident.Partition
+	Copy      *incident.Copy
+	Others    []*incident.Copy // the readable live replicas on other brokers
+	// Holders returns those of Others that have a broker id and that the plan does not cut below an offset.
+	Holders     func(offset int64) []*incident.Copy
+	CutAt       int64            // batches from this offset on are dropped; MaxInt64 for none
+	LatestEpoch int32            // of the regenerated epoch checkpoint
+	TornTail    *finding.Finding // nil unless the offsets of a torn tail are known
+}
+
+// Result describes the log after the repair.
+type Result struct {
+	Action   plan.Action // without edits; Why lacks its first clause, the cause
+	Segments []Segment   // nil if nothing changes
+
+	End       int64           // the offset after the last batch
+	Changed   int64           // the first offset that has another record than before, or -1
+	Truncated bool            // CutAt drops batches
+	Reclean   int64           // the first offset of batches that were cleaned at another time, or MaxInt64
+	Kept      epoch.Lineage   // the batches that stay
+	Placed    []replica.Block // the batches that are taken from a donor or reordered
+	Filled    []replica.Span  // holes that get any batches
+	Restored  []replica.Span  // offsets that are complete again
+	Lacking   []replica.Span  // offsets that stay missing or are dropped
+
+	Unresolved map[finding.Code]bool // findings that still apply afterwards
+	TooDamaged bool                  // there are more than MaxHoles
+}
+
+// surgery holds the state of one Repair call.
+type surgery struct {
+	Input
+	Result
+	log    *placement.Log
+	target *splice.Target
+	donors []*replica.Log // the logs of Others
+	copyOf map[*replica.Log]*incident.Copy
+
+	keep       [][]stretch // by segment, in file order
+	size       []int64     // of each .log
+	tail       []int64     // by segment: where a torn or zero tail begins, else its size
+	at         []int64     // by segment: how far the scan has come
+	holes      []*hole
+	last       *replica.Block // the last batch that stays
+	pending    *hole          // the bytes since last
+	gapsLeft   bool           // not all gaps fitted into holes
+	cut        replica.Span   // the offsets that CutAt drops
+	cutRecords int64
+
+	values   []replica.Span           // see LostValues
+	orphaned []int64                  // see Orphans
+	markers  []int64                  // offsets of missing abort markers, ascending
+	unread   map[placement.Place]bool // see splice.Undecodable
+}
+
+// hole is a splice.Hole with its contents and its remedy.
+type hole struct {
+	splice.Hole
+	placement.Place // where it begins
+	kind            holeKind
+	blocks          int             // damaged batches
+	records         int64           // as their headers claim; -1 if unknown
+	sum             uint32          // of the CRCs of its Headers, or of its suspectEpoch batches
+	epoch           int32           // the highest that its suspectEpoch batches claim
+	lost            bool            // the bytes may have been records: they are not just a torn end or harmless zeros
+	junk            bool            // it ends the log with bytes that no crash leaves
+	unproven        bool            // it has batches that may be the value of a destroyed record
+	intact          bool            // some batch in it passes its CRC
+	doubles         []replica.Block // the first maxDoubles batches whose offsets are taken
+	more            int             // the others
+
+	patch splice.Patch
+	// In a compacted log: the patch has exactly the original batches, or may lack some records.
+	same, fewer bool
+}
+
+type holeKind uint8
+
+const (
+	damagedBytes holeKind = iota
+	missingOffsets
+	missingMarker  // the abort marker at From
+	suspectEpoch   // batches that stay unless a donor has them with the right epoch
+	excessiveEpoch // such batches that cannot stay
+)
+
+func newHole(kind holeKind, prev *replica.Block, at placement.Place, from, to int64) *hole {
+	return &hole{Hole: splice.Hole{Span: replica.Span{From: from, To: to}, Prev: prev}, Place: at, kind: kind}
+}
+
+func (h *hole) filled() bool { return h.patch.Batches > 0 }
+
+// stretch is a run of bytes that stays.
+type stretch struct {
+	placement.Extent
+	soft *hole // the suspectEpoch hole that it belongs to, or nil
+}
+
+// Repair plans the repair of a log that has at least one segment.
+func Repair(in Input) *Result {
+	log := in.Copy.Log
+	s := &surgery{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, copyOf: map[*replica.Log]*incident.Copy{},
+		target: splice.NewTarget(in.Reader, log, log.Sparse || in.Partition.Ruling.Policy == "compact"),
+		values: LostValues(in.Partition, in.Copy), orphaned: Orphans(log.Partition), unread: splice.Undecodable(log)}
+	for _, o := range in.Others {
+		s.donors, s.copyOf[o.Log] = append(s.donors, o.Log), o
+	}
+	s.log = placement.Open(in.Reader, log, s.donors)
+	if s.walk(); s.TooDamaged || s.Err() != nil {
+		return &s.Result
+	}
+	for _, h := range s.holes {
+		s.findPatch(h)
+	}
+	s.unfollowable()
+	if list := s.assemble(); slices.ContainsFunc(list, func(x Segment) bool { return x.Changed || x.Dropped }) {
+		s.Segments, s.Action = list, s.describe()
+		s.summarize()
+	}
+	return &s.Result
+}
+
+// summarize records what becomes of the offsets of each hole, and which findings remain.
+func (s *surgery) summarize() {
+	if s.last != nil {
+		s.End = s.last.Next()
+	}
+	gaps, epochs := s.gapsLeft, false
+	for _, h := range s.holes {
+		switch {
+		case h.filled() && !h.fewer:
+			s.Restored = append(s.Restored, h.Span)
+		case h.kind == suspectEpoch:
+			epochs = true
+		case h.Next == nil:
+			s.Lacking = append(s.Lacking, replica.Span{From: h.From, To: math.MaxInt64})
+		case h.From < h.To:
+			s.Lacking, gaps = append(s.Lacking, h.Span), gaps || !h.filled()
+		}
+		for _, r := range h.patch.Runs {
+			s.Placed, s.End = append(s.Placed, r.Block), max(s.End, r.Next())
+		}
+		if h.filled() {
+			if s.Filled = append(s.Filled, h.Span); !h.same && h.kind != missingMarker {
+				s.Reclean = min(s.Reclean, h.From)
+			}
+		}
+	}
+	for _, l := range s.Action.Loses {
+		s.Lacking = append(s.Lacking, replica.Span{From: l.From, To: l.To})
+	}
+	s.Unresolved = map[finding.Code]bool{
+		"epoch-out-of-line": epochs, "segment-gap": gaps, "offset-gap": gaps, "inner-record-invalid": s.unread == nil,
+		"index-points-nowhere": true, "index-wrong-offset": true, // left to the action on indexes
+		"txn-data-without-marker": len(s.markers) == 0 || slices.ContainsFunc(s.markers, func(m int64) bool { return !spans.Contains(s.Restored, m, m+1) }),
+	}
+}
+
+// Orphans returns the base offsets of the segments that have an index but no .log, ascending.
+func Orphans(p *logdir.Partition) (bases []int64) {
+	for _, seg := range p.Segments {
+		if seg.Log == nil && (seg.Index != nil || seg.TimeIndex != nil || seg.TxnIndex != nil) {
+			bases = append(bases, seg.BaseOffset)
+		}
+	}
+	return bases
+}

@@ -1,0 +1,120 @@
+package logedit
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/logread"
+	"kafsck/internal/splice"
+	"kafsck/internal/words"
+	"kafsck/repair/internal/plan"
+	"kafsck/replica"
+)
+
+// junk is what goes with bytes at the end of a log that are no batch: the offsets up to the high
+// watermark, as this copy once had them, nil none.
+func (s *surgery) junk(h *hole) []plan.PlanLoss {
+	hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition)
+	if !ok || hw <= h.From {
+		return nil
+	}
+	held := brokersWith(s.Others, func(o *replica.Log) bool { return splice.Continues(s.Reader, o, s.last, h.From, hw, 0) })
+	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: held, Note: "no batch stands there; the high watermark says that there were records, and that they were committed"}}
+}
+
+// torn tells of a batch whose end never reached this copy, although it was committed: by the header
+// that is left of it, and by the high watermark.
+func (s *surgery) torn(x *finding.Finding) string {
+	said := ""
+	if len(x.Ranges) > 0 { // of the header; At reaches up to the high watermark where that is higher
+		said = "; by its header the torn batch held " + words.Offsets(x.Ranges[0].From, x.Ranges[0].To)
+	}
+	if hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition); ok && hw > x.At.From {
+		said += fmt.Sprintf("; %s not in this copy, and committed by its high watermark, %d", words.Offsets(x.At.From, hw)+words.Plural(hw-x.At.From, " is", " are"), hw)
+	} else {
+		said += fmt.Sprintf("; %s not in this copy", words.Offsets(x.At.From, x.At.To)+words.Plural(x.At.To-x.At.From, " is", " are"))
+	}
+	var whole []string
+	for _, o := range s.Others {
+		if splice.Continues(s.Reader, o.Log, s.last, x.At.From, x.At.To, 0) {
+			whole = append(whole, o.Broker.Name)
+		}
+	}
+	if len(whole) == 0 {
+		return said + ": no other copy here has them whole either; where one has, it must lead, not this one"
+	}
+	if len(whole) > 1 {
+		return said + fmt.Sprintf(": brokers %s have them whole, and one of them must lead, not this one", words.List(whole))
+	}
+	return said + fmt.Sprintf(": broker %s has them whole and must lead, not this one", whole[0])
+}
+
+// brokersWith returns the ids of the brokers whose logs satisfy has.
+func brokersWith(copies []*incident.Copy, has func(*replica.Log) bool) []int32 {
+	ids := []int32{}
+	for _, o := range copies {
+		if o.Broker.Known && o.Broker.ID >= 0 && !slices.Contains(ids, o.Broker.ID) && has(o.Log) {
+			ids = append(ids, o.Broker.ID)
+		}
+	}
+	return ids
+}
+
+// hasCut reports whether another log has the same batches as those that CutAt drops.
+func (s *surgery) hasCut(other *replica.Log) (same bool) {
+	theirs := logread.Cursor(s.Blocks(other, s.cut.From, s.cut.To))
+	defer theirs.Stop()
+	for b := range s.Blocks(s.Copy.Log, s.cut.From, s.cut.To) {
+		if same = theirs.OK && b.Same(&theirs.Block); !same {
+			break
+		}
+		theirs.Advance()
+	}
+	return same
+}
+
+// lostParts splits the loss of a hole by the brokers that have sound batches in it. The plan does not
+// take those, because they do not lead across the hole.
+func (s *surgery) lostParts(h *hole, whole plan.PlanLoss) (out []plan.PlanLoss) {
+	var held []splice.Run
+	bounds := []int64{h.From, h.To}
+	for _, o := range s.Holders(h.To) {
+		for _, b := range s.target.Fragments(&h.Hole, o.Log) {
+			held, bounds = append(held, splice.Run{Block: b, Donor: o.Log}), append(bounds, b.Base, b.Next())
+		}
+	}
+	slices.Sort(bounds)
+	bounds = slices.Compact(bounds)
+	for i, to := range bounds[1:] {
+		l := plan.PlanLoss{From: bounds[i], To: to, HeldBy: []int32{}}
+		for _, b := range held {
+			if b.Base > l.From || b.Next() < l.To || slices.Contains(l.HeldBy, s.copyOf[b.Donor].Broker.ID) {
+				continue
+			}
+			id := s.copyOf[b.Donor].Broker.ID
+			if l.HeldBy = append(l.HeldBy, id); b.Flaws != 0 {
+				l.Note = fmt.Sprintf("broker %d has the records under a header that its neighbours contradict, and a header is never patched: export them there", id)
+			}
+			if n := int64(b.Records); b.Base == l.From && b.Next() == l.To && n >= 0 && n <= l.To-l.From {
+				l.Records = &n
+			}
+		}
+		if slices.Sort(l.HeldBy); len(l.HeldBy) == 0 {
+			l.Note = whole.Note
+		}
+		switch k := len(out) - 1; {
+		case k < 0 || !slices.Equal(out[k].HeldBy, l.HeldBy) || out[k].Note != l.Note:
+			out = append(out, l)
+		case out[k].Records != nil && l.Records != nil:
+			out[k].To, out[k].Records = l.To, new(*out[k].Records+*l.Records)
+		default:
+			out[k].To, out[k].Records = l.To, nil
+		}
+	}
+	if len(out) == 1 && whole.Records != nil {
+		out[0].Records = whole.Records
+	}
+	return out
+}
