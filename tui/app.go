@@ -163,9 +163,6 @@ func (a *app) closeFrom(i int) {
 	for _, e := range a.stack[i:] {
 		e.cancel()
 		a.drop(e)
-		if c, ok := e.screen.(closer); ok {
-			c.close()
-		}
 	}
 	a.stack = a.stack[:i]
 }
@@ -274,7 +271,8 @@ func (a *app) answered(m answer) {
 		return
 	}
 	if err, ok := value.(error); ok {
-		m.to.failed = err.Error()
+		err = causeFirst(err)
+		value, m.to.failed = err, err.Error()
 	}
 	a.launch(m.to, m.to.screen.deliver(value, &control{a, m.to}))
 }

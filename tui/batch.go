@@ -1,9 +1,8 @@
 package tui
 
 import (
-	"context"
-
 	"kafsck/finding"
+	"kafsck/internal/logseek"
 	"kafsck/segment"
 )
 
@@ -12,7 +11,7 @@ import (
 type batchScreen struct {
 	w       *world
 	log     *logFiles
-	first   target
+	first   logseek.Target
 	finding *finding.Finding // what it was opened for, or nil
 	data    *batchData
 
@@ -38,10 +37,10 @@ type openRecord struct {
 	peek   bool // only because the cursor in the bytes is in it
 }
 
-func newBatch(w *world, l *logFiles, t target, f *finding.Finding) *batchScreen {
+func newBatch(w *world, l *logFiles, t logseek.Target, f *finding.Finding) *batchScreen {
 	s := &batchScreen{w: w, log: l, first: t, finding: f, asked: -1}
-	if t.kind == atPosition && f != nil {
-		s.asked = t.n
+	if t.Kind == logseek.Position && f != nil {
+		s.asked = t.N
 	}
 	return s
 }
@@ -51,27 +50,27 @@ func (s *batchScreen) crumb() string {
 		return "batch"
 	}
 	f := &s.data.frame
-	if !f.hasOffsets() {
-		return f.kind.String() + " at " + itoa(f.pos)
+	if !f.InLog() {
+		return f.Kind.String() + " at " + itoa(f.Pos)
 	}
 	first, last := s.data.offsets()
-	if f.isMessage() && !s.data.compressed {
+	if f.IsMessage() && !s.data.compressed {
 		return "message " + span(first, last+1)
 	}
 	return "batch " + span(first, last+1)
 }
 
 func (s *batchScreen) command() string {
-	path := s.w.typed(s.log.file().Path)
+	path := s.w.typed(s.log.File().Path)
 	if s.data == nil {
 		return shellWords("kafsck", "dump", "--records", path)
 	}
 	f := &s.data.frame
 	words := []string{"kafsck", "dump"}
-	if f.kind == segment.Batch {
+	if f.Kind == segment.Batch {
 		words = append(words, "--records")
 	}
-	return shellWords(append(words, "--positions", itoa(f.pos)+".."+itoa(f.end()-1), s.w.typed(s.data.file))...)
+	return shellWords(append(words, "--positions", itoa(f.Pos)+".."+itoa(f.End()-1), s.w.typed(s.data.file))...)
 }
 
 func (s *batchScreen) bindings() []binding {
@@ -87,7 +86,7 @@ func (s *batchScreen) bindings() []binding {
 func (s *batchScreen) start() work {
 	t := s.first
 	if s.data != nil {
-		t = target{atPosition, s.data.frame.pos}
+		t = logseek.Position.At(s.data.frame.Pos)
 	}
 	s.reading = true
 	return readBatch(s.log, t, nil)
@@ -115,7 +114,7 @@ func (s *batchScreen) deliver(v any, ctl *control) work {
 			return nil
 		}
 		s.reading = true
-		return readBatch(v.log, target{atPosition, v.frames[v.selected].pos}, v.bounds)
+		return readBatch(v.log, logseek.Position.At(v.Frames[v.Selected].Pos), v.Bounds)
 	case error:
 		s.reading, s.unread = false, v
 		if f, ok := s.hex.src.(*fileBytes); ok {
@@ -130,12 +129,12 @@ func (s *batchScreen) show(d *batchData) {
 	s.data, s.log = d, d.log
 	s.opened, s.cursor, s.top = nil, 0, 0
 	switch f := &d.frame; {
-	case f.isMessage():
+	case f.IsMessage():
 		s.fixed = legacyFields(d)
-	case f.hasOffsets():
+	case f.InLog():
 		s.fixed = batchFields(d)
-	case f.kind == segment.Embedded:
-		s.fixed = append([]field{{name: "embedded", value: f.says(), in: nowhere, level: levelWarning, jump: -1}}, batchFields(d)...)
+	case f.Kind == segment.Embedded:
+		s.fixed = append([]field{{name: "embedded", value: frameText(f), in: nowhere, level: levelWarning, jump: -1}}, batchFields(d)...)
 	default:
 		s.fixed = otherFields(d)
 	}
@@ -145,8 +144,8 @@ func (s *batchScreen) show(d *batchData) {
 	case d.selected >= 0 && d.selected < d.inTree():
 		s.expand(d.selected, false)
 		s.selectLine(s.lineOf(d.selected))
-	case s.asked >= d.frame.pos && s.asked < d.frame.end():
-		s.hex.to(s.asked - d.frame.pos)
+	case s.asked >= d.frame.Pos && s.asked < d.frame.End():
+		s.hex.to(s.asked - d.frame.Pos)
 		s.follow()
 		s.asked = -1
 	default:
@@ -176,10 +175,9 @@ func (s *batchScreen) showSpace(in space) {
 	case in == inRecords:
 		s.hex.src = memoryBytes{d.payload, 0}
 	case d.raw != nil:
-		s.hex.src = memoryBytes{d.raw, d.frame.pos}
+		s.hex.src = memoryBytes{d.raw, d.frame.Pos}
 	default:
-		file := d.log.file()
-		s.hex.src = &fileBytes{open: func(ctx context.Context) (*watchedFile, error) { return openWatched(ctx, file, nil) }, from: d.frame.pos, n: d.frame.len}
+		s.hex.src = &fileBytes{file: d.log.File(), from: d.frame.Pos, n: d.frame.Len}
 	}
 }
 
@@ -200,11 +198,11 @@ func (s *batchScreen) handle(in intent, ctl *control) work {
 			return nil
 		}
 		s.reading, s.asked = true, -1
-		return seekFault(s.log, s.data.frame.pos, in == next)
+		return seekFault(s.log, s.data.frame.Pos, in == next)
 	case "batches":
 		t := s.first
 		if s.data != nil {
-			t = target{atPosition, s.data.frame.pos}
+			t = logseek.Position.At(s.data.frame.Pos)
 		}
 		ctl.push(newBatches(s.w, s.log, t))
 		return nil
@@ -290,7 +288,7 @@ func (s *batchScreen) openRecords(ctl *control) work {
 	switch {
 	case s.data == nil:
 		return nil
-	case !s.data.frame.hasOffsets() && s.data.frame.kind != segment.Embedded:
+	case !s.data.frame.HasHeader():
 		ctl.say("there are no records in these bytes")
 		return nil
 	}
@@ -300,11 +298,11 @@ func (s *batchScreen) openRecords(ctl *control) work {
 }
 
 func (s *batchScreen) commands() []command {
-	return logCommands(s.log, func(l *logFiles, t target, ctl *control) work {
+	return logCommands(s.log, func(l *logFiles, t logseek.Target, ctl *control) work {
 		ctl.restart()
 		s.reading, s.asked = true, -1
-		if t.kind == atPosition {
-			s.asked = t.n
+		if t.Kind == logseek.Position {
+			s.asked = t.N
 		}
 		return readBatch(l, t, nil)
 	})

@@ -36,7 +36,7 @@ type field struct {
 //
 // Source: org.apache.kafka.common.record.DefaultRecordBatch.
 func batchFields(d *batchData) []field {
-	h := &d.frame.head
+	h := &d.frame.Batch.Header
 	var out []field
 	add := func(name string, from, to int64, value string) *field {
 		out = append(out, field{name: name, value: value, from: from, to: to, jump: -1})
@@ -48,9 +48,9 @@ func batchFields(d *batchData) []field {
 		return f
 	}
 	add("baseOffset", 0, 8, itoa(h.BaseOffset))
-	if f := add("batchLength", 8, 12, itoa(h.Length)+": the batch has "+itoa(h.Size())+" bytes"); d.frame.len != h.Size() && d.frame.kind != segment.Embedded {
+	if f := add("batchLength", 8, 12, itoa(h.Length)+": the batch has "+itoa(h.Size())+" bytes"); d.frame.Len != h.Size() && d.frame.Kind != segment.Embedded {
 		f.level = levelDamage
-		f.value = itoa(h.Length) + ": " + itoa(h.Size()) + " bytes, and here are " + itoa(d.frame.len)
+		f.value = itoa(h.Length) + ": " + itoa(h.Size()) + " bytes, and here are " + itoa(d.frame.Len)
 	}
 	add("partitionLeaderEpoch", 12, 16, itoa(h.PartitionLeaderEpoch))
 	add("magic", 16, 17, itoa(int32(h.Magic)))
@@ -63,13 +63,13 @@ func batchFields(d *batchData) []field {
 		crc.level = levelOK
 	default:
 		crc.level = levelDamage
-		f := add("computed", 21, d.frame.len, hex32(d.computed)+" over bytes 21 to the end")
+		f := add("computed", 21, d.frame.Len, hex32(d.computed)+" over bytes 21 to the end")
 		f.depth, f.level = 1, levelDamage
 		if d.flip != nil {
 			f := add("one bit flipped", d.flip.Position, d.flip.Position+1, fmt.Sprintf("bit %d of byte %d (%s) explains it; enter goes there", d.flip.Bit, d.flip.Position, d.flip.Field))
 			f.depth, f.level, f.jump = 1, levelDamage, d.flip.Position
 		} else if d.tried {
-			f := add("more than one bit differs", 21, d.frame.len, "no single flipped bit explains it")
+			f := add("more than one bit differs", 21, d.frame.Len, "no single flipped bit explains it")
 			f.depth, f.level = 1, levelDamage
 		}
 	}
@@ -103,15 +103,15 @@ func batchFields(d *batchData) []field {
 	if d.problem != "" && !d.limit {
 		count.level = levelDamage
 	}
-	if d.frame.len > batch.HeaderSize {
-		text := countOf(d.frame.len-batch.HeaderSize, "byte", "bytes")
+	if d.frame.Len > batch.HeaderSize {
+		text := countOf(d.frame.Len-batch.HeaderSize, "byte", "bytes")
 		if d.compressed {
 			text += " of " + a.Codec().String()
 			if d.payload != nil {
 				text += ", decompressed " + comma(int64(len(d.payload)))
 			}
 		}
-		add("records", batch.HeaderSize, d.frame.len, text)
+		add("records", batch.HeaderSize, d.frame.Len, text)
 	}
 	if d.problem != "" {
 		f := add("records end here", 0, 0, d.problem)
@@ -152,11 +152,11 @@ func timestampAndMs(ms int64) string {
 //
 // Source: org.apache.kafka.common.record.LegacyRecord.
 func legacyFields(d *batchData) []field {
-	out := messageFields(d.raw, &d.frame.legacy)
+	out := messageFields(d.raw, &d.frame.Legacy)
 	if d.compressed && len(out) > 0 {
 		out[0].value += ": of the last message inside"
 		if f := &out[len(out)-1]; f.name == "value" && d.payload != nil {
-			f.value = countOf(f.to-f.from, "byte", "bytes") + " of " + d.frame.legacy.Codec().String() + ", decompressed " + comma(int64(len(d.payload))) + ", " + d.recordsText()
+			f.value = countOf(f.to-f.from, "byte", "bytes") + " of " + d.frame.Legacy.Codec().String() + ", decompressed " + comma(int64(len(d.payload))) + ", " + d.recordsText()
 		}
 	}
 	if d.problem != "" {
@@ -241,17 +241,17 @@ func messageFields(raw []byte, h *batch.LegacyHeader) []field {
 // otherFields tell of bytes that are no batch.
 func otherFields(d *batchData) []field {
 	f := &d.frame
-	out := []field{{name: f.kind.String(), value: f.says(), in: nowhere, level: f.level(true), jump: -1}}
+	out := []field{{name: f.Kind.String(), value: frameText(f), in: nowhere, level: frameLevel(f, true), jump: -1}}
 	add := func(name string, from, to int64, value string) *field {
 		out = append(out, field{name: name, value: value, from: from, to: to, jump: -1})
 		return &out[len(out)-1]
 	}
-	switch f.kind {
+	switch f.Kind {
 	case segment.Zeros:
-		add("zeros", 0, f.len, countOf(f.len, "zero byte", "zero bytes"))
+		add("zeros", 0, f.Len, countOf(f.Len, "zero byte", "zero bytes"))
 		return out
 	case segment.Junk:
-		add("bytes", 0, f.len, countOf(f.len, "byte", "bytes"))
+		add("bytes", 0, f.Len, countOf(f.Len, "byte", "bytes"))
 	}
 	if len(d.start) < 12 {
 		return out
@@ -264,8 +264,8 @@ func otherFields(d *batchData) []field {
 	case length < 14:
 		claim.value += ": Kafka refuses less than 14"
 		claim.level = levelDamage
-	case 12+length > f.len:
-		claim.value += ": " + comma(12+length-f.len) + " more than there are"
+	case 12+length > f.Len:
+		claim.value += ": " + comma(12+length-f.Len) + " more than there are"
 		claim.level = levelWarning
 	}
 	if h, err := batch.ParseHeader(d.start); err == nil || h.Magic == 2 && len(d.start) >= batch.HeaderSize {

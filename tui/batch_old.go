@@ -17,7 +17,7 @@ type oldRecords struct {
 // decodeOld finds the records of a message of magic 0 or 1: one, or those that a wrapper
 // holds.
 func (d *batchData) decodeOld(ctx context.Context) {
-	h := d.frame.legacy
+	h := d.frame.Legacy
 	d.old, d.compressed = &oldRecords{wrapper: h}, h.Codec() != batch.None
 	if d.raw == nil {
 		d.problem, d.limit = errTooLarge.Error(), true
@@ -99,7 +99,7 @@ func (d *batchData) recordsText() string {
 // timestampType is what the timestamp of a record is.
 func (d *batchData) timestampType(i int) batch.TimestampType {
 	if d.old == nil {
-		return d.frame.head.Attributes.TimestampType()
+		return d.frame.Batch.Attributes.TimestampType()
 	}
 	r, _ := d.oldRecord(i)
 	return r.TimestampType

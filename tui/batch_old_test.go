@@ -9,6 +9,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/fixture"
+	"kafsck/internal/logseek"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -70,15 +71,15 @@ func TestOldRecordsAreTruth(t *testing.T) {
 // many of them lie in a wrapper.
 func oldLines(t *testing.T, l *logFiles, size int64) (out []string, inside int) {
 	for pos := int64(0); pos < size; {
-		d, ok := readBatch(l, target{atPosition, pos}, []int64{pos})(t.Context()).(*batchData)
+		d, ok := readBatch(l, logseek.Position.At(pos), []int64{pos})(t.Context()).(*batchData)
 		if !ok {
-			t.Fatalf("%s: nothing at %d", l.file().Path, pos)
+			t.Fatalf("%s: nothing at %d", l.File().Path, pos)
 		}
-		if pos = d.frame.end(); d.frame.kind != segment.Legacy {
+		if pos = d.frame.End(); d.frame.Kind != segment.Legacy {
 			continue
 		}
 		if d.problem != "" {
-			t.Errorf("%s at %d: %s", d.file, d.frame.pos, d.problem)
+			t.Errorf("%s at %d: %s", d.file, d.frame.Pos, d.problem)
 		}
 		for i := range d.records {
 			old, ok := d.oldRecord(i)

@@ -7,17 +7,17 @@ import (
 	"sort"
 
 	"kafsck/batch"
+	"kafsck/internal/logseek"
 	"kafsck/segment"
 )
 
 // batchData is one frame with its bytes.
 type batchData struct {
 	log   *logFiles
-	frame frame
+	frame logseek.Frame
 	// raw is the whole frame; nil where it is no batch or too large: then its bytes are
 	// read where they are looked at. start is its first bytes, at most 61.
 	raw, start []byte
-	size       int64 // of the file
 	file       string
 
 	old *oldRecords // of a message of magic 0 or 1; nil of a batch
@@ -37,51 +37,51 @@ type batchData struct {
 }
 
 // readBatch is work that reads one frame and takes it apart.
-func readBatch(l *logFiles, t target, bounds []int64) work {
+func readBatch(l *logFiles, t logseek.Target, bounds []int64) work {
 	return func(ctx context.Context) any {
 		r, err := locate(ctx, l, t, bounds)
 		if err != nil {
 			return err
 		}
-		if r.selected < 0 {
-			return fmt.Errorf("%s: there is nothing at this place: the file is empty", r.log.file().Path)
+		if r.Selected < 0 {
+			return fmt.Errorf("%s: there is nothing at this place: the file is empty", r.log.File().Path)
 		}
-		d, err := readData(ctx, r.log, r.frames[r.selected])
+		d, err := readData(ctx, r.log, r.Frames[r.Selected])
 		if err != nil {
 			return err
 		}
 		d.note = r.note
-		if t.kind == atOffset {
-			d.selected = d.recordOf(t.n)
+		if t.Kind == logseek.Offset {
+			d.selected = d.recordOf(t.N)
 		}
 		return d
 	}
 }
 
 // readBeside is work that reads the frame behind (by = 1) or before one.
-func readBeside(l *logFiles, here frame, by int) work {
+func readBeside(l *logFiles, here logseek.Frame, by int) work {
 	return func(ctx context.Context) any {
-		pos := here.end()
+		pos := here.End()
 		if by < 0 {
-			pos = here.pos - 1
+			pos = here.Pos - 1
 		}
-		f, err := openWatched(ctx, l.file(), nil)
+		f, err := logseek.Open(ctx, l.File())
 		if err != nil {
 			return err
 		}
-		size := f.size
-		f.close()
+		size := f.Size
+		f.Close()
 		switch {
-		case pos < 0 && l.at > 0:
-			return readBatch(l.to(l.at-1), target{atEnd, 0}, nil)(ctx)
-		case pos >= size && l.at+1 < len(l.segs):
-			return readBatch(l.to(l.at+1), target{atPosition, 0}, nil)(ctx)
+		case pos < 0 && l.At > 0:
+			return readBatch(l.to(l.At-1), logseek.End.At(0), nil)(ctx)
+		case pos >= size && l.At+1 < len(l.Segments):
+			return readBatch(l.to(l.At+1), logseek.Position.At(0), nil)(ctx)
 		case pos < 0:
 			return noFurther("this is the first batch of the log")
 		case pos >= size:
 			return noFurther("this is the end of the log")
 		}
-		return readBatch(l, target{atPosition, pos}, []int64{here.pos * int64((by+1)/2)})(ctx)
+		return readBatch(l, logseek.Position.At(pos), []int64{here.Pos * int64((by+1)/2)})(ctx)
 	}
 }
 
@@ -89,31 +89,27 @@ func readBeside(l *logFiles, here frame, by int) work {
 type noFurther string
 
 // readData reads the frame that stands at a boundary.
-func readData(ctx context.Context, l *logFiles, fr frame) (*batchData, error) {
-	f, err := openWatched(ctx, l.file(), nil)
+func readData(ctx context.Context, l *logFiles, fr logseek.Frame) (*batchData, error) {
+	f, err := logseek.Open(ctx, l.File())
 	if err != nil {
 		return nil, err
 	}
-	defer f.close()
-	d := &batchData{log: l, frame: fr, size: f.size, file: l.file().Path, selected: -1}
-	d.start = make([]byte, min(fr.len, batch.HeaderSize))
-	if n, err := f.ReadAt(d.start, fr.pos); n < len(d.start) {
-		return nil, f.failed(&segment.ReadError{Op: "read", Pos: fr.pos, Len: int64(len(d.start)), Err: err})
+	defer f.Close()
+	d := &batchData{log: l, frame: fr, file: l.File().Path, selected: -1}
+	if d.start, err = f.Bytes(fr.Pos, min(fr.Len, batch.HeaderSize)); err != nil || !fr.HasHeader() {
+		return d, err
 	}
-	if !fr.hasOffsets() && fr.kind != segment.Embedded {
-		return d, nil
-	}
-	for raw, err := range segment.Walk(f, fr.end(), segment.ScanOptions{From: fr.pos, BufferSize: int(min(max(fr.len, 4<<10), segment.MaxRaw))}) {
+	for raw, err := range segment.Walk(f, fr.End(), segment.ScanOptions{From: fr.Pos, BufferSize: int(min(max(fr.Len, 4<<10), segment.MaxRaw))}) {
 		if err != nil {
-			return nil, f.failed(err)
+			return nil, f.Wrap(err)
 		}
 		// Nothing is read behind this frame, so its bytes stay as they are.
-		if raw.Pos == fr.pos && raw.Len == fr.len {
+		if raw.Pos == fr.Pos && raw.Len == fr.Len {
 			d.raw = raw.Raw
 			switch {
-			case fr.isMessage():
+			case fr.IsMessage():
 				d.decodeOld(ctx)
-			case fr.kind == segment.Batch || fr.kind == segment.Embedded:
+			case fr.Kind == segment.Batch || fr.Kind == segment.Embedded:
 				d.decode(ctx, raw)
 			}
 		}
@@ -124,7 +120,7 @@ func readData(ctx context.Context, l *logFiles, fr frame) (*batchData, error) {
 
 // decode finds the records of a batch.
 func (d *batchData) decode(ctx context.Context, raw *segment.Frame) {
-	d.compressed = d.frame.head.Attributes.Codec() != batch.None
+	d.compressed = d.frame.Batch.Attributes.Codec() != batch.None
 	if raw.Raw == nil {
 		d.problem, d.limit = errTooLarge.Error(), true
 		return
@@ -162,7 +158,7 @@ func (d *batchData) decode(ctx context.Context, raw *segment.Frame) {
 // offsets are the first and the last one, both inclusive. The header of a wrapper has the
 // last one only.
 func (d *batchData) offsets() (first, last int64) {
-	first, last = d.frame.offsets()
+	first, last = d.frame.Offsets()
 	if d.old != nil && d.compressed && len(d.records) > 0 {
 		if r, ok := d.oldRecord(0); ok {
 			first = r.Offset
@@ -212,7 +208,7 @@ func (d *batchData) fieldsOf(i int) []field {
 	if d.old != nil {
 		return innerFields(d.payload[from:to], from, d.old)
 	}
-	return d.hideSecret(i, recordFields(d.payload, from, to, in, &d.frame.head, shift))
+	return d.hideSecret(i, recordFields(d.payload, from, to, in, &d.frame.Batch.Header, shift))
 }
 
 // record decodes one record. Its key and value are borrowed from payload.
@@ -226,7 +222,7 @@ func (d *batchData) record(i int) (batch.Record, bool) {
 	if i+1 < len(d.records) {
 		to = int64(d.records[i+1])
 	}
-	return parseRecord(d.payload[from:to], from, &d.frame.head)
+	return parseRecord(d.payload[from:to], from, &d.frame.Batch.Header)
 }
 
 // recordOf is the record with an offset, or the first one above it; -1 if there is none.

@@ -80,7 +80,7 @@ func (s *batchScreen) recordLine(i int) field {
 	}
 	f.name = "record " + itoa(r.Offset)
 	switch text := d.decodedLine(&r); {
-	case d.frame.head.Attributes.Control():
+	case d.frame.Batch.Attributes.Control():
 		f.value = controlLine(&r)
 	case text != "":
 		f.value = text

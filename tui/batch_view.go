@@ -19,8 +19,8 @@ func (s *batchScreen) view(w, h int, st *styles) string {
 		return st.dim.Render("reading …")
 	}
 	d, full := s.data, h
-	head, path := escape(s.headline()), escape(s.log.file().Path)
-	if l := d.frame.level(d.log.gaps); l.fault() {
+	head, path := escape(s.headline()), escape(s.log.File().Path)
+	if l := frameLevel(&d.frame, d.log.gaps); l.fault() {
 		head = st.level(l).Render(cutPath(l.symbol()+" "+head, path, w))
 	} else {
 		head = st.strong.Render(cutPath(head, path, w))
@@ -42,7 +42,7 @@ func (s *batchScreen) view(w, h int, st *styles) string {
 	}
 	below := s.told(w, h-len(lines), st)
 	h -= len(lines) + len(below)
-	digits := len(itoa(d.frame.end()))
+	digits := len(itoa(d.frame.End()))
 	hexCells := 0
 	for _, n := range []int{16, 8} {
 		if c := hexWidth(n, digits); w-c-3 >= treeWidth {
@@ -125,31 +125,31 @@ func (s *batchScreen) paneHead(text string, w int, focus bool, st *styles) strin
 // headline says what the frame is, to stand before the path.
 func (s *batchScreen) headline() string {
 	f := &s.data.frame
-	at := "  at " + itoa(f.pos) + " of "
-	if !f.hasOffsets() && f.kind != segment.Embedded {
-		return f.says() + ": " + countOf(f.len, "byte", "bytes") + at
+	at := "  at " + itoa(f.Pos) + " of "
+	if !f.HasHeader() {
+		return frameText(f) + ": " + countOf(f.Len, "byte", "bytes") + at
 	}
 	first, last := s.data.offsets()
 	text := offsetsText(first, last+1)
-	if f.kind == segment.Embedded {
+	if f.Kind == segment.Embedded {
 		text = "embedded, no part of this log: " + text
 	}
-	if f.isMessage() {
-		if c := f.legacy.Codec(); c != batch.None {
+	if f.IsMessage() {
+		if c := f.Legacy.Codec(); c != batch.None {
 			text += "  " + s.data.recordsText() + "  " + c.String()
 		}
 	} else {
-		text += fmt.Sprintf("  epoch %d  %s", f.head.PartitionLeaderEpoch, countOf(int64(f.head.RecordCount), "record", "records"))
-		if c := f.head.Attributes.Codec(); c != batch.None {
+		text += fmt.Sprintf("  epoch %d  %s", f.Batch.PartitionLeaderEpoch, countOf(int64(f.Batch.RecordCount), "record", "records"))
+		if c := f.Batch.Attributes.Codec(); c != batch.None {
 			text += "  " + c.String()
 		}
 	}
 	crc := "CRC ok"
-	if f.badCRC {
+	if f.BadCRC() {
 		crc = "CRC BAD"
 	}
-	text += "  " + crc + "  " + countOf(f.len, "byte", "bytes")
-	if says := f.says(); says != "" && !f.badCRC {
+	text += "  " + crc + "  " + countOf(f.Len, "byte", "bytes")
+	if says := frameText(f); says != "" && !f.BadCRC() {
 		text += "  " + says
 	}
 	return text + at

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/logseek"
 	"kafsck/logdir"
 )
 
@@ -20,8 +21,8 @@ type batchesScreen struct {
 	*table
 	w       *world
 	log     *logFiles
-	first   target // where to begin
-	frames  []frame
+	first   logseek.Target // where to begin
+	frames  []logseek.Frame
 	head    bool // frames begin at position 0
 	tail    bool // they end with the file
 	size    int64
@@ -41,9 +42,12 @@ type place struct {
 	pos     int64
 }
 
+// framesKept bounds the frames in memory.
+const framesKept = 4096
+
 const noSort = "only a window of a log is in memory, in the order of the log; / and z select from all of it"
 
-func newBatches(w *world, l *logFiles, t target) *batchesScreen {
+func newBatches(w *world, l *logFiles, t logseek.Target) *batchesScreen {
 	s := &batchesScreen{w: w, log: l, first: t, marked: map[place]bool{}, counted: map[*logdir.File]frameCount{}}
 	s.table = newTable(frameColumns, &frameRows{})
 	s.still = noSort
@@ -51,16 +55,16 @@ func newBatches(w *world, l *logFiles, t target) *batchesScreen {
 	return s
 }
 
-func (s *batchesScreen) crumb() string { return s.log.file().Name }
+func (s *batchesScreen) crumb() string { return s.log.File().Name }
 
-func (s *batchesScreen) path() string { return s.w.typed(s.log.file().Path) }
+func (s *batchesScreen) path() string { return s.w.typed(s.log.File().Path) }
 
 func (s *batchesScreen) command() string {
 	words := []string{"kafsck", "dump"}
 	if f := s.selected(); f != nil && s.found == nil && !(s.head && s.tail) {
 		from, to := s.visible()
 		if from < to {
-			words = append(words, "--positions", itoa(s.frames[from].pos)+".."+itoa(s.frames[to-1].end()-1))
+			words = append(words, "--positions", itoa(s.frames[from].Pos)+".."+itoa(s.frames[to-1].End()-1))
 		}
 	}
 	if e := whereOf(s.filter()); e != "" {
@@ -82,24 +86,17 @@ func (s *batchesScreen) bindings() []binding {
 func (s *batchesScreen) start() work {
 	t := s.first
 	if f := s.selected(); f != nil && s.found == nil {
-		t = target{atPosition, f.pos}
+		t = logseek.Position.At(f.Pos)
 	}
 	s.bounds, s.reading, s.owed = nil, false, 0
 	if s.found != nil {
-		s.found.stop()
 		return s.search(s.found.text, s.found.faults)
 	}
 	return reach(s.log, t, nil)
 }
 
-func (s *batchesScreen) close() {
-	if s.found != nil {
-		s.found.stop()
-	}
-}
-
 // selected is the frame under the cursor, nil if there is none.
-func (s *batchesScreen) selected() *frame {
+func (s *batchesScreen) selected() *logseek.Frame {
 	if s.found != nil {
 		return s.found.frame(s.row())
 	}
@@ -116,22 +113,22 @@ func (s *batchesScreen) handle(in intent, ctl *control) work {
 		switch {
 		case f == nil:
 			return nil
-		case in == "records" && f.hasOffsets():
-			ctl.push(newRecords(s.w, s.log, target{atPosition, f.pos}))
+		case in == "records" && f.InLog():
+			ctl.push(newRecords(s.w, s.log, logseek.Position.At(f.Pos)))
 		default:
-			ctl.push(newBatch(s.w, s.log, target{atPosition, f.pos}, nil))
+			ctl.push(newBatch(s.w, s.log, logseek.Position.At(f.Pos), nil))
 		}
 		return nil
 	case "next-segment", "previous-segment":
-		i := s.log.at + 1
+		i := s.log.At + 1
 		if in == "previous-segment" {
-			i = s.log.at - 1
+			i = s.log.At - 1
 		}
-		if i < 0 || i >= len(s.log.segs) {
+		if i < 0 || i >= len(s.log.Segments) {
 			ctl.say("there is no further segment in this log")
 			return nil
 		}
-		return s.goTo(s.log.to(i), target{}, ctl)
+		return s.goTo(s.log.to(i), logseek.Target{}, ctl)
 	case faults:
 		if s.found != nil && s.found.faults {
 			return s.searched(s.filter(), false, ctl)
@@ -139,10 +136,10 @@ func (s *batchesScreen) handle(in intent, ctl *control) work {
 		return s.searched(s.filter(), true, ctl)
 	case "count":
 		ctl.say("every batch of the segment is read and its CRC verified")
-		return countWork(s.log, make(chan struct{}))
+		return countWork(s.log)
 	case mark:
 		if f := s.selected(); f != nil {
-			at := place{s.log.at, f.pos}
+			at := place{s.log.At, f.Pos}
 			if s.marked[at] {
 				delete(s.marked, at)
 			} else {
@@ -161,10 +158,10 @@ func (s *batchesScreen) handle(in intent, ctl *control) work {
 	case top, bottom:
 		if s.found == nil {
 			if in == top && !s.head {
-				return s.goTo(s.log, target{}, ctl)
+				return s.goTo(s.log, logseek.Target{}, ctl)
 			}
 			if in == bottom && !s.tail {
-				return s.goTo(s.log, target{atEnd, 0}, ctl)
+				return s.goTo(s.log, logseek.End.At(0), ctl)
 			}
 		}
 	case next, previous:
@@ -204,7 +201,7 @@ func (s *batchesScreen) moveBy(by int, ctl *control) work {
 		s.owed = max(want, -framesKept/2)
 	case want >= n && !s.tail:
 		s.owed = min(want-n+1, framesKept/2)
-	case want >= n && s.tail && by == 1 && s.log.at+1 < len(s.log.segs):
+	case want >= n && s.tail && by == 1 && s.log.At+1 < len(s.log.Segments):
 		ctl.say("the end of this segment; > opens the next one")
 	}
 	s.to(want)
@@ -216,28 +213,28 @@ func (s *batchesScreen) more() work {
 	if s.reading || !s.loaded || len(s.frames) == 0 || s.found != nil {
 		return nil
 	}
-	near := max(2*s.height, framesBefore)
+	near := max(2*s.height, logseek.FramesBefore)
 	switch {
 	case !s.tail && s.cursor+near >= len(s.frames):
 		s.reading = true
 		return forward(s.log, s.frames[len(s.frames)-1])
 	case !s.head && s.cursor < near:
 		s.reading = true
-		return backward(s.log, s.frames[0].pos, s.bounds)
+		return backward(s.log, s.frames[0].Pos, s.frames[s.cursor].Pos, s.bounds)
 	}
 	return nil
 }
 
 // goTo gives up what is being read and goes to another place. What is shown stays until
 // that is there.
-func (s *batchesScreen) goTo(l *logFiles, t target, ctl *control) work {
+func (s *batchesScreen) goTo(l *logFiles, t logseek.Target, ctl *control) work {
 	if s.found != nil {
 		s.leaveFound()
 	}
 	ctl.restart()
 	s.reading, s.owed = false, 0
 	var bounds []int64
-	if l.at == s.log.at {
+	if l.At == s.log.At {
 		bounds = s.bounds
 	}
 	return reach(l, t, bounds)
@@ -246,18 +243,18 @@ func (s *batchesScreen) goTo(l *logFiles, t target, ctl *control) work {
 func (s *batchesScreen) deliver(v any, ctl *control) work {
 	switch v := v.(type) {
 	case *reached:
-		if v.log.at != s.log.at {
+		if v.log.Segments[v.Segment] != s.log.Segments[s.log.At] {
 			s.bounds = nil
 		}
 		s.unread = nil
 		s.log = v.log
-		s.frames, s.head, s.tail, s.size, s.loaded = v.frames, v.head, v.tail, v.size, true
-		s.bounds = mergeBounds(s.bounds, v.bounds)
+		s.frames, s.head, s.tail, s.size, s.loaded = v.Frames, v.AtStart(), v.AtEnd(), v.Size, true
+		s.bounds = mergeBounds(s.bounds, v.Bounds)
 		s.show()
-		s.cursor = max(v.selected, 0)
+		s.cursor = max(v.Selected, 0)
 		s.table.first = max(s.cursor-s.height/3, 0)
 		s.to(s.cursor)
-		if v.note != "" && v.selected >= 0 {
+		if v.note != "" && v.Selected >= 0 {
 			ctl.warn("%s", v.note)
 		}
 		return s.more()
@@ -277,32 +274,28 @@ func (s *batchesScreen) deliver(v any, ctl *control) work {
 // take joins frames to those that are there, and drops what is far from the cursor.
 func (s *batchesScreen) take(v *further) work {
 	s.reading, s.unread = false, nil
-	s.size = v.size
-	s.bounds = mergeBounds(s.bounds, v.bounds)
+	s.size = v.Size
+	s.bounds = mergeBounds(s.bounds, v.Bounds)
 	n := len(s.frames)
 	switch {
 	case n == 0:
 		return nil
-	case v.back && v.lost:
-		// Some boundary was none. Only the beginning of the file is sure.
-		s.bounds = nil
-		return reach(s.log.without(), target{atPosition, s.frames[s.cursor].pos}, nil)
 	case v.back:
-		if len(v.frames) > 0 {
-			s.frames[0].follow(v.frames)
+		if len(v.Frames) > 0 {
+			s.frames[0].Follow(v.Frames)
 		}
-		s.frames = slices.Concat(v.frames, s.frames)
-		s.head = v.head
-		s.cursor += len(v.frames)
-		s.table.first += len(v.frames)
+		s.frames = slices.Concat(v.Frames, s.frames)
+		s.head = v.AtStart()
+		s.cursor += len(v.Frames)
+		s.table.first += len(v.Frames)
 		if over := len(s.frames) - framesKept; over > 0 && s.cursor < len(s.frames)-over {
 			s.frames = s.frames[:len(s.frames)-over]
 			s.tail = false
 		}
 	default:
-		s.frames = append(s.frames[:n:n], v.frames...)
-		s.tail = v.tail
-		if over := min(len(s.frames)-framesKept, s.table.first-framesBefore); over > 0 {
+		s.frames = append(s.frames[:n:n], v.Frames...)
+		s.tail = v.AtEnd()
+		if over := min(len(s.frames)-framesKept, s.table.first-logseek.FramesBefore); over > 0 {
 			s.frames = slices.Clone(s.frames[over:])
 			s.head = false
 			s.cursor -= over
@@ -320,7 +313,7 @@ func (s *batchesScreen) take(v *further) work {
 
 // show gives the table the frames.
 func (s *batchesScreen) show() {
-	s.rows = &frameRows{s.frames, s.log.gaps, s.log.file().Path, s.path()}
+	s.rows = &frameRows{s.frames, s.log.gaps, s.log.File().Path, s.path()}
 	s.order = nil
 	s.showMarks()
 }
@@ -333,14 +326,14 @@ func (s *batchesScreen) showMarks() {
 	}
 	if s.found != nil {
 		for i := range s.found.hits {
-			if s.marked[place{s.log.at, s.found.hits[i].pos}] {
+			if s.marked[place{s.log.At, s.found.hits[i].pos}] {
 				s.marks[i] = true
 			}
 		}
 		return
 	}
 	for i := range s.frames {
-		if s.marked[place{s.log.at, s.frames[i].pos}] {
+		if s.marked[place{s.log.At, s.frames[i].Pos}] {
 			s.marks[i] = true
 		}
 	}
@@ -361,16 +354,16 @@ func (s *batchesScreen) toNextMark(ctl *control) work {
 		}
 		return int(min(max(a.pos-b.pos, -1), 1))
 	})
-	here := place{s.log.at, -1}
+	here := place{s.log.At, -1}
 	if f := s.selected(); f != nil {
-		here.pos = f.pos
+		here.pos = f.Pos
 	}
 	for _, p := range list {
 		if p.segment > here.segment || p.segment == here.segment && p.pos > here.pos {
-			return s.goTo(s.log.to(p.segment), target{atPosition, p.pos}, ctl)
+			return s.goTo(s.log.to(p.segment), logseek.Position.At(p.pos), ctl)
 		}
 	}
-	return s.goTo(s.log.to(list[0].segment), target{atPosition, list[0].pos}, ctl)
+	return s.goTo(s.log.to(list[0].segment), logseek.Position.At(list[0].pos), ctl)
 }
 
 // mergeBounds joins two ascending lists of boundaries.
@@ -386,19 +379,19 @@ func mergeBounds(a, b []int64) []int64 {
 // without is the log without its index, which is not to be believed.
 func (l *logFiles) without() *logFiles {
 	other := *l
-	other.segs = slices.Clone(l.segs)
-	plain := *other.segs[l.at]
+	other.Segments = slices.Clone(l.Segments)
+	plain := *other.Segments[l.At]
 	plain.Index, plain.TimeIndex = nil, nil
-	other.segs[l.at] = &plain
+	other.Segments[l.At] = &plain
 	return &other
 }
 
 func (s *batchesScreen) commands() []command {
-	list := logCommands(s.log, func(l *logFiles, t target, ctl *control) work { return s.goTo(l, t, ctl) })
+	list := logCommands(s.log, func(l *logFiles, t logseek.Target, ctl *control) work { return s.goTo(l, t, ctl) })
 	return append(list, command{name: "segment", args: "BASE", help: "to the segment with this base offset",
 		complete: func(arg string) []string {
 			var out []string
-			for _, x := range s.log.segs {
+			for _, x := range s.log.Segments {
 				if t := itoa(x.BaseOffset); strings.HasPrefix(t, arg) && len(out) < 50 {
 					out = append(out, t)
 				}
@@ -406,9 +399,9 @@ func (s *batchesScreen) commands() []command {
 			return out
 		},
 		run: func(arg string, ctl *control) (work, error) {
-			for i, x := range s.log.segs {
+			for i, x := range s.log.Segments {
 				if itoa(x.BaseOffset) == arg {
-					return s.goTo(s.log.to(i), target{}, ctl), nil
+					return s.goTo(s.log.to(i), logseek.Target{}, ctl), nil
 				}
 			}
 			return nil, fmt.Errorf("there is no segment with base offset %s", arg)

@@ -2,27 +2,21 @@ package tui
 
 import (
 	"context"
-	"sync"
-	"time"
 
 	"kafsck/batch"
+	"kafsck/internal/logseek"
 	"kafsck/logdir"
-	"kafsck/segment"
 )
 
 // foundSome is what a scan has found since the last time.
 type foundSome struct {
-	serial int
-	hits   []hit
-	over   bool
-	done   bool
+	hits []hit
+	over bool
+	done bool
 }
 
 // foundLoaded is frames that were read again.
-type foundLoaded struct {
-	serial int
-	frames []frame
-}
+type foundLoaded []logseek.Frame
 
 // frameCount is what there is in a segment; records as the headers count them.
 type frameCount struct {
@@ -60,187 +54,88 @@ func (s *batchesScreen) filter() string {
 
 // searched begins to list what passes a filter, or all again.
 func (s *batchesScreen) searched(text string, faults bool, ctl *control) work {
-	f, err := parseFilter(text, frameColumns, &frameRows{})
-	if err != nil {
+	switch f, err := parseFilter(text, frameColumns, &frameRows{}); {
+	case err == nil && (faults || !f.empty()):
+		ctl.restart()
+		return s.search(text, faults)
+	case err != nil || s.found == nil:
 		return nil
-	}
-	if f.empty() && !faults {
-		at := s.selected()
-		if s.found == nil {
-			return nil
-		}
+	case s.selected() == nil: // nothing was found: back to the frames in memory
 		s.leaveFound()
-		if at != nil {
-			return s.goTo(s.log, target{atPosition, at.pos}, ctl)
-		}
-		return nil
 	}
-	if s.found != nil {
-		s.found.stop()
+	t := s.first
+	if f := s.selected(); f != nil {
+		t = logseek.Position.At(f.Pos)
 	}
-	return s.search(text, faults)
+	return s.goTo(s.log, t, ctl)
 }
 
 func (s *batchesScreen) leaveFound() {
-	s.found.stop()
 	s.found = nil
 	s.show()
 	s.to(0)
 }
 
-var serials struct {
-	sync.Mutex
-	n int
-}
-
 // search is work that lists what passes a filter.
 func (s *batchesScreen) search(text string, faults bool) work {
 	f, _ := parseFilter(text, frameColumns, &frameRows{})
-	stop := make(chan struct{})
-	serials.Lock()
-	serials.n++
-	serial := serials.n
-	serials.Unlock()
-	s.found = &foundFrames{text: text, flt: f, faults: faults, serial: serial, near: map[int64]frame{}, stop: sync.OnceFunc(func() { close(stop) })}
-	s.rows = &foundRows{s.found, s.log.gaps, s.log.file().Path, s.path()}
+	s.found = &foundFrames{text: text, faults: faults, near: map[int64]logseek.Frame{}}
+	s.rows = &foundRows{s.found, s.log.gaps, s.log.File().Path, s.path()}
 	s.order = nil
 	clear(s.marks)
 	s.cursor, s.table.first = 0, 0
 	l := s.log
-	return scanWork(l, stop, func() (func(*frame) bool, func() any) {
-		var fresh []hit
-		total := 0
-		over := false
-		one := &frameRows{list: make([]frame, 1), gaps: l.gaps, file: l.file().Path}
-		take := func(fr *frame) bool {
-			lv := fr.level(l.gaps)
-			if faults && !lv.fault() {
-				return true
-			}
-			if !f.empty() {
-				one.list[0] = *fr
-				if !f.matches(one, 0, frameColumns) {
-					return true
+	return stream(func(ctx context.Context, emit func(any) bool) any {
+		fresh, seen, total, due := &foundSome{}, 0, 0, throttle()
+		one := &frameRows{list: make([]logseek.Frame, 1), gaps: l.gaps, file: l.File().Path}
+		_, err := l.reader(ctx, "scanning").Scan(ctx, faults && f.empty(), func(fr *logseek.Frame) bool {
+			one.list[0] = *fr
+			if lv := frameLevel(fr, l.gaps); (!faults || lv.fault()) && f.matches(one, 0, frameColumns) {
+				if fresh.over = total == maxHits; fresh.over {
+					return false
 				}
+				fresh.hits, total = append(fresh.hits, hit{fr.Pos, fr.Expected, fr.Order, lv}), total+1
 			}
-			if total >= maxHits {
-				over = true
-				return false
+			if seen++; (seen%64 == 0 || !fr.InLog()) && due() && emit(fresh) {
+				fresh = &foundSome{}
 			}
-			total++
-			fresh = append(fresh, hit{fr.pos, fr.expected, fr.odd, lv})
 			return true
-		}
-		return take, func() any {
-			v := &foundSome{serial: serial, hits: fresh, over: over}
-			fresh = nil
-			return v
-		}
-	}, faults && f.empty(), func(v any) any {
-		last := v.(*foundSome)
-		last.done = true
-		return last
-	})
-}
-
-// scanWork goes through a whole segment in the background. begin gives what takes the
-// frames and what makes an answer of what came since the last one; final makes the last.
-// soundToo false: sound batches are passed over where nothing odd can be about them.
-func scanWork(l *logFiles, stop chan struct{}, begin func() (take func(*frame) bool, answer func() any), onlyFaults bool, final func(any) any) work {
-	file := l.file()
-	return stream(func(outer context.Context, emit func(any) bool) any {
-		ctx, cancel := context.WithCancel(outer)
-		defer cancel()
-		go func() {
-			select {
-			case <-stop:
-				cancel()
-			case <-ctx.Done():
-			}
-		}()
-		add := progress(outer, "scanning", max(file.Size, 1), true)
-		f, err := openWatched(ctx, file, add)
-		if err != nil {
-			return err
-		}
-		defer f.close()
-		take, answer := begin()
-		last := time.Now()
-		w := newWalk(f)
-		var skip func([]segment.SoundBatch) bool
-		if onlyFaults {
-			skip = func(run []segment.SoundBatch) bool { return w.plain(run) }
-		}
-		n := 0
-		err = w.run(0, true, skip, func(fr *frame, _ *segment.Frame) bool {
-			more := take(fr)
-			if n++; n%64 == 0 || !fr.hasOffsets() {
-				if now := time.Now(); now.Sub(last) > 60*time.Millisecond {
-					last = now
-					if !emit(answer()) {
-						return false
-					}
-				}
-			}
-			return more
 		})
-		if err != nil {
-			if outer.Err() == nil && ctx.Err() != nil {
-				return nil // nobody waits for it any more
-			}
-			if v := answer(); v != nil && !emit(v) {
-				return nil
-			}
-			return err
-		}
-		return final(answer())
+		fresh.done = err == nil
+		emit(fresh)
+		return result(nil, err)
 	})
-}
-
-// plain reports that nothing is odd about any batch of a run, beside the one before it.
-func (w *walk) plain(run []segment.SoundBatch) bool {
-	next, epoch := w.next, w.epoch
-	for i := range run {
-		h := &run[i].Header
-		if next >= 0 && h.BaseOffset != next || h.PartitionLeaderEpoch < epoch || h.LastOffsetDelta < 0 {
-			return false
-		}
-		next, epoch = h.NextOffset(), h.PartitionLeaderEpoch
-	}
-	return true
 }
 
 // countWork counts all frames of a segment; it delivers a frameCount.
-func countWork(l *logFiles, stop chan struct{}) work {
-	c := frameCount{file: l.file(), first: -1, last: -1}
-	return scanWork(l, stop, func() (func(*frame) bool, func() any) {
-		take := func(fr *frame) bool {
-			if fr.hasOffsets() {
-				c.batches++
-				if fr.isMessage() {
-					c.records++
-				} else {
-					c.records += int64(max(fr.head.RecordCount, 0))
-				}
-				if ms := fr.maxTimestamp(); ms >= 0 {
-					if c.first < 0 {
-						c.first = ms
-						if h := &fr.head; !fr.isMessage() && h.Attributes.TimestampType() == batch.CreateTime && !h.Attributes.DeleteHorizon() {
-							c.first = h.BaseTimestamp
-						}
-					}
-					c.last = max(c.last, ms)
-				}
-			} else {
-				c.other++
-			}
-			if fr.level(l.gaps).fault() {
+func countWork(l *logFiles) work {
+	return func(ctx context.Context) any {
+		c := frameCount{file: l.File(), first: -1, last: -1}
+		_, err := l.reader(ctx, "scanning").Scan(ctx, false, func(f *logseek.Frame) bool {
+			if c.add(f); frameLevel(f, l.gaps).fault() {
 				c.faults++
 			}
 			return true
-		}
-		return take, func() any { return nil }
-	}, false, func(any) any { return c })
+		})
+		return result(c, err)
+	}
+}
+
+func (c *frameCount) add(f *logseek.Frame) {
+	if !f.InLog() {
+		c.other++
+		return
+	}
+	records, first := int64(max(f.Batch.RecordCount, 0)), f.MaxTimestamp()
+	if a := f.Batch.Attributes; f.IsMessage() {
+		records = 1
+	} else if first >= 0 && a.TimestampType() == batch.CreateTime && !a.DeleteHorizon() {
+		first = f.Batch.BaseTimestamp
+	}
+	if c.first < 0 {
+		c.first = first
+	}
+	c.batches, c.records, c.last = c.batches+1, c.records+records, max(c.last, f.MaxTimestamp())
 }
 
 // takeFound takes what scans deliver.
@@ -251,9 +146,6 @@ func (s *batchesScreen) takeFound(v any, ctl *control) work {
 		ctl.say("%s", v.text())
 		return nil
 	case *foundSome:
-		if s.found == nil || v.serial != s.found.serial {
-			return nil
-		}
 		s.found.hits = append(s.found.hits, v.hits...)
 		s.found.over, s.found.done = v.over, v.done
 		if len(s.marked) > 0 {
@@ -261,15 +153,12 @@ func (s *batchesScreen) takeFound(v any, ctl *control) work {
 		}
 		return s.found.load(s)
 	case foundLoaded:
-		if s.found == nil || v.serial != s.found.serial {
-			return nil
-		}
 		s.found.loading = false
 		if len(s.found.near) > framesKept {
 			clear(s.found.near)
 		}
-		for _, f := range v.frames {
-			s.found.near[f.pos] = f
+		for _, f := range v {
+			s.found.near[f.Pos] = f
 		}
 		return s.found.load(s)
 	}
@@ -293,7 +182,7 @@ func (s *batchesScreen) nextFault(ahead bool, ctl *control) work {
 		}
 	}
 	if s.found != nil || ahead && s.tail || !ahead && s.head {
-		ctl.say("no further fault in this direction in this segment")
+		ctl.say(noFurtherFault)
 		return nil
 	}
 	f := s.selected()
@@ -302,47 +191,5 @@ func (s *batchesScreen) nextFault(ahead bool, ctl *control) work {
 	}
 	ctl.restart()
 	s.reading = false
-	return seekFault(s.log, f.pos, ahead)
-}
-
-// seekFault is work that goes to the nearest fault behind or before a position. It reads
-// the segment from its beginning, since offsets must follow each other.
-func seekFault(l *logFiles, pos int64, ahead bool) work {
-	return func(ctx context.Context) any {
-		add := progress(ctx, "looking for a fault", max(l.file().Size, 1), true)
-		f, err := openWatched(ctx, l.file(), add)
-		if err != nil {
-			return err
-		}
-		defer f.close()
-		w := newWalk(f)
-		at := int64(-1)
-		err = w.run(0, true, w.plain, func(fr *frame, _ *segment.Frame) bool {
-			switch {
-			case !ahead && fr.pos >= pos:
-				return false
-			case fr.level(l.gaps).fault() && (!ahead || fr.pos > pos):
-				at = fr.pos
-				return !ahead
-			}
-			return true
-		})
-		switch {
-		case err != nil:
-			return err
-		case at < 0:
-			r, _, err := around(f, boundary(f, l, w.bounds, pos), target{atPosition, pos})
-			if err != nil {
-				return err
-			}
-			r.log, r.note = l, "no further fault in this direction in this segment"
-			return r
-		}
-		r, _, err := around(f, boundBelow(w.bounds, at), target{atPosition, at})
-		if err != nil {
-			return err
-		}
-		r.log, r.bounds = l, w.bounds
-		return r
-	}
+	return seekFault(s.log, f.Pos, ahead)
 }

@@ -2,25 +2,21 @@ package tui
 
 import (
 	"context"
-	"io"
 
-	"kafsck/segment"
+	"kafsck/internal/logseek"
 )
 
 // foundFrames is what a scan of a segment found: where the frames are that pass a filter
 // or have a fault. The frames themselves are read again where they are looked at.
 type foundFrames struct {
 	text   string // of the filter
-	flt    *filter
 	faults bool
 	hits   []hit
 	over   bool // there are more than are kept
 	done   bool
 	why    string // why it is not complete
-	stop   func()
-	serial int
 
-	near    map[int64]frame // read ones, by position
+	near    map[int64]logseek.Frame // read ones, by position
 	loading bool
 }
 
@@ -29,7 +25,7 @@ type foundFrames struct {
 type hit struct {
 	pos      int64
 	expected int64
-	odd      oddness
+	odd      logseek.Order
 	level    level
 }
 
@@ -59,38 +55,27 @@ func (x *foundFrames) load(s *batchesScreen) work {
 		return nil
 	}
 	x.loading = true
-	file, serial := s.log.file(), x.serial
+	file := s.log.File()
 	return func(ctx context.Context) any {
-		f, err := openWatched(ctx, file, nil)
+		f, err := logseek.Open(ctx, file)
 		if err != nil {
 			return err
 		}
-		defer f.close()
-		out := foundLoaded{serial: serial}
+		defer f.Close()
+		var out foundLoaded
 		for _, h := range want {
-			fr, err := readFrame(f, h.pos)
+			fr, err := f.FrameAt(h.pos)
 			if err != nil {
 				return err
 			}
-			fr.odd, fr.expected = h.odd, h.expected
-			out.frames = append(out.frames, fr)
+			fr.Order, fr.Expected = h.odd, h.expected
+			out = append(out, fr)
 		}
 		return out
 	}
 }
 
-// readFrame reads the one frame at a boundary.
-func readFrame(f *watchedFile, pos int64) (frame, error) {
-	for raw, err := range segment.Walk(f, f.size, segment.ScanOptions{From: pos, BufferSize: 4 << 10}) {
-		if err != nil {
-			return frame{}, f.failed(err)
-		}
-		return frameOf(raw), nil
-	}
-	return frame{}, f.failed(&segment.ReadError{Op: "read", Pos: pos, Len: 1, Err: io.ErrUnexpectedEOF})
-}
-
-func (x *foundFrames) frame(row int) *frame {
+func (x *foundFrames) frame(row int) *logseek.Frame {
 	if row < 0 || row >= len(x.hits) {
 		return nil
 	}

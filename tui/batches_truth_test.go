@@ -10,6 +10,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/fixture"
+	"kafsck/internal/logseek"
 	"kafsck/replica"
 )
 
@@ -101,7 +102,7 @@ func TestBatchesAreTruth(t *testing.T) {
 				ranges := map[int64][3]int64{}
 				for i, x := range want.Segments {
 					segments++
-					s.open(newBatches(s.app.world, logOf(p, c).to(i), target{}))
+					s.open(newBatches(s.app.world, logOf(p, c).to(i), logseek.Target{}))
 					rows := shownBatches(s)
 					var records, size int64
 					for _, r := range rows {
@@ -172,7 +173,7 @@ func TestJumps(t *testing.T) {
 	s := newSim(t, 120, 40, openFixture(t, "epoch-history/stage-c")).settle()
 	p, c := storyOf(s, "epochs-0", "1")
 	s.open(openSegments(s.app.world, p, c)).keys("enter")
-	at := func() *frame { return s.app.top().screen.(*batchesScreen).selected() }
+	at := func() *logseek.Frame { return s.app.top().screen.(*batchesScreen).selected() }
 	type jump struct {
 		command string
 		offset  int64 // that the selected batch must hold
@@ -183,14 +184,14 @@ func TestJumps(t *testing.T) {
 		if f == nil {
 			t.Fatalf("%s: nothing is selected\n%s", j.command, s.view())
 		}
-		if first, last := f.offsets(); j.offset < first || j.offset > last {
+		if first, last := f.Offsets(); j.offset < first || j.offset > last {
 			t.Errorf(":%s went to the batch %d–%d", j.command, first, last)
 		}
 	}
 	f := at()
-	s.keys(":").text("time " + timeOf(f.head.MaxTimestamp).UTC().Format("2006-01-02T15:04:05.000Z")).keys("enter")
-	if got := at(); got.head.MaxTimestamp < f.head.MaxTimestamp || got.head.BaseOffset > f.head.BaseOffset {
-		t.Errorf(":time went to %d, want %d", got.head.BaseOffset, f.head.BaseOffset)
+	s.keys(":").text("time " + timeOf(f.Batch.MaxTimestamp).UTC().Format("2006-01-02T15:04:05.000Z")).keys("enter")
+	if got := at(); got.Batch.MaxTimestamp < f.Batch.MaxTimestamp || got.Batch.BaseOffset > f.Batch.BaseOffset {
+		t.Errorf(":time went to %d, want %d", got.Batch.BaseOffset, f.Batch.BaseOffset)
 	}
 	s.keys(":").text("epoch 3").keys("enter").sees("no batch has leader epoch 3; there are 0, 1, 4").keys("esc")
 	s.keys(":").text("goto 999999").keys("enter").sees("is not in this log")

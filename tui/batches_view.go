@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"kafsck/segment"
+	"kafsck/internal/logseek"
 )
 
 func (s *batchesScreen) view(w, h int, st *styles) string {
@@ -24,7 +24,7 @@ func (s *batchesScreen) view(w, h int, st *styles) string {
 	}
 	lines := []string{}
 	if head := s.headline(); h >= 12 {
-		lines = append(lines, st.dim.Render(cutHead(escape(s.log.file().Path), escape(head), w)))
+		lines = append(lines, st.dim.Render(cutHead(escape(s.log.File().Path), escape(head), w)))
 	}
 	lines = append(lines, unreadLine(s.unread, w, st)...)
 	return strings.Join(append(lines, s.viewTable(w, h-len(lines), st)), "\n")
@@ -41,10 +41,10 @@ func cutHead(path, text string, w int) string {
 // headline says how much there is, to stand behind the path.
 func (s *batchesScreen) headline() string {
 	text := "  " + humanBytes(s.size)
-	if n := len(s.log.segs); n > 1 {
-		text += "  segment " + comma(int64(s.log.at+1)) + " of " + comma(int64(n))
+	if n := len(s.log.Segments); n > 1 {
+		text += "  segment " + comma(int64(s.log.At+1)) + " of " + comma(int64(n))
 	}
-	if c, ok := s.counted[s.log.file()]; ok {
+	if c, ok := s.counted[s.log.File()]; ok {
 		text += "  " + c.text()
 	}
 	return text
@@ -65,7 +65,7 @@ func (s *batchesScreen) position() string {
 	}
 	done := int64(100)
 	if s.size > 0 && !(s.tail && s.cursor == len(s.frames)-1) {
-		done = min(f.pos*100/s.size, 99)
+		done = min(f.Pos*100/s.size, 99)
 	}
 	if s.head && s.tail {
 		return marks + comma(int64(s.cursor+1)) + "/" + comma(int64(len(s.frames)))
@@ -89,7 +89,7 @@ func (s *batchesScreen) save(format string) (func(io.Writer) error, error) {
 	case len(s.marked) > 0:
 		marked := map[int64]bool{}
 		for p := range s.marked {
-			if p.segment == l.at {
+			if p.segment == l.At {
 				marked[p.pos] = true
 			}
 		}
@@ -106,18 +106,13 @@ func (s *batchesScreen) save(format string) (func(io.Writer) error, error) {
 		}
 	}
 	return func(out io.Writer) error {
-		f, err := openWatched(context.Background(), l.file(), nil)
-		if err != nil {
-			return err
-		}
-		defer f.close()
 		t, err := newTableWriter(out, format, frameColumns)
 		if err != nil {
 			return err
 		}
-		one := &frameRows{make([]frame, 1), l.gaps, l.file().Path, path}
-		err = newWalk(f).run(0, false, nil, func(fr *frame, _ *segment.Frame) bool {
-			if keep == nil || keep(fr.pos) {
+		one := &frameRows{make([]logseek.Frame, 1), l.gaps, l.File().Path, path}
+		_, err = l.Scan(context.Background(), false, func(fr *logseek.Frame) bool {
+			if keep == nil || keep(fr.Pos) {
 				one.list[0] = *fr
 				t.write(one, 0)
 			}

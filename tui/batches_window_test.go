@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"kafsck/internal/logseek"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -119,7 +120,7 @@ func TestOnlyWindowsAreRead(t *testing.T) {
 	l := logIn(t, bigLog(t, n, size, true), c)
 	s := bareSim(t, 100, 30)
 	c.reset()
-	s.open(newBatches(s.app.world, l, target{}))
+	s.open(newBatches(s.app.world, l, logseek.Target{}))
 	x := s.app.top().screen.(*batchesScreen)
 	const window = 24 << 20
 	bounded := func(what string, most int64) {
@@ -127,14 +128,14 @@ func TestOnlyWindowsAreRead(t *testing.T) {
 		if got, longest := c.read(); got > most || longest > 2<<20 {
 			t.Errorf("%s: %d bytes were read (longest %d), at most %d wanted", what, got, longest, most)
 		}
-		if len(x.frames) > framesKept+2*framesAfter {
+		if len(x.frames) > framesKept+2*logseek.FramesAfter {
 			t.Errorf("%s: %d frames are kept", what, len(x.frames))
 		}
 		c.reset()
 	}
 	at := func(want int64) {
 		t.Helper()
-		if f := x.selected(); f == nil || f.head.BaseOffset != want {
+		if f := x.selected(); f == nil || f.Batch.BaseOffset != want {
 			t.Fatalf("want the batch at offset %d\n%s", want, s.view())
 		}
 	}
@@ -153,7 +154,7 @@ func TestOnlyWindowsAreRead(t *testing.T) {
 	bounded("to the beginning", window)
 	s.keys(":").text("time 1700001234000").keys("enter")
 	at(1234)
-	s.keys(":").text("position " + itoa(int64(1777*x.frames[0].len+5))).keys("enter")
+	s.keys(":").text("position " + itoa(int64(1777*x.frames[0].Len+5))).keys("enter")
 	at(1777)
 	c.reset()
 }
@@ -165,18 +166,18 @@ func TestScrollsEndToEnd(t *testing.T) {
 		const n = 9000
 		l := logIn(t, bigLog(t, n, 600, index), &countedFS{})
 		s := bareSim(t, 100, 30)
-		s.open(newBatches(s.app.world, l, target{}))
+		s.open(newBatches(s.app.world, l, logseek.Target{}))
 		x := s.app.top().screen.(*batchesScreen)
 		seen := int64(0)
 		for range n {
 			from, to := x.visible()
 			for _, f := range x.frames[from:to] {
-				if f.head.BaseOffset > seen {
-					t.Fatalf("index %v: after %d comes %d", index, seen, f.head.BaseOffset)
+				if f.Batch.BaseOffset > seen {
+					t.Fatalf("index %v: after %d comes %d", index, seen, f.Batch.BaseOffset)
 				}
-				seen = max(seen, f.head.BaseOffset+1)
+				seen = max(seen, f.Batch.BaseOffset+1)
 			}
-			if len(x.frames) > framesKept+2*framesAfter {
+			if len(x.frames) > framesKept+2*logseek.FramesAfter {
 				t.Fatalf("%d frames are kept", len(x.frames))
 			}
 			if seen == n {
@@ -190,10 +191,10 @@ func TestScrollsEndToEnd(t *testing.T) {
 		for range n {
 			from, to := x.visible()
 			for i := to - 1; i >= from; i-- {
-				if f := x.frames[i]; f.head.BaseOffset < seen-1 {
-					t.Fatalf("index %v: below %d comes %d", index, seen, f.head.BaseOffset)
+				if f := x.frames[i]; f.Batch.BaseOffset < seen-1 {
+					t.Fatalf("index %v: below %d comes %d", index, seen, f.Batch.BaseOffset)
 				} else {
-					seen = min(seen, f.head.BaseOffset)
+					seen = min(seen, f.Batch.BaseOffset)
 				}
 			}
 			if seen == 0 {
@@ -243,15 +244,15 @@ func TestWrongIndex(t *testing.T) {
 		}
 		l := logIn(t, dir, &countedFS{})
 		s := bareSim(t, 100, 30)
-		s.open(newBatches(s.app.world, l, target{}))
+		s.open(newBatches(s.app.world, l, logseek.Target{}))
 		x := s.app.top().screen.(*batchesScreen)
 		for _, offset := range []int64{0, 1, 999, 1500, 2999} {
 			s.keys(":").text("goto " + itoa(offset)).keys("enter")
-			if f := x.selected(); f == nil || f.head.BaseOffset != offset || f.kind != 0 {
+			if f := x.selected(); f == nil || f.Batch.BaseOffset != offset || f.Kind != 0 {
 				t.Fatalf("goto %d\n%s", offset, s.view())
 			}
 			s.keys("pgup")
-			if f := x.selected(); f == nil || f.head.BaseOffset > offset || f.kind != 0 {
+			if f := x.selected(); f == nil || f.Batch.BaseOffset > offset || f.Kind != 0 {
 				t.Fatalf("goto %d and up\n%s", offset, s.view())
 			}
 		}
@@ -271,7 +272,7 @@ func TestReadErrorsAreShown(t *testing.T) {
 		return nil
 	}
 	s := bareSim(t, 100, 30)
-	s.open(newBatches(s.app.world, l, target{}))
+	s.open(newBatches(s.app.world, l, logseek.Target{}))
 	x := s.app.top().screen.(*batchesScreen)
 	if len(x.frames) == 0 {
 		t.Fatalf("nothing of what can be read is shown\n%s", s.view())
@@ -289,8 +290,8 @@ func TestReadErrorsAreShown(t *testing.T) {
 		return nil
 	}
 	for _, open := range []screen{
-		newBatches(s.app.world, l, target{}), newBatch(s.app.world, l, target{}, nil), newRecords(s.app.world, l, target{}),
-		newTextFile(s.app.world, nil, l.file()),
+		newBatches(s.app.world, l, logseek.Target{}), newBatch(s.app.world, l, logseek.Target{}, nil), newRecords(s.app.world, l, logseek.Target{}),
+		newTextFile(s.app.world, nil, l.File()),
 	} {
 		s.open(open).sees("E ", "permission denied")
 		if v := s.view(); strings.Contains(v, "junk") || strings.Contains(v, "is empty") {
@@ -303,7 +304,7 @@ func TestReadErrorsAreShown(t *testing.T) {
 func TestScanStops(t *testing.T) {
 	l := logIn(t, bigLog(t, 2000, 700, true), &countedFS{})
 	s := bareSim(t, 100, 30)
-	s.open(newBatches(s.app.world, l, target{}))
+	s.open(newBatches(s.app.world, l, logseek.Target{}))
 	s.held = true
 	s.keys("z")
 	s.keys("ctrl+c")
@@ -316,7 +317,7 @@ func TestScanStops(t *testing.T) {
 func TestFilterOfBatches(t *testing.T) {
 	l := logIn(t, bigLog(t, 3000, 700, true), &countedFS{})
 	s := bareSim(t, 100, 30)
-	s.open(newBatches(s.app.world, l, target{}))
+	s.open(newBatches(s.app.world, l, logseek.Target{}))
 	s.keys("/").text("offset>=1200 offset<1210").keys("enter")
 	if rows := shownBatches(s); len(rows) != 10 || rows[0][1] != 1200 || rows[9][1] != 1209 {
 		t.Fatalf("%v\n%s", rows, s.view())
@@ -328,7 +329,7 @@ func TestFilterOfBatches(t *testing.T) {
 	if x.found != nil {
 		t.Fatalf("the filter is still there\n%s", s.view())
 	}
-	if f := x.selected(); f == nil || f.head.BaseOffset != 1202 {
+	if f := x.selected(); f == nil || f.Batch.BaseOffset != 1202 {
 		t.Errorf("the cursor went elsewhere\n%s", s.view())
 	}
 }
@@ -346,7 +347,7 @@ tail zeros=300`)
 	l.gaps = false
 	for _, size := range [][2]int{{120, 40}, {80, 24}, {40, 10}} {
 		s := bareSim(t, size[0], size[1])
-		s.open(newBatches(s.app.world, l, target{}))
+		s.open(newBatches(s.app.world, l, logseek.Target{}))
 		s.keys("z").sees("1/3")
 		x := s.app.top().screen.(*batchesScreen)
 		if x.found.hits[0].level != levelDamage || x.found.hits[2].level != levelWarning {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"kafsck/finding"
 	"kafsck/incident"
@@ -315,9 +314,6 @@ func openWork(open func(context.Context) (*Source, error)) work {
 	}
 }
 
-// chunkEvery is how often judged partitions are handed over.
-const chunkEvery = 50 * time.Millisecond
-
 // judgeWork judges all partitions.
 func judgeWork(src *Source) work {
 	return stream(func(ctx context.Context, emit func(any) bool) any {
@@ -329,8 +325,7 @@ func judgeWork(src *Source) work {
 			chunk[len(chunk)-1].verdict = new(v.Snapshot())
 			return emit(chunk)
 		}
-		last := time.Now()
-		i := 0
+		i, due := 0, throttle()
 		for p := range inc.Partitions(ctx) {
 			j := &judgedSummary{index: i, summary: summarize(p, v.Add(p).Class), findings: p.Findings, errors: p.Errors, story: p}
 			if len(chunk) >= maxRecent { // only the newest stories are kept whole
@@ -338,11 +333,8 @@ func judgeWork(src *Source) work {
 			}
 			chunk = append(chunk, j)
 			i++
-			if time.Since(last) >= chunkEvery {
-				if !send() {
-					return nil
-				}
-				chunk, last = nil, time.Now()
+			if due() && send() {
+				chunk = nil
 			}
 		}
 		if len(chunk) > 0 && !send() {

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/incident"
+	"kafsck/internal/logseek"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -18,11 +19,11 @@ func openFile(w *world, p *incident.Partition, c *incident.Copy, part *logdir.Pa
 	switch f.Kind {
 	case logdir.KindLog:
 		if l := logOfFile(p, c, part, f); l != nil {
-			return newBatches(w, l, target{})
+			return newBatches(w, l, logseek.Target{})
 		}
 	case logdir.KindMetadataSnapshot:
 		seg := &logdir.Segment{BaseOffset: 0, Log: f}
-		return newBatches(w, &logFiles{part: part, segs: []*logdir.Segment{seg}, metadata: true, gaps: true}, target{})
+		return newBatches(w, &logFiles{part: part, Log: logseek.Log{Segments: []*logdir.Segment{seg}}, metadata: true, gaps: true}, logseek.Target{})
 	case logdir.KindIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot:
 		return newEntries(w, p, c, part, f, position)
 	case logdir.KindEpochs:
@@ -46,7 +47,7 @@ func openLogDirFile(w *world, f *logdir.File) screen {
 					if part == nil {
 						part = &logdir.Partition{LogDir: ld, Topic: "__cluster_metadata"}
 					}
-					return newBatches(w, &logFiles{part: part, segs: []*logdir.Segment{seg}, metadata: true, gaps: true}, target{})
+					return newBatches(w, &logFiles{part: part, Log: logseek.Log{Segments: []*logdir.Segment{seg}}, metadata: true, gaps: true}, logseek.Target{})
 				}
 			}
 		}
@@ -186,13 +187,13 @@ type parsedFile struct {
 func (s *textFile) start() work {
 	file := s.file
 	return func(ctx context.Context) any {
-		f, err := openWatched(ctx, file, nil)
+		f, err := logseek.Open(ctx, file)
 		if err != nil {
 			return err
 		}
-		defer f.close()
-		p := &parsedFile{size: f.size, bytes: true}
-		if f.size > maxText || !parseable(file) {
+		defer f.Close()
+		p := &parsedFile{size: f.Size, bytes: true}
+		if f.Size > maxText || !parseable(file) {
 			return p
 		}
 		b, err := file.ReadAll(maxText)
@@ -280,7 +281,7 @@ func (s *textFile) deliver(v any, ctl *control) work {
 	switch v := v.(type) {
 	case *parsedFile:
 		s.loaded, s.unread = true, nil
-		s.hex.src = &fileBytes{open: func(ctx context.Context) (*watchedFile, error) { return openWatched(ctx, s.file, nil) }, n: v.size}
+		s.hex.src = &fileBytes{file: s.file, n: v.size}
 		s.bad, s.version, s.says = v.bad, v.version, v.says
 		s.inHex = v.bytes
 		if !v.bytes {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/logseek"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -103,26 +104,24 @@ func (s *entriesScreen) logBeside() *logdir.File {
 func (s *entriesScreen) start() work {
 	file, log := s.file, s.logBeside()
 	return func(ctx context.Context) any {
-		f, err := openWatched(ctx, file, progress(ctx, "reading", max(file.Size, 1), true))
+		f, err := logseek.Open(ctx, file)
 		if err != nil {
 			return err
 		}
-		defer f.close()
+		defer f.Close()
+		f.OnRead = progress(ctx, "reading", max(f.Size, 1), true)
 		out := &readEntries{rows: &entryRows{kind: file.Kind}}
 		if file.Kind == logdir.KindProducerSnapshot {
 			err = out.producers(f, file)
 		} else {
 			err = out.index(f, file, log)
 		}
-		if err != nil {
-			return f.failed(err)
-		}
-		return out
+		return result(out, f.Wrap(err))
 	}
 }
 
 // index reads an index file.
-func (out *readEntries) index(f *watchedFile, file, log *logdir.File) error {
+func (out *readEntries) index(f *logseek.File, file, log *logdir.File) error {
 	r := out.rows
 	total := int64(0)
 	before := [2]int64{-1, -1}
@@ -134,12 +133,12 @@ func (out *readEntries) index(f *watchedFile, file, log *logdir.File) error {
 	}
 	switch file.Kind {
 	case logdir.KindIndex:
-		shape, err := segment.ShapeOfIndex(f, f.size)
+		shape, err := segment.ShapeOfIndex(f, f.Size)
 		if err != nil {
 			return err
 		}
 		out.shape(shape, segment.IndexEntrySize)
-		for e, err := range segment.ScanIndex(f, f.size, max(file.BaseOffset, 0)) {
+		for e, err := range segment.ScanIndex(f, f.Size, max(file.BaseOffset, 0)) {
 			if err != nil {
 				return err
 			}
@@ -163,12 +162,12 @@ func (out *readEntries) index(f *watchedFile, file, log *logdir.File) error {
 		}
 		total = max(total, shape.Entries)
 	case logdir.KindTimeIndex:
-		shape, err := segment.ShapeOfTimeIndex(f, f.size)
+		shape, err := segment.ShapeOfTimeIndex(f, f.Size)
 		if err != nil {
 			return err
 		}
 		out.shape(shape, segment.TimeEntrySize)
-		for e, err := range segment.ScanTimeIndex(f, f.size, max(file.BaseOffset, 0)) {
+		for e, err := range segment.ScanTimeIndex(f, f.Size, max(file.BaseOffset, 0)) {
 			if err != nil {
 				return err
 			}
@@ -190,11 +189,11 @@ func (out *readEntries) index(f *watchedFile, file, log *logdir.File) error {
 		}
 		total = max(total, shape.Entries)
 	default:
-		out.head = countOf(f.size/segment.TxnEntrySize, "entry", "entries")
-		if rest := f.size % segment.TxnEntrySize; rest > 0 {
+		out.head = countOf(f.Size/segment.TxnEntrySize, "entry", "entries")
+		if rest := f.Size % segment.TxnEntrySize; rest > 0 {
 			out.bad = countOf(rest, "byte", "bytes") + " at the end are no whole entry; Kafka ignores them"
 		}
-		for e, err := range segment.ScanTxnIndex(f, f.size) {
+		for e, err := range segment.ScanTxnIndex(f, f.Size) {
 			if err != nil {
 				return err
 			}
@@ -206,7 +205,7 @@ func (out *readEntries) index(f *watchedFile, file, log *logdir.File) error {
 				break
 			}
 		}
-		total = max(total, f.size/segment.TxnEntrySize)
+		total = max(total, f.Size/segment.TxnEntrySize)
 	}
 	if total > maxEntries {
 		out.bad = strings.TrimPrefix(out.bad+"; only the first "+comma(maxEntries)+" entries of "+comma(total)+" are listed (x prints all)", "; ")
@@ -225,8 +224,8 @@ func (out *readEntries) shape(s segment.IndexShape, width int64) {
 }
 
 // producers reads a .snapshot.
-func (out *readEntries) producers(f *watchedFile, file *logdir.File) error {
-	snap, err := segment.ReadSnapshot(f, f.size)
+func (out *readEntries) producers(f *logseek.File, file *logdir.File) error {
+	snap, err := segment.ReadSnapshot(f, f.Size)
 	if err != nil {
 		return err
 	}
@@ -296,19 +295,19 @@ func (s *entriesScreen) handle(in intent, ctl *control) work {
 			return nil
 		}
 		n := s.rows.(*entryRows).list[r].n
-		t := target{atOffset, n[1]}
+		t := logseek.Offset.At(n[1])
 		switch s.file.Kind {
 		case logdir.KindIndex:
-			t = target{atPosition, max(n[2], 0)}
+			t = logseek.Position.At(max(n[2], 0))
 		case logdir.KindTxnIndex:
-			t = target{atOffset, n[2]}
+			t = logseek.Offset.At(n[2])
 		case logdir.KindProducerSnapshot:
-			if t = (target{atOffset, n[3]}); n[3] < 0 {
+			if t = logseek.Offset.At(n[3]); n[3] < 0 {
 				if n[7] < 0 {
 					ctl.say("the snapshot knows no offset of this producer")
 					return nil
 				}
-				t.n = n[7]
+				t.N = n[7]
 			}
 		}
 		ctl.push(newBatch(s.w, l, t, nil))

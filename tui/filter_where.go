@@ -7,9 +7,9 @@ import (
 	"sync"
 
 	"kafsck/batch"
+	"kafsck/internal/logseek"
 	"kafsck/kraft"
 	"kafsck/query"
-	"kafsck/segment"
 )
 
 // A filter that begins with "=" is a condition in the language of --where (package query).
@@ -127,30 +127,9 @@ func (r *foundRows) about(row int, l *query.Line) bool {
 }
 
 // aboutFrame describes a frame as dump's line does.
-func aboutFrame(f *frame, file string, l *query.Line) {
-	s := f.scanned()
-	l.Frame, l.Kind, l.At.File = s, query.KindOfFrame(s), file
+func aboutFrame(f *logseek.Frame, file string, l *query.Line) {
+	l.Frame, l.Kind, l.At.File = &f.Frame, query.KindOfFrame(&f.Frame), file
 }
-
-// scanned is a frame as the scan gave it, without its bytes.
-func (f *frame) scanned() *segment.Frame {
-	s := &segment.Frame{Kind: f.kind, Pos: f.pos, Len: f.len, Claimed: f.claimed, Legacy: f.legacy}
-	s.Batch.Header = f.head
-	if f.damage != "" || f.badCRC {
-		s.Damage = &frameDamage{f.damage, f.badCRC}
-	}
-	return s
-}
-
-// frameDamage is what is wrong with a frame.
-type frameDamage struct {
-	text string
-	crc  bool
-}
-
-func (d *frameDamage) Error() string { return d.text }
-
-func (d *frameDamage) Is(target error) bool { return d.crc && target == batch.ErrCRC }
 
 // recordKinds are what the records of a batch, or of a message of the old formats, are.
 var recordKinds = []*query.Kind{query.Record, query.LegacyRecord}
@@ -170,7 +149,7 @@ func (r *recordRows) about(row int, l *query.Line) bool {
 		l.BadCRC = batch.CheckLegacyCRC(old.Raw) != nil
 	}
 	switch {
-	case r.d.frame.head.Attributes.Control():
+	case r.d.frame.Batch.Attributes.Control():
 		if c, err := batch.ParseControl(rec.Key, rec.Value); err == nil {
 			l.Control = &c
 		} else {

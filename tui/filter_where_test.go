@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"kafsck/internal/fixture"
+	"kafsck/internal/logseek"
 )
 
 // TestWhereOnTables: the heads of the columns are the names, a mistake is told while one types,
@@ -52,7 +53,7 @@ func TestWhereOnBatchesIsTruth(t *testing.T) {
 			continue
 		}
 		p, c := storyOf(s, "unclean-demo-0", strings.TrimPrefix(broker, "broker-"))
-		screen := newBatches(s.app.world, logOf(p, c), target{})
+		screen := newBatches(s.app.world, logOf(p, c), logseek.Target{})
 		s.open(screen)
 		for _, r := range want.BatchEpochRanges {
 			tried++

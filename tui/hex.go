@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"strings"
+
+	"kafsck/internal/logseek"
+	"kafsck/logdir"
 )
 
 // hexPane shows bytes in hex and as ASCII, with a cursor, a lit range and no more of
@@ -51,7 +54,7 @@ func (m memoryBytes) take(hexLoaded)                      {}
 
 // fileBytes is a part of a file of which a window is in memory.
 type fileBytes struct {
-	open    func(ctx context.Context) (*watchedFile, error)
+	file    *logdir.File
 	from    int64 // in the file
 	n       int64
 	at      int64 // of the window, in the part
@@ -78,18 +81,14 @@ func (f *fileBytes) load(from int64) work {
 	f.loading = true
 	at := max(from-hexWindow/2, 0)
 	n := min(hexWindow, f.n-at)
-	start, open := f.from, f.open
 	return func(ctx context.Context) any {
-		r, err := open(ctx)
+		r, err := logseek.Open(ctx, f.file)
 		if err != nil {
 			return err
 		}
-		defer r.close()
-		b := make([]byte, n)
-		if got, err := r.ReadAt(b, start+at); int64(got) < n {
-			return r.failed(fmt.Errorf("read %d bytes at position %d: %w", n, start+at, err))
-		}
-		return hexLoaded{f, at, b}
+		defer r.Close()
+		b, err := r.Bytes(f.from+at, n)
+		return result(hexLoaded{f, at, b}, err)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/logseek"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -166,7 +167,7 @@ func (s *historyScreen) deliver(v any, ctl *control) work {
 			s.err = v
 		}
 	case *metadataCopy:
-		ctl.push(newRecords(s.w, logOf(v.p, v.c), target{atOffset, v.at}))
+		ctl.push(newRecords(s.w, logOf(v.p, v.c), logseek.Offset.At(v.at)))
 	}
 	return nil
 }

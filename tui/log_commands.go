@@ -7,23 +7,24 @@ import (
 	"strings"
 
 	"kafsck/epoch"
+	"kafsck/internal/logseek"
 	"kafsck/internal/parse"
 )
 
 // logCommands are the commands that go to a place in a log.
-func logCommands(l *logFiles, goTo func(*logFiles, target, *control) work) []command {
-	number := func(kind targetKind, what string) func(string, *control) (work, error) {
+func logCommands(l *logFiles, goTo func(*logFiles, logseek.Target, *control) work) []command {
+	number := func(kind logseek.Kind, what string) func(string, *control) (work, error) {
 		return func(arg string, ctl *control) (work, error) {
 			n, err := parse.Number(arg)
 			if err != nil {
 				return nil, fmt.Errorf("want %s", what)
 			}
-			return goTo(l, target{kind, n}, ctl), nil
+			return goTo(l, kind.At(n), ctl), nil
 		}
 	}
 	return []command{
-		{name: "goto", args: "OFFSET", help: "to the batch that holds an offset", run: number(atOffset, "an offset")},
-		{name: "position", args: "BYTE", help: "to the byte of this segment", run: number(atPosition, "a position in bytes")},
+		{name: "goto", args: "OFFSET", help: "to the batch that holds an offset", run: number(logseek.Offset, "an offset")},
+		{name: "position", args: "BYTE", help: "to the byte of this segment", run: number(logseek.Position, "a position in bytes")},
 		{name: "epoch", args: "EPOCH", help: "to the first batch of a leader epoch",
 			complete: func(arg string) []string {
 				var out []string
@@ -41,12 +42,12 @@ func logCommands(l *logFiles, goTo func(*logFiles, target, *control) work) []com
 				}
 				lineage := lineageOf(l)
 				if lineage == nil {
-					return goTo(l, target{atEpoch, n}, ctl), nil
+					return goTo(l, logseek.Epoch.At(n), ctl), nil
 				}
 				var known []string
 				for _, r := range lineage {
 					if int64(r.Epoch) == n {
-						return goTo(l, target{atOffset, r.From}, ctl), nil
+						return goTo(l, logseek.Offset.At(r.From), ctl), nil
 					}
 					if t := itoa(r.Epoch); len(known) < 20 && !slices.Contains(known, t) {
 						known = append(known, t)
@@ -60,7 +61,7 @@ func logCommands(l *logFiles, goTo func(*logFiles, target, *control) work) []com
 				if err != nil {
 					return nil, err
 				}
-				return goTo(l, target{atTime, t.First}, ctl), nil
+				return goTo(l, logseek.Time.At(t.First), ctl), nil
 			}},
 	}
 }

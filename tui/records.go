@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"kafsck/batch"
+	"kafsck/internal/logseek"
 	"kafsck/segment"
 )
 
@@ -12,7 +13,7 @@ type recordsScreen struct {
 	*table
 	w       *world
 	log     *logFiles
-	want    target
+	want    logseek.Target
 	begin   int // record to begin with
 	data    *batchData
 	reading bool
@@ -44,7 +45,7 @@ var recordColumns = []column{
 }
 
 // newRecords opens the records of the batch at a place.
-func newRecords(w *world, l *logFiles, t target) *recordsScreen {
+func newRecords(w *world, l *logFiles, t logseek.Target) *recordsScreen {
 	s := &recordsScreen{w: w, log: l, want: t, begin: -1}
 	s.table = newTable(recordColumns, &recordRows{})
 	s.fixed = 1
@@ -53,7 +54,7 @@ func newRecords(w *world, l *logFiles, t target) *recordsScreen {
 
 // newRecordsOf opens the records of a batch that is in memory.
 func newRecordsOf(w *world, d *batchData, record int) *recordsScreen {
-	s := newRecords(w, d.log, target{atPosition, d.frame.pos})
+	s := newRecords(w, d.log, logseek.Position.At(d.frame.Pos))
 	s.begin = record
 	s.show(d)
 	return s
@@ -63,10 +64,10 @@ func (s *recordsScreen) crumb() string { return "records" }
 
 func (s *recordsScreen) command() string {
 	words := []string{"kafsck", "dump", "--records", "--full"}
-	path := s.log.file().Path
+	path := s.log.File().Path
 	if s.data != nil {
 		path = s.data.file
-		words = append(words, "--positions", itoa(s.data.frame.pos)+".."+itoa(s.data.frame.end()-1))
+		words = append(words, "--positions", itoa(s.data.frame.Pos)+".."+itoa(s.data.frame.End()-1))
 		if e := whereOf(s.filter()); e != "" {
 			words = append(words, "--where", e)
 		} else if r := s.row(); r >= 0 {
@@ -92,7 +93,7 @@ func (s *recordsScreen) start() work {
 	}
 	t := s.want
 	if s.data != nil {
-		t = target{atPosition, s.data.frame.pos}
+		t = logseek.Position.At(s.data.frame.Pos)
 	}
 	s.reading = true
 	return readBatch(s.log, t, nil)
@@ -147,10 +148,10 @@ func (s *recordsScreen) handle(in intent, ctl *control) work {
 	case "bytes":
 		t := s.want
 		if s.data != nil {
-			t = target{atPosition, s.data.frame.pos}
+			t = logseek.Position.At(s.data.frame.Pos)
 			if r := s.row(); r >= 0 {
-				if rec, ok := s.data.record(r); ok && s.data.frame.kind == segment.Batch && s.log.holding(rec.Offset) == s.log.at && s.data.frame.odd == oddNone {
-					t = target{atOffset, rec.Offset}
+				if rec, ok := s.data.record(r); ok && s.data.frame.Kind == segment.Batch && s.log.SegmentOf(rec.Offset) == s.log.At && s.data.frame.Order == logseek.InOrder {
+					t = logseek.Offset.At(rec.Offset)
 				}
 			}
 		}
@@ -182,7 +183,7 @@ func (s *recordsScreen) handle(in intent, ctl *control) work {
 }
 
 func (s *recordsScreen) commands() []command {
-	return logCommands(s.log, func(l *logFiles, t target, ctl *control) work {
+	return logCommands(s.log, func(l *logFiles, t logseek.Target, ctl *control) work {
 		ctl.restart()
 		s.reading = true
 		return readBatch(l, t, nil)
@@ -199,13 +200,13 @@ func (s *recordsScreen) view(w, h int, st *styles) string {
 	d := s.data
 	f := &d.frame
 	first, last := d.offsets()
-	head := "batch " + span(first, last+1) + "  epoch " + itoa(f.epoch())
+	head := "batch " + span(first, last+1) + "  epoch " + itoa(f.Epoch())
 	if d.old != nil {
-		head = offsetsText(first, last+1) + "  message format " + itoa(int32(f.legacy.Magic))
+		head = offsetsText(first, last+1) + "  message format " + itoa(int32(f.Legacy.Magic))
 	}
-	head += "  " + d.recordsText() + "  at " + itoa(f.pos) + " of "
-	lines := append([]string{st.strong.Render(cutPath(head, escape(d.log.file().Path), w))}, unreadLine(s.unread, w, st)...)
-	if f.badCRC {
+	head += "  " + d.recordsText() + "  at " + itoa(f.Pos) + " of "
+	lines := append([]string{st.strong.Render(cutPath(head, escape(d.log.File().Path), w))}, unreadLine(s.unread, w, st)...)
+	if f.BadCRC() {
 		lines = append(lines, st.level(levelDamage).Render(cut("D the CRC does not verify: what the records say cannot be believed", w)))
 	}
 	if d.problem != "" {
@@ -344,12 +345,12 @@ func (r *recordRows) Cell(row, col int) string {
 	case 1:
 		return timestamp(rec.Timestamp)
 	case 2:
-		if r.d.frame.head.Attributes.Control() {
+		if r.d.frame.Batch.Attributes.Control() {
 			return "control"
 		}
 		return preview(rec.Key)
 	case 3:
-		if r.d.frame.head.Attributes.Control() {
+		if r.d.frame.Batch.Attributes.Control() {
 			return controlLine(&rec)
 		}
 		if text := r.d.decodedLine(&rec); text != "" {
@@ -393,7 +394,7 @@ func (r *recordRows) JSON(row int) any {
 	if !ok {
 		return nil
 	}
-	h := r.d.frame.head
+	h := r.d.frame.Batch.Header
 	if r.d.old != nil { // it has none
 		h = batch.Header{PartitionLeaderEpoch: -1, ProducerID: -1, ProducerEpoch: -1}
 	}
@@ -406,13 +407,13 @@ func (r *recordRows) JSON(row int) any {
 		"timestamp": timeOf(rec.Timestamp).UTC(), "timestampMs": rec.Timestamp, "timestampType": r.d.timestampType(row).String(),
 		"key": orNull(rec.Key), "value": orNull(rec.Value), "headers": headers,
 		"producerId": h.ProducerID, "producerEpoch": h.ProducerEpoch, "sequence": rec.Sequence,
-		"transactional": h.Attributes.Transactional(), "control": h.Attributes.Control(), "batchPosition": r.d.frame.pos,
+		"transactional": h.Attributes.Transactional(), "control": h.Attributes.Control(), "batchPosition": r.d.frame.Pos,
 	}
 	if r.d.secret(&rec) {
 		sizeAndHash(out, rec.Value)
 	}
 	if r.d.old != nil {
-		out["magic"] = r.d.frame.legacy.Magic
+		out["magic"] = r.d.frame.Legacy.Magic
 		if old, ok := r.d.oldRecord(row); ok {
 			out["magic"] = old.Magic
 		}

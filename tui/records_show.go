@@ -52,7 +52,7 @@ func (d *batchData) tell(i, w int) []detailLine {
 		t.add(lineBad, "This record is malformed.")
 		return t.lines
 	}
-	h := &d.frame.head
+	h := &d.frame.Batch.Header
 	when := "no timestamp"
 	if r.Timestamp != -1 {
 		when = fmt.Sprintf("%s %s", d.timestampType(i), timestamp(r.Timestamp))

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/fixture"
+	"kafsck/internal/logseek"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -34,7 +35,7 @@ func TestHostileBytes(t *testing.T) {
 		l := logInTree(t, fsys)
 		for _, size := range [][2]int{{40, 10}, {80, 24}, {120, 40}} {
 			s := bareSim(t, size[0], size[1])
-			s.open(newBatches(s.app.world, l, target{}))
+			s.open(newBatches(s.app.world, l, logseek.Target{}))
 			checkFrame(t, s)
 			s.keys("enter", "tab")
 			for range 60 {
@@ -106,7 +107,7 @@ func TestFieldsTile(t *testing.T) {
 				if f.Kind != segment.Batch || f.Damage != nil {
 					continue
 				}
-				d := &batchData{frame: frameOf(&f), raw: f.Raw, start: f.Raw[:batch.HeaderSize], selected: -1}
+				d := &batchData{frame: logseek.FrameOf(&f), raw: f.Raw, start: f.Raw[:batch.HeaderSize], selected: -1}
 				d.decode(t.Context(), &f)
 				at := int64(0)
 				for _, x := range batchFields(d) {
@@ -166,7 +167,7 @@ func TestSelectionGoesBothWays(t *testing.T) {
 		}}.Encode()
 		l := logInTree(t, fsys)
 		s := bareSim(t, 120, 40)
-		s.open(newBatch(s.app.world, l, target{}, nil))
+		s.open(newBatch(s.app.world, l, logseek.Target{}, nil))
 		x := s.app.top().screen.(*batchScreen)
 		for i := range 3 {
 			x.expand(i, false)

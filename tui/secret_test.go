@@ -11,6 +11,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/fixture"
+	"kafsck/internal/logseek"
 	"kafsck/kraft"
 	"kafsck/segment"
 )
@@ -30,7 +31,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 			if f.Kind != segment.Batch || f.Damage != nil || f.Batch.Attributes.Control() {
 				continue
 			}
-			d := &batchData{frame: frameOf(&f), raw: f.Raw, start: f.Raw[:batch.HeaderSize], selected: -1, log: &logFiles{metadata: true}}
+			d := &batchData{frame: logseek.FrameOf(&f), raw: f.Raw, start: f.Raw[:batch.HeaderSize], selected: -1, log: &logFiles{metadata: true}}
 			d.decode(t.Context(), &f)
 			for i := range d.records {
 				r, _ := d.record(i)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/logseek"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -222,12 +223,12 @@ func (s *segmentsScreen) deliver(v any, ctl *control) work {
 		return w
 	}
 	switch v := v.(type) {
-	case []numberedFacts:
+	case []segmentFacts:
 		for _, f := range v {
-			s.rows.facts[f.row] = f.segmentFacts
-			if f.level == levelUnread {
+			s.rows.facts[f.row] = f
+			if f.problem != "" {
 				if s.unread++; s.unread == 1 {
-					s.unreadSays = f.says
+					s.unreadSays = f.problem
 				}
 			}
 		}
@@ -239,7 +240,7 @@ func (s *segmentsScreen) deliver(v any, ctl *control) work {
 		for i := range s.rows.list {
 			if x := s.rows.list[i].seg; x != nil && x.Log == v.file {
 				f := &s.rows.facts[i]
-				f.batches, f.first, f.last, f.known = v.batches, v.first, v.last, true
+				f.Batches, f.FirstMs, f.LastMs, f.known = v.batches, v.first, v.last, true
 			}
 		}
 	}
@@ -263,7 +264,7 @@ func (s *segmentsScreen) handle(in intent, ctl *control) work {
 		return nil
 	case "count":
 		if l := s.logAt(r); l != nil && s.table == s.segments {
-			return countWork(l, make(chan struct{}))
+			return countWork(l)
 		}
 		ctl.say("there is no .log to count here")
 		return nil
@@ -275,7 +276,7 @@ func (s *segmentsScreen) handle(in intent, ctl *control) work {
 			x := &s.rows.list[r]
 			if x.seg != nil && x.seg.Log != nil {
 				if l := s.logAt(r); l != nil {
-					ctl.push(newBatches(s.w, l, target{}))
+					ctl.push(newBatches(s.w, l, logseek.Target{}))
 				}
 				return nil
 			}
@@ -304,9 +305,9 @@ func (s *segmentsScreen) logAt(row int) *logFiles {
 func logOfFile(p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File) *logFiles {
 	if p != nil && c != nil {
 		if l := logOf(p, c); l != nil {
-			for i, x := range l.segs {
+			for i, x := range l.Segments {
 				if x.Log == f {
-					l.at = i
+					l.At = i
 					return l
 				}
 			}
@@ -363,9 +364,9 @@ func (s *segmentsScreen) commands() []command {
 	if l == nil {
 		return nil
 	}
-	return logCommands(l, func(l *logFiles, t target, ctl *control) work {
-		if t.kind == atOffset {
-			l = l.to(l.holding(t.n))
+	return logCommands(l, func(l *logFiles, t logseek.Target, ctl *control) work {
+		if t.Kind == logseek.Offset {
+			l = l.to(l.SegmentOf(t.N))
 		}
 		ctl.push(newBatches(s.w, l, t))
 		return nil

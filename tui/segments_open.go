@@ -5,6 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/logseek"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -15,7 +16,7 @@ func openOffset(w *world, p *incident.Partition, c *incident.Copy, offset int64)
 	if l == nil {
 		return openSegments(w, p, c)
 	}
-	return newBatch(w, l.to(l.holding(offset)), target{atOffset, offset}, nil)
+	return newBatch(w, l.to(l.SegmentOf(offset)), logseek.Offset.At(offset), nil)
 }
 
 // openFinding opens what a finding is about: the byte it points at, else its text.
@@ -48,11 +49,11 @@ func openFinding(w *world, part int, f *finding.Finding) screen {
 	case l == nil:
 		return findingPage(w, f)
 	case f.At.Position >= 0:
-		return newBatch(w, l, target{atPosition, f.At.Position}, f)
-	case f.At.From >= 0 && l.holding(f.At.From) == l.at:
-		return newBatch(w, l, target{atOffset, f.At.From}, f)
+		return newBatch(w, l, logseek.Position.At(f.At.Position), f)
+	case f.At.From >= 0 && l.SegmentOf(f.At.From) == l.At:
+		return newBatch(w, l, logseek.Offset.At(f.At.From), f)
 	}
-	return newBatches(w, l, target{})
+	return newBatches(w, l, logseek.Target{})
 }
 
 // findingPage is a finding as text.

@@ -39,8 +39,13 @@ type segmentRows struct {
 	facts []segmentFacts
 }
 
-func (r *segmentRows) Len() int               { return len(r.list) }
-func (r *segmentRows) Severity(row int) level { return max(r.list[row].level, r.facts[row].level) }
+func (r *segmentRows) Len() int { return len(r.list) }
+func (r *segmentRows) Severity(row int) level {
+	if r.facts[row].problem != "" {
+		return levelUnread
+	}
+	return r.list[row].level
+}
 
 func (r *segmentRows) Snapshot() rows {
 	return &segmentRows{r.w, r.list, append([]segmentFacts(nil), r.facts...)}
@@ -78,8 +83,8 @@ func (r *segmentRows) Cell(row, col int) string {
 		}
 		return m.ModTime.UTC().Format("2006-01-02 15:04:05")
 	case 4:
-		if f.says != "" {
-			return f.says
+		if f.problem != "" {
+			return f.problem
 		}
 		return x.says
 	}
@@ -94,18 +99,18 @@ func (r *segmentRows) Cell(row, col int) string {
 	}
 	switch col {
 	case 3:
-		if f.batches >= 0 && f.known {
-			return comma(f.batches)
+		if f.Batches >= 0 && f.known {
+			return comma(f.Batches)
 		}
 		return ""
 	case 5:
-		return knownTime(f, f.first)
+		return knownTime(f, f.FirstMs)
 	case 6:
-		return knownTime(f, f.last)
+		return knownTime(f, f.LastMs)
 	case 7:
-		return entriesText(x.seg.Index, f, f.offsets)
+		return entriesText(x.seg.Index, f, f.IndexEntries)
 	case 8:
-		return entriesText(x.seg.TimeIndex, f, f.times)
+		return entriesText(x.seg.TimeIndex, f, f.TimeEntries)
 	case 9:
 		return number(x.seg.TxnIndex, 0, segment.TxnEntrySize)
 	}
@@ -142,23 +147,23 @@ func (r *segmentRows) Value(row, col int) any {
 	case 2:
 		return m.Size
 	case 3:
-		if !f.known || f.batches < 0 {
+		if !f.known || f.Batches < 0 {
 			return nil
 		}
-		return f.batches
+		return f.Batches
 	case 5, 6:
-		ms := f.first
+		ms := f.FirstMs
 		if col == 6 {
-			ms = f.last
+			ms = f.LastMs
 		}
 		if !f.known || ms < 0 {
 			return nil
 		}
 		return timeOf(ms)
 	case 7:
-		return orNil(f.offsets)
+		return orNil(f.IndexEntries)
 	case 8:
-		return orNil(f.times)
+		return orNil(f.TimeEntries)
 	case 9, 10:
 		if x.seg == nil {
 			return nil
@@ -190,8 +195,8 @@ func (r *segmentRows) JSON(row int) any {
 	if x.seg != nil {
 		out["baseOffset"], out["state"] = x.seg.BaseOffset, x.state
 		if f.known {
-			out["firstTimestampMs"], out["lastTimestampMs"] = orNil(f.first), orNil(f.last)
-			out["batches"] = orNil(f.batches)
+			out["firstTimestampMs"], out["lastTimestampMs"] = orNil(f.FirstMs), orNil(f.LastMs)
+			out["batches"] = orNil(f.Batches)
 		}
 	}
 	return out

@@ -29,8 +29,8 @@ file 00000000000000000000.index hex=0000000400000049`)
 			if !ok || x.data == nil {
 				t.Fatalf("%s: no bytes are shown\n%s", f.Code, s.view())
 			}
-			if d := x.data; f.At.Position < d.frame.pos || f.At.Position >= d.frame.end() {
-				t.Errorf("%s is at %d; shown is %d–%d", f.Code, f.At.Position, d.frame.pos, d.frame.end())
+			if d := x.data; f.At.Position < d.frame.Pos || f.At.Position >= d.frame.End() {
+				t.Errorf("%s is at %d; shown is %d–%d", f.Code, f.At.Position, d.frame.Pos, d.frame.End())
 			}
 			s.keys("x").sees("--positions").keys("esc")
 		case strings.HasSuffix(f.At.File, "leader-epoch-checkpoint"):

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"time"
 
 	"kafsck/incident"
 	"kafsck/replica"
@@ -157,7 +156,7 @@ func (s *txnsScreen) show(ctl *control) work {
 	return stream(func(ctx context.Context, emit func(any) bool) any {
 		add := progress(ctx, "transactions", log.LogEndOffset-log.LogStartOffset, false)
 		var list []txn
-		n, at, last := 0, log.LogStartOffset, time.Now()
+		n, at, due := 0, log.LogStartOffset, throttle()
 		for t, err := range log.Transactions(ctx) {
 			if err != nil {
 				return err
@@ -170,15 +169,9 @@ func (s *txnsScreen) show(ctl *control) work {
 			}
 			n++
 			list = append(list, txnOf(&t))
-			if time.Since(last) > chunkEvery {
-				if t.Marker > at {
-					add(t.Marker - at)
-					at = t.Marker
-				}
-				if !emit(txnChunk{gen: gen, list: list}) {
-					return nil
-				}
-				list, last = nil, time.Now()
+			if due() && emit(txnChunk{gen: gen, list: list}) {
+				add(max(t.Marker-at, 0))
+				list, at = nil, max(at, t.Marker)
 			}
 		}
 		return txnChunk{gen, list, true, false}

@@ -7,6 +7,8 @@ import (
 	"runtime/debug"
 	"sync/atomic"
 	"time"
+
+	"kafsck/segment"
 )
 
 // work is something that takes time: reading, judging, sorting a long list. A screen
@@ -158,4 +160,36 @@ func runWork(ctx context.Context, w work) (v any) {
 		}
 	}()
 	return w(ctx)
+}
+
+// throttle returns a function that reports whether it is time to emit a partial result.
+func throttle() (due func() bool) {
+	last := time.Now()
+	return func() bool {
+		if time.Since(last) < 50*time.Millisecond {
+			return false
+		}
+		last = time.Now()
+		return true
+	}
+}
+
+// result returns err if it is set, else v.
+func result(v any, err error) any {
+	if err != nil {
+		return err
+	}
+	return v
+}
+
+// causeFirst rewords a failed read so that its cause survives when the line is cut.
+func causeFirst(err error) error {
+	switch re, ok := err.(*segment.ReadError); { // not errors.As: a wrapper has more to say
+	case !ok || re.Path == "":
+		return err
+	case re.Op == "read":
+		return fmt.Errorf("%w at byte %d of %s", segment.PlainCause(re.Err), re.Pos, re.Path)
+	default:
+		return fmt.Errorf("%s: %w", re.Path, segment.PlainCause(re.Err))
+	}
 }
