@@ -2,7 +2,6 @@ package tui
 
 import (
 	"context"
-	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -18,9 +17,8 @@ type app struct {
 	styles *styles
 	w, h   int
 
-	stack  []*entry // open screens; those above at were left by "back"
-	at     int
-	nextID int
+	stack []*entry // open screens; those above at were left by "back"
+	at    int
 
 	jobs    []*job
 	ticking bool
@@ -45,22 +43,14 @@ type notice struct {
 	text  string // raw
 }
 
-// answer is the result of a work, addressed to the screen that asked.
-type answer struct {
-	to    *entry
-	gen   int
-	job   *job
-	value any
-}
-
 // tick redraws progress while something runs.
 type tick struct{}
 
 const tickEvery = 150 * time.Millisecond
 
 func newApp(ctx context.Context, opt *Options, st *styles) *app {
-	a := &app{ctx: ctx, opt: opt, styles: st, world: newWorld(opt), now: time.Now}
-	return a
+	return &app{ctx: ctx, opt: opt, styles: st, world: newWorld(opt.Open, opt.Command, opt.Kafka), now: time.Now}
+
 }
 
 // Init opens the first screen. Nothing is read before the first frame: works begin
@@ -135,27 +125,13 @@ func (a *app) push(s screen) {
 	if len(a.stack) > 0 {
 		a.closeFrom(a.at + 1)
 	}
-	a.nextID++
 	ctx, cancel := context.WithCancel(a.ctx)
-	e := &entry{id: a.nextID, screen: s, ctx: ctx, cancel: cancel}
+	e := &entry{app: a, screen: s, ctx: ctx, cancel: cancel}
 	a.stack = append(a.stack, e)
 	a.at = len(a.stack) - 1
 	a.notice, a.over = notice{}, nil
 	a.launch(e, s.start())
-	if r, ok := s.(refresher); ok {
-		a.launch(e, r.refresh(&control{a, e}))
-	}
-}
-
-// replace opens s in the place of the top screen.
-func (a *app) replace(s screen) {
-	if a.at == 0 {
-		a.push(s)
-		return
-	}
-	a.closeFrom(a.at)
-	a.at--
-	a.push(s)
+	a.refresh(e)
 }
 
 // closeFrom closes the screens from i upwards.
@@ -182,131 +158,10 @@ func (a *app) move(by int) {
 	}
 }
 
-// changed lets the screen on top look at the world again, unless it is who changed it.
-func (a *app) changed(by *entry) {
-	if len(a.stack) > 0 && a.top() != by {
-		a.refresh(a.top())
-	}
-}
-
 func (a *app) refresh(e *entry) {
 	if r, ok := e.screen.(refresher); ok {
-		a.launch(e, r.refresh(&control{a, e}))
+		a.launch(e, r.refresh(e))
 	}
-}
-
-// restart gives up the works of e; their answers are stale from now on.
-func (a *app) restart(e *entry) {
-	e.gen++
-	e.failed = ""
-	a.drop(e)
-	if r, ok := e.screen.(restarter); ok {
-		a.launch(e, r.restarted())
-	}
-}
-
-// drop stops the jobs of e.
-func (a *app) drop(e *entry) {
-	rest := a.jobs[:0]
-	for _, j := range a.jobs {
-		if j.owner == e {
-			j.stop()
-		} else {
-			rest = append(rest, j)
-		}
-	}
-	clear(a.jobs[len(rest):])
-	a.jobs = rest
-}
-
-// launch runs w for e.
-func (a *app) launch(e *entry, w work) {
-	if w == nil {
-		return
-	}
-	ctx, cancel := context.WithCancel(e.ctx)
-	j := &job{begun: a.now(), stop: cancel, owner: e, gen: e.gen, running: &a.running}
-	a.jobs = append(a.jobs, j)
-	a.goOn(context.WithValue(ctx, jobKey{}, j), j, w)
-}
-
-// goOn runs w, or the next step of it, under a job that runs.
-func (a *app) goOn(ctx context.Context, j *job, w work) {
-	j.ctx = ctx
-	e, gen := j.owner, j.gen
-	a.pending = append(a.pending, func() tea.Msg {
-		a.running.Add(1)
-		defer a.running.Add(-1)
-		return answer{e, gen, j, runWork(ctx, w)}
-	})
-}
-
-// answered delivers a result, unless nobody waits for it any more.
-func (a *app) answered(m answer) {
-	if c, ok := m.value.(crash); ok {
-		a.crash(c)
-		return
-	}
-	if m.gen != m.to.gen || m.to.ctx.Err() != nil {
-		m.job.stop()
-		return
-	}
-	value := m.value
-	next, goesOn := value.(more)
-	switch _, failed := value.(error); {
-	case goesOn && !m.job.stopped:
-		value = next.value
-		a.goOn(m.job.ctx, m.job, next.next)
-	case m.job.stopped && (goesOn || failed || value == nil): // else it was faster than the key
-		a.finish(m.job)
-		value = errStopped
-	default:
-		a.finish(m.job)
-	}
-	if c, ok := value.(crash); ok {
-		a.crash(c)
-		return
-	}
-	if value == nil {
-		return
-	}
-	if err, ok := value.(error); ok {
-		err = causeFirst(err)
-		value, m.to.failed = err, err.Error()
-	}
-	a.launch(m.to, m.to.screen.deliver(value, &control{a, m.to}))
-}
-
-// side runs w for the root: its result is a notice for the status line.
-func (a *app) side(e *entry, w work) {
-	ctx := e.ctx
-	a.pending = append(a.pending, func() tea.Msg {
-		a.running.Add(1)
-		defer a.running.Add(-1)
-		return runWork(ctx, w)
-	})
-}
-
-// finish takes a job off the list.
-func (a *app) finish(j *job) {
-	j.stop()
-	rest := a.jobs[:0]
-	for _, o := range a.jobs {
-		if o != j {
-			rest = append(rest, o)
-		}
-	}
-	clear(a.jobs[len(rest):])
-	a.jobs = rest
-}
-
-// stopJobs stops everything that runs; false if nothing does.
-func (a *app) stopJobs() bool {
-	for _, j := range a.jobs {
-		j.stopped = true
-		j.stop()
-	}
-	return len(a.jobs) > 0
 }
 
 func (a *app) say(l level, text string) { a.notice = notice{l, text} }
@@ -314,9 +169,8 @@ func (a *app) say(l level, text string) { a.notice = notice{l, text} }
 // act does what the root keeps for itself, or hands the intent to the screen.
 func (a *app) act(b binding) {
 	e := a.top()
-	ctl := &control{a, e}
-	if !b.root {
-		a.launch(e, e.screen.handle(b.in, ctl))
+	if b.route != nil {
+		e.open(b.route)
 		return
 	}
 	switch b.in {
@@ -339,10 +193,12 @@ func (a *app) act(b binding) {
 	case openSave:
 		a.openSave(e)
 	case again:
-		a.restart(e)
+		e.restart()
 		a.launch(e, e.screen.start())
-	case openCase, openFinds:
-		a.openNamed(b.in, ctl)
+	case openCase:
+		a.toCase()
+	case openFinds:
+		e.open(screenRoute{screen: toFindings, partition: -1})
 	case stopWork:
 		if !a.stopJobs() {
 			a.leave()
@@ -354,6 +210,6 @@ func (a *app) act(b binding) {
 	case quit:
 		a.leave()
 	default:
-		panic(fmt.Sprintf("the root does not know the intent %q", b.in))
+		e.run(e.screen.handle(b.in, e))
 	}
 }

@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"errors"
 	"strings"
 
 	tea "github.com/charmbracelet/bubbletea"
@@ -36,7 +35,7 @@ func (a *app) key(m tea.KeyMsg) {
 		return
 	}
 	if a.over != nil {
-		if a.over.key(key, a.bodyHeight()) {
+		if a.over.key(key) {
 			return
 		}
 		if b, ok := lookUp(key, nil); ok && (b.in == quit || b.in == stopWork || b.in == openCopy) {
@@ -83,7 +82,7 @@ func (a *app) clearFilter(e *entry) bool {
 	if !ok || f.filter() == "" {
 		return false
 	}
-	w, err := f.setFilter("", &control{a, e})
+	w, err := f.setFilter("", e)
 	if err != nil {
 		return false
 	}
@@ -94,11 +93,7 @@ func (a *app) clearFilter(e *entry) bool {
 
 // openFilter begins to type a filter.
 func (a *app) openFilter(e *entry) {
-	f, ok := e.screen.(filterable)
-	if !ok {
-		a.say(levelOK, "this view has nothing to filter")
-		return
-	}
+	f := e.screen.(filterable) // key has checked that
 	a.line = newLine(lineFilter, "/", f.filter())
 	a.line.before, a.line.at = f.filter(), e
 }
@@ -131,7 +126,7 @@ func (a *app) edit(key string, runes []rune) {
 }
 
 func (a *app) applyFilter(l *line, text string) {
-	w, err := l.at.screen.(filterable).setFilter(text, &control{a, l.at})
+	w, err := l.at.screen.(filterable).setFilter(text, l.at)
 	if err != nil {
 		l.problem = err.Error()
 		return
@@ -155,27 +150,6 @@ func (a *app) enter(l *line) {
 		}
 	case lineAsk:
 		a.line = nil
-		w := l.then(l.value())
-		a.launch(l.at, w)
+		l.then(l.value())
 	}
 }
-
-// openNamed opens one of the screens that have a key everywhere.
-func (a *app) openNamed(in intent, ctl *control) {
-	name := map[intent]string{openCase: "case", openFinds: "findings"}[in]
-	for _, d := range screenCommands() {
-		if d.name != name {
-			continue
-		}
-		s, err := d.open(ctl, "")
-		switch {
-		case err != nil:
-			a.say(levelWarning, err.Error())
-		case s != nil:
-			a.push(s)
-		}
-		return
-	}
-}
-
-var errNothingToCopy = errors.New("there is nothing of that kind to copy here")

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"runtime/debug"
 	"strings"
 )
@@ -190,11 +191,7 @@ func (a *app) hints(e *entry, w int) string {
 		first = o.opens()
 	}
 	for _, b := range e.screen.bindings() {
-		text := b.hint
-		if text == "" {
-			text = short(b.help)
-		}
-		first = append(first, keyHint{keyName(b.keys[0]), escape(text)})
+		first = append(first, keyHint{keyName(b.keys[0]), escape(cmp.Or(b.hint, short(b.help)))})
 	}
 	for _, in := range []intent{openHelp, openFilter, openCommand, goBack, quit, openFinds, showCommand} {
 		if in == goBack && a.at == 0 {
@@ -202,11 +199,7 @@ func (a *app) hints(e *entry, w int) string {
 		}
 		for _, b := range globalKeys {
 			if b.in == in && idle(e.screen, in) == "" {
-				text := b.hint
-				if text == "" {
-					text = string(in)
-				}
-				rest = append(rest, keyHint{keyName(b.keys[0]), text})
+				rest = append(rest, keyHint{keyName(b.keys[0]), cmp.Or(b.hint, string(in))})
 			}
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"math/bits"
 	"slices"
 	"strconv"
-	"strings"
 
 	"kafsck/epoch"
 )
@@ -107,25 +106,6 @@ const (
 	barEnd     = '┤'
 	barCrowd   = '╫' // several epochs begin within one column
 )
-
-// inked is one cell of a bar.
-type inked struct {
-	r rune
-	k look
-}
-
-// ink turns cells into text, equal looks together.
-func ink(cells []inked) string {
-	var b, run strings.Builder
-	for i := range cells {
-		run.WriteRune(cells[i].r)
-		if i+1 == len(cells) || cells[i+1].k != cells[i].k {
-			b.WriteString(cells[i].k.Render(run.String()))
-			run.Reset()
-		}
-	}
-	return b.String()
-}
 
 // bar draws a lane in room+1 cells. cursor is a column to light up, -1 none.
 func (s scale) bar(l *lane, cursor int, st *styles) string {

@@ -1,6 +1,8 @@
 package tui
 
 import (
+	"slices"
+
 	"kafsck/finding"
 	"kafsck/internal/logseek"
 	"kafsck/segment"
@@ -9,11 +11,8 @@ import (
 // batchScreen is one batch, or bytes that are none: its fields at the left, its bytes at
 // the right. What is selected on one side is lit on the other.
 type batchScreen struct {
-	w       *world
-	log     *logFiles
-	first   logseek.Target
+	batchCursor
 	finding *finding.Finding // what it was opened for, or nil
-	data    *batchData
 
 	fixed  []field      // of the frame
 	opened []openRecord // records whose fields are shown, ascending
@@ -21,13 +20,10 @@ type batchScreen struct {
 	top    int
 	height int
 
-	hex     hexPane
-	in      space // of the bytes at the right
-	inHex   bool  // the keys go to the bytes
-	single  bool  // one side at a time: the window is narrow
-	reading bool
-	unread  error // why there is nothing to show
-	asked   int64 // byte of the file that was asked for, -1 none
+	hex   hexPane
+	in    space // of the bytes at the right
+	inHex bool  // the keys go to the bytes
+	asked int64 // byte of the file that was asked for, -1 none
 }
 
 // openRecord is a record whose fields are shown.
@@ -38,7 +34,7 @@ type openRecord struct {
 }
 
 func newBatch(w *world, l *logFiles, t logseek.Target, f *finding.Finding) *batchScreen {
-	s := &batchScreen{w: w, log: l, first: t, finding: f, asked: -1}
+	s := &batchScreen{batchCursor: batchCursor{w: w, log: l, target: t}, finding: f, asked: -1}
 	if t.Kind == logseek.Position && f != nil {
 		s.asked = t.N
 	}
@@ -61,16 +57,10 @@ func (s *batchScreen) crumb() string {
 }
 
 func (s *batchScreen) command() string {
-	path := s.w.typed(s.log.File().Path)
-	if s.data == nil {
-		return shellWords("kafsck", "dump", "--records", path)
+	if s.data != nil && s.data.frame.Kind != segment.Batch {
+		return s.dumpCommand(nil)
 	}
-	f := &s.data.frame
-	words := []string{"kafsck", "dump"}
-	if f.Kind == segment.Batch {
-		words = append(words, "--records")
-	}
-	return shellWords(append(words, "--positions", itoa(f.Pos)+".."+itoa(f.End()-1), s.w.typed(s.data.file))...)
+	return s.dumpCommand([]string{"--records"})
 }
 
 func (s *batchScreen) bindings() []binding {
@@ -83,50 +73,25 @@ func (s *batchScreen) bindings() []binding {
 	}
 }
 
-func (s *batchScreen) start() work {
-	t := s.first
-	if s.data != nil {
-		t = logseek.Position.At(s.data.frame.Pos)
-	}
-	s.reading = true
-	return readBatch(s.log, t, nil)
-}
+func (s *batchScreen) start() work { return s.read(s.log, s.target, nil) }
 
-func (s *batchScreen) deliver(v any, ctl *control) work {
-	switch v := v.(type) {
-	case *batchData:
-		s.reading, s.unread = false, nil
-		s.show(v)
-		if v.note != "" {
-			ctl.warn("%s", v.note)
-		}
+func (s *batchScreen) deliver(v any, ctl control) work {
+	switch fault, _ := v.(*reached); {
+	case s.accept(v, ctl):
+		s.show(s.data)
 		return s.hex.load()
-	case hexLoaded:
-		v.src.take(v)
-		return s.hex.load()
-	case noFurther:
-		s.reading = false
-		ctl.say("%s", string(v))
-	case *reached:
-		s.reading = false
-		if v.note != "" {
-			ctl.say("%s", v.note)
-			return nil
-		}
-		s.reading = true
-		return readBatch(v.log, logseek.Position.At(v.Frames[v.Selected].Pos), v.Bounds)
-	case error:
-		s.reading, s.unread = false, v
-		if f, ok := s.hex.src.(*fileBytes); ok {
-			f.loading = false
-		}
+	case fault == nil:
+		s.hex.failed()
+	case fault.note != "":
+		ctl.say("%s", fault.note)
+	default:
+		return s.read(fault.log, logseek.Position.At(fault.Frames[fault.Selected].Pos), fault.Bounds)
 	}
 	return nil
 }
 
 // show takes a frame in.
 func (s *batchScreen) show(d *batchData) {
-	s.data, s.log = d, d.log
 	s.opened, s.cursor, s.top = nil, 0, 0
 	switch f := &d.frame; {
 	case f.IsMessage():
@@ -155,12 +120,7 @@ func (s *batchScreen) show(d *batchData) {
 
 // firstFault is the line to begin with: what is wrong, else the first.
 func (s *batchScreen) firstFault() int {
-	for i := range s.fixed {
-		if s.fixed[i].level.fault() {
-			return i
-		}
-	}
-	return 0
+	return max(slices.IndexFunc(s.fixed, func(f field) bool { return f.level.fault() }), 0)
 }
 
 // showSpace shows the bytes of a space at the right.
@@ -173,26 +133,19 @@ func (s *batchScreen) showSpace(in space) {
 	d := s.data
 	switch {
 	case in == inRecords:
-		s.hex.src = memoryBytes{d.payload, 0}
+		s.hex.src = memoryBytes(d.payload, 0)
 	case d.raw != nil:
-		s.hex.src = memoryBytes{d.raw, d.frame.Pos}
+		s.hex.src = memoryBytes(d.raw, d.frame.Pos)
 	default:
-		s.hex.src = &fileBytes{file: d.log.File(), from: d.frame.Pos, n: d.frame.Len}
+		s.hex.src = &hexSource{file: d.log.File(), base: d.frame.Pos, size: d.frame.Len}
 	}
 }
 
-func (s *batchScreen) handle(in intent, ctl *control) work {
+func (s *batchScreen) handle(in intent, ctl control) work {
 	switch in {
 	case "next-batch", "previous-batch":
-		if s.data == nil || s.reading {
-			return nil
-		}
-		s.reading, s.asked = true, -1
-		by := 1
-		if in == "previous-batch" {
-			by = -1
-		}
-		return readBeside(s.log, s.data.frame, by)
+		s.asked = -1
+		return s.step(in == "next-batch", ctl)
 	case next, previous:
 		if s.data == nil || s.reading {
 			return nil
@@ -200,11 +153,7 @@ func (s *batchScreen) handle(in intent, ctl *control) work {
 		s.reading, s.asked = true, -1
 		return seekFault(s.log, s.data.frame.Pos, in == next)
 	case "batches":
-		t := s.first
-		if s.data != nil {
-			t = logseek.Position.At(s.data.frame.Pos)
-		}
-		ctl.push(newBatches(s.w, s.log, t))
+		ctl.push(newBatches(s.w, s.log, s.target))
 		return nil
 	case "records":
 		return s.openRecords(ctl)
@@ -230,15 +179,16 @@ func (s *batchScreen) handle(in intent, ctl *control) work {
 		}
 		return s.hex.load()
 	}
+	return s.handleTree(in, ctl)
+}
+
+// handleTree handles an intent while the tree of fields has the focus.
+func (s *batchScreen) handleTree(in intent, ctl control) work {
 	record, at := s.line(s.cursor)
-	if n, ok := step(in, max(s.height, 1)); ok {
-		s.selectLine(s.cursor + n)
+	if to := moveCursor(in, s.cursor, s.height, s.lines()); to != s.cursor {
+		s.selectLine(to)
 	}
 	switch in {
-	case top:
-		s.selectLine(0)
-	case bottom:
-		s.selectLine(s.lines() - 1)
 	case "expand":
 		if record >= 0 {
 			if s.openedAt(record) == nil {
@@ -284,7 +234,7 @@ func (s *batchScreen) handle(in intent, ctl *control) work {
 }
 
 // openRecords opens the records at the selected one.
-func (s *batchScreen) openRecords(ctl *control) work {
+func (s *batchScreen) openRecords(ctl control) work {
 	switch {
 	case s.data == nil:
 		return nil
@@ -293,12 +243,12 @@ func (s *batchScreen) openRecords(ctl *control) work {
 		return nil
 	}
 	record, _ := s.line(s.cursor)
-	ctl.push(newRecordsOf(s.w, s.data, max(record, 0)))
+	ctl.push(newRecordsOf(s.batchCursor, max(record, 0)))
 	return nil
 }
 
 func (s *batchScreen) commands() []command {
-	return logCommands(s.log, func(l *logFiles, t logseek.Target, ctl *control) work {
+	return logCommands(s.log, func(l *logFiles, t logseek.Target, ctl control) work {
 		ctl.restart()
 		s.reading, s.asked = true, -1
 		if t.Kind == logseek.Position {
@@ -306,4 +256,11 @@ func (s *batchScreen) commands() []command {
 		}
 		return readBatch(l, t, nil)
 	})
+}
+
+func (s *batchScreen) opens() []keyHint {
+	if s.inHex {
+		return []keyHint{{"enter", "fields"}}
+	}
+	return []keyHint{{"tab", "bytes"}}
 }

@@ -7,6 +7,7 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/visible"
 	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 
@@ -31,17 +32,22 @@ type field struct {
 	jump int64
 }
 
+type fieldList []field
+
+// add appends a field of the frame. The result is valid until the next call.
+func (l *fieldList) add(name string, from, to int64, value string) *field {
+	*l = append(*l, field{name: name, value: value, from: from, to: to, jump: -1})
+	return &(*l)[len(*l)-1]
+}
+
 // batchFields are the fields of the header of magic 2, in the order of the bytes (see
 // batch.Header). raw is the frame, or its first bytes where that is not in memory.
 //
 // Source: org.apache.kafka.common.record.DefaultRecordBatch.
 func batchFields(d *batchData) []field {
 	h := &d.frame.Batch.Header
-	var out []field
-	add := func(name string, from, to int64, value string) *field {
-		out = append(out, field{name: name, value: value, from: from, to: to, jump: -1})
-		return &out[len(out)-1]
-	}
+	var out fieldList
+	add := out.add
 	bit := func(name, value string) *field {
 		f := add(name, 21, 23, value)
 		f.depth = 1
@@ -123,19 +129,7 @@ func batchFields(d *batchData) []field {
 	return out
 }
 
-func yesNo(b bool) string {
-	if b {
-		return "1, yes"
-	}
-	return "0, no"
-}
-
-func none(n int64) string {
-	if n == -1 {
-		return "-1: none"
-	}
-	return itoa(n)
-}
+func yesNo(b bool) string { return words.If(b, "1, yes", "0, no") }
 
 func timestampAndMs(ms int64) string {
 	if ms == -1 {
@@ -192,11 +186,8 @@ func innerFields(raw []byte, at int64, old *oldRecords) []field {
 // messageFields are the fields of the message that fills raw, which is nil where it is not in
 // memory.
 func messageFields(raw []byte, h *batch.LegacyHeader) []field {
-	var out []field
-	add := func(name string, from, to int64, value string) *field {
-		out = append(out, field{name: name, value: value, from: from, to: to, jump: -1})
-		return &out[len(out)-1]
-	}
+	var out fieldList
+	add := out.add
 	add("offset", 0, 8, itoa(h.Offset))
 	add("messageSize", 8, 12, itoa(h.Size))
 	crc := add("crc", 12, 16, hex32(h.CRC)+" stored")
@@ -241,11 +232,8 @@ func messageFields(raw []byte, h *batch.LegacyHeader) []field {
 // otherFields tell of bytes that are no batch.
 func otherFields(d *batchData) []field {
 	f := &d.frame
-	out := []field{{name: f.Kind.String(), value: frameText(f), in: nowhere, level: frameLevel(f, true), jump: -1}}
-	add := func(name string, from, to int64, value string) *field {
-		out = append(out, field{name: name, value: value, from: from, to: to, jump: -1})
-		return &out[len(out)-1]
-	}
+	out := fieldList{{name: f.Kind.String(), value: frameText(f), in: nowhere, level: frameLevel(f, true), jump: -1}}
+	add := out.add
 	switch f.Kind {
 	case segment.Zeros:
 		add("zeros", 0, f.Len, countOf(f.Len, "zero byte", "zero bytes"))

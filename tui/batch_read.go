@@ -19,6 +19,7 @@ type batchData struct {
 	// read where they are looked at. start is its first bytes, at most 61.
 	raw, start []byte
 	file       string
+	fileSize   int64
 
 	old *oldRecords // of a message of magic 0 or 1; nil of a batch
 
@@ -58,36 +59,6 @@ func readBatch(l *logFiles, t logseek.Target, bounds []int64) work {
 	}
 }
 
-// readBeside is work that reads the frame behind (by = 1) or before one.
-func readBeside(l *logFiles, here logseek.Frame, by int) work {
-	return func(ctx context.Context) any {
-		pos := here.End()
-		if by < 0 {
-			pos = here.Pos - 1
-		}
-		f, err := logseek.Open(ctx, l.File())
-		if err != nil {
-			return err
-		}
-		size := f.Size
-		f.Close()
-		switch {
-		case pos < 0 && l.At > 0:
-			return readBatch(l.to(l.At-1), logseek.End.At(0), nil)(ctx)
-		case pos >= size && l.At+1 < len(l.Segments):
-			return readBatch(l.to(l.At+1), logseek.Position.At(0), nil)(ctx)
-		case pos < 0:
-			return noFurther("this is the first batch of the log")
-		case pos >= size:
-			return noFurther("this is the end of the log")
-		}
-		return readBatch(l, logseek.Position.At(pos), []int64{here.Pos * int64((by+1)/2)})(ctx)
-	}
-}
-
-// noFurther says that there is nothing in that direction.
-type noFurther string
-
 // readData reads the frame that stands at a boundary.
 func readData(ctx context.Context, l *logFiles, fr logseek.Frame) (*batchData, error) {
 	f, err := logseek.Open(ctx, l.File())
@@ -95,7 +66,7 @@ func readData(ctx context.Context, l *logFiles, fr logseek.Frame) (*batchData, e
 		return nil, err
 	}
 	defer f.Close()
-	d := &batchData{log: l, frame: fr, file: l.File().Path, selected: -1}
+	d := &batchData{log: l, frame: fr, fileSize: f.Size, file: l.File().Path, selected: -1}
 	if d.start, err = f.Bytes(fr.Pos, min(fr.Len, batch.HeaderSize)); err != nil || !fr.HasHeader() {
 		return d, err
 	}

@@ -1,6 +1,9 @@
 package tui
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // lines is the number of lines of the tree.
 func (s *batchScreen) lines() int {
@@ -79,14 +82,7 @@ func (s *batchScreen) recordLine(i int) field {
 		return f
 	}
 	f.name = "record " + itoa(r.Offset)
-	switch text := d.decodedLine(&r); {
-	case d.frame.Batch.Attributes.Control():
-		f.value = controlLine(&r)
-	case text != "":
-		f.value = text
-	default:
-		f.value = preview(r.Key) + " → " + d.previewValue(&r)
-	}
+	f.value = cmp.Or(d.decodedLine(&r), preview(r.Key)+" → "+d.previewValue(&r))
 	return f
 }
 
@@ -121,14 +117,7 @@ func (s *batchScreen) selectLine(i int) {
 	s.hex.light(f.from, f.to)
 }
 
-func (s *batchScreen) keepInSight() {
-	h := max(s.height, 1)
-	s.top = min(s.top, s.cursor)
-	if s.cursor >= s.top+h {
-		s.top = s.cursor - h + 1
-	}
-	s.top = max(min(s.top, s.lines()-h), 0)
-}
+func (s *batchScreen) keepInSight() { s.top = keepVisible(s.top, s.cursor, s.height, s.lines()) }
 
 // follow selects the field that holds the byte under the cursor.
 func (s *batchScreen) follow() {

@@ -12,11 +12,8 @@ import (
 const treeWidth = 34
 
 func (s *batchScreen) view(w, h int, st *styles) string {
-	if s.data == nil && s.unread != nil {
-		return unreadText(s.unread, w, st)
-	}
 	if s.data == nil {
-		return st.dim.Render("reading …")
+		return st.loading(s.unread, "reading", w)
 	}
 	d, full := s.data, h
 	head, path := escape(s.headline()), escape(s.log.File().Path)
@@ -25,20 +22,13 @@ func (s *batchScreen) view(w, h int, st *styles) string {
 	} else {
 		head = st.strong.Render(cutPath(head, path, w))
 	}
-	lines := append([]string{head}, unreadLine(s.unread, w, st)...)
+	lines := append([]string{head}, st.unread(s.unread, w)...)
 	if s.finding != nil && h >= 12 {
-		l := levelOf(s.finding.Severity)
-		text := wrap(escape(s.finding.Summary), max(w-2, 1))
-		for i, t := range text[:min(len(text), 2)] {
-			mark := "  "
-			if i == 0 {
-				mark = l.symbol() + " "
-			}
-			if i == 1 && len(text) > 2 {
-				t = cut(t, w-3) + " …"
-			}
-			lines = append(lines, st.level(l).Render(mark+t))
+		text := st.flagged(levelOf(s.finding.Severity), s.finding.Summary, w)
+		if len(text) > 2 {
+			text = []string{text[0], cut(text[1], w-2) + " …"}
 		}
+		lines = append(lines, text...)
 	}
 	below := s.told(w, h-len(lines), st)
 	h -= len(lines) + len(below)
@@ -50,14 +40,13 @@ func (s *batchScreen) view(w, h int, st *styles) string {
 			break
 		}
 	}
-	s.single = hexCells == 0
 	s.height = max(h-1, 0)
 	s.keepInSight()
 	treeHead, hexHead := "fields", "bytes of the file"
 	if s.in == inRecords {
 		hexHead = "decompressed records"
 	}
-	if s.single {
+	if hexCells == 0 {
 		if s.inHex {
 			lines = append(lines, s.paneHead(hexHead+" (tab: fields)", w, true, st))
 			lines = append(lines, s.hex.view(w, s.height, true, st)...)
@@ -68,7 +57,7 @@ func (s *batchScreen) view(w, h int, st *styles) string {
 		for len(lines) < full-len(below) {
 			lines = append(lines, "")
 		}
-		return strings.Join(append(lines, below...), "\n")
+		return stack(lines, below...)
 	}
 	treeCells := w - hexCells - 3
 	tree := append([]string{s.paneHead(treeHead, treeCells, !s.inHex, st)}, s.tree(treeCells, s.height, st)...)
@@ -84,7 +73,7 @@ func (s *batchScreen) view(w, h int, st *styles) string {
 		}
 		lines = append(lines, fit(l, treeCells)+bar+r)
 	}
-	return strings.Join(append(lines, below...), "\n")
+	return stack(lines, below...)
 }
 
 // told is the selected field with its whole value, which the tree may have cut.
@@ -109,7 +98,7 @@ func (s *batchScreen) told(w, h int, st *styles) []string {
 		lines = append(lines, "")
 	}
 	if room > 1 {
-		lines = append([]string{st.dim.Render(strings.Repeat("─", w))}, lines[:room-1]...)
+		lines = append([]string{st.rule(w)}, lines[:room-1]...)
 	}
 	return lines
 }
@@ -202,12 +191,12 @@ func (s *batchScreen) position() string {
 	}
 	lit := s.hex.lit
 	if s.inHex {
-		return "byte " + itoa(s.hex.src.base()+s.hex.cursor)
+		return "byte " + itoa(s.hex.src.base+s.hex.cursor)
 	}
 	if lit[1] <= lit[0] {
 		return ""
 	}
-	base := s.hex.src.base()
+	base := s.hex.src.base
 	what := "bytes "
 	if lit[1]-lit[0] == 1 {
 		what = "byte "
@@ -231,7 +220,7 @@ func (s *batchScreen) copyText(kind copyKind) (string, error) {
 	}
 	if s.inHex {
 		const most = 32 << 10
-		from, to := s.hex.lit[0], min(s.hex.lit[1], s.hex.src.size())
+		from, to := s.hex.lit[0], min(s.hex.lit[1], s.hex.src.size)
 		if to-from > most {
 			return "", fmt.Errorf("%s are too many to copy", countOf(to-from, "byte", "bytes"))
 		}

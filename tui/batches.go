@@ -1,9 +1,11 @@
 package tui
 
 import (
-	"context"
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+	"sort"
 	"strings"
 
 	"kafsck/internal/logseek"
@@ -42,6 +44,8 @@ type place struct {
 	pos     int64
 }
 
+func (a place) compare(b place) int { return cmp.Or(a.segment-b.segment, cmp.Compare(a.pos, b.pos)) }
+
 // framesKept bounds the frames in memory.
 const framesKept = 4096
 
@@ -49,9 +53,8 @@ const noSort = "only a window of a log is in memory, in the order of the log; / 
 
 func newBatches(w *world, l *logFiles, t logseek.Target) *batchesScreen {
 	s := &batchesScreen{w: w, log: l, first: t, marked: map[place]bool{}, counted: map[*logdir.File]frameCount{}}
-	s.table = newTable(frameColumns, &frameRows{})
-	s.still = noSort
-	s.col = frameOffset
+	s.table = newTable(frameRows(l, "", 0, nil), 0)
+	s.still, s.col = noSort, 1 // the offset
 	return s
 }
 
@@ -106,7 +109,7 @@ func (s *batchesScreen) selected() *logseek.Frame {
 	return nil
 }
 
-func (s *batchesScreen) handle(in intent, ctl *control) work {
+func (s *batchesScreen) handle(in intent, ctl control) work {
 	switch in {
 	case open, "records":
 		f := s.selected()
@@ -130,10 +133,7 @@ func (s *batchesScreen) handle(in intent, ctl *control) work {
 		}
 		return s.goTo(s.log.to(i), logseek.Target{}, ctl)
 	case faults:
-		if s.found != nil && s.found.faults {
-			return s.searched(s.filter(), false, ctl)
-		}
-		return s.searched(s.filter(), true, ctl)
+		return s.searched(s.filter(), s.found == nil || !s.found.faults, ctl)
 	case "count":
 		ctl.say("every batch of the segment is read and its CRC verified")
 		return countWork(s.log)
@@ -145,7 +145,7 @@ func (s *batchesScreen) handle(in intent, ctl *control) work {
 			} else {
 				s.marked[at] = true
 			}
-			s.showMarks()
+			s.show()
 		}
 		return s.moveBy(1, ctl)
 	case nextMark:
@@ -167,28 +167,12 @@ func (s *batchesScreen) handle(in intent, ctl *control) work {
 	case next, previous:
 		return s.nextFault(in == next, ctl)
 	}
-	w, _ := s.handleTable(in, ctl)
-	if s.found != nil {
-		return both(w, s.found.load(s))
-	}
-	return both(w, s.more())
-}
-
-// both runs two works, one after the other; either may be nil.
-func both(a, b work) work {
-	switch {
-	case a == nil:
-		return b
-	case b == nil:
-		return a
-	}
-	return func(ctx context.Context) any {
-		return more{a(ctx), b}
-	}
+	ctl.run(s.table.handle(in, ctl))
+	return s.more()
 }
 
 // moveBy moves the cursor, reading on where the frames end.
-func (s *batchesScreen) moveBy(by int, ctl *control) work {
+func (s *batchesScreen) moveBy(by int, ctl control) work {
 	if s.found != nil {
 		s.to(s.cursor + by)
 		return s.found.load(s)
@@ -210,7 +194,10 @@ func (s *batchesScreen) moveBy(by int, ctl *control) work {
 
 // more reads on where the cursor comes near the end of what is there.
 func (s *batchesScreen) more() work {
-	if s.reading || !s.loaded || len(s.frames) == 0 || s.found != nil {
+	if s.found != nil {
+		return s.found.load(s)
+	}
+	if s.reading || len(s.frames) == 0 {
 		return nil
 	}
 	near := max(2*s.height, logseek.FramesBefore)
@@ -227,7 +214,7 @@ func (s *batchesScreen) more() work {
 
 // goTo gives up what is being read and goes to another place. What is shown stays until
 // that is there.
-func (s *batchesScreen) goTo(l *logFiles, t logseek.Target, ctl *control) work {
+func (s *batchesScreen) goTo(l *logFiles, t logseek.Target, ctl control) work {
 	if s.found != nil {
 		s.leaveFound()
 	}
@@ -240,7 +227,7 @@ func (s *batchesScreen) goTo(l *logFiles, t logseek.Target, ctl *control) work {
 	return reach(l, t, bounds)
 }
 
-func (s *batchesScreen) deliver(v any, ctl *control) work {
+func (s *batchesScreen) deliver(v any, ctl control) work {
 	switch v := v.(type) {
 	case *reached:
 		if v.log.Segments[v.Segment] != s.log.Segments[s.log.At] {
@@ -260,8 +247,21 @@ func (s *batchesScreen) deliver(v any, ctl *control) work {
 		return s.more()
 	case *further:
 		return s.take(v)
-	case *foundSome, foundLoaded, frameCount:
-		return s.takeFound(v, ctl)
+	case frameCount:
+		s.counted[v.file] = v
+		ctl.say("%s", v.text())
+	case *foundSome:
+		s.found.hits, s.found.over, s.found.done = append(s.found.hits, v.hits...), v.over, v.done
+		s.show()
+		return s.more()
+	case foundLoaded:
+		if s.found.loading = false; len(s.found.near) > framesKept {
+			clear(s.found.near)
+		}
+		for _, f := range v {
+			s.found.near[f.Pos] = &f
+		}
+		return s.more()
 	case error:
 		s.reading, s.unread = false, v
 		if s.found != nil {
@@ -311,59 +311,35 @@ func (s *batchesScreen) take(v *further) work {
 	return s.more()
 }
 
-// show gives the table the frames.
+// show hands the frames, or the hits of a scan, to the table and marks their rows.
 func (s *batchesScreen) show() {
-	s.rows = &frameRows{s.frames, s.log.gaps, s.log.File().Path, s.path()}
-	s.order = nil
-	s.showMarks()
-}
-
-// showMarks marks the rows of marked frames.
-func (s *batchesScreen) showMarks() {
-	clear(s.marks)
-	if len(s.marked) == 0 {
-		return
+	frames := s.frames
+	pos := func(i int) int64 { return frames[i].Pos }
+	if s.found == nil {
+		s.reset(frameRows(s.log, s.path(), len(frames), func(i int) *logseek.Frame { return &frames[i] }))
+	} else {
+		s.reset(s.found.rows(s.log, s.path()))
+		pos = func(i int) int64 { return s.found.hits[i].pos }
 	}
-	if s.found != nil {
-		for i := range s.found.hits {
-			if s.marked[place{s.log.At, s.found.hits[i].pos}] {
-				s.marks[i] = true
-			}
-		}
-		return
-	}
-	for i := range s.frames {
-		if s.marked[place{s.log.At, s.frames[i].Pos}] {
+	for p := range s.marked {
+		if i, ok := sort.Find(s.len(), func(i int) int { return p.compare(place{s.log.At, pos(i)}) }); ok {
 			s.marks[i] = true
 		}
 	}
 }
 
-func (s *batchesScreen) toNextMark(ctl *control) work {
+func (s *batchesScreen) toNextMark(ctl control) work {
 	if len(s.marked) == 0 {
 		ctl.say("no batch is marked; space marks one")
 		return nil
 	}
-	var list []place
-	for p := range s.marked {
-		list = append(list, p)
-	}
-	slices.SortFunc(list, func(a, b place) int {
-		if a.segment != b.segment {
-			return a.segment - b.segment
-		}
-		return int(min(max(a.pos-b.pos, -1), 1))
-	})
+	list := slices.SortedFunc(maps.Keys(s.marked), place.compare)
 	here := place{s.log.At, -1}
 	if f := s.selected(); f != nil {
 		here.pos = f.Pos
 	}
-	for _, p := range list {
-		if p.segment > here.segment || p.segment == here.segment && p.pos > here.pos {
-			return s.goTo(s.log.to(p.segment), logseek.Position.At(p.pos), ctl)
-		}
-	}
-	return s.goTo(s.log.to(list[0].segment), logseek.Position.At(list[0].pos), ctl)
+	p := list[max(slices.IndexFunc(list, func(p place) bool { return p.compare(here) > 0 }), 0)]
+	return s.goTo(s.log.to(p.segment), logseek.Position.At(p.pos), ctl)
 }
 
 // mergeBounds joins two ascending lists of boundaries.
@@ -376,18 +352,8 @@ func mergeBounds(a, b []int64) []int64 {
 	return slices.Compact(out)
 }
 
-// without is the log without its index, which is not to be believed.
-func (l *logFiles) without() *logFiles {
-	other := *l
-	other.Segments = slices.Clone(l.Segments)
-	plain := *other.Segments[l.At]
-	plain.Index, plain.TimeIndex = nil, nil
-	other.Segments[l.At] = &plain
-	return &other
-}
-
 func (s *batchesScreen) commands() []command {
-	list := logCommands(s.log, func(l *logFiles, t logseek.Target, ctl *control) work { return s.goTo(l, t, ctl) })
+	list := logCommands(s.log, s.goTo)
 	return append(list, command{name: "segment", args: "BASE", help: "to the segment with this base offset",
 		complete: func(arg string) []string {
 			var out []string
@@ -398,7 +364,7 @@ func (s *batchesScreen) commands() []command {
 			}
 			return out
 		},
-		run: func(arg string, ctl *control) (work, error) {
+		run: func(arg string, ctl control) (work, error) {
 			for i, x := range s.log.Segments {
 				if itoa(x.BaseOffset) == arg {
 					return s.goTo(s.log.to(i), logseek.Target{}, ctl), nil
@@ -407,3 +373,5 @@ func (s *batchesScreen) commands() []command {
 			return nil, fmt.Errorf("there is no segment with base offset %s", arg)
 		}})
 }
+
+func (s *batchesScreen) opens() []keyHint { return []keyHint{{"enter", "batch"}} }

@@ -16,7 +16,7 @@ type foundFrames struct {
 	done   bool
 	why    string // why it is not complete
 
-	near    map[int64]logseek.Frame // read ones, by position
+	near    map[int64]*logseek.Frame // read ones, by position
 	loading bool
 }
 
@@ -79,10 +79,7 @@ func (x *foundFrames) frame(row int) *logseek.Frame {
 	if row < 0 || row >= len(x.hits) {
 		return nil
 	}
-	if f, ok := x.near[x.hits[row].pos]; ok {
-		return &f
-	}
-	return nil
+	return x.near[x.hits[row].pos]
 }
 
 // nothing is what stands there instead of an empty list.
@@ -119,33 +116,16 @@ func (x *foundFrames) position(cursor int) string {
 	return t
 }
 
-// foundRows are the rows of what a scan found.
-type foundRows struct {
-	x    *foundFrames
-	gaps bool
-	file string
-	path string
-}
-
-func (r *foundRows) Len() int { return len(r.x.hits) }
-
-func (r *foundRows) Severity(row int) level { return r.x.hits[row].level }
-
-func (r *foundRows) Path(int) string { return r.path }
-
-func (r *foundRows) Cell(row, col int) string {
-	if f := r.x.frame(row); f != nil {
-		return frameCell(f, col)
+// rows lists the hits. Their positions and levels are known before their frames are read again.
+func (x *foundFrames) rows(l *logFiles, typedPath string) *rows {
+	r := frameRows(l, typedPath, len(x.hits), x.frame)
+	r.columns[0] = numberColumn("position", itoa, func(i int) int64 { return x.hits[i].pos })
+	r.severity = func(i int) level { return x.hits[i].level }
+	r.json = func(i int) any {
+		if f := x.frame(i); f != nil {
+			return frameJSON(f, l.File().Path)
+		}
+		return map[string]any{"file": l.File().Path, "position": x.hits[i].pos}
 	}
-	if col == framePosition {
-		return itoa(r.x.hits[row].pos)
-	}
-	return "…"
-}
-
-func (r *foundRows) JSON(row int) any {
-	if f := r.x.frame(row); f != nil {
-		return frameJSON(f, r.file)
-	}
-	return map[string]any{"file": r.file, "position": r.x.hits[row].pos}
+	return r
 }

@@ -8,166 +8,12 @@ import (
 	"kafsck/batch"
 	"kafsck/internal/logseek"
 	"kafsck/internal/words"
+	"kafsck/query"
 	"kafsck/segment"
 )
 
-// timestamp is milliseconds since 1970, or the number where that is no year of people;
-// "-" for none.
-func timestamp(ms int64) string {
-	const lastYear = 253402300799999
-	switch {
-	case ms == -1:
-		return "-"
-	case ms < 0 || ms > lastYear:
-		return itoa(ms) + " ms"
-	}
-	return clock(ms)
-}
-
-// frameColumns are the columns of a list of batches.
-var frameColumns = []column{
-	{name: "position", right: true},
-	{name: "offset", right: true},
-	{name: "last", right: true},
-	{name: "epoch", right: true},
-	{name: "records", right: true},
-	{name: "size", right: true},
-	{name: "codec"},
-	{name: "crc"},
-	{name: "time", min: 24},
-	{name: "what", grow: true, max: 100},
-}
-
-// The columns by name.
-const (
-	framePosition = iota
-	frameOffset
-	frameLast
-	frameEpoch
-	frameRecords
-	frameSize
-	frameCodec
-	frameCRC
-	frameTime
-	frameWhat
-)
-
-// frameRows are frames that lie in memory. They are not changed after they were made.
-type frameRows struct {
-	list []logseek.Frame
-	gaps bool
-	file string // shown path
-	path string // as typed
-}
-
-func (r *frameRows) Len() int               { return len(r.list) }
-func (r *frameRows) Severity(row int) level { return frameLevel(&r.list[row], r.gaps) }
-func (r *frameRows) Path(int) string        { return r.path }
-
-func (r *frameRows) Cell(row, col int) string { return frameCell(&r.list[row], col) }
-
-func frameCell(f *logseek.Frame, col int) string {
-	switch col {
-	case framePosition:
-		return itoa(f.Pos)
-	case frameSize:
-		return itoa(f.Len)
-	case frameWhat:
-		return frameText(f)
-	}
-	if !f.HasHeader() {
-		return ""
-	}
-	first, last := f.Offsets()
-	switch col {
-	case frameOffset:
-		if f.IsMessage() && f.Legacy.Codec() != batch.None {
-			return "≤" + itoa(first) // a wrapper does not say where its messages begin
-		}
-		return itoa(first)
-	case frameLast:
-		return itoa(last)
-	case frameTime:
-		return timestamp(f.MaxTimestamp())
-	case frameCRC:
-		if f.BadCRC() {
-			return "BAD"
-		}
-		return "ok"
-	}
-	if f.IsMessage() {
-		if col == frameCodec {
-			return f.Legacy.Codec().String()
-		}
-		return "-"
-	}
-	switch col {
-	case frameEpoch:
-		return itoa(f.Batch.PartitionLeaderEpoch)
-	case frameRecords:
-		return itoa(f.Batch.RecordCount)
-	}
-	return f.Batch.Attributes.Codec().String()
-}
-
-func (r *frameRows) Value(row, col int) any { return frameValue(&r.list[row], col) }
-
-func frameValue(f *logseek.Frame, col int) any {
-	switch col {
-	case framePosition:
-		return f.Pos
-	case frameSize:
-		return f.Len
-	case frameWhat:
-		return frameText(f)
-	}
-	if !f.HasHeader() {
-		return nil
-	}
-	first, last := f.Offsets()
-	switch col {
-	case frameOffset:
-		return first
-	case frameLast:
-		return last
-	case frameTime:
-		if ms := f.MaxTimestamp(); ms >= 0 {
-			return timeOf(ms)
-		}
-		return nil
-	case frameEpoch, frameRecords:
-		if f.IsMessage() {
-			return nil
-		}
-		if col == frameEpoch {
-			return int64(f.Batch.PartitionLeaderEpoch)
-		}
-		return int64(f.Batch.RecordCount)
-	}
-	return frameCell(f, col)
-}
-
-func (r *frameRows) Level(row, col int) level {
-	f := &r.list[row]
-	switch {
-	case col == frameCRC && f.BadCRC():
-		return levelDamage
-	case col == frameWhat:
-		if l := frameLevel(f, r.gaps); l >= levelNote {
-			return l
-		}
-	}
-	return levelNone
-}
-
-// JSON is the line of dump --json.
-func (r *frameRows) JSON(row int) any { return frameJSON(&r.list[row], r.file) }
-
 func frameJSON(f *logseek.Frame, file string) any {
-	m := map[string]any{"file": file, "position": f.Pos, "length": f.Len, "damage": nil}
-	if damageText(f) != "" {
-		m["damage"] = damageText(f)
-	}
+	m := map[string]any{"file": file, "position": f.Pos, "length": f.Len, "damage": orNull(damageText(f))}
 	if f.Kind != segment.Batch {
 		m["type"], m["kind"] = "frame", f.Kind.String()
 		if f.InLog() || f.Kind == segment.Embedded {
@@ -257,4 +103,51 @@ func producerText(h *batch.Header) string {
 		text += " seq " + itoa(h.BaseSequence) + words.If(last != h.BaseSequence, "–"+itoa(last), "")
 	}
 	return text
+}
+
+// aboutFrame describes a frame as dump's line does.
+func aboutFrame(f *logseek.Frame, file string, l *query.Line) {
+	l.Frame, l.Kind, l.At.File = &f.Frame, query.KindOfFrame(&f.Frame), file
+}
+
+// frameRows lists n frames of the current segment. at returns nil for one that is not read yet.
+func frameRows(l *logFiles, typedPath string, n int, at func(row int) *logseek.Frame) *rows {
+	headerless := func(i int) bool { return !at(i).HasHeader() }
+	message := func(i int) bool { return at(i).IsMessage() }
+	first := func(i int) int64 { first, _ := at(i).Offsets(); return first }
+	codec := func(i int) batch.Codec {
+		if message(i) {
+			return at(i).Legacy.Codec()
+		}
+		return at(i).Batch.Attributes.Codec()
+	}
+	severity := func(i int) level {
+		if at(i) == nil {
+			return levelNone
+		}
+		return frameLevel(at(i), l.gaps)
+	}
+	return &rows{
+		count:    n,
+		severity: severity,
+		path:     func(int) string { return typedPath },
+		json:     func(i int) any { return frameJSON(at(i), l.File().Path) },
+		kinds:    []*query.Kind{query.Batch, query.Message, query.Embedded, query.Stretch},
+		describe: func(i int, line *query.Line) bool { aboutFrame(at(i), l.File().Path, line); return true },
+		columns: allUnless(func(i int) bool { return at(i) == nil }, "…",
+			numberColumn("position", itoa, func(i int) int64 { return at(i).Pos }),
+			numberColumn("offset", itoa, first).shownAs(func(i int) string { // a wrapper has only its last offset
+				return words.If(message(i) && codec(i) != batch.None, "≤", "") + itoa(first(i))
+			}).unless(headerless, ""),
+			numberColumn("last", itoa, func(i int) int64 { _, last := at(i).Offsets(); return last }).unless(headerless, ""),
+			numberColumn("epoch", itoa, func(i int) int32 { return at(i).Epoch() }).unless(message, "-").unless(headerless, ""),
+			numberColumn("records", itoa, func(i int) int32 { return at(i).Batch.RecordCount }).unless(message, "-").unless(headerless, ""),
+			numberColumn("size", itoa, func(i int) int64 { return at(i).Len }),
+			textColumn("codec", 0, func(i int) string { return codec(i).String() }).unless(headerless, ""),
+			textColumn("crc", 0, func(i int) string { return words.If(at(i).BadCRC(), "BAD", "ok") }).unless(headerless, "").
+				coloured(func(i int) level { return levelDamage.when(at(i) != nil && at(i).BadCRC()) }),
+			timeColumn("time", timestamp, func(i int) int64 { return at(i).MaxTimestamp() }).unless(headerless, ""),
+			textColumn("what", 100, func(i int) string { return frameText(at(i)) }).coloured(severity).growing(),
+		),
+	}
 }

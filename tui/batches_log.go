@@ -2,10 +2,8 @@ package tui
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strings"
-	"time"
+	"slices"
 
 	"kafsck/batch"
 	"kafsck/incident"
@@ -13,8 +11,6 @@ import (
 	"kafsck/logdir"
 	"kafsck/segment"
 )
-
-func timeOf(ms int64) time.Time { return time.UnixMilli(ms) }
 
 func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
 
@@ -71,27 +67,6 @@ func logAround(part *logdir.Partition, file *logdir.File) *logFiles {
 	return l
 }
 
-// unreadText is what a screen shows that has nothing because it could not be read.
-func unreadText(err error, w int, st *styles) string {
-	var out []string
-	for i, l := range wrap(escape(err.Error()), max(w-2, 1)) {
-		if i == 0 {
-			out = append(out, st.level(levelUnread).Render(levelUnread.symbol()+" "+l))
-		} else {
-			out = append(out, "  "+st.level(levelUnread).Render(l))
-		}
-	}
-	return strings.Join(append(out, st.dim.Render("Nothing is known about these bytes. R tries again.")), "\n")
-}
-
-// unreadLine is a failed read above what was read before it; nothing without one.
-func unreadLine(err error, w int, st *styles) []string {
-	if err == nil || errors.Is(err, errStopped) { // the status line has the latter
-		return nil
-	}
-	return []string{st.level(levelUnread).Render(cutPath(levelUnread.symbol()+" not read: ", escape(err.Error()), w))}
-}
-
 // errTooLarge is told where a batch is larger than what is held in memory.
 var errTooLarge = fmt.Errorf("%w: batches above %s are not decoded here", batch.ErrTooLarge, humanBytes(segment.MaxRaw))
 
@@ -101,4 +76,35 @@ func (l *logFiles) reader(ctx context.Context, label string) logseek.Log {
 	log.ReadAhead = incident.CoresToSpare()
 	log.Progress = func(total int64) func(int64) { return progress(ctx, label, total, true) }
 	return log
+}
+
+// without is the log without its index, which is not to be believed.
+func (l *logFiles) without() *logFiles {
+	other := *l
+	other.Segments = slices.Clone(l.Segments)
+	plain := *other.Segments[l.At]
+	plain.Index, plain.TimeIndex = nil, nil
+	other.Segments[l.At] = &plain
+	return &other
+}
+
+// snapshotLog presents a metadata snapshot or a bootstrap file as a log of one segment.
+func snapshotLog(part *logdir.Partition, f *logdir.File) *logFiles {
+	return &logFiles{Log: logseek.Log{Segments: []*logdir.Segment{{Log: f}}}, part: part, metadata: true, gaps: true}
+}
+
+// logOfFile is the log that a .log file is a part of: that of the copy, if it is one of
+// its segments.
+func logOfFile(p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File) *logFiles {
+	if p != nil && c != nil {
+		if l := logOf(p, c); l != nil {
+			for i, x := range l.Segments {
+				if x.Log == f {
+					l.At = i
+					return l
+				}
+			}
+		}
+	}
+	return logAround(part, f)
 }

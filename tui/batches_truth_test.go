@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"kafsck/incident"
 	"kafsck/internal/fixture"
@@ -189,7 +190,7 @@ func TestJumps(t *testing.T) {
 		}
 	}
 	f := at()
-	s.keys(":").text("time " + timeOf(f.Batch.MaxTimestamp).UTC().Format("2006-01-02T15:04:05.000Z")).keys("enter")
+	s.keys(":").text("time " + time.UnixMilli(f.Batch.MaxTimestamp).UTC().Format("2006-01-02T15:04:05.000Z")).keys("enter")
 	if got := at(); got.Batch.MaxTimestamp < f.Batch.MaxTimestamp || got.Batch.BaseOffset > f.Batch.BaseOffset {
 		t.Errorf(":time went to %d, want %d", got.Batch.BaseOffset, f.Batch.BaseOffset)
 	}

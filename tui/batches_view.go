@@ -4,17 +4,14 @@ import (
 	"context"
 	"errors"
 	"io"
-	"strings"
+	"maps"
 
 	"kafsck/internal/logseek"
 )
 
 func (s *batchesScreen) view(w, h int, st *styles) string {
-	if !s.loaded && s.found == nil && s.unread != nil {
-		return unreadText(s.unread, w, st)
-	}
 	if !s.loaded && s.found == nil {
-		return st.dim.Render("reading …")
+		return st.loading(s.unread, "reading", w)
 	}
 	if s.found == nil && len(s.frames) == 0 {
 		return st.dim.Render("The file is empty: no batch was written since this segment was begun.")
@@ -26,8 +23,8 @@ func (s *batchesScreen) view(w, h int, st *styles) string {
 	if head := s.headline(); h >= 12 {
 		lines = append(lines, st.dim.Render(cutHead(escape(s.log.File().Path), escape(head), w)))
 	}
-	lines = append(lines, unreadLine(s.unread, w, st)...)
-	return strings.Join(append(lines, s.viewTable(w, h-len(lines), st)), "\n")
+	lines = append(lines, st.unread(s.unread, w)...)
+	return stack(lines, s.viewTable(w, h-len(lines), st))
 }
 
 // cutHead is a path and the text behind it in at most w cells.
@@ -87,13 +84,8 @@ func (s *batchesScreen) save(format string) (func(io.Writer) error, error) {
 	var keep func(pos int64) bool
 	switch {
 	case len(s.marked) > 0:
-		marked := map[int64]bool{}
-		for p := range s.marked {
-			if p.segment == l.At {
-				marked[p.pos] = true
-			}
-		}
-		keep = func(pos int64) bool { return marked[pos] }
+		marked := maps.Clone(s.marked)
+		keep = func(pos int64) bool { return marked[place{l.At, pos}] }
 	case s.found != nil && (!s.found.done || s.found.over):
 		return nil, errors.New("the scan is not complete")
 	case s.found != nil:
@@ -106,18 +98,14 @@ func (s *batchesScreen) save(format string) (func(io.Writer) error, error) {
 		}
 	}
 	return func(out io.Writer) error {
-		t, err := newTableWriter(out, format, frameColumns)
-		if err != nil {
-			return err
-		}
-		one := &frameRows{make([]logseek.Frame, 1), l.gaps, l.File().Path, path}
-		_, err = l.Scan(context.Background(), false, func(fr *logseek.Frame) bool {
-			if keep == nil || keep(fr.Pos) {
-				one.list[0] = *fr
-				t.write(one, 0)
-			}
-			return t.err == nil
+		var current *logseek.Frame
+		var readErr error
+		err := frameRows(l, path, 1, func(int) *logseek.Frame { return current }).write(out, format, func(yield func(int) bool) {
+			_, readErr = l.Scan(context.Background(), false, func(f *logseek.Frame) bool {
+				current = f
+				return keep != nil && !keep(f.Pos) || yield(0)
+			})
 		})
-		return errors.Join(err, t.finish())
+		return errors.Join(causeFirst(readErr), err)
 	}, nil
 }

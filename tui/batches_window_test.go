@@ -291,7 +291,7 @@ func TestReadErrorsAreShown(t *testing.T) {
 	}
 	for _, open := range []screen{
 		newBatches(s.app.world, l, logseek.Target{}), newBatch(s.app.world, l, logseek.Target{}, nil), newRecords(s.app.world, l, logseek.Target{}),
-		newTextFile(s.app.world, nil, l.File()),
+		newTextFile(s.app.world, l.File()),
 	} {
 		s.open(open).sees("E ", "permission denied")
 		if v := s.view(); strings.Contains(v, "junk") || strings.Contains(v, "is empty") {

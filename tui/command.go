@@ -4,23 +4,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-)
 
-// command is what can be typed after ":".
-type command struct {
-	name string
-	args string // as help shows them, such as "OFFSET"
-	help string
-	// complete gives the possible arguments that begin with arg; may be nil.
-	complete func(arg string) []string
-	// run does it; an error is shown and the line stays open.
-	run func(arg string, ctl *control) (work, error)
-}
+	"kafsck/broker"
+)
 
 // globalCommands hold on every screen.
 func (a *app) globalCommands() []command {
 	simple := func(name, help string, do func()) command {
-		return command{name: name, help: help, run: func(string, *control) (work, error) { do(); return nil, nil }}
+		return command{name: name, help: help, run: func(string, control) (work, error) { do(); return nil, nil }}
 	}
 	list := []command{
 		simple("quit", "leave", func() { a.leave() }),
@@ -29,7 +20,7 @@ func (a *app) globalCommands() []command {
 		simple("forward", "the screen after", func() { a.move(1) }),
 		{name: "theme", args: "dark|light|plain", help: "colours for a dark or a light background, or none",
 			complete: oneOf("dark", "light", "plain"),
-			run: func(arg string, _ *control) (work, error) {
+			run: func(arg string, _ control) (work, error) {
 				st, ok := stylesOf(arg)
 				if !ok {
 					return nil, fmt.Errorf("want dark, light or plain")
@@ -42,32 +33,20 @@ func (a *app) globalCommands() []command {
 	if t, ok := a.top().screen.(sortable); ok {
 		list = append(list, command{name: "sort", args: "COLUMN", help: "sort by a column; again: the other way; without one: as read",
 			complete: func(arg string) []string { return withPrefix(t.columnNames(), arg) },
-			run:      func(arg string, ctl *control) (work, error) { return t.sortByName(arg, ctl) }})
+			run:      func(arg string, ctl control) (work, error) { return t.sortByName(arg, ctl) }})
 	}
-	for _, d := range screenCommands() {
-		list = append(list, command{name: d.name, args: d.args, help: d.help, complete: d.completeIn(a.world), run: func(arg string, ctl *control) (work, error) {
-			s, err := d.open(ctl, arg)
-			if err == nil && s != nil {
+	list = append(list, simple("case", "the case: brokers and partitions", a.toCase))
+	for _, d := range namedScreens {
+		complete := func(arg string) []string { return a.completeArgument(d, arg) }
+		list = append(list, command{name: string(d.name), args: d.args, help: d.help, complete: complete, run: func(arg string, _ control) (work, error) {
+			s, err := a.openNamed(d, arg)
+			if err == nil {
 				a.push(s)
 			}
 			return nil, err
 		}})
 	}
 	return list
-}
-
-// screenCommand opens a screen from anywhere, such as ":findings".
-type screenCommand struct {
-	name, args, help string
-	complete         func(w *world, arg string) []string // may be nil
-	open             func(ctl *control, arg string) (screen, error)
-}
-
-func (d screenCommand) completeIn(w *world) func(string) []string {
-	if d.complete == nil {
-		return nil
-	}
-	return func(arg string) []string { return d.complete(w, arg) }
 }
 
 // oneOf completes to fixed words.
@@ -140,10 +119,33 @@ func (a *app) runCommand(text string) error {
 	if i < 0 {
 		return fmt.Errorf("there is no command %s here; ? lists them", name)
 	}
-	w, err := list[i].run(strings.TrimSpace(arg), &control{a, e})
+	w, err := list[i].run(strings.TrimSpace(arg), e)
 	if err != nil {
 		return err
 	}
 	a.launch(e, w)
 	return nil
+}
+
+// releaseCommand is ":kafka 3.9": screens that predict do it again when they are seen next.
+func (a *app) releaseCommand() command {
+	return command{name: "kafka", args: "RELEASE", help: "predict starts and leaders for this release; none: as at first",
+		complete: oneOf("4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),
+		run: func(arg string, _ control) (work, error) {
+			v := a.opt.Kafka
+			if arg != "" {
+				var err error
+				if v, err = broker.ParseVersion(arg); err != nil {
+					return nil, err
+				}
+			}
+			a.world.kafka = v
+			if _, given := a.world.release(); given {
+				a.say(levelOK, "starts and leaders are predicted for Kafka "+v.String())
+			} else {
+				a.say(levelOK, "starts and leaders are predicted as the files tell, else for Kafka "+broker.Latest.String())
+			}
+			a.refresh(a.top())
+			return nil, nil
+		}}
 }

@@ -1,13 +1,10 @@
 package tui
 
 import (
-	"bytes"
-	"encoding/json"
+	"context"
 	"fmt"
 	"io"
-	"strconv"
-	"unicode/utf16"
-	"unicode/utf8"
+	"strings"
 
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/ansi"
@@ -63,34 +60,39 @@ func (a *app) copyOut(text, what string) {
 // shellWords is a path as it can be pasted into a shell.
 func shellWords(words ...string) string { return visible.Command(words...) }
 
-// jsonLine is v as one line of JSON; what cannot be marshalled is said instead.
-func jsonLine(v any) string {
-	data, err := json.Marshal(v)
-	if err != nil {
-		return escape(err.Error())
+// openSave asks for a name and saves the table. Nothing that exists is overwritten, and
+// nothing is written into an input: Options.Save sees to both.
+func (a *app) openSave(e *entry) {
+	s, ok := e.screen.(saver)
+	if !ok || a.opt.Save == nil {
+		a.say(levelOK, "this view has no table to save")
+		return
 	}
-	return string(visibleJSON(data))
-}
-
-// visibleJSON writes every character of JSON that cannot be seen, bidi marks among them, as
-// \u escape: the value is the same, and where it is pasted nothing hides in it. Outside of
-// strings JSON has none of them.
-func visibleJSON(data []byte) []byte {
-	hidden := func(r rune) bool { return r >= 0x7f && !strconv.IsPrint(r) }
-	if bytes.IndexFunc(data, hidden) < 0 {
-		return data
-	}
-	out := make([]byte, 0, len(data)+16)
-	for _, r := range string(data) {
+	a.line = newLine(lineAsk, "save as (.csv or .json): ", "")
+	a.line.then = func(name string) {
+		format := ""
 		switch {
-		case !hidden(r):
-			out = utf8.AppendRune(out, r)
-		case r < 0x10000:
-			out = fmt.Appendf(out, `\u%04x`, r)
+		case strings.HasSuffix(name, ".csv"):
+			format = "csv"
+		case strings.HasSuffix(name, ".json"), strings.HasSuffix(name, ".jsonl"):
+			format = "json"
+		case name == "":
+			e.say("nothing was saved")
+			return
 		default:
-			high, low := utf16.EncodeRune(r)
-			out = fmt.Appendf(out, `\u%04x\u%04x`, high, low)
+			e.warn("nothing was saved: the name must end with .csv or .json")
+			return
 		}
+		write, err := s.save(format)
+		if err != nil {
+			e.warn("nothing was saved: %v", err)
+			return
+		}
+		a.side(e.ctx, func(context.Context) any {
+			if err := a.opt.Save(name, write); err != nil {
+				return notice{levelWarning, "nothing was saved: " + err.Error()}
+			}
+			return notice{levelOK, "saved " + name}
+		})
 	}
-	return out
 }

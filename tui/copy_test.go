@@ -23,7 +23,7 @@ func TestVisibleJSON(t *testing.T) {
 	if err := json.Unmarshal([]byte(line), &out); err != nil || out[in] != in {
 		t.Errorf("%q, %v", out, err)
 	}
-	s, _ := withList(t, 80, 20, named{"x\u200dy"})
+	s, _ := withList(t, 80, 20, hostile{"x\u200dy"})
 	w, err := s.app.top().screen.(*list).save("json")
 	var b strings.Builder
 	if err == nil {
@@ -33,10 +33,3 @@ func TestVisibleJSON(t *testing.T) {
 		t.Errorf("%q, %v", b.String(), err)
 	}
 }
-
-// named are rows with a name.
-type named []string
-
-func (r named) Len() int               { return len(r) }
-func (r named) Cell(row, _ int) string { return r[row] }
-func (r named) Severity(int) level     { return levelOK }

@@ -11,26 +11,6 @@ import (
 	"kafsck/incident"
 )
 
-// diffCommand opens two replicas in step: ":diff 1 2".
-var diffCommand = screenCommand{name: "diff", args: "[BROKER BROKER | PARTITION]", help: "two replicas of a partition in step",
-	complete: func(w *world, arg string) []string { return w.partitionNames(arg) },
-	open: func(ctl *control, arg string) (screen, error) {
-		name := arg
-		words := strings.Fields(arg)
-		if len(words) == 2 {
-			name = ""
-		}
-		i, err := ctl.partitionFor(name)
-		if err != nil {
-			return nil, err
-		}
-		s := newDiff(ctl.world(), i, -1, -1)
-		if len(words) == 2 {
-			s.brokers = [2]string{words[0], words[1]}
-		}
-		return s, nil
-	}}
-
 // diffScreen shows two replicas in step: batches or records by offset, the left one's in
 // the left column. Only windows of both logs are read, and stretches without a difference
 // are left out, but for some rows around each difference.
@@ -57,9 +37,9 @@ const (
 	diffWindow = 4000 // rows kept
 )
 
-func newDiff(w *world, index, left, right int) *diffScreen {
-	s := &diffScreen{about: about{w: w, index: index}, pair: [2]int{left, right}, height: 10}
-	return s
+// newDiff compares the brokers that the route names, else the pair with the worst difference.
+func newDiff(w *world, r screenRoute) screen {
+	return &diffScreen{about: about{w: w, index: r.partition}, pair: [2]int{-1, -1}, brokers: r.brokers, height: 10}
 }
 
 func (s *diffScreen) crumb() string {
@@ -89,7 +69,7 @@ func (s *diffScreen) start() work {
 	return w
 }
 
-func (s *diffScreen) deliver(v any, ctl *control) work {
+func (s *diffScreen) deliver(v any, ctl control) work {
 	switch v := v.(type) {
 	case *incident.Partition:
 		s.take(v)
@@ -133,7 +113,7 @@ func (s *diffScreen) worstHunk() int {
 	return worst
 }
 
-func (s *diffScreen) handle(in intent, ctl *control) work {
+func (s *diffScreen) handle(in intent, ctl control) work {
 	if s.p == nil {
 		return nil
 	}
@@ -143,20 +123,9 @@ func (s *diffScreen) handle(in intent, ctl *control) work {
 	if s.src == nil {
 		return nil
 	}
-	page := max(s.height-1, 1)
+	by, _ := step(in, max(s.height-1, 1))
+	s.to(s.cursor + by)
 	switch in {
-	case up:
-		s.to(s.cursor - 1)
-	case down:
-		s.to(s.cursor + 1)
-	case pageUp:
-		s.to(s.cursor - page)
-	case pageDown:
-		s.to(s.cursor + page)
-	case halfUp:
-		s.to(s.cursor - page/2)
-	case halfDown:
-		s.to(s.cursor + page/2)
 	case left:
 		s.side = 0
 	case right:
@@ -189,7 +158,7 @@ func (s *diffScreen) here() int64 {
 }
 
 // jump goes to the next or the previous difference.
-func (s *diffScreen) jump(forward bool, ctl *control) work {
+func (s *diffScreen) jump(forward bool, ctl control) work {
 	at, h := s.here(), -1
 	inside := -1
 	if s.cursor < len(s.window) {
@@ -222,7 +191,7 @@ func (s *diffScreen) jump(forward bool, ctl *control) work {
 
 var contextSizes = []int{0, 1, 3, 10, 50, -1}
 
-func (s *diffScreen) changeContext(more bool, ctl *control) work {
+func (s *diffScreen) changeContext(more bool, ctl control) work {
 	i := max(slices.Index(contextSizes, s.src.context), 0)
 	if more {
 		i = min(i+1, len(contextSizes)-1)
@@ -239,7 +208,7 @@ func (s *diffScreen) changeContext(more bool, ctl *control) work {
 }
 
 // nextPair goes through all pairs of copies that could be read.
-func (s *diffScreen) nextPair(ctl *control) work {
+func (s *diffScreen) nextPair(ctl control) work {
 	var usable []int
 	for i, c := range s.p.Copies {
 		if c.Err == nil && c.Log != nil {
@@ -265,7 +234,7 @@ func (s *diffScreen) nextPair(ctl *control) work {
 }
 
 // openRow opens the row's batch or record on the chosen side, else on the other.
-func (s *diffScreen) openRow(ctl *control) {
+func (s *diffScreen) openRow(ctl control) {
 	if s.cursor >= len(s.window) {
 		return
 	}
@@ -282,7 +251,7 @@ func (s *diffScreen) openRow(ctl *control) {
 }
 
 func (s *diffScreen) commands() []command {
-	return []command{{name: "goto", args: "OFFSET", help: "to an offset", run: func(arg string, _ *control) (work, error) {
+	return []command{{name: "goto", args: "OFFSET", help: "to an offset", run: func(arg string, _ control) (work, error) {
 		n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
 		if err != nil || s.src == nil {
 			return nil, fmt.Errorf("%q is no offset", arg)
@@ -338,25 +307,15 @@ func (s *diffScreen) save(format string) (func(io.Writer) error, error) {
 		return nil, fmt.Errorf("the replicas are not compared yet")
 	}
 	hunks := slices.Clone(s.src.hunks)
-	return func(w io.Writer) error { return writeTable(w, format, hunkColumns, hunkRows(hunks), nil) }, nil
+	r := &rows{count: len(hunks), columns: []column{
+		textColumn("kind", 0, func(i int) string { return string(hunks[i].kind) }),
+		textColumn("from", 0, func(i int) string { return itoa(hunks[i].from) }),
+		textColumn("to", 0, func(i int) string { return itoa(hunks[i].to) }),
+		textColumn("what", 0, func(i int) string { return hunks[i].text }),
+	}}
+	return r.saver(format, nil), nil
 }
 
-var hunkColumns = []column{{name: "kind"}, {name: "from", right: true}, {name: "to", right: true}, {name: "what"}}
-
-type hunkRows []diffHunk
-
-func (r hunkRows) Len() int               { return len(r) }
-func (r hunkRows) Severity(row int) level { return r[row].level }
-
-func (r hunkRows) Cell(row, col int) string {
-	switch h := &r[row]; col {
-	case 0:
-		return string(h.kind)
-	case 1:
-		return itoa(h.from)
-	case 2:
-		return itoa(h.to)
-	default:
-		return h.text
-	}
+func (s *diffScreen) opens() []keyHint {
+	return []keyHint{{"n", "next"}, {"enter", "batch"}, {"tab", "other side"}}
 }

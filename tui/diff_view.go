@@ -8,7 +8,7 @@ import (
 func (s *diffScreen) view(w, h int, st *styles) string {
 	switch {
 	case s.p == nil:
-		return s.waiting(st)
+		return s.waiting(w, st)
 	case s.none != "":
 		return strings.Join(wrap(escape(s.none), w), "\n")
 	case s.told != nil:
@@ -30,7 +30,7 @@ func (s *diffScreen) view(w, h int, st *styles) string {
 	for len(lines) < h-len(below) {
 		lines = append(lines, "")
 	}
-	return strings.Join(append(lines, below...), "\n")
+	return stack(lines, below...)
 }
 
 // head names the pair and the difference that the cursor is in.
@@ -46,10 +46,7 @@ func (s *diffScreen) head(w, h int, st *styles) []string {
 		worst := &s.src.hunks[s.worstHunk()]
 		l, text = worst.level, fmt.Sprintf("%s; the worst: %s.", countOf(int64(n), "difference", "differences"), worst.text)
 	}
-	var lines []string
-	for _, part := range wrapTo(escape(text), w, max(h/4, 1)) {
-		lines = append(lines, st.level(l).Render(part))
-	}
+	lines := st.headline(l, text, w, h/4)
 	half := max((w-5)/2, 4)
 	var names [2]string
 	for i := range names {
@@ -173,12 +170,8 @@ func (s *diffScreen) below(w int, st *styles) []string {
 		}
 		d.add(label, "%s", text)
 	}
-	lines := []string{st.dim.Render(strings.Repeat("─", w))}
-	for _, l := range d.draw(w, st) {
-		if len(lines) < 5 {
-			lines = append(lines, l)
-		}
-	}
+	lines := append([]string{st.rule(w)}, drawProse(d, w, st)...)
+	lines = lines[:min(len(lines), 5)]
 	legend := "= same  ≈ same records, other epoch  ≠ other  < > on one side only"
 	return append(lines, st.dim.Render(cut(legend, w)))
 }

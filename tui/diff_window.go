@@ -2,6 +2,7 @@ package tui
 
 import (
 	"context"
+	"iter"
 	"slices"
 )
 
@@ -57,28 +58,14 @@ func (s *diffScreen) extend() work {
 	switch {
 	case !s.atEnd && s.cursor+margin > len(s.window):
 		s.loading = true
-		at, since := s.window[len(s.window)-1].next, 0
-		for i := len(s.window) - 1; i >= 0 && s.window[i].hunk < 0; i-- {
-			since++
-			if s.window[i].fold() {
-				since = noFold
-				break
-			}
-		}
+		at, since := s.window[len(s.window)-1].next, equalRun(slices.Backward(s.window))
 		return func(ctx context.Context) any {
 			rows, done, err := d.forward(ctx, at, since, diffAhead)
 			return diffPart{gen: gen, how: 1, rows: rows, done: done, err: err}
 		}
 	case !s.atStart && s.cursor < margin:
 		s.loading = true
-		at, since := s.window[0].at, 0
-		for i := 0; i < len(s.window) && s.window[i].hunk < 0; i++ {
-			since++
-			if s.window[i].fold() {
-				since = noFold
-				break
-			}
-		}
+		at, since := s.window[0].at, equalRun(slices.All(s.window))
 		return func(ctx context.Context) any {
 			rows, done, err := d.backward(ctx, at, since, diffAhead)
 			return diffPart{gen: gen, how: -1, rows: rows, done: done, err: err}
@@ -117,11 +104,19 @@ func (s *diffScreen) join(v diffPart) {
 
 func (s *diffScreen) to(i int) {
 	s.cursor = max(min(i, len(s.window)-1), 0)
-	if s.cursor < s.first {
-		s.first = s.cursor
+	s.first = keepVisible(s.first, s.cursor, s.height, len(s.window))
+}
+
+// equalRun counts the equal rows before the first difference; noFold if a fold comes first.
+func equalRun(list iter.Seq2[int, diffRow]) (n int) {
+	for _, r := range list {
+		if r.fold() {
+			return noFold
+		}
+		if r.hunk >= 0 {
+			break
+		}
+		n++
 	}
-	if s.cursor >= s.first+s.height {
-		s.first = s.cursor - s.height + 1
-	}
-	s.first = max(min(s.first, len(s.window)-s.height), 0)
+	return n
 }

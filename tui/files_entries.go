@@ -3,10 +3,12 @@ package tui
 import (
 	"context"
 	"fmt"
+	"iter"
 	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/logseek"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -22,33 +24,40 @@ type entriesScreen struct {
 	file *logdir.File
 	at   int64 // byte to begin at, -1 none
 
-	loaded bool
-	unread error
-	head   string
-	bad    string
+	content *readEntries // nil until read
+	unread  error
 }
 
 // maxEntries bounds the entries in memory; what is left out is told.
 const maxEntries = 1_000_000
 
 func newEntries(w *world, p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File, position int64) *entriesScreen {
-	s := &entriesScreen{w: w, p: p, c: c, part: part, file: f, at: position}
-	s.table = newTable(entryColumns(f.Kind), &entryRows{kind: f.Kind})
-	return s
+	return &entriesScreen{w: w, p: p, c: c, part: part, file: f, at: position, table: newTable(entryRows(f.Kind, nil), 0)}
 }
 
-func entryColumns(kind logdir.Kind) []column {
+func entryRows(kind logdir.Kind, list []entryLine) *rows {
 	names := map[logdir.Kind][]string{
 		logdir.KindIndex:            {"entry", "offset", "position", "what"},
 		logdir.KindTimeIndex:        {"entry", "offset", "time", "what"},
 		logdir.KindTxnIndex:         {"entry", "producer", "first", "last", "stable", "what"},
 		logdir.KindProducerSnapshot: {"producer", "epoch", "first", "last", "sequence", "time", "coordinator", "open from"},
 	}[kind]
-	var out []column
-	for _, n := range names {
-		out = append(out, column{name: n, right: n != "time" && n != "what", grow: n == "what", max: 80})
+	r := &rows{count: len(list), severity: func(i int) level {
+		flaw := list[i].flaw
+		return max(levelWarning.when(flaw != 0), levelDamage.when(flaw == flawNegative || flaw == flawVersion))
+	}}
+	for k, name := range names {
+		number := func(i int) int64 { return list[i].n[k] }
+		c := numberColumn(name, func(n int64) string { return words.If(n == -1, "-", itoa(n)) }, number)
+		switch name {
+		case "time":
+			c = timeColumn(name, timestamp, number)
+		case "what":
+			c = textColumn(name, 80, func(i int) string { return flawText[list[i].flaw] }).growing()
+		}
+		r.columns = append(r.columns, c)
 	}
-	return out
+	return r
 }
 
 // entryLine is one entry: its numbers in the order of the columns, -1 none.
@@ -77,9 +86,10 @@ var flawText = [...]string{
 
 // readEntries is what was read of a file.
 type readEntries struct {
-	rows *entryRows
-	head string
-	bad  string
+	list      []entryLine
+	entrySize int64 // 0 for a snapshot
+	head      string
+	bad       string
 }
 
 func (s *entriesScreen) crumb() string   { return s.file.Name }
@@ -110,7 +120,7 @@ func (s *entriesScreen) start() work {
 		}
 		defer f.Close()
 		f.OnRead = progress(ctx, "reading", max(f.Size, 1), true)
-		out := &readEntries{rows: &entryRows{kind: file.Kind}}
+		out := &readEntries{}
 		if file.Kind == logdir.KindProducerSnapshot {
 			err = out.producers(f, file)
 		} else {
@@ -121,106 +131,86 @@ func (s *entriesScreen) start() work {
 }
 
 // index reads an index file.
-func (out *readEntries) index(f *logseek.File, file, log *logdir.File) error {
-	r := out.rows
-	total := int64(0)
-	before := [2]int64{-1, -1}
-	add := func(l entryLine) bool {
-		if total++; len(r.list) < maxEntries {
-			r.list = append(r.list, l)
-		}
-		return total <= maxEntries
-	}
-	switch file.Kind {
+func (out *readEntries) index(f *logseek.File, file, log *logdir.File) (err error) {
+	var shape segment.IndexShape
+	switch base := max(file.BaseOffset, 0); file.Kind {
 	case logdir.KindIndex:
-		shape, err := segment.ShapeOfIndex(f, f.Size)
-		if err != nil {
-			return err
+		if shape, err = segment.ShapeOfIndex(f, f.Size); err == nil {
+			err = collect(out, segment.IndexEntrySize, segment.ScanIndex(f, f.Size, base), func(e segment.OffsetEntry, before *entryLine) entryLine {
+				return offsetLine(e, before, log)
+			})
 		}
-		out.shape(shape, segment.IndexEntrySize)
-		for e, err := range segment.ScanIndex(f, f.Size, max(file.BaseOffset, 0)) {
-			if err != nil {
-				return err
-			}
-			l := entryLine{n: [8]int64{e.Number, e.Offset, e.Position}}
-			switch {
-			case e.Relative < 0 || e.RawPosition < 0:
-				l.flaw = flawNegative
-			case e.Relative == 0 && e.RawPosition == 0 && e.Number > 0:
-				l.flaw = flawZero
-			case e.Offset <= before[0] || e.Position <= before[1] && e.Number > 0:
-				l.flaw = flawOrder
-			case log != nil && e.Position >= log.Size:
-				l.flaw = flawBeyond
-			}
-			if l.flaw != flawZero {
-				before = [2]int64{e.Offset, e.Position}
-			}
-			if !add(l) {
-				break
-			}
-		}
-		total = max(total, shape.Entries)
 	case logdir.KindTimeIndex:
-		shape, err := segment.ShapeOfTimeIndex(f, f.Size)
-		if err != nil {
+		if shape, err = segment.ShapeOfTimeIndex(f, f.Size); err == nil {
+			err = collect(out, segment.TimeEntrySize, segment.ScanTimeIndex(f, f.Size, base), timeLine)
+		}
+	default:
+		shape.Entries, shape.Remainder = f.Size/segment.TxnEntrySize, f.Size%segment.TxnEntrySize
+		err = collect(out, segment.TxnEntrySize, segment.ScanTxnIndex(f, f.Size), txnLine)
+	}
+	out.head = countOf(shape.Entries, "entry", "entries")
+	if shape.ZeroEntries > 0 {
+		out.head += ", and " + countOf(shape.ZeroEntries, "unused entry", "unused entries") + " of zero bytes: preallocated"
+	}
+	if shape.Remainder > 0 {
+		out.bad = countOf(shape.Remainder, "byte", "bytes") + " at the end are no whole entry; Kafka ignores them"
+	}
+	if shape.Entries > maxEntries {
+		out.bad = strings.TrimPrefix(out.bad+"; only the first "+comma(maxEntries)+" entries of "+comma(shape.Entries)+" are listed (x prints all)", "; ")
+	}
+	return err
+}
+
+// collect converts up to maxEntries entries. line also gets the last line that was not all zeros.
+func collect[E any](out *readEntries, entrySize int64, entries iter.Seq2[E, error], line func(E, *entryLine) entryLine) error {
+	out.entrySize = entrySize
+	before := entryLine{n: [8]int64{-1, -1, -1}}
+	for e, err := range entries {
+		if err != nil || len(out.list) == maxEntries {
 			return err
 		}
-		out.shape(shape, segment.TimeEntrySize)
-		for e, err := range segment.ScanTimeIndex(f, f.Size, max(file.BaseOffset, 0)) {
-			if err != nil {
-				return err
-			}
-			l := entryLine{n: [8]int64{e.Number, e.Offset, e.Timestamp}}
-			switch {
-			case e.Timestamp < 0 || e.Relative < 0:
-				l.flaw = flawNegative
-			case e.Timestamp == 0 && e.Relative == 0 && e.Number > 0:
-				l.flaw = flawZero
-			case e.Timestamp <= before[0] || e.Offset < before[1]:
-				l.flaw = flawOrder
-			}
-			if l.flaw != flawZero {
-				before = [2]int64{e.Timestamp, e.Offset}
-			}
-			if !add(l) {
-				break
-			}
+		l := line(e, &before)
+		if out.list = append(out.list, l); l.flaw != flawZero {
+			before = l
 		}
-		total = max(total, shape.Entries)
-	default:
-		out.head = countOf(f.Size/segment.TxnEntrySize, "entry", "entries")
-		if rest := f.Size % segment.TxnEntrySize; rest > 0 {
-			out.bad = countOf(rest, "byte", "bytes") + " at the end are no whole entry; Kafka ignores them"
-		}
-		for e, err := range segment.ScanTxnIndex(f, f.Size) {
-			if err != nil {
-				return err
-			}
-			l := entryLine{n: [8]int64{e.Number, e.ProducerID, e.FirstOffset, e.LastOffset, e.LastStableOffset}}
-			if e.Refused() {
-				l.flaw = flawVersion
-			}
-			if !add(l) {
-				break
-			}
-		}
-		total = max(total, f.Size/segment.TxnEntrySize)
-	}
-	if total > maxEntries {
-		out.bad = strings.TrimPrefix(out.bad+"; only the first "+comma(maxEntries)+" entries of "+comma(total)+" are listed (x prints all)", "; ")
 	}
 	return nil
 }
 
-func (out *readEntries) shape(s segment.IndexShape, width int64) {
-	out.head = countOf(s.Entries, "entry", "entries")
-	if s.ZeroEntries > 0 {
-		out.head += ", and " + countOf(s.ZeroEntries, "unused entry", "unused entries") + " of zero bytes: preallocated"
+func offsetLine(e segment.OffsetEntry, before *entryLine, log *logdir.File) entryLine {
+	l := entryLine{n: [8]int64{e.Number, e.Offset, e.Position}}
+	switch {
+	case e.Relative < 0 || e.RawPosition < 0:
+		l.flaw = flawNegative
+	case e.Relative == 0 && e.RawPosition == 0 && e.Number > 0:
+		l.flaw = flawZero
+	case e.Offset <= before.n[1] || e.Position <= before.n[2]:
+		l.flaw = flawOrder
+	case log != nil && e.Position >= log.Size:
+		l.flaw = flawBeyond
 	}
-	if s.Remainder > 0 {
-		out.bad = countOf(s.Remainder, "byte", "bytes") + " at the end are no whole entry; Kafka ignores them"
+	return l
+}
+
+func timeLine(e segment.TimeEntry, before *entryLine) entryLine {
+	l := entryLine{n: [8]int64{e.Number, e.Offset, e.Timestamp}}
+	switch {
+	case e.Timestamp < 0 || e.Relative < 0:
+		l.flaw = flawNegative
+	case e.Timestamp == 0 && e.Relative == 0 && e.Number > 0:
+		l.flaw = flawZero
+	case e.Offset < before.n[1] || e.Timestamp <= before.n[2]:
+		l.flaw = flawOrder
 	}
+	return l
+}
+
+func txnLine(e segment.AbortedTxn, _ *entryLine) entryLine {
+	l := entryLine{n: [8]int64{e.Number, e.ProducerID, e.FirstOffset, e.LastOffset, e.LastStableOffset}}
+	if e.Refused() {
+		l.flaw = flawVersion
+	}
+	return l
 }
 
 // producers reads a .snapshot.
@@ -240,7 +230,7 @@ func (out *readEntries) producers(f *logseek.File, file *logdir.File) error {
 		}
 	}
 	for i := range snap.Producers {
-		if len(out.rows.list) == maxEntries {
+		if len(out.list) == maxEntries {
 			out.bad = strings.TrimPrefix(out.bad+"; only the first "+comma(maxEntries)+" producers are listed (x prints all)", "; ")
 			break
 		}
@@ -249,37 +239,31 @@ func (out *readEntries) producers(f *logseek.File, file *logdir.File) error {
 		if e.HasBatch() {
 			l.n[2], l.n[3] = e.FirstOffset(), e.LastOffset
 		}
-		out.rows.list = append(out.rows.list, l)
+		out.list = append(out.list, l)
 	}
 	return nil
 }
 
-func (s *entriesScreen) deliver(v any, ctl *control) work {
-	if w, ok := s.deliverTable(v); ok {
-		return w
-	}
-	if err, ok := v.(error); ok {
-		s.unread = err
-	}
+func (s *entriesScreen) deliver(v any, ctl control) work {
+	s.unread, _ = v.(error)
 	r, ok := v.(*readEntries)
 	if !ok {
 		return nil
 	}
-	s.loaded, s.unread, s.head, s.bad = true, nil, r.head, r.bad
-	w := s.setRows(r.rows)
-	if width := map[logdir.Kind]int64{logdir.KindIndex: segment.IndexEntrySize, logdir.KindTimeIndex: segment.TimeEntrySize, logdir.KindTxnIndex: segment.TxnEntrySize}[s.file.Kind]; s.at >= 0 && width > 0 {
-		s.selectRow(int(min(s.at/width, int64(max(len(r.rows.list)-1, 0)))))
+	s.content = r
+	w := s.setRows(entryRows(s.file.Kind, r.list))
+	if s.at >= 0 && r.entrySize > 0 {
+		s.selectRow(int(min(s.at/r.entrySize, int64(len(r.list)-1))))
 		s.at = -1
 	}
 	return w
 }
 
-func (s *entriesScreen) handle(in intent, ctl *control) work {
+func (s *entriesScreen) handle(in intent, ctl control) work {
 	r := s.row()
 	switch in {
 	case "bytes":
-		t := newTextFile(s.w, s.part.LogDir, s.file)
-		ctl.push(t)
+		ctl.push(newTextFile(s.w, s.file))
 		return nil
 	case open:
 		if r < 0 {
@@ -294,7 +278,7 @@ func (s *entriesScreen) handle(in intent, ctl *control) work {
 		if l == nil {
 			return nil
 		}
-		n := s.rows.(*entryRows).list[r].n
+		n := s.content.list[r].n
 		t := logseek.Offset.At(n[1])
 		switch s.file.Kind {
 		case logdir.KindIndex:
@@ -313,78 +297,19 @@ func (s *entriesScreen) handle(in intent, ctl *control) work {
 		ctl.push(newBatch(s.w, l, t, nil))
 		return nil
 	}
-	w, _ := s.handleTable(in, ctl)
-	return w
+	return s.table.handle(in, ctl)
 }
 
 func (s *entriesScreen) view(w, h int, st *styles) string {
-	if !s.loaded && s.unread != nil {
-		return unreadText(s.unread, w, st)
+	if s.content == nil {
+		return st.loading(s.unread, "reading", w)
 	}
-	if !s.loaded {
-		return st.dim.Render("reading …")
+	lines := append([]string{st.dim.Render(cut(escape(s.file.Path+"  "+s.content.head), w))}, st.unread(s.unread, w)...)
+	lines = append(lines, st.flagged(levelWarning, s.content.bad, w)...)
+	if s.rows.count == 0 {
+		return stack(lines, st.dim.Render("There are no entries."))
 	}
-	lines := append([]string{st.dim.Render(cut(escape(s.file.Path+"  "+s.head), w))}, unreadLine(s.unread, w, st)...)
-	if s.bad != "" {
-		for i, l := range wrap(escape(s.bad), max(w-2, 1)) {
-			mark := "  "
-			if i == 0 {
-				mark = "! "
-			}
-			lines = append(lines, st.level(levelWarning).Render(mark+l))
-		}
-	}
-	if s.rows.Len() == 0 {
-		return strings.Join(append(lines, st.dim.Render("There are no entries.")), "\n")
-	}
-	return strings.Join(append(lines, s.viewTable(w, h-len(lines), st)), "\n")
+	return stack(lines, s.viewTable(w, h-len(lines), st))
 }
 
-// entryRows are entries in memory.
-type entryRows struct {
-	kind logdir.Kind
-	list []entryLine
-}
-
-func (r *entryRows) Len() int { return len(r.list) }
-
-func (r *entryRows) Severity(row int) level {
-	switch r.list[row].flaw {
-	case 0:
-		return levelNone
-	case flawNegative, flawVersion:
-		return levelDamage
-	}
-	return levelWarning
-}
-
-func (r *entryRows) isTime(col int) bool {
-	return r.kind == logdir.KindTimeIndex && col == 2 || r.kind == logdir.KindProducerSnapshot && col == 5
-}
-
-func (r *entryRows) isWhat(col int) bool {
-	return r.kind == logdir.KindTxnIndex && col == 5 || (r.kind == logdir.KindIndex || r.kind == logdir.KindTimeIndex) && col == 3
-}
-
-func (r *entryRows) Cell(row, col int) string {
-	l := &r.list[row]
-	switch {
-	case r.isWhat(col):
-		return flawText[l.flaw]
-	case r.isTime(col):
-		return timestamp(l.n[col])
-	case l.n[col] == -1:
-		return "-"
-	}
-	return itoa(l.n[col])
-}
-
-func (r *entryRows) Value(row, col int) any {
-	switch {
-	case r.isWhat(col):
-		return flawText[r.list[row].flaw]
-	case r.isTime(col):
-		return timeOf(r.list[row].n[col])
-	}
-	return r.list[row].n[col]
-}
+func (s *entriesScreen) opens() []keyHint { return []keyHint{{"enter", "batch"}} }

@@ -18,28 +18,19 @@ type epochFile struct {
 	w      *world
 	p      *incident.Partition
 	c      *incident.Copy
-	part   *logdir.Partition // where c is nil
-	index  int               // of world.refs
+	part   *logdir.Partition
+	index  int // of world.refs
 	told   *toldEpochs
 	unread error
 }
 
-func newEpochFile(w *world, p *incident.Partition, c *incident.Copy) *epochFile {
-	s := &epochFile{w: w, p: p, c: c, index: -1}
-	if c != nil && c.Log != nil {
-		s.part = c.Log.Partition
-	}
-	s.table = newTable([]column{
-		{name: "epoch", right: true}, {name: "batches", right: true, max: 44}, {name: "written", right: true}, {name: "loaded", right: true}, {name: "regenerated", right: true},
-		{name: "source", max: 20}, {name: "what", grow: true, max: 100},
-	}, epochRows(nil))
-	s.fixed = 1
-	return s
+func newEpochFile(w *world, p *incident.Partition, c *incident.Copy, part *logdir.Partition) *epochFile {
+	return &epochFile{w: w, p: p, c: c, part: part, index: w.indexOf(part.Name()), table: newTable(epochRows(nil), 1)}
 }
 
 // toldEpochs is what was found out about the file.
 type toldEpochs struct {
-	rows   epochRows
+	rows   []epochRow
 	absent bool
 	bad    string // why Kafka refuses the file
 	plan   *repair.EpochPlan
@@ -47,31 +38,42 @@ type toldEpochs struct {
 	lines  []string
 }
 
-// epochRow is one leader epoch; -1 where a column has none.
+// epochRow is one leader epoch.
 type epochRow struct {
-	epoch                      int32
-	batches                    string
-	written, loaded, regrown   int64
-	source                     string
-	why                        string
-	level                      level
-	hasWritten, hasLoad, hasRe bool
+	epoch                        int32
+	written, loaded, regenerated epochStart
+	batches, source, why         string
+	level                        level
 }
 
-type epochRows []epochRow
+// epochStart is the start offset that one version of the file gives an epoch, if it lists it.
+type epochStart struct {
+	offset int64
+	listed bool
+}
+
+func epochRows(list []epochRow) *rows {
+	start := func(name string, get func(i int) epochStart) column {
+		return numberColumn(name, itoa, func(i int) int64 { return get(i).offset }).
+			unless(func(i int) bool { return !get(i).listed }, "-").
+			coloured(func(i int) level { return list[i].level.when(get(i) != list[i].written) })
+	}
+	offsets := textColumn("batches", 44, func(i int) string { return list[i].batches })
+	offsets.right = true
+	return &rows{count: len(list), severity: func(i int) level { return list[i].level }, columns: []column{
+		numberColumn("epoch", itoa, func(i int) int32 { return list[i].epoch }),
+		offsets,
+		start("written", func(i int) epochStart { return list[i].written }),
+		start("loaded", func(i int) epochStart { return list[i].loaded }),
+		start("regenerated", func(i int) epochStart { return list[i].regenerated }),
+		textColumn("source", 20, func(i int) string { return list[i].source }),
+		textColumn("what", 100, func(i int) string { return list[i].why }).growing(),
+	}}
+}
 
 func (s *epochFile) crumb() string { return "leader-epoch-checkpoint" }
 
-func (s *epochFile) command() string {
-	dir := ""
-	switch {
-	case s.c != nil:
-		dir = s.c.Dir
-	case s.part != nil:
-		dir = s.part.Dir
-	}
-	return shellWords("kafsck", "epochs", s.w.typed(dir))
-}
+func (s *epochFile) command() string { return shellWords("kafsck", "epochs", s.w.typed(s.part.Dir)) }
 
 func (s *epochFile) bindings() []binding {
 	return []binding{
@@ -152,20 +154,19 @@ func (t *toldEpochs) tell(e *incident.CopyEpochs) {
 		}
 	}
 	for _, w := range e.Written {
-		if x := at(w.Epoch); !x.hasWritten {
-			x.written, x.hasWritten = w.StartOffset, true
+		if x := at(w.Epoch); !x.written.listed {
+			x.written = epochStart{w.StartOffset, true}
 		} else { // twice: on a row of its own
-			t.rows = append(t.rows, epochRow{epoch: w.Epoch, written: w.StartOffset, hasWritten: true, level: levelWarning, why: "a second line for this epoch"})
+			t.rows = append(t.rows, epochRow{epoch: w.Epoch, written: epochStart{w.StartOffset, true}, level: levelWarning, why: "a second line for this epoch"})
 		}
 	}
 	for _, l := range e.Loaded {
-		x := at(l.Epoch)
-		x.loaded, x.hasLoad = l.StartOffset, true
+		at(l.Epoch).loaded = epochStart{l.StartOffset, true}
 	}
 	if t.plan != nil {
 		for _, n := range t.plan.Entries {
 			x := at(n.Epoch)
-			x.regrown, x.hasRe = n.StartOffset, true
+			x.regenerated = epochStart{n.StartOffset, true}
 			x.source = string(n.Source)
 			if n.Broker != nil {
 				x.source += " " + n.Broker.Name
@@ -188,7 +189,7 @@ func (t *toldEpochs) tell(e *incident.CopyEpochs) {
 			continue
 		}
 		x.level = levelOK
-		if x.hasWritten != x.hasLoad || x.hasWritten && x.written != x.loaded || t.plan != nil && (x.hasRe != x.hasWritten || x.hasRe && x.regrown != x.written) {
+		if x.loaded != x.written || t.plan != nil && x.regenerated != x.written {
 			x.level = levelWarning
 		}
 	}
@@ -214,10 +215,7 @@ func (t *toldEpochs) tell(e *incident.CopyEpochs) {
 	})
 }
 
-func (s *epochFile) deliver(v any, ctl *control) work {
-	if w, ok := s.deliverTable(v); ok {
-		return w
-	}
+func (s *epochFile) deliver(v any, ctl control) work {
 	switch v := v.(type) {
 	case *incident.Partition:
 		s.w.keep(s.index, v)
@@ -232,19 +230,19 @@ func (s *epochFile) deliver(v any, ctl *control) work {
 		s.unread = v
 	case *toldEpochs:
 		s.told, s.unread = v, nil
-		return s.setRows(v.rows)
+		return s.setRows(epochRows(v.rows))
 	}
 	return nil
 }
 
-func (s *epochFile) handle(in intent, ctl *control) work {
+func (s *epochFile) handle(in intent, ctl control) work {
 	switch in {
 	case "bytes":
-		if s.part == nil || s.part.EpochsFile == nil {
+		if s.part.EpochsFile == nil {
 			ctl.say("there is no such file in this directory")
 			return nil
 		}
-		ctl.push(newTextFile(s.w, s.part.LogDir, s.part.EpochsFile))
+		ctl.push(newTextFile(s.w, s.part.EpochsFile))
 		return nil
 	case "plan":
 		if s.told == nil || s.told.plan == nil {
@@ -263,7 +261,7 @@ func (s *epochFile) handle(in intent, ctl *control) work {
 		if r < 0 || s.c == nil {
 			return nil
 		}
-		x := s.rows.(epochRows)[r]
+		x := s.told.rows[r]
 		for _, g := range lineageOf(logOf(s.p, s.c)) {
 			if g.Epoch == x.epoch {
 				ctl.push(openOffset(s.w, s.p, s.c, g.From))
@@ -273,31 +271,17 @@ func (s *epochFile) handle(in intent, ctl *control) work {
 		ctl.say("no batch of this copy has leader epoch %d", x.epoch)
 		return nil
 	}
-	w, _ := s.handleTable(in, ctl)
-	return w
+	return s.table.handle(in, ctl)
 }
 
 func (s *epochFile) view(w, h int, st *styles) string {
-	if s.told == nil && s.unread != nil {
-		return unreadText(s.unread, w, st)
-	}
 	if s.told == nil {
-		return st.dim.Render("comparing the file with the batches …")
+		return st.loading(s.unread, "comparing the file with the batches", w)
 	}
 	t := s.told
-	text := func(l level, raw string) []string {
-		var out []string
-		for i, part := range wrap(escape(raw), max(w-2, 1)) {
-			mark := "  "
-			if i == 0 {
-				mark = l.symbol() + " "
-			}
-			out = append(out, st.level(l).Render(mark+part))
-		}
-		return out
-	}
+	text := func(l level, raw string) []string { return st.flagged(l, raw, w) }
 	lines := []string{st.dim.Render(cut(escape(s.c.Dir+"/leader-epoch-checkpoint  start offset of each epoch: as written, as Kafka loads it, as regenerated"), w))}
-	lines = append(lines, unreadLine(s.unread, w, st)...)
+	lines = append(lines, st.unread(s.unread, w)...)
 	switch {
 	case t.absent:
 		lines = append(lines, text(levelWarning, "There is no such file.")...)
@@ -313,7 +297,7 @@ func (s *epochFile) view(w, h int, st *styles) string {
 	}
 	var below []string
 	if r := s.row(); r >= 0 {
-		if x := s.rows.(epochRows)[r]; x.why != "" {
+		if x := s.told.rows[r]; x.why != "" {
 			below = append(below, text(x.level, fmt.Sprintf("epoch %d: %s", x.epoch, x.why))...)
 		}
 	}
@@ -329,66 +313,7 @@ func (s *epochFile) view(w, h int, st *styles) string {
 	}
 	table := s.viewTable(w, min(room-len(below), s.len()+1), st)
 	lines = append(lines, table)
-	return strings.Join(append(lines, below...), "\n")
+	return stack(lines, below...)
 }
 
-func (r epochRows) Len() int               { return len(r) }
-func (r epochRows) Severity(row int) level { return r[row].level }
-
-func (r epochRows) Cell(row, col int) string {
-	x := &r[row]
-	start := func(has bool, n int64) string {
-		if !has {
-			return "-"
-		}
-		return itoa(n)
-	}
-	switch col {
-	case 0:
-		return itoa(x.epoch)
-	case 1:
-		return x.batches
-	case 2:
-		return start(x.hasWritten, x.written)
-	case 3:
-		return start(x.hasLoad, x.loaded)
-	case 4:
-		return start(x.hasRe, x.regrown)
-	case 5:
-		return x.source
-	}
-	return x.why
-}
-
-func (r epochRows) Value(row, col int) any {
-	x := &r[row]
-	num := func(has bool, n int64) any {
-		if !has {
-			return nil
-		}
-		return n
-	}
-	switch col {
-	case 0:
-		return int64(x.epoch)
-	case 2:
-		return num(x.hasWritten, x.written)
-	case 3:
-		return num(x.hasLoad, x.loaded)
-	case 4:
-		return num(x.hasRe, x.regrown)
-	}
-	return r.Cell(row, col)
-}
-
-// Level marks the cells that differ from what was written.
-func (r epochRows) Level(row, col int) level {
-	x := &r[row]
-	switch {
-	case col == 3 && (x.hasLoad != x.hasWritten || x.hasLoad && x.loaded != x.written):
-		return x.level
-	case col == 4 && (x.hasRe != x.hasWritten || x.hasRe && x.regrown != x.written):
-		return x.level
-	}
-	return levelNone
-}
+func (s *epochFile) opens() []keyHint { return []keyHint{{"enter", "batch"}} }

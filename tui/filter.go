@@ -3,6 +3,7 @@ package tui
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -64,11 +65,11 @@ type filterTerm struct {
 
 // parseFilter takes a filter apart; columns are those that can be compared, r is rows like those
 // that it is for.
-func parseFilter(text string, columns []column, r rows) (*filter, error) {
+func parseFilter(text string, r *rows) (*filter, error) {
 	if isWhere(text) {
-		return parseWhere(text, columns, r)
+		return parseWhere(text, r)
 	}
-	f := &filter{text: text}
+	f, columns := &filter{text: text}, r.columns
 	words, err := splitWords(text)
 	if err != nil {
 		return nil, err
@@ -82,7 +83,7 @@ func parseFilter(text string, columns []column, r rows) (*filter, error) {
 			return nil, fmt.Errorf("|| is not understood here: all terms must hold; behind = it is")
 		}
 		// "epoch == 7" with spaces is one term.
-		if !w.quoted && i+2 < len(words) && isOperator(words[i+1].text) && columnOf(columns, w.text) >= 0 {
+		if !w.quoted && i+2 < len(words) && slices.Contains(operators, words[i+1].text) && columnOf(columns, w.text) >= 0 {
 			w.text += words[i+1].text + words[i+2].text
 			i += 2
 		}
@@ -145,15 +146,6 @@ func splitWords(s string) ([]filterWord, error) {
 
 var operators = []string{"==", "!=", ">=", "<=", "=", "<", ">"}
 
-func isOperator(s string) bool {
-	for _, op := range operators {
-		if s == op {
-			return true
-		}
-	}
-	return false
-}
-
 func comparison(word string, columns []column) (col int, op, value string, ok bool) {
 	at := strings.IndexAny(word, "=<>!")
 	if at <= 0 {
@@ -191,27 +183,27 @@ func numberOf(s string) (float64, bool) {
 }
 
 // matches reports whether a row passes.
-func (f *filter) matches(r rows, row int, columns []column) bool {
+func (f *filter) matches(r *rows, row int) bool {
 	if f.where != nil {
 		return f.where.matches(r, row)
 	}
 	for i := range f.terms {
-		if f.terms[i].matches(r, row, columns) == f.terms[i].not {
+		if f.terms[i].matches(r, row) == f.terms[i].not {
 			return false
 		}
 	}
 	return true
 }
 
-func (t *filterTerm) matches(r rows, row int, columns []column) bool {
+func (t *filterTerm) matches(r *rows, row int) bool {
 	if t.op != "" {
 		return t.compares(r, row)
 	}
-	for c := range columns {
-		if columns[c].quiet {
+	for c := range r.columns {
+		if r.columns[c].quiet {
 			continue
 		}
-		cell := escape(r.Cell(row, c))
+		cell := escape(r.columns[c].text(row))
 		if t.fold {
 			cell = strings.ToLower(cell)
 		}
@@ -222,16 +214,12 @@ func (t *filterTerm) matches(r rows, row int, columns []column) bool {
 	return false
 }
 
-func (t *filterTerm) compares(r rows, row int) bool {
+func (t *filterTerm) compares(r *rows, row int) bool {
 	if t.text == "" {
 		return true // about to be typed
 	}
-	cell := r.Cell(row, t.column)
+	cell, value := r.columns[t.column].text(row), r.columns[t.column].value(row)
 	var order int
-	var value any
-	if v, ok := r.(valuedRows); ok {
-		value = v.Value(row, t.column)
-	}
 	n, isNum := asNumber(value)
 	if !isNum {
 		n, isNum = numberOf(cell)
@@ -265,15 +253,9 @@ func (t *filterTerm) compares(r rows, row int) bool {
 
 func asNumber(v any) (float64, bool) {
 	switch n := v.(type) {
-	case int:
-		return float64(n), true
-	case int16:
-		return float64(n), true
 	case int32:
 		return float64(n), true
 	case int64:
-		return float64(n), true
-	case uint64:
 		return float64(n), true
 	case float64:
 		return n, true

@@ -1,39 +1,14 @@
 package tui
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/words"
 )
-
-// findingsCommand opens all findings, or those of one partition.
-var findingsCommand = screenCommand{name: "findings", args: "[PARTITION]", help: "all findings, worst first, grouped by code",
-	complete: func(w *world, arg string) []string { return w.partitionNames(arg) },
-	open: func(ctl *control, arg string) (screen, error) {
-		if arg != "" && ctl.world().indexOf(arg) < 0 {
-			return nil, fmt.Errorf("there is no partition %s", arg)
-		}
-		return newFindings(ctl.world(), arg), nil
-	}}
-
-// partitionNames completes the name of a partition.
-func (w *world) partitionNames(prefix string) []string {
-	const most = 50
-	var out []string
-	for i := range w.refs {
-		if strings.HasPrefix(w.refs[i].Name, prefix) {
-			if out = append(out, w.refs[i].Name); len(out) == most {
-				break
-			}
-		}
-	}
-	return out
-}
 
 // findingsScreen lists findings: by code first, and below a code each of them.
 type findingsScreen struct {
@@ -44,6 +19,7 @@ type findingsScreen struct {
 	seen      int          // findings of the world that are in rows
 	round     int          // of the world
 	groups    []*findingGroup
+	shown     []findingGroup  // a sorted copy, which the table reads
 	list      []*foundFinding // of the code
 	wanted    *foundFinding   // being judged again, to be opened
 }
@@ -57,17 +33,9 @@ type findingGroup struct {
 	last       int32 // partition counted last
 }
 
-func newFindings(w *world, partition string) *findingsScreen {
-	s := &findingsScreen{w: w, partition: partition}
-	s.table = newTable([]column{{name: "severity"}, {name: "code", max: 40}, {name: "findings", right: true}, {name: "facts", right: true}, {name: "partitions", right: true}, {name: "what it means", grow: true, min: 20, max: 90}}, groupRows(nil))
-	s.fixed = 0
-	return s
-}
-
-func newFindingList(w *world, partition string, code finding.Code) *findingsScreen {
-	s := &findingsScreen{w: w, partition: partition, code: code}
-	s.table = newTable([]column{{name: "severity"}, {name: "partition", max: 40}, {name: "broker"}, {name: "facts", right: true}, {name: "offset", right: true}, {name: "position", right: true}, {name: "finding", grow: true, max: 100}, {name: "file", max: 80}}, findingRows{w, nil})
-	return s
+// newFindings lists the findings of one partition or of all, grouped by code.
+func newFindings(w *world, r screenRoute) screen {
+	return &findingsScreen{w: w, partition: w.nameOf(r.partition), table: newTable(groupRows(nil), 0)}
 }
 
 func (s *findingsScreen) crumb() string {
@@ -80,16 +48,7 @@ func (s *findingsScreen) crumb() string {
 	return "findings"
 }
 
-func (s *findingsScreen) command() string {
-	if s.w.src == nil {
-		return ""
-	}
-	var extra []string
-	if s.partition != "" {
-		extra = append(extra, "--partition", s.partition)
-	}
-	return s.w.command("check", extra...)
-}
+func (s *findingsScreen) command() string { return s.w.partitionCommand(s.partition, "check") }
 
 func (s *findingsScreen) bindings() []binding {
 	return []binding{{keys: []string{"e"}, in: "explain", help: "explain the code", hint: "explain"}}
@@ -98,7 +57,7 @@ func (s *findingsScreen) bindings() []binding {
 func (s *findingsScreen) start() work { return nil }
 
 // refresh takes the findings that came since the last time.
-func (s *findingsScreen) refresh(ctl *control) work {
+func (s *findingsScreen) refresh(ctl control) work {
 	if s.round != s.w.round { // everything is judged again
 		s.round, s.seen, s.groups, s.list = s.w.round, 0, nil, nil
 	}
@@ -120,20 +79,16 @@ func (s *findingsScreen) refresh(ctl *control) work {
 		s.group(f)
 	}
 	if s.code != "" {
-		return s.setRows(findingRows{s.w, s.list})
+		return s.setRows(findingRows(s.w, s.list))
 	}
-	groups := make([]*findingGroup, len(s.groups))
-	for i, g := range s.groups { // copies: rows do not change
-		own := *g
-		groups[i] = &own
+	s.shown = nil
+	for _, g := range s.groups {
+		s.shown = append(s.shown, *g)
 	}
-	slices.SortStableFunc(groups, func(a, b *findingGroup) int {
-		if a.severity != b.severity {
-			return int(b.severity) - int(a.severity)
-		}
-		return strings.Compare(string(a.code), string(b.code))
+	slices.SortFunc(s.shown, func(a, b findingGroup) int {
+		return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(a.code, b.code))
 	})
-	return s.setRows(groupRows(groups))
+	return s.setRows(groupRows(s.shown))
 }
 
 func (s *findingsScreen) group(f *foundFinding) {
@@ -151,16 +106,13 @@ func (s *findingsScreen) group(f *foundFinding) {
 	}
 }
 
-func (s *findingsScreen) deliver(v any, ctl *control) work {
-	if w, ok := s.deliverTable(v); ok {
-		return w
-	}
+func (s *findingsScreen) deliver(v any, ctl control) work {
 	if p, ok := v.(*incident.Partition); ok && s.wanted != nil {
 		f := s.wanted
 		s.wanted = nil
 		s.w.keep(int(f.part), p)
 		if full := f.among(p.Findings); full != nil {
-			ctl.push(openFinding(s.w, int(f.part), full))
+			ctl.open(findingRoute{partition: int(f.part), finding: full})
 		} else {
 			ctl.warn("judged again, %s does not have this finding: have the files changed?", p.Name)
 		}
@@ -168,16 +120,16 @@ func (s *findingsScreen) deliver(v any, ctl *control) work {
 	return nil
 }
 
-func (s *findingsScreen) handle(in intent, ctl *control) work {
+func (s *findingsScreen) handle(in intent, ctl control) work {
 	r := s.row()
 	switch {
 	case in == open && r >= 0 && s.code == "":
-		ctl.push(newFindingList(s.w, s.partition, s.rows.(groupRows)[r].code))
+		ctl.push(&findingsScreen{w: s.w, partition: s.partition, code: s.shown[r].code, table: newTable(findingRows(s.w, nil), 0)})
 		return nil
 	case in == open && r >= 0:
 		f := s.list[r]
 		if full := s.w.full(f); full != nil {
-			ctl.push(openFinding(s.w, int(f.part), full))
+			ctl.open(findingRoute{partition: int(f.part), finding: full})
 			return nil
 		}
 		s.wanted = f
@@ -185,13 +137,12 @@ func (s *findingsScreen) handle(in intent, ctl *control) work {
 	case in == "explain" && r >= 0:
 		code := s.code
 		if code == "" {
-			code = s.rows.(groupRows)[r].code
+			code = s.shown[r].code
 		}
 		ctl.show(string(code), explain(code))
 		return nil
 	}
-	w, _ := s.handleTable(in, ctl)
-	return w
+	return s.table.handle(in, ctl)
 }
 
 // explain is what "kafsck explain" says of a code.
@@ -204,12 +155,8 @@ func explain(code finding.Code) []string {
 }
 
 func (s *findingsScreen) view(w, h int, st *styles) string {
-	if s.rows.Len() == 0 {
-		text := "No findings."
-		if !s.w.complete {
-			text = "No findings so far."
-		}
-		return st.dim.Render(text)
+	if s.rows.count == 0 {
+		return st.dim.Render(words.If(s.w.complete, "No findings.", "No findings so far."))
 	}
 	room := h
 	var detail []string
@@ -218,7 +165,7 @@ func (s *findingsScreen) view(w, h int, st *styles) string {
 		if s.code != "" {
 			detail = s.detail(s.list[r], w, st)
 		} else {
-			detail, more = meaning(s.rows.(groupRows)[r], w, st), "… e shows all"
+			detail, more = meaning(&s.shown[r], w, st), "… e shows all"
 		}
 		// What the list does not need is the text's.
 		most := h - s.len() - 1
@@ -230,214 +177,43 @@ func (s *findingsScreen) view(w, h int, st *styles) string {
 		}
 		room -= len(detail)
 	}
-	text := s.viewTable(w, room, st)
-	if len(detail) > 0 {
-		text += "\n" + strings.Join(detail, "\n")
-	}
-	return text
+	return stack([]string{s.viewTable(w, room, st)}, detail...)
 }
 
 // meaning explains the code of a group below the list.
 func meaning(g *findingGroup, w int, st *styles) []string {
-	lines := []string{st.dim.Render(strings.Repeat("─", w))}
 	l := levelOf(g.severity)
-	add := func(label, text string) {
-		for i, part := range wrap(escape(text), max(w-13, 10)) {
-			if i > 0 {
-				label = ""
-			}
-			lines = append(lines, st.dim.Render(fit(label, 12))+" "+part)
-		}
+	lines := []string{st.rule(w), st.level(l).Render(cut(l.symbol()+" "+string(g.code)+": "+words.Count(g.n, "finding", "findings")+"; enter lists them", w))}
+	c, _ := check.Lookup(g.code) // empty for an unknown code
+	for _, x := range [][2]string{{"meaning", c.Meaning}, {"how", c.How}, {"Kafka", c.Kafka}, {"to do", c.Do}} {
+		lines = append(lines, st.labelled(levelNone, x[0], x[1], 12, w)...)
 	}
-	lines = append(lines, st.level(l).Render(cut(l.symbol()+" "+string(g.code)+": "+countOf(int64(g.n), "finding", "findings")+"; enter lists them", w)))
-	c, ok := check.Lookup(g.code)
-	if !ok {
-		return lines
-	}
-	add("meaning", c.Meaning)
-	add("how", c.How)
-	add("Kafka", c.Kafka)
-	add("to do", c.Do)
 	return lines
 }
 
 // detail shows a finding in full below the list.
 func (s *findingsScreen) detail(found *foundFinding, w int, st *styles) []string {
-	lines := []string{st.dim.Render(strings.Repeat("─", w))}
+	lines := []string{st.rule(w)}
 	f := s.w.full(found)
 	if f == nil {
 		return append(lines, wrap(notKept, w)...)
 	}
-	for i, text := range wrap(escape(f.Summary), w-2) {
-		if i == 0 {
-			text = st.level(levelOf(f.Severity)).Render(levelOf(f.Severity).symbol()+" ") + text
-		} else {
-			text = "  " + text
-		}
-		lines = append(lines, text)
-	}
-	add := func(label, text string) {
-		if text == "" {
-			return
-		}
-		for i, l := range wrap(escape(text), max(w-10, 10)) {
-			if i > 0 {
-				label = ""
-			}
-			lines = append(lines, st.dim.Render(fit(label, 9))+" "+l)
-		}
-	}
+	lines = append(lines, st.flagged(levelOf(f.Severity), f.Summary, w)...)
+	add := func(label, text string) { lines = append(lines, st.labelled(levelNone, label, text, 9, w)...) }
 	add("file", f.At.File)
 	for _, e := range f.Evidence {
 		add("proof", e.Claim)
-		if e.Want != "" || e.Got != "" {
-			add("expected", e.Want)
-			add("found", e.Got)
-		}
+		add("expected", e.Want)
+		add("found", e.Got)
 	}
 	add("Kafka", f.Kafka)
 	add("next", f.Next)
 	return lines
 }
 
-type groupRows []*findingGroup
-
-func (r groupRows) Len() int               { return len(r) }
-func (r groupRows) Severity(row int) level { return levelOf(r[row].severity) }
-
-func (r groupRows) Cell(row, col int) string {
-	g := r[row]
-	switch col {
-	case 0:
-		return g.severity.String()
-	case 1:
-		return string(g.code)
-	case 2:
-		return comma(int64(g.n))
-	case 3:
-		return comma(int64(g.facts))
-	case 4:
-		return comma(int64(g.partitions))
+func (s *findingsScreen) opens() []keyHint {
+	if s.code == "" {
+		return []keyHint{{"enter", "list"}}
 	}
-	if c, ok := check.Lookup(g.code); ok {
-		return c.Meaning
-	}
-	return ""
-}
-
-func (r groupRows) Value(row, col int) any {
-	g := r[row]
-	switch col {
-	case 0:
-		return int64(g.severity)
-	case 2:
-		return int64(g.n)
-	case 3:
-		return int64(g.facts)
-	case 4:
-		return int64(g.partitions)
-	}
-	return r.Cell(row, col)
-}
-
-// findingRows are the findings of one code. They are read in the background too, so
-// they look at nothing of the world that changes.
-type findingRows struct {
-	w    *world
-	list []*foundFinding
-}
-
-func (r findingRows) Len() int               { return len(r.list) }
-func (r findingRows) Severity(row int) level { return levelOf(r.list[row].severity) }
-
-func (r findingRows) Path(row int) string {
-	if f := r.list[row].full; f != nil && f.At.File != "" {
-		return r.w.typed(f.At.File)
-	}
-	return ""
-}
-
-func (r findingRows) Cell(row, col int) string {
-	f := r.list[row]
-	switch col {
-	case 0:
-		return f.severity.String()
-	case 1:
-		return r.w.partitionOf(f)
-	case 2:
-		return f.broker
-	case 3:
-		return comma(int64(f.count))
-	case 4:
-		return known(f.from)
-	case 5:
-		return known(f.position)
-	}
-	full := f.full
-	switch {
-	case full == nil && col == 6:
-		return notKept
-	case full == nil:
-		return ""
-	case col == 6:
-		return strings.TrimPrefix(full.Summary, full.At.Partition+": ")
-	}
-	return full.At.File
-}
-
-// known is a number that -1 stands for "not known" in.
-func known(n int64) string {
-	if n < 0 {
-		return ""
-	}
-	return itoa(n)
-}
-
-func (r findingRows) Value(row, col int) any {
-	f := r.list[row]
-	switch col {
-	case 0:
-		return int64(f.severity)
-	case 3:
-		return int64(f.count)
-	case 4:
-		return orNil(f.from)
-	case 5:
-		return orNil(f.position)
-	}
-	return r.Cell(row, col)
-}
-
-// orNil is a number, or nil for an unknown one.
-func orNil(n int64) any {
-	if n < 0 {
-		return nil
-	}
-	return n
-}
-
-// JSON is the finding as check --json gives it, as far as it is kept.
-func (r findingRows) JSON(row int) any {
-	found := r.list[row]
-	out := map[string]any{"type": "finding", "code": found.code, "severity": found.severity.String(), "count": found.count,
-		"partition": nil, "topicId": nil, "broker": nil, "file": nil, "position": orNil(found.position), "length": nil, "from": orNil(found.from), "to": nil}
-	text := func(key, v string) {
-		if v != "" {
-			out[key] = v
-		}
-	}
-	text("partition", r.w.partitionOf(found))
-	if n, err := strconv.ParseInt(found.broker, 10, 32); err == nil {
-		out["broker"] = n
-	} else {
-		text("broker", found.broker)
-	}
-	if f := found.full; f != nil {
-		text("topicId", f.At.TopicID)
-		text("file", f.At.File)
-		text("summary", f.Summary)
-		text("next", f.Next)
-		out["length"], out["to"] = orNil(f.At.Length), orNil(f.At.To)
-	}
-	return out
+	return []keyHint{{"enter", "its bytes"}}
 }

@@ -3,6 +3,8 @@ package tui
 import (
 	"slices"
 	"strings"
+
+	"kafsck/internal/words"
 )
 
 // filterHelp explains what can be typed after "/".
@@ -16,37 +18,18 @@ var filterHelp = [][2]string{
 
 // overlay is text laid over a screen; any key that does not scroll closes it.
 type overlay struct {
-	title    string
-	lines    []string // raw
-	top      int
+	title string
+	lines []string // raw
+	scroller
 	copyText string // what y copies
-	// styled: the lines are ours and hold styles already.
-	styled bool
 	// headed: lines that are not indented are heads.
 	headed bool
 }
 
 // key scrolls; false: the key means something else.
-func (o *overlay) key(key string, h int) bool {
-	page := max(h-2, 1)
-	switch key {
-	case "up", "k":
-		o.top--
-	case "down", "j":
-		o.top++
-	case "pgup", "ctrl+b", "ctrl+u":
-		o.top -= page
-	case "pgdown", "ctrl+f", "ctrl+d", " ":
-		o.top += page
-	case "home", "g":
-		o.top = 0
-	case "end", "G":
-		o.top = len(o.lines) * 4
-	default:
-		return false
-	}
-	o.top = max(o.top, 0)
-	return true
+func (o *overlay) key(key string) bool {
+	b, _ := lookUp(key, []binding{{keys: []string{" "}, in: pageDown}})
+	return o.scroll(b.in)
 }
 
 // wrapLine is wrap; what is behind a gap, such as what a key does, stays in its column.
@@ -77,9 +60,7 @@ func (o *overlay) wrapLine(l string, w int) []string {
 func (o *overlay) view(w, h int, st *styles) []string {
 	var wrapped []string
 	for _, l := range o.lines {
-		if !o.styled {
-			l = escape(l)
-		}
+		l = escape(l)
 		head := o.headed && !strings.HasPrefix(l, " ")
 		for _, part := range o.wrapLine(l, w-2) {
 			if head {
@@ -88,14 +69,13 @@ func (o *overlay) view(w, h int, st *styles) []string {
 			wrapped = append(wrapped, part)
 		}
 	}
-	room := max(h-1, 1)
-	o.top = min(o.top, max(len(wrapped)-room, 0))
+	from, to := o.window(len(wrapped), max(h-1, 1))
 	title := escape(o.title)
-	if len(wrapped) > room {
-		title += st.dim.Render("  " + itoa(o.top+1) + "–" + itoa(min(o.top+room, len(wrapped))) + " of " + itoa(len(wrapped)) + " lines, j k scroll")
+	if len(wrapped) > to-from {
+		title += st.dim.Render("  " + itoa(from+1) + "–" + itoa(to) + " of " + itoa(len(wrapped)) + " lines, j k scroll")
 	}
 	out := []string{st.header.Render(title)}
-	for _, l := range wrapped[o.top:min(o.top+room, len(wrapped))] {
+	for _, l := range wrapped[from:to] {
 		out = append(out, " "+l)
 	}
 	return out
@@ -105,7 +85,6 @@ func (o *overlay) view(w, h int, st *styles) []string {
 // bindings and the commands, so that it cannot miss one.
 func (a *app) openHelp() {
 	s := a.top().screen
-	filterHelp := filterHelp
 	var lines []string
 	head := func(text string) {
 		if len(lines) > 0 {
@@ -126,8 +105,8 @@ func (a *app) openHelp() {
 		head("This view")
 		keys(own)
 	}
-	if t, ok := s.(interface{ unsortable() string }); ok && t.unsortable() != "" {
-		head("Not here: sort. " + strings.ToUpper(t.unsortable()[:1]) + t.unsortable()[1:])
+	if t, ok := s.(sortable); ok && t.unsortable() != "" {
+		head("Not here: sort. " + words.Capital(t.unsortable()))
 	}
 	head("Everywhere")
 	keys(slices.DeleteFunc(slices.Clone(globalKeys), func(b binding) bool { return idle(s, b.in) != "" }))
@@ -136,11 +115,8 @@ func (a *app) openHelp() {
 	for _, c := range a.commandsOf(s) {
 		commands = append(commands, [2]string{":" + strings.TrimSpace(c.name+" "+c.args), c.help})
 	}
-	if idle(s, openFilter) != "" {
-		filterHelp = nil
-	}
-	for _, l := range filterHelp {
-		filters = append(filters, [2]string{l[0], l[1]})
+	if idle(s, openFilter) == "" {
+		filters = filterHelp
 	}
 	room := 0
 	for _, l := range slices.Concat(commands, filters) {

@@ -7,13 +7,11 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/logseek"
+	"kafsck/internal/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
-
-var historyCommand = partitionCommand("history", "who led a partition when, with which ISR", func(w *world, i int) screen { return newHistory(w, i) })
 
 // historyScreen lists what the cluster metadata record of a partition, newest below.
 type historyScreen struct {
@@ -24,11 +22,6 @@ type historyScreen struct {
 	// alone is a partition that the metadata know and that has no directory among the
 	// inputs; about.index is -1 then.
 	alone *toldPartition
-}
-
-var historyColumns = []column{
-	{name: "metadata", right: true}, {name: "time", max: 24}, {name: "epoch", right: true}, {name: "leader", right: true}, {name: "ISR", max: 20},
-	{name: "what happened", grow: true, max: 120}, {name: "ELR", max: 16}, {name: "replicas", max: 20}, {name: "partition epoch", right: true},
 }
 
 // foundHistory is delivered: the history of one partition.
@@ -42,17 +35,13 @@ type foundHistory struct {
 	parted map[int][]int
 }
 
-func newHistory(w *world, index int) *historyScreen {
-	s := &historyScreen{about: about{w: w, index: index}, split: split{table: newTable(historyColumns, historyRows{})}}
-	s.fixed = 1
-	return s
-}
+// newHistory lists the leader and ISR changes of a partition.
+func newHistory(w *world, r screenRoute) screen { return newHistoryOf(w, r.partition, nil) }
 
-// newHistoryOf is the history of a partition that the metadata alone know.
-func newHistoryOf(w *world, t toldPartition) *historyScreen {
-	s := newHistory(w, -1)
-	s.alone = &t
-	return s
+// newHistoryOf takes either the index of a partition, or -1 and one that only the metadata knows.
+func newHistoryOf(w *world, index int, alone *toldPartition) screen {
+	empty := historyRows(&foundHistory{x: &incident.PartitionHistory{}})
+	return &historyScreen{about: about{w: w, index: index}, split: split{table: newTable(empty, 1)}, alone: alone}
 }
 
 func (s *historyScreen) crumb() string {
@@ -73,10 +62,7 @@ func (s *historyScreen) bindings() []binding {
 	if s.alone != nil {
 		return nil
 	}
-	return []binding{
-		{keys: []string{"L"}, in: "loss", help: "loss and its evidence", hint: "loss"},
-		{keys: []string{"C"}, in: "leaders", help: "candidate leaders", hint: "leaders"},
-	}
+	return s.links(nil, toLoss, toLeader)
 }
 
 func (s *historyScreen) start() work {
@@ -147,17 +133,14 @@ func findHistory(h *incident.History, x *incident.PartitionHistory) *foundHistor
 	return f
 }
 
-func (s *historyScreen) deliver(v any, ctl *control) work {
-	if w, ok := s.deliverTable(v); ok {
-		return w
-	}
+func (s *historyScreen) deliver(v any, ctl control) work {
 	switch v := v.(type) {
 	case *incident.Partition:
 		s.take(v)
 		return s.tell()
 	case *foundHistory:
 		s.found = v
-		w := s.setRows(historyRows{v})
+		w := s.setRows(historyRows(v))
 		s.to(s.len() - 1)
 		return w
 	case noHistory:
@@ -166,39 +149,21 @@ func (s *historyScreen) deliver(v any, ctl *control) work {
 		if s.found == nil {
 			s.err = v
 		}
-	case *metadataCopy:
-		ctl.push(newRecords(s.w, logOf(v.p, v.c), logseek.Offset.At(v.at)))
+	case offsetRoute:
+		ctl.open(v)
 	}
 	return nil
 }
 
-func (s *historyScreen) handle(in intent, ctl *control) work {
-	switch in {
-	case "loss":
-		ctl.push(newLoss(s.w, s.index))
-		return nil
-	case "leaders":
-		ctl.push(newLeaders(s.w, s.index))
-		return nil
-	case open:
-		if r := s.row(); r >= 0 && s.found != nil { // nil while it is read again
-			return s.openRecord(&s.found.x.Changes[r], ctl)
-		}
-		return nil
+func (s *historyScreen) handle(in intent, ctl control) work {
+	if in == open && s.row() >= 0 && s.found != nil { // nil while it is read again
+		return s.openRecord(&s.found.x.Changes[s.row()], ctl)
 	}
-	w, _ := s.handleSplit(in, ctl)
-	return w
-}
-
-// metadataCopy is a copy of the metadata log that holds a record.
-type metadataCopy struct {
-	p  *incident.Partition
-	c  *incident.Copy
-	at int64
+	return s.split.handle(in, ctl)
 }
 
 // openRecord shows the metadata record of a change, in the newest copy that has it.
-func (s *historyScreen) openRecord(c *kraft.Change, ctl *control) work {
+func (s *historyScreen) openRecord(c *kraft.Change, ctl control) work {
 	if c.FromSnapshot {
 		ctl.say("this state comes from a snapshot (%s): the record itself is gone", s.found.h.Log.SnapshotName)
 		return nil
@@ -239,7 +204,7 @@ func (s *historyScreen) openRecord(c *kraft.Change, ctl *control) work {
 			p.Ruling.Policy = "delete"
 			copy := &incident.Copy{Broker: brokers[i], State: replica.Live, Dir: dir.Dir, Log: log}
 			p.Copies = []*incident.Copy{copy}
-			return &metadataCopy{p, copy, at}
+			return offsetRoute{partition: p, copy: copy, offset: at, records: true}
 		}
 		if failed != nil {
 			return failed
@@ -248,40 +213,17 @@ func (s *historyScreen) openRecord(c *kraft.Change, ctl *control) work {
 	}
 }
 
-func logBytes(p *logdir.Partition) int64 {
-	var n int64
-	for _, s := range p.Segments {
-		if s.Log != nil {
-			n += max(s.Log.Size, 0)
-		}
-	}
-	return n
-}
-
 func (s *historyScreen) view(w, h int, st *styles) string {
 	switch {
 	case s.none != "":
 		return strings.Join(wrap(escape(s.none), w), "\n")
 	case s.p == nil && s.alone == nil:
-		return s.waiting(st)
-	case s.found == nil && s.err != nil:
-		return s.waiting(st)
+		return s.waiting(w, st)
 	case s.found == nil:
-		return st.dim.Render("Reading the cluster metadata …")
+		return st.loading(s.err, "Reading the cluster metadata", w)
 	}
 	l, text := s.verdict()
-	var head []string
-	for _, part := range wrapTo(escape(text), w, max(h/3, 1)) {
-		head = append(head, st.level(l).Render(part))
-	}
-	for _, e := range s.found.h.Errors {
-		head = append(head, st.level(levelUnread).Render(cut("E not read: "+escape(e.Error()), w)))
-	}
-	var d prose
-	if r := s.row(); r >= 0 {
-		d = s.details(r)
-	}
-	return s.viewSplit(head, d, w, h, st)
+	return s.viewSplit(append(st.headline(l, text, w, h/3), st.unreadPaths(s.found.h.Errors, w)...), s.details, w, h, st)
 }
 
 // verdict says how it came to what is now.
@@ -325,7 +267,7 @@ func (s *historyScreen) verdict() (level, string) {
 func (s *historyScreen) details(i int) (d prose) {
 	f := s.found
 	c := &f.x.Changes[i]
-	l := historyRows{f}.Severity(i)
+	l := f.severity(i)
 	d.at(l, "change", "%s", f.words[i])
 	for _, k := range f.parted[i] {
 		u := &f.x.Unclean[k]
@@ -373,3 +315,8 @@ func (s *historyScreen) details(i int) (d prose) {
 	d.add("", "enter: the record itself, in the metadata log")
 	return d
 }
+
+func (s *historyScreen) opens() []keyHint { return []keyHint{{"enter", "metadata record"}} }
+
+// idsText joins broker ids.
+func idsText(list []int32) string { return "[" + words.Join(list, ", ") + "]" }

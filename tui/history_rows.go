@@ -5,21 +5,12 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/words"
 )
 
-// historyRows are the changes of a partition.
-type historyRows struct{ f *foundHistory }
-
-func (r historyRows) Len() int {
-	if r.f == nil {
-		return 0
-	}
-	return len(r.f.x.Changes)
-}
-
-func (r historyRows) Severity(row int) level {
-	if k, ok := r.f.opened[row]; ok {
-		switch r.f.x.Unclean[k].Lost {
+func (f *foundHistory) severity(row int) level {
+	if k, ok := f.opened[row]; ok {
+		switch f.x.Unclean[k].Lost {
 		case incident.LostYes, incident.LostMaybe:
 			return levelLoss
 		case incident.LostUnknown:
@@ -27,69 +18,10 @@ func (r historyRows) Severity(row int) level {
 		}
 		return levelNote
 	}
-	if len(r.f.parted[row]) > 0 {
+	if len(f.parted[row]) > 0 {
 		return levelWarning
 	}
 	return levelNone
-}
-
-func (r historyRows) Cell(row, col int) string {
-	c := &r.f.x.Changes[row]
-	switch col {
-	case 0:
-		return itoa(c.Offset)
-	case 1:
-		return clock(c.TimeMs)
-	case 2:
-		return itoa(c.LeaderEpoch)
-	case 3:
-		if c.Leader < 0 {
-			return "none"
-		}
-		return itoa(c.Leader)
-	case 4:
-		return idsText(c.ISR)
-	case 5:
-		text := r.f.words[row]
-		if len(r.f.parted[row]) > 0 {
-			text += "; made the loss possible"
-		}
-		if k, ok := r.f.opened[row]; ok && !strings.Contains(text, "unclean") {
-			text += fmt.Sprintf("; unclean, lost: %s", r.f.x.Unclean[k].Lost)
-		}
-		return text
-	case 6:
-		return idsText(c.ELR)
-	case 7:
-		return idsText(c.Replicas)
-	}
-	return itoa(c.PartitionEpoch)
-}
-
-func (r historyRows) Value(row, col int) any {
-	c := &r.f.x.Changes[row]
-	switch col {
-	case 0:
-		return c.Offset
-	case 1:
-		return orNil(c.TimeMs)
-	case 2:
-		return int64(c.LeaderEpoch)
-	case 3:
-		return int64(c.Leader)
-	case 4:
-		return int64(len(c.ISR))
-	case 8:
-		return int64(c.PartitionEpoch)
-	}
-	return r.Cell(row, col)
-}
-
-// JSON is the row as the leadership line of --json.
-func (r historyRows) JSON(row int) any {
-	c, x := &r.f.x.Changes[row], r.f.x
-	return map[string]any{"type": "leadership", "partition": x.Name, "topicId": x.Topic.ID.String(), "leader": c.Leader, "leaderEpoch": c.LeaderEpoch, "isr": c.ISR, "elr": c.ELR,
-		"lastKnownElr": c.LastKnownELR, "recovering": c.Recovering, "unclean": c.Unclean, "metadataOffset": c.Offset, "timeMs": c.TimeMs, "time": clock(c.TimeMs)}
 }
 
 // noneOr is a number, "none" for 0.
@@ -98,4 +30,48 @@ func noneOr(n int) string {
 		return "none"
 	}
 	return comma(int64(n))
+}
+
+// happened says what a change did, and what it has to do with a loss.
+func (f *foundHistory) happened(row int) string {
+	text := f.words[row] + words.If(len(f.parted[row]) > 0, "; made the loss possible", "")
+	if k, ok := f.opened[row]; ok && !strings.Contains(text, "unclean") {
+		text += fmt.Sprintf("; unclean, lost: %s", f.x.Unclean[k].Lost)
+	}
+	return text
+}
+
+func leaderID(id int64) string { return words.If(id < 0, "none", itoa(id)) }
+
+// isrColumn sorts by the size of the ISR.
+func isrColumn(get func(row int) []int32) column {
+	return textColumn("ISR", 20, func(i int) string { return idsText(get(i)) }).valued(func(i int) any { return int64(len(get(i))) })
+}
+
+// clockColumn shows a time, but compares as milliseconds.
+func clockColumn(name string, get func(row int) int64) column {
+	return textColumn(name, 24, func(i int) string { return clock(get(i)) }).valued(func(i int) any { return orNil(get(i)) })
+}
+
+// historyRows lists the changes of a partition.
+func historyRows(f *foundHistory) *rows {
+	list := f.x.Changes
+	return &rows{count: len(list), severity: f.severity, columns: []column{
+		numberColumn("metadata", itoa, func(i int) int64 { return list[i].Offset }),
+		clockColumn("time", func(i int) int64 { return list[i].TimeMs }),
+		numberColumn("epoch", itoa, func(i int) int32 { return list[i].LeaderEpoch }),
+		numberColumn("leader", leaderID, func(i int) int32 { return list[i].Leader }),
+		isrColumn(func(i int) []int32 { return list[i].ISR }),
+		textColumn("what happened", 120, f.happened).growing(),
+		textColumn("ELR", 16, func(i int) string { return idsText(list[i].ELR) }),
+		textColumn("replicas", 20, func(i int) string { return idsText(list[i].Replicas) }),
+		numberColumn("partition epoch", itoa, func(i int) int32 { return list[i].PartitionEpoch }),
+	}, json: func(i int) any {
+		c := &list[i]
+		return map[string]any{
+			"type": "leadership", "partition": f.x.Name, "topicId": f.x.Topic.ID.String(), "leader": c.Leader, "leaderEpoch": c.LeaderEpoch,
+			"isr": c.ISR, "elr": c.ELR, "lastKnownElr": c.LastKnownELR, "recovering": c.Recovering, "unclean": c.Unclean,
+			"metadataOffset": c.Offset, "timeMs": c.TimeMs, "time": clock(c.TimeMs),
+		}
+	}}
 }

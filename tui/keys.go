@@ -52,8 +52,8 @@ type binding struct {
 	in   intent
 	help string
 	hint string // for the status line, where help is too long for it; "": help to its first comma
-	// root: the root acts on it itself.
-	root bool
+	// route, if set, is opened by the root; the screen does not see the key.
+	route route
 }
 
 // globalKeys hold on every screen. A screen's own bindings may not take one of them: a
@@ -79,28 +79,26 @@ var globalKeys = []binding{
 	{keys: []string{" ", "m"}, in: mark, help: "mark the row, or take the mark away"},
 	{keys: []string{"'"}, in: nextMark, help: "to the next marked row"},
 
-	{keys: []string{"/"}, in: openFilter, help: "filter: words, !word to leave out, column>=number, =condition", root: true},
-	{keys: []string{":"}, in: openCommand, help: "command line; tab completes", root: true},
-	{keys: []string{"?"}, in: openHelp, help: "this help", root: true},
-	{keys: []string{"esc", "[", "alt+left"}, in: goBack, help: "back; esc takes a filter away first", root: true},
-	{keys: []string{"]", "alt+right"}, in: goForward, help: "forward again", root: true},
-	{keys: []string{"O"}, in: openCase, help: "the case: brokers and partitions", root: true},
-	{keys: []string{"F"}, in: openFinds, help: "all findings", root: true},
-	{keys: []string{"x"}, in: showCommand, help: "the kafsck command for this view", hint: "as a command", root: true},
-	{keys: []string{"y"}, in: openCopy, help: "copy: then c cell, r row, p path, j JSON", root: true},
-	{keys: []string{"w"}, in: openSave, help: "save the table as NAME.csv or NAME.json", root: true},
-	{keys: []string{"R"}, in: again, help: "read this view again", root: true},
-	{keys: []string{"ctrl+c"}, in: stopWork, help: "stop what is being read; with nothing running: quit", root: true},
-	{keys: []string{"ctrl+z"}, in: suspend, help: "suspend to the shell", root: true},
-	{keys: []string{"q"}, in: quit, help: "quit", root: true},
+	{keys: []string{"/"}, in: openFilter, help: "filter: words, !word to leave out, column>=number, =condition"},
+	{keys: []string{":"}, in: openCommand, help: "command line; tab completes"},
+	{keys: []string{"?"}, in: openHelp, help: "this help"},
+	{keys: []string{"esc", "[", "alt+left"}, in: goBack, help: "back; esc takes a filter away first"},
+	{keys: []string{"]", "alt+right"}, in: goForward, help: "forward again"},
+	{keys: []string{"O"}, in: openCase, help: "the case: brokers and partitions"},
+	{keys: []string{"F"}, in: openFinds, help: "all findings"},
+	{keys: []string{"x"}, in: showCommand, help: "the kafsck command for this view", hint: "as a command"},
+	{keys: []string{"y"}, in: openCopy, help: "copy: then c cell, r row, p path, j JSON"},
+	{keys: []string{"w"}, in: openSave, help: "save the table as NAME.csv or NAME.json"},
+	{keys: []string{"R"}, in: again, help: "read this view again"},
+	{keys: []string{"ctrl+c"}, in: stopWork, help: "stop what is being read; with nothing running: quit"},
+	{keys: []string{"ctrl+z"}, in: suspend, help: "suspend to the shell"},
+	{keys: []string{"q"}, in: quit, help: "quit"},
 }
 
 // idle says why a key that holds everywhere does nothing on a screen; "" if it does
 // something. One without a table has nothing to sort or to mark.
 func idle(s screen, in intent) (why string) {
-	_, rows := s.(interface {
-		handleTable(in intent, ctl *control) (work, bool)
-	})
+	_, rows := s.(sortable)
 	_, filters := s.(filterable)
 	_, saves := s.(saver)
 	if t, ok := s.(tableHider); ok && t.tableHidden() && slices.Contains([]intent{sortBy, faults, mark, nextMark, openFilter, openSave}, in) {
@@ -150,22 +148,5 @@ func keyName(key string) string {
 	return key
 }
 
-// step is how many lines an intent moves in a list of which page lines are visible; ok false:
-// it does not move by lines.
-func step(in intent, page int) (n int, ok bool) {
-	switch in {
-	case up:
-		return -1, true
-	case down:
-		return 1, true
-	case pageUp:
-		return -page, true
-	case pageDown:
-		return page, true
-	case halfUp:
-		return -max(page/2, 1), true
-	case halfDown:
-		return max(page/2, 1), true
-	}
-	return 0, false
-}
+// keyHint is a key and its meaning in the status line.
+type keyHint struct{ key, text string }

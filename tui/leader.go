@@ -12,8 +12,6 @@ import (
 	"kafsck/repair"
 )
 
-var leaderCommand = partitionCommand("leader", "each replica as leader: what is lost, what followers truncate", func(w *world, i int) screen { return newLeaders(w, i) })
-
 // leadersScreen lists each live replica as leader, best first; below what every follower
 // does then, and what is lost. It only predicts.
 type leadersScreen struct {
@@ -22,15 +20,9 @@ type leadersScreen struct {
 	release broker.Version // that it was predicted for, as world.kafka
 }
 
-var leaderColumns = []column{
-	{name: "broker"}, {name: "now"}, {name: "log end", right: true}, {name: "lost", right: true}, {name: "maybe lost", right: true}, {name: "uncommitted", right: true},
-	{name: "followers truncate", max: 40}, {name: "to fetch", right: true}, {name: "forks", right: true}, {name: "broken txns", right: true}, {name: "epoch", right: true},
-}
-
-func newLeaders(w *world, index int) *leadersScreen {
-	s := &leadersScreen{about: about{w: w, index: index, change: askLeaders(w)}, split: split{table: newTable(leaderColumns, leaderRows{})}}
-	s.fixed = 1
-	return s
+// newLeaders predicts what happens with each replica as leader.
+func newLeaders(w *world, r screenRoute) screen {
+	return &leadersScreen{about: about{w: w, index: r.partition}, split: split{table: newTable(leaderRows(&incident.Partition{}), 1)}}
 }
 
 // askLeaders asks for a prediction of each replica as leader, as "predict leader" does.
@@ -60,7 +52,7 @@ func (s *leadersScreen) start() work {
 }
 
 // refresh predicts again for another release.
-func (s *leadersScreen) refresh(ctl *control) work {
+func (s *leadersScreen) refresh(ctl control) work {
 	if s.release == s.w.kafka {
 		return nil
 	}
@@ -68,64 +60,36 @@ func (s *leadersScreen) refresh(ctl *control) work {
 	return s.start()
 }
 
-func (s *leadersScreen) bindings() []binding {
-	return []binding{
-		{keys: []string{"H"}, in: "history", help: "history: leaders and ISR"},
-		{keys: []string{"S"}, in: "starts", help: "next start of its brokers", hint: "next start"},
-	}
-}
+func (s *leadersScreen) bindings() []binding { return s.links(nil, toHistory, toStart) }
 
-func (s *leadersScreen) deliver(v any, ctl *control) work {
-	if w, ok := s.deliverTable(v); ok {
-		return w
-	}
+func (s *leadersScreen) deliver(v any, ctl control) work {
 	if s.take(v) {
-		return s.setRows(leaderRows{s.p, s.p.Leadership})
+		return s.setRows(leaderRows(s.p))
 	}
 	return nil
 }
 
-func (s *leadersScreen) handle(in intent, ctl *control) work {
-	switch in {
-	case "history":
-		ctl.push(newHistory(s.w, s.index))
-		return nil
-	case "starts":
-		ctl.push(newStarts(s.w, s.name()))
-		return nil
-	case open:
-		if r := s.row(); r >= 0 {
-			c := &s.p.Leadership.Candidates[r]
-			if len(c.Losses) == 0 {
-				ctl.say("broker %s as leader loses nothing that any copy here holds", escape(c.Copy.Broker.Name))
-			} else {
-				ctl.push(newLossOf(s.w, s.index, s.p, c))
-			}
+func (s *leadersScreen) handle(in intent, ctl control) work {
+	if in == open && s.row() >= 0 && s.p != nil { // nil while it is predicted again
+		if c := &s.p.Leadership.Candidates[s.row()]; len(c.Losses) == 0 {
+			ctl.say("broker %s as leader loses nothing that any copy here holds", c.Copy.Broker.Name)
+		} else {
+			ctl.push(newLossOf(s.about, c))
 		}
-		return nil
 	}
-	w, _ := s.handleSplit(in, ctl)
-	return w
+	return s.split.handle(in, ctl)
 }
 
 func (s *leadersScreen) view(w, h int, st *styles) string {
 	if s.p == nil {
-		return s.waiting(st)
+		return s.waiting(w, st)
 	}
 	l, text := leaderVerdict(s.p)
-	var head []string
-	for _, part := range wrapTo(escape(text), w, max(h/3, 1)) {
-		head = append(head, st.level(l).Render(part))
-	}
-	head = append(head, s.unread(w, st)...)
-	if s.rows.Len() == 0 {
+	head := s.about.head(l, text, w, h, st)
+	if s.rows.count == 0 {
 		return strings.Join(head, "\n")
 	}
-	var d prose
-	if r := s.row(); r >= 0 {
-		d = candidateDetails(s.p, &s.p.Leadership.Candidates[r])
-	}
-	return s.viewSplit(head, d, w, h, st)
+	return s.viewSplit(head, func(i int) prose { return candidateDetails(s.p, &s.p.Leadership.Candidates[i]) }, w, h, st)
 }
 
 // leaderVerdict says who should lead, in a sentence or two.
@@ -208,3 +172,5 @@ func electionText(l *incident.Leadership) string {
 	}
 	return ""
 }
+
+func (s *leadersScreen) opens() []keyHint { return []keyHint{{"enter", "what it loses"}} }

@@ -1,27 +1,15 @@
 package tui
 
 import (
+	"cmp"
 	"strings"
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/words"
 )
 
-// leaderRows are the candidates.
-type leaderRows struct {
-	p *incident.Partition
-	l *incident.Leadership
-}
-
-func (r leaderRows) Len() int {
-	if r.l == nil {
-		return 0
-	}
-	return len(r.l.Candidates)
-}
-
-func (r leaderRows) Severity(row int) level {
-	c := &r.l.Candidates[row]
+func candidateLevel(c *incident.Candidacy) level {
 	switch {
 	case !c.CanLead():
 		return levelDamage
@@ -33,90 +21,55 @@ func (r leaderRows) Severity(row int) level {
 	return levelOK
 }
 
-func (r leaderRows) Path(row int) string { return r.l.Candidates[row].Copy.Dir }
-
-func (r leaderRows) Cell(row, col int) string {
-	c := &r.l.Candidates[row]
-	if !c.CanLead() && col > 1 {
-		return first(col == 6, "does not start")
+func leaderRows(p *incident.Partition) *rows {
+	l := cmp.Or(p.Leadership, &incident.Leadership{})
+	list := l.Candidates
+	offline := func(i int) bool { return !list[i].CanLead() }
+	return &rows{
+		count:    len(list),
+		severity: func(i int) level { return candidateLevel(&list[i]) },
+		path:     func(i int) string { return list[i].Copy.Dir },
+		json:     func(i int) any { return candidateJSON(p, &list[i]) },
+		columns: []column{
+			brokerColumn(func(i int) incident.BrokerRef { return list[i].Copy.Broker }),
+			textColumn("now", 0, func(i int) string {
+				best := words.If(i < l.Best, words.Plural(l.Best, "best", "equal best"), "")
+				return strings.TrimPrefix(best+words.Prefixed(", ", candidateStatus(&list[i])), ", ")
+			}),
+			numberColumn("log end", itoa, func(i int) int64 { return list[i].State.LogEnd }).unless(offline, ""),
+			numberColumn("lost", comma, func(i int) int64 { return list[i].Lost[commitment.Yes] }).unless(offline, ""),
+			numberColumn("maybe lost", comma, func(i int) int64 { return list[i].Lost[commitment.Unknown] }).unless(offline, ""),
+			numberColumn("uncommitted", comma, func(i int) int64 { return list[i].Lost[commitment.No] }).unless(offline, ""),
+			textColumn("followers truncate", 40, func(i int) string { return truncations(&list[i]) }).unless(offline, "does not start"),
+			numberColumn("to fetch", humanBytes, func(i int) int64 { return list[i].FetchBytes() }).unless(offline, ""),
+			numberColumn("forks", comma, func(i int) int { return list[i].Forks() }).unless(offline, ""),
+			numberColumn("broken txns", comma, func(i int) int { return list[i].BrokenCount }).unless(offline, ""),
+			numberColumn("epoch", itoa, func(i int) int32 { return list[i].Epoch }).unless(offline, ""),
+		},
 	}
-	switch col {
-	case 0:
-		return c.Copy.Broker.Name
-	case 1:
-		var words []string
-		if row < r.l.Best {
-			words = append(words, first(r.l.Best == 1, "best")+first(r.l.Best > 1, "equal best"))
-		}
-		if c.Leads {
-			words = append(words, "leads")
-		} else if c.Eligible {
-			words = append(words, "eligible")
-		}
-		if c.RepairFirst {
-			words = append(words, "repair first")
-		}
-		return strings.Join(words, ", ")
-	case 2:
-		return itoa(c.State.LogEnd)
-	case 3:
-		return comma(c.Lost[commitment.Yes])
-	case 4:
-		return comma(c.Lost[commitment.Unknown])
-	case 5:
-		return comma(c.Lost[commitment.No])
-	case 6:
-		var words []string
-		for i := range c.Followers {
-			words = append(words, c.Followers[i].Copy.Broker.Name+": "+fateWord(&c.Followers[i]))
-		}
-		return strings.Join(words, "; ")
-	case 7:
-		return humanBytes(c.FetchBytes())
-	case 8:
-		return comma(int64(c.Forks()))
-	case 9:
-		return comma(int64(c.BrokenCount))
-	}
-	return itoa(c.Epoch)
 }
 
-func (r leaderRows) Value(row, col int) any {
-	c := &r.l.Candidates[row]
-	switch col {
-	case 0:
-		if c.Copy.Broker.Known {
-			return int64(c.Copy.Broker.ID)
-		}
-	case 2:
-		return c.State.LogEnd
-	case 3:
-		return c.Lost[commitment.Yes]
-	case 4:
-		return c.Lost[commitment.Unknown]
-	case 5:
-		return c.Lost[commitment.No]
-	case 7:
-		return c.FetchBytes()
-	case 8:
-		return int64(c.Forks())
-	case 9:
-		return int64(c.BrokenCount)
-	case 10:
-		return int64(c.Epoch)
-	}
-	return r.Cell(row, col)
+func candidateStatus(c *incident.Candidacy) string {
+	status := words.If(c.Leads, "leads", words.If(c.Eligible, "eligible", ""))
+	return strings.TrimPrefix(status+words.If(c.RepairFirst, ", repair first", ""), ", ")
 }
 
-// JSON is the row as the predicted-leader line of --json.
-func (r leaderRows) JSON(row int) any {
-	c := &r.l.Candidates[row]
+func truncations(c *incident.Candidacy) string {
+	var cells []string
+	for _, f := range c.Followers {
+		cells = append(cells, f.Copy.Broker.Name+": "+fateWord(&f))
+	}
+	return strings.Join(cells, "; ")
+}
+
+// candidateJSON returns the predicted-leader line of --json.
+func candidateJSON(p *incident.Partition, c *incident.Candidacy) any {
 	followers := []any{}
 	for i := range c.Followers {
 		f := &c.Followers[i]
 		followers = append(followers, map[string]any{"broker": brokerJSON(f.Copy.Broker), "truncateTo": f.To, "belowHighWatermark": f.BelowHighWatermark, "rebuild": f.Rebuild, "stuck": f.Stuck, "fetchBytes": f.FetchBytes})
 	}
-	return map[string]any{"type": "predicted-leader", "partition": r.p.Name, "leader": brokerJSON(c.Copy.Broker), "logEndOffset": c.State.LogEnd,
+	return map[string]any{"type": "predicted-leader", "partition": p.Name, "leader": brokerJSON(c.Copy.Broker), "logEndOffset": c.State.LogEnd,
 		"lost": c.LostAll(), "lostCommitted": c.Lost[commitment.Yes], "followers": followers}
 }
 

@@ -22,7 +22,7 @@ type line struct {
 	cursor int
 	before string // filter: what it was before
 	at     *entry
-	then   func(answer string) work
+	then   func(answer string)
 
 	offered  []string // completions of the word under the cursor
 	choice   int      // which of them stands there, -1 none yet

@@ -58,3 +58,22 @@ func (k look) Bold(on bool) look      { k.bold = on; return k }
 func (k look) Faint(on bool) look     { k.faint = on; return k }
 func (k look) Underline(on bool) look { k.underline = on; return k }
 func (k look) Reverse(on bool) look   { k.reverse = on; return k }
+
+// inked is one cell of a bar.
+type inked struct {
+	r rune
+	k look
+}
+
+// ink turns cells into text, equal looks together.
+func ink(cells []inked) string {
+	var b, run strings.Builder
+	for i := range cells {
+		run.WriteRune(cells[i].r)
+		if i+1 == len(cells) || cells[i+1].k != cells[i].k {
+			b.WriteString(cells[i].k.Render(run.String()))
+			run.Reset()
+		}
+	}
+	return b.String()
+}

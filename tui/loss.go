@@ -9,9 +9,8 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/words"
 )
-
-var lossCommand = partitionCommand("loss", "what is lost, with its evidence", func(w *world, i int) screen { return newLoss(w, i) })
 
 // lossScreen lists what is lost, and below the evidence of the selected range. Where
 // nobody rules it lists what each candidate would lose.
@@ -19,25 +18,16 @@ type lossScreen struct {
 	about
 	split
 	// of names the candidate whose losses are shown, nil: those of the partition.
-	of *incident.Candidacy
+	of   *incident.Candidacy
+	list []listedLoss
 }
 
-var lossColumns = []column{
-	{name: "offsets", max: 30}, {name: "records", right: true}, {name: "committed"}, {name: "held by", max: 20}, {name: "epochs", max: 16},
-	{name: "cause", max: 24}, {name: "acknowledged"}, {name: "if leads"}, {name: "written", max: 24},
-}
-
-func newLoss(w *world, index int) *lossScreen {
-	s := &lossScreen{about: about{w: w, index: index}, split: split{table: newTable(lossColumns, lossRows{})}}
-	s.fixed = 1
-	return s
-}
+// newLoss lists what a partition has lost.
+func newLoss(w *world, r screenRoute) screen { return newLossOf(about{w: w, index: r.partition}, nil) }
 
 // newLossOf shows what a candidate leader would lose.
-func newLossOf(w *world, index int, p *incident.Partition, c *incident.Candidacy) *lossScreen {
-	s := newLoss(w, index)
-	s.p, s.of, s.begun = p, c, true
-	return s
+func newLossOf(a about, c *incident.Candidacy) screen {
+	return &lossScreen{about: a, split: split{table: newTable(lossRows(nil, nil), 1)}, of: c}
 }
 
 func (s *lossScreen) crumb() string {
@@ -54,61 +44,51 @@ func (s *lossScreen) command() string {
 	return s.twin("loss")
 }
 
-func (s *lossScreen) bindings() []binding {
-	return []binding{
-		{keys: []string{"C"}, in: "leaders", help: "candidate leaders", hint: "leaders"},
-		{keys: []string{"d"}, in: "diff", help: "differences: two replicas in step", hint: "diff"},
-		{keys: []string{"H"}, in: "history", help: "history: leaders and ISR"},
-	}
-}
+func (s *lossScreen) bindings() []binding { return s.links(nil, toLeader, toDiff, toHistory) }
 
 func (s *lossScreen) start() work {
-	if s.of != nil {
-		return s.setRows(lossRowsOf(s.p, s.of))
+	if s.of == nil {
+		if w := s.begin(); w != nil {
+			return w
+		}
 	}
-	w := s.begin()
-	if s.p != nil {
-		return s.setRows(lossRowsOf(s.p, nil))
-	}
-	return w
+	return s.show()
 }
 
-func (s *lossScreen) deliver(v any, ctl *control) work {
-	if w, ok := s.deliverTable(v); ok {
-		return w
+// show lists the losses of the candidate, else of the partition, else of every possible leader.
+func (s *lossScreen) show() work {
+	s.list = nil
+	add := func(losses []incident.Loss, leader string) {
+		for i := range losses {
+			s.list = append(s.list, listedLoss{&losses[i], leader})
+		}
 	}
+	if s.of != nil {
+		add(s.of.Losses, s.of.Copy.Broker.Name)
+	} else if add(s.p.Losses, ""); s.list == nil {
+		for _, c := range s.p.Candidates {
+			add(c.Losses, c.Leader.Name)
+		}
+	}
+	return s.setRows(lossRows(s.p, s.list))
+}
+
+func (s *lossScreen) deliver(v any, ctl control) work {
 	if s.take(v) {
-		return s.setRows(lossRowsOf(s.p, nil))
+		return s.show()
 	}
 	return nil
 }
 
-func (s *lossScreen) handle(in intent, ctl *control) work {
-	switch in {
-	case open:
-		s.openLost(ctl)
-		return nil
-	case "leaders":
-		ctl.push(newLeaders(s.w, s.index))
-		return nil
-	case "diff":
-		ctl.push(newDiff(s.w, s.index, -1, -1))
-		return nil
-	case "history":
-		ctl.push(newHistory(s.w, s.index))
-		return nil
+func (s *lossScreen) handle(in intent, ctl control) work {
+	if in == open && s.row() >= 0 && s.p != nil { // nil while it is read again
+		s.openLost(s.list[s.row()].loss, ctl)
 	}
-	w, _ := s.handleSplit(in, ctl)
-	return w
+	return s.split.handle(in, ctl)
 }
 
 // openLost jumps to the first lost record on a copy that holds it.
-func (s *lossScreen) openLost(ctl *control) {
-	r := s.row()
-	if r < 0 {
-		return
-	}
-	l := s.rows.(lossRows).list[r].loss
+func (s *lossScreen) openLost(l *incident.Loss, ctl control) {
 	if l.From == nil {
 		ctl.warn("its offsets are not recorded: there is nothing to jump to")
 		return
@@ -131,7 +111,7 @@ func (s *lossScreen) openLost(ctl *control) {
 
 func (s *lossScreen) view(w, h int, st *styles) string {
 	if s.p == nil {
-		return s.waiting(st)
+		return s.waiting(w, st)
 	}
 	l, text := s.about.verdict()
 	if s.of != nil {
@@ -140,19 +120,11 @@ func (s *lossScreen) view(w, h int, st *styles) string {
 			l = levelOK
 		}
 	}
-	var head []string
-	for _, part := range wrapTo(escape(text), w, max(h/3, 1)) {
-		head = append(head, st.level(l).Render(part))
+	head := s.about.head(l, text, w, h, st)
+	if s.rows.count == 0 {
+		return stack(head, "", st.dim.Render("No record is missing from the leader's log."))
 	}
-	head = append(head, s.unread(w, st)...)
-	if s.rows.Len() == 0 {
-		return strings.Join(append(head, "", st.dim.Render("No record is missing from the leader's log.")), "\n")
-	}
-	var d prose
-	if r := s.row(); r >= 0 {
-		d = lossDetails(s.w, s.p, s.rows.(lossRows).list[r].loss)
-	}
-	return s.viewSplit(head, d, w, h, st)
+	return s.viewSplit(head, func(i int) prose { return lossDetails(s.w, s.p, s.list[i].loss) }, w, h, st)
 }
 
 // listedLoss is a loss, and the candidate under whom it would be one.
@@ -161,39 +133,8 @@ type listedLoss struct {
 	leads string // "" the ruling leader
 }
 
-// lossRows are losses; it changes by being replaced.
-type lossRows struct {
-	p    *incident.Partition
-	list []listedLoss
-}
-
-func lossRowsOf(p *incident.Partition, of *incident.Candidacy) lossRows {
-	r := lossRows{p: p}
+func (x listedLoss) severity() level {
 	switch {
-	case of != nil:
-		for i := range of.Losses {
-			r.list = append(r.list, listedLoss{&of.Losses[i], of.Copy.Broker.Name})
-		}
-		return r
-	case len(p.Losses) == 0:
-		for i := range p.Candidates {
-			c := &p.Candidates[i]
-			for k := range c.Losses {
-				r.list = append(r.list, listedLoss{&c.Losses[k], c.Leader.Name})
-			}
-		}
-		return r
-	}
-	for i := range p.Losses {
-		r.list = append(r.list, listedLoss{loss: &p.Losses[i]})
-	}
-	return r
-}
-
-func (r lossRows) Len() int { return len(r.list) }
-
-func (r lossRows) Severity(row int) level {
-	switch x := r.list[row]; {
 	case x.loss.Committed == commitment.No:
 		return levelNote
 	case x.loss.Committed == commitment.Yes && x.leads == "":
@@ -202,58 +143,29 @@ func (r lossRows) Severity(row int) level {
 	return levelWarning
 }
 
-func (r lossRows) Cell(row, col int) string {
-	x := r.list[row]
-	l := x.loss
-	switch col {
-	case 0:
-		return lossRange(l)
-	case 1:
-		if l.Records == nil {
-			return "?"
-		}
-		return comma(*l.Records)
-	case 2:
-		return string(l.Committed)
-	case 3:
-		if len(l.HeldBy) == 0 {
-			return "nobody here"
-		}
-		return brokerNames(l.HeldBy)
-	case 4:
-		var words []string
-		for _, e := range l.Epochs {
-			words = append(words, itoa(e))
-		}
-		return strings.Join(words, " ")
-	case 5:
-		return l.Cause
-	case 6:
-		return string(l.Acknowledged)
-	case 7:
-		return x.leads
+func lossRows(p *incident.Partition, list []listedLoss) *rows {
+	return &rows{
+		count:    len(list),
+		severity: func(i int) level { return list[i].severity() },
+		json:     func(i int) any { return lossJSON(p, list[i]) },
+		columns: []column{
+			textColumn("offsets", 30, func(i int) string { return lossRange(list[i].loss) }).
+				valued(func(i int) any { return orNil(*cmp.Or(list[i].loss.From, new(int64(-1)))) }),
+			numberColumn("records", comma, func(i int) int64 { return *list[i].loss.Records }).
+				unless(func(i int) bool { return list[i].loss.Records == nil }, "?"),
+			textColumn("committed", 0, func(i int) string { return string(list[i].loss.Committed) }),
+			textColumn("held by", 20, func(i int) string { return cmp.Or(brokerNames(list[i].loss.HeldBy), "nobody here") }),
+			textColumn("epochs", 16, func(i int) string { return words.Join(list[i].loss.Epochs, " ") }),
+			textColumn("cause", 24, func(i int) string { return list[i].loss.Cause }),
+			textColumn("acknowledged", 0, func(i int) string { return string(list[i].loss.Acknowledged) }),
+			textColumn("if leads", 0, func(i int) string { return list[i].leads }),
+			clockColumn("written", func(i int) int64 { return list[i].loss.FirstMs }),
+		},
 	}
-	return clock(l.FirstMs)
 }
 
-func (r lossRows) Value(row, col int) any {
-	l := r.list[row].loss
-	switch {
-	case col == 0 && l.From != nil:
-		return *l.From
-	case col == 1 && l.Records != nil:
-		return *l.Records
-	case col <= 1:
-		return nil
-	case col == 8:
-		return orNil(l.FirstMs)
-	}
-	return r.Cell(row, col)
-}
-
-// JSON is the row as the loss line of --json, without the words of the evidence.
-func (r lossRows) JSON(row int) any {
-	x := r.list[row]
+// lossJSON returns the loss line of --json.
+func lossJSON(p *incident.Partition, x listedLoss) any {
 	l := x.loss
 	held := []any{}
 	for _, b := range l.HeldBy {
@@ -263,11 +175,8 @@ func (r lossRows) JSON(row int) any {
 	for _, e := range l.Evidence {
 		kinds = append(kinds, map[string]any{"kind": e.Kind, "says": e.Says, "claim": e.Claim, "source": e.Source})
 	}
-	out := map[string]any{"type": "loss", "partition": r.p.Name, "topicId": nil, "from": l.From, "to": l.To, "records": l.Records, "dataRecords": l.DataRecords, "abortedRecords": l.AbortedRecords, "epochs": l.Epochs, "basis": l.Basis,
+	out := map[string]any{"type": "loss", "partition": p.Name, "topicId": orNull(p.TopicID), "from": l.From, "to": l.To, "records": l.Records, "dataRecords": l.DataRecords, "abortedRecords": l.AbortedRecords, "epochs": l.Epochs, "basis": l.Basis,
 		"toExact": l.ToExact, "committed": l.Committed, "acknowledged": l.Acknowledged, "evidence": kinds, "heldBy": held, "cause": l.Cause}
-	if r.p.TopicID != "" {
-		out["topicId"] = r.p.TopicID
-	}
 	if x.leads != "" {
 		out["ifLeads"] = x.leads
 	}
@@ -360,4 +269,19 @@ func first(is bool, label string) string {
 		return label
 	}
 	return ""
+}
+
+func (s *lossScreen) opens() []keyHint { return []keyHint{{"enter", "first record"}} }
+
+// brokerNames joins the names of brokers.
+func brokerNames(list []incident.BrokerRef) string {
+	var words []string
+	for i, b := range list {
+		if i == 6 {
+			words = append(words, fmt.Sprintf("%d more", len(list)-i))
+			break
+		}
+		words = append(words, b.Name)
+	}
+	return strings.Join(words, ", ")
 }

@@ -53,9 +53,9 @@ func manyWorld(s *sim, n int) {
 
 // madeUp is a judged partition: five notes each, every 1000th has lost records.
 func madeUp(ref incident.Ref, k int) *judgedSummary {
-	sum := &summary{worst: levelNote, judged: true, leader: ref.Brokers[0].Name, from: 0, to: int64(k), bytes: int64(k) << 10, findings: [4]int{5}}
+	sum := &summary{worst: levelNote, judged: true, leader: ref.Brokers[0].Name, to: int64(k), bytes: int64(k) << 10, findings: 5}
 	for _, b := range ref.Brokers {
-		sum.cells = append(sum.cells, brokerCell{broker: b.Name, level: levelNote, state: replica.Live, copies: 1})
+		sum.cells = append(sum.cells, brokerCell{broker: b.Name, level: levelNote, state: replica.Live})
 	}
 	if k%1000 == 17 {
 		sum.worst, sum.class, sum.lost = levelLoss, verdict.Lost, verdict.Count{Ranges: 1, Records: 10}

@@ -9,14 +9,6 @@ import (
 	"kafsck/incident"
 )
 
-var metadataCommand = screenCommand{name: "metadata", help: "partitions as the cluster metadata know them: leaders, ISR, elections",
-	open: func(ctl *control, _ string) (screen, error) {
-		if ctl.world().src == nil {
-			return nil, fmt.Errorf("the inputs are not open yet")
-		}
-		return newMetadata(ctl.world()), nil
-	}}
-
 // metadataScreen lists the partitions that the cluster metadata know, with how often who
 // led: also those without a directory among the inputs, as where only a controller was
 // copied.
@@ -25,11 +17,6 @@ type metadataScreen struct {
 	w    *world
 	all  *toldMetadata // nil until read
 	none string        // why there is nothing
-}
-
-var metadataColumns = []column{
-	{name: "partition", max: 60}, {name: "leader", right: true}, {name: "epoch", right: true}, {name: "ISR", max: 20}, {name: "unclean", right: true}, {name: "led by another", right: true},
-	{name: "shrinks", right: true}, {name: "expands", right: true}, {name: "leaderless", right: true}, {name: "under min ISR", right: true}, {name: "topic id", max: 22},
 }
 
 // toldMetadata is delivered: the histories of all clusters, and their partitions in one
@@ -44,15 +31,13 @@ type toldPartition struct {
 	x *incident.PartitionHistory
 }
 
-func newMetadata(w *world) *metadataScreen {
-	s := &metadataScreen{w: w, table: newTable(metadataColumns, metadataRows{})}
-	s.fixed = 1
-	return s
+// newMetadata lists the partitions in the cluster metadata.
+func newMetadata(w *world, _ screenRoute) screen {
+	return &metadataScreen{w: w, table: newTable(metadataRows(nil), 1)}
 }
 
-func (s *metadataScreen) crumb() string       { return "metadata" }
-func (s *metadataScreen) bindings() []binding { return nil }
-func (s *metadataScreen) command() string     { return s.w.command("history", "--limit", "0") }
+func (s *metadataScreen) crumb() string   { return "metadata" }
+func (s *metadataScreen) command() string { return s.w.command("history", "--limit", "0") }
 
 func (s *metadataScreen) start() work {
 	s.all, s.none = nil, ""
@@ -75,10 +60,7 @@ func (s *metadataScreen) start() work {
 	}
 }
 
-func (s *metadataScreen) deliver(v any, _ *control) work {
-	if w, ok := s.deliverTable(v); ok {
-		return w
-	}
+func (s *metadataScreen) deliver(v any, _ control) work {
 	told, ok := v.(*toldMetadata)
 	if !ok {
 		return nil
@@ -87,13 +69,12 @@ func (s *metadataScreen) deliver(v any, _ *control) work {
 	if len(told.histories) == 0 {
 		s.none = "No copy of the cluster metadata is among these inputs."
 	}
-	return s.setRows(metadataRows{told.list})
+	return s.setRows(metadataRows(told.list))
 }
 
-func (s *metadataScreen) handle(in intent, ctl *control) work {
+func (s *metadataScreen) handle(in intent, ctl control) work {
 	if in != open {
-		w, _ := s.handleTable(in, ctl)
-		return w
+		return s.table.handle(in, ctl)
 	}
 	r := s.row()
 	if r < 0 || s.all == nil { // while it is read again, the table still has the old rows
@@ -103,11 +84,11 @@ func (s *metadataScreen) handle(in intent, ctl *control) work {
 	// With its logs at hand the history also says what an unclean election threw away.
 	for i := range s.w.refs {
 		if ref := &s.w.refs[i]; ref.Name == t.x.Name && ref.TopicID == t.x.Topic.ID.String() && ref.Cluster == t.h.Cluster {
-			ctl.push(newHistory(s.w, i))
+			ctl.push(newHistoryOf(s.w, i, nil))
 			return nil
 		}
 	}
-	ctl.push(newHistoryOf(s.w, t))
+	ctl.push(newHistoryOf(s.w, -1, &t))
 	return nil
 }
 
@@ -119,14 +100,9 @@ func (s *metadataScreen) view(w, h int, st *styles) string {
 		return st.dim.Render("Reading the cluster metadata …")
 	}
 	l, text := s.verdict()
-	var head []string
-	for _, part := range wrapTo(escape(text), w, max(h/3, 1)) {
-		head = append(head, st.level(l).Render(part))
-	}
+	head := st.headline(l, text, w, h/3)
 	for _, t := range s.all.histories {
-		for _, e := range t.Errors {
-			head = append(head, st.level(levelUnread).Render(cut("E not read: "+escape(e.Error()), w)))
-		}
+		head = append(head, st.unreadPaths(t.Errors, w)...)
 	}
 	if len(head) >= h {
 		return strings.Join(head[:h], "\n")
@@ -171,96 +147,36 @@ func (s *metadataScreen) verdict() (level, string) {
 	return l, text
 }
 
-// metadataRows are the partitions.
-type metadataRows struct{ list []toldPartition }
-
-func (r metadataRows) Len() int { return len(r.list) }
-
-func (r metadataRows) Severity(row int) level {
-	l := levelNone
-	for k := range r.list[row].x.Unclean {
-		if !r.list[row].x.Unclean[k].SameLeader {
-			return levelWarning
+func metadataRows(list []toldPartition) *rows {
+	churn := func(i int) *incident.Churn { return &list[i].x.Churn }
+	count := blankIfZero(comma)
+	duration := blankIfZero(func(ms int64) string { return humanDuration(time.Duration(ms) * time.Millisecond) })
+	return &rows{count: len(list), json: func(i int) any { return churnJSON(list[i].x) }, columns: []column{
+		textColumn("partition", 60, func(i int) string { return list[i].x.Name }),
+		numberColumn("leader", leaderID, func(i int) int32 { return list[i].x.Last().Leader }).
+			unless(func(i int) bool { return list[i].x.Topic.RemovedAt >= 0 }, "deleted"),
+		numberColumn("epoch", itoa, func(i int) int32 { return list[i].x.Last().LeaderEpoch }),
+		isrColumn(func(i int) []int32 { return list[i].x.Last().ISR }),
+		numberColumn("unclean", count, func(i int) int { return churn(i).Unclean }),
+		numberColumn("led by another", count, func(i int) int { return churn(i).LeaderChanges }),
+		numberColumn("shrinks", count, func(i int) int { return churn(i).Shrinks }),
+		numberColumn("expands", count, func(i int) int { return churn(i).Expands }),
+		numberColumn("leaderless", duration, func(i int) int64 { return churn(i).LeaderlessMs }),
+		numberColumn("under min ISR", duration, func(i int) int64 { return *churn(i).UnderMinISRMs }).
+			unless(func(i int) bool { return churn(i).UnderMinISRMs == nil }, "?"),
+		textColumn("topic id", 22, func(i int) string { return list[i].x.Topic.ID.String() }),
+	}, severity: func(i int) (l level) {
+		for _, u := range list[i].x.Unclean {
+			l = max(l, levelNote, levelWarning.when(!u.SameLeader))
 		}
-		l = levelNote
-	}
-	return l
+		return l
+	}}
 }
 
-func (r metadataRows) Cell(row, col int) string {
-	x := r.list[row].x
-	last, n := x.Last(), &x.Churn
-	switch col {
-	case 0:
-		return x.Name
-	case 1:
-		switch {
-		case x.Topic.RemovedAt >= 0:
-			return "deleted"
-		case last.Leader < 0:
-			return "none"
-		}
-		return itoa(last.Leader)
-	case 2:
-		return itoa(last.LeaderEpoch)
-	case 3:
-		return idsText(last.ISR)
-	case 8:
-		return someTime(n.LeaderlessMs)
-	case 9:
-		if n.UnderMinISRMs == nil {
-			return "?"
-		}
-		return someTime(*n.UnderMinISRMs)
-	case 10:
-		return x.Topic.ID.String()
-	}
-	if v := r.Value(row, col).(int64); v > 0 {
-		return comma(v)
-	}
-	return ""
-}
-
-// someTime is a duration in milliseconds, "" for none.
-func someTime(ms int64) string {
-	if ms <= 0 {
-		return ""
-	}
-	return humanDuration(time.Duration(ms) * time.Millisecond)
-}
-
-func (r metadataRows) Value(row, col int) any {
-	x := r.list[row].x
-	switch col {
-	case 1:
-		return int64(x.Last().Leader)
-	case 2:
-		return int64(x.Last().LeaderEpoch)
-	case 3:
-		return int64(len(x.Last().ISR))
-	case 4:
-		return int64(x.Churn.Unclean)
-	case 5:
-		return int64(x.Churn.LeaderChanges)
-	case 6:
-		return int64(x.Churn.Shrinks)
-	case 7:
-		return int64(x.Churn.Expands)
-	case 8:
-		return x.Churn.LeaderlessMs
-	case 9:
-		if x.Churn.UnderMinISRMs == nil {
-			return nil
-		}
-		return *x.Churn.UnderMinISRMs
-	}
-	return r.Cell(row, col)
-}
-
-// JSON is the row as an object.
-func (r metadataRows) JSON(row int) any {
-	x := r.list[row].x
+func churnJSON(x *incident.PartitionHistory) any {
 	last := x.Last()
 	return map[string]any{"partition": x.Name, "topicId": x.Topic.ID.String(), "leader": last.Leader, "leaderEpoch": last.LeaderEpoch, "isr": last.ISR, "elr": last.ELR, "deleted": x.Topic.RemovedAt >= 0,
 		"unclean": x.Churn.Unclean, "leaderChanges": x.Churn.LeaderChanges, "shrinks": x.Churn.Shrinks, "expands": x.Churn.Expands, "leaderlessMs": x.Churn.LeaderlessMs, "underMinIsrMs": x.Churn.UnderMinISRMs}
 }
+
+func (s *metadataScreen) opens() []keyHint { return []keyHint{{"enter", "history"}} }

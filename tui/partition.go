@@ -10,12 +10,6 @@ import (
 	"kafsck/incident"
 )
 
-// openPartition opens the screen of a partition (an index of world.refs).
-func openPartition(w *world, index int) screen { return newPartition(w, index) }
-
-// partitionScreenCommand opens a partition by name.
-var partitionScreenCommand = partitionCommand("partition", "the replicas of a partition side by side", openPartition)
-
 // partitionScreen shows the replicas of a partition: above as bars on one axis of
 // offsets, below as a table. The selected replica is the same in both.
 type partitionScreen struct {
@@ -36,30 +30,22 @@ type stop struct {
 	barMark
 }
 
-func newPartition(w *world, index int) *partitionScreen {
-	s := &partitionScreen{about: about{w: w, index: index}, table: newTable(copyColumns, copyRows{})}
-	s.fixed = 1
-	s.chart.room = 60
-	return s
+// newPartition shows the replicas of a partition side by side.
+func newPartition(w *world, r screenRoute) screen {
+	return &partitionScreen{about: about{w: w, index: r.partition}, table: newTable(copyRows(w, &incident.Partition{}, nil), 1), chart: scale{room: 60}}
 }
 
 func (s *partitionScreen) crumb() string   { return s.name() }
 func (s *partitionScreen) command() string { return s.twin("") }
 
 func (s *partitionScreen) bindings() []binding {
-	return []binding{
+	return slices.Concat([]binding{
 		{keys: []string{"+", "="}, in: "zoom-in", help: "zoom in, around the cursor"},
 		{keys: []string{"-"}, in: "zoom-out", help: "zoom out"},
 		{keys: []string{"0"}, in: "zoom-all", help: "all offsets", hint: "all"},
-		{keys: []string{"d"}, in: "diff", help: "differences: two replicas in step", hint: "diff"},
-		{keys: []string{"L"}, in: "loss", help: "loss and its evidence", hint: "loss"},
-		{keys: []string{"C"}, in: "leaders", help: "candidate leaders", hint: "leaders"},
-		{keys: []string{"S"}, in: "starts", help: "next start of its brokers", hint: "next start"},
-		{keys: []string{"H"}, in: "history", help: "history: leaders and ISR"},
-		{keys: []string{"T"}, in: "txns", help: "transactions"},
-		{keys: []string{"i"}, in: "findings-here", help: "findings of this partition", hint: "findings"},
+	}, s.links(s.copy(), toDiff, toLoss, toLeader, toStart, toHistory, toTxns, toFindings), []binding{
 		{keys: []string{"c"}, in: "segments", help: "segments of this replica", hint: "segments"},
-	}
+	})
 }
 
 func (s *partitionScreen) start() work {
@@ -96,7 +82,7 @@ func (s *partitionScreen) ready() work {
 		}
 	}
 	slices.SortStableFunc(s.stops, func(a, b stop) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.lane, b.lane)) })
-	w := s.setRows(newCopyRows(s.w, s.p, slices.Clone(s.lanes)))
+	w := s.setRows(copyRows(s.w, s.p, slices.Clone(s.lanes)))
 	if !s.placed {
 		s.placed = true
 		s.chart.low, s.chart.high = s.whole.low, s.whole.high
@@ -136,42 +122,18 @@ func (s *partitionScreen) goTo(offset int64, lane int) {
 	}
 }
 
-func (s *partitionScreen) deliver(v any, ctl *control) work {
-	if w, ok := s.deliverTable(v); ok {
-		return w
-	}
+func (s *partitionScreen) deliver(v any, ctl control) work {
 	if s.take(v) {
 		return s.ready()
 	}
 	return nil
 }
 
-func (s *partitionScreen) handle(in intent, ctl *control) work {
+func (s *partitionScreen) handle(in intent, ctl control) work {
 	if s.p == nil {
 		return nil
 	}
 	switch in {
-	case "diff":
-		ctl.push(newDiff(s.w, s.index, -1, -1))
-		return nil
-	case "loss":
-		ctl.push(newLoss(s.w, s.index))
-		return nil
-	case "leaders":
-		ctl.push(newLeaders(s.w, s.index))
-		return nil
-	case "starts":
-		ctl.push(newStarts(s.w, s.name()))
-		return nil
-	case "history":
-		ctl.push(newHistory(s.w, s.index))
-		return nil
-	case "txns":
-		ctl.push(newTxns(s.w, s.index, s.copy()))
-		return nil
-	case "findings-here":
-		ctl.push(newFindings(s.w, s.name()))
-		return nil
 	case nextPane, prevPane:
 		s.inTable = !s.inTable
 		return nil
@@ -193,14 +155,13 @@ func (s *partitionScreen) handle(in intent, ctl *control) work {
 		return nil
 	}
 	if s.inTable {
-		w, _ := s.handleTable(in, ctl)
-		return w
+		return s.table.handle(in, ctl)
 	}
 	return s.move(in, ctl)
 }
 
 // move moves in the bars.
-func (s *partitionScreen) move(in intent, ctl *control) work {
+func (s *partitionScreen) move(in intent, ctl control) work {
 	step := s.chart.step()
 	switch in {
 	case left:
@@ -218,15 +179,14 @@ func (s *partitionScreen) move(in intent, ctl *control) work {
 	case next, previous:
 		s.toStop(in == next, ctl)
 	default:
-		w, _ := s.handleTable(in, ctl)
-		return w
+		return s.table.handle(in, ctl)
 	}
 	return nil
 }
 
 // toStop goes to the next mark of any replica; of the marks at one offset that of the
 // selected replica, else the worst.
-func (s *partitionScreen) toStop(forward bool, ctl *control) {
+func (s *partitionScreen) toStop(forward bool, ctl control) {
 	best := -1
 	for i := range s.stops {
 		at := s.stops[i].at
@@ -255,13 +215,13 @@ func (s *partitionScreen) copy() *incident.Copy {
 	return nil
 }
 
-func (s *partitionScreen) openCopy(ctl *control) {
+func (s *partitionScreen) openCopy(ctl control) {
 	c := s.copy()
 	switch {
 	case c == nil:
 		ctl.say("no replica is selected")
 	case c.Log != nil && c.Log.Partition != nil: // with an error, its files can be seen all the same
-		ctl.push(openSegments(s.w, s.p, c))
+		ctl.open(segmentsRoute{partition: s.p, copy: c})
 	case c.Err != nil:
 		ctl.warn("this copy could not be read: %v", c.Err)
 	default:
@@ -270,7 +230,7 @@ func (s *partitionScreen) openCopy(ctl *control) {
 }
 
 // openCursor opens the offset under the cursor in the selected replica.
-func (s *partitionScreen) openCursor(ctl *control) {
+func (s *partitionScreen) openCursor(ctl control) {
 	c := s.copy()
 	if c == nil || c.Err != nil || c.Log == nil {
 		s.openCopy(ctl)
@@ -288,7 +248,7 @@ func (s *partitionScreen) openCursor(ctl *control) {
 
 func (s *partitionScreen) commands() []command {
 	return []command{
-		{name: "goto", args: "OFFSET", help: "put the cursor on an offset", run: func(arg string, _ *control) (work, error) {
+		{name: "goto", args: "OFFSET", help: "put the cursor on an offset", run: func(arg string, _ control) (work, error) {
 			n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
 			if err != nil {
 				return nil, fmt.Errorf("%q is no offset", arg)
@@ -299,7 +259,7 @@ func (s *partitionScreen) commands() []command {
 			s.goTo(n, -1)
 			return nil, nil
 		}},
-		{name: "epoch", args: "EPOCH", help: "to the first offset of a leader epoch", run: func(arg string, _ *control) (work, error) {
+		{name: "epoch", args: "EPOCH", help: "to the first offset of a leader epoch", run: func(arg string, _ control) (work, error) {
 			n, err := strconv.ParseInt(arg, 10, 32)
 			if err != nil {
 				return nil, fmt.Errorf("%q is no leader epoch", arg)
@@ -337,4 +297,11 @@ func (s *partitionScreen) position() string {
 		return s.table.position()
 	}
 	return "offset " + itoa(s.cursor)
+}
+
+func (s *partitionScreen) opens() []keyHint {
+	if s.inTable {
+		return []keyHint{{"enter", "segments"}, {"tab", "chart"}}
+	}
+	return []keyHint{{"enter", "batch"}, {"tab", "replicas"}}
 }

@@ -70,31 +70,15 @@ func (a *about) take(v any) bool {
 
 // twin is the command of a verb, with its second word and flags, for this partition alone.
 func (a *about) twin(verb string, extra ...string) string {
-	if a.w.src == nil {
-		return ""
-	}
-	return a.w.command(verb, append(extra, "--partition", a.name())...)
+	return a.w.partitionCommand(a.name(), verb, extra...)
 }
 
-// waiting is the view before the story is there.
-func (a *about) waiting(st *styles) string {
-	if a.err != nil {
-		return st.level(levelUnread).Render("Not read: "+escape(a.err.Error())) + "\n" + st.dim.Render("R reads it again.")
-	}
-	return st.dim.Render("Judging " + escape(a.name()) + " … (ctrl+c stops it, R begins again)")
-}
+// waiting is the view until the partition has been analysed.
+func (a *about) waiting(w int, st *styles) string { return st.loading(a.err, "Judging "+a.name(), w) }
 
-// unread are the failed reads of the story, each a line.
-func (a *about) unread(w int, st *styles) []string {
-	var out []string
-	for i := range a.p.Errors {
-		if i == 2 && len(a.p.Errors) > 3 {
-			out = append(out, st.level(levelUnread).Render(cut(fmt.Sprintf("E not read: %d more", len(a.p.Errors)-i), w)))
-			break
-		}
-		out = append(out, st.level(levelUnread).Render(cutPath("E not read: ", escape(a.p.Errors[i].Error()), w)))
-	}
-	return out
+// head returns the lines above a table: a headline and the partition's failed reads.
+func (a *about) head(l level, text string, w, h int, st *styles) []string {
+	return append(st.headline(l, text, w, h/3), st.unreadPaths(a.p.Errors, w)...)
 }
 
 // copyOf finds the copy that a loss names, nil if it cannot be read.
@@ -115,7 +99,7 @@ func copyOf(p *incident.Partition, ref *incident.CopyRef) *incident.Copy {
 }
 
 // openIn opens an offset in a copy, or says why it cannot.
-func (a *about) openIn(c *incident.Copy, offset int64, ctl *control) {
+func (a *about) openIn(c *incident.Copy, offset int64, ctl control) {
 	switch {
 	case c == nil:
 		ctl.warn("no copy among these inputs holds it")
@@ -124,52 +108,8 @@ func (a *about) openIn(c *incident.Copy, offset int64, ctl *control) {
 	case c.Log == nil || len(c.Log.Segments) == 0:
 		ctl.warn("this copy has no segments")
 	default:
-		ctl.push(openOffset(a.w, a.p, c, offset))
+		ctl.open(offsetRoute{partition: a.p, copy: c, offset: offset})
 	}
-}
-
-// partitionCommand opens a screen of a partition from anywhere: of the one named, or of
-// the one that the present screen is about.
-func partitionCommand(name, help string, open func(w *world, index int) screen) screenCommand {
-	return screenCommand{name: name, args: "[PARTITION]", help: help,
-		complete: func(w *world, arg string) []string { return w.partitionNames(arg) },
-		open: func(ctl *control, arg string) (screen, error) {
-			i, err := ctl.partitionFor(arg)
-			if err != nil {
-				return nil, err
-			}
-			return open(ctl.world(), i), nil
-		}}
-}
-
-// partitionFor is the index of a named partition, or of the present one for "".
-func (c *control) partitionFor(name string) (int, error) {
-	w := c.world()
-	if w.src == nil {
-		return -1, fmt.Errorf("the inputs are not open yet")
-	}
-	if name != "" {
-		if i := w.indexOf(name); i >= 0 {
-			return i, nil
-		}
-		return -1, fmt.Errorf("there is no partition %s", name)
-	}
-	for i := c.app.at; i >= 0; i-- { // the nearest screen below that is about one
-		switch s := c.app.stack[i].screen.(type) {
-		case interface{ partition() int }:
-			if i := s.partition(); i >= 0 {
-				return i, nil
-			}
-		case *caseScreen:
-			if r := s.row(); r >= 0 {
-				return r, nil
-			}
-		}
-	}
-	if len(w.refs) == 1 {
-		return 0, nil
-	}
-	return -1, fmt.Errorf("which partition? give its name")
 }
 
 // storyVerdict is a partition in one sentence: lost or not, who leads and why; raw.
@@ -283,4 +223,17 @@ func lossRange(l *incident.Loss) string {
 		return span(*l.From, *l.To) + " at least"
 	}
 	return span(*l.From, *l.To)
+}
+
+// brokerColumn returns a column of brokers that sorts by id.
+func brokerColumn(get func(row int) incident.BrokerRef) column {
+	return textColumn("broker", 0, func(i int) string { return get(i).Name }).valued(func(i int) any { return brokerJSON(get(i)) })
+}
+
+// brokerJSON is a broker in JSON: its number, else its name.
+func brokerJSON(b incident.BrokerRef) any {
+	if b.Known {
+		return b.ID
+	}
+	return b.Name
 }

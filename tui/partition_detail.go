@@ -2,7 +2,10 @@ package tui
 
 import (
 	"fmt"
+	"math"
 	"strings"
+
+	"kafsck/internal/words"
 )
 
 // proseLine is a line of what is told below a table; raw text.
@@ -39,54 +42,41 @@ const leastText = 3
 type split struct {
 	*table
 	below bool // the text has the focus
-	first int  // its first visible line
-	lines int  // at the last view
-	room  int
+	text  scroller
 }
 
-// handleSplit takes the intents of both parts; false: it is none of them.
-func (s *split) handleSplit(in intent, ctl *control) (work, bool) {
+// handle passes an intent to the part that has the focus.
+func (s *split) handle(in intent, ctl control) work {
 	if in == nextPane || in == prevPane {
 		s.below = !s.below
-		return nil, true
 	}
-	if !s.below {
-		row := s.row()
-		w, ok := s.handleTable(in, ctl)
-		if s.row() != row {
-			s.first = 0
-		}
-		return w, ok
+	if s.below && s.text.scroll(in) {
+		return nil
 	}
-	n, moves := step(in, max(s.room-1, 1))
-	switch {
-	case moves:
-		s.first += n
-	case in == top:
-		s.first = 0
-	case in == bottom:
-		s.first = s.lines
-	default:
-		return s.handleTable(in, ctl)
+	row := s.row()
+	w := s.table.handle(in, ctl)
+	if s.row() != row {
+		s.text.top = 0
 	}
-	s.first = max(min(s.first, s.lines-s.room), 0)
-	return nil, true
+	return w
 }
 
 // position of the part with the focus.
 func (s *split) position() string {
-	if s.below && s.lines > s.room {
-		return fmt.Sprintf("line %d/%d  %s", s.first+1, s.lines, s.table.position())
+	if s.below && s.text.total > s.text.visible {
+		return fmt.Sprintf("line %d/%d  %s", s.text.top+1, s.text.total, s.table.position())
 	}
 	return s.table.position()
 }
 
 // viewSplit draws head (styled lines), the table, and the details of the selected row.
-func (s *split) viewSplit(head []string, d prose, w, h int, st *styles) string {
+func (s *split) viewSplit(head []string, details func(row int) prose, w, h int, st *styles) string {
 	lines := append([]string{}, head...)
 	room := h - len(lines)
-	text := d.draw(w, st)
-	s.lines = len(text)
+	var text []string
+	if s.row() >= 0 {
+		text = drawProse(details(s.row()), w, st)
+	}
 	// The text stands right below the rows; where both do not fit, each has its share.
 	above, below := s.len()+1, len(text)+1
 	switch {
@@ -106,35 +96,15 @@ func (s *split) viewSplit(head []string, d prose, w, h int, st *styles) string {
 	if below < 2 {
 		return strings.Join(lines, "\n")
 	}
-	s.room = below - 1
-	s.first = max(min(s.first, s.lines-s.room), 0)
-	name := "tab: this text"
+	from, to := s.text.window(len(text), below-1)
+	rule, look := "── tab: this text ", st.dim
 	if s.below {
-		name = "tab: the table"
+		rule, look = "── tab: the table ", st.header
 	}
-	if s.lines > s.room {
-		name += fmt.Sprintf(" · %d–%d of %d lines", s.first+1, min(s.first+s.room, s.lines), s.lines)
+	if len(text) > to-from {
+		rule += fmt.Sprintf("· %d–%d of %d lines ", from+1, to, len(text))
 	}
-	rule := "── " + name + " "
-	look := st.dim
-	if s.below {
-		look = st.header
-	}
-	lines = append(lines, look.Render(fit(rule+strings.Repeat("─", max(w-width(rule), 0)), w)))
-	lines = append(lines, text[s.first:min(s.first+s.room, len(text))]...)
-	return strings.Join(lines, "\n")
-}
-
-// wrapTo is wrap to at most n lines; what is cut off ends with "…".
-func wrapTo(s string, w, n int) []string {
-	lines := wrap(s, w)
-	if len(lines) > n {
-		lines = append(lines[:n-1:n-1], cut(lines[n-1]+" "+lines[n], w))
-		if last := lines[n-1]; !strings.HasSuffix(last, "…") {
-			lines[n-1] = cut(last, w-1) + "…"
-		}
-	}
-	return lines
+	return stack(append(lines, look.Render(fit(rule+strings.Repeat("─", max(w-width(rule), 0)), w))), text[from:to]...)
 }
 
 // offsetsText is a range of offsets with its noun.
@@ -145,33 +115,13 @@ func offsetsText(from, to int64) string {
 	return "offsets " + span(from, to)
 }
 
-// draw breaks the lines to w cells.
-func (d prose) draw(w int, st *styles) []string {
-	labels := labelWidth
-	if w < 60 {
-		labels = 0
-	}
-	var out []string
+// drawProse wraps labelled lines to w cells. In a narrow window the labels get no column.
+func drawProse(d prose, w int, st *styles) (out []string) {
 	for _, l := range d {
-		look := st.text
-		if l.level != levelNone {
-			look = st.level(l.level)
-		}
-		if labels == 0 {
-			text := l.text
-			if l.label != "" {
-				text = l.label + ": " + text
-			}
-			for _, part := range wrap(escape(text), w) {
-				out = append(out, look.Render(part))
-			}
-			continue
-		}
-		label := l.label
-		parts := wrap(escape(l.text), max(w-labels-1, 10))
-		for _, part := range parts {
-			out = append(out, st.dim.Render(fit(escape(label), labels))+" "+look.Render(part))
-			label = ""
+		if w < 60 {
+			out = append(out, st.headline(l.level, words.If(l.label == "", "", l.label+": ")+l.text, w, math.MaxInt)...)
+		} else {
+			out = append(out, st.labelled(l.level, l.label, l.text, labelWidth, w)...)
 		}
 	}
 	return out

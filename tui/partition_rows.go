@@ -1,100 +1,50 @@
 package tui
 
 import (
-	"fmt"
+	"path"
+	"slices"
 	"strings"
 
 	"kafsck/epoch"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
-var copyColumns = []column{
-	{name: "broker"}, {name: "state"}, {name: "log start", right: true}, {name: "log end", right: true}, {name: "high watermark", right: true},
-	{name: "epochs", max: 24}, {name: "segments", right: true}, {name: "size", right: true}, {name: "worst finding", max: 40, grow: true}, {name: "directory", max: 80},
-}
-
-const (
-	copyBroker = iota
-	copyState
-	copyStart
-	copyEnd
-	copyWatermark
-	copyEpochs
-	copySegments
-	copySize
-	copyWorst
-	copyDir
-)
-
-// copyRows are the copies of a partition.
-type copyRows struct {
-	w     *world
-	p     *incident.Partition
-	lanes []lane
-	worst []*finding.Finding // of each copy, nil none
-}
-
-func newCopyRows(w *world, p *incident.Partition, lanes []lane) copyRows {
-	r := copyRows{w: w, p: p, lanes: lanes}
-	for _, c := range p.Copies {
-		r.worst = append(r.worst, worstFinding(p, c))
-	}
-	return r
-}
-
-func (r copyRows) Len() int {
-	if r.p == nil {
-		return 0
-	}
-	return len(r.p.Copies)
-}
-
-func (r copyRows) Severity(row int) level { return r.lanes[row].level }
-
-func (r copyRows) Path(row int) string { return r.w.typed(r.p.Copies[row].Dir) }
-
-func (r copyRows) Cell(row, col int) string {
-	c := r.p.Copies[row]
-	switch col {
-	case copyBroker:
-		return c.Broker.Name
-	case copyState:
-		if c.Extra {
-			return string(c.State) + " (second)"
+// copyRows lists the copies of a partition.
+func copyRows(w *world, p *incident.Partition, lanes []lane) *rows {
+	list, worst := p.Copies, make([]string, len(p.Copies))
+	for i, c := range list {
+		if f := worstFinding(p, c); c.Err != nil {
+			worst[i] = "not read: " + c.Err.Error()
+		} else if f != nil {
+			worst[i] = f.Severity.String() + " " + string(f.Code)
 		}
-		return string(c.State)
-	case copyWorst:
-		if c.Err != nil {
-			return "not read: " + c.Err.Error()
-		}
-		if f := r.worst[row]; f != nil {
-			return f.Severity.String() + " " + string(f.Code)
-		}
-		return ""
-	case copyDir:
-		return c.Dir
 	}
-	if c.Log == nil || c.Err != nil {
-		return "?"
+	severity := func(i int) level { return lanes[i].level }
+	return &rows{
+		count:    len(list),
+		severity: severity,
+		path:     func(i int) string { return w.typed(list[i].Dir) },
+		json:     func(i int) any { return replicaJSON(p, list[i]) },
+		columns: slices.Concat([]column{
+			brokerColumn(func(i int) incident.BrokerRef { return list[i].Broker }),
+			textColumn("state", 0, func(i int) string { return string(list[i].State) + words.If(list[i].Extra, " (second)", "") }),
+		}, allUnless(func(i int) bool { return list[i].Log == nil || list[i].Err != nil }, "?",
+			numberColumn("log start", itoa, func(i int) int64 { return list[i].Log.LogStartOffset }),
+			numberColumn("log end", itoa, func(i int) int64 { return list[i].Log.LogEndOffset }),
+			numberColumn("high watermark", itoa, func(i int) int64 { return *list[i].Log.HighWatermark }).
+				unless(func(i int) bool { return list[i].Log.HighWatermark == nil }, "none"),
+			textColumn("epochs", 24, func(i int) string { return epochsText(list[i].Log.Lineage) }),
+			numberColumn("segments", comma, func(i int) int { return len(list[i].Log.Segments) }),
+			numberColumn("size", humanBytes, func(i int) int64 { return list[i].Log.Bytes }),
+		), []column{
+			textColumn("worst finding", 40, func(i int) string { return worst[i] }).valued(func(i int) any { return severity(i) }).
+				coloured(func(i int) level { return severity(i).when(worst[i] != "") }).growing(),
+			textColumn("directory", 80, func(i int) string { return list[i].Dir }),
+		}),
 	}
-	switch col {
-	case copyStart:
-		return itoa(c.Log.LogStartOffset)
-	case copyEnd:
-		return itoa(c.Log.LogEndOffset)
-	case copyWatermark:
-		if c.Log.HighWatermark == nil {
-			return "none"
-		}
-		return itoa(*c.Log.HighWatermark)
-	case copyEpochs:
-		return epochsText(c.Log.Lineage)
-	case copySegments:
-		return comma(int64(len(c.Log.Segments)))
-	}
-	return humanBytes(c.Log.Bytes)
 }
 
 // epochsText lists the epochs of a log, the newest last; of many the first and the last.
@@ -116,53 +66,9 @@ func epochsText(l epoch.Lineage) string {
 	return strings.Join(words, " ")
 }
 
-func (r copyRows) Value(row, col int) any {
-	c := r.p.Copies[row]
-	if col == copyBroker && c.Broker.Known {
-		return int64(c.Broker.ID)
-	}
-	if col == copyWorst {
-		return r.lanes[row].level
-	}
-	if col < copyStart || col > copySize {
-		return r.Cell(row, col)
-	}
-	if c.Log == nil || c.Err != nil {
-		return nil
-	}
-	switch col {
-	case copyStart:
-		return c.Log.LogStartOffset
-	case copyEnd:
-		return c.Log.LogEndOffset
-	case copyWatermark:
-		if c.Log.HighWatermark == nil {
-			return nil
-		}
-		return *c.Log.HighWatermark
-	case copySegments:
-		return int64(len(c.Log.Segments))
-	case copySize:
-		return c.Log.Bytes
-	}
-	return r.Cell(row, col)
-}
-
-// Level colours the worst finding.
-func (r copyRows) Level(row, col int) level {
-	if col == copyWorst && r.lanes[row].level >= levelNote {
-		return r.lanes[row].level
-	}
-	return levelNone
-}
-
-// JSON is the row as the replica line of --json.
-func (r copyRows) JSON(row int) any {
-	c := r.p.Copies[row]
-	out := map[string]any{"type": "replica", "partition": r.p.Name, "topicId": nil, "broker": brokerJSON(c.Broker), "dir": c.Dir, "state": c.State}
-	if r.p.TopicID != "" {
-		out["topicId"] = r.p.TopicID
-	}
+// replicaJSON returns the replica line of --json.
+func replicaJSON(p *incident.Partition, c *incident.Copy) any {
+	out := map[string]any{"type": "replica", "partition": p.Name, "topicId": orNull(p.TopicID), "broker": brokerJSON(c.Broker), "dir": c.Dir, "state": c.State}
 	if c.Err != nil || c.Log == nil {
 		return out
 	}
@@ -173,14 +79,6 @@ func (r copyRows) JSON(row int) any {
 	return out
 }
 
-// brokerJSON is a broker in JSON: its number, else its name.
-func brokerJSON(b incident.BrokerRef) any {
-	if b.Known {
-		return b.ID
-	}
-	return b.Name
-}
-
 // findingOf reports whether a finding concerns a copy.
 func findingOf(c *incident.Copy, f *finding.Finding) bool {
 	if f.At.Broker != c.Broker.Name {
@@ -189,10 +87,8 @@ func findingOf(c *incident.Copy, f *finding.Finding) bool {
 	if f.At.File == "" {
 		return c.State == replica.Live && !c.Extra
 	}
-	return f.At.File == c.Dir || strings.HasPrefix(f.At.File, c.Dir+"/") || c.State == replica.Live && !c.Extra && !strings.Contains(f.At.File, "/"+lastName(c.Dir)+"/")
+	return f.At.File == c.Dir || strings.HasPrefix(f.At.File, c.Dir+"/") || c.State == replica.Live && !c.Extra && !strings.Contains(f.At.File, "/"+path.Base(c.Dir)+"/")
 }
-
-func lastName(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
 
 // worstFinding is the worst finding of a copy, nil without one.
 func worstFinding(p *incident.Partition, c *incident.Copy) *finding.Finding {
@@ -215,26 +111,4 @@ func copyLevel(p *incident.Partition, c *incident.Copy) level {
 		return levelOf(f.Severity)
 	}
 	return levelOK
-}
-
-// brokerNames joins the names of brokers.
-func brokerNames(list []incident.BrokerRef) string {
-	var words []string
-	for i, b := range list {
-		if i == 6 {
-			words = append(words, fmt.Sprintf("%d more", len(list)-i))
-			break
-		}
-		words = append(words, b.Name)
-	}
-	return strings.Join(words, ", ")
-}
-
-// idsText joins broker ids.
-func idsText(list []int32) string {
-	words := make([]string, len(list))
-	for i, id := range list {
-		words[i] = itoa(id)
-	}
-	return "[" + strings.Join(words, ", ") + "]"
 }

@@ -10,31 +10,28 @@ const legendText = "═\u00a0differs  x\u00a0lost  ·\u00a0no\u00a0batch  S\u00a
 
 func (s *partitionScreen) view(w, h int, st *styles) string {
 	if s.p == nil {
-		return s.waiting(st)
+		return s.waiting(w, st)
 	}
 	l, sentence := s.about.verdict()
-	var lines []string
-	for _, part := range wrapTo(escape(sentence), w, max(h/4, 1)) {
-		lines = append(lines, st.level(l).Render(part))
-	}
+	lines := st.headline(l, sentence, w, h/4)
 	if h >= 10 {
-		lines = append(lines, s.unread(w, st)...)
+		lines = append(lines, st.unreadPaths(s.p.Errors, w)...)
 	}
 	room := h - len(lines)
-	tableRoom := min(s.rows.Len(), 6) + 1
+	tableRoom := min(s.rows.count, 6) + 1
 	if h >= 18 {
-		tableRoom = min(s.rows.Len()+1, max(h/2, 4))
+		tableRoom = min(s.rows.count+1, max(h/2, 4))
 	}
 	switch {
 	case room < tableRoom+6 && s.inTable:
-		return strings.Join(append(lines, s.viewTable(w, room, st)), "\n")
+		return stack(lines, s.viewTable(w, room, st))
 	case room < tableRoom+6:
-		return strings.Join(append(lines, s.viewChart(w, room, st)...), "\n")
+		return stack(lines, s.viewChart(w, room, st)...)
 	}
 	chart := s.viewChart(w, room-tableRoom-1, st)
 	lines = append(lines, chart...)
-	lines = append(lines, st.dim.Render(strings.Repeat("─", w)))
-	return strings.Join(append(lines, s.viewTable(w, h-len(lines), st)), "\n")
+	lines = append(lines, st.rule(w))
+	return stack(lines, s.viewTable(w, h-len(lines), st))
 }
 
 // viewChart draws the axis, the bars with their marks, and what the cursor is on.
@@ -175,10 +172,5 @@ func (s *partitionScreen) info(w, most int, st *styles) []string {
 			}
 		}
 	}
-	text := escape(strings.Join(append(parts, words...), "; "))
-	lines := wrapTo(text, w, min(most, 6))
-	for i := range lines {
-		lines[i] = st.level(worst).Render(lines[i])
-	}
-	return lines
+	return st.headline(worst, strings.Join(append(parts, words...), "; "), w, min(most, 6))
 }

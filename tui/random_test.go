@@ -270,11 +270,11 @@ func (m *monkey) next() []string {
 	pick := func(list []string) string { return list[m.r.IntN(len(list))] }
 	switch m.r.IntN(40) {
 	case 0, 1: // any screen
-		c := screenCommands()[m.r.IntN(len(screenCommands()))]
+		name := string(namedScreens[m.r.IntN(len(namedScreens))].name)
 		if n := len(m.world.refs); n > 0 && m.r.IntN(4) > 0 {
-			return line(c.name + " " + m.world.refs[m.r.IntN(n)].Name)
+			return line(name + " " + m.world.refs[m.r.IntN(n)].Name)
 		}
-		return line(c.name)
+		return line(name)
 	case 2: // any command
 		list := m.commandsOf(m.top().screen)
 		c := list[m.r.IntN(len(list))]

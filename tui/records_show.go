@@ -2,7 +2,7 @@ package tui
 
 import (
 	"bytes"
-	"encoding/hex"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -128,25 +128,7 @@ func (t *teller) bytes(name string, b []byte) {
 		per = 4
 	}
 	for at := 0; at < len(shown); at += per {
-		row := shown[at:min(at+per, len(shown))]
-		text := fmt.Sprintf("  %6d  ", at)
-		for i := range per {
-			if i < len(row) {
-				text += hex.EncodeToString(row[i:i+1]) + " "
-			} else {
-				text += "   "
-			}
-			if i == 7 && per == 16 {
-				text += " "
-			}
-		}
-		text += " "
-		for _, c := range row {
-			if c < 0x20 || c > 0x7e {
-				c = '.'
-			}
-			text += string(rune(c))
-		}
+		text := fmt.Sprintf("  %6d  ", at) + hexRow(shown[at:min(at+per, len(shown))], per, func(int) look { return look{} })
 		t.lines = append(t.lines, detailLine{text, linePlain})
 	}
 	t.rest(len(b) - len(shown))
@@ -174,11 +156,9 @@ func whatNumber(b []byte) string {
 	var n int64
 	switch len(b) {
 	case 4:
-		n = int64(int32(uint32(b[0])<<24 | uint32(b[1])<<16 | uint32(b[2])<<8 | uint32(b[3])))
+		n = int64(int32(binary.BigEndian.Uint32(b)))
 	case 8:
-		for _, c := range b {
-			n = n<<8 | int64(c)
-		}
+		n = int64(binary.BigEndian.Uint64(b))
 	default:
 		return ""
 	}
@@ -252,6 +232,9 @@ func voterIDs(list []batch.Voter) string {
 
 // decodedLine is what Kafka's own record says, on one line; "" for all others.
 func (d *batchData) decodedLine(r *batch.Record) string {
+	if d.frame.Batch.Attributes.Control() {
+		return controlLine(r)
+	}
 	if d.log.metadata {
 		if m, err := kraft.DecodeRecord(r.Value); err == nil {
 			text, _ := m.MarshalJSON() // never fails

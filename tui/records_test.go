@@ -187,7 +187,7 @@ func TestSelectionGoesBothWays(t *testing.T) {
 				continue
 			}
 			x.showSpace(in)
-			for pos := range x.hex.src.size() {
+			for pos := range x.hex.src.size {
 				x.hex.to(pos)
 				x.follow()
 				if f := x.field(x.cursor); f.in != in || pos < f.from || pos >= f.to {

@@ -18,13 +18,14 @@ import (
 type list struct {
 	*table
 	name     string
+	content  content
 	got      []any
 	work     work
 	starting work
 }
 
-func newListScreen(name string, r rows) *list {
-	return &list{name: name, table: newTable([]column{{name: "name"}, {name: "size", right: true}}, r)}
+func newListScreen(name string, r content) *list {
+	return &list{name: name, table: newTable(r.rows(), 0), content: r}
 }
 
 func (l *list) crumb() string   { return l.name }
@@ -34,15 +35,12 @@ func (l *list) bindings() []binding {
 	return []binding{{keys: []string{"a"}, in: "work", help: "begin"}, {keys: []string{"b"}, in: "restart", help: "begin anew"}, {keys: []string{"c"}, in: "crash", help: "fall over"}}
 }
 
-func (l *list) deliver(v any, ctl *control) work {
-	if w, ok := l.deliverTable(v); ok {
-		return w
-	}
+func (l *list) deliver(v any, ctl control) work {
 	l.got = append(l.got, v)
 	return nil
 }
 
-func (l *list) handle(in intent, ctl *control) work {
+func (l *list) handle(in intent, ctl control) work {
 	switch in {
 	case "work":
 		return l.work
@@ -52,11 +50,10 @@ func (l *list) handle(in intent, ctl *control) work {
 	case "crash":
 		panic("broken invariant")
 	case open:
-		ctl.push(newListScreen(l.name+"+", l.rows))
+		ctl.push(newListScreen(l.name+"+", l.content))
 		return nil
 	}
-	w, _ := l.handleTable(in, ctl)
-	return w
+	return l.table.handle(in, ctl)
 }
 
 func (l *list) view(w, h int, st *styles) string { return l.viewTable(w, h, st) }
@@ -64,28 +61,17 @@ func (l *list) view(w, h int, st *styles) string { return l.viewTable(w, h, st) 
 // sizes are rows with a name and a size.
 type sizes []int64
 
-func (r sizes) Len() int { return len(r) }
-func (r sizes) Cell(row, col int) string {
-	if col == 0 {
-		return fmt.Sprintf("file-%d", row)
-	}
-	return humanBytes(r[row])
-}
-func (r sizes) Value(row, col int) any {
-	if col == 0 {
-		return r.Cell(row, 0)
-	}
-	return r[row]
-}
-func (r sizes) Severity(row int) level {
-	if r[row]%7 == 3 {
-		return levelDamage
-	}
-	return levelOK
+type content interface{ rows() *rows }
+
+func (r sizes) rows() *rows {
+	return &rows{count: len(r), severity: func(i int) level { return max(levelOK, levelDamage.when(r[i]%7 == 3)) }, columns: []column{
+		textColumn("name", 0, func(i int) string { return fmt.Sprintf("file-%d", i) }),
+		numberColumn("size", humanBytes, func(i int) int64 { return r[i] }),
+	}}
 }
 
 // withList opens the browser on a list.
-func withList(t *testing.T, w, h int, r rows) (*sim, *list) {
+func withList(t *testing.T, w, h int, r content) (*sim, *list) {
 	s := newSim(t, w, h, nil)
 	l := newListScreen("list", r)
 	s.app.stack, s.cmds, s.app.jobs = nil, nil, nil
@@ -233,15 +219,12 @@ func TestCommandLine(t *testing.T) {
 // screen takes a key away that holds everywhere.
 func TestHelpIsComplete(t *testing.T) {
 	s := newSim(t, 120, 400, openFixture(t, "unclean-election/stage-b")).settle()
-	for _, d := range screenCommands() {
-		sc, err := d.open(&control{s.app, s.app.top()}, "")
-		if err != nil || sc == nil {
-			continue // needs an argument, or is at the bottom anyway
+	for _, d := range namedScreens {
+		sc, err := s.app.openNamed(d, "")
+		if err != nil {
+			t.Fatal(err)
 		}
-		s.app.push(sc)
-		s.push(s.app.commands())
-		s.settle()
-		checkHelp(t, s, d.name)
+		checkHelp(t, s.open(sc), string(d.name))
 	}
 	s.app.at = 0
 	checkHelp(t, s, "case")
@@ -383,10 +366,8 @@ func TestBackAndForward(t *testing.T) {
 	crumbs("kafsck › list")
 	s.keys("]", "]", "]").sees("there is nothing to go forward to")
 	crumbs("kafsck › list › list+ › list++")
-	ctl := &control{s.app, s.app.top()}
-	ctl.back()
-	s.sees("2/3") // where the cursor was left
-	(&control{s.app, s.app.top()}).replace(newListScreen("other", l.rows))
+	s.keys("esc").sees("2/3") // where the cursor was left
+	s.keys("esc").open(newListScreen("other", l.content))
 	crumbs("kafsck › list › other")
 	s.keys("]").sees("there is nothing to go forward to")
 	s.text("/zzz").keys("enter").sees("none of 3")

@@ -1,6 +1,9 @@
 package tui
 
-import "io"
+import (
+	"errors"
+	"io"
+)
 
 // screen is one view. All methods but those of the works that it returns are called
 // from one goroutine; none may block or read a file.
@@ -13,9 +16,9 @@ type screen interface {
 	// again when the user asks for it to be read again.
 	start() work
 	// handle takes an intent: a navigation key or one of bindings().
-	handle(in intent, ctl *control) work
+	handle(in intent, ctl control) work
 	// deliver takes the result of a work, an error like any other.
-	deliver(v any, ctl *control) work
+	deliver(v any, ctl control) work
 	// view draws the screen in at most h lines of at most w cells. It changes nothing that
 	// can be seen.
 	view(w, h int, st *styles) string
@@ -28,7 +31,7 @@ type (
 	// filterable takes what is typed after "/", at every key.
 	filterable interface {
 		filter() string
-		setFilter(text string, ctl *control) (work, error)
+		setFilter(text string, ctl control) (work, error)
 	}
 	// commander has ":" commands of its own, besides the global ones.
 	commander interface{ commands() []command }
@@ -44,7 +47,8 @@ type (
 	// sortable can be sorted by the name of a column.
 	sortable interface {
 		columnNames() []string
-		sortByName(name string, ctl *control) (work, error)
+		unsortable() string
+		sortByName(name string, ctl control) (work, error)
 	}
 	// opener gives the keys that the status line shows first.
 	opener interface{ opens() []keyHint }
@@ -52,8 +56,10 @@ type (
 	tableHider interface{ tableHidden() bool }
 	// positioned says where one is, at the right of the status line ("12 of 345").
 	positioned interface{ position() string }
+	// partitioned gives the index of the partition that it shows or has selected, or -1.
+	partitioned interface{ partition() int }
 	// refresher is told that what all screens share has changed.
-	refresher interface{ refresh(ctl *control) work }
+	refresher interface{ refresh(ctl control) work }
 	// restarter is told that all its works were given up, and may return one to go on with.
 	restarter interface{ restarted() work }
 )
@@ -67,3 +73,38 @@ const (
 	copyPath copyKind = "path"
 	copyJSON copyKind = "JSON"
 )
+
+// control is what a screen may ask of the root.
+type control interface {
+	// open opens the screen that a route names, on top of this one.
+	open(r route)
+	// push is open for a screen that the caller can construct itself.
+	push(s screen)
+	// run starts a task in addition to the one that the screen returns.
+	run(w work)
+	// restart cancels the screen's tasks and drops their results.
+	restart()
+	// say shows a message in the status line until the next key; warn shows a failure.
+	say(format string, args ...any)
+	warn(format string, args ...any)
+	// show lays raw text over the screen until a key is pressed.
+	show(title string, lines []string)
+	// changed notifies the other screens that the shared state has changed.
+	changed()
+}
+
+// route names a screen without constructing it. Package state declares the types.
+type route interface{ isRoute() }
+
+var errNothingToCopy = errors.New("there is nothing of that kind to copy here")
+
+// command is what can be typed after ":".
+type command struct {
+	name string
+	args string // as help shows them, such as "OFFSET"
+	help string
+	// complete gives the possible arguments that begin with arg; may be nil.
+	complete func(arg string) []string
+	// run does it; an error is shown and the line stays open.
+	run func(arg string, ctl control) (work, error)
+}

@@ -45,15 +45,15 @@ func TestSecretsAreNotShown(t *testing.T) {
 				if err := json.Unmarshal(m.AppendKafkaJSON(nil), &plain); err != nil {
 					t.Fatal(err)
 				}
-				rows := &recordRows{d: d}
-				line, err := json.Marshal(rows.JSON(i))
+				rows := recordRows(d, "")
+				line, err := json.Marshal(rows.json(i))
 				if err != nil {
 					t.Fatal(err)
 				}
 				if !strings.Contains(string(line), `"valueSha256"`) || strings.Contains(string(line), `"value":`) {
 					t.Errorf("%s", line)
 				}
-				shown := string(line) + fmt.Sprint(d.tell(i, 120)) + fmt.Sprint(d.fieldsOf(i)) + rows.Cell(i, 2) + rows.Cell(i, 3)
+				shown := string(line) + fmt.Sprint(d.tell(i, 120)) + fmt.Sprint(d.fieldsOf(i)) + fmt.Sprint(rows.cells(i))
 				if !strings.Contains(shown, "not shown: it holds a secret") || !strings.Contains(shown, "USER_SCRAM_CREDENTIAL_RECORD") {
 					t.Errorf("%s", shown)
 				}

@@ -2,7 +2,6 @@ package tui
 
 import (
 	"fmt"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/logseek"
@@ -10,76 +9,18 @@ import (
 	"kafsck/replica"
 )
 
-// openSegments opens the table of a copy's segments and of the files beside them.
-func openSegments(w *world, p *incident.Partition, c *incident.Copy) screen {
-	if c.Log == nil || c.Log.Partition == nil {
-		text := "This copy could not be read."
-		if c.Err != nil {
-			text += " " + c.Err.Error()
-		}
-		return newPage(c.Dir, w.command("ls"), []string{text})
-	}
-	return newSegments(w, p, c, c.Log.Partition)
-}
-
-// segmentsCommand opens the segments of a directory at once, whether or not its partition
-// is judged.
-var segmentsCommand = screenCommand{name: "segments", args: "[PARTITION [BROKER]]", help: "segments and files of a partition, also before it is judged",
-	complete: func(w *world, arg string) []string {
-		name, broker, has := strings.Cut(arg, " ")
-		if !has {
-			return w.partitionNames(arg)
-		}
-		var out []string
-		if i := w.indexOf(name); i >= 0 {
-			for _, b := range w.refs[i].Brokers {
-				if strings.HasPrefix(b.Name, broker) {
-					out = append(out, name+" "+b.Name)
-				}
-			}
-		}
-		return out
-	},
-	open: func(ctl *control, arg string) (screen, error) {
-		w := ctl.world()
-		name, broker, _ := strings.Cut(arg, " ")
-		i, err := ctl.partitionFor(name)
-		if err != nil {
-			return nil, err
-		}
-		if p := w.story(i); p != nil {
-			for _, c := range p.Copies {
-				if (broker == "" || c.Broker.Name == broker) && c.Log != nil {
-					return openSegments(w, p, c), nil
-				}
-			}
-		}
-		for _, b := range w.src.Incident.Case.Brokers {
-			if broker != "" && b.String() != broker {
-				continue
-			}
-			for _, ld := range b.Dirs {
-				for _, part := range ld.Partitions {
-					if part.Topic == w.refs[i].Topic && part.Partition == w.refs[i].Number {
-						return newSegments(w, nil, nil, part), nil
-					}
-				}
-			}
-		}
-		return nil, fmt.Errorf("there is no directory of %s on broker %s", w.refs[i].Name, broker)
-	}}
-
 // segmentsScreen lists the segments of a directory and the files beside them, or with tab
 // every file on a row of its own.
 type segmentsScreen struct {
 	*table
-	w        *world
-	p        *incident.Partition // nil: not judged
-	c        *incident.Copy
-	part     *logdir.Partition
-	segments *table
-	files    *table
-	rows     *segmentRows
+	w         *world
+	p         *incident.Partition // nil: not judged
+	c         *incident.Copy
+	part      *logdir.Partition
+	segments  *table
+	files     *table
+	list, all []segmentRow   // the rows of segments and of files
+	facts     []segmentFacts // parallel to list
 	// Segments of which a file could not be read, and the first such read.
 	unread     int
 	unreadSays string
@@ -101,10 +42,9 @@ func newSegments(w *world, p *incident.Partition, c *incident.Copy, part *logdir
 			mine[x] = true
 		}
 	}
-	s.rows = &segmentRows{w: w}
 	inSegment := map[*logdir.File]bool{}
 	for _, x := range part.Segments {
-		r := segmentRow{seg: x, state: s.stateOf(x, mine[x])}
+		r := segmentRow{seg: x, file: filesOf(x)[0], state: s.stateOf(x, mine[x])}
 		for _, f := range filesOf(x) {
 			inSegment[f] = true
 			if l := levels[f.Path]; l > r.level {
@@ -114,19 +54,18 @@ func newSegments(w *world, p *incident.Partition, c *incident.Copy, part *logdir
 				r.level, r.says = levelUnread, f.Err.Error()
 			}
 		}
-		s.rows.list = append(s.rows.list, r)
+		s.list = append(s.list, r)
 	}
-	var all []fileRow
 	addFile := func(f *logdir.File, around bool) {
-		r := fileRow{file: f, level: levels[f.Path], says: says[f.Path], around: around}
+		r := segmentRow{file: f, state: "file", level: levels[f.Path], says: says[f.Path], around: around}
 		if f.Err != nil {
 			r.level, r.says = levelUnread, f.Err.Error()
 		} else if r.says == "" {
 			r.says = f.Why
 		}
-		all = append(all, r)
+		s.all = append(s.all, r)
 		if !inSegment[f] {
-			s.rows.list = append(s.rows.list, segmentRow{file: f, level: r.level, says: r.says, around: around})
+			s.list = append(s.list, r)
 		}
 	}
 	for f := range part.AllFiles() {
@@ -137,11 +76,8 @@ func newSegments(w *world, p *incident.Partition, c *incident.Copy, part *logdir
 			addFile(f, true)
 		}
 	}
-	s.rows.facts = make([]segmentFacts, len(s.rows.list))
-	s.segments = newTable(segmentColumns, s.rows)
-	s.segments.fixed = 1
-	s.files = newTable(fileColumns, &fileRows{w, all})
-	s.files.fixed = 1
+	s.facts = make([]segmentFacts, len(s.list))
+	s.segments, s.files = newTable(segmentRows(w, s.list, s.facts), 1), newTable(fileRows(w, s.all), 1)
 	s.table = s.segments
 	return s
 }
@@ -197,57 +133,43 @@ func (s *segmentsScreen) bindings() []binding {
 // start reads what is not in the names and sizes, in the background.
 func (s *segmentsScreen) start() work {
 	s.unread = 0
-	return readFacts(s.rows.list)
+	return readFacts(s.list)
 }
 
 func (s *segmentsScreen) selectedFile() *logdir.File {
-	r := s.row()
-	if r < 0 {
+	switch {
+	case s.row() < 0:
 		return nil
+	case s.table == s.files:
+		return s.all[s.row()].file
 	}
-	if s.table == s.files {
-		return s.files.rows.(*fileRows).list[r].file
-	}
-	x := &s.rows.list[r]
-	if x.seg == nil {
-		return x.file
-	}
-	return x.seg.Log
+	return s.list[s.row()].file
 }
 
-func (s *segmentsScreen) deliver(v any, ctl *control) work {
-	if w, ok := s.segments.deliverTable(v); ok {
-		return w
-	}
-	if w, ok := s.files.deliverTable(v); ok {
-		return w
-	}
+func (s *segmentsScreen) deliver(v any, ctl control) work {
 	switch v := v.(type) {
 	case []segmentFacts:
 		for _, f := range v {
-			s.rows.facts[f.row] = f
+			s.facts[f.row] = f
 			if f.problem != "" {
 				if s.unread++; s.unread == 1 {
 					s.unreadSays = f.problem
 				}
 			}
 		}
-		if s.segments.sortCol >= 0 || s.segments.flt != nil {
-			return s.segments.arrange()
-		}
 	case frameCount:
 		ctl.say("%s", v.text())
-		for i := range s.rows.list {
-			if x := s.rows.list[i].seg; x != nil && x.Log == v.file {
-				f := &s.rows.facts[i]
+		for i := range s.list {
+			if x := s.list[i].seg; x != nil && x.Log == v.file {
+				f := &s.facts[i]
 				f.Batches, f.FirstMs, f.LastMs, f.known = v.batches, v.first, v.last, true
 			}
 		}
 	}
-	return nil
+	return s.segments.setRows(segmentRows(s.w, s.list, s.facts))
 }
 
-func (s *segmentsScreen) handle(in intent, ctl *control) work {
+func (s *segmentsScreen) handle(in intent, ctl control) work {
 	r := s.row()
 	switch in {
 	case nextPane, prevPane:
@@ -258,66 +180,32 @@ func (s *segmentsScreen) handle(in intent, ctl *control) work {
 		}
 		return nil
 	case "epochs":
-		e := newEpochFile(s.w, s.p, s.c)
-		e.part, e.index = s.part, s.w.indexOf(s.part.Name())
-		ctl.push(e)
+		ctl.push(newEpochFile(s.w, s.p, s.c, s.part))
 		return nil
 	case "count":
-		if l := s.logAt(r); l != nil && s.table == s.segments {
-			return countWork(l)
+		if s.table == s.segments && s.logAt(r) != nil {
+			return countWork(s.logAt(r))
 		}
 		ctl.say("there is no .log to count here")
 		return nil
 	case open:
-		if r < 0 {
-			return nil
+		if r >= 0 {
+			ctl.push(openFile(s.w, s.p, s.c, s.part, s.selectedFile(), -1))
 		}
-		if s.table == s.segments {
-			x := &s.rows.list[r]
-			if x.seg != nil && x.seg.Log != nil {
-				if l := s.logAt(r); l != nil {
-					ctl.push(newBatches(s.w, l, logseek.Target{}))
-				}
-				return nil
-			}
-			if x.seg != nil { // without a .log: the first file that there is
-				ctl.push(openFile(s.w, s.p, s.c, s.part, filesOf(x.seg)[0], -1))
-				return nil
-			}
-		}
-		ctl.push(openFile(s.w, s.p, s.c, s.part, s.selectedFile(), -1))
-		return nil
 	}
-	w, _ := s.handleTable(in, ctl)
-	return w
+	return s.table.handle(in, ctl)
 }
 
 // logAt is the log of the segment on a row: the copy's own, or that of files beside it.
 func (s *segmentsScreen) logAt(row int) *logFiles {
-	if row < 0 || s.rows.list[row].seg == nil || s.rows.list[row].seg.Log == nil {
+	if row < 0 || s.list[row].seg == nil || s.list[row].seg.Log == nil {
 		return nil
 	}
-	return logOfFile(s.p, s.c, s.part, s.rows.list[row].seg.Log)
-}
-
-// logOfFile is the log that a .log file is a part of: that of the copy, if it is one of
-// its segments.
-func logOfFile(p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File) *logFiles {
-	if p != nil && c != nil {
-		if l := logOf(p, c); l != nil {
-			for i, x := range l.Segments {
-				if x.Log == f {
-					l.At = i
-					return l
-				}
-			}
-		}
-	}
-	return logAround(part, f)
+	return logOfFile(s.p, s.c, s.part, s.list[row].seg.Log)
 }
 
 func (s *segmentsScreen) view(w, h int, st *styles) string {
-	if len(s.rows.list) == 0 {
+	if len(s.list) == 0 {
 		return st.dim.Render("The directory is empty.")
 	}
 	var lines []string
@@ -328,7 +216,7 @@ func (s *segmentsScreen) view(w, h int, st *styles) string {
 		text := fmt.Sprintf("E not read: %s: ", countOf(int64(s.unread), "segment", "segments"))
 		lines = append(lines, st.level(levelUnread).Render(cutPath(text, escape(s.unreadSays), w)))
 	}
-	return strings.Join(append(lines, s.viewTable(w, h-len(lines), st)), "\n")
+	return stack(lines, s.viewTable(w, h-len(lines), st))
 }
 
 func (s *segmentsScreen) headline() string {
@@ -358,17 +246,24 @@ func (s *segmentsScreen) commands() []command {
 	if s.c != nil {
 		l = logOf(s.p, s.c)
 	}
-	for i := 0; l == nil && i < len(s.rows.list); i++ {
+	for i := 0; l == nil && i < len(s.list); i++ {
 		l = s.logAt(i)
 	}
 	if l == nil {
 		return nil
 	}
-	return logCommands(l, func(l *logFiles, t logseek.Target, ctl *control) work {
+	return logCommands(l, func(l *logFiles, t logseek.Target, ctl control) work {
 		if t.Kind == logseek.Offset {
 			l = l.to(l.SegmentOf(t.N))
 		}
 		ctl.push(newBatches(s.w, l, t))
 		return nil
 	})
+}
+
+func (s *segmentsScreen) opens() []keyHint {
+	if s.table == s.segments {
+		return []keyHint{{"enter", "open"}, {"tab", "every file"}}
+	}
+	return []keyHint{{"enter", "open"}, {"tab", "segments"}}
 }

@@ -1,11 +1,13 @@
 package tui
 
 import (
+	"fmt"
 	"strings"
 
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/logseek"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -26,7 +28,7 @@ func openFinding(w *world, part int, f *finding.Finding) screen {
 	if part >= 0 {
 		p = w.story(part)
 	}
-	dir, file := w.fileNamed(f.At.File)
+	dir, file := fileNamed(w, f.At.File)
 	if file == nil {
 		return findingPage(w, f)
 	}
@@ -60,30 +62,19 @@ func openFinding(w *world, part int, f *finding.Finding) screen {
 func findingPage(w *world, f *finding.Finding) screen {
 	lines := []string{f.Severity.String() + " " + string(f.Code), "", f.Summary, ""}
 	for _, e := range f.Evidence {
-		line := e.Claim
-		if e.Want != "" {
-			line += ": expected " + e.Want
-		}
-		if e.Got != "" {
-			line += ", found " + e.Got
-		}
-		lines = append(lines, line)
+		lines = append(lines, e.Claim+words.Prefixed(": expected ", e.Want)+words.Prefixed(", found ", e.Got))
 	}
 	for _, t := range []string{f.Kafka, f.Next, f.At.File} {
 		if t != "" {
 			lines = append(lines, "", t)
 		}
 	}
-	var extra []string
-	if f.At.Partition != "" {
-		extra = []string{"--partition", f.At.Partition}
-	}
-	return newPage(string(f.Code), w.command("check", extra...), lines)
+	return newPage(string(f.Code), w.partitionCommand(f.At.Partition, "check"), lines)
 }
 
 // fileNamed finds a file by its shown path. The directory is nil for files of a log
 // directory itself.
-func (w *world) fileNamed(path string) (*logdir.Partition, *logdir.File) {
+func fileNamed(w *world, path string) (*logdir.Partition, *logdir.File) {
 	if path == "" || w.src == nil {
 		return nil, nil
 	}
@@ -111,4 +102,79 @@ func (w *world) fileNamed(path string) (*logdir.Partition, *logdir.File) {
 		}
 	}
 	return nil, nil
+}
+
+// openFile opens one file of a partition directory, an index at the entry that holds the
+// byte at position. p and c may be nil.
+func openFile(w *world, p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File, position int64) screen {
+	switch f.Kind {
+	case logdir.KindLog:
+		if l := logOfFile(p, c, part, f); l != nil {
+			return newBatches(w, l, logseek.Target{})
+		}
+	case logdir.KindMetadataSnapshot:
+		return newBatches(w, snapshotLog(part, f), logseek.Target{})
+	case logdir.KindIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot:
+		return newEntries(w, p, c, part, f, position)
+	case logdir.KindEpochs:
+		if p != nil || w.indexOf(part.Name()) >= 0 {
+			return newEpochFile(w, p, c, part)
+		}
+	}
+	return newTextFile(w, f)
+}
+
+// openLogDirFile opens a file of a log directory.
+func openLogDirFile(w *world, f *logdir.File) screen {
+	if f.Kind == logdir.KindBootstrap {
+		for _, b := range w.src.Incident.Case.Brokers {
+			for _, ld := range b.Dirs {
+				if ld.Bootstrap == f {
+					part := ld.Metadata
+					if part == nil {
+						part = &logdir.Partition{LogDir: ld, Topic: "__cluster_metadata"}
+					}
+					return newBatches(w, snapshotLog(part, f), logseek.Target{})
+				}
+			}
+		}
+	}
+	return newTextFile(w, f)
+}
+
+// openSegments opens the table of a copy's segments and of the files beside them.
+func openSegments(w *world, p *incident.Partition, c *incident.Copy) screen {
+	if c.Log == nil || c.Log.Partition == nil {
+		text := "This copy could not be read."
+		if c.Err != nil {
+			text += " " + c.Err.Error()
+		}
+		return newPage(c.Dir, w.command("ls"), []string{text})
+	}
+	return newSegments(w, p, c, c.Log.Partition)
+}
+
+// openDirectory opens the segments of partition i on a broker ("" for any) without waiting for
+// the partition to be analysed.
+func openDirectory(w *world, i int, broker string) (screen, error) {
+	if p := w.story(i); p != nil {
+		for _, c := range p.Copies {
+			if (broker == "" || c.Broker.Name == broker) && c.Log != nil {
+				return openSegments(w, p, c), nil
+			}
+		}
+	}
+	for _, b := range w.src.Incident.Case.Brokers {
+		if broker != "" && b.String() != broker {
+			continue
+		}
+		for _, ld := range b.Dirs {
+			for _, part := range ld.Partitions {
+				if part.Topic == w.refs[i].Topic && part.Partition == w.refs[i].Number {
+					return newSegments(w, nil, nil, part), nil
+				}
+			}
+		}
+	}
+	return nil, fmt.Errorf("there is no directory of %s on broker %s", w.refs[i].Name, broker)
 }

@@ -1,203 +1,150 @@
 package tui
 
 import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
 	"time"
 
+	"kafsck/internal/logseek"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
 
-var segmentColumns = []column{
-	{name: "segment", max: 34},
-	{name: "state"},
-	{name: "size", right: true},
-	{name: "batches", right: true},
-	{name: "what", max: 32},
-	{name: "first time", min: 24},
-	{name: "last time", min: 24},
-	{name: "index", right: true},
-	{name: "timeindex", right: true},
-	{name: "aborted txns", right: true},
-	{name: "producers", right: true},
-	{name: "modified", min: 19},
-}
-
-// segmentRow is a segment, or a file that belongs to none.
+// segmentRow is a segment, or a single file.
 type segmentRow struct {
-	seg    *logdir.Segment // nil: a file
-	file   *logdir.File
+	seg    *logdir.Segment // nil for a single file
+	file   *logdir.File    // of a segment: its .log, else its first file
 	state  string
 	level  level
 	says   string
-	around bool // a file of the log directory
+	around bool // the file belongs to the log directory
 }
 
-// segmentRows are the rows of segmentsScreen. facts come later.
-type segmentRows struct {
-	w     *world
-	list  []segmentRow
-	facts []segmentFacts
+func (x *segmentRow) name() string { return words.If(x.around, "../", "") + x.file.Name }
+
+func modifiedColumn(list []segmentRow) column {
+	c := textColumn("modified", 0, func(i int) string { return list[i].file.ModTime.UTC().Format(time.DateTime) })
+	c.min = len(time.DateTime)
+	return c.valued(func(i int) any { return list[i].file.ModTime }).unless(func(i int) bool { return list[i].file.ModTime.IsZero() }, "")
 }
 
-func (r *segmentRows) Len() int { return len(r.list) }
-func (r *segmentRows) Severity(row int) level {
-	if r.facts[row].problem != "" {
-		return levelUnread
+// fileRows lists every file in a row of its own.
+func fileRows(w *world, list []segmentRow) *rows {
+	return &rows{
+		count:    len(list),
+		severity: func(i int) level { return list[i].level },
+		path:     func(i int) string { return w.typed(list[i].file.Path) },
+		columns: []column{
+			textColumn("file", 48, func(i int) string { return list[i].name() }),
+			numberColumn("size", humanBytes, func(i int) int64 { return list[i].file.Size }),
+			modifiedColumn(list),
+			textColumn("kind", 32, func(i int) string { return kindName(list[i].file) }),
+			textColumn("what", 80, func(i int) string { return list[i].says }).growing(),
+		},
 	}
-	return r.list[row].level
 }
 
-func (r *segmentRows) Snapshot() rows {
-	return &segmentRows{r.w, r.list, append([]segmentFacts(nil), r.facts...)}
+// segmentRows lists segments and other files, with the facts that have been read so far.
+func segmentRows(w *world, list []segmentRow, facts []segmentFacts) *rows {
+	facts = slices.Clone(facts)
+	pending := func(i int) bool { return !facts[i].known }
+	knownTime := func(ms int64) string { return words.If(ms < 0, "", timestamp(ms)) }
+	bySize := func(f *logdir.File, header, entry int64) int64 {
+		if f == nil {
+			return -1
+		}
+		return max(f.Size-header, 0) / entry
+	}
+	return &rows{
+		count:    len(list),
+		severity: func(i int) level { return max(list[i].level, levelUnread.when(facts[i].problem != "")) },
+		path:     func(i int) string { return w.typed(list[i].file.Path) },
+		json:     func(i int) any { return segmentJSON(&list[i], &facts[i]) },
+		columns: slices.Concat([]column{
+			textColumn("segment", 34, func(i int) string { return list[i].name() }),
+			textColumn("state", 0, func(i int) string { return list[i].state }),
+			numberColumn("size", humanBytes, func(i int) int64 { return list[i].file.Size }),
+			optionalColumn("batches", comma, "", func(i int) int64 { return facts[i].Batches }).unless(pending, ""),
+			textColumn("what", 32, func(i int) string { return cmp.Or(facts[i].problem, list[i].says) }),
+		}, allUnless(func(i int) bool { return list[i].seg == nil }, "",
+			timeColumn("first time", knownTime, func(i int) int64 { return facts[i].FirstMs }).unless(pending, "…"),
+			timeColumn("last time", knownTime, func(i int) int64 { return facts[i].LastMs }).unless(pending, "…"),
+			optionalColumn("index", comma, "?", func(i int) int64 { return facts[i].IndexEntries }).
+				unless(pending, "…").unless(func(i int) bool { return list[i].seg.Index == nil }, "-"),
+			optionalColumn("timeindex", comma, "?", func(i int) int64 { return facts[i].TimeEntries }).
+				unless(pending, "…").unless(func(i int) bool { return list[i].seg.TimeIndex == nil }, "-"),
+			optionalColumn("aborted txns", comma, "-", func(i int) int64 { return bySize(list[i].seg.TxnIndex, 0, segment.TxnEntrySize) }),
+			optionalColumn("producers", comma, "-", func(i int) int64 { return bySize(list[i].seg.Snapshot, 10, segment.SnapshotEntrySize) }),
+		), []column{modifiedColumn(list)}),
+	}
 }
 
-func (r *segmentRows) main(row int) *logdir.File {
-	x := &r.list[row]
-	if x.seg == nil {
-		return x.file
-	}
-	return filesOf(x.seg)[0]
-}
-
-func (r *segmentRows) Path(row int) string { return r.w.typed(r.main(row).Path) }
-
-func (r *segmentRows) Cell(row, col int) string {
-	x, f := &r.list[row], &r.facts[row]
-	m := r.main(row)
-	switch col {
-	case 0:
-		if x.around {
-			return "../" + m.Name
-		}
-		return m.Name
-	case 1:
-		if x.seg == nil {
-			return "file"
-		}
-		return x.state
-	case 2:
-		return humanBytes(m.Size)
-	case 11:
-		if m.ModTime.IsZero() {
-			return ""
-		}
-		return m.ModTime.UTC().Format("2006-01-02 15:04:05")
-	case 4:
-		if f.problem != "" {
-			return f.problem
-		}
-		return x.says
-	}
-	if x.seg == nil {
-		return ""
-	}
-	number := func(file *logdir.File, head, width int64) string {
-		if file == nil {
-			return "-"
-		}
-		return comma(max(file.Size-head, 0) / width)
-	}
-	switch col {
-	case 3:
-		if f.Batches >= 0 && f.known {
-			return comma(f.Batches)
-		}
-		return ""
-	case 5:
-		return knownTime(f, f.FirstMs)
-	case 6:
-		return knownTime(f, f.LastMs)
-	case 7:
-		return entriesText(x.seg.Index, f, f.IndexEntries)
-	case 8:
-		return entriesText(x.seg.TimeIndex, f, f.TimeEntries)
-	case 9:
-		return number(x.seg.TxnIndex, 0, segment.TxnEntrySize)
-	}
-	return number(x.seg.Snapshot, 10, segment.SnapshotEntrySize)
-}
-
-// entriesText is the number of entries of an index file.
-func entriesText(file *logdir.File, f *segmentFacts, n int64) string {
-	switch {
-	case file == nil:
-		return "-"
-	case !f.known:
-		return "…"
-	case n < 0:
-		return "?"
-	}
-	return comma(n)
-}
-
-func knownTime(f *segmentFacts, ms int64) string {
-	switch {
-	case !f.known:
-		return "…"
-	case ms < 0:
-		return ""
-	}
-	return timestamp(ms)
-}
-
-func (r *segmentRows) Value(row, col int) any {
-	x, f := &r.list[row], &r.facts[row]
-	m := r.main(row)
-	switch col {
-	case 2:
-		return m.Size
-	case 3:
-		if !f.known || f.Batches < 0 {
-			return nil
-		}
-		return f.Batches
-	case 5, 6:
-		ms := f.FirstMs
-		if col == 6 {
-			ms = f.LastMs
-		}
-		if !f.known || ms < 0 {
-			return nil
-		}
-		return timeOf(ms)
-	case 7:
-		return orNil(f.IndexEntries)
-	case 8:
-		return orNil(f.TimeEntries)
-	case 9, 10:
-		if x.seg == nil {
-			return nil
-		}
-		file := x.seg.TxnIndex
-		if col == 10 {
-			file = x.seg.Snapshot
-		}
-		if file == nil {
-			return nil
-		}
-		return file.Size
-	case 11:
-		if m.ModTime.IsZero() {
-			return nil
-		}
-		return m.ModTime
-	}
-	return r.Cell(row, col)
-}
-
-func (r *segmentRows) JSON(row int) any {
-	x, f := &r.list[row], &r.facts[row]
-	m := r.main(row)
-	out := map[string]any{"file": m.Path, "bytes": m.Size}
-	if !m.ModTime.IsZero() {
-		out["modified"] = m.ModTime.UTC().Format(time.RFC3339)
+func segmentJSON(x *segmentRow, f *segmentFacts) any {
+	out := map[string]any{"file": x.file.Path, "bytes": x.file.Size}
+	if !x.file.ModTime.IsZero() {
+		out["modified"] = x.file.ModTime.UTC().Format(time.RFC3339)
 	}
 	if x.seg != nil {
 		out["baseOffset"], out["state"] = x.seg.BaseOffset, x.state
-		if f.known {
-			out["firstTimestampMs"], out["lastTimestampMs"] = orNil(f.FirstMs), orNil(f.LastMs)
-			out["batches"] = orNil(f.Batches)
-		}
+	}
+	if f.known {
+		out["firstTimestampMs"], out["lastTimestampMs"], out["batches"] = orNil(f.FirstMs), orNil(f.LastMs), orNil(f.Batches)
 	}
 	return out
+}
+
+// kindName says what a file is to Kafka.
+func kindName(f *logdir.File) string {
+	name := map[logdir.Kind]string{
+		logdir.KindLog: "segment", logdir.KindIndex: "offset index", logdir.KindTimeIndex: "time index", logdir.KindTxnIndex: "aborted transactions",
+		logdir.KindProducerSnapshot: "producer snapshot", logdir.KindMetadataSnapshot: "metadata snapshot", logdir.KindEpochs: "leader epochs",
+		logdir.KindPartitionMetadata: "topic id", logdir.KindQuorumState: "last quorum election", logdir.KindMetaProperties: "identity of the node",
+		logdir.KindHighWatermarks: "high watermarks", logdir.KindRecoveryPoints: "recovery points", logdir.KindLogStarts: "log start offsets",
+		logdir.KindCleanerOffsets: "cleaner offsets", logdir.KindCleanShutdown: "clean shutdown marker", logdir.KindLock: "lock",
+		logdir.KindBootstrap: "bootstrap records", logdir.KindTemporary: "unfinished write", logdir.KindBadSegmentName: "no base offset in its name",
+		logdir.KindRemoteIndexCache: "cache of remote indexes",
+	}[f.Kind]
+	if name == "" {
+		name = "unknown to Kafka"
+	}
+	if f.Suffix != logdir.NoSuffix {
+		name += " (" + strings.TrimPrefix(f.Suffix.String(), ".") + ")"
+	}
+	return name
+}
+
+// segmentFacts is the summary of a segment, once it has been read.
+type segmentFacts struct {
+	logseek.Summary
+	row     int
+	known   bool
+	problem string // a failed read
+}
+
+// readFacts summarizes all segments in order. A failed read is reported in its row.
+func readFacts(list []segmentRow) work {
+	return stream(func(ctx context.Context, emit func(any) bool) any {
+		add, due := progress(ctx, "reading the ends of the segments", int64(len(list)), false), throttle()
+		var fresh []segmentFacts
+		for i, x := range list {
+			if add(1); x.seg == nil || x.seg.Log == nil {
+				continue
+			}
+			summary, err := logseek.Summarize(ctx, x.seg)
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			f := segmentFacts{Summary: summary, row: i, known: true}
+			if err != nil { // all rows share the directory, so leave it out
+				f.problem = strings.ReplaceAll(causeFirst(err).Error(), strings.TrimSuffix(x.seg.Log.Path, x.seg.Log.Name), "")
+			}
+			if fresh = append(fresh, f); due() && emit(fresh) {
+				fresh = nil
+			}
+		}
+		return fresh
+	})
 }

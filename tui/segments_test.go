@@ -60,7 +60,7 @@ func TestFilesOfADirectory(t *testing.T) {
 			s.keys("enter")
 			checkFrame(t, s)
 			v := s.view()
-			if strings.Contains(v, "E ") && strings.Contains(v, "Nothing is known about these bytes") {
+			if strings.Contains(v, "E ") && strings.Contains(v, "R tries again") {
 				t.Errorf("%s was not read\n%s", f.Path, v)
 			}
 			want := map[string]string{

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,18 +14,6 @@ import (
 	"kafsck/logdir"
 )
 
-var startCommand = screenCommand{name: "start", args: "[PARTITION]", help: "what each broker does to its files at its next start",
-	complete: func(w *world, arg string) []string { return w.partitionNames(arg) },
-	open: func(ctl *control, arg string) (screen, error) {
-		if ctl.world().src == nil {
-			return nil, fmt.Errorf("the inputs are not open yet")
-		}
-		if arg != "" && ctl.world().indexOf(arg) < 0 {
-			return nil, fmt.Errorf("there is no partition %s", arg)
-		}
-		return newStarts(ctl.world(), arg), nil
-	}}
-
 // startScreen lists what the next start of every broker does: a row for the broker, then
 // one for each partition directory; below the actions on the selected one. Nothing is
 // performed.
@@ -33,6 +22,7 @@ type startScreen struct {
 	w      *world
 	only   string // partition, "" all
 	starts *predictedStarts
+	list   []startRow
 	// judged are the partitions that were judged with the starts, by name and topic id:
 	// they know what is lost by them.
 	judged  map[string]*incident.Partition
@@ -72,22 +62,16 @@ func judgeStarts(ctx context.Context, inc *incident.Incident, starts *incident.S
 	return out
 }
 
-var startColumns = []column{
-	{name: "broker"}, {name: "partition", max: 40}, {name: "state"}, {name: "outcome"}, {name: "log start", right: true}, {name: "log end", right: true},
-	{name: "off the log", right: true}, {name: "actions", right: true}, {name: "recovery point", right: true}, {name: "reads", right: true}, {name: "directory", max: 80},
-}
-
-func newStarts(w *world, partition string) *startScreen {
-	s := &startScreen{w: w, only: partition, split: &split{table: newTable(startColumns, startRows{})}, judged: map[string]*incident.Partition{}}
-	s.fixed = 2
-	return s
+// newStarts predicts the next start of every broker, for one partition or for all.
+func newStarts(w *world, r screenRoute) screen {
+	return &startScreen{w: w, only: w.nameOf(r.partition), split: &split{table: newTable(startRows(w, nil), 2)}}
 }
 
 // partition is the index of the partition that the screen is about, of the first one
 // where it is about all.
 func (s *startScreen) partition() int {
 	if r := s.row(); s.only == "" && r >= 0 {
-		if x := s.rows.(startRows).list[r]; x.part != nil {
+		if x := s.list[r]; x.part != nil {
 			return max(s.w.indexOf(x.part.Partition.Name()), 0)
 		}
 	}
@@ -97,13 +81,7 @@ func (s *startScreen) partition() int {
 func (s *startScreen) crumb() string { return "next start" + s.w.releaseCrumb() }
 
 func (s *startScreen) command() string {
-	switch {
-	case s.w.src == nil:
-		return ""
-	case s.only != "":
-		return s.w.command("predict", s.w.releaseFlag("start", "--all", "--partition", s.only)...)
-	}
-	return s.w.command("predict", s.w.releaseFlag("start", "--all")...)
+	return s.w.partitionCommand(s.only, "predict", s.w.releaseFlag("start", "--all")...)
 }
 
 func (s *startScreen) bindings() []binding {
@@ -132,7 +110,7 @@ func (s *startScreen) start() work {
 }
 
 // refresh predicts again for another release.
-func (s *startScreen) refresh(ctl *control) work {
+func (s *startScreen) refresh(ctl control) work {
 	if s.release == s.w.kafka {
 		return nil
 	}
@@ -140,26 +118,15 @@ func (s *startScreen) refresh(ctl *control) work {
 	return s.start()
 }
 
-func (s *startScreen) deliver(v any, ctl *control) work {
-	if w, ok := s.deliverTable(v); ok {
-		return w
-	}
+func (s *startScreen) deliver(v any, ctl control) work {
 	switch v := v.(type) {
 	case *predictedStarts:
-		s.starts = v
-		list := startRowsOf(s.w, v, s.only)
-		w := s.setRows(list)
+		s.starts, s.list = v, startRowsOf(v, s.only)
+		ctl.run(s.setRows(startRows(s.w, s.list)))
 		if s.only != "" {
-			for i := range list.list {
-				if list.list[i].part != nil {
-					s.selectRow(i)
-					break
-				}
-			}
-			ctl.run(w)
-			return s.judgePartition(s.only, ctl)
+			s.selectRow(slices.IndexFunc(s.list, func(x startRow) bool { return x.part != nil }))
+			return s.judgePartition(s.only)
 		}
-		return w
 	case *incident.Partition:
 		s.judged[v.Name+" "+v.TopicID] = v
 		s.asked = ""
@@ -170,7 +137,7 @@ func (s *startScreen) deliver(v any, ctl *control) work {
 }
 
 // judgePartition asks what is lost by the starts of a partition.
-func (s *startScreen) judgePartition(name string, ctl *control) work {
+func (s *startScreen) judgePartition(name string) work {
 	i := s.w.indexOf(name)
 	if i < 0 || s.asked != "" {
 		return nil
@@ -180,7 +147,7 @@ func (s *startScreen) judgePartition(name string, ctl *control) work {
 	return s.w.judge(i, func(o *incident.Options) { o.Starts, o.Compare = starts, true })
 }
 
-func (s *startScreen) handle(in intent, ctl *control) work {
+func (s *startScreen) handle(in intent, ctl control) work {
 	if s.starts == nil {
 		return nil
 	}
@@ -190,46 +157,34 @@ func (s *startScreen) handle(in intent, ctl *control) work {
 		if r < 0 {
 			return nil
 		}
-		x := s.rows.(startRows).list[r]
+		x := s.list[r]
 		if x.part == nil {
 			ctl.say("a partition directory below it can be opened")
 			return nil
 		}
 		p := s.judged[x.key()]
 		if p == nil {
-			return s.judgePartition(x.part.Partition.Name(), ctl)
+			return s.judgePartition(x.part.Partition.Name())
 		}
 		for _, c := range p.Copies {
 			if c.Log != nil && c.Log.Partition == x.part.Partition {
-				ctl.push(openSegments(s.w, p, c))
+				ctl.open(segmentsRoute{partition: p, copy: c})
 				return nil
 			}
 		}
 		ctl.warn("this directory could not be read")
 		return nil
 	}
-	w, _ := s.handleSplit(in, ctl)
-	return w
+	return s.split.handle(in, ctl)
 }
 
 func (s *startScreen) view(w, h int, st *styles) string {
-	switch {
-	case s.starts == nil && s.err != nil:
-		return st.level(levelUnread).Render("Not read: "+escape(s.err.Error())) + "\n" + st.dim.Render("R reads it again.")
-	case s.starts == nil:
-		return st.dim.Render("Predicting what each broker does at its next start …")
+	if s.starts == nil {
+		return st.loading(s.err, "Predicting what each broker does at its next start", w)
 	}
 	l, text := s.verdict()
-	var head []string
-	for _, part := range wrapTo(escape(text), w, max(h/3, 1)) {
-		head = append(head, st.level(l).Render(part))
-	}
-	var d prose
-	if r := s.row(); r >= 0 {
-		x := s.rows.(startRows).list[r]
-		d = x.details(s.judged[x.key()], s.asked)
-	}
-	return s.viewSplit(head, d, w, h, st)
+	details := func(i int) prose { return s.list[i].details(s.judged[s.list[i].key()], s.asked) }
+	return s.viewSplit(st.headline(l, text, w, h/3), details, w, h, st)
 }
 
 // verdict is all starts in a sentence or two.
@@ -270,3 +225,5 @@ func some(list []string, n int) string {
 	}
 	return strings.Join(list[:n], ", ") + fmt.Sprintf(" and %d more", len(list)-n)
 }
+
+func (s *startScreen) opens() []keyHint { return []keyHint{{"enter", "segments"}} }

@@ -6,6 +6,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/words"
 )
 
 // startRow is a broker, or a partition directory on it.
@@ -15,9 +16,9 @@ type startRow struct {
 	part   *broker.StartedPartition // nil: the broker itself
 	id     string                   // topic id
 	level  level
-	off    int64 // bytes that go off logs; of a broker, of those listed below it
-	// Of a broker, of what is listed below it:
-	actions, reads int64
+	// The cells. For a broker, the numbers are sums over the directories listed below it.
+	name, state, outcome, where string
+	off, actions, reads         int64
 }
 
 func (x startRow) key() string {
@@ -40,17 +41,12 @@ func (x startRow) start(p *incident.Partition) *incident.PartitionStart {
 	return nil
 }
 
-type startRows struct {
-	w    *world
-	list []startRow
-}
-
-func startRowsOf(w *world, starts *predictedStarts, only string) startRows {
-	r := startRows{w: w}
+func startRowsOf(starts *predictedStarts, only string) (out []startRow) {
 	for _, b := range starts.Brokers {
-		head := startRow{broker: b, level: startLevel(verdict.NodeEffects(b))}
-		r.list = append(r.list, head)
-		at := len(r.list) - 1
+		head := startRow{broker: b, level: startLevel(verdict.NodeEffects(b)), name: "(the broker)", outcome: string(b.Outcome),
+			where: words.Count(len(b.Dirs), "log directory", "log directories")}
+		out = append(out, head)
+		at := len(out) - 1
 		for _, d := range b.Dirs {
 			list := d.Partitions
 			if d.Metadata != nil && only == "" {
@@ -60,28 +56,33 @@ func startRowsOf(w *world, starts *predictedStarts, only string) startRows {
 				if only != "" && p.Partition.Name() != only {
 					continue
 				}
-				x := startRow{broker: b, dir: d, part: p}
+				x := startRow{broker: b, dir: d, part: p, name: p.Partition.Name(), state: p.Partition.State.String(), where: p.Partition.Dir}
+				if p.Loaded != nil {
+					x.actions, x.reads = int64(len(p.Actions)), p.ScanBytes
+				}
+				x.outcome = words.If(p.Stray != "", "stray", words.If(p.Err != nil, "not read", string(p.Outcome)))
 				if p.Partition.HasTopicID {
 					x.id = p.Partition.TopicID.String()
 				}
 				x.level, x.off = startLevel(starts.effects[p]), bytesOff(p)
-				if p == d.Metadata || p.Outcome == broker.DirOffline || p.Outcome == broker.BrokerAborts {
+				if p == d.Metadata || x.fails() {
 					x.level = startLevel(starts.effects[p] | verdict.NodeEffects(b))
 				}
 				if x.level < levelUnread {
-					r.list[at].level = max(r.list[at].level, x.level)
+					out[at].level = max(out[at].level, x.level)
 				}
-				sum := &r.list[at]
-				sum.off += x.off
-				if p.Loaded != nil {
-					sum.actions += int64(len(p.Actions))
-					sum.reads += p.ScanBytes
-				}
-				r.list = append(r.list, x)
+				sum := &out[at]
+				sum.off, sum.actions, sum.reads = sum.off+x.off, sum.actions+x.actions, sum.reads+x.reads
+				out = append(out, x)
 			}
 		}
 	}
-	return r
+	return out
+}
+
+// fails reports whether the broker cannot load the row's directory.
+func (x startRow) fails() bool {
+	return x.part.Outcome == broker.DirOffline || x.part.Outcome == broker.BrokerAborts
 }
 
 // startLevel is the colour of a verdict on a start.
@@ -121,121 +122,35 @@ func takesOff(a *broker.Action) bool {
 	return false
 }
 
-func (r startRows) Len() int               { return len(r.list) }
-func (r startRows) Severity(row int) level { return r.list[row].level }
-
-func (r startRows) Path(row int) string {
-	if x := r.list[row]; x.part != nil {
-		return r.w.typed(x.part.Partition.Dir)
+func startRows(w *world, list []startRow) *rows {
+	isBroker := func(i int) bool { return list[i].part == nil }
+	unread := func(i int) bool { return !isBroker(i) && list[i].part.Loaded == nil }
+	offset := func(name string, get func(i int) int64) column {
+		return numberColumn(name, itoa, get).unless(func(i int) bool { return list[i].fails() }, "-").unless(unread, "?").unless(isBroker, "")
 	}
-	return ""
+	return &rows{
+		count:    len(list),
+		severity: func(i int) level { return list[i].level },
+		path:     func(i int) string { return words.If(isBroker(i), "", w.typed(list[i].where)) },
+		json:     func(i int) any { return startJSON(list[i]) },
+		columns: []column{
+			brokerColumn(func(i int) incident.BrokerRef { return list[i].broker.Broker }),
+			textColumn("partition", 40, func(i int) string { return list[i].name }),
+			textColumn("state", 0, func(i int) string { return list[i].state }),
+			textColumn("outcome", 0, func(i int) string { return list[i].outcome }),
+			offset("log start", func(i int) int64 { return list[i].part.LogStartOffset }),
+			offset("log end", func(i int) int64 { return list[i].part.LogEndOffset }),
+			numberColumn("off the log", blankIfZero(humanBytes), func(i int) int64 { return list[i].off }).unless(unread, "?"),
+			numberColumn("actions", comma, func(i int) int64 { return list[i].actions }).unless(unread, "?"),
+			offset("recovery point", func(i int) int64 { return list[i].part.RecoveryPoint }),
+			numberColumn("reads", humanBytes, func(i int) int64 { return list[i].reads }).unless(unread, "?"),
+			textColumn("directory", 80, func(i int) string { return list[i].where }),
+		},
+	}
 }
 
-func (r startRows) Cell(row, col int) string {
-	x := r.list[row]
-	if col == 0 {
-		return x.broker.Broker.Name
-	}
-	if x.part == nil {
-		switch col {
-		case 1:
-			return "(the broker)"
-		case 3:
-			return string(x.broker.Outcome)
-		case 6:
-			if x.off > 0 {
-				return humanBytes(x.off)
-			}
-		case 7:
-			return comma(x.actions)
-		case 9:
-			return humanBytes(x.reads)
-		case 10:
-			return countOf(int64(len(x.broker.Dirs)), "log directory", "log directories")
-		}
-		return ""
-	}
-	p := x.part
-	switch col {
-	case 1:
-		return p.Partition.Name()
-	case 2:
-		return p.Partition.State.String()
-	case 3:
-		if p.Stray != "" {
-			return "stray"
-		}
-		if p.Err != nil {
-			return "not read"
-		}
-		return string(p.Outcome)
-	case 10:
-		return p.Partition.Dir
-	}
-	if p.Loaded == nil {
-		return "?"
-	}
-	switch col {
-	case 6:
-		if x.off == 0 {
-			return ""
-		}
-		return humanBytes(x.off)
-	case 7:
-		return comma(int64(len(p.Actions)))
-	case 9:
-		return humanBytes(p.ScanBytes)
-	}
-	if p.Outcome == broker.DirOffline || p.Outcome == broker.BrokerAborts {
-		return "-"
-	}
-	switch col {
-	case 4:
-		return itoa(p.LogStartOffset)
-	case 5:
-		return itoa(p.LogEndOffset)
-	}
-	return itoa(p.RecoveryPoint)
-}
-
-func (r startRows) Value(row, col int) any {
-	x := r.list[row]
-	if col == 0 && x.broker.Broker.Known {
-		return int64(x.broker.Broker.ID)
-	}
-	if x.part == nil {
-		switch col {
-		case 6:
-			return x.off
-		case 7:
-			return x.actions
-		case 9:
-			return x.reads
-		case 4, 5, 8:
-			return nil
-		}
-	}
-	if x.part == nil || x.part.Loaded == nil || col < 4 || col > 9 {
-		return r.Cell(row, col)
-	}
-	switch col {
-	case 4:
-		return x.part.LogStartOffset
-	case 5:
-		return x.part.LogEndOffset
-	case 6:
-		return x.off
-	case 7:
-		return int64(len(x.part.Actions))
-	case 9:
-		return x.part.ScanBytes
-	}
-	return x.part.RecoveryPoint
-}
-
-// JSON is the row as the predicted-start line of --json.
-func (r startRows) JSON(row int) any {
-	x := r.list[row]
+// startJSON returns the predicted-start line of --json.
+func startJSON(x startRow) any {
 	out := map[string]any{"type": "predicted-start", "broker": brokerJSON(x.broker.Broker), "outcome": x.broker.Outcome}
 	if x.part == nil {
 		return out

@@ -14,17 +14,17 @@ import (
 // summary is what is kept of every judged partition: small, since there may be
 // 100,000 of them. It is not changed after it was made.
 type summary struct {
-	worst    level
-	cells    []brokerCell // of brokers with a copy, in the order of copies
-	leader   string       // raw; "" without a leader
-	guess    bool
-	judged   bool
-	from, to int64 // log start and end of the ruling copy, else the widest; -1 unknown
-	bytes    int64 // of all copies
-	class    verdict.Class
+	worst  level
+	cells  []brokerCell // of brokers with a copy, in the order of copies
+	leader string       // raw; "" without a leader
+	guess  bool
+	judged bool
+	to     int64 // log end of the ruling copy, else the widest; -1 unknown
+	bytes  int64 // of all copies
+	class  verdict.Class
 	// lost and maybe are the records that the leader lacks: committed, and possibly committed.
 	lost, maybe verdict.Count
-	findings    [4]int
+	findings    int
 }
 
 // brokerCell is a partition on a broker.
@@ -32,7 +32,6 @@ type brokerCell struct {
 	broker string // name
 	level  level
 	state  replica.State // of the live copy, else of what there is
-	copies int
 }
 
 // judgedSummary is delivered for each partition.
@@ -48,25 +47,16 @@ type judgedSummary struct {
 
 // summarize makes the summary of a story.
 func summarize(p *incident.Partition, class verdict.Class) *summary {
-	s := &summary{class: class, worst: classLevel(class), judged: p.Ruling.Judged, guess: p.Ruling.Guess, from: -1, to: -1}
+	s := &summary{class: class, worst: classLevel(class), judged: p.Ruling.Judged, guess: p.Ruling.Guess, to: -1}
 	if p.Ruling.Leader != nil {
 		s.leader = p.Ruling.Leader.Name
 	}
-	cell := func(name string) *brokerCell {
-		for i := range s.cells {
-			if s.cells[i].broker == name {
-				return &s.cells[i]
-			}
-		}
-		return nil
-	}
 	for _, c := range p.Copies {
-		b := cell(c.Broker.Name)
+		b := s.cell(c.Broker.Name)
 		if b == nil {
 			s.cells = append(s.cells, brokerCell{broker: c.Broker.Name, level: levelOK, state: c.State})
 			b = &s.cells[len(s.cells)-1]
 		}
-		b.copies++
 		if c.Err != nil {
 			b.level = levelUnread
 		}
@@ -78,27 +68,27 @@ func summarize(p *incident.Partition, class verdict.Class) *summary {
 		}
 		ruling := p.Ruling.Leader != nil && c.Broker == *p.Ruling.Leader
 		if c.State == replica.Live && (s.to < 0 || ruling || s.leader == "" && c.Log.LogEndOffset > s.to) {
-			s.from, s.to = c.Log.LogStartOffset, c.Log.LogEndOffset
+			s.to = c.Log.LogEndOffset
 		}
 	}
 	for i := range p.Findings {
 		f := &p.Findings[i]
-		s.findings[min(f.Severity, finding.Loss)]++
+		s.findings++
 		s.worst = max(s.worst, levelNote)
 		l := min(levelOf(f.Severity), s.worst)
-		if b := cell(f.At.Broker); b != nil {
+		if b := s.cell(f.At.Broker); b != nil {
 			b.level = max(b.level, l)
 		}
 	}
 	for i := range p.Divergences {
 		d := &p.Divergences[i]
-		if b := cell(d.B.Broker.Name); b != nil && verdict.Matters(d) {
+		if b := s.cell(d.B.Broker.Name); b != nil && verdict.Matters(d) {
 			b.level = max(b.level, levelWarning)
 		}
 	}
 	if parts := verdict.Parts(p); len(parts) > 0 {
 		s.lost, s.maybe = parts[0].Totals.Committed, parts[0].Totals.Unproven
-		if b := cell(s.leader); b != nil { // it is the leader's log that lacks them
+		if b := s.cell(s.leader); b != nil { // it is the leader's log that lacks them
 			b.level = max(b.level, s.worst)
 		}
 	}
@@ -220,4 +210,14 @@ func (w *world) butMetadata() string {
 		}
 	}
 	return ""
+}
+
+// cell returns the partition's cell for a broker, or nil. s may be nil.
+func (s *summary) cell(broker string) *brokerCell {
+	for i := 0; s != nil && i < len(s.cells); i++ {
+		if s.cells[i].broker == broker {
+			return &s.cells[i]
+		}
+	}
+	return nil
 }

@@ -28,19 +28,30 @@ func (t *table) arrange() work {
 		t.stale = true
 		return nil
 	}
-	a := arrangement{columns: t.columns, flt: t.flt, faults: t.onlyFault, sortCol: t.sortCol, desc: t.desc}
-	if t.rows.Len() <= soon {
-		a.rows = t.rows
+	a := arrangement{rows: t.rows, flt: t.flt, faults: t.onlyFault, sortCol: t.sortCol, desc: t.desc}
+	if t.rows.count <= soon {
 		t.takeOrder(a.order(context.Background()))
 		return nil
 	}
-	a.rows = snapshot(t.rows)
 	t.arranging = true
 	number := t.arrangement.Load()
 	a.over = func() bool { return t.arrangement.Load() != number }
 	return func(ctx context.Context) any {
-		order := a.order(ctx)
-		return arranged{t, number, order, ctx.Err() != nil}
+		order, stopped := a.order(ctx), ctx.Err() != nil
+		return callback(func() work {
+			if a.over() {
+				return nil
+			}
+			stale := t.stale
+			t.arranging, t.stale = false, false
+			if stopped {
+				t.flt, t.onlyFault, t.sortCol, t.gaveUp, order = nil, false, -1, true, nil
+			}
+			if t.takeOrder(order); stale {
+				return t.arrange()
+			}
+			return nil
+		})
 	}
 }
 
@@ -56,8 +67,7 @@ func (t *table) takeOrder(order []int32) {
 
 // arrangement is what rows are sorted and filtered by.
 type arrangement struct {
-	rows    rows
-	columns []column
+	rows    *rows
 	flt     *filter
 	faults  bool
 	sortCol int
@@ -67,15 +77,15 @@ type arrangement struct {
 
 func (a *arrangement) order(ctx context.Context) []int32 {
 	order := []int32{}
-	n := a.rows.Len()
+	n := a.rows.count
 	for i := range n {
 		if i%1024 == 0 && a.ended(ctx) {
 			return nil
 		}
-		if a.faults && !a.rows.Severity(i).fault() {
+		if a.faults && !a.rows.levelOf(i).fault() {
 			continue
 		}
-		if a.flt != nil && !a.flt.matches(a.rows, i, a.columns) {
+		if a.flt != nil && !a.flt.matches(a.rows, i) {
 			continue
 		}
 		order = append(order, int32(i))
@@ -97,28 +107,14 @@ func (a *arrangement) ended(ctx context.Context) bool {
 	return ctx.Err() != nil || a.over != nil && a.over()
 }
 
-// keys are what rows are sorted by: the values of the column, or its text if it has
-// none. nil: not known.
+// keys returns what the rows are sorted by, indexed by row.
 func (a *arrangement) keys(order []int32, n int) []any {
-	keys := make([]any, n)
-	known := false
-	if v, ok := a.rows.(valuedRows); ok {
-		key := v.Value
-		if s, ok := v.(interface{ SortKey(row, col int) any }); ok {
-			key = s.SortKey
-		}
-		for _, i := range order {
-			keys[i] = key(int(i), a.sortCol)
-			known = known || keys[i] != nil
-		}
-	}
-	if known {
-		return keys
+	keys, c := make([]any, n), a.rows.columns[a.sortCol]
+	if c.sortKey == nil {
+		c.sortKey = c.value
 	}
 	for _, i := range order {
-		if cell := a.rows.Cell(int(i), a.sortCol); cell != "" {
-			keys[i] = cell
-		}
+		keys[i] = c.sortKey(int(i))
 	}
 	return keys
 }

@@ -138,7 +138,7 @@ func TestMarksFaultsCopySave(t *testing.T) {
 func TestSaveRows(t *testing.T) {
 	var out bytes.Buffer
 	r := hostile{"a,b", "\"q\"\n", "\x1b[31m\u202e", "ok"}
-	if err := writeTable(&out, "csv", []column{{name: "x"}}, r, nil); err != nil {
+	if err := r.rows().saver("csv", nil)(&out); err != nil {
 		t.Fatal(err)
 	}
 	got, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
@@ -149,9 +149,9 @@ func TestSaveRows(t *testing.T) {
 
 type hostile []string
 
-func (r hostile) Len() int               { return len(r) }
-func (r hostile) Cell(row, _ int) string { return r[row] }
-func (r hostile) Severity(int) level     { return levelOK }
+func (r hostile) rows() *rows {
+	return &rows{count: len(r), columns: []column{textColumn("x", 0, func(i int) string { return r[i] })}}
+}
 
 // TestHostileCells: nothing of a cell reaches the terminal as it is, and columns stay
 // straight.
@@ -159,7 +159,8 @@ func TestHostileCells(t *testing.T) {
 	r := hostile{"\x1b]0;owned\x07", "\u202eexe", "\u009b31m", "大大大", "a\nb\tc", "\xff\xfe", "e\u0301", "👨‍👩‍👧", strings.Repeat("\u200b", 30)}
 	for _, w := range []int{40, 41, 80, 120} {
 		s, l := withList(t, w, 20, r)
-		l.columns = []column{{name: "x\x1b[2J"}, {name: "y", right: true}}
+		cell := func(i int) string { return r[i] }
+		l.rows.columns = []column{textColumn("x\x1b[2J", 0, cell), numberColumn("y", itoa, func(i int) int { return i }).shownAs(cell)}
 		l.name = "crumb\x1b[2J\u202e"
 		for range r {
 			checkFrame(t, s)

@@ -1,9 +1,12 @@
 package tui
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/charmbracelet/x/ansi"
+
+	"kafsck/internal/words"
 )
 
 // gutter is what stands before the first cell: cursor or mark, level, a space.
@@ -27,16 +30,15 @@ func (t *table) viewTable(w, h int, st *styles) string {
 // measure keeps the widest cell of each column seen so far, so that columns do not
 // jump while one scrolls.
 func (t *table) measure(from, to int) {
-	for c, col := range t.columns {
+	if len(t.widths) != len(t.rows.columns) {
+		t.widths = make([]int, len(t.rows.columns))
+	}
+	for c, col := range t.rows.columns {
 		n := max(t.widths[c], col.min, width(col.name)+1) // room for the sign of the sort
 		for i := from; i < to; i++ {
-			n = max(n, width(escape(t.rows.Cell(t.at(i), c))))
+			n = max(n, width(escape(col.text(t.at(i)))))
 		}
-		most := col.max
-		if most == 0 {
-			most = maxCell
-		}
-		t.widths[c] = min(n, max(most, width(col.name)+1))
+		t.widths[c] = min(n, max(cmp.Or(col.max, maxCell), width(col.name)+1))
 	}
 }
 
@@ -49,7 +51,7 @@ func (t *table) layout(w int) []placedColumn {
 	room := w - gutter
 	fixedWidth := 0
 	var out []placedColumn
-	for c := 0; c < t.fixed && c < len(t.columns); c++ {
+	for c := 0; c < t.fixed && c < len(t.rows.columns); c++ {
 		n := min(t.widths[c], max(room*2/3-fixedWidth, 6))
 		out = append(out, placedColumn{c, n})
 		fixedWidth += n + 1
@@ -61,26 +63,22 @@ func (t *table) layout(w int) []placedColumn {
 	for {
 		rest := room - fixedWidth
 		list := out[:len(out):len(out)]
-		for c := t.left; c < len(t.columns) && rest > 0; c++ {
+		for c := t.left; c < len(t.rows.columns) && rest > 0; c++ {
 			n := min(t.widths[c], rest)
-			if n < t.widths[c] && c > t.left && n < t.columns[c].least() {
+			if n < t.widths[c] && c > t.left && n < t.rows.columns[c].least() {
 				break
 			}
 			list = append(list, placedColumn{c, n})
 			rest -= n + 1
 		}
 		last := list[len(list)-1]
-		if t.col > last.index && t.left < t.col {
-			t.left++
-			continue
-		}
-		if last.index == t.col && last.width < t.widths[t.col] && t.left < t.col {
+		if (t.col > last.index || last.index == t.col && last.width < t.widths[t.col]) && t.left < t.col {
 			t.left++
 			continue
 		}
 		if rest > 0 {
 			for i := range list {
-				if t.columns[list[i].index].grow {
+				if t.rows.columns[list[i].index].grow {
 					list[i].width += rest
 					break
 				}
@@ -108,26 +106,18 @@ func (t *table) head(shown []placedColumn, w int, st *styles) string {
 		if i > 0 {
 			b.WriteByte(' ')
 		}
-		col := t.columns[p.index]
+		col := t.rows.columns[p.index]
 		name := col.name
 		if p.index == t.sortCol {
-			if t.desc {
-				name += "↓"
-			} else {
-				name += "↑"
-			}
+			name += words.If(t.desc, "↓", "↑")
 		}
 		style := st.header
 		if p.index == t.col {
 			style = style.Underline(true)
 		}
-		text := fit(escape(name), p.width)
-		if col.right {
-			text = fitRight(escape(name), p.width)
-		}
-		b.WriteString(style.Render(text))
+		b.WriteString(style.Render(col.align(name, p.width)))
 	}
-	if last := shown[len(shown)-1].index; last < len(t.columns)-1 {
+	if last := shown[len(shown)-1].index; last < len(t.rows.columns)-1 {
 		return fit(ansi.Truncate(b.String(), w-1, ""), w-1) + st.dim.Render("›")
 	}
 	return b.String()
@@ -136,7 +126,7 @@ func (t *table) head(shown []placedColumn, w int, st *styles) string {
 func (t *table) line(i int, shown []placedColumn, w int, st *styles) string {
 	row := t.at(i)
 	selected := i == t.cursor
-	l := t.rows.Severity(row)
+	l := t.rows.levelOf(row)
 	sign := " "
 	switch {
 	case t.marks[row]:
@@ -144,7 +134,6 @@ func (t *table) line(i int, shown []placedColumn, w int, st *styles) string {
 	case selected:
 		sign = "›"
 	}
-	leveled, _ := t.rows.(leveledRows)
 	var b strings.Builder
 	plain := st.text
 	if selected {
@@ -162,22 +151,15 @@ func (t *table) line(i int, shown []placedColumn, w int, st *styles) string {
 		if k > 0 {
 			b.WriteString(plain.Render(" "))
 		}
-		text := escape(t.rows.Cell(row, p.index))
-		if t.columns[p.index].right {
-			text = fitRight(text, p.width)
-		} else {
-			text = fit(text, p.width)
-		}
-		style := plain
-		if leveled != nil {
-			if cl := leveled.Level(row, p.index); cl != levelNone {
-				style = levelStyle(st, cl, selected)
-			}
+		col := &t.rows.columns[p.index]
+		text, style := col.align(col.text(row), p.width), plain
+		if col.level != nil && col.level(row) != levelNone {
+			style = levelStyle(st, col.level(row), selected)
 		}
 		if selected && p.index == t.col {
 			style = st.cell
 		}
-		if from, to := t.flt.within(text); to > 0 && !t.columns[p.index].quiet {
+		if from, to := t.flt.within(text); to > 0 && !col.quiet {
 			b.WriteString(style.Render(text[:from]))
 			b.WriteString(matchLook(st, style).Render(text[from:to]))
 			text = text[to:]
@@ -206,4 +188,13 @@ func levelStyle(st *styles, l level, selected bool) look {
 		return s.Reverse(true)
 	}
 	return s
+}
+
+// align escapes a cell and fits it to w cells.
+func (c *column) align(raw string, w int) string {
+	text := escape(raw)
+	if c.right {
+		text = strings.Repeat(" ", max(w-width(text), 0)) + text
+	}
+	return fit(text, w)
 }

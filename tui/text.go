@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // escape makes foreign text safe for the terminal: control characters, escape
@@ -27,15 +28,6 @@ func fit(s string, w int) string {
 		n = width(s)
 	}
 	return s + strings.Repeat(" ", max(w-n, 0))
-}
-
-// fitRight is fit, aligned to the right. A number loses its beginning, which is told.
-func fitRight(s string, w int) string {
-	n := width(s)
-	if n > w {
-		return fit(s, w)
-	}
-	return strings.Repeat(" ", w-n) + s
 }
 
 // cut shortens s to at most w cells.
@@ -132,3 +124,52 @@ func itoa[N int | int32 | int64](n N) string { return strconv.FormatInt(int64(n)
 
 // cutLeft takes the first n cells of s away.
 func cutLeft(s string, n int) string { return ansi.TruncateLeft(s, n, "…") }
+
+// blankIfZero wraps a number format so that it gives "" for zero and below.
+func blankIfZero(format func(int64) string) func(int64) string {
+	return func(n int64) string { return words.If(n > 0, format(n), "") }
+}
+
+// orNull returns s for use in JSON: null if it is empty.
+func orNull(s string) any {
+	if s == "" {
+		return nil
+	}
+	return s
+}
+
+// wrapTo is wrap to at most n lines; what is cut off ends with "…".
+func wrapTo(s string, w, n int) []string {
+	lines := wrap(s, w)
+	if len(lines) > n {
+		lines = append(lines[:n-1:n-1], cut(lines[n-1]+" "+lines[n], w))
+		if last := lines[n-1]; !strings.HasSuffix(last, "…") {
+			lines[n-1] = cut(last, w-1) + "…"
+		}
+	}
+	return lines
+}
+
+// orNil is a number, or nil for an unknown one.
+func orNil(n int64) any {
+	if n < 0 {
+		return nil
+	}
+	return n
+}
+
+// timestamp is milliseconds since 1970, or the number where that is no year of people;
+// "-" for none.
+func timestamp(ms int64) string {
+	const lastYear = 253402300799999
+	switch {
+	case ms == -1:
+		return "-"
+	case ms < 0 || ms > lastYear:
+		return itoa(ms) + " ms"
+	}
+	return clock(ms)
+}
+
+// none formats a number for which Kafka writes -1 when there is none.
+func none(n int64) string { return words.If(n == -1, "-1: none", itoa(n)) }

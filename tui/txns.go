@@ -1,15 +1,13 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/replica"
 )
-
-var txnsCommand = partitionCommand("txns", "transactions of a partition: open, hanging, aborted, committed", func(w *world, i int) screen { return newTxns(w, i, nil) })
 
 // txnsScreen lists the transactions of one copy: open ones first, with why they hang or
 // do not, then the finished ones.
@@ -24,7 +22,6 @@ type txnsScreen struct {
 	full  bool // there are more than are kept
 	// failed: reading them ended with an error, which the root shows.
 	failed bool
-	gen    int // counts copies shown: late answers of another one are dropped
 }
 
 // txn is what is kept of a transaction: there may be millions.
@@ -32,23 +29,18 @@ type txn struct {
 	producer, first, last, marker, firstMs, records int64
 	epoch                                           int16
 	state                                           replica.TransactionState
-	open                                            int32 // index of the copy's Open, -1 finished
+	open                                            *incident.OpenTransaction // nil if it has ended
 }
 
 // maxTxns bounds the finished transactions that are kept; more are told, not dropped in
 // silence.
 const maxTxns = 500_000
 
-var txnColumns = []column{
-	{name: "state"}, {name: "producer", right: true}, {name: "epoch", right: true}, {name: "first", right: true}, {name: "last", right: true},
-	{name: "marker", right: true}, {name: "records", right: true}, {name: "began", max: 24}, {name: "transactional id", max: 30},
-}
-
-func newTxns(w *world, index int, c *incident.Copy) *txnsScreen {
-	s := &txnsScreen{about: about{w: w, index: index, change: func(o *incident.Options) { o.Transactions = true }}, split: split{table: newTable(txnColumns, txnRows{})}}
-	s.fixed = 1
-	if c != nil {
-		s.want = c.Dir
+// newTxns lists the transactions of the route's copy, else of the leader's.
+func newTxns(w *world, r screenRoute) screen {
+	s := &txnsScreen{about: about{w: w, index: r.partition, change: func(o *incident.Options) { o.Transactions = true }}}
+	if s.table = newTable(txnRows(nil, nil, nil), 1); r.copy != nil {
+		s.want = r.copy.Dir
 	}
 	return s
 }
@@ -92,16 +84,12 @@ func (s *txnsScreen) start() work {
 
 // txnChunk is finished transactions, in the order of their markers.
 type txnChunk struct {
-	gen  int
 	list []txn
 	end  bool
 	full bool
 }
 
-func (s *txnsScreen) deliver(v any, ctl *control) work {
-	if w, ok := s.deliverTable(v); ok {
-		return w
-	}
+func (s *txnsScreen) deliver(v any, ctl control) work {
 	switch v := v.(type) {
 	case judgedTxns:
 		s.p, s.all, s.copy = v.p, v.all, 0
@@ -116,9 +104,6 @@ func (s *txnsScreen) deliver(v any, ctl *control) work {
 	case error:
 		s.err, s.failed = v, s.all != nil
 	case txnChunk:
-		if v.gen != s.gen {
-			return nil
-		}
 		s.list = append(s.list, v.list...)
 		s.shown, s.full = v.end, v.full
 		return s.setRows(s.newRows())
@@ -126,16 +111,41 @@ func (s *txnsScreen) deliver(v any, ctl *control) work {
 	return nil
 }
 
-func (s *txnsScreen) newRows() txnRows {
-	if s.all == nil || len(s.all.Copies) == 0 {
-		return txnRows{}
+func (s *txnsScreen) newRows() *rows { return txnRows(s.p, s.all.Copies[s.copy].Copy, s.list) }
+
+func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *rows {
+	stateOf := func(i int) string {
+		if x := list[i].open; x != nil {
+			return x.StateText()
+		}
+		return string(list[i].state)
 	}
-	return txnRows{s.p, &s.all.Copies[s.copy], s.list}
+	ended := &incident.OpenTransaction{}
+	id := func(i int) string { return cmp.Or(list[i].open, ended).TransactionalID }
+	return &rows{count: len(list), columns: []column{
+		textColumn("state", 0, stateOf),
+		numberColumn("producer", itoa, func(i int) int64 { return list[i].producer }),
+		numberColumn("epoch", itoa, func(i int) int16 { return list[i].epoch }),
+		optionalColumn("first", itoa, "", func(i int) int64 { return list[i].first }),
+		optionalColumn("last", itoa, "", func(i int) int64 { return list[i].last }),
+		optionalColumn("marker", itoa, "", func(i int) int64 { return list[i].marker }),
+		numberColumn("records", comma, func(i int) int64 { return list[i].records }),
+		clockColumn("began", func(i int) int64 { return list[i].firstMs }),
+		textColumn("transactional id", 30, id),
+	}, severity: func(i int) level {
+		t := &list[i]
+		return max(levelOK, levelNote.when(t.open != nil || t.state == replica.TransactionAborted), levelWarning.when(t.open != nil && t.open.Hanging))
+	}, json: func(i int) any {
+		t := &list[i]
+		return map[string]any{
+			"type": "transaction", "partition": p.Name, "broker": brokerJSON(c.Broker), "producerId": t.producer, "producerEpoch": t.epoch,
+			"state": stateOf(i), "from": orNil(t.first), "to": orNil(t.marker), "transactionalId": orNull(id(i)),
+		}
+	}}
 }
 
 // show begins with the copy that is chosen.
-func (s *txnsScreen) show(ctl *control) work {
-	s.gen++
+func (s *txnsScreen) show(ctl control) work {
 	s.list, s.shown, s.full, s.failed = nil, false, false, false
 	if len(s.all.Copies) == 0 {
 		s.shown = true
@@ -145,14 +155,13 @@ func (s *txnsScreen) show(ctl *control) work {
 	for i := range c.Open {
 		x := &c.Open[i]
 		t := txnOf(&x.Transaction)
-		t.open = int32(i)
+		t.open = x
 		s.list = append(s.list, t)
 	}
-	s.marks = map[int]bool{}
-	s.order = nil
+	s.reset(s.newRows())
 	s.to(0)
-	ctl.run(s.setRows(s.newRows()))
-	log, gen := c.Copy.Log, s.gen
+	ctl.run(s.rearrange())
+	log := c.Copy.Log
 	return stream(func(ctx context.Context, emit func(any) bool) any {
 		add := progress(ctx, "transactions", log.LogEndOffset-log.LogStartOffset, false)
 		var list []txn
@@ -165,24 +174,24 @@ func (s *txnsScreen) show(ctl *control) work {
 				continue // told already, and judged
 			}
 			if n == maxTxns {
-				return txnChunk{gen, list, true, true}
+				return txnChunk{list, true, true}
 			}
 			n++
 			list = append(list, txnOf(&t))
-			if due() && emit(txnChunk{gen: gen, list: list}) {
+			if due() && emit(txnChunk{list: list}) {
 				add(max(t.Marker-at, 0))
 				list, at = nil, max(at, t.Marker)
 			}
 		}
-		return txnChunk{gen, list, true, false}
+		return txnChunk{list, true, false}
 	})
 }
 
 func txnOf(t *replica.Transaction) txn {
-	return txn{producer: t.ProducerID, first: t.First, last: t.Last, marker: t.Marker, firstMs: t.FirstMs, records: t.Records, epoch: t.ProducerEpoch, state: t.State, open: -1}
+	return txn{producer: t.ProducerID, first: t.First, last: t.Last, marker: t.Marker, firstMs: t.FirstMs, records: t.Records, epoch: t.ProducerEpoch, state: t.State}
 }
 
-func (s *txnsScreen) handle(in intent, ctl *control) work {
+func (s *txnsScreen) handle(in intent, ctl control) work {
 	if s.all == nil {
 		return nil
 	}
@@ -232,35 +241,23 @@ func (s *txnsScreen) handle(in intent, ctl *control) work {
 		ctl.restart()
 		return s.show(ctl)
 	}
-	w, _ := s.handleSplit(in, ctl)
-	return w
+	return s.split.handle(in, ctl)
 }
 
 func (s *txnsScreen) view(w, h int, st *styles) string {
 	if s.all == nil {
-		return s.waiting(st)
+		return s.waiting(w, st)
 	}
-	var head []string
 	l, text := s.verdict()
-	for _, part := range wrapTo(escape(text), w, max(h/3, 1)) {
-		head = append(head, st.level(l).Render(part))
-	}
-	for _, e := range s.all.Errors {
-		head = append(head, st.level(levelUnread).Render(cut("E not read: "+escape(e.Error()), w)))
-	}
-	head = append(head, s.unread(w, st)...)
+	head := append(s.about.head(l, text, w, h, st), st.unreadPaths(s.all.Errors, w)...)
 	if len(s.list) == 0 {
 		note := "No transactions."
 		if !s.shown {
 			note = "No transactions so far; reading."
 		}
-		return strings.Join(append(head, "", st.dim.Render(note)), "\n")
+		return stack(head, "", st.dim.Render(note))
 	}
-	var d prose
-	if r := s.row(); r >= 0 {
-		d = s.details(&s.list[r])
-	}
-	return s.viewSplit(head, d, w, h, st)
+	return s.viewSplit(head, func(i int) prose { return s.details(&s.list[i]) }, w, h, st)
 }
 
 // verdict is the copy in a sentence.
@@ -297,8 +294,7 @@ func (s *txnsScreen) verdict() (level, string) {
 }
 
 func (s *txnsScreen) details(t *txn) (d prose) {
-	c := &s.all.Copies[s.copy]
-	if t.open < 0 {
+	if t.open == nil {
 		switch {
 		case t.first < 0:
 			d.add(string(t.state), "producer %d: only its marker at offset %d is in this copy", t.producer, t.marker)
@@ -310,7 +306,7 @@ func (s *txnsScreen) details(t *txn) (d prose) {
 		}
 		return d
 	}
-	x := &c.Open[t.open]
+	x := t.open
 	l := levelNote
 	if x.Hanging {
 		l = levelWarning
@@ -337,3 +333,5 @@ func markerWord(st replica.TransactionState) string {
 	}
 	return "ABORT"
 }
+
+func (s *txnsScreen) opens() []keyHint { return []keyHint{{"enter", "records"}} }

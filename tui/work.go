@@ -27,6 +27,10 @@ type more struct {
 	next  work
 }
 
+// callback is a result that the root calls on the screens' goroutine instead of delivering it.
+// Widgets use it for tasks that their screen need not know about.
+type callback func() work
+
 // errStopped is delivered where the user stopped the work.
 var errStopped = errors.New("stopped: this is not complete (R starts it again)")
 
@@ -36,7 +40,7 @@ var errStopped = errors.New("stopped: this is not complete (R starts it again)")
 func stream(produce func(ctx context.Context, emit func(v any) bool) any) work {
 	return func(ctx context.Context) any {
 		values := make(chan any)
-		if j, _ := ctx.Value(jobKey{}).(*job); j != nil {
+		if j, _ := ctx.Value(meterKey{}).(*meter); j != nil {
 			j.running.Add(1)
 			inner := produce
 			produce = func(ctx context.Context, emit func(any) bool) any {
@@ -46,14 +50,6 @@ func stream(produce func(ctx context.Context, emit func(v any) bool) any) work {
 		}
 		go func() {
 			defer close(values)
-			defer func() {
-				if v := recover(); v != nil {
-					select {
-					case values <- crash{v, debug.Stack()}:
-					case <-ctx.Done():
-					}
-				}
-			}()
 			emit := func(v any) bool {
 				select {
 				case values <- v:
@@ -62,7 +58,7 @@ func stream(produce func(ctx context.Context, emit func(v any) bool) any) work {
 					return false
 				}
 			}
-			if last := produce(ctx, emit); last != nil {
+			if last := runWork(ctx, func(ctx context.Context) any { return produce(ctx, emit) }); last != nil {
 				emit(last)
 			}
 		}()
@@ -82,27 +78,29 @@ func stream(produce func(ctx context.Context, emit func(v any) bool) any) work {
 	}
 }
 
-// job is running work and how far it has come.
-type job struct {
-	begun   time.Time
+// meter records how far a task has come.
+type meter struct {
 	text    atomic.Pointer[jobText]
-	total   atomic.Int64 // 0: not known
+	total   atomic.Int64 // 0 if unknown
 	done    atomic.Int64
-	stop    context.CancelFunc
-	stopped bool // by the user
-	owner   *entry
-	gen     int
-	ctx     context.Context
-	running *atomic.Int32 // goroutines of works: the inputs are closed when all have ended
+	running *atomic.Int32
 }
 
-type jobKey struct{}
+type meterKey struct{}
+
+// withMeter returns the context for a task, and its meter. running counts the goroutines that the
+// task starts, so that the inputs are closed only after all have ended.
+func withMeter(ctx context.Context, running *atomic.Int32) (context.Context, *meter) {
+	m := &meter{running: running}
+	m.text.Store(&jobText{label: "reading"})
+	return context.WithValue(ctx, meterKey{}, m), m
+}
 
 // progress tells how far the work of ctx has come; it may be called from several
 // goroutines. label is shown beside it ("judging"), units are bytes if bytes is set.
 // Work that says nothing is shown without a figure.
 func progress(ctx context.Context, label string, total int64, bytes bool) (add func(n int64)) {
-	j, _ := ctx.Value(jobKey{}).(*job)
+	j, _ := ctx.Value(meterKey{}).(*meter)
 	if j == nil {
 		return func(int64) {}
 	}
@@ -120,11 +118,9 @@ type jobText struct {
 }
 
 // describe says what a job is at, for the status line.
-func (j *job) describe(now time.Time) string {
-	label, bytes, begun := "reading", false, j.begun
-	if t := j.text.Load(); t != nil {
-		label, bytes, begun = t.label, t.bytes, t.begun
-	}
+func (j *meter) describe(now time.Time) string {
+	t := j.text.Load()
+	label, bytes, begun := t.label, t.bytes, t.begun
 	total, done := j.total.Load(), j.done.Load()
 	if total <= 0 {
 		if done > 0 && bytes {

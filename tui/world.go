@@ -14,9 +14,10 @@ import (
 // world is what all screens share. It belongs to the goroutine of Update and View;
 // works get what they need by value.
 type world struct {
-	opt *Options
-	src *Source // nil until opened
-	err error   // why the inputs could not be opened
+	open        func(context.Context) (*Source, error)
+	commandLine func(verb string, extra ...string) string
+	src         *Source // nil until opened
+	err         error   // why the inputs could not be opened
 
 	brokers []incident.BrokerRef
 	refs    []incident.Ref // all selected partitions, in order
@@ -62,14 +63,20 @@ type judgedPartition struct {
 	story *incident.Partition
 }
 
-func newWorld(opt *Options) *world { return &world{opt: opt, kafka: opt.Kafka} }
+// newWorld returns the state before anything is read. The arguments are those of tui.Options.
+func newWorld(open func(context.Context) (*Source, error), command func(string, ...string) string, kafka broker.Version) *world {
+	return &world{open: open, commandLine: command, kafka: kafka}
+}
 
 // command is a kafsck command over the same inputs.
 func (w *world) command(verb string, extra ...string) string {
-	if w.opt.Command == nil {
+	if w.src == nil {
+		return ""
+	}
+	if w.commandLine == nil {
 		return shellWords(append([]string{"kafsck", verb}, extra...)...)
 	}
-	return w.opt.Command(verb, extra...)
+	return w.commandLine(verb, extra...)
 }
 
 // typed is a shown path as the user would type it.
@@ -80,58 +87,11 @@ func (w *world) typed(shown string) string {
 	return w.src.Typed(shown)
 }
 
-// opened takes the opened inputs.
-func (w *world) opened(o *openedCase) {
-	w.src, w.refs, w.brokers = o.src, o.refs, o.brokers
-	w.again()
-}
-
-// again forgets what was judged.
-func (w *world) again() {
-	w.parts = make([]*summary, len(w.refs))
-	w.round++
-	w.overall = verdict.Case{}
-	w.judged, w.complete, w.stopped = 0, false, false
-	w.totals, w.findings, w.recent, w.keptBytes, w.unread = totals{}, nil, nil, 0, nil
-	w.failed(w.src.Incident.Case.Errors)
-	w.failed(w.src.Incident.Errors)
-	for i := range w.src.Findings {
-		w.addFinding(-1, 0, &w.src.Findings[i])
-	}
-}
-
-// take takes a judged partition.
-func (w *world) take(p *judgedSummary) {
-	if w.parts[p.index] == nil {
-		w.judged++
-		w.totals.add(p.summary)
-		w.failed(p.errors)
-		for i := range p.findings {
-			w.addFinding(p.index, i, &p.findings[i])
-		}
-	}
-	w.parts[p.index] = p.summary
-	if p.verdict != nil {
-		w.overall = *p.verdict
-	}
-	w.keep(p.index, p.story)
-}
-
 func (w *world) keep(index int, story *incident.Partition) {
-	if story == nil {
-		return
+	if story != nil {
+		w.recent = slices.DeleteFunc(w.recent, func(r judgedPartition) bool { return r.index == index })
+		w.recent = append(slices.Delete(w.recent, 0, max(len(w.recent)+1-maxRecent, 0)), judgedPartition{index, story})
 	}
-	for i := range w.recent {
-		if w.recent[i].index == index {
-			w.recent = append(w.recent[:i], w.recent[i+1:]...)
-			break
-		}
-	}
-	if len(w.recent) >= maxRecent {
-		copy(w.recent, w.recent[1:])
-		w.recent = w.recent[:maxRecent-1]
-	}
-	w.recent = append(w.recent, judgedPartition{index, story})
 }
 
 // story is the whole story of a partition if it is kept; else nil: use judge.
@@ -147,12 +107,29 @@ func (w *world) story(index int) *incident.Partition {
 // indexOf finds a partition by name ("t-0"), -1 if there is none; of several topic ids
 // the first.
 func (w *world) indexOf(name string) int {
-	for i := range w.refs {
-		if w.refs[i].Name == name {
-			return i
+	return slices.IndexFunc(w.refs, func(r incident.Ref) bool { return r.Name == name })
+}
+
+// dirsOf returns the directories of a partition. Tasks may call it: discovery's result is fixed.
+func (w *world) dirsOf(ref incident.Ref) (dirs []*logdir.Partition) {
+	for p := range w.src.Incident.Case.AllPartitions() {
+		if p.Topic == ref.Topic && p.Partition == ref.Number {
+			dirs = append(dirs, p)
 		}
 	}
-	return -1
+	return dirs
+}
+
+// logBytes returns the size of the .log files in some directories.
+func logBytes(dirs ...*logdir.Partition) (n int64) {
+	for _, p := range dirs {
+		for _, s := range p.Segments {
+			if s.Log != nil {
+				n += max(s.Log.Size, 0)
+			}
+		}
+	}
+	return n
 }
 
 var errNoPartition = errors.New("the partition is not there any more")
@@ -163,7 +140,7 @@ var errNoPartition = errors.New("the partition is not there any more")
 func (w *world) judge(index int, change func(*incident.Options)) work {
 	ref, inc := w.refs[index], w.src.Incident
 	return func(ctx context.Context) any {
-		add := progress(ctx, "judging "+ref.Name, w.bytesOf(ref), true)
+		add := progress(ctx, "judging "+ref.Name, logBytes(w.dirsOf(ref)...), true)
 		one := inc.With(func(o *incident.Options) {
 			o.Progress = add
 			if change != nil {
@@ -181,26 +158,50 @@ func (w *world) judge(index int, change func(*incident.Options)) work {
 	}
 }
 
-// bytesOf is the size of the .log files of a partition. It reads what discovery found,
-// which does not change.
-func (w *world) bytesOf(ref incident.Ref) int64 {
-	var n int64
-	for p := range w.src.Incident.Case.AllPartitions() {
-		if p.Topic != ref.Topic || p.Partition != ref.Number {
-			continue
-		}
-		for _, s := range p.Segments {
-			if s.Log != nil {
-				n += max(s.Log.Size, 0)
-			}
-		}
-	}
-	return n
-}
-
 // close ends access to the inputs.
 func (w *world) close() {
 	if w.src != nil && w.src.Close != nil {
 		w.src.Close()
 	}
+}
+
+// release is the release of Kafka that predictions are for. given: somebody named it; else
+// it is an assumption, and the files may know better.
+func (w *world) release() (v broker.Version, given bool) {
+	if w.kafka == (broker.Version{}) {
+		return broker.Latest, false
+	}
+	return w.kafka, true
+}
+
+// releaseFlag are the words that give a command the release that was named.
+func (w *world) releaseFlag(words ...string) []string {
+	if v, given := w.release(); given {
+		words = append(words, "--kafka", v.String())
+	}
+	return words
+}
+
+// releaseCrumb is the release for the breadcrumbs, "" where nobody named one.
+func (w *world) releaseCrumb() string {
+	if v, given := w.release(); given {
+		return " (Kafka " + v.String() + ")"
+	}
+	return ""
+}
+
+// nameOf returns the name of a partition, or "" for the index -1.
+func (w *world) nameOf(index int) string {
+	if index < 0 {
+		return ""
+	}
+	return w.refs[index].Name
+}
+
+// partitionCommand is command for one partition, or for all if partition is "".
+func (w *world) partitionCommand(partition, verb string, extra ...string) string {
+	if partition != "" {
+		extra = append(extra, "--partition", partition)
+	}
+	return w.command(verb, extra...)
 }

@@ -1,0 +1,113 @@
+package tui
+
+import (
+	"context"
+	"slices"
+
+	tea "github.com/charmbracelet/bubbletea"
+)
+
+// job is a running task.
+type job struct {
+	*meter
+	ctx     context.Context
+	stop    context.CancelFunc
+	stopped bool // by the user
+	owner   *entry
+	gen     int
+}
+
+// answer is the result of a work, addressed to the screen that asked.
+type answer struct {
+	to    *entry
+	gen   int
+	job   *job
+	value any
+}
+
+// launch runs w for e.
+func (a *app) launch(e *entry, w work) {
+	if w == nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(e.ctx)
+	j := &job{stop: cancel, owner: e, gen: e.gen}
+	j.ctx, j.meter = withMeter(ctx, &a.running)
+	a.jobs = append(a.jobs, j)
+	a.goOn(j, w)
+}
+
+// goOn runs w, or the next step of it, under a job that runs.
+func (a *app) goOn(j *job, w work) {
+	a.side(j.ctx, func(ctx context.Context) any { return answer{j.owner, j.gen, j, runWork(ctx, w)} })
+}
+
+// answered delivers a result, unless nobody waits for it any more.
+func (a *app) answered(m answer) {
+	if c, ok := m.value.(crash); ok {
+		a.crash(c)
+		return
+	}
+	if m.gen != m.to.gen || m.to.ctx.Err() != nil {
+		m.job.stop()
+		return
+	}
+	value := m.value
+	next, goesOn := value.(more)
+	switch _, failed := value.(error); {
+	case goesOn && !m.job.stopped:
+		value = next.value
+		a.goOn(m.job, next.next)
+	case m.job.stopped && (goesOn || failed || value == nil): // else it was faster than the key
+		a.finish(m.job)
+		value = errStopped
+	default:
+		a.finish(m.job)
+	}
+	switch v := value.(type) {
+	case nil:
+	case crash:
+		a.crash(v)
+	case callback:
+		m.to.run(v())
+	case error:
+		v = causeFirst(v)
+		m.to.failed = v.Error()
+		m.to.run(m.to.screen.deliver(v, m.to))
+	default:
+		m.to.run(m.to.screen.deliver(v, m.to))
+	}
+}
+
+// side runs w for the root: its result is a notice for the status line.
+func (a *app) side(ctx context.Context, w work) {
+	a.pending = append(a.pending, func() tea.Msg {
+		a.running.Add(1)
+		defer a.running.Add(-1)
+		return runWork(ctx, w)
+	})
+}
+
+// finish takes a job off the list.
+func (a *app) finish(j *job) {
+	j.stop()
+	a.jobs = slices.DeleteFunc(a.jobs, func(o *job) bool { return o == j })
+}
+
+// drop stops the jobs of e.
+func (a *app) drop(e *entry) {
+	for _, j := range slices.Clone(a.jobs) {
+		if j.owner == e {
+			a.finish(j)
+		}
+	}
+}
+
+// stopJobs stops everything that runs; false if nothing does.
+func (a *app) stopJobs() bool {
+	for _, j := range a.jobs {
+		j.stopped = true
+		j.stop()
+	}
+	return len(a.jobs) > 0
+}
