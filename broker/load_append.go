@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"kafsck/batch"
+	"kafsck/internal/budget"
 )
 
 // appended is a ProducerAppendInfo: what the batches of one producer make of its entry.
@@ -118,7 +119,7 @@ func (l *loader) loadProducers(ps *producerState, f *modelFile, from, to int64) 
 		}
 		a := loaded[id]
 		if a == nil {
-			if len(loaded) >= maxProducers {
+			if len(loaded) >= budget.Scale(maxProducers) {
 				return &tooLarge{file: f.name, what: "producers", size: int64(len(loaded))}
 			}
 			a = ps.prepare(id)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/batch"
+	"kafsck/internal/budget"
 	"kafsck/logdir"
 )
 
@@ -49,7 +50,7 @@ func (l *loader) forgetStates(f *modelFile) {
 	l.states = append(l.states, f)
 	total := 0
 	for i := len(l.states) - 1; i >= 0; i-- {
-		if total += len(l.states[i].state); total > 2*maxProducers && i < len(l.states)-1 {
+		if total += len(l.states[i].state); total > 2*budget.Scale(maxProducers) && i < len(l.states)-1 {
 			l.states[i].state, l.states[i].isState = nil, false
 		}
 	}

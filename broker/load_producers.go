@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/budget"
 	"kafsck/segment"
 )
 
@@ -292,11 +293,11 @@ func (ps *producerState) onHighWatermark(hw int64) {
 
 // shrink bounds the memory.
 func (ps *producerState) shrink() error {
-	if len(ps.producers) <= maxProducers {
+	if len(ps.producers) <= budget.Scale(maxProducers) {
 		return nil
 	}
 	maps.DeleteFunc(ps.producers, func(_ int64, p producer) bool { return p.txnFirst == noTxn })
-	if len(ps.producers) > maxProducers/2 {
+	if len(ps.producers) > budget.Scale(maxProducers)/2 {
 		return &tooLarge{file: ps.l.p.Dir, what: "open transactions", size: int64(len(ps.producers))}
 	}
 	return nil

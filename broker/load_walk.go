@@ -2,6 +2,7 @@ package broker
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"kafsck/batch"
 	"kafsck/internal/framing"
@@ -98,6 +99,10 @@ func (l *loader) ensureValid(w *walked) error {
 	if !w.Legacy() && w.Size < batch.HeaderSize {
 		return throwAt(corruptRecord, "CorruptRecordException", w.f.name, w.Pos, "a batch of %d bytes, less than the 61 of its header", w.Size)
 	}
+	// The window must hold the batch from its start, or looking at the header again discards it.
+	if _, err := l.bytes(w.f, w.Pos, min(w.Size, readAhead)); err != nil {
+		return err
+	}
 	want, sum, err := w.CRC(l.readerOf(w.f), readAhead/2)
 	if err == nil && sum != want {
 		return throwAt(corruptRecord, "CorruptRecordException", w.f.name, w.Pos, "CRC 0x%08x is stored, 0x%08x computed", want, sum)
@@ -109,6 +114,10 @@ func (l *loader) ensureValid(w *walked) error {
 func (l *loader) whole(w *walked) ([]byte, error) {
 	if w.Size > segment.MaxRaw {
 		return nil, &tooLarge{file: w.f.name, pos: w.Pos, size: w.Size}
+	}
+	if w.Size <= firstRead {
+		b, err := l.bytes(w.f, w.Pos, w.Size)
+		return slices.Clone(b), err
 	}
 	return l.reader.small(w.f, w.Pos, w.Size)
 }

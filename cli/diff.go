@@ -45,6 +45,9 @@ compared with the leader's, or with all others where nobody leads.` + pathHelp +
 // diffCase runs the verb on discovered inputs.
 func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *diffOptions, opt incident.Options) error {
 	opt.Compare = true
+	// Only the JSON summary and the folded text mention losses.
+	full, _ := cmd.Flags().GetBool("full")
+	opt.DivergencesOnly = !a.JSON && (a.Quiet || full || len(o.input.Partitions) > 0)
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err

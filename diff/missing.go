@@ -72,6 +72,7 @@ type missing struct {
 	d           *batch.Decompressor
 	found       []Gone
 	overlap     []theirs
+	unrelated   int           // blocks since the last record that both have
 	current     replica.Block // of the holder; here so that it is not allocated
 }
 
@@ -87,6 +88,7 @@ func (m *missing) span(span replica.Span) error {
 	their := replica.NewCursor(m.log.Blocks(span.From, span.To))
 	defer func() { their.Stop() }()
 	m.overlap = m.overlap[:0]
+	m.unrelated = 0
 	last, unordered := int64(-1), false
 	for b, err := range m.holder.Blocks(span.From, span.To) {
 		if err != nil {
@@ -141,6 +143,7 @@ func (m *missing) block(b *replica.Block, from int64) error {
 	whole := 0
 	for i := range m.overlap {
 		if m.overlap[i].block.SameRecords(b) {
+			m.unrelated = 0
 			return nil
 		}
 		if m.overlap[i].block.Whole() {
@@ -155,6 +158,30 @@ func (m *missing) block(b *replica.Block, from int64) error {
 		m.add(Gone{From: max(from, b.Base), To: b.Next(), Reason: Other}) // their bytes differ
 		return nil
 	}
+	fork := m.inFork(b)
+	sameTime := slices.ContainsFunc(m.overlap, func(t theirs) bool { return t.block.MaxTimestamp == b.MaxTimestamp })
+	if !fork || sameTime || m.unrelated < forkProof {
+		if err := m.byRecord(b, from); !fork || !errors.Is(err, ErrNoRecords) {
+			return err
+		}
+	}
+	m.plain(b, from)
+	return nil
+}
+
+// forkProof is how many batches in a row must have no record in common before the headers alone
+// decide about a fork. Where it begins, a producer may have sent the same records again in other batches.
+const forkProof = 16
+
+// inFork reports whether a batch with a record at every offset overlaps only batches of other epochs.
+func (m *missing) inFork(b *replica.Block) bool {
+	return b.Epoch >= 0 && int64(b.Records) == b.Next()-b.Base &&
+		!slices.ContainsFunc(m.overlap, func(t theirs) bool { return !t.block.Whole() || t.block.Epoch < 0 || t.block.Epoch == b.Epoch })
+}
+
+// byRecord compares the records of a block with those that overlap it.
+func (m *missing) byRecord(b *replica.Block, from int64) error {
+	m.unrelated++
 	mine, err := appendEntries(nil, m.holder, b, m.d)
 	if errors.Is(err, errUndecodable) {
 		m.add(Gone{From: max(from, b.Base), To: b.Next(), Reason: Other})
@@ -180,13 +207,14 @@ func (m *missing) block(b *replica.Block, from int64) error {
 		}
 		if reason, gone := m.lookup(&e); gone {
 			m.add(Gone{From: e.offset, To: e.offset + 1, Reason: reason})
+		} else {
+			m.unrelated = 0
 		}
 	}
 	return nil
 }
 
-// plain adds a block of which the log has no whole batch, split by whether
-// damaged bytes stand there.
+// plain adds a block of which the log has no record, split by what stands there instead.
 func (m *missing) plain(b *replica.Block, from int64) {
 	at := max(from, b.Base)
 	for i := range m.overlap {
@@ -196,7 +224,11 @@ func (m *missing) plain(b *replica.Block, from int64) {
 		}
 		lo, hi := max(t.Base, at), min(t.Next(), b.Next())
 		if lo < hi {
-			m.add(Gone{From: lo, To: hi, Reason: Rotten})
+			reason := Rotten
+			if t.Whole() {
+				reason = Other
+			}
+			m.add(Gone{From: lo, To: hi, Reason: reason})
 			at = hi
 		}
 	}

@@ -95,8 +95,8 @@ func appendEntries(out []entry, c Content, b *replica.Block, d *batch.Decompress
 // readOr keeps a failed read and turns everything else into other.
 func readOr(err, other error) error {
 	var re *segment.ReadError
-	// A batch beyond our own limit is not wrong, only unread.
-	if errors.As(err, &re) || errors.Is(err, batch.ErrTooLarge) {
+	// A batch beyond our own limit, or without its records, is not wrong, only unread.
+	if errors.As(err, &re) || errors.Is(err, batch.ErrTooLarge) || errors.Is(err, ErrNoRecords) {
 		return err
 	}
 	return other

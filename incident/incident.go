@@ -3,6 +3,7 @@ package incident
 import (
 	"context"
 	"iter"
+	"sync"
 
 	"kafsck/incident/internal/findings"
 	"kafsck/incident/internal/loss"
@@ -25,6 +26,7 @@ type Incident struct {
 	opt      Options
 	slots    chan struct{}
 	internal topics.Cache
+	shared   sync.Map // *sharedRead by PartitionDirs.Key
 	lines    model.ServerLines
 	ignored  loss.IgnoredEvidence
 	space    findings.SpaceSigns
@@ -36,9 +38,7 @@ func (inc *Incident) inputs() *model.Inputs {
 }
 
 func (inc *Incident) topics() *topics.Source {
-	return &topics.Source{Inputs: inc.inputs(), Cache: &inc.internal, Judge: func(ctx context.Context, opt Options, g *reader.PartitionDirs) *Partition {
-		return (&Incident{Case: inc.Case, Clusters: inc.Clusters, opt: opt}).judge(ctx, g)
-	}}
+	return &topics.Source{Inputs: inc.inputs(), Cache: &inc.internal, Judge: inc.readEvidence, Shared: inc.isShared}
 }
 
 // Refs lists the selected partitions in the order of Partitions. Nothing is read.
@@ -93,7 +93,7 @@ func (inc *Incident) Brokers() []BrokerRef {
 
 // Open reads the metadata of every disk and sorts brokers into clusters.
 func Open(c *logdir.Case, opt Options) *Incident {
-	inc := &Incident{Case: c, opt: opt}
+	inc := &Incident{Case: c, opt: opt, slots: reader.NewReadSlots(&opt)}
 	in := inc.inputs()
 	reader.Open(in)
 	inc.Clusters, inc.HotCopies, inc.lines, inc.Errors, inc.Notes = in.Clusters, in.HotCopies, in.Lines, in.Errors, in.Notes
@@ -103,7 +103,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 
 // Logs reads the matching partitions and finds their leaders, without comparing replicas.
 func (inc *Incident) Logs(ctx context.Context, match func(topic string, partition int32) bool) iter.Seq[*Partition] {
-	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, opt: inc.opt}
+	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, opt: inc.opt, slots: inc.slots}
 	sub.opt.Compare, sub.opt.Files, sub.opt.Records, sub.opt.Tell = false, false, false, false
 	sub.opt.Match = func(topic string, partition int32) bool {
 		return (inc.opt.Match == nil || inc.opt.Match(topic, partition)) && match(topic, partition)

@@ -3,6 +3,7 @@ package incident
 import (
 	"context"
 	"iter"
+	"slices"
 	"sync"
 
 	"kafsck/incident/internal/compare"
@@ -11,20 +12,35 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/predict"
 	"kafsck/incident/internal/reader"
+	"kafsck/internaltopic"
 	"kafsck/logdir"
 )
 
 // judge takes one partition through the stages that the options ask for.
 func (inc *Incident) judge(ctx context.Context, g *reader.PartitionDirs) *Partition {
-	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
-	p := reader.Read(ctx, in, g)
-	defer inc.finish(p)
+	p, ready := inc.prepareOnce(ctx, g)
+	inc.conclude(ctx, p, ready)
+	return p
+}
+
+// prepare reads a partition and finds its leader. It needs no other partition. ready is false if
+// a read failed on the way, so that nothing can be concluded.
+func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap reader.Tap) (p *Partition, ready bool) {
+	in, opt := inc.inputs(), &inc.opt
+	p = reader.Read(ctx, in, g, tap)
 	if opt.Files {
 		findings.CheckUnreadable(ctx, in, p)
 	}
 	compare.Prepare(ctx, in, p)
-	if !opt.FilesOnly && !succeeded(p, compare.FindLeader(in, p)) {
-		return p
+	return p, opt.FilesOnly || succeeded(p, compare.FindLeader(in, p))
+}
+
+// conclude runs the stages after prepare.
+func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
+	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
+	defer inc.finish(p)
+	if !ready {
+		return
 	}
 	findings.CheckCopies(ctx, in, p)
 	if opt.Transactions {
@@ -35,7 +51,11 @@ func (inc *Incident) judge(ctx context.Context, g *reader.PartitionDirs) *Partit
 		inc.space.Add(p)
 	}
 	if opt.FilesOnly || !opt.Compare || ctx.Err() != nil || !succeeded(p, compare.Replicas(in, p)) {
-		return p
+		return
+	}
+	// In a hot copy, the search for losses also finds ranges that are undetermined.
+	if opt.DivergencesOnly && !slices.ContainsFunc(p.Copies, func(c *Copy) bool { return c.Hot() || c.End != model.EndFinal }) {
+		return
 	}
 	losses := loss.NewFinder(ctx, source, &inc.ignored, p)
 	succeeded(p, losses.Find())
@@ -48,7 +68,6 @@ func (inc *Incident) judge(ctx context.Context, g *reader.PartitionDirs) *Partit
 	if opt.Tell {
 		findings.ReportComparison(p)
 	}
-	return p
 }
 
 // succeeded reports whether err is nil. After a failed read it withdraws all conclusions about p.
@@ -71,6 +90,7 @@ func (inc *Incident) finish(p *Partition) {
 			c.Log.Release()
 		}
 	}
+	p.Work.Expect(0)
 	p.Errors = unreported(p.Errors, inc.Case.Errors)
 }
 
@@ -81,6 +101,7 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 	return func(yield func(*Partition) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		groups := reader.List(inc.inputs())
+		needsCommits := inc.needsCommits(groups)
 		results := make([]chan result, len(groups))
 		for i := range results {
 			results[i] = make(chan result, 1)
@@ -113,7 +134,12 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 				defer wg.Done()
 				for i := range next {
 					var r result
-					r.panicked = reader.Guard(func() { r.partition = inc.judge(ctx, groups[i]) })
+					r.panicked = reader.Guard(func() {
+						if needsCommits && groups[i].Ref().Topic == internaltopic.ConsumerOffsets.String() {
+							inc.Groups(ctx)
+						}
+						r.partition = inc.judge(ctx, groups[i])
+					})
 					results[i] <- r
 				}
 			}()

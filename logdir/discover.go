@@ -24,6 +24,8 @@ type Options struct {
 	AsBroker bool
 	// PreferUnpacked leaves out a log directory in an archive if a copy of it is on disk.
 	PreferUnpacked bool
+	// Progress, if not nil, is told how many more entries of log directories were found, and looked at.
+	Progress func(found, listed int)
 }
 
 // BrokerID says which broker a directory and all below it belong to, unless meta.properties knows.
@@ -281,4 +283,10 @@ func (d *discovery) noteLimits() {
 
 func (d *discovery) note(kind NoteKind, paths []string, text string) {
 	d.c.Notes = append(d.c.Notes, Note{Kind: kind, Paths: paths, Text: text})
+}
+
+func (d *discovery) progress(found, listed int) {
+	if d.opt.Progress != nil {
+		d.opt.Progress(found, listed)
+	}
 }

@@ -119,7 +119,9 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 	}
 	d.dirs = append(d.dirs, fd)
 	d.saw(f, nil)
+	d.progress(len(f.entries), 0)
 	for i := range f.entries {
+		d.progress(0, 1)
 		e := &f.entries[i]
 		switch {
 		case !e.isDir() || parseLogDirFile(e.name).why == "":

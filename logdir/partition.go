@@ -74,6 +74,16 @@ type Partition struct {
 // Name is TOPIC-PART.
 func (p *Partition) Name() string { return p.Topic + "-" + strconv.Itoa(int(p.Partition)) }
 
+// LogBytes is the size of the .log files, those set aside included.
+func (p *Partition) LogBytes() (bytes int64) {
+	for _, s := range p.Segments {
+		if s.Log != nil {
+			bytes += max(s.Log.Size, 0)
+		}
+	}
+	return bytes
+}
+
 // OddLogs are the entries that are called a .log, with or without a suffix, and cannot be opened as
 // one: a link that was not followed, a named pipe, a directory.
 func (p *Partition) OddLogs() []*File {

@@ -107,7 +107,9 @@ func (l *Log) glanceAtSnapshot(i int, f *logdir.File) error {
 	if err != nil {
 		return withPath(err, f.Path)
 	}
-	if p.Problem != nil && !p.Problem.Limit() {
+	if p.Problem != nil && p.Problem.Limit() {
+		l.skip(f.Path, snapshotTooLarge(p.Problem))
+	} else if p.Problem != nil {
 		l.Anomalies.add(Anomaly{Kind: SnapshotMalformed, Segment: i, File: f, Position: p.Problem.Position, From: -1, To: -1, Epoch: -1,
 			Want: p.Problem.Want, Got: p.Problem.Got, Detail: p.Problem.Kind})
 	}

@@ -19,6 +19,9 @@ const manyProducers = 1 << 18
 
 var largeState sync.Mutex
 
+// fewProducers are kept in spite of Options.DropProducers.
+const fewProducers = 1 << 10
+
 // Producer is the state of one producer id, as Kafka keeps it, and what it takes
 // to explain it.
 type Producer struct {

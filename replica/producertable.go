@@ -6,12 +6,12 @@ import (
 )
 
 // producerChunk is how many producers are allocated together.
-const producerChunk = 64
+const producerChunk = 16
 
 var producerSeed = maphash.MakeSeed()
 
 // producerTable finds producers by id and keeps them in the order of their first batch. Its index
-// takes 8 bytes for each, where a map and a list would take 45.
+// takes about 8 bytes for each, where a map and a list would take 45.
 type producerTable struct {
 	chunks []*[producerChunk]Producer
 	count  int

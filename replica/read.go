@@ -42,6 +42,7 @@ type Log struct {
 
 	Fingerprint Fingerprint
 	Anomalies   Anomalies
+	Skipped     []SkippedCheck
 	Ascending   bool // offsets never go backwards
 	Sparse      bool // some batch has fewer records than offsets: it was compacted
 	HasLegacy   bool // messages of format 0 or 1
@@ -53,7 +54,7 @@ type Log struct {
 	MaxTimestamp  int64           // ms, -1 none
 	EpochStarted  map[int32]int64 // max timestamp of the first batch of each epoch, ms
 
-	// Producers is the producer state at the log end; nil without Options.Files, or with
+	// Producers is the producer state at the log end; nil without Options.Files. See also
 	// Options.DropProducers.
 	Producers *Producers
 	// Txns is what it holds of transactions; nil without Options.Transactions.
@@ -79,6 +80,11 @@ type Log struct {
 	overreaches  bool            // some batch has offsets of the next segment, or beyond the reach of its index
 	astray       map[place]int64 // see settleAstray
 }
+
+// SkippedCheck is a check of a file or directory that did not fit in the memory budget.
+type SkippedCheck struct{ Path, Why string }
+
+func (l *Log) skip(path, why string) { l.Skipped = append(l.Skipped, SkippedCheck{path, why}) }
 
 // SegmentTime is the largest timestamp of a segment in ms, -1 none or not known.
 func (l *Log) SegmentTime(segment int) int64 {
@@ -109,7 +115,7 @@ type Options struct {
 	// KeepBlocks keeps a table of the blocks, within the memory budget, so that Blocks need not read
 	// the segments again. It pays where the log will be compared.
 	KeepBlocks bool
-	// DropProducers frees the producer state once the files have been compared with it.
+	// DropProducers frees a state of more than 1,024 producers once the files have been compared with it.
 	DropProducers bool
 	// Reread is told of the bytes that are read after the pass.
 	Reread Progress
@@ -142,7 +148,7 @@ func (l *Log) pass(ctx context.Context, opt Options) error {
 	l.Batches, l.Records, l.Bytes, l.BytesVerified, l.MaxTimestamp = 0, 0, 0, 0, -1
 	l.Lineage, l.Fingerprint, l.Anomalies = nil, Fingerprint{}, Anomalies{}
 	l.EpochStarted = map[int32]int64{}
-	l.ShortRuns, l.stepBack = nil, 0
+	l.ShortRuns, l.Skipped, l.stepBack = nil, nil, 0
 	l.LogEndOffset = 0
 	l.segmentTimes = slices.Repeat([]int64{-1}, len(l.Segments))
 	if n := len(l.Segments); n > 0 {
@@ -165,10 +171,12 @@ func (l *Log) pass(ctx context.Context, opt Options) error {
 	s.frames = opt.Frames
 	s.setWatchers(l.watchers(opt))
 	if producers := l.Producers; producers != nil {
-		defer producers.endTurn()
-		if opt.DropProducers {
-			l.Producers = nil
-		}
+		defer func() {
+			if opt.DropProducers && producers.table.count > fewProducers {
+				l.Producers = nil
+			}
+			producers.endTurn()
+		}()
 	}
 	if opt.Records {
 		s.records = newRecordWatch(l)

@@ -126,6 +126,7 @@ func (w *producerWatch) tooMany() {
 	}
 	a := w.anomaly(ProducersNotCompared)
 	a.Position, a.Detail = -1, fmt.Sprintf("the log has more than %d producers: the later ones, and .txnindex and .snapshot files from there on, were not checked", maxProducers())
+	w.log.skip(w.log.Partition.Dir, a.Detail)
 	w.log.Anomalies.add(a)
 }
 

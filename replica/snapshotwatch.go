@@ -117,6 +117,7 @@ func (w *producerWatch) snapshot(f *logdir.File, compare bool) error {
 	if p := snap.Problem; p != nil {
 		if p.Limit() {
 			w.log.notCompared(w.seg, f, p.Position, p.Error())
+			w.log.skip(f.Path, snapshotTooLarge(p))
 			return nil
 		}
 		a := w.anomaly(SnapshotMalformed)
@@ -130,6 +131,7 @@ func (w *producerWatch) snapshot(f *logdir.File, compare bool) error {
 	}
 	if q.compared += int64(c.entries + w.state.table.count); q.compared > limit {
 		w.log.notCompared(w.seg, f, 0, "too many producers in too many snapshots: this one and those behind it were only decoded")
+		w.log.skip(f.Path, "too many producers in too many snapshots to compare this one and the later ones")
 		return nil
 	}
 	if w.state.Overflow {
@@ -261,4 +263,8 @@ func (w *producerWatch) contradiction(e *segment.ProducerEntry, p *Producer, off
 		return "transaction's first offset", show(p.CurrentTxnFirstOffset), show(e.CurrentTxnFirstOffset)
 	}
 	return "", "", ""
+}
+
+func snapshotTooLarge(p *segment.SnapshotProblem) string {
+	return fmt.Sprintf("the snapshot has %s, and %s are read", p.Got, p.Want)
 }

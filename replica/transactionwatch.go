@@ -102,6 +102,9 @@ func (w *transactionWatch) begunBelow() error {
 			return err
 		}
 		if snap.Problem != nil {
+			if snap.Problem.Limit() {
+				l.skip(f.Path, snapshotTooLarge(snap.Problem))
+			}
 			continue // Kafka deletes it
 		}
 		for _, e := range open {

@@ -159,7 +159,7 @@ var product = rules{
 		"internal/kafkacmd":          {"broker"},
 		"internal/verdict":           {"repair", "incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "kraft", "internaltopic", "finding", "internal/words"},
 		"internal/copywindow":        {"replica", "logdir", "kraft"},
-		"incident":                   {"finding", "incident/internal/compare", "incident/internal/findings", "incident/internal/history", "incident/internal/loss", "incident/internal/model", "incident/internal/predict", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "incident/internal/txns", "kraft", "logdir"},
+		"incident":                   {"finding", "incident/internal/compare", "incident/internal/findings", "incident/internal/history", "incident/internal/loss", "incident/internal/model", "incident/internal/predict", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "incident/internal/txns", "internaltopic", "kraft", "logdir"},
 		"incident/internal/compare":  {"diff", "epoch", "incident/internal/model", "incident/internal/reader", "internal/copywindow", "kraft", "replica", "serverlog"},
 		"incident/internal/findings": {"batch", "broker", "check", "commitment", "diff", "epoch", "finding", "incident/internal/compare", "incident/internal/model", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir", "replica", "segment"},
 		"incident/internal/history":  {"batch", "commitment", "incident/internal/model", "internal/wire", "internal/words", "kraft", "logdir", "replica", "serverlog"},
@@ -167,14 +167,14 @@ var product = rules{
 		"incident/internal/model":    {"broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "internal/copywindow", "internal/kafkacmd", "internal/words", "kraft", "logdir", "replica", "segment", "serverlog"},
 		"incident/internal/predict":  {"broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident/internal/compare", "incident/internal/loss", "incident/internal/model", "incident/internal/quorum", "incident/internal/topics", "internal/kafkacmd", "kraft", "logdir", "replica"},
 		"incident/internal/quorum":   {"batch", "broker", "check", "finding", "incident/internal/model", "internal/kafkacmd", "internal/wire", "internal/words", "kraft", "logdir", "segment"},
-		"incident/internal/reader":   {"commitment", "diff", "incident/internal/model", "incident/internal/quorum", "internal/copywindow", "internal/wire", "kraft", "logdir", "replica", "segment", "serverlog"},
-		"incident/internal/topics":   {"batch", "epoch", "incident/internal/model", "incident/internal/reader", "internal/wire", "internaltopic", "logdir", "replica", "segment"},
+		"incident/internal/reader":   {"commitment", "diff", "incident/internal/model", "incident/internal/quorum", "internal/budget", "internal/copywindow", "internal/wire", "kraft", "logdir", "replica", "segment", "serverlog"},
+		"incident/internal/topics":   {"batch", "diff", "epoch", "incident/internal/model", "incident/internal/reader", "internal/budget", "internal/wire", "internaltopic", "logdir", "replica", "segment"},
 		"incident/internal/txns":     {"finding", "incident/internal/model", "incident/internal/topics", "internal/kafkacmd", "internal/words", "internaltopic", "logdir", "replica"},
 
 		"commitment": {"internal/textfile", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"diff":       {"internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
 		"check":      {"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
-		"broker":     {"internal/framing", "replica", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
+		"broker":     {"batch", "checkpoint", "epoch", "internal/budget", "internal/framing", "internal/rofs", "internal/wire", "logdir", "segment"},
 
 		"internal/logseek": {"logdir", "segment", "batch", "internal/rofs"},
 

@@ -14,6 +14,9 @@ func Replicas(inc *model.Inputs, p *model.Partition) error {
 		return nil
 	}
 	live := p.ReadableLive()
+	if p.Compacted() {
+		p.Work.Expect(bytesToCompare(live))
+	}
 	if leader := p.Ruling.LeaderCopy; leader != nil && p.Ruling.Judged {
 		for _, c := range live {
 			if c != leader {
@@ -84,4 +87,18 @@ func Prepare(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	if !inc.Options.FilesOnly {
 		correctEpochs(ctx, p)
 	}
+	shared := new(diff.Shared) // the logs no longer change
+	for _, c := range p.Copies {
+		c.Shared = shared
+	}
+}
+
+// bytesToCompare estimates what comparing compacted replicas by record reads.
+func bytesToCompare(live []*model.Copy) (bytes int64) {
+	for _, c := range live {
+		if !c.Log.SameBlocks(live[0].Log) {
+			bytes += c.Log.Bytes + live[0].Log.Bytes
+		}
+	}
+	return bytes
 }

@@ -8,6 +8,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -29,11 +30,17 @@ func (j *Finder) PlacedCommits() []placed {
 		return j.placed
 	}
 	j.placedOnce = true
-	if slices.Contains(model.InternalTopics, j.p.Topic) {
+	if slices.Contains(model.InternalTopics, j.p.Topic) || j.commitsIrrelevant() {
 		return nil
 	}
 	reach := highestOffsetSeen(j.p)
-	for _, c := range j.topics.Groups(j.ctx).CommitsOf(j.p) {
+	groups := j.topics.Groups(j.ctx)
+	if slices.ContainsFunc(j.p.Changes, func(c kraft.Change) bool { return c.Unclean }) && topics.LacksEvidence(groups, j.p) {
+		j.notChecked("__consumer_offsets has too many commits without a leader epoch to keep them all")
+	}
+	commits := groups.CommitsOf(j.p)
+	j.placed = make([]placed, 0, len(commits))
+	for _, c := range commits {
 		if c.Deleted || c.Pending || c.Offset < 0 {
 			continue
 		}
@@ -334,4 +341,10 @@ func copiedAfter(c *model.Copy, ms int64) bool {
 func epochEnd(leader *model.Copy, e int32) (int64, bool) {
 	start, ok := epoch.StartAtOrAfter(leader.Log.Lineage, leader.Log.Checkpoint, e+1)
 	return min(start, leader.Log.LogEndOffset), ok
+}
+
+// commitsIrrelevant reports whether only divergences are asked for, and no commit can make a range
+// undetermined. That takes a hot copy whose end is uncertain.
+func (j *Finder) commitsIrrelevant() bool {
+	return j.inc.Options.DivergencesOnly && !slices.ContainsFunc(j.p.Copies, func(c *model.Copy) bool { return c.Hot() && c.End == model.EndUncertain })
 }

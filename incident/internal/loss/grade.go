@@ -32,6 +32,8 @@ func (g *grader) grade(x part) ([]model.Loss, error) {
 	brokers := brokersOf(x.copies)
 	var out []model.Loss
 	var causeEpoch int32
+	var last commitment.Piece // the last one that the witnesses were asked about
+	cuts := g.witnesses.Cuts(x.From, x.To)
 	for b, err := range holder.Content().Blocks(x.From, x.To) {
 		if err != nil {
 			return nil, err
@@ -52,16 +54,33 @@ func (g *grader) grade(x part) ([]model.Loss, error) {
 			return nil, err
 		}
 		for _, run := range runs {
-			from := run.From
-			for _, to := range append(g.witnesses.Cuts(run.From, run.To), run.To) {
-				piece := commitment.Piece{From: from, To: to, Epoch: b.Epoch, MaxTimestamp: b.MaxTimestamp, Copies: indexes, Brokers: brokers}
-				l := g.gradePiece(common, &piece, x.Unsure)
-				if b.Control() {
-					l.DataRecords = new(int64)
-				} else if aborted {
-					l.AbortedRecords = *l.Records
+			for from, to := run.From, run.To; from < run.To; from, to = to, run.To {
+				next, atCut := slices.BinarySearch(cuts, from)
+				if atCut {
+					next++
 				}
-				out, from = appendLoss(out, l), to
+				if next < len(cuts) {
+					to = min(to, cuts[next])
+				}
+				data, abortedRecords := to-from, int64(0)
+				if b.Control() {
+					data = 0
+				} else if aborted {
+					abortedRecords = data
+				}
+				// Most batches of a long tail get the answer of the one before.
+				if n := len(out); n > 0 && *out[n-1].To == from && !atCut && b.Epoch == last.Epoch && g.sameISR(&last, b.MaxTimestamp) {
+					l := &out[n-1]
+					*l.To, l.LastMs = to, max(l.LastMs, b.MaxTimestamp)
+					*l.Records += to - from
+					*l.DataRecords += data
+					l.AbortedRecords += abortedRecords
+					continue
+				}
+				last = commitment.Piece{From: from, To: to, Epoch: b.Epoch, MaxTimestamp: b.MaxTimestamp, Copies: indexes, Brokers: brokers}
+				l := g.gradePiece(common, &last, x.Unsure)
+				*l.DataRecords, l.AbortedRecords = data, abortedRecords
+				out = appendLoss(out, l)
 			}
 		}
 	}
@@ -110,4 +129,17 @@ func (g *grader) isAborted(b *replica.Block, holders []*model.Copy) (bool, error
 		}
 	}
 	return false, nil
+}
+
+// sameISR reports whether a piece was written under the ISR that was in force at another time. No
+// other witness looks at the time.
+func (g *grader) sameISR(p *commitment.Piece, ms int64) bool {
+	for _, w := range g.witnesses {
+		if history, ok := w.(*commitment.ISRHistory); ok {
+			return !slices.ContainsFunc(history.Epochs[p.Epoch], func(x commitment.ISRWindow) bool {
+				return (x.FromMs <= ms && ms < x.ToMs) != (x.FromMs <= p.MaxTimestamp && p.MaxTimestamp < x.ToMs)
+			})
+		}
+	}
+	return true
 }

@@ -14,7 +14,7 @@ import (
 // addReaders adds to each loss the consumer groups that had read into it, and what they find when they
 // resume under leader. nil means the current leader.
 func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
-	if len(losses) == 0 {
+	if len(losses) == 0 || j.inc.Options.DivergencesOnly {
 		return
 	}
 	list := j.PlacedCommits()

@@ -316,3 +316,8 @@ type Finder struct {
 func NewFinder(ctx context.Context, source *topics.Source, ignored *IgnoredEvidence, p *model.Partition) *Finder {
 	return &Finder{ctx: ctx, inc: source.Inputs, topics: source, ignored: ignored, p: p}
 }
+
+// notChecked records that evidence about the partition did not fit in the memory budget.
+func (j *Finder) notChecked(why string) {
+	j.p.Errors = append(j.p.Errors, model.NotChecked(j.p.Name, why))
+}

@@ -21,6 +21,9 @@ func (j *Finder) remoteRuns() []tieredRun {
 		return j.tieredRuns
 	}
 	j.tieredOnce = true
+	if !slices.Contains(model.InternalTopics, j.p.Topic) && j.topics.RemoteSegments(j.ctx).Dropped > 0 {
+		j.notChecked("__remote_log_metadata has too many segments to keep them all")
+	}
 	if slices.Contains(model.InternalTopics, j.p.Topic) || j.p.Topic == model.RemoteLogTopic {
 		return nil
 	}

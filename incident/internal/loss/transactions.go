@@ -34,7 +34,7 @@ type inTransaction struct {
 // its coordinator completed with a commit.
 func (j *Finder) transactionWitness(holders []*model.Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
 	w := &commitment.Transactions{}
-	if slices.Contains(model.InternalTopics, j.p.Topic) {
+	if slices.Contains(model.InternalTopics, j.p.Topic) || j.inc.Options.DivergencesOnly {
 		return nil, nil
 	}
 	for _, h := range holders {
@@ -126,6 +126,9 @@ func findMarkers(c diff.Content, runs []inTransaction) error {
 func (j *Finder) loggedOf(producer int64) []topics.LoggedTransaction {
 	if j.byProducer == nil {
 		j.byProducer = map[int64][]topics.LoggedTransaction{}
+		if j.topics.TransactionLog(j.ctx).Dropped > 0 {
+			j.notChecked("__transaction_state has too many transactions to keep them all")
+		}
 	}
 	list, known := j.byProducer[producer]
 	if !known {

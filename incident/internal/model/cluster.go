@@ -27,9 +27,10 @@ type Cluster struct {
 
 // MetadataDir is one copy of the metadata log that could be read.
 type MetadataDir struct {
-	Broker BrokerRef
-	Dir    *logdir.Partition
-	Log    *kraft.Log // of the live files
+	Broker            BrokerRef
+	Dir               *logdir.Partition
+	SnapshotsCompared bool       // Log.SnapshotDifferences is set
+	Log               *kraft.Log // of the live files
 }
 
 // JoinedMetadata is one history of all copies of a cluster's metadata log.

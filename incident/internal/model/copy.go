@@ -47,6 +47,8 @@ type Copy struct {
 	End  LogEnd
 	// Override replaces Log as the source of batches and records; nil for a log on disk.
 	Override diff.Content
+	// Shared holds the results of comparisons among the copies of the partition; may be nil.
+	Shared *diff.Shared
 	// Clipped marks the predicted state of a log whose start truncates it.
 	Clipped bool
 }
@@ -62,6 +64,9 @@ type Extent struct {
 func (c *Copy) Content() diff.Content {
 	if c.Override != nil {
 		return c.Override
+	}
+	if c.Shared != nil {
+		return c.Shared.Content(c.Log)
 	}
 	return diff.LogContent{Log: c.Log}
 }

@@ -48,6 +48,12 @@ type Options struct {
 	// Tell makes findings of divergences and losses as well.
 	Tell     bool
 	Progress replica.Progress
+	// ExtraProgress is told of the reading that Progress does not count: metadata, internal topics, and
+	// what is read again. Both numbers are changes since the last call; expected may be negative.
+	ExtraProgress func(read, expected int64)
+	// DivergencesOnly says that losses will not be looked at. They may then be incomplete, and
+	// internal topics are read only if Partition.Undetermined depends on them.
+	DivergencesOnly bool
 	// Background leaves a core free where there is another one, for who waits at a keyboard.
 	Background bool
 	// Leadership asks for a prediction of each replica as leader; nil: none.
@@ -88,7 +94,7 @@ type Inputs struct {
 	HotCopies []HotCopy
 	Options   *Options
 	Lines     ServerLines
-	Slots     chan struct{} // taken while a log is read; nil: the slots of the process
+	Slots     chan struct{} // one is taken while a log is read
 
 	// Errors and Notes collect what a stage reports about the inputs as a whole.
 	Errors []logdir.PathError

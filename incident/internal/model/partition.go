@@ -38,6 +38,8 @@ type Divergence struct {
 
 // Partition is one partition with the results of every stage.
 type Partition struct {
+	Work *Work // counts what is read after the first pass
+
 	Name    string // "t-0"
 	Topic   string
 	Number  int32

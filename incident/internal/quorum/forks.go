@@ -31,7 +31,7 @@ func MetadataFindings(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 		var differences []kraft.SnapshotDifference
 		if !inc.Options.FilesOnly && worthComparing(c.Log) {
 			var err error
-			if differences, err = compareSnapshots(c.Dir); err != nil {
+			if differences, err = compareSnapshots(c); err != nil {
 				inc.Errors = append(inc.Errors, model.FailedRead(c.Dir.Dir, err))
 			} else if len(differences) > 0 {
 				doubts[c.Log] = fmt.Sprintf("its own snapshot %s says otherwise", differences[0].Name)
@@ -62,10 +62,13 @@ func worthComparing(l *kraft.Log) bool {
 	})
 }
 
-func compareSnapshots(p *logdir.Partition) ([]kraft.SnapshotDifference, error) {
+func compareSnapshots(c *model.MetadataDir) ([]kraft.SnapshotDifference, error) {
+	if c.SnapshotsCompared {
+		return c.Log.SnapshotDifferences, nil
+	}
 	var open metadataFiles
 	defer open.close()
-	in, err := open.input(p, false)
+	in, err := open.input(c.Dir, false)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +103,7 @@ func metadataForks(inc *model.Inputs, cl *model.Cluster, doubts map[*kraft.Log]s
 			reported++
 		}
 	}
-	if reported < 2 {
+	if reported < 2 || copiesAgree(cl) {
 		return nil
 	}
 	j := cl.Joined()
@@ -398,4 +401,20 @@ func excerpt(s string, at int) string {
 		out += "…"
 	}
 	return out
+}
+
+// copiesAgree reports whether the copies are known to have no fork without reading them again.
+func copiesAgree(cl *model.Cluster) bool {
+	var open metadataFiles
+	defer open.close()
+	var inputs []kraft.Input
+	var logs []*kraft.Log
+	for _, c := range cl.MetadataCopies {
+		in, err := open.input(c.Dir, false)
+		if err != nil || slices.ContainsFunc(c.Dir.Segments, func(s *logdir.Segment) bool { return s.Suffix == logdir.Deleted }) {
+			return false // the first pass has not seen segments that were set aside
+		}
+		inputs, logs = append(inputs, in), append(logs, c.Log)
+	}
+	return kraft.Agree(inputs, logs)
 }

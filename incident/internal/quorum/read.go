@@ -15,6 +15,16 @@ import (
 
 // ReadMetadata reads the copies of the metadata log; the newest one counts.
 func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
+	work := model.NewWork(inc.Options)
+	defer work.Expect(0)
+	bytes := int64(0)
+	for _, n := range model.QuorumNodes(cl) {
+		if n.Dir.Metadata != nil {
+			bytes += n.Dir.Metadata.LogBytes()
+		}
+	}
+	work.Expect(bytes)
+	compared := inc.Options.Files && !inc.Options.FilesOnly
 	for i, b := range cl.Brokers {
 		d := &model.Disk{}
 		cl.Disks[b] = d
@@ -32,12 +42,12 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 			if ld.Metadata == nil {
 				continue
 			}
-			log, err := readMetadataLog(ld.Metadata)
+			log, err := readMetadataLog(ld.Metadata, compared, work)
 			if err != nil {
 				inc.Errors = append(inc.Errors, logdir.PathError{Path: ld.Metadata.Dir, Err: err})
 				continue
 			}
-			cl.MetadataCopies = append(cl.MetadataCopies, model.MetadataDir{ref, ld.Metadata, log})
+			cl.MetadataCopies = append(cl.MetadataCopies, model.MetadataDir{Broker: ref, Dir: ld.Metadata, Log: log, SnapshotsCompared: compared})
 			if log.Batches == 0 {
 				continue
 			}
@@ -60,14 +70,28 @@ func newerMetadata(a, b *kraft.Log) bool {
 
 // readMetadataLog replays the segments and snapshots of a __cluster_metadata
 // directory.
-func readMetadataLog(p *logdir.Partition) (*kraft.Log, error) {
+func readMetadataLog(p *logdir.Partition, compare bool, work *model.Work) (*kraft.Log, error) {
 	var open metadataFiles
 	defer open.close()
 	in, err := open.input(p, false)
 	if err != nil {
 		return nil, err
 	}
+	in.CompareSnapshots = compare
+	for i := range in.Logs {
+		in.Logs[i].R = countingReader{in.Logs[i].R, work}
+	}
 	return kraft.Read(in)
+}
+
+type countingReader struct {
+	io.ReaderAt
+	work *model.Work
+}
+
+func (r countingReader) ReadAt(p []byte, position int64) (int, error) {
+	r.work.Add(int64(len(p)))
+	return r.ReaderAt.ReadAt(p, position)
 }
 
 // metadataFiles are the open files of metadata logs.

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/wire"
 	"kafsck/kraft"
+	"kafsck/logdir"
 )
 
 // Ref names a partition before it is judged.
@@ -161,4 +162,15 @@ func lookUpMetadata(g *PartitionDirs, p *model.Partition) (k model.PartitionMeta
 	}
 	k.Part = part
 	return k
+}
+
+// Key identifies the partition across calls of List.
+func (g *PartitionDirs) Key() *logdir.Partition { return g.dirs[0].Dir }
+
+// Bytes is the size of the .log files of all copies.
+func (g *PartitionDirs) Bytes() (bytes int64) {
+	for _, m := range g.dirs {
+		bytes += m.Dir.LogBytes()
+	}
+	return bytes
 }

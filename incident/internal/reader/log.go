@@ -24,12 +24,17 @@ const (
 // ReadLog reads a source. Unreadable indexes and snapshots are returned and skipped. The error is an
 // unreadable .log, or ctx's.
 func ReadLog(inc *model.Inputs, ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, []logdir.PathError, error) {
+	return readLog(ctx, inc, src, replica.Options{Progress: progress, KeepBlocks: true})
+}
+
+// readLog is ReadLog with options beyond those that the inputs set.
+func readLog(ctx context.Context, inc *model.Inputs, src replica.Source, opt replica.Options) (*replica.Log, []logdir.PathError, error) {
 	var unread []logdir.PathError
 	left := map[*logdir.File]bool{} // not compared
 	passes := 0
 	for {
-		l, err := readOnePass(inc, ctx, src, progress)
-		progress = nil // counted by the first pass
+		l, err := readOnePass(ctx, inc.Options, src, opt)
+		opt.Progress, opt.Frames = nil, nil // only for the first pass
 		failed, isRead := errors.AsType[*segment.ReadError](err)
 		var f *logdir.File
 		if isRead {
@@ -37,7 +42,7 @@ func ReadLog(inc *model.Inputs, ctx context.Context, src replica.Source, progres
 		}
 		if f == nil || left[f] {
 			if err == nil {
-				unread = append(unread, tooLarge(l, inc.Options.Files)...)
+				unread = append(unread, limitsReached(l)...)
 				dropMissingFileAnomalies(l, left)
 			}
 			return l, unread, err
@@ -66,11 +71,13 @@ func ReadLog(inc *model.Inputs, ctx context.Context, src replica.Source, progres
 	}
 }
 
-func readOnePass(inc *model.Inputs, ctx context.Context, src replica.Source, progress replica.Progress) (*replica.Log, error) {
-	if inc.Options.FilesOnly {
+func readOnePass(ctx context.Context, o *model.Options, src replica.Source, opt replica.Options) (*replica.Log, error) {
+	if o.FilesOnly {
 		return replica.Glance(ctx, src)
 	}
-	return replica.Read(ctx, src, replica.Options{Progress: progress, NoReadAhead: noReadAhead(inc.Options), Files: inc.Options.Files, Records: inc.Options.Records, Transactions: inc.Options.Transactions, NowMs: inc.Options.NowMs})
+	opt.Files, opt.Records, opt.Transactions, opt.NowMs = o.Files, o.Records, o.Transactions, o.NowMs
+	opt.NoReadAhead, opt.DropProducers = noReadAhead(o), true
+	return replica.Read(ctx, src, opt)
 }
 
 func tryOpen(f *logdir.File) error {
@@ -131,20 +138,6 @@ func withoutFiles(src replica.Source, left map[*logdir.File]bool) replica.Source
 	}
 	src.Partition, src.Segments = &p, segs
 	return src
-}
-
-// tooLarge lists the producer snapshots that are too large to read.
-func tooLarge(l *replica.Log, files bool) []logdir.PathError {
-	if !files || l.State != replica.Live && l.State != replica.Future {
-		return nil
-	}
-	var out []logdir.PathError
-	for _, s := range l.Partition.Segments {
-		if f := s.Snapshot; f != nil && f.Size > segment.MaxSnapshot {
-			out = append(out, logdir.PathError{Path: f.Path, Err: fmt.Errorf("not read: %d bytes, at most %d are", f.Size, int64(segment.MaxSnapshot))})
-		}
-	}
-	return out
 }
 
 // dropMissingFileAnomalies keeps files that exist but could not be read from being reported as missing.

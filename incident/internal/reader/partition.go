@@ -11,6 +11,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/segment"
 )
 
 // errIncomplete is the error of a copy whose directory could not be listed to
@@ -18,7 +19,7 @@ import (
 var errIncomplete = errors.New("not everything in the directory could be listed")
 
 // readCopies reads every copy of a partition.
-func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *model.Partition) {
+func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *model.Partition, tap Tap) {
 	for _, m := range g.dirs {
 		ref, d := g.Cluster.BrokerRefs[m.Broker], g.Cluster.Disks[m.Broker]
 		sources, err := replica.View(m.Dir)
@@ -35,6 +36,7 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 			p.Copies = append(p.Copies, &model.Copy{Broker: ref, State: s.State, Dir: m.Dir.Dir, Log: &replica.Log{Source: s}, Disk: d})
 		}
 	}
+	small, leader := g.Bytes() < smallPartition, likelyLeader(p)
 	var wg sync.WaitGroup
 	panics := make([]*CaughtPanic, len(p.Copies))
 	unread := make([][]logdir.PathError, len(p.Copies))
@@ -42,16 +44,20 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 		if c.Err != nil {
 			continue
 		}
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
-			slots := slotsOf(inc)
-			slots <- struct{}{}
-			defer func() { <-slots }()
-			panics[i] = Guard(func() {
-				c.Log, unread[i], c.Err = ReadLog(inc, ctx, c.Log.Source, inc.Options.Progress)
-			})
-		}()
+		opt := replica.Options{Progress: inc.Options.Progress, Reread: p.Work.Add, KeepBlocks: len(p.Copies) > 1 || small}
+		if tap != nil && c == leader {
+			opt.Frames = tap(c.Broker, c.Log.Source)
+		}
+		read := func() {
+			inc.Slots <- struct{}{}
+			defer func() { <-inc.Slots }()
+			panics[i] = Guard(func() { c.Log, unread[i], c.Err = readLog(ctx, inc, c.Log.Source, opt) })
+		}
+		if small {
+			read()
+		} else {
+			wg.Go(read)
+		}
 	}
 	wg.Wait()
 	for _, c := range panics {
@@ -97,10 +103,27 @@ func logEndOf(c *model.Copy) int64 {
 }
 
 // Read reads every copy of a partition and adds what the metadata and server logs say about it.
-func Read(ctx context.Context, inc *model.Inputs, g *PartitionDirs) *model.Partition {
-	p := &model.Partition{Name: g.name, Topic: g.topic, Number: g.Number, TopicID: g.Ref().TopicID, Cluster: g.Cluster, Dirs: g.dirs}
+func Read(ctx context.Context, inc *model.Inputs, g *PartitionDirs, tap Tap) *model.Partition {
+	p := &model.Partition{Name: g.name, Topic: g.topic, Number: g.Number, TopicID: g.Ref().TopicID, Cluster: g.Cluster, Dirs: g.dirs, Work: model.NewWork(inc.Options)}
 	p.Metadata = lookUpMetadata(g, p)
 	p.ServerLines = inc.ServerLines(p.Cluster, p.Topic, p.Number, p.TopicID)
-	readCopies(inc, ctx, g, p)
+	readCopies(inc, ctx, g, p, tap)
 	return p
+}
+
+// smallPartition is the size in bytes below which reading the copies in parallel does not pay.
+const smallPartition = 1 << 20
+
+// Tap is offered the copy that probably leads. The function that it returns sees that log's frames
+// while they are read. If the finished copy has other segments, it was read again without the tap.
+type Tap func(model.BrokerRef, replica.Source) func(seg int, f *segment.Frame)
+
+// likelyLeader is the live copy of the leader by the metadata, or else the first live one.
+func likelyLeader(p *model.Partition) (likely *model.Copy) {
+	for _, c := range p.Live() {
+		if n := len(p.Changes); likely == nil || n > 0 && p.Changes[n-1].Leader == c.Broker.ID {
+			likely = c
+		}
+	}
+	return likely
 }

@@ -16,7 +16,7 @@ import (
 // reads every time.
 func (t *Source) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
 	b := groupsBuilder{g: &Groups{AsOf: asOf, store: newCommitStore()}, held: map[*InternalPartition]rowList{}}
-	r := internalReader{Source: t, topic: internaltopic.ConsumerOffsets, begin: b.begin, done: b.done}
+	r := internalReader{Source: t, topic: internaltopic.ConsumerOffsets, begin: b.begin, done: b.done, duringPass: true}
 	b.g.InternalTopic = r.read(ctx)
 	g := b.g
 	g.store.settleAll()
@@ -69,7 +69,7 @@ type groupsBuilder struct {
 }
 
 func (b *groupsBuilder) begin(p *InternalPartition, c *InternalCopy, from bool) collector {
-	gc := &groupCollector{b: b, p: p, ic: c, from: from, open: map[int64]*openCommits{}}
+	gc := &groupCollector{b: b, p: p, ic: c, from: from, open: map[int64]*openCommits{}, last: map[string]*lastCommit{}}
 	if from {
 		gc.positions, gc.apart, gc.states = map[uint32]int{}, map[uint32]commitRow{}, map[string]*groupFold{}
 	}
@@ -94,13 +94,15 @@ const notInRows = -1
 
 // groupCollector takes the records of one copy.
 type groupCollector struct {
-	b    *groupsBuilder
-	p    *InternalPartition
-	ic   *InternalCopy
-	from bool
-	rows rowList
-	left int // how many rows there may be before they are thinned out again
-	open map[int64]*openCommits
+	b       *groupsBuilder
+	p       *InternalPartition
+	ic      *InternalCopy
+	from    bool
+	rows    rowList
+	left    int // how many rows there may be before they are thinned out again
+	open    map[int64]*openCommits
+	pending []commitRow
+	last    map[string]*lastCommit // by the bytes of the key
 
 	// Of the authoritative copy: positions are indexes into rows, or notInRows, then the row is in apart.
 	positions map[uint32]int
@@ -110,7 +112,9 @@ type groupCollector struct {
 
 func (c *groupCollector) record(r *internalRecord) {
 	if oc, ok := r.OffsetCommit(); ok {
-		c.commit(&oc, r)
+		row := c.newRow(&oc, r)
+		c.remember(&oc, r, row)
+		c.commit(row, r)
 		return
 	}
 	if c.from && c.b.g.AsOf.includes(r.offset, r.timeMs) {
@@ -118,9 +122,14 @@ func (c *groupCollector) record(r *internalRecord) {
 	}
 }
 
-func (c *groupCollector) commit(oc *internaltopic.OffsetCommit, r *internalRecord) {
+func (c *groupCollector) awaitsMarker() bool { return len(c.open) > 0 }
+
+func (c *groupCollector) newRow(oc *internaltopic.OffsetCommit, r *internalRecord) commitRow {
+	return c.b.g.store.row(c.p.Cluster, oc, commitFile{c.ic, r.file.Path, c.p.Number})
+}
+
+func (c *groupCollector) commit(row commitRow, r *internalRecord) {
 	s := c.b.g.store
-	row := s.row(c.p.Cluster, oc, commitFile{c.ic, r.file.Path, c.p.Number})
 	row.recordOffset, row.recordEpoch, row.atMs, row.authoritative = r.offset, r.epoch, r.timeMs, c.from
 	counts := c.b.g.AsOf.includes(r.offset, r.timeMs)
 	if r.transactional {
@@ -194,7 +203,7 @@ func (c *groupCollector) marker(producerID int64, commit bool, offset, timeMs in
 	c.b.g.store.settle(o.txn, commit, offset)
 	switch {
 	case !c.b.g.AsOf.includes(offset, timeMs):
-		c.keepPending(o) // the moment lies before the marker
+		c.pending = append(c.pending, o.rows...) // the moment lies before the marker
 	case commit:
 		for _, row := range o.rows {
 			c.placeCommitted(row)
@@ -202,22 +211,12 @@ func (c *groupCollector) marker(producerID int64, commit bool, offset, timeMs in
 	}
 }
 
-func (c *groupCollector) keepPending(o *openCommits) {
-	if len(o.rows) == 0 {
-		return
-	}
-	s := c.b.g.store
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.pending = append(s.pending, o.rows...)
-}
-
 // end hands the rows over: those of the authoritative copy, then of the others what it lacks.
 func (c *groupCollector) end() {
 	s := c.b.g.store
 	c.rows = c.rows.without(func(r *commitRow) bool { return r.txn > 0 && s.aborted(r.txn) })
 	for _, o := range c.open {
-		c.keepPending(o)
+		c.pending = append(c.pending, o.rows...)
 	}
 	if !c.from {
 		c.b.mu.Lock()
@@ -234,6 +233,7 @@ func (c *groupCollector) end() {
 		c.b.held[c.p] = rows
 	}
 	s.mu.Lock()
+	s.pending = append(s.pending, c.pending...)
 	for _, row := range c.apart {
 		s.apart = append(s.apart, row)
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/budget"
 	"kafsck/internal/wire"
 	"kafsck/internaltopic"
 )
@@ -59,7 +60,10 @@ type commitStore struct {
 
 	thinned   int64
 	thinnedMs int64
-	spanMs    int64 // that was enough last
+	// thinnedByTime are the keys of which a commit without a leader epoch was dropped. Such a
+	// commit is placed by its time, so the one that follows it does not prove the same.
+	thinnedByTime map[uint32]bool
+	spanMs        int64 // that was enough last
 
 	// apart are positions of transactions, which are set by markers long after their rows,
 	// and pending the commits of open transactions: thinning must not take them away.
@@ -81,7 +85,7 @@ type nameAndNumber struct {
 
 func newCommitStore() *commitStore {
 	return &commitStore{clusterOf: map[*model.Cluster]uint32{}, names: newNameTable(), seed: maphash.MakeSeed(), metaOf: map[string]uint32{"": 0}, metas: []string{""},
-		idOf: map[wire.UUID]uint32{{}: 0}, ids: []wire.UUID{{}}, fileOf: map[commitFile]uint32{}, txns: make([]commitTxn, 1), limit: maxCommits}
+		idOf: map[wire.UUID]uint32{{}: 0}, ids: []wire.UUID{{}}, fileOf: map[commitFile]uint32{}, txns: make([]commitTxn, 1), limit: budget.Scale(maxCommits), thinnedByTime: map[uint32]bool{}}
 }
 
 func intern[T comparable](v T, of map[T]uint32, list *[]T) uint32 {
@@ -102,7 +106,7 @@ func (s *commitStore) row(cl *model.Cluster, c *internaltopic.OffsetCommit, f co
 	r.key = s.key(commitKey{intern(cl, s.clusterOf, &s.clusters), s.names.number(c.Group), s.names.number(c.Topic), c.Partition})
 	r.id = intern(c.TopicID, s.idOf, &s.ids)
 	r.file = intern(f, s.fileOf, &s.files)
-	if _, known := s.metaOf[c.Metadata]; known || s.metaSize+int64(len(c.Metadata)) <= maxMetadata {
+	if _, known := s.metaOf[c.Metadata]; known || s.metaSize+int64(len(c.Metadata)) <= int64(budget.Scale(maxMetadata)) {
 		if !known {
 			s.metaSize += int64(len(c.Metadata))
 		}
@@ -199,20 +203,30 @@ func markThinned(parts []rowList, ms int64) thinning {
 	}
 	t.gone = make([]bool, t.left)
 	at := len(t.gone)
-	next := map[lineage]*commitRow{} // the next row that stays
+	// The next row that stays. That of each key's current lineage is in recent, which is faster.
+	next := map[lineage]*commitRow{}
+	var recent []*commitRow
+	of := func(r *commitRow) lineage { return lineage{r.key, r.file, r.txn, r.epoch} }
 	for p := len(parts) - 1; p >= 0; p-- {
 		for i := parts[p].n - 1; i >= 0; i-- {
 			at--
 			r := parts[p].at(i)
-			l := lineage{r.key, r.file, r.txn, r.epoch}
-			n := next[l]
+			if more := int(r.key) + 1 - len(recent); more > 0 {
+				recent = append(recent, make([]*commitRow, more)...)
+			}
+			n := recent[r.key]
+			if n != nil && of(n) != of(r) {
+				next[of(n)] = n
+				n = next[of(r)]
+				recent[r.key] = n
+			}
 			if n != nil && !r.position && !r.deleted && !n.deleted && n.offset >= r.offset && n.atMs >= r.atMs {
 				if later := uint64(n.atMs) - uint64(r.atMs); later <= uint64(ms) {
 					t.gone[at], t.left, t.farthestMs = true, t.left-1, max(t.farthestMs, int64(later))
 					continue
 				}
 			}
-			next[l] = r
+			recent[r.key] = r
 		}
 	}
 	return t
@@ -229,8 +243,10 @@ func (s *commitStore) drop(parts []rowList, t thinning) rowList {
 	at := 0
 	for p := range parts {
 		for i := range parts[p].n {
-			if !t.gone[at] {
-				out.add(*parts[p].at(i))
+			if r := parts[p].at(i); !t.gone[at] {
+				out.add(*r)
+			} else if r.epoch < 0 {
+				s.thinnedByTime[r.key] = true
 			}
 			at++
 		}
@@ -327,12 +343,20 @@ func (s *commitStore) positionsOf(topic string, partition int32) []*commitRow {
 // commits are all rows of a partition, in the order of their records.
 func (s *commitStore) commits(topic string, partition int32) []Commit {
 	s.index()
-	var out []Commit
-	for _, r := range s.byName[nameAndNumber{topic, partition}] {
+	rows := slices.Clone(s.byName[nameAndNumber{topic, partition}])
+	slices.SortStableFunc(rows, func(a, b *commitRow) int {
+		return cmp.Or(cmp.Compare(s.files[a.file].partition, s.files[b.file].partition), cmp.Compare(a.recordOffset, b.recordOffset))
+	})
+	out := slices.Grow([]Commit(nil), len(rows))
+	for _, r := range rows {
 		out = append(out, s.commit(r))
 	}
-	slices.SortStableFunc(out, func(a, b Commit) int {
-		return cmp.Or(cmp.Compare(a.OffsetsPartition, b.OffsetsPartition), cmp.Compare(a.RecordOffset, b.RecordOffset))
-	})
 	return out
+}
+
+// LacksEvidence reports whether commits of a partition were dropped that the others cannot replace.
+func LacksEvidence(g *Groups, p *model.Partition) bool {
+	s := g.store
+	s.index()
+	return slices.ContainsFunc(s.byName[nameAndNumber{p.Topic, p.Number}], func(r *commitRow) bool { return s.thinnedByTime[r.key] })
 }

@@ -225,3 +225,5 @@ func IncludesPartition(s *internaltopic.Transaction, p *model.Partition) bool {
 	}
 	return false
 }
+
+func (c *stateCollector) awaitsMarker() bool { return false }

@@ -24,19 +24,38 @@ type internalScan struct {
 
 	rec    internalRecord
 	lastMs int64
+
+	undecoded map[string]*Undecoded
 }
 
-// copy reads a copy. The error is a failed read or ctx's.
-func (r *internalReader) copy(ctx context.Context, p *InternalPartition, ic *InternalCopy, log *replica.Log, from bool) error {
-	s := internalScan{r: r, p: p, ic: ic, to: r.begin(p, ic, from), d: new(batch.Decompressor), lastMs: -1}
+func (r *internalReader) newScan(p *InternalPartition, ic *InternalCopy, from bool) *internalScan {
+	return &internalScan{r: r, p: p, ic: ic, to: r.begin(p, ic, from), d: new(batch.Decompressor), lastMs: -1, undecoded: map[string]*Undecoded{}}
+}
+
+// read decodes a log, without what it has in common with first, which may be nil. The error is a
+// failed read or ctx's.
+func (s *internalScan) read(ctx context.Context, log, first *replica.Log) error {
+	if spans, ok := s.differences(log, first); ok {
+		return s.spans(ctx, log, spans)
+	}
 	for i, seg := range log.Segments {
 		if err := s.segment(ctx, seg.Log, seg.BaseOffset); err != nil {
 			return fmt.Errorf("segment %d of %d: %w", i+1, len(log.Segments), err)
 		}
+		s.r.work.Add(seg.Log.Size)
 	}
-	ic.NewestMs = s.lastMs
-	s.to.end()
 	return nil
+}
+
+// finish hands over what was collected.
+func (s *internalScan) finish() {
+	s.ic.NewestMs = s.lastMs
+	s.to.end()
+	s.r.mu.Lock()
+	defer s.r.mu.Unlock()
+	for _, u := range s.undecoded {
+		countUndecoded(s.r.undecoded, *u)
+	}
 }
 
 func (s *internalScan) segment(ctx context.Context, file *logdir.File, base int64) error {
@@ -87,8 +106,7 @@ func (s *internalScan) batch(f *segment.Frame) {
 			break
 		}
 		if !v.Attributes.Control() {
-			s.record(rec.Key, rec.Value, internalRecord{offset: rec.Offset, epoch: v.PartitionLeaderEpoch, timeMs: rec.Timestamp,
-				producerID: v.ProducerID, transactional: v.Attributes.Transactional() && v.ProducerID >= 0})
+			s.record(&rec, v.PartitionLeaderEpoch, v.ProducerID, v.Attributes.Transactional() && v.ProducerID >= 0)
 			continue
 		}
 		c, err := batch.ParseControl(rec.Key, rec.Value)
@@ -106,20 +124,26 @@ func (s *internalScan) batch(f *segment.Frame) {
 	}
 }
 
-func (s *internalScan) record(key, value []byte, r internalRecord) {
+func (s *internalScan) record(rec *batch.Record, epoch int32, producerID int64, transactional bool) {
+	r := &s.rec
+	r.offset, r.timeMs, r.epoch, r.producerID, r.transactional = rec.Offset, rec.Timestamp, epoch, producerID, transactional
 	if r.timeMs < 0 {
 		r.timeMs = s.lastMs
 	}
 	s.lastMs = max(s.lastMs, r.timeMs)
 	r.file = s.file
-	r.Record = s.r.topic.Decode(key, value)
-	// Commits of format 0 are dated by themselves alone.
-	if c, ok := r.OffsetCommit(); ok && r.timeMs < 0 && c.CommitMs >= 0 {
-		r.timeMs = c.CommitMs
+	if c, ok := s.to.(*groupCollector); ok && c.repeat(rec.Key, rec.Value, r) {
+		return
 	}
-	s.rec = r
+	r.Record = s.r.topic.Decode(rec.Key, rec.Value)
+	// Commits of format 0 are dated by themselves alone.
+	if r.timeMs < 0 {
+		if c, ok := r.OffsetCommit(); ok && c.CommitMs >= 0 {
+			r.timeMs = c.CommitMs
+		}
+	}
 	if r.Err != nil {
-		s.r.note(s.p, s.ic, &s.rec)
+		s.note(r)
 	}
 	s.to.record(&s.rec)
 }
@@ -134,6 +158,6 @@ func (s *internalScan) message(f *segment.Frame) {
 			s.skip(f.Pos)
 			return
 		}
-		s.record(r.Key, r.Value, internalRecord{offset: r.Offset, epoch: -1, timeMs: r.Timestamp, producerID: -1})
+		s.record(&r.Record, -1, -1, false)
 	}
 }

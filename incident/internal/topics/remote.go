@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/budget"
 	"kafsck/internal/wire"
 	"kafsck/internaltopic"
 )
@@ -112,7 +113,7 @@ func (c *remoteCollector) record(r *internalRecord) {
 	at := r.ref(c.p, c.ic)
 	i, known := c.of[e.SegmentID]
 	if !known {
-		if len(c.list) >= maxRemote {
+		if len(c.list) >= budget.Scale(maxRemote) {
 			c.b.mu.Lock()
 			c.b.r.Dropped++
 			c.b.mu.Unlock()

@@ -31,7 +31,7 @@ func (r *commitRow) same(o *commitRow) bool {
 }
 
 // rowChunk is the number of rows in a block.
-const rowChunk = 16 << 10
+const rowChunk = 1 << 10
 
 // rowList is a list that grows without being copied; rows never move.
 type rowList struct {

@@ -13,6 +13,7 @@ import (
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/segment"
 )
 
 // InternalTopic is what was read of one of Kafka's own topics: every record of every copy,
@@ -113,6 +114,10 @@ type internalReader struct {
 	begin func(p *InternalPartition, c *InternalCopy, from bool) collector
 	// done, if not nil, is called when all copies of a partition have been read.
 	done func(p *InternalPartition)
+	// duringPass lets the likely leader's copy be decoded while it is first read. Its collector is
+	// dropped without end if another copy leads, so it must change nothing before that.
+	duringPass bool
+	work       *model.Work
 
 	mu        sync.Mutex
 	undecoded map[string]*Undecoded
@@ -126,24 +131,29 @@ const maxReasons = 100
 func (r *internalReader) read(ctx context.Context) InternalTopic {
 	r.out.Topic = r.topic
 	r.undecoded = map[string]*Undecoded{}
-	// The topic's own partitions are judged like any other, to know the leader, but without a look at the
-	// files beside the logs.
-	sub := &model.Inputs{Clusters: r.Inputs.Clusters, Options: &model.Options{
-		Background: r.Inputs.Options.Background, Leaders: r.Inputs.Options.Leaders, MinISR: r.Inputs.Options.MinISR,
-		Match: func(topic string, _ int32) bool { return topic == r.topic.String() }}}
-	groups := reader.List(sub)
+	groups := reader.List(&model.Inputs{Clusters: r.Inputs.Clusters, Options: &model.Options{
+		Match: func(topic string, _ int32) bool { return topic == r.topic.String() }}})
+	bytes := int64(0)
+	for _, g := range groups {
+		if !r.Shared(g.Ref()) {
+			bytes += g.Bytes()
+		}
+	}
+	r.work = model.NewWork(r.Inputs.Options)
+	r.work.Expect(bytes)
+	defer r.work.Expect(0)
 	parts := make([]*InternalPartition, len(groups))
 	panics := make([]*reader.CaughtPanic, len(groups))
 	var wg sync.WaitGroup
 	slots := reader.NewReadSlots(r.Inputs.Options)
 	for i, g := range groups {
+		slots <- struct{}{}
 		wg.Add(1)
 		go func() {
 			defer wg.Done()
-			slots <- struct{}{}
 			defer func() { <-slots }()
 			if ctx.Err() == nil {
-				panics[i] = reader.Guard(func() { parts[i] = r.partition(ctx, sub, g) })
+				panics[i] = reader.Guard(func() { parts[i] = r.partition(ctx, g) })
 			}
 		}()
 	}
@@ -172,19 +182,38 @@ func (r *internalReader) read(ctx context.Context) InternalTopic {
 }
 
 // partition reads the copies of one partition, the authoritative copy first.
-func (r *internalReader) partition(ctx context.Context, sub *model.Inputs, g *reader.PartitionDirs) *InternalPartition {
-	judged := r.Judge(ctx, *sub.Options, g)
-	p := &InternalPartition{Cluster: g.Cluster, Topic: r.topic, Number: g.Number, TopicID: judged.TopicID, Ruling: judged.Ruling, Story: judged}
+func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs) *InternalPartition {
+	p := &InternalPartition{Cluster: g.Cluster, Topic: r.topic, Number: g.Number}
+	var early *internalScan
+	var earlySegments []*logdir.Segment
+	judged := r.Judge(ctx, g, func(broker model.BrokerRef, src replica.Source) func(int, *segment.Frame) {
+		if !r.duringPass {
+			return nil
+		}
+		early, earlySegments = r.newScan(p, &InternalCopy{Broker: broker, State: src.State}, true), src.Segments
+		return func(seg int, f *segment.Frame) {
+			early.file = src.Segments[seg].Log
+			early.frame(f)
+		}
+	}, r.work)
+	p.TopicID, p.Ruling, p.Story = judged.TopicID, judged.Ruling, judged
+	from := p.choose(judged)
+	if from == nil || !slices.Equal(from.Log.Segments, earlySegments) {
+		early = nil
+	}
 	byCopy := map[*model.Copy]*InternalCopy{}
 	for _, c := range judged.Copies {
 		ic := &InternalCopy{Broker: c.Broker, State: c.State, Dir: c.Dir, NewestMs: -1, Err: c.Err}
 		if c.Readable() {
 			ic.LogStartOffset, ic.LogEndOffset = c.Log.LogStartOffset, c.Log.LogEndOffset
 		}
+		if c == from && early != nil {
+			ic.Skipped, ic.SkippedAt = early.ic.Skipped, early.ic.SkippedAt
+			*early.ic, ic = *ic, early.ic
+		}
 		p.Copies = append(p.Copies, ic)
 		byCopy[c] = ic
 	}
-	from := p.choose(judged)
 	p.From = byCopy[from]
 	order := slices.Clone(judged.Copies)
 	slices.SortStableFunc(order, func(a, b *model.Copy) int {
@@ -196,12 +225,23 @@ func (r *internalReader) partition(ctx context.Context, sub *model.Inputs, g *re
 		}
 		return 0
 	})
+	var first *replica.Log // decoded whole, so that other copies need only add what differs
 	for _, c := range order {
 		if !c.Readable() || ctx.Err() != nil {
 			continue
 		}
 		ic := byCopy[c]
-		if err := r.copy(ctx, p, ic, c.Log, c == from); err != nil && ctx.Err() == nil {
+		var err error
+		s := early
+		if c != from || s == nil {
+			s = r.newScan(p, ic, c == from)
+			err = s.read(ctx, c.Log, first)
+		}
+		if err == nil {
+			if s.finish(); c == from && ic.Skipped == 0 && len(s.undecoded) == 0 {
+				first = c.Log
+			}
+		} else if ctx.Err() == nil {
 			ic.Err = err
 			judged.Errors = append(judged.Errors, model.FailedRead(c.Dir, err))
 			if c == from {
@@ -211,11 +251,6 @@ func (r *internalReader) partition(ctx context.Context, sub *model.Inputs, g *re
 	}
 	if r.done != nil {
 		r.done(p)
-	}
-	for _, c := range judged.Copies {
-		if c.Log != nil {
-			c.Log.Fingerprint = replica.Fingerprint{} // the largest part of a log
-		}
 	}
 	return p
 }
@@ -250,7 +285,7 @@ func (p *InternalPartition) choose(judged *model.Partition) *model.Copy {
 }
 
 // note counts a record that is not decoded.
-func (r *internalReader) note(p *InternalPartition, ic *InternalCopy, rec *internalRecord) {
+func (s *internalScan) note(rec *internalRecord) {
 	// Positions differ from record to record; the kind of reason does not.
 	reason := rec.Err.Error()
 	for _, known := range []error{internaltopic.ErrNoKey, internaltopic.ErrNoValue} {
@@ -258,20 +293,18 @@ func (r *internalReader) note(p *InternalPartition, ic *InternalCopy, rec *inter
 			reason = known.Error()
 		}
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	u := r.undecoded[reason]
-	if u == nil {
-		if len(r.undecoded) >= maxReasons {
-			reason = "other reasons"
-			u = r.undecoded[reason]
-		}
-		if u == nil {
-			u = &Undecoded{Reason: reason, First: rec.ref(p, ic)}
-			r.undecoded[reason] = u
-		}
+	countUndecoded(s.undecoded, Undecoded{Reason: reason, Count: 1, First: rec.ref(s.p, s.ic)})
+}
+
+func countUndecoded(counts map[string]*Undecoded, u Undecoded) {
+	if counts[u.Reason] == nil && len(counts) >= maxReasons {
+		u.Reason = "other reasons"
 	}
-	u.Count++
+	if known := counts[u.Reason]; known != nil {
+		known.Count += u.Count
+	} else {
+		counts[u.Reason] = new(u)
+	}
 }
 
 func (rec *internalRecord) ref(p *InternalPartition, ic *InternalCopy) RecordRef {
@@ -315,5 +348,7 @@ type Source struct {
 	Inputs *model.Inputs
 	Cache  *Cache
 	// Judge reads one partition of an internal topic and finds its leader.
-	Judge func(context.Context, model.Options, *reader.PartitionDirs) *model.Partition
+	Judge func(context.Context, *reader.PartitionDirs, reader.Tap, *model.Work) *model.Partition
+	// Shared reports whether the pipeline reads a partition anyway.
+	Shared func(reader.Ref) bool
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/budget"
 	"kafsck/internaltopic"
 )
 
@@ -139,7 +140,7 @@ func (c *transactionCollector) record(r *internalRecord) {
 	for _, p := range t.Partitions {
 		l.join(p)
 	}
-	if len(c.list) > maxLogged {
+	if len(c.list) > budget.Scale(maxLogged) {
 		c.shorten()
 	}
 }

@@ -1,0 +1,44 @@
+package topics
+
+import (
+	"kafsck/internal/budget"
+	"kafsck/internaltopic"
+	"kafsck/logdir"
+)
+
+// maxRepeats bounds the keys that the collectors of all jobs remember, under the default budget.
+const maxRepeats = 1 << 16
+
+// lastCommit is the newest commit with one key, and its row.
+type lastCommit struct {
+	commit internaltopic.OffsetCommit
+	file   *logdir.File
+	row    commitRow
+}
+
+func (c *groupCollector) remember(oc *internaltopic.OffsetCommit, r *internalRecord, row commitRow) {
+	if len(c.last) >= budget.PerJob(maxRepeats) {
+		clear(c.last)
+	}
+	c.last[string(r.RawKey)] = &lastCommit{*oc, r.file, row}
+}
+
+// repeat takes a commit whose key has been decoded before, as nearly all have, and reports whether it
+// could. r says where the record is, and is not decoded.
+func (c *groupCollector) repeat(key, value []byte, r *internalRecord) bool {
+	last := c.last[string(key)]
+	if last == nil || r.timeMs < 0 {
+		return false
+	}
+	oc, row := &last.commit, &last.row
+	metadata, id := oc.Metadata, oc.TopicID
+	if !oc.ReadValue(value) {
+		return false
+	}
+	if oc.Metadata != metadata || oc.TopicID != id || r.file != last.file {
+		last.row, last.file = c.newRow(oc, r), r.file
+	}
+	row.offset, row.epoch, row.commitMs, row.expireMs, row.deleted = oc.Offset, oc.LeaderEpoch, oc.CommitMs, oc.ExpireMs, false
+	c.commit(*row, r)
+	return true
+}

@@ -1,0 +1,101 @@
+package incident
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/reader"
+	"kafsck/internaltopic"
+)
+
+// A partition of an internal topic is needed twice: it is judged like any other, and its records
+// are evidence about the others. Whichever need comes first reads it for both.
+type sharedRead struct {
+	mu       sync.Mutex
+	evidence *Partition // a copy that later stages do not change
+	pending  *Partition // nil once the pipeline has taken it
+	ready    bool       // see prepare
+}
+
+// isShared reports whether both needs can arise for a partition.
+func (inc *Incident) isShared(ref Ref) bool {
+	_, internal := internaltopic.TopicOf(ref.Topic)
+	return internal && inc.opt.Compare && !inc.opt.FilesOnly && (inc.opt.Match == nil || inc.opt.Match(ref.Topic, ref.Number))
+}
+
+// readShared reads a partition unless that has been done, and calls use with the result locked.
+func (inc *Incident) readShared(ctx context.Context, g *reader.PartitionDirs, tap reader.Tap, use func(*sharedRead)) {
+	entry, _ := inc.shared.LoadOrStore(g.Key(), new(sharedRead))
+	s := entry.(*sharedRead)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.evidence != nil {
+		use(s)
+		return
+	}
+	s.pending, s.ready = inc.prepare(ctx, g, tap)
+	s.evidence = evidenceOf(s.pending)
+	use(s)
+	if ctx.Err() != nil {
+		s.evidence = nil // incomplete
+	}
+}
+
+func evidenceOf(p *Partition) *Partition {
+	e := *p
+	e.Copies, e.Findings, e.Undetermined, e.Errors = nil, nil, nil, nil
+	for _, c := range p.Copies {
+		own := *c
+		if e.Copies = append(e.Copies, &own); c == p.Ruling.LeaderCopy {
+			e.Ruling.LeaderCopy = &own
+		}
+		if c.Err != nil {
+			e.Errors = append(e.Errors, model.FailedRead(c.Dir, c.Err))
+		} else {
+			c.Log.Fingerprint.Coarsen()
+		}
+	}
+	return &e
+}
+
+// prepareOnce is prepare for the pipeline.
+func (inc *Incident) prepareOnce(ctx context.Context, g *reader.PartitionDirs) (p *Partition, ready bool) {
+	if inc.isShared(g.Ref()) {
+		inc.readShared(ctx, g, nil, func(s *sharedRead) { p, ready, s.pending = s.pending, s.ready, nil })
+	}
+	if p == nil {
+		return inc.prepare(ctx, g, nil)
+	}
+	return p, ready
+}
+
+// readEvidence reads a partition of an internal topic and finds its leader.
+func (inc *Incident) readEvidence(ctx context.Context, g *reader.PartitionDirs, tap reader.Tap, work *model.Work) (p *Partition) {
+	if inc.isShared(g.Ref()) {
+		inc.readShared(ctx, g, tap, func(s *sharedRead) { p = new(*s.evidence) })
+		p.Errors = unreported(p.Errors, inc.Case.Errors)
+		return p
+	}
+	name := g.Ref().Topic
+	sub := &Incident{Case: inc.Case, Clusters: inc.Clusters, slots: inc.slots, opt: Options{
+		Background: inc.opt.Background, Leaders: inc.opt.Leaders, MinISR: inc.opt.MinISR, Progress: work.Add,
+		Match: func(topic string, _ int32) bool { return topic == name }}}
+	p, ready := sub.prepare(ctx, g, tap)
+	sub.conclude(ctx, p, ready)
+	for _, c := range p.Copies {
+		if c.Readable() {
+			c.Log.Fingerprint.Coarsen()
+		}
+	}
+	return p
+}
+
+// needsCommits reports whether judging these partitions will ask for group commits. The pipeline
+// then has __consumer_offsets decoded while it is read for the first time.
+func (inc *Incident) needsCommits(list []*reader.PartitionDirs) bool {
+	return inc.opt.Compare && !inc.opt.FilesOnly && !inc.opt.DivergencesOnly && slices.ContainsFunc(list, func(g *reader.PartitionDirs) bool {
+		return !slices.Contains(model.InternalTopics, g.Ref().Topic)
+	})
+}
