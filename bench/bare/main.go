@@ -2,7 +2,9 @@
 // the files, step from header to header, compute each batch's CRC-32C. On one
 // core, without tests of anything else. It is the yardstick of the benchmark.
 //
-//	bare FILE...
+//	bare PATH...
+//
+// Every file below a directory is read; those that are no .log get one CRC over their bytes.
 package main
 
 import (
@@ -11,7 +13,9 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"runtime"
 )
 
@@ -19,33 +23,44 @@ func main() {
 	runtime.GOMAXPROCS(1)
 	var batches, bytes int64
 	for _, name := range os.Args[1:] {
-		n, size, err := walk(name)
+		err := filepath.WalkDir(name, func(file string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() {
+				return err
+			}
+			n, size, err := walk(file, file == name || filepath.Ext(file) == ".log")
+			batches += n
+			bytes += size
+			return err
+		})
 		if err != nil {
 			fmt.Fprintln(os.Stderr, "bare:", err)
 			os.Exit(1)
 		}
-		batches += n
-		bytes += size
 	}
 	fmt.Println(batches, "batches,", bytes, "bytes")
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// walk reads one file of whole, undamaged batches.
-func walk(name string) (batches, size int64, err error) {
+var buf = make([]byte, 1<<20)
+
+// walk reads one file; a log must consist of whole, undamaged batches.
+func walk(name string, log bool) (batches, size int64, err error) {
 	f, err := os.Open(name)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer f.Close()
-	buf := make([]byte, 1<<20)
 	have := 0
 	for {
 		n, err := f.Read(buf[have:])
 		have += n
 		size += int64(n)
 		rest := buf[:have]
+		if !log {
+			crc32.Checksum(rest, castagnoli)
+			rest = nil
+		}
 		for len(rest) >= 61 {
 			length := 12 + int(binary.BigEndian.Uint32(rest[8:]))
 			if length < 61 || length > len(buf) {
