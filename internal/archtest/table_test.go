@@ -35,7 +35,7 @@ var layers = [][]string{
 	{"internal/placement"},
 	{"internal/logread"},
 	{"replica", "query"},
-	{"internal/logseek"},
+	{"internal/registry", "internal/logseek"},
 	{"epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest"},
 	{"checkpoint", "segment", "internal/framing"},
 	{"batch"},
@@ -71,7 +71,7 @@ var product = rules{
 			"replica", "report", "segment", "serverlog", "tui",
 		},
 		"report": {
-			"batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible",
+			"internal/registry", "batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible",
 			"internal/words", "kraft", "logdir", "manifest", "repair", "replica", "report/internal/clients", "report/internal/diagnosis",
 			"report/internal/dumptext", "report/internal/election", "report/internal/history", "report/internal/inventory", "report/internal/page",
 			"report/internal/recovery", "report/internal/restart", "segment",
@@ -84,7 +84,7 @@ var product = rules{
 			"report/internal/page",
 		},
 		"report/internal/dumptext": {
-			"batch", "checkpoint", "incident", "internal/javatext", "internal/visible", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir",
+			"internal/registry", "batch", "checkpoint", "incident", "internal/javatext", "internal/visible", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir",
 			"report/internal/page", "segment",
 		},
 		"report/internal/election": {
@@ -113,11 +113,11 @@ var product = rules{
 			"internal/archive", "internal/exit", "internal/outfile", "internal/verdict", "internal/visible", "internal/words", "logdir", "report",
 		},
 		"internal/input": {
-			"check", "checkpoint", "commitment", "incident", "internal/archive", "internal/console", "internal/exit", "internal/parse", "internal/rofs",
+			"internal/registry", "check", "checkpoint", "commitment", "incident", "internal/archive", "internal/console", "internal/exit", "internal/parse", "internal/rofs",
 			"internal/textfile", "internal/visible", "internal/wire", "internal/words", "internaltopic", "logdir", "repair", "segment", "serverlog",
 		},
 		"internal/dump": {
-			"batch", "checkpoint", "export", "incident", "internal/archive", "internal/console", "internal/exit", "internal/input", "internal/parse",
+			"internal/registry", "batch", "checkpoint", "export", "incident", "internal/archive", "internal/console", "internal/exit", "internal/input", "internal/parse",
 			"internal/rofs", "internal/visible", "internal/words", "internaltopic", "kraft", "logdir", "query", "report", "segment",
 		},
 		"internal/dumpcompat": {
@@ -140,7 +140,7 @@ var product = rules{
 			"batch",
 		},
 		"export": {
-			"replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
+			"internal/registry", "replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
 			"internal/wire", "internal/outfile",
 		},
 
@@ -176,10 +176,11 @@ var product = rules{
 		"check":      {"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"broker":     {"batch", "checkpoint", "epoch", "internal/budget", "internal/framing", "internal/rofs", "internal/wire", "logdir", "segment"},
 
-		"internal/logseek": {"logdir", "segment", "batch", "internal/rofs"},
+		"internal/registry": {"batch", "internal/wire", "logdir", "segment"},
+		"internal/logseek":  {"logdir", "segment", "batch", "internal/rofs"},
 
 		"replica": {"internal/budget", "internal/spill", "internal/logseek", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
-		"query":   {"internal/parse", "internaltopic", "kraft", "checkpoint", "segment", "batch", "internal/wire"},
+		"query":   {"internal/registry", "internal/parse", "internaltopic", "kraft", "checkpoint", "segment", "batch", "internal/wire"},
 
 		"epoch":         {"checkpoint", "segment", "batch"},
 		"logdir":        {"internal/archive", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
@@ -254,6 +255,10 @@ var product = rules{
 		"github.com/charmbracelet":          {"internal/visible", "tui"},
 		"github.com/expr-lang/expr":         {"query"},
 		"github.com/parquet-go/parquet-go":  {"export"},
+		"github.com/twmb/avro":              {"internal/registry"},
+		"github.com/bufbuild/protocompile":  {"internal/registry"},
+		"google.golang.org/protobuf":        {"internal/registry"},
+		"google.golang.org/genproto":        {"internal/registry"},
 		"github.com/zeebo/xxh3":             {"diff", "replica"},
 		"golang.org/x/text":                 {"internal/textfile"},
 		"golang.org/x/term":                 {"internal/console", "tui"},

@@ -1,0 +1,84 @@
+package registry
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"strconv"
+	"strings"
+)
+
+// ErrNoSchema marks a file that is about something else.
+var ErrNoSchema = errors.New("no schema with an id; want ID.avsc, ID.proto, ID.json or the registry's answer to GET /schemas")
+
+// AddFile adds a source file or saved answers of the registry's REST API. A source file's name
+// begins with its id, as in 17.avsc or 17-order.proto; without one it only serves as a reference.
+// The name has forward slashes.
+func (r *Registry) AddFile(name string, text []byte) error {
+	s := &schema{ID: idInName(name), Text: string(text), path: name}
+	extension := strings.ToLower(path.Ext(name))
+	switch extension {
+	case ".avsc":
+		s.Format = formatAvro
+	case ".proto":
+		s.Format = formatProtobuf
+	default:
+		added, err := r.addAnswers(text, s.ID)
+		if added || err != nil && extension == ".json" {
+			return err
+		}
+		if s.ID == nil || extension != ".json" {
+			return ErrNoSchema
+		}
+		s.Format = formatJSON
+		if top := new(struct{ Type string }); json.Unmarshal(text, top) == nil && top.Type == "record" {
+			s.Format = formatAvro
+		}
+	}
+	if r.files = append(r.files, s); s.ID != nil {
+		r.add(s)
+	}
+	return nil
+}
+
+func idInName(name string) *int32 {
+	base := path.Base(name)
+	id, err := strconv.ParseInt(base[:max(strings.IndexAny(base, ".-_"), 0)], 10, 32)
+	if err != nil {
+		return nil
+	}
+	return new(int32(id))
+}
+
+// addAnswers reads a series of objects or arrays of them. The answer to GET /schemas/ids/N does not
+// repeat the id, so it takes that of its file.
+func (r *Registry) addAnswers(text []byte, fileID *int32) (added bool, err error) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	for {
+		var answer json.RawMessage
+		if err := d.Decode(&answer); err == io.EOF {
+			return added, nil
+		} else if err != nil {
+			return added, fmt.Errorf("invalid JSON after byte %d: %w", d.InputOffset(), err)
+		}
+		var items []json.RawMessage
+		if json.Unmarshal(answer, &items) != nil {
+			items = []json.RawMessage{answer}
+		}
+		for _, item := range items {
+			s := new(schema)
+			err := json.Unmarshal(item, s)
+			if s.ID = cmp.Or(s.ID, fileID); s.ID == nil || s.Text == "" {
+				continue
+			}
+			if added = true; err != nil {
+				return added, fmt.Errorf("subject %q: %w", s.Subject, err)
+			}
+			r.add(s)
+		}
+	}
+}

@@ -1,0 +1,160 @@
+package registry
+
+import (
+	"cmp"
+	"crypto/md5"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// The schema types, as the registry names them.
+const (
+	formatAvro     = "AVRO"
+	formatProtobuf = "PROTOBUF"
+	formatJSON     = "JSON"
+)
+
+// Registry is a set of schemas. Once filled, it can decode on several goroutines.
+type Registry struct {
+	byID      map[int32][]*schema // several after a fork of the topic, or in different contexts
+	byGUID    map[string]*schema
+	byVersion map[subjectVersion]*schema
+	files     []*schema // source files, which refer to each other by import path or type name
+}
+
+// New returns an empty registry.
+func New() *Registry {
+	return &Registry{byID: map[int32][]*schema{}, byGUID: map[string]*schema{}, byVersion: map[subjectVersion]*schema{}}
+}
+
+// Empty reports whether no schema has an id.
+func (r *Registry) Empty() bool { return len(r.byID) == 0 }
+
+type subjectVersion struct {
+	Subject string `json:"subject"`
+	Version int32  `json:"version"`
+}
+
+// schema has the fields of a record of _schemas, which the REST API uses too.
+type schema struct {
+	subjectVersion
+	ID         *int32      `json:"id"`
+	GUID       string      `json:"guid"`
+	MD5        []byte      `json:"md5"`
+	Format     string      `json:"schemaType"`
+	Text       string      `json:"schema"`
+	References []reference `json:"references"`
+
+	path     string   // of a source file
+	subjects []string // all that it is registered under, without their context
+	decoder  func() (decoder, error)
+}
+
+type reference struct {
+	Name string `json:"name"`
+	subjectVersion
+	// target is the version that existed when the schema was registered. A subject that is
+	// deleted and created again starts over at version 1.
+	target *schema
+}
+
+// decoder writes a payload as JSON and returns the name of its type.
+type decoder func(out *output, payload []byte) (name string, err error)
+
+// add keeps deleted schemas too: old records still use them.
+func (r *Registry) add(s *schema) {
+	s.Format = cmp.Or(s.Format, formatAvro)
+	s.GUID = cmp.Or(s.GUID, s.hash())
+	version := s.subjectVersion
+	context, subject := splitContext(s.Subject)
+	for i := range s.References {
+		ref := &s.References[i]
+		if own, _ := splitContext(ref.Subject); own == "" {
+			ref.Subject = context + ref.Subject
+		}
+		ref.Subject = strings.TrimPrefix(ref.Subject, ":.:") // the default context
+		ref.target = r.byVersion[ref.subjectVersion]
+	}
+	known := r.byID[*s.ID]
+	if i := slices.IndexFunc(known, func(o *schema) bool { return o.GUID == s.GUID }); i >= 0 {
+		s = known[i]
+	} else {
+		s.decoder = sync.OnceValues(func() (decoder, error) { return r.compile(s) })
+		r.byID[*s.ID], r.byGUID[s.GUID] = append(known, s), s
+	}
+	if !slices.Contains(s.subjects, subject) {
+		s.subjects = append(s.subjects, subject)
+	}
+	r.byVersion[version] = s
+}
+
+// splitContext splits ":.eu:orders-value" after ":.eu:".
+func splitContext(subject string) (context, rest string) {
+	if inner, ok := strings.CutPrefix(subject, ":."); ok {
+		if _, rest, ok := strings.Cut(inner, ":"); ok {
+			return strings.TrimSuffix(subject, rest), rest
+		}
+	}
+	return "", subject
+}
+
+// hash is the GUID that the registry gives a schema without metadata or rules.
+func (s *schema) hash() string {
+	if len(s.MD5) == md5.Size {
+		return formatUUID(s.MD5)
+	}
+	b := []byte(s.Text)
+	for _, ref := range s.References {
+		b = binary.BigEndian.AppendUint32(append(b, ref.Name+ref.Subject...), uint32(ref.Version))
+	}
+	sum := md5.Sum(b)
+	return formatUUID(sum[:])
+}
+
+func formatUUID(b []byte) string {
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+}
+
+// dependencies lists the references of s, direct or not, each after those that it needs itself.
+func (r *Registry) dependencies(s *schema) ([]reference, error) {
+	var list []reference
+	seen := map[reference]bool{}
+	var visit func(s *schema) error
+	visit = func(s *schema) error {
+		for _, ref := range s.References {
+			if ref.target = cmp.Or(ref.target, r.byVersion[ref.subjectVersion]); ref.target == nil {
+				return fmt.Errorf("it refers to version %d of subject %s, which was not found", ref.Version, ref.Subject)
+			}
+			if seen[ref] {
+				continue
+			}
+			seen[ref] = true
+			if err := visit(ref.target); err != nil {
+				return err
+			}
+			list = append(list, ref)
+		}
+		return nil
+	}
+	err := visit(s)
+	return list, err
+}
+
+func (r *Registry) compile(s *schema) (decoder, error) {
+	if s.Format == formatJSON {
+		return decodeJSON, nil
+	}
+	refs, err := r.dependencies(s)
+	switch {
+	case err != nil:
+		return nil, err
+	case s.Format == formatAvro:
+		return compileAvro(s, refs, r.files)
+	case s.Format == formatProtobuf:
+		return compileProtobuf(s, refs, r.files)
+	}
+	return nil, fmt.Errorf("the schema type %q is not supported", s.Format)
+}
