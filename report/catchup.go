@@ -55,10 +55,7 @@ func followerLost(list []incident.GoneRecords) []followerLostPart {
 	out := []followerLostPart{}
 	for i := range list {
 		g := &list[i]
-		x := followerLostPart{g.From, g.To, g.Records, string(g.Committed), []brokerID{}}
-		for _, b := range g.HeldBy {
-			x.HeldBy = append(x.HeldBy, brokerOf(b))
-		}
+		x := followerLostPart{g.From, g.To, g.Records, string(g.Committed), brokersOf(g.HeldBy)}
 		out = append(out, x)
 	}
 	return out
@@ -164,7 +161,7 @@ func catchupOf(t *incident.TimedCatchup) catchupLine {
 	if t.CutByStart.From < t.CutByStart.To {
 		l.CutByStart = &offsetRangeLine{t.CutByStart.From, t.CutByStart.To}
 	}
-	l.FirstBatch, l.StuckAt, l.EmptyDeleted = orNull(t.FirstBatch), orNull(t.StuckAt), orNull(t.EmptyDeleted)
+	l.FirstBatch, l.StuckAt, l.EmptyDeleted = atLeast0(t.FirstBatch), atLeast0(t.StuckAt), atLeast0(t.EmptyDeleted)
 	l.Seconds, l.Never = secondsOf(t.Seconds)
 	l.Lost = followerLost(t.Lost)
 	return l
@@ -207,12 +204,4 @@ func limit(rate float64) *float64 {
 		return nil
 	}
 	return &rate
-}
-
-// orNull is null for -1.
-func orNull(offset int64) *int64 {
-	if offset < 0 {
-		return nil
-	}
-	return &offset
 }

@@ -3,7 +3,6 @@ package report
 import (
 	"encoding/json"
 	"errors"
-	"unicode/utf8"
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
@@ -219,10 +218,7 @@ func (d *dumpJSON) Record(r *DumpRecord) {
 	}
 	for i := range r.Headers {
 		x := &r.Headers[i]
-		line := headerOfRecord{Key: x.Key}
-		if !utf8.ValidString(x.Key) {
-			line.KeyBytes = []byte(x.Key)
-		}
+		line := headerOfRecord{Key: x.Key, KeyBytes: rawBytes(x.Key)}
 		if d.redact && x.Value != nil {
 			line.ValueSize, line.ValueHash = sized(x.Value)
 		} else {
@@ -330,9 +326,7 @@ func (d *dumpJSON) PartitionMetadata(f *checkpoint.PartitionMetadata) {
 		Malformed *malformedLine `json:"malformed"`
 	}
 	l := line{"partition-metadata", d.at, f.Version, nil, d.malformedOf("partition.metadata", f.Malformed)}
-	if !f.TopicID.IsZero() {
-		l.ID = text(f.TopicID.String())
-	}
+	l.ID = uuidText(f.TopicID)
 	d.out.Line(&l)
 }
 
@@ -374,9 +368,7 @@ func (d *dumpJSON) QuorumState(f *checkpoint.QuorumState) {
 	l := line{Type: "quorum-state", place: d.at, Version: known(f, "data_version", &f.Version), ClusterID: text(f.ClusterID),
 		LeaderID: known(f, "leaderId", &f.LeaderID), LeaderEpoch: known(f, "leaderEpoch", &f.LeaderEpoch), VotedID: known(f, "votedId", &f.VotedID),
 		AppliedOffset: known(f, "appliedOffset", &f.AppliedOffset), Voters: f.Voters, Malformed: d.malformedOf("quorum-state", f.Malformed)}
-	if !f.VotedDirectoryID.IsZero() {
-		l.VotedDirectoryID = text(f.VotedDirectoryID.String())
-	}
+	l.VotedDirectoryID = uuidText(f.VotedDirectoryID)
 	d.out.Line(&l)
 }
 

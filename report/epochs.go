@@ -132,11 +132,4 @@ func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
 const maxEpochs = 100_000
 
 // numbers writes entries as [epoch, start offset].
-func numbers(entries []epoch.Entry) [][2]int64 {
-	entries = entries[:min(len(entries), maxEpochs)]
-	out := make([][2]int64, len(entries))
-	for i, e := range entries {
-		out[i] = [2]int64{int64(e.Epoch), e.StartOffset}
-	}
-	return out
-}
+func numbers(entries []epoch.Entry) [][2]int64 { return pairs(entries[:min(len(entries), maxEpochs)]) }

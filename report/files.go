@@ -2,7 +2,6 @@ package report
 
 import (
 	"slices"
-	"unicode/utf8"
 
 	"kafsck/incident"
 	"kafsck/logdir"
@@ -95,9 +94,7 @@ type inputFileLine struct {
 // InputFile writes a line of the type input-file.
 func (j *JSON) InputFile(f *InputFile) {
 	l := inputFileLine{Type: "input-file", Path: f.Path, SHA256: text(f.SHA256), State: string(f.State), Listed: f.Listed, Was: string(f.Was)}
-	if !utf8.ValidString(f.Path) {
-		l.PathBytes = []byte(f.Path)
-	}
+	l.PathBytes = rawBytes(f.Path)
 	if f.File != nil && f.File.Other != "" {
 		l.Other = string(f.File.Other)
 	} else if f.File != nil {

@@ -4,6 +4,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/diagnosis"
 )
@@ -108,10 +109,8 @@ type codeLine struct {
 // Codes writes what there is to say about each code.
 func (j *JSON) Codes(list []check.Code) {
 	for _, c := range list {
-		l := codeLine{"code", c.Code, c.Scope, []string{}, text(c.When), c.Meaning, c.How, c.Kafka, c.Do}
-		for _, s := range c.Severities {
-			l.Severities = append(l.Severities, s.String())
-		}
+		l := codeLine{"code", c.Code, c.Scope, words.Each(c.Severities), text(c.When), c.Meaning, c.How, c.Kafka, c.Do}
+
 		j.Line(l)
 	}
 	j.Line(summaryLine{Type: "summary"})

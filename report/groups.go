@@ -154,15 +154,11 @@ func (j *JSON) group(v *incident.GroupView) {
 
 func memberOf(m *incident.GroupMember) memberLine {
 	l := memberLine{MemberID: m.ID, InstanceID: text(m.InstanceID), ClientID: m.ClientID, ClientHost: m.ClientHost, Leader: m.Leader, Epoch: atLeast0(m.Epoch),
-		Topics: m.Topics, Regex: text(m.Regex), Assigned: []assignedLine{}}
-	if l.Topics == nil {
-		l.Topics = []string{}
-	}
+		Topics: orEmpty(m.Topics), Regex: text(m.Regex), Assigned: []assignedLine{}}
+
 	for _, a := range m.Assigned {
 		x := assignedLine{Topic: text(a.Topic), Partitions: orEmpty(a.Partitions)}
-		if !a.TopicID.IsZero() {
-			x.TopicID = text(a.TopicID.String())
-		}
+		x.TopicID = uuidText(a.TopicID)
 		l.Assigned = append(l.Assigned, x)
 	}
 	return l
@@ -173,9 +169,7 @@ func positionOf(v *incident.GroupView, p *incident.GroupPosition) groupOffsetLin
 	l := groupOffsetLine{Type: "group-offset", Group: p.Group, GroupBytes: rawBytes(p.Group), Cluster: text(v.Cluster.ID), Partition: clients.PartitionName(p.Topic, p.Partition),
 		LeaderEpoch: p.LeaderEpoch, Expired: p.Expired, Deleted: p.Deleted, Transactional: p.Transactional, Pending: p.Pending, ProducerID: atLeast0(p.ProducerID),
 		Finds: string(m.Kind), OffsetsPartition: clients.OffsetsPartition(p.OffsetsPartition), RecordOffset: p.RecordOffset, Broker: brokerOf(p.Broker), File: p.File}
-	if !p.TopicID.IsZero() {
-		l.TopicID = text(p.TopicID.String())
-	}
+	l.TopicID = uuidText(p.TopicID)
 	if p.Deleted {
 		l.Finds = "deleted"
 		l.Time, l.TimeMs = timestamp(p.AtMs)

@@ -247,9 +247,7 @@ func (j *JSON) MetadataEvents(h *incident.History) {
 		e := &h.Events[i]
 		l := metadataEventLine{Type: "metadata-event", Event: e.Kind, Topic: text(e.Topic), Broker: atLeast0(e.Broker), Resource: text(e.Resource), Name: text(e.Name), Value: e.Value,
 			FromSnapshot: e.FromSnapshot, MetadataOffset: e.Offset}
-		if !e.TopicID.IsZero() {
-			l.TopicID = text(e.TopicID.String())
-		}
+		l.TopicID = uuidText(e.TopicID)
 		if e.To > 0 {
 			l.To = &e.To
 		}
@@ -272,10 +270,7 @@ func (j *JSON) UncleanElections(p *incident.PartitionHistory) {
 		l.Time, l.TimeMs = timestamp(c.TimeMs)
 		for k := range u.Losses {
 			x := &u.Losses[k]
-			lost := lostByLine{x.From, x.To, x.Records, orEmpty(x.Epochs), x.Basis, x.ToExact, x.Committed, []brokerID{}}
-			for _, b := range x.HeldBy {
-				lost.HeldBy = append(lost.HeldBy, brokerOf(b))
-			}
+			lost := lostByLine{x.From, x.To, x.Records, orEmpty(x.Epochs), x.Basis, x.ToExact, x.Committed, brokersOf(x.HeldBy)}
 			l.Losses = append(l.Losses, lost)
 		}
 		j.Line(l)
@@ -308,11 +303,8 @@ func (j *JSON) Timeline(events []incident.TimelineEvent) {
 	for i := range events {
 		e := &events[i]
 		l := timelineLine{Type: "timeline", RawTimeMs: atLeast0(e.RawMs), Clock: text(string(e.Clock)), ClockOf: atLeast0(e.ClockOf), OutOfOrder: e.Backwards, Kind: e.Kind,
-			Partition: text(e.Partition), TopicID: text(e.TopicID), Brokers: []brokerID{}, MetadataOffset: atLeast0(e.MetadataOffset), From: atLeast0(e.From), To: atLeast0(e.To),
+			Partition: text(e.Partition), TopicID: text(e.TopicID), Brokers: brokersOf(e.Brokers), MetadataOffset: atLeast0(e.MetadataOffset), From: atLeast0(e.From), To: atLeast0(e.To),
 			LeaderEpoch: atLeast0(e.Epoch), What: e.Says, Source: e.Source}
-		for _, b := range e.Brokers {
-			l.Brokers = append(l.Brokers, brokerOf(b))
-		}
 		l.Time, l.TimeMs = timestamp(e.TimeMs)
 		j.Line(l)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -66,14 +67,7 @@ func (j *JSON) Err() error { return j.err }
 // asciiControls escapes what a terminal might obey or hide. In JSON a byte above
 // 0x7e can only stand inside a string, where \u says the same.
 func asciiControls(line []byte) []byte {
-	plain := true
-	for _, c := range line {
-		if c > 0x7e {
-			plain = false
-			break
-		}
-	}
-	if plain {
+	if !slices.ContainsFunc(line, func(c byte) bool { return c > 0x7e }) {
 		return line
 	}
 	out := make([]byte, 0, len(line)+16)

@@ -5,6 +5,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/report/internal/election"
 	"kafsck/report/internal/page"
@@ -132,18 +133,8 @@ type absentLine struct {
 	Holds    bool  `json:"mayHold"`
 }
 
-const (
-	epochsAsTheyAre   = "files"
-	epochsRegenerated = "regenerated"
-)
-
 // epochSource names the epochs that a prediction was made with, or the other ones.
-func epochSource(repaired bool) string {
-	if repaired {
-		return epochsRegenerated
-	}
-	return epochsAsTheyAre
-}
+func epochSource(repaired bool) string { return words.If(repaired, "regenerated", "files") }
 
 // Leadership writes what would happen with each replica as leader, the best first, then
 // the recommendation.
@@ -278,8 +269,8 @@ func (j *JSON) LeaderPlans(plans incident.Plans) {
 		if !c.Needed() {
 			continue
 		}
-		out := leaderPlanLine{Type: "leader-plan", Cluster: text(p.Cluster.ID), SetFalse: []string{}, Stop: idsOrNone(c.Stop), Hold: idsOrNone(c.Hold), Starts: []planStartLine{},
-			Preferred: election.PartitionNames(c.Preferred), Conflicts: []planConflictLine{}, Voters: idsOrNone(c.Voters), HeldVoters: idsOrNone(c.HeldVoters)}
+		out := leaderPlanLine{Type: "leader-plan", Cluster: text(p.Cluster.ID), SetFalse: []string{}, Stop: orEmpty(c.Stop), Hold: orEmpty(c.Hold), Starts: []planStartLine{},
+			Preferred: election.PartitionNames(c.Preferred), Conflicts: []planConflictLine{}, Voters: orEmpty(c.Voters), HeldVoters: orEmpty(c.HeldVoters)}
 		for _, u := range c.Unset {
 			out.SetFalse = append(out.SetFalse, u.Topic)
 		}
@@ -291,11 +282,4 @@ func (j *JSON) LeaderPlans(plans incident.Plans) {
 		}
 		j.Line(out)
 	}
-}
-
-func idsOrNone(list []int32) []int32 {
-	if list == nil {
-		return []int32{}
-	}
-	return list
 }

@@ -245,12 +245,9 @@ func (j *JSON) Losses(p *incident.Partition) {
 
 func lossOf(p *incident.Partition, x *incident.Loss, leader brokerID) lossLine {
 	l := lossLine{Type: "loss", Partition: p.Name, TopicID: text(p.TopicID), From: x.From, To: x.To, Records: x.Records, Epochs: orEmpty(x.Epochs), Basis: x.Basis,
-		ToExact: x.ToExact, Committed: x.Committed, Acknowledged: x.Acknowledged, Evidence: []proofLine{}, HeldBy: []brokerID{}, Copies: []copyLine{}, Leader: leader, Cause: x.Cause}
+		ToExact: x.ToExact, Committed: x.Committed, Acknowledged: x.Acknowledged, Evidence: []proofLine{}, HeldBy: brokersOf(x.HeldBy), Copies: []copyLine{}, Leader: leader, Cause: x.Cause}
 	for _, e := range x.Evidence {
 		l.Evidence = append(l.Evidence, proofLine{e.Kind, e.Says, e.Claim, e.Source})
-	}
-	for _, b := range x.HeldBy {
-		l.HeldBy = append(l.HeldBy, brokerOf(b))
 	}
 	for _, c := range x.Copies {
 		l.Copies = append(l.Copies, copyLine{brokerOf(c.Broker), string(c.State), c.File})

@@ -134,10 +134,5 @@ func (j *JSON) Salvage(p *repair.Plan, d *repair.Done) {
 	for i := range p.Salvaged.Partitions {
 		j.Line(salvageLine{"salvaged", &p.Salvaged.Partitions[i]})
 	}
-	l := salvageDone{Type: "salvage", Plan: p.ID, Kept: []repair.Dropped{}, Start: []repair.DoneStart{}}
-	if d != nil {
-		l.Out, l.Files, l.Start = &d.Out, &d.Files, d.Starts
-		l.Kept = append(l.Kept, d.Dropped...)
-	}
-	j.Line(l)
+	j.CarvedPlan(p, d)
 }

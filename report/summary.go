@@ -1,8 +1,6 @@
 package report
 
 import (
-	"slices"
-
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/logdir"
@@ -61,11 +59,7 @@ type noteLine struct {
 // Notes writes what a reader of the result should know about the inputs.
 func (j *JSON) Notes(notes []logdir.Note) {
 	for _, n := range notes {
-		paths := slices.Clone(n.Paths)
-		if paths == nil {
-			paths = []string{}
-		}
-		j.Line(noteLine{"note", n.Kind.String(), paths, n.Text})
+		j.Line(noteLine{"note", n.Kind.String(), orEmpty(n.Paths), n.Text})
 	}
 }
 

@@ -2,10 +2,11 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"kafsck/incident"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
 )
 
 // brokerID is a number where the id is known, else the folder's name.
@@ -34,12 +35,19 @@ func atLeast0[N int32 | int64](n N) *N {
 	return &n
 }
 
-func orEmpty(list []int32) []int32 {
-	if list == nil {
-		return []int32{}
+// orEmpty makes a nil list encode as [] instead of null.
+func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
+
+func brokersOf(refs []incident.BrokerRef) []brokerID {
+	ids := make([]brokerID, len(refs))
+	for i, b := range refs {
+		ids[i] = brokerOf(b)
 	}
-	return slices.Clone(list)
+	return ids
 }
+
+// uuidText is null for the zero id.
+func uuidText(id wire.UUID) *string { return text(words.If(id.IsZero(), "", id.String())) }
 
 // timestamp gives milliseconds since 1970 as RFC 3339 and as they are; both null
 // when negative. A year that RFC 3339 cannot write leaves the text null.

@@ -99,20 +99,10 @@ func groupSummary(order []*incident.GroupView) []string {
 
 // byRank are all groups, those in trouble first.
 func (t *Groups) byRank() []*incident.GroupView {
-	out := make([]*incident.GroupView, 0, len(t.Views))
-	for want := range ranks {
-		for _, v := range t.Views {
-			if rank(v) == want {
-				out = append(out, v)
-			}
-		}
-	}
-	return out
+	return slices.SortedStableFunc(slices.Values(t.Views), func(a, b *incident.GroupView) int { return rank(a) - rank(b) })
 }
 
 func dead(v *incident.GroupView) bool { return v.State == nil || v.State.State == "Dead" }
-
-const ranks = 3
 
 // rank orders groups: in trouble, with positions, without.
 func rank(v *incident.GroupView) int {

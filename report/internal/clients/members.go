@@ -62,15 +62,10 @@ func (t *Groups) members(v *incident.GroupView) []string {
 	}
 	if !t.Members {
 		var names []string
-		for i := range v.State.Members {
-			if m := &v.State.Members[i]; i < shownMembers {
-				names = append(names, visible.Escape(m.ClientID)+" ("+visible.Escape(strings.TrimPrefix(m.ClientHost, "/"))+")")
-			}
+		for _, m := range v.State.Members {
+			names = append(names, visible.Escape(m.ClientID)+" ("+visible.Escape(strings.TrimPrefix(m.ClientHost, "/"))+")")
 		}
-		if n := len(v.State.Members) - len(names); n > 0 {
-			names = append(names, fmt.Sprintf("%s more", words.Comma(n)))
-		}
-		return page.Wrap("  members: ", strings.Join(names, ", "))
+		return page.Wrap("  members: ", strings.Join(words.First(names, shownMembers), ", "))
 	}
 	tab := page.Table{Header: []string{"MEMBER", "CLIENT", "HOST", ">MEMBER EPOCH", "ASSIGNED"}, Wrap: true}
 	for i := range v.State.Members {

@@ -132,10 +132,7 @@ func meets(p *incident.GroupPosition) []string {
 	if m.From >= 0 && p.Offset > m.From {
 		read = fmt.Sprintf("The group had read %s", words.Offsets(m.From, p.Offset))
 		if m.Epoch >= 0 {
-			how := "by its commit"
-			if m.ByTime {
-				how = "by the time of its commit, which names no epoch"
-			}
+			how := words.If(m.ByTime, "by the time of its commit, which names no epoch", "by its commit")
 			read += fmt.Sprintf(" of leader epoch %d or earlier (%s)", m.Epoch, how)
 		}
 		switch {

@@ -85,10 +85,7 @@ func drawBars(bars []bar, width int, style barStyle, indent string) (lines []str
 				continue
 			}
 			cells[c0] = style.begin
-			name := fmt.Sprint(r.Epoch)
-			if r.Epoch < 0 {
-				name = "none"
-			}
+			name := epochName(r.Epoch)
 			until := c1
 			if i+1 < len(b.ranges) {
 				until = min(until, column(b.ranges[i+1].From))

@@ -178,7 +178,7 @@ func (t *Check) verdict() []string {
 	for s := finding.Loss; s >= finding.Warning; s-- {
 		if c := t.counts[s]; c > 0 {
 			n += c
-			parts = append(parts, fmt.Sprintf("%s %s", words.Comma(c), severityNoun(s, c)))
+			parts = append(parts, words.Count(c, s.String(), words.If(s == finding.Warning, "warnings", s.String())))
 		}
 	}
 	notes := t.counts[finding.Note]
@@ -204,13 +204,6 @@ func (t *Check) verdict() []string {
 		line += fmt.Sprintf("; %s on what is normal or harmless", words.Count(notes, "note", "notes"))
 	}
 	return page.Wrap("OK       ", line)
-}
-
-func severityNoun(s finding.Severity, n int) string {
-	if s == finding.Warning && n != 1 {
-		return "warnings"
-	}
-	return s.String()
 }
 
 var severityWords = [...]string{"note", "WARNING", "DAMAGE", "LOSS"}
@@ -272,19 +265,13 @@ func (g *checkGroup) sameAdvice() bool {
 
 // where says what a finding is about, with a colon.
 func (it *checkItem) where() string {
-	broker := ""
-	if it.f.At.Broker != "" {
-		broker = "broker " + visible.Escape(it.f.At.Broker)
-	}
-	switch {
-	case it.label == "" && broker == "":
-		return ""
-	case it.label == "":
-		return broker + ": "
-	case broker == "":
-		return it.label + ": "
-	}
-	return it.label + " on " + broker + ": "
+	where := findingPlace(it.label, &it.f)
+	return words.If(where == "", "", where+": ")
+}
+
+// findingPlace names what a finding is about: "t-0 on broker 1", either half, or "".
+func findingPlace(label string, f *finding.Finding) string {
+	return label + words.Prefixed(words.If(label == "", "broker ", " on broker "), visible.Escape(f.At.Broker))
 }
 
 func (it *checkItem) summary() string {

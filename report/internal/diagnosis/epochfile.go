@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -147,11 +148,8 @@ func normal(e *incident.Epochs, names []string) []string {
 		}
 		for _, g := range groups {
 			if list := byKind[g.kind]; len(list) > 0 {
-				if len(list) > maxEntries {
-					list = append(list[:maxEntries:maxEntries], fmt.Sprintf("%d more", len(list)-maxEntries))
-				}
 				where := names[i]
-				if entries := strings.Join(list, ", "); entries != "" {
+				if entries := strings.Join(words.First(list, maxEntries), ", "); entries != "" {
 					where += " (" + entries + ")"
 				}
 				g.where = append(g.where, where)
@@ -160,10 +158,7 @@ func normal(e *incident.Epochs, names []string) []string {
 	}
 	var lines []string
 	for _, g := range groups {
-		reason := g.reason
-		if reason == "" {
-			reason = why[g.kind]
-		}
+		reason := cmp.Or(g.reason, why[g.kind])
 		lines = append(lines, page.WideLabelRow(2, "legitimate", strings.Join(g.where, ", ")+": "+visible.Escape(reason))...)
 	}
 	return lines

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -98,11 +99,7 @@ func summary(e *incident.Epochs) string {
 			known[r.Epoch] = true
 		}
 	}
-	var es []int32
-	for k := range known {
-		es = append(es, k)
-	}
-	slices.Sort(es)
+	es := slices.Sorted(maps.Keys(known))
 	parts := words.Epochs(es)
 	if len(es) > 6 {
 		parts = fmt.Sprintf("%d epochs, %d to %d", len(es), es[0], es[len(es)-1])

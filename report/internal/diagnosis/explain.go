@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/check"
+	"kafsck/internal/words"
 	"kafsck/report/internal/page"
 )
 
@@ -13,15 +14,7 @@ import (
 func Explain(w io.Writer, c check.Code) error {
 	lines := []string{string(c.Code), ""}
 	row := func(label, prose string) { lines = append(lines, page.LabelRow(0, label, prose)...) }
-	var names []string
-	for _, s := range c.Severities {
-		names = append(names, s.String())
-	}
-	severity := strings.Join(names, " or ")
-	if c.When != "" {
-		severity += ": " + c.When
-	}
-	row("severity", severity)
+	row("severity", words.Join(c.Severities, " or ")+words.Prefixed(": ", c.When))
 	row("scope", string(c.Scope))
 	lines = append(lines, "")
 	row("meaning", c.Meaning)

@@ -236,13 +236,7 @@ func placesOf(g []item) string {
 			where = append(where, w)
 		}
 	}
-	switch n := len(where) - most; {
-	case len(where) == 0:
-		return ""
-	case n > 0:
-		return " " + strings.Join(where[:most], ", ") + " and " + words.Comma(n) + " more"
-	}
-	return " " + words.List(where)
+	return words.Prefixed(" ", words.Some(where, most))
 }
 
 // bottom is what holds for all of it: limits and scope.

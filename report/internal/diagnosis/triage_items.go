@@ -295,30 +295,14 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 		}
 		return
 	}
-	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), prose: label}
-	switch {
-	case f.At.Broker == "":
-	case label == "":
-		it.prose = "broker " + visible.Escape(f.At.Broker)
-	default:
-		it.prose += " on broker " + visible.Escape(f.At.Broker)
-	}
-	if it.where = it.prose; it.prose != "" {
-		it.prose += ": "
-	}
-	it.prose += visible.Escape(summary)
+	it := item{class: t.verdict.FindingClass(f), group: string(f.Code), where: findingPlace(label, f)}
+	it.prose = words.If(it.where == "", "", it.where+": ") + visible.Escape(summary)
 	for i, e := range f.Evidence {
 		if i == 3 && !page.ShowsAll(t.Paths) {
 			it.body = append(it.body, fmt.Sprintf("%*s… and more: %s", page.BodyIndent, "", t.Paths.Again("check")))
 			break
 		}
-		claim := visible.Escape(e.Claim)
-		if e.Want != "" {
-			claim += ", expected " + visible.Escape(e.Want)
-		}
-		if e.Got != "" {
-			claim += ", found " + visible.Escape(e.Got)
-		}
+		claim := visible.Escape(e.Claim + words.Prefixed(", expected ", e.Want) + words.Prefixed(", found ", e.Got))
 		it.body = append(it.body, page.Wrap(fmt.Sprintf("%*s", page.BodyIndent, ""), claim)...)
 	}
 	if f.Next != "" {

@@ -205,10 +205,7 @@ func producerAndFlags(h *batch.Header) string {
 
 func (t *dumpText) legacy(f *segment.Frame) {
 	h := &f.Legacy
-	crc := "ok"
-	if f.Damage != nil {
-		crc = "BAD"
-	}
+	crc := words.If(f.Damage != nil, "BAD", "ok")
 	rest := fmt.Sprintf("message format %d", h.Magic)
 	if h.Codec() != batch.None {
 		rest += ", wrapper: the offset is that of its last message"
@@ -308,22 +305,23 @@ func controlText(c *batch.Control) string {
 }
 
 func voters(list []batch.Voter) string {
-	ids := make([]string, 0, len(list))
+	ids := make([]int32, len(list))
 	for i, v := range list {
-		if i == 20 {
-			ids = append(ids, fmt.Sprintf("… (%d)", len(list)))
-			break
-		}
-		ids = append(ids, strconv.Itoa(int(v.ID)))
+		ids[i] = v.ID
 	}
-	return "[" + strings.Join(ids, ", ") + "]"
+	return idList(ids, 20)
+}
+
+// idList formats at most limit ids in brackets; 0 means all.
+func idList(ids []int32, limit int) string {
+	if limit > 0 && len(ids) > limit {
+		return fmt.Sprintf("[%s, … (%d)]", words.Join(ids[:limit], ", "), len(ids))
+	}
+	return "[" + words.Join(ids, ", ") + "]"
 }
 
 func (t *dumpText) Undecoded(why string, limit bool) {
-	what := "the records cannot be decoded"
-	if limit {
-		what = "the records are not shown"
-	}
+	what := words.If(limit, "the records are not shown", "the records cannot be decoded")
 	t.linef("      %s: %s", what, visible.Escape(why))
 }
 

@@ -1,6 +1,7 @@
 package dumptext
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,10 +35,7 @@ var offsetMeaning = map[string]string{
 
 func (t *dumpText) Offsets(kind string, f *checkpoint.OffsetFile) {
 	t.version(f.Version, len(f.Entries), f.Malformed)
-	meaning := offsetMeaning[kind]
-	if meaning == "" {
-		meaning = "offset"
-	}
+	meaning := cmp.Or(offsetMeaning[kind], "offset")
 	rows := page.Table{Header: []string{"topic", ">partition", ">" + meaning}}
 	for _, e := range f.Entries {
 		rows.Add(valueBare.Show([]byte(e.Topic), t.limit(maxShownValue)), strconv.Itoa(int(e.Partition)), strconv.FormatInt(e.Offset, 10))
@@ -140,18 +138,7 @@ func (t *dumpText) QuorumState(f *checkpoint.QuorumState) {
 		list = append(list, [2]string{"applied offset", strconv.FormatInt(f.AppliedOffset, 10)})
 	}
 	if f.Known["currentVoters"] {
-		ids := ""
-		for i, v := range f.Voters {
-			if i == 100 && !t.opt.Full {
-				ids += fmt.Sprintf(", … (%d)", len(f.Voters))
-				break
-			}
-			if i > 0 {
-				ids += ", "
-			}
-			ids += strconv.Itoa(int(v))
-		}
-		list = append(list, [2]string{"voters", "[" + ids + "]"})
+		list = append(list, [2]string{"voters", idList(f.Voters, t.limit(100))})
 	}
 	t.pairs(list...)
 	t.refused("quorum-state", f.Malformed)

@@ -48,14 +48,6 @@ func (t *dumpText) indexRow(cells ...string) {
 
 func decimal(n int64) string { return strconv.FormatInt(n, 10) }
 
-// orNone is a number of which -1 says that there is none.
-func orNone(n int64) string {
-	if n == -1 {
-		return "-"
-	}
-	return decimal(n)
-}
-
 func (t *dumpText) Index(x *DumpIndex) {
 	switch x.Kind {
 	case "index":
@@ -147,5 +139,5 @@ func (t *dumpText) Producer(_ int, e *segment.ProducerEntry) {
 	if e.CurrentTxnFirstOffset != -1 {
 		open = "from offset " + decimal(e.CurrentTxnFirstOffset)
 	}
-	t.indexRow(decimal(e.ProducerID), strconv.Itoa(int(e.ProducerEpoch)), batch, sequences, dumpTime(e.Timestamp), orNone(int64(e.CoordinatorEpoch)), open)
+	t.indexRow(decimal(e.ProducerID), strconv.Itoa(int(e.ProducerEpoch)), batch, sequences, dumpTime(e.Timestamp), idOr(e.CoordinatorEpoch, "-"), open)
 }

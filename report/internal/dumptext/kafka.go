@@ -7,6 +7,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/javatext"
+	"kafsck/internal/words"
 )
 
 // Kafka writes the lines of kafka-dump-log (org.apache.kafka.tools.DumpLogSegments 4.3.1), byte
@@ -233,10 +234,7 @@ func (k *Kafka) LegacyRecord(t batch.TimestampType, r *batch.LegacyRecord) error
 }
 
 func (k *Kafka) contents(r *batch.Record) error {
-	prefix := " "
-	if k.opt.SkipMetadata {
-		prefix = "| "
-	}
+	prefix := words.If(k.opt.SkipMetadata, "| ", " ")
 	var err error
 	k.buf, err = k.opt.Parser.append(k.buf, prefix, r)
 	return err

@@ -300,10 +300,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			"with the same offsets; batchPosition tells them apart", words.Count(o.Records, "record is", "records are"), words.Offsets(o.From, o.To))
 	}
 	for i, s := range p.Missing {
-		label := ""
-		if i == 0 {
-			label = "missing"
-		}
+		label := words.If(i == 0, "missing", "")
 		if i == 4 && !e.Full && p.MissingN > 5 {
 			row("", "and %s more: --json lists them", words.Comma(p.MissingN-4))
 			break
@@ -315,10 +312,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 	}
 	for i := range p.Skipped {
 		s := &p.Skipped[i]
-		label := ""
-		if i == 0 {
-			label = "not exported"
-		}
+		label := words.If(i == 0, "not exported", "")
 		where := words.Offsets(s.From, s.To)
 		if s.From >= s.To {
 			where = fmt.Sprintf("before offset %d", s.From)

@@ -40,10 +40,7 @@ func keepStoppedProse(a verdict.Advice) string {
 	if a.Uncertain {
 		result = may + " and drop these records"
 	}
-	until := ""
-	if a.Guess {
-		until = " until the leader is known"
-	}
+	until := words.If(a.Guess, " until the leader is known", "")
 	return fmt.Sprintf("Keep %s stopped%s: if %s of %s, %s.", Brokers(a.KeepStopped), until, starts, Brokers(a.Leaders), result)
 }
 

@@ -21,10 +21,7 @@ func ClustersApart(list []*incident.Cluster) []string {
 	var parts []string
 	for _, cl := range list {
 		refs := cl.Refs()
-		is := "is"
-		if len(refs) > 1 {
-			is = "are"
-		}
+		is := words.If(len(refs) > 1, "are", "is")
 		of := "of cluster " + visible.Escape(cl.ID)
 		if cl.ID == "" {
 			of = "of no known cluster"
@@ -83,10 +80,7 @@ func MixedClusters(all []*logdir.Broker) string {
 	}
 	var parts []string
 	for _, id := range order {
-		noun, verb := "broker ", " is"
-		if len(of[id]) > 1 {
-			noun, verb = "brokers ", " are"
-		}
+		noun, verb := words.Plural(len(of[id]), "broker ", "brokers "), words.Plural(len(of[id]), " is", " are")
 		parts = append(parts, noun+words.List(of[id])+verb+" of cluster "+visible.Escape(id))
 	}
 	return strings.Join(parts, "; ") + ": each cluster is judged by itself"

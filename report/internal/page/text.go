@@ -104,3 +104,14 @@ func Write(w io.Writer, lines []string) error {
 	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
 	return err
 }
+
+// LabelRows prints items under one label. Past limit it only counts them, and says where all are.
+func LabelRows(label string, items []string, limit int, where string) (out []string) {
+	for i, item := range items {
+		if i == limit && len(items) > limit+1 {
+			return append(out, LabelRow(2, "", "… and "+words.Comma(len(items)-i)+" more, all in "+where)...)
+		}
+		out, label = append(out, LabelRow(2, label, item)...), ""
+	}
+	return out
+}

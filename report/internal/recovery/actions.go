@@ -88,10 +88,7 @@ func (t *RepairPlan) block(g *planned) []string {
 			dirs = append(dirs, t.where(x))
 		}
 		dirs = slices.Compact(dirs)
-		if n := len(dirs); n > maxDirs+1 && !t.Paths.Full {
-			dirs = append(dirs[:maxDirs], fmt.Sprintf("%d more", n-maxDirs))
-		}
-		say("in", words.List(dirs))
+		say("in", words.If(t.Paths.Full, words.List(dirs), words.Few(dirs, maxDirs)))
 	}
 	say("does", g.does)
 	say("why", a.Why)
@@ -161,12 +158,7 @@ func readsProse(a *repair.Action) string {
 	if r.Marker {
 		why = append(why, "the marker of a clean shutdown goes")
 	}
-	before := func(n int64) string {
-		if n == 0 {
-			return "nothing without this"
-		}
-		return words.Bytes(n) + " without this"
-	}
+	before := func(n int64) string { return words.If(n == 0, "nothing", words.Bytes(n)) + " without this" }
 	if r.Bytes <= r.BytesBefore && r.Others <= r.OthersBefore {
 		return strings.Join(why, ", and ") + "; the next start reads no more for it"
 	}

@@ -32,22 +32,13 @@ func (t *Applied) Print(w io.Writer) error {
 	if m := d.Plan.Manifest; m != nil {
 		out = append(out, page.LabelRow(2, "planned from", page.Citation(m))...)
 	}
-	n, hidden := 0, 0
+	var logs []string
 	for _, s := range d.Starts {
 		for _, p := range s.Partitions {
-			if n++; n > maxApplied {
-				hidden++
-				continue
-			}
-			out = append(out, page.LabelRow(2, words.If(n == 1, "start", ""),
-				fmt.Sprintf("%s: %s, nothing truncated, %s", visible.Escape(p.Dir), logRange(p.LogStartOffset, p.LogEndOffset), words.Count(len(p.Epochs), "epoch", "epochs")))...)
+			logs = append(logs, fmt.Sprintf("%s: %s, nothing truncated, %s", visible.Escape(p.Dir), logRange(p.LogStartOffset, p.LogEndOffset), words.Count(len(p.Epochs), "epoch", "epochs")))
 		}
 	}
-	if hidden > 0 {
-		out = append(out, page.LabelRow(2, "", fmt.Sprintf("… and %s more, all in repair.json", words.Count(hidden, "partition", "partitions")))...)
-	}
-	out = append(out, t.known()...)
-	out = append(out, t.dropped()...)
+	out = slices.Concat(out, page.LabelRows("start", logs, maxApplied, "repair.json"), t.known(), t.dropped())
 	for _, x := range d.NotDone {
 		out = append(out, page.LabelRow(2, "not done", x.ID+": "+visible.Escape(x.Why))...)
 	}
@@ -130,14 +121,7 @@ func (t *Applied) known() []string {
 			said = append(said, fmt.Sprintf("%s: %s (%s)", a.Partition, a.Transactions[j].Said(), a.ID))
 		}
 	}
-	var out []string
-	for i, s := range said {
-		if i == maxKnown && len(said) > maxKnown+1 {
-			return append(out, page.LabelRow(2, "", fmt.Sprintf("… and %d more, all in repair.json", len(said)-i))...)
-		}
-		out = append(out, page.LabelRow(2, words.If(i == 0, "know", ""), visible.Escape(s))...)
-	}
-	return out
+	return page.LabelRows("know", escapeAll(said), maxKnown, "repair.json")
 }
 
 // dropped says which bytes are not in the result, and where they lie.
@@ -158,14 +142,11 @@ func (t *Applied) dropped() []string {
 		}
 	}
 	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of inputs in %s that the result does not hold, kept in %s", words.Bytes(bytes), words.Count(len(d.Dropped), "piece", "pieces"), visible.Escape(where)))
-	for i, x := range d.Dropped {
-		if i == maxApplied {
-			out = append(out, page.LabelRow(2, "", fmt.Sprintf("… and %d more, all in %s", len(d.Dropped)-i, words.If(d.Out == "", "repair.json", "lost+found/manifest.json")))...)
-			break
-		}
-		out = append(out, page.LabelRow(2, "", fmt.Sprintf("%s  %s (%s)", visible.Escape(x.Kept), bytesOf(&x), x.Action))...)
+	var pieces []string
+	for _, x := range d.Dropped {
+		pieces = append(pieces, fmt.Sprintf("%s  %s (%s)", visible.Escape(x.Kept), bytesOf(&x), x.Action))
 	}
-	return out
+	return append(out, page.LabelRows("", pieces, maxApplied, words.If(d.Out == "", "repair.json", "lost+found/manifest.json"))...)
 }
 
 // bytesOf says which bytes of a file were dropped.
@@ -237,13 +218,12 @@ func (t *Applied) place() []string {
 
 // carried reports whether a root has a twin in the result.
 func carried(d *repair.Done, root int) bool {
-	for i := range d.Plan.Actions {
-		a := &d.Plan.Actions[i]
-		for _, id := range d.Carried {
-			if a.ID == id && a.Root == root {
-				return true
-			}
-		}
+	return slices.ContainsFunc(d.Plan.Actions, func(a repair.Action) bool { return a.Root == root && slices.Contains(d.Carried, a.ID) })
+}
+
+func escapeAll(items []string) (escaped []string) {
+	for _, s := range items {
+		escaped = append(escaped, visible.Escape(s))
 	}
-	return false
+	return escaped
 }

@@ -45,12 +45,7 @@ func (t *Carving) Print(w io.Writer) error {
 		out = append(append(out, ""), t.table()...)
 		out = append(out, t.details()...)
 	}
-	if rest := t.rest(); len(rest) > 0 {
-		out = append(append(out, ""), rest...)
-	}
-	out = append(append(out, ""), t.next()...)
-	out = append(out, t.searched()...)
-	return page.Write(w, out)
+	return page.Write(w, page.Paragraphs(out, t.rest(), append(t.next(), t.searched()...)))
 }
 
 func (t *Carving) verdict() []string {
@@ -186,41 +181,23 @@ func (t *Carving) detail(l *repair.CarvedLog) []string {
 	if l.Named != "" {
 		out = append(out, page.LabelRow(2, "named", visible.Escape(l.Named))...)
 	}
-	for k, h := range l.Holes {
-		label := ""
-		if k == 0 {
-			label = "holes"
-		}
-		if k == maxCarvedHoles {
-			out = append(out, page.LabelRow(2, "", fmt.Sprintf("… and %s more", words.Count(len(l.Holes)-k, "hole", "holes")))...)
-			break
-		}
+	var holes []string
+	for _, h := range l.Holes {
 		s := words.Offsets(h.From, h.To) + " not found"
 		if h.Damaged >= 0 {
 			s = fmt.Sprintf("%s: a damaged batch stands there, position %d, %s", words.Offsets(h.From, h.To), h.Damaged, words.Count(h.Length, "byte", "bytes"))
 		}
-		out = append(out, page.LabelRow(2, label, s)...)
+		holes = append(holes, s)
 	}
+	out = append(out, page.LabelRows("holes", holes, maxCarvedHoles, "--json")...)
 	if l.Cleaned > 0 {
 		out = append(out, page.LabelRow(2, "holes", fmt.Sprintf("%s between batches that lie one behind the other: of compaction, or the border of two logs", words.Count(l.Cleaned, "hole", "holes")))...)
 	}
 	if l.Again > 0 {
 		out = append(out, page.LabelRow(2, "again", "of its batches "+words.Count(l.Again, "more copy was", "more copies were")+" found")...)
 	}
-	out = append(out, reasons("assumed", l.Assumed)...)
-	return append(out, reasons("doubt", l.Doubts)...)
-}
-
-func reasons(label string, list []string) []string {
-	var out []string
-	for i, s := range list {
-		if i == maxCarvedReasons {
-			return append(out, page.LabelRow(2, "", fmt.Sprintf("… and %s more", words.Count(len(list)-i, "reason", "reasons")))...)
-		}
-		out = append(out, page.LabelRow(2, label, visible.Escape(s))...)
-		label = ""
-	}
-	return out
+	out = append(out, page.LabelRows("assumed", escapeAll(l.Assumed), maxCarvedReasons, "--json")...)
+	return append(out, page.LabelRows("doubt", escapeAll(l.Doubts), maxCarvedReasons, "--json")...)
 }
 
 // rest is what was found and is in no log, and what was not searched.
@@ -234,24 +211,17 @@ func (t *Carving) rest() []string {
 	if t.Done != nil {
 		kept = "byte for byte in " + path.Join(visible.Escape(t.Done.Out), "lost+found")
 	}
-	if t.Embedded > 0 {
-		out = append(out, page.Wrap("Embedded  ", fmt.Sprintf("%s in the bytes of damaged batches%s: images in a value, no data of a log here; %s.", words.Count(t.Embedded, "batch lies", "batches lie"), where, kept))...)
+	row := func(label string, n int64, one, many, prose string) {
+		if n > 0 {
+			out = append(out, page.Wrap(fmt.Sprintf("%-10s", label), words.Count(n, one, many)+prose+".")...)
+		}
 	}
-	if t.Lone > 0 {
-		out = append(out, page.Wrap("Lone      ", fmt.Sprintf("%s of the old formats with nothing before or behind: a CRC over few bytes proves little; %s.", words.Count(t.Lone, "message stands", "messages stand"), kept))...)
-	}
-	if t.Amid > 0 {
-		out = append(out, page.Wrap("Amid      ", fmt.Sprintf("%s amid bytes that belong to no batch, and no offset is missing before or behind: it may be the content of a value; %s.", words.Count(t.Amid, "batch lies", "batches lie"), kept))...)
-	}
-	if t.Loose > 0 {
-		out = append(out, page.Wrap("Loose     ", fmt.Sprintf("%s a header across the border of two blocks, and none before or behind bears its offset out: it may be that of another file; %s.", words.Count(t.Loose, "batch has", "batches have"), kept))...)
-	}
-	if t.Snapshots > 0 {
-		out = append(out, page.Wrap("Metadata  ", fmt.Sprintf("%s of the cluster metadata in %s: no log; %s.", words.Count(t.Snapshots, "snapshot", "snapshots"), words.Count(t.SnapshotBatches, "batch", "batches"), kept))...)
-	}
-	if t.Damaged > 0 {
-		out = append(out, page.Wrap("Damaged   ", fmt.Sprintf("%s between sound ones, with a CRC that does not verify: not taken.", words.Count(t.Damaged, "batch stands", "batches stand")))...)
-	}
+	row("Embedded", t.Embedded, "batch lies", "batches lie", " in the bytes of damaged batches"+where+": images in a value, no data of a log here; "+kept)
+	row("Lone", t.Lone, "message stands", "messages stand", " of the old formats with nothing before or behind: a CRC over few bytes proves little; "+kept)
+	row("Amid", t.Amid, "batch lies", "batches lie", " amid bytes that belong to no batch, and no offset is missing before or behind: it may be the content of a value; "+kept)
+	row("Loose", t.Loose, "batch has", "batches have", " a header across the border of two blocks, and none before or behind bears its offset out: it may be that of another file; "+kept)
+	row("Metadata", t.Snapshots, "snapshot", "snapshots", " of the cluster metadata in "+words.Count(t.SnapshotBatches, "batch", "batches")+": no log; "+kept)
+	row("Damaged", t.Damaged, "batch stands", "batches stand", " between sound ones, with a CRC that does not verify: not taken")
 	for i, e := range t.Unread {
 		if i == 3 {
 			out = append(out, fmt.Sprintf("          … and %s more, all in --json", words.Count(len(t.Unread)-i, "place", "places")))
@@ -259,12 +229,8 @@ func (t *Carving) rest() []string {
 		}
 		out = append(out, page.Wrap("Unread    ", fmt.Sprintf("%s at position %d: %s.", words.Count(e.Len, "byte", "bytes"), e.Pos, visible.Escape(e.Err.Error())))...)
 	}
-	if t.Stats.Untested > 0 {
-		out = append(out, page.Wrap("Untested  ", fmt.Sprintf("%s, from position %d on, that look like headers of batches above 4 MiB: their CRCs would have read the file more than four times.", words.Count(t.Stats.Untested, "place", "places"), t.Stats.FirstUntested))...)
-	}
-	if t.Unsorted > 0 {
-		out = append(out, page.Wrap("Unsorted  ", fmt.Sprintf("%s: there are too many pieces to sort. --json lists all batches; cut the image into parts and scan each.", words.Count(t.Unsorted, "batch", "batches")))...)
-	}
+	row("Untested", t.Stats.Untested, "place", "places", fmt.Sprintf(", from position %d on, that look like headers of batches above 4 MiB: their CRCs would have read the file more than four times", t.Stats.FirstUntested))
+	row("Unsorted", t.Unsorted, "batch", "batches", ": there are too many pieces to sort. --json lists all batches; cut the image into parts and scan each")
 	return out
 }
 

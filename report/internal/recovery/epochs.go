@@ -111,16 +111,14 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 	say := func(label, prose string) { out = append(out, page.LabelRow(2, label, prose)...) }
 	say("old file", oldFile(p))
 	say("written", visible.Escape(t.Out)+"/"+visible.Escape(f.Written))
-	rows := page.Table{Header: []string{"", "", ""}}
+	rows := page.Table{Header: []string{"", "", ""}, Wrap: true}
 	for _, c := range p.Changes() {
 		rows.Add(string(c.Op), fmt.Sprintf("%d %d", c.Epoch, c.StartOffset), visible.Escape(c.Why))
 	}
 	if len(rows.Rows) == 0 {
 		out = append(out, "                (no entries)")
 	}
-	for _, line := range rows.Lines(strings.Repeat(" ", 2+page.LabelWidth)) {
-		out = append(out, hang(line)...)
-	}
+	out = append(out, rows.Lines(strings.Repeat(" ", 2+page.LabelWidth))...)
 	others := slices.DeleteFunc(slices.Clone(p.Refused), func(r repair.RefusedEntry) bool { return r.Source == repair.File })
 	for i, r := range others {
 		if i == maxRefused {
@@ -136,25 +134,6 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 		say("note", visible.Escape(n))
 	}
 	return out
-}
-
-// hang wraps a line of the table under its last column.
-func hang(line string) []string {
-	trimmed := strings.TrimLeft(line, " ")
-	indent := len(line) - len(trimmed)
-	if len([]rune(line)) <= words.Width() {
-		return []string{line}
-	}
-	// The sign, the entry and two blanks keep their column; only the prose is wrapped.
-	op := line[:min(indent, 2+page.LabelWidth)]
-	rest := line[len(op):]
-	head := rest
-	if i := strings.Index(rest[3:], "  "); i >= 0 {
-		head = rest[:3+i]
-		rest = strings.TrimLeft(rest[3+i:], " ")
-		head += strings.Repeat(" ", max(2, len(line)-len(op)-len(head)-len(rest)))
-	}
-	return page.Wrap(op+head, rest)
 }
 
 func refusedProse(r *repair.RefusedEntry) string {
@@ -173,10 +152,7 @@ func oldFile(p *repair.EpochPlan) string {
 	case o.Absent:
 		return "missing: after a clean stop Kafka would start with no epochs at all"
 	case o.Malformed != nil:
-		effect := "Kafka takes the log directory offline"
-		if o.Malformed.Unchecked {
-			effect = "the broker does not start"
-		}
+		effect := words.If(o.Malformed.Unchecked, "the broker does not start", "Kafka takes the log directory offline")
 		return "malformed, " + visible.Escape(o.Malformed.String()) + "; " + effect
 	case !p.Changed:
 		return "right as it is: Kafka would hold the same epochs with it"
@@ -189,14 +165,10 @@ func entries(c epoch.Cache) string {
 		return "no epochs"
 	}
 	var parts []string
-	for i, e := range c {
-		if i == 8 {
-			parts = append(parts, fmt.Sprintf("and %d more", len(c)-i))
-			break
-		}
+	for _, e := range c {
 		parts = append(parts, fmt.Sprintf("%d %d", e.Epoch, e.StartOffset))
 	}
-	return strings.Join(parts, ", ")
+	return strings.Join(words.First(parts, 8), ", ")
 }
 
 // right is the line of a file that needs no change.

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/kafkacmd"
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/report/internal/page"
@@ -21,7 +22,7 @@ const maxPlaced = 2
 // a replica that lacks it and is in the ISR or the ELR is elected as soon as its broker is up, and who
 // follows it then cuts the salvaged log (PartitionChangeBuilder, KIP-966).
 func placing(p *repair.Plan, dir string) []string {
-	read := "ead the records out: "
+	read := "read the records out: "
 	for i := range p.Roots {
 		if r := &p.Roots[i]; r.New && len(placedIn(p, i)) > 0 {
 			read += visible.Command("kafsck", "export", path.Join(dir, r.Name), "--out", "records.jsonl")
@@ -29,7 +30,7 @@ func placing(p *repair.Plan, dir string) []string {
 		}
 	}
 	if slices.ContainsFunc(p.Roots, func(r repair.Root) bool { return r.File }) {
-		return []string{"R" + read} // of logs out of raw bytes nobody knows whether they are whole
+		return []string{words.Capital(read)} // of logs out of raw bytes nobody knows whether they are whole
 	}
 	var out []string
 	placed := 0
@@ -53,7 +54,7 @@ func placing(p *repair.Plan, dir string) []string {
 		placeSteps(&s, p, r, at, list)
 		out = append(out, s.Out...)
 	}
-	return append(out, "Or r"+read)
+	return append(out, "Or "+read)
 }
 
 // placedIn are the partitions in one of the plan's roots.
@@ -81,13 +82,7 @@ func placeSteps(s *page.Steps, p *repair.Plan, r *repair.Root, at string, list [
 	if err != nil {
 		version = broker.Latest
 	}
-	one := len(list) == 1
-	pick := func(single, many string) string {
-		if one {
-			return single
-		}
-		return many
-	}
+	pick := func(one, many string) string { return words.Plural(len(list), one, many) }
 	controllers := ""
 	if !version.Before(2, 8) {
 		controllers = " A majority of the controllers must be up: start as many of the stopped ones as that takes as controllers only (" + kafkacmd.ControllerOnly(version) + ")."

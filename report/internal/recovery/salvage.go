@@ -54,12 +54,7 @@ func (t *Salvage) Print(w io.Writer) error {
 	return page.Write(w, out)
 }
 
-func (t *Salvage) all() string {
-	if t.Done != nil {
-		return "gaps.json"
-	}
-	return "--json"
-}
+func (t *Salvage) all() string { return words.If(t.Done != nil, "gaps.json", "--json") }
 
 func troubles(p *repair.SalvagedPartition) int {
 	if p.Root < 0 {
@@ -84,10 +79,7 @@ func (t *Salvage) verdict() []string {
 			whole++
 		}
 	}
-	label := "SALVAGED  "
-	if t.Done == nil {
-		label = "CAN BE SALVAGED  "
-	}
+	label := words.If(t.Done == nil, "CAN BE SALVAGED  ", "SALVAGED  ")
 	if len(s.Partitions) == 0 {
 		return page.Wrap("NOTHING TO SALVAGE  ", "no copy of a partition among the inputs could be read")
 	}
@@ -226,17 +218,11 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	out := []string{head}
 	out = append(out, page.LabelRow(2, "line", visible.Escape(p.Why))...)
 	out = append(out, t.copies(p)...)
+	var gaps []string
 	for i := range p.Gaps {
-		if i == maxGaps {
-			out = append(out, page.LabelRow(2, "", fmt.Sprintf("… and %s more, all in %s", words.Count(len(p.Gaps)-i, "gap", "gaps"), t.all()))...)
-			break
-		}
-		label := ""
-		if i == 0 {
-			label = words.Count(len(p.Gaps), "gap", "gaps")
-		}
-		out = append(out, page.LabelRow(2, label, t.gap(p, &p.Gaps[i]))...)
+		gaps = append(gaps, t.gap(p, &p.Gaps[i]))
 	}
+	out = append(out, page.LabelRows(words.Count(len(gaps), "gap", "gaps"), gaps, maxGaps, t.all())...)
 	if p.Cleaned > 0 {
 		out = append(out, page.LabelRow(2, "cleaned", fmt.Sprintf("%s between batches are of compaction: no record is missed there", words.Count(p.Cleaned, "hole", "holes")))...)
 	}
@@ -254,24 +240,13 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 
 // copies says what the result has of each copy.
 func (t *Salvage) copies(p *repair.SalvagedPartition) []string {
-	var out []string
-	shown := 0
+	var rows []string
 	for i := range p.Copies {
-		c := &p.Copies[i]
-		if i != p.Line && c.Taken == 0 && c.KeptBytes == 0 && c.Error == "" && len(p.Copies) > 2 {
-			continue
+		if c := &p.Copies[i]; i == p.Line || c.Taken != 0 || c.KeptBytes != 0 || c.Error != "" || len(p.Copies) <= 2 {
+			rows = append(rows, t.copy(c))
 		}
-		if shown++; shown > maxCopies {
-			out = append(out, page.LabelRow(2, "", fmt.Sprintf("… and more copies, all in %s", t.all()))...)
-			break
-		}
-		label := ""
-		if shown == 1 {
-			label = "from"
-		}
-		out = append(out, page.LabelRow(2, label, t.copy(c))...)
 	}
-	return out
+	return page.LabelRows("from", rows, maxCopies, t.all())
 }
 
 func (t *Salvage) copy(c *repair.SalvagedOf) string {

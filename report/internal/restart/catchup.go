@@ -53,16 +53,7 @@ func (t *Catchups) Print(w io.Writer) error {
 			out = append(append(out, ""), t.broker(b)...)
 		}
 	}
-	if lines := t.untold(); len(lines) > 0 {
-		out = append(append(out, ""), lines...)
-	}
-	if lines := t.inForce(); len(lines) > 0 {
-		out = append(append(out, ""), lines...)
-	}
-	if lines := t.throttles(); len(lines) > 0 {
-		out = append(append(out, ""), lines...)
-	}
-	out = append(out, "", page.CheckedLine(t.Scope))
+	out = page.Paragraphs(out, t.untold(), t.inForce(), t.throttles(), []string{page.CheckedLine(t.Scope)})
 	if slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return lostCounts(b.Lost) != "" }) {
 		out = append(out, "Next: "+t.Paths.Again("loss"))
 	}
@@ -137,10 +128,7 @@ func (t *Catchups) cuts(b *incident.BrokerCatchup) []string {
 	if len(where) > 4 {
 		where = append(where[:3], fmt.Sprintf("and %d partitions more", len(where)-3))
 	}
-	lack := "lacks"
-	if len(leaders) > 1 {
-		lack = "lack"
-	}
+	lack := words.If(len(leaders) > 1, "lack", "lacks")
 	who := page.Brokers(leaders)
 	if guess {
 		who += ", for a guess at who leads,"
@@ -372,10 +360,7 @@ func (t *Catchups) space(d *incident.DirSpace) []string {
 	if d.Path == "" {
 		name = "a disk that is not known"
 	}
-	least := ""
-	if d.Grows {
-		least = "at least "
-	}
+	least := words.If(d.Grows, "at least ", "")
 	return page.Wrap("  ", fmt.Sprintf("%s: .log files of these partitions %s now, %s%s at the peak, %s%s when all is fetched and the old segments are gone.", name, words.Bytes(d.Now), least, words.Bytes(d.Peak), least, words.Bytes(d.After)))
 }
 
@@ -413,10 +398,7 @@ func (t *Catchups) untold() []string {
 		}
 	}
 	if alone > 0 {
-		whose := "of these partitions"
-		if alone == 1 && len(t.Plan.Untold) == 1 {
-			whose = "of it"
-		}
+		whose := words.If(alone == 1 && len(t.Plan.Untold) == 1, "of it", "of these partitions")
 		out = append(out, page.Wrap("", "No other replica "+whose+" is among the inputs, which could lead instead: give the log directories of the other brokers as well.")...)
 	}
 	if len(t.Plan.Untold) > alone {
