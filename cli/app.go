@@ -59,7 +59,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 func guard(a *console.App, run func() int) (code int) {
 	defer func() {
 		if r := recover(); r != nil {
-			a.Complain("a bug of ours: %v", r)
+			a.Complain("internal error: %v", r)
 			a.Complain("nothing was changed; please report this with the lines below")
 			fmt.Fprintf(a.Stderr, "%s", debug.Stack())
 			code = exit.Bug

@@ -46,16 +46,16 @@ func newCheckCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check PATH...",
 		Short: "Find damage in logs, indexes, checkpoints and log directories",
-		Long: `Damage and inconsistencies in logs, index files, producer snapshots, checkpoints
-and log directories, with what Kafka does on each. What a kill leaves and the next
-start repairs is a note.
+		Long: `Find damage and inconsistencies in logs, index files, producer snapshots,
+checkpoints and log directories, and show how Kafka reacts to each. Leftovers of
+a crash that the next start repairs are only notes.
 
   --level files    names, sizes and small files; no record is read
   --level batches  every header and CRC, all indexes, all checkpoints (default)
   --level records  every record of every batch as well` + pathHelp + exitHelp(
 			"0  nothing at or above --fail-on",
 			"1  findings",
-			"2  something could not be read, or not decoded for its size (3: both)"),
+			"2  something could not be read, or was too large to decode (3: both)"),
 		Example: `  kafsck check /var/lib/kafka/data
   kafsck check --level records --topic orders copies/
   kafsck explain batch-crc-mismatch`,

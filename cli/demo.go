@@ -34,13 +34,13 @@ func newDemoCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo [--extract DIR | --tui]",
 		Short: "Walk through a recorded incident",
-		Long: `Tell an incident that was recorded from a real Kafka 4.3.1 cluster: an unclean
+		Long: `Walk through an incident recorded on a real Kafka 4.3.1 cluster: an unclean
 leader election that cost 100 acknowledged records. The brokers' directories are
-part of this program, and every answer is computed from them as it is printed.
+embedded in this program, and every answer is computed from them as it runs.
 
-With --extract the directories are written to DIR, to try the commands on. With
---tui they are browsed on the terminal, and a tour of one screen says how.
-With --json the demo is the JSON Lines of "kafsck loss" on them.` + exitHelp(
+--extract writes the directories to DIR, so that you can try the commands.
+--tui opens them in the browser, with a one-screen tour.
+--json prints the JSON Lines of "kafsck loss" for them.` + exitHelp(
 			"0  done",
 			"4  DIR exists and is not empty"),
 		Example: `  kafsck demo
@@ -50,7 +50,7 @@ With --json the demo is the JSON Lines of "kafsck loss" on them.` + exitHelp(
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch extracted := cmd.Flags().Changed("extract"); {
 			case extracted && browse:
-				return exit.Usagef("--extract and --tui are two things; give one of them")
+				return exit.Usagef("--extract and --tui cannot be combined")
 			case extracted:
 				return runExtract(a, extract)
 			case browse:

@@ -15,7 +15,7 @@ var demoTour = []string{
 	"A recorded incident: topic unclean-demo, brokers 1 and 2, acks=all. Broker 1 went on alone and acknowledged offsets 100–199, died, and broker 2, whose log ended at 100, was forced to lead: an unclean election.",
 	"",
 	"  F        the findings; enter shows one and the bytes that it is about",
-	"  enter    the partition: both logs by leader epoch, where they part",
+	"  enter    the partition: both logs by leader epoch, where they diverge",
 	"  O        back here, from wherever you are; esc goes one step back, ] forward",
 	"  /        filter a list as you type; z shows only faults; s sorts",
 	"  :        commands; tab completes them",

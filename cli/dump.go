@@ -16,28 +16,26 @@ func newDumpCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dump FILE|PATH...",
 		Short: "Show what is in log segments, index files and checkpoint files",
-		Long: `Show what is in the files of a broker: each batch of a log segment on a line, with
---records each record below its batch; each entry of an index file or a producer
-snapshot on a line; and the text files as tables.
+		Long: `Show the contents of a broker's files: one line for each batch of a log segment
+(with --records, also for each record), one for each entry of an index or
+producer snapshot, and text files as tables.
 
-A FILE is shown whatever else lies beside it; - is standard input.
-A PATH is a partition directory or a
-log directory, of which every .log file and every text file is shown, and with
---indexes the index files and producer snapshots too.
+A FILE is shown on its own; - is standard input. A PATH is a partition or log
+directory: its .log files and text files are shown, and with --indexes also its
+index files and producer snapshots.
 
-Bytes in a segment that are no batch are shown as what they are: zeros, the torn
-end of a batch, junk, or a whole batch that is not part of the log. The unused rest
-of a preallocated index file is counted.
+Bytes outside the batches of a log are labelled: zeros, a torn batch, junk, or an
+intact batch that is not part of the log. The unused part of a preallocated index
+is counted.
 
-Of several ranges all must hold. What has no offset, position or time of its own
-is in no such range: a .index has no times, a .timeindex no positions. A batch has
-the times from that of its first record to the largest; with --records each record
-counts.
+A line must match every range given, so it must have that kind of value: a .index
+has no times, and a .timeindex no positions. A batch spans the times from its
+first record to its maximum timestamp; with --records each record is tested.
 
 ` + dump.WhereHelp() + dump.KnownFiles() + exitHelp(
-			"0  done; the zeros or the torn batch that a kill leaves at the end of a log are no findings",
+			"0  done; the zeros or the torn batch that a crash leaves at the end of a log are not findings",
 			"1  a CRC does not verify, bytes or records cannot be decoded, an index file does not end with an entry\n     or has a value below 0, or Kafka would refuse a file",
-			"2  something could not be read, is no file that dump knows, or is beyond a limit of kafsck (3: both)"),
+			"2  something could not be read, is of an unknown kind, or exceeds a limit of kafsck (3: both)"),
 		Example: `  kafsck dump broker-1/orders-0
   kafsck dump --records --offsets 100..199 broker-1/orders-0/00000000000000000000.log
   kafsck dump --records --json orders-0 | jq -r 'select(.type == "record") | .value'
@@ -54,12 +52,12 @@ counts.
 	flags := cmd.Flags()
 	addInputFlags(&opt.Input, flags)
 	flags.BoolVar(&opt.Records, "records", false, "show the records of each batch")
-	flags.BoolVar(&opt.Indexes, "indexes", false, "of a PATH, show also .index, .timeindex, .txnindex and .snapshot files")
+	flags.BoolVar(&opt.Indexes, "indexes", false, "for a PATH, also show .index, .timeindex, .txnindex and .snapshot files")
 	flags.Var(&opt.Offsets, "offsets", "only batches, records and entries with offsets `A..B`, both included; A.., ..B or N")
 	flags.Var(&opt.Positions, "positions", "only what touches the bytes `A..B` of the .log: batches, and entries of its .index")
 	flags.Var(&opt.Times, "times", "only batches, records and entries with timestamps `A..B`: dates, times, or a count since 1970")
 	flags.Var(&opt.Epochs, "epochs", "only batches and records of the leader epochs `A..B`, both included; A.., ..B or N")
-	flags.Var(&opt.Where, "where", "only lines of which this `EXPR` holds: 'codec == \"zstd\" && offset >= 1000'; see above")
+	flags.Var(&opt.Where, "where", "only lines that match `EXPR`: 'codec == \"zstd\" && offset >= 1000'; see above")
 	flags.Var(&opt.Values, "value-format", "how keys and values are shown: "+words.Join(report.ValueFormats, ", ")+"; JSON has base64")
 	flags.BoolVar(&opt.Full, "full", false, "do not cut long keys, values and lists")
 	flags.BoolVar(&opt.Strict, "strict", false, "exit 1 for records of a type or version that kafsck does not know, and name each")

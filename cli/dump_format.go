@@ -19,13 +19,12 @@ import (
 var dumpFormats = []string{"text", "json", "kafka"}
 
 const kafkaHelp = `
---format kafka prints what kafka-dump-log of Kafka 4.3.1 prints, byte for byte, for the
-same FILEs and the same options (below, under their names there), so that a script only
-needs another program. Where kafka-dump-log ends with an exception kafsck prints the
-same lines up to there, says so on stderr, and goes on; its reports of mismatches and
-gaps are followed on stderr by a line of kafsck's where they are false. Secrets in
-metadata records are shown, as kafka-dump-log does. Exit code: 2 if something could not
-be read, else 0.
+--format kafka matches kafka-dump-log of Kafka 4.3.1 byte for byte and takes the same
+options (listed below), so a script only has to change the program name. Where
+kafka-dump-log would stop with an exception, kafsck says so on stderr and continues.
+A mismatch or gap that it reports wrongly is followed by an explanation on stderr.
+Secrets in metadata records are shown, as in kafka-dump-log. The exit code is 2 if
+something could not be read, otherwise 0.
 `
 
 // addDumpFormat adds --format, and the options of kafka-dump-log, to dump.
@@ -45,7 +44,7 @@ func addDumpFormat(a *console.App, cmd *cobra.Command) {
 			return exit.Usagef("--format %s: want %s", format, strings.Join(dumpFormats, ", "))
 		case format == "kafka":
 			if name := firstChanged(flags, own); name != "" {
-				return exit.Usagef("--%s is not for --format kafka, which has the options of kafka-dump-log only", name)
+				return exit.Usagef("--%s cannot be used with --format kafka, which takes only the options of kafka-dump-log", name)
 			}
 			if a.JSON {
 				return exit.Usagef("--json and --format kafka are two formats: leave one out")
@@ -99,9 +98,9 @@ func addKafkaFlags(k *dumpcompat.Options, flags *pflag.FlagSet) {
 	flags.StringArrayVar(&k.Files, "files", nil, only+"the `FILES` to dump, separated by commas; the same as FILE...")
 	flags.BoolVar(&k.Deep, "deep-iteration", false, only+"a line for each record, too")
 	flags.BoolVar(&k.Print, "print-data-log", false, only+"keys and values of the records, too")
-	flags.BoolVar(&k.SkipMetadata, "skip-record-metadata", false, only+"of the records only keys and values")
-	flags.BoolVar(&k.VerifyOnly, "verify-index-only", false, only+"hold index files against the log, do not print their entries")
-	flags.BoolVar(&k.SanityOnly, "index-sanity-check", false, only+"of index files only the check that a broker does when it starts")
+	flags.BoolVar(&k.SkipMetadata, "skip-record-metadata", false, only+"print only the keys and values of records")
+	flags.BoolVar(&k.VerifyOnly, "verify-index-only", false, only+"check index files against the log without printing their entries")
+	flags.BoolVar(&k.SanityOnly, "index-sanity-check", false, only+"only check index files as a starting broker does")
 	flags.Int32Var(&k.MaxMessageSize, "max-message-size", 5<<20, only+"`BYTES` to look for a batch in at the position of an index entry")
 	flags.Int32Var(&k.MaxBytes, "max-bytes", math.MaxInt32, only+"read the first `BYTES` of a log")
 	flags.BoolVar(&k.Offsets, "offsets-decoder", false, only+"records of __consumer_offsets as JSON")

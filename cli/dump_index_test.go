@@ -177,9 +177,9 @@ func TestDumpIndexExitCodes(t *testing.T) {
 		{"0.index", sound + "0000000000000000", 0, "2 entries, and 1 unused entry of zero bytes: preallocated"},
 		{"0.index", sound + "000000", exit.Findings, "MALFORMED: 3 bytes at the end, no whole entry; Kafka ignores them"},
 		{"0.index", sound + "ff", exit.Findings, "MALFORMED: 1 byte at the end, no whole entry; Kafka ignores it"},
-		{"0.index", "00000000000000000000000000000000" + sound, 0, "1 entry of zero bytes at position 8, with others behind them"},
-		{"0.index", sound + "0000000000000000" + "0000000900000190", 0, "1 entry of zero bytes at position 16, with others behind them"},
-		{"0.timeindex", "0000018bcfe5680000000003" + "000000000000000000000000" + "0000018bcfe5690000000005", 0, "1 entry of zero bytes at position 12, with others behind them"},
+		{"0.index", "00000000000000000000000000000000" + sound, 0, "1 entry of zero bytes at position 8, followed by others"},
+		{"0.index", sound + "0000000000000000" + "0000000900000190", 0, "1 entry of zero bytes at position 16, followed by others"},
+		{"0.timeindex", "0000018bcfe5680000000003" + "000000000000000000000000" + "0000018bcfe5690000000005", 0, "1 entry of zero bytes at position 12, followed by others"},
 		{"0.index", sound + sound, 0, "out of order at position 16: not above the entry before it"},
 		{"0.index", "ffffffff00000050", exit.Findings, "DAMAGED at position 0: the relative offset is below 0"},
 		{"0.index", "00000003f0000050", exit.Findings, "DAMAGED at position 0: the position is below 0"},
@@ -191,7 +191,7 @@ func TestDumpIndexExitCodes(t *testing.T) {
 		{"0.txnindex", strings.Repeat("00", 40), exit.Findings, "MALFORMED: 6 bytes at the end"},
 		{"0.snapshot", "0001", exit.Findings, "MALFORMED: the file has 2 bytes, want at least 10 bytes"},
 		{"0.snapshot", "000148674bc700000000", 0, "version 1, 0 producers, as known at offset 0"},
-		{"0.snapshot", "000148674bc70000000000", exit.Findings, "it does without the last 1 byte: left of a longer file that this one was written over"},
+		{"0.snapshot", "000148674bc70000000000", exit.Findings, "it is valid without the last 1 byte, left over from a longer file that it overwrote"},
 		{"0.snapshot", "000248674bc700000000", exit.Findings, "MALFORMED: version at position 0: 2, want 1"},
 	} {
 		base, kind, _ := strings.Cut(c.name, ".")

@@ -45,7 +45,7 @@ func TestDumpKafkaFormat(t *testing.T) {
 func TestDumpKafkaUsage(t *testing.T) {
 	for _, c := range []struct{ args, says string }{
 		{"dump --print-data-log x.log", "needs --format kafka"},
-		{"dump --format kafka --records x.log", "--records is not for --format kafka"},
+		{"dump --format kafka --records x.log", "--records cannot be used with --format kafka"},
 		{"dump --format kafka --json x.log", "two formats"},
 		{"dump --format kafka", "needs a FILE"},
 		{"dump --format avro x.log", "want text, json, kafka"},
@@ -68,7 +68,7 @@ func TestDumpKafkaGoesOn(t *testing.T) {
 		"crc-0":        {0, 21, ""},
 		"torn-0":       {0, 20, ""},
 		"zerotail-0":   {0, 21, "zeros from position 7226 to the end"},
-		"length-neg-0": {2, 21, "20 batches and messages behind position 369 are printed"},
+		"length-neg-0": {2, 21, "20 batches and messages after position 369 are printed"},
 		"length-big-0": {0, 1, "among these bytes are 20 batches that kafka-dump-log does not find"},
 	} {
 		out, errs, code := typed(t, "dump", "--format", "kafka", dir+name+"/00000000000000000100.log")

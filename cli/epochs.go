@@ -29,15 +29,14 @@ func newEpochsCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "epochs PATH...",
 		Short: "Compare leader epochs across batches, checkpoints, replicas and metadata",
-		Long: `Show the leader epochs of each partition, replica by replica: which offsets
-carry which epoch by the batch headers, what leader-epoch-checkpoint says, what
-Kafka makes of that file when it loads it, and who was elected when by the
-cluster metadata. Every disagreement is named with its likely cause, and whether
-a healthy broker leaves such a one behind. Partitions that agree are summed up;
---all shows them too.` + pathHelp + exitHelp(
+		Long: `Show the leader epochs of each replica: which offsets carry which epoch in the
+batch headers, what leader-epoch-checkpoint contains, how Kafka loads that file,
+and the elections in the cluster metadata. Every disagreement is listed with its
+likely cause and whether it is normal for a healthy broker. Partitions that agree
+are summarised; --all shows them too.` + pathHelp + exitHelp(
 			"0  every leader-epoch-checkpoint fits its log, and the replicas agree or are merely behind",
-			"1  a leader-epoch-checkpoint does not fit its log, replicas parted (from some offset on they carry different",
-			"   epochs), or a batch carries an epoch that nothing bears out",
+			"1  a leader-epoch-checkpoint does not fit its log, replicas diverged (from some offset on they carry different",
+			"   epochs), or a batch carries an epoch that nothing confirms",
 			"2  something could not be read (3: both)"),
 		Example: `  kafsck epochs copies/
   kafsck epochs --all --partition orders-3 broker-1/ broker-2/`,

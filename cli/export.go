@@ -22,29 +22,29 @@ func newExportCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export PATH... [--out FILE|DIR]",
 		Short: "Export records, or only the lost ones, as JSON Lines or Parquet",
-		Long: `Get the records of partitions out with all that their log says of them: offset,
-leader epoch, timestamp and its type, key, value, headers, producer id, epoch and
-sequence, and what became of their transaction. Null and empty are told apart, the
-order and the bytes of header keys are kept, control records are there and marked.
+		Long: `Export records with everything that the log stores about them: offset, leader
+epoch, timestamp and its type, key, value, headers, producer id, epoch and
+sequence, and the outcome of their transaction. Null stays distinct from empty,
+header keys keep their order and bytes, and control records are marked as such.
 
-Of several replicas of a partition one is exported: that of the broker that --from
-names, else the leader's. A batch that is damaged is named with its file, position
-and offsets; everything else is exported. Records below the log start offset were
-deleted for clients: only --offsets takes what is left of them.
+One replica of each partition is exported: the leader's, unless --from names
+another. A damaged batch is reported with its file, position and offsets, and the
+rest is exported. Records below the log start offset count as deleted; use
+--offsets to export those that remain.
 
---lost exports the records that "kafsck loss" finds in copies, each with its grade,
-and says of each how it stands to the new log (the leader's, or that in --against):
-absent; superseded by a newer record of its key, at which offset; or there already,
-at which offset. docs/export.md tells how to put them back with a standard client.
+--lost exports the lost records that "kafsck loss" finds in a copy, each with its
+grade and its state in the new log (the leader's, or the one in --against): absent,
+superseded by a newer record with its key, or already present, with the offset.
+docs/export.md shows how to produce them again with a standard client.
 
---redact leaves keys, values and header values out, as dump --value-format redacted
-does: their sizes and SHA-256 stand in their place, all else is as it is. Such a file
-can be handed on and compared; nothing can be put back from it.
+--redact replaces keys, values and header values with their sizes and SHA-256, like
+dump --value-format redacted. Such a file can be shared and compared, but records
+cannot be restored from it.
 
-Without --out JSON Lines go to standard output and the report to standard error. A
-FILE that ends with .parquet is one; an existing empty folder, or a name that ends
-with /, gets a file for each partition. What is written appears when it is whole:
-after an error or an interrupt there is no file.
+Without --out, JSON Lines go to standard output and the report to standard error.
+A FILE ending in .parquet is written as Parquet. An empty folder, or a name ending
+in /, gets one file for each partition. Output appears only when it is complete:
+an error or an interrupt leaves no file.
 
 ` + dump.WhereHelp() + strings.TrimPrefix(pathHelp, "\n\n") + exitHelp(
 			"0  exported all that was asked for",
@@ -74,7 +74,7 @@ after an error or an interrupt there is no file.
 	f.Var(&o.Offsets, "offsets", "only records with offsets `A..B`, both included; A.., ..B or N")
 	f.Var(&o.Times, "times", "only records with timestamps `A..B`: dates, times, or a count since 1970")
 	f.Var(&o.Epochs, "epochs", "only records of the leader epochs `A..B`, both included; A.., ..B or N")
-	f.Var(&o.Where, "where", "only records of which this `EXPR` holds")
+	f.Var(&o.Where, "where", "only records that match `EXPR`")
 	f.BoolVar(&o.Committed, "committed", false, "only what a read_committed consumer gets: no aborted or open transactions, no control records, up to the last stable offset")
 	f.BoolVar(&o.Lost, "lost", false, "only records that the leader's log lacks and a copy has")
 	f.StringVar(&o.Against, "against", "", "with --lost: the new log is that in `LEADER_DIR`, and its broker the leader")

@@ -87,7 +87,7 @@ func addInputFlags(o *input.Options, f *pflag.FlagSet) {
 
 // addManifestFlag is for verbs whose answer is kept as evidence.
 func addManifestFlag(o *input.Options, f *pflag.FlagSet) {
-	f.StringVar(&o.Manifest, "manifest", "", "hold the PATHs against this `FILE` of kafsck manifest first, and cite it; exit code 4 if they differ")
+	f.StringVar(&o.Manifest, "manifest", "", "verify the PATHs against this `FILE` from kafsck manifest first, and cite it; exit code 4 if they differ")
 }
 
 // judgeOptions steer the judgement.
@@ -141,7 +141,7 @@ func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
 	}
 	if len(o.serverProperties) > 0 {
 		if opt.MinISR > 0 {
-			return opt, exit.Usagef("--min-isr and --server-properties say the same; give one of them")
+			return opt, exit.Usagef("--min-isr and --server-properties both set min.insync.replicas; give one of them")
 		}
 		if err := input.ReadServerProperties(appOf(cmd), o.serverProperties, &opt); err != nil {
 			return opt, err

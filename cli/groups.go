@@ -69,21 +69,19 @@ func newGroupsCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "groups PATH...",
 		Short: "Show consumer groups and whether their positions still fit the logs",
-		Long: `Show consumer groups as __consumer_offsets tells of them: committed positions,
-members, generation or epoch, protocol and state, for classic groups, those of
-KIP-848, share and streams groups. Each position is held against the log that it
-points into: the lag, whether it lies beyond the log end or below the log start,
-and whether the log was truncated and written anew below it. Commits in
-transactions count only behind their COMMIT marker.
+		Long: `Show the groups recorded in __consumer_offsets: committed positions, members,
+generation or epoch, protocol and state, for classic, KIP-848, share and streams
+groups. Each position is compared with its log: the lag, whether it is beyond the
+log end or below the log start, and whether the records below it were truncated
+and replaced. A transactional commit counts only after its COMMIT marker.
 
-With --as-of the positions are those of a moment: a time, or an offset in
-__consumer_offsets (commits at or above it do not count yet). Logs are always as
-they are now. --topic and --partition choose positions, not inputs.
+--as-of shows the positions at a time, or before an offset in __consumer_offsets.
+The logs are always taken as they are now. --topic and --partition select
+positions, not inputs.
 
-Only the records that are left after compaction can be seen, and only those of
-the partitions of __consumer_offsets among the inputs: a group lives in one of
-them, by the hash of its name. Whether a member still lives, only a running
-coordinator knows.` + pathHelp + exitHelp(
+Only records that survived compaction are visible, and only in the partitions of
+__consumer_offsets among the inputs; the hash of its name assigns a group to one
+of them. Only a running coordinator knows whether a member is still alive.` + pathHelp + exitHelp(
 			"0  done",
 			"1  a position lies beyond the log end, or above records that were replaced",
 			"2  something could not be read, no partition of __consumer_offsets is among the inputs, or not the one in which the",

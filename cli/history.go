@@ -32,25 +32,24 @@ func newHistoryCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history PATH...",
 		Short: "Show leaders, ISR changes and unclean elections over time",
-		Long: `Who led each partition when, with which in-sync replicas (ISR), eligible leader
-replicas (ELR) and leader epochs, by the cluster metadata (__cluster_metadata-0)
-of any broker or controller. All copies among the inputs are joined: an older one
-may hold what newer ones have replaced by a snapshot, and a copy that parts from
-the others is named. Unclean elections are told with their proof and with what
-they lost, if the partition's directories are among the inputs. How far back the
-metadata reach is said, and so what is not known.
+		Long: `Show each partition's leaders, in-sync replicas (ISR), eligible leader replicas
+(ELR) and leader epochs over time, from the cluster metadata (__cluster_metadata-0)
+of any broker or controller. All copies are merged, because an older one may hold
+records that newer ones have replaced with a snapshot; a copy that diverges is
+reported. Unclean elections are shown with their evidence, and with what they lost
+if the partition's directories are among the inputs. The output states how far
+back the metadata reach.
 
---server-log lets the brokers' own text logs tell how much was lost where no copy
-holds it any more.
+With --server-log, the brokers' text logs show how much was lost even if no copy
+holds the records any more.
 
---all joins everything that carries a time into one timeline: metadata, the first
-and last batch of each epoch in each replica, files, --server-log lines, traces of
-records that are gone. Every row says whose clock it is; --skew corrects a
-broker's clock.` + pathHelp + exitHelp(
-			"0  told; no unclean election is known to have lost records",
+--all merges everything with a timestamp into one timeline: metadata, the first
+and last batch of each epoch in each replica, files, --server-log lines and traces
+of lost records. Every row names its clock; --skew corrects a broker's clock.` + pathHelp + exitHelp(
+			"0  no unclean election is known to have lost records",
 			"1  an unclean election lost records, or may have; with --all or --server-log, anything else did; or the metadata",
 			"   are damaged, have a gap, or their copies fork",
-			"2  something could not be read, or what an unclean election lost cannot be told because the disk of the leader, or",
+			"2  something could not be read, or what an unclean election lost cannot be determined because the disk of the leader, or",
 			"   of the one before, is not among the inputs (3: both)"),
 		Example: `  kafsck history copies/
   kafsck history --partition orders-3 --limit 0 copies/
@@ -63,13 +62,13 @@ broker's clock.` + pathHelp + exitHelp(
 	}
 	f := cmd.Flags()
 	addInputFlags(&o.input, f)
-	f.BoolVar(&o.all, "all", false, "one timeline of all that carries a time")
-	f.BoolVar(&o.csv, "csv", false, "the timeline as CSV (as --all does); its column to is the offset behind the last, as in --json")
+	f.BoolVar(&o.all, "all", false, "one timeline of everything with a timestamp")
+	f.BoolVar(&o.csv, "csv", false, "the timeline as CSV (as --all does); the column \"to\" is exclusive, as in --json")
 	f.BoolVar(&o.churn, "churn", false, "totals of every partition and broker, not only of the busiest")
 	f.IntVar(&o.limit, "limit", 24, "rows of each table, the oldest and the newest; 0 shows all")
 	f.Var(&o.from, "from", "only what happened at this time or later, such as 2026-11-30T03:20:00Z or '2026-11-30 03:20' (UTC)")
 	f.Var(&o.to, "to", "only what happened before this time")
-	f.Var(&o.skew, "skew", "how far a broker's clock was ahead (negative: behind), such as 2=-1.5s: it is taken off its times in --all (repeatable)")
+	f.Var(&o.skew, "skew", "how far a broker's clock was ahead (negative: behind), such as 2=-1.5s: subtracted from its times in --all (repeatable)")
 	o.judge.addFlags(f)
 	o.judge.addGradeFlags(f)
 	addFullFlag(cmd)
@@ -80,7 +79,7 @@ func runHistory(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	o.all = o.all || o.csv
 	switch {
 	case o.csv && a.JSON:
-		return exit.Usagef("--csv and --json are two forms of one answer; give one of them")
+		return exit.Usagef("--csv and --json cannot be combined")
 	case o.limit < 0:
 		return exit.Usagef("--limit %d: want a number of rows, 0 for all", o.limit)
 	case len(o.skew) > 0 && !o.all:
@@ -157,7 +156,7 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		rows = &report.Timeline{Events: line.Events(), Options: skew, Limit: o.limit}
 		for _, id := range skew.Skewed() {
 			if !slices.ContainsFunc(rows.Events, func(e incident.TimelineEvent) bool { return e.ClockOf == id }) {
-				line.Notes = append(line.Notes, fmt.Sprintf("--skew of %d changes nothing: no time here is by the clock of a broker or controller %d", id, id))
+				line.Notes = append(line.Notes, fmt.Sprintf("--skew of %d changes nothing: no time here comes from the clock of broker or controller %d", id, id))
 			}
 		}
 		rows.Notes = line.Notes

@@ -23,14 +23,13 @@ func newLossCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "loss PATH...",
 		Short: "Show which records are lost, whether they were committed, and who holds them",
-		Long: `Records gone from the leader's log: which offsets, whether they had been
-committed (so that an acks=all producer was told ok), with the proof, which
-copies still hold them, and which consumer groups had read them and what these
-meet when they come back. Where a partition has no leader: what would be lost
-under each replica.` + pathHelp + exitHelp(
+		Long: `Show the records missing from the leader's log: their offsets, the evidence on
+whether they were committed (acknowledged to an acks=all producer), which copies
+still hold them, which consumer groups had read them, and what happens when those
+resume. For a partition without a leader, show what each replica would lose.` + pathHelp + exitHelp(
 			"0  nothing lost",
-			"1  records are lost, or may be; or nobody leads, and they will be whoever is elected",
-			"2  something could not be read, or the disk of a leader, or of who may lead, is not among the inputs (3: both)"),
+			"1  records are lost, or may be; or there is no leader and every election loses some",
+			"2  something could not be read, or the disk of a leader, or of an eligible replica, is not among the inputs (3: both)"),
 		Example: `  kafsck loss copies/
   kafsck loss --server-log logs/broker-1.log --server-log logs/broker-2.log.gz copies/
   kafsck loss --topic 'orders*' --acks acks.jsonl copies/broker-1 copies/broker-2`,

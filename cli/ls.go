@@ -22,8 +22,8 @@ func newLsCommand(a *console.App) *cobra.Command {
 		Use:   "ls PATH...",
 		Short: "List brokers, log directories and partitions: offsets, epochs, sizes, state",
 		Long: `List brokers, log directories and partitions: offsets, epochs, sizes, times and
-state, files that were set aside, and files that no broker gives a meaning to.
-The logs are read, since only their last batch tells where they end.` + pathHelp + exitHelp(
+state, files that were set aside, and files that Kafka does not recognise.
+The logs are read, because only the last batch shows where a log ends.` + pathHelp + exitHelp(
 			"0  done",
 			"2  something could not be read"),
 		Example: `  kafsck ls copies/`,

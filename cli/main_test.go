@@ -230,7 +230,7 @@ func TestBugOfOurs(t *testing.T) {
 	if code := guard(a, func() int { panic("broken invariant \x1b") }); code != exit.Bug {
 		t.Errorf("exit code %d", code)
 	}
-	if got := errs.String(); !strings.HasPrefix(got, "kafsck: a bug of ours: broken invariant \\x1b\n") || !strings.Contains(got, "main_test.go") {
+	if got := errs.String(); !strings.HasPrefix(got, "kafsck: internal error: broken invariant \\x1b\n") || !strings.Contains(got, "main_test.go") {
 		t.Errorf("got\n%s", got)
 	}
 }

@@ -10,9 +10,9 @@ func newPredictCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "predict",
 		Short: "Predict what Kafka does at a start, after an election, or while catching up",
-		Long: `What Kafka would do with these files, before it does it: what a broker deletes
-and cuts at its next start, what is lost under each leader, and how long a
-follower takes to catch up. Nothing is ever performed.`,
+		Long: `Predict what Kafka would do with these files: what a broker deletes and truncates
+at its next start, what is lost under each leader, and how long a follower takes
+to catch up. Nothing is changed.`,
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}

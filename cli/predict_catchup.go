@@ -41,25 +41,25 @@ func newPredictCatchupCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "catchup PATH...",
 		Short: "Estimate the time and disk space that a returning broker needs",
-		Long: `What followers do when they meet their leaders: which go on where their log
-ends, which are rebuilt because it ends below the leader's log start, how many
-bytes each throws away and fetches, how long that takes under a throttle while
-new data arrive, and how full the disks get meanwhile: old segments stay until
-the file delete delay is over. Copies in -future directories are moves between
-the disks of a broker; they have a throttle of their own.
+		Long: `Predict what returning followers do: which resume at their log end, which are
+rebuilt because that is below the leader's log start, how many bytes each discards
+and fetches, how long this takes under a throttle while new data arrive, and the
+peak disk use (old segments stay until the file delete delay is over). A -future
+directory is a move between a broker's disks, which has its own throttle.
 
-The leader is the one by the metadata; where these name none, the first eligible
-replica, and without metadata the newest epoch: then it is called a guess.
-A RATE is bytes a second: 50MiB, 1.5GB/s, 1048576. A throttle is one budget of a
-broker for all its partitions, on the follower's side (--throttle) and on the
-leader's (--leader-throttle); the slower decides. New data count in it, also
-those of partitions that have caught up. The network and the disks may be
-slower. A throttle that the metadata hold already counts where none is given.
+The leader comes from the metadata. Failing that it is guessed, and marked so: the
+first eligible replica, or without metadata the one with the newest epoch.
 
-What a follower throws away and its leader lacks is lost, and is told first, with
-whether it had been committed. Nothing is ever performed.` + pathHelp + exitHelp(
-			"0  every follower is in sync, or goes on where its log ends",
-			"1  a follower throws something away, is rebuilt, gets stuck, or may never catch up",
+A RATE is in bytes per second: 50MiB, 1.5GB/s, 1048576. All partitions of a broker
+share its throttle as a follower (--throttle) and as a leader (--leader-throttle),
+and the slower side decides. New data count against it, even in partitions that have
+caught up. The network or the disks may be slower still. Without these flags, the
+throttles in the metadata apply.
+
+Records that a follower discards and its leader lacks are lost. They are reported
+first, with whether they were committed. Nothing is changed.` + pathHelp + exitHelp(
+			"0  every follower is in sync, or resumes at its log end",
+			"1  a follower discards data, is rebuilt, gets stuck, or may never catch up",
 			"2  something could not be read, or a leader's log is not among the inputs (3: both)"),
 		Example: `  kafsck predict catchup --throttle 50MiB/s copies/
   kafsck predict catchup --follower 3 --throttle 50MiB --write-rate 8MB copies/

@@ -49,21 +49,20 @@ func newPredictLeaderCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "leader PATH...",
 		Short: "Compare what electing each replica would lose",
-		Long: `For each live replica of a partition as leader: where every other replica cuts
-its log when it follows, which records are lost and whether they had been
-committed, which transactions and consumer groups break, and how much is fetched
-again. One replica is recommended, with the steps that make the controller elect
-it. Nothing is ever performed.
+		Long: `Try each live replica of a partition as its leader, and show where the others would
+truncate, which records would be lost and whether they were committed, which
+transactions and consumer groups would break, and how much would be fetched again.
+One replica is recommended, with the steps to elect it. Nothing is changed.
 
-Truncation is decided by leader epochs, so each prediction is made twice: with
-the leader-epoch-checkpoint files as they are, and as "kafsck repair epochs"
-would write them. Where the two differ the files decide about records.
+Leader epochs decide truncation, so each prediction is made twice: with the
+leader-epoch-checkpoint files as they are, and as "kafsck repair epochs" would
+write them. If the results differ, these files decide which records survive.
 
-The replicas must be copies of the disks as they are now. A partition is left out
-of the text when whoever leads may go on to lead, and no follower drops anything.` + pathHelp + exitHelp(
+The inputs must be current copies of the disks. The text omits partitions whose
+leader can stay and whose followers drop nothing.` + pathHelp + exitHelp(
 			"0  the recommended leader loses nothing, and the epoch files are right",
-			"1  some partition has no safe leader, a follower keeps other records than its leader, or the epoch files",
-			"   decide about records",
+			"1  some partition has no safe leader, a follower keeps records that differ from its leader's, or the epoch files",
+			"   decide which records survive",
 			"2  something could not be read, or a replica that leads or may be elected cleanly is not among the inputs",
 			"   (3: both)",
 			"4  refused: the --out directory exists or lies below a PATH"),

@@ -278,7 +278,7 @@ func browserThatCannotOpen(t *testing.T, program string) {
 		t.Errorf("exit code %d", code)
 	}
 	r.restored()
-	if got := r.output(); !strings.Contains(got[strings.LastIndex(got, altScreenOff):], "kafsck: nothing of Kafka's in") {
+	if got := r.output(); !strings.Contains(got[strings.LastIndex(got, altScreenOff):], "kafsck: no Kafka data in") {
 		t.Errorf("%q", got)
 	}
 }
@@ -307,7 +307,7 @@ func TestBrowserAfterACrash(t *testing.T) {
 			t.Errorf("the mode of the terminal is %+v, was %+v", after, before)
 		}
 	})
-	if code != exit.Bug || !strings.Contains(errs.String(), "a bug of ours: broken invariant") || !strings.Contains(errs.String(), "pty_linux_test.go") {
+	if code != exit.Bug || !strings.Contains(errs.String(), "internal error: broken invariant") || !strings.Contains(errs.String(), "pty_linux_test.go") {
 		t.Errorf("exit code %d, %s", code, errs.String())
 	}
 	if s := string(got); strings.LastIndex(s, altScreenOff) < strings.LastIndex(s, altScreenOn) || strings.LastIndex(s, cursorOn) < strings.LastIndex(s, "\x1b[?25l") {

@@ -30,7 +30,7 @@ func newRepairCommand(a *console.App) *cobra.Command {
 read-only and never changed; putting a file in place is left to you.`,
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return exit.Usagef("repair needs to know what").Hint("kafsck repair plan PATH... --out plan.json").Hint("kafsck repair epochs PATH --out DIR")
+			return exit.Usagef("repair needs a subcommand").Hint("kafsck repair plan PATH... --out plan.json").Hint("kafsck repair epochs PATH --out DIR")
 		},
 	}
 	cmd.AddCommand(newRepairEpochsCommand(a))
@@ -55,25 +55,24 @@ func newRepairEpochsCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "epochs PATH --out DIR [--with PATH...]",
 		Short: "Regenerate leader-epoch-checkpoint from the batches",
-		Long: `Regenerate leader-epoch-checkpoint from the batch headers of all segments, merged
-with what headers cannot know: entries of the old file, and of other replicas,
-for offsets whose batches were cleaned, expired or moved to remote storage. An
-entry of another replica is taken only below the last batch that both logs hold,
-and never where this log's batches carry another epoch; whatever is refused is
-named. A replica's file is never copied whole.
+		Long: `Regenerate leader-epoch-checkpoint from the batch headers of all segments. For
+offsets whose batches were compacted, expired or moved to remote storage, entries
+are merged in from the old file and from other replicas. Another replica's entry is
+used only below the last batch that both logs hold, and never where this log's
+batches carry a different epoch. Rejected entries are listed, and no replica's file
+is copied whole.
 
 PATH is a partition directory, a log directory, or a folder of brokers. Replicas
-below PATH serve each other as witnesses; --with adds more.
+below PATH are used as evidence for each other; --with adds more.
 
-Only checkpoints are written: DIR/t-0/leader-epoch-checkpoint, for a folder of
-brokers DIR/broker-1/t-0/leader-epoch-checkpoint. DIR must not exist. One is
-written for every partition directory, also where the old file is right; with
---changed only where Kafka would hold other epochs with the old file than with
-the new one.
+Only checkpoints are written: DIR/t-0/leader-epoch-checkpoint, or for a folder of
+brokers DIR/broker-1/t-0/leader-epoch-checkpoint. DIR must not exist. Every
+partition directory gets one, even if its old file is correct; with --changed, only
+those where Kafka would load different epochs from the two files.
 
 Inputs are opened read-only and never changed.` + exitHelp(
-			"0  done: the files were written, or with --changed all are right as they are",
-			"2  something could not be read: then nothing is written, unless no checkpoint rests on it; or a name cannot be written",
+			"0  done: the files were written, or with --changed all are already correct",
+			"2  something could not be read: then nothing is written, unless no checkpoint depends on it; or a name cannot be written",
 			"4  refused: DIR exists or lies inside an input, a broker runs on PATH, an input changed since or while it was read"),
 		Example: `  kafsck repair epochs copies/broker-1/orders-0 --out repaired --with copies/broker-2
   kafsck repair epochs copies/ --out repaired --partition 'orders-*'
@@ -83,10 +82,10 @@ Inputs are opened read-only and never changed.` + exitHelp(
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
-	f.StringArrayVar(&o.with, "with", nil, "other replicas as witnesses: directories as in `PATH` (repeatable)")
+	f.StringArrayVar(&o.with, "with", nil, "other replicas to use as evidence: directories as in `PATH` (repeatable)")
 	f.StringVar(&o.source, "source", "merge", "take entries from the `headers` alone, or merge the old file and other replicas")
 	f.BoolVar(&o.keepTail, "keep-empty-tail", false, "keep the entry of a leader that has written nothing (it starts at the log end)")
-	f.BoolVar(&o.changed, "changed", false, "write only the files that Kafka would hold other epochs with")
+	f.BoolVar(&o.changed, "changed", false, "write only the files from which Kafka would load different epochs")
 	addInputFlags(&o.input, f)
 	return cmd
 }

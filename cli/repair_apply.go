@@ -27,30 +27,29 @@ func newRepairApplyCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply PLAN --out DIR",
 		Short: "Carry out a plan into a new directory, and verify the result before it appears",
-		Long: `Carry out a plan of repair plan. Every input is read once and held against the
-SHA-256 in the plan. The result is a complete log directory for each root of the plan
-that has an action: unchanged files are cloned where the file system can share their
-blocks, else copied. What an action takes out of a file lies in DIR/lost+found, byte
-for byte, with a manifest; DIR/repair.json says what was done, DIR/SHA256SUMS what
-there is.
+		Long: `Apply a plan made by repair plan. Every input is read once and checked against its
+SHA-256 in the plan. Each log directory with an action is written out completely:
+unchanged files are cloned if the file system can share blocks, otherwise copied.
+Bytes that an action removes are kept in DIR/lost+found, with a manifest.
+DIR/repair.json records what was done, and DIR/SHA256SUMS lists the result.
 
-Before DIR appears, the result is checked and its start predicted. Anything but what
-the plan promises, with nothing truncated, is a failed repair: then DIR does not
-appear, and the result lies in DIR.failed for a look.
+Before DIR appears, the result is checked and its start predicted. If it differs
+from what the plan promises, or a start would truncate it, the repair fails and the
+result is left in DIR.failed for inspection.
 
-An action that takes records away, or is a choice and no proof, is done only when it
-is confirmed: with --only or --confirm, or in the plan.
+An action that drops records, or whose correctness cannot be proved, must be
+confirmed: with --only or --confirm, or in the plan.
 
-DIR must not exist, and must lie in no input. Inputs are opened read-only and never
-changed, but with --in-place: that moves the originals into a folder beside each root,
-which must be on the same file system, with a journal; repair undo goes back. Killed at
-any moment, the same command goes on, and repair undo goes back; killed before the
-first file was moved, nothing was changed. A signal (SIGINT, SIGTERM, SIGHUP) says
-what is left.` + exitHelp(
+DIR must not exist or lie inside an input. Inputs are never changed, except with
+--in-place: that moves the originals, with a journal, into a folder beside each log
+directory, which must be on the same file system. repair undo reverts it. If a run
+is killed, repeat the command to finish it or use repair undo; nothing has changed
+until the first file is moved. After SIGINT, SIGTERM or SIGHUP, kafsck says what
+state it left.` + exitHelp(
 			"0  done: the result is as the plan promises",
 			"1  the result is not as the plan promises, or a part of the plan is not done",
-			"2  something could not be read or written: --resume goes on",
-			"4  refused: an input changed, DIR exists or lies in an input, a broker runs, the plan is nonsense; nothing was written"),
+			"2  something could not be read or written: continue with --resume",
+			"4  refused: an input changed, DIR exists or lies in an input, a broker runs, the plan is invalid; nothing was written"),
 		Example: `  kafsck repair apply plan.json --out repaired
   kafsck repair apply plan.json --out repaired --confirm a3
   kafsck repair apply plan.json --in-place`,
@@ -61,10 +60,10 @@ what is left.` + exitHelp(
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
-	f.BoolVar(&o.link, "link", false, "hard links of closed .log files where blocks cannot be shared: a change of one is a change of both")
-	f.BoolVar(&o.resume, "resume", false, "go on with what a stopped run left beside DIR")
+	f.BoolVar(&o.link, "link", false, "hard-link closed .log files where blocks cannot be shared: changing one then changes both")
+	f.BoolVar(&o.resume, "resume", false, "continue an interrupted run from what it left beside DIR")
 	f.BoolVar(&o.inPlace, "in-place", false, "change the directories themselves, with a backup and a journal beside each")
-	f.StringSliceVar(&o.only, "only", nil, "these actions alone, by `ID` or kind; that confirms them")
+	f.StringSliceVar(&o.only, "only", nil, "only these actions, by `ID` or kind; that confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `ID` or kind")
 	f.StringSliceVar(&o.confirm, "confirm", nil, "confirm these actions, by `ID` or kind")
 	return cmd
@@ -73,7 +72,7 @@ what is left.` + exitHelp(
 func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, name string, o *repairApplyOptions) error {
 	switch {
 	case o.inPlace && (o.out != "" || o.link || o.resume):
-		return exit.Usagef("--in-place takes neither --out nor --link nor --resume (a stopped run goes on by itself)")
+		return exit.Usagef("--in-place takes neither --out nor --link nor --resume (an interrupted run resumes automatically)")
 	case !o.inPlace && o.out == "":
 		return exit.Usagef("repair apply needs --out DIR, a directory that does not exist").Hint("%s", cmd.UseLine())
 	}

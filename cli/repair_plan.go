@@ -42,31 +42,29 @@ func newRepairPlanCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "plan PATH... [--out PLAN.json]",
 		Short: "Plan a repair and show what it would drop, without changing anything",
-		Long: `Plan the repair of log directories: from the findings of kafsck check, one action
-each, with what it writes, what proves it, which offsets go (or none), which other
-copy holds them, and how to go back. Nothing is written but the plan itself.
+		Long: `Plan an action for each finding of kafsck check, and show what it writes, the
+evidence for it, which offsets it drops, which other copy holds them, and how to
+undo it. Only the plan itself is written.
 
-Replicas among the PATHs serve each other: a damaged batch is taken from another
-one that has the same batches on both sides of it. Give them all.
+Give all replicas: a damaged batch is replaced from one that has the same batches
+on both sides of it.
 
-An action that takes records out of a log, or that is a choice and no proof, needs
-confirming: it is done only when named, with --only here, with --confirm at
-repair apply, or by "confirmed": true in the plan. What a broker mends by itself at
-its next start is planned with --all alone; torn and zero tails always are.
+An action that drops records, or whose correctness cannot be proved, must be
+confirmed: with --only here, with --confirm at repair apply, or with
+"confirmed": true in the plan. What a broker fixes by itself at its next start is
+planned only with --all, except for torn and zero-filled tails.
 
---level records also reads every record: a batch with a right CRC and records that
-nobody can read is taken from another replica that has it readable, or cut out, if
-you confirm it.
+--level records also reads every record. A batch with a valid CRC but unreadable
+records is replaced from another replica, or removed if you confirm that.
 
---truncate and --truncate-epoch plan a cut that no finding calls for: between two
-batches, of one broker's copy, with what goes and who else holds it. It needs
-confirming too. --rescan lowers the recovery point and takes the clean marker away.
+--truncate and --truncate-epoch cut one broker's log between two batches, without a
+finding. They show what is dropped and who else holds it, and must be confirmed too.
+--rescan lowers the recovery point and removes the clean shutdown marker.
 
---out writes the plan as a document to review and edit. It rests on the SHA-256 of
-every file of the directories that it mends: repair apply refuses when one of them
-has changed.` + pathHelp + exitHelp(
+--out saves the plan for review and editing. It records the SHA-256 of every file in
+the directories to be repaired, and repair apply refuses if one has changed.` + pathHelp + exitHelp(
 			"0  nothing to do, and nothing is wrong",
-			"1  a plan with work in it, or findings that no repair of files mends",
+			"1  a plan with work in it, or findings that changing files cannot repair",
 			"2  something could not be read (3: both)",
 			"4  refused: a broker runs on a directory, a file changed while it was read, PLAN.json exists or lies below a PATH"),
 		Example: `  kafsck repair plan copies/ --out plan.json
@@ -81,7 +79,7 @@ has changed.` + pathHelp + exitHelp(
 	addManifestFlag(&o.input, f)
 	o.judge.addFlags(f)
 	f.Var(&o.kafka, "kafka", fmt.Sprintf("the `RELEASE` of Kafka that is to start on the result, such as 3.9 (default: what the directories and the metadata say, else %s)", broker.Latest))
-	f.StringSliceVar(&o.only, "only", nil, "these actions alone, by `KIND` or id; that confirms them")
+	f.StringSliceVar(&o.only, "only", nil, "only these actions, by `KIND` or id; that confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `KIND` or id")
 	f.StringArrayVar(&o.truncate, "truncate", nil, "plan to cut a log at an offset: `[BROKER:]TOPIC-PARTITION@OFFSET` (repeatable)")
 	f.StringArrayVar(&o.cutEpoch, "truncate-epoch", nil, "plan to cut a log where a leader epoch ends: `[BROKER:]TOPIC-PARTITION@EPOCH` (repeatable)")
@@ -90,7 +88,7 @@ has changed.` + pathHelp + exitHelp(
 	_ = f.MarkHidden("confirm") // only so that whoever types it here is told where it belongs
 	f.Var(&o.level, "level", "how deep: batches or records")
 	f.StringVar(&o.out, "out", "", "write the plan to the new `FILE`")
-	f.BoolVar(&o.all, "all", false, "also what a broker mends at its next start, and leftovers that do no harm")
+	f.BoolVar(&o.all, "all", false, "also what a broker fixes at its next start, and leftovers that do no harm")
 	addFullFlag(cmd)
 	addMaxTimeoutFlag(cmd, &o.judge)
 	return cmd
@@ -102,7 +100,7 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 			Hint("kafsck repair apply PLAN --out DIR --confirm ID")
 	}
 	if report.Level(o.level) == report.LevelFiles {
-		return exit.Usagef("--level files: a plan rests on all batches; want batches or records")
+		return exit.Usagef("--level files: a plan needs all batches; want batches or records")
 	}
 	cuts, err := o.truncations()
 	if err != nil {

@@ -18,17 +18,16 @@ func newRepairUndoCommand(a *console.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "undo DIR|JOURNAL",
 		Short: "Undo repair apply --in-place",
-		Long: `Put the originals of an in-place repair back, in all directories of that run. DIR is
-the directory that was repaired, or the folder with its originals (DIR.kafsck-ID); a
-JOURNAL lies in that folder. Also a run that was stopped half-way is reversed, and an
-undo that was stopped goes on.
+		Long: `Restore the originals in all directories of an in-place repair. DIR is a repaired
+directory or the folder with its originals (DIR.kafsck-ID), which also holds the
+JOURNAL. A half-finished repair can be undone too, and an interrupted undo resumes.
 
-It refuses when something has written to the directory since (a broker that ran on the
-result would lose what it wrote), when an original is missing or not what was moved
-aside, and when the directory or its backup was moved. Then nothing is changed.` + exitHelp(
+It refuses, and changes nothing, if anything has written to the directory since (a
+broker would lose what it wrote), if an original is missing or has changed, or if
+the directory or its backup was moved.` + exitHelp(
 			"0  done: everything is as it was before the repair",
-			"2  something could not be read or written: the same command goes on",
-			"4  refused: a broker runs, or has run, on the directory; another kafsck does; an original is missing; there is no journal"),
+			"2  something could not be read or written: repeat the command to continue",
+			"4  refused: a broker runs, or has run, on the directory; another kafsck is using it; an original is missing; there is no journal"),
 		Example: `  kafsck repair undo /var/lib/kafka/data`,
 		Args:    needArgs(1, "the directory that was repaired in place, or its journal"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return runRepairUndo(cmd.Context(), a, args[0]) },
@@ -64,7 +63,7 @@ func runRepairUndo(ctx context.Context, a *console.App, path string) error {
 		did = append(did, words.Count(u.Files, "file was", "files were")+" put back")
 	}
 	if u.Taken > 0 {
-		did = append(did, words.Count(u.Taken, "file was", "files were")+" taken out that the repair had added")
+		did = append(did, words.Count(u.Taken, "file was", "files were")+" removed that the repair had added")
 	}
 	if len(did) == 0 {
 		fmt.Fprintf(a.Stdout, "NOTHING TO UNDO  the repair of plan %s had been stopped before it moved a file; what it had made is removed\n", u.Plan)

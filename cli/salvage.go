@@ -34,28 +34,26 @@ func newSalvageCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "salvage PATH... [--out DIR]",
 		Short: "Assemble the longest good log from damaged replicas or a disk image",
-		Long: `Put the longest good log of each partition together from all copies among the
-PATHs: live replicas first, then what a broker has set aside (-future, -stray,
--delete, .deleted, .swap). Offsets are kept, batches are whole and unchanged;
-everything beside the logs is built anew.
+		Long: `Assemble the longest good log of each partition from all copies among the PATHs:
+live replicas first, then what a broker has set aside (-future, -stray, -delete,
+.deleted, .swap). Offsets and batches are unchanged; all other files are rebuilt.
 
-The result follows one line: that of the leader that the metadata name, else of
-the copy with the newest chain of leader epochs; --prefer BROKER takes another.
-A damaged or missing batch is taken from another copy only where both have the
-same batches (offset, epoch, CRC) around it. Batches of another line never go in.
+The result follows one history: that of the leader in the metadata, or else of the
+copy with the newest leader epochs. --prefer BROKER chooses another. A damaged or
+missing batch is taken from another copy only if both have the same batches (offset,
+epoch, CRC) around it. Batches of another history are never included.
 
-DIR/salvaged is a log directory that a broker starts on, DIR/gaps.json lists the
-offsets that no copy has, DIR/lost+found holds, byte for byte with a manifest,
-what the result does not have: damaged bytes, batches of other lines, doubles.
-Before DIR appears, the result is checked and its start predicted.
+DIR/salvaged is a log directory that a broker can start on. DIR/gaps.json lists the
+offsets that no copy has. DIR/lost+found keeps everything left out, with a manifest:
+damaged bytes, batches of other histories and duplicates. Before DIR appears, the
+result is checked and its start predicted.
 
-Without --out nothing is written: it says what it would do. --plan FILE writes
-that as a plan to review, for kafsck repair apply. Inputs are opened read-only
-and never changed; cluster metadata are not salvaged.
+Without --out it only reports what it would do; --plan FILE saves that as a plan
+for kafsck repair apply. Cluster metadata are not salvaged.
 
 --scan FILE looks for batches in any file or disk image.` + pathHelp + exitHelp(
 			"0  done: no gap, and every whole batch is in the result",
-			"1  done, and there are gaps, whole batches left out, or keys or transactions that read otherwise; or it is not as planned",
+			"1  done, and there are gaps, whole batches left out, or keys or transactions whose state changes; or it is not as planned",
 			"2  something could not be read (3: both)",
 			"4  refused: DIR exists or lies in an input, a broker runs on a PATH, a file changed; nothing was written"),
 		Example: `  kafsck salvage copies/
@@ -84,12 +82,12 @@ and never changed; cluster metadata are not salvaged.
 	addInputFlags(&o.input, f)
 	addManifestFlag(&o.input, f)
 	f.Var(&o.leaders, "leader", "take this broker as the leader, whatever the metadata say, such as orders-0=2 (repeatable)")
-	f.StringVar(&o.prefer, "prefer", "", "follow the line of this `BROKER`, by id or folder, wherever it has a copy")
+	f.StringVar(&o.prefer, "prefer", "", "follow the history of this `BROKER`, by id or folder, wherever it has a copy")
 	f.Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that is to start on the result, such as 3.9")
 	f.StringVar(&o.out, "out", "", "the new directory `DIR` to write to; it must not exist")
 	f.StringVar(&o.plan, "plan", "", "write the plan to the new `FILE`, and nothing else")
-	f.BoolVar(&o.link, "link", false, "hard links of closed .log files that are taken whole: a change of one is a change of both")
-	f.BoolVar(&o.resume, "resume", false, "go on with what a stopped run left beside DIR")
+	f.BoolVar(&o.link, "link", false, "hard-link closed .log files that are taken whole: changing one then changes both")
+	f.BoolVar(&o.resume, "resume", false, "continue an interrupted run from what it left beside DIR")
 	f.StringVar(&o.scan, "scan", "", "look for batches in this `FILE`, of any kind: a disk image, a file that lost its name")
 	return cmd
 }

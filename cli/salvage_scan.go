@@ -28,7 +28,7 @@ import (
 func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *salvageOptions) error {
 	switch {
 	case o.prefer != "" || len(o.leaders) > 0:
-		return exit.Usagef("--prefer and --leader are for salvage of PATHs: with --scan the PATHs only tell which partition a batch is of")
+		return exit.Usagef("--prefer and --leader are for salvage of PATHs: with --scan the PATHs only identify the partition of a batch")
 	case o.input.Manifest != "":
 		return exit.Usagef("--manifest is for salvage of PATHs: the plan of a scan has the SHA-256 of the file itself")
 	}
@@ -121,7 +121,7 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 // writeCarved plans the logs, and writes the plan or carries it out.
 func writeCarved(ctx context.Context, a *console.App, t *report.Carving, file *repairrun.PlanFile, o *salvageOptions, keepOut []string) error {
 	if t.Stats.Unread > 0 || t.SHA256 == "" {
-		t.NotWritten = fmt.Sprintf("%d bytes of %s could not be read, and a plan rests on the SHA-256 of all of them. Copy it with GNU ddrescue, which puts zeros in their place, and scan the copy.", t.Stats.Unread, o.scan)
+		t.NotWritten = fmt.Sprintf("%d bytes of %s could not be read, and a plan needs the SHA-256 of all of them. Copy it with GNU ddrescue, which puts zeros in their place, and scan the copy.", t.Stats.Unread, o.scan)
 		t.PlanFile = ""
 		return nil
 	}

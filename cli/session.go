@@ -200,7 +200,7 @@ func (s *session) brokerOf(flag, name string, in *input.Options) ([]*logdir.Brok
 			return named, nil
 		}
 	}
-	return nil, exit.Usagef("%s %s: broker %s has no copy of a partition that is asked for", flag, name, list[0])
+	return nil, exit.Usagef("%s %s: broker %s has no copy of a selected partition", flag, name, list[0])
 }
 
 // anyLogDir reports whether there is a log directory with something in it to
@@ -231,7 +231,7 @@ func (s *session) nothingFound(args []string) error {
 	case s.anyLogDir():
 		return fmt.Errorf("no replica in %s: %s; kafsck check judges the log directories themselves", strings.Join(args, ", "), what)
 	}
-	return fmt.Errorf("nothing of Kafka's in %s: %s, no log directory (meta.properties, replication-offset-checkpoint), no folder of those", strings.Join(args, ", "), what)
+	return fmt.Errorf("no Kafka data in %s: %s, no log directory (meta.properties, replication-offset-checkpoint), no folder of those", strings.Join(args, ", "), what)
 }
 
 // partitions judges all partitions, counts them, and collects the exit bits that

@@ -123,7 +123,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	var crash *tui.Crash
 	switch {
 	case errors.As(err, &crash):
-		a.Complain("a bug of ours: %v", crash.Value)
+		a.Complain("internal error: %v", crash.Value)
 		a.Complain("nothing was changed; please report this with the lines below")
 		fmt.Fprintf(a.Stderr, "%s", crash.Stack)
 		return &exit.Failure{Bits: exit.Bug, Err: errors.New("the browser ended")}
@@ -138,7 +138,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 // textVerbs names what gives the same without a terminal.
 func textVerbs(b browse) string {
 	if b.tour != nil {
-		return "kafsck demo tells the same as text"
+		return "kafsck demo shows the same as text"
 	}
 	return fmt.Sprintf("as text or with --json: %s, and the verbs ls, check, diff, loss, epochs, dump, history (kafsck --help)", followUpCommand(b.cmd, b.args)(""))
 }

@@ -38,7 +38,7 @@ func (f *producerFlag) Set(s string) error { return eachItem(s, f.add) }
 func (f *producerFlag) add(s string) error {
 	n, err := parse.Number(s)
 	if err != nil {
-		return fmt.Errorf("want a number from 0 on")
+		return fmt.Errorf("want a number, 0 or more")
 	}
 	*f = append(*f, n)
 	return nil
@@ -71,10 +71,10 @@ since when, which hang (nothing will end them, and read-committed consumers stop
 their first offset for ever), where the last stable offset is, and markers that one
 replica has and another lacks. Finished transactions are counted; --all lists them.
 
-What the coordinator knows stands in __transaction_state: with the log directories of
-the brokers that hold its partitions among the PATHs, a hanging transaction is told
-from one that is merely open, and has its transactional id. Without it only time can
-tell: no transaction stays open for longer than transaction.max.timeout.ms.` + pathHelp + exitHelp(
+Include the brokers that hold __transaction_state among the PATHs: the coordinator's
+state distinguishes a hanging transaction from an open one, and gives its
+transactional id. Without it, a transaction counts as hanging only once it has been
+open for longer than transaction.max.timeout.ms.` + pathHelp + exitHelp(
 			"0  no transaction hangs; open ones alone are normal",
 			"1  a transaction hangs, or a replica lacks a marker that another has",
 			"2  something could not be read (3: both)"),

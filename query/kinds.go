@@ -17,8 +17,8 @@ import (
 var (
 	Batch = newKind("batch", "a record batch of format 2", place("batch"), extent, batchFields,
 		[]Field{
-			num("position", "of its first byte", func(l *Line) int64 { return l.Frame.Pos }),
-			num("length", "bytes in the file", func(l *Line) int64 { return l.Frame.Len }),
+			num("position", "position of the first byte", func(l *Line) int64 { return l.Frame.Pos }),
+			num("length", "size in the file, in bytes", func(l *Line) int64 { return l.Frame.Len }),
 			alias("epoch", "partitionLeaderEpoch", batchFields),
 			alias("leaderEpoch", "partitionLeaderEpoch", batchFields),
 			alias("offset", "baseOffset", batchFields),
@@ -30,44 +30,44 @@ var (
 
 	Record = newKind("record", "a record of a batch of format 2 (--records); it has its batch's fields, too", place("record"), batchFields, recordFields, recordTime,
 		[]Field{
-			num("leaderEpoch", "of its batch", func(l *Line) int64 { return int64(l.Frame.Batch.PartitionLeaderEpoch) }),
+			num("leaderEpoch", "taken from the record's batch", func(l *Line) int64 { return int64(l.Frame.Batch.PartitionLeaderEpoch) }),
 			alias("epoch", "partitionLeaderEpoch", batchFields),
 			alias("time", "timestamp", recordTime),
 			num("batchPosition", "position of its batch", func(l *Line) int64 { return l.Frame.Pos }),
-			renamed("batchLength + 12", num("batchBytes", "bytes of its batch in the file", func(l *Line) int64 { return l.Frame.Len })),
+			renamed("batchLength + 12", num("batchBytes", "size of its batch, in bytes", func(l *Line) int64 { return l.Frame.Len })),
 		})
 
-	LegacyRecord = newKind("record (formats 0, 1)", "a record of message format 0 or 1 (--records), of a wrapper or alone", place("record"), recordFields, recordTime, oldFields,
+	LegacyRecord = newKind("record (formats 0, 1)", "a record of message format 0 or 1 (--records), inside a compressed wrapper or on its own", place("record"), recordFields, recordTime, oldFields,
 		[]Field{
 			alias("epoch", "leaderEpoch", oldFields),
 			alias("time", "timestamp", recordTime),
 			num("batchPosition", "position of its message or wrapper", func(l *Line) int64 { return l.Frame.Pos }),
-			renamed("batchLength + 12", num("batchBytes", "bytes of its message or wrapper in the file", func(l *Line) int64 { return l.Frame.Len })),
+			renamed("batchLength + 12", num("batchBytes", "size of its message or wrapper, in bytes", func(l *Line) int64 { return l.Frame.Len })),
 		})
 
-	Message = newKind("frame legacy", "a message of format 0 or 1; a compressed wrapper is one", place("frame"), stretch("legacy"), legacyFields, legacyTime,
+	Message = newKind("frame legacy", "a message of format 0 or 1, which may be a compressed wrapper", place("frame"), stretch("legacy"), legacyFields, legacyTime,
 		[]Field{alias("offset", "from", legacyFields), alias("time", "timestamp", legacyTime)})
 
-	Embedded = newKind("frame embedded", "a whole batch that is no part of the log", place("frame"), stretch("embedded"), embeddedFields,
+	Embedded = newKind("frame embedded", "an intact batch that is not part of the log", place("frame"), stretch("embedded"), embeddedFields,
 		[]Field{alias("offset", "from", embeddedFields), alias("epoch", "leaderEpoch", embeddedFields)})
 
-	Stretch = newKind("frame", "bytes that are no batch: zeros, torn, junk", place("frame"), stretch(""))
+	Stretch = newKind("frame", "bytes outside any batch: zeros, a torn batch or junk", place("frame"), stretch(""))
 )
 
 // place are the fields that every line has.
 func place(typ string) []Field {
 	return []Field{
-		str("type", "of the line: \"batch\", \"record\", \"frame\", …", func(*Line) string { return typ }),
+		str("type", "the line type: \"batch\", \"record\", \"frame\", …", func(*Line) string { return typ }),
 		strMaybe("partition", "such as \"t-0\"", func(l *Line) string { return l.At.Partition }),
-		renamed("partition", strMaybe("topic", "partition without its number", func(l *Line) string {
+		renamed("partition", strMaybe("topic", "the topic's name", func(l *Line) string {
 			if i := strings.LastIndexByte(l.At.Partition, '-'); i > 0 {
 				return l.At.Partition[:i]
 			}
 			return l.At.Partition
 		})),
 		strMaybe("topicId", "", func(l *Line) string { return l.At.TopicID }),
-		numMaybe("broker", "its id, nil where only a name is known", func(l *Line) (int64, bool) { return int64(l.At.Broker), l.At.BrokerKnown }),
-		str("file", "as dump shows its path", func(l *Line) string { return l.At.File }),
+		numMaybe("broker", "the broker id; nil if only a folder name is known", func(l *Line) (int64, bool) { return int64(l.At.Broker), l.At.BrokerKnown }),
+		str("file", "the path, as dump shows it", func(l *Line) string { return l.At.File }),
 	}
 }
 
@@ -83,14 +83,14 @@ var extent = []Field{
 // batchFields are the header's, which the records carry, too.
 var batchFields = slicesOf(
 	[]Field{
-		boolean("crcOk", "the stored CRC is that of the bytes", func(l *Line) bool { return !errors.Is(l.Frame.Damage, batch.ErrCRC) }),
+		boolean("crcOk", "the stored CRC matches the bytes", func(l *Line) bool { return !errors.Is(l.Frame.Damage, batch.ErrCRC) }),
 		damageField,
 		num("baseOffset", "", func(l *Line) int64 { return l.header().BaseOffset }),
 		num("batchLength", "bytes after this field", func(l *Line) int64 { return int64(l.header().Length) }),
 		num("partitionLeaderEpoch", "", func(l *Line) int64 { return int64(l.header().PartitionLeaderEpoch) }),
 		num("magic", "2", func(l *Line) int64 { return int64(l.header().Magic) }),
 		str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.header().CRC) }),
-		strMaybe("computedCrc", "where it is another one", func(l *Line) string {
+		strMaybe("computedCrc", "set only if it differs from the stored CRC", func(l *Line) string {
 			if l.Frame.Raw == nil || !errors.Is(l.Frame.Damage, batch.ErrCRC) {
 				return ""
 			}
@@ -106,7 +106,7 @@ var batchFields = slicesOf(
 		num("producerId", "-1 none", func(l *Line) int64 { return l.header().ProducerID }),
 		num("producerEpoch", "-1 none", func(l *Line) int64 { return int64(l.header().ProducerEpoch) }),
 		num("baseSequence", "-1 none", func(l *Line) int64 { return int64(l.header().BaseSequence) }),
-		num("recordCount", "as the header counts", func(l *Line) int64 { return int64(l.header().RecordCount) }),
+		num("recordCount", "the record count in the header", func(l *Line) int64 { return int64(l.header().RecordCount) }),
 	},
 	when("baseTimestamp", "", func(l *Line) int64 { return l.header().BaseTimestamp }),
 	when("maxTimestamp", "", func(l *Line) int64 { return l.header().MaxTimestamp }),
@@ -114,13 +114,13 @@ var batchFields = slicesOf(
 
 // oldFields are what a record of the old formats has of what batches have today.
 var oldFields = []Field{
-	num("leaderEpoch", "-1: there is none", func(*Line) int64 { return -1 }),
-	num("producerId", "-1: there is none", func(*Line) int64 { return -1 }),
-	num("producerEpoch", "-1: there is none", func(*Line) int64 { return -1 }),
+	num("leaderEpoch", "-1 if there is none", func(*Line) int64 { return -1 }),
+	num("producerId", "-1 if there is none", func(*Line) int64 { return -1 }),
+	num("producerEpoch", "-1 if there is none", func(*Line) int64 { return -1 }),
 	boolean("transactional", "false", func(*Line) bool { return false }),
 	boolean("control", "false", func(*Line) bool { return false }),
 	num("magic", "0 or 1", func(l *Line) int64 { return int64(l.Legacy.Magic) }),
-	str("codec", "of its wrapper", func(l *Line) string { return l.Legacy.Codec.String() }),
+	str("codec", "taken from the record's wrapper", func(l *Line) string { return l.Legacy.Codec.String() }),
 	str("timestampType", "CreateTime, LogAppendTime, NoTimestampType", func(l *Line) string { return l.Legacy.TimestampType.String() }),
 	boolean("crcOk", "its own CRC and that of its wrapper verify", func(l *Line) bool { return !l.BadCRC && !errors.Is(l.Frame.Damage, batch.ErrCRC) }),
 	damageField,
@@ -134,7 +134,7 @@ func slicesOf(lists ...[]Field) []Field {
 	return out
 }
 
-var damageField = strMaybe("damage", "prose; nil: none", func(l *Line) string {
+var damageField = strMaybe("damage", "a description of the damage; nil if there is none", func(l *Line) string {
 	if l.Frame.Damage == nil {
 		return ""
 	}
@@ -151,25 +151,25 @@ var recordFields = []Field{
 	sizeOf("valueSize", func(l *Line) []byte { return l.Record.Value }),
 	hashOf("keySha256", func(l *Line) []byte { return l.Record.Key }),
 	hashOf("valueSha256", func(l *Line) []byte { return l.Record.Value }),
-	{Name: "headers", Type: Number, Doc: "how many; headers[\"name\"] or header(\"name\") is the value of the last one of that name, as text",
+	{Name: "headers", Type: Number, Doc: "the number of headers; headers[\"name\"] or header(\"name\") is the value of the last one of that name, as text",
 		get:   func(l *Line) value { return number(int64(len(l.Record.Headers))) },
 		keyed: headerOf},
 	num("sequence", "-1 none", func(l *Line) int64 { return int64(l.Record.Sequence) }),
-	strMaybe("controlType", "ABORT, COMMIT, LEADER_CHANGE, SNAPSHOT_HEADER, …; nil: no control record", func(l *Line) string {
+	strMaybe("controlType", "ABORT, COMMIT, LEADER_CHANGE, SNAPSHOT_HEADER, …; nil for other records", func(l *Line) string {
 		if l.Control == nil {
 			return ""
 		}
 		return l.Control.Type.String()
 	}),
-	numMaybe("coordinatorEpoch", "of ABORT and COMMIT", func(l *Line) (int64, bool) {
+	numMaybe("coordinatorEpoch", "set for ABORT and COMMIT markers", func(l *Line) (int64, bool) {
 		if l.Control == nil || l.Control.Type != batch.ControlAbort && l.Control.Type != batch.ControlCommit {
 			return 0, false
 		}
 		return int64(l.Control.CoordinatorEpoch), true
 	}),
-	document("metadata", "of __cluster_metadata: metadata.type, metadata.version, metadata.data.…, as docs/json.md has them", func(l *Line) json.Marshaler { return l.Metadata }),
-	document("decoded", "of internal topics: decoded.…, as docs/json.md has them", func(l *Line) json.Marshaler { return l.Decoded }),
-	strMaybe("undecoded", "prose: why metadata, decoded or controlType is missing", func(l *Line) string { return l.Why }),
+	document("metadata", "for __cluster_metadata: metadata.type, metadata.version, metadata.data.…; see docs/json.md", func(l *Line) json.Marshaler { return l.Metadata }),
+	document("decoded", "for internal topics: decoded.…; see docs/json.md", func(l *Line) json.Marshaler { return l.Decoded }),
+	strMaybe("undecoded", "why metadata, decoded or controlType is missing", func(l *Line) string { return l.Why }),
 }
 
 func sizeOf(name string, of func(l *Line) []byte) Field {
@@ -234,20 +234,20 @@ func stretch(kind string) []Field {
 			}
 			return l.Frame.Kind.String()
 		}),
-		num("position", "of its first byte", func(l *Line) int64 { return l.Frame.Pos }),
+		num("position", "position of the first byte", func(l *Line) int64 { return l.Frame.Pos }),
 		num("length", "bytes", func(l *Line) int64 { return l.Frame.Len }),
 		damageField,
 	}
 }
 
 var legacyFields = []Field{
-	num("from", "its offset; of a wrapper that of the last message in it", func(l *Line) int64 { return l.Frame.Legacy.Offset }),
+	num("from", "the offset; for a wrapper, that of its last message", func(l *Line) int64 { return l.Frame.Legacy.Offset }),
 	num("to", "from + 1", func(l *Line) int64 { return l.Frame.Legacy.Offset + 1 }),
 	num("magic", "0 or 1", func(l *Line) int64 { return int64(l.Frame.Legacy.Magic) }),
 	str("codec", "", func(l *Line) string { return l.Frame.Legacy.Codec().String() }),
 	str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.Frame.Legacy.CRC) }),
 	boolean("crcOk", "", func(l *Line) bool { return l.Frame.Damage == nil }),
-	strMaybe("timestampType", "of format 1", func(l *Line) string {
+	strMaybe("timestampType", "format 1 only", func(l *Line) string {
 		if l.Frame.Legacy.Magic == 0 {
 			return ""
 		}
@@ -255,7 +255,7 @@ var legacyFields = []Field{
 	}),
 }
 
-var legacyTime = when("timestamp", "of format 1", func(l *Line) int64 { return l.Frame.Legacy.Timestamp })
+var legacyTime = when("timestamp", "format 1 only", func(l *Line) int64 { return l.Frame.Legacy.Timestamp })
 
 var embeddedFields = []Field{
 	num("from", "", func(l *Line) int64 { return l.header().BaseOffset }),

@@ -9,9 +9,9 @@ import (
 var (
 	IndexFile = newKind("index-file", "a .index, .timeindex or .txnindex; its entries follow", place("index-file"), []Field{
 		str("kind", "index, timeindex, txnindex", func(l *Line) string { return l.IndexKind }),
-		num("entries", "up to the last that is not zero", func(l *Line) int64 { return l.Index.Entries }),
-		num("unusedEntries", "of zero bytes behind them", func(l *Line) int64 { return l.Index.ZeroEntries }),
-		num("remainder", "bytes at the end that are no entry", func(l *Line) int64 { return l.Index.Remainder }),
+		num("entries", "number of entries, up to the last non-zero one", func(l *Line) int64 { return l.Index.Entries }),
+		num("unusedEntries", "number of zero-filled entries at the end", func(l *Line) int64 { return l.Index.ZeroEntries }),
+		num("remainder", "trailing bytes that do not make a whole entry", func(l *Line) int64 { return l.Index.Remainder }),
 	})
 
 	IndexEntry = newKind("index-entry", "an entry of a .index", place("index-entry"), entry(segment.IndexEntrySize, func(l *Line) (int64, int64) { return l.Offset.Number, l.Offset.Pos() }), flaws, []Field{
@@ -26,35 +26,35 @@ var (
 		num("relativeOffset", "as written", func(l *Line) int64 { return int64(l.Time.Relative) }),
 	})
 
-	ZeroEntries = newKind("zero-entries", "entries of zero bytes with others behind them", place("zero-entries"), []Field{
-		num("entry", "0-based, in the file", func(l *Line) int64 { return l.Zeros.Number }),
-		num("position", "in its own file", func(l *Line) int64 { return l.Zeros.Number * l.Zeros.Width }),
+	ZeroEntries = newKind("zero-entries", "zero-filled entries that are followed by others", place("zero-entries"), []Field{
+		num("entry", "the entry's number in the file, from 0", func(l *Line) int64 { return l.Zeros.Number }),
+		num("position", "position of the entry in this file", func(l *Line) int64 { return l.Zeros.Number * l.Zeros.Width }),
 		num("length", "bytes", func(l *Line) int64 { return l.Zeros.Count * l.Zeros.Width }),
-		num("entries", "how many", func(l *Line) int64 { return l.Zeros.Count }),
+		num("entries", "the number of entries", func(l *Line) int64 { return l.Zeros.Count }),
 	})
 
 	AbortedTxn = newKind("aborted-transaction", "an entry of a .txnindex", place("aborted-transaction"), entry(segment.TxnEntrySize, func(l *Line) (int64, int64) { return l.Aborted.Number, l.Aborted.Pos() }), []Field{
 		num("version", "0", func(l *Line) int64 { return int64(l.Aborted.Version) }),
 		num("producerId", "", func(l *Line) int64 { return l.Aborted.ProducerID }),
-		num("firstOffset", "of its first record", func(l *Line) int64 { return l.Aborted.FirstOffset }),
-		num("lastOffset", "of the ABORT marker", func(l *Line) int64 { return l.Aborted.LastOffset }),
+		num("firstOffset", "offset of the transaction's first record", func(l *Line) int64 { return l.Aborted.FirstOffset }),
+		num("lastOffset", "offset of the ABORT marker", func(l *Line) int64 { return l.Aborted.LastOffset }),
 		num("lastStableOffset", "", func(l *Line) int64 { return l.Aborted.LastStableOffset }),
 		boolean("refused", "Kafka does not read this version", func(l *Line) bool { return l.Aborted.Refused() }),
 	})
 
 	Snapshot = newKind("producer-snapshot", "a .snapshot; its producers follow", place("producer-snapshot"), []Field{
-		numMaybe("offset", "the end of what it covers", func(l *Line) (int64, bool) { return l.SnapshotAt, l.SnapshotAt >= 0 }),
+		numMaybe("offset", "the offset at which the snapshot was taken", func(l *Line) (int64, bool) { return l.SnapshotAt, l.SnapshotAt >= 0 }),
 		num("version", "1", func(l *Line) int64 { return int64(l.Snapshot.Version) }),
 		str("crc", "as stored, \"0x…\"", func(l *Line) string { return hex32(l.Snapshot.StoredCRC) }),
-		strMaybe("computedCrc", "where it is another one", func(l *Line) string {
+		strMaybe("computedCrc", "set only if it differs from the stored CRC", func(l *Line) string {
 			if p := l.Snapshot.Problem; p == nil || p.Kind != "crc" {
 				return ""
 			}
 			return hex32(l.Snapshot.ComputedCRC)
 		}),
 		num("producers", "as written", func(l *Line) int64 { return int64(l.Snapshot.Count) }),
-		num("trailingBytes", "behind them", func(l *Line) int64 { return l.Snapshot.TrailingBytes }),
-		boolean("leftBehind", "sound without the trailing bytes", func(l *Line) bool {
+		num("trailingBytes", "bytes after the last producer", func(l *Line) int64 { return l.Snapshot.TrailingBytes }),
+		boolean("leftBehind", "the file is valid apart from its trailing bytes", func(l *Line) bool {
 			s := l.Snapshot
 			return s.Problem != nil && s.Problem.Kind == "crc" && s.TrailingBytes > 0 && s.CRCWithoutTrailing == s.StoredCRC
 		}),
@@ -70,12 +70,12 @@ var (
 		alias("time", "timestamp", producerTime),
 		num("producerId", "", func(l *Line) int64 { return l.Producer.ProducerID }),
 		num("producerEpoch", "", func(l *Line) int64 { return int64(l.Producer.ProducerEpoch) }),
-		numMaybe("firstOffset", "of its last batch", func(l *Line) (int64, bool) { return l.Producer.FirstOffset(), l.Producer.HasBatch() }),
-		numMaybe("lastOffset", "of its last batch", func(l *Line) (int64, bool) { return l.Producer.LastOffset, l.Producer.HasBatch() }),
+		numMaybe("firstOffset", "taken from the producer's last batch", func(l *Line) (int64, bool) { return l.Producer.FirstOffset(), l.Producer.HasBatch() }),
+		numMaybe("lastOffset", "taken from the producer's last batch", func(l *Line) (int64, bool) { return l.Producer.LastOffset, l.Producer.HasBatch() }),
 		num("offsetDelta", "last - first offset", func(l *Line) int64 { return int64(l.Producer.OffsetDelta) }),
 		num("firstSequence", "-1 none", func(l *Line) int64 { return int64(l.Producer.FirstSequence()) }),
 		num("lastSequence", "-1 none", func(l *Line) int64 { return int64(l.Producer.LastSequence) }),
-		num("coordinatorEpoch", "of its last marker; -1 none", func(l *Line) int64 { return int64(l.Producer.CoordinatorEpoch) }),
+		num("coordinatorEpoch", "taken from the producer's last marker; -1 if there is none", func(l *Line) int64 { return int64(l.Producer.CoordinatorEpoch) }),
 		numMaybe("openFrom", "first offset of its open transaction", func(l *Line) (int64, bool) {
 			return l.Producer.CurrentTxnFirstOffset, l.Producer.CurrentTxnFirstOffset >= 0
 		}),
@@ -83,14 +83,14 @@ var (
 
 	EpochFile = newKind("epoch-checkpoint", "leader-epoch-checkpoint", place("epoch-checkpoint"), []Field{
 		num("version", "", func(l *Line) int64 { return int64(l.Epochs.Version) }),
-		num("entries", "how many", func(l *Line) int64 { return int64(len(l.Epochs.Entries)) }),
+		num("entries", "the number of entries", func(l *Line) int64 { return int64(len(l.Epochs.Entries)) }),
 		malformed(func(l *Line) *checkpoint.Malformed { return l.Epochs.Malformed }),
 	})
 
-	OffsetFile = newKind("offset-checkpoint", "one of the four *-offset-checkpoint", place("offset-checkpoint"), []Field{
-		str("name", "of the file", func(l *Line) string { return l.Name }),
+	OffsetFile = newKind("offset-checkpoint", "one of the four *-offset-checkpoint files", place("offset-checkpoint"), []Field{
+		str("name", "the file's name", func(l *Line) string { return l.Name }),
 		num("version", "", func(l *Line) int64 { return int64(l.Offsets.Version) }),
-		num("entries", "how many", func(l *Line) int64 { return int64(len(l.Offsets.Entries)) }),
+		num("entries", "the number of entries", func(l *Line) int64 { return int64(len(l.Offsets.Entries)) }),
 		malformed(func(l *Line) *checkpoint.Malformed { return l.Offsets.Malformed }),
 	})
 
@@ -110,7 +110,7 @@ var (
 		numMaybe("nodeId", "", func(l *Line) (int64, bool) { return int64(l.Properties.NodeID), l.Properties.HasNodeID }),
 		strMaybe("clusterId", "", func(l *Line) string { return l.Properties.ClusterID }),
 		strMaybe("directoryId", "", func(l *Line) string { return l.Properties.DirectoryID }),
-		{Name: "properties", Type: Number, Doc: "how many; properties[\"node.id\"] is one, as text",
+		{Name: "properties", Type: Number, Doc: "the number of properties; properties[\"node.id\"] gives one value, as text",
 			get: func(l *Line) value { return number(int64(len(l.Properties.Properties))) },
 			keyed: func(l *Line, key string) value {
 				s, ok := l.Properties.Properties[key]
@@ -133,7 +133,7 @@ var (
 			return l.Quorum.VotedDirectoryID.String()
 		}),
 		num("appliedOffset", "", func(l *Line) int64 { return l.Quorum.AppliedOffset }),
-		numMaybe("voters", "how many; nil in version 1", func(l *Line) (int64, bool) { return int64(len(l.Quorum.Voters)), l.Quorum.Voters != nil }),
+		numMaybe("voters", "the number of voters; nil in version 1", func(l *Line) (int64, bool) { return int64(len(l.Quorum.Voters)), l.Quorum.Voters != nil }),
 		malformed(func(l *Line) *checkpoint.Malformed { return l.Quorum.Malformed }),
 	})
 
@@ -141,33 +141,33 @@ var (
 		numMaybe("brokerEpoch", "", func(l *Line) (int64, bool) { return l.Shutdown.BrokerEpoch, l.Shutdown.HasBrokerEpoch }),
 	})
 
-	OtherFile = newKind("other-file", "a file that is known and not decoded", place("other-file"), []Field{
-		str("name", "of the file", func(l *Line) string { return l.Name }),
-		str("says", "prose", func(l *Line) string { return l.Why }),
+	OtherFile = newKind("other-file", "a file that kafsck recognises but does not decode", place("other-file"), []Field{
+		str("name", "the file's name", func(l *Line) string { return l.Name }),
+		str("says", "what the file is for", func(l *Line) string { return l.Why }),
 	})
 )
 
 // entry is where an entry stands in its file.
 func entry(width int64, at func(l *Line) (number, pos int64)) []Field {
 	return []Field{
-		num("entry", "0-based, in the file", func(l *Line) int64 { n, _ := at(l); return n }),
-		num("position", "in its own file", func(l *Line) int64 { _, pos := at(l); return pos }),
+		num("entry", "the entry's number in the file, from 0", func(l *Line) int64 { n, _ := at(l); return n }),
+		num("position", "position of the entry in this file", func(l *Line) int64 { _, pos := at(l); return pos }),
 		num("length", "bytes", func(*Line) int64 { return width }),
 	}
 }
 
 var flaws = []Field{
-	boolean("outOfOrder", "not above the entry before it", func(l *Line) bool { return l.OutOfOrder }),
-	strMaybe("damage", "prose; nil: none", func(l *Line) string { return l.Damage }),
+	boolean("outOfOrder", "the entry is not greater than the previous one", func(l *Line) bool { return l.OutOfOrder }),
+	strMaybe("damage", "a description of the damage; nil if there is none", func(l *Line) string { return l.Damage }),
 }
 
 var (
 	timeEntryTime = when("timestamp", "", func(l *Line) int64 { return l.Time.Timestamp })
-	producerTime  = when("timestamp", "of its last batch or marker", func(l *Line) int64 { return l.Producer.Timestamp })
+	producerTime  = when("timestamp", "time of the producer's last batch or marker", func(l *Line) int64 { return l.Producer.Timestamp })
 )
 
 func malformed(of func(l *Line) *checkpoint.Malformed) Field {
-	return strMaybe("malformed", "prose: why Kafka refuses the file", func(l *Line) string {
+	return strMaybe("malformed", "why Kafka refuses the file", func(l *Line) string {
 		if m := of(l); m != nil {
 			return m.Reason
 		}

@@ -27,7 +27,7 @@ type indexDump struct {
 // index decodes an index file or a snapshot.
 func (d *Dumper) index(ctx context.Context, t *target, f rofs.File, size int64) error {
 	if !d.opt.hasValues(t.kind) {
-		d.out.Note("%s: nothing in a .%s has all that %s asks for", t.shown, t.kind, d.opt.ranges())
+		d.out.Note("%s: no entry of a .%s can match %s", t.shown, t.kind, d.opt.ranges())
 		return nil
 	}
 	x := &indexDump{d: d, t: t, file: f, size: size, base: max(t.base, 0)}

@@ -52,7 +52,7 @@ func newWhereFilter(opt *Options) (*whereFilter, error) {
 	c, err := query.Compile(string(opt.Where), dumpedKinds(opt.Records))
 	if err != nil {
 		if all, e := query.Compile(string(opt.Where), query.DumpKinds); !opt.Records && e == nil && (all.Asks(query.Record) || all.Asks(query.LegacyRecord)) {
-			return nil, exit.Usagef("--where asks for what only records have").Hint("add --records: a record has its batch's fields, too")
+			return nil, exit.Usagef("--where uses a field that only records have").Hint("add --records: a record has its batch's fields, too")
 		}
 		return nil, whereUsageError(err)
 	}
@@ -98,10 +98,10 @@ func WhereHelp() string {
   decoded.key.group == "billing"                      in records of Kafka's own topics
   3 in metadata.data.isr                              an element of a list in one
 
-It is asked of records where --records shows them, else of batches; and of entries and files. A
-line that lacks a name in it does not match. Names of a batch:
-` + nameList(query.Batch) + `of a record (--records), which has its batch's, too:
-` + nameList(query.Record, query.Batch.Names()...) + `of all others: docs/where.md, or what --json shows.
+It applies to batches, or with --records to records, and to index entries and files. A line
+does not match if it lacks a field that the condition uses. Fields of a batch:
+` + nameList(query.Batch) + `Fields of a record (--records), in addition to those of its batch:
+` + nameList(query.Record, query.Batch.Names()...) + `For other lines see docs/where.md, or the output of --json.
 
 `
 }
@@ -211,10 +211,10 @@ func (w *whereFilter) printSkipped(out report.Dump) {
 		}
 	}
 	for _, name := range names {
-		out.Note("Not asked, since they have no %s: %s.", visible.Escape(name), strings.Join(kinds[name], ", "))
+		out.Note("Skipped because they have no %s: %s.", visible.Escape(name), strings.Join(kinds[name], ", "))
 	}
 	if n := w.matcher.Failed; n > 0 {
-		out.Note("--where could not be asked of %d lines: %s", n, visible.Escape(w.matcher.Err.Error()))
+		out.Note("--where could not be evaluated for %d lines: %s", n, visible.Escape(w.matcher.Err.Error()))
 	}
 }
 
@@ -227,7 +227,7 @@ func NewRecordFilter(expr Expression) (*RecordFilter, error) {
 		return nil, err
 	}
 	if !f.cond.Asks(query.Record) && !f.cond.Asks(query.LegacyRecord) {
-		return nil, exit.Usagef("--where asks for what records do not have: %s", f.cond.Lacks(query.Record)).Hint("all names, with examples: kafsck export --help")
+		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.cond.Lacks(query.Record)).Hint("all names, with examples: kafsck export --help")
 	}
 	return &RecordFilter{f}, nil
 }

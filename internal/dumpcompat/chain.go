@@ -80,7 +80,7 @@ func (c *batchReader) load(pos, n int64) error {
 func (c *batchReader) next(b *rawBatch, whole bool) error {
 	e, err := framing.Next(c.bytes, c.pos, c.end)
 	if err == framing.ErrLength {
-		return &exception{c.pos, fmt.Sprintf("the record size %d is below the least, %d", e.Length(), batch.LegacyMinSize)}
+		return &exception{c.pos, fmt.Sprintf("the record size %d is below the minimum, %d", e.Length(), batch.LegacyMinSize)}
 	} else if err != nil {
 		return err
 	}

@@ -97,10 +97,10 @@ func (g *gapFinder) report(to *reportSet) {
 		case gapFirst:
 			return "nothing comes before the first record of a segment"
 		case gapCleaned:
-			return "the log was compacted, the records between are gone for newer ones"
+			return "the log was compacted, newer records superseded those in between"
 		case gapHole:
 			if g.cleaned {
-				return "the log was compacted (there are batches with fewer records than they had), whole batches went with it"
+				return "the log was compacted (there are batches with fewer records than they had), which also removed whole batches"
 			}
 			if by := compactedBy(g.path); by != "" {
 				return "the log is compacted: " + by

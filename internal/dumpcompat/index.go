@@ -138,7 +138,7 @@ const (
 func falseAlarmReason(why byte) string {
 	switch why {
 	case entryUnused:
-		return "the file was made to its full size at once, and no entry is in it yet"
+		return "the file was preallocated, and no entry is in it yet"
 	case entryAppend:
 		return "an append of several batches, such as a follower's, has its last offset in the entry and the position of its first batch; lookups by it are right"
 	case entryFirst:

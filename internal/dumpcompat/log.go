@@ -242,9 +242,9 @@ func (l *logDump) printAfterException(ctx context.Context, f rofs.File, threw *e
 		d.a.Bits = bits
 		d.warn("%s: zeros from position %d to the end: a preallocated log that was not closed; no batch is left out", l.path, threw.pos)
 	case found == 0:
-		d.warn("%s: no batch behind position %d", l.path, threw.pos)
+		d.warn("%s: no batch after position %d", l.path, threw.pos)
 	default:
-		d.warn("%s: %d batches and messages behind position %d are printed, too", l.path, found, threw.pos)
+		d.warn("%s: %d batches and messages after position %d are printed, too", l.path, found, threw.pos)
 	}
 }
 

@@ -77,7 +77,7 @@ func (t *timeIndexDump) sanityCheck() {
 		if last.Timestamp < first.Timestamp {
 			t.d.threw(t.path, "the last timestamp %d is below the first %d", last.Timestamp, first.Timestamp)
 			if last.Timestamp == 0 && last.Relative == 0 {
-				t.d.warn("%s: a false report: the file was made to its full size at once, its unused rest is zeros", t.path)
+				t.d.warn("%s: a false report: the file was preallocated, its unused rest is zeros", t.path)
 			}
 			return
 		}

@@ -95,7 +95,7 @@ func (o *Options) Check() error {
 	case o.FromSet && o.From == "":
 		return exit.Usagef("--from wants a broker, by id or folder")
 	case o.Lost && o.FromSet:
-		return exit.Usagef("--from is not for --lost, which takes each record from a copy that has it")
+		return exit.Usagef("--from cannot be used with --lost, which takes each record from a copy that has it")
 	}
 	if o.Format == "" {
 		o.Format = FormatJSONL
@@ -104,7 +104,7 @@ func (o *Options) Check() error {
 		}
 	}
 	if o.Format == formatParquet && o.Out == "" {
-		return exit.Usagef("Parquet is not for standard output").Hint("give --out FILE")
+		return exit.Usagef("Parquet cannot be written to standard output").Hint("give --out FILE")
 	}
 	return nil
 }

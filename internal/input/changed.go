@@ -38,7 +38,7 @@ func (x *Changes) Check(f *logdir.File) {
 	case errors.Is(err, fs.ErrNotExist):
 		what = "was deleted or renamed"
 	case err != nil:
-		x.Failed = append(x.Failed, logdir.PathError{Path: f.Path, Err: fmt.Errorf("asking whether it changed: %w", segment.PlainCause(err))})
+		x.Failed = append(x.Failed, logdir.PathError{Path: f.Path, Err: fmt.Errorf("checking whether it changed: %w", segment.PlainCause(err))})
 		return
 	case info.Size() > f.Size:
 		what = fmt.Sprintf("grew by %s bytes", words.Comma(info.Size()-f.Size))
@@ -70,6 +70,6 @@ func (x *Changes) Notes() []logdir.Note {
 			text += fmt.Sprintf(" and %s more", words.Comma(more))
 		}
 	}
-	text += ": a process is writing here, and what is said of the end of these logs may hold no longer. For a certain answer stop the broker, or look at a copy."
+	text += ": a process is writing here, and the results for the ends of these logs may be out of date. To be certain, stop the broker, or look at a copy."
 	return []logdir.Note{{Kind: logdir.NoteChanged, Paths: x.paths, Text: text}}
 }

@@ -59,7 +59,7 @@ func ReadServerProperties(a *console.App, values []string, opt *incident.Options
 	}
 	value, set := opt.ServerProperties[minISRKey]
 	if opt.MinISR, err = strconv.Atoi(effective(opt.ServerProperties, minISRKey)); err != nil || opt.MinISR < 1 {
-		return exit.Usagef("--server-properties: %s: min.insync.replicas=%s is no number above 0", first, value)
+		return exit.Usagef("--server-properties: %s: min.insync.replicas=%s is not a number above 0", first, value)
 	}
 	if opt.MinISRSource = first; !set {
 		opt.MinISRSource += " (not set there: Kafka's default)"

@@ -82,13 +82,13 @@ func parseRemoteList(data []byte, file string) ([]check.RemoteSegment, error) {
 	var out []check.RemoteSegment
 	for i, l := range lines {
 		if l.Start == nil || l.End == nil || *l.Start < 0 || *l.End < *l.Start || *l.End == 1<<63-1 {
-			return nil, fmt.Errorf("segment %d: startOffset and endOffset are missing, or no range", i+1)
+			return nil, fmt.Errorf("segment %d: startOffset and endOffset are missing or not a valid range", i+1)
 		}
 		r := check.RemoteSegment{ID: l.ID, From: *l.Start, To: *l.End + 1, Source: file}
 		for text, start := range l.Epochs {
 			epoch, err := strconv.ParseInt(text, 10, 32)
 			if err != nil || epoch < 0 || start < 0 {
-				return nil, fmt.Errorf("segment %d: epoch %q from %d: both are numbers from 0 on", i+1, text, start)
+				return nil, fmt.Errorf("segment %d: epoch %q from %d: both must be numbers, 0 or more", i+1, text, start)
 			}
 			r.Epochs = append(r.Epochs, internaltopic.EpochStart{Epoch: int32(epoch), Start: start})
 		}

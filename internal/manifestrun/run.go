@@ -130,7 +130,7 @@ func openTrees(a *console.App, args []string, entries []manifest.Entry) (files, 
 			t.prefix = filepath.Base(abs) + "/"
 		}
 		if name := t.prefix + only; names[name] {
-			return nil, nil, closeAll, exit.Usagef("two of the PATHs are called %s, so that their files could not be told apart in the list", strings.TrimSuffix(name, "/")).
+			return nil, nil, closeAll, exit.Usagef("two of the PATHs are called %s, so the names in the list would be ambiguous", strings.TrimSuffix(name, "/")).
 				Hint("give the folder above them, or one PATH at a time")
 		} else {
 			names[name] = true

@@ -24,7 +24,7 @@ import (
 func readManifest(a *console.App, flag, name string) (entries []manifest.Entry, sum string, err error) {
 	// A pipe that nobody writes to would be waited for without an end, its opening already.
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
-		return nil, "", exit.Usagef("%s %s: it is no file", flag, visible.Word(name))
+		return nil, "", exit.Usagef("%s %s: it is not a regular file", flag, visible.Word(name))
 	}
 	list, err := input.OpenSide(a, name)
 	if err != nil {
@@ -46,7 +46,7 @@ func readManifest(a *console.App, flag, name string) (entries []manifest.Entry, 
 // and left out.
 func compareWithList(ctx context.Context, a *console.App, files, others []treeFile, name string, entries []manifest.Entry) ([]report.InputFile, total, error) {
 	if len(entries)+len(files)+len(others) == 0 {
-		return nil, total{}, exit.Usagef("%s has no line, and below the PATHs there is no file: nothing was compared", name)
+		return nil, total{}, exit.Usagef("%s is empty, and there are no files below the PATHs: nothing was compared", name)
 	}
 	byName := make(map[string]*treeFile, len(files))
 	found := make([]manifest.File, len(files))
@@ -73,7 +73,7 @@ func compareWithList(ctx context.Context, a *console.App, files, others []treeFi
 		})
 	}
 	for _, t := range twice {
-		a.Complain("%s stands in %s more than once; its last line counts", visible.Word(t), visible.Word(name))
+		a.Complain("%s appears in %s more than once; its last line counts", visible.Word(t), visible.Word(name))
 	}
 	var read []treeFile
 	for _, p := range pairs {
@@ -147,7 +147,7 @@ func Cite(ctx context.Context, a *console.App, name string, args []string) (*man
 		return nil, err
 	}
 	if len(a.Unread) > unread {
-		return nil, &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("not all inputs could be held against %s; leave --manifest out to go on with the rest", visible.Word(name))}
+		return nil, &exit.Failure{Bits: exit.Incomplete, Err: fmt.Errorf("not all inputs could be verified against %s; leave --manifest out to go on with the rest", visible.Word(name))}
 	}
 	if i := slices.IndexFunc(compared, func(f report.InputFile) bool { return f.State != manifest.Same }); i >= 0 {
 		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("the inputs are not those of %s (%s: %s). Give the PATHs that the list was made of; all differences: %s",

@@ -263,7 +263,7 @@ func (t *Groups) sources() []string {
 	for _, p := range t.Groups.Partitions {
 		if c := p.From; c != nil && c.Skipped > 0 {
 			skipped = append(skipped, fmt.Sprintf("%s of %s that cannot be trusted, the first at %s: what was committed there is not known",
-				words.Count(c.Skipped, "batch or stretch", "batches or stretches"), visible.Escape(p.Name()), visible.Escape(c.SkippedAt)))
+				words.Count(c.Skipped, "batch or byte range", "batches or byte ranges"), visible.Escape(p.Name()), visible.Escape(c.SkippedAt)))
 		}
 	}
 	for _, u := range t.Groups.Undecoded {
@@ -272,7 +272,7 @@ func (t *Groups) sources() []string {
 	lines := slices.Concat(page.FirstSentences(t.Paths, "Positions: ", read), page.FirstSentences(t.Paths, "Not read: ", unread),
 		page.FirstSentences(t.Paths, "Skipped: ", skipped), page.FirstSentences(t.Paths, "Not decoded: ", undecoded))
 	if n := t.Groups.Thinned; n > 0 {
-		lines = append(lines, page.Wrap("Left out: ", fmt.Sprintf("%s commits that another one followed, with the same epoch and no lower, within %s; positions are not affected", words.Comma(n), words.Duration(float64(max(t.Groups.ThinnedMs, 1000))/1000)))...)
+		lines = append(lines, page.Wrap("Left out: ", fmt.Sprintf("%s commits that were followed by one with the same epoch and no lower offset within %s; positions are not affected", words.Comma(n), words.Duration(float64(max(t.Groups.ThinnedMs, 1000))/1000)))...)
 	}
 	return append(lines, t.missing()...)
 }

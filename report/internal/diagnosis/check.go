@@ -456,7 +456,7 @@ func planCommands(h *verdict.PlanHint, p *page.Paths) []string {
 	case p.Again == nil:
 		return nil
 	case !h.Planned && h.Listed:
-		return []string{"Next: " + p.Again("predict", "start") + " (what gaps.json lists, no plan mends)"}
+		return []string{"Next: " + p.Again("predict", "start") + " (no plan can fill the gaps in gaps.json)"}
 	case !h.Planned:
 		return nil
 	}

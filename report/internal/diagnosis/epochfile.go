@@ -61,7 +61,7 @@ func suspects(c *incident.CopyEpochs, name string) []string {
 		if s.From >= 0 {
 			at = "the batch at " + words.Offsets(s.From, s.To)
 		}
-		lines = append(lines, page.WideLabelRow(2, "suspect", fmt.Sprintf("%s: %s carries epoch %s, which neither its neighbours nor any other source here knows; taken for epoch %s", name, at, s.Written, s.Taken))...)
+		lines = append(lines, page.WideLabelRow(2, "suspect", fmt.Sprintf("%s: %s carries epoch %s, which neither its neighbours nor any other source confirms; treated as epoch %s", name, at, s.Written, s.Taken))...)
 	}
 	return lines
 }
@@ -104,13 +104,13 @@ var why = map[epoch.DifferenceKind]string{
 	epoch.FileAbsent:       "messages of format 0 and 1 carry no leader epochs, or there is nothing to record",
 	epoch.FileEmpty:        "Kafka empties the file of a directory that it is about to delete",
 	epoch.EqualStart:       "leaders that wrote nothing; only Kafka up to 2.0.0 keeps such entries beside their successors",
-	epoch.AtEnd:            "elected leader, and nothing written since: a leader records its epoch at once, and no batch tells of it",
+	epoch.AtEnd:            "elected leader, and nothing written since: a leader records its epoch at once, and no batch carries it yet",
 	epoch.BelowStart:       "the log start moved and the file was not written since, or the older offsets lie in tiered storage",
 	epoch.AtStart:          "the log starts inside the epoch's batches, and so does the entry: records were deleted up to there, or the replica was rebuilt from there",
 	epoch.InsideFirstEpoch: "the log start moved into the first epoch; log-start-offset-checkpoint does not say so yet",
-	epoch.BatchesDamaged:   "the batches at these starts are damaged; nothing speaks against the entries",
-	epoch.CompactedAway:    "compaction removed the batches at these starts; the file knows better than the batches",
-	epoch.EpochFallsBack:   "batches of an older epoch stand behind newer ones: Kafka before 2.0 lets this happen (KIP-279) and never records it; the log may hold a fork that no truncation saw",
+	epoch.BatchesDamaged:   "the batches at these starts are damaged; nothing contradicts the entries",
+	epoch.CompactedAway:    "compaction removed the batches at these starts; the file has the original offsets",
+	epoch.EpochFallsBack:   "batches of an older epoch follow newer ones: Kafka before 2.0 lets this happen (KIP-279) and never records it; the log may hold a fork that no truncation saw",
 	incident.LaterStart:    "the replica fetched the epoch from a leader that compaction had already cleaned",
 	incident.LeaderUnknown: "the leader by the metadata does not know its own epoch: copied before it took over, restarted since, or moved to another disk",
 }
@@ -191,7 +191,7 @@ func common(x *incident.Partition, e *incident.Epochs) []string {
 			if p.Epoch < 0 {
 				last = fmt.Sprintf("at offset %d", p.Offset)
 			}
-			parted = append(parted, page.WideLabelRow(2, "parted", fmt.Sprintf("%s parted from %s %s: from there on %s carries epoch %s, %s epoch %s", b, a, last, a, epochName(p.Epochs[0]), b, epochName(p.Epochs[1])))...)
+			parted = append(parted, page.WideLabelRow(2, "diverged", fmt.Sprintf("%s diverged from %s %s: from there on %s carries epoch %s, %s epoch %s", b, a, last, a, epochName(p.Epochs[0]), b, epochName(p.Epochs[1])))...)
 		case !p.Overlap:
 			apart = append(apart, page.WideLabelRow(2, "nothing in common", fmt.Sprintf("%s and %s have batches at no common offset", a, b))...)
 		default:

@@ -247,7 +247,7 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 	}
 	lines := append([]string{""}, tab.Lines("  ")...)
 	if odd {
-		lines = append(lines, "  (N): leader-epoch-checkpoint lets the epoch start at offset N, where no batch begins it")
+		lines = append(lines, "  (N): leader-epoch-checkpoint starts the epoch at offset N, but its batches do not begin there")
 	}
 	if noEntry {
 		lines = append(lines, "  (none): leader-epoch-checkpoint has no entry for the epoch")
@@ -349,7 +349,7 @@ func (t *Epochs) Print(w io.Writer) error {
 			words.Count(t.files, "leader-epoch-checkpoint does not fit the batches of its log", "leader-epoch-checkpoint files do not fit the batches of their logs"))
 	}
 	if t.parted > 0 {
-		say("PARTED ", "%s of %s: from some offset on, replicas were written under different leaders", words.Comma(t.parted), words.Count(n, "partition", "partitions"))
+		say("DIVERGED ", "%s of %s: from some offset on, replicas were written under different leaders", words.Comma(t.parted), words.Count(n, "partition", "partitions"))
 	}
 	if t.suspect > 0 {
 		say("SUSPECT ", "%s a leader epoch that nothing else confirms; the CRC does not cover this field", words.Count(t.suspect, "batch carries", "batches carry"))

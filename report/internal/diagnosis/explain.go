@@ -36,7 +36,7 @@ func ListCodes(w io.Writer, codes []check.Code) error {
 		t.Add(string(c.Code), severity, string(c.Scope))
 		t.Note(firstSentence(c.Meaning))
 	}
-	lines := append(t.Lines(""), "", fmt.Sprintf("%d codes; kafsck explain CODE tells all of one.", len(codes)))
+	lines := append(t.Lines(""), "", fmt.Sprintf("%d codes; kafsck explain CODE describes one.", len(codes)))
 	return page.Write(w, lines)
 }
 

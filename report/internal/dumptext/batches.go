@@ -128,7 +128,7 @@ func (t *dumpText) Frame(f *segment.Frame) {
 	case segment.Torn:
 		t.place(f, "torn: a batch that does not end in this file"+because(f.Damage))
 	case segment.Junk:
-		t.place(f, "junk: no batch can be made out"+because(f.Damage))
+		t.place(f, "junk: not recognisable as a batch"+because(f.Damage))
 	case segment.Embedded:
 		t.place(f, embedded(f))
 	}

@@ -152,7 +152,7 @@ func idOr(id int32, none string) string {
 }
 
 func (t *dumpText) CleanShutdown(f *checkpoint.CleanShutdown) {
-	t.line("  that this file exists is what says: the log directory was shut down cleanly")
+	t.line("  this file's presence means that the log directory was shut down cleanly")
 	switch {
 	case f.HasBrokerEpoch:
 		t.linef("  broker epoch %d", f.BrokerEpoch)

@@ -91,7 +91,7 @@ func (t *dumpText) flaw(f EntryFlaw, pos int64) {
 }
 
 func (t *dumpText) ZeroEntries(number, n, width int64) {
-	t.linef("      %s of zero bytes at position %d, with others behind them: not written before a crash, or a hole", words.Count(n, "entry", "entries"), number*width)
+	t.linef("      %s of zero bytes at position %d, followed by others: not written before a crash, or a hole", words.Count(n, "entry", "entries"), number*width)
 }
 
 func (t *dumpText) AbortedTxn(e *segment.AbortedTxn) {
@@ -112,14 +112,14 @@ func (t *dumpText) Snapshot(s *DumpSnapshot) {
 	}
 	switch p := s.Problem; {
 	case p == nil && s.TrailingBytes > 0:
-		t.linef("  %s behind the last producer; Kafka ignores %s", words.Count(s.TrailingBytes, "byte", "bytes"), words.Plural(s.TrailingBytes, "it", "them"))
+		t.linef("  %s after the last producer; Kafka ignores %s", words.Count(s.TrailingBytes, "byte", "bytes"), words.Plural(s.TrailingBytes, "it", "them"))
 	case p == nil:
 	case p.Limit():
 		t.linef("  NOT READ: %s; kafsck reads %s", p.Got, p.Want)
 	default:
 		t.linef("  MALFORMED: %s", p)
 		if LeftBehind(s.ProducerSnapshot) {
-			t.linef("    it does without the last %s: left of a longer file that this one was written over", words.Count(s.TrailingBytes, "byte", "bytes"))
+			t.linef("    it is valid without the last %s, left over from a longer file that it overwrote", words.Count(s.TrailingBytes, "byte", "bytes"))
 		}
 		t.line("    Kafka deletes the file, takes an older one, and reads the log from there on")
 	}

@@ -57,7 +57,7 @@ func (t *Timeline) lines() []string {
 		}
 		says := visible.Clip(visible.Escape(e.Says), maxWords)
 		if e.Backwards {
-			says += " (its clock stands behind that of the row before; placed by its order)"
+			says += " (its time is earlier than the previous row's; shown in log order)"
 		}
 		tab.Add(cell(e.TimeMs), clockOf(e), visible.Escape(e.Partition), at, says)
 		if n := skipped[k]; n > 0 {
@@ -66,7 +66,7 @@ func (t *Timeline) lines() []string {
 	}
 	out := []string{""}
 	if len(rows) == 0 {
-		out = append(out, "Nothing with a time.")
+		out = append(out, "Nothing has a timestamp.")
 	} else {
 		out = append(out, tab.Lines("")...)
 	}
@@ -78,7 +78,7 @@ func (t *Timeline) lines() []string {
 		for _, id := range ids {
 			parts = append(parts, fmt.Sprintf("%s for broker %d", t.Options.Skew[id], id))
 		}
-		remark("Clock skew taken off: " + words.List(parts) + "; --json and --csv have the times as they stand, too.")
+		remark("Clock skew subtracted: " + words.List(parts) + "; --json and --csv also have the original times.")
 	}
 	for _, n := range t.Notes {
 		remark("Note: " + visible.Escape(n) + ".")

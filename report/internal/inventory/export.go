@@ -170,14 +170,14 @@ func (e *Export) Print(w io.Writer) error {
 	case tooLarge > 0 && tooLarge == skipped && missing+overlaps == 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s too large: raise --max-batch-size\n", what, words.Count(tooLarge, "batch is", "batches are"))
 	case skipped > 0 && missing > 0:
-		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, words.Count(skipped, "stretch of bytes", "stretches of bytes"),
+		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s, and %s missing from the log\n", what, words.Count(skipped, "byte range", "byte ranges"),
 			words.Count(skippedOf, "offset", "offsets"), words.Count(missingOf, "offset is", "offsets are"))
 	case skipped > 0:
-		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s\n", what, words.Count(skipped, "stretch of bytes", "stretches of bytes"), words.Count(skippedOf, "offset", "offsets"))
+		fmt.Fprintf(&b, "DAMAGED  %s; %s could not be exported, about %s\n", what, words.Count(skipped, "byte range", "byte ranges"), words.Count(skippedOf, "offset", "offsets"))
 	case e.Lost && records == 0 && e.noCopy() > 0:
 		fmt.Fprintf(&b, "NOT HERE  records are lost, in %s, and no copy here has them\n", words.Count(e.noCopy(), "range", "ranges"))
 	case missing > 0:
-		fmt.Fprintf(&b, "HOLES  %s; %s missing from the log, in %s\n", what, words.Count(missingOf, "offset is", "offsets are"), words.Count(missing, "stretch", "stretches"))
+		fmt.Fprintf(&b, "HOLES  %s; %s missing from the log, in %s\n", what, words.Count(missingOf, "offset is", "offsets are"), words.Count(missing, "range", "ranges"))
 	case overlaps > 0:
 		fmt.Fprintf(&b, "DAMAGED  %s; %s of them in batches that follow others with the same offsets\n", what, words.Comma(overlaps))
 	case undecided > 0:
@@ -195,7 +195,7 @@ func (e *Export) Print(w io.Writer) error {
 		}
 	}
 	if undecided > 0 {
-		fmt.Fprintf(&b, "UNKNOWN  of %s it is not known whether they were committed: left out\n", words.Count(undecided, "more record", "more records"))
+		fmt.Fprintf(&b, "UNKNOWN  %s left out: the outcome of the transaction is unknown\n", words.Count(undecided, "more record", "more records"))
 	}
 	if e.Redacted && records > 0 {
 		b.WriteString("\nRedacted: keys, values and header values are left out, their sizes and SHA-256 are there. Nothing can be\nput back from it: for that, export again without --redact, and keep the copies until then.\n")
@@ -246,7 +246,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 		for _, d := range a.Copies {
 			row("taken from", "%s", visible.Escape(d))
 		}
-		row("held against", "%s, %s", visible.Escape(a.Dir), p.Why)
+		row("compared with", "%s, %s", visible.Escape(a.Dir), p.Why)
 		if p.Records > 0 {
 			row("absent", "%12s  neither there nor newer records of their keys", words.Comma(a.Marks["absent"]))
 			row("superseded", "%12s  a newer record of the key is there", words.Comma(a.Marks["superseded"]))
@@ -293,7 +293,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 	}
 	if u := p.Undecided; u.Records > 0 {
 		row("unknown", "%s left out, between %s: the end of their transactions cannot be read, "+
-			"and no .txnindex tells; without --committed they are exported, with transactionState unknown", words.Count(u.Records, "record is", "records are"), words.Offsets(u.From, u.To))
+			"and no .txnindex records it; without --committed they are exported, with transactionState unknown", words.Count(u.Records, "record is", "records are"), words.Offsets(u.From, u.To))
 	}
 	if o := p.Overlaps; o.Records > 0 {
 		row("overlap", "%s among them, between %s: their batches follow others "+
@@ -305,10 +305,10 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			row("", "and %s more: --json lists them", words.Comma(p.MissingN-4))
 			break
 		}
-		row(label, "%s: in no batch of this log; kafsck loss tells who has them", words.Offsets(s.From, s.To))
+		row(label, "%s: in no batch of this log; kafsck loss shows who has them", words.Offsets(s.From, s.To))
 	}
 	if p.Tail > 0 {
-		row("end of log", "%s that are no whole batch, as a kill leaves them", words.Count(p.Tail, "byte", "bytes"))
+		row("end of log", "%s of an incomplete batch, as left by a crash", words.Count(p.Tail, "byte", "bytes"))
 	}
 	for i := range p.Skipped {
 		s := &p.Skipped[i]

@@ -77,7 +77,7 @@ func (v *Verified) Print(w io.Writer) error {
 		}
 	}
 	if v.otherPaths() {
-		return page.Write(w, page.Wrap("", "The missing names are those that are not in the list, with a folder's name before them or without: with several PATHs each name begins with its PATH's. Give the same PATHs as when the list was made."))
+		return page.Write(w, page.Wrap("", "The missing and the unlisted names differ only by a leading folder: with several PATHs, each name begins with the name of its PATH. Give the same PATHs as when the list was made."))
 	}
 	return nil
 }
@@ -112,7 +112,7 @@ func (v *Verified) otherPaths() bool {
 
 // noFiles counts names that have no checksum.
 func noFiles(n int) string {
-	return words.Count(n, "name is no file and has", "names are no files and have") + " no checksum, see above"
+	return words.Count(n, "entry is not a regular file and has", "entries are not regular files and have") + " no checksum, see above"
 }
 
 // ManifestWritten says where a new list is and how to use it. leftOut counts names that are no files.

@@ -28,7 +28,7 @@ func ClustersApart(list []*incident.Cluster) []string {
 		}
 		parts = append(parts, fmt.Sprintf("%s %s %s", Brokers(refs), is, of))
 	}
-	return Wrap(fmt.Sprintf("%s CLUSTERS  ", cmp.Or(map[int]string{2: "TWO", 3: "THREE"}[len(list)], fmt.Sprint(len(list)))), strings.Join(parts, ", ")+": each is judged apart")
+	return Wrap(fmt.Sprintf("%s CLUSTERS  ", cmp.Or(map[int]string{2: "TWO", 3: "THREE"}[len(list)], fmt.Sprint(len(list)))), strings.Join(parts, ", ")+": each is checked separately")
 }
 
 // ReleaseHints are lines of a verdict that was asked for without a release, where the inputs speak
@@ -52,7 +52,7 @@ func ReleaseDoubts(release string, doubts []string) []string {
 	if len(doubts) == 0 {
 		return nil
 	}
-	return Wrap("WARNING  ", fmt.Sprintf("Kafka %s cannot be the release of these directories: %s. What is said of its start will not come true: name the right release with --kafka, or leave that out.",
+	return Wrap("WARNING  ", fmt.Sprintf("Kafka %s cannot be the release of these directories: %s. This prediction does not apply to them: name the right release with --kafka, or leave that out.",
 		release, strings.Join(doubts, "; ")))
 }
 
@@ -83,7 +83,7 @@ func MixedClusters(all []*logdir.Broker) string {
 		noun, verb := words.Plural(len(of[id]), "broker ", "brokers "), words.Plural(len(of[id]), " is", " are")
 		parts = append(parts, noun+words.List(of[id])+verb+" of cluster "+visible.Escape(id))
 	}
-	return strings.Join(parts, "; ") + ": each cluster is judged by itself"
+	return strings.Join(parts, "; ") + ": each cluster is checked separately"
 }
 
 // MixedHeadline is the first lines of an answer about several clusters.

@@ -156,11 +156,11 @@ func readsProse(a *repair.Action) string {
 		why = append(why, fmt.Sprintf("the recovery point of this log goes down from %d to %d", *r.Was, r.RecoveryPoint))
 	}
 	if r.Marker {
-		why = append(why, "the marker of a clean shutdown goes")
+		why = append(why, "the clean shutdown marker is removed")
 	}
 	before := func(n int64) string { return words.If(n == 0, "nothing", words.Bytes(n)) + " without this" }
 	if r.Bytes <= r.BytesBefore && r.Others <= r.OthersBefore {
-		return strings.Join(why, ", and ") + "; the next start reads no more for it"
+		return strings.Join(why, ", and ") + "; the next start reads no extra data"
 	}
 	s := fmt.Sprintf("%s: the next start reads %s of this log (%s)", strings.Join(why, ", and "), words.Bytes(r.Bytes), before(r.BytesBefore))
 	if r.Others != r.OthersBefore {

@@ -51,7 +51,7 @@ func (t *Applied) Print(w io.Writer) error {
 		out = append(out, page.LabelRow(2, "note", visible.Escape(note))...)
 	}
 	if len(d.Plan.Left) > 0 {
-		out = append(append(out, "", "What no action of the plan mends:"), leftLines(d.Plan, false)...)
+		out = append(append(out, "", "Not repaired:"), leftLines(d.Plan, false)...)
 	}
 	out = append(append(out, ""), t.next()...)
 	return page.Write(w, out)
@@ -70,7 +70,7 @@ func (t *Applied) verdict() []string {
 	head := words.Count(len(d.Carried), "action", "actions") + " carried out"
 	switch {
 	case !d.Complete():
-		return page.Wrap("REPAIRED IN PART  ", head+", and not all of the plan; read what is open before a broker starts on it")
+		return page.Wrap("REPAIRED IN PART  ", head+", but not the whole plan; review what remains before a broker starts on it")
 	case d.Out == "":
 		return page.Wrap("REPAIRED  ", head+" in place; a start finds what the plan promises")
 	}
@@ -88,7 +88,7 @@ func (t *Applied) written() []string {
 	add(f.Copied, "copied")
 	add(f.Cloned, "cloned (blocks shared)")
 	add(f.Linked, "linked (one file with its input)")
-	add(f.Resumed, "kept of the run before")
+	add(f.Resumed, "kept from the previous run")
 	add(f.Composed, "put together from whole batches")
 	add(f.Rebuilt, "rebuilt from the logs")
 	add(f.Written, "written")
@@ -121,7 +121,7 @@ func (t *Applied) known() []string {
 			said = append(said, fmt.Sprintf("%s: %s (%s)", a.Partition, a.Transactions[j].Said(), a.ID))
 		}
 	}
-	return page.LabelRows("know", escapeAll(said), maxKnown, "repair.json")
+	return page.LabelRows("caution", escapeAll(said), maxKnown, "repair.json")
 }
 
 // dropped says which bytes are not in the result, and where they lie.
@@ -164,7 +164,7 @@ func bytesOf(x *repair.Dropped) string {
 func (t *Applied) next() []string {
 	d := t.Done
 	if d.Out == "" {
-		out := []string{"Look again before you start the broker:"}
+		out := []string{"Check the result before you start the broker:"}
 		var roots []string
 		for i := range d.Plan.Roots {
 			if r := &d.Plan.Roots[i]; carried(d, i) {
@@ -173,16 +173,16 @@ func (t *Applied) next() []string {
 		}
 		out = append(out, "  "+visible.Command(append([]string{"kafsck", "predict", "start"}, roots...)...))
 		if len(d.Backups) > 0 {
-			out = append(out, "Go back, as long as no broker has run on it:", "  "+visible.Command("kafsck", "repair", "undo", d.Backups[0]))
+			out = append(out, "To undo it, as long as no broker has run on it:", "  "+visible.Command("kafsck", "repair", "undo", d.Backups[0]))
 		}
 		return out
 	}
-	out := []string{"Look once more:", "  " + visible.Command("kafsck", "predict", "start", d.Out)}
+	out := []string{"Check the result:", "  " + visible.Command("kafsck", "predict", "start", d.Out)}
 	if slices.ContainsFunc(d.Plan.Roots, func(r repair.Root) bool { return r.New }) {
 		return append(out, placing(d.Plan, d.Out)...)
 	}
 	if !d.OK() {
-		return append(out, page.Wrap("", "Not for a broker yet: it would not start on it. Mend what is said above, or leave the old directory where it is.")...)
+		return append(out, page.Wrap("", "A broker would not start on this yet. Fix the problems above, or leave the old directory where it is.")...)
 	}
 	return append(out, t.place()...)
 }

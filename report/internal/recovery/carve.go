@@ -64,7 +64,7 @@ func (t *Carving) verdict() []string {
 	if len(t.Logs) == 0 {
 		head := "no record batch with a CRC that verifies in " + visible.Escape(t.File)
 		if n := t.Embedded + t.Lone + t.Loose + t.Amid; n > 0 {
-			head = fmt.Sprintf("no log in %s; %s found that may be none of one, see below", visible.Escape(t.File), words.Count(n, "batch was", "batches were"))
+			head = fmt.Sprintf("no log in %s; %s found that may not belong to any log, see below", visible.Escape(t.File), words.Count(n, "batch was", "batches were"))
 		}
 		if t.Stats.Unread > 0 {
 			head += ", as far as it could be read"
@@ -83,7 +83,7 @@ func (t *Carving) verdict() []string {
 	case named > 0:
 		head += fmt.Sprintf(", %s of known partitions", words.Comma(named))
 	default:
-		head += "; of which partitions they are is not known"
+		head += "; their partitions are unknown"
 	}
 	if holes > 0 {
 		head += fmt.Sprintf("; %s between pieces (%s missing)", words.Count(holes, "hole", "holes"), words.Count(missing, "offset", "offsets"))
@@ -92,7 +92,7 @@ func (t *Carving) verdict() []string {
 		label = "SALVAGED  "
 		head += "; written to " + visible.Escape(path.Join(t.Done.Out, "salvaged"))
 		if t.Done.Complete() {
-			head += ", a start on it finds them so, nothing truncated"
+			head += ", a start on it loads them as planned, nothing truncated"
 		} else {
 			head += ", but a start on it fails, see below"
 		}
@@ -171,7 +171,7 @@ func (t *Carving) details() []string {
 		out = append(append(out, "", head), lines...)
 	}
 	if hidden > 0 {
-		out = append(out, "", fmt.Sprintf("… and %s more with something to tell, all in --json", words.Count(hidden, "log", "logs")))
+		out = append(out, "", fmt.Sprintf("… and %s more with details, all in --json", words.Count(hidden, "log", "logs")))
 	}
 	return out
 }
@@ -185,16 +185,16 @@ func (t *Carving) detail(l *repair.CarvedLog) []string {
 	for _, h := range l.Holes {
 		s := words.Offsets(h.From, h.To) + " not found"
 		if h.Damaged >= 0 {
-			s = fmt.Sprintf("%s: a damaged batch stands there, position %d, %s", words.Offsets(h.From, h.To), h.Damaged, words.Count(h.Length, "byte", "bytes"))
+			s = fmt.Sprintf("%s: a damaged batch at position %d, %s", words.Offsets(h.From, h.To), h.Damaged, words.Count(h.Length, "byte", "bytes"))
 		}
 		holes = append(holes, s)
 	}
 	out = append(out, page.LabelRows("holes", holes, maxCarvedHoles, "--json")...)
 	if l.Cleaned > 0 {
-		out = append(out, page.LabelRow(2, "holes", fmt.Sprintf("%s between batches that lie one behind the other: of compaction, or the border of two logs", words.Count(l.Cleaned, "hole", "holes")))...)
+		out = append(out, page.LabelRow(2, "holes", fmt.Sprintf("%s between adjacent batches: left by compaction, or the boundary between two logs", words.Count(l.Cleaned, "hole", "holes")))...)
 	}
 	if l.Again > 0 {
-		out = append(out, page.LabelRow(2, "again", "of its batches "+words.Count(l.Again, "more copy was", "more copies were")+" found")...)
+		out = append(out, page.LabelRow(2, "duplicates", words.Count(l.Again, "duplicate batch was", "duplicate batches were")+" found")...)
 	}
 	out = append(out, page.LabelRows("assumed", escapeAll(l.Assumed), maxCarvedReasons, "--json")...)
 	return append(out, page.LabelRows("doubt", escapeAll(l.Doubts), maxCarvedReasons, "--json")...)
@@ -216,12 +216,12 @@ func (t *Carving) rest() []string {
 			out = append(out, page.Wrap(fmt.Sprintf("%-10s", label), words.Count(n, one, many)+prose+".")...)
 		}
 	}
-	row("Embedded", t.Embedded, "batch lies", "batches lie", " in the bytes of damaged batches"+where+": images in a value, no data of a log here; "+kept)
-	row("Lone", t.Lone, "message stands", "messages stand", " of the old formats with nothing before or behind: a CRC over few bytes proves little; "+kept)
-	row("Amid", t.Amid, "batch lies", "batches lie", " amid bytes that belong to no batch, and no offset is missing before or behind: it may be the content of a value; "+kept)
-	row("Loose", t.Loose, "batch has", "batches have", " a header across the border of two blocks, and none before or behind bears its offset out: it may be that of another file; "+kept)
+	row("Embedded", t.Embedded, "batch lies", "batches lie", " in the bytes of damaged batches"+where+": part of a record's value, not of a log; "+kept)
+	row("Lone", t.Lone, "message", "messages", " in an old format with no neighbours: a CRC over few bytes proves little; "+kept)
+	row("Amid", t.Amid, "batch lies", "batches lie", " amid bytes that belong to no batch, and no offset is missing on either side: it may be the content of a value; "+kept)
+	row("Loose", t.Loose, "batch has", "batches have", " a header across the border of two blocks, and no neighbour confirms its offset, which may come from another file; "+kept)
 	row("Metadata", t.Snapshots, "snapshot", "snapshots", " of the cluster metadata in "+words.Count(t.SnapshotBatches, "batch", "batches")+": no log; "+kept)
-	row("Damaged", t.Damaged, "batch stands", "batches stand", " between sound ones, with a CRC that does not verify: not taken")
+	row("Damaged", t.Damaged, "batch lies", "batches lie", " between intact ones, with a CRC that does not verify: not taken")
 	for i, e := range t.Unread {
 		if i == 3 {
 			out = append(out, fmt.Sprintf("          … and %s more, all in --json", words.Count(len(t.Unread)-i, "place", "places")))
@@ -290,17 +290,17 @@ func (t *Carving) unnamed() []string {
 	if n == 0 {
 		return nil
 	}
-	which := "Batches do not say of which partition they are. "
+	which := "Batches do not name their partition. "
 	if n < len(t.Logs) {
-		which = fmt.Sprintf("Of which partition %s, nothing says. ", words.Count(n, "log is", "logs are"))
+		which = fmt.Sprintf("The partition of %s is unknown. ", words.Count(n, "log", "logs"))
 	}
 	if t.Done != nil {
-		return page.Wrap("", which+fmt.Sprintf("The records may tell, such as those of %s.", path.Join(t.Done.Out, t.Logs[example].PlaceName(), t.Logs[example].Dir)))
+		return page.Wrap("", which+fmt.Sprintf("The records may identify it, such as those of %s.", path.Join(t.Done.Out, t.Logs[example].PlaceName(), t.Logs[example].Dir)))
 	}
 	if len(t.Typed) > 0 {
-		return page.Wrap("", which+"None of the PATHs has these batches: another replica, or a backup, may tell. With --out each log is written under a name of its own, and its records may tell.")
+		return page.Wrap("", which+"None of the PATHs has these batches: another replica, or a backup, may identify them. With --out each log is written under a name of its own, and its records may identify it.")
 	}
-	return page.Wrap("", which+"Another replica, a backup, or what is left of the log directory tells it, given as a PATH. With --out each log is written under a name of its own, and its records may tell.")
+	return page.Wrap("", which+"Another replica, a backup, or what is left of the log directory can identify it: give that as a PATH. With --out each log is written under a name of its own, and its records may identify it.")
 }
 
 func (t *Carving) searched() []string {

@@ -49,7 +49,7 @@ func (t *RepairedEpochs) Print(w io.Writer) error {
 	}
 	for i := range right {
 		if i == page.MaxListed {
-			out = append(out, fmt.Sprintf("… and %s more that are right as they are, all in --json", words.Comma(len(right)-i)))
+			out = append(out, fmt.Sprintf("… and %s more that are already correct, all in --json", words.Comma(len(right)-i)))
 			break
 		}
 		out = append(out, page.Wrap("", t.right(&right[i]))...)
@@ -68,9 +68,9 @@ func (t *RepairedEpochs) verdict(written int) []string {
 		}
 	}
 	total := words.Count(len(t.Files), "leader-epoch-checkpoint file", "leader-epoch-checkpoint files")
-	right := total + " is right as it is"
+	right := total + " is already correct"
 	if len(t.Files) > 1 {
-		right = total + " are right as they are"
+		right = total + " are already correct"
 	}
 	out := visible.Escape(t.Out)
 	switch {
@@ -91,7 +91,7 @@ func wrong(p *repair.EpochPlan) string {
 	case p.Old.Malformed != nil:
 		return "cannot be parsed"
 	case len(p.Old.Loaded) == 0 && len(p.Entries) > 0:
-		return "tells Kafka of no epoch"
+		return "has no epoch that Kafka would load"
 	}
 	return "does not fit its log"
 }
@@ -128,7 +128,7 @@ func (t *RepairedEpochs) file(f *page.RepairedFile) []string {
 		say("refused", refusedProse(&r))
 	}
 	for _, u := range p.Unknown {
-		say("cannot know", visible.Escape(u))
+		say("undetermined", visible.Escape(u))
 	}
 	for _, n := range p.Notes {
 		say("note", visible.Escape(n))
@@ -155,7 +155,7 @@ func oldFile(p *repair.EpochPlan) string {
 		effect := words.If(o.Malformed.Unchecked, "the broker does not start", "Kafka takes the log directory offline")
 		return "malformed, " + visible.Escape(o.Malformed.String()) + "; " + effect
 	case !p.Changed:
-		return "right as it is: Kafka would hold the same epochs with it"
+		return "already correct: Kafka would hold the same epochs with it"
 	}
 	return "Kafka would hold " + entries(o.Loaded) + " with it"
 }
@@ -174,7 +174,7 @@ func entries(c epoch.Cache) string {
 // right is the line of a file that needs no change.
 func (t *RepairedEpochs) right(f *page.RepairedFile) string {
 	p := f.Plan
-	line := t.title(f) + ": right as it is, " + words.Count(len(p.Entries), "entry", "entries")
+	line := t.title(f) + ": already correct, " + words.Count(len(p.Entries), "entry", "entries")
 	if p.Old.Absent {
 		line = t.title(f) + ": no file, and none is needed: no batch records an epoch"
 	}
@@ -225,5 +225,5 @@ func (t *RepairedEpochs) next(written []page.RepairedFile) []string {
 	if n := len(changed); n > maxCommands {
 		out = append(out, fmt.Sprintf("  … and so on for all %s files", words.Comma(n)))
 	}
-	return append(out, "Verify then: "+t.Paths.Again("epochs"))
+	return append(out, "Then verify: "+t.Paths.Again("epochs"))
 }

@@ -41,15 +41,15 @@ func placing(p *repair.Plan, dir string) []string {
 			continue
 		}
 		if r.Broker == nil && !slices.ContainsFunc(list, func(x incident.ElectedPartition) bool { return x.Topic != repair.CarvedTopic }) {
-			out = append(out, page.Wrap("", "Of which partitions the logs in "+visible.Escape(path.Join(dir, r.Name))+" are is not known: their names are made up, and they are for no broker.")...)
+			out = append(out, page.Wrap("", "The partitions of the logs in "+visible.Escape(path.Join(dir, r.Name))+" are unknown: their names are placeholders, so do not give them to a broker.")...)
 			continue
 		}
 		if placed++; placed > maxPlaced {
-			out = append(out, "And so for the other log directories in "+visible.Escape(dir)+".")
+			out = append(out, "Do the same for the other log directories in "+visible.Escape(dir)+".")
 			break
 		}
 		at := path.Join(dir, r.Name)
-		out = append(out, page.Wrap("", "To put "+visible.Escape(at)+" in place (the next step only when the one before is done; docs/salvage.md says why):")...)
+		out = append(out, page.Wrap("", "To put "+visible.Escape(at)+" in place (finish each step before the next; docs/salvage.md says why):")...)
 		var s page.Steps
 		placeSteps(&s, p, r, at, list)
 		out = append(out, s.Out...)

@@ -86,13 +86,13 @@ func (t *Salvage) verdict() []string {
 	if none == len(s.Partitions) {
 		head := "no copy of " + words.Count(none, "partition", "partitions") + " has a whole batch"
 		if s.Apart() {
-			head += " of which anything bears the offset out"
+			head += " with a confirmed offset"
 		}
 		if t.unread() {
 			head += " in what could be read"
 		}
 		if t.Done != nil {
-			head += "; what stands in their place lies in " + visible.Escape(path.Join(t.Done.Out, "lost+found"))
+			head += "; the bytes are kept in " + visible.Escape(path.Join(t.Done.Out, "lost+found"))
 		}
 		return page.Wrap("NOTHING TO SALVAGE  ", head)
 	}
@@ -104,10 +104,10 @@ func (t *Salvage) verdict() []string {
 		head += fmt.Sprintf("; %s in %s: %s missing", words.Count(gaps, "gap", "gaps"), words.Count(len(s.Partitions)-none-whole, "partition", "partitions"), words.Count(missing, "offset is", "offsets are"))
 	}
 	if none > 0 {
-		head += fmt.Sprintf("; of %s no batch is whole", words.Count(none, "partition", "partitions"))
+		head += fmt.Sprintf("; no intact batch in %s", words.Count(none, "partition", "partitions"))
 	}
-	head += apart(s, "of another line", func(p *repair.SalvagedPartition) *repair.Apart { return p.Other })
-	head += apart(s, "that nothing ties to a line", func(p *repair.SalvagedPartition) *repair.Apart { return p.Unproven })
+	head += apart(s, "of another history", func(p *repair.SalvagedPartition) *repair.Apart { return p.Other })
+	head += apart(s, "whose history is unproven", func(p *repair.SalvagedPartition) *repair.Apart { return p.Unproven })
 	head += contradicting(s)
 	head += otherEnds(s)
 	if slices.ContainsFunc(s.Partitions, func(p repair.SalvagedPartition) bool { return p.Revives }) {
@@ -118,9 +118,9 @@ func (t *Salvage) verdict() []string {
 		for _, name := range t.results() {
 			at = append(at, visible.Escape(path.Join(t.Done.Out, name)))
 		}
-		head += "; a start on " + words.Few(at, 4) + " finds it so, nothing truncated"
+		head += "; a start on " + words.Few(at, 4) + " loads it as planned, nothing truncated"
 		if !t.Done.Complete() {
-			head = strings.TrimSuffix(head, " finds it so, nothing truncated") + " fails, see below"
+			head = strings.TrimSuffix(head, " loads it as planned, nothing truncated") + " fails, see below"
 		}
 	}
 	return page.Wrap(label, head)
@@ -191,7 +191,7 @@ func contradicting(s *repair.Salvaged) string {
 		at = ""
 	}
 	verb := words.Plural(batches, "is", "are")
-	return fmt.Sprintf("; %s whose offsets others have or deny (%s%s) %s not in it", words.Count(batches, "batch", "batches"), words.Count(records, "record", "records"), at, verb)
+	return fmt.Sprintf("; %s with conflicting offsets (%s%s) %s not in it", words.Count(batches, "batch", "batches"), words.Count(records, "record", "records"), at, verb)
 }
 
 func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
@@ -216,7 +216,7 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 		head += ", no gap"
 	}
 	out := []string{head}
-	out = append(out, page.LabelRow(2, "line", visible.Escape(p.Why))...)
+	out = append(out, page.LabelRow(2, "history", visible.Escape(p.Why))...)
 	out = append(out, t.copies(p)...)
 	var gaps []string
 	for i := range p.Gaps {
@@ -224,7 +224,7 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	}
 	out = append(out, page.LabelRows(words.Count(len(gaps), "gap", "gaps"), gaps, maxGaps, t.all())...)
 	if p.Cleaned > 0 {
-		out = append(out, page.LabelRow(2, "cleaned", fmt.Sprintf("%s between batches are of compaction: no record is missed there", words.Count(p.Cleaned, "hole", "holes")))...)
+		out = append(out, page.LabelRow(2, "cleaned", fmt.Sprintf("%s between batches, left by compaction: no record is missing there", words.Count(p.Cleaned, "hole", "holes")))...)
 	}
 	if p.HighWatermark != nil {
 		out = append(out, page.LabelRow(2, "watermark", fmt.Sprintf("%s: %s", words.Comma(*p.HighWatermark), visible.Escape(p.HighWatermarkWhy)))...)
@@ -255,32 +255,32 @@ func (t *Salvage) copy(c *repair.SalvagedOf) string {
 		who += " (" + c.State + ")"
 	}
 	if c.Error != "" {
-		return who + ": could not be read, and nothing is from it: " + visible.Escape(c.Error)
+		return who + ": could not be read, so it was not used: " + visible.Escape(c.Error)
 	}
 	var parts []string
 	if c.Taken > 0 {
 		parts = append(parts, words.Count(c.Taken, "batch", "batches"))
 	} else if c.SameBytes > 0 {
-		parts = append(parts, "no batch, it has the same")
+		parts = append(parts, "no batch, its batches are identical")
 	} else {
 		parts = append(parts, "no batch")
 	}
 	for _, x := range []struct {
 		n    int64
 		what string
-	}{{c.Damaged, "damaged"}, {c.Doubles, "double"}} {
+	}{{c.Damaged, "damaged"}, {c.Doubles, "duplicate"}} {
 		if x.n > 0 {
 			parts = append(parts, words.Comma(x.n)+" "+x.what)
 		}
 	}
 	if x := c.Contradicted; x != nil {
-		s := words.Comma(x.Batches) + " whose offsets others have or deny"
+		s := words.Comma(x.Batches) + " with conflicting offsets"
 		if x.From != nil {
 			s += " (" + words.Offsets(*x.From, *x.To) + ")"
 		}
 		parts = append(parts, s)
 	}
-	for what, a := range map[string]*repair.Apart{"of another line": c.Other, "that nothing ties to this line": c.Unproven} {
+	for what, a := range map[string]*repair.Apart{"of another history": c.Other, "whose history is unproven": c.Unproven} {
 		if a != nil {
 			parts = append(parts, fmt.Sprintf("%s %s (%s)", words.Comma(a.Batches), what, words.Offsets(a.From, a.To)))
 		}
@@ -295,15 +295,15 @@ func (t *Salvage) copy(c *repair.SalvagedOf) string {
 
 // gapSays is why a gap is one.
 var gapSays = map[repair.GapWhy]string{
-	repair.GapDamaged:  "in no copy whole",
+	repair.GapDamaged:  "intact in no copy",
 	repair.GapMissing:  "in no copy",
-	repair.GapUnproven: "nothing proves which line the batches there are of, or their offsets",
-	repair.GapTail:     "above the end of every copy on this line",
+	repair.GapUnproven: "the history or the offsets of the batches there are unproven",
+	repair.GapTail:     "above the end of every copy with this history",
 }
 
 // hasSays is what a copy has in a gap.
 var hasSays = map[repair.GapHas]string{
-	repair.HasDamage: "damaged", repair.HasNothing: "nothing there", repair.HasOther: "another line", repair.HasUnproven: "batches, unproven",
+	repair.HasDamage: "damaged", repair.HasNothing: "nothing there", repair.HasOther: "another history", repair.HasUnproven: "batches, unproven",
 	repair.HasNotYet: "starts above", repair.HasEnded: "ends below", repair.HasUnread: "could not be read",
 }
 
@@ -315,7 +315,7 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 	case g.Before != nil && g.After != nil:
 		s += fmt.Sprintf(" between epochs %d and %d", *g.Before, *g.After)
 	case g.Before != nil:
-		s += fmt.Sprintf(" behind epoch %d", *g.Before)
+		s += fmt.Sprintf(" after epoch %d", *g.Before)
 	case g.After != nil:
 		s += fmt.Sprintf(" before epoch %d", *g.After)
 	}
@@ -359,7 +359,7 @@ func otherEnds(s *repair.Salvaged) string {
 	if n == 0 {
 		return ""
 	}
-	return "; " + words.Count(n, "transaction ends", "transactions end") + " otherwise than in the copies" + may
+	return "; " + words.Count(n, "transaction ends", "transactions end") + " differently than in the copies" + may
 }
 
 // open tells of transactions that lost their end.
@@ -390,7 +390,7 @@ func (t *Salvage) open(p *repair.SalvagedPartition) []string {
 		out = append(out, page.LabelRow(2, words.If(i == 0, "txns", ""), visible.Escape(p.Transactions[i].Said()))...)
 	}
 	if p.Ended > 0 {
-		out = append(out, page.LabelRow(2, "ended", fmt.Sprintf("%s over a gap: the marker behind it may be that of a later one, and what was aborted in between may read as committed", words.Count(p.Ended, "transaction reaches", "transactions reach")))...)
+		out = append(out, page.LabelRow(2, "ended", fmt.Sprintf("%s over a gap: the marker after it may belong to a later one, and what was aborted in between may read as committed", words.Count(p.Ended, "transaction reaches", "transactions reach")))...)
 	}
 	return out
 }
@@ -430,25 +430,25 @@ func (t *Salvage) kept() []string {
 func (t *Salvage) next() []string {
 	switch {
 	case t.none():
-		return page.Wrap("", "Give it other copies of these partitions: replicas on other brokers, older snapshots of the disks, what a broker has set aside. Files full of bytes that are no batch may be encrypted, or another program's. kafsck salvage --scan FILE looks for batches in any file, whatever its name.")
+		return page.Wrap("", "Give it other copies of these partitions: replicas on other brokers, older snapshots of the disks, what a broker has set aside. Files without any batch may be encrypted, or belong to another program. kafsck salvage --scan FILE looks for batches in any file, whatever its name.")
 	case len(t.Plan.Actions) == 0:
 		return nil
 	case t.Done == nil && t.Plan.Salvaged.OffLine() && t.File == "":
-		out := []string{"Nothing was written. What is not on this line may have been acknowledged:", "  " + t.Paths.Again("loss"), "  " + t.Paths.Again("export", "--lost", "--out", "lost.jsonl")}
-		return append(out, "Next, or with --prefer BROKER for another line:", "  "+t.Paths.Again("salvage", "--out", "salvaged"))
+		out := []string{"Nothing was written. Records outside this history may have been acknowledged:", "  " + t.Paths.Again("loss"), "  " + t.Paths.Again("export", "--lost", "--out", "lost.jsonl")}
+		return append(out, "Next, or with --prefer BROKER for another history:", "  "+t.Paths.Again("salvage", "--out", "salvaged"))
 	case t.File != "":
 		return []string{"Written: " + visible.Escape(t.File) + ", and nothing else.", "Next: " + visible.Command("kafsck", "repair", "apply", t.File, "--out", "salvaged")}
 	case t.Done == nil && t.contradicted():
-		return []string{"Nothing was written. Whose offsets others have, with file and position:", "  " + t.Paths.Again("check"), "Next:", "  " + t.Paths.Again("salvage", "--out", "salvaged")}
+		return []string{"Nothing was written. Batches with conflicting offsets, with file and position:", "  " + t.Paths.Again("check"), "Next:", "  " + t.Paths.Again("salvage", "--out", "salvaged")}
 	case t.Done == nil:
 		return []string{"Nothing was written. Next: " + t.Paths.Again("salvage", "--out", "salvaged")}
 	}
 	var out []string
 	if t.Plan.Salvaged.OffLine() {
-		out = append(out, "What is not on this line may have been acknowledged:", "  "+t.Paths.Again("loss"), "  "+t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
+		out = append(out, "Records outside this history may have been acknowledged:", "  "+t.Paths.Again("loss"), "  "+t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
 	}
 	if t.contradicted() {
-		out = append(out, page.Wrap("", "Whose offsets others have or deny, with file and position: "+visible.Escape(path.Join(t.Done.Out, "lost+found", "manifest.json")))...)
+		out = append(out, page.Wrap("", "Batches with conflicting offsets, with file and position: "+visible.Escape(path.Join(t.Done.Out, "lost+found", "manifest.json")))...)
 	}
 	out = append(out, "Look at the result:")
 	for _, name := range t.results() {

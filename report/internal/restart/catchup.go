@@ -85,7 +85,7 @@ func (t *Catchups) verdict() []string {
 		out = append(out, page.Wrap("NOT KNOWN  ", fmt.Sprintf("%s without a leader's log to fetch from, or with a log that could not be read", words.Count(n, "replica or partition", "replicas or partitions")))...)
 	}
 	if n := t.Scope.Errors; n > 0 {
-		out = append(out, page.Wrap("NOT READ   ", words.Count(n, "file or directory", "files and directories")+" (named on stderr): what is told here may be wrong")...)
+		out = append(out, page.Wrap("NOT READ   ", words.Count(n, "file or directory", "files and directories")+" (named on stderr): this prediction may be wrong")...)
 	}
 	if len(out) == 0 {
 		who := "no follower"
@@ -131,7 +131,7 @@ func (t *Catchups) cuts(b *incident.BrokerCatchup) []string {
 	lack := words.If(len(leaders) > 1, "lack", "lacks")
 	who := page.Brokers(leaders)
 	if guess {
-		who += ", for a guess at who leads,"
+		who += " (guessed to lead)"
 	}
 	s := fmt.Sprintf("broker %s throws away %s, which %s %s (%s)", visible.Escape(b.Follower.Name), what, who, lack, strings.Join(where, "; "))
 	if !counts {
@@ -172,9 +172,9 @@ func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 	case b.FetchBytes == 0:
 		parts = append(parts, fmt.Sprintf("%s cuts %s off and has nothing to fetch", who, words.Bytes(b.CutBytes+b.DeletedBytes)))
 	case math.IsNaN(b.Seconds) && b.Rate+b.LeaderRate > 0:
-		parts = append(parts, fmt.Sprintf("%s has %s to fetch; some of its replicas are under no throttle, so that the time is not known", who, amount))
+		parts = append(parts, fmt.Sprintf("%s has %s to fetch; some of its replicas are under no throttle, so the time is unknown", who, amount))
 	case math.IsNaN(b.Seconds):
-		parts = append(parts, fmt.Sprintf("%s has %s to %s; no throttle is given, so that the time is not known", who, amount, words.If(b.Moves, "copy", "fetch")))
+		parts = append(parts, fmt.Sprintf("%s has %s to %s; no throttle is given, so the time is unknown", who, amount, words.If(b.Moves, "copy", "fetch")))
 	default:
 		parts = append(parts, fmt.Sprintf("%s catches up %s in %s %s", who, amount, words.Duration(b.Seconds), t.rates(b)))
 	}
@@ -226,7 +226,7 @@ func (t *Catchups) need(b *incident.BrokerCatchup) string {
 	n := &b.Needs[0]
 	s := fmt.Sprintf("%s must be above %s", needFlag(n), rateText(n.Rate))
 	if rest := len(b.Needs) - 1; rest > 0 {
-		s += fmt.Sprintf(" (and %s)", words.Count(rest, "budget more", "budgets more"))
+		s += fmt.Sprintf(" (and %s)", words.Count(rest, "more throttle", "more throttles"))
 	}
 	if !math.IsInf(n.AtTwice, 0) && !math.IsNaN(n.AtTwice) {
 		s += fmt.Sprintf("; at twice that it takes %s", words.Duration(n.AtTwice))

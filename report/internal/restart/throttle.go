@@ -161,18 +161,18 @@ func (t *Catchups) throttles() []string {
 	}
 	commands := ThrottleCommands(t.Plan, t.Version)
 	if t.short() && !t.All && len(commands) > 0 {
-		return page.Wrap("", "It is done so soon that it needs no throttle. The commands that set and remove one, and what to watch: --all")
+		return page.Wrap("", "This finishes too quickly to need a throttle. The commands that set and remove one, and what to watch: --all")
 	}
 	lists := slices.ContainsFunc(commands, func(c ThrottleCommand) bool { return c.Layer == "topic" })
 	set := "Set the throttle:"
 	remove := "Remove it when the copies have taken their replica's place:"
 	if lists {
-		set = "Set the throttle before the broker starts, in both layers: the replicas it holds for, and the rates, as the default of all brokers, since a broker that is down takes no configuration of its own; a rate set for one broker goes before. --add-config replaces a list that is there; look first with --describe."
+		set = "Set the throttle before the broker starts, in both layers: the replicas it applies to, and the rates, as the default of all brokers, since a broker that is down takes no configuration of its own; a broker's own rate takes precedence. --add-config replaces an existing list; look first with --describe."
 		if !kafkacmd.DefaultThrottle.In(t.Version) {
 			set = "Set the replica lists and the leaders' rates before the broker starts. Set the returning broker's own rate as soon as it answers: it accepts none while it is down, and before 3.9 a default rate has no effect. Until then only a leader's rate (--leader-throttle) limits it. --add-config replaces an existing list; look first with --describe."
 		}
 		if !kafkacmd.ConfigsViaBroker.In(t.Version) {
-			set = "Set the throttle before the broker starts, in both layers: the replicas it holds for, and the rate of each broker. --add-config replaces a list that is there; look first with --describe."
+			set = "Set the throttle before the broker starts, in both layers: the replicas it applies to, and the rate of each broker. --add-config replaces an existing list; look first with --describe."
 		}
 		remove = "Remove it when all replicas are in the ISR: one that stays slows the next recovery down. kafka-reassign-partitions.sh --verify removes throttles of its own accord, unless --preserve-throttles is given."
 	}
@@ -182,7 +182,7 @@ func (t *Catchups) throttles() []string {
 	case !ok:
 		out = append(out, page.Wrap("", "No commands for a throttle: new data use up every budget that is known. Give a greater rate.")...)
 	case raised != "":
-		out = append(out, page.Wrap("", "These commands set what works, twice the rate of new data: "+raised+".")...)
+		out = append(out, page.Wrap("", "These commands set a sufficient rate, twice the rate of new data: "+raised+".")...)
 	case len(commands) == 0 && t.limited():
 	case len(commands) == 0:
 		out = append(out, page.Wrap("", "For the time and the commands that set a throttle give --throttle RATE (follower's side), --leader-throttle RATE, or --move-throttle RATE for -future copies.")...)
