@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"runtime/debug"
 	"strings"
+
+	"kafsck/internal/visible"
 )
 
 // The smallest screen that can be worked on, in cells.
@@ -79,7 +81,7 @@ func (a *app) header() string {
 	room := a.w - width(badge) - 1
 	crumbs := make([]string, 0, a.at+1)
 	for _, e := range a.stack[:a.at+1] {
-		crumbs = append(crumbs, escape(e.screen.crumb()))
+		crumbs = append(crumbs, visible.Escape(e.screen.crumb()))
 	}
 	text := "kafsck"
 	for _, c := range crumbs {
@@ -107,7 +109,7 @@ func (a *app) bottomLines() []string {
 			if _, arg, ok := strings.Cut(word, " "); ok {
 				word = arg
 			}
-			word = escape(word)
+			word = visible.Escape(word)
 			if i == l.choice {
 				word = a.styles.selected.Render(word)
 			}
@@ -118,14 +120,14 @@ func (a *app) bottomLines() []string {
 		}
 		out = append(out, fit(b.String(), a.w))
 	}
-	before, at, after := escape(string(l.text[:l.cursor])), " ", ""
+	before, at, after := visible.Escape(string(l.text[:l.cursor])), " ", ""
 	if l.cursor < len(l.text) {
-		at, after = escape(string(l.text[l.cursor:l.cursor+1])), escape(string(l.text[l.cursor+1:]))
+		at, after = visible.Escape(string(l.text[l.cursor:l.cursor+1])), visible.Escape(string(l.text[l.cursor+1:]))
 	}
-	text := a.styles.key.Render(escape(l.prompt)) + before
+	text := a.styles.key.Render(visible.Escape(l.prompt)) + before
 	note := ""
 	if l.problem != "" {
-		note = "  " + a.styles.level(levelWarning).Render("! "+escape(l.problem))
+		note = "  " + a.styles.level(levelWarning).Render("! "+visible.Escape(l.problem))
 	} else if l.kind == lineFilter && len(l.text) == 0 {
 		note = "  " + a.styles.dim.Render("words, !word, column>=number, =condition")
 	} else if l.kind == lineFilter {
@@ -150,7 +152,7 @@ func (a *app) status() string {
 	case a.over != nil && a.notice.text == "":
 		left = a.styles.dim.Render("j k scroll, y copies, q quits; any other key closes this")
 	case a.notice.text != "":
-		left = escape(a.notice.text)
+		left = visible.Escape(a.notice.text)
 		if a.notice.level >= levelWarning {
 			left = a.styles.level(a.notice.level).Render(a.notice.level.symbol() + " " + left)
 		}
@@ -162,19 +164,19 @@ func (a *app) status() string {
 				break
 			}
 		}
-		left = escape(j.describe(a.now())) + a.styles.dim.Render("  ctrl+c stops")
+		left = visible.Escape(j.describe(a.now())) + a.styles.dim.Render("  ctrl+c stops")
 		if len(a.jobs) > 1 {
 			left += a.styles.dim.Render(" (" + itoa(len(a.jobs)) + " run)")
 		}
 	case e.failed != "":
-		left = a.styles.level(levelUnread).Render(cutPath("E ", escape(e.failed), max(a.w-12, minWidth-12)))
+		left = a.styles.level(levelUnread).Render(cutPath("E ", visible.Escape(e.failed), max(a.w-12, minWidth-12)))
 	}
 	right := ""
 	if p, ok := e.screen.(positioned); ok {
-		right = escape(p.position())
+		right = visible.Escape(p.position())
 	}
 	if f, ok := e.screen.(filterable); ok && f.filter() != "" {
-		right = "/" + cut(escape(f.filter()), a.w/3) + "  " + right
+		right = "/" + cut(visible.Escape(f.filter()), a.w/3) + "  " + right
 	}
 	right = cut(right, max(a.w*2/3, a.w-len("? help")-2))
 	room := max(a.w-width(right)-1, 0)
@@ -191,7 +193,7 @@ func (a *app) hints(e *entry, w int) string {
 		first = o.opens()
 	}
 	for _, b := range e.screen.bindings() {
-		first = append(first, keyHint{keyName(b.keys[0]), escape(cmp.Or(b.hint, short(b.help)))})
+		first = append(first, keyHint{keyName(b.keys[0]), visible.Escape(cmp.Or(b.hint, short(b.help)))})
 	}
 	for _, in := range []intent{openHelp, openFilter, openCommand, goBack, quit, openFinds, showCommand} {
 		if in == goBack && a.at == 0 {

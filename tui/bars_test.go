@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/charmbracelet/x/ansi"
+
 	"kafsck/epoch"
 )
 
@@ -19,31 +21,16 @@ func TestBars(t *testing.T) {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}
-	clean := look{}
-	st.epochs, st.dim, st.levels = []look{clean}, clean, [levels]look{}
-	strip := func(text string) string { // bold numbers
-		out := []rune{}
-		for i, r := 0, []rune(text); i < len(r); i++ {
-			if r[i] == 0x1b {
-				for r[i] != 'm' {
-					i++
-				}
-				continue
-			}
-			out = append(out, r[i])
-		}
-		return string(out)
-	}
-	plain(strip(s.bar(l, -1, st)), "├0────────┼12───────┤")
-	plain(s.signs(l, -1, st), "          L         H")
+	plain(ansi.Strip(s.bar(l, -1, st)), "├0────────┼12───────┤")
+	plain(ansi.Strip(s.signs(l, -1, st)), "          L         H")
 	plain(s.axis([]int64{100}), "0         100     200")
 	l.spans = []laneSpan{{100, 200, fillLost, levelLoss}}
-	plain(strip(s.bar(l, -1, st)), "├0────────┼12xxxxxxx┤")
+	plain(ansi.Strip(s.bar(l, -1, st)), "├0────────┼12xxxxxxx┤")
 	l.to, l.ranges, l.spans = 150, epoch.Lineage{{Epoch: 0, From: 0, To: 60}, {Epoch: 3, From: 100, To: 150}}, nil
-	plain(strip(s.bar(l, -1, st)), "├0────····┼3───┤     ")
+	plain(ansi.Strip(s.bar(l, -1, st)), "├0────····┼3───┤     ")
 	// Zoomed: it begins to the left of what is seen.
 	s.low, s.high = 120, 140
-	plain(strip(s.bar(l, -1, st)), "3────────────────────"[:len("3────────────────────")-3]+" ")
+	plain(ansi.Strip(s.bar(l, -1, st)), "3────────────────────"[:len("3────────────────────")-3]+" ")
 }
 
 // Whatever the offsets, columns stay on the scale, in order, and nothing overflows.

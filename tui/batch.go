@@ -5,6 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/logseek"
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 
@@ -33,7 +34,7 @@ type openRecord struct {
 	peek   bool // only because the cursor in the bytes is in it
 }
 
-func newBatch(w *world, l *logFiles, t logseek.Target, f *finding.Finding) *batchScreen {
+func newBatch(w *world, l *logFiles, t logseek.Target, f *finding.Finding) screen {
 	s := &batchScreen{batchCursor: batchCursor{w: w, log: l, target: t}, finding: f, asked: -1}
 	if t.Kind == logseek.Position && f != nil {
 		s.asked = t.N
@@ -51,9 +52,9 @@ func (s *batchScreen) crumb() string {
 	}
 	first, last := s.data.offsets()
 	if f.IsMessage() && !s.data.compressed {
-		return "message " + span(first, last+1)
+		return "message " + words.Span(first, last+1)
 	}
-	return "batch " + span(first, last+1)
+	return "batch " + words.Span(first, last+1)
 }
 
 func (s *batchScreen) command() string {

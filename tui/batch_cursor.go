@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/internal/logseek"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
 
@@ -61,5 +62,5 @@ func (c *batchCursor) dumpCommand(before []string, after ...string) string {
 	if c.data != nil {
 		before = append(before, "--positions", itoa(c.data.frame.Pos)+".."+itoa(c.data.frame.End()-1))
 	}
-	return shellWords(slices.Concat([]string{"kafsck", "dump"}, before, after, []string{c.w.typed(c.log.File().Path)})...)
+	return visible.Command(slices.Concat([]string{"kafsck", "dump"}, before, after, []string{c.w.typed(c.log.File().Path)})...)
 }

@@ -110,11 +110,11 @@ func batchFields(d *batchData) []field {
 		count.level = levelDamage
 	}
 	if d.frame.Len > batch.HeaderSize {
-		text := countOf(d.frame.Len-batch.HeaderSize, "byte", "bytes")
+		text := words.Count(d.frame.Len-batch.HeaderSize, "byte", "bytes")
 		if d.compressed {
 			text += " of " + a.Codec().String()
 			if d.payload != nil {
-				text += ", decompressed " + comma(int64(len(d.payload)))
+				text += ", decompressed " + words.Comma(len(d.payload))
 			}
 		}
 		add("records", batch.HeaderSize, d.frame.Len, text)
@@ -150,7 +150,7 @@ func legacyFields(d *batchData) []field {
 	if d.compressed && len(out) > 0 {
 		out[0].value += ": of the last message inside"
 		if f := &out[len(out)-1]; f.name == "value" && d.payload != nil {
-			f.value = countOf(f.to-f.from, "byte", "bytes") + " of " + d.frame.Legacy.Codec().String() + ", decompressed " + comma(int64(len(d.payload))) + ", " + d.recordsText()
+			f.value = words.Count(f.to-f.from, "byte", "bytes") + " of " + d.frame.Legacy.Codec().String() + ", decompressed " + words.Comma(len(d.payload)) + ", " + d.recordsText()
 		}
 	}
 	if d.problem != "" {
@@ -236,10 +236,10 @@ func otherFields(d *batchData) []field {
 	add := out.add
 	switch f.Kind {
 	case segment.Zeros:
-		add("zeros", 0, f.Len, countOf(f.Len, "zero byte", "zero bytes"))
+		add("zeros", 0, f.Len, words.Count(f.Len, "zero byte", "zero bytes"))
 		return out
 	case segment.Junk:
-		add("bytes", 0, f.Len, countOf(f.Len, "byte", "bytes"))
+		add("bytes", 0, f.Len, words.Count(f.Len, "byte", "bytes"))
 	}
 	if len(d.start) < 12 {
 		return out
@@ -253,7 +253,7 @@ func otherFields(d *batchData) []field {
 		claim.value += ": Kafka refuses less than 14"
 		claim.level = levelDamage
 	case 12+length > f.Len:
-		claim.value += ": " + comma(12+length-f.Len) + " more than there are"
+		claim.value += ": " + words.Comma(12+length-f.Len) + " more than there are"
 		claim.level = levelWarning
 	}
 	if h, err := batch.ParseHeader(d.start); err == nil || h.Magic == 2 && len(d.start) >= batch.HeaderSize {
@@ -360,7 +360,7 @@ func recordFields(b []byte, at, end int64, in space, h *batch.Header, shift int6
 		if i == most {
 			begin = r.Pos()
 			r.Skip(r.Remaining())
-			add("headers", comma(int64(count-most))+" more are not taken apart here")
+			add("headers", words.Comma(count-most)+" more are not taken apart here")
 			return out
 		}
 		for _, name := range []string{"headerKey", "headerValue"} {
@@ -392,7 +392,7 @@ func preview(b []byte) string {
 	if !visible.IsText(visible.WholeRunes(b[:min(len(b), 1024)])) {
 		text := "0x" + fmt.Sprintf("%x", shown[:min(len(shown), 32)])
 		if len(b) > 32 {
-			text += "… (" + countOf(int64(len(b)), "byte", "bytes") + ")"
+			text += "… (" + words.Count(len(b), "byte", "bytes") + ")"
 		}
 		return text
 	}
@@ -407,7 +407,7 @@ func cutMark(cut bool, n int) string {
 	if !cut {
 		return ""
 	}
-	return "… (" + countOf(int64(n), "byte", "bytes") + ")"
+	return "… (" + words.Count(n, "byte", "bytes") + ")"
 }
 
 // inQuotes puts text into quotes without changing it: escaping is for who shows it.

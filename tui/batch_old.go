@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"kafsck/batch"
+	"kafsck/internal/words"
 )
 
 // oldRecords is what the messages inside a wrapper of magic 0 or 1 take from it (see
@@ -93,7 +94,7 @@ func (d *batchData) inTree() int {
 
 // recordsText counts the records.
 func (d *batchData) recordsText() string {
-	return countOf(int64(len(d.records)), "record", "records")
+	return words.Count(len(d.records), "record", "records")
 }
 
 // timestampType is what the timestamp of a record is.

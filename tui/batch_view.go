@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"kafsck/batch"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 
@@ -16,7 +18,7 @@ func (s *batchScreen) view(w, h int, st *styles) string {
 		return st.loading(s.unread, "reading", w)
 	}
 	d, full := s.data, h
-	head, path := escape(s.headline()), escape(s.log.File().Path)
+	head, path := visible.Escape(s.headline()), visible.Escape(s.log.File().Path)
 	if l := frameLevel(&d.frame, d.log.gaps); l.fault() {
 		head = st.level(l).Render(cutPath(l.symbol()+" "+head, path, w))
 	} else {
@@ -89,7 +91,7 @@ func (s *batchScreen) told(w, h int, st *styles) []string {
 		return nil
 	}
 	f := s.field(s.cursor)
-	lines := wrap(escape(f.name+"  "+f.value), w)
+	lines := wrap(visible.Escape(f.name+"  "+f.value), w)
 	if len(lines) > room {
 		lines = lines[:room]
 		lines[room-1] = cut(lines[room-1], w-2) + " …"
@@ -116,10 +118,10 @@ func (s *batchScreen) headline() string {
 	f := &s.data.frame
 	at := "  at " + itoa(f.Pos) + " of "
 	if !f.HasHeader() {
-		return frameText(f) + ": " + countOf(f.Len, "byte", "bytes") + at
+		return frameText(f) + ": " + words.Count(f.Len, "byte", "bytes") + at
 	}
 	first, last := s.data.offsets()
-	text := offsetsText(first, last+1)
+	text := words.Offsets(first, last+1)
 	if f.Kind == segment.Embedded {
 		text = "embedded, no part of this log: " + text
 	}
@@ -128,7 +130,7 @@ func (s *batchScreen) headline() string {
 			text += "  " + s.data.recordsText() + "  " + c.String()
 		}
 	} else {
-		text += fmt.Sprintf("  epoch %d  %s", f.Batch.PartitionLeaderEpoch, countOf(int64(f.Batch.RecordCount), "record", "records"))
+		text += fmt.Sprintf("  epoch %d  %s", f.Batch.PartitionLeaderEpoch, words.Count(f.Batch.RecordCount, "record", "records"))
 		if c := f.Batch.Attributes.Codec(); c != batch.None {
 			text += "  " + c.String()
 		}
@@ -137,7 +139,7 @@ func (s *batchScreen) headline() string {
 	if f.BadCRC() {
 		crc = "CRC BAD"
 	}
-	text += "  " + crc + "  " + countOf(f.Len, "byte", "bytes")
+	text += "  " + crc + "  " + words.Count(f.Len, "byte", "bytes")
 	if says := frameText(f); says != "" && !f.BadCRC() {
 		text += "  " + says
 	}
@@ -170,8 +172,8 @@ func (s *batchScreen) tree(w, h int, st *styles) []string {
 		if f.level.fault() {
 			fold = f.level.symbol()
 		}
-		name := fit(sign+fold+strings.Repeat("  ", f.depth)+escape(f.name), names)
-		value := cut(escape(f.value), max(w-names-1, 0))
+		name := fit(sign+fold+strings.Repeat("  ", f.depth)+visible.Escape(f.name), names)
+		value := cut(visible.Escape(f.value), max(w-names-1, 0))
 		switch {
 		case i == s.cursor:
 			out = append(out, levelStyle(st, max(f.level, levelNone), true).Render(fit(name+" "+value, w)))
@@ -201,7 +203,7 @@ func (s *batchScreen) position() string {
 	if lit[1]-lit[0] == 1 {
 		what = "byte "
 	}
-	return what + span(base+lit[0], base+lit[1])
+	return what + words.Span(base+lit[0], base+lit[1])
 }
 
 // copyText copies the value, or the bytes as hex.
@@ -212,17 +214,17 @@ func (s *batchScreen) copyText(kind copyKind) (string, error) {
 	f := s.field(s.cursor)
 	switch kind {
 	case copyPath:
-		return shellWords(s.w.typed(s.data.file)), nil
+		return visible.Command(s.w.typed(s.data.file)), nil
 	case copyJSON:
 		return jsonLine(frameJSON(&s.data.frame, s.data.file)), nil
 	case copyRow:
-		return escape(f.name) + "\t" + escape(f.value), nil
+		return visible.Escape(f.name) + "\t" + visible.Escape(f.value), nil
 	}
 	if s.inHex {
 		const most = 32 << 10
 		from, to := s.hex.lit[0], min(s.hex.lit[1], s.hex.src.size)
 		if to-from > most {
-			return "", fmt.Errorf("%s are too many to copy", countOf(to-from, "byte", "bytes"))
+			return "", fmt.Errorf("%s are too many to copy", words.Count(to-from, "byte", "bytes"))
 		}
 		b, ok := s.hex.src.bytes(from, to)
 		if !ok || to <= from {
@@ -230,5 +232,5 @@ func (s *batchScreen) copyText(kind copyKind) (string, error) {
 		}
 		return fmt.Sprintf("%x", b), nil
 	}
-	return escape(f.value), nil
+	return visible.Escape(f.value), nil
 }

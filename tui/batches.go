@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/internal/logseek"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
 )
 
@@ -51,7 +52,7 @@ const framesKept = 4096
 
 const noSort = "only a window of a log is in memory, in the order of the log; / and z select from all of it"
 
-func newBatches(w *world, l *logFiles, t logseek.Target) *batchesScreen {
+func newBatches(w *world, l *logFiles, t logseek.Target) screen {
 	s := &batchesScreen{w: w, log: l, first: t, marked: map[place]bool{}, counted: map[*logdir.File]frameCount{}}
 	s.table = newTable(frameRows(l, "", 0, nil), 0)
 	s.still, s.col = noSort, 1 // the offset
@@ -63,17 +64,17 @@ func (s *batchesScreen) crumb() string { return s.log.File().Name }
 func (s *batchesScreen) path() string { return s.w.typed(s.log.File().Path) }
 
 func (s *batchesScreen) command() string {
-	words := []string{"kafsck", "dump"}
+	items := []string{"kafsck", "dump"}
 	if f := s.selected(); f != nil && s.found == nil && !(s.head && s.tail) {
 		from, to := s.visible()
 		if from < to {
-			words = append(words, "--positions", itoa(s.frames[from].Pos)+".."+itoa(s.frames[to-1].End()-1))
+			items = append(items, "--positions", itoa(s.frames[from].Pos)+".."+itoa(s.frames[to-1].End()-1))
 		}
 	}
 	if e := whereOf(s.filter()); e != "" {
-		words = append(words, "--where", e)
+		items = append(items, "--where", e)
 	}
-	return shellWords(append(words, s.path())...)
+	return visible.Command(append(items, s.path())...)
 }
 
 func (s *batchesScreen) bindings() []binding {

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/logseek"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -17,12 +18,12 @@ type frameCount struct {
 }
 
 func (c frameCount) text() string {
-	t := countOf(c.batches, "batch", "batches") + ", " + countOf(c.records, "record", "records")
+	t := words.Count(c.batches, "batch", "batches") + ", " + words.Count(c.records, "record", "records")
 	if c.other > 0 {
-		t += ", " + countOf(c.other, "stretch", "stretches") + " that is no batch"
+		t += ", " + words.Count(c.other, "stretch", "stretches") + " that is no batch"
 	}
 	if c.faults > 0 {
-		return t + ", " + countOf(c.faults, "fault", "faults")
+		return t + ", " + words.Count(c.faults, "fault", "faults")
 	}
 	return t + ", all CRCs verify"
 }

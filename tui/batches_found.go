@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"kafsck/internal/logseek"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // foundFrames is what a scan of a segment found: where the frames are that pass a filter
@@ -86,7 +88,7 @@ func (x *foundFrames) frame(row int) *logseek.Frame {
 func (x *foundFrames) nothing() string {
 	switch {
 	case x.why != "":
-		return "Not complete: " + escape(x.why)
+		return "Not complete: " + visible.Escape(x.why)
 	case !x.done:
 		return "scanning the segment; nothing so far …"
 	case x.faults && x.text == "":
@@ -100,11 +102,11 @@ func (x *foundFrames) nothing() string {
 func (x *foundFrames) position(cursor int) string {
 	t := "none"
 	if n := len(x.hits); n > 0 {
-		t = comma(int64(cursor+1)) + "/" + comma(int64(n))
+		t = words.Comma(cursor+1) + "/" + words.Comma(n)
 	}
 	switch {
 	case x.over:
-		t += " (more: only the first " + comma(maxHits) + " are listed)"
+		t += " (more: only the first " + words.Comma(maxHits) + " are listed)"
 	case x.why != "":
 		t += " (not complete)"
 	case !x.done:

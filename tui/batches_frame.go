@@ -78,7 +78,7 @@ func frameText(f *logseek.Frame) string {
 	case logseek.EpochDrops:
 		parts = append(parts, "epoch below "+itoa(f.Expected)+" before it")
 	case logseek.AfterGap:
-		parts = append(parts, "offsets "+span(f.Expected, first)+" are missing before it")
+		parts = append(parts, "offsets "+words.Span(f.Expected, first)+" are missing before it")
 	}
 	if f.IsMessage() {
 		parts = append(parts, "message format "+itoa(int32(f.Legacy.Magic)),

@@ -12,6 +12,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/fixture"
 	"kafsck/internal/logseek"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -122,7 +123,7 @@ func TestBatchesAreTruth(t *testing.T) {
 					if len(rows) > 0 && (rows[0][1] != x.FirstBatchBase || rows[len(rows)-1][2] != x.LastOffset) {
 						t.Errorf("%s: offsets %d to %d, want %+v", what, rows[0][1], rows[len(rows)-1][2], x)
 					}
-					s.keys("c").sees(countOf(x.Batches, "batch", "batches")+", "+countOf(x.Records, "record", "records"), "all CRCs verify")
+					s.keys("c").sees(words.Count(x.Batches, "batch", "batches")+", "+words.Count(x.Records, "record", "records"), "all CRCs verify")
 					s.keys("z").sees("No fault in this segment")
 				}
 				for _, r := range want.BatchEpochRanges {
@@ -174,25 +175,20 @@ func TestJumps(t *testing.T) {
 	s := newSim(t, 120, 40, openFixture(t, "epoch-history/stage-c")).settle()
 	p, c := storyOf(s, "epochs-0", "1")
 	s.open(openSegments(s.app.world, p, c)).keys("enter")
-	at := func() *logseek.Frame { return s.app.top().screen.(*batchesScreen).selected() }
 	type jump struct {
 		command string
 		offset  int64 // that the selected batch must hold
 	}
 	for _, j := range []jump{{"goto 0", 0}, {"goto 351", 351}, {"goto 179", 179}, {"epoch 5", 180}, {"epoch 16", 350}, {"goto 111", 111}} {
 		s.keys(":").text(j.command).keys("enter")
-		f := at()
-		if f == nil {
-			t.Fatalf("%s: nothing is selected\n%s", j.command, s.view())
-		}
-		if first, last := f.Offsets(); j.offset < first || j.offset > last {
-			t.Errorf(":%s went to the batch %d–%d", j.command, first, last)
+		if b := selectedBatch(s); j.offset < b.From || j.offset >= b.To {
+			t.Errorf(":%s went to %+v", j.command, b)
 		}
 	}
-	f := at()
-	s.keys(":").text("time " + time.UnixMilli(f.Batch.MaxTimestamp).UTC().Format("2006-01-02T15:04:05.000Z")).keys("enter")
-	if got := at(); got.Batch.MaxTimestamp < f.Batch.MaxTimestamp || got.Batch.BaseOffset > f.Batch.BaseOffset {
-		t.Errorf(":time went to %d, want %d", got.Batch.BaseOffset, f.Batch.BaseOffset)
+	f := selectedBatch(s)
+	s.keys(":").text("time " + time.UnixMilli(f.MaxTimestampMs).UTC().Format("2006-01-02T15:04:05.000Z")).keys("enter")
+	if got := selectedBatch(s); got.MaxTimestampMs < f.MaxTimestampMs || got.From > f.From {
+		t.Errorf(":time went to %d, want %d", got.From, f.From)
 	}
 	s.keys(":").text("epoch 3").keys("enter").sees("no batch has leader epoch 3; there are 0, 1, 4").keys("esc")
 	s.keys(":").text("goto 999999").keys("enter").sees("is not in this log")
@@ -224,4 +220,20 @@ func TestMarkersAreExplained(t *testing.T) {
 	if found == 0 {
 		t.Error("no aborted transaction was found")
 	}
+}
+
+// selectedBatch returns the selected row of a list of batches, as "y j" copies it.
+func selectedBatch(s *sim) (b struct {
+	Type                                       string
+	From, To, Position, Length, MaxTimestampMs int64
+}) {
+	s.t.Helper()
+	text, err := s.app.top().screen.(copier).copyText(copyJSON)
+	if err == nil {
+		err = json.Unmarshal([]byte(text), &b)
+	}
+	if err != nil {
+		s.t.Fatalf("%v\n%s", err, s.view())
+	}
+	return b
 }

@@ -7,6 +7,8 @@ import (
 	"maps"
 
 	"kafsck/internal/logseek"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 func (s *batchesScreen) view(w, h int, st *styles) string {
@@ -21,7 +23,7 @@ func (s *batchesScreen) view(w, h int, st *styles) string {
 	}
 	lines := []string{}
 	if head := s.headline(); h >= 12 {
-		lines = append(lines, st.dim.Render(cutHead(escape(s.log.File().Path), escape(head), w)))
+		lines = append(lines, st.dim.Render(cutHead(visible.Escape(s.log.File().Path), visible.Escape(head), w)))
 	}
 	lines = append(lines, st.unread(s.unread, w)...)
 	return stack(lines, s.viewTable(w, h-len(lines), st))
@@ -39,7 +41,7 @@ func cutHead(path, text string, w int) string {
 func (s *batchesScreen) headline() string {
 	text := "  " + humanBytes(s.size)
 	if n := len(s.log.Segments); n > 1 {
-		text += "  segment " + comma(int64(s.log.At+1)) + " of " + comma(int64(n))
+		text += "  segment " + words.Comma(s.log.At+1) + " of " + words.Comma(n)
 	}
 	if c, ok := s.counted[s.log.File()]; ok {
 		text += "  " + c.text()
@@ -51,7 +53,7 @@ func (s *batchesScreen) headline() string {
 func (s *batchesScreen) position() string {
 	marks := ""
 	if n := len(s.marked); n > 0 {
-		marks = countOf(int64(n), "mark", "marks") + "  "
+		marks = words.Count(n, "mark", "marks") + "  "
 	}
 	if s.found != nil {
 		return marks + s.found.position(s.cursor)
@@ -65,7 +67,7 @@ func (s *batchesScreen) position() string {
 		done = min(f.Pos*100/s.size, 99)
 	}
 	if s.head && s.tail {
-		return marks + comma(int64(s.cursor+1)) + "/" + comma(int64(len(s.frames)))
+		return marks + words.Comma(s.cursor+1) + "/" + words.Comma(len(s.frames))
 	}
 	return marks + itoa(done) + "% of " + humanBytes(s.size)
 }

@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -121,21 +123,20 @@ func TestOnlyWindowsAreRead(t *testing.T) {
 	s := bareSim(t, 100, 30)
 	c.reset()
 	s.open(newBatches(s.app.world, l, logseek.Target{}))
-	x := s.app.top().screen.(*batchesScreen)
 	const window = 24 << 20
 	bounded := func(what string, most int64) {
 		t.Helper()
 		if got, longest := c.read(); got > most || longest > 2<<20 {
 			t.Errorf("%s: %d bytes were read (longest %d), at most %d wanted", what, got, longest, most)
 		}
-		if len(x.frames) > framesKept+2*logseek.FramesAfter {
-			t.Errorf("%s: %d frames are kept", what, len(x.frames))
+		if framesInMemory(s) > maxFrames {
+			t.Errorf("%s: %d frames are kept", what, framesInMemory(s))
 		}
 		c.reset()
 	}
 	at := func(want int64) {
 		t.Helper()
-		if f := x.selected(); f == nil || f.Batch.BaseOffset != want {
+		if f := selectedBatch(s); f.From != want {
 			t.Fatalf("want the batch at offset %d\n%s", want, s.view())
 		}
 	}
@@ -154,7 +155,7 @@ func TestOnlyWindowsAreRead(t *testing.T) {
 	bounded("to the beginning", window)
 	s.keys(":").text("time 1700001234000").keys("enter")
 	at(1234)
-	s.keys(":").text("position " + itoa(int64(1777*x.frames[0].Len+5))).keys("enter")
+	s.keys(":").text("position " + itoa(int64(1777*selectedBatch(s).Length+5))).keys("enter")
 	at(1777)
 	c.reset()
 }
@@ -167,18 +168,16 @@ func TestScrollsEndToEnd(t *testing.T) {
 		l := logIn(t, bigLog(t, n, 600, index), &countedFS{})
 		s := bareSim(t, 100, 30)
 		s.open(newBatches(s.app.world, l, logseek.Target{}))
-		x := s.app.top().screen.(*batchesScreen)
 		seen := int64(0)
 		for range n {
-			from, to := x.visible()
-			for _, f := range x.frames[from:to] {
-				if f.Batch.BaseOffset > seen {
-					t.Fatalf("index %v: after %d comes %d", index, seen, f.Batch.BaseOffset)
+			for _, row := range shownBatches(s) {
+				if row[1] > seen {
+					t.Fatalf("index %v: after %d comes %d", index, seen, row[1])
 				}
-				seen = max(seen, f.Batch.BaseOffset+1)
+				seen = max(seen, row[1]+1)
 			}
-			if len(x.frames) > framesKept+2*logseek.FramesAfter {
-				t.Fatalf("%d frames are kept", len(x.frames))
+			if framesInMemory(s) > maxFrames {
+				t.Fatalf("%d frames are kept", framesInMemory(s))
 			}
 			if seen == n {
 				break
@@ -189,13 +188,11 @@ func TestScrollsEndToEnd(t *testing.T) {
 			t.Fatalf("index %v: only %d batches were seen going down", index, seen)
 		}
 		for range n {
-			from, to := x.visible()
-			for i := to - 1; i >= from; i-- {
-				if f := x.frames[i]; f.Batch.BaseOffset < seen-1 {
-					t.Fatalf("index %v: below %d comes %d", index, seen, f.Batch.BaseOffset)
-				} else {
-					seen = min(seen, f.Batch.BaseOffset)
+			for _, row := range slices.Backward(shownBatches(s)) {
+				if row[1] < seen-1 {
+					t.Fatalf("index %v: below %d comes %d", index, seen, row[1])
 				}
+				seen = min(seen, row[1])
 			}
 			if seen == 0 {
 				break
@@ -245,14 +242,13 @@ func TestWrongIndex(t *testing.T) {
 		l := logIn(t, dir, &countedFS{})
 		s := bareSim(t, 100, 30)
 		s.open(newBatches(s.app.world, l, logseek.Target{}))
-		x := s.app.top().screen.(*batchesScreen)
 		for _, offset := range []int64{0, 1, 999, 1500, 2999} {
 			s.keys(":").text("goto " + itoa(offset)).keys("enter")
-			if f := x.selected(); f == nil || f.Batch.BaseOffset != offset || f.Kind != 0 {
+			if f := selectedBatch(s); f.From != offset || f.Type != "batch" {
 				t.Fatalf("goto %d\n%s", offset, s.view())
 			}
 			s.keys("pgup")
-			if f := x.selected(); f == nil || f.Batch.BaseOffset > offset || f.Kind != 0 {
+			if f := selectedBatch(s); f.From > offset || f.Type != "batch" {
 				t.Fatalf("goto %d and up\n%s", offset, s.view())
 			}
 		}
@@ -273,14 +269,11 @@ func TestReadErrorsAreShown(t *testing.T) {
 	}
 	s := bareSim(t, 100, 30)
 	s.open(newBatches(s.app.world, l, logseek.Target{}))
-	x := s.app.top().screen.(*batchesScreen)
-	if len(x.frames) == 0 {
+	if framesInMemory(s) == 0 {
 		t.Fatalf("nothing of what can be read is shown\n%s", s.view())
 	}
 	s.keys("G").sees("E ", "input/output error")
-	if x.tail {
-		t.Error("the end of the file is said to be known")
-	}
+	s.sees(" 0% of ") // not a count of rows, which would claim that the end is known
 	s.keys("z").sees("input/output error", "not complete")
 	s.keys("z", "esc")
 	c.fail = func(op, name string, pos, length int64) error {
@@ -325,11 +318,10 @@ func TestFilterOfBatches(t *testing.T) {
 	s.keys("j", "j", "enter").sees("offset 1202")
 	s.keys("esc").sees("3/10")
 	s.keys("/", "ctrl+u", "enter")
-	x := s.app.top().screen.(*batchesScreen)
-	if x.found != nil {
+	if s.app.top().screen.(filterable).filter() != "" {
 		t.Fatalf("the filter is still there\n%s", s.view())
 	}
-	if f := x.selected(); f == nil || f.Batch.BaseOffset != 1202 {
+	if f := selectedBatch(s); f.From != 1202 {
 		t.Errorf("the cursor went elsewhere\n%s", s.view())
 	}
 }
@@ -349,9 +341,8 @@ tail zeros=300`)
 		s := bareSim(t, size[0], size[1])
 		s.open(newBatches(s.app.world, l, logseek.Target{}))
 		s.keys("z").sees("1/3")
-		x := s.app.top().screen.(*batchesScreen)
-		if x.found.hits[0].level != levelDamage || x.found.hits[2].level != levelWarning {
-			t.Errorf("levels %v", x.found.hits)
+		if !regexp.MustCompile(`\n›D .*\n D .*\n ! `).MatchString(s.view()) {
+			t.Errorf("want the levels D, D and !\n%s", s.view())
 		}
 		s.keys("enter").sees("junk")
 		checkFrame(t, s)
@@ -413,3 +404,8 @@ func bareSim(t *testing.T, w, h int) *sim {
 	t.Helper()
 	return newSim(t, w, h, func(context.Context) (*Source, error) { return nil, errors.New("no inputs") }).settle()
 }
+
+func framesInMemory(s *sim) int { return s.app.top().screen.(interface{ len() int }).len() }
+
+// maxFrames is the window of a list of batches plus one read.
+const maxFrames = 4096 + 2*logseek.FramesAfter

@@ -3,6 +3,9 @@ package tui
 import (
 	"fmt"
 	"strings"
+
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // caseScreen is the overview: partitions × brokers, the worst in each cell.
@@ -11,9 +14,9 @@ type caseScreen struct {
 	w *world
 }
 
-func newCase(w *world) *caseScreen {
+func newCase(w *world) screen {
 	s := &caseScreen{w: w, table: newTable(caseRows(w), 1)}
-	s.sortCol, s.desc, s.stickToTop = 1, true, true // worst first
+	s.sortDescending(1) // worst first
 	return s
 }
 
@@ -41,7 +44,6 @@ func (s *caseScreen) deliver(v any, ctl control) work {
 }
 
 func (s *caseScreen) handle(in intent, ctl control) work {
-	s.stickToTop = false
 	switch {
 	case in == open && s.row() >= 0:
 		ctl.open(screenRoute{screen: toPartition, partition: s.row()})
@@ -58,7 +60,7 @@ func (s *caseScreen) view(w, h int, st *styles) string {
 	if l != levelNone {
 		style = st.level(l)
 	}
-	for _, part := range wrap(escape(sentence), w) {
+	for _, part := range wrap(visible.Escape(sentence), w) {
 		lines = append(lines, style.Render(part))
 	}
 	if most := max(h/3, 1); len(lines) > most {
@@ -95,7 +97,7 @@ func (s *caseScreen) copyText(kind copyKind) (string, error) {
 			dirs = append(dirs, s.w.typed(p.Dir))
 		}
 	}
-	return shellWords(dirs...), nil
+	return visible.Command(dirs...), nil
 }
 
 // sums are the totals, the worst first.
@@ -104,15 +106,15 @@ func (s *caseScreen) sums() []string {
 	var parts []string
 	for l := levelUnread; l >= levelWarning; l-- {
 		if n := t.byWorst[l]; n > 0 {
-			parts = append(parts, fmt.Sprintf("%s %s %s", l.symbol(), comma(int64(n)), l.word()))
+			parts = append(parts, fmt.Sprintf("%s %s %s", l.symbol(), words.Comma(n), l.word()))
 		}
 	}
 	if t.untold > 0 {
-		parts = append(parts, comma(int64(t.untold))+" not judged")
+		parts = append(parts, words.Comma(t.untold)+" not judged")
 	}
 	return append(parts,
-		countOf(int64(len(s.w.brokers)), "broker", "brokers"),
-		countOf(int64(len(s.w.refs)), "partition", "partitions"),
+		words.Count(len(s.w.brokers), "broker", "brokers"),
+		words.Count(len(s.w.refs), "partition", "partitions"),
 		humanBytes(t.bytes)+" read")
 }
 

@@ -39,12 +39,12 @@ func caseRows(w *world) *rows {
 	columns = append(columns, allUnless(pending, "…",
 		textColumn("leader", 0, func(i int) string { return parts[i].leader }).
 			shownAs(func(i int) string { return leaderCell(parts[i]) }),
-		numberColumn("lost", comma, func(i int) int64 { return parts[i].missing().Records }).
+		numberColumn("lost", words.Comma, func(i int) int64 { return parts[i].missing().Records }).
 			shownAs(func(i int) string { return lostCell(parts[i]) }).unless(noLoss, "").
 			coloured(func(i int) level { return levelLoss.when(!noLoss(i)) }),
 		optionalColumn("log end", itoa, "?", func(i int) int64 { return parts[i].to }),
 		numberColumn("size", humanBytes, func(i int) int64 { return parts[i].bytes }),
-		numberColumn("findings", blankIfZero(comma), func(i int) int { return parts[i].findings }),
+		numberColumn("findings", blankIfZero(words.Comma), func(i int) int { return parts[i].findings }),
 	)...)
 	columns = append(columns, textColumn("topic id", 22, func(i int) string { return refs[i].TopicID }))
 	return &rows{count: len(refs), columns: columns, severity: severity, json: func(i int) any { return summaryJSON(&refs[i], parts[i]) }}

@@ -50,13 +50,13 @@ func (a *app) globalCommands() []command {
 }
 
 // oneOf completes to fixed words.
-func oneOf(words ...string) func(string) []string {
-	return func(arg string) []string { return withPrefix(words, arg) }
+func oneOf(items ...string) func(string) []string {
+	return func(arg string) []string { return withPrefix(items, arg) }
 }
 
-func withPrefix(words []string, prefix string) []string {
+func withPrefix(items []string, prefix string) []string {
 	var out []string
-	for _, w := range words {
+	for _, w := range items {
 		if strings.HasPrefix(w, prefix) {
 			out = append(out, w)
 		}

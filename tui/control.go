@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"strings"
+
+	"kafsck/internal/visible"
 )
 
 // entry is an open screen. It is also the control that the screen is handed.
@@ -26,7 +28,7 @@ func (e *entry) warn(format string, args ...any) {
 }
 
 func (e *entry) show(title string, lines []string) {
-	e.app.over = &overlay{title: title, lines: lines, copyText: escape(strings.Join(lines, "\n"))}
+	e.app.over = &overlay{title: title, lines: lines, copyText: visible.Escape(strings.Join(lines, "\n"))}
 }
 
 func (e *entry) changed() {

@@ -9,7 +9,7 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/ansi"
 
-	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // maxCopy bounds the clipboard: terminals give up on more (xterm, hterm: 100,000
@@ -45,7 +45,7 @@ func (a *app) copyOut(text, what string) {
 		a.say(levelWarning, fmt.Sprintf("%s is too much for a terminal's clipboard; w saves it", humanBytes(int64(len(text)))))
 		return
 	}
-	a.say(levelOK, fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, countOf(int64(len(text)), "byte", "bytes")))
+	a.say(levelOK, fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, words.Count(len(text), "byte", "bytes")))
 	out := a.opt.Out
 	if out == nil {
 		return
@@ -56,9 +56,6 @@ func (a *app) copyOut(text, what string) {
 		return nil
 	})
 }
-
-// shellWords is a path as it can be pasted into a shell.
-func shellWords(words ...string) string { return visible.Command(words...) }
 
 // openSave asks for a name and saves the table. Nothing that exists is overwritten, and
 // nothing is written into an input: Options.Save sees to both.

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // diffScreen shows two replicas in step: batches or records by offset, the left one's in
@@ -257,7 +259,7 @@ func (s *diffScreen) commands() []command {
 			return nil, fmt.Errorf("%q is no offset", arg)
 		}
 		if n < s.src.from || n >= s.src.to {
-			return nil, fmt.Errorf("the two logs hold offsets %s", span(s.src.from, s.src.to))
+			return nil, fmt.Errorf("the two logs hold offsets %s", words.Span(s.src.from, s.src.to))
 		}
 		return s.load(n), nil
 	}}}
@@ -273,7 +275,7 @@ func (s *diffScreen) position() string {
 		if h := s.window[s.cursor].hunk; h >= 0 {
 			return fmt.Sprintf("difference %d/%d  %s", h+1, n, text)
 		}
-		return fmt.Sprintf("%s  %s", countOf(int64(n), "difference", "differences"), text)
+		return fmt.Sprintf("%s  %s", words.Count(n, "difference", "differences"), text)
 	}
 	return text
 }
@@ -286,7 +288,7 @@ func (s *diffScreen) copyText(kind copyKind) (string, error) {
 	r := &s.window[s.cursor]
 	switch kind {
 	case copyPath:
-		return shellWords(s.w.typed(s.p.Copies[s.pair[s.side]].Dir)), nil
+		return visible.Command(s.w.typed(s.p.Copies[s.pair[s.side]].Dir)), nil
 	case copyJSON:
 		out := map[string]any{"partition": s.p.Name, "offset": r.at}
 		for i, x := range r.side {
@@ -296,9 +298,9 @@ func (s *diffScreen) copyText(kind copyKind) (string, error) {
 		}
 		return jsonLine(out), nil
 	case copyCell:
-		return escape(itemText(&r.side[s.side], s.src.records)), nil
+		return visible.Escape(itemText(&r.side[s.side], s.src.records)), nil
 	}
-	return escape(itemText(&r.side[0], s.src.records) + "\t" + itemText(&r.side[1], s.src.records)), nil
+	return visible.Escape(itemText(&r.side[0], s.src.records) + "\t" + itemText(&r.side[1], s.src.records)), nil
 }
 
 // save writes the differences of the pair.

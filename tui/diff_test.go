@@ -3,19 +3,28 @@ package tui
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"testing"
 
+	"kafsck/incident"
+	"kafsck/internal/fixture"
+	"kafsck/logdir"
 	"kafsck/replica"
 )
 
 // Reading by windows, in both directions and from anywhere, gives what reading all at
 // once does.
 func TestDiffWindows(t *testing.T) {
-	s := newSim(t, 80, 24, openFixture(t, "divergence/stage-b")).settle()
+	c, err := logdir.Discover([]string{filepath.Join(fixture.Unpack(t, "divergence"), "stage-b")}, logdir.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	inc := incident.Open(c, incident.Options{Compare: true})
 	ctx := context.Background()
 	for _, name := range []string{"div-multi-0", "div-unclean-longer-0", "div-tail-longer-0"} {
-		p := s.app.world.story(s.app.world.indexOf(name))
+		p := inc.One(ctx, inc.Refs()[slices.IndexFunc(inc.Refs(), func(r incident.Ref) bool { return r.Name == name })])
 		d := &diffSource{logs: [2]*replica.Log{p.Copies[0].Log, p.Copies[1].Log}, context: -1}
 		d.to = max(d.logs[0].LogEndOffset, d.logs[1].LogEndOffset)
 		for i := range p.Divergences {

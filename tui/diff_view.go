@@ -3,6 +3,9 @@ package tui
 import (
 	"fmt"
 	"strings"
+
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 func (s *diffScreen) view(w, h int, st *styles) string {
@@ -10,9 +13,9 @@ func (s *diffScreen) view(w, h int, st *styles) string {
 	case s.p == nil:
 		return s.waiting(w, st)
 	case s.none != "":
-		return strings.Join(wrap(escape(s.none), w), "\n")
+		return strings.Join(wrap(visible.Escape(s.none), w), "\n")
 	case s.told != nil:
-		return st.level(levelUnread).Render(strings.Join(wrap(escape(s.told.Error()), w), "\n"))
+		return st.level(levelUnread).Render(strings.Join(wrap(visible.Escape(s.told.Error()), w), "\n"))
 	case s.src == nil:
 		return st.dim.Render("Comparing …")
 	}
@@ -44,7 +47,7 @@ func (s *diffScreen) head(w, h int, st *styles) []string {
 		l, text = s.src.hunks[k].level, fmt.Sprintf("Difference %d of %d: %s.", k+1, n, s.src.hunks[k].text)
 	case n > 0:
 		worst := &s.src.hunks[s.worstHunk()]
-		l, text = worst.level, fmt.Sprintf("%s; the worst: %s.", countOf(int64(n), "difference", "differences"), worst.text)
+		l, text = worst.level, fmt.Sprintf("%s; the worst: %s.", words.Count(n, "difference", "differences"), worst.text)
 	}
 	lines := st.headline(l, text, w, h/4)
 	half := max((w-5)/2, 4)
@@ -62,7 +65,7 @@ func (s *diffScreen) head(w, h int, st *styles) []string {
 		if i == s.side {
 			look = look.Underline(true)
 		}
-		names[i] = look.Render(fit(escape(name)+fmt.Sprintf(", offsets %s", span(c.Log.LogStartOffset, c.Log.LogEndOffset)), half))
+		names[i] = look.Render(fit(visible.Escape(name)+fmt.Sprintf(", offsets %s", words.Span(c.Log.LogStartOffset, c.Log.LogEndOffset)), half))
 	}
 	return append(lines, "  "+names[0]+"   "+names[1])
 }
@@ -84,7 +87,7 @@ func (s *diffScreen) row(i, half, w int, st *styles) string {
 		if strings.Contains(s.p.Ruling.Policy, "compact") {
 			what = "nothing of value differs"
 		}
-		text := fmt.Sprintf("··· offsets %s: %s ···", span(r.at, r.to), what)
+		text := fmt.Sprintf("··· offsets %s: %s ···", words.Span(r.at, r.to), what)
 		look := st.dim
 		if selected {
 			look = st.selected
@@ -112,7 +115,7 @@ func (s *diffScreen) row(i, half, w int, st *styles) string {
 		if selected && k == s.side {
 			look = st.cell
 		}
-		b.WriteString(look.Render(fit(escape(itemText(x, s.src.records)), half)))
+		b.WriteString(look.Render(fit(visible.Escape(itemText(x, s.src.records)), half)))
 		if k == 0 {
 			b.WriteString(levelStyle(st, max(l, levelNone), selected).Render(mid))
 		} else if selected { // the bar reaches the window's edge
@@ -127,7 +130,7 @@ func itemText(x *diffItem, records bool) string {
 	if !x.ok {
 		return ""
 	}
-	text := span(x.base, x.last+1)
+	text := words.Span(x.base, x.last+1)
 	if x.epoch >= 0 {
 		text += " e" + itoa(x.epoch)
 	}
@@ -138,7 +141,7 @@ func itemText(x *diffItem, records bool) string {
 		return text + " " + x.text
 	}
 	if x.records >= 0 {
-		text += " " + comma(int64(x.records)) + "r"
+		text += " " + words.Comma(x.records) + "r"
 	}
 	text += fmt.Sprintf(" crc %08x", x.sum)
 	if x.text != "" {
@@ -161,7 +164,7 @@ func (s *diffScreen) below(w int, st *styles) []string {
 			d.add(label, "nothing begins at offset %d", r.at)
 			continue
 		}
-		text := fmt.Sprintf("%s, epoch %d, %s, checksum %08x", offsetsText(x.base, x.last+1), x.epoch, countOf(int64(max(x.records, 0)), "record", "records"), x.sum)
+		text := fmt.Sprintf("%s, epoch %d, %s, checksum %08x", words.Offsets(x.base, x.last+1), x.epoch, words.Count(max(x.records, 0), "record", "records"), x.sum)
 		if x.timeMs >= 0 {
 			text += ", " + clock(x.timeMs)
 		}

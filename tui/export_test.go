@@ -19,7 +19,7 @@ func Headline(t *testing.T, dir string) (headline, selected string) {
 	}).settle()
 	_, headline = s.app.world.verdict()
 	s.sees(strings.Fields(headline)[0])
-	if row := s.app.stack[0].screen.(*caseScreen).row(); row >= 0 {
+	if row := s.app.stack[0].screen.(partitioned).partition(); row >= 0 {
 		selected = s.app.world.refs[row].Name
 	}
 	return headline, selected

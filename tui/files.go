@@ -8,6 +8,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/internal/logseek"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -28,7 +29,7 @@ type textFile struct {
 	version string
 }
 
-func newTextFile(w *world, f *logdir.File) *textFile {
+func newTextFile(w *world, f *logdir.File) screen {
 	return &textFile{w: w, file: f, table: newTable(pairRows(nil), 0)}
 }
 
@@ -41,7 +42,7 @@ func (s *textFile) crumb() string {
 
 func (s *textFile) tableHidden() bool { return s.inHex }
 
-func (s *textFile) command() string { return shellWords("kafsck", "dump", s.w.typed(s.file.Path)) }
+func (s *textFile) command() string { return visible.Command("kafsck", "dump", s.w.typed(s.file.Path)) }
 
 // maxText is how large a text file is read; logdir reads no more either.
 const maxText = 64 << 20
@@ -183,11 +184,11 @@ func (s *textFile) view(w, h int, st *styles) string {
 	if !s.loaded {
 		return st.loading(s.unread, "reading", w)
 	}
-	head := s.file.Path + "  " + countOf(s.file.Size, "byte", "bytes")
+	head := s.file.Path + "  " + words.Count(s.file.Size, "byte", "bytes")
 	if s.version != "" {
 		head += "  version " + s.version
 	}
-	lines := append([]string{st.dim.Render(cut(escape(head), w))}, st.unread(s.unread, w)...)
+	lines := append([]string{st.dim.Render(cut(visible.Escape(head), w))}, st.unread(s.unread, w)...)
 	lines = append(lines, s.problem(w, st)...)
 	if s.inHex {
 		if s.hex.src.size == 0 {
@@ -206,21 +207,21 @@ func (s *textFile) problem(w int, st *styles) []string {
 		out = st.flagged(levelDamage, text+words.Prefixed(": ", s.bad.Text), w)
 	}
 	if s.says != "" {
-		out = append(out, cut(escape(s.says), w))
+		out = append(out, cut(visible.Escape(s.says), w))
 	}
 	return out
 }
 
 func (s *textFile) position() string {
 	if s.inHex && s.hex.src != nil && s.hex.src.size > 0 {
-		return "byte " + comma(s.hex.cursor) + " of " + comma(s.hex.src.size)
+		return "byte " + words.Comma(s.hex.cursor) + " of " + words.Comma(s.hex.src.size)
 	}
 	return s.table.position()
 }
 
 func (s *textFile) copyText(kind copyKind) (string, error) {
 	if kind == copyPath {
-		return shellWords(s.w.typed(s.file.Path)), nil
+		return visible.Command(s.w.typed(s.file.Path)), nil
 	}
 	if s.inHex || !s.loaded {
 		return "", errNothingToCopy

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/logseek"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -92,8 +93,10 @@ type readEntries struct {
 	bad       string
 }
 
-func (s *entriesScreen) crumb() string   { return s.file.Name }
-func (s *entriesScreen) command() string { return shellWords("kafsck", "dump", s.w.typed(s.file.Path)) }
+func (s *entriesScreen) crumb() string { return s.file.Name }
+func (s *entriesScreen) command() string {
+	return visible.Command("kafsck", "dump", s.w.typed(s.file.Path))
+}
 
 func (s *entriesScreen) bindings() []binding {
 	return []binding{{keys: []string{"b"}, in: "bytes", help: "bytes of the file", hint: "bytes"}}
@@ -148,15 +151,15 @@ func (out *readEntries) index(f *logseek.File, file, log *logdir.File) (err erro
 		shape.Entries, shape.Remainder = f.Size/segment.TxnEntrySize, f.Size%segment.TxnEntrySize
 		err = collect(out, segment.TxnEntrySize, segment.ScanTxnIndex(f, f.Size), txnLine)
 	}
-	out.head = countOf(shape.Entries, "entry", "entries")
+	out.head = words.Count(shape.Entries, "entry", "entries")
 	if shape.ZeroEntries > 0 {
-		out.head += ", and " + countOf(shape.ZeroEntries, "unused entry", "unused entries") + " of zero bytes: preallocated"
+		out.head += ", and " + words.Count(shape.ZeroEntries, "unused entry", "unused entries") + " of zero bytes: preallocated"
 	}
 	if shape.Remainder > 0 {
-		out.bad = countOf(shape.Remainder, "byte", "bytes") + " at the end are no whole entry; Kafka ignores them"
+		out.bad = words.Count(shape.Remainder, "byte", "bytes") + " at the end are no whole entry; Kafka ignores them"
 	}
 	if shape.Entries > maxEntries {
-		out.bad = strings.TrimPrefix(out.bad+"; only the first "+comma(maxEntries)+" entries of "+comma(shape.Entries)+" are listed (x prints all)", "; ")
+		out.bad = strings.TrimPrefix(out.bad+"; only the first "+words.Comma(maxEntries)+" entries of "+words.Comma(shape.Entries)+" are listed (x prints all)", "; ")
 	}
 	return err
 }
@@ -219,7 +222,7 @@ func (out *readEntries) producers(f *logseek.File, file *logdir.File) error {
 	if err != nil {
 		return err
 	}
-	out.head = fmt.Sprintf("version %d, %s", snap.Version, countOf(int64(snap.Count), "producer", "producers"))
+	out.head = fmt.Sprintf("version %d, %s", snap.Version, words.Count(snap.Count, "producer", "producers"))
 	if file.BaseOffset >= 0 {
 		out.head += ", as known at offset " + itoa(file.BaseOffset)
 	}
@@ -231,7 +234,7 @@ func (out *readEntries) producers(f *logseek.File, file *logdir.File) error {
 	}
 	for i := range snap.Producers {
 		if len(out.list) == maxEntries {
-			out.bad = strings.TrimPrefix(out.bad+"; only the first "+comma(maxEntries)+" producers are listed (x prints all)", "; ")
+			out.bad = strings.TrimPrefix(out.bad+"; only the first "+words.Comma(maxEntries)+" producers are listed (x prints all)", "; ")
 			break
 		}
 		e := &snap.Producers[i]
@@ -304,7 +307,7 @@ func (s *entriesScreen) view(w, h int, st *styles) string {
 	if s.content == nil {
 		return st.loading(s.unread, "reading", w)
 	}
-	lines := append([]string{st.dim.Render(cut(escape(s.file.Path+"  "+s.content.head), w))}, st.unread(s.unread, w)...)
+	lines := append([]string{st.dim.Render(cut(visible.Escape(s.file.Path+"  "+s.content.head), w))}, st.unread(s.unread, w)...)
 	lines = append(lines, st.flagged(levelWarning, s.content.bad, w)...)
 	if s.rows.count == 0 {
 		return stack(lines, st.dim.Render("There are no entries."))

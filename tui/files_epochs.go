@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -73,7 +75,9 @@ func epochRows(list []epochRow) *rows {
 
 func (s *epochFile) crumb() string { return "leader-epoch-checkpoint" }
 
-func (s *epochFile) command() string { return shellWords("kafsck", "epochs", s.w.typed(s.part.Dir)) }
+func (s *epochFile) command() string {
+	return visible.Command("kafsck", "epochs", s.w.typed(s.part.Dir))
+}
 
 func (s *epochFile) bindings() []binding {
 	return []binding{
@@ -150,7 +154,7 @@ func (t *toldEpochs) tell(e *incident.CopyEpochs) {
 			if x.batches != "" {
 				x.batches += ", "
 			}
-			x.batches += span(r.From, r.To)
+			x.batches += words.Span(r.From, r.To)
 		}
 	}
 	for _, w := range e.Written {
@@ -250,7 +254,7 @@ func (s *epochFile) handle(in intent, ctl control) work {
 			return nil
 		}
 		lines := strings.Split(strings.TrimSuffix(string(s.told.plan.Text()), "\n"), "\n")
-		lines = append(lines, "", "Nothing is written from here. The command that writes it elsewhere:", shellWords("kafsck", "repair", "epochs", s.w.typed(s.c.Dir), "--out", "DIR"))
+		lines = append(lines, "", "Nothing is written from here. The command that writes it elsewhere:", visible.Command("kafsck", "repair", "epochs", s.w.typed(s.c.Dir), "--out", "DIR"))
 		if s.part.LogDir.Archived() {
 			lines = append(lines, "Unpack the archive first, and give the unpacked directory instead.")
 		}
@@ -280,7 +284,7 @@ func (s *epochFile) view(w, h int, st *styles) string {
 	}
 	t := s.told
 	text := func(l level, raw string) []string { return st.flagged(l, raw, w) }
-	lines := []string{st.dim.Render(cut(escape(s.c.Dir+"/leader-epoch-checkpoint  start offset of each epoch: as written, as Kafka loads it, as regenerated"), w))}
+	lines := []string{st.dim.Render(cut(visible.Escape(s.c.Dir+"/leader-epoch-checkpoint  start offset of each epoch: as written, as Kafka loads it, as regenerated"), w))}
 	lines = append(lines, st.unread(s.unread, w)...)
 	switch {
 	case t.absent:

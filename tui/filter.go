@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"kafsck/internal/parse"
+	"kafsck/internal/visible"
 )
 
 // filter is what is typed after "/", taken apart. All terms must hold:
@@ -70,12 +71,12 @@ func parseFilter(text string, r *rows) (*filter, error) {
 		return parseWhere(text, r)
 	}
 	f, columns := &filter{text: text}, r.columns
-	words, err := splitWords(text)
+	items, err := splitWords(text)
 	if err != nil {
 		return nil, err
 	}
-	for i := 0; i < len(words); i++ {
-		w := words[i]
+	for i := 0; i < len(items); i++ {
+		w := items[i]
 		if w.text == "&&" && !w.quoted {
 			continue
 		}
@@ -83,8 +84,8 @@ func parseFilter(text string, r *rows) (*filter, error) {
 			return nil, fmt.Errorf("|| is not understood here: all terms must hold; behind = it is")
 		}
 		// "epoch == 7" with spaces is one term.
-		if !w.quoted && i+2 < len(words) && slices.Contains(operators, words[i+1].text) && columnOf(columns, w.text) >= 0 {
-			w.text += words[i+1].text + words[i+2].text
+		if !w.quoted && i+2 < len(items) && slices.Contains(operators, items[i+1].text) && columnOf(columns, w.text) >= 0 {
+			w.text += items[i+1].text + items[i+2].text
 			i += 2
 		}
 		if w.quoted {
@@ -203,7 +204,7 @@ func (t *filterTerm) matches(r *rows, row int) bool {
 		if r.columns[c].quiet {
 			continue
 		}
-		cell := escape(r.columns[c].text(row))
+		cell := visible.Escape(r.columns[c].text(row))
 		if t.fold {
 			cell = strings.ToLower(cell)
 		}

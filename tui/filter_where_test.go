@@ -53,8 +53,9 @@ func TestWhereOnBatchesIsTruth(t *testing.T) {
 			continue
 		}
 		p, c := storyOf(s, "unclean-demo-0", strings.TrimPrefix(broker, "broker-"))
-		screen := newBatches(s.app.world, logOf(p, c), logseek.Target{})
-		s.open(screen)
+		batchList := newBatches(s.app.world, logOf(p, c), logseek.Target{})
+
+		s.open(batchList)
 		for _, r := range want.BatchEpochRanges {
 			tried++
 			where := "epoch == " + itoa(r.Epoch) + ` && codec == "none"`
@@ -63,14 +64,17 @@ func TestWhereOnBatchesIsTruth(t *testing.T) {
 			if int64(len(rows)) != r.Batches || rows[0][1] != r.First || rows[len(rows)-1][2] != r.Last {
 				t.Errorf("broker %s, %s: %v, want %+v", broker, where, rows, r)
 			}
-			if cmd := screen.command(); !strings.Contains(cmd, "kafsck dump --where '"+where+"' ") {
+			if cmd := batchList.command(); !strings.Contains(cmd, "kafsck dump --where '"+where+"' ") {
 				t.Errorf("the command is %s", cmd)
 			}
 		}
 		s.keys("esc", "g").settle()
 		s.keys("r").settle() // the records of the first batch
-		records, ok := s.app.top().screen.(*recordsScreen)
-		if !ok {
+		records, ok := s.app.top().screen.(interface {
+			screen
+			len() int
+		})
+		if !ok || records.crumb() != "records" {
 			t.Fatalf("no records\n%s", s.view())
 		}
 		first := want.Segments[0].FirstBatchBase

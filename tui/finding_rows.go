@@ -20,9 +20,9 @@ func groupRows(list []findingGroup) *rows {
 	return &rows{count: len(list), severity: func(i int) level { return levelOf(list[i].severity) }, columns: []column{
 		severityColumn(func(i int) finding.Severity { return list[i].severity }),
 		textColumn("code", 40, func(i int) string { return string(list[i].code) }),
-		numberColumn("findings", comma, func(i int) int { return list[i].n }),
-		numberColumn("facts", comma, func(i int) int { return list[i].facts }),
-		numberColumn("partitions", comma, func(i int) int { return list[i].partitions }),
+		numberColumn("findings", words.Comma, func(i int) int { return list[i].n }),
+		numberColumn("facts", words.Comma, func(i int) int { return list[i].facts }),
+		numberColumn("partitions", words.Comma, func(i int) int { return list[i].partitions }),
 		meaning.growing(),
 	}}
 }
@@ -40,7 +40,7 @@ func findingRows(w *world, list []*foundFinding) *rows {
 			severityColumn(func(i int) finding.Severity { return list[i].severity }),
 			textColumn("partition", 40, func(i int) string { return w.partitionOf(list[i]) }),
 			textColumn("broker", 0, func(i int) string { return list[i].broker }),
-			numberColumn("facts", comma, func(i int) int32 { return list[i].count }),
+			numberColumn("facts", words.Comma, func(i int) int32 { return list[i].count }),
 			optionalColumn("offset", itoa, "", func(i int) int64 { return list[i].from }),
 			optionalColumn("position", itoa, "", func(i int) int64 { return list[i].position }),
 			textColumn("finding", 100, func(i int) string { return strings.TrimPrefix(full(i).Summary, full(i).At.Partition+": ") }).growing(),

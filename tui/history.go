@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -28,7 +29,7 @@ type historyScreen struct {
 type foundHistory struct {
 	h      *incident.History
 	x      *incident.PartitionHistory
-	words  []string // of each change
+	items  []string // of each change
 	opened map[int]int
 	// parted are, by index of the change, the unclean elections (indexes of Unclean) that
 	// the change made possible: the broker elected later left the ISR with it.
@@ -112,7 +113,7 @@ type noHistory string
 func findHistory(h *incident.History, x *incident.PartitionHistory) *foundHistory {
 	f := &foundHistory{h: h, x: x, opened: map[int]int{}, parted: map[int][]int{}}
 	for i := range x.Changes {
-		f.words = append(f.words, h.Happened(x, i))
+		f.items = append(f.items, h.Happened(x, i))
 	}
 	for k := range x.Unclean {
 		u := &x.Unclean[k]
@@ -216,7 +217,7 @@ func (s *historyScreen) openRecord(c *kraft.Change, ctl control) work {
 func (s *historyScreen) view(w, h int, st *styles) string {
 	switch {
 	case s.none != "":
-		return strings.Join(wrap(escape(s.none), w), "\n")
+		return strings.Join(wrap(visible.Escape(s.none), w), "\n")
 	case s.p == nil && s.alone == nil:
 		return s.waiting(w, st)
 	case s.found == nil:
@@ -259,7 +260,7 @@ func (s *historyScreen) verdict() (level, string) {
 		}
 	}
 	if worst == "" {
-		worst = fmt.Sprintf("%s, %s unclean. ", countOf(int64(x.Churn.Elections), "election", "elections"), noneOr(x.Churn.Unclean))
+		worst = fmt.Sprintf("%s, %s unclean. ", words.Count(x.Churn.Elections, "election", "elections"), noneOr(x.Churn.Unclean))
 	}
 	return l, worst + now + reach
 }
@@ -268,7 +269,7 @@ func (s *historyScreen) details(i int) (d prose) {
 	f := s.found
 	c := &f.x.Changes[i]
 	l := f.severity(i)
-	d.at(l, "change", "%s", f.words[i])
+	d.at(l, "change", "%s", f.items[i])
 	for _, k := range f.parted[i] {
 		u := &f.x.Unclean[k]
 		e := &f.x.Changes[u.Index]

@@ -29,12 +29,12 @@ func noneOr(n int) string {
 	if n == 0 {
 		return "none"
 	}
-	return comma(int64(n))
+	return words.Comma(n)
 }
 
 // happened says what a change did, and what it has to do with a loss.
 func (f *foundHistory) happened(row int) string {
-	text := f.words[row] + words.If(len(f.parted[row]) > 0, "; made the loss possible", "")
+	text := f.items[row] + words.If(len(f.parted[row]) > 0, "; made the loss possible", "")
 	if k, ok := f.opened[row]; ok && !strings.Contains(text, "unclean") {
 		text += fmt.Sprintf("; unclean, lost: %s", f.x.Unclean[k].Lost)
 	}

@@ -1,6 +1,10 @@
 package tui
 
-import "strings"
+import (
+	"strings"
+
+	"kafsck/internal/visible"
+)
 
 // page is a screen of prose.
 type page struct {
@@ -9,7 +13,7 @@ type page struct {
 	scroller
 }
 
-func newPage(name, command string, lines []string) *page {
+func newPage(name, command string, lines []string) screen {
 	return &page{name: name, cmd: command, lines: lines}
 }
 
@@ -27,12 +31,12 @@ func (p *page) handle(in intent, ctl control) work {
 func (p *page) view(w, h int, st *styles) string {
 	var out []string
 	for _, l := range p.lines {
-		out = append(out, wrap(escape(l), w)...)
+		out = append(out, wrap(visible.Escape(l), w)...)
 	}
 	from, to := p.window(len(out), h)
 	return strings.Join(out[from:to], "\n")
 }
 
 func (p *page) copyText(copyKind) (string, error) {
-	return escape(strings.Join(p.lines, " ")), nil
+	return visible.Escape(strings.Join(p.lines, " ")), nil
 }

@@ -9,6 +9,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/words"
 	"kafsck/repair"
 )
 
@@ -96,7 +97,7 @@ func (s *leadersScreen) view(w, h int, st *styles) string {
 func leaderVerdict(p *incident.Partition) (level, string) {
 	level, text := bestLeader(p)
 	if n := len(p.Errors); n > 0 && p.Leadership != nil {
-		left := countOf(int64(n), "path", "paths") + " could not be read, and what is there may say otherwise."
+		left := words.Count(n, "path", "paths") + " could not be read, and what is there may say otherwise."
 		if rest, ok := strings.CutPrefix(text, "OK: "); ok {
 			return levelUnread, "NOT KNOWN: " + left + " By what was read, " + rest
 		}

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/words"
 )
 
 // candidateDetails tells what happens if c leads.
@@ -19,24 +20,24 @@ func candidateDetails(p *incident.Partition, c *incident.Candidacy) (d prose) {
 		d.add("", "All that follows is said of it with a regenerated leader-epoch-checkpoint (kafsck repair epochs).")
 	}
 	if s := c.CutByStart; s.From < s.To {
-		d.at(levelWarning, "its start", "cuts offsets %s off its own log", span(s.From, s.To))
+		d.at(levelWarning, "its start", "cuts offsets %s off its own log", words.Span(s.From, s.To))
 	}
 	for _, g := range []commitment.Grade{commitment.Yes, commitment.Unknown, commitment.No} {
 		list := slices.DeleteFunc(slices.Clone(c.Losses), func(l incident.Loss) bool { return l.Committed != g })
 		if len(list) == 0 {
 			continue
 		}
-		var words []string
+		var items []string
 		for i := range list {
 			if i == 4 {
-				words = append(words, fmt.Sprintf("%d more ranges", len(list)-i))
+				items = append(items, fmt.Sprintf("%d more ranges", len(list)-i))
 				break
 			}
 			held := "held by nobody here"
 			if len(list[i].HeldBy) > 0 {
 				held = "held by broker " + brokerNames(list[i].HeldBy)
 			}
-			words = append(words, lossRange(&list[i])+" ("+held+")")
+			items = append(items, lossRange(&list[i])+" ("+held+")")
 		}
 		label, l, noun := "lost", levelLoss, "committed records"
 		switch g {
@@ -45,16 +46,16 @@ func candidateDetails(p *incident.Partition, c *incident.Candidacy) (d prose) {
 		case commitment.No:
 			label, l, noun = "dropped", levelNone, "records that were never committed; acks=1 producers may have been told ok"
 		}
-		d.at(l, label, "%s %s: offsets %s", comma(c.Lost[g]), noun, strings.Join(words, ", "))
+		d.at(l, label, "%s %s: offsets %s", words.Comma(c.Lost[g]), noun, strings.Join(items, ", "))
 	}
 	if len(c.Losses) == 0 && len(c.CutShort) == 0 {
 		d.at(levelOK, "lost", "nothing that any copy here holds")
 	}
 	for _, x := range c.CutShort {
-		d.at(levelLoss, "cut short", "broker %s's log ends at %d, below its high watermark %d: offsets %s were committed there, and this leader does not have them", x.Broker.Name, x.LogEnd, x.HighWatermark, span(x.LogEnd, x.HighWatermark))
+		d.at(levelLoss, "cut short", "broker %s's log ends at %d, below its high watermark %d: offsets %s were committed there, and this leader does not have them", x.Broker.Name, x.LogEnd, x.HighWatermark, words.Span(x.LogEnd, x.HighWatermark))
 	}
 	if c.CopiedLater > 0 {
-		d.add("copy times", "its disk was copied before others: %s above its end may have reached it since", countOf(c.CopiedLater, "offset", "offsets"))
+		d.add("copy times", "its disk was copied before others: %s above its end may have reached it since", words.Count(c.CopiedLater, "offset", "offsets"))
 	}
 	for i := range c.Followers {
 		f := &c.Followers[i]
@@ -69,7 +70,7 @@ func candidateDetails(p *incident.Partition, c *incident.Candidacy) (d prose) {
 	}
 	if c.BrokenCount > 0 {
 		b := &c.Broken[0]
-		d.at(levelWarning, "transactions", "%s open in its log although another copy has the end: read_committed consumers stop at offset %d (producer id %d, marker on broker %s)", countOf(int64(c.BrokenCount), "stays", "stay"), b.First, b.ProducerID, b.HeldBy.Name)
+		d.at(levelWarning, "transactions", "%s open in its log although another copy has the end: read_committed consumers stop at offset %d (producer id %d, marker on broker %s)", words.Count(c.BrokenCount, "stays", "stay"), b.First, b.ProducerID, b.HeldBy.Name)
 	}
 	for i := range c.Groups {
 		if i == 5 {
@@ -106,9 +107,9 @@ func fateText(f *incident.FollowerFate) string {
 		s = "truncates nothing"
 	}
 	if f.ThrownAway > 0 {
-		s += fmt.Sprintf(": %s (%s) thrown away", countOf(f.ThrownAway, "record", "records"), countOf(f.ThrownAwayBytes, "byte", "bytes"))
+		s += fmt.Sprintf(": %s (%s) thrown away", words.Count(f.ThrownAway, "record", "records"), words.Count(f.ThrownAwayBytes, "byte", "bytes"))
 		if f.Again > 0 {
-			s += fmt.Sprintf(", of which %s come again", comma(f.Again))
+			s += fmt.Sprintf(", of which %s come again", words.Comma(f.Again))
 		}
 	}
 	for i, k := range f.Kept {
@@ -116,12 +117,12 @@ func fateText(f *incident.FollowerFate) string {
 			s += fmt.Sprintf(", and %d more ranges", len(f.Kept)-i)
 			break
 		}
-		s += fmt.Sprintf("; it keeps other records at offsets %s (%s), and nothing ever corrects that", span(k.From, k.To), k.Kind)
+		s += fmt.Sprintf("; it keeps other records at offsets %s (%s), and nothing ever corrects that", words.Span(k.From, k.To), k.Kind)
 	}
 	if f.FetchBytes == 0 {
 		return s + "; has nothing to fetch"
 	}
-	return s + "; fetches " + countOf(f.FetchBytes, "byte", "bytes")
+	return s + "; fetches " + words.Count(f.FetchBytes, "byte", "bytes")
 }
 
 func alternativeText(f *incident.FollowerFate, o *incident.Alternative) string {

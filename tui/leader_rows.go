@@ -37,13 +37,13 @@ func leaderRows(p *incident.Partition) *rows {
 				return strings.TrimPrefix(best+words.Prefixed(", ", candidateStatus(&list[i])), ", ")
 			}),
 			numberColumn("log end", itoa, func(i int) int64 { return list[i].State.LogEnd }).unless(offline, ""),
-			numberColumn("lost", comma, func(i int) int64 { return list[i].Lost[commitment.Yes] }).unless(offline, ""),
-			numberColumn("maybe lost", comma, func(i int) int64 { return list[i].Lost[commitment.Unknown] }).unless(offline, ""),
-			numberColumn("uncommitted", comma, func(i int) int64 { return list[i].Lost[commitment.No] }).unless(offline, ""),
+			numberColumn("lost", words.Comma, func(i int) int64 { return list[i].Lost[commitment.Yes] }).unless(offline, ""),
+			numberColumn("maybe lost", words.Comma, func(i int) int64 { return list[i].Lost[commitment.Unknown] }).unless(offline, ""),
+			numberColumn("uncommitted", words.Comma, func(i int) int64 { return list[i].Lost[commitment.No] }).unless(offline, ""),
 			textColumn("followers truncate", 40, func(i int) string { return truncations(&list[i]) }).unless(offline, "does not start"),
 			numberColumn("to fetch", humanBytes, func(i int) int64 { return list[i].FetchBytes() }).unless(offline, ""),
-			numberColumn("forks", comma, func(i int) int { return list[i].Forks() }).unless(offline, ""),
-			numberColumn("broken txns", comma, func(i int) int { return list[i].BrokenCount }).unless(offline, ""),
+			numberColumn("forks", words.Comma, func(i int) int { return list[i].Forks() }).unless(offline, ""),
+			numberColumn("broken txns", words.Comma, func(i int) int { return list[i].BrokenCount }).unless(offline, ""),
 			numberColumn("epoch", itoa, func(i int) int32 { return list[i].Epoch }).unless(offline, ""),
 		},
 	}

@@ -1,6 +1,9 @@
 package tui
 
-import "kafsck/finding"
+import (
+	"kafsck/finding"
+	"kafsck/internal/verdict"
+)
 
 // level is how bad something is. It has a letter as well as a colour.
 type level uint8
@@ -40,3 +43,18 @@ const (
 
 // levelOf is the level of a finding's severity.
 func levelOf(s finding.Severity) level { return levelNote + level(min(s, finding.Loss)) }
+
+// classLevel is the colour and symbol of a class.
+func classLevel(c verdict.Class) level {
+	switch c {
+	case verdict.OK:
+		return levelOK
+	case verdict.NotRead:
+		return levelUnread
+	case verdict.Damaged, verdict.Repairable:
+		return levelDamage
+	case verdict.Lost, verdict.MaybeLost, verdict.AtRisk, verdict.LosesAnyway:
+		return levelLoss
+	}
+	return levelWarning
+}

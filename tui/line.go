@@ -3,6 +3,8 @@ package tui
 import (
 	"strings"
 	"unicode/utf8"
+
+	"kafsck/internal/words"
 )
 
 // lineKind is what a line of input is for.
@@ -98,7 +100,7 @@ func (l *line) edit(key string, runes []rune) bool {
 			return false
 		}
 		if len(l.text)+len(runes) > maxLine {
-			l.problem = "longer than " + comma(maxLine) + " characters: left out"
+			l.problem = "longer than " + words.Comma(maxLine) + " characters: left out"
 			return false
 		}
 		var fresh []rune
@@ -153,9 +155,9 @@ func (l *line) offer(by int) {
 	l.set(l.offered[l.choice])
 }
 
-func commonPrefix(words []string) string {
-	p := words[0]
-	for _, w := range words[1:] {
+func commonPrefix(items []string) string {
+	p := items[0]
+	for _, w := range items[1:] {
 		for !strings.HasPrefix(w, p) {
 			p = p[:len(p)-1]
 		}

@@ -9,6 +9,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
 
@@ -101,7 +102,7 @@ func (s *lossScreen) openLost(l *incident.Loss, ctl control) {
 	}
 	switch {
 	case len(l.Copies) > 0:
-		ctl.warn("its holder cannot be opened here: %s", escape(l.Copies[0].File))
+		ctl.warn("its holder cannot be opened here: %s", visible.Escape(l.Copies[0].File))
 	case len(l.AskFor) > 0:
 		ctl.warn("no copy here holds it; the disk of broker %s, not among the inputs, may", idsText(l.AskFor))
 	default:
@@ -151,7 +152,7 @@ func lossRows(p *incident.Partition, list []listedLoss) *rows {
 		columns: []column{
 			textColumn("offsets", 30, func(i int) string { return lossRange(list[i].loss) }).
 				valued(func(i int) any { return orNil(*cmp.Or(list[i].loss.From, new(int64(-1)))) }),
-			numberColumn("records", comma, func(i int) int64 { return *list[i].loss.Records }).
+			numberColumn("records", words.Comma, func(i int) int64 { return *list[i].loss.Records }).
 				unless(func(i int) bool { return list[i].loss.Records == nil }, "?"),
 			textColumn("committed", 0, func(i int) string { return string(list[i].loss.Committed) }),
 			textColumn("held by", 20, func(i int) string { return cmp.Or(brokerNames(list[i].loss.HeldBy), "nobody here") }),
@@ -254,7 +255,7 @@ func lossDetails(w *world, p *incident.Partition, l *incident.Loss) (d prose) {
 		if c := copyOf(p, &l.Copies[0]); c != nil {
 			for _, seg := range slices.Backward(c.Log.Segments) {
 				if seg.BaseOffset <= *l.From {
-					d.add("next", "%s", shellWords("kafsck", "dump", "--offsets", fmt.Sprintf("%d..%d", *l.From, *l.To-1), "--records", w.typed(seg.Log.Path)))
+					d.add("next", "%s", visible.Command("kafsck", "dump", "--offsets", fmt.Sprintf("%d..%d", *l.From, *l.To-1), "--records", w.typed(seg.Log.Path)))
 					break
 				}
 			}
@@ -275,13 +276,13 @@ func (s *lossScreen) opens() []keyHint { return []keyHint{{"enter", "first recor
 
 // brokerNames joins the names of brokers.
 func brokerNames(list []incident.BrokerRef) string {
-	var words []string
+	var items []string
 	for i, b := range list {
 		if i == 6 {
-			words = append(words, fmt.Sprintf("%d more", len(list)-i))
+			items = append(items, fmt.Sprintf("%d more", len(list)-i))
 			break
 		}
-		words = append(words, b.Name)
+		items = append(items, b.Name)
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(items, ", ")
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/internal/words"
 )
 
 // metadataScreen lists the partitions that the cluster metadata know, with how often who
@@ -126,13 +127,13 @@ func (s *metadataScreen) verdict() (level, string) {
 	}
 	l, text := levelOK, "No unclean election."
 	if unclean > 0 {
-		l, text = levelNote, countOf(unclean, "unclean election", "unclean elections")+"; each put back the broker that had led last."
+		l, text = levelNote, words.Count(unclean, "unclean election", "unclean elections")+"; each put back the broker that had led last."
 	}
 	if others > 0 {
-		l, text = levelWarning, fmt.Sprintf("%s, %s of another broker than led last.", countOf(unclean, "unclean election", "unclean elections"), comma(others))
+		l, text = levelWarning, fmt.Sprintf("%s, %s of another broker than led last.", words.Count(unclean, "unclean election", "unclean elections"), words.Comma(others))
 	}
 	if leaderless > 0 {
-		text += fmt.Sprintf(" At the end %s no leader.", countOf(leaderless, "partition has", "partitions have"))
+		text += fmt.Sprintf(" At the end %s no leader.", words.Count(leaderless, "partition has", "partitions have"))
 	}
 	for _, h := range s.all.histories {
 		if h.Log == nil {
@@ -142,14 +143,14 @@ func (s *metadataScreen) verdict() (level, string) {
 		if !h.Reach.Whole() {
 			since = "since " + clock(h.Reach.FromMs)
 		}
-		text += fmt.Sprintf(" Known %s until %s, metadata offsets %s.", since, clock(h.Reach.ToMs), span(h.Reach.From, h.Reach.To))
+		text += fmt.Sprintf(" Known %s until %s, metadata offsets %s.", since, clock(h.Reach.ToMs), words.Span(h.Reach.From, h.Reach.To))
 	}
 	return l, text
 }
 
 func metadataRows(list []toldPartition) *rows {
 	churn := func(i int) *incident.Churn { return &list[i].x.Churn }
-	count := blankIfZero(comma)
+	count := blankIfZero(words.Comma)
 	duration := blankIfZero(func(ms int64) string { return humanDuration(time.Duration(ms) * time.Millisecond) })
 	return &rows{count: len(list), json: func(i int) any { return churnJSON(list[i].x) }, columns: []column{
 		textColumn("partition", 60, func(i int) string { return list[i].x.Name }),

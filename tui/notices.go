@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"strings"
 
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
 // headline wraps raw text to at most n lines in the colour of a level.
 func (s *styles) headline(l level, raw string, w, n int) []string {
-	lines := wrapTo(escape(raw), w, max(n, 1))
+	lines := wrapTo(visible.Escape(raw), w, max(n, 1))
 	for i := range lines {
 		lines[i] = s.level(l).Render(lines[i])
 	}
@@ -23,7 +24,7 @@ func (s *styles) flagged(l level, raw string, w int) (lines []string) {
 	if raw == "" {
 		return nil
 	}
-	for i, part := range wrap(escape(raw), w-2) {
+	for i, part := range wrap(visible.Escape(raw), w-2) {
 		lines = append(lines, s.level(l).Render(words.If(i == 0, l.symbol(), " ")+" "+part))
 	}
 	return lines
@@ -34,8 +35,8 @@ func (s *styles) labelled(l level, label, raw string, labelWidth, w int) (lines 
 	if raw == "" {
 		return nil
 	}
-	for i, part := range wrap(escape(raw), max(w-labelWidth-1, 10)) {
-		lines = append(lines, s.dim.Render(fit(words.If(i == 0, escape(label), ""), labelWidth))+" "+s.level(l).Render(part))
+	for i, part := range wrap(visible.Escape(raw), max(w-labelWidth-1, 10)) {
+		lines = append(lines, s.dim.Render(fit(words.If(i == 0, visible.Escape(label), ""), labelWidth))+" "+s.level(l).Render(part))
 	}
 	return lines
 }
@@ -46,7 +47,7 @@ func (s *styles) rule(w int) string { return s.dim.Render(strings.Repeat("─", 
 // loading is the view of a screen that has no content yet: text, or the error that prevents it.
 func (s *styles) loading(err error, text string, w int) string {
 	if err == nil {
-		return s.dim.Render(escape(text) + " …")
+		return s.dim.Render(visible.Escape(text) + " …")
 	}
 	return stack(s.flagged(levelUnread, "not read: "+err.Error(), w), s.dim.Render("R tries again."))
 }
@@ -56,7 +57,7 @@ func (s *styles) unread(err error, w int) []string {
 	if err == nil || errors.Is(err, errStopped) { // the status line shows the latter
 		return nil
 	}
-	return []string{s.level(levelUnread).Render(cutPath("E not read: ", escape(err.Error()), w))}
+	return []string{s.level(levelUnread).Render(cutPath("E not read: ", visible.Escape(err.Error()), w))}
 }
 
 // unreadPaths lists failed reads in at most three lines.

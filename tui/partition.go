@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/words"
 )
 
 // partitionScreen shows the replicas of a partition: above as bars on one axis of
@@ -254,7 +255,7 @@ func (s *partitionScreen) commands() []command {
 				return nil, fmt.Errorf("%q is no offset", arg)
 			}
 			if n < s.whole.low || n > s.whole.high {
-				return nil, fmt.Errorf("the logs hold offsets %s", span(s.whole.low, s.whole.high))
+				return nil, fmt.Errorf("the logs hold offsets %s", words.Span(s.whole.low, s.whole.high))
 			}
 			s.goTo(n, -1)
 			return nil, nil

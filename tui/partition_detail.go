@@ -8,30 +8,6 @@ import (
 	"kafsck/internal/words"
 )
 
-// proseLine is a line of what is told below a table; raw text.
-type proseLine struct {
-	label string
-	text  string
-	level level
-}
-
-// prose collects such lines.
-type prose []proseLine
-
-// add takes a line; without text nothing is added.
-func (d *prose) add(label, format string, args ...any) { d.at(levelNone, label, format, args...) }
-
-// at is add with a level.
-func (d *prose) at(l level, label, format string, args ...any) {
-	text := format
-	if len(args) > 0 {
-		text = fmt.Sprintf(format, args...)
-	}
-	if text != "" {
-		*d = append(*d, proseLine{label: label, text: text, level: l})
-	}
-}
-
 const labelWidth = 16
 
 // leastText is how many lines a text below a table is worth, its rule among them.
@@ -105,14 +81,6 @@ func (s *split) viewSplit(head []string, details func(row int) prose, w, h int, 
 		rule += fmt.Sprintf("· %d–%d of %d lines ", from+1, to, len(text))
 	}
 	return stack(append(lines, look.Render(fit(rule+strings.Repeat("─", max(w-width(rule), 0)), w))), text[from:to]...)
-}
-
-// offsetsText is a range of offsets with its noun.
-func offsetsText(from, to int64) string {
-	if to <= from+1 {
-		return "offset " + itoa(from)
-	}
-	return "offsets " + span(from, to)
 }
 
 // drawProse wraps labelled lines to w cells. In a narrow window the labels get no column.

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -70,7 +71,7 @@ func markDivergences(p *incident.Partition, lanes []lane) {
 			if side == 1 {
 				other = d.A
 			}
-			m := barMark{d.From, 'D', levelWarning, fmt.Sprintf("%s: offsets %s differ from broker %s", d.Kind, span(d.From, d.To), other.Broker.Name)}
+			m := barMark{d.From, 'D', levelWarning, fmt.Sprintf("%s: offsets %s differ from broker %s", d.Kind, words.Span(d.From, d.To), other.Broker.Name)}
 			x := laneSpan{d.Sides[side].From, d.Sides[side].To, fillDiffer, levelWarning}
 			switch {
 			case fork:
@@ -95,7 +96,7 @@ func sideText(x *diff.Side) string {
 	if x.From >= x.To {
 		return "nothing"
 	}
-	text := offsetsText(x.From, x.To)
+	text := words.Offsets(x.From, x.To)
 	var epochs []string
 	for i, e := range x.Epochs {
 		if i == 4 {

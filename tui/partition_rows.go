@@ -37,7 +37,7 @@ func copyRows(w *world, p *incident.Partition, lanes []lane) *rows {
 			numberColumn("high watermark", itoa, func(i int) int64 { return *list[i].Log.HighWatermark }).
 				unless(func(i int) bool { return list[i].Log.HighWatermark == nil }, "none"),
 			textColumn("epochs", 24, func(i int) string { return epochsText(list[i].Log.Lineage) }),
-			numberColumn("segments", comma, func(i int) int { return len(list[i].Log.Segments) }),
+			numberColumn("segments", words.Comma, func(i int) int { return len(list[i].Log.Segments) }),
 			numberColumn("size", humanBytes, func(i int) int64 { return list[i].Log.Bytes }),
 		), []column{
 			textColumn("worst finding", 40, func(i int) string { return worst[i] }).valued(func(i int) any { return severity(i) }).
@@ -49,10 +49,10 @@ func copyRows(w *world, p *incident.Partition, lanes []lane) *rows {
 
 // epochsText lists the epochs of a log, the newest last; of many the first and the last.
 func epochsText(l epoch.Lineage) string {
-	var words []string
+	var items []string
 	for i, r := range l {
 		if len(l) > 7 && i == 3 {
-			words = append(words, "…")
+			items = append(items, "…")
 		}
 		if len(l) > 7 && i >= 3 && i < len(l)-3 {
 			continue
@@ -61,9 +61,9 @@ func epochsText(l epoch.Lineage) string {
 		if r.Epoch >= 0 {
 			name = itoa(r.Epoch)
 		}
-		words = append(words, name)
+		items = append(items, name)
 	}
-	return strings.Join(words, " ")
+	return strings.Join(items, " ")
 }
 
 // replicaJSON returns the replica line of --json.

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -64,19 +63,28 @@ func expectedOf(t *testing.T, recording, stage, partition string) expectedPartit
 	return x
 }
 
-// onPartition puts the cursor of the overview on a partition and opens it; it returns
-// how many keys that takes.
-func onPartition(t *testing.T, s *sim, name string) int {
+// onPartition moves the cursor of the overview to a partition and opens it.
+func onPartition(t *testing.T, s *sim, name string) {
 	t.Helper()
-	i := slices.Index(s.app.stack[0].screen.(*caseScreen).order, int32(s.app.world.indexOf(name)))
-	if i < 0 {
-		t.Fatalf("no partition %s", name)
-	}
-	for range i {
+	for range s.app.world.refs {
+		if s.app.world.nameOf(s.app.top().screen.(partitioned).partition()) == name {
+			s.keys("enter")
+			return
+		}
 		s.keys("j")
 	}
-	s.keys("enter")
-	return i + 1
+	t.Fatalf("no partition %s", name)
+}
+
+// The tables keep their old rows while they are read again.
+func TestEnterWhileReadAgain(t *testing.T) {
+	s := newSim(t, 120, 40, openFixture(t, "unclean-election/stage-b")).settle()
+	for _, d := range namedScreens {
+		s.held = false
+		s.keys("O", ":").text(string(d.name)).keys("enter")
+		s.held = true
+		checkFrame(t, s.keys("R", "enter").settle())
+	}
 }
 
 // From the overview to the bytes of the first lost record: two keys.
@@ -455,13 +463,4 @@ func TestOneReplicaAlone(t *testing.T) {
 	s.keys("enter").sees("only one live replica is here")
 	s.keys("C").sees("What brokers [2] hold is not known")
 	s.keys("esc", "d").sees("fewer than two copies")
-}
-
-// While the metadata are read again, enter has nothing to open.
-func TestMetadataWhileReadAgain(t *testing.T) {
-	s := newMetadata(nil, screenRoute{}).(*metadataScreen)
-	s.setRows(metadataRows(make([]toldPartition, 1)))
-	if s.row() < 0 || s.handle(open, nil) != nil {
-		t.Error("want a selected row, and no work")
-	}
 }

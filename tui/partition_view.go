@@ -3,6 +3,8 @@ package tui
 import (
 	"slices"
 	"strings"
+
+	"kafsck/internal/visible"
 )
 
 // legendText breaks between the signs only.
@@ -38,7 +40,7 @@ func (s *partitionScreen) view(w, h int, st *styles) string {
 func (s *partitionScreen) viewChart(w, h int, st *styles) []string {
 	labels := 0
 	for i := range s.lanes {
-		labels = max(labels, width(escape(s.lanes[i].label)))
+		labels = max(labels, width(visible.Escape(s.lanes[i].label)))
 	}
 	labels = min(labels, max(w/3, 8))
 	s.chart.room = max(w-labels-5, 8) // the view's width decides what a step is
@@ -108,7 +110,7 @@ func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, dou
 			look = st.selected
 		}
 	}
-	head := look.Render(sign) + st.level(l.level).Render(l.level.symbol()) + " " + look.Render(fit(escape(l.label), labels)) + " "
+	head := look.Render(sign) + st.level(l.level).Render(l.level.symbol()) + " " + look.Render(fit(visible.Escape(l.label), labels)) + " "
 	if l.empty != "" {
 		empty := levelNone
 		if l.level == levelUnread {
@@ -116,9 +118,9 @@ func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, dou
 		}
 		says, path := l.empty, ""
 		if rest, ok := strings.CutPrefix(says, "not read: "); ok {
-			says, path = "not read: ", escape(rest)
+			says, path = "not read: ", visible.Escape(rest)
 		}
-		out := []string{head + st.level(empty).Render(cutPath(escape(says), path, max(w-labels-4, 1)))}
+		out := []string{head + st.level(empty).Render(cutPath(visible.Escape(says), path, max(w-labels-4, 1)))}
 		if double {
 			out = append(out, strings.Repeat(" ", labels+4)+s.chart.signs(l, -1, st))
 		}
@@ -155,7 +157,7 @@ func (s *partitionScreen) info(w, most int, st *styles) []string {
 	}
 	step := s.chart.step()
 	worst := levelNone
-	var words []string
+	var items []string
 	for _, own := range []bool{true, false} {
 		for _, x := range s.stops {
 			near := x.at == s.cursor || step > 1 && s.chart.column(x.at) == s.chart.column(s.cursor)
@@ -166,11 +168,11 @@ func (s *partitionScreen) info(w, most int, st *styles) []string {
 			if !own {
 				text = "broker " + s.p.Copies[x.lane].Broker.Name + ": " + text
 			}
-			if !slices.Contains(words, text) {
-				words = append(words, text)
+			if !slices.Contains(items, text) {
+				items = append(items, text)
 				worst = max(worst, x.level)
 			}
 		}
 	}
-	return st.headline(worst, strings.Join(append(parts, words...), "; "), w, min(most, 6))
+	return st.headline(worst, strings.Join(append(parts, items...), "; "), w, min(most, 6))
 }

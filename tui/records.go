@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"kafsck/internal/logseek"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 
@@ -28,7 +30,7 @@ type detailText struct {
 }
 
 // newRecords opens the records of the batch at a place.
-func newRecords(w *world, l *logFiles, t logseek.Target) *recordsScreen {
+func newRecords(w *world, l *logFiles, t logseek.Target) screen {
 	return &recordsScreen{table: newTable(recordRows(&batchData{}, ""), 1), batchCursor: batchCursor{w: w, log: l, target: t}}
 }
 
@@ -122,12 +124,12 @@ func (s *recordsScreen) view(w, h int, st *styles) string {
 	d := s.data
 	f := &d.frame
 	first, last := d.offsets()
-	head := "batch " + span(first, last+1) + "  epoch " + itoa(f.Epoch())
+	head := "batch " + words.Span(first, last+1) + "  epoch " + itoa(f.Epoch())
 	if d.old != nil {
-		head = offsetsText(first, last+1) + "  message format " + itoa(int32(f.Legacy.Magic))
+		head = words.Offsets(first, last+1) + "  message format " + itoa(int32(f.Legacy.Magic))
 	}
 	head += "  " + d.recordsText() + "  at " + itoa(f.Pos) + " of "
-	lines := append([]string{st.strong.Render(cutPath(head, escape(d.log.File().Path), w))}, st.unread(s.unread, w)...)
+	lines := append([]string{st.strong.Render(cutPath(head, visible.Escape(d.log.File().Path), w))}, st.unread(s.unread, w)...)
 	if f.BadCRC() {
 		lines = append(lines, st.level(levelDamage).Render(cut("D the CRC does not verify: what the records say cannot be believed", w)))
 	}
@@ -137,7 +139,7 @@ func (s *recordsScreen) view(w, h int, st *styles) string {
 		if d.limit {
 			l, text = levelNote, d.problem
 		}
-		lines = append(lines, st.level(l).Render(cut(l.symbol()+" "+escape(text), w)))
+		lines = append(lines, st.level(l).Render(cut(l.symbol()+" "+visible.Escape(text), w)))
 	}
 	if len(d.records) == 0 {
 		if d.problem == "" {
@@ -199,7 +201,7 @@ func (s *recordsScreen) viewDetail(w, h int, st *styles) []string {
 	from, to := d.window(len(d.lines), max(h-1, 0))
 	title := "── record " + s.rows.cells(s.row())[0] + " "
 	if n := len(d.lines); n > to-from {
-		title += "(lines " + span(int64(from+1), int64(to+1)) + " of " + comma(int64(n)) + ") "
+		title += "(lines " + words.Span(int64(from+1), int64(to+1)) + " of " + words.Comma(n) + ") "
 	}
 	if s.inDetail {
 		title = "▸" + strings.TrimPrefix(title, "─")

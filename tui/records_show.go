@@ -10,6 +10,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 )
@@ -39,7 +40,7 @@ type teller struct {
 }
 
 func (t *teller) add(kind lineLook, raw string) {
-	for _, l := range wrap(escape(raw), t.w) {
+	for _, l := range wrap(visible.Escape(raw), t.w) {
 		t.lines = append(t.lines, detailLine{l, kind})
 	}
 }
@@ -57,7 +58,7 @@ func (d *batchData) tell(i, w int) []detailLine {
 	if r.Timestamp != -1 {
 		when = fmt.Sprintf("%s %s", d.timestampType(i), timestamp(r.Timestamp))
 	}
-	t.add(lineDim, fmt.Sprintf("offset %d, %s, %s", r.Offset, countOf(r.Len, "byte", "bytes"), when))
+	t.add(lineDim, fmt.Sprintf("offset %d, %s, %s", r.Offset, words.Count(r.Len, "byte", "bytes"), when))
 	if d.old == nil && h.HasProducer() {
 		text := fmt.Sprintf("producer %d epoch %d", h.ProducerID, h.ProducerEpoch)
 		if r.Sequence >= 0 {
@@ -81,7 +82,7 @@ func (d *batchData) tell(i, w int) []detailLine {
 	}
 	for n, x := range r.Headers {
 		if n == 1000 {
-			t.add(lineDim, comma(int64(len(r.Headers)-n))+" more headers; x shows the command that prints all")
+			t.add(lineDim, words.Comma(len(r.Headers)-n)+" more headers; x shows the command that prints all")
 			break
 		}
 		t.bytes("header "+inQuotes(x.Key), x.Value)
@@ -98,7 +99,7 @@ func (t *teller) bytes(name string, b []byte) {
 		t.add(lineHead, name+": null")
 		return
 	}
-	size := countOf(int64(len(b)), "byte", "bytes")
+	size := words.Count(len(b), "byte", "bytes")
 	if len(b) == 0 {
 		t.add(lineHead, name+": empty")
 		return
@@ -145,7 +146,7 @@ func (t *teller) rest(n int) {
 func (t *teller) text(s string) {
 	s = strings.TrimSuffix(s, "\n")
 	for _, l := range strings.Split(s, "\n") {
-		for _, part := range wrap(escape(strings.TrimSuffix(l, "\r")), max(t.w-2, 8)) {
+		for _, part := range wrap(visible.Escape(strings.TrimSuffix(l, "\r")), max(t.w-2, 8)) {
 			t.lines = append(t.lines, detailLine{"  " + part, linePlain})
 		}
 	}

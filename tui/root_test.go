@@ -12,6 +12,8 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/ansi"
+
+	"kafsck/internal/visible"
 )
 
 // list is a small screen for tests of the root: a table and a work on demand.
@@ -29,7 +31,7 @@ func newListScreen(name string, r content) *list {
 }
 
 func (l *list) crumb() string   { return l.name }
-func (l *list) command() string { return shellWords("kafsck", "ls", l.name) }
+func (l *list) command() string { return visible.Command("kafsck", "ls", l.name) }
 func (l *list) start() work     { return l.starting }
 func (l *list) bindings() []binding {
 	return []binding{{keys: []string{"a"}, in: "work", help: "begin"}, {keys: []string{"b"}, in: "restart", help: "begin anew"}, {keys: []string{"c"}, in: "crash", help: "fall over"}}

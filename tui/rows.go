@@ -3,6 +3,7 @@ package tui
 import (
 	"time"
 
+	"kafsck/internal/visible"
 	"kafsck/query"
 )
 
@@ -36,7 +37,7 @@ func (r *rows) levelOf(row int) level {
 func (r *rows) cells(row int) []string {
 	out := make([]string, len(r.columns))
 	for i := range out {
-		out[i] = escape(r.columns[i].text(row))
+		out[i] = visible.Escape(r.columns[i].text(row))
 	}
 	return out
 }

@@ -14,8 +14,6 @@ import (
 	"golang.org/x/term"
 
 	"kafsck/broker"
-	"kafsck/finding"
-	"kafsck/incident"
 	"kafsck/internal/quietterm"
 )
 
@@ -40,18 +38,6 @@ type Options struct {
 
 	In  *os.File
 	Out *os.File
-}
-
-// Source is opened inputs.
-type Source struct {
-	Incident *incident.Incident
-	// Findings belong to no partition: log directories, brokers.
-	Findings []finding.Finding
-	// Bytes is the size of all .log files that judging reads.
-	Bytes int64
-	// Typed gives a shown path as the user would type it.
-	Typed func(shown string) string
-	Close func()
 }
 
 // Crash is a panic of ours. The terminal has been restored when it is returned.

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 
 	"kafsck/batch"
+	"kafsck/internal/words"
 	"kafsck/kraft"
 )
 
@@ -23,7 +24,7 @@ func (d *batchData) previewValue(r *batch.Record) string {
 }
 
 func notShown(v []byte) string {
-	return countOf(int64(len(v)), "byte", "bytes") + ", not shown: it holds a secret"
+	return words.Count(len(v), "byte", "bytes") + ", not shown: it holds a secret"
 }
 
 // hideSecret takes the value out of the fields of a record.

@@ -5,6 +5,8 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/logseek"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -118,9 +120,9 @@ func (s *segmentsScreen) crumb() string { return s.part.Dir }
 
 func (s *segmentsScreen) command() string {
 	if f := s.selectedFile(); f != nil && s.table == s.files {
-		return shellWords("kafsck", "dump", s.w.typed(f.Path))
+		return visible.Command("kafsck", "dump", s.w.typed(f.Path))
 	}
-	return shellWords("kafsck", "ls", s.w.typed(s.part.Dir))
+	return visible.Command("kafsck", "ls", s.w.typed(s.part.Dir))
 }
 
 func (s *segmentsScreen) bindings() []binding {
@@ -210,11 +212,11 @@ func (s *segmentsScreen) view(w, h int, st *styles) string {
 	}
 	var lines []string
 	if h >= 12 {
-		lines = append(lines, st.dim.Render(cut(escape(s.headline()), w)))
+		lines = append(lines, st.dim.Render(cut(visible.Escape(s.headline()), w)))
 	}
 	if s.unread > 0 {
-		text := fmt.Sprintf("E not read: %s: ", countOf(int64(s.unread), "segment", "segments"))
-		lines = append(lines, st.level(levelUnread).Render(cutPath(text, escape(s.unreadSays), w)))
+		text := fmt.Sprintf("E not read: %s: ", words.Count(s.unread, "segment", "segments"))
+		lines = append(lines, st.level(levelUnread).Render(cutPath(text, visible.Escape(s.unreadSays), w)))
 	}
 	return stack(lines, s.viewTable(w, h-len(lines), st))
 }
@@ -228,7 +230,7 @@ func (s *segmentsScreen) headline() string {
 	if s.c.Err != nil {
 		text += "not read to its end"
 	} else if l.LogEndOffset > l.LogStartOffset {
-		text += "offsets " + span(l.LogStartOffset, l.LogEndOffset)
+		text += "offsets " + words.Span(l.LogStartOffset, l.LogEndOffset)
 	} else {
 		text += "no records, log end offset " + itoa(l.LogEndOffset)
 	}
@@ -238,7 +240,7 @@ func (s *segmentsScreen) headline() string {
 	if l.RecoveryPoint != nil {
 		text += "  recovery point " + itoa(*l.RecoveryPoint)
 	}
-	return text + "  " + countOf(l.Batches, "batch", "batches")
+	return text + "  " + words.Count(l.Batches, "batch", "batches")
 }
 
 func (s *segmentsScreen) commands() []command {

@@ -67,17 +67,17 @@ func segmentRows(w *world, list []segmentRow, facts []segmentFacts) *rows {
 			textColumn("segment", 34, func(i int) string { return list[i].name() }),
 			textColumn("state", 0, func(i int) string { return list[i].state }),
 			numberColumn("size", humanBytes, func(i int) int64 { return list[i].file.Size }),
-			optionalColumn("batches", comma, "", func(i int) int64 { return facts[i].Batches }).unless(pending, ""),
+			optionalColumn("batches", words.Comma, "", func(i int) int64 { return facts[i].Batches }).unless(pending, ""),
 			textColumn("what", 32, func(i int) string { return cmp.Or(facts[i].problem, list[i].says) }),
 		}, allUnless(func(i int) bool { return list[i].seg == nil }, "",
 			timeColumn("first time", knownTime, func(i int) int64 { return facts[i].FirstMs }).unless(pending, "…"),
 			timeColumn("last time", knownTime, func(i int) int64 { return facts[i].LastMs }).unless(pending, "…"),
-			optionalColumn("index", comma, "?", func(i int) int64 { return facts[i].IndexEntries }).
+			optionalColumn("index", words.Comma, "?", func(i int) int64 { return facts[i].IndexEntries }).
 				unless(pending, "…").unless(func(i int) bool { return list[i].seg.Index == nil }, "-"),
-			optionalColumn("timeindex", comma, "?", func(i int) int64 { return facts[i].TimeEntries }).
+			optionalColumn("timeindex", words.Comma, "?", func(i int) int64 { return facts[i].TimeEntries }).
 				unless(pending, "…").unless(func(i int) bool { return list[i].seg.TimeIndex == nil }, "-"),
-			optionalColumn("aborted txns", comma, "-", func(i int) int64 { return bySize(list[i].seg.TxnIndex, 0, segment.TxnEntrySize) }),
-			optionalColumn("producers", comma, "-", func(i int) int64 { return bySize(list[i].seg.Snapshot, 10, segment.SnapshotEntrySize) }),
+			optionalColumn("aborted txns", words.Comma, "-", func(i int) int64 { return bySize(list[i].seg.TxnIndex, 0, segment.TxnEntrySize) }),
+			optionalColumn("producers", words.Comma, "-", func(i int) int64 { return bySize(list[i].seg.Snapshot, 10, segment.SnapshotEntrySize) }),
 		), []column{modifiedColumn(list)}),
 	}
 }

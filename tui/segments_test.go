@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"path"
 	"strings"
 	"testing"
 
@@ -25,12 +26,8 @@ file 00000000000000000000.index hex=0000000400000049`)
 		seen[f.Code] = true
 		switch {
 		case strings.HasSuffix(f.At.File, ".log") && f.At.Position >= 0:
-			x, ok := s.app.top().screen.(*batchScreen)
-			if !ok || x.data == nil {
-				t.Fatalf("%s: no bytes are shown\n%s", f.Code, s.view())
-			}
-			if d := x.data; f.At.Position < d.frame.Pos || f.At.Position >= d.frame.End() {
-				t.Errorf("%s is at %d; shown is %d–%d", f.Code, f.At.Position, d.frame.Pos, d.frame.End())
+			if b := selectedBatch(s.sees("bytes of the file")); f.At.Position < b.Position || f.At.Position >= b.Position+b.Length {
+				t.Errorf("%s is at %d; shown is %+v", f.Code, f.At.Position, b)
 			}
 			s.keys("x").sees("--positions").keys("esc")
 		case strings.HasSuffix(f.At.File, "leader-epoch-checkpoint"):
@@ -49,30 +46,35 @@ func TestFilesOfADirectory(t *testing.T) {
 		s := newSim(t, 120, 40, openFixture(t, name)).settle()
 		ref := s.app.world.refs[0].Name
 		s.keys(":").text("segments "+ref).keys("enter", "tab")
-		x := s.app.top().screen.(*segmentsScreen)
-		n := x.files.len()
+		x := s.app.top().screen.(interface {
+			copier
+			len() int
+		})
+		n := x.len()
 		if n < 6 {
 			t.Fatalf("only %d files\n%s", n, s.view())
 		}
-		for i := range n {
-			x.to(i)
-			f := x.selectedFile()
-			s.keys("enter")
+		for range n {
+			file, err := x.copyText(copyPath)
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.keys("c").sees("no .log to count").keys("enter")
 			checkFrame(t, s)
 			v := s.view()
 			if strings.Contains(v, "E ") && strings.Contains(v, "R tries again") {
-				t.Errorf("%s was not read\n%s", f.Path, v)
+				t.Errorf("%s was not read\n%s", file, v)
 			}
 			want := map[string]string{
 				"meta.properties": "node.id", "partition.metadata": "topic_id", "leader-epoch-checkpoint": "regenerated", "quorum-state": "leaderEpoch",
 				"replication-offset-checkpoint": "high watermark", "recovery-point-offset-checkpoint": "recovery point", ".kafka_cleanshutdown": "brokerEpoch",
-			}[f.Name]
+			}[path.Base(file)]
 			if want != "" && !strings.Contains(v, want) {
-				t.Errorf("%s does not show %q\n%s", f.Path, want, v)
+				t.Errorf("%s does not show %q\n%s", file, want, v)
 			}
 			s.keys("tab")
 			checkFrame(t, s)
-			s.keys("esc")
+			s.keys("esc", "j")
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/words"
 )
 
 // details tells a row in full. p is the partition judged with the starts, nil not yet.
@@ -96,10 +97,10 @@ func (x startRow) lost(d *prose, ps *incident.PartitionStart) {
 		if len(g.HeldBy) > 0 {
 			held = "broker " + brokerNames(g.HeldBy) + " holds them too"
 		}
-		d.at(l, "gone", "%s of offsets %s with %s: committed: %s; %s", countOf(g.Records, "record", "records"), span(g.From, g.To), path.Base(g.File), g.Committed, held)
+		d.at(l, "gone", "%s of offsets %s with %s: committed: %s; %s", words.Count(g.Records, "record", "records"), words.Span(g.From, g.To), path.Base(g.File), g.Committed, held)
 	}
 	if s := ps.BelowWatermark; s.From < s.To {
-		d.at(levelLoss, "watermark", "offsets %s lie below its high watermark and are cut", span(s.From, s.To))
+		d.at(levelLoss, "watermark", "offsets %s lie below its high watermark and are cut", words.Span(s.From, s.To))
 	}
 	switch f := ps.Follows; {
 	case f != nil:
@@ -114,17 +115,17 @@ func (x startRow) lost(d *prose, ps *incident.PartitionStart) {
 		} else if f.To < ps.LogEndOffset {
 			text = fmt.Sprintf("then follows %s and cuts its log from %d to %d", who, ps.LogEndOffset, f.To)
 		}
-		var words []string
+		var items []string
 		for i := range f.Lost {
 			if i == 4 {
-				words = append(words, "…")
+				items = append(items, "…")
 				break
 			}
-			words = append(words, fmt.Sprintf("%s (committed: %s)", span(f.Lost[i].From, f.Lost[i].To), f.Lost[i].Committed))
+			items = append(items, fmt.Sprintf("%s (committed: %s)", words.Span(f.Lost[i].From, f.Lost[i].To), f.Lost[i].Committed))
 		}
-		if len(words) > 0 {
+		if len(items) > 0 {
 			l = levelLoss
-			text += "; the leader lacks offsets " + strings.Join(words, ", ") + ": KEEP IT STOPPED"
+			text += "; the leader lacks offsets " + strings.Join(items, ", ") + ": KEEP IT STOPPED"
 		}
 		d.at(l, "afterwards", "%s", text)
 	case ps.LeaderAway != nil:
@@ -176,9 +177,9 @@ func actionText(a *broker.Action) string {
 		s = strings.ReplaceAll(a.Action, "-", " ") + " " + a.File
 	}
 	if a.Bytes > 0 {
-		s += ": " + countOf(a.Bytes, "byte goes", "bytes go")
+		s += ": " + words.Count(a.Bytes, "byte goes", "bytes go")
 		if a.From < a.ToOffset {
-			s += ", offsets " + span(a.From, a.ToOffset)
+			s += ", offsets " + words.Span(a.From, a.ToOffset)
 		}
 	}
 	if a.Why != "" {

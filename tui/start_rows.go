@@ -141,7 +141,7 @@ func startRows(w *world, list []startRow) *rows {
 			offset("log start", func(i int) int64 { return list[i].part.LogStartOffset }),
 			offset("log end", func(i int) int64 { return list[i].part.LogEndOffset }),
 			numberColumn("off the log", blankIfZero(humanBytes), func(i int) int64 { return list[i].off }).unless(unread, "?"),
-			numberColumn("actions", comma, func(i int) int64 { return list[i].actions }).unless(unread, "?"),
+			numberColumn("actions", words.Comma, func(i int) int64 { return list[i].actions }).unless(unread, "?"),
 			offset("recovery point", func(i int) int64 { return list[i].part.RecoveryPoint }),
 			numberColumn("reads", humanBytes, func(i int) int64 { return list[i].reads }).unless(unread, "?"),
 			textColumn("directory", 80, func(i int) string { return list[i].where }),

@@ -100,21 +100,6 @@ func (s *summary) missing() verdict.Count {
 	return verdict.Totals{Committed: s.lost, Unproven: s.maybe}.Lost()
 }
 
-// classLevel is the colour and symbol of a class.
-func classLevel(c verdict.Class) level {
-	switch c {
-	case verdict.OK:
-		return levelOK
-	case verdict.NotRead:
-		return levelUnread
-	case verdict.Damaged, verdict.Repairable:
-		return levelDamage
-	case verdict.Lost, verdict.MaybeLost, verdict.AtRisk, verdict.LosesAnyway:
-		return levelLoss
-	}
-	return levelWarning
-}
-
 // totals are sums over the judged partitions.
 type totals struct {
 	byWorst [levels]int
@@ -143,9 +128,9 @@ func (w *world) verdict() (level, string) {
 	class, sofar := v.Class(), ""
 	switch {
 	case w.stopped && !w.complete:
-		sofar = fmt.Sprintf(" (stopped: %s of %s partitions judged)", comma(int64(w.judged)), comma(int64(len(w.refs))))
+		sofar = fmt.Sprintf(" (stopped: %s of %s partitions judged)", words.Comma(w.judged), words.Comma(len(w.refs)))
 	case !w.complete:
-		sofar = fmt.Sprintf(" so far (%s of %s partitions judged)", comma(int64(w.judged)), comma(int64(len(w.refs))))
+		sofar = fmt.Sprintf(" so far (%s of %s partitions judged)", words.Comma(w.judged), words.Comma(len(w.refs)))
 	}
 	switch {
 	case class == verdict.OK && !w.complete:
@@ -169,33 +154,6 @@ func (w *world) verdict() (level, string) {
 		text += " " + verdict.BetterCopy
 	}
 	return classLevel(class), text
-}
-
-// classSentence is the headline of one class, without a full stop.
-func classSentence(v *verdict.Case, k verdict.Class) string {
-	text := k.Word() + ": " + v.Headline(k)
-	if k >= verdict.Repairable {
-		text += heldAndApart(*v.Totals(k))
-	}
-	return text
-}
-
-// heldAndApart says who still holds lost records, and which a headline does not count.
-func heldAndApart(t verdict.Totals) string {
-	var names []string
-	for _, b := range t.Holders {
-		names = append(names, b.Name)
-	}
-	text := "; no copy here holds them"
-	if t.Recoverable.Ranges == t.Lost().Ranges {
-		text = "; still on broker " + words.Some(names, 10)
-	} else if len(names) > 0 {
-		text = "; some still on broker " + words.Some(names, 10)
-	}
-	if apart := t.Apart(); apart != "" {
-		text += " (not counted: " + apart + ")"
-	}
-	return text
 }
 
 // butMetadata says where to look when nothing but cluster metadata was given.

@@ -6,6 +6,9 @@ import (
 	"io"
 	"strings"
 	"sync/atomic"
+
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 )
 
 // table shows rows in a window: only what is visible is asked for. Screens embed it.
@@ -129,6 +132,7 @@ func (t *table) marked() (out []int32) {
 
 // handle takes the intents of tables; false: it is not one of them.
 func (t *table) handle(in intent, ctl control) work {
+	t.stickToTop = false
 	t.to(moveCursor(in, t.cursor, t.height, t.len()))
 	switch in {
 	case left:
@@ -173,7 +177,7 @@ func (t *table) seek(by int, ctl control) {
 	for i, n := t.cursor+by, 0; i >= 0 && i < t.len(); i, n = i+by, n+1 {
 		if n == most {
 			t.to(i)
-			ctl.say("no fault in %s rows; again to go on", comma(most))
+			ctl.say("no fault in %s rows; again to go on", words.Comma(most))
 			return
 		}
 		if t.rows.levelOf(t.at(i)).fault() {
@@ -278,16 +282,16 @@ func (t *table) position() string {
 	n, all := t.len(), t.rows.count
 	text := "none"
 	if n > 0 {
-		text = comma(int64(t.cursor+1)) + "/" + comma(int64(n))
+		text = words.Comma(t.cursor+1) + "/" + words.Comma(n)
 	}
 	if n != all {
-		text += " of " + comma(int64(all))
+		text += " of " + words.Comma(all)
 	}
 	if t.onlyFault {
 		text = "z faults only  " + text
 	}
 	if len(t.marks) > 0 {
-		text = countOf(int64(len(t.marks)), "mark", "marks") + "  " + text
+		text = words.Count(len(t.marks), "mark", "marks") + "  " + text
 	}
 	if t.arranging {
 		text = "… " + text
@@ -315,7 +319,7 @@ func (t *table) copyText(kind copyKind) (string, error) {
 		case kind == copyJSON:
 			lines = append(lines, jsonLine(t.rows.object(r)))
 		case t.rows.path(r) != "":
-			lines = append(lines, shellWords(t.rows.path(r)))
+			lines = append(lines, visible.Command(t.rows.path(r)))
 		}
 	}
 	return strings.Join(lines, "\n"), nil
@@ -350,3 +354,6 @@ func (t *table) restarted() work {
 	}
 	return t.rearrange()
 }
+
+// sortDescending sets the initial order. The cursor stays on the top row until a key is pressed.
+func (t *table) sortDescending(column int) { t.sortCol, t.desc, t.stickToTop = column, true, true }

@@ -61,7 +61,7 @@ func (r *rows) write(w io.Writer, format string, selected iter.Seq[int]) error {
 func jsonLine(v any) string {
 	data, err := json.Marshal(v)
 	if err != nil {
-		return escape(err.Error())
+		return visible.Escape(err.Error())
 	}
 	return string(visibleJSON(data))
 }

@@ -37,20 +37,6 @@ func TestSort(t *testing.T) {
 	}
 }
 
-func TestCompareValues(t *testing.T) {
-	now := time.Now()
-	for _, c := range []struct {
-		a, b any
-	}{
-		{int64(1<<62 + 1), int64(1<<62 + 2)}, {9.5, int64(10)}, {now, now.Add(1)},
-		{"t-2", "t-10"}, {"a", "b"}, {"file-009", "file-10"}, {"t", "t-0"}, {int32(3), "text"},
-	} {
-		if compareValues(c.a, c.b) >= 0 || compareValues(c.b, c.a) <= 0 {
-			t.Errorf("%v is not below %v", c.a, c.b)
-		}
-	}
-}
-
 func TestFilter(t *testing.T) {
 	s, l := withList(t, 80, 20, sizes{2048, 10, 1 << 30, 999})
 	for _, c := range []struct {
@@ -89,7 +75,7 @@ func TestLongListInTheBackground(t *testing.T) {
 	s, l := withList(t, 80, 20, r)
 	s.held = true
 	s.keys("right", "s")
-	if !l.arranging || l.len() != len(r) {
+	if !strings.HasPrefix(l.position(), "…") || l.len() != len(r) {
 		t.Fatal("sorted at once")
 	}
 	s.sees("… 1/300,000")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
 
@@ -36,7 +37,7 @@ func (t *table) measure(from, to int) {
 	for c, col := range t.rows.columns {
 		n := max(t.widths[c], col.min, width(col.name)+1) // room for the sign of the sort
 		for i := from; i < to; i++ {
-			n = max(n, width(escape(col.text(t.at(i)))))
+			n = max(n, width(visible.Escape(col.text(t.at(i)))))
 		}
 		t.widths[c] = min(n, max(cmp.Or(col.max, maxCell), width(col.name)+1))
 	}
@@ -192,7 +193,7 @@ func levelStyle(st *styles, l level, selected bool) look {
 
 // align escapes a cell and fits it to w cells.
 func (c *column) align(raw string, w int) string {
-	text := escape(raw)
+	text := visible.Escape(raw)
 	if c.right {
 		text = strings.Repeat(" ", max(w-width(text), 0)) + text
 	}

@@ -6,16 +6,9 @@ import (
 	"time"
 
 	"github.com/charmbracelet/x/ansi"
-	"github.com/dustin/go-humanize"
 
-	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
-
-// escape makes foreign text safe for the terminal: control characters, escape
-// sequences, bidi marks and invalid UTF-8 become visible. Everything that comes from
-// disks goes through it before it reaches a view.
-func escape(s string) string { return visible.Escape(s) }
 
 // width is the number of cells of s; escape sequences of our own count nothing.
 func width(s string) int { return ansi.StringWidth(s) }
@@ -79,18 +72,7 @@ func humanBytes(n int64) string {
 	if n < 0 {
 		return "?"
 	}
-	return humanize.IBytes(uint64(n))
-}
-
-// comma is a number with thousands separators. Offsets have none: they are pasted.
-func comma(n int64) string { return humanize.Comma(n) }
-
-// countOf is a number with its noun.
-func countOf(n int64, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return comma(n) + " " + many
+	return words.Bytes(n)
 }
 
 // humanDuration is a span of time, short: "40s", "3m10s", "2h5m".
@@ -110,14 +92,6 @@ func clock(ms int64) string {
 		return ""
 	}
 	return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.000Z")
-}
-
-// span shows the half-open range [from, to) inclusively, as all text output does.
-func span(from, to int64) string {
-	if to <= from+1 {
-		return itoa(from)
-	}
-	return itoa(from) + "–" + itoa(to-1)
 }
 
 func itoa[N int | int32 | int64](n N) string { return strconv.FormatInt(int64(n), 10) }

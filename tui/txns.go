@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -129,7 +131,7 @@ func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *rows {
 		optionalColumn("first", itoa, "", func(i int) int64 { return list[i].first }),
 		optionalColumn("last", itoa, "", func(i int) int64 { return list[i].last }),
 		optionalColumn("marker", itoa, "", func(i int) int64 { return list[i].marker }),
-		numberColumn("records", comma, func(i int) int64 { return list[i].records }),
+		numberColumn("records", words.Comma, func(i int) int64 { return list[i].records }),
 		clockColumn("began", func(i int) int64 { return list[i].firstMs }),
 		textColumn("transactional id", 30, id),
 	}, severity: func(i int) level {
@@ -273,20 +275,20 @@ func (s *txnsScreen) verdict() (level, string) {
 		}
 	}
 	who := fmt.Sprintf("Broker %s (replica %d of %d)", c.Copy.Broker.Name, s.copy+1, len(s.all.Copies))
-	tail := fmt.Sprintf(" %s, %s, %d open. Read-committed consumers stop at offset %d of %d.", countOf(c.Committed, "committed", "committed"), countOf(c.Aborted, "aborted", "aborted"), len(c.Open), c.LastStable, c.Copy.Log.LogEndOffset)
+	tail := fmt.Sprintf(" %s, %s, %d open. Read-committed consumers stop at offset %d of %d.", words.Count(c.Committed, "committed", "committed"), words.Count(c.Aborted, "aborted", "aborted"), len(c.Open), c.LastStable, c.Copy.Log.LogEndOffset)
 	if s.full {
-		tail += fmt.Sprintf(" Only the first %s finished ones are listed; kafsck txns --all has all.", comma(maxTxns))
+		tail += fmt.Sprintf(" Only the first %s finished ones are listed; kafsck txns --all has all.", words.Comma(maxTxns))
 	} else if s.failed {
 		tail += " Not all could be read."
 	} else if !s.shown {
 		tail += " Still reading."
 	}
 	if s.all.MissingCount > 0 {
-		tail += fmt.Sprintf(" %s on one replica and not on another.", countOf(int64(s.all.MissingCount), "marker is", "markers are"))
+		tail += fmt.Sprintf(" %s on one replica and not on another.", words.Count(s.all.MissingCount, "marker is", "markers are"))
 	}
 	switch {
 	case hanging > 0:
-		return levelWarning, fmt.Sprintf("HANGING: %s. %s:%s", countOf(int64(hanging), "transaction that nothing will end", "transactions that nothing will end"), who, tail)
+		return levelWarning, fmt.Sprintf("HANGING: %s. %s:%s", words.Count(hanging, "transaction that nothing will end", "transactions that nothing will end"), who, tail)
 	case s.all.Counts():
 		return levelWarning, fmt.Sprintf("MARKERS DIFFER. %s:%s", who, tail)
 	}
@@ -299,7 +301,7 @@ func (s *txnsScreen) details(t *txn) (d prose) {
 		case t.first < 0:
 			d.add(string(t.state), "producer %d: only its marker at offset %d is in this copy", t.producer, t.marker)
 		default:
-			d.add(string(t.state), "producer %d, epoch %d: %s at offsets %s, %s marker at offset %d", t.producer, t.epoch, countOf(t.records, "record", "records"), span(t.first, max(t.last, t.first)+1), markerWord(t.state), t.marker)
+			d.add(string(t.state), "producer %d, epoch %d: %s at offsets %s, %s marker at offset %d", t.producer, t.epoch, words.Count(t.records, "record", "records"), words.Span(t.first, max(t.last, t.first)+1), markerWord(t.state), t.marker)
 		}
 		if t.state == replica.TransactionAborted {
 			d.add("", "read_committed consumers do not see its records; read_uncommitted ones do")
@@ -322,7 +324,7 @@ func (s *txnsScreen) details(t *txn) (d prose) {
 		d.add("coordinator", "%s", s.all.CoordinatorUnknown)
 	}
 	if x.Hanging {
-		d.add("to end it", "%s", shellWords(incident.AbortCommand(s.p, x)...))
+		d.add("to end it", "%s", visible.Command(incident.AbortCommand(s.p, x)...))
 	}
 	return d
 }

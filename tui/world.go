@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"kafsck/broker"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/logdir"
 )
 
@@ -74,7 +76,7 @@ func (w *world) command(verb string, extra ...string) string {
 		return ""
 	}
 	if w.commandLine == nil {
-		return shellWords(append([]string{"kafsck", verb}, extra...)...)
+		return visible.Command(append([]string{"kafsck", verb}, extra...)...)
 	}
 	return w.commandLine(verb, extra...)
 }
@@ -175,11 +177,11 @@ func (w *world) release() (v broker.Version, given bool) {
 }
 
 // releaseFlag are the words that give a command the release that was named.
-func (w *world) releaseFlag(words ...string) []string {
+func (w *world) releaseFlag(items ...string) []string {
 	if v, given := w.release(); given {
-		words = append(words, "--kafka", v.String())
+		items = append(items, "--kafka", v.String())
 	}
-	return words
+	return items
 }
 
 // releaseCrumb is the release for the breadcrumbs, "" where nobody named one.
@@ -204,4 +206,16 @@ func (w *world) partitionCommand(partition, verb string, extra ...string) string
 		extra = append(extra, "--partition", partition)
 	}
 	return w.command(verb, extra...)
+}
+
+// Source is opened inputs.
+type Source struct {
+	Incident *incident.Incident
+	// Findings belong to no partition: log directories, brokers.
+	Findings []finding.Finding
+	// Bytes is the size of all .log files that judging reads.
+	Bytes int64
+	// Typed gives a shown path as the user would type it.
+	Typed func(shown string) string
+	Close func()
 }
