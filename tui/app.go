@@ -11,11 +11,11 @@ import (
 // app is the root: it owns size, focus and routing, and knows nothing of what the
 // screens are about.
 type app struct {
-	ctx    context.Context
-	opt    *Options
-	world  *world
-	styles *styles
-	w, h   int
+	ctx     context.Context
+	opt     *Options
+	session *session
+	styles  *theme
+	w, h    int
 
 	stack []*entry // open screens; those above at were left by "back"
 	at    int
@@ -26,15 +26,15 @@ type app struct {
 	running atomic.Int32 // works in their goroutines
 
 	line    *line    // being typed
-	over    *overlay // laid over the screen
+	overlay *overlay // laid over the screen
 	copying bool     // after y, before the letter
 	notice  notice
-	typed   []string // command lines so far
+	history []string // command lines so far
 
-	crashed *crash
-	leaving bool
-	now     func() time.Time
-	send    func(tea.Msg) // to the program from outside; nil in tests
+	crashed  *crash
+	quitting bool
+	now      func() time.Time
+	send     func(tea.Msg) // to the program from outside; nil in tests
 }
 
 // notice is the message in the status line.
@@ -48,19 +48,19 @@ type tick struct{}
 
 const tickEvery = 150 * time.Millisecond
 
-func newApp(ctx context.Context, opt *Options, st *styles) *app {
-	return &app{ctx: ctx, opt: opt, styles: st, world: newWorld(opt.Open, opt.Command, opt.Kafka), now: time.Now}
+func newApp(ctx context.Context, opt *Options, st *theme) *app {
+	return &app{ctx: ctx, opt: opt, styles: st, session: newSession(opt.Open, opt.Command, opt.Kafka), now: time.Now}
 
 }
 
 // Init opens the first screen. Nothing is read before the first frame: works begin
 // with the event loop.
 func (a *app) Init() tea.Cmd {
-	a.push(newCase(a.world))
+	a.push(newCase(a.session))
 	if a.opt.Tour != nil {
-		a.over = &overlay{title: "Tour", lines: a.opt.Tour}
+		a.overlay = &overlay{title: "Tour", lines: a.opt.Tour}
 	}
-	return a.commands()
+	return a.takePending()
 }
 
 // Update takes a message. A panic ends the program with the terminal restored.
@@ -76,8 +76,8 @@ func (a *app) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 		a.w, a.h = msg.Width, msg.Height
 	case tea.KeyMsg:
 		a.keys(msg)
-	case answer:
-		a.answered(msg)
+	case taskResult:
+		a.deliver(msg)
 	case tick:
 		a.ticking = false
 	case notice:
@@ -85,12 +85,12 @@ func (a *app) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	case crash:
 		a.crash(msg)
 	}
-	return a, a.commands()
+	return a, a.takePending()
 }
 
-// commands hands what was collected to bubbletea.
-func (a *app) commands() tea.Cmd {
-	if a.leaving {
+// takePending hands what was collected to bubbletea.
+func (a *app) takePending() tea.Cmd {
+	if a.quitting {
 		a.pending = nil
 		return tea.Quit
 	}
@@ -107,12 +107,12 @@ func (a *app) crash(c crash) {
 	if a.crashed == nil {
 		a.crashed = &c
 	}
-	a.leave()
+	a.quit()
 }
 
-// leave ends the program: everything that runs is cancelled.
-func (a *app) leave() {
-	a.leaving = true
+// quit ends the program: everything that runs is cancelled.
+func (a *app) quit() {
+	a.quitting = true
 	for _, e := range a.stack {
 		e.cancel()
 	}
@@ -129,7 +129,7 @@ func (a *app) push(s screen) {
 	e := &entry{app: a, screen: s, ctx: ctx, cancel: cancel}
 	a.stack = append(a.stack, e)
 	a.at = len(a.stack) - 1
-	a.notice, a.over = notice{}, nil
+	a.notice, a.overlay = notice{}, nil
 	a.launch(e, s.start())
 	a.refresh(e)
 }
@@ -138,7 +138,7 @@ func (a *app) push(s screen) {
 func (a *app) closeFrom(i int) {
 	for _, e := range a.stack[i:] {
 		e.cancel()
-		a.drop(e)
+		a.cancelJobs(e)
 	}
 	a.stack = a.stack[:i]
 }
@@ -152,9 +152,9 @@ func (a *app) move(by int) {
 		return
 	}
 	if by < 0 {
-		a.say(levelOK, "this is the first screen; q quits")
+		a.notify(levelOK, "this is the first screen; q quits")
 	} else {
-		a.say(levelOK, "there is nothing to go forward to")
+		a.notify(levelOK, "there is nothing to go forward to")
 	}
 }
 
@@ -164,16 +164,16 @@ func (a *app) refresh(e *entry) {
 	}
 }
 
-func (a *app) say(l level, text string) { a.notice = notice{l, text} }
+func (a *app) notify(l level, text string) { a.notice = notice{l, text} }
 
-// act does what the root keeps for itself, or hands the intent to the screen.
-func (a *app) act(b binding) {
+// dispatch does what the root keeps for itself, or hands the intent to the screen.
+func (a *app) dispatch(b binding) {
 	e := a.top()
 	if b.route != nil {
 		e.open(b.route)
 		return
 	}
-	switch b.in {
+	switch b.intent {
 	case goBack:
 		a.move(-1)
 	case goForward:
@@ -184,32 +184,32 @@ func (a *app) act(b binding) {
 		a.openFilter(e)
 	case openCommand:
 		a.line = newLine(lineCommand, ":", "")
-		a.line.complete, a.line.history = a.completeCommand, a.typed
+		a.line.complete, a.line.history = a.completeCommand, a.history
 	case showCommand:
 		a.showCommand(e)
 	case openCopy:
 		a.copying = true
-		a.say(levelOK, "copy: c cell, r row, p path, j JSON")
+		a.notify(levelOK, "copy: c cell, r row, p path, j JSON")
 	case openSave:
 		a.openSave(e)
-	case again:
+	case reload:
 		e.restart()
 		a.launch(e, e.screen.start())
 	case openCase:
 		a.toCase()
-	case openFinds:
+	case openFindings:
 		e.open(screenRoute{screen: toFindings, partition: -1})
-	case stopWork:
+	case stopTasks:
 		if !a.stopJobs() {
-			a.leave()
+			a.quit()
 		} else {
-			a.say(levelOK, "stopping")
+			a.notify(levelOK, "stopping")
 		}
 	case suspend:
 		a.pending = append(a.pending, tea.Suspend)
 	case quit:
-		a.leave()
+		a.quit()
 	default:
-		e.run(e.screen.handle(b.in, e))
+		e.run(e.screen.handle(b.intent, e))
 	}
 }

@@ -27,26 +27,26 @@ func (a *app) keys(m tea.KeyMsg) {
 // key takes one key.
 func (a *app) key(m tea.KeyMsg) {
 	key := m.String()
-	if a.leaving {
+	if a.quitting {
 		return
 	}
 	if a.line != nil {
 		a.edit(key, m.Runes)
 		return
 	}
-	if a.over != nil {
-		if a.over.key(key) {
+	if a.overlay != nil {
+		if a.overlay.key(key) {
 			return
 		}
-		if b, ok := lookUp(key, nil); ok && (b.in == quit || b.in == stopWork || b.in == openCopy) {
-			if b.in == openCopy {
-				a.copyOut(a.over.copyText, "text")
+		if b, ok := findBinding(key, nil); ok && (b.intent == quit || b.intent == stopTasks || b.intent == openCopy) {
+			if b.intent == openCopy {
+				a.setClipboard(a.overlay.copyText, "text")
 				return
 			}
-			a.act(b)
+			a.dispatch(b)
 			return
 		}
-		a.over = nil
+		a.overlay = nil
 		return
 	}
 	if a.copying {
@@ -62,18 +62,18 @@ func (a *app) key(m tea.KeyMsg) {
 	if key == "esc" && a.clearFilter(a.top()) {
 		return
 	}
-	b, ok := lookUp(key, a.top().screen.bindings())
+	b, ok := findBinding(key, a.top().screen.bindings())
 	if !ok {
 		if m.Type == tea.KeyRunes {
-			a.say(levelOK, "no such key here: "+key+" (? lists them)")
+			a.notify(levelOK, "no such key here: "+key+" (? lists them)")
 		}
 		return
 	}
-	if why := idle(a.top().screen, b.in); why != "" {
-		a.say(levelOK, "no such key here: "+keyName(key)+" ("+why+")")
+	if why := whyUnavailable(a.top().screen, b.intent); why != "" {
+		a.notify(levelOK, "no such key here: "+keyName(key)+" ("+why+")")
 		return
 	}
-	a.act(b)
+	a.dispatch(b)
 }
 
 // clearFilter takes a filter away, which is what esc does first.
@@ -87,7 +87,7 @@ func (a *app) clearFilter(e *entry) bool {
 		return false
 	}
 	a.launch(e, w)
-	a.say(levelOK, "no filter any more")
+	a.notify(levelOK, "no filter any more")
 	return true
 }
 
@@ -141,7 +141,7 @@ func (a *app) enter(l *line) {
 		a.line = nil
 	case lineCommand:
 		if text := strings.TrimSpace(l.value()); text != "" {
-			a.typed = append(a.typed, text)
+			a.history = append(a.history, text)
 		}
 		a.line = nil
 		if err := a.runCommand(l.value()); err != nil {
@@ -150,6 +150,6 @@ func (a *app) enter(l *line) {
 		}
 	case lineAsk:
 		a.line = nil
-		l.then(l.value())
+		l.onEnter(l.value())
 	}
 }

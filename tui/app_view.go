@@ -29,7 +29,7 @@ func (a *app) View() (out string) {
 			out = ""
 		}
 	}()
-	if a.leaving || len(a.stack) == 0 {
+	if a.quitting || len(a.stack) == 0 {
 		return ""
 	}
 	if a.w < minWidth || a.h < minHeight {
@@ -37,8 +37,8 @@ func (a *app) View() (out string) {
 	}
 	h := a.bodyHeight()
 	var body []string
-	if a.over != nil {
-		body = a.over.view(a.w, h, a.styles)
+	if a.overlay != nil {
+		body = a.overlay.view(a.w, h, a.styles)
 	} else {
 		body = strings.Split(a.top().screen.view(a.w, h, a.styles), "\n")
 	}
@@ -52,7 +52,7 @@ func (a *app) View() (out string) {
 // bodyHeight is what is left for a screen.
 func (a *app) bodyHeight() int {
 	h := a.h - 2
-	if a.line != nil && len(a.line.offered) > 1 {
+	if a.line != nil && len(a.line.completions) > 1 {
 		h--
 	}
 	return max(h, 0)
@@ -81,7 +81,7 @@ func (a *app) header() string {
 	room := a.w - width(badge) - 1
 	crumbs := make([]string, 0, a.at+1)
 	for _, e := range a.stack[:a.at+1] {
-		crumbs = append(crumbs, visible.Escape(e.screen.crumb()))
+		crumbs = append(crumbs, visible.Escape(e.screen.title()))
 	}
 	text := "kafsck"
 	for _, c := range crumbs {
@@ -101,9 +101,9 @@ func (a *app) bottomLines() []string {
 	}
 	var out []string
 	l := a.line
-	if len(l.offered) > 1 {
+	if len(l.completions) > 1 {
 		var b strings.Builder
-		for i, o := range l.offered {
+		for i, o := range l.completions {
 			// Of an argument, not the command before it each time.
 			word := strings.TrimSuffix(o, " ")
 			if _, arg, ok := strings.Cut(word, " "); ok {
@@ -149,7 +149,7 @@ func (a *app) status() string {
 	e := a.top()
 	left := ""
 	switch {
-	case a.over != nil && a.notice.text == "":
+	case a.overlay != nil && a.notice.text == "":
 		left = a.styles.dim.Render("j k scroll, y copies, q quits; any other key closes this")
 	case a.notice.text != "":
 		left = visible.Escape(a.notice.text)
@@ -189,18 +189,18 @@ func (a *app) status() string {
 // hints are the keys to begin with, in at most w cells: whole ones, and help always.
 func (a *app) hints(e *entry, w int) string {
 	var first, rest []keyHint
-	if o, ok := e.screen.(opener); ok {
-		first = o.opens()
+	if o, ok := e.screen.(hinter); ok {
+		first = o.hints()
 	}
 	for _, b := range e.screen.bindings() {
 		first = append(first, keyHint{keyName(b.keys[0]), visible.Escape(cmp.Or(b.hint, short(b.help)))})
 	}
-	for _, in := range []intent{openHelp, openFilter, openCommand, goBack, quit, openFinds, showCommand} {
+	for _, in := range []intent{openHelp, openFilter, openCommand, goBack, quit, openFindings, showCommand} {
 		if in == goBack && a.at == 0 {
 			continue
 		}
 		for _, b := range globalKeys {
-			if b.in == in && idle(e.screen, in) == "" {
+			if b.intent == in && whyUnavailable(e.screen, in) == "" {
 				rest = append(rest, keyHint{keyName(b.keys[0]), cmp.Or(b.hint, string(in))})
 			}
 		}
@@ -239,10 +239,10 @@ func short(help string) string {
 func (a *app) showCommand(e *entry) {
 	c := e.screen.command()
 	if c == "" {
-		a.say(levelOK, "there is no command for this view yet: nothing has been read")
+		a.notify(levelOK, "there is no command for this view yet: nothing has been read")
 		return
 	}
-	a.over = &overlay{title: "The same on the command line", lines: []string{c, "", "y copies it; any other key closes this"}, copyText: c}
+	a.overlay = &overlay{title: "The same on the command line", lines: []string{c, "", "y copies it; any other key closes this"}, copyText: c}
 }
 
 func crashOf(v any) crash {

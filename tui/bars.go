@@ -108,20 +108,20 @@ const (
 )
 
 // bar draws a lane in room+1 cells. cursor is a column to light up, -1 none.
-func (s scale) bar(l *lane, cursor int, st *styles) string {
-	cells := slices.Repeat([]inked{{' ', st.text}}, s.room+1)
+func (s scale) bar(l *lane, cursor int, st *theme) string {
+	cells := slices.Repeat([]styledRune{{' ', st.text}}, s.room+1)
 	if l.from < l.to && l.to > s.low && l.from < s.high {
 		s.fillBar(l, cells, st)
 	}
 	if cursor >= 0 && cursor < len(cells) {
-		cells[cursor].k = cells[cursor].k.Reverse(true)
+		cells[cursor].style = cells[cursor].style.Reverse(true)
 	}
-	return ink(cells)
+	return renderRunes(cells)
 }
 
-// stretch is the columns [c0, c1) of a range of offsets; ok is false where nothing of it
+// columns is the columns [c0, c1) of a range of offsets; ok is false where nothing of it
 // is on the scale. It has at least one column.
-func (s scale) stretch(from, to int64) (c0, c1 int, ok bool) {
+func (s scale) columns(from, to int64) (c0, c1 int, ok bool) {
 	from, to = max(from, s.low), min(to, s.high)
 	if from >= to {
 		return 0, 0, false
@@ -130,10 +130,10 @@ func (s scale) stretch(from, to int64) (c0, c1 int, ok bool) {
 	return c0, max(s.column(to), c0+1), true
 }
 
-func (s scale) fillBar(l *lane, cells []inked, st *styles) {
-	c0, c1, _ := s.stretch(l.from, l.to)
+func (s scale) fillBar(l *lane, cells []styledRune, st *theme) {
+	c0, c1, _ := s.columns(l.from, l.to)
 	for c := c0; c < min(c1, len(cells)); c++ {
-		cells[c] = inked{fillGap, st.dim}
+		cells[c] = styledRune{fillGap, st.dim}
 	}
 	ranges := l.ranges
 	// Only what is on the scale: a lineage may be long.
@@ -147,14 +147,14 @@ func (s scale) fillBar(l *lane, cells []inked, st *styles) {
 	for i := first; i < len(ranges) && ranges[i].From < s.high; i++ {
 		r := ranges[i]
 		from, to := max(r.From, l.from), min(r.To, l.to)
-		a, b, ok := s.stretch(from, to)
+		a, b, ok := s.columns(from, to)
 		if !ok {
 			continue
 		}
 		k := st.epoch(r.Epoch)
 		for c := a; c < min(b, len(cells)); c++ {
 			if !taken[c] {
-				cells[c] = inked{fillSame, k}
+				cells[c] = styledRune{fillSame, k}
 			}
 		}
 		name := "none"
@@ -164,50 +164,50 @@ func (s scale) fillBar(l *lane, cells []inked, st *styles) {
 		if from < s.low { // it begins to the left of what is seen
 			if !taken[a] && a+len(name) <= b {
 				for n, c := range name {
-					cells[a+n] = inked{c, k.Bold(true)}
+					cells[a+n] = styledRune{c, k.Bold(true)}
 				}
 			}
 			continue
 		}
 		switch {
 		case taken[a]:
-			cells[a].r = barCrowd
+			cells[a].char = barCrowd
 			continue
 		case from == l.from:
-			cells[a] = inked{barBegin, k}
+			cells[a] = styledRune{barBegin, k}
 		default:
-			cells[a] = inked{barEpoch, k}
+			cells[a] = styledRune{barEpoch, k}
 		}
 		taken[a] = true
 		if a+1+len(name) <= b {
 			for n, c := range name {
-				cells[a+1+n] = inked{c, k.Bold(true)}
+				cells[a+1+n] = styledRune{c, k.Bold(true)}
 			}
 		}
 	}
 	for _, x := range l.spans {
-		a, b, ok := s.stretch(max(x.from, l.from), min(x.to, l.to))
+		a, b, ok := s.columns(max(x.from, l.from), min(x.to, l.to))
 		if !ok {
 			continue
 		}
 		for c := a; c < min(b, len(cells)); c++ {
-			if r := cells[c].r; r == fillSame || r == fillGap || r == fillDiffer || x.fill == fillLost && r == fillLost {
-				cells[c] = inked{x.fill, st.level(x.level)}
+			if r := cells[c].char; r == fillSame || r == fillGap || r == fillDiffer || x.fill == fillLost && r == fillLost {
+				cells[c] = styledRune{x.fill, st.level(x.level)}
 			} else {
-				cells[c].k = st.level(x.level)
+				cells[c].style = st.level(x.level)
 			}
 		}
 	}
 	if l.to <= s.high {
 		end := min(c1, len(cells)-1)
-		cells[end] = inked{barEnd, st.text}
+		cells[end] = styledRune{barEnd, st.text}
 	}
 }
 
 // signs draws the marks below a bar, and the cursor, -1 none. Of several in one column
 // the worst is seen.
-func (s scale) signs(l *lane, cursor int, st *styles) string {
-	cells := slices.Repeat([]inked{{' ', st.text}}, s.room+1)
+func (s scale) signs(l *lane, cursor int, st *theme) string {
+	cells := slices.Repeat([]styledRune{{' ', st.text}}, s.room+1)
 	level := make([]level, len(cells))
 	for i := range l.marks {
 		m := &l.marks[i]
@@ -215,17 +215,17 @@ func (s scale) signs(l *lane, cursor int, st *styles) string {
 			continue
 		}
 		c := s.column(m.at)
-		if cells[c].r == ' ' || m.level > level[c] {
-			cells[c], level[c] = inked{m.sign, st.level(m.level)}, m.level
+		if cells[c].char == ' ' || m.level > level[c] {
+			cells[c], level[c] = styledRune{m.sign, st.level(m.level)}, m.level
 		}
 	}
 	if cursor >= 0 && cursor < len(cells) {
-		if cells[cursor].r == ' ' {
-			cells[cursor].r = '▲'
+		if cells[cursor].char == ' ' {
+			cells[cursor].char = '▲'
 		}
-		cells[cursor].k = cells[cursor].k.Reverse(true)
+		cells[cursor].style = cells[cursor].style.Reverse(true)
 	}
-	return ink(cells)
+	return renderRunes(cells)
 }
 
 // axis writes offsets above the columns where something begins, as far as they do not

@@ -11,7 +11,7 @@ import (
 )
 
 func TestBars(t *testing.T) {
-	st, _ := stylesOf("plain")
+	st, _ := themeNamed("plain")
 	s := scale{low: 0, high: 200, room: 20}
 	l := &lane{from: 0, to: 200, ranges: epoch.Lineage{{Epoch: 0, From: 0, To: 100}, {Epoch: 12, From: 100, To: 200}},
 		marks: []barMark{{at: 100, sign: 'F', level: levelWarning}, {at: 200, sign: 'H', level: levelNote}, {at: 100, sign: 'L', level: levelLoss}}}
@@ -36,7 +36,7 @@ func TestBars(t *testing.T) {
 // Whatever the offsets, columns stay on the scale, in order, and nothing overflows.
 func TestScaleHolds(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	st, _ := stylesOf("plain")
+	st, _ := themeNamed("plain")
 	for range 2000 {
 		low := rng.Int64N(math.MaxInt64)
 		whole := scale{low: low, high: low + 1 + rng.Int64N(math.MaxInt64-low), room: 1 + rng.IntN(150)}

@@ -21,10 +21,10 @@ type batchScreen struct {
 	top    int
 	height int
 
-	hex   hexPane
-	in    space // of the bytes at the right
-	inHex bool  // the keys go to the bytes
-	asked int64 // byte of the file that was asked for, -1 none
+	hex        hexPane
+	in         space // of the bytes at the right
+	inHex      bool  // the keys go to the bytes
+	wantedByte int64 // byte of the file that was asked for, -1 none
 }
 
 // openRecord is a record whose fields are shown.
@@ -34,15 +34,15 @@ type openRecord struct {
 	peek   bool // only because the cursor in the bytes is in it
 }
 
-func newBatch(w *world, l *logFiles, t logseek.Target, f *finding.Finding) screen {
-	s := &batchScreen{batchCursor: batchCursor{w: w, log: l, target: t}, finding: f, asked: -1}
+func newBatch(w *session, l *logFiles, t logseek.Target, f *finding.Finding) screen {
+	s := &batchScreen{batchCursor: batchCursor{w: w, log: l, target: t}, finding: f, wantedByte: -1}
 	if t.Kind == logseek.Position && f != nil {
-		s.asked = t.N
+		s.wantedByte = t.N
 	}
 	return s
 }
 
-func (s *batchScreen) crumb() string {
+func (s *batchScreen) title() string {
 	if s.data == nil {
 		return "batch"
 	}
@@ -66,25 +66,25 @@ func (s *batchScreen) command() string {
 
 func (s *batchScreen) bindings() []binding {
 	return []binding{
-		{keys: []string{"r"}, in: "records", help: "records, with their values in full"},
-		{keys: []string{">"}, in: "next-batch", help: "next batch"},
-		{keys: []string{"<"}, in: "previous-batch", help: "batch before", hint: "previous"},
-		{keys: []string{"b"}, in: "batches", help: "the list of batches around this one", hint: "batches"},
-		{keys: []string{"+"}, in: "expand", help: "show the fields of the record, or hide them", hint: "fields of the record"},
+		{keys: []string{"r"}, intent: "records", help: "records, with their values in full"},
+		{keys: []string{">"}, intent: "next-batch", help: "next batch"},
+		{keys: []string{"<"}, intent: "previous-batch", help: "batch before", hint: "previous"},
+		{keys: []string{"b"}, intent: "batches", help: "the list of batches around this one", hint: "batches"},
+		{keys: []string{"+"}, intent: "expand", help: "show the fields of the record, or hide them", hint: "fields of the record"},
 	}
 }
 
-func (s *batchScreen) start() work { return s.read(s.log, s.target, nil) }
+func (s *batchScreen) start() task { return s.read(s.log, s.target, nil) }
 
-func (s *batchScreen) deliver(v any, ctl control) work {
-	switch fault, _ := v.(*reached); {
+func (s *batchScreen) deliver(v any, ctl control) task {
+	switch fault, _ := v.(*seekResult); {
 	case s.accept(v, ctl):
 		s.show(s.data)
 		return s.hex.load()
 	case fault == nil:
 		s.hex.failed()
 	case fault.note != "":
-		ctl.say("%s", fault.note)
+		ctl.notify("%s", fault.note)
 	default:
 		return s.read(fault.log, logseek.Position.At(fault.Frames[fault.Selected].Pos), fault.Bounds)
 	}
@@ -110,10 +110,10 @@ func (s *batchScreen) show(d *batchData) {
 	case d.selected >= 0 && d.selected < d.inTree():
 		s.expand(d.selected, false)
 		s.selectLine(s.lineOf(d.selected))
-	case s.asked >= d.frame.Pos && s.asked < d.frame.End():
-		s.hex.to(s.asked - d.frame.Pos)
-		s.follow()
-		s.asked = -1
+	case s.wantedByte >= d.frame.Pos && s.wantedByte < d.frame.End():
+		s.hex.moveTo(s.wantedByte - d.frame.Pos)
+		s.selectFieldAtCursor()
+		s.wantedByte = -1
 	default:
 		s.selectLine(s.firstFault())
 	}
@@ -142,16 +142,16 @@ func (s *batchScreen) showSpace(in space) {
 	}
 }
 
-func (s *batchScreen) handle(in intent, ctl control) work {
+func (s *batchScreen) handle(in intent, ctl control) task {
 	switch in {
 	case "next-batch", "previous-batch":
-		s.asked = -1
+		s.wantedByte = -1
 		return s.step(in == "next-batch", ctl)
 	case next, previous:
 		if s.data == nil || s.reading {
 			return nil
 		}
-		s.reading, s.asked = true, -1
+		s.reading, s.wantedByte = true, -1
 		return seekFault(s.log, s.data.frame.Pos, in == next)
 	case "batches":
 		ctl.push(newBatches(s.w, s.log, s.target))
@@ -162,7 +162,7 @@ func (s *batchScreen) handle(in intent, ctl control) work {
 		if s.data != nil {
 			s.inHex = !s.inHex
 			if s.inHex {
-				s.follow()
+				s.selectFieldAtCursor()
 			}
 		}
 		return nil
@@ -176,7 +176,7 @@ func (s *batchScreen) handle(in intent, ctl control) work {
 			return nil
 		}
 		if s.hex.handle(in) {
-			s.follow()
+			s.selectFieldAtCursor()
 		}
 		return s.hex.load()
 	}
@@ -184,7 +184,7 @@ func (s *batchScreen) handle(in intent, ctl control) work {
 }
 
 // handleTree handles an intent while the tree of fields has the focus.
-func (s *batchScreen) handleTree(in intent, ctl control) work {
+func (s *batchScreen) handleTree(in intent, ctl control) task {
 	record, at := s.line(s.cursor)
 	if to := moveCursor(in, s.cursor, s.height, s.lines()); to != s.cursor {
 		s.selectLine(to)
@@ -220,9 +220,9 @@ func (s *batchScreen) handleTree(in intent, ctl control) work {
 		switch {
 		case f.jump >= 0:
 			s.showSpace(inFrame)
-			s.hex.to(f.jump)
+			s.hex.moveTo(f.jump)
 			s.inHex = true
-			s.follow()
+			s.selectFieldAtCursor()
 		case record >= 0:
 			return s.openRecords(ctl)
 		case (f.name == "records" || f.name == "value") && record < 0 && s.data.inTree() > 0:
@@ -235,12 +235,12 @@ func (s *batchScreen) handleTree(in intent, ctl control) work {
 }
 
 // openRecords opens the records at the selected one.
-func (s *batchScreen) openRecords(ctl control) work {
+func (s *batchScreen) openRecords(ctl control) task {
 	switch {
 	case s.data == nil:
 		return nil
 	case !s.data.frame.HasHeader():
-		ctl.say("there are no records in these bytes")
+		ctl.notify("there are no records in these bytes")
 		return nil
 	}
 	record, _ := s.line(s.cursor)
@@ -249,17 +249,17 @@ func (s *batchScreen) openRecords(ctl control) work {
 }
 
 func (s *batchScreen) commands() []command {
-	return logCommands(s.log, func(l *logFiles, t logseek.Target, ctl control) work {
+	return logCommands(s.log, func(l *logFiles, t logseek.Target, ctl control) task {
 		ctl.restart()
-		s.reading, s.asked = true, -1
+		s.reading, s.wantedByte = true, -1
 		if t.Kind == logseek.Position {
-			s.asked = t.N
+			s.wantedByte = t.N
 		}
 		return readBatch(l, t, nil)
 	})
 }
 
-func (s *batchScreen) opens() []keyHint {
+func (s *batchScreen) hints() []keyHint {
 	if s.inHex {
 		return []keyHint{{"enter", "fields"}}
 	}

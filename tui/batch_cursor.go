@@ -10,7 +10,7 @@ import (
 
 // batchCursor is what the batch and the records screen share: one batch, and the ways to another.
 type batchCursor struct {
-	w       *world
+	w       *session
 	log     *logFiles
 	target  logseek.Target // where to start; once a batch is shown, its position
 	data    *batchData
@@ -19,13 +19,13 @@ type batchCursor struct {
 }
 
 // read starts to read the batch at a target.
-func (c *batchCursor) read(l *logFiles, t logseek.Target, bounds []int64) work {
+func (c *batchCursor) read(l *logFiles, t logseek.Target, bounds []int64) task {
 	c.reading = true
 	return readBatch(l, t, bounds)
 }
 
 // step starts to read the next or the previous frame, in a neighbouring segment if need be.
-func (c *batchCursor) step(forward bool, ctl control) work {
+func (c *batchCursor) step(forward bool, ctl control) task {
 	if c.data == nil || c.reading {
 		return nil
 	}
@@ -33,13 +33,13 @@ func (c *batchCursor) step(forward bool, ctl control) work {
 	case forward && f.End() < c.data.fileSize:
 		return c.read(l, logseek.Position.At(f.End()), []int64{f.Pos})
 	case forward && l.At+1 < len(l.Segments):
-		return c.read(l.to(l.At+1), logseek.Target{}, nil)
+		return c.read(l.atSegment(l.At+1), logseek.Target{}, nil)
 	case !forward && f.Pos > 0:
 		return c.read(l, logseek.Position.At(f.Pos-1), nil)
 	case !forward && l.At > 0:
-		return c.read(l.to(l.At-1), logseek.End.At(0), nil)
+		return c.read(l.atSegment(l.At-1), logseek.End.At(0), nil)
 	}
-	ctl.say("this is the %s of the log", words.If(forward, "end", "first batch"))
+	ctl.notify("this is the %s of the log", words.If(forward, "end", "first batch"))
 	return nil
 }
 

@@ -74,7 +74,7 @@ func batchFields(d *batchData) []field {
 		if d.flip != nil {
 			f := add("one bit flipped", d.flip.Position, d.flip.Position+1, fmt.Sprintf("bit %d of byte %d (%s) explains it; enter goes there", d.flip.Bit, d.flip.Position, d.flip.Field))
 			f.depth, f.level, f.jump = 1, levelDamage, d.flip.Position
-		} else if d.tried {
+		} else if d.flipSearched {
 			f := add("more than one bit differs", 21, d.frame.Len, "no single flipped bit explains it")
 			f.depth, f.level = 1, levelDamage
 		}
@@ -98,15 +98,15 @@ func batchFields(d *batchData) []field {
 		base.value += ": the delete horizon"
 	}
 	add("maxTimestamp", 35, 43, timestampAndMs(h.MaxTimestamp))
-	add("producerId", 43, 51, none(h.ProducerID))
-	add("producerEpoch", 51, 53, none(int64(h.ProducerEpoch)))
-	seq := none(int64(h.BaseSequence))
+	add("producerId", 43, 51, numberOrNone(h.ProducerID))
+	add("producerEpoch", 51, 53, numberOrNone(int64(h.ProducerEpoch)))
+	seq := numberOrNone(int64(h.BaseSequence))
 	if last := h.LastSequence(); last >= 0 && last != h.BaseSequence {
 		seq += ": the last one is " + itoa(last)
 	}
 	add("baseSequence", 53, 57, seq)
 	count := add("recordsCount", 57, 61, itoa(h.RecordCount))
-	if d.problem != "" && !d.limit {
+	if d.problem != "" && !d.overLimit {
 		count.level = levelDamage
 	}
 	if d.frame.Len > batch.HeaderSize {
@@ -122,7 +122,7 @@ func batchFields(d *batchData) []field {
 	if d.problem != "" {
 		f := add("records end here", 0, 0, d.problem)
 		f.in, f.level = nowhere, levelDamage
-		if d.limit {
+		if d.overLimit {
 			f.name, f.level = "not decoded", levelNote
 		}
 	}
@@ -155,7 +155,7 @@ func legacyFields(d *batchData) []field {
 	}
 	if d.problem != "" {
 		f := field{name: "messages end here", value: d.problem, in: nowhere, level: levelDamage, jump: -1}
-		if d.limit {
+		if d.overLimit {
 			f.name, f.level = "not decoded", levelNote
 		}
 		out = append(out, f)
@@ -164,7 +164,7 @@ func legacyFields(d *batchData) []field {
 }
 
 // innerFields are the fields of a message inside a wrapper, at byte at of what that holds.
-func innerFields(raw []byte, at int64, old *oldRecords) []field {
+func innerFields(raw []byte, at int64, old *legacyWrapper) []field {
 	h, err := batch.ParseLegacyHeader(raw)
 	if err != nil {
 		return []field{{name: "malformed", value: err.Error(), from: at, to: at + int64(len(raw)), in: inRecords, depth: 1, level: levelDamage, jump: -1}}
@@ -214,7 +214,7 @@ func messageFields(raw []byte, h *batch.LegacyHeader) []field {
 			return out
 		}
 		n := int64(int32(binary.BigEndian.Uint32(raw[at:])))
-		add(name+"Length", at, at+4, none(n))
+		add(name+"Length", at, at+4, numberOrNone(n))
 		at += 4
 		if n < 0 {
 			continue
@@ -264,9 +264,9 @@ func otherFields(d *batchData) []field {
 		add("lastOffsetDelta", 23, 27, itoa(h.LastOffsetDelta))
 		add("baseTimestamp", 27, 35, timestampAndMs(h.BaseTimestamp))
 		add("maxTimestamp", 35, 43, timestampAndMs(h.MaxTimestamp))
-		add("producerId", 43, 51, none(h.ProducerID))
-		add("producerEpoch", 51, 53, none(int64(h.ProducerEpoch)))
-		add("baseSequence", 53, 57, none(int64(h.BaseSequence)))
+		add("producerId", 43, 51, numberOrNone(h.ProducerID))
+		add("producerEpoch", 51, 53, numberOrNone(int64(h.ProducerEpoch)))
+		add("baseSequence", 53, 57, numberOrNone(int64(h.BaseSequence)))
 		add("recordsCount", 57, 61, itoa(h.RecordCount))
 	} else if len(d.start) > 16 {
 		add("magic", 16, 17, itoa(int32(int8(d.start[16])))+": not 2")

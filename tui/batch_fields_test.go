@@ -95,7 +95,7 @@ func TestSelectionGoesBothWays(t *testing.T) {
 			t.Fatal(err)
 		}
 		p := slices.Collect(c.AllPartitions())[0]
-		x := newBatch(nil, logAround(p, p.Segments[0].Log), logseek.Target{}, nil).(*batchScreen)
+		x := newBatch(nil, logContaining(p, p.Segments[0].Log), logseek.Target{}, nil).(*batchScreen)
 		x.deliver(x.start()(t.Context()), nil)
 		for i := range 3 {
 			x.expand(i, false)
@@ -106,8 +106,8 @@ func TestSelectionGoesBothWays(t *testing.T) {
 			if f.in == nowhere {
 				continue
 			}
-			if x.hex.lit != [2]int64{f.from, f.to} || x.hex.cursor != f.from || x.in != f.in {
-				t.Fatalf("%s: lit %v, cursor %d", f.name, x.hex.lit, x.hex.cursor)
+			if x.hex.highlighted != [2]int64{f.from, f.to} || x.hex.cursor != f.from || x.in != f.in {
+				t.Fatalf("%s: lit %v, cursor %d", f.name, x.hex.highlighted, x.hex.cursor)
 			}
 		}
 		for _, in := range []space{inFrame, inRecords} {
@@ -116,15 +116,15 @@ func TestSelectionGoesBothWays(t *testing.T) {
 			}
 			x.showSpace(in)
 			for pos := range x.hex.src.size {
-				x.hex.to(pos)
-				x.follow()
+				x.hex.moveTo(pos)
+				x.selectFieldAtCursor()
 				if f := x.field(x.cursor); f.in != in || pos < f.from || pos >= f.to {
 					t.Fatalf("codec %d, byte %d of space %d selects %s (%d–%d)", codec, pos, in, f.name, f.from, f.to)
 				}
 			}
 		}
 		x.handle(nextPane, nil)
-		st, _ := stylesOf("plain")
+		st, _ := themeNamed("plain")
 		if v := x.view(120, 38, st); strings.Count(v, "\n") != 37 || !strings.Contains(v, "│ ") {
 			t.Errorf("the two panes do not fill the view:\n%s", v)
 		}

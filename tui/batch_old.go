@@ -8,25 +8,25 @@ import (
 	"kafsck/internal/words"
 )
 
-// oldRecords is what the messages inside a wrapper of magic 0 or 1 take from it (see
+// legacyWrapper is what the messages inside a wrapper of magic 0 or 1 take from it (see
 // batch.LegacyRecords).
-type oldRecords struct {
+type legacyWrapper struct {
 	base    int64 // what to add to their offsets as written
 	wrapper batch.LegacyHeader
 }
 
-// decodeOld finds the records of a message of magic 0 or 1: one, or those that a wrapper
+// decodeLegacy finds the records of a message of magic 0 or 1: one, or those that a wrapper
 // holds.
-func (d *batchData) decodeOld(ctx context.Context) {
+func (d *batchData) decodeLegacy(ctx context.Context) {
 	h := d.frame.Legacy
-	d.old, d.compressed = &oldRecords{wrapper: h}, h.Codec() != batch.None
+	d.legacy, d.compressed = &legacyWrapper{wrapper: h}, h.Codec() != batch.None
 	if d.raw == nil {
-		d.problem, d.limit = errTooLarge.Error(), true
+		d.problem, d.overLimit = errTooLarge.Error(), true
 		return
 	}
 	fail := func(err error) {
 		if d.problem == "" {
-			d.problem, d.limit = err.Error(), errors.Is(err, batch.ErrTooLarge)
+			d.problem, d.overLimit = err.Error(), errors.Is(err, batch.ErrTooLarge)
 		}
 	}
 	dec := batch.NewDecompressor(batch.DefaultLimit)
@@ -39,7 +39,7 @@ func (d *batchData) decodeOld(ctx context.Context) {
 			return
 		}
 		if len(d.records) == 0 {
-			d.old.base = r.Offset - r.InnerOffset
+			d.legacy.base = r.Offset - r.InnerOffset
 		}
 		d.records = append(d.records, int32(r.Pos))
 	}
@@ -58,9 +58,9 @@ func (d *batchData) decodeOld(ctx context.Context) {
 	d.payload = value
 }
 
-// oldRecord is one record of a message of magic 0 or 1, with the offset and the time that
+// legacyRecord is one record of a message of magic 0 or 1, with the offset and the time that
 // Kafka gives it. Its key and value are borrowed from payload.
-func (d *batchData) oldRecord(i int) (batch.LegacyRecord, bool) {
+func (d *batchData) legacyRecord(i int) (batch.LegacyRecord, bool) {
 	from, to := d.recordRange(i)
 	for r, err := range batch.LegacyRecords(d.payload[from:to], nil) {
 		if err != nil {
@@ -69,8 +69,8 @@ func (d *batchData) oldRecord(i int) (batch.LegacyRecord, bool) {
 		if !d.compressed {
 			return r, true
 		}
-		w := &d.old.wrapper
-		r.Pos, r.Offset, r.Codec = from, r.Offset+d.old.base, w.Codec()
+		w := &d.legacy.wrapper
+		r.Pos, r.Offset, r.Codec = from, r.Offset+d.legacy.base, w.Codec()
 		if r.Magic == 1 {
 			// Whoever wrote the wrapper has the say.
 			r.TimestampType = w.TimestampType()
@@ -86,7 +86,7 @@ func (d *batchData) oldRecord(i int) (batch.LegacyRecord, bool) {
 // inTree is the number of records that have a line of their own in the tree of fields: a
 // message that is not compressed is its own only record.
 func (d *batchData) inTree() int {
-	if d.old != nil && !d.compressed {
+	if d.legacy != nil && !d.compressed {
 		return 0
 	}
 	return len(d.records)
@@ -99,9 +99,9 @@ func (d *batchData) recordsText() string {
 
 // timestampType is what the timestamp of a record is.
 func (d *batchData) timestampType(i int) batch.TimestampType {
-	if d.old == nil {
+	if d.legacy == nil {
 		return d.frame.Batch.Attributes.TimestampType()
 	}
-	r, _ := d.oldRecord(i)
+	r, _ := d.legacyRecord(i)
 	return r.TimestampType
 }

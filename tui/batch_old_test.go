@@ -47,7 +47,7 @@ func TestOldRecordsAreTruth(t *testing.T) {
 				if x.Log == nil || !strings.HasSuffix(x.Log.Path, ".log") { // dumped were live files only
 					continue
 				}
-				lines, wrapped := oldLines(t, logAround(p, x.Log), x.Log.Size)
+				lines, wrapped := oldLines(t, logContaining(p, x.Log), x.Log.Size)
 				got, inside = append(got, lines...), inside+wrapped
 			}
 			compared += len(got)
@@ -82,7 +82,7 @@ func oldLines(t *testing.T, l *logFiles, size int64) (out []string, inside int) 
 			t.Errorf("%s at %d: %s", d.file, d.frame.Pos, d.problem)
 		}
 		for i := range d.records {
-			old, ok := d.oldRecord(i)
+			old, ok := d.legacyRecord(i)
 			r, _ := d.record(i)
 			from, to := d.recordRange(i)
 			at := from

@@ -21,24 +21,24 @@ type batchData struct {
 	file       string
 	fileSize   int64
 
-	old *oldRecords // of a message of magic 0 or 1; nil of a batch
+	legacy *legacyWrapper // of a message of magic 0 or 1; nil of a batch
 
 	compressed bool
 	// payload are the records, decompressed; nil where they could not be. Of a message that
 	// is not compressed it is raw.
-	payload  []byte
-	records  []int32
-	problem  string // why the records end before their number
-	limit    bool   // because of a limit of ours
-	computed uint32
-	flip     *batch.Flip
-	tried    bool // flip was looked for
-	note     string
-	selected int // record that was asked for, -1 none
+	payload      []byte
+	records      []int32
+	problem      string // why the records end before their number
+	overLimit    bool   // because of a limit of ours
+	computed     uint32
+	flip         *batch.Flip
+	flipSearched bool // flip was looked for
+	note         string
+	selected     int // record that was asked for, -1 none
 }
 
 // readBatch is work that reads one frame and takes it apart.
-func readBatch(l *logFiles, t logseek.Target, bounds []int64) work {
+func readBatch(l *logFiles, t logseek.Target, bounds []int64) task {
 	return func(ctx context.Context) any {
 		r, err := locate(ctx, l, t, bounds)
 		if err != nil {
@@ -79,7 +79,7 @@ func readData(ctx context.Context, l *logFiles, fr logseek.Frame) (*batchData, e
 			d.raw = raw.Raw
 			switch {
 			case fr.IsMessage():
-				d.decodeOld(ctx)
+				d.decodeLegacy(ctx)
 			case fr.Kind == segment.Batch || fr.Kind == segment.Embedded:
 				d.decode(ctx, raw)
 			}
@@ -93,13 +93,13 @@ func readData(ctx context.Context, l *logFiles, fr logseek.Frame) (*batchData, e
 func (d *batchData) decode(ctx context.Context, raw *segment.Frame) {
 	d.compressed = d.frame.Batch.Attributes.Codec() != batch.None
 	if raw.Raw == nil {
-		d.problem, d.limit = errTooLarge.Error(), true
+		d.problem, d.overLimit = errTooLarge.Error(), true
 		return
 	}
 	v := batch.View{Header: raw.Batch.Header, Raw: raw.Raw}
 	d.computed = v.ComputedCRC()
 	if d.computed != v.CRC {
-		d.tried = true
+		d.flipSearched = true
 		if flip, ok := batch.FindFlip(raw.Raw); ok {
 			d.flip = &flip
 		}
@@ -107,7 +107,7 @@ func (d *batchData) decode(ctx context.Context, raw *segment.Frame) {
 	dec := batch.NewDecompressor(batch.DefaultLimit)
 	for r, err := range v.Records(dec) {
 		if err != nil {
-			d.problem, d.limit = err.Error(), errors.Is(err, batch.ErrTooLarge)
+			d.problem, d.overLimit = err.Error(), errors.Is(err, batch.ErrTooLarge)
 			break
 		}
 		if ctx.Err() != nil {
@@ -120,7 +120,7 @@ func (d *batchData) decode(ctx context.Context, raw *segment.Frame) {
 		// The decompressor is ours alone: what it gives stays.
 		out, err := dec.Decompress(v.Attributes.Codec(), v.Payload())
 		if err != nil && d.problem == "" {
-			d.problem, d.limit = err.Error(), errors.Is(err, batch.ErrTooLarge)
+			d.problem, d.overLimit = err.Error(), errors.Is(err, batch.ErrTooLarge)
 		}
 		d.payload = out
 	}
@@ -130,11 +130,11 @@ func (d *batchData) decode(ctx context.Context, raw *segment.Frame) {
 // last one only.
 func (d *batchData) offsets() (first, last int64) {
 	first, last = d.frame.Offsets()
-	if d.old != nil && d.compressed && len(d.records) > 0 {
-		if r, ok := d.oldRecord(0); ok {
+	if d.legacy != nil && d.compressed && len(d.records) > 0 {
+		if r, ok := d.legacyRecord(0); ok {
 			first = r.Offset
 		}
-		if r, ok := d.oldRecord(len(d.records) - 1); ok {
+		if r, ok := d.legacyRecord(len(d.records) - 1); ok {
 			last = r.Offset
 		}
 	}
@@ -146,7 +146,7 @@ func (d *batchData) recordSpace() (in space, shift int64) {
 	switch {
 	case d.compressed:
 		return inRecords, 0
-	case d.old != nil:
+	case d.legacy != nil:
 		return inFrame, 0
 	}
 	return inFrame, batch.HeaderSize
@@ -159,7 +159,7 @@ func (d *batchData) recordRange(i int) (from, to int64) {
 		return from, int64(d.records[i+1])
 	}
 	// The last one ends by its own length.
-	if d.old != nil {
+	if d.legacy != nil {
 		h, err := batch.ParseLegacyHeader(d.payload[from:])
 		if err != nil || h.TotalSize() > int64(len(d.payload))-from {
 			return from, int64(len(d.payload))
@@ -176,16 +176,16 @@ func (d *batchData) recordRange(i int) (from, to int64) {
 func (d *batchData) fieldsOf(i int) []field {
 	from, to := d.recordRange(i)
 	in, shift := d.recordSpace()
-	if d.old != nil {
-		return innerFields(d.payload[from:to], from, d.old)
+	if d.legacy != nil {
+		return innerFields(d.payload[from:to], from, d.legacy)
 	}
 	return d.hideSecret(i, recordFields(d.payload, from, to, in, &d.frame.Batch.Header, shift))
 }
 
 // record decodes one record. Its key and value are borrowed from payload.
 func (d *batchData) record(i int) (batch.Record, bool) {
-	if d.old != nil {
-		r, ok := d.oldRecord(i)
+	if d.legacy != nil {
+		r, ok := d.legacyRecord(i)
 		return r.Record, ok
 	}
 	from := int64(d.records[i])

@@ -104,23 +104,23 @@ func (s *batchScreen) collapse(record int) {
 // selectLine moves the cursor in the tree and lights its bytes.
 func (s *batchScreen) selectLine(i int) {
 	s.cursor = max(min(i, s.lines()-1), 0)
-	s.keepInSight()
+	s.scrollToCursor()
 	if s.lines() == 0 {
 		return
 	}
 	f := s.field(s.cursor)
 	if f.in == nowhere {
-		s.hex.lit = [2]int64{0, 0}
+		s.hex.highlighted = [2]int64{0, 0}
 		return
 	}
 	s.showSpace(f.in)
-	s.hex.light(f.from, f.to)
+	s.hex.highlight(f.from, f.to)
 }
 
-func (s *batchScreen) keepInSight() { s.top = keepVisible(s.top, s.cursor, s.height, s.lines()) }
+func (s *batchScreen) scrollToCursor() { s.top = keepVisible(s.top, s.cursor, s.height, s.lines()) }
 
-// follow selects the field that holds the byte under the cursor.
-func (s *batchScreen) follow() {
+// selectFieldAtCursor selects the field that holds the byte under the cursor.
+func (s *batchScreen) selectFieldAtCursor() {
 	d, pos := s.data, s.hex.cursor
 	_, shift := d.recordSpace()
 	if d.inTree() > 0 && (s.in == inRecords || !d.compressed && pos >= shift) {
@@ -136,7 +136,7 @@ func (s *batchScreen) follow() {
 					break
 				}
 			}
-			s.lightLine(at)
+			s.highlightLine(at)
 			return
 		}
 	}
@@ -147,14 +147,14 @@ func (s *batchScreen) follow() {
 		}
 	}
 	if best >= 0 {
-		s.lightLine(best)
+		s.highlightLine(best)
 	}
 }
 
-// lightLine selects a line without moving the cursor in the bytes.
-func (s *batchScreen) lightLine(i int) {
+// highlightLine selects a line without moving the cursor in the bytes.
+func (s *batchScreen) highlightLine(i int) {
 	s.cursor = i
-	s.keepInSight()
+	s.scrollToCursor()
 	f := s.field(i)
-	s.hex.lit = [2]int64{f.from, f.to}
+	s.hex.highlighted = [2]int64{f.from, f.to}
 }

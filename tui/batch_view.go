@@ -13,7 +13,7 @@ import (
 // The width that the tree needs beside the bytes.
 const treeWidth = 34
 
-func (s *batchScreen) view(w, h int, st *styles) string {
+func (s *batchScreen) view(w, h int, st *theme) string {
 	if s.data == nil {
 		return st.loading(s.unread, "reading", w)
 	}
@@ -32,7 +32,7 @@ func (s *batchScreen) view(w, h int, st *styles) string {
 		}
 		lines = append(lines, text...)
 	}
-	below := s.told(w, h-len(lines), st)
+	below := s.fieldDetail(w, h-len(lines), st)
 	h -= len(lines) + len(below)
 	digits := len(itoa(d.frame.End()))
 	hexCells := 0
@@ -43,7 +43,7 @@ func (s *batchScreen) view(w, h int, st *styles) string {
 		}
 	}
 	s.height = max(h-1, 0)
-	s.keepInSight()
+	s.scrollToCursor()
 	treeHead, hexHead := "fields", "bytes of the file"
 	if s.in == inRecords {
 		hexHead = "decompressed records"
@@ -78,8 +78,8 @@ func (s *batchScreen) view(w, h int, st *styles) string {
 	return stack(lines, below...)
 }
 
-// told is the selected field with its whole value, which the tree may have cut.
-func (s *batchScreen) told(w, h int, st *styles) []string {
+// fieldDetail is the selected field with its whole value, which the tree may have cut.
+func (s *batchScreen) fieldDetail(w, h int, st *theme) []string {
 	room := 0
 	switch {
 	case h >= 16:
@@ -106,7 +106,7 @@ func (s *batchScreen) told(w, h int, st *styles) []string {
 }
 
 // paneHead is the title of a pane; that with the keys has a sign.
-func (s *batchScreen) paneHead(text string, w int, focus bool, st *styles) string {
+func (s *batchScreen) paneHead(text string, w int, focus bool, st *theme) string {
 	if focus {
 		return st.header.Underline(true).Render(cut("▸ "+text, w))
 	}
@@ -140,14 +140,14 @@ func (s *batchScreen) headline() string {
 		crc = "CRC BAD"
 	}
 	text += "  " + crc + "  " + words.Count(f.Len, "byte", "bytes")
-	if says := frameText(f); says != "" && !f.BadCRC() {
-		text += "  " + says
+	if note := frameText(f); note != "" && !f.BadCRC() {
+		text += "  " + note
 	}
 	return text + at
 }
 
 // tree draws the lines of the tree.
-func (s *batchScreen) tree(w, h int, st *styles) []string {
+func (s *batchScreen) tree(w, h int, st *theme) []string {
 	names := 0
 	for i := s.top; i < min(s.top+h, s.lines()); i++ {
 		f := s.field(i)
@@ -191,7 +191,7 @@ func (s *batchScreen) position() string {
 	if s.data == nil {
 		return ""
 	}
-	lit := s.hex.lit
+	lit := s.hex.highlighted
 	if s.inHex {
 		return "byte " + itoa(s.hex.src.base+s.hex.cursor)
 	}
@@ -222,7 +222,7 @@ func (s *batchScreen) copyText(kind copyKind) (string, error) {
 	}
 	if s.inHex {
 		const most = 32 << 10
-		from, to := s.hex.lit[0], min(s.hex.lit[1], s.hex.src.size)
+		from, to := s.hex.highlighted[0], min(s.hex.highlighted[1], s.hex.src.size)
 		if to-from > most {
 			return "", fmt.Errorf("%s are too many to copy", words.Count(to-from, "byte", "bytes"))
 		}

@@ -45,8 +45,8 @@ func (c *frameCount) add(f *logseek.Frame) {
 	c.batches, c.records, c.last = c.batches+1, c.records+records, max(c.last, f.MaxTimestamp())
 }
 
-// countWork counts all frames of a segment; it delivers a frameCount.
-func countWork(l *logFiles) work {
+// countFrames counts all frames of a segment; it delivers a frameCount.
+func countFrames(l *logFiles) task {
 	return func(ctx context.Context) any {
 		c := frameCount{file: l.File(), first: -1, last: -1}
 		_, err := l.reader(ctx, "scanning").Scan(ctx, false, func(f *logseek.Frame) bool {

@@ -8,17 +8,17 @@ import (
 	"kafsck/internal/words"
 )
 
-// foundFrames is what a scan of a segment found: where the frames are that pass a filter
+// scanResults is what a scan of a segment found: where the frames are that pass a filter
 // or have a fault. The frames themselves are read again where they are looked at.
-type foundFrames struct {
-	text   string // of the filter
-	faults bool
-	hits   []hit
-	over   bool // there are more than are kept
-	done   bool
-	why    string // why it is not complete
+type scanResults struct {
+	text      string // of the filter
+	faults    bool
+	hits      []hit
+	truncated bool // there are more than are kept
+	done      bool
+	why       string // why it is not complete
 
-	near    map[int64]*logseek.Frame // read ones, by position
+	frames  map[int64]*logseek.Frame // read ones, by position
 	loading bool
 }
 
@@ -27,14 +27,14 @@ type foundFrames struct {
 type hit struct {
 	pos      int64
 	expected int64
-	odd      logseek.Order
+	order    logseek.Order
 	level    level
 }
 
 // maxHits bounds what a scan keeps, 32 bytes each; more is told.
 const maxHits = 2_000_000
 
-func (x *foundFrames) failed(err error) {
+func (x *scanResults) failed(err error) {
 	x.loading = false
 	if !x.done {
 		x.why = err.Error()
@@ -42,14 +42,14 @@ func (x *foundFrames) failed(err error) {
 }
 
 // load reads the visible frames that are not there.
-func (x *foundFrames) load(s *batchesScreen) work {
+func (x *scanResults) load(s *batchesScreen) task {
 	if x.loading || x.why != "" && len(x.hits) == 0 {
 		return nil
 	}
 	from, to := max(s.table.first-s.height, 0), min(s.table.first+2*s.height, len(x.hits))
 	var want []hit
 	for _, h := range x.hits[min(from, to):to] {
-		if _, ok := x.near[h.pos]; !ok {
+		if _, ok := x.frames[h.pos]; !ok {
 			want = append(want, h)
 		}
 	}
@@ -64,28 +64,28 @@ func (x *foundFrames) load(s *batchesScreen) work {
 			return err
 		}
 		defer f.Close()
-		var out foundLoaded
+		var out reloadedFrames
 		for _, h := range want {
 			fr, err := f.FrameAt(h.pos)
 			if err != nil {
 				return err
 			}
-			fr.Order, fr.Expected = h.odd, h.expected
+			fr.Order, fr.Expected = h.order, h.expected
 			out = append(out, fr)
 		}
 		return out
 	}
 }
 
-func (x *foundFrames) frame(row int) *logseek.Frame {
+func (x *scanResults) frame(row int) *logseek.Frame {
 	if row < 0 || row >= len(x.hits) {
 		return nil
 	}
-	return x.near[x.hits[row].pos]
+	return x.frames[x.hits[row].pos]
 }
 
-// nothing is what stands there instead of an empty list.
-func (x *foundFrames) nothing() string {
+// emptyText is what stands there instead of an empty list.
+func (x *scanResults) emptyText() string {
 	switch {
 	case x.why != "":
 		return "Not complete: " + visible.Escape(x.why)
@@ -99,13 +99,13 @@ func (x *foundFrames) nothing() string {
 	return "No batch of this segment passes the filter."
 }
 
-func (x *foundFrames) position(cursor int) string {
+func (x *scanResults) position(cursor int) string {
 	t := "none"
 	if n := len(x.hits); n > 0 {
 		t = words.Comma(cursor+1) + "/" + words.Comma(n)
 	}
 	switch {
-	case x.over:
+	case x.truncated:
 		t += " (more: only the first " + words.Comma(maxHits) + " are listed)"
 	case x.why != "":
 		t += " (not complete)"
@@ -119,7 +119,7 @@ func (x *foundFrames) position(cursor int) string {
 }
 
 // rows lists the hits. Their positions and levels are known before their frames are read again.
-func (x *foundFrames) rows(l *logFiles, typedPath string) *rows {
+func (x *scanResults) rows(l *logFiles, typedPath string) *rows {
 	r := frameRows(l, typedPath, len(x.hits), x.frame)
 	r.columns[0] = numberColumn("position", itoa, func(i int) int64 { return x.hits[i].pos })
 	r.severity = func(i int) level { return x.hits[i].level }

@@ -105,8 +105,8 @@ func producerText(h *batch.Header) string {
 	return text
 }
 
-// aboutFrame describes a frame as dump's line does.
-func aboutFrame(f *logseek.Frame, file string, l *query.Line) {
+// describeFrame describes a frame as dump's line does.
+func describeFrame(f *logseek.Frame, file string, l *query.Line) {
 	l.Frame, l.Kind, l.At.File = &f.Frame, query.KindOfFrame(&f.Frame), file
 }
 
@@ -133,7 +133,7 @@ func frameRows(l *logFiles, typedPath string, n int, at func(row int) *logseek.F
 		path:     func(int) string { return typedPath },
 		json:     func(i int) any { return frameJSON(at(i), l.File().Path) },
 		kinds:    []*query.Kind{query.Batch, query.Message, query.Embedded, query.Stretch},
-		describe: func(i int, line *query.Line) bool { aboutFrame(at(i), l.File().Path, line); return true },
+		describe: func(i int, line *query.Line) bool { describeFrame(at(i), l.File().Path, line); return true },
 		columns: allUnless(func(i int) bool { return at(i) == nil }, "…",
 			numberColumn("position", itoa, func(i int) int64 { return at(i).Pos }),
 			numberColumn("offset", itoa, first).shownAs(func(i int) string { // a wrapper has only its last offset

@@ -26,8 +26,8 @@ type logFiles struct {
 	copy *incident.Copy // nil: not judged
 }
 
-// to is the same log at another segment.
-func (l *logFiles) to(i int) *logFiles {
+// atSegment is the same log at another segment.
+func (l *logFiles) atSegment(i int) *logFiles {
 	other := *l
 	other.At = i
 	return &other
@@ -46,9 +46,9 @@ func logOf(p *incident.Partition, c *incident.Copy) *logFiles {
 	return l
 }
 
-// logAround is the log that a .log file belongs to: those of its directory with the same
+// logContaining is the log that a .log file belongs to: those of its directory with the same
 // suffix.
-func logAround(part *logdir.Partition, file *logdir.File) *logFiles {
+func logContaining(part *logdir.Partition, file *logdir.File) *logFiles {
 	l := &logFiles{part: part, gaps: true, metadata: part == part.LogDir.Metadata}
 	at := -1
 	for _, s := range part.Segments {
@@ -78,8 +78,8 @@ func (l *logFiles) reader(ctx context.Context, label string) logseek.Log {
 	return log
 }
 
-// without is the log without its index, which is not to be believed.
-func (l *logFiles) without() *logFiles {
+// withoutIndex is the log without its index, which is not to be believed.
+func (l *logFiles) withoutIndex() *logFiles {
 	other := *l
 	other.Segments = slices.Clone(l.Segments)
 	plain := *other.Segments[l.At]
@@ -106,5 +106,5 @@ func logOfFile(p *incident.Partition, c *incident.Copy, part *logdir.Partition, 
 			}
 		}
 	}
-	return logAround(part, f)
+	return logContaining(part, f)
 }

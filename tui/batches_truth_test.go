@@ -16,16 +16,16 @@ import (
 	"kafsck/replica"
 )
 
-// storyOf is a judged partition and the live copy of a broker.
-func storyOf(s *sim, name, broker string) (*incident.Partition, *incident.Copy) {
+// liveCopy is a judged partition and the live copy of a broker.
+func liveCopy(s *sim, name, broker string) (*incident.Partition, *incident.Copy) {
 	s.t.Helper()
-	i := s.app.world.indexOf(name)
+	i := s.app.session.indexOf(name)
 	if i < 0 {
 		s.t.Fatalf("there is no partition %s", name)
 	}
-	p := s.app.world.story(i)
+	p := s.app.session.cached(i)
 	if p == nil { // not among those that are kept
-		p = s.app.world.src.Incident.One(s.t.Context(), s.app.world.refs[i])
+		p = s.app.session.source.Incident.One(s.t.Context(), s.app.session.refs[i])
 	}
 	for _, c := range p.Copies {
 		if c.Broker.Name == broker && c.State == replica.Live {
@@ -40,7 +40,7 @@ func storyOf(s *sim, name, broker string) (*incident.Partition, *incident.Copy) 
 func (s *sim) open(x screen) *sim {
 	s.t.Helper()
 	s.app.push(x)
-	s.push(s.app.commands())
+	s.push(s.app.takePending())
 	return s.settle()
 }
 
@@ -97,14 +97,14 @@ func TestBatchesAreTruth(t *testing.T) {
 		s := newSim(t, 160, 120, openFixture(t, name)).settle()
 		for broker, b := range truth.Stages[stage].Brokers {
 			for partition, want := range b.Partitions {
-				p, c := storyOf(s, partition, strings.TrimPrefix(broker, "broker-"))
+				p, c := liveCopy(s, partition, strings.TrimPrefix(broker, "broker-"))
 				if len(c.Log.Segments) != len(want.Segments) {
 					t.Fatalf("%s %s: %d segments, want %d", broker, partition, len(c.Log.Segments), len(want.Segments))
 				}
 				ranges := map[int64][3]int64{}
 				for i, x := range want.Segments {
 					segments++
-					s.open(newBatches(s.app.world, logOf(p, c).to(i), logseek.Target{}))
+					s.open(newBatches(s.app.session, logOf(p, c).atSegment(i), logseek.Target{}))
 					rows := shownBatches(s)
 					var records, size int64
 					for _, r := range rows {
@@ -150,8 +150,8 @@ func TestEpochFileIsTruth(t *testing.T) {
 	row := regexp.MustCompile(`^[›* ][·n!DL ] +(\d+) +([\d–, ]*?) +(\d+|-) +(\d+|-) +(\d+|-) `)
 	for broker, b := range truth.Stages["stage-c"].Brokers {
 		for partition, want := range b.Partitions {
-			p, c := storyOf(s, partition, strings.TrimPrefix(broker, "broker-"))
-			s.open(openSegments(s.app.world, p, c)).keys("E")
+			p, c := liveCopy(s, partition, strings.TrimPrefix(broker, "broker-"))
+			s.open(openSegments(s.app.session, p, c)).keys("E")
 			written := map[string]string{}
 			for _, l := range strings.Split(s.view(), "\n") {
 				if m := row.FindStringSubmatch(l); m != nil && m[3] != "-" {
@@ -173,8 +173,8 @@ func TestEpochFileIsTruth(t *testing.T) {
 // TestJumps: to offsets, epochs and times, and from there to the bytes.
 func TestJumps(t *testing.T) {
 	s := newSim(t, 120, 40, openFixture(t, "epoch-history/stage-c")).settle()
-	p, c := storyOf(s, "epochs-0", "1")
-	s.open(openSegments(s.app.world, p, c)).keys("enter")
+	p, c := liveCopy(s, "epochs-0", "1")
+	s.open(openSegments(s.app.session, p, c)).keys("enter")
 	type jump struct {
 		command string
 		offset  int64 // that the selected batch must hold
@@ -192,7 +192,7 @@ func TestJumps(t *testing.T) {
 	}
 	s.keys(":").text("epoch 3").keys("enter").sees("no batch has leader epoch 3; there are 0, 1, 4").keys("esc")
 	s.keys(":").text("goto 999999").keys("enter").sees("is not in this log")
-	s.open(openOffset(s.app.world, p, c, 200))
+	s.open(openOffset(s.app.session, p, c, 200))
 	s.sees("record 200", "offsetDelta", "offset 200")
 	s.keys("r").sees("── record 200")
 }
@@ -201,8 +201,8 @@ func TestJumps(t *testing.T) {
 func TestMarkersAreExplained(t *testing.T) {
 	s := newSim(t, 100, 40, openFixture(t, "transactions/stage2-clean")).settle()
 	found := 0
-	for i := range s.app.world.refs {
-		p := s.app.world.src.Incident.One(t.Context(), s.app.world.refs[i])
+	for i := range s.app.session.refs {
+		p := s.app.session.source.Incident.One(t.Context(), s.app.session.refs[i])
 		for _, c := range p.Live() {
 			for x, err := range c.Log.Transactions(t.Context()) {
 				if err != nil {
@@ -212,7 +212,7 @@ func TestMarkersAreExplained(t *testing.T) {
 					continue
 				}
 				found++
-				s.open(openOffset(s.app.world, p, c, x.Marker)).sees("ABORT", "bit 5 control")
+				s.open(openOffset(s.app.session, p, c, x.Marker)).sees("ABORT", "bit 5 control")
 				s.keys("r").sees("control record: ABORT", fmt.Sprintf("ends the transaction of producer %d", x.ProducerID))
 			}
 		}

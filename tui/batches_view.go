@@ -11,15 +11,15 @@ import (
 	"kafsck/internal/words"
 )
 
-func (s *batchesScreen) view(w, h int, st *styles) string {
-	if !s.loaded && s.found == nil {
+func (s *batchesScreen) view(w, h int, st *theme) string {
+	if !s.loaded && s.scan == nil {
 		return st.loading(s.unread, "reading", w)
 	}
-	if s.found == nil && len(s.frames) == 0 {
+	if s.scan == nil && len(s.frames) == 0 {
 		return st.dim.Render("The file is empty: no batch was written since this segment was begun.")
 	}
-	if s.found != nil && len(s.found.hits) == 0 {
-		return st.dim.Render(cut(s.found.nothing(), w))
+	if s.scan != nil && len(s.scan.hits) == 0 {
+		return st.dim.Render(cut(s.scan.emptyText(), w))
 	}
 	lines := []string{}
 	if head := s.headline(); h >= 12 {
@@ -55,18 +55,18 @@ func (s *batchesScreen) position() string {
 	if n := len(s.marked); n > 0 {
 		marks = words.Count(n, "mark", "marks") + "  "
 	}
-	if s.found != nil {
-		return marks + s.found.position(s.cursor)
+	if s.scan != nil {
+		return marks + s.scan.position(s.cursor)
 	}
 	f := s.selected()
 	if f == nil {
 		return marks
 	}
 	done := int64(100)
-	if s.size > 0 && !(s.tail && s.cursor == len(s.frames)-1) {
+	if s.size > 0 && !(s.atEnd && s.cursor == len(s.frames)-1) {
 		done = min(f.Pos*100/s.size, 99)
 	}
-	if s.head && s.tail {
+	if s.atStart && s.atEnd {
 		return marks + words.Comma(s.cursor+1) + "/" + words.Comma(len(s.frames))
 	}
 	return marks + itoa(done) + "% of " + humanBytes(s.size)
@@ -88,10 +88,10 @@ func (s *batchesScreen) save(format string) (func(io.Writer) error, error) {
 	case len(s.marked) > 0:
 		marked := maps.Clone(s.marked)
 		keep = func(pos int64) bool { return marked[place{l.At, pos}] }
-	case s.found != nil && (!s.found.done || s.found.over):
+	case s.scan != nil && (!s.scan.done || s.scan.truncated):
 		return nil, errors.New("the scan is not complete")
-	case s.found != nil:
-		hits, i := s.found.hits, 0
+	case s.scan != nil:
+		hits, i := s.scan.hits, 0
 		keep = func(pos int64) bool {
 			for i < len(hits) && hits[i].pos < pos {
 				i++

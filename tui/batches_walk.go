@@ -8,24 +8,24 @@ import (
 	"kafsck/internal/logseek"
 )
 
-// reached is the result of a seek.
-type reached struct {
+// seekResult is the result of a seek.
+type seekResult struct {
 	*logseek.Window
 	log  *logFiles // at the window's segment
 	note string    // set if the target was not found
 }
 
-// reach reads the frames around a target. bounds are known boundaries in the current segment.
-func reach(l *logFiles, t logseek.Target, bounds []int64) work {
+// seekTask reads the frames around a target. bounds are known boundaries in the current segment.
+func seekTask(l *logFiles, t logseek.Target, bounds []int64) task {
 	return func(ctx context.Context) any { return result(locate(ctx, l, t, bounds)) }
 }
 
-func locate(ctx context.Context, l *logFiles, t logseek.Target, bounds []int64) (*reached, error) {
+func locate(ctx context.Context, l *logFiles, t logseek.Target, bounds []int64) (*seekResult, error) {
 	w, err := l.reader(ctx, "reading").Seek(ctx, t, bounds)
 	if err != nil {
 		return nil, err
 	}
-	r := &reached{Window: w, log: l.to(w.Segment), note: "the file is empty"}
+	r := &seekResult{Window: w, log: l.atSegment(w.Segment), note: "the file is empty"}
 	if w.Selected >= 0 {
 		r.note = missNote(t, &w.Frames[w.Selected])
 	}
@@ -51,7 +51,7 @@ const noFurtherFault = "no further fault in this direction in this segment"
 
 // seekFault goes to the nearest fault after or before pos. It scans from the start of the segment,
 // because a gap shows only in comparison with the previous batch.
-func seekFault(l *logFiles, pos int64, ahead bool) work {
+func seekFault(l *logFiles, pos int64, ahead bool) task {
 	return func(ctx context.Context) any {
 		at := pos
 		bounds, err := l.reader(ctx, "looking for a fault").Scan(ctx, true, func(f *logseek.Frame) bool {
@@ -75,28 +75,28 @@ func seekFault(l *logFiles, pos int64, ahead bool) work {
 	}
 }
 
-// further is frames after or before those in memory.
-type further struct {
+// extension is frames after or before those in memory.
+type extension struct {
 	*logseek.Window
 	back bool
 }
 
-// forward reads on after the last frame.
-func forward(l *logFiles, last logseek.Frame) work {
+// readForward reads on after the last frame.
+func readForward(l *logFiles, last logseek.Frame) task {
 	return func(ctx context.Context) any {
 		w, err := l.After(ctx, last)
-		return result(&further{w, false}, err)
+		return result(&extension{w, false}, err)
 	}
 }
 
-// backward reads the frames before pos. If pos turns out to be no boundary, the index was wrong,
+// readBackward reads the frames before pos. If pos turns out to be no boundary, the index was wrong,
 // and the frames around the cursor are read again without it.
-func backward(l *logFiles, pos, cursor int64, bounds []int64) work {
+func readBackward(l *logFiles, pos, cursor int64, bounds []int64) task {
 	return func(ctx context.Context) any {
 		w, err := l.reader(ctx, "reading back").Before(ctx, pos, bounds)
 		if errors.Is(err, logseek.ErrNoBoundary) {
-			return result(locate(ctx, l.without(), logseek.Position.At(cursor), nil))
+			return result(locate(ctx, l.withoutIndex(), logseek.Position.At(cursor), nil))
 		}
-		return result(&further{w, true}, err)
+		return result(&extension{w, true}, err)
 	}
 }

@@ -106,7 +106,7 @@ func logIn(t *testing.T, dir string, c *countedFS) *logFiles {
 	for p := range found.AllPartitions() {
 		for _, x := range p.Segments {
 			if x.Log != nil {
-				return logAround(p, x.Log)
+				return logContaining(p, x.Log)
 			}
 		}
 	}
@@ -122,7 +122,7 @@ func TestOnlyWindowsAreRead(t *testing.T) {
 	l := logIn(t, bigLog(t, n, size, true), c)
 	s := bareSim(t, 100, 30)
 	c.reset()
-	s.open(newBatches(s.app.world, l, logseek.Target{}))
+	s.open(newBatches(s.app.session, l, logseek.Target{}))
 	const window = 24 << 20
 	bounded := func(what string, most int64) {
 		t.Helper()
@@ -167,7 +167,7 @@ func TestScrollsEndToEnd(t *testing.T) {
 		const n = 9000
 		l := logIn(t, bigLog(t, n, 600, index), &countedFS{})
 		s := bareSim(t, 100, 30)
-		s.open(newBatches(s.app.world, l, logseek.Target{}))
+		s.open(newBatches(s.app.session, l, logseek.Target{}))
 		seen := int64(0)
 		for range n {
 			for _, row := range shownBatches(s) {
@@ -241,7 +241,7 @@ func TestWrongIndex(t *testing.T) {
 		}
 		l := logIn(t, dir, &countedFS{})
 		s := bareSim(t, 100, 30)
-		s.open(newBatches(s.app.world, l, logseek.Target{}))
+		s.open(newBatches(s.app.session, l, logseek.Target{}))
 		for _, offset := range []int64{0, 1, 999, 1500, 2999} {
 			s.keys(":").text("goto " + itoa(offset)).keys("enter")
 			if f := selectedBatch(s); f.From != offset || f.Type != "batch" {
@@ -268,7 +268,7 @@ func TestReadErrorsAreShown(t *testing.T) {
 		return nil
 	}
 	s := bareSim(t, 100, 30)
-	s.open(newBatches(s.app.world, l, logseek.Target{}))
+	s.open(newBatches(s.app.session, l, logseek.Target{}))
 	if framesInMemory(s) == 0 {
 		t.Fatalf("nothing of what can be read is shown\n%s", s.view())
 	}
@@ -283,8 +283,8 @@ func TestReadErrorsAreShown(t *testing.T) {
 		return nil
 	}
 	for _, open := range []screen{
-		newBatches(s.app.world, l, logseek.Target{}), newBatch(s.app.world, l, logseek.Target{}, nil), newRecords(s.app.world, l, logseek.Target{}),
-		newTextFile(s.app.world, l.File()),
+		newBatches(s.app.session, l, logseek.Target{}), newBatch(s.app.session, l, logseek.Target{}, nil), newRecords(s.app.session, l, logseek.Target{}),
+		newTextFile(s.app.session, l.File()),
 	} {
 		s.open(open).sees("E ", "permission denied")
 		if v := s.view(); strings.Contains(v, "junk") || strings.Contains(v, "is empty") {
@@ -297,7 +297,7 @@ func TestReadErrorsAreShown(t *testing.T) {
 func TestScanStops(t *testing.T) {
 	l := logIn(t, bigLog(t, 2000, 700, true), &countedFS{})
 	s := bareSim(t, 100, 30)
-	s.open(newBatches(s.app.world, l, logseek.Target{}))
+	s.open(newBatches(s.app.session, l, logseek.Target{}))
 	s.held = true
 	s.keys("z")
 	s.keys("ctrl+c")
@@ -310,7 +310,7 @@ func TestScanStops(t *testing.T) {
 func TestFilterOfBatches(t *testing.T) {
 	l := logIn(t, bigLog(t, 3000, 700, true), &countedFS{})
 	s := bareSim(t, 100, 30)
-	s.open(newBatches(s.app.world, l, logseek.Target{}))
+	s.open(newBatches(s.app.session, l, logseek.Target{}))
 	s.keys("/").text("offset>=1200 offset<1210").keys("enter")
 	if rows := shownBatches(s); len(rows) != 10 || rows[0][1] != 1200 || rows[9][1] != 1209 {
 		t.Fatalf("%v\n%s", rows, s.view())
@@ -339,7 +339,7 @@ tail zeros=300`)
 	l.gaps = false
 	for _, size := range [][2]int{{120, 40}, {80, 24}, {40, 10}} {
 		s := bareSim(t, size[0], size[1])
-		s.open(newBatches(s.app.world, l, logseek.Target{}))
+		s.open(newBatches(s.app.session, l, logseek.Target{}))
 		s.keys("z").sees("1/3")
 		if !regexp.MustCompile(`\n›D .*\n D .*\n ! `).MatchString(s.view()) {
 			t.Errorf("want the levels D, D and !\n%s", s.view())
@@ -373,15 +373,15 @@ file 00000000000000000000.index hex=0000001f00000200`)
 	r := rand.New(rand.NewPCG(7, 11))
 	for round := range 6 {
 		s := newSim(t, 120, 40, openDir(dir)).settle()
-		p, c := storyOf(s, "t-0", "1")
-		s.open(openSegments(s.app.world, p, c))
+		p, c := liveCopy(s, "t-0", "1")
+		s.open(openSegments(s.app.session, p, c))
 		for range 400 {
 			if r.IntN(40) == 0 {
 				size := [][2]int{{40, 10}, {80, 24}, {120, 40}, {20, 5}, {200, 60}}[r.IntN(5)]
 				s.app.w, s.app.h = size[0], size[1]
 			}
 			k := keys[r.IntN(len(keys))]
-			if k == "ctrl+c" && len(s.app.jobs) == 0 || s.app.leaving {
+			if k == "ctrl+c" && len(s.app.jobs) == 0 || s.app.quitting {
 				continue // it would quit
 			}
 			s.held = r.IntN(3) == 0
@@ -392,7 +392,7 @@ file 00000000000000000000.index hex=0000001f00000200`)
 			checkFrame(t, s)
 			if s.app.at == 0 {
 				s.held = false
-				s.open(openSegments(s.app.world, p, c))
+				s.open(openSegments(s.app.session, p, c))
 			}
 		}
 		s.settle()

@@ -11,50 +11,50 @@ import (
 // caseScreen is the overview: partitions × brokers, the worst in each cell.
 type caseScreen struct {
 	*table
-	w *world
+	w *session
 }
 
-func newCase(w *world) screen {
+func newCase(w *session) screen {
 	s := &caseScreen{w: w, table: newTable(caseRows(w), 1)}
 	s.sortDescending(1) // worst first
 	return s
 }
 
-func (s *caseScreen) crumb() string { return "case" }
+func (s *caseScreen) title() string { return "case" }
 
 func (s *caseScreen) command() string { return s.w.command("") }
 
 func (s *caseScreen) partition() int { return s.row() }
 
 func (s *caseScreen) bindings() []binding {
-	return []binding{{keys: []string{"M"}, in: "metadata", help: "metadata: who led each partition"}}
+	return []binding{{keys: []string{"M"}, intent: "metadata", help: "metadata: who led each partition"}}
 }
 
 // start opens the inputs; later it only judges again.
-func (s *caseScreen) start() work {
+func (s *caseScreen) start() task {
 	w := s.w.load()
 	s.rows = caseRows(s.w)
 	return w
 }
 
-func (s *caseScreen) deliver(v any, ctl control) work {
+func (s *caseScreen) deliver(v any, ctl control) task {
 	ctl.run(s.w.apply(v))
 	ctl.changed()
 	return s.setRows(caseRows(s.w))
 }
 
-func (s *caseScreen) handle(in intent, ctl control) work {
+func (s *caseScreen) handle(in intent, ctl control) task {
 	switch {
 	case in == open && s.row() >= 0:
 		ctl.open(screenRoute{screen: toPartition, partition: s.row()})
-	case in == "metadata" && s.w.src != nil:
+	case in == "metadata" && s.w.source != nil:
 		ctl.open(screenRoute{screen: toMetadata, partition: -1})
 	}
 	return s.table.handle(in, ctl)
 }
 
-func (s *caseScreen) view(w, h int, st *styles) string {
-	l, sentence := s.w.verdict()
+func (s *caseScreen) view(w, h int, st *theme) string {
+	l, sentence := s.w.headline()
 	var lines []string
 	style := st.strong
 	if l != levelNone {
@@ -66,7 +66,7 @@ func (s *caseScreen) view(w, h int, st *styles) string {
 	if most := max(h/3, 1); len(lines) > most {
 		lines = lines[:most]
 	}
-	if s.w.src != nil && h > 6 {
+	if s.w.source != nil && h > 6 {
 		// Each sum whole, on two lines where they need them.
 		sums := s.sums()
 		for n := 0; n < 2 && len(sums) > 0; n++ {
@@ -80,7 +80,7 @@ func (s *caseScreen) view(w, h int, st *styles) string {
 	if h >= 12 {
 		lines = append(lines, "")
 	}
-	if s.w.src == nil {
+	if s.w.source == nil {
 		return strings.Join(lines, "\n")
 	}
 	return strings.Join(lines, "\n") + "\n" + s.viewTable(w, h-len(lines), st)
@@ -92,7 +92,7 @@ func (s *caseScreen) copyText(kind copyKind) (string, error) {
 		return s.table.copyText(kind)
 	}
 	var dirs []string
-	for _, r := range s.chosen() {
+	for _, r := range s.selection() {
 		for _, p := range s.w.dirsOf(s.w.refs[r]) {
 			dirs = append(dirs, s.w.typed(p.Dir))
 		}
@@ -109,8 +109,8 @@ func (s *caseScreen) sums() []string {
 			parts = append(parts, fmt.Sprintf("%s %s %s", l.symbol(), words.Comma(n), l.word()))
 		}
 	}
-	if t.untold > 0 {
-		parts = append(parts, words.Comma(t.untold)+" not judged")
+	if t.undetermined > 0 {
+		parts = append(parts, words.Comma(t.undetermined)+" not judged")
 	}
 	return append(parts,
 		words.Count(len(s.w.brokers), "broker", "brokers"),
@@ -118,4 +118,4 @@ func (s *caseScreen) sums() []string {
 		humanBytes(t.bytes)+" read")
 }
 
-func (s *caseScreen) opens() []keyHint { return []keyHint{{"enter", "partition"}} }
+func (s *caseScreen) hints() []keyHint { return []keyHint{{"enter", "partition"}} }

@@ -12,8 +12,8 @@ import (
 const fewBrokers = 8
 
 // caseRows lists the partitions with what is known of them so far.
-func caseRows(w *world) *rows {
-	refs, parts := w.refs, slices.Clone(w.parts) // summaries are replaced, never changed
+func caseRows(w *session) *rows {
+	refs, parts := w.refs, slices.Clone(w.summaries) // summaries are replaced, never changed
 	pending := func(i int) bool { return parts[i] == nil }
 	noLoss := func(i int) bool { return pending(i) || parts[i].missing().Ranges == 0 }
 	severity := func(i int) level {

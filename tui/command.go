@@ -11,17 +11,17 @@ import (
 // globalCommands hold on every screen.
 func (a *app) globalCommands() []command {
 	simple := func(name, help string, do func()) command {
-		return command{name: name, help: help, run: func(string, control) (work, error) { do(); return nil, nil }}
+		return command{name: name, help: help, run: func(string, control) (task, error) { do(); return nil, nil }}
 	}
 	list := []command{
-		simple("quit", "leave", func() { a.leave() }),
+		simple("quit", "leave", func() { a.quit() }),
 		simple("help", "keys and commands", func() { a.openHelp() }),
 		simple("back", "the screen before", func() { a.move(-1) }),
 		simple("forward", "the screen after", func() { a.move(1) }),
 		{name: "theme", args: "dark|light|plain", help: "colours for a dark or a light background, or none",
 			complete: oneOf("dark", "light", "plain"),
-			run: func(arg string, _ control) (work, error) {
-				st, ok := stylesOf(arg)
+			run: func(arg string, _ control) (task, error) {
+				st, ok := themeNamed(arg)
 				if !ok {
 					return nil, fmt.Errorf("want dark, light or plain")
 				}
@@ -33,12 +33,12 @@ func (a *app) globalCommands() []command {
 	if t, ok := a.top().screen.(sortable); ok {
 		list = append(list, command{name: "sort", args: "COLUMN", help: "sort by a column; again: the other way; without one: as read",
 			complete: func(arg string) []string { return withPrefix(t.columnNames(), arg) },
-			run:      func(arg string, ctl control) (work, error) { return t.sortByName(arg, ctl) }})
+			run:      func(arg string, ctl control) (task, error) { return t.sortByName(arg, ctl) }})
 	}
 	list = append(list, simple("case", "the case: brokers and partitions", a.toCase))
 	for _, d := range namedScreens {
 		complete := func(arg string) []string { return a.completeArgument(d, arg) }
-		list = append(list, command{name: string(d.name), args: d.args, help: d.help, complete: complete, run: func(arg string, _ control) (work, error) {
+		list = append(list, command{name: string(d.name), args: d.args, help: d.help, complete: complete, run: func(arg string, _ control) (task, error) {
 			s, err := a.openNamed(d, arg)
 			if err == nil {
 				a.push(s)
@@ -131,7 +131,7 @@ func (a *app) runCommand(text string) error {
 func (a *app) releaseCommand() command {
 	return command{name: "kafka", args: "RELEASE", help: "predict starts and leaders for this release; none: as at first",
 		complete: oneOf("4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),
-		run: func(arg string, _ control) (work, error) {
+		run: func(arg string, _ control) (task, error) {
 			v := a.opt.Kafka
 			if arg != "" {
 				var err error
@@ -139,11 +139,11 @@ func (a *app) releaseCommand() command {
 					return nil, err
 				}
 			}
-			a.world.kafka = v
-			if _, given := a.world.release(); given {
-				a.say(levelOK, "starts and leaders are predicted for Kafka "+v.String())
+			a.session.kafka = v
+			if _, given := a.session.release(); given {
+				a.notify(levelOK, "starts and leaders are predicted for Kafka "+v.String())
 			} else {
-				a.say(levelOK, "starts and leaders are predicted as the files tell, else for Kafka "+broker.Latest.String())
+				a.notify(levelOK, "starts and leaders are predicted as the files tell, else for Kafka "+broker.Latest.String())
 			}
 			a.refresh(a.top())
 			return nil, nil

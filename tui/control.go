@@ -18,17 +18,19 @@ type entry struct {
 	failed string // the last failed read
 }
 
-func (e *entry) open(r route)                   { e.push(resolve(e.app.world, r)) }
-func (e *entry) push(s screen)                  { e.app.push(s) }
-func (e *entry) run(w work)                     { e.app.launch(e, w) }
-func (e *entry) say(format string, args ...any) { e.app.say(levelOK, fmt.Sprintf(format, args...)) }
+func (e *entry) open(r route)  { e.push(resolve(e.app.session, r)) }
+func (e *entry) push(s screen) { e.app.push(s) }
+func (e *entry) run(w task)    { e.app.launch(e, w) }
+func (e *entry) notify(format string, args ...any) {
+	e.app.notify(levelOK, fmt.Sprintf(format, args...))
+}
 
 func (e *entry) warn(format string, args ...any) {
-	e.app.say(levelWarning, fmt.Sprintf(format, args...))
+	e.app.notify(levelWarning, fmt.Sprintf(format, args...))
 }
 
 func (e *entry) show(title string, lines []string) {
-	e.app.over = &overlay{title: title, lines: lines, copyText: visible.Escape(strings.Join(lines, "\n"))}
+	e.app.overlay = &overlay{title: title, lines: lines, copyText: visible.Escape(strings.Join(lines, "\n"))}
 }
 
 func (e *entry) changed() {
@@ -40,7 +42,7 @@ func (e *entry) changed() {
 func (e *entry) restart() {
 	e.gen++
 	e.failed = ""
-	e.app.drop(e)
+	e.app.cancelJobs(e)
 	if r, ok := e.screen.(restarter); ok {
 		e.run(r.restarted())
 	}

@@ -20,7 +20,7 @@ const maxCopy = 74_000
 func (a *app) copyFrom(e *entry, kind copyKind) {
 	c, ok := e.screen.(copier)
 	if !ok {
-		a.say(levelOK, "this view has nothing to copy")
+		a.notify(levelOK, "this view has nothing to copy")
 		return
 	}
 	text, err := c.copyText(kind)
@@ -28,24 +28,24 @@ func (a *app) copyFrom(e *entry, kind copyKind) {
 		err = errNothingToCopy
 	}
 	if err != nil {
-		a.say(levelWarning, err.Error())
+		a.notify(levelWarning, err.Error())
 		return
 	}
-	a.copyOut(text, string(kind))
+	a.setClipboard(text, string(kind))
 }
 
-// copyOut hands text to the terminal's clipboard (OSC 52). Whether the terminal takes
+// setClipboard hands text to the terminal's clipboard (OSC 52). Whether the terminal takes
 // it cannot be known.
-func (a *app) copyOut(text, what string) {
+func (a *app) setClipboard(text, what string) {
 	if text == "" {
-		a.say(levelWarning, errNothingToCopy.Error())
+		a.notify(levelWarning, errNothingToCopy.Error())
 		return
 	}
 	if len(text) > maxCopy {
-		a.say(levelWarning, fmt.Sprintf("%s is too much for a terminal's clipboard; w saves it", humanBytes(int64(len(text)))))
+		a.notify(levelWarning, fmt.Sprintf("%s is too much for a terminal's clipboard; w saves it", humanBytes(int64(len(text)))))
 		return
 	}
-	a.say(levelOK, fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, words.Count(len(text), "byte", "bytes")))
+	a.notify(levelOK, fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, words.Count(len(text), "byte", "bytes")))
 	out := a.opt.Out
 	if out == nil {
 		return
@@ -62,11 +62,11 @@ func (a *app) copyOut(text, what string) {
 func (a *app) openSave(e *entry) {
 	s, ok := e.screen.(saver)
 	if !ok || a.opt.Save == nil {
-		a.say(levelOK, "this view has no table to save")
+		a.notify(levelOK, "this view has no table to save")
 		return
 	}
 	a.line = newLine(lineAsk, "save as (.csv or .json): ", "")
-	a.line.then = func(name string) {
+	a.line.onEnter = func(name string) {
 		format := ""
 		switch {
 		case strings.HasSuffix(name, ".csv"):
@@ -74,7 +74,7 @@ func (a *app) openSave(e *entry) {
 		case strings.HasSuffix(name, ".json"), strings.HasSuffix(name, ".jsonl"):
 			format = "json"
 		case name == "":
-			e.say("nothing was saved")
+			e.notify("nothing was saved")
 			return
 		default:
 			e.warn("nothing was saved: the name must end with .csv or .json")
@@ -85,7 +85,7 @@ func (a *app) openSave(e *entry) {
 			e.warn("nothing was saved: %v", err)
 			return
 		}
-		a.side(e.ctx, func(context.Context) any {
+		a.runInBackground(e.ctx, func(context.Context) any {
 			if err := a.opt.Save(name, write); err != nil {
 				return notice{levelWarning, "nothing was saved: " + err.Error()}
 			}

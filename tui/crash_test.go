@@ -14,7 +14,7 @@ import (
 // program ends it at once, and the normal screen is back before the crash is told.
 func TestCrashGivesTheTerminalBack(t *testing.T) {
 	for _, at := range []string{"work", "update", "view"} {
-		st, _ := stylesOf("plain")
+		st, _ := themeNamed("plain")
 		ctx, cancel := context.WithCancel(context.Background())
 		a := newApp(ctx, &Options{Open: func(ctx context.Context) (*Source, error) { <-ctx.Done(); return nil, ctx.Err() }}, st)
 		a.w, a.h = 80, 24
@@ -54,7 +54,7 @@ type withCrashing struct {
 func (m withCrashing) Init() tea.Cmd {
 	cmd := m.app.Init()
 	m.app.push(m.list)
-	return tea.Batch(cmd, m.app.commands())
+	return tea.Batch(cmd, m.app.takePending())
 }
 
 func (m withCrashing) Update(msg tea.Msg) (tea.Model, tea.Cmd) {

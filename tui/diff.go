@@ -17,7 +17,7 @@ import (
 // the left column. Only windows of both logs are read, and stretches without a difference
 // are left out, but for some rows around each difference.
 type diffScreen struct {
-	about
+	subject
 	pair    [2]int    // indexes of p.Copies, -1 not chosen yet
 	brokers [2]string // as asked for by name
 	src     *diffSource
@@ -30,7 +30,7 @@ type diffScreen struct {
 	atEnd   bool
 	loading bool
 	gen     int
-	told    error  // a failed read of the window
+	readErr error  // a failed read of the window
 	none    string // why there is nothing to compare
 }
 
@@ -40,41 +40,41 @@ const (
 )
 
 // newDiff compares the brokers that the route names, else the pair with the worst difference.
-func newDiff(w *world, r screenRoute) screen {
-	return &diffScreen{about: about{w: w, index: r.partition}, pair: [2]int{-1, -1}, brokers: r.brokers, height: 10}
+func newDiff(w *session, r screenRoute) screen {
+	return &diffScreen{subject: subject{session: w, index: r.partition}, pair: [2]int{-1, -1}, brokers: r.brokers, height: 10}
 }
 
-func (s *diffScreen) crumb() string {
-	if s.p == nil || s.pair[0] < 0 || s.pair[1] < 0 {
+func (s *diffScreen) title() string {
+	if s.result == nil || s.pair[0] < 0 || s.pair[1] < 0 {
 		return "diff"
 	}
-	return fmt.Sprintf("diff %s %s", s.p.Copies[s.pair[0]].Broker.Name, s.p.Copies[s.pair[1]].Broker.Name)
+	return fmt.Sprintf("diff %s %s", s.result.Copies[s.pair[0]].Broker.Name, s.result.Copies[s.pair[1]].Broker.Name)
 }
 
-func (s *diffScreen) command() string { return s.twin("diff") }
+func (s *diffScreen) command() string { return s.commandFor("diff") }
 
 func (s *diffScreen) bindings() []binding {
 	return []binding{
-		{keys: []string{"r"}, in: "records", help: "records, or batches again"},
-		{keys: []string{"p"}, in: "next-pair", help: "pair: the next two replicas", hint: "next pair"},
-		{keys: []string{"+", "="}, in: "more-context", help: "more equal rows around a difference", hint: "more context"},
-		{keys: []string{"-"}, in: "less-context", help: "fewer equal rows around a difference", hint: "less"},
+		{keys: []string{"r"}, intent: "records", help: "records, or batches again"},
+		{keys: []string{"p"}, intent: "next-pair", help: "pair: the next two replicas", hint: "next pair"},
+		{keys: []string{"+", "="}, intent: "more-context", help: "more equal rows around a difference", hint: "more context"},
+		{keys: []string{"-"}, intent: "less-context", help: "fewer equal rows around a difference", hint: "less"},
 	}
 }
 
-func (s *diffScreen) start() work {
-	s.src, s.window, s.told = nil, nil, nil
-	w := s.begin()
-	if s.p != nil {
+func (s *diffScreen) start() task {
+	s.src, s.window, s.readErr = nil, nil, nil
+	w := s.subject.load()
+	if s.result != nil {
 		return s.compare()
 	}
 	return w
 }
 
-func (s *diffScreen) deliver(v any, ctl control) work {
+func (s *diffScreen) deliver(v any, ctl control) task {
 	switch v := v.(type) {
 	case *incident.Partition:
-		s.take(v)
+		s.accept(v)
 		return s.compare()
 	case compared:
 		if v.gen != s.gen {
@@ -96,7 +96,7 @@ func (s *diffScreen) deliver(v any, ctl control) work {
 		}
 		s.loading = false
 		if v.err != nil {
-			s.told = v.err
+			s.readErr = v.err
 			return func(context.Context) any { return v.err } // the root shows it
 		}
 		s.join(v)
@@ -115,8 +115,8 @@ func (s *diffScreen) worstHunk() int {
 	return worst
 }
 
-func (s *diffScreen) handle(in intent, ctl control) work {
-	if s.p == nil {
+func (s *diffScreen) handle(in intent, ctl control) task {
+	if s.result == nil {
 		return nil
 	}
 	if in == "next-pair" {
@@ -144,15 +144,15 @@ func (s *diffScreen) handle(in intent, ctl control) work {
 		return s.changeContext(in == "more-context", ctl)
 	case "records":
 		s.src.records = !s.src.records
-		return s.load(s.here())
+		return s.load(s.cursorOffset())
 	case open:
 		s.openRow(ctl)
 	}
 	return s.extend()
 }
 
-// here is the offset under the cursor.
-func (s *diffScreen) here() int64 {
+// cursorOffset is the offset under the cursor.
+func (s *diffScreen) cursorOffset() int64 {
 	if s.cursor < len(s.window) {
 		return s.window[s.cursor].at
 	}
@@ -160,8 +160,8 @@ func (s *diffScreen) here() int64 {
 }
 
 // jump goes to the next or the previous difference.
-func (s *diffScreen) jump(forward bool, ctl control) work {
-	at, h := s.here(), -1
+func (s *diffScreen) jump(forward bool, ctl control) task {
+	at, h := s.cursorOffset(), -1
 	inside := -1
 	if s.cursor < len(s.window) {
 		inside = s.window[s.cursor].hunk
@@ -178,10 +178,10 @@ func (s *diffScreen) jump(forward bool, ctl control) work {
 		}
 	}
 	if h < 0 {
-		ctl.say("no further difference in this direction")
+		ctl.notify("no further difference in this direction")
 		return nil
 	}
-	ctl.say("difference %d of %d", h+1, len(s.src.hunks))
+	ctl.notify("difference %d of %d", h+1, len(s.src.hunks))
 	for i := range s.window {
 		if r := &s.window[i]; r.hunk == h && (i == 0 || s.window[i-1].hunk != h) && (i > 0 || s.atStart) {
 			s.to(i)
@@ -193,7 +193,7 @@ func (s *diffScreen) jump(forward bool, ctl control) work {
 
 var contextSizes = []int{0, 1, 3, 10, 50, -1}
 
-func (s *diffScreen) changeContext(more bool, ctl control) work {
+func (s *diffScreen) changeContext(more bool, ctl control) task {
 	i := max(slices.Index(contextSizes, s.src.context), 0)
 	if more {
 		i = min(i+1, len(contextSizes)-1)
@@ -202,17 +202,17 @@ func (s *diffScreen) changeContext(more bool, ctl control) work {
 	}
 	s.src.context = contextSizes[i]
 	if s.src.context < 0 {
-		ctl.say("context: everything")
+		ctl.notify("context: everything")
 	} else {
-		ctl.say("context: %d equal rows around a difference", s.src.context)
+		ctl.notify("context: %d equal rows around a difference", s.src.context)
 	}
-	return s.load(s.here())
+	return s.load(s.cursorOffset())
 }
 
 // nextPair goes through all pairs of copies that could be read.
-func (s *diffScreen) nextPair(ctl control) work {
+func (s *diffScreen) nextPair(ctl control) task {
 	var usable []int
-	for i, c := range s.p.Copies {
+	for i, c := range s.result.Copies {
 		if c.Err == nil && c.Log != nil {
 			usable = append(usable, i)
 		}
@@ -224,7 +224,7 @@ func (s *diffScreen) nextPair(ctl control) work {
 		}
 	}
 	if len(pairs) < 2 {
-		ctl.say("there is no other pair")
+		ctl.notify("there is no other pair")
 		return nil
 	}
 	at := slices.IndexFunc(pairs, func(x [2]int) bool {
@@ -242,18 +242,18 @@ func (s *diffScreen) openRow(ctl control) {
 	}
 	r := &s.window[s.cursor]
 	if r.fold() {
-		ctl.say("nothing differs here; + shows more of it")
+		ctl.notify("nothing differs here; + shows more of it")
 		return
 	}
 	side := s.side
 	if !r.side[side].ok {
 		side = 1 - side
 	}
-	s.openIn(s.p.Copies[s.pair[side]], r.side[side].base, ctl)
+	s.openOffset(s.result.Copies[s.pair[side]], r.side[side].base, ctl)
 }
 
 func (s *diffScreen) commands() []command {
-	return []command{{name: "goto", args: "OFFSET", help: "to an offset", run: func(arg string, _ control) (work, error) {
+	return []command{{name: "goto", args: "OFFSET", help: "to an offset", run: func(arg string, _ control) (task, error) {
 		n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
 		if err != nil || s.src == nil {
 			return nil, fmt.Errorf("%q is no offset", arg)
@@ -270,7 +270,7 @@ func (s *diffScreen) position() string {
 		return ""
 	}
 	n := len(s.src.hunks)
-	text := fmt.Sprintf("at %d of %d–%d", s.here(), s.src.from, s.src.to-1)
+	text := fmt.Sprintf("at %d of %d–%d", s.cursorOffset(), s.src.from, s.src.to-1)
 	if n > 0 {
 		if h := s.window[s.cursor].hunk; h >= 0 {
 			return fmt.Sprintf("difference %d/%d  %s", h+1, n, text)
@@ -288,12 +288,12 @@ func (s *diffScreen) copyText(kind copyKind) (string, error) {
 	r := &s.window[s.cursor]
 	switch kind {
 	case copyPath:
-		return visible.Command(s.w.typed(s.p.Copies[s.pair[s.side]].Dir)), nil
+		return visible.Command(s.session.typed(s.result.Copies[s.pair[s.side]].Dir)), nil
 	case copyJSON:
-		out := map[string]any{"partition": s.p.Name, "offset": r.at}
+		out := map[string]any{"partition": s.result.Name, "offset": r.at}
 		for i, x := range r.side {
 			if x.ok {
-				out["broker "+s.p.Copies[s.pair[i]].Broker.Name] = map[string]any{"from": x.base, "to": x.last + 1, "leaderEpoch": x.epoch, "crc": fmt.Sprintf("0x%08x", x.sum), "records": x.records}
+				out["broker "+s.result.Copies[s.pair[i]].Broker.Name] = map[string]any{"from": x.base, "to": x.last + 1, "leaderEpoch": x.epoch, "crc": fmt.Sprintf("0x%08x", x.sum), "records": x.records}
 			}
 		}
 		return jsonLine(out), nil
@@ -318,6 +318,6 @@ func (s *diffScreen) save(format string) (func(io.Writer) error, error) {
 	return r.saver(format, nil), nil
 }
 
-func (s *diffScreen) opens() []keyHint {
+func (s *diffScreen) hints() []keyHint {
 	return []keyHint{{"n", "next"}, {"enter", "batch"}, {"tab", "other side"}}
 }

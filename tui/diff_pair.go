@@ -11,15 +11,15 @@ import (
 	"kafsck/replica"
 )
 
-// choose picks the pair: as asked for, else the one with the worst difference, else the
+// choosePair picks the pair: as asked for, else the one with the worst difference, else the
 // first two live ones. It says why there is none.
-func (s *diffScreen) choose() string {
+func (s *diffScreen) choosePair() string {
 	usable := func(c *incident.Copy) bool { return c.Err == nil && c.Log != nil }
 	if s.brokers[0] != "" {
 		for i, name := range s.brokers {
-			k := slices.IndexFunc(s.p.Copies, func(c *incident.Copy) bool { return c.Broker.Name == name && usable(c) && c.State == replica.Live })
+			k := slices.IndexFunc(s.result.Copies, func(c *incident.Copy) bool { return c.Broker.Name == name && usable(c) && c.State == replica.Live })
 			if k < 0 {
-				k = slices.IndexFunc(s.p.Copies, func(c *incident.Copy) bool { return c.Broker.Name == name && usable(c) })
+				k = slices.IndexFunc(s.result.Copies, func(c *incident.Copy) bool { return c.Broker.Name == name && usable(c) })
 			}
 			if k < 0 {
 				s.pair = [2]int{-1, -1}
@@ -33,9 +33,9 @@ func (s *diffScreen) choose() string {
 		return ""
 	}
 	best := levelNone
-	for i := range s.p.Divergences {
-		d := &s.p.Divergences[i]
-		a, b := slices.Index(s.p.Copies, d.A), slices.Index(s.p.Copies, d.B)
+	for i := range s.result.Divergences {
+		d := &s.result.Divergences[i]
+		a, b := slices.Index(s.result.Copies, d.A), slices.Index(s.result.Copies, d.B)
 		if l := hunkLevel(d.Kind); a >= 0 && b >= 0 && l > best {
 			best, s.pair = l, [2]int{a, b}
 		}
@@ -44,12 +44,12 @@ func (s *diffScreen) choose() string {
 		return ""
 	}
 	var live []int
-	for i, c := range s.p.Copies {
+	for i, c := range s.result.Copies {
 		if usable(c) && c.State == replica.Live && !c.Extra {
 			live = append(live, i)
 		}
 	}
-	for i, c := range s.p.Copies {
+	for i, c := range s.result.Copies {
 		if usable(c) && !slices.Contains(live, i) {
 			live = append(live, i)
 		}
@@ -60,7 +60,7 @@ func (s *diffScreen) choose() string {
 	s.pair = [2]int{live[0], live[1]}
 	for i, a := range live { // compacted logs may hold other batches without a difference of value
 		for _, b := range live[i+1:] {
-			if !s.p.Copies[a].Log.SameBlocks(s.p.Copies[b].Log) {
+			if !s.result.Copies[a].Log.SameBlocks(s.result.Copies[b].Log) {
 				s.pair = [2]int{a, b}
 				return ""
 			}
@@ -86,19 +86,19 @@ type compared struct {
 }
 
 // compare finds the differences of the pair: those that were judged, else it compares.
-func (s *diffScreen) compare() work {
+func (s *diffScreen) compare() task {
 	s.gen++
-	s.window, s.src, s.told, s.none = nil, nil, nil, ""
-	if why := s.choose(); why != "" {
+	s.window, s.src, s.readErr, s.none = nil, nil, nil, ""
+	if why := s.choosePair(); why != "" {
 		s.none = why
 		return nil
 	}
-	a, b := s.p.Copies[s.pair[0]], s.p.Copies[s.pair[1]]
+	a, b := s.result.Copies[s.pair[0]], s.result.Copies[s.pair[1]]
 	src := &diffSource{logs: [2]*replica.Log{a.Log, b.Log}, context: 3,
 		from: min(a.Log.LogStartOffset, b.Log.LogStartOffset), to: max(a.Log.LogEndOffset, b.Log.LogEndOffset)}
 	judged := false
-	for i := range s.p.Divergences {
-		d := &s.p.Divergences[i]
+	for i := range s.result.Divergences {
+		d := &s.result.Divergences[i]
 		switch {
 		case d.A == a && d.B == b:
 			src.hunks = append(src.hunks, hunkOf(&d.Divergence, a, b))
@@ -110,7 +110,7 @@ func (s *diffScreen) compare() work {
 			judged = true
 		}
 	}
-	gen, compacted := s.gen, strings.Contains(s.p.Ruling.Policy, "compact")
+	gen, compacted := s.gen, strings.Contains(s.result.Ruling.Policy, "compact")
 	return func(ctx context.Context) any {
 		if !judged && !a.Log.SameBlocks(b.Log) {
 			progress(ctx, "comparing", 0, false)

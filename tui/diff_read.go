@@ -20,7 +20,7 @@ type diffItem struct {
 	epoch      int32
 	sum        uint32 // of a batch its CRC, of a record that of its content
 	records    int32
-	flawed     bool
+	damaged    bool
 	timeMs     int64
 	text       string // of a record: key and value, shortened; raw
 }
@@ -29,21 +29,21 @@ type diffItem struct {
 type diffRow struct {
 	at   int64
 	side [2]diffItem
-	same sameness
+	same rowMatch
 	hunk int   // index of the difference that it is part of, -1 none
 	to   int64 // of a fold: [at, to) is left out; else 0
 	next diffPlace
 }
 
-// sameness says how the sides of a row compare.
-type sameness uint8
+// rowMatch says how the sides of a row compare.
+type rowMatch uint8
 
 const (
-	sameAll    sameness = iota // batch and epoch, or record
-	sameButFor                 // the records, under another leader epoch
-	sameNot
-	sameLeft // only the left side has it
-	sameRight
+	identical    rowMatch = iota // batch and epoch, or record
+	epochDiffers                 // the records, under another leader epoch
+	different
+	leftOnly // only the left side has it
+	rightOnly
 )
 
 func (r *diffRow) fold() bool { return r.to > 0 }
@@ -69,22 +69,22 @@ type diffHunk struct {
 	text     string // raw
 }
 
-// in is the index of the difference that overlaps [from, to), -1 none.
-func (d *diffSource) in(from, to int64) int {
+// hunkAt is the index of the difference that overlaps [from, to), -1 none.
+func (d *diffSource) hunkAt(from, to int64) int {
 	return slices.IndexFunc(d.hunks, func(h diffHunk) bool { return from < max(h.to, h.from+1) && to > h.from })
 }
 
 // items are the batches or records of a side that hold an offset from from on.
-func (d *diffSource) items(side int, from int64) iter.Seq2[diffSeen, error] {
-	return func(yield func(diffSeen, error) bool) {
+func (d *diffSource) items(side int, from int64) iter.Seq2[comparedItem, error] {
+	return func(yield func(comparedItem, error) bool) {
 		log := d.logs[side]
 		var unpack batch.Decompressor
 		for b, err := range log.Blocks(max(from, log.LogStartOffset), math.MaxInt64) {
 			if err != nil {
-				yield(diffSeen{}, err)
+				yield(comparedItem{}, err)
 				return
 			}
-			whole := diffSeen{diffItem: diffItem{ok: true, base: b.Base, last: b.Last, epoch: b.Epoch, sum: b.CRC, records: b.Records, flawed: b.Flaws != 0, timeMs: b.MaxTimestamp}, block: b}
+			whole := comparedItem{diffItem: diffItem{ok: true, base: b.Base, last: b.Last, epoch: b.Epoch, sum: b.CRC, records: b.Records, damaged: b.Flaws != 0, timeMs: b.MaxTimestamp}, block: b}
 			if b.Control() {
 				whole.text = "control batch"
 			}
@@ -114,14 +114,14 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[diffSeen, error] {
 	}
 }
 
-// diffSeen is an item with what comparing it takes.
-type diffSeen struct {
+// comparedItem is an item with what comparing it takes.
+type comparedItem struct {
 	diffItem
 	block  replica.Block
 	record bool
 }
 
-func recordItem(b *replica.Block, r *batch.Record) diffSeen {
+func recordItem(b *replica.Block, r *batch.Record) comparedItem {
 	const most = 60
 	part := func(v []byte) string {
 		if v == nil {
@@ -148,33 +148,33 @@ func recordItem(b *replica.Block, r *batch.Record) diffSeen {
 	if r.Key != nil {
 		text = part(r.Key) + "=" + text
 	}
-	return diffSeen{diffItem: diffItem{ok: true, base: r.Offset, last: r.Offset, epoch: b.Epoch, sum: h.Sum32(), records: 1, timeMs: r.Timestamp, text: strings.Clone(text)}, record: true}
+	return comparedItem{diffItem: diffItem{ok: true, base: r.Offset, last: r.Offset, epoch: b.Epoch, sum: h.Sum32(), records: 1, timeMs: r.Timestamp, text: strings.Clone(text)}, record: true}
 }
 
-func compareSeen(a, b *diffSeen) sameness {
+func compareItems(a, b *comparedItem) rowMatch {
 	switch {
 	case a.record && b.record:
 		if a.sum == b.sum && a.timeMs == b.timeMs {
 			if a.epoch != b.epoch {
-				return sameButFor
+				return epochDiffers
 			}
-			return sameAll
+			return identical
 		}
 	case a.record || b.record:
 	case a.block.Same(&b.block):
-		return sameAll
+		return identical
 	case a.block.SameRecords(&b.block):
-		return sameButFor
+		return epochDiffers
 	}
-	return sameNot
+	return different
 }
 
 // rows are both sides in step from a place on: what begins at one offset stands in one
 // row. The error comes last.
 func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, error] {
 	return func(yield func(diffRow, error) bool) {
-		var pull [2]func() (diffSeen, error, bool)
-		var head [2]diffSeen
+		var pull [2]func() (comparedItem, error, bool)
+		var head [2]comparedItem
 		for i := range pull {
 			next, stop := iter.Pull2(d.items(i, at[i]))
 			defer stop()
@@ -186,7 +186,7 @@ func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, 
 				return err
 			}
 			if !ok {
-				x = diffSeen{}
+				x = comparedItem{}
 			}
 			head[i] = x
 			return nil
@@ -202,12 +202,12 @@ func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, 
 			var use [2]bool
 			switch {
 			case !head[1].ok || head[0].ok && head[0].base < head[1].base:
-				use[0], row.same = true, sameLeft
+				use[0], row.same = true, leftOnly
 			case !head[0].ok || head[1].base < head[0].base:
-				use[1], row.same = true, sameRight
+				use[1], row.same = true, rightOnly
 			default:
 				use[0], use[1] = true, true
-				row.same = compareSeen(&head[0], &head[1])
+				row.same = compareItems(&head[0], &head[1])
 			}
 			end := int64(0)
 			row.at = math.MaxInt64
@@ -220,8 +220,8 @@ func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, 
 				row.next[i] = max(row.next[i], head[i].last+1)
 			}
 			at = row.next
-			row.hunk = d.in(row.at, end)
-			if row.same == sameAll {
+			row.hunk = d.hunkAt(row.at, end)
+			if row.same == identical {
 				row.hunk = -1
 			}
 			if !yield(row, nil) {

@@ -8,14 +8,14 @@ import (
 	"kafsck/internal/words"
 )
 
-func (s *diffScreen) view(w, h int, st *styles) string {
+func (s *diffScreen) view(w, h int, st *theme) string {
 	switch {
-	case s.p == nil:
+	case s.result == nil:
 		return s.waiting(w, st)
 	case s.none != "":
 		return strings.Join(wrap(visible.Escape(s.none), w), "\n")
-	case s.told != nil:
-		return st.level(levelUnread).Render(strings.Join(wrap(visible.Escape(s.told.Error()), w), "\n"))
+	case s.readErr != nil:
+		return st.level(levelUnread).Render(strings.Join(wrap(visible.Escape(s.readErr.Error()), w), "\n"))
 	case s.src == nil:
 		return st.dim.Render("Comparing …")
 	}
@@ -37,7 +37,7 @@ func (s *diffScreen) view(w, h int, st *styles) string {
 }
 
 // head names the pair and the difference that the cursor is in.
-func (s *diffScreen) head(w, h int, st *styles) []string {
+func (s *diffScreen) head(w, h int, st *theme) []string {
 	l, text := levelOK, "The two logs hold the same."
 	switch n := len(s.src.hunks); {
 	case n == 0 && !s.src.logs[0].SameBlocks(s.src.logs[1]):
@@ -53,9 +53,9 @@ func (s *diffScreen) head(w, h int, st *styles) []string {
 	half := max((w-5)/2, 4)
 	var names [2]string
 	for i := range names {
-		c := s.p.Copies[s.pair[i]]
+		c := s.result.Copies[s.pair[i]]
 		name := "broker " + c.Broker.Name
-		if s.p.Ruling.Leader != nil && c.Broker == *s.p.Ruling.Leader {
+		if s.result.Ruling.Leader != nil && c.Broker == *s.result.Ruling.Leader {
 			name += " (leads)"
 		}
 		if string(c.State) != "live" {
@@ -71,7 +71,7 @@ func (s *diffScreen) head(w, h int, st *styles) []string {
 }
 
 // row draws one row: the left side, a sign, the right side.
-func (s *diffScreen) row(i, half, w int, st *styles) string {
+func (s *diffScreen) row(i, half, w int, st *theme) string {
 	r := &s.window[i]
 	selected := i == s.cursor
 	plain := st.text
@@ -84,7 +84,7 @@ func (s *diffScreen) row(i, half, w int, st *styles) string {
 	}
 	if r.fold() {
 		what := "nothing differs"
-		if strings.Contains(s.p.Ruling.Policy, "compact") {
+		if strings.Contains(s.result.Ruling.Policy, "compact") {
 			what = "nothing of value differs"
 		}
 		text := fmt.Sprintf("··· offsets %s: %s ···", words.Span(r.at, r.to), what)
@@ -98,7 +98,7 @@ func (s *diffScreen) row(i, half, w int, st *styles) string {
 	if r.hunk >= 0 {
 		l = s.src.hunks[r.hunk].level
 	}
-	mid := map[sameness]string{sameAll: " = ", sameButFor: " ≈ ", sameNot: " ≠ ", sameLeft: " < ", sameRight: " > "}[r.same]
+	mid := map[rowMatch]string{identical: " = ", epochDiffers: " ≈ ", different: " ≠ ", leftOnly: " < ", rightOnly: " > "}[r.same]
 	var b strings.Builder
 	b.WriteString(plain.Render(sign))
 	for k := range r.side {
@@ -106,10 +106,10 @@ func (s *diffScreen) row(i, half, w int, st *styles) string {
 		look := plain
 		if l != levelNone && x.ok {
 			look = levelStyle(st, l, selected)
-		} else if r.same == sameAll && !selected {
+		} else if r.same == identical && !selected {
 			look = st.dim
 		}
-		if x.flawed {
+		if x.damaged {
 			look = levelStyle(st, levelDamage, selected)
 		}
 		if selected && k == s.side {
@@ -134,7 +134,7 @@ func itemText(x *diffItem, records bool) string {
 	if x.epoch >= 0 {
 		text += " e" + itoa(x.epoch)
 	}
-	if x.flawed {
+	if x.damaged {
 		text += " D"
 	}
 	if records && x.base == x.last && x.text != "" {
@@ -151,15 +151,15 @@ func itemText(x *diffItem, records bool) string {
 }
 
 // below tells the selected row in full.
-func (s *diffScreen) below(w int, st *styles) []string {
+func (s *diffScreen) below(w int, st *theme) []string {
 	if s.cursor >= len(s.window) || s.window[s.cursor].fold() {
 		return nil
 	}
 	r := &s.window[s.cursor]
-	var d prose
+	var d detailLines
 	for i := range r.side {
 		x := &r.side[i]
-		label := "broker " + s.p.Copies[s.pair[i]].Broker.Name
+		label := "broker " + s.result.Copies[s.pair[i]].Broker.Name
 		if !x.ok {
 			d.add(label, "nothing begins at offset %d", r.at)
 			continue
@@ -168,12 +168,12 @@ func (s *diffScreen) below(w int, st *styles) []string {
 		if x.timeMs >= 0 {
 			text += ", " + clock(x.timeMs)
 		}
-		if x.flawed {
+		if x.damaged {
 			text += "; damaged"
 		}
 		d.add(label, "%s", text)
 	}
-	lines := append([]string{st.rule(w)}, drawProse(d, w, st)...)
+	lines := append([]string{st.rule(w)}, drawLines(d, w, st)...)
 	lines = lines[:min(len(lines), 5)]
 	legend := "= same  ≈ same records, other epoch  ≠ other  < > on one side only"
 	return append(lines, st.dim.Render(cut(legend, w)))

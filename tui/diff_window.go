@@ -8,18 +8,18 @@ import (
 
 // diffPart is delivered: rows of the window.
 type diffPart struct {
-	gen   int
-	how   int // 0 a new window, 1 behind it, -1 before it
-	rows  []diffRow
-	done  bool
-	focus int64 // of a new window: where the cursor goes
-	err   error
+	gen       int
+	direction int // 0 a new window, 1 behind it, -1 before it
+	rows      []diffRow
+	done      bool
+	focus     int64 // of a new window: where the cursor goes
+	err       error
 }
 
 // load reads a new window around an offset.
-func (s *diffScreen) load(offset int64) work {
+func (s *diffScreen) load(offset int64) task {
 	s.gen++
-	s.loading, s.told = true, nil
+	s.loading, s.readErr = true, nil
 	d, gen := *s.src, s.gen
 	return func(ctx context.Context) any {
 		offset := min(max(offset, d.from), d.to)
@@ -49,8 +49,8 @@ func (s *diffScreen) load(offset int64) work {
 }
 
 // extend reads on where the cursor comes near the end of the window.
-func (s *diffScreen) extend() work {
-	if s.src == nil || s.loading || s.told != nil || len(s.window) == 0 {
+func (s *diffScreen) extend() task {
+	if s.src == nil || s.loading || s.readErr != nil || len(s.window) == 0 {
 		return nil
 	}
 	d, gen := *s.src, s.gen
@@ -61,14 +61,14 @@ func (s *diffScreen) extend() work {
 		at, since := s.window[len(s.window)-1].next, equalRun(slices.Backward(s.window))
 		return func(ctx context.Context) any {
 			rows, done, err := d.forward(ctx, at, since, diffAhead)
-			return diffPart{gen: gen, how: 1, rows: rows, done: done, err: err}
+			return diffPart{gen: gen, direction: 1, rows: rows, done: done, err: err}
 		}
 	case !s.atStart && s.cursor < margin:
 		s.loading = true
 		at, since := s.window[0].at, equalRun(slices.All(s.window))
 		return func(ctx context.Context) any {
 			rows, done, err := d.backward(ctx, at, since, diffAhead)
-			return diffPart{gen: gen, how: -1, rows: rows, done: done, err: err}
+			return diffPart{gen: gen, direction: -1, rows: rows, done: done, err: err}
 		}
 	}
 	return nil
@@ -76,7 +76,7 @@ func (s *diffScreen) extend() work {
 
 // join puts read rows into the window and keeps it within bounds.
 func (s *diffScreen) join(v diffPart) {
-	switch v.how {
+	switch v.direction {
 	case 0:
 		s.window, s.atEnd, s.atStart = v.rows, v.done, false
 		s.cursor = 0

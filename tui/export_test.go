@@ -17,10 +17,10 @@ func Headline(t *testing.T, dir string) (headline, selected string) {
 		}
 		return src, err
 	}).settle()
-	_, headline = s.app.world.verdict()
+	_, headline = s.app.session.headline()
 	s.sees(strings.Fields(headline)[0])
 	if row := s.app.stack[0].screen.(partitioned).partition(); row >= 0 {
-		selected = s.app.world.refs[row].Name
+		selected = s.app.session.refs[row].Name
 	}
 	return headline, selected
 }

@@ -46,8 +46,8 @@ func (f *faulty) open(dir string) func(context.Context) (*Source, error) {
 	}
 }
 
-// storyScreens are typed on the partition of the recording.
-var storyScreens = []string{"partition", "diff", "loss", "leader", "start", "history", "txns", "findings", "segments"}
+// partitionScreens are typed on the partition of the recording.
+var partitionScreens = []string{"partition", "diff", "loss", "leader", "start", "history", "txns", "findings", "segments"}
 
 // TestFaultsOnStories lets reads of every file of a recording fail in turn, once from the
 // beginning and once after the case was judged: wherever the failed read was needed, the
@@ -77,10 +77,10 @@ func TestFaultsOnStories(t *testing.T) {
 				if !f.asked.Load() {
 					continue
 				}
-				told(t, s, what+", case")
+				checkUnreadShown(t, s, what+", case")
 			}
 			f.broken.Store(true)
-			for _, screen := range storyScreens {
+			for _, screen := range partitionScreens {
 				f.asked.Store(false)
 				s.keys(":")
 				for _, r := range screen + " " + part {
@@ -91,7 +91,7 @@ func TestFaultsOnStories(t *testing.T) {
 					t.Fatalf("%s, %s: %v", what, screen, s.app.crashed)
 				}
 				if f.asked.Load() {
-					told(t, s, what+", "+screen)
+					checkUnreadShown(t, s, what+", "+screen)
 				}
 				s.keys("O")
 			}
@@ -99,8 +99,8 @@ func TestFaultsOnStories(t *testing.T) {
 	}
 }
 
-// told fails unless the screen shows a failed read, and gives no all-clear.
-func told(t *testing.T, s *sim, what string) {
+// checkUnreadShown fails unless the screen shows a failed read, and gives no all-clear.
+func checkUnreadShown(t *testing.T, s *sim, what string) {
 	t.Helper()
 	v := s.view()
 	if !strings.Contains(v, "input/output error") && !strings.Contains(v, "not read") && !strings.Contains(v, "NOT READ") && !strings.Contains(v, "could not be read") {

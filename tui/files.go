@@ -17,7 +17,7 @@ import (
 // textFile is a small file of a broker: what it says as a table, or its bytes with tab.
 type textFile struct {
 	*table
-	w    *world
+	w    *session
 	file *logdir.File
 
 	loaded  bool
@@ -25,15 +25,15 @@ type textFile struct {
 	inHex   bool
 	hex     hexPane
 	bad     *checkpoint.Malformed
-	says    string
+	note    string
 	version string
 }
 
-func newTextFile(w *world, f *logdir.File) screen {
+func newTextFile(w *session, f *logdir.File) screen {
 	return &textFile{w: w, file: f, table: newTable(pairRows(nil), 0)}
 }
 
-func (s *textFile) crumb() string {
+func (s *textFile) title() string {
 	if s.inHex && s.loaded {
 		return s.file.Name + " (bytes)"
 	}
@@ -52,12 +52,12 @@ type parsedFile struct {
 	rows    *rows
 	bad     *checkpoint.Malformed
 	version string
-	says    string
+	note    string
 	bytes   bool // there is nothing but its bytes to show
 	size    int64
 }
 
-func (s *textFile) start() work {
+func (s *textFile) start() task {
 	file := s.file
 	return func(ctx context.Context) any {
 		f, err := logseek.Open(ctx, file)
@@ -87,15 +87,15 @@ func parseable(f *logdir.File) bool {
 	return f.Size < maxText
 }
 
-// nameOf is the name that a file will have when its write is finished.
-func nameOf(f *logdir.File) string {
+// finalName is the name that a file will have when its write is finished.
+func finalName(f *logdir.File) string {
 	return strings.TrimSuffix(strings.TrimSuffix(f.Name, ".tmp"), ".part")
 }
 
 // parse reads what Kafka would read.
 func (p *parsedFile) parse(f *logdir.File, b []byte) {
 	p.bytes = false
-	switch nameOf(f) {
+	switch finalName(f) {
 	case "leader-epoch-checkpoint":
 		e := checkpoint.ParseEpochs(b)
 		p.bad, p.version = e.Malformed, itoa(e.Version)
@@ -108,7 +108,7 @@ func (p *parsedFile) parse(f *logdir.File, b []byte) {
 		meaning := map[string]string{
 			"replication-offset-checkpoint": "high watermark", "recovery-point-offset-checkpoint": "recovery point",
 			"log-start-offset-checkpoint": "log start offset", "cleaner-offset-checkpoint": "first dirty offset",
-		}[nameOf(f)]
+		}[finalName(f)]
 		p.rows, p.bad, p.version = offsetRows(e.Entries, meaning), e.Malformed, itoa(e.Version)
 	case "partition.metadata":
 		e := checkpoint.ParsePartitionMetadata(b)
@@ -122,12 +122,12 @@ func (p *parsedFile) parse(f *logdir.File, b []byte) {
 		slices.SortFunc(list, func(a, b []string) int { return strings.Compare(a[0], b[0]) })
 		p.rows, p.bad = pairRows(list), e.Malformed
 		if e.Malformed == nil && !e.HasNodeID {
-			p.says = "no node.id or broker.id: a broker does not start with this file"
+			p.note = "no node.id or broker.id: a broker does not start with this file"
 		}
 	case "quorum-state":
 		e := checkpoint.ParseQuorumState(b)
-		list := [][]string{{"data_version", itoa(int32(e.Version))}, {"clusterId", e.ClusterID}, {"leaderId", none(int64(e.LeaderID))}, {"leaderEpoch", itoa(e.LeaderEpoch)},
-			{"votedId", none(int64(e.VotedID))}, {"votedDirectoryId", e.VotedDirectoryID.String()}, {"appliedOffset", itoa(e.AppliedOffset)}}
+		list := [][]string{{"data_version", itoa(int32(e.Version))}, {"clusterId", e.ClusterID}, {"leaderId", numberOrNone(int64(e.LeaderID))}, {"leaderEpoch", itoa(e.LeaderEpoch)},
+			{"votedId", numberOrNone(int64(e.VotedID))}, {"votedDirectoryId", e.VotedDirectoryID.String()}, {"appliedOffset", itoa(e.AppliedOffset)}}
 		if e.Voters != nil {
 			list = append(list, []string{"currentVoters", fmt.Sprint(e.Voters)})
 		}
@@ -138,18 +138,18 @@ func (p *parsedFile) parse(f *logdir.File, b []byte) {
 		if e.HasBrokerEpoch {
 			epoch = itoa(e.BrokerEpoch)
 		}
-		p.rows, p.says = pairRows([][]string{{"brokerEpoch", epoch}}), "that the file is there means a clean shutdown, whatever is in it"
+		p.rows, p.note = pairRows([][]string{{"brokerEpoch", epoch}}), "that the file is there means a clean shutdown, whatever is in it"
 	default:
 		p.bytes = true
 	}
 }
 
-func (s *textFile) deliver(v any, ctl control) work {
+func (s *textFile) deliver(v any, ctl control) task {
 	switch v := v.(type) {
 	case *parsedFile:
 		s.loaded, s.unread = true, nil
 		s.hex.src = &hexSource{file: s.file, size: v.size}
-		s.bad, s.version, s.says = v.bad, v.version, v.says
+		s.bad, s.version, s.note = v.bad, v.version, v.note
 		s.inHex = v.bytes
 		if !v.bytes {
 			ctl.run(s.setRows(v.rows))
@@ -162,10 +162,10 @@ func (s *textFile) deliver(v any, ctl control) work {
 	return nil
 }
 
-func (s *textFile) handle(in intent, ctl control) work {
+func (s *textFile) handle(in intent, ctl control) task {
 	if in == nextPane || in == prevPane {
 		if s.loaded && s.table.rows.count == 0 && s.bad == nil && s.inHex {
-			ctl.say("kafsck does not know this kind of file: its bytes are all there is to show")
+			ctl.notify("kafsck does not know this kind of file: its bytes are all there is to show")
 			return nil
 		}
 		s.inHex = !s.inHex
@@ -180,7 +180,7 @@ func (s *textFile) handle(in intent, ctl control) work {
 	return s.table.handle(in, ctl)
 }
 
-func (s *textFile) view(w, h int, st *styles) string {
+func (s *textFile) view(w, h int, st *theme) string {
 	if !s.loaded {
 		return st.loading(s.unread, "reading", w)
 	}
@@ -200,14 +200,14 @@ func (s *textFile) view(w, h int, st *styles) string {
 }
 
 // problem tells why Kafka refuses the file.
-func (s *textFile) problem(w int, st *styles) []string {
+func (s *textFile) problem(w int, st *theme) []string {
 	var out []string
 	if s.bad != nil {
 		text := "Kafka refuses the file: line " + itoa(s.bad.Line) + ": " + s.bad.Reason
 		out = st.flagged(levelDamage, text+words.Prefixed(": ", s.bad.Text), w)
 	}
-	if s.says != "" {
-		out = append(out, cut(visible.Escape(s.says), w))
+	if s.note != "" {
+		out = append(out, cut(visible.Escape(s.note), w))
 	}
 	return out
 }
@@ -229,7 +229,7 @@ func (s *textFile) copyText(kind copyKind) (string, error) {
 	return s.table.copyText(kind)
 }
 
-func (s *textFile) opens() []keyHint {
+func (s *textFile) hints() []keyHint {
 	switch {
 	case !s.loaded || s.inHex && s.table.rows.count == 0 && s.bad == nil:
 		return nil

@@ -18,21 +18,21 @@ import (
 // batch that an entry points at.
 type entriesScreen struct {
 	*table
-	w    *world
+	w    *session
 	p    *incident.Partition
 	c    *incident.Copy
 	part *logdir.Partition
 	file *logdir.File
 	at   int64 // byte to begin at, -1 none
 
-	content *readEntries // nil until read
+	content *entryList // nil until read
 	unread  error
 }
 
 // maxEntries bounds the entries in memory; what is left out is told.
 const maxEntries = 1_000_000
 
-func newEntries(w *world, p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File, position int64) *entriesScreen {
+func newEntries(w *session, p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File, position int64) *entriesScreen {
 	return &entriesScreen{w: w, p: p, c: c, part: part, file: f, at: position, table: newTable(entryRows(f.Kind, nil), 0)}
 }
 
@@ -85,21 +85,21 @@ var flawText = [...]string{
 	"points beyond the end of the .log",
 }
 
-// readEntries is what was read of a file.
-type readEntries struct {
+// entryList is what was read of a file.
+type entryList struct {
 	list      []entryLine
 	entrySize int64 // 0 for a snapshot
 	head      string
 	bad       string
 }
 
-func (s *entriesScreen) crumb() string { return s.file.Name }
+func (s *entriesScreen) title() string { return s.file.Name }
 func (s *entriesScreen) command() string {
 	return visible.Command("kafsck", "dump", s.w.typed(s.file.Path))
 }
 
 func (s *entriesScreen) bindings() []binding {
-	return []binding{{keys: []string{"b"}, in: "bytes", help: "bytes of the file", hint: "bytes"}}
+	return []binding{{keys: []string{"b"}, intent: "bytes", help: "bytes of the file", hint: "bytes"}}
 }
 
 // logBeside is the .log of the same base offset.
@@ -114,7 +114,7 @@ func (s *entriesScreen) logBeside() *logdir.File {
 	return nil
 }
 
-func (s *entriesScreen) start() work {
+func (s *entriesScreen) start() task {
 	file, log := s.file, s.logBeside()
 	return func(ctx context.Context) any {
 		f, err := logseek.Open(ctx, file)
@@ -123,7 +123,7 @@ func (s *entriesScreen) start() work {
 		}
 		defer f.Close()
 		f.OnRead = progress(ctx, "reading", max(f.Size, 1), true)
-		out := &readEntries{}
+		out := &entryList{}
 		if file.Kind == logdir.KindProducerSnapshot {
 			err = out.producers(f, file)
 		} else {
@@ -134,7 +134,7 @@ func (s *entriesScreen) start() work {
 }
 
 // index reads an index file.
-func (out *readEntries) index(f *logseek.File, file, log *logdir.File) (err error) {
+func (out *entryList) index(f *logseek.File, file, log *logdir.File) (err error) {
 	var shape segment.IndexShape
 	switch base := max(file.BaseOffset, 0); file.Kind {
 	case logdir.KindIndex:
@@ -165,7 +165,7 @@ func (out *readEntries) index(f *logseek.File, file, log *logdir.File) (err erro
 }
 
 // collect converts up to maxEntries entries. line also gets the last line that was not all zeros.
-func collect[E any](out *readEntries, entrySize int64, entries iter.Seq2[E, error], line func(E, *entryLine) entryLine) error {
+func collect[E any](out *entryList, entrySize int64, entries iter.Seq2[E, error], line func(E, *entryLine) entryLine) error {
 	out.entrySize = entrySize
 	before := entryLine{n: [8]int64{-1, -1, -1}}
 	for e, err := range entries {
@@ -217,7 +217,7 @@ func txnLine(e segment.AbortedTxn, _ *entryLine) entryLine {
 }
 
 // producers reads a .snapshot.
-func (out *readEntries) producers(f *logseek.File, file *logdir.File) error {
+func (out *entryList) producers(f *logseek.File, file *logdir.File) error {
 	snap, err := segment.ReadSnapshot(f, f.Size)
 	if err != nil {
 		return err
@@ -247,9 +247,9 @@ func (out *readEntries) producers(f *logseek.File, file *logdir.File) error {
 	return nil
 }
 
-func (s *entriesScreen) deliver(v any, ctl control) work {
+func (s *entriesScreen) deliver(v any, ctl control) task {
 	s.unread, _ = v.(error)
-	r, ok := v.(*readEntries)
+	r, ok := v.(*entryList)
 	if !ok {
 		return nil
 	}
@@ -262,7 +262,7 @@ func (s *entriesScreen) deliver(v any, ctl control) work {
 	return w
 }
 
-func (s *entriesScreen) handle(in intent, ctl control) work {
+func (s *entriesScreen) handle(in intent, ctl control) task {
 	r := s.row()
 	switch in {
 	case "bytes":
@@ -274,7 +274,7 @@ func (s *entriesScreen) handle(in intent, ctl control) work {
 		}
 		log := s.logBeside()
 		if log == nil {
-			ctl.say("there is no .log beside this file")
+			ctl.notify("there is no .log beside this file")
 			return nil
 		}
 		l := logOfFile(s.p, s.c, s.part, log)
@@ -291,7 +291,7 @@ func (s *entriesScreen) handle(in intent, ctl control) work {
 		case logdir.KindProducerSnapshot:
 			if t = logseek.Offset.At(n[3]); n[3] < 0 {
 				if n[7] < 0 {
-					ctl.say("the snapshot knows no offset of this producer")
+					ctl.notify("the snapshot knows no offset of this producer")
 					return nil
 				}
 				t.N = n[7]
@@ -303,7 +303,7 @@ func (s *entriesScreen) handle(in intent, ctl control) work {
 	return s.table.handle(in, ctl)
 }
 
-func (s *entriesScreen) view(w, h int, st *styles) string {
+func (s *entriesScreen) view(w, h int, st *theme) string {
 	if s.content == nil {
 		return st.loading(s.unread, "reading", w)
 	}
@@ -315,4 +315,4 @@ func (s *entriesScreen) view(w, h int, st *styles) string {
 	return stack(lines, s.viewTable(w, h-len(lines), st))
 }
 
-func (s *entriesScreen) opens() []keyHint { return []keyHint{{"enter", "batch"}} }
+func (s *entriesScreen) hints() []keyHint { return []keyHint{{"enter", "batch"}} }

@@ -17,21 +17,21 @@ import (
 // it after loading it, and as kafsck would write it anew. What differs is marked.
 type epochFile struct {
 	*table
-	w      *world
-	p      *incident.Partition
-	c      *incident.Copy
-	part   *logdir.Partition
-	index  int // of world.refs
-	told   *toldEpochs
-	unread error
+	w          *session
+	p          *incident.Partition
+	c          *incident.Copy
+	part       *logdir.Partition
+	index      int // of world.refs
+	comparison *epochComparison
+	unread     error
 }
 
-func newEpochFile(w *world, p *incident.Partition, c *incident.Copy, part *logdir.Partition) *epochFile {
+func newEpochFile(w *session, p *incident.Partition, c *incident.Copy, part *logdir.Partition) *epochFile {
 	return &epochFile{w: w, p: p, c: c, part: part, index: w.indexOf(part.Name()), table: newTable(epochRows(nil), 1)}
 }
 
-// toldEpochs is what was found out about the file.
-type toldEpochs struct {
+// epochComparison is what was found out about the file.
+type epochComparison struct {
 	rows   []epochRow
 	absent bool
 	bad    string // why Kafka refuses the file
@@ -73,7 +73,7 @@ func epochRows(list []epochRow) *rows {
 	}}
 }
 
-func (s *epochFile) crumb() string { return "leader-epoch-checkpoint" }
+func (s *epochFile) title() string { return "leader-epoch-checkpoint" }
 
 func (s *epochFile) command() string {
 	return visible.Command("kafsck", "epochs", s.w.typed(s.part.Dir))
@@ -81,25 +81,25 @@ func (s *epochFile) command() string {
 
 func (s *epochFile) bindings() []binding {
 	return []binding{
-		{keys: []string{"b"}, in: "bytes", help: "bytes of the file", hint: "bytes"},
-		{keys: []string{"P"}, in: "plan", help: "the file that kafsck would write", hint: "what kafsck would write"},
+		{keys: []string{"b"}, intent: "bytes", help: "bytes of the file", hint: "bytes"},
+		{keys: []string{"P"}, intent: "plan", help: "the file that kafsck would write", hint: "what kafsck would write"},
 	}
 }
 
-func (s *epochFile) start() work {
+func (s *epochFile) start() task {
 	if s.p == nil || s.c == nil {
 		if s.index < 0 {
 			return func(context.Context) any {
 				return fmt.Errorf("this partition is not judged: its epochs are not known")
 			}
 		}
-		return s.w.judge(s.index, nil)
+		return s.w.analyse(s.index, nil)
 	}
-	return tellEpochs(s.p, s.c)
+	return compareEpochs(s.p, s.c)
 }
 
-// tellEpochs is work that compares the file with the batches and plans it anew.
-func tellEpochs(p *incident.Partition, c *incident.Copy) work {
+// compareEpochs is work that compares the file with the batches and plans it anew.
+func compareEpochs(p *incident.Partition, c *incident.Copy) task {
 	return func(ctx context.Context) any {
 		progress(ctx, "comparing epochs", 0, false)
 		if c.Err != nil {
@@ -115,7 +115,7 @@ func tellEpochs(p *incident.Partition, c *incident.Copy) work {
 			}
 			return fmt.Errorf("%s: files that were set aside have no leader-epoch-checkpoint of their own", c.Dir)
 		}
-		out := &toldEpochs{absent: c.Log.Partition.EpochsFile == nil}
+		out := &epochComparison{absent: c.Log.Partition.EpochsFile == nil}
 		e := &all.Copies[i]
 		if e.Malformed != nil {
 			out.bad = e.Malformed.String()
@@ -133,13 +133,13 @@ func tellEpochs(p *incident.Partition, c *incident.Copy) work {
 		} else {
 			out.why = "no broker uses the file of this directory"
 		}
-		out.tell(e)
+		out.buildRows(e)
 		return out
 	}
 }
 
-// tell makes the rows.
-func (t *toldEpochs) tell(e *incident.CopyEpochs) {
+// buildRows makes the rows.
+func (t *epochComparison) buildRows(e *incident.CopyEpochs) {
 	at := func(n int32) *epochRow {
 		for i := range t.rows {
 			if t.rows[i].epoch == n {
@@ -219,41 +219,41 @@ func (t *toldEpochs) tell(e *incident.CopyEpochs) {
 	})
 }
 
-func (s *epochFile) deliver(v any, ctl control) work {
+func (s *epochFile) deliver(v any, ctl control) task {
 	switch v := v.(type) {
 	case *incident.Partition:
-		s.w.keep(s.index, v)
+		s.w.cache(s.index, v)
 		for _, c := range v.Copies {
 			if c.Log != nil && c.Log.Partition == s.part {
 				s.p, s.c = v, c
-				return tellEpochs(v, c)
+				return compareEpochs(v, c)
 			}
 		}
 		ctl.warn("%s is not a copy of %s any more", s.part.Dir, v.Name)
 	case error:
 		s.unread = v
-	case *toldEpochs:
-		s.told, s.unread = v, nil
+	case *epochComparison:
+		s.comparison, s.unread = v, nil
 		return s.setRows(epochRows(v.rows))
 	}
 	return nil
 }
 
-func (s *epochFile) handle(in intent, ctl control) work {
+func (s *epochFile) handle(in intent, ctl control) task {
 	switch in {
 	case "bytes":
 		if s.part.EpochsFile == nil {
-			ctl.say("there is no such file in this directory")
+			ctl.notify("there is no such file in this directory")
 			return nil
 		}
 		ctl.push(newTextFile(s.w, s.part.EpochsFile))
 		return nil
 	case "plan":
-		if s.told == nil || s.told.plan == nil {
-			ctl.say("there is no plan for this file")
+		if s.comparison == nil || s.comparison.plan == nil {
+			ctl.notify("there is no plan for this file")
 			return nil
 		}
-		lines := strings.Split(strings.TrimSuffix(string(s.told.plan.Text()), "\n"), "\n")
+		lines := strings.Split(strings.TrimSuffix(string(s.comparison.plan.Text()), "\n"), "\n")
 		lines = append(lines, "", "Nothing is written from here. The command that writes it elsewhere:", visible.Command("kafsck", "repair", "epochs", s.w.typed(s.c.Dir), "--out", "DIR"))
 		if s.part.LogDir.Archived() {
 			lines = append(lines, "Unpack the archive first, and give the unpacked directory instead.")
@@ -265,24 +265,24 @@ func (s *epochFile) handle(in intent, ctl control) work {
 		if r < 0 || s.c == nil {
 			return nil
 		}
-		x := s.told.rows[r]
+		x := s.comparison.rows[r]
 		for _, g := range lineageOf(logOf(s.p, s.c)) {
 			if g.Epoch == x.epoch {
 				ctl.push(openOffset(s.w, s.p, s.c, g.From))
 				return nil
 			}
 		}
-		ctl.say("no batch of this copy has leader epoch %d", x.epoch)
+		ctl.notify("no batch of this copy has leader epoch %d", x.epoch)
 		return nil
 	}
 	return s.table.handle(in, ctl)
 }
 
-func (s *epochFile) view(w, h int, st *styles) string {
-	if s.told == nil {
+func (s *epochFile) view(w, h int, st *theme) string {
+	if s.comparison == nil {
 		return st.loading(s.unread, "comparing the file with the batches", w)
 	}
-	t := s.told
+	t := s.comparison
 	text := func(l level, raw string) []string { return st.flagged(l, raw, w) }
 	lines := []string{st.dim.Render(cut(visible.Escape(s.c.Dir+"/leader-epoch-checkpoint  start offset of each epoch: as written, as Kafka loads it, as regenerated"), w))}
 	lines = append(lines, st.unread(s.unread, w)...)
@@ -301,7 +301,7 @@ func (s *epochFile) view(w, h int, st *styles) string {
 	}
 	var below []string
 	if r := s.row(); r >= 0 {
-		if x := s.told.rows[r]; x.why != "" {
+		if x := s.comparison.rows[r]; x.why != "" {
 			below = append(below, text(x.level, fmt.Sprintf("epoch %d: %s", x.epoch, x.why))...)
 		}
 	}
@@ -320,4 +320,4 @@ func (s *epochFile) view(w, h int, st *styles) string {
 	return stack(lines, below...)
 }
 
-func (s *epochFile) opens() []keyHint { return []keyHint{{"enter", "batch"}} }
+func (s *epochFile) hints() []keyHint { return []keyHint{{"enter", "batch"}} }

@@ -32,8 +32,8 @@ type filter struct {
 // empty tells that everything passes.
 func (f *filter) empty() bool { return len(f.terms) == 0 && f.where == nil }
 
-// within is where a word of the filter stands in a cell; to is 0 where none does.
-func (f *filter) within(cell string) (from, to int) {
+// matchIn is where a word of the filter stands in a cell; to is 0 where none does.
+func (f *filter) matchIn(cell string) (from, to int) {
 	if f == nil {
 		return 0, 0
 	}

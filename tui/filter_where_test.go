@@ -52,8 +52,8 @@ func TestWhereOnBatchesIsTruth(t *testing.T) {
 		if !ok || len(want.Segments) != 1 {
 			continue
 		}
-		p, c := storyOf(s, "unclean-demo-0", strings.TrimPrefix(broker, "broker-"))
-		batchList := newBatches(s.app.world, logOf(p, c), logseek.Target{})
+		p, c := liveCopy(s, "unclean-demo-0", strings.TrimPrefix(broker, "broker-"))
+		batchList := newBatches(s.app.session, logOf(p, c), logseek.Target{})
 
 		s.open(batchList)
 		for _, r := range want.BatchEpochRanges {
@@ -74,7 +74,7 @@ func TestWhereOnBatchesIsTruth(t *testing.T) {
 			screen
 			len() int
 		})
-		if !ok || records.crumb() != "records" {
+		if !ok || records.title() != "records" {
 			t.Fatalf("no records\n%s", s.view())
 		}
 		first := want.Segments[0].FirstBatchBase

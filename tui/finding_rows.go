@@ -28,7 +28,7 @@ func groupRows(list []findingGroup) *rows {
 }
 
 // findingRows lists the findings of one code.
-func findingRows(w *world, list []*foundFinding) *rows {
+func findingRows(w *session, list []*findingRef) *rows {
 	dropped := &finding.Finding{Summary: notKept}
 	full := func(i int) *finding.Finding { return cmp.Or(list[i].full, dropped) }
 	return &rows{
@@ -50,7 +50,7 @@ func findingRows(w *world, list []*foundFinding) *rows {
 }
 
 // findingJSON is the line of check --json, as far as the finding is in memory.
-func findingJSON(found *foundFinding, partition string) any {
+func findingJSON(found *findingRef, partition string) any {
 	out := map[string]any{
 		"type": "finding", "code": found.code, "severity": found.severity.String(), "count": found.count,
 		"partition": orNull(partition), "broker": orNull(found.broker), "position": orNil(found.position), "from": orNil(found.from),

@@ -13,15 +13,15 @@ import (
 // findingsScreen lists findings: by code first, and below a code each of them.
 type findingsScreen struct {
 	*table
-	w         *world
+	w         *session
 	partition string       // "": all
 	code      finding.Code // "": the groups
 	seen      int          // findings of the world that are in rows
 	round     int          // of the world
 	groups    []*findingGroup
-	shown     []findingGroup  // a sorted copy, which the table reads
-	list      []*foundFinding // of the code
-	wanted    *foundFinding   // being judged again, to be opened
+	shown     []findingGroup // a sorted copy, which the table reads
+	list      []*findingRef  // of the code
+	wanted    *findingRef    // being judged again, to be opened
 }
 
 // findingGroup is all findings of one code.
@@ -34,11 +34,11 @@ type findingGroup struct {
 }
 
 // newFindings lists the findings of one partition or of all, grouped by code.
-func newFindings(w *world, r screenRoute) screen {
+func newFindings(w *session, r screenRoute) screen {
 	return &findingsScreen{w: w, partition: w.nameOf(r.partition), table: newTable(groupRows(nil), 0)}
 }
 
-func (s *findingsScreen) crumb() string {
+func (s *findingsScreen) title() string {
 	switch {
 	case s.code != "":
 		return string(s.code)
@@ -51,13 +51,13 @@ func (s *findingsScreen) crumb() string {
 func (s *findingsScreen) command() string { return s.w.partitionCommand(s.partition, "check") }
 
 func (s *findingsScreen) bindings() []binding {
-	return []binding{{keys: []string{"e"}, in: "explain", help: "explain the code", hint: "explain"}}
+	return []binding{{keys: []string{"e"}, intent: "explain", help: "explain the code", hint: "explain"}}
 }
 
-func (s *findingsScreen) start() work { return nil }
+func (s *findingsScreen) start() task { return nil }
 
 // refresh takes the findings that came since the last time.
-func (s *findingsScreen) refresh(ctl control) work {
+func (s *findingsScreen) refresh(ctl control) task {
 	if s.round != s.w.round { // everything is judged again
 		s.round, s.seen, s.groups, s.list = s.w.round, 0, nil, nil
 	}
@@ -91,7 +91,7 @@ func (s *findingsScreen) refresh(ctl control) work {
 	return s.setRows(groupRows(s.shown))
 }
 
-func (s *findingsScreen) group(f *foundFinding) {
+func (s *findingsScreen) group(f *findingRef) {
 	i := slices.IndexFunc(s.groups, func(g *findingGroup) bool { return g.code == f.code && g.severity == f.severity })
 	if i < 0 {
 		i = len(s.groups)
@@ -106,12 +106,12 @@ func (s *findingsScreen) group(f *foundFinding) {
 	}
 }
 
-func (s *findingsScreen) deliver(v any, ctl control) work {
+func (s *findingsScreen) deliver(v any, ctl control) task {
 	if p, ok := v.(*incident.Partition); ok && s.wanted != nil {
 		f := s.wanted
 		s.wanted = nil
-		s.w.keep(int(f.part), p)
-		if full := f.among(p.Findings); full != nil {
+		s.w.cache(int(f.part), p)
+		if full := f.findIn(p.Findings); full != nil {
 			ctl.open(findingRoute{partition: int(f.part), finding: full})
 		} else {
 			ctl.warn("judged again, %s does not have this finding: have the files changed?", p.Name)
@@ -120,7 +120,7 @@ func (s *findingsScreen) deliver(v any, ctl control) work {
 	return nil
 }
 
-func (s *findingsScreen) handle(in intent, ctl control) work {
+func (s *findingsScreen) handle(in intent, ctl control) task {
 	r := s.row()
 	switch {
 	case in == open && r >= 0 && s.code == "":
@@ -133,7 +133,7 @@ func (s *findingsScreen) handle(in intent, ctl control) work {
 			return nil
 		}
 		s.wanted = f
-		return s.w.judge(int(f.part), nil)
+		return s.w.analyse(int(f.part), nil)
 	case in == "explain" && r >= 0:
 		code := s.code
 		if code == "" {
@@ -154,13 +154,13 @@ func explain(code finding.Code) []string {
 	return []string{c.Meaning, "", "How it happens: " + c.How, "What Kafka does: " + c.Kafka, "What to do: " + c.Do}
 }
 
-func (s *findingsScreen) view(w, h int, st *styles) string {
+func (s *findingsScreen) view(w, h int, st *theme) string {
 	if s.rows.count == 0 {
 		return st.dim.Render(words.If(s.w.complete, "No findings.", "No findings so far."))
 	}
 	room := h
 	var detail []string
-	if r := s.row(); r >= 0 && (h >= 14 || h-s.len()-1 >= leastText) {
+	if r := s.row(); r >= 0 && (h >= 14 || h-s.len()-1 >= minDetailLines) {
 		more := "… enter shows all"
 		if s.code != "" {
 			detail = s.detail(s.list[r], w, st)
@@ -181,7 +181,7 @@ func (s *findingsScreen) view(w, h int, st *styles) string {
 }
 
 // meaning explains the code of a group below the list.
-func meaning(g *findingGroup, w int, st *styles) []string {
+func meaning(g *findingGroup, w int, st *theme) []string {
 	l := levelOf(g.severity)
 	lines := []string{st.rule(w), st.level(l).Render(cut(l.symbol()+" "+string(g.code)+": "+words.Count(g.n, "finding", "findings")+"; enter lists them", w))}
 	c, _ := check.Lookup(g.code) // empty for an unknown code
@@ -192,7 +192,7 @@ func meaning(g *findingGroup, w int, st *styles) []string {
 }
 
 // detail shows a finding in full below the list.
-func (s *findingsScreen) detail(found *foundFinding, w int, st *styles) []string {
+func (s *findingsScreen) detail(found *findingRef, w int, st *theme) []string {
 	lines := []string{st.rule(w)}
 	f := s.w.full(found)
 	if f == nil {
@@ -211,7 +211,7 @@ func (s *findingsScreen) detail(found *foundFinding, w int, st *styles) []string
 	return lines
 }
 
-func (s *findingsScreen) opens() []keyHint {
+func (s *findingsScreen) hints() []keyHint {
 	if s.code == "" {
 		return []keyHint{{"enter", "list"}}
 	}

@@ -2,10 +2,10 @@ package tui
 
 import "kafsck/finding"
 
-// foundFinding is what is kept of every finding: a healthy cluster of 100,000
+// findingRef is what is kept of every finding: a healthy cluster of 100,000
 // partitions has half a million notes. The finding itself is kept as long as there is
 // room (keepBytes); what is not kept is judged again when it is opened.
-type foundFinding struct {
+type findingRef struct {
 	code     finding.Code // the constant of the check, not a copy
 	broker   string
 	full     *finding.Finding // nil: not kept
@@ -23,8 +23,8 @@ const keepBytes = 48 << 20
 const notKept = "not kept in memory: enter judges the partition again and shows it"
 
 // addFinding takes a finding in. It is copied: a list is not kept for one of its entries.
-func (w *world) addFinding(part, nth int, f *finding.Finding) {
-	found := &foundFinding{
+func (w *session) addFinding(part, nth int, f *finding.Finding) {
+	found := &findingRef{
 		code: f.Code, broker: w.internBroker(f.At.Broker), from: f.At.From, position: f.At.Position,
 		part: int32(part), nth: int32(nth), count: int32(min(max(f.Count, 1), 1<<30)), severity: f.Severity,
 	}
@@ -50,7 +50,7 @@ func findingSize(f *finding.Finding) int {
 }
 
 // internBroker gives one string for each broker.
-func (w *world) internBroker(name string) string {
+func (w *session) internBroker(name string) string {
 	for i := range w.brokers {
 		if w.brokers[i].Name == name {
 			return w.brokers[i].Name
@@ -61,7 +61,7 @@ func (w *world) internBroker(name string) string {
 
 // partitionOf is the name of the partition that a finding is about, "" none. Findings
 // without a partition of their own are always kept whole.
-func (w *world) partitionOf(f *foundFinding) string {
+func (w *session) partitionOf(f *findingRef) string {
 	if f.part < 0 {
 		return f.full.At.Partition
 	}
@@ -69,18 +69,18 @@ func (w *world) partitionOf(f *foundFinding) string {
 }
 
 // full is the finding itself, nil if it is not kept.
-func (w *world) full(f *foundFinding) *finding.Finding {
+func (w *session) full(f *findingRef) *finding.Finding {
 	if f.full != nil {
 		return f.full
 	}
-	if p := w.story(int(f.part)); p != nil {
-		return f.among(p.Findings)
+	if p := w.cached(int(f.part)); p != nil {
+		return f.findIn(p.Findings)
 	}
 	return nil
 }
 
-// among finds f in a list that was judged again.
-func (f *foundFinding) among(list []finding.Finding) *finding.Finding {
+// findIn finds f in a list that was judged again.
+func (f *findingRef) findIn(list []finding.Finding) *finding.Finding {
 	same := func(g *finding.Finding) bool {
 		return g.Code == f.code && g.At.Broker == f.broker && g.At.From == f.from && g.At.Position == f.position
 	}

@@ -4,14 +4,15 @@ import (
 	"fmt"
 	"strings"
 
+	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
 	"kafsck/internal/words"
 )
 
-// storyVerdict is a partition in one sentence: lost or not, who leads and why; raw.
-func storyVerdict(p *incident.Partition) (level, string) {
-	l, text := lossVerdict(p)
+// partitionHeadline is a partition in one sentence: lost or not, who leads and why; raw.
+func partitionHeadline(p *incident.Partition) (level, string) {
+	l, text := lossHeadline(p)
 	switch {
 	case p.Ruling.Leader == nil:
 		text += " No leader: " + p.Ruling.Why + "."
@@ -32,7 +33,7 @@ func afterGuess(why string) string {
 	return ": " + why
 }
 
-func lossVerdict(p *incident.Partition) (level, string) {
+func lossHeadline(p *incident.Partition) (level, string) {
 	var v verdict.Case
 	class := v.Add(p).Class
 	text := class.Word() + ": "
@@ -113,9 +114,9 @@ func lossRange(l *incident.Loss) string {
 	case l.From == nil && l.To == nil:
 		return "not recorded"
 	case l.From == nil:
-		return "up to " + itoa(*l.To-1)
+		return "up to " + fmt.Sprint(*l.To-1)
 	case l.To == nil:
-		return "from " + itoa(*l.From) + " on"
+		return "from " + fmt.Sprint(*l.From) + " on"
 	case !l.ToExact && l.Basis == "trace":
 		return words.Span(*l.From, *l.To) + " at least"
 	}
@@ -147,4 +148,13 @@ func heldAndApart(t verdict.Totals) string {
 		text += " (not counted: " + apart + ")"
 	}
 	return text
+}
+
+// sideText is one side of a divergence.
+func sideText(x *diff.Side) string {
+	if x.From >= x.To {
+		return "nothing"
+	}
+	text := words.Offsets(x.From, x.To)
+	return text + words.Prefixed(" of epoch ", words.Join(x.Epochs[:min(len(x.Epochs), 4)], ", ")) + words.If(len(x.Epochs) > 4, ", …", "")
 }

@@ -44,13 +44,13 @@ func (a *app) openHelp() {
 		head("Not here: sort. " + words.Capital(t.unsortable()))
 	}
 	head("Everywhere")
-	keys(slices.DeleteFunc(slices.Clone(globalKeys), func(b binding) bool { return idle(s, b.in) != "" }))
+	keys(slices.DeleteFunc(slices.Clone(globalKeys), func(b binding) bool { return whyUnavailable(s, b.intent) != "" }))
 	head("Commands")
 	var commands, filters [][2]string
 	for _, c := range a.commandsOf(s) {
 		commands = append(commands, [2]string{":" + strings.TrimSpace(c.name+" "+c.args), c.help})
 	}
-	if idle(s, openFilter) == "" {
+	if whyUnavailable(s, openFilter) == "" {
 		filters = filterHelp
 	}
 	room := 0
@@ -70,5 +70,5 @@ func (a *app) openHelp() {
 	for l := levelOK; l < levels; l++ {
 		lines = append(lines, "  "+fit(l.symbol(), 16)+" "+l.word())
 	}
-	a.over = &overlay{title: "Help", lines: lines, copyText: strings.Join(lines, "\n"), headed: true}
+	a.overlay = &overlay{title: "Help", lines: lines, copyText: strings.Join(lines, "\n"), headed: true}
 }

@@ -15,12 +15,12 @@ import (
 //	1577  00 00 00 00 00 00 00 64  00 00 01 34 00 00 00 02 │.......d...4....│
 //	└ position in the file         └ lit: the field that is selected
 type hexPane struct {
-	src    *hexSource
-	cursor int64 // byte of src
-	topRow int64 // first visible row
-	lit    [2]int64
-	perRow int
-	height int
+	src         *hexSource
+	cursor      int64 // byte of src
+	topRow      int64 // first visible row
+	highlighted [2]int64
+	perRow      int
+	height      int
 }
 
 // hexSource is size bytes, labelled with positions from base on. If file is set, window holds only
@@ -61,8 +61,8 @@ func bytesPerRow(w, digits int) int {
 	return 4
 }
 
-// to moves the cursor and keeps it in sight.
-func (p *hexPane) to(pos int64) {
+// moveTo moves the cursor and keeps it in sight.
+func (p *hexPane) moveTo(pos int64) {
 	p.cursor = max(min(pos, p.src.size-1), 0)
 	if p.perRow > 0 {
 		row := p.cursor / int64(p.perRow)
@@ -70,10 +70,10 @@ func (p *hexPane) to(pos int64) {
 	}
 }
 
-// light lights a range and brings its beginning into sight.
-func (p *hexPane) light(from, to int64) {
-	p.lit = [2]int64{from, to}
-	p.to(from)
+// highlight lights a range and brings its beginning into sight.
+func (p *hexPane) highlight(from, to int64) {
+	p.highlighted = [2]int64{from, to}
+	p.moveTo(from)
 	if p.perRow == 0 {
 		return
 	}
@@ -89,23 +89,23 @@ func (p *hexPane) handle(in intent) bool {
 	rows, moves := step(in, max(p.height, 1))
 	switch pos := p.cursor + int64(rows*max(p.perRow, 1)); {
 	case in == left:
-		p.to(pos - 1)
+		p.moveTo(pos - 1)
 	case in == right:
-		p.to(pos + 1)
+		p.moveTo(pos + 1)
 	case in == top:
-		p.to(0)
+		p.moveTo(0)
 	case in == bottom:
-		p.to(p.src.size - 1)
+		p.moveTo(p.src.size - 1)
 	case !moves:
 		return false
 	case in != up && in != down || 0 <= pos && pos < p.src.size: // up and down keep the column
-		p.to(pos)
+		p.moveTo(pos)
 	}
 	return true
 }
 
 // load is work for the bytes that are visible and not in memory.
-func (p *hexPane) load() work {
+func (p *hexPane) load() task {
 	s := p.src
 	if s == nil || s.loading {
 		return nil
@@ -123,7 +123,7 @@ func (p *hexPane) load() work {
 		defer f.Close()
 		at := max(from-hexWindow/2, 0)
 		b, err := f.Bytes(s.base+at, min(hexWindow, s.size-at))
-		return result(callback(func() work {
+		return result(callback(func() task {
 			s.loading, s.at, s.window = false, at, b
 			return p.load()
 		}), err)
@@ -145,7 +145,7 @@ func (p *hexPane) window() (from, to int64) {
 }
 
 // view draws h rows of at most w cells.
-func (p *hexPane) view(w, h int, focus bool, st *styles) []string {
+func (p *hexPane) view(w, h int, focus bool, st *theme) []string {
 	if p.src == nil {
 		return nil
 	}
@@ -155,7 +155,7 @@ func (p *hexPane) view(w, h int, focus bool, st *styles) []string {
 	if per != p.perRow || h != p.height {
 		p.perRow, p.height = per, h
 		p.topRow = min(p.topRow, p.cursor/int64(per))
-		p.to(p.cursor)
+		p.moveTo(p.cursor)
 	}
 	var out []string
 	for row := p.topRow; row < p.topRow+int64(h) && row*int64(per) < size; row++ {
@@ -163,7 +163,7 @@ func (p *hexPane) view(w, h int, focus bool, st *styles) []string {
 		to := min(from+int64(per), size)
 		label := fmt.Sprintf("%*d", digits, p.src.base+from)
 		if b, ok := p.src.bytes(from, to); ok {
-			out = append(out, st.dim.Render(label)+"  "+hexRow(b, per, func(i int) look { return p.lookOf(from+int64(i), b[i], focus, st) }))
+			out = append(out, st.dim.Render(label)+"  "+hexRow(b, per, func(i int) style { return p.styleOf(from+int64(i), b[i], focus, st) }))
 		} else {
 			out = append(out, st.dim.Render(label+"  …"))
 		}
@@ -171,12 +171,12 @@ func (p *hexPane) view(w, h int, focus bool, st *styles) []string {
 	return out
 }
 
-func (p *hexPane) lookOf(pos int64, c byte, focus bool, st *styles) look {
+func (p *hexPane) styleOf(pos int64, c byte, focus bool, st *theme) style {
 	switch {
 	case pos == p.cursor && focus:
 		return st.cell
-	case pos >= p.lit[0] && pos < p.lit[1]:
-		return st.hot
+	case pos >= p.highlighted[0] && pos < p.highlighted[1]:
+		return st.highlight
 	case c == 0:
 		return st.dim
 	case c >= 0x20 && c < 0x7f:
@@ -187,25 +187,25 @@ func (p *hexPane) lookOf(pos int64, c byte, focus bool, st *styles) look {
 
 // hexRow draws up to perRow bytes in hex and as ASCII. The space between two bytes of the same look
 // has that look too.
-func hexRow(b []byte, perRow int, lookOf func(i int) look) string {
-	var hex, ascii []inked
+func hexRow(b []byte, perRow int, lookOf func(i int) style) string {
+	var hex, ascii []styledRune
 	for i := range perRow {
-		digits, k, gap := "  ", look{}, inked{r: ' '}
+		digits, k, gap := "  ", style{}, styledRune{char: ' '}
 		if i < len(b) {
 			digits, k = fmt.Sprintf("%02x", b[i]), lookOf(i)
-			if ascii = append(ascii, inked{rune(b[i]), k}); b[i] < 0x20 || b[i] > 0x7e {
-				ascii[i].r = '.'
+			if ascii = append(ascii, styledRune{rune(b[i]), k}); b[i] < 0x20 || b[i] > 0x7e {
+				ascii[i].char = '.'
 			}
 		}
 		if i > 0 {
-			if hex[len(hex)-1].k == k {
-				gap.k = k
+			if hex[len(hex)-1].style == k {
+				gap.style = k
 			}
 			if hex = append(hex, gap); i%8 == 0 {
 				hex = append(hex, gap)
 			}
 		}
-		hex = append(hex, inked{rune(digits[0]), k}, inked{rune(digits[1]), k})
+		hex = append(hex, styledRune{rune(digits[0]), k}, styledRune{rune(digits[1]), k})
 	}
-	return ink(hex) + "  " + ink(ascii)
+	return renderRunes(hex) + "  " + renderRunes(ascii)
 }

@@ -16,72 +16,72 @@ import (
 
 // historyScreen lists what the cluster metadata record of a partition, newest below.
 type historyScreen struct {
-	about
+	subject
 	split
-	found *foundHistory
+	found *changeList
 	none  string // why there is no history
-	// alone is a partition that the metadata know and that has no directory among the
+	// metadataOnly is a partition that the metadata know and that has no directory among the
 	// inputs; about.index is -1 then.
-	alone *toldPartition
+	metadataOnly *partitionHistory
 }
 
-// foundHistory is delivered: the history of one partition.
-type foundHistory struct {
-	h      *incident.History
-	x      *incident.PartitionHistory
-	items  []string // of each change
-	opened map[int]int
-	// parted are, by index of the change, the unclean elections (indexes of Unclean) that
+// changeList is delivered: the history of one partition.
+type changeList struct {
+	h            *incident.History
+	x            *incident.PartitionHistory
+	descriptions []string // of each change
+	unclean      map[int]int
+	// enables are, by index of the change, the unclean elections (indexes of Unclean) that
 	// the change made possible: the broker elected later left the ISR with it.
-	parted map[int][]int
+	enables map[int][]int
 }
 
 // newHistory lists the leader and ISR changes of a partition.
-func newHistory(w *world, r screenRoute) screen { return newHistoryOf(w, r.partition, nil) }
+func newHistory(w *session, r screenRoute) screen { return newHistoryOf(w, r.partition, nil) }
 
 // newHistoryOf takes either the index of a partition, or -1 and one that only the metadata knows.
-func newHistoryOf(w *world, index int, alone *toldPartition) screen {
-	empty := historyRows(&foundHistory{x: &incident.PartitionHistory{}})
-	return &historyScreen{about: about{w: w, index: index}, split: split{table: newTable(empty, 1)}, alone: alone}
+func newHistoryOf(w *session, index int, alone *partitionHistory) screen {
+	empty := historyRows(&changeList{x: &incident.PartitionHistory{}})
+	return &historyScreen{subject: subject{session: w, index: index}, split: split{table: newTable(empty, 1)}, metadataOnly: alone}
 }
 
-func (s *historyScreen) crumb() string {
-	if s.alone != nil {
-		return "history of " + s.alone.x.Name
+func (s *historyScreen) title() string {
+	if s.metadataOnly != nil {
+		return "history of " + s.metadataOnly.x.Name
 	}
 	return "history"
 }
 
 func (s *historyScreen) command() string {
-	if s.alone != nil {
-		return s.w.command("history", "--limit", "0", "--partition", s.alone.x.Name)
+	if s.metadataOnly != nil {
+		return s.session.command("history", "--limit", "0", "--partition", s.metadataOnly.x.Name)
 	}
-	return s.twin("history", "--limit", "0")
+	return s.commandFor("history", "--limit", "0")
 }
 
 func (s *historyScreen) bindings() []binding {
-	if s.alone != nil {
+	if s.metadataOnly != nil {
 		return nil
 	}
 	return s.links(nil, toLoss, toLeader)
 }
 
-func (s *historyScreen) start() work {
+func (s *historyScreen) start() task {
 	s.found, s.none = nil, ""
-	if t := s.alone; t != nil {
-		return func(context.Context) any { return findHistory(t.h, t.x) }
+	if t := s.metadataOnly; t != nil {
+		return func(context.Context) any { return listChanges(t.h, t.x) }
 	}
-	w := s.begin()
-	if s.p != nil {
-		return s.tell()
+	w := s.load()
+	if s.result != nil {
+		return s.readHistory()
 	}
 	return w
 }
 
-// tell reads the history of the judged partition.
-func (s *historyScreen) tell() work {
+// readHistory reads the history of the judged partition.
+func (s *historyScreen) readHistory() task {
 	s.err = nil
-	p, inc := s.p, s.w.src.Incident
+	p, inc := s.result, s.session.source.Incident
 	return func(ctx context.Context) any {
 		one := inc.With(func(o *incident.Options) {
 			o.Match = func(topic string, number int32) bool { return topic == p.Topic && number == p.Number }
@@ -97,7 +97,7 @@ func (s *historyScreen) tell() work {
 					continue
 				}
 				x.Join(p)
-				return findHistory(h, x)
+				return listChanges(h, x)
 			}
 			for _, e := range h.Errors {
 				none += " Not read: " + e.Error()
@@ -110,14 +110,14 @@ func (s *historyScreen) tell() work {
 // noHistory says why there is none.
 type noHistory string
 
-func findHistory(h *incident.History, x *incident.PartitionHistory) *foundHistory {
-	f := &foundHistory{h: h, x: x, opened: map[int]int{}, parted: map[int][]int{}}
+func listChanges(h *incident.History, x *incident.PartitionHistory) *changeList {
+	f := &changeList{h: h, x: x, unclean: map[int]int{}, enables: map[int][]int{}}
 	for i := range x.Changes {
-		f.items = append(f.items, h.Happened(x, i))
+		f.descriptions = append(f.descriptions, h.Happened(x, i))
 	}
 	for k := range x.Unclean {
 		u := &x.Unclean[k]
-		f.opened[u.Index] = k
+		f.unclean[u.Index] = k
 		if u.SameLeader {
 			continue
 		}
@@ -126,7 +126,7 @@ func findHistory(h *incident.History, x *incident.PartitionHistory) *foundHistor
 		elected := x.Changes[u.Index].Leader
 		for i := u.Index - 1; i > 0; i-- {
 			if !slices.Contains(x.Changes[i].ISR, elected) && slices.Contains(x.Changes[i-1].ISR, elected) {
-				f.parted[i] = append(f.parted[i], k)
+				f.enables[i] = append(f.enables[i], k)
 				break
 			}
 		}
@@ -134,15 +134,15 @@ func findHistory(h *incident.History, x *incident.PartitionHistory) *foundHistor
 	return f
 }
 
-func (s *historyScreen) deliver(v any, ctl control) work {
+func (s *historyScreen) deliver(v any, ctl control) task {
 	switch v := v.(type) {
 	case *incident.Partition:
-		s.take(v)
-		return s.tell()
-	case *foundHistory:
+		s.accept(v)
+		return s.readHistory()
+	case *changeList:
 		s.found = v
 		w := s.setRows(historyRows(v))
-		s.to(s.len() - 1)
+		s.moveTo(s.len() - 1)
 		return w
 	case noHistory:
 		s.none = string(v)
@@ -156,7 +156,7 @@ func (s *historyScreen) deliver(v any, ctl control) work {
 	return nil
 }
 
-func (s *historyScreen) handle(in intent, ctl control) work {
+func (s *historyScreen) handle(in intent, ctl control) task {
 	if in == open && s.row() >= 0 && s.found != nil { // nil while it is read again
 		return s.openRecord(&s.found.x.Changes[s.row()], ctl)
 	}
@@ -164,9 +164,9 @@ func (s *historyScreen) handle(in intent, ctl control) work {
 }
 
 // openRecord shows the metadata record of a change, in the newest copy that has it.
-func (s *historyScreen) openRecord(c *kraft.Change, ctl control) work {
+func (s *historyScreen) openRecord(c *kraft.Change, ctl control) task {
 	if c.FromSnapshot {
-		ctl.say("this state comes from a snapshot (%s): the record itself is gone", s.found.h.Log.SnapshotName)
+		ctl.notify("this state comes from a snapshot (%s): the record itself is gone", s.found.h.Log.SnapshotName)
 		return nil
 	}
 	var dirs []*logdir.Partition
@@ -214,11 +214,11 @@ func (s *historyScreen) openRecord(c *kraft.Change, ctl control) work {
 	}
 }
 
-func (s *historyScreen) view(w, h int, st *styles) string {
+func (s *historyScreen) view(w, h int, st *theme) string {
 	switch {
 	case s.none != "":
 		return strings.Join(wrap(visible.Escape(s.none), w), "\n")
-	case s.p == nil && s.alone == nil:
+	case s.result == nil && s.metadataOnly == nil:
 		return s.waiting(w, st)
 	case s.found == nil:
 		return st.loading(s.err, "Reading the cluster metadata", w)
@@ -265,17 +265,17 @@ func (s *historyScreen) verdict() (level, string) {
 	return l, worst + now + reach
 }
 
-func (s *historyScreen) details(i int) (d prose) {
+func (s *historyScreen) details(i int) (d detailLines) {
 	f := s.found
 	c := &f.x.Changes[i]
 	l := f.severity(i)
-	d.at(l, "change", "%s", f.items[i])
-	for _, k := range f.parted[i] {
+	d.at(l, "change", "%s", f.descriptions[i])
+	for _, k := range f.enables[i] {
 		u := &f.x.Unclean[k]
 		e := &f.x.Changes[u.Index]
 		d.at(levelWarning, "led to loss", "from here on broker %d was not in the ISR: the unclean election for epoch %d (metadata offset %d) took it all the same, without what was written since", e.Leader, e.LeaderEpoch, e.Offset)
 	}
-	if k, ok := f.opened[i]; ok {
+	if k, ok := f.unclean[i]; ok {
 		u := &f.x.Unclean[k]
 		d.at(l, "unclean", "lost: %s: %s", u.Lost, u.Why)
 		enabled := fmt.Sprintf("%s (%s)", u.Enabled, u.EnabledSource)
@@ -317,7 +317,7 @@ func (s *historyScreen) details(i int) (d prose) {
 	return d
 }
 
-func (s *historyScreen) opens() []keyHint { return []keyHint{{"enter", "metadata record"}} }
+func (s *historyScreen) hints() []keyHint { return []keyHint{{"enter", "metadata record"}} }
 
 // idsText joins broker ids.
 func idsText(list []int32) string { return "[" + words.Join(list, ", ") + "]" }

@@ -8,8 +8,8 @@ import (
 	"kafsck/internal/words"
 )
 
-func (f *foundHistory) severity(row int) level {
-	if k, ok := f.opened[row]; ok {
+func (f *changeList) severity(row int) level {
+	if k, ok := f.unclean[row]; ok {
 		switch f.x.Unclean[k].Lost {
 		case incident.LostYes, incident.LostMaybe:
 			return levelLoss
@@ -18,7 +18,7 @@ func (f *foundHistory) severity(row int) level {
 		}
 		return levelNote
 	}
-	if len(f.parted[row]) > 0 {
+	if len(f.enables[row]) > 0 {
 		return levelWarning
 	}
 	return levelNone
@@ -33,9 +33,9 @@ func noneOr(n int) string {
 }
 
 // happened says what a change did, and what it has to do with a loss.
-func (f *foundHistory) happened(row int) string {
-	text := f.items[row] + words.If(len(f.parted[row]) > 0, "; made the loss possible", "")
-	if k, ok := f.opened[row]; ok && !strings.Contains(text, "unclean") {
+func (f *changeList) happened(row int) string {
+	text := f.descriptions[row] + words.If(len(f.enables[row]) > 0, "; made the loss possible", "")
+	if k, ok := f.unclean[row]; ok && !strings.Contains(text, "unclean") {
 		text += fmt.Sprintf("; unclean, lost: %s", f.x.Unclean[k].Lost)
 	}
 	return text
@@ -54,7 +54,7 @@ func clockColumn(name string, get func(row int) int64) column {
 }
 
 // historyRows lists the changes of a partition.
-func historyRows(f *foundHistory) *rows {
+func historyRows(f *changeList) *rows {
 	list := f.x.Changes
 	return &rows{count: len(list), severity: f.severity, columns: []column{
 		numberColumn("metadata", itoa, func(i int) int64 { return list[i].Offset }),

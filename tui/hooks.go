@@ -17,18 +17,18 @@ func newPage(name, command string, lines []string) screen {
 	return &page{name: name, cmd: command, lines: lines}
 }
 
-func (p *page) crumb() string             { return p.name }
+func (p *page) title() string             { return p.name }
 func (p *page) command() string           { return p.cmd }
-func (p *page) start() work               { return nil }
+func (p *page) start() task               { return nil }
 func (p *page) bindings() []binding       { return nil }
-func (p *page) deliver(any, control) work { return nil }
+func (p *page) deliver(any, control) task { return nil }
 
-func (p *page) handle(in intent, ctl control) work {
+func (p *page) handle(in intent, ctl control) task {
 	p.scroll(in)
 	return nil
 }
 
-func (p *page) view(w, h int, st *styles) string {
+func (p *page) view(w, h int, st *theme) string {
 	var out []string
 	for _, l := range p.lines {
 		out = append(out, wrap(visible.Escape(l), w)...)

@@ -17,8 +17,8 @@ type job struct {
 	gen     int
 }
 
-// answer is the result of a work, addressed to the screen that asked.
-type answer struct {
+// taskResult is the result of a work, addressed to the screen that asked.
+type taskResult struct {
 	to    *entry
 	gen   int
 	job   *job
@@ -26,7 +26,7 @@ type answer struct {
 }
 
 // launch runs w for e.
-func (a *app) launch(e *entry, w work) {
+func (a *app) launch(e *entry, w task) {
 	if w == nil {
 		return
 	}
@@ -34,16 +34,16 @@ func (a *app) launch(e *entry, w work) {
 	j := &job{stop: cancel, owner: e, gen: e.gen}
 	j.ctx, j.meter = withMeter(ctx, &a.running)
 	a.jobs = append(a.jobs, j)
-	a.goOn(j, w)
+	a.runStep(j, w)
 }
 
-// goOn runs w, or the next step of it, under a job that runs.
-func (a *app) goOn(j *job, w work) {
-	a.side(j.ctx, func(ctx context.Context) any { return answer{j.owner, j.gen, j, runWork(ctx, w)} })
+// runStep runs w, or the next step of it, under a job that runs.
+func (a *app) runStep(j *job, w task) {
+	a.runInBackground(j.ctx, func(ctx context.Context) any { return taskResult{j.owner, j.gen, j, runTask(ctx, w)} })
 }
 
-// answered delivers a result, unless nobody waits for it any more.
-func (a *app) answered(m answer) {
+// deliver delivers a result, unless nobody waits for it any more.
+func (a *app) deliver(m taskResult) {
 	if c, ok := m.value.(crash); ok {
 		a.crash(c)
 		return
@@ -53,11 +53,11 @@ func (a *app) answered(m answer) {
 		return
 	}
 	value := m.value
-	next, goesOn := value.(more)
+	next, goesOn := value.(partial)
 	switch _, failed := value.(error); {
 	case goesOn && !m.job.stopped:
 		value = next.value
-		a.goOn(m.job, next.next)
+		a.runStep(m.job, next.next)
 	case m.job.stopped && (goesOn || failed || value == nil): // else it was faster than the key
 		a.finish(m.job)
 		value = errStopped
@@ -79,12 +79,12 @@ func (a *app) answered(m answer) {
 	}
 }
 
-// side runs w for the root: its result is a notice for the status line.
-func (a *app) side(ctx context.Context, w work) {
+// runInBackground runs w for the root: its result is a notice for the status line.
+func (a *app) runInBackground(ctx context.Context, w task) {
 	a.pending = append(a.pending, func() tea.Msg {
 		a.running.Add(1)
 		defer a.running.Add(-1)
-		return runWork(ctx, w)
+		return runTask(ctx, w)
 	})
 }
 
@@ -94,8 +94,8 @@ func (a *app) finish(j *job) {
 	a.jobs = slices.DeleteFunc(a.jobs, func(o *job) bool { return o == j })
 }
 
-// drop stops the jobs of e.
-func (a *app) drop(e *entry) {
+// cancelJobs stops the jobs of e.
+func (a *app) cancelJobs(e *entry) {
 	for _, j := range slices.Clone(a.jobs) {
 		if j.owner == e {
 			a.finish(j)

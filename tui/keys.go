@@ -28,10 +28,10 @@ const (
 
 // binding is a line of the key table.
 type binding struct {
-	keys []string // as bubbletea names them
-	in   intent
-	help string
-	hint string // for the status line, where help is too long for it; "": help to its first comma
+	keys   []string // as bubbletea names them
+	intent intent
+	help   string
+	hint   string // for the status line, where help is too long for it; "": help to its first comma
 	// route, if set, is opened by the root; the screen does not see the key.
 	route route
 }

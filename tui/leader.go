@@ -16,18 +16,18 @@ import (
 // leadersScreen lists each live replica as leader, best first; below what every follower
 // does then, and what is lost. It only predicts.
 type leadersScreen struct {
-	about
+	subject
 	split
 	release broker.Version // that it was predicted for, as world.kafka
 }
 
 // newLeaders predicts what happens with each replica as leader.
-func newLeaders(w *world, r screenRoute) screen {
-	return &leadersScreen{about: about{w: w, index: r.partition}, split: split{table: newTable(leaderRows(&incident.Partition{}), 1)}}
+func newLeaders(w *session, r screenRoute) screen {
+	return &leadersScreen{subject: subject{session: w, index: r.partition}, split: split{table: newTable(leaderRows(&incident.Partition{}), 1)}}
 }
 
-// askLeaders asks for a prediction of each replica as leader, as "predict leader" does.
-func askLeaders(w *world) func(*incident.Options) {
+// leaderOptions asks for a prediction of each replica as leader, as "predict leader" does.
+func leaderOptions(w *session) func(*incident.Options) {
 	release, given := w.release()
 	return func(o *incident.Options) {
 		o.Leadership = &incident.LeaderOptions{
@@ -44,17 +44,19 @@ func askLeaders(w *world) func(*incident.Options) {
 	}
 }
 
-func (s *leadersScreen) crumb() string   { return "candidate leaders" + s.w.releaseCrumb() }
-func (s *leadersScreen) command() string { return s.twin("predict", s.w.releaseFlag("leader")...) }
+func (s *leadersScreen) title() string { return "candidate leaders" + s.session.releaseCrumb() }
+func (s *leadersScreen) command() string {
+	return s.commandFor("predict", s.session.releaseFlag("leader")...)
+}
 
-func (s *leadersScreen) start() work {
-	s.release, s.change = s.w.kafka, askLeaders(s.w)
-	return s.begin()
+func (s *leadersScreen) start() task {
+	s.release, s.options = s.session.kafka, leaderOptions(s.session)
+	return s.load()
 }
 
 // refresh predicts again for another release.
-func (s *leadersScreen) refresh(ctl control) work {
-	if s.release == s.w.kafka {
+func (s *leadersScreen) refresh(ctl control) task {
+	if s.release == s.session.kafka {
 		return nil
 	}
 	ctl.restart()
@@ -63,34 +65,34 @@ func (s *leadersScreen) refresh(ctl control) work {
 
 func (s *leadersScreen) bindings() []binding { return s.links(nil, toHistory, toStart) }
 
-func (s *leadersScreen) deliver(v any, ctl control) work {
-	if s.take(v) {
-		return s.setRows(leaderRows(s.p))
+func (s *leadersScreen) deliver(v any, ctl control) task {
+	if s.accept(v) {
+		return s.setRows(leaderRows(s.result))
 	}
 	return nil
 }
 
-func (s *leadersScreen) handle(in intent, ctl control) work {
-	if in == open && s.row() >= 0 && s.p != nil { // nil while it is predicted again
-		if c := &s.p.Leadership.Candidates[s.row()]; len(c.Losses) == 0 {
-			ctl.say("broker %s as leader loses nothing that any copy here holds", c.Copy.Broker.Name)
+func (s *leadersScreen) handle(in intent, ctl control) task {
+	if in == open && s.row() >= 0 && s.result != nil { // nil while it is predicted again
+		if c := &s.result.Leadership.Candidates[s.row()]; len(c.Losses) == 0 {
+			ctl.notify("broker %s as leader loses nothing that any copy here holds", c.Copy.Broker.Name)
 		} else {
-			ctl.push(newLossOf(s.about, c))
+			ctl.push(newLossOf(s.subject, c))
 		}
 	}
 	return s.split.handle(in, ctl)
 }
 
-func (s *leadersScreen) view(w, h int, st *styles) string {
-	if s.p == nil {
+func (s *leadersScreen) view(w, h int, st *theme) string {
+	if s.result == nil {
 		return s.waiting(w, st)
 	}
-	l, text := leaderVerdict(s.p)
-	head := s.about.head(l, text, w, h, st)
+	l, text := leaderVerdict(s.result)
+	head := s.subject.head(l, text, w, h, st)
 	if s.rows.count == 0 {
 		return strings.Join(head, "\n")
 	}
-	return s.viewSplit(head, func(i int) prose { return candidateDetails(s.p, &s.p.Leadership.Candidates[i]) }, w, h, st)
+	return s.viewSplit(head, func(i int) detailLines { return candidateDetails(s.result, &s.result.Leadership.Candidates[i]) }, w, h, st)
 }
 
 // leaderVerdict says who should lead, in a sentence or two.
@@ -174,4 +176,4 @@ func electionText(l *incident.Leadership) string {
 	return ""
 }
 
-func (s *leadersScreen) opens() []keyHint { return []keyHint{{"enter", "what it loses"}} }
+func (s *leadersScreen) hints() []keyHint { return []keyHint{{"enter", "what it loses"}} }

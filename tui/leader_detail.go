@@ -11,7 +11,7 @@ import (
 )
 
 // candidateDetails tells what happens if c leads.
-func candidateDetails(p *incident.Partition, c *incident.Candidacy) (d prose) {
+func candidateDetails(p *incident.Partition, c *incident.Candidacy) (d detailLines) {
 	if c.CannotLead != "" {
 		d.at(levelDamage, "cannot lead", "%s; the log directory goes offline", c.CannotLead)
 		if !c.RepairFirst {

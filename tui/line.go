@@ -18,20 +18,20 @@ const (
 
 // line is a line of text being typed in the place of the status line.
 type line struct {
-	kind   lineKind
-	prompt string
-	text   []rune
-	cursor int
-	before string // filter: what it was before
-	at     *entry
-	then   func(answer string)
+	kind    lineKind
+	prompt  string
+	text    []rune
+	cursor  int
+	before  string // filter: what it was before
+	at      *entry
+	onEnter func(answer string)
 
-	offered  []string // completions of the word under the cursor
-	choice   int      // which of them stands there, -1 none yet
-	complete func(text string) []string
-	history  []string
-	recall   int
-	problem  string // why the text cannot be used
+	completions []string // completions of the word under the cursor
+	choice      int      // which of them stands there, -1 none yet
+	complete    func(text string) []string
+	history     []string
+	recall      int
+	problem     string // why the text cannot be used
 }
 
 func newLine(kind lineKind, prompt, text string) *line {
@@ -52,7 +52,7 @@ const maxLine = 1000
 // edit takes one key; false: the key does nothing here.
 func (l *line) edit(key string, runes []rune) bool {
 	if key != "tab" && key != "shift+tab" {
-		l.offered, l.choice = nil, -1
+		l.completions, l.choice = nil, -1
 	}
 	l.problem = ""
 	switch key {
@@ -88,13 +88,13 @@ func (l *line) edit(key string, runes []rune) bool {
 		l.text = append(l.text[:start], l.text[l.cursor:]...)
 		l.cursor = start
 	case "up", "ctrl+p":
-		l.older(1)
+		l.recallHistory(1)
 	case "down", "ctrl+n":
-		l.older(-1)
+		l.recallHistory(-1)
 	case "tab":
-		l.offer(1)
+		l.completeNext(1)
 	case "shift+tab":
-		l.offer(-1)
+		l.completeNext(-1)
 	default:
 		if len(runes) == 0 {
 			return false
@@ -118,8 +118,8 @@ func (l *line) edit(key string, runes []rune) bool {
 	return true
 }
 
-// older walks through what was typed before.
-func (l *line) older(by int) {
+// recallHistory walks through what was typed before.
+func (l *line) recallHistory(by int) {
 	if len(l.history) == 0 {
 		return
 	}
@@ -131,28 +131,28 @@ func (l *line) older(by int) {
 	l.set(l.history[len(l.history)-l.recall])
 }
 
-// offer completes the text with the next of the possible ones.
-func (l *line) offer(by int) {
+// completeNext completes the text with the next of the possible ones.
+func (l *line) completeNext(by int) {
 	if l.complete == nil {
 		return
 	}
-	if l.offered == nil {
-		l.offered, l.choice = l.complete(l.value()), -1
-		if len(l.offered) == 0 {
-			l.offered = nil
+	if l.completions == nil {
+		l.completions, l.choice = l.complete(l.value()), -1
+		if len(l.completions) == 0 {
+			l.completions = nil
 			return
 		}
-		if p := commonPrefix(l.offered); len(l.offered) > 1 && len(p) > len(l.value()) {
+		if p := commonPrefix(l.completions); len(l.completions) > 1 && len(p) > len(l.value()) {
 			l.set(p)
 			return
 		}
 	}
-	n := len(l.offered)
+	n := len(l.completions)
 	if l.choice < 0 && by < 0 {
 		l.choice = 0
 	}
 	l.choice = ((l.choice+by)%n + n) % n
-	l.set(l.offered[l.choice])
+	l.set(l.completions[l.choice])
 }
 
 func commonPrefix(items []string) string {

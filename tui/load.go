@@ -16,32 +16,32 @@ type openedCase struct {
 	brokers []incident.BrokerRef
 }
 
-// judgedChunk is partitions that were judged since the last answer.
-type judgedChunk []*judgedSummary
+// analysedChunk is partitions that were judged since the last answer.
+type analysedChunk []*analysedPartition
 
-// judgedAll is the end of it, with what could not be read of no partition.
-type judgedAll struct {
+// analysisDone is the end of it, with what could not be read of no partition.
+type analysisDone struct {
 	errors   []logdir.PathError
 	findings []finding.Finding // that only all partitions together show
 	verdict  verdict.Case
 }
 
-// judgeWork judges all partitions.
-func judgeWork(src *Source) work {
+// analyseAll judges all partitions.
+func analyseAll(src *Source) task {
 	return stream(func(ctx context.Context, emit func(any) bool) any {
 		add := progress(ctx, "judging", src.Bytes, true)
 		inc := src.Incident.With(func(o *incident.Options) { o.Progress = add })
 		v := verdict.Begin(inc, src.Findings, finding.Warning)
-		var chunk judgedChunk
+		var chunk analysedChunk
 		send := func() bool {
 			chunk[len(chunk)-1].verdict = new(v.Snapshot())
 			return emit(chunk)
 		}
 		i, due := 0, throttle()
 		for p := range inc.Partitions(ctx) {
-			j := &judgedSummary{index: i, summary: summarize(p, v.Add(p).Class), findings: p.Findings, errors: p.Errors, story: p}
+			j := &analysedPartition{index: i, summary: summarize(p, v.Add(p).Class), findings: p.Findings, errors: p.Errors, partition: p}
 			if len(chunk) >= maxRecent { // only the newest stories are kept whole
-				chunk[len(chunk)-maxRecent].story = nil
+				chunk[len(chunk)-maxRecent].partition = nil
 			}
 			chunk = append(chunk, j)
 			i++
@@ -57,16 +57,16 @@ func judgeWork(src *Source) work {
 		}
 		later := inc.LaterFindings()
 		v.AddFindings(later)
-		return judgedAll{inc.Errors, later, v.Snapshot()}
+		return analysisDone{inc.Errors, later, v.Snapshot()}
 	})
 }
 
 // load returns the task that opens the inputs or, if they are open, analyses them again. Its
 // results go to apply.
-func (w *world) load() work {
-	if w.src != nil {
-		w.again()
-		return judgeWork(w.src)
+func (w *session) load() task {
+	if w.source != nil {
+		w.reset()
+		return analyseAll(w.source)
 	}
 	w.err = nil
 	return func(ctx context.Context) any {
@@ -79,56 +79,56 @@ func (w *world) load() work {
 }
 
 // apply records a result of load and returns the next task, if any.
-func (w *world) apply(result any) work {
+func (w *session) apply(result any) task {
 	switch v := result.(type) {
 	case error:
-		if w.stopped = w.src != nil; !w.stopped {
+		if w.stopped = w.source != nil; !w.stopped {
 			w.err = v
 		}
 	case *openedCase:
-		w.src, w.refs, w.brokers = v.src, v.refs, v.brokers
+		w.source, w.refs, w.brokers = v.src, v.refs, v.brokers
 		return w.load()
-	case judgedChunk:
+	case analysedChunk:
 		for _, j := range v {
-			w.take(j)
+			w.addPartition(j)
 		}
-	case judgedAll:
+	case analysisDone:
 		w.complete, w.overall = true, v.verdict
 		for i := range v.findings {
 			w.addFinding(-1, 0, &v.findings[i])
 		}
-		w.failed(v.errors)
+		w.addUnread(v.errors)
 	}
 	return nil
 }
 
-// again forgets what was judged.
-func (w *world) again() {
-	w.parts = make([]*summary, len(w.refs))
+// reset forgets what was judged.
+func (w *session) reset() {
+	w.summaries = make([]*summary, len(w.refs))
 	w.round++
 	w.overall = verdict.Case{}
-	w.judged, w.complete, w.stopped = 0, false, false
+	w.analysed, w.complete, w.stopped = 0, false, false
 	w.totals, w.findings, w.recent, w.keptBytes, w.unread = totals{}, nil, nil, 0, nil
-	w.failed(w.src.Incident.Case.Errors)
-	w.failed(w.src.Incident.Errors)
-	for i := range w.src.Findings {
-		w.addFinding(-1, 0, &w.src.Findings[i])
+	w.addUnread(w.source.Incident.Case.Errors)
+	w.addUnread(w.source.Incident.Errors)
+	for i := range w.source.Findings {
+		w.addFinding(-1, 0, &w.source.Findings[i])
 	}
 }
 
-// take takes a judged partition.
-func (w *world) take(p *judgedSummary) {
-	if w.parts[p.index] == nil {
-		w.judged++
+// addPartition takes a judged partition.
+func (w *session) addPartition(p *analysedPartition) {
+	if w.summaries[p.index] == nil {
+		w.analysed++
 		w.totals.add(p.summary)
-		w.failed(p.errors)
+		w.addUnread(p.errors)
 		for i := range p.findings {
 			w.addFinding(p.index, i, &p.findings[i])
 		}
 	}
-	w.parts[p.index] = p.summary
+	w.summaries[p.index] = p.summary
 	if p.verdict != nil {
 		w.overall = *p.verdict
 	}
-	w.keep(p.index, p.story)
+	w.cache(p.index, p.partition)
 }

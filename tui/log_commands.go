@@ -12,9 +12,9 @@ import (
 )
 
 // logCommands are the commands that go to a place in a log.
-func logCommands(l *logFiles, goTo func(*logFiles, logseek.Target, control) work) []command {
-	number := func(kind logseek.Kind, what string) func(string, control) (work, error) {
-		return func(arg string, ctl control) (work, error) {
+func logCommands(l *logFiles, goTo func(*logFiles, logseek.Target, control) task) []command {
+	number := func(kind logseek.Kind, what string) func(string, control) (task, error) {
+		return func(arg string, ctl control) (task, error) {
 			n, err := parse.Number(arg)
 			if err != nil {
 				return nil, fmt.Errorf("want %s", what)
@@ -35,7 +35,7 @@ func logCommands(l *logFiles, goTo func(*logFiles, logseek.Target, control) work
 				}
 				return out
 			},
-			run: func(arg string, ctl control) (work, error) {
+			run: func(arg string, ctl control) (task, error) {
 				n, err := strconv.ParseInt(arg, 10, 32)
 				if err != nil || n < 0 {
 					return nil, fmt.Errorf("want a leader epoch")
@@ -56,7 +56,7 @@ func logCommands(l *logFiles, goTo func(*logFiles, logseek.Target, control) work
 				return nil, fmt.Errorf("no batch has leader epoch %d; there are %s", n, strings.Join(known, ", "))
 			}},
 		{name: "time", args: "TIME", help: "to the first batch of that time or later (RFC 3339, or ms since 1970)",
-			run: func(arg string, ctl control) (work, error) {
+			run: func(arg string, ctl control) (task, error) {
 				t, err := parse.Time(arg)
 				if err != nil {
 					return nil, err

@@ -5,20 +5,20 @@ import (
 	"strings"
 )
 
-// look is how text looks: one of the terminal's 16 colours and attributes. The zero
+// style is how text looks: one of the terminal's 16 colours and attributes. The zero
 // value is plain text.
 //
 // It is ours because lipgloss renders underlined text cell by cell, each with its own
 // escape sequence, which makes a frame ten times as long (v1.1.0, Style.Render, where it
 // uses the space styler).
-type look struct {
+type style struct {
 	color                           int // 1 + the ANSI colour, 0: the terminal's own
 	bold, faint, underline, reverse bool
 }
 
 // Render is text in this look.
-func (k look) Render(text string) string {
-	if k == (look{}) || text == "" {
+func (k style) Render(text string) string {
+	if k == (style{}) || text == "" {
 		return text
 	}
 	var b strings.Builder
@@ -54,24 +54,24 @@ func (k look) Render(text string) string {
 }
 
 // Bold, Faint, Underline and Reverse are the look with or without that attribute.
-func (k look) Bold(on bool) look      { k.bold = on; return k }
-func (k look) Faint(on bool) look     { k.faint = on; return k }
-func (k look) Underline(on bool) look { k.underline = on; return k }
-func (k look) Reverse(on bool) look   { k.reverse = on; return k }
+func (k style) Bold(on bool) style      { k.bold = on; return k }
+func (k style) Faint(on bool) style     { k.faint = on; return k }
+func (k style) Underline(on bool) style { k.underline = on; return k }
+func (k style) Reverse(on bool) style   { k.reverse = on; return k }
 
-// inked is one cell of a bar.
-type inked struct {
-	r rune
-	k look
+// styledRune is one cell of a bar.
+type styledRune struct {
+	char  rune
+	style style
 }
 
-// ink turns cells into text, equal looks together.
-func ink(cells []inked) string {
+// renderRunes turns cells into text, equal looks together.
+func renderRunes(cells []styledRune) string {
 	var b, run strings.Builder
 	for i := range cells {
-		run.WriteRune(cells[i].r)
-		if i+1 == len(cells) || cells[i+1].k != cells[i].k {
-			b.WriteString(cells[i].k.Render(run.String()))
+		run.WriteRune(cells[i].char)
+		if i+1 == len(cells) || cells[i+1].style != cells[i].style {
+			b.WriteString(cells[i].style.Render(run.String()))
 			run.Reset()
 		}
 	}

@@ -16,7 +16,7 @@ import (
 // lossScreen lists what is lost, and below the evidence of the selected range. Where
 // nobody rules it lists what each candidate would lose.
 type lossScreen struct {
-	about
+	subject
 	split
 	// of names the candidate whose losses are shown, nil: those of the partition.
 	of   *incident.Candidacy
@@ -24,14 +24,16 @@ type lossScreen struct {
 }
 
 // newLoss lists what a partition has lost.
-func newLoss(w *world, r screenRoute) screen { return newLossOf(about{w: w, index: r.partition}, nil) }
-
-// newLossOf shows what a candidate leader would lose.
-func newLossOf(a about, c *incident.Candidacy) screen {
-	return &lossScreen{about: a, split: split{table: newTable(lossRows(nil, nil), 1)}, of: c}
+func newLoss(w *session, r screenRoute) screen {
+	return newLossOf(subject{session: w, index: r.partition}, nil)
 }
 
-func (s *lossScreen) crumb() string {
+// newLossOf shows what a candidate leader would lose.
+func newLossOf(a subject, c *incident.Candidacy) screen {
+	return &lossScreen{subject: a, split: split{table: newTable(lossRows(nil, nil), 1)}, of: c}
+}
+
+func (s *lossScreen) title() string {
 	if s.of != nil {
 		return "lost if broker " + s.of.Copy.Broker.Name + " leads"
 	}
@@ -40,16 +42,16 @@ func (s *lossScreen) crumb() string {
 
 func (s *lossScreen) command() string {
 	if s.of != nil {
-		return s.twin("predict", "leader")
+		return s.commandFor("predict", "leader")
 	}
-	return s.twin("loss")
+	return s.commandFor("loss")
 }
 
 func (s *lossScreen) bindings() []binding { return s.links(nil, toLeader, toDiff, toHistory) }
 
-func (s *lossScreen) start() work {
+func (s *lossScreen) start() task {
 	if s.of == nil {
-		if w := s.begin(); w != nil {
+		if w := s.load(); w != nil {
 			return w
 		}
 	}
@@ -57,7 +59,7 @@ func (s *lossScreen) start() work {
 }
 
 // show lists the losses of the candidate, else of the partition, else of every possible leader.
-func (s *lossScreen) show() work {
+func (s *lossScreen) show() task {
 	s.list = nil
 	add := func(losses []incident.Loss, leader string) {
 		for i := range losses {
@@ -66,23 +68,23 @@ func (s *lossScreen) show() work {
 	}
 	if s.of != nil {
 		add(s.of.Losses, s.of.Copy.Broker.Name)
-	} else if add(s.p.Losses, ""); s.list == nil {
-		for _, c := range s.p.Candidates {
+	} else if add(s.result.Losses, ""); s.list == nil {
+		for _, c := range s.result.Candidates {
 			add(c.Losses, c.Leader.Name)
 		}
 	}
-	return s.setRows(lossRows(s.p, s.list))
+	return s.setRows(lossRows(s.result, s.list))
 }
 
-func (s *lossScreen) deliver(v any, ctl control) work {
-	if s.take(v) {
+func (s *lossScreen) deliver(v any, ctl control) task {
+	if s.accept(v) {
 		return s.show()
 	}
 	return nil
 }
 
-func (s *lossScreen) handle(in intent, ctl control) work {
-	if in == open && s.row() >= 0 && s.p != nil { // nil while it is read again
+func (s *lossScreen) handle(in intent, ctl control) task {
+	if in == open && s.row() >= 0 && s.result != nil { // nil while it is read again
 		s.openLost(s.list[s.row()].loss, ctl)
 	}
 	return s.split.handle(in, ctl)
@@ -95,8 +97,8 @@ func (s *lossScreen) openLost(l *incident.Loss, ctl control) {
 		return
 	}
 	for i := range l.Copies {
-		if c := copyOf(s.p, &l.Copies[i]); c != nil {
-			s.openIn(c, *l.From, ctl)
+		if c := copyOf(s.result, &l.Copies[i]); c != nil {
+			s.openOffset(c, *l.From, ctl)
 			return
 		}
 	}
@@ -110,22 +112,22 @@ func (s *lossScreen) openLost(l *incident.Loss, ctl control) {
 	}
 }
 
-func (s *lossScreen) view(w, h int, st *styles) string {
-	if s.p == nil {
+func (s *lossScreen) view(w, h int, st *theme) string {
+	if s.result == nil {
 		return s.waiting(w, st)
 	}
-	l, text := s.about.verdict()
+	l, text := s.subject.headline()
 	if s.of != nil {
-		l, text = levelLoss, fmt.Sprintf("If broker %s leads, in epoch %d: %s.", s.of.Copy.Broker.Name, s.of.Epoch, candidateLoses(s.p.Topic, s.of.Losses))
+		l, text = levelLoss, fmt.Sprintf("If broker %s leads, in epoch %d: %s.", s.of.Copy.Broker.Name, s.of.Epoch, candidateLoses(s.result.Topic, s.of.Losses))
 		if s.of.LostAll() == 0 {
 			l = levelOK
 		}
 	}
-	head := s.about.head(l, text, w, h, st)
+	head := s.subject.head(l, text, w, h, st)
 	if s.rows.count == 0 {
 		return stack(head, "", st.dim.Render("No record is missing from the leader's log."))
 	}
-	return s.viewSplit(head, func(i int) prose { return lossDetails(s.w, s.p, s.list[i].loss) }, w, h, st)
+	return s.viewSplit(head, func(i int) detailLines { return lossDetails(s.session, s.result, s.list[i].loss) }, w, h, st)
 }
 
 // listedLoss is a loss, and the candidate under whom it would be one.
@@ -186,7 +188,7 @@ func lossJSON(p *incident.Partition, x listedLoss) any {
 
 // lossDetails tells one loss: the grade with all proofs, for and against, who holds it,
 // and which groups had read it.
-func lossDetails(w *world, p *incident.Partition, l *incident.Loss) (d prose) {
+func lossDetails(w *session, p *incident.Partition, l *incident.Loss) (d detailLines) {
 	switch l.Committed {
 	case commitment.Yes:
 		d.at(levelLoss, "committed", "yes: a producer with acks=all may have been told that these records are safe")
@@ -251,7 +253,7 @@ func lossDetails(w *world, p *incident.Partition, l *incident.Loss) (d prose) {
 	if l.GroupsUnknown != "" {
 		d.add(first(len(l.Groups) == 0, "groups"), "%s", l.GroupsUnknown)
 	}
-	if len(l.Copies) > 0 && l.From != nil && l.To != nil && w.src != nil {
+	if len(l.Copies) > 0 && l.From != nil && l.To != nil && w.source != nil {
 		if c := copyOf(p, &l.Copies[0]); c != nil {
 			for _, seg := range slices.Backward(c.Log.Segments) {
 				if seg.BaseOffset <= *l.From {
@@ -272,7 +274,7 @@ func first(is bool, label string) string {
 	return ""
 }
 
-func (s *lossScreen) opens() []keyHint { return []keyHint{{"enter", "first record"}} }
+func (s *lossScreen) hints() []keyHint { return []keyHint{{"enter", "first record"}} }
 
 // brokerNames joins the names of brokers.
 func brokerNames(list []incident.BrokerRef) string {

@@ -18,8 +18,8 @@ import (
 
 // manySource is an opened case of n partitions without any files: what the root and the
 // overview make of it is what is tested.
-func manyWorld(s *sim, n int) {
-	w := s.app.world
+func manyPartitions(s *sim, n int) {
+	w := s.app.session
 	cl := &incident.Cluster{}
 	var brokers []incident.BrokerRef
 	for i := range 100 {
@@ -30,13 +30,13 @@ func manyWorld(s *sim, n int) {
 		refs[i] = incident.Ref{Name: fmt.Sprintf("topic-%d-%d", i/50, i%50), Topic: fmt.Sprintf("topic-%d", i/50), Number: int32(i % 50), TopicID: fmt.Sprintf("%022d", i/50), Cluster: cl,
 			Brokers: []incident.BrokerRef{brokers[i%100], brokers[(i+1)%100], brokers[(i+2)%100]}}
 	}
-	s.send(answer{s.app.top(), s.app.top().gen, s.app.jobs[0], &openedCase{&Source{Incident: incident.Open(&logdir.Case{}, incident.Options{})}, refs, brokers}})
+	s.send(taskResult{s.app.top(), s.app.top().gen, s.app.jobs[0], &openedCase{&Source{Incident: incident.Open(&logdir.Case{}, incident.Options{})}, refs, brokers}})
 	// The judging of nothing has ended; its place is taken by made up stories.
 	s.settle()
 	w.complete = false
 	var overall verdict.Case
 	for i := 0; i < n; i += 1000 {
-		var chunk judgedChunk
+		var chunk analysedChunk
 		for k := i; k < min(i+1000, n); k++ {
 			chunk = append(chunk, madeUp(refs[k], k))
 			if lost := chunk[len(chunk)-1].summary.lost.Records; lost > 0 {
@@ -46,13 +46,13 @@ func manyWorld(s *sim, n int) {
 		}
 		chunk[len(chunk)-1].verdict = new(overall.Snapshot())
 		s.app.launch(s.app.stack[0], func(context.Context) any { return chunk })
-		s.push(s.app.commands())
+		s.push(s.app.takePending())
 		s.settle()
 	}
 }
 
 // madeUp is a judged partition: five notes each, every 1000th has lost records.
-func madeUp(ref incident.Ref, k int) *judgedSummary {
+func madeUp(ref incident.Ref, k int) *analysedPartition {
 	sum := &summary{worst: levelNote, judged: true, leader: ref.Brokers[0].Name, to: int64(k), bytes: int64(k) << 10, findings: 5}
 	for _, b := range ref.Brokers {
 		sum.cells = append(sum.cells, brokerCell{broker: b.Name, level: levelNote, state: replica.Live})
@@ -60,7 +60,7 @@ func madeUp(ref incident.Ref, k int) *judgedSummary {
 	if k%1000 == 17 {
 		sum.worst, sum.class, sum.lost = levelLoss, verdict.Lost, verdict.Count{Ranges: 1, Records: 10}
 	}
-	j := &judgedSummary{index: k, summary: sum}
+	j := &analysedPartition{index: k, summary: sum}
 	for n := range 5 {
 		j.findings = append(j.findings, finding.Finding{Code: "index-not-trimmed", Count: 2, Severity: finding.Note,
 			Summary: fmt.Sprintf("%s: the index file has its preallocated size, which is what a broker that was killed leaves; nothing is wrong (%d)", ref.Name, n),
@@ -78,7 +78,7 @@ func TestHundredThousandPartitions(t *testing.T) {
 	runtime.GC()
 	runtime.ReadMemStats(&before)
 	s := newSim(t, 120, 40, nil)
-	manyWorld(s, n)
+	manyPartitions(s, n)
 	s.sees("LOST: 1,000 committed records in 100 partitions", "1/100,000")
 	runtime.GC()
 	runtime.ReadMemStats(&after)

@@ -15,36 +15,36 @@ import (
 // copied.
 type metadataScreen struct {
 	*table
-	w    *world
-	all  *toldMetadata // nil until read
-	none string        // why there is nothing
+	w    *session
+	all  *clusterHistories // nil until read
+	none string            // why there is nothing
 }
 
-// toldMetadata is delivered: the histories of all clusters, and their partitions in one
+// clusterHistories is delivered: the histories of all clusters, and their partitions in one
 // list.
-type toldMetadata struct {
+type clusterHistories struct {
 	histories []*incident.History
-	list      []toldPartition
+	list      []partitionHistory
 }
 
-type toldPartition struct {
+type partitionHistory struct {
 	h *incident.History
 	x *incident.PartitionHistory
 }
 
 // newMetadata lists the partitions in the cluster metadata.
-func newMetadata(w *world, _ screenRoute) screen {
+func newMetadata(w *session, _ screenRoute) screen {
 	return &metadataScreen{w: w, table: newTable(metadataRows(nil), 1)}
 }
 
-func (s *metadataScreen) crumb() string   { return "metadata" }
+func (s *metadataScreen) title() string   { return "metadata" }
 func (s *metadataScreen) command() string { return s.w.command("history", "--limit", "0") }
 
-func (s *metadataScreen) start() work {
+func (s *metadataScreen) start() task {
 	s.all, s.none = nil, ""
-	inc := s.w.src.Incident
+	inc := s.w.source.Incident
 	return func(ctx context.Context) any {
-		told := &toldMetadata{}
+		all := &clusterHistories{}
 		for _, h := range inc.With(func(*incident.Options) {}).Histories(incident.HistoryOptions{}) {
 			if ctx.Err() != nil {
 				return ctx.Err()
@@ -52,28 +52,28 @@ func (s *metadataScreen) start() work {
 			if h.Log == nil && len(h.Errors) == 0 {
 				continue
 			}
-			told.histories = append(told.histories, h)
+			all.histories = append(all.histories, h)
 			for _, x := range h.Partitions {
-				told.list = append(told.list, toldPartition{h, x})
+				all.list = append(all.list, partitionHistory{h, x})
 			}
 		}
-		return told
+		return all
 	}
 }
 
-func (s *metadataScreen) deliver(v any, _ control) work {
-	told, ok := v.(*toldMetadata)
+func (s *metadataScreen) deliver(v any, _ control) task {
+	all, ok := v.(*clusterHistories)
 	if !ok {
 		return nil
 	}
-	s.all = told
-	if len(told.histories) == 0 {
+	s.all = all
+	if len(all.histories) == 0 {
 		s.none = "No copy of the cluster metadata is among these inputs."
 	}
-	return s.setRows(metadataRows(told.list))
+	return s.setRows(metadataRows(all.list))
 }
 
-func (s *metadataScreen) handle(in intent, ctl control) work {
+func (s *metadataScreen) handle(in intent, ctl control) task {
 	if in != open {
 		return s.table.handle(in, ctl)
 	}
@@ -93,7 +93,7 @@ func (s *metadataScreen) handle(in intent, ctl control) work {
 	return nil
 }
 
-func (s *metadataScreen) view(w, h int, st *styles) string {
+func (s *metadataScreen) view(w, h int, st *theme) string {
 	switch {
 	case s.none != "":
 		return strings.Join(wrap(s.none, w), "\n")
@@ -148,7 +148,7 @@ func (s *metadataScreen) verdict() (level, string) {
 	return l, text
 }
 
-func metadataRows(list []toldPartition) *rows {
+func metadataRows(list []partitionHistory) *rows {
 	churn := func(i int) *incident.Churn { return &list[i].x.Churn }
 	count := blankIfZero(words.Comma)
 	duration := blankIfZero(func(ms int64) string { return humanDuration(time.Duration(ms) * time.Millisecond) })
@@ -180,4 +180,4 @@ func churnJSON(x *incident.PartitionHistory) any {
 		"unclean": x.Churn.Unclean, "leaderChanges": x.Churn.LeaderChanges, "shrinks": x.Churn.Shrinks, "expands": x.Churn.Expands, "leaderlessMs": x.Churn.LeaderlessMs, "underMinIsrMs": x.Churn.UnderMinISRMs}
 }
 
-func (s *metadataScreen) opens() []keyHint { return []keyHint{{"enter", "history"}} }
+func (s *metadataScreen) hints() []keyHint { return []keyHint{{"enter", "history"}} }

@@ -11,7 +11,7 @@ import (
 )
 
 // headline wraps raw text to at most n lines in the colour of a level.
-func (s *styles) headline(l level, raw string, w, n int) []string {
+func (s *theme) headline(l level, raw string, w, n int) []string {
 	lines := wrapTo(visible.Escape(raw), w, max(n, 1))
 	for i := range lines {
 		lines[i] = s.level(l).Render(lines[i])
@@ -20,7 +20,7 @@ func (s *styles) headline(l level, raw string, w, n int) []string {
 }
 
 // flagged wraps raw text after the letter of a level. It returns nothing for "".
-func (s *styles) flagged(l level, raw string, w int) (lines []string) {
+func (s *theme) flagged(l level, raw string, w int) (lines []string) {
 	if raw == "" {
 		return nil
 	}
@@ -31,7 +31,7 @@ func (s *styles) flagged(l level, raw string, w int) (lines []string) {
 }
 
 // labelled wraps raw text beside a label in a column of labelWidth cells.
-func (s *styles) labelled(l level, label, raw string, labelWidth, w int) (lines []string) {
+func (s *theme) labelled(l level, label, raw string, labelWidth, w int) (lines []string) {
 	if raw == "" {
 		return nil
 	}
@@ -42,10 +42,10 @@ func (s *styles) labelled(l level, label, raw string, labelWidth, w int) (lines 
 }
 
 // rule returns a horizontal line.
-func (s *styles) rule(w int) string { return s.dim.Render(strings.Repeat("─", w)) }
+func (s *theme) rule(w int) string { return s.dim.Render(strings.Repeat("─", w)) }
 
 // loading is the view of a screen that has no content yet: text, or the error that prevents it.
-func (s *styles) loading(err error, text string, w int) string {
+func (s *theme) loading(err error, text string, w int) string {
 	if err == nil {
 		return s.dim.Render(visible.Escape(text) + " …")
 	}
@@ -53,7 +53,7 @@ func (s *styles) loading(err error, text string, w int) string {
 }
 
 // unread returns the line for a failed read, to stand above the content read before it.
-func (s *styles) unread(err error, w int) []string {
+func (s *theme) unread(err error, w int) []string {
 	if err == nil || errors.Is(err, errStopped) { // the status line shows the latter
 		return nil
 	}
@@ -61,7 +61,7 @@ func (s *styles) unread(err error, w int) []string {
 }
 
 // unreadPaths lists failed reads in at most three lines.
-func (s *styles) unreadPaths(list []logdir.PathError, w int) (lines []string) {
+func (s *theme) unreadPaths(list []logdir.PathError, w int) (lines []string) {
 	for i, err := range list {
 		if i == 2 && len(list) > 3 {
 			return append(lines, s.unread(fmt.Errorf("%d more", len(list)-i), w)...)

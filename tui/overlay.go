@@ -18,8 +18,8 @@ type overlay struct {
 
 // key scrolls; false: the key means something else.
 func (o *overlay) key(key string) bool {
-	b, _ := lookUp(key, []binding{{keys: []string{" "}, in: pageDown}})
-	return o.scroll(b.in)
+	b, _ := findBinding(key, []binding{{keys: []string{" "}, intent: pageDown}})
+	return o.scroll(b.intent)
 }
 
 // wrapLine is wrap; what is behind a gap, such as what a key does, stays in its column.
@@ -47,7 +47,7 @@ func (o *overlay) wrapLine(l string, w int) []string {
 	return out
 }
 
-func (o *overlay) view(w, h int, st *styles) []string {
+func (o *overlay) view(w, h int, st *theme) []string {
 	var wrapped []string
 	for _, l := range o.lines {
 		l = visible.Escape(l)

@@ -14,7 +14,7 @@ import (
 // partitionScreen shows the replicas of a partition: above as bars on one axis of
 // offsets, below as a table. The selected replica is the same in both.
 type partitionScreen struct {
-	about
+	subject
 	*table
 	chart   scale // what is seen; room is set by the view
 	whole   scale // all offsets
@@ -32,34 +32,34 @@ type stop struct {
 }
 
 // newPartition shows the replicas of a partition side by side.
-func newPartition(w *world, r screenRoute) screen {
-	return &partitionScreen{about: about{w: w, index: r.partition}, table: newTable(copyRows(w, &incident.Partition{}, nil), 1), chart: scale{room: 60}}
+func newPartition(w *session, r screenRoute) screen {
+	return &partitionScreen{subject: subject{session: w, index: r.partition}, table: newTable(copyRows(w, &incident.Partition{}, nil), 1), chart: scale{room: 60}}
 }
 
-func (s *partitionScreen) crumb() string   { return s.name() }
-func (s *partitionScreen) command() string { return s.twin("") }
+func (s *partitionScreen) title() string   { return s.name() }
+func (s *partitionScreen) command() string { return s.commandFor("") }
 
 func (s *partitionScreen) bindings() []binding {
 	return slices.Concat([]binding{
-		{keys: []string{"+", "="}, in: "zoom-in", help: "zoom in, around the cursor"},
-		{keys: []string{"-"}, in: "zoom-out", help: "zoom out"},
-		{keys: []string{"0"}, in: "zoom-all", help: "all offsets", hint: "all"},
+		{keys: []string{"+", "="}, intent: "zoom-in", help: "zoom in, around the cursor"},
+		{keys: []string{"-"}, intent: "zoom-out", help: "zoom out"},
+		{keys: []string{"0"}, intent: "zoom-all", help: "all offsets", hint: "all"},
 	}, s.links(s.copy(), toDiff, toLoss, toLeader, toStart, toHistory, toTxns, toFindings), []binding{
-		{keys: []string{"c"}, in: "segments", help: "segments of this replica", hint: "segments"},
+		{keys: []string{"c"}, intent: "segments", help: "segments of this replica", hint: "segments"},
 	})
 }
 
-func (s *partitionScreen) start() work {
-	w := s.begin()
-	if s.p != nil {
-		return s.ready()
+func (s *partitionScreen) start() task {
+	w := s.load()
+	if s.result != nil {
+		return s.show()
 	}
 	return w
 }
 
-// ready takes the story over.
-func (s *partitionScreen) ready() work {
-	s.lanes = lanesOf(s.p)
+// show takes the story over.
+func (s *partitionScreen) show() task {
+	s.lanes = lanesOf(s.result)
 	s.whole = scale{low: 0, high: 1}
 	first := true
 	for i := range s.lanes {
@@ -83,7 +83,7 @@ func (s *partitionScreen) ready() work {
 		}
 	}
 	slices.SortStableFunc(s.stops, func(a, b stop) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.lane, b.lane)) })
-	w := s.setRows(copyRows(s.w, s.p, slices.Clone(s.lanes)))
+	w := s.setRows(copyRows(s.session, s.result, slices.Clone(s.lanes)))
 	if !s.placed {
 		s.placed = true
 		s.chart.low, s.chart.high = s.whole.low, s.whole.high
@@ -105,8 +105,8 @@ func (s *partitionScreen) toWorst() {
 		s.goTo(s.stops[best].at, s.stops[best].lane)
 		return
 	}
-	for i, c := range s.p.Copies {
-		if s.p.Ruling.Leader == nil || c.Broker == *s.p.Ruling.Leader {
+	for i, c := range s.result.Copies {
+		if s.result.Ruling.Leader == nil || c.Broker == *s.result.Ruling.Leader {
 			s.goTo(max(s.lanes[i].to-1, s.lanes[i].from), i)
 			return
 		}
@@ -123,15 +123,15 @@ func (s *partitionScreen) goTo(offset int64, lane int) {
 	}
 }
 
-func (s *partitionScreen) deliver(v any, ctl control) work {
-	if s.take(v) {
-		return s.ready()
+func (s *partitionScreen) deliver(v any, ctl control) task {
+	if s.accept(v) {
+		return s.show()
 	}
 	return nil
 }
 
-func (s *partitionScreen) handle(in intent, ctl control) work {
-	if s.p == nil {
+func (s *partitionScreen) handle(in intent, ctl control) task {
+	if s.result == nil {
 		return nil
 	}
 	switch in {
@@ -162,7 +162,7 @@ func (s *partitionScreen) handle(in intent, ctl control) work {
 }
 
 // move moves in the bars.
-func (s *partitionScreen) move(in intent, ctl control) work {
+func (s *partitionScreen) move(in intent, ctl control) task {
 	step := s.chart.step()
 	switch in {
 	case left:
@@ -202,7 +202,7 @@ func (s *partitionScreen) toStop(forward bool, ctl control) {
 		}
 	}
 	if best < 0 {
-		ctl.say("no further mark in this direction")
+		ctl.notify("no further mark in this direction")
 		return
 	}
 	s.goTo(s.stops[best].at, s.stops[best].lane)
@@ -210,8 +210,8 @@ func (s *partitionScreen) toStop(forward bool, ctl control) {
 
 // copy is the selected replica, nil without one.
 func (s *partitionScreen) copy() *incident.Copy {
-	if r := s.row(); s.p != nil && r >= 0 && r < len(s.p.Copies) {
-		return s.p.Copies[r]
+	if r := s.row(); s.result != nil && r >= 0 && r < len(s.result.Copies) {
+		return s.result.Copies[r]
 	}
 	return nil
 }
@@ -220,9 +220,9 @@ func (s *partitionScreen) openCopy(ctl control) {
 	c := s.copy()
 	switch {
 	case c == nil:
-		ctl.say("no replica is selected")
+		ctl.notify("no replica is selected")
 	case c.Log != nil && c.Log.Partition != nil: // with an error, its files can be seen all the same
-		ctl.open(segmentsRoute{partition: s.p, copy: c})
+		ctl.open(segmentsRoute{partition: s.result, copy: c})
 	case c.Err != nil:
 		ctl.warn("this copy could not be read: %v", c.Err)
 	default:
@@ -242,14 +242,14 @@ func (s *partitionScreen) openCursor(ctl control) {
 		at = c.Log.LogEndOffset - 1
 	}
 	if at < s.cursor {
-		ctl.say("the log of broker %s ends at offset %d: this is its last record", c.Broker.Name, at)
+		ctl.notify("the log of broker %s ends at offset %d: this is its last record", c.Broker.Name, at)
 	}
-	s.openIn(c, at, ctl)
+	s.openOffset(c, at, ctl)
 }
 
 func (s *partitionScreen) commands() []command {
 	return []command{
-		{name: "goto", args: "OFFSET", help: "put the cursor on an offset", run: func(arg string, _ control) (work, error) {
+		{name: "goto", args: "OFFSET", help: "put the cursor on an offset", run: func(arg string, _ control) (task, error) {
 			n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
 			if err != nil {
 				return nil, fmt.Errorf("%q is no offset", arg)
@@ -260,7 +260,7 @@ func (s *partitionScreen) commands() []command {
 			s.goTo(n, -1)
 			return nil, nil
 		}},
-		{name: "epoch", args: "EPOCH", help: "to the first offset of a leader epoch", run: func(arg string, _ control) (work, error) {
+		{name: "epoch", args: "EPOCH", help: "to the first offset of a leader epoch", run: func(arg string, _ control) (task, error) {
 			n, err := strconv.ParseInt(arg, 10, 32)
 			if err != nil {
 				return nil, fmt.Errorf("%q is no leader epoch", arg)
@@ -294,13 +294,13 @@ func (s *partitionScreen) fromSelected() []int {
 
 // position says where the cursor is.
 func (s *partitionScreen) position() string {
-	if s.p == nil || s.inTable {
+	if s.result == nil || s.inTable {
 		return s.table.position()
 	}
 	return "offset " + itoa(s.cursor)
 }
 
-func (s *partitionScreen) opens() []keyHint {
+func (s *partitionScreen) hints() []keyHint {
 	if s.inTable {
 		return []keyHint{{"enter", "segments"}, {"tab", "chart"}}
 	}

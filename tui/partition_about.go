@@ -6,77 +6,77 @@ import (
 	"kafsck/incident"
 )
 
-// about is what the screens of one partition share: which one, and its judged story.
-type about struct {
-	w     *world
-	index int
-	p     *incident.Partition // nil until judged
-	// change is what this screen asks beyond the options of the case, nil nothing.
-	change func(*incident.Options)
-	begun  bool
-	err    error // why there is no story
+// subject is what the screens of one partition share: which one, and its judged story.
+type subject struct {
+	session *session
+	index   int
+	result  *incident.Partition // nil until judged
+	// options is what this screen asks beyond the options of the case, nil nothing.
+	options func(*incident.Options)
+	started bool
+	err     error // why there is no story
 
 	// sentence is the verdict of toldOf: a frame must not add up all findings again.
-	toldOf    *incident.Partition
-	toldLevel level
-	sentence  string
+	headlineOf *incident.Partition
+	level      level
+	sentence   string
 }
 
-// verdict is storyVerdict of the partition, worked out once.
-func (a *about) verdict() (level, string) {
-	if a.toldOf != a.p {
-		a.toldOf = a.p
-		a.toldLevel, a.sentence = storyVerdict(a.p)
+// headline is storyVerdict of the partition, worked out once.
+func (a *subject) headline() (level, string) {
+	if a.headlineOf != a.result {
+		a.headlineOf = a.result
+		a.level, a.sentence = partitionHeadline(a.result)
 	}
-	return a.toldLevel, a.sentence
+	return a.level, a.sentence
 }
 
 // partition is the index in world.refs.
-func (a *about) partition() int { return a.index }
+func (a *subject) partition() int { return a.index }
 
-func (a *about) name() string { return a.w.refs[a.index].Name }
+func (a *subject) name() string { return a.session.refs[a.index].Name }
 
-// begin is the first work: the kept story if it tells all that is asked for, else
+// load is the first work: the kept story if it tells all that is asked for, else
 // judging. Asked again, it judges in any case.
-func (a *about) begin() work {
-	again := a.begun
-	a.begun, a.p, a.err = true, nil, nil
-	if !again && a.change == nil {
-		if p := a.w.story(a.index); p != nil {
-			a.p = p
+func (a *subject) load() task {
+	again := a.started
+	a.started, a.result, a.err = true, nil, nil
+	if !again && a.options == nil {
+		if p := a.session.cached(a.index); p != nil {
+			a.result = p
 			return nil
 		}
 	}
-	return a.w.judge(a.index, a.change)
+	return a.session.analyse(a.index, a.options)
 }
 
-// take takes the story; false: v is none. What failed is kept for the view.
-func (a *about) take(v any) bool {
-	if err, ok := v.(error); ok && a.p == nil {
+// accept takes the story; false: v is none. What failed is kept for the view.
+func (a *subject) accept(v any) bool {
+	if err, ok := v.(error); ok && a.result == nil {
 		a.err = err
 	}
 	p, ok := v.(*incident.Partition)
 	if !ok {
 		return false
 	}
-	a.p = p
-	if a.change == nil {
-		a.w.keep(a.index, p)
+	a.result = p
+	if a.options == nil {
+		a.session.cache(a.index, p)
 	}
 	return true
 }
 
-// twin is the command of a verb, with its second word and flags, for this partition alone.
-func (a *about) twin(verb string, extra ...string) string {
-	return a.w.partitionCommand(a.name(), verb, extra...)
+// commandFor is the command of a verb, with its second word and flags, for this partition alone.
+func (a *subject) commandFor(verb string, extra ...string) string {
+	return a.session.partitionCommand(a.name(), verb, extra...)
 }
 
 // waiting is the view until the partition has been analysed.
-func (a *about) waiting(w int, st *styles) string { return st.loading(a.err, "Judging "+a.name(), w) }
+func (a *subject) waiting(w int, st *theme) string { return st.loading(a.err, "Judging "+a.name(), w) }
 
 // head returns the lines above a table: a headline and the partition's failed reads.
-func (a *about) head(l level, text string, w, h int, st *styles) []string {
-	return append(st.headline(l, text, w, h/3), st.unreadPaths(a.p.Errors, w)...)
+func (a *subject) head(l level, text string, w, h int, st *theme) []string {
+	return append(st.headline(l, text, w, h/3), st.unreadPaths(a.result.Errors, w)...)
 }
 
 // copyOf finds the copy that a loss names, nil if it cannot be read.
@@ -96,8 +96,8 @@ func copyOf(p *incident.Partition, ref *incident.CopyRef) *incident.Copy {
 	return same
 }
 
-// openIn opens an offset in a copy, or says why it cannot.
-func (a *about) openIn(c *incident.Copy, offset int64, ctl control) {
+// openOffset opens an offset in a copy, or says why it cannot.
+func (a *subject) openOffset(c *incident.Copy, offset int64, ctl control) {
 	switch {
 	case c == nil:
 		ctl.warn("no copy among these inputs holds it")
@@ -106,7 +106,7 @@ func (a *about) openIn(c *incident.Copy, offset int64, ctl control) {
 	case c.Log == nil || len(c.Log.Segments) == 0:
 		ctl.warn("this copy has no segments")
 	default:
-		ctl.open(offsetRoute{partition: a.p, copy: c, offset: offset})
+		ctl.open(offsetRoute{partition: a.result, copy: c, offset: offset})
 	}
 }
 

@@ -10,23 +10,23 @@ import (
 
 const labelWidth = 16
 
-// leastText is how many lines a text below a table is worth, its rule among them.
-const leastText = 3
+// minDetailLines is how many lines a text below a table is worth, its rule among them.
+const minDetailLines = 3
 
 // split is a table with the selected row told in full below it. tab goes from one to
 // the other, where up and down scroll the text.
 type split struct {
 	*table
-	below bool // the text has the focus
-	text  scroller
+	textFocused bool // the text has the focus
+	text        scroller
 }
 
 // handle passes an intent to the part that has the focus.
-func (s *split) handle(in intent, ctl control) work {
+func (s *split) handle(in intent, ctl control) task {
 	if in == nextPane || in == prevPane {
-		s.below = !s.below
+		s.textFocused = !s.textFocused
 	}
-	if s.below && s.text.scroll(in) {
+	if s.textFocused && s.text.scroll(in) {
 		return nil
 	}
 	row := s.row()
@@ -39,26 +39,26 @@ func (s *split) handle(in intent, ctl control) work {
 
 // position of the part with the focus.
 func (s *split) position() string {
-	if s.below && s.text.total > s.text.visible {
+	if s.textFocused && s.text.total > s.text.visible {
 		return fmt.Sprintf("line %d/%d  %s", s.text.top+1, s.text.total, s.table.position())
 	}
 	return s.table.position()
 }
 
 // viewSplit draws head (styled lines), the table, and the details of the selected row.
-func (s *split) viewSplit(head []string, details func(row int) prose, w, h int, st *styles) string {
+func (s *split) viewSplit(head []string, details func(row int) detailLines, w, h int, st *theme) string {
 	lines := append([]string{}, head...)
 	room := h - len(lines)
 	var text []string
 	if s.row() >= 0 {
-		text = drawProse(details(s.row()), w, st)
+		text = drawLines(details(s.row()), w, st)
 	}
 	// The text stands right below the rows; where both do not fit, each has its share.
 	above, below := s.len()+1, len(text)+1
 	switch {
-	case room < 8 && s.below:
+	case room < 8 && s.textFocused:
 		above, below = 0, room
-	case len(text) == 0 || room < 8 && room-above < leastText:
+	case len(text) == 0 || room < 8 && room-above < minDetailLines:
 		above, below = room, 0
 	case room < 8: // few rows leave some lines
 		below = min(below, room-above)
@@ -74,7 +74,7 @@ func (s *split) viewSplit(head []string, details func(row int) prose, w, h int, 
 	}
 	from, to := s.text.window(len(text), below-1)
 	rule, look := "── tab: this text ", st.dim
-	if s.below {
+	if s.textFocused {
 		rule, look = "── tab: the table ", st.header
 	}
 	if len(text) > to-from {
@@ -83,8 +83,8 @@ func (s *split) viewSplit(head []string, details func(row int) prose, w, h int, 
 	return stack(append(lines, look.Render(fit(rule+strings.Repeat("─", max(w-width(rule), 0)), w))), text[from:to]...)
 }
 
-// drawProse wraps labelled lines to w cells. In a narrow window the labels get no column.
-func drawProse(d prose, w int, st *styles) (out []string) {
+// drawLines wraps labelled lines to w cells. In a narrow window the labels get no column.
+func drawLines(d detailLines, w int, st *theme) (out []string) {
 	for _, l := range d {
 		if w < 60 {
 			out = append(out, st.headline(l.level, words.If(l.label == "", "", l.label+": ")+l.text, w, math.MaxInt)...)

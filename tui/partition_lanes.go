@@ -3,7 +3,6 @@ package tui
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/diff"
 	"kafsck/incident"
@@ -89,26 +88,6 @@ func markDivergences(p *incident.Partition, lanes []lane) {
 			}
 		}
 	}
-}
-
-// sideText is one side of a divergence.
-func sideText(x *diff.Side) string {
-	if x.From >= x.To {
-		return "nothing"
-	}
-	text := words.Offsets(x.From, x.To)
-	var epochs []string
-	for i, e := range x.Epochs {
-		if i == 4 {
-			epochs = append(epochs, "…")
-			break
-		}
-		epochs = append(epochs, itoa(e))
-	}
-	if len(epochs) > 0 {
-		text += " of epoch " + strings.Join(epochs, ", ")
-	}
-	return text
 }
 
 // markLosses marks what is lost: on the copies that hold it, else on who rules.

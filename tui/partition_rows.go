@@ -13,7 +13,7 @@ import (
 )
 
 // copyRows lists the copies of a partition.
-func copyRows(w *world, p *incident.Partition, lanes []lane) *rows {
+func copyRows(w *session, p *incident.Partition, lanes []lane) *rows {
 	list, worst := p.Copies, make([]string, len(p.Copies))
 	for i, c := range list {
 		if f := worstFinding(p, c); c.Err != nil {

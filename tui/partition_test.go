@@ -66,8 +66,8 @@ func expectedOf(t *testing.T, recording, stage, partition string) expectedPartit
 // onPartition moves the cursor of the overview to a partition and opens it.
 func onPartition(t *testing.T, s *sim, name string) {
 	t.Helper()
-	for range s.app.world.refs {
-		if s.app.world.nameOf(s.app.top().screen.(partitioned).partition()) == name {
+	for range s.app.session.refs {
+		if s.app.session.nameOf(s.app.top().screen.(partitioned).partition()) == name {
 			s.keys("enter")
 			return
 		}
@@ -321,8 +321,8 @@ func TestHistoryOfMetadata(t *testing.T) {
 func TestCompactedReplicas(t *testing.T) {
 	for _, stage := range []string{"stage1-clean", "stage2-killed"} {
 		s := newSim(t, 120, 40, openFixture(t, "compaction/"+stage)).settle()
-		for i := range s.app.world.refs {
-			name := s.app.world.refs[i].Name
+		for i := range s.app.session.refs {
+			name := s.app.session.refs[i].Name
 			if strings.HasPrefix(name, "__") {
 				continue
 			}
@@ -438,7 +438,7 @@ func TestRandomKeysOnStories(t *testing.T) {
 		for range 150 {
 			var names []string
 			for _, b := range append(s.app.top().screen.bindings(), globalKeys...) {
-				if b.in != quit && b.in != suspend && b.in != stopWork && b.in != openCommand && b.in != openSave {
+				if b.intent != quit && b.intent != suspend && b.intent != stopTasks && b.intent != openCommand && b.intent != openSave {
 					names = append(names, b.keys...)
 				}
 			}

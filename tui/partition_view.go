@@ -10,14 +10,14 @@ import (
 // legendText breaks between the signs only.
 const legendText = "═\u00a0differs  x\u00a0lost  ·\u00a0no\u00a0batch  S\u00a0log\u00a0start  H\u00a0high\u00a0watermark  F\u00a0fork  L\u00a0lost  D\u00a0other\u00a0difference  B\u00a0behind"
 
-func (s *partitionScreen) view(w, h int, st *styles) string {
-	if s.p == nil {
+func (s *partitionScreen) view(w, h int, st *theme) string {
+	if s.result == nil {
 		return s.waiting(w, st)
 	}
-	l, sentence := s.about.verdict()
+	l, sentence := s.subject.headline()
 	lines := st.headline(l, sentence, w, h/4)
 	if h >= 10 {
-		lines = append(lines, st.unreadPaths(s.p.Errors, w)...)
+		lines = append(lines, st.unreadPaths(s.result.Errors, w)...)
 	}
 	room := h - len(lines)
 	tableRoom := min(s.rows.count, 6) + 1
@@ -37,7 +37,7 @@ func (s *partitionScreen) view(w, h int, st *styles) string {
 }
 
 // viewChart draws the axis, the bars with their marks, and what the cursor is on.
-func (s *partitionScreen) viewChart(w, h int, st *styles) []string {
+func (s *partitionScreen) viewChart(w, h int, st *theme) []string {
 	labels := 0
 	for i := range s.lanes {
 		labels = max(labels, width(visible.Escape(s.lanes[i].label)))
@@ -101,7 +101,7 @@ func (s *partitionScreen) viewChart(w, h int, st *styles) []string {
 	return out
 }
 
-func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, double bool, w int, st *styles) []string {
+func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, double bool, w int, st *theme) []string {
 	l := &s.lanes[i]
 	sign, look := " ", st.text
 	if selected {
@@ -116,11 +116,11 @@ func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, dou
 		if l.level == levelUnread {
 			empty = levelUnread
 		}
-		says, path := l.empty, ""
-		if rest, ok := strings.CutPrefix(says, "not read: "); ok {
-			says, path = "not read: ", visible.Escape(rest)
+		note, path := l.empty, ""
+		if rest, ok := strings.CutPrefix(note, "not read: "); ok {
+			note, path = "not read: ", visible.Escape(rest)
 		}
-		out := []string{head + st.level(empty).Render(cutPath(visible.Escape(says), path, max(w-labels-4, 1)))}
+		out := []string{head + st.level(empty).Render(cutPath(visible.Escape(note), path, max(w-labels-4, 1)))}
 		if double {
 			out = append(out, strings.Repeat(" ", labels+4)+s.chart.signs(l, -1, st))
 		}
@@ -142,7 +142,7 @@ func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, dou
 }
 
 // info says what the cursor is on, in the selected replica first, in at most most lines.
-func (s *partitionScreen) info(w, most int, st *styles) []string {
+func (s *partitionScreen) info(w, most int, st *theme) []string {
 	var parts []string
 	r := s.row()
 	if c := s.copy(); c != nil && c.Log != nil && c.Err == nil {
@@ -166,7 +166,7 @@ func (s *partitionScreen) info(w, most int, st *styles) []string {
 			}
 			text := x.text
 			if !own {
-				text = "broker " + s.p.Copies[x.lane].Broker.Name + ": " + text
+				text = "broker " + s.result.Copies[x.lane].Broker.Name + ": " + text
 			}
 			if !slices.Contains(items, text) {
 				items = append(items, text)

@@ -144,7 +144,7 @@ func openSlow(tree string) func(context.Context) (*Source, error) {
 }
 
 func newMonkey(t *testing.T, r *rand.Rand, tree, what string) *monkey {
-	st, _ := stylesOf([]string{"dark", "light", "plain"}[r.IntN(3)])
+	st, _ := themeNamed([]string{"dark", "light", "plain"}[r.IntN(3)])
 	save := func(_ string, write func(io.Writer) error) error { return write(io.Discard) }
 	opt := &Options{Open: openSlow(tree), Save: save}
 	return &monkey{app: newApp(context.Background(), opt, st), t: t, r: r, what: what, tree: tree, seen: map[string]int{}}
@@ -189,7 +189,7 @@ typing:
 		m.t.Errorf("%s: %v", m.what, err)
 	}
 	cancel()
-	m.finishWorks()
+	m.waitForTasks()
 	if c := m.crashed; c != nil {
 		m.t.Fatalf("%s, after %q: %v\n%s", m.what, m.typed[max(0, len(m.typed)-40):], c.value, c.stack)
 	}
@@ -230,7 +230,7 @@ func stacks() string {
 func (m *monkey) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	var cmds []tea.Cmd
 	give := func(msg tea.Msg) {
-		if m.leaving {
+		if m.quitting {
 			return
 		}
 		_, cmd := m.app.Update(msg)
@@ -248,7 +248,7 @@ func (m *monkey) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	if m.r.IntN(25) == 0 {
 		give(tea.WindowSizeMsg{Width: m.r.IntN(180), Height: m.r.IntN(60)})
 	}
-	if m.leaving {
+	if m.quitting {
 		return m, tea.Quit
 	}
 	return m, tea.Batch(cmds...)
@@ -256,7 +256,7 @@ func (m *monkey) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 
 func (m *monkey) View() string {
 	v := m.app.View()
-	if lines := strings.Count(v, "\n") + 1; !m.leaving && m.crashed == nil && m.w >= minWidth && m.h >= minHeight && lines != m.h {
+	if lines := strings.Count(v, "\n") + 1; !m.quitting && m.crashed == nil && m.w >= minWidth && m.h >= minHeight && lines != m.h {
 		m.crash(crash{value: fmt.Sprintf("%d lines in a window of %d", lines, m.h)})
 	}
 	return v
@@ -271,8 +271,8 @@ func (m *monkey) next() []string {
 	switch m.r.IntN(40) {
 	case 0, 1: // any screen
 		name := string(namedScreens[m.r.IntN(len(namedScreens))].name)
-		if n := len(m.world.refs); n > 0 && m.r.IntN(4) > 0 {
-			return line(name + " " + m.world.refs[m.r.IntN(n)].Name)
+		if n := len(m.session.refs); n > 0 && m.r.IntN(4) > 0 {
+			return line(name + " " + m.session.refs[m.r.IntN(n)].Name)
 		}
 		return line(name)
 	case 2: // any command
@@ -298,7 +298,7 @@ func (m *monkey) next() []string {
 	}
 	var names []string
 	for _, b := range append(slices.Clone(m.top().screen.bindings()), globalKeys...) {
-		if b.in != quit && b.in != suspend && (b.in != stopWork || len(m.jobs) > 0) {
+		if b.intent != quit && b.intent != suspend && (b.intent != stopTasks || len(m.jobs) > 0) {
 			names = append(names, b.keys...)
 		}
 	}

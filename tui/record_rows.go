@@ -18,10 +18,10 @@ func (d *batchData) describeRecord(row int, l *query.Line) bool {
 	if !ok {
 		return false
 	}
-	aboutFrame(&d.frame, d.file, l)
+	describeFrame(&d.frame, d.file, l)
 	l.Kind, l.Record = query.Record, &rec
-	if d.old != nil {
-		old, _ := d.oldRecord(row)
+	if d.legacy != nil {
+		old, _ := d.legacyRecord(row)
 		l.Kind, l.Record, l.Legacy = query.LegacyRecord, &old.Record, &old
 		l.BadCRC = batch.CheckLegacyCRC(old.Raw) != nil
 	}
@@ -71,7 +71,7 @@ func (d *batchData) recordJSON(row int) any {
 		return nil
 	}
 	h := d.frame.Batch.Header
-	if d.old != nil { // it has none
+	if d.legacy != nil { // it has none
 		h = batch.Header{PartitionLeaderEpoch: -1, ProducerID: -1, ProducerEpoch: -1}
 	}
 	headers := []any{}
@@ -88,9 +88,9 @@ func (d *batchData) recordJSON(row int) any {
 	if d.secret(&rec) {
 		sizeAndHash(out, rec.Value)
 	}
-	if d.old != nil {
+	if d.legacy != nil {
 		out["magic"] = d.frame.Legacy.Magic
-		if old, ok := d.oldRecord(row); ok {
+		if old, ok := d.legacyRecord(row); ok {
 			out["magic"] = old.Magic
 		}
 	}

@@ -30,7 +30,7 @@ type detailText struct {
 }
 
 // newRecords opens the records of the batch at a place.
-func newRecords(w *world, l *logFiles, t logseek.Target) screen {
+func newRecords(w *session, l *logFiles, t logseek.Target) screen {
 	return &recordsScreen{table: newTable(recordRows(&batchData{}, ""), 1), batchCursor: batchCursor{w: w, log: l, target: t}}
 }
 
@@ -52,7 +52,7 @@ func (s *recordsScreen) selectedOffset() int64 {
 	return -1
 }
 
-func (s *recordsScreen) crumb() string { return "records" }
+func (s *recordsScreen) title() string { return "records" }
 
 func (s *recordsScreen) command() string {
 	var selection []string
@@ -66,13 +66,13 @@ func (s *recordsScreen) command() string {
 
 func (s *recordsScreen) bindings() []binding {
 	return []binding{
-		{keys: []string{">"}, in: "next-batch", help: "records of the next batch", hint: "next batch"},
-		{keys: []string{"<"}, in: "previous-batch", help: "records of the batch before", hint: "previous"},
-		{keys: []string{"b"}, in: "bytes", help: "fields and bytes of the batch", hint: "fields and bytes"},
+		{keys: []string{">"}, intent: "next-batch", help: "records of the next batch", hint: "next batch"},
+		{keys: []string{"<"}, intent: "previous-batch", help: "records of the batch before", hint: "previous"},
+		{keys: []string{"b"}, intent: "bytes", help: "fields and bytes of the batch", hint: "fields and bytes"},
 	}
 }
 
-func (s *recordsScreen) start() work {
+func (s *recordsScreen) start() task {
 	if s.preloaded {
 		s.preloaded = false
 		return nil
@@ -80,17 +80,17 @@ func (s *recordsScreen) start() work {
 	return s.read(s.log, s.target, nil)
 }
 
-func (s *recordsScreen) deliver(v any, ctl control) work {
+func (s *recordsScreen) deliver(v any, ctl control) task {
 	if !s.accept(v, ctl) {
 		return nil
 	}
 	s.reset(recordRows(s.data, s.w.typed(s.data.file)))
 	s.first = 0
-	s.to(s.data.selected)
+	s.moveTo(s.data.selected)
 	return s.rearrange()
 }
 
-func (s *recordsScreen) handle(in intent, ctl control) work {
+func (s *recordsScreen) handle(in intent, ctl control) task {
 	switch in {
 	case "next-batch", "previous-batch":
 		return s.step(in == "next-batch", ctl)
@@ -111,13 +111,13 @@ func (s *recordsScreen) handle(in intent, ctl control) work {
 }
 
 func (s *recordsScreen) commands() []command {
-	return logCommands(s.log, func(l *logFiles, t logseek.Target, ctl control) work {
+	return logCommands(s.log, func(l *logFiles, t logseek.Target, ctl control) task {
 		ctl.restart()
 		return s.read(l, t, nil)
 	})
 }
 
-func (s *recordsScreen) view(w, h int, st *styles) string {
+func (s *recordsScreen) view(w, h int, st *theme) string {
 	if s.data == nil {
 		return st.loading(s.unread, "reading", w)
 	}
@@ -125,7 +125,7 @@ func (s *recordsScreen) view(w, h int, st *styles) string {
 	f := &d.frame
 	first, last := d.offsets()
 	head := "batch " + words.Span(first, last+1) + "  epoch " + itoa(f.Epoch())
-	if d.old != nil {
+	if d.legacy != nil {
 		head = words.Offsets(first, last+1) + "  message format " + itoa(int32(f.Legacy.Magic))
 	}
 	head += "  " + d.recordsText() + "  at " + itoa(f.Pos) + " of "
@@ -136,7 +136,7 @@ func (s *recordsScreen) view(w, h int, st *styles) string {
 	if d.problem != "" {
 		l := levelDamage
 		text := "the records end before their number: " + d.problem
-		if d.limit {
+		if d.overLimit {
 			l, text = levelNote, d.problem
 		}
 		lines = append(lines, st.level(l).Render(cut(l.symbol()+" "+visible.Escape(text), w)))
@@ -148,7 +148,7 @@ func (s *recordsScreen) view(w, h int, st *styles) string {
 		return strings.Join(lines, "\n")
 	}
 	room := h - len(lines)
-	listed := s.share(w, room)
+	listed := s.listHeight(w, room)
 	if s.inDetail && h < 16 {
 		listed = 0
 	}
@@ -164,10 +164,10 @@ func (s *recordsScreen) view(w, h int, st *styles) string {
 	return strings.Join(lines, "\n")
 }
 
-// share is how many of h lines the list gets; the record below it has the others. The
+// listHeight is how many of h lines the list gets; the record below it has the others. The
 // longest record that was looked at decides, so that the list keeps its place while one
 // moves in it.
-func (s *recordsScreen) share(w, h int) int {
+func (s *recordsScreen) listHeight(w, h int) int {
 	need := 0
 	if s.row() >= 0 {
 		s.layOut(w)
@@ -190,12 +190,12 @@ func (s *recordsScreen) layOut(w int) {
 		d.most = 0
 	}
 	d.of, d.record, d.w = s.data, r, w
-	d.lines = s.data.tell(r, w)
+	d.lines = s.data.recordDetail(r, w)
 	d.most = max(d.most, len(d.lines))
 }
 
 // viewDetail draws the selected record.
-func (s *recordsScreen) viewDetail(w, h int, st *styles) []string {
+func (s *recordsScreen) viewDetail(w, h int, st *theme) []string {
 	s.layOut(w)
 	d := &s.detail
 	from, to := d.window(len(d.lines), max(h-1, 0))
@@ -210,11 +210,11 @@ func (s *recordsScreen) viewDetail(w, h int, st *styles) []string {
 		title = st.dim.Render(cut(title+"tab ", w) + strings.Repeat("─", max(w-width(title)-4, 0)))
 	}
 	out := []string{title}
-	looks := [...]look{lineHead: st.key, lineDim: st.dim, lineBad: st.level(levelDamage)}
+	looks := [...]style{lineHead: st.key, lineDim: st.dim, lineBad: st.level(levelDamage)}
 	for _, l := range d.lines[from:to] {
 		out = append(out, looks[l.kind].Render(cut(l.text, w)))
 	}
 	return out
 }
 
-func (s *recordsScreen) opens() []keyHint { return []keyHint{{"tab", "record"}} }
+func (s *recordsScreen) hints() []keyHint { return []keyHint{{"tab", "record"}} }

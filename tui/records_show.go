@@ -18,36 +18,36 @@ import (
 // detailLine is a line of a record in full; text is escaped.
 type detailLine struct {
 	text string
-	kind lineLook
+	kind lineStyle
 }
 
-type lineLook uint8
+type lineStyle uint8
 
 const (
-	linePlain lineLook = iota
+	linePlain lineStyle = iota
 	lineHead
 	lineDim
 	lineBad
 )
 
-// maxTold bounds the bytes of a key or value that are laid out; what is left out is told.
-const maxTold = 64 << 10
+// maxShownBytes bounds the bytes of a key or value that are laid out; what is left out is told.
+const maxShownBytes = 64 << 10
 
-// teller collects the lines of a record.
-type teller struct {
+// recordText collects the lines of a record.
+type recordText struct {
 	w     int
 	lines []detailLine
 }
 
-func (t *teller) add(kind lineLook, raw string) {
+func (t *recordText) add(kind lineStyle, raw string) {
 	for _, l := range wrap(visible.Escape(raw), t.w) {
 		t.lines = append(t.lines, detailLine{l, kind})
 	}
 }
 
-// tell is a record in full: what it is, key, value, headers.
-func (d *batchData) tell(i, w int) []detailLine {
-	t := &teller{w: max(w, 10)}
+// recordDetail is a record in full: what it is, key, value, headers.
+func (d *batchData) recordDetail(i, w int) []detailLine {
+	t := &recordText{w: max(w, 10)}
 	r, ok := d.record(i)
 	if !ok {
 		t.add(lineBad, "This record is malformed.")
@@ -59,7 +59,7 @@ func (d *batchData) tell(i, w int) []detailLine {
 		when = fmt.Sprintf("%s %s", d.timestampType(i), timestamp(r.Timestamp))
 	}
 	t.add(lineDim, fmt.Sprintf("offset %d, %s, %s", r.Offset, words.Count(r.Len, "byte", "bytes"), when))
-	if d.old == nil && h.HasProducer() {
+	if d.legacy == nil && h.HasProducer() {
 		text := fmt.Sprintf("producer %d epoch %d", h.ProducerID, h.ProducerEpoch)
 		if r.Sequence >= 0 {
 			text += fmt.Sprintf(" sequence %d", r.Sequence)
@@ -87,14 +87,14 @@ func (d *batchData) tell(i, w int) []detailLine {
 		}
 		t.bytes("header "+inQuotes(x.Key), x.Value)
 	}
-	if len(r.Headers) == 0 && d.old == nil {
+	if len(r.Headers) == 0 && d.legacy == nil {
 		t.add(lineDim, "no headers")
 	}
 	return t.lines
 }
 
 // bytes lays out bytes: JSON indented, text as lines, anything else in hex.
-func (t *teller) bytes(name string, b []byte) {
+func (t *recordText) bytes(name string, b []byte) {
 	if b == nil {
 		t.add(lineHead, name+": null")
 		return
@@ -104,9 +104,9 @@ func (t *teller) bytes(name string, b []byte) {
 		t.add(lineHead, name+": empty")
 		return
 	}
-	shown := b[:min(len(b), maxTold)]
+	shown := b[:min(len(b), maxShownBytes)]
 	switch {
-	case len(b) <= maxTold && visible.IsText(b) && looksJSON(b):
+	case len(b) <= maxShownBytes && visible.IsText(b) && looksJSON(b):
 		var out bytes.Buffer
 		if json.Indent(&out, b, "", "  ") == nil {
 			t.add(lineHead, name+": JSON, "+size)
@@ -119,8 +119,8 @@ func (t *teller) bytes(name string, b []byte) {
 		t.rest(len(b) - len(shown))
 		return
 	}
-	t.add(lineHead, name+": "+size+whatNumber(b))
-	shown = b[:min(len(b), maxTold/16)]
+	t.add(lineHead, name+": "+size+asInteger(b))
+	shown = b[:min(len(b), maxShownBytes/16)]
 	per := 16
 	if t.w < 76 {
 		per = 8
@@ -129,21 +129,21 @@ func (t *teller) bytes(name string, b []byte) {
 		per = 4
 	}
 	for at := 0; at < len(shown); at += per {
-		text := fmt.Sprintf("  %6d  ", at) + hexRow(shown[at:min(at+per, len(shown))], per, func(int) look { return look{} })
+		text := fmt.Sprintf("  %6d  ", at) + hexRow(shown[at:min(at+per, len(shown))], per, func(int) style { return style{} })
 		t.lines = append(t.lines, detailLine{text, linePlain})
 	}
 	t.rest(len(b) - len(shown))
 }
 
 // rest tells what is left out.
-func (t *teller) rest(n int) {
+func (t *recordText) rest(n int) {
 	if n > 0 {
 		t.add(lineDim, "… "+humanBytes(int64(n))+" more; x shows the command that prints all")
 	}
 }
 
 // text lays out text line by line; a line feed ends a line, all else is escaped.
-func (t *teller) text(s string) {
+func (t *recordText) text(s string) {
 	s = strings.TrimSuffix(s, "\n")
 	for _, l := range strings.Split(s, "\n") {
 		for _, part := range wrap(visible.Escape(strings.TrimSuffix(l, "\r")), max(t.w-2, 8)) {
@@ -152,8 +152,8 @@ func (t *teller) text(s string) {
 	}
 }
 
-// whatNumber says which number 4 or 8 bytes are: keys and counters are often one.
-func whatNumber(b []byte) string {
+// asInteger says which number 4 or 8 bytes are: keys and counters are often one.
+func asInteger(b []byte) string {
 	var n int64
 	switch len(b) {
 	case 4:
@@ -190,7 +190,7 @@ func controlLine(r *batch.Record) string {
 //
 // Sources: ControlRecordType, EndTransactionMarker, KIP-98; KRaft's in KIP-595, KIP-630,
 // KIP-853.
-func (t *teller) control(r *batch.Record, h *batch.Header) {
+func (t *recordText) control(r *batch.Record, h *batch.Header) {
 	c, err := batch.ParseControl(r.Key, r.Value)
 	if err != nil {
 		t.add(lineBad, "A control record that cannot be decoded: "+err.Error())
@@ -260,10 +260,10 @@ func (d *batchData) decodedLine(r *batch.Record) string {
 }
 
 // decoded tells what Kafka's own records say.
-func (t *teller) decoded(d *batchData, r *batch.Record) {
-	tell := func(what string, text []byte) {
+func (t *recordText) decoded(d *batchData, r *batch.Record) {
+	addJSON := func(what string, text []byte) {
 		var out bytes.Buffer
-		if len(text) == 0 || len(text) > maxTold || json.Indent(&out, text, "", "  ") != nil {
+		if len(text) == 0 || len(text) > maxShownBytes || json.Indent(&out, text, "", "  ") != nil {
 			return
 		}
 		t.add(lineHead, what)
@@ -276,7 +276,7 @@ func (t *teller) decoded(d *batchData, r *batch.Record) {
 			return
 		}
 		text, _ := m.MarshalJSON() // never fails
-		tell("metadata record: "+m.Type(), text)
+		addJSON("metadata record: "+m.Type(), text)
 		return
 	}
 	topic, ok := internaltopic.TopicOf(d.log.part.Topic)
@@ -291,12 +291,12 @@ func (t *teller) decoded(d *batchData, r *batch.Record) {
 		return
 	}
 	if rec.KeyDecoded {
-		tell(rec.Name+", key decoded", rec.AppendKeyJSON(nil))
+		addJSON(rec.Name+", key decoded", rec.AppendKeyJSON(nil))
 	}
 	switch {
 	case rec.Tombstone:
 		t.add(lineHead, rec.Name+": deleted (no value)")
 	case rec.Err == nil:
-		tell(rec.Name+", value decoded", rec.AppendValueJSON(nil))
+		addJSON(rec.Name+", value decoded", rec.AppendValueJSON(nil))
 	}
 }

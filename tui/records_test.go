@@ -31,7 +31,7 @@ func TestHostileBytes(t *testing.T) {
 		l := logInTree(t, fsys)
 		for _, size := range [][2]int{{40, 10}, {80, 24}, {120, 40}} {
 			s := bareSim(t, size[0], size[1])
-			s.open(newBatches(s.app.world, l, logseek.Target{}))
+			s.open(newBatches(s.app.session, l, logseek.Target{}))
 			checkFrame(t, s)
 			s.keys("enter", "tab")
 			for range 60 {
@@ -78,7 +78,7 @@ func logInTree(t *testing.T, fsys fstest.MapFS) *logFiles {
 	for p := range c.AllPartitions() {
 		for _, x := range p.Segments {
 			if x.Log != nil {
-				return logAround(p, x.Log)
+				return logContaining(p, x.Log)
 			}
 		}
 	}

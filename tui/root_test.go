@@ -22,27 +22,27 @@ type list struct {
 	name     string
 	content  content
 	got      []any
-	work     work
-	starting work
+	work     task
+	starting task
 }
 
 func newListScreen(name string, r content) *list {
 	return &list{name: name, table: newTable(r.rows(), 0), content: r}
 }
 
-func (l *list) crumb() string   { return l.name }
+func (l *list) title() string   { return l.name }
 func (l *list) command() string { return visible.Command("kafsck", "ls", l.name) }
-func (l *list) start() work     { return l.starting }
+func (l *list) start() task     { return l.starting }
 func (l *list) bindings() []binding {
-	return []binding{{keys: []string{"a"}, in: "work", help: "begin"}, {keys: []string{"b"}, in: "restart", help: "begin anew"}, {keys: []string{"c"}, in: "crash", help: "fall over"}}
+	return []binding{{keys: []string{"a"}, intent: "work", help: "begin"}, {keys: []string{"b"}, intent: "restart", help: "begin anew"}, {keys: []string{"c"}, intent: "crash", help: "fall over"}}
 }
 
-func (l *list) deliver(v any, ctl control) work {
+func (l *list) deliver(v any, ctl control) task {
 	l.got = append(l.got, v)
 	return nil
 }
 
-func (l *list) handle(in intent, ctl control) work {
+func (l *list) handle(in intent, ctl control) task {
 	switch in {
 	case "work":
 		return l.work
@@ -58,7 +58,7 @@ func (l *list) handle(in intent, ctl control) work {
 	return l.table.handle(in, ctl)
 }
 
-func (l *list) view(w, h int, st *styles) string { return l.viewTable(w, h, st) }
+func (l *list) view(w, h int, st *theme) string { return l.viewTable(w, h, st) }
 
 // sizes are rows with a name and a size.
 type sizes []int64
@@ -78,7 +78,7 @@ func withList(t *testing.T, w, h int, r content) (*sim, *list) {
 	l := newListScreen("list", r)
 	s.app.stack, s.cmds, s.app.jobs = nil, nil, nil
 	s.app.push(l)
-	s.push(s.app.commands())
+	s.push(s.app.takePending())
 	s.settle()
 	return s, l
 }
@@ -139,10 +139,10 @@ func TestWorkIsStopped(t *testing.T) {
 		t.Errorf("delivered %v", l.got)
 	}
 	s.keys("j").sees("E stopped: this is not complete")
-	if s.app.leaving {
+	if s.app.quitting {
 		t.Error("ctrl+c quits while something runs")
 	}
-	if s.keys("ctrl+c"); !s.app.leaving {
+	if s.keys("ctrl+c"); !s.app.quitting {
 		t.Error("ctrl+c does not quit with nothing running")
 	}
 }
@@ -194,8 +194,8 @@ func TestPanicsEnd(t *testing.T) {
 				s.send(m)
 			}
 		}
-		if c := s.app.crashed; c == nil || !s.app.leaving || len(c.stack) == 0 {
-			t.Errorf("%s: crashed %v, leaving %v", at, c != nil, s.app.leaving)
+		if c := s.app.crashed; c == nil || !s.app.quitting || len(c.stack) == 0 {
+			t.Errorf("%s: crashed %v, leaving %v", at, c != nil, s.app.quitting)
 		}
 	}
 }
@@ -212,7 +212,7 @@ func TestCommandLine(t *testing.T) {
 	s.text(":theme x").keys("enter").sees("want dark, light or plain").keys("esc")
 	s.keys("x").sees("kafsck check --partition unclean-demo-0").keys("esc")
 	s.text(":q").keys("enter")
-	if !s.app.leaving {
+	if !s.app.quitting {
 		t.Error(":q does not quit")
 	}
 }
@@ -240,13 +240,13 @@ func checkHelp(t *testing.T, s *sim, name string) {
 	sc := s.app.top().screen
 	s.app.openHelp()
 	help := s.view()
-	s.app.over = nil
+	s.app.overlay = nil
 	taken := map[string]string{}
 	for _, b := range slices.Concat(globalKeys, sc.bindings()) {
-		if b.help == "" || b.in == "" || len(b.keys) == 0 {
+		if b.help == "" || b.intent == "" || len(b.keys) == 0 {
 			t.Errorf("%s: binding %+v is incomplete", name, b)
 		}
-		if idle(sc, b.in) != "" {
+		if whyUnavailable(sc, b.intent) != "" {
 			if strings.Contains(help, b.help) {
 				t.Errorf("%s: the help says %q, which does nothing here", name, b.help)
 			}
@@ -260,9 +260,9 @@ func checkHelp(t *testing.T, s *sim, name string) {
 				t.Errorf("%s: the help does not name %q", name, k)
 			}
 			if before, ok := taken[k]; ok {
-				t.Errorf("%s: %q means %q and %q", name, k, before, b.in)
+				t.Errorf("%s: %q means %q and %q", name, k, before, b.intent)
 			}
-			taken[k] = string(b.in)
+			taken[k] = string(b.intent)
 		}
 	}
 	for _, c := range s.app.commandsOf(sc) {
@@ -273,7 +273,7 @@ func checkHelp(t *testing.T, s *sim, name string) {
 	if sc.command() == "" {
 		t.Errorf("%s has no command", name)
 	}
-	if sc.crumb() == "" {
+	if sc.title() == "" {
 		t.Errorf("%s has no crumb", name)
 	}
 }
@@ -282,7 +282,7 @@ func checkHelp(t *testing.T, s *sim, name string) {
 func TestRandomKeys(t *testing.T) {
 	names := []string{"enter", "esc", "tab", "shift+tab", "up", "down", "left", "right", "pgup", "pgdown", "home", "end", "backspace", "ctrl+u", "ctrl+d", "ctrl+c", "ctrl+w", " "}
 	for _, b := range globalKeys {
-		if b.in != quit && b.in != suspend {
+		if b.intent != quit && b.intent != suspend {
 			names = append(names, b.keys...)
 		}
 	}
@@ -303,7 +303,7 @@ func TestRandomKeys(t *testing.T) {
 			if r.IntN(20) == 0 {
 				s.send(tea.WindowSizeMsg{Width: r.IntN(130), Height: r.IntN(45)})
 			}
-			if s.app.leaving { // ctrl+c with nothing running, :quit
+			if s.app.quitting { // ctrl+c with nothing running, :quit
 				break
 			}
 			if c := s.app.crashed; c != nil {

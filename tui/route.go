@@ -67,10 +67,10 @@ var linkKeys = map[screenName]binding{
 }
 
 // links returns the keys that open other screens of this partition. selected may be nil.
-func (a *about) links(selected *incident.Copy, screens ...screenName) (out []binding) {
+func (a *subject) links(selected *incident.Copy, screens ...screenName) (out []binding) {
 	for _, name := range screens {
 		b := linkKeys[name]
-		b.in, b.route = intent(name), screenRoute{screen: name, partition: a.index, copy: selected}
+		b.intent, b.route = intent(name), screenRoute{screen: name, partition: a.index, copy: selected}
 		out = append(out, b)
 	}
 	return out

@@ -55,8 +55,8 @@ var ErrClosed = errors.New("the terminal was closed")
 // back as it was. The error is that of Options.Open if the inputs could not be opened.
 func Run(ctx context.Context, opt Options) error {
 	quietterm.Restore()
-	st := chooseStyles(quietterm.Term())
-	if s, ok := stylesOf(opt.Theme); ok {
+	st := defaultTheme(quietterm.Term())
+	if s, ok := themeNamed(opt.Theme); ok {
 		st = s
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -65,18 +65,18 @@ func Run(ctx context.Context, opt Options) error {
 	if w, h, err := term.GetSize(int(opt.Out.Fd())); err == nil {
 		a.w, a.h = w, h // the first frame is a whole one
 	}
-	p := tea.NewProgram(a, tea.WithContext(ctx), tea.WithAltScreen(), tea.WithInput(&watched{opt.In}), tea.WithOutput(opt.Out), tea.WithFPS(120), tea.WithoutSignalHandler())
+	p := tea.NewProgram(a, tea.WithContext(ctx), tea.WithAltScreen(), tea.WithInput(&hangupReader{opt.In}), tea.WithOutput(opt.Out), tea.WithFPS(120), tea.WithoutSignalHandler())
 	a.send = p.Send
 	defer spareThreads()()
 	_, err := p.Run()
 	cancel()
-	a.finishWorks()
+	a.waitForTasks()
 	if a.crashed != nil {
 		return &Crash{a.crashed.value, a.crashed.stack}
 	}
 	switch {
 	case err == nil:
-		return a.world.err
+		return a.session.err
 	case errors.Is(err, errHungUp), errors.Is(err, syscall.EIO), errors.Is(err, tea.ErrProgramKilled) && ctx.Err() != nil:
 		return ErrClosed
 	}
@@ -93,12 +93,12 @@ func spareThreads() func() {
 	return func() { runtime.GOMAXPROCS(before) }
 }
 
-// finishWorks closes the inputs when the works, which were cancelled, have ended. One
+// waitForTasks closes the inputs when the works, which were cancelled, have ended. One
 // that hangs in a read keeps them open; the process ends soon.
-func (a *app) finishWorks() {
+func (a *app) waitForTasks() {
 	for range 50 {
 		if a.running.Load() == 0 {
-			a.world.close()
+			a.session.close()
 			return
 		}
 		time.Sleep(10 * time.Millisecond)
@@ -107,11 +107,11 @@ func (a *app) finishWorks() {
 
 var errHungUp = errors.New("end of input")
 
-// watched is the terminal as input. bubbletea takes the end of its input for silence
+// hangupReader is the terminal as input. bubbletea takes the end of its input for silence
 // and would wait for ever on a terminal that is gone.
-type watched struct{ *os.File }
+type hangupReader struct{ *os.File }
 
-func (f *watched) Read(p []byte) (int, error) {
+func (f *hangupReader) Read(p []byte) (int, error) {
 	n, err := f.File.Read(p)
 	if errors.Is(err, io.EOF) || n == 0 && err == nil && len(p) > 0 {
 		return n, errHungUp

@@ -15,7 +15,7 @@ type namedScreen struct {
 	args, help string
 	// all: without an argument it shows all partitions, not the current one.
 	all  bool
-	open func(w *world, r screenRoute) screen
+	open func(w *session, r screenRoute) screen
 }
 
 var namedScreens = []namedScreen{
@@ -32,7 +32,7 @@ var namedScreens = []namedScreen{
 }
 
 // resolve constructs the screen that a route names.
-func resolve(w *world, r route) screen {
+func resolve(w *session, r route) screen {
 	switch r := r.(type) {
 	case screenRoute:
 		return namedScreens[slices.IndexFunc(namedScreens, func(s namedScreen) bool { return s.name == r.screen })].open(w, r)
@@ -51,7 +51,7 @@ func resolve(w *world, r route) screen {
 
 // openNamed runs the command of a named screen.
 func (a *app) openNamed(s namedScreen, arg string) (screen, error) {
-	if a.world.src == nil && s.name != toFindings {
+	if a.session.source == nil && s.name != toFindings {
 		return nil, errors.New("the inputs are not open yet")
 	}
 	r, broker, err := screenRoute{screen: s.name, partition: -1}, "", error(nil)
@@ -66,15 +66,15 @@ func (a *app) openNamed(s namedScreen, arg string) (screen, error) {
 		}
 	}
 	if s.name == toSegments {
-		return openDirectory(a.world, r.partition, broker)
+		return openDirectory(a.session, r.partition, broker)
 	}
-	return s.open(a.world, r), nil
+	return s.open(a.session, r), nil
 }
 
 // partitionFor returns the index of a partition; for "", that of the nearest screen that has one.
 func (a *app) partitionFor(name string) (int, error) {
 	if name != "" {
-		if i := a.world.indexOf(name); i >= 0 {
+		if i := a.session.indexOf(name); i >= 0 {
 			return i, nil
 		}
 		return -1, fmt.Errorf("there is no partition %s", name)
@@ -84,7 +84,7 @@ func (a *app) partitionFor(name string) (int, error) {
 			return s.partition(), nil
 		}
 	}
-	if len(a.world.refs) == 1 {
+	if len(a.session.refs) == 1 {
 		return 0, nil
 	}
 	return -1, errors.New("which partition? give its name")
@@ -93,7 +93,7 @@ func (a *app) partitionFor(name string) (int, error) {
 // completeArgument completes the partition, or the broker, after the name of a screen.
 func (a *app) completeArgument(s namedScreen, arg string) (out []string) {
 	const most = 50
-	for _, ref := range a.world.refs {
+	for _, ref := range a.session.refs {
 		if s.args != "" && len(out) < most && strings.HasPrefix(ref.Name, arg) {
 			out = append(out, ref.Name)
 		} else if s.name == toSegments && strings.HasPrefix(arg, ref.Name+" ") {

@@ -53,7 +53,7 @@ func TestSecretsAreNotShown(t *testing.T) {
 				if !strings.Contains(string(line), `"valueSha256"`) || strings.Contains(string(line), `"value":`) {
 					t.Errorf("%s", line)
 				}
-				shown := string(line) + fmt.Sprint(d.tell(i, 120)) + fmt.Sprint(d.fieldsOf(i)) + fmt.Sprint(rows.cells(i))
+				shown := string(line) + fmt.Sprint(d.recordDetail(i, 120)) + fmt.Sprint(d.fieldsOf(i)) + fmt.Sprint(rows.cells(i))
 				if !strings.Contains(shown, "not shown: it holds a secret") || !strings.Contains(shown, "USER_SCRAM_CREDENTIAL_RECORD") {
 					t.Errorf("%s", shown)
 				}

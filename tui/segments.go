@@ -15,7 +15,7 @@ import (
 // every file on a row of its own.
 type segmentsScreen struct {
 	*table
-	w         *world
+	w         *session
 	p         *incident.Partition // nil: not judged
 	c         *incident.Copy
 	part      *logdir.Partition
@@ -24,20 +24,20 @@ type segmentsScreen struct {
 	list, all []segmentRow   // the rows of segments and of files
 	facts     []segmentFacts // parallel to list
 	// Segments of which a file could not be read, and the first such read.
-	unread     int
-	unreadSays string
+	unread      int
+	firstUnread string
 }
 
-func newSegments(w *world, p *incident.Partition, c *incident.Copy, part *logdir.Partition) *segmentsScreen {
+func newSegments(w *session, p *incident.Partition, c *incident.Copy, part *logdir.Partition) *segmentsScreen {
 	s := &segmentsScreen{w: w, p: p, c: c, part: part}
 	levels := map[string]level{}
-	says := map[string]string{}
+	note := map[string]string{}
 	mine := map[*logdir.Segment]bool{}
 	if p != nil {
 		for i := range p.Findings {
 			f := &p.Findings[i]
 			if l := levelOf(f.Severity); f.At.File != "" && l > levels[f.At.File] {
-				levels[f.At.File], says[f.At.File] = l, string(f.Code)
+				levels[f.At.File], note[f.At.File] = l, string(f.Code)
 			}
 		}
 		for _, x := range c.Log.Segments {
@@ -50,20 +50,20 @@ func newSegments(w *world, p *incident.Partition, c *incident.Copy, part *logdir
 		for _, f := range filesOf(x) {
 			inSegment[f] = true
 			if l := levels[f.Path]; l > r.level {
-				r.level, r.says = l, says[f.Path]
+				r.level, r.note = l, note[f.Path]
 			}
 			if f.Err != nil {
-				r.level, r.says = levelUnread, f.Err.Error()
+				r.level, r.note = levelUnread, f.Err.Error()
 			}
 		}
 		s.list = append(s.list, r)
 	}
 	addFile := func(f *logdir.File, around bool) {
-		r := segmentRow{file: f, state: "file", level: levels[f.Path], says: says[f.Path], around: around}
+		r := segmentRow{file: f, state: "file", level: levels[f.Path], note: note[f.Path], inLogDir: around}
 		if f.Err != nil {
-			r.level, r.says = levelUnread, f.Err.Error()
-		} else if r.says == "" {
-			r.says = f.Why
+			r.level, r.note = levelUnread, f.Err.Error()
+		} else if r.note == "" {
+			r.note = f.Why
 		}
 		s.all = append(s.all, r)
 		if !inSegment[f] {
@@ -116,7 +116,7 @@ func (s *segmentsScreen) stateOf(x *logdir.Segment, mine bool) string {
 	return "set aside"
 }
 
-func (s *segmentsScreen) crumb() string { return s.part.Dir }
+func (s *segmentsScreen) title() string { return s.part.Dir }
 
 func (s *segmentsScreen) command() string {
 	if f := s.selectedFile(); f != nil && s.table == s.files {
@@ -127,13 +127,13 @@ func (s *segmentsScreen) command() string {
 
 func (s *segmentsScreen) bindings() []binding {
 	return []binding{
-		{keys: []string{"c"}, in: "count", help: "count and check all batches of the segment", hint: "count and check"},
-		{keys: []string{"E"}, in: "epochs", help: "leader-epoch-checkpoint as written, loaded and regenerated", hint: "epochs"},
+		{keys: []string{"c"}, intent: "count", help: "count and check all batches of the segment", hint: "count and check"},
+		{keys: []string{"E"}, intent: "epochs", help: "leader-epoch-checkpoint as written, loaded and regenerated", hint: "epochs"},
 	}
 }
 
 // start reads what is not in the names and sizes, in the background.
-func (s *segmentsScreen) start() work {
+func (s *segmentsScreen) start() task {
 	s.unread = 0
 	return readFacts(s.list)
 }
@@ -148,19 +148,19 @@ func (s *segmentsScreen) selectedFile() *logdir.File {
 	return s.list[s.row()].file
 }
 
-func (s *segmentsScreen) deliver(v any, ctl control) work {
+func (s *segmentsScreen) deliver(v any, ctl control) task {
 	switch v := v.(type) {
 	case []segmentFacts:
 		for _, f := range v {
 			s.facts[f.row] = f
 			if f.problem != "" {
 				if s.unread++; s.unread == 1 {
-					s.unreadSays = f.problem
+					s.firstUnread = f.problem
 				}
 			}
 		}
 	case frameCount:
-		ctl.say("%s", v.text())
+		ctl.notify("%s", v.text())
 		for i := range s.list {
 			if x := s.list[i].seg; x != nil && x.Log == v.file {
 				f := &s.facts[i]
@@ -171,7 +171,7 @@ func (s *segmentsScreen) deliver(v any, ctl control) work {
 	return s.segments.setRows(segmentRows(s.w, s.list, s.facts))
 }
 
-func (s *segmentsScreen) handle(in intent, ctl control) work {
+func (s *segmentsScreen) handle(in intent, ctl control) task {
 	r := s.row()
 	switch in {
 	case nextPane, prevPane:
@@ -186,9 +186,9 @@ func (s *segmentsScreen) handle(in intent, ctl control) work {
 		return nil
 	case "count":
 		if s.table == s.segments && s.logAt(r) != nil {
-			return countWork(s.logAt(r))
+			return countFrames(s.logAt(r))
 		}
-		ctl.say("there is no .log to count here")
+		ctl.notify("there is no .log to count here")
 		return nil
 	case open:
 		if r >= 0 {
@@ -206,7 +206,7 @@ func (s *segmentsScreen) logAt(row int) *logFiles {
 	return logOfFile(s.p, s.c, s.part, s.list[row].seg.Log)
 }
 
-func (s *segmentsScreen) view(w, h int, st *styles) string {
+func (s *segmentsScreen) view(w, h int, st *theme) string {
 	if len(s.list) == 0 {
 		return st.dim.Render("The directory is empty.")
 	}
@@ -216,7 +216,7 @@ func (s *segmentsScreen) view(w, h int, st *styles) string {
 	}
 	if s.unread > 0 {
 		text := fmt.Sprintf("E not read: %s: ", words.Count(s.unread, "segment", "segments"))
-		lines = append(lines, st.level(levelUnread).Render(cutPath(text, visible.Escape(s.unreadSays), w)))
+		lines = append(lines, st.level(levelUnread).Render(cutPath(text, visible.Escape(s.firstUnread), w)))
 	}
 	return stack(lines, s.viewTable(w, h-len(lines), st))
 }
@@ -254,16 +254,16 @@ func (s *segmentsScreen) commands() []command {
 	if l == nil {
 		return nil
 	}
-	return logCommands(l, func(l *logFiles, t logseek.Target, ctl control) work {
+	return logCommands(l, func(l *logFiles, t logseek.Target, ctl control) task {
 		if t.Kind == logseek.Offset {
-			l = l.to(l.SegmentOf(t.N))
+			l = l.atSegment(l.SegmentOf(t.N))
 		}
 		ctl.push(newBatches(s.w, l, t))
 		return nil
 	})
 }
 
-func (s *segmentsScreen) opens() []keyHint {
+func (s *segmentsScreen) hints() []keyHint {
 	if s.table == s.segments {
 		return []keyHint{{"enter", "open"}, {"tab", "every file"}}
 	}

@@ -13,20 +13,20 @@ import (
 )
 
 // openOffset opens the batch of a copy that holds an offset, with its record selected.
-func openOffset(w *world, p *incident.Partition, c *incident.Copy, offset int64) screen {
+func openOffset(w *session, p *incident.Partition, c *incident.Copy, offset int64) screen {
 	l := logOf(p, c)
 	if l == nil {
 		return openSegments(w, p, c)
 	}
-	return newBatch(w, l.to(l.SegmentOf(offset)), logseek.Offset.At(offset), nil)
+	return newBatch(w, l.atSegment(l.SegmentOf(offset)), logseek.Offset.At(offset), nil)
 }
 
 // openFinding opens what a finding is about: the byte it points at, else its text.
 // part is an index of world.refs, -1 where the finding belongs to none.
-func openFinding(w *world, part int, f *finding.Finding) screen {
+func openFinding(w *session, part int, f *finding.Finding) screen {
 	var p *incident.Partition
 	if part >= 0 {
-		p = w.story(part)
+		p = w.cached(part)
 	}
 	dir, file := fileNamed(w, f.At.File)
 	if file == nil {
@@ -59,7 +59,7 @@ func openFinding(w *world, part int, f *finding.Finding) screen {
 }
 
 // findingPage is a finding as text.
-func findingPage(w *world, f *finding.Finding) screen {
+func findingPage(w *session, f *finding.Finding) screen {
 	lines := []string{f.Severity.String() + " " + string(f.Code), "", f.Summary, ""}
 	for _, e := range f.Evidence {
 		lines = append(lines, e.Claim+words.Prefixed(": expected ", e.Want)+words.Prefixed(", found ", e.Got))
@@ -74,11 +74,11 @@ func findingPage(w *world, f *finding.Finding) screen {
 
 // fileNamed finds a file by its shown path. The directory is nil for files of a log
 // directory itself.
-func fileNamed(w *world, path string) (*logdir.Partition, *logdir.File) {
-	if path == "" || w.src == nil {
+func fileNamed(w *session, path string) (*logdir.Partition, *logdir.File) {
+	if path == "" || w.source == nil {
 		return nil, nil
 	}
-	for _, b := range w.src.Incident.Case.Brokers {
+	for _, b := range w.source.Incident.Case.Brokers {
 		for _, ld := range b.Dirs {
 			parts := ld.Partitions
 			if ld.Metadata != nil {
@@ -106,7 +106,7 @@ func fileNamed(w *world, path string) (*logdir.Partition, *logdir.File) {
 
 // openFile opens one file of a partition directory, an index at the entry that holds the
 // byte at position. p and c may be nil.
-func openFile(w *world, p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File, position int64) screen {
+func openFile(w *session, p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File, position int64) screen {
 	switch f.Kind {
 	case logdir.KindLog:
 		if l := logOfFile(p, c, part, f); l != nil {
@@ -125,9 +125,9 @@ func openFile(w *world, p *incident.Partition, c *incident.Copy, part *logdir.Pa
 }
 
 // openLogDirFile opens a file of a log directory.
-func openLogDirFile(w *world, f *logdir.File) screen {
+func openLogDirFile(w *session, f *logdir.File) screen {
 	if f.Kind == logdir.KindBootstrap {
-		for _, b := range w.src.Incident.Case.Brokers {
+		for _, b := range w.source.Incident.Case.Brokers {
 			for _, ld := range b.Dirs {
 				if ld.Bootstrap == f {
 					part := ld.Metadata
@@ -143,7 +143,7 @@ func openLogDirFile(w *world, f *logdir.File) screen {
 }
 
 // openSegments opens the table of a copy's segments and of the files beside them.
-func openSegments(w *world, p *incident.Partition, c *incident.Copy) screen {
+func openSegments(w *session, p *incident.Partition, c *incident.Copy) screen {
 	if c.Log == nil || c.Log.Partition == nil {
 		text := "This copy could not be read."
 		if c.Err != nil {
@@ -156,15 +156,15 @@ func openSegments(w *world, p *incident.Partition, c *incident.Copy) screen {
 
 // openDirectory opens the segments of partition i on a broker ("" for any) without waiting for
 // the partition to be analysed.
-func openDirectory(w *world, i int, broker string) (screen, error) {
-	if p := w.story(i); p != nil {
+func openDirectory(w *session, i int, broker string) (screen, error) {
+	if p := w.cached(i); p != nil {
 		for _, c := range p.Copies {
 			if (broker == "" || c.Broker.Name == broker) && c.Log != nil {
 				return openSegments(w, p, c), nil
 			}
 		}
 	}
-	for _, b := range w.src.Incident.Case.Brokers {
+	for _, b := range w.source.Incident.Case.Brokers {
 		if broker != "" && b.String() != broker {
 			continue
 		}

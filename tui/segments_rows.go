@@ -15,15 +15,15 @@ import (
 
 // segmentRow is a segment, or a single file.
 type segmentRow struct {
-	seg    *logdir.Segment // nil for a single file
-	file   *logdir.File    // of a segment: its .log, else its first file
-	state  string
-	level  level
-	says   string
-	around bool // the file belongs to the log directory
+	seg      *logdir.Segment // nil for a single file
+	file     *logdir.File    // of a segment: its .log, else its first file
+	state    string
+	level    level
+	note     string
+	inLogDir bool // the file belongs to the log directory
 }
 
-func (x *segmentRow) name() string { return words.If(x.around, "../", "") + x.file.Name }
+func (x *segmentRow) name() string { return words.If(x.inLogDir, "../", "") + x.file.Name }
 
 func modifiedColumn(list []segmentRow) column {
 	c := textColumn("modified", 0, func(i int) string { return list[i].file.ModTime.UTC().Format(time.DateTime) })
@@ -32,7 +32,7 @@ func modifiedColumn(list []segmentRow) column {
 }
 
 // fileRows lists every file in a row of its own.
-func fileRows(w *world, list []segmentRow) *rows {
+func fileRows(w *session, list []segmentRow) *rows {
 	return &rows{
 		count:    len(list),
 		severity: func(i int) level { return list[i].level },
@@ -42,13 +42,13 @@ func fileRows(w *world, list []segmentRow) *rows {
 			numberColumn("size", humanBytes, func(i int) int64 { return list[i].file.Size }),
 			modifiedColumn(list),
 			textColumn("kind", 32, func(i int) string { return kindName(list[i].file) }),
-			textColumn("what", 80, func(i int) string { return list[i].says }).growing(),
+			textColumn("what", 80, func(i int) string { return list[i].note }).growing(),
 		},
 	}
 }
 
 // segmentRows lists segments and other files, with the facts that have been read so far.
-func segmentRows(w *world, list []segmentRow, facts []segmentFacts) *rows {
+func segmentRows(w *session, list []segmentRow, facts []segmentFacts) *rows {
 	facts = slices.Clone(facts)
 	pending := func(i int) bool { return !facts[i].known }
 	knownTime := func(ms int64) string { return words.If(ms < 0, "", timestamp(ms)) }
@@ -68,7 +68,7 @@ func segmentRows(w *world, list []segmentRow, facts []segmentFacts) *rows {
 			textColumn("state", 0, func(i int) string { return list[i].state }),
 			numberColumn("size", humanBytes, func(i int) int64 { return list[i].file.Size }),
 			optionalColumn("batches", words.Comma, "", func(i int) int64 { return facts[i].Batches }).unless(pending, ""),
-			textColumn("what", 32, func(i int) string { return cmp.Or(facts[i].problem, list[i].says) }),
+			textColumn("what", 32, func(i int) string { return cmp.Or(facts[i].problem, list[i].note) }),
 		}, allUnless(func(i int) bool { return list[i].seg == nil }, "",
 			timeColumn("first time", knownTime, func(i int) int64 { return facts[i].FirstMs }).unless(pending, "…"),
 			timeColumn("last time", knownTime, func(i int) int64 { return facts[i].LastMs }).unless(pending, "…"),
@@ -125,7 +125,7 @@ type segmentFacts struct {
 }
 
 // readFacts summarizes all segments in order. A failed read is reported in its row.
-func readFacts(list []segmentRow) work {
+func readFacts(list []segmentRow) task {
 	return stream(func(ctx context.Context, emit func(any) bool) any {
 		add, due := progress(ctx, "reading the ends of the segments", int64(len(list)), false), throttle()
 		var fresh []segmentFacts

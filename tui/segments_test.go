@@ -18,10 +18,10 @@ batch base=5 records=2 epoch=2 ; epochs 1:0 2:4
 file 00000000000000000000.index hex=0000000400000049`)
 	s := newSim(t, 120, 40, openDir(dir)).settle()
 	seen := map[finding.Code]bool{}
-	p, _ := storyOf(s, "t-0", "1")
+	p, _ := liveCopy(s, "t-0", "1")
 	for i := range p.Findings {
 		f := &p.Findings[i]
-		s.open(openFinding(s.app.world, 0, f))
+		s.open(openFinding(s.app.session, 0, f))
 		checkFrame(t, s)
 		seen[f.Code] = true
 		switch {
@@ -44,7 +44,7 @@ file 00000000000000000000.index hex=0000000400000049`)
 func TestFilesOfADirectory(t *testing.T) {
 	for _, name := range []string{"transactions/stage2-clean", "unclean-election/stage-b"} {
 		s := newSim(t, 120, 40, openFixture(t, name)).settle()
-		ref := s.app.world.refs[0].Name
+		ref := s.app.session.refs[0].Name
 		s.keys(":").text("segments "+ref).keys("enter", "tab")
 		x := s.app.top().screen.(interface {
 			copier

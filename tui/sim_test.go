@@ -31,11 +31,11 @@ func newSim(t *testing.T, w, h int, open func(context.Context) (*Source, error))
 	if open == nil {
 		open = func(ctx context.Context) (*Source, error) { <-ctx.Done(); return nil, ctx.Err() }
 	}
-	st, _ := stylesOf("plain")
+	st, _ := themeNamed("plain")
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
 	s := &sim{t: t, app: newApp(ctx, &Options{Open: open}, st)}
-	t.Cleanup(s.app.world.close)
+	t.Cleanup(s.app.session.close)
 	s.app.w, s.app.h = w, h
 	s.push(s.app.Init())
 	return s

@@ -19,16 +19,16 @@ import (
 // performed.
 type startScreen struct {
 	*split
-	w      *world
+	w      *session
 	only   string // partition, "" all
 	starts *predictedStarts
 	list   []startRow
-	// judged are the partitions that were judged with the starts, by name and topic id:
+	// analysed are the partitions that were judged with the starts, by name and topic id:
 	// they know what is lost by them.
-	judged  map[string]*incident.Partition
-	asked   string // being judged
-	err     error
-	release broker.Version // that it was predicted for, as world.kafka
+	analysed  map[string]*incident.Partition
+	analysing string // being judged
+	err       error
+	release   broker.Version // that it was predicted for, as world.kafka
 }
 
 // predictedStarts are the starts of all brokers with their verdict.
@@ -39,9 +39,9 @@ type predictedStarts struct {
 	unread  []logdir.PathError
 }
 
-// judgeStarts compares the replicas of one partition, or of all if only is empty: whether a start
+// analyseStarts compares the replicas of one partition, or of all if only is empty: whether a start
 // is safe depends on what the other replicas hold.
-func judgeStarts(ctx context.Context, inc *incident.Incident, starts *incident.Starts, only string) *predictedStarts {
+func analyseStarts(ctx context.Context, inc *incident.Incident, starts *incident.Starts, only string) *predictedStarts {
 	out := &predictedStarts{Starts: starts, effects: map[*broker.StartedPartition]verdict.StartEffects{}}
 	for _, b := range starts.Brokers {
 		out.tally.AddNode(b)
@@ -63,7 +63,7 @@ func judgeStarts(ctx context.Context, inc *incident.Incident, starts *incident.S
 }
 
 // newStarts predicts the next start of every broker, for one partition or for all.
-func newStarts(w *world, r screenRoute) screen {
+func newStarts(w *session, r screenRoute) screen {
 	return &startScreen{w: w, only: w.nameOf(r.partition), split: &split{table: newTable(startRows(w, nil), 2)}}
 }
 
@@ -78,22 +78,22 @@ func (s *startScreen) partition() int {
 	return max(s.w.indexOf(s.only), 0)
 }
 
-func (s *startScreen) crumb() string { return "next start" + s.w.releaseCrumb() }
+func (s *startScreen) title() string { return "next start" + s.w.releaseCrumb() }
 
 func (s *startScreen) command() string {
 	return s.w.partitionCommand(s.only, "predict", s.w.releaseFlag("start", "--all")...)
 }
 
 func (s *startScreen) bindings() []binding {
-	return []binding{{keys: []string{"c"}, in: "segments", help: "segments of this directory", hint: "segments"}}
+	return []binding{{keys: []string{"c"}, intent: "segments", help: "segments of this directory", hint: "segments"}}
 }
 
-func (s *startScreen) start() work {
+func (s *startScreen) start() task {
 	s.err = nil
-	s.starts, s.judged, s.asked = nil, map[string]*incident.Partition{}, ""
+	s.starts, s.analysed, s.analysing = nil, map[string]*incident.Partition{}, ""
 	s.release = s.w.kafka
 	release, given := s.w.release()
-	inc, total := s.w.src.Incident, s.w.src.Bytes
+	inc, total := s.w.source.Incident, s.w.source.Bytes
 	return func(ctx context.Context) any {
 		add := progress(ctx, "predicting starts", total, true)
 		opt := broker.StartOptions{Version: release, NowMs: time.Now().UnixMilli(), Progress: add}
@@ -101,7 +101,7 @@ func (s *startScreen) start() work {
 		if err != nil {
 			return err
 		}
-		judged := judgeStarts(ctx, inc, starts, s.only)
+		judged := analyseStarts(ctx, inc, starts, s.only)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -110,7 +110,7 @@ func (s *startScreen) start() work {
 }
 
 // refresh predicts again for another release.
-func (s *startScreen) refresh(ctl control) work {
+func (s *startScreen) refresh(ctl control) task {
 	if s.release == s.w.kafka {
 		return nil
 	}
@@ -118,36 +118,36 @@ func (s *startScreen) refresh(ctl control) work {
 	return s.start()
 }
 
-func (s *startScreen) deliver(v any, ctl control) work {
+func (s *startScreen) deliver(v any, ctl control) task {
 	switch v := v.(type) {
 	case *predictedStarts:
 		s.starts, s.list = v, startRowsOf(v, s.only)
 		ctl.run(s.setRows(startRows(s.w, s.list)))
 		if s.only != "" {
 			s.selectRow(slices.IndexFunc(s.list, func(x startRow) bool { return x.part != nil }))
-			return s.judgePartition(s.only)
+			return s.analysePartition(s.only)
 		}
 	case *incident.Partition:
-		s.judged[v.Name+" "+v.TopicID] = v
-		s.asked = ""
+		s.analysed[v.Name+" "+v.TopicID] = v
+		s.analysing = ""
 	case error:
-		s.asked, s.err = "", v
+		s.analysing, s.err = "", v
 	}
 	return nil
 }
 
-// judgePartition asks what is lost by the starts of a partition.
-func (s *startScreen) judgePartition(name string) work {
+// analysePartition asks what is lost by the starts of a partition.
+func (s *startScreen) analysePartition(name string) task {
 	i := s.w.indexOf(name)
-	if i < 0 || s.asked != "" {
+	if i < 0 || s.analysing != "" {
 		return nil
 	}
-	s.asked = name
+	s.analysing = name
 	starts := s.starts.Starts
-	return s.w.judge(i, func(o *incident.Options) { o.Starts, o.Compare = starts, true })
+	return s.w.analyse(i, func(o *incident.Options) { o.Starts, o.Compare = starts, true })
 }
 
-func (s *startScreen) handle(in intent, ctl control) work {
+func (s *startScreen) handle(in intent, ctl control) task {
 	if s.starts == nil {
 		return nil
 	}
@@ -159,12 +159,12 @@ func (s *startScreen) handle(in intent, ctl control) work {
 		}
 		x := s.list[r]
 		if x.part == nil {
-			ctl.say("a partition directory below it can be opened")
+			ctl.notify("a partition directory below it can be opened")
 			return nil
 		}
-		p := s.judged[x.key()]
+		p := s.analysed[x.key()]
 		if p == nil {
-			return s.judgePartition(x.part.Partition.Name())
+			return s.analysePartition(x.part.Partition.Name())
 		}
 		for _, c := range p.Copies {
 			if c.Log != nil && c.Log.Partition == x.part.Partition {
@@ -178,12 +178,12 @@ func (s *startScreen) handle(in intent, ctl control) work {
 	return s.split.handle(in, ctl)
 }
 
-func (s *startScreen) view(w, h int, st *styles) string {
+func (s *startScreen) view(w, h int, st *theme) string {
 	if s.starts == nil {
 		return st.loading(s.err, "Predicting what each broker does at its next start", w)
 	}
 	l, text := s.verdict()
-	details := func(i int) prose { return s.list[i].details(s.judged[s.list[i].key()], s.asked) }
+	details := func(i int) detailLines { return s.list[i].details(s.analysed[s.list[i].key()], s.analysing) }
 	return s.viewSplit(st.headline(l, text, w, h/3), details, w, h, st)
 }
 
@@ -212,7 +212,7 @@ func (s *startScreen) verdict() (level, string) {
 		release = s.starts.Brokers[0].Version
 	}
 	text += fmt.Sprintf(" Predicted for Kafka %s.", release)
-	if s.asked != "" {
+	if s.analysing != "" {
 		text += " Judging what is lost by it …"
 	}
 	return l, text
@@ -226,4 +226,4 @@ func some(list []string, n int) string {
 	return strings.Join(list[:n], ", ") + fmt.Sprintf(" and %d more", len(list)-n)
 }
 
-func (s *startScreen) opens() []keyHint { return []keyHint{{"enter", "segments"}} }
+func (s *startScreen) hints() []keyHint { return []keyHint{{"enter", "segments"}} }

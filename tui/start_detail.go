@@ -11,7 +11,7 @@ import (
 )
 
 // details tells a row in full. p is the partition judged with the starts, nil not yet.
-func (x startRow) details(p *incident.Partition, asked string) (d prose) {
+func (x startRow) details(p *incident.Partition, asked string) (d detailLines) {
 	if x.part == nil {
 		b := x.broker
 		l := levelOK
@@ -54,7 +54,7 @@ func (x startRow) details(p *incident.Partition, asked string) (d prose) {
 		for i := range s.Actions {
 			a := &s.Actions[i]
 			l := levelNone
-			if takesOff(a) {
+			if removesLogBytes(a) {
 				l = levelWarning
 			}
 			d.at(l, first(i == 0, "actions"), "%s", actionText(a))
@@ -83,7 +83,7 @@ func (x startRow) details(p *incident.Partition, asked string) (d prose) {
 }
 
 // lost tells what the start, and following afterwards, takes away.
-func (x startRow) lost(d *prose, ps *incident.PartitionStart) {
+func (x startRow) lost(d *detailLines, ps *incident.PartitionStart) {
 	for i := range ps.Gone {
 		if i == 6 {
 			d.add("", "%d more ranges", len(ps.Gone)-i)

@@ -18,7 +18,7 @@ type startRow struct {
 	level  level
 	// The cells. For a broker, the numbers are sums over the directories listed below it.
 	name, state, outcome, where string
-	off, actions, reads         int64
+	removed, actions, reads     int64
 }
 
 func (x startRow) key() string {
@@ -64,7 +64,7 @@ func startRowsOf(starts *predictedStarts, only string) (out []startRow) {
 				if p.Partition.HasTopicID {
 					x.id = p.Partition.TopicID.String()
 				}
-				x.level, x.off = startLevel(starts.effects[p]), bytesOff(p)
+				x.level, x.removed = startLevel(starts.effects[p]), bytesRemoved(p)
 				if p == d.Metadata || x.fails() {
 					x.level = startLevel(starts.effects[p] | verdict.NodeEffects(b))
 				}
@@ -72,7 +72,7 @@ func startRowsOf(starts *predictedStarts, only string) (out []startRow) {
 					out[at].level = max(out[at].level, x.level)
 				}
 				sum := &out[at]
-				sum.off, sum.actions, sum.reads = sum.off+x.off, sum.actions+x.actions, sum.reads+x.reads
+				sum.removed, sum.actions, sum.reads = sum.removed+x.removed, sum.actions+x.actions, sum.reads+x.reads
 				out = append(out, x)
 			}
 		}
@@ -100,21 +100,21 @@ func startLevel(e verdict.StartEffects) level {
 	return levelOK
 }
 
-// bytesOff is how many bytes of log files a start removes from a directory.
-func bytesOff(p *broker.StartedPartition) (n int64) {
+// bytesRemoved is how many bytes of log files a start removes from a directory.
+func bytesRemoved(p *broker.StartedPartition) (n int64) {
 	if p.Loaded == nil {
 		return 0
 	}
 	for i := range p.Actions {
-		if takesOff(&p.Actions[i]) {
+		if removesLogBytes(&p.Actions[i]) {
 			n += p.Actions[i].Bytes
 		}
 	}
 	return n
 }
 
-// takesOff reports whether an action takes bytes off a log.
-func takesOff(a *broker.Action) bool {
+// removesLogBytes reports whether an action takes bytes off a log.
+func removesLogBytes(a *broker.Action) bool {
 	switch a.Action {
 	case broker.ActTruncate, broker.ActDelete, broker.ActMarkDeleted:
 		return a.Bytes > 0 && (strings.HasSuffix(a.File, ".log") || strings.HasSuffix(a.File, ".log.deleted"))
@@ -122,7 +122,7 @@ func takesOff(a *broker.Action) bool {
 	return false
 }
 
-func startRows(w *world, list []startRow) *rows {
+func startRows(w *session, list []startRow) *rows {
 	isBroker := func(i int) bool { return list[i].part == nil }
 	unread := func(i int) bool { return !isBroker(i) && list[i].part.Loaded == nil }
 	offset := func(name string, get func(i int) int64) column {
@@ -140,7 +140,7 @@ func startRows(w *world, list []startRow) *rows {
 			textColumn("outcome", 0, func(i int) string { return list[i].outcome }),
 			offset("log start", func(i int) int64 { return list[i].part.LogStartOffset }),
 			offset("log end", func(i int) int64 { return list[i].part.LogEndOffset }),
-			numberColumn("off the log", blankIfZero(humanBytes), func(i int) int64 { return list[i].off }).unless(unread, "?"),
+			numberColumn("off the log", blankIfZero(humanBytes), func(i int) int64 { return list[i].removed }).unless(unread, "?"),
 			numberColumn("actions", words.Comma, func(i int) int64 { return list[i].actions }).unless(unread, "?"),
 			offset("recovery point", func(i int) int64 { return list[i].part.RecoveryPoint }),
 			numberColumn("reads", humanBytes, func(i int) int64 { return list[i].reads }).unless(unread, "?"),

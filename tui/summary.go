@@ -34,13 +34,13 @@ type brokerCell struct {
 	state  replica.State // of the live copy, else of what there is
 }
 
-// judgedSummary is delivered for each partition.
-type judgedSummary struct {
-	index    int
-	summary  *summary
-	findings []finding.Finding
-	errors   []logdir.PathError
-	story    *incident.Partition
+// analysedPartition is delivered for each partition.
+type analysedPartition struct {
+	index     int
+	summary   *summary
+	findings  []finding.Finding
+	errors    []logdir.PathError
+	partition *incident.Partition
 	// verdict covers all partitions up to this one; it is set on the last of a chunk.
 	verdict *verdict.Case
 }
@@ -102,25 +102,25 @@ func (s *summary) missing() verdict.Count {
 
 // totals are sums over the judged partitions.
 type totals struct {
-	byWorst [levels]int
-	untold  int // cannot be judged
-	bytes   int64
+	byWorst      [levels]int
+	undetermined int // cannot be judged
+	bytes        int64
 }
 
 func (t *totals) add(s *summary) {
 	t.byWorst[s.worst]++
 	if !s.judged {
-		t.untold++
+		t.undetermined++
 	}
 	t.bytes += s.bytes
 }
 
-// verdict is the headline of the case, as far as it is known; raw text.
-func (w *world) verdict() (level, string) {
+// headline is the headline of the case, as far as it is known; raw text.
+func (w *session) headline() (level, string) {
 	switch {
 	case w.err != nil:
 		return levelUnread, "NOT READ: " + w.err.Error()
-	case w.src == nil:
+	case w.source == nil:
 		return levelNone, "Looking for Kafka's directories …"
 	}
 	v := w.overall
@@ -128,15 +128,15 @@ func (w *world) verdict() (level, string) {
 	class, sofar := v.Class(), ""
 	switch {
 	case w.stopped && !w.complete:
-		sofar = fmt.Sprintf(" (stopped: %s of %s partitions judged)", words.Comma(w.judged), words.Comma(len(w.refs)))
+		sofar = fmt.Sprintf(" (stopped: %s of %s partitions judged)", words.Comma(w.analysed), words.Comma(len(w.refs)))
 	case !w.complete:
-		sofar = fmt.Sprintf(" so far (%s of %s partitions judged)", words.Comma(w.judged), words.Comma(len(w.refs)))
+		sofar = fmt.Sprintf(" so far (%s of %s partitions judged)", words.Comma(w.analysed), words.Comma(len(w.refs)))
 	}
 	switch {
 	case class == verdict.OK && !w.complete:
 		return levelNone, "Nothing found" + sofar + "."
 	case class == verdict.OK && len(w.refs) == 0:
-		return levelOK, "OK: nothing is damaged. No partition of a topic is among these inputs" + w.butMetadata() + "."
+		return levelOK, "OK: nothing is damaged. No partition of a topic is among these inputs" + w.metadataHint() + "."
 	}
 	text := classSentence(&v, class) + sofar + "."
 	if v.Unread > 0 {
@@ -147,7 +147,7 @@ func (w *world) verdict() (level, string) {
 			text += " " + classSentence(&v, k) + "."
 		}
 	}
-	if hot := verdict.HotCopy(w.src.Incident.HotCopies); hot != "" {
+	if hot := verdict.HotCopy(w.source.Incident.HotCopies); hot != "" {
 		text += " " + hot
 	}
 	if v.TornCopies > 0 {
@@ -156,9 +156,9 @@ func (w *world) verdict() (level, string) {
 	return classLevel(class), text
 }
 
-// butMetadata says where to look when nothing but cluster metadata was given.
-func (w *world) butMetadata() string {
-	for _, cl := range w.src.Incident.Clusters {
+// metadataHint says where to look when nothing but cluster metadata was given.
+func (w *session) metadataHint() string {
+	for _, cl := range w.source.Incident.Clusters {
 		for _, b := range cl.Brokers {
 			for _, d := range b.Dirs {
 				if d.Metadata != nil {

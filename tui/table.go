@@ -14,8 +14,8 @@ import (
 // table shows rows in a window: only what is visible is asked for. Screens embed it.
 type table struct {
 	fixed int // columns at the left that do not scroll away
-	// still says why rows cannot be sorted or filtered; "" if they can.
-	still string
+	// unsortableWhy says why rows cannot be sorted or filtered; "" if they can.
+	unsortableWhy string
 
 	rows   *rows
 	order  []int32 // rows shown, in their order; nil: all as they are
@@ -29,15 +29,15 @@ type table struct {
 	sortCol int // -1: as read
 	desc    bool
 	// stickToTop keeps a cursor that is on the first line there when rows are reordered.
-	stickToTop bool
-	flt        *filter
-	onlyFault  bool
-	marks      map[int]bool
+	stickToTop   bool
+	activeFilter *filter
+	onlyFaults   bool
+	marks        map[int]bool
 
 	arrangement atomic.Int64 // counts changes of sort and filter
 	arranging   bool
 	stale       bool // rows came while arranging
-	gaveUp      bool // the user stopped it: everything is shown, as read
+	cancelled   bool // the user stopped it: everything is shown, as read
 }
 
 // newTable returns a table whose first fixed columns do not scroll away.
@@ -75,12 +75,12 @@ func (t *table) selectRow(row int) bool {
 		if row < 0 || row >= t.rows.count {
 			return false
 		}
-		t.to(row)
+		t.moveTo(row)
 		return true
 	}
 	for i, r := range t.order {
 		if int(r) == row {
-			t.to(i)
+			t.moveTo(i)
 			return true
 		}
 	}
@@ -92,8 +92,8 @@ func (t *table) visible() (from, to int) {
 	return t.first, min(t.first+t.height, t.len())
 }
 
-// to moves the cursor and keeps it in sight.
-func (t *table) to(i int) {
+// moveTo moves the cursor and keeps it in sight.
+func (t *table) moveTo(i int) {
 	t.cursor = max(min(i, t.len()-1), 0)
 	t.scroll()
 }
@@ -107,13 +107,13 @@ func (t *table) reset(r *rows) {
 }
 
 // setRows gives new content, with sort, filter and cursor as they are.
-func (t *table) setRows(r *rows) work {
+func (t *table) setRows(r *rows) task {
 	if r.count < t.rows.count {
 		t.reset(r)
 	}
 	t.rows, t.col = r, min(t.col, len(r.columns)-1)
 	w := t.arrange()
-	t.to(t.cursor)
+	t.moveTo(t.cursor)
 	return w
 }
 
@@ -131,18 +131,18 @@ func (t *table) marked() (out []int32) {
 }
 
 // handle takes the intents of tables; false: it is not one of them.
-func (t *table) handle(in intent, ctl control) work {
+func (t *table) handle(in intent, ctl control) task {
 	t.stickToTop = false
-	t.to(moveCursor(in, t.cursor, t.height, t.len()))
+	t.moveTo(moveCursor(in, t.cursor, t.height, t.len()))
 	switch in {
 	case left:
 		t.col = max(t.col-1, 0)
 	case right:
 		t.col = min(t.col+1, len(t.rows.columns)-1)
 	case next:
-		t.seek(1, ctl)
+		t.nextFault(1, ctl)
 	case previous:
-		t.seek(-1, ctl)
+		t.nextFault(-1, ctl)
 	case mark:
 		if r := t.row(); r >= 0 {
 			if t.marks[r] {
@@ -150,18 +150,18 @@ func (t *table) handle(in intent, ctl control) work {
 			} else {
 				t.marks[r] = true
 			}
-			t.to(t.cursor + 1)
+			t.moveTo(t.cursor + 1)
 		}
 	case nextMark:
 		t.toMark(ctl)
 	case faults:
-		if t.still != "" {
-			ctl.say("%s", t.still)
+		if t.unsortableWhy != "" {
+			ctl.notify("%s", t.unsortableWhy)
 			return nil
 		}
-		t.onlyFault = !t.onlyFault
-		if t.onlyFault {
-			ctl.say("only faults; z shows all again")
+		t.onlyFaults = !t.onlyFaults
+		if t.onlyFaults {
+			ctl.notify("only faults; z shows all again")
 		}
 		return t.rearrange()
 	case sortBy:
@@ -170,67 +170,67 @@ func (t *table) handle(in intent, ctl control) work {
 	return nil
 }
 
-// seek goes to the next row with a fault. It looks at so many rows that it stays below
+// nextFault goes to the next row with a fault. It looks at so many rows that it stays below
 // a frame's time, and says where it gave up.
-func (t *table) seek(by int, ctl control) {
+func (t *table) nextFault(by int, ctl control) {
 	const most = 200_000
 	for i, n := t.cursor+by, 0; i >= 0 && i < t.len(); i, n = i+by, n+1 {
 		if n == most {
-			t.to(i)
-			ctl.say("no fault in %s rows; again to go on", words.Comma(most))
+			t.moveTo(i)
+			ctl.notify("no fault in %s rows; again to go on", words.Comma(most))
 			return
 		}
 		if t.rows.levelOf(t.at(i)).fault() {
-			t.to(i)
+			t.moveTo(i)
 			return
 		}
 	}
-	ctl.say("no further fault in this direction")
+	ctl.notify("no further fault in this direction")
 }
 
 func (t *table) toMark(ctl control) {
 	if len(t.marks) == 0 {
-		ctl.say("no row is marked; space marks one")
+		ctl.notify("no row is marked; space marks one")
 		return
 	}
 	for i := range t.len() {
 		k := (t.cursor + 1 + i) % t.len()
 		if t.marks[t.at(k)] {
-			t.to(k)
+			t.moveTo(k)
 			return
 		}
 	}
-	ctl.say("the marked rows are not among those shown")
+	ctl.notify("the marked rows are not among those shown")
 }
 
 // filter is the text of the filter.
 func (t *table) filter() string {
-	if t.flt == nil {
+	if t.activeFilter == nil {
 		return ""
 	}
-	return t.flt.text
+	return t.activeFilter.text
 }
 
 // setFilter takes what is typed after "/".
-func (t *table) setFilter(text string, ctl control) (work, error) {
-	if t.still != "" && text != "" {
-		return nil, fmt.Errorf("%s", t.still)
+func (t *table) setFilter(text string, ctl control) (task, error) {
+	if t.unsortableWhy != "" && text != "" {
+		return nil, fmt.Errorf("%s", t.unsortableWhy)
 	}
 	f, err := parseFilter(text, t.rows)
 	if err != nil {
 		return nil, err
 	}
-	t.flt = f
+	t.activeFilter = f
 	if f.empty() {
-		t.flt = nil
+		t.activeFilter = nil
 	}
 	return t.rearrange(), nil
 }
 
 // sort goes through ascending, descending and as read for the selected column.
-func (t *table) sort(ctl control) work {
-	if t.still != "" {
-		ctl.say("%s", t.still)
+func (t *table) sort(ctl control) task {
+	if t.unsortableWhy != "" {
+		ctl.notify("%s", t.unsortableWhy)
 		return nil
 	}
 	switch {
@@ -245,7 +245,7 @@ func (t *table) sort(ctl control) work {
 }
 
 // unsortable says why rows cannot be sorted, "" if they can.
-func (t *table) unsortable() string { return t.still }
+func (t *table) unsortable() string { return t.unsortableWhy }
 
 // columnNames are the heads of the columns without spaces, as ":sort" and filters take
 // them.
@@ -258,7 +258,7 @@ func (t *table) columnNames() []string {
 }
 
 // sortByName is ":sort COLUMN".
-func (t *table) sortByName(name string, ctl control) (work, error) {
+func (t *table) sortByName(name string, ctl control) (task, error) {
 	if name == "" {
 		t.sortCol = -1
 		return t.rearrange(), nil
@@ -267,8 +267,8 @@ func (t *table) sortByName(name string, ctl control) (work, error) {
 	if c < 0 {
 		return nil, fmt.Errorf("there is no column %s", name)
 	}
-	if t.still != "" {
-		return nil, fmt.Errorf("%s", t.still)
+	if t.unsortableWhy != "" {
+		return nil, fmt.Errorf("%s", t.unsortableWhy)
 	}
 	if t.col = c; t.sortCol == c && t.desc {
 		t.desc = false
@@ -287,7 +287,7 @@ func (t *table) position() string {
 	if n != all {
 		text += " of " + words.Comma(all)
 	}
-	if t.onlyFault {
+	if t.onlyFaults {
 		text = "z faults only  " + text
 	}
 	if len(t.marks) > 0 {
@@ -296,7 +296,7 @@ func (t *table) position() string {
 	if t.arranging {
 		text = "… " + text
 	}
-	if t.gaveUp {
+	if t.cancelled {
 		text = "stopped: neither sorted nor filtered  " + text
 	}
 	return text
@@ -312,7 +312,7 @@ func (t *table) copyText(kind copyKind) (string, error) {
 		return t.rows.cells(t.row())[t.col], nil
 	}
 	var lines []string
-	for _, row := range t.chosen() {
+	for _, row := range t.selection() {
 		switch r := int(row); {
 		case kind == copyRow:
 			lines = append(lines, strings.Join(t.rows.cells(r), "\t"))
@@ -325,8 +325,8 @@ func (t *table) copyText(kind copyKind) (string, error) {
 	return strings.Join(lines, "\n"), nil
 }
 
-// chosen are the marked rows in the order shown, else the selected one.
-func (t *table) chosen() []int32 {
+// selection are the marked rows in the order shown, else the selected one.
+func (t *table) selection() []int32 {
 	if marked := t.marked(); marked != nil || t.row() < 0 {
 		return marked
 	}
@@ -348,7 +348,7 @@ var errMarksHidden = errors.New("the marked rows are not among those shown")
 
 // restarted is told that the works of the screen were given up, an arrangement among
 // them.
-func (t *table) restarted() work {
+func (t *table) restarted() task {
 	if !t.arranging {
 		return nil
 	}

@@ -8,46 +8,46 @@ import (
 	"time"
 )
 
-// soon is how many rows are sorted and filtered at once; more is work.
-const soon = 2000
+// maxSyncRows is how many rows are sorted and filtered at once; more is work.
+const maxSyncRows = 2000
 
 // rearrange is for a changed sort or filter: an arrangement under way is given up.
-func (t *table) rearrange() work {
+func (t *table) rearrange() task {
 	t.arrangement.Add(1)
-	t.arranging, t.stale, t.gaveUp = false, false, false
+	t.arranging, t.stale, t.cancelled = false, false, false
 	return t.arrange()
 }
 
 // arrange sorts and filters what there is, in the background if that is a lot.
-func (t *table) arrange() work {
-	if t.flt == nil && !t.onlyFault && t.sortCol < 0 {
-		t.takeOrder(nil)
+func (t *table) arrange() task {
+	if t.activeFilter == nil && !t.onlyFaults && t.sortCol < 0 {
+		t.setOrder(nil)
 		return nil
 	}
 	if t.arranging {
 		t.stale = true
 		return nil
 	}
-	a := arrangement{rows: t.rows, flt: t.flt, faults: t.onlyFault, sortCol: t.sortCol, desc: t.desc}
-	if t.rows.count <= soon {
-		t.takeOrder(a.order(context.Background()))
+	a := arrangement{rows: t.rows, filter: t.activeFilter, faults: t.onlyFaults, sortCol: t.sortCol, desc: t.desc}
+	if t.rows.count <= maxSyncRows {
+		t.setOrder(a.order(context.Background()))
 		return nil
 	}
 	t.arranging = true
 	number := t.arrangement.Load()
-	a.over = func() bool { return t.arrangement.Load() != number }
+	a.superseded = func() bool { return t.arrangement.Load() != number }
 	return func(ctx context.Context) any {
 		order, stopped := a.order(ctx), ctx.Err() != nil
-		return callback(func() work {
-			if a.over() {
+		return callback(func() task {
+			if a.superseded() {
 				return nil
 			}
 			stale := t.stale
 			t.arranging, t.stale = false, false
 			if stopped {
-				t.flt, t.onlyFault, t.sortCol, t.gaveUp, order = nil, false, -1, true, nil
+				t.activeFilter, t.onlyFaults, t.sortCol, t.cancelled, order = nil, false, -1, true, nil
 			}
-			if t.takeOrder(order); stale {
+			if t.setOrder(order); stale {
 				return t.arrange()
 			}
 			return nil
@@ -55,24 +55,24 @@ func (t *table) arrange() work {
 	}
 }
 
-// takeOrder shows rows in a new order, with the cursor on the same row if it is there.
-func (t *table) takeOrder(order []int32) {
+// setOrder shows rows in a new order, with the cursor on the same row if it is there.
+func (t *table) setOrder(order []int32) {
 	row := t.row()
 	t.order = order
 	if row >= 0 && (!t.stickToTop || t.cursor > 0) && t.selectRow(row) {
 		return
 	}
-	t.to(t.cursor)
+	t.moveTo(t.cursor)
 }
 
 // arrangement is what rows are sorted and filtered by.
 type arrangement struct {
-	rows    *rows
-	flt     *filter
-	faults  bool
-	sortCol int
-	desc    bool
-	over    func() bool // whether another one is wanted by now; nil: never
+	rows       *rows
+	filter     *filter
+	faults     bool
+	sortCol    int
+	desc       bool
+	superseded func() bool // whether another one is wanted by now; nil: never
 }
 
 func (a *arrangement) order(ctx context.Context) []int32 {
@@ -85,7 +85,7 @@ func (a *arrangement) order(ctx context.Context) []int32 {
 		if a.faults && !a.rows.levelOf(i).fault() {
 			continue
 		}
-		if a.flt != nil && !a.flt.matches(a.rows, i) {
+		if a.filter != nil && !a.filter.matches(a.rows, i) {
 			continue
 		}
 		order = append(order, int32(i))
@@ -104,7 +104,7 @@ func (a *arrangement) order(ctx context.Context) []int32 {
 }
 
 func (a *arrangement) ended(ctx context.Context) bool {
-	return ctx.Err() != nil || a.over != nil && a.over()
+	return ctx.Err() != nil || a.superseded != nil && a.superseded()
 }
 
 // keys returns what the rows are sorted by, indexed by row.

@@ -14,7 +14,7 @@ import (
 const gutter = 3
 
 // viewTable draws the head and the visible rows in h lines of w cells.
-func (t *table) viewTable(w, h int, st *styles) string {
+func (t *table) viewTable(w, h int, st *theme) string {
 	t.height = max(h-1, 0)
 	t.scroll()
 	from, to := t.visible()
@@ -66,7 +66,7 @@ func (t *table) layout(w int) []placedColumn {
 		list := out[:len(out):len(out)]
 		for c := t.left; c < len(t.rows.columns) && rest > 0; c++ {
 			n := min(t.widths[c], rest)
-			if n < t.widths[c] && c > t.left && n < t.rows.columns[c].least() {
+			if n < t.widths[c] && c > t.left && n < t.rows.columns[c].minUsefulWidth() {
 				break
 			}
 			list = append(list, placedColumn{c, n})
@@ -89,8 +89,8 @@ func (t *table) layout(w int) []placedColumn {
 	}
 }
 
-// least is how many cells of a column are worth showing where there is no room for all.
-func (c *column) least() int {
+// minUsefulWidth is how many cells of a column are worth showing where there is no room for all.
+func (c *column) minUsefulWidth() int {
 	switch {
 	case c.right:
 		return 8
@@ -100,7 +100,7 @@ func (c *column) least() int {
 	return 6
 }
 
-func (t *table) head(shown []placedColumn, w int, st *styles) string {
+func (t *table) head(shown []placedColumn, w int, st *theme) string {
 	var b strings.Builder
 	b.WriteString(strings.Repeat(" ", gutter))
 	for i, p := range shown {
@@ -124,7 +124,7 @@ func (t *table) head(shown []placedColumn, w int, st *styles) string {
 	return b.String()
 }
 
-func (t *table) line(i int, shown []placedColumn, w int, st *styles) string {
+func (t *table) line(i int, shown []placedColumn, w int, st *theme) string {
 	row := t.at(i)
 	selected := i == t.cursor
 	l := t.rows.levelOf(row)
@@ -160,9 +160,9 @@ func (t *table) line(i int, shown []placedColumn, w int, st *styles) string {
 		if selected && p.index == t.col {
 			style = st.cell
 		}
-		if from, to := t.flt.within(text); to > 0 && !col.quiet {
+		if from, to := t.activeFilter.matchIn(text); to > 0 && !col.quiet {
 			b.WriteString(style.Render(text[:from]))
-			b.WriteString(matchLook(st, style).Render(text[from:to]))
+			b.WriteString(matchStyle(st, style).Render(text[from:to]))
 			text = text[to:]
 		}
 		b.WriteString(style.Render(text))
@@ -174,8 +174,8 @@ func (t *table) line(i int, shown []placedColumn, w int, st *styles) string {
 	return b.String()
 }
 
-// matchLook is the look of what a filter found in text of another look.
-func matchLook(st *styles, in look) look {
+// matchStyle is the look of what a filter found in text of another look.
+func matchStyle(st *theme, in style) style {
 	if in.reverse {
 		return in.Underline(!in.underline) // the bar stays one
 	}
@@ -183,7 +183,7 @@ func matchLook(st *styles, in look) look {
 }
 
 // levelStyle is the look of a level, in the selected row as well.
-func levelStyle(st *styles, l level, selected bool) look {
+func levelStyle(st *theme, l level, selected bool) style {
 	s := st.level(l)
 	if selected {
 		return s.Reverse(true)

@@ -145,5 +145,5 @@ func timestamp(ms int64) string {
 	return clock(ms)
 }
 
-// none formats a number for which Kafka writes -1 when there is none.
-func none(n int64) string { return words.If(n == -1, "-1: none", itoa(n)) }
+// numberOrNone formats a number for which Kafka writes -1 when there is none.
+func numberOrNone(n int64) string { return words.If(n == -1, "-1: none", itoa(n)) }

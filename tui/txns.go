@@ -14,14 +14,14 @@ import (
 // txnsScreen lists the transactions of one copy: open ones first, with why they hang or
 // do not, then the finished ones.
 type txnsScreen struct {
-	about
+	subject
 	split
-	want  string // directory of the copy that is shown first, "" the leader's
-	copy  int    // index of all.Copies
-	all   *incident.Transactions
-	list  []txn
-	shown bool // the finished ones of this copy are all there
-	full  bool // there are more than are kept
+	want      string // directory of the copy that is shown first, "" the leader's
+	copy      int    // index of all.Copies
+	all       *incident.Transactions
+	list      []txn
+	complete  bool // the finished ones of this copy are all there
+	truncated bool // there are more than are kept
 	// failed: reading them ended with an error, which the root shows.
 	failed bool
 }
@@ -39,35 +39,35 @@ type txn struct {
 const maxTxns = 500_000
 
 // newTxns lists the transactions of the route's copy, else of the leader's.
-func newTxns(w *world, r screenRoute) screen {
-	s := &txnsScreen{about: about{w: w, index: r.partition, change: func(o *incident.Options) { o.Transactions = true }}}
+func newTxns(w *session, r screenRoute) screen {
+	s := &txnsScreen{subject: subject{session: w, index: r.partition, options: func(o *incident.Options) { o.Transactions = true }}}
 	if s.table = newTable(txnRows(nil, nil, nil), 1); r.copy != nil {
 		s.want = r.copy.Dir
 	}
 	return s
 }
 
-func (s *txnsScreen) crumb() string   { return "transactions" }
-func (s *txnsScreen) command() string { return s.twin("txns", "--all") }
+func (s *txnsScreen) title() string   { return "transactions" }
+func (s *txnsScreen) command() string { return s.commandFor("txns", "--all") }
 
 func (s *txnsScreen) bindings() []binding {
 	return []binding{
-		{keys: []string{"a"}, in: "next-aborted", help: "next aborted transaction", hint: "next aborted"},
-		{keys: []string{"A"}, in: "previous-aborted", help: "previous aborted transaction", hint: "previous"},
-		{keys: []string{"r"}, in: "next-replica", help: "next replica"},
-		{keys: []string{"e"}, in: "marker", help: "end marker of the transaction, or its last record", hint: "end marker"},
+		{keys: []string{"a"}, intent: "next-aborted", help: "next aborted transaction", hint: "next aborted"},
+		{keys: []string{"A"}, intent: "previous-aborted", help: "previous aborted transaction", hint: "previous"},
+		{keys: []string{"r"}, intent: "next-replica", help: "next replica"},
+		{keys: []string{"e"}, intent: "marker", help: "end marker of the transaction, or its last record", hint: "end marker"},
 	}
 }
 
-// judgedTxns is a story with its transactions judged.
-type judgedTxns struct {
+// analysedTxns is a story with its transactions judged.
+type analysedTxns struct {
 	p   *incident.Partition
 	all *incident.Transactions
 }
 
-func (s *txnsScreen) start() work {
+func (s *txnsScreen) start() task {
 	s.all, s.list = nil, nil
-	judge, inc := s.begin(), s.w.src.Incident
+	judge, inc := s.load(), s.session.source.Incident
 	return func(ctx context.Context) any {
 		v := judge(ctx)
 		p, ok := v.(*incident.Partition)
@@ -80,24 +80,24 @@ func (s *txnsScreen) start() work {
 			return ctx.Err()
 		}
 		all.Errors = append(all.Errors, j.Errors()...)
-		return judgedTxns{p, all}
+		return analysedTxns{p, all}
 	}
 }
 
 // txnChunk is finished transactions, in the order of their markers.
 type txnChunk struct {
-	list []txn
-	end  bool
-	full bool
+	list      []txn
+	end       bool
+	truncated bool
 }
 
-func (s *txnsScreen) deliver(v any, ctl control) work {
+func (s *txnsScreen) deliver(v any, ctl control) task {
 	switch v := v.(type) {
-	case judgedTxns:
-		s.p, s.all, s.copy = v.p, v.all, 0
+	case analysedTxns:
+		s.result, s.all, s.copy = v.p, v.all, 0
 		for i := range s.all.Copies {
 			c := s.all.Copies[i].Copy
-			if c.Dir == s.want || s.want == "" && s.p.Ruling.Leader != nil && c.Broker == *s.p.Ruling.Leader && c.State == replica.Live {
+			if c.Dir == s.want || s.want == "" && s.result.Ruling.Leader != nil && c.Broker == *s.result.Ruling.Leader && c.State == replica.Live {
 				s.copy = i
 				break
 			}
@@ -107,13 +107,13 @@ func (s *txnsScreen) deliver(v any, ctl control) work {
 		s.err, s.failed = v, s.all != nil
 	case txnChunk:
 		s.list = append(s.list, v.list...)
-		s.shown, s.full = v.end, v.full
+		s.complete, s.truncated = v.end, v.truncated
 		return s.setRows(s.newRows())
 	}
 	return nil
 }
 
-func (s *txnsScreen) newRows() *rows { return txnRows(s.p, s.all.Copies[s.copy].Copy, s.list) }
+func (s *txnsScreen) newRows() *rows { return txnRows(s.result, s.all.Copies[s.copy].Copy, s.list) }
 
 func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *rows {
 	stateOf := func(i int) string {
@@ -147,10 +147,10 @@ func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *rows {
 }
 
 // show begins with the copy that is chosen.
-func (s *txnsScreen) show(ctl control) work {
-	s.list, s.shown, s.full, s.failed = nil, false, false, false
+func (s *txnsScreen) show(ctl control) task {
+	s.list, s.complete, s.truncated, s.failed = nil, false, false, false
 	if len(s.all.Copies) == 0 {
-		s.shown = true
+		s.complete = true
 		return nil
 	}
 	c := &s.all.Copies[s.copy]
@@ -161,7 +161,7 @@ func (s *txnsScreen) show(ctl control) work {
 		s.list = append(s.list, t)
 	}
 	s.reset(s.newRows())
-	s.to(0)
+	s.moveTo(0)
 	ctl.run(s.rearrange())
 	log := c.Copy.Log
 	return stream(func(ctx context.Context, emit func(any) bool) any {
@@ -193,7 +193,7 @@ func txnOf(t *replica.Transaction) txn {
 	return txn{producer: t.ProducerID, first: t.First, last: t.Last, marker: t.Marker, firstMs: t.FirstMs, records: t.Records, epoch: t.ProducerEpoch, state: t.State}
 }
 
-func (s *txnsScreen) handle(in intent, ctl control) work {
+func (s *txnsScreen) handle(in intent, ctl control) task {
 	if s.all == nil {
 		return nil
 	}
@@ -215,7 +215,7 @@ func (s *txnsScreen) handle(in intent, ctl control) work {
 			ctl.warn("none of its records is in this copy")
 			return nil
 		}
-		s.openIn(s.all.Copies[s.copy].Copy, at, ctl)
+		s.openOffset(s.all.Copies[s.copy].Copy, at, ctl)
 		return nil
 	case "next-aborted", "previous-aborted":
 		by := 1
@@ -224,19 +224,19 @@ func (s *txnsScreen) handle(in intent, ctl control) work {
 		}
 		for i := s.cursor + by; i >= 0 && i < s.len(); i += by {
 			if s.list[s.at(i)].state == replica.TransactionAborted {
-				s.to(i)
+				s.moveTo(i)
 				return nil
 			}
 		}
-		if !s.shown {
-			ctl.say("no aborted transaction so far; still reading")
+		if !s.complete {
+			ctl.notify("no aborted transaction so far; still reading")
 			return nil
 		}
-		ctl.say("no further aborted transaction in this direction")
+		ctl.notify("no further aborted transaction in this direction")
 		return nil
 	case "next-replica":
 		if len(s.all.Copies) < 2 {
-			ctl.say("there is one replica only")
+			ctl.notify("there is one replica only")
 			return nil
 		}
 		s.copy = (s.copy + 1) % len(s.all.Copies)
@@ -246,20 +246,20 @@ func (s *txnsScreen) handle(in intent, ctl control) work {
 	return s.split.handle(in, ctl)
 }
 
-func (s *txnsScreen) view(w, h int, st *styles) string {
+func (s *txnsScreen) view(w, h int, st *theme) string {
 	if s.all == nil {
 		return s.waiting(w, st)
 	}
 	l, text := s.verdict()
-	head := append(s.about.head(l, text, w, h, st), st.unreadPaths(s.all.Errors, w)...)
+	head := append(s.subject.head(l, text, w, h, st), st.unreadPaths(s.all.Errors, w)...)
 	if len(s.list) == 0 {
 		note := "No transactions."
-		if !s.shown {
+		if !s.complete {
 			note = "No transactions so far; reading."
 		}
 		return stack(head, "", st.dim.Render(note))
 	}
-	return s.viewSplit(head, func(i int) prose { return s.details(&s.list[i]) }, w, h, st)
+	return s.viewSplit(head, func(i int) detailLines { return s.details(&s.list[i]) }, w, h, st)
 }
 
 // verdict is the copy in a sentence.
@@ -276,11 +276,11 @@ func (s *txnsScreen) verdict() (level, string) {
 	}
 	who := fmt.Sprintf("Broker %s (replica %d of %d)", c.Copy.Broker.Name, s.copy+1, len(s.all.Copies))
 	tail := fmt.Sprintf(" %s, %s, %d open. Read-committed consumers stop at offset %d of %d.", words.Count(c.Committed, "committed", "committed"), words.Count(c.Aborted, "aborted", "aborted"), len(c.Open), c.LastStable, c.Copy.Log.LogEndOffset)
-	if s.full {
+	if s.truncated {
 		tail += fmt.Sprintf(" Only the first %s finished ones are listed; kafsck txns --all has all.", words.Comma(maxTxns))
 	} else if s.failed {
 		tail += " Not all could be read."
-	} else if !s.shown {
+	} else if !s.complete {
 		tail += " Still reading."
 	}
 	if s.all.MissingCount > 0 {
@@ -295,7 +295,7 @@ func (s *txnsScreen) verdict() (level, string) {
 	return levelOK, who + ":" + tail
 }
 
-func (s *txnsScreen) details(t *txn) (d prose) {
+func (s *txnsScreen) details(t *txn) (d detailLines) {
 	if t.open == nil {
 		switch {
 		case t.first < 0:
@@ -324,7 +324,7 @@ func (s *txnsScreen) details(t *txn) (d prose) {
 		d.add("coordinator", "%s", s.all.CoordinatorUnknown)
 	}
 	if x.Hanging {
-		d.add("to end it", "%s", visible.Command(incident.AbortCommand(s.p, x)...))
+		d.add("to end it", "%s", visible.Command(incident.AbortCommand(s.result, x)...))
 	}
 	return d
 }
@@ -336,4 +336,4 @@ func markerWord(st replica.TransactionState) string {
 	return "ABORT"
 }
 
-func (s *txnsScreen) opens() []keyHint { return []keyHint{{"enter", "records"}} }
+func (s *txnsScreen) hints() []keyHint { return []keyHint{{"enter", "records"}} }

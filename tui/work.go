@@ -11,25 +11,25 @@ import (
 	"kafsck/segment"
 )
 
-// work is something that takes time: reading, judging, sorting a long list. A screen
+// task is something that takes time: reading, judging, sorting a long list. A screen
 // returns it, the root runs it in a goroutine of its own and hands the result to the
 // screen's deliver, unless the screen was closed or has restarted meanwhile. An error
 // is a result like any other; the root shows it as well.
 //
 // It must return soon after ctx ends, and must not touch what the screen changes: what
 // it needs is captured by value when it is made.
-type work func(ctx context.Context) any
+type task func(ctx context.Context) any
 
-// more is the result of a work that goes on: value is delivered now, and next runs
+// partial is the result of a work that goes on: value is delivered now, and next runs
 // right after under the same job.
-type more struct {
+type partial struct {
 	value any
-	next  work
+	next  task
 }
 
 // callback is a result that the root calls on the screens' goroutine instead of delivering it.
 // Widgets use it for tasks that their screen need not know about.
-type callback func() work
+type callback func() task
 
 // errStopped is delivered where the user stopped the work.
 var errStopped = errors.New("stopped: this is not complete (R starts it again)")
@@ -37,7 +37,7 @@ var errStopped = errors.New("stopped: this is not complete (R starts it again)")
 // stream is work that delivers many values: produce calls emit for each, which waits
 // until the last one was taken (so that nothing piles up) and returns false when the
 // work is over. What produce returns is delivered last; nil is not delivered.
-func stream(produce func(ctx context.Context, emit func(v any) bool) any) work {
+func stream(produce func(ctx context.Context, emit func(v any) bool) any) task {
 	return func(ctx context.Context) any {
 		values := make(chan any)
 		if j, _ := ctx.Value(meterKey{}).(*meter); j != nil {
@@ -58,18 +58,18 @@ func stream(produce func(ctx context.Context, emit func(v any) bool) any) work {
 					return false
 				}
 			}
-			if last := runWork(ctx, func(ctx context.Context) any { return produce(ctx, emit) }); last != nil {
+			if last := runTask(ctx, func(ctx context.Context) any { return produce(ctx, emit) }); last != nil {
 				emit(last)
 			}
 		}()
-		var pull work
+		var pull task
 		pull = func(ctx context.Context) any {
 			select {
 			case v, ok := <-values:
 				if !ok {
 					return nil
 				}
-				return more{v, pull}
+				return partial{v, pull}
 			case <-ctx.Done():
 				return ctx.Err()
 			}
@@ -80,7 +80,7 @@ func stream(produce func(ctx context.Context, emit func(v any) bool) any) work {
 
 // meter records how far a task has come.
 type meter struct {
-	text    atomic.Pointer[jobText]
+	text    atomic.Pointer[meterText]
 	total   atomic.Int64 // 0 if unknown
 	done    atomic.Int64
 	running *atomic.Int32
@@ -92,7 +92,7 @@ type meterKey struct{}
 // task starts, so that the inputs are closed only after all have ended.
 func withMeter(ctx context.Context, running *atomic.Int32) (context.Context, *meter) {
 	m := &meter{running: running}
-	m.text.Store(&jobText{label: "reading"})
+	m.text.Store(&meterText{label: "reading"})
 	return context.WithValue(ctx, meterKey{}, m), m
 }
 
@@ -106,12 +106,12 @@ func progress(ctx context.Context, label string, total int64, bytes bool) (add f
 	}
 	j.total.Store(total)
 	j.done.Store(0)
-	j.text.Store(&jobText{label, bytes, time.Now()})
+	j.text.Store(&meterText{label, bytes, time.Now()})
 	return func(n int64) { j.done.Add(n) }
 }
 
-// jobText is what running work says of itself, from its own goroutine.
-type jobText struct {
+// meterText is what running work says of itself, from its own goroutine.
+type meterText struct {
 	label string
 	bytes bool
 	begun time.Time
@@ -148,8 +148,8 @@ type crash struct {
 
 func (c crash) Error() string { return fmt.Sprintf("%v\n\n%s", c.value, c.stack) }
 
-// runWork runs w and turns a panic into a crash.
-func runWork(ctx context.Context, w work) (v any) {
+// runTask runs w and turns a panic into a crash.
+func runTask(ctx context.Context, w task) (v any) {
 	defer func() {
 		if p := recover(); p != nil {
 			v = crash{p, debug.Stack()}

@@ -13,39 +13,39 @@ import (
 	"kafsck/logdir"
 )
 
-// world is what all screens share. It belongs to the goroutine of Update and View;
+// session is what all screens share. It belongs to the goroutine of Update and View;
 // works get what they need by value.
-type world struct {
+type session struct {
 	open        func(context.Context) (*Source, error)
 	commandLine func(verb string, extra ...string) string
-	src         *Source // nil until opened
+	source      *Source // nil until opened
 	err         error   // why the inputs could not be opened
 
 	brokers []incident.BrokerRef
 	refs    []incident.Ref // all selected partitions, in order
-	// parts are the judged partitions, by index of refs; nil: not yet.
-	parts  []*summary
-	judged int
+	// summaries are the judged partitions, by index of refs; nil: not yet.
+	summaries []*summary
+	analysed  int
 	// complete: all are judged. stopped: the user ended it before.
 	complete, stopped bool
 	round             int // how often all of it was begun
 	totals            totals
 	overall           verdict.Case
-	findings          []*foundFinding // in the order of judging
-	keptBytes         int             // of whole ones
-	kafka             broker.Version  // release to predict for, zero: not named
-	unread            []string        // failed reads, each once, at most maxUnread
+	findings          []*findingRef  // in the order of judging
+	keptBytes         int            // of whole ones
+	kafka             broker.Version // release to predict for, zero: not named
+	unread            []string       // failed reads, each once, at most maxUnread
 
 	// recent are the newest whole stories, at most maxRecent: what is not among them is
 	// judged again when its screen opens.
-	recent []judgedPartition
+	recent []cachedPartition
 }
 
 // maxUnread bounds the failed reads that are kept.
 const maxUnread = 1000
 
-// failed keeps failed reads.
-func (w *world) failed(list []logdir.PathError) {
+// addUnread keeps failed reads.
+func (w *session) addUnread(list []logdir.PathError) {
 	for i := range list {
 		if len(w.unread) >= maxUnread {
 			return
@@ -60,19 +60,19 @@ func (w *world) failed(list []logdir.PathError) {
 // megabytes.
 const maxRecent = 8
 
-type judgedPartition struct {
-	index int
-	story *incident.Partition
+type cachedPartition struct {
+	index     int
+	partition *incident.Partition
 }
 
-// newWorld returns the state before anything is read. The arguments are those of tui.Options.
-func newWorld(open func(context.Context) (*Source, error), command func(string, ...string) string, kafka broker.Version) *world {
-	return &world{open: open, commandLine: command, kafka: kafka}
+// newSession returns the state before anything is read. The arguments are those of tui.Options.
+func newSession(open func(context.Context) (*Source, error), command func(string, ...string) string, kafka broker.Version) *session {
+	return &session{open: open, commandLine: command, kafka: kafka}
 }
 
 // command is a kafsck command over the same inputs.
-func (w *world) command(verb string, extra ...string) string {
-	if w.src == nil {
+func (w *session) command(verb string, extra ...string) string {
+	if w.source == nil {
 		return ""
 	}
 	if w.commandLine == nil {
@@ -82,25 +82,25 @@ func (w *world) command(verb string, extra ...string) string {
 }
 
 // typed is a shown path as the user would type it.
-func (w *world) typed(shown string) string {
-	if w.src == nil || w.src.Typed == nil {
+func (w *session) typed(shown string) string {
+	if w.source == nil || w.source.Typed == nil {
 		return shown
 	}
-	return w.src.Typed(shown)
+	return w.source.Typed(shown)
 }
 
-func (w *world) keep(index int, story *incident.Partition) {
-	if story != nil {
-		w.recent = slices.DeleteFunc(w.recent, func(r judgedPartition) bool { return r.index == index })
-		w.recent = append(slices.Delete(w.recent, 0, max(len(w.recent)+1-maxRecent, 0)), judgedPartition{index, story})
+func (w *session) cache(index int, p *incident.Partition) {
+	if p != nil {
+		w.recent = slices.DeleteFunc(w.recent, func(r cachedPartition) bool { return r.index == index })
+		w.recent = append(slices.Delete(w.recent, 0, max(len(w.recent)+1-maxRecent, 0)), cachedPartition{index, p})
 	}
 }
 
-// story is the whole story of a partition if it is kept; else nil: use judge.
-func (w *world) story(index int) *incident.Partition {
+// cached is the whole story of a partition if it is kept; else nil: use judge.
+func (w *session) cached(index int) *incident.Partition {
 	for _, r := range w.recent {
 		if r.index == index {
-			return r.story
+			return r.partition
 		}
 	}
 	return nil
@@ -108,13 +108,13 @@ func (w *world) story(index int) *incident.Partition {
 
 // indexOf finds a partition by name ("t-0"), -1 if there is none; of several topic ids
 // the first.
-func (w *world) indexOf(name string) int {
+func (w *session) indexOf(name string) int {
 	return slices.IndexFunc(w.refs, func(r incident.Ref) bool { return r.Name == name })
 }
 
 // dirsOf returns the directories of a partition. Tasks may call it: discovery's result is fixed.
-func (w *world) dirsOf(ref incident.Ref) (dirs []*logdir.Partition) {
-	for p := range w.src.Incident.Case.AllPartitions() {
+func (w *session) dirsOf(ref incident.Ref) (dirs []*logdir.Partition) {
+	for p := range w.source.Incident.Case.AllPartitions() {
 		if p.Topic == ref.Topic && p.Partition == ref.Number {
 			dirs = append(dirs, p)
 		}
@@ -136,11 +136,11 @@ func logBytes(dirs ...*logdir.Partition) (n int64) {
 
 var errNoPartition = errors.New("the partition is not there any more")
 
-// judge is work that judges one partition, as judging the case does but for change
+// analyse is work that judges one partition, as judging the case does but for change
 // (nil: the same options). It delivers *incident.Partition or an error. The file bytes
 // read are its progress.
-func (w *world) judge(index int, change func(*incident.Options)) work {
-	ref, inc := w.refs[index], w.src.Incident
+func (w *session) analyse(index int, change func(*incident.Options)) task {
+	ref, inc := w.refs[index], w.source.Incident
 	return func(ctx context.Context) any {
 		add := progress(ctx, "judging "+ref.Name, logBytes(w.dirsOf(ref)...), true)
 		one := inc.With(func(o *incident.Options) {
@@ -161,15 +161,15 @@ func (w *world) judge(index int, change func(*incident.Options)) work {
 }
 
 // close ends access to the inputs.
-func (w *world) close() {
-	if w.src != nil && w.src.Close != nil {
-		w.src.Close()
+func (w *session) close() {
+	if w.source != nil && w.source.Close != nil {
+		w.source.Close()
 	}
 }
 
 // release is the release of Kafka that predictions are for. given: somebody named it; else
 // it is an assumption, and the files may know better.
-func (w *world) release() (v broker.Version, given bool) {
+func (w *session) release() (v broker.Version, given bool) {
 	if w.kafka == (broker.Version{}) {
 		return broker.Latest, false
 	}
@@ -177,7 +177,7 @@ func (w *world) release() (v broker.Version, given bool) {
 }
 
 // releaseFlag are the words that give a command the release that was named.
-func (w *world) releaseFlag(items ...string) []string {
+func (w *session) releaseFlag(items ...string) []string {
 	if v, given := w.release(); given {
 		items = append(items, "--kafka", v.String())
 	}
@@ -185,7 +185,7 @@ func (w *world) releaseFlag(items ...string) []string {
 }
 
 // releaseCrumb is the release for the breadcrumbs, "" where nobody named one.
-func (w *world) releaseCrumb() string {
+func (w *session) releaseCrumb() string {
 	if v, given := w.release(); given {
 		return " (Kafka " + v.String() + ")"
 	}
@@ -193,7 +193,7 @@ func (w *world) releaseCrumb() string {
 }
 
 // nameOf returns the name of a partition, or "" for the index -1.
-func (w *world) nameOf(index int) string {
+func (w *session) nameOf(index int) string {
 	if index < 0 {
 		return ""
 	}
@@ -201,7 +201,7 @@ func (w *world) nameOf(index int) string {
 }
 
 // partitionCommand is command for one partition, or for all if partition is "".
-func (w *world) partitionCommand(partition, verb string, extra ...string) string {
+func (w *session) partitionCommand(partition, verb string, extra ...string) string {
 	if partition != "" {
 		extra = append(extra, "--partition", partition)
 	}
