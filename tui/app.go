@@ -6,6 +6,11 @@ import (
 	"time"
 
 	tea "github.com/charmbracelet/bubbletea"
+
+	"kafsck/internal/narrate"
+	"kafsck/tui/internal/overview"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
 )
 
 // app is the root: it owns size, focus and routing, and knows nothing of what the
@@ -13,8 +18,8 @@ import (
 type app struct {
 	ctx     context.Context
 	opt     *Options
-	session *session
-	styles  *theme
+	session *state.Session
+	styles  *ui.Theme
 	w, h    int
 
 	stack []*entry // open screens; those above at were left by "back"
@@ -31,7 +36,7 @@ type app struct {
 	notice  notice
 	history []string // command lines so far
 
-	crashed  *crash
+	crashed  *ui.Crash
 	quitting bool
 	now      func() time.Time
 	send     func(tea.Msg) // to the program from outside; nil in tests
@@ -39,7 +44,7 @@ type app struct {
 
 // notice is the message in the status line.
 type notice struct {
-	level level
+	level narrate.Level
 	text  string // raw
 }
 
@@ -48,15 +53,15 @@ type tick struct{}
 
 const tickEvery = 150 * time.Millisecond
 
-func newApp(ctx context.Context, opt *Options, st *theme) *app {
-	return &app{ctx: ctx, opt: opt, styles: st, session: newSession(opt.Open, opt.Command, opt.Kafka), now: time.Now}
+func newApp(ctx context.Context, opt *Options, st *ui.Theme) *app {
+	return &app{ctx: ctx, opt: opt, styles: st, session: state.NewSession(opt.Open, opt.Command, opt.Kafka), now: time.Now}
 
 }
 
 // Init opens the first screen. Nothing is read before the first frame: works begin
 // with the event loop.
 func (a *app) Init() tea.Cmd {
-	a.push(newCase(a.session))
+	a.Push(overview.NewCase(a.session))
 	if a.opt.Tour != nil {
 		a.overlay = &overlay{title: "Tour", lines: a.opt.Tour}
 	}
@@ -82,7 +87,7 @@ func (a *app) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 		a.ticking = false
 	case notice:
 		a.notice = msg
-	case crash:
+	case ui.Crash:
 		a.crash(msg)
 	}
 	return a, a.takePending()
@@ -103,7 +108,7 @@ func (a *app) takePending() tea.Cmd {
 	return tea.Batch(list...)
 }
 
-func (a *app) crash(c crash) {
+func (a *app) crash(c ui.Crash) {
 	if a.crashed == nil {
 		a.crashed = &c
 	}
@@ -120,8 +125,8 @@ func (a *app) quit() {
 
 func (a *app) top() *entry { return a.stack[a.at] }
 
-// push opens s on top; what "back" had left open above is closed.
-func (a *app) push(s screen) {
+// Push opens s on top; what "back" had left open above is closed.
+func (a *app) Push(s ui.Screen) {
 	if len(a.stack) > 0 {
 		a.closeFrom(a.at + 1)
 	}
@@ -130,7 +135,7 @@ func (a *app) push(s screen) {
 	a.stack = append(a.stack, e)
 	a.at = len(a.stack) - 1
 	a.notice, a.overlay = notice{}, nil
-	a.launch(e, s.start())
+	a.launch(e, s.Start())
 	a.refresh(e)
 }
 
@@ -152,28 +157,28 @@ func (a *app) move(by int) {
 		return
 	}
 	if by < 0 {
-		a.notify(levelOK, "this is the first screen; q quits")
+		a.notify(narrate.LevelOK, "this is the first screen; q quits")
 	} else {
-		a.notify(levelOK, "there is nothing to go forward to")
+		a.notify(narrate.LevelOK, "there is nothing to go forward to")
 	}
 }
 
 func (a *app) refresh(e *entry) {
-	if r, ok := e.screen.(refresher); ok {
-		a.launch(e, r.refresh(e))
+	if r, ok := e.screen.(ui.Refresher); ok {
+		a.launch(e, r.Refresh(e))
 	}
 }
 
-func (a *app) notify(l level, text string) { a.notice = notice{l, text} }
+func (a *app) notify(l narrate.Level, text string) { a.notice = notice{l, text} }
 
 // dispatch does what the root keeps for itself, or hands the intent to the screen.
-func (a *app) dispatch(b binding) {
+func (a *app) dispatch(b ui.Binding) {
 	e := a.top()
-	if b.route != nil {
-		e.open(b.route)
+	if b.Route != nil {
+		e.Open(b.Route)
 		return
 	}
-	switch b.intent {
+	switch b.Intent {
 	case goBack:
 		a.move(-1)
 	case goForward:
@@ -189,27 +194,27 @@ func (a *app) dispatch(b binding) {
 		a.showCommand(e)
 	case openCopy:
 		a.copying = true
-		a.notify(levelOK, "copy: c cell, r row, p path, j JSON")
+		a.notify(narrate.LevelOK, "copy: c cell, r row, p path, j JSON")
 	case openSave:
 		a.openSave(e)
 	case reload:
-		e.restart()
-		a.launch(e, e.screen.start())
+		e.Restart()
+		a.launch(e, e.screen.Start())
 	case openCase:
 		a.toCase()
 	case openFindings:
-		e.open(screenRoute{screen: toFindings, partition: -1})
+		e.Open(state.ScreenRoute{Screen: state.ToFindings, Partition: -1})
 	case stopTasks:
 		if !a.stopJobs() {
 			a.quit()
 		} else {
-			a.notify(levelOK, "stopping")
+			a.notify(narrate.LevelOK, "stopping")
 		}
 	case suspend:
 		a.pending = append(a.pending, tea.Suspend)
 	case quit:
 		a.quit()
 	default:
-		e.run(e.screen.handle(b.intent, e))
+		e.Run(e.screen.Handle(b.Intent, e))
 	}
 }

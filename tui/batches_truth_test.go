@@ -14,18 +14,21 @@ import (
 	"kafsck/internal/logseek"
 	"kafsck/internal/words"
 	"kafsck/replica"
+	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/files"
+	"kafsck/tui/internal/ui"
 )
 
 // liveCopy is a judged partition and the live copy of a broker.
 func liveCopy(s *sim, name, broker string) (*incident.Partition, *incident.Copy) {
 	s.t.Helper()
-	i := s.app.session.indexOf(name)
+	i := s.app.session.IndexOf(name)
 	if i < 0 {
 		s.t.Fatalf("there is no partition %s", name)
 	}
-	p := s.app.session.cached(i)
+	p := s.app.session.Cached(i)
 	if p == nil { // not among those that are kept
-		p = s.app.session.source.Incident.One(s.t.Context(), s.app.session.refs[i])
+		p = s.app.session.Source.Incident.One(s.t.Context(), s.app.session.Refs[i])
 	}
 	for _, c := range p.Copies {
 		if c.Broker.Name == broker && c.State == replica.Live {
@@ -37,9 +40,9 @@ func liveCopy(s *sim, name, broker string) (*incident.Partition, *incident.Copy)
 }
 
 // open pushes a screen and waits for what it reads.
-func (s *sim) open(x screen) *sim {
+func (s *sim) open(x ui.Screen) *sim {
 	s.t.Helper()
-	s.app.push(x)
+	s.app.Push(x)
 	s.push(s.app.takePending())
 	return s.settle()
 }
@@ -104,7 +107,7 @@ func TestBatchesAreTruth(t *testing.T) {
 				ranges := map[int64][3]int64{}
 				for i, x := range want.Segments {
 					segments++
-					s.open(newBatches(s.app.session, logOf(p, c).atSegment(i), logseek.Target{}))
+					s.open(batches.NewList(s.app.session, batches.LogOf(p, c).AtSegment(i), logseek.Target{}))
 					rows := shownBatches(s)
 					var records, size int64
 					for _, r := range rows {
@@ -151,7 +154,7 @@ func TestEpochFileIsTruth(t *testing.T) {
 	for broker, b := range truth.Stages["stage-c"].Brokers {
 		for partition, want := range b.Partitions {
 			p, c := liveCopy(s, partition, strings.TrimPrefix(broker, "broker-"))
-			s.open(openSegments(s.app.session, p, c)).keys("E")
+			s.open(files.OpenSegments(s.app.session, p, c)).keys("E")
 			written := map[string]string{}
 			for _, l := range strings.Split(s.view(), "\n") {
 				if m := row.FindStringSubmatch(l); m != nil && m[3] != "-" {
@@ -162,8 +165,8 @@ func TestEpochFileIsTruth(t *testing.T) {
 				t.Fatalf("%s %s: %v, want %v\n%s", broker, partition, written, want.LeaderEpochCheckpoint, s.view())
 			}
 			for _, e := range want.LeaderEpochCheckpoint {
-				if written[itoa(e[0])] != itoa(e[1]) {
-					t.Errorf("%s %s epoch %d: written %s, want %d", broker, partition, e[0], written[itoa(e[0])], e[1])
+				if written[ui.Itoa(e[0])] != ui.Itoa(e[1]) {
+					t.Errorf("%s %s epoch %d: written %s, want %d", broker, partition, e[0], written[ui.Itoa(e[0])], e[1])
 				}
 			}
 		}
@@ -174,7 +177,7 @@ func TestEpochFileIsTruth(t *testing.T) {
 func TestJumps(t *testing.T) {
 	s := newSim(t, 120, 40, openFixture(t, "epoch-history/stage-c")).settle()
 	p, c := liveCopy(s, "epochs-0", "1")
-	s.open(openSegments(s.app.session, p, c)).keys("enter")
+	s.open(files.OpenSegments(s.app.session, p, c)).keys("enter")
 	type jump struct {
 		command string
 		offset  int64 // that the selected batch must hold
@@ -192,7 +195,7 @@ func TestJumps(t *testing.T) {
 	}
 	s.keys(":").text("epoch 3").keys("enter").sees("no batch has leader epoch 3; there are 0, 1, 4").keys("esc")
 	s.keys(":").text("goto 999999").keys("enter").sees("is not in this log")
-	s.open(openOffset(s.app.session, p, c, 200))
+	s.open(files.OpenOffset(s.app.session, p, c, 200))
 	s.sees("record 200", "offsetDelta", "offset 200")
 	s.keys("r").sees("── record 200")
 }
@@ -201,8 +204,8 @@ func TestJumps(t *testing.T) {
 func TestMarkersAreExplained(t *testing.T) {
 	s := newSim(t, 100, 40, openFixture(t, "transactions/stage2-clean")).settle()
 	found := 0
-	for i := range s.app.session.refs {
-		p := s.app.session.source.Incident.One(t.Context(), s.app.session.refs[i])
+	for i := range s.app.session.Refs {
+		p := s.app.session.Source.Incident.One(t.Context(), s.app.session.Refs[i])
 		for _, c := range p.Live() {
 			for x, err := range c.Log.Transactions(t.Context()) {
 				if err != nil {
@@ -212,7 +215,7 @@ func TestMarkersAreExplained(t *testing.T) {
 					continue
 				}
 				found++
-				s.open(openOffset(s.app.session, p, c, x.Marker)).sees("ABORT", "bit 5 control")
+				s.open(files.OpenOffset(s.app.session, p, c, x.Marker)).sees("ABORT", "bit 5 control")
 				s.keys("r").sees("control record: ABORT", fmt.Sprintf("ends the transaction of producer %d", x.ProducerID))
 			}
 		}
@@ -228,7 +231,7 @@ func selectedBatch(s *sim) (b struct {
 	From, To, Position, Length, MaxTimestampMs int64
 }) {
 	s.t.Helper()
-	text, err := s.app.top().screen.(copier).copyText(copyJSON)
+	text, err := s.app.top().screen.(ui.Copier).CopyText(ui.CopyJSON)
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &b)
 	}

@@ -19,6 +19,9 @@ import (
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
+	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/files"
+	"kafsck/tui/internal/ui"
 )
 
 // countedFS counts what is read of .log files, and the longest read.
@@ -92,7 +95,7 @@ func bigLog(t *testing.T, n, size int, index bool) string {
 }
 
 // logIn is the first log of a partition directory, read through c.
-func logIn(t *testing.T, dir string, c *countedFS) *logFiles {
+func logIn(t *testing.T, dir string, c *countedFS) *batches.Log {
 	t.Helper()
 	fsys, err := rofs.Dir(filepath.Dir(dir))
 	if err != nil {
@@ -106,7 +109,7 @@ func logIn(t *testing.T, dir string, c *countedFS) *logFiles {
 	for p := range found.AllPartitions() {
 		for _, x := range p.Segments {
 			if x.Log != nil {
-				return logContaining(p, x.Log)
+				return batches.LogContaining(p, x.Log)
 			}
 		}
 	}
@@ -122,7 +125,7 @@ func TestOnlyWindowsAreRead(t *testing.T) {
 	l := logIn(t, bigLog(t, n, size, true), c)
 	s := bareSim(t, 100, 30)
 	c.reset()
-	s.open(newBatches(s.app.session, l, logseek.Target{}))
+	s.open(batches.NewList(s.app.session, l, logseek.Target{}))
 	const window = 24 << 20
 	bounded := func(what string, most int64) {
 		t.Helper()
@@ -155,7 +158,7 @@ func TestOnlyWindowsAreRead(t *testing.T) {
 	bounded("to the beginning", window)
 	s.keys(":").text("time 1700001234000").keys("enter")
 	at(1234)
-	s.keys(":").text("position " + itoa(int64(1777*selectedBatch(s).Length+5))).keys("enter")
+	s.keys(":").text("position " + ui.Itoa(int64(1777*selectedBatch(s).Length+5))).keys("enter")
 	at(1777)
 	c.reset()
 }
@@ -167,7 +170,7 @@ func TestScrollsEndToEnd(t *testing.T) {
 		const n = 9000
 		l := logIn(t, bigLog(t, n, 600, index), &countedFS{})
 		s := bareSim(t, 100, 30)
-		s.open(newBatches(s.app.session, l, logseek.Target{}))
+		s.open(batches.NewList(s.app.session, l, logseek.Target{}))
 		seen := int64(0)
 		for range n {
 			for _, row := range shownBatches(s) {
@@ -241,9 +244,9 @@ func TestWrongIndex(t *testing.T) {
 		}
 		l := logIn(t, dir, &countedFS{})
 		s := bareSim(t, 100, 30)
-		s.open(newBatches(s.app.session, l, logseek.Target{}))
+		s.open(batches.NewList(s.app.session, l, logseek.Target{}))
 		for _, offset := range []int64{0, 1, 999, 1500, 2999} {
-			s.keys(":").text("goto " + itoa(offset)).keys("enter")
+			s.keys(":").text("goto " + ui.Itoa(offset)).keys("enter")
 			if f := selectedBatch(s); f.From != offset || f.Type != "batch" {
 				t.Fatalf("goto %d\n%s", offset, s.view())
 			}
@@ -268,7 +271,7 @@ func TestReadErrorsAreShown(t *testing.T) {
 		return nil
 	}
 	s := bareSim(t, 100, 30)
-	s.open(newBatches(s.app.session, l, logseek.Target{}))
+	s.open(batches.NewList(s.app.session, l, logseek.Target{}))
 	if framesInMemory(s) == 0 {
 		t.Fatalf("nothing of what can be read is shown\n%s", s.view())
 	}
@@ -282,9 +285,9 @@ func TestReadErrorsAreShown(t *testing.T) {
 		}
 		return nil
 	}
-	for _, open := range []screen{
-		newBatches(s.app.session, l, logseek.Target{}), newBatch(s.app.session, l, logseek.Target{}, nil), newRecords(s.app.session, l, logseek.Target{}),
-		newTextFile(s.app.session, l.File()),
+	for _, open := range []ui.Screen{
+		batches.NewList(s.app.session, l, logseek.Target{}), batches.NewBatch(s.app.session, l, logseek.Target{}, nil), batches.NewRecords(s.app.session, l, logseek.Target{}),
+		files.NewTextFile(s.app.session, l.File()),
 	} {
 		s.open(open).sees("E ", "permission denied")
 		if v := s.view(); strings.Contains(v, "junk") || strings.Contains(v, "is empty") {
@@ -297,7 +300,7 @@ func TestReadErrorsAreShown(t *testing.T) {
 func TestScanStops(t *testing.T) {
 	l := logIn(t, bigLog(t, 2000, 700, true), &countedFS{})
 	s := bareSim(t, 100, 30)
-	s.open(newBatches(s.app.session, l, logseek.Target{}))
+	s.open(batches.NewList(s.app.session, l, logseek.Target{}))
 	s.held = true
 	s.keys("z")
 	s.keys("ctrl+c")
@@ -310,7 +313,7 @@ func TestScanStops(t *testing.T) {
 func TestFilterOfBatches(t *testing.T) {
 	l := logIn(t, bigLog(t, 3000, 700, true), &countedFS{})
 	s := bareSim(t, 100, 30)
-	s.open(newBatches(s.app.session, l, logseek.Target{}))
+	s.open(batches.NewList(s.app.session, l, logseek.Target{}))
 	s.keys("/").text("offset>=1200 offset<1210").keys("enter")
 	if rows := shownBatches(s); len(rows) != 10 || rows[0][1] != 1200 || rows[9][1] != 1209 {
 		t.Fatalf("%v\n%s", rows, s.view())
@@ -318,7 +321,7 @@ func TestFilterOfBatches(t *testing.T) {
 	s.keys("j", "j", "enter").sees("offset 1202")
 	s.keys("esc").sees("3/10")
 	s.keys("/", "ctrl+u", "enter")
-	if s.app.top().screen.(filterable).filter() != "" {
+	if s.app.top().screen.(ui.Filterable).Filter() != "" {
 		t.Fatalf("the filter is still there\n%s", s.view())
 	}
 	if f := selectedBatch(s); f.From != 1202 {
@@ -336,10 +339,10 @@ batch base=5 records=1 epoch=1 ; damage batch=2 field=payload flip=11
 batch base=6 records=4 epoch=1
 tail zeros=300`)
 	l := logIn(t, filepath.Join(dir, "t-0"), &countedFS{})
-	l.gaps = false
+	l.Gaps = false
 	for _, size := range [][2]int{{120, 40}, {80, 24}, {40, 10}} {
 		s := bareSim(t, size[0], size[1])
-		s.open(newBatches(s.app.session, l, logseek.Target{}))
+		s.open(batches.NewList(s.app.session, l, logseek.Target{}))
 		s.keys("z").sees("1/3")
 		if !regexp.MustCompile(`\n›D .*\n D .*\n ! `).MatchString(s.view()) {
 			t.Errorf("want the levels D, D and !\n%s", s.view())
@@ -374,7 +377,7 @@ file 00000000000000000000.index hex=0000001f00000200`)
 	for round := range 6 {
 		s := newSim(t, 120, 40, openDir(dir)).settle()
 		p, c := liveCopy(s, "t-0", "1")
-		s.open(openSegments(s.app.session, p, c))
+		s.open(files.OpenSegments(s.app.session, p, c))
 		for range 400 {
 			if r.IntN(40) == 0 {
 				size := [][2]int{{40, 10}, {80, 24}, {120, 40}, {20, 5}, {200, 60}}[r.IntN(5)]
@@ -387,12 +390,12 @@ file 00000000000000000000.index hex=0000001f00000200`)
 			s.held = r.IntN(3) == 0
 			s.keys(k)
 			if s.app.crashed != nil {
-				t.Fatalf("round %d, key %s: %v\n%s", round, k, s.app.crashed.value, s.app.crashed.stack)
+				t.Fatalf("round %d, key %s: %v\n%s", round, k, s.app.crashed.Value, s.app.crashed.Stack)
 			}
 			checkFrame(t, s)
 			if s.app.at == 0 {
 				s.held = false
-				s.open(openSegments(s.app.session, p, c))
+				s.open(files.OpenSegments(s.app.session, p, c))
 			}
 		}
 		s.settle()
@@ -405,7 +408,7 @@ func bareSim(t *testing.T, w, h int) *sim {
 	return newSim(t, w, h, func(context.Context) (*Source, error) { return nil, errors.New("no inputs") }).settle()
 }
 
-func framesInMemory(s *sim) int { return s.app.top().screen.(interface{ len() int }).len() }
+func framesInMemory(s *sim) int { return s.app.top().screen.(interface{ Len() int }).Len() }
 
 // maxFrames is the window of a list of batches plus one read.
 const maxFrames = 4096 + 2*logseek.FramesAfter

@@ -6,22 +6,24 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/internal/narrate"
+	"kafsck/tui/internal/ui"
 )
 
 // globalCommands hold on every screen.
-func (a *app) globalCommands() []command {
-	simple := func(name, help string, do func()) command {
-		return command{name: name, help: help, run: func(string, control) (task, error) { do(); return nil, nil }}
+func (a *app) globalCommands() []ui.Command {
+	simple := func(name, help string, do func()) ui.Command {
+		return ui.Command{Name: name, Help: help, Run: func(string, ui.Control) (ui.Task, error) { do(); return nil, nil }}
 	}
-	list := []command{
+	list := []ui.Command{
 		simple("quit", "leave", func() { a.quit() }),
 		simple("help", "keys and commands", func() { a.openHelp() }),
 		simple("back", "the screen before", func() { a.move(-1) }),
 		simple("forward", "the screen after", func() { a.move(1) }),
-		{name: "theme", args: "dark|light|plain", help: "colours for a dark or a light background, or none",
-			complete: oneOf("dark", "light", "plain"),
-			run: func(arg string, _ control) (task, error) {
-				st, ok := themeNamed(arg)
+		{Name: "theme", Args: "dark|light|plain", Help: "colours for a dark or a light background, or none",
+			Complete: oneOf("dark", "light", "plain"),
+			Run: func(arg string, _ ui.Control) (ui.Task, error) {
+				st, ok := ui.ThemeNamed(arg)
 				if !ok {
 					return nil, fmt.Errorf("want dark, light or plain")
 				}
@@ -30,18 +32,18 @@ func (a *app) globalCommands() []command {
 			}},
 	}
 	list = append(list, a.releaseCommand())
-	if t, ok := a.top().screen.(sortable); ok {
-		list = append(list, command{name: "sort", args: "COLUMN", help: "sort by a column; again: the other way; without one: as read",
-			complete: func(arg string) []string { return withPrefix(t.columnNames(), arg) },
-			run:      func(arg string, ctl control) (task, error) { return t.sortByName(arg, ctl) }})
+	if t, ok := a.top().screen.(ui.Sortable); ok {
+		list = append(list, ui.Command{Name: "sort", Args: "COLUMN", Help: "sort by a column; again: the other way; without one: as read",
+			Complete: func(arg string) []string { return withPrefix(t.ColumnNames(), arg) },
+			Run:      func(arg string, ctl ui.Control) (ui.Task, error) { return t.SortByName(arg, ctl) }})
 	}
 	list = append(list, simple("case", "the case: brokers and partitions", a.toCase))
 	for _, d := range namedScreens {
 		complete := func(arg string) []string { return a.completeArgument(d, arg) }
-		list = append(list, command{name: string(d.name), args: d.args, help: d.help, complete: complete, run: func(arg string, _ control) (task, error) {
+		list = append(list, ui.Command{Name: string(d.name), Args: d.args, Help: d.help, Complete: complete, Run: func(arg string, _ ui.Control) (ui.Task, error) {
 			s, err := a.openNamed(d, arg)
 			if err == nil {
-				a.push(s)
+				a.Push(s)
 			}
 			return nil, err
 		}})
@@ -65,10 +67,10 @@ func withPrefix(items []string, prefix string) []string {
 }
 
 // commandsOf are the commands that hold on a screen: its own first.
-func (a *app) commandsOf(s screen) []command {
-	var list []command
-	if c, ok := s.(commander); ok {
-		list = append(list, c.commands()...)
+func (a *app) commandsOf(s ui.Screen) []ui.Command {
+	var list []ui.Command
+	if c, ok := s.(ui.Commander); ok {
+		list = append(list, c.Commands()...)
 	}
 	return append(list, a.globalCommands()...)
 }
@@ -79,14 +81,14 @@ func (a *app) completeCommand(text string) []string {
 	var out []string
 	for _, c := range a.commandsOf(a.top().screen) {
 		switch {
-		case !hasArg && strings.HasPrefix(c.name, name):
-			if c.args != "" {
-				out = append(out, c.name+" ")
+		case !hasArg && strings.HasPrefix(c.Name, name):
+			if c.Args != "" {
+				out = append(out, c.Name+" ")
 			} else {
-				out = append(out, c.name)
+				out = append(out, c.Name)
 			}
-		case hasArg && c.name == name && c.complete != nil:
-			for _, v := range c.complete(strings.TrimLeft(arg, " ")) {
+		case hasArg && c.Name == name && c.Complete != nil:
+			for _, v := range c.Complete(strings.TrimLeft(arg, " ")) {
 				out = append(out, name+" "+v)
 			}
 		}
@@ -103,13 +105,13 @@ func (a *app) runCommand(text string) error {
 	}
 	e := a.top()
 	list := a.commandsOf(e.screen)
-	i := slices.IndexFunc(list, func(c command) bool { return c.name == name })
+	i := slices.IndexFunc(list, func(c ui.Command) bool { return c.Name == name })
 	if i < 0 {
 		var near []string
 		for k, c := range list {
-			if strings.HasPrefix(c.name, name) {
+			if strings.HasPrefix(c.Name, name) {
 				i = k
-				near = append(near, c.name)
+				near = append(near, c.Name)
 			}
 		}
 		if len(near) > 1 {
@@ -119,7 +121,7 @@ func (a *app) runCommand(text string) error {
 	if i < 0 {
 		return fmt.Errorf("there is no command %s here; ? lists them", name)
 	}
-	w, err := list[i].run(strings.TrimSpace(arg), e)
+	w, err := list[i].Run(strings.TrimSpace(arg), e)
 	if err != nil {
 		return err
 	}
@@ -128,10 +130,10 @@ func (a *app) runCommand(text string) error {
 }
 
 // releaseCommand is ":kafka 3.9": screens that predict do it again when they are seen next.
-func (a *app) releaseCommand() command {
-	return command{name: "kafka", args: "RELEASE", help: "predict starts and leaders for this release; none: as at first",
-		complete: oneOf("4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),
-		run: func(arg string, _ control) (task, error) {
+func (a *app) releaseCommand() ui.Command {
+	return ui.Command{Name: "kafka", Args: "RELEASE", Help: "predict starts and leaders for this release; none: as at first",
+		Complete: oneOf("4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),
+		Run: func(arg string, _ ui.Control) (ui.Task, error) {
 			v := a.opt.Kafka
 			if arg != "" {
 				var err error
@@ -139,11 +141,11 @@ func (a *app) releaseCommand() command {
 					return nil, err
 				}
 			}
-			a.session.kafka = v
-			if _, given := a.session.release(); given {
-				a.notify(levelOK, "starts and leaders are predicted for Kafka "+v.String())
+			a.session.Kafka = v
+			if _, given := a.session.Release(); given {
+				a.notify(narrate.LevelOK, "starts and leaders are predicted for Kafka "+v.String())
 			} else {
-				a.notify(levelOK, "starts and leaders are predicted as the files tell, else for Kafka "+broker.Latest.String())
+				a.notify(narrate.LevelOK, "starts and leaders are predicted as the files tell, else for Kafka "+broker.Latest.String())
 			}
 			a.refresh(a.top())
 			return nil, nil

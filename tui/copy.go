@@ -9,7 +9,9 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/ansi"
 
+	"kafsck/internal/narrate"
 	"kafsck/internal/words"
+	"kafsck/tui/internal/ui"
 )
 
 // maxCopy bounds the clipboard: terminals give up on more (xterm, hterm: 100,000
@@ -17,18 +19,18 @@ import (
 const maxCopy = 74_000
 
 // copyFrom puts something of a screen into the clipboard.
-func (a *app) copyFrom(e *entry, kind copyKind) {
-	c, ok := e.screen.(copier)
+func (a *app) copyFrom(e *entry, kind ui.CopyKind) {
+	c, ok := e.screen.(ui.Copier)
 	if !ok {
-		a.notify(levelOK, "this view has nothing to copy")
+		a.notify(narrate.LevelOK, "this view has nothing to copy")
 		return
 	}
-	text, err := c.copyText(kind)
+	text, err := c.CopyText(kind)
 	if err == nil && text == "" {
-		err = errNothingToCopy
+		err = ui.ErrNothingToCopy
 	}
 	if err != nil {
-		a.notify(levelWarning, err.Error())
+		a.notify(narrate.LevelWarning, err.Error())
 		return
 	}
 	a.setClipboard(text, string(kind))
@@ -38,14 +40,14 @@ func (a *app) copyFrom(e *entry, kind copyKind) {
 // it cannot be known.
 func (a *app) setClipboard(text, what string) {
 	if text == "" {
-		a.notify(levelWarning, errNothingToCopy.Error())
+		a.notify(narrate.LevelWarning, ui.ErrNothingToCopy.Error())
 		return
 	}
 	if len(text) > maxCopy {
-		a.notify(levelWarning, fmt.Sprintf("%s is too much for a terminal's clipboard; w saves it", humanBytes(int64(len(text)))))
+		a.notify(narrate.LevelWarning, fmt.Sprintf("%s is too much for a terminal's clipboard; w saves it", ui.HumanBytes(int64(len(text)))))
 		return
 	}
-	a.notify(levelOK, fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, words.Count(len(text), "byte", "bytes")))
+	a.notify(narrate.LevelOK, fmt.Sprintf("%s sent to the terminal's clipboard (%s)", what, words.Count(len(text), "byte", "bytes")))
 	out := a.opt.Out
 	if out == nil {
 		return
@@ -60,9 +62,9 @@ func (a *app) setClipboard(text, what string) {
 // openSave asks for a name and saves the table. Nothing that exists is overwritten, and
 // nothing is written into an input: Options.Save sees to both.
 func (a *app) openSave(e *entry) {
-	s, ok := e.screen.(saver)
+	s, ok := e.screen.(ui.Saver)
 	if !ok || a.opt.Save == nil {
-		a.notify(levelOK, "this view has no table to save")
+		a.notify(narrate.LevelOK, "this view has no table to save")
 		return
 	}
 	a.line = newLine(lineAsk, "save as (.csv or .json): ", "")
@@ -74,22 +76,22 @@ func (a *app) openSave(e *entry) {
 		case strings.HasSuffix(name, ".json"), strings.HasSuffix(name, ".jsonl"):
 			format = "json"
 		case name == "":
-			e.notify("nothing was saved")
+			e.Notify("nothing was saved")
 			return
 		default:
-			e.warn("nothing was saved: the name must end with .csv or .json")
+			e.Warn("nothing was saved: the name must end with .csv or .json")
 			return
 		}
-		write, err := s.save(format)
+		write, err := s.Save(format)
 		if err != nil {
-			e.warn("nothing was saved: %v", err)
+			e.Warn("nothing was saved: %v", err)
 			return
 		}
 		a.runInBackground(e.ctx, func(context.Context) any {
 			if err := a.opt.Save(name, write); err != nil {
-				return notice{levelWarning, "nothing was saved: " + err.Error()}
+				return notice{narrate.LevelWarning, "nothing was saved: " + err.Error()}
 			}
-			return notice{levelOK, "saved " + name}
+			return notice{narrate.LevelOK, "saved " + name}
 		})
 	}
 }

@@ -5,12 +5,14 @@ import (
 	"strings"
 	"testing"
 	"unicode"
+
+	"kafsck/tui/internal/ui"
 )
 
 // TestVisibleJSON: what is copied or saved as JSON hides nothing, and means the same.
 func TestVisibleJSON(t *testing.T) {
 	in := "a\u200db\u202ec\u2066d\u00ade\U000e0041f\u0085g\x7fh 大é\x1b \u00a0\ufeff"
-	line := jsonLine(map[string]string{in: in})
+	line := ui.JSONLine(map[string]string{in: in})
 	for _, r := range line {
 		if !unicode.IsPrint(r) {
 			t.Errorf("%U is in %s", r, line)
@@ -24,7 +26,7 @@ func TestVisibleJSON(t *testing.T) {
 		t.Errorf("%q, %v", out, err)
 	}
 	s, _ := withList(t, 80, 20, hostile{"x\u200dy"})
-	w, err := s.app.top().screen.(*list).save("json")
+	w, err := s.app.top().screen.(*list).Save("json")
 	var b strings.Builder
 	if err == nil {
 		err = w(&b)

@@ -8,13 +8,15 @@ import (
 	"time"
 
 	tea "github.com/charmbracelet/bubbletea"
+
+	"kafsck/tui/internal/ui"
 )
 
 // TestCrashGivesTheTerminalBack: a panic in a work, in Update or in View of the real
 // program ends it at once, and the normal screen is back before the crash is told.
 func TestCrashGivesTheTerminalBack(t *testing.T) {
 	for _, at := range []string{"work", "update", "view"} {
-		st, _ := themeNamed("plain")
+		st, _ := ui.ThemeNamed("plain")
 		ctx, cancel := context.WithCancel(context.Background())
 		a := newApp(ctx, &Options{Open: func(ctx context.Context) (*Source, error) { <-ctx.Done(); return nil, ctx.Err() }}, st)
 		a.w, a.h = 80, 24
@@ -35,7 +37,7 @@ func TestCrashGivesTheTerminalBack(t *testing.T) {
 			t.Fatalf("%s: the program goes on", at)
 		}
 		cancel()
-		if a.crashed == nil || len(a.crashed.stack) == 0 {
+		if a.crashed == nil || len(a.crashed.Stack) == 0 {
 			t.Errorf("%s: the crash is not told", at)
 		}
 		if s := out.String(); strings.LastIndex(s, "\x1b[?1049l") < strings.LastIndex(s, "\x1b[?1049h") {
@@ -53,13 +55,13 @@ type withCrashing struct {
 
 func (m withCrashing) Init() tea.Cmd {
 	cmd := m.app.Init()
-	m.app.push(m.list)
+	m.app.Push(m.list)
 	return tea.Batch(cmd, m.app.takePending())
 }
 
 func (m withCrashing) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	if k, ok := msg.(tea.KeyMsg); ok && k.String() == "v" {
-		m.list.rows = nil
+		m.list.Rows = nil
 		return m, nil
 	}
 	_, cmd := m.app.Update(msg)

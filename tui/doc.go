@@ -1,22 +1,19 @@
-// Package tui is the terminal browser: an incident that one can walk through, from the
-// verdict to the bytes.
+// Package tui is the terminal browser, which leads from the verdict on an incident to its bytes.
 //
-//	keys ──> key table ──> intents ──┐                      (keys.go)
-//	answers of works, size, ticks ───┴─> root ──> screens   (app*.go, screen.go)
-//	                                      │ launches works in goroutines (work.go) and
-//	                                      │ delivers what they return to {screen, generation};
-//	                                      │ what nobody waits for any more is dropped
-//	world: the opened case, what is judged so far           (world.go)
-//	table: a window over rows, sort, filter, marks          (table*.go)
+// This package is the root: it owns the terminal, turns keys into intents, runs the tasks that
+// screens return, and resolves their routes (routes.go). Below internal/ are
 //
-// The first frame is painted before anything is read. No screen ever blocks: whatever
-// touches a file is a work. A failed read is delivered as an error and shown as one,
-// never as damage and never as nothing.
+//	ui        the Screen interface, tasks, and the widgets: table, hex pane, themes
+//	state     what the screens share: the opened case, its results so far, the routes
+//	overview  the case, its findings, and the replicas of a partition
+//	analysis  loss, leaders, next start, history, transactions
+//	compare   two replicas side by side
+//	files     segments, indexes and checkpoint files
+//	batches   batches, records and their bytes
 //
-// It is a reader. It shows what the other packages know and the command to type, judges
-// nothing that they do not, and writes nothing: saving a table goes through
-// Options.Save, which refuses to overwrite and to touch an input.
+// The first frame is drawn before anything is read. No screen blocks: whatever touches a file is a
+// task. A failed read is shown as an error, never as damage or as an empty result.
 //
-// Foreign text is escaped on its way into a view (escape); what reaches the terminal
-// unescaped is our own.
+// The browser only presents what other packages have determined. It writes nothing itself: a table
+// is saved through [Options.Save]. Text from a disk is escaped on its way into a view.
 package tui

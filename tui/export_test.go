@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
+	"kafsck/tui/internal/ui"
 )
 
 // Headline opens the browser on dir and returns its headline and the partition under the cursor.
@@ -17,10 +18,10 @@ func Headline(t *testing.T, dir string) (headline, selected string) {
 		}
 		return src, err
 	}).settle()
-	_, headline = s.app.session.headline()
+	_, headline = s.app.session.Headline()
 	s.sees(strings.Fields(headline)[0])
-	if row := s.app.stack[0].screen.(partitioned).partition(); row >= 0 {
-		selected = s.app.session.refs[row].Name
+	if row := s.app.stack[0].screen.(ui.Partitioned).Partition(); row >= 0 {
+		selected = s.app.session.Refs[row].Name
 	}
 	return headline, selected
 }

@@ -8,6 +8,8 @@ import (
 
 	"kafsck/internal/fixture"
 	"kafsck/internal/logseek"
+	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/ui"
 )
 
 // TestWhereOnTables: the heads of the columns are the names, a mistake is told while one types,
@@ -25,13 +27,13 @@ func TestWhereOnTables(t *testing.T) {
 		{"=", []int{0, 1, 2, 3}},
 	} {
 		s.text("/").keys("ctrl+u").text(c.text).keys("enter")
-		if got := shown(l.table); !slices.Equal(got, c.want) {
+		if got := shown(l.Table); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", c.text, got, c.want)
 		}
 	}
 	s.keys("esc").text("/").sees("=condition")
 	s.text("=size > 1000").text(" && sise").sees("there is no name sise; there is size")
-	if got := shown(l.table); !slices.Equal(got, []int{0, 2}) {
+	if got := shown(l.Table); !slices.Equal(got, []int{0, 2}) {
 		t.Errorf("while a mistake stands there: %v", got)
 	}
 	s.keys("ctrl+u").text(`=name > 3`).sees("name").keys("esc")
@@ -53,34 +55,34 @@ func TestWhereOnBatchesIsTruth(t *testing.T) {
 			continue
 		}
 		p, c := liveCopy(s, "unclean-demo-0", strings.TrimPrefix(broker, "broker-"))
-		batchList := newBatches(s.app.session, logOf(p, c), logseek.Target{})
+		batchList := batches.NewList(s.app.session, batches.LogOf(p, c), logseek.Target{})
 
 		s.open(batchList)
 		for _, r := range want.BatchEpochRanges {
 			tried++
-			where := "epoch == " + itoa(r.Epoch) + ` && codec == "none"`
+			where := "epoch == " + ui.Itoa(r.Epoch) + ` && codec == "none"`
 			s.text("/").keys("ctrl+u").text("=" + where).keys("enter").settle()
 			rows := shownBatches(s)
 			if int64(len(rows)) != r.Batches || rows[0][1] != r.First || rows[len(rows)-1][2] != r.Last {
 				t.Errorf("broker %s, %s: %v, want %+v", broker, where, rows, r)
 			}
-			if cmd := batchList.command(); !strings.Contains(cmd, "kafsck dump --where '"+where+"' ") {
+			if cmd := batchList.Command(); !strings.Contains(cmd, "kafsck dump --where '"+where+"' ") {
 				t.Errorf("the command is %s", cmd)
 			}
 		}
 		s.keys("esc", "g").settle()
 		s.keys("r").settle() // the records of the first batch
 		records, ok := s.app.top().screen.(interface {
-			screen
-			len() int
+			ui.Screen
+			Len() int
 		})
-		if !ok || records.title() != "records" {
+		if !ok || records.Title() != "records" {
 			t.Fatalf("no records\n%s", s.view())
 		}
 		first := want.Segments[0].FirstBatchBase
-		s.text("/=offset == " + itoa(first) + " && epoch >= 0 && baseOffset == " + itoa(first) + " && value != nil").keys("enter").settle()
-		if n := records.len(); n != 1 || !strings.Contains(records.command(), "--records --full --positions ") || !strings.Contains(records.command(), "--where 'offset == ") {
-			t.Errorf("%d records; %s\n%s", n, records.command(), s.view())
+		s.text("/=offset == " + ui.Itoa(first) + " && epoch >= 0 && baseOffset == " + ui.Itoa(first) + " && value != nil").keys("enter").settle()
+		if n := records.Len(); n != 1 || !strings.Contains(records.Command(), "--records --full --positions ") || !strings.Contains(records.Command(), "--where 'offset == ") {
+			t.Errorf("%d records; %s\n%s", n, records.Command(), s.view())
 		}
 		s.text("/").keys("ctrl+u").text("=decoded.type == \"x\"").sees("none of ").text("/").keys("ctrl+u").text("=decodid.type == \"x\"").sees("there is no name decodid").keys("esc")
 	}

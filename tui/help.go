@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/narrate"
 	"kafsck/internal/words"
+	"kafsck/tui/internal/ui"
 )
 
 // filterHelp explains what can be typed after "/".
@@ -27,48 +29,48 @@ func (a *app) openHelp() {
 		}
 		lines = append(lines, text)
 	}
-	keys := func(list []binding) {
+	keys := func(list []ui.Binding) {
 		for _, b := range list {
 			var names []string
-			for _, k := range b.keys {
+			for _, k := range b.Keys {
 				names = append(names, keyName(k))
 			}
-			lines = append(lines, "  "+fit(strings.Join(names, " "), 16)+" "+b.help)
+			lines = append(lines, "  "+ui.Fit(strings.Join(names, " "), 16)+" "+b.Help)
 		}
 	}
-	if own := s.bindings(); len(own) > 0 {
+	if own := s.Bindings(); len(own) > 0 {
 		head("This view")
 		keys(own)
 	}
-	if t, ok := s.(sortable); ok && t.unsortable() != "" {
-		head("Not here: sort. " + words.Capital(t.unsortable()))
+	if t, ok := s.(ui.Sortable); ok && t.Unsortable() != "" {
+		head("Not here: sort. " + words.Capital(t.Unsortable()))
 	}
 	head("Everywhere")
-	keys(slices.DeleteFunc(slices.Clone(globalKeys), func(b binding) bool { return whyUnavailable(s, b.intent) != "" }))
+	keys(slices.DeleteFunc(slices.Clone(globalKeys), func(b ui.Binding) bool { return whyUnavailable(s, b.Intent) != "" }))
 	head("Commands")
 	var commands, filters [][2]string
 	for _, c := range a.commandsOf(s) {
-		commands = append(commands, [2]string{":" + strings.TrimSpace(c.name+" "+c.args), c.help})
+		commands = append(commands, [2]string{":" + strings.TrimSpace(c.Name+" "+c.Args), c.Help})
 	}
 	if whyUnavailable(s, openFilter) == "" {
 		filters = filterHelp
 	}
 	room := 0
 	for _, l := range slices.Concat(commands, filters) {
-		room = max(room, width(l[0]))
+		room = max(room, ui.Width(l[0]))
 	}
 	for _, l := range commands {
-		lines = append(lines, "  "+fit(l[0], room)+"  "+l[1])
+		lines = append(lines, "  "+ui.Fit(l[0], room)+"  "+l[1])
 	}
 	if len(filters) > 0 {
 		head("Filter, after /")
 	}
 	for _, l := range filters {
-		lines = append(lines, "  "+fit(l[0], room)+"  "+l[1])
+		lines = append(lines, "  "+ui.Fit(l[0], room)+"  "+l[1])
 	}
 	head("Letters")
-	for l := levelOK; l < levels; l++ {
-		lines = append(lines, "  "+fit(l.symbol(), 16)+" "+l.word())
+	for l := narrate.LevelOK; l < narrate.Levels; l++ {
+		lines = append(lines, "  "+ui.Fit(l.Symbol(), 16)+" "+l.Word())
 	}
 	a.overlay = &overlay{title: "Help", lines: lines, copyText: strings.Join(lines, "\n"), headed: true}
 }

@@ -5,11 +5,13 @@ import (
 	"slices"
 
 	tea "github.com/charmbracelet/bubbletea"
+
+	"kafsck/tui/internal/ui"
 )
 
 // job is a running task.
 type job struct {
-	*meter
+	*ui.Meter
 	ctx     context.Context
 	stop    context.CancelFunc
 	stopped bool // by the user
@@ -26,25 +28,25 @@ type taskResult struct {
 }
 
 // launch runs w for e.
-func (a *app) launch(e *entry, w task) {
+func (a *app) launch(e *entry, w ui.Task) {
 	if w == nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(e.ctx)
 	j := &job{stop: cancel, owner: e, gen: e.gen}
-	j.ctx, j.meter = withMeter(ctx, &a.running)
+	j.ctx, j.Meter = ui.WithMeter(ctx, &a.running)
 	a.jobs = append(a.jobs, j)
 	a.runStep(j, w)
 }
 
 // runStep runs w, or the next step of it, under a job that runs.
-func (a *app) runStep(j *job, w task) {
-	a.runInBackground(j.ctx, func(ctx context.Context) any { return taskResult{j.owner, j.gen, j, runTask(ctx, w)} })
+func (a *app) runStep(j *job, w ui.Task) {
+	a.runInBackground(j.ctx, func(ctx context.Context) any { return taskResult{j.owner, j.gen, j, ui.RunTask(ctx, w)} })
 }
 
 // deliver delivers a result, unless nobody waits for it any more.
 func (a *app) deliver(m taskResult) {
-	if c, ok := m.value.(crash); ok {
+	if c, ok := m.value.(ui.Crash); ok {
 		a.crash(c)
 		return
 	}
@@ -53,38 +55,38 @@ func (a *app) deliver(m taskResult) {
 		return
 	}
 	value := m.value
-	next, goesOn := value.(partial)
+	next, goesOn := value.(ui.Partial)
 	switch _, failed := value.(error); {
 	case goesOn && !m.job.stopped:
-		value = next.value
-		a.runStep(m.job, next.next)
+		value = next.Value
+		a.runStep(m.job, next.Next)
 	case m.job.stopped && (goesOn || failed || value == nil): // else it was faster than the key
 		a.finish(m.job)
-		value = errStopped
+		value = ui.ErrStopped
 	default:
 		a.finish(m.job)
 	}
 	switch v := value.(type) {
 	case nil:
-	case crash:
+	case ui.Crash:
 		a.crash(v)
-	case callback:
-		m.to.run(v())
+	case ui.Callback:
+		m.to.Run(v())
 	case error:
-		v = causeFirst(v)
+		v = ui.CauseFirst(v)
 		m.to.failed = v.Error()
-		m.to.run(m.to.screen.deliver(v, m.to))
+		m.to.Run(m.to.screen.Deliver(v, m.to))
 	default:
-		m.to.run(m.to.screen.deliver(v, m.to))
+		m.to.Run(m.to.screen.Deliver(v, m.to))
 	}
 }
 
 // runInBackground runs w for the root: its result is a notice for the status line.
-func (a *app) runInBackground(ctx context.Context, w task) {
+func (a *app) runInBackground(ctx context.Context, w ui.Task) {
 	a.pending = append(a.pending, func() tea.Msg {
 		a.running.Add(1)
 		defer a.running.Add(-1)
-		return runTask(ctx, w)
+		return ui.RunTask(ctx, w)
 	})
 }
 

@@ -1,79 +1,83 @@
 package tui
 
-import "slices"
+import (
+	"slices"
+
+	"kafsck/tui/internal/ui"
+)
 
 // The intents that the root keeps.
 const (
-	goBack       intent = "back"
-	goForward    intent = "forward"
-	openFilter   intent = "filter"
-	openCommand  intent = "command"
-	openHelp     intent = "help"
-	showCommand  intent = "show-command"
-	openCopy     intent = "copy"
-	openSave     intent = "save"
-	reload       intent = "again"
-	stopTasks    intent = "stop"
-	openFindings intent = "findings"
-	openCase     intent = "case"
-	suspend      intent = "suspend"
-	quit         intent = "quit"
+	goBack       ui.Intent = "back"
+	goForward    ui.Intent = "forward"
+	openFilter   ui.Intent = "filter"
+	openCommand  ui.Intent = "command"
+	openHelp     ui.Intent = "help"
+	showCommand  ui.Intent = "show-command"
+	openCopy     ui.Intent = "copy"
+	openSave     ui.Intent = "save"
+	reload       ui.Intent = "again"
+	stopTasks    ui.Intent = "stop"
+	openFindings ui.Intent = "findings"
+	openCase     ui.Intent = "case"
+	suspend      ui.Intent = "suspend"
+	quit         ui.Intent = "quit"
 )
 
 // globalKeys hold on every screen. A screen's own bindings may not take one of them: a
 // test compares.
-var globalKeys = []binding{
-	{keys: []string{"up", "k"}, intent: up, help: "up"},
-	{keys: []string{"down", "j"}, intent: down, help: "down"},
-	{keys: []string{"left", "h"}, intent: left, help: "column to the left"},
-	{keys: []string{"right", "l"}, intent: right, help: "column to the right"},
-	{keys: []string{"pgup", "ctrl+b"}, intent: pageUp, help: "one page up"},
-	{keys: []string{"pgdown", "ctrl+f"}, intent: pageDown, help: "one page down"},
-	{keys: []string{"ctrl+u"}, intent: halfUp, help: "half a page up"},
-	{keys: []string{"ctrl+d"}, intent: halfDown, help: "half a page down"},
-	{keys: []string{"home", "g"}, intent: top, help: "to the first"},
-	{keys: []string{"end", "G"}, intent: bottom, help: "to the last"},
-	{keys: []string{"enter"}, intent: open, help: "open what is selected"},
-	{keys: []string{"tab"}, intent: nextPane, help: "next part of the screen"},
-	{keys: []string{"shift+tab"}, intent: prevPane, help: "previous part of the screen"},
-	{keys: []string{"n"}, intent: next, help: "next fault or difference"},
-	{keys: []string{"N"}, intent: previous, help: "previous fault or difference"},
-	{keys: []string{"s"}, intent: sortBy, help: "sort by the selected column; again: the other way; again: as read"},
-	{keys: []string{"z"}, intent: faults, help: "only faults, or all again"},
-	{keys: []string{" ", "m"}, intent: mark, help: "mark the row, or take the mark away"},
-	{keys: []string{"'"}, intent: nextMark, help: "to the next marked row"},
+var globalKeys = []ui.Binding{
+	{Keys: []string{"up", "k"}, Intent: ui.Up, Help: "up"},
+	{Keys: []string{"down", "j"}, Intent: ui.Down, Help: "down"},
+	{Keys: []string{"left", "h"}, Intent: ui.Left, Help: "column to the left"},
+	{Keys: []string{"right", "l"}, Intent: ui.Right, Help: "column to the right"},
+	{Keys: []string{"pgup", "ctrl+b"}, Intent: ui.PageUp, Help: "one page up"},
+	{Keys: []string{"pgdown", "ctrl+f"}, Intent: ui.PageDown, Help: "one page down"},
+	{Keys: []string{"ctrl+u"}, Intent: ui.HalfUp, Help: "half a page up"},
+	{Keys: []string{"ctrl+d"}, Intent: ui.HalfDown, Help: "half a page down"},
+	{Keys: []string{"home", "g"}, Intent: ui.Top, Help: "to the first"},
+	{Keys: []string{"end", "G"}, Intent: ui.Bottom, Help: "to the last"},
+	{Keys: []string{"enter"}, Intent: ui.Open, Help: "open what is selected"},
+	{Keys: []string{"tab"}, Intent: ui.NextPane, Help: "next part of the screen"},
+	{Keys: []string{"shift+tab"}, Intent: ui.PrevPane, Help: "previous part of the screen"},
+	{Keys: []string{"n"}, Intent: ui.Next, Help: "next fault or difference"},
+	{Keys: []string{"N"}, Intent: ui.Previous, Help: "previous fault or difference"},
+	{Keys: []string{"s"}, Intent: ui.SortBy, Help: "sort by the selected column; again: the other way; again: as read"},
+	{Keys: []string{"z"}, Intent: ui.Faults, Help: "only faults, or all again"},
+	{Keys: []string{" ", "m"}, Intent: ui.Mark, Help: "mark the row, or take the mark away"},
+	{Keys: []string{"'"}, Intent: ui.NextMark, Help: "to the next marked row"},
 
-	{keys: []string{"/"}, intent: openFilter, help: "filter: words, !word to leave out, column>=number, =condition"},
-	{keys: []string{":"}, intent: openCommand, help: "command line; tab completes"},
-	{keys: []string{"?"}, intent: openHelp, help: "this help"},
-	{keys: []string{"esc", "[", "alt+left"}, intent: goBack, help: "back; esc takes a filter away first"},
-	{keys: []string{"]", "alt+right"}, intent: goForward, help: "forward again"},
-	{keys: []string{"O"}, intent: openCase, help: "the case: brokers and partitions"},
-	{keys: []string{"F"}, intent: openFindings, help: "all findings"},
-	{keys: []string{"x"}, intent: showCommand, help: "the kafsck command for this view", hint: "as a command"},
-	{keys: []string{"y"}, intent: openCopy, help: "copy: then c cell, r row, p path, j JSON"},
-	{keys: []string{"w"}, intent: openSave, help: "save the table as NAME.csv or NAME.json"},
-	{keys: []string{"R"}, intent: reload, help: "read this view again"},
-	{keys: []string{"ctrl+c"}, intent: stopTasks, help: "stop what is being read; with nothing running: quit"},
-	{keys: []string{"ctrl+z"}, intent: suspend, help: "suspend to the shell"},
-	{keys: []string{"q"}, intent: quit, help: "quit"},
+	{Keys: []string{"/"}, Intent: openFilter, Help: "filter: words, !word to leave out, column>=number, =condition"},
+	{Keys: []string{":"}, Intent: openCommand, Help: "command line; tab completes"},
+	{Keys: []string{"?"}, Intent: openHelp, Help: "this help"},
+	{Keys: []string{"esc", "[", "alt+left"}, Intent: goBack, Help: "back; esc takes a filter away first"},
+	{Keys: []string{"]", "alt+right"}, Intent: goForward, Help: "forward again"},
+	{Keys: []string{"O"}, Intent: openCase, Help: "the case: brokers and partitions"},
+	{Keys: []string{"F"}, Intent: openFindings, Help: "all findings"},
+	{Keys: []string{"x"}, Intent: showCommand, Help: "the kafsck command for this view", Hint: "as a command"},
+	{Keys: []string{"y"}, Intent: openCopy, Help: "copy: then c cell, r row, p path, j JSON"},
+	{Keys: []string{"w"}, Intent: openSave, Help: "save the table as NAME.csv or NAME.json"},
+	{Keys: []string{"R"}, Intent: reload, Help: "read this view again"},
+	{Keys: []string{"ctrl+c"}, Intent: stopTasks, Help: "stop what is being read; with nothing running: quit"},
+	{Keys: []string{"ctrl+z"}, Intent: suspend, Help: "suspend to the shell"},
+	{Keys: []string{"q"}, Intent: quit, Help: "quit"},
 }
 
 // whyUnavailable says why a key that holds everywhere does nothing on a screen; "" if it does
 // something. One without a table has nothing to sort or to mark.
-func whyUnavailable(s screen, in intent) (why string) {
-	_, rows := s.(sortable)
-	_, filters := s.(filterable)
-	_, saves := s.(saver)
-	if t, ok := s.(tableHider); ok && t.tableHidden() && slices.Contains([]intent{sortBy, faults, mark, nextMark, openFilter, openSave}, in) {
+func whyUnavailable(s ui.Screen, in ui.Intent) (why string) {
+	_, rows := s.(ui.Sortable)
+	_, filters := s.(ui.Filterable)
+	_, saves := s.(ui.Saver)
+	if t, ok := s.(ui.TableHider); ok && t.TableHidden() && slices.Contains([]ui.Intent{ui.SortBy, ui.Faults, ui.Mark, ui.NextMark, openFilter, openSave}, in) {
 		return "of the table, which tab shows"
 	}
 	switch {
-	case in == sortBy && !rows:
+	case in == ui.SortBy && !rows:
 		return "this view has no columns to sort by"
-	case in == faults && !rows:
+	case in == ui.Faults && !rows:
 		return "this view shows all; n goes to the next fault or difference"
-	case (in == mark || in == nextMark) && !rows:
+	case (in == ui.Mark || in == ui.NextMark) && !rows:
 		return "this view has no rows to mark"
 	case in == openFilter && !filters:
 		return "this view has nothing to filter"
@@ -84,15 +88,15 @@ func whyUnavailable(s screen, in intent) (why string) {
 }
 
 // findBinding finds the binding of a key: the screen's own first.
-func findBinding(key string, own []binding) (binding, bool) {
-	for _, list := range [][]binding{own, globalKeys} {
+func findBinding(key string, own []ui.Binding) (ui.Binding, bool) {
+	for _, list := range [][]ui.Binding{own, globalKeys} {
 		for _, b := range list {
-			if slices.Contains(b.keys, key) {
+			if slices.Contains(b.Keys, key) {
 				return b, true
 			}
 		}
 	}
-	return binding{}, false
+	return ui.Binding{}, false
 }
 
 // keyName is what people call a key.

@@ -11,9 +11,11 @@ import (
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/fixture"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/replica"
+	"kafsck/tui/internal/state"
 )
 
 // manySource is an opened case of n partitions without any files: what the root and the
@@ -30,21 +32,21 @@ func manyPartitions(s *sim, n int) {
 		refs[i] = incident.Ref{Name: fmt.Sprintf("topic-%d-%d", i/50, i%50), Topic: fmt.Sprintf("topic-%d", i/50), Number: int32(i % 50), TopicID: fmt.Sprintf("%022d", i/50), Cluster: cl,
 			Brokers: []incident.BrokerRef{brokers[i%100], brokers[(i+1)%100], brokers[(i+2)%100]}}
 	}
-	s.send(taskResult{s.app.top(), s.app.top().gen, s.app.jobs[0], &openedCase{&Source{Incident: incident.Open(&logdir.Case{}, incident.Options{})}, refs, brokers}})
+	s.send(taskResult{s.app.top(), s.app.top().gen, s.app.jobs[0], &state.OpenedCase{Source: &Source{Incident: incident.Open(&logdir.Case{}, incident.Options{})}, Refs: refs, Brokers: brokers}})
 	// The judging of nothing has ended; its place is taken by made up stories.
 	s.settle()
-	w.complete = false
+	w.Complete = false
 	var overall verdict.Case
 	for i := 0; i < n; i += 1000 {
-		var chunk analysedChunk
+		var chunk state.AnalysedChunk
 		for k := i; k < min(i+1000, n); k++ {
 			chunk = append(chunk, madeUp(refs[k], k))
-			if lost := chunk[len(chunk)-1].summary.lost.Records; lost > 0 {
+			if lost := chunk[len(chunk)-1].Summary.Lost.Records; lost > 0 {
 				overall.Add(&incident.Partition{Name: refs[k].Name, Topic: refs[k].Topic, Cluster: cl, Ruling: incident.Ruling{Judged: true},
 					Losses: []incident.Loss{{Records: &lost, Committed: commitment.Yes}}})
 			}
 		}
-		chunk[len(chunk)-1].verdict = new(overall.Snapshot())
+		chunk[len(chunk)-1].Verdict = new(overall.Snapshot())
 		s.app.launch(s.app.stack[0], func(context.Context) any { return chunk })
 		s.push(s.app.takePending())
 		s.settle()
@@ -52,17 +54,17 @@ func manyPartitions(s *sim, n int) {
 }
 
 // madeUp is a judged partition: five notes each, every 1000th has lost records.
-func madeUp(ref incident.Ref, k int) *analysedPartition {
-	sum := &summary{worst: levelNote, judged: true, leader: ref.Brokers[0].Name, to: int64(k), bytes: int64(k) << 10, findings: 5}
+func madeUp(ref incident.Ref, k int) *state.AnalysedPartition {
+	sum := &state.Summary{Worst: narrate.LevelNote, Judged: true, Leader: ref.Brokers[0].Name, To: int64(k), Bytes: int64(k) << 10, Findings: 5}
 	for _, b := range ref.Brokers {
-		sum.cells = append(sum.cells, brokerCell{broker: b.Name, level: levelNote, state: replica.Live})
+		sum.Cells = append(sum.Cells, state.BrokerCell{Broker: b.Name, Level: narrate.LevelNote, State: replica.Live})
 	}
 	if k%1000 == 17 {
-		sum.worst, sum.class, sum.lost = levelLoss, verdict.Lost, verdict.Count{Ranges: 1, Records: 10}
+		sum.Worst, sum.Class, sum.Lost = narrate.LevelLoss, verdict.Lost, verdict.Count{Ranges: 1, Records: 10}
 	}
-	j := &analysedPartition{index: k, summary: sum}
+	j := &state.AnalysedPartition{Index: k, Summary: sum}
 	for n := range 5 {
-		j.findings = append(j.findings, finding.Finding{Code: "index-not-trimmed", Count: 2, Severity: finding.Note,
+		j.Findings = append(j.Findings, finding.Finding{Code: "index-not-trimmed", Count: 2, Severity: finding.Note,
 			Summary: fmt.Sprintf("%s: the index file has its preallocated size, which is what a broker that was killed leaves; nothing is wrong (%d)", ref.Name, n),
 			At:      finding.Location{Partition: ref.Name, Broker: ref.Brokers[0].Name, File: fmt.Sprintf("broker-%s/%s/%020d.index", ref.Brokers[0].Name, ref.Name, n), Position: int64(n), Length: -1, From: -1, To: -1, Epoch: -1}})
 	}

@@ -4,13 +4,14 @@ import (
 	"strings"
 
 	"kafsck/internal/visible"
+	"kafsck/tui/internal/ui"
 )
 
 // overlay is text laid over a screen; any key that does not scroll closes it.
 type overlay struct {
 	title string
 	lines []string // raw
-	scroller
+	ui.Scroller
 	copyText string // what y copies
 	// headed: lines that are not indented are heads.
 	headed bool
@@ -18,53 +19,53 @@ type overlay struct {
 
 // key scrolls; false: the key means something else.
 func (o *overlay) key(key string) bool {
-	b, _ := findBinding(key, []binding{{keys: []string{" "}, intent: pageDown}})
-	return o.scroll(b.intent)
+	b, _ := findBinding(key, []ui.Binding{{Keys: []string{" "}, Intent: ui.PageDown}})
+	return o.Scroll(b.Intent)
 }
 
 // wrapLine is wrap; what is behind a gap, such as what a key does, stays in its column.
 func (o *overlay) wrapLine(l string, w int) []string {
 	text := strings.TrimLeft(l, " ")
 	i := strings.LastIndex(text, "  ")
-	if !o.headed || len(text) == len(l) || i < 0 || width(l) <= w {
-		return wrap(l, w)
+	if !o.headed || len(text) == len(l) || i < 0 || ui.Width(l) <= w {
+		return ui.Wrap(l, w)
 	}
 	at := len(l) - len(text) + i + len("  ")
-	indent := width(l[:at])
+	indent := ui.Width(l[:at])
 	if w-indent < 16 { // two columns do not fit
 		indent, at = 6, len(strings.TrimRight(l[:at], " "))
 	}
 	var out []string
-	for k, part := range wrap(strings.TrimLeft(l[at:], " "), w-indent) {
+	for k, part := range ui.Wrap(strings.TrimLeft(l[at:], " "), w-indent) {
 		head := strings.Repeat(" ", indent)
-		if k == 0 && width(l[:at]) == indent {
+		if k == 0 && ui.Width(l[:at]) == indent {
 			head = l[:at]
 		} else if k == 0 {
-			out = append(out, cut(l[:at], w))
+			out = append(out, ui.Cut(l[:at], w))
 		}
 		out = append(out, head+part)
 	}
 	return out
 }
 
-func (o *overlay) view(w, h int, st *theme) []string {
+func (o *overlay) view(w, h int, st *ui.Theme) []string {
 	var wrapped []string
 	for _, l := range o.lines {
 		l = visible.Escape(l)
 		head := o.headed && !strings.HasPrefix(l, " ")
 		for _, part := range o.wrapLine(l, w-2) {
 			if head {
-				part = st.header.Render(part)
+				part = st.Header.Render(part)
 			}
 			wrapped = append(wrapped, part)
 		}
 	}
-	from, to := o.window(len(wrapped), max(h-1, 1))
+	from, to := o.Window(len(wrapped), max(h-1, 1))
 	title := visible.Escape(o.title)
 	if len(wrapped) > to-from {
-		title += st.dim.Render("  " + itoa(from+1) + "–" + itoa(to) + " of " + itoa(len(wrapped)) + " lines, j k scroll")
+		title += st.Dim.Render("  " + ui.Itoa(from+1) + "–" + ui.Itoa(to) + " of " + ui.Itoa(len(wrapped)) + " lines, j k scroll")
 	}
-	out := []string{st.header.Render(title)}
+	out := []string{st.Header.Render(title)}
 	for _, l := range wrapped[from:to] {
 		out = append(out, " "+l)
 	}

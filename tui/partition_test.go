@@ -14,6 +14,7 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 
 	"kafsck/internal/fixture"
+	"kafsck/tui/internal/ui"
 )
 
 // The right answers of a recording, as far as these tests look at them: the shapes of
@@ -66,8 +67,8 @@ func expectedOf(t *testing.T, recording, stage, partition string) expectedPartit
 // onPartition moves the cursor of the overview to a partition and opens it.
 func onPartition(t *testing.T, s *sim, name string) {
 	t.Helper()
-	for range s.app.session.refs {
-		if s.app.session.nameOf(s.app.top().screen.(partitioned).partition()) == name {
+	for range s.app.session.Refs {
+		if s.app.session.NameOf(s.app.top().screen.(ui.Partitioned).Partition()) == name {
 			s.keys("enter")
 			return
 		}
@@ -321,8 +322,8 @@ func TestHistoryOfMetadata(t *testing.T) {
 func TestCompactedReplicas(t *testing.T) {
 	for _, stage := range []string{"stage1-clean", "stage2-killed"} {
 		s := newSim(t, 120, 40, openFixture(t, "compaction/"+stage)).settle()
-		for i := range s.app.session.refs {
-			name := s.app.session.refs[i].Name
+		for i := range s.app.session.Refs {
+			name := s.app.session.Refs[i].Name
 			if strings.HasPrefix(name, "__") {
 				continue
 			}
@@ -367,12 +368,12 @@ func TestNextStart(t *testing.T) {
 func TestTwinVerbs(t *testing.T) {
 	s := newSim(t, 100, 30, openFixture(t, "unclean-election/stage-b")).settle()
 	s.keys("enter")
-	if got, want := s.app.top().screen.command(), "kafsck '' --partition unclean-demo-0"; got != want && got != "kafsck  --partition unclean-demo-0" {
+	if got, want := s.app.top().screen.Command(), "kafsck '' --partition unclean-demo-0"; got != want && got != "kafsck  --partition unclean-demo-0" {
 		t.Errorf("partition: %s", got)
 	}
 	for key, verb := range map[string]string{"d": "diff", "L": "loss", "C": "predict leader", "H": "history", "S": "predict start", "T": "txns"} {
 		s.keys(key)
-		got := s.app.top().screen.command()
+		got := s.app.top().screen.Command()
 		if !strings.HasPrefix(got, "kafsck "+verb+" ") || !strings.Contains(got, "--partition unclean-demo-0") {
 			t.Errorf("%s: %s", key, got)
 		}
@@ -409,8 +410,8 @@ func TestStoryScreensFit(t *testing.T) {
 				t.Errorf("%v %s: %d lines", size, what, len(lines))
 			}
 			for _, l := range lines {
-				if width(l) > size[0] {
-					t.Errorf("%v %s: a line of %d cells", size, what, width(l))
+				if ui.Width(l) > size[0] {
+					t.Errorf("%v %s: a line of %d cells", size, what, ui.Width(l))
 				}
 			}
 		}
@@ -437,9 +438,9 @@ func TestRandomKeysOnStories(t *testing.T) {
 		s.keys("enter")
 		for range 150 {
 			var names []string
-			for _, b := range append(s.app.top().screen.bindings(), globalKeys...) {
-				if b.intent != quit && b.intent != suspend && b.intent != stopTasks && b.intent != openCommand && b.intent != openSave {
-					names = append(names, b.keys...)
+			for _, b := range append(s.app.top().screen.Bindings(), globalKeys...) {
+				if b.Intent != quit && b.Intent != suspend && b.Intent != stopTasks && b.Intent != openCommand && b.Intent != openSave {
+					names = append(names, b.Keys...)
 				}
 			}
 			s.held = r.IntN(2) == 0
@@ -448,7 +449,7 @@ func TestRandomKeysOnStories(t *testing.T) {
 				s.send(tea.WindowSizeMsg{Width: 40 + r.IntN(90), Height: 10 + r.IntN(30)})
 			}
 			if c := s.app.crashed; c != nil {
-				t.Fatalf("seed %d: %v\n%s", seed, c.value, c.stack)
+				t.Fatalf("seed %d: %v\n%s", seed, c.Value, c.Stack)
 			}
 			checkFrame(t, s)
 		}

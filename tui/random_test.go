@@ -22,6 +22,7 @@ import (
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
+	"kafsck/tui/internal/ui"
 )
 
 // randomFor is how long TestRandomProgram types: KAFSCK_RANDOM_KEYS=60s, as .ci/full has it.
@@ -144,7 +145,7 @@ func openSlow(tree string) func(context.Context) (*Source, error) {
 }
 
 func newMonkey(t *testing.T, r *rand.Rand, tree, what string) *monkey {
-	st, _ := themeNamed([]string{"dark", "light", "plain"}[r.IntN(3)])
+	st, _ := ui.ThemeNamed([]string{"dark", "light", "plain"}[r.IntN(3)])
 	save := func(_ string, write func(io.Writer) error) error { return write(io.Discard) }
 	opt := &Options{Open: openSlow(tree), Save: save}
 	return &monkey{app: newApp(context.Background(), opt, st), t: t, r: r, what: what, tree: tree, seen: map[string]int{}}
@@ -191,7 +192,7 @@ typing:
 	cancel()
 	m.waitForTasks()
 	if c := m.crashed; c != nil {
-		m.t.Fatalf("%s, after %q: %v\n%s", m.what, m.typed[max(0, len(m.typed)-40):], c.value, c.stack)
+		m.t.Fatalf("%s, after %q: %v\n%s", m.what, m.typed[max(0, len(m.typed)-40):], c.Value, c.Stack)
 	}
 	m.nothingRuns()
 }
@@ -257,7 +258,7 @@ func (m *monkey) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 func (m *monkey) View() string {
 	v := m.app.View()
 	if lines := strings.Count(v, "\n") + 1; !m.quitting && m.crashed == nil && m.w >= minWidth && m.h >= minHeight && lines != m.h {
-		m.crash(crash{value: fmt.Sprintf("%d lines in a window of %d", lines, m.h)})
+		m.crash(ui.Crash{Value: fmt.Sprintf("%d lines in a window of %d", lines, m.h)})
 	}
 	return v
 }
@@ -271,17 +272,17 @@ func (m *monkey) next() []string {
 	switch m.r.IntN(40) {
 	case 0, 1: // any screen
 		name := string(namedScreens[m.r.IntN(len(namedScreens))].name)
-		if n := len(m.session.refs); n > 0 && m.r.IntN(4) > 0 {
-			return line(name + " " + m.session.refs[m.r.IntN(n)].Name)
+		if n := len(m.session.Refs); n > 0 && m.r.IntN(4) > 0 {
+			return line(name + " " + m.session.Refs[m.r.IntN(n)].Name)
 		}
 		return line(name)
 	case 2: // any command
 		list := m.commandsOf(m.top().screen)
 		c := list[m.r.IntN(len(list))]
-		if c.name == "quit" {
+		if c.Name == "quit" {
 			return nil
 		}
-		return line(c.name + " " + pick([]string{"", "0", "17", "3000", "999999999999", "2 1", "2026-10-29T12:00Z", "dark", "light", "offset", "3.9", "nonsense"}))
+		return line(c.Name + " " + pick([]string{"", "0", "17", "3000", "999999999999", "2 1", "2026-10-29T12:00Z", "dark", "light", "offset", "3.9", "nonsense"}))
 	case 3:
 		return []string{"esc", "/", pick(strings.Split("abcdeopqrstxyz0123456789!=<>&|\"'\x1b\u202e大é", "")), pick([]string{"enter", "esc", "a", "0"})}
 	case 4:
@@ -297,9 +298,9 @@ func (m *monkey) next() []string {
 		return []string{pick([]string{"a", "0", " ", "tab", "shift+tab", "backspace", "left", "up", "ctrl+u", "ctrl+w", "esc", "enter"})}
 	}
 	var names []string
-	for _, b := range append(slices.Clone(m.top().screen.bindings()), globalKeys...) {
-		if b.intent != quit && b.intent != suspend && (b.intent != stopTasks || len(m.jobs) > 0) {
-			names = append(names, b.keys...)
+	for _, b := range append(slices.Clone(m.top().screen.Bindings()), globalKeys...) {
+		if b.Intent != quit && b.Intent != suspend && (b.Intent != stopTasks || len(m.jobs) > 0) {
+			names = append(names, b.Keys...)
 		}
 	}
 	return []string{pick(names)}

@@ -9,6 +9,8 @@ import (
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
+	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/ui"
 )
 
 // TestHostileBytes: whatever is in keys, values and headers, nothing of it drives the
@@ -31,7 +33,7 @@ func TestHostileBytes(t *testing.T) {
 		l := logInTree(t, fsys)
 		for _, size := range [][2]int{{40, 10}, {80, 24}, {120, 40}} {
 			s := bareSim(t, size[0], size[1])
-			s.open(newBatches(s.app.session, l, logseek.Target{}))
+			s.open(batches.NewList(s.app.session, l, logseek.Target{}))
 			checkFrame(t, s)
 			s.keys("enter", "tab")
 			for range 60 {
@@ -54,8 +56,8 @@ func TestHostileBytes(t *testing.T) {
 					s.keys("y", what)
 					checkFrame(t, s)
 				}
-				for _, kind := range []copyKind{copyCell, copyRow, copyPath} {
-					text, err := s.app.top().screen.(copier).copyText(kind)
+				for _, kind := range []ui.CopyKind{ui.CopyCell, ui.CopyRow, ui.CopyPath} {
+					text, err := s.app.top().screen.(ui.Copier).CopyText(kind)
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -69,7 +71,7 @@ func TestHostileBytes(t *testing.T) {
 }
 
 // logInTree is the log of the only partition of a tree in memory.
-func logInTree(t *testing.T, fsys fstest.MapFS) *logFiles {
+func logInTree(t *testing.T, fsys fstest.MapFS) *batches.Log {
 	t.Helper()
 	c, err := logdir.DiscoverFS(rofs.FromFS(fsys), "tree", logdir.Options{})
 	if err != nil {
@@ -78,7 +80,7 @@ func logInTree(t *testing.T, fsys fstest.MapFS) *logFiles {
 	for p := range c.AllPartitions() {
 		for _, x := range p.Segments {
 			if x.Log != nil {
-				return logContaining(p, x.Log)
+				return batches.LogContaining(p, x.Log)
 			}
 		}
 	}

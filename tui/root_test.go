@@ -13,62 +13,64 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 	"github.com/charmbracelet/x/ansi"
 
+	"kafsck/internal/narrate"
 	"kafsck/internal/visible"
+	"kafsck/tui/internal/ui"
 )
 
 // list is a small screen for tests of the root: a table and a work on demand.
 type list struct {
-	*table
+	*ui.Table
 	name     string
 	content  content
 	got      []any
-	work     task
-	starting task
+	work     ui.Task
+	starting ui.Task
 }
 
 func newListScreen(name string, r content) *list {
-	return &list{name: name, table: newTable(r.rows(), 0), content: r}
+	return &list{name: name, Table: ui.NewTable(r.rows(), 0), content: r}
 }
 
-func (l *list) title() string   { return l.name }
-func (l *list) command() string { return visible.Command("kafsck", "ls", l.name) }
-func (l *list) start() task     { return l.starting }
-func (l *list) bindings() []binding {
-	return []binding{{keys: []string{"a"}, intent: "work", help: "begin"}, {keys: []string{"b"}, intent: "restart", help: "begin anew"}, {keys: []string{"c"}, intent: "crash", help: "fall over"}}
+func (l *list) Title() string   { return l.name }
+func (l *list) Command() string { return visible.Command("kafsck", "ls", l.name) }
+func (l *list) Start() ui.Task  { return l.starting }
+func (l *list) Bindings() []ui.Binding {
+	return []ui.Binding{{Keys: []string{"a"}, Intent: "work", Help: "begin"}, {Keys: []string{"b"}, Intent: "restart", Help: "begin anew"}, {Keys: []string{"c"}, Intent: "crash", Help: "fall over"}}
 }
 
-func (l *list) deliver(v any, ctl control) task {
+func (l *list) Deliver(v any, ctl ui.Control) ui.Task {
 	l.got = append(l.got, v)
 	return nil
 }
 
-func (l *list) handle(in intent, ctl control) task {
+func (l *list) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	switch in {
 	case "work":
 		return l.work
 	case "restart":
-		ctl.restart()
+		ctl.Restart()
 		return l.work
 	case "crash":
 		panic("broken invariant")
-	case open:
-		ctl.push(newListScreen(l.name+"+", l.content))
+	case ui.Open:
+		ctl.Push(newListScreen(l.name+"+", l.content))
 		return nil
 	}
-	return l.table.handle(in, ctl)
+	return l.Table.Handle(in, ctl)
 }
 
-func (l *list) view(w, h int, st *theme) string { return l.viewTable(w, h, st) }
+func (l *list) View(w, h int, st *ui.Theme) string { return l.ViewTable(w, h, st) }
 
 // sizes are rows with a name and a size.
 type sizes []int64
 
-type content interface{ rows() *rows }
+type content interface{ rows() *ui.Rows }
 
-func (r sizes) rows() *rows {
-	return &rows{count: len(r), severity: func(i int) level { return max(levelOK, levelDamage.when(r[i]%7 == 3)) }, columns: []column{
-		textColumn("name", 0, func(i int) string { return fmt.Sprintf("file-%d", i) }),
-		numberColumn("size", humanBytes, func(i int) int64 { return r[i] }),
+func (r sizes) rows() *ui.Rows {
+	return &ui.Rows{Count: len(r), Severity: func(i int) narrate.Level { return max(narrate.LevelOK, narrate.LevelDamage.When(r[i]%7 == 3)) }, Columns: []ui.Column{
+		ui.TextColumn("name", 0, func(i int) string { return fmt.Sprintf("file-%d", i) }),
+		ui.NumberColumn("size", ui.HumanBytes, func(i int) int64 { return r[i] }),
 	}}
 }
 
@@ -77,7 +79,7 @@ func withList(t *testing.T, w, h int, r content) (*sim, *list) {
 	s := newSim(t, w, h, nil)
 	l := newListScreen("list", r)
 	s.app.stack, s.cmds, s.app.jobs = nil, nil, nil
-	s.app.push(l)
+	s.app.Push(l)
 	s.push(s.app.takePending())
 	s.settle()
 	return s, l
@@ -110,8 +112,8 @@ func TestStaleAnswersAreDropped(t *testing.T) {
 
 func TestWorkIsStopped(t *testing.T) {
 	s, l := withList(t, 80, 20, sizes{1})
-	l.work = stream(func(ctx context.Context, emit func(any) bool) any {
-		add := progress(ctx, "scanning", 4<<30, true)
+	l.work = ui.Stream(func(ctx context.Context, emit func(any) bool) any {
+		add := ui.Progress(ctx, "scanning", 4<<30, true)
 		add(1 << 30)
 		emit("first")
 		<-ctx.Done()
@@ -135,7 +137,7 @@ func TestWorkIsStopped(t *testing.T) {
 	s.sees("scanning 25% of 4.0 GiB, 30s left", "ctrl+c stops")
 	s.keys("ctrl+c")
 	s.settle()
-	if !slices.Equal(l.got, []any{"first", errStopped}) {
+	if !slices.Equal(l.got, []any{"first", ui.ErrStopped}) {
 		t.Errorf("delivered %v", l.got)
 	}
 	s.keys("j").sees("E stopped: this is not complete")
@@ -170,12 +172,12 @@ func TestPanicsEnd(t *testing.T) {
 			l.work = func(context.Context) any { panic("broken invariant") }
 			s.keys("a")
 		case "stream":
-			l.work = stream(func(context.Context, func(any) bool) any { panic("broken invariant") })
+			l.work = ui.Stream(func(context.Context, func(any) bool) any { panic("broken invariant") })
 			s.keys("a")
 		case "view":
 			sent := make(chan tea.Msg, 1)
 			s.app.send = func(m tea.Msg) { sent <- m }
-			l.rows = nil
+			l.Rows = nil
 			s.app.View()
 			s.send(<-sent)
 		}
@@ -194,7 +196,7 @@ func TestPanicsEnd(t *testing.T) {
 				s.send(m)
 			}
 		}
-		if c := s.app.crashed; c == nil || !s.app.quitting || len(c.stack) == 0 {
+		if c := s.app.crashed; c == nil || !s.app.quitting || len(c.Stack) == 0 {
 			t.Errorf("%s: crashed %v, leaving %v", at, c != nil, s.app.quitting)
 		}
 	}
@@ -242,38 +244,38 @@ func checkHelp(t *testing.T, s *sim, name string) {
 	help := s.view()
 	s.app.overlay = nil
 	taken := map[string]string{}
-	for _, b := range slices.Concat(globalKeys, sc.bindings()) {
-		if b.help == "" || b.intent == "" || len(b.keys) == 0 {
+	for _, b := range slices.Concat(globalKeys, sc.Bindings()) {
+		if b.Help == "" || b.Intent == "" || len(b.Keys) == 0 {
 			t.Errorf("%s: binding %+v is incomplete", name, b)
 		}
-		if whyUnavailable(sc, b.intent) != "" {
-			if strings.Contains(help, b.help) {
-				t.Errorf("%s: the help says %q, which does nothing here", name, b.help)
+		if whyUnavailable(sc, b.Intent) != "" {
+			if strings.Contains(help, b.Help) {
+				t.Errorf("%s: the help says %q, which does nothing here", name, b.Help)
 			}
 			continue
 		}
-		if !strings.Contains(help, b.help) {
-			t.Errorf("%s: the help does not say %q", name, b.help)
+		if !strings.Contains(help, b.Help) {
+			t.Errorf("%s: the help does not say %q", name, b.Help)
 		}
-		for _, k := range b.keys {
+		for _, k := range b.Keys {
 			if !strings.Contains(help, keyName(k)) {
 				t.Errorf("%s: the help does not name %q", name, k)
 			}
 			if before, ok := taken[k]; ok {
-				t.Errorf("%s: %q means %q and %q", name, k, before, b.intent)
+				t.Errorf("%s: %q means %q and %q", name, k, before, b.Intent)
 			}
-			taken[k] = string(b.intent)
+			taken[k] = string(b.Intent)
 		}
 	}
 	for _, c := range s.app.commandsOf(sc) {
-		if c.help == "" || !strings.Contains(help, ":"+c.name) || !strings.Contains(help, c.help) {
-			t.Errorf("%s: the help does not tell of :%s", name, c.name)
+		if c.Help == "" || !strings.Contains(help, ":"+c.Name) || !strings.Contains(help, c.Help) {
+			t.Errorf("%s: the help does not tell of :%s", name, c.Name)
 		}
 	}
-	if sc.command() == "" {
+	if sc.Command() == "" {
 		t.Errorf("%s has no command", name)
 	}
-	if sc.title() == "" {
+	if sc.Title() == "" {
 		t.Errorf("%s has no crumb", name)
 	}
 }
@@ -282,8 +284,8 @@ func checkHelp(t *testing.T, s *sim, name string) {
 func TestRandomKeys(t *testing.T) {
 	names := []string{"enter", "esc", "tab", "shift+tab", "up", "down", "left", "right", "pgup", "pgdown", "home", "end", "backspace", "ctrl+u", "ctrl+d", "ctrl+c", "ctrl+w", " "}
 	for _, b := range globalKeys {
-		if b.intent != quit && b.intent != suspend {
-			names = append(names, b.keys...)
+		if b.Intent != quit && b.Intent != suspend {
+			names = append(names, b.Keys...)
 		}
 	}
 	letters := strings.Split("abcdefghijklmnoprstuvwxyz0123456789!=<>&|\"'\x1b\u202e大é", "")
@@ -307,7 +309,7 @@ func TestRandomKeys(t *testing.T) {
 				break
 			}
 			if c := s.app.crashed; c != nil {
-				t.Fatalf("seed %d, %q: %v\n%s", seed, typed, c.value, c.stack)
+				t.Fatalf("seed %d, %q: %v\n%s", seed, typed, c.Value, c.Stack)
 			}
 			checkFrame(t, s)
 		}

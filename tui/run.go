@@ -15,6 +15,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/internal/quietterm"
+	"kafsck/tui/internal/ui"
 )
 
 // Options say what is browsed, and on which terminal.
@@ -55,8 +56,8 @@ var ErrClosed = errors.New("the terminal was closed")
 // back as it was. The error is that of Options.Open if the inputs could not be opened.
 func Run(ctx context.Context, opt Options) error {
 	quietterm.Restore()
-	st := defaultTheme(quietterm.Term())
-	if s, ok := themeNamed(opt.Theme); ok {
+	st := ui.DefaultTheme(quietterm.Term())
+	if s, ok := ui.ThemeNamed(opt.Theme); ok {
 		st = s
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -72,11 +73,11 @@ func Run(ctx context.Context, opt Options) error {
 	cancel()
 	a.waitForTasks()
 	if a.crashed != nil {
-		return &Crash{a.crashed.value, a.crashed.stack}
+		return &Crash{a.crashed.Value, a.crashed.Stack}
 	}
 	switch {
 	case err == nil:
-		return a.session.err
+		return a.session.Err
 	case errors.Is(err, errHungUp), errors.Is(err, syscall.EIO), errors.Is(err, tea.ErrProgramKilled) && ctx.Err() != nil:
 		return ErrClosed
 	}
@@ -98,7 +99,7 @@ func spareThreads() func() {
 func (a *app) waitForTasks() {
 	for range 50 {
 		if a.running.Load() == 0 {
-			a.session.close()
+			a.session.Close()
 			return
 		}
 		time.Sleep(10 * time.Millisecond)

@@ -7,6 +7,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/logtest"
+	"kafsck/tui/internal/files"
+	"kafsck/tui/internal/ui"
 )
 
 // TestFindingsLeadToBytes: a finding with a position opens the bytes it is about, one of
@@ -21,7 +23,7 @@ file 00000000000000000000.index hex=0000000400000049`)
 	p, _ := liveCopy(s, "t-0", "1")
 	for i := range p.Findings {
 		f := &p.Findings[i]
-		s.open(openFinding(s.app.session, 0, f))
+		s.open(files.OpenFinding(s.app.session, 0, f))
 		checkFrame(t, s)
 		seen[f.Code] = true
 		switch {
@@ -44,18 +46,18 @@ file 00000000000000000000.index hex=0000000400000049`)
 func TestFilesOfADirectory(t *testing.T) {
 	for _, name := range []string{"transactions/stage2-clean", "unclean-election/stage-b"} {
 		s := newSim(t, 120, 40, openFixture(t, name)).settle()
-		ref := s.app.session.refs[0].Name
+		ref := s.app.session.Refs[0].Name
 		s.keys(":").text("segments "+ref).keys("enter", "tab")
 		x := s.app.top().screen.(interface {
-			copier
-			len() int
+			ui.Copier
+			Len() int
 		})
-		n := x.len()
+		n := x.Len()
 		if n < 6 {
 			t.Fatalf("only %d files\n%s", n, s.view())
 		}
 		for range n {
-			file, err := x.copyText(copyPath)
+			file, err := x.CopyText(ui.CopyPath)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -13,6 +13,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/fixture"
 	"kafsck/logdir"
+	"kafsck/tui/internal/ui"
 )
 
 // sim drives the root without a terminal: messages in, views out. Works run to their
@@ -31,11 +32,11 @@ func newSim(t *testing.T, w, h int, open func(context.Context) (*Source, error))
 	if open == nil {
 		open = func(ctx context.Context) (*Source, error) { <-ctx.Done(); return nil, ctx.Err() }
 	}
-	st, _ := themeNamed("plain")
+	st, _ := ui.ThemeNamed("plain")
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
 	s := &sim{t: t, app: newApp(ctx, &Options{Open: open}, st)}
-	t.Cleanup(s.app.session.close)
+	t.Cleanup(s.app.session.Close)
 	s.app.w, s.app.h = w, h
 	s.push(s.app.Init())
 	return s
@@ -95,7 +96,7 @@ func (s *sim) settle() *sim {
 		}
 	}
 	if c := s.app.crashed; c != nil {
-		s.t.Fatalf("%v\n%s", c.value, c.stack)
+		s.t.Fatalf("%v\n%s", c.Value, c.Stack)
 	}
 	return s
 }

@@ -8,12 +8,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"kafsck/tui/internal/ui"
 )
 
-func shown(t *table) []int {
+func shown(t *ui.Table) []int {
 	var out []int
-	for i := range t.len() {
-		out = append(out, t.at(i))
+	for i := range t.Len() {
+		out = append(out, t.At(i))
 	}
 	return out
 }
@@ -21,18 +23,18 @@ func shown(t *table) []int {
 func TestSort(t *testing.T) {
 	s, l := withList(t, 80, 20, sizes{2048, 10, 1 << 30, 999})
 	s.keys("right", "s")
-	if got := shown(l.table); !slices.Equal(got, []int{1, 3, 0, 2}) {
+	if got := shown(l.Table); !slices.Equal(got, []int{1, 3, 0, 2}) {
 		t.Errorf("by size: %v", got)
 	}
 	s.keys("s")
-	if got := shown(l.table); !slices.Equal(got, []int{2, 0, 3, 1}) {
+	if got := shown(l.Table); !slices.Equal(got, []int{2, 0, 3, 1}) {
 		t.Errorf("by size, descending: %v", got)
 	}
-	if l.row() != 0 {
-		t.Errorf("the cursor went to row %d", l.row())
+	if l.Row() != 0 {
+		t.Errorf("the cursor went to row %d", l.Row())
 	}
 	s.keys("s")
-	if got := shown(l.table); !slices.Equal(got, []int{0, 1, 2, 3}) {
+	if got := shown(l.Table); !slices.Equal(got, []int{0, 1, 2, 3}) {
 		t.Errorf("as read: %v", got)
 	}
 }
@@ -58,7 +60,7 @@ func TestFilter(t *testing.T) {
 		{"!", []int{0, 1, 2, 3}},
 	} {
 		s.text("/").keys("ctrl+u").text(c.text).keys("enter")
-		if got := shown(l.table); !slices.Equal(got, c.want) {
+		if got := shown(l.Table); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", c.text, got, c.want)
 		}
 	}
@@ -75,17 +77,17 @@ func TestLongListInTheBackground(t *testing.T) {
 	s, l := withList(t, 80, 20, r)
 	s.held = true
 	s.keys("right", "s")
-	if !strings.HasPrefix(l.position(), "…") || l.len() != len(r) {
+	if !strings.HasPrefix(l.Position(), "…") || l.Len() != len(r) {
 		t.Fatal("sorted at once")
 	}
 	s.sees("… 1/300,000")
 	s.keys("s").settle()
-	if got := []int64{r[l.at(0)], r[l.at(1)]}; got[0] < got[1] {
+	if got := []int64{r[l.At(0)], r[l.At(1)]}; got[0] < got[1] {
 		t.Errorf("descending begins with %v", got)
 	}
 	s.text("/size<100").settle()
-	for i := range l.len() {
-		if r[l.at(i)] >= 100 {
+	for i := range l.Len() {
+		if r[l.At(i)] >= 100 {
 			t.Fatal("the filter does not hold")
 		}
 	}
@@ -101,20 +103,20 @@ func TestLongListInTheBackground(t *testing.T) {
 func TestMarksFaultsCopySave(t *testing.T) {
 	s, l := withList(t, 80, 20, sizes{2048, 10, 1 << 30, 999})
 	s.keys(" ", "j", " ").sees("2 marks")
-	if got, _ := l.copyText(copyRow); got != "file-0\t2.0 KiB\nfile-2\t1.0 GiB" {
+	if got, _ := l.CopyText(ui.CopyRow); got != "file-0\t2.0 KiB\nfile-2\t1.0 GiB" {
 		t.Errorf("copied %q", got)
 	}
-	if got, _ := l.copyText(copyJSON); got != `{"name":"file-0","size":2048}`+"\n"+`{"name":"file-2","size":1073741824}` {
+	if got, _ := l.CopyText(ui.CopyJSON); got != `{"name":"file-0","size":2048}`+"\n"+`{"name":"file-2","size":1073741824}` {
 		t.Errorf("copied %q", got)
 	}
 	var out bytes.Buffer
-	write, err := l.save("csv")
+	write, err := l.Save("csv")
 	if err != nil || write(&out) != nil || out.String() != "name,size\nfile-0,2.0 KiB\nfile-2,1.0 GiB\n" {
 		t.Errorf("%v %q", err, out.String())
 	}
 	s.keys("g", "'").sees("3/4")
 	s.keys("z")
-	if got := shown(l.table); !slices.Equal(got, []int{1}) { // 10 % 7 == 3
+	if got := shown(l.Table); !slices.Equal(got, []int{1}) { // 10 % 7 == 3
 		t.Errorf("faults: %v", got)
 	}
 	s.keys("z", "y", "c").sees("cell sent to the terminal's clipboard")
@@ -124,7 +126,7 @@ func TestMarksFaultsCopySave(t *testing.T) {
 func TestSaveRows(t *testing.T) {
 	var out bytes.Buffer
 	r := hostile{"a,b", "\"q\"\n", "\x1b[31m\u202e", "ok"}
-	if err := r.rows().saver("csv", nil)(&out); err != nil {
+	if err := r.rows().Saver("csv", nil)(&out); err != nil {
 		t.Fatal(err)
 	}
 	got, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
@@ -135,8 +137,8 @@ func TestSaveRows(t *testing.T) {
 
 type hostile []string
 
-func (r hostile) rows() *rows {
-	return &rows{count: len(r), columns: []column{textColumn("x", 0, func(i int) string { return r[i] })}}
+func (r hostile) rows() *ui.Rows {
+	return &ui.Rows{Count: len(r), Columns: []ui.Column{ui.TextColumn("x", 0, func(i int) string { return r[i] })}}
 }
 
 // TestHostileCells: nothing of a cell reaches the terminal as it is, and columns stay
@@ -146,7 +148,7 @@ func TestHostileCells(t *testing.T) {
 	for _, w := range []int{40, 41, 80, 120} {
 		s, l := withList(t, w, 20, r)
 		cell := func(i int) string { return r[i] }
-		l.rows.columns = []column{textColumn("x\x1b[2J", 0, cell), numberColumn("y", itoa, func(i int) int { return i }).shownAs(cell)}
+		l.Rows.Columns = []ui.Column{ui.TextColumn("x\x1b[2J", 0, cell), ui.NumberColumn("y", ui.Itoa, func(i int) int { return i }).ShownAs(cell)}
 		l.name = "crumb\x1b[2J\u202e"
 		for range r {
 			checkFrame(t, s)

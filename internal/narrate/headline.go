@@ -1,0 +1,160 @@
+package narrate
+
+import (
+	"fmt"
+	"strings"
+
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/words"
+)
+
+// PartitionHeadline is a partition in one sentence: lost or not, who leads and why; raw.
+func PartitionHeadline(p *incident.Partition) (Level, string) {
+	l, text := lossHeadline(p)
+	switch {
+	case p.Ruling.Leader == nil:
+		text += " No leader: " + p.Ruling.Why + "."
+	case p.Ruling.Guess:
+		text += fmt.Sprintf(" Broker %s is guessed to lead%s.", p.Ruling.Leader.Name, afterGuess(p.Ruling.Why))
+	default:
+		text += fmt.Sprintf(" Broker %s leads: %s.", p.Ruling.Leader.Name, p.Ruling.Why)
+	}
+	return l, text
+}
+
+// afterGuess is a reason behind the word guess, which it mostly begins with itself:
+// "guess: …" or "guess (no cluster metadata): …".
+func afterGuess(why string) string {
+	if rest, ok := strings.CutPrefix(why, "guess"); ok {
+		return rest
+	}
+	return ": " + why
+}
+
+func lossHeadline(p *incident.Partition) (Level, string) {
+	var v verdict.Case
+	class := v.Add(p).Class
+	text := class.Word() + ": "
+	switch {
+	case class >= verdict.Repairable:
+		var parts []string
+		for _, part := range verdict.Parts(p) {
+			parts = append(parts, part.Class.Word()+": "+part.Totals.Phrase()+": "+lostWhere(part.Losses)+heldAndApart(part.Totals))
+		}
+		text = strings.Join(parts, ". ")
+	case class == verdict.NotRead:
+		text += p.Errors[0].Path + "; what follows is not complete"
+	case class == verdict.Undetermined && (!p.Ruling.Judged || len(p.Undetermined) == 0):
+		text = class.Word() + " whether anything is lost: " + verdict.WhyUndetermined(p)
+	case class == verdict.Undetermined:
+		u := p.Undetermined[0]
+		text = fmt.Sprintf("%s whether broker %s lost offsets %s: %s", class.Word(), u.Broker.Name, words.Span(u.From, u.To), u.Why)
+	case class == verdict.NoLeader || class == verdict.LosesAnyway:
+		text += "nothing is lost yet"
+		for _, c := range p.Candidates {
+			text += fmt.Sprintf("; if broker %s leads: %s", c.Leader.Name, CandidateLoses(p.Topic, c.Losses))
+		}
+	case class == verdict.Differs:
+		text += "the replicas are not the same, but no committed record is lost"
+	case class != verdict.OK:
+		text += v.Headline(class)
+	case len(p.Live()) < 2:
+		text += "nothing points to a loss; only one live replica is here, so there is nothing to compare it with"
+	case len(p.Divergences) > 0:
+		text += "nothing is lost; the replicas differ only as healthy ones do"
+	default:
+		text += "nothing is lost; the replicas agree"
+	}
+	if class < verdict.Repairable && v.Uncommitted.Ranges > 0 {
+		text += "; the leader's log lacks " + v.Uncommitted.Phrase("uncommitted ")
+	}
+	return ClassLevel(class), text + "."
+}
+
+func CandidateLoses(topic string, list []incident.Loss) string {
+	if t := verdict.Total(topic, list); t.Partitions > 0 {
+		return t.Phrase() + " lost"
+	}
+	return "nothing lost"
+}
+
+// lostWhere is the offsets of the losses that count, at most three ranges.
+func lostWhere(list []incident.Loss) (where string) {
+	var items []string
+	more := 0
+	for i := range list {
+		l := &list[i]
+		if !l.Counts() {
+			continue
+		}
+		r := LossRange(l)
+		switch {
+		case len(items) > 0 && items[len(items)-1] == r:
+		case len(items) == 3:
+			more++
+		default:
+			items = append(items, r)
+		}
+	}
+	where = "offsets " + strings.Join(items, ", ")
+	if len(items) == 1 && !strings.Contains(items[0], "–") && !strings.Contains(items[0], " ") {
+		where = "offset " + items[0]
+	}
+	if more > 0 {
+		where += fmt.Sprintf(" and %d more ranges", more)
+	}
+	return where
+}
+
+// LossRange is the offsets of a loss as people read them.
+func LossRange(l *incident.Loss) string {
+	switch {
+	case l.From == nil && l.To == nil:
+		return "not recorded"
+	case l.From == nil:
+		return "up to " + fmt.Sprint(*l.To-1)
+	case l.To == nil:
+		return "from " + fmt.Sprint(*l.From) + " on"
+	case !l.ToExact && l.Basis == "trace":
+		return words.Span(*l.From, *l.To) + " at least"
+	}
+	return words.Span(*l.From, *l.To)
+}
+
+// ClassSentence is the headline of one class, without a full stop.
+func ClassSentence(v *verdict.Case, k verdict.Class) string {
+	text := k.Word() + ": " + v.Headline(k)
+	if k >= verdict.Repairable {
+		text += heldAndApart(*v.Totals(k))
+	}
+	return text
+}
+
+// heldAndApart says who still holds lost records, and which a headline does not count.
+func heldAndApart(t verdict.Totals) string {
+	var names []string
+	for _, b := range t.Holders {
+		names = append(names, b.Name)
+	}
+	text := "; no copy here holds them"
+	if t.Recoverable.Ranges == t.Lost().Ranges {
+		text = "; still on broker " + words.Some(names, 10)
+	} else if len(names) > 0 {
+		text = "; some still on broker " + words.Some(names, 10)
+	}
+	if apart := t.Apart(); apart != "" {
+		text += " (not counted: " + apart + ")"
+	}
+	return text
+}
+
+// SideText is one side of a divergence.
+func SideText(x *diff.Side) string {
+	if x.From >= x.To {
+		return "nothing"
+	}
+	text := words.Offsets(x.From, x.To)
+	return text + words.Prefixed(" of epoch ", words.Join(x.Epochs[:min(len(x.Epochs), 4)], ", ")) + words.If(len(x.Epochs) > 4, ", …", "")
+}

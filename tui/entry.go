@@ -1,0 +1,51 @@
+package tui
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"kafsck/internal/narrate"
+	"kafsck/internal/visible"
+	"kafsck/tui/internal/ui"
+)
+
+// entry is an open screen. It is also the control that the screen is handed.
+type entry struct {
+	app    *app
+	gen    int // results of tasks from earlier generations are dropped
+	screen ui.Screen
+	ctx    context.Context
+	cancel context.CancelFunc
+	failed string // the last failed read
+}
+
+func (e *entry) Open(r ui.Route)  { e.Push(resolve(e.app.session, r)) }
+func (e *entry) Push(s ui.Screen) { e.app.Push(s) }
+func (e *entry) Run(w ui.Task)    { e.app.launch(e, w) }
+func (e *entry) Notify(format string, args ...any) {
+	e.app.notify(narrate.LevelOK, fmt.Sprintf(format, args...))
+}
+
+func (e *entry) Warn(format string, args ...any) {
+	e.app.notify(narrate.LevelWarning, fmt.Sprintf(format, args...))
+}
+
+func (e *entry) Show(title string, lines []string) {
+	e.app.overlay = &overlay{title: title, lines: lines, copyText: visible.Escape(strings.Join(lines, "\n"))}
+}
+
+func (e *entry) Changed() {
+	if top := e.app.top(); top != e {
+		e.app.refresh(top)
+	}
+}
+
+func (e *entry) Restart() {
+	e.gen++
+	e.failed = ""
+	e.app.cancelJobs(e)
+	if r, ok := e.screen.(ui.Restarter); ok {
+		e.Run(r.Restarted())
+	}
+}

@@ -1,0 +1,158 @@
+package tui
+
+import (
+	"strings"
+
+	tea "github.com/charmbracelet/bubbletea"
+
+	"kafsck/internal/narrate"
+	"kafsck/tui/internal/ui"
+)
+
+// keys takes what was typed. Several characters that came at once are several keys,
+// unless they were pasted.
+func (a *app) keys(m tea.KeyMsg) {
+	if m.Paste {
+		if a.line != nil {
+			a.edit("", m.Runes)
+		}
+		return
+	}
+	if m.Type == tea.KeyRunes && len(m.Runes) > 1 && !m.Alt {
+		for _, r := range m.Runes {
+			a.key(tea.KeyMsg{Type: tea.KeyRunes, Runes: []rune{r}})
+		}
+		return
+	}
+	a.key(m)
+}
+
+// key takes one key.
+func (a *app) key(m tea.KeyMsg) {
+	key := m.String()
+	if a.quitting {
+		return
+	}
+	if a.line != nil {
+		a.edit(key, m.Runes)
+		return
+	}
+	if a.overlay != nil {
+		if a.overlay.key(key) {
+			return
+		}
+		if b, ok := findBinding(key, nil); ok && (b.Intent == quit || b.Intent == stopTasks || b.Intent == openCopy) {
+			if b.Intent == openCopy {
+				a.setClipboard(a.overlay.copyText, "text")
+				return
+			}
+			a.dispatch(b)
+			return
+		}
+		a.overlay = nil
+		return
+	}
+	if a.copying {
+		a.copying = false
+		a.notice = notice{}
+		kinds := map[string]ui.CopyKind{"c": ui.CopyCell, "y": ui.CopyCell, "r": ui.CopyRow, "p": ui.CopyPath, "j": ui.CopyJSON}
+		if kind, ok := kinds[key]; ok {
+			a.copyFrom(a.top(), kind)
+			return
+		}
+	}
+	a.notice = notice{}
+	if key == "esc" && a.clearFilter(a.top()) {
+		return
+	}
+	b, ok := findBinding(key, a.top().screen.Bindings())
+	if !ok {
+		if m.Type == tea.KeyRunes {
+			a.notify(narrate.LevelOK, "no such key here: "+key+" (? lists them)")
+		}
+		return
+	}
+	if why := whyUnavailable(a.top().screen, b.Intent); why != "" {
+		a.notify(narrate.LevelOK, "no such key here: "+keyName(key)+" ("+why+")")
+		return
+	}
+	a.dispatch(b)
+}
+
+// clearFilter takes a filter away, which is what esc does first.
+func (a *app) clearFilter(e *entry) bool {
+	f, ok := e.screen.(ui.Filterable)
+	if !ok || f.Filter() == "" {
+		return false
+	}
+	w, err := f.SetFilter("", e)
+	if err != nil {
+		return false
+	}
+	a.launch(e, w)
+	a.notify(narrate.LevelOK, "no filter any more")
+	return true
+}
+
+// openFilter begins to type a filter.
+func (a *app) openFilter(e *entry) {
+	f := e.screen.(ui.Filterable) // key has checked that
+	a.line = newLine(lineFilter, "/", f.Filter())
+	a.line.before, a.line.at = f.Filter(), e
+}
+
+// edit takes a key while a line is typed.
+func (a *app) edit(key string, runes []rune) {
+	l := a.line
+	switch key {
+	case "esc", "ctrl+c", "ctrl+g":
+		a.line = nil
+		if l.kind == lineFilter {
+			a.applyFilter(l, l.before)
+		}
+		return
+	case "enter":
+		a.enter(l)
+		return
+	case "backspace":
+		if len(l.text) == 0 && l.kind != lineAsk {
+			a.edit("esc", nil)
+			return
+		}
+	}
+	if !l.edit(key, runes) {
+		return
+	}
+	if l.kind == lineFilter {
+		a.applyFilter(l, l.value())
+	}
+}
+
+func (a *app) applyFilter(l *line, text string) {
+	w, err := l.at.screen.(ui.Filterable).SetFilter(text, l.at)
+	if err != nil {
+		l.problem = err.Error()
+		return
+	}
+	a.launch(l.at, w)
+}
+
+// enter ends a line.
+func (a *app) enter(l *line) {
+	switch l.kind {
+	case lineFilter:
+		a.line = nil
+	case lineCommand:
+		if text := strings.TrimSpace(l.value()); text != "" {
+			a.history = append(a.history, text)
+		}
+		a.line = nil
+		if err := a.runCommand(l.value()); err != nil {
+			l.problem = err.Error()
+			a.line = l // to be mended
+		}
+	case lineAsk:
+		a.line = nil
+		l.onEnter(l.value())
+	}
+}

@@ -1,0 +1,171 @@
+package analysis
+
+import (
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/narrate"
+	"kafsck/internal/verdict"
+	"kafsck/internal/words"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
+)
+
+// startRow is a broker, or a partition directory on it.
+type startRow struct {
+	broker *incident.BrokerStart
+	dir    *broker.StartedDir
+	part   *broker.StartedPartition // nil: the broker itself
+	id     string                   // topic id
+	level  narrate.Level
+	// The cells. For a broker, the numbers are sums over the directories listed below it.
+	name, state, outcome, where string
+	removed, actions, reads     int64
+}
+
+func (x startRow) key() string {
+	if x.part == nil {
+		return ""
+	}
+	return x.part.Partition.Name() + " " + x.id
+}
+
+// start is what a judged partition knows of this directory, nil: not judged.
+func (x startRow) start(p *incident.Partition) *incident.PartitionStart {
+	if p == nil {
+		return nil
+	}
+	for _, ps := range p.Starts {
+		if ps.StartedPartition == x.part {
+			return ps
+		}
+	}
+	return nil
+}
+
+func startRowsOf(starts *predictedStarts, only string) (out []startRow) {
+	for _, b := range starts.Brokers {
+		head := startRow{broker: b, level: startLevel(verdict.NodeEffects(b)), name: "(the broker)", outcome: string(b.Outcome),
+			where: words.Count(len(b.Dirs), "log directory", "log directories")}
+		out = append(out, head)
+		at := len(out) - 1
+		for _, d := range b.Dirs {
+			list := d.Partitions
+			if d.Metadata != nil && only == "" {
+				list = append([]*broker.StartedPartition{d.Metadata}, list...)
+			}
+			for _, p := range list {
+				if only != "" && p.Partition.Name() != only {
+					continue
+				}
+				x := startRow{broker: b, dir: d, part: p, name: p.Partition.Name(), state: p.Partition.State.String(), where: p.Partition.Dir}
+				if p.Loaded != nil {
+					x.actions, x.reads = int64(len(p.Actions)), p.ScanBytes
+				}
+				x.outcome = words.If(p.Stray != "", "stray", words.If(p.Err != nil, "not read", string(p.Outcome)))
+				if p.Partition.HasTopicID {
+					x.id = p.Partition.TopicID.String()
+				}
+				x.level, x.removed = startLevel(starts.effects[p]), bytesRemoved(p)
+				if p == d.Metadata || x.fails() {
+					x.level = startLevel(starts.effects[p] | verdict.NodeEffects(b))
+				}
+				if x.level < narrate.LevelUnread {
+					out[at].level = max(out[at].level, x.level)
+				}
+				sum := &out[at]
+				sum.removed, sum.actions, sum.reads = sum.removed+x.removed, sum.actions+x.actions, sum.reads+x.reads
+				out = append(out, x)
+			}
+		}
+	}
+	return out
+}
+
+// fails reports whether the broker cannot load the row's directory.
+func (x startRow) fails() bool {
+	return x.part.Outcome == broker.DirOffline || x.part.Outcome == broker.BrokerAborts
+}
+
+// startLevel is the colour of a verdict on a start.
+func startLevel(e verdict.StartEffects) narrate.Level {
+	switch {
+	case e&(verdict.StartForgets|verdict.StartTruncates|verdict.StartDeletes|verdict.StartHides) != 0:
+		return narrate.LevelLoss
+	case e&verdict.StartFails != 0:
+		return narrate.LevelDamage
+	case e.Findings():
+		return narrate.LevelWarning
+	case e.Incomplete():
+		return narrate.LevelUnread
+	}
+	return narrate.LevelOK
+}
+
+// bytesRemoved is how many bytes of log files a start removes from a directory.
+func bytesRemoved(p *broker.StartedPartition) (n int64) {
+	if p.Loaded == nil {
+		return 0
+	}
+	for i := range p.Actions {
+		if removesLogBytes(&p.Actions[i]) {
+			n += p.Actions[i].Bytes
+		}
+	}
+	return n
+}
+
+// removesLogBytes reports whether an action takes bytes off a log.
+func removesLogBytes(a *broker.Action) bool {
+	switch a.Action {
+	case broker.ActTruncate, broker.ActDelete, broker.ActMarkDeleted:
+		return a.Bytes > 0 && (strings.HasSuffix(a.File, ".log") || strings.HasSuffix(a.File, ".log.deleted"))
+	}
+	return false
+}
+
+func startRows(w *state.Session, list []startRow) *ui.Rows {
+	isBroker := func(i int) bool { return list[i].part == nil }
+	unread := func(i int) bool { return !isBroker(i) && list[i].part.Loaded == nil }
+	offset := func(name string, get func(i int) int64) ui.Column {
+		return ui.NumberColumn(name, ui.Itoa, get).Unless(func(i int) bool { return list[i].fails() }, "-").Unless(unread, "?").Unless(isBroker, "")
+	}
+	return &ui.Rows{
+		Count:    len(list),
+		Severity: func(i int) narrate.Level { return list[i].level },
+		Path:     func(i int) string { return words.If(isBroker(i), "", w.Typed(list[i].where)) },
+		JSON:     func(i int) any { return startJSON(list[i]) },
+		Columns: []ui.Column{
+			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].broker.Broker }),
+			ui.TextColumn("partition", 40, func(i int) string { return list[i].name }),
+			ui.TextColumn("state", 0, func(i int) string { return list[i].state }),
+			ui.TextColumn("outcome", 0, func(i int) string { return list[i].outcome }),
+			offset("log start", func(i int) int64 { return list[i].part.LogStartOffset }),
+			offset("log end", func(i int) int64 { return list[i].part.LogEndOffset }),
+			ui.NumberColumn("off the log", ui.BlankIfZero(ui.HumanBytes), func(i int) int64 { return list[i].removed }).Unless(unread, "?"),
+			ui.NumberColumn("actions", words.Comma, func(i int) int64 { return list[i].actions }).Unless(unread, "?"),
+			offset("recovery point", func(i int) int64 { return list[i].part.RecoveryPoint }),
+			ui.NumberColumn("reads", ui.HumanBytes, func(i int) int64 { return list[i].reads }).Unless(unread, "?"),
+			ui.TextColumn("directory", 80, func(i int) string { return list[i].where }),
+		},
+	}
+}
+
+// startJSON returns the predicted-start line of --json.
+func startJSON(x startRow) any {
+	out := map[string]any{"type": "predicted-start", "broker": state.BrokerJSON(x.broker.Broker), "outcome": x.broker.Outcome}
+	if x.part == nil {
+		return out
+	}
+	out["partition"], out["dir"], out["outcome"] = x.part.Partition.Name(), x.part.Partition.Dir, x.part.Outcome
+	if x.part.Loaded == nil {
+		return out
+	}
+	actions := []any{}
+	for _, a := range x.part.Actions {
+		actions = append(actions, map[string]any{"action": a.Action, "file": a.File, "position": a.Position, "from": a.From, "to": a.ToOffset, "bytes": a.Bytes, "why": a.Why})
+	}
+	out["logStartOffset"], out["logEndOffset"], out["recoveryPoint"], out["actions"] = x.part.LogStartOffset, x.part.LogEndOffset, x.part.RecoveryPoint, actions
+	return out
+}

@@ -1,0 +1,295 @@
+package analysis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/narrate"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
+)
+
+// lossScreen lists what is lost, and below the evidence of the selected range. Where
+// nobody rules it lists what each candidate would lose.
+type lossScreen struct {
+	state.Subject
+	ui.Split
+	// of names the candidate whose losses are shown, nil: those of the partition.
+	of   *incident.Candidacy
+	list []listedLoss
+}
+
+// NewLoss lists what a partition has lost.
+func NewLoss(w *state.Session, r state.ScreenRoute) ui.Screen {
+	return newLossOf(state.Subject{Session: w, Index: r.Partition}, nil)
+}
+
+// newLossOf shows what a candidate leader would lose.
+func newLossOf(a state.Subject, c *incident.Candidacy) ui.Screen {
+	return &lossScreen{Subject: a, Split: ui.Split{Table: ui.NewTable(lossRows(nil, nil), 1)}, of: c}
+}
+
+func (s *lossScreen) Title() string {
+	if s.of != nil {
+		return "lost if broker " + s.of.Copy.Broker.Name + " leads"
+	}
+	return "loss"
+}
+
+func (s *lossScreen) Command() string {
+	if s.of != nil {
+		return s.CommandFor("predict", "leader")
+	}
+	return s.CommandFor("loss")
+}
+
+func (s *lossScreen) Bindings() []ui.Binding {
+	return s.Links(nil, state.ToLeader, state.ToDiff, state.ToHistory)
+}
+
+func (s *lossScreen) Start() ui.Task {
+	if s.of == nil {
+		if w := s.Load(); w != nil {
+			return w
+		}
+	}
+	return s.show()
+}
+
+// show lists the losses of the candidate, else of the partition, else of every possible leader.
+func (s *lossScreen) show() ui.Task {
+	s.list = nil
+	add := func(losses []incident.Loss, leader string) {
+		for i := range losses {
+			s.list = append(s.list, listedLoss{&losses[i], leader})
+		}
+	}
+	if s.of != nil {
+		add(s.of.Losses, s.of.Copy.Broker.Name)
+	} else if add(s.Result.Losses, ""); s.list == nil {
+		for _, c := range s.Result.Candidates {
+			add(c.Losses, c.Leader.Name)
+		}
+	}
+	return s.SetRows(lossRows(s.Result, s.list))
+}
+
+func (s *lossScreen) Deliver(v any, ctl ui.Control) ui.Task {
+	if s.Accept(v) {
+		return s.show()
+	}
+	return nil
+}
+
+func (s *lossScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
+	if in == ui.Open && s.Row() >= 0 && s.Result != nil { // nil while it is read again
+		s.openLost(s.list[s.Row()].loss, ctl)
+	}
+	return s.Split.Handle(in, ctl)
+}
+
+// openLost jumps to the first lost record on a copy that holds it.
+func (s *lossScreen) openLost(l *incident.Loss, ctl ui.Control) {
+	if l.From == nil {
+		ctl.Warn("its offsets are not recorded: there is nothing to jump to")
+		return
+	}
+	for i := range l.Copies {
+		if c := state.CopyOf(s.Result, &l.Copies[i]); c != nil {
+			s.OpenOffset(c, *l.From, ctl)
+			return
+		}
+	}
+	switch {
+	case len(l.Copies) > 0:
+		ctl.Warn("its holder cannot be opened here: %s", visible.Escape(l.Copies[0].File))
+	case len(l.AskFor) > 0:
+		ctl.Warn("no copy here holds it; the disk of broker %s, not among the inputs, may", idsText(l.AskFor))
+	default:
+		ctl.Warn("no copy among these inputs holds it")
+	}
+}
+
+func (s *lossScreen) View(w, h int, st *ui.Theme) string {
+	if s.Result == nil {
+		return s.Waiting(w, st)
+	}
+	l, text := s.Subject.Headline()
+	if s.of != nil {
+		l, text = narrate.LevelLoss, fmt.Sprintf("If broker %s leads, in epoch %d: %s.", s.of.Copy.Broker.Name, s.of.Epoch, narrate.CandidateLoses(s.Result.Topic, s.of.Losses))
+		if s.of.LostAll() == 0 {
+			l = narrate.LevelOK
+		}
+	}
+	head := s.Subject.Head(l, text, w, h, st)
+	if s.Rows.Count == 0 {
+		return ui.Stack(head, "", st.Dim.Render("No record is missing from the leader's log."))
+	}
+	return s.ViewSplit(head, func(i int) narrate.Lines { return lossDetails(s.Session, s.Result, s.list[i].loss) }, w, h, st)
+}
+
+// listedLoss is a loss, and the candidate under whom it would be one.
+type listedLoss struct {
+	loss  *incident.Loss
+	leads string // "" the ruling leader
+}
+
+func (x listedLoss) severity() narrate.Level {
+	switch {
+	case x.loss.Committed == commitment.No:
+		return narrate.LevelNote
+	case x.loss.Committed == commitment.Yes && x.leads == "":
+		return narrate.LevelLoss
+	}
+	return narrate.LevelWarning
+}
+
+func lossRows(p *incident.Partition, list []listedLoss) *ui.Rows {
+	return &ui.Rows{
+		Count:    len(list),
+		Severity: func(i int) narrate.Level { return list[i].severity() },
+		JSON:     func(i int) any { return lossJSON(p, list[i]) },
+		Columns: []ui.Column{
+			ui.TextColumn("offsets", 30, func(i int) string { return narrate.LossRange(list[i].loss) }).
+				Valued(func(i int) any { return ui.OrNil(*cmp.Or(list[i].loss.From, new(int64(-1)))) }),
+			ui.NumberColumn("records", words.Comma, func(i int) int64 { return *list[i].loss.Records }).
+				Unless(func(i int) bool { return list[i].loss.Records == nil }, "?"),
+			ui.TextColumn("committed", 0, func(i int) string { return string(list[i].loss.Committed) }),
+			ui.TextColumn("held by", 20, func(i int) string { return cmp.Or(brokerNames(list[i].loss.HeldBy), "nobody here") }),
+			ui.TextColumn("epochs", 16, func(i int) string { return words.Join(list[i].loss.Epochs, " ") }),
+			ui.TextColumn("cause", 24, func(i int) string { return list[i].loss.Cause }),
+			ui.TextColumn("acknowledged", 0, func(i int) string { return string(list[i].loss.Acknowledged) }),
+			ui.TextColumn("if leads", 0, func(i int) string { return list[i].leads }),
+			clockColumn("written", func(i int) int64 { return list[i].loss.FirstMs }),
+		},
+	}
+}
+
+// lossJSON returns the loss line of --json.
+func lossJSON(p *incident.Partition, x listedLoss) any {
+	l := x.loss
+	held := []any{}
+	for _, b := range l.HeldBy {
+		held = append(held, state.BrokerJSON(b))
+	}
+	kinds := []any{}
+	for _, e := range l.Evidence {
+		kinds = append(kinds, map[string]any{"kind": e.Kind, "says": e.Says, "claim": e.Claim, "source": e.Source})
+	}
+	out := map[string]any{"type": "loss", "partition": p.Name, "topicId": ui.OrNull(p.TopicID), "from": l.From, "to": l.To, "records": l.Records, "dataRecords": l.DataRecords, "abortedRecords": l.AbortedRecords, "epochs": l.Epochs, "basis": l.Basis,
+		"toExact": l.ToExact, "committed": l.Committed, "acknowledged": l.Acknowledged, "evidence": kinds, "heldBy": held, "cause": l.Cause}
+	if x.leads != "" {
+		out["ifLeads"] = x.leads
+	}
+	return out
+}
+
+// lossDetails tells one loss: the grade with all proofs, for and against, who holds it,
+// and which groups had read it.
+func lossDetails(w *state.Session, p *incident.Partition, l *incident.Loss) (d narrate.Lines) {
+	switch l.Committed {
+	case commitment.Yes:
+		d.At(narrate.LevelLoss, "committed", "yes: a producer with acks=all may have been told that these records are safe")
+	case commitment.No:
+		d.At(narrate.LevelNote, "committed", "no: these records were never committed; a producer with acks=1 may have been told ok")
+	default:
+		d.At(narrate.LevelWarning, "committed", "unknown: nothing proves that these records were replicated, and nothing that they were not")
+	}
+	if c := verdict.CountOf(p.Topic, l); c.Apart() != "" {
+		d.Add("records", "%s, plus %s", c.Phrase(""), c.Apart())
+	}
+	proofs := slices.Clone(l.Evidence)
+	rank := map[commitment.Grade]int{commitment.Yes: 0, commitment.No: 1, commitment.Unknown: 2}
+	slices.SortStableFunc(proofs, func(a, b commitment.Evidence) int { return cmp.Compare(rank[a.Says], rank[b.Says]) })
+	for _, e := range proofs {
+		text := fmt.Sprintf("%s: %s", e.Says, e.Claim)
+		if e.Source != "" {
+			text += "; see " + e.Source
+		}
+		d.Add(string(e.Kind), "%s", text)
+	}
+	if l.Acknowledged != "" && l.Acknowledged != commitment.AckedUnknown {
+		d.Add("acknowledged", "%s", string(l.Acknowledged))
+	}
+	for i := range l.Copies {
+		c := &l.Copies[i]
+		d.Add(first(i == 0, "still held by"), "broker %s (%s): %s", c.Broker.Name, c.State, c.File)
+	}
+	switch {
+	case len(l.Copies) == 0 && len(l.AskFor) > 0:
+		d.At(narrate.LevelWarning, "still held by", "no copy here; broker %s, not among the inputs, may hold these records: copy that disk before it is started", idsText(l.AskFor))
+	case len(l.Copies) == 0:
+		d.Add("still held by", "no copy among these inputs")
+	case l.Counts():
+		if stop := verdict.Advise(p).KeepStopped; len(stop) > 0 {
+			d.Add("", "Keep broker %s stopped: truncating as a follower would destroy lost records.", brokerNames(stop))
+		}
+	}
+	if l.Basis == "trace" {
+		d.Add("basis", "a trace: the records themselves are in no copy")
+	}
+	cause := l.Cause
+	if e := l.Election; e != nil {
+		kind := "clean election"
+		if e.Unclean {
+			kind = "unclean election"
+		}
+		cause += fmt.Sprintf(": %s of broker %d for epoch %d, %s, metadata offset %d", kind, e.Leader, e.Epoch, ui.Clock(e.TimeMs), e.Offset)
+	}
+	d.Add("cause", "%s", cause)
+	if l.FirstMs >= 0 {
+		d.Add("written", "%s – %s (by the producers' clocks, where the topic takes CreateTime)", ui.Clock(l.FirstMs), ui.Clock(max(l.LastMs, l.FirstMs)))
+	}
+	for i := range l.Groups {
+		g := &l.Groups[i]
+		text := fmt.Sprintf("%s had read up to offset %d; it stands at %d and meets: %s", g.Group, g.Read-1, g.Position, g.Meets)
+		if g.Why != "" {
+			text += " (" + g.Why + ")"
+		}
+		d.Add(first(i == 0, "groups"), "%s", text)
+	}
+	if l.GroupsUnknown != "" {
+		d.Add(first(len(l.Groups) == 0, "groups"), "%s", l.GroupsUnknown)
+	}
+	if len(l.Copies) > 0 && l.From != nil && l.To != nil && w.Source != nil {
+		if c := state.CopyOf(p, &l.Copies[0]); c != nil {
+			for _, seg := range slices.Backward(c.Log.Segments) {
+				if seg.BaseOffset <= *l.From {
+					d.Add("next", "%s", visible.Command("kafsck", "dump", "--offsets", fmt.Sprintf("%d..%d", *l.From, *l.To-1), "--records", w.Typed(seg.Log.Path)))
+					break
+				}
+			}
+		}
+	}
+	return d
+}
+
+// first is a label on the first of several lines only.
+func first(is bool, label string) string {
+	if is {
+		return label
+	}
+	return ""
+}
+
+func (s *lossScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "first record"}} }
+
+// brokerNames joins the names of brokers.
+func brokerNames(list []incident.BrokerRef) string {
+	var items []string
+	for i, b := range list {
+		if i == 6 {
+			items = append(items, fmt.Sprintf("%d more", len(list)-i))
+			break
+		}
+		items = append(items, b.Name)
+	}
+	return strings.Join(items, ", ")
+}

@@ -1,0 +1,342 @@
+package analysis
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"kafsck/incident"
+	"kafsck/internal/narrate"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/replica"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
+)
+
+// txnsScreen lists the transactions of one copy: open ones first, with why they hang or
+// do not, then the finished ones.
+type txnsScreen struct {
+	state.Subject
+	ui.Split
+	want      string // directory of the copy that is shown first, "" the leader's
+	copy      int    // index of all.Copies
+	all       *incident.Transactions
+	list      []txn
+	complete  bool // the finished ones of this copy are all there
+	truncated bool // there are more than are kept
+	// failed: reading them ended with an error, which the root shows.
+	failed bool
+}
+
+// txn is what is kept of a transaction: there may be millions.
+type txn struct {
+	producer, first, last, marker, firstMs, records int64
+	epoch                                           int16
+	state                                           replica.TransactionState
+	open                                            *incident.OpenTransaction // nil if it has ended
+}
+
+// maxTxns bounds the finished transactions that are kept; more are told, not dropped in
+// silence.
+const maxTxns = 500_000
+
+// NewTxns lists the transactions of the route's copy, else of the leader's.
+func NewTxns(w *state.Session, r state.ScreenRoute) ui.Screen {
+	s := &txnsScreen{Subject: state.Subject{Session: w, Index: r.Partition, Options: func(o *incident.Options) { o.Transactions = true }}}
+	if s.Table = ui.NewTable(txnRows(nil, nil, nil), 1); r.Copy != nil {
+		s.want = r.Copy.Dir
+	}
+	return s
+}
+
+func (s *txnsScreen) Title() string   { return "transactions" }
+func (s *txnsScreen) Command() string { return s.CommandFor("txns", "--all") }
+
+func (s *txnsScreen) Bindings() []ui.Binding {
+	return []ui.Binding{
+		{Keys: []string{"a"}, Intent: "next-aborted", Help: "next aborted transaction", Hint: "next aborted"},
+		{Keys: []string{"A"}, Intent: "previous-aborted", Help: "previous aborted transaction", Hint: "previous"},
+		{Keys: []string{"r"}, Intent: "next-replica", Help: "next replica"},
+		{Keys: []string{"e"}, Intent: "marker", Help: "end marker of the transaction, or its last record", Hint: "end marker"},
+	}
+}
+
+// analysedTxns is a story with its transactions judged.
+type analysedTxns struct {
+	p   *incident.Partition
+	all *incident.Transactions
+}
+
+func (s *txnsScreen) Start() ui.Task {
+	s.all, s.list = nil, nil
+	judge, inc := s.Load(), s.Session.Source.Incident
+	return func(ctx context.Context) any {
+		v := judge(ctx)
+		p, ok := v.(*incident.Partition)
+		if !ok {
+			return v
+		}
+		j := inc.TransactionJudge(incident.TransactionOptions{})
+		all := j.Judge(ctx, p)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		all.Errors = append(all.Errors, j.Errors()...)
+		return analysedTxns{p, all}
+	}
+}
+
+// txnChunk is finished transactions, in the order of their markers.
+type txnChunk struct {
+	list      []txn
+	end       bool
+	truncated bool
+}
+
+func (s *txnsScreen) Deliver(v any, ctl ui.Control) ui.Task {
+	switch v := v.(type) {
+	case analysedTxns:
+		s.Result, s.all, s.copy = v.p, v.all, 0
+		for i := range s.all.Copies {
+			c := s.all.Copies[i].Copy
+			if c.Dir == s.want || s.want == "" && s.Result.Ruling.Leader != nil && c.Broker == *s.Result.Ruling.Leader && c.State == replica.Live {
+				s.copy = i
+				break
+			}
+		}
+		return s.show(ctl)
+	case error:
+		s.Err, s.failed = v, s.all != nil
+	case txnChunk:
+		s.list = append(s.list, v.list...)
+		s.complete, s.truncated = v.end, v.truncated
+		return s.SetRows(s.newRows())
+	}
+	return nil
+}
+
+func (s *txnsScreen) newRows() *ui.Rows { return txnRows(s.Result, s.all.Copies[s.copy].Copy, s.list) }
+
+func txnRows(p *incident.Partition, c *incident.Copy, list []txn) *ui.Rows {
+	stateOf := func(i int) string {
+		if x := list[i].open; x != nil {
+			return x.StateText()
+		}
+		return string(list[i].state)
+	}
+	ended := &incident.OpenTransaction{}
+	id := func(i int) string { return cmp.Or(list[i].open, ended).TransactionalID }
+	return &ui.Rows{Count: len(list), Columns: []ui.Column{
+		ui.TextColumn("state", 0, stateOf),
+		ui.NumberColumn("producer", ui.Itoa, func(i int) int64 { return list[i].producer }),
+		ui.NumberColumn("epoch", ui.Itoa, func(i int) int16 { return list[i].epoch }),
+		ui.OptionalColumn("first", ui.Itoa, "", func(i int) int64 { return list[i].first }),
+		ui.OptionalColumn("last", ui.Itoa, "", func(i int) int64 { return list[i].last }),
+		ui.OptionalColumn("marker", ui.Itoa, "", func(i int) int64 { return list[i].marker }),
+		ui.NumberColumn("records", words.Comma, func(i int) int64 { return list[i].records }),
+		clockColumn("began", func(i int) int64 { return list[i].firstMs }),
+		ui.TextColumn("transactional id", 30, id),
+	}, Severity: func(i int) narrate.Level {
+		t := &list[i]
+		return max(narrate.LevelOK, narrate.LevelNote.When(t.open != nil || t.state == replica.TransactionAborted), narrate.LevelWarning.When(t.open != nil && t.open.Hanging))
+	}, JSON: func(i int) any {
+		t := &list[i]
+		return map[string]any{
+			"type": "transaction", "partition": p.Name, "broker": state.BrokerJSON(c.Broker), "producerId": t.producer, "producerEpoch": t.epoch,
+			"state": stateOf(i), "from": ui.OrNil(t.first), "to": ui.OrNil(t.marker), "transactionalId": ui.OrNull(id(i)),
+		}
+	}}
+}
+
+// show begins with the copy that is chosen.
+func (s *txnsScreen) show(ctl ui.Control) ui.Task {
+	s.list, s.complete, s.truncated, s.failed = nil, false, false, false
+	if len(s.all.Copies) == 0 {
+		s.complete = true
+		return nil
+	}
+	c := &s.all.Copies[s.copy]
+	for i := range c.Open {
+		x := &c.Open[i]
+		t := txnOf(&x.Transaction)
+		t.open = x
+		s.list = append(s.list, t)
+	}
+	s.Reset(s.newRows())
+	s.MoveTo(0)
+	ctl.Run(s.Rearrange())
+	log := c.Copy.Log
+	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
+		add := ui.Progress(ctx, "transactions", log.LogEndOffset-log.LogStartOffset, false)
+		var list []txn
+		n, at, due := 0, log.LogStartOffset, ui.Throttle()
+		for t, err := range log.Transactions(ctx) {
+			if err != nil {
+				return err
+			}
+			if t.State == replica.TransactionOpen {
+				continue // told already, and judged
+			}
+			if n == maxTxns {
+				return txnChunk{list, true, true}
+			}
+			n++
+			list = append(list, txnOf(&t))
+			if due() && emit(txnChunk{list: list}) {
+				add(max(t.Marker-at, 0))
+				list, at = nil, max(at, t.Marker)
+			}
+		}
+		return txnChunk{list, true, false}
+	})
+}
+
+func txnOf(t *replica.Transaction) txn {
+	return txn{producer: t.ProducerID, first: t.First, last: t.Last, marker: t.Marker, firstMs: t.FirstMs, records: t.Records, epoch: t.ProducerEpoch, state: t.State}
+}
+
+func (s *txnsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
+	if s.all == nil {
+		return nil
+	}
+	switch in {
+	case ui.Open, "marker":
+		r := s.Row()
+		if r < 0 {
+			return nil
+		}
+		t := &s.list[r]
+		at := t.first
+		switch {
+		case in == "marker" && t.marker < 0:
+			at = t.last
+		case in == "marker" || at < 0:
+			at = t.marker
+		}
+		if at < 0 {
+			ctl.Warn("none of its records is in this copy")
+			return nil
+		}
+		s.OpenOffset(s.all.Copies[s.copy].Copy, at, ctl)
+		return nil
+	case "next-aborted", "previous-aborted":
+		by := 1
+		if in == "previous-aborted" {
+			by = -1
+		}
+		for i := s.Cursor + by; i >= 0 && i < s.Len(); i += by {
+			if s.list[s.At(i)].state == replica.TransactionAborted {
+				s.MoveTo(i)
+				return nil
+			}
+		}
+		if !s.complete {
+			ctl.Notify("no aborted transaction so far; still reading")
+			return nil
+		}
+		ctl.Notify("no further aborted transaction in this direction")
+		return nil
+	case "next-replica":
+		if len(s.all.Copies) < 2 {
+			ctl.Notify("there is one replica only")
+			return nil
+		}
+		s.copy = (s.copy + 1) % len(s.all.Copies)
+		ctl.Restart()
+		return s.show(ctl)
+	}
+	return s.Split.Handle(in, ctl)
+}
+
+func (s *txnsScreen) View(w, h int, st *ui.Theme) string {
+	if s.all == nil {
+		return s.Waiting(w, st)
+	}
+	l, text := s.verdict()
+	head := append(s.Subject.Head(l, text, w, h, st), st.UnreadPaths(s.all.Errors, w)...)
+	if len(s.list) == 0 {
+		note := "No transactions."
+		if !s.complete {
+			note = "No transactions so far; reading."
+		}
+		return ui.Stack(head, "", st.Dim.Render(note))
+	}
+	return s.ViewSplit(head, func(i int) narrate.Lines { return s.details(&s.list[i]) }, w, h, st)
+}
+
+// verdict is the copy in a sentence.
+func (s *txnsScreen) verdict() (narrate.Level, string) {
+	if len(s.all.Copies) == 0 {
+		return narrate.LevelUnread, "NOT READ: no copy could be read."
+	}
+	c := &s.all.Copies[s.copy]
+	hanging := 0
+	for i := range c.Open {
+		if c.Open[i].Hanging {
+			hanging++
+		}
+	}
+	who := fmt.Sprintf("Broker %s (replica %d of %d)", c.Copy.Broker.Name, s.copy+1, len(s.all.Copies))
+	tail := fmt.Sprintf(" %s, %s, %d open. Read-committed consumers stop at offset %d of %d.", words.Count(c.Committed, "committed", "committed"), words.Count(c.Aborted, "aborted", "aborted"), len(c.Open), c.LastStable, c.Copy.Log.LogEndOffset)
+	if s.truncated {
+		tail += fmt.Sprintf(" Only the first %s finished ones are listed; kafsck txns --all has all.", words.Comma(maxTxns))
+	} else if s.failed {
+		tail += " Not all could be read."
+	} else if !s.complete {
+		tail += " Still reading."
+	}
+	if s.all.MissingCount > 0 {
+		tail += fmt.Sprintf(" %s on one replica and not on another.", words.Count(s.all.MissingCount, "marker is", "markers are"))
+	}
+	switch {
+	case hanging > 0:
+		return narrate.LevelWarning, fmt.Sprintf("HANGING: %s. %s:%s", words.Count(hanging, "transaction that nothing will end", "transactions that nothing will end"), who, tail)
+	case s.all.Counts():
+		return narrate.LevelWarning, fmt.Sprintf("MARKERS DIFFER. %s:%s", who, tail)
+	}
+	return narrate.LevelOK, who + ":" + tail
+}
+
+func (s *txnsScreen) details(t *txn) (d narrate.Lines) {
+	if t.open == nil {
+		switch {
+		case t.first < 0:
+			d.Add(string(t.state), "producer %d: only its marker at offset %d is in this copy", t.producer, t.marker)
+		default:
+			d.Add(string(t.state), "producer %d, epoch %d: %s at offsets %s, %s marker at offset %d", t.producer, t.epoch, words.Count(t.records, "record", "records"), words.Span(t.first, max(t.last, t.first)+1), markerWord(t.state), t.marker)
+		}
+		if t.state == replica.TransactionAborted {
+			d.Add("", "read_committed consumers do not see its records; read_uncommitted ones do")
+		}
+		return d
+	}
+	x := t.open
+	l := narrate.LevelNote
+	if x.Hanging {
+		l = narrate.LevelWarning
+	}
+	d.At(l, x.StateText(), "producer %d, epoch %d, from offset %d on: %s", x.ProducerID, x.ProducerEpoch, x.First, x.Why)
+	if x.Uncertain != "" {
+		d.At(narrate.LevelWarning, "uncertain", "%s", x.Uncertain)
+	}
+	if x.Decision != "" {
+		d.Add("coordinator", "it decided: %s; the marker is not here", x.Decision)
+	}
+	if s.all.CoordinatorUnknown != "" && x.TransactionalID == "" {
+		d.Add("coordinator", "%s", s.all.CoordinatorUnknown)
+	}
+	if x.Hanging {
+		d.Add("to end it", "%s", visible.Command(incident.AbortCommand(s.Result, x)...))
+	}
+	return d
+}
+
+func markerWord(st replica.TransactionState) string {
+	if st == replica.TransactionCommitted {
+		return "COMMIT"
+	}
+	return "ABORT"
+}
+
+func (s *txnsScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "records"}} }

@@ -1,0 +1,61 @@
+package batches
+
+import (
+	"context"
+
+	"kafsck/batch"
+	"kafsck/internal/logseek"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/tui/internal/ui"
+)
+
+// FrameCount is what there is in a segment; records as the headers count them.
+type FrameCount struct {
+	File                    *logdir.File
+	Batches, records, other int64
+	faults                  int64
+	First, Last             int64 // smallest and largest timestamp, ms; -1 none
+}
+
+func (c FrameCount) Text() string {
+	t := words.Count(c.Batches, "batch", "batches") + ", " + words.Count(c.records, "record", "records")
+	if c.other > 0 {
+		t += ", " + words.Count(c.other, "stretch", "stretches") + " that is no batch"
+	}
+	if c.faults > 0 {
+		return t + ", " + words.Count(c.faults, "fault", "faults")
+	}
+	return t + ", all CRCs verify"
+}
+
+func (c *FrameCount) add(f *logseek.Frame) {
+	if !f.InLog() {
+		c.other++
+		return
+	}
+	records, first := int64(max(f.Batch.RecordCount, 0)), f.MaxTimestamp()
+	if a := f.Batch.Attributes; f.IsMessage() {
+		records = 1
+	} else if first >= 0 && a.TimestampType() == batch.CreateTime && !a.DeleteHorizon() {
+		first = f.Batch.BaseTimestamp
+	}
+	if c.First < 0 {
+		c.First = first
+	}
+	c.Batches, c.records, c.Last = c.Batches+1, c.records+records, max(c.Last, f.MaxTimestamp())
+}
+
+// CountFrames counts all frames of a segment; it delivers a frameCount.
+func CountFrames(l *Log) ui.Task {
+	return func(ctx context.Context) any {
+		c := FrameCount{File: l.File(), First: -1, Last: -1}
+		_, err := l.reader(ctx, "scanning").Scan(ctx, false, func(f *logseek.Frame) bool {
+			if c.add(f); frameLevel(f, l.Gaps).Fault() {
+				c.faults++
+			}
+			return true
+		})
+		return ui.Result(c, err)
+	}
+}

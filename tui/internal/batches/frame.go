@@ -1,0 +1,155 @@
+package batches
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"kafsck/batch"
+	"kafsck/internal/logseek"
+	"kafsck/internal/narrate"
+	"kafsck/internal/words"
+	"kafsck/query"
+	"kafsck/segment"
+	"kafsck/tui/internal/ui"
+)
+
+func frameJSON(f *logseek.Frame, file string) any {
+	m := map[string]any{"file": file, "position": f.Pos, "length": f.Len, "damage": ui.OrNull(damageText(f))}
+	if f.Kind != segment.Batch {
+		m["type"], m["kind"] = "frame", f.Kind.String()
+		if f.InLog() || f.Kind == segment.Embedded {
+			first, last := f.Offsets()
+			m["from"], m["to"] = first, last+1
+		}
+		return m
+	}
+	h := &f.Batch.Header
+	m["type"], m["from"], m["to"], m["crcOk"] = "batch", h.BaseOffset, h.NextOffset(), !f.BadCRC()
+	m["baseOffset"], m["batchLength"], m["partitionLeaderEpoch"], m["magic"] = h.BaseOffset, h.Length, h.PartitionLeaderEpoch, h.Magic
+	m["crc"], m["attributes"], m["codec"] = hex32(h.CRC), int16(h.Attributes), h.Attributes.Codec().String()
+	m["timestampType"], m["transactional"], m["control"] = h.Attributes.TimestampType().String(), h.Attributes.Transactional(), h.Attributes.Control()
+	m["deleteHorizon"], m["lastOffsetDelta"] = h.Attributes.DeleteHorizon(), h.LastOffsetDelta
+	m["baseTimestampMs"], m["maxTimestampMs"] = h.BaseTimestamp, h.MaxTimestamp
+	m["producerId"], m["producerEpoch"], m["baseSequence"], m["recordCount"] = h.ProducerID, h.ProducerEpoch, h.BaseSequence, h.RecordCount
+	return m
+}
+
+// frameLevel grades a frame. With gaps, offsets may be missing, as in a compacted log.
+func frameLevel(f *logseek.Frame, gaps bool) narrate.Level {
+	switch {
+	case f.Kind == segment.Junk, f.InLog() && f.Damage != nil, f.Order == logseek.Overlaps:
+		return narrate.LevelDamage
+	case !f.InLog():
+		return narrate.LevelWarning // normal at the end of a log after a kill; check decides whether it matters
+	case f.Order == logseek.EpochDrops, f.Order == logseek.AfterGap && !gaps:
+		return narrate.LevelWarning
+	case f.Order == logseek.AfterGap:
+		return narrate.LevelNote
+	}
+	return narrate.LevelNone
+}
+
+// damageText returns what is wrong with a frame, beyond being junk.
+func damageText(f *logseek.Frame) string {
+	if f.Damage == nil || errors.Is(f.Damage, segment.ErrNoBatch) {
+		return ""
+	}
+	return f.Damage.Error()
+}
+
+// frameText describes what the columns do not show, most important first.
+func frameText(f *logseek.Frame) string {
+	switch f.Kind {
+	case segment.Zeros:
+		return "zeros: no batch (preallocated, not written before a crash, or a hole)"
+	case segment.Torn:
+		if f.Claimed > f.Len {
+			return "torn: a batch of " + ui.Itoa(f.Claimed) + " bytes of which " + ui.Itoa(f.Len) + " are in the file"
+		}
+		return "torn: too few bytes for a batch; Kafka ignores them"
+	case segment.Junk:
+		return "junk: no batch can be made out" + words.Prefixed(": ", damageText(f))
+	case segment.Embedded:
+		return "embedded: a whole batch that is no part of this log"
+	}
+	parts := []string{damageText(f)}
+	switch first, _ := f.Offsets(); f.Order {
+	case logseek.Overlaps:
+		parts = append(parts, "starts below offset "+ui.Itoa(f.Expected)+", the end of the one before")
+	case logseek.EpochDrops:
+		parts = append(parts, "epoch below "+ui.Itoa(f.Expected)+" before it")
+	case logseek.AfterGap:
+		parts = append(parts, "offsets "+words.Span(f.Expected, first)+" are missing before it")
+	}
+	if f.IsMessage() {
+		parts = append(parts, "message format "+ui.Itoa(int32(f.Legacy.Magic)),
+			words.If(f.Legacy.Codec() != batch.None, "wrapper: its offset is that of the last message in it", ""))
+	} else {
+		a := f.Batch.Attributes
+		parts = append(parts, producerText(&f.Batch.Header), words.If(a.Transactional(), "transactional", ""),
+			words.If(a.Control(), "control", ""), words.If(a.TimestampType() == batch.LogAppendTime, "LogAppendTime", ""))
+		if a.DeleteHorizon() {
+			parts = append(parts, "delete horizon "+ui.Timestamp(f.Batch.BaseTimestamp))
+		}
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
+}
+
+func producerText(h *batch.Header) string {
+	if !h.HasProducer() {
+		return ""
+	}
+	text := "producer " + ui.Itoa(h.ProducerID) + " epoch " + ui.Itoa(int32(h.ProducerEpoch))
+	if last := h.LastSequence(); h.BaseSequence != -1 {
+		text += " seq " + ui.Itoa(h.BaseSequence) + words.If(last != h.BaseSequence, "–"+ui.Itoa(last), "")
+	}
+	return text
+}
+
+// describeFrame describes a frame as dump's line does.
+func describeFrame(f *logseek.Frame, file string, l *query.Line) {
+	l.Frame, l.Kind, l.At.File = &f.Frame, query.KindOfFrame(&f.Frame), file
+}
+
+// frameRows lists n frames of the current segment. at returns nil for one that is not read yet.
+func frameRows(l *Log, typedPath string, n int, at func(row int) *logseek.Frame) *ui.Rows {
+	headerless := func(i int) bool { return !at(i).HasHeader() }
+	message := func(i int) bool { return at(i).IsMessage() }
+	first := func(i int) int64 { first, _ := at(i).Offsets(); return first }
+	codec := func(i int) batch.Codec {
+		if message(i) {
+			return at(i).Legacy.Codec()
+		}
+		return at(i).Batch.Attributes.Codec()
+	}
+	severity := func(i int) narrate.Level {
+		if at(i) == nil {
+			return narrate.LevelNone
+		}
+		return frameLevel(at(i), l.Gaps)
+	}
+	return &ui.Rows{
+		Count:    n,
+		Severity: severity,
+		Path:     func(int) string { return typedPath },
+		JSON:     func(i int) any { return frameJSON(at(i), l.File().Path) },
+		Kinds:    []*query.Kind{query.Batch, query.Message, query.Embedded, query.Stretch},
+		Describe: func(i int, line *query.Line) bool { describeFrame(at(i), l.File().Path, line); return true },
+		Columns: ui.AllUnless(func(i int) bool { return at(i) == nil }, "…",
+			ui.NumberColumn("position", ui.Itoa, func(i int) int64 { return at(i).Pos }),
+			ui.NumberColumn("offset", ui.Itoa, first).ShownAs(func(i int) string { // a wrapper has only its last offset
+				return words.If(message(i) && codec(i) != batch.None, "≤", "") + ui.Itoa(first(i))
+			}).Unless(headerless, ""),
+			ui.NumberColumn("last", ui.Itoa, func(i int) int64 { _, last := at(i).Offsets(); return last }).Unless(headerless, ""),
+			ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return at(i).Epoch() }).Unless(message, "-").Unless(headerless, ""),
+			ui.NumberColumn("records", ui.Itoa, func(i int) int32 { return at(i).Batch.RecordCount }).Unless(message, "-").Unless(headerless, ""),
+			ui.NumberColumn("size", ui.Itoa, func(i int) int64 { return at(i).Len }),
+			ui.TextColumn("codec", 0, func(i int) string { return codec(i).String() }).Unless(headerless, ""),
+			ui.TextColumn("crc", 0, func(i int) string { return words.If(at(i).BadCRC(), "BAD", "ok") }).Unless(headerless, "").
+				Coloured(func(i int) narrate.Level { return narrate.LevelDamage.When(at(i) != nil && at(i).BadCRC()) }),
+			ui.TimeColumn("time", ui.Timestamp, func(i int) int64 { return at(i).MaxTimestamp() }).Unless(headerless, ""),
+			ui.TextColumn("what", 100, func(i int) string { return frameText(at(i)) }).Coloured(severity).Growing(),
+		),
+	}
+}

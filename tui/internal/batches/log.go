@@ -1,0 +1,111 @@
+package batches
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"kafsck/batch"
+	"kafsck/incident"
+	"kafsck/internal/logseek"
+	"kafsck/logdir"
+	"kafsck/segment"
+	"kafsck/tui/internal/ui"
+)
+
+func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
+
+// Log are the .log files that form one log, and which of them is looked at. It is
+// a value: works get a copy.
+type Log struct {
+	logseek.Log
+	part *logdir.Partition
+	// metadata: the records are those of __cluster_metadata.
+	metadata bool
+	// Gaps: offsets may be missing, as in a compacted log.
+	Gaps bool
+	copy *incident.Copy // nil: not judged
+}
+
+// AtSegment is the same log at another segment.
+func (l *Log) AtSegment(i int) *Log {
+	other := *l
+	other.At = i
+	return &other
+}
+
+// LogOf is the log of a copy.
+func LogOf(p *incident.Partition, c *incident.Copy) *Log {
+	if c.Log == nil || c.Log.Partition == nil {
+		return nil
+	}
+	l := &Log{part: c.Log.Partition, Log: logseek.Log{Segments: c.Log.Segments}, copy: c, Gaps: p == nil || p.Ruling.Policy != "delete"}
+	l.metadata = l.part == l.part.LogDir.Metadata
+	if len(l.Segments) == 0 {
+		return nil
+	}
+	return l
+}
+
+// LogContaining is the log that a .log file belongs to: those of its directory with the same
+// suffix.
+func LogContaining(part *logdir.Partition, file *logdir.File) *Log {
+	l := &Log{part: part, Gaps: true, metadata: part == part.LogDir.Metadata}
+	at := -1
+	for _, s := range part.Segments {
+		if s.Log == nil || s.Log.Suffix != file.Suffix {
+			continue
+		}
+		if s.Log == file {
+			at = len(l.Segments)
+		}
+		l.Segments = append(l.Segments, s)
+	}
+	if at < 0 {
+		return nil
+	}
+	l.At = at
+	return l
+}
+
+// errTooLarge is told where a batch is larger than what is held in memory.
+var errTooLarge = fmt.Errorf("%w: batches above %s are not decoded here", batch.ErrTooLarge, ui.HumanBytes(segment.MaxRaw))
+
+// reader returns the log for use in a task, which shows its progress under label.
+func (l *Log) reader(ctx context.Context, label string) logseek.Log {
+	log := l.Log
+	log.ReadAhead = incident.CoresToSpare()
+	log.Progress = func(total int64) func(int64) { return ui.Progress(ctx, label, total, true) }
+	return log
+}
+
+// withoutIndex is the log without its index, which is not to be believed.
+func (l *Log) withoutIndex() *Log {
+	other := *l
+	other.Segments = slices.Clone(l.Segments)
+	plain := *other.Segments[l.At]
+	plain.Index, plain.TimeIndex = nil, nil
+	other.Segments[l.At] = &plain
+	return &other
+}
+
+// SnapshotLog presents a metadata snapshot or a bootstrap file as a log of one segment.
+func SnapshotLog(part *logdir.Partition, f *logdir.File) *Log {
+	return &Log{Log: logseek.Log{Segments: []*logdir.Segment{{Log: f}}}, part: part, metadata: true, Gaps: true}
+}
+
+// LogOfFile is the log that a .log file is a part of: that of the copy, if it is one of
+// its segments.
+func LogOfFile(p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File) *Log {
+	if p != nil && c != nil {
+		if l := LogOf(p, c); l != nil {
+			for i, x := range l.Segments {
+				if x.Log == f {
+					l.At = i
+					return l
+				}
+			}
+		}
+	}
+	return LogContaining(part, f)
+}

@@ -1,0 +1,325 @@
+package compare
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
+)
+
+// diffScreen shows two replicas in step: batches or records by offset, the left one's in
+// the left column. Only windows of both logs are read, and stretches without a difference
+// are left out, but for some rows around each difference.
+type diffScreen struct {
+	state.Subject
+	pair    [2]int    // indexes of p.Copies, -1 not chosen yet
+	brokers [2]string // as asked for by name
+	src     *diffSource
+	window  []diffRow
+	cursor  int // in window
+	first   int
+	height  int
+	side    int // that enter opens
+	atStart bool
+	atEnd   bool
+	loading bool
+	gen     int
+	readErr error  // a failed read of the window
+	none    string // why there is nothing to compare
+}
+
+const (
+	diffAhead  = 200  // rows read at once
+	diffWindow = 4000 // rows kept
+)
+
+// NewDiff compares the brokers that the route names, else the pair with the worst difference.
+func NewDiff(w *state.Session, r state.ScreenRoute) ui.Screen {
+	return &diffScreen{Subject: state.Subject{Session: w, Index: r.Partition}, pair: [2]int{-1, -1}, brokers: r.Brokers, height: 10}
+}
+
+func (s *diffScreen) Title() string {
+	if s.Result == nil || s.pair[0] < 0 || s.pair[1] < 0 {
+		return "diff"
+	}
+	return fmt.Sprintf("diff %s %s", s.Result.Copies[s.pair[0]].Broker.Name, s.Result.Copies[s.pair[1]].Broker.Name)
+}
+
+func (s *diffScreen) Command() string { return s.CommandFor("diff") }
+
+func (s *diffScreen) Bindings() []ui.Binding {
+	return []ui.Binding{
+		{Keys: []string{"r"}, Intent: "records", Help: "records, or batches again"},
+		{Keys: []string{"p"}, Intent: "next-pair", Help: "pair: the next two replicas", Hint: "next pair"},
+		{Keys: []string{"+", "="}, Intent: "more-context", Help: "more equal rows around a difference", Hint: "more context"},
+		{Keys: []string{"-"}, Intent: "less-context", Help: "fewer equal rows around a difference", Hint: "less"},
+	}
+}
+
+func (s *diffScreen) Start() ui.Task {
+	s.src, s.window, s.readErr = nil, nil, nil
+	w := s.Subject.Load()
+	if s.Result != nil {
+		return s.compare()
+	}
+	return w
+}
+
+func (s *diffScreen) Deliver(v any, ctl ui.Control) ui.Task {
+	switch v := v.(type) {
+	case *incident.Partition:
+		s.Accept(v)
+		return s.compare()
+	case compared:
+		if v.gen != s.gen {
+			return nil
+		}
+		s.src = v.src
+		to := s.src.from
+		if len(s.src.hunks) == 0 {
+			s.src.context = -1
+		}
+		if len(s.src.hunks) > 0 {
+			h := s.worstHunk()
+			to = s.src.hunks[h].from
+		}
+		return s.load(to)
+	case diffPart:
+		if v.gen != s.gen {
+			return nil
+		}
+		s.loading = false
+		if v.err != nil {
+			s.readErr = v.err
+			return func(context.Context) any { return v.err } // the root shows it
+		}
+		s.join(v)
+		return s.extend()
+	}
+	return nil
+}
+
+func (s *diffScreen) worstHunk() int {
+	worst := 0
+	for i := range s.src.hunks {
+		if s.src.hunks[i].level > s.src.hunks[worst].level {
+			worst = i
+		}
+	}
+	return worst
+}
+
+func (s *diffScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
+	if s.Result == nil {
+		return nil
+	}
+	if in == "next-pair" {
+		return s.nextPair(ctl)
+	}
+	if s.src == nil {
+		return nil
+	}
+	by, _ := ui.Step(in, max(s.height-1, 1))
+	s.to(s.cursor + by)
+	switch in {
+	case ui.Left:
+		s.side = 0
+	case ui.Right:
+		s.side = 1
+	case ui.NextPane, ui.PrevPane:
+		s.side = 1 - s.side
+	case ui.Top:
+		return s.load(s.src.from)
+	case ui.Bottom:
+		return s.load(max(s.src.to-1, s.src.from))
+	case ui.Next, ui.Previous:
+		return s.jump(in == ui.Next, ctl)
+	case "more-context", "less-context":
+		return s.changeContext(in == "more-context", ctl)
+	case "records":
+		s.src.records = !s.src.records
+		return s.load(s.cursorOffset())
+	case ui.Open:
+		s.openRow(ctl)
+	}
+	return s.extend()
+}
+
+// cursorOffset is the offset under the cursor.
+func (s *diffScreen) cursorOffset() int64 {
+	if s.cursor < len(s.window) {
+		return s.window[s.cursor].at
+	}
+	return s.src.from
+}
+
+// jump goes to the next or the previous difference.
+func (s *diffScreen) jump(forward bool, ctl ui.Control) ui.Task {
+	at, h := s.cursorOffset(), -1
+	inside := -1
+	if s.cursor < len(s.window) {
+		inside = s.window[s.cursor].hunk
+	}
+	for i := range s.src.hunks {
+		x := &s.src.hunks[i]
+		switch {
+		case forward && x.from > at && i != inside:
+			if h < 0 {
+				h = i
+			}
+		case !forward && (x.from < at):
+			h = i
+		}
+	}
+	if h < 0 {
+		ctl.Notify("no further difference in this direction")
+		return nil
+	}
+	ctl.Notify("difference %d of %d", h+1, len(s.src.hunks))
+	for i := range s.window {
+		if r := &s.window[i]; r.hunk == h && (i == 0 || s.window[i-1].hunk != h) && (i > 0 || s.atStart) {
+			s.to(i)
+			return s.extend()
+		}
+	}
+	return s.load(s.src.hunks[h].from)
+}
+
+var contextSizes = []int{0, 1, 3, 10, 50, -1}
+
+func (s *diffScreen) changeContext(more bool, ctl ui.Control) ui.Task {
+	i := max(slices.Index(contextSizes, s.src.context), 0)
+	if more {
+		i = min(i+1, len(contextSizes)-1)
+	} else {
+		i = max(i-1, 0)
+	}
+	s.src.context = contextSizes[i]
+	if s.src.context < 0 {
+		ctl.Notify("context: everything")
+	} else {
+		ctl.Notify("context: %d equal rows around a difference", s.src.context)
+	}
+	return s.load(s.cursorOffset())
+}
+
+// nextPair goes through all pairs of copies that could be read.
+func (s *diffScreen) nextPair(ctl ui.Control) ui.Task {
+	var usable []int
+	for i, c := range s.Result.Copies {
+		if c.Err == nil && c.Log != nil {
+			usable = append(usable, i)
+		}
+	}
+	var pairs [][2]int
+	for i := range usable {
+		for k := i + 1; k < len(usable); k++ {
+			pairs = append(pairs, [2]int{usable[i], usable[k]})
+		}
+	}
+	if len(pairs) < 2 {
+		ctl.Notify("there is no other pair")
+		return nil
+	}
+	at := slices.IndexFunc(pairs, func(x [2]int) bool {
+		return x == s.pair || x == [2]int{s.pair[1], s.pair[0]}
+	})
+	s.pair, s.brokers = pairs[(at+1)%len(pairs)], [2]string{}
+	ctl.Restart()
+	return s.compare()
+}
+
+// openRow opens the row's batch or record on the chosen side, else on the other.
+func (s *diffScreen) openRow(ctl ui.Control) {
+	if s.cursor >= len(s.window) {
+		return
+	}
+	r := &s.window[s.cursor]
+	if r.fold() {
+		ctl.Notify("nothing differs here; + shows more of it")
+		return
+	}
+	side := s.side
+	if !r.side[side].ok {
+		side = 1 - side
+	}
+	s.OpenOffset(s.Result.Copies[s.pair[side]], r.side[side].base, ctl)
+}
+
+func (s *diffScreen) Commands() []ui.Command {
+	return []ui.Command{{Name: "goto", Args: "OFFSET", Help: "to an offset", Run: func(arg string, _ ui.Control) (ui.Task, error) {
+		n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
+		if err != nil || s.src == nil {
+			return nil, fmt.Errorf("%q is no offset", arg)
+		}
+		if n < s.src.from || n >= s.src.to {
+			return nil, fmt.Errorf("the two logs hold offsets %s", words.Span(s.src.from, s.src.to))
+		}
+		return s.load(n), nil
+	}}}
+}
+
+func (s *diffScreen) Position() string {
+	if s.src == nil || len(s.window) == 0 {
+		return ""
+	}
+	n := len(s.src.hunks)
+	text := fmt.Sprintf("at %d of %d–%d", s.cursorOffset(), s.src.from, s.src.to-1)
+	if n > 0 {
+		if h := s.window[s.cursor].hunk; h >= 0 {
+			return fmt.Sprintf("difference %d/%d  %s", h+1, n, text)
+		}
+		return fmt.Sprintf("%s  %s", words.Count(n, "difference", "differences"), text)
+	}
+	return text
+}
+
+// CopyText gives the selected row; its JSON is what both sides have.
+func (s *diffScreen) CopyText(kind ui.CopyKind) (string, error) {
+	if s.cursor >= len(s.window) {
+		return "", ui.ErrNothingToCopy
+	}
+	r := &s.window[s.cursor]
+	switch kind {
+	case ui.CopyPath:
+		return visible.Command(s.Session.Typed(s.Result.Copies[s.pair[s.side]].Dir)), nil
+	case ui.CopyJSON:
+		out := map[string]any{"partition": s.Result.Name, "offset": r.at}
+		for i, x := range r.side {
+			if x.ok {
+				out["broker "+s.Result.Copies[s.pair[i]].Broker.Name] = map[string]any{"from": x.base, "to": x.last + 1, "leaderEpoch": x.epoch, "crc": fmt.Sprintf("0x%08x", x.sum), "records": x.records}
+			}
+		}
+		return ui.JSONLine(out), nil
+	case ui.CopyCell:
+		return visible.Escape(itemText(&r.side[s.side], s.src.records)), nil
+	}
+	return visible.Escape(itemText(&r.side[0], s.src.records) + "\t" + itemText(&r.side[1], s.src.records)), nil
+}
+
+// Save writes the differences of the pair.
+func (s *diffScreen) Save(format string) (func(io.Writer) error, error) {
+	if s.src == nil {
+		return nil, fmt.Errorf("the replicas are not compared yet")
+	}
+	hunks := slices.Clone(s.src.hunks)
+	r := &ui.Rows{Count: len(hunks), Columns: []ui.Column{
+		ui.TextColumn("kind", 0, func(i int) string { return string(hunks[i].kind) }),
+		ui.TextColumn("from", 0, func(i int) string { return ui.Itoa(hunks[i].from) }),
+		ui.TextColumn("to", 0, func(i int) string { return ui.Itoa(hunks[i].to) }),
+		ui.TextColumn("what", 0, func(i int) string { return hunks[i].text }),
+	}}
+	return r.Saver(format, nil), nil
+}
+
+func (s *diffScreen) Hints() []ui.KeyHint {
+	return []ui.KeyHint{{Key: "n", Text: "next"}, {Key: "enter", Text: "batch"}, {Key: "tab", Text: "other side"}}
+}

@@ -1,0 +1,275 @@
+package files
+
+import (
+	"fmt"
+
+	"kafsck/incident"
+	"kafsck/internal/logseek"
+	"kafsck/internal/narrate"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/replica"
+	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
+)
+
+// segmentsScreen lists the segments of a directory and the files beside them, or with tab
+// every file on a row of its own.
+type segmentsScreen struct {
+	*ui.Table
+	w         *state.Session
+	p         *incident.Partition // nil: not judged
+	c         *incident.Copy
+	part      *logdir.Partition
+	segments  *ui.Table
+	files     *ui.Table
+	list, all []segmentRow   // the rows of segments and of files
+	facts     []segmentFacts // parallel to list
+	// Segments of which a file could not be read, and the first such read.
+	unread      int
+	firstUnread string
+}
+
+func newSegments(w *state.Session, p *incident.Partition, c *incident.Copy, part *logdir.Partition) *segmentsScreen {
+	s := &segmentsScreen{w: w, p: p, c: c, part: part}
+	levels := map[string]narrate.Level{}
+	note := map[string]string{}
+	mine := map[*logdir.Segment]bool{}
+	if p != nil {
+		for i := range p.Findings {
+			f := &p.Findings[i]
+			if l := narrate.LevelOf(f.Severity); f.At.File != "" && l > levels[f.At.File] {
+				levels[f.At.File], note[f.At.File] = l, string(f.Code)
+			}
+		}
+		for _, x := range c.Log.Segments {
+			mine[x] = true
+		}
+	}
+	inSegment := map[*logdir.File]bool{}
+	for _, x := range part.Segments {
+		r := segmentRow{seg: x, file: filesOf(x)[0], state: s.stateOf(x, mine[x])}
+		for _, f := range filesOf(x) {
+			inSegment[f] = true
+			if l := levels[f.Path]; l > r.level {
+				r.level, r.note = l, note[f.Path]
+			}
+			if f.Err != nil {
+				r.level, r.note = narrate.LevelUnread, f.Err.Error()
+			}
+		}
+		s.list = append(s.list, r)
+	}
+	addFile := func(f *logdir.File, around bool) {
+		r := segmentRow{file: f, state: "file", level: levels[f.Path], note: note[f.Path], inLogDir: around}
+		if f.Err != nil {
+			r.level, r.note = narrate.LevelUnread, f.Err.Error()
+		} else if r.note == "" {
+			r.note = f.Why
+		}
+		s.all = append(s.all, r)
+		if !inSegment[f] {
+			s.list = append(s.list, r)
+		}
+	}
+	for f := range part.AllFiles() {
+		addFile(f, false)
+	}
+	for f := range part.LogDir.AllFiles() {
+		if !f.Mode.IsDir() {
+			addFile(f, true)
+		}
+	}
+	s.facts = make([]segmentFacts, len(s.list))
+	s.segments, s.files = ui.NewTable(segmentRows(w, s.list, s.facts), 1), ui.NewTable(fileRows(w, s.all), 1)
+	s.Table = s.segments
+	return s
+}
+
+// filesOf are the files of a segment.
+func filesOf(x *logdir.Segment) []*logdir.File {
+	var out []*logdir.File
+	for _, f := range []*logdir.File{x.Log, x.Index, x.TimeIndex, x.TxnIndex, x.Snapshot} {
+		if f != nil {
+			out = append(out, f)
+		}
+	}
+	return out
+}
+
+// stateOf is what a segment is to the broker.
+func (s *segmentsScreen) stateOf(x *logdir.Segment, mine bool) string {
+	switch {
+	case x.Log == nil && x.Index == nil && x.TimeIndex == nil && x.TxnIndex == nil:
+		return "snapshot only"
+	case x.Log == nil:
+		return "no .log"
+	case mine:
+		return string(s.c.State)
+	case s.c == nil && x.Suffix == logdir.NoSuffix:
+		return s.part.State.String()
+	case x.Suffix == logdir.Deleted:
+		return string(replica.Deleted)
+	case x.Suffix == logdir.Swap:
+		return string(replica.Swap)
+	case x.Suffix == logdir.Cleaned:
+		return string(replica.Cleaned)
+	}
+	return "set aside"
+}
+
+func (s *segmentsScreen) Title() string { return s.part.Dir }
+
+func (s *segmentsScreen) Command() string {
+	if f := s.selectedFile(); f != nil && s.Table == s.files {
+		return visible.Command("kafsck", "dump", s.w.Typed(f.Path))
+	}
+	return visible.Command("kafsck", "ls", s.w.Typed(s.part.Dir))
+}
+
+func (s *segmentsScreen) Bindings() []ui.Binding {
+	return []ui.Binding{
+		{Keys: []string{"c"}, Intent: "count", Help: "count and check all batches of the segment", Hint: "count and check"},
+		{Keys: []string{"E"}, Intent: "epochs", Help: "leader-epoch-checkpoint as written, loaded and regenerated", Hint: "epochs"},
+	}
+}
+
+// Start reads what is not in the names and sizes, in the background.
+func (s *segmentsScreen) Start() ui.Task {
+	s.unread = 0
+	return readFacts(s.list)
+}
+
+func (s *segmentsScreen) selectedFile() *logdir.File {
+	switch {
+	case s.Row() < 0:
+		return nil
+	case s.Table == s.files:
+		return s.all[s.Row()].file
+	}
+	return s.list[s.Row()].file
+}
+
+func (s *segmentsScreen) Deliver(v any, ctl ui.Control) ui.Task {
+	switch v := v.(type) {
+	case []segmentFacts:
+		for _, f := range v {
+			s.facts[f.row] = f
+			if f.problem != "" {
+				if s.unread++; s.unread == 1 {
+					s.firstUnread = f.problem
+				}
+			}
+		}
+	case batches.FrameCount:
+		ctl.Notify("%s", v.Text())
+		for i := range s.list {
+			if x := s.list[i].seg; x != nil && x.Log == v.File {
+				f := &s.facts[i]
+				f.Batches, f.FirstMs, f.LastMs, f.known = v.Batches, v.First, v.Last, true
+			}
+		}
+	}
+	return s.segments.SetRows(segmentRows(s.w, s.list, s.facts))
+}
+
+func (s *segmentsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
+	r := s.Row()
+	switch in {
+	case ui.NextPane, ui.PrevPane:
+		if s.Table == s.segments {
+			s.Table = s.files
+		} else {
+			s.Table = s.segments
+		}
+		return nil
+	case "epochs":
+		ctl.Push(newEpochFile(s.w, s.p, s.c, s.part))
+		return nil
+	case "count":
+		if s.Table == s.segments && s.logAt(r) != nil {
+			return batches.CountFrames(s.logAt(r))
+		}
+		ctl.Notify("there is no .log to count here")
+		return nil
+	case ui.Open:
+		if r >= 0 {
+			ctl.Push(openFile(s.w, s.p, s.c, s.part, s.selectedFile(), -1))
+		}
+	}
+	return s.Table.Handle(in, ctl)
+}
+
+// logAt is the log of the segment on a row: the copy's own, or that of files beside it.
+func (s *segmentsScreen) logAt(row int) *batches.Log {
+	if row < 0 || s.list[row].seg == nil || s.list[row].seg.Log == nil {
+		return nil
+	}
+	return batches.LogOfFile(s.p, s.c, s.part, s.list[row].seg.Log)
+}
+
+func (s *segmentsScreen) View(w, h int, st *ui.Theme) string {
+	if len(s.list) == 0 {
+		return st.Dim.Render("The directory is empty.")
+	}
+	var lines []string
+	if h >= 12 {
+		lines = append(lines, st.Dim.Render(ui.Cut(visible.Escape(s.headline()), w)))
+	}
+	if s.unread > 0 {
+		text := fmt.Sprintf("E not read: %s: ", words.Count(s.unread, "segment", "segments"))
+		lines = append(lines, st.Level(narrate.LevelUnread).Render(ui.CutPath(text, visible.Escape(s.firstUnread), w)))
+	}
+	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
+}
+
+func (s *segmentsScreen) headline() string {
+	if s.c == nil {
+		return s.part.Dir + "  not judged"
+	}
+	l := s.c.Log
+	text := s.c.Dir + "  " + string(s.c.State) + "  "
+	if s.c.Err != nil {
+		text += "not read to its end"
+	} else if l.LogEndOffset > l.LogStartOffset {
+		text += "offsets " + words.Span(l.LogStartOffset, l.LogEndOffset)
+	} else {
+		text += "no records, log end offset " + ui.Itoa(l.LogEndOffset)
+	}
+	if l.HighWatermark != nil {
+		text += "  high watermark " + ui.Itoa(*l.HighWatermark)
+	}
+	if l.RecoveryPoint != nil {
+		text += "  recovery point " + ui.Itoa(*l.RecoveryPoint)
+	}
+	return text + "  " + words.Count(l.Batches, "batch", "batches")
+}
+
+func (s *segmentsScreen) Commands() []ui.Command {
+	var l *batches.Log
+	if s.c != nil {
+		l = batches.LogOf(s.p, s.c)
+	}
+	for i := 0; l == nil && i < len(s.list); i++ {
+		l = s.logAt(i)
+	}
+	if l == nil {
+		return nil
+	}
+	return batches.LogCommands(l, func(l *batches.Log, t logseek.Target, ctl ui.Control) ui.Task {
+		if t.Kind == logseek.Offset {
+			l = l.AtSegment(l.SegmentOf(t.N))
+		}
+		ctl.Push(batches.NewList(s.w, l, t))
+		return nil
+	})
+}
+
+func (s *segmentsScreen) Hints() []ui.KeyHint {
+	if s.Table == s.segments {
+		return []ui.KeyHint{{Key: "enter", Text: "open"}, {Key: "tab", Text: "every file"}}
+	}
+	return []ui.KeyHint{{Key: "enter", Text: "open"}, {Key: "tab", Text: "segments"}}
+}

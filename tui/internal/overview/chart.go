@@ -1,0 +1,180 @@
+package overview
+
+import (
+	"slices"
+	"strings"
+
+	"kafsck/internal/narrate"
+	"kafsck/internal/visible"
+	"kafsck/tui/internal/ui"
+)
+
+// legendText breaks between the signs only.
+const legendText = "═\u00a0differs  x\u00a0lost  ·\u00a0no\u00a0batch  S\u00a0log\u00a0start  H\u00a0high\u00a0watermark  F\u00a0fork  L\u00a0lost  D\u00a0other\u00a0difference  B\u00a0behind"
+
+func (s *partitionScreen) View(w, h int, st *ui.Theme) string {
+	if s.Result == nil {
+		return s.Waiting(w, st)
+	}
+	l, sentence := s.Subject.Headline()
+	lines := st.Headline(l, sentence, w, h/4)
+	if h >= 10 {
+		lines = append(lines, st.UnreadPaths(s.Result.Errors, w)...)
+	}
+	room := h - len(lines)
+	tableRoom := min(s.Rows.Count, 6) + 1
+	if h >= 18 {
+		tableRoom = min(s.Rows.Count+1, max(h/2, 4))
+	}
+	switch {
+	case room < tableRoom+6 && s.inTable:
+		return ui.Stack(lines, s.ViewTable(w, room, st))
+	case room < tableRoom+6:
+		return ui.Stack(lines, s.viewChart(w, room, st)...)
+	}
+	chart := s.viewChart(w, room-tableRoom-1, st)
+	lines = append(lines, chart...)
+	lines = append(lines, st.Rule(w))
+	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
+}
+
+// viewChart draws the axis, the bars with their marks, and what the cursor is on.
+func (s *partitionScreen) viewChart(w, h int, st *ui.Theme) []string {
+	labels := 0
+	for i := range s.lanes {
+		labels = max(labels, ui.Width(visible.Escape(s.lanes[i].label)))
+	}
+	labels = min(labels, max(w/3, 8))
+	s.chart.room = max(w-labels-5, 8) // the view's width decides what a step is
+	var ticks []int64
+	for l := narrate.LevelLoss; ; l-- { // the worst marks come first
+		for _, x := range s.stops {
+			if x.level == l {
+				ticks = append(ticks, x.at)
+			}
+		}
+		if l == narrate.LevelNone {
+			break
+		}
+	}
+	for i := range s.lanes {
+		for k, r := range s.lanes[i].ranges {
+			if k < 200 {
+				ticks = append(ticks, r.From)
+			}
+		}
+	}
+	indent := strings.Repeat(" ", labels+4)
+	out := []string{st.Header.Render(ui.Fit(indent+s.chart.axis(ticks), w))}
+	// What the cursor is on and the legend take the lines that the bars leave.
+	spare := h - len(out) - 2*len(s.lanes)
+	legend := ui.WrapTo(legendText, w, 2)
+	if h < 8 {
+		legend = nil
+	}
+	info := s.info(w, max(spare-len(legend), 2), st)
+	if spare < len(info)+len(legend) && len(legend) > 1 {
+		legend = ui.WrapTo(strings.Join(legend, " "), w, 1)
+	}
+	room := h - len(out) - len(info) - len(legend)
+	double := room >= 2*len(s.lanes)
+	each := 1
+	if double {
+		each = 2
+	}
+	selected := max(s.Row(), 0)
+	first := 0
+	if n := max(room/each, 1); len(s.lanes) > n {
+		first = min(max(selected-n/2, 0), len(s.lanes)-n)
+	}
+	column := -1
+	if s.chart.holds(s.cursor) {
+		column = s.chart.column(s.cursor)
+	}
+	for i := first; i < len(s.lanes) && len(out)+each <= h-len(info)-len(legend); i++ {
+		out = append(out, s.viewLane(i, i == selected, labels, column, double, w, st)...)
+	}
+	out = append(out, info...)
+	for _, l := range legend {
+		if len(out) < h {
+			out = append(out, st.Dim.Render(strings.ReplaceAll(l, "\u00a0", " ")))
+		}
+	}
+	return out
+}
+
+func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, double bool, w int, st *ui.Theme) []string {
+	l := &s.lanes[i]
+	sign, look := " ", st.Text
+	if selected {
+		sign, look = "›", st.Strong
+		if !s.inTable {
+			look = st.Selected
+		}
+	}
+	head := look.Render(sign) + st.Level(l.level).Render(l.level.Symbol()) + " " + look.Render(ui.Fit(visible.Escape(l.label), labels)) + " "
+	if l.empty != "" {
+		empty := narrate.LevelNone
+		if l.level == narrate.LevelUnread {
+			empty = narrate.LevelUnread
+		}
+		note, path := l.empty, ""
+		if rest, ok := strings.CutPrefix(note, "not read: "); ok {
+			note, path = "not read: ", visible.Escape(rest)
+		}
+		out := []string{head + st.Level(empty).Render(ui.CutPath(visible.Escape(note), path, max(w-labels-4, 1)))}
+		if double {
+			out = append(out, strings.Repeat(" ", labels+4)+s.chart.signs(l, -1, st))
+		}
+		return out
+	}
+	barCursor := -1
+	if selected && !double {
+		barCursor = column
+	}
+	out := []string{head + s.chart.bar(l, barCursor, st)}
+	if double {
+		c := -1
+		if selected {
+			c = column
+		}
+		out = append(out, strings.Repeat(" ", labels+4)+s.chart.signs(l, c, st))
+	}
+	return out
+}
+
+// info says what the cursor is on, in the selected replica first, in at most most lines.
+func (s *partitionScreen) info(w, most int, st *ui.Theme) []string {
+	var parts []string
+	r := s.Row()
+	if c := s.copy(); c != nil && c.Log != nil && c.Err == nil {
+		where := "offset " + ui.Itoa(s.cursor) + " on broker " + c.Broker.Name
+		switch e := c.Log.Lineage.At(s.cursor); {
+		case s.cursor >= c.Log.LogEndOffset:
+			where += ": behind its log end"
+		case e >= 0:
+			where += ": epoch " + ui.Itoa(e)
+		}
+		parts = append(parts, where)
+	}
+	step := s.chart.step()
+	worst := narrate.LevelNone
+	var items []string
+	for _, own := range []bool{true, false} {
+		for _, x := range s.stops {
+			near := x.at == s.cursor || step > 1 && s.chart.column(x.at) == s.chart.column(s.cursor)
+			if !near || (x.lane == r) != own {
+				continue
+			}
+			text := x.text
+			if !own {
+				text = "broker " + s.Result.Copies[x.lane].Broker.Name + ": " + text
+			}
+			if !slices.Contains(items, text) {
+				items = append(items, text)
+				worst = max(worst, x.level)
+			}
+		}
+	}
+	return st.Headline(worst, strings.Join(append(parts, items...), "; "), w, min(most, 6))
+}

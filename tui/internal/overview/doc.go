@@ -1,0 +1,3 @@
+// Package overview has the screens that show where to look: all partitions ([NewCase]), their
+// findings ([NewFindings]), and the replicas of one partition ([NewPartition]).
+package overview

@@ -1,0 +1,72 @@
+package overview
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/internal/narrate"
+	"kafsck/internal/words"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
+)
+
+func severityColumn(get func(row int) finding.Severity) ui.Column {
+	return ui.TextColumn("severity", 0, func(i int) string { return get(i).String() }).Valued(func(i int) any { return int64(get(i)) })
+}
+
+func groupRows(list []findingGroup) *ui.Rows {
+	meaning := ui.TextColumn("what it means", 90, func(i int) string { c, _ := check.Lookup(list[i].code); return c.Meaning })
+	meaning.Min = 20
+	return &ui.Rows{Count: len(list), Severity: func(i int) narrate.Level { return narrate.LevelOf(list[i].severity) }, Columns: []ui.Column{
+		severityColumn(func(i int) finding.Severity { return list[i].severity }),
+		ui.TextColumn("code", 40, func(i int) string { return string(list[i].code) }),
+		ui.NumberColumn("findings", words.Comma, func(i int) int { return list[i].n }),
+		ui.NumberColumn("facts", words.Comma, func(i int) int { return list[i].facts }),
+		ui.NumberColumn("partitions", words.Comma, func(i int) int { return list[i].partitions }),
+		meaning.Growing(),
+	}}
+}
+
+// findingRows lists the findings of one code.
+func findingRows(w *state.Session, list []*state.FindingRef) *ui.Rows {
+	dropped := &finding.Finding{Summary: state.NotKept}
+	full := func(i int) *finding.Finding { return cmp.Or(list[i].Full, dropped) }
+	return &ui.Rows{
+		Count:    len(list),
+		Severity: func(i int) narrate.Level { return narrate.LevelOf(list[i].Severity) },
+		Path:     func(i int) string { return words.If(full(i).At.File == "", "", w.Typed(full(i).At.File)) },
+		JSON:     func(i int) any { return findingJSON(list[i], w.PartitionOf(list[i])) },
+		Columns: []ui.Column{
+			severityColumn(func(i int) finding.Severity { return list[i].Severity }),
+			ui.TextColumn("partition", 40, func(i int) string { return w.PartitionOf(list[i]) }),
+			ui.TextColumn("broker", 0, func(i int) string { return list[i].Broker }),
+			ui.NumberColumn("facts", words.Comma, func(i int) int32 { return list[i].Count }),
+			ui.OptionalColumn("offset", ui.Itoa, "", func(i int) int64 { return list[i].From }),
+			ui.OptionalColumn("position", ui.Itoa, "", func(i int) int64 { return list[i].Position }),
+			ui.TextColumn("finding", 100, func(i int) string { return strings.TrimPrefix(full(i).Summary, full(i).At.Partition+": ") }).Growing(),
+			ui.TextColumn("file", 80, func(i int) string { return full(i).At.File }),
+		},
+	}
+}
+
+// findingJSON is the line of check --json, as far as the finding is in memory.
+func findingJSON(found *state.FindingRef, partition string) any {
+	out := map[string]any{
+		"type": "finding", "code": found.Code, "severity": found.Severity.String(), "count": found.Count,
+		"partition": ui.OrNull(partition), "broker": ui.OrNull(found.Broker), "position": ui.OrNil(found.Position), "from": ui.OrNil(found.From),
+		"topicId": nil, "file": nil, "length": nil, "to": nil,
+	}
+	if n, err := strconv.ParseInt(found.Broker, 10, 32); err == nil {
+		out["broker"] = n
+	}
+	if f := found.Full; f != nil {
+		out["topicId"], out["file"], out["length"], out["to"] = ui.OrNull(f.At.TopicID), ui.OrNull(f.At.File), ui.OrNil(f.At.Length), ui.OrNil(f.At.To)
+		if out["summary"] = f.Summary; f.Next != "" {
+			out["next"] = f.Next
+		}
+	}
+	return out
+}

@@ -1,0 +1,96 @@
+package state
+
+import "kafsck/finding"
+
+// FindingRef is what is kept of every finding: a healthy cluster of 100,000
+// partitions has half a million notes. The finding itself is kept as long as there is
+// room (keepBytes); what is not kept is judged again when it is opened.
+type FindingRef struct {
+	Code     finding.Code // the constant of the check, not a copy
+	Broker   string
+	Full     *finding.Finding // nil: not kept
+	From     int64            // offset, -1 unknown
+	Position int64            // byte, -1 unknown
+	Part     int32            // index of world.refs, -1 none
+	nth      int32            // in that partition's list
+	Count    int32
+	Severity finding.Severity
+}
+
+// keepBytes bounds what whole findings take: notes get a quarter of it.
+const keepBytes = 48 << 20
+
+const NotKept = "not kept in memory: enter judges the partition again and shows it"
+
+// addFinding takes a finding in. It is copied: a list is not kept for one of its entries.
+func (w *Session) addFinding(part, nth int, f *finding.Finding) {
+	found := &FindingRef{
+		Code: f.Code, Broker: w.internBroker(f.At.Broker), From: f.At.From, Position: f.At.Position,
+		Part: int32(part), nth: int32(nth), Count: int32(min(max(f.Count, 1), 1<<30)), Severity: f.Severity,
+	}
+	size := findingSize(f)
+	room := keepBytes
+	if f.Severity == finding.Note {
+		room /= 4
+	}
+	if part < 0 || w.keptBytes+size <= room {
+		own := *f
+		found.Full = &own
+		w.keptBytes += size
+	}
+	w.Findings = append(w.Findings, found)
+}
+
+func findingSize(f *finding.Finding) int {
+	n := 300 + len(f.Summary) + len(f.Kafka) + len(f.Next) + len(f.At.File) + len(f.At.Partition)
+	for _, e := range f.Evidence {
+		n += 48 + len(e.Claim) + len(e.Want) + len(e.Got)
+	}
+	return n
+}
+
+// internBroker gives one string for each broker.
+func (w *Session) internBroker(name string) string {
+	for i := range w.Brokers {
+		if w.Brokers[i].Name == name {
+			return w.Brokers[i].Name
+		}
+	}
+	return name
+}
+
+// PartitionOf is the name of the partition that a finding is about, "" none. Findings
+// without a partition of their own are always kept whole.
+func (w *Session) PartitionOf(f *FindingRef) string {
+	if f.Part < 0 {
+		return f.Full.At.Partition
+	}
+	return w.Refs[f.Part].Name
+}
+
+// Full is the finding itself, nil if it is not kept.
+func (w *Session) Full(f *FindingRef) *finding.Finding {
+	if f.Full != nil {
+		return f.Full
+	}
+	if p := w.Cached(int(f.Part)); p != nil {
+		return f.FindIn(p.Findings)
+	}
+	return nil
+}
+
+// FindIn finds f in a list that was judged again.
+func (f *FindingRef) FindIn(list []finding.Finding) *finding.Finding {
+	same := func(g *finding.Finding) bool {
+		return g.Code == f.Code && g.At.Broker == f.Broker && g.At.From == f.From && g.At.Position == f.Position
+	}
+	if int(f.nth) < len(list) && same(&list[f.nth]) {
+		return &list[f.nth]
+	}
+	for i := range list {
+		if same(&list[i]) {
+			return &list[i]
+		}
+	}
+	return nil
+}

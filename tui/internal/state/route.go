@@ -1,0 +1,78 @@
+package state
+
+import (
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/tui/internal/ui"
+)
+
+// ScreenName is a screen that can be opened from anywhere, by the command of the same name.
+type ScreenName string
+
+// The screens that have a name.
+const (
+	ToPartition ScreenName = "partition"
+	ToDiff      ScreenName = "diff"
+	ToLoss      ScreenName = "loss"
+	ToLeader    ScreenName = "leader"
+	ToStart     ScreenName = "start"
+	ToHistory   ScreenName = "history"
+	ToTxns      ScreenName = "txns"
+	ToFindings  ScreenName = "findings"
+	ToMetadata  ScreenName = "metadata"
+	ToSegments  ScreenName = "segments"
+)
+
+// The routes between the families of screens. A partition is given by its index, -1 meaning all.
+type (
+	// ScreenRoute leads to a named screen, which may start with a certain copy.
+	ScreenRoute struct {
+		Screen    ScreenName
+		Partition int
+		Copy      *incident.Copy
+		Brokers   [2]string // to compare, by name
+	}
+	// SegmentsRoute leads to the files of a copy.
+	SegmentsRoute struct {
+		Partition *incident.Partition
+		Copy      *incident.Copy
+	}
+	// OffsetRoute leads to the batch that holds an offset, or to its records.
+	OffsetRoute struct {
+		Partition *incident.Partition
+		Copy      *incident.Copy
+		Offset    int64
+		Records   bool
+	}
+	// FindingRoute leads to the bytes that a finding is about.
+	FindingRoute struct {
+		Partition int
+		Finding   *finding.Finding
+	}
+)
+
+func (ScreenRoute) IsRoute()   {}
+func (SegmentsRoute) IsRoute() {}
+func (OffsetRoute) IsRoute()   {}
+func (FindingRoute) IsRoute()  {}
+
+// linkKeys gives each screen of a partition the same key everywhere.
+var linkKeys = map[ScreenName]ui.Binding{
+	ToDiff:     {Keys: []string{"d"}, Help: "differences: two replicas in step", Hint: "diff"},
+	ToLoss:     {Keys: []string{"L"}, Help: "loss and its evidence", Hint: "loss"},
+	ToLeader:   {Keys: []string{"C"}, Help: "candidate leaders", Hint: "leaders"},
+	ToStart:    {Keys: []string{"S"}, Help: "next start of its brokers", Hint: "next start"},
+	ToHistory:  {Keys: []string{"H"}, Help: "history: leaders and ISR"},
+	ToTxns:     {Keys: []string{"T"}, Help: "transactions"},
+	ToFindings: {Keys: []string{"i"}, Help: "findings of this partition", Hint: "findings"},
+}
+
+// Links returns the keys that open other screens of this partition. selected may be nil.
+func (a *Subject) Links(selected *incident.Copy, screens ...ScreenName) (out []ui.Binding) {
+	for _, name := range screens {
+		b := linkKeys[name]
+		b.Intent, b.Route = ui.Intent(name), ScreenRoute{Screen: name, Partition: a.Index, Copy: selected}
+		out = append(out, b)
+	}
+	return out
+}

@@ -1,0 +1,222 @@
+package state
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/logdir"
+	"kafsck/tui/internal/ui"
+)
+
+// Session is what all screens share. It belongs to the goroutine of Update and View;
+// works get what they need by value.
+type Session struct {
+	open        func(context.Context) (*Source, error)
+	commandLine func(verb string, extra ...string) string
+	Source      *Source // nil until opened
+	Err         error   // why the inputs could not be opened
+
+	Brokers []incident.BrokerRef
+	Refs    []incident.Ref // all selected partitions, in order
+	// Summaries are the judged partitions, by index of refs; nil: not yet.
+	Summaries []*Summary
+	analysed  int
+	// Complete: all are judged. stopped: the user ended it before.
+	Complete, stopped bool
+	Round             int // how often all of it was begun
+	Totals            totals
+	overall           verdict.Case
+	Findings          []*FindingRef  // in the order of judging
+	keptBytes         int            // of whole ones
+	Kafka             broker.Version // release to predict for, zero: not named
+	unread            []string       // failed reads, each once, at most maxUnread
+
+	// recent are the newest whole stories, at most maxRecent: what is not among them is
+	// judged again when its screen opens.
+	recent []cachedPartition
+}
+
+// maxUnread bounds the failed reads that are kept.
+const maxUnread = 1000
+
+// addUnread keeps failed reads.
+func (w *Session) addUnread(list []logdir.PathError) {
+	for i := range list {
+		if len(w.unread) >= maxUnread {
+			return
+		}
+		if text := list[i].Error(); !slices.Contains(w.unread, text) {
+			w.unread = append(w.unread, text)
+		}
+	}
+}
+
+// maxRecent bounds the whole stories that are kept: a story with its logs can take
+// megabytes.
+const maxRecent = 8
+
+type cachedPartition struct {
+	index     int
+	partition *incident.Partition
+}
+
+// NewSession returns the state before anything is read. The arguments are those of tui.Options.
+func NewSession(open func(context.Context) (*Source, error), command func(string, ...string) string, kafka broker.Version) *Session {
+	return &Session{open: open, commandLine: command, Kafka: kafka}
+}
+
+// Command is a kafsck command over the same inputs.
+func (w *Session) Command(verb string, extra ...string) string {
+	if w.Source == nil {
+		return ""
+	}
+	if w.commandLine == nil {
+		return visible.Command(append([]string{"kafsck", verb}, extra...)...)
+	}
+	return w.commandLine(verb, extra...)
+}
+
+// Typed is a shown path as the user would type it.
+func (w *Session) Typed(shown string) string {
+	if w.Source == nil || w.Source.Typed == nil {
+		return shown
+	}
+	return w.Source.Typed(shown)
+}
+
+func (w *Session) Cache(index int, p *incident.Partition) {
+	if p != nil {
+		w.recent = slices.DeleteFunc(w.recent, func(r cachedPartition) bool { return r.index == index })
+		w.recent = append(slices.Delete(w.recent, 0, max(len(w.recent)+1-maxRecent, 0)), cachedPartition{index, p})
+	}
+}
+
+// Cached is the whole story of a partition if it is kept; else nil: use judge.
+func (w *Session) Cached(index int) *incident.Partition {
+	for _, r := range w.recent {
+		if r.index == index {
+			return r.partition
+		}
+	}
+	return nil
+}
+
+// IndexOf finds a partition by name ("t-0"), -1 if there is none; of several topic ids
+// the first.
+func (w *Session) IndexOf(name string) int {
+	return slices.IndexFunc(w.Refs, func(r incident.Ref) bool { return r.Name == name })
+}
+
+// DirsOf returns the directories of a partition. Tasks may call it: discovery's result is fixed.
+func (w *Session) DirsOf(ref incident.Ref) (dirs []*logdir.Partition) {
+	for p := range w.Source.Incident.Case.AllPartitions() {
+		if p.Topic == ref.Topic && p.Partition == ref.Number {
+			dirs = append(dirs, p)
+		}
+	}
+	return dirs
+}
+
+// LogBytes returns the size of the .log files in some directories.
+func LogBytes(dirs ...*logdir.Partition) (n int64) {
+	for _, p := range dirs {
+		for _, s := range p.Segments {
+			if s.Log != nil {
+				n += max(s.Log.Size, 0)
+			}
+		}
+	}
+	return n
+}
+
+var errNoPartition = errors.New("the partition is not there any more")
+
+// Analyse is work that judges one partition, as judging the case does but for change
+// (nil: the same options). It delivers *incident.Partition or an error. The file bytes
+// read are its progress.
+func (w *Session) Analyse(index int, change func(*incident.Options)) ui.Task {
+	ref, inc := w.Refs[index], w.Source.Incident
+	return func(ctx context.Context) any {
+		add := ui.Progress(ctx, "judging "+ref.Name, LogBytes(w.DirsOf(ref)...), true)
+		one := inc.With(func(o *incident.Options) {
+			o.Progress = add
+			if change != nil {
+				change(o)
+			}
+		})
+		p := one.One(ctx, ref)
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case p == nil:
+			return errNoPartition
+		}
+		return p
+	}
+}
+
+// Close ends access to the inputs.
+func (w *Session) Close() {
+	if w.Source != nil && w.Source.Close != nil {
+		w.Source.Close()
+	}
+}
+
+// Release is the release of Kafka that predictions are for. given: somebody named it; else
+// it is an assumption, and the files may know better.
+func (w *Session) Release() (v broker.Version, given bool) {
+	if w.Kafka == (broker.Version{}) {
+		return broker.Latest, false
+	}
+	return w.Kafka, true
+}
+
+// ReleaseFlag are the words that give a command the release that was named.
+func (w *Session) ReleaseFlag(items ...string) []string {
+	if v, given := w.Release(); given {
+		items = append(items, "--kafka", v.String())
+	}
+	return items
+}
+
+// ReleaseCrumb is the release for the breadcrumbs, "" where nobody named one.
+func (w *Session) ReleaseCrumb() string {
+	if v, given := w.Release(); given {
+		return " (Kafka " + v.String() + ")"
+	}
+	return ""
+}
+
+// NameOf returns the name of a partition, or "" for the index -1.
+func (w *Session) NameOf(index int) string {
+	if index < 0 {
+		return ""
+	}
+	return w.Refs[index].Name
+}
+
+// PartitionCommand is command for one partition, or for all if partition is "".
+func (w *Session) PartitionCommand(partition, verb string, extra ...string) string {
+	if partition != "" {
+		extra = append(extra, "--partition", partition)
+	}
+	return w.Command(verb, extra...)
+}
+
+// Source is opened inputs.
+type Source struct {
+	Incident *incident.Incident
+	// Findings belong to no partition: log directories, brokers.
+	Findings []finding.Finding
+	// Bytes is the size of all .log files that judging reads.
+	Bytes int64
+	// Typed gives a shown path as the user would type it.
+	Typed func(shown string) string
+	Close func()
+}

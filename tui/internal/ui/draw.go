@@ -1,0 +1,202 @@
+package ui
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"kafsck/internal/narrate"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+// gutter is what stands before the first cell: cursor or mark, level, a space.
+const gutter = 3
+
+// ViewTable draws the head and the visible rows in h lines of w cells.
+func (t *Table) ViewTable(w, h int, st *Theme) string {
+	t.Height = max(h-1, 0)
+	t.scroll()
+	from, to := t.Visible()
+	t.measure(from, to)
+	shown := t.layout(w)
+	lines := make([]string, 0, h)
+	lines = append(lines, t.head(shown, w, st))
+	for i := from; i < to; i++ {
+		lines = append(lines, t.line(i, shown, w, st))
+	}
+	return strings.Join(lines[:min(len(lines), h)], "\n")
+}
+
+// measure keeps the widest cell of each column seen so far, so that columns do not
+// jump while one scrolls.
+func (t *Table) measure(from, to int) {
+	if len(t.widths) != len(t.Rows.Columns) {
+		t.widths = make([]int, len(t.Rows.Columns))
+	}
+	for c, col := range t.Rows.Columns {
+		n := max(t.widths[c], col.Min, Width(col.name)+1) // room for the sign of the sort
+		for i := from; i < to; i++ {
+			n = max(n, Width(visible.Escape(col.text(t.At(i)))))
+		}
+		t.widths[c] = min(n, max(cmp.Or(col.max, maxCell), Width(col.name)+1))
+	}
+}
+
+// placed is a column on the screen.
+type placedColumn struct{ index, width int }
+
+// layout chooses the columns that fit: the fixed ones, then from the first visible one
+// on, so that the selected one is among them.
+func (t *Table) layout(w int) []placedColumn {
+	room := w - gutter
+	fixedWidth := 0
+	var out []placedColumn
+	for c := 0; c < t.fixed && c < len(t.Rows.Columns); c++ {
+		n := min(t.widths[c], max(room*2/3-fixedWidth, 6))
+		out = append(out, placedColumn{c, n})
+		fixedWidth += n + 1
+	}
+	t.left = max(t.left, t.fixed)
+	if t.Col >= t.fixed && t.Col < t.left {
+		t.left = t.Col
+	}
+	for {
+		rest := room - fixedWidth
+		list := out[:len(out):len(out)]
+		for c := t.left; c < len(t.Rows.Columns) && rest > 0; c++ {
+			n := min(t.widths[c], rest)
+			if n < t.widths[c] && c > t.left && n < t.Rows.Columns[c].minUsefulWidth() {
+				break
+			}
+			list = append(list, placedColumn{c, n})
+			rest -= n + 1
+		}
+		last := list[len(list)-1]
+		if (t.Col > last.index || last.index == t.Col && last.width < t.widths[t.Col]) && t.left < t.Col {
+			t.left++
+			continue
+		}
+		if rest > 0 {
+			for i := range list {
+				if t.Rows.Columns[list[i].index].grow {
+					list[i].width += rest
+					break
+				}
+			}
+		}
+		return list
+	}
+}
+
+// minUsefulWidth is how many cells of a column are worth showing where there is no room for all.
+func (c *Column) minUsefulWidth() int {
+	switch {
+	case c.Right:
+		return 8
+	case c.Min > 0:
+		return min(c.Min, 16) // of a time, the date and the hour
+	}
+	return 6
+}
+
+func (t *Table) head(shown []placedColumn, w int, st *Theme) string {
+	var b strings.Builder
+	b.WriteString(strings.Repeat(" ", gutter))
+	for i, p := range shown {
+		if i > 0 {
+			b.WriteByte(' ')
+		}
+		col := t.Rows.Columns[p.index]
+		name := col.name
+		if p.index == t.sortCol {
+			name += words.If(t.desc, "↓", "↑")
+		}
+		style := st.Header
+		if p.index == t.Col {
+			style = style.Underline(true)
+		}
+		b.WriteString(style.Render(col.align(name, p.width)))
+	}
+	if last := shown[len(shown)-1].index; last < len(t.Rows.Columns)-1 {
+		return Fit(ansi.Truncate(b.String(), w-1, ""), w-1) + st.Dim.Render("›")
+	}
+	return b.String()
+}
+
+func (t *Table) line(i int, shown []placedColumn, w int, st *Theme) string {
+	row := t.At(i)
+	selected := i == t.Cursor
+	l := t.Rows.LevelOf(row)
+	sign := " "
+	switch {
+	case t.Marks[row]:
+		sign = "*"
+	case selected:
+		sign = "›"
+	}
+	var b strings.Builder
+	plain := st.Text
+	if selected {
+		plain = st.Selected
+	}
+	if t.Marks[row] && !selected {
+		b.WriteString(st.marked.Render(sign))
+	} else {
+		b.WriteString(plain.Render(sign))
+	}
+	b.WriteString(LevelStyle(st, l, selected).Render(l.Symbol()))
+	b.WriteString(plain.Render(" "))
+	used := gutter
+	for k, p := range shown {
+		if k > 0 {
+			b.WriteString(plain.Render(" "))
+		}
+		col := &t.Rows.Columns[p.index]
+		text, style := col.align(col.text(row), p.width), plain
+		if col.level != nil && col.level(row) != narrate.LevelNone {
+			style = LevelStyle(st, col.level(row), selected)
+		}
+		if selected && p.index == t.Col {
+			style = st.Cell
+		}
+		if from, to := t.activeFilter.matchIn(text); to > 0 && !col.Quiet {
+			b.WriteString(style.Render(text[:from]))
+			b.WriteString(matchStyle(st, style).Render(text[from:to]))
+			text = text[to:]
+		}
+		b.WriteString(style.Render(text))
+		used += p.width + min(k, 1)
+	}
+	if selected { // the bar reaches the window's edge
+		b.WriteString(plain.Render(strings.Repeat(" ", max(w-used, 0))))
+	}
+	return b.String()
+}
+
+// matchStyle is the look of what a filter found in text of another look.
+func matchStyle(st *Theme, in Style) Style {
+	if in.reverse {
+		return in.Underline(!in.underline) // the bar stays one
+	}
+	return st.match.Bold(in.bold)
+}
+
+// LevelStyle is the look of a level, in the selected row as well.
+func LevelStyle(st *Theme, l narrate.Level, selected bool) Style {
+	s := st.Level(l)
+	if selected {
+		return s.Reverse(true)
+	}
+	return s
+}
+
+// align escapes a cell and fits it to w cells.
+func (c *Column) align(raw string, w int) string {
+	text := visible.Escape(raw)
+	if c.Right {
+		text = strings.Repeat(" ", max(w-Width(text), 0)) + text
+	}
+	return Fit(text, w)
+}

@@ -1,0 +1,90 @@
+package ui
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/csv"
+	"encoding/json"
+	"fmt"
+	"io"
+	"iter"
+	"strconv"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"kafsck/internal/visible"
+)
+
+// Saver returns a function that writes the rows in order; a nil order means all.
+func (r *Rows) Saver(format string, order []int32) func(io.Writer) error {
+	return func(w io.Writer) error {
+		return r.Write(w, format, func(yield func(int) bool) {
+			for i := 0; order == nil && i < r.Count && yield(i); i++ {
+			}
+			for i := 0; i < len(order) && yield(int(order[i])); i++ {
+			}
+		})
+	}
+}
+
+// Write writes the selected rows as CSV with a header ("csv") or as JSON Lines ("json").
+func (r *Rows) Write(w io.Writer, format string, selected iter.Seq[int]) error {
+	out := bufio.NewWriterSize(w, 64<<10)
+	table := csv.NewWriter(out)
+	writeRow := func(row int) error {
+		data, err := json.Marshal(r.object(row))
+		if err == nil {
+			_, err = fmt.Fprintf(out, "%s\n", visibleJSON(data))
+		}
+		return err
+	}
+	if format == "csv" {
+		_ = table.Write(r.names()) // out keeps an error for the next write
+		writeRow = func(row int) error {
+			cells := r.Cells(row)
+			for i := range cells {
+				cells[i] = visible.Cell(cells[i])
+			}
+			return table.Write(cells)
+		}
+	}
+	for row := range selected {
+		if err := writeRow(row); err != nil {
+			return err
+		}
+	}
+	table.Flush()
+	return out.Flush()
+}
+
+// JSONLine is v as one line of JSON; what cannot be marshalled is said instead.
+func JSONLine(v any) string {
+	data, err := json.Marshal(v)
+	if err != nil {
+		return visible.Escape(err.Error())
+	}
+	return string(visibleJSON(data))
+}
+
+// visibleJSON writes every character of JSON that cannot be seen, bidi marks among them, as
+// \u escape: the value is the same, and where it is pasted nothing hides in it. Outside of
+// strings JSON has none of them.
+func visibleJSON(data []byte) []byte {
+	hidden := func(r rune) bool { return r >= 0x7f && !strconv.IsPrint(r) }
+	if bytes.IndexFunc(data, hidden) < 0 {
+		return data
+	}
+	out := make([]byte, 0, len(data)+16)
+	for _, r := range string(data) {
+		switch {
+		case !hidden(r):
+			out = utf8.AppendRune(out, r)
+		case r < 0x10000:
+			out = fmt.Appendf(out, `\u%04x`, r)
+		default:
+			high, low := utf16.EncodeRune(r)
+			out = fmt.Appendf(out, `\u%04x\u%04x`, high, low)
+		}
+	}
+	return out
+}

@@ -1,0 +1,110 @@
+package ui
+
+import (
+	"errors"
+	"io"
+)
+
+// Screen is one view. All methods but those of the works that it returns are called
+// from one goroutine; none may block or read a file.
+type Screen interface {
+	// Title names the screen in the breadcrumbs; raw text, the root escapes it.
+	Title() string
+	// Command is the kafsck command for this view, complete and quoted.
+	Command() string
+	// Start returns the first work, nil if there is none. Called once, when it opens, and
+	// again when the user asks for it to be read again.
+	Start() Task
+	// Handle takes an intent: a navigation key or one of bindings().
+	Handle(in Intent, ctl Control) Task
+	// Deliver takes the result of a work, an error like any other.
+	Deliver(v any, ctl Control) Task
+	// View draws the screen in at most h lines of at most w cells. It changes nothing that
+	// can be seen.
+	View(w, h int, st *Theme) string
+	// Bindings are the screen's own keys. Help and dispatch are made from the same list.
+	Bindings() []Binding
+}
+
+// What a screen may also be. table has most of it, for screens that embed one.
+type (
+	// Filterable takes what is typed after "/", at every key.
+	Filterable interface {
+		Filter() string
+		SetFilter(text string, ctl Control) (Task, error)
+	}
+	// Commander has ":" commands of its own, besides the global ones.
+	Commander interface{ Commands() []Command }
+	// Copier gives the text for the clipboard; "" where there is nothing.
+	Copier interface {
+		CopyText(what CopyKind) (string, error)
+	}
+	// Saver returns a function that writes the table, which runs in the background on what
+	// there is now; format is "csv" or "json".
+	Saver interface {
+		Save(format string) (func(w io.Writer) error, error)
+	}
+	// Sortable can be sorted by the name of a column.
+	Sortable interface {
+		ColumnNames() []string
+		Unsortable() string
+		SortByName(name string, ctl Control) (Task, error)
+	}
+	// Hinter gives the keys that the status line shows first.
+	Hinter interface{ Hints() []KeyHint }
+	// TableHider has a table that is not always shown.
+	TableHider interface{ TableHidden() bool }
+	// Positioned says where one is, at the right of the status line ("12 of 345").
+	Positioned interface{ Position() string }
+	// Partitioned gives the index of the partition that it shows or has selected, or -1.
+	Partitioned interface{ Partition() int }
+	// Refresher is told that what all screens share has changed.
+	Refresher interface{ Refresh(ctl Control) Task }
+	// Restarter is told that all its works were given up, and may return one to go on with.
+	Restarter interface{ Restarted() Task }
+)
+
+// CopyKind is what is copied.
+type CopyKind string
+
+const (
+	CopyCell CopyKind = "cell"
+	CopyRow  CopyKind = "row"
+	CopyPath CopyKind = "path"
+	CopyJSON CopyKind = "JSON"
+)
+
+// Control is what a screen may ask of the root.
+type Control interface {
+	// Open opens the screen that a route names, on top of this one.
+	Open(r Route)
+	// Push is open for a screen that the caller can construct itself.
+	Push(s Screen)
+	// Run starts a task in addition to the one that the screen returns.
+	Run(w Task)
+	// Restart cancels the screen's tasks and drops their results.
+	Restart()
+	// Notify shows a message in the status line until the next key; warn shows a failure.
+	Notify(format string, args ...any)
+	Warn(format string, args ...any)
+	// Show lays raw text over the screen until a key is pressed.
+	Show(title string, lines []string)
+	// Changed notifies the other screens that the shared state has changed.
+	Changed()
+}
+
+// Route names a screen without constructing it. Package state declares the types.
+type Route interface{ IsRoute() }
+
+var ErrNothingToCopy = errors.New("there is nothing of that kind to copy here")
+
+// Command is what can be typed after ":".
+type Command struct {
+	Name string
+	Args string // as help shows them, such as "OFFSET"
+	Help string
+	// Complete gives the possible arguments that begin with arg; may be nil.
+	Complete func(arg string) []string
+	// Run does it; an error is shown and the line stays open.
+	Run func(arg string, ctl Control) (Task, error)
+}

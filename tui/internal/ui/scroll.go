@@ -1,0 +1,55 @@
+package ui
+
+// Step is how many lines an intent moves in a list of which page lines are visible; ok false:
+// it does not move by lines.
+func Step(in Intent, page int) (n int, ok bool) {
+	switch in {
+	case Up:
+		return -1, true
+	case Down:
+		return 1, true
+	case PageUp:
+		return -page, true
+	case PageDown:
+		return page, true
+	case HalfUp:
+		return -max(page/2, 1), true
+	case HalfDown:
+		return max(page/2, 1), true
+	}
+	return 0, false
+}
+
+// MoveCursor returns where an intent moves the cursor in a list of n lines.
+func MoveCursor(in Intent, cursor, page, n int) int {
+	by, _ := Step(in, max(page, 1))
+	switch in {
+	case Top:
+		by = -cursor
+	case Bottom:
+		by = n
+	}
+	return max(min(cursor+by, n-1), 0)
+}
+
+// KeepVisible scrolls a list of n lines just enough to show the cursor, and returns its first line.
+func KeepVisible(first, cursor, height, n int) int {
+	height = max(height, 1)
+	return max(min(first, cursor, n-height), cursor-height+1, 0)
+}
+
+// Scroller is the position in a text that has no cursor.
+type Scroller struct{ Top, total, visible int }
+
+// Scroll applies an intent and reports whether it was one for scrolling.
+func (s *Scroller) Scroll(in Intent) bool {
+	s.Top = MoveCursor(in, s.Top, s.visible, s.total-s.visible+1)
+	_, ok := Step(in, 1)
+	return ok || in == Top || in == Bottom
+}
+
+// Window returns the half-open range of total lines to show in the given height.
+func (s *Scroller) Window(total, height int) (from, to int) {
+	s.total, s.visible, s.Top = total, height, max(min(s.Top, total-height), 0)
+	return s.Top, min(s.Top+height, total)
+}

@@ -1,0 +1,359 @@
+package ui
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync/atomic"
+
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+// Table shows rows in a window: only what is visible is asked for. Screens embed it.
+type Table struct {
+	fixed int // columns at the left that do not scroll away
+	// UnsortableWhy says why rows cannot be sorted or filtered; "" if they can.
+	UnsortableWhy string
+
+	Rows   *Rows
+	order  []int32 // rows shown, in their order; nil: all as they are
+	Cursor int     // in what is shown
+	First  int     // first visible one
+	Col    int     // column under the cursor
+	left   int     // first visible column after the fixed ones
+	widths []int   // widest cell seen
+	Height int     // visible rows at the last view
+
+	sortCol int // -1: as read
+	desc    bool
+	// stickToTop keeps a cursor that is on the first line there when rows are reordered.
+	stickToTop   bool
+	activeFilter *filter
+	onlyFaults   bool
+	Marks        map[int]bool
+
+	arrangement atomic.Int64 // counts changes of sort and filter
+	arranging   bool
+	stale       bool // rows came while arranging
+	cancelled   bool // the user stopped it: everything is shown, as read
+}
+
+// NewTable returns a table whose first fixed columns do not scroll away.
+func NewTable(r *Rows, fixed int) *Table {
+	return &Table{Rows: r, fixed: fixed, sortCol: -1, Marks: map[int]bool{}, Height: 10}
+}
+
+// Len is how many rows are shown.
+func (t *Table) Len() int {
+	if t.order != nil {
+		return len(t.order)
+	}
+	return t.Rows.Count
+}
+
+// At is the index in rows of the i-th shown one.
+func (t *Table) At(i int) int {
+	if t.order != nil {
+		return int(t.order[i])
+	}
+	return i
+}
+
+// Row is the index in rows of the selected one, -1 if there is none.
+func (t *Table) Row() int {
+	if t.Cursor < 0 || t.Cursor >= t.Len() {
+		return -1
+	}
+	return t.At(t.Cursor)
+}
+
+// SelectRow puts the cursor on a row, if it is shown.
+func (t *Table) SelectRow(row int) bool {
+	if t.order == nil {
+		if row < 0 || row >= t.Rows.Count {
+			return false
+		}
+		t.MoveTo(row)
+		return true
+	}
+	for i, r := range t.order {
+		if int(r) == row {
+			t.MoveTo(i)
+			return true
+		}
+	}
+	return false
+}
+
+// Visible is the part of what is shown that is on the screen: [from, to).
+func (t *Table) Visible() (from, to int) {
+	return t.First, min(t.First+t.Height, t.Len())
+}
+
+// MoveTo moves the cursor and keeps it in sight.
+func (t *Table) MoveTo(i int) {
+	t.Cursor = max(min(i, t.Len()-1), 0)
+	t.scroll()
+}
+
+func (t *Table) scroll() { t.First = KeepVisible(t.First, t.Cursor, t.Height, t.Len()) }
+
+// Reset replaces the content by unrelated rows: it drops the order and the marks.
+func (t *Table) Reset(r *Rows) {
+	t.Rows, t.order = r, nil
+	clear(t.Marks)
+}
+
+// SetRows gives new content, with sort, filter and cursor as they are.
+func (t *Table) SetRows(r *Rows) Task {
+	if r.Count < t.Rows.Count {
+		t.Reset(r)
+	}
+	t.Rows, t.Col = r, min(t.Col, len(r.Columns)-1)
+	w := t.arrange()
+	t.MoveTo(t.Cursor)
+	return w
+}
+
+// Bindings returns no keys: those of a table are global.
+func (t *Table) Bindings() []Binding { return nil }
+
+// marked returns the marked rows among those shown, in their order.
+func (t *Table) marked() (out []int32) {
+	for i := 0; i < t.Len() && len(out) < len(t.Marks); i++ {
+		if t.Marks[t.At(i)] {
+			out = append(out, int32(t.At(i)))
+		}
+	}
+	return out
+}
+
+// Handle takes the intents of tables; false: it is not one of them.
+func (t *Table) Handle(in Intent, ctl Control) Task {
+	t.stickToTop = false
+	t.MoveTo(MoveCursor(in, t.Cursor, t.Height, t.Len()))
+	switch in {
+	case Left:
+		t.Col = max(t.Col-1, 0)
+	case Right:
+		t.Col = min(t.Col+1, len(t.Rows.Columns)-1)
+	case Next:
+		t.nextFault(1, ctl)
+	case Previous:
+		t.nextFault(-1, ctl)
+	case Mark:
+		if r := t.Row(); r >= 0 {
+			if t.Marks[r] {
+				delete(t.Marks, r)
+			} else {
+				t.Marks[r] = true
+			}
+			t.MoveTo(t.Cursor + 1)
+		}
+	case NextMark:
+		t.toMark(ctl)
+	case Faults:
+		if t.UnsortableWhy != "" {
+			ctl.Notify("%s", t.UnsortableWhy)
+			return nil
+		}
+		t.onlyFaults = !t.onlyFaults
+		if t.onlyFaults {
+			ctl.Notify("only faults; z shows all again")
+		}
+		return t.Rearrange()
+	case SortBy:
+		return t.sort(ctl)
+	}
+	return nil
+}
+
+// nextFault goes to the next row with a fault. It looks at so many rows that it stays below
+// a frame's time, and says where it gave up.
+func (t *Table) nextFault(by int, ctl Control) {
+	const most = 200_000
+	for i, n := t.Cursor+by, 0; i >= 0 && i < t.Len(); i, n = i+by, n+1 {
+		if n == most {
+			t.MoveTo(i)
+			ctl.Notify("no fault in %s rows; again to go on", words.Comma(most))
+			return
+		}
+		if t.Rows.LevelOf(t.At(i)).Fault() {
+			t.MoveTo(i)
+			return
+		}
+	}
+	ctl.Notify("no further fault in this direction")
+}
+
+func (t *Table) toMark(ctl Control) {
+	if len(t.Marks) == 0 {
+		ctl.Notify("no row is marked; space marks one")
+		return
+	}
+	for i := range t.Len() {
+		k := (t.Cursor + 1 + i) % t.Len()
+		if t.Marks[t.At(k)] {
+			t.MoveTo(k)
+			return
+		}
+	}
+	ctl.Notify("the marked rows are not among those shown")
+}
+
+// Filter is the text of the filter.
+func (t *Table) Filter() string {
+	if t.activeFilter == nil {
+		return ""
+	}
+	return t.activeFilter.text
+}
+
+// SetFilter takes what is typed after "/".
+func (t *Table) SetFilter(text string, ctl Control) (Task, error) {
+	if t.UnsortableWhy != "" && text != "" {
+		return nil, fmt.Errorf("%s", t.UnsortableWhy)
+	}
+	f, err := ParseFilter(text, t.Rows)
+	if err != nil {
+		return nil, err
+	}
+	t.activeFilter = f
+	if f.Empty() {
+		t.activeFilter = nil
+	}
+	return t.Rearrange(), nil
+}
+
+// sort goes through ascending, descending and as read for the selected column.
+func (t *Table) sort(ctl Control) Task {
+	if t.UnsortableWhy != "" {
+		ctl.Notify("%s", t.UnsortableWhy)
+		return nil
+	}
+	switch {
+	case t.sortCol != t.Col:
+		t.sortCol, t.desc = t.Col, false
+	case !t.desc:
+		t.desc = true
+	default:
+		t.sortCol = -1
+	}
+	return t.Rearrange()
+}
+
+// Unsortable says why rows cannot be sorted, "" if they can.
+func (t *Table) Unsortable() string { return t.UnsortableWhy }
+
+// ColumnNames are the heads of the columns without spaces, as ":sort" and filters take
+// them.
+func (t *Table) ColumnNames() []string {
+	var out []string
+	for _, c := range t.Rows.Columns {
+		out = append(out, strings.ReplaceAll(c.name, " ", ""))
+	}
+	return out
+}
+
+// SortByName is ":sort COLUMN".
+func (t *Table) SortByName(name string, ctl Control) (Task, error) {
+	if name == "" {
+		t.sortCol = -1
+		return t.Rearrange(), nil
+	}
+	c := columnOf(t.Rows.Columns, name)
+	if c < 0 {
+		return nil, fmt.Errorf("there is no column %s", name)
+	}
+	if t.UnsortableWhy != "" {
+		return nil, fmt.Errorf("%s", t.UnsortableWhy)
+	}
+	if t.Col = c; t.sortCol == c && t.desc {
+		t.desc = false
+		return t.Rearrange(), nil
+	}
+	return t.sort(ctl), nil
+}
+
+// Position says where the cursor is.
+func (t *Table) Position() string {
+	n, all := t.Len(), t.Rows.Count
+	text := "none"
+	if n > 0 {
+		text = words.Comma(t.Cursor+1) + "/" + words.Comma(n)
+	}
+	if n != all {
+		text += " of " + words.Comma(all)
+	}
+	if t.onlyFaults {
+		text = "z faults only  " + text
+	}
+	if len(t.Marks) > 0 {
+		text = words.Count(len(t.Marks), "mark", "marks") + "  " + text
+	}
+	if t.arranging {
+		text = "… " + text
+	}
+	if t.cancelled {
+		text = "stopped: neither sorted nor filtered  " + text
+	}
+	return text
+}
+
+// CopyText gives what is selected; of rows: all marked ones, else the one under the
+// cursor.
+func (t *Table) CopyText(kind CopyKind) (string, error) {
+	if t.Row() < 0 || kind == CopyPath && t.Rows.Path == nil {
+		return "", ErrNothingToCopy
+	}
+	if kind == CopyCell {
+		return t.Rows.Cells(t.Row())[t.Col], nil
+	}
+	var lines []string
+	for _, row := range t.Selection() {
+		switch r := int(row); {
+		case kind == CopyRow:
+			lines = append(lines, strings.Join(t.Rows.Cells(r), "\t"))
+		case kind == CopyJSON:
+			lines = append(lines, JSONLine(t.Rows.object(r)))
+		case t.Rows.Path(r) != "":
+			lines = append(lines, visible.Command(t.Rows.Path(r)))
+		}
+	}
+	return strings.Join(lines, "\n"), nil
+}
+
+// Selection are the marked rows in the order shown, else the selected one.
+func (t *Table) Selection() []int32 {
+	if marked := t.marked(); marked != nil || t.Row() < 0 {
+		return marked
+	}
+	return []int32{int32(t.Row())}
+}
+
+// Save writes what is shown: the marked rows, or all that pass the filter.
+func (t *Table) Save(format string) (func(io.Writer) error, error) {
+	order := t.order
+	if len(t.Marks) > 0 {
+		if order = t.marked(); order == nil {
+			return nil, errMarksHidden
+		}
+	}
+	return t.Rows.Saver(format, order), nil
+}
+
+var errMarksHidden = errors.New("the marked rows are not among those shown")
+
+// Restarted is told that the works of the screen were given up, an arrangement among
+// them.
+func (t *Table) Restarted() Task {
+	if !t.arranging {
+		return nil
+	}
+	return t.Rearrange()
+}
+
+// SortDescending sets the initial order. The cursor stays on the top row until a key is pressed.
+func (t *Table) SortDescending(column int) { t.sortCol, t.desc, t.stickToTop = column, true, true }

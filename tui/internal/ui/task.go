@@ -1,0 +1,191 @@
+package ui
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"sync/atomic"
+	"time"
+
+	"kafsck/segment"
+)
+
+// Task is something that takes time: reading, judging, sorting a long list. A screen
+// returns it, the root runs it in a goroutine of its own and hands the result to the
+// screen's deliver, unless the screen was closed or has restarted meanwhile. An error
+// is a result like any other; the root shows it as well.
+//
+// It must return soon after ctx ends, and must not touch what the screen changes: what
+// it needs is captured by value when it is made.
+type Task func(ctx context.Context) any
+
+// Partial is the result of a work that goes on: value is delivered now, and next runs
+// right after under the same job.
+type Partial struct {
+	Value any
+	Next  Task
+}
+
+// Callback is a result that the root calls on the screens' goroutine instead of delivering it.
+// Widgets use it for tasks that their screen need not know about.
+type Callback func() Task
+
+// ErrStopped is delivered where the user stopped the work.
+var ErrStopped = errors.New("stopped: this is not complete (R starts it again)")
+
+// Stream is work that delivers many values: produce calls emit for each, which waits
+// until the last one was taken (so that nothing piles up) and returns false when the
+// work is over. What produce returns is delivered last; nil is not delivered.
+func Stream(produce func(ctx context.Context, emit func(v any) bool) any) Task {
+	return func(ctx context.Context) any {
+		values := make(chan any)
+		if j, _ := ctx.Value(meterKey{}).(*Meter); j != nil {
+			j.running.Add(1)
+			inner := produce
+			produce = func(ctx context.Context, emit func(any) bool) any {
+				defer j.running.Add(-1)
+				return inner(ctx, emit)
+			}
+		}
+		go func() {
+			defer close(values)
+			emit := func(v any) bool {
+				select {
+				case values <- v:
+					return true
+				case <-ctx.Done():
+					return false
+				}
+			}
+			if last := RunTask(ctx, func(ctx context.Context) any { return produce(ctx, emit) }); last != nil {
+				emit(last)
+			}
+		}()
+		var pull Task
+		pull = func(ctx context.Context) any {
+			select {
+			case v, ok := <-values:
+				if !ok {
+					return nil
+				}
+				return Partial{v, pull}
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		}
+		return pull(ctx)
+	}
+}
+
+// Meter records how far a task has come.
+type Meter struct {
+	text    atomic.Pointer[meterText]
+	total   atomic.Int64 // 0 if unknown
+	done    atomic.Int64
+	running *atomic.Int32
+}
+
+type meterKey struct{}
+
+// WithMeter returns the context for a task, and its meter. running counts the goroutines that the
+// task starts, so that the inputs are closed only after all have ended.
+func WithMeter(ctx context.Context, running *atomic.Int32) (context.Context, *Meter) {
+	m := &Meter{running: running}
+	m.text.Store(&meterText{label: "reading"})
+	return context.WithValue(ctx, meterKey{}, m), m
+}
+
+// Progress tells how far the work of ctx has come; it may be called from several
+// goroutines. label is shown beside it ("judging"), units are bytes if bytes is set.
+// Work that says nothing is shown without a figure.
+func Progress(ctx context.Context, label string, total int64, bytes bool) (add func(n int64)) {
+	j, _ := ctx.Value(meterKey{}).(*Meter)
+	if j == nil {
+		return func(int64) {}
+	}
+	j.total.Store(total)
+	j.done.Store(0)
+	j.text.Store(&meterText{label, bytes, time.Now()})
+	return func(n int64) { j.done.Add(n) }
+}
+
+// meterText is what running work says of itself, from its own goroutine.
+type meterText struct {
+	label string
+	bytes bool
+	begun time.Time
+}
+
+// Describe says what a job is at, for the status line.
+func (j *Meter) Describe(now time.Time) string {
+	t := j.text.Load()
+	label, bytes, begun := t.label, t.bytes, t.begun
+	total, done := j.total.Load(), j.done.Load()
+	if total <= 0 {
+		if done > 0 && bytes {
+			return fmt.Sprintf("%s %s", label, HumanBytes(done))
+		}
+		return label + " …"
+	}
+	done = min(done, total)
+	text := fmt.Sprintf("%s %d%%", label, done*100/total)
+	if bytes {
+		text += " of " + HumanBytes(total)
+	}
+	if spent := now.Sub(begun); done > 0 && done < total && spent > time.Second {
+		left := time.Duration(float64(spent) * float64(total-done) / float64(done))
+		text += ", " + HumanDuration(left) + " left"
+	}
+	return text
+}
+
+// Crash is a panic of ours, caught so that the terminal is given back first.
+type Crash struct {
+	Value any
+	Stack []byte
+}
+
+func (c Crash) Error() string { return fmt.Sprintf("%v\n\n%s", c.Value, c.Stack) }
+
+// RunTask runs w and turns a panic into a crash.
+func RunTask(ctx context.Context, w Task) (v any) {
+	defer func() {
+		if p := recover(); p != nil {
+			v = Crash{p, debug.Stack()}
+		}
+	}()
+	return w(ctx)
+}
+
+// Throttle returns a function that reports whether it is time to emit a partial result.
+func Throttle() (due func() bool) {
+	last := time.Now()
+	return func() bool {
+		if time.Since(last) < 50*time.Millisecond {
+			return false
+		}
+		last = time.Now()
+		return true
+	}
+}
+
+// Result returns err if it is set, else v.
+func Result(v any, err error) any {
+	if err != nil {
+		return err
+	}
+	return v
+}
+
+// CauseFirst rewords a failed read so that its cause survives when the line is cut.
+func CauseFirst(err error) error {
+	switch re, ok := err.(*segment.ReadError); { // not errors.As: a wrapper has more to say
+	case !ok || re.Path == "":
+		return err
+	case re.Op == "read":
+		return fmt.Errorf("%w at byte %d of %s", segment.PlainCause(re.Err), re.Pos, re.Path)
+	default:
+		return fmt.Errorf("%s: %w", re.Path, segment.PlainCause(re.Err))
+	}
+}

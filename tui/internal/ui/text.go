@@ -1,0 +1,149 @@
+package ui
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"kafsck/internal/words"
+)
+
+// Width is the number of cells of s; escape sequences of our own count nothing.
+func Width(s string) int { return ansi.StringWidth(s) }
+
+// Fit cuts or pads s to exactly w cells; what is cut ends with "…".
+func Fit(s string, w int) string {
+	n := Width(s)
+	if n > w {
+		s = Cut(s, w)
+		n = Width(s)
+	}
+	return s + strings.Repeat(" ", max(w-n, 0))
+}
+
+// Cut shortens s to at most w cells.
+func Cut(s string, w int) string {
+	if w <= 0 {
+		return ""
+	}
+	if Width(s) <= w {
+		return s
+	}
+	return ansi.Truncate(s, w, "…")
+}
+
+// CutPath is text and the path behind it in at most w cells: of a path, the end matters more
+// than the beginning.
+func CutPath(text, path string, w int) string {
+	const least = 24 // cells of a path that say something
+	over := Width(text) + Width(path) - w
+	if over <= 0 {
+		return text + path
+	}
+	if Width(path)-over < least {
+		return Cut(text+path, w)
+	}
+	return text + CutLeft(path, over+1)
+}
+
+// Wrap breaks prose into lines of at most w cells, between words where it can.
+func Wrap(s string, w int) []string {
+	w = max(w, 1)
+	return strings.Split(ansi.Wrap(s, w, ""), "\n")
+}
+
+// Box makes h lines of w cells: what is too much is cut, what is missing is blank.
+func Box(lines []string, w, h int) []string {
+	out := make([]string, h)
+	for i := range out {
+		if i < len(lines) {
+			out[i] = Fit(lines[i], w)
+		} else {
+			out[i] = strings.Repeat(" ", w)
+		}
+	}
+	return out
+}
+
+// HumanBytes is a size for people: exact below 1 KiB.
+func HumanBytes(n int64) string {
+	if n < 0 {
+		return "?"
+	}
+	return words.Bytes(n)
+}
+
+// HumanDuration is a span of time, short: "40s", "3m10s", "2h5m".
+func HumanDuration(d time.Duration) string {
+	switch {
+	case d < time.Minute:
+		return max(d.Round(time.Second), time.Second).String()
+	case d < time.Hour:
+		return d.Round(time.Second).String()
+	}
+	return strings.TrimSuffix(d.Round(time.Minute).String(), "0s")
+}
+
+// Clock is a timestamp in UTC; "" for none.
+func Clock(ms int64) string {
+	if ms < 0 {
+		return ""
+	}
+	return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.000Z")
+}
+
+func Itoa[N int | int32 | int64](n N) string { return strconv.FormatInt(int64(n), 10) }
+
+// CutLeft takes the first n cells of s away.
+func CutLeft(s string, n int) string { return ansi.TruncateLeft(s, n, "…") }
+
+// BlankIfZero wraps a number format so that it gives "" for zero and below.
+func BlankIfZero(format func(int64) string) func(int64) string {
+	return func(n int64) string { return words.If(n > 0, format(n), "") }
+}
+
+// OrNull returns s for use in JSON: null if it is empty.
+func OrNull(s string) any {
+	if s == "" {
+		return nil
+	}
+	return s
+}
+
+// WrapTo is wrap to at most n lines; what is cut off ends with "…".
+func WrapTo(s string, w, n int) []string {
+	lines := Wrap(s, w)
+	if len(lines) > n {
+		lines = append(lines[:n-1:n-1], Cut(lines[n-1]+" "+lines[n], w))
+		if last := lines[n-1]; !strings.HasSuffix(last, "…") {
+			lines[n-1] = Cut(last, w-1) + "…"
+		}
+	}
+	return lines
+}
+
+// OrNil is a number, or nil for an unknown one.
+func OrNil(n int64) any {
+	if n < 0 {
+		return nil
+	}
+	return n
+}
+
+// Timestamp is milliseconds since 1970, or the number where that is no year of people;
+// "-" for none.
+func Timestamp(ms int64) string {
+	const lastYear = 253402300799999
+	switch {
+	case ms == -1:
+		return "-"
+	case ms < 0 || ms > lastYear:
+		return Itoa(ms) + " ms"
+	}
+	return Clock(ms)
+}
+
+// NumberOrNone formats a number for which Kafka writes -1 when there is none.
+func NumberOrNone(n int64) string { return words.If(n == -1, "-1: none", Itoa(n)) }

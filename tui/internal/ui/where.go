@@ -1,0 +1,85 @@
+package ui
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"kafsck/query"
+)
+
+// A filter that begins with "=" is a condition in the language of --where (package query).
+
+// whereFilter is a condition that rows are asked, on several goroutines.
+type whereFilter struct {
+	cond *query.Condition
+	row  *query.Kind // of rows that are no lines of dump
+	pool sync.Pool
+}
+
+// WhereOf is the expression of a filter in the language of --where; "" if it is of another kind.
+func WhereOf(text string) string {
+	e, ok := strings.CutPrefix(strings.TrimLeft(text, " "), "=")
+	if !ok {
+		return ""
+	}
+	return strings.TrimSpace(e)
+}
+
+// isWhere tells filters that are, or are about to be, an expression.
+func isWhere(text string) bool { return strings.HasPrefix(strings.TrimLeft(text, " "), "=") }
+
+// parseWhere reads a filter behind its "=".
+func parseWhere(text string, r *Rows) (*filter, error) {
+	f := &filter{text: text}
+	e := WhereOf(text)
+	if e == "" {
+		return f, nil // about to be typed
+	}
+	w, kinds := &whereFilter{}, r.Kinds
+	if kinds == nil {
+		w.row = query.TableKind(r.names())
+		kinds = []*query.Kind{w.row}
+	}
+	c, err := query.Compile(e, kinds)
+	if err != nil {
+		return nil, whereProblem(err)
+	}
+	w.cond = c
+	f.where = w
+	return f, nil
+}
+
+// whereProblem is what is wrong with an expression, on one line.
+func whereProblem(err error) error {
+	e, ok := errors.AsType[*query.Error](err)
+	if !ok || len(e.Names) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w; there is %s", e, strings.Join(e.Names[:min(len(e.Names), 4)], ", "))
+}
+
+// matches asks of a row.
+func (w *whereFilter) matches(r *Rows, row int) bool {
+	l := query.Line{Kind: w.row}
+	if r.Describe == nil {
+		l.Cell = func(c int) (any, string) {
+			cell := r.Columns[c].text(row)
+			if r.Untyped {
+				if n, ok := numberOf(cell); ok {
+					return n, cell
+				}
+			}
+			return r.Columns[c].value(row), cell
+		}
+	} else if !r.Describe(row, &l) {
+		return false
+	}
+	m, _ := w.pool.Get().(*query.Matcher)
+	if m == nil {
+		m = w.cond.Matcher()
+	}
+	defer w.pool.Put(m)
+	return m.Match(&l)
+}

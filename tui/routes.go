@@ -1,0 +1,119 @@
+package tui
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/internal/logseek"
+	"kafsck/tui/internal/analysis"
+	"kafsck/tui/internal/batches"
+	"kafsck/tui/internal/compare"
+	"kafsck/tui/internal/files"
+	"kafsck/tui/internal/overview"
+	"kafsck/tui/internal/state"
+	"kafsck/tui/internal/ui"
+)
+
+// namedScreen is a screen with the command that opens it.
+type namedScreen struct {
+	name       state.ScreenName
+	args, help string
+	// all: without an argument it shows all partitions, not the current one.
+	all  bool
+	open func(w *state.Session, r state.ScreenRoute) ui.Screen
+}
+
+var namedScreens = []namedScreen{
+	{state.ToFindings, "[PARTITION]", "all findings, worst first, grouped by code", true, overview.NewFindings},
+	{state.ToSegments, "[PARTITION [BROKER]]", "segments and files of a partition, also before it is judged", false, nil},
+	{state.ToPartition, "[PARTITION]", "the replicas of a partition side by side", false, overview.NewPartition},
+	{state.ToDiff, "[BROKER BROKER | PARTITION]", "two replicas of a partition in step", false, compare.NewDiff},
+	{state.ToLoss, "[PARTITION]", "what is lost, with its evidence", false, analysis.NewLoss},
+	{state.ToLeader, "[PARTITION]", "each replica as leader: what is lost, what followers truncate", false, analysis.NewLeaders},
+	{state.ToStart, "[PARTITION]", "what each broker does to its files at its next start", true, analysis.NewStarts},
+	{state.ToHistory, "[PARTITION]", "who led a partition when, with which ISR", false, analysis.NewHistory},
+	{state.ToMetadata, "", "partitions as the cluster metadata know them: leaders, ISR, elections", true, analysis.NewMetadata},
+	{state.ToTxns, "[PARTITION]", "transactions of a partition: open, hanging, aborted, committed", false, analysis.NewTxns},
+}
+
+// resolve constructs the screen that a route names.
+func resolve(w *state.Session, r ui.Route) ui.Screen {
+	switch r := r.(type) {
+	case state.ScreenRoute:
+		return namedScreens[slices.IndexFunc(namedScreens, func(s namedScreen) bool { return s.name == r.Screen })].open(w, r)
+	case state.SegmentsRoute:
+		return files.OpenSegments(w, r.Partition, r.Copy)
+	case state.FindingRoute:
+		return files.OpenFinding(w, r.Partition, r.Finding)
+	case state.OffsetRoute:
+		if r.Records {
+			return batches.NewRecords(w, batches.LogOf(r.Partition, r.Copy), logseek.Offset.At(r.Offset))
+		}
+		return files.OpenOffset(w, r.Partition, r.Copy, r.Offset)
+	}
+	panic(fmt.Sprintf("no screen for the route %T", r))
+}
+
+// openNamed runs the command of a named screen.
+func (a *app) openNamed(s namedScreen, arg string) (ui.Screen, error) {
+	if a.session.Source == nil && s.name != state.ToFindings {
+		return nil, errors.New("the inputs are not open yet")
+	}
+	r, broker, err := state.ScreenRoute{Screen: s.name, Partition: -1}, "", error(nil)
+	if s.name == state.ToSegments {
+		arg, broker, _ = strings.Cut(arg, " ")
+	} else if pair := strings.Fields(arg); s.name == state.ToDiff && len(pair) == 2 {
+		arg, r.Brokers = "", [2]string(pair)
+	}
+	if arg != "" || !s.all {
+		if r.Partition, err = a.partitionFor(arg); err != nil {
+			return nil, err
+		}
+	}
+	if s.name == state.ToSegments {
+		return files.OpenDirectory(a.session, r.Partition, broker)
+	}
+	return s.open(a.session, r), nil
+}
+
+// partitionFor returns the index of a partition; for "", that of the nearest screen that has one.
+func (a *app) partitionFor(name string) (int, error) {
+	if name != "" {
+		if i := a.session.IndexOf(name); i >= 0 {
+			return i, nil
+		}
+		return -1, fmt.Errorf("there is no partition %s", name)
+	}
+	for _, e := range slices.Backward(a.stack[:a.at+1]) {
+		if s, ok := e.screen.(ui.Partitioned); ok && s.Partition() >= 0 {
+			return s.Partition(), nil
+		}
+	}
+	if len(a.session.Refs) == 1 {
+		return 0, nil
+	}
+	return -1, errors.New("which partition? give its name")
+}
+
+// completeArgument completes the partition, or the broker, after the name of a screen.
+func (a *app) completeArgument(s namedScreen, arg string) (out []string) {
+	const most = 50
+	for _, ref := range a.session.Refs {
+		if s.args != "" && len(out) < most && strings.HasPrefix(ref.Name, arg) {
+			out = append(out, ref.Name)
+		} else if s.name == state.ToSegments && strings.HasPrefix(arg, ref.Name+" ") {
+			for _, b := range ref.Brokers {
+				out = append(out, ref.Name+" "+b.Name)
+			}
+		}
+	}
+	return withPrefix(out, arg)
+}
+
+// toCase returns to the first screen. Opening another one would analyse everything again.
+func (a *app) toCase() {
+	a.at = 0
+	a.refresh(a.top())
+}

@@ -1,0 +1,255 @@
+package tui
+
+import (
+	"cmp"
+	"runtime/debug"
+	"strings"
+
+	"kafsck/internal/narrate"
+	"kafsck/internal/visible"
+	"kafsck/tui/internal/ui"
+)
+
+// The smallest screen that can be worked on, in cells.
+const (
+	minWidth  = 40
+	minHeight = 10
+)
+
+// View draws the whole screen: breadcrumbs and badge, the screen's own space, and the
+// status line.
+func (a *app) View() (out string) {
+	defer func() {
+		if v := recover(); v != nil {
+			c := crashOf(v)
+			if a.crashed == nil && a.send != nil {
+				go a.send(c) // Update quits
+			}
+			if a.crashed == nil {
+				a.crashed = &c
+			}
+			out = ""
+		}
+	}()
+	if a.quitting || len(a.stack) == 0 {
+		return ""
+	}
+	if a.w < minWidth || a.h < minHeight {
+		return a.tooSmall()
+	}
+	h := a.bodyHeight()
+	var body []string
+	if a.overlay != nil {
+		body = a.overlay.view(a.w, h, a.styles)
+	} else {
+		body = strings.Split(a.top().screen.View(a.w, h, a.styles), "\n")
+	}
+	lines := make([]string, 0, a.h)
+	lines = append(lines, a.header())
+	lines = append(lines, ui.Box(body, a.w, h)...)
+	lines = append(lines, a.bottomLines()...)
+	return strings.Join(lines, "\n")
+}
+
+// bodyHeight is what is left for a screen.
+func (a *app) bodyHeight() int {
+	h := a.h - 2
+	if a.line != nil && len(a.line.completions) > 1 {
+		h--
+	}
+	return max(h, 0)
+}
+
+func (a *app) tooSmall() string {
+	lines := []string{
+		"kafsck: window too small:",
+		"it has " + ui.Itoa(a.w) + "×" + ui.Itoa(a.h) + ", needed are " + ui.Itoa(minWidth) + "×" + ui.Itoa(minHeight),
+		"q quits",
+	}
+	if a.w <= 0 || a.h <= 0 {
+		return ""
+	}
+	return strings.Join(ui.Box(lines, a.w, min(a.h, len(lines))), "\n")
+}
+
+const badge = " READ-ONLY "
+
+// header is the top line: where one is, and that nothing is ever written.
+func (a *app) header() string {
+	badge := badge
+	if a.w < 60 {
+		badge = " RO "
+	}
+	room := a.w - ui.Width(badge) - 1
+	crumbs := make([]string, 0, a.at+1)
+	for _, e := range a.stack[:a.at+1] {
+		crumbs = append(crumbs, visible.Escape(e.screen.Title()))
+	}
+	text := "kafsck"
+	for _, c := range crumbs {
+		text += " › " + c
+	}
+	// The last crumbs matter most.
+	for i := 1; ui.Width(text) > room && i < len(crumbs); i++ {
+		text = "… › " + strings.Join(crumbs[i:], " › ")
+	}
+	return a.styles.Bar.Render(ui.Fit(text, room)) + " " + a.styles.Badge.Render(badge)
+}
+
+// bottomLines are the status line, or the line being typed with its completions.
+func (a *app) bottomLines() []string {
+	if a.line == nil {
+		return []string{a.status()}
+	}
+	var out []string
+	l := a.line
+	if len(l.completions) > 1 {
+		var b strings.Builder
+		for i, o := range l.completions {
+			// Of an argument, not the command before it each time.
+			word := strings.TrimSuffix(o, " ")
+			if _, arg, ok := strings.Cut(word, " "); ok {
+				word = arg
+			}
+			word = visible.Escape(word)
+			if i == l.choice {
+				word = a.styles.Selected.Render(word)
+			}
+			if b.Len() > 0 {
+				b.WriteString("  ")
+			}
+			b.WriteString(word)
+		}
+		out = append(out, ui.Fit(b.String(), a.w))
+	}
+	before, at, after := visible.Escape(string(l.text[:l.cursor])), " ", ""
+	if l.cursor < len(l.text) {
+		at, after = visible.Escape(string(l.text[l.cursor:l.cursor+1])), visible.Escape(string(l.text[l.cursor+1:]))
+	}
+	text := a.styles.Key.Render(visible.Escape(l.prompt)) + before
+	note := ""
+	if l.problem != "" {
+		note = "  " + a.styles.Level(narrate.LevelWarning).Render("! "+visible.Escape(l.problem))
+	} else if l.kind == lineFilter && len(l.text) == 0 {
+		note = "  " + a.styles.Dim.Render("words, !word, column>=number, =condition")
+	} else if l.kind == lineFilter {
+		if p, ok := l.at.screen.(ui.Positioned); ok {
+			note = "  " + a.styles.Dim.Render(p.Position())
+		}
+	}
+	// The cursor stays in sight however long the text is.
+	room := a.w - min(ui.Width(note), a.w/2) - 1
+	if over := ui.Width(text) - room + 1; over > 0 {
+		text = "…" + strings.TrimPrefix(ui.CutLeft(text, over+1), "…")
+	}
+	return append(out, ui.Fit(text+a.styles.Selected.Render(at)+after+note, a.w))
+}
+
+// status is the bottom line: a message, an error, progress, or the keys to begin
+// with; at the right, where one is.
+func (a *app) status() string {
+	e := a.top()
+	left := ""
+	switch {
+	case a.overlay != nil && a.notice.text == "":
+		left = a.styles.Dim.Render("j k scroll, y copies, q quits; any other key closes this")
+	case a.notice.text != "":
+		left = visible.Escape(a.notice.text)
+		if a.notice.level >= narrate.LevelWarning {
+			left = a.styles.Level(a.notice.level).Render(a.notice.level.Symbol() + " " + left)
+		}
+	case len(a.jobs) > 0:
+		j := a.jobs[0]
+		for _, o := range a.jobs { // what this screen waits for comes first
+			if o.owner == e {
+				j = o
+				break
+			}
+		}
+		left = visible.Escape(j.Describe(a.now())) + a.styles.Dim.Render("  ctrl+c stops")
+		if len(a.jobs) > 1 {
+			left += a.styles.Dim.Render(" (" + ui.Itoa(len(a.jobs)) + " run)")
+		}
+	case e.failed != "":
+		left = a.styles.Level(narrate.LevelUnread).Render(ui.CutPath("E ", visible.Escape(e.failed), max(a.w-12, minWidth-12)))
+	}
+	right := ""
+	if p, ok := e.screen.(ui.Positioned); ok {
+		right = visible.Escape(p.Position())
+	}
+	if f, ok := e.screen.(ui.Filterable); ok && f.Filter() != "" {
+		right = "/" + ui.Cut(visible.Escape(f.Filter()), a.w/3) + "  " + right
+	}
+	right = ui.Cut(right, max(a.w*2/3, a.w-len("? help")-2))
+	room := max(a.w-ui.Width(right)-1, 0)
+	if left == "" {
+		left = a.hints(e, room-1)
+	}
+	return ui.Fit(left, room) + " " + right
+}
+
+// hints are the keys to begin with, in at most w cells: whole ones, and help always.
+func (a *app) hints(e *entry, w int) string {
+	var first, rest []ui.KeyHint
+	if o, ok := e.screen.(ui.Hinter); ok {
+		first = o.Hints()
+	}
+	for _, b := range e.screen.Bindings() {
+		first = append(first, ui.KeyHint{Key: keyName(b.Keys[0]), Text: visible.Escape(cmp.Or(b.Hint, short(b.Help)))})
+	}
+	for _, in := range []ui.Intent{openHelp, openFilter, openCommand, goBack, quit, openFindings, showCommand} {
+		if in == goBack && a.at == 0 {
+			continue
+		}
+		for _, b := range globalKeys {
+			if b.Intent == in && whyUnavailable(e.screen, in) == "" {
+				rest = append(rest, ui.KeyHint{Key: keyName(b.Keys[0]), Text: cmp.Or(b.Hint, string(in))})
+			}
+		}
+	}
+	cells := func(h ui.KeyHint) int { return ui.Width(h.Key) + 1 + ui.Width(h.Text) + 2 }
+	help := cells(rest[0])
+	var shown []ui.KeyHint
+	for _, h := range first {
+		if n := cells(h); w-n >= help-2 {
+			shown = append(shown, h)
+			w -= n
+		}
+	}
+	for i, h := range rest {
+		if n := cells(h); i == 0 || w >= n-2 {
+			shown = append(shown, h)
+			w -= n
+		}
+	}
+	var parts []string
+	for _, h := range shown {
+		parts = append(parts, a.styles.Key.Render(h.Key)+" "+h.Text)
+	}
+	return strings.Join(parts, "  ")
+}
+
+// short is a help text up to its first comma or colon.
+func short(help string) string {
+	if i := strings.IndexAny(help, ",:;("); i > 0 {
+		help = help[:i]
+	}
+	return strings.TrimSpace(help)
+}
+
+// showCommand lays the kafsck command of a view over it.
+func (a *app) showCommand(e *entry) {
+	c := e.screen.Command()
+	if c == "" {
+		a.notify(narrate.LevelOK, "there is no command for this view yet: nothing has been read")
+		return
+	}
+	a.overlay = &overlay{title: "The same on the command line", lines: []string{c, "", "y copies it; any other key closes this"}, copyText: c}
+}
+
+func crashOf(v any) ui.Crash {
+	if c, ok := v.(ui.Crash); ok {
+		return c
+	}
+	return ui.Crash{Value: v, Stack: debug.Stack()}
+}
