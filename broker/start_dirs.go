@@ -3,6 +3,7 @@ package broker
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"kafsck/checkpoint"
@@ -47,6 +48,14 @@ func (s *starter) highWatermarks(d *StartedDir) {
 			d.offline(f.File.Path, "%s is refused, so that no replica here can become leader or follower: %s", f.File.Name, f.Malformed)
 			return
 		}
+	}
+}
+
+// cleanerOffsets judges cleaner-offset-checkpoint, which the cleaner reads as soon as it runs, even
+// if no topic is compacted (LogCleanerManager.allCleanerCheckpoints).
+func (s *starter) cleanerOffsets(d *StartedDir) {
+	if f := d.LogDir.CleanerOffsets; f != nil && f.Malformed != nil && s.ioError(f.Malformed) && s.out.Outcome != BrokerAborts {
+		d.offline(f.File.Path, "%s is refused: %s", f.File.Name, f.Malformed)
 	}
 }
 
@@ -200,6 +209,7 @@ func (s *starter) settle() {
 	}
 	for _, d := range s.out.Dirs {
 		s.highWatermarks(d)
+		s.cleanerOffsets(d)
 		if d.Outcome != OK && s.out.Outcome == OK {
 			s.out.Outcome, s.out.Where, s.out.Why = DirOffline, d.Where, d.Why
 		}
@@ -268,6 +278,13 @@ func sentence(where, why string) string {
 		return why
 	}
 	return where + ": " + why
+}
+
+// Stops reports whether the node does not stay up: its start aborts, or it loses its last log
+// directory or, since 3.7, the one with the metadata log (ReplicaManager.handleLogDirFailure).
+func (s *Started) Stops() bool {
+	return s.Outcome == BrokerAborts || s.LastDir() ||
+		!s.Version.Before(3, 7) && slices.ContainsFunc(s.Dirs, func(d *StartedDir) bool { return d.Outcome != OK && d.Metadata != nil })
 }
 
 // LastDir reports whether no log directory stays in service: then the broker stops although nothing

@@ -17,7 +17,7 @@ var segmentCodes = []Code{
 		How:     "A lost write, a sparse copy gone wrong, a crash before the blocks reached the disk.",
 		Kafka:   "Readers stop with CorruptRecordException. Recovery cuts the log here and drops every later segment.",
 		Do:      "kafsck repair plan takes these offsets from a replica that holds them whole; where none does it says what goes. Do not restart this broker uncleanly before."},
-	{Code: "zero-tail", Plan: warning, Scope: ScopeSegment, Severities: severities(note, warning, damage), When: "a note after a kill; a warning with a clean shutdown marker, in a sealed segment, and where the high watermark or the recovery point shows that something was lost; damage in a sealed segment that the next start reads: it deletes all that follows",
+	{Code: "zero-tail", Plan: warning, Scope: ScopeSegment, Severities: severities(note, warning, damage), When: "a note after a kill; damage where the next start fails on it or deletes what follows; otherwise a warning in a sealed segment, and where the high watermark or the recovery point shows that something was lost",
 		Meaning: "A segment ends in zero bytes.",
 		How:     "A preallocated segment after a kill (normal), or a crash after the file grew and before the data reached the disk: then records of this copy are gone, and how many only other copies can tell.",
 		Kafka:   "In the newest segment an unclean start cuts the zeros off, and one with a clean shutdown marker aborts (CorruptRecordException). In a sealed segment readers go on with the next one, and a start with the marker, or with a recovery point above the segment, does not look; one that reads the segment cuts the log at the zeros and deletes every later segment.",

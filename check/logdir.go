@@ -29,6 +29,7 @@ func LogDir(d *logdir.LogDir, name string, match Match) []finding.Finding {
 	out = append(out, missingWatermarks(d, s)...)
 	out = append(out, orphanLines(d, s, match)...)
 	out = append(out, foreign(d, s)...)
+	out = append(out, leftoverFiles(d, s, match)...)
 	out = append(out, unreadable(d, s, match)...)
 	out = append(out, recoveryScan(d, s, match)...)
 	if !d.Partial {
@@ -131,7 +132,7 @@ var checkpointFiles = []checkpointFile{
 	{"log-start-offset-checkpoint", "log-start-file-malformed", warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.LogStarts },
 		"Warns and lets every log start at its first segment." + queuedAsFailed, "Warns and lets every log start at its first segment."},
 	{"cleaner-offset-checkpoint", "cleaner-file-malformed", warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.CleanerOffsets },
-		"Takes it for empty: everything is cleaned again from the start.", "The cleaner stops with the exception."},
+		"Takes it for empty: everything is cleaned again from the start." + queuedAsFailed, "The cleaner stops with the exception."},
 }
 
 func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Finding {

@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -146,6 +148,110 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	})
 }
 
+// Kafka 4.3.1 was started on each of these kinds of damage by conformance/nodestart.
+func TestStartAfterMetadataDamage(t *testing.T) {
+	t.Parallel()
+	const (
+		plain, twoDisks, dynamic = "kraft-nodes/plain/broker-1", "kraft-nodes/trimmed/broker-1", "kraft-nodes/dynamic/broker-1"
+		otherID                  = "b3RoZXItaWQtMDAwMDAwMQ"
+	)
+	for _, c := range []struct {
+		name, recording string
+		damage          func(scene)
+		predicted       string
+	}{
+		{"magic in the log", plain, func(s scene) { s.change(metadataLog+segmentZero, func(b []byte) []byte { b[16] = 18; return b }) }, "^MAY FAIL"},
+		{"gap in the log", dynamic, func(s scene) { s.remove(metadataLog + "*031.log"); s.remove(metadataLog + "*064-*") }, "^MAY FAIL.*lacks offsets 31–60"},
+		{"bootstrap without footer", plain, func(s scene) { s.change("bootstrap.checkpoint", func(b []byte) []byte { return b[:len(b)-9] }) }, "^MAY FAIL"},
+		{"directory emptied", plain, func(s scene) { s.remove(metadataLog + "*") }, "^MAY FAIL.*-stray"},
+		{"dynamic voter with snapshots only", dynamic, func(s scene) { s.remove(metadataLog + "*.log") }, "^DO NOT START.*third-0"},
+		{"dynamic voter with another directory", dynamic, func(s scene) { s.replace("meta.properties", "directory.id=.*", "") }, "^FAILS.*elects no leader"},
+		{"another node id", plain, func(s scene) { s.replace("meta.properties", "node.id=1", "node.id=2") }, "^FAILS.*registered to broker 1"},
+		{"one disk of another cluster", twoDisks, func(s scene) { s.replace("d1/meta.properties", "cluster.id=.*", "cluster.id="+otherID) }, "FAILS.*this disk of broker 1"},
+		{"metadata disk offline", twoDisks, func(s scene) { s.replace("d0/first-0/partition.metadata", "version: ", "") }, "^FAILS broker 1 stops, because"},
+		{"cleaner checkpoint", plain, func(s scene) { s.replace("cleaner-offset-checkpoint", "^", "x") }, "^FAILS"},
+		{"the only controller fails", threeBrokers, func(s scene) { s.remove("broker-9/meta.properties") }, "BLOCKED brokers 1, 2 and 3"},
+	} {
+		runScene(t, c.name, c.recording, func(s scene) {
+			c.damage(s)
+			s.expect("predict start", 1, c.predicted)
+			s.expect("check", 1, "DAMAGE")
+			if code, text := prose(s.dir); code&1 == 0 || !strings.Contains(text, "DAMAGED") {
+				s.Errorf("exit code %d: %s", code, text)
+			}
+		})
+	}
+	runScene(t, "another topic id", plain, func(s scene) {
+		s.replace("first-0/partition.metadata", "topic_id: .*", "topic_id: "+otherID)
+		s.agree(1, "-stray")
+	})
+	runScene(t, "no metadata directory", plain, func(s scene) {
+		s.remove(metadataLog)
+		s.expect("predict start", 0, "ONLY IF.*do not start.*-stray.*export")
+	})
+}
+
+// expectAgreement requires damage from check and the verdict where predict start says that a start
+// fails or hides records, and no word of a failing start from them where it does not.
+func expectAgreement(t *testing.T, what, dir string) (unsafe bool) {
+	t.Helper()
+	_, prediction, _ := kafsck("predict", "start", dir)
+	unsafe = regexp.MustCompile(`(?m)^(FAILS|MAY FAIL|HIDES) `).MatchString(prediction)
+	for _, verb := range [][]string{{}, {"check"}} {
+		code, out, _ := kafsck(append(verb, "--json", dir)...)
+		damaged := code&1 != 0 && regexp.MustCompile(`"severity":"(damage|loss)"`).MatchString(out)
+		if unsafe && !damaged || !unsafe && strings.Contains(out, "the next start fails") {
+			t.Errorf("%s: kafsck %v disagrees with predict start:\n%.400s", what, verb, prediction)
+		}
+	}
+	return unsafe
+}
+
+func TestVerbsAgreeOnStarts(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "three verbs on every case, and on five damages of every file of a node")
+	t.Parallel()
+	cases := fixture.Unpack(t, "cases")
+	for _, c := range damagedCases(t, cases) {
+		expectAgreement(t, c.ID, filepath.Join(cases, c.ID))
+	}
+	damages := map[string]func([]byte) []byte{
+		"emptied":        func([]byte) []byte { return nil },
+		"zeroed":         func(b []byte) []byte { return make([]byte, len(b)) },
+		"cut":            func(b []byte) []byte { return b[:max(len(b)-5, 0)] },
+		"zeros appended": func(b []byte) []byte { return append(b, make([]byte, 96)...) },
+		"junk appended":  func(b []byte) []byte { return append(b, strings.Repeat("\xf1", 24)...) },
+	}
+	recordings := []string{"base/P1"}
+	if os.Getenv("KAFSCK_EVERY") != "" {
+		recordings = append(recordings, "cases/BR-54", "kraft-nodes/dynamic/broker-1")
+	}
+	for _, recording := range recordings {
+		runScene(t, recording, recording, func(s scene) {
+			unsafe := 0
+			for _, stop := range []string{"clean stop", "kill"} {
+				s.must(fs.WalkDir(os.DirFS(s.dir), ".", func(name string, d fs.DirEntry, err error) error {
+					if err != nil || d.IsDir() {
+						return err
+					}
+					for how, damage := range damages {
+						var original []byte
+						s.change(name, func(b []byte) []byte { original = b; return damage(slices.Clone(b)) })
+						if expectAgreement(s.T, name+" "+how+" after a "+stop, s.dir) {
+							unsafe++
+						}
+						s.change(name, func([]byte) []byte { return original })
+					}
+					return nil
+				}))
+				s.remove(".kafka_cleanshutdown")
+			}
+			if unsafe == 0 {
+				s.Error("no damage stops a start")
+			}
+		})
+	}
+}
+
 func TestSeverityFollowsTheConsequence(t *testing.T) {
 	t.Parallel()
 	runScene(t, "zeros after a sealed time index", "base/P1", func(s scene) {
@@ -158,6 +264,14 @@ func TestSeverityFollowsTheConsequence(t *testing.T) {
 			s.must(os.WriteFile(s.dir+"/orders-0/00000000000000000300."+ext, nil, 0o644))
 		}
 		s.agree(0)
+	})
+	runScene(t, "zeros after a clean stop", "base/P1", func(s scene) {
+		s.change("orders-0/00000000000000000200.log", func(b []byte) []byte { return append(b, make([]byte, 120)...) })
+		s.expect("check", 1, "DAMAGE +zero-tail", "the next start fails")
+	})
+	runScene(t, "leftovers", "base/P1", func(s scene) {
+		write(s.T, s.dir+"/orders-0/old.tmp1", "12345")
+		s.expect("", 0, "1 file of 5 bytes that Kafka does not know and never deletes")
 	})
 	runScene(t, "no high watermarks", "base/P1", func(s scene) {
 		s.remove("replication-offset-checkpoint")

@@ -50,14 +50,13 @@ answer is KEEP STOPPED, whatever the start itself does; the leader's disk must b
 among the inputs for that. Who should lead is for predict leader; retention and
 cleaning go on as usual and are not told.
 
-Not modelled: a malformed cleaner-offset-checkpoint (it is read after the start;
-Kafka may then take its log directory offline), and a -future directory that its
-broker takes over as the live one because the cluster metadata assign the replica
-to that log directory already (KAFKA-16082).` + pathHelp + exitHelp(
+Not modelled: a -future directory that its broker takes over as the live one
+because the cluster metadata assign the replica to that log directory
+already (KAFKA-16082).` + pathHelp + exitHelp(
 			"0  it starts, and nothing of value changes",
-			"1  something is cut, or records are deleted with a file, or a directory becomes -stray, or the start fails,",
+			"1  something is cut, or records are deleted with a file, or a directory becomes -stray, or the start can fail,",
 			"   or the broker throws lost records away as a follower, or who is elected decides what is lost",
-			"2  something could not be read (3: both)"),
+			"2  something could not be read, or the metadata are older than the logs (3: both)"),
 		Example: `  kafsck predict start copies/broker-1
   kafsck predict start --unclean --kafka 3.9 /var/lib/kafka/data
   kafsck predict start --one-broker disks/d0 disks/d1`,

@@ -36,6 +36,11 @@ func TestRestoreMetadata(t *testing.T) {
 		s.remove("broker-[12]/" + metadataLog + "*")
 		s.restore(2)
 	})
+	runScene(t, "newest snapshot damaged", "kraft-nodes/dynamic", func(s scene) {
+		s.change("broker-1/"+metadataLog+"00000000000000000064-0000000002.checkpoint", corruptBatch(1))
+		s.expect("repair plan", 1, "damaged snapshots are removed", "!are missing")
+		s.restore(1)
+	})
 	runScene(t, "healthy majority", threeVoters, func(s scene) {
 		s.remove("broker-1/" + metadataLog + "*")
 		s.expect("repair plan", 1, "^NO REPAIR")

@@ -171,8 +171,11 @@ func TestEveryCode(t *testing.T) {
 		{"partition-metadata-malformed", finding.Damage, healthy, write("orders-0/partition.metadata", "version: 0\n")},
 		{"watermark-file-malformed", finding.Damage, healthy, write("replication-offset-checkpoint", "0\n1\norders 0\n")},
 		{"watermark-file-malformed", finding.Warning, healthy, write("replication-offset-checkpoint", "0\n2\norders 0 300\norders 0 300\n")},
-		{"log-start-file-malformed", finding.Warning, healthy, write("log-start-offset-checkpoint", "1\n0\n")},
-		{"cleaner-file-malformed", finding.Warning, healthy, write("cleaner-offset-checkpoint", "0\nx\n")},
+		{"log-start-file-malformed", finding.Damage, healthy, write("log-start-offset-checkpoint", "1\n0\n")},
+		{"foreign-files", finding.Note, healthy, write("orders-0/notes.txt", "x")},
+		{"deleted-files-remain", finding.Note, healthy, write(seg("050", "index.deleted"), "x")},
+		{"start-unsafe", finding.Damage, below(cases, "BR-79c"), replace("meta.properties", "node.id=1", "node.id=2")},
+		{"cleaner-file-malformed", finding.Damage, healthy, write("cleaner-offset-checkpoint", "0\nx\n")},
 		{"metadata-log-damaged", finding.Damage, below(cases, "BR-79c"), patch("__cluster_metadata-0/00000000000000000568.log", func(b []byte) []byte { b[100] ^= 1; return b })},
 		{"meta-properties-malformed", finding.Damage, healthy, replace("meta.properties", "version=1", "version=9")},
 	}

@@ -8,19 +8,20 @@ import (
 )
 
 type brokerStartLine struct {
-	Type         string         `json:"type"`
-	Broker       brokerID       `json:"broker"`
-	Kafka        string         `json:"kafka"`
-	KafkaDoubts  []string       `json:"kafkaDoubts"`
-	Outcome      string         `json:"outcome"`
-	Why          *string        `json:"why"`
-	File         *string        `json:"file"`
-	Order        *string        `json:"order"`
-	BeforeLogs   bool           `json:"beforeLogs"`
-	Stops        bool           `json:"stops"`
-	AskedStrays  bool           `json:"strayChecked"`
-	MetadataLoss string         `json:"metadataLoss,omitempty"`
-	Dirs         []startDirPart `json:"dirs"`
+	Type           string         `json:"type"`
+	Broker         brokerID       `json:"broker"`
+	Kafka          string         `json:"kafka"`
+	KafkaDoubts    []string       `json:"kafkaDoubts"`
+	Outcome        string         `json:"outcome"`
+	Why            *string        `json:"why"`
+	File           *string        `json:"file"`
+	Order          *string        `json:"order"`
+	BeforeLogs     bool           `json:"beforeLogs"`
+	Stops          bool           `json:"stops"`
+	AskedStrays    bool           `json:"strayChecked"`
+	MetadataAbsent bool           `json:"metadataAbsent,omitempty"`
+	MetadataLoss   string         `json:"metadataLoss,omitempty"`
+	Dirs           []startDirPart `json:"dirs"`
 }
 
 type startDirPart struct {
@@ -108,8 +109,14 @@ type lostPart struct {
 // BrokerStart writes what becomes of a broker, and of its metadata log.
 func (j *JSON) BrokerStart(s *incident.BrokerStart) {
 	l := brokerStartLine{Type: "predicted-broker-start", Broker: brokerOf(s.Broker), Kafka: s.Version.String(), KafkaDoubts: append([]string{}, s.Cluster.Contradicts(s.Version)...), Outcome: string(s.Outcome), Why: text(s.Why), File: text(s.Where), Order: text(s.Order),
-		BeforeLogs: s.BeforeLogs, Stops: s.Outcome == broker.BrokerAborts || s.LastDir(), AskedStrays: s.Asked, MetadataLoss: s.MetadataLoss, Dirs: []startDirPart{}}
-	if s.Outcome == broker.OK && len(s.Errors) > 0 {
+		BeforeLogs: s.BeforeLogs, Stops: s.Stops(), MetadataAbsent: s.MetadataAbsent, AskedStrays: s.Asked, MetadataLoss: s.MetadataLoss, Dirs: []startDirPart{}}
+	switch {
+	case s.Outcome != broker.OK:
+	case s.Doubt != "":
+		l.Outcome, l.Why, l.File = "unknown", text(s.Doubt), text(s.DoubtFile)
+	case s.Blocked:
+		l.Outcome, l.Why = "unknown", text(verdict.StartBlocked.Meaning())
+	case len(s.Errors) > 0:
 		l.Outcome = "unknown" // something that decides about it could not be read
 	}
 	for _, d := range s.Dirs {

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,15 +21,15 @@ import (
 // line holds the fields of kafsck's JSON lines that are compared.
 type line struct {
 	Type, Partition, Outcome, Why, Severity string
-	Stops                                   bool
+	Stops, MetadataAbsent                   bool
 	LogEndOffset                            int64
-	ExitCode                                int
 }
 
 // rig runs kafsck and Kafka on copies of the recording.
 type rig struct {
 	kafsck, recording string
 	kafka             *kafka
+	undecided         int // starts that kafsck warned of without predicting the outcome
 }
 
 func newRig(t *testing.T) *rig {
@@ -61,25 +62,43 @@ func (r *rig) ask(t *testing.T, c cluster, verb string) (lines []line) {
 
 // compare predicts a start, carries it out and reports every difference.
 func (r *rig) compare(t *testing.T, c cluster) observed {
-	prediction, failure := r.ask(t, c, "predict start"), ""
+	prediction := r.ask(t, c, "predict start")
+	var failure, doubt string
+	absent := false
 	for _, l := range prediction {
-		if l.Type == "predicted-broker-start" && (l.Outcome == "broker-aborts" || l.Stops) {
+		switch {
+		case l.Type != "predicted-broker-start":
+		case l.Stops:
 			failure = l.Why
+		case l.Outcome == "unknown":
+			doubt = l.Why
+		default:
+			absent = absent || l.MetadataAbsent
 		}
 	}
 	// A node that hangs costs the whole wait, so be patient only where it should come up.
-	seconds := 10
-	if failure != "" {
+	seconds := 20
+	if failure+doubt != "" {
 		seconds = 5
+		r.expectDamage(t, c)
 	}
 	got := r.kafka.start(t, c, seconds)
 	t.Logf("Kafka: %+v\n%s", got, r.kafka.errors(t))
 	switch {
-	case failure == "" && got.Failure != "":
+	case failure != "":
+		if got.Failure == "" {
+			t.Errorf("it starts, but was predicted to fail: %s", failure)
+		}
+	case doubt != "":
+		r.undecided++
+		t.Log("undecided:", doubt)
+	case absent: // it looks like a partial copy, and kafsck names both outcomes
+		if r.undecided++; len(got.Served) > 0 {
+			t.Errorf("it serves %v without metadata", got.Served)
+		}
+	case got.Failure != "":
 		t.Errorf("predicted to start, but it fails")
-	case failure != "" && got.Failure == "":
-		t.Errorf("it starts, but was predicted to fail: %s", failure)
-	case failure == "":
+	default:
 		for _, l := range prediction {
 			if l.Type == "predicted-start" && l.Partition != metadata {
 				comparePartition(t, c, l, got)
@@ -87,6 +106,14 @@ func (r *rig) compare(t *testing.T, c cluster) observed {
 		}
 	}
 	return got
+}
+
+func (r *rig) expectDamage(t *testing.T, c cluster) {
+	for _, verb := range []string{"", "check"} {
+		if !slices.ContainsFunc(r.ask(t, c, verb), func(l line) bool { return l.Severity == "damage" || l.Severity == "loss" }) {
+			t.Errorf("kafsck %s reports no damage, although predict start warns", verb)
+		}
+	}
 }
 
 func comparePartition(t *testing.T, c cluster, want line, got observed) {
@@ -126,5 +153,9 @@ func TestLiveSeededDamage(t *testing.T) {
 			t.Log(damager{t, rand.New(rand.NewPCG(seed, 0))}.damage(c))
 			r.compare(t, c)
 		})
+	}
+	t.Logf("%d of %d starts were left undecided", r.undecided, to-from+1)
+	if to-from >= 99 && uint64(r.undecided) > (to-from)/5 {
+		t.Error("that is more than a fifth")
 	}
 }

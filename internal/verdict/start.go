@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/finding"
 	"kafsck/incident"
 )
 
@@ -15,6 +16,8 @@ type StartEffects uint16
 // The effects, worst first.
 const (
 	StartFails        StartEffects = 1 << iota // the node stops, or a log directory goes offline
+	StartMayFail                               // it reads something damaged or contradictory, with an unknown result
+	StartBlocked                               // too few voters start for a quorum
 	StartForgets                               // the quorum comes up without metadata that it had
 	StartTruncates                             // as a follower it drops records that the leader lacks
 	StartDeletes                               // it removes records that no leading log holds
@@ -25,8 +28,9 @@ const (
 	StartUnread                                // something that decides could not be read
 	StartUndetermined                          // a copy of running brokers leaves the end of a log undecided
 	StartPassedOver                            // it may truncate, and the uncleanly elected leader is not among the inputs
+	StartStale                                 // the metadata do not say who leads, so what followers truncate is a guess
 
-	startUnknown = StartUnread | StartUndetermined | StartPassedOver
+	startUnknown = StartStale | StartUnread | StartUndetermined | StartPassedOver
 )
 
 // Findings reports whether the effects set exit bit 1.
@@ -46,6 +50,9 @@ func (e StartEffects) Each() (out []StartEffects) {
 var startWords = map[StartEffects][2]string{
 	0:                 {"OK", "nothing of value is deleted or cut"},
 	StartFails:        {"FAILS", "the start fails, or a log directory goes offline"},
+	StartMayFail:      {"MAY FAIL", "the node may stop, hang or come up with wrong metadata; do not start it as it is"},
+	StartBlocked:      {"BLOCKED", "no node comes up until a majority of the controllers does"},
+	StartStale:        {"WARNING", "the cluster metadata are older than these logs or incomplete, so the leaders and what their followers truncate are a guess; add a controller's metadata directory"},
 	StartForgets:      {"DO NOT START", "the cluster would forget metadata, and set the partitions of forgotten topics aside as -stray. Save every __cluster_metadata-0 first: the copies on brokers may be the last ones"},
 	StartTruncates:    {"KEEP STOPPED", "following the leader truncates records that the leader lacks"},
 	StartDeletes:      {"COPY", "the start removes records that no leading log holds; copy the files first"},
@@ -73,7 +80,8 @@ func (e StartEffects) when(applies bool) StartEffects {
 
 // NodeEffects judges the part of a start that belongs to no partition.
 func NodeEffects(b *incident.BrokerStart) StartEffects {
-	e := StartFails.when(b.Outcome != broker.OK) | StartForgets.when(b.MetadataLoss != "") | StartUnread.when(len(b.Errors) > 0)
+	e := StartFails.when(b.Outcome != broker.OK) | StartForgets.when(b.MetadataLoss != "") | StartUnread.when(len(b.Errors) > 0) |
+		StartMayFail.when(b.Doubt != "") | StartBlocked.when(b.Blocked)
 	for _, d := range b.Dirs {
 		e |= StartCuts.when(d.Metadata != nil && d.Metadata.Loaded != nil && LoadCuts(d.Metadata))
 	}
@@ -96,6 +104,9 @@ func DirectoryEffects(ps *incident.PartitionStart) StartEffects {
 func StartFault(b *incident.BrokerStart) string {
 	if b.Outcome != broker.OK {
 		return strings.TrimPrefix(b.Where+": "+strings.TrimPrefix(b.Why, b.Where+": "), ": ")
+	}
+	if b.Doubt != "" {
+		return b.DoubtFile + ": " + b.Doubt
 	}
 	for _, d := range b.Dirs {
 		for _, sp := range d.Partitions {
@@ -171,8 +182,10 @@ func (t *StartTally) AddNode(b *incident.BrokerStart) StartEffects {
 // Add takes in a partition and returns the effects on all its directories.
 func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
 	var removed [][]incident.GoneRecords
+	stale := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == "metadata-stale" && f.Severity >= finding.Warning })
 	for _, ps := range p.Starts {
-		effects |= t.note(ps.Start.Broker, DirectoryEffects(ps))
+		comesUp := ps.Outcome == broker.OK && ps.Start.Doubt == "" && ps.Start.MetadataLoss == ""
+		effects |= t.note(ps.Start.Broker, DirectoryEffects(ps)|StartStale.when(stale && comesUp))
 		gone := ps.Gone
 		if ps.Follows != nil {
 			gone = slices.Concat(gone, ps.Follows.Lost)

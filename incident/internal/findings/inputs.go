@@ -51,7 +51,11 @@ func CheckInputs(inc *model.Inputs) []finding.Finding {
 	if !slices.ContainsFunc(whole, func(f finding.Finding) bool { return f.Code == "cluster-id-mismatch" }) {
 		whole = append(whole, quorum.SplitClusterFindings(inc)...)
 	}
-	return append(out, whole...)
+	out = append(out, whole...)
+	for _, cl := range inc.Clusters {
+		out = gradeByStart(inc, cl, out)
+	}
+	return out
 }
 
 // MissingPartitions names the selected partitions that had records and are still assigned to

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/broker"
 	"kafsck/check"
 	"kafsck/epoch"
 	"kafsck/finding"
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/quorum"
 	"kafsck/internal/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -40,13 +40,17 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 			}
 			continue
 		}
-		p.Findings = append(p.Findings, withoutCopyArtifacts(p, c, slices.Concat(
-			gradeTails(ctx, c, check.Log(c.Log, s)),
+		own := withoutCopyArtifacts(p, c, slices.Concat(
+			check.Log(c.Log, s),
 			check.Directory(c.Log, s, kraftBroker(c.Log.Partition.LogDir)),
 			interruptedSwap(ctx, inc, p, c, s),
 			check.Offsets(c.Log, s),
 			check.Epochs(c.Log, s, differences[c]),
-		))...)
+		))
+		if !inc.Options.FilesOnly {
+			own = gradeByLoad(ctx, p, c, own)
+		}
+		p.Findings = append(p.Findings, own...)
 	}
 	markSalvageGaps(inc, p)
 	addHolderEvidence(p)
@@ -234,7 +238,10 @@ func checkDirectories(inc *model.Inputs, p *model.Partition) {
 	if leader := p.Ruling.LeaderCopy; leader != nil && leader.End == model.EndGrowing {
 		severity = finding.Note
 	}
-	if p.Stale {
+	if p.Stale && p.Metadata.Topic == nil && p.TopicID != "" && quorum.KnowsAllTopics(inc, p.Cluster) {
+		addFinding(p, "metadata-stale", finding.Warning, "", "", "no voter knows this topic, so the next start renames its directories to -stray",
+			"If the topic was not deleted, the quorum has lost metadata: copy every node before any start. kafsck export saves the records.")
+	} else if p.Stale {
 		addFinding(p, "metadata-stale", severity, "", "",
 			fmt.Sprintf("%s: %s (newest epoch in the logs: %d); the leader is a guess", p.Name, compare.WhyStale(p), p.LatestEpoch()), "")
 	}
@@ -369,21 +376,4 @@ func retentionMs(p *model.Partition) int64 {
 		}
 	}
 	return 0
-}
-
-// gradeTails raises a torn tail beside a clean-shutdown marker to damage if the model of the broker says
-// that whole records then vanish after the new log end.
-func gradeTails(ctx context.Context, c *model.Copy, list []finding.Finding) []finding.Finding {
-	for i := range list {
-		f := &list[i]
-		if f.Code != "torn-tail" || c.State != replica.Live || !c.Log.Partition.LogDir.CleanShutdown {
-			continue
-		}
-		// After a failed read the finding stays a warning.
-		if loaded, err := model.LoadCopy(ctx, c.Log.Partition, broker.Latest); err == nil && loaded.Outcome == broker.OK && loaded.LogEndOffset < c.Log.LogEndOffset {
-			f.Severity = finding.Damage
-			f.Summary += "; the next start hides " + words.Offsets(loaded.LogEndOffset, c.Log.LogEndOffset)
-		}
-	}
-	return list
 }

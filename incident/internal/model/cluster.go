@@ -57,7 +57,15 @@ func IsRunning(cl *Cluster, id int32) bool {
 }
 
 // VoterIDs are the ids of the metadata quorum, as far as the inputs name them.
-func VoterIDs(cl *Cluster) []int32 { return check.Voters(QuorumNodes(cl), cl.Metadata) }
+func VoterIDs(cl *Cluster) []int32 {
+	newest := cl.Metadata
+	for _, c := range cl.MetadataCopies { // a snapshot without a log still names a dynamic quorum
+		if cl.Metadata == nil && len(c.Log.Voters) > 0 && (newest == nil || c.Log.EndOffset > newest.EndOffset) {
+			newest = c.Log
+		}
+	}
+	return check.Voters(QuorumNodes(cl), newest)
+}
 
 // QuorumNodes are the log directories in which the nodes keep their metadata logs, of a node without
 // one the first.

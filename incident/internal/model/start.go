@@ -33,6 +33,13 @@ type BrokerStart struct {
 	Asked bool
 	// MetadataLoss says that this voter has lost metadata which the quorum cannot replace; "" mostly.
 	MetadataLoss string
+	// MetadataAbsent: no metadata log is among the inputs of this KRaft node's cluster. The prediction
+	// assumes that it was only left out of the copy.
+	MetadataAbsent bool
+	// Doubt says why DoubtFile may make the start fail, where the model cannot decide; "" mostly.
+	Doubt, DoubtFile string
+	// Blocked: too few voters start for a quorum, so this node does not come up either.
+	Blocked bool
 }
 
 // PartitionStart is what the next start does to one partition directory.

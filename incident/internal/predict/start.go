@@ -12,7 +12,6 @@ import (
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
-	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -46,73 +45,31 @@ func StartBrokers(inc *model.Inputs, ctx context.Context, opt StartOptions) (*mo
 		first.Started.Broker = &one
 		out.Brokers = out.Brokers[:1]
 	}
-	lostQuorums := map[*model.Cluster]*quorum.Loss{}
+	starters := map[*model.Cluster]*quorum.Starter{}
 	for _, cl := range inc.Clusters {
-		lostQuorums[cl] = quorum.Lost(inc, cl)
+		starters[cl] = quorum.NewStarter(inc, cl)
 	}
-	for _, s := range out.Brokers {
+	for i, node := range out.Brokers {
 		o := opt.StartOptions
-		o.Version, _ = s.Cluster.ReleaseFor(o.Version, opt.VersionGiven)
-		node, lost := s.Started.Broker, lostQuorums[s.Cluster]
-		var unread []logdir.PathError
-		o.RefusedFile, o.Refusal = quorum.StartRefusal(inc, s.Cluster, node, &unread)
-		assigned := s.Cluster.Metadata != nil && s.Broker.Known
-		if s.Asked = assigned || lost != nil && lost.ForgetsFrom >= 0; s.Asked {
-			o.Membership = func(p *logdir.Partition) broker.Membership {
-				switch {
-				case lost.Forgets(s.Cluster, p):
-					return broker.TopicGone
-				case assigned:
-					return membership(s.Cluster.Metadata, s.Broker.ID, p)
-				}
-				return broker.MemberUnknown
-			}
-		}
-		if lost != nil {
-			if _, ok := lost.Nodes[node]; ok {
-				s.MetadataLoss = lost.Describe(node)
-			}
-		}
-		started, err := broker.Start(ctx, s.Started.Broker, o)
+		o.Version, _ = node.Cluster.ReleaseFor(o.Version, opt.VersionGiven)
+		s, err := starters[node.Cluster].Start(ctx, node.Broker, node.Started.Broker, o)
 		if err != nil {
 			return nil, err
 		}
-		started.Errors = append(started.Errors, unread...)
-		s.Started = started
-		for _, d := range started.Dirs {
+		out.Brokers[i] = s
+		for _, d := range s.Dirs {
 			for _, sp := range d.Partitions {
 				out.ByDir[sp.Partition] = model.StartedDir{s, d, sp}
 			}
 		}
 	}
+	for _, starter := range starters {
+		starter.MarkBlocked(out.Brokers)
+	}
 	slices.SortStableFunc(out.Brokers, func(a, b *model.BrokerStart) int {
 		return cmp.Or(cmp.Compare(a.Broker.ID, b.Broker.ID), cmp.Compare(a.Broker.Name, b.Broker.Name))
 	})
 	return out, nil
-}
-
-// membership asks the newest metadata among the inputs whether a directory belongs on a broker. A
-// topic that they do not know may have been created since, so that only a deletion on record and an
-// assignment on record count against a directory.
-func membership(m *kraft.Log, id int32, p *logdir.Partition) broker.Membership {
-	if !p.HasTopicID {
-		return broker.MemberUnknown
-	}
-	t := m.Topics[p.TopicID]
-	switch {
-	case t == nil:
-		return broker.MemberUnknown
-	case t.RemovedAt >= 0:
-		return broker.TopicGone
-	}
-	part := m.Partitions[kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}]
-	if part == nil || len(part.Changes) == 0 {
-		return broker.MemberUnknown
-	}
-	if last := part.Changes[len(part.Changes)-1]; last.Members != nil && !slices.Contains(last.Replicas, id) {
-		return broker.Unassigned
-	}
-	return broker.Member
 }
 
 // Starts joins the starts of the partition's directories with what is known of its records.

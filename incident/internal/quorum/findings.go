@@ -27,7 +27,7 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 		if lost != nil {
 			_, fatal = lost.Nodes[b]
 		}
-		if ok && s.dir != nil && !reported && (s.end < s.reached || fatal) {
+		if ok && s.dir != nil && !reported && (s.end < s.reached || fatal && s.lost()) {
 			summary := "the metadata log is empty"
 			if s.end < s.reached {
 				summary = "the metadata log lacks " + words.Offsets(s.end, s.reached) + ", which the files beside it prove it had: segments were removed, cut short or left out of the copy"
@@ -37,11 +37,13 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 		for i := range list {
 			switch f := &list[i]; {
 			case f.At.Broker != name:
-			case fatal && reportsMetadataLoss(f):
+			case fatal && (reportsMetadataLoss(f) || s.unusable.why != "" && strings.HasPrefix(string(f.Code), "metadata-snapshot-")):
 				lost.explain(cl, b, f)
 				if slices.ContainsFunc(Restores(inc), func(r MetadataRestore) bool { return r.Target.Broker == b && r.Refusal == "" }) {
-					f.Next += " kafsck repair plan restores this node from the newest of them."
+					f.Next += " kafsck repair plan restores this node from the newest sound files."
 				}
+			case f.Code == "voter-directory-mismatch" && !fatal && unknownVoterDirectory(cl, b).certain:
+				f.Next = fmt.Sprintf("Without a leader no voter can be removed or added. If this is the voter's own metadata directory, set directory.id=%s in its meta.properties.", voterDirectory(cl.Metadata, b.ID))
 			case b.IDKnown && slices.Equal(voters, []int32{b.ID}) && strings.HasPrefix(string(f.Code), "metadata-") && f.Severity >= finding.Damage:
 				f.Next = "This is the only voter, so it cannot fetch the metadata again: never remove its __cluster_metadata-0. Save a copy before any start. A damaged snapshot can be moved away if an older one is whole and the log continues from it. " + lastCopies(cl, nil, b)
 			}
@@ -63,6 +65,9 @@ func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) 
 		f.Next = "If metadata.log.dir names another disk, add it to the inputs. " + f.Next
 	} else {
 		f.Summary += "; " + q.Describe(b)
+	}
+	if !q.Nodes[b].lost() {
+		return
 	}
 	strays := map[string]bool{}
 	for _, o := range cl.Brokers {

@@ -18,13 +18,14 @@ type metadataState struct {
 	// end is the offset up to which the node still knows the metadata. reached is the offset that
 	// its own files prove it once had.
 	end, reached int64
+	unusable     obstacle // why the node cannot load them
 }
 
 // lost reports whether the node has forgotten metadata that it had.
 func (s metadataState) lost() bool { return s.dir == nil || s.end < s.reached || s.end == 0 }
 
 // metadataAfterStart models the recovery of a node's metadata log. ok is false if the inputs are
-// too incomplete to say, or the log does not open at all.
+// too incomplete to say.
 func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) (s metadataState, ok bool) {
 	at := slices.IndexFunc(cl.MetadataCopies, func(c model.MetadataDir) bool { return slices.Contains(b.Dirs, c.Dir.LogDir) })
 	if at < 0 {
@@ -32,16 +33,22 @@ func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) 
 	}
 	dir, log := cl.MetadataCopies[at].Dir, cl.MetadataCopies[at].Log
 	s = metadataState{dir: dir, end: max(log.EndOffset, 0), reached: log.EndOffset}
+	var loaded *broker.Loaded
 	if len(log.Damaged) > 0 { // recovery cuts the log at the first damaged batch
-		loaded, err := broker.Load(context.Background(), dir, broker.LoadInput{Version: broker.Latest, KeepStray: true})
-		if err != nil || loaded.Outcome != broker.OK {
+		var err error
+		if loaded, err = broker.Load(context.Background(), dir, broker.LoadInput{Version: broker.Latest, KeepStray: true}); err != nil {
 			return s, false
+		}
+		if loaded.Outcome != broker.OK {
+			s.unusable = obstacle{dir.Dir, "the metadata log does not open", true}
+			return s, !dir.Incomplete
 		}
 		s.end = loaded.LogEndOffset
 		for _, x := range log.Snapshots {
 			s.end = max(s.end, x.EndOffset)
 		}
 	}
+	s.unusable = replayObstacle(&cl.MetadataCopies[at], loaded)
 	if s.end == 0 || !inc.CopiedRunning(cl.BrokerRefs[b]) {
 		for _, seg := range dir.Segments { // producer snapshots and indexes outlive a removed .log
 			if seg.Suffix == logdir.NoSuffix {
@@ -69,9 +76,9 @@ func Lost(inc *model.Inputs, cl *model.Cluster) *Loss {
 		if !b.IDKnown || !slices.Contains(q.voters, b.ID) {
 			continue
 		}
-		if s, ok := metadataAfterStart(inc, cl, b); ok && s.lost() {
+		if s, ok := metadataAfterStart(inc, cl, b); ok && (s.lost() || s.unusable.why != "") {
 			q.Nodes[b], ids[b.ID] = s, true
-			q.ForgetsFrom, certain = max(q.ForgetsFrom, s.end), certain && s.dir != nil
+			q.ForgetsFrom, certain = max(q.ForgetsFrom, s.end), certain && s.dir != nil && s.unusable.why == ""
 		}
 	}
 	if len(ids) == 0 || len(q.voters)-len(ids) > len(q.voters)/2 || neverStarted(cl) {
@@ -104,6 +111,8 @@ func (q *Loss) Describe(b *logdir.Broker) string {
 		what = "its metadata directory is gone, or on a disk that was not given"
 	case s.end < s.reached:
 		what = "after a start it lacks metadata " + words.Offsets(s.end, s.reached)
+	case s.unusable.why != "":
+		what = "its metadata are not fit to start from"
 	}
 	return fmt.Sprintf("node %d %s, and %s", b.ID, role, what)
 }
@@ -118,32 +127,6 @@ func (q *Loss) Forgets(cl *model.Cluster, p *logdir.Partition) bool {
 		known := c.Log.Partitions[id]
 		return known != nil && known.Changes[0].Offset < q.ForgetsFrom
 	})
-}
-
-// StartRefusal names what ends the start of a KRaft node after its metadata log has opened.
-// why is "" if nothing does.
-func StartRefusal(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, unread *[]logdir.PathError) (file, why string) {
-	for _, d := range b.Dirs {
-		if bad := checkBootstrap(d, "", unread); len(bad) > 0 && d.Metadata != nil {
-			return d.Bootstrap.Path, "it is damaged, and is read at every start, even with a whole metadata log"
-		}
-	}
-	for _, c := range cl.MetadataCopies {
-		if n := len(c.Log.Snapshots); n > 0 && slices.Contains(b.Dirs, c.Dir.LogDir) && !c.Log.Snapshots[n-1].Complete {
-			return c.Dir.Dir + "/" + c.Log.Snapshots[n-1].Name, "the newest metadata snapshot is damaged, and Kafka does not fall back on an older one"
-		}
-	}
-	if twin := twinCluster(inc, cl); twin != nil && len(b.Dirs) > 0 && b.Dirs[0].MetaFile != nil {
-		voters := model.VoterIDs(cl)
-		foreign := 0
-		for _, o := range twin.Brokers {
-			foreign += model.BoolToInt(slices.Contains(voters, o.ID))
-		}
-		if foreign > 0 && len(voters)-foreign <= len(voters)/2 {
-			return b.Dirs[0].MetaFile.Path, fmt.Sprintf("its cluster.id is %s, but its controllers have %s (INCONSISTENT_CLUSTER_ID)", cl.ID, twin.ID)
-		}
-	}
-	return "", ""
 }
 
 // twinCluster finds nodes with another cluster.id whose metadata record the same broker process.

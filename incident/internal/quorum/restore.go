@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/check"
+	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/wire"
 	"kafsck/kraft"
@@ -16,7 +17,7 @@ type MetadataRestore struct {
 	Why    string         // what it lost
 	// Refusal says why nothing can be restored; the fields below are set only without one.
 	Refusal string
-	Source  *logdir.Partition // the newest sound copy
+	Source  *logdir.Partition // the newest sound copy; its damaged snapshots are not needed
 	Log     *kraft.Log        // its content
 	// Reached is the highest metadata offset that any node is known to have had.
 	Reached int64
@@ -36,9 +37,6 @@ func Restores(inc *model.Inputs) (out []MetadataRestore) {
 			continue
 		}
 		source, reached := newestSoundMetadata(inc, cl)
-		absent := slices.ContainsFunc(lost.voters, func(id int32) bool {
-			return !slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
-		})
 		for _, b := range cl.Brokers {
 			s, ok := lost.Nodes[b]
 			if !ok {
@@ -49,9 +47,9 @@ func Restores(inc *model.Inputs) (out []MetadataRestore) {
 				r.Target = s.dir.LogDir
 			}
 			switch {
-			case source == nil || source.Log.EndOffset <= s.end:
+			case source == nil || source.Log.EndOffset <= s.end && s.unusable.why == "":
 				r.Refusal = "no sound copy among the inputs has more of the metadata than this node keeps"
-			case absent:
+			case voterAbsent(cl, lost.voters):
 				r.Refusal = "a voter is not among the inputs, and restored voters could outvote its newer metadata: add its directory"
 			case s.dir == nil && len(b.Dirs) > 1:
 				r.Refusal = "the node has several disks: create an empty __cluster_metadata-0 in its metadata.log.dir, and plan again"
@@ -66,11 +64,7 @@ func Restores(inc *model.Inputs) (out []MetadataRestore) {
 						r.Epoch = max(r.Epoch, q.LeaderEpoch)
 					}
 				}
-				for _, v := range source.Log.Voters {
-					if v.ID == b.ID && source.Log.KRaftVersion >= 1 {
-						r.DirectoryID = v.DirectoryID
-					}
-				}
+				r.DirectoryID = voterDirectory(source.Log, b.ID)
 			}
 			out = append(out, r)
 		}
@@ -78,17 +72,29 @@ func Restores(inc *model.Inputs) (out []MetadataRestore) {
 	return out
 }
 
-// newestSoundMetadata picks the newest copy that is undamaged and holds the whole state, or nil.
+// newestSoundMetadata picks the newest copy whose log is undamaged and that holds the whole state, or nil.
 // reached is the highest offset that any copy once had.
 func newestSoundMetadata(inc *model.Inputs, cl *model.Cluster) (best *model.MetadataDir, reached int64) {
 	for i := range cl.MetadataCopies {
 		c := &cl.MetadataCopies[i]
 		s, ok := metadataAfterStart(inc, cl, c.Dir.LogDir.Broker)
 		reached = max(reached, s.reached)
-		sound := ok && !s.lost() && len(check.MetadataLog(c.Dir, "", c.Log))+len(check.MetadataSnapshots(c.Dir, "", c.Log, nil)) == 0
+		conflict := slices.ContainsFunc(check.MetadataSnapshots(c.Dir, "", c.Log, nil), func(f finding.Finding) bool { return f.Code == "metadata-snapshot-conflict" })
+		sound := ok && !s.lost() && !conflict && hasWholeState(c.Log) && len(check.MetadataLog(c.Dir, "", c.Log)) == 0
 		if sound && (best == nil || newerMetadata(c.Log, best.Log)) {
 			best = c
 		}
 	}
 	return best, reached
+}
+
+// hasWholeState reports whether a log goes on without a gap from offset 0 or from a whole snapshot.
+func hasWholeState(l *kraft.Log) bool {
+	from := int64(0)
+	for _, s := range l.Snapshots {
+		if s.Complete {
+			from = s.EndOffset
+		}
+	}
+	return from >= l.StartOffset && !slices.ContainsFunc(l.Gaps, func(g kraft.Gap) bool { return g.To > from })
 }

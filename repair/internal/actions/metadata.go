@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kafsck/incident"
+	"kafsck/kraft"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 )
@@ -33,6 +34,10 @@ func (b *builder) restoreMetadata() {
 		a := plan.Action{Kind: plan.RestoreMetadata, Confirm: true, Edits: b.metadataEdits(&r),
 			Does: fmt.Sprintf("%s is rebuilt from %s, up to metadata offset %d (%s). Stop every node, put all restored directories in place, start the controllers, then the brokers", MetadataDir, r.Source.Dir, r.Log.EndOffset-1, time.UnixMilli(r.Log.EndTimeMs).UTC().Format(time.RFC3339)),
 			Why:  r.Why + ". This is the newest sound copy among the inputs; give the disks of all brokers, copied after they stopped. Topics, configurations and elections after its end are missing"}
+		if r.Source == r.Target.Metadata {
+			a.Does = fmt.Sprintf("the damaged snapshots are removed from %s. Its other files hold the whole metadata, up to offset %d", MetadataDir, r.Log.EndOffset-1)
+			a.Why = r.Why + ". No sound copy among the inputs is newer"
+		}
 		if r.Reached > r.Log.EndOffset {
 			a.Why += fmt.Sprintf(": at least metadata offsets %d–%d", r.Log.EndOffset, r.Reached-1)
 		}
@@ -48,12 +53,19 @@ func (b *builder) restoreMetadata() {
 	}
 }
 
-// metadataEdits replace the voter's files by the segments and snapshots of the source; a start
+// metadataEdits replace the voter's files by the segments and whole snapshots of the source; a start
 // rebuilds the rest. quorum-state records a node's own vote, so it is neither copied nor removed.
 func (b *builder) metadataEdits(r *incident.MetadataRestore) (edits []plan.Edit) {
 	keep := map[string]bool{"quorum-state": true, "partition.metadata": true}
 	for f := range r.Source.AllFiles() {
 		if ext := path.Ext(f.Name); ext != ".log" && ext != ".checkpoint" {
+			continue
+		}
+		if slices.ContainsFunc(r.Log.Snapshots, func(s kraft.Snapshot) bool { return s.Name == f.Name && !s.Complete }) {
+			continue
+		}
+		if r.Source == r.Target.Metadata {
+			keep[f.Name] = true
 			continue
 		}
 		e := plan.Edit{Op: plan.Compose, File: path.Join(MetadataDir, f.Name)}

@@ -141,7 +141,7 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 	case cost.Drops:
 		head += ", dropping " + droppedPhrase(cost)
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.RestoreMetadata }):
-		head += "; cluster metadata are restored from a copy, and later changes are missing"
+		head += "; cluster metadata are restored, and later changes may be missing"
 	case slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return a.Kind == repair.CutTail }):
 		head += ", no whole record is lost" // of a torn batch some were lost before
 	default:

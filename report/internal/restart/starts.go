@@ -54,6 +54,9 @@ func (t *Starts) Print(w io.Writer) error {
 		t.tally.AddNode(b)
 	}
 	context := append(t.comparedWithLoss(), page.HotCopyLines(t.Scope, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
+	if slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
+		context = append(page.Wrap("ONLY IF ", "__cluster_metadata-0 still exists elsewhere: these inputs have none. If it is gone from the only voter, do not start: every partition would be renamed to -stray. kafsck export saves the records."), context...)
+	}
 	body := append(t.verdicts(), context...)
 	for _, b := range t.Brokers {
 		body = append(body, t.block(b)...)
@@ -156,7 +159,7 @@ func (t *Starts) dir(b *incident.BrokerStart, d *broker.StartedDir) []string {
 func (t *Starts) limits() []string {
 	var out []string
 	if slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool {
-		return !b.Asked && !b.ZooKeeper && !b.Version.Before(3, 7) && t.total(b).dirs > 0
+		return !b.Asked && !b.MetadataAbsent && !b.ZooKeeper && !b.Version.Before(3, 7) && t.total(b).dirs > 0
 	}) {
 		out = append(out, page.Wrap("", "Without cluster metadata kafsck cannot determine which directories are no longer assigned to a broker: a start renames those to -stray as well.")...)
 	}

@@ -81,8 +81,8 @@ func (t *Starts) effectLines(e verdict.StartEffects) []string {
 		where += ", " + words.Count(n, "partition", "partitions")
 	}
 	out := page.Wrap(fmt.Sprintf("%-6s ", e.Word()), where+": "+e.Meaning())
-	if e == verdict.StartFails {
-		failing := t.failing()
+	if e == verdict.StartFails || e == verdict.StartMayFail {
+		failing := slices.DeleteFunc(t.failing(), func(b *incident.BrokerStart) bool { return !slices.Contains(t.tally.Brokers[e], b.Broker) })
 		for _, b := range failing[:min(len(failing), page.FewPartitions)] {
 			out = append(out, page.Wrap("       ", visible.Escape(verdict.StartFault(b)))...)
 		}
@@ -148,7 +148,7 @@ func (t *Starts) next() (out []string) {
 	if len(files) > 0 {
 		add("mkdir -p SAVED && " + visible.Command(slices.Concat([]string{"cp", "-a", "--parents"}, files, []string{"SAVED/"})...))
 	}
-	if effects&(verdict.StartFails|verdict.StartForgets|verdict.StartCuts|verdict.StartHides|verdict.StartStrays) != 0 || partitions == 0 {
+	if effects&(verdict.StartFails|verdict.StartMayFail|verdict.StartForgets|verdict.StartCuts|verdict.StartHides|verdict.StartStrays) != 0 || partitions == 0 {
 		add(page.RepairOrCheck(t.Paths, t.failing()))
 	}
 	if effects&(verdict.StartTruncates|verdict.StartElects) != 0 || len(out) == 0 {

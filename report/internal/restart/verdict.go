@@ -25,7 +25,7 @@ func (t *Starts) verdicts() []string {
 	for _, b := range t.Brokers {
 		lines, ok := t.verdict(b)
 		out = append(out, lines...)
-		if ok == "" {
+		if ok == "" || b.Blocked || slices.Contains(t.tally.Brokers[verdict.StartStale], b.Broker) {
 			continue
 		}
 		if fine[ok] == nil {
@@ -41,7 +41,7 @@ func (t *Starts) verdicts() []string {
 		out = append(out, page.Wrap("WAIT   ", fmt.Sprintf("before any broker is started: %s no leader (%s), and who is elected decides how many records are lost. Which broker is up first may decide it: kafsck predict leader",
 			words.Count(n, "partition has", "partitions have"), words.List(names)))...)
 	}
-	for _, e := range (t.tally.Effects & (verdict.StartUndetermined | verdict.StartPassedOver)).Each() {
+	for _, e := range (t.tally.Effects & (verdict.StartBlocked | verdict.StartStale | verdict.StartUndetermined | verdict.StartPassedOver)).Each() {
 		out = append(out, t.effectLines(e)...)
 	}
 	if t.tally.Effects&(verdict.StartForgets|verdict.StartPassedOver) != 0 {
@@ -207,8 +207,13 @@ func (t *Starts) failure(b *incident.BrokerStart, who string, say func(word, for
 		say("FAILS  ", "%s does not start: %s", who, reason)
 	case b.LastDir():
 		say("FAILS  ", "%s stops unless it has other log directories: %s goes offline: %s", who, everyDir(b), reason)
+	case b.Stops():
+		say("FAILS  ", "%s stops, because the directory with its metadata log goes offline: %s", who, reason)
 	case b.Outcome == broker.DirOffline:
 		say("FAILS  ", "%s starts without a log directory: %s", who, reason)
+	}
+	if b.Doubt != "" {
+		say(verdict.StartMayFail.Word()+" ", "do not start %s as it is: %s", who, visible.Escape(b.DoubtFile+": "+b.Doubt))
 	}
 	if b.Order != "" {
 		say("       ", "Or %s.", visible.Escape(b.Order))

@@ -1,0 +1,132 @@
+package findings
+
+import (
+	"cmp"
+	"context"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/incident/internal/quorum"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// One rule keeps check and the verdict in step with predict start: whatever stops a start, or makes
+// it drop whole records, is at least damage. The model of the broker reads logs again, so it is
+// asked only where something unusual was found.
+
+// gradeByLoad applies the rule to the findings about one replica.
+func gradeByLoad(ctx context.Context, p *model.Partition, c *model.Copy, list []finding.Finding) []finding.Finding {
+	if c.State != replica.Live || slices.ContainsFunc(list, isDamage) || !slices.ContainsFunc(list, isUnusual) {
+		return list
+	}
+	release, _ := p.Cluster.ReleaseFor(broker.Latest, false)
+	loaded, err := model.LoadCopy(ctx, c.Log.Partition, release)
+	if err != nil || appleDouble.MatchString(loaded.Why) {
+		return list
+	}
+	at := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name}.At(c.Dir)
+	switch {
+	case loaded.Outcome == broker.BrokerAborts || loaded.Outcome == broker.DirOffline:
+		return escalate(list, at, "the next start fails", loaded.Why, func(file string) bool { return strings.HasPrefix(loaded.Why, path.Base(file)) })
+	case !c.Hot() && hasWholeBatchFrom(c.Log, loaded.LogEndOffset):
+		cuts := slices.ContainsFunc(loaded.Actions, func(a broker.Action) bool { return a.Action == broker.ActTruncate })
+		effect := "the next start " + words.If(cuts, "drops ", "hides ") + words.Offsets(loaded.LogEndOffset, c.Log.LogEndOffset)
+		return escalate(list, at, effect, "", func(file string) bool { return path.Ext(file) == ".log" })
+	}
+	return list
+}
+
+// appleDouble matches the files that macOS adds to a copy. Discovery has a note on them, and the
+// broker's own disk has none.
+var appleDouble = regexp.MustCompile(`(^|[ /"])\._`)
+
+func hasWholeBatchFrom(l *replica.Log, offset int64) bool {
+	if offset >= l.LogEndOffset {
+		return false
+	}
+	for b, err := range l.Blocks(offset, l.LogEndOffset) {
+		if err != nil || b.Whole() {
+			return err == nil
+		}
+	}
+	return false
+}
+
+// gradeByStart applies the rule to the findings about the nodes of a cluster, partitions apart.
+func gradeByStart(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) []finding.Finding {
+	opt := broker.StartOptions{Only: func(*logdir.Partition) bool { return false }}
+	opt.Version, _ = cl.ReleaseFor(broker.Latest, false)
+	starter := quorum.NewStarter(inc, cl)
+	for _, b := range cl.Brokers {
+		ref := cl.BrokerRefs[b]
+		has := func(test func(finding.Finding) bool) bool {
+			return slices.ContainsFunc(list, func(f finding.Finding) bool { return f.At.Broker == ref.Name && test(f) })
+		}
+		if !has(isUnusual) && !starter.Suspects(b) && !hasOddIdentity(b) {
+			continue
+		}
+		s, err := starter.Start(context.Background(), ref, b, opt)
+		if err != nil || s.Outcome == broker.OK && s.Doubt == "" || appleDouble.MatchString(s.Where+" "+s.Why) {
+			continue
+		}
+		where := cmp.Or(s.Where, s.DoubtFile)
+		causes := func(file string) bool { return file == where }
+		named := slices.ContainsFunc(list, func(f finding.Finding) bool { return causes(f.At.File) })
+		if !named && (has(isDamage) || reportedElsewhere(list, b, where)) {
+			continue
+		}
+		effect := words.If(s.Outcome == broker.OK, "the next start may fail", "the next start fails")
+		list = escalate(list, check.Subject{Broker: ref.Name}.At(where), effect, cmp.Or(s.Why, s.Doubt), causes)
+	}
+	return list
+}
+
+// hasOddIdentity reports whether a meta.properties is not as a KRaft node writes it.
+func hasOddIdentity(b *logdir.Broker) bool {
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
+		return d.Meta != nil && (d.Meta.Version != 1 || d.Meta.ClusterID != b.ClusterID)
+	})
+}
+
+// reportedElsewhere reports whether the cause of a failure has its finding with a partition or
+// with another node.
+func reportedElsewhere(list []finding.Finding, b *logdir.Broker, where string) bool {
+	for _, d := range b.Dirs {
+		if slices.ContainsFunc(d.Partitions, func(p *logdir.Partition) bool { return p.Dir == where }) {
+			return true
+		}
+	}
+	return path.Base(where) == "meta.properties" && slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Code == "cluster-id-mismatch" })
+}
+
+// escalate makes damage of the finding about the file that causes an effect. If there is none whose
+// code allows that, it adds one.
+func escalate(list []finding.Finding, at finding.Location, effect, why string, causes func(file string) bool) []finding.Finding {
+	if slices.ContainsFunc(list, func(f finding.Finding) bool { return isDamage(f) && causes(f.At.File) }) {
+		return list
+	}
+	for i := range list {
+		f := &list[i]
+		if code, _ := check.Lookup(f.Code); f.Severity == finding.Warning && causes(f.At.File) && slices.Contains(code.Severities, finding.Damage) {
+			f.Severity, f.Summary = finding.Damage, f.Summary+"; "+effect
+			return list
+		}
+	}
+	const code = "start-unsafe"
+	return append(list, finding.Finding{Code: code, Severity: finding.Damage, Count: 1, At: at, Summary: effect + words.Prefixed(": ", why), Next: check.Next(code)})
+}
+
+func isDamage(f finding.Finding) bool { return f.Severity >= finding.Damage }
+
+func isUnusual(f finding.Finding) bool {
+	code, _ := check.Lookup(f.Code)
+	return f.Severity > finding.Note || !code.Normal
+}

@@ -1,0 +1,122 @@
+package quorum
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/internal/wire"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// identityObstacles compares the meta.properties of a node with what the cluster metadata record
+// about it. They stand in for server.properties, which is not among the inputs.
+func identityObstacles(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) []obstacle {
+	if cl.Metadata == nil || !b.IDKnown || !wholeMeta(b.Dirs[0]) {
+		return nil
+	}
+	return []obstacle{wrongCluster(inc, cl, b), foreignDisk(cl, b), relabelledDisk(inc, cl, b), unknownVoterDirectory(cl, b), unknownNode(cl, b)}
+}
+
+func wrongCluster(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obstacle {
+	twin := twinCluster(inc, cl)
+	if twin == nil || keepsMajority(model.VoterIDs(cl), twin.Brokers) {
+		return obstacle{}
+	}
+	return obstacle{b.Dirs[0].MetaFile.Path, fmt.Sprintf("its cluster.id is %q, but its controllers have %q (INCONSISTENT_CLUSTER_ID)", cl.ID, twin.ID), true}
+}
+
+// keepsMajority reports whether the voters have a majority without some nodes. Unknown voters do.
+func keepsMajority(voters []int32, without []*logdir.Broker) bool {
+	left := slices.DeleteFunc(slices.Clone(voters), func(id int32) bool {
+		return slices.ContainsFunc(without, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
+	})
+	return len(voters) == 0 || len(left) > len(voters)/2
+}
+
+// isRegistered reports whether a directory is in the current registration of a broker.
+func isRegistered(m *kraft.Log, id int32, d *logdir.LogDir) bool {
+	if m.Brokers[id] == nil || d.Meta == nil || d.Meta.Malformed != nil {
+		return false
+	}
+	events := m.Brokers[id].Events
+	last := events[len(events)-1]
+	return last.Kind != kraft.Unregistered && slices.ContainsFunc(last.LogDirs, func(u wire.UUID) bool { return u.String() == d.Meta.DirectoryID })
+}
+
+// foreignDisk finds a directory that is registered to another broker. Either its node.id
+// contradicts the configuration, or the controller refuses the registration.
+func foreignDisk(cl *model.Cluster, b *logdir.Broker) obstacle {
+	for _, id := range slices.Sorted(maps.Keys(cl.Metadata.Brokers)) {
+		for _, d := range b.Dirs {
+			if id != b.ID && isRegistered(cl.Metadata, id, d) {
+				return obstacle{d.MetaFile.Path, fmt.Sprintf("it has node.id=%d, but its directory.id is registered to broker %d", b.ID, id), true}
+			}
+		}
+	}
+	return obstacle{}
+}
+
+// relabelledDisk finds a registered disk of b that was taken for another node's, because its
+// meta.properties names another node or cluster.
+func relabelledDisk(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obstacle {
+	for _, other := range inc.Case.Brokers {
+		for _, d := range other.Dirs {
+			if other.ID == b.ID && other.ClusterID == b.ClusterID || !isRegistered(cl.Metadata, b.ID, d) {
+				continue
+			}
+			if !slices.ContainsFunc(b.Dirs, func(own *logdir.LogDir) bool { return own.Meta != nil && own.Meta.DirectoryID == d.Meta.DirectoryID }) {
+				return obstacle{d.MetaFile.Path, fmt.Sprintf("this disk of broker %d names node %d of cluster %s, unlike %s", b.ID, other.ID, other.ClusterID, b.Dirs[0].MetaFile.Path), true}
+			}
+		}
+	}
+	return obstacle{}
+}
+
+// unknownVoterDirectory: a dynamic quorum treats a voter with another directory.id as an observer.
+func unknownVoterDirectory(cl *model.Cluster, b *logdir.Broker) (o obstacle) {
+	var observers []*logdir.Broker
+	for _, c := range cl.MetadataCopies {
+		d := c.Dir.LogDir
+		id := voterDirectory(cl.Metadata, c.Broker.ID)
+		if id.IsZero() || !wholeMeta(d) || id.String() == d.Meta.DirectoryID {
+			continue
+		}
+		if observers = append(observers, d.Broker); d.Broker == b {
+			o = obstacle{d.MetaFile.Path, fmt.Sprintf("the quorum knows this voter by directory.id=%s, and elects no leader without it", id), true}
+		}
+	}
+	if keepsMajority(model.VoterIDs(cl), observers) {
+		return obstacle{}
+	}
+	return o
+}
+
+// voterDirectory returns the directory.id by which a dynamic quorum knows a voter, or zero.
+func voterDirectory(m *kraft.Log, id int32) wire.UUID {
+	for _, v := range m.Voters {
+		if v.ID == id && m.KRaftVersion >= 1 {
+			return v.DirectoryID
+		}
+	}
+	return wire.UUID{}
+}
+
+// unknownNode finds a node of a static quorum that has a metadata log but no role in it, while a
+// voter is missing from the inputs. A new broker that never got to register looks the same.
+func unknownNode(cl *model.Cluster, b *logdir.Broker) obstacle {
+	m, voters := cl.Metadata, model.VoterIDs(cl)
+	if disk := cl.Disks[b]; disk == nil || disk.Metadata == nil || m.KRaftVersion >= 1 || len(m.Damaged) > 0 || m.Brokers[b.ID] != nil || slices.Contains(voters, b.ID) || !voterAbsent(cl, voters) {
+		return obstacle{}
+	}
+	return obstacle{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("it has node.id=%d, but the metadata know no such broker or voter: compare it with server.properties", b.ID)}
+}
+
+// voterAbsent reports whether one of the voters is not among the inputs.
+func voterAbsent(cl *model.Cluster, voters []int32) bool {
+	return slices.ContainsFunc(voters, func(id int32) bool {
+		return !slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
+	})
+}

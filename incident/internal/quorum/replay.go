@@ -1,0 +1,94 @@
+package quorum
+
+import (
+	"cmp"
+	"path"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/words"
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+// obstacle is something that can keep a node from coming up. The zero value is none.
+type obstacle struct {
+	file, why string
+	// certain is false where Kafka reads damaged records without noticing, so that their content decides.
+	certain bool
+}
+
+// replayObstacle finds damage in what a node replays once its metadata log is open: the newest
+// snapshot, and the log from the segment in which that ends. loaded is the log after recovery; it
+// may be nil if nothing is damaged.
+func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
+	from := int64(0)
+	if n := len(c.Log.Snapshots); n > 0 {
+		newest := c.Log.Snapshots[n-1]
+		from = newest.EndOffset
+		for _, f := range c.Dir.Snapshots {
+			if f.Name == newest.Name && !newest.Complete {
+				return obstacle{f.Path, "the newest metadata snapshot is damaged, and Kafka does not fall back on an older one", from > 0 && surelyUnusable(f, true)}
+			}
+		}
+	}
+	if from < c.Log.StartOffset {
+		return obstacle{c.Dir.Dir, "no snapshot reaches the start of the metadata log", true}
+	}
+	end := c.Log.EndOffset
+	if loaded != nil {
+		end = loaded.LogEndOffset
+		for _, d := range c.Log.Damaged {
+			if end >= from && isReplayed(c.Dir, d, loaded.Segments, from) {
+				return obstacle{file: path.Join(c.Dir.Dir, d.File), why: "recovery leaves a damaged batch in the metadata log, and the node replays it"}
+			}
+		}
+	}
+	for _, g := range c.Log.Gaps {
+		if from < g.To && g.To < end {
+			return obstacle{file: c.Dir.Dir, why: "the node replays a metadata log that lacks " + words.Offsets(g.From, g.To)}
+		}
+	}
+	return obstacle{}
+}
+
+// isReplayed reports whether a damaged place survives recovery in a segment that reaches beyond an offset.
+func isReplayed(dir *logdir.Partition, d kraft.Damage, kept []broker.LoadedSegment, from int64) bool {
+	for _, s := range dir.Segments {
+		if s.Log != nil && s.Log.Name == d.File {
+			i, ok := slices.BinarySearchFunc(kept, s.BaseOffset, func(k broker.LoadedSegment, base int64) int { return cmp.Compare(k.Base, base) })
+			return ok && d.Pos < kept[i].Size && (i == len(kept)-1 || kept[i+1].Base > from)
+		}
+	}
+	return false
+}
+
+// surelyUnusable reports whether Kafka is certain to fail on a damaged snapshot or bootstrap file.
+// Its readers stop silently at a torn batch and do not miss the footer. A failed read proves nothing.
+func surelyUnusable(f *logdir.File, checksCRC bool) bool {
+	const ignoredTail = 17 // bytes, too few for FileLogInputStream to look at
+	r, err := f.Open()
+	if err != nil {
+		return false
+	}
+	defer r.Close()
+	hasRecords := false
+	for frame, err := range segment.Scan(r, f.Size, segment.ScanOptions{}) {
+		switch {
+		case err != nil:
+			return false
+		case frame.Kind == segment.Torn || f.Size-frame.Pos <= ignoredTail:
+			return !hasRecords
+		case frame.Kind == segment.Zeros:
+			return true
+		case frame.Kind != segment.Batch:
+			return checksCRC && !hasRecords
+		case frame.Damage != nil:
+			return checksCRC
+		}
+		hasRecords = hasRecords || !frame.Batch.Attributes.Control()
+	}
+	return !hasRecords
+}

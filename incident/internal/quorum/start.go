@@ -1,0 +1,142 @@
+package quorum
+
+import (
+	"context"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/incident/internal/model"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// Starter predicts the starts of a cluster's nodes. It adds to the model of a broker what only the
+// content of the metadata and the other nodes show.
+type Starter struct {
+	inc  *model.Inputs
+	cl   *model.Cluster
+	lost *Loss
+}
+
+// NewStarter examines the quorum of a cluster.
+func NewStarter(inc *model.Inputs, cl *model.Cluster) *Starter {
+	return &Starter{inc, cl, Lost(inc, cl)}
+}
+
+// Start predicts the start of a node. Failed reads are in its Errors; the error is that of the context.
+func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.Broker, opt broker.StartOptions) (*model.BrokerStart, error) {
+	cl, lost := st.cl, st.lost
+	s := &model.BrokerStart{Broker: ref, Cluster: cl, MetadataAbsent: metadataAbsent(cl, node)}
+	assigned := cl.Metadata != nil && ref.Known
+	if s.Asked = assigned || lost != nil && lost.ForgetsFrom >= 0; s.Asked {
+		complete := KnowsAllTopics(st.inc, cl)
+		opt.Membership = func(p *logdir.Partition) broker.Membership {
+			switch {
+			case lost.Forgets(cl, p):
+				return broker.TopicGone
+			case assigned:
+				return membership(cl.Metadata, complete, ref.ID, p)
+			}
+			return broker.MemberUnknown
+		}
+	}
+	if lost != nil {
+		if state, ok := lost.Nodes[node]; ok && state.lost() {
+			s.MetadataLoss = lost.Describe(node)
+		}
+	}
+	var unread []logdir.PathError
+	worst := st.worstObstacle(node, &unread)
+	if worst.certain {
+		opt.RefusedFile, opt.Refusal = worst.file, worst.why
+	}
+	var err error
+	if s.Started, err = broker.Start(ctx, node, opt); err != nil {
+		return nil, err
+	}
+	s.Errors = append(s.Errors, unread...)
+	if !s.Stops() {
+		s.DoubtFile, s.Doubt = worst.file, worst.why
+	}
+	return s, nil
+}
+
+// Suspects reports whether the metadata speak against the start of a node.
+func (st *Starter) Suspects(node *logdir.Broker) bool {
+	return st.worstObstacle(node, new([]logdir.PathError)).why != ""
+}
+
+// worstObstacle returns the first certain obstacle, or else the first of any kind.
+func (st *Starter) worstObstacle(node *logdir.Broker, unread *[]logdir.PathError) (worst obstacle) {
+	var all []obstacle
+	for _, d := range node.Dirs {
+		if len(checkBootstrap(d, "", unread)) > 0 && d.Metadata != nil {
+			all = append(all, obstacle{d.Bootstrap.Path, "it is damaged, and is read at every start, even with a whole metadata log", surelyUnusable(d.Bootstrap, false)})
+		}
+	}
+	state, ok := metadataAfterStart(st.inc, st.cl, node)
+	all = append(all, state.unusable)
+	if ok && state.dir != nil && state.end == 0 && len(model.VoterIDs(st.cl)) == 0 && !neverStarted(st.cl) {
+		all = append(all, obstacle{file: state.dir.Dir, why: "the metadata log is empty. If this node is the only voter, it never comes up or renames every partition to -stray"})
+	}
+	for _, o := range append(all, identityObstacles(st.inc, st.cl, node)...) {
+		if worst.why == "" || o.certain && !worst.certain {
+			worst = o
+		}
+	}
+	return worst
+}
+
+// MarkBlocked marks the cluster's nodes that would start, but have no quorum to join.
+func (st *Starter) MarkBlocked(starts []*model.BrokerStart) {
+	var down []*logdir.Broker
+	var sound []*model.BrokerStart
+	for _, s := range starts {
+		switch {
+		case s.Cluster != st.cl:
+		case s.Stops() || s.Doubt != "":
+			down = append(down, s.Started.Broker)
+		default:
+			sound = append(sound, s)
+		}
+	}
+	blocked := !keepsMajority(model.VoterIDs(st.cl), down)
+	for _, s := range sound {
+		s.Blocked = blocked && !s.ZooKeeper
+	}
+}
+
+// metadataAbsent reports whether a KRaft node with partitions is given without any metadata log.
+func metadataAbsent(cl *model.Cluster, node *logdir.Broker) bool {
+	return len(cl.MetadataCopies) == 0 && slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool {
+		return d.Bootstrap != nil && d.Metadata == nil && !d.Partial && len(d.Partitions) > 0
+	})
+}
+
+// KnowsAllTopics reports whether a topic that the metadata among the inputs lack is unknown to the
+// quorum too: every voter is there, and every node was stopped and has its metadata log.
+func KnowsAllTopics(inc *model.Inputs, cl *model.Cluster) bool {
+	voters := model.VoterIDs(cl)
+	return cl.Metadata != nil && len(cl.Metadata.Damaged) == 0 && hasWholeState(cl.Metadata) && len(voters) > 0 && !voterAbsent(cl, voters) &&
+		!slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return cl.Disks[b].Metadata == nil || inc.CopiedRunning(cl.BrokerRefs[b]) })
+}
+
+// membership asks the metadata whether a directory belongs on a broker. Unless they are complete,
+// a topic that they do not know may have been created since.
+func membership(m *kraft.Log, complete bool, id int32, p *logdir.Partition) broker.Membership {
+	t := m.Topics[p.TopicID]
+	switch {
+	case !p.HasTopicID || t == nil && !complete:
+		return broker.MemberUnknown
+	case t == nil || t.RemovedAt >= 0:
+		return broker.TopicGone
+	}
+	part := m.Partitions[kraft.PartitionID{Topic: p.TopicID, Partition: p.Partition}]
+	if part == nil || len(part.Changes) == 0 {
+		return broker.MemberUnknown
+	}
+	if last := part.Changes[len(part.Changes)-1]; last.Members != nil && !slices.Contains(last.Replicas, id) {
+		return broker.Unassigned
+	}
+	return broker.Member
+}
