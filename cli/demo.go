@@ -87,7 +87,7 @@ type demoStep struct {
 	run  func(ctx context.Context, sub *console.App, c *logdir.Case) error
 }
 
-// runDemo tells the incident. Its exit code is 0: that records were lost is the story.
+// runDemo prints the demo. It exits with 0, although the story is about lost records.
 func runDemo(ctx context.Context, a *console.App) error {
 	acks, err := demoAcks()
 	if err != nil {

@@ -198,7 +198,7 @@ func (o *groupsOptions) filter() incident.GroupFilter {
 	return f
 }
 
-// onePartition refuses an offset that would mean another moment for each group.
+// onePartition refuses an --as-of offset if the groups are in different partitions of __consumer_offsets.
 func (o *groupsOptions) onePartition(views incident.GroupViews) error {
 	if !o.asOf.moment.Bounded || o.asOf.partition >= 0 {
 		return nil

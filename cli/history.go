@@ -201,7 +201,7 @@ func (r *historyRun) reads(topic string, partition int32) bool {
 	return r.o.input.Selects(topic, partition) && (r.o.all || r.elections == nil || r.elections.Needed[fmt.Sprintf("%s-%d", topic, partition)])
 }
 
-// open reads the metadata. Partition directories are no condition: a controller has none.
+// open reads the metadata. It does not require partition directories, since a controller has none.
 func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt incident.Options) (*session, error) {
 	s := &session{app: r.app, c: c}
 	if !s.anyLogDir() {

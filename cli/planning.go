@@ -16,7 +16,7 @@ import (
 	"kafsck/report"
 )
 
-// planning is a plan under way: what repair plan and salvage tell meanwhile, and what they count.
+// planning tracks progress and failed reads while repair plan or salvage makes a plan.
 type planning struct {
 	s       *session
 	unread  []logdir.PathError // failed reads of partitions

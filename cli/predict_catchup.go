@@ -176,8 +176,7 @@ func catchupCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 	return finishError(ctx, t.Print(a.Stdout))
 }
 
-// unreadReplicas are the followers of a partition of which nothing is known because they could not be
-// read.
+// unreadReplicas lists the followers of a partition that could not be read.
 func unreadReplicas(p *incident.Partition, follower *int32) []incident.CatchupUntold {
 	var out []incident.CatchupUntold
 	for _, c := range p.Copies {

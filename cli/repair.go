@@ -154,7 +154,7 @@ func repairEpochsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c
 	defer s.close()
 	opt := repair.EpochOptions{HeadersOnly: o.source == "headers", KeepEmptyTail: o.keepTail}
 	var files []report.RepairedFile
-	var aside []logdir.PathError // told, but no checkpoint rests on it
+	var aside []logdir.PathError // reported, but no checkpoint depends on it
 	unread := slices.DeleteFunc(s.errors(), func(e logdir.PathError) bool {
 		if repairrun.IsUnselected(c, &in, e.Path) {
 			return true

@@ -112,7 +112,7 @@ func runRepairApply(ctx context.Context, a *console.App, cmd *cobra.Command, nam
 	}
 	lasted := time.Since(began)
 	t := &report.Applied{Done: done}
-	if lasted >= 10*time.Second { // worth a word
+	if lasted >= 10*time.Second {
 		t.Lasted = lasted.Round(time.Second).String()
 	}
 	return t.Print(a.Stdout)

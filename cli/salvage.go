@@ -162,7 +162,7 @@ func (o *salvageOptions) beginOutput(ctx context.Context, a *console.App, inputs
 	return repairrun.NewPlanFile(o.plan, inputs)
 }
 
-// applyPlan carries the plan of a salvage out.
+// applyPlan applies a plan with a progress bar.
 func applyPlan(ctx context.Context, a *console.App, plan *repair.Plan, opt apply.Options) (*repair.Done, error) {
 	bar := &console.ApplyProgress{App: a}
 	opt.Kafsck, opt.Progress = version(), bar.Update

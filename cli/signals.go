@@ -13,8 +13,7 @@ import (
 	"kafsck/repair/apply"
 )
 
-// stopSignal is why a run ends before its time: a signal, with what it is called and the
-// exit code, which is that of a shell for a program that the signal killed.
+// stopSignal is a signal that stops a run, with the exit code that a shell would report for it.
 type stopSignal struct {
 	signal os.Signal
 	word   string
@@ -32,8 +31,8 @@ var (
 	}
 )
 
-// signalGrace is how long after the first signal others are the same one: a terminal that is closed
-// and timeout(1) send theirs twice, to the process and to its group.
+// signalGrace is how long further signals count as the first. A closing terminal and timeout(1) signal both
+// the process and its group.
 const signalGrace = 200 * time.Millisecond
 
 // stopBySignal returns a context that ends with the first signal that asks the program to stop; its
@@ -66,7 +65,7 @@ func stopBySignal() (ctx context.Context, end func()) {
 	}
 }
 
-// reportSignal ends a run that a signal stopped: what happened, what is left, how to go on.
+// reportSignal says which signal stopped the run and what state that leaves, and returns the exit code.
 func reportSignal(a *console.App, by error, err error) int {
 	s, ok := errors.AsType[*stopSignal](by)
 	if !ok {
@@ -86,7 +85,7 @@ func reportSignal(a *console.App, by error, err error) int {
 	return s.code
 }
 
-// isRepairOutcome reports whether a repair was refused, or failed, whatever signal came meanwhile.
+// isRepairOutcome reports whether err is a refused or failed repair, which takes precedence over a signal.
 func isRepairOutcome(err error) bool {
 	if _, ok := errors.AsType[*apply.Refused](err); ok {
 		return true

@@ -130,7 +130,7 @@ func runBrowser(ctx context.Context, a *console.App, b browse) error {
 	case ctx.Err() != nil: // Main reports any signal that it handles itself
 		return &exit.Failure{Bits: exit.HungUp, Err: errors.New("hung up (SIGHUP); " + a.Aftermath)}
 	case errors.Is(err, tui.ErrClosed):
-		return nil // nobody is there to be told
+		return nil // the terminal is gone
 	}
 	return err
 }

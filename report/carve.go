@@ -5,7 +5,7 @@ import (
 	"kafsck/segment"
 )
 
-// carvedBatchLine is a batch or message that was found in raw bytes, told as it is found.
+// carvedBatchLine is a batch or message found by a scan.
 type carvedBatchLine struct {
 	Type           string  `json:"type"` // "carved-batch"
 	File           string  `json:"file"`
@@ -151,7 +151,7 @@ func (j *JSON) Carved(file string, x *segment.Carved) {
 	}
 }
 
-// Carving writes the likely logs with their pieces and holes, what is in none, and the whole.
+// Carving writes each probable log with its pieces and holes, the pieces outside any log, and the totals.
 func (j *JSON) Carving(t *repair.Carving) {
 	for i := range t.Logs {
 		l := &t.Logs[i]
@@ -186,7 +186,7 @@ func (j *JSON) piece(file string, log *int, p *repair.CarvedPiece) {
 	j.Line(carvedPieceLine{"carved-piece", log, file, p.Pos, p.Len, p.From, p.To, p.Batches, p.Embedded, atLeast0(p.Outer), p.Lone, p.Loose, p.Amid, p.Snapshot})
 }
 
-// CarvedPlan writes what a plan of carved logs came to; d is nil where it was not carried out.
+// CarvedPlan writes the result of a salvage plan. d is nil if the plan was not applied.
 func (j *JSON) CarvedPlan(p *repair.Plan, d *repair.Done) {
 	l := salvageDone{Type: "salvage", Plan: p.ID, Kept: []repair.Dropped{}, Start: []repair.DoneStart{}}
 	if d != nil {

@@ -129,9 +129,8 @@ type throttleInForceLine struct {
 	Value  string `json:"value"`
 }
 
-// Catchups writes a line for each follower's replica, one for each broker, one for
-// each partition of which nothing can be told, the throttles that the metadata hold,
-// and the commands for one.
+// Catchups writes a line for each follower replica, each broker, each partition that cannot be predicted,
+// each throttle in force, and each throttle command.
 func (j *JSON) Catchups(p *incident.CatchupPlan, inForce []incident.ThrottleInForce, v broker.Version) {
 	for i := range p.Followers {
 		j.Line(catchupOf(&p.Followers[i]))

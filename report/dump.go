@@ -26,7 +26,7 @@ type dumpJSON struct {
 	ignored bool
 }
 
-// place is where something stands; every line about a file begins with it.
+// place identifies the file that a line is about.
 type place struct {
 	Partition *string  `json:"partition"`
 	TopicID   *string  `json:"topicId"`
@@ -66,7 +66,7 @@ type batchLine struct {
 	RecordCount          int32   `json:"recordCount"`
 }
 
-// frameLine is a stretch that is no batch of magic 2.
+// frameLine is any part of a log other than a batch of magic 2.
 type frameLine struct {
 	Type string `json:"type"`
 	Kind string `json:"kind"`

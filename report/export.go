@@ -55,7 +55,7 @@ type notExportedLine struct {
 	Why       string   `json:"why"`
 }
 
-// NotExported writes a line about a stretch that could not be exported.
+// NotExported writes a line for a byte range that could not be exported.
 func (j *JSON) NotExported(partition, topicID string, s *ExportSkipped) {
 	j.Line(notExportedLine{"not-exported", partition, text(topicID), brokerOf(s.Broker), s.File, s.Position, s.Length, s.From, s.To, s.Limit, s.Reason})
 }

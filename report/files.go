@@ -33,8 +33,7 @@ type unknownLine struct {
 	Why   *string `json:"why"`
 }
 
-// LogDirs writes a line for each log directory and one for each file that no
-// broker gives a meaning to.
+// LogDirs writes a line for each log directory and for each file that Kafka does not recognise.
 func (j *JSON) LogDirs(c *logdir.Case) {
 	for _, b := range c.Brokers {
 		for _, d := range b.Dirs {

@@ -81,7 +81,7 @@ func (j *JSON) finding(f *finding.Finding, broker func(name string) brokerID) {
 	j.Line(l)
 }
 
-// brokerNamed finds the id behind a name of this partition's story.
+// brokerNamed returns the id of the partition's broker with this name.
 func brokerNamed(p *incident.Partition, name string) brokerID {
 	if p.Ruling.Leader != nil && p.Ruling.Leader.Name == name {
 		return brokerOf(*p.Ruling.Leader)
@@ -106,7 +106,7 @@ type codeLine struct {
 	Do         string       `json:"do"`
 }
 
-// Codes writes what there is to say about each code.
+// Codes writes the description of each finding code.
 func (j *JSON) Codes(list []check.Code) {
 	for _, c := range list {
 		l := codeLine{"code", c.Code, c.Scope, words.Each(c.Severities), text(c.When), c.Meaning, c.How, c.Kafka, c.Do}

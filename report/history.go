@@ -310,7 +310,7 @@ func (j *JSON) Timeline(events []incident.TimelineEvent) {
 	}
 }
 
-// TimelineNotes writes what to make of the times.
+// TimelineNotes writes the caveats about a timeline's clocks.
 func (j *JSON) TimelineNotes(notes []string) {
 	for _, n := range notes {
 		j.Line(noteLine{"note", "timeline", []string{}, n})

@@ -41,13 +41,13 @@ func NewJSON(w io.Writer, command, version string) *JSON {
 	return j
 }
 
-// Line writes one object. A value that cannot be encoded is a bug of ours.
+// Line writes one object. It panics if v cannot be encoded.
 func (j *JSON) Line(v any) {
 	j.buf.Reset()
 	if err := j.enc.Encode(v); err != nil {
 		panic(fmt.Sprintf("report: encoding %T: %v", v, err))
 	}
-	line := asciiControls(textTwins(j.buf.Bytes()))
+	line := asciiControls(addTextTwins(j.buf.Bytes()))
 	if len(j.long.list) > 0 {
 		j.long.write(line, j.write)
 		return
@@ -87,10 +87,9 @@ func asciiControls(line []byte) []byte {
 	return out
 }
 
-// textTwins gives every member that is an integer beyond 2^53 a neighbour that
-// holds it as a string: "from":9223372036854775807 is followed by
-// "fromText":"9223372036854775807". Numbers in arrays have no name and get none.
-func textTwins(line []byte) []byte {
+// addTextTwins follows every integer member beyond 2^53 with a string copy, since JSON readers may round it:
+// "from":9223372036854775807 gets "fromText":"9223372036854775807". Numbers in arrays get none.
+func addTextTwins(line []byte) []byte {
 	var out []byte
 	copied := 0
 	key := [2]int{-1, -1} // the last string, without its quotes

@@ -41,7 +41,7 @@ func TestTextTwins(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := string(textTwins(line))
+		got := string(addTextTwins(line))
 		if got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}

@@ -10,7 +10,8 @@ import (
 // the encoder would hold its text several times over, and one record may have 64 MiB.
 const longValue = 1 << 20
 
-// longValues stand in a line as marks, which are no foreign bytes but by chance of 1 in 2^192.
+// longValues replaces large values by a random placeholder while a line is encoded. Record data match it with
+// a chance of 1 in 2^192.
 type longValues struct {
 	mark []byte // 24 bytes: 32 characters in base64, and no padding
 	list [][]byte

@@ -196,7 +196,7 @@ func setAsideOf(p *incident.Partition, c *incident.Copy) setAsideLine {
 	return l
 }
 
-// Ruling writes who rules a partition.
+// Ruling writes which broker leads a partition, and how that is known.
 func (j *JSON) Ruling(p *incident.Partition) {
 	r := &p.Ruling
 	l := rulingLine{Type: "ruling", Partition: p.Name, TopicID: text(p.TopicID), Why: r.Why, Guess: r.Guess, Judged: r.Judged, Reason: text(r.Reason),
@@ -224,8 +224,7 @@ func (j *JSON) Divergences(p *incident.Partition) {
 	}
 }
 
-// Losses writes the losses of a partition, and where nobody rules those of each
-// candidate.
+// Losses writes the losses of a partition, or without a leader those of each candidate.
 func (j *JSON) Losses(p *incident.Partition) {
 	var leader brokerID
 	if p.Ruling.Leader != nil {

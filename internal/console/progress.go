@@ -10,14 +10,14 @@ import (
 	"golang.org/x/term"
 )
 
-// Progress draws a bar on a terminal while a lot is read; elsewhere, and for
-// what is read in a moment, it is nothing. It writes no escape sequence.
+// Progress draws a bar on a terminal during long reads, and otherwise does nothing. It writes no escape
+// sequence.
 type Progress struct {
 	mu  sync.Mutex
 	Bar *progressbar.ProgressBar // nil: nothing is drawn
 }
 
-// MinBarBytes is how many bytes take long enough to look at a bar.
+// MinBarBytes is the smallest read that gets a progress bar.
 const MinBarBytes = 256 << 20
 
 // MinBarBytesPacked is the same for compressed bytes.
@@ -48,7 +48,7 @@ func IsTerminal(w any) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// Add tells of bytes read; several goroutines may call it.
+// Add counts bytes that were read. It is safe for concurrent use.
 func (p *Progress) Add(bytes int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -78,8 +78,7 @@ func TerminalWidth(out io.Writer) int {
 	return 0
 }
 
-// ApplyProgress draws a bar with the time that is left; how much there is to read is known
-// once the plan was held against the names.
+// ApplyProgress is a bar whose total becomes known only with the first update.
 type ApplyProgress struct {
 	App  *App
 	mu   sync.Mutex

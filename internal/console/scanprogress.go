@@ -7,8 +7,8 @@ import (
 	"kafsck/internal/words"
 )
 
-// ScanProgress is a bar on a terminal; elsewhere, as a disk takes hours and nobody may be there, a line a
-// minute.
+// ScanProgress shows a bar on a terminal. Elsewhere it prints a line every minute, since a disk can take
+// hours.
 //
 //	kafsck: searched 118 GiB of 500 GiB, 1.9 GiB/s, about 3m20s left
 type ScanProgress struct {
@@ -19,7 +19,7 @@ type ScanProgress struct {
 	now               func() time.Time
 }
 
-// reportInterval is how long a search says nothing.
+// reportInterval is the time between two progress lines.
 const reportInterval = time.Minute
 
 func (a *App) NewScanProgress(size int64) *ScanProgress {
@@ -29,7 +29,7 @@ func (a *App) NewScanProgress(size int64) *ScanProgress {
 	return p
 }
 
-// Add tells of bytes searched; one goroutine calls it.
+// Add counts bytes that were searched. It is not safe for concurrent use.
 func (p *ScanProgress) Add(bytes int64) {
 	p.at += bytes
 	if p.Progress.Bar != nil {

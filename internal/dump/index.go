@@ -21,7 +21,7 @@ type indexDump struct {
 	base int64  // base offset in the name; 0 without one
 	head func() // announces the file
 
-	zeros, zerosAt int64 // entries of zero bytes that wait to be told in one line, and the first
+	zeros, zerosAt int64 // count and first number of the pending zero-filled entries
 }
 
 // index decodes an index file or a snapshot.
@@ -42,8 +42,8 @@ func (d *Dumper) index(ctx context.Context, t *target, f rofs.File, size int64) 
 	return x.snapshot(ctx)
 }
 
-// announce names the file, at once or, where a range was asked for, with the first entry in it:
-// a file that has nothing to show is not named.
+// announce prints the file's heading. With a filter it waits for the first match, so that a file without one
+// is not named.
 func (x *indexDump) announce(head func()) {
 	x.head = func() {
 		x.d.printHeading(x.t, x.size)
@@ -57,7 +57,7 @@ func (x *indexDump) announce(head func()) {
 	}
 }
 
-// announceIfMatched announces the file if it is itself what --where asks for.
+// announceIfMatched prints the heading if --where matches the file itself.
 func (x *indexDump) announceIfMatched(line query.Line) {
 	if x.d.where != nil && !x.d.opt.ranged() && x.d.where.match(line) {
 		x.begin()
@@ -71,22 +71,21 @@ func (x *indexDump) begin() {
 	}
 }
 
-// entry makes ready for an entry that is shown.
-func (x *indexDump) entry() {
+// beginEntry counts an entry that is about to be printed.
+func (x *indexDump) beginEntry() {
 	x.begin()
 	x.d.sum.Entries++
 }
 
-// zero takes an entry of zero bytes.
-func (x *indexDump) zero(number int64) {
+// addZero counts a zero-filled entry.
+func (x *indexDump) addZero(number int64) {
 	if x.zeros == 0 {
 		x.zerosAt = number
 	}
 	x.zeros++
 }
 
-// endZeros tells of the entries of zero bytes before the one that comes now: a hole in a large
-// file is one line.
+// endZeros prints the pending zero-filled entries as one line.
 func (x *indexDump) endZeros(width int64) {
 	if x.zeros > 0 && x.d.where.match(query.Line{Kind: query.ZeroEntries, Zeros: query.Zeros{Number: x.zerosAt, Count: x.zeros, Width: width}}) {
 		x.begin()
@@ -95,7 +94,7 @@ func (x *indexDump) endZeros(width int64) {
 	x.zeros = 0
 }
 
-// failIf sets the exit code for bytes that no broker writes, which are shown.
+// failIf sets exit bit 1 for damage, and makes sure that the file is named.
 func (x *indexDump) failIf(is bool) {
 	if is {
 		x.begin()
@@ -141,10 +140,10 @@ func (x *indexDump) offsets(ctx context.Context) error {
 		switch {
 		case !opt.Offsets.Contains(e.Offset) || !opt.Positions.Contains(e.Position):
 		case zero:
-			x.zero(e.Number)
+			x.addZero(e.Number)
 		case !x.d.where.match(query.Line{Kind: query.IndexEntry, Offset: &e, OutOfOrder: flaw.OutOfOrder, Damage: flaw.Damage}):
 		default:
-			x.entry()
+			x.beginEntry()
 			x.failIf(flaw.Damage != "")
 			x.d.out.IndexEntry(&e, flaw)
 		}
@@ -177,10 +176,10 @@ func (x *indexDump) times(ctx context.Context) error {
 		switch {
 		case !opt.Offsets.Contains(e.Offset) || !opt.Times.Contains(e.Timestamp):
 		case zero:
-			x.zero(e.Number)
+			x.addZero(e.Number)
 		case !x.d.where.match(query.Line{Kind: query.TimeEntry, Time: &e, OutOfOrder: flaw.OutOfOrder, Damage: flaw.Damage}):
 		default:
-			x.entry()
+			x.beginEntry()
 			x.failIf(flaw.Damage != "")
 			x.d.out.TimeEntry(&e, flaw)
 		}
@@ -200,7 +199,7 @@ func (x *indexDump) aborted(ctx context.Context) error {
 		}
 		// A refused entry is shown whatever was asked for: nothing behind it can be.
 		if e.Refused() || opt.Offsets.meets(e.FirstOffset, e.LastOffset) && x.d.where.match(query.Line{Kind: query.AbortedTxn, Aborted: &e}) {
-			x.entry()
+			x.beginEntry()
 			x.failIf(e.Refused())
 			x.d.out.AbortedTxn(&e)
 		}
@@ -233,7 +232,7 @@ func (x *indexDump) snapshot(ctx context.Context) error {
 		in := !opt.Offsets.Given || e.HasBatch() && opt.Offsets.meets(e.FirstOffset(), e.LastOffset) ||
 			e.CurrentTxnFirstOffset >= 0 && opt.Offsets.meets(e.CurrentTxnFirstOffset, max(e.LastOffset, e.CurrentTxnFirstOffset))
 		if in && opt.Times.Contains(e.Timestamp) && x.d.where.match(query.Line{Kind: query.Producer, Producer: e, Number: int64(i)}) {
-			x.entry()
+			x.beginEntry()
 			x.d.out.Producer(i, e)
 		}
 	}

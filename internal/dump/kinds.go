@@ -47,7 +47,7 @@ var Kinds = []Kind{
 	kindEpochs, kindWatermarks, kindRecovery, kindLogStarts, kindCleaner, kindPartition, kindProperties, kindQuorum, kindCleanShutdown,
 }
 
-// kindOf tells by its name how to decode a file.
+// kindOf maps the kinds that discovery knows to decoders.
 var kindOf = map[logdir.Kind]Kind{
 	logdir.KindLog:               kindLog,
 	logdir.KindIndex:             kindIndex,
@@ -68,7 +68,7 @@ var kindOf = map[logdir.Kind]Kind{
 	logdir.KindLock:              kindOther,
 }
 
-// otherFiles says what the files are that have no lines of their own, by name.
+// otherFiles describes the files that are recognised but not decoded.
 var otherFiles = map[string]string{
 	".lock": "a broker locks this file while it uses the log directory. It is always empty; that it exists says nothing",
 	"remote_log_snapshot": "Kafka's TopicBasedRemoteLogMetadataManager keeps here what it has read of __remote_log_metadata " +
@@ -77,9 +77,8 @@ var otherFiles = map[string]string{
 		"__remote_log_metadata (CommittedOffsetsFile): a version, then a line \"partition offset\" for each. kafsck does not decode the file",
 }
 
-// kindOfFile tells how to decode a file, dumpNothing if its name does not tell. A log or
-// index whose name is no base offset is one to dump, if not to a broker, and a text file
-// that was not renamed into its place reads like the finished one.
+// kindOfFile returns the kind of a file by its name, or kindNone. Unlike a broker it accepts logs and indexes
+// without a base offset in their name, and unfinished .tmp files.
 func kindOfFile(f *logdir.File) Kind {
 	if k, known := kindOf[f.Kind]; known {
 		return k
@@ -139,8 +138,7 @@ var topicDecoders = map[Kind]internaltopic.Topic{
 	kindRemoteLog:    internaltopic.RemoteLogMetadata,
 }
 
-// decoderOf tells what the records of a log are, from the name of its topic; dumpNothing:
-// what a producer sent.
+// decoderOf returns the kind of an internal topic's log, or kindNone for a user topic.
 func decoderOf(topic string) Kind {
 	t, ok := internaltopic.TopicOf(topic)
 	if !ok {
@@ -149,13 +147,13 @@ func decoderOf(topic string) Kind {
 	return Kind(t.Kind())
 }
 
-// isLog tells files that are framed in batches.
+// isLog reports whether such files consist of batches.
 func (k Kind) isLog() bool {
 	_, internal := topicDecoders[k]
 	return internal || k == kindLog || k == kindMetadata
 }
 
-// isIndex tells the files beside a .log that Kafka can make anew from it.
+// isIndex reports whether Kafka can rebuild such files from the .log.
 func (k Kind) isIndex() bool {
 	return k == kindIndex || k == kindTimeIndex || k == kindTxnIndex || k == kindSnapshot
 }

@@ -80,23 +80,23 @@ func (l *logDump) inEpochs(f *segment.Frame) bool {
 	return l.d.opt.Epochs.Contains(int64(f.Batch.PartitionLeaderEpoch))
 }
 
-// ranged tells that only a part of a file was asked for by a range.
+// ranged reports whether any range was given.
 func (o *Options) ranged() bool {
 	return o.Offsets.Given || o.Positions.Given || o.Times.Given || o.Epochs.Given
 }
 
-// partial tells that only a part of a file was asked for.
+// partial reports whether a range or --where was given.
 func (o *Options) partial() bool { return o.ranged() || o.Where != "" }
 
-// ranges are the ranges asked for, as they are typed.
+// ranges formats the filters as they are typed.
 func (o *Options) ranges() string {
 	return strings.TrimSpace(words.Prefixed(" --offsets ", o.Offsets.String()) + words.Prefixed(" --positions ", o.Positions.String()) +
 		words.Prefixed(" --times ", o.Times.String()) + words.Prefixed(" --epochs ", o.Epochs.String()) +
 		words.If(o.Where == "", "", " --where "+visible.Word(string(o.Where))))
 }
 
-// hasValues tells whether what a file of a kind holds has what the ranges ask for: an
-// offset, a position in the .log, a time, a leader epoch. Where not, nothing of it can be in them.
+// hasValues reports whether files of kind k have every value that the ranges test: offset, position, time or
+// leader epoch. Otherwise nothing in them can match.
 func (o *Options) hasValues(k Kind) bool {
 	if k.isLog() {
 		return true

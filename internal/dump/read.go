@@ -77,7 +77,7 @@ func (d *Dumper) dumpFile(ctx context.Context, t *target) {
 	}
 }
 
-// matchFile counts a file that is one line, and names it if that is asked for.
+// matchFile counts a text file, and prints its heading if --where matches it.
 func (d *Dumper) matchFile(t *target, size int64, line query.Line) bool {
 	d.sum.Files++
 	d.sum.Bytes += size
@@ -147,16 +147,15 @@ type logDump struct {
 	size         int64
 	begun        bool
 	decompressor *batch.Decompressor
-	decoder      Kind // what its records are; dumpNothing: what producers sent
+	decoder      Kind // what its records are; kindNone for a user topic
 
-	// Bytes that are no batch have no offsets: whether they could hold some that were
-	// asked for shows only with the next batch. Until then they wait here.
+	// Bytes outside batches wait here until the next batch shows which offsets they could hold.
 	waiting []segment.Frame
-	next    int64 // offset behind the last batch, below 0 unknown
+	next    int64 // offset after the last batch; negative if unknown
 	shown   bool  // the last batch was shown
 	zeros   bool  // the last frame shown was zeros
 
-	heldBack *segment.Frame // of which --where will have records, or not; nil none
+	heldBack *segment.Frame // a batch to show once one of its records matches
 }
 
 // maxWaiting bounds logDump.waiting; beyond it bytes are shown, asked for or not.
@@ -260,9 +259,8 @@ func (l *logDump) inTimes(f *segment.Frame) bool {
 	return false
 }
 
-// flush shows what waits, if it could hold an offset that was asked for: one below end,
-// where the next batch begins. It has no times and epochs: it is in a range of them if the
-// batch before it or the next one is.
+// flush prints the waiting bytes if they could hold a requested offset below end, where the next batch
+// begins. They match a range of times or epochs if either neighbouring batch does.
 func (l *logDump) flush(end int64, next bool) {
 	if len(l.waiting) > 0 && l.d.opt.Offsets.meets(l.next, max(end, l.next)) && (!l.d.opt.Times.Given && !l.d.opt.Epochs.Given || l.shown || next) {
 		for i := range l.waiting {

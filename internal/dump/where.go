@@ -14,15 +14,14 @@ import (
 	"kafsck/segment"
 )
 
-// whereFilter is --where: it is asked of each line before it is shown or counted. nil says yes
-// to all.
+// whereFilter applies --where to each line before it is shown or counted. A nil filter matches everything.
 type whereFilter struct {
 	cond    *query.Condition
 	matcher *query.Matcher
 	at      query.Place
 	records bool
-	line    query.Line           // the one that is asked about, kept to be used again
-	lacking map[*query.Kind]bool // kinds of lines that came and were not asked
+	line    query.Line           // reused, to avoid an allocation for each line
+	lacking map[*query.Kind]bool // see skippedKinds
 }
 
 // Expression is the value of --where.
@@ -31,8 +30,8 @@ type Expression string
 func (w *Expression) String() string { return string(*w) }
 func (w *Expression) Type() string   { return "EXPR" }
 
-// Set refuses an empty expression, which a script has from a variable that is not set: it would
-// have all lines, as without the flag.
+// Set refuses an empty expression, which usually comes from an unset shell variable and would match
+// everything.
 func (w *Expression) Set(s string) error {
 	if strings.TrimSpace(s) == "" {
 		return errors.New("the expression is empty")
@@ -59,8 +58,7 @@ func newWhereFilter(opt *Options) (*whereFilter, error) {
 	return &whereFilter{cond: c, matcher: c.Matcher(), records: opt.Records, lacking: map[*query.Kind]bool{}}, nil
 }
 
-// dumpedKinds are the kinds of lines that --where is asked of: records, where they are shown, and
-// not their batches, which stand above them as headings.
+// dumpedKinds returns the kinds of lines that --where applies to. With records, batches are only headings.
 func dumpedKinds(records bool) []*query.Kind {
 	return slices.DeleteFunc(slices.Clone(query.DumpKinds), func(k *query.Kind) bool {
 		if records {
@@ -106,13 +104,13 @@ does not match if it lacks a field that the condition uses. Fields of a batch:
 `
 }
 
-// nameList are the names of a kind that another one does not have, in lines that fit.
+// nameList wraps the field names of a kind for --help.
 func nameList(k *query.Kind, except ...string) string {
 	names := slices.DeleteFunc(slices.Clone(k.Names()), func(name string) bool { return slices.Contains(except, name) })
 	return strings.Join(visible.Wrap("  ", "  ", strings.Join(names, " "), 86), "\n") + "\n"
 }
 
-// setFile says which file is read.
+// setFile sets the file that the following lines belong to.
 func (w *whereFilter) setFile(t *target) {
 	if w == nil {
 		return
@@ -123,7 +121,7 @@ func (w *whereFilter) setFile(t *target) {
 	}
 }
 
-// match asks of any line.
+// match tests any line.
 func (w *whereFilter) match(l query.Line) bool {
 	if w == nil {
 		return true
@@ -137,12 +135,12 @@ func (w *whereFilter) match(l query.Line) bool {
 	return w.matcher.Match(&w.line)
 }
 
-// frame asks of bytes that are no batch.
+// frame tests bytes outside any batch.
 func (w *whereFilter) frame(f *segment.Frame) bool {
 	return w.match(query.Line{Kind: query.KindOfFrame(f), Frame: f})
 }
 
-// batch asks of a batch or message; where records are shown, only what needs none of them.
+// batch tests a batch or message. With --records it rejects a batch only if its header alone decides.
 func (w *whereFilter) batch(f *segment.Frame) bool {
 	switch {
 	case w == nil:
@@ -160,10 +158,10 @@ func (w *whereFilter) batch(f *segment.Frame) bool {
 	return true
 }
 
-// filtersRecords tells that a batch is to be shown only above a record of it.
+// filtersRecords reports whether a batch is shown only if one of its records matches.
 func (w *whereFilter) filtersRecords() bool { return w != nil && w.records }
 
-// record asks of a record.
+// record tests a record.
 func (w *whereFilter) record(r *report.DumpRecord) bool {
 	if w == nil {
 		return true
@@ -181,7 +179,7 @@ func (w *whereFilter) record(r *report.DumpRecord) bool {
 	return w.match(l)
 }
 
-// skippedKinds are the kinds of lines that came and lack a name of the expression, with the name.
+// skippedKinds returns the kinds of lines that occurred but lack a field of the expression.
 func (w *whereFilter) skippedKinds() []string {
 	if w == nil {
 		return nil
@@ -195,7 +193,7 @@ func (w *whereFilter) skippedKinds() []string {
 	return list
 }
 
-// printSkipped says of what kinds of lines the expression was not asked.
+// printSkipped notes the lines that the expression could not be applied to.
 func (w *whereFilter) printSkipped(out report.Dump) {
 	if w == nil {
 		return
@@ -218,9 +216,10 @@ func (w *whereFilter) printSkipped(out report.Dump) {
 	}
 }
 
-// RecordFilter is --where of export: it is asked of records. nil keeps all.
+// RecordFilter is --where for kafsck export. A nil filter keeps all records.
 type RecordFilter struct{ filter *whereFilter }
 
+// NewRecordFilter compiles the expression, or returns nil if it is empty.
 func NewRecordFilter(expr Expression) (*RecordFilter, error) {
 	f, err := newWhereFilter(&Options{Where: expr, Records: true})
 	if f == nil || err != nil {
@@ -232,6 +231,7 @@ func NewRecordFilter(expr Expression) (*RecordFilter, error) {
 	return &RecordFilter{f}, nil
 }
 
+// Keeps reports whether a record matches.
 func (w *RecordFilter) Keeps(r *export.Record) bool {
 	if w == nil {
 		return true

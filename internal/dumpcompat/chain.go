@@ -29,7 +29,7 @@ func newBatchReader(r io.ReaderAt, size int64) *batchReader {
 	return &batchReader{r: r, size: size, end: size}
 }
 
-// rawBatch is one link of the chain. Raw and head are borrowed until the next one.
+// rawBatch is a batch with its bytes, which are valid until the next one is read.
 type rawBatch struct {
 	framing.Entry
 	head []byte // the first 61 bytes from pos, or less at the end of the file

@@ -45,7 +45,7 @@ func (g *gapFinder) batch(h *batch.Header) {
 	g.pending = h.NextOffset()
 }
 
-// emptied takes a batch of which the cleaner left the header.
+// emptied takes a batch that compaction reduced to its header.
 func (g *gapFinder) emptied(h *batch.Header) {
 	g.cleaned = true
 	if g.end == h.BaseOffset {
@@ -110,7 +110,7 @@ func (g *gapFinder) report(to *reportSet) {
 	})
 }
 
-// compactedBy looks around a log for what says that its topic is compacted.
+// compactedBy returns evidence from around a log that its topic is compacted, or "".
 func compactedBy(path string) string {
 	abs, err := filepath.Abs(path)
 	if err != nil {
@@ -141,7 +141,7 @@ func compactedBy(path string) string {
 	return ""
 }
 
-// pairList are two numbers and a reason each, as they were found, in few bytes.
+// pairList stores reports compactly and in order, each as two numbers and a reason.
 type pairList struct {
 	n        int
 	buf      []byte
@@ -150,8 +150,7 @@ type pairList struct {
 	dropped  int // did not fit
 }
 
-// maxPairs bounds kafkaPairs.buf, in bytes: ten million reports of a compacted log. Kafka itself
-// runs out of memory before.
+// maxPairs bounds pairList.buf, in bytes: about ten million reports. Kafka itself runs out of memory earlier.
 const maxPairs = 48 << 20
 
 func (p *pairList) add(a, b int64, why byte) {

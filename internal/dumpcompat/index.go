@@ -17,7 +17,7 @@ import (
 	"kafsck/segment"
 )
 
-// indexDump is the state of an .index or .timeindex that is held against its log.
+// indexDump is the state of an .index or .timeindex that is checked against its log.
 type indexDump struct {
 	d    *dumper
 	path string
@@ -33,27 +33,27 @@ type indexDump struct {
 	pairs pairList
 }
 
-// openIndex opens an index and what Kafka wants beside it. It is nil if the index cannot be read.
+// openIndex opens an index and its log. It returns nil if the index cannot be read.
 func (d *dumper) openIndex(path, name string) *indexDump {
 	x := &indexDump{d: d, path: path}
 	base, err := baseOffset(name)
 	if err != nil {
-		d.threw(path, "%s", err)
+		d.reportException(path, "%s", err)
 	}
 	x.base = base
 	first, _, _ := strings.Cut(name, ".")
 	beside := filepath.Join(filepath.Dir(path), first+".log")
 	if x.log, x.logSize, err = d.open(beside); err != nil {
-		d.threw(path, "the log beside it is needed: %s: %s", beside, segment.PlainCause(err))
+		d.reportException(path, "the log beside it is needed: %s: %s", beside, segment.PlainCause(err))
 		x.log = nil
 	} else if x.logSize > math.MaxInt32 {
-		d.threw(path, "%s has %d bytes, more than the %d of the largest segment", beside, x.logSize, math.MaxInt32)
+		d.reportException(path, "%s has %d bytes, more than the %d of the largest segment", beside, x.logSize, math.MaxInt32)
 	}
 	if x.f, x.size, err = d.open(path); err != nil {
 		if errors.Is(err, fs.ErrNotExist) && x.log != nil { // Kafka makes an empty file, and throws then
-			d.threw(path, "there is no such file")
+			d.reportException(path, "there is no such file")
 		} else {
-			d.unread(path, err)
+			d.reportUnread(path, err)
 		}
 		x.close()
 		return nil
@@ -91,7 +91,7 @@ func (d *dumper) index(ctx context.Context, path, name string) {
 	before := segment.OffsetEntry{Offset: math.MinInt64, Position: math.MinInt64}
 	for e, err := range offsetEntries(x.f, x.size, x.base) {
 		if err != nil {
-			d.unread(path, err)
+			d.reportUnread(path, err)
 			break
 		}
 		if e.Number&1023 == 0 && d.stopped(ctx) || e.Relative == 0 && e.Number > 0 {
@@ -112,13 +112,13 @@ func (x *indexDump) sanityCheck() {
 	var last segment.OffsetEntry
 	for e, err := range offsetEntries(tail(x.f, x.size, segment.IndexEntrySize), segment.IndexEntrySize, x.base) {
 		if err != nil {
-			x.d.unread(x.path, err)
+			x.d.reportUnread(x.path, err)
 			return
 		}
 		last = e
 	}
 	if last.Offset < x.base {
-		x.d.threw(x.path, "the last offset %d is below the base offset %d", last.Offset, x.base)
+		x.d.reportException(x.path, "the last offset %d is below the base offset %d", last.Offset, x.base)
 		return
 	}
 	x.d.out.Line(x.path, " passed sanity check.")
@@ -126,7 +126,7 @@ func (x *indexDump) sanityCheck() {
 
 // Why an index entry is reported though lookups by it are right.
 const (
-	entryReal    = iota // they are not, or it cannot be told
+	entryReal    = iota // they are not, or that is unknown
 	entryUnused         // a preallocated index without entries
 	entryAppend         // of a set of batches that were appended at once
 	entryFirst          // as written up to Kafka 1.1
@@ -153,8 +153,8 @@ func falseAlarmReason(why byte) string {
 	return ""
 }
 
-// check looks at the batch that an entry points to, as Kafka does, and then whether it is really
-// wrong that its last offset is another one.
+// check compares an entry with the last offset of the batch it points to, as Kafka does, and determines
+// whether a mismatch is harmless.
 func (x *indexDump) check(e, before *segment.OffsetEntry) {
 	last, err := x.lastOffsetAt(e.Position)
 	if err != nil {
@@ -194,10 +194,10 @@ func (x *indexDump) lastOffsetAt(position int64) (int64, error) {
 
 func (d *dumper) threwOrUnread(path, what string, err error) {
 	if t, ok := errors.AsType[*exception](err); ok {
-		d.threw(path, "%s: %s", what, t)
+		d.reportException(path, "%s: %s", what, t)
 		return
 	}
-	d.unread(path, err)
+	d.reportUnread(path, err)
 }
 
 // logWalk goes through a log once, in the order of positions that are asked for.
@@ -214,7 +214,7 @@ type logWalk struct {
 	far int64 // an offset that the log is known to reach
 }
 
-// peek looks at the next batch without going behind it.
+// peek reads the next batch without advancing.
 func (w *logWalk) peek() bool {
 	if w.peeked {
 		return true
@@ -264,8 +264,8 @@ func (w *logWalk) reaches(offset int64) bool {
 	return false
 }
 
-// indexEntries hands out the entries of an index file of size bytes, those of zeros included:
-// Kafka's tool knows no unused rest.
+// indexEntries yields all entries of an index file. Like Kafka's tool, it does not skip the preallocated
+// zeros.
 func indexEntries(r io.ReaderAt, size, width int64) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		buf := make([]byte, min(size/width, 8192)*width)

@@ -32,23 +32,23 @@ func (d *dumper) log(ctx context.Context, path, name string) {
 		if base, err := baseOffset(name); err == nil {
 			d.out.Line("Log starting offset: ", strconv.FormatInt(base, 10))
 		} else {
-			d.threw(path, "%s", err)
+			d.reportException(path, "%s", err)
 		}
 	} else if name == "bootstrap.checkpoint" {
 		d.out.Line("KRaft bootstrap snapshot")
 	} else if end, epoch, ok := snapshotName(name); ok {
 		d.out.Line("Snapshot end offset: ", end, ", epoch: ", epoch)
 	} else {
-		d.threw(path, "the name is not that of a snapshot")
+		d.reportException(path, "the name is not that of a snapshot")
 	}
 	f, size, err := d.open(path)
 	if err != nil {
-		d.unread(path, err)
+		d.reportUnread(path, err)
 		return
 	}
 	defer f.Close()
 	if size > math.MaxInt32 {
-		d.threw(path, "the file has %d bytes, more than the %d of the largest segment", size, math.MaxInt32)
+		d.reportException(path, "the file has %d bytes, more than the %d of the largest segment", size, math.MaxInt32)
 	}
 	l := &logDump{d: d, path: path, chain: newBatchReader(f, size), decompressor: batch.NewDecompressor(batch.DefaultLimit), gaps: newGapFinder(path)}
 	if l.chain.end > int64(d.k.MaxBytes) && d.k.MaxBytes != math.MaxInt32 {
@@ -71,7 +71,7 @@ func snapshotName(name string) (end, epoch string, ok bool) {
 	return strconv.FormatInt(e, 10), strconv.FormatInt(p, 10), err1 == nil && err2 == nil
 }
 
-// print prints the batches that Kafka finds, and what lies behind where it throws.
+// print prints the batches that Kafka finds, and those after the point where it throws.
 func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 	d, c := l.d, l.chain
 	var b rawBatch
@@ -99,7 +99,7 @@ func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 		case isThrew:
 			l.printAfterException(ctx, f, threw)
 		default:
-			d.unread(l.path, err)
+			d.reportUnread(l.path, err)
 		}
 		return
 	}
@@ -109,7 +109,7 @@ func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
 func (l *logDump) batch(b *rawBatch) {
 	valid, err := l.chain.valid(b)
 	if err != nil {
-		l.d.unread(l.path, err)
+		l.d.reportUnread(l.path, err)
 		return
 	}
 	if b.Legacy() {
@@ -117,12 +117,12 @@ func (l *logDump) batch(b *rawBatch) {
 		return
 	}
 	if len(b.head) < batch.HeaderSize {
-		l.d.threw(l.path, "%s", b.short())
+		l.d.reportException(l.path, "%s", b.short())
 		return
 	}
 	h, _ := batch.ParseHeader(b.head) // filled in whatever is wrong
 	if err := l.d.out.Batch(&h, b.Pos, valid); err != nil {
-		l.d.threw(l.path, "batch at position %d: %s", b.Pos, err)
+		l.d.reportException(l.path, "batch at position %d: %s", b.Pos, err)
 		return
 	}
 	if l.d.deep {
@@ -134,7 +134,7 @@ func (l *logDump) batch(b *rawBatch) {
 func (l *logDump) records(pos, total int64, v *batch.View) {
 	switch {
 	case total < batch.HeaderSize:
-		l.d.threw(l.path, "batch at position %d: it is shorter than its header", pos)
+		l.d.reportException(l.path, "batch at position %d: it is shorter than its header", pos)
 		return
 	case v.RecordCount == 0:
 		l.gaps.emptied(&v.Header)
@@ -157,7 +157,7 @@ func (l *logDump) records(pos, total int64, v *batch.View) {
 		}
 		l.gaps.record(r.Offset)
 		if err := l.d.out.Record(&v.Header, &r); err != nil {
-			l.d.threw(l.path, "record with offset %d: %s", r.Offset, err)
+			l.d.reportException(l.path, "record with offset %d: %s", r.Offset, err)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func (l *logDump) tooLarge(pos, total int64) {
 	l.d.a.Fail(exit.Incomplete)
 }
 
-// recordsEnd tells why there are no more records in a batch.
+// recordsEnd reports why the remaining records of a batch are missing.
 func (l *logDump) recordsEnd(pos int64, err error) {
 	switch {
 	case errors.Is(err, batch.ErrTorn): // Kafka takes that for the end
@@ -176,7 +176,7 @@ func (l *logDump) recordsEnd(pos int64, err error) {
 		l.d.warn("%s: batch at position %d: %s; a limit of kafsck, the rest of its records is not shown", l.path, pos, err)
 		l.d.a.Fail(exit.Incomplete)
 	default:
-		l.d.threw(l.path, "batch at position %d: %s", pos, err)
+		l.d.reportException(l.path, "batch at position %d: %s", pos, err)
 	}
 }
 
@@ -184,12 +184,12 @@ func (l *logDump) recordsEnd(pos int64, err error) {
 func (l *logDump) legacy(b *rawBatch, valid bool) {
 	if b.Magic < 0 {
 		l.d.out.LegacyCut(b.Offset)
-		l.d.threw(l.path, "message at position %d: magic %d", b.Pos, b.Magic)
+		l.d.reportException(l.path, "message at position %d: magic %d", b.Pos, b.Magic)
 		return
 	}
 	h, _ := batch.ParseLegacyHeader(b.head) // filled in whatever is wrong
 	if err := l.d.out.Legacy(&h, b.Pos, valid); err != nil {
-		l.d.threw(l.path, "message at position %d: %s", b.Pos, err)
+		l.d.reportException(l.path, "message at position %d: %s", b.Pos, err)
 		return
 	}
 	if !l.d.deep {
@@ -207,25 +207,25 @@ func (l *logDump) legacy(b *rawBatch, valid bool) {
 		}
 		l.gaps.record(r.Offset)
 		if err := l.d.out.LegacyRecord(h.TimestampType(), &r); err != nil {
-			l.d.threw(l.path, "record with offset %d: %s", r.Offset, err)
+			l.d.reportException(l.path, "record with offset %d: %s", r.Offset, err)
 		}
 	}
 }
 
-// printAfterException prints the batches behind the place where Kafka throws, where there are any. A log that
-// was made to its full size at once ends with zeros, and nothing in it is unread.
+// printAfterException prints any batches after the point where Kafka throws. The zeros at the end of a
+// preallocated log do not make the dump incomplete.
 func (l *logDump) printAfterException(ctx context.Context, f rofs.File, threw *exception) {
 	d := l.d
 	zeros, found := true, 0
 	bits := d.a.Bits
-	d.threw(l.path, "%s", threw)
+	d.reportException(l.path, "%s", threw)
 	next := int64(-1)
 	if l.gaps.any {
 		next = l.gaps.last + 1
 	}
 	for frame, err := range segment.Scan(f, l.chain.size, segment.ScanOptions{From: threw.pos, NextOffset: next}) {
 		if err != nil {
-			d.unread(l.path, err)
+			d.reportUnread(l.path, err)
 			return
 		}
 		if d.stopped(ctx) {
@@ -277,7 +277,7 @@ func (l *logDump) warnOfHiddenBatches(ctx context.Context, f rofs.File) {
 	first := int64(0)
 	for frame, err := range segment.Scan(f, l.chain.size, segment.ScanOptions{From: l.chain.pos, NextOffset: -1}) {
 		if err != nil {
-			l.d.unread(l.path, err)
+			l.d.reportUnread(l.path, err)
 			return
 		}
 		if l.d.stopped(ctx) {

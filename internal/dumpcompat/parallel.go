@@ -10,32 +10,28 @@ import (
 	"kafsck/report"
 )
 
-// pipeline makes the lines of whole batches on all cores. Batches are gathered into lots, each
-// lot is printed into memory by a worker, and the lots come out in their order:
+// pipeline formats records on all cores. Batches are gathered into chunks, workers format each chunk
+// into memory, and the chunks are written in order. At most one chunk for each core is in flight.
 //
-//	log      | b | b | b | b | b | b | b | … |
-//	lots     |--- lot 1 ---|--- lot 2 ---|     at most as many under way as there are cores
-//	out      lines of lot 1, then of lot 2
-//
-// Only what needs no word on stderr is printed this way. A lot with anything else in it, an
-// exception of Kafka's or lines without measure, is printed again batch by batch by kafkaLog.
+// A chunk that needs a message on stderr, or whose text grows too large, is printed again batch by
+// batch by logDump.
 type pipeline struct {
 	l          *logDump
 	current    *chunk   // being gathered
 	pending    []*chunk // with workers, the oldest first
 	free       []*chunk
-	maxPending int // lots under way
+	maxPending int // chunks under way
 }
 
 const (
-	chunkBytes = 512 << 10 // of batches in a lot
-	// maxChunkText bounds the lines of a lot in bytes, and lotLimit what is decompressed of one
+	chunkBytes = 512 << 10 // of batches in a chunk
+	// maxChunkText bounds the lines of a chunk in bytes, and chunkDecompressLimit what is decompressed of one
 	// batch: what is larger is printed as it is read.
 	maxChunkText         = 8 << 20
 	chunkDecompressLimit = 4 << 20
 )
 
-// chunk are some batches in a row and their lines.
+// chunk is a run of batches and their formatted lines.
 type chunk struct {
 	raw     []byte
 	batches []chunkBatch
@@ -50,15 +46,15 @@ type chunk struct {
 
 type chunkBatch struct {
 	pos      int64
-	from, to int // in kafkaLot.raw
+	from, to int // in chunk.raw
 	header   batch.Header
-	runs     int // in kafkaLot.runs
+	runs     int // in chunk.runs
 }
 
 // offsetRun are records with consecutive offsets, both inclusive.
 type offsetRun struct{ first, last int64 }
 
-// newPipeline returns nil where one core is all there is.
+// newPipeline returns nil if there is only one core, or no records to format.
 func newPipeline(l *logDump) *pipeline {
 	if cores := runtime.GOMAXPROCS(0); cores > 1 && l.d.deep {
 		return &pipeline{l: l, maxPending: min(cores, 8)}
@@ -66,7 +62,7 @@ func newPipeline(l *logDump) *pipeline {
 	return nil
 }
 
-// accepts reports whether a batch can be printed in a lot.
+// accepts reports whether a batch can be printed in a chunk.
 func (x *pipeline) accepts(b *rawBatch) bool {
 	return x != nil && b.Magic >= 2 && b.Size >= batch.HeaderSize && b.Size <= chunkBytes && b.raw != nil
 }
@@ -97,7 +93,7 @@ func (x *pipeline) fresh() *chunk {
 	return part
 }
 
-// send gives the lot that was gathered to a worker.
+// send gives the chunk that was gathered to a worker.
 func (x *pipeline) send(ctx context.Context) {
 	if len(x.pending) == x.maxPending {
 		x.receive(ctx)
@@ -110,7 +106,7 @@ func (x *pipeline) send(ctx context.Context) {
 	}()
 }
 
-// receive prints the oldest lot.
+// receive prints the oldest chunk.
 func (x *pipeline) receive(ctx context.Context) {
 	part := x.pending[0]
 	x.pending = x.pending[1:]
@@ -156,7 +152,7 @@ func (x *pipeline) drain(ctx context.Context) {
 	}
 }
 
-// print makes the lines of a lot and reports whether they are all there is to say.
+// print formats the batches. It returns false if they must be printed one by one instead.
 func (part *chunk) print() bool {
 	for i := range part.batches {
 		b := &part.batches[i]

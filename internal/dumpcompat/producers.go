@@ -9,18 +9,17 @@ import (
 	"kafsck/segment"
 )
 
-// snapshot prints the producers of a .snapshot. Of one that it does not read Kafka prints
-// nothing but the reason, and goes on.
+// snapshot prints the producers of a .snapshot. For an invalid one Kafka prints only the reason.
 func (d *dumper) snapshot(path string) {
 	f, size, err := d.open(path)
 	if err != nil {
-		d.unread(path, err)
+		d.reportUnread(path, err)
 		return
 	}
 	defer f.Close()
 	s, err := segment.ReadSnapshot(f, size)
 	if err != nil {
-		d.unread(path, err)
+		d.reportUnread(path, err)
 		return
 	}
 	if p := s.Problem; p != nil {
@@ -60,14 +59,14 @@ func (d *dumper) snapshot(path string) {
 func (d *dumper) txnIndex(path string) {
 	f, size, err := d.open(path)
 	if err != nil {
-		d.unread(path, err)
+		d.reportUnread(path, err)
 		return
 	}
 	defer f.Close()
 	print := func(yield func(*segment.AbortedTxn)) {
 		for e, err := range segment.ScanTxnIndex(f, size) {
 			if err != nil {
-				d.unread(path, err)
+				d.reportUnread(path, err)
 				return
 			}
 			yield(&e)
@@ -75,7 +74,7 @@ func (d *dumper) txnIndex(path string) {
 	}
 	print(func(e *segment.AbortedTxn) {
 		if e.Refused() {
-			d.threw(path, "entry %d has version %d", e.Number, e.Version)
+			d.reportException(path, "entry %d has version %d", e.Number, e.Version)
 		}
 	})
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }

@@ -36,8 +36,8 @@ func (r *reportSet) add(file string, pairs *pairList, isFalse func(byte) string)
 	r.of[file] = &fileReport{pairs, isFalse}
 }
 
-// reports prints what kafka-dump-log does after all files, on stderr and in its order, and
-// behind each report that is false a line that says so.
+// reports prints the reports that kafka-dump-log writes to stderr at the end, in its order, and explains each
+// false one.
 func (d *dumper) reports() {
 	d.flush()
 	d.report(&d.mismatches, "Mismatches in :", "  Index offset: ", ", log offset: ", descending)

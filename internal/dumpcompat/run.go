@@ -34,8 +34,8 @@ type Options struct {
 
 const DecoderPackage = "org.apache.kafka.tools.api."
 
-// options makes those of the printer, or says what is wrong with the command line.
-func (k *Options) options() (report.KafkaOptions, error) {
+// printerOptions validates the flags and converts them for report.Kafka.
+func (k *Options) printerOptions() (report.KafkaOptions, error) {
 	opt := report.KafkaOptions{SkipMetadata: k.SkipMetadata}
 	for _, c := range []struct {
 		class, flag string
@@ -66,8 +66,7 @@ func (k *Options) options() (report.KafkaOptions, error) {
 	return opt, nil
 }
 
-// dumper is one run of dump --format kafka: what kafka-dump-log prints, and a line on stderr
-// wherever that would have ended with an exception, or says what is not so.
+// dumper holds the state of one run.
 type dumper struct {
 	a    *console.App
 	k    *Options
@@ -81,7 +80,7 @@ type dumper struct {
 
 // Run prints FILEs.
 func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
-	opt, err := k.options()
+	opt, err := k.printerOptions()
 	if err != nil {
 		return err
 	}
@@ -190,7 +189,7 @@ func (d *dumper) file(ctx context.Context, path string) {
 	}
 }
 
-// stderr writes a line of kafka-dump-log, say one of ours; the lines before are out by then.
+// stderr writes a line of kafka-dump-log to standard error, after all output so far.
 func (d *dumper) stderr(line string) {
 	d.flush()
 	fmt.Fprintln(d.a.Stderr, line)
@@ -208,21 +207,21 @@ func (d *dumper) flush() {
 	}
 }
 
-// threw tells where kafka-dump-log would have ended with an exception. kafsck goes on.
-func (d *dumper) threw(path, format string, args ...any) {
+// reportException notes where kafka-dump-log would have stopped with an exception.
+func (d *dumper) reportException(path, format string, args ...any) {
 	d.out.CutLine()
 	d.warn("%s: kafka-dump-log ends here with an exception, kafsck goes on: %s", path, fmt.Sprintf(format, args...))
 	d.a.Fail(exit.Incomplete)
 }
 
-// unread tells of a file that could not be read.
-func (d *dumper) unread(path string, err error) {
+// reportUnread reports a file that could not be read.
+func (d *dumper) reportUnread(path string, err error) {
 	d.out.CutLine()
 	d.warn("%s: %s", path, segment.PlainCause(err))
 	d.a.Fail(exit.Incomplete)
 }
 
-// open opens a file that the user named; size is that of now.
+// open opens a file that the user named and returns its current size.
 func (d *dumper) open(path string) (f rofs.File, size int64, err error) {
 	dir, err := d.a.Opener.Dir(filepath.Dir(path))
 	if err != nil {

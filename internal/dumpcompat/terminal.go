@@ -7,8 +7,7 @@ import (
 	"kafsck/internal/visible"
 )
 
-// terminalText writes lines of foreign text to a terminal, which must not be driven by what stands
-// in them: control characters and invisible ones are escaped.
+// terminalText escapes control and invisible characters, so that record contents cannot control a terminal.
 type terminalText struct {
 	w       io.Writer
 	line    []byte // the beginning of one whose end was not written yet

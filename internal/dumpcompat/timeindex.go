@@ -40,7 +40,7 @@ func (d *dumper) timeIndex(ctx context.Context, path, name string) {
 		beside := filepath.Join(filepath.Dir(path), first+".index")
 		f, size, err := d.open(beside)
 		if err != nil {
-			d.threw(path, "the offset index beside it is needed: %s: %s", beside, segment.PlainCause(err))
+			d.reportException(path, "the offset index beside it is needed: %s: %s", beside, segment.PlainCause(err))
 			x.log.Close()
 			x.log = nil
 		} else {
@@ -68,21 +68,21 @@ func (t *timeIndexDump) sanityCheck() {
 		}{{t.f, &first}, {tail(t.f, t.size, segment.TimeEntrySize), &last}} {
 			for e, err := range timeEntries(at.r, segment.TimeEntrySize, t.base) {
 				if err != nil {
-					t.d.unread(t.path, err)
+					t.d.reportUnread(t.path, err)
 					return
 				}
 				*at.to = e
 			}
 		}
 		if last.Timestamp < first.Timestamp {
-			t.d.threw(t.path, "the last timestamp %d is below the first %d", last.Timestamp, first.Timestamp)
+			t.d.reportException(t.path, "the last timestamp %d is below the first %d", last.Timestamp, first.Timestamp)
 			if last.Timestamp == 0 && last.Relative == 0 {
 				t.d.warn("%s: a false report: the file was preallocated, its unused rest is zeros", t.path)
 			}
 			return
 		}
 		if last.Offset < t.base {
-			t.d.threw(t.path, "the last offset %d is below the base offset %d", last.Offset, t.base)
+			t.d.reportException(t.path, "the last offset %d is below the base offset %d", last.Offset, t.base)
 			return
 		}
 	}
@@ -97,7 +97,7 @@ func tail(r io.ReaderAt, size, width int64) io.ReaderAt {
 func (t *timeIndexDump) entries(ctx context.Context) {
 	for e, err := range timeEntries(t.f, t.size, t.base) {
 		if err != nil {
-			t.d.unread(t.path, err)
+			t.d.reportUnread(t.path, err)
 			return
 		}
 		if e.Number&255 == 0 && t.d.stopped(ctx) || e.Relative == 0 && e.Number > 0 {
@@ -138,7 +138,7 @@ type searchCursor struct {
 	ordered bool
 }
 
-// checkTime holds an entry against the batch that it names.
+// checkTime compares an entry with the batch that it names.
 func (t *timeIndexDump) checkTime(e *segment.TimeEntry) error {
 	position, err := t.lookup.position(e.Offset)
 	if err != nil {
@@ -149,7 +149,7 @@ func (t *timeIndexDump) checkTime(e *segment.TimeEntry) error {
 	}
 	if t.broken != nil && position <= t.broken.pos && !t.reported {
 		t.reported = true
-		t.d.threw(t.path, "log: %s", t.broken)
+		t.d.reportException(t.path, "log: %s", t.broken)
 	}
 	found, last, err := t.find(position, e.Offset)
 	switch {
@@ -192,7 +192,7 @@ func (t *timeIndexDump) find(position, offset int64) (*rawBatch, int64, error) {
 			return nil, 0, nil
 		}
 		if _, threw := errors.AsType[*exception](err); threw {
-			return nil, 0, nil // told before
+			return nil, 0, nil // already reported
 		}
 		if err != nil {
 			return nil, 0, err
@@ -251,8 +251,8 @@ func (t *timeIndexDump) largest(b *rawBatch) (int64, error) {
 	return largest, nil
 }
 
-// classify says whether a lookup by an entry is right, though Kafka's tool reports it: no record up
-// to its offset has a later time. The log is walked once for all entries.
+// classify returns why a reported entry is harmless, or entryReal. It is harmless if no record up to its
+// offset has a later time. The log is walked once for all entries.
 func (t *timeIndexDump) classify(e *segment.TimeEntry, found bool) byte {
 	if e.Number == 0 && e.Relative == 0 && e.Timestamp == 0 {
 		return entryUnused
@@ -282,8 +282,8 @@ func (t *timeIndexDump) classify(e *segment.TimeEntry, found bool) byte {
 	return entryReal
 }
 
-// offsetLookup finds the position for an offset in an .index by the search that Kafka does, which
-// goes astray in one with zeros at its end as Kafka does (AbstractIndex.indexSlotRangeFor).
+// offsetLookup repeats Kafka's search of an .index, including its wrong results on trailing zeros
+// (AbstractIndex.indexSlotRangeFor).
 type offsetLookup struct {
 	r       io.ReaderAt
 	entries int64

@@ -17,8 +17,7 @@ const (
 	Terminated  = 143
 )
 
-// UsageError is a command line that cannot be meant: exit code 64. Hints stand
-// on lines of their own.
+// UsageError is an invalid command line, exit code 64. Each hint is printed on its own line.
 type UsageError struct {
 	Message string
 	Hints   []string
@@ -37,8 +36,7 @@ func (e *UsageError) Hint(format string, args ...any) *UsageError {
 	return e
 }
 
-// Failure ends a run with other exit bits than exitIncomplete, such as
-// exitRefused. A plain error ends it with exitIncomplete.
+// Failure ends a run with the given exit bits. A plain error ends it with Incomplete.
 type Failure struct {
 	Bits int
 	Err  error
@@ -47,5 +45,5 @@ type Failure struct {
 func (f *Failure) Error() string { return f.Err.Error() }
 func (f *Failure) Unwrap() error { return f.Err }
 
-// ErrInterrupted ends a run that a signal stopped; which one is the cause of the context.
+// ErrInterrupted ends a run that a signal stopped. The context's cause says which signal.
 var ErrInterrupted = errors.New("interrupted")

@@ -29,6 +29,7 @@ func (f *batchSizeFlag) Set(s string) error {
 	return nil
 }
 
+// Options are the flags of kafsck export.
 type Options struct {
 	MaxBatch  batchSizeFlag
 	Input     input.Options
@@ -85,7 +86,7 @@ func (f *gradeFlag) Set(s string) error {
 	return nil
 }
 
-// Check refuses what cannot be meant, and settles the format.
+// Check refuses contradictory flags and chooses the default format.
 func (o *Options) Check() error {
 	switch {
 	case !o.Lost && o.Against != "":

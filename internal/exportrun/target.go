@@ -28,7 +28,7 @@ type Target struct {
 	shared *fileWriter // of standard output and of one file
 }
 
-// fileWriter is one file under way.
+// fileWriter is one output file being written.
 type fileWriter struct {
 	Write   func(*export.Record) error
 	json    *report.JSON // nil: Parquet has no other lines
@@ -55,7 +55,7 @@ func (t *Target) Open(name string, inputs []string) error {
 	return err
 }
 
-// begin begins the lines.
+// begin writes the header, the notes and the errors so far.
 func (t *Target) begin(x *Exporter) {
 	a := t.App
 	switch {
@@ -127,7 +127,7 @@ func (w *fileWriter) end(x *Exporter, out *report.ExportedPartition) error {
 	return w.file.Close()
 }
 
-// close writes what stands at the end of a file.
+// close writes the summary line or the Parquet footer.
 func (w *fileWriter) close(bits int, list []*report.ExportedPartition, errors int) error {
 	if w.parquet != nil {
 		return w.parquet.Close()
@@ -187,7 +187,7 @@ func (t *Target) commit(x *Exporter) error {
 	return nil
 }
 
-// Discard gives up what was not committed.
+// Discard removes the output unless it was committed.
 func (t *Target) Discard() {
 	if t.file != nil {
 		t.file.Discard()

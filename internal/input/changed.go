@@ -15,18 +15,17 @@ import (
 // maxChanged is how many files a note about changes names.
 const maxChanged = 5
 
-// Changes are the .log files of partitions that are not as they were when they were listed:
-// something writes to them, and what was read of them is of no one moment.
+// Changes collects the .log files that changed after they were listed, so that what was read of them may be
+// inconsistent.
 type Changes struct {
 	paths []string // at most maxChanged
 	n     int
 	first string // what happened to the first
-	// Failed are the files that could not be asked: what was read of them may be of no one
-	// moment, and nothing tells.
+	// Failed are the files that could not be checked.
 	Failed []logdir.PathError
 }
 
-// Check asks for size and time of a file once more.
+// Check compares a file's size and time with those at discovery.
 func (x *Changes) Check(f *logdir.File) {
 	if f.Kind != logdir.KindLog || f.Err != nil || !f.Mode.IsRegular() {
 		return
@@ -57,7 +56,7 @@ func (x *Changes) Check(f *logdir.File) {
 	}
 }
 
-// Notes is the note about it, if there is one.
+// Notes returns a note about the changes, if there were any.
 func (x *Changes) Notes() []logdir.Note {
 	if x.n == 0 {
 		return nil

@@ -19,8 +19,8 @@ func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options 
 	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk}
 }
 
-// Discover looks at paths. What was not read is in the case's Errors and sets exit bit 2. An
-// error means that there is nothing to go on with.
+// Discover lists the log directories below paths. Failed reads go into the case's Errors and set exit bit 2.
+// An error means that nothing is usable.
 func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdir.Case, error) {
 	for _, p := range paths {
 		if file, _, packed := archive.Split(p); packed && a.NeedsDisk {

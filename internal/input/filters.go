@@ -79,6 +79,7 @@ func (f Patterns) Unmatched(flag string, candidates []Matcher) (errs []logdir.Pa
 	return errs
 }
 
+// Selects reports whether a partition passes --topic and --partition.
 func (o *Options) Selects(topic string, partition int32) bool {
 	return o.Topics.Match(topic) && o.Partitions.accepts(matchPartition(topic, partition))
 }
@@ -114,7 +115,7 @@ func (o *Options) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.Path
 	return append(o.Topics.Unmatched("--topic", topics), o.Partitions.Unmatched("--partition", partitions)...)
 }
 
-// Options say which inputs are looked at.
+// Options selects brokers and partitions among the inputs.
 type Options struct {
 	Brokers    BrokerFlag
 	Topics     Patterns

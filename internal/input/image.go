@@ -14,14 +14,14 @@ import (
 	"kafsck/logdir"
 )
 
-// Image is a file of any kind, open for reading.
+// Image is a file or block device opened for salvage --scan.
 type Image struct {
 	io.ReaderAt
 	Close  func()
 	Size   int64 // below 0 not known
 	Device bool
 	info   fs.FileInfo
-	Hole   func(pos int64) (end int64) // nil: nobody knows
+	Hole   func(pos int64) (end int64) // nil if holes cannot be detected
 
 	Within, TopicID string // the partition directory that it lies in as a segment
 	Dir             string // the log directory above that
@@ -85,7 +85,7 @@ func isSegmentLog(name string) bool {
 	return len(number) == 20 && strings.Trim(number, "0123456789") == "" && (rest == "log" || strings.HasPrefix(rest, "log."))
 }
 
-// Changed says what happened to the file while it was searched, "" nothing.
+// Changed describes how the file changed during the scan, or returns "".
 func (s *Image) Changed(name string) string {
 	now, err := os.Stat(name)
 	switch {

@@ -16,8 +16,8 @@ import (
 // maxDocument bounds a gaps.json or repair.json that is read, in bytes.
 const maxDocument = 64 << 20
 
-// SalvageGaps reads the gap lists beside log directories that kafsck salvage made (OUT/gaps.json beside
-// OUT/salvaged). They only explain: what cannot be read, or is no gap list, explains nothing.
+// SalvageGaps reads the gaps.json beside log directories that kafsck salvage made. It only explains findings,
+// so a missing or invalid file is ignored.
 func SalvageGaps(c *logdir.Case) map[string][]incident.SalvageGap {
 	lists := map[string]*repair.Salvaged{}
 	out := map[string][]incident.SalvageGap{}
@@ -43,8 +43,7 @@ func SalvageGaps(c *logdir.Case) map[string][]incident.SalvageGap {
 	return out
 }
 
-// inGapList finds a partition directory in a gap list. Two of a name are of two topics, and lie in two log
-// directories of the result.
+// inGapList finds a partition directory in a gap list. The topic id decides between entries of the same name.
 func inGapList(list *repair.Salvaged, p *logdir.Partition) *repair.SalvagedPartition {
 	var found *repair.SalvagedPartition
 	for i := range list.Partitions {
@@ -88,8 +87,8 @@ func readDocument(name string, into any) bool {
 // maxRootDepth is how far below OUT a log directory of a repair is looked for: OUT/broker-1/disk2.
 const maxRootDepth = 3
 
-// RepairNotes tells of logs that a repair ended below their high watermark, as long as its repair.json lies
-// above them. The repair had to lower the line, so that nothing in the directory shows the loss any more.
+// RepairNotes reports logs that a repair truncated below their high watermark. The repair lowered the
+// checkpoint too, so only the repair.json above them still shows the loss.
 func RepairNotes(c *logdir.Case, in *Options) (notes []logdir.Note) {
 	read := map[string]*repair.Done{}
 	for p := range c.AllPartitions() {
@@ -118,7 +117,7 @@ func RepairNotes(c *logdir.Case, in *Options) (notes []logdir.Note) {
 	return notes
 }
 
-// droppedCommitted is what a repair into out left committed above the end of a partition directory, nil nothing.
+// droppedCommitted returns the committed offsets that a repair into out dropped from p, or nil.
 func droppedCommitted(d *repair.Done, out string, p *logdir.Partition) *repair.PlanCommitted {
 	if d.Plan == nil {
 		return nil

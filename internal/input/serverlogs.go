@@ -20,7 +20,7 @@ type ServerLogFlag []serverLogFile
 
 type serverLogFile struct {
 	Path   string
-	Broker int32 // -1: its lines tell
+	Broker int32 // -1: take it from the log's lines
 }
 
 func (f *ServerLogFlag) String() string { return "" }
@@ -106,7 +106,7 @@ func dropUnrelated(logs []*serverlog.File, files []sideFile) (kept []*serverlog.
 	return kept
 }
 
-// countingReader tells a bar of the bytes that are read of a file.
+// countingReader reports the bytes read to a progress bar.
 type countingReader struct {
 	r   io.Reader
 	bar *console.Progress

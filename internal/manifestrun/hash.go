@@ -10,11 +10,11 @@ import (
 	"kafsck/manifest"
 )
 
-// total is how much was summed.
+// total counts what was hashed.
 type total struct{ files, bytes int64 }
 
-// hashFiles reads all files, several at a time, and calls each in their order for every one that
-// could be read. Others are complained about.
+// hashFiles hashes files in parallel and calls each in their original order. It reports and skips those it
+// cannot read.
 func hashFiles(ctx context.Context, a *console.App, files []treeFile, each func(l *treeFile, sum string) error) (total, error) {
 	var all total
 	var bytes int64

@@ -40,6 +40,7 @@ type treeFile struct {
 	file manifest.File
 }
 
+// Run prints, writes or verifies the manifest of args.
 func Run(ctx context.Context, a *console.App, args []string, o *Options) error {
 	var entries []manifest.Entry
 	if o.Verify != "" {
@@ -82,7 +83,7 @@ func Run(ctx context.Context, a *console.App, args []string, o *Options) error {
 	return report.ManifestWritten(a.Stdout, o.Out, n.files, n.bytes, leftOut(others), args)
 }
 
-// leftOut counts the names that may hide data: what they lead to has no checksum.
+// leftOut counts the entries without a checksum that may lead to data, such as links.
 func leftOut(others []treeFile) int {
 	n := 0
 	for i := range others {
@@ -93,8 +94,8 @@ func leftOut(others []treeFile) int {
 	return n
 }
 
-// openTrees lists the files of all PATHs, and what is none: links, pipes, empty folders. What cannot
-// be looked at is complained about.
+// openTrees lists the regular files of all PATHs, and separately links, pipes and empty folders. It reports
+// what it cannot read.
 func openTrees(a *console.App, args []string, entries []manifest.Entry) (files, others []treeFile, closeAll func(), err error) {
 	var open []rofs.FS
 	closeAll = func() {

@@ -22,7 +22,7 @@ import (
 
 // readManifest reads the list that a flag names, and takes its own SHA-256.
 func readManifest(a *console.App, flag, name string) (entries []manifest.Entry, sum string, err error) {
-	// A pipe that nobody writes to would be waited for without an end, its opening already.
+	// Opening a pipe without a writer would block forever.
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return nil, "", exit.Usagef("%s %s: it is not a regular file", flag, visible.Word(name))
 	}
@@ -42,8 +42,8 @@ func readManifest(a *console.App, flag, name string) (entries []manifest.Entry, 
 	return entries, hex.EncodeToString(hash.Sum(nil)), nil
 }
 
-// compareWithList gives every name of a list or of the inputs its state. What cannot be read is complained about
-// and left out.
+// compareWithList returns the state of every name in the list or the inputs. It reports and skips what it
+// cannot read.
 func compareWithList(ctx context.Context, a *console.App, files, others []treeFile, name string, entries []manifest.Entry) ([]report.InputFile, total, error) {
 	if len(entries)+len(files)+len(others) == 0 {
 		return nil, total{}, exit.Usagef("%s is empty, and there are no files below the PATHs: nothing was compared", name)
@@ -96,7 +96,7 @@ func compareWithList(ctx context.Context, a *console.App, files, others []treeFi
 	return out, n, nil
 }
 
-// verifyManifest holds files against a list, and tells how they differ.
+// verifyManifest prints how the files differ from a list.
 func verifyManifest(ctx context.Context, a *console.App, files, others []treeFile, name string, entries []manifest.Entry) error {
 	compared, n, err := compareWithList(ctx, a, files, others, name, entries)
 	if err != nil {
@@ -126,8 +126,8 @@ func verifyManifest(ctx context.Context, a *console.App, files, others []treeFil
 	return v.Print(a.Stdout)
 }
 
-// Cite holds PATHs against the list of --manifest, and refuses where they differ. Without a name there is
-// nothing to cite.
+// Cite verifies the PATHs against the list of --manifest, and refuses if they differ. It returns nil for an
+// empty name.
 func Cite(ctx context.Context, a *console.App, name string, args []string) (*manifest.Citation, error) {
 	if name == "" {
 		return nil, nil

@@ -56,8 +56,7 @@ func (t *EpochTargets) Selected(c *logdir.Case, in *input.Options) input.Pattern
 	return names
 }
 
-// Writable drops files whose names cannot be written below an output directory: that
-// takes names that are UTF-8.
+// Writable separates the files whose names are not UTF-8 and so cannot be written.
 func (t *EpochTargets) Writable(files []report.RepairedFile) (kept []report.RepairedFile, unwritable []logdir.PathError) {
 	for _, f := range files {
 		name, _ := t.below(f.Plan.Inputs[0].Partition)
@@ -70,7 +69,7 @@ func (t *EpochTargets) Writable(files []report.RepairedFile) (kept []report.Repa
 	return kept, unwritable
 }
 
-// Write has the files written that should be, and notes their names.
+// Write writes the checkpoints below out and records their names in files.
 func (t *EpochTargets) Write(out string, onlyChanged bool, keepOut []string, files []report.RepairedFile) error {
 	var list []apply.File
 	for i := range files {
@@ -91,8 +90,8 @@ func (t *EpochTargets) Write(out string, onlyChanged bool, keepOut []string, fil
 	return apply.Epochs(out, keepOut, list)
 }
 
-// ParentDirs are the folders in which the partition directories lie: log directories,
-// where a broker stumbles over a foreign one, even if only a partition was given.
+// ParentDirs returns the log directories around all partitions. No output may go there: an unknown folder
+// stops a broker.
 func ParentDirs(c *logdir.Case) []string {
 	var out []string
 	for p := range c.AllPartitions() {
@@ -103,8 +102,7 @@ func ParentDirs(c *logdir.Case) []string {
 	return out
 }
 
-// RunningBrokerNotes says which other directories a plan rests on while a broker may
-// write to them.
+// RunningBrokerNotes names the other log directories that a plan depends on while a broker may write to them.
 func RunningBrokerNotes(p *repair.EpochPlan) []string {
 	var out []string
 	own := p.Inputs[0].Partition.LogDir
@@ -119,8 +117,7 @@ func RunningBrokerNotes(p *repair.EpochPlan) []string {
 	return out
 }
 
-// IsUnrelatedLink reports whether a path is a link that was not followed, under a name that
-// is nothing to a broker: no partition, and no file that says something of one.
+// IsUnrelatedLink reports whether path is an unfollowed link whose name means nothing to a broker.
 func IsUnrelatedLink(c *logdir.Case, path string) bool {
 	is := func(f *logdir.File) bool {
 		return f.Path == path && f.Link && (f.Kind == logdir.KindOther || f.Kind == logdir.KindTemporary)

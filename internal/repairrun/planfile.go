@@ -13,14 +13,14 @@ import (
 	"kafsck/repair/apply"
 )
 
-// PlanFile is the document that a plan is written to; nil: none was asked for.
+// PlanFile is the file that a plan is saved to. A nil PlanFile discards the plan.
 type PlanFile struct {
 	name string
 	file *outfile.File
 }
 
-// NewPlanFile begins the document name, "" none: before anything is read, so that a refusal costs
-// nothing. Close it whatever happens; without write it then never was there.
+// NewPlanFile begins the file, or returns nil for an empty name. Call it before reading anything, so that a
+// refusal is quick. Close without Write leaves no file.
 func NewPlanFile(name string, inputs []string) (*PlanFile, error) {
 	if name == "" {
 		return nil, nil
@@ -53,6 +53,7 @@ func (f *PlanFile) Close() {
 // maxPlan bounds what is read of a plan.
 const maxPlan = 1 << 30
 
+// ReadPlan loads a saved plan.
 func ReadPlan(name string) (*repair.Plan, error) {
 	f, err := os.Open(name)
 	if err != nil {
@@ -73,8 +74,7 @@ func ReadPlan(name string) (*repair.Plan, error) {
 	return p, nil
 }
 
-// DropInvalidActions leaves actions out that repair apply would refuse, and tells of them: a plan is what can be
-// done.
+// DropInvalidActions moves the actions that repair apply would refuse to the plan's unrepaired findings.
 func DropInvalidActions(plan *repair.Plan) error {
 	for {
 		id, err := apply.Fits(plan)
@@ -96,8 +96,8 @@ func DropInvalidActions(plan *repair.Plan) error {
 	}
 }
 
-// ExistingPaths leaves out the paths of copies that were moved since the plan was made, of which the
-// roots of the plan tell where they are now.
+// ExistingPaths drops the inputs that have moved since the plan was made. The plan's roots give their new
+// places.
 func ExistingPaths(paths []string) []string {
 	return slices.DeleteFunc(slices.Clone(paths), func(p string) bool {
 		_, err := os.Stat(p)

@@ -15,7 +15,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Groups is consumer groups, their positions and what they find.
+// Groups prints consumer groups and how their positions fit the logs.
 type Groups struct {
 	Paths  *page.Paths
 	Scope  *page.Scope
@@ -23,7 +23,7 @@ type Groups struct {
 	Views  incident.GroupViews
 	// Clusters counts the clusters among the inputs; with several each group names its own.
 	Clusters int
-	// Homeless says of each group that was asked for why it cannot be answered about.
+	// Homeless explains each requested group whose commits are not among the inputs.
 	Homeless []string
 	AsOf     string // as typed; "" the end
 	Members  bool
@@ -224,7 +224,7 @@ func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
 		lines = append(lines, fmt.Sprintf("  … and %s; all with --all", words.Count(n, "more position", "more positions")))
 	}
 	for _, p := range shown {
-		lines = append(lines, meets(p)...)
+		lines = append(lines, resumeProse(p)...)
 	}
 	if n, _ := v.Len(); n > v.Live() && !t.All {
 		n -= v.Live()
@@ -310,8 +310,8 @@ func (t *Groups) clusters() []*incident.Cluster {
 	return out
 }
 
-// next is the command for the worst position. Another leader may have what the group had
-// read, and then nothing is to be reset: so who is to lead comes first.
+// next returns the commands for the worst position. Choosing a leader comes first: another replica may hold
+// what the group read, and then no reset is needed.
 func (t *Groups) next(order []*incident.GroupView) []string {
 	for _, v := range order {
 		if v.Harmed() == 0 {

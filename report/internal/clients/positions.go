@@ -115,8 +115,8 @@ func row(p *incident.GroupPosition) []string {
 	return cells
 }
 
-// meets says what a group in trouble will find, and how that is known.
-func meets(p *incident.GroupPosition) []string {
+// resumeProse says what happens when a group resumes from a bad position, and how that is known.
+func resumeProse(p *incident.GroupPosition) []string {
 	m := &p.Meeting
 	if p.Deleted {
 		return nil

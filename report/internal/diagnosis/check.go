@@ -52,8 +52,7 @@ type checkItem struct {
 	f     finding.Finding
 }
 
-// shownOf is how many findings of a group are shown with their proof: more of the
-// same helps nobody on a terminal, and --json has all.
+// shownOf is how many findings of a group are shown with their evidence; --json has all.
 func shownOf(s finding.Severity) int {
 	if s == finding.Note {
 		return 3
@@ -61,7 +60,7 @@ func shownOf(s finding.Severity) int {
 	return 5
 }
 
-// Notes takes in what is to be said of the inputs themselves.
+// Notes adds notes about the inputs.
 func (t *Check) Notes(notes []logdir.Note) {
 	for _, n := range notes {
 		t.notes = append(t.notes, visible.Escape(n.Text))
@@ -92,8 +91,7 @@ func (t *Check) Add(p *incident.Partition) {
 	}
 }
 
-// Findings takes in findings of one partition, or with an empty label such as name
-// theirs themselves.
+// Findings adds the findings of one partition. With an empty label, each names its own partition.
 func (t *Check) Findings(label string, list []finding.Finding) {
 	for i := range list {
 		f := list[i]
@@ -253,7 +251,7 @@ func checkRow(indent int, label, prose string) []string {
 	return page.Wrap(fmt.Sprintf("%*s%-6s ", indent, "", label), visible.Escape(prose))
 }
 
-// differ reports whether Kafka does different things about the findings shown.
+// differ reports whether Kafka reacts differently to the findings shown.
 func (g *checkGroup) differ() bool {
 	return slices.ContainsFunc(g.shown, func(x checkItem) bool { return KafkaDoes(&x.f) != KafkaDoes(&g.shown[0].f) })
 }
@@ -332,8 +330,7 @@ const (
 	maxPlacesMore  = 2 // of each further one
 )
 
-// split parts the evidence of a finding into its places, which are of one file each, and what is
-// said beside them.
+// split separates the evidence about single files from statements about all of them.
 func split(f *finding.Finding) (places, said []finding.Evidence) {
 	for _, e := range f.Evidence {
 		if len(f.Ranges) > 0 && (strings.HasPrefix(e.Claim, "offset ") || strings.HasPrefix(e.Claim, "offsets ")) {
@@ -345,7 +342,7 @@ func split(f *finding.Finding) (places, said []finding.Evidence) {
 	return places, said
 }
 
-// claimed is a piece of evidence as a sentence.
+// claimed formats a piece of evidence as a sentence.
 func claimed(e *finding.Evidence) string {
 	s := visible.Escape(e.Claim)
 	switch {
@@ -359,8 +356,7 @@ func claimed(e *finding.Evidence) string {
 	return s
 }
 
-// clip shortens what may be long. Of a damaged line the beginning is enough to find it; what was
-// made for a reader fits.
+// clip shortens a found value. The start of a damaged line is enough to locate it.
 func clip(s string) string {
 	most := 200
 	if !strings.Contains(s, " ") {
@@ -372,7 +368,7 @@ func clip(s string) string {
 	return s
 }
 
-// note is the one line, more or less, of a harmless fact.
+// note summarises harmless findings in about one line.
 func (g *checkGroup) note() []string {
 	first := &g.shown[0]
 	if g.n == 1 {
@@ -402,7 +398,7 @@ func (x *checkItem) file() string {
 	return " (" + visible.Escape(x.f.At.File) + ")"
 }
 
-// bottom says how far the answer goes, and how to ask on.
+// bottom states the limits and scope of the check.
 func (t *Check) bottom() []string {
 	var out []string
 	if len(t.groups) > 0 {

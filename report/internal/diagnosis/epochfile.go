@@ -13,11 +13,10 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// maxDefects is how many defects of one file are told one by one.
+// maxDefects is how many defects of one file are listed.
 const maxDefects = 8
 
-// defects are the differences of one file that no healthy broker leaves behind,
-// and the three readings of it.
+// defects lists what is wrong with an epoch file, then shows it as written, as loaded and as rebuilt.
 func defects(c *incident.CopyEpochs, name string) []string {
 	if c.Agree {
 		return nil
@@ -49,7 +48,7 @@ func defects(c *incident.CopyEpochs, name string) []string {
 	return append(lines, "")
 }
 
-// suspects are the batches whose epoch nothing bears out.
+// suspects lists the batches whose epoch nothing confirms.
 func suspects(c *incident.CopyEpochs, name string) []string {
 	var lines []string
 	for i, s := range c.Suspects {
@@ -98,8 +97,7 @@ func entryList(es []epoch.Entry) string {
 	return strings.Join(parts, ", ")
 }
 
-// why explains a kind of legitimate difference where several of them are told
-// together.
+// why explains each kind of legitimate difference, for when several share a row.
 var why = map[epoch.DifferenceKind]string{
 	epoch.FileAbsent:       "messages of format 0 and 1 carry no leader epochs, or there is nothing to record",
 	epoch.FileEmpty:        "Kafka empties the file of a directory that it is about to delete",
@@ -115,7 +113,7 @@ var why = map[epoch.DifferenceKind]string{
 	incident.LeaderUnknown: "the leader by the metadata does not know its own epoch: copied before it took over, restarted since, or moved to another disk",
 }
 
-// normal are the legitimate differences, those of one kind together.
+// normal lists the legitimate differences, one row for each kind.
 func normal(e *incident.Epochs, names []string) []string {
 	type group struct {
 		kind   epoch.DifferenceKind
@@ -164,7 +162,7 @@ func normal(e *incident.Epochs, names []string) []string {
 	return lines
 }
 
-// common tells how far the replicas were written under the same leaders.
+// common says how far the replicas were written under the same leaders.
 func common(x *incident.Partition, e *incident.Epochs) []string {
 	if len(e.Pairs) == 0 {
 		return nil

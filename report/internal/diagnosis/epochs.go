@@ -29,7 +29,7 @@ type Epochs struct {
 	fine     []string // those that are, a line each
 	defects  int      // partitions with a file that does not fit its log
 	files    int      // such files
-	parted   int      // partitions whose replicas parted
+	parted   int      // partitions whose replicas diverged
 	suspect  int      // batches with a suspect epoch
 	repair   bool     // some file is wrong, and not only its log too short
 	leftover int      // legitimate differences in partitions that are fine
@@ -294,8 +294,8 @@ func firstWritten(e *incident.Epochs) map[int32]int64 {
 	return out
 }
 
-// startsOf is where the file lets each epoch that has a row start: the first line
-// counts where an epoch stands in it twice, as Kafka has it.
+// startsOf returns the start offset that the file gives each epoch in rows. As in Kafka, the first of two
+// entries counts.
 func startsOf(c *incident.CopyEpochs, rows map[int32][]string) map[int32]int64 {
 	starts := map[int32]int64{}
 	for _, x := range c.Written {

@@ -10,7 +10,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Explain writes what there is to say about one code.
+// Explain prints the full description of a finding code.
 func Explain(w io.Writer, c check.Code) error {
 	lines := []string{string(c.Code), ""}
 	row := func(label, prose string) { lines = append(lines, page.LabelRow(0, label, prose)...) }

@@ -142,7 +142,7 @@ func (t *Triage) fit(items []item, room int) []string {
 	return lines
 }
 
-// inner is what stands below the headline of a group, in at most room lines.
+// inner returns what follows the headline of a group, in at most room lines.
 func (t *Triage) inner(g []item, room int) []string {
 	more := fmt.Sprintf("%*s… more: %s", page.BodyIndent, "", t.moreOf(g[0].class))
 	if len(g) == 1 {
@@ -239,7 +239,7 @@ func placesOf(g []item) string {
 	return words.Prefixed(" ", words.Some(where, most))
 }
 
-// bottom is what holds for all of it: limits and scope.
+// bottom returns the remarks that apply to the whole verdict: its limits and scope.
 func (t *Triage) bottom() []string {
 	var out []string
 	say := func(format string, args ...any) { out = append(out, page.Wrap("", fmt.Sprintf(format, args...))...) }

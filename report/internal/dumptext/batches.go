@@ -112,7 +112,7 @@ func (t *dumpText) row(cells [columns]string, rest string) {
 	t.line(strings.TrimRight("  "+strings.Join(cells[:], "  ")+"  "+rest, " "))
 }
 
-// place is the beginning of a line about bytes that are no batch.
+// place prints a line about bytes outside any batch.
 func (t *dumpText) place(f *segment.Frame, says string) {
 	t.linef("  %*d  %*d  %s", t.widths[colPosition], f.Pos, t.widths[colSize], f.Len, says)
 }

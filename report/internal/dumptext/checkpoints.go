@@ -52,7 +52,7 @@ func (t *dumpText) version(version, entries int, m *checkpoint.Malformed) {
 	t.line("  " + says)
 }
 
-// unversioned tells a file whose first line is not even a version.
+// unversioned reports whether a file's first line is not even a version.
 func unversioned(version int, m *checkpoint.Malformed) bool {
 	return version == 0 && m != nil && m.Line <= 1
 }

@@ -8,8 +8,7 @@ import (
 	"kafsck/kraft"
 )
 
-// Decoded is what a record of Kafka's own says: one of an internal topic, of the metadata
-// log, or a control record of any log.
+// Decoded is the content of a control record, or of a record of an internal topic or the metadata log.
 type Decoded = internaltopic.Decoded
 
 // DecodedMetadata is a record of the metadata log. undecoded: its fields are not known.

@@ -76,8 +76,7 @@ func (t *dumpText) decoded(b []byte, d *Decoded) []byte {
 	return b
 }
 
-// words takes a JSON object apart into words between which a line may end. What is no JSON
-// has none.
+// words splits a JSON object into the pieces between which a line may break.
 func (t *dumpText) words(object json.RawMessage) []string {
 	if len(object) == 0 {
 		return nil

@@ -125,7 +125,7 @@ func (t *dumpText) Snapshot(s *DumpSnapshot) {
 	}
 }
 
-// LeftBehind tells a snapshot that is sound but for what a longer one left behind it.
+// LeftBehind reports whether a snapshot is valid apart from the tail of a longer file that it overwrote.
 func LeftBehind(s *segment.ProducerSnapshot) bool {
 	return s.Problem != nil && s.Problem.Kind == "crc" && s.TrailingBytes > 0 && s.CRCWithoutTrailing == s.StoredCRC
 }

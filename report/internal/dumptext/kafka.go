@@ -126,7 +126,7 @@ func (k *Kafka) Legacy(h *batch.LegacyHeader, position int64, valid bool) error 
 	return nil
 }
 
-// LegacyCut writes what Kafka does of a message whose magic is below 0.
+// LegacyCut writes the partial line that Kafka prints for a negative magic.
 func (k *Kafka) LegacyCut(offset int64) { k.buf = field(k.buf, "offset: ", offset) }
 
 func noCodec(pos int64, c batch.Codec) error {

@@ -52,8 +52,8 @@ func (d KafkaDecoder) append(b, raw []byte) []byte {
 	return javatext.AppendUTF8(b, raw)
 }
 
-// refuses tells why a class throws: too few bytes. More than it needs are ignored.
-func (d KafkaDecoder) refuses(what string, raw []byte) error {
+// checkLength returns the error for too few bytes. Like Kafka it ignores extra ones.
+func (d KafkaDecoder) checkLength(what string, raw []byte) error {
 	need := 0
 	switch d {
 	case IntegerDecoder:
@@ -83,10 +83,10 @@ func (p *KafkaParser) append(b []byte, prefix string, r *batch.Record) ([]byte, 
 	case p.Topic != 0:
 		return appendCoordinator(append(append(b, prefix...), "key: "...), p.Topic, r), nil
 	}
-	if err := p.Key.refuses("key", r.Key); err != nil {
+	if err := p.Key.checkLength("key", r.Key); err != nil {
 		return b, err
 	}
-	if err := p.Value.refuses("value", r.Value); err != nil {
+	if err := p.Value.checkLength("value", r.Value); err != nil {
 		return b, err
 	}
 	if r.Key != nil {
@@ -129,13 +129,12 @@ func coordinatorError(rec *internaltopic.Record) string {
 	if len(raw) < 2 {
 		return "Could not read version from " + part + "'s buffer."
 	}
-	return fmt.Sprintf("Could not read record with version %d from %s's buffer due to: %s.", version, part, kafkaSays(rec.Err))
+	return fmt.Sprintf("Could not read record with version %d from %s's buffer due to: %s.", version, part, kafkaMessage(rec.Err))
 }
 
-// kafkaSays is the message of the exception that Kafka's generated readers throw for what ours
-// refuse: none where the bytes end (BufferUnderflowException), one that names the field where it
-// is null. The rest is in our words.
-func kafkaSays(err error) string {
+// kafkaMessage returns the message that Kafka's generated readers throw for a decoding error: "null" for a
+// buffer underflow, and the field's name for a null. Other errors keep kafsck's wording.
+func kafkaMessage(err error) string {
 	e, ok := errors.AsType[*wire.Error](err)
 	if !ok {
 		return err.Error()

@@ -25,8 +25,8 @@ var privateOf = map[string]map[string]bool{
 	"CONFIG_RECORD":                       {"value": true},
 }
 
-// Redact is d with the size and the hash of what applications and users wrote in place of it. Ids
-// and names of Kafka's own things stay, as they do in the key of a line. nil stays nil.
+// Redact replaces what applications and users wrote in d by its size and hash. Kafka's own ids and names
+// stay.
 func Redact(d *Decoded) *Decoded {
 	if d == nil || len(d.Value) == 0 {
 		return d
@@ -51,8 +51,8 @@ func RedactMetadata(kind string, in json.RawMessage) json.RawMessage {
 	return in
 }
 
-// redactFields replaces every string under a private name, alone or in a list; order and everything
-// else stay. JSON that does not parse is a bug of ours.
+// redactFields replaces every string under a private name, alone or in a list, and keeps the order of fields.
+// It panics on invalid JSON.
 func redactFields(in json.RawMessage, names map[string]bool) json.RawMessage {
 	dec := json.NewDecoder(bytes.NewReader(in))
 	dec.UseNumber()

@@ -14,7 +14,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Timeline prints all that carries a time, in one order.
+// Timeline prints all timestamped events in order.
 type Timeline struct {
 	Events  []incident.TimelineEvent
 	Notes   []string
@@ -35,7 +35,7 @@ func clockOf(e *incident.TimelineEvent) string {
 	return fmt.Sprintf("%s %d", e.Clock, e.ClockOf)
 }
 
-// lines is the table with what to make of it.
+// lines returns the table and the caveats about its clocks.
 func (t *Timeline) lines() []string {
 	events := onlyBatches(t.Events)
 	var times []int64
@@ -55,7 +55,7 @@ func (t *Timeline) lines() []string {
 		if e.MetadataOffset >= 0 {
 			at = fmt.Sprint(e.MetadataOffset)
 		}
-		says := visible.Clip(visible.Escape(e.Says), maxWords)
+		says := visible.Clip(visible.Escape(e.Says), maxEventText)
 		if e.Backwards {
 			says += " (its time is earlier than the previous row's; shown in log order)"
 		}
@@ -105,9 +105,8 @@ func sameBatch(a, b *incident.TimelineEvent) bool {
 	return a.Partition == b.Partition && a.TopicID == b.TopicID && a.From == b.From && a.To == b.To && a.Epoch == b.Epoch && a.TimeMs == b.TimeMs && slices.Equal(a.Brokers, b.Brokers)
 }
 
-// maxWords is how much of a row's words is shown: foreign log lines are long, and --csv
-// and --json have them whole.
-const maxWords = 160
+// maxEventText limits the text of a row. Server log lines can be long; --csv and --json have them in full.
+const maxEventText = 160
 
 // CSV writes the rows for a spreadsheet, with a line of names first.
 func (t *Timeline) CSV(w io.Writer) error {

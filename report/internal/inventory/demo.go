@@ -10,7 +10,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Demo prints the told incident: a story, then commands with their real output.
+// Demo prints the recorded incident: a story, then commands with their real output.
 type Demo struct{ b bytes.Buffer }
 
 // Story prints prose, wrapped by its author.
@@ -21,8 +21,7 @@ func (d *Demo) Story(text string) {
 	d.b.WriteString(strings.Trim(text, "\n") + "\n")
 }
 
-// Command prints what a command's answer says as a shell comment, the command as it
-// would be typed, and its output.
+// Command prints an explanation as a shell comment, then the command and its output.
 func (d *Demo) Command(says, command string, output []byte) {
 	d.b.WriteString("\n")
 	for _, line := range page.Wrap("# ", says) {
@@ -33,8 +32,7 @@ func (d *Demo) Command(says, command string, output []byte) {
 	d.b.WriteByte('\n')
 }
 
-// Lesson ends the story: of told records that producers were told are safe, gone are
-// not in the leader's log.
+// Lesson ends the story. told is the number of acknowledged records, gone how many of them the leader lacks.
 func (d *Demo) Lesson(told, gone int64, extract string) {
 	d.Story(fmt.Sprintf(`
 Of %s that producers were told are safe, %s are not in the leader's log. Had somebody just started broker 1,

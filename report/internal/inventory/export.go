@@ -16,7 +16,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// ExportSkipped is a stretch of a log whose records could not be exported.
+// ExportSkipped is a byte range of a log whose records could not be exported.
 type ExportSkipped struct {
 	Broker           incident.BrokerRef
 	File             string
@@ -50,7 +50,7 @@ type ExportedPartition struct {
 	SkippedN  int64
 	SkippedOf int64 // offsets in them
 	TooLarge  int64 // those of SkippedN that only exceed a limit of kafsck
-	// Missing are offsets that no batch of the log has, though nothing tells that they were
+	// Missing are offsets that no batch of the log has, though nothing shows that they were
 	// compacted away: at most MaxSkipped stretches of MissingN, with MissingOf offsets.
 	Missing             []replica.Span
 	MissingN, MissingOf int64
@@ -110,13 +110,13 @@ type ExportedAgainst struct {
 	Marks     map[string]int64 // absent, superseded, duplicate
 	Grades    map[commitment.Grade]int64
 	Copies    []string // directories that the records were taken from
-	Retried   int64    // records that stand there again and are no loss
+	Retried   int64    // records that a producer's retry wrote again
 	NoCopy    int      // losses that left no copy among the inputs
 	Untold    int      // losses of which only the remote tier has the records
 	Compacted bool
 }
 
-// MaxSkipped is how many stretches of a partition are kept.
+// MaxSkipped is how many skipped or missing ranges of a partition are kept.
 const MaxSkipped = 20
 
 // Export is the text about an export.

@@ -16,7 +16,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Listing gathers what lies where.
+// Listing prints brokers, log directories and partitions for kafsck ls.
 type Listing struct {
 	Case  *logdir.Case
 	Scope *page.Scope

@@ -16,12 +16,12 @@ type InputFile struct {
 	Path   string         // as in the list
 	File   *manifest.File // nil: not there
 	SHA256 string         // "" not read
-	Listed string         // in the list that it was held against, "" none
-	Was    manifest.Other // in that list, where it is no file
-	State  manifest.State // "" not held against a list
+	Listed string         // in the list that it was compared with, or ""
+	Was    manifest.Other // its type in that list, unless a regular file
+	State  manifest.State // "" if not compared
 }
 
-// changed says how a file differs that is, or was, none.
+// changed describes a change of file type, or returns "".
 func (f *InputFile) changed() string {
 	of := func(o manifest.Other) string {
 		if o == "" {
@@ -35,16 +35,16 @@ func (f *InputFile) changed() string {
 	return fmt.Sprintf(": was %s, is %s", of(f.Was), of(f.File.Other))
 }
 
-// Verified is what a tree looks like beside a manifest.
+// Verified is the result of comparing the inputs with a manifest.
 type Verified struct {
 	List       string // the manifest's name as it was typed
 	Same       int
 	Different  []InputFile // changed, missing, added; by path
-	LeftOut    int         // names that are no files and no folders: what they lead to is not compared
+	LeftOut    int         // links and special files, whose contents are not compared
 	Incomplete bool        // something could not be read
 }
 
-// Add takes a file that was held against the list.
+// Add counts a compared file.
 func (v *Verified) Add(f InputFile) {
 	if f.State == manifest.Same {
 		v.Same++
@@ -110,12 +110,13 @@ func (v *Verified) otherPaths() bool {
 	return len(added) > 0
 }
 
-// noFiles counts names that have no checksum.
+// noFiles counts the entries that have no checksum.
 func noFiles(n int) string {
 	return words.Count(n, "entry is not a regular file and has", "entries are not regular files and have") + " no checksum, see above"
 }
 
-// ManifestWritten says where a new list is and how to use it. leftOut counts names that are no files.
+// ManifestWritten says where a new list is and how to verify it. leftOut counts the entries that are not
+// regular files.
 func ManifestWritten(w io.Writer, name string, files, bytes int64, leftOut int, args []string) error {
 	left := ""
 	if leftOut > 0 {

@@ -12,8 +12,7 @@ import (
 	"kafsck/logdir"
 )
 
-// ClustersApart is the first line of a verdict over disks of several clusters: each is judged by
-// itself, and a broker of the one is absent from the other.
+// ClustersApart is the headline for disks of several clusters, or nil for one.
 func ClustersApart(list []*incident.Cluster) []string {
 	if len(list) < 2 {
 		return nil
@@ -31,8 +30,8 @@ func ClustersApart(list []*incident.Cluster) []string {
 	return Wrap(fmt.Sprintf("%s CLUSTERS  ", cmp.Or(map[int]string{2: "TWO", 3: "THREE"}[len(list)], fmt.Sprint(len(list)))), strings.Join(parts, ", ")+": each is checked separately")
 }
 
-// ReleaseHints are lines of a verdict that was asked for without a release, where the inputs speak
-// for another one than the newest: it is the one that is predicted.
+// ReleaseHints returns headlines for inputs that point to an older release than the default, when --kafka was
+// not given.
 func ReleaseHints(list []*incident.Cluster) []string {
 	var out []string
 	for _, cl := range list {
@@ -47,7 +46,7 @@ func ReleaseHints(list []*incident.Cluster) []string {
 	return out
 }
 
-// ReleaseDoubts is a line of a verdict for a release that the directories cannot be of.
+// ReleaseDoubts warns that the directories contradict the chosen release.
 func ReleaseDoubts(release string, doubts []string) []string {
 	if len(doubts) == 0 {
 		return nil
@@ -61,8 +60,7 @@ func ReleaseProse(h *incident.ReleaseHint) string {
 	return fmt.Sprintf("%s: %s. Predicted for %s; name the release, such as %s.", Brokers(h.Brokers), h.Why, h.Release, h.Flag)
 }
 
-// MixedClusters says which brokers are of which cluster where the inputs are of several,
-// "" for one.
+// MixedClusters says which brokers belong to which cluster, or returns "" if there is only one.
 func MixedClusters(all []*logdir.Broker) string {
 	var order []string
 	of := map[string][]string{}

@@ -132,5 +132,5 @@ func (t *TopicTable) Lines(title string) []string {
 	return append([]string{""}, tab.Top(BodyPad, "topic", "topics")...)
 }
 
-// MaxListed is how many partitions without a story are named one by one.
+// MaxListed is how many healthy partitions are named one by one.
 const MaxListed = 20

@@ -125,6 +125,7 @@ func ScopeLine(s *Scope, prose string) string {
 	return strings.Join(lines, "\n")
 }
 
+// ScopeProse counts what was checked and cites the manifest.
 func ScopeProse(s *Scope) string { return s.counted() + ManifestClause(s) }
 
 // ManifestClause is the clause about the manifest, "" without one.
@@ -167,7 +168,7 @@ func UnreadHeadline(s *Scope) []string {
 	return Wrap("NOT READ ", words.Count(s.Errors, "input", "inputs")+", which may change this prediction")
 }
 
-// LimitLines says how far the answer goes.
+// LimitLines states what the inputs do not allow kafsck to see.
 func LimitLines(s *Scope) []string {
 	var out []string
 	if s.WithoutMetadata > 0 {
@@ -193,7 +194,7 @@ func HotCopyLines(s *Scope, consequence string) []string {
 	return Wrap("HOT COPY ", consequence)
 }
 
-// Citation names a manifest so that it can be told from any other.
+// Citation identifies a manifest by name and checksum.
 func Citation(c *manifest.Citation) string {
 	return fmt.Sprintf("%s as listed in %s (its SHA-256: %s)", words.Count(c.Files, "file", "files"), visible.Escape(c.File), visible.Escape(c.SHA256))
 }
@@ -201,6 +202,7 @@ func Citation(c *manifest.Citation) string {
 // ScopeHeight is the number of lines to reserve for the line that says what was checked.
 const ScopeHeight = 4
 
+// EvidenceNotes returns the notes that bear on the evidence for a loss.
 func EvidenceNotes(notes []logdir.Note) []string {
 	var out []string
 	for _, n := range notes {
@@ -211,7 +213,7 @@ func EvidenceNotes(notes []logdir.Note) []string {
 	return out
 }
 
-// IsSetAside tells files set aside inside a directory from directories.
+// IsSetAside distinguishes files set aside within a directory from whole directories.
 func IsSetAside(s replica.State) bool {
 	switch s {
 	case replica.Deleted, replica.Swap, replica.Replaced, replica.Cleaned:

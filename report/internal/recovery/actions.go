@@ -12,20 +12,20 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// planned are actions that are told in one block: one, or several of which all is equal but where.
-type planned struct {
+// actionGroup is one or more actions that differ only in their directory, printed as one block.
+type actionGroup struct {
 	list []*repair.Action
 	does string // what each does, without names of files where there are several
 }
 
-// blocks puts actions together that say the same of different directories, in the plan's order.
-func blocks(p *repair.Plan) []*planned {
-	var out []*planned
-	at := map[[5]string]*planned{}
+// groupSimilar groups the actions of a plan, in its order.
+func groupSimilar(p *repair.Plan) []*actionGroup {
+	var out []*actionGroup
+	at := map[[5]string]*actionGroup{}
 	for i := range p.Actions {
 		a := &p.Actions[i]
 		if a.Confirm { // each is to be weighed by itself
-			out = append(out, &planned{[]*repair.Action{a}, a.Does})
+			out = append(out, &actionGroup{[]*repair.Action{a}, a.Does})
 			continue
 		}
 		does := a.Does
@@ -44,7 +44,7 @@ func blocks(p *repair.Plan) []*planned {
 		}
 		g := at[key]
 		if g == nil {
-			g = &planned{does: a.Does}
+			g = &actionGroup{does: a.Does}
 			at[key] = g
 			out = append(out, g)
 		} else if does != a.Does {
@@ -57,19 +57,19 @@ func blocks(p *repair.Plan) []*planned {
 
 // actions shows every action of the plan in detail.
 func (t *RepairPlan) actions() (out []string) {
-	for _, g := range blocks(t.Plan) {
+	for _, g := range groupSimilar(t.Plan) {
 		out = append(append(out, ""), t.block(g)...)
 	}
 	return out
 }
 
-// maxTxnsSaid is how many transactions of an action are printed.
-const maxTxnsSaid = 4
+// maxTransactions is how many transactions of an action are printed.
+const maxTransactions = 4
 
 // maxDirs is how many directories of a block are named.
 const maxDirs = 6
 
-func (t *RepairPlan) block(g *planned) []string {
+func (t *RepairPlan) block(g *actionGroup) []string {
 	a := g.list[0]
 	head := fmt.Sprintf("%-3s %s  %s", a.ID, a.Kind, visible.Escape(t.where(a)))
 	if !a.Carried() {
@@ -97,7 +97,7 @@ func (t *RepairPlan) block(g *planned) []string {
 		say("hw", a.Committed.Said())
 	}
 	for i := range a.Transactions {
-		if i == maxTxnsSaid && len(a.Transactions) > maxTxnsSaid+1 {
+		if i == maxTransactions && len(a.Transactions) > maxTransactions+1 {
 			say("", fmt.Sprintf("… and %d more transactions (--json)", len(a.Transactions)-i))
 			break
 		}
@@ -117,7 +117,7 @@ func (t *RepairPlan) where(a *repair.Action) string {
 	return a.Dir
 }
 
-// losesProse says which offsets go, and how to go back.
+// losesProse says which offsets an action drops, and how to undo it.
 func losesProse(a *repair.Action) string {
 	if len(a.Loses) == 0 {
 		return "none; " + a.Undo

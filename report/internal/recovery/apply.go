@@ -38,7 +38,7 @@ func (t *Applied) Print(w io.Writer) error {
 			logs = append(logs, fmt.Sprintf("%s: %s, nothing truncated, %s", visible.Escape(p.Dir), logRange(p.LogStartOffset, p.LogEndOffset), words.Count(len(p.Epochs), "epoch", "epochs")))
 		}
 	}
-	out = slices.Concat(out, page.LabelRows("start", logs, maxApplied, "repair.json"), t.known(), t.dropped())
+	out = slices.Concat(out, page.LabelRows("start", logs, maxApplied, "repair.json"), t.cautions(), t.dropped())
 	for _, x := range d.NotDone {
 		out = append(out, page.LabelRow(2, "not done", x.ID+": "+visible.Escape(x.Why))...)
 	}
@@ -102,12 +102,12 @@ func (t *Applied) written() []string {
 	return page.LabelRow(2, "files", line)
 }
 
-// maxKnown is how many sentences of what is to be known are printed.
-const maxKnown = 8
+// maxCautions is how many cautions are printed.
+const maxCautions = 8
 
-// known is what the actions that were carried out leave behind and no later look at the result tells:
-// committed offsets that are gone, transactions that end otherwise.
-func (t *Applied) known() []string {
+// cautions lists the consequences that the result itself no longer shows: dropped committed offsets, and
+// transactions with a changed outcome.
+func (t *Applied) cautions() []string {
 	var said []string
 	for i := range t.Done.Plan.Actions {
 		a := &t.Done.Plan.Actions[i]
@@ -121,7 +121,7 @@ func (t *Applied) known() []string {
 			said = append(said, fmt.Sprintf("%s: %s (%s)", a.Partition, a.Transactions[j].Said(), a.ID))
 		}
 	}
-	return page.LabelRows("caution", escapeAll(said), maxKnown, "repair.json")
+	return page.LabelRows("caution", escapeAll(said), maxCautions, "repair.json")
 }
 
 // dropped says which bytes are not in the result, and where they lie.
@@ -167,7 +167,7 @@ func (t *Applied) next() []string {
 		out := []string{"Check the result before you start the broker:"}
 		var roots []string
 		for i := range d.Plan.Roots {
-			if r := &d.Plan.Roots[i]; carried(d, i) {
+			if r := &d.Plan.Roots[i]; isRepaired(d, i) {
 				roots = append(roots, r.Path)
 			}
 		}
@@ -179,23 +179,23 @@ func (t *Applied) next() []string {
 	}
 	out := []string{"Check the result:", "  " + visible.Command("kafsck", "predict", "start", d.Out)}
 	if slices.ContainsFunc(d.Plan.Roots, func(r repair.Root) bool { return r.New }) {
-		return append(out, placing(d.Plan, d.Out)...)
+		return append(out, installSalvage(d.Plan, d.Out)...)
 	}
 	if !d.OK() {
 		return append(out, page.Wrap("", "A broker would not start on this yet. Fix the problems above, or leave the old directory where it is.")...)
 	}
-	return append(out, t.place()...)
+	return append(out, t.installCommands()...)
 }
 
-// place is how the twins of the log directories get to their brokers. A plan is made of copies, so
-// that the paths in it are not those of the brokers.
-func (t *Applied) place() []string {
+// installCommands says how to put the repaired directories on their brokers. The plan's paths are those of copies, so
+// the commands use a placeholder.
+func (t *Applied) installCommands() []string {
 	d := t.Done
 	out := page.Wrap("", "Put in place on the broker's machine while it is stopped, owned by its user. LOGDIR is its log directory, of which the plan has a copy; the old one stays beside it (if LOGDIR is a mount point, move what is in it into a folder beside the mount point):")
 	n := 0
 	for i := range d.Plan.Roots {
 		r := &d.Plan.Roots[i]
-		if !carried(d, i) {
+		if !isRepaired(d, i) {
 			continue
 		}
 		if n++; n > maxCommands {
@@ -216,8 +216,8 @@ func (t *Applied) place() []string {
 	return out
 }
 
-// carried reports whether a root has a twin in the result.
-func carried(d *repair.Done, root int) bool {
+// isRepaired reports whether any action was applied to a root.
+func isRepaired(d *repair.Done, root int) bool {
 	return slices.ContainsFunc(d.Plan.Actions, func(a repair.Action) bool { return a.Root == root && slices.Contains(d.Carried, a.ID) })
 }
 

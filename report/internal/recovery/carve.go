@@ -13,7 +13,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Carving prints what raw bytes hold.
+// Carving prints what salvage --scan found.
 type Carving struct {
 	*repair.Carving
 	Plan *repair.Plan // nil: none was made
@@ -38,7 +38,7 @@ const (
 	maxCarvedReasons = 3
 )
 
-// Print writes the verdict, the logs, what is said of each, what is no data, and the next command.
+// Print writes the verdict, the logs with their details, what belongs to no log, and the next command.
 func (t *Carving) Print(w io.Writer) error {
 	out := t.verdict()
 	if len(t.Logs) > 0 {
@@ -150,7 +150,7 @@ func (t *Carving) table() []string {
 	return out
 }
 
-// details says what puts a log together, what it lacks, and what to doubt.
+// details lists the evidence, holes and doubts of each log.
 func (t *Carving) details() []string {
 	var out []string
 	shown, hidden := 0, 0
@@ -246,14 +246,14 @@ func (t *Carving) next() []string {
 	case t.PlanFile != "":
 		return []string{"Written: " + visible.Escape(t.PlanFile) + ", and nothing else.", "Next: " + visible.Command("kafsck", "repair", "apply", t.PlanFile, "--out", "carved")}
 	case t.Done == nil:
-		return append(t.unnamed(), "Nothing was written. Next: "+t.WithOut)
+		return append(t.identifyHint(), "Nothing was written. Next: "+t.WithOut)
 	}
 	at := path.Join(t.Done.Out, "salvaged")
 	places := t.places("")
 	all := func(parts ...string) string { return "  " + visible.Command(append(parts, places...)...) }
 	out := []string{"Look at it, and read the records out, of all logs or of one:", all("kafsck", "check"), "  " + visible.Command("kafsck", "export", at, "--out", "records.jsonl"),
 		"  " + visible.Command("kafsck", "export", path.Join(at, t.Logs[0].Dir), "--out", "records.jsonl")}
-	out = append(t.unnamed(), out...)
+	out = append(t.identifyHint(), out...)
 	if len(t.Typed) > 0 {
 		for i := range t.Logs {
 			if t.Logs[i].Partition == t.Logs[i].Dir {
@@ -277,8 +277,8 @@ func (t *Carving) places(partition string) []string {
 	return list
 }
 
-// unnamed says how to learn of which partitions logs are.
-func (t *Carving) unnamed() []string {
+// identifyHint says how to identify the partitions of unnamed logs.
+func (t *Carving) identifyHint() []string {
 	n, example := 0, 0
 	for i := range t.Logs {
 		if t.Logs[i].Partition == "" {

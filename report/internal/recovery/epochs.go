@@ -52,7 +52,7 @@ func (t *RepairedEpochs) Print(w io.Writer) error {
 			out = append(out, fmt.Sprintf("… and %s more that are already correct, all in --json", words.Comma(len(right)-i)))
 			break
 		}
-		out = append(out, page.Wrap("", t.right(&right[i]))...)
+		out = append(out, page.Wrap("", t.unchangedLine(&right[i]))...)
 	}
 	out = append(out, "")
 	out = append(out, t.next(changed)...)
@@ -171,8 +171,8 @@ func entries(c epoch.Cache) string {
 	return strings.Join(words.First(parts, 8), ", ")
 }
 
-// right is the line of a file that needs no change.
-func (t *RepairedEpochs) right(f *page.RepairedFile) string {
+// unchangedLine describes a file that needs no change.
+func (t *RepairedEpochs) unchangedLine(f *page.RepairedFile) string {
 	p := f.Plan
 	line := t.title(f) + ": already correct, " + words.Count(len(p.Entries), "entry", "entries")
 	if p.Old.Absent {

@@ -20,7 +20,7 @@ func (f *PlanForks) Add(p *incident.Partition) { f.list = append(f.list, verdict
 // maxForks is how many commands are printed.
 const maxForks = 3
 
-// forks are the commands for copies that part, where the plan leaves that open.
+// forks returns the commands for diverged replicas that the plan leaves alone.
 func (t *RepairPlan) forks() []string {
 	list := verdict.OpenForks(t.Forks.list, t.Plan)
 	if len(list) == 0 || t.Paths.Again == nil {

@@ -18,10 +18,10 @@ import (
 // maxPlaced is for how many log directories of a result the steps are printed.
 const maxPlaced = 2
 
-// placing are the steps that put a salvaged log directory to use. Their order is what keeps the result:
-// a replica that lacks it and is in the ISR or the ELR is elected as soon as its broker is up, and who
-// follows it then cuts the salvaged log (PartitionChangeBuilder, KIP-966).
-func placing(p *repair.Plan, dir string) []string {
+// installSalvage returns the steps that put a salvaged log directory to use. Their order matters: a replica in the
+// ISR or ELR that lacks the data is elected as soon as its broker is up, and the salvaged log is then
+// truncated to match (PartitionChangeBuilder, KIP-966).
+func installSalvage(p *repair.Plan, dir string) []string {
 	read := "read the records out: "
 	for i := range p.Roots {
 		if r := &p.Roots[i]; r.New && len(placedIn(p, i)) > 0 {
@@ -30,7 +30,7 @@ func placing(p *repair.Plan, dir string) []string {
 		}
 	}
 	if slices.ContainsFunc(p.Roots, func(r repair.Root) bool { return r.File }) {
-		return []string{words.Capital(read)} // of logs out of raw bytes nobody knows whether they are whole
+		return []string{words.Capital(read)} // a scanned log may be incomplete
 	}
 	var out []string
 	placed := 0

@@ -39,7 +39,7 @@ func (t *Salvage) Print(w io.Writer) error {
 	for i := range order {
 		order[i] = i
 	}
-	// Partitions with gaps first: they are what somebody must know of.
+	// Partitions with gaps first, since they need attention.
 	slices.SortStableFunc(order, func(a, b int) int { return troubles(&list[b]) - troubles(&list[a]) })
 	for n, i := range order {
 		if n == maxSalvaged {
@@ -106,10 +106,10 @@ func (t *Salvage) verdict() []string {
 	if none > 0 {
 		head += fmt.Sprintf("; no intact batch in %s", words.Count(none, "partition", "partitions"))
 	}
-	head += apart(s, "of another history", func(p *repair.SalvagedPartition) *repair.Apart { return p.Other })
-	head += apart(s, "whose history is unproven", func(p *repair.SalvagedPartition) *repair.Apart { return p.Unproven })
-	head += contradicting(s)
-	head += otherEnds(s)
+	head += excludedProse(s, "of another history", func(p *repair.SalvagedPartition) *repair.Apart { return p.Other })
+	head += excludedProse(s, "whose history is unproven", func(p *repair.SalvagedPartition) *repair.Apart { return p.Unproven })
+	head += conflictsProse(s)
+	head += changedOutcomesProse(s)
 	if slices.ContainsFunc(s.Partitions, func(p repair.SalvagedPartition) bool { return p.Revives }) {
 		head += "; deleted keys may come back"
 	}
@@ -138,8 +138,8 @@ func (t *Salvage) unread() bool {
 	})
 }
 
-// apart tells of whole batches that are not in the result.
-func apart(s *repair.Salvaged, what string, of func(*repair.SalvagedPartition) *repair.Apart) string {
+// excludedProse counts one kind of intact batches that are not in the result.
+func excludedProse(s *repair.Salvaged, what string, of func(*repair.SalvagedPartition) *repair.Apart) string {
 	var all repair.Apart
 	n := 0
 	for i := range s.Partitions {
@@ -168,8 +168,8 @@ func (t *Salvage) contradicted() bool {
 	return slices.ContainsFunc(t.Plan.Salvaged.Partitions, func(p repair.SalvagedPartition) bool { return p.Contradicted != nil })
 }
 
-// contradicting tells of whole batches that are not in the result because others contradict them.
-func contradicting(s *repair.Salvaged) string {
+// conflictsProse counts the intact batches that were left out for conflicting offsets.
+func conflictsProse(s *repair.Salvaged) string {
 	var batches, records int64
 	at := ""
 	n := 0
@@ -231,7 +231,7 @@ func (t *Salvage) partition(p *repair.SalvagedPartition) []string {
 	} else if p.Batches > 0 {
 		out = append(out, page.LabelRow(2, "watermark", "none: "+visible.Escape(p.HighWatermarkWhy))...)
 	}
-	out = append(out, t.open(p)...)
+	out = append(out, t.transactionRows(p)...)
 	for _, n := range p.Notes {
 		out = append(out, page.LabelRow(2, "note", visible.Escape(n))...)
 	}
@@ -293,16 +293,16 @@ func (t *Salvage) copy(c *repair.SalvagedOf) string {
 	return s
 }
 
-// gapSays is why a gap is one.
-var gapSays = map[repair.GapWhy]string{
+// gapReasons explains each cause of a gap.
+var gapReasons = map[repair.GapWhy]string{
 	repair.GapDamaged:  "intact in no copy",
 	repair.GapMissing:  "in no copy",
 	repair.GapUnproven: "the history or the offsets of the batches there are unproven",
 	repair.GapTail:     "above the end of every copy with this history",
 }
 
-// hasSays is what a copy has in a gap.
-var hasSays = map[repair.GapHas]string{
+// gapContents describes what a copy holds in a gap.
+var gapContents = map[repair.GapHas]string{
 	repair.HasDamage: "damaged", repair.HasNothing: "nothing there", repair.HasOther: "another history", repair.HasUnproven: "batches, unproven",
 	repair.HasNotYet: "starts above", repair.HasEnded: "ends below", repair.HasUnread: "could not be read",
 }
@@ -319,7 +319,7 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 	case g.After != nil:
 		s += fmt.Sprintf(" before epoch %d", *g.After)
 	}
-	s += ": " + gapSays[g.Why]
+	s += ": " + gapReasons[g.Why]
 	by := map[repair.GapHas][]string{}
 	var kinds []repair.GapHas
 	for i, h := range g.Has {
@@ -338,7 +338,7 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 	}
 	var parts []string
 	for _, h := range kinds {
-		parts = append(parts, strings.Join(by[h], ", ")+" "+hasSays[h])
+		parts = append(parts, strings.Join(by[h], ", ")+" "+gapContents[h])
 	}
 	if len(parts) > 0 {
 		s += " (" + strings.Join(parts, "; ") + ")"
@@ -346,8 +346,8 @@ func (t *Salvage) gap(p *repair.SalvagedPartition, g *repair.Gap) string {
 	return s
 }
 
-// otherEnds tells of transactions whose records a consumer gets otherwise than before.
-func otherEnds(s *repair.Salvaged) string {
+// changedOutcomesProse counts the transactions whose outcome differs from that in the copies.
+func changedOutcomesProse(s *repair.Salvaged) string {
 	n, may := 0, ""
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
@@ -362,8 +362,8 @@ func otherEnds(s *repair.Salvaged) string {
 	return "; " + words.Count(n, "transaction ends", "transactions end") + " differently than in the copies" + may
 }
 
-// open tells of transactions that lost their end.
-func (t *Salvage) open(p *repair.SalvagedPartition) []string {
+// transactionRows lists the transactions that lost their marker or changed their outcome.
+func (t *Salvage) transactionRows(p *repair.SalvagedPartition) []string {
 	var out []string
 	if p.OpenCount > 0 && len(p.Open) > 0 {
 		byGap := 0
@@ -379,7 +379,7 @@ func (t *Salvage) open(p *repair.SalvagedPartition) []string {
 		out = append(out, page.LabelRow(2, "open", s)...)
 	}
 	for i := range p.Transactions {
-		if i == maxTxnsSaid && p.TransactionCount > maxTxnsSaid+1 {
+		if i == maxTransactions && p.TransactionCount > maxTransactions+1 {
 			more := words.Count(p.TransactionCount-i, "transaction", "transactions")
 			if p.TransactionCount > len(p.Transactions) {
 				more += fmt.Sprintf(", the first %s", words.Comma(len(p.Transactions)))
@@ -455,11 +455,11 @@ func (t *Salvage) next() []string {
 		at := path.Join(t.Done.Out, name)
 		out = append(out, "  "+visible.Command("kafsck", "check", at), "  "+visible.Command("kafsck", "predict", "start", at))
 	}
-	return append(out, placing(t.Plan, t.Done.Out)...)
+	return append(out, installSalvage(t.Plan, t.Done.Out)...)
 }
 
-// results are the log directories of the result: several where topics of one name, or of two clusters,
-// cannot lie in one.
+// results returns the log directories of the result. Topics of the same name, or of different clusters, need
+// separate ones.
 func (t *Salvage) results() (names []string) {
 	for i := range t.Plan.Salvaged.Partitions {
 		if p := &t.Plan.Salvaged.Partitions[i]; p.Root >= 0 && !slices.Contains(names, t.Plan.Roots[p.Root].Name) {

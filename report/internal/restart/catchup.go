@@ -53,7 +53,7 @@ func (t *Catchups) Print(w io.Writer) error {
 			out = append(append(out, ""), t.broker(b)...)
 		}
 	}
-	out = page.Paragraphs(out, t.untold(), t.inForce(), t.throttles(), []string{page.CheckedLine(t.Scope)})
+	out = page.Paragraphs(out, t.unpredicted(), t.inForce(), t.throttles(), []string{page.CheckedLine(t.Scope)})
 	if slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return lostCounts(b.Lost) != "" }) {
 		out = append(out, "Next: "+t.Paths.Again("loss"))
 	}
@@ -72,7 +72,7 @@ func (t *Catchups) verdict() []string {
 			}
 			continue
 		}
-		out = append(out, t.cuts(b)...)
+		out = append(out, t.lossHeadline(b)...)
 		out = append(out, page.Wrap(t.label(b), t.sentence(b))...)
 	}
 	switch {
@@ -97,8 +97,8 @@ func (t *Catchups) verdict() []string {
 	return out
 }
 
-// cuts is what a broker throws away and its leaders lack; nil for nothing.
-func (t *Catchups) cuts(b *incident.BrokerCatchup) []string {
+// lossHeadline reports the records that a broker discards and its leaders lack.
+func (t *Catchups) lossHeadline(b *incident.BrokerCatchup) []string {
 	what := lostCounts(b.Lost)
 	if what == "" {
 		return nil
@@ -383,7 +383,8 @@ func (t *Catchups) guesses(b *incident.BrokerCatchup) []string {
 	return page.Wrap("  ", fmt.Sprintf("The leader is a guess for %s partitions, such as %s. --leader PARTITION=ID takes another.", words.Comma(n), why))
 }
 
-func (t *Catchups) untold() []string {
+// unpredicted lists the partitions that cannot be predicted.
+func (t *Catchups) unpredicted() []string {
 	var out []string
 	for i, u := range t.Plan.Untold {
 		if i == maxUntold && !t.All {

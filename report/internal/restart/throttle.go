@@ -25,10 +25,9 @@ type ThrottleCommand struct {
 // maxTopicCommands is how many topics get commands of their own without --all.
 const maxTopicCommands = 3
 
-// ThrottleCommands are the commands for a release. A rate does nothing without the
-// lists of replicas, and these nothing without a rate (KIP-73); moves between disks
-// have a rate alone. Where a rate is too small for the new data they set one that works;
-// where none can be told there are no commands.
+// ThrottleCommands returns the commands that set and remove a throttle on a release. A rate and the replica
+// lists only work together (KIP-73); moves between disks need only a rate. A rate too low for the new data is
+// raised, and if none would work there are no commands.
 func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleCommand {
 	enough, ok := verdict.WorkingRates(p)
 	if !ok {
@@ -222,7 +221,7 @@ func (t *Catchups) throttles() []string {
 		"however far it is behind its leader. Only for a -future copy is it a distance, to the broker's own replica. -1 is not known. It counts offsets, not bytes.")...)
 }
 
-// shortCatchup is up to how many seconds nobody throttles.
+// shortCatchup is the time in seconds below which a throttle is pointless.
 const shortCatchup = 10
 
 // short reports whether everything is done within shortCatchup, under the rates that are known.
@@ -249,7 +248,7 @@ func raisedProse(was, is *incident.Rates) string {
 	return words.List(parts)
 }
 
-// inForce tells of throttles that are set.
+// inForce lists the throttles that are already set.
 func (t *Catchups) inForce() []string {
 	if len(t.InForce) == 0 {
 		return nil
