@@ -98,9 +98,20 @@ func (inc *Incident) finish(p *Partition) {
 // ahead on all cores; a partition is handed over when it and all before it are
 // done. The iteration ends early with ctx.
 func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
+	return inc.SomePartitions(ctx, func(int) bool { return true })
+}
+
+// SomePartitions is Partitions for those whose index in Refs is kept. Unlike with Options.Match,
+// each is judged exactly as in a run over all of them.
+func (inc *Incident) SomePartitions(ctx context.Context, keep func(index int) bool) iter.Seq[*Partition] {
 	return func(yield func(*Partition) bool) {
 		ctx, cancel := context.WithCancel(ctx)
-		groups := reader.List(inc.inputs())
+		var groups []*reader.PartitionDirs
+		for i, g := range reader.List(inc.inputs()) {
+			if keep(i) {
+				groups = append(groups, g)
+			}
+		}
 		needsCommits := inc.needsCommits(groups)
 		results := make([]chan result, len(groups))
 		for i := range results {

@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -59,4 +60,46 @@ func (s *SpaceSigns) Findings(clusters []*model.Cluster) []finding.Finding {
 		}
 	}
 	return out
+}
+
+// SavedSign is a sign whose log directory is given by its index among those of all clusters.
+type SavedSign struct {
+	Dir  int
+	Sign check.SpaceSign
+}
+
+// Save returns the signs as plain data, in a fixed order.
+func (s *SpaceSigns) Save(clusters []*model.Cluster) (saved []SavedSign) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	dirs := allLogDirs(clusters)
+	for _, x := range s.list {
+		dir := slices.Index(dirs, x.LogDir)
+		x.LogDir = nil
+		saved = append(saved, SavedSign{dir, x})
+	}
+	slices.SortStableFunc(saved, func(a, b SavedSign) int { return cmp.Compare(a.Sign.File, b.Sign.File) })
+	return saved
+}
+
+// Restore adds saved signs.
+func (s *SpaceSigns) Restore(clusters []*model.Cluster, saved []SavedSign) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	dirs := allLogDirs(clusters)
+	for _, x := range saved {
+		if 0 <= x.Dir && x.Dir < len(dirs) && len(s.list) < maxSpaceSigns {
+			x.Sign.LogDir = dirs[x.Dir]
+			s.list = append(s.list, x.Sign)
+		}
+	}
+}
+
+func allLogDirs(clusters []*model.Cluster) (dirs []*logdir.LogDir) {
+	for _, cl := range clusters {
+		for _, b := range cl.Brokers {
+			dirs = append(dirs, b.Dirs...)
+		}
+	}
+	return dirs
 }

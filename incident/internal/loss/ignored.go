@@ -15,59 +15,83 @@ import (
 // IgnoredEvidence collects implausible group commits, and truncations that happened after the copy.
 type IgnoredEvidence struct {
 	mu      sync.Mutex
-	byFile  map[string]*laterTruncations
-	commits map[ignoredCommitKey]*ignoredCommits
+	byFile  map[string]laterTruncations
+	commits map[ignoredCommitKey]ignoredCommits
 }
 
-type ignoredCommitKey struct{ partition, why string }
+// SavedEvidence is IgnoredEvidence as plain data.
+type SavedEvidence struct {
+	ByFile  map[string]laterTruncations
+	Commits map[ignoredCommitKey]ignoredCommits
+}
+
+type ignoredCommitKey struct{ Partition, Why string }
 
 type ignoredCommits struct {
-	count int
-	first string // sentence about the one with the highest offset
-	top   int64
-	paths string
+	Count int
+	First string // sentence about the one with the highest offset
+	Top   int64
+	Path  string
+}
+
+type laterTruncations struct {
+	Count   int
+	FirstMs int64 // the writer's clock, -1 none
 }
 
 // addCommit remembers a commit that is not taken for what a group had read.
 func (n *IgnoredEvidence) addCommit(c *topics.Commit, why string) {
+	k := ignoredCommitKey{fmt.Sprintf("%s-%d", c.Topic, c.Partition), why}
+	n.addCommits(k, ignoredCommits{1, fmt.Sprintf("group %q committed offset %d of %s", c.Group, c.Offset, k.Partition), c.Offset, c.File})
+}
+
+func (n *IgnoredEvidence) addCommits(k ignoredCommitKey, x ignoredCommits) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.commits == nil {
-		n.commits = map[ignoredCommitKey]*ignoredCommits{}
+		n.commits = map[ignoredCommitKey]ignoredCommits{}
 	}
-	k := ignoredCommitKey{fmt.Sprintf("%s-%d", c.Topic, c.Partition), why}
-	d := n.commits[k]
-	if d == nil {
-		d = &ignoredCommits{top: -1}
-		n.commits[k] = d
+	old, known := n.commits[k]
+	if known && old.Top >= x.Top {
+		x, old = old, x
 	}
-	d.count++
-	if c.Offset > d.top {
-		d.top, d.paths = c.Offset, c.File
-		d.first = fmt.Sprintf("group %q committed offset %d of %s", c.Group, c.Offset, k.partition)
-	}
-}
-
-type laterTruncations struct {
-	count   int
-	firstMs int64 // the writer's clock, -1 none
+	x.Count += old.Count
+	n.commits[k] = x
 }
 
 func (n *IgnoredEvidence) add(t *truncation) {
+	last := &t.lines[len(t.lines)-1]
+	n.addTruncations(last.File, laterTruncations{1, last.TimeMs})
+}
+
+func (n *IgnoredEvidence) addTruncations(file string, x laterTruncations) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	last := &t.lines[len(t.lines)-1]
 	if n.byFile == nil {
-		n.byFile = map[string]*laterTruncations{}
+		n.byFile = map[string]laterTruncations{}
 	}
-	f := n.byFile[last.File]
-	if f == nil {
-		f = &laterTruncations{firstMs: -1}
-		n.byFile[last.File] = f
+	old, known := n.byFile[file]
+	if known && old.FirstMs >= 0 && (x.FirstMs < 0 || old.FirstMs < x.FirstMs) {
+		x.FirstMs = old.FirstMs
 	}
-	f.count++
-	if last.TimeMs >= 0 && (f.firstMs < 0 || last.TimeMs < f.firstMs) {
-		f.firstMs = last.TimeMs
+	x.Count += old.Count
+	n.byFile[file] = x
+}
+
+// Save returns a copy of the evidence.
+func (n *IgnoredEvidence) Save() SavedEvidence {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return SavedEvidence{maps.Clone(n.byFile), maps.Clone(n.commits)}
+}
+
+// Restore adds saved evidence.
+func (n *IgnoredEvidence) Restore(saved SavedEvidence) {
+	for file, x := range saved.ByFile {
+		n.addTruncations(file, x)
+	}
+	for k, x := range saved.Commits {
+		n.addCommits(k, x)
 	}
 }
 
@@ -79,25 +103,25 @@ func (n *IgnoredEvidence) Notes() []logdir.Note {
 	for _, name := range slices.Sorted(maps.Keys(n.byFile)) {
 		f := n.byFile[name]
 		what, when := "truncations", ""
-		if f.count == 1 {
+		if f.Count == 1 {
 			what = "truncation"
 		}
-		if f.firstMs >= 0 {
-			when = ", from " + time.UnixMilli(f.firstMs).UTC().Format("2006-01-02 15:04:05.000Z") + " on by its own clock"
+		if f.FirstMs >= 0 {
+			when = ", from " + time.UnixMilli(f.FirstMs).UTC().Format("2006-01-02 15:04:05.000Z") + " on by its own clock"
 		}
 		out = append(out, logdir.Note{Kind: logdir.NoteServerLog, Paths: []string{name},
-			Text: fmt.Sprintf("server log %q tells of %d %s after these directories were copied%s: what was cut off then is not counted here", name, f.count, what, when)})
+			Text: fmt.Sprintf("server log %q tells of %d %s after these directories were copied%s: what was cut off then is not counted here", name, f.Count, what, when)})
 	}
 	keys := slices.SortedFunc(maps.Keys(n.commits), func(a, b ignoredCommitKey) int {
-		return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.why, b.why))
+		return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Why, b.Why))
 	})
 	for _, k := range keys {
 		d := n.commits[k]
 		more := ""
-		if d.count > 1 {
-			more = fmt.Sprintf(" (the highest of %d such commits)", d.count)
+		if d.Count > 1 {
+			more = fmt.Sprintf(" (the highest of %d such commits)", d.Count)
 		}
-		out = append(out, logdir.Note{Kind: logdir.NoteGroupCommit, Paths: []string{d.paths}, Text: d.first + more + ": " + k.why})
+		out = append(out, logdir.Note{Kind: logdir.NoteGroupCommit, Paths: []string{d.Path}, Text: d.First + more + ": " + k.Why})
 	}
 	return out
 }
