@@ -69,7 +69,7 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	}
 	switch {
 	case s.app.JSON:
-		j := s.app.JSONWriter(x.verb)
+		j := s.beginJSON(x.verb)
 		j.Notes(s.c.Notes)
 		j.Errors(s.errors())
 		if x.whole != nil {
@@ -80,7 +80,8 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 			j.Undetermined(p)
 			j.Errors(p.Errors)
 		}
-		j.Notes(append(s.inc.LaterNotes(), s.changes()...))
+		changes := s.changes()
+		j.Notes(append(s.inc.LaterNotes(), changes...))
 		j.Errors(s.late)
 		x.judgeLater(ctx)
 		if x.end != nil && ctx.Err() == nil {
@@ -89,6 +90,9 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 		if v := x.verdict; v != nil && ctx.Err() == nil {
 			v.Unread += len(s.late)
 			j.Verdict(v)
+		}
+		if s.shardWriter != nil && ctx.Err() == nil {
+			s.shardWriter.End(changes, s.late)
 		}
 		return s.endJSON(ctx, j, x.judged)
 	case s.app.Quiet:
@@ -106,6 +110,13 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	}
 	x.judgeLater(ctx)
 	return finishError(ctx, print())
+}
+
+func (s *session) beginJSON(verb string) *report.JSON {
+	if s.shardWriter != nil {
+		return s.shardWriter.JSON
+	}
+	return s.app.JSONWriter(verb)
 }
 
 func (x *verbOutput) judgeLater(ctx context.Context) {

@@ -37,7 +37,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	ctx, end := stopBySignal()
 	defer end()
 
-	return guard(a, func() int {
+	code := guard(a, func() int {
 		err := execute(ctx, a, args)
 		if flushErr := out.Flush(); err == nil && flushErr != nil {
 			err = fmt.Errorf("writing the result: %w", flushErr)
@@ -52,6 +52,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		}
 		return a.Bits
 	})
+	return a.EndMetrics(code)
 }
 
 // guard turns a panic, which is a broken invariant of ours, into a message and
@@ -71,6 +72,9 @@ func guard(a *console.App, run func() int) (code int) {
 // execute builds the command tree and runs it.
 func execute(ctx context.Context, a *console.App, args []string) error {
 	root := newRootCommand(a)
+	if err := beginMetrics(a, root, args); err != nil {
+		return err
+	}
 	args, err := groupArguments(root, args)
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/console"
 	"kafsck/internal/input"
 	"kafsck/internal/parse"
+	"kafsck/internal/shard"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -70,6 +71,8 @@ a crash that the next start repairs are only notes.
 	cmd.Flags().Var(&o.remote, "remote-segments", "the remote segments of this partition, such as orders-0=remote.json (JSON, see docs/json.md), where __remote_log_metadata is not among the inputs (repeatable)")
 	cmd.Flags().Var(&o.level, "level", "how deep: files, batches or records")
 	addFullFlag(cmd)
+	addShardFlag(cmd)
+	addMetricsFlag(cmd)
 	return cmd
 }
 
@@ -90,10 +93,14 @@ func checkCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdi
 		return err
 	}
 	defer s.close()
-	question := verdict.Question{FailOn: finding.Severity(o.judge.failOn)}
-	a.Fail(question.FindingStatus(s.findings))
+	return s.answer(ctx, cmd, args, shard.Question{Verb: "check", FailOn: finding.Severity(o.judge.failOn), Level: level})
+}
+
+func checkOutput(s *session, q shard.Question) verbOutput {
+	question := verdict.Question{FailOn: q.FailOn}
+	s.app.Fail(question.FindingStatus(s.findings))
 	var later []finding.Finding
-	return s.writeOutput(ctx, verbOutput{
+	return verbOutput{
 		verb: "check", judged: true,
 		bits:  question.CheckStatus,
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },
@@ -101,11 +108,11 @@ func checkCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdi
 		later: func() {
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
-			a.Fail(question.FindingStatus(later))
+			s.app.Fail(question.FindingStatus(later))
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
 		text: func() (func(*incident.Partition), func() error) {
-			t := &report.Check{Paths: s.paths, Scope: &s.scope, Level: level}
+			t := &report.Check{Paths: s.paths, Scope: &s.scope, Level: q.Level}
 			t.Notes(s.c.Notes)
 			t.Errors(s.errors())
 			t.Findings("", s.findings)
@@ -113,8 +120,8 @@ func checkCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdi
 				t.Findings("", later)
 				t.Notes(s.changes())
 				t.Errors(s.late)
-				return t.Print(a.Stdout)
+				return t.Print(s.app.Stdout)
 			}
 		},
-	})
+	}
 }

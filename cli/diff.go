@@ -8,6 +8,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/console"
 	"kafsck/internal/input"
+	"kafsck/internal/shard"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -39,6 +40,7 @@ compared with the leader's, or with all others where nobody leads.` + pathHelp +
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
 	addFullFlag(cmd)
+	addShardFlag(cmd)
 	return cmd
 }
 
@@ -53,7 +55,11 @@ func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		return err
 	}
 	defer s.close()
-	return s.writeOutput(ctx, verbOutput{
+	return s.answer(ctx, cmd, args, shard.Question{Verb: "diff"})
+}
+
+func diffOutput(s *session, _ shard.Question) verbOutput {
+	return verbOutput{
 		verb: "diff", judged: true,
 		bits: verdict.DiffStatus,
 		lines: func(j *report.JSON, p *incident.Partition) {
@@ -62,7 +68,7 @@ func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		},
 		text: func() (func(*incident.Partition), func() error) {
 			t := &report.Diff{Paths: s.paths, Scope: &s.scope}
-			return t.Add, func() error { s.explainErrors(); return t.Print(a.Stdout) }
+			return t.Add, func() error { s.explainErrors(); return t.Print(s.app.Stdout) }
 		},
-	})
+	}
 }

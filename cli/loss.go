@@ -8,6 +8,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/console"
 	"kafsck/internal/input"
+	"kafsck/internal/shard"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -41,6 +42,7 @@ resume. For a partition without a leader, show what each replica would lose.` + 
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	addFullFlag(cmd)
+	addShardFlag(cmd)
 	return cmd
 }
 
@@ -52,7 +54,11 @@ func lossCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 		return err
 	}
 	defer s.close()
-	return s.writeOutput(ctx, verbOutput{
+	return s.answer(ctx, cmd, args, shard.Question{Verb: "loss"})
+}
+
+func lossOutput(s *session, _ shard.Question) verbOutput {
+	return verbOutput{
 		verb: "loss", judged: true,
 		verdict: &verdict.Case{Question: verdict.Question{LossOnly: true}},
 		lines: func(j *report.JSON, p *incident.Partition) {
@@ -65,8 +71,8 @@ func lossCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 			return t.Add, func() error {
 				t.Notes(append(s.inc.LaterNotes(), s.changes()...))
 				s.explainErrors()
-				return t.Print(a.Stdout)
+				return t.Print(s.app.Stdout)
 			}
 		},
-	})
+	}
 }

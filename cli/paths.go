@@ -111,14 +111,23 @@ func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 	return flags
 }
 
-// again is againOf, with the steps that unpack archives in front of a verb that needs directories.
-func (s *session) again(cmd *cobra.Command, args []string) func(verb string, extra ...string) string {
-	plain, packed := followUpCommand(cmd, args), input.ArchivesOf(s.c)
-	if len(packed) == 0 {
+// brokersOf returns the value of --broker.
+func brokersOf(cmd *cobra.Command) input.BrokerFlag {
+	if f := cmd.Flags().Lookup("broker"); f != nil {
+		if brokers, ok := f.Value.(*input.BrokerFlag); ok {
+			return *brokers
+		}
+	}
+	return nil
+}
+
+// followUpOnDisk is followUpCommand, with the steps that unpack archives in front of a verb that
+// needs directories. u is nil without archives.
+func followUpOnDisk(cmd *cobra.Command, args []string, u *input.Unpacked) func(verb string, extra ...string) string {
+	plain := followUpCommand(cmd, args)
+	if u == nil {
 		return plain
 	}
-	u := input.PlanUnpacking(packed, input.TypedPaths(s.c.Inputs))
-	paths := u.Paths(s.c, args)
 	return func(verb string, extra ...string) string {
 		if !input.NeedsDisk([]string{verb}, func(name string) bool { return slices.Contains(extra, "--"+name) }) {
 			return plain(verb, extra...)
@@ -129,9 +138,9 @@ func (s *session) again(cmd *cobra.Command, args []string) func(verb string, ext
 		}
 		for i := 1; i < len(words); i++ {
 			if id, dir, ok := strings.Cut(words[i], "="); ok && words[i-1] == "--broker" {
-				words[i] = id + "=" + u.PlaceOf(dir)
+				words[i] = id + "=" + u.BrokerDirs[dir]
 			}
 		}
-		return strings.Join(u.Steps, " && ") + " && " + visible.Command(append(words, paths...)...)
+		return strings.Join(u.Steps, " && ") + " && " + visible.Command(append(words, u.Paths...)...)
 	}
 }

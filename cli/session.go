@@ -19,6 +19,8 @@ import (
 	"kafsck/internal/exit"
 	"kafsck/internal/input"
 	"kafsck/internal/manifestrun"
+	"kafsck/internal/metrics"
+	"kafsck/internal/shard"
 	"kafsck/internal/verdict"
 	"kafsck/internal/words"
 	"kafsck/logdir"
@@ -41,12 +43,17 @@ type session struct {
 	findings []finding.Finding
 	// late are reads that failed after the partitions were judged; see changes.
 	late []logdir.PathError
+
+	shard       shard.Spec
+	shardWriter *shard.Writer    // nil unless a shard writes JSON
+	merged      *shard.Merged    // in a merge, it replaces the files
+	results     *metrics.Results // nil without --metrics
 }
 
 // openCase reads the metadata of inputs that are discovered, and counts what
 // could not be read.
 func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, in *input.Options, opt incident.Options) (*session, error) {
-	s := &session{app: a, c: c}
+	s := &session{app: a, c: c, shard: shardOf(cmd)}
 	if err := s.selectPartitions(args, in, opt.Leaders, !opt.Compare || opt.Files); err != nil {
 		c.Close()
 		return nil, err
@@ -68,7 +75,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	if !opt.FilesOnly {
 		s.read = in.Selects
 	}
-	s.progress = a.NewProgress(input.LogBytes(c, in.Selects))
+	s.progress = a.NewProgress(input.LogBytes(c, in.Selects) / int64(max(s.shard.Count, 1)))
 	opt.Progress = s.progress.Add
 	if opt.Files || opt.Tell {
 		opt.Salvaged = input.SalvageGaps(c)
@@ -238,7 +245,17 @@ func (s *session) nothingFound(args []string) error {
 // bits gives. It ends early when the user interrupts: then the context says so.
 func (s *session) partitions(ctx context.Context, bits func(*incident.Partition) verdict.Status) iter.Seq[*incident.Partition] {
 	return func(yield func(*incident.Partition) bool) {
-		for p := range s.inc.Partitions(ctx) {
+		source := s.inc.SomePartitions(ctx, s.shard.Has)
+		if s.merged != nil {
+			source = s.merged.Partitions(ctx)
+		}
+		for p := range source {
+			if s.shardWriter != nil {
+				s.shardWriter.Add(p)
+			}
+			if s.results != nil {
+				s.results.Add(p)
+			}
 			s.scope.Add(p, verdict.AbsentBrokers(p))
 			s.app.Fail(bits(p))
 			if len(p.Errors) > 0 {
@@ -285,7 +302,12 @@ func (s *session) notUsed(errs []logdir.PathError) {
 
 // changes are the notes about files that changed while the partitions were read. Files that could
 // not be asked are failed reads from then on, in s.late and among the errors.
-func (s *session) changes() []logdir.Note {
+func (s *session) changes() (notes []logdir.Note) {
+	if s.merged != nil {
+		notes, s.late = s.merged.Late()
+		s.app.Fail(verdict.StatusOf(false, len(s.late) > 0))
+		return notes
+	}
 	if s.read == nil {
 		return nil
 	}
@@ -321,7 +343,8 @@ func (s *session) growMemoryLimit() {
 func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, serverLogs bool) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	return &report.Paths{
-		Typed: input.Locate(s.c), Again: s.again(cmd, args), Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
+		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd))),
+		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: serverLogs, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/console"
 	"kafsck/internal/input"
+	"kafsck/internal/shard"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -29,16 +30,20 @@ func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		return err
 	}
 	defer s.close()
-	v := verdict.Begin(s.inc, s.findings, finding.Severity(o.judge.failOn))
+	return s.answer(ctx, cmd, args, shard.Question{Verb: "triage", FailOn: finding.Severity(o.judge.failOn), Coverage: verdict.CoverageOf(s.inc)})
+}
+
+func triageOutput(s *session, q shard.Question) verbOutput {
+	v := q.Coverage.Begin(s.findings, q.FailOn)
 	var later []finding.Finding
-	return s.writeOutput(ctx, verbOutput{
+	return verbOutput{
 		verb: "triage", judged: true, verdict: v,
 		whole: func(j *report.JSON) { j.CaseFindings(s.c, s.findings) },
 		later: func() {
 			later = s.inc.LaterFindings()
 			s.scope.AddFindings(later)
 			v.AddFindings(later)
-			a.Fail(v.Status())
+			s.app.Fail(v.Status())
 		},
 		end: func(j *report.JSON) { j.CaseFindings(s.c, later) },
 		lines: func(j *report.JSON, p *incident.Partition) {
@@ -56,8 +61,8 @@ func triageCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 				t.Findings(later)
 				t.Notes(slices.Concat(s.c.Notes, s.inc.LaterNotes(), s.changes()))
 				t.Errors(s.late)
-				return t.Print(a.Stdout, a.Bits)
+				return t.Print(s.app.Stdout, s.app.Bits)
 			}
 		},
-	})
+	}
 }

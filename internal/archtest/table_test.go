@@ -6,10 +6,11 @@ package archtest
 var layers = [][]string{
 	{"."},
 	{"cli"},
-	{"internal/exportrun"},
+	{"internal/shard", "internal/exportrun"},
 	{"internal/dump", "internal/dumpcompat", "internal/manifestrun", "internal/repairrun"},
 	{"internal/input"},
 	{"internal/console"},
+	{"internal/metrics"},
 	{"tui", "report", "repair/apply", "export"},
 	{
 		"report/internal/diagnosis", "report/internal/election", "report/internal/restart", "report/internal/history",
@@ -64,6 +65,7 @@ var product = rules{
 			"finding", "internal/wire", "internal/rofs", "internal/outfile",
 		},
 		"cli": {
+			"internal/metrics", "internal/shard",
 			"broker", "check", "commitment", "epoch", "finding", "incident", "internal/archive", "internal/console", "internal/demodata", "internal/dump",
 			"internal/dumpcompat", "internal/exit", "internal/exportrun", "internal/input", "internal/manifestrun", "internal/outfile", "internal/parse",
 			"internal/repairrun", "internal/rofs", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "repair/apply",
@@ -108,7 +110,13 @@ var product = rules{
 			"broker", "commitment", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir", "report/internal/page",
 		},
 		"internal/exit": {},
+		"internal/shard": {
+			"finding", "incident", "internal/console", "internal/input", "internal/metrics", "internal/textfile", "internal/verdict", "internal/visible",
+			"internal/words", "kraft", "logdir", "replica", "report", "segment",
+		},
+		"internal/metrics": {"finding", "incident", "internal/exit", "internal/outfile", "internal/verdict", "report"},
 		"internal/console": {
+			"internal/metrics",
 			"internal/archive", "internal/exit", "internal/outfile", "internal/verdict", "internal/visible", "internal/words", "logdir", "report",
 		},
 		"internal/input": {
@@ -255,6 +263,7 @@ var product = rules{
 	Libraries: map[string][]string{
 		"github.com/klauspost/compress":     {"batch", "internal/archive", "internal/logtest", "internal/fixture"},
 		"github.com/pierrec/lz4/v4":         {"batch", "internal/logtest"},
+		"github.com/fxamacker/cbor/v2":      {"internal/shard"},
 		"github.com/spf13/cobra":            {"cli"},
 		"github.com/spf13/pflag":            {"cli"},
 		"github.com/schollz/progressbar/v3": {"internal/console"},

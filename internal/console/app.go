@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/internal/archive"
+	"kafsck/internal/metrics"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/logdir"
@@ -31,6 +32,8 @@ type App struct {
 	Aftermath string // what a run leaves that a signal stops; "" an incomplete result
 
 	Unread []logdir.PathError // inputs that could not be read
+
+	Metrics *metrics.File // nil without --metrics
 
 	Verb       []string        // the command that runs, such as "repair", "plan"
 	NeedsDisk  bool            // it cannot work on archives

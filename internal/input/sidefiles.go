@@ -68,6 +68,19 @@ func sideFiles(a *console.App, values ...string) ([]sideFile, error) {
 	return files, nil
 }
 
+// TextFiles lists the files that a file name, folder, archive or pattern stands for. Its error
+// does not repeat value.
+func TextFiles(a *console.App, value string) (names []string, err error) {
+	files, err := sideFiles(a, value)
+	if err != nil {
+		return nil, errors.New(strings.TrimPrefix(strings.TrimPrefix(err.Error(), value+": "), value+" "))
+	}
+	for _, f := range files {
+		names = append(names, f.name)
+	}
+	return names, nil
+}
+
 func (f sideFile) same(other sideFile) bool {
 	return f.name == other.name || archive.SameFile(f.info, other.info)
 }

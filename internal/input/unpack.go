@@ -110,3 +110,23 @@ func (u *Unpacking) Paths(c *logdir.Case, args []string) (paths []string) {
 	}
 	return paths
 }
+
+// Unpacked is how a command line changes once its archives are unpacked.
+type Unpacked struct {
+	Steps, Paths []string
+	BrokerDirs   map[string]string // by the directory that --broker names
+}
+
+// UnpackedInputs returns nil if no input is an archive.
+func UnpackedInputs(c *logdir.Case, args []string, brokers BrokerFlag) *Unpacked {
+	packed := ArchivesOf(c)
+	if len(packed) == 0 {
+		return nil
+	}
+	plan := PlanUnpacking(packed, TypedPaths(c.Inputs))
+	u := &Unpacked{Steps: plan.Steps, Paths: plan.Paths(c, args), BrokerDirs: map[string]string{}}
+	for _, b := range brokers {
+		u.BrokerDirs[b.Path] = plan.PlaceOf(b.Path)
+	}
+	return u
+}

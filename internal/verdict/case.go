@@ -33,6 +33,14 @@ type Case struct {
 // Begin starts the verdict on everything in the inputs, with the findings that belong to no
 // partition.
 func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Severity) *Case {
+	return CoverageOf(inc).Begin(findings, failOn)
+}
+
+// Coverage is how much of a cluster the inputs hold; see Question and Case for its fields.
+type Coverage struct{ OneBroker, Empty bool }
+
+// CoverageOf looks at the listing of the inputs.
+func CoverageOf(inc *incident.Incident) Coverage {
 	type node struct {
 		cluster *incident.Cluster
 		broker  incident.BrokerRef
@@ -46,7 +54,12 @@ func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Se
 	metadata := slices.ContainsFunc(inc.Case.Brokers, func(b *logdir.Broker) bool {
 		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
 	})
-	c := &Case{Question: Question{OneBroker: len(withData) <= 1, FailOn: failOn}, Empty: len(withData) == 0 && !metadata}
+	return Coverage{OneBroker: len(withData) <= 1, Empty: len(withData) == 0 && !metadata}
+}
+
+// Begin starts the verdict on inputs with this coverage.
+func (v Coverage) Begin(findings []finding.Finding, failOn finding.Severity) *Case {
+	c := &Case{Question: Question{OneBroker: v.OneBroker, FailOn: failOn}, Empty: v.Empty}
 	c.AddFindings(findings)
 	return c
 }

@@ -12,10 +12,10 @@ import (
 // Paths turns what is shown into what a user can type.
 type Paths struct {
 	// Typed gives the path of a shown one as the user would type it.
-	Typed func(shown string) string
+	Typed func(shown string) string `json:"-"`
 	// Again gives the command line of another verb over the same inputs; extra words
 	// stand before the PATHs.
-	Again func(verb string, extra ...string) string
+	Again func(verb string, extra ...string) string `json:"-"`
 	// Ambiguous names partitions that exist under several topic ids or clusters.
 	Ambiguous map[string]bool
 	// ServerLogs: the brokers' text logs were given.

@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/spf13/cobra"
+
+	"kafsck/internal/console"
+	"kafsck/internal/shard"
+)
+
+func newMergeCommand(a *console.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "merge FILE...",
+		Short: "Join the results of --shard runs into the result of one run",
+		Long: `Reads what the verdict, check, diff or loss wrote with --shard K/N --json, and
+gives the text, JSON and exit code of the same command without --shard. The log
+directories are not needed. A FILE may be compressed, hold several shards, or be
+a folder of such files; - is standard input.` + exitHelp(
+			"0, 1  as for the command that the shards ran",
+			"2  that run is incomplete, or a shard is missing, cut short, repeated or foreign (3: both)"),
+		Example: `  kafsck --shard 1/2 --json copies/ > 1.jsonl
+  kafsck --shard 2/2 --json copies/ > 2.jsonl
+  kafsck merge 1.jsonl 2.jsonl`,
+		Args: needArgs(math.MaxInt, "a FILE: the output of a run with --shard K/N --json"),
+		RunE: func(cmd *cobra.Command, args []string) error { return runMerge(a, cmd, args) },
+	}
+	addFullFlag(cmd)
+	addMetricsFlag(cmd)
+	return cmd
+}
+
+func runMerge(a *console.App, cmd *cobra.Command, files []string) error {
+	m, unusable := shard.Merge(shard.ReadFiles(cmd.Context(), a, files))
+	if m == nil {
+		a.Unread = unusable
+		a.ComplainAll(unusable)
+		return errors.New("no usable shard, so there is no result")
+	}
+	// Suggested commands repeat the flags and PATHs of the shards.
+	original := verbOf(newRootCommand(&console.App{}), []string{m.Question.Verb})
+	if err := original.ParseFlags(append(m.Flags, "--tmp-dir", m.TmpDir)); err != nil {
+		return fmt.Errorf("the shards' flags: %w", err)
+	}
+	m.Paths.Again = followUpOnDisk(original, m.Args, m.Unpacked)
+	if cmd.Flags().Changed("full") {
+		m.Paths.Full, _ = cmd.Flags().GetBool("full")
+	}
+	a.Fail(m.Status)
+	s := &session{app: a, c: m.Incident.Case, inc: m.Incident, scope: m.Scope, paths: &m.Paths, progress: a.NewProgress(0), findings: m.Findings, merged: m}
+	return s.writeAnswer(cmd.Context(), m.Question, m.History)
+}

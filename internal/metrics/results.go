@@ -1,0 +1,52 @@
+package metrics
+
+import (
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/report"
+)
+
+// Results is what a run found.
+type Results struct {
+	// Compared and Checked say whether the run compared replicas and looked for findings.
+	Compared, Checked bool
+	Scope             *report.Scope
+	History           *History // nil without cluster metadata
+	Unread            int
+
+	verdict   verdict.Case
+	diverging int
+}
+
+// Add counts a partition.
+func (r *Results) Add(p *incident.Partition) {
+	r.verdict.Add(p)
+	if verdict.Diverges(p) {
+		r.diverging++
+	}
+}
+
+// History totals the counts of kafsck history.
+type History struct {
+	Unclean, Shrinks, Expands int
+	LastUncleanMs             int64 // 0 none
+}
+
+// HistoryOf returns nil if the inputs have no readable cluster metadata.
+func HistoryOf(inc *incident.Incident) *History {
+	var total *History
+	for _, h := range inc.Histories(incident.HistoryOptions{}) {
+		if total == nil && h.Log != nil {
+			total = &History{}
+		}
+		for _, p := range h.Partitions {
+			total.Unclean += p.Churn.Unclean
+			total.Shrinks += p.Churn.Shrinks
+			total.Expands += p.Churn.Expands
+			for _, u := range p.Unclean {
+				total.LastUncleanMs = max(total.LastUncleanMs, p.Changes[u.Index].TimeMs)
+			}
+		}
+	}
+	return total
+}

@@ -1,0 +1,60 @@
+package metrics
+
+import (
+	"bytes"
+	"fmt"
+
+	"kafsck/finding"
+)
+
+// text builds a metrics file. Every metric is a gauge, and no label comes from the inputs.
+type text struct{ bytes.Buffer }
+
+func (t *text) describe(name, help string) {
+	fmt.Fprintf(t, "# HELP kafsck_%[1]s %[2]s\n# TYPE kafsck_%[1]s gauge\n", name, help)
+}
+
+func (t *text) gauge(name string, value any, help string) {
+	t.describe(name, help)
+	fmt.Fprintf(t, "kafsck_%s %v\n", name, value)
+}
+
+// family begins a metric with one label, and returns the function that adds a sample.
+func (t *text) family(name, label, help string) func(labelValue string, value any) {
+	t.describe(name, help)
+	return func(labelValue string, value any) {
+		fmt.Fprintf(t, "kafsck_%s{%s=%q} %v\n", name, label, labelValue, value)
+	}
+}
+
+func (t *text) results(r *Results) {
+	t.gauge("unread_inputs", r.Unread, "Paths, bundles and shards that could not be read or are missing.")
+	t.gauge("absent_brokers", len(r.Scope.Absent), "Brokers that have replicas according to the metadata but are not among the inputs.")
+	t.gauge("checked_partitions", r.Scope.Partitions, "Partitions that were checked.")
+	t.gauge("verified_bytes", r.Scope.BytesVerified, "Log bytes whose CRC was checked.")
+	if v := &r.verdict; r.Compared {
+		t.gauge("compared_partitions", r.Scope.Compared, "Partitions of which at least two replicas were read.")
+		t.gauge("diverging_partitions", r.diverging, "Partitions whose replicas differ by more than lag or compaction.")
+		t.gauge("lost_partitions", v.Gone.Partitions, "Partitions that lost records, including losses of unknown size.")
+		lost := t.family("lost_records", "committed", "User records that are gone from the leaders' logs; a lower bound.")
+		lost("yes", v.Gone.Committed.Records)
+		lost("unknown", v.Gone.Unproven.Records)
+		t.gauge("at_risk_records", v.AtRisk.Lost().Records, "User records that a leader's next start deletes.")
+		t.gauge("repairable_records", v.Repairable.Lost().Records, "User records that a repair restores from other replicas.")
+	}
+	if r.Checked {
+		findings := t.family("findings", "severity", "Occurrences of findings.")
+		for severity, n := range r.Scope.Findings {
+			findings(finding.Severity(severity).String(), n)
+		}
+	}
+	if h := r.History; h != nil {
+		t.gauge("unclean_elections", h.Unclean, "Unclean leader elections in the retained metadata log.")
+		if h.LastUncleanMs > 0 {
+			t.gauge("last_unclean_election_timestamp_seconds", h.LastUncleanMs/1000, "Time of the newest unclean leader election.")
+		}
+		changes := t.family("isr_changes", "direction", "ISR changes in the retained metadata log.")
+		changes("shrink", h.Shrinks)
+		changes("expand", h.Expands)
+	}
+}

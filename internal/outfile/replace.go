@@ -1,0 +1,37 @@
+package outfile
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// Replace writes a status file atomically, over the previous one. If that fails, as on a full
+// disk, it removes the previous one, which would otherwise pass for current.
+func Replace(path string, content []byte) error {
+	err := replace(path, content)
+	if err != nil {
+		os.Remove(path)
+	}
+	if e, ok := errors.AsType[*fs.PathError](err); ok {
+		return e.Err // its path is that of the temporary file
+	}
+	return err
+}
+
+func replace(path string, content []byte) error {
+	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".kafsck-*")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(tmp.Name())
+	_, err = tmp.Write(content)
+	if err := errors.Join(err, tmp.Chmod(0o644), tmp.Sync(), tmp.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(tmp.Name(), path); err != nil {
+		return err
+	}
+	return syncDir(filepath.Dir(path))
+}

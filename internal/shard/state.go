@@ -1,0 +1,62 @@
+package shard
+
+import (
+	"bytes"
+	"compress/flate"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+
+	"github.com/fxamacker/cbor/v2"
+)
+
+// The state is a deflated sequence of CBOR items: a prologue, the partitions and an epilogue.
+// JSON would alter names that are not UTF-8, and gob cannot tell a pointer to 0 from nil.
+
+// stateFormat changes whenever the carried types do. It protects builds that have no version.
+const stateFormat = 1
+
+// maxItemBytes limits one decompressed item.
+const maxItemBytes = 256 << 20
+
+type encoder struct {
+	packed bytes.Buffer
+	zip    *flate.Writer
+}
+
+func newEncoder() *encoder {
+	e := &encoder{}
+	e.zip, _ = flate.NewWriter(&e.packed, flate.DefaultCompression) // fails only for a bad level
+	return e
+}
+
+func (e *encoder) encode(item any) {
+	// Sorted maps make a repeated shard identical byte for byte.
+	mode, _ := cbor.EncOptions{Sort: cbor.SortCanonical, Time: cbor.TimeRFC3339Nano}.EncMode()
+	if err := mode.NewEncoder(e.zip).Encode(item); err != nil {
+		panic(fmt.Sprintf("shard: encoding %T: %v", item, err))
+	}
+}
+
+type decoder struct {
+	limit io.LimitedReader
+	items *cbor.Decoder
+}
+
+func newDecoder(packed []byte) *decoder {
+	mode, _ := cbor.DecOptions{UTF8: cbor.UTF8DecodeInvalid, ExtraReturnErrors: cbor.ExtraDecErrorUnknownField,
+		MaxArrayElements: 1 << 22, MaxMapPairs: math.MaxInt32}.DecMode()
+	d := &decoder{limit: io.LimitedReader{R: flate.NewReader(bytes.NewReader(packed))}}
+	d.items = mode.NewDecoder(&d.limit)
+	return d
+}
+
+func (d *decoder) decode(item any) error {
+	d.limit.N = maxItemBytes
+	err := d.items.Decode(item)
+	if err != nil && d.limit.N == 0 {
+		return errors.New("an item is larger than 256 MiB")
+	}
+	return err
+}
