@@ -113,3 +113,15 @@ func TestSwappedBatches(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestBatchTwoPlacesEarly: a batch is swapped at most once. A second swap took the same bytes twice.
+func TestBatchTwoPlacesEarly(t *testing.T) {
+	const log = aTopic + "batch epoch=0 ts=1 ; batch ts=2 ; batch ts=3 ; batch ts=4 ; batch ts=5 ; batch ts=6\n"
+	dir := logtest.Dir(t, "broker 1"+log+"broker 2"+log)
+	b, name := batchesOf(t, dir, "broker-1/t-0/"+logtest.LogName(0))
+	must(t, os.WriteFile(name, slices.Concat(b[0], b[3], b[1], b[2], b[4], b[5]), 0o644))
+	out := confirmedInto(t, plannedFor(t, dir, false))
+	if !bytes.Equal(logBytes(t, filepath.Join(out, "broker-1")), slices.Concat(b...)) {
+		t.Error("the result is not the original log")
+	}
+}
