@@ -112,11 +112,14 @@ func (l *Log) Plausible() iter.Seq[Batch] {
 // Claimed yields the blocks from an offset on, or all if they do not ascend. They have the offsets that
 // their headers claim, not those that package replica inferred.
 func (l *Log) Claimed(from int64) iter.Seq[replica.Block] {
-	if !l.Ascending {
+	if !l.Ascending || len(l.Swaps) > 0 {
 		from = math.MinInt64
 	}
 	return func(yield func(replica.Block) bool) {
 		for b := range l.read.Blocks(l.Log, from, math.MaxInt64) {
+			if s := l.settled[PlaceOf(&b)]; s.swapped {
+				b = s.Block
+			}
 			width := b.WrittenSpan()
 			if b.Astray() {
 				l.astray[PlaceOf(&b)] = true

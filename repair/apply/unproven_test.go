@@ -12,6 +12,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/logdir"
 	"kafsck/repair"
@@ -123,5 +124,22 @@ func TestBatchTwoPlacesEarly(t *testing.T) {
 	out := confirmedInto(t, plannedFor(t, dir, false))
 	if !bytes.Equal(logBytes(t, filepath.Join(out, "broker-1")), slices.Concat(b...)) {
 		t.Error("the result is not the original log")
+	}
+}
+
+// TestSalvageOfSwappedBatches: salvage restores a recorded segment whichever two neighbours are swapped.
+func TestSalvageOfSwappedBatches(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(fixture.Unpack(t, "base"), "P1")
+	want := logBytes(t, filepath.Join(dir, "orders-0"))
+	b, name := batchesOf(t, dir, "orders-0/"+logtest.LogName(200))
+	for i := range len(b) - 1 {
+		swapped := slices.Clone(b)
+		swapped[i], swapped[i+1] = b[i+1], b[i]
+		must(t, os.WriteFile(name, slices.Concat(swapped...), 0o644))
+		p, out := salvaged(t, dir, repair.SalvageOptions{})
+		if gaps, _ := p.Salvaged.Gaps(); gaps > 0 || p.Salvaged.Apart() || !bytes.Equal(logBytes(t, filepath.Join(out, "salvaged")), want) {
+			t.Errorf("batches %d and %d:\n%s", i, i+1, tellSalvage(&p.Salvaged.Partitions[0]))
+		}
 	}
 }

@@ -318,7 +318,9 @@ func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) {
 			k.From, k.To = &from, &to
 			k.Epoch = known(z.epoch)
 		}
-		w.saved(x.t, name, z.Position, z.Length, f.Size, k)
+		for _, e := range x.log.Stored(z.Extent) {
+			w.saved(x.t, name, e.Position, e.Length, f.Size, k)
+		}
 		told.KeptBytes += z.Length
 	}
 }

@@ -350,7 +350,13 @@ func (w *salvaging) end() int64 {
 func (w *salvaging) survey() {
 	var logs []*placement.Log
 	for _, x := range w.sources {
-		x.log = placement.Open(w.Reader, x.copy.Log, nil)
+		var others []*replica.Log
+		for _, o := range w.sources {
+			if o != x {
+				others = append(others, o.copy.Log)
+			}
+		}
+		x.log = placement.Open(w.Reader, x.copy.Log, others)
 		logs = append(logs, x.log)
 	}
 	w.compacted, w.lastWide = placement.Survey(logs, w.cleans())

@@ -109,7 +109,9 @@ func (w *salvaging) lay() {
 		if roll {
 			o.segments = append(o.segments, assemble.NewSegment{Base: base})
 		}
-		o.put(x, b)
+		s := o.last()
+		s.Pieces = assemble.AppendPiece(s.Pieces, w.Piece(x.copy, x.log.Stored(placement.ExtentOf(b))[0]))
+		s.Size, o.bytes = s.Size+b.Length, o.bytes+b.Length
 		rollAfter = b.Flaws&replica.SuspectEpoch != 0
 		if rollAfter {
 			o.soft++
@@ -145,19 +147,6 @@ func known(e int32) *int32 {
 }
 
 func (o *output) last() *assemble.NewSegment { return &o.segments[len(o.segments)-1] }
-
-// put adds a batch to the last segment.
-func (o *output) put(x *source, b *replica.Block) {
-	s := o.last()
-	name := assemble.FilePath(x.log.Partition, x.log.Segments[b.Segment].Log.Name)
-	s.Size += b.Length
-	o.bytes += b.Length
-	if k := len(s.Pieces) - 1; k >= 0 && s.Pieces[k].Root == x.t.Index && s.Pieces[k].File == name && s.Pieces[k].Position+s.Pieces[k].Length == b.Position {
-		s.Pieces[k].Length += b.Length
-		return
-	}
-	s.Pieces = append(s.Pieces, plan.Piece{Root: x.t.Index, File: name, Position: b.Position, Length: b.Length})
-}
 
 // count follows epochs, records and transactions.
 func (o *output) count(b *replica.Block, lastGap int64, seen map[int64]struct{}) {
