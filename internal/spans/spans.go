@@ -1,6 +1,9 @@
 package spans
 
-import "slices"
+import (
+	"slices"
+	"sort"
+)
 
 type span = struct{ From, To int64 }
 
@@ -68,4 +71,10 @@ func Overlaps[S ~span](list []S, from, to int64) bool {
 // Contains reports whether a single range has all of [from, to).
 func Contains[S ~span](list []S, from, to int64) bool {
 	return slices.ContainsFunc(list, func(s S) bool { return span(s).From <= from && to <= span(s).To })
+}
+
+// OverlapsSorted is Overlaps in logarithmic time, for ranges that ascend and are disjoint.
+func OverlapsSorted[S ~span](list []S, from, to int64) bool {
+	i := sort.Search(len(list), func(i int) bool { return span(list[i]).To > from })
+	return i < len(list) && span(list[i]).From < to
 }

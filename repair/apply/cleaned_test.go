@@ -159,3 +159,35 @@ func TestOldMessageAstray(t *testing.T) {
 		t.Errorf("loses %+v", l)
 	}
 }
+
+// TestSalvageGapInCompactedLog: a hole is not the cleaner's if an index names batches in it, and an empty
+// replica does not show that it is.
+func TestSalvageGapInCompactedLog(t *testing.T) {
+	t.Parallel()
+	recording := os.DirFS(filepath.Join(fixture.Unpack(t, "base"), "C1"))
+	cutAt := func(size int64) func(string) error { return func(name string) error { return os.Truncate(name, size) } }
+	for name, c := range map[string]struct {
+		harm          map[string]func(string) error // by glob
+		batches, gaps int
+	}{
+		"sound":                  {nil, 32, 0},
+		"segment gone":           {map[string]func(string) error{"b?/kv-0/*115.log": os.Remove}, 17, 1},
+		"segment emptied":        {map[string]func(string) error{"b?/kv-0/*115.log": cutAt(0)}, 17, 1},
+		"cut between batches":    {map[string]func(string) error{"b?/kv-0/*115.log": cutAt(609)}, 22, 1},
+		"another copy has it":    {map[string]func(string) error{"b[12]/kv-0/*115.log": cutAt(213)}, 32, 0},
+		"torn, the others empty": {map[string]func(string) error{"b1/kv-0/*115.log": cutAt(700), "b[23]/kv-0/0*": cutAt(0)}, 22, 1},
+	} {
+		dir := t.TempDir()
+		must(t, os.CopyFS(dir, recording))
+		for glob, harm := range c.harm {
+			files, err := filepath.Glob(filepath.Join(dir, glob))
+			must(t, err)
+			for _, f := range files {
+				must(t, harm(f))
+			}
+		}
+		if s := salvagedOne(t, dir); int(s.Batches) != c.batches || len(s.Gaps) != c.gaps {
+			t.Errorf("%s: %d batches\n%s", name, s.Batches, tellSalvage(s))
+		}
+	}
+}

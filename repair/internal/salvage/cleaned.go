@@ -1,7 +1,14 @@
 package salvage
 
 import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+
 	"kafsck/diff"
+	"kafsck/internal/logseek"
+	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/replica"
 )
@@ -55,4 +62,42 @@ func (x *source) bytesBetween(a, b *replica.Block) int64 {
 		n += x.log.Segments[seg].Log.Size
 	}
 	return n
+}
+
+// findVanished collects the offsets in indexes whose .log is gone, or is shorter than the index says. The
+// cleaner replaces both files together, so a hole there is not its work.
+func (w *salvaging) findVanished(x *source) {
+	for _, seg := range x.log.Partition.Segments {
+		switch {
+		case seg.Index == nil || seg.Index.Suffix != logdir.NoSuffix:
+		case seg.Log == nil:
+			gone := replica.Span{From: seg.BaseOffset, To: math.MaxInt64}
+			if i := slices.IndexFunc(x.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset > gone.From }); i >= 0 {
+				gone.To = x.log.Segments[i].BaseOffset
+			}
+			x.vanished = append(x.vanished, gone)
+		case x.rank == 0 && x.atRest():
+			before, shortened := len(x.vanished), false
+			for e, err := range logseek.IndexEntries(w.Ctx, seg.Index, seg.BaseOffset) {
+				if err != nil {
+					x.log.IndexErrors = append(x.log.IndexErrors, err)
+				} else if e.Position > 0 && e.Offset < x.log.LogEndOffset {
+					x.vanished, shortened = append(x.vanished, replica.Span{From: e.Offset, To: e.Offset + 1}), e.Position >= seg.Log.Size
+				}
+			}
+			if !shortened {
+				x.vanished = x.vanished[:before]
+			}
+		}
+	}
+	slices.SortFunc(x.vanished, func(a, b replica.Span) int { return cmp.Compare(a.From, b.From) })
+}
+
+// atRest reports whether no cleaning can have been under way when the copy was taken.
+func (x *source) atRest() bool { return !x.log.Swapped && !x.copy.Hot() }
+
+// lostBatchIn reports whether an index shows that the copy once had a batch in the hole [from, to).
+func (x *source) lostBatchIn(from, to int64) bool {
+	i := sort.Search(len(x.vanished), func(i int) bool { return x.vanished[i].From >= from })
+	return i < len(x.vanished) && x.vanished[i].To <= to && x.atRest()
 }

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/internal/logread"
 	"kafsck/internal/placement"
+	"kafsck/internal/spans"
 	"kafsck/internal/splice"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/replica"
@@ -315,18 +316,7 @@ func (w *salvaging) lacks(b *replica.Block) bool {
 	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.log.Usable.To) || len(w.ref.log.Segments) > 0 && b.Next() <= w.ref.log.Segments[0].BaseOffset {
 		return true
 	}
-	for _, l := range w.losses {
-		if l.From < b.Next() && b.Base < l.To {
-			return true
-		}
-	}
-	i, _ := slices.BinarySearchFunc(w.holes, b.Base, func(z zone, at int64) int {
-		if z.to <= at {
-			return -1
-		}
-		return 1
-	})
-	return i < len(w.holes) && w.holes[i].from < b.Next()
+	return spans.OverlapsSorted(w.losses, b.Base, b.Next()) || spans.OverlapsSorted(w.holes, b.Base, b.Next())
 }
 
 // anchor: the copy has this batch of the line too.

@@ -79,7 +79,7 @@ func (w *salvaging) gaps() {
 				answers[k] = ask(h)
 			}
 			// A copy that is whole around the hole, and has nothing there, was cleaned.
-			cleaned = cleaned || w.compacted && i != tail && answers[k] == plan.HasNothing && w.told.Copies[k].State == string(replica.Live)
+			cleaned = cleaned || w.compacted && i != tail && answers[k] == plan.HasNothing && w.told.Copies[k].State == string(replica.Live) && w.told.Copies[k].From < w.told.Copies[k].To
 		}
 		if cleaned {
 			w.told.Cleaned++
@@ -139,7 +139,7 @@ func (x *source) asked() func(outHole) plan.GapHas {
 			return plan.HasUnproven
 		case found[1]:
 			return plan.HasOther
-		case found[2]:
+		case found[2], x.lostBatchIn(h.from, h.to):
 			return plan.HasDamage
 		case x.log.Usable.From >= x.log.Usable.To:
 			return plan.HasNothing

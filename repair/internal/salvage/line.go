@@ -9,6 +9,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/incident"
 	"kafsck/internal/placement"
+	"kafsck/internal/spans"
 	"kafsck/internal/splice"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -35,7 +36,7 @@ type salvaging struct {
 	compacted bool
 	lastWide  bool            // of some copy the last batch alone has fewer records than offsets
 	head      int64           // no batch below it is taken: records there were deleted on purpose
-	holes     []zone          // of the chosen copy, where bytes are damaged
+	holes     []replica.Span  // of the chosen copy, where bytes are damaged
 	wrecks    []replica.Block // its damaged batches whose headers can be read, by written offset
 	losses    []replica.Span  // where the chosen copy lacks a segment, or the latest value of a key; compacted
 	target    splice.Target   // the epochs of the reference
@@ -57,11 +58,12 @@ type source struct {
 	told int // index in SalvagedPartition.Copies
 	rank int // 0 for a live copy, higher for those set aside
 
-	same    []placement.Extent // bytes that the result has too
-	zones   []zone             // all other batches
-	waiting bool               // it has usable batches that the line lacks
-	ever    bool               // it shares a batch with the line
-	further bool               // it is sound, but lacks a latest value that the reference has before its damage
+	same     []placement.Extent // bytes that the result has too
+	zones    []zone             // all other batches
+	vanished []replica.Span     // see findVanished
+	waiting  bool               // it has usable batches that the line lacks
+	ever     bool               // it shares a batch with the line
+	further  bool               // it is sound, but lacks a latest value that the reference has before its damage
 }
 
 // zone is a run of offsets of a copy that is not in the result as it stands there, and the bytes.
@@ -220,14 +222,14 @@ func (w *salvaging) begin() {
 	}
 	ends := make([]int64, len(x.log.Segments)) // how far each segment is covered
 	var prev *replica.Block
-	var named []zone // damaged batches since prev whose headers tell their offsets
+	var named []replica.Span // damaged batches since prev whose headers tell their offsets
 	var namedBytes int64
 	for b := range x.log.Confirmed() {
 		if b.Class != placement.Usable {
 			why := zoneOf[b.Class]
 			damaged = damaged || why != zoneDouble || b.Next() > at
 			if b.Flaws == replica.BadCRC && !b.Legacy && len(named) < maxWrecks {
-				named, namedBytes = append(named, zone{from: b.Base, to: b.Next(), why: zoneDamaged}), namedBytes+b.Length
+				named, namedBytes = append(named, replica.Span{From: b.Base, To: b.Next()}), namedBytes+b.Length
 			}
 			if len(w.wrecks) < maxWrecks && (b.Flaws == replica.BadCRC || b.Relocated) {
 				wreck := b.Block
@@ -244,7 +246,10 @@ func (w *salvaging) begin() {
 		case between > 0 && between == namedBytes: // the holes beside these are the cleaner's
 			w.holes = append(w.holes, named...)
 		case damaged || between > 0:
-			w.holes = append(w.holes, zone{from: at, to: b.Base, why: zoneDamaged})
+			w.holes = append(w.holes, replica.Span{From: at, To: b.Base})
+		}
+		if x.lostBatchIn(at, b.Base) {
+			w.losses = append(w.losses, replica.Span{From: at, To: b.Base})
 		}
 		named, namedBytes = named[:0], 0
 		ends[b.Segment] = b.Position + b.Length
@@ -267,7 +272,7 @@ func (w *salvaging) begin() {
 		ds, err := diff.Pair(x.copy.Content(), o.copy.Content(), diff.Options{Ruler: 0, Compacted: true})
 		w.Check(err)
 		for _, d := range ds {
-			if n := len(w.holes); d.Kind == diff.RecordLoss && d.Bad == 1 && n > 0 && d.From < w.holes[n-1].from && !epochfile.IsDamaged(o.copy.Log) {
+			if n := len(w.holes); d.Kind == diff.RecordLoss && d.Bad == 1 && n > 0 && d.From < w.holes[n-1].From && !epochfile.IsDamaged(o.copy.Log) {
 				o.further = true
 			}
 			if d.Kind == diff.RecordLoss && d.Bad == 0 {
@@ -275,19 +280,11 @@ func (w *salvaging) begin() {
 			}
 		}
 	}
-	// An index without its .log tells of a segment that is gone.
-	for _, seg := range x.log.Partition.Segments {
-		if !w.compacted || x.rank > 0 || seg.Log != nil || seg.Index == nil || seg.Index.Suffix != logdir.NoSuffix {
-			continue
-		}
-		next := int64(math.MaxInt64)
-		for _, o := range x.log.Segments {
-			if o.BaseOffset > seg.BaseOffset {
-				next = min(next, o.BaseOffset)
-			}
-		}
-		w.losses = append(w.losses, replica.Span{From: seg.BaseOffset, To: next})
+	if x.rank == 0 {
+		w.losses = append(w.losses, x.vanished...)
 	}
+	slices.SortFunc(w.losses, func(a, b replica.Span) int { return cmp.Compare(a.From, b.From) })
+	w.losses = spans.Merge(w.losses)
 }
 
 // limits finds where, on the chosen copy's line, epochs began that none of its batches has: batches of
@@ -363,6 +360,9 @@ func (w *salvaging) survey() {
 	for _, x := range w.sources {
 		if u := x.log.Usable; u.From <= u.To {
 			w.told.Copies[x.told].From, w.told.Copies[x.told].To = u.From, u.To
+		}
+		if w.compacted {
+			w.findVanished(x)
 		}
 		for _, f := range x.log.Indexes {
 			w.lendFile(x.log.Partition, f)
