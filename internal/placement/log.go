@@ -47,18 +47,22 @@ type Log struct {
 type Totals struct {
 	From, To         int64 // From > To if there are none
 	Offsets, Records int64
-	Rejected         int64 // batches that pass their CRC and are not usable
+	Rejected         int64 // batches that pass their CRC but are not usable where they lie
 }
 
-// Open prepares a log for classification. others are the copies that may confirm its offsets.
+// Open prepares a log for Plausible. others are the copies that may confirm its offsets.
 func Open(r *logread.Reader, log *replica.Log, others []*replica.Log) *Log {
+	return open(r, log, others, false)
+}
+
+func open(r *logread.Reader, log *replica.Log, others []*replica.Log, strict bool) *Log {
 	l := &Log{Log: log, read: r, settled: map[Place]settledBlock{}, witnessed: map[Place]support{},
 		astray: map[Place]bool{}, widths: map[Place]int64{}, wrapped: map[Place][2]int64{}}
 	if f := log.Partition.Epochs; f != nil && f.Malformed == nil {
 		l.Epochs = epoch.Load(f.Entries)
 	}
 	if !log.Ascending || l.has(replica.BaseOutOfLine) {
-		l.findSwaps(others)
+		l.findSwaps(others, strict)
 	}
 	return l
 }

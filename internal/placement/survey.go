@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/internal/logread"
 	"kafsck/replica"
 )
 
@@ -15,10 +16,11 @@ var offsetAnomalies = []replica.AnomalyKind{replica.BadChecksum, replica.JunkByt
 // Survey gathers the evidence for Confirmed from all copies of a partition. compactPolicy says that the
 // topic is known to be compacted. It reports whether the policy or the batches show compaction, and
 // whether in some copy only the last batch does.
-func Survey(logs []*Log, compactPolicy bool) (compacted, onlyLast bool) {
+func Survey(r *logread.Reader, copies []*replica.Log, compactPolicy bool) (logs []*Log, compacted, onlyLast bool) {
 	tooWide := map[batchKey]int64{}
-	for _, l := range logs {
-		l.sparse = compactPolicy
+	for i, c := range copies {
+		l := open(r, c, slices.Concat(copies[:i], copies[i+1:]), true)
+		logs, l.sparse = append(logs, l), compactPolicy
 		onlyLast = l.inspect(tooWide) || onlyLast
 	}
 	compacted = compactPolicy
@@ -31,7 +33,7 @@ func Survey(logs []*Log, compactPolicy bool) (compacted, onlyLast bool) {
 		l.measure()
 	}
 	consultWitnesses(logs)
-	return compacted, onlyLast
+	return logs, compacted, onlyLast
 }
 
 // inspect finds what is normal in a log that may have wrong offsets, and adds to the TooWide batches.
@@ -103,7 +105,7 @@ func (l *Log) openWrapper(b *replica.Block, unpack *batch.Decompressor) {
 // that begins at or below it, so it never reads what an earlier segment has there.
 func (l *Log) measure() {
 	l.shadowedAt = slices.Repeat([]int64{math.MaxInt64}, len(l.Segments))
-	none := Totals{From: math.MaxInt64, To: math.MinInt64}
+	none := Totals{From: math.MaxInt64, To: math.MinInt64, Rejected: 2 * int64(len(l.Swaps))}
 	l.Usable = none
 	end, recount := int64(math.MinInt64), l.suspect
 	for b := range l.Claimed(math.MinInt64) {

@@ -23,7 +23,9 @@ type shiftedExtent struct {
 //
 //	| 0–9 | 20–29 | 10–19 | 30–39 |     swapped: the second fills the gap exactly
 //	| 0–9 | 36–37 | 30–31 | 50–59 |     compacted: other copies must decide
-func (l *Log) findSwaps(others []*replica.Log) {
+//
+// If strict, a swap also needs epochs that ascend afterwards: a header with one wrong field confirms nothing.
+func (l *Log) findSwaps(others []*replica.Log, strict bool) {
 	var first replica.Block
 	end, floor := l.Segments[0].BaseOffset, int32(math.MinInt32) // of the last flawless batch before first
 	swapped := false
@@ -34,8 +36,9 @@ func (l *Log) findSwaps(others []*replica.Log) {
 		}
 		stepsBack := first.Length > 0 && first.Whole() && second.Flaws&^replica.SuspectEpoch == replica.Misplaced &&
 			Adjacent(&first, &second) && second.Base >= end && first.Base > end && !first.Legacy && !second.Legacy
-		if swapped = stepsBack && !swapped && l.arbitrate(&first, &second, end, others); swapped {
-			l.swap(&first, &second, floor)
+		epochsFit := stepsBack && floor <= second.WrittenEpoch && second.WrittenEpoch <= first.WrittenEpoch && first.WrittenEpoch <= l.LatestEpoch()
+		if swapped = stepsBack && !swapped && (epochsFit || !strict) && l.arbitrate(&first, &second, end, others); swapped {
+			l.swap(&first, &second, epochsFit)
 		}
 		for i, b := range [2]replica.Block{first, second} {
 			if b != was[i] {
@@ -86,12 +89,12 @@ func (l *Log) lookUp(b *replica.Block, from, to int64, others []*replica.Log) (r
 	return result
 }
 
-// swap exchanges two batches and their positions. floor is the epoch of the batch before them.
-func (l *Log) swap(first, second *replica.Block, floor int32) {
+// swap exchanges two batches and their positions.
+func (l *Log) swap(first, second *replica.Block, epochsFit bool) {
 	*first, *second = *second, *first
 	first.Position, second.Position = second.Position, second.Position+first.Length
 	first.Flaws &^= replica.Misplaced
-	if floor <= first.WrittenEpoch && first.WrittenEpoch <= second.WrittenEpoch && second.WrittenEpoch <= l.LatestEpoch() {
+	if epochsFit {
 		for _, b := range []*replica.Block{first, second} { // only their order made the epochs suspect
 			b.Flaws, b.Epoch = b.Flaws&^replica.SuspectEpoch, b.WrittenEpoch
 		}

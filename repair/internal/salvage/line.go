@@ -345,19 +345,14 @@ func (w *salvaging) end() int64 {
 
 // survey classifies the batches of all copies.
 func (w *salvaging) survey() {
-	var logs []*placement.Log
+	var copies []*replica.Log
 	for _, x := range w.sources {
-		var others []*replica.Log
-		for _, o := range w.sources {
-			if o != x {
-				others = append(others, o.copy.Log)
-			}
-		}
-		x.log = placement.Open(w.Reader, x.copy.Log, others)
-		logs = append(logs, x.log)
+		copies = append(copies, x.copy.Log)
 	}
-	w.compacted, w.lastWide = placement.Survey(logs, w.cleans())
-	for _, x := range w.sources {
+	var logs []*placement.Log
+	logs, w.compacted, w.lastWide = placement.Survey(w.Reader, copies, w.cleans())
+	for i, x := range w.sources {
+		x.log = logs[i]
 		if u := x.log.Usable; u.From <= u.To {
 			w.told.Copies[x.told].From, w.told.Copies[x.told].To = u.From, u.To
 		}
