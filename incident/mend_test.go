@@ -105,3 +105,18 @@ func TestMetaLines(t *testing.T) {
 		t.Errorf("%s", f.Next)
 	}
 }
+
+// TestMendedByTwoTogether: the report promises what repair does, also where no single replica suffices.
+func TestMendedByTwoTogether(t *testing.T) {
+	tree := below(fixture.Tree(t, "base"), "R3")
+	const size = 2301 // of each batch
+	for broker, batches := range map[string][]int{"b1": {2, 3, 4}, "b2": {4}, "b3": {2}} {
+		for _, i := range batches {
+			tree = with(tree, flip(broker+"/orders-0/00000000000000000000.log", i*size+100), t)
+		}
+	}
+	losses := stories(t, incident.Options{Leaders: map[string]int32{"orders-0": 1}}, tree)["orders-0"].Losses
+	if !incident.Mended(losses) || len(losses[0].MendedBy) != 2 {
+		t.Errorf("%+v", losses)
+	}
+}

@@ -1,6 +1,7 @@
 package splice
 
 import (
+	"iter"
 	"slices"
 
 	"kafsck/epoch"
@@ -34,7 +35,7 @@ const (
 
 // Target is a log with holes.
 type Target struct {
-	*logread.Reader
+	Blocks    func(l *replica.Log, from, to int64) iter.Seq[replica.Block] // reads it and its donors
 	Log       *replica.Log
 	Compacted bool
 	Epochs    epoch.Cache // its epoch checkpoint
@@ -44,7 +45,7 @@ type Target struct {
 
 // NewTarget returns a target that goes by the epoch checkpoint as Kafka would load it.
 func NewTarget(r *logread.Reader, log *replica.Log, compacted bool) *Target {
-	t := &Target{Reader: r, Log: log, Compacted: compacted, Epochs: log.Loaded}
+	t := &Target{Blocks: r.Blocks, Log: log, Compacted: compacted, Epochs: log.Loaded}
 	if f := log.Partition.Epochs; f != nil && f.Malformed == nil {
 		t.Trust = IfLater
 	}

@@ -12,24 +12,40 @@ import (
 // together. The hole must have a Next.
 func (t *Target) Fill(h *Hole, donors ...*replica.Log) Patch {
 	for _, d := range donors {
-		if p := t.enclosed(h, !t.Compacted && !d.Sparse, d); p.Batches > 0 {
+		if p, _ := t.enclosed(h, !t.Compacted && !d.Sparse, d); p.Batches > 0 {
 			return p
 		}
 	}
 	if len(donors) < 2 || len(h.Undecodable) > 0 || t.Log.Sparse {
 		return Patch{}
 	}
-	return t.enclosed(h, true, donors...)
+	p, _ := t.enclosed(h, true, donors...)
+	return p
+}
+
+// Sources returns the donors that can each fill a hole of an uncompacted log, else those that can together.
+func (t *Target) Sources(h *Hole, donors ...*replica.Log) (out []*replica.Log) {
+	for _, d := range donors {
+		if _, ok := t.enclosed(h, true, d); ok {
+			out = append(out, d)
+		}
+	}
+	if out == nil {
+		for _, r := range t.Fill(h, donors...).Runs {
+			out = append(out, r.Donor)
+		}
+	}
+	return out
 }
 
 // enclosed collects the batches that lead across a hole. Each undecodable batch in it needs a readable
 // counterpart with the same offsets and epoch.
-func (t *Target) enclosed(h *Hole, dense bool, donors ...*replica.Log) (p Patch) {
+func (t *Target) enclosed(h *Hole, dense bool, donors ...*replica.Log) (p Patch, ok bool) {
 	var bad map[placement.Place]bool
 	wanted := len(h.Undecodable)
 	if wanted > 0 {
 		if bad = Undecodable(donors[0]); bad == nil || donors[0].Anomalies.Counts[replica.DecompressionLimit] > 0 {
-			return Patch{} // not all of the donor's records were checked
+			return p, false // not all of the donor's records were checked
 		}
 	}
 	crossed := t.cross(h, dense, donors, func(b *replica.Block, donor *replica.Log) bool {
@@ -42,9 +58,9 @@ func (t *Target) enclosed(h *Hole, dense bool, donors ...*replica.Log) (p Patch)
 		return sameFormat && !bad[placement.PlaceOf(b)] && t.Prove(o)&Enclosed != 0 && t.extend(&p, b, donor)
 	})
 	if !crossed || wanted != 0 {
-		return Patch{}
+		return Patch{}, false
 	}
-	return p
+	return p, true
 }
 
 // Marker returns the transaction marker at h.From from a donor that encloses the hole. Its other

@@ -1,10 +1,14 @@
 package loss
 
 import (
+	"context"
+	"iter"
 	"slices"
 
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/logread"
+	"kafsck/internal/splice"
 	"kafsck/replica"
 )
 
@@ -46,121 +50,66 @@ func findRepairSources(p *model.Partition, leader *model.Copy, losses []model.Lo
 	return nil
 }
 
-// repairSources names the brokers that have, whole, all that is damaged or missing in [from, to) of c, each
-// hole of it between the same two batches: then it is the same line, and a repair takes the batches
-// from there. nil: nothing is damaged there, or not all of it can be had, or it is not known.
-//
-//	c        | 180–189 | damaged 190–199 | 200–209 |
-//	another  | 180–189 | 190–199         | 200–209 |   the first and the last batch are the same
-func repairSources(p *model.Partition, c *model.Copy, from, to int64) ([]model.BrokerRef, error) {
+// repairSources names the brokers from which a repair fills all holes in [from, to) of c. It returns nil
+// if there is no hole, or if one cannot be filled or was not examined.
+func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []model.BrokerRef, err error) {
 	if c.Log.Sparse || c.Log.Swapped || to > c.Log.LogEndOffset {
 		return nil, nil
 	}
-	from, err := wholeBefore(c, from)
-	if err != nil || from < 0 {
-		return nil, err
-	}
-	var (
-		out   []model.BrokerRef
-		prev  *replica.Block
-		bytes int64
-		open  bool
-	)
-	for b, err := range c.Content().Blocks(from, c.Log.LogEndOffset) {
-		if err != nil {
-			return nil, err
+	var donors []*replica.Log
+	copyOf := map[*replica.Log]*model.Copy{c.Log: c}
+	for _, o := range p.ReadableLive() {
+		if o.Broker != c.Broker && !o.Log.Swapped && !o.Log.Sparse {
+			donors, copyOf[o.Log] = append(donors, o.Log), o
 		}
-		if bytes += b.Length; bytes > maxMendBytes {
-			return nil, nil
+	}
+	read := &logread.Reader{Ctx: context.Background()}
+	t := splice.NewTarget(read, c.Log, false)
+	t.Blocks = func(l *replica.Log, from, to int64) iter.Seq[replica.Block] {
+		return logread.Each(read, copyOf[l].Content().Blocks(from, to))
+	}
+	var h splice.Hole
+	var bytes int64
+	for b := range t.Blocks(c.Log, intactBefore(t, from), c.Log.LogEndOffset) {
+		if bytes += b.Length; bytes > maxMendBytes || b.Flaws == 0 && b.Base < h.From {
+			return nil, read.Err()
 		}
 		if b.Flaws != 0 {
-			open = true
+			h.Headers = append(h.Headers, b)
 			continue
 		}
-		if prev != nil && b.Base < prev.Next() {
-			return nil, nil
-		}
-		if prev == nil && open {
-			return nil, nil
-		}
-		if prev != nil && (open || b.Base > prev.Next()) {
-			refs, err := enclosing(p, c, prev, &b)
-			if err != nil || len(refs) == 0 {
-				return nil, err
+		if h.Next, h.To = &b, b.Base; h.Prev != nil && (h.Headers != nil || h.From < h.To) {
+			sources := t.Sources(&h, donors...)
+			if sources == nil {
+				return nil, read.Err()
 			}
-			for _, r := range refs {
-				if !slices.Contains(out, r) {
-					out = append(out, r)
-				}
+			for _, l := range sources {
+				out = appendNew(out, []model.BrokerRef{copyOf[l].Broker})
 			}
 		}
-		open = false
-		next := b
-		prev = &next
-		if b.Base >= to {
+		if h = (splice.Hole{Prev: &b, Span: replica.Span{From: b.Next()}}); b.Base >= to {
 			break
 		}
 	}
-	if open || prev == nil || prev.Next() < to {
-		return nil, nil
+	if h.Headers != nil || h.From < to {
+		out = nil
 	}
-	return out, nil
+	return out, read.Err()
 }
 
-// wholeBefore is the first offset of the whole batch before an offset, -1 where there is none near.
-func wholeBefore(c *model.Copy, at int64) (int64, error) {
-	const most = 64 // damaged ones in between
-	for range most {
-		if at <= c.Log.LogStartOffset {
-			return -1, nil
-		}
-		found := int64(-1)
-		whole := false
-		for b, err := range c.Content().Blocks(at-1, at) {
-			if err != nil {
-				return -1, err
-			}
-			found, whole = b.Base, b.Flaws == 0
+// intactBefore returns the base of the intact batch before an offset, or the log end if none is near.
+func intactBefore(t *splice.Target, at int64) int64 {
+	const most = 64 // damaged batches in between
+	for i := 0; i < most && at > t.Log.LogStartOffset; i++ {
+		found := slices.Collect(t.Blocks(t.Log, at-1, at))
+		if len(found) == 0 {
 			break
 		}
-		switch {
-		case found < 0 || found >= at:
-			return -1, nil
-		case whole:
-			return found, nil
-		}
-		at = found
-	}
-	return -1, nil
-}
-
-// enclosing names the other live replicas that have two batches of c and, between them, whole ones for
-// every offset.
-func enclosing(p *model.Partition, c *model.Copy, prev, next *replica.Block) (out []model.BrokerRef, err error) {
-	for _, o := range p.Live() {
-		if o == c || o.Broker == c.Broker || !o.Readable() || o.Log.Swapped || o.Log.Sparse {
-			continue
-		}
-		at, epoch, met := prev.Base, prev.Epoch, false
-		same := false
-		for b, err := range o.Content().Blocks(prev.Base, next.Base+1) {
-			if err != nil {
-				return nil, err
-			}
-			if b.Flaws != 0 || b.Base != at || b.Epoch < epoch || b.Legacy != next.Legacy || !met && !b.Same(prev) {
-				break
-			}
-			if met && b.Same(next) {
-				same = true
-				break
-			}
-			met, at, epoch = true, b.Next(), b.Epoch
-		}
-		if same && !slices.Contains(out, o.Broker) {
-			out = append(out, o.Broker)
+		if at = found[0].Base; found[0].Flaws == 0 {
+			return at
 		}
 	}
-	return out, nil
+	return t.Log.LogEndOffset
 }
 
 // FindKeptRepairSources finds the replicas that can repair the ranges in which follower and leader differ.
