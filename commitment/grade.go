@@ -31,6 +31,7 @@ const (
 	TieredKind          Kind = "tiered"
 	ServerLogKind       Kind = "server-log"
 	LaterRecordKind     Kind = "later-record"
+	DamagedBatchKind    Kind = "damaged-batch"
 )
 
 // Evidence is one witness's word on one piece.

@@ -141,8 +141,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	return x.write(p, out, export.Compare(ctx, both, x.source(p, log, hanging).Everything()), reporting...)
 }
 
-// pastDamage moves the end of a lost range behind what is damaged right there in the copy that holds it. No
-// loss counts records that cannot be read, but whoever exports the others must hear of them.
+// pastDamage extends a lost range over the damage right after it, so that the export names those bytes.
 func pastDamage(log *replica.Log, to int64) int64 {
 	for _, a := range log.Anomalies.Kept {
 		if (a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes || a.Kind == replica.ZeroHole) && a.From == to && a.To > to {

@@ -21,7 +21,11 @@ func (j *Finder) findTraces(leader *model.Copy) ([]model.Loss, error) {
 	if err != nil {
 		return nil, err
 	}
-	out = append(out, uncleanElectionTraces(j.p, leader)...)
+	forks, err := j.damagedForks(leader)
+	if err != nil {
+		return nil, err
+	}
+	out = slices.Concat(out, forks, uncleanElectionTraces(j.p, leader))
 	cut, err := j.truncationTraces(leader)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,105 @@
+package loss
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/epoch"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/logread"
+	"kafsck/internal/spans"
+	"kafsck/replica"
+)
+
+// damagedForks finds the batches of an abandoned fork that no copy has intact. A comparison of records
+// passes over them, but the leader lacks them all the same.
+func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) {
+	read := &logread.Reader{Ctx: j.ctx}
+	for _, c := range j.p.Copies {
+		if c == leader || !c.Readable() || c.State == replica.Cleaned ||
+			!slices.ContainsFunc(model.UnreadableKinds, func(k replica.AnomalyKind) bool { return c.Log.Anomalies.Counts[k] > 0 }) {
+			continue
+		}
+		start := max(leader.Log.LogStartOffset, c.Log.LogStartOffset)
+		check := func(b replica.Block, before, after int32) {
+			if e, ok := forkEpoch(j.p, leader, &b, b.WrittenEpoch, c.Log.Loaded.EpochFor(b.Last), before, after); ok {
+				out = append(out, j.forkLosses(read, leader, c, &b, max(b.Base, start), e)...)
+			}
+		}
+		var damaged []replica.Block
+		before := int32(-1)
+		for b := range logread.Each(read, c.Content().Blocks(start, math.MaxInt64)) {
+			if b.Whole() {
+				for _, d := range damaged {
+					check(d, before, b.Epoch)
+				}
+				damaged, before = damaged[:0], b.Epoch
+			} else if b.Flaws&replica.Misplaced == 0 {
+				damaged = append(damaged, b)
+			}
+		}
+		// Junk at the end has no offsets of its own. The high watermark says how far the log reached.
+		end, hw := c.Log.LogEndOffset, c.Log.HighWatermark
+		if hw != nil && *hw > end && c.End == model.EndFinal && epoch.Load(c.Log.Checkpoint).EpochFor(*hw-1) == before &&
+			slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool { return a.Kind == replica.JunkBytes && a.From < 0 }) {
+			damaged = append(damaged, replica.Block{Base: end, Last: *hw - 1, WrittenEpoch: -1, Flaws: replica.Unreadable})
+		}
+		for _, d := range damaged {
+			check(d, before, -1)
+		}
+	}
+	return out, read.Err()
+}
+
+// forkEpoch returns the epoch of a damaged batch, and whether the leader's history excludes it. No single
+// source can be trusted, so two must agree, and none but the preceding batch may name the leader's epoch.
+func forkEpoch(p *model.Partition, leader *model.Copy, b *replica.Block, header, listed, before, after int32) (int32, bool) {
+	votes, own := []int32{header, listed, before, after}, leader.EpochAt(max(b.Base, leader.Log.LogStartOffset))
+	for i, e := range votes {
+		switch {
+		case e < 0 || !slices.Contains(votes[i+1:], e):
+		case b.Base >= leader.Log.LogEndOffset:
+			return e, leader.Log.LatestEpoch() > slices.Max(votes) || !leader.Hot() && removingElection(p, leader, b.Base, e, nil) != nil
+		default: // a leader that caught up from a cleaned log lists later starts, and so lower epochs
+			return e, own >= 0 && own != header && own != listed && own != after && leader.EpochAt(b.Last) != e && (own > e || !p.Compacted())
+		}
+	}
+	return -1, false
+}
+
+// forkLosses grades the offsets of c's damaged batch b, from an offset on, that no copy has in epoch e.
+func (j *Finder) forkLosses(read *logread.Reader, leader, c *model.Copy, b *replica.Block, from int64, e int32) (out []model.Loss) {
+	rest := spans.Clip([]replica.Span{{From: b.Base, To: b.Next()}}, from, math.MaxInt64)
+	for _, o := range j.p.Copies {
+		if o.Readable() {
+			for x := range logread.Each(read, o.Content().Blocks(from, b.Next())) {
+				if x.Whole() && (x.Epoch == e || x.CRC == b.CRC) { // or a producer's retry of it
+					rest = spans.Remove(rest, x.Base, x.Next())
+				}
+			}
+		}
+	}
+	cause, election := traceCause(j.p, leader, from, e)
+	var witnesses commitment.Court
+	if c.Log.HighWatermark != nil && !shareLater(c, leader, e) {
+		witnesses = append(witnesses, datedWatermark(j.p, c))
+	}
+	if clean := cleanElectionWitness(j.p, leader); clean != nil && cause != model.CauseUnclean {
+		witnesses = append(witnesses, clean)
+	}
+	for _, s := range rest {
+		for _, to := range append(witnesses.Cuts(s.From, s.To), s.To) {
+			proofs := witnesses.Hear(&commitment.Piece{From: s.From, To: to, Epoch: e, MaxTimestamp: -1, Copies: []int{c.Index}, Brokers: brokersOf([]*model.Copy{c})})
+			proofs = append(proofs, commitment.Evidence{Kind: commitment.DamagedBatchKind, Says: commitment.Unknown, Source: c.Dir,
+				Claim: fmt.Sprintf("broker %s's batches at these offsets are damaged and cannot be exported", c.Broker.Name)})
+			l := trace(new(s.From), new(to), commitment.Weigh(proofs), cause, proofs...)
+			if l.Epochs, l.Election, l.ToExact = []int32{e}, election, true; j.p.Compacted() || c.Log.Sparse {
+				l.Records = nil // the cleaner may have emptied some of the offsets
+			}
+			out, s.From = append(out, l), to
+		}
+	}
+	return out
+}
