@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 
@@ -55,7 +56,7 @@ func Pair(a, b Content, opt Options) ([]Divergence, error) {
 //	spans    |=|     ^ nothing here: they hold where blocks begin
 func differing(a, b Content, from, to int64) ([]replica.Span, error) {
 	all := a.Differing(b)
-	out := clip(all, from, to)
+	out := spans.Clip(all, from, to)
 	if len(all) == 0 || all[0].From >= from || len(out) > 0 && out[0].From == from {
 		return out, nil
 	}
@@ -78,18 +79,6 @@ func differing(a, b Content, from, to int64) ([]replica.Span, error) {
 		out = out[1:]
 	}
 	return slices.Insert(out, 0, replica.Span{From: from, To: reach}), nil
-}
-
-// clip cuts spans to [from, to).
-func clip(spans []replica.Span, from, to int64) []replica.Span {
-	var out []replica.Span
-	for _, s := range spans {
-		s.From, s.To = max(s.From, from), min(s.To, to)
-		if s.From < s.To {
-			out = append(out, s)
-		}
-	}
-	return out
 }
 
 // pairWalk joins differing chunks into divergences.

@@ -8,6 +8,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/batch"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 	"kafsck/segment"
 )
@@ -163,7 +164,7 @@ func RecordRuns(c Content, b *replica.Block, from, to int64) ([]replica.Span, er
 			return all, readOr(err, nil)
 		}
 		if r.Offset >= from && r.Offset < to {
-			runs = appendSpan(runs, replica.Span{From: r.Offset, To: r.Offset + 1})
+			runs = spans.Append(runs, replica.Span{From: r.Offset, To: r.Offset + 1})
 		}
 	}
 	return runs, nil

@@ -8,6 +8,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/batch"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 
@@ -145,7 +146,7 @@ func (m *retryMatch) settle() error {
 				}
 				k := recordKey{producerKey{b.ProducerID, b.ProducerEpoch}, batch.IncrementSequence(b.BaseSequence, int32(e.offset-b.Base))}
 				if content, ok := m.known[k]; ok && content == e.content {
-					m.found = appendSpan(m.found, replica.Span{From: e.offset, To: e.offset + 1})
+					m.found = spans.Append(m.found, replica.Span{From: e.offset, To: e.offset + 1})
 				}
 			}
 		}
@@ -224,12 +225,4 @@ func (t *resentTail) notCleaned(log Content) ([]Gone, error) {
 		}
 	}
 	return out, nil
-}
-
-func appendSpan(list []replica.Span, s replica.Span) []replica.Span {
-	if n := len(list); n > 0 && list[n-1].To == s.From {
-		list[n-1].To = s.To
-		return list
-	}
-	return append(list, s)
 }

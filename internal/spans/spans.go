@@ -1,6 +1,7 @@
 package spans
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 )
@@ -18,9 +19,9 @@ func Append[S ~span](list []S, s S) []S {
 	return append(list, s)
 }
 
-// Merge joins the ranges of an ascending list that touch or overlap.
+// Merge returns the ranges sorted, with those that touch or overlap joined.
 func Merge[S ~span](list []S) (out []S) {
-	for _, s := range list {
+	for _, s := range slices.SortedFunc(slices.Values(list), func(a, b S) int { return cmp.Compare(span(a).From, span(b).From) }) {
 		out = Append(out, s)
 	}
 	return out

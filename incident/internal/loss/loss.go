@@ -11,6 +11,7 @@ import (
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/spans"
 	"kafsck/replica"
 )
 
@@ -113,7 +114,7 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 			return nil, nil, err
 		}
 		for _, s := range again {
-			retried = append(cutOut(retried, s), s)
+			retried = append(spans.Remove(retried, s.From, s.To), s)
 		}
 		gone[h.Index] = subtract(list, again)
 	}
@@ -181,53 +182,28 @@ type part struct {
 }
 
 // shareParts cuts parts where copy starts or stops holding them.
-func shareParts(parts []part, spans []replica.Span, c *model.Copy) []part {
-	var out []part
+func shareParts(parts []part, held []replica.Span, c *model.Copy) (out []part) {
 	for _, p := range parts {
-		at := p.From
-		for _, s := range spans {
-			lo, hi := max(s.From, at), min(s.To, p.To)
-			if lo >= hi {
-				continue
-			}
-			if lo > at {
-				q := p
-				q.From, q.To = at, lo
+		add := func(to int64, copies []*model.Copy) {
+			if q := p; q.From < to {
+				q.To, q.copies, p.From = to, copies, to
 				out = append(out, q)
 			}
-			q := p
-			q.From, q.To = lo, hi
-			q.copies = append(slices.Clone(p.copies), c)
-			out = append(out, q)
-			at = hi
 		}
-		if at < p.To {
-			p.From = at
-			out = append(out, p)
+		for _, s := range spans.Clip(held, p.From, p.To) {
+			add(s.From, p.copies)
+			add(s.To, append(slices.Clone(p.copies), c))
 		}
+		add(p.To, p.copies)
 	}
 	return out
 }
 
-// subtract removes spans from ranges.
-func subtract(list []diff.Gone, spans []replica.Span) []diff.Gone {
-	var out []diff.Gone
+// subtract removes ascending ranges from list.
+func subtract(list []diff.Gone, ranges []replica.Span) (out []diff.Gone) {
 	for _, g := range list {
-		at := g.From
-		for _, s := range spans {
-			lo, hi := max(s.From, at), min(s.To, g.To)
-			if lo >= hi {
-				continue
-			}
-			if lo > at {
-				x := g
-				x.From, x.To = at, lo
-				out = append(out, x)
-			}
-			at = hi
-		}
-		if at < g.To {
-			g.From = at
+		for _, s := range spans.Gaps(ranges, g.From, g.To) {
+			g.From, g.To = s.From, s.To
 			out = append(out, g)
 		}
 	}

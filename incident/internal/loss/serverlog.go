@@ -8,6 +8,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/spans"
 	"kafsck/kraft"
 	"kafsck/replica"
 	"kafsck/serverlog"
@@ -137,7 +138,7 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32) ([]replica.Span, 
 	}
 	for _, r := range leader.Log.Lineage {
 		if r.Epoch < t.epoch && (len(epochs) == 0 || slices.Contains(epochs, r.Epoch)) {
-			whole = cutOut(whole, replica.Span{From: r.From, To: r.To})
+			whole = spans.Remove(whole, r.From, r.To)
 		}
 	}
 	return whole, nil
@@ -152,7 +153,7 @@ func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]rep
 			return nil, err
 		}
 		if at < 0 || b.MaxTimestamp < at {
-			list = cutOut(list, replica.Span{From: b.Base, To: b.Next()})
+			list = spans.Remove(list, b.Base, b.Next())
 		}
 	}
 	return list, nil
@@ -162,13 +163,13 @@ func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]rep
 func (j *Finder) notInCopies(leader *model.Copy, s replica.Span, epochs []int32) []replica.Span {
 	rest := []replica.Span{s}
 	for _, again := range j.retried {
-		rest = cutOut(rest, again)
+		rest = spans.Remove(rest, again.From, again.To)
 	}
 	_, election := traceCause(j.p, leader, s.From, epochs...)
 	for i := range j.p.Losses {
 		l := &j.p.Losses[i]
 		if l.Basis == "copy" && l.From != nil && l.To != nil && (sameHistory(l.Epochs, epochs) || !differentElections(l.Election, election)) {
-			rest = cutOut(rest, replica.Span{From: *l.From, To: *l.To})
+			rest = spans.Remove(rest, *l.From, *l.To)
 		}
 	}
 	return rest

@@ -9,6 +9,7 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/spans"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -267,7 +268,7 @@ func heldNowhere(p *model.Partition, leader *model.Copy, s replica.Span) ([]repl
 				return nil, err
 			}
 			if b.Whole() {
-				rest = cutOut(rest, replica.Span{From: b.Base, To: b.Next()})
+				rest = spans.Remove(rest, b.Base, b.Next())
 			}
 			if len(rest) == 0 {
 				return nil, nil
@@ -287,23 +288,6 @@ func watermarksAbove(p *model.Partition, end int64) []commitment.Evidence {
 		}
 	}
 	return proofs
-}
-
-func cutOut(list []replica.Span, s replica.Span) []replica.Span {
-	var out []replica.Span
-	for _, x := range list {
-		if s.To <= x.From || s.From >= x.To {
-			out = append(out, x)
-			continue
-		}
-		if x.From < s.From {
-			out = append(out, replica.Span{From: x.From, To: s.From})
-		}
-		if s.To < x.To {
-			out = append(out, replica.Span{From: s.To, To: x.To})
-		}
-	}
-	return out
 }
 
 // ackedWithoutRecord finds acknowledgements of offsets from start on whose record no copy has.

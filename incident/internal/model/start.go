@@ -6,6 +6,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -136,15 +137,15 @@ func countGone(list []GoneRecords, grade commitment.Grade) int64 {
 	return n
 }
 
-// LossesWith is those of some losses that a copy holds in spans.
-func LossesWith(losses []Loss, c *Copy, spans []replica.Span) ([]GoneRecords, error) {
+// LossesWith is those of some losses that a copy holds in ranges.
+func LossesWith(losses []Loss, c *Copy, ranges []replica.Span) ([]GoneRecords, error) {
 	me := c.Ref()
 	var out []GoneRecords
 	for l := range Pieces(losses) {
 		if l.From == nil || l.To == nil || !slices.Contains(l.Copies, me) {
 			continue
 		}
-		for _, s := range Overlaps(spans, []replica.Span{{From: *l.From, To: *l.To}}) {
+		for _, s := range spans.Clip(ranges, *l.From, *l.To) {
 			n, err := CountRecords(c, s)
 			if err != nil {
 				return nil, err
@@ -183,19 +184,6 @@ func CountRecords(c *Copy, s replica.Span) (int64, error) {
 		n += k
 	}
 	return n, nil
-}
-
-// Overlaps is the offsets that lie in both lists, each of them ascending.
-func Overlaps(a, b []replica.Span) []replica.Span {
-	var out []replica.Span
-	for _, x := range a {
-		for _, y := range b {
-			if lo, hi := max(x.From, y.From), min(x.To, y.To); lo < hi {
-				out = append(out, replica.Span{From: lo, To: hi})
-			}
-		}
-	}
-	return out
 }
 
 // DroppedOffsets is the offsets that a follower drops: from the batch that the cut lies inside of to its

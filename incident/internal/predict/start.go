@@ -12,6 +12,7 @@ import (
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
+	"kafsck/internal/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -130,20 +131,20 @@ func droppedAtStart(p *model.Partition, dir *logdir.Partition, ps *model.Partiti
 			if !ok {
 				continue
 			}
-			spans, err := spansFrom(c, i, position)
+			ranges, err := spansFrom(c, i, position)
 			if err != nil {
 				return err
 			}
 			own := c.State == replica.State(dir.State.String()) || c.State == replica.Replaced && !action.Replaced
 			if own && (dir.State == logdir.Live || dir.State == logdir.Future) {
-				if err := addCut(&ps.Cut, c, i, action, position, spans); err != nil {
+				if err := addCut(&ps.Cut, c, i, action, position, ranges); err != nil {
 					return err
 				}
 			}
-			if len(spans) == 0 {
+			if len(ranges) == 0 {
 				continue
 			}
-			list, err := lostWith(p, c, spans)
+			list, err := lostWith(p, c, ranges)
 			if err != nil {
 				return err
 			}
@@ -189,20 +190,16 @@ func spansFrom(c *model.Copy, segment int, position int64) ([]replica.Span, erro
 		if b.Segment != segment || b.Position < position || !b.Whole() {
 			continue
 		}
-		if n := len(out); n > 0 && out[n-1].To == b.Base {
-			out[n-1].To = b.Next()
-		} else {
-			out = append(out, replica.Span{From: b.Base, To: b.Next()})
-		}
+		out = spans.Append(out, replica.Span{From: b.Base, To: b.Next()})
 	}
 	return out, nil
 }
 
-// lostWith is the part of spans of a copy whose records the leader's log lacks, or, where there is no
+// lostWith is the part of ranges of a copy whose records the leader's log lacks, or, where there is no
 // leader or the copy itself does, those that no other live copy holds.
-func lostWith(p *model.Partition, c *model.Copy, spans []replica.Span) ([]model.GoneRecords, error) {
+func lostWith(p *model.Partition, c *model.Copy, ranges []replica.Span) ([]model.GoneRecords, error) {
 	if leader := p.Ruling.LeaderCopy; p.Ruling.Judged && leader != nil && leader != c {
-		return model.LossesWith(p.Losses, c, spans)
+		return model.LossesWith(p.Losses, c, ranges)
 	}
 	compacted := p.Compacted()
 	for _, other := range p.ReadableLive() {
@@ -213,15 +210,15 @@ func lostWith(p *model.Partition, c *model.Copy, spans []replica.Span) ([]model.
 		if err != nil {
 			return nil, err
 		}
-		spans = model.Overlaps(spans, loss.SpansOf(missing))
+		ranges = spans.Intersect(ranges, loss.SpansOf(missing))
 	}
 	if n := len(c.Log.Lineage); c.State == replica.Live && (n == 0 || c.Log.Lineage[n-1].To >= c.Log.LogStartOffset) {
 		// What lies below the log start is expired already; not where all of the log does, since then the
 		// log start offset itself is in doubt.
-		spans = model.Overlaps(spans, []replica.Span{{From: c.Log.LogStartOffset, To: max(c.Log.LogEndOffset, c.Log.LogStartOffset)}})
+		ranges = spans.Clip(ranges, c.Log.LogStartOffset, max(c.Log.LogEndOffset, c.Log.LogStartOffset))
 	}
 	var out []model.GoneRecords
-	for _, s := range spans {
+	for _, s := range ranges {
 		n, err := model.CountRecords(c, s)
 		if err != nil {
 			return nil, err

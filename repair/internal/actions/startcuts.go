@@ -1,11 +1,12 @@
 package actions
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/internal/spans"
+	"kafsck/replica"
 )
 
 // StartCut is what a start takes out of one .log file: its end from a position on, or all of it.
@@ -50,26 +51,18 @@ func StartCuts(l *broker.Loaded) []StartCut {
 //	after     0.log  | 0–9 | damaged ~~~~~~~~~|   none beyond
 //	after     0.log  |~~~~~~~~~~~~~~~~~~~~~~~~|   beyond: 0–9 go as well
 func Beyond(after, before []StartCut) []StartCut {
-	before = slices.Clone(before)
-	slices.SortFunc(before, func(a, b StartCut) int { return cmp.Compare(a.From, b.From) })
+	var cut []replica.Span
+	for _, c := range before {
+		cut = append(cut, replica.Span{From: c.From, To: c.To})
+	}
+	cut = spans.Merge(cut)
 	var out []StartCut
 	for _, c := range after {
 		if !slices.ContainsFunc(before, func(o StartCut) bool {
 			return o.File == c.File && o.Position <= c.Position && o.Position+o.Bytes >= c.Position+c.Bytes
-		}) && (c.From >= c.To || !c.within(before)) {
+		}) && (c.From >= c.To || !spans.Contains(cut, c.From, c.To)) {
 			out = append(out, c)
 		}
 	}
 	return out
-}
-
-// within reports whether all offsets of a cut go with the others, which are sorted.
-func (c *StartCut) within(before []StartCut) bool {
-	at := c.From
-	for _, o := range before {
-		if o.From <= at && o.To > at {
-			at = o.To
-		}
-	}
-	return at >= c.To
 }

@@ -283,7 +283,6 @@ func (w *salvaging) begin() {
 	if x.rank == 0 {
 		w.losses = append(w.losses, x.vanished...)
 	}
-	slices.SortFunc(w.losses, func(a, b replica.Span) int { return cmp.Compare(a.From, b.From) })
 	w.losses = spans.Merge(w.losses)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/spans"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -366,7 +367,7 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		}
 		say(fmt.Sprintf("%s back to metadata offset %d%s; what happened in what is missing between is not known.", what, r.Oldest, at))
 	}
-	if gaps := joinGaps(h.Log.Gaps); len(gaps) > 0 {
+	if gaps := spans.Merge(h.Log.Gaps); len(gaps) > 0 {
 		var parts []string
 		for _, g := range gaps[:min(len(gaps), 4)] {
 			parts = append(parts, words.Span(g.From, g.To))

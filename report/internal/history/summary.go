@@ -6,7 +6,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/verdict"
 	"kafsck/internal/words"
-	"kafsck/kraft"
 	"kafsck/report/internal/page"
 )
 
@@ -83,17 +82,4 @@ func (t *History) summary(h *incident.History, topics *page.TopicTable) []string
 // over another replica. Kafka also marks a sole replica RECOVERING when it is elected again.
 func uncleanBefore(p *incident.PartitionHistory) bool {
 	return p.RecoveringBefore && len(p.Changes[0].Replicas) > 1
-}
-
-// joinGaps merges ranges that adjoin, as those between successive snapshots do.
-func joinGaps(gaps []kraft.Gap) []kraft.Gap {
-	var out []kraft.Gap
-	for _, g := range gaps {
-		if n := len(out); n > 0 && out[n-1].To == g.From {
-			out[n-1].To = g.To
-		} else {
-			out = append(out, g)
-		}
-	}
-	return out
 }
