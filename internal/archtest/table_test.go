@@ -93,7 +93,7 @@ var product = rules{
 			"report/internal/page",
 		},
 		"report/internal/history": {
-			"incident", "internal/verdict", "internal/visible", "internal/words", "kraft", "logdir", "report/internal/page",
+			"internal/spans", "incident", "internal/verdict", "internal/visible", "internal/words", "kraft", "logdir", "report/internal/page",
 		},
 		"report/internal/inventory": {
 			"commitment", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "replica", "report/internal/page",
@@ -151,12 +151,12 @@ var product = rules{
 			"internal/wire", "internal/outfile",
 		},
 
-		"repair/internal/actions":    {"batch", "broker", "check", "checkpoint", "diff", "epoch", "finding", "incident", "internal/logread", "internal/spans", "internal/splice", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/logedit", "repair/internal/plan", "replica", "segment"},
+		"repair/internal/actions":    {"batch", "broker", "check", "checkpoint", "diff", "epoch", "finding", "incident", "internal/logread", "internal/spans", "internal/splice", "internal/words", "kraft", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/logedit", "repair/internal/plan", "replica", "segment"},
 		"repair/internal/assemble":   {"batch", "broker", "checkpoint", "diff", "epoch", "incident", "internal/logread", "internal/placement", "internal/words", "logdir", "manifest", "repair/internal/plan", "replica", "segment"},
 		"repair/internal/carve":      {"batch", "broker", "epoch", "incident", "internal/placement", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/plan", "segment"},
 		"repair/internal/epochfile":  {"checkpoint", "epoch", "incident", "internal/words", "kraft", "logdir", "repair/internal/plan", "replica", "segment"},
 		"repair/internal/plan":       {"broker", "checkpoint", "internal/words", "manifest", "replica"},
-		"repair/internal/salvage":    {"batch", "broker", "diff", "epoch", "incident", "internal/logread", "internal/placement", "internal/splice", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/plan", "replica"},
+		"repair/internal/salvage":    {"batch", "broker", "diff", "epoch", "incident", "internal/logread", "internal/logseek", "internal/placement", "internal/spans", "internal/splice", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/plan", "replica"},
 		"repair/internal/logedit":    {"diff", "epoch", "finding", "incident", "internal/logread", "internal/placement", "internal/spans", "internal/splice", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/plan", "replica"},
 		"internal/splice":            {"epoch", "internal/logread", "internal/placement", "logdir", "replica"},
 		"internal/placement":         {"batch", "epoch", "internal/logread", "internal/logseek", "logdir", "replica"},
@@ -170,9 +170,9 @@ var product = rules{
 		"incident/internal/compare":  {"diff", "epoch", "incident/internal/model", "incident/internal/reader", "internal/copywindow", "kraft", "replica", "serverlog"},
 		"incident/internal/findings": {"batch", "broker", "check", "commitment", "diff", "epoch", "finding", "incident/internal/compare", "incident/internal/model", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir", "replica", "segment"},
 		"incident/internal/history":  {"batch", "commitment", "incident/internal/model", "internal/wire", "internal/words", "kraft", "logdir", "replica", "serverlog"},
-		"incident/internal/loss":     {"batch", "commitment", "diff", "epoch", "incident/internal/compare", "incident/internal/model", "incident/internal/topics", "internal/words", "internaltopic", "kraft", "logdir", "replica", "segment", "serverlog"},
-		"incident/internal/model":    {"broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "internal/copywindow", "internal/kafkacmd", "internal/words", "kraft", "logdir", "replica", "segment", "serverlog"},
-		"incident/internal/predict":  {"broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident/internal/compare", "incident/internal/loss", "incident/internal/model", "incident/internal/quorum", "incident/internal/topics", "internal/kafkacmd", "kraft", "logdir", "replica"},
+		"incident/internal/loss":     {"internal/logread", "internal/spans", "internal/splice", "batch", "commitment", "diff", "epoch", "incident/internal/compare", "incident/internal/model", "incident/internal/topics", "internal/words", "internaltopic", "kraft", "logdir", "replica", "segment", "serverlog"},
+		"incident/internal/model":    {"internal/spans", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "internal/copywindow", "internal/kafkacmd", "internal/words", "kraft", "logdir", "replica", "segment", "serverlog"},
+		"incident/internal/predict":  {"internal/spans", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident/internal/compare", "incident/internal/loss", "incident/internal/model", "incident/internal/quorum", "incident/internal/topics", "internal/kafkacmd", "kraft", "logdir", "replica"},
 		"incident/internal/quorum":   {"batch", "broker", "check", "finding", "incident/internal/model", "internal/kafkacmd", "internal/wire", "internal/words", "kraft", "logdir", "segment"},
 		"incident/internal/reader":   {"commitment", "diff", "incident/internal/model", "incident/internal/quorum", "internal/budget", "internal/copywindow", "internal/wire", "kraft", "logdir", "replica", "segment", "serverlog"},
 		"incident/internal/topics":   {"batch", "diff", "epoch", "incident/internal/model", "incident/internal/reader", "internal/budget", "internal/wire", "internaltopic", "logdir", "replica", "segment"},
@@ -187,7 +187,7 @@ var product = rules{
 		"internal/narrate":           {"diff", "finding", "incident", "internal/verdict", "internal/words"},
 
 		"commitment": {"internal/textfile", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
-		"diff":       {"internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
+		"diff":       {"internal/spans", "internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
 		"check":      {"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"broker":     {"batch", "checkpoint", "epoch", "internal/budget", "internal/framing", "internal/rofs", "internal/wire", "logdir", "segment"},
 
