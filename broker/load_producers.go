@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/internal/budget"
+	"kafsck/internal/words"
 	"kafsck/segment"
 )
 
@@ -265,7 +266,7 @@ func (ps *producerState) take() error {
 	ps.l.forgetStates(f)
 	ps.snapshots[ps.mapEnd] = name
 	ps.snapEnd = ps.mapEnd
-	ps.l.act(Action{Action: ActWriteSnapshot, File: name, Why: "the state of " + count(len(ps.producers), "producer") + " at offset " + itoa(ps.mapEnd) + "."})
+	ps.l.act(Action{Action: ActWriteSnapshot, File: name, Why: "the state of " + words.Count(len(ps.producers), "producer", "producers") + " at offset " + itoa(ps.mapEnd) + "."})
 	return nil
 }
 

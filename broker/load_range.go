@@ -10,13 +10,6 @@ import (
 
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }
 
-func count(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return strconv.Itoa(n) + " " + what + "s"
-}
-
 // offsetsBehind says which offsets [from, to) the bytes of a .log from a position on hold, as far as
 // anybody can tell: also those of batches behind damage, of damaged ones whose header is sane, and of
 // one that is cut off. Both are 0 where there are none.

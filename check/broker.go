@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -52,7 +53,7 @@ func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 	}
 	f := raise("duplicate-partition-dirs", damage, s.At(list[1].Dir), fmt.Sprintf("broker %s has %d directories of the metadata log", s.Broker, len(list)))
 	for _, p := range list[:min(len(list), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("%s: %s, %s", p.Dir, count(len(p.Segments), "segment", "segments"), count(len(p.Snapshots), "snapshot", "snapshots")))
+		f.Evidence = append(f.Evidence, says("%s: %s, %s", p.Dir, words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots")))
 	}
 	f.Kafka = "Refuses to start with a second metadata log (Found unexpected metadata location)."
 	f.Next = "kafsck history shows what each tells. Keep the one in metadata.log.dir, else in the first of log.dirs, if it is the newer one, and move the other out of the log directory."
@@ -82,7 +83,7 @@ func foreignCleanerLines(b *logdir.Broker, s Subject, match Match) []finding.Fin
 			}
 		}
 		if n > 0 {
-			x := raise("cleaner-checkpoint-for-foreign-partition", warning, s.At(f.File.Path), "cleaner-offset-checkpoint has "+count(n, "line for a partition that lies", "lines for partitions that lie")+" on another disk of the broker", evidence...)
+			x := raise("cleaner-checkpoint-for-foreign-partition", warning, s.At(f.File.Path), "cleaner-offset-checkpoint has "+words.Count(n, "line for a partition that lies", "lines for partitions that lie")+" on another disk of the broker", evidence...)
 			x.Count = n
 			out = append(out, x)
 		}
@@ -165,7 +166,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	// The fewest are the odd ones.
 	slices.SortStableFunc(all, func(a, b holder) int { return cmp.Compare(counts[a.cluster], counts[b.cluster]) })
 	at := Subject{Broker: all[0].broker}.At(all[0].meta.Path)
-	f := raise("cluster-id-mismatch", damage, at, fmt.Sprintf("brokers with replicas of %s name %d different clusters", count(n, "common topic", "common topics"), len(counts)))
+	f := raise("cluster-id-mismatch", damage, at, fmt.Sprintf("brokers with replicas of %s name %d different clusters", words.Count(n, "common topic", "common topics"), len(counts)))
 	for _, h := range all[:min(len(all), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s: cluster.id=%s", h.meta.Path, h.cluster))
 	}
@@ -208,7 +209,7 @@ func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Fi
 		for _, p := range list {
 			if id := p.TopicID.String(); !seen[id] && len(f.Evidence) < maxExamples {
 				seen[id] = true
-				f.Evidence = append(f.Evidence, says("%s: topic_id %s (%s in all)", p.MetaFile.Path, id, count(byID[id], "directory", "directories")))
+				f.Evidence = append(f.Evidence, says("%s: topic_id %s (%s in all)", p.MetaFile.Path, id, words.Count(byID[id], "directory", "directories")))
 			}
 		}
 		out = append(out, f)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -170,12 +171,12 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 	}
 	var out []finding.Finding
 	if len(left) > 0 {
-		f := raise("tmp-file-leftover", note, s.At(left[0].Path), count(len(left), "unfinished write of a checkpoint was left behind", "unfinished writes of checkpoints were left behind"))
+		f := raise("tmp-file-leftover", note, s.At(left[0].Path), words.Count(len(left), "unfinished write of a checkpoint was left behind", "unfinished writes of checkpoints were left behind"))
 		f.Count, f.Evidence = len(left), fileList(left)
 		out = append(out, f)
 	}
 	if len(bad) > 0 {
-		f := raise("bad-segment-name", damage, s.At(bad[0].Path), count(len(bad), "file ends like a segment's but has no base offset for a name", "files end like a segment's but have no base offset for a name"))
+		f := raise("bad-segment-name", damage, s.At(bad[0].Path), words.Count(len(bad), "file ends like a segment's but has no base offset for a name", "files end like a segment's but have no base offset for a name"))
 		f.Count = len(bad)
 		for _, x := range bad[:min(len(bad), maxExamples)] {
 			f.Evidence = append(f.Evidence, says("%s: %s", x.Path, x.Why))
@@ -245,10 +246,10 @@ func renames(l *replica.Log, s Subject) []finding.Finding {
 			says("%s, %s", h.renamed.Path, inBytes(h.renamed.Size))))
 	}
 	if len(orphans) > 0 {
-		severity, summary := note, count(len(orphans), "index file has no .log", "index files have no .log")
+		severity, summary := note, words.Count(len(orphans), "index file has no .log", "index files have no .log")
 		if lost > 0 {
 			severity = loss
-			summary = count(lost, "segment has index files but no .log, and its offsets are in no other segment", "segments have index files but no .log, and their offsets are in no other segment")
+			summary = words.Count(lost, "segment has index files but no .log, and its offsets are in no other segment", "segments have index files but no .log, and their offsets are in no other segment")
 		}
 		f := raise("index-orphan", severity, s.At(orphans[0].file.Path), summary)
 		f.Count = len(orphans)
@@ -302,7 +303,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 	}
 	var out []finding.Finding
 	if len(stray) > 0 {
-		f := raise("producer-snapshot-stray", note, s.At(stray[0].Path), count(len(stray), "producer snapshot lies at no segment's base offset", "producer snapshots lie at no segment's base offset"))
+		f := raise("producer-snapshot-stray", note, s.At(stray[0].Path), words.Count(len(stray), "producer snapshot lies at no segment's base offset", "producer snapshots lie at no segment's base offset"))
 		f.Count, f.Evidence = len(stray), fileList(stray)
 		out = append(out, f)
 	}
@@ -313,7 +314,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 		if l.Partition.LogDir.CleanShutdown && !l.HasLegacy {
 			severity = warning
 		}
-		f := raise("producer-snapshot-beyond-end", severity, s.At(beyond[0].Path), fmt.Sprintf("%s above the log end, %d", count(len(beyond), "producer snapshot lies", "producer snapshots lie"), l.LogEndOffset))
+		f := raise("producer-snapshot-beyond-end", severity, s.At(beyond[0].Path), fmt.Sprintf("%s above the log end, %d", words.Count(len(beyond), "producer snapshot lies", "producer snapshots lie"), l.LogEndOffset))
 		f.Count, f.Evidence = len(beyond), fileList(beyond)
 		out = append(out, f)
 	}

@@ -174,16 +174,16 @@ func columns(l *replica.Log) []finding.Evidence {
 // entries lists epochs and starts, as a line of the file has them.
 func entries(list []epoch.Entry) string {
 	const most = 12
-	var words []string
+	var parts []string
 	for i, e := range list {
 		if i == most {
-			words = append(words, fmt.Sprintf("and %d more", len(list)-most))
+			parts = append(parts, fmt.Sprintf("and %d more", len(list)-most))
 			break
 		}
-		words = append(words, fmt.Sprintf("%d %d", e.Epoch, e.StartOffset))
+		parts = append(parts, fmt.Sprintf("%d %d", e.Epoch, e.StartOffset))
 	}
-	if len(words) == 0 {
+	if len(parts) == 0 {
 		return "nothing"
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(parts, ", ")
 }

@@ -6,9 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -50,7 +49,7 @@ func (v *view) future() []finding.Finding {
 		if examples++; examples == 1 {
 			at := v.s.At(v.file(a))
 			at.Position, at.Length, at.From, at.To, at.Epoch = a.Position, a.Length, a.From, a.To, a.Epoch
-			f = raise("future-timestamp", severity, at, count(n, "segment has a timestamp in the future", "segments have timestamps in the future"), says("%s", where))
+			f = raise("future-timestamp", severity, at, words.Count(n, "segment has a timestamp in the future", "segments have timestamps in the future"), says("%s", where))
 			f.Count = n
 			if severity == warning {
 				f.Summary += v.heldSince(a.Segment, ms, &f)
@@ -84,7 +83,7 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	behind := len(v.log.Segments) - segment - 1
 	held := "the segment"
 	if behind > 0 {
-		held += fmt.Sprintf(" and %s behind it", count(behind, "segment", "segments"))
+		held += fmt.Sprintf(" and %s behind it", words.Count(behind, "segment", "segments"))
 	}
 	f.Evidence = append(f.Evidence, says(from+"; held back: %s; with tiered storage the copies in remote storage wait as well", span64(retention), held))
 	return fmt.Sprintf(": deletion by time waits until %s and holds back %s", release, inBytes(waiting))
@@ -94,9 +93,9 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 func span64(ms int64) string {
 	const day = 24 * 3600 * 1000
 	if ms%day == 0 {
-		return count(int(ms/day), "day", "days")
+		return words.Count(int(ms/day), "day", "days")
 	}
-	return humanize.Comma(ms) + " ms"
+	return words.Comma(ms) + " ms"
 }
 
 // date shows a timestamp in ms.

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -62,7 +63,7 @@ func nodeIDs(c *logdir.Case) []finding.Finding {
 		odd := list[0]
 		f := raise("node-id-mismatch", damage, Subject{Broker: odd.Broker.String()}.At(odd.MetaFile.Path), fmt.Sprintf("log directories in one broker's folder name %d different nodes", len(of)))
 		for _, d := range list[:min(len(list), maxExamples)] {
-			f.Evidence = append(f.Evidence, says("%s: node id %d, cluster.id %s, %s", d.MetaFile.Path, d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), count(len(d.Partitions), "partition directory", "partition directories")))
+			f.Evidence = append(f.Evidence, says("%s: node id %d, cluster.id %s, %s", d.MetaFile.Path, d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), words.Count(len(d.Partitions), "partition directory", "partition directories")))
 		}
 		out = append(out, f)
 	}
@@ -117,9 +118,9 @@ func sharedDirectoryID(id string, list []*logdir.LogDir) *finding.Finding {
 		b, _, alsoDisk := last.Disk()
 		switch {
 		case d.Broker == last.Broker:
-			severity, summary = damage, fmt.Sprintf("%s of broker %s have one directory.id", count(len(list), "directory", "directories"), d.Broker)
+			severity, summary = damage, fmt.Sprintf("%s of broker %s have one directory.id", words.Count(len(list), "directory", "directories"), d.Broker)
 		case d.Meta.HasNodeID && last.Meta.HasNodeID && d.Meta.NodeID != last.Meta.NodeID && d.Meta.ClusterID == last.Meta.ClusterID:
-			severity, summary = damage, fmt.Sprintf("log directories of %s have one directory.id", count(len(nodesOf(list)), "node", "different nodes"))
+			severity, summary = damage, fmt.Sprintf("log directories of %s have one directory.id", words.Count(len(nodesOf(list)), "node", "different nodes"))
 			kafka = "The controller refuses to register a broker with a directory that another broker has registered (InvalidRegistrationException)."
 		case disk && alsoDisk && a == b && summary == "":
 			summary = fmt.Sprintf("two directories that look like disks of broker %s have one directory.id: a disk that was cloned, or two copies of one disk", d.Broker)
@@ -161,7 +162,7 @@ func missingDirectoryID(b *logdir.Broker) []finding.Finding {
 	if len(with) == 0 || len(without) == 0 {
 		return nil
 	}
-	f := raise("directory-id", note, Subject{Broker: b.String()}.At(without[0].MetaFile.Path), count(len(without), "log directory has", "log directories have")+" no directory.id, others of the broker have one",
+	f := raise("directory-id", note, Subject{Broker: b.String()}.At(without[0].MetaFile.Path), words.Count(len(without), "log directory has", "log directories have")+" no directory.id, others of the broker have one",
 		says("%s: no directory.id; %s: %s", without[0].MetaFile.Path, with[0].MetaFile.Path, with[0].Meta.DirectoryID))
 	f.Count = len(without)
 	f.Kafka = "3.7 and later write a new one at the start."

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -37,7 +38,7 @@ func leftoverNote(code finding.Code, s Subject, files []*logdir.File, what strin
 	for _, f := range files {
 		size += f.Size
 	}
-	f := raise(code, note, s.At(files[0].Path), fmt.Sprintf("%s of %s that %s", count(len(files), "file", "files"), inBytes(size), what), fileList(files)...)
+	f := raise(code, note, s.At(files[0].Path), fmt.Sprintf("%s of %s that %s", words.Count(len(files), "file", "files"), inBytes(size), what), fileList(files)...)
 	f.Count = len(files)
 	return []finding.Finding{f}
 }

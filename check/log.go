@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -195,7 +196,7 @@ var rules = []rule{
 const UnknownMagic replica.AnomalyKind = "magic-unknown"
 
 func plural(one, many string) func(int) string {
-	return func(n int) string { return count(n, one, many) }
+	return func(n int) string { return words.Count(n, one, many) }
 }
 
 // summaries of codes that are not those of the rule: one kind of anomaly may be

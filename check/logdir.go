@@ -7,6 +7,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -55,7 +56,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 		if zooKeeper(d) {
 			severity, kafka = warning, "Takes a new broker id, and all partitions of the old one are under-replicated."
 		}
-		f := raise("meta-properties-missing", severity, s.At(d.Path), "meta.properties is missing", says("%s holds checkpoint files and %s, but no meta.properties", d.Path, count(len(d.Partitions), "partition directory", "partition directories")))
+		f := raise("meta-properties-missing", severity, s.At(d.Path), "meta.properties is missing", says("%s holds checkpoint files and %s, but no meta.properties", d.Path, words.Count(len(d.Partitions), "partition directory", "partition directories")))
 		f.Kafka = kafka
 		return []finding.Finding{f}
 	}
@@ -146,7 +147,7 @@ func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Fi
 		return []finding.Finding{x}
 	}
 	if twice := repeated(f.Entries); len(twice) > 0 {
-		x := raise(c.code, warning, s.At(path), fmt.Sprintf("%s lists %s more than once", c.name, count(len(twice), "partition", "partitions")))
+		x := raise(c.code, warning, s.At(path), fmt.Sprintf("%s lists %s more than once", c.name, words.Count(len(twice), "partition", "partitions")))
 		x.Count = len(twice)
 		for _, t := range twice[:min(len(twice), maxExamples)] {
 			x.Evidence = append(x.Evidence, says("%s-%d: %d, then %d, which counts", t.topic, t.partition, t.first, t.last))
@@ -236,7 +237,7 @@ func orphanLines(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	if n == 0 {
 		return nil
 	}
-	f := raise("checkpoint-entry-orphan", note, s.At(file), count(n, "line of a checkpoint file names a partition", "lines of checkpoint files name partitions")+" without a directory here", evidence...)
+	f := raise("checkpoint-entry-orphan", note, s.At(file), words.Count(n, "line of a checkpoint file names a partition", "lines of checkpoint files name partitions")+" without a directory here", evidence...)
 	f.Count = n
 	return []finding.Finding{f}
 }
@@ -259,7 +260,7 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 	if len(list) == 0 {
 		return nil
 	}
-	f := raise("foreign-directory", damage, s.At(list[0].Path), count(len(list), "directory in the log directory has no partition's name", "directories in the log directory have no partition's name"))
+	f := raise("foreign-directory", damage, s.At(list[0].Path), words.Count(len(list), "directory in the log directory has no partition's name", "directories in the log directory have no partition's name"))
 	f.Count = len(list)
 	for _, x := range list[:min(len(list), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s: %s", x.Path, x.Why))

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -72,7 +73,7 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 	}
 	at := s.At(p.Dir + "/" + bad[0].File)
 	at.Position = bad[0].Pos
-	f := raise("metadata-snapshot-unusable", damage, at, count(len(files), "snapshot of the cluster metadata is", "snapshots of the cluster metadata are")+" not whole")
+	f := raise("metadata-snapshot-unusable", damage, at, words.Count(len(files), "snapshot of the cluster metadata is", "snapshots of the cluster metadata are")+" not whole")
 	f.Count = len(files)
 	for _, d := range bad[:min(len(bad), maxExamples-1)] {
 		f.Evidence = append(f.Evidence, says("%s/%s position %d: %s", p.Dir, d.File, d.Pos, d.Why))
@@ -116,7 +117,7 @@ func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences 
 			finding.Evidence{Claim: p.Dir + "/" + x.Name, Want: fmt.Sprintf("epoch %d", epoch), Got: fmt.Sprintf("epoch %d", x.Epoch)}))
 	}
 	for _, d := range differences {
-		f := raise("metadata-snapshot-conflict", damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from what the log tells before offset %d in %s", d.Name, d.EndOffset, count(d.Count, "place", "places")))
+		f := raise("metadata-snapshot-conflict", damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from what the log tells before offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
 		f.Count = d.Count
 		for _, x := range d.Examples {
 			f.Evidence = append(f.Evidence, says("%s", x))
@@ -414,7 +415,7 @@ func MetadataForks(forks []MetadataFork) []finding.Finding {
 		if k.Record < 0 {
 			where = fmt.Sprintf("the batch at offset %d", k.Offset)
 		}
-		f := raise("metadata-log-diverges", severity, at, fmt.Sprintf("%s of the metadata log differ from %s on", count(len(k.Sides), "copy", "copies"), where))
+		f := raise("metadata-log-diverges", severity, at, fmt.Sprintf("%s of the metadata log differ from %s on", words.Count(len(k.Sides), "copy", "copies"), where))
 		if severity == warning {
 			f.Summary += fmt.Sprintf(": the tail of raft epoch %d on node %s was not committed", odd.Epoch, odd.Broker)
 			f.Kafka = "The node cuts that tail when it fetches from the leader."

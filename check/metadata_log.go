@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -19,7 +20,7 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 		return nil
 	}
 	severity, at := damage, Subject{Broker: name}.At(p.Dir)
-	summary := count(n, "part of the cluster metadata log cannot be read", "parts of the cluster metadata log cannot be read")
+	summary := words.Count(n, "part of the cluster metadata log cannot be read", "parts of the cluster metadata log cannot be read")
 	newest := wholeSnapshot(l)
 	if len(list) > 0 {
 		at.File, at.Position = p.Dir+"/"+list[0].File, list[0].Pos

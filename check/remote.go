@@ -10,6 +10,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/finding"
 	"kafsck/internal/wire"
+	"kafsck/internal/words"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )
@@ -56,7 +57,7 @@ func RemoteLineage(s Subject, where string, epochs epoch.Cache, end int64, list 
 	}
 	at := s.At(where)
 	at.From, at.To = out[0].From, out[0].To
-	f := raise("remote-segment-not-in-lineage", warning, at, fmt.Sprintf("%s outside the leader epochs of this log", count(len(out), "remote segment lies", "remote segments lie")))
+	f := raise("remote-segment-not-in-lineage", warning, at, fmt.Sprintf("%s outside the leader epochs of this log", words.Count(len(out), "remote segment lies", "remote segments lie")))
 	f.Count = len(out)
 	for _, x := range out[:min(len(out), maxExamples-1)] {
 		f.Evidence = append(f.Evidence, says("segment %s, %s, epochs %s (%s): %s", x.ID, span(x.From, x.To), starts(x.Epochs), x.Source, x.why))
@@ -188,7 +189,7 @@ func RemoteIndexCache(d *logdir.LogDir, name string, list []CachedIndex) []findi
 	if len(bad) == 0 {
 		return nil
 	}
-	f := raise("remote-index-cache-corrupt", warning, Subject{Broker: name}.At(bad[0].File), count(len(bad), "cached index of a remote segment is", "cached indexes of remote segments are")+" not sound")
+	f := raise("remote-index-cache-corrupt", warning, Subject{Broker: name}.At(bad[0].File), words.Count(len(bad), "cached index of a remote segment is", "cached indexes of remote segments are")+" not sound")
 	f.Count = len(bad)
 	for _, x := range bad[:min(len(bad), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s: %s", x.File, x.Why))

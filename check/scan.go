@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 )
 
@@ -52,8 +53,8 @@ func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 		file = d.RecoveryPoints.File.Path
 	}
 	f := raise("recovery-will-scan", note, s.At(file), fmt.Sprintf("the next start reads %s in %s of %s before it serves them: .kafka_cleanshutdown is not there",
-		size(sum.bytes), count(sum.segments, "segment", "segments"), count(len(all), "partition", "partitions")))
-	f.Evidence = append(f.Evidence, says("most of it in %s: %s in %s, from its recovery point %d on", worst.dir.Dir, size(worst.bytes), count(worst.segments, "segment", "segments"), recoveryPoint(d, worst.dir)))
+		size(sum.bytes), words.Count(sum.segments, "segment", "segments"), words.Count(len(all), "partition", "partitions")))
+	f.Evidence = append(f.Evidence, says("most of it in %s: %s in %s, from its recovery point %d on", worst.dir.Dir, size(worst.bytes), words.Count(worst.segments, "segment", "segments"), recoveryPoint(d, worst.dir)))
 	switch {
 	case d.RecoveryPoints == nil:
 		f.Evidence = append(f.Evidence, says("recovery-point-offset-checkpoint is missing: every recovery point counts as 0"))

@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/dustin/go-humanize"
-
 	"kafsck/checkpoint"
 	"kafsck/finding"
+	"kafsck/internal/words"
 )
 
 // Subject is what the rules need to know of a log beyond its facts.
@@ -52,26 +51,15 @@ func badLine(path string, m *checkpoint.Malformed) finding.Evidence {
 	return finding.Evidence{Claim: fmt.Sprintf("%s line %d", path, m.Line), Got: cmp.Or(m.Text, "(nothing)")}
 }
 
-// count says how many, "1 segment" or "2,997 segments".
-func count(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return humanize.Comma(int64(n)) + " " + many
-}
-
 // inBytes says how many, "69,030 bytes".
 func inBytes(n int64) string {
 	if n == 1 {
 		return "1 byte"
 	}
-	return humanize.Comma(n) + " bytes"
+	return words.Comma(n) + " bytes"
 }
 
-// span names the offsets [from, to), shown inclusively.
+// span names the offsets [from, to). Damage can make the range empty; it is then named by its start.
 func span(from, to int64) string {
-	if to <= from+1 {
-		return fmt.Sprintf("offset %d", from)
-	}
-	return fmt.Sprintf("offsets %d–%d", from, to-1)
+	return words.If(to <= from, fmt.Sprint("offset ", from), words.Offsets(from, to))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/replica"
 )
 
@@ -71,7 +72,7 @@ func (v *view) zeroTailFate(a replica.Anomaly) (kafka, next string) {
 	if a.From >= 0 {
 		at = a.From
 	}
-	drops := fmt.Sprintf("cut the log at offset %d and delete the %s behind it, with %s", at, count(n, "segment", "segments"), span(behind, v.log.LogEndOffset))
+	drops := fmt.Sprintf("cut the log at offset %d and delete the %s behind it, with %s", at, words.Count(n, "segment", "segments"), span(behind, v.log.LogEndOffset))
 	const cuts = "kafsck repair plan cuts the zeros off and keeps what follows"
 	switch v.reading(a.Segment) {
 	case readRecovered:

@@ -3,6 +3,8 @@ package epoch
 import (
 	"fmt"
 	"slices"
+
+	"kafsck/internal/words"
 )
 
 // DifferenceKind names one way in which leader-epoch-checkpoint can differ from
@@ -328,14 +330,14 @@ func (c *comparer) startsEarly(e Entry, start, first int64, want string) {
 		return
 	}
 	if c.damaged(e.StartOffset, first) {
-		c.fine(BatchesDamaged, e.Epoch, start, want, "the batches at offsets %s, where this epoch began, are damaged; nothing speaks against the entry", span(e.StartOffset, first))
+		c.fine(BatchesDamaged, e.Epoch, start, want, "the batches at offsets %s, where this epoch began, are damaged; nothing speaks against the entry", words.Span(e.StartOffset, first))
 		return
 	}
 	if c.in.Compacted {
 		c.fine(CompactedAway, e.Epoch, start, want, "compaction removed the first batches of this epoch; the file knows better than the batches")
 		return
 	}
-	c.bad(BatchesMissing, e.Epoch, start, want, "the log has no batch at offsets %s, where this epoch began: they are missing from the log, and the file still knows of them", span(e.StartOffset, first))
+	c.bad(BatchesMissing, e.Epoch, start, want, "the log has no batch at offsets %s, where this epoch began: they are missing from the log, and the file still knows of them", words.Span(e.StartOffset, first))
 }
 
 // atEnd judges an entry at the log end that no batch carries.
@@ -359,14 +361,14 @@ func (c *comparer) withoutBatches(e Entry, start, next int64) {
 		return
 	}
 	if c.damaged(e.StartOffset, next) {
-		c.fine(BatchesDamaged, e.Epoch, start, "", "the batches at offsets %s, which this epoch wrote, are damaged; nothing speaks against the entry", span(e.StartOffset, next))
+		c.fine(BatchesDamaged, e.Epoch, start, "", "the batches at offsets %s, which this epoch wrote, are damaged; nothing speaks against the entry", words.Span(e.StartOffset, next))
 		return
 	}
 	if c.in.Compacted {
 		c.fine(CompactedAway, e.Epoch, start, "", "compaction removed all batches of this epoch; the file knows better than the batches")
 		return
 	}
-	c.bad(BatchesMissing, e.Epoch, start, "", "the log has no batch at offsets %s, which this epoch wrote: they are missing from the log, and the file still knows of them", span(e.StartOffset, next))
+	c.bad(BatchesMissing, e.Epoch, start, "", "the log has no batch at offsets %s, which this epoch wrote: they are missing from the log, and the file still knows of them", words.Span(e.StartOffset, next))
 }
 
 // damaged reports whether all offsets [from, to) that have no sound batch are known to
@@ -421,7 +423,7 @@ func (c *comparer) missing() {
 		if i+1 < len(c.rebuilt) {
 			end = c.rebuilt[i+1].StartOffset
 		}
-		c.bad(EpochMissing, r.Epoch, r.StartOffset, pair(r), "offsets %s carry epoch %d, and no entry says so: %s", span(r.StartOffset, end), r.Epoch, cause)
+		c.bad(EpochMissing, r.Epoch, r.StartOffset, pair(r), "offsets %s carry epoch %d, and no entry says so: %s", words.Span(r.StartOffset, end), r.Epoch, cause)
 	}
 	all, seen := in.Batches.Rebuild(), map[int32]bool{}
 	for _, r := range in.Batches {

@@ -74,11 +74,3 @@ func pairs(c Cache) string {
 	}
 	return strings.Join(words, ", ")
 }
-
-// span prints the offsets [from, to), inclusively.
-func span(from, to int64) string {
-	if to <= from+1 {
-		return fmt.Sprint(from)
-	}
-	return fmt.Sprintf("%d–%d", from, to-1)
-}

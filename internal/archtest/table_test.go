@@ -188,8 +188,8 @@ var product = rules{
 
 		"commitment": {"internal/textfile", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"diff":       {"internal/spans", "internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
-		"check":      {"replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
-		"broker":     {"batch", "checkpoint", "epoch", "internal/budget", "internal/framing", "internal/rofs", "internal/wire", "logdir", "segment"},
+		"check":      {"internal/words", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
+		"broker":     {"internal/words", "batch", "checkpoint", "epoch", "internal/budget", "internal/framing", "internal/rofs", "internal/wire", "logdir", "segment"},
 
 		"internal/registry": {"batch", "internal/wire", "logdir", "segment"},
 		"internal/logseek":  {"logdir", "segment", "batch", "internal/rofs"},
@@ -197,7 +197,7 @@ var product = rules{
 		"replica": {"internal/budget", "internal/spill", "internal/logseek", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 		"query":   {"internal/registry", "internal/parse", "internaltopic", "kraft", "checkpoint", "segment", "batch", "internal/wire"},
 
-		"epoch":         {"checkpoint", "segment", "batch"},
+		"epoch":         {"internal/words", "checkpoint", "segment", "batch"},
 		"logdir":        {"internal/archive", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 		"kraft":         {"segment", "batch", "internal/schema", "internal/wire"},
 		"internaltopic": {"batch", "internal/schema", "internal/javatext", "internal/wire"},

@@ -121,7 +121,7 @@ func (w *work) indexes() {
 		}
 		w.add(w.t, w.dir, plan.Action{
 			Kind:  indexKinds[ext],
-			Does:  fmt.Sprintf("%s built anew from %s: %s", words.Count(len(edits), ext+" file", ext+" files"), map[bool]string{true: "its .log", false: "their .log files"}[len(edits) == 1], names(edits)),
+			Does:  fmt.Sprintf("%s built anew from %s: %s", words.Count(len(edits), ext+" file", ext+" files"), words.If(len(edits) == 1, "its .log", "their .log files"), names(edits)),
 			Why:   why + w.proved(len(edits)),
 			Undo:  w.undoIndexes(edits),
 			Edits: edits,

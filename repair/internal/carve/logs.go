@@ -219,5 +219,5 @@ func logNumbers(list []int) string {
 	if len(names) == 1 {
 		return "log " + names[0]
 	}
-	return "logs " + strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
+	return "logs " + words.List(names)
 }

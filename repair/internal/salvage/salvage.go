@@ -239,8 +239,5 @@ func (w *salvaging) note(format string, args ...any) {
 }
 
 func listed(names []string) string {
-	if len(names) > 4 {
-		names = append(names[:3:3], fmt.Sprintf("%d more", len(names)-3))
-	}
-	return strings.ReplaceAll(words.List(names), "broker broker", "broker")
+	return strings.ReplaceAll(words.Few(names, 3), "broker broker", "broker")
 }
