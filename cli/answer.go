@@ -14,8 +14,8 @@ import (
 	"kafsck/report"
 )
 
-// verbOutput is what a verb makes of its inputs, partition by partition: the same walk
-// for JSON, for the exit code alone, and for text.
+// verbOutput describes a verb's result partition by partition, so that one loop serves JSON, text and
+// --quiet.
 type verbOutput struct {
 	verb string
 	// judged: the summary counts divergences, losses and findings.
@@ -28,8 +28,7 @@ type verbOutput struct {
 	whole func(*report.JSON)
 	// lines writes a partition's JSON lines, but for its errors.
 	lines func(*report.JSON, *incident.Partition)
-	// later judges what only all partitions together tell; it is called when all were judged,
-	// before end and print; may be nil.
+	// later runs after the last partition and before end and print; may be nil.
 	later func()
 	// end writes JSON lines about all partitions together, before the summary; may be nil.
 	end func(*report.JSON)
@@ -37,7 +36,7 @@ type verbOutput struct {
 	text func() (add func(*incident.Partition), print func() error)
 }
 
-// loadInputs are the arguments of a verb that judges: discovered directories and options.
+// loadInputs reads the files that the flags name, and discovers the PATHs.
 func loadInputs(a *console.App, cmd *cobra.Command, args []string, in *input.Options, judge *judgeOptions) (*logdir.Case, incident.Options, error) {
 	opt, err := judge.options(cmd)
 	if err != nil {
@@ -59,7 +58,7 @@ func judging[O any](a *console.App, in *input.Options, judge *judgeOptions, o O,
 	}
 }
 
-// writeOutput gives the answer in the form that was asked for.
+// writeOutput judges the partitions and writes the result in the requested form.
 func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 	s.scope.HotCopies = s.inc.HotCopies
 	if v := x.verdict; v != nil {

@@ -55,8 +55,8 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	return a.EndMetrics(code)
 }
 
-// guard turns a panic, which is a broken invariant of ours, into a message and
-// exitBug: Go's own exit code for it, 2, means something else here.
+// guard turns a panic into a message and exit.Bug. Go's own exit code for a panic, 2, means something else
+// here.
 func guard(a *console.App, run func() int) (code int) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -97,9 +97,8 @@ func execute(ctx context.Context, a *console.App, args []string) error {
 	return err
 }
 
-// failedJSON ends a run that got nowhere, for readers of JSON: the first and the last
-// line are there whatever happened, and what went wrong stands between. A command line
-// that cannot be meant has no output.
+// failedJSON gives a failed run a header, its errors and a summary, so that JSON readers always get all
+// three. Bad usage prints no JSON.
 func failedJSON(a *console.App, cmd *cobra.Command, err error) {
 	if _, usage := errors.AsType[*exit.UsageError](err); usage || !a.JSON || a.Quiet || a.JSONBegun {
 		return
@@ -142,7 +141,7 @@ func reportError(a *console.App, err error) int {
 	return exitCodeOf(a, err)
 }
 
-// pathFirst words a bare error of a file as those of inputs are: the path, then what failed.
+// pathFirst formats a file error like those of inputs: the path, then what failed.
 func pathFirst(err error) string {
 	bare := err
 	if f, ok := err.(*exit.Failure); ok {

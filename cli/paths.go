@@ -12,10 +12,8 @@ import (
 	"kafsck/internal/visible"
 )
 
-// followUpCommand returns the function that writes the command line of another verb
-// over the same inputs, with the flags of this call that the other verb knows too and
-// that decide what is looked at, who rules, and by what evidence. Without them the next
-// command would give another answer than this one.
+// followUpCommand returns a function that writes the command line of another verb over the same inputs. It
+// repeats the flags that select inputs, leaders and evidence, so that both commands give the same answer.
 func followUpCommand(cmd *cobra.Command, args []string) func(verb string, extra ...string) string {
 	return func(verb string, extra ...string) string {
 		words := followUpWords(cmd, verb, extra)
@@ -56,8 +54,8 @@ func verbOf(root *cobra.Command, words []string) *cobra.Command {
 // carriedValues are the flags with one value that another verb needs for the same answer.
 var carriedValues = []string{"min-isr", "server-properties", "acks", "server-log-zone", maxTimeoutFlag, "kafka", "prefer", "manifest"}
 
-// carriedFlags are the flags of a call that a verb must have again. Partitions that extra words
-// name take the place of those of the call.
+// carriedFlags returns the flags of this call that verb needs too. A --partition in extra replaces the
+// filters.
 func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 	var flags []string
 	named := slices.Contains(extra, "--partition")

@@ -32,30 +32,28 @@ func newPredictStartCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "start PATH...",
 		Short: "Predict what a broker deletes, truncates or fails on at its next start",
-		Long: `What a broker does to its log directories when it is started: which files it
-deletes (a .deleted segment may be the last copy of lost records: copy it first),
-where it cuts a log and which records go with that, which indexes and snapshots
-it builds anew, where each log starts and ends afterwards, which directories it
-renames to -stray, and whether it starts at all. Nothing is performed.
+		Long: `Predict what a broker does to its log directories at its next start: which files
+it deletes (a .deleted segment may be the last copy of lost records: copy it first),
+where it truncates a log and which records that drops, which indexes and snapshots
+it rebuilds, where each log starts and ends afterwards, which directories it
+renames to -stray, and whether it starts at all. Nothing is changed.
 
-The start is that of the release given with --kafka. Without it, the directories
-of a broker with ZooKeeper or the metadata.version decide where they tell of a
-release before 4.0, and the verdict says so; else it is Kafka ` + broker.Latest.String() + `. Whether the
-broker was stopped cleanly is read from .kafka_cleanshutdown; --clean and
---unclean say otherwise.
+--kafka names the release. The default is ` + broker.Latest.String() + `, unless the directories of a
+ZooKeeper broker or the metadata.version point to a release before 4.0; the verdict
+then says so. .kafka_cleanshutdown shows whether the broker stopped cleanly;
+--clean and --unclean override it.
 
-A broker that starts becomes a follower wherever another one leads, and cuts its
-log where the two part. Where that throws records away that the leader lacks, the
-answer is KEEP STOPPED, whatever the start itself does; the leader's disk must be
-among the inputs for that. Who should lead is for predict leader; retention and
-cleaning go on as usual and are not told.
+A started broker follows the current leaders and truncates its logs where they
+diverge. If that drops records that a leader lacks, the verdict is KEEP STOPPED,
+whatever the start itself does; this needs the leader's disk among the inputs. Use
+predict leader to choose a leader. Normal retention and cleaning are not reported.
 
 Not modelled: a -future directory that its broker takes over as the live one
 because the cluster metadata assign the replica to that log directory
 already (KAFKA-16082).` + pathHelp + exitHelp(
 			"0  it starts, and nothing of value changes",
 			"1  something is cut, or records are deleted with a file, or a directory becomes -stray, or the start can fail,",
-			"   or the broker throws lost records away as a follower, or who is elected decides what is lost",
+			"   or the broker drops lost records as a follower, or the election decides what is lost",
 			"2  something could not be read, or the metadata are older than the logs (3: both)"),
 		Example: `  kafsck predict start copies/broker-1
   kafsck predict start --unclean --kafka 3.9 /var/lib/kafka/data
@@ -72,7 +70,7 @@ already (KAFKA-16082).` + pathHelp + exitHelp(
 	f.BoolVar(&o.clean, "clean", false, "as after a clean shutdown, whether or not .kafka_cleanshutdown is there")
 	f.BoolVar(&o.unclean, "unclean", false, "as after a crash, whether or not .kafka_cleanshutdown is there")
 	f.BoolVar(&o.oneBroker, "one-broker", false, "all log directories are disks of one broker, whatever their meta.properties say")
-	f.BoolVar(&o.all, "all", false, "every partition and every action, also what changes nothing of value")
+	f.BoolVar(&o.all, "all", false, "every partition and every action, including harmless ones")
 	addFullFlag(cmd)
 	return cmd
 }

@@ -28,8 +28,8 @@ type App struct {
 	Bits  int  // exit bits collected so far
 
 	JSONBegun bool   // JSON output has begun
-	Finished  bool   // what the command writes is in its place; see written
-	Aftermath string // what a run leaves that a signal stops; "" an incomplete result
+	Finished  bool   // see Committed
+	Aftermath string // the state that an interrupt would leave; "" means an incomplete result
 
 	Unread []logdir.PathError // inputs that could not be read
 
@@ -67,14 +67,14 @@ func (a *App) JSONWriter(command string) *report.JSON {
 	return report.NewJSON(a.Stdout, command, a.Version)
 }
 
-// Committed says that what the command writes is in its place: a signal now comes too late, and what
-// remains to be told is told.
+// Committed records that the command's output is in place. It returns a context that ignores signals, so that
+// the report is still printed.
 func (a *App) Committed(ctx context.Context) context.Context {
 	a.Finished = true
 	return context.WithoutCancel(ctx)
 }
 
-// Words for what a run leaves that a signal stopped.
+// Values of App.Aftermath.
 const (
 	NothingWritten = "nothing was written"
 	NothingChanged = "nothing was changed"

@@ -36,14 +36,14 @@ func (x *Exporter) applyAgainst(c *logdir.Case, opt *incident.Options) error {
 		b := p.LogDir.Broker
 		switch id, reporting := opt.Leaders[p.Name()]; {
 		case !b.IDKnown:
-			return exit.Usagef("--against %s: whose directory it is is not known, it has no meta.properties", x.o.Against).Hint("name the broker: --broker ID=%s", x.o.Against)
+			return exit.Usagef("--against %s: it has no meta.properties, so its broker is unknown", x.o.Against).Hint("name the broker: --broker ID=%s", x.o.Against)
 		case reporting && id != b.ID:
 			return exit.Usagef("--leader %s=%d, and --against is the directory of broker %d", p.Name(), id, b.ID)
 		}
 		leaders[p.Name()] = b.ID
 	}
 	if len(leaders) == 0 {
-		return exit.Usagef("--against %s: there is no partition that was asked for", x.o.Against)
+		return exit.Usagef("--against %s: it has none of the selected partitions", x.o.Against)
 	}
 	maps.Copy(leaders, opt.Leaders)
 	opt.Leaders = leaders
@@ -54,7 +54,8 @@ func (x *Exporter) isAgainst(p *logdir.Partition) bool {
 	return x.against != "" && (p.HostPath == x.against || strings.HasPrefix(p.HostPath, x.against+"/"))
 }
 
-// leaderLog is the log that lost records are held against; nil: none, and why.
+// leaderLog returns the log that lost records are compared with and describes it, or returns nil and the
+// reason.
 func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why string) {
 	if len(p.Errors) > 0 {
 		return nil, "a copy could not be read"
@@ -124,7 +125,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		return nil
 	}
 	lost := func() iter.Seq2[*export.Record, error] { return x.lostRecords(ctx, sources) }
-	// What is skipped is told when the records are given out, not when they are counted.
+	// What is skipped is reported only in the second pass, which writes the records.
 	reporting := make([]*export.Source, len(sources))
 	for i, s := range sources {
 		again := *s

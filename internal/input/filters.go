@@ -32,6 +32,7 @@ func (f *Patterns) Set(s string) error {
 // Matcher reports whether one pattern matches something.
 type Matcher func(pattern string) bool
 
+// MatchName matches a name against shell patterns.
 func MatchName(name string) Matcher {
 	return func(pattern string) bool {
 		// A name may hold a slash only by damage; then it matches nothing but itself.

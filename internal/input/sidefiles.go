@@ -184,8 +184,8 @@ func readText(a *console.App, name string, limit int64) ([]byte, error) {
 	return data, nil
 }
 
-// IsSideInput reports whether name is a file that is no data of Kafka's, or a folder of only such
-// files beside first.
+// IsSideInput reports whether name is a file other than Kafka data, or a folder of only such files beside
+// first.
 func IsSideInput(name, first string) bool {
 	name = filepath.Clean(name)
 	info, err := os.Stat(name)

@@ -21,6 +21,7 @@ func NeedsDisk(verb []string, hasFlag func(name string) bool) bool {
 	return len(verb) > 0 && (verb[0] == "repair" || verb[0] == "salvage" && (hasFlag("out") || hasFlag("plan")))
 }
 
+// UnpackFirst refuses an archive where real directories are needed.
 func UnpackFirst(file string) error {
 	return exit.Usagef("%s is an archive, and a repair needs directories: unpack it first", file).
 		Hint("tar -xf and unzip keep the file times, which kafsck uses")
@@ -52,6 +53,7 @@ type Unpacking struct {
 
 type unpacked struct{ archive, dir string }
 
+// PlanUnpacking returns the commands that unpack archives. typed shortens a path to what the user gave.
 func PlanUnpacking(packed []*archive.Archive, typed func(host string) (string, bool)) *Unpacking {
 	// The folder is named after these very archives, so that two incidents are never mixed in it.
 	id := crc32.NewIEEE()

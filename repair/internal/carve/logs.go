@@ -208,16 +208,5 @@ func (c *carving) clashes(l *CarvedLog, owner []int) {
 }
 
 func logNumbers(list []int) string {
-	var names []string
-	for i, n := range list {
-		if i == 4 {
-			names = append(names, fmt.Sprintf("%d more", len(list)-i))
-			break
-		}
-		names = append(names, fmt.Sprint(n))
-	}
-	if len(names) == 1 {
-		return "log " + names[0]
-	}
-	return "logs " + words.List(names)
+	return words.Plural(len(list), "log ", "logs ") + words.Some(words.Each(list), 4)
 }

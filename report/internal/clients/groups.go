@@ -355,6 +355,7 @@ func (t *Groups) read() []*incident.InternalPartition {
 	return slices.DeleteFunc(slices.Clone(t.Groups.Partitions), func(p *incident.InternalPartition) bool { return p.From == nil })
 }
 
+// OffsetsPartition names partition n of __consumer_offsets.
 func OffsetsPartition(n int32) string {
 	return PartitionName(internaltopic.ConsumerOffsets.String(), n)
 }

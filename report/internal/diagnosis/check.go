@@ -52,8 +52,8 @@ type checkItem struct {
 	f     finding.Finding
 }
 
-// shownOf is how many findings of a group are shown with their evidence; --json has all.
-func shownOf(s finding.Severity) int {
+// maxShown is how many findings of a group are shown with their evidence; --json has all.
+func maxShown(s finding.Severity) int {
 	if s == finding.Note {
 		return 3
 	}
@@ -108,7 +108,7 @@ func (t *Check) Findings(label string, list []finding.Finding) {
 		g.n++
 		t.plan.Add(&f)
 		t.counts[f.Severity]++
-		if len(g.shown) < shownOf(f.Severity) || page.ShowsAll(t.Paths) || page.ShowsDetail(t.Paths) && f.Severity > finding.Note {
+		if len(g.shown) < maxShown(f.Severity) || page.ShowsAll(t.Paths) || page.ShowsDetail(t.Paths) && f.Severity > finding.Note {
 			g.shown = append(g.shown, checkItem{cmp.Or(label, visible.Escape(f.At.Partition)), f})
 		}
 	}
@@ -129,7 +129,7 @@ func (t *Check) Print(w io.Writer) error {
 		lines = append(lines, "")
 		lines = append(lines, t.group(g)...)
 	}
-	bottom := slices.Concat(page.FirstSentences(t.Paths, "note     ", t.notes), []string{""}, t.bottom())
+	bottom := slices.Concat(page.FirstSentences(t.Paths, "note     ", t.notes), []string{""}, t.footer())
 	next := planCommands(&t.plan, t.Paths)
 	lines = slices.Concat(top, lines, bottom, next)
 	if page.ShouldFold(t.Paths, t.affected, lines) {
@@ -223,7 +223,7 @@ func (t *Check) group(g *checkGroup) []string {
 		lines = append(lines, it.proof(i > 0, page.ShowsAll(t.Paths), t.Paths.Again("check", "--json"))...)
 		if k := KafkaDoes(&it.f); k != kafka {
 			kafka = k
-			if i > 0 || g.differ() {
+			if i > 0 || g.kafkaDiffers() {
 				lines = append(lines, checkRow(checkIndent+2, "Kafka", k)...)
 			}
 		}
@@ -237,7 +237,7 @@ func (t *Check) group(g *checkGroup) []string {
 	if rest := g.n - len(g.shown); rest > 0 {
 		lines = append(lines, fmt.Sprintf("%s… and %s: %s", pad, words.Comma(rest)+" more", t.Paths.Again("check", "--full")))
 	}
-	if !g.differ() {
+	if !g.kafkaDiffers() {
 		lines = append(lines, checkRow(checkIndent, "Kafka", kafka)...)
 	}
 	if g.sameAdvice() {
@@ -251,8 +251,8 @@ func checkRow(indent int, label, prose string) []string {
 	return page.Wrap(fmt.Sprintf("%*s%-6s ", indent, "", label), visible.Escape(prose))
 }
 
-// differ reports whether Kafka reacts differently to the findings shown.
-func (g *checkGroup) differ() bool {
+// kafkaDiffers reports whether Kafka reacts differently to the findings shown.
+func (g *checkGroup) kafkaDiffers() bool {
 	return slices.ContainsFunc(g.shown, func(x checkItem) bool { return KafkaDoes(&x.f) != KafkaDoes(&g.shown[0].f) })
 }
 
@@ -294,7 +294,7 @@ func (it *checkItem) proof(short, full bool, more string) []string {
 		lines = append(lines, page.Wrap(pad, place)...)
 	}
 	// The places first, as many as fit, then what is said of all of them.
-	places, said := split(f)
+	places, said := splitEvidence(f)
 	most := len(places)
 	switch {
 	case full:
@@ -307,7 +307,7 @@ func (it *checkItem) proof(short, full bool, more string) []string {
 	}
 	most = min(most, len(places))
 	for i := range places[:most] {
-		lines = append(lines, page.Wrap(pad, claimed(&places[i]))...)
+		lines = append(lines, page.Wrap(pad, evidenceProse(&places[i]))...)
 	}
 	switch {
 	case f.Count > most && len(places) > most:
@@ -320,7 +320,7 @@ func (it *checkItem) proof(short, full bool, more string) []string {
 		lines = append(lines, pad+"… "+words.Comma(f.Count)+" in all")
 	}
 	for i := range said {
-		lines = append(lines, page.Wrap(pad, claimed(&said[i]))...)
+		lines = append(lines, page.Wrap(pad, evidenceProse(&said[i]))...)
 	}
 	return lines
 }
@@ -330,8 +330,8 @@ const (
 	maxPlacesMore  = 2 // of each further one
 )
 
-// split separates the evidence about single files from statements about all of them.
-func split(f *finding.Finding) (places, said []finding.Evidence) {
+// splitEvidence separates the evidence about single files from statements about all of them.
+func splitEvidence(f *finding.Finding) (places, said []finding.Evidence) {
 	for _, e := range f.Evidence {
 		if len(f.Ranges) > 0 && (strings.HasPrefix(e.Claim, "offset ") || strings.HasPrefix(e.Claim, "offsets ")) {
 			said = append(said, e)
@@ -342,8 +342,8 @@ func split(f *finding.Finding) (places, said []finding.Evidence) {
 	return places, said
 }
 
-// claimed formats a piece of evidence as a sentence.
-func claimed(e *finding.Evidence) string {
+// evidenceProse formats a piece of evidence as a sentence.
+func evidenceProse(e *finding.Evidence) string {
 	s := visible.Escape(e.Claim)
 	switch {
 	case e.Want != "" && e.Got != "":
@@ -398,8 +398,8 @@ func (x *checkItem) file() string {
 	return " (" + visible.Escape(x.f.At.File) + ")"
 }
 
-// bottom states the limits and scope of the check.
-func (t *Check) bottom() []string {
+// footer states the limits and scope of the check.
+func (t *Check) footer() []string {
 	var out []string
 	if len(t.groups) > 0 {
 		out = append(out, fmt.Sprintf("kafsck explain %s describes a code.", t.groups[0].key.code))

@@ -16,8 +16,8 @@ import (
 // maxDefects is how many defects of one file are listed.
 const maxDefects = 8
 
-// defects lists what is wrong with an epoch file, then shows it as written, as loaded and as rebuilt.
-func defects(c *incident.CopyEpochs, name string) []string {
+// defectRows lists what is wrong with an epoch file, then shows it as written, as loaded and as rebuilt.
+func defectRows(c *incident.CopyEpochs, name string) []string {
 	if c.Agree {
 		return nil
 	}
@@ -48,8 +48,8 @@ func defects(c *incident.CopyEpochs, name string) []string {
 	return append(lines, "")
 }
 
-// suspects lists the batches whose epoch nothing confirms.
-func suspects(c *incident.CopyEpochs, name string) []string {
+// suspectRows lists the batches whose epoch nothing confirms.
+func suspectRows(c *incident.CopyEpochs, name string) []string {
 	var lines []string
 	for i, s := range c.Suspects {
 		if i == maxDefects {
@@ -97,8 +97,8 @@ func entryList(es []epoch.Entry) string {
 	return strings.Join(parts, ", ")
 }
 
-// why explains each kind of legitimate difference, for when several share a row.
-var why = map[epoch.DifferenceKind]string{
+// legitimateReasons explains each kind of legitimate difference, for when several share a row.
+var legitimateReasons = map[epoch.DifferenceKind]string{
 	epoch.FileAbsent:       "messages of format 0 and 1 carry no leader epochs, or there is nothing to record",
 	epoch.FileEmpty:        "Kafka empties the file of a directory that it is about to delete",
 	epoch.EqualStart:       "leaders that wrote nothing; only Kafka up to 2.0.0 keeps such entries beside their successors",
@@ -113,8 +113,8 @@ var why = map[epoch.DifferenceKind]string{
 	incident.LeaderUnknown: "the leader by the metadata does not know its own epoch: copied before it took over, restarted since, or moved to another disk",
 }
 
-// normal lists the legitimate differences, one row for each kind.
-func normal(e *incident.Epochs, names []string) []string {
+// legitimateRows lists the legitimate differences, one row for each kind.
+func legitimateRows(e *incident.Epochs, names []string) []string {
 	type group struct {
 		kind   epoch.DifferenceKind
 		reason string // of the only one
@@ -156,14 +156,14 @@ func normal(e *incident.Epochs, names []string) []string {
 	}
 	var lines []string
 	for _, g := range groups {
-		reason := cmp.Or(g.reason, why[g.kind])
+		reason := cmp.Or(g.reason, legitimateReasons[g.kind])
 		lines = append(lines, page.WideLabelRow(2, "legitimate", strings.Join(g.where, ", ")+": "+visible.Escape(reason))...)
 	}
 	return lines
 }
 
-// common says how far the replicas were written under the same leaders.
-func common(x *incident.Partition, e *incident.Epochs) []string {
+// commonHistoryRows says how far the replicas were written under the same leaders.
+func commonHistoryRows(x *incident.Partition, e *incident.Epochs) []string {
 	if len(e.Pairs) == 0 {
 		return nil
 	}

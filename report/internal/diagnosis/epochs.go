@@ -119,11 +119,11 @@ func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
 	say(t.bars(e, names)...)
 	say(t.epochTable(e, names)...)
 	for i := range e.Copies {
-		say(suspects(&e.Copies[i], names[i])...)
-		say(defects(&e.Copies[i], names[i])...)
+		say(suspectRows(&e.Copies[i], names[i])...)
+		say(defectRows(&e.Copies[i], names[i])...)
 	}
-	say(normal(e, names)...)
-	say(common(x, e)...)
+	say(legitimateRows(e, names)...)
+	say(commonHistoryRows(x, e)...)
 	return strings.Join(lines, "\n")
 }
 

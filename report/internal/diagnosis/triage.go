@@ -33,7 +33,7 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 	case class <= verdict.NoLeader && t.Scope.Divergences == 0:
 		bottom = page.Headline("", "Apart from that: "+t.allClear())
 	}
-	bottom = slices.Concat(bottom, page.AdviceLines("", v.Advice, page.ShowsAll(t.Paths)), page.BetterCopy(v), t.bottom(), t.next())
+	bottom = slices.Concat(bottom, page.AdviceLines("", v.Advice, page.ShowsAll(t.Paths)), page.BetterCopy(v), t.footer(), t.next())
 	summary, items := t.summary()
 	// On a narrow terminal the same text takes more lines.
 	budget := max(maxLines, maxLines*words.DefaultWidth/words.Width())
@@ -126,7 +126,7 @@ func (t *Triage) fit(items []item, room int) []string {
 				later++
 			}
 		}
-		inner := t.inner(g, left-2*min(later, 2))
+		inner := t.groupBody(g, left-2*min(later, 2))
 		if len(g) > 1 && len(inner) == 0 { // nothing follows its colon
 			word, prose := t.groupHead(g)
 			head := page.Wrap(word, prose+placesOf(g))
@@ -142,8 +142,8 @@ func (t *Triage) fit(items []item, room int) []string {
 	return lines
 }
 
-// inner returns what follows the headline of a group, in at most room lines.
-func (t *Triage) inner(g []item, room int) []string {
+// groupBody returns what follows the headline of a group, in at most room lines.
+func (t *Triage) groupBody(g []item, room int) []string {
 	more := fmt.Sprintf("%*s… more: %s", page.BodyIndent, "", t.moreOf(g[0].class))
 	if len(g) == 1 {
 		switch body := g[0].body; {
@@ -239,8 +239,8 @@ func placesOf(g []item) string {
 	return words.Prefixed(" ", words.Some(where, most))
 }
 
-// bottom returns the remarks that apply to the whole verdict: its limits and scope.
-func (t *Triage) bottom() []string {
+// footer returns the remarks that apply to the whole verdict: its limits and scope.
+func (t *Triage) footer() []string {
 	var out []string
 	say := func(format string, args ...any) { out = append(out, page.Wrap("", fmt.Sprintf(format, args...))...) }
 	if t.elsewhere > 0 {

@@ -12,14 +12,16 @@ import (
 )
 
 const (
-	FewPartitions = 3   // so few are shown with their proof, up to longestText
+	FewPartitions = 3   // so few are shown with their proof, up to LongestText
 	ScreenLines   = 40  // text that fits a screen is never folded
 	LongestText   = 100 // lines, without --full or --partition
 	FoldedRows    = 10  // of one table in folded text
 )
 
-// ShowsAll and detailed accept a nil Paths, as the printers do.
-func ShowsAll(p *Paths) bool    { return p != nil && p.Full }
+// ShowsAll reports whether --full was given. p may be nil.
+func ShowsAll(p *Paths) bool { return p != nil && p.Full }
+
+// ShowsDetail reports whether --full or --partition was given. p may be nil.
 func ShowsDetail(p *Paths) bool { return p != nil && (p.Full || p.Proof) }
 
 // ShouldFold reports whether a summary replaces detailed, the text that shows each of the affected
@@ -52,6 +54,7 @@ func WithCommand(first, prose, command string) []string {
 	return append(lines, strings.Repeat(" ", max(visible.Width(first), 2))+command)
 }
 
+// LineCount counts lines, of which an element may hold several.
 func LineCount(lines []string) int {
 	n := len(lines)
 	for _, s := range lines {

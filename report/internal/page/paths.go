@@ -9,7 +9,7 @@ import (
 	"kafsck/repair"
 )
 
-// Paths turns what is shown into what a user can type.
+// Paths tells the printers how to name inputs and follow-up commands, and how much to show.
 type Paths struct {
 	// Typed gives the path of a shown one as the user would type it.
 	Typed func(shown string) string `json:"-"`

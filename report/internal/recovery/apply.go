@@ -187,8 +187,8 @@ func (t *Applied) next() []string {
 	return append(out, t.installCommands()...)
 }
 
-// installCommands says how to put the repaired directories on their brokers. The plan's paths are those of copies, so
-// the commands use a placeholder.
+// installCommands says how to put the repaired directories on their brokers. The plan's paths are those of
+// copies, so the commands use a placeholder.
 func (t *Applied) installCommands() []string {
 	d := t.Done
 	out := page.Wrap("", "Put in place on the broker's machine while it is stopped, owned by its user. LOGDIR is its log directory, of which the plan has a copy; the old one stays beside it (if LOGDIR is a mount point, move what is in it into a folder beside the mount point):")

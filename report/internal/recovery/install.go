@@ -18,8 +18,8 @@ import (
 // maxPlaced is for how many log directories of a result the steps are printed.
 const maxPlaced = 2
 
-// installSalvage returns the steps that put a salvaged log directory to use. Their order matters: a replica in the
-// ISR or ELR that lacks the data is elected as soon as its broker is up, and the salvaged log is then
+// installSalvage returns the steps that put a salvaged log directory to use. Their order matters: a replica
+// in the ISR or ELR that lacks the data is elected as soon as its broker is up, and the salvaged log is then
 // truncated to match (PartitionChangeBuilder, KIP-966).
 func installSalvage(p *repair.Plan, dir string) []string {
 	read := "read the records out: "
