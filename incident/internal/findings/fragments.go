@@ -96,7 +96,7 @@ func checkFragments(inc *model.Inputs, ctx context.Context, p *model.Partition, 
 		c.Fragments.Batches += l.Batches
 		c.Fragments.Bytes += l.Bytes
 		c.Fragments.BytesVerified += l.BytesVerified
-		err = explainChecksums(ctx, l)
+		err = check.ExplainChecksums(ctx, l)
 		l.Release()
 		if err != nil {
 			continue // the copy is already reported as unread

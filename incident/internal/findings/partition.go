@@ -33,7 +33,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		}
 		s := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name, Compacted: p.Compacted(),
 			PolicyKnown: p.Ruling.PolicySource == "metadata", RetentionMs: retentionMs(p)}
-		if err := explainChecksums(ctx, c.Log); err != nil {
+		if err := check.ExplainChecksums(ctx, c.Log); err != nil {
 			if ctx.Err() == nil {
 				c.Err = err
 				p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))

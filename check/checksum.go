@@ -1,11 +1,10 @@
-package findings
+package check
 
 import (
 	"context"
 	"fmt"
 
 	"kafsck/batch"
-	"kafsck/check"
 	"kafsck/internal/words"
 	"kafsck/replica"
 )
@@ -17,8 +16,8 @@ const (
 	maxExplainedBytes = 64 << 20
 )
 
-// explainChecksums looks for a single flipped bit, or a wrong magic byte, that explains each CRC mismatch.
-func explainChecksums(ctx context.Context, l *replica.Log) error {
+// ExplainChecksums looks for a single flipped bit, or a wrong magic byte, that explains each CRC mismatch.
+func ExplainChecksums(ctx context.Context, l *replica.Log) error {
 	if l.Anomalies.Counts[replica.BadChecksum] == 0 {
 		return nil
 	}
@@ -62,7 +61,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 	switch {
 	case whole && v.Magic > 2:
 		l.Anomalies.Counts[a.Kind]--
-		a.Kind = check.UnknownMagic
+		a.Kind = UnknownMagic
 		l.Anomalies.Counts[a.Kind]++
 		a.Want, a.Got = "magic 2", fmt.Sprintf("magic %d at position %d", v.Magic, a.Position+16)
 	case whole && v.Size() != int64(len(raw)):
