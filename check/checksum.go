@@ -18,7 +18,7 @@ const (
 
 // ExplainChecksums looks for a single flipped bit, or a wrong magic byte, that explains each CRC mismatch.
 func ExplainChecksums(ctx context.Context, l *replica.Log) error {
-	if l.Anomalies.Counts[replica.BadChecksum] == 0 {
+	if l.Anomalies.Counts[replica.BadChecksum] == 0 || l.FromBundle() { // collect has explained those of a bundle
 		return nil
 	}
 	tried, bytes := 0, int64(0)

@@ -83,6 +83,9 @@ func checkCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdi
 		return err
 	}
 	level := report.Level(o.level)
+	if err := input.RefuseBundles(c, "--level records"); err != nil && level == report.LevelRecords {
+		return err
+	}
 	opt.Files, opt.Tell = true, true
 	opt.Compare, opt.FilesOnly = level != report.LevelFiles, level == report.LevelFiles
 	opt.Records = level == report.LevelRecords

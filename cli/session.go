@@ -102,6 +102,9 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	if len(s.inc.Errors) > 0 {
 		a.Fail(exit.Incomplete)
 	}
+	if s.scope.Bundles = input.BundleScope(c); s.scope.Bundles != "" && a.JSON {
+		c.Notes = append(c.Notes, logdir.Note{Kind: logdir.NoteBundles, Paths: args, Text: s.scope.Bundles})
+	}
 	s.scope.Brokers = len(c.Brokers)
 	s.scope.MetadataLogs = s.metadataLogs()
 	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)

@@ -3,12 +3,10 @@ package diff
 import (
 	"errors"
 	"iter"
-	"sync"
 
 	"kafsck/batch"
 	"kafsck/epoch"
 	"kafsck/replica"
-	"kafsck/segment"
 )
 
 // Content is what a comparison needs to know of one copy of a partition.
@@ -63,59 +61,31 @@ func (c LogContent) HighWatermark() (int64, bool) {
 // Differing implements Content.
 func (c LogContent) Differing(o Content) []replica.Span {
 	if l, ok := o.(LogContent); ok {
-		return c.Log.Fingerprint.Differing(&l.Log.Fingerprint)
+		return c.Log.Differing(l.Log)
 	}
 	return o.Differing(c)
 }
 
-var batchBuffers = sync.Pool{New: func() any { return new([]byte) }}
-
-// Records implements Content. What ends inside the last message of a compressed one is no
-// error: brokers read it like that.
+// Records implements Content.
 func (c LogContent) Records(b *replica.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
-	if b.Legacy {
-		return c.messages(b, d)
-	}
-	return func(yield func(batch.Record, error) bool) {
-		buf := batchBuffers.Get().(*[]byte)
-		defer batchBuffers.Put(buf)
-		v, raw, err := c.Log.Batch(b, *buf)
-		if cap(raw) <= segment.DefaultBufferSize {
-			*buf = raw
-		}
-		if err != nil {
-			yield(batch.Record{}, err)
-			return
-		}
-		shift := b.Base - v.BaseOffset // a wrong base offset was corrected
-		if shift == 0 {
-			v.Records(d)(yield)
-			return
-		}
-		for r, err := range v.Records(d) {
-			r.Offset += shift
-			if !yield(r, err) || err != nil {
-				return
-			}
-		}
-	}
+	return c.Log.RecordsOf(b, d)
 }
 
-// messages yields the records of a message of format 0 or 1.
-func (c LogContent) messages(b *replica.Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
-	return func(yield func(batch.Record, error) bool) {
-		raw, err := c.Log.ReadRaw(b.Segment, b.Position, b.Length, nil)
-		if err != nil {
-			yield(batch.Record{}, err)
-			return
-		}
-		for r, err := range batch.LegacyRecords(raw, d) {
-			if errors.Is(err, batch.ErrTorn) {
-				return
-			}
-			if !yield(r.Record, err) || err != nil {
-				return
-			}
-		}
+// logOf returns the log that a content shows unchanged, or nil.
+func logOf(c Content) *replica.Log {
+	switch c := c.(type) {
+	case LogContent:
+		return c.Log
+	case sharedContent:
+		return c.Log
 	}
+	return nil
+}
+
+// Outline is Content.Blocks for a caller that can do with [replica.Log.Outline].
+func Outline(c Content, from, to int64) iter.Seq2[replica.Block, error] {
+	if l := logOf(c); l != nil {
+		return l.Outline(from, to)
+	}
+	return c.Blocks(from, to)
 }

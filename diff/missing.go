@@ -85,12 +85,12 @@ type theirs struct {
 }
 
 func (m *missing) span(span replica.Span) error {
-	their := replica.NewCursor(m.log.Blocks(span.From, span.To))
+	their := replica.NewCursor(Outline(m.log, span.From, span.To))
 	defer func() { their.Stop() }()
 	m.overlap = m.overlap[:0]
 	m.unrelated = 0
 	last, unordered := int64(-1), false
-	for b, err := range m.holder.Blocks(span.From, span.To) {
+	for b, err := range Outline(m.holder, span.From, span.To) {
 		if err != nil {
 			return err
 		}

@@ -62,7 +62,7 @@ func differing(a, b Content, from, to int64) ([]replica.Span, error) {
 	}
 	reach := from
 	for _, c := range []Content{a, b} {
-		for x, err := range c.Blocks(from, from+1) {
+		for x, err := range Outline(c, from, from+1) {
 			if err != nil {
 				return nil, err
 			}

@@ -2,12 +2,14 @@ package diff
 
 import (
 	"errors"
+	"maps"
 	"math"
 	"slices"
 
 	"github.com/zeebo/xxh3"
 
 	"kafsck/batch"
+	"kafsck/internal/bundle"
 	"kafsck/internal/spans"
 	"kafsck/replica"
 )
@@ -34,7 +36,11 @@ func Retried(log, holder Content, gone []Gone) ([]replica.Span, error) {
 		return nil, err
 	}
 	m := &retryMatch{log: log, holder: holder, gone: gone, d: batch.NewDecompressor(maxBatchBytes)}
+	awaited := maps.Clone(producers) // those that have not gone past their sequences
 	for b, err := range log.Blocks(from, math.MaxInt64) {
+		if lack, ok := errors.AsType[*bundle.Missing](err); ok && !mayHoldAny(logOf(log), awaited, lack.From) {
+			break
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -43,6 +49,9 @@ func Retried(log, holder Content, gone []Gone) ([]replica.Span, error) {
 		}
 		r, ok := producers[producerKey{b.ProducerID, b.ProducerEpoch}]
 		last := b.LastSequence()
+		if ok && last >= r.hi {
+			delete(awaited, producerKey{b.ProducerID, b.ProducerEpoch})
+		}
 		if !ok || last >= b.BaseSequence && (b.BaseSequence > r.hi || last < r.lo) {
 			continue
 		}
@@ -55,6 +64,16 @@ func Retried(log, holder Content, gone []Gone) ([]replica.Span, error) {
 		return nil, err
 	}
 	return m.found, nil
+}
+
+// mayHoldAny reports whether one of the producers can have written to a log from an offset on.
+func mayHoldAny(l *replica.Log, producers map[producerKey]seqRange, from int64) bool {
+	for p := range producers {
+		if l == nil || l.MayHoldProducer(p.id, from) {
+			return true
+		}
+	}
+	return false
 }
 
 // producersOf collects the idempotent producers of the gone records.

@@ -34,7 +34,7 @@ type side struct {
 }
 
 func newSide(c Content, from, to int64) *side {
-	s := &side{Cursor: replica.NewCursor(c.Blocks(from, to)), next: -1, high: -1}
+	s := &side{Cursor: replica.NewCursor(Outline(c, from, to)), next: -1, high: -1}
 	s.look()
 	return s
 }

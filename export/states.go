@@ -70,7 +70,7 @@ func (s *states) of(b *replica.Block) (TransactionState, error) {
 		}
 		return Open, nil
 	}
-	if s.more {
+	if s.more || b.Base < s.log.TransactionsFrom() {
 		return Unknown, nil
 	}
 	return Committed, nil

@@ -175,7 +175,7 @@ func (w *walk) block(b *replica.Block) error {
 	case b.Length > w.maxBatchBytes():
 		w.skip(b, b.Base, true, fmt.Sprintf("a batch of %d bytes, at most %d are held in memory", b.Length, w.maxBatchBytes()))
 	default:
-		raw, err := w.Log.ReadRaw(b.Segment, b.Position, b.Length, w.buf)
+		raw, err := w.Log.ReadBlock(b, w.buf)
 		if err != nil {
 			return err
 		}

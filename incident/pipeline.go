@@ -2,6 +2,7 @@ package incident
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"slices"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/predict"
 	"kafsck/incident/internal/reader"
+	"kafsck/internal/bundle"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )
@@ -50,7 +52,20 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 		findings.CheckRemoteLineage(ctx, in, source, p)
 		inc.space.Add(p)
 	}
-	if opt.FilesOnly || !opt.Compare || ctx.Err() != nil || !succeeded(p, compare.Replicas(in, p)) {
+	if opt.FilesOnly || !opt.Compare || ctx.Err() != nil {
+		return
+	}
+	inc.compareCopies(ctx, p)
+	compare.MissingDetail(in, p)
+	if opt.Tell {
+		findings.ReportComparison(p)
+	}
+}
+
+// compareCopies finds divergences and losses, and makes the predictions.
+func (inc *Incident) compareCopies(ctx context.Context, p *Partition) {
+	in, source, opt := inc.inputs(), inc.topics(), &inc.opt
+	if !succeeded(p, compare.Replicas(in, p)) {
 		return
 	}
 	// In a hot copy, the search for losses also finds ranges that are undetermined.
@@ -65,9 +80,6 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	if opt.Starts != nil {
 		succeeded(p, predict.Starts(in, p))
 	}
-	if opt.Tell {
-		findings.ReportComparison(p)
-	}
 }
 
 // succeeded reports whether err is nil. After a failed read it withdraws all conclusions about p.
@@ -75,7 +87,10 @@ func succeeded(p *Partition, err error) bool {
 	if err != nil {
 		p.Errors = append(p.Errors, model.FailedRead(p.Name, err))
 		p.Ruling.Judged, p.Ruling.Reason = false, "a copy could not be read: "+err.Error()
-		p.Divergences, p.Losses, p.Candidates = nil, nil, nil
+		p.Losses, p.Candidates = nil, nil
+		if _, lacksDetail := errors.AsType[*bundle.Missing](err); !lacksDetail {
+			p.Divergences = nil
+		}
 	}
 	return err == nil
 }

@@ -65,6 +65,9 @@ func (d *discovery) reportMembers(in *input, shown string) {
 	if a == nil || a.Path != in.host {
 		return
 	}
+	if a.Bundle != nil {
+		d.bundles = append(d.bundles, foundBundle{a.Bundle, in.shown(".")})
+	}
 	if len(a.Skipped) > 0 {
 		d.fail(shown, fmt.Errorf("left out, because the name or link leads outside the archive or clashes with another member: %s; pack it again from the folder above the data", quoted(a.Skipped)))
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/bundle"
 	"kafsck/internal/rofs"
 )
 
@@ -89,6 +90,8 @@ const (
 	NoteChanged
 	// NoteRepaired is a log that a repair ended below its high watermark.
 	NoteRepaired
+	// NoteBundles says how far the bundles among the inputs reach.
+	NoteBundles
 )
 
 func (k NoteKind) String() string {
@@ -115,6 +118,8 @@ func (k NoteKind) String() string {
 		return "metadata"
 	case NoteRepaired:
 		return "repaired"
+	case NoteBundles:
+		return "bundles"
 	case NoteChanged:
 		return "changed"
 	}
@@ -157,6 +162,10 @@ type LogDir struct {
 	// HostPath is the absolute path on this machine, "" if the tree is not on disk. It leads
 	// through the archive if the directory is Archived.
 	HostPath string
+	// Collected is set if the directory is described by a bundle.
+	Collected *bundle.Listing
+	// BesideBundles marks a real directory in a Case that also has bundles.
+	BesideBundles bool
 
 	// A file that is there but could not be read, or that is no regular file, leaves its value nil;
 	// then it is in Unknown with its Err, and in Case.Errors.

@@ -76,7 +76,7 @@ func KnownName(name string) bool {
 
 // inspect recognises a regular file of an unknown name, if the discovery looks at content.
 func (d *discovery) inspect(f *folder, e *entry) content {
-	if d.opt.Opener == nil || e.info == nil || !e.info.Mode().IsRegular() || KnownName(e.name) {
+	if d.opt.Opener == nil || e.info == nil || !e.info.Mode().IsRegular() || KnownName(e.name) || archive.BundleOf(f.in.fsys) != nil {
 		return content{}
 	}
 	if e.content == nil {

@@ -64,7 +64,8 @@ type discovery struct {
 	inputs                   []*input
 	leftOut                  []leftOut
 	emptyPaths               []PathError // PATHs that hold nothing to read
-	appleDoubles, compressed []string    // shown paths
+	bundles                  []foundBundle
+	appleDoubles, compressed []string // shown paths
 }
 
 // found is a log directory before it has a broker.
@@ -160,6 +161,7 @@ func (d *discovery) finish() (*Case, error) {
 	d.nameCutTopics()
 	d.noteLimits()
 	d.reportUnused()
+	d.reportBundles()
 	for i, used := range d.used {
 		if !used {
 			b := d.opt.BrokerIDs[i]

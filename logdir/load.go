@@ -110,7 +110,7 @@ func (d *discovery) read(f *File, limit int64) ([]byte, bool) {
 func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 	ld := &LogDir{
 		FS: f.in.fsys, Path: f.shown, Root: f.name, HostPath: f.in.hostPath(f.name),
-		Bare: f.kind() != logDirFolder, Incomplete: f.incomplete,
+		Bare: f.kind() != logDirFolder, Incomplete: f.incomplete, Collected: archive.ListingOf(f.in.fsys, f.name),
 	}
 	fd := &found{ld: ld, in: f.in, info: f.info, name: f.in.fullName(f.name), whole: f.name == "." || ld.Archived()}
 	fd.paths = []string{fd.name, filepath.ToSlash(ld.HostPath)}
@@ -314,7 +314,7 @@ func (p *Partition) isMetadata() bool {
 func (d *discovery) partition(f *folder, dn DirName) *Partition {
 	p := &Partition{
 		Topic: dn.Topic, Partition: dn.Partition, State: dn.State, TopicCut: dn.TopicCut,
-		Dir: f.shown, HostPath: f.in.hostPath(f.name), Incomplete: f.err != nil, Root: f.name,
+		Dir: f.shown, HostPath: f.in.hostPath(f.name), Incomplete: f.err != nil, Root: f.name, Collected: archive.ListingOf(f.in.fsys, f.name),
 	}
 	d.saw(f, p)
 	for i := range f.entries {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"kafsck/checkpoint"
+	"kafsck/internal/bundle"
 	"kafsck/internal/wire"
 )
 
@@ -49,6 +50,8 @@ type Partition struct {
 	Dir      string // shown path, such as broker-1/t-0
 	Root     string // path inside LogDir.FS
 	HostPath string // see LogDir.HostPath
+	// Collected is set if the directory is described by a bundle.
+	Collected *bundle.Listing
 
 	Segments []*Segment // ascending base offset, then suffix
 

@@ -135,7 +135,7 @@ func (d *discovery) logDirAround(in *input) *found {
 	}
 	d.c.trees = append(d.c.trees, fsys)
 	d.report(f)
-	ld := &LogDir{FS: fsys, Path: f.shown, Root: ".", HostPath: host, Partial: true, Incomplete: f.incomplete}
+	ld := &LogDir{FS: fsys, Path: f.shown, Root: ".", HostPath: host, Partial: true, Incomplete: f.incomplete, Collected: archive.ListingOf(fsys, ".")}
 	fd := &found{ld: ld, in: around, info: info, name: path.Dir(in.name), paths: []string{name, path.Dir(in.name)}}
 	d.dirs = append(d.dirs, fd)
 	for i := range f.entries {

@@ -201,6 +201,9 @@ func (d *discovery) visitInput(in *input) (isPartition bool) {
 // container looks for log directories below a folder that is none itself. found tells whether there
 // was one; unknown is everything else in it.
 func (d *discovery) container(f *folder, depth int) (found bool, unknown []*File) {
+	if f.in.isSupplement() {
+		return true, nil
+	}
 	d.saw(f, nil)
 	claimed := map[string]bool{}  // children that became something
 	below := map[string][]*File{} // what was unknown below them

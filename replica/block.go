@@ -41,6 +41,8 @@ type Block struct {
 	BaseSequence  int32
 	Legacy        bool // message format 0 or 1
 	Magic         int8 // the message format, 0 to 2
+	// Summary marks a block that stands for many: see Log.Outline.
+	Summary bool
 
 	spanWritten int64 // offsets that the header claims
 
@@ -59,7 +61,7 @@ func (b *Block) Whole() bool { return b.Flaws&(BadCRC|Unreadable|Misplaced) == 0
 // SameRecords reports whether two blocks hold the same bytes under the CRC at
 // the same offsets. The epoch may differ.
 func (b *Block) SameRecords(o *Block) bool {
-	return b.Whole() && o.Whole() && b.Base == o.Base && b.Last == o.Last && b.CRC == o.CRC && b.Length == o.Length
+	return b.Whole() && o.Whole() && b.Base == o.Base && b.Last == o.Last && b.CRC == o.CRC && b.Length == o.Length && !b.Summary
 }
 
 // Same reports whether two blocks are the same batch, epoch included, and

@@ -13,6 +13,9 @@ const worthKeeping = 1024
 //
 // The pass keeps the newest blocks. An older stretch is read from the segments, once if it is long.
 func (l *Log) Blocks(from, to int64) iter.Seq2[Block, error] {
+	if l.collected != nil {
+		return l.collectedBlocks(from, to, false)
+	}
 	return func(yield func(Block, error) bool) {
 		stopped := false
 		each := func(b *Block) bool {

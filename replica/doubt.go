@@ -16,6 +16,9 @@ type Doubt struct {
 // witnesses outside of the log. Doubts of an earlier call are dropped.
 func (l *Log) Doubt(ctx context.Context, doubts []Doubt) error {
 	l.doubts = doubts
+	if l.collected != nil {
+		return l.applyDoubts()
+	}
 	again := l.opt // what the first pass said of the files beside the .log is said anew
 	again.Progress = nil
 	if err := l.pass(ctx, again); err != nil {

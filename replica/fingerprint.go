@@ -24,6 +24,7 @@ type Window struct {
 	position  int64
 	prevNext  int64 // end offset and epoch of the block before it
 	prevEpoch int32
+	maxTime   int64 // of its whole blocks, ms
 }
 
 // Fingerprint is the sequence of a log's windows, ascending.
@@ -40,6 +41,9 @@ func (f *Fingerprint) add(b *Block, prevNext int64, prevEpoch int32) {
 	w := f.window(b.Base, Window{segment: b.Segment, position: b.Position, prevNext: prevNext, prevEpoch: prevEpoch})
 	w.Sum += digest(b.Base, b.Last, b.Epoch, b.CRC, b.Length)
 	w.Count++
+	if b.Whole() {
+		w.maxTime = max(w.maxTime, b.MaxTimestamp)
+	}
 	if b.Flaws != 0 {
 		w.Flawed = true
 	}
@@ -85,6 +89,7 @@ func (f *Fingerprint) widen() {
 		if n := len(out); n > 0 && out[n-1].key == w.key {
 			out[n-1].Sum += w.Sum
 			out[n-1].Count += w.Count
+			out[n-1].maxTime = max(out[n-1].maxTime, w.maxTime)
 			out[n-1].Flawed = out[n-1].Flawed || w.Flawed
 			continue
 		}
@@ -145,7 +150,7 @@ func (f *Fingerprint) widened(shift uint) *Fingerprint {
 	return wide
 }
 
-// Coarsen shrinks the fingerprint to at most 56 KiB, for a log that is kept for long. Comparisons
+// Coarsen shrinks the fingerprint to at most 72 KiB, for a log that is kept for long. Comparisons
 // then look at more blocks around each difference.
 func (f *Fingerprint) Coarsen() {
 	for len(f.windows) > maxWindows/16 {
@@ -166,7 +171,7 @@ func (f *Fingerprint) before(from int64) *Window {
 }
 
 // digest condenses what makes a block the same block elsewhere: offsets, epoch,
-// CRC and length, not where it lies.
+// CRC and length, not where it lies. It is part of the bundle format.
 func digest(base, last int64, epoch int32, crc uint32, length int64) uint64 {
 	h := mix(uint64(base)^0x9e3779b97f4a7c15, uint64(last)^0xd1b54a32d192ed03)
 	return mix(h^uint64(uint32(epoch))<<32^uint64(crc), uint64(length)^0x8cb92ba72f3d8dd7)

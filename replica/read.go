@@ -79,6 +79,14 @@ type Log struct {
 	stepBack     uint64          // the most that a block begins below the end of those before it, offsets
 	overreaches  bool            // some batch has offsets of the next segment, or beyond the reach of its index
 	astray       map[place]int64 // see settleAstray
+
+	collected *collected // nil for a log whose files are there
+	// recent are the transactions that ended from recentFrom on, for a bundle.
+	recent     []Transaction
+	recentFrom int64
+	// See CompareWithBundles.
+	hashRecords, byRecord bool
+	compared              sync.Map // *comparison by the other *Log
 }
 
 // SkippedCheck is a check of a file or directory that did not fit in the memory budget.
@@ -121,12 +129,17 @@ type Options struct {
 	Reread Progress
 	// Frames is given every frame of the first pass, borrowed, with the index of its segment.
 	Frames func(seg int, f *segment.Frame)
+
+	keepTransactions int // at least so many of the newest
 }
 
 // Read makes the one pass over a source. The error is a failed read (a
 // *segment.ReadError) or ctx's error; the Log is then incomplete and must not be
 // judged.
 func Read(ctx context.Context, src Source, opt Options) (*Log, error) {
+	if src.Partition.Collected != nil {
+		return restore(src, opt)
+	}
 	l := &Log{Source: src, dense: true, opt: opt}
 	l.opt.Frames = nil
 	l.readSmallFiles()
@@ -308,7 +321,7 @@ func (l *Log) LatestEpoch() int32 {
 // Batch reads the bytes of one block of this log into buf (grown as needed) and
 // returns them as a batch. See ReadRaw.
 func (l *Log) Batch(b *Block, buf []byte) (batch.View, []byte, error) {
-	buf, err := l.ReadRaw(b.Segment, b.Position, b.Length, buf)
+	buf, err := l.ReadBlock(b, buf)
 	if err != nil {
 		return batch.View{}, buf, err
 	}

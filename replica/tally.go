@@ -148,6 +148,7 @@ func (s *stream) inLine(run *segment.Run, i int) (int, error) {
 		}
 		x.window.Sum += digest(h.BaseOffset, next-1, h.PartitionLeaderEpoch, h.CRC, size)
 		x.window.Count++
+		x.window.maxTime = max(x.window.maxTime, h.MaxTimestamp)
 		x.next = next
 		x.end = position + size
 		x.batches++

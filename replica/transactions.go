@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/internal/budget"
+	"kafsck/internal/bundle"
 )
 
 // TransactionState says how a transaction ended.
@@ -175,6 +176,9 @@ func (l *Log) LastStableOffset() (offset int64, cut bool) {
 // order of their markers, then open ones by their first offset. The error, if any, comes
 // last and is a failed read or ctx's error.
 func (l *Log) Transactions(ctx context.Context) iter.Seq2[Transaction, error] {
+	if l.collected != nil {
+		return l.collectedTransactions
+	}
 	return func(yield func(Transaction, error) bool) {
 		var sum TransactionTally
 		stopped := false
@@ -210,6 +214,9 @@ func (l *Log) Transactions(ctx context.Context) iter.Seq2[Transaction, error] {
 // TransactionsAcross returns the transactions that truncating the log to cut leaves open:
 // first offset below, marker at or above it, or none.
 func (l *Log) TransactionsAcross(ctx context.Context, cut int64) ([]Transaction, error) {
+	if l.collected != nil && cut < l.recentFrom {
+		return nil, l.bundleError(l.missing(Span{cut, l.recentFrom}, bundle.Batches, true))
+	}
 	var out []Transaction
 	for t, err := range l.Transactions(ctx) {
 		if err != nil {

@@ -49,6 +49,9 @@ type Source struct {
 // The first source is the directory's own log, even when it has no segment. An
 // error means that a swap file could not be read.
 func View(p *logdir.Partition) ([]Source, error) {
+	if p.Collected != nil {
+		return collectedView(p)
+	}
 	own := Source{Partition: p, State: dirState(p.State)}
 	lowestCleaned := int64(math.MaxInt64)
 	for _, s := range p.Segments {

@@ -31,7 +31,11 @@ func (l *Log) watchers(opt Options) []watcher {
 	}
 	if opt.Transactions {
 		l.Txns = &TransactionTally{}
-		out = append(out, newTransactionWatch(l, l.Txns))
+		w := newTransactionWatch(l, l.Txns)
+		if opt.keepTransactions > 0 {
+			l.recent, l.recentFrom, w.each = nil, 0, l.keepRecent
+		}
+		out = append(out, w)
 	}
 	return out
 }

@@ -56,6 +56,8 @@ type undeterminedLine struct {
 	From      int64    `json:"from"`
 	To        int64    `json:"to"`
 	Why       string   `json:"why"`
+	Detail    string   `json:"detail,omitempty"`
+	Collect   string   `json:"collect,omitempty"`
 }
 
 // Verdict writes the verdict on all inputs.
@@ -72,7 +74,7 @@ func (j *JSON) Verdict(c *verdict.Case) {
 // Undetermined writes the ranges of a partition that a hot copy leaves open.
 func (j *JSON) Undetermined(p *incident.Partition) {
 	for _, u := range p.Undetermined {
-		j.Line(undeterminedLine{"undetermined", p.Name, text(p.TopicID), brokerOf(u.Broker), u.From, u.To, u.Why})
+		j.Line(undeterminedLine{"undetermined", p.Name, text(p.TopicID), brokerOf(u.Broker), u.From, u.To, u.Why, u.Detail, u.Collect})
 	}
 }
 

@@ -89,7 +89,7 @@ func (h Head) isTar() bool {
 var (
 	// archiveName also matches formats that are not read, pieces of split archives, unfinished
 	// downloads and disk images: they may hold a broker, so opening them must fail visibly.
-	archiveName = regexp.MustCompile(`(?i)\.(tar(\.(gz|zstd?|bz2|xz|lz4|lzo|lzma|lz|br|z))?|tgz|tzst|tbz2?|txz|zip|7z|rar|cpio(\.gz)?|img|qcow2|vmdk|vhdx?|squashfs)` +
+	archiveName = regexp.MustCompile(`(?i)\.(tar(\.(gz|zstd?|bz2|xz|lz4|lzo|lzma|lz|br|z))?|tgz|tzst|tbz2?|txz|zip|kafsck|7z|rar|cpio(\.gz)?|img|qcow2|vmdk|vhdx?|squashfs)` +
 		`(\.(gpg|age|enc|crdownload|part[-\w]*|\d+|a[a-z]))?$`)
 	// documentName matches programs and documents that use zip as their container.
 	documentName = regexp.MustCompile(`(?i)\.([jwen]ar|whl|docx|xlsx|pptx|od[tsp]|pages|numbers|epub)$`)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"kafsck/internal/bundle"
 	"kafsck/internal/rofs"
 )
 
@@ -25,10 +26,11 @@ type Opener struct {
 	// Progress, if not nil, is called before a file of size bytes is decompressed.
 	Progress func(name string, size int64) (advance func(bytes int64), done func())
 
-	mu     sync.Mutex
-	opened map[string]result // by Archive.Path
-	files  []io.Closer
-	spool  spool
+	mu      sync.Mutex
+	opened  map[string]result // by Archive.Path
+	files   []io.Closer
+	spool   spool
+	bundles bundle.Set
 }
 
 type result struct {
@@ -91,6 +93,9 @@ func (o *Opener) load(fsys rofs.FS, name, realPath string) (*Archive, error) {
 		if a.budget, a.depth = a.Outer.budget, a.Outer.depth+1; a.depth >= maxNesting {
 			return nil, overLimit("more than %d archives inside one another", maxNesting)
 		}
+	}
+	if bundle.Recognize(name, ReadHead(f).Bytes) {
+		return a, o.scanBundle(a, io.NewSectionReader(f, 0, info.Size()))
 	}
 	if err := o.scan(a, io.NewSectionReader(f, 0, info.Size())); err != nil {
 		return nil, explain("archive", err)

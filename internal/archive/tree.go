@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 
+	"kafsck/internal/bundle"
 	"kafsck/internal/rofs"
 )
 
@@ -22,10 +23,13 @@ type Archive struct {
 	Skipped []string
 	// Replaced are files that occur more than once. The last one counts, as when unpacking.
 	Replaced []string
+	// Bundle is set if kafsck collect wrote it. Most of its files cannot be opened.
+	Bundle *bundle.Bundle
 
-	root   *member
-	budget *budget
-	depth  int // how many archives lie around it
+	root     *member
+	budget   *budget
+	depth    int                        // how many archives lie around it
+	listings map[string]*bundle.Listing // by directory
 }
 
 func newDir(name string) *member { return &member{name: name, mode: fs.ModeDir | 0o755} }
@@ -139,6 +143,9 @@ func (t tree) Open(name string) (rofs.File, error) {
 	}
 	if !m.mode.IsRegular() {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: rofs.ErrNotRegular}
+	}
+	if t.archive.Bundle != nil && m.source == nil && m.size > 0 {
+		return nil, &fs.PathError{Op: "open", Path: name, Err: bundle.ErrNoContent}
 	}
 	return m, nil
 }

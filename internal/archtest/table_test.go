@@ -7,7 +7,7 @@ var layers = [][]string{
 	{"."},
 	{"cli"},
 	{"internal/shard", "internal/exportrun"},
-	{"internal/dump", "internal/dumpcompat", "internal/manifestrun", "internal/repairrun"},
+	{"internal/dump", "internal/dumpcompat", "internal/manifestrun", "internal/collect", "internal/repairrun"},
 	{"internal/input"},
 	{"internal/console"},
 	{"internal/metrics"},
@@ -45,7 +45,7 @@ var layers = [][]string{
 	{"epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest"},
 	{"checkpoint", "segment", "internal/framing"},
 	{"batch"},
-	{"internal/schema", "internal/textfile"},
+	{"internal/schema", "internal/bundle", "internal/textfile"},
 	{"internal/archive", "internal/parse", "internal/spill"},
 	{"finding", "internal/spans", "internal/exit", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/budget", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
 	{"internal/archtest", "internal/logtest", "internal/fixture", "internal/busytest"},
@@ -65,14 +65,14 @@ var product = rules{
 			"finding", "internal/wire", "internal/rofs", "internal/outfile",
 		},
 		"cli": {
-			"internal/metrics", "internal/shard",
+			"internal/bundle", "internal/collect", "internal/metrics", "internal/shard",
 			"broker", "check", "commitment", "epoch", "finding", "incident", "internal/archive", "internal/console", "internal/demodata", "internal/dump",
 			"internal/dumpcompat", "internal/exit", "internal/exportrun", "internal/input", "internal/manifestrun", "internal/outfile", "internal/parse",
 			"internal/repairrun", "internal/rofs", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "repair/apply",
 			"replica", "report", "segment", "serverlog", "tui",
 		},
 		"report": {
-			"internal/registry", "batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible",
+			"internal/wire", "internal/registry", "batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible",
 			"internal/words", "kraft", "logdir", "manifest", "repair", "replica", "report/internal/clients", "report/internal/diagnosis",
 			"report/internal/dumptext", "report/internal/election", "report/internal/history", "report/internal/inventory", "report/internal/page",
 			"report/internal/recovery", "report/internal/restart", "segment",
@@ -120,7 +120,7 @@ var product = rules{
 			"internal/archive", "internal/exit", "internal/outfile", "internal/verdict", "internal/visible", "internal/words", "logdir", "report",
 		},
 		"internal/input": {
-			"internal/registry", "check", "checkpoint", "commitment", "incident", "internal/archive", "internal/console", "internal/exit", "internal/parse", "internal/rofs",
+			"internal/bundle", "internal/registry", "check", "checkpoint", "commitment", "incident", "internal/archive", "internal/console", "internal/exit", "internal/parse", "internal/rofs",
 			"internal/textfile", "internal/visible", "internal/wire", "internal/words", "internaltopic", "logdir", "repair", "segment", "serverlog",
 		},
 		"internal/dump": {
@@ -166,8 +166,8 @@ var product = rules{
 		"internal/kafkacmd":          {"broker"},
 		"internal/verdict":           {"repair", "incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "kraft", "internaltopic", "finding", "internal/words"},
 		"internal/copywindow":        {"replica", "logdir", "kraft"},
-		"incident":                   {"finding", "incident/internal/compare", "incident/internal/findings", "incident/internal/history", "incident/internal/loss", "incident/internal/model", "incident/internal/predict", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "incident/internal/txns", "internaltopic", "kraft", "logdir"},
-		"incident/internal/compare":  {"diff", "epoch", "incident/internal/model", "incident/internal/reader", "internal/copywindow", "kraft", "replica", "serverlog"},
+		"incident":                   {"internal/bundle", "finding", "incident/internal/compare", "incident/internal/findings", "incident/internal/history", "incident/internal/loss", "incident/internal/model", "incident/internal/predict", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "incident/internal/txns", "internaltopic", "kraft", "logdir"},
+		"incident/internal/compare":  {"internal/bundle", "internal/spans", "internal/words", "logdir", "diff", "epoch", "incident/internal/model", "incident/internal/reader", "internal/copywindow", "kraft", "replica", "serverlog"},
 		"incident/internal/findings": {"batch", "broker", "check", "commitment", "diff", "epoch", "finding", "incident/internal/compare", "incident/internal/model", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir", "replica", "segment"},
 		"incident/internal/history":  {"batch", "commitment", "incident/internal/model", "internal/wire", "internal/words", "kraft", "logdir", "replica", "serverlog"},
 		"incident/internal/loss":     {"internal/logread", "internal/spans", "internal/splice", "batch", "commitment", "diff", "epoch", "incident/internal/compare", "incident/internal/model", "incident/internal/topics", "internal/words", "internaltopic", "kraft", "logdir", "replica", "segment", "serverlog"},
@@ -187,18 +187,18 @@ var product = rules{
 		"internal/narrate":           {"diff", "finding", "incident", "internal/verdict", "internal/words"},
 
 		"commitment": {"internal/textfile", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
-		"diff":       {"internal/spans", "internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
+		"diff":       {"internal/bundle", "internal/spans", "internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
 		"check":      {"internal/words", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
-		"broker":     {"internal/words", "batch", "checkpoint", "epoch", "internal/budget", "internal/framing", "internal/rofs", "internal/wire", "logdir", "segment"},
+		"broker":     {"internal/bundle", "internal/words", "batch", "checkpoint", "epoch", "internal/budget", "internal/framing", "internal/rofs", "internal/wire", "logdir", "segment"},
 
 		"internal/registry": {"batch", "internal/wire", "logdir", "segment"},
 		"internal/logseek":  {"logdir", "segment", "batch", "internal/rofs"},
 
-		"replica": {"internal/budget", "internal/spill", "internal/logseek", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
+		"replica": {"internal/bundle", "internal/spans", "internal/budget", "internal/spill", "internal/logseek", "epoch", "logdir", "kraft", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 		"query":   {"internal/registry", "internal/parse", "internaltopic", "kraft", "checkpoint", "segment", "batch", "internal/wire"},
 
 		"epoch":         {"internal/words", "checkpoint", "segment", "batch"},
-		"logdir":        {"internal/archive", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
+		"logdir":        {"internal/bundle", "internal/archive", "checkpoint", "segment", "batch", "internal/wire", "internal/rofs"},
 		"kraft":         {"segment", "batch", "internal/schema", "internal/wire"},
 		"internaltopic": {"batch", "internal/schema", "internal/javatext", "internal/wire"},
 		"serverlog":     {"internal/textfile"},
@@ -209,7 +209,9 @@ var product = rules{
 		"batch":      {"internal/wire"},
 
 		"internal/textfile": {"internal/archive"},
-		"internal/archive":  {"internal/outfile", "internal/rofs"},
+		"internal/bundle":   {"internal/visible", "internal/words"},
+		"internal/collect":  {"broker", "check", "checkpoint", "internal/budget", "internal/bundle", "internal/console", "internal/copywindow", "internal/exit", "internal/input", "internal/outfile", "internal/parse", "internal/rofs", "internal/textfile", "internal/visible", "internal/words", "internaltopic", "kraft", "logdir", "replica", "report", "segment"},
+		"internal/archive":  {"internal/bundle", "internal/outfile", "internal/rofs"},
 		"internal/parse":    {},
 		"internal/spill":    {"internal/budget", "internal/outfile"},
 		"internal/budget":   {},
@@ -261,7 +263,7 @@ var product = rules{
 	// packages that may use it, so that a library can be replaced in one
 	// place. A path covers all below it.
 	Libraries: map[string][]string{
-		"github.com/klauspost/compress":     {"batch", "internal/archive", "internal/logtest", "internal/fixture"},
+		"github.com/klauspost/compress":     {"batch", "internal/archive", "internal/bundle", "internal/logtest", "internal/fixture"},
 		"github.com/pierrec/lz4/v4":         {"batch", "internal/logtest"},
 		"github.com/fxamacker/cbor/v2":      {"internal/shard"},
 		"github.com/spf13/cobra":            {"cli"},

@@ -18,6 +18,11 @@ func CreateFile(name string, inputs []string) (*outfile.File, error) {
 	return create(name, inputs, outfile.Create)
 }
 
+// ResumeFile is CreateFile for a file that outlasts an interrupt.
+func ResumeFile(name string, inputs []string) (*outfile.Resumable, error) {
+	return create(name, inputs, outfile.Resume)
+}
+
 // CreateDir is createFile for a directory, which may exist if it is empty.
 func CreateDir(name string, inputs []string) (*outfile.Dir, error) {
 	return create(name, inputs, outfile.NewDir)

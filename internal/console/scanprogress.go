@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 //	kafsck: searched 118 GiB of 500 GiB, 1.9 GiB/s, about 3m20s left
 type ScanProgress struct {
 	*Progress
+	Verb              string // begins the line; "" is "searched"
 	app               *App
 	size, at          int64 // bytes; size below 0: not known
 	began, lastReport time.Time
@@ -45,7 +47,7 @@ func (p *ScanProgress) Add(bytes int64) {
 }
 
 func (p *ScanProgress) line(since time.Duration) string {
-	line := "searched " + words.Bytes(p.at)
+	line := cmp.Or(p.Verb, "searched") + " " + words.Bytes(p.at)
 	if p.size > 0 {
 		line += " of " + words.Bytes(p.size)
 	}

@@ -17,8 +17,8 @@ const (
 	newestSize = 16
 	// manyLogs replicas include some that the broker leads.
 	manyLogs = 6
-	// maxTailBytes bounds what is read of one log.
-	maxTailBytes = 2 << 20
+	// MaxTailBytes bounds what is read of one log.
+	MaxTailBytes = 2 << 20
 	// noOpRecord is the metadata record that keeps the end of the log current, since Kafka 3.3.
 	noOpRecord = 20
 )
@@ -72,12 +72,23 @@ func takeSample(n Node) sample {
 	s := sample{Node: n}
 	for _, t := range all {
 		// A failed read is reported by the pass over the whole log.
-		if read, ok, err := replica.ReadTail(t.segment, maxTailBytes); ok && err == nil {
+		if read, ok, err := t.read(); ok && err == nil {
 			t.Tail = read
 			s.tails = append(s.tails, t)
 		}
 	}
 	return s
+}
+
+func (t *tail) read() (replica.Tail, bool, error) {
+	if t.dir.Collected == nil {
+		return replica.ReadTail(t.segment, MaxTailBytes)
+	}
+	facts, err := t.dir.Collected.ReadFacts()
+	if err != nil || facts.Tail == nil {
+		return replica.Tail{}, false, err
+	}
+	return replica.Tail(*facts.Tail), true, nil
 }
 
 func compareReplicas(samples []sample, history *kraft.Log) {

@@ -100,6 +100,10 @@ func Find(nodes []Node, history *kraft.Log) []Window {
 	stayedUp := make([]bool, len(nodes))
 	for i, s := range samples {
 		w := s.window()
+		if w.observed(s.Node, history) {
+			windows[i] = w
+			continue
+		}
 		if w.State == Stopped {
 			continue
 		}
@@ -130,6 +134,22 @@ func Find(nodes []Node, history *kraft.Log) []Window {
 		}
 	}
 	return windows
+}
+
+// observed takes the window from a bundle, if collect saw the broker running.
+func (w *Window) observed(n Node, history *kraft.Log) bool {
+	for _, d := range n.Broker.Dirs {
+		if d.Collected == nil || !d.Collected.LogDir.Running {
+			continue
+		}
+		b := d.Collected.LogDir.Bundle
+		w.State, w.FromMs, w.ToMs, w.Why = Running, b.StartedMs, b.EndedMs, "it was running while its bundle was collected"
+		if down, _ := wentDown(n, *w, history); down != nil {
+			w.State = MaybeRunning // it was not serving, or has gone down since
+		}
+		return true
+	}
+	return false
 }
 
 // wentDown returns the metadata event that ended the broker process whose files were copied, nil

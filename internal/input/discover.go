@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/internal/archive"
+	"kafsck/internal/bundle"
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
 	"kafsck/internal/wire"
@@ -23,7 +24,7 @@ func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options 
 // An error means that nothing is usable.
 func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdir.Case, error) {
 	for _, p := range paths {
-		if file, _, packed := archive.Split(p); packed && a.NeedsDisk {
+		if file, _, packed := archive.Split(p); packed && a.NeedsDisk && !strings.HasSuffix(file, bundle.Extension) {
 			return nil, UnpackFirst(file)
 		}
 		if _, err := os.Lstat(p); p == StdinName && err != nil {
@@ -32,6 +33,10 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 	}
 	c, err := logdir.Discover(paths, DiscoveryOptions(a, brokers))
 	if err != nil {
+		return nil, err
+	}
+	if err := RefuseBundlesForVerb(a, c); err != nil {
+		c.Close()
 		return nil, err
 	}
 	if packed := ArchivesOf(c); len(packed) > 0 && a.NeedsDisk {

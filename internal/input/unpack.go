@@ -122,7 +122,7 @@ type Unpacked struct {
 // UnpackedInputs returns nil if no input is an archive.
 func UnpackedInputs(c *logdir.Case, args []string, brokers BrokerFlag) *Unpacked {
 	packed := ArchivesOf(c)
-	if len(packed) == 0 {
+	if len(packed) == 0 || BundleScope(c) != "" { // a bundle cannot be unpacked
 		return nil
 	}
 	plan := PlanUnpacking(packed, TypedPaths(c.Inputs))

@@ -23,6 +23,10 @@ type Case struct {
 	Empty bool
 	// TornCopies is the number of partitions that a hot copy leaves undetermined.
 	TornCopies int
+	// NeedDetail is how many of those only lack detail in a bundle. Requests are the first ranges that are
+	// missing, of RequestCount.
+	NeedDetail, RequestCount int
+	Requests                 []incident.Undetermined
 
 	status Status
 	counts [classes]int // findings for Damaged and Warning, else partitions
@@ -72,6 +76,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	c.counts[v.Leader]++
 	if len(p.Undetermined) > 0 {
 		c.TornCopies++
+		c.addRequests(p)
 		if v.Leader != Undetermined {
 			c.counts[Undetermined]++
 		}

@@ -84,6 +84,7 @@ func Prepare(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	findPolicy(p)
 	dropReplacedSegments(ctx, inc, p)
 	classifyEnds(inc, p)
+	prepareForBundles(p)
 	if !inc.Options.FilesOnly {
 		correctEpochs(ctx, p)
 	}

@@ -139,7 +139,7 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 		return nil, nil
 	}
 	var out []model.Loss
-	for b, err := range leader.Content().Blocks(leader.Log.LogStartOffset, math.MaxInt64) {
+	for b, err := range diff.Outline(leader.Content(), leader.Log.LogStartOffset, math.MaxInt64) {
 		if err != nil {
 			return nil, err
 		}
@@ -307,7 +307,7 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 	wanted := map[id]bool{}
 	last := start
 	for _, a := range acks {
-		wanted[id{a.Offset, a.Value}] = true
+		wanted[id{a.Offset, j.comparable(a.Value)}] = true
 		last = max(last, a.Offset)
 	}
 	for _, c := range j.p.Copies {
@@ -323,7 +323,7 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 	}
 	var out []model.Loss
 	for _, a := range acks {
-		k := id{a.Offset, a.Value}
+		k := id{a.Offset, j.comparable(a.Value)}
 		if !wanted[k] {
 			continue
 		}
@@ -354,6 +354,14 @@ func forkReachesEnd(p *model.Partition, log *model.Copy, traces []model.Loss) bo
 	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
 		return c.Unclean && (log.Log.Lineage.Latest() < c.LeaderEpoch || slices.ContainsFunc(p.Losses, reaches) || slices.ContainsFunc(traces, reaches))
 	})
+}
+
+// comparable returns an acknowledged value as the records of the copies show it.
+func (j *Finder) comparable(value string) string {
+	if i := slices.IndexFunc(j.p.Copies, (*model.Copy).Readable); i >= 0 {
+		return j.p.Copies[i].Log.Comparable(value)
+	}
+	return value
 }
 
 // withoutSkewedTraces leaves out traces of offsets that a running broker wrote or deleted while its

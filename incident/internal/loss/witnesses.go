@@ -387,6 +387,11 @@ func (j *Finder) ackWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 			if err != nil {
 				return nil, err
 			}
+			for _, a := range log.Of(j.p.Name, r.Offset, r.Offset+1) {
+				if j.comparable(a.Value) == string(r.Value) {
+					r.Value = []byte(a.Value)
+				}
+			}
 			answer := log.Answer(j.p.Name, r.Offset, r.Value)
 			if n := len(w.Runs); n > 0 && w.Runs[n-1].Copy == h.Index && w.Runs[n-1].To == r.Offset && w.Runs[n-1].Answer == answer {
 				w.Runs[n-1].To++

@@ -3,6 +3,7 @@ package model
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"kafsck/broker"
 	"kafsck/logdir"
@@ -24,6 +25,10 @@ func AfterStart(ctx context.Context, c *Copy, v broker.Version) (s broker.State,
 // AfterStartOf is afterStart of a directory that may differ from the copy's in its epochs.
 func AfterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.Version) (s broker.State, offline string, err error) {
 	loaded, err := LoadCopy(ctx, dir, v)
+	if errors.Is(err, broker.ErrRoutineStart) {
+		s, offline = StateOf(c, v)
+		return s, offline, nil
+	}
 	if err != nil {
 		return s, "", err
 	}
@@ -38,16 +43,7 @@ func AfterStartOf(ctx context.Context, c *Copy, dir *logdir.Partition, v broker.
 
 // LoadCopy predicts the load of a directory, with its lines in the checkpoint files.
 func LoadCopy(ctx context.Context, dir *logdir.Partition, v broker.Version) (*broker.Loaded, error) {
-	in := broker.LoadInput{Version: v, KeepStray: true, Clean: dir.LogDir.CleanShutdown}
-	for _, line := range []struct {
-		to   *int64
-		file *logdir.CheckpointFile
-	}{{&in.RecoveryPoint, dir.LogDir.RecoveryPoints}, {&in.LogStart, dir.LogDir.LogStarts}, {&in.HighWatermark, dir.LogDir.HighWatermarks}} {
-		if line.file != nil && line.file.Malformed == nil {
-			*line.to, _ = line.file.Line(dir)
-		}
-	}
-	return broker.Load(ctx, dir, in)
+	return broker.LoadReplica(ctx, dir, v)
 }
 
 // StateOf returns the state of a replica as it is on disk. offline says why a start refuses it.

@@ -24,11 +24,14 @@ type HotCopy struct {
 }
 
 // Undetermined is a range that a hot copy lacks where the files do not show whether it was
-// written after they were copied or is lost.
+// written after they were copied or is lost, or one of which a bundle has too little detail.
 type Undetermined struct {
 	Broker   BrokerRef
 	From, To int64 // [From, To)
 	Why      string
+	// Collect is the command that fetches what a bundle lacks. Detail is "batches" or "hashes" if a
+	// supplement will do.
+	Collect, Detail string
 }
 
 // CopySlack is how far apart two disks of one snapshot may end: a follower of

@@ -202,11 +202,12 @@ func batchAt(p *logdir.Partition, at int64) (*metadataBatch, error) {
 	if in == nil {
 		return nil, nil
 	}
-	r, err := in.Open()
+	var files metadataFiles
+	defer files.close()
+	r, err := files.open(p, in)
 	if err != nil {
 		return nil, err
 	}
-	defer r.Close() // nothing was written: a failed close loses nothing
 	for frame, err := range segment.Scan(r, in.Size, segment.ScanOptions{NextOffset: in.BaseOffset}) {
 		if err != nil {
 			return nil, err

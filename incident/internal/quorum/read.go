@@ -103,6 +103,18 @@ func (m *metadataFiles) close() {
 	}
 }
 
+// open masks the credentials of a copy that is compared with bundles, as theirs are masked.
+func (m *metadataFiles) open(p *logdir.Partition, f *logdir.File) (io.ReaderAt, error) {
+	r, err := f.Open()
+	if err != nil {
+		return nil, err
+	}
+	if *m = append(*m, r); p.LogDir.BesideBundles {
+		return kraft.Redact(kraft.File{Name: f.Name, R: r, Size: f.Size})
+	}
+	return r, nil
+}
+
 // input opens the segments and snapshots of a __cluster_metadata directory; with
 // old, those that Kafka has set aside as well.
 func (m *metadataFiles) input(p *logdir.Partition, old bool) (kraft.Input, error) {
@@ -112,11 +124,10 @@ func (m *metadataFiles) input(p *logdir.Partition, old bool) (kraft.Input, error
 		return in, fmt.Errorf("the log is not all there: %s: %w", odd[0].Name, odd[0].Err)
 	}
 	add := func(list *[]kraft.File, f *logdir.File) error {
-		r, err := f.Open()
+		r, err := m.open(p, f)
 		if err != nil {
 			return err
 		}
-		*m = append(*m, r)
 		*list = append(*list, kraft.File{Name: f.Name, R: r, Size: f.Size})
 		return nil
 	}

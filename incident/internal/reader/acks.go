@@ -101,7 +101,7 @@ func (s *ackSample) compare(partition string, log *replica.Log) {
 		here, value := s.file.Of(partition, r.Offset, r.Offset+1), string(r.Value)
 		switch {
 		case len(here) == 0 || value == "":
-		case slices.ContainsFunc(here, func(a commitment.Ack) bool { return a.Value == value }):
+		case slices.ContainsFunc(here, func(a commitment.Ack) bool { return log.Comparable(a.Value) == value }):
 			s.same++
 		default:
 			if s.different++; s.first == "" {

@@ -45,7 +45,7 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 			continue
 		}
 		opt := replica.Options{Progress: inc.Options.Progress, Reread: p.Work.Add, KeepBlocks: len(p.Copies) > 1 || small}
-		if tap != nil && c == leader {
+		if tap != nil && c == leader && c.Log.Partition.Collected == nil {
 			opt.Frames = tap(c.Broker, c.Log.Source)
 		}
 		read := func() {

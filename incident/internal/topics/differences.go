@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 
+	"kafsck/batch"
 	"kafsck/diff"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -51,6 +52,10 @@ func (s *internalScan) spans(ctx context.Context, log *replica.Log, spans []repl
 			s.file, frame.Pos, done = log.Segments[b.Segment].Log, b.Position, b.Next()
 			if !b.Whole() || b.Length > segment.MaxRaw {
 				s.skip(b.Position)
+				continue
+			}
+			if log.FromBundle() {
+				s.records(&batch.Header{Attributes: b.Attributes, PartitionLeaderEpoch: b.WrittenEpoch, ProducerID: b.ProducerID}, b.Position, log.RedactedRecords(&b))
 				continue
 			}
 			if frame.Batch, frame.Raw, err = log.Batch(&b, frame.Raw); err != nil {

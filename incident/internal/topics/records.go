@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"math"
 
 	"kafsck/batch"
 	"kafsck/logdir"
@@ -37,6 +39,9 @@ func (r *internalReader) newScan(p *InternalPartition, ic *InternalCopy, from bo
 func (s *internalScan) read(ctx context.Context, log, first *replica.Log) error {
 	if spans, ok := s.differences(log, first); ok {
 		return s.spans(ctx, log, spans)
+	}
+	if log.FromBundle() {
+		return s.spans(ctx, log, []replica.Span{{From: math.MinInt64, To: math.MaxInt64}})
 	}
 	for i, seg := range log.Segments {
 		if err := s.segment(ctx, seg.Log, seg.BaseOffset); err != nil {
@@ -98,9 +103,12 @@ func (s *internalScan) skip(position int64) {
 }
 
 func (s *internalScan) batch(f *segment.Frame) {
-	v := &f.Batch
+	s.records(&f.Batch.Header, f.Pos, f.Batch.Records(s.d))
+}
+
+func (s *internalScan) records(v *batch.Header, position int64, records iter.Seq2[batch.Record, error]) {
 	ok := true
-	for rec, err := range v.Records(s.d) {
+	for rec, err := range records {
 		if err != nil {
 			ok = false
 			break
@@ -120,7 +128,7 @@ func (s *internalScan) batch(f *segment.Frame) {
 		}
 	}
 	if !ok {
-		s.skip(f.Pos)
+		s.skip(position)
 	}
 }
 

@@ -26,11 +26,17 @@ func (t *Transactions) compareMarkers(ctx context.Context) {
 	if len(sides) < 2 || sameTransactions(sides) {
 		return
 	}
+	from := int64(0) // a bundle lists only recent transactions
+	for _, s := range sides {
+		from = max(from, s.c.Log.TransactionsFrom())
+	}
 	for _, s := range sides {
 		next, stop := iter.Pull2(s.c.Log.Transactions(ctx))
 		defer stop()
 		s.pull = next
-		s.next()
+		for s.next(); s.have && s.cur.Marker < from; {
+			s.next()
+		}
 	}
 	for {
 		at := int64(math.MaxInt64)

@@ -36,6 +36,8 @@ type Scope struct {
 	Manifest *manifest.Citation
 	// HotCopies are the brokers that were copied while they ran.
 	HotCopies []incident.HotCopy
+	// Bundles says how far the bundles among the inputs reach; "" without any.
+	Bundles string
 
 	WithoutMetadata int            // partitions without cluster metadata
 	Guessed         int            // partitions whose leader is a guess
@@ -119,6 +121,9 @@ func CheckedLine(s *Scope) string { return ScopeLine(s, ScopeProse(s)) }
 // ScopeLine states the scope in a verb's own words.
 func ScopeLine(s *Scope, prose string) string {
 	lines := Wrap("", prose)
+	if s.Bundles != "" {
+		lines = append(Wrap("", s.Bundles), lines...)
+	}
 	if hot := verdict.HotCopy(s.HotCopies); hot != "" {
 		lines = append(Wrap("", visible.Escape(hot)), lines...)
 	}

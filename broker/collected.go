@@ -1,0 +1,83 @@
+package broker
+
+import (
+	"context"
+	"errors"
+	"reflect"
+
+	"kafsck/epoch"
+	"kafsck/internal/bundle"
+	"kafsck/logdir"
+)
+
+// ErrRoutineStart is the result of LoadReplica for a directory in a bundle in which a start has
+// nothing to mend: the broker holds what the files say.
+var ErrRoutineStart = errors.New("the bundle has no prediction for the start of this sound directory")
+
+// LoadReplica is Load with the directory's lines in the checkpoint files. For a directory in a bundle it
+// returns what was predicted on the broker: outcome, offsets, epochs and actions.
+func LoadReplica(ctx context.Context, dir *logdir.Partition, v Version) (*Loaded, error) {
+	if dir.Collected != nil {
+		return collectedLoad(dir, v)
+	}
+	d := dir.LogDir
+	in := LoadInput{Version: v, KeepStray: true, Clean: d.CleanShutdown}
+	in.RecoveryPoint, _ = d.RecoveryPoints.Line(dir)
+	in.LogStart, _ = d.LogStarts.Line(dir)
+	in.HighWatermark, _ = d.HighWatermarks.Line(dir)
+	return Load(ctx, dir, in)
+}
+
+// loadChanges are the releases from which on LoadReplica may give another result.
+var loadChanges = []Version{{0, 8}, {2, 8}, {3, 0}, {3, 1}, {3, 2}, {4, 0}, {4, 1}}
+
+// CollectLoads predicts the load of a directory for every release, to be kept in a bundle.
+func CollectLoads(ctx context.Context, dir *logdir.Partition) (loads []bundle.Load, err error) {
+	var previous bundle.Load
+	for _, v := range loadChanges {
+		l, err := LoadReplica(ctx, dir, v)
+		if err != nil {
+			return nil, err
+		}
+		x := bundle.Load{Outcome: string(l.Outcome), Why: l.Why, Start: l.LogStartOffset, End: l.LogEndOffset, HighWatermark: l.HighWatermark}
+		for _, e := range l.Epochs {
+			x.Epochs = append(x.Epochs, [2]int64{int64(e.Epoch), e.StartOffset})
+		}
+		for _, a := range l.Actions {
+			x.Actions = append(x.Actions, bundle.Action{Action: a.Action, File: a.File, NewName: a.To, From: a.From, To: a.ToOffset, Bytes: a.Bytes, Replaced: a.Replaced})
+		}
+		if !reflect.DeepEqual(x, previous) {
+			previous = x
+			x.Release = [2]int{v.Major, v.Minor}
+			loads = append(loads, x)
+		}
+	}
+	return loads, nil
+}
+
+func collectedLoad(dir *logdir.Partition, v Version) (*Loaded, error) {
+	facts, err := dir.Collected.ReadFacts()
+	switch {
+	case err != nil:
+		return nil, err
+	case len(facts.Loads) > 0:
+	case len(dir.Collected.Errors) > 0:
+		return nil, bundle.ErrNoContent
+	default:
+		return nil, ErrRoutineStart
+	}
+	x := facts.Loads[0]
+	for _, later := range facts.Loads {
+		if !v.Before(later.Release[0], later.Release[1]) {
+			x = later
+		}
+	}
+	l := &Loaded{Dir: dir.Dir, Outcome: Outcome(x.Outcome), Why: x.Why, LogStartOffset: x.Start, LogEndOffset: x.End, HighWatermark: x.HighWatermark}
+	for _, e := range x.Epochs {
+		l.Epochs = append(l.Epochs, epoch.Entry{Epoch: int32(e[0]), StartOffset: e[1]})
+	}
+	for _, a := range x.Actions {
+		l.Actions = append(l.Actions, Action{Action: a.Action, File: a.File, To: a.NewName, From: a.From, ToOffset: a.To, Bytes: a.Bytes, Replaced: a.Replaced})
+	}
+	return l, nil
+}

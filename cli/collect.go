@@ -1,0 +1,124 @@
+package cli
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"kafsck/internal/bundle"
+	"kafsck/internal/collect"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
+	"kafsck/internal/parse"
+)
+
+// defaultTail is how much of each log --with-records saves.
+const defaultTail = 16 << 20
+
+func newCollectCommand(a *console.App) *cobra.Command {
+	var o collect.Options
+	var out, missing string
+	var withRecords bool
+	cmd := &cobra.Command{
+		Use:   "collect LOGDIR... --out FILE",
+		Short: "Read a broker's disks where they are, into a small bundle",
+		Long: `Read and verify the log directories of one broker, and write a bundle that
+stands in for them as a PATH: file listings, checkpoints, metadata, findings,
+fingerprints, and detail of each log's end. It holds no keys, values or
+credentials unless you ask for records. The broker may be running.
+
+After an interrupt the same command resumes from FILE.partial.
+
+Where a verdict needs more detail it prints a command with --batches, --hashes,
+--records or --missing. Put that second bundle beside the first.` + exitHelp(
+			"0 the bundle was written; it is not judged here",
+			"2 something could not be read, which the bundle records; or no bundle could be written",
+			"4 FILE exists, or lies in a LOGDIR"),
+		Example: `  kafsck collect /var/lib/kafka/data --out broker-1.kafsck
+  ssh broker-2 kafsck collect /data1 /data2 --since 2h --out - > broker-2.kafsck
+  kafsck broker-*.kafsck`,
+		Args: needPaths,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.Supplement = len(o.Ranges) > 0 || cmd.Flags().Changed("missing")
+			switch {
+			case out == "":
+				return exit.Usagef("collect needs --out FILE, or --out - for standard output")
+			case out == collect.Stdout && a.JSON:
+				return exit.Usagef("--out - and --json both write to standard output; give one of them")
+			case out == collect.Stdout && console.IsTerminal(a.RawOut):
+				return exit.Usagef("--out - would write a bundle to a terminal").Hint("redirect it to a file; run ssh or kubectl exec without -t")
+			case o.TailBytes > 0 && !withRecords:
+				return exit.Usagef("--tail needs --with-records")
+			case o.Supplement && (withRecords || o.SinceMs != 0 || o.Detail > 0 || len(o.Whole) > 0):
+				return exit.Usagef("--batches, --hashes, --records and --missing fetch only ranges; leave out --with-records, --since, --detail and --whole")
+			case withRecords && o.TailBytes == 0:
+				o.TailBytes = defaultTail
+			}
+			if cmd.Flags().Changed("missing") {
+				if err := readMissing(a, missing, &o); err != nil {
+					return exit.Usagef("--missing %s: %v", missing, err)
+				}
+			}
+			return collect.Run(cmd.Context(), a, args, out, o)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&out, "out", "", "write the bundle to the new `FILE`; - is standard output")
+	f.Func("since", "read only segments written since `TIME`: a date, or a duration such as 2h", func(s string) (err error) {
+		o.SinceMs, err = parseSince(s, time.Now())
+		return err
+	})
+	f.Func("rate", "read at most `SIZE` a second, such as 100MiB", func(s string) error { return setBytes(&o.Rate)(strings.TrimSuffix(s, "/s")) })
+	f.BoolVar(&withRecords, "with-records", false, "also save the records of each log's tail and of .deleted files, for export --lost")
+	f.Func("tail", "the `SIZE` of the tail that --with-records saves (default 16MiB)", setBytes(&o.TailBytes))
+	f.Func("detail", "spend about `SIZE` on the detail of each log (default 16KiB to 256KiB, by their number)", setBytes(&o.Detail))
+	f.Var(&o.Whole, "whole", "hash every record of these topics or partitions (repeatable)")
+	for detail, what := range map[bundle.Detail]string{bundle.Batches: "batch headers", bundle.Hashes: "record hashes", bundle.Records: "records"} {
+		f.Func(detail.String(), "fetch only the "+what+" of a `RANGE`, such as orders-0:1000-1999 (repeatable)", func(s string) error {
+			r, err := collect.ParseRequest(s, detail)
+			o.Ranges = append(o.Ranges, r)
+			return err
+		})
+	}
+	f.StringVar(&missing, "missing", "", "fetch only what this `FILE`, the output of kafsck --json, lacks from this broker")
+	return cmd
+}
+
+func readMissing(a *console.App, name string, o *collect.Options) error {
+	f, err := input.OpenSide(a, name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	list, err := collect.ReadRequests(f)
+	o.Ranges = append(o.Ranges, list...)
+	return err
+}
+
+func setBytes(to *int64) func(string) error {
+	return func(s string) error {
+		n, err := parse.Size(s)
+		if err == nil && !(1<<10 <= n && n <= 1<<50) {
+			err = errors.New("want from 1KiB to 1PiB, with a unit")
+		}
+		*to = int64(n)
+		return err
+	}
+}
+
+func parseSince(s string, now time.Time) (ms int64, err error) {
+	const oldest = 1e12 // the year 2001; a smaller count of seconds is meant as a duration
+	if at, err := parse.Time(s); err == nil && at.First >= oldest {
+		if at.First > now.UnixMilli() {
+			return 0, errors.New("that is in the future; a time without a zone is UTC")
+		}
+		return at.First, nil
+	}
+	if d, err := parse.Duration(s); err == nil && d > 0 {
+		return now.Add(-d).UnixMilli(), nil
+	}
+	return 0, errors.New("want a time such as 2026-03-01T14:00Z, or a duration such as 2h")
+}

@@ -1,0 +1,218 @@
+package compare
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/internal/bundle"
+	"kafsck/internal/spans"
+	"kafsck/internal/words"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+func fromBundle(c *model.Copy) bool { return c.Readable() && c.Log.FromBundle() }
+
+func prepareForBundles(p *model.Partition) {
+	if !slices.ContainsFunc(p.Copies, fromBundle) {
+		return
+	}
+	for _, c := range p.Copies {
+		if c.Readable() {
+			c.Log.CompareWithBundles(p.Compacted())
+		}
+	}
+}
+
+// MissingDetail reports as undetermined what bundles had too little detail to compare, and withdraws
+// the conclusions that depend on it. It asks for enough that one more collection settles the partition.
+func MissingDetail(inc *model.Inputs, p *model.Partition) {
+	if !slices.ContainsFunc(p.Copies, fromBundle) {
+		return
+	}
+	m := &missingDetail{p: p}
+	p.Errors = slices.DeleteFunc(p.Errors, func(e logdir.PathError) bool {
+		lack, ok := errors.AsType[*bundle.Missing](e.Err)
+		if ok {
+			m.withdraw = true
+			m.add(lack)
+			m.askAll(replica.Span{From: lack.From, To: lack.To}, lack.Detail)
+		}
+		return ok
+	})
+	for i, a := range p.Copies {
+		for _, b := range p.Copies[:i] {
+			if a.Readable() && b.Readable() {
+				m.uncompared(a, b)
+				m.beforeSince(a, b)
+				m.beforeSince(b, a)
+			}
+		}
+	}
+	if m.withdraw {
+		m.askAboutDifferences(inc.Options.Leadership != nil)
+	}
+	m.report(inc.Options.Leadership != nil)
+}
+
+type missingDetail struct {
+	p        *model.Partition
+	lacks    []*bundle.Missing
+	withdraw bool
+}
+
+func (m *missingDetail) add(lack *bundle.Missing) {
+	if lack != nil {
+		m.lacks = append(m.lacks, lack)
+	}
+}
+
+// ask includes the neighbouring batches, by which a repair source is recognised. On a compacted topic any
+// later record may matter.
+func (m *missingDetail) ask(c *model.Copy, s replica.Span, detail bundle.Detail) {
+	if m.p.Compacted() && detail == bundle.Hashes {
+		s.To = math.MaxInt64
+	}
+	if fromBundle(c) {
+		m.add(c.Log.Lacks(s.From-1, min(s.To, math.MaxInt64-1)+1, detail))
+	}
+}
+
+func (m *missingDetail) askAll(s replica.Span, detail bundle.Detail) {
+	for _, c := range m.p.Copies {
+		m.ask(c, s, detail)
+	}
+}
+
+func (m *missingDetail) uncompared(a, b *model.Copy) {
+	p := m.p
+	for _, s := range a.Log.Uncompared(b.Log) {
+		decisive := m.touchesLoss(s) || spans.Overlaps(a.Log.OtherEpochs(b.Log), s.From, s.To)
+		if !decisive && (outOfScope(a, b, s) || outOfScope(b, a, s)) {
+			continue
+		}
+		p.Divergences = slices.DeleteFunc(p.Divergences, func(d model.Divergence) bool {
+			return (d.A == a && d.B == b || d.A == b && d.B == a) && d.From < s.To && s.From < d.To
+		})
+		// Where one log begins or ends inside the other, headers nearly always show that they agree.
+		known, x, y := len(m.lacks), a.Log, b.Log
+		edge := s.From == max(x.LogStartOffset, y.LogStartOffset) || s.To == min(x.LogEndOffset, y.LogEndOffset) && x.LogEndOffset != y.LogEndOffset
+		if edge && !decisive && !p.Compacted() {
+			m.add(x.Lacks(s.From, s.To, bundle.Batches))
+			m.add(y.Lacks(s.From, s.To, bundle.Batches))
+		} else {
+			m.askAll(s, bundle.Hashes)
+		}
+		if len(m.lacks) == known {
+			AddUndetermined(p, a, s.From, s.To, "these offsets could not be compared with a bundle; compare the directories")
+		}
+		m.withdraw = m.withdraw || decisive
+	}
+}
+
+// outOfScope reports whether a span at the edge of c lies outside what the verdict claims to cover: it was
+// written while a running broker was being read, or before the time of --since.
+func outOfScope(c, other *model.Copy, s replica.Span) bool {
+	if s.To == c.Log.LogEndOffset && s.To < other.Log.LogEndOffset && c.End == model.EndGrowing {
+		written, _ := other.Log.TimesAround(s.From)
+		return written >= c.Disk.Window.SettledBeforeMs()
+	}
+	if in := c.Log.Partition.Collected; in != nil && in.OlderSegments > 0 && s.From == c.Log.LogStartOffset {
+		_, written := other.Log.TimesAround(s.To)
+		return written >= 0 && written < in.LogDir.Bundle.SinceMs
+	}
+	return false
+}
+
+func (m *missingDetail) touchesLoss(s replica.Span) bool {
+	losses := slices.Clone(m.p.Losses)
+	for _, c := range m.p.Candidates {
+		losses = append(losses, c.Losses...)
+	}
+	if l := m.p.Leadership; l != nil {
+		for i := range l.Candidates {
+			losses = append(losses, l.Candidates[i].Losses...)
+		}
+	}
+	return slices.ContainsFunc(losses, func(l model.Loss) bool { return l.From != nil && *l.From < s.To && (l.To == nil || s.From < *l.To) })
+}
+
+// beforeSince notices that another copy ends, or goes its own way, in the segments of c that --since left out.
+func (m *missingDetail) beforeSince(c, other *model.Copy) {
+	in, start, o := c.Log.Partition.Collected, c.Log.LogStartOffset, other.Log
+	if in == nil || in.OlderSegments == 0 || c.State != replica.Live || c.Log.LogStartSource != "segment" {
+		return
+	}
+	last := min(start, o.LogEndOffset) - 1
+	mine, theirs := c.Log.Loaded.EpochFor(last), other.EpochAt(last)
+	if other.State == replica.Live && o.LogEndOffset < start || min(mine, theirs) >= 0 && mine != theirs || m.touchesLoss(replica.Span{From: start - 1, To: start + 1}) {
+		m.withdraw, m.p.Divergences = true, nil
+		m.add(&bundle.Missing{Range: bundle.Range{Partition: m.p.Name, From: max(last, 0), To: start}, In: in, Anew: true})
+	}
+}
+
+// askAboutDifferences asks for what the search for losses will read next time.
+func (m *missingDetail) askAboutDifferences(anyLeader bool) {
+	for _, leader := range m.p.ReadableLive() {
+		if actual := m.p.Ruling.LeaderCopy; actual != nil && actual != leader && !anyLeader {
+			continue
+		}
+		for _, holder := range m.p.Copies {
+			if holder == leader || !holder.Readable() {
+				continue
+			}
+			l, h := leader.Log, holder.Log
+			for _, s := range spans.Clip(l.Differing(h), max(l.LogStartOffset, h.LogStartOffset), h.LogEndOffset) {
+				if s.From >= l.LogEndOffset && !h.HasLegacy && !h.Sparse {
+					m.askAll(s, bundle.Batches)
+				} else {
+					m.askAll(s, bundle.Hashes)
+				}
+			}
+		}
+	}
+}
+
+// report joins the requests of each directory, and lists them.
+func (m *missingDetail) report(predicting bool) {
+	p := m.p
+	slices.SortStableFunc(m.lacks, func(a, b *bundle.Missing) int {
+		return cmp.Or(cmp.Compare(b.Detail, a.Detail), cmp.Compare(a.From, b.From))
+	})
+	for _, dir := range p.Dirs {
+		var joined []*bundle.Missing
+		for _, x := range m.lacks {
+			i := slices.IndexFunc(joined, func(j *bundle.Missing) bool {
+				return j.Anew == x.Anew && j.From <= x.From && (x.To <= j.To || j.Detail == x.Detail && x.From <= j.To)
+			})
+			switch {
+			case x.In != dir.Dir.Collected:
+			case i < 0:
+				joined = append(joined, new(*x))
+			default:
+				joined[i].To = max(joined[i].To, x.To)
+			}
+		}
+		for _, x := range joined {
+			u := model.Undetermined{Broker: p.Cluster.BrokerRefs[dir.Broker], From: x.From, To: x.To, Collect: x.Command()}
+			u.Why = "the bundle of broker " + u.Broker.Name + " lacks the " + x.What() + " of " + words.Offsets(x.From, x.To)
+			if x.Anew {
+				u.Why += ", and must be replaced by a new one"
+			} else {
+				u.Detail = x.Detail.String()
+			}
+			if p.Undetermined = append(p.Undetermined, u); m.withdraw {
+				p.Ruling.Reason = u.Why
+			}
+			if predicting { // a prediction lists failed reads, not ranges
+				p.Errors = append(p.Errors, logdir.PathError{Path: dir.Dir.Dir, Err: x})
+			}
+		}
+	}
+	if m.withdraw {
+		p.Ruling.Judged, p.Losses, p.Candidates, p.Leadership = false, nil, nil, nil
+	}
+}

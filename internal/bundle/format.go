@@ -1,0 +1,200 @@
+package bundle
+
+// Version is the newest version of the format.
+const Version = 1
+
+// Ref is the number of a member of the container. 0, the header's, stands for none.
+type Ref int
+
+// Header is the first member.
+type Header struct {
+	Format    string `json:"format"`
+	Version   int    `json:"version"`
+	Writer    string `json:"writer"`
+	StartedMs int64  `json:"startedMs"`
+	SinceMs   int64  `json:"sinceMs,omitempty"`
+	// Request identifies the arguments of the collection, so that only the same one resumes it.
+	Request     string `json:"request"`
+	WithRecords bool   `json:"withRecords,omitempty"`
+	// Supplement marks a bundle that only adds detail to an earlier one.
+	Supplement bool `json:"supplement,omitempty"`
+}
+
+// Index is the last member.
+type Index struct {
+	EndedMs int64     `json:"endedMs"`
+	LogDirs []*LogDir `json:"logDirs"`
+	Errors  []Failure `json:"errors,omitempty"`
+}
+
+// Failure is something that collect could not read or check.
+type Failure struct {
+	Path string `json:"path"`
+	Why  string `json:"why"`
+}
+
+// LogDir is one log directory.
+type LogDir struct {
+	Source  string `json:"source"`  // its absolute path on the broker
+	Node    string `json:"node"`    // cluster id and node id
+	Running bool   `json:"running"` // a broker was using it
+	// Listings are its own, then those of its partition directories.
+	Listings []Ref `json:"listings"`
+
+	Bundle *Bundle `json:"-"`
+}
+
+// Listing describes one directory.
+type Listing struct {
+	Path       string    `json:"path"`
+	ReadFromMs int64     `json:"readFromMs"`
+	ReadToMs   int64     `json:"readToMs"`
+	Files      []File    `json:"files"`
+	Errors     []Failure `json:"errors,omitempty"`
+	// State identifies what was listed. An interrupted collection keeps a listing whose state is unchanged.
+	State string `json:"state"`
+	Facts Ref    `json:"facts,omitempty"`
+	// OlderSegments counts the segments that --since left out.
+	OlderSegments int `json:"olderSegments,omitempty"`
+
+	LogDir *LogDir `json:"-"`
+}
+
+// File is an entry of a directory. Its content is in Text or Chunks, or not in the bundle.
+type File struct {
+	Name       string     `json:"name"`
+	Type       string     `json:"type,omitempty"` // "" for a regular file, "dir" or "other"
+	Size       int64      `json:"size"`
+	ModifiedUs int64      `json:"modifiedUs"`
+	Perm       uint32     `json:"perm"`
+	Owner      *[2]uint32 `json:"owner,omitempty"`
+	Text       *string    `json:"text,omitempty"`
+	Chunks     []Ref      `json:"chunks,omitempty"` // of ChunkSize bytes each; 0 is all zeros
+}
+
+// Facts is what collect found in one partition directory.
+type Facts struct {
+	Error string `json:"error,omitempty"` // why its logs could not be read
+	Logs  []*Log `json:"logs"`
+	Tail  *Tail  `json:"tail,omitempty"`
+	// Loads ascend by release. There are none if a start finds nothing to mend.
+	Loads []Load `json:"loads,omitempty"`
+	// Ranges are what a supplement was asked for.
+	Ranges []Range `json:"ranges,omitempty"`
+}
+
+// Tail is the last intact batch of the active segment.
+type Tail struct {
+	End    int64 `json:"end"`
+	Epoch  int32 `json:"epoch"`
+	TimeMs int64 `json:"timeMs"`
+	Torn   bool  `json:"torn,omitempty"`
+}
+
+// Load is the predicted result of a start, from one release of Kafka on.
+type Load struct {
+	Release       [2]int     `json:"release"`
+	Outcome       string     `json:"outcome"`
+	Why           string     `json:"why,omitempty"`
+	Start         int64      `json:"start"`
+	End           int64      `json:"end"`
+	HighWatermark int64      `json:"highWatermark"`
+	Epochs        [][2]int64 `json:"epochs"` // epoch, start offset
+	Actions       []Action   `json:"actions,omitempty"`
+}
+
+// Action is what a start does to one file.
+type Action struct {
+	Action   string `json:"action"`
+	File     string `json:"file"`
+	NewName  string `json:"newName,omitempty"`
+	From     int64  `json:"from,omitempty"`
+	To       int64  `json:"to,omitempty"`
+	Bytes    int64  `json:"bytes,omitempty"`
+	Replaced bool   `json:"replaced,omitempty"`
+}
+
+// Log is one series of segments: the directory's own, or files that were set aside in it.
+type Log struct {
+	State    string   `json:"state"`
+	Segments []string `json:"segments"`
+	Swapped  bool     `json:"swapped,omitempty"`
+
+	End           int64    `json:"end"`
+	FirstBatch    [2]int64 `json:"firstBatch"`         // base and last offset
+	StepBack      uint64   `json:"stepBack,omitempty"` // the most that offsets run backwards
+	Sparse        bool     `json:"sparse,omitempty"`
+	Legacy        bool     `json:"legacy,omitempty"`
+	Batches       int64    `json:"batches"`
+	Records       int64    `json:"records"`
+	Bytes         int64    `json:"bytes"`
+	BytesVerified int64    `json:"bytesVerified"`
+	SegmentTimes  []int64  `json:"segmentTimesMs"`
+
+	Epochs        []EpochRange   `json:"epochs,omitempty"`
+	ShortRuns     []ShortRun     `json:"shortRuns,omitempty"`
+	Anomalies     []Anomaly      `json:"anomalies,omitempty"`
+	AnomalyCounts map[string]int `json:"anomalyCounts,omitempty"`
+	Transactions  Transactions   `json:"transactions"`
+
+	// Producers are id and last offset of each producer that wrote from ProducersFrom on.
+	Producers     [][2]int64 `json:"producers,omitempty"`
+	ProducersFrom int64      `json:"producersFrom"`
+
+	Fingerprint []byte `json:"fingerprint"` // a table of Stretch
+}
+
+// EpochRange is the offsets [From, To) of one leader epoch.
+type EpochRange struct {
+	Epoch     int32 `json:"epoch"`
+	From      int64 `json:"from"`
+	To        int64 `json:"to"`
+	StartedMs int64 `json:"startedMs"`
+}
+
+// ShortRun is one or two batches with a leader epoch that only other brokers can confirm.
+type ShortRun struct {
+	Base    int64 `json:"base"`
+	End     int64 `json:"end"`
+	Batches int64 `json:"batches"`
+	Before  int32 `json:"epochBefore"`
+	After   int32 `json:"epochAfter"`
+}
+
+// Anomaly is a local finding before it is graded.
+type Anomaly struct {
+	Kind     string `json:"kind"`
+	Segment  int    `json:"segment"`
+	File     string `json:"file,omitempty"`
+	Position int64  `json:"position"`
+	Length   int64  `json:"length"`
+	From     int64  `json:"from"`
+	To       int64  `json:"to"`
+	Epoch    int32  `json:"epoch"`
+	Want     string `json:"want,omitempty"`
+	Got      string `json:"got,omitempty"`
+	Detail   string `json:"detail,omitempty"`
+}
+
+// Transactions sums up the transactions of a log.
+type Transactions struct {
+	Committed      int64 `json:"committed,omitempty"`
+	Aborted        int64 `json:"aborted,omitempty"`
+	AbortedByIndex int64 `json:"abortedByIndex,omitempty"`
+	Doubtful       int64 `json:"doubtful,omitempty"`
+	MarkerOnly     int64 `json:"markerOnly,omitempty"`
+	Spanned        int64 `json:"spanned,omitempty"`
+	Regressed      int64 `json:"regressed,omitempty"`
+	Unknown        int64 `json:"unknown,omitempty"`
+	Gaps           int64 `json:"gaps,omitempty"`
+	Overflow       bool  `json:"overflow,omitempty"`
+	FirstUnknown   int64 `json:"firstUnknown"`
+	Unreplicated   int64 `json:"unreplicated"`
+	NewestMarkerMs int64 `json:"newestMarkerMs"`
+	EndMs          int64 `json:"endMs"`
+
+	// Open and Recent are tables of Transaction. Recent has those that ended from RecentFrom on.
+	Open       Ref   `json:"open,omitempty"`
+	Recent     Ref   `json:"recent,omitempty"`
+	RecentFrom int64 `json:"recentFrom,omitempty"`
+}

@@ -1,0 +1,226 @@
+package bundle
+
+import (
+	"archive/zip"
+	"bufio"
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"strings"
+	"sync"
+
+	"github.com/klauspost/compress/flate"
+)
+
+// Extension ends the name of a bundle by convention.
+const Extension = ".kafsck"
+
+// Bundle is an open bundle.
+type Bundle struct {
+	Header
+	Index
+	Name string // of its file
+
+	file    io.ReaderAt
+	members []extent
+	set     *Set
+}
+
+type extent struct{ at, size int64 }
+
+// Recognize reports whether a file that starts with head is a bundle, perhaps a spoiled one.
+func Recognize(name string, head []byte) bool {
+	return strings.HasSuffix(name, Extension) || bytes.HasPrefix(head[min(len(head), localHeaderSize):], []byte(headerName))
+}
+
+// Malformed describes content that collect cannot have written.
+func Malformed(why error) error {
+	return fmt.Errorf("the bundle is malformed (%w); collect it again", why)
+}
+
+// Open verifies a bundle and reads its index.
+func Open(file *io.SectionReader, name string) (*Bundle, error) {
+	b := &Bundle{Name: name, file: file}
+	if err := b.readHeader(file); err != nil {
+		return nil, err
+	}
+	if err := verify(file); err != nil {
+		return nil, err
+	}
+	z, err := zip.NewReader(file, file.Size())
+	if err != nil {
+		return nil, Malformed(err)
+	}
+	b.members = make([]extent, len(z.File))
+	for i, f := range z.File {
+		at, err := f.DataOffset()
+		if err != nil {
+			return nil, Malformed(err)
+		}
+		b.members[i] = extent{at, int64(min(f.CompressedSize64, 2*MaxMember))}
+	}
+	if err := b.readJSON(Ref(len(b.members)-1), &b.Index); err != nil {
+		return nil, err
+	}
+	listed := map[Ref]bool{}
+	for _, d := range b.LogDirs {
+		if d == nil {
+			return nil, Malformed(errors.New("an empty entry in its index"))
+		}
+		for _, ref := range d.Listings {
+			if listed[ref] {
+				return nil, Malformed(errors.New("a directory is listed twice"))
+			}
+			listed[ref] = true
+		}
+		d.Bundle = b
+	}
+	return b, nil
+}
+
+// readHeader comes before the checksum, which a later version may compute differently.
+func (b *Bundle) readHeader(file *io.SectionReader) error {
+	name, _, data, err := nextMember(io.NewSectionReader(file, 0, file.Size()))
+	_, failedRead := errors.AsType[*fs.PathError](err)
+	switch {
+	case failedRead:
+		return err
+	case file.Size() == 0:
+		return errors.New("the bundle is empty; see what kafsck collect printed, and run it again")
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return errCut
+	case err != nil || name != headerName || json.Unmarshal(data, &b.Header) != nil || b.Format != formatName || b.Version < 1:
+		return errors.New("not a bundle, or its start was altered; " + copyAgain)
+	case b.Version > Version:
+		return fmt.Errorf("the bundle has format version %d, and this kafsck reads up to version %d; use kafsck %s or later", b.Version, Version, b.Writer)
+	}
+	return nil
+}
+
+const copyAgain = "copy or collect it again (through ssh or kubectl exec, without -t)"
+
+var errCut = errors.New("the bundle is cut short or its end was altered, so none of it is used; " + copyAgain)
+
+func verify(file *io.SectionReader) error {
+	const endRecordSize = 22
+	end := make([]byte, endRecordSize+checksumSize)
+	if _, err := file.ReadAt(end, file.Size()-int64(len(end))); err != nil && err != io.EOF {
+		return err
+	}
+	if !bytes.HasPrefix(end, []byte("PK\x05\x06")) {
+		return errCut
+	}
+	sum := sha256.New()
+	if _, err := io.Copy(sum, io.NewSectionReader(file, 0, file.Size()-checksumSize)); err != nil {
+		return err
+	}
+	if hex.EncodeToString(sum.Sum(nil)) != string(end[endRecordSize:]) {
+		return errors.New("the bundle was altered: its SHA-256 does not match, so none of it is used; " + copyAgain)
+	}
+	return nil
+}
+
+type inflater struct {
+	in  *bufio.Reader
+	out io.Reader
+}
+
+var inflaters = sync.Pool{New: func() any {
+	in := bufio.NewReaderSize(nil, 32<<10)
+	return &inflater{in, flate.NewReader(in)}
+}}
+
+func inflate(packed io.Reader) ([]byte, error) {
+	x := inflaters.Get().(*inflater)
+	defer inflaters.Put(x)
+	x.in.Reset(packed)
+	if err := x.out.(flate.Resetter).Reset(x.in, nil); err != nil {
+		return nil, err
+	}
+	data, err := io.ReadAll(io.LimitReader(x.out, MaxMember+1))
+	if len(data) > MaxMember {
+		return nil, fmt.Errorf("it expands to more than %d bytes", MaxMember)
+	}
+	return data, err
+}
+
+// Read returns the content of a member.
+func (b *Bundle) Read(ref Ref) ([]byte, error) {
+	if ref <= 0 || int(ref) >= len(b.members) {
+		return nil, Malformed(fmt.Errorf("there is no member %d", ref))
+	}
+	data, err := inflate(io.NewSectionReader(b.file, b.members[ref].at, b.members[ref].size))
+	if _, failedRead := errors.AsType[*fs.PathError](err); err != nil && !failedRead {
+		err = Malformed(fmt.Errorf("member %d: %v", ref, err))
+	}
+	return data, err
+}
+
+func (b *Bundle) readJSON(ref Ref, into any) error {
+	data, err := b.Read(ref)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(data, into); err != nil {
+		return Malformed(fmt.Errorf("member %d: %v", ref, err))
+	}
+	return nil
+}
+
+// ReadListing reads one of d.Listings.
+func (d *LogDir) ReadListing(ref Ref) (*Listing, error) {
+	l := &Listing{LogDir: d}
+	return l, d.Bundle.readJSON(ref, l)
+}
+
+// ReadFacts reads what was found in a partition directory.
+func (l *Listing) ReadFacts() (*Facts, error) {
+	f := new(Facts)
+	if err := l.LogDir.Bundle.readJSON(l.Facts, f); err != nil {
+		return nil, err
+	}
+	if f.Error != "" {
+		return nil, errors.New("when it was collected: " + f.Error)
+	}
+	for _, log := range f.Logs {
+		if log == nil {
+			return nil, Malformed(errors.New("an empty entry among its logs"))
+		}
+	}
+	return f, nil
+}
+
+// Set links bundles with their supplements. The zero value is ready, and safe for concurrent use.
+type Set struct {
+	mu          sync.Mutex
+	supplements map[[2]string][]*Listing
+}
+
+func (l *Listing) key() [2]string { return [2]string{l.LogDir.Node, path.Base(l.Path)} }
+
+// Add makes a listing part of the set.
+func (s *Set) Add(l *Listing) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if l.LogDir.Bundle.set = s; !l.LogDir.Bundle.Supplement {
+		return
+	}
+	if s.supplements == nil {
+		s.supplements = map[[2]string][]*Listing{}
+	}
+	s.supplements[l.key()] = append(s.supplements[l.key()], l)
+}
+
+// Supplements returns the later listings of the same directory in its Set.
+func (l *Listing) Supplements() []*Listing {
+	s := l.LogDir.Bundle.set
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.supplements[l.key()]
+}

@@ -1,0 +1,75 @@
+package bundle
+
+import (
+	"encoding/binary"
+	"errors"
+)
+
+// MaxRows is the most rows that a table may have.
+const MaxRows = 1 << 20
+
+// row is a pointer to a struct that names its columns, in their order in the format.
+type row[T any] interface {
+	*T
+	columns(to []*int64) []*int64
+}
+
+// EncodeTable writes rows column by column, each number as its difference from the one above.
+func EncodeTable[T any, P row[T]](rows []T) []byte {
+	cells := P(new(T)).columns(nil)
+	columns, above := make([][]byte, len(cells)), make([]int64, len(cells))
+	for i := range rows {
+		for c, cell := range P(&rows[i]).columns(cells[:0]) {
+			columns[c], above[c] = binary.AppendVarint(columns[c], *cell-above[c]), *cell
+		}
+	}
+	out := binary.AppendUvarint(nil, uint64(len(rows)))
+	for _, column := range columns {
+		out = append(binary.AppendUvarint(out, uint64(len(column))), column...)
+	}
+	return out
+}
+
+var errTable = Malformed(errors.New("a table is incomplete"))
+
+// DecodeTable reads a table, and returns the bytes that follow it.
+func DecodeTable[T any, P row[T]](data []byte) (rows []T, rest []byte, err error) {
+	count, n := binary.Uvarint(data)
+	if n <= 0 || count > MaxRows {
+		return nil, nil, errTable
+	}
+	data = data[n:]
+	cells := P(new(T)).columns(nil)
+	columns, above := make([][]byte, len(cells)), make([]int64, len(cells))
+	for c := range columns {
+		size, n := binary.Uvarint(data)
+		if n <= 0 || size < count || size > uint64(len(data)-n) {
+			return nil, nil, errTable
+		}
+		columns[c], data = data[n:][:size], data[n:][size:]
+	}
+	rows = make([]T, count)
+	for i := range rows {
+		for c, cell := range P(&rows[i]).columns(cells[:0]) {
+			step, n := binary.Varint(columns[c])
+			if n <= 0 {
+				return nil, nil, errTable
+			}
+			above[c] += step
+			*cell, columns[c] = above[c], columns[c][n:]
+		}
+	}
+	return rows, data, nil
+}
+
+// ReadTable decodes the table in a member. Ref 0 is an empty one.
+func ReadTable[T any, P row[T]](b *Bundle, ref Ref) (rows []T, rest []byte, err error) {
+	if ref == 0 {
+		return nil, nil, nil
+	}
+	data, err := b.Read(ref)
+	if err != nil {
+		return nil, nil, err
+	}
+	return DecodeTable[T, P](data)
+}

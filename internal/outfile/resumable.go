@@ -1,0 +1,60 @@
+package outfile
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// PartialSuffix ends the name of a Resumable until it is complete.
+const PartialSuffix = ".partial"
+
+// Resumable is a file under way that outlasts an interrupt. Read what an earlier run left, call Keep,
+// write the rest, then Commit.
+type Resumable struct {
+	*os.File
+	path string
+}
+
+// Resume opens the unfinished file for path, or creates it. errors.Is tells ErrExists.
+func Resume(path string) (*Resumable, error) {
+	if _, err := os.Lstat(path); err == nil {
+		return nil, exists(path)
+	}
+	name := path + PartialSuffix
+	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
+	if errors.Is(err, fs.ErrExist) {
+		if info, err := os.Lstat(name); err != nil || !info.Mode().IsRegular() {
+			return nil, exists(name)
+		}
+		f, err = os.OpenFile(name, os.O_RDWR, 0)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if lockedByOther(f) {
+		f.Close()
+		return nil, &fs.PathError{Op: "open", Path: name, Err: errors.New("another kafsck is writing it; wait for that one, or stop it")}
+	}
+	return &Resumable{f, path}, nil
+}
+
+// Keep cuts the file after size bytes. Writing goes on there.
+func (r *Resumable) Keep(size int64) error {
+	_, err := r.Seek(size, io.SeekStart)
+	return errors.Join(err, r.Truncate(size))
+}
+
+// Commit closes the file and gives it its final name.
+func (r *Resumable) Commit() error {
+	if err := errors.Join(r.Sync(), r.Close()); err != nil {
+		return err
+	}
+	if err := place(r.Name(), r.path); err != nil {
+		return err
+	}
+	os.Remove(r.Name()) // gone already if it was renamed
+	return syncDir(filepath.Dir(r.path))
+}

@@ -1,0 +1,81 @@
+package rofs
+
+import (
+	"io"
+	"os"
+	"sync"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// directAlignment suits every logical block size in use.
+	directAlignment = 4096
+	directBytes     = 2 << 20
+)
+
+// directBuffers are aligned, since Go gives an allocation of this size whole pages.
+var directBuffers = sync.Pool{New: func() any { return new([directBytes]byte) }}
+
+// Uncached returns a file whose reads add nothing to the page cache, and so push nothing out of it.
+// What is cached already is read from there, the rest with O_DIRECT. On a file system without
+// O_DIRECT it reads as usual.
+func Uncached(f File) File {
+	disk, ok := f.(*osFile)
+	if !ok {
+		return f
+	}
+	fd := disk.f.Fd()
+	// Both are hints: no read-ahead, and no promotion of the pages that are read.
+	_ = unix.Fadvise(int(fd), 0, 0, unix.FADV_RANDOM)
+	_ = unix.Fadvise(int(fd), 0, 0, unix.FADV_NOREUSE)
+	return &uncachedFile{osFile: disk, fd: fd}
+}
+
+type uncachedFile struct {
+	*osFile
+	fd uintptr
+	mu sync.Mutex // O_DIRECT is a state of the descriptor
+}
+
+func (u *uncachedFile) ReadAt(p []byte, pos int64) (int, error) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(p) > 0 && !u.cached(pos, int64(len(p))) {
+		if n, err := u.readDirect(p, pos); err == nil || err == io.EOF {
+			return n, err
+		}
+	}
+	return u.osFile.ReadAt(p, pos)
+}
+
+// cached is false if the kernel does not say: before Linux 6.5, or for a file of another user.
+func (u *uncachedFile) cached(pos, length int64) bool {
+	var stat unix.Cachestat_t
+	page := int64(os.Getpagesize())
+	return unix.Cachestat(uint(u.fd), &unix.CachestatRange{Off: uint64(pos), Len: uint64(length)}, &stat, 0) == nil &&
+		int64(stat.Cache) > (pos+length-1)/page-pos/page
+}
+
+func (u *uncachedFile) readDirect(p []byte, pos int64) (done int, err error) {
+	buf := directBuffers.Get().(*[directBytes]byte)
+	defer directBuffers.Put(buf)
+	if _, err := unix.FcntlInt(u.fd, unix.F_SETFL, unix.O_DIRECT); err != nil {
+		return 0, err
+	}
+	defer unix.FcntlInt(u.fd, unix.F_SETFL, 0)
+	for done < len(p) {
+		at := pos + int64(done)
+		skip := int(at % directAlignment)
+		want := min((skip+len(p)-done+directAlignment-1)&^(directAlignment-1), len(buf))
+		n, err := unix.Pread(int(u.fd), buf[:want], at-int64(skip))
+		if err != nil {
+			return done, err
+		}
+		if n <= skip {
+			return done, io.EOF
+		}
+		done += copy(p[done:], buf[skip:n])
+	}
+	return done, nil
+}

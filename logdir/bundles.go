@@ -1,0 +1,65 @@
+package logdir
+
+import (
+	"errors"
+	"path"
+	"slices"
+
+	"kafsck/internal/archive"
+	"kafsck/internal/bundle"
+	"kafsck/internal/rofs"
+)
+
+// foundBundle is a bundle among the inputs.
+type foundBundle struct {
+	*bundle.Bundle
+	shown string
+}
+
+// isSupplement reports whether an input only adds detail to another bundle.
+func (in *input) isSupplement() bool {
+	b := archive.BundleOf(in.fsys)
+	return b != nil && b.Supplement
+}
+
+// reportBundles repeats what collect could not read, and names supplements that add to nothing.
+func (d *discovery) reportBundles() {
+	for _, fd := range d.dirs {
+		fd.ld.BesideBundles = len(d.bundles) > 0 && fd.ld.Collected == nil
+	}
+	for _, b := range d.bundles {
+		for _, e := range b.Errors {
+			d.fail(path.Join(b.shown, e.Path), errors.New("when it was collected: "+e.Why))
+		}
+		if b.Supplement && !slices.ContainsFunc(d.dirs, func(fd *found) bool {
+			return fd.ld.Collected != nil && slices.ContainsFunc(b.LogDirs, func(x *bundle.LogDir) bool { return x.Node == fd.ld.Collected.LogDir.Node })
+		}) {
+			d.fail(b.shown, errors.New("this bundle only adds detail; give the first bundle of the same broker too"))
+		}
+	}
+}
+
+// Relist lists a partition directory again, through a tree that stands for its LogDir.FS. The result
+// is not part of the Case.
+func (p *Partition) Relist(fsys rofs.FS) (*Partition, []PathError) {
+	d := newDiscovery(Options{Opener: new(Opener), AsBroker: true})
+	defer d.opt.Opener.Close()
+	f := d.list(&input{fsys: fsys}, p.Root, p.Dir, nil, false)
+	d.report(f)
+	again := d.partition(f, DirName{Topic: p.Topic, Partition: p.Partition, State: p.State, TopicCut: p.TopicCut})
+	again.LogDir, again.HostPath = p.LogDir, p.HostPath
+	d.reportUnused()
+	return again, d.c.Errors
+}
+
+// LockHolder reports whether another process holds the directory's .lock now, and which; pid is 0
+// if the system does not say.
+func (d *LogDir) LockHolder() (pid int, held bool) {
+	f, err := d.FS.Open(joinName(d.Root, ".lock"))
+	if err != nil {
+		return 0, false
+	}
+	defer f.Close()
+	held, pid, _ = lockHeld(f) // the discovery has reported a failure
+	return pid, held
+}

@@ -1,0 +1,144 @@
+package replica
+
+import (
+	"encoding/binary"
+	"errors"
+	"iter"
+	"sync"
+
+	"kafsck/batch"
+	"kafsck/internal/bundle"
+	"kafsck/segment"
+)
+
+// RecordsOf yields the records of a block, borrowed until the next step. A failed read is a
+// *segment.ReadError. Keys and values are as [Log.Comparable] makes them, except those of control records.
+func (l *Log) RecordsOf(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
+	hashed := l.hashRecords && !b.Control()
+	var records iter.Seq2[batch.Record, error]
+	switch {
+	case l.collected != nil:
+		return l.storedRecords(b, hashed)
+	case b.Legacy:
+		records = l.messages(b, d)
+	default:
+		records = l.batchRecords(b, d)
+	}
+	if !hashed {
+		return records
+	}
+	return func(yield func(batch.Record, error) bool) {
+		var h hashes
+		records(func(r batch.Record, err error) bool {
+			h.replace(&r, 0, 0, hashHeaders(r.Headers))
+			return yield(r, err)
+		})
+	}
+}
+
+// RedactedRecords yields what a bundle has stored of the records of an internal topic.
+func (l *Log) RedactedRecords(b *Block) iter.Seq2[batch.Record, error] {
+	return l.storedRecords(b, false)
+}
+
+// CompareWithBundles prepares a log for a partition of which some replica comes from a bundle.
+// byRecord says that its replicas will be compared record by record.
+func (l *Log) CompareWithBundles(byRecord bool) { l.hashRecords, l.byRecord = true, byRecord }
+
+// Comparable returns a key or value as RecordsOf yields it: its hash, if bundles are involved.
+func (l *Log) Comparable(field string) string {
+	if !l.hashRecords {
+		return field
+	}
+	return string(hashField(nil, []byte(field), 0))
+}
+
+// hashField appends the hash of a field, which is known unless it is 0. Null and empty stay as they are.
+func hashField(to, field []byte, known int64) []byte {
+	switch {
+	case known != 0:
+	case len(field) == 0:
+		return field
+	default:
+		known = bundle.Hash(field)
+	}
+	return binary.BigEndian.AppendUint64(to, uint64(known))
+}
+
+// hashes is the memory of a record that is reduced to hashes.
+type hashes struct {
+	key, value, headers [8]byte
+	header              [1]batch.RecordHeader
+}
+
+func (h *hashes) replace(r *batch.Record, key, value, headers int64) {
+	r.Key, r.Value, r.Headers = hashField(h.key[:0], r.Key, key), hashField(h.value[:0], r.Value, value), nil
+	if headers != 0 {
+		h.header[0].Value = hashField(h.headers[:0], nil, headers)
+		r.Headers = h.header[:]
+	}
+}
+
+func (l *Log) storedRecords(b *Block, hashed bool) iter.Seq2[batch.Record, error] {
+	return func(yield func(batch.Record, error) bool) {
+		d, stored, err := l.findStored(b, bundle.HasRecords)
+		if err != nil {
+			yield(batch.Record{}, err)
+			return
+		}
+		rows, err := d.records()
+		if err != nil {
+			yield(batch.Record{}, l.bundleError(err))
+			return
+		}
+		var h hashes
+		for _, row := range rows[stored.firstRecord:][:stored.records] {
+			r := batch.Record{Offset: row.Offset, OffsetDelta: int32(row.Offset - b.Base), Timestamp: row.TimestampMs, Key: row.key, Value: row.value, Sequence: -1}
+			if hashed {
+				h.replace(&r, row.Key.Hash, row.Value.Hash, row.Headers)
+			}
+			if !yield(r, nil) {
+				return
+			}
+		}
+		if stored.flags&bundle.Undecodable != 0 {
+			yield(batch.Record{}, batch.ErrRecord)
+		}
+	}
+}
+
+var batchBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+func (l *Log) batchRecords(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
+	return func(yield func(batch.Record, error) bool) {
+		buf := batchBuffers.Get().(*[]byte)
+		defer batchBuffers.Put(buf)
+		v, raw, err := l.Batch(b, *buf)
+		if cap(raw) <= segment.DefaultBufferSize {
+			*buf = raw
+		}
+		if err != nil {
+			yield(batch.Record{}, err)
+			return
+		}
+		v.BaseOffset = b.Base // a wrong one was corrected
+		v.Records(d)(yield)
+	}
+}
+
+// messages yields the records of a message of format 0 or 1. One that ends inside its last inner
+// message is no error: brokers read it like that.
+func (l *Log) messages(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
+	return func(yield func(batch.Record, error) bool) {
+		raw, err := l.ReadBlock(b, nil)
+		if err != nil {
+			yield(batch.Record{}, err)
+			return
+		}
+		for r, err := range batch.LegacyRecords(raw, d) {
+			if errors.Is(err, batch.ErrTorn) || !yield(r.Record, err) || err != nil {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,273 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"math/bits"
+	"slices"
+	"sort"
+
+	"kafsck/internal/bundle"
+	"kafsck/internal/logseek"
+	"kafsck/internal/spans"
+)
+
+// Collector writes logs to a bundle.
+type Collector struct {
+	Out *bundle.Writer
+	// Budget is about how many bytes of detail a log may take.
+	Budget int64
+	// RawBytes is how much of the end of a log is saved with its records.
+	RawBytes int64
+	// Redact, if not nil, returns what may be stored of a record. All records are then stored.
+	Redact func(key, value []byte) (storedKey, storedValue []byte)
+}
+
+const (
+	// About what a batch header and the hashes of a record take in a bundle.
+	headerCost, hashCost = 12, 20
+	// hashedPerBudget bounds the bytes that are read a second time to be hashed.
+	hashedPerBudget = 16
+	// Of the newest epoch changes, recentEpochs share a part of the budget, and markedEpochs get their neighbours.
+	recentEpochs, markedEpochs = 4, 64
+	// maxFlawed damaged batches of a log are described one by one.
+	maxFlawed = 4096
+	// A log is summed up in at most maxStretches, of at least stretchBytes unless it is small.
+	minStretches, maxStretches, stretchBytes = 32, 1024, 4 << 20
+)
+
+// ErrChanged says that a second reading of a log found other batches than the first.
+var ErrChanged = errors.New("the log changed while it was read")
+
+// Read is [Read] for a log that will be saved.
+func (c *Collector) Read(ctx context.Context, src Source, opt Options) (*Log, error) {
+	opt.Transactions, opt.KeepBlocks = true, true
+	opt.keepTransactions = int(min(max(c.Budget/128, c.RawBytes/1024, 256), bundle.MaxRows/8))
+	return Read(ctx, src, opt)
+}
+
+// Save writes the detail of a log, and returns its description.
+func (c *Collector) Save(ctx context.Context, l *Log) (*bundle.Log, error) {
+	defer l.Release()
+	wanted := c.wanted(l)
+	w := newStretchWriter(ctx, c, l, wanted)
+	var err error
+	if spans.Contains(wanted[bundle.Batches], math.MinInt64, math.MaxInt64) {
+		err = w.addBlocks(math.MinInt64, math.MaxInt64)
+	} else {
+		err = w.addWindows()
+	}
+	if err != nil {
+		return nil, err
+	}
+	stretches := w.finish()
+	if total(stretches) != total(l.Fingerprint.stretches(l.LogEndOffset)) {
+		return nil, ErrChanged
+	}
+	out := l.describe(c.Out)
+	out.Fingerprint = bundle.EncodeTable(stretches)
+	if !isComplete(stretches) {
+		out.Producers, out.ProducersFrom = l.newestProducers(int(max(c.Budget/128, 64)))
+	}
+	return out, nil
+}
+
+func total(list []bundle.Stretch) (sum [2]int64) {
+	for _, s := range list {
+		sum[0], sum[1] = sum[0]+s.Sum, sum[1]+s.Count
+	}
+	return sum
+}
+
+// SaveRange writes the detail of some offsets, for a supplement. It reads little else.
+func (c *Collector) SaveRange(ctx context.Context, src Source, r bundle.Range, progress Progress) (*bundle.Log, error) {
+	l := &Log{Source: src, dense: true, opt: Options{Reread: progress}}
+	defer l.Release()
+	l.readSmallFiles()
+	var wanted detailSpans
+	wanted[r.Detail] = []Span{everything}
+	w := newStretchWriter(ctx, c, l, wanted)
+	w.end = r.From
+	// A batch is judged by the one before it, so the reading starts earlier.
+	around, err := logseek.Log{Segments: src.Segments}.Seek(ctx, logseek.Offset.At(max(r.From-1, 0)), nil)
+	if err != nil {
+		return nil, err
+	}
+	position := int64(0)
+	if len(around.Frames) > 0 {
+		position = around.Frames[0].Pos
+	}
+	var failed error
+	s := stream{log: l, prevNext: -1, prevEpoch: -1}
+	err = s.run(around.Segment, position, func(b *Block) bool {
+		if b.Last >= r.From {
+			failed = w.addBlock(b)
+		}
+		return failed == nil && b.Next() < r.To
+	})
+	return &bundle.Log{State: string(src.State), Fingerprint: bundle.EncodeTable(w.finish())}, cmp.Or(err, failed)
+}
+
+var everything = Span{math.MinInt64, math.MaxInt64}
+
+// detailSpans are, for each level of detail, the offsets that get it.
+type detailSpans [bundle.Records + 1][]Span
+
+func (d *detailSpans) at(from, to int64) bundle.Detail {
+	for level := bundle.Records; level > bundle.Summary; level-- {
+		list := d[level]
+		if i := sort.Search(len(list), func(i int) bool { return list[i].To > from }); i < len(list) && list[i].From < to {
+			return level
+		}
+	}
+	return bundle.Summary
+}
+
+// wanted spends the budget where replicas usually differ: at the end, and where the leader changed.
+func (c *Collector) wanted(l *Log) (d detailSpans) {
+	f, end := &l.Fingerprint, l.LogEndOffset
+	if c.RawBytes >= l.Bytes {
+		d[bundle.Records] = []Span{everything}
+	} else if c.RawBytes > 0 {
+		d[bundle.Records] = []Span{{l.offsetBefore(c.RawBytes), end}}
+	}
+	records := max(l.Records, l.Batches)
+	if l.HasLegacy && len(l.Segments) > 0 {
+		records = max(records, min(end-l.Segments[0].BaseOffset, l.Bytes))
+	}
+	if c.Redact != nil || l.Batches == 0 || l.Batches*headerCost+records*hashCost <= c.Budget && l.Bytes/hashedPerBudget <= c.Budget {
+		d[bundle.Batches], d[bundle.Hashes] = []Span{everything}, []Span{everything}
+		return d
+	}
+	headers := c.Budget / 2 / headerCost
+	hashed := min(c.Budget/2/hashCost, c.Budget*hashedPerBudget/max(l.Bytes/records, 1))
+	add := func(level bundle.Detail, from, to int64) { d[level] = append(d[level], Span{from, to}) }
+	mark := func(offset, batches int64) {
+		add(bundle.Batches, f.reach(offset, -batches, end), f.reach(offset, batches, end))
+	}
+	// Without an order of offsets, sums of ranges mean nothing.
+	if !l.Ascending || l.Anomalies.Counts[HeaderImpossible] > 0 || l.Batches <= headers {
+		add(bundle.Batches, everything.From, everything.To)
+	}
+	changes := l.Lineage[min(max(len(l.Lineage)-markedEpochs, 1), len(l.Lineage)):]
+	for i, r := range changes {
+		mark(r.From, 3)
+		if age := len(changes) - i; age <= recentEpochs {
+			add(bundle.Batches, r.From, f.reach(r.From, headers>>(age+1), end))
+			add(bundle.Hashes, r.From, r.From+hashed>>(age+1))
+		}
+	}
+	mark(end, max(headers/2, 3))
+	add(bundle.Hashes, end-hashed/2, end)
+	mark(l.first.Base, 3)
+	mark(l.LogStartOffset, 3)
+	if l.HighWatermark != nil {
+		mark(*l.HighWatermark, 3)
+	}
+	for _, r := range l.ShortRuns {
+		mark(r.Base, 3+shortRun)
+	}
+	for _, a := range l.Anomalies.Kept {
+		if a.From >= 0 && a.File == nil && (a.Kind != Gap || l.Anomalies.Counts[Gap] < markedEpochs) {
+			mark(a.From, 3)
+			mark(a.To, 3)
+		}
+	}
+	for level := range d {
+		d[level] = merged(d[level])
+	}
+	return d
+}
+
+func merged(list []Span) []Span {
+	slices.SortFunc(list, func(a, b Span) int { return cmp.Compare(a.From, b.From) })
+	return spans.Merge(list)
+}
+
+// offsetBefore returns an offset from which the log holds at least so many bytes.
+func (l *Log) offsetBefore(bytes int64) int64 {
+	seg := len(l.Segments) - 1
+	for _, w := range slices.Backward(l.Fingerprint.windows) {
+		for ; seg > w.segment; seg-- {
+			bytes -= l.Segments[seg].Log.Size
+		}
+		if l.Segments[seg].Log.Size-w.position >= bytes {
+			return w.prevNext
+		}
+	}
+	return 0
+}
+
+// newestProducers returns the last offsets of at most limit producers, and from where on no other one wrote.
+func (l *Log) newestProducers(limit int) (list [][2]int64, from int64) {
+	if l.Producers == nil || l.Producers.Overflow {
+		return nil, l.LogEndOffset
+	}
+	for p := range l.Producers.table.all() {
+		list = append(list, [2]int64{p.ProducerID, p.lastEvent()})
+	}
+	slices.SortFunc(list, func(a, b [2]int64) int { return cmp.Compare(b[1], a[1]) })
+	if len(list) > limit {
+		return list[:limit], list[limit][1] + 1
+	}
+	return list, 0
+}
+
+// stretches is the fingerprint of an ascending log in the terms of a bundle.
+func (f *Fingerprint) stretches(end int64) []bundle.Stretch {
+	out := make([]bundle.Stretch, len(f.windows))
+	for i, w := range f.windows {
+		out[i] = bundle.Stretch{From: w.prevNext, To: f.endOf(i, end), Sum: int64(w.Sum), Count: w.Count, Flawed: flag(w.Flawed, 1), MaxTimestampMs: w.maxTime}
+	}
+	return out
+}
+
+func (f *Fingerprint) endOf(window int, logEnd int64) int64 {
+	if window+1 < len(f.windows) {
+		return f.windows[window+1].prevNext
+	}
+	return logEnd
+}
+
+// reach estimates the offset that lies some batches after another one, or before it if they are negative.
+func (f *Fingerprint) reach(offset, batches, end int64) int64 {
+	step, left := int64(cmp.Compare(batches, 0)), math.Abs(float64(batches))
+	i := max(sort.Search(len(f.windows), func(i int) bool { return f.windows[i].prevNext > offset })-1, 0)
+	for ; i >= 0 && i < len(f.windows); i += int(step) {
+		from, edge := f.windows[i].prevNext, f.endOf(i, end)
+		perBatch := float64(max(edge-from, 1)) / float64(f.windows[i].Count)
+		if step < 0 {
+			edge = from
+		}
+		inside := float64(max((edge-offset)*step, 0)) / perBatch
+		if inside >= left {
+			return offset + step*int64(math.Ceil(left*perBatch))
+		}
+		offset, left = edge, left-inside
+	}
+	return offset
+}
+
+// boundaries chooses the windows that begin a stretch. They lie at multiples of powers of two, so
+// that replicas choose the same ones, and closer together towards the end, where replicas that are
+// a little behind end.
+func (f *Fingerprint) boundaries(bytes int64) map[int64]bool {
+	last := f.windows[len(f.windows)-1].key
+	widest := bits.Len64(uint64((last - f.windows[0].key) / min(max(bytes/stretchBytes, minStretches), maxStretches)))
+	out := map[int64]bool{}
+	for i, w := range f.windows[1:] {
+		if bits.Len64(uint64(w.key^f.windows[i].key)) > min(bits.Len64(uint64((last-w.key)/minStretches)), widest) {
+			out[w.prevNext] = true
+		}
+	}
+	return out
+}
+
+func flag(set bool, bit int64) int64 {
+	if set {
+		return bit
+	}
+	return 0
+}

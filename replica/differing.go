@@ -1,0 +1,203 @@
+package replica
+
+import (
+	"iter"
+	"math"
+	"slices"
+
+	"kafsck/internal/bundle"
+	"kafsck/internal/spans"
+)
+
+// comparison is where two logs differ, and where a bundle has too little detail to say.
+type comparison struct{ differing, uncompared []Span }
+
+// Differing returns the ascending spans in which two logs may hold other blocks. If one comes from a
+// bundle it leaves out what cannot be compared, and the caller has to report [Log.Uncompared].
+func (l *Log) Differing(o *Log) []Span {
+	if l.collected == nil && o.collected == nil {
+		return l.Fingerprint.Differing(&o.Fingerprint)
+	}
+	c := l.comparedWith(o)
+	if c == nil {
+		c = l.compare(o)
+		l.compared.Store(o, c)
+		o.compared.Store(l, c)
+	}
+	return slices.Clone(c.differing)
+}
+
+// Uncompared returns what Differing has left out for two logs; nothing if it was not asked.
+func (l *Log) Uncompared(o *Log) []Span {
+	if c := l.comparedWith(o); c != nil {
+		return c.uncompared
+	}
+	return nil
+}
+
+func (l *Log) comparedWith(o *Log) *comparison {
+	known, _ := l.compared.Load(o)
+	c, _ := known.(*comparison)
+	return c
+}
+
+func (l *Log) compare(o *Log) *comparison {
+	shared := Span{max(l.LogStartOffset, o.LogStartOffset), min(l.LogEndOffset, o.LogEndOffset)}
+	c := new(comparison)
+	if !l.summarized() && !o.summarized() {
+		c.differing = l.Fingerprint.Differing(&o.Fingerprint)
+	} else {
+		if !l.Ascending || !o.Ascending || c.byStretches(l, o) != nil {
+			c.differing, c.uncompared = []Span{everything}, []Span{shared}
+		}
+		c.differing = spans.Clip(c.differing, shared.From, math.MaxInt64)
+	}
+	if l.byRecord {
+		// Any later record may supersede one that differs, so its hashes are needed up to the end.
+		hashedFrom := max(l.hashedFrom(), o.hashedFrom())
+		for _, s := range spans.Clip(c.differing, shared.From, shared.To) {
+			if s.From < hashedFrom {
+				c.uncompared = append(c.uncompared, s)
+			}
+		}
+	}
+	c.uncompared = spans.Clip(merged(c.uncompared), shared.From, shared.To)
+	var differing []Span
+	for _, s := range c.differing {
+		differing = append(differing, spans.Gaps(c.uncompared, s.From, s.To)...)
+	}
+	c.differing = differing
+	return c
+}
+
+func (l *Log) hashedFrom() int64 {
+	if m := l.Lacks(math.MinInt64, math.MaxInt64, bundle.Hashes); m != nil {
+		return m.To
+	}
+	return math.MinInt64
+}
+
+// byStretches compares fingerprints first, and then the known blocks where those differ.
+func (c *comparison) byStretches(a, b *Log) (err error) {
+	coarse, _ := unequal(slices.Values(a.stretches()), slices.Values(b.stretches()))
+	for _, s := range coarse {
+		differing, summaries := unequal(a.finest(s, &err), b.finest(s, &err))
+		c.differing, c.uncompared = append(c.differing, differing...), append(c.uncompared, summaries...)
+	}
+	// Batches of different epochs differ, whatever is in them.
+	for _, s := range a.OtherEpochs(b) {
+		c.uncompared = spans.Remove(c.uncompared, s.From, s.To)
+	}
+	return err
+}
+
+// OtherEpochs returns the offsets that two logs hold under different leader epochs.
+func (l *Log) OtherEpochs(o *Log) (out []Span) {
+	for _, x := range l.Lineage {
+		for _, y := range o.Lineage {
+			if s := (Span{max(x.From, y.From), min(x.To, y.To)}); s.From < s.To && x.Epoch != y.Epoch && min(x.Epoch, y.Epoch) >= 0 {
+				out = spans.Append(out, s)
+			}
+		}
+	}
+	return out
+}
+
+func (l *Log) stretches() []bundle.Stretch {
+	if l.collected != nil {
+		return l.collected.stretches
+	}
+	list := l.Fingerprint.stretches(l.LogEndOffset)
+	for i := range list {
+		list[i].Detail = bundle.Batches
+	}
+	return list
+}
+
+// TimesAround returns the largest timestamps of the stretches that end at or below an offset, and of
+// those that begin below it; -1 without any.
+func (l *Log) TimesAround(offset int64) (atLeast, atMost int64) {
+	atLeast, atMost = -1, -1
+	for _, s := range l.stretches() {
+		if s.To <= offset {
+			atLeast = max(atLeast, s.MaxTimestampMs)
+		}
+		if s.From < offset {
+			atMost = max(atMost, s.MaxTimestampMs)
+		}
+	}
+	return atLeast, atMost
+}
+
+// finest yields the blocks in a span, and the stretches of which none are known.
+func (l *Log) finest(in Span, failed *error) iter.Seq[bundle.Stretch] {
+	list := []bundle.Stretch{{From: in.From, To: in.To, Detail: bundle.Batches}}
+	if l.collected != nil {
+		list = l.collected.stretches
+	}
+	return func(yield func(bundle.Stretch) bool) {
+		for _, s := range list {
+			if s.To <= in.From || s.From >= in.To {
+				continue
+			}
+			if s.Detail == bundle.Summary {
+				if !yield(s) {
+					return
+				}
+				continue
+			}
+			for b, err := range l.Blocks(s.From, s.To) {
+				if err != nil {
+					*failed = err
+				}
+				if err != nil || !yield(b.stretch()) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// unequal adds up the stretches of two logs until both end at one offset, and returns the spans in
+// which the sums differ, with the summaries inside them.
+func unequal(a, b iter.Seq[bundle.Stretch]) (differing, summaries []Span) {
+	var sides [2]struct {
+		next func() (bundle.Stretch, bool)
+		head bundle.Stretch
+		ok   bool
+	}
+	for i, seq := range [...]iter.Seq[bundle.Stretch]{a, b} {
+		next, stop := iter.Pull(seq)
+		defer stop()
+		sides[i].next = next
+		sides[i].head, sides[i].ok = next()
+	}
+	for joined := false; sides[0].ok || sides[1].ok; {
+		var group Span
+		var sum, count [2]int64
+		flawed, known := false, len(summaries)
+		for first := true; ; first = false {
+			i := int(flag(!sides[0].ok || sides[1].ok && sides[1].head.From < sides[0].head.From, 1))
+			s := sides[i].head
+			if first {
+				group = Span{s.From, s.To}
+			} else if !sides[i].ok || s.From >= group.To {
+				break
+			}
+			group.To, sum[i], count[i], flawed = max(group.To, s.To), sum[i]+s.Sum, count[i]+s.Count, flawed || s.Flawed != 0
+			if s.Detail == bundle.Summary {
+				summaries = append(summaries, Span{s.From, s.To})
+			}
+			sides[i].head, sides[i].ok = sides[i].next()
+		}
+		switch {
+		case !flawed && sum[0] == sum[1] && count[0] == count[1]:
+			summaries, joined = summaries[:known], false
+		case joined:
+			differing[len(differing)-1].To = group.To
+		default:
+			differing, joined = append(differing, group), true
+		}
+	}
+	return differing, summaries
+}

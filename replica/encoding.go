@@ -1,0 +1,201 @@
+package replica
+
+import (
+	"errors"
+	"slices"
+	"sort"
+
+	"kafsck/batch"
+	"kafsck/epoch"
+	"kafsck/internal/bundle"
+	"kafsck/logdir"
+)
+
+// This file translates between this package's types and those of the bundle format.
+
+func (s *Source) segmentNames() []string {
+	names := make([]string, len(s.Segments))
+	for i, seg := range s.Segments {
+		names[i] = seg.Log.Name
+	}
+	return names
+}
+
+func (l *Log) describe(w *bundle.Writer) *bundle.Log {
+	t := l.Txns
+	out := &bundle.Log{
+		State: string(l.State), Segments: l.segmentNames(), Swapped: l.Swapped,
+		End: l.LogEndOffset, FirstBatch: [2]int64{l.first.Base, l.first.Last}, StepBack: l.stepBack, Sparse: l.Sparse, Legacy: l.HasLegacy,
+		Batches: l.Batches, Records: l.Records, Bytes: l.Bytes, BytesVerified: l.BytesVerified, SegmentTimes: l.segmentTimes,
+		AnomalyCounts: map[string]int{},
+		Transactions: bundle.Transactions{
+			Committed: t.Committed, Aborted: t.Aborted, AbortedByIndex: t.AbortedByIndex, Doubtful: t.Doubtful, MarkerOnly: t.MarkerOnly,
+			Spanned: t.Spanned, Regressed: t.Regressed, Unknown: t.Unknown, Gaps: t.Gaps, Overflow: t.Overflow,
+			FirstUnknown: t.FirstUnknown, Unreplicated: t.unreplicated, NewestMarkerMs: t.NewestMarkerMs, EndMs: t.EndMs,
+			Open: saveTransactions(w, t.Open), Recent: saveTransactions(w, l.recent), RecentFrom: l.recentFrom,
+		},
+	}
+	for _, r := range l.Lineage {
+		out.Epochs = append(out.Epochs, bundle.EpochRange{Epoch: r.Epoch, From: r.From, To: r.To, StartedMs: l.EpochStarted[r.Epoch]})
+	}
+	for _, r := range l.ShortRuns {
+		out.ShortRuns = append(out.ShortRuns, bundle.ShortRun{Base: r.Base, End: r.End, Batches: r.Batches, Before: r.Before, After: r.After})
+	}
+	for _, a := range l.Anomalies.Kept {
+		x := bundle.Anomaly{Kind: string(a.Kind), Segment: a.Segment, Position: a.Position, Length: a.Length, From: a.From, To: a.To, Epoch: a.Epoch,
+			Want: a.Want, Got: a.Got, Detail: a.Detail}
+		if a.File != nil {
+			x.File = a.File.Name
+		}
+		out.Anomalies = append(out.Anomalies, x)
+	}
+	for kind, n := range l.Anomalies.Counts {
+		out.AnomalyCounts[string(kind)] = n
+	}
+	return out
+}
+
+var errInconsistent = bundle.Malformed(errors.New("the description of a log contradicts itself"))
+
+// takeFacts is the reverse of describe.
+func (l *Log) takeFacts(x *bundle.Log) (err error) {
+	if len(l.Segments) == 0 && x.Batches+int64(len(x.Epochs)) != 0 || x.Batches < 0 {
+		return errInconsistent
+	}
+	l.LogEndOffset, l.first, l.stepBack, l.Ascending = x.End, Block{Base: x.FirstBatch[0], Last: x.FirstBatch[1]}, x.StepBack, x.StepBack == 0
+	l.Sparse, l.HasLegacy, l.segmentTimes, l.MaxTimestamp = x.Sparse, x.Legacy, x.SegmentTimes, slices.Max(append([]int64{-1}, x.SegmentTimes...))
+	l.Batches, l.Records, l.Bytes, l.BytesVerified = x.Batches, x.Records, x.Bytes, x.BytesVerified
+	l.EpochStarted = map[int32]int64{}
+	for _, r := range x.Epochs {
+		l.Lineage, l.EpochStarted[r.Epoch] = append(l.Lineage, epoch.Range{Epoch: r.Epoch, From: r.From, To: r.To}), r.StartedMs
+	}
+	for _, r := range x.ShortRuns {
+		for b, err := range l.Blocks(r.Base, r.Base+1) {
+			if err != nil {
+				return err
+			}
+			l.ShortRuns = append(l.ShortRuns, Run{Block: b, Batches: r.Batches, End: r.End, Before: r.Before, After: r.After})
+			break
+		}
+	}
+	if err := l.takeAnomalies(x); err != nil {
+		return err
+	}
+	t := &x.Transactions
+	if l.recentFrom = t.RecentFrom; !l.opt.Transactions {
+		return nil
+	}
+	l.Txns = &TransactionTally{Committed: t.Committed, Aborted: t.Aborted, AbortedByIndex: t.AbortedByIndex, Doubtful: t.Doubtful, MarkerOnly: t.MarkerOnly,
+		Spanned: t.Spanned, Regressed: t.Regressed, Unknown: t.Unknown, Gaps: t.Gaps, Overflow: t.Overflow,
+		FirstUnknown: t.FirstUnknown, unreplicated: t.Unreplicated, NewestMarkerMs: t.NewestMarkerMs, EndMs: t.EndMs}
+	l.Txns.Open, err = l.loadTransactions(t.Open)
+	return err
+}
+
+func (l *Log) takeAnomalies(x *bundle.Log) error {
+	if len(x.Anomalies) == 0 {
+		return nil
+	}
+	files := map[string]*logdir.File{}
+	for f := range l.Partition.AllFiles() {
+		files[f.Name] = f
+	}
+	for _, a := range x.Anomalies {
+		if a.Segment < 0 || a.Segment >= len(l.Segments) || a.File != "" && files[a.File] == nil {
+			return errInconsistent
+		}
+		if kind := AnomalyKind(a.Kind); kind != FutureTimestamp || l.opt.NowMs > 0 {
+			l.Anomalies.add(Anomaly{Kind: kind, Segment: a.Segment, File: files[a.File], Position: a.Position, Length: a.Length, From: a.From, To: a.To,
+				Epoch: a.Epoch, Want: a.Want, Got: a.Got, Detail: a.Detail})
+		}
+	}
+	for kind, kept := range l.Anomalies.Counts {
+		l.Anomalies.Counts[kind] = max(kept, x.AnomalyCounts[string(kind)])
+	}
+	return nil
+}
+
+var flawFlags = [...]struct {
+	flaw Flaw
+	flag int64
+}{{BadCRC, bundle.BadCRC}, {Unreadable, bundle.Unreadable}, {SuspectBase, bundle.SuspectBase}, {SuspectEpoch, bundle.SuspectEpoch}, {Misplaced, bundle.Misplaced}}
+
+// batchRow and blockOf leave the position to their callers.
+func (l *Log) batchRow(b *Block) bundle.Batch {
+	row := bundle.Batch{Base: b.Base, LastDelta: b.Last - b.Base, Epoch: int64(b.Epoch), CRC: int64(b.CRC), Length: b.Length,
+		Magic: int64(b.Magic), Attributes: int64(b.Attributes), Flags: flag(b.Legacy, bundle.Legacy), RecordCount: int64(b.Records), MaxTimestampMs: b.MaxTimestamp,
+		ProducerID: b.ProducerID, ProducerEpoch: int64(b.ProducerEpoch), BaseSequence: int64(b.BaseSequence),
+		BaseError: b.WrittenBase - b.Base, EpochError: int64(b.WrittenEpoch) - int64(b.Epoch), SpanError: b.spanWritten - (b.Next() - b.Base),
+		SegmentBase: l.Segments[b.Segment].BaseOffset}
+	for _, f := range flawFlags {
+		row.Flags |= flag(b.Flaws&f.flaw != 0, f.flag)
+	}
+	if b.Flaws&Unreadable != 0 && !b.Astray() { // what was taken for a header may be part of a record
+		row.RecordCount, row.MaxTimestampMs, row.ProducerID, row.ProducerEpoch, row.BaseSequence = -1, -1, -1, -1, -1
+		row.Attributes, row.BaseError, row.EpochError, row.SpanError = 0, 0, 0, 0
+	}
+	return row
+}
+
+func (l *Log) blockOf(row *bundle.Batch) Block {
+	b := Block{Base: row.Base, Last: row.Base + row.LastDelta, Epoch: int32(row.Epoch), CRC: uint32(row.CRC), Length: row.Length,
+		Magic: int8(row.Magic), Attributes: batch.Attributes(row.Attributes), Legacy: row.Flags&bundle.Legacy != 0, Records: int32(row.RecordCount),
+		MaxTimestamp: row.MaxTimestampMs, ProducerID: row.ProducerID, ProducerEpoch: int16(row.ProducerEpoch), BaseSequence: int32(row.BaseSequence),
+		WrittenBase: row.Base + row.BaseError, WrittenEpoch: int32(row.Epoch + row.EpochError), spanWritten: row.LastDelta + 1 + row.SpanError,
+		Segment: l.segmentOf(row.SegmentBase)}
+	b.Codec = b.Attributes.Codec()
+	for _, f := range flawFlags {
+		if row.Flags&f.flag != 0 {
+			b.Flaws |= f.flaw
+		}
+	}
+	return b
+}
+
+func (l *Log) segmentOf(offset int64) int {
+	return max(sort.Search(len(l.Segments), func(i int) bool { return l.Segments[i].BaseOffset > offset })-1, 0)
+}
+
+var transactionStates = []TransactionState{TransactionOpen, TransactionCommitted, TransactionAborted}
+
+// flags are in the order of their bits.
+func (t *Transaction) flags() [6]*bool {
+	return [...]*bool{&t.FromSnapshot, &t.AppendTime, &t.Damaged, &t.Gap, &t.FromIndex, &t.Mixed}
+}
+
+func saveTransactions(w *bundle.Writer, list []Transaction) bundle.Ref {
+	if len(list) == 0 {
+		return 0
+	}
+	rows := make([]bundle.Transaction, len(list))
+	for i, t := range list {
+		rows[i] = bundle.Transaction{ProducerID: t.ProducerID, ProducerEpoch: int64(t.ProducerEpoch), FirstEpoch: int64(t.FirstEpoch), MarkerEpoch: int64(t.MarkerEpoch),
+			State: int64(slices.Index(transactionStates, t.State)), First: t.First, Last: t.Last, Marker: t.Marker,
+			CoordinatorEpoch: int64(t.CoordinatorEpoch), CoordinatorBefore: int64(t.CoordinatorBefore),
+			FirstMs: t.FirstMs, LastMs: t.LastMs, MarkerMs: t.MarkerMs, BeforeMs: t.BeforeMs, AfterMs: t.AfterMs,
+			Batches: t.Batches, Records: t.Records, Emptied: t.Emptied, DoubtTo: t.DoubtTo, GapTo: t.GapTo, Segment: int64(t.Segment), Position: t.Position}
+		for bit, set := range t.flags() {
+			rows[i].Flags |= flag(*set, 1<<bit)
+		}
+	}
+	return w.Add("transactions", bundle.EncodeTable(rows))
+}
+
+func (l *Log) loadTransactions(ref bundle.Ref) (list []Transaction, err error) {
+	rows, _, err := bundle.ReadTable[bundle.Transaction](l.Partition.Collected.LogDir.Bundle, ref)
+	for _, r := range rows {
+		if r.State < 0 || r.State >= int64(len(transactionStates)) || r.Segment < -1 || r.Segment >= int64(len(l.Segments)) {
+			return nil, errInconsistent
+		}
+		t := Transaction{ProducerID: r.ProducerID, ProducerEpoch: int16(r.ProducerEpoch), FirstEpoch: int16(r.FirstEpoch), MarkerEpoch: int16(r.MarkerEpoch),
+			State: transactionStates[r.State], First: r.First, Last: r.Last, Marker: r.Marker,
+			CoordinatorEpoch: int32(r.CoordinatorEpoch), CoordinatorBefore: int32(r.CoordinatorBefore),
+			FirstMs: r.FirstMs, LastMs: r.LastMs, MarkerMs: r.MarkerMs, BeforeMs: r.BeforeMs, AfterMs: r.AfterMs,
+			Batches: r.Batches, Records: r.Records, Emptied: r.Emptied, DoubtTo: r.DoubtTo, GapTo: r.GapTo, Segment: int(r.Segment), Position: r.Position}
+		for bit, set := range t.flags() {
+			*set = r.Flags&(1<<bit) != 0
+		}
+		list = append(list, t)
+	}
+	return list, err
+}

@@ -1,0 +1,225 @@
+package replica
+
+import (
+	"iter"
+	"math"
+	"slices"
+	"sort"
+	"sync"
+
+	"kafsck/internal/bundle"
+)
+
+// page is a stretch in a bundle.
+type page struct {
+	bundle.Stretch
+	in *bundle.Bundle
+}
+
+// pageData is the decoded detail of a page.
+type pageData struct {
+	*page
+	blocks    []Block
+	stored    []storedBlock // parallel to blocks
+	ascending bool
+	records   func() ([]storedRecord, error)
+	raw       func() ([]byte, error)
+}
+
+// storedBlock says where a page has the records and the bytes of a block.
+type storedBlock struct{ flags, firstRecord, records, rawAt int64 }
+
+type storedRecord struct {
+	*bundle.Record
+	key, value []byte
+}
+
+func (l *Log) loadPage(p *page) (*pageData, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	cache := l.collected.cache[:]
+	if i := slices.IndexFunc(cache, func(d *pageData) bool { return d != nil && d.page == p }); i >= 0 {
+		return cache[i], nil
+	}
+	rows, _, err := bundle.ReadTable[bundle.Batch](p.in, bundle.Ref(p.Batches))
+	if err != nil {
+		return nil, l.bundleError(err)
+	}
+	d := &pageData{page: p, blocks: make([]Block, len(rows)), stored: make([]storedBlock, len(rows)), ascending: true}
+	var position, records, rawBytes, sum int64
+	for i := range rows {
+		row, b := &rows[i], &d.blocks[i]
+		if row.RecordRows < 0 || row.RecordRows > bundle.MaxRows || row.Length < 0 || row.Length > math.MaxInt64/bundle.MaxRows {
+			return nil, l.bundleError(errInconsistent)
+		}
+		*b, d.stored[i] = l.blockOf(row), storedBlock{row.Flags, records, row.RecordRows, rawBytes}
+		b.Position = position + row.Position
+		position, records, sum = b.Position+b.Length, records+row.RecordRows, sum+b.stretch().Sum
+		rawBytes += flag(row.Flags&bundle.HasRaw != 0, b.Length)
+		d.ascending = d.ascending && b.Base <= b.Last && (i == 0 || b.Base > d.blocks[i-1].Last)
+		if e, ok := l.doubted(b); ok && b.Whole() && !b.Legacy {
+			if b.Epoch, b.Flaws = e, b.Flaws&^SuspectEpoch; e != b.WrittenEpoch {
+				b.Flaws |= SuspectEpoch
+			}
+		}
+	}
+	if sum != p.Sum {
+		return nil, l.bundleError(errInconsistent)
+	}
+	d.records = sync.OnceValues(func() ([]storedRecord, error) { return p.readRecords(records) })
+	d.raw = sync.OnceValues(func() ([]byte, error) {
+		raw, err := p.in.Read(bundle.Ref(p.Raw))
+		if err == nil && int64(len(raw)) != rawBytes {
+			err = errInconsistent
+		}
+		return raw, err
+	})
+	copy(cache[1:], cache)
+	cache[0] = d
+	return d, nil
+}
+
+func (p *page) readRecords(count int64) ([]storedRecord, error) {
+	rows, rest, err := bundle.ReadTable[bundle.Record](p.in, bundle.Ref(p.Records))
+	if err == nil && int64(len(rows)) != count {
+		err = errInconsistent
+	}
+	take := func(n int64) (field []byte) {
+		if n > int64(len(rest)) {
+			err = errInconsistent
+		} else if n >= 0 {
+			field, rest = rest[:n:n], rest[n:]
+		}
+		return field
+	}
+	out := make([]storedRecord, len(rows))
+	for i := range rows {
+		out[i] = storedRecord{&rows[i], take(rows[i].Key.Length), take(rows[i].Value.Length)}
+	}
+	return out, err
+}
+
+// overlapping yields the indexes of the blocks that hold an offset in [from, to).
+func (d *pageData) overlapping(from, to int64) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		i := 0
+		if d.ascending {
+			i = sort.Search(len(d.blocks), func(i int) bool { return d.blocks[i].Last >= from })
+		}
+		for ; i < len(d.blocks); i++ {
+			if b := &d.blocks[i]; b.Base >= to && d.ascending || b.Last >= from && b.Base < to && !yield(i) {
+				return
+			}
+		}
+	}
+}
+
+func (l *Log) eachInPages(pages []*page, from, to int64, yield func(*Block) bool) error {
+	for _, p := range pages {
+		if p.To <= from || p.From >= to {
+			continue
+		}
+		d, err := l.loadPage(p)
+		if err != nil {
+			return err
+		}
+		for i := range d.overlapping(from, to) {
+			if !yield(&d.blocks[i]) {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+// Outline is Blocks for a caller that needs only offsets, epochs and flaws. Where a bundle has no
+// headers for sound batches without gaps, it yields a block with Summary set for each epoch.
+func (l *Log) Outline(from, to int64) iter.Seq2[Block, error] {
+	if l.collected == nil {
+		return l.Blocks(from, to)
+	}
+	return l.collectedBlocks(from, to, true)
+}
+
+func (l *Log) collectedBlocks(from, to int64, outline bool) iter.Seq2[Block, error] {
+	return func(yield func(Block, error) bool) {
+		c, more := l.collected, true
+		each := func(b *Block) bool {
+			more = more && yield(*b, nil)
+			return more
+		}
+		for i := sort.Search(len(c.stretches), func(i int) bool { return c.stretches[i].To > from }); more && i < len(c.stretches); i++ {
+			s := &c.stretches[i]
+			lo, hi := max(from, s.From), min(to, s.To)
+			var err error
+			switch {
+			case s.From >= to:
+				more = !l.Ascending
+			case s.Detail > bundle.Summary:
+				err = l.eachInPages(c.blocks[i], lo, hi, each)
+			case outline && l.plain(s):
+				l.summaries(lo, hi, each)
+			default:
+				err = l.lackError(lo, to, bundle.Batches)
+			}
+			if err != nil {
+				yield(Block{}, err)
+				return
+			}
+		}
+	}
+}
+
+// plain reports whether a stretch has a sound batch at every offset.
+func (l *Log) plain(s *bundle.Stretch) bool {
+	return s.Flawed == 0 && max(l.Anomalies.Counts[Gap], l.Anomalies.Counts[SegmentGap]) <= maxAnomalies &&
+		!slices.ContainsFunc(l.Anomalies.Kept, func(a Anomaly) bool { return (a.Kind == Gap || a.Kind == SegmentGap) && a.From < s.To && s.From < a.To })
+}
+
+func (l *Log) summaries(from, to int64, each func(*Block) bool) {
+	for _, r := range l.Lineage {
+		if lo, hi := max(from, r.From), min(to, r.To); lo < hi {
+			each(&Block{Summary: true, Base: lo, Last: hi - 1, Epoch: r.Epoch, WrittenBase: lo, WrittenEpoch: r.Epoch, Segment: l.segmentOf(lo),
+				Records: -1, MaxTimestamp: -1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1})
+		}
+	}
+}
+
+// findStored returns a page that has the records or the bytes of a block.
+func (l *Log) findStored(b *Block, has int64) (*pageData, *storedBlock, error) {
+	for _, p := range l.collected.pages {
+		if p.To <= b.Base || p.From > b.Base || b.Summary {
+			continue
+		}
+		d, err := l.loadPage(p)
+		if err != nil {
+			return nil, nil, err
+		}
+		for i := range d.overlapping(b.Base, b.Base+1) {
+			if x := &d.blocks[i]; x.Base == b.Base && x.CRC == b.CRC && x.Length == b.Length && d.stored[i].flags&has != 0 {
+				return d, &d.stored[i], nil
+			}
+		}
+	}
+	if has == bundle.HasRaw {
+		return nil, nil, l.lackError(b.Base, b.Next(), bundle.Records)
+	}
+	return nil, nil, l.lackError(b.Base, b.Next(), bundle.Hashes)
+}
+
+// ReadBlock reads the bytes of a block into buf, which is grown as needed. Unlike ReadRaw it also
+// finds those that a bundle has saved. The error is a *segment.ReadError.
+func (l *Log) ReadBlock(b *Block, buf []byte) ([]byte, error) {
+	if l.collected == nil {
+		return l.ReadRaw(b.Segment, b.Position, b.Length, buf)
+	}
+	d, stored, err := l.findStored(b, bundle.HasRaw)
+	if err != nil {
+		return buf, err
+	}
+	raw, err := d.raw()
+	if err != nil {
+		return buf, l.bundleError(err)
+	}
+	return append(buf[:0], raw[stored.rawAt:][:b.Length]...), nil
+}

@@ -1,0 +1,289 @@
+package replica
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/internal/bundle"
+	"kafsck/internal/spans"
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+// collected is what a log from a bundle has in place of its files.
+type collected struct {
+	facts *bundle.Log
+	// stretches tile the log. blocks[i] are the pages that have the blocks of stretches[i].
+	stretches []bundle.Stretch
+	blocks    [][]*page
+	pages     []*page // all, also of supplements
+	// supplemented are the offsets for which a supplement was collected, whether or not it fits.
+	supplemented detailSpans
+	cache        [4]*pageData // guarded by Log.mu
+}
+
+// FromBundle reports whether the log is described by a bundle, and its files are not there.
+func (l *Log) FromBundle() bool { return l.collected != nil }
+
+// summarized reports whether some of the log's blocks are unknown.
+func (l *Log) summarized() bool { return l.collected != nil && !isComplete(l.collected.stretches) }
+
+func isComplete(list []bundle.Stretch) bool {
+	return !slices.ContainsFunc(list, func(s bundle.Stretch) bool { return s.Detail == bundle.Summary })
+}
+
+// collectedView is View for a directory in a bundle.
+func collectedView(p *logdir.Partition) (sources []Source, err error) {
+	facts, err := p.Collected.ReadFacts()
+	if err != nil {
+		return nil, err
+	}
+	segments := map[string]*logdir.Segment{}
+	for _, s := range p.Segments {
+		if s.Log != nil {
+			segments[s.Log.Name] = s
+		}
+	}
+	for _, x := range facts.Logs {
+		src := Source{Partition: p, State: State(x.State), Swapped: x.Swapped}
+		for _, name := range x.Segments {
+			if segments[name] == nil {
+				return nil, errInconsistent
+			}
+			src.Segments = append(src.Segments, segments[name])
+		}
+		sources = append(sources, src)
+	}
+	if len(sources) == 0 || sources[0].State != dirState(p.State) {
+		return nil, errInconsistent
+	}
+	return sources, nil
+}
+
+// restore is Read for a directory in a bundle.
+func restore(src Source, opt Options) (*Log, error) {
+	l, listing := &Log{Source: src, opt: opt, hashRecords: true}, src.Partition.Collected
+	facts, err := listing.ReadFacts()
+	if err != nil {
+		return l, err
+	}
+	names := src.segmentNames()
+	i := slices.IndexFunc(facts.Logs, func(x *bundle.Log) bool { return slices.Equal(x.Segments, names) })
+	if i < 0 {
+		return l, bundle.ErrNoContent
+	}
+	c := &collected{facts: facts.Logs[i]}
+	l.collected = c
+	own, err := pagesOf(listing, c.facts)
+	if err != nil {
+		return l, err
+	}
+	if len(own) > 0 && len(names) == 0 {
+		return l, errInconsistent
+	}
+	for i, p := range own {
+		c.stretches, c.blocks = append(c.stretches, p.Stretch), append(c.blocks, nil)
+		if p.Detail > bundle.Summary {
+			c.blocks[i], c.pages = own[i:i+1], append(c.pages, p)
+		}
+	}
+	l.readSmallFiles()
+	if err := l.takeFacts(c.facts); err != nil {
+		return l, err
+	}
+	for _, s := range listing.Supplements() {
+		if err := l.supplement(s); err != nil {
+			return l, err
+		}
+	}
+	l.settleStart()
+	if opt.Progress != nil {
+		opt.Progress(l.Bytes)
+	}
+	return l, l.restoreFingerprint()
+}
+
+func pagesOf(in *bundle.Listing, x *bundle.Log) (pages []*page, err error) {
+	stretches, _, err := bundle.DecodeTable[bundle.Stretch](x.Fingerprint)
+	for _, s := range stretches {
+		if s.Detail < bundle.Summary || s.Detail > bundle.Records {
+			return nil, errInconsistent
+		}
+		pages = append(pages, &page{s, in.LogDir.Bundle})
+	}
+	return pages, err
+}
+
+// supplement takes detail that was collected later. It fills in a stretch only if its batches add up
+// to that stretch's fingerprint, so a log that has changed since cannot falsify the first bundle.
+func (l *Log) supplement(in *bundle.Listing) error {
+	facts, err := in.ReadFacts()
+	if err != nil {
+		return err
+	}
+	c := l.collected
+	for _, x := range facts.Logs {
+		pages, err := pagesOf(in, x)
+		if err != nil {
+			return err
+		}
+		c.pages = append(c.pages, pages...)
+		for i := range c.stretches {
+			s := &c.stretches[i]
+			if s.Detail > bundle.Summary {
+				continue
+			}
+			var sum, count int64
+			err := l.eachInPages(pages, s.From, s.To, func(b *Block) bool {
+				sum, count = sum+b.stretch().Sum, count+1
+				return true
+			})
+			if err != nil {
+				return err
+			}
+			if sum == s.Sum && count == s.Count {
+				s.Detail, c.blocks[i] = bundle.Batches, pages
+			}
+		}
+	}
+	for _, r := range facts.Ranges {
+		for level := bundle.Batches; level <= min(r.Detail, bundle.Records); level++ {
+			c.supplemented[level] = append(c.supplemented[level], Span{r.From, r.To})
+		}
+	}
+	return nil
+}
+
+// restoreFingerprint rebuilds the windows if all blocks are known. Otherwise Differing uses the
+// stretches, and the fingerprint equals no other.
+func (l *Log) restoreFingerprint() error {
+	if l.summarized() {
+		l.Fingerprint = Fingerprint{shift: 62, windows: []Window{{Flawed: true}}}
+		return nil
+	}
+	l.Fingerprint = Fingerprint{}
+	for b, err := range l.Blocks(math.MinInt64, math.MaxInt64) {
+		if err != nil {
+			return err
+		}
+		l.Fingerprint.add(&b, -1, -1)
+	}
+	return nil
+}
+
+// applyDoubts is Doubt for a log from a bundle: it redoes the facts that depend on epochs.
+func (l *Log) applyDoubts() error {
+	c := l.collected
+	clear(c.cache[:])
+	for i := range c.stretches {
+		s := &c.stretches[i]
+		s.Flawed |= flag(s.Detail > bundle.Summary, 1) // so that its blocks are compared, not its sum
+	}
+	l.Anomalies.Kept = slices.DeleteFunc(l.Anomalies.Kept, func(a Anomaly) bool { return a.Kind == EpochOutOfLine })
+	delete(l.Anomalies.Counts, EpochOutOfLine)
+	s := stream{log: l, anomaly: func(a Anomaly) {
+		if a.Kind == EpochOutOfLine {
+			l.Anomalies.add(a)
+		}
+	}}
+	lineage, started := l.Lineage[:0:0], map[int32]int64{}
+	for b, err := range l.Outline(math.MinInt64, math.MaxInt64) {
+		if err != nil {
+			return err
+		}
+		if s.report(&b); !b.Whole() {
+			continue
+		}
+		if b.Summary {
+			b.MaxTimestamp = l.EpochStarted[b.Epoch]
+		}
+		if _, seen := started[b.Epoch]; !seen {
+			started[b.Epoch] = b.MaxTimestamp
+		}
+		lineage = lineage.Add(b.Epoch, b.Base, b.Next())
+	}
+	l.Lineage, l.EpochStarted = lineage, started
+	l.ShortRuns = slices.DeleteFunc(l.ShortRuns, func(r Run) bool { return lineage.At(r.Base) != r.Epoch })
+	return l.restoreFingerprint()
+}
+
+// Lacks returns what has to be collected for the log to have some detail of the offsets [from, to),
+// or nil if it has it.
+func (l *Log) Lacks(from, to int64, level bundle.Detail) *bundle.Missing {
+	c := l.collected
+	if c == nil {
+		return nil
+	}
+	var have []Span
+	for _, p := range c.pages {
+		if p.Detail >= level {
+			have = append(have, Span{p.From, p.To})
+		}
+	}
+	have = merged(have)
+	hull := Span{math.MaxInt64, math.MinInt64}
+	for _, s := range c.stretches {
+		if lo, hi := max(from, s.From), min(to, s.To); lo < hi && (s.Detail == bundle.Summary || !spans.Contains(have, lo, hi)) {
+			hull = Span{min(hull.From, s.From), max(hull.To, s.To)}
+		}
+	}
+	if hull.From >= hull.To {
+		return nil
+	}
+	return l.missing(hull, level, spans.Contains(c.supplemented[level], hull.From, hull.To))
+}
+
+func (l *Log) missing(s Span, level bundle.Detail, anew bool) *bundle.Missing {
+	return &bundle.Missing{Range: bundle.Range{Partition: l.Partition.Name(), From: s.From, To: s.To, Detail: level}, In: l.Partition.Collected, Anew: anew}
+}
+
+// lackError is a failed read, since nothing may be concluded from it.
+func (l *Log) lackError(from, to int64, level bundle.Detail) error {
+	m := l.Lacks(from, to, level)
+	if m == nil {
+		m = l.missing(Span{from, min(to, l.LogEndOffset)}, level, true)
+	}
+	return l.bundleError(m)
+}
+
+func (l *Log) bundleError(err error) error {
+	return &segment.ReadError{Path: l.Partition.Dir, Op: "look up", Err: err}
+}
+
+// MayHoldProducer reports whether a producer can have written at or after an offset.
+func (l *Log) MayHoldProducer(id, from int64) bool {
+	if !l.summarized() || from < l.collected.facts.ProducersFrom {
+		return true
+	}
+	return slices.ContainsFunc(l.collected.facts.Producers, func(p [2]int64) bool { return p[0] == id && p[1] >= from })
+}
+
+// TransactionsFrom is the offset below which Transactions leaves out finished ones. Only a log from a
+// bundle has one above 0.
+func (l *Log) TransactionsFrom() int64 { return l.recentFrom }
+
+// keepRecent holds on to the newest transactions of the pass.
+func (l *Log) keepRecent(t *Transaction) bool {
+	if n := l.opt.keepTransactions; len(l.recent) == 2*n {
+		l.recentFrom = l.recent[n-1].Marker + 1
+		l.recent = slices.Delete(l.recent, 0, n)
+	}
+	l.recent = append(l.recent, *t)
+	return true
+}
+
+func (l *Log) collectedTransactions(yield func(Transaction, error) bool) {
+	x := &l.collected.facts.Transactions
+	for _, ref := range []bundle.Ref{x.Recent, x.Open} {
+		list, err := l.loadTransactions(ref)
+		if err != nil {
+			yield(Transaction{}, l.bundleError(err))
+			return
+		}
+		for _, t := range list {
+			if !yield(t, nil) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,201 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+
+	"kafsck/batch"
+	"kafsck/internal/bundle"
+	"kafsck/segment"
+)
+
+// A stretch with detail ends at the first of these limits.
+const (
+	stretchBatches = 4096
+	stretchRecords = 1 << 15
+	stretchPayload = 2 << 20
+)
+
+// stretchWriter divides a log into stretches, and stores the detail that is wanted of each.
+type stretchWriter struct {
+	*Collector
+	ctx        context.Context
+	log        *Log
+	wanted     detailSpans
+	boundaries map[int64]bool
+	d          *batch.Decompressor
+
+	done   []bundle.Stretch
+	end    int64 // of all that was added
+	flawed int
+
+	// The open stretch.
+	open         bundle.Stretch
+	batches      []bundle.Batch
+	records      []bundle.Record
+	literal, raw []byte
+	position     int64 // after its last batch
+}
+
+func newStretchWriter(ctx context.Context, c *Collector, l *Log, wanted detailSpans) *stretchWriter {
+	w := &stretchWriter{Collector: c, ctx: ctx, log: l, wanted: wanted, d: batch.NewDecompressor(batch.DefaultLimit)}
+	if len(l.Segments) > 0 {
+		w.end = l.Segments[0].BaseOffset
+	}
+	return w
+}
+
+// addWindows adds the whole log, and reads only those windows again of which detail is wanted.
+func (w *stretchWriter) addWindows() error {
+	l := w.log
+	w.boundaries = l.Fingerprint.boundaries(l.Bytes)
+	for windows := l.Fingerprint.stretches(l.LogEndOffset); len(windows) > 0; {
+		n := 0
+		for n < len(windows) && (windows[n].Flawed != 0 && w.flawed < maxFlawed || w.wanted.at(windows[n].From, windows[n].To) > bundle.Summary) {
+			n++
+		}
+		if n == 0 {
+			w.extend(windows[0])
+		} else if err := w.addBlocks(windows[0].From, windows[n-1].To); err != nil {
+			return err
+		}
+		windows = windows[max(n, 1):]
+	}
+	return nil
+}
+
+func (w *stretchWriter) addBlocks(from, to int64) error {
+	for b, err := range w.log.Blocks(from, to) {
+		if err == nil {
+			err = w.addBlock(&b)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// extend adds to the open stretch, or begins a new one.
+func (w *stretchWriter) extend(s bundle.Stretch) {
+	o := &w.open
+	full := len(w.batches) >= stretchBatches || len(w.records) >= stretchRecords || len(w.literal)+len(w.raw) >= stretchPayload
+	if o.Count == 0 || o.Detail != s.Detail || full || s.Detail == bundle.Summary && w.boundaries[w.end] {
+		w.finish()
+		*o = bundle.Stretch{From: w.end, MaxTimestampMs: -1, Detail: s.Detail}
+	}
+	w.end = max(w.end, s.To)
+	o.From, o.To, o.MaxTimestampMs = min(o.From, s.From), w.end, max(o.MaxTimestampMs, s.MaxTimestampMs)
+	o.Sum, o.Count, o.Flawed = o.Sum+s.Sum, o.Count+s.Count, o.Flawed|s.Flawed
+}
+
+// finish stores the open stretch, and returns all.
+func (w *stretchWriter) finish() []bundle.Stretch {
+	if len(w.batches) > 0 {
+		w.open.Batches = int64(w.Out.Add("batches", bundle.EncodeTable(w.batches)))
+	}
+	if len(w.records) > 0 {
+		w.open.Records = int64(w.Out.Add("records", append(bundle.EncodeTable(w.records), w.literal...)))
+	}
+	if len(w.raw) > 0 {
+		w.open.Raw = int64(w.Out.Add("raw", w.raw))
+	}
+	if w.open.Count > 0 {
+		w.done = append(w.done, w.open)
+	}
+	w.open, w.batches, w.records, w.literal, w.raw, w.position = bundle.Stretch{}, w.batches[:0], w.records[:0], w.literal[:0], w.raw[:0], 0
+	return w.done
+}
+
+func (w *stretchWriter) addBlock(b *Block) error {
+	s := b.stretch()
+	s.Detail = w.wanted.at(b.Base, max(b.Base, b.Last)+1)
+	if b.Flaws != 0 && w.flawed < maxFlawed {
+		s.Detail = max(s.Detail, bundle.Batches)
+		w.flawed++
+	}
+	if w.extend(s); s.Detail == bundle.Summary {
+		return nil
+	}
+	row := w.log.batchRow(b)
+	row.Position, w.position = b.Position-w.position, b.Position+b.Length
+	if b.Whole() && (s.Detail >= bundle.Hashes || b.Control()) {
+		if err := w.addRecords(b, &row); err != nil {
+			return err
+		}
+	}
+	if s.Detail == bundle.Records && b.Length < bundle.MaxMember-stretchPayload {
+		raw, err := w.log.ReadRaw(b.Segment, b.Position, b.Length, nil)
+		if err != nil {
+			return err
+		}
+		w.raw, row.Flags = append(w.raw, raw...), row.Flags|bundle.HasRaw
+	}
+	w.batches = append(w.batches, row)
+	return w.ctx.Err()
+}
+
+// addRecords leaves a batch without its records if they are too large.
+func (w *stretchWriter) addRecords(b *Block, row *bundle.Batch) error {
+	rows, literal := len(w.records), len(w.literal)
+	for r, err := range w.log.RecordsOf(b, w.d) {
+		if _, failed := errors.AsType[*segment.ReadError](err); failed {
+			return err
+		}
+		var key, value []byte
+		switch {
+		case err != nil:
+		case b.Control():
+			key, value = r.Key, r.Value
+		case w.Redact != nil:
+			key, value = w.Redact(r.Key, r.Value)
+		}
+		if errors.Is(err, batch.ErrTooLarge) || len(w.records) == bundle.MaxRows/2 || len(w.literal)+len(key)+len(value) > bundle.MaxMember/2 {
+			w.records, w.literal = w.records[:rows], w.literal[:literal]
+			return nil
+		}
+		if err != nil {
+			row.Flags |= bundle.Undecodable
+			break
+		}
+		w.records = append(w.records, bundle.Record{Offset: r.Offset, TimestampMs: r.Timestamp,
+			Key: w.addField(r.Key, key), Value: w.addField(r.Value, value), Headers: hashHeaders(r.Headers)})
+	}
+	row.RecordRows, row.Flags = int64(len(w.records)-rows), row.Flags|bundle.HasRecords
+	return nil
+}
+
+func (w *stretchWriter) addField(original, stored []byte) bundle.Field {
+	if original == nil {
+		return bundle.Field{Length: -1}
+	}
+	w.literal = append(w.literal, stored...)
+	if bytes.Equal(original, stored) {
+		return bundle.Field{Length: int64(len(stored))}
+	}
+	return bundle.Field{Length: int64(len(stored)), Hash: bundle.Hash(original)}
+}
+
+func hashHeaders(headers []batch.RecordHeader) int64 {
+	if len(headers) == 0 {
+		return 0
+	}
+	var all []byte
+	for _, h := range headers {
+		all = append(binary.AppendVarint(all, int64(len(h.Key))), h.Key...)
+		all = append(binary.AppendVarint(all, int64(len(h.Value))-flag(h.Value == nil, 1)), h.Value...)
+	}
+	return bundle.Hash(all)
+}
+
+// stretch is the fingerprint of one block.
+func (b *Block) stretch() bundle.Stretch {
+	s := bundle.Stretch{From: b.Base, To: b.Next(), Sum: int64(digest(b.Base, b.Last, b.Epoch, b.CRC, b.Length)), Count: 1,
+		Flawed: flag(b.Flaws != 0, 1), MaxTimestampMs: -1, Detail: bundle.Batches}
+	if b.Whole() {
+		s.MaxTimestampMs = b.MaxTimestamp
+	}
+	return s
+}
