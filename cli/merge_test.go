@@ -77,6 +77,12 @@ func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
 					requireEveryVerbMerges(t, 3, filepath.Join(root, stage.Name()))
 				}
 			}
+			if name == "busy" { // this note adds up the partitions of all shards
+				text := requireSameAsOneRun(t, 7, "loss", "--server-log", root+"/server-1.log", root+"/healthy-frozen")
+				if !strings.Contains(strings.Join(strings.Fields(text), " "), "24 truncations") {
+					t.Errorf("no note about later truncations:\n%s", text)
+				}
+			}
 		})
 	}
 }
