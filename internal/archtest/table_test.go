@@ -45,8 +45,9 @@ var layers = [][]string{
 	{"epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest"},
 	{"checkpoint", "segment", "internal/framing"},
 	{"batch"},
-	{"internal/schema", "internal/bundle", "internal/textfile"},
+	{"internal/schema", "internal/textfile"},
 	{"internal/archive", "internal/parse", "internal/spill"},
+	{"internal/bundle"},
 	{"finding", "internal/spans", "internal/exit", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/budget", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
 	{"internal/archtest", "internal/logtest", "internal/fixture", "internal/busytest"},
 }
