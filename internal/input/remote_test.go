@@ -13,7 +13,7 @@ func TestRemoteList(t *testing.T) {
 		t.Errorf("%+v %v", list, err)
 	}
 	for text, want := range map[string]string{
-		`{`: "JSON", `[{"id":"r","endOffset":4}]`: "startOffset", `[{"startOffset":4,"endOffset":3}]`: "no range",
+		`{`: "JSON", `[{"id":"r","endOffset":4}]`: "startOffset", `[{"startOffset":4,"endOffset":3}]`: "not a valid range",
 		`[{"startOffset":0,"endOffset":3,"epochs":{"x":0}}]`: "epoch", `[{"startOffset":0,"endOffset":3,"epochs":{"1":-1}}]`: "epoch",
 	} {
 		if _, err := parseRemoteList([]byte(text), "list"); err == nil || !strings.Contains(err.Error(), want) {

@@ -16,13 +16,14 @@ func Clip(s string, n int) string {
 }
 
 // Width returns the number of terminal columns that escaped text takes.
-func Width(s string) int {
-	for i := range len(s) {
-		if s[i] >= utf8.RuneSelf {
+func Width(s string) (columns int) {
+	for _, r := range s {
+		if r >= utf8.RuneSelf && r != '–' { // the dash of a range is in every line of a dump
 			return ansi.StringWidth(s)
 		}
+		columns++
 	}
-	return len(s)
+	return columns
 }
 
 // Pad fills text with spaces to width columns, aligned left or right.
