@@ -92,8 +92,7 @@ one screen.` + pathHelp + exitHelp(
 	return cmd
 }
 
-// describeFlagError is what is wrong with a flag, in the words of a user: a number that does
-// not parse is told without the name of the function that tried.
+// describeFlagError rewords strconv's errors for a user.
 func describeFlagError(err error) string {
 	number, ok := errors.AsType[*strconv.NumError](err)
 	if !ok {
@@ -106,7 +105,7 @@ func describeFlagError(err error) string {
 	return said + ": want a number"
 }
 
-// nearFlag is the flag that an unknown one is a slip of, "" without one.
+// nearFlag returns the flag that an unknown one is probably a typo of, or "".
 func nearFlag(cmd *cobra.Command, err error) string {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok || len(unknown.GetSpecifiedName()) < 3 {
@@ -122,7 +121,7 @@ func nearFlag(cmd *cobra.Command, err error) string {
 	return best
 }
 
-// noCommand refuses a word behind a command that only has others below it.
+// noCommand refuses an unknown subcommand.
 func noCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -135,7 +134,7 @@ func noCommand(cmd *cobra.Command, args []string) error {
 	return e.Hint("%s --help", cmd.CommandPath())
 }
 
-// hideStatedDefaults leaves the saying of a default to the help texts that say it themselves.
+// hideStatedDefaults stops pflag from printing a default that the usage text already states.
 func hideStatedDefaults(cmd *cobra.Command) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if strings.Contains(f.Usage, "(default") {
@@ -147,7 +146,7 @@ func hideStatedDefaults(cmd *cobra.Command) {
 	}
 }
 
-// wrapArgErrors makes bad usage of whatever a command's argument rule refuses.
+// wrapArgErrors turns cobra's argument errors into usage errors.
 func wrapArgErrors(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		wrapArgErrors(sub)
@@ -191,7 +190,7 @@ func pathsOrHint(cmd *cobra.Command, args []string) error {
 	}
 	first := args[0]
 	if _, err := os.Lstat(first); !os.IsNotExist(err) || first == input.StdinName {
-		return nil // what is there and cannot be read is told as such
+		return nil // discovery reports a path that exists but cannot be read
 	}
 	e := exit.Usagef("%q is neither a command nor an existing path", first)
 	for _, s := range cmd.SuggestionsFor(first) {

@@ -36,7 +36,7 @@ type session struct {
 	scope    report.Scope
 	paths    *report.Paths
 	progress *console.Progress
-	// read tells the partitions of which the .log files are read; nil none.
+	// read selects the partitions whose .log files are read; nil selects none.
 	read func(topic string, partition int32) bool
 	// findings are those that belong to no partition; empty where the command does
 	// not ask for the files of log directories.
@@ -85,7 +85,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	}
 	s.inc = incident.Open(c, opt)
 	s.inc.VerifyAcks(cmd.Context())
-	if opt.Leadership == nil { // a prediction may ask what holds with nobody of the known as leader
+	if opt.Leadership == nil { // a prediction may assume a leader that is not among the inputs
 		if err := s.checkLeaders(opt.Leaders); err != nil {
 			s.close()
 			return nil, err
@@ -117,8 +117,7 @@ func (s *session) close() {
 	s.c.Close()
 }
 
-// selectPartitions makes sure that there is something to answer about, and that
-// every name on the command line means something.
+// selectPartitions checks that some partition is selected, and that --leader names only selected ones.
 func (s *session) selectPartitions(args []string, in *input.Options, leaders map[string]int32, mayBeEmpty bool) error {
 	all, names := 0, map[string]bool{}
 	for p := range s.c.AllPartitions() {
@@ -147,8 +146,8 @@ func (s *session) selectPartitions(args []string, in *input.Options, leaders map
 	return nil
 }
 
-// checkLeaders makes sure that the brokers which --leader names are some of the inputs, or of the metadata:
-// an id that nobody has would take the leader away that is known.
+// checkLeaders refuses a --leader that names an unknown broker, which would silently displace the known
+// leader.
 func (s *session) checkLeaders(leaders map[string]int32) error {
 	for _, name := range slices.Sorted(maps.Keys(leaders)) {
 		if id := leaders[name]; !s.hasBroker(id) {
@@ -180,8 +179,8 @@ func brokerNames(brokers []*logdir.Broker) (names []string) {
 // maxBrokerNames bounds the names in a message.
 const maxBrokerNames = 12
 
-// brokerOf finds the broker that a flag names by id or by folder: several are copies of one. An empty
-// name is none. One that no input has, or that has nothing of what is asked for, is bad usage.
+// brokerOf finds the copies of the broker that a flag names by id or folder, or nil for an empty name. It is
+// bad usage if there is none, or it has no selected partition.
 func (s *session) brokerOf(flag, name string, in *input.Options) ([]*logdir.Broker, error) {
 	if name == "" {
 		return nil, nil
@@ -274,7 +273,7 @@ func (s *session) partitions(ctx context.Context, bits func(*incident.Partition)
 // errors are the failed reads that belong to no partition.
 func (s *session) errors() []logdir.PathError { return slices.Concat(s.c.Errors, s.inc.Errors, s.late) }
 
-// explainErrors tells of failed reads on stderr, for output that does not.
+// explainErrors reports failed reads on stderr.
 func (s *session) explainErrors() {
 	list := s.c.Errors
 	if s.inc != nil {
@@ -303,8 +302,8 @@ func (s *session) notUsed(errs []logdir.PathError) {
 	}
 }
 
-// changes are the notes about files that changed while the partitions were read. Files that could
-// not be asked are failed reads from then on, in s.late and among the errors.
+// changes returns notes about files that changed while the partitions were read. Files that cannot be checked
+// become errors in s.late.
 func (s *session) changes() (notes []logdir.Note) {
 	if s.merged != nil {
 		notes, s.late = s.merged.Late()

@@ -23,7 +23,7 @@ func ResumeFile(name string, inputs []string) (*outfile.Resumable, error) {
 	return create(name, inputs, outfile.Resume)
 }
 
-// CreateDir is createFile for a directory, which may exist if it is empty.
+// CreateDir is CreateFile for a directory, which may exist if it is empty.
 func CreateDir(name string, inputs []string) (*outfile.Dir, error) {
 	return create(name, inputs, outfile.NewDir)
 }

@@ -79,7 +79,7 @@ func AllPartitions(c *logdir.Case) (list []*logdir.Partition) {
 	return list
 }
 
-// PartitionsOf is allPartitions for one log directory.
+// PartitionsOf is AllPartitions for one log directory.
 func PartitionsOf(ld *logdir.LogDir) []*logdir.Partition {
 	if ld.Metadata == nil {
 		return ld.Partitions
