@@ -169,3 +169,13 @@ func TestShardFlagIsChecked(t *testing.T) {
 		runForm(t, "check", "--shard="+value, ".").exits(64).says("K from 1 to N")
 	}
 }
+
+func TestShardTextStatesItsScope(t *testing.T) {
+	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")
+	if code, out, _ := kafsck("--shard", "1/2", stage); code != 1 || !strings.HasPrefix(out, "Shard 1/2 covers 1 of 1 partition.\nLOST") {
+		t.Errorf("exit %d\n%s", code, out)
+	}
+	if code, out, _ := kafsck("--shard", "2/2", stage); code != 0 || out != "Shard 2/2 covers 0 of 1 partition.\n" {
+		t.Errorf("exit %d\n%s", code, out)
+	}
+}

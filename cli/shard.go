@@ -48,7 +48,10 @@ func (s *session) answer(ctx context.Context, cmd *cobra.Command, args []string,
 		}, s.inc)
 	case !s.app.Quiet:
 		total := len(s.inc.Refs())
-		fmt.Fprintf(s.app.Stdout, "Shard %s covers only %s of %s.\n", s.shard, words.Comma(s.shard.Size(total)), words.Count(total, "partition", "partitions"))
+		fmt.Fprintf(s.app.Stdout, "Shard %s covers %s of %s.\n", s.shard, words.Comma(s.shard.Size(total)), words.Count(total, "partition", "partitions"))
+		if total > 0 && s.shard.Size(total) == 0 && s.app.Bits == 0 && (verdict.Question{FailOn: q.FailOn}).FindingStatus(s.findings) == 0 {
+			return nil // the usual text would say that the inputs have no partition
+		}
 	}
 	return s.writeAnswer(ctx, q, history)
 }
