@@ -60,6 +60,8 @@ func collectedLoad(dir *logdir.Partition, v Version) (*Loaded, error) {
 	switch {
 	case err != nil:
 		return nil, err
+	case len(facts.RepairedLoads) > 0 && dir.Epochs != nil && dir.Epochs.Malformed == nil:
+		facts.Loads = facts.RepairedLoads
 	case len(facts.Loads) > 0:
 	case len(dir.Collected.Errors) > 0:
 		return nil, bundle.ErrNoContent

@@ -104,7 +104,10 @@ func (l *Log) takeAnomalies(x *bundle.Log) error {
 		if a.Segment < 0 || a.Segment >= len(l.Segments) || a.File != "" && files[a.File] == nil {
 			return errInconsistent
 		}
-		if kind := AnomalyKind(a.Kind); kind != FutureTimestamp || l.opt.NowMs > 0 {
+		// collect has looked for more than this reading asks for.
+		kind := AnomalyKind(a.Kind)
+		besideLog := a.File != "" || kind == IndexMissing || kind == TimeIndexMissing || kind == TxnIndexMismatch || kind == TxnIndexBehind || kind == TxnDataWithoutMarker
+		if (l.opt.Files || !besideLog) && (l.opt.NowMs > 0 || kind != FutureTimestamp) {
 			l.Anomalies.add(Anomaly{Kind: kind, Segment: a.Segment, File: files[a.File], Position: a.Position, Length: a.Length, From: a.From, To: a.To,
 				Epoch: a.Epoch, Want: a.Want, Got: a.Got, Detail: a.Detail})
 		}

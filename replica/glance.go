@@ -20,7 +20,7 @@ import (
 // Of the files beside each .log the shapes are compared, not the entries.
 func Glance(ctx context.Context, src Source) (*Log, error) {
 	if src.Partition.Collected != nil {
-		return restore(src, Options{})
+		return restore(src, Options{Files: true})
 	}
 	l := &Log{Source: src, MaxTimestamp: -1, Ascending: true}
 	l.readSmallFiles()

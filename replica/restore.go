@@ -52,7 +52,9 @@ func collectedView(p *logdir.Partition) (sources []Source, err error) {
 			}
 			src.Segments = append(src.Segments, segments[name])
 		}
-		sources = append(sources, src)
+		if !x.Alternative {
+			sources = append(sources, src)
+		}
 	}
 	if len(sources) == 0 || sources[0].State != dirState(p.State) {
 		return nil, errInconsistent

@@ -118,6 +118,19 @@ func View(p *logdir.Partition) ([]Source, error) {
 	return sources, nil
 }
 
+// WithoutOverlappingSegment returns the log's source without the first sealed segment that begins
+// inside the one before it, as an original does beside the cleaner's output.
+func (l *Log) WithoutOverlappingSegment() (src Source, found bool) {
+	for _, a := range l.Anomalies.Kept {
+		if a.Kind == Backwards && a.Position == 0 && a.Segment > 0 && a.Segment < len(l.Segments)-1 {
+			src = l.Source
+			src.Segments = slices.Delete(slices.Clone(l.Segments), a.Segment, a.Segment+1)
+			return src, true
+		}
+	}
+	return src, false
+}
+
 // chain sorts segments that were set aside into logs whose segments do not
 // overlap: the cleaner leaves several generations of the same offsets behind.
 func chain(segs []*logdir.Segment) ([][]*logdir.Segment, error) {

@@ -79,6 +79,8 @@ type Facts struct {
 	Tail  *Tail  `json:"tail,omitempty"`
 	// Loads ascend by release. There are none if a start finds nothing to mend.
 	Loads []Load `json:"loads,omitempty"`
+	// RepairedLoads are the same once a malformed leader-epoch-checkpoint is replaced.
+	RepairedLoads []Load `json:"repairedLoads,omitempty"`
 	// Ranges are what a supplement was asked for.
 	Ranges []Range `json:"ranges,omitempty"`
 }
@@ -119,6 +121,8 @@ type Log struct {
 	State    string   `json:"state"`
 	Segments []string `json:"segments"`
 	Swapped  bool     `json:"swapped,omitempty"`
+	// Alternative marks the directory's own log without segments that overlap it.
+	Alternative bool `json:"alternative,omitempty"`
 
 	End           int64    `json:"end"`
 	FirstBatch    [2]int64 `json:"firstBatch"`         // base and last offset

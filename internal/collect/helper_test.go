@@ -94,7 +94,7 @@ func collectAll(t testing.TB, stage string, flags ...string) string {
 func collectInto(t testing.TB, stage, out, suffix string, flags ...string) {
 	t.Helper()
 	for _, e := range must(os.ReadDir(stage)) {
-		if !e.IsDir() {
+		if !e.IsDir() || e.Name() == "lost+found" || strings.Contains(e.Name(), ".kafsck-") { // a repair has set these aside
 			continue
 		}
 		if r := kafsck(t, append([]string{"collect", filepath.Join(stage, e.Name()), "--out", "-"}, flags...)...); r.out != "" {

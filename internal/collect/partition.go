@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/check"
+	"kafsck/checkpoint"
 	"kafsck/internal/bundle"
 	"kafsck/internal/copywindow"
 	"kafsck/internaltopic"
@@ -18,6 +19,8 @@ import (
 const (
 	factsName = "facts.json"
 	unlimited = 1 << 56
+	// maxAlternatives bounds how often a log with overlapping segments is read again.
+	maxAlternatives = 16
 )
 
 // describe reads a partition directory. clean says that it was read whole and looks like that of a
@@ -68,7 +71,8 @@ func (x *collection) collector(src replica.Source) *replica.Collector {
 
 func (x *collection) saveLogs(l *bundle.Listing, facts *bundle.Facts, sources []replica.Source, progress replica.Progress) (clean bool, err error) {
 	p, routine := sources[0].Partition, false
-	for i, src := range sources {
+	for i, listed := 0, len(sources); i < len(sources); i++ {
+		src := sources[i]
 		c := x.collector(src)
 		log, err := x.readLog(l, c, src, progress)
 		if err != nil {
@@ -80,6 +84,11 @@ func (x *collection) saveLogs(l *bundle.Listing, facts *bundle.Facts, sources []
 		}
 		if facts.Logs = append(facts.Logs, saved); i == 0 {
 			clean, routine = onlyRoutineAnomalies(log), startIsRoutine(log)
+		}
+		// Only the other brokers show whether this is a copy that caught the cleaner at work.
+		saved.Alternative = i >= listed
+		if without, found := log.WithoutOverlappingSegment(); found && src.State == replica.Live && !p.LogDir.CleanShutdown && i < listed+maxAlternatives {
+			sources = append(sources, without)
 		}
 	}
 	if active := activeSegment(p); active != nil && !p.LogDir.CleanShutdown {
@@ -93,6 +102,11 @@ func (x *collection) saveLogs(l *bundle.Listing, facts *bundle.Facts, sources []
 	}
 	if !routine && len(l.Errors) == 0 && (p.State == logdir.Live || p.State == logdir.Future) {
 		facts.Loads, err = broker.CollectLoads(x.ctx, p)
+		if err == nil && p.Epochs != nil && p.Epochs.Malformed != nil {
+			repaired := *p
+			repaired.Epochs = new(checkpoint.EpochFile)
+			facts.RepairedLoads, err = broker.CollectLoads(x.ctx, &repaired)
+		}
 	}
 	return clean, err
 }

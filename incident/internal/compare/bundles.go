@@ -100,7 +100,7 @@ func (m *missingDetail) uncompared(a, b *model.Copy) {
 		// Where one log begins or ends inside the other, headers nearly always show that they agree.
 		known, x, y := len(m.lacks), a.Log, b.Log
 		edge := s.From == max(x.LogStartOffset, y.LogStartOffset) || s.To == min(x.LogEndOffset, y.LogEndOffset) && x.LogEndOffset != y.LogEndOffset
-		if edge && !decisive && !p.Compacted() {
+		if edge && !decisive && !p.Compacted() && !x.HasLegacy {
 			m.add(x.Lacks(s.From, s.To, bundle.Batches))
 			m.add(y.Lacks(s.From, s.To, bundle.Batches))
 		} else {
@@ -165,7 +165,14 @@ func (m *missingDetail) askAboutDifferences(anyLeader bool) {
 				continue
 			}
 			l, h := leader.Log, holder.Log
-			for _, s := range spans.Clip(l.Differing(h), max(l.LogStartOffset, h.LogStartOffset), h.LogEndOffset) {
+			if h.LogEndOffset < l.LogEndOffset { // the leader's tail is walked for divergences
+				for _, err := range l.Outline(h.LogEndOffset, l.LogEndOffset) {
+					if lack, ok := errors.AsType[*bundle.Missing](err); ok {
+						m.add(lack)
+					}
+				}
+			}
+			for _, s := range spans.Clip(slices.Concat(l.Differing(h), l.Uncompared(h)), max(l.LogStartOffset, h.LogStartOffset), h.LogEndOffset) {
 				if s.From >= l.LogEndOffset && !h.HasLegacy && !h.Sparse {
 					m.askAll(s, bundle.Batches)
 				} else {

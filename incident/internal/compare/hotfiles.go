@@ -17,14 +17,10 @@ func dropReplacedSegments(ctx context.Context, inc *model.Inputs, p *model.Parti
 	}
 	for _, c := range p.ReadableLive() {
 		for c.Hot() && c.Readable() {
-			at := slices.IndexFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
-				return a.Kind == replica.Backwards && a.Position == 0 && a.Segment > 0 && a.Segment < len(c.Log.Segments)-1
-			})
-			if at < 0 {
+			source, found := c.Log.WithoutOverlappingSegment()
+			if !found {
 				break
 			}
-			source, old := c.Log.Source, c.Log.Anomalies.Kept[at].Segment
-			source.Segments = slices.Delete(slices.Clone(source.Segments), old, old+1)
 			c.Log.Release()
 			// Files beside the log that cannot be read were reported by the first pass.
 			if c.Log, _, c.Err = reader.ReadLog(inc, ctx, source, nil); c.Err != nil {

@@ -88,6 +88,9 @@ func firstOffset(p *logdir.Partition) int64 {
 // fact says how far they agree, and means what follows for their topics.
 func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 	const unknown = "no record shows whether they are the same topic"
+	if a.Collected != nil || b.Collected != nil {
+		return "their batches were not compared", "only the directories, not a bundle, show whether they are the same topic", nil
+	}
 	from := max(firstOffset(a), firstOffset(b))
 	if from < 0 || firstOffset(a) < 0 || firstOffset(b) < 0 {
 		return "one of them holds no log", unknown, nil

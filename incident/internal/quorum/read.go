@@ -48,6 +48,7 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 				continue
 			}
 			cl.MetadataCopies = append(cl.MetadataCopies, model.MetadataDir{Broker: ref, Dir: ld.Metadata, Log: log, SnapshotsCompared: compared})
+			dropRedundantHistories(cl)
 			if log.Batches == 0 {
 				continue
 			}
@@ -60,6 +61,19 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 		}
 	}
 	cl.Joined = sync.OnceValue(func() model.JoinedMetadata { return joinCopies(cl) })
+}
+
+// fullCopies is how many copies of the metadata log keep their partitions in memory, beside the newest.
+const fullCopies = 8
+
+// dropRedundantHistories keeps memory from growing with brokers times partitions. The copy that was read
+// last may yet turn out to be the newest.
+func dropRedundantHistories(cl *model.Cluster) {
+	for i := fullCopies; i < len(cl.MetadataCopies)-1; i++ {
+		if l := cl.MetadataCopies[i].Log; l != cl.Metadata {
+			l.Partitions, l.Topics = nil, nil
+		}
+	}
 }
 
 // newerMetadata orders metadata copies: raft epoch, end offset, and of equal ones the
