@@ -1,6 +1,7 @@
 package repair_test
 
 import (
+	"context"
 	"errors"
 	"math"
 	"path"
@@ -16,17 +17,31 @@ import (
 	"kafsck/repair"
 )
 
-// TestFailedReadYieldsNoPlan fails each read of a planner in turn, and its retry. A plan made from a log that
-// only seemed to end there would drop sound batches.
+// countdown is a context that is cancelled once it has been checked often enough.
+type countdown struct {
+	context.Context
+	left *atomic.Int64
+}
+
+func (c countdown) Err() error {
+	if c.left.Add(-1) <= 0 {
+		return context.Canceled
+	}
+	return nil
+}
+
+// TestFailedReadYieldsNoPlan fails each read of a planner in turn, with its retry, and then cancels it at
+// each batch. A plan made from a log that only seemed to end there would drop sound batches.
 func TestFailedReadYieldsNoPlan(t *testing.T) {
 	const log = " clusterid=c ; topic t-0 id=AAAAAAAAAAAAAAAAAAAABQ ; segment 0\nbatch epoch=1 ; batch ; batch ; batch ; batch ; batch\n"
 	files := rofs.FromFS(logtest.FS(t, "broker 1"+log+"damage batch=1 flip=20\nbroker 2"+log+"damage batch=4 field=baseoffset flip=9\n"))
-	for _, salvage := range []bool{false, true} {
+	for mode := range 4 {
+		salvage, cancel := mode&1 != 0, mode&2 != 0
 		for n := int64(1); ; n++ {
 			var left atomic.Int64 // reads until the failure, once the partition is judged
 			left.Store(math.MaxInt64)
 			c, err := logdir.DiscoverFS(rofs.Fault(files, func(op, name string, _, _ int64) error {
-				if op == "read" && path.Ext(name) == ".log" && slices.Contains([]int64{0, -1}, left.Add(-1)) {
+				if !cancel && op == "read" && path.Ext(name) == ".log" && slices.Contains([]int64{0, -1}, left.Add(-1)) {
 					return syscall.EIO
 				}
 				return nil
@@ -36,16 +51,20 @@ func TestFailedReadYieldsNoPlan(t *testing.T) {
 			}
 			inc := incident.Open(c, incident.Options{Files: true, Tell: true, Compare: true})
 			arm := func(*incident.Partition) { left.Store(n) }
-			if salvage {
-				_, err = repair.Salvage(t.Context(), inc, repair.SalvageOptions{Seen: arm})
-			} else {
-				_, err = repair.Build(t.Context(), inc, repair.BuildOptions{Seen: arm})
+			ctx, want := t.Context(), error(syscall.EIO)
+			if cancel {
+				ctx, want = countdown{ctx, &left}, context.Canceled
 			}
-			if left.Load() > 0 && err == nil && n > 5 {
+			if salvage {
+				_, err = repair.Salvage(ctx, inc, repair.SalvageOptions{Seen: arm})
+			} else {
+				_, err = repair.Build(ctx, inc, repair.BuildOptions{Seen: arm})
+			}
+			if left.Load() > 0 && err == nil && n > 2 {
 				break
 			}
-			if !errors.Is(err, syscall.EIO) {
-				t.Fatalf("salvage %v, read %d: got %v", salvage, n, err)
+			if !errors.Is(err, want) {
+				t.Fatalf("salvage %v, step %d: got %v, want %v", salvage, n, err, want)
 			}
 		}
 	}

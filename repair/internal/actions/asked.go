@@ -96,12 +96,8 @@ func (w *work) cutAt(t *Truncation, no func(string, ...any) error) (int64, error
 	if at < start || at >= end {
 		return 0, no("%s begins at offset %d and ends at %d: nothing is cut at %d", w.copy.Dir, start, end, at)
 	}
-	for b, err := range w.log.Blocks(at, at+1) {
-		switch {
-		case err != nil:
-			return 0, err
-		case b.Flaws&(replica.Unreadable|replica.BadCRC|replica.Misplaced) != 0 || b.Last < at:
-		case b.Base < at:
+	for b := range w.Blocks(w.log, at, at+1) {
+		if b.Whole() && b.Base < at {
 			return 0, no("offset %d lies inside the batch of offsets %d–%d, and a batch is never taken apart: say %d or %d", at, b.Base, b.Last, b.Base, b.Next())
 		}
 	}
@@ -146,7 +142,7 @@ func (w *work) rescan() {
 			Does: fmt.Sprintf("%s: the line of %s becomes %d, its first segment, and the marker of a clean shutdown goes: the next start reads this log whole", plan.RecoveryPoints, w.p.Name, first),
 			Why:  "you asked for it with " + t.Typed + "; without the marker the start also reads the last segment of every other log of the directory"}
 		if at, ok := w.t.Dir.RecoveryPoints.Line(w.dir); ok && at > first && !w.lines[lineKey{w.t, plan.RecoveryPoints, w.dir.Topic, w.dir.Partition}] {
-			w.line(&a, plan.RecoveryPoints, &first)
+			w.line(&a, plan.RecoveryPoints, first)
 		}
 		if w.t.Dir.CleanShutdown {
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: plan.CleanMarker})

@@ -79,9 +79,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 		return nil, err
 	}
 	b.take(inc.LaterFindings())
-	if err := b.directories(); err != nil {
-		return nil, err
-	}
+	b.directories()
 	b.restoreMetadata()
 	if err := b.markers(); err != nil {
 		return nil, err

@@ -9,7 +9,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/spans"
 	"kafsck/internal/splice"
-	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )
@@ -23,16 +22,10 @@ func (w *work) uncommitted(before int) {
 	if !ok || hw <= w.end {
 		return
 	}
-	at := -1
-	for i := before; i < len(w.Plan.Actions) && at < 0; i++ {
-		a := &w.Plan.Actions[i]
-		if a.Root == w.t.Index && a.Dir == assemble.DirName(w.dir) && slices.ContainsFunc(a.Edits, func(e plan.Edit) bool {
-			return e.Op == plan.Compose && path.Ext(e.File) == ".log" || e.Op == plan.Line && e.File == plan.HighWatermarks
-		}) {
-			at = i
-		}
-	}
-	if at < 0 {
+	a := w.firstWith(before, func(e plan.Edit) bool {
+		return e.Op == plan.Compose && path.Ext(e.File) == ".log" || e.Op == plan.Line && e.File == plan.HighWatermarks
+	})
+	if a == nil {
 		return
 	}
 	c := &plan.PlanCommitted{From: w.end, To: hw, HeldBy: []int32{}}
@@ -59,7 +52,7 @@ func (w *work) uncommitted(before int) {
 	c.Uncompared = slices.DeleteFunc(c.Uncompared, func(id int32) bool { return slices.Contains(c.HeldBy, id) })
 	slices.Sort(c.Uncompared)
 	c.HeldBy, c.Uncompared = slices.Compact(c.HeldBy), slices.Compact(c.Uncompared)
-	w.Plan.Actions[at].Committed = c
+	a.Committed = c
 }
 
 // whole are the offsets of [from, to) for which this log has whole batches. A hole of a compacted log is

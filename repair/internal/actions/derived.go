@@ -5,9 +5,7 @@ import (
 	"math"
 	"path"
 	"slices"
-	"strings"
 
-	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/internal/spans"
 	"kafsck/logdir"
@@ -51,7 +49,7 @@ func (w *work) derive(edit *logedit.Result) {
 			w.mended[base] = true
 		}
 	}
-	w.sized(results)
+
 	w.end = max(edit.End, lastBase)
 	if changed >= 0 {
 		w.derivedSnapshots(a, results, bases, changed, w.end)
@@ -69,7 +67,7 @@ func (w *work) derive(edit *logedit.Result) {
 	// cleaned less would outlive its tombstone.
 	f := w.t.Dir.CleanerOffsets
 	if at, ok := f.Line(w.dir); ok && f.Malformed == nil && at > max(cleanFrom, edit.Reclean) && w.copy.State == replica.Live {
-		w.line(a, plan.CleanerOffsets, &cleanFrom)
+		w.line(a, plan.CleanerOffsets, cleanFrom)
 	}
 	w.lower(a, firstChanged, w.end, lastBase)
 }
@@ -99,8 +97,7 @@ func (w *work) deriveEpochs(edit *logedit.Result) {
 	w.lineage = lineage
 	if w.epochs.Changed && !fits || !slices.Equal(w.epochs.Old.Loaded.TruncateFromEnd(end), lineage.TruncateFromEnd(end)) ||
 		slices.ContainsFunc(w.epochs.Old.Written, func(e epoch.Entry) bool { return e.StartOffset > end }) {
-		text := string(checkpoint.FormatEpochs(lineage))
-		a.Edits = append(a.Edits, plan.Edit{Op: plan.Write, File: assemble.FilePath(w.dir, "leader-epoch-checkpoint"), Text: &text})
+		a.Edits = append(a.Edits, assemble.WriteEpochs(assemble.DirName(w.dir), lineage))
 	}
 }
 
@@ -117,31 +114,7 @@ func insertEpoch(c epoch.Cache, e int32, start int64) epoch.Cache {
 	return slices.Insert(out, at, epoch.Entry{Epoch: e, StartOffset: start})
 }
 
-// segmentFiles are the files of a segment that carry no suffix, by base offset.
-func (w *work) segmentFiles(base int64) []*logdir.File {
-	var out []*logdir.File
-	for _, seg := range w.dir.Segments {
-		if seg.BaseOffset != base {
-			continue
-		}
-		for _, f := range []*logdir.File{seg.Index, seg.TimeIndex, seg.TxnIndex, seg.Snapshot} {
-			if f != nil && f.Suffix == logdir.NoSuffix {
-				out = append(out, f)
-			}
-		}
-	}
-	return out
-}
-
-func (w *work) dropIndexes(base int64) []plan.Edit {
-	var out []plan.Edit
-	for _, f := range w.segmentFiles(base) {
-		if f.Kind != logdir.KindProducerSnapshot {
-			out = append(out, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
-		}
-	}
-	return out
-}
+func (w *work) dropIndexes(base int64) []plan.Edit { return w.remove(w.segmentFiles(base)...) }
 
 // rebuiltIndexes rebuilds the indexes beside a .log; the transaction index where there is one, or
 // there are transactions. A broker makes those of an empty segment itself, when it needs them.
@@ -177,61 +150,6 @@ func (w *work) rebuild(name string, base int64) plan.Edit {
 	return e
 }
 
-// derivedSnapshots rebuilds the producer snapshots above a change that a load would use, and takes
-// the others out.
-func (w *work) derivedSnapshots(a *plan.Action, results []logedit.Segment, bases map[int64]bool, changed, end int64) {
-	for _, seg := range w.dir.Segments {
-		f := seg.Snapshot
-		if f == nil || f.Suffix != logdir.NoSuffix || f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == assemble.FilePath(w.dir, f.Name) }) {
-			continue
-		}
-		if f.BaseOffset > end || !bases[f.BaseOffset] && f.BaseOffset != end {
-			a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
-			continue
-		}
-		if len(logsBetween(w.dir, results, -1, f.BaseOffset)) == 0 {
-			// The log begins here now. What the snapshot says of producers is all that is left of them, as
-			// where retention took the segments below.
-			if slices.Contains(w.badSnapshots(), f.Name) {
-				a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
-			}
-			continue
-		}
-		a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, f.Name)})
-	}
-}
-
-// offsetOf is the offset in a snapshot's name, -1 for none.
-func offsetOf(name string) int64 {
-	var n int64 = -1
-	fmt.Sscanf(strings.TrimLeft(strings.TrimSuffix(path.Base(name), ".snapshot"), "0")+" ", "%d", &n)
-	if n < 0 && name != "" {
-		return 0
-	}
-	return n
-}
-
-// logsBetween are the .log files of the result that hold offsets of [from, to); from -1: all below to.
-func logsBetween(dir *logdir.Partition, results []logedit.Segment, from, to int64) []string {
-	var out []string
-	for i, r := range results {
-		if r.Dropped || r.Base >= to {
-			continue
-		}
-		next := int64(math.MaxInt64)
-		for _, o := range results[i+1:] {
-			if !o.Dropped {
-				next = o.Base
-				break
-			}
-		}
-		if next > from {
-			out = append(out, assemble.FilePath(dir, r.Name))
-		}
-	}
-	return out
-}
-
 // lower takes the lines of a partition in the checkpoints of its log directory down to what the log
 // holds, and the marker of a clean shutdown away, so that the broker reads what was changed.
 func (w *work) lower(a *plan.Action, changed, end, lastBase int64) {
@@ -253,18 +171,14 @@ func (w *work) lower(a *plan.Action, changed, end, lastBase int64) {
 			continue
 		}
 		if v, ok := l.file.Line(w.dir); ok && v > l.most && (l.name != plan.CleanerOffsets || v > end) {
-			w.line(a, l.name, &l.most)
+			w.line(a, l.name, l.most)
 		}
 	}
 }
 
 // line edits the partition's line of a checkpoint.
-func (w *work) line(a *plan.Action, name string, offset *int64) {
-	if offset != nil {
-		v := *offset
-		offset = &v
-	}
-	a.Edits = append(a.Edits, plan.Edit{Op: plan.Line, File: name, Line: &plan.OffsetLine{Topic: w.dir.Topic, Partition: w.dir.Partition, Offset: offset}})
+func (w *work) line(a *plan.Action, name string, offset int64) {
+	a.Edits = append(a.Edits, plan.Edit{Op: plan.Line, File: name, Line: &plan.OffsetLine{Topic: w.dir.Topic, Partition: w.dir.Partition, Offset: &offset}})
 	w.lines[lineKey{w.t, name, w.dir.Topic, w.dir.Partition}] = true
 }
 

@@ -2,13 +2,13 @@ package actions
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/spans"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -25,7 +25,7 @@ func (w *work) partitionMeta() {
 	}
 	var from []string
 	for _, o := range w.p.Copies {
-		if q := partitionOf(o); q != nil && q != w.dir && q.HasTopicID && q.TopicID.String() == w.p.TopicID {
+		if o.Log != nil && o.Log.Partition != w.dir && o.Log.Partition.HasTopicID && o.Log.Partition.TopicID.String() == w.p.TopicID {
 			from = append(from, "broker "+o.Broker.Name)
 		}
 	}
@@ -36,19 +36,14 @@ func (w *work) partitionMeta() {
 	if from = slices.Compact(from); len(from) == 0 {
 		return
 	}
-	text := "version: 0\ntopic_id: " + w.p.TopicID
-	undo := "the old file is in lost+found"
-	if w.dir.MetaFile == nil {
-		undo = "remove the file: there was none"
-	}
-	w.add(w.t, w.dir, plan.Action{Kind: plan.WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: firstSummary(list) + "; " + words.List(from) + " know the topic under this id", Undo: undo,
-		Edits: []plan.Edit{{Op: plan.Write, File: assemble.FilePath(w.dir, "partition.metadata"), Text: &text}}}, list)
+	w.add(w.t, w.dir, plan.Action{Kind: plan.WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: firstSummary(list) + "; " + words.List(from) + " know the topic under this id", Undo: undoWrite(w.dir.MetaFile),
+		Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), w.p.TopicID)}}, list)
 }
 
 // topicIDs gives a directory the topic id of its siblings, where most of them have another one and
 // every record that both hold is the same. The id is what its cluster deletes it by, so this waits
 // for a word.
-func (b *builder) topicIDs(t *assemble.Target) error {
+func (b *builder) topicIDs(t *assemble.Target) {
 	for _, x := range b.at(t, "topic-id-mismatch") {
 		own := x.dir
 		if own == nil || own.State != logdir.Live || !own.HasTopicID || own.MetaFile == nil || own.MetaFile.Path != x.At.File || x.Severity < finding.Damage {
@@ -71,7 +66,7 @@ func (b *builder) topicIDs(t *assemble.Target) error {
 		for _, p := range like {
 			one, err := incident.OneTopic(own, p)
 			if err != nil {
-				return fmt.Errorf("%s: %w", own.Dir, err)
+				b.Check(fmt.Errorf("%s: %w", own.Dir, err))
 			}
 			same = same && one
 		}
@@ -79,19 +74,10 @@ func (b *builder) topicIDs(t *assemble.Target) error {
 			continue
 		}
 		id := like[0].TopicID.String()
-		text := "version: 0\ntopic_id: " + id
 		b.add(t, own, plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Does: "partition.metadata with topic id " + id + ", in place of " + own.TopicID.String(),
 			Why:  firstSummary([]*found{x}) + fmt.Sprintf("; every record that this one and the %s of the other id hold is the same, epochs included. Only the cluster knows its topic's id (kafka-topics.sh --describe): with a wrong one it sets the directory aside as -stray", words.Count(len(like), "directory", "directories")),
-			Undo: "the old file is in lost+found", Edits: []plan.Edit{{Op: plan.Write, File: assemble.FilePath(own, "partition.metadata"), Text: &text}}}, []*found{x})
+			Undo: "the old file is in lost+found", Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(own), id)}}, []*found{x})
 	}
-	return nil
-}
-
-func partitionOf(c *incident.Copy) *logdir.Partition {
-	if c.Log == nil {
-		return nil
-	}
-	return c.Log.Partition
 }
 
 // metaProperties writes meta.properties from another disk of the same broker. The directory.id must
@@ -104,7 +90,7 @@ func (b *builder) metaProperties(t *assemble.Target) {
 	var from *logdir.LogDir
 	for _, br := range b.inc.Case.Brokers {
 		for _, d := range br.Dirs {
-			if d == t.Dir || d.Meta == nil || d.Meta.Malformed != nil || !d.Meta.HasNodeID || d.Meta.ClusterID == "" || !sameBroker(d, t.Dir) {
+			if d == t.Dir || !assemble.HasIdentity(d) || !sameBroker(d, t.Dir) {
 				continue
 			}
 			if from != nil && (from.Meta.NodeID != d.Meta.NodeID || from.Meta.ClusterID != d.Meta.ClusterID || from.Meta.Version != d.Meta.Version) {
@@ -117,18 +103,10 @@ func (b *builder) metaProperties(t *assemble.Target) {
 		return
 	}
 	m := from.Meta
-	id := "node.id"
-	if m.Version == 0 {
-		id = "broker.id"
-	}
-	text := fmt.Sprintf("#\n%s=%d\nversion=%d\ncluster.id=%s\n", id, m.NodeID, m.Version, m.ClusterID)
-	undo := "the old file is in lost+found"
-	if t.Dir.MetaFile == nil {
-		undo = "remove the file: there was none"
-	}
+
 	b.add(t, nil, plan.Action{Kind: plan.WriteMetaProperties, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
-		Why: firstSummary(list) + fmt.Sprintf("; %s is another disk of this broker. The broker gives the directory a new directory.id, and the controller then takes its replicas for moved there", from.Path), Undo: undo,
-		Confirm: true, Edits: []plan.Edit{{Op: plan.Write, File: "meta.properties", Text: &text}}}, list)
+		Why: firstSummary(list) + fmt.Sprintf("; %s is another disk of this broker. The broker gives the directory a new directory.id, and the controller then takes its replicas for moved there", from.Path), Undo: undoWrite(t.Dir.MetaFile),
+		Confirm: true, Edits: []plan.Edit{assemble.WriteMeta(from)}}, list)
 }
 
 // sameBroker reports whether two log directories are disks of one broker: found so, or disks in one
@@ -155,7 +133,7 @@ func (b *builder) foreign(t *assemble.Target) {
 		if len(edits) == 0 {
 			continue
 		}
-		b.add(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(quotedFiles(edits)) + " with all below goes out of the log directory", Why: firstSummary([]*found{x}) + "; a broker refuses to start with it",
+		b.add(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(fileNames(edits)) + " with all below goes out of the log directory", Why: firstSummary([]*found{x}) + "; a broker refuses to start with it",
 			Undo: "everything below it is in lost+found", Edits: edits}, []*found{x})
 	}
 	for _, x := range b.at(t, "leftover-directory") {
@@ -177,14 +155,6 @@ func (b *builder) foreign(t *assemble.Target) {
 	}
 }
 
-func quotedFiles(edits []plan.Edit) []string {
-	var out []string
-	for _, e := range edits {
-		out = append(out, path.Base(e.File))
-	}
-	return out
-}
-
 // duplicate names the lesser one of two live directories of a partition on one broker: the one whose
 // newest epoch is older, then the shorter one.
 func (b *builder) duplicate(x *found) {
@@ -202,11 +172,8 @@ func (b *builder) duplicate(x *found) {
 		return
 	}
 	worse, better := all[0], all[1]
-	if worse.epoch > better.epoch || worse.epoch == better.epoch && worse.end > better.end {
+	if worse.epoch > better.epoch || worse.epoch == better.epoch && worse.end >= better.end {
 		worse, better = better, worse
-	}
-	if worse.epoch == better.epoch && worse.end == better.end {
-		worse, better = all[1], all[0]
 	}
 	t := owner[worse]
 	if slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == t.Index && a.Dir == assemble.DirName(worse.dir) }) {
@@ -243,9 +210,9 @@ func (w *work) alone(f *dirFacts) {
 			if o == stays || o.Err != nil || o.Log == nil || !o.Broker.Known {
 				continue
 			}
-			spans, err := diff.Held(w.copy.Content(), o.Content(), []replica.Span{{From: g.From, To: g.To}})
+			held, err := diff.Held(w.copy.Content(), o.Content(), []replica.Span{{From: g.From, To: g.To}})
 			w.Check(err)
-			if len(spans) == 1 && spans[0].From <= g.From && spans[0].To >= g.To {
+			if spans.Contains(held, g.From, g.To) {
 				l.HeldBy = append(l.HeldBy, o.Broker.ID)
 			}
 		}
@@ -307,7 +274,7 @@ func (w *work) leftovers() {
 	if len(list) > 0 {
 		for _, f := range w.dir.Unknown {
 			if f.Kind == logdir.KindTemporary && !f.Mode.IsDir() && f.Err == nil {
-				edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
+				edits = append(edits, w.remove(f)...)
 			}
 		}
 	}

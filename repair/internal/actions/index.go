@@ -17,29 +17,6 @@ import (
 	"kafsck/replica"
 )
 
-// indexCodes are findings on index files, and the anomalies that they stand for. A finding names one
-// file and counts the others.
-var indexCodes = map[finding.Code][]replica.AnomalyKind{
-	"index-missing":           {replica.IndexMissing},
-	"timeindex-missing":       {replica.TimeIndexMissing},
-	"timeindex-empty":         {replica.TimeIndexEmpty},
-	"index-misaligned":        {replica.IndexMisaligned},
-	"index-not-trimmed":       {replica.IndexNotTrimmed},
-	"index-full-of-zeros":     {replica.IndexFullOfZeros},
-	"timeindex-full-of-zeros": {replica.TimeIndexFullOfZeros},
-	"zero-capacity-index":     {replica.ZeroCapacityIndex},
-	"index-stale-entries":     {replica.IndexStale},
-	"index-out-of-order":      {replica.IndexOutOfOrder},
-	"timeindex-out-of-order":  {replica.TimeIndexOutOfOrder},
-	"index-points-nowhere":    {replica.IndexPointsNowhere},
-	"index-wrong-offset":      {replica.IndexWrongOffset},
-	"timeindex-wrong":         {replica.TimeIndexWrong},
-	"index-span-missing":      {replica.IndexSpanMissing},
-	"txnindex-malformed":      {replica.TxnIndexMalformed},
-	"txnindex-mismatch":       {replica.TxnIndexMismatch},
-	"txnindex-behind":         {replica.TxnIndexBehind},
-}
-
 var indexKinds = map[string]plan.Kind{".index": plan.RebuildIndex, ".timeindex": plan.RebuildTimeIndex, ".txnindex": plan.RebuildTxnIndex}
 
 // indexes rebuilds index files from their .log, one action for each kind of file.
@@ -49,7 +26,7 @@ func (w *work) indexes() {
 	}
 	var list []*found
 	for _, x := range w.foundIn[w.dir] {
-		if indexCodes[x.Code] != nil && (w.opt.All || x.Severity > finding.Note || w.stays(x)) {
+		if indexSaid[x.Code].kind != "" && (w.opt.All || x.Severity > finding.Note || w.stays(x)) {
 			list = append(list, x)
 		}
 	}
@@ -57,31 +34,24 @@ func (w *work) indexes() {
 	files := map[string]int64{} // name: base offset of its segment
 	var faults []indexFault
 	for _, x := range list {
-		for _, a := range w.log.Anomalies.Kept {
-			if slices.Contains(indexCodes[x.Code], a.Kind) && a.Segment >= 0 && a.Segment < len(w.log.Segments) {
-				seg := w.log.Segments[a.Segment]
-				files[indexName(&a, seg)] = seg.BaseOffset
-				faults = append(faults, indexFault{x.Code, indexName(&a, seg)})
-				if a.Kind == replica.ZeroCapacityIndex {
-					if name := w.roomless(seg); name != "" {
-						files[name] = seg.BaseOffset
-						faults = append(faults, indexFault{x.Code, name})
-					}
-				}
+		for _, a := range w.anomalies(x) {
+			seg := w.log.Segments[a.Segment]
+			name := indexName(&a, seg)
+			files[name], faults = seg.BaseOffset, append(faults, indexFault{x.Code, name})
+			// A segment rolls when either index is full (LogSegment.shouldRoll).
+			if f := seg.TimeIndex; a.Kind == replica.ZeroCapacityIndex && f != nil && f.Suffix == logdir.NoSuffix && f.Size == 0 {
+				files[f.Name], faults = seg.BaseOffset, append(faults, indexFault{x.Code, f.Name})
 			}
 		}
-		for _, kind := range indexCodes[x.Code] {
-			if w.log.Anomalies.Counts[kind] > 256 { // not all are listed
-				for _, seg := range w.log.Segments {
-					for _, ext := range []string{".index", ".timeindex"} {
-						files[fmt.Sprintf("%020d", seg.BaseOffset)+ext] = seg.BaseOffset
-					}
+		if w.log.Anomalies.Counts[indexSaid[x.Code].kind] > 256 { // not all are listed
+			for _, seg := range w.log.Segments {
+				for _, ext := range []string{".index", ".timeindex"} {
+					files[fmt.Sprintf("%020d", seg.BaseOffset)+ext] = seg.BaseOffset
 				}
 			}
 		}
 	}
 	var orphans []plan.Edit
-	empty := map[string][]plan.Edit{}
 	for _, ext := range []string{".index", ".timeindex", ".txnindex"} {
 		var edits []plan.Edit
 		stay := false // files that a broker makes stay missing
@@ -92,7 +62,7 @@ func (w *work) indexes() {
 				// Kafka makes the index files of an empty segment when it needs them; one of 0
 				// bytes it cannot fill.
 				if slices.ContainsFunc(w.segmentFiles(files[name]), func(f *logdir.File) bool { return f.Name == name }) {
-					empty[ext] = append(empty[ext], plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, name)})
+					orphans = append(orphans, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, name)})
 				} else {
 					stay = true
 				}
@@ -121,15 +91,13 @@ func (w *work) indexes() {
 		}
 		w.add(w.t, w.dir, plan.Action{
 			Kind:  indexKinds[ext],
-			Does:  fmt.Sprintf("%s built anew from %s: %s", words.Count(len(edits), ext+" file", ext+" files"), words.If(len(edits) == 1, "its .log", "their .log files"), names(edits)),
+			Does:  fmt.Sprintf("%s built anew from %s: %s", words.Count(len(edits), ext+" file", ext+" files"), words.Plural(len(edits), "its .log", "their .log files"), names(edits)),
 			Why:   why + w.proved(len(edits)),
 			Undo:  w.undoIndexes(edits),
 			Edits: edits,
 		}, answers)
 	}
-	for _, ext := range []string{".index", ".timeindex", ".txnindex"} {
-		orphans = append(orphans, empty[ext]...)
-	}
+
 	if len(orphans) > 0 {
 		roomless := slices.DeleteFunc(slices.Clone(list), func(x *found) bool { return x.Code != "zero-capacity-index" })
 		w.add(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: "index files of an empty segment go: " + names(orphans), Why: cmp.Or(w.indexWhy(roomless, faults, orphans), "they speak of batches that the .log does not have") + "; a broker makes them at its next start (after a clean shutdown with a line at level ERROR that it could not find them, which means nothing)",
@@ -144,65 +112,32 @@ func (w *work) indexes() {
 
 // proved says why a file that is built from a .log can be believed.
 func (w *work) proved(files int) string {
-	for _, kind := range epochfile.DamageKinds {
-		if w.log.Anomalies.Counts[kind] > 0 {
-			return "; every batch of the .log passes its CRC, or is dealt with by another action"
-		}
+	if epochfile.IsDamaged(w.log) {
+		return "; every batch of the .log passes its CRC, or is dealt with by another action"
 	}
-	if files == 1 {
-		return "; every batch of the .log passes its CRC"
-	}
-	return "; every batch of the .log files passes its CRC"
+	return "; every batch of the " + words.Plural(files, ".log", ".log files") + " passes its CRC"
 }
 
 // undoIndexes says where the old files are, if there were any.
 func (w *work) undoIndexes(edits []plan.Edit) string {
-	there := map[string]bool{}
-	for _, seg := range w.dir.Segments {
-		for _, f := range []*logdir.File{seg.Index, seg.TimeIndex, seg.TxnIndex} {
-			if f != nil {
-				there[assemble.FilePath(w.dir, f.Name)] = true
-			}
+	fresh := fileNames(edits)
+	for f := range w.dir.AllFiles() {
+		if i, ok := slices.BinarySearch(fresh, assemble.FilePath(w.dir, f.Name)); ok {
+			fresh = slices.Delete(fresh, i, i+1)
 		}
 	}
-	old := 0
-	for _, e := range edits {
-		if there[e.File] {
-			old++
-		}
-	}
-	switch {
-	case old == 0 && len(edits) == 1:
-		return "remove the file: there was none"
-	case old == 0:
-		return "remove the files: there were none"
-	case old == len(edits) && old == 1:
-		return "the old file is in lost+found"
-	case old == len(edits):
-		return "the old files are in lost+found"
+	switch len(fresh) {
+	case len(edits):
+		return words.Plural(len(edits), "remove the file: there was none", "remove the files: there were none")
+	case 0:
+		return words.Plural(len(edits), "the old file is in lost+found", "the old files are in lost+found")
 	}
 	return "the old files are in lost+found; remove those that are new"
 }
 
-// roomless names the time index of 0 bytes of a segment, "" none: beside an .index without room it has
-// none either, and a segment is rolled where either is full (LogSegment.shouldRoll).
-func (w *work) roomless(seg *logdir.Segment) string {
-	for _, f := range w.segmentFiles(seg.BaseOffset) {
-		if f.Kind == logdir.KindTimeIndex && f.Size == 0 {
-			return f.Name
-		}
-	}
-	return ""
-}
-
 // speaksOf reports whether a finding is about a kind of index file.
 func (w *work) speaksOf(x *found, ext string) bool {
-	for _, a := range w.log.Anomalies.Kept {
-		if slices.Contains(indexCodes[x.Code], a.Kind) && a.Segment >= 0 && a.Segment < len(w.log.Segments) && path.Ext(indexName(&a, w.log.Segments[a.Segment])) == ext {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(w.anomalies(x), func(a replica.Anomaly) bool { return path.Ext(indexName(&a, w.log.Segments[a.Segment])) == ext })
 }
 
 // indexName is the file that an anomaly is about: the one it names, else the one that is missing.
@@ -220,50 +155,21 @@ func indexName(a *replica.Anomaly, seg *logdir.Segment) string {
 }
 
 func (w *work) emptySegment(base int64) bool {
-	for _, seg := range w.log.Segments {
-		if seg.BaseOffset == base {
-			return seg.Log.Size == 0
-		}
-	}
-	return false
+	return slices.ContainsFunc(w.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == base && s.Log.Size == 0 })
 }
 
 // orphans removes index files without a .log, where no offset is missing for it.
 func (w *work) orphans() []plan.Edit {
-	if len(w.of(w.dir, "index-orphan")) == 0 || !slices.ContainsFunc(w.of(w.dir, "index-orphan"), func(x *found) bool { return x.Severity < finding.Loss }) {
+	if !slices.ContainsFunc(w.of(w.dir, "index-orphan"), func(x *found) bool { return x.Severity < finding.Loss }) {
 		return nil
 	}
 	var out []plan.Edit
 	for _, seg := range w.dir.Segments {
-		if seg.Log != nil {
-			continue
-		}
-		for _, f := range []*logdir.File{seg.Index, seg.TimeIndex, seg.TxnIndex} {
-			if f != nil && f.Suffix == logdir.NoSuffix && !w.edited(f.Name) {
-				out = append(out, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
+		for _, f := range current(seg.Index, seg.TimeIndex, seg.TxnIndex) {
+			if seg.Log == nil && !w.edited(f.Name) {
+				out = append(out, w.remove(f)...)
 			}
 		}
 	}
 	return out
-}
-
-// because is what the findings say is wrong, else what is said here.
-func because(list []*found, else_ string) string {
-	if len(list) == 0 {
-		return else_
-	}
-	return firstSummary(list)
-}
-
-// names lists the files of edits, the first of many.
-func names(edits []plan.Edit) string {
-	var out []string
-	for i, e := range edits {
-		if i == 3 && len(edits) > 4 {
-			out = append(out, fmt.Sprintf("%d more", len(edits)-3))
-			break
-		}
-		out = append(out, e.File)
-	}
-	return words.List(out)
 }

@@ -13,25 +13,28 @@ import (
 
 // indexSaid says of n files of one sort what is wrong with them: # is the number, * the sort. The finding
 // speaks of all files of a log; an action only of its own.
-var indexSaid = map[finding.Code]struct{ one, many string }{
-	"index-missing":           {"1 segment has no *", "# segments have no *"},
-	"timeindex-missing":       {"1 segment has no *", "# segments have no *"},
-	"timeindex-empty":         {"1 * of a closed segment has no entry", "# * files of closed segments have no entry"},
-	"index-misaligned":        {"the size of 1 * is no multiple of its entries'", "the sizes of # * files are no multiples of their entries'"},
-	"index-not-trimmed":       {"1 * has its preallocated size", "# * files have their preallocated size"},
-	"index-full-of-zeros":     {"1 * is full of zeros and holds no entry", "# * files are full of zeros and hold no entry"},
-	"timeindex-full-of-zeros": {"1 * is full of zeros and holds no entry", "# * files are full of zeros and hold no entry"},
-	"zero-capacity-index":     {"1 * has 0 bytes, and no room for an entry", "# * files have 0 bytes, and no room for an entry"},
-	"index-stale-entries":     {"1 * keeps entries from before a truncation", "# * files keep entries from before a truncation"},
-	"index-out-of-order":      {"entries of 1 * do not ascend", "entries of # * files do not ascend"},
-	"timeindex-out-of-order":  {"entries of 1 * do not ascend", "entries of # * files do not ascend"},
-	"index-points-nowhere":    {"entries of 1 * point to no batch", "entries of # * files point to no batch"},
-	"index-wrong-offset":      {"entries of 1 * have offsets that their batches do not have", "entries of # * files have offsets that their batches do not have"},
-	"timeindex-wrong":         {"entries of 1 * contradict the batches", "entries of # * files contradict the batches"},
-	"index-span-missing":      {"1 * has no entry for a part of its segment", "# * files have no entries for parts of their segments"},
-	"txnindex-malformed":      {"entries of 1 * cannot be right", "entries of # * files cannot be right"},
-	"txnindex-mismatch":       {"1 * and its .log differ in aborted transactions", "# * files and their .log files differ in aborted transactions"},
-	"txnindex-behind":         {"1 * lacks the newest aborted transactions", "# * files lack the newest aborted transactions"},
+var indexSaid = map[finding.Code]struct {
+	kind      replica.AnomalyKind
+	one, many string
+}{
+	"index-missing":           {replica.IndexMissing, "1 segment has no *", "# segments have no *"},
+	"timeindex-missing":       {replica.TimeIndexMissing, "1 segment has no *", "# segments have no *"},
+	"timeindex-empty":         {replica.TimeIndexEmpty, "1 * of a closed segment has no entry", "# * files of closed segments have no entry"},
+	"index-misaligned":        {replica.IndexMisaligned, "the size of 1 * is no multiple of its entries'", "the sizes of # * files are no multiples of their entries'"},
+	"index-not-trimmed":       {replica.IndexNotTrimmed, "1 * has its preallocated size", "# * files have their preallocated size"},
+	"index-full-of-zeros":     {replica.IndexFullOfZeros, "1 * is full of zeros and holds no entry", "# * files are full of zeros and hold no entry"},
+	"timeindex-full-of-zeros": {replica.TimeIndexFullOfZeros, "1 * is full of zeros and holds no entry", "# * files are full of zeros and hold no entry"},
+	"zero-capacity-index":     {replica.ZeroCapacityIndex, "1 * has 0 bytes, and no room for an entry", "# * files have 0 bytes, and no room for an entry"},
+	"index-stale-entries":     {replica.IndexStale, "1 * keeps entries from before a truncation", "# * files keep entries from before a truncation"},
+	"index-out-of-order":      {replica.IndexOutOfOrder, "entries of 1 * do not ascend", "entries of # * files do not ascend"},
+	"timeindex-out-of-order":  {replica.TimeIndexOutOfOrder, "entries of 1 * do not ascend", "entries of # * files do not ascend"},
+	"index-points-nowhere":    {replica.IndexPointsNowhere, "entries of 1 * point to no batch", "entries of # * files point to no batch"},
+	"index-wrong-offset":      {replica.IndexWrongOffset, "entries of 1 * have offsets that their batches do not have", "entries of # * files have offsets that their batches do not have"},
+	"timeindex-wrong":         {replica.TimeIndexWrong, "entries of 1 * contradict the batches", "entries of # * files contradict the batches"},
+	"index-span-missing":      {replica.IndexSpanMissing, "1 * has no entry for a part of its segment", "# * files have no entries for parts of their segments"},
+	"txnindex-malformed":      {replica.TxnIndexMalformed, "entries of 1 * cannot be right", "entries of # * files cannot be right"},
+	"txnindex-mismatch":       {replica.TxnIndexMismatch, "1 * and its .log differ in aborted transactions", "# * files and their .log files differ in aborted transactions"},
+	"txnindex-behind":         {replica.TxnIndexBehind, "1 * lacks the newest aborted transactions", "# * files lack the newest aborted transactions"},
 }
 
 // indexFault is what is wrong with one file.
@@ -64,7 +67,7 @@ func (w *work) indexWhy(answers []*found, faults []indexFault, edits []plan.Edit
 		case sort == "index":
 			noun = "index file"
 		}
-		if s = strings.NewReplacer("#", fmt.Sprint(n), "*", noun).Replace(s); n == 0 || s == "" || w.uncounted(x.Code) {
+		if s = strings.NewReplacer("#", fmt.Sprint(n), "*", noun).Replace(s); n == 0 || s == "" || w.log.Anomalies.Counts[indexSaid[x.Code].kind] > len(w.anomalies(x)) {
 			s = strings.TrimSuffix(x.Summary, ".")
 		}
 		if !slices.Contains(said, s) {
@@ -74,13 +77,11 @@ func (w *work) indexWhy(answers []*found, faults []indexFault, edits []plan.Edit
 	return strings.Join(said, "; ")
 }
 
-// uncounted reports whether more places of a code were counted than are known.
-func (w *work) uncounted(code finding.Code) bool {
-	known := map[replica.AnomalyKind]int{}
-	for _, a := range w.log.Anomalies.Kept {
-		known[a.Kind]++
-	}
-	return slices.ContainsFunc(indexCodes[code], func(k replica.AnomalyKind) bool { return w.log.Anomalies.Counts[k] > known[k] })
+// anomalies returns the listed anomalies of segments that an index finding stands for.
+func (w *work) anomalies(x *found) []replica.Anomaly {
+	return slices.DeleteFunc(slices.Clone(w.log.Anomalies.Kept), func(a replica.Anomaly) bool {
+		return a.Kind != indexSaid[x.Code].kind || a.Segment < 0 || a.Segment >= len(w.log.Segments)
+	})
 }
 
 // stays reports whether a finding that is a note is about something that no start of a broker mends: a
@@ -90,8 +91,8 @@ func (w *work) stays(x *found) bool {
 	if x.Code != "timeindex-missing" && x.Code != "timeindex-empty" || w.copy.State != replica.Live {
 		return false
 	}
-	return slices.ContainsFunc(w.log.Anomalies.Kept, func(a replica.Anomaly) bool {
-		return slices.Contains(indexCodes[x.Code], a.Kind) && a.Segment >= 0 && a.Segment < len(w.log.Segments) && !w.startReads(a.Segment) && w.log.SegmentTime(a.Segment) >= 0
+	return slices.ContainsFunc(w.anomalies(x), func(a replica.Anomaly) bool {
+		return !w.startReads(a.Segment) && w.log.SegmentTime(a.Segment) >= 0
 	})
 }
 

@@ -5,11 +5,10 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"kafsck/check"
 	"kafsck/finding"
+	"kafsck/internal/words"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 )
@@ -117,13 +116,7 @@ func withoutPlan(next string) string {
 }
 
 // capital begins a sentence; a command stays as it is typed.
-func capital(s string) string {
-	if s == "" || strings.HasPrefix(s, "kafsck ") {
-		return s
-	}
-	r, n := utf8.DecodeRuneInString(s)
-	return string(unicode.ToUpper(r)) + s[n:]
-}
+func capital(s string) string { return words.If(strings.HasPrefix(s, "kafsck "), s, words.Capital(s)) }
 
 // leave tells of every finding at or above warning that no action answers.
 func (b *builder) leave() {
@@ -147,7 +140,7 @@ func (b *builder) leave() {
 		}
 		l := plan.Left{Code: string(x.Code), Partition: x.At.Partition}
 		if x.target != nil {
-			l.Root = &[]int{x.target.Index}[0]
+			l.Root = new(x.target.Index)
 			l.File = below0(x)
 		}
 		l.Why, l.Next = whyLeft(x)
@@ -169,9 +162,7 @@ func madeAnew(x *found, replaced map[plan.FileKey]*plan.Action) bool {
 		if x.Code == "index-orphan" || x.Code == "txn-data-without-marker" || x.Severity >= finding.Loss {
 			return false
 		}
-		if !slices.Contains(a.Findings, string(x.Code)) {
-			a.Findings = append(a.Findings, string(x.Code))
-		}
+		answer(a, x)
 		return true
 	}
 	return false

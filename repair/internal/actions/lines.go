@@ -43,7 +43,7 @@ func (w *work) offsets() {
 		}
 		a := plan.Action{Kind: plan.FixLine, Does: fmt.Sprintf("%s: the line of %s becomes %d, %s; all other lines stay", l.name, w.p.Name, l.offset, l.what), Why: firstSummary(list) + "; " + l.because,
 			Undo: "the old file is in lost+found"}
-		w.line(&a, l.name, &l.offset)
+		w.line(&a, l.name, l.offset)
 		if l.name == plan.LogStarts {
 			w.start = l.offset
 		}
@@ -52,11 +52,9 @@ func (w *work) offsets() {
 }
 
 // directories plans for the files of log directories, when all partitions are known.
-func (b *builder) directories() error {
+func (b *builder) directories() {
 	for _, t := range b.Roots {
-		if err := b.topicIDs(t); err != nil {
-			return err
-		}
+		b.topicIDs(t)
 		if t.Partition != nil {
 			continue
 		}
@@ -67,7 +65,6 @@ func (b *builder) directories() error {
 		b.foreign(t)
 		b.remoteCache(t)
 	}
-	return nil
 }
 
 // scanned raises the recovery points of logs that the next start would scan from far below their end,
@@ -75,7 +72,7 @@ func (b *builder) directories() error {
 // start then scans their last segment alone. Nothing is raised for a log of which anything was told.
 func (b *builder) scanned(t *assemble.Target) {
 	list := b.at(t, "recovery-will-scan")
-	if len(list) == 0 || t.Dir.CleanShutdown || t.Dir.RecoveryPoints == nil || t.Dir.RecoveryPoints.Malformed != nil || b.writer(t, plan.RecoveryPoints) != nil {
+	if len(list) == 0 || t.Dir.CleanShutdown || t.Dir.RecoveryPoints == nil || t.Dir.RecoveryPoints.Malformed != nil || b.writes(t, plan.RecoveryPoints) {
 		return
 	}
 	a := plan.Action{Kind: plan.FixLine, Undo: "the old file is in lost+found"}
@@ -194,10 +191,8 @@ func (b *builder) staleLines(t *assemble.Target) {
 		if len(a.Edits) == 0 {
 			continue
 		}
-		if len(gone) > 4 {
-			gone = append(gone[:3], fmt.Sprintf("%d more", len(gone)-3))
-		}
-		a.Does = fmt.Sprintf("%s: the lines of %s go; all others stay", c.name, words.List(gone))
+
+		a.Does = fmt.Sprintf("%s: the lines of %s go; all others stay", c.name, words.Few(gone, 3))
 		b.add(t, nil, a, list)
 	}
 }

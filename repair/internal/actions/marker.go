@@ -2,6 +2,7 @@ package actions
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"kafsck/broker"
@@ -36,7 +37,7 @@ func (b *builder) markers() error {
 		var takers []*plan.Action
 		dirs := map[string]bool{}
 		for i := range b.Plan.Actions {
-			if a := &b.Plan.Actions[i]; a.Root == t.Index && takesMarker(a) {
+			if a := &b.Plan.Actions[i]; a.Root == t.Index && slices.ContainsFunc(a.Edits, removes(plan.CleanMarker)) {
 				takers = append(takers, a)
 				dirs[a.Dir] = true
 			}
@@ -65,8 +66,8 @@ func (b *builder) markers() error {
 	return nil
 }
 
-func takesMarker(a *plan.Action) bool {
-	return slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.Op == plan.Remove && e.File == plan.CleanMarker })
+func removes(file string) func(plan.Edit) bool {
+	return func(e plan.Edit) bool { return e.Op == plan.Remove && e.File == file }
 }
 
 // harm is what a start without the marker takes out of a log that one with it leaves.
@@ -110,7 +111,7 @@ func saidOf(list []harm) string {
 // unmarked are the logs of a directory of which a start without the marker takes something out that
 // one with it leaves, among those that are asked for.
 func (b *builder) unmarked(t *assemble.Target, asked func(*logdir.Partition) bool) ([]harm, error) {
-	without, err := b.cutBy(t, &[]bool{false}[0], asked)
+	without, err := b.cutBy(t, new(false), asked)
 	if err != nil || len(without) == 0 {
 		return nil, err
 	}
@@ -164,11 +165,10 @@ func (b *builder) cutBy(t *assemble.Target, clean *bool, asked func(*logdir.Part
 
 // keepMarker leaves the marker where an action would take it away. others are what that would cost.
 func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, others []harm) {
-	a.Edits = slices.DeleteFunc(a.Edits, func(e plan.Edit) bool { return e.Op == plan.Remove && e.File == plan.CleanMarker })
+	a.Edits = slices.DeleteFunc(a.Edits, removes(plan.CleanMarker))
 	told := "; the marker of a clean shutdown stays"
 	if as := t.Dir.CleanShutdownAs; as != nil && as.HasBrokerEpoch {
-		empty := ""
-		a.Edits = append(a.Edits, plan.Edit{Op: plan.Write, File: plan.CleanMarker, Text: &empty})
+		a.Edits = append(a.Edits, assemble.Write(plan.CleanMarker, ""))
 		told += ", without the broker epoch in it"
 	}
 	a.Does += told
@@ -190,36 +190,16 @@ func (b *builder) snapshotStays(t *assemble.Target, a *plan.Action) {
 		return
 	}
 	p := t.Dir.Partitions[at]
-	had, left := 0, 0
-	for _, seg := range p.Segments {
-		f := seg.Snapshot
-		if f == nil || f.Suffix != logdir.NoSuffix {
-			continue
-		}
-		had++
-		if !slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.Op == plan.Remove && e.File == assemble.FilePath(p, f.Name) }) {
-			left++
-		}
-	}
+	had := snapshotsOf(p)
+	stays := func(f *logdir.File) bool { return !slices.ContainsFunc(a.Edits, removes(assemble.FilePath(p, f.Name))) }
 	end := b.Plan.Promises[promised].LogEndOffset
-	var logs []string
-	for name := range (&work{builder: b, t: t, dir: p}).promised() {
-		if offsetOf(name) < end {
-			logs = append(logs, name)
-		}
-	}
-	if had == 0 || left > 0 || len(logs) == 0 {
+	logs := logsBetween(slices.Sorted(maps.Keys((&work{builder: b, t: t, dir: p}).promised())), -1, end)
+	if len(had) == 0 || slices.ContainsFunc(had, stays) || len(logs) == 0 {
 		return
 	}
-	slices.Sort(logs)
-	a.Edits = slices.DeleteFunc(a.Edits, func(e plan.Edit) bool {
-		return e.Op == plan.Remove && offsetOf(e.File) == end && e.File == snapshotName(p, end)
-	})
-	a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: snapshotName(p, end), Logs: logs})
-}
 
-func snapshotName(p *logdir.Partition, offset int64) string {
-	return assemble.FilePath(p, fmt.Sprintf("%020d.snapshot", offset))
+	a.Edits = slices.DeleteFunc(a.Edits, removes(snapshotName(p, end)))
+	a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: snapshotName(p, end), Logs: logs})
 }
 
 // unscannable refuses to have a log read whole at the next start where that start would cut others.

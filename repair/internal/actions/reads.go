@@ -1,37 +1,27 @@
 package actions
 
 import (
+	"maps"
+	"slices"
+
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
-	"kafsck/repair/internal/logedit"
 	"kafsck/repair/internal/plan"
 )
 
 // segmentSize is a .log by its base offset and its bytes.
 type segmentSize struct{ base, size int64 }
 
-// sized remembers how large the segments of a changed log are in the result.
-func (w *work) sized(results []logedit.Segment) {
-	now := segmentsOf(w.dir)
-	var out []segmentSize
-	for _, r := range results {
-		switch {
-		case r.Dropped:
-		case r.Changed:
-			x := segmentSize{base: r.Base}
-			for _, p := range r.Pieces {
-				x.size += p.Length
-			}
-			out = append(out, x)
-		default:
-			for _, x := range now {
-				if x.base == r.Base {
-					out = append(out, x)
-				}
-			}
+// sizesOf returns the segments of a planned log, ascending.
+func sizesOf(log assemble.PlannedLog) (out []segmentSize) {
+	for _, name := range slices.Sorted(maps.Keys(log)) {
+		x := segmentSize{base: offsetOf(name)}
+		for _, r := range log[name] {
+			x.size += max(r.To-r.From, 0)
 		}
+		out = append(out, x)
 	}
-	w.sizes[w.dir] = out
+	return out
 }
 
 // segmentsOf are the segments of a partition directory as they lie there, ascending.
@@ -80,7 +70,8 @@ func (b *builder) reads() {
 			continue
 		}
 		r := plan.StartReads{}
-		if was, ok := t.Dir.RecoveryPoints.Line(p); ok {
+		was, ok := t.Dir.RecoveryPoints.Line(p)
+		if ok {
 			r.Was, r.RecoveryPoint = &was, was
 		}
 		lowered := false
@@ -101,16 +92,9 @@ func (b *builder) reads() {
 			now = segmentsOf(p)
 		}
 		r.Bytes = scannedFrom(now, r.RecoveryPoint)
-		if !t.Dir.CleanShutdown {
-			var was int64
-			if r.Was != nil {
-				was = *r.Was
-			}
-			r.BytesBefore = scannedFrom(segmentsOf(p), was)
-		}
 		r.Others = total[t] - recoveryBytes(p)
 		if !t.Dir.CleanShutdown {
-			r.OthersBefore = r.Others
+			r.BytesBefore, r.OthersBefore = scannedFrom(segmentsOf(p), was), r.Others
 		}
 		a.Reads = &r
 	}

@@ -1,42 +1,19 @@
 package actions
 
 import (
-	"fmt"
-	"io"
-	"maps"
 	"path"
-	"slices"
 
 	"kafsck/batch"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/epochfile"
 	"kafsck/repair/internal/plan"
 	"kafsck/segment"
 )
 
-// records counts the records that a reader of the promised log gets, those of control batches left
-// out: by the headers of the batches that the actions on this directory leave and bring. nil where
-// bytes stay that are no batch, or where a batch reaches over an end of the log and has fewer
-// records than offsets.
-func (w *work) records(p *plan.Promise) *int64 {
-	logs := w.promised()
-	var total int64
-	var unzip batch.Decompressor
-	for _, name := range slices.Sorted(maps.Keys(logs)) {
-		for _, s := range logs[name] {
-			n, known, err := w.count(s, p, &unzip)
-			if !w.Check(err) || !known {
-				return nil
-			}
-			total += n
-		}
-	}
-	return &total
-}
-
 // promised are the .log files of the directory as the actions on it leave them, by name.
-func (w *work) promised() map[string][]assemble.FileRange {
-	byName, logs := map[string]*logdir.File{}, map[string][]assemble.FileRange{}
+func (w *work) promised() assemble.PlannedLog {
+	byName, logs := map[string]*logdir.File{}, assemble.PlannedLog{}
 	for f := range w.dir.AllFiles() {
 		if f.Kind != logdir.KindLog {
 			continue
@@ -63,10 +40,7 @@ func (w *work) promised() map[string][]assemble.FileRange {
 				case op != plan.Compose:
 					delete(logs, e.File)
 				case path.Ext(e.File) == ".log":
-					logs[e.File] = nil
-					for _, x := range e.Pieces {
-						logs[e.File] = append(logs[e.File], assemble.FileRange{File: w.FileOf(x), From: x.Position, To: x.Position + x.Length})
-					}
+					logs[e.File] = w.Ranges(e.Pieces)
 				}
 			}
 		}
@@ -74,36 +48,22 @@ func (w *work) promised() map[string][]assemble.FileRange {
 	return logs
 }
 
-// count counts the records of a run of whole batches within the promised log.
-func (w *work) count(s assemble.FileRange, p *plan.Promise, unzip *batch.Decompressor) (n int64, known bool, err error) {
-	if s.File == nil {
-		return 0, false, nil
-	}
-	if s.From >= s.To {
-		return 0, true, nil
-	}
-	h, err := s.File.Open()
-	if err != nil {
-		return 0, false, err
-	}
-	defer h.Close()
-	for f, err := range segment.Walk(io.NewSectionReader(h, s.From, s.To-s.From), s.To-s.From, segment.ScanOptions{}) {
-		if err != nil {
-			return 0, false, fmt.Errorf("%s: %w", s.File.Path, err)
-		}
-		if err := w.Ctx.Err(); err != nil {
-			return 0, false, err
-		}
+// records counts the data records of the planned log by its headers. It returns nil if damaged bytes stay,
+// or if a batch with fewer records than offsets straddles an end of the log.
+func (w *work) records(p *plan.Promise) *int64 {
+	var n int64
+	var unzip batch.Decompressor
+	for f := range w.promised().Frames(w.Reader) {
 		switch {
 		case f.Damage != nil || f.Kind != segment.Batch && f.Kind != segment.Legacy:
-			return 0, false, nil
+			return nil
 		case f.Kind == segment.Legacy:
 			if f.Raw == nil {
-				return 0, false, nil
+				return nil
 			}
-			for r, err := range batch.LegacyRecords(f.Raw, unzip) {
+			for r, err := range batch.LegacyRecords(f.Raw, &unzip) {
 				if err != nil {
-					return 0, false, nil
+					return nil
 				}
 				if r.Offset >= p.LogStartOffset && r.Offset < p.LogEndOffset {
 					n++
@@ -120,9 +80,24 @@ func (w *work) count(s assemble.FileRange, p *plan.Promise, unzip *batch.Decompr
 			case int64(b.RecordCount) == b.NextOffset()-b.BaseOffset:
 				n += to - from
 			default:
-				return 0, false, nil
+				return nil
 			}
 		}
 	}
-	return n, true, nil
+	return &n
+}
+
+// finds is promise without the records, for which the batches are read.
+func (w *work) finds() plan.Promise {
+	pr := plan.Promise{Root: w.t.Index, Dir: assemble.DirName(w.dir), Partition: w.p.Name, LogStartOffset: w.start, LogEndOffset: w.end}
+	cut := w.epochs.Old.Loaded
+	if w.edited("leader-epoch-checkpoint") {
+		cut = w.lineage
+		if line, _ := epochfile.LogStart(w.dir); line >= 0 && line <= w.end {
+			cut = cut.TruncateFromEnd(w.end).TruncateFromStart(line)
+		}
+	}
+	cut = cut.TruncateFromEnd(w.end)
+	pr.Epochs = assemble.EpochPairs(cut)
+	return pr
 }

@@ -66,41 +66,24 @@ func (b *builder) strays() error {
 		}
 		checked[p.Root] = true
 		t := b.Roots[p.Root]
-		parts := t.Dir.Partitions
+		parts, shown := t.Dir.Partitions, t.Dir.Path+"/"+p.Dir
 		if t.Partition != nil {
-			parts = []*logdir.Partition{t.Partition}
+			parts, shown = []*logdir.Partition{t.Partition}, t.Partition.Dir
 		}
 		old := true
 		for _, d := range parts {
-			old = old && d.MetaFile == nil && b.writer(t, assemble.FilePath(d, "partition.metadata")) == nil
+			old = old && d.MetaFile == nil && !b.writes(t, assemble.FilePath(d, "partition.metadata"))
 		}
 		if old {
-			return &NeedRelease{fmt.Sprintf("%s has no partition.metadata, which every release from 2.8 on writes, and a start of %s would rename it to -stray", shownAs(t, p.Dir), b.opt.Kafka)}
+			return &NeedRelease{fmt.Sprintf("%s has no partition.metadata, which every release from 2.8 on writes, and a start of %s would rename it to -stray", shown, b.opt.Kafka)}
 		}
 	}
 	return nil
 }
 
-// shownAs is how a partition directory of a root is told.
-func shownAs(t *assemble.Target, dir string) string {
-	if t.Partition != nil {
-		return t.Partition.Dir
-	}
-	return t.Dir.Path + "/" + dir
-}
-
-// writer is the action that makes a file of a root, nil none.
-func (b *builder) writer(t *assemble.Target, name string) *plan.Action {
-	for i := range b.Plan.Actions {
-		a := &b.Plan.Actions[i]
-		if a.Root != t.Index {
-			continue
-		}
-		for _, e := range a.Edits {
-			if e.Op == plan.Write && e.File == name {
-				return a
-			}
-		}
-	}
-	return nil
+// writes reports whether an action writes a file of a root.
+func (b *builder) writes(t *assemble.Target, name string) bool {
+	return slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool {
+		return a.Root == t.Index && slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.Op == plan.Write && e.File == name })
+	})
 }

@@ -1,11 +1,15 @@
 package actions
 
 import (
+	"fmt"
+	"maps"
+	"path"
 	"slices"
 
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/logedit"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )
@@ -29,12 +33,11 @@ func (w *work) snapshots() {
 	list := w.of(w.dir, "producer-snapshot-corrupt", "producer-snapshot-content")
 	if len(list) > 0 {
 		var edits []plan.Edit
-		for _, name := range w.badSnapshots() {
-			at := w.snapshotFile(name)
-			if at == nil || w.edited(name) || at.BaseOffset > w.end {
-				continue
+		bad := w.badSnapshots()
+		for _, f := range snapshotsOf(w.dir) {
+			if slices.Contains(bad, f.Name) && !w.edited(f.Name) && f.BaseOffset <= w.end {
+				edits = append(edits, plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, f.Name)})
 			}
-			edits = append(edits, plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, name)})
 		}
 		if len(edits) > 0 {
 			w.add(w.t, w.dir, plan.Action{Kind: plan.RebuildSnapshot, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " built anew from the batches: " + names(edits),
@@ -56,12 +59,11 @@ func (w *work) snapshots() {
 	beyond := slices.ContainsFunc(list, func(x *found) bool { return x.Code == "producer-snapshot-beyond-end" })
 	stray := slices.ContainsFunc(list, func(x *found) bool { return x.Code == "producer-snapshot-stray" })
 	var edits []plan.Edit
-	for _, seg := range w.dir.Segments {
-		f := seg.Snapshot
-		if f == nil || f.Suffix != logdir.NoSuffix || bases[f.BaseOffset] || w.edited(f.Name) || f.BaseOffset > w.end && !beyond || f.BaseOffset < w.end && !stray {
+	for _, f := range snapshotsOf(w.dir) {
+		if bases[f.BaseOffset] || w.edited(f.Name) || f.BaseOffset > w.end && !beyond || f.BaseOffset < w.end && !stray {
 			continue
 		}
-		edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
+		edits = append(edits, w.remove(f)...)
 	}
 	if len(edits) > 0 {
 		w.add(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " that no segment begins at: " + names(edits),
@@ -69,14 +71,110 @@ func (w *work) snapshots() {
 	}
 }
 
-// mends reports whether an action of this directory changes its .log files.
-func (w *work) mends() bool { return len(w.mended) > 0 }
+// snapshotsOf returns the producer snapshots of a directory, ascending.
+func snapshotsOf(p *logdir.Partition) (out []*logdir.File) {
+	for _, seg := range p.Segments {
+		out = append(out, current(seg.Snapshot)...)
+	}
+	return out
+}
 
-func (w *work) snapshotFile(name string) *logdir.File {
-	for _, seg := range w.dir.Segments {
-		if f := seg.Snapshot; f != nil && f.Name == name && f.Suffix == logdir.NoSuffix {
-			return f
+// ground says what each producer snapshot and transaction index of the actions from index before on is
+// built from, once all actions on the directory are known: one may take out the snapshot, or the segment,
+// that another would have begun with. An action that reads what another one writes is done only after it.
+func (w *work) ground(before int) {
+	actions := w.Plan.Actions[before:]
+	logs := slices.Sorted(maps.Keys(w.promised()))
+	writer := map[string]int{} // index of the action, by file
+	for i := range actions {
+		for _, e := range actions[i].Edits {
+			writer[e.File] = i
 		}
 	}
-	return nil
+	for i := range actions {
+		a := &actions[i]
+		usable := w.usableSnapshots(a, writer)
+		for j := range a.Edits {
+			e := &a.Edits[j]
+			ext, at := path.Ext(e.File), offsetOf(e.File)
+			if e.Op != plan.Rebuild || ext != ".snapshot" && ext != ".txnindex" {
+				continue
+			}
+			if ext == ".txnindex" {
+				at++ // its own segment is read, and a snapshot of the same name may serve
+			}
+			from := int64(-1)
+			e.Snapshot = ""
+			if k, _ := slices.BinarySearch(usable, at); k > 0 {
+				from = usable[k-1]
+				e.Snapshot = snapshotName(w.dir, from)
+			}
+			e.Logs = logsBetween(logs, from, at)
+			for _, name := range e.Logs {
+				if k, ok := writer[name]; ok && k < i && !slices.Contains(a.After, actions[k].ID) {
+					a.After, a.Confirm = append(a.After, actions[k].ID), a.Confirm || actions[k].Confirm
+				}
+			}
+			if e.Snapshot == "" && len(e.Logs) == 0 { // nothing is left to build it from
+				*e = plan.Edit{Op: plan.Remove, File: e.File}
+				usable = slices.DeleteFunc(usable, func(offset int64) bool { return offset == at })
+			}
+		}
+	}
+}
+
+// usableSnapshots are the offsets, ascending, of the snapshots that are right where an action is done:
+// sound ones that nothing touches, and those that it builds itself.
+func (w *work) usableSnapshots(a *plan.Action, writer map[string]int) []int64 {
+	var out []int64
+	bad := w.badSnapshots()
+	for _, f := range snapshotsOf(w.dir) {
+		if _, touched := writer[assemble.FilePath(w.dir, f.Name)]; !touched && !slices.Contains(bad, f.Name) {
+			out = append(out, f.BaseOffset)
+		}
+	}
+	for _, e := range a.Edits {
+		if e.Op == plan.Rebuild && path.Ext(e.File) == ".snapshot" {
+			out = append(out, offsetOf(e.File))
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
+// logsBetween returns those of some sorted .log files that hold offsets of [from, to).
+func logsBetween(logs []string, from, to int64) (out []string) {
+	for i, name := range logs {
+		if offsetOf(name) < to && (i+1 == len(logs) || offsetOf(logs[i+1]) > from) {
+			out = append(out, name)
+		}
+	}
+	return out
+}
+
+func snapshotName(p *logdir.Partition, offset int64) string {
+	return assemble.FilePath(p, fmt.Sprintf("%020d.snapshot", offset))
+}
+
+// derivedSnapshots rebuilds the producer snapshots above a change that a load would use, and takes
+// the others out.
+func (w *work) derivedSnapshots(a *plan.Action, results []logedit.Segment, bases map[int64]bool, changed, end int64) {
+	for _, f := range snapshotsOf(w.dir) {
+		if f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == assemble.FilePath(w.dir, f.Name) }) {
+			continue
+		}
+		if f.BaseOffset > end || !bases[f.BaseOffset] && f.BaseOffset != end {
+			a.Edits = append(a.Edits, w.remove(f)...)
+			continue
+		}
+		if !slices.ContainsFunc(results, func(r logedit.Segment) bool { return !r.Dropped && r.Base < f.BaseOffset }) {
+			// The log begins here now. What the snapshot says of producers is all that is left of them, as
+			// where retention took the segments below.
+			if slices.Contains(w.badSnapshots(), f.Name) {
+				a.Edits = append(a.Edits, w.remove(f)...)
+			}
+			continue
+		}
+		a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, f.Name)})
+	}
 }

@@ -44,10 +44,7 @@ func (w *work) swaps() {
 	case len(swaps) > 0:
 		w.finishCleaning(list, swaps, deleted)
 	case len(deleted) > 0:
-		var edits []plan.Edit
-		for _, f := range deleted {
-			edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
-		}
+		edits := w.remove(deleted...)
 		w.add(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: words.Count(len(edits), "file", "files") + " that the cleaner replaced go: " + names(edits), Why: firstSummary(list) + "; the next start deletes them",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
@@ -60,16 +57,13 @@ func segmentKind(k logdir.Kind) bool {
 // undoCleaning takes the cleaner's output out. The originals must be there, under their own names or
 // as .deleted.
 func (w *work) undoCleaning(list []*found, output, deleted []*logdir.File) {
-	var edits []plan.Edit
-	for _, f := range output {
-		edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
-	}
+	edits := w.remove(output...)
 	originals, earlier := w.originals(), 0
 	for _, f := range deleted {
 		name := f.Name[:len(f.Name)-len(".deleted")]
 		if originals[f.BaseOffset] || !slices.ContainsFunc(output, func(o *logdir.File) bool { return o.BaseOffset <= f.BaseOffset }) {
 			// Its name is taken, or it lies below this output: an earlier cleaning replaced it.
-			edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
+			edits = append(edits, w.remove(f)...)
 			earlier++
 			continue
 		}
@@ -122,13 +116,13 @@ func (w *work) beforeSwap() {
 // finishCleaning gives the swapped files their names, and takes everything out that they replace.
 func (w *work) finishCleaning(list []*found, swaps, deleted []*logdir.File) {
 	from, to := swaps[0].BaseOffset, int64(0)
-	taken := map[string]bool{}
+
 	var edits []plan.Edit
 	for _, f := range swaps {
 		from = min(from, f.BaseOffset)
 		name := f.Name[:len(f.Name)-len(".swap")]
 		edits = append(edits, plan.Edit{Op: plan.Rename, File: assemble.FilePath(w.dir, f.Name), To: assemble.FilePath(w.dir, name)})
-		taken[name] = true
+
 	}
 	live := map[int64]bool{}
 	for _, seg := range w.log.Segments {
@@ -144,12 +138,10 @@ func (w *work) finishCleaning(list []*found, swaps, deleted []*logdir.File) {
 	for f := range w.dir.AllFiles() {
 		snapshot := f.Kind == logdir.KindProducerSnapshot
 		if f.Suffix == logdir.NoSuffix && (segmentKind(f.Kind) || snapshot) && f.BaseOffset >= from && f.BaseOffset < to && !(snapshot && live[f.BaseOffset]) {
-			edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
+			edits = append(edits, w.remove(f)...)
 		}
 	}
-	for _, f := range deleted {
-		edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
-	}
+	edits = append(edits, w.remove(deleted...)...)
 	w.add(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: fmt.Sprintf("the cleaner's complete output takes the place of the originals: %s", names(edits)),
 		Why:  firstSummary(list) + "; the output is whole, and a start would do the same",
 		Undo: "the originals are in lost+found", Edits: edits}, list)
@@ -184,7 +176,7 @@ func (w *work) renames() {
 		}):
 			continue // which of the two is the better one is for salvage to say
 		case twin != nil:
-			edits := []plan.Edit{{Op: plan.Remove, File: assemble.FilePath(w.dir, seg.Log.Name)}}
+			edits := w.remove(seg.Log)
 			w.add(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s goes, %s stays", seg.Log.Name, name), Why: firstSummary([]*found{x}) + "; every batch of the one that stays is whole",
 				Undo: "the file is in lost+found", Edits: edits}, []*found{x})
 		case x.Severity >= finding.Loss:
@@ -193,12 +185,8 @@ func (w *work) renames() {
 				Undo: "the file keeps its bytes; rename it back", Edits: []plan.Edit{{Op: plan.Rename, File: assemble.FilePath(w.dir, seg.Log.Name), To: assemble.FilePath(w.dir, name)}}}, []*found{x})
 			w.end = max(w.end, w.asideEnd(seg))
 		default:
-			edits := []plan.Edit{{Op: plan.Remove, File: assemble.FilePath(w.dir, seg.Log.Name)}}
-			for _, f := range w.segmentFiles(seg.BaseOffset) {
-				if segmentKind(f.Kind) {
-					edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
-				}
-			}
+			edits := w.remove(seg.Log)
+			edits = append(edits, w.dropIndexes(seg.BaseOffset)...)
 			w.add(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: "the files of a deleted segment go: " + names(edits), Why: firstSummary([]*found{x}), Undo: "the files are in lost+found", Edits: edits}, []*found{x})
 		}
 	}

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"fmt"
 
 	"kafsck/diff"
@@ -79,16 +80,11 @@ func (w *work) agree(from int64) []string {
 	var names []string
 	var first *replica.Block
 	for _, o := range w.others() {
-		for b := range w.Blocks(o.Log, from, from+1) {
-			if first == nil {
-				x := b
-				first = &x
-			}
-			if !b.Same(first) {
+		if b := w.Find(o.Log, from, func(*replica.Block) bool { return true }); b != nil {
+			if first = cmp.Or(first, b); !b.Same(first) {
 				return nil
 			}
 			names = append(names, o.Broker.Name)
-			break
 		}
 	}
 	return names

@@ -28,45 +28,28 @@ const maxTxns = 1000
 
 // transactions tells of the transactions that the actions from index before on end otherwise.
 func (w *work) transactions(before int) {
-	at := -1
-	for i := before; i < len(w.Plan.Actions) && at < 0; i++ {
-		a := &w.Plan.Actions[i]
-		if a.Root == w.t.Index && a.Dir == assemble.DirName(w.dir) && slices.ContainsFunc(a.Edits, func(e plan.Edit) bool {
-			return path.Ext(e.File) == ".log" && e.Op == plan.Compose || e.Op == plan.Remove && path.Ext(e.File) == ".log"
-		}) {
-			at = i
-		}
-	}
-	if at < 0 || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
+	a := w.firstWith(before, func(e plan.Edit) bool {
+		return path.Ext(e.File) == ".log" && (e.Op == plan.Compose || e.Op == plan.Remove)
+	})
+	if a == nil || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
 		return
 	}
-	after, err := assemble.FollowTxns(w.Ctx, w.promised(), w.end)
-	if !w.Check(err) || after == nil {
+	after := assemble.FollowTxns(w.Reader, w.promised(), w.end)
+	if after == nil {
 		return
 	}
-	markers, err := assemble.DamagedMarkers(w.log)
-	if !w.Check(err) {
-		return
-	}
-	a := &w.Plan.Actions[at]
+	markers := assemble.DamagedMarkers(w.Reader, w.log)
+	var changed []*plan.PlanTxn
 	for t := range logread.Each(w.Reader, w.log.Transactions(w.Ctx)) {
-		if t.First < 0 || t.Last < t.First || len(a.Transactions) >= maxTxns || w.restores(&t) {
-			continue
-		}
-		x := assemble.ChangedTxn(&t, after, markers)
-		if x == nil {
-			continue
-		}
-		if x.Records, err = after.CountRecords(x); !w.Check(err) {
-			return
-		}
-		if x.Records > 0 || x.Now == plan.TxnOpen {
-			a.Transactions = append(a.Transactions, *x)
+		if x := assemble.ChangedTxn(&t, after, markers); x != nil && t.First >= 0 && t.Last >= t.First && !w.restores(&t) {
+			changed = append(changed, x)
 		}
 	}
-	for i := range a.Transactions {
-		if x := &a.Transactions[i]; x.Now != plan.TxnOpen && x.Records > 0 { // records appear, or are hidden
-			a.Confirm = true
+	after.CountRecords(changed)
+	for _, x := range changed {
+		if len(a.Transactions) < maxTxns && (x.Records > 0 || x.Now == plan.TxnOpen) {
+			a.Transactions = append(a.Transactions, *x)
+			a.Confirm = a.Confirm || x.Now != plan.TxnOpen // records appear or disappear
 		}
 	}
 }

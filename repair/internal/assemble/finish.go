@@ -1,11 +1,17 @@
 package assemble
 
 import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"kafsck/manifest"
 	"kafsck/repair/internal/plan"
@@ -26,9 +32,7 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 		}
 	}
 	b.prunePromises()
-	old := map[int]*Target{}
-	for i, t := range b.Roots {
-		old[i] = t
+	for _, t := range b.Roots {
 		if !t.repaired && len(t.Inputs) == 0 {
 			t.Index = -1
 			continue
@@ -41,21 +45,21 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	}
 	for i := range b.Plan.Actions {
 		a := &b.Plan.Actions[i]
-		a.Root = old[a.Root].Index
+		a.Root = b.Roots[a.Root].Index
 		for j := range a.Edits {
 			for k := range a.Edits[j].Pieces {
 				x := &a.Edits[j].Pieces[k]
-				x.Root = old[x.Root].Index
+				x.Root = b.Roots[x.Root].Index
 			}
 		}
 	}
 	for i := range b.Plan.Promises {
-		b.Plan.Promises[i].Root = old[b.Plan.Promises[i].Root].Index
+		b.Plan.Promises[i].Root = b.Roots[b.Plan.Promises[i].Root].Index
 	}
 	LinkPromises(b.Plan)
 	for i := range b.Plan.Left {
 		if r := b.Plan.Left[i].Root; r != nil {
-			if n := old[*r].Index; n >= 0 {
+			if n := b.Roots[*r].Index; n >= 0 {
 				*r = n
 			} else {
 				b.Plan.Left[i].Root = nil
@@ -134,11 +138,8 @@ func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
 		if t.Partition != nil {
 			dir, prefix = t.Partition.Root, DirName(t.Partition)+"/"
 		}
-		var failed error
 		for _, f := range manifest.Files(t.Dir.FS, dir, func(name string, err error) {
-			if failed == nil {
-				failed = fmt.Errorf("%s: %w", path.Join(t.Dir.Path, name), err)
-			}
+			b.Check(fmt.Errorf("%s: %w", path.Join(t.Dir.Path, name), err))
 		}) {
 			name := f.Path
 			if dir != "." {
@@ -149,53 +150,70 @@ func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
 				continue
 			}
 			if f.Odd != "" {
-				b.Plan.Left = append(b.Plan.Left, plan.Left{Code: "not-copied", Root: &[]int{t.Index}[0], File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "look at it by hand"})
+				b.Plan.Left = append(b.Plan.Left, plan.Left{Code: "not-copied", Root: new(t.Index), File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "look at it by hand"})
 				continue
 			}
 			todo = append(todo, hashing{t, f, name})
 			total += f.Size
 		}
-		if failed != nil {
-			return failed
+		if err := b.Err(); err != nil {
+			return err
 		}
 	}
 	if begin != nil {
 		begin(total)
 	}
 	b.Plan.Inputs = make([]plan.PlanInput, len(todo))
-	next := make(chan int)
+	ctx, fail := context.WithCancelCause(b.Ctx)
+	defer fail(nil)
+	var next atomic.Int64
 	var wg sync.WaitGroup
-	var mu sync.Mutex
-	var failed error
-	for range 2 { // as many as read two disks, and as there are cores on a small machine
+	for range 2 { // enough for two disks, or the cores of a small machine
 		wg.Go(func() {
-			for i := range next {
+			for i := next.Add(1) - 1; i < int64(len(todo)) && ctx.Err() == nil; i = next.Add(1) - 1 {
 				h := &todo[i]
-				sum, err := manifest.Sum(b.Ctx, h.t.Dir.FS, h.file, progress)
+				sum, err := manifest.Sum(ctx, h.t.Dir.FS, h.file, progress)
 				if err != nil {
-					mu.Lock()
-					if failed == nil {
-						failed = fmt.Errorf("%s: %w", path.Join(h.t.Dir.Path, h.name), err)
-					}
-					mu.Unlock()
+					fail(fmt.Errorf("%s: %w", path.Join(h.t.Dir.Path, h.name), err))
 				}
 				b.Plan.Inputs[i] = plan.PlanInput{Root: h.t.Index, File: h.name, Size: h.file.Size, SHA256: sum}
 			}
 		})
 	}
-	for i := range todo {
-		mu.Lock()
-		stop := failed != nil
-		mu.Unlock()
-		if stop || b.Ctx.Err() != nil {
-			break
-		}
-		next <- i
-	}
-	close(next)
 	wg.Wait()
-	if b.Ctx.Err() != nil {
-		return b.Ctx.Err()
+	return cmp.Or(b.Err(), context.Cause(ctx))
+}
+
+// SetContentID gives a plan an ID that follows from its content: what it would write, for which
+// release, and from which bytes. A salvage makes its plan anew in each run. By this the one that was
+// stopped and the one that goes on with it are the same plan, and name the same folder. Where the
+// inputs lie, when the plan was made and what it says to people do not count.
+func SetContentID(p *plan.Plan) error {
+	type action struct {
+		Kind  plan.Kind
+		Root  int
+		Dir   string
+		Edits []plan.Edit
 	}
-	return failed
+	content := struct {
+		Version int
+		Kafka   string
+		Roots   []plan.Root
+		Inputs  []plan.PlanInput
+		Actions []action
+	}{Version: p.Version, Kafka: p.Kafka, Inputs: p.Inputs}
+	for _, r := range p.Roots {
+		r.Path = ""
+		content.Roots = append(content.Roots, r)
+	}
+	for i := range p.Actions {
+		a := &p.Actions[i]
+		content.Actions = append(content.Actions, action{a.Kind, a.Root, a.Dir, a.Edits})
+	}
+	h := sha256.New()
+	if err := json.NewEncoder(h).Encode(&content); err != nil {
+		return err
+	}
+	p.ID = hex.EncodeToString(h.Sum(nil)[:8])
+	return nil
 }

@@ -5,6 +5,8 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
+	"kafsck/internal/words"
+	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
 	"kafsck/segment"
 )
@@ -66,11 +68,9 @@ func (l *NewLog) Edits(bare bool) []plan.Edit {
 			snapshot = name(next, ".snapshot")
 		}
 	}
-	text := string(checkpoint.FormatEpochs(l.Epochs))
-	edits = append(edits, plan.Edit{Op: plan.Write, File: dir + "/leader-epoch-checkpoint", Text: &text})
+	edits = append(edits, WriteEpochs(dir, l.Epochs))
 	if l.TopicID != "" {
-		id := "version: 0\ntopic_id: " + l.TopicID
-		edits = append(edits, plan.Edit{Op: plan.Write, File: dir + "/partition.metadata", Text: &id})
+		edits = append(edits, WriteTopicID(dir, l.TopicID))
 	}
 	if bare {
 		return edits
@@ -93,33 +93,47 @@ func (l *NewLog) Edits(bare bool) []plan.Edit {
 
 // Promise is what a start finds.
 func (l *NewLog) Promise(root int) plan.Promise {
-	p := plan.Promise{Root: root, Dir: l.dir(), Partition: l.dir(), LogStartOffset: l.Start, LogEndOffset: l.End, Epochs: [][2]int64{}}
+	p := plan.Promise{Root: root, Dir: l.dir(), Partition: l.dir(), LogStartOffset: l.Start, LogEndOffset: l.End}
 	held := l.Epochs.TruncateFromEnd(l.End)
 	if l.Line != nil {
 		held = held.TruncateFromStart(*l.Line)
 	}
-	for _, e := range held {
-		p.Epochs = append(p.Epochs, [2]int64{int64(e.Epoch), e.StartOffset})
-	}
+	p.Epochs = EpochPairs(held)
 	return p
 }
 
-// DirectoryEdits are the files of a new log directory itself: meta.properties, and the marker of a
-// clean shutdown where everything fits the logs.
-func DirectoryEdits(metaVersion int, node int32, cluster string, clean bool) []plan.Edit {
-	id := "node.id"
-	if metaVersion == 0 {
-		id = "broker.id"
+// Write returns the edit that gives a file this content.
+func Write(file, text string) plan.Edit { return plan.Edit{Op: plan.Write, File: file, Text: &text} }
+
+// WriteEpochs returns the edit for the leader-epoch-checkpoint of a partition directory.
+func WriteEpochs(dir string, c epoch.Cache) plan.Edit {
+	return Write(dir+"/leader-epoch-checkpoint", string(checkpoint.FormatEpochs(c)))
+}
+
+// WriteTopicID returns the edit for the partition.metadata of a partition directory.
+func WriteTopicID(dir, id string) plan.Edit {
+	return Write(dir+"/partition.metadata", "version: 0\ntopic_id: "+id)
+}
+
+// WriteMeta returns the edit for a meta.properties with the node and cluster of d. It has no directory.id,
+// which must be unique: the broker assigns a new one.
+func WriteMeta(d *logdir.LogDir) plan.Edit {
+	m := d.Meta
+	return Write("meta.properties", fmt.Sprintf("#\n%s=%d\nversion=%d\ncluster.id=%s\n", words.If(m.Version == 0, "broker.id", "node.id"), m.NodeID, m.Version, m.ClusterID))
+}
+
+// HasIdentity reports whether the meta.properties of d names a node and a cluster.
+func HasIdentity(d *logdir.LogDir) bool {
+	return d != nil && d.Meta != nil && d.Meta.Malformed == nil && d.Meta.HasNodeID && d.Meta.ClusterID != ""
+}
+
+// EpochPairs converts entries to the form that they have in a plan.
+func EpochPairs(c epoch.Cache) [][2]int64 {
+	pairs := [][2]int64{}
+	for _, e := range c {
+		pairs = append(pairs, [2]int64{int64(e.Epoch), e.StartOffset})
 	}
-	text, empty := fmt.Sprintf("#\n%s=%d\nversion=%d\n", id, node, metaVersion), ""
-	if cluster != "" {
-		text += "cluster.id=" + cluster + "\n"
-	}
-	edits := []plan.Edit{{Op: plan.Write, File: "meta.properties", Text: &text}}
-	if clean {
-		edits = append(edits, plan.Edit{Op: plan.Write, File: plan.CleanMarker, Text: &empty})
-	}
-	return edits
+	return pairs
 }
 
 // IndexInterval is what rebuilt indexes are built with: recovery's own value.

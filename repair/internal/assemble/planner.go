@@ -29,12 +29,13 @@ type Planner struct {
 	ByPartition map[string]*logdir.Partition // by shown path
 	// Unchanged are promises for logs without an action. Finish keeps those whose checkpoint lines change.
 	Unchanged []plan.Promise
+	files     map[plan.FileKey]*logdir.File // the files that Piece has named
 }
 
 // NewPlanner makes a root of every log directory, and of every partition directory that was given
 // alone. typed, unless nil, turns a shown path into the one that the user would type.
 func NewPlanner(ctx context.Context, p *plan.Plan, c *logdir.Case, typed func(string) string) *Planner {
-	b := &Planner{Reader: &logread.Reader{Ctx: ctx}, Plan: p, ByDir: map[string]*Target{}, ByPartition: map[string]*logdir.Partition{}}
+	b := &Planner{Reader: &logread.Reader{Ctx: ctx}, Plan: p, files: map[plan.FileKey]*logdir.File{}, ByDir: map[string]*Target{}, ByPartition: map[string]*logdir.Partition{}}
 	add := func(d *logdir.LogDir, shown, host string, only *logdir.Partition) *Target {
 		spec := plan.Root{Name: b.rootName(c, shown, host, only), Partition: only != nil}
 		if d.Broker.IDKnown {
@@ -162,24 +163,12 @@ func ResultName(place int) string {
 	return "salvaged-" + letters
 }
 
-// FileOf is the file that a piece is taken from.
-func (b *Planner) FileOf(x plan.Piece) *logdir.File {
-	t := b.Roots[x.Root]
-	parts := t.Dir.Partitions
-	if t.Partition != nil {
-		parts = []*logdir.Partition{t.Partition}
+// Ranges returns the bytes that pieces made by Piece refer to.
+func (b *Planner) Ranges(pieces []plan.Piece) (out []FileRange) {
+	for _, x := range pieces {
+		out = append(out, FileRange{b.files[plan.At(x.Root, x.File)], x.Position, x.Position + x.Length})
 	}
-	for _, p := range parts {
-		if DirName(p) != path.Dir(x.File) {
-			continue
-		}
-		for f := range p.AllFiles() {
-			if f.Name == path.Base(x.File) {
-				return f
-			}
-		}
-	}
-	return nil
+	return out
 }
 
 func (r *Running) Error() string {
@@ -188,7 +177,10 @@ func (r *Running) Error() string {
 
 // Piece names bytes of a copy's log.
 func (b *Planner) Piece(c *incident.Copy, e placement.Extent) plan.Piece {
-	return plan.Piece{Root: b.ByDir[c.Dir].Index, File: FilePath(c.Log.Partition, c.Log.Segments[e.Segment].Log.Name), Position: e.Position, Length: e.Length}
+	f := c.Log.Segments[e.Segment].Log
+	x := plan.Piece{Root: b.ByDir[c.Dir].Index, File: FilePath(c.Log.Partition, f.Name), Position: e.Position, Length: e.Length}
+	b.files[plan.At(x.Root, x.File)] = f
+	return x
 }
 
 // AppendPiece appends x, or extends the last piece if x continues it.

@@ -3,73 +3,55 @@ package assemble
 import (
 	"fmt"
 	"io"
+	"iter"
+	"maps"
+	"slices"
 
+	"kafsck/internal/logread"
 	"kafsck/logdir"
+	"kafsck/segment"
 )
 
-// FileRange is a run of bytes of a file, [from, to).
+// FileRange is the bytes [From, To) of a file.
 type FileRange struct {
 	File     *logdir.File
 	From, To int64
 }
 
-// multiReader reads runs of several files as one.
-type multiReader struct {
-	parts []io.ReaderAt
-	sizes []int64
-	size  int64
-	files []io.Closer
-}
+// PlannedLog is a log that is not written yet: the bytes of each .log file, by name.
+type PlannedLog map[string][]FileRange
 
-func openRanges(list []FileRange) (*multiReader, error) {
-	j := &multiReader{}
-	open := map[*logdir.File]io.ReaderAt{}
-	for _, s := range list {
-		if s.File == nil {
-			j.close()
-			return nil, fmt.Errorf("a piece is of no file that was listed")
-		}
-		h := open[s.File]
-		if h == nil {
-			f, err := s.File.Open()
-			if err != nil {
-				j.close()
-				return nil, err
+// sections opens each range in log order. A range holds whole batches, so it can be read by itself.
+func (l PlannedLog) sections(r *logread.Reader) iter.Seq2[string, *io.SectionReader] {
+	return func(yield func(string, *io.SectionReader) bool) {
+		for _, name := range slices.Sorted(maps.Keys(l)) {
+			for _, x := range l[name] {
+				f, err := x.File.Open()
+				if err != nil {
+					r.Check(fmt.Errorf("%s: %w", x.File.Path, err))
+					return
+				}
+				more := yield(x.File.Path, io.NewSectionReader(f, x.From, x.To-x.From))
+				if f.Close(); !more || r.Err() != nil {
+					return
+				}
 			}
-			j.files = append(j.files, f)
-			h, open[s.File] = f, f
 		}
-		j.parts = append(j.parts, io.NewSectionReader(h, s.From, s.To-s.From))
-		j.sizes = append(j.sizes, s.To-s.From)
-		j.size += s.To - s.From
-	}
-	return j, nil
-}
-
-func (j *multiReader) close() {
-	for _, f := range j.files {
-		f.Close()
 	}
 }
 
-func (j *multiReader) ReadAt(b []byte, at int64) (n int, err error) {
-	for i, size := range j.sizes {
-		if at >= size {
-			at -= size
-			continue
-		}
-		k := min(int64(len(b)-n), size-at)
-		got, err := j.parts[i].ReadAt(b[n:n+int(k)], at)
-		n += got
-		if got < int(k) {
-			if err == nil || err == io.EOF {
-				err = io.ErrUnexpectedEOF
+// Frames yields the frames of the whole log.
+func (l PlannedLog) Frames(r *logread.Reader) iter.Seq[*segment.Frame] {
+	return func(yield func(*segment.Frame) bool) {
+		for path, s := range l.sections(r) {
+			for f, err := range segment.Walk(s, s.Size(), segment.ScanOptions{}) {
+				if err != nil {
+					err = fmt.Errorf("%s: %w", path, err)
+				}
+				if !r.Check(err) || !yield(f) {
+					return
+				}
 			}
-			return n, err
-		}
-		if at = 0; n == len(b) {
-			return n, nil
 		}
 	}
-	return n, io.EOF
 }

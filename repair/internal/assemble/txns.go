@@ -2,15 +2,14 @@ package assemble
 
 import (
 	"bytes"
-	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
 	"slices"
 
 	"kafsck/batch"
+	"kafsck/internal/logread"
+	"kafsck/internal/spans"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -48,52 +47,42 @@ func ChangedTxn(t *replica.Transaction, after *TxnOutcomes, markers []damagedMar
 
 // TxnOutcomes is how transactions end in the promised log.
 type TxnOutcomes struct {
-	ctx     context.Context
-	logs    map[string][]FileRange
-	aborted map[int64][]segment.AbortedTxn // by producer
-	open    map[int64]int64                // first offset, by producer
+	read    *logread.Reader
+	log     PlannedLog
+	aborted map[int64][]replica.Span // by producer
+	open    map[int64]int64          // first offset, by producer
 	end     int64
 }
 
-// FollowTxns follows the producers through a promised log, nil where bytes stay in it that are no batch.
-func FollowTxns(ctx context.Context, logs map[string][]FileRange, end int64) (*TxnOutcomes, error) {
-	e := &TxnOutcomes{ctx: ctx, logs: logs, aborted: map[int64][]segment.AbortedTxn{}, open: map[int64]int64{}, end: end}
+// FollowTxns replays a planned log up to end. It returns nil if the log has bytes that are no batch.
+func FollowTxns(r *logread.Reader, log PlannedLog, end int64) *TxnOutcomes {
+	e := &TxnOutcomes{r, log, map[int64][]replica.Span{}, map[int64]int64{}, end}
 	state, err := replica.NewRebuild(nil, 0)
-	if err != nil {
-		return nil, err
+	if !r.Check(err) {
+		return nil
 	}
-	state.To = e.end
+	state.To = end
 	var entries bytes.Buffer
-	for _, name := range slices.Sorted(maps.Keys(e.logs)) {
-		j, err := openRanges(e.logs[name])
-		if err == nil {
-			err = state.Read(ctx, j, j.size, &entries)
-			j.close()
-		}
-		if _, ok := errors.AsType[*segment.Unsound](err); ok {
-			return nil, nil
-		}
-		if err != nil {
-			return nil, err
+	for _, s := range log.sections(r) {
+		err := state.Read(r.Ctx, s, s.Size(), &entries)
+		if _, unsound := errors.AsType[*segment.Unsound](err); unsound || !r.Check(err) {
+			return nil
 		}
 	}
-	for t, err := range segment.ScanTxnIndex(bytes.NewReader(entries.Bytes()), int64(entries.Len())) {
-		if err != nil {
-			return nil, err
-		}
-		e.aborted[t.ProducerID] = append(e.aborted[t.ProducerID], t)
+	for t := range logread.Each(r, segment.ScanTxnIndex(bytes.NewReader(entries.Bytes()), int64(entries.Len()))) {
+		e.aborted[t.ProducerID] = append(e.aborted[t.ProducerID], replica.Span{From: t.FirstOffset, To: t.LastOffset + 1})
 	}
 	b := state.Snapshot()
 	snap, err := segment.ReadSnapshot(bytes.NewReader(b), int64(len(b)))
-	if err != nil {
-		return nil, err
+	if !r.Check(err) {
+		return nil
 	}
 	for _, p := range snap.Producers {
 		if p.CurrentTxnFirstOffset >= 0 {
 			e.open[p.ProducerID] = p.CurrentTxnFirstOffset
 		}
 	}
-	return e, nil
+	return e
 }
 
 // Outcome is what becomes of a producer's transactional records at offsets [from, to).
@@ -101,51 +90,32 @@ func (e *TxnOutcomes) Outcome(producer, from, to int64) string {
 	if first, ok := e.open[producer]; ok && first < to {
 		return plan.TxnOpen
 	}
-	for _, t := range e.aborted[producer] {
-		if t.FirstOffset < to && t.LastOffset >= from {
-			return plan.TxnAborted
-		}
+	if spans.Overlaps(e.aborted[producer], from, to) {
+		return plan.TxnAborted
 	}
 	return plan.TxnCommitted
 }
 
-// CountRecords counts the records of a transaction that are in the promised log.
-func (e *TxnOutcomes) CountRecords(x *plan.PlanTxn) (n int64, err error) {
-	err = e.EachDataBatch(func(h *batch.Header) bool {
-		if h.BaseOffset < x.To && h.ProducerID == x.ProducerID && h.BaseOffset >= x.From {
-			n += int64(max(h.RecordCount, 0))
-		}
-		return h.BaseOffset < x.To
-	})
-	return n, err
-}
-
-// EachDataBatch calls each with the transactional batches of the promised log, markers left out, until it wants no more.
-func (e *TxnOutcomes) EachDataBatch(each func(h *batch.Header) bool) error {
-	for _, name := range slices.Sorted(maps.Keys(e.logs)) {
-		j, err := openRanges(e.logs[name])
-		if err != nil {
-			return err
-		}
-		for f, err := range segment.Walk(j, j.size, segment.ScanOptions{}) {
-			if err == nil {
-				err = e.ctx.Err()
-			}
-			if err != nil {
-				j.close()
-				return err
-			}
-			if f.Kind != segment.Batch || f.Damage != nil {
-				continue
-			}
-			h := &f.Batch.Header
-			if h.BaseOffset >= e.end || h.Attributes.Transactional() && !h.Attributes.Control() && !each(h) {
-				break
-			}
-		}
-		j.close()
+// CountRecords sets how many records of each transaction are in the planned log.
+func (e *TxnOutcomes) CountRecords(list []*plan.PlanTxn) {
+	byProducer, end := map[int64][]*plan.PlanTxn{}, int64(0)
+	for _, x := range list {
+		byProducer[x.ProducerID], end = append(byProducer[x.ProducerID], x), max(end, min(x.To, e.end))
 	}
-	return nil
+	for f := range e.log.Frames(e.read) {
+		h := &f.Batch.Header
+		if f.Kind != segment.Batch || f.Damage != nil || !h.Attributes.Transactional() || h.Attributes.Control() {
+			continue
+		}
+		if h.BaseOffset >= end {
+			break
+		}
+		for _, x := range byProducer[h.ProducerID] {
+			if h.BaseOffset >= x.From && h.BaseOffset < x.To {
+				x.Records += int64(max(h.RecordCount, 0))
+			}
+		}
+	}
 }
 
 // damagedMarker is what a control batch with a wrong CRC still says.
@@ -158,31 +128,17 @@ type damagedMarker struct {
 //
 //	0         21            43         57       61        ≈66       70
 //	| base …  | attributes  | producer | count  | record: | key: version, type | …
-func DamagedMarkers(log *replica.Log) ([]damagedMarker, error) {
-	const most = 256
-	var out []damagedMarker
-	for b, err := range log.Blocks(0, log.LogEndOffset) {
-		switch {
-		case err != nil:
-			return nil, err
-		case b.Flaws&replica.BadCRC == 0 || b.Flaws&replica.Unreadable != 0 || !b.Control() || b.ProducerID < 0 || b.Length > most || b.Legacy:
-			continue
-		}
-		raw := make([]byte, b.Length)
-		h, err := log.Segments[b.Segment].Log.Open()
-		if err != nil {
-			return nil, err
-		}
-		_, err = h.ReadAt(raw, b.Position)
-		h.Close()
-		if err != nil && err != io.EOF {
-			return nil, err
-		}
-		if state := markerType(raw); state != "" {
-			out = append(out, damagedMarker{b.ProducerID, b.Base, state})
+func DamagedMarkers(r *logread.Reader, log *replica.Log) (out []damagedMarker) {
+	const maxBytes = 256
+	for b := range r.Blocks(log, 0, log.LogEndOffset) {
+		if b.Flaws&(replica.BadCRC|replica.Unreadable) == replica.BadCRC && b.Control() && b.ProducerID >= 0 && b.Length <= maxBytes {
+			if raw, err := log.ReadRaw(b.Segment, b.Position, b.Length, nil); r.Check(err) && markerType(raw) != "" {
+				out = append(out, damagedMarker{b.ProducerID, b.Base, markerType(raw)})
+			}
 		}
 	}
-	return out, nil
+	log.Release()
+	return out
 }
 
 // markerType reads the type of the first record's key of a control batch, "" where it is none.

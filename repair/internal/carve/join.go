@@ -316,16 +316,10 @@ func (c *carving) begins(r *run) bool {
 // alone puts all pieces into one log where nothing speaks for a second one: no two have the same
 // offset, epochs and times go up with the offsets, and no hole is wider than the pieces beside it.
 func (c *carving) alone() {
-	var heads []*run
-	for _, r := range c.runs {
-		if r.copyOf == nil && r.prev == nil {
-			heads = append(heads, r)
-		}
-	}
+	heads := c.headsByOffset()
 	if len(heads) < 2 || c.ignored {
 		return
 	}
-	slices.SortFunc(heads, func(x, y *run) int { return cmp.Compare(x.from, y.from) })
 	last := func(r *run) *run {
 		for r.next != nil {
 			r = r.next

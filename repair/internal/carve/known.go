@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"sort"
 
@@ -37,7 +38,7 @@ func (c *carving) names() error {
 	}
 	for _, r := range c.runs {
 		var first, second int64
-		for _, key := range sortedNames(r.votes) {
+		for _, key := range slices.Sorted(maps.Keys(r.votes)) {
 			switch n := r.votes[key]; {
 			case n > first:
 				r.name, first, second = key, n, first
@@ -77,15 +78,6 @@ func (c *carving) allKnown() iter.Seq[*logdir.Partition] {
 	}
 }
 
-func sortedNames(m map[string]int64) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}
-
 // known reads all .log files of a partition directory.
 func (c *carving) known(p *logdir.Partition) error {
 	name := p.Name()
@@ -105,11 +97,14 @@ func (c *carving) known(p *logdir.Partition) error {
 		// Replicas have the same batches: the one with the most counts.
 		for r, n := range tally {
 			if r.votes == nil {
-				r.votes = map[string]int64{}
+				r.votes, r.live = map[string]int64{}, map[replicaKey]int64{}
 			}
 			r.votes[name] = min(max(r.votes[name], n), r.batches)
+			if b := p.LogDir.Broker; p.State == logdir.Live && b.IDKnown {
+				k := replicaKey{name, b.ID}
+				r.live[k] = min(max(r.live[k], n), r.batches)
+			}
 		}
-		c.led(p, name, tally)
 	}()
 	for _, seg := range p.Segments {
 		f := seg.Log
@@ -137,25 +132,19 @@ func (c *carving) known(p *logdir.Partition) error {
 				continue
 			}
 			c.told.Known++
-			var sig uint64
-			var from, to int64
-			e := int32(-1)
+			x := segment.Carved{Kind: segment.CarvedBatch, Len: fr.Len, Header: fr.Batch.Header, Legacy: fr.Legacy}
 			if fr.Kind == segment.Legacy {
-				from, to = fr.Legacy.Offset, fr.Legacy.Offset+1
-				sig = signature(from, -1, fr.Legacy.CRC, fr.Len)
-			} else {
-				hd := &fr.Batch.Header
-				from, to, e = hd.BaseOffset, hd.NextOffset(), hd.PartitionLeaderEpoch
-				sig = signature(from, e, hd.CRC, fr.Len)
+				x.Kind = segment.CarvedMessage
 			}
-			c.vote(sig, tally)
+			it := c.itemOf(&x)
+			c.vote(it.sig, tally)
 			if !live {
 				continue
 			}
-			if next >= 0 && from > next && fr.Kind == segment.Batch {
-				c.edge(knownEdge{name, id, p.Dir, next, from, last})
+			if next >= 0 && it.from > next && fr.Kind == segment.Batch {
+				c.edge(knownEdge{name, id, p.Dir, next, it.from, last})
 			}
-			next, last = max(next, to), e
+			next, last = max(next, it.to), it.epoch
 		}
 		h.Close()
 		if c.ctx.Err() != nil {
@@ -210,7 +199,7 @@ func (c *carving) named(l *CarvedLog, chain []*run, rivals []int) {
 	}
 	for _, r := range chain {
 		if len(r.votes) > 1 {
-			l.Doubts = append(l.Doubts, fmt.Sprintf("its batches stand in the logs of %s alike", words.List(sortedNames(r.votes))))
+			l.Doubts = append(l.Doubts, fmt.Sprintf("its batches stand in the logs of %s alike", words.List(slices.Sorted(maps.Keys(r.votes)))))
 			return
 		}
 	}
@@ -272,4 +261,9 @@ func (c *carving) fitting(chain []*run) (out []int32, more bool) {
 	ask(c.order.byTo, last.to, func(e *knownEdge) int64 { return e.to })
 	slices.Sort(out)
 	return slices.Compact(out), more
+}
+
+type replicaKey struct {
+	partition string
+	broker    int32
 }

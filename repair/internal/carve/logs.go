@@ -3,6 +3,7 @@ package carve
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -189,24 +190,14 @@ func (c *carving) log(chain []*run) CarvedLog {
 // clashes tells with which other logs a log shares offsets and, at the beginning, batches.
 func (c *carving) clashes(l *CarvedLog, owner []int) {
 	seen := map[int]bool{}
-	var with []int
 	for _, p := range l.Pieces {
 		for o := range c.offers[p.of] {
-			for o.copyOf != nil {
-				o = o.copyOf
-			}
-			if n := owner[o.index]; n > 0 && n != l.Number && !seen[n] {
+			if n := owner[original(o).index]; n > 0 && n != l.Number {
 				seen[n] = true
-				with = append(with, n)
 			}
 		}
 	}
-	slices.Sort(with)
-	if len(with) > 0 {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("some of its batches are those of %s too, and others at the same offsets are not: another history of one partition, or cleaned at another time", logNumbers(with)))
+	if with := slices.Sorted(maps.Keys(seen)); len(with) > 0 {
+		l.Doubts = append(l.Doubts, fmt.Sprintf("some of its batches are those of %s too, and others at the same offsets are not: another history of one partition, or cleaned at another time", words.Plural(len(with), "log ", "logs ")+words.Some(words.Each(with), 4)))
 	}
-}
-
-func logNumbers(list []int) string {
-	return words.Plural(len(list), "log ", "logs ") + words.Some(words.Each(list), 4)
 }

@@ -53,17 +53,17 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 				p.Roots = append(p.Roots, plan.Root{Name: assemble.ResultName(len(p.Roots) - 1), New: true, Partition: true})
 			}
 		}
-		a := plan.Action{ID: fmt.Sprintf("a%d", len(p.Actions)+1), Kind: plan.SalvageLog, Root: root, Partition: l.Dir, Dir: l.Dir, Findings: []string{}, Loses: []plan.PlanLoss{},
+		a := plan.Action{Kind: plan.SalvageLog, Root: root, Partition: l.Dir, Dir: l.Dir,
 			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", words.Count(l.Batches, "batch", "batches"), l.what(), l.From, l.To-1, words.Count(len(l.Pieces), "place", "places")),
 			Why:   "their CRCs verify; " + l.because(),
 			Undo:  "nothing of the input was changed",
 			Edits: n.Edits(true)}
-		p.Actions = append(p.Actions, a)
+		assemble.AddAction(p, a)
 		p.Promises = append(p.Promises, n.Promise(root))
 		p.Salvaged.Partitions = append(p.Salvaged.Partitions, l.salvaged(t.File, root))
 	}
 	if keep := t.keep(p, name); len(keep) > 0 {
-		p.Actions = append(p.Actions, plan.Action{ID: fmt.Sprintf("a%d", len(p.Actions)+1), Kind: plan.SalvageLog, Findings: []string{}, Loses: []plan.PlanLoss{}, Edits: keep,
+		assemble.AddAction(p, plan.Action{Kind: plan.SalvageLog, Edits: keep,
 			Does: words.Count(len(keep), "run", "runs") + " of batches that are no data of a log here go to lost+found",
 			Why:  "they are snapshots of the cluster metadata, or lie in the bytes of damaged batches, or nothing bears out their offsets, or nothing but a CRC over few bytes speaks for them", Undo: "nothing of the input was changed"})
 	}
@@ -133,11 +133,7 @@ func (l *CarvedLog) newLog(file, sum string, ids map[string]string) assemble.New
 		s := &n.Segments[k-1]
 		s.Size += p.Len
 		s.Markers = s.Markers || r.markers
-		if j := len(s.Pieces); j > 0 && s.Pieces[j-1].Position+s.Pieces[j-1].Length == p.Pos {
-			s.Pieces[j-1].Length += p.Len
-		} else {
-			s.Pieces = append(s.Pieces, plan.Piece{Root: 1, File: file, Position: p.Pos, Length: p.Len})
-		}
+		s.Pieces = assemble.AppendPiece(s.Pieces, plan.Piece{Root: 1, File: file, Position: p.Pos, Length: p.Len})
 	}
 	return n
 }
@@ -145,7 +141,7 @@ func (l *CarvedLog) newLog(file, sum string, ids map[string]string) assemble.New
 // salvaged is the log in the gap list.
 func (l *CarvedLog) salvaged(file string, root int) plan.SalvagedPartition {
 	s := plan.SalvagedPartition{Partition: l.Dir, TopicID: l.TopicID, Root: root, Dir: l.Dir, Line: -1, Why: "carved from " + file + "; " + l.because(), LogStartOffset: l.From, LogEndOffset: l.To,
-		Batches: l.Batches, Bytes: l.Bytes, Epochs: [][2]int64{}, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Cleaned: int(l.Cleaned), Open: []plan.OpenTxn{}, Notes: slices.Concat(l.Assumed, l.Doubts)}
+		Batches: l.Batches, Bytes: l.Bytes, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Cleaned: int(l.Cleaned), Open: []plan.OpenTxn{}, Notes: slices.Concat(l.Assumed, l.Doubts)}
 	if l.Partition != l.Dir || l.TopicID == "" {
 		s.Notes = append(s.Notes, "the topic id in partition.metadata is made up: a broker needs one")
 	}
@@ -153,9 +149,7 @@ func (l *CarvedLog) salvaged(file string, root int) plan.SalvagedPartition {
 		records := l.Records
 		s.Records = &records
 	}
-	for _, e := range l.Epochs {
-		s.Epochs = append(s.Epochs, [2]int64{int64(e.Epoch), e.StartOffset})
-	}
+	s.Epochs = assemble.EpochPairs(l.Epochs)
 	for _, h := range l.Holes {
 		g := plan.Gap{From: h.From, To: h.To, Why: plan.GapMissing, Has: []plan.GapHas{}}
 		if h.Damaged >= 0 {

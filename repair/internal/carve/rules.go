@@ -3,6 +3,7 @@ package carve
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"kafsck/incident"
 	"kafsck/logdir"
@@ -35,48 +36,13 @@ func (c *carving) rulers() map[string]ruler {
 		}
 	}
 	for name, id := range c.ids {
-		if d, err := logdir.ParseDirName(plainName(name, id)); err == nil {
+		if d, err := logdir.ParseDirName(strings.TrimSuffix(name, " of topic "+id)); err == nil {
 			if r, ok := byID[fmt.Sprintf("%s-%d", id, d.Partition)]; ok && id != "" {
 				out[name] = r
 			}
 		}
 	}
 	return out
-}
-
-// plainName is a name without the topic id that tells it from another topic of the same name.
-func plainName(name, id string) string {
-	if suffix := " of topic " + id; len(name) > len(suffix) && name[len(name)-len(suffix):] == suffix {
-		return name[:len(name)-len(suffix)]
-	}
-	return name
-}
-
-// led counts, for each piece, the batches that stand in the live log of the broker that leads the
-// partition.
-func (c *carving) led(p *logdir.Partition, name string, tally map[*run]int64) {
-	if p.State != logdir.Live {
-		return
-	}
-	for _, b := range c.opt.Known.Brokers {
-		if !b.IDKnown {
-			continue
-		}
-		for _, d := range b.Dirs {
-			if d != p.LogDir {
-				continue
-			}
-			for r, n := range tally {
-				if r.live == nil {
-					r.live = map[string]map[int32]int64{}
-				}
-				if r.live[name] == nil {
-					r.live[name] = map[int32]int64{}
-				}
-				r.live[name][b.ID] = min(max(r.live[name][b.ID], n), r.batches)
-			}
-		}
-	}
 }
 
 // rule decides which of several logs of one name is the partition's own history, by the metadata: the
@@ -97,7 +63,7 @@ func (c *carving) rule() {
 			continue
 		}
 		for _, p := range l.Pieces {
-			l.led += p.of.live[l.Partition][r.leader]
+			l.led += p.of.live[replicaKey{l.Partition, r.leader}]
 		}
 		if l.Epochs.Latest() == r.epoch {
 			l.ruling = true

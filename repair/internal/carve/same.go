@@ -77,12 +77,7 @@ func (c *carving) same() error {
 //	a   | 0 | 1 | 2 | 3 |
 //	b   | 0 | 1 | 2'| 3 |      3 belongs to both
 func (c *carving) keepWhole() {
-	original := func(r *run) *run {
-		for r.copyOf != nil {
-			r = r.copyOf
-		}
-		return r
-	}
+
 	type place struct {
 		beside          *run
 		from, to, count int64
@@ -216,7 +211,6 @@ func (c *carving) link(a, b *run, why string) {
 // headers goes along the batches of a piece once more. Their CRCs were checked when it was found.
 type headers struct {
 	c   *carving
-	r   *run
 	buf []byte
 	at  int64 // position of buf
 	end int64 // of the piece
@@ -229,9 +223,7 @@ type headers struct {
 const headersRead = 64 << 10
 
 func newHeaders(c *carving, r *run) *headers {
-	h := &headers{c: c, r: r, end: r.end}
-	h.item.pos = r.pos
-	h.ok = true
+	h := &headers{c: c, end: r.end, ok: true}
 	h.read(r.pos)
 	return h
 }
@@ -296,4 +288,12 @@ func (h *headers) bytes(pos, n int64) []byte {
 		h.buf, h.at = h.buf[:k], pos
 	}
 	return h.buf[pos-h.at:][:n]
+}
+
+// original returns the run that r is a copy of, or r.
+func original(r *run) *run {
+	for r.copyOf != nil {
+		r = r.copyOf
+	}
+	return r
 }

@@ -9,6 +9,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/logread"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -155,8 +156,9 @@ func (p *EpochPlan) whyGone(e epoch.Entry) string {
 // must have been read without error; the other directories of p are its
 // siblings. An error is a failed read: then there is no plan.
 func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, opt EpochOptions) (*EpochPlan, error) {
-	own, err := newFacts(ctx, p, c, !opt.HeadersOnly)
-	if err != nil {
+	read := &logread.Reader{Ctx: ctx}
+	own := newFacts(read, p, c, !opt.HeadersOnly)
+	if err := read.Err(); err != nil {
 		return nil, err
 	}
 	dir := c.Log.Partition
@@ -166,9 +168,7 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 		LogStart: own.start, LogEnd: own.end,
 		Old: own.oldFile(),
 	}
-	if err := out.take(own, opt); err != nil {
-		return nil, err
-	}
+	read.Check(out.take(own, opt))
 	d := &draft{facts: own, cut: own.head()}
 	if own.endsAtStart() {
 		d.cut = own.start
@@ -184,23 +184,17 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 		d.malformedFile()
 	}
 	if !opt.HeadersOnly {
-		for _, o := range siblings(p, c) {
-			other, err := newFacts(ctx, p, o, true)
-			if err != nil {
-				return nil, err
-			}
-			if err := out.take(other, opt); err != nil {
-				return nil, err
-			}
-			d.siblings = append(d.siblings, &sibling{facts: other})
-		}
-		if err := d.hearSiblings(); err != nil {
-			return nil, err
+		d.hearSiblings(p, siblings(p, c))
+		for _, s := range d.siblings {
+			read.Check(out.take(s.facts, opt))
 		}
 		if opt.KeepEmptyTail {
 			d.tailFromMetadata(p)
 		}
 		d.nameCopies(&out.Old)
+	}
+	if err := read.Err(); err != nil {
+		return nil, err
 	}
 	d.lowestEpoch()
 	out.Entries, out.Refused = d.entries, d.refused
@@ -233,10 +227,10 @@ func Regenerates(c *incident.Copy) bool {
 
 // ForNewLog returns the entries for a log of offsets [start, end) that was assembled along the history
 // of chosen, by the rules of PlanEpochs. startLine: it gets a line in log-start-offset-checkpoint.
-func ForNewLog(ctx context.Context, p *incident.Partition, chosen *incident.Copy, lineage epoch.Lineage, start, end int64, startLine bool) (epoch.Cache, error) {
-	own, err := newFacts(ctx, p, chosen, true)
-	if err != nil {
-		return nil, err
+func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Copy, lineage epoch.Lineage, start, end int64, startLine bool) epoch.Cache {
+	own := newFacts(read, p, chosen, true)
+	if own == nil {
+		return nil
 	}
 	own.lineage, own.end, own.start = lineage, end, start
 	if !startLine {
@@ -247,25 +241,9 @@ func ForNewLog(ctx context.Context, p *incident.Partition, chosen *incident.Copy
 	if own.useFile {
 		d.file(false)
 	}
-	for _, c := range siblings(p, chosen) {
-		if c.Err != nil || c.Log == nil {
-			continue
-		}
-		other, err := newFacts(ctx, p, c, true)
-		if err != nil {
-			return nil, err
-		}
-		d.siblings = append(d.siblings, &sibling{facts: other})
-	}
-	if err := d.hearSiblings(); err != nil {
-		return nil, err
-	}
+	d.hearSiblings(p, slices.DeleteFunc(siblings(p, chosen), func(c *incident.Copy) bool { return c.Err != nil || c.Log == nil }))
 	d.lowestEpoch()
-	cache := epoch.Cache{}
-	for _, e := range d.entries {
-		cache = append(cache, e.Entry)
-	}
-	return cache, nil
+	return (&EpochPlan{Entries: d.entries}).Cache()
 }
 
 // ForRepair is PlanEpochs as part of a whole repair plan.

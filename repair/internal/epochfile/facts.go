@@ -1,7 +1,6 @@
 package epochfile
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"slices"
@@ -9,12 +8,15 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/logread"
+	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
 
 // facts are what one copy says about its own leader epochs.
 type facts struct {
+	*logread.Reader
 	copy    *incident.Copy
 	log     *replica.Log
 	lineage epoch.Lineage // batches in file order, ascending offsets; suspect epochs corrected
@@ -39,14 +41,16 @@ type facts struct {
 	fromFile epoch.Cache           // useFile: as Kafka loads it, cut at line (below the end), not at the end
 }
 
-func newFacts(ctx context.Context, p *incident.Partition, c *incident.Copy, useFile bool) (*facts, error) {
+func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, useFile bool) *facts {
 	if c.Err != nil {
-		return nil, fmt.Errorf("%s: %w", c.Dir, c.Err)
+		read.Check(fmt.Errorf("%s: %w", c.Dir, c.Err))
+		return nil
 	}
 	l := c.Log
-	f := &facts{copy: c, log: l, lineage: l.Lineage, end: l.LogEndOffset, file: l.Partition.Epochs, mayUse: useFile, startSaid: "base offset of the first segment"}
+	f := &facts{Reader: read, copy: c, log: l, lineage: l.Lineage, end: l.LogEndOffset, file: l.Partition.Epochs, mayUse: useFile, startSaid: "base offset of the first segment"}
 	if f.file == nil && l.Partition.EpochsFile != nil {
-		return nil, fmt.Errorf("%s: %w", l.Partition.EpochsFile.Path, l.Partition.EpochsFile.Err)
+		read.Check(fmt.Errorf("%s: %w", l.Partition.EpochsFile.Path, l.Partition.EpochsFile.Err))
+		return nil
 	}
 	if len(l.Segments) > 0 {
 		f.start = l.Segments[0].BaseOffset
@@ -62,7 +66,8 @@ func newFacts(ctx context.Context, p *incident.Partition, c *incident.Copy, useF
 		}
 	}
 	loneEpochs(p, f)
-	return f, f.startInsideBatch()
+	f.startInsideBatch()
+	return f
 }
 
 // believe takes the log start from log-start-offset-checkpoint, if it can be one.
@@ -118,23 +123,19 @@ func LogStart(p *logdir.Partition) (int64, bool) {
 // startInsideBatch recognizes a log start that no checkpoint records yet: the
 // file's first entry lies inside a batch of its epoch. Nothing else makes such an
 // entry; a partial recovery begins at a batch.
-func (f *facts) startInsideBatch() error {
+func (f *facts) startInsideBatch() {
 	if len(f.fromFile) == 0 || f.fromFile[0].StartOffset <= f.start {
-		return nil
+		return
 	}
 	first := f.fromFile[0]
 	if cut := f.lineage.Rebuild().TruncateFromStart(first.StartOffset); len(cut) == 0 || cut[0] != first {
-		return nil
+		return
 	}
-	for b, err := range f.log.Blocks(first.StartOffset, first.StartOffset+1) {
-		if err != nil {
-			return err
-		}
+	for b := range f.Blocks(f.log, first.StartOffset, first.StartOffset+1) {
 		if b.Whole() && b.Base < first.StartOffset && first.StartOffset <= b.Last {
 			f.start, f.startSaid = first.StartOffset, "the old file: only a log start lies inside a batch"
 		}
 	}
-	return nil
 }
 
 // load is what Kafka holds after loading a file of these entries with this log:
@@ -215,4 +216,29 @@ func (f *facts) fits(e epoch.Entry) (ok bool, why string) {
 		return false, fmt.Sprintf("the next batch, at offset %d, carries epoch %d", d.to, d.above)
 	}
 	return true, ""
+}
+
+// loneEpochs says which epochs rest on one header field alone, because
+// nobody confirms them. What somebody denies is corrected already, and a suspect batch
+// by the time a plan is made (see incident); what nobody denies is obeyed.
+func loneEpochs(p *incident.Partition, f *facts) {
+	f.lineage = f.log.Lineage
+	for i := range f.log.ShortRuns {
+		r := &f.log.ShortRuns[i]
+		if r.Batches > 1 || f.fromFile.Has(r.Epoch) || confirmed(p, f, r) {
+			continue
+		}
+		f.lone = append(f.lone, fmt.Sprintf("epoch %d stands in one batch only, %s, and nothing else here knows of it: a flipped bit in its header would look the same",
+			r.Epoch, words.Offsets(r.Base, r.Last+1)))
+	}
+}
+
+// confirmed reports whether the metadata or another replica know an epoch.
+func confirmed(p *incident.Partition, f *facts, r *replica.Run) bool {
+	if c := NewestLeadership(p); c != nil && !c.Uncertain && r.Epoch <= c.LeaderEpoch {
+		return true
+	}
+	return slices.ContainsFunc(siblings(p, f.copy), func(o *incident.Copy) bool {
+		return o.Err == nil && o.Log != nil && (o.Log.Lineage.Has(r.Epoch) || epoch.Cache(o.Log.Checkpoint).Has(r.Epoch))
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/logread"
 	"kafsck/replica"
 )
 
@@ -25,13 +26,18 @@ func (s *sibling) name() string { return "broker " + s.copy.Broker.Name }
 // hearSiblings admits what other replicas know of stretches without a batch, the
 // earliest start first: a later one comes from a replica that caught up after
 // the first batches of the epoch had been cleaned.
-func (d *draft) hearSiblings() error {
+func (d *draft) hearSiblings(p *incident.Partition, copies []*incident.Copy) {
 	type offer struct {
 		EpochEntry
 		from *sibling
 	}
 	var offers []offer
-	for _, s := range d.siblings {
+	for _, c := range copies {
+		s := &sibling{facts: newFacts(d.Reader, p, c, true)}
+		if s.facts == nil {
+			return
+		}
+		d.siblings = append(d.siblings, s)
 		own := &draft{facts: s.facts, cut: s.head()}
 		own.headers()
 		if s.useFile {
@@ -41,17 +47,12 @@ func (d *draft) hearSiblings() error {
 		for _, e := range s.known {
 			offers = append(offers, offer{e, s})
 		}
-		if err := d.refuseUnproved(s); err != nil {
-			return err
-		}
+		d.refuseUnproved(s)
 	}
 	slices.SortStableFunc(offers, func(a, b offer) int { return cmp.Compare(a.StartOffset, b.StartOffset) })
 	for _, o := range offers {
-		if err := d.hear(o.EpochEntry, o.from); err != nil {
-			return err
-		}
+		d.hear(o.EpochEntry, o.from)
 	}
-	return nil
 }
 
 // cutAt is truncateFromStart on entries that know their source.
@@ -70,9 +71,9 @@ func cutAt(entries []EpochEntry, start int64) []EpochEntry {
 
 // refuseUnproved names the lines of a sibling's file that its own batches do not
 // bear out.
-func (d *draft) refuseUnproved(s *sibling) error {
+func (d *draft) refuseUnproved(s *sibling) {
 	if s.file == nil {
-		return nil
+		return
 	}
 	for _, e := range s.file.Entries {
 		switch {
@@ -87,40 +88,37 @@ func (d *draft) refuseUnproved(s *sibling) error {
 			d.refuse(e, Sibling, &s.copy.Broker, "does not fit %s's own batches", s.name())
 		}
 	}
-	return nil
 }
 
 // hear decides on one entry of a sibling.
-func (d *draft) hear(e EpochEntry, s *sibling) error {
+func (d *draft) hear(e EpochEntry, s *sibling) {
 	broker := &s.copy.Broker
 	own := d.of(e.Epoch)
 	switch {
 	case d.has(e.Entry):
-		return nil
+		return
 	case own != nil && own.StartOffset < e.StartOffset:
 		// This log knows an earlier start, so it knows more; unless the epoch went on
 		// elsewhere there, which the batches would show.
 		if own.Source == Sibling {
 			d.refuse(e.Entry, Sibling, broker, "%s knows an earlier start of epoch %d, offset %d", "broker "+own.Broker.Name, e.Epoch, own.StartOffset)
 		}
-		return nil
+		return
 	case own != nil && own.Source == File:
 		d.refuse(e.Entry, Sibling, broker, "this log's own file says that epoch %d begins at offset %d; both are normal where the first batches of an epoch were cleaned before a replica caught up", e.Epoch, own.StartOffset)
-		return nil
+		return
 	case e.StartOffset >= d.end:
 		d.refuse(e.Entry, Sibling, broker, "this log ends at offset %d: it has not reached epoch %d on this line", d.end, e.Epoch)
-		return nil
+		return
 	}
-	if err := d.compare(s); err != nil {
-		return err
-	}
+	d.compare(s)
 	apart := ""
 	if s.parts <= e.StartOffset {
 		apart = fmt.Sprintf("; the two logs part at offset %d", s.parts)
 	}
 	if ok, why := d.fits(e.Entry); !ok {
 		d.refuse(e.Entry, Sibling, broker, "%s%s", why, apart)
-		return nil
+		return
 	}
 	if e.StartOffset >= s.common {
 		if s.common == math.MinInt64 {
@@ -128,7 +126,7 @@ func (d *draft) hear(e EpochEntry, s *sibling) error {
 		} else {
 			d.refuse(e.Entry, Sibling, broker, "the last batch that this log shares with %s ends at offset %d%s", s.name(), s.common-1, apart)
 		}
-		return nil
+		return
 	}
 	how := "batches"
 	if e.Source == File {
@@ -139,22 +137,21 @@ func (d *draft) hear(e EpochEntry, s *sibling) error {
 	if !d.admit(e) {
 		d.refuse(e.Entry, Sibling, broker, "contradicts the entries around it")
 	}
-	return nil
 }
 
 // compare finds the last batch that both logs hold, by offset, epoch and CRC,
 // below the first offset at which they carry different epochs. What the logs
 // share behind that offset proves nothing for what lies before it (KIP-279).
-func (d *draft) compare(s *sibling) error {
+func (d *draft) compare(s *sibling) {
 	if s.compared {
-		return nil
+		return
 	}
 	s.compared, s.common, s.parts = true, math.MinInt64, math.MaxInt64
 	from, to := max(d.firstBatch(), s.firstBatch()), min(d.end, s.end)
 	if from >= to {
-		return nil
+		return
 	}
-	a, b := replica.NewCursor(d.log.Blocks(from, to)), replica.NewCursor(s.log.Blocks(from, to))
+	a, b := logread.Cursor(d.Blocks(d.log, from, to)), logread.Cursor(s.Blocks(s.log, from, to))
 	defer a.Stop()
 	defer b.Stop()
 	for a.OK && b.OK {
@@ -164,7 +161,7 @@ func (d *draft) compare(s *sibling) error {
 			s.common = x.Next()
 		case x.Base <= y.Last && y.Base <= x.Last && contradict(x, y):
 			s.parts = max(x.Base, y.Base)
-			return nil
+			return
 		}
 		mine, theirs := x.Last, y.Last // x and y are overwritten by the next step
 		if mine <= theirs {
@@ -174,10 +171,6 @@ func (d *draft) compare(s *sibling) error {
 			b.Advance()
 		}
 	}
-	if a.Err != nil {
-		return a.Err
-	}
-	return b.Err
 }
 
 // contradict: both blocks are believed and were written under different epochs.
@@ -194,13 +187,11 @@ func (d *draft) nameCopies(old *OldFile) {
 	if !misfit || len(old.Written) == 0 || old.Malformed != nil {
 		return
 	}
-	var of []*incident.BrokerRef
+
 	for _, s := range d.siblings {
 		if s.file != nil && s.file.Malformed == nil && slices.Equal(s.file.Entries, old.Written) {
-			of = append(of, &s.copy.Broker)
+
+			d.note("the old file is word for word that of broker %s and does not fit the batches beside it: it was copied from there", s.copy.Broker.Name)
 		}
-	}
-	for _, b := range of {
-		d.note("the old file is word for word that of broker %s and does not fit the batches beside it: it was copied from there", b.Name)
 	}
 }

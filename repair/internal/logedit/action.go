@@ -78,7 +78,7 @@ func (a *logAction) hole(h *hole) {
 			l.Note = "the CRC is right, and the records cannot all be read"
 			a.Loses = append(a.Loses, l)
 			a.say("%s whose records cannot be read, at %s, %s to lost+found (%d bytes), what stands around stays",
-				words.Count(h.blocks, "batch", "batches"), words.Offsets(h.From, h.To), words.If(h.blocks == 1, "goes", "go"), h.Bytes)
+				words.Count(h.blocks, "batch", "batches"), words.Offsets(h.From, h.To), words.Plural(h.blocks, "goes", "go"), h.Bytes)
 			return
 		}
 		if h.unproven {

@@ -6,6 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
 	"unicode/utf8"
 )
 
@@ -40,14 +44,12 @@ func (p *Plan) Encode() ([]byte, error) {
 // The error is a *Malformed.
 func Decode(b []byte) (*Plan, error) {
 	if !utf8.Valid(b) {
-		return nil, malformed("line "+fmt.Sprint(lineAt(b, firstInvalid(b))), "not UTF-8")
+		return nil, malformed(lineAt(b, firstInvalid(b)), "not UTF-8")
 	}
 	if err := noRepeats(b); err != nil {
 		return nil, err
 	}
-	if err := exactNames(b); err != nil {
-		return nil, err
-	}
+
 	// The version first: a plan of another one has other fields.
 	var head struct {
 		Type    string `json:"type"`
@@ -85,12 +87,12 @@ func jsonError(b []byte, err error, at int64) error {
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 		at, why = int64(len(b)), "it ends too early: cut short?"
 	}
-	return malformed(fmt.Sprintf("line %d", lineAt(b, at)), "%s", why)
+	return malformed(lineAt(b, at), "%s", why)
 }
 
 // lineAt is the number of the line that holds byte at, from 1.
-func lineAt(b []byte, at int64) int {
-	return bytes.Count(b[:min(max(at, 0), int64(len(b)))], []byte{'\n'}) + 1
+func lineAt(b []byte, at int64) string {
+	return fmt.Sprint("line ", bytes.Count(b[:min(max(at, 0), int64(len(b)))], []byte{'\n'})+1)
 }
 
 func firstInvalid(b []byte) int64 {
@@ -126,8 +128,11 @@ func noRepeats(b []byte) error {
 		n := len(open) - 1
 		if n >= 0 && open[n].object && open[n].name {
 			if name, ok := t.(string); ok {
+				if like := fieldNames()[strings.ToLower(name)]; len(like) > 0 && !slices.Contains(like, name) {
+					return malformed(lineAt(b, d.InputOffset()), "%q is no field: it is written %q", short(name), like[0])
+				}
 				if open[n].names[name] {
-					return malformed(fmt.Sprintf("line %d", lineAt(b, d.InputOffset())), "%q stands twice in one object", name)
+					return malformed(lineAt(b, d.InputOffset()), "%q stands twice in one object", name)
 				}
 				open[n].names[name] = true
 				open[n].name = false
@@ -146,8 +151,43 @@ func noRepeats(b []byte) error {
 			continue
 		}
 		if _, err := d.Token(); err != io.EOF {
-			return malformed(fmt.Sprintf("line %d", lineAt(b, d.InputOffset())), "something follows the plan")
+			return malformed(lineAt(b, d.InputOffset()), "something follows the plan")
 		}
 		return nil
 	}
 }
+
+// short cuts a word of a plan that is told in a message.
+func short(s string) string {
+	const most = 60
+	if len(s) <= most {
+		return s
+	}
+	return s[:most] + "…"
+}
+
+// fieldNames are the names of all fields of a plan, by their lower case.
+var fieldNames = sync.OnceValue(func() map[string][]string {
+	names, seen := map[string][]string{}, map[reflect.Type]bool{}
+	var walk func(t reflect.Type)
+	walk = func(t reflect.Type) {
+		switch t.Kind() {
+		case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+			walk(t.Elem())
+		case reflect.Struct:
+			if seen[t] {
+				return
+			}
+			seen[t] = true
+			for i := range t.NumField() {
+				f := t.Field(i)
+				if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" && name != "-" {
+					names[strings.ToLower(name)] = append(names[strings.ToLower(name)], name)
+				}
+				walk(f.Type)
+			}
+		}
+	}
+	walk(reflect.TypeFor[Plan]())
+	return names
+})

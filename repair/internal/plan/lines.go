@@ -28,11 +28,7 @@ func EditLines(content []byte, edits []OffsetLine) ([]byte, error) {
 	}
 	// A file that Kafka accepts has one line for each entry behind the first two.
 	lines := splitLines(content)
-	if len(lines) > 2 {
-		lines = lines[2:]
-	} else {
-		lines = nil
-	}
+	lines = lines[min(2, len(lines)):]
 	if len(lines) != len(f.Entries) {
 		return nil, fmt.Errorf("not edited: %d lines for %d entries", len(lines), len(f.Entries))
 	}

@@ -1,12 +1,16 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"kafsck/internal/words"
 )
 
 // Carried reports whether the action is carried out: it needs no confirmation, or has it.
@@ -64,49 +68,17 @@ func (p *Plan) Select(only, skip []string) error {
 	if err != nil {
 		return err
 	}
-	keep := map[string]bool{}
+	keep := maps.Clone(selected)
+	p.untilStable(func(a *Action, need string) bool { return keep[a.ID] && mark(keep, need) })
+	p.untilStable(func(a *Action, need string) bool { return skipped[need] && mark(skipped, a.ID) })
+	p.Actions = slices.DeleteFunc(p.Actions, func(a Action) bool { return skipped[a.ID] || len(only) > 0 && !keep[a.ID] })
 	for i := range p.Actions {
-		a := &p.Actions[i]
-		keep[a.ID] = len(only) == 0 || selected[a.ID]
-		if a.Confirm && len(only) > 0 && selected[a.ID] && !skipped[a.ID] {
-			a.Confirmed = true
-		}
-	}
-	for changed := true; changed; { // what is needed comes along
-		changed = false
-		for i := range p.Actions {
-			if a := &p.Actions[i]; keep[a.ID] {
-				for _, id := range a.After {
-					if !keep[id] {
-						keep[id], changed = true, true
-					}
-				}
+		if a := &p.Actions[i]; a.Confirmed || a.Confirm && selected[a.ID] {
+			if a.Confirmed = true; len(a.After) > 0 {
+				p.confirm(func(id string) bool { return slices.Contains(a.After, id) })
 			}
 		}
 	}
-	for i := range p.Actions {
-		if a := &p.Actions[i]; skipped[a.ID] {
-			keep[a.ID] = false
-		}
-	}
-	for changed := true; changed; { // what needs something that is left out goes
-		changed = false
-		for i := range p.Actions {
-			a := &p.Actions[i]
-			if keep[a.ID] && slices.ContainsFunc(a.After, func(id string) bool { return !keep[id] }) {
-				keep[a.ID], changed = false, true
-			}
-		}
-	}
-	for i := range p.Actions { // an alternative that was not chosen does not hold up the rest
-		a := &p.Actions[i]
-		if keep[a.ID] && a.Confirmed {
-			for _, id := range a.After {
-				p.confirm(id)
-			}
-		}
-	}
-	p.Actions = slices.DeleteFunc(p.Actions, func(a Action) bool { return !keep[a.ID] })
 	return nil
 }
 
@@ -133,17 +105,31 @@ func (p *Plan) named(names []string) (map[string]bool, error) {
 // Confirm confirms the actions with these IDs or of these kinds.
 func (p *Plan) Confirm(ids ...string) error {
 	named, err := p.named(ids)
-	for i := range p.Actions {
-		if a := &p.Actions[i]; named[a.ID] {
-			a.Confirmed = a.Confirm
-		}
-	}
+	p.confirm(func(id string) bool { return named[id] })
 	return err
 }
 
-func (p *Plan) confirm(id string) {
+// untilStable calls step for each action and each one that it needs, until no call returns true.
+func (p *Plan) untilStable(step func(a *Action, need string) bool) {
+	for changed := true; changed; {
+		changed = false
+		for i := range p.Actions {
+			for _, id := range p.Actions[i].After {
+				changed = step(&p.Actions[i], id) || changed
+			}
+		}
+	}
+}
+
+// mark adds id to a set and reports whether it is new.
+func mark(set map[string]bool, id string) (added bool) {
+	added, set[id] = !set[id], true
+	return added
+}
+
+func (p *Plan) confirm(match func(id string) bool) {
 	for i := range p.Actions {
-		if a := &p.Actions[i]; a.ID == id {
+		if a := &p.Actions[i]; match(a.ID) {
 			a.Confirmed = a.Confirm
 		}
 	}
@@ -173,23 +159,13 @@ func (p *Plan) DropOvertaken() (dropped []Overtaken) {
 					return !IsBelow(x.File, e.File) || x.Op == Rename && !IsBelow(x.To, e.File)
 				})
 			}
-			over := map[string]bool{}
+			stays := map[string]bool{}
 			for i := range p.Actions {
-				over[p.Actions[i].ID] = inside(&p.Actions[i])
+				stays[p.Actions[i].ID] = !inside(&p.Actions[i])
 			}
-			for changed := true; changed; {
-				changed = false
-				for i := range p.Actions {
-					if a := &p.Actions[i]; !over[a.ID] {
-						for _, id := range a.After {
-							changed = changed || over[id]
-							over[id] = false
-						}
-					}
-				}
-			}
+			p.untilStable(func(a *Action, need string) bool { return stays[a.ID] && mark(stays, need) })
 			for i := range p.Actions {
-				if a := &p.Actions[i]; over[a.ID] {
+				if a := &p.Actions[i]; !stays[a.ID] {
 					dropped = append(dropped, Overtaken{ID: a.ID, By: g.ID, Dir: e.File})
 				}
 			}
@@ -209,18 +185,10 @@ func (p *Plan) DropOvertaken() (dropped []Overtaken) {
 // names lists what can be selected.
 func (p *Plan) names() string {
 	var out []string
-	for i := range p.Actions {
-		if a := &p.Actions[i]; len(out) < 12 {
-			out = append(out, a.ID+" "+string(a.Kind))
-		}
+	for _, a := range p.Actions {
+		out = append(out, a.ID+" "+string(a.Kind))
 	}
-	if len(out) == 0 {
-		return "none"
-	}
-	if n := len(p.Actions) - len(out); n > 0 {
-		out = append(out, fmt.Sprintf("%d more", n))
-	}
-	return strings.Join(out, ", ")
+	return cmp.Or(strings.Join(words.First(out, 12), ", "), "none")
 }
 
 // StaysOnBroker reports whether offsets leave with one of two directories of a broker, and the other one has them.

@@ -177,62 +177,42 @@ func (v *validator) all() error {
 	return nil
 }
 
-// edit says what is wrong with an edit, "" nothing.
+// opFields lists the optional fields of Edit that each op may have.
+var opFields = map[Op][]string{Compose: {"pieces"}, Write: {"text"}, Rebuild: {"logs", "snapshot", "interval"},
+	Remove: {}, Rename: {"to"}, Line: {"line"}, Keep: {"pieces", "kept"}}
+
+// edit returns what is wrong with an edit, or "".
 func (v *validator) edit(a *Action, e *Edit) string {
-	if e.Op == Keep {
-		return v.keep(a, e)
-	}
-	if e.Kept != nil {
-		return "kept is for keep"
-	}
-	if !v.inside(a.Root, e.File) {
-		return fmt.Sprintf("no path below root %d", a.Root)
-	}
-	has := func(op Op, fields ...bool) string {
-		if e.Op == op && slices.Contains(fields, false) {
-			return "a field that " + string(op) + " needs is missing, or there is one that it does not have"
-		}
-		return ""
-	}
-	bare := e.To == "" && e.Pieces == nil && e.Text == nil && e.Logs == nil && e.Snapshot == "" && e.Interval == 0 && e.Line == nil
-	known := v.files[FileKey{a.Root, e.File}] != nil
-	switch e.Op {
-	case Compose:
-		if why := has(Compose, e.To == "", e.Text == nil, e.Logs == nil, e.Snapshot == "", e.Interval == 0, e.Line == nil); why != "" {
-			return why
-		}
-		return v.pieces(a, e)
-	case Write:
-		if e.Text != nil && len(*e.Text) > MaxTextFile {
-			return "the text is too long"
-		}
-		return has(Write, e.Text != nil, e.To == "", e.Pieces == nil, e.Logs == nil, e.Snapshot == "", e.Interval == 0, e.Line == nil)
-	case Rebuild:
-		return v.rebuild(a, e)
-	case Remove:
-		if !bare {
-			return "remove has no other field"
-		}
-		if !known && !v.anyBelow(a.Root, e.File) {
-			return "no such input to remove"
-		}
-	case Rename:
-		switch {
-		case !known:
-			return "no such input to rename"
-		case !v.inside(a.Root, e.To):
-			return fmt.Sprintf("to %q is no path below root %d", e.To, a.Root)
-		case e.To == e.File:
-			return "to is the same name"
-		}
-		return has(Rename, e.Pieces == nil, e.Text == nil, e.Logs == nil, e.Snapshot == "", e.Interval == 0, e.Line == nil)
-	case Line:
-		if why := has(Line, e.To == "", e.Pieces == nil, e.Text == nil, e.Logs == nil, e.Snapshot == "", e.Interval == 0, e.Line != nil); why != "" {
-			return why
-		}
-		return e.Line.wrong(e.File)
-	default:
+	if opFields[e.Op] == nil {
 		return fmt.Sprintf("unknown op %q", e.Op)
+	}
+	present := []bool{e.To != "", e.Pieces != nil, e.Text != nil, e.Logs != nil, e.Snapshot != "", e.Interval != 0, e.Line != nil, e.Kept != nil}
+	for i, name := range []string{"to", "pieces", "text", "logs", "snapshot", "interval", "line", "kept"} {
+		if present[i] && !slices.Contains(opFields[e.Op], name) {
+			return fmt.Sprintf("%s has no field %q", e.Op, name)
+		}
+	}
+	switch known := v.files[FileKey{a.Root, e.File}] != nil; {
+	case e.Op == Keep:
+		return v.keep(a, e)
+	case !v.inside(a.Root, e.File):
+		return fmt.Sprintf("no path below root %d", a.Root)
+	case e.Op == Write && e.Text == nil, e.Op == Line && e.Line == nil:
+		return fmt.Sprintf("%s needs the field %q", e.Op, opFields[e.Op][0])
+	case e.Op == Write && len(*e.Text) > MaxTextFile:
+		return "the text is too long"
+	case !known && (e.Op == Rename || e.Op == Remove && !v.anyBelow(a.Root, e.File)):
+		return "no such input to " + string(e.Op)
+	case e.Op == Rename && !v.inside(a.Root, e.To):
+		return fmt.Sprintf("to %q is no path below root %d", e.To, a.Root)
+	case e.To == e.File:
+		return "to is the same name"
+	case e.Op == Compose:
+		return v.pieces(a, e)
+	case e.Op == Rebuild:
+		return v.rebuild(a, e)
+	case e.Op == Line:
+		return e.Line.wrong(e.File)
 	}
 	return ""
 }
@@ -240,8 +220,8 @@ func (v *validator) edit(a *Action, e *Edit) string {
 // keep says what is wrong with an edit that saves bytes of an input, "" nothing.
 func (v *validator) keep(a *Action, e *Edit) string {
 	switch {
-	case len(e.Pieces) != 1 || e.Kept == nil || e.To != "" || e.Text != nil || e.Logs != nil || e.Snapshot != "" || e.Interval != 0 || e.Line != nil:
-		return "keep has file, one piece and kept, and nothing else"
+	case len(e.Pieces) != 1 || e.Kept == nil:
+		return "keep needs exactly one piece, and the field \"kept\""
 	case e.Kept.Why == "":
 		return "it must say why the bytes are not in the result"
 	}
@@ -262,7 +242,7 @@ func (v *validator) keep(a *Action, e *Edit) string {
 }
 
 // offsetFiles are the checkpoints with a line a partition.
-var offsetFiles = []string{"replication-offset-checkpoint", "recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "cleaner-offset-checkpoint"}
+var offsetFiles = []string{HighWatermarks, RecoveryPoints, LogStarts, CleanerOffsets}
 
 func (l *OffsetLine) wrong(file string) string {
 	switch {
@@ -310,8 +290,7 @@ func (v *validator) pieces(a *Action, e *Edit) string {
 
 func (v *validator) rebuild(a *Action, e *Edit) string {
 	switch {
-	case e.To != "" || e.Pieces != nil || e.Text != nil || e.Line != nil:
-		return "rebuild has file, logs, snapshot and interval only"
+
 	case !slices.Contains([]string{".index", ".timeindex", ".txnindex", ".snapshot"}, path.Ext(e.File)):
 		return "only .index, .timeindex, .txnindex and .snapshot can be rebuilt"
 	case e.Interval < 0:
@@ -338,12 +317,7 @@ func (v *validator) rebuild(a *Action, e *Edit) string {
 
 // anyBelow reports whether an input lies inside a directory of a root.
 func (v *validator) anyBelow(root int, dir string) bool {
-	for _, in := range v.plan.Inputs {
-		if in.Root == root && IsBelow(in.File, dir) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.plan.Inputs, func(in PlanInput) bool { return in.Root == root && IsBelow(in.File, dir) })
 }
 
 // needs follows After.
@@ -461,13 +435,8 @@ func (v *validator) conflicts() error {
 // leaves reports whether an input is removed or renamed by a carried edit, so that its name is free.
 func (v *validator) leaves(root int, file string) bool {
 	for a := range v.plan.Carried() {
-		if a.Root != root {
-			continue
-		}
-		for i := range a.Edits {
-			if e := &a.Edits[i]; e.File == file && (e.Op == Remove || e.Op == Rename) {
-				return true
-			}
+		if a.Root == root && slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == file && (e.Op == Remove || e.Op == Rename) }) {
+			return true
 		}
 	}
 	return false

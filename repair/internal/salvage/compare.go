@@ -229,7 +229,7 @@ func appendZone(list []zone, z zone) []zone {
 			o.Length += z.Length
 			o.to, o.blocks, o.records = z.to, o.blocks+z.blocks, o.records+z.records
 			if o.epoch != z.epoch {
-				o.epoch, o.mixed = -1, true
+				o.epoch = -1
 			}
 			return list
 		}

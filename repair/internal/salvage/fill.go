@@ -15,8 +15,7 @@ func (w *salvaging) fill() {
 	})
 	if w.twinsOnly = len(w.wrecks) > 0; w.twinsOnly {
 		for _, x := range order {
-			taken := w.compare(x)
-			w.insert(taken)
+			w.insert(w.compare(x))
 		}
 		w.twinsOnly = false
 	}

@@ -1,10 +1,13 @@
 package salvage
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"math"
+	"path"
 	"slices"
+	"strings"
 
 	"kafsck/internal/placement"
 	"kafsck/internal/words"
@@ -103,9 +106,7 @@ func (w *salvaging) gaps() {
 	}
 	slices.SortFunc(w.told.Open, func(a, b plan.OpenTxn) int { return cmp.Compare(a.From, b.From) })
 	w.told.OpenCount, w.told.Ended = len(w.told.Open), o.ended
-	if len(w.told.Open) > maxOpenTold {
-		w.told.Open = w.told.Open[:maxOpenTold]
-	}
+	w.told.Open = w.told.Open[:min(len(w.told.Open), maxOpenTold)]
 }
 
 // damaged reports whether a zone's bytes stand where others should.
@@ -236,7 +237,7 @@ func (w *salvaging) does() string {
 			from = append(from, fmt.Sprintf("%s of broker %s", words.Count(c.Taken, "batch", "batches"), c.Broker))
 		}
 	}
-	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, listed(from))
+	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, strings.ReplaceAll(words.Few(from, 3), "broker broker", "broker"))
 	if n := len(w.told.Gaps); n > 0 {
 		s += fmt.Sprintf("; %s", words.Count(n, "gap", "gaps"))
 	}
@@ -295,28 +296,20 @@ func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) {
 			at = f.Size
 		}
 	}
-	var kept []zone
+	for i := range parts {
+		if z := &parts[i]; z.why == zoneDamaged {
+			z.Length = w.behindZeros(x, seg, z.Position, z.Length)
+		}
+	}
+	if parts = slices.DeleteFunc(parts, func(z zone) bool { return z.Length <= 0 }); len(parts) > maxKept {
+		w.saved(x.t, name, 0, f.Size, f.Size, &plan.Kept{Why: fmt.Sprintf("%d places of it are not in the result, so that it is kept whole", len(parts))})
+		told.KeptBytes += f.Size
+		return
+	}
 	for _, z := range parts {
-		if z.why == zoneDamaged {
-			n := w.behindZeros(x, seg, z.Position, z.Length)
-			z.Length = n
-		}
-		if z.Length > 0 {
-			kept = append(kept, z)
-		}
-	}
-	if len(kept) > maxKept {
-		kept = []zone{{Extent: placement.Extent{Place: placement.Place{Segment: seg, Position: 0}, Length: f.Size}, from: 0, to: -1, epoch: -1, zeros: true, blocks: int64(len(kept))}}
-	}
-	for _, z := range kept {
 		k := &plan.Kept{Why: zoneSays[z.why]}
-		if z.zeros {
-			k.Why = fmt.Sprintf("%d places of it are not in the result, so that it is kept whole", z.blocks)
-		}
 		if z.from < z.to {
-			from, to := z.from, z.to
-			k.From, k.To = &from, &to
-			k.Epoch = known(z.epoch)
+			k.From, k.To, k.Epoch = &z.from, &z.to, known(z.epoch)
 		}
 		for _, e := range x.log.Stored(z.Extent) {
 			w.saved(x.t, name, e.Position, e.Length, f.Size, k)
@@ -344,10 +337,8 @@ func (w *salvaging) behindZeros(x *source, seg int, position, length int64) int6
 			return 0
 		}
 		buf = b
-		for i := len(b) - 1; i >= 0; i-- {
-			if b[i] != 0 {
-				return min(length, end-n+int64(i)+1+zeroReach)
-			}
+		if data := bytes.TrimRight(b, "\x00"); len(data) > 0 {
+			return min(length, end-n+int64(len(data))+zeroReach)
 		}
 		end -= n
 	}
@@ -364,11 +355,21 @@ func (w *salvaging) keepStrangers() {
 		}
 		done[p] = true
 		for _, f := range p.Unknown {
-			if f.Kind != logdir.KindBadSegmentName || !f.Mode.IsRegular() || f.Err != nil || f.Size <= 0 || len(f.Name) < 4 || f.Name[len(f.Name)-4:] != ".log" {
+			if f.Kind != logdir.KindBadSegmentName || !f.Mode.IsRegular() || f.Err != nil || f.Size <= 0 || path.Ext(f.Name) != ".log" {
 				continue
 			}
 			w.saved(x.t, assemble.FilePath(p, f.Name), 0, f.Size, f.Size, &plan.Kept{Why: "its name says no offset: kafsck salvage --scan looks for batches in it"})
 			w.note("%s is no name of a segment: the file is in lost+found, and kafsck salvage --scan looks for batches in it", f.Name)
 		}
 	}
+}
+
+func addApart(a *plan.Apart, z *zone) *plan.Apart {
+	if a == nil {
+		a = &plan.Apart{From: z.from, To: z.to}
+	}
+	a.Batches += z.blocks
+	a.Records += z.records
+	a.From, a.To = min(a.From, z.from), max(a.To, z.to)
+	return a
 }

@@ -71,11 +71,9 @@ type zone struct {
 	placement.Extent
 	from, to int64 // offsets [from, to), from > to unknown
 	epoch    int32 // -1 several or unknown
-	mixed    bool
 	why      zoneWhy
 	blocks   int64
 	records  int64 // that the headers claim
-	zeros    bool
 }
 
 type zoneWhy uint8

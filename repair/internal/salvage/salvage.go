@@ -7,12 +7,10 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
@@ -33,16 +31,6 @@ type SalvageOptions struct {
 	// Hash is told before the inputs are hashed how many bytes that are, Progress of bytes done.
 	Hash     func(total int64)
 	Progress func(bytes int64)
-}
-
-func addApart(a *plan.Apart, z *zone) *plan.Apart {
-	if a == nil {
-		a = &plan.Apart{From: z.from, To: z.to}
-	}
-	a.Batches += z.blocks
-	a.Records += z.records
-	a.From, a.To = min(a.From, z.from), max(a.To, z.to)
-	return a
 }
 
 // maxOpenTold bounds the transactions that are told.
@@ -126,10 +114,10 @@ func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
 // root finds a log directory for a partition directory of this name: partitions of other clusters,
 // of other topics of the same name, and those of which its broker is no replica, get one of their own.
 func (s *salvage) root(p *incident.Partition, line *source) *newRoot {
-	var bare bool
+
 	d := line.log.Partition.LogDir
 	meta := s.metaOf(p, line)
-	bare = meta == nil
+	bare := meta == nil
 	for _, r := range s.new {
 		if r.cluster == p.Cluster && !r.dirs[p.Name] && r.Spec.Partition == bare && (isReplica(p, r.meta) || !isReplica(p, meta)) {
 			return r
@@ -151,14 +139,12 @@ func (s *salvage) root(p *incident.Partition, line *source) *newRoot {
 // metaOf is a log directory whose meta.properties can be that of the result: that of the line, else
 // one of a copy in the same cluster.
 func (s *salvage) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
-	good := func(d *logdir.LogDir) bool {
-		return d != nil && d.Meta != nil && d.Meta.Malformed == nil && d.Meta.HasNodeID && d.Meta.ClusterID != ""
-	}
-	if d := line.log.Partition.LogDir; good(d) {
+
+	if d := line.log.Partition.LogDir; assemble.HasIdentity(d) {
 		return d
 	}
 	for _, c := range p.Copies {
-		if c.Log != nil && good(c.Log.Partition.LogDir) {
+		if c.Log != nil && assemble.HasIdentity(c.Log.Partition.LogDir) {
 			return c.Log.Partition.LogDir
 		}
 	}
@@ -174,8 +160,9 @@ func (s *salvage) directories() {
 		m := r.meta.Meta
 		a := plan.Action{Kind: plan.WriteDirectory, Root: r.Index, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
 			Why: fmt.Sprintf("they are those of %s; the broker gives the directory a directory.id of its own", r.meta.Path), Undo: "nothing of the inputs was changed",
-			Edits: assemble.DirectoryEdits(m.Version, m.NodeID, m.ClusterID, !r.unclean)}
+			Edits: []plan.Edit{assemble.WriteMeta(r.meta)}}
 		if !r.unclean {
+			a.Edits = append(a.Edits, assemble.Write(plan.CleanMarker, ""))
 			a.Does += ", and the marker of a clean shutdown"
 			a.Why += "; indexes, producer snapshots and recovery points fit the logs, so that a start reads nothing again"
 		}
@@ -236,8 +223,4 @@ func (w *salvaging) note(format string, args ...any) {
 	if s := fmt.Sprintf(format, args...); !slices.Contains(w.told.Notes, s) {
 		w.told.Notes = append(w.told.Notes, s)
 	}
-}
-
-func listed(names []string) string {
-	return strings.ReplaceAll(words.Few(names, 3), "broker broker", "broker")
 }

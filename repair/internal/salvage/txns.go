@@ -2,12 +2,10 @@ package salvage
 
 import (
 	"cmp"
-	"fmt"
+	"maps"
 	"slices"
 
-	"kafsck/batch"
 	"kafsck/internal/logread"
-	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
@@ -28,50 +26,28 @@ func (w *salvaging) transactions() {
 	if !w.result.txns || len(w.told.Gaps) == 0 && !w.torn && !(w.compacted && len(w.holes) > 0) {
 		return
 	}
-	after, err := assemble.FollowTxns(w.Ctx, w.laid(), w.result.end)
-	if !w.Check(err) || after == nil {
+	log := assemble.PlannedLog{}
+	for _, s := range w.result.segments {
+		log[assemble.LogName(s.Base)] = w.Ranges(s.Pieces)
+	}
+	after := assemble.FollowTxns(w.Reader, log, w.result.end)
+	if after == nil {
 		return
 	}
-	changed := map[txnKey]*plan.PlanTxn{}
-	unsure := 0
+	changed, unsure := map[txnKey]*plan.PlanTxn{}, false
 	w.copiesTxns(after, func(k txnKey, x *plan.PlanTxn) {
-		if x == nil {
-			return
-		}
-		o := changed[k]
-		switch {
-		case o == nil:
-			changed[k] = x
-		case o.Was == plan.TxnUnknown && x.Was != plan.TxnUnknown:
-			*o = *x
+		if o := changed[k]; x != nil && (o == nil || o.Unsure() && !x.Unsure()) {
+			changed[k], unsure = x, unsure || x.Unsure()
 		}
 	})
-	for _, x := range changed {
-		if x.Was == plan.TxnUnknown {
-			unsure++
-		}
-	}
-	if unsure > 0 && len(w.sources) > 1 { // of another copy the marker may be whole, and the result has it from there
+	if unsure && len(w.sources) > 1 { // the result may have the marker from another copy
 		w.copiesTxns(after, func(k txnKey, x *plan.PlanTxn) {
-			if o := changed[k]; x == nil && o != nil && o.Was == plan.TxnUnknown {
+			if o := changed[k]; x == nil && o != nil && o.Unsure() {
 				delete(changed, k)
 			}
 		})
 	}
-	byProducer := map[int64][]*plan.PlanTxn{}
-	for _, x := range changed {
-		byProducer[x.ProducerID] = append(byProducer[x.ProducerID], x)
-	}
-	if len(changed) > 0 {
-		w.Check(after.EachDataBatch(func(h *batch.Header) bool {
-			for _, x := range byProducer[h.ProducerID] {
-				if h.BaseOffset >= x.From && h.BaseOffset < x.To {
-					x.Records += int64(max(h.RecordCount, 0))
-				}
-			}
-			return true
-		}))
-	}
+	after.CountRecords(slices.Collect(maps.Values(changed)))
 	for _, x := range changed {
 		if x.Records > 0 {
 			w.told.Transactions = append(w.told.Transactions, *x)
@@ -88,13 +64,9 @@ func (w *salvaging) transactions() {
 // its end for certain, and the result has the same.
 func (w *salvaging) copiesTxns(after *assemble.TxnOutcomes, each func(k txnKey, x *plan.PlanTxn)) {
 	for _, s := range w.sources {
-		markers, err := assemble.DamagedMarkers(s.copy.Log)
-		if !w.Check(err) {
-			return
-		}
+		markers := assemble.DamagedMarkers(w.Reader, s.copy.Log)
 		for t := range logread.Each(w.Reader, s.log.Transactions(w.Ctx)) {
-			switch {
-			case t.First < 0 || t.Last < t.First || t.Segment < 0 || !s.holds(&replica.Block{Segment: t.Segment, Position: t.Position}):
+			if t.First < 0 || t.Last < t.First || t.Segment < 0 || !s.holds(&replica.Block{Segment: t.Segment, Position: t.Position}) {
 				continue
 			}
 			x := assemble.ChangedTxn(&t, after, markers)
@@ -113,27 +85,4 @@ func (w *salvaging) copiesTxns(after *assemble.TxnOutcomes, each func(k txnKey, 
 			each(txnKey{t.ProducerID, t.First}, x)
 		}
 	}
-}
-
-// laid are the segments of the result, by name.
-func (w *salvaging) laid() map[string][]assemble.FileRange {
-	type name struct {
-		root int
-		file string
-	}
-	files := map[name]*logdir.File{}
-	for _, x := range w.sources {
-		for _, s := range x.log.Segments {
-			files[name{x.t.Index, assemble.FilePath(x.log.Partition, s.Log.Name)}] = s.Log
-		}
-	}
-	out := map[string][]assemble.FileRange{}
-	for i := range w.result.segments {
-		s := &w.result.segments[i]
-		at := fmt.Sprintf("%020d.log", s.Base)
-		for _, p := range s.Pieces {
-			out[at] = append(out[at], assemble.FileRange{File: files[name{p.Root, p.File}], From: p.Position, To: p.Position + p.Length})
-		}
-	}
-	return out
 }

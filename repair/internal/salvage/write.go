@@ -190,10 +190,7 @@ func (w *salvaging) write() {
 	}
 	o := &w.result
 	w.startLine()
-	cache, err := epochfile.ForNewLog(w.Ctx, w.p, w.ref.copy, o.lineage, o.start, o.end, o.line != nil)
-	if !w.Check(err) {
-		return
-	}
+	cache := epochfile.ForNewLog(w.Reader, w.p, w.ref.copy, o.lineage, o.start, o.end, o.line != nil)
 	r := w.root(w.p, w.ref)
 	r.dirs[w.p.Name] = true
 	n := assemble.NewLog{Topic: w.p.Topic, Partition: w.p.Number, TopicID: w.p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.line, Compacted: w.compacted, Snapshots: o.producers && !o.crowd}
