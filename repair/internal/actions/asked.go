@@ -30,18 +30,18 @@ type Uncut struct{ Typed, Why string }
 
 func (u *Uncut) Error() string { return u.Typed + ": " + u.Why }
 
-// of reports whether the truncation is one of this partition.
-func (t *Truncation) of(p *incident.Partition) bool {
+// matchesPartition reports whether the truncation is one of this partition.
+func (t *Truncation) matchesPartition(p *incident.Partition) bool {
 	return t.Topic == p.Topic && t.Partition == p.Number
 }
 
-// on reports whether it is one of this copy.
-func (t *Truncation) on(c *incident.Copy) bool {
+// matchesCopy reports whether it is one of this copy.
+func (t *Truncation) matchesCopy(c *incident.Copy) bool {
 	return t.Broker == nil || c.Broker.Known && c.Broker.ID == *t.Broker
 }
 
-// asked is where the user wants this log cut, nil nowhere.
-func (w *work) asked() (*truncation, string, error) {
+// requestedCut is where the user wants this log cut, nil nowhere.
+func (w *dirPlanner) requestedCut() (*truncation, string, error) {
 	if w.copy.State != replica.Live || w.copy.Extra {
 		return nil, "", nil
 	}
@@ -49,23 +49,23 @@ func (w *work) asked() (*truncation, string, error) {
 	var why string
 	for i := range w.opt.Truncate {
 		t := &w.opt.Truncate[i]
-		if !t.of(w.p) || !t.on(w.copy) {
+		if !t.matchesPartition(w.p) || !t.matchesCopy(w.copy) {
 			continue
 		}
-		no := func(format string, args ...any) error { return &Uncut{t.Typed, fmt.Sprintf(format, args...)} }
+		refuse := func(format string, args ...any) error { return &Uncut{t.Typed, fmt.Sprintf(format, args...)} }
 		var others []string
 		for _, c := range w.p.Live() {
-			if t.on(c) && w.ByDir[c.Dir] != nil {
+			if t.matchesCopy(c) && w.ByDir[c.Dir] != nil {
 				others = append(others, c.Broker.Name)
 			}
 		}
 		if len(others) > 1 {
-			return nil, "", no("brokers %s have %s: say whose copy is cut, as in %s:%s", words.List(others), w.p.Name, others[0], w.p.Name)
+			return nil, "", refuse("brokers %s have %s: say whose copy is cut, as in %s:%s", words.List(others), w.p.Name, others[0], w.p.Name)
 		}
 		if w.log.Swapped || w.swapping() {
-			return nil, "", no("an interrupted cleaning or rename of %s is open: plan and apply that first", w.copy.Dir)
+			return nil, "", refuse("an interrupted cleaning or rename of %s is open: plan and apply that first", w.copy.Dir)
 		}
-		at, err := w.cutAt(t, no)
+		at, err := w.cutOffset(t, refuse)
 		if err != nil {
 			return nil, "", err
 		}
@@ -82,30 +82,30 @@ func (w *work) asked() (*truncation, string, error) {
 	return out, why, nil
 }
 
-// cutAt is the offset of a truncation: one between two batches.
-func (w *work) cutAt(t *Truncation, no func(string, ...any) error) (int64, error) {
+// cutOffset is the offset of a truncation: one between two batches.
+func (w *dirPlanner) cutOffset(t *Truncation, refuse func(string, ...any) error) (int64, error) {
 	start, end := w.log.LogStartOffset, w.log.LogEndOffset
 	at := t.Offset
 	if t.Epoch != nil {
 		i := slices.IndexFunc(w.log.Lineage, func(r epoch.Range) bool { return r.Epoch > *t.Epoch })
 		if i < 0 {
-			return 0, no("no batch of %s carries an epoch above %d (the last one: %d)", w.copy.Dir, *t.Epoch, w.log.Lineage.Latest())
+			return 0, refuse("no batch of %s carries an epoch above %d (the last one: %d)", w.copy.Dir, *t.Epoch, w.log.Lineage.Latest())
 		}
 		at = w.log.Lineage[i].From
 	}
 	if at < start || at >= end {
-		return 0, no("%s begins at offset %d and ends at %d: nothing is cut at %d", w.copy.Dir, start, end, at)
+		return 0, refuse("%s begins at offset %d and ends at %d: nothing is cut at %d", w.copy.Dir, start, end, at)
 	}
 	for b := range w.Blocks(w.log, at, at+1) {
 		if b.Whole() && b.Base < at {
-			return 0, no("offset %d lies inside the batch of offsets %d–%d, and a batch is never taken apart: say %d or %d", at, b.Base, b.Last, b.Base, b.Next())
+			return 0, refuse("offset %d lies inside the batch of offsets %d–%d, and a batch is never taken apart: say %d or %d", at, b.Base, b.Last, b.Base, b.Next())
 		}
 	}
 	return at, nil
 }
 
-// unasked says which truncation was none of a partition here.
-func (b *builder) unasked() error {
+// checkRequestsPlanned says which truncation was none of a partition here.
+func (b *builder) checkRequestsPlanned() error {
 	for i := range b.opt.Truncate {
 		t := &b.opt.Truncate[i]
 		if b.cuts[i] {
@@ -127,13 +127,13 @@ func (b *builder) unasked() error {
 
 // rescan has the broker read a log from its first segment on at its next start, where the user asks for
 // that: no marker, and a recovery point at the log's first offset. Nothing is lost by it but time.
-func (w *work) rescan() {
+func (w *dirPlanner) rescan() {
 	if w.copy.State != replica.Live || w.copy.Extra || w.t.Partition != nil || len(w.log.Segments) == 0 {
 		return
 	}
 	for i := range w.opt.Rescan {
 		t := &w.opt.Rescan[i]
-		if !t.of(w.p) || !t.on(w.copy) {
+		if !t.matchesPartition(w.p) || !t.matchesCopy(w.copy) {
 			continue
 		}
 		w.scans[i] = true
@@ -142,13 +142,13 @@ func (w *work) rescan() {
 			Does: fmt.Sprintf("%s: the line of %s becomes %d, its first segment, and the marker of a clean shutdown goes: the next start reads this log whole", plan.RecoveryPoints, w.p.Name, first),
 			Why:  "you asked for it with " + t.Typed + "; without the marker the start also reads the last segment of every other log of the directory"}
 		if at, ok := w.t.Dir.RecoveryPoints.Line(w.dir); ok && at > first && !w.lines[lineKey{w.t, plan.RecoveryPoints, w.dir.Topic, w.dir.Partition}] {
-			w.line(&a, plan.RecoveryPoints, first)
+			w.setLine(&a, plan.RecoveryPoints, first)
 		}
 		if w.t.Dir.CleanShutdown {
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: plan.CleanMarker})
 		}
 		if len(a.Edits) > 0 {
-			w.add(w.t, w.dir, a, nil)
+			w.addAction(w.t, w.dir, a, nil)
 		}
 		return
 	}

@@ -54,39 +54,39 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 		opt.Kafka = broker.Latest
 	}
 	b := &builder{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed), inc: inc, opt: opt,
-		cuts: map[int]bool{}, scans: map[int]bool{}, foundIn: map[*logdir.Partition][]*found{}, foundFor: map[string][]*found{},
+		cuts: map[int]bool{}, scans: map[int]bool{}, findingsByDir: map[*logdir.Partition][]*locatedFinding{}, findingsByName: map[string][]*locatedFinding{},
 		dirs: map[*assemble.Target][]*dirFacts{}, lines: map[lineKey]bool{}, sizes: map[*logdir.Partition][]segmentSize{}}
-	if err := b.release(); err != nil {
+	if err := b.chooseRelease(); err != nil {
 		return nil, err
 	}
 	if opt.Findings == nil {
 		opt.Findings = inc.Findings()
 	}
-	b.take(opt.Findings)
+	b.addFindings(opt.Findings)
 	for p := range inc.Partitions(ctx) {
 		if opt.Seen != nil {
 			opt.Seen(p)
 		}
-		b.take(p.Findings)
-		if b.partition(p); b.Err() != nil {
+		b.addFindings(p.Findings)
+		if b.planPartition(p); b.Err() != nil {
 			break
 		}
 	}
 	if err := b.Err(); err != nil {
 		return nil, err
 	}
-	if err := b.unasked(); err != nil {
+	if err := b.checkRequestsPlanned(); err != nil {
 		return nil, err
 	}
-	b.take(inc.LaterFindings())
-	b.directories()
+	b.addFindings(inc.LaterFindings())
+	b.planLogDirs()
 	b.restoreMetadata()
-	if err := b.markers(); err != nil {
+	if err := b.protectOtherLogs(); err != nil {
 		return nil, err
 	}
-	b.reads()
-	b.leave()
-	if err := b.strays(); err != nil {
+	b.estimateStartReads()
+	b.listUnrepaired()
+	if err := b.checkStrayRisk(); err != nil {
 		return nil, err
 	}
 	if err := b.Plan.Select(opt.Only, opt.Skip); err != nil {
@@ -104,13 +104,13 @@ type builder struct {
 	inc *incident.Incident
 	opt BuildOptions
 
-	found       []*found
-	foundIn     map[*logdir.Partition][]*found // by partition directory
-	foundFor    map[string][]*found            // by partition name
-	cuts, scans map[int]bool                   // indexes of BuildOptions.Truncate and Rescan that were planned
-	dirs        map[*assemble.Target][]*dirFacts
-	lines       map[lineKey]bool                    // checkpoint lines that an action edits
-	sizes       map[*logdir.Partition][]segmentSize // segments of the changed logs in the result
+	findings       []*locatedFinding
+	findingsByDir  map[*logdir.Partition][]*locatedFinding // by partition directory
+	findingsByName map[string][]*locatedFinding            // by partition name
+	cuts, scans    map[int]bool                            // indexes of BuildOptions.Truncate and Rescan that were planned
+	dirs           map[*assemble.Target][]*dirFacts
+	lines          map[lineKey]bool                    // checkpoint lines that an action edits
+	sizes          map[*logdir.Partition][]segmentSize // segments of the changed logs in the result
 }
 
 // dirFacts is what lines of checkpoints are held against.
@@ -118,16 +118,16 @@ type dirFacts struct {
 	dir              *logdir.Partition
 	first            int64 // base offset of the first segment
 	start, end, last int64 // log start, log end, base offset of the last segment
-	kept             int64 // the log end behind the repair
+	repairedEnd      int64 // the log end behind the repair
 	epoch            int32 // newest epoch of its batches, -1 none
-	// alone, of the lesser one of two live directories of a broker, is all that it has, by who has
+	// losses, of the lesser one of two live directories of a broker, is all that it has, by who has
 	// it as well; compared says that it is known.
-	alone    []plan.PlanLoss
+	losses   []plan.PlanLoss
 	compared bool
 }
 
-// found is a finding and where it lies.
-type found struct {
+// locatedFinding is a finding and where it lies.
+type locatedFinding struct {
 	finding.Finding
 	target   *assemble.Target
 	dir      *logdir.Partition // nil: of the log directory
@@ -135,10 +135,10 @@ type found struct {
 	refusal  string // why a planner declined to repair it; "" for the usual reason
 }
 
-// take files findings under the directory that they are about.
-func (b *builder) take(list []finding.Finding) {
+// addFindings files findings under the directory that they are about.
+func (b *builder) addFindings(list []finding.Finding) {
 	for _, f := range list {
-		x := &found{Finding: f}
+		x := &locatedFinding{Finding: f}
 		for at := f.At.File; x.target == nil; at = path.Dir(at) {
 			x.target, x.dir = b.ByDir[at], b.ByPartition[at]
 			if at == "." || at == "/" {
@@ -148,26 +148,26 @@ func (b *builder) take(list []finding.Finding) {
 		if x.target != nil && x.dir == nil && f.At.Partition != "" {
 			x.dir = x.target.Live[f.At.Partition]
 		}
-		b.found = append(b.found, x)
-		b.foundIn[x.dir] = append(b.foundIn[x.dir], x)
-		b.foundFor[f.At.Partition] = append(b.foundFor[f.At.Partition], x)
+		b.findings = append(b.findings, x)
+		b.findingsByDir[x.dir] = append(b.findingsByDir[x.dir], x)
+		b.findingsByName[f.At.Partition] = append(b.findingsByName[f.At.Partition], x)
 	}
 }
 
-// of are the findings of a partition directory with one of the codes, those that call for something:
+// findingsIn are the findings of a partition directory with one of the codes, those that call for something:
 // notes only where all is asked for.
-func (b *builder) of(p *logdir.Partition, codes ...finding.Code) []*found {
-	return b.where(b.foundIn[p], nil, codes)
+func (b *builder) findingsIn(p *logdir.Partition, codes ...finding.Code) []*locatedFinding {
+	return b.filterFindings(b.findingsByDir[p], nil, codes)
 }
 
-// at are the findings of a log directory itself.
-func (b *builder) at(t *assemble.Target, codes ...finding.Code) []*found {
-	return b.where(b.found, func(x *found) bool { return x.target == t }, codes)
+// findingsOfRoot are the findings of a log directory itself.
+func (b *builder) findingsOfRoot(t *assemble.Target, codes ...finding.Code) []*locatedFinding {
+	return b.filterFindings(b.findings, func(x *locatedFinding) bool { return x.target == t }, codes)
 }
 
-// where filters findings by code and, unless match is nil, by match.
-func (b *builder) where(list []*found, match func(*found) bool, codes []finding.Code) []*found {
-	var out []*found
+// filterFindings filters findings by code and, unless match is nil, by match.
+func (b *builder) filterFindings(list []*locatedFinding, match func(*locatedFinding) bool, codes []finding.Code) []*locatedFinding {
+	var out []*locatedFinding
 	for _, x := range list {
 		if slices.Contains(codes, x.Code) && (b.opt.All || x.Severity > finding.Note) && (match == nil || match(x)) {
 			out = append(out, x)
@@ -176,8 +176,8 @@ func (b *builder) where(list []*found, match func(*found) bool, codes []finding.
 	return out
 }
 
-// add numbers an action and files it. The findings that it answers are told by it.
-func (b *builder) add(t *assemble.Target, p *logdir.Partition, a plan.Action, answers []*found) {
+// addAction numbers an action and files it. The findings that it answers are told by it.
+func (b *builder) addAction(t *assemble.Target, p *logdir.Partition, a plan.Action, answers []*locatedFinding) {
 	a.Root = t.Index
 	if p != nil {
 		a.Partition, a.Dir = p.Name(), assemble.DirName(p)
@@ -187,7 +187,7 @@ func (b *builder) add(t *assemble.Target, p *logdir.Partition, a plan.Action, an
 }
 
 // answer records that an action repairs these findings.
-func answer(a *plan.Action, list ...*found) {
+func answer(a *plan.Action, list ...*locatedFinding) {
 	for _, x := range list {
 		x.answered = true
 		if !slices.Contains(a.Findings, string(x.Code)) {
@@ -196,8 +196,8 @@ func answer(a *plan.Action, list ...*found) {
 	}
 }
 
-// partition plans for all directories of a partition.
-func (b *builder) partition(p *incident.Partition) {
+// planPartition plans for all directories of a partition.
+func (b *builder) planPartition(p *incident.Partition) {
 	first := len(b.Plan.Actions)
 	for _, c := range p.Copies {
 		if c.Err != nil || c.Log == nil || !epochfile.Regenerates(c) {
@@ -208,7 +208,7 @@ func (b *builder) partition(p *incident.Partition) {
 		if t == nil || b.ByPartition[c.Dir] != dir {
 			continue
 		}
-		w := &work{builder: b, t: t, p: p, copy: c, log: c.Log, dir: dir, firstAction: first}
+		w := &dirPlanner{builder: b, t: t, p: p, copy: c, log: c.Log, dir: dir, firstAction: first}
 		w.planDirectory()
 	}
 }

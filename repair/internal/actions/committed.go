@@ -13,8 +13,8 @@ import (
 	"kafsck/replica"
 )
 
-// uncommitted tells where the actions from index before on end a log below its high watermark.
-func (w *work) uncommitted(before int) {
+// noteCommittedLoss tells where the actions from index before on end a log below its high watermark.
+func (w *dirPlanner) noteCommittedLoss(before int) {
 	if w.t.Partition != nil || w.t.Dir.HighWatermarks == nil || w.t.Dir.HighWatermarks.Malformed != nil {
 		return
 	}
@@ -35,7 +35,7 @@ func (w *work) uncommitted(before int) {
 			c.WasEnd = &last.BaseOffset
 		}
 	}
-	own := w.whole(w.end, hw)
+	own := w.intactOffsets(w.end, hw)
 	var last *replica.Block // the last sound batch of the result
 	holders := w.holders(hw)
 	if len(holders) > 0 {
@@ -46,7 +46,7 @@ func (w *work) uncommitted(before int) {
 		}
 	}
 	for _, o := range holders {
-		w.against(c, own, last, o)
+		w.compareCommitted(c, own, last, o)
 	}
 	slices.Sort(c.HeldBy)
 	c.Uncompared = slices.DeleteFunc(c.Uncompared, func(id int32) bool { return slices.Contains(c.HeldBy, id) })
@@ -55,9 +55,9 @@ func (w *work) uncommitted(before int) {
 	a.Committed = c
 }
 
-// whole are the offsets of [from, to) for which this log has whole batches. A hole of a compacted log is
+// intactOffsets are the offsets of [from, to) for which this log has whole batches. A hole of a compacted log is
 // the cleaner's.
-func (w *work) whole(from, to int64) []replica.Span {
+func (w *dirPlanner) intactOffsets(from, to int64) []replica.Span {
 	var out []replica.Span
 	for b := range w.Blocks(w.log, from, to) {
 		lo, hi := max(b.Base, from), min(b.Next(), to)
@@ -73,8 +73,8 @@ func (w *work) whole(from, to int64) []replica.Span {
 	return out
 }
 
-// against holds what another copy has at the committed offsets against what this log has there, own.
-func (w *work) against(c *plan.PlanCommitted, own []replica.Span, last *replica.Block, o *incident.Copy) {
+// compareCommitted holds what another copy has at the committed offsets against what this log has there, own.
+func (w *dirPlanner) compareCommitted(c *plan.PlanCommitted, own []replica.Span, last *replica.Block, o *incident.Copy) {
 	mine, theirs := diff.LogContent{Log: w.log}, diff.LogContent{Log: o.Log}
 	differs, err := diff.Conflicts(theirs, mine, own)
 	w.Check(err)

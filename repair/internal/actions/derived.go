@@ -15,10 +15,10 @@ import (
 	"kafsck/replica"
 )
 
-// derive adds what follows from a change inside the .log files: their index files, the producer
+// addDerivedEdits adds what follows from a change inside the .log files: their index files, the producer
 // snapshots above it, the epoch file, and the lines and the marker that would make a broker trust
 // what is gone. changed is the first offset at which another record stands than before, -1 none.
-func (w *work) derive(edit *logedit.Result) {
+func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	a, results, changed := &edit.Action, edit.Segments, edit.Changed
 	lastBase, firstChanged := int64(0), int64(math.MaxInt64)
 	bases := map[int64]bool{}
@@ -28,13 +28,13 @@ func (w *work) derive(edit *logedit.Result) {
 		case r.Dropped:
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: name})
 			a.Edits = append(a.Edits, w.dropIndexes(r.Base)...)
-			w.mended[r.Base] = true
+			w.rebuilt[r.Base] = true
 			firstChanged = min(firstChanged, r.Base)
 			continue
 		case r.Changed:
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Compose, File: name, Pieces: r.Pieces})
 			a.Edits = append(a.Edits, w.rebuiltIndexes(r.Base, len(r.Pieces) == 0)...)
-			w.mended[r.Base] = true
+			w.rebuilt[r.Base] = true
 			firstChanged = min(firstChanged, r.Base)
 		case changed >= 0 && r.Base > changed && w.transactional(r.Base) && !w.emptySegment(r.Base):
 			// A transaction that is aborted here may have begun, or stayed open, in what was changed.
@@ -44,9 +44,9 @@ func (w *work) derive(edit *logedit.Result) {
 		lastBase = r.Base
 	}
 	for _, base := range logedit.Orphans(w.dir) {
-		if spans.Contains(edit.Filled, base, base+1) && !w.mended[base] { // its offsets are back, in another segment
+		if spans.Contains(edit.Filled, base, base+1) && !w.rebuilt[base] { // its offsets are back, in another segment
 			a.Edits = append(a.Edits, w.dropIndexes(base)...)
-			w.mended[base] = true
+			w.rebuilt[base] = true
 		}
 	}
 
@@ -67,13 +67,13 @@ func (w *work) derive(edit *logedit.Result) {
 	// cleaned less would outlive its tombstone.
 	f := w.t.Dir.CleanerOffsets
 	if at, ok := f.Line(w.dir); ok && f.Malformed == nil && at > max(cleanFrom, edit.Reclean) && w.copy.State == replica.Live {
-		w.line(a, plan.CleanerOffsets, cleanFrom)
+		w.setLine(a, plan.CleanerOffsets, cleanFrom)
 	}
-	w.lower(a, firstChanged, w.end, lastBase)
+	w.lowerCheckpoints(a, firstChanged, w.end, lastBase)
 }
 
 // deriveEpochs updates leader-epoch-checkpoint for the edited log.
-func (w *work) deriveEpochs(edit *logedit.Result) {
+func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 	a, placed, end := &edit.Action, edit.Placed, w.end
 	lineage := w.lineage.TruncateFromEnd(end)
 	for _, b := range placed {
@@ -87,10 +87,10 @@ func (w *work) deriveEpochs(edit *logedit.Result) {
 			lineage = insertEpoch(lineage, b.Epoch, from)
 		}
 	}
-	fits := len(placed) > 0 && w.fileFits(edit.Kept, placed)
+	fits := len(placed) > 0 && w.epochFileFits(edit.Kept, placed)
 	if fits {
 		lineage = w.epochs.Old.Loaded.TruncateFromEnd(end)
-		for _, x := range w.of(w.dir, epochCodes...) {
+		for _, x := range w.findingsIn(w.dir, epochCodes...) {
 			x.answered = true // it was the log that was wrong
 		}
 	}
@@ -114,11 +114,11 @@ func insertEpoch(c epoch.Cache, e int32, start int64) epoch.Cache {
 	return slices.Insert(out, at, epoch.Entry{Epoch: e, StartOffset: start})
 }
 
-func (w *work) dropIndexes(base int64) []plan.Edit { return w.remove(w.segmentFiles(base)...) }
+func (w *dirPlanner) dropIndexes(base int64) []plan.Edit { return w.remove(w.indexFiles(base)...) }
 
 // rebuiltIndexes rebuilds the indexes beside a .log; the transaction index where there is one, or
 // there are transactions. A broker makes those of an empty segment itself, when it needs them.
-func (w *work) rebuiltIndexes(base int64, empty bool) []plan.Edit {
+func (w *dirPlanner) rebuiltIndexes(base int64, empty bool) []plan.Edit {
 	if empty {
 		return w.dropIndexes(base)
 	}
@@ -134,15 +134,15 @@ func (w *work) rebuiltIndexes(base int64, empty bool) []plan.Edit {
 	return out
 }
 
-func (w *work) transactional(base int64) bool {
+func (w *dirPlanner) transactional(base int64) bool {
 	if w.log.Txns != nil && w.log.Txns.Aborted > 0 {
 		return true
 	}
-	return slices.ContainsFunc(w.segmentFiles(base), func(f *logdir.File) bool { return f.Kind == logdir.KindTxnIndex })
+	return slices.ContainsFunc(w.indexFiles(base), func(f *logdir.File) bool { return f.Kind == logdir.KindTxnIndex })
 }
 
 // rebuild is the edit of one index file.
-func (w *work) rebuild(name string, base int64) plan.Edit {
+func (w *dirPlanner) rebuild(name string, base int64) plan.Edit {
 	e := plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, name), Logs: []string{assemble.FilePath(w.dir, fmt.Sprintf("%020d.log", base))}}
 	if path.Ext(name) != ".txnindex" { // what that begins with, ground says
 		e.Interval = assemble.IndexInterval
@@ -150,9 +150,9 @@ func (w *work) rebuild(name string, base int64) plan.Edit {
 	return e
 }
 
-// lower takes the lines of a partition in the checkpoints of its log directory down to what the log
+// lowerCheckpoints takes the lines of a partition in the checkpoints of its log directory down to what the log
 // holds, and the marker of a clean shutdown away, so that the broker reads what was changed.
-func (w *work) lower(a *plan.Action, changed, end, lastBase int64) {
+func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, end, lastBase int64) {
 	d := w.t.Dir
 	if d.CleanShutdown {
 		a.Edits = append(a.Edits, plan.Edit{Op: plan.Remove, File: plan.CleanMarker})
@@ -171,13 +171,13 @@ func (w *work) lower(a *plan.Action, changed, end, lastBase int64) {
 			continue
 		}
 		if v, ok := l.file.Line(w.dir); ok && v > l.most && (l.name != plan.CleanerOffsets || v > end) {
-			w.line(a, l.name, l.most)
+			w.setLine(a, l.name, l.most)
 		}
 	}
 }
 
-// line edits the partition's line of a checkpoint.
-func (w *work) line(a *plan.Action, name string, offset int64) {
+// setLine edits the partition's line of a checkpoint.
+func (w *dirPlanner) setLine(a *plan.Action, name string, offset int64) {
 	a.Edits = append(a.Edits, plan.Edit{Op: plan.Line, File: name, Line: &plan.OffsetLine{Topic: w.dir.Topic, Partition: w.dir.Partition, Offset: &offset}})
 	w.lines[lineKey{w.t, name, w.dir.Topic, w.dir.Partition}] = true
 }
@@ -189,9 +189,9 @@ type lineKey struct {
 	partition   int32
 }
 
-// fileFits reports whether the epoch file, as it lies there, has the right epoch for every batch of the
+// epochFileFits reports whether the epoch file, as it lies there, has the right epoch for every batch of the
 // result from the log start on. Then it knows better than what was rebuilt from the damaged log.
-func (w *work) fileFits(kept epoch.Lineage, placed []replica.Block) bool {
+func (w *dirPlanner) epochFileFits(kept epoch.Lineage, placed []replica.Block) bool {
 	f := w.dir.Epochs
 	if f == nil || f.Malformed != nil || len(f.Entries) == 0 || !slices.Equal(epoch.Load(f.Entries), f.Entries) {
 		return false

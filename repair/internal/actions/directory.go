@@ -17,8 +17,8 @@ import (
 	"kafsck/replica"
 )
 
-// work is one directory of a partition under repair.
-type work struct {
+// dirPlanner is one directory of a partition under repair.
+type dirPlanner struct {
 	*builder
 	t    *assemble.Target
 	p    *incident.Partition
@@ -28,18 +28,18 @@ type work struct {
 	// firstAction indexes the first action of this partition in the plan.
 	firstAction int
 
-	epochs  *epochfile.EpochPlan // of the log as it lies there
-	settled bool                 // an action finishes or undoes a swap or a rename of its segments
-	mended  map[int64]bool       // base offsets of segments whose derived files an action rebuilds
-	end     int64                // the log end behind the repair
-	start   int64
+	epochs      *epochfile.EpochPlan // of the log as it lies there
+	swapPlanned bool                 // an action finishes or undoes a swap or a rename of its segments
+	rebuilt     map[int64]bool       // base offsets of segments whose derived files an action rebuilds
+	end         int64                // the log end behind the repair
+	start       int64
 	// restored are offsets that are whole again behind the repair, lacking those that stay missing or go.
 	restored, lacking []replica.Span
 	lineage           epoch.Cache // the epochs behind the repair
 }
 
-func (w *work) planDirectory() {
-	w.mended, w.end, w.start = map[int64]bool{}, w.log.LogEndOffset, w.log.LogStartOffset
+func (w *dirPlanner) planDirectory() {
+	w.rebuilt, w.end, w.start = map[int64]bool{}, w.log.LogEndOffset, w.log.LogStartOffset
 	if w.log.LogStartSource == "epoch-file" { // a start does not go by that
 		w.start = w.log.Segments[0].BaseOffset
 	}
@@ -49,55 +49,55 @@ func (w *work) planDirectory() {
 		return
 	}
 	w.lineage = w.epochs.Cache()
-	w.facts()
+	w.recordFacts()
 	if start, known := assemble.RecoverLogStart(w.p, w.copy); known && w.t.Partition == nil {
 		w.start, w.dirs[w.t][len(w.dirs[w.t])-1].start = start, start
 	}
-	steps := []func(){w.swaps, w.renames, w.mendLog, w.split, w.rewriteEpochs, w.indexes, w.snapshots, w.leftovers, w.partitionMeta, w.offsets, w.rescan}
+	steps := []func(){w.resolveCleaning, w.resolveRenames, w.repairLog, w.splitSegments, w.rewriteEpochs, w.rebuildIndexes, w.repairSnapshots, w.removeTempFiles, w.writePartitionMeta, w.fixCheckpointLines, w.rescan}
 	if w.copy.State == replica.Stray {
 		steps = nil
 	}
 	for _, step := range steps {
 		step()
 	}
-	w.dirs[w.t][len(w.dirs[w.t])-1].kept = w.end
+	w.dirs[w.t][len(w.dirs[w.t])-1].repairedEnd = w.end
 	if len(w.Plan.Actions) > before {
-		if w.mends() {
-			w.sizes[w.dir] = sizesOf(w.promised())
+		if w.changesLogs() {
+			w.sizes[w.dir] = sizesOf(w.plannedLog())
 		}
-		w.ground(before)
-		w.transactions(before)
-		w.uncommitted(before)
-		p := w.finds()
-		p.Records = w.records(&p)
+		w.setRebuildSources(before)
+		w.noteChangedTxns(before)
+		w.noteCommittedLoss(before)
+		p := w.promise()
+		p.Records = w.countRecords(&p)
 		w.Plan.Promises = append(w.Plan.Promises, p)
 		return
 	}
 	if w.dir.State == logdir.Live { // an action of the log directory may change something of it yet
-		w.Unchanged = append(w.Unchanged, w.finds())
+		w.Unchanged = append(w.Unchanged, w.promise())
 	}
 }
 
-func (w *work) facts() {
+func (w *dirPlanner) recordFacts() {
 	f := &dirFacts{dir: w.dir, start: w.log.LogStartOffset, end: w.log.LogEndOffset, epoch: w.log.Lineage.Latest()}
 	if n := len(w.log.Segments); n > 0 {
 		f.first, f.last = w.log.Segments[0].BaseOffset, w.log.Segments[n-1].BaseOffset
 	}
 	w.dirs[w.t] = append(w.dirs[w.t], f)
-	w.alone(f)
+	w.compareWithSurvivor(f)
 }
 
 // edited reports whether an action of this directory edits a file already.
-func (w *work) edited(name string) bool { return w.editor(name) != nil }
+func (w *dirPlanner) edited(name string) bool { return w.actionEditing(name) != nil }
 
-// editor is the action of this directory that edits a file, nil none.
-func (w *work) editor(name string) *plan.Action {
+// actionEditing is the action of this directory that edits a file, nil none.
+func (w *dirPlanner) actionEditing(name string) *plan.Action {
 	name = assemble.FilePath(w.dir, name)
 	return w.firstWith(w.firstAction, func(e plan.Edit) bool { return e.File == name || e.To == name })
 }
 
 // firstWith returns the first action of this root, from an index on, that has a matching edit, or nil.
-func (w *work) firstWith(from int, match func(plan.Edit) bool) *plan.Action {
+func (w *dirPlanner) firstWith(from int, match func(plan.Edit) bool) *plan.Action {
 	for i := from; i < len(w.Plan.Actions); i++ {
 		if a := &w.Plan.Actions[i]; a.Root == w.t.Index && slices.ContainsFunc(a.Edits, match) {
 			return a
@@ -107,18 +107,18 @@ func (w *work) firstWith(from int, match func(plan.Edit) bool) *plan.Action {
 }
 
 // remove returns the edits that remove files of this directory.
-func (w *work) remove(files ...*logdir.File) (edits []plan.Edit) {
+func (w *dirPlanner) remove(files ...*logdir.File) (edits []plan.Edit) {
 	for _, f := range files {
 		edits = append(edits, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, f.Name)})
 	}
 	return edits
 }
 
-// mends reports whether an action of this directory changes its .log files.
-func (w *work) mends() bool { return len(w.mended) > 0 }
+// changesLogs reports whether an action of this directory changes its .log files.
+func (w *dirPlanner) changesLogs() bool { return len(w.rebuilt) > 0 }
 
-// segmentFiles returns the index files of the segment at base.
-func (w *work) segmentFiles(base int64) (out []*logdir.File) {
+// indexFiles returns the index files of the segment at base.
+func (w *dirPlanner) indexFiles(base int64) (out []*logdir.File) {
 	for _, seg := range w.dir.Segments {
 		if seg.BaseOffset == base {
 			out = append(out, current(seg.Index, seg.TimeIndex, seg.TxnIndex)...)
@@ -144,22 +144,22 @@ func undoWrite(old *logdir.File) string {
 	return words.If(old == nil, "remove the file: there was none", "the old file is in lost+found")
 }
 
-// firstSummary is what is wrong, in the words of the worst finding, as the beginning of a sentence.
-func firstSummary(list []*found) string {
-	worst := slices.MaxFunc(list, func(a, b *found) int { return cmp.Compare(a.Severity, b.Severity) })
+// worstSummary is what is wrong, in the words of the worst finding, as the beginning of a sentence.
+func worstSummary(list []*locatedFinding) string {
+	worst := slices.MaxFunc(list, func(a, b *locatedFinding) int { return cmp.Compare(a.Severity, b.Severity) })
 	return strings.TrimSuffix(worst.Summary, ".")
 }
 
-// because is what the findings say is wrong, else what is said here.
-func because(list []*found, else_ string) string {
+// summaryOr is what the findings say is wrong, else what is said here.
+func summaryOr(list []*locatedFinding, fallback string) string {
 	if len(list) == 0 {
-		return else_
+		return fallback
 	}
-	return firstSummary(list)
+	return worstSummary(list)
 }
 
-// names lists the files of edits, the first of many.
-func names(edits []plan.Edit) string { return words.Few(fileNames(edits), 3) }
+// listFiles lists the files of edits, the first of many.
+func listFiles(edits []plan.Edit) string { return words.Few(fileNames(edits), 3) }
 
 func fileNames(edits []plan.Edit) (out []string) {
 	for _, e := range edits {

@@ -18,15 +18,15 @@ var epochCodes = []finding.Code{"epoch-file-malformed", "epoch-file-not-monotoni
 
 // rewriteEpochs regenerates leader-epoch-checkpoint, where a finding speaks of it and Kafka would
 // hold other epochs with the new file.
-func (w *work) rewriteEpochs() {
-	list := slices.DeleteFunc(w.of(w.dir, epochCodes...), func(x *found) bool { return x.answered })
+func (w *dirPlanner) rewriteEpochs() {
+	list := slices.DeleteFunc(w.findingsIn(w.dir, epochCodes...), func(x *locatedFinding) bool { return x.answered })
 	if len(list) == 0 {
 		return
 	}
-	if a := w.editor("leader-epoch-checkpoint"); a != nil && (!a.Confirm || !w.epochs.Changed || !slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(w.log.LogEndOffset))) {
+	if a := w.actionEditing("leader-epoch-checkpoint"); a != nil && (!a.Confirm || !w.epochs.Changed || !slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(w.log.LogEndOffset))) {
 		// It follows from a change of the log. Where that waits for a word and the file is the same without it,
 		// it is an action of its own as well.
-		a.Why += "; it also mends this: " + firstSummary(list)
+		a.Why += "; it also mends this: " + worstSummary(list)
 		answer(a, list...)
 		return
 	}
@@ -45,20 +45,20 @@ func (w *work) rewriteEpochs() {
 	}
 	a := plan.Action{
 		Kind:  plan.RewriteEpochs,
-		Does:  fmt.Sprintf("leader-epoch-checkpoint with %s: %s", words.Count(len(w.lineage), "entry", "entries"), entries(w.lineage)),
-		Why:   fmt.Sprintf("%s; the new file comes from %s (kafsck repair epochs shows each line)", firstSummary(list), strings.Join(from, ", ")),
+		Does:  fmt.Sprintf("leader-epoch-checkpoint with %s: %s", words.Count(len(w.lineage), "entry", "entries"), formatEpochs(w.lineage)),
+		Why:   fmt.Sprintf("%s; the new file comes from %s (kafsck repair epochs shows each line)", worstSummary(list), strings.Join(from, ", ")),
 		Undo:  undoWrite(w.dir.EpochsFile),
 		Edits: []plan.Edit{assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)},
 	}
 	if len(from) == 0 {
-		a.Does, a.Why = "leader-epoch-checkpoint without any entry", firstSummary(list)+"; no batch of this log carries an epoch, so the right file has no entry"
+		a.Does, a.Why = "leader-epoch-checkpoint without any entry", worstSummary(list)+"; no batch of this log carries an epoch, so the right file has no entry"
 	}
 
-	w.add(w.t, w.dir, a, list)
+	w.addAction(w.t, w.dir, a, list)
 }
 
-// entries prints epochs and their start offsets, the last ones of many.
-func entries(c epoch.Cache) string {
+// formatEpochs prints epochs and their start offsets, the last ones of many.
+func formatEpochs(c epoch.Cache) string {
 	var out []string
 	for _, e := range c {
 		out = append(out, fmt.Sprintf("%d@%d", e.Epoch, e.StartOffset))

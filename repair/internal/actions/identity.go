@@ -16,10 +16,10 @@ import (
 	"kafsck/replica"
 )
 
-// partitionMeta writes partition.metadata with the topic id that the other replicas or the metadata
+// writePartitionMeta writes partition.metadata with the topic id that the other replicas or the metadata
 // know.
-func (w *work) partitionMeta() {
-	list := w.of(w.dir, "partition-metadata-missing", "partition-metadata-malformed")
+func (w *dirPlanner) writePartitionMeta() {
+	list := w.findingsIn(w.dir, "partition-metadata-missing", "partition-metadata-malformed")
 	if len(list) == 0 || w.p.TopicID == "" {
 		return
 	}
@@ -36,15 +36,15 @@ func (w *work) partitionMeta() {
 	if from = slices.Compact(from); len(from) == 0 {
 		return
 	}
-	w.add(w.t, w.dir, plan.Action{Kind: plan.WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: firstSummary(list) + "; " + words.List(from) + " know the topic under this id", Undo: undoWrite(w.dir.MetaFile),
+	w.addAction(w.t, w.dir, plan.Action{Kind: plan.WritePartitionMeta, Does: "partition.metadata with topic id " + w.p.TopicID, Why: worstSummary(list) + "; " + words.List(from) + " know the topic under this id", Undo: undoWrite(w.dir.MetaFile),
 		Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), w.p.TopicID)}}, list)
 }
 
-// topicIDs gives a directory the topic id of its siblings, where most of them have another one and
+// fixTopicIDs gives a directory the topic id of its siblings, where most of them have another one and
 // every record that both hold is the same. The id is what its cluster deletes it by, so this waits
 // for a word.
-func (b *builder) topicIDs(t *assemble.Target) {
-	for _, x := range b.at(t, "topic-id-mismatch") {
+func (b *builder) fixTopicIDs(t *assemble.Target) {
+	for _, x := range b.findingsOfRoot(t, "topic-id-mismatch") {
 		own := x.dir
 		if own == nil || own.State != logdir.Live || !own.HasTopicID || own.MetaFile == nil || own.MetaFile.Path != x.At.File || x.Severity < finding.Damage {
 			continue
@@ -74,16 +74,16 @@ func (b *builder) topicIDs(t *assemble.Target) {
 			continue
 		}
 		id := like[0].TopicID.String()
-		b.add(t, own, plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Does: "partition.metadata with topic id " + id + ", in place of " + own.TopicID.String(),
-			Why:  firstSummary([]*found{x}) + fmt.Sprintf("; every record that this one and the %s of the other id hold is the same, epochs included. Only the cluster knows its topic's id (kafka-topics.sh --describe): with a wrong one it sets the directory aside as -stray", words.Count(len(like), "directory", "directories")),
-			Undo: "the old file is in lost+found", Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(own), id)}}, []*found{x})
+		b.addAction(t, own, plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Does: "partition.metadata with topic id " + id + ", in place of " + own.TopicID.String(),
+			Why:  worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; every record that this one and the %s of the other id hold is the same, epochs included. Only the cluster knows its topic's id (kafka-topics.sh --describe): with a wrong one it sets the directory aside as -stray", words.Count(len(like), "directory", "directories")),
+			Undo: "the old file is in lost+found", Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(own), id)}}, []*locatedFinding{x})
 	}
 }
 
-// metaProperties writes meta.properties from another disk of the same broker. The directory.id must
+// writeMetaProperties writes meta.properties from another disk of the same broker. The directory.id must
 // be unique, so it is left out: a broker gives itself a new one.
-func (b *builder) metaProperties(t *assemble.Target) {
-	list := b.at(t, "meta-properties-missing", "meta-properties-malformed")
+func (b *builder) writeMetaProperties(t *assemble.Target) {
+	list := b.findingsOfRoot(t, "meta-properties-missing", "meta-properties-malformed")
 	if len(list) == 0 {
 		return
 	}
@@ -104,8 +104,8 @@ func (b *builder) metaProperties(t *assemble.Target) {
 	}
 	m := from.Meta
 
-	b.add(t, nil, plan.Action{Kind: plan.WriteMetaProperties, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
-		Why: firstSummary(list) + fmt.Sprintf("; %s is another disk of this broker. The broker gives the directory a new directory.id, and the controller then takes its replicas for moved there", from.Path), Undo: undoWrite(t.Dir.MetaFile),
+	b.addAction(t, nil, plan.Action{Kind: plan.WriteMetaProperties, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
+		Why: worstSummary(list) + fmt.Sprintf("; %s is another disk of this broker. The broker gives the directory a new directory.id, and the controller then takes its replicas for moved there", from.Path), Undo: undoWrite(t.Dir.MetaFile),
 		Confirm: true, Edits: []plan.Edit{assemble.WriteMeta(from)}}, list)
 }
 
@@ -120,10 +120,10 @@ func sameBroker(a, b *logdir.LogDir) bool {
 	return oka && okb && na == nb && fa == fb
 }
 
-// foreign moves directories aside that stop a broker: foreign ones, and the lesser of two directories
+// moveDirsAside moves directories aside that stop a broker: foreign ones, and the lesser of two directories
 // of one partition.
-func (b *builder) foreign(t *assemble.Target) {
-	for _, x := range b.at(t, "foreign-directory") {
+func (b *builder) moveDirsAside(t *assemble.Target) {
+	for _, x := range b.findingsOfRoot(t, "foreign-directory") {
 		var edits []plan.Edit
 		for _, f := range t.Dir.Unknown {
 			if f.Mode.IsDir() && (f.Path == x.At.File || x.Count > 1 && f.Kind != logdir.KindRemoteIndexCache) && f.Kind == logdir.KindOther {
@@ -133,31 +133,31 @@ func (b *builder) foreign(t *assemble.Target) {
 		if len(edits) == 0 {
 			continue
 		}
-		b.add(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(fileNames(edits)) + " with all below goes out of the log directory", Why: firstSummary([]*found{x}) + "; a broker refuses to start with it",
-			Undo: "everything below it is in lost+found", Edits: edits}, []*found{x})
+		b.addAction(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(fileNames(edits)) + " with all below goes out of the log directory", Why: worstSummary([]*locatedFinding{x}) + "; a broker refuses to start with it",
+			Undo: "everything below it is in lost+found", Edits: edits}, []*locatedFinding{x})
 	}
-	for _, x := range b.at(t, "leftover-directory") {
+	for _, x := range b.findingsOfRoot(t, "leftover-directory") {
 		if x.Severity >= finding.Loss || x.dir == nil || x.dir.State == logdir.Live {
 			continue
 		}
-		b.add(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " goes out of the log directory", Why: firstSummary([]*found{x}) + "; nothing here tells that nobody wants it, so this is a choice",
-			Undo: "everything below it is in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*found{x})
+		b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " goes out of the log directory", Why: worstSummary([]*locatedFinding{x}) + "; nothing here tells that nobody wants it, so this is a choice",
+			Undo: "everything below it is in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
 	}
-	for _, x := range b.at(t, "duplicate-partition-dirs") {
+	for _, x := range b.findingsOfRoot(t, "duplicate-partition-dirs") {
 		switch {
 		case x.Severity > finding.Note:
-			b.duplicate(x)
+			b.moveDuplicateAside(x)
 		case x.dir != nil && x.dir.State == logdir.Future:
-			b.add(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " goes out of the log directory: the move to this disk ends",
-				Why:  firstSummary([]*found{x}) + "; the broker goes on with the move by itself, so this is a choice, and the live directory has what it has been copied from",
-				Undo: "everything below it is in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*found{x})
+			b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " goes out of the log directory: the move to this disk ends",
+				Why:  worstSummary([]*locatedFinding{x}) + "; the broker goes on with the move by itself, so this is a choice, and the live directory has what it has been copied from",
+				Undo: "everything below it is in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
 		}
 	}
 }
 
-// duplicate names the lesser one of two live directories of a partition on one broker: the one whose
+// moveDuplicateAside names the lesser one of two live directories of a partition on one broker: the one whose
 // newest epoch is older, then the shorter one.
-func (b *builder) duplicate(x *found) {
+func (b *builder) moveDuplicateAside(x *locatedFinding) {
 	var all []*dirFacts
 	owner := map[*dirFacts]*assemble.Target{}
 	for _, t := range b.Roots {
@@ -179,7 +179,7 @@ func (b *builder) duplicate(x *found) {
 	if slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == t.Index && a.Dir == assemble.DirName(worse.dir) }) {
 		return // it is mended: which one goes is to be seen then
 	}
-	tell := func(f *dirFacts) string {
+	describe := func(f *dirFacts) string {
 		return fmt.Sprintf("%s ends at offset %d in epoch %d", owner[f].Spec.Name+"/"+assemble.DirName(f.dir), f.end, f.epoch)
 	}
 	for _, seg := range better.dir.Segments { // apply looks that what goes and is no loss is there
@@ -187,14 +187,14 @@ func (b *builder) duplicate(x *found) {
 			owner[better].Inputs[assemble.FilePath(better.dir, seg.Log.Name)] = true
 		}
 	}
-	b.add(t, worse.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: fmt.Sprintf("%s goes out of %s, the other one stays", assemble.DirName(worse.dir), t.Spec.Name),
-		Why:   firstSummary([]*found{x}) + fmt.Sprintf("; %s, %s. The newer epoch is the one that a leader wrote last; kafsck diff shows what only the other one holds: export that first", tell(better), tell(worse)),
-		Loses: worse.gone(), Undo: "everything below it is in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(worse.dir)}}}, []*found{x})
+	b.addAction(t, worse.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: fmt.Sprintf("%s goes out of %s, the other one stays", assemble.DirName(worse.dir), t.Spec.Name),
+		Why:   worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; %s, %s. The newer epoch is the one that a leader wrote last; kafsck diff shows what only the other one holds: export that first", describe(better), describe(worse)),
+		Loses: worse.lossesIfRemoved(), Undo: "everything below it is in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(worse.dir)}}}, []*locatedFinding{x})
 }
 
-// alone splits what a second live directory of a broker has into what the one that stays has, too, and
+// compareWithSurvivor splits what a second live directory of a broker has into what the one that stays has, too, and
 // what that lacks, and says which other brokers have all of that.
-func (w *work) alone(f *dirFacts) {
+func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
 	at := slices.IndexFunc(w.p.Copies, func(c *incident.Copy) bool {
 		return c.State == replica.Live && !c.Extra && c.Broker == w.copy.Broker && c.Err == nil && c.Log != nil
 	})
@@ -216,11 +216,11 @@ func (w *work) alone(f *dirFacts) {
 				l.HeldBy = append(l.HeldBy, o.Broker.ID)
 			}
 		}
-		if n := len(f.alone); n > 0 && f.alone[n-1].To == l.From && slices.Equal(f.alone[n-1].HeldBy, l.HeldBy) {
-			f.alone[n-1].To = l.To
+		if n := len(f.losses); n > 0 && f.losses[n-1].To == l.From && slices.Equal(f.losses[n-1].HeldBy, l.HeldBy) {
+			f.losses[n-1].To = l.To
 			continue
 		}
-		f.alone = append(f.alone, l)
+		f.losses = append(f.losses, l)
 	}
 	// What stays in the other directory goes out of this one all the same.
 	var all []plan.PlanLoss
@@ -230,19 +230,19 @@ func (w *work) alone(f *dirFacts) {
 			all = append(all, plan.PlanLoss{From: next, To: to, HeldBy: []int32{w.copy.Broker.ID}, Note: "the directory that stays has the same"})
 		}
 	}
-	for _, l := range f.alone {
+	for _, l := range f.losses {
 		held(l.From)
 		all = append(all, l)
 		next = max(next, l.To)
 	}
 	held(f.end)
-	f.alone, f.compared = all, true
+	f.losses, f.compared = all, true
 }
 
-// gone are the offsets that go with a directory as a whole.
-func (f *dirFacts) gone() []plan.PlanLoss {
+// lossesIfRemoved are the offsets that go with a directory as a whole.
+func (f *dirFacts) lossesIfRemoved() []plan.PlanLoss {
 	if f.compared {
-		return f.alone
+		return f.losses
 	}
 	if f.first >= f.end {
 		return nil
@@ -250,9 +250,9 @@ func (f *dirFacts) gone() []plan.PlanLoss {
 	return []plan.PlanLoss{{From: f.first, To: f.end, HeldBy: []int32{}, Note: "this directory as a whole; what the other one holds as well is not lost"}}
 }
 
-// remoteCache takes files out of remote-log-index-cache that are no index: a broker fetches them again.
-func (b *builder) remoteCache(t *assemble.Target) {
-	list := b.at(t, "remote-index-cache-corrupt")
+// cleanRemoteCache takes files out of remote-log-index-cache that are no index: a broker fetches them again.
+func (b *builder) cleanRemoteCache(t *assemble.Target) {
+	list := b.findingsOfRoot(t, "remote-index-cache-corrupt")
 	var edits []plan.Edit
 	for _, x := range list {
 		at := strings.Index(x.At.File, "remote-log-index-cache/")
@@ -262,14 +262,14 @@ func (b *builder) remoteCache(t *assemble.Target) {
 		edits = append(edits, plan.Edit{Op: plan.Remove, File: x.At.File[at:]})
 	}
 	if len(edits) > 0 {
-		b.add(t, nil, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "cached index", "cached indexes") + " of a remote segment: " + names(edits), Why: firstSummary(list) + "; it is a copy, and the broker fetches it again",
+		b.addAction(t, nil, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "cached index", "cached indexes") + " of a remote segment: " + listFiles(edits), Why: worstSummary(list) + "; it is a copy, and the broker fetches it again",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }
 
-// leftovers takes unfinished writes out.
-func (w *work) leftovers() {
-	list := w.of(w.dir, "tmp-file-leftover")
+// removeTempFiles takes unfinished writes out.
+func (w *dirPlanner) removeTempFiles() {
+	list := w.findingsIn(w.dir, "tmp-file-leftover")
 	var edits []plan.Edit
 	if len(list) > 0 {
 		for _, f := range w.dir.Unknown {
@@ -279,7 +279,7 @@ func (w *work) leftovers() {
 		}
 	}
 	if len(edits) > 0 {
-		w.add(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "unfinished write", "unfinished writes") + ": " + names(edits), Why: firstSummary(list) + "; nobody reads it",
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "unfinished write", "unfinished writes") + ": " + listFiles(edits), Why: worstSummary(list) + "; nobody reads it",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }

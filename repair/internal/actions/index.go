@@ -19,18 +19,18 @@ import (
 
 var indexKinds = map[string]plan.Kind{".index": plan.RebuildIndex, ".timeindex": plan.RebuildTimeIndex, ".txnindex": plan.RebuildTxnIndex}
 
-// indexes rebuilds index files from their .log, one action for each kind of file.
-func (w *work) indexes() {
-	if w.swapping() || len(w.of(w.dir, "segment-offset-overflow")) > 0 {
+// rebuildIndexes rebuilds index files from their .log, one action for each kind of file.
+func (w *dirPlanner) rebuildIndexes() {
+	if w.swapping() || len(w.findingsIn(w.dir, "segment-offset-overflow")) > 0 {
 		return // where a start splits a segment, it builds the indexes too
 	}
-	var list []*found
-	for _, x := range w.foundIn[w.dir] {
-		if indexSaid[x.Code].kind != "" && (w.opt.All || x.Severity > finding.Note || w.stays(x)) {
+	var list []*locatedFinding
+	for _, x := range w.findingsByDir[w.dir] {
+		if indexFindings[x.Code].kind != "" && (w.opt.All || x.Severity > finding.Note || w.survivesStart(x)) {
 			list = append(list, x)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b *found) int { return strings.Compare(string(a.Code), string(b.Code)) })
+	slices.SortStableFunc(list, func(a, b *locatedFinding) int { return strings.Compare(string(a.Code), string(b.Code)) })
 	files := map[string]int64{} // name: base offset of its segment
 	var faults []indexFault
 	for _, x := range list {
@@ -43,7 +43,7 @@ func (w *work) indexes() {
 				files[f.Name], faults = seg.BaseOffset, append(faults, indexFault{x.Code, f.Name})
 			}
 		}
-		if w.log.Anomalies.Counts[indexSaid[x.Code].kind] > 256 { // not all are listed
+		if w.log.Anomalies.Counts[indexFindings[x.Code].kind] > 256 { // not all are listed
 			for _, seg := range w.log.Segments {
 				for _, ext := range []string{".index", ".timeindex"} {
 					files[fmt.Sprintf("%020d", seg.BaseOffset)+ext] = seg.BaseOffset
@@ -57,11 +57,11 @@ func (w *work) indexes() {
 		stay := false // files that a broker makes stay missing
 		for _, name := range slices.Sorted(maps.Keys(files)) {
 			switch {
-			case path.Ext(name) != ext || w.mended[files[name]] || w.edited(name):
+			case path.Ext(name) != ext || w.rebuilt[files[name]] || w.edited(name):
 			case w.emptySegment(files[name]):
 				// Kafka makes the index files of an empty segment when it needs them; one of 0
 				// bytes it cannot fill.
-				if slices.ContainsFunc(w.segmentFiles(files[name]), func(f *logdir.File) bool { return f.Name == name }) {
+				if slices.ContainsFunc(w.indexFiles(files[name]), func(f *logdir.File) bool { return f.Name == name }) {
 					orphans = append(orphans, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, name)})
 				} else {
 					stay = true
@@ -73,14 +73,14 @@ func (w *work) indexes() {
 		if len(edits) == 0 {
 			continue
 		}
-		answers := slices.DeleteFunc(slices.Clone(list), func(x *found) bool { return !w.speaksOf(x, ext) })
+		answers := slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return !w.concerns(x, ext) })
 		why := w.indexWhy(answers, faults, edits)
-		if slices.ContainsFunc(answers, w.stays) {
+		if slices.ContainsFunc(answers, w.survivesStart) {
 			why += "; a start makes an empty one where there is none, and never fills it: retention and lookups by time then go by the time at which the .log file was last modified"
 		}
 		if stay {
 			// The finding is still there afterwards, of empty segments alone: no action mends that.
-			answers = slices.DeleteFunc(answers, func(x *found) bool {
+			answers = slices.DeleteFunc(answers, func(x *locatedFinding) bool {
 				if x.Code == "index-missing" || x.Code == "timeindex-missing" {
 					x.answered = true
 					return true
@@ -89,29 +89,29 @@ func (w *work) indexes() {
 			})
 			why += " (those of empty segments are made by the broker)"
 		}
-		w.add(w.t, w.dir, plan.Action{
+		w.addAction(w.t, w.dir, plan.Action{
 			Kind:  indexKinds[ext],
-			Does:  fmt.Sprintf("%s built anew from %s: %s", words.Count(len(edits), ext+" file", ext+" files"), words.Plural(len(edits), "its .log", "their .log files"), names(edits)),
-			Why:   why + w.proved(len(edits)),
+			Does:  fmt.Sprintf("%s built anew from %s: %s", words.Count(len(edits), ext+" file", ext+" files"), words.Plural(len(edits), "its .log", "their .log files"), listFiles(edits)),
+			Why:   why + w.crcClause(len(edits)),
 			Undo:  w.undoIndexes(edits),
 			Edits: edits,
 		}, answers)
 	}
 
 	if len(orphans) > 0 {
-		roomless := slices.DeleteFunc(slices.Clone(list), func(x *found) bool { return x.Code != "zero-capacity-index" })
-		w.add(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: "index files of an empty segment go: " + names(orphans), Why: cmp.Or(w.indexWhy(roomless, faults, orphans), "they speak of batches that the .log does not have") + "; a broker makes them at its next start (after a clean shutdown with a line at level ERROR that it could not find them, which means nothing)",
-			Undo: "the files are in lost+found", Edits: orphans}, roomless)
+		zeroCapacity := slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return x.Code != "zero-capacity-index" })
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: "index files of an empty segment go: " + listFiles(orphans), Why: cmp.Or(w.indexWhy(zeroCapacity, faults, orphans), "they speak of batches that the .log does not have") + "; a broker makes them at its next start (after a clean shutdown with a line at level ERROR that it could not find them, which means nothing)",
+			Undo: "the files are in lost+found", Edits: orphans}, zeroCapacity)
 	}
-	if e := w.orphans(); len(e) > 0 {
-		list := slices.DeleteFunc(w.of(w.dir, "index-orphan"), func(x *found) bool { return x.Severity >= finding.Loss })
-		w.add(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(e), "index file", "index files") + " without a .log: " + names(e), Why: because(list, "there is no .log beside them") + "; a broker deletes them at its start",
+	if e := w.removeOrphans(); len(e) > 0 {
+		list := slices.DeleteFunc(w.findingsIn(w.dir, "index-orphan"), func(x *locatedFinding) bool { return x.Severity >= finding.Loss })
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(e), "index file", "index files") + " without a .log: " + listFiles(e), Why: summaryOr(list, "there is no .log beside them") + "; a broker deletes them at its start",
 			Undo: "the files are in lost+found", Edits: e}, list)
 	}
 }
 
-// proved says why a file that is built from a .log can be believed.
-func (w *work) proved(files int) string {
+// crcClause says why a file that is built from a .log can be believed.
+func (w *dirPlanner) crcClause(files int) string {
 	if epochfile.IsDamaged(w.log) {
 		return "; every batch of the .log passes its CRC, or is dealt with by another action"
 	}
@@ -119,7 +119,7 @@ func (w *work) proved(files int) string {
 }
 
 // undoIndexes says where the old files are, if there were any.
-func (w *work) undoIndexes(edits []plan.Edit) string {
+func (w *dirPlanner) undoIndexes(edits []plan.Edit) string {
 	fresh := fileNames(edits)
 	for f := range w.dir.AllFiles() {
 		if i, ok := slices.BinarySearch(fresh, assemble.FilePath(w.dir, f.Name)); ok {
@@ -135,8 +135,8 @@ func (w *work) undoIndexes(edits []plan.Edit) string {
 	return "the old files are in lost+found; remove those that are new"
 }
 
-// speaksOf reports whether a finding is about a kind of index file.
-func (w *work) speaksOf(x *found, ext string) bool {
+// concerns reports whether a finding is about a kind of index file.
+func (w *dirPlanner) concerns(x *locatedFinding, ext string) bool {
 	return slices.ContainsFunc(w.anomalies(x), func(a replica.Anomaly) bool { return path.Ext(indexName(&a, w.log.Segments[a.Segment])) == ext })
 }
 
@@ -154,13 +154,13 @@ func indexName(a *replica.Anomaly, seg *logdir.Segment) string {
 	return stem + ".index"
 }
 
-func (w *work) emptySegment(base int64) bool {
+func (w *dirPlanner) emptySegment(base int64) bool {
 	return slices.ContainsFunc(w.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == base && s.Log.Size == 0 })
 }
 
-// orphans removes index files without a .log, where no offset is missing for it.
-func (w *work) orphans() []plan.Edit {
-	if !slices.ContainsFunc(w.of(w.dir, "index-orphan"), func(x *found) bool { return x.Severity < finding.Loss }) {
+// removeOrphans removes index files without a .log, where no offset is missing for it.
+func (w *dirPlanner) removeOrphans() []plan.Edit {
+	if !slices.ContainsFunc(w.findingsIn(w.dir, "index-orphan"), func(x *locatedFinding) bool { return x.Severity < finding.Loss }) {
 		return nil
 	}
 	var out []plan.Edit

@@ -62,12 +62,12 @@ func TestIndexes(t *testing.T) {
 			}
 			p := planOf(t, dir)
 			var rebuilt, removed []string
-			said := ""
+			clauses := ""
 			for _, a := range p.Actions {
 				if !strings.HasPrefix(string(a.Kind), "rebuild-") && a.Kind != plan.RemoveFile || a.Kind == plan.RebuildSnapshot {
 					continue
 				}
-				said += a.Does + "\n" + a.Why + "\n"
+				clauses += a.Does + "\n" + a.Why + "\n"
 				for _, e := range a.Edits {
 					switch name := filepath.Base(e.File); e.Op {
 					case plan.Rebuild:
@@ -98,8 +98,8 @@ func TestIndexes(t *testing.T) {
 					t.Errorf("%s is built", name)
 				}
 			}
-			if c.why != "" && !slices.ContainsFunc(strings.Split(c.why, "|"), func(s string) bool { return strings.Contains(said, s) }) {
-				t.Errorf("said:\n%swant %s", said, c.why)
+			if c.why != "" && !slices.ContainsFunc(strings.Split(c.why, "|"), func(s string) bool { return strings.Contains(clauses, s) }) {
+				t.Errorf("said:\n%swant %s", clauses, c.why)
 			}
 			if err := p.Validate(); err != nil {
 				t.Error(err)

@@ -11,9 +11,9 @@ import (
 	"kafsck/replica"
 )
 
-// indexSaid says of n files of one sort what is wrong with them: # is the number, * the sort. The finding
+// indexFindings says of n files of one sort what is wrong with them: # is the number, * the sort. The finding
 // speaks of all files of a log; an action only of its own.
-var indexSaid = map[finding.Code]struct {
+var indexFindings = map[finding.Code]struct {
 	kind      replica.AnomalyKind
 	one, many string
 }{
@@ -45,14 +45,14 @@ type indexFault struct {
 
 // indexWhy names every finding that an action mends, each with the action's own files, the worst one
 // first. Where more places were counted than are known, the finding's own words stand.
-func (w *work) indexWhy(answers []*found, faults []indexFault, edits []plan.Edit) string {
+func (w *dirPlanner) indexWhy(answers []*locatedFinding, faults []indexFault, edits []plan.Edit) string {
 	sort := path.Ext(edits[0].File)
 	if slices.ContainsFunc(edits, func(e plan.Edit) bool { return path.Ext(e.File) != sort }) {
 		sort = "index"
 	}
 	answers = slices.Clone(answers)
-	slices.SortStableFunc(answers, func(a, b *found) int { return int(b.Severity) - int(a.Severity) })
-	var said []string
+	slices.SortStableFunc(answers, func(a, b *locatedFinding) int { return int(b.Severity) - int(a.Severity) })
+	var clauses []string
 	for _, x := range answers {
 		files := map[string]bool{}
 		for _, f := range faults {
@@ -60,34 +60,34 @@ func (w *work) indexWhy(answers []*found, faults []indexFault, edits []plan.Edit
 				files[f.file] = true
 			}
 		}
-		s, n, noun := indexSaid[x.Code].one, len(files), sort
+		s, n, noun := indexFindings[x.Code].one, len(files), sort
 		switch {
 		case n > 1:
-			s = indexSaid[x.Code].many
+			s = indexFindings[x.Code].many
 		case sort == "index":
 			noun = "index file"
 		}
-		if s = strings.NewReplacer("#", fmt.Sprint(n), "*", noun).Replace(s); n == 0 || s == "" || w.log.Anomalies.Counts[indexSaid[x.Code].kind] > len(w.anomalies(x)) {
+		if s = strings.NewReplacer("#", fmt.Sprint(n), "*", noun).Replace(s); n == 0 || s == "" || w.log.Anomalies.Counts[indexFindings[x.Code].kind] > len(w.anomalies(x)) {
 			s = strings.TrimSuffix(x.Summary, ".")
 		}
-		if !slices.Contains(said, s) {
-			said = append(said, s)
+		if !slices.Contains(clauses, s) {
+			clauses = append(clauses, s)
 		}
 	}
-	return strings.Join(said, "; ")
+	return strings.Join(clauses, "; ")
 }
 
 // anomalies returns the listed anomalies of segments that an index finding stands for.
-func (w *work) anomalies(x *found) []replica.Anomaly {
+func (w *dirPlanner) anomalies(x *locatedFinding) []replica.Anomaly {
 	return slices.DeleteFunc(slices.Clone(w.log.Anomalies.Kept), func(a replica.Anomaly) bool {
-		return a.Kind != indexSaid[x.Code].kind || a.Segment < 0 || a.Segment >= len(w.log.Segments)
+		return a.Kind != indexFindings[x.Code].kind || a.Segment < 0 || a.Segment >= len(w.log.Segments)
 	})
 }
 
-// stays reports whether a finding that is a note is about something that no start of a broker mends: a
+// survivesStart reports whether a finding that is a note is about something that no start of a broker mends: a
 // time index that is missing, or has no entry, of a segment that the next start does not read. It makes
 // an empty one for it and never fills that (LogSegment.sanityCheck).
-func (w *work) stays(x *found) bool {
+func (w *dirPlanner) survivesStart(x *locatedFinding) bool {
 	if x.Code != "timeindex-missing" && x.Code != "timeindex-empty" || w.copy.State != replica.Live {
 		return false
 	}
@@ -99,7 +99,7 @@ func (w *work) stays(x *found) bool {
 // startReads reports whether the next start reads a segment and so builds its indexes anew: it lies at or
 // above the recovery point and there is no clean shutdown marker, or it has no .index. Of a partition
 // directory without its log directory that is not known, and only the last counts.
-func (w *work) startReads(segment int) bool {
+func (w *dirPlanner) startReads(segment int) bool {
 	if w.log.Segments[segment].Index == nil {
 		return true
 	}

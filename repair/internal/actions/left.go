@@ -19,9 +19,9 @@ const (
 	idOutside  = "The topic id is the same in all partitions of the topic, on all brokers: give one more of them, or the directory of a controller, and plan again."
 )
 
-// leftWhy says of findings that nothing here mends why that is so; next is what to do instead, ""
+// leftReasons says of findings that nothing here mends why that is so; next is what to do instead, ""
 // what the finding itself says.
-var leftWhy = map[finding.Code][2]string{
+var leftReasons = map[finding.Code][2]string{
 	"hanging-transaction":              {"only the broker can end a transaction: a marker that is written into a file would be on one replica alone", ""},
 	"quorum-state":                     {"quorum-state remembers for whom this voter voted: without it, or with another one, it may vote twice in one epoch, and the quorum may elect two leaders", ""},
 	"voter-lost-state":                 {"a voter that lost its state may vote again in an epoch in which it has voted: then committed metadata may be voted away", ""},
@@ -81,8 +81,8 @@ var leftWhy = map[finding.Code][2]string{
 }
 
 // whyLeft is the reason why a finding is left, and what to do instead.
-func whyLeft(x *found) (why, next string) {
-	w := leftWhy[x.Code]
+func whyLeft(x *locatedFinding) (why, next string) {
+	w := leftReasons[x.Code]
 	if why = cmp.Or(x.refusal, w[0]); why == "" {
 		why = "nothing in these inputs proves a remedy"
 	}
@@ -118,8 +118,8 @@ func withoutPlan(next string) string {
 // capital begins a sentence; a command stays as it is typed.
 func capital(s string) string { return words.If(strings.HasPrefix(s, "kafsck "), s, words.Capital(s)) }
 
-// leave tells of every finding at or above warning that no action answers.
-func (b *builder) leave() {
+// listUnrepaired tells of every finding at or above warning that no action answers.
+func (b *builder) listUnrepaired() {
 	type key struct {
 		code, partition, file string
 		target                *assemble.Target
@@ -134,14 +134,14 @@ func (b *builder) leave() {
 			}
 		}
 	}
-	for _, x := range b.found {
-		if x.answered || x.Severity == 0 || madeAnew(x, replaced) {
+	for _, x := range b.findings {
+		if x.answered || x.Severity == 0 || answerByReplacement(x, replaced) {
 			continue
 		}
 		l := plan.Left{Code: string(x.Code), Partition: x.At.Partition}
 		if x.target != nil {
 			l.Root = new(x.target.Index)
-			l.File = below0(x)
+			l.File = relativeFile(x)
 		}
 		l.Why, l.Next = whyLeft(x)
 		if k := (key{l.Code, l.Partition, l.File, x.target}); !listed[k] {
@@ -151,13 +151,13 @@ func (b *builder) leave() {
 	}
 }
 
-// madeAnew reports whether an action on the log beside it writes the one file that a finding speaks of
+// answerByReplacement reports whether an action on the log beside it writes the one file that a finding speaks of
 // anew, or takes it out: it answers the finding, and is told of it.
-func madeAnew(x *found, replaced map[plan.FileKey]*plan.Action) bool {
-	if x.target == nil || !ofOneFile(x) || !slices.Contains([]string{".index", ".timeindex", ".txnindex", ".snapshot"}, path.Ext(x.At.File)) {
+func answerByReplacement(x *locatedFinding, replaced map[plan.FileKey]*plan.Action) bool {
+	if x.target == nil || !concernsOneFile(x) || !slices.Contains([]string{".index", ".timeindex", ".txnindex", ".snapshot"}, path.Ext(x.At.File)) {
 		return false
 	}
-	if a := replaced[plan.At(x.target.Index, below0(x))]; a != nil {
+	if a := replaced[plan.At(x.target.Index, relativeFile(x))]; a != nil {
 		// A log that is missing is more than its index.
 		if x.Code == "index-orphan" || x.Code == "txn-data-without-marker" || x.Severity >= finding.Loss {
 			return false
@@ -168,8 +168,8 @@ func madeAnew(x *found, replaced map[plan.FileKey]*plan.Action) bool {
 	return false
 }
 
-// ofOneFile reports whether all that a finding counts lies in the file that it names.
-func ofOneFile(x *found) bool {
+// concernsOneFile reports whether all that a finding counts lies in the file that it names.
+func concernsOneFile(x *locatedFinding) bool {
 	if x.Count > 1 && x.Count > len(x.Evidence) && len(x.Places) < x.Count {
 		return false
 	}
@@ -177,8 +177,8 @@ func ofOneFile(x *found) bool {
 		!slices.ContainsFunc(x.Places, func(p finding.Place) bool { return p.File != x.At.File })
 }
 
-// below0 is the finding's file below its root.
-func below0(x *found) string {
+// relativeFile is the finding's file below its root.
+func relativeFile(x *locatedFinding) string {
 	name := x.At.File
 	switch {
 	case x.dir != nil && (name == x.dir.Dir || plan.IsBelow(name, x.dir.Dir)):

@@ -13,8 +13,8 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// offsets corrects the partition's lines in the checkpoints of its log directory.
-func (w *work) offsets() {
+// fixCheckpointLines corrects the partition's lines in the checkpoints of its log directory.
+func (w *dirPlanner) fixCheckpointLines() {
 	if w.t.Partition != nil || w.dir.State != logdir.Live {
 		return
 	}
@@ -34,51 +34,51 @@ func (w *work) offsets() {
 		{"recovery-point-beyond-end", plan.RecoveryPoints, w.end, "the log end", "no record was flushed above the log end"},
 		{"cleaner-position-out-of-range", plan.CleanerOffsets, w.log.LogStartOffset, "the log start", "the cleaner begins there again, which costs time and nothing else"},
 	} {
-		list := w.of(w.dir, l.code)
+		list := w.findingsIn(w.dir, l.code)
 		if len(list) == 0 || w.lines[lineKey{w.t, l.name, w.dir.Topic, w.dir.Partition}] {
 			for _, x := range list {
 				x.answered = true // an action on the log has the line
 			}
 			continue
 		}
-		a := plan.Action{Kind: plan.FixLine, Does: fmt.Sprintf("%s: the line of %s becomes %d, %s; all other lines stay", l.name, w.p.Name, l.offset, l.what), Why: firstSummary(list) + "; " + l.because,
+		a := plan.Action{Kind: plan.FixLine, Does: fmt.Sprintf("%s: the line of %s becomes %d, %s; all other lines stay", l.name, w.p.Name, l.offset, l.what), Why: worstSummary(list) + "; " + l.because,
 			Undo: "the old file is in lost+found"}
-		w.line(&a, l.name, l.offset)
+		w.setLine(&a, l.name, l.offset)
 		if l.name == plan.LogStarts {
 			w.start = l.offset
 		}
-		w.add(w.t, w.dir, a, list)
+		w.addAction(w.t, w.dir, a, list)
 	}
 }
 
-// directories plans for the files of log directories, when all partitions are known.
-func (b *builder) directories() {
+// planLogDirs plans for the files of log directories, when all partitions are known.
+func (b *builder) planLogDirs() {
 	for _, t := range b.Roots {
-		b.topicIDs(t)
+		b.fixTopicIDs(t)
 		if t.Partition != nil {
 			continue
 		}
-		b.checkpoints(t)
-		b.staleLines(t)
-		b.scanned(t)
-		b.metaProperties(t)
-		b.foreign(t)
-		b.remoteCache(t)
+		b.rewriteCheckpoints(t)
+		b.removeStaleLines(t)
+		b.raiseRecoveryPoints(t)
+		b.writeMetaProperties(t)
+		b.moveDirsAside(t)
+		b.cleanRemoteCache(t)
 	}
 }
 
-// scanned raises the recovery points of logs that the next start would scan from far below their end,
+// raiseRecoveryPoints raises the recovery points of logs that the next start would scan from far below their end,
 // although every batch, index and snapshot of theirs was read here and nothing is wrong with any: a
 // start then scans their last segment alone. Nothing is raised for a log of which anything was told.
-func (b *builder) scanned(t *assemble.Target) {
-	list := b.at(t, "recovery-will-scan")
+func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
+	list := b.findingsOfRoot(t, "recovery-will-scan")
 	if len(list) == 0 || t.Dir.CleanShutdown || t.Dir.RecoveryPoints == nil || t.Dir.RecoveryPoints.Malformed != nil || b.writes(t, plan.RecoveryPoints) {
 		return
 	}
 	a := plan.Action{Kind: plan.FixLine, Undo: "the old file is in lost+found"}
 	for _, f := range b.dirs[t] {
 		key := lineKey{t, plan.RecoveryPoints, f.dir.Topic, f.dir.Partition}
-		told := slices.ContainsFunc(b.foundIn[f.dir], func(x *found) bool { return x.Severity > finding.Note })
+		told := slices.ContainsFunc(b.findingsByDir[f.dir], func(x *locatedFinding) bool { return x.Severity > finding.Note })
 		at, _ := t.Dir.RecoveryPoints.Line(f.dir)
 		if f.dir.State != logdir.Live || told || b.lines[key] || at >= f.end || slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == t.Index && a.Dir == assemble.DirName(f.dir) }) {
 			continue
@@ -91,13 +91,13 @@ func (b *builder) scanned(t *assemble.Target) {
 		return
 	}
 	a.Does = fmt.Sprintf("%s: %s to the log end; all others stay", plan.RecoveryPoints, words.Count(len(a.Edits), "line is raised", "lines are raised"))
-	a.Why = firstSummary(list) + "; every CRC, index and snapshot of these logs was checked here and nothing is wrong with them, so that a scan of their last segments is enough"
-	b.add(t, nil, a, list)
+	a.Why = worstSummary(list) + "; every CRC, index and snapshot of these logs was checked here and nothing is wrong with them, so that a scan of their last segments is enough"
+	b.addAction(t, nil, a, list)
 }
 
-// checkpoints writes offset checkpoints anew that Kafka refuses, from the lines that can be read and
+// rewriteCheckpoints writes offset checkpoints anew that Kafka refuses, from the lines that can be read and
 // believed, and from what the partitions hold.
-func (b *builder) checkpoints(t *assemble.Target) {
+func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 	for _, c := range []struct {
 		code finding.Code
 		name string
@@ -109,7 +109,7 @@ func (b *builder) checkpoints(t *assemble.Target) {
 		{"log-start-file-malformed", plan.LogStarts, t.Dir.LogStarts, "a partition without a line that can be believed starts where its epoch file and another replica say; else with its first segment, and what was deleted in that is served again"},
 		{"cleaner-file-malformed", plan.CleanerOffsets, t.Dir.CleanerOffsets, "a partition without a line is cleaned from its start"},
 	} {
-		list := b.at(t, c.code)
+		list := b.findingsOfRoot(t, c.code)
 		if len(list) == 0 || c.file == nil {
 			continue
 		}
@@ -118,7 +118,7 @@ func (b *builder) checkpoints(t *assemble.Target) {
 			if f.dir.State != logdir.Live {
 				continue
 			}
-			lowest, stands := f.written(c.file)
+			lowest, stands := f.plausibleLine(c.file)
 			e := checkpoint.OffsetEntry{Topic: f.dir.Topic, Partition: f.dir.Partition, Offset: lowest}
 			switch {
 			case stands:
@@ -129,18 +129,18 @@ func (b *builder) checkpoints(t *assemble.Target) {
 			default:
 				continue
 			}
-			e.Offset = min(e.Offset, f.kept)
+			e.Offset = min(e.Offset, f.repairedEnd)
 			lines = append(lines, e)
 		}
 		text := string(checkpoint.FormatOffsets(lines))
-		b.add(t, nil, plan.Action{Kind: plan.RewriteOffsets, Does: fmt.Sprintf("%s with %s", c.name, words.Count(len(lines), "line", "lines")), Why: firstSummary(list) + "; " + c.how,
+		b.addAction(t, nil, plan.Action{Kind: plan.RewriteOffsets, Does: fmt.Sprintf("%s with %s", c.name, words.Count(len(lines), "line", "lines")), Why: worstSummary(list) + "; " + c.how,
 			Undo: "the old file is in lost+found", Edits: []plan.Edit{{Op: plan.Write, File: c.name, Text: &text}}}, list)
 	}
 }
 
-// written is the lowest line of a partition in a file that Kafka refuses, and whether it can be
+// plausibleLine is the lowest line of a partition in a file that Kafka refuses, and whether it can be
 // believed: it lies in the log.
-func (f *dirFacts) written(c *logdir.CheckpointFile) (int64, bool) {
+func (f *dirFacts) plausibleLine(c *logdir.CheckpointFile) (int64, bool) {
 	offset, ok := int64(0), false
 	for _, e := range c.Entries {
 		if e.Topic == f.dir.Topic && e.Partition == f.dir.Partition && e.Offset >= f.first && e.Offset <= f.end && (!ok || e.Offset < offset) {
@@ -155,8 +155,8 @@ func (f *dirFacts) written(c *logdir.CheckpointFile) (int64, bool) {
 	return offset, ok
 }
 
-// staleLines takes lines out that belong to no directory here.
-func (b *builder) staleLines(t *assemble.Target) {
+// removeStaleLines takes lines out that belong to no directory here.
+func (b *builder) removeStaleLines(t *assemble.Target) {
 	for _, c := range []struct {
 		name string
 		file *logdir.CheckpointFile
@@ -164,17 +164,17 @@ func (b *builder) staleLines(t *assemble.Target) {
 		if c.file == nil || c.file.Malformed != nil || t.Dir.Incomplete {
 			continue
 		}
-		list := b.at(t, "checkpoint-entry-orphan")
+		list := b.findingsOfRoot(t, "checkpoint-entry-orphan")
 		if c.name == plan.CleanerOffsets {
-			list = append(list, b.at(t, "cleaner-checkpoint-for-foreign-partition")...)
+			list = append(list, b.findingsOfRoot(t, "cleaner-checkpoint-for-foreign-partition")...)
 		}
-		list = slices.DeleteFunc(list, func(x *found) bool {
+		list = slices.DeleteFunc(list, func(x *locatedFinding) bool {
 			return !strings.Contains(x.At.File+" "+x.Summary+fmt.Sprint(x.Evidence), c.name)
 		})
 		if len(list) == 0 {
 			continue
 		}
-		a := plan.Action{Kind: plan.FixLine, Why: firstSummary(list) + "; no directory here is that partition's", Undo: "the old file is in lost+found"}
+		a := plan.Action{Kind: plan.FixLine, Why: worstSummary(list) + "; no directory here is that partition's", Undo: "the old file is in lost+found"}
 		var gone []string
 		for _, e := range c.file.Entries {
 			here := slices.ContainsFunc(t.Dir.Partitions, func(p *logdir.Partition) bool {
@@ -193,6 +193,6 @@ func (b *builder) staleLines(t *assemble.Target) {
 		}
 
 		a.Does = fmt.Sprintf("%s: the lines of %s go; all others stay", c.name, words.Few(gone, 3))
-		b.add(t, nil, a, list)
+		b.addAction(t, nil, a, list)
 	}
 }

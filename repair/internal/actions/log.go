@@ -25,18 +25,18 @@ var (
 		"txn-data-without-marker", "inner-record-invalid"}
 )
 
-func (w *work) mendLog() {
-	tails := w.of(w.dir, tailCodes...)
-	for _, x := range w.foundIn[w.dir] {
+func (w *dirPlanner) repairLog() {
+	tails := w.findingsIn(w.dir, tailCodes...)
+	for _, x := range w.findingsByDir[w.dir] {
 		// In the copy of a running broker a harmless tail is a write that was under way.
 		if !w.copy.Hot() && slices.Contains(tailCodes, x.Code) && !slices.Contains(tails, x) {
 			tails = append(tails, x)
 		}
 	}
-	list := append(tails, w.of(w.dir, logCodes...)...)
-	list = slices.DeleteFunc(list, func(x *found) bool { return x.Code == "index-orphan" && x.Severity < finding.Loss })
-	cut, why := w.divergent()
-	asked, askedWhy, err := w.asked()
+	list := append(tails, w.findingsIn(w.dir, logCodes...)...)
+	list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return x.Code == "index-orphan" && x.Severity < finding.Loss })
+	cut, why := w.divergenceCut()
+	asked, askedWhy, err := w.requestedCut()
 	if !w.Check(err) {
 		return
 	}
@@ -47,10 +47,10 @@ func (w *work) mendLog() {
 		cut, why = asked, askedWhy
 	}
 	if len(list) == 0 { // an index may be all that shows of batches that are gone
-		list = w.of(w.dir, "index-points-nowhere", "index-wrong-offset")
+		list = w.findingsIn(w.dir, "index-points-nowhere", "index-wrong-offset")
 	}
 	values := logedit.LostValues(w.p, w.copy)
-	if w.copy.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *found) bool { return x.Severity > finding.Note }) {
+	if w.copy.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Severity > finding.Note }) {
 		return // what differs was being written or cleaned during the copy
 	}
 	if len(list)+len(values) == 0 && cut == nil || len(w.log.Segments) == 0 || w.log.Swapped || w.swapping() {
@@ -60,7 +60,7 @@ func (w *work) mendLog() {
 	if cut != nil {
 		in.CutAt = cut.From
 	}
-	if i := slices.IndexFunc(list, func(x *found) bool { return x.Code == "torn-tail" && x.At.From >= 0 && x.At.To > x.At.From }); i >= 0 {
+	if i := slices.IndexFunc(list, func(x *locatedFinding) bool { return x.Code == "torn-tail" && x.At.From >= 0 && x.At.To > x.At.From }); i >= 0 {
 		in.TornTail = &list[i].Finding
 	}
 	r := logedit.Repair(in)
@@ -71,55 +71,55 @@ func (w *work) mendLog() {
 		return
 	}
 	w.restored, w.lacking = r.Restored, r.Lacking
-	resolved := func() []*found {
-		r.Unresolved["index-orphan"] = slices.ContainsFunc(logedit.Orphans(w.dir), func(base int64) bool { return !w.mended[base] })
-		return slices.DeleteFunc(slices.Clone(list), func(x *found) bool { return r.Unresolved[x.Code] })
+	resolved := func() []*locatedFinding {
+		r.Unresolved["index-orphan"] = slices.ContainsFunc(logedit.Orphans(w.dir), func(base int64) bool { return !w.rebuilt[base] })
+		return slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return r.Unresolved[x.Code] })
 	}
-	r.Action.Why = cmp.Or(why, because(resolved(), because(list, "the latest values of some keys are in another replica and not in this one"))) + r.Action.Why
-	w.derive(r)
+	r.Action.Why = cmp.Or(why, summaryOr(resolved(), summaryOr(list, "the latest values of some keys are in another replica and not in this one"))) + r.Action.Why
+	w.addDerivedEdits(r)
 	answers := append(resolved(), w.resolvedDivergences(values)...)
 	if cut != nil && r.Truncated {
 		answers = append(answers, cut.answers...)
 	}
-	w.add(w.t, w.dir, r.Action, answers)
+	w.addAction(w.t, w.dir, r.Action, answers)
 }
 
 // resolvedDivergences returns the findings about differences between replicas, if the only differences
 // are values that this replica lacks and now gets.
-func (w *work) resolvedDivergences(values []replica.Span) []*found {
+func (w *dirPlanner) resolvedDivergences(values []replica.Span) []*locatedFinding {
 	differences := slices.DeleteFunc(slices.Clone(w.p.Divergences), func(d incident.Divergence) bool { return d.Kind == diff.Behind || d.Kind == diff.Compaction })
 	if len(values) == 0 || len(differences) != len(values) || slices.ContainsFunc(values, func(v replica.Span) bool { return !spans.Contains(w.restored, v.From, v.To) }) {
 		return nil
 	}
-	return w.where(w.foundFor[w.p.Name], func(x *found) bool { return x.At.TopicID == w.p.TopicID }, []finding.Code{"divergence", "acked-records-only-on"})
+	return w.filterFindings(w.findingsByName[w.p.Name], func(x *locatedFinding) bool { return x.At.TopicID == w.p.TopicID }, []finding.Code{"divergence", "acked-records-only-on"})
 }
 
-// split plans the division of segments whose offsets do not fit their index.
-func (w *work) split() {
-	list := w.of(w.dir, "segment-offset-overflow")
-	if len(list) == 0 || w.mends() || w.swapping() {
+// splitSegments plans the division of segments whose offsets do not fit their index.
+func (w *dirPlanner) splitSegments() {
+	list := w.findingsIn(w.dir, "segment-offset-overflow")
+	if len(list) == 0 || w.changesLogs() || w.swapping() {
 		return
 	}
 	if r, n := logedit.Split(w.Planner, w.copy); n > 0 {
 		r.Action = plan.Action{Kind: plan.SplitSegment, Does: words.Count(n, "segment is", "segments are") + " split, so that every offset fits its index; indexes and checkpoints follow",
-			Why: firstSummary(list) + "; every batch stays, byte for byte", Undo: "the old files are in lost+found"}
-		w.derive(&r)
-		w.add(w.t, w.dir, r.Action, list)
+			Why: worstSummary(list) + "; every batch stays, byte for byte", Undo: "the old files are in lost+found"}
+		w.addDerivedEdits(&r)
+		w.addAction(w.t, w.dir, r.Action, list)
 	}
 }
 
 // others are the live replicas on other brokers that could be read.
-func (w *work) others() []*incident.Copy {
+func (w *dirPlanner) others() []*incident.Copy {
 	return slices.DeleteFunc(w.p.Live(), func(o *incident.Copy) bool {
 		return o == w.copy || o.Err != nil || o.Log == nil || o.Log.Swapped || w.ByDir[o.Dir] == nil
 	})
 }
 
 // holders returns the other replicas that have a broker id and that the user does not cut below an offset.
-func (w *work) holders(offset int64) []*incident.Copy {
+func (w *dirPlanner) holders(offset int64) []*incident.Copy {
 	return slices.DeleteFunc(w.others(), func(o *incident.Copy) bool {
 		return !o.Broker.Known || o.Broker.ID < 0 || slices.ContainsFunc(w.opt.Truncate, func(t Truncation) bool {
-			return t.of(w.p) && t.on(o) && (t.Epoch != nil || t.Offset < offset)
+			return t.matchesPartition(w.p) && t.matchesCopy(o) && (t.Epoch != nil || t.Offset < offset)
 		})
 	})
 }

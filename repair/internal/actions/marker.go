@@ -27,38 +27,38 @@ import (
 // clean and the log has all that it had (KIP-966). An empty marker says nothing of that (a broker up to
 // 3.6 writes it so), and the controller takes the shutdown for an unclean one, as where the marker is gone.
 
-// markers looks what a start without the marker costs other partitions than the ones that an action
+// protectOtherLogs looks what a start without the marker costs other partitions than the ones that an action
 // mends, and leaves it where it costs them anything.
-func (b *builder) markers() error {
+func (b *builder) protectOtherLogs() error {
 	for _, t := range b.Roots {
 		if t.Partition != nil || t.Dir == nil || !t.Dir.CleanShutdown || t.Dir.Broker == nil {
 			continue
 		}
-		var takers []*plan.Action
+		var removers []*plan.Action
 		dirs := map[string]bool{}
 		for i := range b.Plan.Actions {
 			if a := &b.Plan.Actions[i]; a.Root == t.Index && slices.ContainsFunc(a.Edits, removes(plan.CleanMarker)) {
-				takers = append(takers, a)
+				removers = append(removers, a)
 				dirs[a.Dir] = true
 			}
 		}
-		if len(takers) == 0 {
+		if len(removers) == 0 {
 			continue
 		}
-		harmed, err := b.unmarked(t, func(p *logdir.Partition) bool { return len(dirs) > 1 || !dirs[assemble.DirName(p)] })
+		harmed, err := b.cutsWithoutMarker(t, func(p *logdir.Partition) bool { return len(dirs) > 1 || !dirs[assemble.DirName(p)] })
 		if err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(takers, func(a *plan.Action) bool { return len(beside(harmed, a.Dir)) > 0 }) {
+		if !slices.ContainsFunc(removers, func(a *plan.Action) bool { return len(exceptDir(harmed, a.Dir)) > 0 }) {
 			continue
 		}
-		for _, a := range takers {
-			others := beside(harmed, a.Dir)
+		for _, a := range removers {
+			others := exceptDir(harmed, a.Dir)
 			if a.Kind == plan.LowerRecovery { // that is what it is for
 				if len(others) == 0 {
 					others = harmed
 				}
-				return b.unscannable(a, others)
+				return b.refuseRescan(a, others)
 			}
 			b.keepMarker(t, a, others)
 		}
@@ -70,13 +70,13 @@ func removes(file string) func(plan.Edit) bool {
 	return func(e plan.Edit) bool { return e.Op == plan.Remove && e.File == file }
 }
 
-// harm is what a start without the marker takes out of a log that one with it leaves.
-type harm struct {
+// extraCuts is what a start without the marker takes out of a log that one with it leaves.
+type extraCuts struct {
 	dir  *logdir.Partition
 	cuts []StartCut
 }
 
-func (h *harm) said() string {
+func (h *extraCuts) describe() string {
 	from, to := int64(-1), int64(-1)
 	for _, c := range h.cuts {
 		if c.From < c.To {
@@ -92,44 +92,44 @@ func (h *harm) said() string {
 	return fmt.Sprintf("offsets %d–%d of %s", from, to-1, h.dir.Name())
 }
 
-func beside(list []harm, dir string) []harm {
-	return slices.DeleteFunc(slices.Clone(list), func(h harm) bool { return assemble.DirName(h.dir) == dir })
+func exceptDir(list []extraCuts, dir string) []extraCuts {
+	return slices.DeleteFunc(slices.Clone(list), func(h extraCuts) bool { return assemble.DirName(h.dir) == dir })
 }
 
-func saidOf(list []harm) string {
+func describeCuts(list []extraCuts) string {
 	var out []string
 	for i := range list {
 		if i == 3 && len(list) > 4 {
 			out = append(out, fmt.Sprintf("of %d more partitions", len(list)-3))
 			break
 		}
-		out = append(out, list[i].said())
+		out = append(out, list[i].describe())
 	}
 	return words.List(out)
 }
 
-// unmarked are the logs of a directory of which a start without the marker takes something out that
+// cutsWithoutMarker are the logs of a directory of which a start without the marker takes something out that
 // one with it leaves, among those that are asked for.
-func (b *builder) unmarked(t *assemble.Target, asked func(*logdir.Partition) bool) ([]harm, error) {
-	without, err := b.cutBy(t, new(false), asked)
+func (b *builder) cutsWithoutMarker(t *assemble.Target, asked func(*logdir.Partition) bool) ([]extraCuts, error) {
+	without, err := b.predictCuts(t, new(false), asked)
 	if err != nil || len(without) == 0 {
 		return nil, err
 	}
-	with, err := b.cutBy(t, nil, func(p *logdir.Partition) bool { return without[p] != nil })
+	with, err := b.predictCuts(t, nil, func(p *logdir.Partition) bool { return without[p] != nil })
 	if err != nil {
 		return nil, err
 	}
-	var out []harm
+	var out []extraCuts
 	for _, p := range t.Dir.Partitions {
 		if cuts := Beyond(without[p], with[p]); len(cuts) > 0 {
-			out = append(out, harm{p, cuts})
+			out = append(out, extraCuts{p, cuts})
 		}
 	}
 	return out, nil
 }
 
-// cutBy predicts a start of the release that the plan promises for, as the inputs lie there.
-func (b *builder) cutBy(t *assemble.Target, clean *bool, asked func(*logdir.Partition) bool) (map[*logdir.Partition][]StartCut, error) {
+// predictCuts predicts a start of the release that the plan promises for, as the inputs lie there.
+func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdir.Partition) bool) (map[*logdir.Partition][]StartCut, error) {
 	version, err := broker.ParseVersion(b.Plan.Kafka)
 	if err != nil {
 		return nil, err
@@ -164,7 +164,7 @@ func (b *builder) cutBy(t *assemble.Target, clean *bool, asked func(*logdir.Part
 }
 
 // keepMarker leaves the marker where an action would take it away. others are what that would cost.
-func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, others []harm) {
+func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, others []extraCuts) {
 	a.Edits = slices.DeleteFunc(a.Edits, removes(plan.CleanMarker))
 	told := "; the marker of a clean shutdown stays"
 	if as := t.Dir.CleanShutdownAs; as != nil && as.HasBrokerEpoch {
@@ -173,17 +173,17 @@ func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, others []harm) 
 	}
 	a.Does += told
 	if len(others) > 0 {
-		a.Why += fmt.Sprintf("; without the marker a start would also cut %s, so it stays: what a start would find anew is rebuilt here", saidOf(others))
+		a.Why += fmt.Sprintf("; without the marker a start would also cut %s, so it stays: what a start would find anew is rebuilt here", describeCuts(others))
 	} else {
 		a.Why += "; the marker stays for the other logs of the directory: without it a start would cut one of them"
 	}
-	b.snapshotStays(t, a)
+	b.ensureSnapshot(t, a)
 }
 
-// snapshotStays adds a producer snapshot at the log end where an action takes all of them out: a start
+// ensureSnapshot adds a producer snapshot at the log end where an action takes all of them out: a start
 // with the marker, and no snapshot at all, believes that there are no producers (ProducerStateManager,
 // UnifiedLog.rebuildProducerState).
-func (b *builder) snapshotStays(t *assemble.Target, a *plan.Action) {
+func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 	at := slices.IndexFunc(t.Dir.Partitions, func(p *logdir.Partition) bool { return assemble.DirName(p) == a.Dir })
 	promised := slices.IndexFunc(b.Plan.Promises, func(x plan.Promise) bool { return x.Root == t.Index && x.Dir == a.Dir })
 	if at < 0 || promised < 0 {
@@ -193,7 +193,7 @@ func (b *builder) snapshotStays(t *assemble.Target, a *plan.Action) {
 	had := snapshotsOf(p)
 	stays := func(f *logdir.File) bool { return !slices.ContainsFunc(a.Edits, removes(assemble.FilePath(p, f.Name))) }
 	end := b.Plan.Promises[promised].LogEndOffset
-	logs := logsBetween(slices.Sorted(maps.Keys((&work{builder: b, t: t, dir: p}).promised())), -1, end)
+	logs := logsBetween(slices.Sorted(maps.Keys((&dirPlanner{builder: b, t: t, dir: p}).plannedLog())), -1, end)
 	if len(had) == 0 || slices.ContainsFunc(had, stays) || len(logs) == 0 {
 		return
 	}
@@ -202,9 +202,9 @@ func (b *builder) snapshotStays(t *assemble.Target, a *plan.Action) {
 	a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: snapshotName(p, end), Logs: logs})
 }
 
-// unscannable refuses to have a log read whole at the next start where that start would cut others.
-func (b *builder) unscannable(a *plan.Action, others []harm) error {
-	why := fmt.Sprintf("the marker of a clean shutdown would have to go for it, and a start without the marker cuts %s: have that mended first, or set aside", saidOf(others))
+// refuseRescan refuses to have a log read whole at the next start where that start would cut others.
+func (b *builder) refuseRescan(a *plan.Action, others []extraCuts) error {
+	why := fmt.Sprintf("the marker of a clean shutdown would have to go for it, and a start without the marker cuts %s: have that mended first, or set aside", describeCuts(others))
 	for i := range b.opt.Rescan {
 		if t := &b.opt.Rescan[i]; fmt.Sprintf("%s-%d", t.Topic, t.Partition) == a.Partition {
 			return &Uncut{t.Typed, why}

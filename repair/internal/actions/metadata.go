@@ -23,8 +23,8 @@ func (b *builder) restoreMetadata() {
 		if t == nil || t.Partition != nil {
 			continue
 		}
-		answers := b.at(t, "metadata-log-damaged", "metadata-snapshot-missing", "metadata-snapshot-unusable", "metadata-snapshot-conflict", "voter-directory-mismatch")
-		forgotten := b.at(t, "voter-lost-state")
+		answers := b.findingsOfRoot(t, "metadata-log-damaged", "metadata-snapshot-missing", "metadata-snapshot-unusable", "metadata-snapshot-conflict", "voter-directory-mismatch")
+		forgotten := b.findingsOfRoot(t, "voter-lost-state")
 		if r.Refusal != "" {
 			for _, x := range slices.Concat(answers, forgotten) {
 				x.refusal = r.Refusal
@@ -46,7 +46,7 @@ func (b *builder) restoreMetadata() {
 			a.Edits = append(a.Edits, plan.Edit{Op: plan.Write, File: "meta.properties", Text: &text})
 			a.Does += ". meta.properties gets the directory.id by which the quorum knows this voter"
 		}
-		b.add(t, nil, a, answers)
+		b.addAction(t, nil, a, answers)
 		for _, x := range forgotten { // not claimed as repaired: a lost vote stays lost
 			x.answered = true
 		}

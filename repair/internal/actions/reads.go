@@ -46,9 +46,9 @@ func scannedFrom(list []segmentSize, point int64) (bytes int64) {
 	return bytes
 }
 
-// reads says of each action that lowers a recovery point, or takes the marker of a clean shutdown away,
+// estimateStartReads says of each action that lowers a recovery point, or takes the marker of a clean shutdown away,
 // how much the next start reads of the logs.
-func (b *builder) reads() {
+func (b *builder) estimateStartReads() {
 	dirs, total := map[plan.FileKey]*logdir.Partition{}, map[*assemble.Target]int64{}
 	for _, t := range b.Roots {
 		if t.Partition != nil {

@@ -11,8 +11,8 @@ import (
 	"kafsck/segment"
 )
 
-// promised are the .log files of the directory as the actions on it leave them, by name.
-func (w *work) promised() assemble.PlannedLog {
+// plannedLog are the .log files of the directory as the actions on it leave them, by name.
+func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 	byName, logs := map[string]*logdir.File{}, assemble.PlannedLog{}
 	for f := range w.dir.AllFiles() {
 		if f.Kind != logdir.KindLog {
@@ -48,12 +48,12 @@ func (w *work) promised() assemble.PlannedLog {
 	return logs
 }
 
-// records counts the data records of the planned log by its headers. It returns nil if damaged bytes stay,
+// countRecords counts the data records of the planned log by its headers. It returns nil if damaged bytes stay,
 // or if a batch with fewer records than offsets straddles an end of the log.
-func (w *work) records(p *plan.Promise) *int64 {
+func (w *dirPlanner) countRecords(p *plan.Promise) *int64 {
 	var n int64
 	var unzip batch.Decompressor
-	for f := range w.promised().Frames(w.Reader) {
+	for f := range w.plannedLog().Frames(w.Reader) {
 		switch {
 		case f.Damage != nil || f.Kind != segment.Batch && f.Kind != segment.Legacy:
 			return nil
@@ -87,8 +87,8 @@ func (w *work) records(p *plan.Promise) *int64 {
 	return &n
 }
 
-// finds is promise without the records, for which the batches are read.
-func (w *work) finds() plan.Promise {
+// promise is promise without the records, for which the batches are read.
+func (w *dirPlanner) promise() plan.Promise {
 	pr := plan.Promise{Root: w.t.Index, Dir: assemble.DirName(w.dir), Partition: w.p.Name, LogStartOffset: w.start, LogEndOffset: w.end}
 	cut := w.epochs.Old.Loaded
 	if w.edited("leader-epoch-checkpoint") {

@@ -18,10 +18,10 @@ func (n *NeedRelease) Error() string {
 	return n.Why + ": say with --kafka which release is to start on the result"
 }
 
-// release settles whose start is promised: the release that somebody named, else that of which the
+// chooseRelease settles whose start is promised: the release that somebody named, else that of which the
 // directories or the metadata speak, as predict start does.
-func (b *builder) release() error {
-	defer b.doubtRelease()
+func (b *builder) chooseRelease() error {
+	defer b.noteReleaseDoubts()
 	if b.opt.KafkaNamed {
 		return nil
 	}
@@ -41,8 +41,8 @@ func (b *builder) release() error {
 	return nil
 }
 
-// doubtRelease says why the directories cannot be those of the release that is promised.
-func (b *builder) doubtRelease() {
+// noteReleaseDoubts says why the directories cannot be those of the release that is promised.
+func (b *builder) noteReleaseDoubts() {
 	for _, cl := range b.inc.Clusters {
 		for _, why := range cl.Contradicts(b.opt.Kafka) {
 			if !slices.Contains(b.Plan.KafkaDoubts, why) {
@@ -52,10 +52,10 @@ func (b *builder) doubtRelease() {
 	}
 }
 
-// strays asks for the release where all directories of a mended root are older than topic ids, or
+// checkStrayRisk asks for the release where all directories of a mended root are older than topic ids, or
 // look so: the start that would be promised makes every one of them -stray (LogManager.isStrayReplica,
 // since 3.8).
-func (b *builder) strays() error {
+func (b *builder) checkStrayRisk() error {
 	if b.opt.KafkaNamed || b.opt.Kafka.Before(3, 8) || b.Plan.KafkaWhy != "" {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // badSnapshots are the producer snapshots that the batches contradict or that cannot be read.
-func (w *work) badSnapshots() []string {
+func (w *dirPlanner) badSnapshots() []string {
 	var out []string
 	for _, a := range w.log.Anomalies.Kept {
 		if (a.Kind == replica.SnapshotMalformed || a.Kind == replica.SnapshotContent) && a.File != nil && !slices.Contains(out, a.File.Name) {
@@ -25,12 +25,12 @@ func (w *work) badSnapshots() []string {
 	return out
 }
 
-// snapshots rebuilds producer snapshots from the batches, and takes out those that lie nowhere.
-func (w *work) snapshots() {
+// repairSnapshots rebuilds producer snapshots from the batches, and takes out those that lie nowhere.
+func (w *dirPlanner) repairSnapshots() {
 	if w.swapping() {
 		return
 	}
-	list := w.of(w.dir, "producer-snapshot-corrupt", "producer-snapshot-content")
+	list := w.findingsIn(w.dir, "producer-snapshot-corrupt", "producer-snapshot-content")
 	if len(list) > 0 {
 		var edits []plan.Edit
 		bad := w.badSnapshots()
@@ -40,15 +40,15 @@ func (w *work) snapshots() {
 			}
 		}
 		if len(edits) > 0 {
-			w.add(w.t, w.dir, plan.Action{Kind: plan.RebuildSnapshot, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " built anew from the batches: " + names(edits),
-				Why: firstSummary(list) + "; the batches say which producers there are, and their sequence numbers", Undo: "the old files are in lost+found", Edits: edits}, list)
-		} else if w.mends() {
+			w.addAction(w.t, w.dir, plan.Action{Kind: plan.RebuildSnapshot, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " built anew from the batches: " + listFiles(edits),
+				Why: worstSummary(list) + "; the batches say which producers there are, and their sequence numbers", Undo: "the old files are in lost+found", Edits: edits}, list)
+		} else if w.changesLogs() {
 			for _, x := range list {
 				x.answered = true
 			}
 		}
 	}
-	list = w.of(w.dir, "producer-snapshot-stray", "producer-snapshot-beyond-end")
+	list = w.findingsIn(w.dir, "producer-snapshot-stray", "producer-snapshot-beyond-end")
 	if len(list) == 0 {
 		return
 	}
@@ -56,8 +56,8 @@ func (w *work) snapshots() {
 	for _, seg := range w.log.Segments {
 		bases[seg.BaseOffset] = true
 	}
-	beyond := slices.ContainsFunc(list, func(x *found) bool { return x.Code == "producer-snapshot-beyond-end" })
-	stray := slices.ContainsFunc(list, func(x *found) bool { return x.Code == "producer-snapshot-stray" })
+	beyond := slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Code == "producer-snapshot-beyond-end" })
+	stray := slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Code == "producer-snapshot-stray" })
 	var edits []plan.Edit
 	for _, f := range snapshotsOf(w.dir) {
 		if bases[f.BaseOffset] || w.edited(f.Name) || f.BaseOffset > w.end && !beyond || f.BaseOffset < w.end && !stray {
@@ -66,8 +66,8 @@ func (w *work) snapshots() {
 		edits = append(edits, w.remove(f)...)
 	}
 	if len(edits) > 0 {
-		w.add(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " that no segment begins at: " + names(edits),
-			Why: firstSummary(list) + "; a load goes by those at the segments' base offsets and at the log end", Undo: "the files are in lost+found", Edits: edits}, list)
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " that no segment begins at: " + listFiles(edits),
+			Why: worstSummary(list) + "; a load goes by those at the segments' base offsets and at the log end", Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }
 
@@ -79,12 +79,12 @@ func snapshotsOf(p *logdir.Partition) (out []*logdir.File) {
 	return out
 }
 
-// ground says what each producer snapshot and transaction index of the actions from index before on is
+// setRebuildSources says what each producer snapshot and transaction index of the actions from index before on is
 // built from, once all actions on the directory are known: one may take out the snapshot, or the segment,
 // that another would have begun with. An action that reads what another one writes is done only after it.
-func (w *work) ground(before int) {
+func (w *dirPlanner) setRebuildSources(before int) {
 	actions := w.Plan.Actions[before:]
-	logs := slices.Sorted(maps.Keys(w.promised()))
+	logs := slices.Sorted(maps.Keys(w.plannedLog()))
 	writer := map[string]int{} // index of the action, by file
 	for i := range actions {
 		for _, e := range actions[i].Edits {
@@ -125,7 +125,7 @@ func (w *work) ground(before int) {
 
 // usableSnapshots are the offsets, ascending, of the snapshots that are right where an action is done:
 // sound ones that nothing touches, and those that it builds itself.
-func (w *work) usableSnapshots(a *plan.Action, writer map[string]int) []int64 {
+func (w *dirPlanner) usableSnapshots(a *plan.Action, writer map[string]int) []int64 {
 	var out []int64
 	bad := w.badSnapshots()
 	for _, f := range snapshotsOf(w.dir) {
@@ -158,7 +158,7 @@ func snapshotName(p *logdir.Partition, offset int64) string {
 
 // derivedSnapshots rebuilds the producer snapshots above a change that a load would use, and takes
 // the others out.
-func (w *work) derivedSnapshots(a *plan.Action, results []logedit.Segment, bases map[int64]bool, changed, end int64) {
+func (w *dirPlanner) derivedSnapshots(a *plan.Action, results []logedit.Segment, bases map[int64]bool, changed, end int64) {
 	for _, f := range snapshotsOf(w.dir) {
 		if f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == assemble.FilePath(w.dir, f.Name) }) {
 			continue

@@ -14,12 +14,12 @@ import (
 
 // swapping reports whether an interrupted cleaning or rename of this directory is open or planned:
 // then the log is not yet what it will be, and nothing else is planned for its files.
-func (w *work) swapping() bool { return w.log.Swapped || w.settled }
+func (w *dirPlanner) swapping() bool { return w.log.Swapped || w.swapPlanned }
 
-// swaps finishes or undoes an interrupted cleaning (LogLoader.load, passes 1 to 3): any .cleaned file
+// resolveCleaning finishes or undoes an interrupted cleaning (LogLoader.load, passes 1 to 3): any .cleaned file
 // means that the set is incomplete, and so does one with fewer records than the originals.
-func (w *work) swaps() {
-	list := w.of(w.dir, "interrupted-swap")
+func (w *dirPlanner) resolveCleaning() {
+	list := w.findingsIn(w.dir, "interrupted-swap")
 	if len(list) == 0 {
 		return
 	}
@@ -45,7 +45,7 @@ func (w *work) swaps() {
 		w.finishCleaning(list, swaps, deleted)
 	case len(deleted) > 0:
 		edits := w.remove(deleted...)
-		w.add(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: words.Count(len(edits), "file", "files") + " that the cleaner replaced go: " + names(edits), Why: firstSummary(list) + "; the next start deletes them",
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: words.Count(len(edits), "file", "files") + " that the cleaner replaced go: " + listFiles(edits), Why: worstSummary(list) + "; the next start deletes them",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }
@@ -56,7 +56,7 @@ func segmentKind(k logdir.Kind) bool {
 
 // undoCleaning takes the cleaner's output out. The originals must be there, under their own names or
 // as .deleted.
-func (w *work) undoCleaning(list []*found, output, deleted []*logdir.File) {
+func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*logdir.File) {
 	edits := w.remove(output...)
 	originals, earlier := w.originals(), 0
 	for _, f := range deleted {
@@ -69,31 +69,31 @@ func (w *work) undoCleaning(list []*found, output, deleted []*logdir.File) {
 		}
 		edits = append(edits, plan.Edit{Op: plan.Rename, File: assemble.FilePath(w.dir, f.Name), To: assemble.FilePath(w.dir, name)})
 	}
-	a := plan.Action{Kind: plan.UndoCleaning, Does: "the cleaner's unfinished output goes, the originals stay: " + names(edits),
-		Why:  firstSummary(list) + "; the originals hold every record that the output has",
+	a := plan.Action{Kind: plan.UndoCleaning, Does: "the cleaner's unfinished output goes, the originals stay: " + listFiles(edits),
+		Why:  worstSummary(list) + "; the originals hold every record that the output has",
 		Undo: "the files are in lost+found", Edits: edits}
 	if earlier > 0 {
 		a.Does += fmt.Sprintf("; %s among them that an earlier cleaning replaced, which the next start deletes", words.Count(earlier, "file is", "files are"))
 	}
 	if w.log.Swapped {
 		w.beforeSwap()
-		a.Why = firstSummary(list) + "; its output is not whole, and the originals are"
+		a.Why = worstSummary(list) + "; its output is not whole, and the originals are"
 	}
-	w.add(w.t, w.dir, a, list)
-	w.settled = w.log.Swapped
+	w.addAction(w.t, w.dir, a, list)
+	w.swapPlanned = w.log.Swapped
 	// The output was judged as if it were the log: with it gone, that does not count.
-	for _, x := range w.foundIn[w.dir] {
+	for _, x := range w.findingsByDir[w.dir] {
 		if slices.ContainsFunc(output, func(f *logdir.File) bool { return f.Path == x.At.File }) {
 			x.answered = true
 		}
-		if w.settled && x.dir == w.dir && (x.Code == "segment-overlap" || x.Code == "index-points-nowhere") {
+		if w.swapPlanned && x.dir == w.dir && (x.Code == "segment-overlap" || x.Code == "index-points-nowhere") {
 			x.answered = true
 		}
 	}
 }
 
 // originals are the base offsets with a .log under its own name.
-func (w *work) originals() map[int64]bool {
+func (w *dirPlanner) originals() map[int64]bool {
 	out := map[int64]bool{}
 	for _, seg := range w.dir.Segments {
 		if seg.Log != nil && seg.Suffix == logdir.NoSuffix {
@@ -104,7 +104,7 @@ func (w *work) originals() map[int64]bool {
 }
 
 // beforeSwap takes the log end from the originals too, where the view was that after the swap.
-func (w *work) beforeSwap() {
+func (w *dirPlanner) beforeSwap() {
 	for _, c := range w.p.Copies {
 		if c.Log != nil && c.Err == nil && c.Log.Partition == w.dir && c.State == replica.Replaced {
 			w.end = max(w.end, c.Log.LogEndOffset)
@@ -114,7 +114,7 @@ func (w *work) beforeSwap() {
 }
 
 // finishCleaning gives the swapped files their names, and takes everything out that they replace.
-func (w *work) finishCleaning(list []*found, swaps, deleted []*logdir.File) {
+func (w *dirPlanner) finishCleaning(list []*locatedFinding, swaps, deleted []*logdir.File) {
 	from, to := swaps[0].BaseOffset, int64(0)
 
 	var edits []plan.Edit
@@ -142,20 +142,20 @@ func (w *work) finishCleaning(list []*found, swaps, deleted []*logdir.File) {
 		}
 	}
 	edits = append(edits, w.remove(deleted...)...)
-	w.add(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: fmt.Sprintf("the cleaner's complete output takes the place of the originals: %s", names(edits)),
-		Why:  firstSummary(list) + "; the output is whole, and a start would do the same",
+	w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: fmt.Sprintf("the cleaner's complete output takes the place of the originals: %s", listFiles(edits)),
+		Why:  worstSummary(list) + "; the output is whole, and a start would do the same",
 		Undo: "the originals are in lost+found", Edits: edits}, list)
-	w.settled = true
-	for _, x := range w.foundIn[w.dir] {
+	w.swapPlanned = true
+	for _, x := range w.findingsByDir[w.dir] {
 		if x.Code == "producer-snapshot-stray" && x.At.From < to {
 			x.answered = true
 		}
 	}
 }
 
-// renames finishes or undoes the renaming of a segment's files.
-func (w *work) renames() {
-	for _, x := range w.of(w.dir, "partial-rename") {
+// resolveRenames finishes or undoes the renaming of a segment's files.
+func (w *dirPlanner) resolveRenames() {
+	for _, x := range w.findingsIn(w.dir, "partial-rename") {
 		var seg, twin *logdir.Segment
 		for _, s := range w.dir.Segments {
 			switch {
@@ -177,23 +177,23 @@ func (w *work) renames() {
 			continue // which of the two is the better one is for salvage to say
 		case twin != nil:
 			edits := w.remove(seg.Log)
-			w.add(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s goes, %s stays", seg.Log.Name, name), Why: firstSummary([]*found{x}) + "; every batch of the one that stays is whole",
-				Undo: "the file is in lost+found", Edits: edits}, []*found{x})
+			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s goes, %s stays", seg.Log.Name, name), Why: worstSummary([]*locatedFinding{x}) + "; every batch of the one that stays is whole",
+				Undo: "the file is in lost+found", Edits: edits}, []*locatedFinding{x})
 		case x.Severity >= finding.Loss:
-			w.settled = true
-			w.add(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s gets its name back: %s", seg.Log.Name, name), Why: firstSummary([]*found{x}),
-				Undo: "the file keeps its bytes; rename it back", Edits: []plan.Edit{{Op: plan.Rename, File: assemble.FilePath(w.dir, seg.Log.Name), To: assemble.FilePath(w.dir, name)}}}, []*found{x})
+			w.swapPlanned = true
+			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s gets its name back: %s", seg.Log.Name, name), Why: worstSummary([]*locatedFinding{x}),
+				Undo: "the file keeps its bytes; rename it back", Edits: []plan.Edit{{Op: plan.Rename, File: assemble.FilePath(w.dir, seg.Log.Name), To: assemble.FilePath(w.dir, name)}}}, []*locatedFinding{x})
 			w.end = max(w.end, w.asideEnd(seg))
 		default:
 			edits := w.remove(seg.Log)
 			edits = append(edits, w.dropIndexes(seg.BaseOffset)...)
-			w.add(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: "the files of a deleted segment go: " + names(edits), Why: firstSummary([]*found{x}), Undo: "the files are in lost+found", Edits: edits}, []*found{x})
+			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: "the files of a deleted segment go: " + listFiles(edits), Why: worstSummary([]*locatedFinding{x}), Undo: "the files are in lost+found", Edits: edits}, []*locatedFinding{x})
 		}
 	}
 }
 
 // asideEnd is the log end of a segment that was set aside.
-func (w *work) asideEnd(seg *logdir.Segment) int64 {
+func (w *dirPlanner) asideEnd(seg *logdir.Segment) int64 {
 	for _, c := range w.p.Copies {
 		if c.Log != nil && c.Err == nil && slices.ContainsFunc(c.Log.Segments, func(s *logdir.Segment) bool { return s.Log == seg.Log }) {
 			return c.Log.LogEndOffset

@@ -215,11 +215,11 @@ func TestSwaps(t *testing.T) {
 			}
 			p := planOf(t, dir)
 			var got []string
-			said := ""
+			clauses := ""
 			for _, a := range p.Actions {
 				if k := string(a.Kind); strings.HasSuffix(k, "-cleaning") || k == "finish-rename" {
 					got = append(got, k)
-					said += a.Does + "\n" + a.Why + "\n"
+					clauses += a.Does + "\n" + a.Why + "\n"
 					if len(a.Loses) > 0 || a.Confirm {
 						t.Errorf("%s loses %v, confirm %v", a.Kind, a.Loses, a.Confirm)
 					}
@@ -229,8 +229,8 @@ func TestSwaps(t *testing.T) {
 			if d := cmp.Diff(c.kinds, got); d != "" {
 				t.Errorf("actions (-want +got):\n%s", d)
 			}
-			if !strings.Contains(said, c.why) {
-				t.Errorf("said:\n%swant %q", said, c.why)
+			if !strings.Contains(clauses, c.why) {
+				t.Errorf("said:\n%swant %q", clauses, c.why)
 			}
 			files := segmentFiles(t, p, dir, part)
 			want := whole(c.want)

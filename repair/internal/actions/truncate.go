@@ -13,16 +13,16 @@ import (
 // truncation says where a replica parts from the ones that it must follow.
 type truncation struct {
 	replica.Span // what goes
-	answers      []*found
+	answers      []*locatedFinding
 }
 
-// divergent finds where this replica would have to be cut to follow the others, nil nowhere. It is
+// divergenceCut finds where this replica would have to be cut to follow the others, nil nowhere. It is
 // always a choice: what goes may have been acknowledged.
 //
 // A ruling leader that the metadata, or the user, name is followed. Where nobody rules, two or more
 // replicas that agree are followed by the one that does not, but never where committed records are
 // on its side alone.
-func (w *work) divergent() (*truncation, string) {
+func (w *dirPlanner) divergenceCut() (*truncation, string) {
 	if w.copy.State != replica.Live || w.copy.Extra || w.copy.Hot() { // a running follower truncates by itself
 		return nil, ""
 	}
@@ -54,7 +54,7 @@ func (w *work) divergent() (*truncation, string) {
 		return nil, ""
 	}
 	t := &truncation{Span: replica.Span{From: from, To: to}}
-	for _, x := range w.foundFor[w.p.Name] {
+	for _, x := range w.findingsByName[w.p.Name] {
 		if x.Code == "divergence" && x.At.From >= from {
 			if x.Severity == finding.Loss && !ruled {
 				return nil, ""
@@ -67,16 +67,16 @@ func (w *work) divergent() (*truncation, string) {
 	if ruled {
 		return t, fmt.Sprintf("broker %s is the leader (%s), and this log diverges from it at offset %d: it must be cut there to follow; export the records first", w.p.Ruling.Leader.Name, w.p.Ruling.Why, from)
 	}
-	others := w.agree(from)
+	others := w.agreeingBrokers(from)
 	if len(others) < 2 {
 		return nil, ""
 	}
 	return t, fmt.Sprintf("the leader is unknown, and brokers %s hold the same batch at offset %d where this log has another; export the records first", words.List(others), from)
 }
 
-// agree names the other live replicas that reach beyond an offset, if all of them have the same batch
+// agreeingBrokers names the other live replicas that reach beyond an offset, if all of them have the same batch
 // there.
-func (w *work) agree(from int64) []string {
+func (w *dirPlanner) agreeingBrokers(from int64) []string {
 	var names []string
 	var first *replica.Block
 	for _, o := range w.others() {

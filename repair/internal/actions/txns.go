@@ -26,15 +26,15 @@ import (
 // maxTxns bounds the transactions that an action tells of.
 const maxTxns = 1000
 
-// transactions tells of the transactions that the actions from index before on end otherwise.
-func (w *work) transactions(before int) {
+// noteChangedTxns tells of the transactions that the actions from index before on end otherwise.
+func (w *dirPlanner) noteChangedTxns(before int) {
 	a := w.firstWith(before, func(e plan.Edit) bool {
 		return path.Ext(e.File) == ".log" && (e.Op == plan.Compose || e.Op == plan.Remove)
 	})
 	if a == nil || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
 		return
 	}
-	after := assemble.FollowTxns(w.Reader, w.promised(), w.end)
+	after := assemble.FollowTxns(w.Reader, w.plannedLog(), w.end)
 	if after == nil {
 		return
 	}
@@ -56,7 +56,7 @@ func (w *work) transactions(before int) {
 
 // restores reports whether all that was wrong within a transaction is put right. Then it ends as it was
 // written, whatever the damage had made of it.
-func (w *work) restores(t *replica.Transaction) bool {
+func (w *dirPlanner) restores(t *replica.Transaction) bool {
 	meets := func(s replica.Span) bool { return s.To > t.First && (t.Marker < 0 || s.From <= t.Marker) }
 	return !t.FromIndex && slices.ContainsFunc(w.restored, meets) && !slices.ContainsFunc(w.lacking, meets)
 }

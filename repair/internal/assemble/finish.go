@@ -118,8 +118,8 @@ func LinkPromises(p *plan.Plan) {
 	}
 }
 
-// hashing is a file to hash.
-type hashing struct {
+// hashJob is a file to hash.
+type hashJob struct {
 	t    *Target
 	file manifest.File
 	name string // below the root
@@ -128,7 +128,7 @@ type hashing struct {
 // hashInputs takes every file of the roots that are mended into the inputs, and of the others the files
 // that bytes are taken from.
 func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
-	var todo []hashing
+	var todo []hashJob
 	var total int64
 	for _, t := range b.Roots {
 		if t.Index < 0 || t.Spec.New {
@@ -153,7 +153,7 @@ func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
 				b.Plan.Left = append(b.Plan.Left, plan.Left{Code: "not-copied", Root: new(t.Index), File: name, Why: "it is " + f.Odd + ", which is not copied", Next: "look at it by hand"})
 				continue
 			}
-			todo = append(todo, hashing{t, f, name})
+			todo = append(todo, hashJob{t, f, name})
 			total += f.Size
 		}
 		if err := b.Err(); err != nil {

@@ -6,14 +6,14 @@ import (
 	"kafsck/internal/placement"
 )
 
-// amid takes pieces out of the data that may be the content of a value: bytes that belong to no batch lie
+// excludeNested takes pieces out of the data that may be the content of a value: bytes that belong to no batch lie
 // on both sides, none of them at the border of a block of a file system, and the pieces around these have just the
 // offsets before and behind.
 //
 //	|--A 0–9--|~~ 110 bytes ~~|--B 10–19--|~~ 51 bytes ~~|--C 20–29--|   no batch stood in these bytes
 //
 // Files that lie in several places of a disk, or one behind the other, look the same but for the borders.
-func (c *carving) amid() {
+func (c *imageScan) excludeNested() {
 	gone := map[int32]bool{}
 	for i := 1; i < len(c.runs); i++ {
 		a, b := c.runs[i-1], c.runs[i]
@@ -48,9 +48,9 @@ func (c *carving) amid() {
 	for i, r := range c.runs {
 		if gone[int32(i)] {
 			moved[i] = -1
-			r.amid = true
-			c.told.Amid += r.batches
-			c.told.Apart = append(c.told.Apart, CarvedPiece{of: r})
+			r.nested = true
+			c.result.Amid += r.batches
+			c.result.Apart = append(c.result.Apart, CarvedPiece{run: r})
 			continue
 		}
 		moved[i] = int32(len(stay))
@@ -58,15 +58,15 @@ func (c *carving) amid() {
 		stay = append(stay, r)
 	}
 	for _, r := range stay {
-		if r.before != nil && r.before.amid {
+		if r.before != nil && r.before.nested {
 			r.before, r.over = nil, nil
 		}
-		if r.touches != nil && r.touches.amid {
+		if r.touches != nil && r.touches.nested {
 			r.touches = nil
 		}
 	}
 	c.runs = stay
-	c.sigs = slices.DeleteFunc(c.sigs, func(s sigOf) bool { return moved[s.run] < 0 })
+	c.sigs = slices.DeleteFunc(c.sigs, func(s runSignature) bool { return moved[s.run] < 0 })
 	for i := range c.sigs {
 		c.sigs[i].run = moved[c.sigs[i].run]
 	}

@@ -100,8 +100,8 @@ type CarvedLog struct {
 	Assumed, Doubts []string
 	Pieces          []CarvedPiece // ascending offsets
 
-	ruling bool  // it has batches of the newest leader's epoch, by the metadata
-	led    int64 // of its batches, those in the live log of the leader
+	hasLatestEpoch bool  // it has batches of the newest leader's epoch, by the metadata
+	inLeader       int64 // of its batches, those in the live log of the leader
 }
 
 // CarvedGap is a range of offsets [From, To) that no piece of the log has.
@@ -123,7 +123,7 @@ type CarvedPiece struct {
 	Amid           bool // it may be the content of a value: see Carving.Amid
 	Snapshot       bool // a snapshot of the cluster metadata: no log
 
-	of *run
+	run *run
 }
 
 // Carve searches a file for batches, and sorts them. r is read once, and in parts again where pieces
@@ -131,9 +131,9 @@ type CarvedPiece struct {
 //
 // The error is ctx's. What could not be read is in Carving.Unread.
 func Carve(ctx context.Context, r io.ReaderAt, opt CarveOptions) (*Carving, error) {
-	c := &carving{ctx: ctx, r: r, opt: opt, ids: map[string]string{}, told: &Carving{File: opt.File, Apart: []CarvedPiece{}}}
+	c := &imageScan{ctx: ctx, r: r, opt: opt, ids: map[string]string{}, result: &Carving{File: opt.File, Apart: []CarvedPiece{}}}
 	hash := sha256.New()
-	scan := segment.CarveOptions{Size: opt.Size, Hole: opt.Hole, Progress: opt.Progress, Stats: &c.told.Stats}
+	scan := segment.CarveOptions{Size: opt.Size, Hole: opt.Hole, Progress: opt.Progress, Stats: &c.result.Stats}
 	if opt.Hash {
 		scan.Tee = func(b []byte) { hash.Write(b) }
 	}
@@ -144,20 +144,20 @@ func Carve(ctx context.Context, r io.ReaderAt, opt CarveOptions) (*Carving, erro
 		if opt.Each != nil {
 			opt.Each(x)
 		}
-		c.take(x)
+		c.add(x)
 	}
-	c.told.Size = c.told.Stats.Bytes
-	if opt.Hash && c.told.Stats.Unread == 0 {
-		c.told.SHA256 = hex.EncodeToString(hash.Sum(nil))
+	c.result.Size = c.result.Stats.Bytes
+	if opt.Hash && c.result.Stats.Unread == 0 {
+		c.result.SHA256 = hex.EncodeToString(hash.Sum(nil))
 	}
-	c.amid()
-	if err := c.names(); err != nil {
+	c.excludeNested()
+	if err := c.nameRuns(); err != nil {
 		return nil, err
 	}
-	if err := c.same(); err != nil {
+	if err := c.findDuplicates(); err != nil {
 		return nil, err
 	}
-	c.join()
-	c.tell()
-	return c.told, ctx.Err()
+	c.joinRuns()
+	c.buildLogs()
+	return c.result, ctx.Err()
 }

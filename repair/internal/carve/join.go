@@ -19,8 +19,8 @@ type step struct {
 // What speaks for a step, and against it. A step is taken if it has at least enough, and margin more
 // than any other step from a, and to b.
 const (
-	enough = 5
-	margin = 2
+	minScore = 5
+	margin   = 2
 
 	forExact    = 4 // b begins at the offset at which a ends, and where a file can begin
 	forOffset   = 1 // the same, in the middle of a file, whose batch before it was torn
@@ -42,8 +42,8 @@ const (
 // maxSteps bounds how many pieces are asked that begin at one offset: with more nothing is told apart.
 const maxSteps = 32
 
-// join puts pieces into logs.
-func (c *carving) join() {
+// joinRuns puts pieces into logs.
+func (c *imageScan) joinRuns() {
 	for _, r := range c.runs {
 		if r.before != nil && r.copyOf == nil && r.before.copyOf == nil && r.prev == nil && r.before.next == nil && !c.differ(r.before, r) {
 			why := fmt.Sprintf("offset %d goes on at the byte", r.from)
@@ -54,21 +54,21 @@ func (c *carving) join() {
 		}
 	}
 	for range 20 {
-		if !c.round() {
+		if !c.linkUnrivalled() {
 			break
 		}
 	}
-	c.alone()
+	c.joinIfSingleLog()
 }
 
 // differ reports whether two pieces are known to be of different logs.
-func (c *carving) differ(a, b *run) bool {
-	return c.offers[a][b] || a.name != "" && b.name != "" && a.name != b.name
+func (c *imageScan) differ(a, b *run) bool {
+	return c.conflicts[a][b] || a.name != "" && b.name != "" && a.name != b.name
 }
 
-// round takes the steps that nothing rivals, and reports whether there were any. There may be millions of
+// linkUnrivalled takes the steps that nothing rivals, and reports whether there were any. There may be millions of
 // steps, of which each piece is asked for its two best alone.
-func (c *carving) round() bool {
+func (c *imageScan) linkUnrivalled() bool {
 	type rank struct{ best, second int32 }
 	from, to := make([]rank, len(c.runs)), make([]rank, len(c.runs))
 	note := func(r *rank, score int32) {
@@ -87,7 +87,7 @@ func (c *carving) round() bool {
 	var steps []step
 	c.steps(heads, func(s step) {
 		a, b := from[s.a.index], to[s.b.index]
-		if s.score >= enough && s.score == a.best && s.score == b.best && s.score-a.second >= margin && s.score-b.second >= margin {
+		if s.score >= minScore && s.score == a.best && s.score == b.best && s.score-a.second >= margin && s.score-b.second >= margin {
 			steps = append(steps, s)
 		}
 	})
@@ -97,7 +97,7 @@ func (c *carving) round() bool {
 	taken := false
 	for i := range steps {
 		if s := &steps[i]; s.a.next == nil && s.b.prev == nil && c.chainFits(s.a, s.b) {
-			c.link(s.a, s.b, c.whyStep(s))
+			c.link(s.a, s.b, c.explainStep(s))
 			taken = true
 		}
 	}
@@ -106,7 +106,7 @@ func (c *carving) round() bool {
 
 // chainFits reports whether no piece of the one chain is known to differ from one of the other. Long
 // chains are asked at their ends alone.
-func (c *carving) chainFits(a, b *run) bool {
+func (c *imageScan) chainFits(a, b *run) bool {
 	var left, right []*run
 	for r := a; r != nil && len(left) < 64; r = r.prev {
 		left = append(left, r)
@@ -125,7 +125,7 @@ func (c *carving) chainFits(a, b *run) bool {
 }
 
 // headsByOffset are the pieces that go on from none, by their first offset.
-func (c *carving) headsByOffset() []*run {
+func (c *imageScan) headsByOffset() []*run {
 	var heads []*run
 	for _, r := range c.runs {
 		if r.copyOf == nil && r.prev == nil {
@@ -137,12 +137,12 @@ func (c *carving) headsByOffset() []*run {
 }
 
 // steps tells of those between pieces that have none yet.
-func (c *carving) steps(heads []*run, each func(step)) {
+func (c *imageScan) steps(heads []*run, each func(step)) {
 	add := func(a, b *run, more int32) {
 		if a == b || a.copyOf != nil || a.next != nil || b.prev != nil || b.from < a.to || b.magic[0] < a.magic[1] || c.differ(a, b) {
 			return
 		}
-		score := c.weigh(a, b)
+		score := c.scoreStep(a, b)
 		each(step{a, b, max(score, math.MinInt32/2) + more, more > 0})
 	}
 	for _, a := range c.runs {
@@ -165,7 +165,7 @@ func (c *carving) steps(heads []*run, each func(step)) {
 
 // producerSteps are those over holes between the only pieces in which a producer has one distance of
 // offset and sequence number.
-func (c *carving) producerSteps(add func(a, b *run, more int32)) {
+func (c *imageScan) producerSteps(add func(a, b *run, more int32)) {
 	var list []*run // of one producer alone
 	for _, r := range c.runs {
 		if r.copyOf == nil && len(r.heads) == 1 && len(r.tails) == 1 && r.heads[0].key() == r.tails[0].key() {
@@ -190,19 +190,19 @@ func (c *carving) producerSteps(add func(a, b *run, more int32)) {
 	}
 }
 
-// weigh adds up what speaks for a step and against it.
-func (c *carving) weigh(a, b *run) int32 {
+// scoreStep adds up what speaks for a step and against it.
+func (c *imageScan) scoreStep(a, b *run) int32 {
 	score := int32(0)
 	exact := b.from == a.to
 	if exact {
-		switch crc, length, torn := c.behind(a); {
+		switch crc, length, torn := c.tornHeaderAfter(a); {
 		case b.touches == a:
 			score += forExact
 		case torn && crc == b.crc && length == b.length:
 			score += forHeader
 		case torn: // the log of a has another batch there
 			return math.MinInt32
-		case c.begins(b):
+		case c.startsFile(b):
 			score += forExact
 		default:
 			score += forOffset
@@ -216,12 +216,12 @@ func (c *carving) weigh(a, b *run) int32 {
 		}
 	}
 	switch {
-	case a.epoch1 < 0 || b.epoch0 < 0:
-	case b.epoch0 == a.epoch1:
+	case a.lastEpoch < 0 || b.firstEpoch < 0:
+	case b.firstEpoch == a.lastEpoch:
 		score += forEpoch
-	case b.epoch0 < a.epoch1 && b.touches == a:
+	case b.firstEpoch < a.lastEpoch && b.touches == a:
 		score += againstEpoch
-	case b.epoch0 < a.epoch1:
+	case b.firstEpoch < a.lastEpoch:
 		return math.MinInt32
 	}
 	if a.last >= 0 && b.first >= 0 {
@@ -238,7 +238,7 @@ func (c *carving) weigh(a, b *run) int32 {
 	if a.codecs&b.codecs != 0 {
 		score += forCodec
 	}
-	if t, h := a.meets(b); h != nil {
+	if t, h := a.sharedProducer(b); h != nil {
 		switch {
 		case h.base == t.base:
 			score += forSequence
@@ -251,8 +251,8 @@ func (c *carving) weigh(a, b *run) int32 {
 	return score
 }
 
-// meets is the first producer that wrote at the end of a and at the beginning of b, nil none.
-func (a *run) meets(b *run) (tail, head *sequence) {
+// sharedProducer is the first producer that wrote at the end of a and at the beginning of b, nil none.
+func (a *run) sharedProducer(b *run) (tail, head *sequence) {
 	for i := range a.tails {
 		for k := range b.heads {
 			if t, h := &a.tails[i], &b.heads[k]; h.id == t.id && h.epoch == t.epoch {
@@ -263,8 +263,8 @@ func (a *run) meets(b *run) (tail, head *sequence) {
 	return nil, nil
 }
 
-// whyStep says what speaks for a step.
-func (c *carving) whyStep(s *step) string {
+// explainStep says what speaks for a step.
+func (c *imageScan) explainStep(s *step) string {
 	a, b := s.a, s.b
 	if s.hole {
 		return fmt.Sprintf("producer %d has the same distance of offset and sequence number on both sides of offsets %d–%d, and nowhere else", b.heads[0].id, a.to, b.from-1)
@@ -276,20 +276,20 @@ func (c *carving) whyStep(s *step) string {
 			why += ", at the next byte"
 		}
 	}
-	if b.touches == a && a.epoch1 >= 0 && b.epoch0 >= 0 && b.epoch0 < a.epoch1 {
-		why += fmt.Sprintf(", though the leader epoch goes back from %d to %d", a.epoch1, b.epoch0)
+	if b.touches == a && a.lastEpoch >= 0 && b.firstEpoch >= 0 && b.firstEpoch < a.lastEpoch {
+		why += fmt.Sprintf(", though the leader epoch goes back from %d to %d", a.lastEpoch, b.firstEpoch)
 	}
-	if t, h := a.meets(b); h != nil && h.base == t.base {
+	if t, h := a.sharedProducer(b); h != nil && h.base == t.base {
 		why += fmt.Sprintf(", and so does sequence number %d of producer %d", h.base, h.id)
 	}
 	return why
 }
 
-// behind reads the header that stands behind a piece, if it continues its offsets: of a batch that
+// tornHeaderAfter reads the header that stands behind a piece, if it continues its offsets: of a batch that
 // was torn or damaged.
-func (c *carving) behind(r *run) (crc uint32, length int64, torn bool) {
-	if !r.asked {
-		r.asked = true
+func (c *imageScan) tornHeaderAfter(r *run) (crc uint32, length int64, torn bool) {
+	if !r.probed {
+		r.probed = true
 		var b [batch.HeaderSize]byte
 		n, _ := c.r.ReadAt(b[:], r.end)
 		c.reread += int64(n)
@@ -307,15 +307,15 @@ func (c *carving) behind(r *run) (crc uint32, length int64, torn bool) {
 	return r.tornCRC, r.tornLength, r.torn
 }
 
-// begins reports whether a file can begin with a piece: at the border of a block, or behind zeros.
-func (c *carving) begins(r *run) bool {
-	c.behind(r)
+// startsFile reports whether a file can begin with a piece: at the border of a block, or behind zeros.
+func (c *imageScan) startsFile(r *run) bool {
+	c.tornHeaderAfter(r)
 	return r.fileBegin
 }
 
-// alone puts all pieces into one log where nothing speaks for a second one: no two have the same
+// joinIfSingleLog puts all pieces into one log where nothing speaks for a second one: no two have the same
 // offset, epochs and times go up with the offsets, and no hole is wider than the pieces beside it.
-func (c *carving) alone() {
+func (c *imageScan) joinIfSingleLog() {
 	heads := c.headsByOffset()
 	if len(heads) < 2 || c.ignored {
 		return
@@ -329,7 +329,7 @@ func (c *carving) alone() {
 	for i, b := range heads[1:] {
 		first, a := heads[i], last(heads[i])
 		hole := b.from - a.to
-		if hole < 0 || hole > max(a.to-first.from, last(b).to-b.from) || b.epoch0 >= 0 && b.epoch0 < a.epoch1 || b.first >= 0 && a.last >= 0 && b.first < a.last-60_000 ||
+		if hole < 0 || hole > max(a.to-first.from, last(b).to-b.from) || b.firstEpoch >= 0 && b.firstEpoch < a.lastEpoch || b.first >= 0 && a.last >= 0 && b.first < a.last-60_000 ||
 			a.codecs&b.codecs == 0 || c.differ(a, b) || b.magic[0] < a.magic[1] {
 			return
 		}

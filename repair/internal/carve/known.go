@@ -25,14 +25,14 @@ type knownEdge struct {
 // maxKnownEdges bounds the holes of known logs that are remembered.
 const maxKnownEdges = 100_000
 
-// names asks the logs among the PATHs which of their batches were found.
-func (c *carving) names() error {
+// nameRuns asks the logs among the PATHs which of their batches were found.
+func (c *imageScan) nameRuns() error {
 	c.sortSigs()
 	for p := range c.allKnown() {
 		if c.opt.Match != nil && !c.opt.Match(p.Topic, p.Partition) {
 			continue
 		}
-		if err := c.known(p); err != nil {
+		if err := c.readKnown(p); err != nil {
 			return err
 		}
 	}
@@ -58,7 +58,7 @@ func (c *carving) names() error {
 }
 
 // allKnown are the partition directories of the PATHs, with those of the metadata log.
-func (c *carving) allKnown() iter.Seq[*logdir.Partition] {
+func (c *imageScan) allKnown() iter.Seq[*logdir.Partition] {
 	return func(yield func(*logdir.Partition) bool) {
 		if c.opt.Known == nil {
 			return
@@ -78,8 +78,8 @@ func (c *carving) allKnown() iter.Seq[*logdir.Partition] {
 	}
 }
 
-// known reads all .log files of a partition directory.
-func (c *carving) known(p *logdir.Partition) error {
+// readKnown reads all .log files of a partition directory.
+func (c *imageScan) readKnown(p *logdir.Partition) error {
 	name := p.Name()
 	id := ""
 	if p.HasTopicID {
@@ -117,21 +117,21 @@ func (c *carving) known(p *logdir.Partition) error {
 		}
 		h, err := f.Open()
 		if err != nil {
-			c.told.KnownErrors = append(c.told.KnownErrors, logdir.PathError{Path: f.Path, Err: err})
+			c.result.KnownErrors = append(c.result.KnownErrors, logdir.PathError{Path: f.Path, Err: err})
 			continue
 		}
 		for fr, err := range segment.Walk(h, f.Size, segment.ScanOptions{NextOffset: seg.BaseOffset}) {
 			if err != nil {
-				c.told.KnownErrors = append(c.told.KnownErrors, logdir.PathError{Path: f.Path, Err: segment.PlainCause(err)})
+				c.result.KnownErrors = append(c.result.KnownErrors, logdir.PathError{Path: f.Path, Err: segment.PlainCause(err)})
 				break
 			}
-			if c.told.Known%4096 == 0 && c.ctx.Err() != nil {
+			if c.result.Known%4096 == 0 && c.ctx.Err() != nil {
 				break
 			}
 			if fr.Damage != nil || fr.Kind != segment.Batch && fr.Kind != segment.Legacy {
 				continue
 			}
-			c.told.Known++
+			c.result.Known++
 			x := segment.Carved{Kind: segment.CarvedBatch, Len: fr.Len, Header: fr.Batch.Header, Legacy: fr.Legacy}
 			if fr.Kind == segment.Legacy {
 				x.Kind = segment.CarvedMessage
@@ -142,7 +142,7 @@ func (c *carving) known(p *logdir.Partition) error {
 				continue
 			}
 			if next >= 0 && it.from > next && fr.Kind == segment.Batch {
-				c.edge(knownEdge{name, id, p.Dir, next, it.from, last})
+				c.addEdge(knownEdge{name, id, p.Dir, next, it.from, last})
 			}
 			next, last = max(next, it.to), it.epoch
 		}
@@ -152,19 +152,19 @@ func (c *carving) known(p *logdir.Partition) error {
 		}
 	}
 	if next > 0 && p.State == logdir.Live {
-		c.edge(knownEdge{name, id, p.Dir, next, -1, last})
+		c.addEdge(knownEdge{name, id, p.Dir, next, -1, last})
 	}
 	return nil
 }
 
-func (c *carving) edge(e knownEdge) {
+func (c *imageScan) addEdge(e knownEdge) {
 	if len(c.edges) < maxKnownEdges {
 		c.edges = append(c.edges, e)
 	}
 }
 
 // vote counts a batch for the pieces that hold it.
-func (c *carving) vote(sig uint64, tally map[*run]int64) {
+func (c *imageScan) vote(sig uint64, tally map[*run]int64) {
 	if sig&c.mask != 0 {
 		return
 	}
@@ -174,8 +174,8 @@ func (c *carving) vote(sig uint64, tally map[*run]int64) {
 	}
 }
 
-// named gives a log the name that its batches prove, or that its place does.
-func (c *carving) named(l *CarvedLog, chain []*run, rivals []int) {
+// nameLog gives a log the name that its batches prove, or that its place does.
+func (c *imageScan) nameLog(l *CarvedLog, chain []*run, rivals []int) {
 	var votes int64
 	for _, r := range chain {
 		if r.name != "" {
@@ -203,7 +203,7 @@ func (c *carving) named(l *CarvedLog, chain []*run, rivals []int) {
 			return
 		}
 	}
-	fits, more := c.fitting(chain)
+	fits, more := c.fittingEdges(chain)
 	if len(fits) == 0 {
 		return
 	}
@@ -228,7 +228,7 @@ type edgeOrder struct {
 // maxFitting bounds how many edges at one offset are asked: where more logs end, none is the only one.
 const maxFitting = 64
 
-func (c *carving) sortEdges() {
+func (c *imageScan) sortEdges() {
 	for i := range c.edges {
 		c.order.byAt = append(c.order.byAt, int32(i))
 		if c.edges[i].to >= 0 {
@@ -239,9 +239,9 @@ func (c *carving) sortEdges() {
 	slices.SortStableFunc(c.order.byTo, func(a, b int32) int { return cmp.Compare(c.edges[a].to, c.edges[b].to) })
 }
 
-// fitting are the ends and holes of known logs, as indexes of edges, that a chain fits into exactly. more:
+// fittingEdges are the ends and holes of known logs, as indexes of edges, that a chain fits into exactly. more:
 // there are so many at its offset that not all were asked.
-func (c *carving) fitting(chain []*run) (out []int32, more bool) {
+func (c *imageScan) fittingEdges(chain []*run) (out []int32, more bool) {
 	first, last := chain[0], chain[len(chain)-1]
 	ask := func(order []int32, offset int64, at func(e *knownEdge) int64) {
 		i, _ := slices.BinarySearchFunc(order, offset, func(k int32, offset int64) int { return cmp.Compare(at(&c.edges[k]), offset) })
@@ -251,7 +251,7 @@ func (c *carving) fitting(chain []*run) (out []int32, more bool) {
 				return
 			}
 			e := &c.edges[order[i]]
-			if (first.epoch0 < 0 || e.epoch <= first.epoch0) &&
+			if (first.firstEpoch < 0 || e.epoch <= first.firstEpoch) &&
 				(e.at == first.from && (e.to < 0 || last.to <= e.to) || e.to >= 0 && e.to == last.to && first.from >= e.at) {
 				out = append(out, order[i])
 			}

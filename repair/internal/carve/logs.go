@@ -15,8 +15,8 @@ import (
 	"kafsck/repair/internal/assemble"
 )
 
-// maxTold bounds the sentences about one log.
-const maxTold = 8
+// maxAssumptions bounds the sentences about one log.
+const maxAssumptions = 8
 
 // maxPlaces bounds the logs of one name that are written under it; the others are carved ones.
 const maxPlaces = 16
@@ -29,8 +29,8 @@ func (l *CarvedLog) PlaceName() string {
 	return assemble.ResultName(l.Place)
 }
 
-// tell makes logs of the chains.
-func (c *carving) tell() {
+// buildLogs makes logs of the chains.
+func (c *imageScan) buildLogs() {
 	heads := c.headsByOffset()
 	slices.SortFunc(heads, func(x, y *run) int { return cmp.Compare(x.index, y.index) })
 	chainOf := func(r *run) (chain []*run) {
@@ -41,34 +41,34 @@ func (c *carving) tell() {
 	}
 	for _, r := range c.runs {
 		if r.copyOf != nil {
-			c.told.Again += r.batches
+			c.result.Again += r.batches
 		}
 	}
 	c.sortEdges()
 	rivals := make([]int, len(c.edges))
 	for _, r := range heads {
 		if chain := chainOf(r); !slices.ContainsFunc(chain, func(r *run) bool { return r.name != "" }) {
-			fits, _ := c.fitting(chain)
+			fits, _ := c.fittingEdges(chain)
 			for _, e := range fits {
 				rivals[e]++
 			}
 		}
 	}
 	owner := make([]int, len(c.runs))
-	c.told.Logs = make([]CarvedLog, 0, len(heads))
+	c.result.Logs = make([]CarvedLog, 0, len(heads))
 	for _, r := range heads {
 		chain := chainOf(r)
-		l := c.log(chain)
-		c.named(&l, chain, rivals)
-		c.told.Logs = append(c.told.Logs, l)
+		l := c.summarize(chain)
+		c.nameLog(&l, chain, rivals)
+		c.result.Logs = append(c.result.Logs, l)
 	}
-	c.rule()
-	slices.SortStableFunc(c.told.Logs, func(a, b CarvedLog) int {
-		return cmp.Or(cmp.Compare(b2i(a.Partition == ""), b2i(b.Partition == "")), cmp.Compare(a.Partition, b.Partition), byRule(&a, &b), cmp.Compare(a.Pieces[0].Pos, b.Pieces[0].Pos))
+	c.rankByLeader()
+	slices.SortStableFunc(c.result.Logs, func(a, b CarvedLog) int {
+		return cmp.Or(cmp.Compare(b2i(a.Partition == ""), b2i(b.Partition == "")), cmp.Compare(a.Partition, b.Partition), compareRank(&a, &b), cmp.Compare(a.Pieces[0].Pos, b.Pieces[0].Pos))
 	})
 	used, named := map[string]bool{}, map[string]int{}
-	for i := range c.told.Logs {
-		l := &c.told.Logs[i]
+	for i := range c.result.Logs {
+		l := &c.result.Logs[i]
 		l.Number = i + 1
 		if l.Partition != "" && !used[l.Partition] && isPartitionDir(l.Partition) {
 			l.Dir = l.Partition
@@ -82,23 +82,23 @@ func (c *carving) tell() {
 			}
 		}
 		for _, p := range l.Pieces {
-			owner[p.of.index] = l.Number
+			owner[p.run.index] = l.Number
 		}
 	}
 	n := 0
-	for i := range c.told.Logs {
-		for l := &c.told.Logs[i]; l.Dir == ""; n++ {
+	for i := range c.result.Logs {
+		for l := &c.result.Logs[i]; l.Dir == ""; n++ {
 			if dir := fmt.Sprintf("%s-%d", CarvedTopic, n); !used[dir] {
 				l.Dir, used[dir] = dir, true
 			}
 		}
 	}
-	for i := range c.told.Logs {
-		c.clashes(&c.told.Logs[i], owner)
+	for i := range c.result.Logs {
+		c.noteConflicts(&c.result.Logs[i], owner)
 	}
-	for i := range c.told.Apart {
-		p := &c.told.Apart[i]
-		*p = pieceOf(p.of)
+	for i := range c.result.Apart {
+		p := &c.result.Apart[i]
+		*p = pieceOf(p.run)
 	}
 }
 
@@ -123,11 +123,11 @@ func isPartitionDir(name string) bool {
 }
 
 func pieceOf(r *run) CarvedPiece {
-	return CarvedPiece{Pos: r.pos, Len: r.end - r.pos, From: r.from, To: r.to, Batches: r.batches, Outer: r.outer, Embedded: r.embedded, Lone: r.lone, Loose: r.loose, Amid: r.amid, Snapshot: r.snapshot, of: r}
+	return CarvedPiece{Pos: r.pos, Len: r.end - r.pos, From: r.from, To: r.to, Batches: r.batches, Outer: r.outer, Embedded: r.embedded, Lone: r.lone, Loose: r.loose, Amid: r.nested, Snapshot: r.snapshot, run: r}
 }
 
-// log adds up a chain.
-func (c *carving) log(chain []*run) CarvedLog {
+// summarize adds up a chain.
+func (c *imageScan) summarize(chain []*run) CarvedLog {
 	l := CarvedLog{From: chain[0].from, To: chain[len(chain)-1].to, Magic: [2]int8{chain[0].magic[0], chain[len(chain)-1].magic[1]}, First: -1, Last: -1,
 		Holes: []CarvedGap{}, Assumed: []string{}, Doubts: []string{}, Epochs: epoch.Cache{}}
 	var codecs uint8
@@ -138,7 +138,7 @@ func (c *carving) log(chain []*run) CarvedLog {
 		l.Records += r.records
 		l.Bytes += r.end - r.pos
 		l.Cleaned += r.gaps
-		l.Again += r.again
+		l.Again += r.repeats
 		l.Transactions = l.Transactions || r.transactions
 		codecs |= r.codecs
 		for _, e := range r.epochs {
@@ -167,7 +167,7 @@ func (c *carving) log(chain []*run) CarvedLog {
 		if r.before == chain[i-1] && r.over == nil {
 			continue // it was cut for its size
 		}
-		if len(l.Assumed) < maxTold {
+		if len(l.Assumed) < maxAssumptions {
 			l.Assumed = append(l.Assumed, r.why)
 		} else {
 			more++
@@ -187,11 +187,11 @@ func (c *carving) log(chain []*run) CarvedLog {
 	return l
 }
 
-// clashes tells with which other logs a log shares offsets and, at the beginning, batches.
-func (c *carving) clashes(l *CarvedLog, owner []int) {
+// noteConflicts tells with which other logs a log shares offsets and, at the beginning, batches.
+func (c *imageScan) noteConflicts(l *CarvedLog, owner []int) {
 	seen := map[int]bool{}
 	for _, p := range l.Pieces {
-		for o := range c.offers[p.of] {
+		for o := range c.conflicts[p.run] {
 			if n := owner[original(o).index]; n > 0 && n != l.Number {
 				seen[n] = true
 			}

@@ -54,15 +54,15 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 			}
 		}
 		a := plan.Action{Kind: plan.SalvageLog, Root: root, Partition: l.Dir, Dir: l.Dir,
-			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", words.Count(l.Batches, "batch", "batches"), l.what(), l.From, l.To-1, words.Count(len(l.Pieces), "place", "places")),
-			Why:   "their CRCs verify; " + l.because(),
+			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", words.Count(l.Batches, "batch", "batches"), l.label(), l.From, l.To-1, words.Count(len(l.Pieces), "place", "places")),
+			Why:   "their CRCs verify; " + l.reason(),
 			Undo:  "nothing of the input was changed",
 			Edits: n.Edits(true)}
 		assemble.AddAction(p, a)
 		p.Promises = append(p.Promises, n.Promise(root))
 		p.Salvaged.Partitions = append(p.Salvaged.Partitions, l.salvaged(t.File, root))
 	}
-	if keep := t.keep(p, name); len(keep) > 0 {
+	if keep := t.keepExcluded(p, name); len(keep) > 0 {
 		assemble.AddAction(p, plan.Action{Kind: plan.SalvageLog, Edits: keep,
 			Does: words.Count(len(keep), "run", "runs") + " of batches that are no data of a log here go to lost+found",
 			Why:  "they are snapshots of the cluster metadata, or lie in the bytes of damaged batches, or nothing bears out their offsets, or nothing but a CRC over few bytes speaks for them", Undo: "nothing of the input was changed"})
@@ -82,14 +82,14 @@ func sourceName(name string) string {
 	return name
 }
 
-func (l *CarvedLog) what() string {
+func (l *CarvedLog) label() string {
 	if l.Partition != "" {
 		return l.Partition
 	}
 	return fmt.Sprintf("log %d", l.Number)
 }
 
-func (l *CarvedLog) because() string {
+func (l *CarvedLog) reason() string {
 	switch {
 	case l.Named != "":
 		return l.Named
@@ -123,7 +123,7 @@ func (l *CarvedLog) newLog(file, sum string, ids map[string]string) assemble.New
 		}
 	}
 	for _, p := range l.Pieces {
-		r := p.of
+		r := p.run
 		n.Snapshots = n.Snapshots || r.producers
 		k := len(n.Segments)
 		if k == 0 || n.Segments[k-1].Size+p.Len > assemble.MaxSegmentBytes || p.To-n.Segments[k-1].Base > math.MaxInt32 {
@@ -140,7 +140,7 @@ func (l *CarvedLog) newLog(file, sum string, ids map[string]string) assemble.New
 
 // salvaged is the log in the gap list.
 func (l *CarvedLog) salvaged(file string, root int) plan.SalvagedPartition {
-	s := plan.SalvagedPartition{Partition: l.Dir, TopicID: l.TopicID, Root: root, Dir: l.Dir, Line: -1, Why: "carved from " + file + "; " + l.because(), LogStartOffset: l.From, LogEndOffset: l.To,
+	s := plan.SalvagedPartition{Partition: l.Dir, TopicID: l.TopicID, Root: root, Dir: l.Dir, Line: -1, Why: "carved from " + file + "; " + l.reason(), LogStartOffset: l.From, LogEndOffset: l.To,
 		Batches: l.Batches, Bytes: l.Bytes, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Cleaned: int(l.Cleaned), Open: []plan.OpenTxn{}, Notes: slices.Concat(l.Assumed, l.Doubts)}
 	if l.Partition != l.Dir || l.TopicID == "" {
 		s.Notes = append(s.Notes, "the topic id in partition.metadata is made up: a broker needs one")
@@ -160,8 +160,8 @@ func (l *CarvedLog) salvaged(file string, root int) plan.SalvagedPartition {
 	return s
 }
 
-// keep saves what is in no log.
-func (t *Carving) keep(p *plan.Plan, name string) []plan.Edit {
+// keepExcluded saves what is in no log.
+func (t *Carving) keepExcluded(p *plan.Plan, name string) []plan.Edit {
 	var out []plan.Edit
 	for i := range t.Apart {
 		a := &t.Apart[i]

@@ -9,20 +9,20 @@ import (
 	"kafsck/logdir"
 )
 
-// ruler is who leads a partition by the metadata among the PATHs.
-type ruler struct {
+// leadership is who leads a partition by the metadata among the PATHs.
+type leadership struct {
 	leader int32 // -1 nobody
 	epoch  int32 // of the newest leader
 }
 
-// rulers asks the metadata of the PATHs who leads the partitions, by the names that known gives them.
+// leaders asks the metadata of the PATHs who leads the partitions, by the names that known gives them.
 // What is uncertain there is left out.
-func (c *carving) rulers() map[string]ruler {
-	out := map[string]ruler{}
+func (c *imageScan) leaders() map[string]leadership {
+	out := map[string]leadership{}
 	if c.opt.Known == nil {
 		return out
 	}
-	byID := map[string]ruler{}
+	byID := map[string]leadership{}
 	for _, cl := range incident.Open(c.opt.Known, incident.Options{}).Clusters {
 		if cl.Metadata == nil {
 			continue
@@ -32,7 +32,7 @@ func (c *carving) rulers() map[string]ruler {
 			if t := cl.Metadata.Topics[id.Topic]; t == nil || last.Uncertain {
 				continue
 			}
-			byID[fmt.Sprintf("%s-%d", id.Topic, id.Partition)] = ruler{last.Leader, last.LeaderEpoch}
+			byID[fmt.Sprintf("%s-%d", id.Topic, id.Partition)] = leadership{last.Leader, last.LeaderEpoch}
 		}
 	}
 	for name, id := range c.ids {
@@ -45,41 +45,41 @@ func (c *carving) rulers() map[string]ruler {
 	return out
 }
 
-// rule decides which of several logs of one name is the partition's own history, by the metadata: the
+// rankByLeader decides which of several logs of one name is the partition's own history, by the metadata: the
 // one with batches of the newest leader's epoch, else the one of which the leader's own log has most.
 // Metadata that are older than some log here decide nothing.
-func (c *carving) rule() {
-	rulers := c.rulers()
+func (c *imageScan) rankByLeader() {
+	rulers := c.leaders()
 	newest, logs := map[string]int32{}, map[string]int{}
-	for i := range c.told.Logs {
-		l := &c.told.Logs[i]
+	for i := range c.result.Logs {
+		l := &c.result.Logs[i]
 		newest[l.Partition] = max(newest[l.Partition], l.Epochs.Latest())
 		logs[l.Partition]++
 	}
-	for i := range c.told.Logs {
-		l := &c.told.Logs[i]
+	for i := range c.result.Logs {
+		l := &c.result.Logs[i]
 		r, ok := rulers[l.Partition]
 		if !ok || l.Partition == "" || newest[l.Partition] > r.epoch {
 			continue
 		}
 		for _, p := range l.Pieces {
-			l.led += p.of.live[replicaKey{l.Partition, r.leader}]
+			l.inLeader += p.run.live[replicaKey{l.Partition, r.leader}]
 		}
 		if l.Epochs.Latest() == r.epoch {
-			l.ruling = true
+			l.hasLatestEpoch = true
 			if logs[l.Partition] > 1 {
 				l.Named += fmt.Sprintf("; of the logs with this name it is the one with batches of leader epoch %d, the newest by the metadata", r.epoch)
 			}
 		}
 	}
-	for i := range c.told.Logs {
-		l := &c.told.Logs[i]
-		if l.led == 0 || l.ruling || logs[l.Partition] < 2 {
+	for i := range c.result.Logs {
+		l := &c.result.Logs[i]
+		if l.inLeader == 0 || l.hasLatestEpoch || logs[l.Partition] < 2 {
 			continue
 		}
 		first := true // the leader's log has more of it than of the others
-		for k := range c.told.Logs {
-			if o := &c.told.Logs[k]; k != i && o.Partition == l.Partition && (o.ruling || o.ledShare() >= l.ledShare()) {
+		for k := range c.result.Logs {
+			if o := &c.result.Logs[k]; k != i && o.Partition == l.Partition && (o.hasLatestEpoch || o.leaderShare() >= l.leaderShare()) {
 				first = false
 			}
 		}
@@ -89,10 +89,10 @@ func (c *carving) rule() {
 	}
 }
 
-// ledShare is how much of a log is in the live log of the partition's leader.
-func (l *CarvedLog) ledShare() float64 { return float64(l.led) / float64(max(l.Batches, 1)) }
+// leaderShare is how much of a log is in the live log of the partition's leader.
+func (l *CarvedLog) leaderShare() float64 { return float64(l.inLeader) / float64(max(l.Batches, 1)) }
 
-// byRule orders logs of one name.
-func byRule(a, b *CarvedLog) int {
-	return cmp.Or(cmp.Compare(b2i(b.ruling), b2i(a.ruling)), cmp.Compare(b.ledShare(), a.ledShare()), cmp.Compare(b.share(), a.share()), cmp.Compare(b.Bytes, a.Bytes))
+// compareRank orders logs of one name.
+func compareRank(a, b *CarvedLog) int {
+	return cmp.Or(cmp.Compare(b2i(b.hasLatestEpoch), b2i(a.hasLatestEpoch)), cmp.Compare(b.leaderShare(), a.leaderShare()), cmp.Compare(b.share(), a.share()), cmp.Compare(b.Bytes, a.Bytes))
 }

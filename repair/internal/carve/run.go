@@ -24,7 +24,7 @@ type run struct {
 	from, to int64 // offsets
 	batches  int64
 	records  int64
-	again    int64
+	repeats  int64
 
 	first, last  int64 // largest timestamps of its first and last batch that has one, ms; -1
 	latest       int64
@@ -32,8 +32,8 @@ type run struct {
 	magic        [2]int8
 	codecs       uint8 // a bit each
 	epochs       epoch.Cache
-	epoch0       int32 // of its first batch
-	epoch1       int32 // of its last
+	firstEpoch   int32 // of its first batch
+	lastEpoch    int32 // of its last
 	gaps         int64 // holes inside
 	sparse       bool  // some batch has fewer records than offsets
 	transactions bool
@@ -44,14 +44,14 @@ type run struct {
 	crc    uint32 // of its first batch
 	length int64
 	// What stands behind it and before it in the file: see carving.behind.
-	asked, torn, fileBegin bool
-	tornCRC                uint32
-	tornLength             int64
+	probed, torn, fileBegin bool
+	tornCRC                 uint32
+	tornLength              int64
 
 	outer          int64
 	embedded, lone bool
 	loose          bool
-	amid           bool // see carving.amid
+	nested         bool // see carving.amid
 	snapshot       bool // of the cluster metadata, from its header to its footer
 	ended          bool // the footer was there
 
@@ -96,12 +96,12 @@ type bridge struct {
 	from, next  int64 // offsets that it claims
 }
 
-// goesOn reports whether a batch belongs to the piece before it.
-func (r *run) goesOn(it *item, x *segment.Carved) bool {
+// accepts reports whether a batch belongs to the piece before it.
+func (r *run) accepts(it *item, x *segment.Carved) bool {
 	switch {
 	case r.end != it.pos || r.embedded != x.Embedded || r.lone || x.Lone || r.loose || x.Loose || r.outer != x.Outer:
 		return false
-	case r.end-r.pos+it.length > maxRunBytes || it.to-r.from > maxRunOffsets || it.magic < r.magic[1] || it.epoch < r.epoch1 || len(r.epochs) > 64:
+	case r.end-r.pos+it.length > maxRunBytes || it.to-r.from > maxRunOffsets || it.magic < r.magic[1] || it.epoch < r.lastEpoch || len(r.epochs) > 64:
 		return false
 	case it.from == r.to:
 		return true
@@ -114,28 +114,28 @@ func (r *run) goesOn(it *item, x *segment.Carved) bool {
 	return r.gaps >= 3 || (r.sparse || thin) && it.pos%fileBlock != 0 || r.touches != nil && r.touches.to < r.from && r.batches < 16 && r.touches.batches < 16
 }
 
-// begin begins a piece, nil if there are too many.
-func (c *carving) begin(it *item, x *segment.Carved, b *bridge) *run {
-	if len(c.runs)+len(c.told.Apart) >= maxRuns {
+// startRun begins a piece, nil if there are too many.
+func (c *imageScan) startRun(it *item, x *segment.Carved, b *bridge) *run {
+	if len(c.runs)+len(c.result.Apart) >= maxRuns {
 		c.ignored = true
 		c.last = nil
 		return nil
 	}
-	r := &run{index: len(c.runs), pos: it.pos, end: it.pos, from: it.from, to: it.from, first: -1, last: -1, latest: -1, magic: [2]int8{it.magic, it.magic}, epoch0: it.epoch, epoch1: it.epoch, crc: x.Header.CRC, length: x.Len,
+	r := &run{index: len(c.runs), pos: it.pos, end: it.pos, from: it.from, to: it.from, first: -1, last: -1, latest: -1, magic: [2]int8{it.magic, it.magic}, firstEpoch: it.epoch, lastEpoch: it.epoch, crc: x.Header.CRC, length: x.Len,
 		outer: x.Outer, embedded: x.Embedded, lone: x.Lone, loose: x.Loose}
 	p := c.last
 	switch {
 	case p == nil || p.embedded != r.embedded || p.lone || r.lone || p.loose || r.loose:
 	case p.end == r.pos:
 		r.touches = p
-		if it.from == p.to && it.epoch >= p.epoch1 && it.magic >= p.magic[1] {
+		if it.from == p.to && it.epoch >= p.lastEpoch && it.magic >= p.magic[1] {
 			r.before = p
 		}
-	case b != nil && b.pos == p.end && b.pos+b.length == r.pos && b.from == p.to && b.from < it.from && b.next <= it.from && it.epoch >= p.epoch1:
+	case b != nil && b.pos == p.end && b.pos+b.length == r.pos && b.from == p.to && b.from < it.from && b.next <= it.from && it.epoch >= p.lastEpoch:
 		r.before, r.over = p, b
 	}
 	if r.embedded || r.lone || r.loose {
-		c.told.Apart = append(c.told.Apart, CarvedPiece{of: r})
+		c.result.Apart = append(c.result.Apart, CarvedPiece{run: r})
 	} else {
 		c.runs = append(c.runs, r)
 	}
@@ -152,7 +152,7 @@ func (r *run) add(it *item, x *segment.Carved) {
 	r.records += it.records
 	r.magic[1] = it.magic
 	r.codecs |= 1 << min(max(it.codec, 0), 7)
-	if r.epoch1 = it.epoch; it.epoch >= 0 && (len(r.epochs) == 0 || it.epoch > r.epochs.Latest()) {
+	if r.lastEpoch = it.epoch; it.epoch >= 0 && (len(r.epochs) == 0 || it.epoch > r.epochs.Latest()) {
 		r.epochs = append(r.epochs, epoch.Entry{Epoch: it.epoch, StartOffset: it.from})
 	}
 	if it.time >= 0 {

@@ -12,14 +12,14 @@ import (
 	"kafsck/segment"
 )
 
-// same finds pieces that hold the same batches: copies of each other, ends that lap over, and
+// findDuplicates finds pieces that hold the same batches: copies of each other, ends that lap over, and
 // histories that have a beginning in common.
 //
 //	a   | 0 | 1 | 2 | 3 | 4 |
 //	b       | 1 | 2 |                 a copy: what a has
 //	c               | 3 | 4 | 5 |     goes on from a, at 5
 //	d   | 0 | 1 | 2'| 3'|             other batches at 2 and 3: another log
-func (c *carving) same() error {
+func (c *imageScan) findDuplicates() error {
 	c.sortSigs()
 	type pair struct{ a, b int32 }
 	shared := map[pair]bool{}
@@ -66,17 +66,17 @@ func (c *carving) same() error {
 			}
 		}
 	}
-	c.keepWhole()
+	c.keepForksWhole()
 	return c.ctx.Err()
 }
 
-// keepWhole takes a piece for no copy if a neighbour that it goes on from, or to, at the byte is of
+// keepForksWhole takes a piece for no copy if a neighbour that it goes on from, or to, at the byte is of
 // another log than the one that it would be a copy of: two histories may have batches in common again
 // behind a fork, and cleaned logs between their holes.
 //
 //	a   | 0 | 1 | 2 | 3 |
 //	b   | 0 | 1 | 2'| 3 |      3 belongs to both
-func (c *carving) keepWhole() {
+func (c *imageScan) keepForksWhole() {
 
 	type place struct {
 		beside          *run
@@ -85,13 +85,13 @@ func (c *carving) keepWhole() {
 	kept := map[place]*run{} // the same of several copies of a file is kept once
 	keep := func(b, beside *run) bool {
 		at := place{beside, b.from, b.to, b.batches}
-		b.copyOf.again -= b.batches
+		b.copyOf.repeats -= b.batches
 		if k := kept[at]; k != nil && k != b {
 			b.copyOf = k
-			k.again += b.batches
+			k.repeats += b.batches
 			return false
 		}
-		c.clash(b.copyOf, b)
+		c.markConflict(b.copyOf, b)
 		b.copyOf, kept[at] = nil, b
 		return true
 	}
@@ -102,44 +102,44 @@ func (c *carving) keepWhole() {
 		}
 		o := original(t)
 		switch {
-		case r.copyOf != nil && o != original(r) && c.offers[o][original(r)]:
+		case r.copyOf != nil && o != original(r) && c.conflicts[o][original(r)]:
 			if keep(r, o) && t.to == r.from && o.to == r.from {
 				r.before = o
 			}
-		case r.copyOf == nil && t.copyOf != nil && c.offers[r][o]:
+		case r.copyOf == nil && t.copyOf != nil && c.conflicts[r][o]:
 			keep(t, r)
 		}
 	}
 }
 
-func (c *carving) sortSigs() {
-	slices.SortFunc(c.sigs, func(a, b sigOf) int { return cmp.Or(cmp.Compare(a.sig, b.sig), cmp.Compare(a.run, b.run)) })
+func (c *imageScan) sortSigs() {
+	slices.SortFunc(c.sigs, func(a, b runSignature) int { return cmp.Or(cmp.Compare(a.sig, b.sig), cmp.Compare(a.run, b.run)) })
 }
 
-// clash notes that two pieces are of different logs.
-func (c *carving) clash(a, b *run) {
-	if c.offers == nil {
-		c.offers = map[*run]map[*run]bool{}
+// markConflict notes that two pieces are of different logs.
+func (c *imageScan) markConflict(a, b *run) {
+	if c.conflicts == nil {
+		c.conflicts = map[*run]map[*run]bool{}
 	}
 	for _, p := range [][2]*run{{a, b}, {b, a}} {
-		if c.offers[p[0]] == nil {
-			c.offers[p[0]] = map[*run]bool{}
+		if c.conflicts[p[0]] == nil {
+			c.conflicts[p[0]] = map[*run]bool{}
 		}
-		c.offers[p[0]][p[1]] = true
+		c.conflicts[p[0]][p[1]] = true
 	}
 }
 
 // compare goes along the offsets that two pieces have in common. b has no more batches than a.
-func (c *carving) compare(a, b *run) error {
+func (c *imageScan) compare(a, b *run) error {
 	from, to := max(a.from, b.from), min(a.to, b.to)
 	if from >= to {
 		return nil
 	}
-	if c.reread > 2*c.told.Stats.Bytes+64<<20 {
-		c.clash(a, b) // not compared: apart is the safe answer
+	if c.reread > 2*c.result.Stats.Bytes+64<<20 {
+		c.markConflict(a, b) // not compared: apart is the safe answer
 		return nil
 	}
-	x, y := newHeaders(c, a), newHeaders(c, b)
+	x, y := newHeaderCursor(c, a), newHeaderCursor(c, b)
 	same, onlyA, onlyB := int64(0), int64(0), int64(0)
 	x.skip(from)
 	y.skip(from)
@@ -156,7 +156,7 @@ func (c *carving) compare(a, b *run) error {
 			onlyB++
 			y.next()
 		default:
-			c.clash(a, b)
+			c.markConflict(a, b)
 			return cmp.Or(x.err, y.err)
 		}
 	}
@@ -165,27 +165,27 @@ func (c *carving) compare(a, b *run) error {
 	}
 	switch {
 	case same == 0 || onlyB > 0 && onlyA > 0:
-		c.clash(a, b)
+		c.markConflict(a, b)
 	case b.from >= a.from && b.to <= a.to && onlyB == 0:
 		b.copyOf = a
-		a.again += b.batches
+		a.repeats += b.batches
 	case b.from >= a.from && b.to > a.to && onlyB == 0:
-		c.lap(a, b)
+		c.joinOverlapping(a, b)
 	case b.from < a.from && b.to <= a.to && onlyA == 0 && onlyB == 0:
-		c.lap(b, a)
+		c.joinOverlapping(b, a)
 	default:
-		c.clash(a, b)
+		c.markConflict(a, b)
 	}
 	return nil
 }
 
-// lap has b begin where a ends: before, both hold the same batches.
-func (c *carving) lap(a, b *run) {
+// joinOverlapping has b begin where a ends: before, both hold the same batches.
+func (c *imageScan) joinOverlapping(a, b *run) {
 	if b.trim > 0 || b.before != nil || a.next != nil {
-		c.clash(a, b)
+		c.markConflict(a, b)
 		return
 	}
-	y := newHeaders(c, b)
+	y := newHeaderCursor(c, b)
 	dropped, records := int64(0), int64(0)
 	for y.ok && y.from < a.to {
 		dropped++
@@ -198,19 +198,19 @@ func (c *carving) lap(a, b *run) {
 	b.trim, b.pos, b.from = a.to, y.pos, y.from
 	b.batches -= dropped
 	b.records -= records
-	a.again += dropped
+	a.repeats += dropped
 	b.heads = nil
 	c.link(a, b, fmt.Sprintf("both hold the same %s before offset %d", words.Count(dropped, "batch", "batches"), y.from))
 }
 
 // link puts b behind a in one log.
-func (c *carving) link(a, b *run, why string) {
+func (c *imageScan) link(a, b *run, why string) {
 	a.next, b.prev, b.why = b, a, why
 }
 
-// headers goes along the batches of a piece once more. Their CRCs were checked when it was found.
-type headers struct {
-	c   *carving
+// headerCursor goes along the batches of a piece once more. Their CRCs were checked when it was found.
+type headerCursor struct {
+	c   *imageScan
 	buf []byte
 	at  int64 // position of buf
 	end int64 // of the piece
@@ -222,22 +222,22 @@ type headers struct {
 
 const headersRead = 64 << 10
 
-func newHeaders(c *carving, r *run) *headers {
-	h := &headers{c: c, end: r.end, ok: true}
+func newHeaderCursor(c *imageScan, r *run) *headerCursor {
+	h := &headerCursor{c: c, end: r.end, ok: true}
 	h.read(r.pos)
 	return h
 }
 
 // skip goes on to the first batch that ends above an offset.
-func (h *headers) skip(offset int64) {
+func (h *headerCursor) skip(offset int64) {
 	for h.ok && h.to <= offset {
 		h.next()
 	}
 }
 
-func (h *headers) next() { h.read(h.pos + h.length) }
+func (h *headerCursor) next() { h.read(h.pos + h.length) }
 
-func (h *headers) read(pos int64) {
+func (h *headerCursor) read(pos int64) {
 	if pos >= h.end {
 		h.ok = false
 		return
@@ -269,7 +269,7 @@ func (h *headers) read(pos int64) {
 }
 
 // bytes returns n bytes at a position, nil with h.err set.
-func (h *headers) bytes(pos, n int64) []byte {
+func (h *headerCursor) bytes(pos, n int64) []byte {
 	if pos < h.at || pos+n > h.at+int64(len(h.buf)) {
 		want := min(max(n, headersRead), h.end-pos)
 		if int64(cap(h.buf)) < want {

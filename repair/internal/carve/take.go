@@ -19,36 +19,36 @@ const (
 	maxUnread = 1000
 )
 
-// carving is one under way.
-type carving struct {
-	ctx  context.Context
-	r    io.ReaderAt
-	opt  CarveOptions
-	told *Carving
+// imageScan is one under way.
+type imageScan struct {
+	ctx    context.Context
+	r      io.ReaderAt
+	opt    CarveOptions
+	result *Carving
 
-	runs    []*run // data, in order of position
-	last    *run   // of the latest batch, data or apart
-	bridge  *bridge
-	sigs    []sigOf
-	mask    uint64 // only contents of which these bits are 0 are remembered
-	unzip   *batch.Decompressor
-	offers  map[*run]map[*run]bool // pieces that have other batches at the same offsets
-	reread  int64                  // bytes read again
-	ignored bool                   // maxRuns reached
-	ids     map[string]string      // topic ids by name
-	edges   []knownEdge
-	order   edgeOrder
+	runs      []*run // data, in order of position
+	last      *run   // of the latest batch, data or apart
+	bridge    *bridge
+	sigs      []runSignature
+	mask      uint64 // only contents of which these bits are 0 are remembered
+	unzip     *batch.Decompressor
+	conflicts map[*run]map[*run]bool // pieces that have other batches at the same offsets
+	reread    int64                  // bytes read again
+	ignored   bool                   // maxRuns reached
+	ids       map[string]string      // topic ids by name
+	edges     []knownEdge
+	order     edgeOrder
 }
 
-// sigOf is a batch by its content.
-type sigOf struct {
+// runSignature is a batch by its content.
+type runSignature struct {
 	sig uint64
 	run int32
 }
 
-// take sorts one find into the piece that it goes on, or begins one.
-func (c *carving) take(x *segment.Carved) {
-	t := c.told
+// add sorts one find into the piece that it goes on, or begins one.
+func (c *imageScan) add(x *segment.Carved) {
+	t := c.result
 	switch x.Kind {
 	case segment.CarvedUnread:
 		c.last = nil
@@ -90,8 +90,8 @@ func (c *carving) take(x *segment.Carved) {
 		r.add(&it, x)
 		return
 	}
-	if r == nil || r.snapshot || header || !r.goesOn(&it, x) {
-		if r = c.begin(&it, x, b); r == nil {
+	if r == nil || r.snapshot || header || !r.accepts(&it, x) {
+		if r = c.startRun(&it, x, b); r == nil {
 			t.Unsorted++
 			return
 		}
@@ -102,7 +102,7 @@ func (c *carving) take(x *segment.Carved) {
 		t.SnapshotBatches++
 		if !r.embedded && !r.lone && !r.loose {
 			c.runs = c.runs[:len(c.runs)-1]
-			c.told.Apart = append(c.told.Apart, CarvedPiece{of: r})
+			c.result.Apart = append(c.result.Apart, CarvedPiece{run: r})
 		}
 	}
 	r.add(&it, x)
@@ -114,18 +114,18 @@ func (c *carving) take(x *segment.Carved) {
 
 // remember keeps the content of a batch; of very many a part, chosen by content so that the same ones
 // are kept of every copy.
-func (c *carving) remember(sig uint64, run int) {
+func (c *imageScan) remember(sig uint64, run int) {
 	if sig&c.mask != 0 {
 		return
 	}
 	if len(c.sigs) == maxSigs {
 		c.mask = c.mask<<1 | 1
-		c.sigs = slices.DeleteFunc(c.sigs, func(s sigOf) bool { return s.sig&c.mask != 0 })
+		c.sigs = slices.DeleteFunc(c.sigs, func(s runSignature) bool { return s.sig&c.mask != 0 })
 		if sig&c.mask != 0 {
 			return
 		}
 	}
-	c.sigs = append(c.sigs, sigOf{sig, int32(run)})
+	c.sigs = append(c.sigs, runSignature{sig, int32(run)})
 }
 
 // item is a batch or message, whichever it is.
@@ -141,14 +141,14 @@ type item struct {
 }
 
 // itemOf reads what the sorting asks for.
-func (c *carving) itemOf(x *segment.Carved) item {
+func (c *imageScan) itemOf(x *segment.Carved) item {
 	it := item{pos: x.Pos, length: x.Len}
 	if x.Kind == segment.CarvedMessage {
 		h := &x.Legacy
 		it.from, it.to, it.epoch, it.magic, it.records, it.time, it.codec = h.Offset, h.Offset+1, -1, h.Magic, 1, h.Timestamp, h.Codec()
 		it.sig = signature(h.Offset, -1, h.CRC, x.Len)
 		if it.codec != batch.None && x.Raw != nil {
-			it.from, it.records = c.inside(x.Raw, h.Offset)
+			it.from, it.records = c.wrapperOffsets(x.Raw, h.Offset)
 		}
 		return it
 	}
@@ -158,8 +158,8 @@ func (c *carving) itemOf(x *segment.Carved) item {
 	return it
 }
 
-// inside is the first offset of a compressed message of the old formats, and how many it holds.
-func (c *carving) inside(raw []byte, offset int64) (from, records int64) {
+// wrapperOffsets is the first offset of a compressed message of the old formats, and how many it holds.
+func (c *imageScan) wrapperOffsets(raw []byte, offset int64) (from, records int64) {
 	if c.unzip == nil {
 		c.unzip = batch.NewDecompressor(0)
 	}
@@ -187,7 +187,7 @@ func signature(base int64, leaderEpoch int32, crc uint32, length int64) uint64 {
 
 // snapshotEdge reports whether a batch is the first or the last one of a snapshot of the cluster
 // metadata. Source: org.apache.kafka.raft.RecordsSnapshotWriter, KIP-630.
-func (c *carving) snapshotEdge(x *segment.Carved) (header, footer bool) {
+func (c *imageScan) snapshotEdge(x *segment.Carved) (header, footer bool) {
 	if x.Kind != segment.CarvedBatch || !x.Header.Attributes.Control() || x.Header.HasProducer() || x.Raw == nil {
 		return false, false
 	}

@@ -18,7 +18,7 @@ type draft struct {
 	entries  []EpochEntry
 	refused  []RefusedEntry
 	notes    []string
-	gaps     []string
+	unknowns []string
 	siblings []*sibling
 }
 
@@ -40,8 +40,8 @@ func (d *draft) has(e epoch.Entry) bool {
 	return slices.ContainsFunc(d.entries, func(x EpochEntry) bool { return x.Entry == e })
 }
 
-// of returns the entry of an epoch, nil without one.
-func (d *draft) of(e int32) *EpochEntry {
+// entryOf returns the entry of an epoch, nil without one.
+func (d *draft) entryOf(e int32) *EpochEntry {
 	for i := range d.entries {
 		if d.entries[i].Epoch == e {
 			return &d.entries[i]
@@ -79,19 +79,19 @@ func (d *draft) admitTail(e EpochEntry) bool {
 	return d.admit(e)
 }
 
-// headers applies LogSegment.recover to every batch, then cuts as the load and
+// addFromHeaders applies LogSegment.recover to every batch, then cuts as the load and
 // the log start do.
 //
 //	batches 0…99 of epochs 0, 2, 5   log start 60: 5 60
 //	                                 log start 100, the log end: 0 0, 2 30, 5 60; loaded: 5 100
-func (d *draft) headers() {
+func (d *draft) addFromHeaders() {
 	rebuilt := d.lineage.Rebuild()
 	for _, e := range rebuilt.TruncateFromEnd(d.end).TruncateFromStart(d.cut) {
-		said := fmt.Sprintf("batches: epoch %d begins at offset %d", e.Epoch, e.StartOffset)
+		text := fmt.Sprintf("batches: epoch %d begins at offset %d", e.Epoch, e.StartOffset)
 		if !slices.Contains(rebuilt, e) {
-			said = fmt.Sprintf("batches: the log start, offset %d (%s), lies in epoch %d", e.StartOffset, d.startSaid, e.Epoch)
+			text = fmt.Sprintf("batches: the log start, offset %d (%s), lies in epoch %d", e.StartOffset, d.startSource, e.Epoch)
 		}
-		d.entries = append(d.entries, EpochEntry{Entry: e, Source: Headers, Said: said})
+		d.entries = append(d.entries, EpochEntry{Entry: e, Source: Headers, Said: text})
 	}
 	for _, a := range d.log.Anomalies.Kept {
 		if a.Kind != replica.EpochOutOfLine {
@@ -113,11 +113,11 @@ func (d *draft) headers() {
 	}
 }
 
-// lowestEpoch lets epoch 0 begin at the log start where the first batch that is
+// extendEpochZero lets epoch 0 begin at the log start where the first batch that is
 // left carries it: epochs never fall, so nothing before it carried another. A
 // replica that caught up from a cleaned leader may say a later start, which its own
 // file then keeps; the two mean the same, since nobody asks for an epoch below 0.
-func (d *draft) lowestEpoch() {
+func (d *draft) extendEpochZero() {
 	if len(d.entries) == 0 || len(d.lineage) == 0 {
 		return
 	}
@@ -129,8 +129,8 @@ func (d *draft) lowestEpoch() {
 	e.StartOffset = d.start
 }
 
-// file admits what the directory's own file knows and the headers cannot.
-func (d *draft) file(keepTail bool) {
+// addFromFile admits what the directory's own file knows and the headers cannot.
+func (d *draft) addFromFile(keepTail bool) {
 	for _, e := range d.fromFile {
 		if d.has(e) {
 			continue
@@ -151,10 +151,10 @@ func (d *draft) file(keepTail bool) {
 	}
 }
 
-// malformedFile names the lines of a file that Kafka refuses. None is believed: a
+// refuseMalformed names the lines of a file that Kafka refuses. None is believed: a
 // number may be cut short and still be one. What the batches say stands without
 // it.
-func (d *draft) malformedFile() {
+func (d *draft) refuseMalformed() {
 	for _, e := range d.facts.file.Entries {
 		if !d.has(e) {
 			d.refuse(e, File, nil, "the file is malformed (%s): a line that no batch confirms is not believed", d.facts.file.Malformed)
@@ -168,21 +168,21 @@ func (d *draft) fileEntry(e epoch.Entry) {
 		return
 	}
 	if ok, why := d.fits(e); !ok {
-		if h := d.of(e.Epoch); h != nil {
+		if h := d.entryOf(e.Epoch); h != nil {
 			why = fmt.Sprintf("epoch %d begins at offset %d in this log's batches", e.Epoch, h.StartOffset)
 		}
 		d.refuse(e, File, nil, "%s", why)
 		return
 	}
-	stretch, _, _ := d.darkAt(e.StartOffset)
-	said := fmt.Sprintf("old file; the batches here are gone (next batch: offset %d), and those around it allow it", stretch.to)
+	stretch, _, _ := d.gapAt(e.StartOffset)
+	text := fmt.Sprintf("old file; the batches here are gone (next batch: offset %d), and those around it allow it", stretch.to)
 	switch {
 	case len(d.lineage) == 0:
-		said = "old file; this log holds no batch that could contradict it"
+		text = "old file; this log holds no batch that could contradict it"
 	case e.StartOffset < d.firstBatch():
-		said = fmt.Sprintf("old file; it lies before the first batch, offset %d", d.firstBatch())
+		text = fmt.Sprintf("old file; it lies before the first batch, offset %d", d.firstBatch())
 	}
-	if !d.admit(EpochEntry{Entry: e, Source: File, Said: said}) {
+	if !d.admit(EpochEntry{Entry: e, Source: File, Said: text}) {
 		d.refuse(e, File, nil, "contradicts the entries around it")
 	}
 }

@@ -129,7 +129,7 @@ func (p *EpochPlan) Changes() []Change {
 	fresh := p.Cache()
 	for _, e := range p.Old.Written {
 		if !slices.Contains(fresh, e) {
-			out = append(out, Change{'-', e, p.whyGone(e)})
+			out = append(out, Change{'-', e, p.whyRemoved(e)})
 		}
 	}
 	for _, e := range p.Entries {
@@ -143,7 +143,7 @@ func (p *EpochPlan) Changes() []Change {
 	return out
 }
 
-func (p *EpochPlan) whyGone(e epoch.Entry) string {
+func (p *EpochPlan) whyRemoved(e epoch.Entry) string {
 	for _, r := range p.Refused {
 		if r.Source == File && r.Entry == e {
 			return r.Why
@@ -168,42 +168,42 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 		LogStart: own.start, LogEnd: own.end,
 		Old: own.oldFile(),
 	}
-	read.Check(out.take(own, opt))
-	d := &draft{facts: own, cut: own.head()}
+	read.Check(out.addInputs(own, opt))
+	d := &draft{facts: own, cut: own.cutOffset()}
 	if own.endsAtStart() {
 		d.cut = own.start
 	}
-	if own.bogus != "" {
-		d.note("%s", own.bogus)
+	if own.invalidStart != "" {
+		d.note("%s", own.invalidStart)
 	}
-	d.headers()
+	d.addFromHeaders()
 	switch {
 	case own.useFile:
-		d.file(opt.KeepEmptyTail)
+		d.addFromFile(opt.KeepEmptyTail)
 	case own.mayUse && own.file != nil:
-		d.malformedFile()
+		d.refuseMalformed()
 	}
 	if !opt.HeadersOnly {
-		d.hearSiblings(p, siblings(p, c))
+		d.addFromSiblings(p, siblings(p, c))
 		for _, s := range d.siblings {
-			read.Check(out.take(s.facts, opt))
+			read.Check(out.addInputs(s.facts, opt))
 		}
 		if opt.KeepEmptyTail {
 			d.tailFromMetadata(p)
 		}
-		d.nameCopies(&out.Old)
+		d.noteCopiedFile(&out.Old)
 	}
 	if err := read.Err(); err != nil {
 		return nil, err
 	}
-	d.lowestEpoch()
+	d.extendEpochZero()
 	out.Entries, out.Refused = d.entries, d.refused
 	out.Changed = out.Old.Malformed != nil || !slices.Equal(own.load(out.Cache()), out.Old.Loaded)
 	if out.Changed && own.start == own.end && own.file != nil && own.file.Malformed == nil && len(own.file.Entries) == 0 {
 		d.note("the log start is the log end, offset %d: a broker that stopped in this state forgets at the next start in which epoch its log ends, so the empty file need not come from damage", own.end)
 	}
-	d.unknown(p)
-	out.Notes, out.Unknown = d.notes, d.gaps
+	d.listUnknowns(p)
+	out.Notes, out.Unknown = d.notes, d.unknowns
 	return out, nil
 }
 
@@ -236,13 +236,13 @@ func ForNewLog(read *logread.Reader, p *incident.Partition, chosen *incident.Cop
 	if !startLine {
 		own.line = 0
 	}
-	d := &draft{facts: own, cut: own.head()}
-	d.headers()
+	d := &draft{facts: own, cut: own.cutOffset()}
+	d.addFromHeaders()
 	if own.useFile {
-		d.file(false)
+		d.addFromFile(false)
 	}
-	d.hearSiblings(p, slices.DeleteFunc(siblings(p, chosen), func(c *incident.Copy) bool { return c.Err != nil || c.Log == nil }))
-	d.lowestEpoch()
+	d.addFromSiblings(p, slices.DeleteFunc(siblings(p, chosen), func(c *incident.Copy) bool { return c.Err != nil || c.Log == nil }))
+	d.extendEpochZero()
 	return (&EpochPlan{Entries: d.entries}).Cache()
 }
 

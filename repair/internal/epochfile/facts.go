@@ -23,22 +23,22 @@ type facts struct {
 	// start is the log start offset that a broker goes by, startSaid what says so. It
 	// may lie below the first segment: then the offsets between are in remote storage,
 	// or deleted.
-	start     int64
-	startSaid string
-	end       int64 // log end offset, exclusive
+	start       int64
+	startSource string
+	end         int64 // log end offset, exclusive
 	// line is the value of log-start-offset-checkpoint, 0 without one or with one that
 	// is not believed: the load cuts the cache there.
 	line int64
-	// bogus says which value of log-start-offset-checkpoint is not believed, and what
+	// invalidStart says which value of log-start-offset-checkpoint is not believed, and what
 	// Kafka does with it; "" where there is none. Everything here is as if its line
 	// were gone.
-	bogus string
+	invalidStart string
 
-	file     *checkpoint.EpochFile // nil absent
-	useFile  bool                  // there is a file that Kafka accepts, and it may be used
-	mayUse   bool                  // the file may be used if it can
-	lone     []string              // epochs that rest on one batch, said
-	fromFile epoch.Cache           // useFile: as Kafka loads it, cut at line (below the end), not at the end
+	file        *checkpoint.EpochFile // nil absent
+	useFile     bool                  // there is a file that Kafka accepts, and it may be used
+	mayUse      bool                  // the file may be used if it can
+	unconfirmed []string              // epochs that rest on one batch, said
+	fromFile    epoch.Cache           // useFile: as Kafka loads it, cut at line (below the end), not at the end
 }
 
 func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, useFile bool) *facts {
@@ -47,7 +47,7 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 		return nil
 	}
 	l := c.Log
-	f := &facts{Reader: read, copy: c, log: l, lineage: l.Lineage, end: l.LogEndOffset, file: l.Partition.Epochs, mayUse: useFile, startSaid: "base offset of the first segment"}
+	f := &facts{Reader: read, copy: c, log: l, lineage: l.Lineage, end: l.LogEndOffset, file: l.Partition.Epochs, mayUse: useFile, startSource: "base offset of the first segment"}
 	if f.file == nil && l.Partition.EpochsFile != nil {
 		read.Check(fmt.Errorf("%s: %w", l.Partition.EpochsFile.Path, l.Partition.EpochsFile.Err))
 		return nil
@@ -56,7 +56,7 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 		f.start = l.Segments[0].BaseOffset
 	}
 	if v, ok := LogStart(l.Partition); ok {
-		f.believe(v)
+		f.applyLogStart(v)
 	}
 	f.useFile = useFile && f.file != nil && f.file.Malformed == nil
 	if f.useFile {
@@ -65,32 +65,32 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 			f.fromFile = f.fromFile.TruncateFromStart(f.line)
 		}
 	}
-	loneEpochs(p, f)
+	findUnconfirmedEpochs(p, f)
 	f.startInsideBatch()
 	return f
 }
 
-// believe takes the log start from log-start-offset-checkpoint, if it can be one.
-func (f *facts) believe(v int64) {
+// applyLogStart takes the log start from log-start-offset-checkpoint, if it can be one.
+func (f *facts) applyLogStart(v int64) {
 	switch {
 	case len(f.log.Segments) == 0 && v >= 0:
 		f.end = v // LogLoader makes an empty segment there
 	case v < 0:
-		f.bogus = fmt.Sprintf("log-start-offset-checkpoint says %d, which no log start can be; Kafka goes by the first segment, offset %d, and so does this file", v, f.start)
+		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint says %d, which no log start can be; Kafka goes by the first segment, offset %d, and so does this file", v, f.start)
 		return
 	case v > f.end:
-		f.bogus = fmt.Sprintf("log-start-offset-checkpoint says %d, but the log ends at offset %d: as it stands, Kafka deletes every segment at the next start, empties the epoch file and begins an empty log at %d, "+
+		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint says %d, but the log ends at offset %d: as it stands, Kafka deletes every segment at the next start, empties the epoch file and begins an empty log at %d, "+
 			"whatever the file says; entries and verdict are those for a log start of %d, the first segment. Correct that line before the broker starts", v, f.end, v, f.start)
 		return
 	}
-	f.line, f.start, f.startSaid = v, v, "log-start-offset-checkpoint"
+	f.line, f.start, f.startSource = v, v, "log-start-offset-checkpoint"
 }
 
-// head is where the first entry of a file of this log may be cut: at the log
+// cutOffset is where the first entry of a file of this log may be cut: at the log
 // start, -1 for nowhere. LogLoader.load cuts at the log end first, so that an entry
 // at a log start that is the log end would be lost; one that keeps its true start
 // is moved to the log start by the load itself.
-func (f *facts) head() int64 {
+func (f *facts) cutOffset() int64 {
 	if f.start < f.end {
 		return f.start
 	}
@@ -133,7 +133,7 @@ func (f *facts) startInsideBatch() {
 	}
 	for b := range f.Blocks(f.log, first.StartOffset, first.StartOffset+1) {
 		if b.Whole() && b.Base < first.StartOffset && first.StartOffset <= b.Last {
-			f.start, f.startSaid = first.StartOffset, "the old file: only a log start lies inside a batch"
+			f.start, f.startSource = first.StartOffset, "the old file: only a log start lies inside a batch"
 		}
 	}
 }
@@ -166,20 +166,20 @@ func (f *facts) contains(e epoch.Entry) bool {
 	return f.file != nil && slices.Contains(f.file.Entries, e)
 }
 
-// dark is a stretch of offsets [from, to) for which a log has no batch, between
+// batchGap is a stretch of offsets [from, to) for which a log has no batch, between
 // batches of different epochs or before the first one: where entries of the
 // checkpoint may know more than the headers.
-type dark struct {
+type batchGap struct {
 	from, to int64
 	below    int32 // highest epoch of the batches before it, -1 without any
 	above    int32 // epoch of the first batch behind it, MaxInt32 at the end of the log
 }
 
-// darkAt returns the stretch that holds offset s. Where s is covered by batches,
+// gapAt returns the stretch that holds offset s. Where s is covered by batches,
 // or where these leave no room for another epoch, ok is false and why says what
 // stands there.
-func (f *facts) darkAt(s int64) (d dark, ok bool, why string) {
-	d = dark{from: math.MinInt64, to: f.end, below: -1, above: math.MaxInt32}
+func (f *facts) gapAt(s int64) (d batchGap, ok bool, why string) {
+	d = batchGap{from: math.MinInt64, to: f.end, below: -1, above: math.MaxInt32}
 	for _, r := range f.lineage {
 		if s >= r.To {
 			d.from, d.below = r.To, max(d.below, r.Epoch)
@@ -206,7 +206,7 @@ func (f *facts) darkAt(s int64) (d dark, ok bool, why string) {
 // fits reports whether the batches of this log allow that epoch e.Epoch starts at
 // e.StartOffset although no batch says so.
 func (f *facts) fits(e epoch.Entry) (ok bool, why string) {
-	d, ok, why := f.darkAt(e.StartOffset)
+	d, ok, why := f.gapAt(e.StartOffset)
 	switch {
 	case !ok:
 		return false, why
@@ -218,17 +218,17 @@ func (f *facts) fits(e epoch.Entry) (ok bool, why string) {
 	return true, ""
 }
 
-// loneEpochs says which epochs rest on one header field alone, because
+// findUnconfirmedEpochs says which epochs rest on one header field alone, because
 // nobody confirms them. What somebody denies is corrected already, and a suspect batch
 // by the time a plan is made (see incident); what nobody denies is obeyed.
-func loneEpochs(p *incident.Partition, f *facts) {
+func findUnconfirmedEpochs(p *incident.Partition, f *facts) {
 	f.lineage = f.log.Lineage
 	for i := range f.log.ShortRuns {
 		r := &f.log.ShortRuns[i]
 		if r.Batches > 1 || f.fromFile.Has(r.Epoch) || confirmed(p, f, r) {
 			continue
 		}
-		f.lone = append(f.lone, fmt.Sprintf("epoch %d stands in one batch only, %s, and nothing else here knows of it: a flipped bit in its header would look the same",
+		f.unconfirmed = append(f.unconfirmed, fmt.Sprintf("epoch %d stands in one batch only, %s, and nothing else here knows of it: a flipped bit in its header would look the same",
 			r.Epoch, words.Offsets(r.Base, r.Last+1)))
 	}
 }

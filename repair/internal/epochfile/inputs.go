@@ -38,12 +38,12 @@ func Changed(err error) bool {
 	return ok && (errors.Is(read.Err, fs.ErrNotExist) || errors.Is(read.Err, io.ErrUnexpectedEOF))
 }
 
-// take adds the files that a copy's facts rest on to the plan's inputs.
-func (p *EpochPlan) take(f *facts, opt EpochOptions) error {
+// addInputs adds the files that a copy's facts rest on to the plan's inputs.
+func (p *EpochPlan) addInputs(f *facts, opt EpochOptions) error {
 	dir := f.log.Partition
 	old := Input{Path: f.oldFile().Path, Size: -1, Partition: dir}
 	if dir.EpochsFile != nil {
-		in, content, err := hashed(dir, dir.EpochsFile)
+		in, content, err := hashInput(dir, dir.EpochsFile)
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func (p *EpochPlan) take(f *facts, opt EpochOptions) error {
 	}
 	p.Inputs = append(p.Inputs, old)
 	if starts := dir.LogDir.LogStarts; starts != nil && !opt.ownFilesOnly {
-		in, _, err := hashed(dir, starts.File)
+		in, _, err := hashInput(dir, starts.File)
 		if err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func (p *EpochPlan) take(f *facts, opt EpochOptions) error {
 	return nil
 }
 
-func hashed(dir *logdir.Partition, f *logdir.File) (Input, []byte, error) {
+func hashInput(dir *logdir.Partition, f *logdir.File) (Input, []byte, error) {
 	b, err := f.ReadAll(plan.MaxTextFile)
 	if errors.Is(err, fs.ErrNotExist) { // discovery read it
 		return Input{}, nil, fmt.Errorf("%s: %w: it is gone", f.Path, ErrChanging)
@@ -141,7 +141,7 @@ func (in *Input) verify() error {
 		return nil
 	}
 	if in.SHA256 != "" {
-		now, _, err := hashed(in.Partition, in.File)
+		now, _, err := hashInput(in.Partition, in.File)
 		if errors.Is(err, ErrChanging) {
 			return fmt.Errorf("%s: %w: it is gone", in.Path, ErrChanged)
 		}

@@ -16,17 +16,17 @@ type sibling struct {
 	*facts
 	known []EpochEntry // what it knows by itself: its batches, and its file where that fits them
 
-	compared bool
-	common   int64 // end of the last batch that both hold, below any contradiction; MinInt64 without one
-	parts    int64 // first offset at which both carry different epochs, MaxInt64 without one
+	compared   bool
+	common     int64 // end of the last batch that both hold, below any contradiction; MinInt64 without one
+	divergesAt int64 // first offset at which both carry different epochs, MaxInt64 without one
 }
 
 func (s *sibling) name() string { return "broker " + s.copy.Broker.Name }
 
-// hearSiblings admits what other replicas know of stretches without a batch, the
+// addFromSiblings admits what other replicas know of stretches without a batch, the
 // earliest start first: a later one comes from a replica that caught up after
 // the first batches of the epoch had been cleaned.
-func (d *draft) hearSiblings(p *incident.Partition, copies []*incident.Copy) {
+func (d *draft) addFromSiblings(p *incident.Partition, copies []*incident.Copy) {
 	type offer struct {
 		EpochEntry
 		from *sibling
@@ -38,10 +38,10 @@ func (d *draft) hearSiblings(p *incident.Partition, copies []*incident.Copy) {
 			return
 		}
 		d.siblings = append(d.siblings, s)
-		own := &draft{facts: s.facts, cut: s.head()}
-		own.headers()
+		own := &draft{facts: s.facts, cut: s.cutOffset()}
+		own.addFromHeaders()
 		if s.useFile {
-			own.file(false)
+			own.addFromFile(false)
 		}
 		s.known = cutAt(own.entries, d.cut)
 		for _, e := range s.known {
@@ -51,7 +51,7 @@ func (d *draft) hearSiblings(p *incident.Partition, copies []*incident.Copy) {
 	}
 	slices.SortStableFunc(offers, func(a, b offer) int { return cmp.Compare(a.StartOffset, b.StartOffset) })
 	for _, o := range offers {
-		d.hear(o.EpochEntry, o.from)
+		d.considerEntry(o.EpochEntry, o.from)
 	}
 }
 
@@ -90,10 +90,10 @@ func (d *draft) refuseUnproved(s *sibling) {
 	}
 }
 
-// hear decides on one entry of a sibling.
-func (d *draft) hear(e EpochEntry, s *sibling) {
+// considerEntry decides on one entry of a sibling.
+func (d *draft) considerEntry(e EpochEntry, s *sibling) {
 	broker := &s.copy.Broker
-	own := d.of(e.Epoch)
+	own := d.entryOf(e.Epoch)
 	switch {
 	case d.has(e.Entry):
 		return
@@ -112,19 +112,19 @@ func (d *draft) hear(e EpochEntry, s *sibling) {
 		return
 	}
 	d.compare(s)
-	apart := ""
-	if s.parts <= e.StartOffset {
-		apart = fmt.Sprintf("; the two logs part at offset %d", s.parts)
+	divergence := ""
+	if s.divergesAt <= e.StartOffset {
+		divergence = fmt.Sprintf("; the two logs part at offset %d", s.divergesAt)
 	}
 	if ok, why := d.fits(e.Entry); !ok {
-		d.refuse(e.Entry, Sibling, broker, "%s%s", why, apart)
+		d.refuse(e.Entry, Sibling, broker, "%s%s", why, divergence)
 		return
 	}
 	if e.StartOffset >= s.common {
 		if s.common == math.MinInt64 {
-			d.refuse(e.Entry, Sibling, broker, "this log shares no batch with %s, so nothing shows that they are one line%s", s.name(), apart)
+			d.refuse(e.Entry, Sibling, broker, "this log shares no batch with %s, so nothing shows that they are one line%s", s.name(), divergence)
 		} else {
-			d.refuse(e.Entry, Sibling, broker, "the last batch that this log shares with %s ends at offset %d%s", s.name(), s.common-1, apart)
+			d.refuse(e.Entry, Sibling, broker, "the last batch that this log shares with %s ends at offset %d%s", s.name(), s.common-1, divergence)
 		}
 		return
 	}
@@ -146,7 +146,7 @@ func (d *draft) compare(s *sibling) {
 	if s.compared {
 		return
 	}
-	s.compared, s.common, s.parts = true, math.MinInt64, math.MaxInt64
+	s.compared, s.common, s.divergesAt = true, math.MinInt64, math.MaxInt64
 	from, to := max(d.firstBatch(), s.firstBatch()), min(d.end, s.end)
 	if from >= to {
 		return
@@ -160,7 +160,7 @@ func (d *draft) compare(s *sibling) {
 		case x.Same(y) && x.Epoch >= 0:
 			s.common = x.Next()
 		case x.Base <= y.Last && y.Base <= x.Last && contradict(x, y):
-			s.parts = max(x.Base, y.Base)
+			s.divergesAt = max(x.Base, y.Base)
 			return
 		}
 		mine, theirs := x.Last, y.Last // x and y are overwritten by the next step
@@ -178,9 +178,9 @@ func contradict(x, y *replica.Block) bool {
 	return x.Whole() && y.Whole() && x.Epoch >= 0 && y.Epoch >= 0 && x.Epoch != y.Epoch
 }
 
-// nameCopies notes that the old file is another replica's, word for word, and does
+// noteCopiedFile notes that the old file is another replica's, word for word, and does
 // not fit the batches beside it.
-func (d *draft) nameCopies(old *OldFile) {
+func (d *draft) noteCopiedFile(old *OldFile) {
 	misfit := slices.ContainsFunc(d.refused, func(r RefusedEntry) bool {
 		return r.Source == File && r.StartOffset < d.end
 	})

@@ -9,36 +9,36 @@ import (
 	"kafsck/replica"
 )
 
-// DamageKinds are the anomalies that hide a batch's epoch.
-var DamageKinds = []replica.AnomalyKind{replica.BadChecksum, replica.JunkBytes, replica.ZeroHole, replica.TornTail, replica.EmbeddedBatch}
+// damageKinds are the anomalies that hide a batch's epoch.
+var damageKinds = []replica.AnomalyKind{replica.BadChecksum, replica.JunkBytes, replica.ZeroHole, replica.TornTail, replica.EmbeddedBatch}
 
-func (d *draft) gap(format string, args ...any) {
-	d.gaps = append(d.gaps, fmt.Sprintf(format, args...))
+func (d *draft) addUnknown(format string, args ...any) {
+	d.unknowns = append(d.unknowns, fmt.Sprintf(format, args...))
 }
 
-// unknown says what these inputs cannot tell about the new file.
-func (d *draft) unknown(p *incident.Partition) {
+// listUnknowns says what these inputs cannot tell about the new file.
+func (d *draft) listUnknowns(p *incident.Partition) {
 	switch {
 	case d.log.Batches == 0 && d.end > 0 && len(d.entries) == 0:
-		d.gap("this log holds no batch: which epochs lie below its end, offset %d, cannot be told from it", d.end)
+		d.addUnknown("this log holds no batch: which epochs lie below its end, offset %d, cannot be told from it", d.end)
 	case d.log.Batches == 0 && (d.end > d.start || len(d.entries) > 0):
-		d.gap("this log holds no batch: nothing here can contradict the entries of other sources")
+		d.addUnknown("this log holds no batch: nothing here can contradict the entries of other sources")
 	}
 	if slices.ContainsFunc(d.entries, func(e EpochEntry) bool { return e.Source == Sibling }) {
-		d.gap("whether this replica's own file had later starts for the entries taken from others: one that caught up after the first batches of an epoch had been cleaned has, and both serve as well")
+		d.addUnknown("whether this replica's own file had later starts for the entries taken from others: one that caught up after the first batches of an epoch had been cleaned has, and both serve as well")
 	}
 	d.unknownStarts()
-	d.gaps = append(d.gaps, d.lone...)
+	d.unknowns = append(d.unknowns, d.unconfirmed...)
 	n := 0
-	for _, k := range DamageKinds {
+	for _, k := range damageKinds {
 		n += d.log.Anomalies.Counts[k]
 	}
 	if n > 0 {
-		d.gap("%d stretch(es) of this log cannot be read as batches (kafsck check lists them): an epoch that was written only there has no entry", n)
+		d.addUnknown("%d stretch(es) of this log cannot be read as batches (kafsck check lists them): an epoch that was written only there has no entry", n)
 	}
 	c := NewestLeadership(p)
-	if c != nil && !p.Stale && d.copy.Broker.Known && c.Leader == d.copy.Broker.ID && c.LeaderEpoch > d.latest() && d.of(c.LeaderEpoch) == nil {
-		d.gap("the metadata (offset %d) know this broker as leader of epoch %d, and no batch here carries it; if it has an entry at its log end, that is not in the new file, which does no harm: Kafka drops it at the next load (--keep-empty-tail writes it)", c.Offset, c.LeaderEpoch)
+	if c != nil && !p.Stale && d.copy.Broker.Known && c.Leader == d.copy.Broker.ID && c.LeaderEpoch > d.latest() && d.entryOf(c.LeaderEpoch) == nil {
+		d.addUnknown("the metadata (offset %d) know this broker as leader of epoch %d, and no batch here carries it; if it has an entry at its log end, that is not in the new file, which does no harm: Kafka drops it at the next load (--keep-empty-tail writes it)", c.Offset, c.LeaderEpoch)
 	}
 }
 
@@ -49,7 +49,7 @@ func (d *draft) unknownStarts() {
 		if e.Source != Headers {
 			continue
 		}
-		stretch, ok, _ := d.darkAt(e.StartOffset - 1)
+		stretch, ok, _ := d.gapAt(e.StartOffset - 1)
 		if !ok || stretch.to != e.StartOffset {
 			continue
 		}
@@ -69,21 +69,21 @@ func (d *draft) unknownStarts() {
 		if d.damaged(from, e.StartOffset) {
 			why = "damaged"
 		}
-		said := fmt.Sprintf("the batches of offsets %d–%d are %s: epoch %d may have begun there", from, e.StartOffset-1, why, e.Epoch)
+		text := fmt.Sprintf("the batches of offsets %d–%d are %s: epoch %d may have begun there", from, e.StartOffset-1, why, e.Epoch)
 		switch between := e.Epoch - 1 - below; {
 		case between == 1:
-			said += fmt.Sprintf(", and epoch %d may have written there", e.Epoch-1)
+			text += fmt.Sprintf(", and epoch %d may have written there", e.Epoch-1)
 		case between > 1:
-			said += fmt.Sprintf(", and epochs %d–%d may have written there", below+1, e.Epoch-1)
+			text += fmt.Sprintf(", and epochs %d–%d may have written there", below+1, e.Epoch-1)
 		}
-		d.gap("%s", said)
+		d.addUnknown("%s", text)
 	}
 }
 
 // damaged reports whether something unreadable lies in the offsets [from, to).
 func (d *draft) damaged(from, to int64) bool {
 	return slices.ContainsFunc(d.log.Anomalies.Kept, func(a replica.Anomaly) bool {
-		return slices.Contains(DamageKinds, a.Kind) && a.From < to && a.To > from
+		return slices.Contains(damageKinds, a.Kind) && a.From < to && a.To > from
 	})
 }
 
@@ -97,5 +97,5 @@ func NewestLeadership(p *incident.Partition) *kraft.Change {
 
 // IsDamaged reports whether a log has bytes that nobody can read.
 func IsDamaged(l *replica.Log) bool {
-	return slices.ContainsFunc(DamageKinds, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
+	return slices.ContainsFunc(damageKinds, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
 }

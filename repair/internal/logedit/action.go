@@ -13,71 +13,71 @@ import (
 // logAction is the one action of a directory's .log files while it is put together, place by place.
 type logAction struct {
 	plan.Action
-	s      *surgery
+	s      *editor
 	does   []string // a clause for each place
 	tails  int64    // bytes that are cut behind last batches
-	reach  int64    // the log end where these are the log's last, else -1
+	newEnd int64    // the log end where these are the log's last, else -1
 	choice bool     // nothing tells which of two batches is right
 	junk   bool     // bytes go from the end that no crash leaves
 	epochs bool     // whole batches go for their leader epoch
 	// Of batches whose records cannot be read: some are taken from a sibling, some are cut out.
-	read, unread bool
+	replacesUndecodable, dropsUndecodable bool
 }
 
 // describe builds the action.
-func (s *surgery) describe() plan.Action {
-	a := &logAction{s: s, reach: -1, Action: plan.Action{Kind: plan.CutTail, Undo: "the old files are in the input, and what the result lacks of them in lost+found"}}
+func (s *editor) describe() plan.Action {
+	a := &logAction{s: s, newEnd: -1, Action: plan.Action{Kind: plan.CutTail, Undo: "the old files are in the input, and what the result lacks of them in lost+found"}}
 	for _, h := range s.holes {
-		a.hole(h)
-		a.doubles(h)
+		a.addHole(h)
+		a.addDuplicates(h)
 	}
-	a.turns()
-	a.end()
+	a.addSwaps()
+	a.addTail()
 	a.explain()
-	a.cleanedOtherwise()
+	a.checkCleaning()
 	return a.Action
 }
 
-// at notes that the log is another from an offset on.
-func (a *logAction) at(offset int64) {
+// changedAt notes that the log is another from an offset on.
+func (a *logAction) changedAt(offset int64) {
 	if a.s.Changed < 0 || offset < a.s.Changed {
 		a.s.Changed = offset
 	}
 }
 
-func (a *logAction) say(format string, args ...any) {
+func (a *logAction) addClause(format string, args ...any) {
 	a.does = append(a.does, fmt.Sprintf(format, args...))
 }
 
-// hole tells what becomes of the bytes and the offsets of a hole.
-func (a *logAction) hole(h *hole) {
+// addHole tells what becomes of the bytes and the offsets of a hole.
+func (a *logAction) addHole(h *hole) {
 	switch {
 	case h.filled():
 		a.Kind = stronger(a.Kind, plan.TakeRange)
-		a.read = a.read || len(h.Undecodable) > 0
+		a.replacesUndecodable = a.replacesUndecodable || len(h.Undecodable) > 0
 		if h.kind != suspectEpoch {
-			a.at(h.From)
+			a.changedAt(h.From)
 		}
 		if h.kind == missingMarker {
-			a.say("the marker of an aborted transaction at offset %d from %s", h.From, a.s.donorNames(h))
+			a.addClause("the marker of an aborted transaction at offset %d from %s", h.From, a.s.donorNames(h))
 			return
 		}
-		a.say("%s (%s) from %s", words.Offsets(h.patch.Runs[0].Base, h.patch.Runs[len(h.patch.Runs)-1].Last+1), words.Count(h.patch.Batches, "batch", "batches"), a.s.donorNames(h))
+		a.addClause("%s (%s) from %s", words.Offsets(h.patch.Runs[0].Base, h.patch.Runs[len(h.patch.Runs)-1].Last+1), words.Count(h.patch.Batches, "batch", "batches"), a.s.donorNames(h))
 	case h.kind == suspectEpoch || h.kind == missingOffsets || h.kind == missingMarker: // nobody has better, and nothing changes
 	case h.kind == excessiveEpoch:
-		a.tooNew(h)
+		a.addBadEpoch(h)
 	case h.lost && h.From < h.To:
 		a.Kind, a.Confirm = stronger(a.Kind, plan.Quarantine), true
-		a.at(h.From)
+		a.changedAt(h.From)
 		l := plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "damaged: no checksum bears out what stands there"}
 		if h.records > 0 && h.records <= h.To-h.From {
 			l.Records = &h.records
 		}
 		if h.blocks > 0 && len(h.Undecodable) == h.blocks {
-			a.unread = true
+			a.dropsUndecodable = true
 			l.Note = "the CRC is right, and the records cannot all be read"
 			a.Loses = append(a.Loses, l)
-			a.say("%s whose records cannot be read, at %s, %s to lost+found (%d bytes), what stands around stays",
+			a.addClause("%s whose records cannot be read, at %s, %s to lost+found (%d bytes), what stands around stays",
 				words.Count(h.blocks, "batch", "batches"), words.Offsets(h.From, h.To), words.Plural(h.blocks, "goes", "go"), h.Bytes)
 			return
 		}
@@ -89,32 +89,32 @@ func (a *logAction) hole(h *hole) {
 			parts = a.s.lostParts(h, l)
 		}
 		a.Loses = append(a.Loses, parts...)
-		a.say("what is damaged at %s goes to lost+found (%d bytes), what stands around it stays", words.Offsets(h.From, h.To), h.Bytes)
+		a.addClause("what is damaged at %s goes to lost+found (%d bytes), what stands around it stays", words.Offsets(h.From, h.To), h.Bytes)
 	case h.Next != nil && h.Next.Segment == h.Segment:
 		a.Kind = stronger(a.Kind, plan.Quarantine)
 		if h.From < h.To && !a.s.log.Sparse {
 			a.Confirm = true
-			a.at(h.From)
+			a.changedAt(h.From)
 		}
-		if len(h.doubles) == 0 {
-			a.say("%d bytes that hold no record go from between offsets %d and %d", h.Bytes, h.From-1, h.Next.Base)
+		if len(h.duplicates) == 0 {
+			a.addClause("%d bytes that hold no record go from between offsets %d and %d", h.Bytes, h.From-1, h.Next.Base)
 		}
-	case (h.lost || h.junk) && h.Next == nil && len(h.doubles) == 0:
-		a.Kind, a.Confirm, a.Loses = stronger(a.Kind, plan.Quarantine), true, append(a.Loses, a.s.junk(h)...)
-		a.at(h.From)
+	case (h.lost || h.junk) && h.Next == nil && len(h.duplicates) == 0:
+		a.Kind, a.Confirm, a.Loses = stronger(a.Kind, plan.Quarantine), true, append(a.Loses, a.s.junkLoss(h)...)
+		a.changedAt(h.From)
 		a.junk = true
-		a.say("%d bytes that are no batch go to lost+found from the end; the log ends at offset %d", h.Bytes, h.From)
-	case h.Bytes > 0 && len(h.doubles) == 0:
+		a.addClause("%d bytes that are no batch go to lost+found from the end; the log ends at offset %d", h.Bytes, h.From)
+	case h.Bytes > 0 && len(h.duplicates) == 0:
 		a.tails += h.Bytes
 		if h.Next == nil {
-			a.reach = h.From
-			a.at(h.From)
+			a.newEnd = h.From
+			a.changedAt(h.From)
 		}
 	}
 }
 
-// turns tells of batches that change places.
-func (a *logAction) turns() {
+// addSwaps tells of batches that change places.
+func (a *logAction) addSwaps() {
 	for _, pair := range a.s.log.Swaps {
 		first, second := pair[0], pair[1]
 		if first.Base >= a.s.CutAt {
@@ -123,26 +123,26 @@ func (a *logAction) turns() {
 		a.s.Placed = append(a.s.Placed, first, second)
 		a.s.Restored = append(a.s.Restored, replica.Span{From: first.Base, To: first.Next()}, replica.Span{From: second.Base, To: second.Next()})
 		a.Kind = stronger(a.Kind, plan.Reorder)
-		a.at(first.Base)
-		a.say("the batches at %s and at %s change places", words.Offsets(first.Base, first.Next()), words.Offsets(second.Base, second.Next()))
+		a.changedAt(first.Base)
+		a.addClause("the batches at %s and at %s change places", words.Offsets(first.Base, first.Next()), words.Offsets(second.Base, second.Next()))
 	}
 }
 
-// end tells of tails, and of a cut.
-func (a *logAction) end() {
+// addTail tells of tails, and of a cut.
+func (a *logAction) addTail() {
 	if a.tails > 0 {
 		end := ""
-		if a.reach >= 0 {
-			end = fmt.Sprintf("; the log ends at offset %d", a.reach)
+		if a.newEnd >= 0 {
+			end = fmt.Sprintf("; the log ends at offset %d", a.newEnd)
 		}
-		a.say("%d bytes behind the last whole batch are cut%s", a.tails, end)
+		a.addClause("%d bytes behind the last whole batch are cut%s", a.tails, end)
 	}
 	if a.s.Truncated {
 		a.Kind, a.Confirm = plan.Truncate, true
-		a.at(a.s.cut.From)
+		a.changedAt(a.s.cut.From)
 		held := brokersWith(a.s.Holders(a.s.cut.To), a.s.hasCut)
 		a.Loses = append(a.Loses, plan.PlanLoss{From: a.s.cut.From, To: a.s.cut.To, Records: &a.s.cutRecords, HeldBy: held})
-		a.say("the log is cut at offset %d, and lost+found has what goes: %s", a.s.cut.From, words.Offsets(a.s.cut.From, a.s.cut.To))
+		a.addClause("the log is cut at offset %d, and lost+found has what goes: %s", a.s.cut.From, words.Offsets(a.s.cut.From, a.s.cut.To))
 	}
 }
 
@@ -155,18 +155,18 @@ func (a *logAction) explain() {
 	switch {
 	case a.epochs:
 		a.Why += "; a follower may never get past a batch whose epoch is too high, a recovery obeys it, and a header is never patched. Its records can be read: save them first with kafsck export"
-	case a.Kind == plan.TakeRange && a.s.target.Compacted && !a.read:
+	case a.Kind == plan.TakeRange && a.s.target.Compacted && !a.replacesUndecodable:
 		a.Why += "; the two replicas are one line up to there, and its batches pass their CRC"
 	case a.Kind == plan.TakeRange:
 		a.Why += "; the batches on both sides are the same there, and its batches pass their CRC"
-		if a.read {
+		if a.replacesUndecodable {
 			a.Why += ", have the same offsets and leader epoch, and can be read"
 		}
 	case a.Kind == plan.Quarantine && a.choice:
 		a.Why += "; no other replica here tells which of the two is right, so this is a choice: export both first"
 	case a.Kind == plan.Quarantine && a.Confirm && a.junk:
 		a.Why += "; these are not the zeros or the broken-off batch that a crash leaves. If they are what another program wrote, or encrypted, the log may be elsewhere: look there first"
-	case a.Kind == plan.Quarantine && a.Confirm && a.unread:
+	case a.Kind == plan.Quarantine && a.Confirm && a.dropsUndecodable:
 		a.Why += "; no other replica here has them readable with the same batches on both sides. A broker serves such a batch, and consumers fail on it until they skip its offsets. kafsck export gives out what can be read of it: do that first"
 	case a.Kind == plan.Quarantine && a.Confirm:
 		a.Why += "; no other replica here has these offsets whole with the same batches on both sides"
@@ -175,7 +175,7 @@ func (a *logAction) explain() {
 	case a.Kind == plan.CutTail:
 		a.Why += "; no whole batch stands there, so no whole record goes"
 		if a.s.TornTail != nil {
-			a.Why += a.s.torn(a.s.TornTail)
+			a.Why += a.s.describeTornTail(a.s.TornTail)
 		}
 	}
 }
@@ -190,15 +190,15 @@ func stronger(a, b plan.Kind) plan.Kind {
 	return a
 }
 
-// tooNew tells of such a hole.
-func (a *logAction) tooNew(h *hole) {
+// addBadEpoch tells of such a hole.
+func (a *logAction) addBadEpoch(h *hole) {
 	a.Kind, a.Confirm, a.epochs = stronger(a.Kind, plan.Quarantine), true, true
-	a.at(h.From)
+	a.changedAt(h.From)
 	l := plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "the records are whole, their leader epoch is wrong"}
 	if h.records <= h.To-h.From {
 		l.Records = &h.records
 	}
 	parts := a.s.lostParts(h, l)
 	a.Loses = append(a.Loses, parts...)
-	a.say("what claims leader epoch %d, at %s, goes to lost+found", h.epoch, words.Offsets(h.From, h.To))
+	a.addClause("what claims leader epoch %d, at %s, goes to lost+found", h.epoch, words.Offsets(h.From, h.To))
 }

@@ -15,18 +15,18 @@ import (
 // Replicas of a compacted topic are cleaned at different times, so that they need not have the same batches
 // around a hole, nor in it. They are one line where their comparison found no fork.
 
-// lacks reports whether the offsets [from, to) between two batches should be there. In a compacted log
+// isMissing reports whether the offsets [from, to) between two batches should be there. In a compacted log
 // something must say so: an index, the latest value of a key that another replica has there, or that no
 // cleaner works on the newest segment.
-func (s *surgery) lacks(from, to int64) bool {
+func (s *editor) isMissing(from, to int64) bool {
 	if from >= to || !s.target.Compacted {
 		return from < to
 	}
-	return s.showsLack(from, to) || spans.Overlaps(s.values, from, to)
+	return s.filesShowMissing(from, to) || spans.Overlaps(s.lostValues, from, to)
 }
 
-// showsLack is lacks by the files of this replica alone.
-func (s *surgery) showsLack(from, to int64) bool {
+// filesShowMissing is lacks by the files of this replica alone.
+func (s *editor) filesShowMissing(from, to int64) bool {
 	return from >= assemble.ActiveBase(s.Copy.Log) || len(s.orphansIn(from, to)) > 0 ||
 		slices.ContainsFunc(s.log.Anomalies.Kept, func(a replica.Anomaly) bool {
 			return a.Kind == replica.IndexPointsNowhere && a.From >= from && a.From < to
@@ -35,9 +35,9 @@ func (s *surgery) showsLack(from, to int64) bool {
 
 // preallocated reports whether the zeros of a hole in a compacted log fill its segment up to a round size, as
 // log.preallocate leaves it, and nothing says that batches are missing there.
-func (s *surgery) preallocated(h *hole) bool {
+func (s *editor) preallocated(h *hole) bool {
 	size := s.size[h.Segment]
-	return s.target.Compacted && h.Bytes > 0 && h.Position+h.Bytes == size && (size%1024 == 0 || size%1000 == 0) && !s.lacks(h.From, h.To)
+	return s.target.Compacted && h.Bytes > 0 && h.Position+h.Bytes == size && (size%1024 == 0 || size%1000 == 0) && !s.isMissing(h.From, h.To)
 }
 
 // LostValues are the offsets at which another replica has the latest value of a key, and a copy has not.
@@ -51,7 +51,7 @@ func LostValues(p *incident.Partition, c *incident.Copy) (out []replica.Span) {
 }
 
 // forks reports whether this replica or another one parts from some other below an offset.
-func (s *surgery) forks(o *incident.Copy, below int64) bool {
+func (s *editor) forks(o *incident.Copy, below int64) bool {
 	return slices.ContainsFunc(s.Partition.Divergences, func(d incident.Divergence) bool {
 		mine, theirs := d.A == s.Copy || d.B == s.Copy, d.A == o || d.B == o
 		return (d.Kind == diff.EpochFork || d.Kind == diff.ContentFork || d.Kind == diff.SameEpochConflict) && d.From < below &&
@@ -59,22 +59,22 @@ func (s *surgery) forks(o *incident.Copy, below int64) bool {
 	})
 }
 
-// cleanedOtherwise asks for a word where batches of a replica that was cleaned at another time do not give
+// checkCleaning asks for a word where batches of a replica that was cleaned at another time do not give
 // just what this log had.
-func (a *logAction) cleanedOtherwise() {
+func (a *logAction) checkCleaning() {
 	s := a.s
 	if !s.target.Compacted {
 		return
 	}
 	for _, o := range s.Others {
 		var taken []replica.Span
-		var other, fewer, hearsay bool
+		var other, fewer, donorOnly bool
 		for _, h := range s.holes {
 			if !h.filled() || h.patch.Runs[0].Donor != o.Log {
 				continue
 			}
 			other, fewer = other || !h.same && h.kind != missingMarker, fewer || h.fewer
-			hearsay = hearsay || h.kind == missingOffsets && !s.showsLack(h.From, h.To)
+			donorOnly = donorOnly || h.kind == missingOffsets && !s.filesShowMissing(h.From, h.To)
 			if h.fewer {
 				a.Loses = append(a.Loses, plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "only some of these: what the other replica no longer has"})
 			}
@@ -89,11 +89,11 @@ func (a *logAction) cleanedOtherwise() {
 		if !a.s.Check(err) {
 			return
 		}
-		if said := assemble.DescribeRevival(r, "broker "+o.Broker.Name); said != "" {
-			a.Confirm, a.Why = true, a.Why+"; "+said+". Better have the broker fetch this replica anew"
+		if text := assemble.DescribeRevival(r, "broker "+o.Broker.Name); text != "" {
+			a.Confirm, a.Why = true, a.Why+"; "+text+". Better have the broker fetch this replica anew"
 		} else if fewer {
 			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; broker %s has less there than this log had, or was cleaned further: records may be missing all the same, a tombstone or a marker among them", o.Broker.Name)
-		} else if hearsay {
+		} else if donorOnly {
 			a.Confirm, a.Why = true, a.Why+fmt.Sprintf("; nothing in this replica shows that it lost them: if it is broker %s that lost their tombstones, deleted keys come back", o.Broker.Name)
 		}
 	}

@@ -10,17 +10,17 @@ import (
 	"kafsck/repair/internal/epochfile"
 )
 
-// unfollowable takes batches out of what stays whose leader epoch is wrong and above all of the log, where
+// dropBadEpochBatches takes batches out of what stays whose leader epoch is wrong and above all of the log, where
 // no other replica has them right. Their records are whole, but no replica works with them: a recovery obeys
 // the epoch and drops the entries behind it (LogSegment.recover), and a follower of 4.3.1 never fetches past
 // it. A header is never patched, so they go, with a word.
-func (s *surgery) unfollowable() {
+func (s *editor) dropBadEpochBatches() {
 	for _, h := range slices.Backward(s.holes) {
 		if h.kind != suspectEpoch || h.filled() || h.epoch <= s.LatestEpoch {
 			continue
 		}
 		for i := h.Segment; i < len(s.keep) && s.log.Segments[i].BaseOffset < h.To; i++ {
-			s.keep[i] = slices.DeleteFunc(s.keep[i], func(x stretch) bool { return x.soft == h })
+			s.keep[i] = slices.DeleteFunc(s.keep[i], func(x stretch) bool { return x.suspect == h })
 		}
 		h.kind, h.lost = excessiveEpoch, true
 		if s.last != nil && s.last.Next() == h.To {
@@ -30,7 +30,7 @@ func (s *surgery) unfollowable() {
 }
 
 // findPatch looks for a hole's batches in the other replicas. The end of a log is left to its leader.
-func (s *surgery) findPatch(h *hole) {
+func (s *editor) findPatch(h *hole) {
 	switch {
 	case h.kind == suspectEpoch:
 		t := *s.target
@@ -54,7 +54,7 @@ func (s *surgery) findPatch(h *hole) {
 // patchCompacted takes exactly the batches that the damaged headers name, else those of the replica that
 // has most. Replicas are cleaned at different times, so the neighbours may differ; it is enough that the
 // logs do not fork. A fork inside the hole is invisible, so the epochs must rule one out.
-func (s *surgery) patchCompacted(h *hole) {
+func (s *editor) patchCompacted(h *hole) {
 	accepted := splice.Twin | splice.NextEpoch
 	if s.target.Epochs.Has(h.Next.Epoch) {
 		accepted |= splice.Checkpoint
@@ -63,7 +63,7 @@ func (s *surgery) patchCompacted(h *hole) {
 		if h.same || !s.Partition.Ruling.Judged && len(s.Partition.Errors) > 0 || s.forks(o, h.Next.Next()) || o.Log.LogEndOffset < h.To || o.Log.LogStartOffset > max(h.From, s.log.LogStartOffset) {
 			continue
 		}
-		if h.kind == missingOffsets && epochfile.IsDamaged(o.Log) && !s.showsLack(h.From, h.To) {
+		if h.kind == missingOffsets && epochfile.IsDamaged(o.Log) && !s.filesShowMissing(h.From, h.To) {
 			continue // its values may be the latest only because it cannot read their tombstones
 		}
 		p := s.target.Within(&h.Hole, o.Log, accepted)
@@ -75,7 +75,7 @@ func (s *surgery) patchCompacted(h *hole) {
 }
 
 // donorNames names the brokers that a hole's patch comes from.
-func (s *surgery) donorNames(h *hole) string {
+func (s *editor) donorNames(h *hole) string {
 	var names []string
 	for _, r := range h.patch.Runs {
 		if name := s.copyOf[r.Donor].Broker.Name; !slices.Contains(names, name) {

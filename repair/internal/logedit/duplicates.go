@@ -11,21 +11,21 @@ import (
 	"kafsck/replica"
 )
 
-// maxDoubles bounds the duplicates of a hole that are examined one by one, each with its own lookups.
-const maxDoubles = 64
+// maxDuplicates bounds the duplicates of a hole that are examined one by one, each with its own lookups.
+const maxDuplicates = 64
 
-// doubles drops the batches of a hole whose offsets earlier batches have.
-func (a *logAction) doubles(h *hole) {
-	for i := range h.doubles {
-		d := &h.doubles[i]
+// addDuplicates drops the batches of a hole whose offsets earlier batches have.
+func (a *logAction) addDuplicates(h *hole) {
+	for i := range h.duplicates {
+		d := &h.duplicates[i]
 		from, to := d.WrittenBase, d.WrittenBase+max(d.WrittenSpan(), 1)
 		a.Kind, a.choice = stronger(a.Kind, plan.Quarantine), a.choice || !a.s.firstIsRight(d)
 		a.Loses = append(a.Loses, a.s.duplicateLoss(d, from, to)...)
-		if a.at(d.Base); i < 3 {
-			a.say("the second batch at %s goes to lost+found, the first one stays", words.Offsets(from, to))
+		if a.changedAt(d.Base); i < 3 {
+			a.addClause("the second batch at %s goes to lost+found, the first one stays", words.Offsets(from, to))
 		}
 	}
-	if l := a.s.furtherDoubles(h); l != nil {
+	if l := a.s.remainingDuplicatesLoss(h); l != nil {
 		a.Loses, a.choice = append(a.Loses, *l), true
 	}
 	a.Confirm = a.Confirm || a.choice || len(a.Loses) > 0
@@ -36,7 +36,7 @@ func repeats(d, b *replica.Block) bool {
 }
 
 // duplicateLoss returns the records lost by dropping d, the later of two batches with offsets [from, to).
-func (s *surgery) duplicateLoss(d *replica.Block, from, to int64) []plan.PlanLoss {
+func (s *editor) duplicateLoss(d *replica.Block, from, to int64) []plan.PlanLoss {
 	holds := func(l *replica.Log) bool {
 		return s.Find(l, from, func(b *replica.Block) bool { return repeats(d, b) }) != nil
 	}
@@ -53,21 +53,21 @@ func (s *surgery) duplicateLoss(d *replica.Block, from, to int64) []plan.PlanLos
 }
 
 // firstIsRight reports whether the batch that stays instead of d is identical to it, or is in another replica.
-func (s *surgery) firstIsRight(d *replica.Block) bool {
+func (s *editor) firstIsRight(d *replica.Block) bool {
 	first := s.Find(s.Copy.Log, d.Base, func(b *replica.Block) bool { return b.Flaws == 0 })
 	return first != nil && (repeats(d, first) && first.Epoch == d.WrittenEpoch ||
 		slices.ContainsFunc(s.donors, func(o *replica.Log) bool { return s.Find(o, d.Base, first.Same) != nil }))
 }
 
-// furtherDoubles is what goes with the doubles of a hole beyond maxDoubles, as one range: nil where each is
+// remainingDuplicatesLoss is what goes with the doubles of a hole beyond maxDoubles, as one range: nil where each is
 // a batch that stays, once more.
-func (s *surgery) furtherDoubles(h *hole) *plan.PlanLoss {
-	if h.more == 0 {
+func (s *editor) remainingDuplicatesLoss(h *hole) *plan.PlanLoss {
+	if h.moreDuplicates == 0 {
 		return nil
 	}
 	stays := logread.Cursor(s.Blocks(s.Copy.Log, math.MinInt64, math.MaxInt64))
 	defer stays.Stop()
-	last, left := h.doubles[len(h.doubles)-1], h.more
+	last, left := h.duplicates[len(h.duplicates)-1], h.moreDuplicates
 	var l *plan.PlanLoss
 	for b := range s.log.Plausible() {
 		if b.Class != placement.Duplicate || b.Segment < last.Segment || b.Segment == last.Segment && b.Position <= last.Position {

@@ -51,8 +51,8 @@ type Result struct {
 	TooDamaged bool                  // there are more than MaxHoles
 }
 
-// surgery holds the state of one Repair call.
-type surgery struct {
+// editor holds the state of one Repair call.
+type editor struct {
 	Input
 	Result
 	log    *placement.Log
@@ -63,7 +63,7 @@ type surgery struct {
 	keep       [][]stretch // by segment, in file order
 	size       []int64     // of each .log
 	tail       []int64     // by segment: where a torn or zero tail begins, else its size
-	at         []int64     // by segment: how far the scan has come
+	scanned    []int64     // by segment: how far the scan has come
 	holes      []*hole
 	last       *replica.Block // the last batch that stays
 	pending    *hole          // the bytes since last
@@ -71,10 +71,10 @@ type surgery struct {
 	cut        replica.Span   // the offsets that CutAt drops
 	cutRecords int64
 
-	values   []replica.Span           // see LostValues
-	orphaned []int64                  // see Orphans
-	markers  []int64                  // offsets of missing abort markers, ascending
-	unread   map[placement.Place]bool // see splice.Undecodable
+	lostValues  []replica.Span           // see LostValues
+	orphaned    []int64                  // see Orphans
+	markers     []int64                  // offsets of missing abort markers, ascending
+	undecodable map[placement.Place]bool // see splice.Undecodable
 }
 
 // hole is a splice.Hole with its contents and its remedy.
@@ -90,8 +90,8 @@ type hole struct {
 	junk            bool            // it ends the log with bytes that no crash leaves
 	unproven        bool            // it has batches that may be the value of a destroyed record
 	intact          bool            // some batch in it passes its CRC
-	doubles         []replica.Block // the first maxDoubles batches whose offsets are taken
-	more            int             // the others
+	duplicates      []replica.Block // the first maxDoubles batches whose offsets are taken
+	moreDuplicates  int             // the others
 
 	patch splice.Patch
 	// In a compacted log: the patch has exactly the original batches, or may lack some records.
@@ -117,27 +117,27 @@ func (h *hole) filled() bool { return h.patch.Batches > 0 }
 // stretch is a run of bytes that stays.
 type stretch struct {
 	placement.Extent
-	soft *hole // the suspectEpoch hole that it belongs to, or nil
+	suspect *hole // the suspectEpoch hole that it belongs to, or nil
 }
 
 // Repair plans the repair of a log that has at least one segment.
 func Repair(in Input) *Result {
 	log := in.Copy.Log
-	s := &surgery{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, copyOf: map[*replica.Log]*incident.Copy{},
-		target: splice.NewTarget(in.Reader, log, log.Sparse || in.Partition.Ruling.Policy == "compact"),
-		values: LostValues(in.Partition, in.Copy), orphaned: Orphans(log.Partition), unread: splice.Undecodable(log)}
+	s := &editor{Input: in, Result: Result{Changed: -1, Reclean: math.MaxInt64}, copyOf: map[*replica.Log]*incident.Copy{},
+		target:     splice.NewTarget(in.Reader, log, log.Sparse || in.Partition.Ruling.Policy == "compact"),
+		lostValues: LostValues(in.Partition, in.Copy), orphaned: Orphans(log.Partition), undecodable: splice.Undecodable(log)}
 	for _, o := range in.Others {
 		s.donors, s.copyOf[o.Log] = append(s.donors, o.Log), o
 	}
 	s.log = placement.Open(in.Reader, log, s.donors)
-	if s.walk(); s.TooDamaged || s.Err() != nil {
+	if s.scan(); s.TooDamaged || s.Err() != nil {
 		return &s.Result
 	}
 	for _, h := range s.holes {
 		s.findPatch(h)
 	}
-	s.unfollowable()
-	if list := s.assemble(); slices.ContainsFunc(list, func(x Segment) bool { return x.Changed || x.Dropped }) {
+	s.dropBadEpochBatches()
+	if list := s.buildSegments(); slices.ContainsFunc(list, func(x Segment) bool { return x.Changed || x.Dropped }) {
 		s.Segments, s.Action = list, s.describe()
 		s.summarize()
 	}
@@ -145,7 +145,7 @@ func Repair(in Input) *Result {
 }
 
 // summarize records what becomes of the offsets of each hole, and which findings remain.
-func (s *surgery) summarize() {
+func (s *editor) summarize() {
 	if s.last != nil {
 		s.End = s.last.Next()
 	}
@@ -174,7 +174,7 @@ func (s *surgery) summarize() {
 		s.Lacking = append(s.Lacking, replica.Span{From: l.From, To: l.To})
 	}
 	s.Unresolved = map[finding.Code]bool{
-		"epoch-out-of-line": epochs, "segment-gap": gaps, "offset-gap": gaps, "inner-record-invalid": s.unread == nil,
+		"epoch-out-of-line": epochs, "segment-gap": gaps, "offset-gap": gaps, "inner-record-invalid": s.undecodable == nil,
 		"index-points-nowhere": true, "index-wrong-offset": true, // left to the action on indexes
 		"txn-data-without-marker": len(s.markers) == 0 || slices.ContainsFunc(s.markers, func(m int64) bool { return !spans.Contains(s.Restored, m, m+1) }),
 	}

@@ -13,9 +13,9 @@ import (
 	"kafsck/replica"
 )
 
-// junk is what goes with bytes at the end of a log that are no batch: the offsets up to the high
+// junkLoss is what goes with bytes at the end of a log that are no batch: the offsets up to the high
 // watermark, as this copy once had them, nil none.
-func (s *surgery) junk(h *hole) []plan.PlanLoss {
+func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
 	hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition)
 	if !ok || hw <= h.From {
 		return nil
@@ -24,17 +24,17 @@ func (s *surgery) junk(h *hole) []plan.PlanLoss {
 	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: held, Note: "no batch stands there; the high watermark says that there were records, and that they were committed"}}
 }
 
-// torn tells of a batch whose end never reached this copy, although it was committed: by the header
+// describeTornTail tells of a batch whose end never reached this copy, although it was committed: by the header
 // that is left of it, and by the high watermark.
-func (s *surgery) torn(x *finding.Finding) string {
-	said := ""
+func (s *editor) describeTornTail(x *finding.Finding) string {
+	text := ""
 	if len(x.Ranges) > 0 { // of the header; At reaches up to the high watermark where that is higher
-		said = "; by its header the torn batch held " + words.Offsets(x.Ranges[0].From, x.Ranges[0].To)
+		text = "; by its header the torn batch held " + words.Offsets(x.Ranges[0].From, x.Ranges[0].To)
 	}
 	if hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition); ok && hw > x.At.From {
-		said += fmt.Sprintf("; %s not in this copy, and committed by its high watermark, %d", words.Offsets(x.At.From, hw)+words.Plural(hw-x.At.From, " is", " are"), hw)
+		text += fmt.Sprintf("; %s not in this copy, and committed by its high watermark, %d", words.Offsets(x.At.From, hw)+words.Plural(hw-x.At.From, " is", " are"), hw)
 	} else {
-		said += fmt.Sprintf("; %s not in this copy", words.Offsets(x.At.From, x.At.To)+words.Plural(x.At.To-x.At.From, " is", " are"))
+		text += fmt.Sprintf("; %s not in this copy", words.Offsets(x.At.From, x.At.To)+words.Plural(x.At.To-x.At.From, " is", " are"))
 	}
 	var whole []string
 	for _, o := range s.Others {
@@ -43,12 +43,12 @@ func (s *surgery) torn(x *finding.Finding) string {
 		}
 	}
 	if len(whole) == 0 {
-		return said + ": no other copy here has them whole either; where one has, it must lead, not this one"
+		return text + ": no other copy here has them whole either; where one has, it must lead, not this one"
 	}
 	if len(whole) > 1 {
-		return said + fmt.Sprintf(": brokers %s have them whole, and one of them must lead, not this one", words.List(whole))
+		return text + fmt.Sprintf(": brokers %s have them whole, and one of them must lead, not this one", words.List(whole))
 	}
-	return said + fmt.Sprintf(": broker %s has them whole and must lead, not this one", whole[0])
+	return text + fmt.Sprintf(": broker %s has them whole and must lead, not this one", whole[0])
 }
 
 // brokersWith returns the ids of the brokers whose logs satisfy has.
@@ -63,7 +63,7 @@ func brokersWith(copies []*incident.Copy, has func(*replica.Log) bool) []int32 {
 }
 
 // hasCut reports whether another log has the same batches as those that CutAt drops.
-func (s *surgery) hasCut(other *replica.Log) (same bool) {
+func (s *editor) hasCut(other *replica.Log) (same bool) {
 	theirs := logread.Cursor(s.Blocks(other, s.cut.From, s.cut.To))
 	defer theirs.Stop()
 	for b := range s.Blocks(s.Copy.Log, s.cut.From, s.cut.To) {
@@ -77,7 +77,7 @@ func (s *surgery) hasCut(other *replica.Log) (same bool) {
 
 // lostParts splits the loss of a hole by the brokers that have sound batches in it. The plan does not
 // take those, because they do not lead across the hole.
-func (s *surgery) lostParts(h *hole, whole plan.PlanLoss) (out []plan.PlanLoss) {
+func (s *editor) lostParts(h *hole, whole plan.PlanLoss) (out []plan.PlanLoss) {
 	var held []splice.Run
 	bounds := []int64{h.From, h.To}
 	for _, o := range s.Holders(h.To) {

@@ -7,10 +7,10 @@ import (
 	"kafsck/replica"
 )
 
-// walk reads the log once and sorts its bytes into what stays and what does not.
-func (s *surgery) walk() {
+// scan reads the log once and sorts its bytes into what stays and what does not.
+func (s *editor) scan() {
 	n := len(s.log.Segments)
-	s.keep, s.size, s.tail, s.at = make([][]stretch, n), make([]int64, n), make([]int64, n), make([]int64, n)
+	s.keep, s.size, s.tail, s.scanned = make([][]stretch, n), make([]int64, n), make([]int64, n), make([]int64, n)
 	for i, seg := range s.log.Segments {
 		s.size[i] = max(seg.Log.Size, 0)
 		s.tail[i] = s.size[i]
@@ -25,15 +25,15 @@ func (s *surgery) walk() {
 	}
 	slices.Sort(s.markers)
 	for b := range s.log.Plausible() {
-		if s.block(&b); s.TooDamaged {
+		if s.addBatch(&b); s.TooDamaged {
 			return
 		}
 	}
-	s.close(n, nil)
+	s.closeHole(n, nil)
 }
 
-// block sorts the next block into what is cut, what is damaged and what stays.
-func (s *surgery) block(b *placement.Batch) {
+// addBatch sorts the next block into what is cut, what is damaged and what stays.
+func (s *editor) addBatch(b *placement.Batch) {
 	switch at := placement.PlaceOf(&b.Block); {
 	case b.Base >= s.CutAt && b.Flaws&replica.Unreadable == 0:
 		if !s.Truncated {
@@ -42,19 +42,19 @@ func (s *surgery) block(b *placement.Batch) {
 		s.cut.To = max(s.cut.To, b.Next())
 		s.cutRecords += int64(max(b.Records, 0))
 	case b.Class != placement.Usable:
-		s.flawed(b)
-	case s.unread[at]: // no consumer gets past it
-		h := s.open(b.Segment, b.Position)
+		s.addUnusable(b)
+	case s.undecodable[at]: // no consumer gets past it
+		h := s.openHole(b.Segment, b.Position)
 		h.lost, h.records, h.blocks = true, -1, h.blocks+1
 		h.To, h.Undecodable = max(h.To, b.Next()), append(h.Undecodable, b.Block)
 	default:
-		s.close(b.Segment, &b.Block)
-		s.stay(&b.Block, s.trackEpoch(&b.Block))
+		s.closeHole(b.Segment, &b.Block)
+		s.keepBatch(&b.Block, s.trackEpoch(&b.Block))
 	}
 }
 
 // trackEpoch groups consecutive batches with a suspect epoch into a hole, and returns b's, or nil.
-func (s *surgery) trackEpoch(b *replica.Block) *hole {
+func (s *editor) trackEpoch(b *replica.Block) *hole {
 	h := s.lastHole()
 	open := h != nil && h.kind == suspectEpoch && h.Next == nil
 	if b.Flaws&replica.SuspectEpoch == 0 {
@@ -65,7 +65,7 @@ func (s *surgery) trackEpoch(b *replica.Block) *hole {
 	}
 	if !open {
 		h = newHole(suspectEpoch, s.last, placement.PlaceOf(b), b.Base, b.Base)
-		s.note(h)
+		s.addHole(h)
 	}
 	h.To, h.epoch, h.sum = b.Next(), max(h.epoch, b.WrittenEpoch), h.sum+b.CRC
 	if !b.Control() {
@@ -74,38 +74,38 @@ func (s *surgery) trackEpoch(b *replica.Block) *hole {
 	return h
 }
 
-func (s *surgery) lastHole() *hole {
+func (s *editor) lastHole() *hole {
 	if len(s.holes) == 0 {
 		return nil
 	}
 	return s.holes[len(s.holes)-1]
 }
 
-// stay adds a batch to the bytes that stay. A stretch ends at every hole, so that a patch can go between.
-func (s *surgery) stay(b *replica.Block, soft *hole) {
+// keepBatch adds a batch to the bytes that stay. A stretch ends at every hole, so that a patch can go between.
+func (s *editor) keepBatch(b *replica.Block, suspect *hole) {
 	list, h, e := s.keep[b.Segment], s.lastHole(), placement.ExtentOf(b)
-	if k := len(list) - 1; k >= 0 && list[k].soft == soft && list[k].End() == e.Place && (h == nil || h.Place != e.Place) {
+	if k := len(list) - 1; k >= 0 && list[k].suspect == suspect && list[k].End() == e.Place && (h == nil || h.Place != e.Place) {
 		list[k].Length += b.Length
 	} else {
-		s.keep[b.Segment] = append(list, stretch{e, soft})
+		s.keep[b.Segment] = append(list, stretch{e, suspect})
 	}
-	if s.last, s.at[b.Segment] = b, e.End().Position; soft == nil {
+	if s.last, s.scanned[b.Segment] = b, e.End().Position; suspect == nil {
 		s.Kept = s.Kept.Add(b.Epoch, b.Base, b.Next())
 	}
 }
 
-// flawed files a block that does not stay by itself.
-func (s *surgery) flawed(b *placement.Batch) {
-	h := s.open(b.Segment, b.Position)
+// addUnusable files a block that does not stay by itself.
+func (s *editor) addUnusable(b *placement.Batch) {
+	h := s.openHole(b.Segment, b.Position)
 	if b.Class == placement.Duplicate {
-		if len(h.doubles) < maxDoubles {
-			h.doubles = append(h.doubles, b.Block)
+		if len(h.duplicates) < maxDuplicates {
+			h.duplicates = append(h.duplicates, b.Block)
 		} else {
-			h.more++
+			h.moreDuplicates++
 		}
 		return
 	}
-	if b.Position >= s.tail[b.Segment] || s.zeros(&b.Block) {
+	if b.Position >= s.tail[b.Segment] || s.isZeros(&b.Block) {
 		return
 	}
 	h.lost, h.unproven = true, h.unproven || b.Class == placement.Unconfirmed
@@ -122,30 +122,30 @@ func (s *surgery) flawed(b *placement.Batch) {
 	h.To = max(h.To, b.Next())
 }
 
-// zeros reports whether a stretch is nothing but zero bytes.
-func (s *surgery) zeros(b *replica.Block) bool {
+// isZeros reports whether a stretch is nothing but zero bytes.
+func (s *editor) isZeros(b *replica.Block) bool {
 	return slices.ContainsFunc(s.log.Anomalies.Kept, func(a replica.Anomaly) bool {
 		return a.Kind == replica.ZeroHole && a.Segment == b.Segment && a.Position <= b.Position && a.Position+a.Length >= b.Position+b.Length
 	})
 }
 
-func (s *surgery) open(seg int, pos int64) *hole {
+func (s *editor) openHole(seg int, pos int64) *hole {
 	if s.pending == nil {
-		s.pending = newHole(damagedBytes, s.last, placement.Place{Segment: seg, Position: pos}, s.after(), s.after())
+		s.pending = newHole(damagedBytes, s.last, placement.Place{Segment: seg, Position: pos}, s.keptEnd(), s.keptEnd())
 	}
 	return s.pending
 }
 
-// after is the offset behind the last batch that stays.
-func (s *surgery) after() int64 {
+// keptEnd is the offset behind the last batch that stays.
+func (s *editor) keptEnd() int64 {
 	if s.last != nil {
 		return s.last.Next()
 	}
 	return s.log.Segments[0].BaseOffset
 }
 
-// close ends what is open before the next batch that stays, nil at the end of the log.
-func (s *surgery) close(seg int, next *replica.Block) {
+// closeHole ends what is open before the next batch that stays, nil at the end of the log.
+func (s *editor) closeHole(seg int, next *replica.Block) {
 	from := 0
 	if s.last != nil {
 		from = s.last.Segment
@@ -155,21 +155,21 @@ func (s *surgery) close(seg int, next *replica.Block) {
 		if next != nil && i == seg {
 			end = next.Position
 		}
-		if end > s.at[i] {
+		if end > s.scanned[i] {
 			if !s.Truncated {
-				h := s.open(i, s.at[i])
-				h.Bytes += end - s.at[i]
-				h.junk = h.junk || next == nil && s.junkIn(i, s.at[i], end)
+				h := s.openHole(i, s.scanned[i])
+				h.Bytes += end - s.scanned[i]
+				h.junk = h.junk || next == nil && s.junkIn(i, s.scanned[i], end)
 			}
-			s.at[i] = end
+			s.scanned[i] = end
 		}
 	}
 	h := s.pending
-	if h == nil && next != nil && s.last != nil && s.lacks(s.last.Next(), next.Base) {
-		h = newHole(missingOffsets, s.last, placement.ExtentOf(s.last).End(), s.after(), next.Base)
+	if h == nil && next != nil && s.last != nil && s.isMissing(s.last.Next(), next.Base) {
+		h = newHole(missingOffsets, s.last, placement.ExtentOf(s.last).End(), s.keptEnd(), next.Base)
 	}
-	if h == nil && next != nil && s.last == nil && next.Base > s.log.LogStartOffset && s.lacks(s.after(), next.Base) {
-		h = newHole(missingOffsets, nil, placement.Place{}, s.after(), next.Base)
+	if h == nil && next != nil && s.last == nil && next.Base > s.log.LogStartOffset && s.isMissing(s.keptEnd(), next.Base) {
+		h = newHole(missingOffsets, nil, placement.Place{}, s.keptEnd(), next.Base)
 	}
 	if h == nil {
 		s.missingMarkers(next)
@@ -181,15 +181,15 @@ func (s *surgery) close(seg int, next *replica.Block) {
 	}
 	if next != nil {
 		h.Next, h.To = next, max(next.Base, h.From)
-		if !h.lost && h.Bytes > 0 && len(h.doubles) == 0 && h.From < h.To && !s.preallocated(h) { // zeros, where records may have been
+		if !h.lost && h.Bytes > 0 && len(h.duplicates) == 0 && h.From < h.To && !s.preallocated(h) { // zeros, where records may have been
 			h.lost, h.records = true, -1
 		}
 	}
-	s.note(h)
+	s.addHole(h)
 }
 
 // orphansIn are the base offsets in [from, to) of segments that have an index and no .log.
-func (s *surgery) orphansIn(from, to int64) []int64 {
+func (s *editor) orphansIn(from, to int64) []int64 {
 	i, _ := slices.BinarySearch(s.orphaned, from)
 	j, _ := slices.BinarySearch(s.orphaned, to)
 	return s.orphaned[i:max(i, j)]
@@ -197,7 +197,7 @@ func (s *surgery) orphansIn(from, to int64) []int64 {
 
 // junkIn reports whether some of the bytes [from, to) of a segment are neither batch nor zeros nor a
 // batch that breaks off.
-func (s *surgery) junkIn(segment int, from, to int64) bool {
+func (s *editor) junkIn(segment int, from, to int64) bool {
 	kept := 0
 	for _, a := range s.log.Anomalies.Kept {
 		if a.Kind == replica.JunkBytes || a.Kind == replica.EmbeddedBatch {
@@ -210,7 +210,7 @@ func (s *surgery) junkIn(segment int, from, to int64) bool {
 }
 
 // missingMarkers makes holes of the markers that are missing right before a batch.
-func (s *surgery) missingMarkers(next *replica.Block) {
+func (s *editor) missingMarkers(next *replica.Block) {
 	if next == nil || s.last == nil {
 		return
 	}
@@ -220,11 +220,11 @@ func (s *surgery) missingMarkers(next *replica.Block) {
 		}
 		h := newHole(missingMarker, s.last, placement.ExtentOf(s.last).End(), m, m+1)
 		h.Next = next
-		s.note(h)
+		s.addHole(h)
 	}
 }
 
-func (s *surgery) note(h *hole) {
+func (s *editor) addHole(h *hole) {
 	if h.kind == missingOffsets && len(s.holes) >= MaxHoles/2 { // they hold up nothing else
 		s.gapsLeft = true
 		return

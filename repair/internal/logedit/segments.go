@@ -21,8 +21,8 @@ type Segment struct {
 	Dropped bool // the result has no such file
 }
 
-// assemble says what each .log of the result is made of.
-func (s *surgery) assemble() []Segment {
+// buildSegments says what each .log of the result is made of.
+func (s *editor) buildSegments() []Segment {
 	type item struct {
 		position int64
 		order    int
@@ -32,7 +32,7 @@ func (s *surgery) assemble() []Segment {
 	var out []Segment
 	for i := range s.keep {
 		for _, x := range s.keep[i] {
-			if x.soft != nil && x.soft.filled() {
+			if x.suspect != nil && x.suspect.filled() {
 				continue
 			}
 			for _, e := range s.log.Stored(x.Extent) {
@@ -44,7 +44,7 @@ func (s *surgery) assemble() []Segment {
 		fresh := -1 // index in out of the segment that was begun last
 		for i, r := range h.patch.Runs {
 			piece := s.Piece(s.copyOf[r.Donor], placement.ExtentOf(&r.Block))
-			seg, base := s.home(h, i)
+			seg, base := s.segmentFor(h, i)
 			switch {
 			case base >= 0:
 				fresh = len(out)
@@ -81,8 +81,8 @@ func (s *surgery) assemble() []Segment {
 		}
 		whole := len(r.Pieces) == 1 && r.Pieces[0].Root == s.ByDir[s.Copy.Dir].Index && r.Pieces[0].Position == 0 && r.Pieces[0].Length == s.size[i] || len(r.Pieces) == 0 && s.size[i] == 0
 		switch {
-		case whole && !s.beyond(seg.BaseOffset, i, last) && (!s.Truncated || i <= last || last < 0 && i == 0):
-		case len(r.Pieces) == 0 && i > max(last, 0) && s.Truncated, len(r.Pieces) == 0 && i < last, s.beyond(seg.BaseOffset, i, last):
+		case whole && !s.liesAboveEnd(seg.BaseOffset, i, last) && (!s.Truncated || i <= last || last < 0 && i == 0):
+		case len(r.Pieces) == 0 && i > max(last, 0) && s.Truncated, len(r.Pieces) == 0 && i < last, s.liesAboveEnd(seg.BaseOffset, i, last):
 			r.Dropped = true
 		default:
 			r.Changed = true
@@ -93,19 +93,19 @@ func (s *surgery) assemble() []Segment {
 	return out
 }
 
-// beyond reports whether a segment without a batch lies above the end of a log that was cut below
+// liesAboveEnd reports whether a segment without a batch lies above the end of a log that was cut below
 // it. It would make the log end where it begins, and hide that offsets are missing; a start that cuts
 // a segment takes those behind it away as well.
-func (s *surgery) beyond(base int64, i, last int) bool {
+func (s *editor) liesAboveEnd(base int64, i, last int) bool {
 	h := s.lastHole()
 	// If no batch is left, the empty log begins and ends with its first segment.
 	return h != nil && h.Next == nil && h.kind != suspectEpoch && i > max(last, 0) && (last < 0 || s.last != nil && base > s.last.Next())
 }
 
-// home is the segment of this log at or below the i-th block that is taken for a hole. base is the name of a
+// segmentFor is the segment of this log at or below the i-th block that is taken for a hole. base is the name of a
 // new segment that begins with the block, -1 none: where indexes show that there was one, and where the
 // sibling began one, so that what several lost segments held does not outgrow a file.
-func (s *surgery) home(h *hole, i int) (seg int, base int64) {
+func (s *editor) segmentFor(h *hole, i int) (seg int, base int64) {
 	b := &h.patch.Runs[i]
 	if h.Prev != nil {
 		seg = h.Prev.Segment

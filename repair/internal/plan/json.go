@@ -46,7 +46,7 @@ func Decode(b []byte) (*Plan, error) {
 	if !utf8.Valid(b) {
 		return nil, malformed(lineAt(b, firstInvalid(b)), "not UTF-8")
 	}
-	if err := noRepeats(b); err != nil {
+	if err := checkNames(b); err != nil {
 		return nil, err
 	}
 
@@ -60,7 +60,7 @@ func Decode(b []byte) (*Plan, error) {
 	}
 	switch {
 	case head.Type != PlanType:
-		return nil, malformed("type", "%q is no %q", short(head.Type), PlanType)
+		return nil, malformed("type", "%q is no %q", abbreviate(head.Type), PlanType)
 	case head.Version != PlanVersion:
 		return nil, malformed("version", "%d, but this kafsck knows version %d: use the kafsck that made it, or make a new plan", head.Version, PlanVersion)
 	}
@@ -106,9 +106,9 @@ func firstInvalid(b []byte) int64 {
 	return int64(len(b))
 }
 
-// noRepeats refuses an object with one name twice, of which encoding/json takes the last while a
+// checkNames refuses an object with one name twice, of which encoding/json takes the last while a
 // reader sees the first, and anything behind the document.
-func noRepeats(b []byte) error {
+func checkNames(b []byte) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
 	type level struct {
@@ -129,7 +129,7 @@ func noRepeats(b []byte) error {
 		if n >= 0 && open[n].object && open[n].name {
 			if name, ok := t.(string); ok {
 				if like := fieldNames()[strings.ToLower(name)]; len(like) > 0 && !slices.Contains(like, name) {
-					return malformed(lineAt(b, d.InputOffset()), "%q is no field: it is written %q", short(name), like[0])
+					return malformed(lineAt(b, d.InputOffset()), "%q is no field: it is written %q", abbreviate(name), like[0])
 				}
 				if open[n].names[name] {
 					return malformed(lineAt(b, d.InputOffset()), "%q stands twice in one object", name)
@@ -157,8 +157,8 @@ func noRepeats(b []byte) error {
 	}
 }
 
-// short cuts a word of a plan that is told in a message.
-func short(s string) string {
+// abbreviate cuts a word of a plan that is told in a message.
+func abbreviate(s string) string {
 	const most = 60
 	if len(s) <= most {
 		return s

@@ -16,7 +16,7 @@ import (
 // The error is a *Malformed.
 func (p *Plan) Validate() error {
 	v := &validator{plan: p, files: map[FileKey]*PlanInput{}, actions: map[string]*Action{}, kept: map[string]bool{}}
-	for _, step := range []func() error{v.head, v.roots, v.inputs, v.all, v.needs, v.conflicts, v.rest} {
+	for _, step := range []func() error{v.checkHeader, v.checkRoots, v.checkInputs, v.checkActions, v.checkDependencies, v.checkConflicts, v.checkPromises} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -40,18 +40,18 @@ type validator struct {
 	kept    map[string]bool // names below lost+found
 }
 
-func (v *validator) head() error {
+func (v *validator) checkHeader() error {
 	p := v.plan
 	switch {
 	case p.Type != PlanType:
-		return malformed("type", "%q is no %q", short(p.Type), PlanType)
+		return malformed("type", "%q is no %q", abbreviate(p.Type), PlanType)
 	case p.Version != PlanVersion:
 		return malformed("version", "%d, but this kafsck knows version %d", p.Version, PlanVersion)
 	case len(p.ID) != 16 || !isHex(p.ID):
-		return malformed("id", "%q: want 16 hexadecimal digits", short(p.ID))
+		return malformed("id", "%q: want 16 hexadecimal digits", abbreviate(p.ID))
 	}
 	if _, err := broker.ParseVersion(p.Kafka); err != nil {
-		return malformed("kafka", "%q is no release of Kafka", short(p.Kafka))
+		return malformed("kafka", "%q is no release of Kafka", abbreviate(p.Kafka))
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func isHex(s string) bool { return strings.Trim(s, "0123456789abcdef") == "" }
 // ReservedNames are names beside the roots in an output directory.
 var ReservedNames = []string{"lost+found", "repair.json", "gaps.json", "SHA256SUMS"}
 
-func (v *validator) roots() error {
+func (v *validator) checkRoots() error {
 	roots := v.plan.Roots
 	for i := range roots {
 		r, at := &roots[i], fmt.Sprintf("root %d", i)
@@ -100,7 +100,7 @@ const maxName = 255
 // IsBelow reports whether a path lies inside a directory.
 func IsBelow(name, dir string) bool { return dir == "." || strings.HasPrefix(name, dir+"/") }
 
-func (v *validator) inputs() error {
+func (v *validator) checkInputs() error {
 	for i := range v.plan.Inputs {
 		in, at := &v.plan.Inputs[i], fmt.Sprintf("input %d", i)
 		switch {
@@ -131,7 +131,7 @@ func (v *validator) inside(root int, file string) bool {
 var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Reorder, SplitSegment, FixLine, RewriteOffsets,
 	WritePartitionMeta, WriteMetaProperties, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, SalvageLog, WriteDirectory, RestoreMetadata}
 
-func (v *validator) all() error {
+func (v *validator) checkActions() error {
 	for i := range v.plan.Actions {
 		a := &v.plan.Actions[i]
 		at := "action " + a.ID
@@ -146,7 +146,7 @@ func (v *validator) all() error {
 		case slices.Contains(kinds, Kind(a.ID)):
 			return malformed(at, "an id cannot be the name of a kind")
 		case !slices.Contains(kinds, a.Kind):
-			return malformed(at, "unknown kind %q", short(string(a.Kind)))
+			return malformed(at, "unknown kind %q", abbreviate(string(a.Kind)))
 		case a.Root < 0 || a.Root >= len(v.plan.Roots):
 			return malformed(at, "there is no root %d", a.Root)
 		case v.plan.Roots[a.Root].Source:
@@ -169,7 +169,7 @@ func (v *validator) all() error {
 		}
 		for j := range a.Edits {
 			e := &a.Edits[j]
-			if why := v.edit(a, e); why != "" {
+			if why := v.checkEdit(a, e); why != "" {
 				return malformed(fmt.Sprintf("%s, edit %d, file %q", at, j, e.File), "%s", why)
 			}
 		}
@@ -181,8 +181,8 @@ func (v *validator) all() error {
 var opFields = map[Op][]string{Compose: {"pieces"}, Write: {"text"}, Rebuild: {"logs", "snapshot", "interval"},
 	Remove: {}, Rename: {"to"}, Line: {"line"}, Keep: {"pieces", "kept"}}
 
-// edit returns what is wrong with an edit, or "".
-func (v *validator) edit(a *Action, e *Edit) string {
+// checkEdit returns what is wrong with an edit, or "".
+func (v *validator) checkEdit(a *Action, e *Edit) string {
 	if opFields[e.Op] == nil {
 		return fmt.Sprintf("unknown op %q", e.Op)
 	}
@@ -194,7 +194,7 @@ func (v *validator) edit(a *Action, e *Edit) string {
 	}
 	switch known := v.files[FileKey{a.Root, e.File}] != nil; {
 	case e.Op == Keep:
-		return v.keep(a, e)
+		return v.checkKeep(a, e)
 	case !v.inside(a.Root, e.File):
 		return fmt.Sprintf("no path below root %d", a.Root)
 	case e.Op == Write && e.Text == nil, e.Op == Line && e.Line == nil:
@@ -208,24 +208,24 @@ func (v *validator) edit(a *Action, e *Edit) string {
 	case e.To == e.File:
 		return "to is the same name"
 	case e.Op == Compose:
-		return v.pieces(a, e)
+		return v.checkPieces(a, e)
 	case e.Op == Rebuild:
-		return v.rebuild(a, e)
+		return v.checkRebuild(a, e)
 	case e.Op == Line:
-		return e.Line.wrong(e.File)
+		return e.Line.problem(e.File)
 	}
 	return ""
 }
 
-// keep says what is wrong with an edit that saves bytes of an input, "" nothing.
-func (v *validator) keep(a *Action, e *Edit) string {
+// checkKeep says what is wrong with an edit that saves bytes of an input, "" nothing.
+func (v *validator) checkKeep(a *Action, e *Edit) string {
 	switch {
 	case len(e.Pieces) != 1 || e.Kept == nil:
 		return "keep needs exactly one piece, and the field \"kept\""
 	case e.Kept.Why == "":
 		return "it must say why the bytes are not in the result"
 	}
-	if why := v.pieces(a, e); why != "" {
+	if why := v.checkPieces(a, e); why != "" {
 		return why
 	}
 	x := e.Pieces[0]
@@ -244,7 +244,7 @@ func (v *validator) keep(a *Action, e *Edit) string {
 // offsetFiles are the checkpoints with a line a partition.
 var offsetFiles = []string{HighWatermarks, RecoveryPoints, LogStarts, CleanerOffsets}
 
-func (l *OffsetLine) wrong(file string) string {
+func (l *OffsetLine) problem(file string) string {
 	switch {
 	case !slices.Contains(offsetFiles, file):
 		return "no offset checkpoint"
@@ -258,7 +258,7 @@ func (l *OffsetLine) wrong(file string) string {
 	return ""
 }
 
-func (v *validator) pieces(a *Action, e *Edit) string {
+func (v *validator) checkPieces(a *Action, e *Edit) string {
 	// Whether batches that change places are in order then, the check of the result tells.
 	reorders := slices.Contains(a.Findings, "duplicate-offsets") || slices.Contains(a.Findings, "base-offset-out-of-line")
 	taken := map[FileKey][]Piece{}
@@ -288,7 +288,7 @@ func (v *validator) pieces(a *Action, e *Edit) string {
 	return ""
 }
 
-func (v *validator) rebuild(a *Action, e *Edit) string {
+func (v *validator) checkRebuild(a *Action, e *Edit) string {
 	switch {
 
 	case !slices.Contains([]string{".index", ".timeindex", ".txnindex", ".snapshot"}, path.Ext(e.File)):
@@ -320,8 +320,8 @@ func (v *validator) anyBelow(root int, dir string) bool {
 	return slices.ContainsFunc(v.plan.Inputs, func(in PlanInput) bool { return in.Root == root && IsBelow(in.File, dir) })
 }
 
-// needs follows After.
-func (v *validator) needs() error {
+// checkDependencies follows After.
+func (v *validator) checkDependencies() error {
 	for i := range v.plan.Actions {
 		a := &v.plan.Actions[i]
 		for _, id := range a.After {
@@ -360,8 +360,8 @@ func (v *validator) needs() error {
 	return nil
 }
 
-// rest looks at what is told of the actions.
-func (v *validator) rest() error {
+// checkPromises looks at what is told of the actions.
+func (v *validator) checkPromises() error {
 	p := v.plan
 	for i, l := range p.Left {
 		if l.Root != nil && (*l.Root < 0 || *l.Root >= len(p.Roots)) {
@@ -390,9 +390,9 @@ type claim struct {
 	edit   *Edit
 }
 
-// conflicts refuses two edits of one file, and one of a file in a directory that goes, among
+// checkConflicts refuses two edits of one file, and one of a file in a directory that goes, among
 // the actions that are carried out.
-func (v *validator) conflicts() error {
+func (v *validator) checkConflicts() error {
 	claims := map[FileKey][]claim{}
 	var gone []claim
 	for a := range v.plan.Carried() {
@@ -407,14 +407,14 @@ func (v *validator) conflicts() error {
 			}
 			names := []string{e.File}
 			if e.Op == Rename {
-				if v.files[FileKey{a.Root, e.To}] != nil && !v.leaves(a.Root, e.To) {
+				if v.files[FileKey{a.Root, e.To}] != nil && !v.isVacated(a.Root, e.To) {
 					return c.conflict("the input %q is in the way of the new name", e.To)
 				}
 				names = append(names, e.To)
 			}
 			for _, name := range names {
 				for _, o := range claims[FileKey{a.Root, name}] {
-					if !c.fits(o, name) {
+					if !c.compatible(o, name) {
 						return c.conflict("action %s edits %q too", o.action.ID, name)
 					}
 				}
@@ -432,8 +432,8 @@ func (v *validator) conflicts() error {
 	return nil
 }
 
-// leaves reports whether an input is removed or renamed by a carried edit, so that its name is free.
-func (v *validator) leaves(root int, file string) bool {
+// isVacated reports whether an input is removed or renamed by a carried edit, so that its name is free.
+func (v *validator) isVacated(root int, file string) bool {
 	for a := range v.plan.Carried() {
 		if a.Root == root && slices.ContainsFunc(a.Edits, func(e Edit) bool { return e.File == file && (e.Op == Remove || e.Op == Rename) }) {
 			return true
@@ -446,8 +446,8 @@ func (c claim) conflict(format string, args ...any) error {
 	return malformed(fmt.Sprintf("action %s, file %q", c.action.ID, c.edit.File), format, args...)
 }
 
-// fits reports whether two edits of one name can both be carried out.
-func (c claim) fits(o claim, name string) bool {
+// compatible reports whether two edits of one name can both be carried out.
+func (c claim) compatible(o claim, name string) bool {
 	a, b := c.edit, o.edit
 	switch {
 	case a.Op == Remove && b.Op == Remove:

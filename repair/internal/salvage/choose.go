@@ -11,8 +11,8 @@ import (
 	"kafsck/replica"
 )
 
-// choose picks the copy whose line the result follows.
-func (w *salvaging) choose() {
+// chooseReference picks the copy whose line the result follows.
+func (w *partitionBuilder) chooseReference() {
 	var with []*source
 	for _, x := range w.sources {
 		if x.log.Usable.From < x.log.Usable.To {
@@ -24,10 +24,10 @@ func (w *salvaging) choose() {
 		return
 	}
 	tie := func(a, b *source) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(w.newest(b), w.newest(a)), cmp.Compare(b.log.Usable.To, a.log.Usable.To))
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(w.latestCredibleEpoch(b), w.latestCredibleEpoch(a)), cmp.Compare(b.log.Usable.To, a.log.Usable.To))
 	}
 	better := func(a, b *source) int {
-		sounder, _ := w.sounder(a, b)
+		sounder, _ := w.compareSoundness(a, b)
 		return cmp.Or(tie(a, b), sounder, cmp.Compare(a.log.Usable.From, b.log.Usable.From), cmp.Compare(a.copy.Index, b.copy.Index))
 	}
 	if len(w.opt.Prefer) > 0 {
@@ -36,31 +36,31 @@ func (w *salvaging) choose() {
 		})
 		if len(mine) > 0 {
 			w.ref = slices.MinFunc(mine, better)
-			w.told.Why = fmt.Sprintf("--prefer says so: %s", w.ref.who())
+			w.report.Why = fmt.Sprintf("--prefer says so: %s", w.ref.name())
 			return
 		}
 		defer func() {
-			w.told.Why = fmt.Sprintf("broker %s, which --prefer names, has no whole batch of this partition here; %s", w.opt.Prefer[0], w.told.Why)
+			w.report.Why = fmt.Sprintf("broker %s, which --prefer names, has no whole batch of this partition here; %s", w.opt.Prefer[0], w.report.Why)
 		}()
 	}
-	absurd := slices.ContainsFunc(with, func(x *source) bool { return w.newest(x) != x.log.Lineage.Latest() })
-	if r := &w.p.Ruling; r.Leader != nil && !(r.Guess && absurd) {
+	implausibleEpoch := slices.ContainsFunc(with, func(x *source) bool { return w.latestCredibleEpoch(x) != x.log.Lineage.Latest() })
+	if r := &w.p.Ruling; r.Leader != nil && !(r.Guess && implausibleEpoch) {
 		for _, x := range with {
 			if c := x.copy; c.State == replica.Live && !c.Extra && c.Broker == *r.Leader {
 				w.ref = x
-				if w.told.Why = fmt.Sprintf("%s leads (%s)", x.who(), r.Why); r.Guess {
+				if w.report.Why = fmt.Sprintf("%s leads (%s)", x.name(), r.Why); r.Guess {
 					why := r.Why
 					for _, o := range with {
 						c := o.copy
-						if n, _ := w.sounder(o, w.ref); n < 0 && tie(o, x) == 0 && c.State == replica.Live && !c.Extra {
-							_, by := w.sounder(o, x)
+						if n, _ := w.compareSoundness(o, w.ref); n < 0 && tie(o, x) == 0 && c.State == replica.Live && !c.Extra {
+							_, by := w.compareSoundness(o, x)
 							w.ref, why = o, strings.TrimSuffix(r.Why, ", then lowest id")+", then "+by
 						}
 					}
-					w.told.Why = fmt.Sprintf("%s: %s", w.ref.who(), why)
+					w.report.Why = fmt.Sprintf("%s: %s", w.ref.name(), why)
 				}
 				if !r.Judged {
-					w.told.Why += "; " + r.Reason
+					w.report.Why += "; " + r.Reason
 				}
 				return
 			}
@@ -68,22 +68,22 @@ func (w *salvaging) choose() {
 	}
 	w.ref = slices.MinFunc(with, better)
 	why := w.p.Ruling.Why
-	if absurd {
+	if implausibleEpoch {
 		why = "a leader epoch that one batch alone has, and its own epoch file has not, counts for nothing"
 	} else if w.p.Ruling.Leader != nil {
 		why = fmt.Sprintf("%s, but no whole batch of broker %s is among the inputs", why, w.p.Ruling.Leader.Name)
 	}
-	if e := w.newest(w.ref); e >= 0 {
-		w.told.Why = fmt.Sprintf("%s has the newest chain of epochs, up to epoch %d at offset %d; nobody is known to rule (%s)", w.ref.who(), e, w.ref.log.Usable.To-1, why)
+	if e := w.latestCredibleEpoch(w.ref); e >= 0 {
+		w.report.Why = fmt.Sprintf("%s has the newest chain of epochs, up to epoch %d at offset %d; nobody is known to rule (%s)", w.ref.name(), e, w.ref.log.Usable.To-1, why)
 	} else {
-		w.told.Why = fmt.Sprintf("%s has the longest log; nobody is known to rule (%s)", w.ref.who(), why)
+		w.report.Why = fmt.Sprintf("%s has the longest log; nobody is known to rule (%s)", w.ref.name(), why)
 	}
 }
 
-// sounder tells which of two copies that reach equally far is the sounder one, and by what: the one that lacks
+// compareSoundness tells which of two copies that reach equally far is the sounder one, and by what: the one that lacks
 // fewer offsets, that has fewer batches which contradict others of it, that has more records. Of a compacted
 // log the cleaner decides how many there are.
-func (w *salvaging) sounder(a, b *source) (int, string) {
+func (w *partitionBuilder) compareSoundness(a, b *source) (int, string) {
 	if c := cmp.Compare(b.log.Usable.Offsets, a.log.Usable.Offsets); c != 0 && !w.compacted {
 		return c, "fewest offsets missing"
 	}
@@ -96,10 +96,10 @@ func (w *salvaging) sounder(a, b *source) (int, string) {
 	return 0, ""
 }
 
-// newest is the latest epoch of a copy's batches, without one that is more likely a flipped bit: no
+// latestCredibleEpoch is the latest epoch of a copy's batches, without one that is more likely a flipped bit: no
 // checksum covers it, one batch alone has it, and neither the epoch file beside it, which has another
 // one there, nor any other copy or the metadata know of it.
-func (w *salvaging) newest(x *source) int32 {
+func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 	e := x.log.Lineage.Latest()
 	if e < 0 || len(x.log.Epochs) == 0 || x.log.Epochs.Has(e) {
 		return e
@@ -130,11 +130,11 @@ func (w *salvaging) newest(x *source) int32 {
 }
 
 // chooseEmpty takes a live log that holds no batch, and no damage either, as the empty log that it is.
-func (w *salvaging) chooseEmpty() {
+func (w *partitionBuilder) chooseEmpty() {
 	for _, x := range w.sources {
 		if x.rank == 0 && len(x.log.Segments) > 0 && x.log.Bytes == 0 {
 			w.ref = x
-			w.told.Why = fmt.Sprintf("%s has an empty log, and no copy here has a batch", x.who())
+			w.report.Why = fmt.Sprintf("%s has an empty log, and no copy here has a batch", x.name())
 			return
 		}
 	}

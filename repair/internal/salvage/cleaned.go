@@ -13,9 +13,9 @@ import (
 	"kafsck/replica"
 )
 
-// follow keeps track of the producers of which a transaction is open in a compacted line. The cleaner
+// trackTxn keeps track of the producers of which a transaction is open in a compacted line. The cleaner
 // leaves a marker as long as data of its transaction are there, so that such a one is wanted from any copy.
-func (c *comparing) follow(b *replica.Block) {
+func (c *comparison) trackTxn(b *replica.Block) {
 	switch {
 	case !c.w.compacted || b.Legacy || !b.Attributes.Transactional():
 	case b.Control():
@@ -25,8 +25,8 @@ func (c *comparing) follow(b *replica.Block) {
 	}
 }
 
-// revivals tells of what comes back in a compacted log with the batches of copies that were cleaned less.
-func (w *salvaging) revivals() {
+// noteRevivedKeys tells of what comes back in a compacted log with the batches of copies that were cleaned less.
+func (w *partitionBuilder) noteRevivedKeys() {
 	for _, x := range w.sources {
 		if !w.compacted || x == w.ref {
 			continue
@@ -42,12 +42,12 @@ func (w *salvaging) revivals() {
 			return
 		}
 		r.Transactions = 0 // their markers were taken: see follow
-		if said := assemble.DescribeRevival(r, x.who()); said != "" {
-			w.told.Revives = true
+		if said := assemble.DescribeRevival(r, x.name()); said != "" {
+			w.report.Revives = true
 			w.note("%s; --prefer %s follows that copy, tombstones included", said, x.copy.Broker.Name)
-		} else if x.further {
-			w.told.Revives = true
-			w.note("%s was cleaned further and lacks values that the result has: their tombstones may have stood in the damaged bytes, so that deleted keys come back; --prefer %s follows that copy", x.who(), x.copy.Broker.Name)
+		} else if x.cleanedFurther {
+			w.report.Revives = true
+			w.note("%s was cleaned further and lacks values that the result has: their tombstones may have stood in the damaged bytes, so that deleted keys come back; --prefer %s follows that copy", x.name(), x.copy.Broker.Name)
 		}
 	}
 }
@@ -66,7 +66,7 @@ func (x *source) bytesBetween(a, b *replica.Block) int64 {
 
 // findVanished collects the offsets in indexes whose .log is gone, or is shorter than the index says. The
 // cleaner replaces both files together, so a hole there is not its work.
-func (w *salvaging) findVanished(x *source) {
+func (w *partitionBuilder) findVanished(x *source) {
 	for _, seg := range x.log.Partition.Segments {
 		switch {
 		case seg.Index == nil || seg.Index.Suffix != logdir.NoSuffix:

@@ -15,7 +15,7 @@ import (
 
 // lineCursor walks along the batches of the line. Each copy that it is made of is read once.
 type lineCursor struct {
-	w     *salvaging
+	w     *partitionBuilder
 	at    int // run
 	in    int64
 	block replica.Block
@@ -23,7 +23,7 @@ type lineCursor struct {
 	open  map[*source]*replica.Cursor
 }
 
-func (w *salvaging) walkLine() *lineCursor {
+func (w *partitionBuilder) walkLine() *lineCursor {
 	c := &lineCursor{w: w, open: map[*source]*replica.Cursor{}}
 	c.advance()
 	return c
@@ -84,27 +84,27 @@ func (c *lineCursor) advance() {
 type offer struct {
 	lineRun
 
-	hole blank
+	hole lineHole
 }
 
-// blank is what the line lacks between two of its batches.
-type blank struct {
+// lineHole is what the line lacks between two of its batches.
+type lineHole struct {
 	splice.Bounds
 	// room is how many bytes the chosen copy has there, -1 unknown: where it holds both batches in
 	// one segment, what stood between them has exactly these.
 	room int64
 }
 
-// comparing is a copy held against the line.
-type comparing struct {
-	w      *salvaging
+// comparison is a copy held against the line.
+type comparison struct {
+	w      *partitionBuilder
 	x      *source
 	offers []offer
 	taken  []lineRun
 
 	common    bool           // a batch was the same since the two last parted
 	commonEnd int64          // behind it
-	parted    bool           // other batches at the same offsets since then
+	diverged  bool           // other batches at the same offsets since then
 	open      map[int64]bool // see follow
 	before    replica.Block  // the line's batch before
 	beforeOf  *source        // whose it is, nil none
@@ -125,16 +125,16 @@ type comparing struct {
 //
 // and where the chosen copy does not say otherwise, by its epoch file (belied) or by the room between its
 // batches (misfits); or where a damaged header of the chosen copy names the batch (twin).
-func (w *salvaging) compare(x *source) []lineRun {
-	x.same, x.zones, x.waiting = nil, nil, false
-	c := &comparing{w: w, x: x, open: map[int64]bool{}}
+func (w *partitionBuilder) compare(x *source) []lineRun {
+	x.same, x.zones, x.needsRecheck = nil, nil, false
+	c := &comparison{w: w, x: x, open: map[int64]bool{}}
 	l := w.walkLine()
 	defer l.stop()
 	for at := range x.log.Confirmed() {
 		b := &at.Block
 		for l.ok && (at.Class == placement.Usable || at.InOrder) && l.block.Next() <= b.Base {
 			c.before, c.beforeOf = l.block, w.line[l.at].src
-			c.follow(&l.block)
+			c.trackTxn(&l.block)
 			l.advance()
 		}
 		meets := l.ok && l.block.Base < b.Next()
@@ -144,45 +144,45 @@ func (w *salvaging) compare(x *source) []lineRun {
 			if at.Relocated {
 				b.Flaws &^= replica.SuspectBase // the offsets are known
 			}
-			if x.zone(b, why); meets && b.Flaws == replica.BadCRC && splice.Twins(&l.block, b) {
-				c.anchor(&l.block)
+			if x.exclude(b, why); meets && b.Flaws == replica.BadCRC && splice.Twins(&l.block, b) {
+				c.markShared(&l.block)
 			}
-		case !meets && w.twin(b) && b.Next() > w.head:
+		case !meets && w.hasDamagedTwin(b) && b.Next() > w.logStart:
 			if w.final {
-				x.zone(b, zoneUnproven)
+				x.exclude(b, zoneUnproven)
 				break
 			}
-			c.anchor(b)
+			c.markShared(b)
 			c.taken = appendRun(c.taken, x, b, false)
 			x.keepSame(b)
 		case !meets:
-			c.offer(l, b)
+			c.addOffer(l, b)
 		case identical(&l.block, b):
 			x.keepSame(b)
-			c.anchor(&l.block)
+			c.markShared(&l.block)
 		case !w.final && l.block.Flaws&replica.SuspectEpoch != 0 && b.Flaws == 0 && l.block.SameRecords(b) && l.block.Epoch == b.Epoch:
 			c.taken = appendRun(c.taken, x, b, false) // the same records with the right epoch
 			x.keepSame(b)
-			c.anchor(&l.block)
+			c.markShared(&l.block)
 		case l.block.SameRecords(b) && (l.block.Epoch == b.Epoch || x.log.EpochMatches(&l.block) && !x.log.EpochMatches(b)):
-			x.zone(b, zoneEpoch)
-			c.anchor(&l.block)
+			x.exclude(b, zoneEpoch)
+			c.markShared(&l.block)
 		case !w.final && b.Flaws == 0 && l.block.SameRecords(b) && w.line[l.at].src.log.EpochMatches(b) && !w.line[l.at].src.log.EpochMatches(&l.block):
 			run := appendRun(nil, x, b, false)[0] // the epoch file beside the line's batch says so
-			run.instead = true
+			run.replaces = true
 			c.taken = append(c.taken, run)
 			x.keepSame(b)
-			c.anchor(b)
+			c.markShared(b)
 		case w.compacted && (l.block.Base == b.Base && l.block.Last == b.Last && l.block.Epoch == b.Epoch || b.Legacy && l.block.Legacy):
-			x.zone(b, zoneCleaned)
-			c.anchor(&l.block)
+			x.exclude(b, zoneCleaned)
+			c.markShared(&l.block)
 		default:
-			c.settle(false)
-			x.zone(b, zoneOther)
-			c.parted, c.common = true, false
+			c.decideOffers(false)
+			x.exclude(b, zoneOther)
+			c.diverged, c.common = true, false
 		}
 	}
-	c.settle(false)
+	c.decideOffers(false)
 	slices.SortFunc(x.same, func(a, b placement.Extent) int { return a.Compare(b.Place) })
 	slices.SortFunc(x.zones, func(a, b zone) int { return a.Compare(b.Place) })
 	return c.taken
@@ -194,9 +194,9 @@ func identical(a, b *replica.Block) bool {
 }
 
 // zoneOf maps the class of an unusable batch to its zone.
-var zoneOf = map[placement.Class]zoneWhy{
+var zoneOf = map[placement.Class]zoneKind{
 	placement.Damaged: zoneDamaged, placement.WrongOffset: zoneOffset, placement.Impossible: zoneImpossible, placement.TooWide: zoneWide,
-	placement.Shadowed: zoneShadow, placement.Duplicate: zoneDouble, placement.Unconfirmed: zoneAlone,
+	placement.Shadowed: zoneShadow, placement.Duplicate: zoneDuplicate, placement.Unconfirmed: zoneUnconfirmed,
 }
 
 // keepSame notes bytes that the result has as well.
@@ -208,8 +208,8 @@ func (x *source) keepSame(b *replica.Block) {
 	x.same = append(x.same, placement.ExtentOf(b))
 }
 
-// zone notes what a copy has that is not in the result.
-func (x *source) zone(b *replica.Block, why zoneWhy) {
+// exclude notes what a copy has that is not in the result.
+func (x *source) exclude(b *replica.Block, why zoneKind) {
 	from, to, e := b.Base, b.Next(), b.WrittenEpoch // whether it is right or not
 	if b.Flaws&replica.SuspectBase != 0 {
 		from, to, e = 0, -1, -1
@@ -237,18 +237,18 @@ func appendZone(list []zone, z zone) []zone {
 	return append(list, z)
 }
 
-// offer takes note of a batch for which the line has no other.
-func (c *comparing) offer(l *lineCursor, b *replica.Block) {
+// addOffer takes note of a batch for which the line has no other.
+func (c *comparison) addOffer(l *lineCursor, b *replica.Block) {
 	w := c.w
 	switch {
-	case b.Next() <= w.head:
-		c.x.zone(b, zoneDeleted)
+	case b.Next() <= w.logStart:
+		c.x.exclude(b, zoneDeleted)
 		return
-	case w.compacted && !w.lacks(b) && !(b.Control() && c.open[b.ProducerID]):
-		c.x.zone(b, zoneCleaned)
+	case w.compacted && !w.isMissing(b) && !(b.Control() && c.open[b.ProducerID]):
+		c.x.exclude(b, zoneCleaned)
 		return
 	}
-	c.follow(b)
+	c.trackTxn(b)
 	o := offer{hole: c.hole(l)}
 	if k := len(c.offers) - 1; k >= 0 && c.offers[k].hole == o.hole {
 		list := appendRun([]lineRun{c.offers[k].lineRun}, c.x, b, w.compacted)
@@ -261,8 +261,8 @@ func (c *comparing) offer(l *lineCursor, b *replica.Block) {
 }
 
 // hole is the one in front of the line's next batch.
-func (c *comparing) hole(l *lineCursor) blank {
-	h := blank{splice.Bounds{Before: -1, After: math.MaxInt32, Head: c.beforeOf == nil, Tail: !l.ok}, -1}
+func (c *comparison) hole(l *lineCursor) lineHole {
+	h := lineHole{splice.Bounds{Before: -1, After: math.MaxInt32, Head: c.beforeOf == nil, Tail: !l.ok}, -1}
 	h.From, h.To = math.MinInt64, math.MaxInt64
 	if !h.Head {
 		h.From, h.Before = c.before.Next(), c.before.Epoch
@@ -283,9 +283,9 @@ func (c *comparing) hole(l *lineCursor) blank {
 	return h
 }
 
-// misfits reports whether offers cannot be what stood in the chosen copy's hole: batches that fill it
+// wrongSize reports whether offers cannot be what stood in the chosen copy's hole: batches that fill it
 // have just as many bytes as it, others no more. What is compacted fills nothing.
-func (c *comparing) misfits(of []offer) bool {
+func (c *comparison) wrongSize(of []offer) bool {
 	h := of[0].hole
 	if h.room < 0 || h.room == 0 && h.Head || c.w.compacted {
 		return false
@@ -299,35 +299,35 @@ func (c *comparing) misfits(of []offer) bool {
 	return bytes > h.room || full && at == h.To && bytes != h.room
 }
 
-// twin reports whether the header of a damaged batch of the chosen copy says that it was this one.
-func (w *salvaging) twin(b *replica.Block) bool {
-	i, found := slices.BinarySearchFunc(w.wrecks, b.Base, func(a replica.Block, at int64) int { return cmp.Compare(a.WrittenBase, at) })
-	for ; found && i < len(w.wrecks) && w.wrecks[i].WrittenBase == b.Base; i++ {
-		if splice.Twins(b, &w.wrecks[i]) {
+// hasDamagedTwin reports whether the header of a damaged batch of the chosen copy says that it was this one.
+func (w *partitionBuilder) hasDamagedTwin(b *replica.Block) bool {
+	i, found := slices.BinarySearchFunc(w.damagedHeaders, b.Base, func(a replica.Block, at int64) int { return cmp.Compare(a.WrittenBase, at) })
+	for ; found && i < len(w.damagedHeaders) && w.damagedHeaders[i].WrittenBase == b.Base; i++ {
+		if splice.Twins(b, &w.damagedHeaders[i]) {
 			return true
 		}
 	}
 	return false
 }
 
-// lacks reports whether, in a compacted log, a batch lies where the chosen copy is damaged or ends, or
+// isMissing reports whether, in a compacted log, a batch lies where the chosen copy is damaged or ends, or
 // lacks the latest value of a key, and not where the cleaner took batches out.
-func (w *salvaging) lacks(b *replica.Block) bool {
+func (w *partitionBuilder) isMissing(b *replica.Block) bool {
 	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.log.Usable.To) || len(w.ref.log.Segments) > 0 && b.Next() <= w.ref.log.Segments[0].BaseOffset {
 		return true
 	}
 	return spans.OverlapsSorted(w.losses, b.Base, b.Next()) || spans.OverlapsSorted(w.holes, b.Base, b.Next())
 }
 
-// anchor: the copy has this batch of the line too.
-func (c *comparing) anchor(b *replica.Block) {
-	c.settle(true)
-	c.common, c.commonEnd, c.x.ever, c.parted = true, b.Next(), true, false
+// markShared: the copy has this batch of the line too.
+func (c *comparison) markShared(b *replica.Block) {
+	c.decideOffers(true)
+	c.common, c.commonEnd, c.x.sharesBatch, c.diverged = true, b.Next(), true, false
 }
 
-// settle decides on what was offered since the last common batch; behind says that the next one is
+// decideOffers decides on what was offered since the last common batch; behind says that the next one is
 // common too.
-func (c *comparing) settle(behind bool) {
+func (c *comparison) decideOffers(sharedAfter bool) {
 	w := c.w
 	last := int32(math.MinInt32)
 	misfit := false
@@ -338,15 +338,15 @@ func (c *comparing) settle(behind bool) {
 			for i+n < len(c.offers) && c.offers[i+n].hole == o.hole {
 				n++
 			}
-			misfit = c.misfits(c.offers[i : i+n])
+			misfit = c.wrongSize(c.offers[i : i+n])
 		}
-		ok := !w.final && !w.twinsOnly && !misfit && !c.parted && o.epoch >= last && c.proven(o, behind)
+		ok := !w.final && !w.twinsOnly && !misfit && !c.diverged && o.epoch >= last && c.proven(o, sharedAfter)
 		if !ok {
 			why := zoneUnproven
-			if c.parted || o.hole.Tail && w.target.Superseded(o.epoch, o.from) {
+			if c.diverged || o.hole.Tail && w.target.Superseded(o.epoch, o.from) {
 				why = zoneOther
 			}
-			c.x.waiting = c.x.waiting || why == zoneUnproven
+			c.x.needsRecheck = c.x.needsRecheck || why == zoneUnproven
 			c.x.addZone(zone{Extent: o.Extent, from: o.from, to: o.to, epoch: o.epoch, why: why, blocks: o.blocks, records: o.records})
 			continue
 		}
@@ -358,16 +358,16 @@ func (c *comparing) settle(behind bool) {
 }
 
 // proven reports whether an offer belongs to the line.
-func (c *comparing) proven(o *offer, behind bool) bool {
+func (c *comparison) proven(o *offer, sharedAfter bool) bool {
 	w, x := c.w, c.x
 	accepted := splice.Enclosed | splice.SameLeader | splice.Checkpoint | splice.Continuation
 	// The reference's own .deleted segments need no proof if they end where its log begins.
-	if !x.ever && o.hole.Head && x.copy.State == replica.Deleted && x.log.Partition == w.ref.log.Partition && x.log.Usable.To == o.hole.To {
+	if !x.sharesBatch && o.hole.Head && x.copy.State == replica.Deleted && x.log.Partition == w.ref.log.Partition && x.log.Usable.To == o.hole.To {
 		accepted = splice.Compatible
 	}
-	return !o.soft && accepted&w.target.Prove(splice.Offer{
+	return !o.suspectEpoch && accepted&w.target.Prove(splice.Offer{
 		Span: replica.Span{From: o.from, To: o.to}, Epoch: o.epoch, Hole: o.hole.Bounds,
-		SameBefore: c.common && (!o.hole.Tail || c.commonEnd >= w.end()), SameAfter: behind,
-		SameTopic: x.ever || w.p.TopicID != "" && x.log.Partition.HasTopicID,
+		SameBefore: c.common && (!o.hole.Tail || c.commonEnd >= w.end()), SameAfter: sharedAfter,
+		SameTopic: x.sharesBatch || w.p.TopicID != "" && x.log.Partition.HasTopicID,
 	}) != 0
 }

@@ -14,9 +14,9 @@ import (
 	"kafsck/replica"
 )
 
-// maxContradicting is how many batches are held against the line at a time, and how many are remembered so
+// maxConflicts is how many batches are held against the line at a time, and how many are remembered so
 // that each counts once.
-const maxContradicting = 1 << 18
+const maxConflicts = 1 << 18
 
 func addContradicted(c *plan.Contradicted, z *zone) *plan.Contradicted {
 	if c == nil {
@@ -36,26 +36,26 @@ func addContradicted(c *plan.Contradicted, z *zone) *plan.Contradicted {
 
 // contradicts reports whether a zone holds batches that others contradict. Harmless are those of zoneSame and
 // zoneOffset: the result has them.
-func (w zoneWhy) contradicts() bool {
-	return w == zoneDouble || w == zoneShadow || w == zoneWide || w == zoneDenied
+func (w zoneKind) contradicts() bool {
+	return w == zoneDuplicate || w == zoneShadow || w == zoneWide || w == zoneRefuted
 }
 
-// contradicting is a whole batch of a copy that others contradict.
-type contradicting struct {
+// conflict is a whole batch of a copy that others contradict.
+type conflict struct {
 	block replica.Block
 	zone  int // of the copy
-	why   zoneWhy
+	why   zoneKind
 	known bool // its offsets are those that it claims
 	held  bool // the result has its records
 }
 
-// counted tells batches apart.
-type counted struct {
+// conflictKey tells batches apart.
+type conflictKey struct {
 	base, span, length int64
 	crc                uint32
 }
 
-// contradictions finds out what the result has of the batches that others contradict, and counts those that
+// resolveConflicts finds out what the result has of the batches that others contradict, and counts those that
 // it has not, each once.
 //
 //	0.log   |--0–9--|--10–19--|--20–29 A--|
@@ -64,14 +64,14 @@ type counted struct {
 // Harmless is, besides: the same records with another epoch in the header, or at the offset where they belong;
 // in a log that is compacted the same batch before or after cleaning, and one of which cleaning left nothing.
 // Cleaning keeps first and last offset and epoch, and what one leader wrote at an offset is one batch.
-func (w *salvaging) contradictions() {
-	once := map[counted]struct{}{}
+func (w *partitionBuilder) resolveConflicts() {
+	once := map[conflictKey]struct{}{}
 	for _, x := range w.sources {
-		w.contradictionsOf(x, once)
+		w.resolveConflictsOf(x, once)
 	}
 }
 
-func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) {
+func (w *partitionBuilder) resolveConflictsOf(x *source, once map[conflictKey]struct{}) {
 	var rest, zones []zone
 	for _, z := range x.zones {
 		if z.why == zoneOffset || z.why.contradicts() {
@@ -85,13 +85,13 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) {
 	}
 	parts := make([][]zone, len(zones)) // by what was found
 	mixed := make([]bool, len(zones))
-	var list []*contradicting
+	var list []*conflict
 	settle := func() {
-		w.hold(list)
+		w.matchConflicts(list)
 		for _, c := range list {
 			z := &zones[c.zone]
 			one := zone{Extent: placement.ExtentOf(&c.block), from: 0, to: -1, epoch: -1, why: c.why, blocks: 1, records: placement.Records(&c.block)}
-			key := counted{-1, c.block.WrittenSpan(), c.block.Length, c.block.CRC}
+			key := conflictKey{-1, c.block.WrittenSpan(), c.block.Length, c.block.CRC}
 			if c.known {
 				one.from, one.to, one.epoch, key.base = c.block.Base, c.block.Next(), c.block.Epoch, c.block.Base
 			}
@@ -104,23 +104,23 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) {
 			if _, again := once[key]; again {
 				continue
 			}
-			if len(once) < maxContradicting {
+			if len(once) < maxConflicts {
 				once[key] = struct{}{}
 			}
 			if !c.known {
 				one.from, one.to = z.from, z.to
 			}
-			w.told.Contradicted = addContradicted(w.told.Contradicted, &one)
+			w.report.Contradicted = addContradicted(w.report.Contradicted, &one)
 		}
 		list = list[:0]
 		return
 	}
-	for b := range x.within(zones) {
+	for b := range x.batchesIn(zones) {
 		i, _ := placement.Search(zones, placement.PlaceOf(&b))
-		c := &contradicting{block: b, zone: i, why: zones[i].why}
+		c := &conflict{block: b, zone: i, why: zones[i].why}
 		x.log.Narrow(&c.block)
 		c.known = c.why != zoneOffset
-		if list = append(list, c); len(list) == maxContradicting {
+		if list = append(list, c); len(list) == maxConflicts {
 			settle()
 		}
 	}
@@ -140,20 +140,20 @@ func (w *salvaging) contradictionsOf(x *source, once map[counted]struct{}) {
 	slices.SortFunc(x.zones, func(a, b zone) int { return a.Compare(b.Place) })
 }
 
-// hold holds batches against the line.
-func (w *salvaging) hold(list []*contradicting) {
+// matchConflicts holds batches against the line.
+func (w *partitionBuilder) matchConflicts(list []*conflict) {
 	if len(list) == 0 {
 		return
 	}
 	byContent := slices.Clone(list)
-	slices.SortFunc(byContent, func(a, b *contradicting) int {
+	slices.SortFunc(byContent, func(a, b *conflict) int {
 		return cmp.Or(cmp.Compare(a.block.CRC, b.block.CRC), cmp.Compare(a.block.Length, b.block.Length))
 	})
 	ahead := slices.Clone(list)
-	slices.SortStableFunc(ahead, func(a, b *contradicting) int { return cmp.Compare(a.block.Base, b.block.Base) })
-	cleaned := func(c *contradicting, l *replica.Block) {
+	slices.SortStableFunc(ahead, func(a, b *conflict) int { return cmp.Compare(a.block.Base, b.block.Base) })
+	cleaned := func(c *conflict, l *replica.Block) {
 		b := &c.block
-		if !w.compacted || c.why != zoneDouble && c.why != zoneShadow {
+		if !w.compacted || c.why != zoneDuplicate && c.why != zoneShadow {
 			return
 		}
 		switch {
@@ -161,7 +161,7 @@ func (w *salvaging) hold(list []*contradicting) {
 			if l.Legacy && b.Legacy || l.Base == b.Base && l.Last == b.Last && l.Epoch == b.Epoch {
 				c.why = zoneCleaned
 			}
-		case !w.lacks(b):
+		case !w.isMissing(b):
 			c.why = zoneCleaned
 		}
 	}
@@ -169,11 +169,11 @@ func (w *salvaging) hold(list []*contradicting) {
 	defer line.stop()
 	for ; line.ok; line.advance() {
 		l := &line.block
-		i, _ := slices.BinarySearchFunc(byContent, l, func(c *contradicting, l *replica.Block) int {
+		i, _ := slices.BinarySearchFunc(byContent, l, func(c *conflict, l *replica.Block) int {
 			return cmp.Or(cmp.Compare(c.block.CRC, l.CRC), cmp.Compare(c.block.Length, l.Length))
 		})
 		for ; i < len(byContent) && byContent[i].block.CRC == l.CRC && byContent[i].block.Length == l.Length; i++ {
-			byContent[i].found(l)
+			byContent[i].matchContent(l)
 		}
 		for len(ahead) > 0 && ahead[0].block.Base < l.Next() {
 			cleaned(ahead[0], l)
@@ -185,15 +185,15 @@ func (w *salvaging) hold(list []*contradicting) {
 	}
 	for _, c := range list {
 		if c.why == zoneOffset && !c.held {
-			c.why = zoneDenied
+			c.why = zoneRefuted
 		}
 	}
 }
 
-// found takes note of a batch of the line with the same checksum and length. At another offset it is the same
+// matchContent takes note of a batch of the line with the same checksum and length. At another offset it is the same
 // one if a producer numbered it, if this one's offset is denied, or if one bit makes the difference; others may
 // have been sent twice.
-func (c *contradicting) found(l *replica.Block) {
+func (c *conflict) matchContent(l *replica.Block) {
 	b := &c.block
 	switch {
 	case b.Magic != l.Magic || !b.Legacy && l.Last-l.Base+1 != b.WrittenSpan():
@@ -208,12 +208,12 @@ func (c *contradicting) found(l *replica.Block) {
 	}
 }
 
-// distinct merges the batches that the copies have in zones of some kind: nothing is held but one batch
+// countDistinct merges the batches that the copies have in zones of some kind: nothing is held but one batch
 // of each.
 //
 //	broker 1   |100|110|120|
 //	broker 2       |110|120|       3 batches
-func (w *salvaging) distinct(kinds ...zoneWhy) (sum *plan.Apart) {
+func (w *partitionBuilder) countDistinct(kinds ...zoneKind) (sum *plan.Apart) {
 	var heads []*replica.Cursor
 	for _, x := range w.sources {
 		zones := slices.DeleteFunc(slices.Clone(x.zones), func(z zone) bool { return !slices.Contains(kinds, z.why) })
@@ -221,7 +221,7 @@ func (w *salvaging) distinct(kinds ...zoneWhy) (sum *plan.Apart) {
 			sum = addApart(sum, &zone{from: z.from, to: z.to})
 		}
 		if len(zones) > 0 {
-			c := logread.Cursor(x.within(zones))
+			c := logread.Cursor(x.batchesIn(zones))
 			defer c.Stop()
 			heads = append(heads, c)
 		}
@@ -230,24 +230,24 @@ func (w *salvaging) distinct(kinds ...zoneWhy) (sum *plan.Apart) {
 		if heads = slices.DeleteFunc(heads, func(c *replica.Cursor) bool { return !c.OK }); len(heads) == 0 {
 			return sum
 		}
-		least := slices.MinFunc(heads, func(a, b *replica.Cursor) int { return inOrder(&a.Block, &b.Block) }).Block
+		least := slices.MinFunc(heads, func(a, b *replica.Cursor) int { return compareBatches(&a.Block, &b.Block) }).Block
 		sum.Batches++
 		sum.Records += placement.Records(&least)
 		for _, c := range heads {
-			if inOrder(&c.Block, &least) == 0 {
+			if compareBatches(&c.Block, &least) == 0 {
 				c.Advance()
 			}
 		}
 	}
 }
 
-// inOrder orders batches by offset, and tells different ones apart.
-func inOrder(a, b *replica.Block) int {
+// compareBatches orders batches by offset, and tells different ones apart.
+func compareBatches(a, b *replica.Block) int {
 	return cmp.Or(cmp.Compare(a.Base, b.Base), cmp.Compare(a.Last, b.Last), cmp.Compare(a.WrittenEpoch, b.WrittenEpoch), cmp.Compare(a.CRC, b.CRC), cmp.Compare(a.Length, b.Length))
 }
 
-// within yields the batches in some of a copy's zones, which must be sorted.
-func (x *source) within(zones []zone) iter.Seq[replica.Block] {
+// batchesIn yields the batches in some of a copy's zones, which must be sorted.
+func (x *source) batchesIn(zones []zone) iter.Seq[replica.Block] {
 	return func(yield func(replica.Block) bool) {
 		for b := range x.log.Claimed(math.MinInt64) {
 			if _, inside := placement.Search(zones, placement.PlaceOf(&b)); inside && !yield(b) {

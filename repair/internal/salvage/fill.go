@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// fill takes what the line lacks from the other copies, live ones first, and before all else what
+// fillHoles takes what the line lacks from the other copies, live ones first, and before all else what
 // a damaged header of the chosen copy names. What one copy has may be proven only with what another one gave.
-func (w *salvaging) fill() {
+func (w *partitionBuilder) fillHoles() {
 	order := slices.DeleteFunc(slices.Clone(w.sources), func(x *source) bool { return x == w.ref })
 	slices.SortStableFunc(order, func(a, b *source) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.log.Lineage.Latest(), a.log.Lineage.Latest()), cmp.Compare(b.log.Usable.To, a.log.Usable.To))
 	})
-	if w.twinsOnly = len(w.wrecks) > 0; w.twinsOnly {
+	if w.twinsOnly = len(w.damagedHeaders) > 0; w.twinsOnly {
 		for _, x := range order {
 			w.insert(w.compare(x))
 		}
@@ -22,7 +22,7 @@ func (w *salvaging) fill() {
 	for round := range 4 {
 		progress := false
 		for _, x := range order {
-			if round > 0 && !x.waiting {
+			if round > 0 && !x.needsRecheck {
 				continue
 			}
 			taken := w.compare(x)
@@ -37,18 +37,18 @@ func (w *salvaging) fill() {
 
 // insert puts runs of another copy into the line's holes, and in the place of a batch whose epoch
 // nothing bears out.
-func (w *salvaging) insert(taken []lineRun) {
+func (w *partitionBuilder) insert(taken []lineRun) {
 	if len(taken) == 0 {
 		return
 	}
 	starts, instead := map[int64]bool{}, map[int64]bool{}
 	for i := range taken {
 		starts[taken[i].from] = true
-		instead[taken[i].from] = taken[i].instead
-		taken[i].instead = false
+		instead[taken[i].from] = taken[i].replaces
+		taken[i].replaces = false
 	}
 	before := len(w.line)
-	w.line = slices.DeleteFunc(w.line, func(r lineRun) bool { return r.blocks == 1 && (r.soft && starts[r.from] || instead[r.from]) })
+	w.line = slices.DeleteFunc(w.line, func(r lineRun) bool { return r.blocks == 1 && (r.suspectEpoch && starts[r.from] || instead[r.from]) })
 	gone := len(w.line) < before
 	w.line = append(w.line, taken...)
 	slices.SortStableFunc(w.line, func(a, b lineRun) int { return cmp.Compare(a.from, b.from) })
@@ -63,16 +63,16 @@ func (w *salvaging) insert(taken []lineRun) {
 		return false
 	})
 	for _, x := range w.sources { // what they had the same may be that
-		x.waiting = x.waiting || gone
+		x.needsRecheck = x.needsRecheck || gone
 	}
 }
 
 // classify holds the copies against the finished line: the chosen one, and those of which batches were
 // left out that another may have given since. Nothing is taken any more, whatever may be proven by now.
-func (w *salvaging) classify() {
+func (w *partitionBuilder) classify() {
 	w.final = true
 	for _, x := range w.sources {
-		if x != w.ref && !x.waiting {
+		if x != w.ref && !x.needsRecheck {
 			continue
 		}
 		w.compare(x)

@@ -20,11 +20,11 @@ import (
 // maxKept bounds the pieces of one file that are kept one by one; of more the whole file is kept.
 const maxKept = 10_000
 
-// zeroReach is how many zeros at the end of damaged bytes are kept: a batch may end in some.
-const zeroReach = 64 << 10
+// maxKeptZeros is how many zeros at the end of damaged bytes are kept: a batch may end in some.
+const maxKeptZeros = 64 << 10
 
-// gaps tells of every hole what each copy has there, and of the end.
-func (w *salvaging) gaps() {
+// listGaps tells of every hole what each copy has there, and of the end.
+func (w *partitionBuilder) listGaps() {
 	o := &w.result
 	list := slices.Clone(o.holes)
 	if len(w.line) > 0 {
@@ -41,33 +41,33 @@ func (w *salvaging) gaps() {
 			switch z := &x.zones[i]; {
 			case x != w.ref || z.from < o.end || z.from >= z.to:
 			case z.why.damaged():
-				w.reach(z.to, "damaged bytes of "+x.who())
-			case z.why == zoneAlone:
-				w.reach(z.to, "a batch of "+x.who()+" of which nothing bears the offset out")
+				w.noteFormerEnd(z.to, "damaged bytes of "+x.name())
+			case z.why == zoneUnconfirmed:
+				w.noteFormerEnd(z.to, "a batch of "+x.name()+" of which nothing bears the offset out")
 			}
 		}
 	}
 	for _, e := range w.target.Later {
-		w.reach(e.StartOffset, fmt.Sprintf("the epoch file of %s, in which epoch %d begins there", w.ref.who(), e.Epoch))
+		w.noteFormerEnd(e.StartOffset, fmt.Sprintf("the epoch file of %s, in which epoch %d begins there", w.ref.name(), e.Epoch))
 	}
 	if p := w.ref.log.RecoveryPoint; p != nil {
-		w.reach(*p, "the recovery point of "+w.ref.who())
+		w.noteFormerEnd(*p, "the recovery point of "+w.ref.name())
 	}
 	tail := -1
-	if w.reached > o.end {
-		g := outHole{o.end, w.reached, -1, -1}
+	if w.formerEnd > o.end {
+		g := outHole{o.end, w.formerEnd, -1, -1}
 		if n := len(w.line); n > 0 {
 			g.before = w.line[n-1].epoch
 		}
 		tail = len(list)
 		list = append(list, g)
-		w.note("the log once went on to offset %d: so says %s", w.reached-1, w.reachedBy)
+		w.note("the log once went on to offset %d: so says %s", w.formerEnd-1, w.formerEndSource)
 	} else if w.torn && len(w.line) > 0 {
-		w.note("bytes that are no batch lie behind the last one of %s: what stood there, if anything, cannot be told", w.ref.who())
+		w.note("bytes that are no batch lie behind the last one of %s: what stood there, if anything, cannot be told", w.ref.name())
 	}
-	has := make([]func(outHole) plan.GapHas, len(w.told.Copies))
+	has := make([]func(outHole) plan.GapHas, len(w.report.Copies))
 	for _, x := range w.sources {
-		has[x.told] = x.asked()
+		has[x.index] = x.gapContents()
 	}
 	last := int64(math.MinInt64)
 	answers := make([]plan.GapHas, len(has))
@@ -82,14 +82,14 @@ func (w *salvaging) gaps() {
 				answers[k] = ask(h)
 			}
 			// A copy that is whole around the hole, and has nothing there, was cleaned.
-			cleaned = cleaned || w.compacted && i != tail && answers[k] == plan.HasNothing && w.told.Copies[k].State == string(replica.Live) && w.told.Copies[k].From < w.told.Copies[k].To
+			cleaned = cleaned || w.compacted && i != tail && answers[k] == plan.HasNothing && w.report.Copies[k].State == string(replica.Live) && w.report.Copies[k].From < w.report.Copies[k].To
 		}
 		if cleaned {
-			w.told.Cleaned++
+			w.report.Cleaned++
 			continue
 		}
 		last = h.to
-		g := plan.Gap{From: h.from, To: h.to, Before: known(h.before), After: known(h.after), Why: plan.GapMissing, Has: slices.Clone(answers)}
+		g := plan.Gap{From: h.from, To: h.to, Before: epochOrNil(h.before), After: epochOrNil(h.after), Why: plan.GapMissing, Has: slices.Clone(answers)}
 		switch {
 		case slices.Contains(g.Has, plan.HasUnproven):
 			g.Why = plan.GapUnproven
@@ -98,24 +98,24 @@ func (w *salvaging) gaps() {
 		case slices.Contains(g.Has, plan.HasDamage):
 			g.Why = plan.GapDamaged
 		}
-		w.told.Gaps = append(w.told.Gaps, g)
+		w.report.Gaps = append(w.report.Gaps, g)
 	}
 	for _, t := range o.open {
 		t.Gap = t.From < last
-		w.told.Open = append(w.told.Open, t)
+		w.report.Open = append(w.report.Open, t)
 	}
-	slices.SortFunc(w.told.Open, func(a, b plan.OpenTxn) int { return cmp.Compare(a.From, b.From) })
-	w.told.OpenCount, w.told.Ended = len(w.told.Open), o.ended
-	w.told.Open = w.told.Open[:min(len(w.told.Open), maxOpenTold)]
+	slices.SortFunc(w.report.Open, func(a, b plan.OpenTxn) int { return cmp.Compare(a.From, b.From) })
+	w.report.OpenCount, w.report.Ended = len(w.report.Open), o.ended
+	w.report.Open = w.report.Open[:min(len(w.report.Open), maxListedTxns)]
 }
 
 // damaged reports whether a zone's bytes stand where others should.
-func (w zoneWhy) damaged() bool {
-	return w == zoneDamaged || w == zoneOffset || w == zoneDenied || w == zoneWide || w == zoneImpossible
+func (w zoneKind) damaged() bool {
+	return w == zoneDamaged || w == zoneOffset || w == zoneRefuted || w == zoneWide || w == zoneImpossible
 }
 
-// asked answers what the copy has in holes that are asked for in ascending order.
-func (x *source) asked() func(outHole) plan.GapHas {
+// gapContents answers what the copy has in holes that are asked for in ascending order.
+func (x *source) gapContents() func(outHole) plan.GapHas {
 	zones := slices.DeleteFunc(slices.Clone(x.zones), func(z zone) bool { return z.from >= z.to })
 	slices.SortFunc(zones, func(a, b zone) int { return cmp.Compare(a.from, b.from) })
 	at := 0
@@ -127,9 +127,9 @@ func (x *source) asked() func(outHole) plan.GapHas {
 		for i := at; i < len(zones) && zones[i].from < h.to; i++ {
 			switch z := &zones[i]; {
 			case z.to <= h.from:
-			case z.why == zoneUnproven || z.why == zoneAlone:
+			case z.why == zoneUnproven || z.why == zoneUnconfirmed:
 				found[0] = true
-			case z.why == zoneOther || z.why == zoneShadow || z.why == zoneDouble:
+			case z.why == zoneOther || z.why == zoneShadow || z.why == zoneDuplicate:
 				found[1] = true
 			case z.why.damaged():
 				found[2] = true
@@ -153,57 +153,57 @@ func (x *source) asked() func(outHole) plan.GapHas {
 	}
 }
 
-// zoneSays is what lost+found tells of bytes.
-var zoneSays = map[zoneWhy]string{
-	zoneDamaged:    "damaged: no checksum bears these bytes out",
-	zoneSame:       "once more in the same copy: the result has the very same batch",
-	zoneDouble:     "other content at offsets that another batch of the same copy has, and the result has that one",
-	zoneShadow:     "other content at offsets of a later segment of the same copy, and a broker reads that one",
-	zoneOther:      "another line: other batches than the result has at these offsets, or behind such",
-	zoneUnproven:   "nothing proves that they are on the line of the result: no batch that both have lies beside them",
-	zoneCleaned:    "the result has these offsets cleaned, or without what the cleaner took out",
-	zoneDeleted:    "below the log start: these records were deleted on purpose",
-	zoneImpossible: "damaged: the checksum is right, but no log can have the offsets in its header",
-	zoneWide:       "whole, and claims more offsets than it has records, though batches behind it have these",
-	zoneOffset:     "whole, with an offset that what lies beside it or in other copies denies: no checksum covers it; the result has the same records at another one",
-	zoneDenied:     "whole, with an offset that what lies beside it or in other copies denies: no checksum covers it",
-	zoneAlone:      "whole, between damaged bytes, and nothing bears out its offset, which no checksum covers, or that it is no content of a value",
-	zoneEpoch:      "the result has the same records with another leader epoch in the batch header",
+// zoneReasons is what lost+found tells of bytes.
+var zoneReasons = map[zoneKind]string{
+	zoneDamaged:     "damaged: no checksum bears these bytes out",
+	zoneSame:        "once more in the same copy: the result has the very same batch",
+	zoneDuplicate:   "other content at offsets that another batch of the same copy has, and the result has that one",
+	zoneShadow:      "other content at offsets of a later segment of the same copy, and a broker reads that one",
+	zoneOther:       "another line: other batches than the result has at these offsets, or behind such",
+	zoneUnproven:    "nothing proves that they are on the line of the result: no batch that both have lies beside them",
+	zoneCleaned:     "the result has these offsets cleaned, or without what the cleaner took out",
+	zoneDeleted:     "below the log start: these records were deleted on purpose",
+	zoneImpossible:  "damaged: the checksum is right, but no log can have the offsets in its header",
+	zoneWide:        "whole, and claims more offsets than it has records, though batches behind it have these",
+	zoneOffset:      "whole, with an offset that what lies beside it or in other copies denies: no checksum covers it; the result has the same records at another one",
+	zoneRefuted:     "whole, with an offset that what lies beside it or in other copies denies: no checksum covers it",
+	zoneUnconfirmed: "whole, between damaged bytes, and nothing bears out its offset, which no checksum covers, or that it is no content of a value",
+	zoneEpoch:       "the result has the same records with another leader epoch in the batch header",
 }
 
-// keep makes the action of the partition, with all that goes to lost+found.
-func (w *salvaging) keep() {
+// addAction makes the action of the partition, with all that goes to lost+found.
+func (w *partitionBuilder) addAction() {
 	for _, x := range w.sources {
-		told := &w.told.Copies[x.told]
+		entry := &w.report.Copies[x.index]
 		for i := range x.zones {
 			switch z := &x.zones[i]; z.why {
 			case zoneDamaged, zoneOffset, zoneImpossible:
-				told.Damaged += z.blocks
+				entry.Damaged += z.blocks
 			case zoneSame:
-				told.Doubles += z.blocks
-			case zoneShadow, zoneDouble, zoneWide, zoneDenied:
-				told.Contradicted = addContradicted(told.Contradicted, z)
+				entry.Doubles += z.blocks
+			case zoneShadow, zoneDuplicate, zoneWide, zoneRefuted:
+				entry.Contradicted = addContradicted(entry.Contradicted, z)
 			case zoneOther:
-				told.Other = addApart(told.Other, z)
-			case zoneUnproven, zoneAlone:
-				told.Unproven = addApart(told.Unproven, z)
+				entry.Other = addApart(entry.Other, z)
+			case zoneUnproven, zoneUnconfirmed:
+				entry.Unproven = addApart(entry.Unproven, z)
 			}
 		}
 		for i := range x.log.Segments {
-			w.keepOf(x, i, told)
+			w.keepRemainder(x, i, entry)
 		}
 		for _, s := range x.same {
-			told.SameBytes += s.Length
+			entry.SameBytes += s.Length
 		}
 	}
 	for i := range w.line {
 		r := &w.line[i]
-		told := &w.told.Copies[r.src.told]
-		told.Taken += r.blocks
-		told.TakenBytes += r.Length
+		entry := &w.report.Copies[r.src.index]
+		entry.Taken += r.blocks
+		entry.TakenBytes += r.Length
 	}
-	w.told.Other, w.told.Unproven = w.distinct(zoneOther), w.distinct(zoneUnproven, zoneAlone)
-	w.keepStrangers()
+	w.report.Other, w.report.Unproven = w.countDistinct(zoneOther), w.countDistinct(zoneUnproven, zoneUnconfirmed)
+	w.keepMisnamed()
 	if len(w.edits) == 0 {
 		return
 	}
@@ -211,49 +211,49 @@ func (w *salvaging) keep() {
 	if r == nil { // bytes to keep and nothing to write: beside the other partitions
 		r = w.anyRoot()
 	}
-	a := plan.Action{Kind: plan.SalvageLog, Root: r.Index, Partition: w.p.Name, Dir: w.p.Name, Does: w.does(), Why: w.told.Why, Undo: "nothing of the inputs was changed", Edits: w.edits}
+	a := plan.Action{Kind: plan.SalvageLog, Root: r.Index, Partition: w.p.Name, Dir: w.p.Name, Does: w.describe(), Why: w.report.Why, Undo: "nothing of the inputs was changed", Edits: w.edits}
 	assemble.AddAction(w.Plan, a)
 }
 
 // anyRoot is a root for an action that only keeps bytes.
-func (w *salvaging) anyRoot() *newRoot {
-	if len(w.new) > 0 {
-		return w.new[0]
+func (w *partitionBuilder) anyRoot() *newRoot {
+	if len(w.outputs) > 0 {
+		return w.outputs[0]
 	}
-	return w.root(w.p, w.sources[0])
+	return w.rootFor(w.p, w.sources[0])
 }
 
-func (w *salvaging) does() string {
+func (w *partitionBuilder) describe() string {
 	o := &w.result
-	if w.told.Root < 0 {
+	if w.report.Root < 0 {
 		return "nothing can be salvaged; its bytes go to lost+found"
 	}
 	if len(w.line) == 0 {
 		return fmt.Sprintf("an empty log, the next offset is %d", o.end)
 	}
 	var from []string
-	for i := range w.told.Copies {
-		if c := &w.told.Copies[i]; c.Taken > 0 {
+	for i := range w.report.Copies {
+		if c := &w.report.Copies[i]; c.Taken > 0 {
 			from = append(from, fmt.Sprintf("%s of broker %s", words.Count(c.Taken, "batch", "batches"), c.Broker))
 		}
 	}
 	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, strings.ReplaceAll(words.Few(from, 3), "broker broker", "broker"))
-	if n := len(w.told.Gaps); n > 0 {
+	if n := len(w.report.Gaps); n > 0 {
 		s += fmt.Sprintf("; %s", words.Count(n, "gap", "gaps"))
 	}
 	return s
 }
 
-// keepOf keeps what a segment has that the result has not.
+// keepRemainder keeps what a segment has that the result has not.
 //
 //	segment   |- same -|-- damaged --|- other line -|- same -|00000|
 //	kept                <----------->|<------------>          zeros are not
-func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) {
+func (w *partitionBuilder) keepRemainder(x *source, seg int, entry *plan.SalvagedOf) {
 	f := x.log.Segments[seg].Log
 	name := assemble.FilePath(x.log.Partition, f.Name)
 	var parts []zone
 	at := int64(0)
-	odd := func(from, to int64) {
+	addDamaged := func(from, to int64) {
 		if from >= to {
 			return
 		}
@@ -275,11 +275,11 @@ func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) {
 		}
 		switch {
 		case nextSame <= nextZone && nextSame < math.MaxInt64:
-			odd(at, nextSame)
+			addDamaged(at, nextSame)
 			at = max(at, nextSame+x.same[si].Length)
 			si++
 		case nextZone < math.MaxInt64:
-			odd(at, nextZone)
+			addDamaged(at, nextZone)
 			z := x.zones[zi]
 			if end := z.Position + z.Length; end > at {
 				z.Length, z.Position = end-max(z.Position, at), max(z.Position, at)
@@ -292,42 +292,42 @@ func (w *salvaging) keepOf(x *source, seg int, told *plan.SalvagedOf) {
 			}
 			zi++
 		default:
-			odd(at, f.Size)
+			addDamaged(at, f.Size)
 			at = f.Size
 		}
 	}
 	for i := range parts {
 		if z := &parts[i]; z.why == zoneDamaged {
-			z.Length = w.behindZeros(x, seg, z.Position, z.Length)
+			z.Length = w.trimZeros(x, seg, z.Position, z.Length)
 		}
 	}
 	if parts = slices.DeleteFunc(parts, func(z zone) bool { return z.Length <= 0 }); len(parts) > maxKept {
-		w.saved(x.t, name, 0, f.Size, f.Size, &plan.Kept{Why: fmt.Sprintf("%d places of it are not in the result, so that it is kept whole", len(parts))})
-		told.KeptBytes += f.Size
+		w.keepBytes(x.t, name, 0, f.Size, f.Size, &plan.Kept{Why: fmt.Sprintf("%d places of it are not in the result, so that it is kept whole", len(parts))})
+		entry.KeptBytes += f.Size
 		return
 	}
 	for _, z := range parts {
-		k := &plan.Kept{Why: zoneSays[z.why]}
+		k := &plan.Kept{Why: zoneReasons[z.why]}
 		if z.from < z.to {
-			k.From, k.To, k.Epoch = &z.from, &z.to, known(z.epoch)
+			k.From, k.To, k.Epoch = &z.from, &z.to, epochOrNil(z.epoch)
 		}
 		for _, e := range x.log.Stored(z.Extent) {
-			w.saved(x.t, name, e.Position, e.Length, f.Size, k)
+			w.keepBytes(x.t, name, e.Position, e.Length, f.Size, k)
 		}
-		told.KeptBytes += z.Length
+		entry.KeptBytes += z.Length
 	}
 }
 
-// saved adds the edit that keeps bytes of an input.
-func (w *salvaging) saved(t *assemble.Target, name string, position, length, size int64, k *plan.Kept) {
+// keepBytes adds the edit that keeps bytes of an input.
+func (w *partitionBuilder) keepBytes(t *assemble.Target, name string, position, length, size int64, k *plan.Kept) {
 	x := plan.Piece{Root: t.Index, File: name, Position: position, Length: length}
 	w.edits = append(w.edits, plan.Edit{Op: plan.Keep, File: plan.KeptAs(&t.Spec, x, size), Pieces: []plan.Piece{x}, Kept: k})
 	t.Inputs[name] = true
 }
 
-// behindZeros is the length of damaged bytes without the zeros that they end in: 0 where there is
+// trimZeros is the length of damaged bytes without the zeros that they end in: 0 where there is
 // nothing else.
-func (w *salvaging) behindZeros(x *source, seg int, position, length int64) int64 {
+func (w *partitionBuilder) trimZeros(x *source, seg int, position, length int64) int64 {
 	const chunk = 1 << 20
 	var buf []byte
 	for end := length; end > 0; {
@@ -338,15 +338,15 @@ func (w *salvaging) behindZeros(x *source, seg int, position, length int64) int6
 		}
 		buf = b
 		if data := bytes.TrimRight(b, "\x00"); len(data) > 0 {
-			return min(length, end-n+int64(len(data))+zeroReach)
+			return min(length, end-n+int64(len(data))+maxKeptZeros)
 		}
 		end -= n
 	}
 	return 0
 }
 
-// keepStrangers keeps files that are called segments and whose names say no offset.
-func (w *salvaging) keepStrangers() {
+// keepMisnamed keeps files that are called segments and whose names say no offset.
+func (w *partitionBuilder) keepMisnamed() {
 	done := map[*logdir.Partition]bool{}
 	for _, x := range w.sources {
 		p := x.log.Partition
@@ -358,7 +358,7 @@ func (w *salvaging) keepStrangers() {
 			if f.Kind != logdir.KindBadSegmentName || !f.Mode.IsRegular() || f.Err != nil || f.Size <= 0 || path.Ext(f.Name) != ".log" {
 				continue
 			}
-			w.saved(x.t, assemble.FilePath(p, f.Name), 0, f.Size, f.Size, &plan.Kept{Why: "its name says no offset: kafsck salvage --scan looks for batches in it"})
+			w.keepBytes(x.t, assemble.FilePath(p, f.Name), 0, f.Size, f.Size, &plan.Kept{Why: "its name says no offset: kafsck salvage --scan looks for batches in it"})
 			w.note("%s is no name of a segment: the file is in lost+found, and kafsck salvage --scan looks for batches in it", f.Name)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"kafsck/replica"
 )
 
-// salvaging is one partition under way.
+// partitionBuilder is one partition under way.
 //
 //	copies                              line                             result
 //	1 live     |--0--|XXXX|--2--|       chosen: leader, else the         |--0--|--0--|--2--|--2--|
@@ -26,44 +26,44 @@ import (
 //	3 stray    |--0--|--1--------|      1's batches, filled where
 //	                                    a sibling holds the same ones
 //	                                    on both sides of the hole        3's epoch 1: lost+found
-type salvaging struct {
-	*salvage
-	p         *incident.Partition
-	told      plan.SalvagedPartition
-	sources   []*source
-	line      []lineRun // the result, ascending
-	ref       *source
-	compacted bool
-	lastWide  bool            // of some copy the last batch alone has fewer records than offsets
-	head      int64           // no batch below it is taken: records there were deleted on purpose
-	holes     []replica.Span  // of the chosen copy, where bytes are damaged
-	wrecks    []replica.Block // its damaged batches whose headers can be read, by written offset
-	losses    []replica.Span  // where the chosen copy lacks a segment, or the latest value of a key; compacted
-	target    splice.Target   // the epochs of the reference
-	torn      bool            // bytes that are no batch lie behind its last one
-	final     bool            // the line is finished
-	twinsOnly bool            // nothing is taken but what a damaged header names
-	reached   int64           // something says that the log once went on to here, exclusive
-	reachedBy string
-	result    output
-	edits     []plan.Edit
-	into      *newRoot
+type partitionBuilder struct {
+	*builder
+	p               *incident.Partition
+	report          plan.SalvagedPartition
+	sources         []*source
+	line            []lineRun // the result, ascending
+	ref             *source
+	compacted       bool
+	lastWide        bool            // of some copy the last batch alone has fewer records than offsets
+	logStart        int64           // no batch below it is taken: records there were deleted on purpose
+	holes           []replica.Span  // of the chosen copy, where bytes are damaged
+	damagedHeaders  []replica.Block // its damaged batches whose headers can be read, by written offset
+	losses          []replica.Span  // where the chosen copy lacks a segment, or the latest value of a key; compacted
+	target          splice.Target   // the epochs of the reference
+	torn            bool            // bytes that are no batch lie behind its last one
+	final           bool            // the line is finished
+	twinsOnly       bool            // nothing is taken but what a damaged header names
+	formerEnd       int64           // something says that the log once went on to here, exclusive
+	formerEndSource string
+	result          output
+	edits           []plan.Edit
+	into            *newRoot
 }
 
 // source is one copy of the partition.
 type source struct {
-	copy *incident.Copy
-	log  *placement.Log
-	t    *assemble.Target
-	told int // index in SalvagedPartition.Copies
-	rank int // 0 for a live copy, higher for those set aside
+	copy  *incident.Copy
+	log   *placement.Log
+	t     *assemble.Target
+	index int // index in SalvagedPartition.Copies
+	rank  int // 0 for a live copy, higher for those set aside
 
-	same     []placement.Extent // bytes that the result has too
-	zones    []zone             // all other batches
-	vanished []replica.Span     // see findVanished
-	waiting  bool               // it has usable batches that the line lacks
-	ever     bool               // it shares a batch with the line
-	further  bool               // it is sound, but lacks a latest value that the reference has before its damage
+	same           []placement.Extent // bytes that the result has too
+	zones          []zone             // all other batches
+	vanished       []replica.Span     // see findVanished
+	needsRecheck   bool               // it has usable batches that the line lacks
+	sharesBatch    bool               // it shares a batch with the line
+	cleanedFurther bool               // it is sound, but lacks a latest value that the reference has before its damage
 }
 
 // zone is a run of offsets of a copy that is not in the result as it stands there, and the bytes.
@@ -71,62 +71,62 @@ type zone struct {
 	placement.Extent
 	from, to int64 // offsets [from, to), from > to unknown
 	epoch    int32 // -1 several or unknown
-	why      zoneWhy
+	why      zoneKind
 	blocks   int64
 	records  int64 // that the headers claim
 }
 
-type zoneWhy uint8
+type zoneKind uint8
 
 const (
-	zoneDamaged zoneWhy = iota
-	zoneDouble          // offsets that another batch of the same copy has
-	zoneShadow          // behind the base of a later segment with other batches
-	zoneSame            // a double of what the result has
-	zoneOther           // another line
+	zoneDamaged   zoneKind = iota
+	zoneDuplicate          // offsets that another batch of the same copy has
+	zoneShadow             // behind the base of a later segment with other batches
+	zoneSame               // a double of what the result has
+	zoneOther              // another line
 	zoneUnproven
-	zoneCleaned    // the same offsets, cleaned at another time
-	zoneDeleted    // below the log start: deleted on purpose
-	zoneEpoch      // the same records with another leader epoch in the header
-	zoneImpossible // whole, with offsets that no log can have
-	zoneWide       // whole, and claims more offsets than it has records, which others have
-	zoneOffset     // whole, with an offset that it cannot have; the result has it where it belongs
-	zoneDenied     // the same, and the result has not
-	zoneAlone      // whole, with an offset that nothing bears out
+	zoneCleaned     // the same offsets, cleaned at another time
+	zoneDeleted     // below the log start: deleted on purpose
+	zoneEpoch       // the same records with another leader epoch in the header
+	zoneImpossible  // whole, with offsets that no log can have
+	zoneWide        // whole, and claims more offsets than it has records, which others have
+	zoneOffset      // whole, with an offset that it cannot have; the result has it where it belongs
+	zoneRefuted     // the same, and the result has not
+	zoneUnconfirmed // whole, with an offset that nothing bears out
 )
 
 // run is a run of neighbouring batches of a copy in the line.
 type lineRun struct {
 	src *source
 	placement.Extent
-	from, to int64 // offsets: first base, last next
-	blocks   int64
-	records  int64
-	epoch    int32 // of all its batches
-	soft     bool  // a batch whose epoch field nothing bears out; alone in its run
-	instead  bool  // alone too: in the place of the line's batch, which has another epoch
-	legacy   bool
+	from, to     int64 // offsets: first base, last next
+	blocks       int64
+	records      int64
+	epoch        int32 // of all its batches
+	suspectEpoch bool  // a batch whose epoch field nothing bears out; alone in its run
+	replaces     bool  // alone too: in the place of the line's batch, which has another epoch
+	legacy       bool
 }
 
-// maxWrecks bounds the damaged headers that are remembered as evidence.
-const maxWrecks = 200_000
+// maxDamagedHeaders bounds the damaged headers that are remembered as evidence.
+const maxDamagedHeaders = 200_000
 
-// gather finds the copies that could be read, and reports whether there is one.
-func (w *salvaging) gather() bool {
+// collectSources finds the copies that could be read, and reports whether there is one.
+func (w *partitionBuilder) collectSources() bool {
 	for _, c := range w.p.Copies {
 		if c.State == incident.RemoteState || c.Log == nil && c.Err == nil {
 			continue
 		}
-		told := plan.SalvagedOf{Broker: c.Broker.Name, State: string(c.State), Dir: c.Dir}
-		x := &source{copy: c, told: len(w.told.Copies)}
+		entry := plan.SalvagedOf{Broker: c.Broker.Name, State: string(c.State), Dir: c.Dir}
+		x := &source{copy: c, index: len(w.report.Copies)}
 		switch {
 		case c.Err != nil:
-			told.Error = c.Err.Error()
+			entry.Error = c.Err.Error()
 		case w.ByDir[c.Dir] == nil:
-			told.Error = "it lies in no directory of the inputs"
+			entry.Error = "it lies in no directory of the inputs"
 		}
-		w.told.Copies = append(w.told.Copies, told)
-		if told.Error != "" {
+		w.report.Copies = append(w.report.Copies, entry)
+		if entry.Error != "" {
 			continue
 		}
 		x.t = w.ByDir[c.Dir]
@@ -139,80 +139,80 @@ func (w *salvaging) gather() bool {
 	return len(w.sources) > 0
 }
 
-func (w *salvaging) release() {
+func (w *partitionBuilder) release() {
 	for _, x := range w.sources {
 		x.log.Release()
 	}
 }
 
 // run does all of it.
-func (w *salvaging) run() {
+func (w *partitionBuilder) run() {
 	w.survey()
-	w.choose()
-	w.lendInputs()
+	w.chooseReference()
+	w.addInputs()
 	if w.ref == nil {
-		w.nothing()
+		w.keepAllBytes()
 		return
 	}
-	w.begin()
-	w.fill()
+	w.startFromReference()
+	w.fillHoles()
 	w.classify()
-	w.contradictions()
-	if w.write(); w.Err() != nil {
+	w.resolveConflicts()
+	if w.planFiles(); w.Err() != nil {
 		return
 	}
-	w.gaps()
-	w.revivals()
-	w.transactions()
-	w.keep()
+	w.listGaps()
+	w.noteRevivedKeys()
+	w.listChangedTxns()
+	w.addAction()
 }
 
-// nothing tells of a partition of which no batch is whole; its bytes go to lost+found.
-func (w *salvaging) nothing() {
-	w.told.Why = "no copy has a whole batch"
+// keepAllBytes tells of a partition of which no batch is whole; its bytes go to lost+found.
+func (w *partitionBuilder) keepAllBytes() {
+	w.report.Why = "no copy has a whole batch"
 	w.note("nothing could be salvaged: there is no directory for it in the result")
 	for _, x := range w.sources {
 		w.compare(x)
 	}
-	w.contradictions()
+	w.resolveConflicts()
 	if slices.ContainsFunc(w.sources, func(x *source) bool {
-		return slices.ContainsFunc(x.zones, func(z zone) bool { return z.why == zoneAlone || z.why == zoneDenied })
+		return slices.ContainsFunc(x.zones, func(z zone) bool { return z.why == zoneUnconfirmed || z.why == zoneRefuted })
 	}) {
-		w.told.Why = "no copy has a whole batch of which anything bears the offset out"
+		w.report.Why = "no copy has a whole batch of which anything bears the offset out"
 	}
-	w.keep()
+	w.addAction()
 }
 
-// lendInputs makes every .log of every copy an input, and the small files that say something.
-func (w *salvaging) lendInputs() {
+// addInputs makes every .log of every copy an input, and the small files that say something.
+func (w *partitionBuilder) addInputs() {
 	for _, x := range w.sources {
 		p := x.log.Partition
 		for _, seg := range x.log.Segments {
-			w.lendFile(p, seg.Log)
+			w.addInput(p, seg.Log)
 		}
 		for f := range p.AllFiles() {
 			if f.Kind == logdir.KindEpochs || f.Kind == logdir.KindPartitionMetadata {
-				w.lendFile(p, f)
+				w.addInput(p, f)
 			}
 		}
 		for _, f := range []*logdir.CheckpointFile{p.LogDir.HighWatermarks, p.LogDir.LogStarts} {
 			if f != nil {
-				w.lend(p.LogDir, f.File)
+				w.addDirInput(p.LogDir, f.File)
 			}
 		}
 	}
 }
 
-// begin makes the line of the chosen copy's good batches.
-func (w *salvaging) begin() {
+// startFromReference makes the line of the chosen copy's good batches.
+func (w *partitionBuilder) startFromReference() {
 	x := w.ref
-	w.told.Line = x.told
-	w.head = math.MinInt64
+	w.report.Line = x.index
+	w.logStart = math.MinInt64
 	if x.log.LogStartSource != "segment" && x.rank < 2 {
-		w.head = x.log.LogStartOffset
+		w.logStart = x.log.LogStartOffset
 	}
 	if start, known := assemble.RecoverLogStart(w.p, x.copy); known {
-		w.head = start
+		w.logStart = start
 	}
 	at, damaged := int64(math.MinInt64), false
 	if len(x.log.Segments) > 0 {
@@ -225,16 +225,16 @@ func (w *salvaging) begin() {
 	for b := range x.log.Confirmed() {
 		if b.Class != placement.Usable {
 			why := zoneOf[b.Class]
-			damaged = damaged || why != zoneDouble || b.Next() > at
-			if b.Flaws == replica.BadCRC && !b.Legacy && len(named) < maxWrecks {
+			damaged = damaged || why != zoneDuplicate || b.Next() > at
+			if b.Flaws == replica.BadCRC && !b.Legacy && len(named) < maxDamagedHeaders {
 				named, namedBytes = append(named, replica.Span{From: b.Base, To: b.Next()}), namedBytes+b.Length
 			}
-			if len(w.wrecks) < maxWrecks && (b.Flaws == replica.BadCRC || b.Relocated) {
-				wreck := b.Block
+			if len(w.damagedHeaders) < maxDamagedHeaders && (b.Flaws == replica.BadCRC || b.Relocated) {
+				header := b.Block
 				if b.Relocated {
-					wreck.WrittenBase = b.Base
+					header.WrittenBase = b.Base
 				}
-				w.wrecks = append(w.wrecks, wreck)
+				w.damagedHeaders = append(w.damagedHeaders, header)
 			}
 			continue
 		}
@@ -255,14 +255,14 @@ func (w *salvaging) begin() {
 		w.push(x, &b.Block)
 		prev = &b.Block
 	}
-	slices.SortFunc(w.wrecks, func(a, b replica.Block) int { return cmp.Compare(a.WrittenBase, b.WrittenBase) })
+	slices.SortFunc(w.damagedHeaders, func(a, b replica.Block) int { return cmp.Compare(a.WrittenBase, b.WrittenBase) })
 	for i, seg := range x.log.Segments {
 		w.torn = w.torn || (prev == nil || i >= prev.Segment) && seg.Log.Size > ends[i]
 	}
-	if w.head > w.end() { // the log no longer reaches to where that line says it starts
-		w.head = math.MinInt64
+	if w.logStart > w.end() { // the log no longer reaches to where that line says it starts
+		w.logStart = math.MinInt64
 	}
-	w.limits()
+	w.findLaterEpochs()
 	for _, o := range w.sources {
 		if !w.compacted || o == x || o.rank > 0 || x.rank > 0 {
 			continue
@@ -271,7 +271,7 @@ func (w *salvaging) begin() {
 		w.Check(err)
 		for _, d := range ds {
 			if n := len(w.holes); d.Kind == diff.RecordLoss && d.Bad == 1 && n > 0 && d.From < w.holes[n-1].From && !epochfile.IsDamaged(o.copy.Log) {
-				o.further = true
+				o.cleanedFurther = true
 			}
 			if d.Kind == diff.RecordLoss && d.Bad == 0 {
 				w.losses = append(w.losses, replica.Span{From: d.From, To: d.To})
@@ -284,9 +284,9 @@ func (w *salvaging) begin() {
 	w.losses = spans.Merge(w.losses)
 }
 
-// limits finds where, on the chosen copy's line, epochs began that none of its batches has: batches of
+// findLaterEpochs finds where, on the chosen copy's line, epochs began that none of its batches has: batches of
 // lower epochs at or above such an offset are another line.
-func (w *salvaging) limits() {
+func (w *partitionBuilder) findLaterEpochs() {
 	x := w.ref
 	newest := x.log.Lineage.Latest()
 	w.target = splice.Target{Compacted: w.compacted, Epochs: x.log.Epochs, Trust: splice.IfDifferent}
@@ -308,7 +308,7 @@ func (w *salvaging) limits() {
 }
 
 // push adds a batch to the end of the line.
-func (w *salvaging) push(x *source, b *replica.Block) {
+func (w *partitionBuilder) push(x *source, b *replica.Block) {
 	// Nothing can be put into a run, so one reaches over holes only where no other copy could fill them.
 	w.line = appendRun(w.line, x, b, w.compacted && (len(w.sources) == 1 || len(w.line) >= maxLineRuns))
 }
@@ -321,7 +321,7 @@ const maxLineRuns = 300_000
 func appendRun(line []lineRun, x *source, b *replica.Block, sparse bool) []lineRun {
 	soft := b.Flaws&replica.SuspectEpoch != 0
 	if k := len(line) - 1; k >= 0 && !soft {
-		if r := &line[k]; r.src == x && r.End() == placement.PlaceOf(b) && r.epoch == b.Epoch && !r.soft && (sparse || r.to == b.Base) && r.legacy == b.Legacy {
+		if r := &line[k]; r.src == x && r.End() == placement.PlaceOf(b) && r.epoch == b.Epoch && !r.suspectEpoch && (sparse || r.to == b.Base) && r.legacy == b.Legacy {
 			r.Length += b.Length
 			r.to = b.Next()
 			r.blocks++
@@ -329,11 +329,11 @@ func appendRun(line []lineRun, x *source, b *replica.Block, sparse bool) []lineR
 			return line
 		}
 	}
-	return append(line, lineRun{src: x, Extent: placement.ExtentOf(b), from: b.Base, to: b.Next(), blocks: 1, records: placement.Records(b), epoch: b.Epoch, soft: soft, legacy: b.Legacy})
+	return append(line, lineRun{src: x, Extent: placement.ExtentOf(b), from: b.Base, to: b.Next(), blocks: 1, records: placement.Records(b), epoch: b.Epoch, suspectEpoch: soft, legacy: b.Legacy})
 }
 
 // end is the offset behind the line's last batch.
-func (w *salvaging) end() int64 {
+func (w *partitionBuilder) end() int64 {
 	if n := len(w.line); n > 0 {
 		return w.line[n-1].to
 	}
@@ -341,26 +341,26 @@ func (w *salvaging) end() int64 {
 }
 
 // survey classifies the batches of all copies.
-func (w *salvaging) survey() {
+func (w *partitionBuilder) survey() {
 	var copies []*replica.Log
 	for _, x := range w.sources {
 		copies = append(copies, x.copy.Log)
 	}
 	var logs []*placement.Log
-	logs, w.compacted, w.lastWide = placement.Survey(w.Reader, copies, w.cleans())
+	logs, w.compacted, w.lastWide = placement.Survey(w.Reader, copies, w.hasCompactPolicy())
 	for i, x := range w.sources {
 		x.log = logs[i]
 		if u := x.log.Usable; u.From <= u.To {
-			w.told.Copies[x.told].From, w.told.Copies[x.told].To = u.From, u.To
+			w.report.Copies[x.index].From, w.report.Copies[x.index].To = u.From, u.To
 		}
 		if w.compacted {
 			w.findVanished(x)
 		}
 		for _, f := range x.log.Indexes {
-			w.lendFile(x.log.Partition, f)
+			w.addInput(x.log.Partition, f)
 		}
 		for _, err := range x.log.IndexErrors {
-			w.note("an index of %s could not be read: %v", x.who(), err)
+			w.note("an index of %s could not be read: %v", x.name(), err)
 		}
 	}
 }

@@ -33,8 +33,8 @@ type SalvageOptions struct {
 	Progress func(bytes int64)
 }
 
-// maxOpenTold bounds the transactions that are told.
-const maxOpenTold = 100
+// maxListedTxns bounds the transactions that are told.
+const maxListedTxns = 100
 
 // topicName is what a broker accepts in a checkpoint and makes directories of. Source:
 // org.apache.kafka.common.internals.Topic.validate.
@@ -55,7 +55,7 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 	}
 	b := assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed)
 	b.Plan.Salvaged = &plan.Salvaged{Type: "salvage", Version: 1, Partitions: []plan.SalvagedPartition{}}
-	s := &salvage{Planner: b, opt: opt}
+	s := &builder{Planner: b, opt: opt}
 	for p := range inc.Partitions(ctx) {
 		named := topicName.MatchString(p.Topic)
 		if !named && len(p.Copies) > 0 {
@@ -67,14 +67,14 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 		if !named {
 			continue
 		}
-		if s.partition(p); b.Err() != nil {
+		if s.salvagePartition(p); b.Err() != nil {
 			break
 		}
 	}
 	if err := b.Err(); err != nil {
 		return nil, err
 	}
-	s.directories()
+	s.writeLogDirs()
 	if err := b.Finish(opt.Hash, opt.Progress); err != nil {
 		return nil, err
 	}
@@ -89,11 +89,11 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 	return b.Plan, b.Plan.Validate()
 }
 
-// salvage is a salvage under way.
-type salvage struct {
+// builder is a salvage under way.
+type builder struct {
 	*assemble.Planner
-	opt SalvageOptions
-	new []*newRoot
+	opt     SalvageOptions
+	outputs []*newRoot
 }
 
 // newRoot is a log directory of the result.
@@ -111,14 +111,14 @@ func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
 	return d == nil || len(p.Changes) == 0 || slices.Contains(p.Changes[len(p.Changes)-1].Replicas, d.Meta.NodeID)
 }
 
-// root finds a log directory for a partition directory of this name: partitions of other clusters,
+// rootFor finds a log directory for a partition directory of this name: partitions of other clusters,
 // of other topics of the same name, and those of which its broker is no replica, get one of their own.
-func (s *salvage) root(p *incident.Partition, line *source) *newRoot {
+func (s *builder) rootFor(p *incident.Partition, line *source) *newRoot {
 
 	d := line.log.Partition.LogDir
 	meta := s.metaOf(p, line)
 	bare := meta == nil
-	for _, r := range s.new {
+	for _, r := range s.outputs {
 		if r.cluster == p.Cluster && !r.dirs[p.Name] && r.Spec.Partition == bare && (isReplica(p, r.meta) || !isReplica(p, meta)) {
 			return r
 		}
@@ -132,13 +132,13 @@ func (s *salvage) root(p *incident.Partition, line *source) *newRoot {
 		spec.Broker = new(meta.Meta.NodeID)
 	}
 	r := &newRoot{Target: s.AddRoot(spec, d), cluster: p.Cluster, dirs: map[string]bool{}, meta: meta}
-	s.new = append(s.new, r)
+	s.outputs = append(s.outputs, r)
 	return r
 }
 
 // metaOf is a log directory whose meta.properties can be that of the result: that of the line, else
 // one of a copy in the same cluster.
-func (s *salvage) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
+func (s *builder) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
 
 	if d := line.log.Partition.LogDir; assemble.HasIdentity(d) {
 		return d
@@ -151,9 +151,9 @@ func (s *salvage) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
 	return nil
 }
 
-// directories writes what belongs to the log directories themselves.
-func (s *salvage) directories() {
-	for _, r := range s.new {
+// writeLogDirs writes what belongs to the log directories themselves.
+func (s *builder) writeLogDirs() {
+	for _, r := range s.outputs {
 		if r.Spec.Partition {
 			continue
 		}
@@ -168,46 +168,46 @@ func (s *salvage) directories() {
 		}
 		assemble.AddAction(s.Plan, a)
 		if f := r.meta.MetaFile; f != nil {
-			s.lend(r.meta, f)
+			s.addDirInput(r.meta, f)
 		}
 	}
 }
 
-// lend makes a file of a log directory an input of the plan, because the result rests on what it says.
-func (s *salvage) lend(d *logdir.LogDir, f *logdir.File) {
+// addDirInput makes a file of a log directory an input of the plan, because the result rests on what it says.
+func (s *builder) addDirInput(d *logdir.LogDir, f *logdir.File) {
 	if t := s.ByDir[d.Path]; t != nil && t.Partition == nil && t.Dir == d && f != nil && f.Err == nil {
 		t.Inputs[path.Base(f.Name)] = true
 	}
 }
 
-// lendFile makes a file of a partition directory an input.
-func (s *salvage) lendFile(p *logdir.Partition, f *logdir.File) {
+// addInput makes a file of a partition directory an input.
+func (s *builder) addInput(p *logdir.Partition, f *logdir.File) {
 	if t := s.ByDir[p.Dir]; t != nil && f != nil && f.Err == nil {
 		t.Inputs[assemble.FilePath(p, f.Name)] = true
 	}
 }
 
-// partition salvages one partition.
-func (s *salvage) partition(p *incident.Partition) {
-	w := &salvaging{salvage: s, p: p, told: plan.SalvagedPartition{Partition: p.Name, TopicID: p.TopicID, Root: -1, Line: -1, Dir: p.Name,
+// salvagePartition salvages one partition.
+func (s *builder) salvagePartition(p *incident.Partition) {
+	w := &partitionBuilder{builder: s, p: p, report: plan.SalvagedPartition{Partition: p.Name, TopicID: p.TopicID, Root: -1, Line: -1, Dir: p.Name,
 		Epochs: [][2]int64{}, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Open: []plan.OpenTxn{}, Transactions: []plan.PlanTxn{}, Notes: []string{}}}
 
-	if !w.gather() {
+	if !w.collectSources() {
 		return
 	}
 	defer w.release()
 	w.run()
-	s.Plan.Salvaged.Partitions = append(s.Plan.Salvaged.Partitions, w.told)
+	s.Plan.Salvaged.Partitions = append(s.Plan.Salvaged.Partitions, w.report)
 }
 
-// cleans reports whether something besides batches with fewer records than offsets says that the topic is
+// hasCompactPolicy reports whether something besides batches with fewer records than offsets says that the topic is
 // compacted: such batches may be wrong ones.
-func (w *salvaging) cleans() bool {
+func (w *partitionBuilder) hasCompactPolicy() bool {
 	return w.p.Ruling.Policy == "compact" && w.p.Ruling.PolicySource != "batches"
 }
 
-// who names a copy for people.
-func (x *source) who() string {
+// name names a copy for people.
+func (x *source) name() string {
 	name := "broker " + x.copy.Broker.Name
 	switch s := string(x.copy.State); s {
 	case "live":
@@ -219,8 +219,8 @@ func (x *source) who() string {
 	return name
 }
 
-func (w *salvaging) note(format string, args ...any) {
-	if s := fmt.Sprintf(format, args...); !slices.Contains(w.told.Notes, s) {
-		w.told.Notes = append(w.told.Notes, s)
+func (w *partitionBuilder) note(format string, args ...any) {
+	if s := fmt.Sprintf(format, args...); !slices.Contains(w.report.Notes, s) {
+		w.report.Notes = append(w.report.Notes, s)
 	}
 }

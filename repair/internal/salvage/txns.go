@@ -14,7 +14,7 @@ import (
 // txnKey is a transaction as the copies of one line agree on it: by producer and first offset.
 type txnKey struct{ producer, from int64 }
 
-// transactions tells which transactions end otherwise in the result than in the copies: a marker that no copy
+// listChangedTxns tells which transactions end otherwise in the result than in the copies: a marker that no copy
 // has whole is in a gap, and what it ended is up to the producer's next one (see act_txns.go).
 //
 //	copies     data of p | ABORT of p, damaged | data of p | COMMIT of p
@@ -22,8 +22,8 @@ type txnKey struct{ producer, from int64 }
 //
 // Without a gap, and with nothing torn behind the end, every marker of the line is in the result; unless damage in
 // a compacted log was filled from a copy that was cleaned further.
-func (w *salvaging) transactions() {
-	if !w.result.txns || len(w.told.Gaps) == 0 && !w.torn && !(w.compacted && len(w.holes) > 0) {
+func (w *partitionBuilder) listChangedTxns() {
+	if !w.result.txns || len(w.report.Gaps) == 0 && !w.torn && !(w.compacted && len(w.holes) > 0) {
 		return
 	}
 	log := assemble.PlannedLog{}
@@ -35,13 +35,13 @@ func (w *salvaging) transactions() {
 		return
 	}
 	changed, unsure := map[txnKey]*plan.PlanTxn{}, false
-	w.copiesTxns(after, func(k txnKey, x *plan.PlanTxn) {
+	w.eachSourceTxn(after, func(k txnKey, x *plan.PlanTxn) {
 		if o := changed[k]; x != nil && (o == nil || o.Unsure() && !x.Unsure()) {
 			changed[k], unsure = x, unsure || x.Unsure()
 		}
 	})
 	if unsure && len(w.sources) > 1 { // the result may have the marker from another copy
-		w.copiesTxns(after, func(k txnKey, x *plan.PlanTxn) {
+		w.eachSourceTxn(after, func(k txnKey, x *plan.PlanTxn) {
 			if o := changed[k]; x == nil && o != nil && o.Unsure() {
 				delete(changed, k)
 			}
@@ -50,19 +50,19 @@ func (w *salvaging) transactions() {
 	after.CountRecords(slices.Collect(maps.Values(changed)))
 	for _, x := range changed {
 		if x.Records > 0 {
-			w.told.Transactions = append(w.told.Transactions, *x)
+			w.report.Transactions = append(w.report.Transactions, *x)
 		}
 	}
-	slices.SortFunc(w.told.Transactions, func(a, b plan.PlanTxn) int {
+	slices.SortFunc(w.report.Transactions, func(a, b plan.PlanTxn) int {
 		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ProducerID, b.ProducerID))
 	})
-	w.told.TransactionCount = len(w.told.Transactions)
-	w.told.Transactions = w.told.Transactions[:min(len(w.told.Transactions), maxOpenTold)]
+	w.report.TransactionCount = len(w.report.Transactions)
+	w.report.Transactions = w.report.Transactions[:min(len(w.report.Transactions), maxListedTxns)]
 }
 
-// copiesTxns calls each with the transactions of the copies that begin in the result: x is nil where a copy has
+// eachSourceTxn calls each with the transactions of the copies that begin in the result: x is nil where a copy has
 // its end for certain, and the result has the same.
-func (w *salvaging) copiesTxns(after *assemble.TxnOutcomes, each func(k txnKey, x *plan.PlanTxn)) {
+func (w *partitionBuilder) eachSourceTxn(after *assemble.TxnOutcomes, each func(k txnKey, x *plan.PlanTxn)) {
 	for _, s := range w.sources {
 		markers := assemble.DamagedMarkers(w.Reader, s.copy.Log)
 		for t := range logread.Each(w.Reader, s.log.Transactions(w.Ctx)) {

@@ -16,25 +16,25 @@ import (
 
 // output is the log of the result.
 type output struct {
-	segments  []assemble.NewSegment
-	holes     []outHole
-	lineage   epoch.Lineage
-	start     int64
-	end       int64
-	line      *int64 // of log-start-offset-checkpoint
-	batches   int64
-	records   int64
-	bytes     int64
-	legacy    bool
-	lastBlock *replica.Block // of its batches, nil none
-	soft      int64          // batches whose epoch field nothing bears out
-	softLast  bool           // the last batch is one
+	segments      []assemble.NewSegment
+	holes         []outHole
+	lineage       epoch.Lineage
+	start         int64
+	end           int64
+	startLine     *int64 // of log-start-offset-checkpoint
+	batches       int64
+	records       int64
+	bytes         int64
+	legacy        bool
+	lastBlock     *replica.Block // of its batches, nil none
+	suspectEpochs int64          // batches whose epoch field nothing bears out
+	lastSuspect   bool           // the last batch is one
 
-	producers bool // some batch has a producer id
-	crowd     bool // more of them than a snapshot is built for
-	txns      bool // some batch is transactional
-	open      map[int64]plan.OpenTxn
-	ended     int
+	producers        bool // some batch has a producer id
+	tooManyProducers bool // more of them than a snapshot is built for
+	txns             bool // some batch is transactional
+	open             map[int64]plan.OpenTxn
+	ended            int
 }
 
 // outHole is a hole between two batches of the result.
@@ -46,9 +46,9 @@ type outHole struct {
 // maxProducers bounds the producers that are followed: replica builds snapshots of no more.
 const maxProducers = 500_000
 
-// lay walks along the line and lays its batches into segments: those of the chosen copy, and beyond
+// buildSegments walks along the line and lays its batches into segments: those of the chosen copy, and beyond
 // its ends those of the copies that had more.
-func (w *salvaging) lay() {
+func (w *partitionBuilder) buildSegments() {
 	o := &w.result
 	o.open = map[int64]plan.OpenTxn{}
 	seen := map[int64]struct{}{}
@@ -71,7 +71,7 @@ func (w *salvaging) lay() {
 			end = prev.Next()
 			if b.Base > end {
 				o.holes = append(o.holes, outHole{end, b.Base, prev.Epoch, b.Epoch})
-				if !w.compacted || w.lacks(&replica.Block{Base: end, Last: b.Base - 1}) {
+				if !w.compacted || w.isMissing(&replica.Block{Base: end, Last: b.Base - 1}) {
 					lastGap = b.Base
 				}
 			}
@@ -86,7 +86,7 @@ func (w *salvaging) lay() {
 			} else if len(ref.Segments) > 0 && ref.Segments[0].BaseOffset <= b.Base {
 				base = ref.Segments[0].BaseOffset
 			}
-			if base = max(base, min(w.head, b.Base)); b.Last-base > math.MaxInt32 {
+			if base = max(base, min(w.logStart, b.Base)); b.Last-base > math.MaxInt32 {
 				base = b.Base
 			}
 		}
@@ -114,9 +114,9 @@ func (w *salvaging) lay() {
 		s.Size, o.bytes = s.Size+b.Length, o.bytes+b.Length
 		rollAfter = b.Flaws&replica.SuspectEpoch != 0
 		if rollAfter {
-			o.soft++
+			o.suspectEpochs++
 		}
-		o.softLast = rollAfter
+		o.lastSuspect = rollAfter
 		o.count(b, lastGap, seen)
 		y := *b
 		prev, from = &y, x
@@ -126,7 +126,7 @@ func (w *salvaging) lay() {
 	}
 	for i, s := range ref.Segments {
 		if i == len(ref.Segments)-1 && (prev == nil || s.BaseOffset == prev.Next()) && (len(o.segments) == 0 || s.BaseOffset > o.last().Base) {
-			o.segments = append(o.segments, assemble.NewSegment{Base: max(s.BaseOffset, min(w.head, math.MaxInt64-1))})
+			o.segments = append(o.segments, assemble.NewSegment{Base: max(s.BaseOffset, min(w.logStart, math.MaxInt64-1))})
 		}
 	}
 	o.end = o.last().Base
@@ -134,12 +134,12 @@ func (w *salvaging) lay() {
 		o.end = prev.Next()
 	}
 	o.lastBlock = prev
-	if o.softLast && o.last().Base < o.end { // so that a recovery does not read it
+	if o.lastSuspect && o.last().Base < o.end { // so that a recovery does not read it
 		o.segments = append(o.segments, assemble.NewSegment{Base: o.end})
 	}
 }
 
-func known(e int32) *int32 {
+func epochOrNil(e int32) *int32 {
 	if e < 0 {
 		return nil
 	}
@@ -164,7 +164,7 @@ func (o *output) count(b *replica.Block, lastGap int64, seen map[int64]struct{})
 	if len(seen) < maxProducers {
 		seen[b.ProducerID] = struct{}{}
 	} else if _, ok := seen[b.ProducerID]; !ok {
-		o.crowd = true
+		o.tooManyProducers = true
 	}
 	o.txns = o.txns || b.Attributes.Transactional()
 	open, is := o.open[b.ProducerID]
@@ -183,67 +183,67 @@ func (o *output) count(b *replica.Block, lastGap int64, seen map[int64]struct{})
 	}
 }
 
-// write makes the action of the partition.
-func (w *salvaging) write() {
-	if w.lay(); w.Err() != nil {
+// planFiles makes the action of the partition.
+func (w *partitionBuilder) planFiles() {
+	if w.buildSegments(); w.Err() != nil {
 		return
 	}
 	o := &w.result
-	w.startLine()
-	cache := epochfile.ForNewLog(w.Reader, w.p, w.ref.copy, o.lineage, o.start, o.end, o.line != nil)
-	r := w.root(w.p, w.ref)
+	w.chooseLogStart()
+	cache := epochfile.ForNewLog(w.Reader, w.p, w.ref.copy, o.lineage, o.start, o.end, o.startLine != nil)
+	r := w.rootFor(w.p, w.ref)
 	r.dirs[w.p.Name] = true
-	n := assemble.NewLog{Topic: w.p.Topic, Partition: w.p.Number, TopicID: w.p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.line, Compacted: w.compacted, Snapshots: o.producers && !o.crowd}
-	if o.crowd {
+	n := assemble.NewLog{Topic: w.p.Topic, Partition: w.p.Number, TopicID: w.p.TopicID, Segments: o.segments, Epochs: cache, Start: o.start, End: o.end, Line: o.startLine, Compacted: w.compacted, Snapshots: o.producers && !o.tooManyProducers}
+	if o.tooManyProducers {
 		r.unclean = true
 		w.note("more than %d producers: no producer snapshot is written, and the broker reads the log once when it starts", maxProducers)
 	}
 	if w.p.TopicID == "" {
 		w.note("no copy here knows the topic id, so there is no partition.metadata: brokers from 3.8 on move such a directory aside as -stray")
 	}
-	w.highWatermark()
-	if n.HighWatermark = w.told.HighWatermark; r.Spec.Partition {
+	w.chooseHighWatermark()
+	if n.HighWatermark = w.report.HighWatermark; r.Spec.Partition {
 		w.note("no copy here lies in a log directory whose meta.properties names node and cluster: the result is the partition directory alone; a broker that finds it in its log directory reads it once when it starts")
 	}
-	if o.soft > 0 {
-		w.note("%s a leader epoch in the header that its neighbours contradict, and no copy has it with another one: the records are whole, the header is as it was found. If the epoch is too high, no follower gets past it: kafsck repair plan on the result offers to take it out", words.Count(o.soft, "batch has", "batches have"))
+	if o.suspectEpochs > 0 {
+		w.note("%s a leader epoch in the header that its neighbours contradict, and no copy has it with another one: the records are whole, the header is as it was found. If the epoch is too high, no follower gets past it: kafsck repair plan on the result offers to take it out", words.Count(o.suspectEpochs, "batch has", "batches have"))
 	}
-	w.tellTail()
-	w.tellWide()
-	w.told.Root, w.told.LogStartOffset, w.told.LogEndOffset = r.Index, o.start, o.end
-	w.told.Batches, w.told.Bytes = o.batches, o.bytes
+	w.noteUncomparedTail()
+	w.noteWideEnd()
+	w.report.Root, w.report.LogStartOffset, w.report.LogEndOffset = r.Index, o.start, o.end
+	w.report.Batches, w.report.Bytes = o.batches, o.bytes
 	if !o.legacy {
-		w.told.Records = &o.records
+		w.report.Records = &o.records
 	}
 	promise := n.Promise(r.Index)
-	w.told.Epochs = promise.Epochs
+	w.report.Epochs = promise.Epochs
 	if v := w.opt.Kafka; w.p.TopicID != "" || v.Major < 3 || v.Major == 3 && v.Minor < 8 {
 		w.Plan.Promises = append(w.Plan.Promises, promise)
 	}
 	w.edits, w.into = n.Edits(r.Spec.Partition), r
 }
 
-// tellTail tells of what other copies gave behind the last whole batch of the chosen one, where bytes
+// noteUncomparedTail tells of what other copies gave behind the last whole batch of the chosen one, where bytes
 // that are no batch lie, or it once reached further: what stood there, another line even, nobody can tell any more.
-func (w *salvaging) tellTail() {
+func (w *partitionBuilder) noteUncomparedTail() {
 	short := slices.ContainsFunc([]*int64{w.ref.log.HighWatermark, w.ref.log.RecoveryPoint, &w.ref.log.LogEndOffset}, func(at *int64) bool { return at != nil && *at > w.ref.log.Usable.To })
 	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.log.Usable.To }); i >= 0 && (w.torn || short) && w.ref.rank == 0 {
-		w.note("behind offset %d nothing of %s is whole: the result goes on with what %s has there, and whether that is what it had cannot be told", w.ref.log.Usable.To-1, w.ref.who(), w.line[i].src.who())
+		w.note("behind offset %d nothing of %s is whole: the result goes on with what %s has there, and whether that is what it had cannot be told", w.ref.log.Usable.To-1, w.ref.name(), w.line[i].src.name())
 	}
 }
 
-// tellWide tells of a log end that one batch alone claims.
-func (w *salvaging) tellWide() {
-	if b := w.result.lastBlock; b != nil && w.lastWide && !w.cleans() {
+// noteWideEnd tells of a log end that one batch alone claims.
+func (w *partitionBuilder) noteWideEnd() {
+	if b := w.result.lastBlock; b != nil && w.lastWide && !w.hasCompactPolicy() {
 		if n := placement.NeededWidth(b); n > 0 {
 			w.note("the last batch claims offsets %d–%d, and has %s: only cleaning leaves such a batch, and nothing else shows that this log was cleaned. The log end may be too high", b.Base, b.Last, words.Count(int(min(n, math.MaxInt32)), "record", "records"))
 		}
 	}
 }
 
-// startLine decides where the log of the result starts: with its first segment, or where the chosen
+// chooseLogStart decides where the log of the result starts: with its first segment, or where the chosen
 // copy's line says that records below were deleted.
-func (w *salvaging) startLine() {
+func (w *partitionBuilder) chooseLogStart() {
 	o, x := &w.result, w.ref.log
 	o.start = o.segments[0].Base
 	v, ok := epochfile.LogStart(x.Partition)
@@ -261,13 +261,13 @@ func (w *salvaging) startLine() {
 	case v > o.end:
 		w.note("log-start-offset-checkpoint says %d, above the log end %d: a broker would delete the whole log for it; the result has no such line", v, o.end)
 	default:
-		o.line = &v
+		o.startLine = &v
 		o.start = max(o.start, v)
 	}
 }
 
-// highWatermark takes the highest one that a copy on this line knows of.
-func (w *salvaging) highWatermark() {
+// chooseHighWatermark takes the highest one that a copy on this line knows of.
+func (w *partitionBuilder) chooseHighWatermark() {
 	o := &w.result
 	best, by, lowered := int64(-1), "", false
 	for _, x := range w.sources {
@@ -278,19 +278,19 @@ func (w *salvaging) highWatermark() {
 		if w.Find(x.copy.Log, min(*h, x.log.Usable.To)-1, x.holds) == nil {
 			continue
 		}
-		w.reach(*h, "the high watermark of "+x.who())
+		w.noteFormerEnd(*h, "the high watermark of "+x.name())
 		if v := min(*h, o.end); v > best {
-			best, by, lowered = v, x.who(), *h > o.end
+			best, by, lowered = v, x.name(), *h > o.end
 		}
 	}
 	if best < 0 {
-		w.told.HighWatermarkWhy = "no copy on this line has one"
+		w.report.HighWatermarkWhy = "no copy on this line has one"
 		return
 	}
-	w.told.HighWatermark = &best
-	w.told.HighWatermarkWhy = fmt.Sprintf("that of %s, which has the same batch below it", by)
+	w.report.HighWatermark = &best
+	w.report.HighWatermarkWhy = fmt.Sprintf("that of %s, which has the same batch below it", by)
 	if lowered {
-		w.told.HighWatermarkWhy = fmt.Sprintf("the log end: that of %s lies higher", by)
+		w.report.HighWatermarkWhy = fmt.Sprintf("the log end: that of %s lies higher", by)
 	}
 }
 
@@ -300,9 +300,9 @@ func (x *source) holds(b *replica.Block) bool {
 	return inside
 }
 
-// reach notes that something says the log once went on to an offset.
-func (w *salvaging) reach(to int64, by string) {
-	if to > w.result.end && to > w.reached && to-w.result.end < math.MaxInt32 {
-		w.reached, w.reachedBy = to, by
+// noteFormerEnd notes that something says the log once went on to an offset.
+func (w *partitionBuilder) noteFormerEnd(to int64, by string) {
+	if to > w.result.end && to > w.formerEnd && to-w.result.end < math.MaxInt32 {
+		w.formerEnd, w.formerEndSource = to, by
 	}
 }
