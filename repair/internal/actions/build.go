@@ -15,40 +15,38 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// BuildOptions steer Build.
+// BuildOptions configures Build.
 type BuildOptions struct {
 	Kafsck string         // the version that makes the plan
 	Kafka  broker.Version // the release whose start is promised; zero: the newest
-	// KafkaNamed: somebody named that release. Else what the directories and the metadata say of it
-	// decides, and an error of kind *NeedRelease asks where that is not enough.
+	// KafkaNamed says that the user chose Kafka. Otherwise the release is inferred from the inputs, and Build
+	// returns a *NeedRelease if it matters and cannot be determined.
 	KafkaNamed bool
 	Now        time.Time
-	// All also plans what the next start of a broker mends by itself, and what is only untidy:
-	// findings that are notes.
+	// All also plans for notes: what the next broker start would fix itself, or is merely untidy.
 	All bool
-	// Only and Skip are as in Plan.Select; a name that is in no action is an error of kind *Unnamed.
+	// Only and Skip are as in Plan.Select. A name that matches no action is an *Unnamed error.
 	Only, Skip []string
-	// Truncate are cuts that the user asks for. One that cannot be planned is an error of kind *Uncut.
+	// Truncate lists the cuts that the user requests. One that cannot be planned is an *Uncut error.
 	Truncate []Truncation
-	// Rescan are logs that the broker is to read whole at its next start; offset and epoch mean nothing.
+	// Rescan lists logs for the broker to read in full at its next start. Offset and Epoch are ignored.
 	Rescan []Truncation
-	// Findings are those of inc.Findings where somebody asked for them already; nil: Build asks.
+	// Findings is the result of inc.Findings, if the caller already has it.
 	Findings []finding.Finding
 	// Typed is how the user would type a shown path; nil: the absolute path.
 	Typed func(shown string) string
-	// Seen is told of every partition as it is judged; nil: nobody.
+	// Seen, unless nil, is called for each partition once it is judged.
 	Seen func(p *incident.Partition)
-	// Hash is told before the inputs are hashed how many bytes that are, Progress of bytes done.
+	// Hash is called with the total size of the inputs before hashing, Progress with the bytes hashed.
 	Hash     func(total int64)
 	Progress func(bytes int64)
 }
 
-// Build judges all partitions of an incident, which was opened to read the files of log directories
-// too, and plans what can be mended. Only what the findings call for is planned; what nothing here
-// mends stands in Left.
+// Build judges all partitions of an incident that was opened with Options.Files, and plans the repairs that the
+// findings call for. Findings without a repair are listed in Plan.Left.
 //
-// Errors: a *Running; a failed read; ErrChanging or manifest.ErrChanging where a file was written to
-// meanwhile. A partition that could not be read has no action, and its errors are in Partition.Errors.
+// The error is a *Running, a failed read, or ErrChanging or manifest.ErrChanging if a file was modified
+// meanwhile. An unreadable partition gets no action; see Partition.Errors.
 func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan.Plan, error) {
 	if opt.Kafka == (broker.Version{}) {
 		opt.Kafka = broker.Latest
@@ -113,29 +111,28 @@ type builder struct {
 	sizes          map[*logdir.Partition][]segmentSize // segments of the changed logs in the result
 }
 
-// dirFacts is what lines of checkpoints are held against.
+// dirFacts has the offsets of a log that its checkpoint lines are checked against.
 type dirFacts struct {
 	dir              *logdir.Partition
 	first            int64 // base offset of the first segment
 	start, end, last int64 // log start, log end, base offset of the last segment
-	repairedEnd      int64 // the log end behind the repair
+	repairedEnd      int64 // the log end after the repair
 	epoch            int32 // newest epoch of its batches, -1 none
-	// losses, of the lesser one of two live directories of a broker, is all that it has, by who has
-	// it as well; compared says that it is known.
+	// losses is set, with compared, for a broker's second live directory: its offsets, by who else has them.
 	losses   []plan.PlanLoss
 	compared bool
 }
 
-// locatedFinding is a finding and where it lies.
+// locatedFinding is a finding with the directory that it concerns.
 type locatedFinding struct {
 	finding.Finding
 	target   *assemble.Target
-	dir      *logdir.Partition // nil: of the log directory
+	dir      *logdir.Partition // nil if it concerns the log directory
 	answered bool
 	refusal  string // why a planner declined to repair it; "" for the usual reason
 }
 
-// addFindings files findings under the directory that they are about.
+// addFindings indexes findings by directory and partition.
 func (b *builder) addFindings(list []finding.Finding) {
 	for _, f := range list {
 		x := &locatedFinding{Finding: f}
@@ -154,13 +151,12 @@ func (b *builder) addFindings(list []finding.Finding) {
 	}
 }
 
-// findingsIn are the findings of a partition directory with one of the codes, those that call for something:
-// notes only where all is asked for.
+// findingsIn returns a partition directory's findings with one of the codes. Notes count only with All.
 func (b *builder) findingsIn(p *logdir.Partition, codes ...finding.Code) []*locatedFinding {
 	return b.filterFindings(b.findingsByDir[p], nil, codes)
 }
 
-// findingsOfRoot are the findings of a log directory itself.
+// findingsOfRoot is findingsIn for a whole root.
 func (b *builder) findingsOfRoot(t *assemble.Target, codes ...finding.Code) []*locatedFinding {
 	return b.filterFindings(b.findings, func(x *locatedFinding) bool { return x.target == t }, codes)
 }
@@ -176,7 +172,7 @@ func (b *builder) filterFindings(list []*locatedFinding, match func(*locatedFind
 	return out
 }
 
-// addAction numbers an action and files it. The findings that it answers are told by it.
+// addAction appends an action that repairs the given findings.
 func (b *builder) addAction(t *assemble.Target, p *logdir.Partition, a plan.Action, answers []*locatedFinding) {
 	a.Root = t.Index
 	if p != nil {

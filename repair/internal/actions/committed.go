@@ -13,7 +13,7 @@ import (
 	"kafsck/replica"
 )
 
-// noteCommittedLoss tells where the actions from index before on end a log below its high watermark.
+// noteCommittedLoss sets Committed if the actions from index before on end the log below its high watermark.
 func (w *dirPlanner) noteCommittedLoss(before int) {
 	if w.t.Partition != nil || w.t.Dir.HighWatermarks == nil || w.t.Dir.HighWatermarks.Malformed != nil {
 		return
@@ -55,8 +55,7 @@ func (w *dirPlanner) noteCommittedLoss(before int) {
 	a.Committed = c
 }
 
-// intactOffsets are the offsets of [from, to) for which this log has whole batches. A hole of a compacted log is
-// the cleaner's.
+// intactOffsets returns the parts of [from, to) that have intact batches. Holes in a compacted log are ignored.
 func (w *dirPlanner) intactOffsets(from, to int64) []replica.Span {
 	var out []replica.Span
 	for b := range w.Blocks(w.log, from, to) {
@@ -73,7 +72,7 @@ func (w *dirPlanner) intactOffsets(from, to int64) []replica.Span {
 	return out
 }
 
-// compareCommitted holds what another copy has at the committed offsets against what this log has there, own.
+// compareCommitted compares another copy with own, this log's intact part of the committed offsets.
 func (w *dirPlanner) compareCommitted(c *plan.PlanCommitted, own []replica.Span, last *replica.Block, o *incident.Copy) {
 	mine, theirs := diff.LogContent{Log: w.log}, diff.LogContent{Log: o.Log}
 	differs, err := diff.Conflicts(theirs, mine, own)

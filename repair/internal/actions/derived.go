@@ -15,9 +15,8 @@ import (
 	"kafsck/replica"
 )
 
-// addDerivedEdits adds what follows from a change inside the .log files: their index files, the producer
-// snapshots above it, the epoch file, and the lines and the marker that would make a broker trust
-// what is gone. changed is the first offset at which another record stands than before, -1 none.
+// addDerivedEdits adds what a change of the .log files entails: indexes, later producer snapshots, the epoch
+// file, and the checkpoint lines and marker that would make a broker trust removed data.
 func (w *dirPlanner) addDerivedEdits(edit *logedit.Result) {
 	a, results, changed := &edit.Action, edit.Segments, edit.Changed
 	lastBase, firstChanged := int64(0), int64(math.MaxInt64)
@@ -77,7 +76,7 @@ func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 	a, placed, end := &edit.Action, edit.Placed, w.end
 	lineage := w.lineage.TruncateFromEnd(end)
 	for _, b := range placed {
-		for i, e := range lineage { // a wrong header had let an epoch begin here
+		for i, e := range lineage { // a wrong header had started an epoch here
 			if e.Epoch > b.Epoch && e.StartOffset >= b.Base && e.StartOffset <= b.Last && b.Epoch >= 0 {
 				lineage = insertEpoch(slices.Delete(lineage, i, i+1), e.Epoch, b.Next())
 				break
@@ -101,7 +100,7 @@ func (w *dirPlanner) deriveEpochs(edit *logedit.Result) {
 	}
 }
 
-// insertEpoch puts an entry in its place, instead of a later start of its epoch, if epochs and starts go on growing.
+// insertEpoch inserts an entry, replacing that of the same epoch, provided that epochs and offsets still ascend.
 func insertEpoch(c epoch.Cache, e int32, start int64) epoch.Cache {
 	out := slices.DeleteFunc(slices.Clone(c), func(x epoch.Entry) bool { return x.Epoch == e || x.Epoch < e && x.StartOffset == start })
 	at := slices.IndexFunc(out, func(x epoch.Entry) bool { return x.Epoch > e })
@@ -116,8 +115,8 @@ func insertEpoch(c epoch.Cache, e int32, start int64) epoch.Cache {
 
 func (w *dirPlanner) dropIndexes(base int64) []plan.Edit { return w.remove(w.indexFiles(base)...) }
 
-// rebuiltIndexes rebuilds the indexes beside a .log; the transaction index where there is one, or
-// there are transactions. A broker makes those of an empty segment itself, when it needs them.
+// rebuiltIndexes returns the edits for a segment's indexes, with .txnindex if one exists or is needed. The
+// broker creates those of an empty segment itself.
 func (w *dirPlanner) rebuiltIndexes(base int64, empty bool) []plan.Edit {
 	if empty {
 		return w.dropIndexes(base)
@@ -141,17 +140,17 @@ func (w *dirPlanner) transactional(base int64) bool {
 	return slices.ContainsFunc(w.indexFiles(base), func(f *logdir.File) bool { return f.Kind == logdir.KindTxnIndex })
 }
 
-// rebuild is the edit of one index file.
+// rebuild returns the edit that rebuilds one index file.
 func (w *dirPlanner) rebuild(name string, base int64) plan.Edit {
 	e := plan.Edit{Op: plan.Rebuild, File: assemble.FilePath(w.dir, name), Logs: []string{assemble.FilePath(w.dir, fmt.Sprintf("%020d.log", base))}}
-	if path.Ext(name) != ".txnindex" { // what that begins with, ground says
+	if path.Ext(name) != ".txnindex" { // setRebuildSources completes that one
 		e.Interval = assemble.IndexInterval
 	}
 	return e
 }
 
-// lowerCheckpoints takes the lines of a partition in the checkpoints of its log directory down to what the log
-// holds, and the marker of a clean shutdown away, so that the broker reads what was changed.
+// lowerCheckpoints lowers the partition's checkpoint lines to what the log holds, and removes the clean shutdown
+// marker so that the broker reads the changed part.
 func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, end, lastBase int64) {
 	d := w.t.Dir
 	if d.CleanShutdown {
@@ -160,7 +159,7 @@ func (w *dirPlanner) lowerCheckpoints(a *plan.Action, changed, end, lastBase int
 	for _, l := range []struct {
 		name string
 		file *logdir.CheckpointFile
-		most int64 // what the line may be
+		most int64 // the highest valid value
 	}{
 		{plan.RecoveryPoints, d.RecoveryPoints, max(min(changed, end), 0)},
 		{plan.HighWatermarks, d.HighWatermarks, end},
@@ -189,8 +188,8 @@ type lineKey struct {
 	partition   int32
 }
 
-// epochFileFits reports whether the epoch file, as it lies there, has the right epoch for every batch of the
-// result from the log start on. Then it knows better than what was rebuilt from the damaged log.
+// epochFileFits reports whether the existing epoch file is right for every batch of the result from the log
+// start on. If so, it is better than one rebuilt from the damaged log.
 func (w *dirPlanner) epochFileFits(kept epoch.Lineage, placed []replica.Block) bool {
 	f := w.dir.Epochs
 	if f == nil || f.Malformed != nil || len(f.Entries) == 0 || !slices.Equal(epoch.Load(f.Entries), f.Entries) {

@@ -17,7 +17,7 @@ import (
 	"kafsck/replica"
 )
 
-// dirPlanner is one directory of a partition under repair.
+// dirPlanner plans the repair of one partition directory.
 type dirPlanner struct {
 	*builder
 	t    *assemble.Target
@@ -28,19 +28,19 @@ type dirPlanner struct {
 	// firstAction indexes the first action of this partition in the plan.
 	firstAction int
 
-	epochs      *epochfile.EpochPlan // of the log as it lies there
+	epochs      *epochfile.EpochPlan // regenerated for the unrepaired log
 	swapPlanned bool                 // an action finishes or undoes a swap or a rename of its segments
 	rebuilt     map[int64]bool       // base offsets of segments whose derived files an action rebuilds
-	end         int64                // the log end behind the repair
+	end         int64                // the log end after the repair
 	start       int64
-	// restored are offsets that are whole again behind the repair, lacking those that stay missing or go.
+	// restored are the offsets that the repair makes complete; lacking stay missing or are dropped.
 	restored, lacking []replica.Span
-	lineage           epoch.Cache // the epochs behind the repair
+	lineage           epoch.Cache // the epochs after the repair
 }
 
 func (w *dirPlanner) planDirectory() {
 	w.rebuilt, w.end, w.start = map[int64]bool{}, w.log.LogEndOffset, w.log.LogStartOffset
-	if w.log.LogStartSource == "epoch-file" { // a start does not go by that
+	if w.log.LogStartSource == "epoch-file" { // a broker start ignores that source
 		w.start = w.log.Segments[0].BaseOffset
 	}
 	before := len(w.Plan.Actions)
@@ -73,7 +73,7 @@ func (w *dirPlanner) planDirectory() {
 		w.Plan.Promises = append(w.Plan.Promises, p)
 		return
 	}
-	if w.dir.State == logdir.Live { // an action of the log directory may change something of it yet
+	if w.dir.State == logdir.Live { // an action on the log directory may still change its lines
 		w.Unchanged = append(w.Unchanged, w.promise())
 	}
 }
@@ -90,7 +90,7 @@ func (w *dirPlanner) recordFacts() {
 // edited reports whether an action of this directory edits a file already.
 func (w *dirPlanner) edited(name string) bool { return w.actionEditing(name) != nil }
 
-// actionEditing is the action of this directory that edits a file, nil none.
+// actionEditing returns the action that edits a file of this directory, or nil.
 func (w *dirPlanner) actionEditing(name string) *plan.Action {
 	name = assemble.FilePath(w.dir, name)
 	return w.firstWith(w.firstAction, func(e plan.Edit) bool { return e.File == name || e.To == name })
@@ -144,13 +144,13 @@ func undoWrite(old *logdir.File) string {
 	return words.If(old == nil, "remove the file: there was none", "the old file is in lost+found")
 }
 
-// worstSummary is what is wrong, in the words of the worst finding, as the beginning of a sentence.
+// worstSummary returns the summary of the most severe finding, without its full stop.
 func worstSummary(list []*locatedFinding) string {
 	worst := slices.MaxFunc(list, func(a, b *locatedFinding) int { return cmp.Compare(a.Severity, b.Severity) })
 	return strings.TrimSuffix(worst.Summary, ".")
 }
 
-// summaryOr is what the findings say is wrong, else what is said here.
+// summaryOr is worstSummary, or fallback if there are no findings.
 func summaryOr(list []*locatedFinding, fallback string) string {
 	if len(list) == 0 {
 		return fallback
@@ -158,7 +158,7 @@ func summaryOr(list []*locatedFinding, fallback string) string {
 	return worstSummary(list)
 }
 
-// listFiles lists the files of edits, the first of many.
+// listFiles names the first few files of edits.
 func listFiles(edits []plan.Edit) string { return words.Few(fileNames(edits), 3) }
 
 func fileNames(edits []plan.Edit) (out []string) {

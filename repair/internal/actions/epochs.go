@@ -13,19 +13,18 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// epochCodes are the findings that a new leader-epoch-checkpoint answers.
+// epochCodes are the findings that a new leader-epoch-checkpoint repairs.
 var epochCodes = []finding.Code{"epoch-file-malformed", "epoch-file-not-monotonic", "epoch-file-on-legacy-format", "epoch-range-missing", "epoch-start-wrong", "epoch-file-of-sibling", "epoch-batches-missing", "epoch-file-missing"}
 
-// rewriteEpochs regenerates leader-epoch-checkpoint, where a finding speaks of it and Kafka would
-// hold other epochs with the new file.
+// rewriteEpochs regenerates leader-epoch-checkpoint if it has a finding and Kafka would load different epochs.
 func (w *dirPlanner) rewriteEpochs() {
 	list := slices.DeleteFunc(w.findingsIn(w.dir, epochCodes...), func(x *locatedFinding) bool { return x.answered })
 	if len(list) == 0 {
 		return
 	}
 	if a := w.actionEditing("leader-epoch-checkpoint"); a != nil && (!a.Confirm || !w.epochs.Changed || !slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(w.log.LogEndOffset))) {
-		// It follows from a change of the log. Where that waits for a word and the file is the same without it,
-		// it is an action of its own as well.
+		// The action on the log writes it. A separate action is only worthwhile if that one needs confirmation and the
+		// file is the same without it.
 		a.Why += "; it also mends this: " + worstSummary(list)
 		answer(a, list...)
 		return
@@ -57,7 +56,7 @@ func (w *dirPlanner) rewriteEpochs() {
 	w.addAction(w.t, w.dir, a, list)
 }
 
-// formatEpochs prints epochs and their start offsets, the last ones of many.
+// formatEpochs lists epochs with their start offsets, leaving out the middle of a long list.
 func formatEpochs(c epoch.Cache) string {
 	var out []string
 	for _, e := range c {

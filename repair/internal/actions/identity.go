@@ -40,9 +40,8 @@ func (w *dirPlanner) writePartitionMeta() {
 		Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(w.dir), w.p.TopicID)}}, list)
 }
 
-// fixTopicIDs gives a directory the topic id of its siblings, where most of them have another one and
-// every record that both hold is the same. The id is what its cluster deletes it by, so this waits
-// for a word.
+// fixTopicIDs gives a directory the topic id of the majority of its siblings, if all shared records are equal. A
+// wrong id makes the cluster delete the directory, so this needs confirmation.
 func (b *builder) fixTopicIDs(t *assemble.Target) {
 	for _, x := range b.findingsOfRoot(t, "topic-id-mismatch") {
 		own := x.dir
@@ -80,8 +79,7 @@ func (b *builder) fixTopicIDs(t *assemble.Target) {
 	}
 }
 
-// writeMetaProperties writes meta.properties from another disk of the same broker. The directory.id must
-// be unique, so it is left out: a broker gives itself a new one.
+// writeMetaProperties writes meta.properties from another disk of the same broker.
 func (b *builder) writeMetaProperties(t *assemble.Target) {
 	list := b.findingsOfRoot(t, "meta-properties-missing", "meta-properties-malformed")
 	if len(list) == 0 {
@@ -109,8 +107,7 @@ func (b *builder) writeMetaProperties(t *assemble.Target) {
 		Confirm: true, Edits: []plan.Edit{assemble.WriteMeta(from)}}, list)
 }
 
-// sameBroker reports whether two log directories are disks of one broker: found so, or disks in one
-// folder.
+// sameBroker reports whether two log directories belong to one broker or are disks in one folder.
 func sameBroker(a, b *logdir.LogDir) bool {
 	if a.Broker == b.Broker {
 		return true
@@ -120,8 +117,7 @@ func sameBroker(a, b *logdir.LogDir) bool {
 	return oka && okb && na == nb && fa == fb
 }
 
-// moveDirsAside moves directories aside that stop a broker: foreign ones, and the lesser of two directories
-// of one partition.
+// moveDirsAside removes foreign, leftover and duplicate directories from a log directory.
 func (b *builder) moveDirsAside(t *assemble.Target) {
 	for _, x := range b.findingsOfRoot(t, "foreign-directory") {
 		var edits []plan.Edit
@@ -155,8 +151,8 @@ func (b *builder) moveDirsAside(t *assemble.Target) {
 	}
 }
 
-// moveDuplicateAside names the lesser one of two live directories of a partition on one broker: the one whose
-// newest epoch is older, then the shorter one.
+// moveDuplicateAside removes one of a broker's two live directories of a partition: the one with the older
+// epoch, else the shorter one.
 func (b *builder) moveDuplicateAside(x *locatedFinding) {
 	var all []*dirFacts
 	owner := map[*dirFacts]*assemble.Target{}
@@ -177,12 +173,12 @@ func (b *builder) moveDuplicateAside(x *locatedFinding) {
 	}
 	t := owner[worse]
 	if slices.ContainsFunc(b.Plan.Actions, func(a plan.Action) bool { return a.Root == t.Index && a.Dir == assemble.DirName(worse.dir) }) {
-		return // it is mended: which one goes is to be seen then
+		return // repair it first, then choose
 	}
 	describe := func(f *dirFacts) string {
 		return fmt.Sprintf("%s ends at offset %d in epoch %d", owner[f].Spec.Name+"/"+assemble.DirName(f.dir), f.end, f.epoch)
 	}
-	for _, seg := range better.dir.Segments { // apply looks that what goes and is no loss is there
+	for _, seg := range better.dir.Segments { // apply verifies that the survivor has the shared records
 		if seg.Log != nil && seg.Log.Suffix == logdir.NoSuffix {
 			owner[better].Inputs[assemble.FilePath(better.dir, seg.Log.Name)] = true
 		}
@@ -192,8 +188,8 @@ func (b *builder) moveDuplicateAside(x *locatedFinding) {
 		Loses: worse.lossesIfRemoved(), Undo: "everything below it is in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(worse.dir)}}}, []*locatedFinding{x})
 }
 
-// compareWithSurvivor splits what a second live directory of a broker has into what the one that stays has, too, and
-// what that lacks, and says which other brokers have all of that.
+// compareWithSurvivor splits the offsets of a broker's second live directory by whether the surviving one has
+// them, and names the other brokers that have the rest.
 func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
 	at := slices.IndexFunc(w.p.Copies, func(c *incident.Copy) bool {
 		return c.State == replica.Live && !c.Extra && c.Broker == w.copy.Broker && c.Err == nil && c.Log != nil
@@ -222,7 +218,7 @@ func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
 		}
 		f.losses = append(f.losses, l)
 	}
-	// What stays in the other directory goes out of this one all the same.
+	// The shared offsets are removed with this directory too.
 	var all []plan.PlanLoss
 	next := f.first
 	held := func(to int64) {
@@ -239,7 +235,7 @@ func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
 	f.losses, f.compared = all, true
 }
 
-// lossesIfRemoved are the offsets that go with a directory as a whole.
+// lossesIfRemoved returns the offsets that removing the whole directory drops.
 func (f *dirFacts) lossesIfRemoved() []plan.PlanLoss {
 	if f.compared {
 		return f.losses
@@ -250,7 +246,7 @@ func (f *dirFacts) lossesIfRemoved() []plan.PlanLoss {
 	return []plan.PlanLoss{{From: f.first, To: f.end, HeldBy: []int32{}, Note: "this directory as a whole; what the other one holds as well is not lost"}}
 }
 
-// cleanRemoteCache takes files out of remote-log-index-cache that are no index: a broker fetches them again.
+// cleanRemoteCache removes corrupt files from remote-log-index-cache. The broker fetches them again.
 func (b *builder) cleanRemoteCache(t *assemble.Target) {
 	list := b.findingsOfRoot(t, "remote-index-cache-corrupt")
 	var edits []plan.Edit
@@ -267,7 +263,7 @@ func (b *builder) cleanRemoteCache(t *assemble.Target) {
 	}
 }
 
-// removeTempFiles takes unfinished writes out.
+// removeTempFiles removes the leftovers of unfinished writes.
 func (w *dirPlanner) removeTempFiles() {
 	list := w.findingsIn(w.dir, "tmp-file-leftover")
 	var edits []plan.Edit

@@ -22,7 +22,7 @@ var indexKinds = map[string]plan.Kind{".index": plan.RebuildIndex, ".timeindex":
 // rebuildIndexes rebuilds index files from their .log, one action for each kind of file.
 func (w *dirPlanner) rebuildIndexes() {
 	if w.swapping() || len(w.findingsIn(w.dir, "segment-offset-overflow")) > 0 {
-		return // where a start splits a segment, it builds the indexes too
+		return // splitting a segment rebuilds its indexes
 	}
 	var list []*locatedFinding
 	for _, x := range w.findingsByDir[w.dir] {
@@ -54,13 +54,12 @@ func (w *dirPlanner) rebuildIndexes() {
 	var orphans []plan.Edit
 	for _, ext := range []string{".index", ".timeindex", ".txnindex"} {
 		var edits []plan.Edit
-		stay := false // files that a broker makes stay missing
+		stay := false // some missing files are left for the broker to create
 		for _, name := range slices.Sorted(maps.Keys(files)) {
 			switch {
 			case path.Ext(name) != ext || w.rebuilt[files[name]] || w.edited(name):
 			case w.emptySegment(files[name]):
-				// Kafka makes the index files of an empty segment when it needs them; one of 0
-				// bytes it cannot fill.
+				// Kafka creates the indexes of an empty segment on demand, but cannot fill one of 0 bytes.
 				if slices.ContainsFunc(w.indexFiles(files[name]), func(f *logdir.File) bool { return f.Name == name }) {
 					orphans = append(orphans, plan.Edit{Op: plan.Remove, File: assemble.FilePath(w.dir, name)})
 				} else {
@@ -79,7 +78,7 @@ func (w *dirPlanner) rebuildIndexes() {
 			why += "; a start makes an empty one where there is none, and never fills it: retention and lookups by time then go by the time at which the .log file was last modified"
 		}
 		if stay {
-			// The finding is still there afterwards, of empty segments alone: no action mends that.
+			// The finding remains for the empty segments, which need no action.
 			answers = slices.DeleteFunc(answers, func(x *locatedFinding) bool {
 				if x.Code == "index-missing" || x.Code == "timeindex-missing" {
 					x.answered = true
@@ -110,7 +109,7 @@ func (w *dirPlanner) rebuildIndexes() {
 	}
 }
 
-// crcClause says why a file that is built from a .log can be believed.
+// crcClause says why an index built from the .log can be trusted.
 func (w *dirPlanner) crcClause(files int) string {
 	if epochfile.IsDamaged(w.log) {
 		return "; every batch of the .log passes its CRC, or is dealt with by another action"
@@ -140,7 +139,7 @@ func (w *dirPlanner) concerns(x *locatedFinding, ext string) bool {
 	return slices.ContainsFunc(w.anomalies(x), func(a replica.Anomaly) bool { return path.Ext(indexName(&a, w.log.Segments[a.Segment])) == ext })
 }
 
-// indexName is the file that an anomaly is about: the one it names, else the one that is missing.
+// indexName returns the index file that an anomaly names or finds missing.
 func indexName(a *replica.Anomaly, seg *logdir.Segment) string {
 	stem := fmt.Sprintf("%020d", seg.BaseOffset)
 	switch {
@@ -158,7 +157,7 @@ func (w *dirPlanner) emptySegment(base int64) bool {
 	return slices.ContainsFunc(w.log.Segments, func(s *logdir.Segment) bool { return s.BaseOffset == base && s.Log.Size == 0 })
 }
 
-// removeOrphans removes index files without a .log, where no offset is missing for it.
+// removeOrphans returns edits that remove indexes without a .log, unless they indicate lost records.
 func (w *dirPlanner) removeOrphans() []plan.Edit {
 	if !slices.ContainsFunc(w.findingsIn(w.dir, "index-orphan"), func(x *locatedFinding) bool { return x.Severity < finding.Loss }) {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"kafsck/replica"
 )
 
-// indexFindings says of n files of one sort what is wrong with them: # is the number, * the sort. The finding
-// speaks of all files of a log; an action only of its own.
+// indexFindings has the anomaly and the wording for each index finding: # is the count, * the extension. A
+// finding covers all files of a log, an action only its own.
 var indexFindings = map[finding.Code]struct {
 	kind      replica.AnomalyKind
 	one, many string
@@ -43,8 +43,8 @@ type indexFault struct {
 	file string
 }
 
-// indexWhy names every finding that an action mends, each with the action's own files, the worst one
-// first. Where more places were counted than are known, the finding's own words stand.
+// indexWhy describes the findings that an action repairs, worst first, counting only the action's files. It uses
+// the finding's summary if not all anomalies are listed.
 func (w *dirPlanner) indexWhy(answers []*locatedFinding, faults []indexFault, edits []plan.Edit) string {
 	sort := path.Ext(edits[0].File)
 	if slices.ContainsFunc(edits, func(e plan.Edit) bool { return path.Ext(e.File) != sort }) {
@@ -84,9 +84,8 @@ func (w *dirPlanner) anomalies(x *locatedFinding) []replica.Anomaly {
 	})
 }
 
-// survivesStart reports whether a finding that is a note is about something that no start of a broker mends: a
-// time index that is missing, or has no entry, of a segment that the next start does not read. It makes
-// an empty one for it and never fills that (LogSegment.sanityCheck).
+// survivesStart reports whether a note concerns a missing or empty time index of a segment that the next start
+// does not read. Kafka creates an empty one and never fills it (LogSegment.sanityCheck).
 func (w *dirPlanner) survivesStart(x *locatedFinding) bool {
 	if x.Code != "timeindex-missing" && x.Code != "timeindex-empty" || w.copy.State != replica.Live {
 		return false
@@ -96,9 +95,8 @@ func (w *dirPlanner) survivesStart(x *locatedFinding) bool {
 	})
 }
 
-// startReads reports whether the next start reads a segment and so builds its indexes anew: it lies at or
-// above the recovery point and there is no clean shutdown marker, or it has no .index. Of a partition
-// directory without its log directory that is not known, and only the last counts.
+// startReads reports whether the next start rebuilds a segment's indexes: it has no .index, or reaches the
+// recovery point after an unclean shutdown. Without the log directory only the first is known.
 func (w *dirPlanner) startReads(segment int) bool {
 	if w.log.Segments[segment].Index == nil {
 		return true

@@ -19,8 +19,8 @@ const (
 	idOutside  = "The topic id is the same in all partitions of the topic, on all brokers: give one more of them, or the directory of a controller, and plan again."
 )
 
-// leftReasons says of findings that nothing here mends why that is so; next is what to do instead, ""
-// what the finding itself says.
+// leftReasons gives, by finding, why it is not repaired and what to do instead ("" for the finding's own
+// advice).
 var leftReasons = map[finding.Code][2]string{
 	"hanging-transaction":              {"only the broker can end a transaction: a marker that is written into a file would be on one replica alone", ""},
 	"quorum-state":                     {"quorum-state remembers for whom this voter voted: without it, or with another one, it may vote twice in one epoch, and the quorum may elect two leaders", ""},
@@ -80,7 +80,7 @@ var leftReasons = map[finding.Code][2]string{
 	"bad-segment-name":                 {"the name says nothing of the offsets inside", "Move the file out of the log directory, then kafsck salvage --scan FILE."},
 }
 
-// whyLeft is the reason why a finding is left, and what to do instead.
+// whyLeft returns why a finding is not repaired and what to do instead.
 func whyLeft(x *locatedFinding) (why, next string) {
 	w := leftReasons[x.Code]
 	if why = cmp.Or(x.refusal, w[0]); why == "" {
@@ -94,8 +94,7 @@ func whyLeft(x *locatedFinding) (why, next string) {
 	return why, "kafsck explain " + string(x.Code) + " tells more; kafsck diff compares the replicas."
 }
 
-// withoutPlan leaves out of an advice what sends to a plan: it is read in one, which has nothing to
-// offer here.
+// withoutPlan removes the advice to make a plan, which is useless inside one.
 func withoutPlan(next string) string {
 	const command = "kafsck repair plan"
 	if !strings.Contains(next, command) {
@@ -115,10 +114,10 @@ func withoutPlan(next string) string {
 	return capital(strings.TrimPrefix(strings.Join(kept, " "), "Else "))
 }
 
-// capital begins a sentence; a command stays as it is typed.
+// capital capitalises a sentence unless it begins with a command.
 func capital(s string) string { return words.If(strings.HasPrefix(s, "kafsck "), s, words.Capital(s)) }
 
-// listUnrepaired tells of every finding at or above warning that no action answers.
+// listUnrepaired adds each finding above a note that no action repairs to Plan.Left.
 func (b *builder) listUnrepaired() {
 	type key struct {
 		code, partition, file string
@@ -151,14 +150,14 @@ func (b *builder) listUnrepaired() {
 	}
 }
 
-// answerByReplacement reports whether an action on the log beside it writes the one file that a finding speaks of
-// anew, or takes it out: it answers the finding, and is told of it.
+// answerByReplacement attributes a finding to the action that rebuilds or removes its only file, and reports
+// whether there is one.
 func answerByReplacement(x *locatedFinding, replaced map[plan.FileKey]*plan.Action) bool {
 	if x.target == nil || !concernsOneFile(x) || !slices.Contains([]string{".index", ".timeindex", ".txnindex", ".snapshot"}, path.Ext(x.At.File)) {
 		return false
 	}
 	if a := replaced[plan.At(x.target.Index, relativeFile(x))]; a != nil {
-		// A log that is missing is more than its index.
+		// Replacing an index does not bring back missing records.
 		if x.Code == "index-orphan" || x.Code == "txn-data-without-marker" || x.Severity >= finding.Loss {
 			return false
 		}
@@ -177,7 +176,7 @@ func concernsOneFile(x *locatedFinding) bool {
 		!slices.ContainsFunc(x.Places, func(p finding.Place) bool { return p.File != x.At.File })
 }
 
-// relativeFile is the finding's file below its root.
+// relativeFile returns the finding's file relative to its root.
 func relativeFile(x *locatedFinding) string {
 	name := x.At.File
 	switch {

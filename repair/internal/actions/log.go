@@ -16,8 +16,7 @@ import (
 	"kafsck/replica"
 )
 
-// logCodes are findings that a change inside the .log files answers. Tails are cut whatever their
-// severity, since the next start would cut them.
+// Findings that editing the .log files repairs. Tails are cut at any severity, as the next start would.
 var (
 	tailCodes = []finding.Code{"zero-tail", "torn-tail"}
 	logCodes  = []finding.Code{"batch-crc-mismatch", "log-bytes-unreadable", "log-bytes-zeroed", "batch-magic-unknown", "base-offset-out-of-line", "epoch-out-of-line",
@@ -46,7 +45,7 @@ func (w *dirPlanner) repairLog() {
 		}
 		cut, why = asked, askedWhy
 	}
-	if len(list) == 0 { // an index may be all that shows of batches that are gone
+	if len(list) == 0 { // an index may be the only trace of missing batches
 		list = w.findingsIn(w.dir, "index-points-nowhere", "index-wrong-offset")
 	}
 	values := logedit.LostValues(w.p, w.copy)
@@ -108,7 +107,7 @@ func (w *dirPlanner) splitSegments() {
 	}
 }
 
-// others are the live replicas on other brokers that could be read.
+// others returns the other readable live replicas.
 func (w *dirPlanner) others() []*incident.Copy {
 	return slices.DeleteFunc(w.p.Live(), func(o *incident.Copy) bool {
 		return o == w.copy || o.Err != nil || o.Log == nil || o.Log.Swapped || w.ByDir[o.Dir] == nil

@@ -12,23 +12,20 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// The marker of a clean shutdown is one file for a whole log directory. Where it is there, a start
-// believes every log of the directory as it lies; without it, it reads each from its recovery point on
-// and cuts it at the first batch that is damaged, with all that stands behind (LogLoader.recoverLog).
-// So an action on one partition that takes the marker away may cost another one records:
+// One clean shutdown marker covers a whole log directory. With it, a start trusts every log. Without it, a start
+// reads each log from its recovery point and truncates it at the first damaged batch (LogLoader.recoverLog).
+// Removing the marker for one partition can therefore cost another one records:
 //
 //	                          with the marker      without
 //	kv-0      repaired        as the plan says     as the plan says
 //	orders-0  damaged at 210  0–299, 210 damaged   0–209, and 220–299 are gone
 //
-// Then the marker stays. What a start without it would find anew is in the result already: the indexes
-// and snapshots of what was changed are rebuilt, and apply predicts the start with the marker. Its
-// content goes: since 3.7 it is the broker epoch, with which the controller tells that this shutdown was
-// clean and the log has all that it had (KIP-966). An empty marker says nothing of that (a broker up to
-// 3.6 writes it so), and the controller takes the shutdown for an unclean one, as where the marker is gone.
+// In that case the marker stays: the changed indexes and snapshots are rebuilt anyway, and apply predicts the
+// start with it. It is emptied, though. Since 3.7 it holds the broker epoch, from which the controller concludes
+// that the log is complete (KIP-966). An empty marker, as written up to 3.6, makes the controller treat the
+// shutdown as unclean.
 
-// protectOtherLogs looks what a start without the marker costs other partitions than the ones that an action
-// mends, and leaves it where it costs them anything.
+// protectOtherLogs keeps the marker if a start without it would truncate another partition.
 func (b *builder) protectOtherLogs() error {
 	for _, t := range b.Roots {
 		if t.Partition != nil || t.Dir == nil || !t.Dir.CleanShutdown || t.Dir.Broker == nil {
@@ -54,7 +51,7 @@ func (b *builder) protectOtherLogs() error {
 		}
 		for _, a := range removers {
 			others := exceptDir(harmed, a.Dir)
-			if a.Kind == plan.LowerRecovery { // that is what it is for
+			if a.Kind == plan.LowerRecovery { // a rescan cannot work with the marker
 				if len(others) == 0 {
 					others = harmed
 				}
@@ -70,7 +67,7 @@ func removes(file string) func(plan.Edit) bool {
 	return func(e plan.Edit) bool { return e.Op == plan.Remove && e.File == file }
 }
 
-// extraCuts is what a start without the marker takes out of a log that one with it leaves.
+// extraCuts is what a start removes from a log only if the marker is missing.
 type extraCuts struct {
 	dir  *logdir.Partition
 	cuts []StartCut
@@ -108,8 +105,7 @@ func describeCuts(list []extraCuts) string {
 	return words.List(out)
 }
 
-// cutsWithoutMarker are the logs of a directory of which a start without the marker takes something out that
-// one with it leaves, among those that are asked for.
+// cutsWithoutMarker returns the extraCuts of the selected logs of a directory.
 func (b *builder) cutsWithoutMarker(t *assemble.Target, asked func(*logdir.Partition) bool) ([]extraCuts, error) {
 	without, err := b.predictCuts(t, new(false), asked)
 	if err != nil || len(without) == 0 {
@@ -128,7 +124,7 @@ func (b *builder) cutsWithoutMarker(t *assemble.Target, asked func(*logdir.Parti
 	return out, nil
 }
 
-// predictCuts predicts a start of the release that the plan promises for, as the inputs lie there.
+// predictCuts predicts what a start of the plan's release removes from the unrepaired logs.
 func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdir.Partition) bool) (map[*logdir.Partition][]StartCut, error) {
 	version, err := broker.ParseVersion(b.Plan.Kafka)
 	if err != nil {
@@ -148,7 +144,7 @@ func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdi
 		for _, p := range d.Partitions {
 			switch {
 			case p.Skipped:
-			case p.Err != nil && clean == nil: // what a start makes of it with the marker is not known either
+			case p.Err != nil && clean == nil: // the outcome with the marker is unknown too
 			case p.Err != nil:
 				out[p.Partition] = []StartCut{{File: "it could not be read", Bytes: 1}}
 			case p.Loaded.Outcome == broker.DirOffline || p.Loaded.Outcome == broker.BrokerAborts:
@@ -163,7 +159,7 @@ func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdi
 	return out, nil
 }
 
-// keepMarker leaves the marker where an action would take it away. others are what that would cost.
+// keepMarker changes an action so that the marker stays. others is what removing it would cost.
 func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, others []extraCuts) {
 	a.Edits = slices.DeleteFunc(a.Edits, removes(plan.CleanMarker))
 	told := "; the marker of a clean shutdown stays"
@@ -180,9 +176,8 @@ func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, others []extraC
 	b.ensureSnapshot(t, a)
 }
 
-// ensureSnapshot adds a producer snapshot at the log end where an action takes all of them out: a start
-// with the marker, and no snapshot at all, believes that there are no producers (ProducerStateManager,
-// UnifiedLog.rebuildProducerState).
+// ensureSnapshot adds a producer snapshot at the log end if an action removes all others. With the marker and no
+// snapshot, a start assumes that there are no producers (UnifiedLog.rebuildProducerState).
 func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 	at := slices.IndexFunc(t.Dir.Partitions, func(p *logdir.Partition) bool { return assemble.DirName(p) == a.Dir })
 	promised := slices.IndexFunc(b.Plan.Promises, func(x plan.Promise) bool { return x.Root == t.Index && x.Dir == a.Dir })
@@ -202,7 +197,7 @@ func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 	a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: snapshotName(p, end), Logs: logs})
 }
 
-// refuseRescan refuses to have a log read whole at the next start where that start would cut others.
+// refuseRescan returns the error for a rescan that would make the next start truncate other logs.
 func (b *builder) refuseRescan(a *plan.Action, others []extraCuts) error {
 	why := fmt.Sprintf("the marker of a clean shutdown would have to go for it, and a start without the marker cuts %s: have that mended first, or set aside", describeCuts(others))
 	for i := range b.opt.Rescan {

@@ -9,7 +9,7 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// segmentSize is a .log by its base offset and its bytes.
+// segmentSize is the base offset and size of a .log.
 type segmentSize struct{ base, size int64 }
 
 // sizesOf returns the segments of a planned log, ascending.
@@ -24,7 +24,7 @@ func sizesOf(log assemble.PlannedLog) (out []segmentSize) {
 	return out
 }
 
-// segmentsOf are the segments of a partition directory as they lie there, ascending.
+// segmentsOf returns the unrepaired segments of a directory, ascending.
 func segmentsOf(p *logdir.Partition) []segmentSize {
 	var out []segmentSize
 	for _, seg := range p.Segments {
@@ -35,8 +35,8 @@ func segmentsOf(p *logdir.Partition) []segmentSize {
 	return out
 }
 
-// scannedFrom is how many bytes a start without the marker reads of a log: the segment that holds the recovery
-// point, or the last one, and all behind it (LogLoader.recoverLog).
+// scannedFrom returns the bytes that recovery reads: from the segment with the recovery point, or the last one,
+// to the end (LogLoader.recoverLog).
 func scannedFrom(list []segmentSize, point int64) (bytes int64) {
 	for i, x := range list {
 		if i+1 == len(list) || list[i+1].base > point {
@@ -46,8 +46,7 @@ func scannedFrom(list []segmentSize, point int64) (bytes int64) {
 	return bytes
 }
 
-// estimateStartReads says of each action that lowers a recovery point, or takes the marker of a clean shutdown away,
-// how much the next start reads of the logs.
+// estimateStartReads sets Reads for actions that lower a recovery point or remove the clean shutdown marker.
 func (b *builder) estimateStartReads() {
 	dirs, total := map[plan.FileKey]*logdir.Partition{}, map[*assemble.Target]int64{}
 	for _, t := range b.Roots {
@@ -84,7 +83,7 @@ func (b *builder) estimateStartReads() {
 				r.RecoveryPoint = *e.Line.Offset
 			}
 		}
-		if !r.Marker && (!lowered || t.Dir.CleanShutdown) { // with the marker no recovery point counts
+		if !r.Marker && (!lowered || t.Dir.CleanShutdown) { // with the marker, recovery points are ignored
 			continue
 		}
 		now, sized := b.sizes[p]

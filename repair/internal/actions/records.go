@@ -11,7 +11,7 @@ import (
 	"kafsck/segment"
 )
 
-// plannedLog are the .log files of the directory as the actions on it leave them, by name.
+// plannedLog returns the directory's .log files as its actions leave them.
 func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 	byName, logs := map[string]*logdir.File{}, assemble.PlannedLog{}
 	for f := range w.dir.AllFiles() {
@@ -87,7 +87,7 @@ func (w *dirPlanner) countRecords(p *plan.Promise) *int64 {
 	return &n
 }
 
-// promise is promise without the records, for which the batches are read.
+// promise returns what a start will find, without the record count.
 func (w *dirPlanner) promise() plan.Promise {
 	pr := plan.Promise{Root: w.t.Index, Dir: assemble.DirName(w.dir), Partition: w.p.Name, LogStartOffset: w.start, LogEndOffset: w.end}
 	cut := w.epochs.Old.Loaded

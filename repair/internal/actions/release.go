@@ -10,16 +10,14 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// NeedRelease says that the inputs do not tell which release of Kafka is to start on the result,
-// and that it matters.
+// NeedRelease says that the plan depends on the Kafka release, which the inputs do not determine.
 type NeedRelease struct{ Why string }
 
 func (n *NeedRelease) Error() string {
 	return n.Why + ": say with --kafka which release is to start on the result"
 }
 
-// chooseRelease settles whose start is promised: the release that somebody named, else that of which the
-// directories or the metadata speak, as predict start does.
+// chooseRelease infers the release from the inputs, as predict start does, unless the user named one.
 func (b *builder) chooseRelease() error {
 	defer b.noteReleaseDoubts()
 	if b.opt.KafkaNamed {
@@ -41,7 +39,7 @@ func (b *builder) chooseRelease() error {
 	return nil
 }
 
-// noteReleaseDoubts says why the directories cannot be those of the release that is promised.
+// noteReleaseDoubts records why the directories do not fit the chosen release.
 func (b *builder) noteReleaseDoubts() {
 	for _, cl := range b.inc.Clusters {
 		for _, why := range cl.Contradicts(b.opt.Kafka) {
@@ -52,9 +50,8 @@ func (b *builder) noteReleaseDoubts() {
 	}
 }
 
-// checkStrayRisk asks for the release where all directories of a mended root are older than topic ids, or
-// look so: the start that would be promised makes every one of them -stray (LogManager.isStrayReplica,
-// since 3.8).
+// checkStrayRisk asks for the release if no directory of a repaired root has a topic id. Since 3.8 a start would
+// rename them all to -stray (LogManager.isStrayReplica).
 func (b *builder) checkStrayRisk() error {
 	if b.opt.KafkaNamed || b.opt.Kafka.Before(3, 8) || b.Plan.KafkaWhy != "" {
 		return nil

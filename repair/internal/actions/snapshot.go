@@ -14,7 +14,7 @@ import (
 	"kafsck/replica"
 )
 
-// badSnapshots are the producer snapshots that the batches contradict or that cannot be read.
+// badSnapshots names the producer snapshots that are unreadable or contradict the batches.
 func (w *dirPlanner) badSnapshots() []string {
 	var out []string
 	for _, a := range w.log.Anomalies.Kept {
@@ -25,7 +25,7 @@ func (w *dirPlanner) badSnapshots() []string {
 	return out
 }
 
-// repairSnapshots rebuilds producer snapshots from the batches, and takes out those that lie nowhere.
+// repairSnapshots rebuilds bad producer snapshots and removes stray ones.
 func (w *dirPlanner) repairSnapshots() {
 	if w.swapping() {
 		return
@@ -79,9 +79,9 @@ func snapshotsOf(p *logdir.Partition) (out []*logdir.File) {
 	return out
 }
 
-// setRebuildSources says what each producer snapshot and transaction index of the actions from index before on is
-// built from, once all actions on the directory are known: one may take out the snapshot, or the segment,
-// that another would have begun with. An action that reads what another one writes is done only after it.
+// setRebuildSources chooses the inputs of each snapshot and transaction index that the actions from index before
+// on rebuild. It runs last, since one action may remove what another would start from. An action that reads
+// another's output depends on it.
 func (w *dirPlanner) setRebuildSources(before int) {
 	actions := w.Plan.Actions[before:]
 	logs := slices.Sorted(maps.Keys(w.plannedLog()))
@@ -123,8 +123,8 @@ func (w *dirPlanner) setRebuildSources(before int) {
 	}
 }
 
-// usableSnapshots are the offsets, ascending, of the snapshots that are right where an action is done:
-// sound ones that nothing touches, and those that it builds itself.
+// usableSnapshots returns the ascending offsets of the snapshots that are sound and untouched, or that a
+// rebuilds.
 func (w *dirPlanner) usableSnapshots(a *plan.Action, writer map[string]int) []int64 {
 	var out []int64
 	bad := w.badSnapshots()
@@ -156,8 +156,7 @@ func snapshotName(p *logdir.Partition, offset int64) string {
 	return assemble.FilePath(p, fmt.Sprintf("%020d.snapshot", offset))
 }
 
-// derivedSnapshots rebuilds the producer snapshots above a change that a load would use, and takes
-// the others out.
+// derivedSnapshots rebuilds the producer snapshots above a change that a load would use, and removes the others.
 func (w *dirPlanner) derivedSnapshots(a *plan.Action, results []logedit.Segment, bases map[int64]bool, changed, end int64) {
 	for _, f := range snapshotsOf(w.dir) {
 		if f.BaseOffset <= changed || slices.ContainsFunc(a.Edits, func(e plan.Edit) bool { return e.File == assemble.FilePath(w.dir, f.Name) }) {
@@ -168,8 +167,7 @@ func (w *dirPlanner) derivedSnapshots(a *plan.Action, results []logedit.Segment,
 			continue
 		}
 		if !slices.ContainsFunc(results, func(r logedit.Segment) bool { return !r.Dropped && r.Base < f.BaseOffset }) {
-			// The log begins here now. What the snapshot says of producers is all that is left of them, as
-			// where retention took the segments below.
+			// The log now begins here. As after retention, the snapshot is the only record of earlier producers.
 			if slices.Contains(w.badSnapshots(), f.Name) {
 				a.Edits = append(a.Edits, w.remove(f)...)
 			}

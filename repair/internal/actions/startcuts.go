@@ -9,18 +9,18 @@ import (
 	"kafsck/replica"
 )
 
-// StartCut is what a start takes out of one .log file: its end from a position on, or all of it.
+// StartCut is what a broker start removes from one .log file.
 type StartCut struct {
 	Act      string // broker.ActTruncate, ActDelete or ActMarkDeleted
 	File     string // base name
-	Position int64  // byte from which on it goes, 0 for all of it
+	Position int64  // the first byte removed
 	Bytes    int64
-	From, To int64 // offsets [From, To) of its batches; both 0 where there are none, or nobody can tell
+	From, To int64 // offsets [From, To); both 0 if there are none or they are unknown
 	Why      string
 }
 
-// StartCuts are what a start takes out of the .log files of a partition directory. What a complete
-// output of the cleaner replaces is none: its records are in there.
+// StartCuts returns what a start removes from a partition's .log files. Segments that complete cleaner output
+// replaces do not count.
 func StartCuts(l *broker.Loaded) []StartCut {
 	if l == nil {
 		return nil
@@ -44,12 +44,11 @@ func StartCuts(l *broker.Loaded) []StartCut {
 	return out
 }
 
-// Beyond are the cuts of a start that another start of the same log does not make: what it leaves
-// behind a cut goes with both.
+// Beyond returns the cuts in after that before does not cover, by bytes or by offsets.
 //
 //	before    0.log  | 0–9 | damaged ~~~~~~~~~|
 //	after     0.log  | 0–9 | damaged ~~~~~~~~~|   none beyond
-//	after     0.log  |~~~~~~~~~~~~~~~~~~~~~~~~|   beyond: 0–9 go as well
+//	after     0.log  |~~~~~~~~~~~~~~~~~~~~~~~~|   beyond: 0–9 are cut too
 func Beyond(after, before []StartCut) []StartCut {
 	var cut []replica.Span
 	for _, c := range before {

@@ -12,8 +12,8 @@ import (
 	"kafsck/replica"
 )
 
-// swapping reports whether an interrupted cleaning or rename of this directory is open or planned:
-// then the log is not yet what it will be, and nothing else is planned for its files.
+// swapping reports whether an interrupted cleaning or rename is pending. Nothing else is then planned for the
+// directory's files, because the log is about to change.
 func (w *dirPlanner) swapping() bool { return w.log.Swapped || w.swapPlanned }
 
 // resolveCleaning finishes or undoes an interrupted cleaning (LogLoader.load, passes 1 to 3): any .cleaned file
@@ -54,8 +54,7 @@ func segmentKind(k logdir.Kind) bool {
 	return k == logdir.KindLog || k == logdir.KindIndex || k == logdir.KindTimeIndex || k == logdir.KindTxnIndex
 }
 
-// undoCleaning takes the cleaner's output out. The originals must be there, under their own names or
-// as .deleted.
+// undoCleaning removes the cleaner's output. The originals must exist, possibly as .deleted.
 func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*logdir.File) {
 	edits := w.remove(output...)
 	originals, earlier := w.originals(), 0
@@ -81,7 +80,7 @@ func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*log
 	}
 	w.addAction(w.t, w.dir, a, list)
 	w.swapPlanned = w.log.Swapped
-	// The output was judged as if it were the log: with it gone, that does not count.
+	// The output was checked as if it were the log. Those findings go away with it.
 	for _, x := range w.findingsByDir[w.dir] {
 		if slices.ContainsFunc(output, func(f *logdir.File) bool { return f.Path == x.At.File }) {
 			x.answered = true
@@ -92,7 +91,7 @@ func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*log
 	}
 }
 
-// originals are the base offsets with a .log under its own name.
+// originals returns the base offsets that have a .log without a suffix.
 func (w *dirPlanner) originals() map[int64]bool {
 	out := map[int64]bool{}
 	for _, seg := range w.dir.Segments {
@@ -103,7 +102,7 @@ func (w *dirPlanner) originals() map[int64]bool {
 	return out
 }
 
-// beforeSwap takes the log end from the originals too, where the view was that after the swap.
+// beforeSwap takes the log end from the originals too, since the log was read as if the swap were complete.
 func (w *dirPlanner) beforeSwap() {
 	for _, c := range w.p.Copies {
 		if c.Log != nil && c.Err == nil && c.Log.Partition == w.dir && c.State == replica.Replaced {
@@ -113,7 +112,7 @@ func (w *dirPlanner) beforeSwap() {
 	}
 }
 
-// finishCleaning gives the swapped files their names, and takes everything out that they replace.
+// finishCleaning renames the .swap files and removes the files that they replace.
 func (w *dirPlanner) finishCleaning(list []*locatedFinding, swaps, deleted []*logdir.File) {
 	from, to := swaps[0].BaseOffset, int64(0)
 
@@ -174,7 +173,7 @@ func (w *dirPlanner) resolveRenames() {
 		case twin != nil && slices.ContainsFunc(w.log.Anomalies.Kept, func(a replica.Anomaly) bool {
 			return a.Segment >= 0 && a.Segment < len(w.log.Segments) && w.log.Segments[a.Segment].Log == twin.Log && a.File == nil && a.Kind != replica.IndexMissing && a.Kind != replica.TimeIndexMissing
 		}):
-			continue // which of the two is the better one is for salvage to say
+			continue // salvage must choose between the two
 		case twin != nil:
 			edits := w.remove(seg.Log)
 			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s goes, %s stays", seg.Log.Name, name), Why: worstSummary([]*locatedFinding{x}) + "; every batch of the one that stays is whole",
@@ -192,7 +191,7 @@ func (w *dirPlanner) resolveRenames() {
 	}
 }
 
-// asideEnd is the log end of a segment that was set aside.
+// asideEnd returns the log end of a segment that was set aside.
 func (w *dirPlanner) asideEnd(seg *logdir.Segment) int64 {
 	for _, c := range w.p.Copies {
 		if c.Log != nil && c.Err == nil && slices.ContainsFunc(c.Log.Segments, func(s *logdir.Segment) bool { return s.Log == seg.Log }) {

@@ -10,18 +10,17 @@ import (
 	"kafsck/replica"
 )
 
-// truncation says where a replica parts from the ones that it must follow.
+// truncation is a planned cut, with the findings that it repairs.
 type truncation struct {
-	replica.Span // what goes
+	replica.Span // the dropped offsets
 	answers      []*locatedFinding
 }
 
-// divergenceCut finds where this replica would have to be cut to follow the others, nil nowhere. It is
-// always a choice: what goes may have been acknowledged.
+// divergenceCut returns where this replica must be cut to follow the others, or nil. It always needs
+// confirmation, because the dropped records may have been acknowledged.
 //
-// A ruling leader that the metadata, or the user, name is followed. Where nobody rules, two or more
-// replicas that agree are followed by the one that does not, but never where committed records are
-// on its side alone.
+// The replica follows the leader that the metadata or the user name. Without one it follows two or more replicas
+// that agree, unless only it has committed records.
 func (w *dirPlanner) divergenceCut() (*truncation, string) {
 	if w.copy.State != replica.Live || w.copy.Extra || w.copy.Hot() { // a running follower truncates by itself
 		return nil, ""

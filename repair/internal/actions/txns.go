@@ -10,23 +10,21 @@ import (
 	"kafsck/replica"
 )
 
-// A marker that goes takes the end of a transaction with it. What becomes of the records before it is up
-// to the next marker of the same producer, since for Kafka a transaction goes on until then:
+// For Kafka a transaction lasts until its producer's next marker, so dropping a marker changes the outcome:
 //
 //	offsets     123–131     132–134      135            136–150     151
 //	input       data of p   data of q    ABORT of p     data of p   COMMIT of p
 //	result      data of p   data of q                   data of p   COMMIT of p    123–131 are committed now
 //	result      data of p   data of q                                              p hangs: the last stable offset stays 123
 //
-// The entry of the .txnindex goes as well: indexes are built from the batches that are there. With an entry
-// whose marker is missing, a consumer with read_committed drops every batch of that producer up to the next
-// ABORT of it or the end of the fetch response (CompletedFetch.abortedProducerIds), so that which
-// committed records behind it are passed over would depend on the size of a response.
+// The .txnindex entry is dropped too. With an entry but no marker, a read_committed consumer would skip that
+// producer's batches up to its next ABORT or the end of the fetch response (CompletedFetch.abortedProducerIds),
+// so it would miss committed records depending on the response size.
 
-// maxTxns bounds the transactions that an action tells of.
+// maxTxns bounds the transactions that are listed.
 const maxTxns = 1000
 
-// noteChangedTxns tells of the transactions that the actions from index before on end otherwise.
+// noteChangedTxns lists the transactions whose outcome the actions from index before on change.
 func (w *dirPlanner) noteChangedTxns(before int) {
 	a := w.firstWith(before, func(e plan.Edit) bool {
 		return path.Ext(e.File) == ".log" && (e.Op == plan.Compose || e.Op == plan.Remove)
@@ -54,8 +52,7 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 	}
 }
 
-// restores reports whether all that was wrong within a transaction is put right. Then it ends as it was
-// written, whatever the damage had made of it.
+// restores reports whether all damage within a transaction is repaired, so that it ends as it was written.
 func (w *dirPlanner) restores(t *replica.Transaction) bool {
 	meets := func(s replica.Span) bool { return s.To > t.First && (t.Marker < 0 || s.From <= t.Marker) }
 	return !t.FromIndex && slices.ContainsFunc(w.restored, meets) && !slices.ContainsFunc(w.lacking, meets)

@@ -17,7 +17,7 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// Finish keeps the roots that the plan speaks of, numbers them anew, and hashes what it rests on.
+// Finish drops unused roots, renumbers the others and hashes the inputs. It fails if any read has failed.
 func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	if err := b.Err(); err != nil {
 		return err
@@ -97,7 +97,7 @@ func (b *Planner) prunePromises() {
 	b.Plan.Promises = kept
 }
 
-// LinkPromises says of each promise which actions it rests on.
+// LinkPromises records the actions that each promise depends on.
 func LinkPromises(p *plan.Plan) {
 	byDir, byPartition := map[plan.FileKey][]int{}, map[plan.FileKey][]int{}
 	for i := range p.Actions {
@@ -125,8 +125,7 @@ type hashJob struct {
 	name string // below the root
 }
 
-// hashInputs takes every file of the roots that are mended into the inputs, and of the others the files
-// that bytes are taken from.
+// hashInputs hashes all files of the repaired roots, and the Inputs of the others.
 func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
 	var todo []hashJob
 	var total int64
@@ -184,10 +183,9 @@ func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
 	return cmp.Or(b.Err(), context.Cause(ctx))
 }
 
-// SetContentID gives a plan an ID that follows from its content: what it would write, for which
-// release, and from which bytes. A salvage makes its plan anew in each run. By this the one that was
-// stopped and the one that goes on with it are the same plan, and name the same folder. Where the
-// inputs lie, when the plan was made and what it says to people do not count.
+// SetContentID derives a plan's ID from what it writes, from which bytes and for which release. Salvage plans
+// afresh on each run, and a resumed run must find the folder of the interrupted one. Input paths, the time and
+// the descriptions of actions do not count.
 func SetContentID(p *plan.Plan) error {
 	type action struct {
 		Kind  plan.Kind

@@ -9,10 +9,10 @@ import (
 	"kafsck/replica"
 )
 
-// RecoverLogStart is where a log starts of which log-start-offset-checkpoint cannot be read. Without the line,
-// records that DeleteRecords removed are served again; with too high a one, others are deleted. So two must
-// agree: the first entry of its own epoch file, which a broker cuts at the log start
-// (LeaderEpochFileCache.truncateFromStart), and the line of another replica, which is not below that.
+// RecoverLogStart determines the log start if log-start-offset-checkpoint is malformed. Too low a value serves
+// deleted records again, too high a one deletes others. So two sources must agree: the first entry of the epoch
+// file, which a broker cuts at the log start (LeaderEpochFileCache.truncateFromStart), and another replica's
+// line, which must not be lower.
 func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, known bool) {
 	l := c.Log
 	if f := l.Partition.LogDir.LogStarts; f == nil || f.Malformed == nil || len(l.Checkpoint) == 0 || l.Partition.Epochs.Malformed != nil {
@@ -24,7 +24,7 @@ func RecoverLogStart(p *incident.Partition, c *incident.Copy) (offset int64, kno
 	})
 }
 
-// DescribeRevival is a clause about what comes back with the batches of a copy, "" where nothing does.
+// DescribeRevival says what a copy's batches bring back, or returns "".
 func DescribeRevival(r diff.Revival, who string) string {
 	var list []string
 	if r.Keys > 0 {
@@ -41,5 +41,5 @@ func DescribeRevival(r diff.Revival, who string) string {
 	return who + " was cleaned less: with its batches " + words.List(list)
 }
 
-// ActiveBase is where the newest segment of a log begins, which no cleaner touches.
+// ActiveBase returns the base offset of the newest segment, which is never cleaned.
 func ActiveBase(l *replica.Log) int64 { return l.Segments[len(l.Segments)-1].BaseOffset }

@@ -15,17 +15,16 @@ import (
 type NewLog struct {
 	Topic     string
 	Partition int32
-	TopicID   string // "" unknown: then there is no partition.metadata
+	TopicID   string // "" if unknown: no partition.metadata is written
 	Segments  []NewSegment
 	Epochs    epoch.Cache // the lines of leader-epoch-checkpoint
-	// Start and End are what a start finds; Line is that of log-start-offset-checkpoint, nil none.
+	// Start and End are the log's bounds. Line is its value in log-start-offset-checkpoint, or nil.
 	Start, End    int64
 	Line          *int64
-	HighWatermark *int64 // nil none
-	// Snapshots: some batch has a producer id, so that producer snapshots are built as a broker builds
-	// them, one behind each segment.
+	HighWatermark *int64 // or nil
+	// Snapshots requests a producer snapshot after each segment, as a broker writes them.
 	Snapshots bool
-	// Compacted: the cleaner gets a line at the log start, as batches may be of copies that were cleaned less.
+	// Compacted resets the cleaner to the log start, since batches may come from copies that were cleaned less.
 	Compacted bool
 }
 
@@ -39,8 +38,7 @@ type NewSegment struct {
 
 func (l *NewLog) dir() string { return fmt.Sprintf("%s-%d", l.Topic, l.Partition) }
 
-// Edits are all files of the partition, and its lines in the checkpoints of the log directory, which a
-// bare folder of partition directories has not.
+// Edits returns the edits for all files of the partition and, unless bare, for its checkpoint lines.
 func (l *NewLog) Edits(bare bool) []plan.Edit {
 	dir := l.dir()
 	name := func(base int64, ext string) string { return fmt.Sprintf("%s/%020d%s", dir, base, ext) }
@@ -91,7 +89,7 @@ func (l *NewLog) Edits(bare bool) []plan.Edit {
 	return edits
 }
 
-// Promise is what a start finds.
+// Promise returns what a start will find.
 func (l *NewLog) Promise(root int) plan.Promise {
 	p := plan.Promise{Root: root, Dir: l.dir(), Partition: l.dir(), LogStartOffset: l.Start, LogEndOffset: l.End}
 	held := l.Epochs.TruncateFromEnd(l.End)
@@ -136,11 +134,10 @@ func EpochPairs(c epoch.Cache) [][2]int64 {
 	return pairs
 }
 
-// IndexInterval is what rebuilt indexes are built with: recovery's own value.
+// IndexInterval is the interval of rebuilt indexes, the same as in Kafka's recovery.
 const IndexInterval = segment.DefaultIndexInterval
 
-// MaxSegmentBytes is where a segment of the result ends although those of the copies go on: the
-// default of segment.bytes.
+// MaxSegmentBytes limits a new segment. It is the default of segment.bytes.
 const MaxSegmentBytes = 1 << 30
 
 // LogName is the name of the segment that begins at an offset.

@@ -72,10 +72,10 @@ func NewPlanner(ctx context.Context, p *plan.Plan, c *logdir.Case, typed func(st
 	return b
 }
 
-// Target is a root under way: a log directory, or a partition directory that was given alone.
+// Target is a root of the plan: a log directory, or a partition directory that was given alone.
 type Target struct {
 	Spec      plan.Root
-	Index     int // in builder.roots; in the plan once it is finished
+	Index     int // in Planner.Roots; after Finish, in Plan.Roots
 	Dir       *logdir.LogDir
 	Partition *logdir.Partition // of a root that is a partition directory
 
@@ -93,7 +93,7 @@ func (b *Planner) AddRoot(spec plan.Root, d *logdir.LogDir) *Target {
 	return t
 }
 
-// rootName is the twin's path below the output: the shown path, which no two share.
+// rootName returns a unique path below the output, based on the shown path.
 func (b *Planner) rootName(c *logdir.Case, shown, host string, only *logdir.Partition) string {
 	name := shown
 	if only != nil {
@@ -133,11 +133,10 @@ func AddAction(p *plan.Plan, a plan.Action) {
 	p.Actions = append(p.Actions, a)
 }
 
-// Running says that a process holds the lock of a log directory that the plan would mend.
+// Running says that a process holds the lock of a log directory that the plan would repair.
 type Running struct{ Dir string }
 
-// DirName is a partition directory's path below its root: its name, also where it was given without a
-// log directory around it.
+// DirName returns the name of a partition directory, even if it was given without its log directory.
 func DirName(p *logdir.Partition) string {
 	if p.Root != "." {
 		return path.Base(p.Root)
@@ -148,10 +147,10 @@ func DirName(p *logdir.Partition) string {
 	return path.Base(p.Dir)
 }
 
-// FilePath is a file of a partition directory, as the plan names it.
+// FilePath returns the plan's name for a file of a partition directory.
 func FilePath(p *logdir.Partition, name string) string { return DirName(p) + "/" + name }
 
-// ResultName has no number, which would pass for the id of a broker.
+// ResultName names an output directory. It uses letters, since a number would look like a broker id.
 func ResultName(place int) string {
 	if place == 0 {
 		return "salvaged"

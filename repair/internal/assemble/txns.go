@@ -15,7 +15,7 @@ import (
 	"kafsck/segment"
 )
 
-// ChangedTxn holds a transaction of the input against the result, nil where it ends as it did.
+// ChangedTxn compares a transaction of the input with the result. It returns nil if the outcome is the same.
 func ChangedTxn(t *replica.Transaction, after *TxnOutcomes, markers []damagedMarker) *plan.PlanTxn {
 	x := &plan.PlanTxn{ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: t.Last + 1, Was: string(t.State)}
 	lost := slices.IndexFunc(markers, func(m damagedMarker) bool {
@@ -45,7 +45,7 @@ func ChangedTxn(t *replica.Transaction, after *TxnOutcomes, markers []damagedMar
 	return x
 }
 
-// TxnOutcomes is how transactions end in the promised log.
+// TxnOutcomes records how transactions end in a planned log.
 type TxnOutcomes struct {
 	read    *logread.Reader
 	log     PlannedLog
@@ -85,7 +85,7 @@ func FollowTxns(r *logread.Reader, log PlannedLog, end int64) *TxnOutcomes {
 	return e
 }
 
-// Outcome is what becomes of a producer's transactional records at offsets [from, to).
+// Outcome returns the state of a producer's transactional records at offsets [from, to).
 func (e *TxnOutcomes) Outcome(producer, from, to int64) string {
 	if first, ok := e.open[producer]; ok && first < to {
 		return plan.TxnOpen
@@ -124,7 +124,7 @@ type damagedMarker struct {
 	state            string
 }
 
-// DamagedMarkers are those of the log as it lies there whose header and record can still be made out.
+// DamagedMarkers returns the markers that fail their CRC but can still be parsed.
 //
 //	0         21            43         57       61        ≈66       70
 //	| base …  | attributes  | producer | count  | record: | key: version, type | …
@@ -141,7 +141,7 @@ func DamagedMarkers(r *logread.Reader, log *replica.Log) (out []damagedMarker) {
 	return out
 }
 
-// markerType reads the type of the first record's key of a control batch, "" where it is none.
+// markerType returns the outcome in the key of a control batch's first record, or "".
 func markerType(raw []byte) string {
 	const records = 61
 	if len(raw) < records {

@@ -9,40 +9,39 @@ import (
 	"kafsck/batch"
 )
 
-// step is a piece that may go on from another one, and how much speaks for it.
+// step is a possible link from run a to run b, with its score.
 type step struct {
 	a, b  *run
 	score int32
-	hole  bool // a producer's distance of offset and sequence speaks for it
+	hole  bool // it crosses a hole on the evidence of a producerKey
 }
 
-// What speaks for a step, and against it. A step is taken if it has at least enough, and margin more
-// than any other step from a, and to b.
+// The weights of evidence. A step needs minScore, and margin more than any other step from a or to b.
 const (
 	minScore = 5
 	margin   = 2
 
-	forExact    = 4 // b begins at the offset at which a ends, and where a file can begin
-	forOffset   = 1 // the same, in the middle of a file, whose batch before it was torn
-	forHeader   = 8 // the torn header behind a is that of b
-	forTouching = 3 // and at the byte
+	forExact    = 4 // b continues a's offsets, at a position where a file can begin
+	forOffset   = 1 // the same in the middle of a file, after a torn batch
+	forHeader   = 8 // the torn header after a is b's
+	forTouching = 3 // b begins at the byte where a ends
 	forSequence = 6 // a producer's next sequence number is that of b
-	forProducer = 5 // over a hole: the only pieces in which this producer has this distance of offset and sequence
+	forProducer = 5 // across a hole: no other runs have this producerKey
 	forEpoch    = 1 // the same leader epoch
 	forTime     = 1
 	forCodec    = 1
 
 	againstEpoch    = -3 // it goes back
-	againstSequence = -6 // it was there before
+	againstSequence = -6 // the sequence number goes back
 	againstHole     = -3 // sequence numbers are missing though no offset is
 	againstTime     = -2 // it goes back more than an hour
 	againstType     = -1 // other timestamp type
 )
 
-// maxSteps bounds how many pieces are asked that begin at one offset: with more nothing is told apart.
+// maxSteps bounds the candidate runs that begin at one offset. More cannot be distinguished.
 const maxSteps = 32
 
-// joinRuns puts pieces into logs.
+// joinRuns links runs into chains, one for each log.
 func (c *imageScan) joinRuns() {
 	for _, r := range c.runs {
 		if r.before != nil && r.copyOf == nil && r.before.copyOf == nil && r.prev == nil && r.before.next == nil && !c.differ(r.before, r) {
@@ -66,8 +65,8 @@ func (c *imageScan) differ(a, b *run) bool {
 	return c.conflicts[a][b] || a.name != "" && b.name != "" && a.name != b.name
 }
 
-// linkUnrivalled takes the steps that nothing rivals, and reports whether there were any. There may be millions of
-// steps, of which each piece is asked for its two best alone.
+// linkUnrivalled takes the steps that have no rival and reports whether there were any. There may be millions of
+// steps, so only the two best scores of each run are kept.
 func (c *imageScan) linkUnrivalled() bool {
 	type rank struct{ best, second int32 }
 	from, to := make([]rank, len(c.runs)), make([]rank, len(c.runs))
@@ -104,8 +103,7 @@ func (c *imageScan) linkUnrivalled() bool {
 	return taken
 }
 
-// chainFits reports whether no piece of the one chain is known to differ from one of the other. Long
-// chains are asked at their ends alone.
+// chainFits reports whether two chains have no conflicting runs. Only the ends of long chains are checked.
 func (c *imageScan) chainFits(a, b *run) bool {
 	var left, right []*run
 	for r := a; r != nil && len(left) < 64; r = r.prev {
@@ -124,7 +122,7 @@ func (c *imageScan) chainFits(a, b *run) bool {
 	return true
 }
 
-// headsByOffset are the pieces that go on from none, by their first offset.
+// headsByOffset returns the runs without a predecessor, by first offset.
 func (c *imageScan) headsByOffset() []*run {
 	var heads []*run
 	for _, r := range c.runs {
@@ -136,7 +134,7 @@ func (c *imageScan) headsByOffset() []*run {
 	return heads
 }
 
-// steps tells of those between pieces that have none yet.
+// steps calls each for the possible links between unlinked runs.
 func (c *imageScan) steps(heads []*run, each func(step)) {
 	add := func(a, b *run, more int32) {
 		if a == b || a.copyOf != nil || a.next != nil || b.prev != nil || b.from < a.to || b.magic[0] < a.magic[1] || c.differ(a, b) {
@@ -154,7 +152,7 @@ func (c *imageScan) steps(heads []*run, each func(step)) {
 				}
 			}
 		}
-		// Over a hole only where the bytes go on inside a block of the file system.
+		// Cross a hole only if the runs are adjacent within a file system block.
 		if t := a.touches; t != nil && a.prev == nil && a.copyOf == nil && a.from > t.to && a.pos%fileBlock != 0 &&
 			a.from-t.to <= max(t.to-t.from, a.to-a.from, smallHole) {
 			add(t, a, 0)
@@ -163,10 +161,9 @@ func (c *imageScan) steps(heads []*run, each func(step)) {
 	c.producerSteps(add)
 }
 
-// producerSteps are those over holes between the only pieces in which a producer has one distance of
-// offset and sequence number.
+// producerSteps adds steps across holes between runs with the same producerKey.
 func (c *imageScan) producerSteps(add func(a, b *run, more int32)) {
-	var list []*run // of one producer alone
+	var list []*run // runs with a single producer
 	for _, r := range c.runs {
 		if r.copyOf == nil && len(r.heads) == 1 && len(r.tails) == 1 && r.heads[0].key() == r.tails[0].key() {
 			list = append(list, r)
@@ -181,7 +178,7 @@ func (c *imageScan) producerSteps(add func(a, b *run, more int32)) {
 		for ; n < len(list) && list[n].heads[0].key() == list[0].heads[0].key(); n++ {
 			apart = apart && list[n].from >= list[n-1].to
 		}
-		for i := 1; i < n && apart; i++ { // else a producer that writes to several partitions alike
+		for i := 1; i < n && apart; i++ { // overlaps mean that the producer wrote to several partitions in step
 			if a, b := list[i-1], list[i]; b.from > a.to {
 				add(a, b, forProducer)
 			}
@@ -190,7 +187,7 @@ func (c *imageScan) producerSteps(add func(a, b *run, more int32)) {
 	}
 }
 
-// scoreStep adds up what speaks for a step and against it.
+// scoreStep sums the evidence for and against linking a to b.
 func (c *imageScan) scoreStep(a, b *run) int32 {
 	score := int32(0)
 	exact := b.from == a.to
@@ -251,7 +248,7 @@ func (c *imageScan) scoreStep(a, b *run) int32 {
 	return score
 }
 
-// sharedProducer is the first producer that wrote at the end of a and at the beginning of b, nil none.
+// sharedProducer returns the first producer that wrote at the end of a and at the start of b, or nil.
 func (a *run) sharedProducer(b *run) (tail, head *sequence) {
 	for i := range a.tails {
 		for k := range b.heads {
@@ -263,7 +260,7 @@ func (a *run) sharedProducer(b *run) (tail, head *sequence) {
 	return nil, nil
 }
 
-// explainStep says what speaks for a step.
+// explainStep describes the evidence for a step.
 func (c *imageScan) explainStep(s *step) string {
 	a, b := s.a, s.b
 	if s.hole {
@@ -285,8 +282,7 @@ func (c *imageScan) explainStep(s *step) string {
 	return why
 }
 
-// tornHeaderAfter reads the header that stands behind a piece, if it continues its offsets: of a batch that
-// was torn or damaged.
+// tornHeaderAfter reads the header of a torn or damaged batch after a run, if it continues the run's offsets.
 func (c *imageScan) tornHeaderAfter(r *run) (crc uint32, length int64, torn bool) {
 	if !r.probed {
 		r.probed = true
@@ -307,14 +303,14 @@ func (c *imageScan) tornHeaderAfter(r *run) (crc uint32, length int64, torn bool
 	return r.tornCRC, r.tornLength, r.torn
 }
 
-// startsFile reports whether a file can begin with a piece: at the border of a block, or behind zeros.
+// startsFile reports whether a file can begin with a run: at a block boundary, or after zeros.
 func (c *imageScan) startsFile(r *run) bool {
 	c.tornHeaderAfter(r)
 	return r.fileBegin
 }
 
-// joinIfSingleLog puts all pieces into one log where nothing speaks for a second one: no two have the same
-// offset, epochs and times go up with the offsets, and no hole is wider than the pieces beside it.
+// joinIfSingleLog joins all chains if nothing suggests a second log: offsets do not overlap, epochs and times
+// ascend, and no hole is wider than the chains beside it.
 func (c *imageScan) joinIfSingleLog() {
 	heads := c.headsByOffset()
 	if len(heads) < 2 || c.ignored {

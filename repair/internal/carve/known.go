@@ -13,8 +13,7 @@ import (
 	"kafsck/segment"
 )
 
-// knownEdge is a place where a log among the PATHs ends, or has a hole: batches with just these
-// offsets may be its own.
+// knownEdge is the end of a known log, or a hole in it. Batches with exactly these offsets may belong to it.
 type knownEdge struct {
 	name, id string
 	who      string
@@ -25,7 +24,7 @@ type knownEdge struct {
 // maxKnownEdges bounds the holes of known logs that are remembered.
 const maxKnownEdges = 100_000
 
-// nameRuns asks the logs among the PATHs which of their batches were found.
+// nameRuns names each run after the known partition that has most of its batches.
 func (c *imageScan) nameRuns() error {
 	c.sortSigs()
 	for p := range c.allKnown() {
@@ -57,7 +56,7 @@ func (c *imageScan) nameRuns() error {
 	return nil
 }
 
-// allKnown are the partition directories of the PATHs, with those of the metadata log.
+// allKnown yields the known partition directories, including those of the metadata log.
 func (c *imageScan) allKnown() iter.Seq[*logdir.Partition] {
 	return func(yield func(*logdir.Partition) bool) {
 		if c.opt.Known == nil {
@@ -174,7 +173,7 @@ func (c *imageScan) vote(sig uint64, tally map[*run]int64) {
 	}
 }
 
-// nameLog gives a log the name that its batches prove, or that its place does.
+// nameLog names a log by its batches, its file's path, or the known edge that it fits.
 func (c *imageScan) nameLog(l *CarvedLog, chain []*run, rivals []int) {
 	var votes int64
 	for _, r := range chain {
@@ -225,7 +224,7 @@ type edgeOrder struct {
 	byAt, byTo []int32
 }
 
-// maxFitting bounds how many edges at one offset are asked: where more logs end, none is the only one.
+// maxFitting bounds the edges examined at one offset. With more, no match is unique.
 const maxFitting = 64
 
 func (c *imageScan) sortEdges() {
@@ -239,8 +238,7 @@ func (c *imageScan) sortEdges() {
 	slices.SortStableFunc(c.order.byTo, func(a, b int32) int { return cmp.Compare(c.edges[a].to, c.edges[b].to) })
 }
 
-// fittingEdges are the ends and holes of known logs, as indexes of edges, that a chain fits into exactly. more:
-// there are so many at its offset that not all were asked.
+// fittingEdges returns the indexes of the edges that a chain fits exactly. more says that not all were examined.
 func (c *imageScan) fittingEdges(chain []*run) (out []int32, more bool) {
 	first, last := chain[0], chain[len(chain)-1]
 	ask := func(order []int32, offset int64, at func(e *knownEdge) int64) {

@@ -18,18 +18,18 @@ import (
 // maxAssumptions bounds the sentences about one log.
 const maxAssumptions = 8
 
-// maxPlaces bounds the logs of one name that are written under it; the others are carved ones.
+// maxPlaces bounds the logs written under one name. The others get CarvedTopic.
 const maxPlaces = 16
 
-// CarvedTopic is the topic that logs without a name are written under: it is made up.
+// CarvedTopic is the made-up topic for logs of an unknown partition.
 const CarvedTopic = "carved"
 
-// PlaceName is the directory of the result in which the log is.
+// PlaceName returns the output directory that holds the log.
 func (l *CarvedLog) PlaceName() string {
 	return assemble.ResultName(l.Place)
 }
 
-// buildLogs makes logs of the chains.
+// buildLogs turns each chain of runs into a CarvedLog.
 func (c *imageScan) buildLogs() {
 	heads := c.headsByOffset()
 	slices.SortFunc(heads, func(x, y *run) int { return cmp.Compare(x.index, y.index) })
@@ -102,8 +102,7 @@ func (c *imageScan) buildLogs() {
 	}
 }
 
-// share is how much of a log is in logs of the PATHs: where no metadata tell, the first of several
-// histories under one name is the one that they know best.
+// share returns the fraction of a log that known logs have. Without metadata it ranks logs of one name.
 func (l *CarvedLog) share() float64 { return float64(l.Proved) / float64(max(l.Batches, 1)) }
 
 func b2i(b bool) int {
@@ -113,8 +112,7 @@ func b2i(b bool) int {
 	return 0
 }
 
-// metadataTopic is no partition among others: a broker gets the cluster metadata from the quorum, so
-// that its log is written under another name.
+// metadataTopic is written under another name, since a broker must get the metadata from the quorum.
 const metadataTopic = "__cluster_metadata"
 
 func isPartitionDir(name string) bool {
@@ -165,7 +163,7 @@ func (c *imageScan) summarize(chain []*run) CarvedLog {
 			l.Holes = append(l.Holes, g)
 		}
 		if r.before == chain[i-1] && r.over == nil {
-			continue // it was cut for its size
+			continue // split only because of its size
 		}
 		if len(l.Assumed) < maxAssumptions {
 			l.Assumed = append(l.Assumed, r.why)
@@ -187,7 +185,7 @@ func (c *imageScan) summarize(chain []*run) CarvedLog {
 	return l
 }
 
-// noteConflicts tells with which other logs a log shares offsets and, at the beginning, batches.
+// noteConflicts names the logs that share some batches with l but differ at other offsets.
 func (c *imageScan) noteConflicts(l *CarvedLog, owner []int) {
 	seen := map[int]bool{}
 	for _, p := range l.Pieces {

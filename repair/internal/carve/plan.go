@@ -17,22 +17,21 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// CarvePlanOptions steer Carving.Plan.
+// CarvePlanOptions configures Carving.Plan.
 type CarvePlanOptions struct {
 	Kafsck string
 	Kafka  broker.Version
 	Now    time.Time
 }
 
-// Plan writes every log into a partition directory of its own: whole batches, unchanged, at their
-// offsets. There is no log directory around them, as nothing in the file says of which broker they
-// are. Embedded batches and lone messages go to lost+found.
+// Plan writes each log unchanged into its own partition directory. There is no log directory around them,
+// because the broker is unknown. Embedded batches and lone messages go to lost+found.
 //
 //	disk.img, a source                          OUT/salvaged/
 //	  | piece | piece |      | piece |   --->     orders-0/  00000000000000000000.log  .index …
 //	     orders-0  log 2       orders-0           carved-0/  00000000000000000512.log  .index …
 //
-// It needs the SHA-256 of the file, so that all of it must have been read.
+// It needs the file's SHA-256, so the whole file must have been read.
 func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 	if t.SHA256 == "" {
 		return nil, fmt.Errorf("%s: without all of its bytes there is no SHA-256, and without that no plan", t.File)
@@ -99,7 +98,7 @@ func (l *CarvedLog) reason() string {
 	return "they go on from each other; of which partition they are is not known"
 }
 
-// topicIDs are the ids of the topics by the names that the PATHs gave.
+// topicIDs returns the known topic ids by topic name.
 func (t *Carving) topicIDs() map[string]string {
 	ids := map[string]string{}
 	for i := range t.Logs {
@@ -111,13 +110,13 @@ func (t *Carving) topicIDs() map[string]string {
 	return ids
 }
 
-// newLog lays the pieces of a log into segments. sum is the SHA-256 of the file. An id that is made up
-// is one for all directories of a topic: different ones would be an error of ours.
+// newLog distributes a log's pieces over segments. sum is the file's SHA-256. All directories of a topic must
+// get the same id, even a made-up one.
 func (l *CarvedLog) newLog(file, sum string, ids map[string]string) assemble.NewLog {
 	d, _ := logdir.ParseDirName(l.Dir)
 	n := assemble.NewLog{Topic: d.Topic, Partition: d.Partition, Epochs: l.Epochs, Start: l.From, End: l.To}
 	if n.TopicID = l.TopicID; l.Partition != l.Dir || n.TopicID == "" {
-		n.TopicID = madeUpID(sum, d.Topic) // without one a broker calls the directory a stray one
+		n.TopicID = madeUpID(sum, d.Topic) // a broker treats a directory without one as stray
 		if id := ids[d.Topic]; id != "" && l.Partition == l.Dir {
 			n.TopicID = id
 		}
@@ -138,7 +137,7 @@ func (l *CarvedLog) newLog(file, sum string, ids map[string]string) assemble.New
 	return n
 }
 
-// salvaged is the log in the gap list.
+// salvaged returns the log's entry in the gap list.
 func (l *CarvedLog) salvaged(file string, root int) plan.SalvagedPartition {
 	s := plan.SalvagedPartition{Partition: l.Dir, TopicID: l.TopicID, Root: root, Dir: l.Dir, Line: -1, Why: "carved from " + file + "; " + l.reason(), LogStartOffset: l.From, LogEndOffset: l.To,
 		Batches: l.Batches, Bytes: l.Bytes, Copies: []plan.SalvagedOf{}, Gaps: []plan.Gap{}, Cleaned: int(l.Cleaned), Open: []plan.OpenTxn{}, Notes: slices.Concat(l.Assumed, l.Doubts)}
@@ -160,7 +159,7 @@ func (l *CarvedLog) salvaged(file string, root int) plan.SalvagedPartition {
 	return s
 }
 
-// keepExcluded saves what is in no log.
+// keepExcluded returns the edits that save the pieces outside any log.
 func (t *Carving) keepExcluded(p *plan.Plan, name string) []plan.Edit {
 	var out []plan.Edit
 	for i := range t.Apart {
@@ -184,9 +183,8 @@ func (t *Carving) keepExcluded(p *plan.Plan, name string) []plan.Edit {
 	return out
 }
 
-// madeUpID is a topic id that no topic has, of the form that Kafka's Uuid.randomUuid makes: its text
-// begins with no dash. It follows from the file and the topic's name, so that the same logs get the
-// same one again.
+// madeUpID derives a repeatable topic id from the file and the topic name. Like those of Kafka's
+// Uuid.randomUuid, it never begins with a dash.
 func madeUpID(sum, topic string) string {
 	for id := sha256.Sum256([]byte("topic id\x00" + sum + "\x00" + topic)); ; id = sha256.Sum256(id[:]) {
 		u := id[:16:16]

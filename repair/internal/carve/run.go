@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	// A piece ends where a .log of the result must end at the latest.
+	// A run must fit into one segment.
 	maxRunBytes, maxRunOffsets = 512 << 20, 1 << 30
-	// smallHole in offsets is no wide one, however short the pieces beside it.
+	// smallHole is the number of offsets that may be missing even between very short runs.
 	smallHole = 16
-	// fileBlock: files begin at multiples of the file system's block, of which this is the smallest.
+	// fileBlock: is the smallest file system block. Files begin at multiples of it.
 	fileBlock = 512
 )
 
-// run is a piece under way, and what decides where it belongs.
+// run is a piece under construction, with the evidence for where it belongs.
 type run struct {
 	index    int
 	pos, end int64 // bytes
@@ -26,7 +26,7 @@ type run struct {
 	records  int64
 	repeats  int64
 
-	first, last  int64 // largest timestamps of its first and last batch that has one, ms; -1
+	first, last  int64 // maximum timestamps of its first and last batch that have one, in ms, or -1
 	latest       int64
 	appendTime   bool
 	magic        [2]int8
@@ -43,7 +43,7 @@ type run struct {
 
 	crc    uint32 // of its first batch
 	length int64
-	// What stands behind it and before it in the file: see carving.behind.
+	// The bytes around it; see tornHeaderAfter.
 	probed, torn, fileBegin bool
 	tornCRC                 uint32
 	tornLength              int64
@@ -51,11 +51,11 @@ type run struct {
 	outer          int64
 	embedded, lone bool
 	loose          bool
-	nested         bool // see carving.amid
+	nested         bool // see excludeNested
 	snapshot       bool // of the cluster metadata, from its header to its footer
 	ended          bool // the footer was there
 
-	before  *run    // a piece that this one certainly goes on from: cut for its size, or over a bridge
+	before  *run    // its certain predecessor: split off for size, or across a bridge
 	over    *bridge // the damaged batch between them
 	touches *run    // the piece that ends where this one begins
 
@@ -63,22 +63,22 @@ type run struct {
 	live   map[replicaKey]int64 // votes of live logs, by name and broker
 	name   string
 	copyOf *run
-	trim   int64 // offsets below it are those of the piece before, which has the same batches; 0 none
+	trim   int64 // offsets below it were dropped because the predecessor has them
 
 	next, prev *run
-	why        string // of the step from prev
+	why        string // why it follows prev
 }
 
 // sequence is what a producer has written in a run.
 type sequence struct {
 	id    int64
 	epoch int16
-	base  int32 // of its first batch in the run, or behind its last
+	base  int32 // of its first batch in the run, or after its last
 	shift int64 // base offset less base sequence
 }
 
-// producerKey is what one producer alone gives the batches of one partition, as long as no other one
-// writes there: the distance of offset and sequence.
+// producerKey is the difference between offset and sequence number, which is constant while a producer is the
+// only one writing to a partition.
 type producerKey struct {
 	id    int64
 	epoch int16
@@ -108,13 +108,12 @@ func (r *run) accepts(it *item, x *segment.Carved) bool {
 	case it.from < r.to || it.from-r.to > max(r.to-r.from, smallHole) || it.time >= 0 && it.time < r.last:
 		return false
 	}
-	// A hole. The cleaner leaves many of them; one alone, in a log that is dense, may be the border of
-	// two files that lie one behind the other without a file system's blocks between them.
+	// Compaction leaves many holes. A single one in a dense log may be the boundary of two concatenated files.
 	thin := x.Kind == segment.CarvedBatch && int64(x.Header.RecordCount) < it.to-it.from
 	return r.gaps >= 3 || (r.sparse || thin) && it.pos%fileBlock != 0 || r.touches != nil && r.touches.to < r.from && r.batches < 16 && r.touches.batches < 16
 }
 
-// startRun begins a piece, nil if there are too many.
+// startRun begins a run, or returns nil if there are too many.
 func (c *imageScan) startRun(it *item, x *segment.Carved, b *bridge) *run {
 	if len(c.runs)+len(c.result.Apart) >= maxRuns {
 		c.ignored = true
@@ -142,7 +141,7 @@ func (c *imageScan) startRun(it *item, x *segment.Carved, b *bridge) *run {
 	return r
 }
 
-// add takes a batch into the piece.
+// add appends a batch to the run.
 func (r *run) add(it *item, x *segment.Carved) {
 	if r.batches > 0 && it.from > r.to {
 		r.gaps++

@@ -11,10 +11,10 @@ import (
 	"kafsck/replica"
 )
 
-// draft is a new file under way.
+// draft is a new file under construction.
 type draft struct {
 	*facts
-	cut      int64 // log start at which the head is cut, -1: nowhere
+	cut      int64 // the log start at which earlier entries are cut, or -1
 	entries  []EpochEntry
 	refused  []RefusedEntry
 	notes    []string
@@ -72,8 +72,7 @@ func (d *draft) admit(e EpochEntry) bool {
 	return true
 }
 
-// admitTail admits an entry at the log end. One that stands there already, of a log
-// start that is the log end, makes room, as in LeaderEpochFileCache.assign.
+// admitTail admits an entry at the log end, replacing one that is there, as LeaderEpochFileCache.assign does.
 func (d *draft) admitTail(e EpochEntry) bool {
 	d.entries = slices.DeleteFunc(d.entries, func(x EpochEntry) bool { return x.StartOffset >= d.end && x.Epoch < e.Epoch })
 	return d.admit(e)
@@ -113,10 +112,9 @@ func (d *draft) addFromHeaders() {
 	}
 }
 
-// extendEpochZero lets epoch 0 begin at the log start where the first batch that is
-// left carries it: epochs never fall, so nothing before it carried another. A
-// replica that caught up from a cleaned leader may say a later start, which its own
-// file then keeps; the two mean the same, since nobody asks for an epoch below 0.
+// extendEpochZero starts epoch 0 at the log start if the first remaining batch has it, since epochs never
+// decrease. A replica that caught up from a cleaned leader keeps its later start; the two are equivalent,
+// because no epoch is below 0.
 func (d *draft) extendEpochZero() {
 	if len(d.entries) == 0 || len(d.lineage) == 0 {
 		return
@@ -129,7 +127,7 @@ func (d *draft) extendEpochZero() {
 	e.StartOffset = d.start
 }
 
-// addFromFile admits what the directory's own file knows and the headers cannot.
+// addFromFile admits the entries of the old file that the headers cannot provide.
 func (d *draft) addFromFile(keepTail bool) {
 	for _, e := range d.fromFile {
 		if d.has(e) {
@@ -151,9 +149,7 @@ func (d *draft) addFromFile(keepTail bool) {
 	}
 }
 
-// refuseMalformed names the lines of a file that Kafka refuses. None is believed: a
-// number may be cut short and still be one. What the batches say stands without
-// it.
+// refuseMalformed refuses the lines of a malformed file that no batch confirms: a number may have lost digits.
 func (d *draft) refuseMalformed() {
 	for _, e := range d.facts.file.Entries {
 		if !d.has(e) {
@@ -187,7 +183,7 @@ func (d *draft) fileEntry(e epoch.Entry) {
 	}
 }
 
-// emptyTail is the line of a leader that has written nothing under its epoch.
+// emptyTail handles the entry of a leader that has written nothing in its epoch.
 func (d *draft) emptyTail(e epoch.Entry, keep bool) {
 	if keep && d.admitTail(EpochEntry{Entry: e, Source: File, Said: "old file, kept on request: the leader of this epoch has written nothing"}) {
 		return
@@ -195,7 +191,7 @@ func (d *draft) emptyTail(e epoch.Entry, keep bool) {
 	d.refuseTail(e, File, nil, "starts at the log end: the leader of epoch %d has written nothing; no batch can prove it, and Kafka drops the line at the next load (--keep-empty-tail keeps it)", e.Epoch)
 }
 
-// tailFromMetadata is emptyTail where only the metadata know it.
+// tailFromMetadata is emptyTail for an epoch that only the metadata know.
 func (d *draft) tailFromMetadata(p *incident.Partition) {
 	c := NewestLeadership(p)
 	if c == nil || p.Stale || !d.copy.Broker.Known || c.Leader != d.copy.Broker.ID || c.Uncertain || c.LeaderEpoch <= d.latest() || d.end < 0 {
@@ -205,7 +201,7 @@ func (d *draft) tailFromMetadata(p *incident.Partition) {
 		Said: fmt.Sprintf("metadata offset %d: this broker leads epoch %d, and no batch carries it; it would begin at the log end", c.Offset, c.LeaderEpoch)})
 }
 
-// firstBatch is the base offset of the first batch, the log end without any.
+// firstBatch returns the base offset of the first batch, or the log end if there is none.
 func (f *facts) firstBatch() int64 {
 	if len(f.lineage) == 0 {
 		return f.end

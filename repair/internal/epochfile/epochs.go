@@ -20,7 +20,7 @@ type Source string
 // The sources of an entry, best first.
 const (
 	Headers  Source = "headers"  // the batches of this log
-	File     Source = "file"     // its leader-epoch-checkpoint as it lies there
+	File     Source = "file"     // its existing leader-epoch-checkpoint
 	Sibling  Source = "sibling"  // another replica
 	Metadata Source = "metadata" // the cluster metadata
 )
@@ -30,10 +30,10 @@ type EpochEntry struct {
 	epoch.Entry
 	Source Source
 	Broker *incident.BrokerRef // of a sibling
-	Said   string              // how the source knows, one sentence
+	Said   string              // the evidence, in one sentence
 }
 
-// RefusedEntry is an entry that some source has and the new file has not.
+// RefusedEntry is an entry of some source that the new file omits.
 type RefusedEntry struct {
 	epoch.Entry
 	Source Source
@@ -43,7 +43,7 @@ type RefusedEntry struct {
 	Why       string
 }
 
-// OldFile is the leader-epoch-checkpoint as it lies there.
+// OldFile is the existing leader-epoch-checkpoint.
 type OldFile struct {
 	Absent    bool
 	Path      string                // shown path, also of an absent one
@@ -91,7 +91,7 @@ type EpochPlan struct {
 	Inputs  []Input
 }
 
-// EpochOptions steer PlanEpochs.
+// EpochOptions configures PlanEpochs.
 type EpochOptions struct {
 	// HeadersOnly takes entries from the batches alone.
 	HeadersOnly bool
@@ -119,7 +119,7 @@ func (p *EpochPlan) Text() []byte { return checkpoint.FormatEpochs(p.Cache()) }
 type Change struct {
 	Op byte // ' ' in both, '-' in the old file only, '+' in the new file only
 	epoch.Entry
-	Why string // where the line comes from, or why it goes
+	Why string // the line's source, or why it is removed
 }
 
 // Changes is the difference from the old file to the new one, line by line in
@@ -207,8 +207,7 @@ func PlanEpochs(ctx context.Context, p *incident.Partition, c *incident.Copy, op
 	return out, nil
 }
 
-// siblings are the other directories of the partition that a broker keeps in
-// order: no deleted ones and no files set aside.
+// siblings returns the partition's other live and future directories.
 func siblings(p *incident.Partition, c *incident.Copy) []*incident.Copy {
 	var out []*incident.Copy
 	for _, o := range p.Copies {

@@ -20,24 +20,20 @@ type facts struct {
 	copy    *incident.Copy
 	log     *replica.Log
 	lineage epoch.Lineage // batches in file order, ascending offsets; suspect epochs corrected
-	// start is the log start offset that a broker goes by, startSaid what says so. It
-	// may lie below the first segment: then the offsets between are in remote storage,
-	// or deleted.
+	// start is the log start offset that a broker uses, and startSource its origin. It may lie below the first
+	// segment, if the offsets between are in remote storage or deleted.
 	start       int64
 	startSource string
 	end         int64 // log end offset, exclusive
-	// line is the value of log-start-offset-checkpoint, 0 without one or with one that
-	// is not believed: the load cuts the cache there.
+	// line is the valid value in log-start-offset-checkpoint, or 0. A load cuts the cache there.
 	line int64
-	// invalidStart says which value of log-start-offset-checkpoint is not believed, and what
-	// Kafka does with it; "" where there is none. Everything here is as if its line
-	// were gone.
+	// invalidStart describes an ignored value in log-start-offset-checkpoint and its effect on Kafka, or is "".
 	invalidStart string
 
-	file        *checkpoint.EpochFile // nil absent
+	file        *checkpoint.EpochFile // nil if absent
 	useFile     bool                  // there is a file that Kafka accepts, and it may be used
-	mayUse      bool                  // the file may be used if it can
-	unconfirmed []string              // epochs that rest on one batch, said
+	mayUse      bool                  // the options allow using the file
+	unconfirmed []string              // a sentence for each epoch that only one batch supports
 	fromFile    epoch.Cache           // useFile: as Kafka loads it, cut at line (below the end), not at the end
 }
 
@@ -70,7 +66,7 @@ func newFacts(read *logread.Reader, p *incident.Partition, c *incident.Copy, use
 	return f
 }
 
-// applyLogStart takes the log start from log-start-offset-checkpoint, if it can be one.
+// applyLogStart takes the log start from log-start-offset-checkpoint, if the value is possible.
 func (f *facts) applyLogStart(v int64) {
 	switch {
 	case len(f.log.Segments) == 0 && v >= 0:
@@ -86,10 +82,8 @@ func (f *facts) applyLogStart(v int64) {
 	f.line, f.start, f.startSource = v, v, "log-start-offset-checkpoint"
 }
 
-// cutOffset is where the first entry of a file of this log may be cut: at the log
-// start, -1 for nowhere. LogLoader.load cuts at the log end first, so that an entry
-// at a log start that is the log end would be lost; one that keeps its true start
-// is moved to the log start by the load itself.
+// cutOffset returns the offset at which to cut the first entry, or -1. LogLoader.load cuts at the log end first,
+// so an entry moved to a log start that equals the log end would be lost. The load moves an uncut one itself.
 func (f *facts) cutOffset() int64 {
 	if f.start < f.end {
 		return f.start
@@ -172,12 +166,10 @@ func (f *facts) contains(e epoch.Entry) bool {
 type batchGap struct {
 	from, to int64
 	below    int32 // highest epoch of the batches before it, -1 without any
-	above    int32 // epoch of the first batch behind it, MaxInt32 at the end of the log
+	above    int32 // epoch of the next batch; MaxInt32 at the end of the log
 }
 
-// gapAt returns the stretch that holds offset s. Where s is covered by batches,
-// or where these leave no room for another epoch, ok is false and why says what
-// stands there.
+// gapAt returns the gap at offset s. If batches cover s or leave no room for another epoch, why says so.
 func (f *facts) gapAt(s int64) (d batchGap, ok bool, why string) {
 	d = batchGap{from: math.MinInt64, to: f.end, below: -1, above: math.MaxInt32}
 	for _, r := range f.lineage {
@@ -203,8 +195,7 @@ func (f *facts) gapAt(s int64) (d batchGap, ok bool, why string) {
 	return d, true, ""
 }
 
-// fits reports whether the batches of this log allow that epoch e.Epoch starts at
-// e.StartOffset although no batch says so.
+// fits reports whether the batches allow an entry that none of them confirms.
 func (f *facts) fits(e epoch.Entry) (ok bool, why string) {
 	d, ok, why := f.gapAt(e.StartOffset)
 	switch {
@@ -218,9 +209,8 @@ func (f *facts) fits(e epoch.Entry) (ok bool, why string) {
 	return true, ""
 }
 
-// findUnconfirmedEpochs says which epochs rest on one header field alone, because
-// nobody confirms them. What somebody denies is corrected already, and a suspect batch
-// by the time a plan is made (see incident); what nobody denies is obeyed.
+// findUnconfirmedEpochs notes the epochs that only one header field supports. Package incident has already
+// corrected those that are contradicted; the rest are used.
 func findUnconfirmedEpochs(p *incident.Partition, f *facts) {
 	f.lineage = f.log.Lineage
 	for i := range f.log.ShortRuns {

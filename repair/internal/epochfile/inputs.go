@@ -21,14 +21,11 @@ import (
 var (
 	// ErrChanged says that an input is no longer what a plan was made from.
 	ErrChanged = errors.New("changed since it was read")
-	// ErrChanging says that an input was written to between two looks at it, so that
-	// there is no plan.
+	// ErrChanging says that an input was modified during planning, so there is no plan.
 	ErrChanging = errors.New("changed while it was read")
 )
 
-// Changed reports whether an error, of planning or of reading a log that had been
-// listed, tells that an input was changed or removed meanwhile: not that the disk
-// failed.
+// Changed reports whether an error means that an input was modified or removed, rather than a disk failure.
 func Changed(err error) bool {
 	if errors.Is(err, ErrChanged) || errors.Is(err, ErrChanging) {
 		return true
@@ -81,9 +78,8 @@ func hashInput(dir *logdir.Partition, f *logdir.File) (Input, []byte, error) {
 	return Input{Path: f.Path, Size: int64(len(b)), SHA256: hex.EncodeToString(sum[:]), ModTime: f.ModTime, Partition: dir, File: f}, bytes.Clone(b), nil
 }
 
-// Verify reads all inputs of the plan again and returns an error when one is not
-// what the plan was made from, or when a segment came or went. errors.Is tells
-// ErrChanged; anything else is a failed read.
+// Verify rereads the inputs. It returns ErrChanged if one differs or a segment was added or removed; any other
+// error is a failed read.
 func (p *EpochPlan) Verify() error {
 	var seen []*logdir.Partition
 	for i := range p.Inputs {
@@ -102,8 +98,7 @@ func (p *EpochPlan) Verify() error {
 	return nil
 }
 
-// verifySegments holds the names of segments, swapped and cleaned ones too,
-// against those that discovery saw.
+// verifySegments compares the segment names, including .swap and .cleaned, with those that discovery saw.
 func verifySegments(p *logdir.Partition) error {
 	entries, err := p.LogDir.FS.ReadDir(p.Root)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 // sibling is another copy of the partition and what both logs share.
 type sibling struct {
 	*facts
-	known []EpochEntry // what it knows by itself: its batches, and its file where that fits them
+	known []EpochEntry // from its own batches and file
 
 	compared   bool
 	common     int64 // end of the last batch that both hold, below any contradiction; MinInt64 without one
@@ -69,8 +69,7 @@ func cutAt(entries []EpochEntry, start int64) []EpochEntry {
 	return append([]EpochEntry{head}, entries[drop:]...)
 }
 
-// refuseUnproved names the lines of a sibling's file that its own batches do not
-// bear out.
+// refuseUnproved refuses the lines of a sibling's file that its own batches do not support.
 func (d *draft) refuseUnproved(s *sibling) {
 	if s.file == nil {
 		return
@@ -98,8 +97,7 @@ func (d *draft) considerEntry(e EpochEntry, s *sibling) {
 	case d.has(e.Entry):
 		return
 	case own != nil && own.StartOffset < e.StartOffset:
-		// This log knows an earlier start, so it knows more; unless the epoch went on
-		// elsewhere there, which the batches would show.
+		// The earlier start wins. If the logs had forked there, the batches would show it.
 		if own.Source == Sibling {
 			d.refuse(e.Entry, Sibling, broker, "%s knows an earlier start of epoch %d, offset %d", "broker "+own.Broker.Name, e.Epoch, own.StartOffset)
 		}
@@ -139,9 +137,8 @@ func (d *draft) considerEntry(e EpochEntry, s *sibling) {
 	}
 }
 
-// compare finds the last batch that both logs hold, by offset, epoch and CRC,
-// below the first offset at which they carry different epochs. What the logs
-// share behind that offset proves nothing for what lies before it (KIP-279).
+// compare finds the last batch that both logs hold (offset, epoch, CRC) before their epochs first differ.
+// Batches shared after that prove nothing about earlier ones (KIP-279).
 func (d *draft) compare(s *sibling) {
 	if s.compared {
 		return
@@ -173,13 +170,12 @@ func (d *draft) compare(s *sibling) {
 	}
 }
 
-// contradict: both blocks are believed and were written under different epochs.
+// contradict reports whether two intact blocks have different epochs.
 func contradict(x, y *replica.Block) bool {
 	return x.Whole() && y.Whole() && x.Epoch >= 0 && y.Epoch >= 0 && x.Epoch != y.Epoch
 }
 
-// noteCopiedFile notes that the old file is another replica's, word for word, and does
-// not fit the batches beside it.
+// noteCopiedFile notes if the old file equals another replica's and does not fit its own batches.
 func (d *draft) noteCopiedFile(old *OldFile) {
 	misfit := slices.ContainsFunc(d.refused, func(r RefusedEntry) bool {
 		return r.Source == File && r.StartOffset < d.end

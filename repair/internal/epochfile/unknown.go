@@ -16,7 +16,7 @@ func (d *draft) addUnknown(format string, args ...any) {
 	d.unknowns = append(d.unknowns, fmt.Sprintf(format, args...))
 }
 
-// listUnknowns says what these inputs cannot tell about the new file.
+// listUnknowns lists what the inputs cannot determine about the new file.
 func (d *draft) listUnknowns(p *incident.Partition) {
 	switch {
 	case d.log.Batches == 0 && d.end > 0 && len(d.entries) == 0:
@@ -87,7 +87,7 @@ func (d *draft) damaged(from, to int64) bool {
 	})
 }
 
-// NewestLeadership is the last word of the metadata on who leads, nil without any.
+// NewestLeadership returns the partition's latest change in the metadata, or nil.
 func NewestLeadership(p *incident.Partition) *kraft.Change {
 	if p.Ruling.Removed || len(p.Changes) == 0 {
 		return nil
@@ -95,7 +95,7 @@ func NewestLeadership(p *incident.Partition) *kraft.Change {
 	return &p.Changes[len(p.Changes)-1]
 }
 
-// IsDamaged reports whether a log has bytes that nobody can read.
+// IsDamaged reports whether a log has unreadable bytes.
 func IsDamaged(l *replica.Log) bool {
 	return slices.ContainsFunc(damageKinds, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
 }

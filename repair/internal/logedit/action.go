@@ -10,17 +10,17 @@ import (
 	"kafsck/replica"
 )
 
-// logAction is the one action of a directory's .log files while it is put together, place by place.
+// logAction builds the single action for a directory's .log files.
 type logAction struct {
 	plan.Action
 	s      *editor
 	does   []string // a clause for each place
-	tails  int64    // bytes that are cut behind last batches
-	newEnd int64    // the log end where these are the log's last, else -1
-	choice bool     // nothing tells which of two batches is right
-	junk   bool     // bytes go from the end that no crash leaves
-	epochs bool     // whole batches go for their leader epoch
-	// Of batches whose records cannot be read: some are taken from a sibling, some are cut out.
+	tails  int64    // bytes cut from the ends of segments
+	newEnd int64    // the new log end if the last segment is cut, else -1
+	choice bool     // it is unknown which of two batches is right
+	junk   bool     // it drops trailing bytes that no crash leaves
+	epochs bool     // it drops intact batches for their leader epoch
+	// What it does with batches whose records cannot be read.
 	replacesUndecodable, dropsUndecodable bool
 }
 
@@ -38,7 +38,7 @@ func (s *editor) describe() plan.Action {
 	return a.Action
 }
 
-// changedAt notes that the log is another from an offset on.
+// changedAt records that the log differs from an offset on.
 func (a *logAction) changedAt(offset int64) {
 	if a.s.Changed < 0 || offset < a.s.Changed {
 		a.s.Changed = offset
@@ -49,7 +49,7 @@ func (a *logAction) addClause(format string, args ...any) {
 	a.does = append(a.does, fmt.Sprintf(format, args...))
 }
 
-// addHole tells what becomes of the bytes and the offsets of a hole.
+// addHole describes the remedy for a hole and what it loses.
 func (a *logAction) addHole(h *hole) {
 	switch {
 	case h.filled():
@@ -63,7 +63,7 @@ func (a *logAction) addHole(h *hole) {
 			return
 		}
 		a.addClause("%s (%s) from %s", words.Offsets(h.patch.Runs[0].Base, h.patch.Runs[len(h.patch.Runs)-1].Last+1), words.Count(h.patch.Batches, "batch", "batches"), a.s.donorNames(h))
-	case h.kind == suspectEpoch || h.kind == missingOffsets || h.kind == missingMarker: // nobody has better, and nothing changes
+	case h.kind == suspectEpoch || h.kind == missingOffsets || h.kind == missingMarker: // no donor, so nothing changes
 	case h.kind == excessiveEpoch:
 		a.addBadEpoch(h)
 	case h.lost && h.From < h.To:
@@ -85,7 +85,7 @@ func (a *logAction) addHole(h *hole) {
 			l.Note = "damaged bytes stand on both sides of the batches here, and no offset is missing there: they may be what a record of the destroyed batch held, and no part of the log"
 		}
 		parts := []plan.PlanLoss{l}
-		if !h.unproven { // else what other copies have there bears nothing out: ask has looked
+		if !h.unproven { // otherwise findPatch found that other copies confirm nothing
 			parts = a.s.lostParts(h, l)
 		}
 		a.Loses = append(a.Loses, parts...)
@@ -113,7 +113,7 @@ func (a *logAction) addHole(h *hole) {
 	}
 }
 
-// addSwaps tells of batches that change places.
+// addSwaps describes and records the reordered batches.
 func (a *logAction) addSwaps() {
 	for _, pair := range a.s.log.Swaps {
 		first, second := pair[0], pair[1]
@@ -128,7 +128,7 @@ func (a *logAction) addSwaps() {
 	}
 }
 
-// addTail tells of tails, and of a cut.
+// addTail describes the cut tails and the truncation.
 func (a *logAction) addTail() {
 	if a.tails > 0 {
 		end := ""
@@ -146,7 +146,7 @@ func (a *logAction) addTail() {
 	}
 }
 
-// explain makes the sentences of the action.
+// explain sets Does and Why.
 func (a *logAction) explain() {
 	if len(a.does) > 4 {
 		a.does = append(a.does[:3], fmt.Sprintf("%d more places", len(a.does)-3))
@@ -190,7 +190,7 @@ func stronger(a, b plan.Kind) plan.Kind {
 	return a
 }
 
-// addBadEpoch tells of such a hole.
+// addBadEpoch describes an excessiveEpoch hole.
 func (a *logAction) addBadEpoch(h *hole) {
 	a.Kind, a.Confirm, a.epochs = stronger(a.Kind, plan.Quarantine), true, true
 	a.changedAt(h.From)

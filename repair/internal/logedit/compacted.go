@@ -12,12 +12,8 @@ import (
 	"kafsck/replica"
 )
 
-// Replicas of a compacted topic are cleaned at different times, so that they need not have the same batches
-// around a hole, nor in it. They are one line where their comparison found no fork.
-
-// isMissing reports whether the offsets [from, to) between two batches should be there. In a compacted log
-// something must say so: an index, the latest value of a key that another replica has there, or that no
-// cleaner works on the newest segment.
+// isMissing reports whether the offsets [from, to) between two batches should exist. In a compacted log that
+// takes evidence: an index, another replica's latest value of a key, or a hole in the newest segment.
 func (s *editor) isMissing(from, to int64) bool {
 	if from >= to || !s.target.Compacted {
 		return from < to
@@ -25,7 +21,7 @@ func (s *editor) isMissing(from, to int64) bool {
 	return s.filesShowMissing(from, to) || spans.Overlaps(s.lostValues, from, to)
 }
 
-// filesShowMissing is lacks by the files of this replica alone.
+// filesShowMissing is isMissing with only this replica's files as evidence.
 func (s *editor) filesShowMissing(from, to int64) bool {
 	return from >= assemble.ActiveBase(s.Copy.Log) || len(s.orphansIn(from, to)) > 0 ||
 		slices.ContainsFunc(s.log.Anomalies.Kept, func(a replica.Anomaly) bool {
@@ -40,7 +36,7 @@ func (s *editor) preallocated(h *hole) bool {
 	return s.target.Compacted && h.Bytes > 0 && h.Position+h.Bytes == size && (size%1024 == 0 || size%1000 == 0) && !s.isMissing(h.From, h.To)
 }
 
-// LostValues are the offsets at which another replica has the latest value of a key, and a copy has not.
+// LostValues returns the offsets at which another replica has the latest value of a key and c does not.
 func LostValues(p *incident.Partition, c *incident.Copy) (out []replica.Span) {
 	for i := range p.Divergences {
 		if d := &p.Divergences[i]; d.Kind == diff.RecordLoss && (d.Bad == 0 && d.A == c || d.Bad == 1 && d.B == c) {
@@ -50,7 +46,7 @@ func LostValues(p *incident.Partition, c *incident.Copy) (out []replica.Span) {
 	return out
 }
 
-// forks reports whether this replica or another one parts from some other below an offset.
+// forks reports whether this replica and o diverge below an offset, from each other or from the leader.
 func (s *editor) forks(o *incident.Copy, below int64) bool {
 	return slices.ContainsFunc(s.Partition.Divergences, func(d incident.Divergence) bool {
 		mine, theirs := d.A == s.Copy || d.B == s.Copy, d.A == o || d.B == o
@@ -59,8 +55,7 @@ func (s *editor) forks(o *incident.Copy, below int64) bool {
 	})
 }
 
-// checkCleaning asks for a word where batches of a replica that was cleaned at another time do not give
-// just what this log had.
+// checkCleaning requires confirmation if a differently cleaned donor may not restore exactly what the log had.
 func (a *logAction) checkCleaning() {
 	s := a.s
 	if !s.target.Compacted {

@@ -10,10 +10,9 @@ import (
 	"kafsck/repair/internal/epochfile"
 )
 
-// dropBadEpochBatches takes batches out of what stays whose leader epoch is wrong and above all of the log, where
-// no other replica has them right. Their records are whole, but no replica works with them: a recovery obeys
-// the epoch and drops the entries behind it (LogSegment.recover), and a follower of 4.3.1 never fetches past
-// it. A header is never patched, so they go, with a word.
+// dropBadEpochBatches drops batches whose wrong epoch exceeds all others, unless a donor replaces them. Their
+// records are intact, but recovery adopts the epoch and discards later entries (LogSegment.recover), and a
+// follower of 4.3.1 never fetches past it. Headers are never patched.
 func (s *editor) dropBadEpochBatches() {
 	for _, h := range slices.Backward(s.holes) {
 		if h.kind != suspectEpoch || h.filled() || h.epoch <= s.LatestEpoch {

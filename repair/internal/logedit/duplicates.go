@@ -59,8 +59,8 @@ func (s *editor) firstIsRight(d *replica.Block) bool {
 		slices.ContainsFunc(s.donors, func(o *replica.Log) bool { return s.Find(o, d.Base, first.Same) != nil }))
 }
 
-// remainingDuplicatesLoss is what goes with the doubles of a hole beyond maxDoubles, as one range: nil where each is
-// a batch that stays, once more.
+// remainingDuplicatesLoss returns one loss for a hole's duplicates beyond maxDuplicates, or nil if all repeat
+// kept batches.
 func (s *editor) remainingDuplicatesLoss(h *hole) *plan.PlanLoss {
 	if h.moreDuplicates == 0 {
 		return nil

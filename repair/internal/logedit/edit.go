@@ -90,7 +90,7 @@ type hole struct {
 	junk            bool            // it ends the log with bytes that no crash leaves
 	unproven        bool            // it has batches that may be the value of a destroyed record
 	intact          bool            // some batch in it passes its CRC
-	duplicates      []replica.Block // the first maxDoubles batches whose offsets are taken
+	duplicates      []replica.Block // the first maxDuplicates batches whose offsets are taken
 	moreDuplicates  int             // the others
 
 	patch splice.Patch

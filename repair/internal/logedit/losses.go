@@ -13,8 +13,7 @@ import (
 	"kafsck/replica"
 )
 
-// junkLoss is what goes with bytes at the end of a log that are no batch: the offsets up to the high
-// watermark, as this copy once had them, nil none.
+// junkLoss returns the offsets up to the high watermark that are lost with junk at the end of the log.
 func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
 	hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition)
 	if !ok || hw <= h.From {
@@ -24,11 +23,10 @@ func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
 	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: held, Note: "no batch stands there; the high watermark says that there were records, and that they were committed"}}
 }
 
-// describeTornTail tells of a batch whose end never reached this copy, although it was committed: by the header
-// that is left of it, and by the high watermark.
+// describeTornTail says which offsets a torn batch held, whether they were committed, and who has them.
 func (s *editor) describeTornTail(x *finding.Finding) string {
 	text := ""
-	if len(x.Ranges) > 0 { // of the header; At reaches up to the high watermark where that is higher
+	if len(x.Ranges) > 0 { // from the header; At may extend to the high watermark
 		text = "; by its header the torn batch held " + words.Offsets(x.Ranges[0].From, x.Ranges[0].To)
 	}
 	if hw, ok := s.log.Partition.LogDir.HighWatermarks.Line(s.log.Partition); ok && hw > x.At.From {

@@ -94,7 +94,7 @@ func (s *editor) keepBatch(b *replica.Block, suspect *hole) {
 	}
 }
 
-// addUnusable files a block that does not stay by itself.
+// addUnusable adds a block to the open hole.
 func (s *editor) addUnusable(b *placement.Batch) {
 	h := s.openHole(b.Segment, b.Position)
 	if b.Class == placement.Duplicate {
@@ -136,7 +136,7 @@ func (s *editor) openHole(seg int, pos int64) *hole {
 	return s.pending
 }
 
-// keptEnd is the offset behind the last batch that stays.
+// keptEnd returns the offset after the last batch that stays.
 func (s *editor) keptEnd() int64 {
 	if s.last != nil {
 		return s.last.Next()
@@ -144,7 +144,7 @@ func (s *editor) keptEnd() int64 {
 	return s.log.Segments[0].BaseOffset
 }
 
-// closeHole ends what is open before the next batch that stays, nil at the end of the log.
+// closeHole ends the open hole, or finds missing offsets, before next. That is nil at the end of the log.
 func (s *editor) closeHole(seg int, next *replica.Block) {
 	from := 0
 	if s.last != nil {
@@ -188,15 +188,14 @@ func (s *editor) closeHole(seg int, next *replica.Block) {
 	s.addHole(h)
 }
 
-// orphansIn are the base offsets in [from, to) of segments that have an index and no .log.
+// orphansIn returns the Orphans in [from, to).
 func (s *editor) orphansIn(from, to int64) []int64 {
 	i, _ := slices.BinarySearch(s.orphaned, from)
 	j, _ := slices.BinarySearch(s.orphaned, to)
 	return s.orphaned[i:max(i, j)]
 }
 
-// junkIn reports whether some of the bytes [from, to) of a segment are neither batch nor zeros nor a
-// batch that breaks off.
+// junkIn reports whether the bytes [from, to) of a segment hold anything but batches, zeros and a torn batch.
 func (s *editor) junkIn(segment int, from, to int64) bool {
 	kept := 0
 	for _, a := range s.log.Anomalies.Kept {
@@ -209,7 +208,7 @@ func (s *editor) junkIn(segment int, from, to int64) bool {
 	return kept < s.log.Anomalies.Counts[replica.JunkBytes]+s.log.Anomalies.Counts[replica.EmbeddedBatch]
 }
 
-// missingMarkers makes holes of the markers that are missing right before a batch.
+// missingMarkers adds a hole for each abort marker that is missing right before next.
 func (s *editor) missingMarkers(next *replica.Block) {
 	if next == nil || s.last == nil {
 		return
@@ -225,7 +224,7 @@ func (s *editor) missingMarkers(next *replica.Block) {
 }
 
 func (s *editor) addHole(h *hole) {
-	if h.kind == missingOffsets && len(s.holes) >= MaxHoles/2 { // they hold up nothing else
+	if h.kind == missingOffsets && len(s.holes) >= MaxHoles/2 { // gaps must not crowd out damage
 		s.gapsLeft = true
 		return
 	}

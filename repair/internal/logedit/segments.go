@@ -21,7 +21,7 @@ type Segment struct {
 	Dropped bool // the result has no such file
 }
 
-// buildSegments says what each .log of the result is made of.
+// buildSegments returns the pieces of each .log of the result.
 func (s *editor) buildSegments() []Segment {
 	type item struct {
 		position int64
@@ -93,18 +93,16 @@ func (s *editor) buildSegments() []Segment {
 	return out
 }
 
-// liesAboveEnd reports whether a segment without a batch lies above the end of a log that was cut below
-// it. It would make the log end where it begins, and hide that offsets are missing; a start that cuts
-// a segment takes those behind it away as well.
+// liesAboveEnd reports whether an empty segment lies above the new log end. It would move the end up and hide
+// the missing offsets; a start that truncates a segment also deletes those after it.
 func (s *editor) liesAboveEnd(base int64, i, last int) bool {
 	h := s.lastHole()
 	// If no batch is left, the empty log begins and ends with its first segment.
 	return h != nil && h.Next == nil && h.kind != suspectEpoch && i > max(last, 0) && (last < 0 || s.last != nil && base > s.last.Next())
 }
 
-// segmentFor is the segment of this log at or below the i-th block that is taken for a hole. base is the name of a
-// new segment that begins with the block, -1 none: where indexes show that there was one, and where the
-// sibling began one, so that what several lost segments held does not outgrow a file.
+// segmentFor returns the segment for the i-th run of a patch, and the base of a new segment to begin with it, or
+// -1. One begins where an orphaned index or the donor has one, so that no file grows too large.
 func (s *editor) segmentFor(h *hole, i int) (seg int, base int64) {
 	b := &h.patch.Runs[i]
 	if h.Prev != nil {

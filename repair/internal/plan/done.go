@@ -5,13 +5,13 @@ import "slices"
 // DoneVersion is the version of repair.json and of lost+found/manifest.json.
 const DoneVersion = 1
 
-// Done is what carrying out a plan did: repair.json, written by repair/apply.
+// Done is the record of a run: repair.json, written by repair/apply.
 type Done struct {
 	Type    string `json:"type"` // "repair"
 	Version int    `json:"version"`
 	Kafsck  string `json:"kafsck"` // the version that repaired
-	Out     string `json:"out"`    // as the user typed it; "" of an in-place repair
-	// Backups are the folders with the originals of an in-place repair, one a root.
+	Out     string `json:"out"`    // as the user typed it; "" for an in-place repair
+	// Backups are the folders with the originals of an in-place repair, one for each root.
 	Backups []string  `json:"backups,omitempty"`
 	Carried []string  `json:"carriedOut"` // ids of actions
 	NotDone []NotDone `json:"notDone"`
@@ -24,7 +24,7 @@ type Done struct {
 	Plan   *Plan       `json:"plan"`
 }
 
-// Complete reports whether nothing of the plan is open, and a broker starts on the result.
+// Complete reports whether all actions were carried out and every broker starts on the result.
 func (d *Done) Complete() bool { return d.OK() && len(d.NotDone) == 0 }
 
 // OK reports whether every broker of the result starts on it.
@@ -38,7 +38,7 @@ type NotDone struct {
 	Why string `json:"why"`
 }
 
-// DoneFiles counts the files of the result by how they came to be.
+// DoneFiles counts the files of the result by how they were made.
 type DoneFiles struct {
 	Copied   int   `json:"copied"`
 	Cloned   int   `json:"cloned"` // the file system shares the blocks
@@ -47,10 +47,10 @@ type DoneFiles struct {
 	Composed int   `json:"composed"`
 	Written  int   `json:"written"`
 	Rebuilt  int   `json:"rebuilt"`
-	Bytes    int64 `json:"bytes"` // of the result; in place of the new files
+	Bytes    int64 `json:"bytes"` // of the result; for an in-place repair, of the new files
 }
 
-// Dropped is a run of bytes that an edit took out.
+// Dropped is a run of bytes that an edit removed.
 type Dropped struct {
 	Root   string `json:"root"` // path of the input
 	File   string `json:"file"` // below it
@@ -59,7 +59,7 @@ type Dropped struct {
 	Kept   string `json:"kept"` // slash path below lost+found, or below the backup folder
 	SHA256 string `json:"sha256,omitempty"`
 	Action string `json:"action"`
-	// FromOffset, ToOffset (exclusive), Epoch and Why are told of what a salvage kept.
+	// FromOffset, ToOffset (exclusive), Epoch and Why are set for bytes that a salvage kept.
 	FromOffset *int64 `json:"fromOffset,omitempty"`
 	ToOffset   *int64 `json:"toOffset,omitempty"`
 	Epoch      *int32 `json:"epoch,omitempty"`
@@ -71,8 +71,8 @@ type DoneStart struct {
 	Broker *int32   `json:"broker"`
 	Roots  []string `json:"roots"` // their names below OUT
 	OK     bool     `json:"ok"`
-	Why    string   `json:"why,omitempty"` // it is not
-	// Partitions are those of the plan's promises, each kept.
+	Why    string   `json:"why,omitempty"` // if not OK
+	// Partitions are the verified promises of the plan.
 	Partitions []DonePartition `json:"partitions"`
 }
 

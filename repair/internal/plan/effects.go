@@ -7,7 +7,7 @@ import (
 	"kafsck/replica"
 )
 
-// PlanTxn is a transaction that ends otherwise in the result than in the input.
+// PlanTxn is a transaction whose outcome differs between the input and the result.
 type PlanTxn struct {
 	ProducerID    int64 `json:"producerId"`
 	ProducerEpoch int16 `json:"producerEpoch"`
@@ -15,12 +15,12 @@ type PlanTxn struct {
 	From    int64 `json:"from"`
 	To      int64 `json:"to"`
 	Records int64 `json:"records"`
-	// Marker is the offset of the marker that goes, nil unknown.
+	// Marker is the offset of the dropped marker, or nil if unknown.
 	Marker *int64 `json:"marker"`
 	// Was is "aborted", "committed", "open" or "unknown", Now "aborted", "committed" or "open".
 	Was string `json:"was"`
 	Now string `json:"now"`
-	// Proof says what tells how it ended in the input.
+	// Proof is the evidence for Was.
 	Proof string `json:"proof"`
 }
 
@@ -31,10 +31,10 @@ const (
 	TxnUnknown   = "unknown"
 )
 
-// Unsure reports whether nothing tells how it ended in the input.
+// Unsure reports whether its outcome in the input is unknown.
 func (t PlanTxn) Unsure() bool { return t.Was == TxnUnknown }
 
-// Said is what it means, as a clause.
+// Said describes the consequences.
 func (t *PlanTxn) Said() string {
 	at := "the transaction of producer " + fmt.Sprint(t.ProducerID) + " at " + words.Offsets(t.From, t.To)
 	stay, them, count := words.Count(t.Records, "record stays", "records stay"), "them", "count"
@@ -56,34 +56,31 @@ func (t *PlanTxn) Said() string {
 	return fmt.Sprintf("%s may have been aborted (%s): %s, and %s as %s in the result", at, t.Proof, stay, count, t.Now)
 }
 
-// PlanCommitted are offsets [From, To) that the input's high watermark calls committed and that lie above
-// the end of the log in the result. Nothing that a broker sees tells of them afterwards: the high
-// watermark cannot lie above the log end, and its line is lowered.
+// PlanCommitted is the committed offsets [From, To) above the log end of the result. They leave no trace there,
+// because the high watermark is lowered to the log end.
 type PlanCommitted struct {
 	From int64 `json:"from"` // the log end in the result
 	To   int64 `json:"to"`   // the high watermark of the input
-	// HeldBy are the brokers of which another copy has the same records at all of them.
+	// HeldBy are the brokers that have the same records at all of them.
 	HeldBy []int32 `json:"heldBy"`
-	// Uncompared are the brokers of which another copy goes on with whole batches up to the high
-	// watermark, where this one has no whole batch to compare all of them with.
+	// Uncompared are the brokers with intact batches there that this copy is too damaged to compare.
 	Uncompared []int32 `json:"uncompared,omitempty"`
-	// Others are the brokers of which another copy has other records there.
+	// Others are the brokers that have different records there.
 	Others []PlanOther `json:"others,omitempty"`
 	// Part: another copy has some of the records.
 	Part bool `json:"part,omitempty"`
-	// WasEnd is where a start on the input would have the log end, where that is above From: a leader
-	// there gives new records higher offsets; nil where it is not.
+	// WasEnd is the log end after a start on the input, if that is above From; otherwise nil.
 	WasEnd *int64 `json:"wasEnd"`
 }
 
-// PlanOther is a broker of which a copy has other records within the offsets [From, To).
+// PlanOther is a broker that has different records within [From, To).
 type PlanOther struct {
 	Broker int32 `json:"broker"`
 	From   int64 `json:"from"`
 	To     int64 `json:"to"`
 }
 
-// Said is what it means, as clauses.
+// Said describes the consequences.
 func (c *PlanCommitted) Said() string {
 	at, it, were, are, records := words.Offsets(c.From, c.To), "them", "were", "are", "records"
 	if c.To == c.From+1 {

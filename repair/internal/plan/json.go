@@ -13,8 +13,7 @@ import (
 	"unicode/utf8"
 )
 
-// Malformed is a plan that is none, or one that was edited into nonsense. Nothing of it may be
-// carried out.
+// Malformed says that a plan is invalid. No part of it may be carried out.
 type Malformed struct {
 	// Place says where: "line 12", "action a3, edit 2, file t-0/0.log".
 	Place string
@@ -27,7 +26,7 @@ func malformed(place, format string, args ...any) error {
 	return &Malformed{Place: place, Why: fmt.Sprintf(format, args...)}
 }
 
-// Encode is the plan as the indented document that Decode reads.
+// Encode returns the indented document that Decode reads.
 func (p *Plan) Encode() ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -39,9 +38,8 @@ func (p *Plan) Encode() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// Decode reads a plan and validates it. Fields that a plan does not have are refused, since a
-// word that is spelled wrong would be an order that is not obeyed; so are fields given twice.
-// The error is a *Malformed.
+// Decode reads and validates a plan. It refuses unknown and repeated fields, since a misspelled instruction
+// would be silently ignored. The error is a *Malformed.
 func Decode(b []byte) (*Plan, error) {
 	if !utf8.Valid(b) {
 		return nil, malformed(lineAt(b, firstInvalid(b)), "not UTF-8")
@@ -50,7 +48,7 @@ func Decode(b []byte) (*Plan, error) {
 		return nil, err
 	}
 
-	// The version first: a plan of another one has other fields.
+	// Check the version first: other versions have other fields.
 	var head struct {
 		Type    string `json:"type"`
 		Version int    `json:"version"`
@@ -90,7 +88,7 @@ func jsonError(b []byte, err error, at int64) error {
 	return malformed(lineAt(b, at), "%s", why)
 }
 
-// lineAt is the number of the line that holds byte at, from 1.
+// lineAt names the line that holds byte at.
 func lineAt(b []byte, at int64) string {
 	return fmt.Sprint("line ", bytes.Count(b[:min(max(at, 0), int64(len(b)))], []byte{'\n'})+1)
 }
@@ -106,8 +104,8 @@ func firstInvalid(b []byte) int64 {
 	return int64(len(b))
 }
 
-// checkNames refuses an object with one name twice, of which encoding/json takes the last while a
-// reader sees the first, and anything behind the document.
+// checkNames refuses what encoding/json accepts but a reviewer would overlook: a repeated field, of which the
+// last one wins, a field in another case such as "LOSES", and anything after the document.
 func checkNames(b []byte) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
@@ -157,7 +155,7 @@ func checkNames(b []byte) error {
 	}
 }
 
-// abbreviate cuts a word of a plan that is told in a message.
+// abbreviate shortens a value for a message.
 func abbreviate(s string) string {
 	const most = 60
 	if len(s) <= most {

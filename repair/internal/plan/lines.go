@@ -9,9 +9,8 @@ import (
 	"kafsck/checkpoint"
 )
 
-// EditLines sets or takes out lines of an offset checkpoint. All other lines stay as they are,
-// byte for byte, and in their order; only the count on the second line follows. A line that
-// stands twice, of which Kafka takes the last, becomes one at the place of the first.
+// EditLines sets or removes lines of an offset checkpoint and updates the count. Other lines keep their bytes
+// and order. An edited line that occurs twice becomes one, at the place of the first.
 //
 //	0             0
 //	3             3
@@ -19,14 +18,13 @@ import (
 //	t 0 300   ->  t 0 280        t 0 = 280
 //	kv 1 77       kv 1 77
 //
-// A file that is not there, or empty, begins anew. One that Kafka refuses is not edited: the
-// error says so.
+// Empty content starts a new file. A file that Kafka would refuse is an error.
 func EditLines(content []byte, edits []OffsetLine) ([]byte, error) {
 	f := checkpoint.ParseOffsets(content)
 	if f.Malformed != nil {
 		return nil, fmt.Errorf("not edited, Kafka refuses it: %s", f.Malformed)
 	}
-	// A file that Kafka accepts has one line for each entry behind the first two.
+	// A valid file has two header lines and then one for each entry.
 	lines := splitLines(content)
 	lines = lines[min(2, len(lines)):]
 	if len(lines) != len(f.Entries) {

@@ -29,9 +29,9 @@ type Plan struct {
 	Made    time.Time `json:"made"`
 	Kafsck  string    `json:"kafsck"` // the version that made it
 	Kafka   string    `json:"kafka"`  // the release whose start is promised, such as "4.3"
-	// KafkaWhy is what speaks for that release where nobody named it, and it is not the newest.
+	// KafkaWhy is the evidence for an inferred release that is not the newest.
 	KafkaWhy string `json:"kafkaWhy,omitempty"`
-	// KafkaDoubts are sentences that say why the directories cannot be those of that release.
+	// KafkaDoubts say why the directories do not fit that release.
 	KafkaDoubts []string `json:"kafkaDoubts,omitempty"`
 
 	// Paths are the PATHs that it was made from, as they were typed: OUT must lie in none of them.
@@ -41,7 +41,7 @@ type Plan struct {
 	Roots    []Root             `json:"roots"`
 	Inputs   []PlanInput        `json:"inputs"`
 	Actions  []Action           `json:"actions"`
-	// Left are findings at or above warning that no action here mends, each with the reason.
+	// Left are the findings at or above warning that no action repairs.
 	Left []Left `json:"left"`
 	// Promises is what a broker of release Kafka finds when it starts on the result: one for
 	// each partition directory with an action.
@@ -50,16 +50,13 @@ type Plan struct {
 	Salvaged *Salvaged `json:"salvaged,omitempty"`
 }
 
-// Root is a directory of the inputs that the result has a twin of: a log directory, or a
-// single partition directory.
+// Root is an input directory with a counterpart in the result: a log directory or a partition directory.
 type Root struct {
-	// Name is the twin's slash path below OUT: "broker-1", "broker-1/disk2"; for a partition
-	// directory "." (its files are below "t-0/" then).
+	// Name is the slash path below OUT: "broker-1", "broker-1/disk2", or "." for a single partition directory.
 	Name string `json:"name"`
-	// Path is where the root lies on this machine, as it was typed; it can be edited when the
-	// copies were moved. "" of a new one.
+	// Path is the root's path as it was typed, or "" for a new root. Edit it if the copies were moved.
 	Path string `json:"path"`
-	// Broker is the id of the broker, nil unknown.
+	// Broker is the broker's id, or nil if unknown.
 	Broker *int32 `json:"broker"`
 	// Partition: Path is a partition directory, and the result has it alone.
 	Partition bool `json:"partition,omitempty"`
@@ -68,13 +65,11 @@ type Root struct {
 	// New: no input has such a directory; all of it comes from edits. With Partition it is not a
 	// log directory, only a folder of partition directories.
 	New bool `json:"new,omitempty"`
-	// File: Path is one file, of any kind, and its input, a single name, is that file. Only of a
-	// source.
+	// File: the root is a source, and Path is its only input file.
 	File bool `json:"file,omitempty"`
 }
 
-// PlanInput is a file that the result rests on, unchanged ones included: apply refuses when
-// one is not what it was, or when files came or went.
+// PlanInput is a file that the result depends on. Apply refuses if one changed, or files were added or removed.
 type PlanInput struct {
 	Root   int    `json:"root"`   // index of Plan.Roots
 	File   string `json:"file"`   // slash path below the root: "t-0/00000000000000000000.log"
@@ -82,7 +77,7 @@ type PlanInput struct {
 	SHA256 string `json:"sha256"` // hexadecimal
 }
 
-// Kind says what an action mends.
+// Kind says what an action repairs.
 type Kind string
 
 // The kinds of actions.
@@ -92,9 +87,9 @@ const (
 	RebuildTimeIndex    Kind = "rebuild-timeindex"   // .timeindex
 	RebuildTxnIndex     Kind = "rebuild-txnindex"    // .txnindex
 	RebuildSnapshot     Kind = "rebuild-snapshot"    // producer .snapshot
-	CutTail             Kind = "cut-tail"            // a torn or zero tail: no record goes
-	Truncate            Kind = "truncate"            // records at and above an offset go
-	Quarantine          Kind = "quarantine-segment"  // a damaged or overlapping segment goes
+	CutTail             Kind = "cut-tail"            // a torn or zero tail; drops no record
+	Truncate            Kind = "truncate"            // drops the records from an offset on
+	Quarantine          Kind = "quarantine-segment"  // drops damaged or overlapping parts of a segment
 	TakeRange           Kind = "take-from-sibling"   // batches of another replica with the same offsets and epochs
 	Reorder             Kind = "reorder-batches"     // neighbours that changed places
 	SplitSegment        Kind = "split-segment"       // one whose offsets do not fit its index
@@ -103,7 +98,7 @@ const (
 	WritePartitionMeta  Kind = "write-partition-metadata"
 	WriteMetaProperties Kind = "write-meta-properties"
 	FinishCleaning      Kind = "finish-cleaning"  // a complete swap takes the place of the originals
-	UndoCleaning        Kind = "undo-cleaning"    // .cleaned and .swap go, the originals stay
+	UndoCleaning        Kind = "undo-cleaning"    // removes .cleaned and .swap, keeps the originals
 	FinishRename        Kind = "finish-rename"    // half-renamed files of a segment
 	LowerRecovery       Kind = "lower-recovery"   // marker and recovery points, so that the broker scans
 	RemoveFile          Kind = "remove-file"      // a stray file of no use
@@ -113,54 +108,49 @@ const (
 	WriteDirectory      Kind = "write-directory"  // the files of a new log directory itself
 )
 
-// Action is one discrete repair. It can be taken out of the plan; After names those that
-// must then go too.
+// Action is one repair. After names the actions that it depends on.
 type Action struct {
 	ID        string `json:"id"` // "a1", unique in the plan
 	Kind      Kind   `json:"kind"`
 	Root      int    `json:"root"`
-	Partition string `json:"partition,omitempty"` // "t-0"; "" of a log directory
+	Partition string `json:"partition,omitempty"` // "t-0"; "" for a log directory
 	Dir       string `json:"dir,omitempty"`       // slash path of the partition directory below the root
-	// Findings are the codes of the findings that it answers.
+	// Findings are the codes of the findings that it repairs.
 	Findings []string `json:"findings"`
 	// Does says in a sentence what is written; Why what is wrong and what proves the remedy.
 	Does string `json:"does"`
 	Why  string `json:"why"`
-	// Loses are the offsets that the result no longer holds, empty for none. What goes is kept
-	// in lost+found all the same.
+	// Loses are the offsets that it drops. Their bytes are kept in lost+found.
 	Loses []PlanLoss `json:"loses"`
-	// Transactions are those that end otherwise in the result than in the input.
+	// Transactions are those whose outcome it changes.
 	Transactions []PlanTxn `json:"transactions,omitempty"`
-	// Committed: the log ends below its high watermark. nil: it does not.
+	// Committed is set if the log then ends below its high watermark.
 	Committed *PlanCommitted `json:"committed,omitempty"`
 	// Undo says how to go back.
 	Undo string `json:"undo"`
-	// Reads: a start after it reads more of the .log files than one on the inputs. nil: no more.
+	// Reads is set if it makes the next start read more of the .log files.
 	Reads *StartReads `json:"reads,omitempty"`
-	// Confirm: it is a choice, not a proof, or records go; it is done only when named (--only, or
-	// by setting confirmed).
+	// Confirm: it drops records or rests on a choice, so it runs only if Confirmed.
 	Confirm   bool     `json:"confirm,omitempty"`
 	Confirmed bool     `json:"confirmed,omitempty"`
 	After     []string `json:"after,omitempty"`
 	Edits     []Edit   `json:"edits"`
 }
 
-// PlanLoss is a range of offsets [From, To) that an action takes out of a log.
+// PlanLoss is a range of offsets [From, To) that an action drops.
 type PlanLoss struct {
 	From    int64  `json:"from"`
 	To      int64  `json:"to"`
 	Records *int64 `json:"records"` // nil: the bytes cannot be decoded
-	// HeldBy are the brokers of which another copy, unchanged by this plan, has all of these
-	// offsets with the same epochs and CRCs.
+	// HeldBy are the brokers that keep all of these offsets, with the same epochs and CRCs.
 	HeldBy []int32 `json:"heldBy"`
 	Note   string  `json:"note,omitempty"`
 }
 
-// StartReads is what the next start of a broker reads of .log files, where an action lowers the recovery
-// point of a log, or takes the marker of a clean shutdown away. Sizes are bytes; those before are of a
-// start on the inputs.
+// StartReads is how many bytes of .log files the next start reads after an action lowers a recovery point or
+// removes the clean shutdown marker. The Before fields are for a start on the inputs.
 type StartReads struct {
-	Marker        bool   `json:"marker"`        // the marker goes: every log of the directory is read from its recovery point on
+	Marker        bool   `json:"marker"`        // the marker is removed: every log is read from its recovery point
 	RecoveryPoint int64  `json:"recoveryPoint"` // of this log in the result
 	Was           *int64 `json:"was"`           // of this log in the inputs; nil: no line, as 0
 	Bytes         int64  `json:"bytes"`         // of this log, from the segment with the recovery point on
@@ -183,9 +173,8 @@ const (
 	Keep    Op = "keep"    // the one piece of Pieces, of a root that is a source, goes to lost+found; File is its name there
 )
 
-// Edit is one change of one file. No two edits of the actions that are carried out name the
-// same File or To, but for lines of different partitions, and edits that are equal. Paths are
-// slash paths below the action's root.
+// Edit is one change of one file, by its slash path below the action's root. Edits that are carried out may
+// share a File or To only if they are equal or set lines of different partitions.
 type Edit struct {
 	Op     Op       `json:"op"`
 	File   string   `json:"file"`
@@ -201,7 +190,7 @@ type Edit struct {
 	Kept     *Kept       `json:"kept,omitempty"` // Keep
 }
 
-// Kept says what bytes are that go to lost+found.
+// Kept describes bytes that go to lost+found.
 type Kept struct {
 	From  *int64 `json:"from,omitempty"` // offsets [From, To), nil unknown
 	To    *int64 `json:"to,omitempty"`
@@ -224,7 +213,7 @@ func KeptAs(root *Root, x Piece, size int64) string {
 type OffsetLine struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	Offset    *int64 `json:"offset"` // nil: the line is taken out
+	Offset    *int64 `json:"offset"` // nil removes the line
 }
 
 // Piece is a run of bytes of an input, [Position, Position+Length).
@@ -235,17 +224,17 @@ type Piece struct {
 	Length   int64  `json:"length"`
 }
 
-// Left is a finding that the plan leaves.
+// Left is a finding that the plan does not repair.
 type Left struct {
 	Code      string `json:"code"`
 	Partition string `json:"partition,omitempty"`
 	Root      *int   `json:"root"`
 	File      string `json:"file,omitempty"`
-	Why       string `json:"why"`  // why nothing here mends it
+	Why       string `json:"why"`  // why it is not repaired
 	Next      string `json:"next"` // what to do instead
 }
 
-// Findings counts the findings that the plan leaves; files that are not copied are none.
+// Findings counts the entries of Left, except for files that are not copied.
 func (p *Plan) Findings() int {
 	n := 0
 	for i := range p.Left {
@@ -263,11 +252,9 @@ type Promise struct {
 	Partition      string `json:"partition"`
 	LogStartOffset int64  `json:"logStartOffset"`
 	LogEndOffset   int64  `json:"logEndOffset"`
-	// Records are those that a consumer with read_uncommitted gets from start to end, control records
-	// left out; nil where they cannot be told from the headers.
+	// Records counts the data records that a read_uncommitted consumer gets; nil if the headers do not show it.
 	Records *int64     `json:"records"`
 	Epochs  [][2]int64 `json:"epochs"` // as Kafka holds them: epoch, start offset
-	// Actions are the IDs of those that it rests on: of the partition, and of the log directory
-	// itself. With one of them left out, or taken out of the plan, nothing is promised here.
+	// Actions are the IDs of the actions that it depends on. It is void if one of them is not carried out.
 	Actions []string `json:"actions"`
 }

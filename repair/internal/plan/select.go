@@ -16,7 +16,7 @@ import (
 // Carried reports whether the action is carried out: it needs no confirmation, or has it.
 func (a *Action) Carried() bool { return !a.Confirm || a.Confirmed }
 
-// Carried are the actions that are carried out, in the plan's order.
+// Carried yields the actions that are carried out, in order.
 func (p *Plan) Carried() iter.Seq[*Action] {
 	return func(yield func(*Action) bool) {
 		for i := range p.Actions {
@@ -27,7 +27,7 @@ func (p *Plan) Carried() iter.Seq[*Action] {
 	}
 }
 
-// Unconfirmed are the actions that wait for a word.
+// Unconfirmed returns the actions that still need confirmation.
 func (p *Plan) Unconfirmed() []*Action {
 	var out []*Action
 	for i := range p.Actions {
@@ -38,8 +38,7 @@ func (p *Plan) Unconfirmed() []*Action {
 	return out
 }
 
-// On is where a file of the root lies on this machine: files of a partition directory are named
-// with the directory, which is the root itself.
+// On returns the host path of a file of the root. For a partition root, file begins with the root's own name.
 func (r *Root) On(file string) string {
 	if r.Partition {
 		_, rest, _ := strings.Cut(file, "/")
@@ -48,17 +47,16 @@ func (r *Root) On(file string) string {
 	return filepath.Join(r.Path, filepath.FromSlash(path.Clean(file)))
 }
 
-// Unnamed says that a plan has no action of a name.
+// Unnamed says that a name matches no action of a plan.
 type Unnamed struct{ Name, Has string }
 
 func (u *Unnamed) Error() string {
 	return fmt.Sprintf("%s is neither the id nor the kind of an action of this plan (it has %s)", u.Name, u.Has)
 }
 
-// Select keeps the actions that only names, by ID or kind (all when it is empty), without those
-// that skip names. What only names is confirmed by that. An action that needs another brings it
-// along, or goes with it. A name that is in no action is an error. Promises and findings left
-// stay as they were made: each promise names the actions that it rests on.
+// Select keeps and confirms the actions named in only, by ID or kind, with those that they depend on; an empty
+// list keeps all. It then removes those named in skip, with their dependants. A name that matches no action is
+// an error. Promises and Left are unchanged.
 func (p *Plan) Select(only, skip []string) error {
 	selected, err := p.named(only)
 	if err != nil {
@@ -138,12 +136,12 @@ func (p *Plan) confirm(match func(id string) bool) {
 // Overtaken is an action that has nothing left to work on.
 type Overtaken struct {
 	ID  string
-	By  string // the action that takes the whole directory out
+	By  string // the action that removes the whole directory
 	Dir string
 }
 
-// DropOvertaken takes out the actions that work only inside a directory which another one, carried out,
-// removes, and what was promised of it. An action that one of the others needs stays.
+// DropOvertaken removes the actions and promises for a directory that another action removes. An action stays if
+// a remaining one depends on it.
 func (p *Plan) DropOvertaken() (dropped []Overtaken) {
 	inputs := map[FileKey]bool{}
 	for _, in := range p.Inputs {
@@ -191,7 +189,8 @@ func (p *Plan) names() string {
 	return cmp.Or(strings.Join(words.First(out, 12), ", "), "none")
 }
 
-// StaysOnBroker reports whether offsets leave with one of two directories of a broker, and the other one has them.
+// StaysOnBroker reports whether a loss only removes one of a broker's two directories, and the other has the
+// offsets.
 func (p *Plan) StaysOnBroker(a *Action, l *PlanLoss) bool {
 	id := p.Roots[a.Root].Broker
 	return a.Kind == MoveAside && id != nil && slices.Contains(l.HeldBy, *id)

@@ -11,9 +11,8 @@ import (
 	"kafsck/broker"
 )
 
-// Validate refuses a plan that cannot be carried out as it stands: paths outside of a root,
-// pieces that no input has, two edits of one file, actions that need others. It looks at no file.
-// The error is a *Malformed.
+// Validate refuses a plan with paths outside a root, pieces that no input has, conflicting edits or missing
+// dependencies. It reads no files. The error is a *Malformed.
 func (p *Plan) Validate() error {
 	v := &validator{plan: p, files: map[FileKey]*PlanInput{}, actions: map[string]*Action{}, kept: map[string]bool{}}
 	for _, step := range []func() error{v.checkHeader, v.checkRoots, v.checkInputs, v.checkActions, v.checkDependencies, v.checkConflicts, v.checkPromises} {
@@ -94,7 +93,7 @@ func IsRelative(name string) bool {
 		!slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool { return len(part) > maxName })
 }
 
-// maxName is how many bytes the name of a file has at most, on the file systems that brokers use.
+// maxName is the longest file name, in bytes, on the file systems that brokers use.
 const maxName = 255
 
 // IsBelow reports whether a path lies inside a directory.
@@ -122,8 +121,7 @@ func (v *validator) checkInputs() error {
 	return nil
 }
 
-// inside reports whether a file can lie below a root. That of a partition directory holds only
-// files of its one directory, and nothing below.
+// inside reports whether a path is valid below a root. Those of a partition root begin with its directory.
 func (v *validator) inside(root int, file string) bool {
 	return IsRelative(file) && (!v.plan.Roots[root].Partition || strings.Count(file, "/") > 0) && (!v.plan.Roots[root].File || strings.Count(file, "/") == 0)
 }
@@ -217,7 +215,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 	return ""
 }
 
-// checkKeep says what is wrong with an edit that saves bytes of an input, "" nothing.
+// checkKeep returns what is wrong with a Keep edit, or "".
 func (v *validator) checkKeep(a *Action, e *Edit) string {
 	switch {
 	case len(e.Pieces) != 1 || e.Kept == nil:
@@ -241,7 +239,7 @@ func (v *validator) checkKeep(a *Action, e *Edit) string {
 	return ""
 }
 
-// offsetFiles are the checkpoints with a line a partition.
+// offsetFiles are the checkpoints with one line for each partition.
 var offsetFiles = []string{HighWatermarks, RecoveryPoints, LogStarts, CleanerOffsets}
 
 func (l *OffsetLine) problem(file string) string {
@@ -259,7 +257,7 @@ func (l *OffsetLine) problem(file string) string {
 }
 
 func (v *validator) checkPieces(a *Action, e *Edit) string {
-	// Whether batches that change places are in order then, the check of the result tells.
+	// The verification of the result checks that reordered batches ascend.
 	reorders := slices.Contains(a.Findings, "duplicate-offsets") || slices.Contains(a.Findings, "base-offset-out-of-line")
 	taken := map[FileKey][]Piece{}
 	for i, x := range e.Pieces {
@@ -360,7 +358,7 @@ func (v *validator) checkDependencies() error {
 	return nil
 }
 
-// checkPromises looks at what is told of the actions.
+// checkPromises checks Left and Promises.
 func (v *validator) checkPromises() error {
 	p := v.plan
 	for i, l := range p.Left {
@@ -390,8 +388,7 @@ type claim struct {
 	edit   *Edit
 }
 
-// checkConflicts refuses two edits of one file, and one of a file in a directory that goes, among
-// the actions that are carried out.
+// checkConflicts refuses carried edits of the same file, or of a file in a removed directory.
 func (v *validator) checkConflicts() error {
 	claims := map[FileKey][]claim{}
 	var gone []claim

@@ -80,9 +80,8 @@ func (w *partitionBuilder) chooseReference() {
 	}
 }
 
-// compareSoundness tells which of two copies that reach equally far is the sounder one, and by what: the one that lacks
-// fewer offsets, that has fewer batches which contradict others of it, that has more records. Of a compacted
-// log the cleaner decides how many there are.
+// compareSoundness ranks two copies that end at the same offset, and names the criterion. Offsets and records do
+// not count in a compacted log, where the cleaner decides them.
 func (w *partitionBuilder) compareSoundness(a, b *source) (int, string) {
 	if c := cmp.Compare(b.log.Usable.Offsets, a.log.Usable.Offsets); c != 0 && !w.compacted {
 		return c, "fewest offsets missing"
@@ -96,9 +95,8 @@ func (w *partitionBuilder) compareSoundness(a, b *source) (int, string) {
 	return 0, ""
 }
 
-// latestCredibleEpoch is the latest epoch of a copy's batches, without one that is more likely a flipped bit: no
-// checksum covers it, one batch alone has it, and neither the epoch file beside it, which has another
-// one there, nor any other copy or the metadata know of it.
+// latestCredibleEpoch returns a copy's latest epoch, ignoring a likely bit flip: an epoch of a single batch that
+// its epoch file contradicts and that no other copy or the metadata know.
 func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 	e := x.log.Lineage.Latest()
 	if e < 0 || len(x.log.Epochs) == 0 || x.log.Epochs.Has(e) {
@@ -129,7 +127,7 @@ func (w *partitionBuilder) latestCredibleEpoch(x *source) int32 {
 	return rest
 }
 
-// chooseEmpty takes a live log that holds no batch, and no damage either, as the empty log that it is.
+// chooseEmpty chooses a live log that is empty and undamaged.
 func (w *partitionBuilder) chooseEmpty() {
 	for _, x := range w.sources {
 		if x.rank == 0 && len(x.log.Segments) > 0 && x.log.Bytes == 0 {

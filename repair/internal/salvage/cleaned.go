@@ -13,8 +13,8 @@ import (
 	"kafsck/replica"
 )
 
-// trackTxn keeps track of the producers of which a transaction is open in a compacted line. The cleaner
-// leaves a marker as long as data of its transaction are there, so that such a one is wanted from any copy.
+// trackTxn tracks the open transactions of a compacted line. The cleaner keeps a marker as long as its data
+// exist, so that marker is taken from any copy.
 func (c *comparison) trackTxn(b *replica.Block) {
 	switch {
 	case !c.w.compacted || b.Legacy || !b.Attributes.Transactional():
@@ -25,7 +25,7 @@ func (c *comparison) trackTxn(b *replica.Block) {
 	}
 }
 
-// noteRevivedKeys tells of what comes back in a compacted log with the batches of copies that were cleaned less.
+// noteRevivedKeys warns if batches of differently cleaned copies bring back deleted keys.
 func (w *partitionBuilder) noteRevivedKeys() {
 	for _, x := range w.sources {
 		if !w.compacted || x == w.ref {
@@ -41,7 +41,7 @@ func (w *partitionBuilder) noteRevivedKeys() {
 		if !w.Check(err) {
 			return
 		}
-		r.Transactions = 0 // their markers were taken: see follow
+		r.Transactions = 0 // their markers were taken; see trackTxn
 		if said := assemble.DescribeRevival(r, x.name()); said != "" {
 			w.report.Revives = true
 			w.note("%s; --prefer %s follows that copy, tombstones included", said, x.copy.Broker.Name)
@@ -52,7 +52,7 @@ func (w *partitionBuilder) noteRevivedKeys() {
 	}
 }
 
-// bytesBetween is how many bytes of a copy's .log files lie between two blocks; a is nil for its beginning.
+// bytesBetween returns the size of the log between two blocks. a is nil for its beginning.
 func (x *source) bytesBetween(a, b *replica.Block) int64 {
 	n, seg := b.Position, 0
 	if a != nil {

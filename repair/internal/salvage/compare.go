@@ -13,7 +13,7 @@ import (
 	"kafsck/replica"
 )
 
-// lineCursor walks along the batches of the line. Each copy that it is made of is read once.
+// lineCursor steps through the batches of the line, reading each copy once.
 type lineCursor struct {
 	w     *partitionBuilder
 	at    int // run
@@ -73,14 +73,14 @@ func (c *lineCursor) advance() {
 	}
 	c.block, c.ok = x.Block, true
 	if c.block.Legacy && c.block.Codec != 0 && c.block.Flaws&replica.Misplaced != 0 && next <= c.block.Last {
-		c.block.Base = next // as in taking
+		c.block.Base = next // its first offset is only a guess
 	}
 	c.block.Flaws &^= replica.Misplaced
 	c.in++
 	x.Advance()
 }
 
-// offer is a run of batches for which the line has nothing.
+// offer is a run of batches that lie in a hole of the line.
 type offer struct {
 	lineRun
 
@@ -90,41 +90,27 @@ type offer struct {
 // lineHole is what the line lacks between two of its batches.
 type lineHole struct {
 	splice.Bounds
-	// room is how many bytes the chosen copy has there, -1 unknown: where it holds both batches in
-	// one segment, what stood between them has exactly these.
+	// room is the size of the hole in the reference, or -1 unless both sides are in one of its segments.
 	room int64
 }
 
-// comparison is a copy held against the line.
+// comparison holds the state of comparing one copy with the line.
 type comparison struct {
 	w      *partitionBuilder
 	x      *source
 	offers []offer
 	taken  []lineRun
 
-	common    bool           // a batch was the same since the two last parted
-	commonEnd int64          // behind it
-	diverged  bool           // other batches at the same offsets since then
-	open      map[int64]bool // see follow
-	before    replica.Block  // the line's batch before
-	beforeOf  *source        // whose it is, nil none
+	common    bool           // they have shared a batch since they last diverged
+	commonEnd int64          // the offset after it
+	diverged  bool           // they have differed since the last shared batch
+	open      map[int64]bool // see trackTxn
+	before    replica.Block  // the line's previous batch
+	beforeOf  *source        // its source, or nil
 }
 
-// compare holds a copy against the line: what it has the same, what it has otherwise, and what the
-// line lacks and may take. A batch is on the line where
-//
-//   - the copy has the same batches (offset, epoch, CRC) before and behind it, and no other in between;
-//   - or the line's next batch is of the batch's own epoch: one leader wrote both, so that whoever has
-//     the later one had the earlier one;
-//   - or the chosen copy's own epoch file says that these offsets were written in the batch's epoch;
-//   - or before the line's first batch, the copy has the same ones behind it;
-//   - or behind the line's last batch, the copy has that same one, or goes on in its epoch; and no later
-//     epoch is known to have begun there;
-//   - or it lies in segments of the chosen directory itself that were renamed to .deleted, and these end
-//     where the log begins.
-//
-// and where the chosen copy does not say otherwise, by its epoch file (belied) or by the room between its
-// batches (misfits); or where a damaged header of the chosen copy names the batch (twin).
+// compare sorts a copy's batches into those that the line has, those that differ, and those that can fill its
+// holes, which it returns. These need a damaged twin in the reference, or a proof and the right size.
 func (w *partitionBuilder) compare(x *source) []lineRun {
 	x.same, x.zones, x.needsRecheck = nil, nil, false
 	c := &comparison{w: w, x: x, open: map[int64]bool{}}
@@ -237,7 +223,7 @@ func appendZone(list []zone, z zone) []zone {
 	return append(list, z)
 }
 
-// addOffer takes note of a batch for which the line has no other.
+// addOffer handles a batch that lies in a hole of the line.
 func (c *comparison) addOffer(l *lineCursor, b *replica.Block) {
 	w := c.w
 	switch {
@@ -260,7 +246,7 @@ func (c *comparison) addOffer(l *lineCursor, b *replica.Block) {
 	c.offers = append(c.offers, o)
 }
 
-// hole is the one in front of the line's next batch.
+// hole returns the hole before the line's next batch.
 func (c *comparison) hole(l *lineCursor) lineHole {
 	h := lineHole{splice.Bounds{Before: -1, After: math.MaxInt32, Head: c.beforeOf == nil, Tail: !l.ok}, -1}
 	h.From, h.To = math.MinInt64, math.MaxInt64
@@ -283,8 +269,8 @@ func (c *comparison) hole(l *lineCursor) lineHole {
 	return h
 }
 
-// wrongSize reports whether offers cannot be what stood in the chosen copy's hole: batches that fill it
-// have just as many bytes as it, others no more. What is compacted fills nothing.
+// wrongSize reports whether offers do not fit the reference's hole: a complete fill must have exactly its size,
+// a partial one no more. Sizes mean nothing in a compacted log.
 func (c *comparison) wrongSize(of []offer) bool {
 	h := of[0].hole
 	if h.room < 0 || h.room == 0 && h.Head || c.w.compacted {
@@ -299,7 +285,7 @@ func (c *comparison) wrongSize(of []offer) bool {
 	return bytes > h.room || full && at == h.To && bytes != h.room
 }
 
-// hasDamagedTwin reports whether the header of a damaged batch of the chosen copy says that it was this one.
+// hasDamagedTwin reports whether a damaged header of the reference describes b.
 func (w *partitionBuilder) hasDamagedTwin(b *replica.Block) bool {
 	i, found := slices.BinarySearchFunc(w.damagedHeaders, b.Base, func(a replica.Block, at int64) int { return cmp.Compare(a.WrittenBase, at) })
 	for ; found && i < len(w.damagedHeaders) && w.damagedHeaders[i].WrittenBase == b.Base; i++ {
@@ -310,8 +296,8 @@ func (w *partitionBuilder) hasDamagedTwin(b *replica.Block) bool {
 	return false
 }
 
-// isMissing reports whether, in a compacted log, a batch lies where the chosen copy is damaged or ends, or
-// lacks the latest value of a key, and not where the cleaner took batches out.
+// isMissing reports whether the compacted reference lacks b's offsets for another reason than cleaning: it is
+// damaged there, does not reach them, or has lost data.
 func (w *partitionBuilder) isMissing(b *replica.Block) bool {
 	if len(w.line) == 0 || b.Base >= min(w.end(), w.ref.log.Usable.To) || len(w.ref.log.Segments) > 0 && b.Next() <= w.ref.log.Segments[0].BaseOffset {
 		return true
@@ -319,14 +305,13 @@ func (w *partitionBuilder) isMissing(b *replica.Block) bool {
 	return spans.OverlapsSorted(w.losses, b.Base, b.Next()) || spans.OverlapsSorted(w.holes, b.Base, b.Next())
 }
 
-// markShared: the copy has this batch of the line too.
+// markShared records that the copy has this batch of the line too.
 func (c *comparison) markShared(b *replica.Block) {
 	c.decideOffers(true)
 	c.common, c.commonEnd, c.x.sharesBatch, c.diverged = true, b.Next(), true, false
 }
 
-// decideOffers decides on what was offered since the last common batch; behind says that the next one is
-// common too.
+// decideOffers accepts or refuses the pending offers. sharedAfter says that a shared batch follows them.
 func (c *comparison) decideOffers(sharedAfter bool) {
 	w := c.w
 	last := int32(math.MinInt32)

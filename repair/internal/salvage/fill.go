@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// fillHoles takes what the line lacks from the other copies, live ones first, and before all else what
-// a damaged header of the chosen copy names. What one copy has may be proven only with what another one gave.
+// fillHoles takes what the line lacks from the other copies: twins of damaged headers first, live copies first.
+// It repeats, because one copy's batches may prove another's.
 func (w *partitionBuilder) fillHoles() {
 	order := slices.DeleteFunc(slices.Clone(w.sources), func(x *source) bool { return x == w.ref })
 	slices.SortStableFunc(order, func(a, b *source) int {
@@ -35,8 +35,7 @@ func (w *partitionBuilder) fillHoles() {
 	}
 }
 
-// insert puts runs of another copy into the line's holes, and in the place of a batch whose epoch
-// nothing bears out.
+// insert puts runs into the line's holes, or in place of a batch with a wrong epoch.
 func (w *partitionBuilder) insert(taken []lineRun) {
 	if len(taken) == 0 {
 		return
@@ -52,7 +51,7 @@ func (w *partitionBuilder) insert(taken []lineRun) {
 	gone := len(w.line) < before
 	w.line = append(w.line, taken...)
 	slices.SortStableFunc(w.line, func(a, b lineRun) int { return cmp.Compare(a.from, b.from) })
-	// No offset twice: what stood there first stays, and the copy is compared again.
+	// Of two runs with the same offset the first stays.
 	end := int64(math.MinInt64)
 	w.line = slices.DeleteFunc(w.line, func(r lineRun) bool {
 		if r.from < end {
@@ -62,13 +61,12 @@ func (w *partitionBuilder) insert(taken []lineRun) {
 		end = r.to
 		return false
 	})
-	for _, x := range w.sources { // what they had the same may be that
+	for _, x := range w.sources { // a removed run may have been one that they shared
 		x.needsRecheck = x.needsRecheck || gone
 	}
 }
 
-// classify holds the copies against the finished line: the chosen one, and those of which batches were
-// left out that another may have given since. Nothing is taken any more, whatever may be proven by now.
+// classify compares the reference, and the copies that need a recheck, with the finished line. It takes nothing.
 func (w *partitionBuilder) classify() {
 	w.final = true
 	for _, x := range w.sources {

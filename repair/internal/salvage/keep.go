@@ -17,13 +17,13 @@ import (
 	"kafsck/replica"
 )
 
-// maxKept bounds the pieces of one file that are kept one by one; of more the whole file is kept.
+// maxKept bounds the pieces kept of one file. Beyond that the whole file is kept.
 const maxKept = 10_000
 
 // maxKeptZeros is how many zeros at the end of damaged bytes are kept: a batch may end in some.
 const maxKeptZeros = 64 << 10
 
-// listGaps tells of every hole what each copy has there, and of the end.
+// listGaps reports each hole and a missing tail, with what each copy has there.
 func (w *partitionBuilder) listGaps() {
 	o := &w.result
 	list := slices.Clone(o.holes)
@@ -73,7 +73,7 @@ func (w *partitionBuilder) listGaps() {
 	answers := make([]plan.GapHas, len(has))
 	for i, h := range list {
 		if h.to <= o.start {
-			continue // deleted, and nobody reads there
+			continue // below the log start
 		}
 		h.from = max(h.from, o.start)
 		cleaned := false
@@ -81,7 +81,7 @@ func (w *partitionBuilder) listGaps() {
 			if answers[k] = plan.HasUnread; ask != nil {
 				answers[k] = ask(h)
 			}
-			// A copy that is whole around the hole, and has nothing there, was cleaned.
+			// A copy that is sound around the hole and has nothing in it shows that it was cleaned.
 			cleaned = cleaned || w.compacted && i != tail && answers[k] == plan.HasNothing && w.report.Copies[k].State == string(replica.Live) && w.report.Copies[k].From < w.report.Copies[k].To
 		}
 		if cleaned {
@@ -109,12 +109,12 @@ func (w *partitionBuilder) listGaps() {
 	w.report.Open = w.report.Open[:min(len(w.report.Open), maxListedTxns)]
 }
 
-// damaged reports whether a zone's bytes stand where others should.
+// damaged reports whether a zone counts as damage.
 func (w zoneKind) damaged() bool {
 	return w == zoneDamaged || w == zoneOffset || w == zoneRefuted || w == zoneWide || w == zoneImpossible
 }
 
-// gapContents answers what the copy has in holes that are asked for in ascending order.
+// gapContents returns a function that says what the copy has in a hole. Holes must be passed in ascending order.
 func (x *source) gapContents() func(outHole) plan.GapHas {
 	zones := slices.DeleteFunc(slices.Clone(x.zones), func(z zone) bool { return z.from >= z.to })
 	slices.SortFunc(zones, func(a, b zone) int { return cmp.Compare(a.from, b.from) })
@@ -153,7 +153,7 @@ func (x *source) gapContents() func(outHole) plan.GapHas {
 	}
 }
 
-// zoneReasons is what lost+found tells of bytes.
+// zoneReasons are the explanations in lost+found.
 var zoneReasons = map[zoneKind]string{
 	zoneDamaged:     "damaged: no checksum bears these bytes out",
 	zoneSame:        "once more in the same copy: the result has the very same batch",
@@ -171,7 +171,7 @@ var zoneReasons = map[zoneKind]string{
 	zoneEpoch:       "the result has the same records with another leader epoch in the batch header",
 }
 
-// addAction makes the action of the partition, with all that goes to lost+found.
+// addAction adds the partition's action, including the edits for lost+found.
 func (w *partitionBuilder) addAction() {
 	for _, x := range w.sources {
 		entry := &w.report.Copies[x.index]
@@ -208,7 +208,7 @@ func (w *partitionBuilder) addAction() {
 		return
 	}
 	r := w.into
-	if r == nil { // bytes to keep and nothing to write: beside the other partitions
+	if r == nil { // nothing to write, only bytes to keep
 		r = w.anyRoot()
 	}
 	a := plan.Action{Kind: plan.SalvageLog, Root: r.Index, Partition: w.p.Name, Dir: w.p.Name, Does: w.describe(), Why: w.report.Why, Undo: "nothing of the inputs was changed", Edits: w.edits}
@@ -244,7 +244,7 @@ func (w *partitionBuilder) describe() string {
 	return s
 }
 
-// keepRemainder keeps what a segment has that the result has not.
+// keepRemainder keeps the bytes of a segment that the result lacks.
 //
 //	segment   |- same -|-- damaged --|- other line -|- same -|00000|
 //	kept                <----------->|<------------>          zeros are not
@@ -325,8 +325,7 @@ func (w *partitionBuilder) keepBytes(t *assemble.Target, name string, position, 
 	t.Inputs[name] = true
 }
 
-// trimZeros is the length of damaged bytes without the zeros that they end in: 0 where there is
-// nothing else.
+// trimZeros returns the length of damaged bytes without excess trailing zeros, or 0 if all are zero.
 func (w *partitionBuilder) trimZeros(x *source, seg int, position, length int64) int64 {
 	const chunk = 1 << 20
 	var buf []byte
@@ -345,7 +344,7 @@ func (w *partitionBuilder) trimZeros(x *source, seg int, position, length int64)
 	return 0
 }
 
-// keepMisnamed keeps files that are called segments and whose names say no offset.
+// keepMisnamed keeps .log files whose names are not offsets.
 func (w *partitionBuilder) keepMisnamed() {
 	done := map[*logdir.Partition]bool{}
 	for _, x := range w.sources {

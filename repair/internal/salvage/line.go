@@ -18,7 +18,7 @@ import (
 	"kafsck/replica"
 )
 
-// partitionBuilder is one partition under way.
+// partitionBuilder holds the state of salvaging one partition.
 //
 //	copies                              line                             result
 //	1 live     |--0--|XXXX|--2--|       chosen: leader, else the         |--0--|--0--|--2--|--2--|
@@ -34,16 +34,16 @@ type partitionBuilder struct {
 	line            []lineRun // the result, ascending
 	ref             *source
 	compacted       bool
-	lastWide        bool            // of some copy the last batch alone has fewer records than offsets
+	lastWide        bool            // in some copy only the last batch has fewer records than offsets
 	logStart        int64           // no batch below it is taken: records there were deleted on purpose
-	holes           []replica.Span  // of the chosen copy, where bytes are damaged
+	holes           []replica.Span  // where the reference is damaged
 	damagedHeaders  []replica.Block // its damaged batches whose headers can be read, by written offset
-	losses          []replica.Span  // where the chosen copy lacks a segment, or the latest value of a key; compacted
+	losses          []replica.Span  // where a compacted reference has lost batches or a key's latest value
 	target          splice.Target   // the epochs of the reference
-	torn            bool            // bytes that are no batch lie behind its last one
+	torn            bool            // the reference ends in bytes that are no batch
 	final           bool            // the line is finished
-	twinsOnly       bool            // nothing is taken but what a damaged header names
-	formerEnd       int64           // something says that the log once went on to here, exclusive
+	twinsOnly       bool            // only twins of damaged headers are taken
+	formerEnd       int64           // the highest offset that the log is known to have reached
 	formerEndSource string
 	result          output
 	edits           []plan.Edit
@@ -66,10 +66,10 @@ type source struct {
 	cleanedFurther bool               // it is sound, but lacks a latest value that the reference has before its damage
 }
 
-// zone is a run of offsets of a copy that is not in the result as it stands there, and the bytes.
+// zone is a run of a copy's bytes that the result lacks.
 type zone struct {
 	placement.Extent
-	from, to int64 // offsets [from, to), from > to unknown
+	from, to int64 // offsets [from, to); from > to if unknown
 	epoch    int32 // -1 several or unknown
 	why      zoneKind
 	blocks   int64
@@ -81,30 +81,30 @@ type zoneKind uint8
 const (
 	zoneDamaged   zoneKind = iota
 	zoneDuplicate          // offsets that another batch of the same copy has
-	zoneShadow             // behind the base of a later segment with other batches
-	zoneSame               // a double of what the result has
+	zoneShadow             // a later segment has other batches at its offsets
+	zoneSame               // a repeat of a batch in the result
 	zoneOther              // another line
 	zoneUnproven
 	zoneCleaned     // the same offsets, cleaned at another time
 	zoneDeleted     // below the log start: deleted on purpose
 	zoneEpoch       // the same records with another leader epoch in the header
-	zoneImpossible  // whole, with offsets that no log can have
-	zoneWide        // whole, and claims more offsets than it has records, which others have
-	zoneOffset      // whole, with an offset that it cannot have; the result has it where it belongs
-	zoneRefuted     // the same, and the result has not
-	zoneUnconfirmed // whole, with an offset that nothing bears out
+	zoneImpossible  // intact, with impossible offsets
+	zoneWide        // see placement.TooWide
+	zoneOffset      // intact, with a wrong offset; the result has it at the right one
+	zoneRefuted     // the same, but the result lacks it
+	zoneUnconfirmed // intact, with an unconfirmed offset
 )
 
-// run is a run of neighbouring batches of a copy in the line.
+// lineRun is a run of adjacent batches of one copy in the line.
 type lineRun struct {
 	src *source
 	placement.Extent
-	from, to     int64 // offsets: first base, last next
+	from, to     int64 // offsets [from, to)
 	blocks       int64
 	records      int64
 	epoch        int32 // of all its batches
-	suspectEpoch bool  // a batch whose epoch field nothing bears out; alone in its run
-	replaces     bool  // alone too: in the place of the line's batch, which has another epoch
+	suspectEpoch bool  // a single batch with a suspect epoch
+	replaces     bool  // a single batch that replaces one with another epoch
 	legacy       bool
 }
 
@@ -145,7 +145,7 @@ func (w *partitionBuilder) release() {
 	}
 }
 
-// run does all of it.
+// run plans the partition.
 func (w *partitionBuilder) run() {
 	w.survey()
 	w.chooseReference()
@@ -167,7 +167,7 @@ func (w *partitionBuilder) run() {
 	w.addAction()
 }
 
-// keepAllBytes tells of a partition of which no batch is whole; its bytes go to lost+found.
+// keepAllBytes handles a partition without a usable batch: everything goes to lost+found.
 func (w *partitionBuilder) keepAllBytes() {
 	w.report.Why = "no copy has a whole batch"
 	w.note("nothing could be salvaged: there is no directory for it in the result")
@@ -183,7 +183,7 @@ func (w *partitionBuilder) keepAllBytes() {
 	w.addAction()
 }
 
-// addInputs makes every .log of every copy an input, and the small files that say something.
+// addInputs makes the logs and checkpoints of all copies inputs of the plan.
 func (w *partitionBuilder) addInputs() {
 	for _, x := range w.sources {
 		p := x.log.Partition
@@ -203,7 +203,7 @@ func (w *partitionBuilder) addInputs() {
 	}
 }
 
-// startFromReference makes the line of the chosen copy's good batches.
+// startFromReference starts the line with the reference's usable batches, and records where it has holes.
 func (w *partitionBuilder) startFromReference() {
 	x := w.ref
 	w.report.Line = x.index
@@ -220,7 +220,7 @@ func (w *partitionBuilder) startFromReference() {
 	}
 	ends := make([]int64, len(x.log.Segments)) // how far each segment is covered
 	var prev *replica.Block
-	var named []replica.Span // damaged batches since prev whose headers tell their offsets
+	var named []replica.Span // damaged batches since prev with readable offsets
 	var namedBytes int64
 	for b := range x.log.Confirmed() {
 		if b.Class != placement.Usable {
@@ -259,7 +259,7 @@ func (w *partitionBuilder) startFromReference() {
 	for i, seg := range x.log.Segments {
 		w.torn = w.torn || (prev == nil || i >= prev.Segment) && seg.Log.Size > ends[i]
 	}
-	if w.logStart > w.end() { // the log no longer reaches to where that line says it starts
+	if w.logStart > w.end() { // the log ends below its checkpointed start
 		w.logStart = math.MinInt64
 	}
 	w.findLaterEpochs()
@@ -284,8 +284,8 @@ func (w *partitionBuilder) startFromReference() {
 	w.losses = spans.Merge(w.losses)
 }
 
-// findLaterEpochs finds where, on the chosen copy's line, epochs began that none of its batches has: batches of
-// lower epochs at or above such an offset are another line.
+// findLaterEpochs finds epochs that began after the reference's last batch. Batches of earlier epochs beyond
+// their start belong to another history.
 func (w *partitionBuilder) findLaterEpochs() {
 	x := w.ref
 	newest := x.log.Lineage.Latest()
@@ -309,15 +309,14 @@ func (w *partitionBuilder) findLaterEpochs() {
 
 // push adds a batch to the end of the line.
 func (w *partitionBuilder) push(x *source, b *replica.Block) {
-	// Nothing can be put into a run, so one reaches over holes only where no other copy could fill them.
+	// A run cannot be split, so it spans holes only if no other copy could fill them.
 	w.line = appendRun(w.line, x, b, w.compacted && (len(w.sources) == 1 || len(w.line) >= maxLineRuns))
 }
 
-// maxLineRuns is how many runs a line has before they reach over the holes of a compacted log in any case.
+// maxLineRuns bounds memory: beyond it, runs span the holes of a compacted log in any case.
 const maxLineRuns = 300_000
 
-// appendRun adds a batch to the last run, or begins one. Where the log was compacted a run may have
-// holes between its offsets, as long as its bytes have none.
+// appendRun extends the last run by an adjacent batch, or begins one. If sparse, a run may skip offsets.
 func appendRun(line []lineRun, x *source, b *replica.Block, sparse bool) []lineRun {
 	soft := b.Flaws&replica.SuspectEpoch != 0
 	if k := len(line) - 1; k >= 0 && !soft {
@@ -332,7 +331,7 @@ func appendRun(line []lineRun, x *source, b *replica.Block, sparse bool) []lineR
 	return append(line, lineRun{src: x, Extent: placement.ExtentOf(b), from: b.Base, to: b.Next(), blocks: 1, records: placement.Records(b), epoch: b.Epoch, suspectEpoch: soft, legacy: b.Legacy})
 }
 
-// end is the offset behind the line's last batch.
+// end returns the offset after the line's last batch.
 func (w *partitionBuilder) end() int64 {
 	if n := len(w.line); n > 0 {
 		return w.line[n-1].to

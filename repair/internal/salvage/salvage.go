@@ -16,39 +16,35 @@ import (
 	"kafsck/repair/internal/plan"
 )
 
-// SalvageOptions steer Salvage.
+// SalvageOptions configures Salvage.
 type SalvageOptions struct {
 	Kafsck string         // the version that makes the plan
 	Kafka  broker.Version // the release whose start is promised
 	Now    time.Time
-	// Prefer are the brokers among the inputs, copies of one, whose line is followed wherever they have
-	// a whole batch; nil none.
+	// Prefer lists the copies of a broker whose history is followed wherever they have a usable batch.
 	Prefer []*logdir.Broker
 	// Typed is how the user would type a shown path; nil: the absolute path.
 	Typed func(shown string) string
-	// Seen is told of every partition before it is salvaged; nil: nobody.
+	// Seen, unless nil, is called for each partition before it is salvaged.
 	Seen func(p *incident.Partition)
-	// Hash is told before the inputs are hashed how many bytes that are, Progress of bytes done.
+	// Hash is called with the total size of the inputs before hashing, Progress with the bytes hashed.
 	Hash     func(total int64)
 	Progress func(bytes int64)
 }
 
-// maxListedTxns bounds the transactions that are told.
+// maxListedTxns bounds the transactions that are listed.
 const maxListedTxns = 100
 
-// topicName is what a broker accepts in a checkpoint and makes directories of. Source:
-// org.apache.kafka.common.internals.Topic.validate.
+// topicName matches the names that Kafka accepts (org.apache.kafka.common.internals.Topic.validate).
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 var errNoTopic = errors.New("no topic of Kafka has such a name, so it was left out; give a copy of the directory the name that it had (letters, digits, '.', '_', '-'), and salvage that")
 
-// Salvage puts the longest good log of each partition together out of all copies among the inputs:
-// the batches of one line, whole and unchanged, at their offsets. The plan writes them into a new
-// log directory and keeps in lost+found what is not in it: damaged bytes, batches of other lines,
-// doubles. See salvage_line.go for how the line is chosen and what proves that a batch is on it.
+// Salvage assembles the longest sound log of each partition from all copies: the unchanged batches of one
+// history, at their offsets. The plan writes them to a new log directory, and the rest to lost+found.
 //
-// The incident need not compare. Errors: a *Running; a failed read; ErrChanging or manifest.ErrChanging
-// where a file was written to meanwhile. A copy that could not be read gives nothing, and Partition.Errors has why.
+// The incident needs no comparison. The error is a *Running, a failed read, or ErrChanging or
+// manifest.ErrChanging if a file was modified meanwhile. Unreadable copies are skipped; see Partition.Errors.
 func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*plan.Plan, error) {
 	if opt.Kafka == (broker.Version{}) {
 		opt.Kafka = broker.Latest
@@ -89,7 +85,7 @@ func Salvage(ctx context.Context, inc *incident.Incident, opt SalvageOptions) (*
 	return b.Plan, b.Plan.Validate()
 }
 
-// builder is a salvage under way.
+// builder holds the state of one Salvage call.
 type builder struct {
 	*assemble.Planner
 	opt     SalvageOptions
@@ -100,19 +96,18 @@ type builder struct {
 type newRoot struct {
 	*assemble.Target
 	cluster *incident.Cluster
-	meta    *logdir.LogDir // whose meta.properties it gets, nil none
+	meta    *logdir.LogDir // the source of its meta.properties, or nil
 	dirs    map[string]bool
-	unclean bool // the marker of a clean shutdown would be a lie
+	unclean bool // it must not get a clean shutdown marker
 }
 
-// isReplica reports whether the broker of a log directory has a replica of a partition, as far as the
-// metadata tell: any other renames the directory to -stray.
+// isReplica reports whether the metadata allow d's broker a replica of p. Another broker renames it to -stray.
 func isReplica(p *incident.Partition, d *logdir.LogDir) bool {
 	return d == nil || len(p.Changes) == 0 || slices.Contains(p.Changes[len(p.Changes)-1].Replicas, d.Meta.NodeID)
 }
 
-// rootFor finds a log directory for a partition directory of this name: partitions of other clusters,
-// of other topics of the same name, and those of which its broker is no replica, get one of their own.
+// rootFor returns the output directory for a partition. It needs a new one if the cluster differs, its name is
+// taken, or the directory's broker is not a replica.
 func (s *builder) rootFor(p *incident.Partition, line *source) *newRoot {
 
 	d := line.log.Partition.LogDir
@@ -136,8 +131,7 @@ func (s *builder) rootFor(p *incident.Partition, line *source) *newRoot {
 	return r
 }
 
-// metaOf is a log directory whose meta.properties can be that of the result: that of the line, else
-// one of a copy in the same cluster.
+// metaOf returns the log directory whose identity the result gets: the reference's, else another copy's.
 func (s *builder) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
 
 	if d := line.log.Partition.LogDir; assemble.HasIdentity(d) {
@@ -151,7 +145,7 @@ func (s *builder) metaOf(p *incident.Partition, line *source) *logdir.LogDir {
 	return nil
 }
 
-// writeLogDirs writes what belongs to the log directories themselves.
+// writeLogDirs plans the files of the new log directories themselves.
 func (s *builder) writeLogDirs() {
 	for _, r := range s.outputs {
 		if r.Spec.Partition {
@@ -173,7 +167,7 @@ func (s *builder) writeLogDirs() {
 	}
 }
 
-// addDirInput makes a file of a log directory an input of the plan, because the result rests on what it says.
+// addDirInput makes a file of a log directory an input of the plan.
 func (s *builder) addDirInput(d *logdir.LogDir, f *logdir.File) {
 	if t := s.ByDir[d.Path]; t != nil && t.Partition == nil && t.Dir == d && f != nil && f.Err == nil {
 		t.Inputs[path.Base(f.Name)] = true
@@ -200,13 +194,13 @@ func (s *builder) salvagePartition(p *incident.Partition) {
 	s.Plan.Salvaged.Partitions = append(s.Plan.Salvaged.Partitions, w.report)
 }
 
-// hasCompactPolicy reports whether something besides batches with fewer records than offsets says that the topic is
-// compacted: such batches may be wrong ones.
+// hasCompactPolicy reports whether the topic is known to be compacted other than from its batches, which may be
+// wrong.
 func (w *partitionBuilder) hasCompactPolicy() bool {
 	return w.p.Ruling.Policy == "compact" && w.p.Ruling.PolicySource != "batches"
 }
 
-// name names a copy for people.
+// name names the copy in messages.
 func (x *source) name() string {
 	name := "broker " + x.copy.Broker.Name
 	switch s := string(x.copy.State); s {

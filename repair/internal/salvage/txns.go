@@ -11,17 +11,16 @@ import (
 	"kafsck/replica"
 )
 
-// txnKey is a transaction as the copies of one line agree on it: by producer and first offset.
+// txnKey identifies a transaction across copies.
 type txnKey struct{ producer, from int64 }
 
-// listChangedTxns tells which transactions end otherwise in the result than in the copies: a marker that no copy
-// has whole is in a gap, and what it ended is up to the producer's next one (see act_txns.go).
+// listChangedTxns lists the transactions whose outcome differs from the copies. If no copy has a marker intact,
+// the producer's next one decides.
 //
 //	copies     data of p | ABORT of p, damaged | data of p | COMMIT of p
 //	result     data of p |         gap         | data of p | COMMIT of p      all of it reads as committed
 //
-// Without a gap, and with nothing torn behind the end, every marker of the line is in the result; unless damage in
-// a compacted log was filled from a copy that was cleaned further.
+// A marker can only be missing in a gap, in a torn tail, or where a further cleaned copy filled damage.
 func (w *partitionBuilder) listChangedTxns() {
 	if !w.result.txns || len(w.report.Gaps) == 0 && !w.torn && !(w.compacted && len(w.holes) > 0) {
 		return
@@ -60,8 +59,8 @@ func (w *partitionBuilder) listChangedTxns() {
 	w.report.Transactions = w.report.Transactions[:min(len(w.report.Transactions), maxListedTxns)]
 }
 
-// eachSourceTxn calls each with the transactions of the copies that begin in the result: x is nil where a copy has
-// its end for certain, and the result has the same.
+// eachSourceTxn visits the copies' transactions that begin in the result. x is nil if the outcome is certainly
+// the same.
 func (w *partitionBuilder) eachSourceTxn(after *assemble.TxnOutcomes, each func(k txnKey, x *plan.PlanTxn)) {
 	for _, s := range w.sources {
 		markers := assemble.DamagedMarkers(w.Reader, s.copy.Log)

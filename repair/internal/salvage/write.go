@@ -26,12 +26,12 @@ type output struct {
 	records       int64
 	bytes         int64
 	legacy        bool
-	lastBlock     *replica.Block // of its batches, nil none
-	suspectEpochs int64          // batches whose epoch field nothing bears out
+	lastBlock     *replica.Block // nil if it is empty
+	suspectEpochs int64          // batches with a suspect epoch
 	lastSuspect   bool           // the last batch is one
 
 	producers        bool // some batch has a producer id
-	tooManyProducers bool // more of them than a snapshot is built for
+	tooManyProducers bool // too many for a snapshot
 	txns             bool // some batch is transactional
 	open             map[int64]plan.OpenTxn
 	ended            int
@@ -40,14 +40,14 @@ type output struct {
 // outHole is a hole between two batches of the result.
 type outHole struct {
 	from, to      int64
-	before, after int32 // epochs of the batches around it, -1 none
+	before, after int32 // epochs of the batches around it, or -1
 }
 
-// maxProducers bounds the producers that are followed: replica builds snapshots of no more.
+// maxProducers bounds the tracked producers. Package replica builds no larger snapshots.
 const maxProducers = 500_000
 
-// buildSegments walks along the line and lays its batches into segments: those of the chosen copy, and beyond
-// its ends those of the copies that had more.
+// buildSegments distributes the line over the reference's segments, and beyond its ends over those of the other
+// copies.
 func (w *partitionBuilder) buildSegments() {
 	o := &w.result
 	o.open = map[int64]plan.OpenTxn{}
@@ -79,7 +79,7 @@ func (w *partitionBuilder) buildSegments() {
 		base, roll := b.Base, len(o.segments) == 0
 		own := x.log.Segments[b.Segment].BaseOffset
 		if roll {
-			if own <= b.Base && x == w.ref { // where its first segments hold no whole batch, the log begins with them all the same
+			if own <= b.Base && x == w.ref { // keep the log start even if the first segments have no usable batch
 				base = min(own, ref.Segments[0].BaseOffset)
 			} else if own <= b.Base && (len(ref.Segments) == 0 || own <= ref.Segments[0].BaseOffset) {
 				base = own
@@ -183,7 +183,7 @@ func (o *output) count(b *replica.Block, lastGap int64, seen map[int64]struct{})
 	}
 }
 
-// planFiles makes the action of the partition.
+// planFiles plans the files of the new partition directory.
 func (w *partitionBuilder) planFiles() {
 	if w.buildSegments(); w.Err() != nil {
 		return
@@ -223,8 +223,8 @@ func (w *partitionBuilder) planFiles() {
 	w.edits, w.into = n.Edits(r.Spec.Partition), r
 }
 
-// noteUncomparedTail tells of what other copies gave behind the last whole batch of the chosen one, where bytes
-// that are no batch lie, or it once reached further: what stood there, another line even, nobody can tell any more.
+// noteUncomparedTail warns if other copies continue the log where the reference lost its tail, which may have
+// differed.
 func (w *partitionBuilder) noteUncomparedTail() {
 	short := slices.ContainsFunc([]*int64{w.ref.log.HighWatermark, w.ref.log.RecoveryPoint, &w.ref.log.LogEndOffset}, func(at *int64) bool { return at != nil && *at > w.ref.log.Usable.To })
 	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.log.Usable.To }); i >= 0 && (w.torn || short) && w.ref.rank == 0 {
@@ -232,7 +232,7 @@ func (w *partitionBuilder) noteUncomparedTail() {
 	}
 }
 
-// noteWideEnd tells of a log end that one batch alone claims.
+// noteWideEnd warns if the log end rests on one batch that claims more offsets than it has records.
 func (w *partitionBuilder) noteWideEnd() {
 	if b := w.result.lastBlock; b != nil && w.lastWide && !w.hasCompactPolicy() {
 		if n := placement.NeededWidth(b); n > 0 {
@@ -241,8 +241,7 @@ func (w *partitionBuilder) noteWideEnd() {
 	}
 }
 
-// chooseLogStart decides where the log of the result starts: with its first segment, or where the chosen
-// copy's line says that records below were deleted.
+// chooseLogStart starts the result at its first segment, or at the reference's checkpointed log start.
 func (w *partitionBuilder) chooseLogStart() {
 	o, x := &w.result, w.ref.log
 	o.start = o.segments[0].Base
@@ -266,7 +265,7 @@ func (w *partitionBuilder) chooseLogStart() {
 	}
 }
 
-// chooseHighWatermark takes the highest one that a copy on this line knows of.
+// chooseHighWatermark takes the highest one among the copies that share the result's history.
 func (w *partitionBuilder) chooseHighWatermark() {
 	o := &w.result
 	best, by, lowered := int64(-1), "", false
@@ -300,7 +299,7 @@ func (x *source) holds(b *replica.Block) bool {
 	return inside
 }
 
-// noteFormerEnd notes that something says the log once went on to an offset.
+// noteFormerEnd records evidence that the log once reached an offset.
 func (w *partitionBuilder) noteFormerEnd(to int64, by string) {
 	if to > w.result.end && to > w.formerEnd && to-w.result.end < math.MaxInt32 {
 		w.formerEnd, w.formerEndSource = to, by

@@ -6,24 +6,23 @@ import (
 	"kafsck/internal/placement"
 )
 
-// excludeNested takes pieces out of the data that may be the content of a value: bytes that belong to no batch lie
-// on both sides, none of them at the border of a block of a file system, and the pieces around these have just the
-// offsets before and behind.
+// excludeNested sets aside runs that may be a record's value: junk lies on both sides, no offset is missing, and
+// they are not aligned to file system blocks.
 //
 //	|--A 0–9--|~~ 110 bytes ~~|--B 10–19--|~~ 51 bytes ~~|--C 20–29--|   no batch stood in these bytes
 //
-// Files that lie in several places of a disk, or one behind the other, look the same but for the borders.
+// Only that alignment distinguishes them from fragmented or consecutive files.
 func (c *imageScan) excludeNested() {
 	gone := map[int32]bool{}
 	for i := 1; i < len(c.runs); i++ {
 		a, b := c.runs[i-1], c.runs[i]
-		for k := i - 1; k > 0 && gone[int32(k)]; k-- { // what was taken out is damage, too
+		for k := i - 1; k > 0 && gone[int32(k)]; k-- { // an excluded run counts as junk
 			a = c.runs[k-1]
 		}
 		if b.touches != nil || b.pos <= a.end || a.to != b.from || b.before == a && b.over != nil {
 			continue
 		}
-		last, n := b, i+1 // pieces that lie one behind the other
+		last, n := b, i+1 // adjacent runs
 		for ; n < len(c.runs) && c.runs[n].pos == last.end && c.runs[n].from == last.to; n++ {
 			last = c.runs[n]
 		}

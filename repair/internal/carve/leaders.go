@@ -9,14 +9,13 @@ import (
 	"kafsck/logdir"
 )
 
-// leadership is who leads a partition by the metadata among the PATHs.
+// leadership is a partition's leader according to the known metadata.
 type leadership struct {
-	leader int32 // -1 nobody
+	leader int32 // -1 if none
 	epoch  int32 // of the newest leader
 }
 
-// leaders asks the metadata of the PATHs who leads the partitions, by the names that known gives them.
-// What is uncertain there is left out.
+// leaders returns the leaders by partition name, leaving out uncertain ones.
 func (c *imageScan) leaders() map[string]leadership {
 	out := map[string]leadership{}
 	if c.opt.Known == nil {
@@ -45,9 +44,8 @@ func (c *imageScan) leaders() map[string]leadership {
 	return out
 }
 
-// rankByLeader decides which of several logs of one name is the partition's own history, by the metadata: the
-// one with batches of the newest leader's epoch, else the one of which the leader's own log has most.
-// Metadata that are older than some log here decide nothing.
+// rankByLeader finds the current history among logs of one name: the one with the newest leader's epoch, else
+// the one that best matches the leader's log. Metadata older than one of the logs are ignored.
 func (c *imageScan) rankByLeader() {
 	rulers := c.leaders()
 	newest, logs := map[string]int32{}, map[string]int{}

@@ -14,8 +14,7 @@ import (
 	"kafsck/replica"
 )
 
-// maxConflicts is how many batches are held against the line at a time, and how many are remembered so
-// that each counts once.
+// maxConflicts bounds the batches compared with the line at a time, and those remembered to count each once.
 const maxConflicts = 1 << 18
 
 func addContradicted(c *plan.Contradicted, z *zone) *plan.Contradicted {
@@ -34,13 +33,12 @@ func addContradicted(c *plan.Contradicted, z *zone) *plan.Contradicted {
 	return c
 }
 
-// contradicts reports whether a zone holds batches that others contradict. Harmless are those of zoneSame and
-// zoneOffset: the result has them.
+// contradicts reports whether a zone holds contradicted batches that the result lacks.
 func (w zoneKind) contradicts() bool {
 	return w == zoneDuplicate || w == zoneShadow || w == zoneWide || w == zoneRefuted
 }
 
-// conflict is a whole batch of a copy that others contradict.
+// conflict is an intact batch that others contradict.
 type conflict struct {
 	block replica.Block
 	zone  int // of the copy
@@ -49,21 +47,19 @@ type conflict struct {
 	held  bool // the result has its records
 }
 
-// conflictKey tells batches apart.
+// conflictKey identifies a batch across copies.
 type conflictKey struct {
 	base, span, length int64
 	crc                uint32
 }
 
-// resolveConflicts finds out what the result has of the batches that others contradict, and counts those that
-// it has not, each once.
+// resolveConflicts finds which contradicted batches the result has after all, and counts the others once each.
 //
 //	0.log   |--0–9--|--10–19--|--20–29 A--|
 //	20.log                    |--20–29 B--|--30–39--|   A is in lost+found; harmless if it is B once more
 //
-// Harmless is, besides: the same records with another epoch in the header, or at the offset where they belong;
-// in a log that is compacted the same batch before or after cleaning, and one of which cleaning left nothing.
-// Cleaning keeps first and last offset and epoch, and what one leader wrote at an offset is one batch.
+// The same records with another epoch, or at their right offset, are harmless too. So is a batch that the result
+// has cleaned differently or entirely: cleaning keeps a batch's offsets and epoch, and these identify it.
 func (w *partitionBuilder) resolveConflicts() {
 	once := map[conflictKey]struct{}{}
 	for _, x := range w.sources {
@@ -128,7 +124,7 @@ func (w *partitionBuilder) resolveConflictsOf(x *source, once map[conflictKey]st
 	x.zones = rest
 	for i := range zones {
 		switch {
-		case len(parts[i]) == 0: // no batch any more where there was one
+		case len(parts[i]) == 0: // the batch has disappeared since the last pass
 			w.Check(epochfile.ErrChanging)
 		case mixed[i]:
 			x.zones = append(x.zones, parts[i]...)
@@ -140,7 +136,7 @@ func (w *partitionBuilder) resolveConflictsOf(x *source, once map[conflictKey]st
 	slices.SortFunc(x.zones, func(a, b zone) int { return a.Compare(b.Place) })
 }
 
-// matchConflicts holds batches against the line.
+// matchConflicts compares batches with the line.
 func (w *partitionBuilder) matchConflicts(list []*conflict) {
 	if len(list) == 0 {
 		return
@@ -190,9 +186,8 @@ func (w *partitionBuilder) matchConflicts(list []*conflict) {
 	}
 }
 
-// matchContent takes note of a batch of the line with the same checksum and length. At another offset it is the same
-// one if a producer numbered it, if this one's offset is denied, or if one bit makes the difference; others may
-// have been sent twice.
+// matchContent handles a batch of the line with the same CRC and length. At another offset it is the same batch
+// only if it has a producer, c's offset is refuted, or one bit differs; others may have been sent twice.
 func (c *conflict) matchContent(l *replica.Block) {
 	b := &c.block
 	switch {
@@ -208,8 +203,7 @@ func (c *conflict) matchContent(l *replica.Block) {
 	}
 }
 
-// countDistinct merges the batches that the copies have in zones of some kind: nothing is held but one batch
-// of each.
+// countDistinct counts the batches in zones of these kinds once each, by merging the copies in constant memory.
 //
 //	broker 1   |100|110|120|
 //	broker 2       |110|120|       3 batches
@@ -241,7 +235,7 @@ func (w *partitionBuilder) countDistinct(kinds ...zoneKind) (sum *plan.Apart) {
 	}
 }
 
-// compareBatches orders batches by offset, and tells different ones apart.
+// compareBatches orders batches by offset, then by content.
 func compareBatches(a, b *replica.Block) int {
 	return cmp.Or(cmp.Compare(a.Base, b.Base), cmp.Compare(a.Last, b.Last), cmp.Compare(a.WrittenEpoch, b.WrittenEpoch), cmp.Compare(a.CRC, b.CRC), cmp.Compare(a.Length, b.Length))
 }

@@ -12,8 +12,7 @@ import (
 	"kafsck/segment"
 )
 
-// findDuplicates finds pieces that hold the same batches: copies of each other, ends that lap over, and
-// histories that have a beginning in common.
+// findDuplicates finds runs that share batches: copies, overlapping ends, and forks with a common beginning.
 //
 //	a   | 0 | 1 | 2 | 3 | 4 |
 //	b       | 1 | 2 |                 a copy: what a has
@@ -70,9 +69,8 @@ func (c *imageScan) findDuplicates() error {
 	return c.ctx.Err()
 }
 
-// keepForksWhole takes a piece for no copy if a neighbour that it goes on from, or to, at the byte is of
-// another log than the one that it would be a copy of: two histories may have batches in common again
-// behind a fork, and cleaned logs between their holes.
+// keepForksWhole stops treating a run as a copy if an adjacent run conflicts with its original. Forks can share
+// batches again later, and so can logs that were cleaned differently.
 //
 //	a   | 0 | 1 | 2 | 3 |
 //	b   | 0 | 1 | 2'| 3 |      3 belongs to both
@@ -82,7 +80,7 @@ func (c *imageScan) keepForksWhole() {
 		beside          *run
 		from, to, count int64
 	}
-	kept := map[place]*run{} // the same of several copies of a file is kept once
+	kept := map[place]*run{} // so that several copies of a file yield one run
 	keep := func(b, beside *run) bool {
 		at := place{beside, b.from, b.to, b.batches}
 		b.copyOf.repeats -= b.batches
@@ -129,14 +127,14 @@ func (c *imageScan) markConflict(a, b *run) {
 	}
 }
 
-// compare goes along the offsets that two pieces have in common. b has no more batches than a.
+// compare compares two runs at their common offsets. b has no more batches than a.
 func (c *imageScan) compare(a, b *run) error {
 	from, to := max(a.from, b.from), min(a.to, b.to)
 	if from >= to {
 		return nil
 	}
 	if c.reread > 2*c.result.Stats.Bytes+64<<20 {
-		c.markConflict(a, b) // not compared: apart is the safe answer
+		c.markConflict(a, b) // over the read budget: keeping them apart is safe
 		return nil
 	}
 	x, y := newHeaderCursor(c, a), newHeaderCursor(c, b)
@@ -179,7 +177,7 @@ func (c *imageScan) compare(a, b *run) error {
 	return nil
 }
 
-// joinOverlapping has b begin where a ends: before, both hold the same batches.
+// joinOverlapping drops the batches of b that a has too, and links the two.
 func (c *imageScan) joinOverlapping(a, b *run) {
 	if b.trim > 0 || b.before != nil || a.next != nil {
 		c.markConflict(a, b)
@@ -203,12 +201,12 @@ func (c *imageScan) joinOverlapping(a, b *run) {
 	c.link(a, b, fmt.Sprintf("both hold the same %s before offset %d", words.Count(dropped, "batch", "batches"), y.from))
 }
 
-// link puts b behind a in one log.
+// link makes b the successor of a.
 func (c *imageScan) link(a, b *run, why string) {
 	a.next, b.prev, b.why = b, a, why
 }
 
-// headerCursor goes along the batches of a piece once more. Their CRCs were checked when it was found.
+// headerCursor rereads the headers of a run, whose CRCs were already checked.
 type headerCursor struct {
 	c   *imageScan
 	buf []byte
@@ -228,7 +226,7 @@ func newHeaderCursor(c *imageScan, r *run) *headerCursor {
 	return h
 }
 
-// skip goes on to the first batch that ends above an offset.
+// skip advances to the first batch that ends above an offset.
 func (h *headerCursor) skip(offset int64) {
 	for h.ok && h.to <= offset {
 		h.next()

@@ -19,7 +19,7 @@ const (
 	maxUnread = 1000
 )
 
-// imageScan is one under way.
+// imageScan holds the state of one Carve call.
 type imageScan struct {
 	ctx    context.Context
 	r      io.ReaderAt
@@ -27,10 +27,10 @@ type imageScan struct {
 	result *Carving
 
 	runs      []*run // data, in order of position
-	last      *run   // of the latest batch, data or apart
+	last      *run   // the run of the latest batch, even if excluded
 	bridge    *bridge
 	sigs      []runSignature
-	mask      uint64 // only contents of which these bits are 0 are remembered
+	mask      uint64 // only signatures with these bits clear are remembered
 	unzip     *batch.Decompressor
 	conflicts map[*run]map[*run]bool // pieces that have other batches at the same offsets
 	reread    int64                  // bytes read again
@@ -40,13 +40,13 @@ type imageScan struct {
 	order     edgeOrder
 }
 
-// runSignature is a batch by its content.
+// runSignature is the signature of a batch, with its run.
 type runSignature struct {
 	sig uint64
 	run int32
 }
 
-// add sorts one find into the piece that it goes on, or begins one.
+// add appends a find to the current run, or starts a new one.
 func (c *imageScan) add(x *segment.Carved) {
 	t := c.result
 	switch x.Kind {
@@ -112,8 +112,7 @@ func (c *imageScan) add(x *segment.Carved) {
 	}
 }
 
-// remember keeps the content of a batch; of very many a part, chosen by content so that the same ones
-// are kept of every copy.
+// remember stores a signature. Beyond maxSigs it samples by content, so that all copies keep the same ones.
 func (c *imageScan) remember(sig uint64, run int) {
 	if sig&c.mask != 0 {
 		return
@@ -128,7 +127,7 @@ func (c *imageScan) remember(sig uint64, run int) {
 	c.sigs = append(c.sigs, runSignature{sig, int32(run)})
 }
 
-// item is a batch or message, whichever it is.
+// item is a batch or a legacy message.
 type item struct {
 	pos, length int64
 	from, to    int64
@@ -140,7 +139,7 @@ type item struct {
 	codec       batch.Codec
 }
 
-// itemOf reads what the sorting asks for.
+// itemOf extracts the fields that grouping needs.
 func (c *imageScan) itemOf(x *segment.Carved) item {
 	it := item{pos: x.Pos, length: x.Len}
 	if x.Kind == segment.CarvedMessage {
@@ -158,7 +157,7 @@ func (c *imageScan) itemOf(x *segment.Carved) item {
 	return it
 }
 
-// wrapperOffsets is the first offset of a compressed message of the old formats, and how many it holds.
+// wrapperOffsets returns the first offset and the record count of a compressed legacy message.
 func (c *imageScan) wrapperOffsets(raw []byte, offset int64) (from, records int64) {
 	if c.unzip == nil {
 		c.unzip = batch.NewDecompressor(0)
@@ -176,7 +175,7 @@ func (c *imageScan) wrapperOffsets(raw []byte, offset int64) (from, records int6
 	return max(from, 0), max(records, 1)
 }
 
-// signature tells batches apart: two of the same have the same offset, epoch, CRC and size.
+// signature hashes the offset, epoch, CRC and size of a batch.
 func signature(base int64, leaderEpoch int32, crc uint32, length int64) uint64 {
 	mix := func(a, b uint64) uint64 {
 		hi, lo := bits.Mul64(a^0x9e3779b97f4a7c15, b^0xe7037ed1a0b428db)

@@ -11,36 +11,34 @@ import (
 	"kafsck/replica"
 )
 
-// Truncation is a cut that the user asks for: nothing in the files calls for it. As any action that
-// takes records out it waits to be confirmed.
+// Truncation is a cut that the user requests, rather than one that a finding calls for. It needs confirmation.
 type Truncation struct {
 	Topic     string
 	Partition int32
 	// Broker is the id of the broker whose copy is cut; nil: there is only one copy.
 	Broker *int32
-	// Offset is the new log end, between two batches. With Epoch it is not looked at: the log is cut
-	// where that leader epoch ends.
+	// Offset is the new log end, between two batches. If Epoch is set, the log is cut where that epoch ends instead.
 	Offset int64
 	Epoch  *int32
 	Typed  string // as the user typed it
 }
 
-// Uncut says why what was asked for cannot be planned.
+// Uncut explains why a requested truncation or rescan cannot be planned.
 type Uncut struct{ Typed, Why string }
 
 func (u *Uncut) Error() string { return u.Typed + ": " + u.Why }
 
-// matchesPartition reports whether the truncation is one of this partition.
+// matchesPartition reports whether t names p.
 func (t *Truncation) matchesPartition(p *incident.Partition) bool {
 	return t.Topic == p.Topic && t.Partition == p.Number
 }
 
-// matchesCopy reports whether it is one of this copy.
+// matchesCopy reports whether t names c's broker, or no broker.
 func (t *Truncation) matchesCopy(c *incident.Copy) bool {
 	return t.Broker == nil || c.Broker.Known && c.Broker.ID == *t.Broker
 }
 
-// requestedCut is where the user wants this log cut, nil nowhere.
+// requestedCut returns the lowest cut that the user requested for this log and its reason, or nil.
 func (w *dirPlanner) requestedCut() (*truncation, string, error) {
 	if w.copy.State != replica.Live || w.copy.Extra {
 		return nil, "", nil
@@ -82,7 +80,7 @@ func (w *dirPlanner) requestedCut() (*truncation, string, error) {
 	return out, why, nil
 }
 
-// cutOffset is the offset of a truncation: one between two batches.
+// cutOffset resolves a truncation to an offset between two batches.
 func (w *dirPlanner) cutOffset(t *Truncation, refuse func(string, ...any) error) (int64, error) {
 	start, end := w.log.LogStartOffset, w.log.LogEndOffset
 	at := t.Offset
@@ -104,7 +102,7 @@ func (w *dirPlanner) cutOffset(t *Truncation, refuse func(string, ...any) error)
 	return at, nil
 }
 
-// checkRequestsPlanned says which truncation was none of a partition here.
+// checkRequestsPlanned returns an error for the first truncation or rescan that matched no directory.
 func (b *builder) checkRequestsPlanned() error {
 	for i := range b.opt.Truncate {
 		t := &b.opt.Truncate[i]
@@ -125,8 +123,8 @@ func (b *builder) checkRequestsPlanned() error {
 	return nil
 }
 
-// rescan has the broker read a log from its first segment on at its next start, where the user asks for
-// that: no marker, and a recovery point at the log's first offset. Nothing is lost by it but time.
+// rescan makes the next start read the whole log, on request: it removes the clean shutdown marker and lowers
+// the recovery point to the first segment. That costs only time.
 func (w *dirPlanner) rescan() {
 	if w.copy.State != replica.Live || w.copy.Extra || w.t.Partition != nil || len(w.log.Segments) == 0 {
 		return

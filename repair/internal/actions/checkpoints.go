@@ -37,7 +37,7 @@ func (w *dirPlanner) fixCheckpointLines() {
 		list := w.findingsIn(w.dir, l.code)
 		if len(list) == 0 || w.lines[lineKey{w.t, l.name, w.dir.Topic, w.dir.Partition}] {
 			for _, x := range list {
-				x.answered = true // an action on the log has the line
+				x.answered = true // the action on the log sets the line
 			}
 			continue
 		}
@@ -67,9 +67,8 @@ func (b *builder) planLogDirs() {
 	}
 }
 
-// raiseRecoveryPoints raises the recovery points of logs that the next start would scan from far below their end,
-// although every batch, index and snapshot of theirs was read here and nothing is wrong with any: a
-// start then scans their last segment alone. Nothing is raised for a log of which anything was told.
+// raiseRecoveryPoints shortens the next start: a log whose batches, indexes and snapshots were all verified
+// without a finding gets its recovery point at the log end.
 func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
 	list := b.findingsOfRoot(t, "recovery-will-scan")
 	if len(list) == 0 || t.Dir.CleanShutdown || t.Dir.RecoveryPoints == nil || t.Dir.RecoveryPoints.Malformed != nil || b.writes(t, plan.RecoveryPoints) {
@@ -95,8 +94,7 @@ func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
 	b.addAction(t, nil, a, list)
 }
 
-// rewriteCheckpoints writes offset checkpoints anew that Kafka refuses, from the lines that can be read and
-// believed, and from what the partitions hold.
+// rewriteCheckpoints replaces malformed offset checkpoints, from their plausible lines and from the logs.
 func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 	for _, c := range []struct {
 		code finding.Code
@@ -138,8 +136,7 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 	}
 }
 
-// plausibleLine is the lowest line of a partition in a file that Kafka refuses, and whether it can be
-// believed: it lies in the log.
+// plausibleLine returns the partition's lowest line in a malformed checkpoint that lies within the log.
 func (f *dirFacts) plausibleLine(c *logdir.CheckpointFile) (int64, bool) {
 	offset, ok := int64(0), false
 	for _, e := range c.Entries {
@@ -147,15 +144,14 @@ func (f *dirFacts) plausibleLine(c *logdir.CheckpointFile) (int64, bool) {
 			offset, ok = e.Offset, true
 		}
 	}
-	// A line may be cut short and still be a number: the last one of a file whose end is missing
-	// counts no more than none.
+	// The last line of a truncated file may have lost digits.
 	if n := len(c.Entries); ok && c.Malformed != nil && n > 0 && c.Malformed.Line > n+2 && c.Entries[n-1].Topic == f.dir.Topic && c.Entries[n-1].Partition == f.dir.Partition {
 		return 0, false
 	}
 	return offset, ok
 }
 
-// removeStaleLines takes lines out that belong to no directory here.
+// removeStaleLines removes the lines of partitions that have no directory here.
 func (b *builder) removeStaleLines(t *assemble.Target) {
 	for _, c := range []struct {
 		name string
