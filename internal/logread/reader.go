@@ -20,9 +20,11 @@ func (r *Reader) Err() error { return cmp.Or(r.err, r.Ctx.Err()) }
 // Check records err and reports whether everything has succeeded so far.
 func (r *Reader) Check(err error) bool {
 	if r.err == nil {
-		r.err = err
+		if r.err = r.Ctx.Err(); r.err == nil { // a cancellation comes first: it may have caused err
+			r.err = err
+		}
 	}
-	return r.err == nil && r.Ctx.Err() == nil
+	return r.err == nil
 }
 
 // Each yields the values of seq until something fails.
