@@ -41,3 +41,38 @@ func Example() {
 	}
 	// Output: rewrite-epochs unclean-demo-0
 }
+
+// Regenerate the leader-epoch-checkpoint of one replica. Nothing is written.
+func ExamplePlanEpochs() {
+	dir, err := os.MkdirTemp("", "copies")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	if err := os.CopyFS(dir, demodata.Recording()); err != nil {
+		log.Fatal(err)
+	}
+	if err := os.Remove(dir + "/broker-2/unclean-demo-0/leader-epoch-checkpoint"); err != nil {
+		log.Fatal(err)
+	}
+
+	copies, err := logdir.Discover([]string{dir + "/broker-2"}, logdir.Options{})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer copies.Close()
+	ctx := context.Background()
+	for p := range incident.Open(copies, incident.Options{}).Partitions(ctx) {
+		plan, err := repair.PlanEpochs(ctx, p, p.Copies[0], repair.EpochOptions{})
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Printf("%s, changed: %v\n%s", plan.Partition, plan.Changed, plan.Text())
+	}
+	// Output:
+	// unclean-demo-0, changed: true
+	// 0
+	// 2
+	// 0 0
+	// 2 100
+}
