@@ -95,10 +95,17 @@ func (f *File) ReadableBy(o Owner) bool {
 }
 
 // Open opens the file, which must be a regular one, for reading at positions.
-func (f *File) Open() (rofs.File, error) { return f.fsys.Open(f.name) }
+func (f *File) Open() (rofs.File, error) { return f.tree().Open(f.name) }
+
+func (f *File) tree() rofs.FS {
+	if f.Mode.IsRegular() && f.Size >= 0 && !f.Link {
+		return rofs.Listed(f.fsys)
+	}
+	return f.fsys
+}
 
 // ReadAll returns the content if it is at most limit bytes, else rofs.ErrTooLarge.
-func (f *File) ReadAll(limit int64) ([]byte, error) { return rofs.ReadFile(f.fsys, f.name, limit) }
+func (f *File) ReadAll(limit int64) ([]byte, error) { return rofs.ReadFile(f.tree(), f.name, limit) }
 
 // Source returns the tree that the file lies in and its path there.
 func (f *File) Source() (rofs.FS, string) { return f.fsys, f.name }

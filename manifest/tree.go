@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"sync"
 	"time"
 
 	"kafsck/internal/rofs"
@@ -84,6 +85,8 @@ func Tree(fsys rofs.FS, dir string, failed func(name string, err error)) []File 
 // chunk is how much is read at a time.
 const chunk = 1 << 20
 
+var buffers = sync.Pool{New: func() any { return new([chunk]byte) }}
+
 // Sum reads a regular file whole and returns its SHA-256 in hexadecimal. read is told of
 // the bytes as they come; it may be nil.
 //
@@ -96,7 +99,9 @@ func Sum(ctx context.Context, fsys rofs.FS, f File, read func(bytes int64)) (str
 	}
 	defer h.Close()
 	hash := sha256.New()
-	buf := make([]byte, min(chunk, max(f.Size, 512)))
+	room := buffers.Get().(*[chunk]byte)
+	defer buffers.Put(room)
+	buf := room[:]
 	var at int64
 	for {
 		if err := ctx.Err(); err != nil {

@@ -31,33 +31,50 @@ func (d *dirFS) Close() error {
 	return d.root.Close()
 }
 
-func (d *dirFS) Open(name string) (File, error) {
+func (d *dirFS) Open(name string) (File, error) { return d.open(name, false) }
+
+// Listed returns fsys for opening files that ReadDir has shown to be regular. That listing then
+// stands for the look before the open.
+func Listed(fsys FS) FS {
+	if d, ok := fsys.(*dirFS); ok {
+		return listedFS{d}
+	}
+	return fsys
+}
+
+type listedFS struct{ *dirFS }
+
+func (l listedFS) Open(name string) (File, error) { return l.open(name, true) }
+
+func (d *dirFS) open(name string, listed bool) (File, error) {
 	if parent, base := path.Split(name); parent != "" {
 		if dir := d.handles.get(d.root, parent); dir != nil {
-			if f, err := openRegular(dir, base, name); err == nil {
+			if f, err := openRegular(dir, base, name, listed); err == nil {
 				return f, nil
 			}
 		}
 	}
 	// Only the root can follow a link out of the file's own directory.
-	return openRegular(d.root, filepath.FromSlash(name), name)
+	return openRegular(d.root, filepath.FromSlash(name), name, false)
 }
 
 // openRegular looks before it opens: see the package comment on pipes and devices. The second look, at the
 // open descriptor, is the one that counts; the first only avoids touching what is no file.
-func openRegular(root *os.Root, relative, name string) (File, error) {
-	info, err := root.Stat(relative)
-	if err != nil {
-		return nil, pathError("open", name, err)
-	}
-	if !info.Mode().IsRegular() {
-		return nil, pathError("open", name, ErrNotRegular)
+func openRegular(root *os.Root, relative, name string, listed bool) (File, error) {
+	if !listed {
+		info, err := root.Stat(relative)
+		if err != nil {
+			return nil, pathError("open", name, err)
+		}
+		if !info.Mode().IsRegular() {
+			return nil, pathError("open", name, ErrNotRegular)
+		}
 	}
 	f, err := root.Open(relative)
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
-	info, err = f.Stat()
+	info, err := f.Stat()
 	if err == nil && !info.Mode().IsRegular() {
 		err = ErrNotRegular
 	}

@@ -11,8 +11,7 @@
 //   - [Fault]: wraps another FS and lets a test fail any operation on any name at any position.
 //
 // Only regular files are opened. Opening a named pipe waits for a writer and opening a device may
-// do anything, so both are refused with [ErrNotRegular] (and disks are opened without blocking,
-// should a file turn into a pipe between the two calls).
+// do anything, so both are refused with [ErrNotRegular].
 //
 // A failed operation is an error, always an *fs.PathError that names the operation and the file; it
 // is never turned into "no bytes there".
