@@ -48,10 +48,16 @@ def run(binary: str, command: str, data: Path, size: int, cap: int) -> Run:
     """Run one command; its text stays beside the data."""
     args = [] if command == "triage" else command.split()
     text = data.with_name(f"{data.name}.{command.replace(' --', '-').replace(' ', '-')}.txt")
-    with tempfile.TemporaryDirectory(dir=data.parent) as scratch, open(text, "wb") as out:
+    with tempfile.TemporaryDirectory(dir=data.parent) as scratch:
         if command.startswith("export"):
             args += ["--out", os.path.join(scratch, "lost.jsonl")]
-        child = subprocess.Popen([binary, *args, data.name], cwd=data.parent, stdin=subprocess.DEVNULL, stdout=out, stderr=out)
+        return spawn([binary, *args, data.name], text, size, cap)
+
+
+def spawn(argv: list[str], text: Path, size: int, cap: int) -> Run:
+    """Run a program in the directory of the file that takes its output."""
+    with open(text, "wb") as out:
+        child = subprocess.Popen(argv, cwd=text.parent, stdin=subprocess.DEVNULL, stdout=out, stderr=out)
         handle = os.pidfd_open(child.pid)
         killed = not select.select([handle], [], [], cap)[0]
         os.close(handle)
@@ -100,6 +106,7 @@ def generate(work: Path, shape: str, n: int, incident: int) -> tuple[Path, int]:
 def measure(args: argparse.Namespace, work: Path) -> int:
     subprocess.run(["go", "build", "-o", work / "gen", "gen.go"], cwd=Path(__file__).resolve().parent, check=True)
     plan, cap = (QUICK, 15) if args.quick else (FULL, 60)
+    cap = args.timeout or cap
     missed, held, total = [], 0, 0
     print("| shape | input MB | command | CPU s | growth | RSS MiB | read/input | lines | exit |\n" + "|---" * 9 + "|")
     for shape in args.shape or plan:
@@ -134,6 +141,7 @@ def main() -> int:
     parser.add_argument("--command", action="append", help="only this command, such as triage or 'predict start' (repeatable)")
     parser.add_argument("--quick", action="store_true", help="smaller sizes, fewer commands")
     parser.add_argument("--keep", metavar="DIR", type=Path, help="keep data and outputs in DIR, and use the data that are there")
+    parser.add_argument("--timeout", metavar="SECONDS", type=int, help="wall time for one run on a busy machine (default: 60)")
     args = parser.parse_args()
     if args.keep:
         args.keep.mkdir(parents=True, exist_ok=True)
