@@ -74,3 +74,15 @@ func TestCompactedUnderAnyBudget(t *testing.T) {
 		t.Errorf("without a temporary directory: %v", err)
 	}
 }
+
+// The record that supersedes a misplaced one stands before it in the file.
+func TestCompactedWithSwappedBatches(t *testing.T) {
+	var b [][]byte
+	for offset, key := range "abccde" {
+		b = append(b, logtest.Batch{BaseOffset: int64(offset), Records: []logtest.Record{{Key: []byte{byte(key)}, Value: []byte{byte(offset)}}}}.Encode())
+	}
+	gone, err := diff.Missing(content(t, 0, b[0], b[1], b[3], b[2], b[4], b[5]), content(t, 0, b...), 0, true)
+	if len(gone) > 0 || err != nil {
+		t.Errorf("missing %v, %v", gone, err)
+	}
+}

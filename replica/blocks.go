@@ -52,7 +52,7 @@ func (l *Log) tableOf(from, to int64) *blockTable {
 func (l *Log) readBlocks(from int64, yield func(*Block) bool) error {
 	s := stream{log: l, prevNext: -1, prevEpoch: -1}
 	seg, pos, covered := 0, int64(0), int64(math.MinInt64)
-	if w := l.Fingerprint.before(from); w != nil {
+	if w := l.Fingerprint.before(from, l.Ascending); w != nil {
 		seg, pos, s.prevNext, s.prevEpoch, covered = w.segment, w.position, w.prevNext, w.prevEpoch, w.prevNext
 	}
 	if !l.opt.KeepBlocks || !l.Ascending {

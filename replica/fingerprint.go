@@ -162,12 +162,18 @@ func (f *Fingerprint) Coarsen() {
 // before returns the window to start reading at so that every block with an
 // offset >= from is met: the last one that starts below from's own window, since
 // a block may reach into the next window. nil means the start of the log.
-func (f *Fingerprint) before(from int64) *Window {
+func (f *Fingerprint) before(from int64, ascending bool) *Window {
 	i, _ := slices.BinarySearchFunc(f.windows, from>>f.shift, func(w Window, k int64) int { return cmp.Compare(w.key, k) })
 	if i == 0 {
 		return nil
 	}
-	return &f.windows[i-1]
+	first := &f.windows[i-1]
+	for ; !ascending && i < len(f.windows); i++ { // higher offsets may stand before it in the files
+		if w := &f.windows[i]; w.segment < first.segment || w.segment == first.segment && w.position < first.position {
+			first = w
+		}
+	}
+	return first
 }
 
 // digest condenses what makes a block the same block elsewhere: offsets, epoch,
