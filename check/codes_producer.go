@@ -50,7 +50,7 @@ var producerCodes = []Code{
 		How:     "A client or proxy of another make, an edit with a new CRC.",
 		Kafka:   "Recovery that meets it cuts the log here, or aborts the start of the broker where the record has a type that ends no transaction; kafsck predict start says which. Consumers skip control records.",
 		Do:      "kafsck dump --records shows the record; kafsck diff tells what the other replicas have there."},
-	{Code: "producers-not-compared", Scope: ScopeReplica, Severities: severities(note), Meaning: "The log has more producers than kafsck follows at a time (524,288). Nothing is said of the sequences and epochs of those that came later, nor of what snapshots say of them.",
+	{Code: "producers-not-compared", Scope: ScopeReplica, Severities: severities(note), Meaning: "The log has more producers than kafsck follows within its memory budget (1,048,576 by default; raise it with --memory). The later producers, and .txnindex and .snapshot files from there on, are not checked.",
 		How:   "Short-lived producers, each with an id of its own.",
 		Kafka: "Keeps all that wrote within the last day (producer.id.expiration.ms); such numbers cost a broker memory as well.",
 		Do:    "Nothing for the data; look for clients that make a new producer for each batch."},

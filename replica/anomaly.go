@@ -1,6 +1,9 @@
 package replica
 
 import (
+	"math"
+	"slices"
+
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -41,13 +44,15 @@ type Anomaly struct {
 }
 
 // maxAnomalies bounds how many anomalies of one kind are kept with their place;
-// all are counted.
+// all are counted. Beyond it the first one of each segment is kept, so that no file looks sound.
 const maxAnomalies = 256
 
 // Anomalies collects the anomalies of a log.
 type Anomalies struct {
-	Kept   []Anomaly           // at most maxAnomalies of each kind, in file order
+	Kept   []Anomaly           // see maxAnomalies; in file order
 	Counts map[AnomalyKind]int // all of them
+
+	lastSegment map[AnomalyKind]int
 }
 
 func (a *Anomalies) add(x Anomaly) {
@@ -55,8 +60,13 @@ func (a *Anomalies) add(x Anomaly) {
 		a.Counts = map[AnomalyKind]int{}
 	}
 	a.Counts[x.Kind]++
-	if a.Counts[x.Kind] <= maxAnomalies {
+	if a.Counts[x.Kind] < maxAnomalies {
 		a.Kept = append(a.Kept, x)
+	} else if last, ok := a.lastSegment[x.Kind]; !ok || last != x.Segment {
+		if a.lastSegment == nil {
+			a.lastSegment = map[AnomalyKind]int{}
+		}
+		a.Kept, a.lastSegment[x.Kind] = append(a.Kept, x), x.Segment
 	}
 }
 
@@ -80,4 +90,41 @@ func holeKind(k segment.FrameKind, atEnd bool) AnomalyKind {
 		return TornTail
 	}
 	return JunkBytes
+}
+
+// HasFlaws reports whether any block has a flaw.
+func (l *Log) HasFlaws() bool {
+	return slices.ContainsFunc(l.Fingerprint.windows, func(w Window) bool { return w.Flawed })
+}
+
+// AnomaliesIn returns Anomalies.Kept, and after them the gaps and damaged blocks within [from, to)
+// that were only counted. The error is a failed read.
+func (l *Log) AnomaliesIn(from, to int64) ([]Anomaly, error) {
+	counts, out := l.Anomalies.Counts, slices.Clip(l.Anomalies.Kept)
+	if max(counts[Gap], counts[BadChecksum], counts[JunkBytes], counts[ZeroHole]) <= maxAnomalies {
+		return out, nil
+	}
+	add := func(kind AnomalyKind, b *Block, from, to int64) {
+		if !slices.ContainsFunc(l.Anomalies.Kept, func(a Anomaly) bool {
+			return a.Segment == b.Segment && a.Position == b.Position && a.To == to && a.File == nil
+		}) {
+			out = append(out, Anomaly{Kind: kind, Segment: b.Segment, Position: b.Position, From: from, To: to, Epoch: b.Epoch})
+		}
+	}
+	next := max(from, l.first.Base)
+	for b, err := range l.Blocks(from, math.MaxInt64) {
+		if err != nil || next >= to {
+			return out, err
+		}
+		if b.Base > next {
+			add(Gap, &b, next, b.Base)
+		}
+		if b.Flaws&BadCRC != 0 {
+			add(BadChecksum, &b, b.Base, b.Next())
+		} else if b.Flaws == Unreadable {
+			add(JunkBytes, &b, b.Base, b.Next())
+		}
+		next = max(next, b.Next())
+	}
+	return out, nil
 }

@@ -141,3 +141,6 @@ func (b *RebuildProducers) Snapshot() []byte {
 
 // Empty reports whether no producer is known.
 func (b *RebuildProducers) Empty() bool { return b.state.table.count == 0 }
+
+// Open returns the producers with an open transaction, by its first offset.
+func (b *RebuildProducers) Open() []*Producer { return b.state.Open() }

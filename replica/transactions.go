@@ -180,6 +180,9 @@ func (l *Log) Transactions(ctx context.Context) iter.Seq2[Transaction, error] {
 		return l.collectedTransactions
 	}
 	return func(yield func(Transaction, error) bool) {
+		if l.Txns != nil && !l.Txns.Any() {
+			return
+		}
 		var sum TransactionTally
 		stopped := false
 		w := newTransactionWatch(l, &sum)

@@ -147,7 +147,8 @@ func anyWhole(p *model.Partition, f *finding.Finding) bool {
 
 // overlapsDamage reports whether something in [from, to) of the copy cannot be read.
 func overlapsDamage(c *model.Copy, from, to int64) bool {
-	return slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+	anomalies, err := c.Log.AnomaliesIn(from, to)
+	return err != nil || slices.ContainsFunc(anomalies, func(a replica.Anomaly) bool {
 		switch a.Kind {
 		case replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole, replica.Gap, replica.SegmentGap:
 			return a.From < to && from < a.To

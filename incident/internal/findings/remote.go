@@ -12,6 +12,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/budget"
 	"kafsck/internal/words"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
@@ -34,7 +35,11 @@ func remoteIndexCache(inc *model.Inputs, d *logdir.LogDir, name string) []findin
 		if err != nil {
 			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Path, Err: err})
 		}
-		for _, e := range entries[:min(len(entries), maxCachedIndexes)] {
+		if limit := budget.Scale(maxCachedIndexes); len(entries) > limit {
+			entries = entries[:limit]
+			inc.Errors = append(inc.Errors, model.NotChecked(f.Path, fmt.Sprintf("only the first %d files were read", limit)))
+		}
+		for _, e := range entries {
 			base, kind, ok, why := check.CachedName(e.Name())
 			if !ok || !e.Type().IsRegular() {
 				continue

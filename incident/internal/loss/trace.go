@@ -180,7 +180,11 @@ func missingEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 		return nil, nil
 	}
 	var out []model.Loss
-	for _, a := range leader.Log.Anomalies.Kept {
+	anomalies, err := leader.Log.AnomaliesIn(leader.Log.LogStartOffset, math.MaxInt64)
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range anomalies {
 		if a.Kind != replica.Gap && a.Kind != replica.SegmentGap || a.To <= leader.Log.LogStartOffset {
 			continue
 		}

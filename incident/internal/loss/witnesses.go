@@ -215,6 +215,9 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 	if m == nil || j.p.Metadata.Part == nil || j.p.Metadata.Topic == nil {
 		return nil, nil
 	}
+	if !anyGone(gone) {
+		return nil, nil
+	}
 	w := &commitment.ISRHistory{Source: j.p.Cluster.MetadataFrom, Epochs: map[int32][]commitment.ISRWindow{}}
 	changes := j.p.Metadata.Part.Changes
 	for i := range changes {

@@ -112,7 +112,11 @@ var UnreadableKinds = []replica.AnomalyKind{replica.BadChecksum, check.UnknownMa
 
 // DamagedAt reports whether one stretch of a copy that nobody can read has all the offsets [from, to).
 func DamagedAt(c *Copy, from, to int64) bool {
-	return slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+	if !slices.ContainsFunc(UnreadableKinds, func(k replica.AnomalyKind) bool { return c.Log.Anomalies.Counts[k] > 0 }) {
+		return false
+	}
+	anomalies, _ := c.Log.AnomaliesIn(from, to) // after a failed read the loss only gets a less exact cause
+	return slices.ContainsFunc(anomalies, func(a replica.Anomaly) bool {
 		return slices.Contains(UnreadableKinds, a.Kind) && a.From >= 0 && a.From <= from && to <= a.To
 	})
 }

@@ -52,6 +52,9 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 			inc.Slots <- struct{}{}
 			defer func() { <-inc.Slots }()
 			panics[i] = Guard(func() { c.Log, unread[i], c.Err = readLog(ctx, inc, c.Log.Source, opt) })
+			if inc.Options.FilesOnly && opt.Progress != nil && c.Log != nil {
+				opt.Progress(c.Log.Bytes)
+			}
 		}
 		if small {
 			read()
