@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"math"
-	"os"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -28,12 +27,12 @@ import (
 // Main runs kafsck with args (without the program's name) and returns its exit
 // code.
 func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	// Buffers for big batches come and go; a soft limit keeps the collector close
-	// behind them, so that memory stays below what docs promise.
-	debug.SetMemoryLimit(192 << 20)
 	words.SetWidth(console.TerminalWidth(stdout))
+	a := &console.App{Stdin: stdin, RawOut: stdout, RawErr: stderr, Version: version()}
+	stdout, stderr, stopProgress := a.ShowProgress()
+	defer stopProgress()
 	out := bufio.NewWriterSize(stdout, 64<<10)
-	a := &console.App{Stdin: stdin, Stdout: out, Stderr: stderr, RawOut: stdout, RawErr: stderr, Version: version()}
+	a.Stdout, a.Stderr = out, stderr
 	ctx, end := stopBySignal()
 	defer end()
 
@@ -179,18 +178,19 @@ func appOf(cmd *cobra.Command) *console.App {
 	return &console.App{}
 }
 
-// addOpener gives every command --tmp-dir and an opener of archives.
+// addOpener gives every command the resource flags and an opener of archives.
 func addOpener(a *console.App, root *cobra.Command) {
-	tmpDir := root.PersistentFlags().String("tmp-dir", "", "decompress archives into `DIR` (default: the system's temporary directory)")
+	var resources resourceOptions
+	resources.addFlags(root.PersistentFlags())
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		if info, err := os.Stat(*tmpDir); *tmpDir != "" && (err != nil || !info.IsDir()) {
-			return exit.Usagef("--tmp-dir %s: there is no such directory", *tmpDir)
+		if err := resources.apply(cmd.Flags()); err != nil {
+			return err
 		}
 		cmd.SetContext(context.WithValue(cmd.Context(), appKey{}, a))
 		a.Verb = strings.Fields(cmd.CommandPath())[1:]
 		a.NeedsDisk = input.NeedsDisk(a.Verb, cmd.Flags().Changed)
-		a.Opener = &archive.Opener{Context: cmd.Context(), TmpDir: *tmpDir, Progress: func(name string, size int64) (func(int64), func()) {
-			bar := a.NewBar("decompressing "+visible.Escape(name), size, console.MinBarBytesPacked)
+		a.Opener = &archive.Opener{Context: cmd.Context(), TmpDir: resources.tmpDir, Progress: func(name string, size int64) (func(int64), func()) {
+			bar := a.NewBar("decompressing "+visible.Escape(name), size)
 			return bar.Add, bar.Finish
 		}}
 		return nil

@@ -112,7 +112,7 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		return err
 	}
 	s.notUsed(o.input.Unmatched(c, input.MetadataPartitions(s.inc)...))
-	s.progress = a.NewProgress(input.LogBytes(c, r.reads))
+	s.progress.Adjust(0, input.LogBytes(c, r.reads))
 	skew := incident.TimelineOptions{Skew: o.skew, FromMs: window.FromMs, ToMs: window.ToMs}
 	var line *incident.Timeline
 	if o.all {
@@ -214,8 +214,8 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 	}
 	opt.Compare = true
 	opt.Match = r.reads
-	opt.Progress = func(n int64) { s.progress.Add(n) } // historyCase replaces the bar
-	s.progress = r.app.NewProgress(0)
+	s.progress = r.app.NewProgress(0) // historyCase adds the logs that it needs
+	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
 	s.inc = incident.Open(c, opt)
 	s.inc.VerifyAcks(cmd.Context())
 	c.Notes = append(c.Notes, s.inc.Notes...)

@@ -32,8 +32,10 @@ func followUpWords(cmd *cobra.Command, verb string, extra []string) []string {
 	}
 	words = append(words, extra...)
 	words = append(words, carriedFlags(cmd, verbOf(cmd.Root(), words[1:]), extra)...)
-	if dir, _ := cmd.Flags().GetString("tmp-dir"); dir != "" {
-		words = append(words, "--tmp-dir", dir)
+	for _, name := range resourceFlags {
+		if f := cmd.Flag(name); f != nil && f.Value.String() != f.DefValue {
+			words = append(words, "--"+name, f.Value.String())
+		}
 	}
 	return words
 }

@@ -36,7 +36,7 @@ func (p *planning) seen(x *incident.Partition) {
 // hash begins the second bar: bytes of inputs that are hashed, in all.
 func (p *planning) hash(total int64) {
 	p.s.progress.Finish()
-	p.hashing = p.s.app.NewProgress(total)
+	p.hashing = p.s.app.NewBar("hashing", total)
 }
 
 func (p *planning) hashed(n int64) { p.hashing.Add(n) }

@@ -88,12 +88,11 @@ func runPredictStart(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 		return err
 	}
 	defer s.close()
-	s.growMemoryLimit()
 	how := incident.StartOptions{StartOptions: broker.StartOptions{Version: broker.Version(o.kafka), NowMs: time.Now().UnixMilli()}, VersionGiven: cmd.Flags().Changed("kafka"), OneBroker: o.oneBroker}
 	if o.clean || o.unclean {
 		how.Clean = &o.clean
 	}
-	starts, err := s.inc.Start(ctx, how)
+	starts, err := s.predictStarts(ctx, how)
 	if err != nil {
 		return finishError(ctx, err)
 	}

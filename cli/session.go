@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"maps"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -76,7 +75,8 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 		s.read = in.Selects
 	}
 	s.progress = a.NewProgress(input.LogBytes(c, in.Selects) / int64(max(s.shard.Count, 1)))
-	opt.Progress = s.progress.Add
+	opt.Progress, opt.ExtraProgress = s.progress.Add, s.progress.Adjust
+	allowForReplicas(c)
 	if opt.Files || opt.Tell {
 		opt.Salvaged = input.SalvageGaps(c)
 	}
@@ -330,15 +330,17 @@ func (s *session) changes() (notes []logdir.Note) {
 	return x.Notes()
 }
 
-// growMemoryLimit is for verbs that keep something of every replica: a plan, or predicted starts.
-// Under a fixed limit a large cluster would keep the garbage collector running without pause.
-func (s *session) growMemoryLimit() {
-	const bytesPerReplica = 16 << 10
-	limit := debug.SetMemoryLimit(-1)
-	for range s.c.AllPartitions() {
-		limit = verdict.Sum(limit, bytesPerReplica)
+// predictStarts predicts the start of every broker, as a phase of its own.
+func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) (*incident.Starts, error) {
+	bar := s.app.NewBar("predicting starts", 0)
+	defer bar.Finish()
+	for p := range s.c.AllPartitions() {
+		if opt.Only == nil || opt.Only(p) {
+			bar.Adjust(0, p.LogBytes())
+		}
 	}
-	debug.SetMemoryLimit(limit)
+	opt.Progress = bar.Add
+	return s.inc.Start(ctx, opt)
 }
 
 // newPaths tells the printers how to name things and how much to show.

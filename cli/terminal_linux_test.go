@@ -75,9 +75,11 @@ func TestNoEscapeSequences(t *testing.T) {
 	}
 	got := screen(t, func(terminal *os.File) {
 		a := &console.App{Stdout: terminal, Stderr: terminal, RawOut: terminal, RawErr: terminal}
-		p := a.NewProgress(console.MinBarBytes)
+		_, _, stop := a.ShowProgress()
+		defer stop()
+		p := a.NewProgress(8)
 		for range 4 {
-			p.Add(console.MinBarBytes / 8)
+			p.Add(1)
 			time.Sleep(250 * time.Millisecond)
 		}
 		p.Finish()
@@ -88,21 +90,15 @@ func TestNoEscapeSequences(t *testing.T) {
 	}
 }
 
-// TestProgressIsOutOfTheWay: without a terminal, for little to read, with
+// TestProgressIsOutOfTheWay: without a terminal, with
 // --quiet, and beside JSON on the same terminal nothing is drawn.
 func TestProgressIsOutOfTheWay(t *testing.T) {
 	_, terminal := pty(t)
-	for _, c := range []struct {
-		app   console.App
-		total int64
-	}{
-		{console.App{RawErr: &bytes.Buffer{}}, console.MinBarBytes},
-		{console.App{RawErr: terminal}, console.MinBarBytes - 1},
-		{console.App{RawErr: terminal, Quiet: true}, console.MinBarBytes},
-		{console.App{RawErr: terminal, RawOut: terminal, JSON: true}, console.MinBarBytes},
-	} {
-		if p := c.app.NewProgress(c.total); p.Bar != nil {
-			t.Errorf("a bar is drawn for %+v", c)
+	for _, a := range []console.App{{RawErr: &bytes.Buffer{}}, {RawErr: terminal, Quiet: true}, {RawErr: terminal, RawOut: terminal, JSON: true}} {
+		_, _, stop := a.ShowProgress()
+		if a.NewProgress(1 << 30).Shown() {
+			t.Errorf("a bar is drawn for %+v", a)
 		}
+		stop()
 	}
 }

@@ -38,7 +38,7 @@ func countedRun(t *testing.T, logs map[string][][]byte, cleaned bool, opt incide
 			tree[dir+"meta.properties"] = &fstest.MapFile{Data: fmt.Appendf(nil, "version=0\nbroker.id=%d\n", i+1)}
 			tree[dir+".kafka_cleanshutdown"] = &fstest.MapFile{}
 			tree[dir+name+"/"+logtest.LogName(0)] = &fstest.MapFile{Data: log}
-			tree[dir+name+"/00000000000000000000.index"] = &fstest.MapFile{}
+			tree[dir+name+"/00000000000000000000.index"] = &fstest.MapFile{Data: indexOfLastBatch(log)}
 			if size += len(log); cleaned {
 				tree[dir+"cleaner-offset-checkpoint"] = &fstest.MapFile{Data: []byte("0\n1\nt 0 1000\n")}
 			}
@@ -134,4 +134,12 @@ func TestEveryGapIsCounted(t *testing.T) {
 	if p, _ := countedRun(t, map[string][][]byte{"t-0": {log}}, false, incident.Options{}); recordsLost(p) != 400 {
 		t.Errorf("%d records lost, want 400", recordsLost(p))
 	}
+}
+
+// indexOfLastBatch is an offset index with which a broker finds the end of a log without reading it.
+func indexOfLastBatch(log []byte) (index []byte) {
+	for at := 0; at < len(log); at += 12 + int(binary.BigEndian.Uint32(log[at+8:])) {
+		index = binary.BigEndian.AppendUint32(slices.Clone(log[at+4:at+8]), uint32(at))
+	}
+	return index
 }

@@ -65,13 +65,7 @@ var product = rules{
 			"repair", "incident", "check", "broker", "replica", "epoch", "logdir", "manifest", "checkpoint", "segment", "batch",
 			"finding", "internal/wire", "internal/rofs", "internal/outfile",
 		},
-		"cli": {
-			"internal/bundle", "internal/collect", "internal/metrics", "internal/shard",
-			"broker", "check", "commitment", "epoch", "finding", "incident", "internal/archive", "internal/console", "internal/demodata", "internal/dump",
-			"internal/dumpcompat", "internal/exit", "internal/exportrun", "internal/input", "internal/manifestrun", "internal/outfile", "internal/parse",
-			"internal/repairrun", "internal/rofs", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "repair/apply",
-			"replica", "report", "segment", "serverlog", "tui",
-		},
+		"cli": {"broker", "check", "commitment", "epoch", "finding", "incident", "internal/archive", "internal/budget", "internal/bundle", "internal/collect", "internal/console", "internal/demodata", "internal/dump", "internal/dumpcompat", "internal/exit", "internal/exportrun", "internal/input", "internal/manifestrun", "internal/metrics", "internal/outfile", "internal/parse", "internal/repairrun", "internal/rofs", "internal/shard", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "repair/apply", "replica", "report", "segment", "serverlog", "tui"},
 		"report": {
 			"internal/wire", "internal/registry", "batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible",
 			"internal/words", "kraft", "logdir", "manifest", "repair", "replica", "report/internal/clients", "report/internal/diagnosis",
@@ -169,7 +163,7 @@ var product = rules{
 		"internal/copywindow":        {"replica", "logdir", "kraft"},
 		"incident":                   {"internal/bundle", "finding", "incident/internal/compare", "incident/internal/findings", "incident/internal/history", "incident/internal/loss", "incident/internal/model", "incident/internal/predict", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "incident/internal/txns", "internaltopic", "kraft", "logdir"},
 		"incident/internal/compare":  {"internal/bundle", "internal/spans", "internal/words", "logdir", "diff", "epoch", "incident/internal/model", "incident/internal/reader", "internal/copywindow", "kraft", "replica", "serverlog"},
-		"incident/internal/findings": {"batch", "broker", "check", "commitment", "diff", "epoch", "finding", "incident/internal/compare", "incident/internal/model", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir", "replica", "segment"},
+		"incident/internal/findings": {"broker", "check", "commitment", "diff", "epoch", "finding", "incident/internal/compare", "incident/internal/model", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "internal/budget", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir", "replica", "segment"},
 		"incident/internal/history":  {"batch", "commitment", "incident/internal/model", "internal/wire", "internal/words", "kraft", "logdir", "replica", "serverlog"},
 		"incident/internal/loss":     {"internal/logread", "internal/spans", "internal/splice", "batch", "commitment", "diff", "epoch", "incident/internal/compare", "incident/internal/model", "incident/internal/topics", "internal/words", "internaltopic", "kraft", "logdir", "replica", "segment", "serverlog"},
 		"incident/internal/model":    {"internal/spans", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "internal/copywindow", "internal/kafkacmd", "internal/words", "kraft", "logdir", "replica", "segment", "serverlog"},

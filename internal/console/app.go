@@ -22,6 +22,7 @@ type App struct {
 	Stderr io.Writer // everything else
 	// terminal streams, for progress only
 	RawOut, RawErr io.Writer
+	status         *statusLine // nil unless RawErr is a terminal
 
 	JSON  bool // --json
 	Quiet bool // --quiet: the exit code and errors only

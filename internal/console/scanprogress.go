@@ -34,7 +34,7 @@ func (a *App) NewScanProgress(size int64) *ScanProgress {
 // Add counts bytes that were searched. It is not safe for concurrent use.
 func (p *ScanProgress) Add(bytes int64) {
 	p.at += bytes
-	if p.Progress.Bar != nil {
+	if p.Shown() {
 		p.Progress.Add(bytes)
 		return
 	}

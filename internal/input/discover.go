@@ -31,7 +31,10 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 			return nil, errStdinPath
 		}
 	}
-	c, err := logdir.Discover(paths, DiscoveryOptions(a, brokers))
+	opt, bar := DiscoveryOptions(a, brokers), a.NewCount("listing directories")
+	opt.Progress = func(found, listed int) { bar.Adjust(int64(listed), int64(found)) }
+	c, err := logdir.Discover(paths, opt)
+	bar.Finish()
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"errors"
+	"os"
+	"runtime"
+	"runtime/debug"
+
+	"github.com/spf13/pflag"
+
+	"kafsck/internal/budget"
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
+	"kafsck/logdir"
+)
+
+const (
+	minMemory = 64 << 20
+	maxMemory = 1 << 50
+	maxJobs   = 1024
+)
+
+// resourceFlags are the flags that say what a run may use. Suggested commands repeat them.
+var resourceFlags = []string{"tmp-dir", "memory", "jobs"}
+
+type resourceOptions struct {
+	tmpDir string
+	memory memoryFlag
+	jobs   int
+}
+
+func (o *resourceOptions) addFlags(f *pflag.FlagSet) {
+	f.StringVar(&o.tmpDir, "tmp-dir", "", "keep decompressed archives and what outgrows --memory in `DIR` (default: the system's temporary directory)")
+	f.Var(&o.memory, "memory", "memory budget, such as 2GiB; the limits on producers, commits and keys grow with it (default: 256MiB)")
+	f.IntVar(&o.jobs, "jobs", 0, "work on `N` logs at once; 1 suits a single spinning disk (default: the number of cores)")
+}
+
+// apply sets the budget of the process.
+func (o *resourceOptions) apply(f *pflag.FlagSet) error {
+	if info, err := os.Stat(o.tmpDir); o.tmpDir != "" && (err != nil || !info.IsDir()) {
+		return exit.Usagef("--tmp-dir %s: there is no such directory", o.tmpDir)
+	}
+	if f.Changed("jobs") {
+		if o.jobs < 1 || o.jobs > maxJobs {
+			return exit.Usagef("--jobs %d: want a number from 1 to %d", o.jobs, maxJobs)
+		}
+		runtime.GOMAXPROCS(min(o.jobs, runtime.NumCPU()))
+	}
+	budget.Set(budget.Limits{Memory: o.memory.bytes, Jobs: o.jobs, TmpDir: o.tmpDir})
+	// The rest is for the program itself and the garbage collector's lag.
+	debug.SetMemoryLimit(budget.Memory() / 4 * 3)
+	return nil
+}
+
+// allowForReplicas raises Go's soft memory limit where the listings of a very large cluster would
+// fill it, and so keep the garbage collector running without pause.
+func allowForReplicas(c *logdir.Case) {
+	const bytesPerReplica = 16 << 10
+	need := int64(0)
+	for range c.AllPartitions() {
+		need += bytesPerReplica
+	}
+	debug.SetMemoryLimit(max(need, debug.SetMemoryLimit(-1)))
+}
+
+// memoryFlag is --memory.
+type memoryFlag struct {
+	text  string
+	bytes int64
+}
+
+func (f *memoryFlag) String() string { return f.text }
+func (f *memoryFlag) Type() string   { return "SIZE" }
+
+func (f *memoryFlag) Set(s string) error {
+	size, err := parse.Size(s)
+	if err != nil {
+		return err
+	}
+	if size < minMemory || size > maxMemory {
+		return errors.New("want 64MiB to 1PiB, with a unit, such as 2GiB")
+	}
+	f.text, f.bytes = s, int64(size)
+	return nil
+}

@@ -1,0 +1,125 @@
+package console
+
+import (
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/schollz/progressbar/v3"
+)
+
+const (
+	// firstDraw keeps the line away from commands that answer at once.
+	firstDraw = 500 * time.Millisecond
+	redraw    = 200 * time.Millisecond
+	barSteps  = 100
+	barWidth  = 12
+	// barColumns is what the bar takes with its percentage and frame.
+	barColumns = barWidth + 12
+)
+
+// statusLine draws the current phase on a terminal, without escape sequences. A clock drives it, so
+// that it also moves while a read hangs.
+type statusLine struct {
+	out io.Writer
+
+	mu      sync.Mutex
+	phases  []*Progress
+	bar     *progressbar.ProgressBar // nil while the line is empty
+	midLine bool                     // other output has not ended its line
+}
+
+// ShowProgress draws phases until stop is called, if RawErr is a terminal. It returns RawOut and
+// RawErr as writers that keep their text clear of the bar.
+func (a *App) ShowProgress() (stdout, stderr io.Writer, stop func()) {
+	if !IsTerminal(a.RawErr) {
+		return a.RawOut, a.RawErr, func() {}
+	}
+	l, done := &statusLine{out: a.RawErr}, make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() { l.run(done) })
+	a.status, stdout = l, a.RawOut
+	if IsTerminal(stdout) {
+		stdout = clearingWriter{l, stdout}
+	}
+	return stdout, clearingWriter{l, a.RawErr}, func() {
+		close(done)
+		running.Wait()
+		l.remove(nil)
+	}
+}
+
+func (l *statusLine) run(done <-chan struct{}) {
+	began := time.Now()
+	for last := began; ; {
+		select {
+		case <-done:
+			return
+		case now := <-time.After(redraw):
+			l.tick(now.Sub(last), now.Sub(began) >= firstDraw)
+			last = now
+		}
+	}
+}
+
+func (l *statusLine) tick(passed time.Duration, draw bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.phases) == 0 {
+		return
+	}
+	p := l.phases[len(l.phases)-1]
+	if p.spent += passed; !draw || l.midLine {
+		return
+	}
+	text, share := p.describe()
+	// A line that wraps could not be drawn over.
+	if runes, room := []rune(text), TerminalWidth(l.out)-barColumns; room > 0 && len(runes) > room {
+		text = "…" + string(runes[len(runes)-room+1:])
+	}
+	l.clear()
+	l.bar = progressbar.NewOptions(barSteps, progressbar.OptionSetWriter(l.out), progressbar.OptionSetWidth(barWidth),
+		progressbar.OptionSetDescription(text), progressbar.OptionShowDescriptionAtLineEnd(),
+		progressbar.OptionSetPredictTime(false), progressbar.OptionSetElapsedTime(false))
+	if steps := min(int(share*barSteps), barSteps-1); steps > 0 {
+		l.bar.Set(steps)
+	} else {
+		l.bar.RenderBlank()
+	}
+}
+
+func (l *statusLine) clear() {
+	if l.bar != nil {
+		l.bar.Clear()
+		l.bar = nil
+	}
+}
+
+func (l *statusLine) add(p *Progress) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.phases = append(l.phases, p)
+}
+
+func (l *statusLine) remove(p *Progress) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.phases = slices.DeleteFunc(l.phases, func(x *Progress) bool { return x == p })
+	l.clear()
+}
+
+// clearingWriter removes the status line before it writes.
+type clearingWriter struct {
+	line *statusLine
+	out  io.Writer
+}
+
+func (w clearingWriter) Write(p []byte) (int, error) {
+	w.line.mu.Lock()
+	defer w.line.mu.Unlock()
+	if w.line.clear(); len(p) > 0 {
+		w.line.midLine = p[len(p)-1] != '\n'
+	}
+	return w.out.Write(p)
+}
