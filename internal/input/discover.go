@@ -1,6 +1,7 @@
 package input
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -32,7 +33,15 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 		}
 	}
 	opt, bar := DiscoveryOptions(a, brokers), a.NewCount("listing directories")
-	opt.Progress = func(found, listed int) { bar.Adjust(int64(listed), int64(found)) }
+	logDirs := 0
+	opt.Progress = func(found, listed int) {
+		if found > 0 { // how many more will follow is not known, so each has its own estimate
+			logDirs++
+			bar.Finish()
+			bar = a.NewCount(fmt.Sprintf("listing log dir %d:", logDirs))
+		}
+		bar.Adjust(int64(listed), int64(found))
+	}
 	c, err := logdir.Discover(paths, opt)
 	bar.Finish()
 	if err != nil {
