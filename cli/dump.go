@@ -32,13 +32,14 @@ A line must match every range given, so it must have that kind of value: a .inde
 has no times, and a .timeindex no positions. A batch spans the times from its
 first record to its maximum timestamp; with --records each record is tested.
 
-` + dump.WhereHelp() + dump.KnownFiles() + exitHelp(
+` + schemaHelp + dump.WhereHelp() + dump.KnownFiles() + exitHelp(
 			"0  done; the zeros or the torn batch that a crash leaves at the end of a log are not findings",
 			"1  a CRC does not verify, bytes or records cannot be decoded, an index file does not end with an entry\n     or has a value below 0, or Kafka would refuse a file",
 			"2  something could not be read, is of an unknown kind, or exceeds a limit of kafsck (3: both)"),
 		Example: `  kafsck dump broker-1/orders-0
   kafsck dump --records --offsets 100..199 broker-1/orders-0/00000000000000000000.log
   kafsck dump --records --json orders-0 | jq -r 'select(.type == "record") | .value'
+  kafsck dump --value-format schema --topic orders --where 'value.total > 100' copies/
   kafsck dump --records broker-1/__cluster_metadata-0
   kafsck dump broker-1/orders-0/00000000000000000000.index
   kafsck dump --epochs 7.. --where 'codec == "zstd" && producerId == 4000' broker-1/orders-0
@@ -59,6 +60,7 @@ first record to its maximum timestamp; with --records each record is tested.
 	flags.Var(&opt.Epochs, "epochs", "only batches and records of the leader epochs `A..B`, both included; A.., ..B or N")
 	flags.Var(&opt.Where, "where", "only lines that match `EXPR`: 'codec == \"zstd\" && offset >= 1000'; see above")
 	flags.Var(&opt.Values, "value-format", "how keys and values are shown: "+words.Join(report.ValueFormats, ", ")+"; JSON has base64")
+	addSchemasFlag(flags, &opt.Schemas)
 	flags.BoolVar(&opt.Full, "full", false, "do not cut long keys, values and lists")
 	flags.BoolVar(&opt.Strict, "strict", false, "exit 1 for records of a type or version that kafsck does not know, and name each")
 	flags.Var(&opt.As, "as", "decode every FILE as this `KIND`, whatever its name: "+words.Join(dump.Kinds, ", "))

@@ -46,7 +46,7 @@ A FILE ending in .parquet is written as Parquet. An empty folder, or a name endi
 in /, gets one file for each partition. Output appears only when it is complete:
 an error or an interrupt leaves no file.
 
-` + dump.WhereHelp() + strings.TrimPrefix(pathHelp, "\n\n") + exitHelp(
+` + schemaHelp + dump.WhereHelp() + strings.TrimPrefix(pathHelp, "\n\n") + exitHelp(
 			"0  exported all that was asked for",
 			"1  something is damaged, missing, or lost without a copy here, or with --committed its",
 			"   transaction's end is not known, and was not exported; all the rest was",
@@ -58,6 +58,7 @@ an error or an interrupt leaves no file.
   kafsck export --partition orders-3 --from 2 --out orders-3.parquet copies/
   kafsck export --lost --out lost.jsonl copies/
   kafsck export --lost --grade yes,unknown --against fresh/broker-2 --out lost.jsonl copies/
+  kafsck export --lost --value-format schema --out lost.jsonl copies/
   kafsck export --lost --redact --out lost-redacted.jsonl copies/
   kafsck export --times 2026-11-30T01:00:00Z.. --where 'key == "order-17"' copies/`,
 		Args: needPaths,
@@ -81,6 +82,8 @@ an error or an interrupt leaves no file.
 	f.Var(&o.Grades, "grade", "with --lost: only losses with these answers to \"was it committed\": yes,unknown,no")
 	f.Var(&o.MaxBatch, "max-batch-size", "export batches of up to this `SIZE`, decompressed; each is held in memory (default 64MiB)")
 	f.BoolVar(&o.Redact, "redact", false, "leave keys, values and header values out; their sizes and SHA-256 stay")
+	f.Var(&o.Decode, "value-format", "base64, or schema to add decoded keys and values beside the bytes")
+	addSchemasFlag(f, &o.Schemas)
 	judge.addFlags(f)
 	judge.addGradeFlags(f)
 	addFullFlag(cmd)

@@ -104,6 +104,10 @@ func (j *JSONL) Write(r *Record) error {
 			b = appendString(append(b, `,"duplicateBy":`...), l.Mark.By)
 		}
 	}
+	if !j.Redact {
+		b = appendDecoded(b, "keySchema", "decodedKey", r.Schema.Key)
+		b = appendDecoded(b, "valueSchema", "decodedValue", r.Schema.Value)
+	}
 	b = append(b, "}\n"...)
 	_, err := j.w.Write(b)
 	if j.buf = b; cap(b) > maxLineBuffer {

@@ -46,6 +46,10 @@ type row struct {
 	WrittenOffset    *int64      `parquet:"writtenOffset,optional"`
 	WrittenEpoch     *int32      `parquet:"writtenLeaderEpoch,optional"`
 	Lost             *lostRow    `parquet:"lost,optional"`
+	KeySchema        *string     `parquet:"keySchema,optional,dict"`
+	ValueSchema      *string     `parquet:"valueSchema,optional,dict"`
+	DecodedKey       *string     `parquet:"decodedKey,optional"`
+	DecodedValue     *string     `parquet:"decodedValue,optional"`
 }
 
 type headerRow struct {
@@ -99,6 +103,7 @@ func NewParquet(out io.Writer, made string, redact bool) *Parquet {
 		parquet.Compression(&parquet.Snappy),
 		parquet.PageBufferSize(1 << 20),
 		parquet.SkipPageBounds("value"), parquet.SkipPageBounds("key"),
+		parquet.SkipPageBounds("decodedValue"), parquet.SkipPageBounds("decodedKey"),
 		parquet.KeyValueMetadata("kafsck.version", made),
 		parquet.KeyValueMetadata("kafsck.schema", "1"),
 	}
@@ -150,7 +155,9 @@ func (p *Parquet) Write(r *Record) error {
 	if r.Misread {
 		x.WrittenOffset, x.WrittenEpoch = &r.WrittenOffset, &r.WrittenEpoch
 	}
-	size := int64(len(r.Key)+len(r.Value)) + 64
+	x.KeySchema, x.DecodedKey = decodedColumns(r.Schema.Key)
+	x.ValueSchema, x.DecodedValue = decodedColumns(r.Schema.Value)
+	size := int64(len(r.Key)+len(r.Value)+len(r.Schema.Key.JSON())+len(r.Schema.Value.JSON())) + 64
 	p.headers = p.headers[:0]
 	for i := range r.Headers {
 		h := &r.Headers[i]

@@ -2,6 +2,7 @@ package export
 
 import (
 	"kafsck/batch"
+	"kafsck/internal/registry"
 	"kafsck/segment"
 )
 
@@ -63,6 +64,8 @@ type Record struct {
 	Overlaps bool
 	Lost     *Lost // of records that the ruling log does not have; else nil
 	Origin   Origin
+	// Schema has the decoded key and value, which are written beside the bytes. Readers leave it empty.
+	Schema registry.Record
 }
 
 // Origin is the record as it was decoded, for those who ask conditions of it.

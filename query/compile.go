@@ -71,6 +71,9 @@ func Compile(expression string, kinds []*Kind) (c *Condition, err error) {
 			env[s.name] = types.String
 		default:
 			env[s.name] = types.Int
+			if f := s.field[Record]; f != nil && f.inside != nil {
+				env[s.name] = types.Any // may have a fraction
+			}
 		}
 		if s.has != "" {
 			env[s.has] = types.Bool

@@ -114,6 +114,9 @@ func (m *Matcher) put(s *slot, v value) {
 		m.env[s.name] = v.s
 	default:
 		m.env[s.name] = int(v.n)
+		if v.float != 0 {
+			m.env[s.name] = v.float
+		}
 	}
 	if s.has != "" {
 		m.env[s.has] = v.ok
@@ -126,7 +129,7 @@ func (m *Matcher) read(s *slot, l *Line) value {
 	switch {
 	case s.keyed:
 		return f.keyed(l, s.key)
-	case f.open == nil:
+	case f.open == nil && len(s.path) == 0:
 		return f.get(l)
 	case len(s.path) == 0:
 		return f.open(l, s.as)
@@ -135,11 +138,11 @@ func (m *Matcher) read(s *slot, l *Line) value {
 	switch {
 	case s.in:
 		list, ok := at.([]any)
-		return value{b: ok && slices.ContainsFunc(list, func(v any) bool { return of(v, "", s.as.element(s)) == s.among }), ok: ok}
+		return value{b: ok && slices.ContainsFunc(list, func(v any) bool { return exact(v, s.as.element(s)) == s.among }), ok: ok}
 	case s.count:
 		return length(at)
 	}
-	return of(at, "", s.as)
+	return exact(at, s.as)
 }
 
 // element is the type of what a list is searched for.

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -143,10 +142,8 @@ var damageField = strMaybe("damage", "a description of the damage; nil if there 
 
 var recordTime = when("timestamp", "", func(l *Line) int64 { return l.Record.Timestamp })
 
-var recordFields = []Field{
+var recordFields = slicesOf(decodedFields, []Field{
 	num("offset", "", func(l *Line) int64 { return l.Record.Offset }),
-	bytesMaybe("key", "as text, whatever --value-format shows", func(l *Line) []byte { return l.Record.Key }),
-	bytesMaybe("value", "as text; nil is a tombstone", func(l *Line) []byte { return l.Record.Value }),
 	sizeOf("keySize", func(l *Line) []byte { return l.Record.Key }),
 	sizeOf("valueSize", func(l *Line) []byte { return l.Record.Value }),
 	hashOf("keySha256", func(l *Line) []byte { return l.Record.Key }),
@@ -170,7 +167,7 @@ var recordFields = []Field{
 	document("metadata", "for __cluster_metadata: metadata.type, metadata.version, metadata.data.…; see docs/json.md", func(l *Line) json.Marshaler { return l.Metadata }),
 	document("decoded", "for internal topics: decoded.…; see docs/json.md", func(l *Line) json.Marshaler { return l.Decoded }),
 	strMaybe("undecoded", "why metadata, decoded or controlType is missing", func(l *Line) string { return l.Why }),
-}
+})
 
 func sizeOf(name string, of func(l *Line) []byte) Field {
 	return renamed("(--value-format redacted)", numMaybe(name, "bytes", func(l *Line) (int64, bool) {
@@ -214,13 +211,7 @@ func document(name, doc string, of func(l *Line) json.Marshaler) Field {
 			if err != nil {
 				return nil
 			}
-			d := json.NewDecoder(bytes.NewReader(b))
-			d.UseNumber()
-			var v any
-			if d.Decode(&v) != nil {
-				return nil
-			}
-			return v
+			return parseJSON(b)
 		}}
 }
 

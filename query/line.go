@@ -5,6 +5,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
+	"kafsck/internal/registry"
 	"kafsck/segment"
 )
 
@@ -23,6 +24,7 @@ type Line struct {
 	Metadata json.Marshaler      // nil: not decoded
 	Decoded  json.Marshaler      // of an internal topic; nil: not decoded
 	Why      string              // why neither is there; "" nothing is missing
+	Schema   registry.Record     // the key and value, decoded with their schemas
 
 	IndexKind  string // IndexFile: index, timeindex, txnindex
 	Index      segment.IndexShape

@@ -43,10 +43,11 @@ func (t Type) String() string {
 
 // value is what a name stands for on one line; ok false: the line has none.
 type value struct {
-	n  int64
-	s  string
-	b  bool
-	ok bool
+	n     int64
+	float float64 // replaces n unless it is 0
+	s     string
+	b     bool
+	ok    bool
 }
 
 func number(n int64) value { return value{n: n, ok: true} }

@@ -126,6 +126,7 @@ const (
 	ValueAuto      = dumptext.ValueAuto
 	ValueBase64    = dumptext.ValueBase64
 	ValueHex       = dumptext.ValueHex
+	ValueSchema    = dumptext.ValueSchema
 	ValueRedacted  = dumptext.ValueRedacted
 	ValueText      = dumptext.ValueText
 )

@@ -6,6 +6,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
+	"kafsck/internal/registry"
 	"kafsck/logdir"
 	"kafsck/report/internal/dumptext"
 	"kafsck/segment"
@@ -125,6 +126,12 @@ type recordLine struct {
 	Magic         *int8            `json:"magic,omitempty"` // only of formats 0 and 1
 	Decoded       *Decoded         `json:"decoded,omitempty"`
 	Undecoded     *string          `json:"undecoded,omitempty"` // why something is not decoded
+
+	KeySchema   *registry.Value `json:"keySchema,omitempty"`
+	ValueSchema *registry.Value `json:"valueSchema,omitempty"`
+	// These stay last: see textTwins.
+	DecodedKey   json.RawMessage `json:"decodedKey,omitempty"`
+	DecodedValue json.RawMessage `json:"decodedValue,omitempty"`
 }
 
 // nullableBytes is base64 in JSON, null for nil.
@@ -205,6 +212,9 @@ func (d *dumpJSON) Record(r *DumpRecord) {
 	l.Timestamp, _ = timestamp(r.Timestamp)
 	if d.redact {
 		l.Decoded = dumptext.Redact(l.Decoded)
+	} else {
+		l.KeySchema, l.DecodedKey = r.Schema.Key, r.Schema.Key.JSON()
+		l.ValueSchema, l.DecodedValue = r.Schema.Value, r.Schema.Value.JSON()
 	}
 	if d.redact && r.Key != nil {
 		l.KeySize, l.KeyHash = sized(r.Key)

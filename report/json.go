@@ -103,6 +103,9 @@ func addTextTwins(line []byte) []byte {
 				}
 			}
 			key = [2]int{start, i}
+			if name := string(line[start : i+2]); name == `decodedKey":` || name == `decodedValue":` {
+				i = len(line) // the rest is a producer's data, which must not gain fields
+			}
 		case c == '-' || '0' <= c && c <= '9':
 			start := i
 			for i+1 < len(line) && isNumeric(line[i+1]) {

@@ -84,20 +84,23 @@ func (l *logDump) record(rec *report.DumpRecord) {
 	case rec.Why == "":
 	case rec.Unknown:
 		s.Unknown++
-		l.strict(rec)
+		l.strict(rec.Offset, rec.Why)
 	default:
 		s.Undecoded++
 		l.d.a.Fail(exit.Findings)
-		l.strict(rec)
+		l.strict(rec.Offset, rec.Why)
+	}
+	if failure := l.d.schemas.attach(l.t.owner.partition, rec); failure != "" {
+		l.strict(rec.Offset, failure)
 	}
 	l.d.out.Record(rec)
 }
 
 // strict names, with --strict, a record that this version of kafsck does not know or
 // cannot decode.
-func (l *logDump) strict(rec *report.DumpRecord) {
+func (l *logDump) strict(offset int64, why string) {
 	if l.d.opt.Strict {
-		l.d.a.Complain("%s: offset %d: %s", l.t.shown, rec.Offset, rec.Why)
+		l.d.a.Complain("%s: offset %d: %s", l.t.shown, offset, why)
 		l.d.a.Fail(exit.Findings)
 	}
 }

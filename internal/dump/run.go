@@ -26,6 +26,7 @@ type Options struct {
 	Epochs    EpochRange
 	Where     Expression
 	Values    ValueFormat
+	Schemas   input.FileList
 	Full      bool
 	Strict    bool
 	As        Kind
@@ -38,12 +39,18 @@ func (o *Options) selective() bool {
 
 // Run prints every file that args name.
 func Run(ctx context.Context, a *console.App, args []string, opt *Options) error {
+	decode := opt.Values == ValueFormat(report.ValueSchema)
+	opt.Records = opt.Records || decode
 	where, err := newWhereFilter(opt)
 	if err != nil {
 		return err
 	}
+	schemas, err := LoadSchemas(ctx, a, opt.Schemas, args, decode, &RecordFilter{where})
+	if err != nil {
+		return err
+	}
 	d := New(a, opt)
-	d.where = where
+	d.where, d.schemas = where, schemas
 	d.args(ctx, args)
 	return d.Finish(ctx)
 }
@@ -88,6 +95,7 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	}
 	d.sum.NotAsked = d.where.skippedKinds()
 	d.where.printSkipped(d.out)
+	d.schemas.Report(d.a)
 	d.sum.ExitCode = d.a.Bits
 	d.out.Summary(&d.sum)
 	err := d.out.Err()

@@ -27,8 +27,9 @@ type Dumper struct {
 	out report.Dump
 	sum report.DumpSummary
 
-	where *whereFilter // nil: everything is shown
-	named bool         // a file had something to show
+	schemas *Schemas
+	where   *whereFilter // nil: everything is shown
+	named   bool         // a file had something to show
 
 	changed input.Changes // .log files that changed while they were read
 

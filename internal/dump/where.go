@@ -22,6 +22,9 @@ type whereFilter struct {
 	records bool
 	line    query.Line           // reused, to avoid an allocation for each line
 	lacking map[*query.Kind]bool // see skippedKinds
+
+	schemas     *Schemas // nil unless the condition needs them
+	undecodable string   // the first record that it could not look into
 }
 
 // Expression is the value of --where.
@@ -93,6 +96,7 @@ func WhereHelp() string {
   key == "order-17" or value contains "refund"        startsWith, endsWith; lower(key), len(value)
   key matches "^order-[0-9]+$"                        a regular expression
   header("trace") == "a"   value == nil               the last header of the name; null
+  value.customer.id == 17 && value.total > 9.5        in Avro, Protobuf and JSON records
   decoded.key.group == "billing"                      in records of Kafka's own topics
   3 in metadata.data.isr                              an element of a list in one
 
@@ -176,6 +180,10 @@ func (w *whereFilter) record(r *report.DumpRecord) bool {
 	if r.Decoded != nil {
 		l.Decoded = r.Decoded
 	}
+	l.Schema = w.schemas.decode(w.at.Partition, r)
+	if w.undecodable == "" && w.cond.Undecodable(&l) {
+		w.undecodable = locate(w.at.Partition, r.Offset, l.Schema.Failure())
+	}
 	return w.match(l)
 }
 
@@ -237,7 +245,6 @@ func (w *RecordFilter) Keeps(r *export.Record) bool {
 		return true
 	}
 	w.filter.at = query.Place{Partition: r.Partition, TopicID: r.TopicID, Broker: r.Broker, BrokerKnown: r.Broker >= 0, File: r.File}
-	rec := report.DumpRecord{Frame: r.Origin.Frame, Record: r.Origin.Record, TimestampType: r.TimestampType, Legacy: r.Origin.Legacy}
-	decodeRecord(&rec, decoderOf(r.Partition[:max(strings.LastIndexByte(r.Partition, '-'), 0)]))
+	rec := dumpRecordOf(r)
 	return w.filter.record(&rec)
 }

@@ -46,6 +46,27 @@ type Options struct {
 	Against   string
 	Grades    gradeFlag
 	Redact    bool
+	Decode    decodeFlag
+	Schemas   input.FileList
+}
+
+// decodeFlag is --value-format.
+type decodeFlag bool
+
+func (f *decodeFlag) Type() string { return "format" }
+
+func (f *decodeFlag) String() string {
+	if *f {
+		return "schema"
+	}
+	return "base64"
+}
+
+func (f *decodeFlag) Set(s string) error {
+	if *f = parse.Word(s) == "schema"; parse.Word(s) != f.String() {
+		return errors.New("want base64 or schema; --redact leaves values out")
+	}
+	return nil
 }
 
 // Format is --format.
@@ -89,6 +110,8 @@ func (f *gradeFlag) Set(s string) error {
 // Check refuses contradictory flags and chooses the default format.
 func (o *Options) Check() error {
 	switch {
+	case o.Redact && bool(o.Decode):
+		return exit.Usagef("--redact leaves out what --value-format schema would decode")
 	case !o.Lost && o.Against != "":
 		return exit.Usagef("--against is for --lost")
 	case !o.Lost && len(o.Grades) > 0:

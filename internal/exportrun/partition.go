@@ -205,6 +205,7 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 			out.Undecided.Add(r.Offset)
 			continue
 		}
+		x.schemas.Attach(r)
 		if err := w.Write(r); err != nil {
 			return fmt.Errorf("writing the result: %w", err)
 		}

@@ -23,6 +23,7 @@ type Exporter struct {
 	target  *Target
 	judge   *incident.TransactionJudge
 	where   *dump.RecordFilter
+	schemas *dump.Schemas
 	against string // host path
 	text    report.Export
 	lines   *report.JSON // of --json beside --out; nil: none
@@ -50,6 +51,10 @@ func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Expor
 // Run exports every partition, commits the target and prints the report.
 func (x *Exporter) Run(ctx context.Context, s Source) error {
 	a, o, t := x.app, x.o, x.target
+	var err error
+	if x.schemas, err = dump.LoadSchemas(ctx, a, o.Schemas, s.Inc.Case.Inputs, bool(o.Decode), x.where); err != nil {
+		return x.abort(err)
+	}
 	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
 	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
@@ -71,6 +76,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		return exit.ErrInterrupted
 	}
 	a.ComplainAll(s.Errors())
+	x.schemas.Report(a)
 
 	if n := len(x.text.Untold); n > 0 {
 		a.Fail(exit.Incomplete)

@@ -49,6 +49,17 @@ func (v *Value) Label() string {
 // Record is a decoded record. A key or value without Schema Registry framing is nil.
 type Record struct{ Key, Value *Value }
 
+// Failure returns why the value, or else the key, could not be decoded; "" if neither failed.
+func (r Record) Failure() string {
+	switch {
+	case r.Value.Failed():
+		return "value " + r.Value.Label()
+	case r.Key.Failed():
+		return "key " + r.Key.Label()
+	}
+	return ""
+}
+
 // Decode decodes a data record of topic. A nil registry decodes nothing.
 func (r *Registry) Decode(topic string, rec *batch.Record) Record {
 	if r == nil {

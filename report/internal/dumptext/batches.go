@@ -258,12 +258,12 @@ func (t *dumpText) Record(r *DumpRecord) {
 		if decoded != nil {
 			b = append(t.decoded(b, decoded), "\n"+decodedIndent...)
 		}
-		b = t.opt.Values.append(append(b, "key "...), r.Key, t.limit(maxShownKey))
+		b = t.opt.Values.appendDecoded(append(b, "key "...), r.Key, r.Schema.Key, t.limit(maxShownKey))
 		values := t.opt.Values
 		if r.Secret {
 			values = ValueRedacted
 		}
-		b = values.append(append(b, "  value "...), r.Value, t.limit(maxShownValue))
+		b = values.appendDecoded(append(b, "  value "...), r.Value, r.Schema.Value, t.limit(maxShownValue))
 	}
 	for i, h := range r.Headers {
 		if i == 0 {

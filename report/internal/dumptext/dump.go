@@ -6,6 +6,7 @@ import (
 	"kafsck/batch"
 	"kafsck/checkpoint"
 	"kafsck/incident"
+	"kafsck/internal/registry"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -79,6 +80,8 @@ type DumpRecord struct {
 	Why      string         // why it could not be decoded, or not all of it
 	Unknown  bool           // because its type or version is not known: a newer Kafka may
 	Secret   bool           // the value holds a password or a key: its size and hash are shown
+
+	Schema registry.Record // the key and value, decoded with their schemas
 }
 
 // RecordEpoch is -1 before message format 2, as are the producer's numbers.

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"kafsck/internal/registry"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
@@ -23,10 +24,11 @@ const (
 	ValueHex      ValueFormat = "hex"
 	ValueBase64   ValueFormat = "base64"
 	ValueRedacted ValueFormat = "redacted" // size and SHA-256 only
+	ValueSchema   ValueFormat = "schema"   // Schema Registry framing as JSON, anything else like auto
 )
 
 // ValueFormats are all, as --value-format takes them.
-var ValueFormats = []ValueFormat{ValueAuto, ValueText, ValueHex, ValueBase64, ValueRedacted}
+var ValueFormats = []ValueFormat{ValueAuto, ValueText, ValueHex, ValueBase64, ValueRedacted, ValueSchema}
 
 // Show returns b on one line, safe for a terminal. max bounds the bytes of b that are
 // shown, 0 shows all; what is cut says how long it is. nil is "null".
@@ -37,7 +39,7 @@ func (f ValueFormat) append(dst, b []byte, max int) []byte {
 	if b == nil {
 		return append(dst, "null"...)
 	}
-	if f == ValueAuto {
+	if f == ValueAuto || f == ValueSchema {
 		f = guess(b)
 	}
 	if f == ValueRedacted {
@@ -68,6 +70,17 @@ func (f ValueFormat) append(dst, b []byte, max int) []byte {
 		dst = appendSize(append(dst, "… "...), b)
 	}
 	return dst
+}
+
+// appendDecoded shows the decoded form of b if there is one, and names its schema.
+func (f ValueFormat) appendDecoded(dst, b []byte, v *registry.Value, max int) []byte {
+	if v == nil || f == ValueRedacted {
+		return f.append(dst, b, max)
+	}
+	if !v.Failed() {
+		f, b = valueBare, v.JSON()
+	}
+	return fmt.Appendf(f.append(dst, b, max), " (%s)", visible.Escape(v.Label()))
 }
 
 func appendSize(dst, b []byte) []byte {

@@ -1,0 +1,82 @@
+package query
+
+import (
+	"bytes"
+	"encoding/json"
+	"math"
+	"slices"
+
+	"kafsck/internal/registry"
+)
+
+// decodedFields are the key and the value, as text and as decoded with their schemas.
+var decodedFields = slices.Concat(
+	payloadFields("key", "decodedKey", "as text, whatever --value-format shows", func(l *Line) ([]byte, *registry.Value) { return l.Record.Key, l.Schema.Key }),
+	payloadFields("value", "decodedValue", "as text; nil is a tombstone", func(l *Line) ([]byte, *registry.Value) { return l.Record.Value, l.Schema.Value }),
+)
+
+func payloadFields(name, decodedName, doc string, part func(*Line) ([]byte, *registry.Value)) []Field {
+	content := func(l *Line) any {
+		raw, v := part(l)
+		if v == nil {
+			return parseJSON(raw)
+		}
+		return parseJSON(v.JSON())
+	}
+	stored := bytesMaybe(name, doc+"; "+name+".NAME is short for "+decodedName+".NAME", func(l *Line) []byte {
+		raw, _ := part(l)
+		return raw
+	})
+	stored.inside = content
+	decoded := Field{Name: decodedName, Type: Open, Maybe: true, Doc: "decoded with its schema, or as plain JSON", inside: content,
+		open: func(l *Line, as Type) value { return exact(content(l), as) }}
+	schema := document(name+"Schema", "its id, format, name and error", func(l *Line) json.Marshaler {
+		_, v := part(l)
+		if v == nil {
+			return nil
+		}
+		b, _ := json.Marshal(v) // only numbers and strings
+		return json.RawMessage(b)
+	})
+	return []Field{stored, decoded, schema}
+}
+
+// parseJSON returns nil if b is not one JSON value.
+func parseJSON(b []byte) (v any) {
+	d := json.NewDecoder(bytes.NewReader(b))
+	d.UseNumber()
+	if d.Decode(&v) != nil || d.More() {
+		return nil
+	}
+	return v
+}
+
+// exact is like of, but keeps the fraction of a number.
+func exact(v any, as Type) value {
+	if n, ok := v.(json.Number); ok && as == Number {
+		if _, err := n.Int64(); err != nil {
+			if f, _ := n.Float64(); f != math.Trunc(f) || math.Abs(f) >= 1<<63 {
+				return value{float: f, ok: true}
+			}
+		}
+	}
+	return of(v, "", as)
+}
+
+// NeedsSchemas reports whether the condition reads Line.Schema.
+func (c *Condition) NeedsSchemas() bool {
+	return c.reads("key", "decodedKey", "keySchema") || c.reads("value", "decodedValue", "valueSchema")
+}
+
+// Undecodable reports whether the condition looks into a key or value that could not be decoded.
+func (c *Condition) Undecodable(l *Line) bool {
+	return l.Schema.Key.Failed() && c.reads("key", "decodedKey") || l.Schema.Value.Failed() && c.reads("value", "decodedValue")
+}
+
+// reads reports whether the condition has a path into the field stored, or uses one of the others.
+func (c *Condition) reads(stored string, others ...string) bool {
+	return slices.ContainsFunc(c.slots, func(s slot) bool {
+		f := s.field[Record]
+		return f != nil && (f.Name == stored && len(s.path) > 0 || slices.Contains(others, f.Name))
+	})
+}
