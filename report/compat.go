@@ -136,26 +136,35 @@ var (
 	ValueFormats  = dumptext.ValueFormats
 )
 
+// DecodedControl returns the content of a control record.
 func DecodedControl(c *batch.Control) *Decoded { return dumptext.DecodedControl(c) }
 
+// DecodedMetadata returns the content of a metadata record. undecoded says that its fields are unknown.
 func DecodedMetadata(kind string, rec *kraft.Record, undecoded bool) *Decoded {
 	return dumptext.DecodedMetadata(kind, rec, undecoded)
 }
 
+// Explain prints the full description of a finding code.
 func Explain(w io.Writer, c check.Code) error { return diagnosis.Explain(w, c) }
 
+// ListCodes prints each code with its severities and the first sentence of its description.
 func ListCodes(w io.Writer, codes []check.Code) error { return diagnosis.ListCodes(w, codes) }
 
+// ManifestWritten says where a new list is and how to verify it.
 func ManifestWritten(w io.Writer, name string, files, bytes int64, leftOut int, args []string) error {
 	return inventory.ManifestWritten(w, name, files, bytes, leftOut, args)
 }
 
+// MixedClusters says which brokers belong to which cluster, or returns "" if there is only one.
 func MixedClusters(all []*logdir.Broker) string { return page.MixedClusters(all) }
 
+// NewDumpText returns a Dump that prints text for people.
 func NewDumpText(w io.Writer, opt DumpTextOptions) Dump { return dumptext.NewDumpText(w, opt) }
 
+// NewKafka returns a writer of kafka-dump-log's lines. Call Flush at the end.
 func NewKafka(w io.Writer, opt KafkaOptions) *Kafka { return dumptext.NewKafka(w, opt) }
 
+// ThrottleCommands returns the commands that set and remove a throttle on a release.
 func ThrottleCommands(p *incident.CatchupPlan, v broker.Version) []ThrottleCommand {
 	return restart.ThrottleCommands(p, v)
 }

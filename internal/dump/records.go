@@ -69,7 +69,7 @@ func (l *logDump) inRanges(r *batch.Record) bool {
 	return l.d.opt.Offsets.Contains(r.Offset) && l.d.opt.Times.Contains(r.Timestamp)
 }
 
-// record prints a record, and counts it with what became of it.
+// record prints and counts a record, if --where matches it.
 func (l *logDump) record(rec *report.DumpRecord) {
 	if !l.d.where.record(rec) {
 		return
@@ -118,8 +118,8 @@ func decodeControl(rec *report.DumpRecord) {
 	}
 }
 
-// decode decodes a record of one of Kafka's own topics. What is not known, because a newer
-// Kafka wrote it, is no damage; what does not fit what is known is.
+// decodeRecord decodes a control record or a record of an internal topic. An unknown type or version may come
+// from a newer Kafka and is not damage; a mismatch with a known schema is.
 func decodeRecord(rec *report.DumpRecord, kind Kind) {
 	if rec.Legacy == nil && rec.Frame.Batch.Attributes.Control() {
 		decodeControl(rec)
@@ -151,8 +151,7 @@ func decodeRecord(rec *report.DumpRecord, kind Kind) {
 	}
 }
 
-// undecoded tells of records that are not shown: because of what their bytes are, or
-// because of a limit of ours.
+// undecoded reports records that are not shown, because of damage or a limit of kafsck.
 func (l *logDump) undecoded(err error) {
 	l.showBatch()
 	limit := errors.Is(err, batch.ErrTooLarge)

@@ -16,6 +16,7 @@ import (
 	"kafsck/report"
 )
 
+// Options are the flags of kafsck dump.
 type Options struct {
 	Input     input.Options
 	Records   bool
@@ -32,7 +33,7 @@ type Options struct {
 	As        Kind
 }
 
-// selective tells that some partitions of a PATH were asked for, or a range.
+// selective reports whether a partition filter or a range was given.
 func (o *Options) selective() bool {
 	return len(o.Input.Topics) > 0 || len(o.Input.Partitions) > 0 || o.ranged()
 }

@@ -34,7 +34,7 @@ type Dumper struct {
 	changed input.Changes // .log files that changed while they were read
 
 	indexes   bool // an index file or a snapshot was read
-	explained bool // it was told what dump decodes
+	explained bool // KnownFiles has been printed
 }
 
 // target is one file to decode.
@@ -46,7 +46,7 @@ type target struct {
 	base  int64 // base offset in the file's name, -1 none
 }
 
-// ignored tells files that a broker does not read: a write that was not finished.
+// ignored reports whether a broker would ignore the file as an unfinished write.
 func (t *target) ignored() bool { return t.file.Kind == logdir.KindTemporary }
 
 // fileOwner is what a file belongs to.
@@ -54,10 +54,10 @@ type fileOwner struct {
 	partition string // "t-0", "" none or unknown
 	topicID   string
 	broker    *incident.BrokerRef
-	decoder   Kind // what the records of its log are; dumpNothing: what producers sent
+	decoder   Kind // what the records of its log are; kindNone for a user topic
 }
 
-// stopped tells that nothing more should be read.
+// stopped reports whether the run was interrupted or its output failed.
 func (d *Dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.out.Err() != nil }
 
 // args decodes FILEs in their order, then all PATHs in the order of discovery.
@@ -73,7 +73,7 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 			d.stdinArg(ctx)
 		case err == nil && info.IsDir():
 			dirs = append(dirs, arg)
-		default: // what cannot be looked at is told by discovery
+		default: // discovery reports a failed Stat
 			d.fileArg(ctx, arg)
 		}
 	}
@@ -156,9 +156,8 @@ func onlyFile(c *logdir.Case) *logdir.File {
 	return nil
 }
 
-// ownerOf looks around a FILE for what it belongs to: the directory it lies in, if that
-// is a partition's, with the log directory around it; or the meta.properties beside it.
-// Trouble there is no trouble with the file.
+// ownerOf finds the partition and broker of a FILE from the directories around it. Failures there are
+// ignored, since they do not concern the file.
 func (d *Dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) fileOwner {
 	abs, err := filepath.Abs(arg)
 	if err != nil {
@@ -192,8 +191,8 @@ func (d *Dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) file
 	return fileOwner{}
 }
 
-// isPartitionFile tells files that lie in partition directories: where one lies, looking at
-// the directory is not a walk through a disk.
+// isPartitionFile reports whether such files belong in a partition directory. Only then is it cheap to list
+// the directory around one.
 func isPartitionFile(k logdir.Kind) bool {
 	switch k {
 	case logdir.KindLog, logdir.KindIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot,
@@ -329,7 +328,7 @@ func (d *Dumper) indexCache(ctx context.Context, f *logdir.File, owner fileOwner
 	}
 }
 
-// failed tells of a file that could not be read, or not to its end.
+// failed reports a file that could not be read to its end.
 func (d *Dumper) failed(path string, err error) {
 	d.sum.Failed++
 	d.a.Fail(exit.Incomplete)

@@ -79,7 +79,7 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	return x.write(p, out, src.Records(ctx), src)
 }
 
-// chooseCopy chooses the replica that is exported; nil: none, and why.
+// chooseCopy returns the replica to export, or nil, with the reason in either case.
 func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why string, err error) {
 	live := p.Live()
 	if len(live) == 0 {
@@ -135,7 +135,7 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 	return nil, "no leader is known (" + cmp.Or(p.Ruling.Reason, p.Ruling.Why) + "), and the replicas here differ: name one with --from BROKER", nil
 }
 
-// hanging tells hanging transactions from open ones.
+// hanging returns, for each copy, a test of whether an open transaction hangs.
 func (x *Exporter) hanging(ctx context.Context, p *incident.Partition) func(c *incident.Copy) func(producer, first int64) bool {
 	tx := x.judge.Judge(ctx, p)
 	return func(c *incident.Copy) func(producer, first int64) bool {
@@ -154,7 +154,7 @@ func (x *Exporter) hanging(ctx context.Context, p *incident.Partition) func(c *i
 	}
 }
 
-// compacted: offsets may be missing in the copy without anything being lost.
+// compacted reports whether offsets may be missing from the copy without any loss.
 func compacted(p *incident.Partition, c *incident.Copy) bool {
 	return p.Ruling.Policy == "compact" || c.Log.Sparse
 }
@@ -167,7 +167,8 @@ func (x *Exporter) source(p *incident.Partition, c *incident.Copy, hanging func(
 	return &export.Source{Log: c.Log, At: at, Hanging: hanging(c), Compacted: compacted(p, c), MaxBatchBytes: int64(x.o.MaxBatch)}
 }
 
-// keeps tells whether a record is exported. Offsets were chosen before.
+// keeps reports whether a record passes the filters. Without --lost, its source has already applied
+// --offsets.
 func (x *Exporter) keeps(r *export.Record) bool {
 	o := x.o
 	switch {
@@ -181,7 +182,7 @@ func (x *Exporter) keeps(r *export.Record) bool {
 	return x.where.Keeps(r)
 }
 
-// write writes the records of a partition. Those that sources skip are told.
+// write writes the records of a partition, and reports those that sources skip.
 func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, records iter.Seq2[*export.Record, error], sources ...*export.Source) error {
 	w, err := x.target.partition(x, p, out)
 	if err != nil {

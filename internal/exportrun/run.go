@@ -96,7 +96,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	return x.finish()
 }
 
-// abort ends a run that got nowhere.
+// abort gives an error its exit code, and adds that nothing was written.
 func (x *Exporter) abort(err error) error {
 	if _, usage := errors.AsType[*exit.UsageError](err); usage {
 		return err
@@ -113,7 +113,7 @@ func (x *Exporter) abort(err error) error {
 	return &exit.Failure{Bits: exit.Incomplete, Err: err}
 }
 
-// finish ends the output and tells what is in it.
+// finish commits the output and prints the report.
 func (x *Exporter) finish() error {
 	a := x.app
 	for _, p := range x.text.List {

@@ -16,7 +16,7 @@ import (
 // that came first. Values may be borrowed: a Dump keeps none of them.
 type Dump interface {
 	File(f *DumpFile)
-	// Frame is the next stretch of a log: a batch, or bytes that are none.
+	// Frame is the next part of a log: a batch, or bytes outside any batch.
 	Frame(f *segment.Frame)
 	// Record follows the Frame that it lies in.
 	Record(r *DumpRecord)
@@ -92,6 +92,7 @@ func RecordEpoch(r *DumpRecord) int32 {
 	return r.Frame.Batch.PartitionLeaderEpoch
 }
 
+// RecordProducer returns the producer's id and epoch, which are -1 before message format 2.
 func RecordProducer(r *DumpRecord) (id int64, epoch int16) {
 	if r.Legacy != nil {
 		return -1, -1
@@ -99,7 +100,7 @@ func RecordProducer(r *DumpRecord) (id int64, epoch int16) {
 	return r.Frame.Batch.ProducerID, r.Frame.Batch.ProducerEpoch
 }
 
-// RecordDamaged tells that the record may be damaged.
+// RecordDamaged reports whether the CRC of the record or its batch is wrong.
 func RecordDamaged(r *DumpRecord) bool { return r.BadCRC || errors.Is(r.Frame.Damage, batch.ErrCRC) }
 
 // DumpIndex is how the bytes of an index file are used.
@@ -137,7 +138,7 @@ type DumpSummary struct {
 	Other              int64 // bytes that are no batch
 	Entries            int64 // of index files and snapshots printed
 	Failed             int   // files not read, or not to their end
-	// NotAsked are kinds of lines that --where was not asked of, since they lack a name in it.
+	// NotAsked are kinds of lines that --where skipped, because they lack one of its fields.
 	NotAsked []string
 }
 

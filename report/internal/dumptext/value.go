@@ -34,7 +34,7 @@ var ValueFormats = []ValueFormat{ValueAuto, ValueText, ValueHex, ValueBase64, Va
 // shown, 0 shows all; what is cut says how long it is. nil is "null".
 func (f ValueFormat) Show(b []byte, max int) string { return string(f.append(nil, b, max)) }
 
-// append is Show behind what dst holds.
+// append is Show, appending to dst.
 func (f ValueFormat) append(dst, b []byte, max int) []byte {
 	if b == nil {
 		return append(dst, "null"...)
