@@ -79,7 +79,7 @@ func TestPlanOfRecords(t *testing.T) {
 	run(1, "export", "--out", filepath.Join(work, "read.jsonl"), alone)
 	plan = filepath.Join(work, "alone.json")
 	says(run(1, "repair", "plan", "--level", "records", "--out", plan, alone), "quarantine-segment alone/orders-0 (needs --confirm a1)",
-		"1 batch whose records cannot be read, at offsets 240–249, goes to lost+found (2184 bytes)", "kafsck export gives out what can be read of it: do that first")
+		"1 batch whose records cannot be read, at offsets 240–249, goes to lost+found (2184 bytes)", "First save its readable records with kafsck export")
 	run(4, "repair", "apply", plan, "--out", out)
 	says(run(0, "repair", "apply", plan, "--out", out, "--confirm", "a1"), "REPAIRED 1 action", "offsets 0–299, nothing truncated")
 	kept, err := os.ReadFile(filepath.Join(out, "lost+found", "alone", "orders-0", log+".9204-11388"))
@@ -91,5 +91,5 @@ func TestPlanOfRecords(t *testing.T) {
 	// A fault that no change of files mends is told with the reason.
 	stamp := filepath.Join(work, "stamp")
 	put(stamp, "BR-95a")
-	says(run(1, "repair", "plan", "--level", "records", stamp), "NO REPAIR", "max-timestamp-mismatch", "A lookup by time goes by it and passes the batch over, whatever the time index says", "Seek by offset here")
+	says(run(1, "repair", "plan", "--level", "records", stamp), "NO REPAIR", "max-timestamp-mismatch", "A lookup by time uses it and skips the batch", "Seek by offset here")
 }

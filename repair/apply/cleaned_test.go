@@ -81,7 +81,7 @@ func TestOverwritten(t *testing.T) {
 		var loses, gaps string
 		for _, l := range p.Actions[0].Loses {
 			loses += fmt.Sprint(l.From, "-", l.To)
-			if strings.Contains(l.Note, "the CRC is right") {
+			if strings.Contains(l.Note, "the CRC is valid") {
 				t.Errorf("%s: of overwritten bytes the plan says %q", c.dir, l.Note)
 			}
 		}

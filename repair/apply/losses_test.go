@@ -175,7 +175,7 @@ func TestLossesOfEditedPlans(t *testing.T) {
 			a.Edits[0].Pieces[0].Length -= 5
 		}},
 		{"batches in another order", "in their order", func(p *repair.Plan) { slices.Reverse(of(p, "t-0").Edits[0].Pieces) }},
-		{"a name that is too long", "no path below", func(p *repair.Plan) {
+		{"a name that is too long", "not a path below", func(p *repair.Plan) {
 			a := of(p, "u-0")
 			a.Edits = append(a.Edits, repair.Edit{Op: repair.Remove, File: "u-0/" + strings.Repeat("a", 300)})
 		}},

@@ -106,7 +106,7 @@ func TestRefusals(t *testing.T) {
 		}},
 		{"the root went", "is not there", func(t *testing.T, root, out string, p *repair.Plan) { must(t, os.RemoveAll(root)) }},
 		{"nothing confirmed", "must be confirmed|none of the 1 actions", func(t *testing.T, root, out string, p *repair.Plan) { p.Actions[0].Confirmed = false }},
-		{"a path out", "no path below", func(t *testing.T, root, out string, p *repair.Plan) { p.Actions[0].Edits[0].File = "../x" }},
+		{"a path out", "not a path below", func(t *testing.T, root, out string, p *repair.Plan) { p.Actions[0].Edits[0].File = "../x" }},
 		{"a version", "version", func(t *testing.T, root, out string, p *repair.Plan) { p.Version = 9 }},
 		{"a stopped run", "--resume", func(t *testing.T, root, out string, p *repair.Plan) {
 			must(t, os.Mkdir(filepath.Join(filepath.Dir(out), ".OUT.kafsck-"+p.ID), 0o755))

@@ -307,7 +307,7 @@ func unseen(raw []byte, held map[string]bool, dir string, s *repair.SalvagedPart
 
 // tailTold: the end of the chosen copy is damaged, and the result says that it is another one's.
 func tailTold(s *repair.SalvagedPartition) bool {
-	return slices.ContainsFunc(s.Notes, func(n string) bool { return strings.HasPrefix(n, "behind offset ") })
+	return slices.ContainsFunc(s.Notes, func(n string) bool { return strings.HasPrefix(n, "after offset ") })
 }
 
 // told: the gap list says that a copy has something there that nothing ties to the line. Where two

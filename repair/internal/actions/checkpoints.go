@@ -29,10 +29,10 @@ func (w *dirPlanner) fixCheckpointLines() {
 		what    string
 		because string
 	}{
-		{"log-start-beyond-end", plan.LogStarts, first, "the base offset of the first segment", "the records are there, and a start with the line as it is deletes them all"},
+		{"log-start-beyond-end", plan.LogStarts, first, "the base offset of the first segment", "the records exist, and with this line the next start would delete them all"},
 		{"log-start-negative", plan.LogStarts, first, "the base offset of the first segment", "no log starts below 0"},
 		{"recovery-point-beyond-end", plan.RecoveryPoints, w.end, "the log end", "no record was flushed above the log end"},
-		{"cleaner-position-out-of-range", plan.CleanerOffsets, w.log.LogStartOffset, "the log start", "the cleaner begins there again, which costs time and nothing else"},
+		{"cleaner-position-out-of-range", plan.CleanerOffsets, w.log.LogStartOffset, "the log start", "the cleaner restarts there, which only costs time"},
 	} {
 		list := w.findingsIn(w.dir, l.code)
 		if len(list) == 0 || w.lines[lineKey{w.t, l.name, w.dir.Topic, w.dir.Partition}] {
@@ -90,7 +90,7 @@ func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
 		return
 	}
 	a.Does = fmt.Sprintf("%s: %s to the log end; all others stay", plan.RecoveryPoints, words.Count(len(a.Edits), "line is raised", "lines are raised"))
-	a.Why = worstSummary(list) + "; every CRC, index and snapshot of these logs was checked here and nothing is wrong with them, so that a scan of their last segments is enough"
+	a.Why = worstSummary(list) + "; every CRC, index and snapshot of these logs was verified, so scanning their last segments is enough"
 	b.addAction(t, nil, a, list)
 }
 
@@ -102,9 +102,9 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 		file *logdir.CheckpointFile
 		how  string
 	}{
-		{"recovery-point-file-malformed", plan.RecoveryPoints, t.Dir.RecoveryPoints, "a partition without a line that can be believed begins its recovery at its last segment"},
-		{"watermark-file-malformed", plan.HighWatermarks, t.Dir.HighWatermarks, "a partition without a line that can be believed has none: its high watermark comes back from its leader, or its replicas"},
-		{"log-start-file-malformed", plan.LogStarts, t.Dir.LogStarts, "a partition without a line that can be believed starts where its epoch file and another replica say; else with its first segment, and what was deleted in that is served again"},
+		{"recovery-point-file-malformed", plan.RecoveryPoints, t.Dir.RecoveryPoints, "a partition without a plausible line is recovered from its last segment"},
+		{"watermark-file-malformed", plan.HighWatermarks, t.Dir.HighWatermarks, "a partition without a plausible line gets none; replication restores its high watermark"},
+		{"log-start-file-malformed", plan.LogStarts, t.Dir.LogStarts, "a partition without a plausible line starts where its epoch file and another replica agree, or else at its first segment, whose deleted records are then served again"},
 		{"cleaner-file-malformed", plan.CleanerOffsets, t.Dir.CleanerOffsets, "a partition without a line is cleaned from its start"},
 	} {
 		list := b.findingsOfRoot(t, c.code)
@@ -170,7 +170,7 @@ func (b *builder) removeStaleLines(t *assemble.Target) {
 		if len(list) == 0 {
 			continue
 		}
-		a := plan.Action{Kind: plan.FixLine, Why: worstSummary(list) + "; no directory here is that partition's", Undo: "the old file is in lost+found"}
+		a := plan.Action{Kind: plan.FixLine, Why: worstSummary(list) + "; that partition has no directory here", Undo: "the old file is in lost+found"}
 		var gone []string
 		for _, e := range c.file.Entries {
 			here := slices.ContainsFunc(t.Dir.Partitions, func(p *logdir.Partition) bool {
@@ -188,7 +188,7 @@ func (b *builder) removeStaleLines(t *assemble.Target) {
 			continue
 		}
 
-		a.Does = fmt.Sprintf("%s: the lines of %s go; all others stay", c.name, words.Few(gone, 3))
+		a.Does = fmt.Sprintf("%s: removes the lines of %s; all others stay", c.name, words.Few(gone, 3))
 		b.addAction(t, nil, a, list)
 	}
 }

@@ -25,7 +25,7 @@ func (w *dirPlanner) rewriteEpochs() {
 	if a := w.actionEditing("leader-epoch-checkpoint"); a != nil && (!a.Confirm || !w.epochs.Changed || !slices.Equal(w.lineage, w.epochs.Cache().TruncateFromEnd(w.log.LogEndOffset))) {
 		// The action on the log writes it. A separate action is only worthwhile if that one needs confirmation and the
 		// file is the same without it.
-		a.Why += "; it also mends this: " + worstSummary(list)
+		a.Why += "; it also repairs this: " + worstSummary(list)
 		answer(a, list...)
 		return
 	}

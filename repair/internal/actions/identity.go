@@ -74,7 +74,7 @@ func (b *builder) fixTopicIDs(t *assemble.Target) {
 		}
 		id := like[0].TopicID.String()
 		b.addAction(t, own, plan.Action{Kind: plan.WritePartitionMeta, Confirm: true, Does: "partition.metadata with topic id " + id + ", in place of " + own.TopicID.String(),
-			Why:  worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; every record that this one and the %s of the other id hold is the same, epochs included. Only the cluster knows its topic's id (kafka-topics.sh --describe): with a wrong one it sets the directory aside as -stray", words.Count(len(like), "directory", "directories")),
+			Why:  worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; all records that it shares with the %s of the other id are equal, epochs included. Check the id with kafka-topics.sh --describe: with a wrong one the broker renames the directory to -stray", words.Count(len(like), "directory", "directories")),
 			Undo: "the old file is in lost+found", Edits: []plan.Edit{assemble.WriteTopicID(assemble.DirName(own), id)}}, []*locatedFinding{x})
 	}
 }
@@ -103,7 +103,7 @@ func (b *builder) writeMetaProperties(t *assemble.Target) {
 	m := from.Meta
 
 	b.addAction(t, nil, plan.Action{Kind: plan.WriteMetaProperties, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
-		Why: worstSummary(list) + fmt.Sprintf("; %s is another disk of this broker. The broker gives the directory a new directory.id, and the controller then takes its replicas for moved there", from.Path), Undo: undoWrite(t.Dir.MetaFile),
+		Why: worstSummary(list) + fmt.Sprintf("; %s is another disk of this broker. The broker assigns a new directory.id, and the controller then treats its replicas as moved", from.Path), Undo: undoWrite(t.Dir.MetaFile),
 		Confirm: true, Edits: []plan.Edit{assemble.WriteMeta(from)}}, list)
 }
 
@@ -129,24 +129,24 @@ func (b *builder) moveDirsAside(t *assemble.Target) {
 		if len(edits) == 0 {
 			continue
 		}
-		b.addAction(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(fileNames(edits)) + " with all below goes out of the log directory", Why: worstSummary([]*locatedFinding{x}) + "; a broker refuses to start with it",
-			Undo: "everything below it is in lost+found", Edits: edits}, []*locatedFinding{x})
+		b.addAction(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(fileNames(edits)) + " is moved out of the log directory, with its contents", Why: worstSummary([]*locatedFinding{x}) + "; a broker refuses to start with it",
+			Undo: "its contents are in lost+found", Edits: edits}, []*locatedFinding{x})
 	}
 	for _, x := range b.findingsOfRoot(t, "leftover-directory") {
 		if x.Severity >= finding.Loss || x.dir == nil || x.dir.State == logdir.Live {
 			continue
 		}
-		b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " goes out of the log directory", Why: worstSummary([]*locatedFinding{x}) + "; nothing here tells that nobody wants it, so this is a choice",
-			Undo: "everything below it is in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
+		b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " is moved out of the log directory", Why: worstSummary([]*locatedFinding{x}) + "; it may still be wanted, so you must decide",
+			Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
 	}
 	for _, x := range b.findingsOfRoot(t, "duplicate-partition-dirs") {
 		switch {
 		case x.Severity > finding.Note:
 			b.moveDuplicateAside(x)
 		case x.dir != nil && x.dir.State == logdir.Future:
-			b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " goes out of the log directory: the move to this disk ends",
-				Why:  worstSummary([]*locatedFinding{x}) + "; the broker goes on with the move by itself, so this is a choice, and the live directory has what it has been copied from",
-				Undo: "everything below it is in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
+			b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " is moved out of the log directory, which cancels the move to this disk",
+				Why:  worstSummary([]*locatedFinding{x}) + "; the broker would continue the move, so you must decide; the live directory has the original data",
+				Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
 		}
 	}
 }
@@ -183,9 +183,9 @@ func (b *builder) moveDuplicateAside(x *locatedFinding) {
 			owner[better].Inputs[assemble.FilePath(better.dir, seg.Log.Name)] = true
 		}
 	}
-	b.addAction(t, worse.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: fmt.Sprintf("%s goes out of %s, the other one stays", assemble.DirName(worse.dir), t.Spec.Name),
-		Why:   worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; %s, %s. The newer epoch is the one that a leader wrote last; kafsck diff shows what only the other one holds: export that first", describe(better), describe(worse)),
-		Loses: worse.lossesIfRemoved(), Undo: "everything below it is in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(worse.dir)}}}, []*locatedFinding{x})
+	b.addAction(t, worse.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: fmt.Sprintf("%s is moved out of %s; the other one stays", assemble.DirName(worse.dir), t.Spec.Name),
+		Why:   worstSummary([]*locatedFinding{x}) + fmt.Sprintf("; %s, %s. The newer epoch was written last. First export what only the other directory holds; kafsck diff shows it", describe(better), describe(worse)),
+		Loses: worse.lossesIfRemoved(), Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(worse.dir)}}}, []*locatedFinding{x})
 }
 
 // compareWithSurvivor splits the offsets of a broker's second live directory by whether the surviving one has
@@ -201,7 +201,7 @@ func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
 	gone, err := diff.Missing(stays.Content(), w.copy.Content(), 0, w.p.Ruling.Policy == "compact")
 	w.Check(err)
 	for _, g := range gone {
-		l := plan.PlanLoss{From: g.From, To: g.To, HeldBy: []int32{}, Note: "what the directory that stays lacks"}
+		l := plan.PlanLoss{From: g.From, To: g.To, HeldBy: []int32{}, Note: "not in the remaining directory"}
 		for _, o := range w.p.Live() {
 			if o == stays || o.Err != nil || o.Log == nil || !o.Broker.Known {
 				continue
@@ -223,7 +223,7 @@ func (w *dirPlanner) compareWithSurvivor(f *dirFacts) {
 	next := f.first
 	held := func(to int64) {
 		if next < to {
-			all = append(all, plan.PlanLoss{From: next, To: to, HeldBy: []int32{w.copy.Broker.ID}, Note: "the directory that stays has the same"})
+			all = append(all, plan.PlanLoss{From: next, To: to, HeldBy: []int32{w.copy.Broker.ID}, Note: "also in the remaining directory"})
 		}
 	}
 	for _, l := range f.losses {
@@ -243,7 +243,7 @@ func (f *dirFacts) lossesIfRemoved() []plan.PlanLoss {
 	if f.first >= f.end {
 		return nil
 	}
-	return []plan.PlanLoss{{From: f.first, To: f.end, HeldBy: []int32{}, Note: "this directory as a whole; what the other one holds as well is not lost"}}
+	return []plan.PlanLoss{{From: f.first, To: f.end, HeldBy: []int32{}, Note: "the whole directory; records that the other one also holds are not lost"}}
 }
 
 // cleanRemoteCache removes corrupt files from remote-log-index-cache. The broker fetches them again.
@@ -275,7 +275,7 @@ func (w *dirPlanner) removeTempFiles() {
 		}
 	}
 	if len(edits) > 0 {
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "unfinished write", "unfinished writes") + ": " + listFiles(edits), Why: worstSummary(list) + "; nobody reads it",
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "unfinished write", "unfinished writes") + ": " + listFiles(edits), Why: worstSummary(list) + "; Kafka never reads it",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }

@@ -75,7 +75,7 @@ func (w *dirPlanner) rebuildIndexes() {
 		answers := slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return !w.concerns(x, ext) })
 		why := w.indexWhy(answers, faults, edits)
 		if slices.ContainsFunc(answers, w.survivesStart) {
-			why += "; a start makes an empty one where there is none, and never fills it: retention and lookups by time then go by the time at which the .log file was last modified"
+			why += "; a start would create an empty one and never fill it, so retention and lookups by time would use the modification time of the .log"
 		}
 		if stay {
 			// The finding remains for the empty segments, which need no action.
@@ -86,11 +86,11 @@ func (w *dirPlanner) rebuildIndexes() {
 				}
 				return false
 			})
-			why += " (those of empty segments are made by the broker)"
+			why += " (the broker creates those of empty segments)"
 		}
 		w.addAction(w.t, w.dir, plan.Action{
 			Kind:  indexKinds[ext],
-			Does:  fmt.Sprintf("%s built anew from %s: %s", words.Count(len(edits), ext+" file", ext+" files"), words.Plural(len(edits), "its .log", "their .log files"), listFiles(edits)),
+			Does:  fmt.Sprintf("%s rebuilt from %s: %s", words.Count(len(edits), ext+" file", ext+" files"), words.Plural(len(edits), "its .log", "their .log files"), listFiles(edits)),
 			Why:   why + w.crcClause(len(edits)),
 			Undo:  w.undoIndexes(edits),
 			Edits: edits,
@@ -99,7 +99,7 @@ func (w *dirPlanner) rebuildIndexes() {
 
 	if len(orphans) > 0 {
 		zeroCapacity := slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return x.Code != "zero-capacity-index" })
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: "index files of an empty segment go: " + listFiles(orphans), Why: cmp.Or(w.indexWhy(zeroCapacity, faults, orphans), "they speak of batches that the .log does not have") + "; a broker makes them at its next start (after a clean shutdown with a line at level ERROR that it could not find them, which means nothing)",
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: "removes the index files of an empty segment: " + listFiles(orphans), Why: cmp.Or(w.indexWhy(zeroCapacity, faults, orphans), "they refer to batches that the .log does not have") + "; the broker recreates them at its next start (after a clean shutdown it logs a harmless ERROR that it could not find them)",
 			Undo: "the files are in lost+found", Edits: orphans}, zeroCapacity)
 	}
 	if e := w.removeOrphans(); len(e) > 0 {

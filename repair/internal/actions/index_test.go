@@ -39,16 +39,16 @@ func TestIndexes(t *testing.T) {
 		{"preallocated", "BR-34", "orders-0", nil, []string{third + ".index", third + ".timeindex"}, nil, nil, ""},
 		{"full of zeros", "BR-36", "orders-0", nil, []string{third + ".timeindex"}, nil, nil, ""},
 		{"of an empty segment", "BR-37a", "orders-0", nil, nil, nil, []string{fourth + ".index"}, ""},
-		{"of an empty segment and another one", "BR-37a", "orders-0", gone(second + ".index"), []string{second + ".index"}, nil, []string{fourth + ".index"}, "those of empty segments are made by the broker"},
+		{"of an empty segment and another one", "BR-37a", "orders-0", gone(second + ".index"), []string{second + ".index"}, nil, []string{fourth + ".index"}, "the broker creates those of empty segments"},
 		{"of an empty segment, and another one that is cut off", "BR-37a", "orders-0", func(t *testing.T, dir string) {
 			change(t, filepath.Join(dir, second+".index"), func(b []byte) []byte { return b[:len(b)-3] })
-		}, []string{second + ".index"}, nil, []string{fourth + ".index"}, "those of empty segments are made by the broker"},
+		}, []string{second + ".index"}, nil, []string{fourth + ".index"}, "the broker creates those of empty segments"},
 		// The .log was the only copy: what is left of it tells where to look, until somebody has it.
 		{"of a log that is gone", "BR-88c", "orders-0", nil, nil, nil, nil, ""},
 		{"without a log", "BR-37b", "orders-0", nil, nil, []string{"00000000000000000500.index", "00000000000000000500.timeindex"}, nil, "there is no .log|without a .log"},
 		{"a missing time index", "BR-37c", "orders-0", nil, []string{second + ".timeindex"}, nil, nil, ""},
 		{"missing ones of both kinds", "BR-37c", "orders-0", gone(first + ".index"), []string{first + ".index", second + ".timeindex"}, nil, nil, ""},
-		{"without room", "BR-39", "orders-0", nil, nil, []string{fourth + ".index", fourth + ".timeindex"}, nil, "which means nothing"},
+		{"without room", "BR-39", "orders-0", nil, nil, []string{fourth + ".index", fourth + ".timeindex"}, nil, "a harmless ERROR"},
 		{"of the size that they cannot shrink from", "BR-91", "orders-0", nil, []string{first + ".index", first + ".timeindex", second + ".index", second + ".timeindex", third + ".index", third + ".timeindex"}, nil, nil, ""},
 		// Those of a set-aside cleaning are no index files of the log: nothing is built for it.
 		{"while a cleaning is open", "BR-56c", "b1/kv-0", gone(third[:17] + "230.index"), nil, nil, nil, ""},

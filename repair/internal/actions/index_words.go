@@ -20,7 +20,7 @@ var indexFindings = map[finding.Code]struct {
 	"index-missing":           {replica.IndexMissing, "1 segment has no *", "# segments have no *"},
 	"timeindex-missing":       {replica.TimeIndexMissing, "1 segment has no *", "# segments have no *"},
 	"timeindex-empty":         {replica.TimeIndexEmpty, "1 * of a closed segment has no entry", "# * files of closed segments have no entry"},
-	"index-misaligned":        {replica.IndexMisaligned, "the size of 1 * is no multiple of its entries'", "the sizes of # * files are no multiples of their entries'"},
+	"index-misaligned":        {replica.IndexMisaligned, "the size of 1 * is not a multiple of the entry size", "the sizes of # * files are not multiples of the entry size"},
 	"index-not-trimmed":       {replica.IndexNotTrimmed, "1 * has its preallocated size", "# * files have their preallocated size"},
 	"index-full-of-zeros":     {replica.IndexFullOfZeros, "1 * is full of zeros and holds no entry", "# * files are full of zeros and hold no entry"},
 	"timeindex-full-of-zeros": {replica.TimeIndexFullOfZeros, "1 * is full of zeros and holds no entry", "# * files are full of zeros and hold no entry"},

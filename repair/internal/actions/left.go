@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	moreCopies = "kafsck salvage takes whatever part of them any copy has, files that were set aside too. If another copy of the partition exists that is not among these PATHs, give it as well and plan again."
-	saveAround = "Save what stands around it (kafsck dump --records), and do not start this broker uncleanly before. kafsck diff shows what the other replicas have there."
+	moreCopies = "kafsck salvage takes any part of them from any copy, including files that were set aside. If you have another copy of the partition, add it to the PATHs and plan again."
+	saveAround = "Save the records around it (kafsck dump --records) before this broker starts after an unclean shutdown. kafsck diff shows what the other replicas have there."
 	idOutside  = "The topic id is the same in all partitions of the topic, on all brokers: give one more of them, or the directory of a controller, and plan again."
 )
 
 // leftReasons gives, by finding, why it is not repaired and what to do instead ("" for the finding's own
 // advice).
 var leftReasons = map[finding.Code][2]string{
-	"hanging-transaction":              {"only the broker can end a transaction: a marker that is written into a file would be on one replica alone", ""},
-	"quorum-state":                     {"quorum-state remembers for whom this voter voted: without it, or with another one, it may vote twice in one epoch, and the quorum may elect two leaders", ""},
-	"voter-lost-state":                 {"a voter that lost its state may vote again in an epoch in which it has voted: then committed metadata may be voted away", ""},
+	"hanging-transaction":              {"only the broker can end a transaction: a marker written into a file would exist on only one replica", ""},
+	"quorum-state":                     {"quorum-state records this voter's vote: if it is removed or replaced, the voter may vote twice in one epoch, and the quorum may elect two leaders", ""},
+	"voter-lost-state":                 {"a voter that lost its state may vote twice in one epoch, which can lose committed metadata", ""},
 	"metadata-log-damaged":             {"the cluster metadata come from the quorum, never from an edited file", ""},
 	"metadata-log-diverges":            {"the cluster metadata come from the quorum, never from an edited file", ""},
 	"metadata-snapshot-missing":        {"the cluster metadata come from the quorum, never from an edited file", ""},
@@ -36,62 +36,62 @@ var leftReasons = map[finding.Code][2]string{
 	"segment-gap":                      {"no other replica among the inputs has the missing offsets with the same batches on both sides", moreCopies},
 	"index-orphan":                     {"no other replica among the inputs has the missing offsets with the same batches on both sides", moreCopies},
 	"offset-gap":                       {"no other replica among the inputs has the missing offsets with the same batches on both sides", moreCopies},
-	"topic-id-mismatch":                {"the id decides whether the cluster deletes the directory: that is not for a file to say", ""},
-	"cluster-id-mismatch":              {"the id says to which cluster the disk belongs, and only its owner knows", ""},
-	"node-id-mismatch":                 {"the id says to which node the disk belongs, and only its owner knows", ""},
-	"directory-id":                     {"the id says to the controller which disk this is, and only its owner knows", ""},
+	"topic-id-mismatch":                {"the id decides whether the cluster deletes the directory, and the files cannot show which one is right", ""},
+	"cluster-id-mismatch":              {"only you know which cluster the disk belongs to", ""},
+	"node-id-mismatch":                 {"only you know which node the disk belongs to", ""},
+	"directory-id":                     {"the id identifies the disk to the controller, and only you know which disk this is", ""},
 	"meta-properties-missing":          {"no other disk of this broker is among the inputs, and an id is never invented", ""},
 	"meta-properties-malformed":        {"no other disk of this broker is among the inputs, and an id is never invented", ""},
 	"partition-metadata-missing":       {"neither another replica nor the metadata among the inputs know the topic id", idOutside},
 	"partition-metadata-malformed":     {"neither another replica nor the metadata among the inputs know the topic id", idOutside},
 	"epoch-out-of-line":                {"no other replica here has the batch with another epoch, and a header is never patched", "Do not let a broker rebuild leader-epoch-checkpoint from this log: kafsck repair epochs writes one without this epoch. kafsck diff shows what the other replicas have there."},
-	"inner-record-invalid":             {"more batches than a plan lists have a right CRC and records that cannot be read", ""},
-	"batch-codec-unknown":              {"the batch passes its CRC: what its bytes mean cannot be guessed", ""},
-	"lz4-header-checksum-wrong":        {"the batch passes its CRC: it was written so", ""},
-	"batch-header-impossible":          {"the batch passes its CRC: it was written so", ""},
-	"producer-epoch-regression":        {"the batches pass their CRC: they were written so", ""},
-	"transaction-marker-invalid":       {"the batch passes its CRC: it was written so", ""},
-	"txn-data-without-marker":          {"a marker is never made, and no other replica among the inputs has it between the same two batches", moreCopies},
-	"sequence-gap":                     {"the batches pass their CRC: nothing tells what is missing", ""},
-	"sequence-repeat":                  {"the batches pass their CRC: they were written so", ""},
+	"inner-record-invalid":             {"too many batches have a valid CRC and unreadable records for a plan to list them", ""},
+	"batch-codec-unknown":              {"the batch passes its CRC, and its encoding cannot be guessed", ""},
+	"lz4-header-checksum-wrong":        {"the batch passes its CRC, so it was written this way", ""},
+	"batch-header-impossible":          {"the batch passes its CRC, so it was written this way", ""},
+	"producer-epoch-regression":        {"the batches pass their CRC, so they were written this way", ""},
+	"transaction-marker-invalid":       {"the batch passes its CRC, so it was written this way", ""},
+	"txn-data-without-marker":          {"markers are never invented, and no other replica among the inputs has it between the same two batches", moreCopies},
+	"sequence-gap":                     {"the batches pass their CRC, and what is missing cannot be determined", ""},
+	"sequence-repeat":                  {"the batches pass their CRC, so they were written this way", ""},
 	"future-timestamp":                 {"timestamps are data", ""},
 	"timestamp-negative":               {"timestamps are data", ""},
-	"max-timestamp-mismatch":           {"the header says so under its CRC. A lookup by time goes by it and passes the batch over, whatever the time index says, and the next recovery builds that from the headers again", "Seek by offset here. Where time-based retention must not wait for it, or not come too early, set retention by size meanwhile."},
-	"file-unreadable":                  {"permissions are not for a repair of bytes to change", ""},
-	"leftover-directory":               {"it may hold records that the live one lacks, or all that the broker has: no plan takes it out", ""},
-	"remote-segment-not-in-lineage":    {"what is in remote storage is no file here", ""},
-	"acked-records-only-on":            {"you must choose which copy to keep: export first", "Keep the holders stopped, and save what they alone have (kafsck export --lost); kafsck loss names offsets, proof and holders."},
+	"max-timestamp-mismatch":           {"the CRC covers that field. A lookup by time uses it and skips the batch, and the next recovery rebuilds the time index from the headers", "Seek by offset here. If time-based retention would come too early or too late, use retention by size for now."},
+	"file-unreadable":                  {"a repair does not change permissions", ""},
+	"leftover-directory":               {"it may hold records that the live directory lacks, or the broker's only copy, so it is not removed", ""},
+	"remote-segment-not-in-lineage":    {"kafsck does not change remote storage", ""},
+	"acked-records-only-on":            {"you must choose which copy to keep: export first", "Keep the holders stopped, and save the records that only they have (kafsck export --lost); kafsck loss lists offsets, proof and holders."},
 	"divergence":                       {"you must choose which copy to keep: export first", "kafsck diff shows each range, kafsck loss what is lost with it. Save what only one side has (kafsck export --lost); then --truncate [BROKER:]TOPIC-PARTITION@OFFSET plans the cut."},
 	"replica-ahead-of-leader":          {"you must choose which copy to keep: a copy with more records is never cut to one with fewer", ""},
 	"unclean-election-estimate":        {"the election cannot be undone; export the lost records from the remaining copies", ""},
 	"epoch-skips-committed-range":      {"you must choose which copy to keep: export first", ""},
 	"leader-batch-bad-followers-stuck": {"no other replica here has the batch", ""},
-	"out-of-space-pattern":             {"it is many findings at once, of which each is planned by itself", "Make room on the disk before the broker starts."},
-	"cleaner-stuck-before":             {"what the cleaner stands before is told by another finding", ""},
-	"metadata-stale":                   {"it is about which files were copied", ""},
-	"leader-not-among-inputs":          {"it is about which files were copied", ""},
+	"out-of-space-pattern":             {"it summarises other findings, which are planned separately", "Make room on the disk before the broker starts."},
+	"cleaner-stuck-before":             {"another finding describes what blocks the cleaner", ""},
+	"metadata-stale":                   {"it only concerns which files were copied", ""},
+	"leader-not-among-inputs":          {"it only concerns which files were copied", ""},
 	"batch-crc-mismatch":               {"", saveAround},
 	"log-bytes-unreadable":             {"", saveAround},
 	"log-bytes-zeroed":                 {"", saveAround},
 	"batch-magic-unknown":              {"", saveAround},
 	"base-offset-out-of-line":          {"", saveAround},
-	"interrupted-swap":                 {"neither the cleaner's output nor the originals are whole", ""},
-	"duplicate-partition-dirs":         {"more than two directories, or one that is mended first", ""},
-	"bad-segment-name":                 {"the name says nothing of the offsets inside", "Move the file out of the log directory, then kafsck salvage --scan FILE."},
+	"interrupted-swap":                 {"neither the cleaner's output nor the originals are complete", ""},
+	"duplicate-partition-dirs":         {"there are more than two directories, or one must be repaired first", ""},
+	"bad-segment-name":                 {"the file name does not give its offsets", "Move the file out of the log directory, then kafsck salvage --scan FILE."},
 }
 
 // whyLeft returns why a finding is not repaired and what to do instead.
 func whyLeft(x *locatedFinding) (why, next string) {
 	w := leftReasons[x.Code]
 	if why = cmp.Or(x.refusal, w[0]); why == "" {
-		why = "nothing in these inputs proves a remedy"
+		why = "these inputs do not support a safe repair"
 	}
 	for _, next = range []string{w[1], x.Next, check.Next(x.Code)} {
 		if next = withoutPlan(next); next != "" {
 			return why, next
 		}
 	}
-	return why, "kafsck explain " + string(x.Code) + " tells more; kafsck diff compares the replicas."
+	return why, "kafsck explain " + string(x.Code) + " has details; kafsck diff compares the replicas."
 }
 
 // withoutPlan removes the advice to make a plan, which is useless inside one.

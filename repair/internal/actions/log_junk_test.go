@@ -72,7 +72,7 @@ func TestJunkAtTheEnd(t *testing.T) {
 				t.Fatalf("%v", kinds(p))
 			}
 			a := &p.Actions[i]
-			if !a.Confirm || a.Confirmed || !strings.Contains(a.Why, "not the zeros or the broken-off batch that a crash leaves") {
+			if !a.Confirm || a.Confirmed || !strings.Contains(a.Why, "a crash leaves zeros or a torn batch, not this") {
 				t.Errorf("confirm %v: %s", a.Confirm, a.Why)
 			}
 			for k := range a.Loses {

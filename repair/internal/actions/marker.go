@@ -148,7 +148,7 @@ func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdi
 			case p.Err != nil:
 				out[p.Partition] = []StartCut{{File: "it could not be read", Bytes: 1}}
 			case p.Loaded.Outcome == broker.DirOffline || p.Loaded.Outcome == broker.BrokerAborts:
-				out[p.Partition] = append(StartCuts(p.Loaded), StartCut{File: "the start ends there", Bytes: 1})
+				out[p.Partition] = append(StartCuts(p.Loaded), StartCut{File: "the start fails there", Bytes: 1})
 			default:
 				if cuts := StartCuts(p.Loaded); len(cuts) > 0 {
 					out[p.Partition] = cuts
@@ -162,14 +162,14 @@ func (b *builder) predictCuts(t *assemble.Target, clean *bool, asked func(*logdi
 // keepMarker changes an action so that the marker stays. others is what removing it would cost.
 func (b *builder) keepMarker(t *assemble.Target, a *plan.Action, others []extraCuts) {
 	a.Edits = slices.DeleteFunc(a.Edits, removes(plan.CleanMarker))
-	told := "; the marker of a clean shutdown stays"
+	told := "; the clean shutdown marker stays"
 	if as := t.Dir.CleanShutdownAs; as != nil && as.HasBrokerEpoch {
 		a.Edits = append(a.Edits, assemble.Write(plan.CleanMarker, ""))
 		told += ", without the broker epoch in it"
 	}
 	a.Does += told
 	if len(others) > 0 {
-		a.Why += fmt.Sprintf("; without the marker a start would also cut %s, so it stays: what a start would find anew is rebuilt here", describeCuts(others))
+		a.Why += fmt.Sprintf("; without the marker a start would also cut %s, so it stays, and the plan rebuilds what recovery would", describeCuts(others))
 	} else {
 		a.Why += "; the marker stays for the other logs of the directory: without it a start would cut one of them"
 	}
@@ -199,7 +199,7 @@ func (b *builder) ensureSnapshot(t *assemble.Target, a *plan.Action) {
 
 // refuseRescan returns the error for a rescan that would make the next start truncate other logs.
 func (b *builder) refuseRescan(a *plan.Action, others []extraCuts) error {
-	why := fmt.Sprintf("the marker of a clean shutdown would have to go for it, and a start without the marker cuts %s: have that mended first, or set aside", describeCuts(others))
+	why := fmt.Sprintf("that requires removing the clean shutdown marker, and a start without the marker cuts %s: repair that or move it aside first", describeCuts(others))
 	for i := range b.opt.Rescan {
 		if t := &b.opt.Rescan[i]; fmt.Sprintf("%s-%d", t.Topic, t.Partition) == a.Partition {
 			return &Uncut{t.Typed, why}

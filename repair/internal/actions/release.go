@@ -14,7 +14,7 @@ import (
 type NeedRelease struct{ Why string }
 
 func (n *NeedRelease) Error() string {
-	return n.Why + ": say with --kafka which release is to start on the result"
+	return n.Why + ": name the release that will start on the result with --kafka"
 }
 
 // chooseRelease infers the release from the inputs, as predict start does, unless the user named one.
@@ -28,7 +28,7 @@ func (b *builder) chooseRelease() error {
 	for _, cl := range b.inc.Clusters {
 		v, hint := cl.ReleaseFor(asked, false)
 		if first != nil && *first != v {
-			return &NeedRelease{fmt.Sprintf("the inputs are of clusters of different releases, %s and %s", first, v)}
+			return &NeedRelease{fmt.Sprintf("the inputs come from clusters of different releases, %s and %s", first, v)}
 		}
 		first = &v
 		if b.opt.Kafka = v; hint != nil {

@@ -58,10 +58,10 @@ func (w *dirPlanner) requestedCut() (*truncation, string, error) {
 			}
 		}
 		if len(others) > 1 {
-			return nil, "", refuse("brokers %s have %s: say whose copy is cut, as in %s:%s", words.List(others), w.p.Name, others[0], w.p.Name)
+			return nil, "", refuse("brokers %s have %s: name the copy to cut, as in %s:%s", words.List(others), w.p.Name, others[0], w.p.Name)
 		}
 		if w.log.Swapped || w.swapping() {
-			return nil, "", refuse("an interrupted cleaning or rename of %s is open: plan and apply that first", w.copy.Dir)
+			return nil, "", refuse("an interrupted cleaning or rename of %s is pending: plan and apply that first", w.copy.Dir)
 		}
 		at, err := w.cutOffset(t, refuse)
 		if err != nil {
@@ -92,11 +92,11 @@ func (w *dirPlanner) cutOffset(t *Truncation, refuse func(string, ...any) error)
 		at = w.log.Lineage[i].From
 	}
 	if at < start || at >= end {
-		return 0, refuse("%s begins at offset %d and ends at %d: nothing is cut at %d", w.copy.Dir, start, end, at)
+		return 0, refuse("%s begins at offset %d and ends at %d, so it cannot be cut at %d", w.copy.Dir, start, end, at)
 	}
 	for b := range w.Blocks(w.log, at, at+1) {
 		if b.Whole() && b.Base < at {
-			return 0, refuse("offset %d lies inside the batch of offsets %d–%d, and a batch is never taken apart: say %d or %d", at, b.Base, b.Last, b.Base, b.Next())
+			return 0, refuse("offset %d lies inside the batch of offsets %d–%d, which cannot be split: use %d or %d", at, b.Base, b.Last, b.Base, b.Next())
 		}
 	}
 	return at, nil
@@ -137,7 +137,7 @@ func (w *dirPlanner) rescan() {
 		w.scans[i] = true
 		first := w.log.Segments[0].BaseOffset
 		a := plan.Action{Kind: plan.LowerRecovery, Undo: "the old files are in lost+found",
-			Does: fmt.Sprintf("%s: the line of %s becomes %d, its first segment, and the marker of a clean shutdown goes: the next start reads this log whole", plan.RecoveryPoints, w.p.Name, first),
+			Does: fmt.Sprintf("%s: the line of %s becomes %d, its first segment, and the clean shutdown marker is removed: the next start reads this whole log", plan.RecoveryPoints, w.p.Name, first),
 			Why:  "you asked for it with " + t.Typed + "; without the marker the start also reads the last segment of every other log of the directory"}
 		if at, ok := w.t.Dir.RecoveryPoints.Line(w.dir); ok && at > first && !w.lines[lineKey{w.t, plan.RecoveryPoints, w.dir.Topic, w.dir.Partition}] {
 			w.setLine(&a, plan.RecoveryPoints, first)

@@ -40,8 +40,8 @@ func (w *dirPlanner) repairSnapshots() {
 			}
 		}
 		if len(edits) > 0 {
-			w.addAction(w.t, w.dir, plan.Action{Kind: plan.RebuildSnapshot, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " built anew from the batches: " + listFiles(edits),
-				Why: worstSummary(list) + "; the batches say which producers there are, and their sequence numbers", Undo: "the old files are in lost+found", Edits: edits}, list)
+			w.addAction(w.t, w.dir, plan.Action{Kind: plan.RebuildSnapshot, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " rebuilt from the batches: " + listFiles(edits),
+				Why: worstSummary(list) + "; the batches contain the producers and their sequence numbers", Undo: "the old files are in lost+found", Edits: edits}, list)
 		} else if w.changesLogs() {
 			for _, x := range list {
 				x.answered = true
@@ -67,7 +67,7 @@ func (w *dirPlanner) repairSnapshots() {
 	}
 	if len(edits) > 0 {
 		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "producer snapshot", "producer snapshots") + " that no segment begins at: " + listFiles(edits),
-			Why: worstSummary(list) + "; a load goes by those at the segments' base offsets and at the log end", Undo: "the files are in lost+found", Edits: edits}, list)
+			Why: worstSummary(list) + "; Kafka only loads those at a segment's base offset or at the log end", Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }
 

@@ -45,7 +45,7 @@ func (w *dirPlanner) resolveCleaning() {
 		w.finishCleaning(list, swaps, deleted)
 	case len(deleted) > 0:
 		edits := w.remove(deleted...)
-		w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: words.Count(len(edits), "file", "files") + " that the cleaner replaced go: " + listFiles(edits), Why: worstSummary(list) + "; the next start deletes them",
+		w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: words.Count(len(edits), "file", "files") + " to remove, which the cleaner replaced: " + listFiles(edits), Why: worstSummary(list) + "; the next start deletes them",
 			Undo: "the files are in lost+found", Edits: edits}, list)
 	}
 }
@@ -68,15 +68,15 @@ func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*log
 		}
 		edits = append(edits, plan.Edit{Op: plan.Rename, File: assemble.FilePath(w.dir, f.Name), To: assemble.FilePath(w.dir, name)})
 	}
-	a := plan.Action{Kind: plan.UndoCleaning, Does: "the cleaner's unfinished output goes, the originals stay: " + listFiles(edits),
+	a := plan.Action{Kind: plan.UndoCleaning, Does: "removes the cleaner's unfinished output and keeps the originals: " + listFiles(edits),
 		Why:  worstSummary(list) + "; the originals hold every record that the output has",
 		Undo: "the files are in lost+found", Edits: edits}
 	if earlier > 0 {
-		a.Does += fmt.Sprintf("; %s among them that an earlier cleaning replaced, which the next start deletes", words.Count(earlier, "file is", "files are"))
+		a.Does += fmt.Sprintf("; %s left from an earlier cleaning and removed too, as the next start would do", words.Count(earlier, "file is", "files are"))
 	}
 	if w.log.Swapped {
 		w.beforeSwap()
-		a.Why = worstSummary(list) + "; its output is not whole, and the originals are"
+		a.Why = worstSummary(list) + "; its output is incomplete, and the originals are intact"
 	}
 	w.addAction(w.t, w.dir, a, list)
 	w.swapPlanned = w.log.Swapped
@@ -141,8 +141,8 @@ func (w *dirPlanner) finishCleaning(list []*locatedFinding, swaps, deleted []*lo
 		}
 	}
 	edits = append(edits, w.remove(deleted...)...)
-	w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: fmt.Sprintf("the cleaner's complete output takes the place of the originals: %s", listFiles(edits)),
-		Why:  worstSummary(list) + "; the output is whole, and a start would do the same",
+	w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishCleaning, Does: fmt.Sprintf("the cleaner's complete output replaces the originals: %s", listFiles(edits)),
+		Why:  worstSummary(list) + "; the output is complete, and a start would do the same",
 		Undo: "the originals are in lost+found", Edits: edits}, list)
 	w.swapPlanned = true
 	for _, x := range w.findingsByDir[w.dir] {
@@ -176,17 +176,17 @@ func (w *dirPlanner) resolveRenames() {
 			continue // salvage must choose between the two
 		case twin != nil:
 			edits := w.remove(seg.Log)
-			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s goes, %s stays", seg.Log.Name, name), Why: worstSummary([]*locatedFinding{x}) + "; every batch of the one that stays is whole",
+			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("removes %s and keeps %s", seg.Log.Name, name), Why: worstSummary([]*locatedFinding{x}) + "; every batch of the remaining file is intact",
 				Undo: "the file is in lost+found", Edits: edits}, []*locatedFinding{x})
 		case x.Severity >= finding.Loss:
 			w.swapPlanned = true
-			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s gets its name back: %s", seg.Log.Name, name), Why: worstSummary([]*locatedFinding{x}),
+			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: fmt.Sprintf("%s is renamed back to %s", seg.Log.Name, name), Why: worstSummary([]*locatedFinding{x}),
 				Undo: "the file keeps its bytes; rename it back", Edits: []plan.Edit{{Op: plan.Rename, File: assemble.FilePath(w.dir, seg.Log.Name), To: assemble.FilePath(w.dir, name)}}}, []*locatedFinding{x})
 			w.end = max(w.end, w.asideEnd(seg))
 		default:
 			edits := w.remove(seg.Log)
 			edits = append(edits, w.dropIndexes(seg.BaseOffset)...)
-			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: "the files of a deleted segment go: " + listFiles(edits), Why: worstSummary([]*locatedFinding{x}), Undo: "the files are in lost+found", Edits: edits}, []*locatedFinding{x})
+			w.addAction(w.t, w.dir, plan.Action{Kind: plan.FinishRename, Does: "removes the files of a deleted segment: " + listFiles(edits), Why: worstSummary([]*locatedFinding{x}), Undo: "the files are in lost+found", Edits: edits}, []*locatedFinding{x})
 		}
 	}
 }

@@ -23,17 +23,17 @@ func ChangedTxn(t *replica.Transaction, after *TxnOutcomes, markers []damagedMar
 	})
 	switch {
 	case t.State == replica.TransactionAborted && t.FromIndex:
-		x.Proof = fmt.Sprintf("the .txnindex says so, and that its marker was at offset %d", t.Marker)
+		x.Proof = fmt.Sprintf("according to the .txnindex, with its marker at offset %d", t.Marker)
 		x.Marker = &t.Marker
 	case lost >= 0:
 		m := markers[lost]
 		x.Was, x.Marker, x.To = m.state, &m.offset, min(x.To, m.offset)
-		x.Proof = fmt.Sprintf("the damaged marker at offset %d still says so, which no checksum bears out", m.offset)
+		x.Proof = fmt.Sprintf("according to the damaged marker at offset %d, which fails its CRC", m.offset)
 	case t.Doubtful():
 		x.Was, x.To = plan.TxnUnknown, min(x.To, t.DoubtTo)
-		x.Proof = "its marker may have stood in the bytes that cannot be read"
+		x.Proof = "its marker may have been in the unreadable bytes"
 	case t.State == replica.TransactionOpen && t.Damaged:
-		x.Was, x.Proof = plan.TxnUnknown, "its marker may have stood in the bytes that cannot be read"
+		x.Was, x.Proof = plan.TxnUnknown, "its marker may have been in the unreadable bytes"
 	case t.State == replica.TransactionOpen:
 		return nil // and nothing here ends it
 	default:

@@ -45,9 +45,9 @@ const maxSteps = 32
 func (c *imageScan) joinRuns() {
 	for _, r := range c.runs {
 		if r.before != nil && r.copyOf == nil && r.before.copyOf == nil && r.prev == nil && r.before.next == nil && !c.differ(r.before, r) {
-			why := fmt.Sprintf("offset %d goes on at the byte", r.from)
+			why := fmt.Sprintf("offset %d follows at the next byte", r.from)
 			if r.over != nil {
-				why = fmt.Sprintf("between offsets %d and %d stands a damaged batch whose header joins both", r.before.to-1, r.from)
+				why = fmt.Sprintf("the header of a damaged batch connects offsets %d and %d", r.before.to-1, r.from)
 			}
 			c.link(r.before, r, why)
 		}
@@ -264,11 +264,11 @@ func (a *run) sharedProducer(b *run) (tail, head *sequence) {
 func (c *imageScan) explainStep(s *step) string {
 	a, b := s.a, s.b
 	if s.hole {
-		return fmt.Sprintf("producer %d has the same distance of offset and sequence number on both sides of offsets %d–%d, and nowhere else", b.heads[0].id, a.to, b.from-1)
+		return fmt.Sprintf("producer %d has the same difference between offset and sequence number on both sides of offsets %d–%d, and nowhere else", b.heads[0].id, a.to, b.from-1)
 	}
-	why := fmt.Sprintf("the bytes go on at once behind offset %d, with offset %d", a.to-1, b.from)
+	why := fmt.Sprintf("offset %d is directly followed by offset %d", a.to-1, b.from)
 	if b.from == a.to {
-		why = fmt.Sprintf("offset %d follows on offset %d", b.from, b.from-1)
+		why = fmt.Sprintf("offset %d follows offset %d", b.from, b.from-1)
 		if b.touches == a {
 			why += ", at the next byte"
 		}
@@ -334,8 +334,8 @@ func (c *imageScan) joinIfSingleLog() {
 		a := last(heads[i])
 		why := fmt.Sprintf("offsets %d–%d are missing between two pieces", a.to, b.from-1)
 		if a.to == b.from {
-			why = fmt.Sprintf("offset %d follows on offset %d", b.from, a.to-1)
+			why = fmt.Sprintf("offset %d follows offset %d", b.from, a.to-1)
 		}
-		c.link(a, b, why+", and no piece in the file speaks for a second log")
+		c.link(a, b, why+", and nothing in the file suggests a second log")
 	}
 }

@@ -184,21 +184,21 @@ func (c *imageScan) nameLog(l *CarvedLog, chain []*run, rivals []int) {
 	}
 	if l.Partition != "" {
 		l.TopicID, l.Proved = c.ids[l.Partition], votes
-		l.Named = "all of its batches stand in logs of the PATHs, with the same offset, epoch and CRC"
+		l.Named = "all of its batches are in logs of the PATHs, with the same offset, epoch and CRC"
 		if votes < l.Batches {
-			l.Named = fmt.Sprintf("%d of its %d batches stand in logs of the PATHs, with the same offset, epoch and CRC", votes, l.Batches)
+			l.Named = fmt.Sprintf("%d of its %d batches are in logs of the PATHs, with the same offset, epoch and CRC", votes, l.Batches)
 		}
 		if c.mask != 0 {
 			l.Named = "at least " + l.Named
 		}
 		if votes == 0 {
-			l.Named = "the file is a segment of this partition by its path and name"
+			l.Named = "the file's path shows that it is a segment of this partition"
 		}
 		return
 	}
 	for _, r := range chain {
 		if len(r.votes) > 1 {
-			l.Doubts = append(l.Doubts, fmt.Sprintf("its batches stand in the logs of %s alike", words.List(slices.Sorted(maps.Keys(r.votes)))))
+			l.Doubts = append(l.Doubts, fmt.Sprintf("its batches match the logs of %s equally well", words.List(slices.Sorted(maps.Keys(r.votes)))))
 			return
 		}
 	}
@@ -208,7 +208,7 @@ func (c *imageScan) nameLog(l *CarvedLog, chain []*run, rivals []int) {
 	}
 	e := &c.edges[fits[0]]
 	if more || rivals[fits[0]] > 1 || slices.ContainsFunc(fits, func(i int32) bool { return c.edges[i].name != e.name }) {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("offset %d is where %s ends or has a hole, but not that one alone, or other pieces fit there too", chain[0].from, e.name))
+		l.Doubts = append(l.Doubts, fmt.Sprintf("offset %d is where %s ends or has a hole, but other logs or pieces fit there too", chain[0].from, e.name))
 		return
 	}
 	l.Partition, l.TopicID = e.name, e.id

@@ -82,7 +82,7 @@ func (c *imageScan) rankByLeader() {
 			}
 		}
 		if first {
-			l.Named += fmt.Sprintf("; of the logs with this name it is the one that the log of broker %d has most of, the leader by the metadata", rulers[l.Partition].leader)
+			l.Named += fmt.Sprintf("; of the logs with this name it best matches that of broker %d, the leader according to the metadata", rulers[l.Partition].leader)
 		}
 	}
 }

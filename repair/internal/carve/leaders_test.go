@@ -31,7 +31,7 @@ func TestCarveRules(t *testing.T) {
 		named string
 	}{
 		{"with the metadata", []string{"broker-1", "broker-2"}, 120, "batches of leader epoch 2, the newest by the metadata"},
-		{"the old leader's copy alone", []string{"broker-1"}, 200, "all of its batches stand in logs of the PATHs"},
+		{"the old leader's copy alone", []string{"broker-1"}, 200, "all of its batches are in logs of the PATHs"},
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			var paths []string

@@ -75,7 +75,7 @@ func (c *imageScan) buildLogs() {
 			used[l.Dir] = true
 			named[l.Dir] = 1
 		} else if l.Partition != "" && !strings.HasPrefix(l.Partition, metadataTopic+"-") {
-			l.Doubts = append(l.Doubts, "another log here has the name too: another history of the partition, or a part that nothing joins to it")
+			l.Doubts = append(l.Doubts, "another log here has the same name: another history of the partition, or a part that cannot be connected")
 			if n := named[l.Partition]; n > 0 && n < maxPlaces {
 				l.Dir, l.Place = l.Partition, n
 				named[l.Partition]++
@@ -175,7 +175,7 @@ func (c *imageScan) summarize(chain []*run) CarvedLog {
 		l.Assumed = append(l.Assumed, fmt.Sprintf("and so on for %s more", words.Count(more, "piece", "pieces")))
 	}
 	if cut > 0 {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("%s in bytes that a damaged batch before them claims; nothing at its end or in its records bears that claim out", words.Count(cut, "batch lies", "batches lie")))
+		l.Doubts = append(l.Doubts, fmt.Sprintf("%s within the length that a preceding damaged batch claims; neither its end nor its records confirm that length", words.Count(cut, "batch lies", "batches lie")))
 	}
 	for k := batch.None; k <= batch.Zstd; k++ {
 		if codecs&(1<<k) != 0 {
@@ -196,6 +196,6 @@ func (c *imageScan) noteConflicts(l *CarvedLog, owner []int) {
 		}
 	}
 	if with := slices.Sorted(maps.Keys(seen)); len(with) > 0 {
-		l.Doubts = append(l.Doubts, fmt.Sprintf("some of its batches are those of %s too, and others at the same offsets are not: another history of one partition, or cleaned at another time", words.Plural(len(with), "log ", "logs ")+words.Some(words.Each(with), 4)))
+		l.Doubts = append(l.Doubts, fmt.Sprintf("it shares some batches with %s and differs at other offsets: another history of the partition, or cleaned at another time", words.Plural(len(with), "log ", "logs ")+words.Some(words.Each(with), 4)))
 	}
 }

@@ -56,11 +56,11 @@ func TestCarveJoins(t *testing.T) {
 		logs   int
 		reason string // an assumption or a doubt of the first log
 	}{
-		{"the next offset", join(log("batch base=10 records=5 epoch=1"), log("batch base=0 records=10 epoch=1")), 1, "offset 10 follows on offset 9"},
+		{"the next offset", join(log("batch base=10 records=5 epoch=1"), log("batch base=0 records=10 epoch=1")), 1, "offset 10 follows offset 9"},
 		{"the epoch goes back", join(log("batch base=0 records=10 epoch=3"), log("batch base=10 records=10 epoch=1")), 2, ""},
 		{"two that would go on", join(log("batch base=0 records=10"), log("batch base=10 records=10 value=x"), log("batch base=10 records=10 value=y")), 3, ""},
 		{"a sequence decides", join(log("batch base=0 records=10 pid=7 pepoch=0 seq=0"), log("batch base=10 records=10 pid=7 pepoch=0 seq=10"), log("batch base=10 records=10 pid=8 pepoch=0 seq=10")), 2, "sequence number 10 of producer 7"},
-		{"a damaged one between", log("batch base=0 records=10 ; batch records=10 ; batch records=10 ; damage batch=1 field=payload flip=80"), 1, "damaged batch whose header joins both"},
+		{"a damaged one between", log("batch base=0 records=10 ; batch records=10 ; batch records=10 ; damage batch=1 field=payload flip=80"), 1, "the header of a damaged batch connects"},
 		{"ends that lap over", join(log("batch base=0 records=5 ; batch records=5 ; batch records=5"), log("batch base=5 records=5 ; batch records=5 ; batch records=5")), 1, "both hold the same 2 batches"},
 		{"a fork", join(log("batch base=0 records=5 ; batch records=5 epoch=1"), log("batch base=0 records=5 ; batch records=5 epoch=2")), 2, "another history"},
 		{"twice the same", join(log("batch base=0 records=5 ; batch records=5"), log("batch base=0 records=5 ; batch records=5")), 1, ""},

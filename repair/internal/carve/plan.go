@@ -34,7 +34,7 @@ type CarvePlanOptions struct {
 // It needs the file's SHA-256, so the whole file must have been read.
 func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 	if t.SHA256 == "" {
-		return nil, fmt.Errorf("%s: without all of its bytes there is no SHA-256, and without that no plan", t.File)
+		return nil, fmt.Errorf("%s: a plan needs the file's SHA-256, and not all of it was read", t.File)
 	}
 	p := assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now)
 	name := filepath.Base(t.File)
@@ -55,7 +55,7 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 		a := plan.Action{Kind: plan.SalvageLog, Root: root, Partition: l.Dir, Dir: l.Dir,
 			Does:  fmt.Sprintf("%s of %s, offsets %d–%d, from %s", words.Count(l.Batches, "batch", "batches"), l.label(), l.From, l.To-1, words.Count(len(l.Pieces), "place", "places")),
 			Why:   "their CRCs verify; " + l.reason(),
-			Undo:  "nothing of the input was changed",
+			Undo:  "the input is unchanged",
 			Edits: n.Edits(true)}
 		assemble.AddAction(p, a)
 		p.Promises = append(p.Promises, n.Promise(root))
@@ -63,8 +63,8 @@ func (t *Carving) Plan(opt CarvePlanOptions) (*plan.Plan, error) {
 	}
 	if keep := t.keepExcluded(p, name); len(keep) > 0 {
 		assemble.AddAction(p, plan.Action{Kind: plan.SalvageLog, Edits: keep,
-			Does: words.Count(len(keep), "run", "runs") + " of batches that are no data of a log here go to lost+found",
-			Why:  "they are snapshots of the cluster metadata, or lie in the bytes of damaged batches, or nothing bears out their offsets, or nothing but a CRC over few bytes speaks for them", Undo: "nothing of the input was changed"})
+			Does: words.Count(len(keep), "run", "runs") + " of batches outside any log, saved in lost+found",
+			Why:  "they are metadata snapshots, lie inside damaged batches, have unconfirmed offsets, or have only a CRC over a few bytes as evidence", Undo: "the input is unchanged"})
 	}
 	assemble.LinkPromises(p)
 	if err := assemble.SetContentID(p); err != nil {
@@ -93,9 +93,9 @@ func (l *CarvedLog) reason() string {
 	case l.Named != "":
 		return l.Named
 	case len(l.Pieces) == 1:
-		return "they lie one behind the other; of which partition they are is not known"
+		return "they are adjacent; their partition is unknown"
 	}
-	return "they go on from each other; of which partition they are is not known"
+	return "they continue each other; their partition is unknown"
 }
 
 // topicIDs returns the known topic ids by topic name.
@@ -165,18 +165,18 @@ func (t *Carving) keepExcluded(p *plan.Plan, name string) []plan.Edit {
 	for i := range t.Apart {
 		a := &t.Apart[i]
 		x := plan.Piece{Root: 1, File: name, Position: a.Pos, Length: a.Len}
-		k := &plan.Kept{From: &a.From, To: &a.To, Why: fmt.Sprintf("embedded: it lies in the bytes of a damaged batch at position %d, so it is the image of a batch in a value", a.Outer)}
+		k := &plan.Kept{From: &a.From, To: &a.To, Why: fmt.Sprintf("embedded: it lies inside a damaged batch at position %d, so it is part of a record's value", a.Outer)}
 		if a.Snapshot {
-			k.Why = "a snapshot of the cluster metadata, which is no log"
+			k.Why = "a snapshot of the cluster metadata, not a log"
 		}
 		if a.Loose {
-			k.Why = "its offset may be that of another block of a file system, and no batch before or behind bears it out"
+			k.Why = "its offset field may belong to another file system block, and no adjacent batch confirms it"
 		}
 		if a.Amid {
-			k.Why = "it may be the content of a value: it lies amid bytes that belong to no batch, and no offset is missing there"
+			k.Why = "it may be a record's value: it is surrounded by junk, and no offset is missing there"
 		}
 		if a.Lone {
-			k.Why = "a message of the old formats that no other one follows or precedes: a CRC over few bytes proves little"
+			k.Why = "an isolated message of format 0 or 1: a CRC over a few bytes proves little"
 		}
 		out = append(out, plan.Edit{Op: plan.Keep, File: plan.KeptAs(&p.Roots[1], x, t.Size), Pieces: []plan.Piece{x}, Kept: k})
 	}

@@ -101,11 +101,11 @@ func (d *draft) addFromHeaders() {
 			continue
 		}
 		d.refuse(epoch.Entry{Epoch: written, StartOffset: a.From}, Headers, nil,
-			"suspect: this one batch (%s, position %d of %s) carries epoch %d, its neighbours %s, and no witness knows of it; the field is not covered by the CRC",
+			"suspect: this one batch (%s, position %d of %s) carries epoch %d, its neighbours %s, and nothing confirms it; the CRC does not cover the field",
 			words.Offsets(a.From, a.To), a.Position, d.log.Segments[a.Segment].Log.Name, written, a.Want)
 	}
 	if n := d.log.Anomalies.Counts[replica.EpochOutOfLine]; n > 0 {
-		d.note("%d suspect epoch(s) in batch headers were not obeyed; a broker that recovers these segments would obey them", n)
+		d.note("%d suspect epoch(s) in batch headers were ignored; a broker that recovers these segments would use them", n)
 	}
 	if d.log.HasLegacy && d.lineage.Latest() < 0 {
 		d.note("every batch of this log is of format 0 or 1, which has no leader epochs: the right file is an empty one or none")
@@ -123,7 +123,7 @@ func (d *draft) extendEpochZero() {
 	if e.Epoch != 0 || e.Source != Headers || e.StartOffset <= d.start || d.lineage[0].Epoch != 0 || d.useFile && d.contains(e.Entry) {
 		return
 	}
-	e.Said = fmt.Sprintf("batches: the first one left, at offset %d, carries epoch 0, and none is lower, so what was before it from the log start on carried it too", e.StartOffset)
+	e.Said = fmt.Sprintf("batches: the first remaining one, at offset %d, carries epoch 0, so everything from the log start on did too", e.StartOffset)
 	e.StartOffset = d.start
 }
 
@@ -153,14 +153,14 @@ func (d *draft) addFromFile(keepTail bool) {
 func (d *draft) refuseMalformed() {
 	for _, e := range d.facts.file.Entries {
 		if !d.has(e) {
-			d.refuse(e, File, nil, "the file is malformed (%s): a line that no batch confirms is not believed", d.facts.file.Malformed)
+			d.refuse(e, File, nil, "the file is malformed (%s), so lines that no batch confirms are ignored", d.facts.file.Malformed)
 		}
 	}
 }
 
 func (d *draft) fileEntry(e epoch.Entry) {
 	if d.lineage.Latest() < 0 && d.log.HasLegacy {
-		d.refuse(e, File, nil, "no batch of this log records an epoch; an entry would steer truncation all the same")
+		d.refuse(e, File, nil, "no batch of this log records an epoch, but an entry would still affect truncation")
 		return
 	}
 	if ok, why := d.fits(e); !ok {

@@ -118,10 +118,10 @@ func TestPoisonedMerge(t *testing.T) {
 	same(t, "new", "0 0 headers", lines(p))
 	same(t, "refused", "2 100 file, 2 100 sibling 2", refused(p))
 	same(t, "text", "0\n1\n0 0\n", string(p.Text()))
-	if !p.Changed || len(p.Notes) != 1 || !strings.Contains(p.Notes[0], "word for word that of broker 2") {
+	if !p.Changed || len(p.Notes) != 1 || !strings.Contains(p.Notes[0], "identical to that of broker 2") {
 		t.Errorf("changed %t, notes %q", p.Changed, p.Notes)
 	}
-	if why := p.Refused[1].Why; !strings.Contains(why, "offset 100 carries epoch 0") || !strings.Contains(why, "part at offset 100") {
+	if why := p.Refused[1].Why; !strings.Contains(why, "offset 100 carries epoch 0") || !strings.Contains(why, "diverge at offset 100") {
 		t.Errorf("why: %s", why)
 	}
 }
@@ -404,8 +404,8 @@ func TestBogusLogStart(t *testing.T) {
 		"one beyond the end":     {"epochs 0:0 2:80 3:150 5:240 ; logstart 301", "", "Kafka deletes every segment at the next start", false},
 		"beyond, file cut there": {"epochs 5:450 ; logstart 450", "5 450 file", "Kafka deletes every segment at the next start", true},
 		"beyond, file lost":      {"logstart 450", "", "log start of 0, the first segment", true},
-		"negative":               {"epochs 0:0 2:80 3:150 5:240 ; logstart -5", "", "no log start can be", false},
-		"negative, file lost":    {"logstart -5", "", "no log start can be", true},
+		"negative":               {"epochs 0:0 2:80 3:150 5:240 ; logstart -5", "", "which is invalid", false},
+		"negative, file lost":    {"logstart -5", "", "which is invalid", true},
 	} {
 		p := made(t, p1+c.more, "broker-1/t-0", epochfile.EpochOptions{})
 		same(t, name+": new", right, lines(p))

@@ -72,7 +72,7 @@ func (f *facts) applyLogStart(v int64) {
 	case len(f.log.Segments) == 0 && v >= 0:
 		f.end = v // LogLoader makes an empty segment there
 	case v < 0:
-		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint says %d, which no log start can be; Kafka goes by the first segment, offset %d, and so does this file", v, f.start)
+		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint says %d, which is invalid; Kafka uses the first segment, offset %d, and so does this file", v, f.start)
 		return
 	case v > f.end:
 		f.invalidStart = fmt.Sprintf("log-start-offset-checkpoint says %d, but the log ends at offset %d: as it stands, Kafka deletes every segment at the next start, empties the epoch file and begins an empty log at %d, "+
@@ -188,9 +188,9 @@ func (f *facts) gapAt(s int64) (d batchGap, ok bool, why string) {
 	}
 	switch {
 	case d.above < 0:
-		return d, false, fmt.Sprintf("the batches behind it, from offset %d, are of a format without epochs", d.to)
+		return d, false, fmt.Sprintf("the batches after it, from offset %d, are of a format without epochs", d.to)
 	case d.above <= d.below:
-		return d, false, fmt.Sprintf("the batches before it and behind it carry epochs %d and %d", d.below, d.above)
+		return d, false, fmt.Sprintf("the batches before and after it carry epochs %d and %d", d.below, d.above)
 	}
 	return d, true, ""
 }
@@ -218,7 +218,7 @@ func findUnconfirmedEpochs(p *incident.Partition, f *facts) {
 		if r.Batches > 1 || f.fromFile.Has(r.Epoch) || confirmed(p, f, r) {
 			continue
 		}
-		f.unconfirmed = append(f.unconfirmed, fmt.Sprintf("epoch %d stands in one batch only, %s, and nothing else here knows of it: a flipped bit in its header would look the same",
+		f.unconfirmed = append(f.unconfirmed, fmt.Sprintf("epoch %d occurs in one batch only, %s, and nothing confirms it: a flipped bit in its header would look the same",
 			r.Epoch, words.Offsets(r.Base, r.Last+1)))
 	}
 }

@@ -118,7 +118,7 @@ func verifySegments(p *logdir.Partition) error {
 	slices.Sort(was)
 	slices.Sort(is)
 	if !slices.Equal(was, is) {
-		return fmt.Errorf("%s: %w: segments came or went", p.Dir, ErrChanged)
+		return fmt.Errorf("%s: %w: segments were added or removed", p.Dir, ErrChanged)
 	}
 	return nil
 }

@@ -78,7 +78,7 @@ func (d *draft) refuseUnproved(s *sibling) {
 		switch {
 		case e.StartOffset <= d.cut || d.has(e) || slices.ContainsFunc(s.known, func(k EpochEntry) bool { return k.Entry == e }):
 		case s.file.Malformed != nil:
-			d.refuse(e, Sibling, &s.copy.Broker, "%s's file is malformed; a line that its batches do not confirm is not believed", s.name())
+			d.refuse(e, Sibling, &s.copy.Broker, "%s's file is malformed, so lines that its batches do not confirm are ignored", s.name())
 		case e.StartOffset == s.end:
 			d.refuseTail(e, Sibling, &s.copy.Broker, "starts at the end of %s's log: only a leader that has written nothing has such an entry", s.name())
 		case e.StartOffset > s.end:
@@ -106,13 +106,13 @@ func (d *draft) considerEntry(e EpochEntry, s *sibling) {
 		d.refuse(e.Entry, Sibling, broker, "this log's own file says that epoch %d begins at offset %d; both are normal where the first batches of an epoch were cleaned before a replica caught up", e.Epoch, own.StartOffset)
 		return
 	case e.StartOffset >= d.end:
-		d.refuse(e.Entry, Sibling, broker, "this log ends at offset %d: it has not reached epoch %d on this line", d.end, e.Epoch)
+		d.refuse(e.Entry, Sibling, broker, "this log ends at offset %d: it has not reached epoch %d", d.end, e.Epoch)
 		return
 	}
 	d.compare(s)
 	divergence := ""
 	if s.divergesAt <= e.StartOffset {
-		divergence = fmt.Sprintf("; the two logs part at offset %d", s.divergesAt)
+		divergence = fmt.Sprintf("; the two logs diverge at offset %d", s.divergesAt)
 	}
 	if ok, why := d.fits(e.Entry); !ok {
 		d.refuse(e.Entry, Sibling, broker, "%s%s", why, divergence)
@@ -120,7 +120,7 @@ func (d *draft) considerEntry(e EpochEntry, s *sibling) {
 	}
 	if e.StartOffset >= s.common {
 		if s.common == math.MinInt64 {
-			d.refuse(e.Entry, Sibling, broker, "this log shares no batch with %s, so nothing shows that they are one line%s", s.name(), divergence)
+			d.refuse(e.Entry, Sibling, broker, "this log shares no batch with %s, so they may have different histories%s", s.name(), divergence)
 		} else {
 			d.refuse(e.Entry, Sibling, broker, "the last batch that this log shares with %s ends at offset %d%s", s.name(), s.common-1, divergence)
 		}
@@ -187,7 +187,7 @@ func (d *draft) noteCopiedFile(old *OldFile) {
 	for _, s := range d.siblings {
 		if s.file != nil && s.file.Malformed == nil && slices.Equal(s.file.Entries, old.Written) {
 
-			d.note("the old file is word for word that of broker %s and does not fit the batches beside it: it was copied from there", s.copy.Broker.Name)
+			d.note("the old file is identical to that of broker %s and does not fit this log's batches: it was copied from there", s.copy.Broker.Name)
 		}
 	}
 }

@@ -20,12 +20,12 @@ func (d *draft) addUnknown(format string, args ...any) {
 func (d *draft) listUnknowns(p *incident.Partition) {
 	switch {
 	case d.log.Batches == 0 && d.end > 0 && len(d.entries) == 0:
-		d.addUnknown("this log holds no batch: which epochs lie below its end, offset %d, cannot be told from it", d.end)
+		d.addUnknown("this log holds no batch, so the epochs below its end, offset %d, cannot be determined", d.end)
 	case d.log.Batches == 0 && (d.end > d.start || len(d.entries) > 0):
 		d.addUnknown("this log holds no batch: nothing here can contradict the entries of other sources")
 	}
 	if slices.ContainsFunc(d.entries, func(e EpochEntry) bool { return e.Source == Sibling }) {
-		d.addUnknown("whether this replica's own file had later starts for the entries taken from others: one that caught up after the first batches of an epoch had been cleaned has, and both serve as well")
+		d.addUnknown("whether this replica's own file had later starts for the entries taken from others, as it would after catching up from a cleaned log; either works")
 	}
 	d.unknownStarts()
 	d.unknowns = append(d.unknowns, d.unconfirmed...)
@@ -38,7 +38,7 @@ func (d *draft) listUnknowns(p *incident.Partition) {
 	}
 	c := NewestLeadership(p)
 	if c != nil && !p.Stale && d.copy.Broker.Known && c.Leader == d.copy.Broker.ID && c.LeaderEpoch > d.latest() && d.entryOf(c.LeaderEpoch) == nil {
-		d.addUnknown("the metadata (offset %d) know this broker as leader of epoch %d, and no batch here carries it; if it has an entry at its log end, that is not in the new file, which does no harm: Kafka drops it at the next load (--keep-empty-tail writes it)", c.Offset, c.LeaderEpoch)
+		d.addUnknown("the metadata (offset %d) name this broker as leader of epoch %d, which no batch here carries; the new file has no entry for it at the log end, and Kafka would drop one at the next load anyway (--keep-empty-tail writes it)", c.Offset, c.LeaderEpoch)
 	}
 }
 

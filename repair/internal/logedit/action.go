@@ -26,7 +26,7 @@ type logAction struct {
 
 // describe builds the action.
 func (s *editor) describe() plan.Action {
-	a := &logAction{s: s, newEnd: -1, Action: plan.Action{Kind: plan.CutTail, Undo: "the old files are in the input, and what the result lacks of them in lost+found"}}
+	a := &logAction{s: s, newEnd: -1, Action: plan.Action{Kind: plan.CutTail, Undo: "the old files are in the input, and the dropped bytes in lost+found"}}
 	for _, h := range s.holes {
 		a.addHole(h)
 		a.addDuplicates(h)
@@ -69,27 +69,27 @@ func (a *logAction) addHole(h *hole) {
 	case h.lost && h.From < h.To:
 		a.Kind, a.Confirm = stronger(a.Kind, plan.Quarantine), true
 		a.changedAt(h.From)
-		l := plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "damaged: no checksum bears out what stands there"}
+		l := plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "damaged: these bytes cannot be verified"}
 		if h.records > 0 && h.records <= h.To-h.From {
 			l.Records = &h.records
 		}
 		if h.blocks > 0 && len(h.Undecodable) == h.blocks {
 			a.dropsUndecodable = true
-			l.Note = "the CRC is right, and the records cannot all be read"
+			l.Note = "the CRC is valid, but not all records can be read"
 			a.Loses = append(a.Loses, l)
-			a.addClause("%s whose records cannot be read, at %s, %s to lost+found (%d bytes), what stands around stays",
+			a.addClause("%s whose records cannot be read, at %s, %s to lost+found (%d bytes); the other batches stay",
 				words.Count(h.blocks, "batch", "batches"), words.Offsets(h.From, h.To), words.Plural(h.blocks, "goes", "go"), h.Bytes)
 			return
 		}
 		if h.unproven {
-			l.Note = "damaged bytes stand on both sides of the batches here, and no offset is missing there: they may be what a record of the destroyed batch held, and no part of the log"
+			l.Note = "these batches lie between damaged bytes with no offset missing, so they may be a value inside a destroyed batch and not part of the log"
 		}
 		parts := []plan.PlanLoss{l}
 		if !h.unproven { // otherwise findPatch found that other copies confirm nothing
 			parts = a.s.lostParts(h, l)
 		}
 		a.Loses = append(a.Loses, parts...)
-		a.addClause("what is damaged at %s goes to lost+found (%d bytes), what stands around it stays", words.Offsets(h.From, h.To), h.Bytes)
+		a.addClause("moves the damaged data at %s to lost+found (%d bytes); the other batches stay", words.Offsets(h.From, h.To), h.Bytes)
 	case h.Next != nil && h.Next.Segment == h.Segment:
 		a.Kind = stronger(a.Kind, plan.Quarantine)
 		if h.From < h.To && !a.s.log.Sparse {
@@ -97,13 +97,13 @@ func (a *logAction) addHole(h *hole) {
 			a.changedAt(h.From)
 		}
 		if len(h.duplicates) == 0 {
-			a.addClause("%d bytes that hold no record go from between offsets %d and %d", h.Bytes, h.From-1, h.Next.Base)
+			a.addClause("removes %d bytes without records between offsets %d and %d", h.Bytes, h.From-1, h.Next.Base)
 		}
 	case (h.lost || h.junk) && h.Next == nil && len(h.duplicates) == 0:
 		a.Kind, a.Confirm, a.Loses = stronger(a.Kind, plan.Quarantine), true, append(a.Loses, a.s.junkLoss(h)...)
 		a.changedAt(h.From)
 		a.junk = true
-		a.addClause("%d bytes that are no batch go to lost+found from the end; the log ends at offset %d", h.Bytes, h.From)
+		a.addClause("moves %d trailing bytes that are not batches to lost+found; the log ends at offset %d", h.Bytes, h.From)
 	case h.Bytes > 0 && len(h.duplicates) == 0:
 		a.tails += h.Bytes
 		if h.Next == nil {
@@ -124,7 +124,7 @@ func (a *logAction) addSwaps() {
 		a.s.Restored = append(a.s.Restored, replica.Span{From: first.Base, To: first.Next()}, replica.Span{From: second.Base, To: second.Next()})
 		a.Kind = stronger(a.Kind, plan.Reorder)
 		a.changedAt(first.Base)
-		a.addClause("the batches at %s and at %s change places", words.Offsets(first.Base, first.Next()), words.Offsets(second.Base, second.Next()))
+		a.addClause("swaps the batches at %s and at %s", words.Offsets(first.Base, first.Next()), words.Offsets(second.Base, second.Next()))
 	}
 }
 
@@ -135,14 +135,14 @@ func (a *logAction) addTail() {
 		if a.newEnd >= 0 {
 			end = fmt.Sprintf("; the log ends at offset %d", a.newEnd)
 		}
-		a.addClause("%d bytes behind the last whole batch are cut%s", a.tails, end)
+		a.addClause("cuts %d bytes after the last intact batch%s", a.tails, end)
 	}
 	if a.s.Truncated {
 		a.Kind, a.Confirm = plan.Truncate, true
 		a.changedAt(a.s.cut.From)
 		held := brokersWith(a.s.Holders(a.s.cut.To), a.s.hasCut)
 		a.Loses = append(a.Loses, plan.PlanLoss{From: a.s.cut.From, To: a.s.cut.To, Records: &a.s.cutRecords, HeldBy: held})
-		a.addClause("the log is cut at offset %d, and lost+found has what goes: %s", a.s.cut.From, words.Offsets(a.s.cut.From, a.s.cut.To))
+		a.addClause("the log is cut at offset %d, which moves %s to lost+found", a.s.cut.From, words.Offsets(a.s.cut.From, a.s.cut.To))
 	}
 }
 
@@ -154,26 +154,26 @@ func (a *logAction) explain() {
 	a.Does = strings.Join(a.does, "; ") + "; indexes and checkpoints follow"
 	switch {
 	case a.epochs:
-		a.Why += "; a follower may never get past a batch whose epoch is too high, a recovery obeys it, and a header is never patched. Its records can be read: save them first with kafsck export"
+		a.Why += "; a follower may never get past a batch whose epoch is too high, recovery adopts that epoch, and headers are never patched. Its records can be read: save them first with kafsck export"
 	case a.Kind == plan.TakeRange && a.s.target.Compacted && !a.replacesUndecodable:
-		a.Why += "; the two replicas are one line up to there, and its batches pass their CRC"
+		a.Why += "; the other replica has the same history up to there, and its batches pass their CRC"
 	case a.Kind == plan.TakeRange:
-		a.Why += "; the batches on both sides are the same there, and its batches pass their CRC"
+		a.Why += "; the other replica has the same batches on both sides, and those between pass their CRC"
 		if a.replacesUndecodable {
 			a.Why += ", have the same offsets and leader epoch, and can be read"
 		}
 	case a.Kind == plan.Quarantine && a.choice:
-		a.Why += "; no other replica here tells which of the two is right, so this is a choice: export both first"
+		a.Why += "; no other replica here shows which of the two is right, so you must decide: export both first"
 	case a.Kind == plan.Quarantine && a.Confirm && a.junk:
-		a.Why += "; these are not the zeros or the broken-off batch that a crash leaves. If they are what another program wrote, or encrypted, the log may be elsewhere: look there first"
+		a.Why += "; a crash leaves zeros or a torn batch, not this. If another program overwrote or encrypted the file, look for the log elsewhere first"
 	case a.Kind == plan.Quarantine && a.Confirm && a.dropsUndecodable:
-		a.Why += "; no other replica here has them readable with the same batches on both sides. A broker serves such a batch, and consumers fail on it until they skip its offsets. kafsck export gives out what can be read of it: do that first"
+		a.Why += "; no other replica here has them readable with the same batches on both sides. A broker serves such a batch, and consumers fail on it until they skip its offsets. First save its readable records with kafsck export"
 	case a.Kind == plan.Quarantine && a.Confirm:
-		a.Why += "; no other replica here has these offsets whole with the same batches on both sides"
+		a.Why += "; no other replica here has these offsets intact with the same batches on both sides"
 	case a.Kind == plan.Reorder:
 		a.Why += "; every batch stays, byte for byte"
 	case a.Kind == plan.CutTail:
-		a.Why += "; no whole batch stands there, so no whole record goes"
+		a.Why += "; those bytes hold no complete batch, so no readable record is dropped"
 		if a.s.TornTail != nil {
 			a.Why += a.s.describeTornTail(a.s.TornTail)
 		}
@@ -194,11 +194,11 @@ func stronger(a, b plan.Kind) plan.Kind {
 func (a *logAction) addBadEpoch(h *hole) {
 	a.Kind, a.Confirm, a.epochs = stronger(a.Kind, plan.Quarantine), true, true
 	a.changedAt(h.From)
-	l := plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "the records are whole, their leader epoch is wrong"}
+	l := plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "the records are intact, but their leader epoch is wrong"}
 	if h.records <= h.To-h.From {
 		l.Records = &h.records
 	}
 	parts := a.s.lostParts(h, l)
 	a.Loses = append(a.Loses, parts...)
-	a.addClause("what claims leader epoch %d, at %s, goes to lost+found", h.epoch, words.Offsets(h.From, h.To))
+	a.addClause("moves the batches that claim leader epoch %d, at %s, to lost+found", h.epoch, words.Offsets(h.From, h.To))
 }

@@ -22,7 +22,7 @@ func (a *logAction) addDuplicates(h *hole) {
 		a.Kind, a.choice = stronger(a.Kind, plan.Quarantine), a.choice || !a.s.firstIsRight(d)
 		a.Loses = append(a.Loses, a.s.duplicateLoss(d, from, to)...)
 		if a.changedAt(d.Base); i < 3 {
-			a.addClause("the second batch at %s goes to lost+found, the first one stays", words.Offsets(from, to))
+			a.addClause("moves the second batch at %s to lost+found and keeps the first", words.Offsets(from, to))
 		}
 	}
 	if l := a.s.remainingDuplicatesLoss(h); l != nil {

@@ -20,7 +20,7 @@ func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
 		return nil
 	}
 	held := brokersWith(s.Others, func(o *replica.Log) bool { return splice.Continues(s.Reader, o, s.last, h.From, hw, 0) })
-	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: held, Note: "no batch stands there; the high watermark says that there were records, and that they were committed"}}
+	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: held, Note: "no batch is left there, but the high watermark shows that committed records existed"}}
 }
 
 // describeTornTail says which offsets a torn batch held, whether they were committed, and who has them.
@@ -41,12 +41,12 @@ func (s *editor) describeTornTail(x *finding.Finding) string {
 		}
 	}
 	if len(whole) == 0 {
-		return text + ": no other copy here has them whole either; where one has, it must lead, not this one"
+		return text + ": no other copy here has them intact either; if one elsewhere does, it must lead, not this one"
 	}
 	if len(whole) > 1 {
-		return text + fmt.Sprintf(": brokers %s have them whole, and one of them must lead, not this one", words.List(whole))
+		return text + fmt.Sprintf(": brokers %s have them intact, and one of them must lead, not this one", words.List(whole))
 	}
-	return text + fmt.Sprintf(": broker %s has them whole and must lead, not this one", whole[0])
+	return text + fmt.Sprintf(": broker %s has them intact and must lead, not this one", whole[0])
 }
 
 // brokersWith returns the ids of the brokers whose logs satisfy has.

@@ -58,7 +58,7 @@ func Decode(b []byte) (*Plan, error) {
 	}
 	switch {
 	case head.Type != PlanType:
-		return nil, malformed("type", "%q is no %q", abbreviate(head.Type), PlanType)
+		return nil, malformed("type", "%q is not %q", abbreviate(head.Type), PlanType)
 	case head.Version != PlanVersion:
 		return nil, malformed("version", "%d, but this kafsck knows version %d: use the kafsck that made it, or make a new plan", head.Version, PlanVersion)
 	}
@@ -77,13 +77,13 @@ const PlanType = "repair-plan"
 func jsonError(b []byte, err error, at int64) error {
 	why := err.Error()
 	if x, ok := errors.AsType[*json.SyntaxError](err); ok {
-		at, why = x.Offset, "no JSON: "+x.Error()
+		at, why = x.Offset, "invalid JSON: "+x.Error()
 	}
 	if x, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		at, why = x.Offset, fmt.Sprintf("%s: want %s, is a %s", x.Field, x.Type, x.Value)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
-		at, why = int64(len(b)), "it ends too early: cut short?"
+		at, why = int64(len(b)), "it ends too early; the file may be truncated"
 	}
 	return malformed(lineAt(b, at), "%s", why)
 }
@@ -127,10 +127,10 @@ func checkNames(b []byte) error {
 		if n >= 0 && open[n].object && open[n].name {
 			if name, ok := t.(string); ok {
 				if like := fieldNames()[strings.ToLower(name)]; len(like) > 0 && !slices.Contains(like, name) {
-					return malformed(lineAt(b, d.InputOffset()), "%q is no field: it is written %q", abbreviate(name), like[0])
+					return malformed(lineAt(b, d.InputOffset()), "unknown field %q: it is written %q", abbreviate(name), like[0])
 				}
 				if open[n].names[name] {
-					return malformed(lineAt(b, d.InputOffset()), "%q stands twice in one object", name)
+					return malformed(lineAt(b, d.InputOffset()), "%q appears twice in one object", name)
 				}
 				open[n].names[name] = true
 				open[n].name = false
@@ -149,7 +149,7 @@ func checkNames(b []byte) error {
 			continue
 		}
 		if _, err := d.Token(); err != io.EOF {
-			return malformed(lineAt(b, d.InputOffset()), "something follows the plan")
+			return malformed(lineAt(b, d.InputOffset()), "unexpected text follows the plan")
 		}
 		return nil
 	}

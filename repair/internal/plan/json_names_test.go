@@ -9,10 +9,10 @@ import (
 // word is told by its beginning.
 func TestNamesOfFields(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{`{"type":"repair-plan","version":1,"actions":[{"LOSES":[]}]}`, `"LOSES" is no field: it is written "loses"`},
-		{`{"Type":"repair-plan","version":1}`, `"Type" is no field`},
+		{`{"type":"repair-plan","version":1,"actions":[{"LOSES":[]}]}`, `unknown field "LOSES": it is written "loses"`},
+		{`{"Type":"repair-plan","version":1}`, `unknown field "Type"`},
 		{`{"type":"` + strings.Repeat("x", 1<<20) + `","version":1}`, `xxx…" is no`},
-		{`{"type":"loses","version":1}`, `"loses" is no "repair-plan"`},
+		{`{"type":"loses","version":1}`, `"loses" is not "repair-plan"`},
 	} {
 		_, err := Decode([]byte(c.text))
 		if err == nil || !strings.Contains(err.Error(), c.want) || len(err.Error()) > 300 {

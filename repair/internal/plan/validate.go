@@ -43,14 +43,14 @@ func (v *validator) checkHeader() error {
 	p := v.plan
 	switch {
 	case p.Type != PlanType:
-		return malformed("type", "%q is no %q", abbreviate(p.Type), PlanType)
+		return malformed("type", "%q is not %q", abbreviate(p.Type), PlanType)
 	case p.Version != PlanVersion:
 		return malformed("version", "%d, but this kafsck knows version %d", p.Version, PlanVersion)
 	case len(p.ID) != 16 || !isHex(p.ID):
 		return malformed("id", "%q: want 16 hexadecimal digits", abbreviate(p.ID))
 	}
 	if _, err := broker.ParseVersion(p.Kafka); err != nil {
-		return malformed("kafka", "%q is no release of Kafka", abbreviate(p.Kafka))
+		return malformed("kafka", "%q is not a Kafka release", abbreviate(p.Kafka))
 	}
 	return nil
 }
@@ -66,16 +66,16 @@ func (v *validator) checkRoots() error {
 		r, at := &roots[i], fmt.Sprintf("root %d", i)
 		switch {
 		case r.New && (r.Path != "" || r.Source):
-			return malformed(at, "a new root has no path, and is no source of bytes")
+			return malformed(at, "a new root cannot have a path or be a source")
 		case r.Path == "" && !r.New:
 			return malformed(at, "no path")
 		case r.File && (!r.Source || r.Partition || r.New):
-			return malformed(at, "a file is a source of bytes, and nothing else")
+			return malformed(at, "a file root can only be a source")
 		case r.Name == "." && r.Partition:
 		case !IsRelative(r.Name):
-			return malformed(at, "name %q is no path below the output", r.Name)
+			return malformed(at, "name %q is not a path below the output", r.Name)
 		case slices.Contains(ReservedNames, strings.Split(r.Name, "/")[0]):
-			return malformed(at, "name %q belongs to kafsck", r.Name)
+			return malformed(at, "name %q is reserved", r.Name)
 		}
 		for j := range i {
 			o := &roots[j]
@@ -106,15 +106,15 @@ func (v *validator) checkInputs() error {
 		case in.Root < 0 || in.Root >= len(v.plan.Roots):
 			return malformed(at, "there is no root %d", in.Root)
 		case v.plan.Roots[in.Root].New:
-			return malformed(at, "root %d is new, so that it has no inputs", in.Root)
+			return malformed(at, "root %d is new and cannot have inputs", in.Root)
 		case !v.inside(in.Root, in.File):
-			return malformed(at, "file %q is no path below root %d", in.File, in.Root)
+			return malformed(at, "file %q is not a path below root %d", in.File, in.Root)
 		case in.Size < 0:
 			return malformed(at, "size %d", in.Size)
 		case len(in.SHA256) != 64 || !isHex(in.SHA256):
 			return malformed(at, "sha256 %q: want 64 hexadecimal digits", in.SHA256)
 		case v.files[FileKey{in.Root, in.File}] != nil:
-			return malformed(at, "file %q of root %d stands twice", in.File, in.Root)
+			return malformed(at, "file %q of root %d appears twice", in.File, in.Root)
 		}
 		v.files[FileKey{in.Root, in.File}] = in
 	}
@@ -137,7 +137,7 @@ func (v *validator) checkActions() error {
 			return malformed(fmt.Sprintf("action %d", i), "no id")
 		}
 		if v.actions[a.ID] != nil {
-			return malformed(at, "the id stands twice")
+			return malformed(at, "the id appears twice")
 		}
 		v.actions[a.ID] = a
 		switch {
@@ -150,7 +150,7 @@ func (v *validator) checkActions() error {
 		case v.plan.Roots[a.Root].Source:
 			return malformed(at, "root %d is a source of bytes: nothing is written for it", a.Root)
 		case a.Dir != "" && !IsRelative(a.Dir):
-			return malformed(at, "dir %q is no path below the root", a.Dir)
+			return malformed(at, "dir %q is not a path below the root", a.Dir)
 		case a.Does == "" || a.Why == "":
 			return malformed(at, "it must say what it does, and why")
 		case len(a.Edits) == 0:
@@ -162,7 +162,7 @@ func (v *validator) checkActions() error {
 		}
 		for j, l := range a.Loses {
 			if l.From < 0 || l.To <= l.From || l.Records != nil && (*l.Records < 0 || *l.Records > l.To-l.From) {
-				return malformed(fmt.Sprintf("%s, loss %d", at, j), "no range of offsets: from %d to %d", l.From, l.To)
+				return malformed(fmt.Sprintf("%s, loss %d", at, j), "invalid range of offsets: from %d to %d", l.From, l.To)
 			}
 		}
 		for j := range a.Edits {
@@ -194,7 +194,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 	case e.Op == Keep:
 		return v.checkKeep(a, e)
 	case !v.inside(a.Root, e.File):
-		return fmt.Sprintf("no path below root %d", a.Root)
+		return fmt.Sprintf("not a path below root %d", a.Root)
 	case e.Op == Write && e.Text == nil, e.Op == Line && e.Line == nil:
 		return fmt.Sprintf("%s needs the field %q", e.Op, opFields[e.Op][0])
 	case e.Op == Write && len(*e.Text) > MaxTextFile:
@@ -202,7 +202,7 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 	case !known && (e.Op == Rename || e.Op == Remove && !v.anyBelow(a.Root, e.File)):
 		return "no such input to " + string(e.Op)
 	case e.Op == Rename && !v.inside(a.Root, e.To):
-		return fmt.Sprintf("to %q is no path below root %d", e.To, a.Root)
+		return fmt.Sprintf("to %q is not a path below root %d", e.To, a.Root)
 	case e.To == e.File:
 		return "to is the same name"
 	case e.Op == Compose:
@@ -228,7 +228,7 @@ func (v *validator) checkKeep(a *Action, e *Edit) string {
 	}
 	x := e.Pieces[0]
 	if r := &v.plan.Roots[x.Root]; !r.Source {
-		return fmt.Sprintf("root %d is written: what edits take out of it is kept by itself", x.Root)
+		return fmt.Sprintf("root %d is not a source: bytes that edits drop from it are kept automatically", x.Root)
 	} else if want := KeptAs(r, x, v.files[FileKey{x.Root, x.File}].Size); e.File != want {
 		return fmt.Sprintf("the bytes are kept as %q", want)
 	}
@@ -245,7 +245,7 @@ var offsetFiles = []string{HighWatermarks, RecoveryPoints, LogStarts, CleanerOff
 func (l *OffsetLine) problem(file string) string {
 	switch {
 	case !slices.Contains(offsetFiles, file):
-		return "no offset checkpoint"
+		return "not an offset checkpoint"
 	case l.Topic == "" || strings.ContainsAny(l.Topic, " \t\r\n\v\f"):
 		return fmt.Sprintf("topic %q would make a line that Kafka refuses", l.Topic)
 	case l.Partition < 0 && l.Offset != nil:
@@ -298,17 +298,17 @@ func (v *validator) checkRebuild(a *Action, e *Edit) string {
 		return "a snapshot is built from logs, from another snapshot, or from both"
 	}
 	if ext := path.Ext(e.File); ext == ".txnindex" && len(e.Logs) == 0 {
-		return "it is built from its log, behind those that lead there from the snapshot"
+		return "a .txnindex needs its log, preceded by the logs since the snapshot"
 	} else if (ext == ".index" || ext == ".timeindex") && (len(e.Logs) != 1 || e.Snapshot != "") {
-		return "it is built from one log"
+		return "an index needs exactly one log and no snapshot"
 	}
 	for _, l := range e.Logs {
 		if !v.inside(a.Root, l) || path.Ext(l) != ".log" || path.Dir(l) != path.Dir(e.File) {
-			return fmt.Sprintf("%q is no .log beside it", l)
+			return fmt.Sprintf("%q is not a .log in the same directory", l)
 		}
 	}
 	if e.Snapshot != "" && (!v.inside(a.Root, e.Snapshot) || path.Ext(e.Snapshot) != ".snapshot" || e.Snapshot == e.File) {
-		return fmt.Sprintf("%q is no other .snapshot", e.Snapshot)
+		return fmt.Sprintf("%q is not another .snapshot", e.Snapshot)
 	}
 	return ""
 }
@@ -373,7 +373,7 @@ func (v *validator) checkPromises() error {
 		case x.Root < 0 || x.Root >= len(p.Roots) || !IsRelative(x.Dir):
 			return malformed(at, "root %d, dir %q", x.Root, x.Dir)
 		case promised[FileKey{x.Root, x.Dir}]:
-			return malformed(at, "something is promised of %q already", x.Dir)
+			return malformed(at, "there is already a promise for %q", x.Dir)
 		case x.Records != nil && *x.Records < 0:
 			return malformed(at, "%d records", *x.Records)
 		}

@@ -36,11 +36,11 @@ func (w *partitionBuilder) chooseReference() {
 		})
 		if len(mine) > 0 {
 			w.ref = slices.MinFunc(mine, better)
-			w.report.Why = fmt.Sprintf("--prefer says so: %s", w.ref.name())
+			w.report.Why = fmt.Sprintf("chosen with --prefer: %s", w.ref.name())
 			return
 		}
 		defer func() {
-			w.report.Why = fmt.Sprintf("broker %s, which --prefer names, has no whole batch of this partition here; %s", w.opt.Prefer[0], w.report.Why)
+			w.report.Why = fmt.Sprintf("broker %s, which --prefer names, has no intact batch of this partition here; %s", w.opt.Prefer[0], w.report.Why)
 		}()
 	}
 	implausibleEpoch := slices.ContainsFunc(with, func(x *source) bool { return w.latestCredibleEpoch(x) != x.log.Lineage.Latest() })
@@ -69,14 +69,14 @@ func (w *partitionBuilder) chooseReference() {
 	w.ref = slices.MinFunc(with, better)
 	why := w.p.Ruling.Why
 	if implausibleEpoch {
-		why = "a leader epoch that one batch alone has, and its own epoch file has not, counts for nothing"
+		why = "a leader epoch that only one batch has, and its epoch file lacks, is ignored"
 	} else if w.p.Ruling.Leader != nil {
-		why = fmt.Sprintf("%s, but no whole batch of broker %s is among the inputs", why, w.p.Ruling.Leader.Name)
+		why = fmt.Sprintf("%s, but no intact batch of broker %s is among the inputs", why, w.p.Ruling.Leader.Name)
 	}
 	if e := w.latestCredibleEpoch(w.ref); e >= 0 {
-		w.report.Why = fmt.Sprintf("%s has the newest chain of epochs, up to epoch %d at offset %d; nobody is known to rule (%s)", w.ref.name(), e, w.ref.log.Usable.To-1, why)
+		w.report.Why = fmt.Sprintf("%s has the newest epoch, %d, at offset %d; the leader is unknown (%s)", w.ref.name(), e, w.ref.log.Usable.To-1, why)
 	} else {
-		w.report.Why = fmt.Sprintf("%s has the longest log; nobody is known to rule (%s)", w.ref.name(), why)
+		w.report.Why = fmt.Sprintf("%s has the longest log; the leader is unknown (%s)", w.ref.name(), why)
 	}
 }
 

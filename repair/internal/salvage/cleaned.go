@@ -47,7 +47,7 @@ func (w *partitionBuilder) noteRevivedKeys() {
 			w.note("%s; --prefer %s follows that copy, tombstones included", said, x.copy.Broker.Name)
 		} else if x.cleanedFurther {
 			w.report.Revives = true
-			w.note("%s was cleaned further and lacks values that the result has: their tombstones may have stood in the damaged bytes, so that deleted keys come back; --prefer %s follows that copy", x.name(), x.copy.Broker.Name)
+			w.note("%s was cleaned further and lacks values that the result has: their tombstones may have been in the damaged bytes, so deleted keys may come back; --prefer %s follows that copy", x.name(), x.copy.Broker.Name)
 		}
 	}
 }

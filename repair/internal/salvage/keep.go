@@ -43,7 +43,7 @@ func (w *partitionBuilder) listGaps() {
 			case z.why.damaged():
 				w.noteFormerEnd(z.to, "damaged bytes of "+x.name())
 			case z.why == zoneUnconfirmed:
-				w.noteFormerEnd(z.to, "a batch of "+x.name()+" of which nothing bears the offset out")
+				w.noteFormerEnd(z.to, "a batch of "+x.name()+" with an unconfirmed offset")
 			}
 		}
 	}
@@ -61,9 +61,9 @@ func (w *partitionBuilder) listGaps() {
 		}
 		tail = len(list)
 		list = append(list, g)
-		w.note("the log once went on to offset %d: so says %s", w.formerEnd-1, w.formerEndSource)
+		w.note("the log once reached offset %d, according to %s", w.formerEnd-1, w.formerEndSource)
 	} else if w.torn && len(w.line) > 0 {
-		w.note("bytes that are no batch lie behind the last one of %s: what stood there, if anything, cannot be told", w.ref.name())
+		w.note("unreadable bytes follow the last batch of %s: cannot determine whether they held records", w.ref.name())
 	}
 	has := make([]func(outHole) plan.GapHas, len(w.report.Copies))
 	for _, x := range w.sources {
@@ -155,19 +155,19 @@ func (x *source) gapContents() func(outHole) plan.GapHas {
 
 // zoneReasons are the explanations in lost+found.
 var zoneReasons = map[zoneKind]string{
-	zoneDamaged:     "damaged: no checksum bears these bytes out",
-	zoneSame:        "once more in the same copy: the result has the very same batch",
-	zoneDuplicate:   "other content at offsets that another batch of the same copy has, and the result has that one",
-	zoneShadow:      "other content at offsets of a later segment of the same copy, and a broker reads that one",
-	zoneOther:       "another line: other batches than the result has at these offsets, or behind such",
-	zoneUnproven:    "nothing proves that they are on the line of the result: no batch that both have lies beside them",
-	zoneCleaned:     "the result has these offsets cleaned, or without what the cleaner took out",
+	zoneDamaged:     "damaged: these bytes cannot be verified",
+	zoneSame:        "a duplicate within the copy: the result has the same batch",
+	zoneDuplicate:   "another batch of the same copy has these offsets, and the result has that one",
+	zoneShadow:      "a later segment of the same copy has these offsets, and a broker reads that one",
+	zoneOther:       "another history: the copy diverges from the result at or before these offsets",
+	zoneUnproven:    "unproven: no shared batch connects them to the history of the result",
+	zoneCleaned:     "the result has a differently cleaned version of these offsets",
 	zoneDeleted:     "below the log start: these records were deleted on purpose",
-	zoneImpossible:  "damaged: the checksum is right, but no log can have the offsets in its header",
-	zoneWide:        "whole, and claims more offsets than it has records, though batches behind it have these",
-	zoneOffset:      "whole, with an offset that what lies beside it or in other copies denies: no checksum covers it; the result has the same records at another one",
-	zoneRefuted:     "whole, with an offset that what lies beside it or in other copies denies: no checksum covers it",
-	zoneUnconfirmed: "whole, between damaged bytes, and nothing bears out its offset, which no checksum covers, or that it is no content of a value",
+	zoneImpossible:  "damaged: the checksum is valid, but the offsets in the header are impossible",
+	zoneWide:        "intact, but claims offsets beyond its records that later batches have",
+	zoneOffset:      "intact, with an offset that its neighbours or other copies contradict (no checksum covers it); the result has the same records at another offset",
+	zoneRefuted:     "intact, with an offset that its neighbours or other copies contradict (no checksum covers it)",
+	zoneUnconfirmed: "intact, between damaged bytes: nothing confirms its offset (no checksum covers it), or that it is not a record's value",
 	zoneEpoch:       "the result has the same records with another leader epoch in the batch header",
 }
 
@@ -211,7 +211,7 @@ func (w *partitionBuilder) addAction() {
 	if r == nil { // nothing to write, only bytes to keep
 		r = w.anyRoot()
 	}
-	a := plan.Action{Kind: plan.SalvageLog, Root: r.Index, Partition: w.p.Name, Dir: w.p.Name, Does: w.describe(), Why: w.report.Why, Undo: "nothing of the inputs was changed", Edits: w.edits}
+	a := plan.Action{Kind: plan.SalvageLog, Root: r.Index, Partition: w.p.Name, Dir: w.p.Name, Does: w.describe(), Why: w.report.Why, Undo: "the inputs are unchanged", Edits: w.edits}
 	assemble.AddAction(w.Plan, a)
 }
 
@@ -302,7 +302,7 @@ func (w *partitionBuilder) keepRemainder(x *source, seg int, entry *plan.Salvage
 		}
 	}
 	if parts = slices.DeleteFunc(parts, func(z zone) bool { return z.Length <= 0 }); len(parts) > maxKept {
-		w.keepBytes(x.t, name, 0, f.Size, f.Size, &plan.Kept{Why: fmt.Sprintf("%d places of it are not in the result, so that it is kept whole", len(parts))})
+		w.keepBytes(x.t, name, 0, f.Size, f.Size, &plan.Kept{Why: fmt.Sprintf("the result lacks %d parts of it, so the whole file is kept", len(parts))})
 		entry.KeptBytes += f.Size
 		return
 	}
@@ -357,8 +357,8 @@ func (w *partitionBuilder) keepMisnamed() {
 			if f.Kind != logdir.KindBadSegmentName || !f.Mode.IsRegular() || f.Err != nil || f.Size <= 0 || path.Ext(f.Name) != ".log" {
 				continue
 			}
-			w.keepBytes(x.t, assemble.FilePath(p, f.Name), 0, f.Size, f.Size, &plan.Kept{Why: "its name says no offset: kafsck salvage --scan looks for batches in it"})
-			w.note("%s is no name of a segment: the file is in lost+found, and kafsck salvage --scan looks for batches in it", f.Name)
+			w.keepBytes(x.t, assemble.FilePath(p, f.Name), 0, f.Size, f.Size, &plan.Kept{Why: "its name is not an offset: kafsck salvage --scan looks for batches in it"})
+			w.note("%s is not a segment name: the file is in lost+found, and kafsck salvage --scan looks for batches in it", f.Name)
 		}
 	}
 }

@@ -123,7 +123,7 @@ func (w *partitionBuilder) collectSources() bool {
 		case c.Err != nil:
 			entry.Error = c.Err.Error()
 		case w.ByDir[c.Dir] == nil:
-			entry.Error = "it lies in no directory of the inputs"
+			entry.Error = "it is outside the input directories"
 		}
 		w.report.Copies = append(w.report.Copies, entry)
 		if entry.Error != "" {
@@ -169,7 +169,7 @@ func (w *partitionBuilder) run() {
 
 // keepAllBytes handles a partition without a usable batch: everything goes to lost+found.
 func (w *partitionBuilder) keepAllBytes() {
-	w.report.Why = "no copy has a whole batch"
+	w.report.Why = "no copy has an intact batch"
 	w.note("nothing could be salvaged: there is no directory for it in the result")
 	for _, x := range w.sources {
 		w.compare(x)
@@ -178,7 +178,7 @@ func (w *partitionBuilder) keepAllBytes() {
 	if slices.ContainsFunc(w.sources, func(x *source) bool {
 		return slices.ContainsFunc(x.zones, func(z zone) bool { return z.why == zoneUnconfirmed || z.why == zoneRefuted })
 	}) {
-		w.report.Why = "no copy has a whole batch of which anything bears the offset out"
+		w.report.Why = "no copy has an intact batch with a confirmed offset"
 	}
 	w.addAction()
 }

@@ -38,7 +38,7 @@ const maxListedTxns = 100
 // topicName matches the names that Kafka accepts (org.apache.kafka.common.internals.Topic.validate).
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
-var errNoTopic = errors.New("no topic of Kafka has such a name, so it was left out; give a copy of the directory the name that it had (letters, digits, '.', '_', '-'), and salvage that")
+var errNoTopic = errors.New("not a valid topic name, so it was left out; copy the directory under its original name (letters, digits, '.', '_', '-') and salvage that")
 
 // Salvage assembles the longest sound log of each partition from all copies: the unchanged batches of one
 // history, at their offsets. The plan writes them to a new log directory, and the rest to lost+found.
@@ -153,12 +153,12 @@ func (s *builder) writeLogDirs() {
 		}
 		m := r.meta.Meta
 		a := plan.Action{Kind: plan.WriteDirectory, Root: r.Index, Does: fmt.Sprintf("meta.properties with node %d and cluster %s, without a directory.id", m.NodeID, m.ClusterID),
-			Why: fmt.Sprintf("they are those of %s; the broker gives the directory a directory.id of its own", r.meta.Path), Undo: "nothing of the inputs was changed",
+			Why: fmt.Sprintf("taken from %s; the broker assigns a new directory.id", r.meta.Path), Undo: "the inputs are unchanged",
 			Edits: []plan.Edit{assemble.WriteMeta(r.meta)}}
 		if !r.unclean {
 			a.Edits = append(a.Edits, assemble.Write(plan.CleanMarker, ""))
-			a.Does += ", and the marker of a clean shutdown"
-			a.Why += "; indexes, producer snapshots and recovery points fit the logs, so that a start reads nothing again"
+			a.Does += ", and the clean shutdown marker"
+			a.Why += "; indexes, producer snapshots and recovery points match the logs, so a start needs no recovery"
 		}
 		assemble.AddAction(s.Plan, a)
 		if f := r.meta.MetaFile; f != nil {

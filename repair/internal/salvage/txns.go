@@ -75,7 +75,7 @@ func (w *partitionBuilder) eachSourceTxn(after *assemble.TxnOutcomes, each func(
 				continue
 			default: // the marker may be that of a later one
 				x = &plan.PlanTxn{ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, From: t.First, To: min(t.Last+1, t.GapTo), Was: plan.TxnUnknown,
-					Proof: "its marker may have stood at offsets that are missing"}
+					Proof: "its marker may have been at the missing offsets"}
 				x.Now = after.Outcome(x.ProducerID, x.From, x.To)
 			}
 			if x == nil && t.State == replica.TransactionOpen {

@@ -203,10 +203,10 @@ func (w *partitionBuilder) planFiles() {
 	}
 	w.chooseHighWatermark()
 	if n.HighWatermark = w.report.HighWatermark; r.Spec.Partition {
-		w.note("no copy here lies in a log directory whose meta.properties names node and cluster: the result is the partition directory alone; a broker that finds it in its log directory reads it once when it starts")
+		w.note("no copy here has a meta.properties that names node and cluster, so the result is only the partition directory; a broker reads it once when it starts")
 	}
 	if o.suspectEpochs > 0 {
-		w.note("%s a leader epoch in the header that its neighbours contradict, and no copy has it with another one: the records are whole, the header is as it was found. If the epoch is too high, no follower gets past it: kafsck repair plan on the result offers to take it out", words.Count(o.suspectEpochs, "batch has", "batches have"))
+		w.note("%s a leader epoch that its neighbours contradict, and no copy has the right one: the records are intact, and the header is unchanged. If the epoch is too high, no follower gets past it: kafsck repair plan on the result offers to drop it", words.Count(o.suspectEpochs, "batch has", "batches have"))
 	}
 	w.noteUncomparedTail()
 	w.noteWideEnd()
@@ -228,7 +228,7 @@ func (w *partitionBuilder) planFiles() {
 func (w *partitionBuilder) noteUncomparedTail() {
 	short := slices.ContainsFunc([]*int64{w.ref.log.HighWatermark, w.ref.log.RecoveryPoint, &w.ref.log.LogEndOffset}, func(at *int64) bool { return at != nil && *at > w.ref.log.Usable.To })
 	if i := slices.IndexFunc(w.line, func(r lineRun) bool { return r.from >= w.ref.log.Usable.To }); i >= 0 && (w.torn || short) && w.ref.rank == 0 {
-		w.note("behind offset %d nothing of %s is whole: the result goes on with what %s has there, and whether that is what it had cannot be told", w.ref.log.Usable.To-1, w.ref.name(), w.line[i].src.name())
+		w.note("after offset %d, %s has no intact batch: the result continues with those of %s, which could not be compared with it", w.ref.log.Usable.To-1, w.ref.name(), w.line[i].src.name())
 	}
 }
 
@@ -258,7 +258,7 @@ func (w *partitionBuilder) chooseLogStart() {
 	switch {
 	case !ok || v < 0:
 	case v > o.end:
-		w.note("log-start-offset-checkpoint says %d, above the log end %d: a broker would delete the whole log for it; the result has no such line", v, o.end)
+		w.note("log-start-offset-checkpoint says %d, above the log end %d: a broker would delete the whole log, so the result omits that line", v, o.end)
 	default:
 		o.startLine = &v
 		o.start = max(o.start, v)
@@ -283,13 +283,13 @@ func (w *partitionBuilder) chooseHighWatermark() {
 		}
 	}
 	if best < 0 {
-		w.report.HighWatermarkWhy = "no copy on this line has one"
+		w.report.HighWatermarkWhy = "no copy of this history has one"
 		return
 	}
 	w.report.HighWatermark = &best
 	w.report.HighWatermarkWhy = fmt.Sprintf("that of %s, which has the same batch below it", by)
 	if lowered {
-		w.report.HighWatermarkWhy = fmt.Sprintf("the log end: that of %s lies higher", by)
+		w.report.HighWatermarkWhy = fmt.Sprintf("the log end, since that of %s is higher", by)
 	}
 }
 
