@@ -69,7 +69,7 @@ func columns(t *testing.T, row any) map[string]any {
 	if err := json.Unmarshal(b, &out); err != nil {
 		t.Fatal(err)
 	}
-	for _, payload := range []string{"Key", "Value", "Headers", "KeySize", "KeySHA256", "ValueSize", "ValueSHA256"} {
+	for _, payload := range []string{"KeySchema", "ValueSchema", "DecodedKey", "DecodedValue", "Key", "Value", "Headers", "KeySize", "KeySHA256", "ValueSize", "ValueSHA256"} {
 		delete(out, payload)
 	}
 	return out

@@ -129,7 +129,7 @@ type recordLine struct {
 
 	KeySchema   *registry.Value `json:"keySchema,omitempty"`
 	ValueSchema *registry.Value `json:"valueSchema,omitempty"`
-	// These stay last: see textTwins.
+	// These stay last: see addTextTwins.
 	DecodedKey   json.RawMessage `json:"decodedKey,omitempty"`
 	DecodedValue json.RawMessage `json:"decodedValue,omitempty"`
 }
