@@ -4,11 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/internal/console"
 	"kafsck/internal/shard"
+	"kafsck/logdir"
 )
 
 func newMergeCommand(a *console.App) *cobra.Command {
@@ -50,5 +52,8 @@ func runMerge(a *console.App, cmd *cobra.Command, files []string) error {
 	}
 	a.Fail(m.Status)
 	s := &session{app: a, c: m.Incident.Case, inc: m.Incident, scope: m.Scope, paths: &m.Paths, progress: a.NewProgress(0), findings: m.Findings, merged: m}
-	return s.writeAnswer(cmd.Context(), m.Question, m.History)
+	if !a.JSON { // text states this in its scope line
+		s.c.Notes = slices.DeleteFunc(s.c.Notes, func(n logdir.Note) bool { return n.Kind == logdir.NoteBundles })
+	}
+	return s.writeAnswer(cmd.Context(), m.Question, m.Metrics)
 }

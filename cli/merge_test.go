@@ -60,6 +60,20 @@ func requireEveryVerbMerges(t *testing.T, n int, args ...string) {
 	}
 }
 
+// bundleEachBroker returns a folder with a bundle of each folder in stage, or else of stage itself.
+func bundleEachBroker(t *testing.T, stage string, flags ...string) string {
+	dir, brokers := t.TempDir(), []string{stage}
+	if !exists(filepath.Join(stage, "meta.properties")) {
+		brokers = slices.DeleteFunc(sure(filepath.Glob(stage+"/*")), func(path string) bool { return !sure(os.Stat(path)).IsDir() || filepath.Base(path) == "tiered" })
+	}
+	for _, broker := range brokers {
+		if code, _, errs := kafsck(append([]string{"collect", broker, "--out", filepath.Join(dir, filepath.Base(broker)+".kafsck")}, flags...)...); code != 0 {
+			t.Errorf("collect %s: exit %d: %s", broker, code, errs)
+		}
+	}
+	return dir
+}
+
 func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
 	names := []string{"unclean-election"}
 	if fixture.Exhaustive() {
@@ -75,9 +89,15 @@ func TestMergeEqualsOneRunOnRecordings(t *testing.T) {
 			for _, stage := range sure(os.ReadDir(root)) {
 				if stage.IsDir() && stage.Name() != "dump" && stage.Name() != "consumer" {
 					requireEveryVerbMerges(t, 3, filepath.Join(root, stage.Name()))
+					if name != "cases" {
+						requireEveryVerbMerges(t, 2, bundleEachBroker(t, filepath.Join(root, stage.Name())))
+					}
 				}
 			}
-			if name == "busy" { // this note adds up the partitions of all shards
+			if name == "busy" {
+				recent := bundleEachBroker(t, root+"/incident", "--since", "1s")
+				requireEveryVerbMerges(t, 2, recent)
+				// This note adds up the partitions of all shards.
 				text := requireSameAsOneRun(t, 7, "loss", "--server-log", root+"/server-1.log", root+"/healthy-frozen")
 				if !strings.Contains(strings.Join(strings.Fields(text), " "), "24 truncations") {
 					t.Errorf("no note about later truncations:\n%s", text)

@@ -72,6 +72,15 @@ func TestMetrics(t *testing.T) {
 		requireMetrics(t, "run_complete=0 unread_inputs=1", stage, "nowhere")
 		requireMetrics(t, "run_complete=0 unread_inputs=1", "merge", saveShards(t, runShards(2, stage)[1]))
 	})
+	form(t, "bundles of recent segments only", func(t *testing.T) {
+		base := fixture.Unpack(t, "compaction")
+		recent := bundleEachBroker(t, stagesOf(t, "compaction", base)[0], "--since", "1s")
+		for _, args := range [][]string{{recent}, {"merge", saveShards(t, runShards(2, recent)...)}} {
+			if got := requireMetrics(t, "run_complete=0", args...); got["skipped_segments"] == "0" || got["skipped_segments"] == "" {
+				t.Errorf("%v: %v", args, got)
+			}
+		}
+	})
 	form(t, "what a kill would leave", func(t *testing.T) {
 		requireMetrics(t, lost, stage)
 		var during map[string]string

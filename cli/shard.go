@@ -33,9 +33,9 @@ var shardedOutputs = map[string]func(*session, shard.Question) verbOutput{
 
 // answer runs a verb that takes --shard.
 func (s *session) answer(ctx context.Context, cmd *cobra.Command, args []string, q shard.Question) error {
-	var history *metrics.History
+	var inputs metrics.Inputs
 	if s.app.Metrics != nil || s.shard.Count > 0 {
-		history = metrics.HistoryOf(s.inc)
+		inputs = metrics.Inputs{History: metrics.HistoryOf(s.inc), SkippedSegments: input.SkippedSegments(s.c)}
 	}
 	switch {
 	case s.shard.Count == 0:
@@ -44,7 +44,7 @@ func (s *session) answer(ctx context.Context, cmd *cobra.Command, args []string,
 		s.app.JSONBegun = true
 		s.shardWriter = shard.NewWriter(s.app.Stdout, s.app.Version, s.shard, shard.Run{
 			Question: q, Flags: resultFlags(cmd), Args: args, TmpDir: tmpDir, Unpacked: input.UnpackedInputs(s.c, args, brokersOf(cmd)),
-			Paths: *s.paths, Scope: s.scope, Status: verdict.Status(s.app.Bits), Findings: s.findings, History: history,
+			Paths: *s.paths, Scope: s.scope, Status: verdict.Status(s.app.Bits), Findings: s.findings, Metrics: inputs,
 		}, s.inc)
 	case !s.app.Quiet:
 		total := len(s.inc.Refs())
@@ -53,13 +53,13 @@ func (s *session) answer(ctx context.Context, cmd *cobra.Command, args []string,
 			return nil // the usual text would say that the inputs have no partition
 		}
 	}
-	return s.writeAnswer(ctx, q, history)
+	return s.writeAnswer(ctx, q, inputs)
 }
 
 // writeAnswer writes the output of a run or a merge, and collects its metrics.
-func (s *session) writeAnswer(ctx context.Context, q shard.Question, history *metrics.History) error {
+func (s *session) writeAnswer(ctx context.Context, q shard.Question, inputs metrics.Inputs) error {
 	if s.app.Metrics != nil {
-		s.results = &metrics.Results{Compared: q.Level != report.LevelFiles, Checked: q.Verb == "triage" || q.Verb == "check", Scope: &s.scope, History: history}
+		s.results = &metrics.Results{Compared: q.Level != report.LevelFiles, Checked: q.Verb == "triage" || q.Verb == "check", Scope: &s.scope, Inputs: inputs}
 	}
 	err := s.writeOutput(ctx, shardedOutputs[q.Verb](s, q))
 	if err == nil && s.results != nil {

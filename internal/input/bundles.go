@@ -51,11 +51,16 @@ func BundleScope(c *logdir.Case) string {
 	if since == 0 {
 		return text
 	}
+	return text + " This covers only segments written since " + words.Time(since) + "; " + words.Count(SkippedSegments(c), "older one was", "older ones were") + " not read."
+}
+
+// SkippedSegments counts the segments that collect --since left out.
+func SkippedSegments(c *logdir.Case) int {
 	older := 0
 	for p := range c.AllPartitions() {
 		if p.Collected != nil {
 			older += p.Collected.OlderSegments
 		}
 	}
-	return text + " This covers only segments written since " + words.Time(since) + "; " + words.Count(older, "older one was", "older ones were") + " not read."
+	return older
 }

@@ -36,7 +36,7 @@ func Begin(path string) (*File, error) {
 // End writes the outcome of the run.
 func (f *File) End(exitCode int) error {
 	complete := 0
-	if f.Results != nil && exitCode&^exit.Findings == 0 {
+	if f.Results != nil && f.Results.SkippedSegments == 0 && exitCode&^exit.Findings == 0 {
 		complete = 1
 	}
 	t := f.status(complete)

@@ -6,12 +6,18 @@ import (
 	"kafsck/report"
 )
 
+// Inputs is what is known before any partition is judged.
+type Inputs struct {
+	History         *History // nil without cluster metadata
+	SkippedSegments int      // by collect --since
+}
+
 // Results is what a run found.
 type Results struct {
+	Inputs
 	// Compared and Checked say whether the run compared replicas and looked for findings.
 	Compared, Checked bool
 	Scope             *report.Scope
-	History           *History // nil without cluster metadata
 	Unread            int
 
 	verdict   verdict.Case

@@ -29,6 +29,7 @@ func (t *text) family(name, label, help string) func(labelValue string, value an
 
 func (t *text) results(r *Results) {
 	t.gauge("unread_inputs", r.Unread, "Paths, bundles and shards that could not be read or are missing.")
+	t.gauge("skipped_segments", r.SkippedSegments, "Segments that collect --since left out.")
 	t.gauge("absent_brokers", len(r.Scope.Absent), "Brokers that have replicas according to the metadata but are not among the inputs.")
 	t.gauge("checked_partitions", r.Scope.Partitions, "Partitions that were checked.")
 	t.gauge("verified_bytes", r.Scope.BytesVerified, "Log bytes whose CRC was checked.")

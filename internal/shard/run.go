@@ -36,7 +36,7 @@ type Run struct {
 	Scope    report.Scope
 	Status   verdict.Status
 	Findings []finding.Finding
-	History  *metrics.History
+	Metrics  metrics.Inputs
 }
 
 // prologue is the first item of a shard's state.
@@ -123,6 +123,7 @@ func restoreErrors(saved []pathError) (list []logdir.PathError) {
 // the inputs in different places.
 func fingerprint(c *logdir.Case) string {
 	h := sha256.New()
+	fmt.Fprintln(h, input.BundleScope(c))
 	add := func(files ...*logdir.File) {
 		for _, f := range files {
 			if f != nil {
