@@ -82,7 +82,7 @@ api: .build/apidiff ## the exported Go API is compatible with the pinned release
 	go -C tools build -o ../$@ golang.org/x/exp/cmd/apidiff
 
 # The scripts in conformance/live have no annotations and are not checked.
-python = $(filter-out $(addprefix conformance/live/,forks.py parquet.py putback.py),$(wildcard conformance/*/*.py bench/*/*.py tools/*.py))
+python = $(filter-out $(addprefix conformance/live/,forks.py parquet.py putback.py),$(wildcard conformance/*/*.py bench/*/*.py deploy/*/*.py tools/*.py))
 
 .PHONY: python
 python: .build/venv/installed ## ruff and mypy

@@ -1,0 +1,41 @@
+"""Metrics, alert rules and systemd units, checked by promtool and systemd-analyze."""
+
+import re
+
+from harness import DEPLOY, Case, program
+
+RULES = DEPLOY / "prometheus/alerts.yml"
+
+
+class Monitoring(Case):
+    def metrics(self) -> str:
+        text = (self.dir / "m.prom").read_text()
+        self.call("promtool", "check", "metrics", stdin=text)
+        return text
+
+    def test_metrics(self) -> None:
+        stage = self.recording("busy/incident")
+        self.write("shard", self.call("kafsck", "--shard", "1/2", "--json", stage, code=1))
+        for code, args in [(2, ["check", "nowhere"]), (3, ["merge", "shard"]), (1, ["check", str(stage)]), (1, [str(stage)])]:
+            self.call("kafsck", *args, "--metrics", "m.prom", code=code)
+            self.assertIn(f"kafsck_exit_code {code}\n", self.metrics())
+        names = re.compile(r"kafsck_\w+")
+        written = set(names.findall(self.metrics()))
+        self.assertLessEqual(set(names.findall(RULES.read_text())), written)
+        self.assertEqual(set(names.findall((DEPLOY.parent / "docs/monitoring.md").read_text())), written)
+
+    def test_rules(self) -> None:
+        self.call("promtool", "check", "rules", RULES)
+        self.call("promtool", "test", "rules", DEPLOY / "tests/alerts_test.yml")
+
+    def test_units(self) -> None:
+        service, timer = (self.write(unit.name, unit.read_text().replace("/usr/local/bin/kafsck", program("kafsck")))
+                          for unit in sorted((DEPLOY / "systemd").iterdir()))
+        self.call("systemd-analyze", "verify", "--recursive-errors=no", service, timer)
+        script = "\n".join(re.findall(r"ExecStart=-?(.*)", service.read_text())).replace("/var/tmp/", "")
+        healthy = self.recording("busy/healthy-frozen") / "broker-1"
+        for log_dirs, code in [(f"{healthy}", 0), (f"{healthy} nowhere", 2), ("nowhere", 64)]:
+            (self.dir / "scrub.kafsck").unlink(missing_ok=True)
+            self.env |= {"KAFSCK_LOG_DIRS": log_dirs, "KAFSCK_RATE": "100MiB", "KAFSCK_METRICS": "m.prom"}
+            self.call("sh", "-c", script, code=code)
+            self.assertIn(f"kafsck_run_complete {int(code == 0)}", self.metrics().splitlines())
