@@ -63,7 +63,11 @@ func (r *Registry) addAnswers(text []byte, fileID *int32) (added bool, err error
 		if err := d.Decode(&answer); err == io.EOF {
 			return added, nil
 		} else if err != nil {
-			return added, fmt.Errorf("invalid JSON after byte %d: %w", d.InputOffset(), err)
+			at := int64(len(text))
+			if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+				at = min(at, syntax.Offset)
+			}
+			return added, fmt.Errorf("line %d: invalid JSON: %w", 1+bytes.Count(text[:at], []byte("\n")), err)
 		}
 		var items []json.RawMessage
 		if json.Unmarshal(answer, &items) != nil {
