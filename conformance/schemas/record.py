@@ -38,9 +38,23 @@ TOPICS = ["avro", "protobuf", "json", "primitives", "undecodable", "_schemas"]
 # The schema id in front of the payload, then in a header.
 FRAMINGS: list[dict[str, Any]] = [{}, {"schema.id.serializer": header_schema_id_serializer}]
 ORDERS: list[dict[str, Any]] = [
-    {"id": 17, "customer": {"name": "Acme", "email": "a@example.com"}, "total": 19.99, "status": "PAID", "items": ["tea", "cup"], "stock": {"tea": -3}},
+    {
+        "id": 17,
+        "customer": {"name": "Acme", "email": "a@example.com"},
+        "total": 19.99,
+        "status": "PAID",
+        "items": ["tea", "cup"],
+        "stock": {"tea": -3},
+    },
     {"id": 0, "customer": {"name": "", "email": ""}, "total": 19.25, "status": "NEW", "items": [], "stock": {}},
-    {"id": 2**63 - 1, "customer": {"name": 'Café 東京 <b>"\x1b\u202e', "email": "x"}, "total": -0.05, "status": "PAID", "items": [""], "stock": {"a": 1, "b": 2}},
+    {
+        "id": 2**63 - 1,
+        "customer": {"name": 'Café 東京 <b>"\x1b\u202e', "email": "x"},
+        "total": -0.05,
+        "status": "PAID",
+        "items": [""],
+        "stock": {"a": 1, "b": 2},
+    },
 ]
 BINARY_FIELDS = {"token": b"\x00\xff\x10", "placed_at": datetime.datetime(2026, 11, 30, 1, 52, 9, 123000, datetime.timezone.utc)}
 
@@ -55,7 +69,13 @@ def avro_messages(registry: Any) -> Iterator[Message]:
         keys, values = AvroSerializer(registry, '"long"', conf=conf), AvroSerializer(registry, schema, conf=conf)
         for order in ORDERS:
             more = {"total": decimal.Decimal(str(order["total"])), "due": datetime.date(2026, 12, 24), "gift": order["id"] == 17}
-            yield "avro", keys, order["id"], values, order | BINARY_FIELDS | more | {"weight": 1.5, "rate": 0.1, "before": "NEW" if order["id"] else None}
+            yield (
+                "avro",
+                keys,
+                order["id"],
+                values,
+                order | BINARY_FIELDS | more | {"weight": 1.5, "rate": 0.1, "before": "NEW" if order["id"] else None},
+            )
     yield "avro", keys, 17, values, None
     yield "primitives", AvroSerializer(registry, '"string"'), "order-17", AvroSerializer(registry, '"bytes"'), b"\x02raw"
 
@@ -118,7 +138,10 @@ def serialize_all(work: str) -> tuple[list[dict[str, Any]], list[str]]:
     records, sent = [], []
     for topic, keys, key, values, value in [*avro_messages(registry), *protobuf_messages(registry, work), *json_messages(registry)]:
         headers: list[tuple[str, bytes]] = []
-        record = {"key": keys(key, SerializationContext(topic, "key", headers)), "value": values(value, SerializationContext(topic, "value", headers))}
+        record = {
+            "key": keys(key, SerializationContext(topic, "key", headers)),
+            "value": values(value, SerializationContext(topic, "value", headers)),
+        }
         records.append(record | {"topic": topic, "headers": headers})
         sent.append(to_json({"topic": topic, "key": key, "value": value}) + "\n")
     for value in [b"\0\0\0\3\xe7unknown id", records[0]["value"][:9], b'{"id":17}']:

@@ -12,6 +12,7 @@ var layers = [][]string{
 	{"internal/console"},
 	{"internal/metrics"},
 	{"tui", "report", "repair/apply", "export"},
+	{"report/internal/document"},
 	{
 		"report/internal/diagnosis", "report/internal/election", "report/internal/restart", "report/internal/history",
 		"report/internal/clients", "report/internal/recovery", "report/internal/inventory", "report/internal/dumptext",
@@ -67,7 +68,7 @@ var product = rules{
 		},
 		"cli": {"broker", "check", "commitment", "epoch", "finding", "incident", "internal/archive", "internal/budget", "internal/bundle", "internal/collect", "internal/console", "internal/demodata", "internal/dump", "internal/dumpcompat", "internal/exit", "internal/exportrun", "internal/input", "internal/manifestrun", "internal/metrics", "internal/outfile", "internal/parse", "internal/repairrun", "internal/rofs", "internal/shard", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "repair/apply", "replica", "report", "segment", "serverlog", "tui"},
 		"report": {
-			"internal/wire", "internal/registry", "batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible",
+			"report/internal/document", "internal/wire", "internal/registry", "batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible",
 			"internal/words", "kraft", "logdir", "manifest", "repair", "replica", "report/internal/clients", "report/internal/diagnosis",
 			"report/internal/dumptext", "report/internal/election", "report/internal/history", "report/internal/inventory", "report/internal/page",
 			"report/internal/recovery", "report/internal/restart", "segment",
@@ -78,6 +79,9 @@ var product = rules{
 		"report/internal/diagnosis": {
 			"check", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "replica",
 			"report/internal/page",
+		},
+		"report/internal/document": {
+			"diff", "incident", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "kraft", "replica", "report/internal/diagnosis", "report/internal/page",
 		},
 		"report/internal/dumptext": {
 			"internal/registry", "batch", "checkpoint", "incident", "internal/javatext", "internal/visible", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir",
@@ -128,7 +132,7 @@ var product = rules{
 			"internaltopic", "logdir", "report", "segment",
 		},
 		"internal/exportrun": {
-			"commitment", "export", "incident", "internal/archive", "internal/console", "internal/dump", "internal/exit", "internal/input", "internal/outfile",
+			"internal/registry", "internal/visible", "commitment", "export", "incident", "internal/archive", "internal/console", "internal/dump", "internal/exit", "internal/input", "internal/outfile",
 			"internal/parse", "internal/verdict", "internal/words", "logdir", "replica", "report", "segment",
 		},
 		"internal/manifestrun": {

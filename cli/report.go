@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/console"
+	"kafsck/internal/dump"
+	"kafsck/internal/exit"
+	"kafsck/internal/exportrun"
+	"kafsck/internal/input"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report"
+)
+
+type reportOptions struct {
+	triageOptions
+	out     string
+	records int
+	values  dump.ValueFormat
+	schemas input.FileList
+}
+
+var reportFormats = map[string]func(*report.Document, io.Writer) error{
+	".html": (*report.Document).HTML, ".htm": (*report.Document).HTML, ".md": (*report.Document).Markdown,
+}
+
+func newReportCommand(a *console.App) *cobra.Command {
+	o := &reportOptions{values: dump.ValueFormat(report.ValueAuto)}
+	cmd := &cobra.Command{
+		Use:   "report PATH... --out FILE",
+		Short: "Write an incident report as one HTML or Markdown file",
+		Long: `Write the verdict for people who were not on call: what happened, what was lost,
+what can be recovered and what to do, followed by a timeline, the affected
+partitions and consumer groups, and the evidence. The file loads nothing from a
+network, and holds no keys or values unless you add --records.` + pathHelp + exitHelp(
+			"0  written; all clear",
+			"1  written; it reports findings, differences or loss",
+			"2  something could not be read, determined or written (3: both)",
+			"4  FILE exists, or lies below a PATH"),
+		Example: `  kafsck report copies/ --out incident.html
+  kafsck report copies/ --out ticket.md
+  kafsck report copies/ --topic orders --records 20 --value-format schema --out orders.html`,
+		Args: needPaths,
+		RunE: func(cmd *cobra.Command, args []string) error { return runReport(a, cmd, args, o) },
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.out, "out", "", "write the new `FILE`, whose name ends in .html or .md")
+	f.IntVar(&o.records, "records", 0, "show the keys and values of the first `N` lost records of each partition")
+	f.Var(&o.values, "value-format", "how --records shows them: "+words.Join(report.ValueFormats, ", "))
+	addSchemasFlag(f, &o.schemas)
+	addInputFlags(&o.input, f)
+	addManifestFlag(&o.input, f)
+	o.judge.addFlags(f)
+	o.judge.addGradeFlags(f)
+	o.judge.addFailOnFlag(f)
+	addMaxTimeoutFlag(cmd, &o.judge)
+	return cmd
+}
+
+func runReport(a *console.App, cmd *cobra.Command, args []string, o *reportOptions) error {
+	write := reportFormats[strings.ToLower(filepath.Ext(o.out))]
+	switch {
+	case write == nil:
+		return exit.Usagef("report needs --out with a name that ends in .html or .md")
+	case a.JSON:
+		return exit.Usagef("report has no --json").Hint("%s", followUpCommand(cmd, args)("", "--json"))
+	case o.records < 0 || o.records == 0 && cmd.Flags().Changed("value-format"):
+		return exit.Usagef("to show keys and values, give --records a number above 0")
+	}
+	a.Aftermath = console.NothingWritten
+	file, err := console.CreateFile(o.out, args)
+	if err != nil {
+		return err
+	}
+	defer file.Discard()
+	doc, err := collectReport(a, cmd, args, o)
+	if err != nil {
+		return err
+	}
+	if err := finishError(cmd.Context(), write(doc, file)); err != nil {
+		return err
+	}
+	if err := file.Commit(); err != nil {
+		return err
+	}
+	if a.Finished = true; !a.Quiet {
+		fmt.Fprintf(a.Stdout, "%s\nWrote %s\n", doc.Headline(), visible.Escape(o.out))
+	}
+	return nil
+}
+
+func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportOptions) (*report.Document, error) {
+	ctx, format := cmd.Context(), report.ValueFormat(o.values)
+	schemas, err := dump.LoadSchemas(ctx, a, o.schemas, args, format == report.ValueSchema, nil)
+	if err != nil {
+		return nil, err
+	}
+	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
+	if err != nil {
+		return nil, err
+	}
+	opt.Compare, opt.Files, opt.Transactions = true, true, true
+	s, err := openCase(a, cmd, c, args, &o.input, opt)
+	if err != nil {
+		return nil, err
+	}
+	defer s.close()
+	s.scope.HotCopies = s.inc.HotCopies
+	v := verdict.CoverageOf(s.inc).Begin(s.findings, finding.Severity(o.judge.failOn))
+	t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: v.OneBroker}
+	doc := &report.Document{Triage: t, Version: a.Version}
+	for p := range s.partitions(ctx, func(p *incident.Partition) verdict.Status { return v.Add(p).Status }) {
+		doc.Add(p)
+		records, err := exportrun.SampleLost(ctx, p, o.records, format, schemas)
+		doc.AddRecords(p, records, err)
+		a.Fail(verdict.StatusOf(false, err != nil))
+	}
+	if ctx.Err() != nil {
+		return nil, exit.ErrInterrupted
+	}
+	later := s.inc.LaterFindings()
+	v.AddFindings(later)
+	a.Fail(v.Status())
+	t.Findings(slices.Concat(s.findings, later))
+	t.Notes(slices.Concat(s.c.Notes, s.inc.LaterNotes(), s.changes()))
+	t.Errors(s.errors())
+	doc.Finish(s.inc, a.Bits)
+	s.progress.Finish()
+	s.explainErrors()
+	schemas.Report(a)
+	return doc, nil
+}

@@ -1,0 +1,148 @@
+# mypy: disable-error-code="import-not-found"
+"""Open reports in Chromium. With KAFSCK_PICTURE=docs/report.png, also renew the README's picture."""
+
+import collections
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+
+from playwright.sync_api import sync_playwright
+
+BUSY = Path(__file__).resolve().parents[2] / "testdata/fixtures/busy.tar.zst"
+OFFLINE = ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update", "--disable-sync"]
+LAPTOP, PHONE = {"width": 1280, "height": 720}, {"width": 390, "height": 844}
+
+
+def rename_in_log(path: Path, old: str, new: str) -> None:
+    """Replace a name by one of the same length, and correct the CRC-32C of each batch."""
+    table = list(range(256))
+    for _ in range(8):
+        table = [(n >> 1) ^ (0x82F63B78 * (n & 1)) for n in table]
+    data, start = bytearray(path.read_bytes().replace(old.encode(), new.encode())), 0
+    while start < len(data):
+        end, crc = start + 12 + int.from_bytes(data[start + 8 : start + 12], "big"), 0xFFFFFFFF
+        for byte in data[start + 21 : end]:
+            crc = table[(crc ^ byte) & 0xFF] ^ (crc >> 8)
+        data[start + 17 : start + 21] = (crc ^ 0xFFFFFFFF).to_bytes(4, "big")
+        start = end
+    path.write_bytes(data)
+
+
+def rows(page: Any, table: str) -> list[list[str]]:
+    return list(page.locator(f"#{table} tbody tr:visible").evaluate_all("rows => rows.map(r => [...r.cells].map(c => c.innerText))"))
+
+
+def number(cell: str) -> int:
+    return int(cell.strip("()").replace(",", ""))
+
+
+class ReportPage(unittest.TestCase):
+    work: Path
+    browser: Any
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        root = tempfile.mkdtemp()
+        cls.addClassCleanup(shutil.rmtree, root)
+        subprocess.run(["tar", "--zstd", "-xf", BUSY, "-C", root], check=True)
+        cls.work = Path(root, "busy")
+        playwright = sync_playwright().start()
+        cls.addClassCleanup(playwright.stop)
+        cls.browser = playwright.chromium.launch(executable_path=os.environ.get("CHROMIUM") or shutil.which("chromium"), args=OFFLINE)
+        cls.addClassCleanup(cls.browser.close)
+
+    def kafsck(self, code: int, *args: str) -> str:
+        done = subprocess.run([os.environ["KAFSCK"], *args], cwd=self.work, capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stdout
+
+    def open(self, stage: str, code: int = 1, script: bool = True) -> Any:
+        """Open a stage's report. The test fails if the page requests or logs anything."""
+        file = self.work / f"{stage}.html"
+        if not file.exists():
+            self.kafsck(code, "report", stage, "--out", file.name)
+        self.assertLess(file.stat().st_size, 2 << 20)
+        page = self.browser.new_page(viewport=LAPTOP, java_script_enabled=script)
+        events: list[str] = []
+        page.on("request", lambda request: events.append(request.url))
+        for name in ("console", "pageerror"):
+            page.on(name, lambda event: events.append(str(event)))
+        self.addCleanup(self.assertEqual, events, [file.as_uri()])
+        self.addCleanup(page.close)
+        page.goto(file.as_uri())
+        return page
+
+    def test_numbers_equal_loss_json_without_javascript(self) -> None:
+        lines = [json.loads(line) for line in self.kafsck(1, "loss", "--json", "incident").splitlines()]
+        losses = [line for line in lines if line["type"] == "loss"]
+        page = self.open("incident", script=False)
+        self.assertEqual([page.inner_text("h1")], [line["headline"] for line in lines if line["type"] == "verdict"])
+        for table in ("partitions", "topics"):
+            want: dict[str, list[int]] = collections.defaultdict(lambda: [0, 0])
+            for loss in losses:
+                counts = want[loss["partition"] if table == "partitions" else loss["partition"].rpartition("-")[0]]
+                records = loss["dataRecords"] - loss["abortedRecords"]
+                counts[0] += records
+                counts[1] += records if loss["heldBy"] else 0
+            self.assertEqual({r[0]: [number(r[1]), number(r[2])] for r in rows(page, table) if r[1] != "0"}, want)
+        readers = {(group["group"], loss["partition"]) for loss in losses for group in loss["groups"]}
+        self.assertTrue(readers)
+        self.assertCountEqual([(r[0], r[1]) for r in rows(page, "groups")], readers)
+        self.assertEqual(page.locator("#replicas svg:has(.lost)").count(), len({loss["partition"] for loss in losses}))
+        page.click("#p0 details summary")
+        self.assertIn("high watermark", page.inner_text("#p0 dl"))
+
+    def test_sort_filter_and_print(self) -> None:
+        page = self.open("incident")
+        lost = [number(r[1]) for r in rows(page, "partitions")]
+        for descending in (False, True):
+            page.click("#partitions th:nth-child(2) button")
+            self.assertEqual([number(r[1]) for r in rows(page, "partitions")], sorted(lost, reverse=descending))
+        page.get_by_label("Filter partitions").fill("Orders-1")
+        self.assertCountEqual([r[0] for r in rows(page, "partitions")], ["orders-1", "orders-10", "orders-11"])
+        page.get_by_role("link", name="orders-10").click()
+        self.assertEqual(page.locator("#replicas svg:visible").count(), 1)
+        page.get_by_label("Filter partitions").fill("")
+        page.emulate_media(media="print")
+        page.evaluate("dispatchEvent(new Event('beforeprint'))")
+        self.assertEqual(page.locator("#replicas svg:visible").count(), len(lost))
+        self.assertTrue(page.locator(".table:visible").evaluate_all("all => all.every(t => t.scrollHeight <= t.clientHeight + 1)"))
+
+    def test_first_screen(self) -> None:
+        for stage, code, word in (("incident", 1, "LOST"), ("healthy-frozen", 0, "OK")):
+            page = self.open(stage, code)
+            self.assertEqual(page.inner_text("h1 .badge"), word)
+            for size in (LAPTOP, PHONE):
+                page.set_viewport_size(size)
+                box = page.locator(".answers").bounding_box()
+                self.assertLess(box["y"] + box["height"], size["height"])
+                self.assertLessEqual(page.evaluate("document.documentElement.scrollWidth"), size["width"])
+            if stage == "incident" and (picture := os.environ.get("KAFSCK_PICTURE")):
+                page.set_viewport_size({"width": 1120, "height": 960})
+                page.screenshot(path=picture)
+
+    def test_markup_in_names_stays_text(self) -> None:
+        group, transaction, folder = "<img a>", "<img src=x a>", "\"'><img src=y onerror=console.log(1)>"
+        stage = self.work / "markup"
+        shutil.copytree(self.work / "incident", stage)
+        for topic, old, new in (("__consumer_offsets", "billing", group), ("__transaction_state", "ledger-writer", transaction)):
+            for log in stage.glob(f"*/{topic}-*/*.log"):
+                rename_in_log(log, old, new)
+        (stage / "broker-1").rename(stage / folder)
+        page = self.open("markup")
+        for name in (group, transaction, folder):
+            self.assertTrue(name in page.text_content("main"), name)
+        self.assertEqual(page.locator("img, [onerror]").count(), 0)
+        self.kafsck(1, "report", "markup", "--out", "markup.md")
+        ticket = (self.work / "markup.md").read_text()
+        self.assertIn(r"\<img a\>", ticket)
+        self.assertNotRegex(ticket, r"[^\\]<img")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,67 @@
+package diagnosis
+
+import (
+	"io"
+	"slices"
+	"strings"
+
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/report/internal/page"
+)
+
+// Digest is what a Triage prints, as whole sentences for other layouts.
+type Digest struct {
+	Verdict    *verdict.Case
+	Headlines  []Statement // worst first, never empty
+	Statements []Statement // about single partitions and inputs, worst first
+	Advice     []string
+	Commands   []string
+	Limits     []string // what the inputs cannot show
+	Remarks    []string
+}
+
+// Statement is a sentence with the word of its class.
+type Statement struct {
+	Class              verdict.Class
+	Word, Text, Detail string
+}
+
+// DigestOf completes t. bits are its exit bits.
+func DigestOf(t *Triage, bits int) Digest {
+	t.Print(io.Discard, bits) // completes and sorts the items
+	v := &t.verdict
+	d := Digest{Verdict: v, Advice: unwrap(page.AdviceLines("", v.Advice, false))}
+	if v.Class() == verdict.OK || v.Class() == verdict.Warning && bits == 0 {
+		d.Headlines = []Statement{{Word: verdict.OK.Word(), Text: t.allClear()}}
+	}
+	for _, k := range v.Classes() {
+		d.Headlines = append(d.Headlines, Statement{Class: k, Word: k.Word(), Text: v.Headline(k)})
+	}
+	for _, it := range t.items {
+		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(it.body, "\n")})
+	}
+	advice, commands := v.CollectAdvice()
+	d.Advice, d.Commands = append(d.Advice, unwrap([]string{v.CopyAdvice(), advice})...), commands
+	for _, line := range t.next() {
+		d.Commands = append(d.Commands, strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(line, "Next:"), "Then:")))
+	}
+	d.Limits = unwrap(append(page.LimitLines(t.Scope), visible.Escape(verdict.HotCopy(t.Scope.HotCopies)), t.Scope.Bundles))
+	d.Remarks = unwrap(t.footer())
+	if t.elsewhere > 0 {
+		d.Limits = slices.Insert(d.Limits, 0, d.Remarks[0])
+	}
+	limits := strings.Join(d.Limits, " ")
+	d.Remarks = slices.DeleteFunc(d.Remarks, func(s string) bool { return strings.Contains(limits, s) })
+	return d
+}
+
+// unwrap joins wrapped lines into paragraphs, which end with a full stop.
+func unwrap(lines []string) (out []string) {
+	for paragraph := range strings.SplitAfterSeq(strings.Join(lines, "\n"), ".\n") {
+		if s := strings.Join(strings.Fields(paragraph), " "); s != "" {
+			out = append(out, s)
+		}
+	}
+	return out
+}

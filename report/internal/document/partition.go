@@ -1,0 +1,117 @@
+package document
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/internal/narrate"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/replica"
+	"kafsck/report/internal/page"
+)
+
+type partition struct {
+	ID, Name, Headline string
+	Class              verdict.Class
+	Chart              *chart
+	Evidence           narrate.Lines
+
+	gone       verdict.Totals
+	written    span
+	incomplete bool
+}
+
+const shownRanges = 20
+
+func newPartition(name string, class verdict.Class, p *incident.Partition) *partition {
+	out := &partition{Name: name, Class: class, Chart: replicaChart(p), incomplete: verdict.Question{}.Of(p).Status&verdict.Incomplete != 0}
+	_, out.Headline = narrate.PartitionHeadline(p)
+	for _, part := range verdict.Parts(p) {
+		if part.Class < verdict.MaybeLost {
+			continue
+		}
+		out.gone = part.Totals
+		for _, l := range part.Losses {
+			out.written = out.written.with(l.FirstMs, l.LastMs)
+		}
+	}
+	for i := range p.Losses {
+		if i == shownRanges {
+			out.Evidence = append(out.Evidence, narrate.Line{Label: "not shown", Text: words.Count(len(p.Losses)-i, "more range", "more ranges")})
+			break
+		}
+		out.Evidence = append(out.Evidence, narrate.Line{Label: "range", Text: words.Join(page.LossCells(p.Topic, &p.Losses[i]), ", ")})
+		out.Evidence = append(out.Evidence, lossProof(&p.Losses[i])...)
+	}
+	return out
+}
+
+// replicaChart draws the epochs of each replica around the offsets in question; nil without a log.
+func replicaChart(p *incident.Partition) *chart {
+	copies := slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool {
+		return c.Err != nil || c.Log == nil || page.IsSetAside(c.State)
+	})
+	var whole, focus, forks span
+	for _, c := range copies {
+		whole = whole.with(c.Log.LogStartOffset, c.Log.LogEndOffset)
+	}
+	if !whole.known {
+		return nil
+	}
+	var lost []span
+	for _, l := range p.Losses {
+		if l.Counts() && l.From != nil {
+			s := span{}.with(*l.From, *l.From+1)
+			if l.To != nil {
+				s = s.with(*l.To)
+			}
+			lost, focus, whole = append(lost, s), focus.with(s.from, s.to), whole.with(s.from, s.to)
+		}
+	}
+	for _, d := range p.Divergences {
+		if d.Kind == diff.EpochFork || d.Kind == diff.ContentFork || d.Kind == diff.SameEpochConflict {
+			forks, focus = forks.with(d.From), focus.with(d.From)
+		}
+		if len(lost) == 0 && d.Kind != diff.Compaction {
+			focus = focus.with(d.From, d.To)
+		}
+	}
+	c := &chart{Title: "Replicas", window: whole.around(focus, 20)}
+	for _, replica := range copies {
+		c.replicaLane(replica, replica == p.Ruling.LeaderCopy)
+	}
+	if len(lost) > 0 {
+		y := c.lane("missing records")
+		for _, s := range lost {
+			c.box("lost", s.from, s.to, y, barHeight)
+		}
+	}
+	if forks.known && c.shows(forks.from) {
+		x := c.x(forks.from)
+		c.Boxes = append(c.Boxes, shape{Class: "fork", X: x, Width: 0.2, Y: 18, Height: c.Height - 22})
+		c.label(words.If(x > 70, "end", ""), forks.from, c.Height+8, fmt.Sprint("fork at ", forks.from))
+		c.Height += 10
+	}
+	c.axis(func(offset int64) string { return fmt.Sprint("offset ", offset) })
+	return c
+}
+
+func (c *chart) replicaLane(r *incident.Copy, leader bool) {
+	title := "broker " + visible.Escape(r.Broker.Name) + words.If(leader, " (leader)", "") + words.If(r.State == replica.Live, "", " ("+string(r.State)+")")
+	title += fmt.Sprint(": ends at ", r.Log.LogEndOffset)
+	watermark := r.Log.HighWatermark
+	if watermark != nil {
+		title += fmt.Sprint(", ▲ ", *watermark)
+	}
+	y := c.lane(title)
+	for _, e := range r.Log.Lineage {
+		c.bar(fmt.Sprint("e", max(e.Epoch, 0)%5), max(e.From, r.Log.LogStartOffset), e.To, y, words.If(e.Epoch < 0, "no epoch", fmt.Sprint("e", e.Epoch)))
+	}
+	if watermark != nil {
+		c.label("mid", *watermark, y+barHeight+9, "▲")
+	}
+}

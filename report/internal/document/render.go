@@ -1,0 +1,101 @@
+package document
+
+import (
+	"bufio"
+	"cmp"
+	"crypto/sha256"
+	_ "embed"
+	"encoding/base64"
+	"html/template"
+	"io"
+	"strings"
+	texttemplate "text/template"
+
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+var (
+	//go:embed page.html.tmpl
+	pageTemplate string
+	//go:embed page.css
+	style string
+	//go:embed page.js
+	script string
+	//go:embed ticket.md.tmpl
+	ticketTemplate string
+)
+
+// Budgets in bytes for the details of partitions, worst first. They keep a page small enough to
+// mail and a ticket small enough to paste.
+const (
+	pageCharts     = 7500 << 10
+	pageEvidence   = 600 << 10
+	ticketEvidence = 20 << 10
+)
+
+// HTML writes the report as one page that loads nothing else.
+func (d *Document) HTML(w io.Writer) error {
+	hash := sha256.Sum256([]byte(script))
+	t := template.Must(template.New("").Funcs(template.FuncMap{
+		"text": visible.Escape, "capital": words.Capital, "comma": words.Comma[int],
+		"tone": func(c verdict.Class) string {
+			return words.If(c == verdict.OK, "good", words.If(c >= verdict.Damaged, "bad", "warn"))
+		},
+		"style":      func() template.CSS { return template.CSS(style) },
+		"script":     func() template.JS { return template.JS(script) },
+		"scriptHash": func() string { return base64.StdEncoding.EncodeToString(hash[:]) },
+	}).Parse(pageTemplate))
+	out := bufio.NewWriter(w)
+	return cmp.Or(t.Execute(out, d.layout(pageEvidence)), out.Flush())
+}
+
+// Markdown writes the report without pictures and with short tables.
+func (d *Document) Markdown(w io.Writer) error {
+	t := texttemplate.Must(texttemplate.New("").Funcs(texttemplate.FuncMap{
+		"text": escapeMarkdown, "code": visible.Escape, "comma": words.Comma[int],
+	}).Parse(ticketTemplate))
+	out := bufio.NewWriter(w)
+	return cmp.Or(t.Execute(out, d.layout(ticketEvidence)), out.Flush())
+}
+
+// layout is a view with the number of partitions that get a picture, and evidence.
+type layout struct {
+	*view
+	Drawn, Proven int
+}
+
+func (d *Document) layout(evidence int) layout {
+	const partitionMarkup, shapeMarkup, lineMarkup = 200, 64, 20
+	l, charts := layout{view: &d.view}, pageCharts
+	for _, p := range l.Partitions {
+		if charts > 0 {
+			l.Drawn++
+		}
+		if charts > 0 && evidence > 0 {
+			l.Proven++
+		}
+		if charts -= partitionMarkup + len(p.Name) + len(p.Headline); p.Chart != nil {
+			charts -= shapeMarkup * (len(p.Chart.Boxes) + len(p.Chart.Labels))
+		}
+		evidence -= len(p.Headline)
+		for _, line := range p.Evidence {
+			evidence -= lineMarkup + len(line.Label) + len(line.Text)
+		}
+	}
+	return l
+}
+
+// escapeMarkdown keeps a name from becoming markup, a link or a table cell.
+func escapeMarkdown(s string) string {
+	var b strings.Builder
+	s = visible.Escape(s)
+	for i, r := range s {
+		if strings.ContainsRune("\\`*_[]<>|&#~@$", r) || strings.HasPrefix(s[i:], "://") || r == '.' && strings.HasSuffix(s[:i], "www") {
+			b.WriteByte('\\')
+		}
+		b.WriteRune(r)
+	}
+	return b.String()
+}

@@ -1,0 +1,174 @@
+package document
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/words"
+	"kafsck/kraft"
+)
+
+type timeline struct {
+	Cluster string
+	Chart   *chart
+	Events  table
+}
+
+// moment is something that happened to a broker within one second, in any number of partitions.
+type moment struct {
+	second int64
+	broker int32
+	what   string
+}
+
+type occurrence struct {
+	offset, timeMs int64 // of the first
+	partitions     int
+}
+
+const (
+	elected        = "was elected leader"
+	electedUnclean = "was elected leader uncleanly"
+)
+
+var brokerEvents = map[kraft.EventKind]string{
+	kraft.Registered: "started", kraft.Unregistered: "was removed", kraft.Fenced: "went offline (fenced)",
+	kraft.Unfenced: "came online", kraft.ControlledShutdown: "began to shut down",
+}
+
+// newTimeline draws the time around the losses, or all that the metadata cover if there are none.
+func newTimeline(h *incident.History, written span, causes []verdict.Event) (timeline, bool) {
+	if h.Log == nil {
+		return timeline{}, false
+	}
+	whole, focus := span{}.with(h.Log.EndTimeMs), written
+	for _, b := range h.Log.Brokers {
+		if len(b.Events) > 0 && b.Events[0].TimeMs > 0 {
+			whole = whole.with(b.Events[0].TimeMs)
+		}
+	}
+	for _, e := range causes {
+		if e.Cluster == h.Cluster {
+			focus = focus.with(e.FromMs, e.ToMs)
+		}
+	}
+	if whole.from >= whole.to {
+		return timeline{}, false
+	}
+	c := &chart{Title: "Brokers, in-sync replicas and elections over time", window: whole.around(focus, 60_000)}
+	t := timeline{h.Cluster.ID, c, newTable("", nil, "Time", "Event", "Partitions")}
+	lanes := map[int32]int{}
+	for _, id := range slices.Sorted(maps.Keys(h.Log.Brokers)) {
+		lanes[id] = c.brokerLane(id, h.Log.Brokers[id].Events)
+	}
+	all := moments(h, c)
+	for _, m := range slices.SortedFunc(maps.Keys(all), func(a, b moment) int {
+		return cmp.Or(cmp.Compare(all[a].offset, all[b].offset), cmp.Compare(a.broker, b.broker), cmp.Compare(a.what, b.what))
+	}) {
+		o := all[m]
+		t.Events.add(words.Time(o.timeMs), fmt.Sprintf("Broker %d %s", m.broker, m.what), words.If(o.partitions > 0, words.Comma(o.partitions), ""))
+		if y, ok := lanes[m.broker]; ok && m.what == elected {
+			c.label("mid", o.timeMs, y+barHeight+9, "○")
+		} else if ok && m.what == electedUnclean {
+			c.label("mid unclean", o.timeMs, y+barHeight-1, "◆")
+		}
+	}
+	c.countLane("Partitions with a replica out of sync", h, func(x *kraft.Change) bool { return len(x.ISR) < len(x.Replicas) })
+	c.countLane("Partitions without a leader", h, func(x *kraft.Change) bool { return x.Leader < 0 })
+	if written.known && written.to >= c.window.from && written.from <= c.window.to {
+		c.box("lost", written.from, written.to+1, c.lane("When the missing records were written"), barHeight)
+	}
+	c.axis(words.Time)
+	for quarter := int64(1); quarter < 4; quarter++ {
+		at := c.window.from + (c.window.to-c.window.from)/4*quarter
+		c.label("mid wide", at, c.Height-4, words.Time(at))
+	}
+	return t, true
+}
+
+func moments(h *incident.History, c *chart) map[moment]occurrence {
+	all := map[moment]occurrence{}
+	add := func(offset, timeMs int64, broker int32, what string, partitions int) {
+		if m := (moment{timeMs / 1000, broker, what}); c.shows(timeMs) {
+			o := cmp.Or(all[m], occurrence{offset: offset, timeMs: timeMs})
+			all[m] = occurrence{min(o.offset, offset), min(o.timeMs, timeMs), o.partitions + partitions}
+		}
+	}
+	for id, b := range h.Log.Brokers {
+		for _, e := range b.Events {
+			if what := brokerEvents[e.Kind]; what != "" && !e.FromSnapshot {
+				add(e.Offset, e.TimeMs, id, what, 0)
+			}
+		}
+	}
+	for _, p := range h.Partitions {
+		for i, x := range p.Changes {
+			if i == 0 || x.FromSnapshot {
+				continue
+			}
+			before := p.Changes[i-1]
+			unclean := slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return u.Index == i })
+			if unclean || x.Leader >= 0 && x.Leader != before.Leader {
+				add(x.Offset, x.TimeMs, x.Leader, words.If(unclean, electedUnclean, elected), 1)
+			}
+			for _, id := range slices.Concat(before.ISR, x.ISR) {
+				if in := slices.Contains(x.ISR, id); in != slices.Contains(before.ISR, id) {
+					add(x.Offset, x.TimeMs, id, words.If(in, "joined", "left")+" the in-sync replicas", 1)
+				}
+			}
+		}
+	}
+	return all
+}
+
+func (c *chart) brokerLane(id int32, events []kraft.BrokerEvent) int {
+	y := c.lane(fmt.Sprint("Broker ", id))
+	state := func(e kraft.BrokerEvent) string {
+		return words.If(e.Fenced || e.Kind == kraft.Unregistered, "offline", "online")
+	}
+	events = slices.CompactFunc(slices.Clone(events), func(a, b kraft.BrokerEvent) bool { return state(a) == state(b) })
+	for i, e := range events {
+		end := c.window.to
+		if i+1 < len(events) {
+			end = events[i+1].TimeMs
+		}
+		c.bar(state(e), e.TimeMs, end, y, state(e))
+	}
+	return y
+}
+
+// countLane draws how many partitions were in a state over time.
+func (c *chart) countLane(title string, h *incident.History, in func(*kraft.Change) bool) {
+	steps := map[int64]int{c.window.to + 1: 0}
+	for _, p := range h.Partitions {
+		was := false
+		for i := range p.Changes {
+			x := &p.Changes[i]
+			if p.Topic.RemovedAt >= 0 || x.TimeMs > c.window.to || in(x) == was {
+				continue
+			}
+			if was = !was; was {
+				steps[max(x.TimeMs, c.window.from)]++
+			} else {
+				steps[max(x.TimeMs, c.window.from)]--
+			}
+		}
+	}
+	times, count, peak := slices.Sorted(maps.Keys(steps)), 0, 0
+	for _, t := range times {
+		count += steps[t]
+		steps[t], peak = count, max(peak, count)
+	}
+	y := c.lane(title + ": " + words.If(peak == 0, "none", "up to "+words.Comma(peak)))
+	c.box("track", c.window.from, c.window.to, y, barHeight)
+	for i, t := range times[:len(times)-1] {
+		if steps[t] > 0 {
+			height := max(barHeight*steps[t]/peak, 2)
+			c.box("count", t, times[i+1], y+barHeight-height, height)
+		}
+	}
+}
