@@ -3,6 +3,7 @@ package words
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -10,7 +11,7 @@ import (
 // separators, because offsets are pasted into other tools.
 func Inclusive(first, last int64) string {
 	if first == last {
-		return fmt.Sprint(first)
+		return strconv.FormatInt(first, 10)
 	}
 	return fmt.Sprintf("%d–%d", first, last)
 }

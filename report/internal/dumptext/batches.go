@@ -1,6 +1,7 @@
 package dumptext
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -42,7 +43,7 @@ type dumpText struct {
 	opt DumpTextOptions
 	err error
 
-	buf    []byte // of one record
+	buf    []byte // of one line
 	files  int
 	widths [columns]int // grow with what was printed, so that most lines stand in line
 	header bool         // the column names of this file are printed
@@ -105,11 +106,12 @@ func (t *dumpText) row(cells [columns]string, rest string) {
 		t.header = true
 		t.row(columnNames, "producer, flags")
 	}
+	b := t.buf[:0]
 	for i, c := range cells {
 		t.widths[i] = max(t.widths[i], visible.Width(c))
-		cells[i] = visible.Pad(c, t.widths[i], columnRight[i])
+		b = append(append(b, "  "...), visible.Pad(c, t.widths[i], columnRight[i])...)
 	}
-	t.line(strings.TrimRight("  "+strings.Join(cells[:], "  ")+"  "+rest, " "))
+	t.writeBuffer(bytes.TrimRight(append(append(b, "  "...), rest...), " "))
 }
 
 // place prints a line about bytes outside any batch.
@@ -284,6 +286,11 @@ func (t *dumpText) Record(r *DumpRecord) {
 	if r.BadCRC {
 		b = append(b, "  CRC BAD"...)
 	}
+	t.writeBuffer(b)
+}
+
+// writeBuffer writes a line that was built in t.buf, and keeps the buffer for the next one.
+func (t *dumpText) writeBuffer(b []byte) {
 	t.buf = append(b, '\n')
 	if t.err == nil {
 		_, t.err = t.w.Write(t.buf)
