@@ -4,6 +4,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/words"
 	"kafsck/replica"
@@ -146,7 +147,7 @@ func (j *JSON) Leadership(p *incident.Partition) {
 	for i := range l.Candidates {
 		j.Line(predictedLeaderOf(p, l, i))
 	}
-	r := recommendationLine{Type: "leader-recommendation", Partition: p.Name, TopicID: text(p.TopicID), Verdict: string(verdict.LeaderClassOf(l)), Why: election.RecommendationReason(l), Ties: []brokerID{},
+	r := recommendationLine{Type: "leader-recommendation", Partition: p.Name, TopicID: text(p.TopicID), Verdict: string(verdict.LeaderClassOf(l)), Why: narrate.RecommendationReason(l), Ties: []brokerID{},
 		Election: text(string(l.Election())), Commands: page.ElectionCommands(p), UncleanEnabled: l.Unclean.Enabled, UncleanSource: text(l.Unclean.Source), UncleanKnown: l.Known && !l.Unclean.Unknown, EraMatters: l.EraMatters, Absent: []absentLine{}, CurrentKnown: l.Known}
 	if best := l.Recommended(); best != nil {
 		r.Leader = brokerOf(best.Copy.Broker)

@@ -107,7 +107,7 @@ func TestLossWithEvidence(t *testing.T) {
 	loss := want.Losses[0]
 	s := newSim(t, 120, 40, openFixture(t, "unclean-election/stage-b")).settle()
 	s.keys("enter", "L")
-	s.sees("100–199", "high-watermark   yes: broker 1's checkpointed high watermark is 200", "isr-history", "metadata offset 61", "still held by    broker 1 (live)")
+	s.sees("100–199", "committed        yes: broker 1's checkpointed high watermark is 200", "metadata offset 61", "still held by    broker 1 (live)")
 	s.keys("enter")
 	s.sees(fmt.Sprintf("record %d", *loss.From))
 	s.keys("esc").sees("› loss")
@@ -201,7 +201,7 @@ func TestToAnAbortedTransaction(t *testing.T) {
 			committed++
 		}
 	}
-	s.sees(fmt.Sprintf("%d committed, %d aborted, 1 open.", committed, len(aborted)), "tx-app-3")
+	s.sees(fmt.Sprintf("1 open, %d committed, %d aborted", committed, len(aborted)), "tx-app-3")
 	s.keys("a")
 	row := regexp.MustCompile(`(?m)^›. aborted +(\d+) +(\d+) +(\d+) +(\d+) +(\d+) +(\d+) `).FindStringSubmatch(s.view())
 	if row == nil {
@@ -273,7 +273,7 @@ func transactionsOf(t *testing.T, topic string, partition int) (meant map[int64]
 func TestToTheISRChange(t *testing.T) {
 	s := newSim(t, 120, 40, openFixture(t, "unclean-election/stage-b")).settle()
 	s.keys("enter", "H")
-	s.sees("Unclean election of broker 2 for epoch 2 lost committed records.")
+	s.sees("1 unclean election; it lost 100 committed records.")
 	row := func() []string {
 		m := regexp.MustCompile(`(?m)^›. +(\d+) \S+ \S+ +(\d+) +(\d+|none) (\[[^\]]*\]) +(.*)$`).FindStringSubmatch(s.view())
 		if m == nil {
@@ -350,16 +350,16 @@ func TestCandidateLeaders(t *testing.T) {
 	s.keys("enter", "C")
 	// expected.json of stage-b: broker 2 rules and lacks 100–199, of which it wrote 100–119
 	// anew; so under broker 1 these 20 are lost, and both cut to 100.
-	s.sees("NO SAFE LEADER", "least loss under broker 1", "broker 2         truncates from 120 to 100, below its high watermark 120: 20 records")
-	s.keys("j").sees("100 committed records: offsets 100–199 (held by broker 1)", "broker 1         truncates from 200 to 100")
-	s.keys("enter").sees("If broker 2 leads", "100–199").keys("enter").sees("record 100")
+	s.sees("NO SAFE LEADER", "Least loss: broker 1", "broker 2         truncates from 120 to 100, below its high watermark 120: 20 records")
+	s.keys("j").sees("100 committed records: offsets 100–199, held by broker 1", "broker 1         truncates from 200 to 100")
+	s.keys("enter").sees("If broker 2 goes on to lead", "100–199").keys("enter").sees("record 100")
 	s.keys("esc", "esc", "k", "enter").sees("If broker 1 leads, in epoch ", ": 20 committed records lost.", "100–119")
 }
 
 func TestNextStart(t *testing.T) {
 	s := newSim(t, 140, 40, openFixture(t, "unclean-election/stage-b")).settle()
 	s.keys("enter", "S")
-	s.sees("KEEP STOPPED: broker 1", "then follows broker 2 and cuts its log from 200 to 100; the leader lacks offsets 100–199 (committed: yes)")
+	s.sees("KEEP STOPPED: broker 1", "as follower of broker 2, truncates it to 100: 100 committed records (offsets 100–199)")
 	s.keys("enter").sees("00000000000000000000.log")
 	s.keys("esc", ":").text("start").keys("enter").sees("broker 1", "__cluster_metadata-0")
 }
@@ -462,6 +462,6 @@ func TestRandomKeysOnStories(t *testing.T) {
 func TestOneReplicaAlone(t *testing.T) {
 	s := newSim(t, 160, 30, openDir(filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b", "broker-1"))).settle()
 	s.keys("enter").sees("only one live replica is here")
-	s.keys("C").sees("What brokers [2] hold is not known")
+	s.keys("C").sees("broker 2 has a replica")
 	s.keys("esc", "d").sees("fewer than two copies")
 }

@@ -66,49 +66,19 @@ var product = rules{
 			"repair", "incident", "check", "broker", "replica", "epoch", "logdir", "manifest", "checkpoint", "segment", "batch",
 			"finding", "internal/wire", "internal/rofs", "internal/outfile",
 		},
-		"cli": {"broker", "check", "commitment", "epoch", "finding", "incident", "internal/archive", "internal/budget", "internal/bundle", "internal/collect", "internal/console", "internal/demodata", "internal/dump", "internal/dumpcompat", "internal/exit", "internal/exportrun", "internal/input", "internal/manifestrun", "internal/metrics", "internal/outfile", "internal/parse", "internal/repairrun", "internal/rofs", "internal/shard", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "repair/apply", "replica", "report", "segment", "serverlog", "tui"},
-		"report": {
-			"report/internal/document", "internal/wire", "internal/registry", "batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible",
-			"internal/words", "kraft", "logdir", "manifest", "repair", "replica", "report/internal/clients", "report/internal/diagnosis",
-			"report/internal/dumptext", "report/internal/election", "report/internal/history", "report/internal/inventory", "report/internal/page",
-			"report/internal/recovery", "report/internal/restart", "segment",
-		},
-		"report/internal/clients": {
-			"incident", "internal/visible", "internal/words", "internaltopic", "replica", "report/internal/page",
-		},
-		"report/internal/diagnosis": {
-			"check", "commitment", "diff", "epoch", "finding", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "replica",
-			"report/internal/page",
-		},
-		"report/internal/document": {
-			"diff", "incident", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "kraft", "replica", "report/internal/diagnosis", "report/internal/page",
-		},
-		"report/internal/dumptext": {
-			"internal/registry", "batch", "checkpoint", "incident", "internal/javatext", "internal/visible", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir",
-			"report/internal/page", "segment",
-		},
-		"report/internal/election": {
-			"broker", "commitment", "diff", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "replica",
-			"report/internal/page",
-		},
-		"report/internal/history": {
-			"internal/spans", "incident", "internal/verdict", "internal/visible", "internal/words", "kraft", "logdir", "report/internal/page",
-		},
-		"report/internal/inventory": {
-			"commitment", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "replica", "report/internal/page",
-		},
-		"report/internal/page": {
-			"broker", "commitment", "diff", "finding", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir",
-			"manifest", "repair", "replica",
-		},
-		"report/internal/recovery": {
-			"broker", "diff", "epoch", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir", "repair", "replica",
-			"report/internal/page",
-		},
-		"report/internal/restart": {
-			"broker", "commitment", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir", "report/internal/page",
-		},
-		"internal/exit": {},
+		"cli":                       {"broker", "check", "commitment", "epoch", "finding", "incident", "internal/archive", "internal/budget", "internal/bundle", "internal/collect", "internal/console", "internal/demodata", "internal/dump", "internal/dumpcompat", "internal/exit", "internal/exportrun", "internal/input", "internal/manifestrun", "internal/metrics", "internal/outfile", "internal/parse", "internal/repairrun", "internal/rofs", "internal/shard", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "repair/apply", "replica", "report", "segment", "serverlog", "tui"},
+		"report":                    {"batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/narrate", "internal/registry", "internal/verdict", "internal/visible", "internal/wire", "internal/words", "kraft", "logdir", "manifest", "repair", "replica", "report/internal/clients", "report/internal/diagnosis", "report/internal/document", "report/internal/dumptext", "report/internal/election", "report/internal/history", "report/internal/inventory", "report/internal/page", "report/internal/recovery", "report/internal/restart", "segment"},
+		"report/internal/clients":   {"incident", "internal/narrate", "internal/visible", "internal/words", "internaltopic", "replica", "report/internal/page"},
+		"report/internal/diagnosis": {"check", "commitment", "diff", "epoch", "finding", "incident", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "logdir", "replica", "report/internal/page"},
+		"report/internal/document":  {"diff", "incident", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "kraft", "replica", "report/internal/diagnosis", "report/internal/page"},
+		"report/internal/dumptext":  {"batch", "checkpoint", "incident", "internal/javatext", "internal/registry", "internal/visible", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir", "report/internal/page", "segment"},
+		"report/internal/election":  {"broker", "commitment", "incident", "internal/kafkacmd", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "report/internal/page"},
+		"report/internal/history":   {"incident", "internal/narrate", "internal/spans", "internal/verdict", "internal/visible", "internal/words", "kraft", "logdir", "report/internal/page"},
+		"report/internal/inventory": {"commitment", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "replica", "report/internal/page"},
+		"report/internal/page":      {"broker", "commitment", "diff", "finding", "incident", "internal/kafkacmd", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "replica"},
+		"report/internal/recovery":  {"broker", "epoch", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir", "repair", "report/internal/page"},
+		"report/internal/restart":   {"broker", "commitment", "incident", "internal/kafkacmd", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "logdir", "report/internal/page"},
+		"internal/exit":             {},
 		"internal/shard": {
 			"finding", "incident", "internal/console", "internal/input", "internal/metrics", "internal/textfile", "internal/verdict", "internal/visible",
 			"internal/words", "kraft", "logdir", "replica", "report", "segment",
@@ -183,7 +153,7 @@ var product = rules{
 		"tui/internal/overview":      {"check", "diff", "epoch", "finding", "incident", "internal/narrate", "internal/visible", "internal/words", "replica", "tui/internal/state", "tui/internal/ui"},
 		"tui/internal/state":         {"broker", "finding", "incident", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "logdir", "replica", "tui/internal/ui"},
 		"tui/internal/ui":            {"internal/logseek", "internal/narrate", "internal/parse", "internal/visible", "internal/words", "logdir", "query", "segment"},
-		"internal/narrate":           {"diff", "finding", "incident", "internal/verdict", "internal/words"},
+		"internal/narrate":           {"broker", "commitment", "diff", "finding", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "replica"},
 
 		"commitment": {"internal/textfile", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"diff":       {"internal/bundle", "internal/spans", "internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},

@@ -12,7 +12,7 @@ import (
 
 // PartitionHeadline is a partition in one sentence: lost or not, who leads and why; raw.
 func PartitionHeadline(p *incident.Partition) (Level, string) {
-	l, text := lossHeadline(p)
+	l, text := classHeadline(p)
 	switch {
 	case p.Ruling.Leader == nil:
 		text += " No leader: " + p.Ruling.Why + "."
@@ -33,7 +33,7 @@ func afterGuess(why string) string {
 	return ": " + why
 }
 
-func lossHeadline(p *incident.Partition) (Level, string) {
+func classHeadline(p *incident.Partition) (Level, string) {
 	var v verdict.Case
 	class := v.Add(p).Class
 	text := class.Word() + ": "
@@ -41,7 +41,8 @@ func lossHeadline(p *incident.Partition) (Level, string) {
 	case class >= verdict.Repairable:
 		var parts []string
 		for _, part := range verdict.Parts(p) {
-			parts = append(parts, part.Class.Word()+": "+part.Totals.Phrase()+": "+lostWhere(part.Losses)+heldAndApart(part.Totals))
+			ranges := RangesOf(part.Losses, LossGrades...)
+			parts = append(parts, part.Class.Word()+": "+part.Totals.Phrase()+": "+ranges.Where()+heldAndApart(part.Totals))
 		}
 		text = strings.Join(parts, ". ")
 	case class == verdict.NotRead:
@@ -49,8 +50,7 @@ func lossHeadline(p *incident.Partition) (Level, string) {
 	case class == verdict.Undetermined && (!p.Ruling.Judged || len(p.Undetermined) == 0):
 		text = class.Word() + " whether anything is lost: " + verdict.WhyUndetermined(p)
 	case class == verdict.Undetermined:
-		u := p.Undetermined[0]
-		text = fmt.Sprintf("%s whether broker %s lost offsets %s: %s", class.Word(), u.Broker.Name, words.Span(u.From, u.To), u.Why)
+		text += UndeterminedProse(p.Undetermined[0])
 	case class == verdict.NoLeader || class == verdict.LosesAnyway:
 		text += "nothing is lost yet"
 		for _, c := range p.Candidates {
@@ -78,49 +78,6 @@ func CandidateLoses(topic string, list []incident.Loss) string {
 		return t.Phrase() + " lost"
 	}
 	return "nothing lost"
-}
-
-// lostWhere is the offsets of the losses that count, at most three ranges.
-func lostWhere(list []incident.Loss) (where string) {
-	var items []string
-	more := 0
-	for i := range list {
-		l := &list[i]
-		if !l.Counts() {
-			continue
-		}
-		r := LossRange(l)
-		switch {
-		case len(items) > 0 && items[len(items)-1] == r:
-		case len(items) == 3:
-			more++
-		default:
-			items = append(items, r)
-		}
-	}
-	where = "offsets " + strings.Join(items, ", ")
-	if len(items) == 1 && !strings.Contains(items[0], "–") && !strings.Contains(items[0], " ") {
-		where = "offset " + items[0]
-	}
-	if more > 0 {
-		where += fmt.Sprintf(" and %d more ranges", more)
-	}
-	return where
-}
-
-// LossRange is the offsets of a loss as people read them.
-func LossRange(l *incident.Loss) string {
-	switch {
-	case l.From == nil && l.To == nil:
-		return "not recorded"
-	case l.From == nil:
-		return "up to " + fmt.Sprint(*l.To-1)
-	case l.To == nil:
-		return "from " + fmt.Sprint(*l.From) + " on"
-	case !l.ToExact && l.Basis == "trace":
-		return words.Span(*l.From, *l.To) + " at least"
-	}
-	return words.Span(*l.From, *l.To)
 }
 
 // ClassSentence is the headline of one class, without a full stop.

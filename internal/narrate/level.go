@@ -1,6 +1,7 @@
 package narrate
 
 import (
+	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/internal/verdict"
 )
@@ -57,4 +58,9 @@ func ClassLevel(c verdict.Class) Level {
 		return LevelLoss
 	}
 	return LevelWarning
+}
+
+// GradeLevel returns the level of missing records, by whether they were committed.
+func GradeLevel(g commitment.Grade) Level {
+	return max(LevelNote, LevelWarning.When(g != commitment.No), LevelLoss.When(g == commitment.Yes))
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/replica"
@@ -97,38 +98,7 @@ func endedText(tx *incident.Transactions) string {
 			most = c
 		}
 	}
-	if most.Committed+most.Aborted+most.MarkerOnly == 0 {
-		return "no transaction has ended" + oddities(most)
-	}
-	text := fmt.Sprintf("%s committed, %s aborted", words.Comma(most.Committed), words.Comma(most.Aborted))
-	if most.MarkerOnly > 0 {
-		text += ", " + words.Count(most.MarkerOnly, "marker without records", "markers without records")
-	}
-	return text + oddities(most)
-}
-
-// oddities are what no transaction of a healthy cluster shows, or few.
-func oddities(c *incident.CopyTransactions) string {
-	text := ""
-	if c.AbortedByIndex > 0 {
-		text += "; " + words.Count(c.AbortedByIndex, "aborted one is known from the .txnindex alone, its marker cannot", "aborted ones are known from the .txnindex alone, their markers cannot") + " be read"
-	}
-	if c.Doubtful > 0 {
-		text += "; in " + words.Count(c.Doubtful, "of these", "of these") + " records may have been ended by another marker, which cannot be read: whether they were committed is not known (kafsck export marks them)"
-	}
-	if c.Spanned > 0 {
-		text += "; " + words.Count(c.Spanned, "marker ended", "markers ended") + " records of two producer epochs: the older ones belong to a transaction that had hung"
-	}
-	if c.Regressed > 0 {
-		text += "; " + words.Count(c.Regressed, "marker carries", "markers carry") + " a lower coordinator epoch than the one before (KAFKA-9144: harmless by itself)"
-	}
-	if c.Unknown > 0 {
-		text += fmt.Sprintf("; %s that no release writes, the first at offset %d", words.Count(c.Unknown, "control batch of a producer is of a type", "control batches of producers are of types"), c.FirstUnknown)
-	}
-	if c.Overflow {
-		text += "; more than 262,144 were open at a time: those beyond were not followed"
-	}
-	return text
+	return narrate.EndedTransactions(most)
 }
 
 func (t *Txns) openTable(rows []openRow) []string {
@@ -208,10 +178,6 @@ func whys(rows []openRow, all bool) []string {
 		if r.x.Hanging {
 			label = "hanging"
 		}
-		text := fmt.Sprintf("producer %d, offset %d: %s", r.x.ProducerID, r.x.First, r.x.Why)
-		if r.x.Uncertain != "" {
-			text += ". Uncertain: " + r.x.Uncertain
-		}
 		if !r.x.Hanging && said[r.x.Why] && r.x.Uncertain == "" {
 			continue
 		}
@@ -220,7 +186,7 @@ func whys(rows []openRow, all bool) []string {
 			continue
 		}
 		n++
-		lines = append(lines, page.WideLabelRow(2, label, visible.Escape(text))...)
+		lines = append(lines, page.WideLabelRow(2, label, narrate.WhyOpen(r.x))...)
 	}
 	if left > 0 {
 		lines = append(lines, "  … "+words.Count(left, "more reason, all with --all", "more reasons, all with --all"))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/replica"
@@ -208,23 +209,12 @@ func finishedTable(f *Finished) []string {
 // markerLines tells of markers that replicas do not share.
 func markerLines(x *incident.Partition, tx *incident.Transactions) []string {
 	var lines []string
-	for i, m := range tx.Missing {
+	for i := range tx.Missing {
 		if i == whysListed {
 			lines = append(lines, "  … "+words.Count(tx.MissingCount-whysListed, "more such marker, in --json", "more such markers, in --json"))
 			break
 		}
-		word := "COMMIT"
-		if m.State == replica.TransactionAborted {
-			word = "ABORT"
-		}
-		text := fmt.Sprintf("broker %s holds the records of producer %d from offset %d without the %s marker that broker %s has at offset %d, although its log reaches to %d: ",
-			visible.Escape(m.Lacks.Broker.Name), m.ProducerID, m.First, word, visible.Escape(m.Has.Broker.Name), m.Marker, m.Lacks.Log.LogEndOffset-1)
-		if m.Open {
-			text += "there the transaction is still open"
-		} else {
-			text += fmt.Sprintf("there the producer's next marker, at offset %d, ends it together with its next transaction", m.EndedAt)
-		}
-		lines = append(lines, page.WideLabelRow(2, "marker missing", text)...)
+		lines = append(lines, page.WideLabelRow(2, "marker missing", narrate.MissingMarker(tx, i))...)
 	}
 	for i, c := range tx.Contrary {
 		if i == whysListed {
@@ -250,7 +240,7 @@ func copyLines(tx *incident.Transactions) []string {
 		if c.MarkerOnly > 0 {
 			text += ", " + words.Count(c.MarkerOnly, "marker", "markers") + " without records before (nothing was written here, or it is cleaned or deleted)"
 		}
-		text += oddities(c)
+		text += narrate.TransactionAnomalies(c)
 		name := visible.Escape(c.Copy.Broker.Name)
 		if c.Copy.State != replica.Live {
 			name += " (" + string(c.Copy.State) + ")"
@@ -281,7 +271,7 @@ func commands(x *incident.Partition, rows []openRow) []string {
 			continue
 		}
 		if r.x.Decision == "commit" {
-			lines = append(lines, page.WideLabelRow(2, "do not abort", fmt.Sprintf("producer %d, offset %d: the coordinator committed it, so that aborting it hides records that were committed; look for a replica that has the marker (kafsck diff) and have that lead", r.x.ProducerID, r.x.First))...)
+			lines = append(lines, page.WideLabelRow(2, "do not abort", narrate.DoNotAbort(r.x))...)
 			continue
 		}
 		if n >= commandsMax {
@@ -319,7 +309,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
 	}
 	if t.sure > 0 {
-		say("HANGING ", "%s in %s: no marker will come, and read-committed consumers stop there", words.Count(t.sure, "transaction", "transactions"), of(t.hangs))
+		say("HANGING ", "%s in %s: "+narrate.Hanging, words.Count(t.sure, "transaction", "transactions"), of(t.hangs))
 	}
 	if t.likely > 0 {
 		say("MAY HANG ", "%s in %s: no marker came for over a week, by the times of the files alone", words.Count(t.likely, "transaction", "transactions"), of(t.hangs))

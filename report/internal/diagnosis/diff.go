@@ -9,6 +9,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -131,7 +132,7 @@ func (t *Diff) Add(x *incident.Partition) {
 	} else {
 		say(name)
 	}
-	say(page.LabelRow(2, "leader", page.RulingProse(x))...)
+	say(page.LabelRow(2, "leader", narrate.RulingProse(x))...)
 	if !x.Ruling.Judged {
 		say(page.LabelRow(2, "undetermined", visible.Escape(x.Ruling.Reason))...)
 	}

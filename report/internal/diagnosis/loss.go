@@ -9,6 +9,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -61,11 +62,11 @@ func (t *Losses) Add(x *incident.Partition) {
 		t.unread = append(t.unread, prose)
 	}
 	for _, u := range x.Undetermined {
-		fact("undetermined", page.UndeterminedProse(u))
+		fact("undetermined", narrate.UndeterminedProse(u))
 	}
 	switch {
 	case v.Leader == verdict.Undetermined:
-		fact("leader", page.RulingProse(x))
+		fact("leader", narrate.RulingProse(x))
 		fact("undetermined", visible.Escape(verdict.WhyUndetermined(x)))
 	case v.Leader != verdict.OK:
 		t.openCase(x, say)
@@ -119,8 +120,8 @@ func (t *Losses) openCase(x *incident.Partition, say func(...string)) {
 		for k := range c.Losses {
 			l := &c.Losses[k]
 			if l.Counts() {
-				say(page.Wrap("  ", fmt.Sprintf("if broker %s leads, lost: %s", visible.Escape(c.Leader.Name), lossLineOf(x.Topic, l)))...)
-				say(page.LossProof(t.Paths, x, l, 4)...)
+				say(page.Wrap("  ", fmt.Sprintf("if broker %s leads, lost: %s", visible.Escape(c.Leader.Name), narrate.LossLine(x.Topic, l)))...)
+				say(page.Narration(4, narrate.LossProof(l, false))...)
 			}
 		}
 	}
@@ -128,7 +129,7 @@ func (t *Losses) openCase(x *incident.Partition, say func(...string)) {
 
 func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 	if x.Ruling.Leader != nil || len(x.Candidates) == 0 {
-		say(page.LabelRow(2, "leader", page.RulingProse(x))...)
+		say(page.LabelRow(2, "leader", narrate.RulingProse(x))...)
 	} else {
 		say(page.Wrap("  ", "whoever leads:")...)
 	}
@@ -143,10 +144,10 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 			word = class.Word()
 		}
 		atRisk = atRisk || class == verdict.AtRisk
-		say(page.LabelRow(2, word, lossLineOf(x.Topic, l))...)
-		say(page.LossProof(t.Paths, x, l, 4)...)
+		say(page.LabelRow(2, word, narrate.LossLine(x.Topic, l))...)
+		say(page.Narration(4, narrate.LossProof(l, false))...)
 		if l.Committed == commitment.No {
-			say(page.LabelRow(4, "so", page.NeverCommitted)...)
+			say(page.LabelRow(4, "so", narrate.NeverCommitted)...)
 		}
 		counts = counts || l.Counts()
 	}
@@ -154,10 +155,10 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 		return
 	}
 	if atRisk {
-		say(page.Wrap("  ", "What is at risk is not gone yet: the next start of "+page.LeaderOf(x)+" deletes it from its log, in favour of the .swap files beside it.")...)
+		say(page.Wrap("  ", "What is at risk is not gone yet: the next start of "+narrate.LeaderOf(x)+" deletes it from its log, in favour of the .swap files beside it.")...)
 	}
 	say(page.AdviceLines("  ", verdict.Advise(x), true)...)
-	if next := page.DumpCommand(t.Paths, x); next != "" {
+	if next := narrate.DumpCommand(t.Paths.Typed, x); next != "" {
 		say("  To see the records: " + next)
 		return
 	}
@@ -190,12 +191,6 @@ func (t *Losses) next() []string {
 			"  "+t.Paths.Again("loss", "--server-log", "FILE"))
 	}
 	return nil
-}
-
-// lossLineOf is a loss in one line.
-func lossLineOf(topic string, l *incident.Loss) string {
-	s := page.RangesOf([]incident.Loss{*l}, l.Committed)
-	return s.Where() + ", " + page.LossSize(topic, l)
 }
 
 // Print writes the verdict, then either every affected partition or a summary of them.
@@ -238,7 +233,7 @@ func (t *Losses) headlines(summary bool) []string {
 		}
 	}
 	if summary && v.Uncommitted.Ranges > 0 {
-		out = append(out, page.Headline("note", "the leaders lack "+v.Uncommitted.Phrase("uncommitted ")+": "+page.NeverCommitted)...)
+		out = append(out, page.Headline("note", "the leaders lack "+v.Uncommitted.Phrase("uncommitted ")+": "+narrate.NeverCommitted)...)
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -117,32 +118,32 @@ func (t *Triage) Add(x *incident.Partition) {
 
 func (t *Triage) losses(x *incident.Partition) {
 	parts := verdict.Parts(x)
-	if prose := page.UncommittedProse(t.Paths, x); prose != "" && len(parts) == 0 {
+	if prose := narrate.UncommittedProse(page.PartitionLabel(t.Paths, x), x); prose != "" && len(parts) == 0 {
 		t.items = append(t.items, item{group: "uncommitted", prose: prose})
 	}
 	for _, part := range parts {
 		it := item{class: part.Class, prose: page.PartHeadline(t.Paths, x, part), totals: part.Totals, body: page.ApartRow(part.Totals)}
-		all := page.RangesOf(part.Losses, page.LossGrades...)
-		it.short = page.PartitionLabel(t.Paths, x) + ": " + part.Totals.Lost().Phrase("") + ", " + all.Where() + ", " + page.HeldBy(part.Losses)
+		all := narrate.RangesOf(part.Losses, narrate.LossGrades...)
+		it.short = page.PartitionLabel(t.Paths, x) + ": " + part.Totals.Lost().Phrase("") + ", " + all.Where() + ", " + narrate.HeldBy(part.Losses)
 		switch {
 		case page.ShowsDetail(t.Paths):
 			for i := range part.Losses {
 				l := &part.Losses[i]
 				if len(part.Losses) > 1 {
-					it.body = append(it.body, page.LabelRow(page.BodyIndent, "range", lossLineOf(x.Topic, l))...)
+					it.body = append(it.body, page.LabelRow(page.BodyIndent, "range", narrate.LossLine(x.Topic, l))...)
 				}
-				it.body = append(it.body, page.LossProof(t.Paths, x, l, page.BodyIndent)...)
+				it.body = append(it.body, page.Narration(page.BodyIndent, narrate.LossProof(l, false))...)
 			}
 		case len(part.Losses) == 1:
-			it.body = append(it.body, page.BriefLossProof(t.Paths, &part.Losses[0], page.BodyIndent)...)
+			it.body = append(it.body, page.Narration(page.BodyIndent, narrate.LossProof(&part.Losses[0], true))...)
 		default:
-			rows := page.Table{Header: page.LossCellsHeader, Wrap: true}
+			rows := page.Table{Header: []string{"", ">", "", "", ""}, Wrap: true}
 			for i := range part.Losses {
-				rows.Add(page.LossCells(x.Topic, &part.Losses[i])...)
+				rows.Add(narrate.LossCells(x.Topic, &part.Losses[i])...)
 			}
 			it.body = append(it.body, rows.Lines(page.BodyPad)...)
 		}
-		it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", page.RulingProse(x))...)
+		it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", narrate.RulingProse(x))...)
 		t.items = append(t.items, it)
 	}
 }
@@ -163,7 +164,7 @@ func (t *Triage) differences(x *incident.Partition) {
 	}
 	it := item{class: verdict.Differs, prose: "the replicas of " + page.PartitionLabel(t.Paths, x) + " are not the same", body: body}
 	it.short = page.PartitionLabel(t.Paths, x) + ": " + strings.Join(short, ", ")
-	it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", page.RulingProse(x))...)
+	it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", narrate.RulingProse(x))...)
 	t.items = append(t.items, it)
 }
 
@@ -190,7 +191,7 @@ func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
 		t.leaderless++
 	}
 	if len(x.Undetermined) > 0 {
-		undetermined(page.UndeterminedProse(x.Undetermined[0]))
+		undetermined(narrate.UndeterminedProse(x.Undetermined[0]))
 	}
 }
 
@@ -232,7 +233,7 @@ func candidateRows(p *page.Paths, x *incident.Partition, indent int) (prose stri
 				eligible++
 			}
 		}
-		s := page.RangesOf(c.Losses, page.LossGrades...)
+		s := narrate.RangesOf(c.Losses, narrate.LossGrades...)
 		loss := "nothing is lost"
 		if s.Losses > 0 {
 			loss = candidateLoss(x.Topic, c.Losses) + ": " + s.Where()

@@ -13,7 +13,7 @@ import (
 // lossProof returns the evidence that kafsck loss prints, without the terminal's line breaks.
 func lossProof(l *incident.Loss) (out narrate.Lines) {
 	previous := ""
-	for _, line := range page.LossProof(&page.Paths{}, nil, l, 0) {
+	for _, line := range page.Narration(0, narrate.LossProof(l, false)) {
 		column := min(page.LabelWidth, len(line))
 		label, text := strings.TrimSpace(line[:column]), line[column:]
 		word, _, _ := strings.Cut(text, " ")

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -71,7 +72,7 @@ func groupRows(name string, p *incident.Partition) (rows [][]cell) {
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(read)) {
-		ranges := page.RangesOf(read[group], page.LossGrades...)
+		ranges := narrate.RangesOf(read[group], narrate.LossGrades...)
 		rows = append(rows, texts(group, name, ranges.Where(), words.Join(slices.Compact(effects[group]), " ")))
 	}
 	return rows

@@ -9,6 +9,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -79,7 +80,7 @@ func (t *Leaders) Add(x *incident.Partition) {
 	l := x.Leadership
 	switch {
 	case l == nil && x.Ruling.Removed:
-		lines = append(lines, page.LabelRow(2, "deleted", "the topic was deleted; nobody will lead it")...)
+		lines = append(lines, page.LabelRow(2, "deleted", narrate.TopicDeleted)...)
 		part.rank = len(verdictRank)
 	case l != nil:
 		choice := verdict.ChooseLeader(x)
@@ -132,7 +133,7 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 		part.yes, part.maybe = choice.Lost.Committed.Records, choice.Lost.Unproven.Records
 		if choice.Forked {
 			t.forked++
-			if mendedForks(best) {
+			if narrate.ForksRepairable(best) {
 				t.unforked++
 			}
 		}
@@ -224,18 +225,8 @@ func (t *Leaders) verdict() (out []string) {
 		t.release(say)
 	}
 	for _, class := range verdictRank {
-		n, word, lost := t.verdicts[class], fmt.Sprintf("%-6s ", class.Word()), t.lost[class]
-		switch {
-		case n == 0:
-		case class == verdict.LeaderNone:
-			say(word, "in %s: no replica among these inputs starts", partitions(n))
-		case class == verdict.LeaderOpen:
-			say(word, "in %s: a replica that leads, may be elected cleanly or led before is not among these inputs, and may hold records that no other has", partitions(n))
-		case class == verdict.LeaderSafe: // comes last
-		case lost.Partitions == 0:
-			say(word, "in %s: even the best leader leaves a transaction open", partitions(n))
-		default:
-			say(word, "in %s: even the best leader loses %s%s", partitions(n), lost.Phrase(), words.Prefixed("; also ", lost.Apart()))
+		if n := t.verdicts[class]; n > 0 && class != verdict.LeaderSafe { // that one comes last
+			say(fmt.Sprintf("%-6s ", class.Word()), "in %s: %s", partitions(n), narrate.LeaderOutcome(class, t.lost[class]))
 		}
 	}
 	if t.reported.Partitions > 0 {
@@ -248,20 +239,20 @@ func (t *Leaders) verdict() (out []string) {
 		say("UNDETERMINED ", "in %s: records at the end of a log are lost, or were written after it was copied. Copy again from stopped brokers or from a snapshot", partitions(t.undetermined))
 	}
 	if n := t.verdicts[verdict.LeaderSafe]; n > 0 {
-		say(page.OkWord(t.Scope), "in %s the recommended leader keeps every record that a replica holds and that may have been committed", partitions(n))
+		say(page.OkWord(t.Scope), "in %s %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
 	}
 	out = append(out, page.HotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
 	if !t.asked {
 		say("NOTHING ", "to predict: no live replica could be judged")
 	}
 	if t.repair > 0 {
-		say("REPAIR FIRST ", "in %s the best leader does not start with its leader-epoch-checkpoint; with a regenerated one it does", partitions(t.repair))
+		say("REPAIR FIRST ", "in %s %s", partitions(t.repair), narrate.RepairFirst)
 	}
 	if t.forked > 0 {
-		say("FORKED ", "in %s a follower goes on to hold other records than its leader at the same offsets; Kafka never corrects that", partitions(t.forked))
+		say("FORKED ", "in %s %s", partitions(t.forked), narrate.Forked)
 	}
 	if t.differ > 0 {
-		say("EPOCHS ", "in %s the epoch files decide: with regenerated ones a follower would end elsewhere", partitions(t.differ))
+		say("EPOCHS ", "in %s %s", partitions(t.differ), narrate.EpochsMatter)
 	}
 	if t.eras == 0 {
 		t.release(say)

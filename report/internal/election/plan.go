@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/kafkacmd"
 	"kafsck/internal/verdict"
@@ -347,4 +348,32 @@ func PartitionNames(list []incident.ElectedPartition) []string {
 		out = append(out, p.Name)
 	}
 	return out
+}
+
+// unknownElections are partitions of which no metadata say who may be elected.
+type unknownElections struct {
+	wanted  []wantedLeader
+	version broker.Version
+}
+
+type wantedLeader struct {
+	broker     string
+	partitions []incident.ElectedPartition
+}
+
+// add takes in a partition whose best leader is not just any.
+func (u *unknownElections) add(x *incident.Partition) {
+	l := x.Leadership
+	best := l.Recommended()
+	if l.Known || l.Election() != incident.Unclean || best == nil || l.Best == len(l.Candidates) {
+		return
+	}
+	u.version = l.Version
+	name := visible.Escape(best.Copy.Broker.Name)
+	i := slices.IndexFunc(u.wanted, func(w wantedLeader) bool { return w.broker == name })
+	if i < 0 {
+		i = len(u.wanted)
+		u.wanted = append(u.wanted, wantedLeader{broker: name})
+	}
+	u.wanted[i].partitions = append(u.wanted[i].partitions, incident.ElectedPartition{Name: x.Name, Topic: x.Topic, Number: x.Number})
 }

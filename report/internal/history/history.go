@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/spans"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
@@ -50,7 +51,7 @@ const (
 // Print writes the verdict, the reach, the partitions, the totals.
 func (t *History) Print(w io.Writer) error {
 	out := t.lines(false)
-	if t.Timeline == nil && !t.Churn && t.Limit > 0 && page.ShouldFold(t.Paths, t.tally().partitions, out) {
+	if t.Timeline == nil && !t.Churn && t.Limit > 0 && page.ShouldFold(t.Paths, narrate.CountElections(t.Histories).Partitions, out) {
 		out = t.lines(true)
 	}
 	return page.Write(w, out)
@@ -96,7 +97,7 @@ func (t *History) lines(folded bool) []string {
 		}
 	}
 	if n := t.Scope.Partitions; n > 0 {
-		if all := t.tally().selected; n < all && t.Timeline == nil {
+		if all := narrate.CountElections(t.Histories).Selected; n < all && t.Timeline == nil {
 			say(page.Wrap("", fmt.Sprintf("Only the logs of %s of the %s partitions were read; kafsck loss reads all and may find more.", words.Comma(n), words.Comma(all)))...)
 		}
 		say(page.CheckedLine(t.Scope))
@@ -107,64 +108,6 @@ func (t *History) lines(folded bool) []string {
 		next = cmp.Or(page.ExportCommand(t.Paths, t.losses.Gone), next)
 	}
 	return append(out, page.NextSteps(next)...)
-}
-
-// tally counts unclean elections by what they lost.
-type tally struct {
-	elections, partitions      int
-	yes, maybe, none, unknown  int
-	same                       int            // of none: the broker that had led last
-	records, unproven          verdict.Totals // of the elections in yes, and in maybe
-	recoveringAlone            int            // RECOVERING with a single replica
-	single                     *incident.PartitionHistory
-	selected, recoveringBefore int
-	ahead                      []*incident.PartitionHistory
-	leaderless                 int // at the end of the metadata
-}
-
-func (t *History) tally() tally {
-	var n tally
-	for _, h := range t.Histories {
-		n.selected += len(h.Partitions)
-		for _, p := range h.Partitions {
-			if uncleanBefore(p) {
-				n.recoveringBefore++
-			} else if p.RecoveringBefore {
-				n.recoveringAlone++
-			}
-			if p.Ahead >= 0 {
-				n.ahead = append(n.ahead, p)
-			}
-			if p.Topic.RemovedAt < 0 && p.Last().Leader < 0 {
-				n.leaderless++
-			}
-			if len(p.Unclean) == 0 {
-				continue
-			}
-			n.partitions++
-			n.single = p
-			for i := range p.Unclean {
-				u := &p.Unclean[i]
-				n.elections++
-				switch u.Lost {
-				case incident.LostYes:
-					n.yes++
-					n.records.Add(verdict.Total(p.Topic.Name, u.Losses))
-				case incident.LostMaybe:
-					n.maybe++
-					n.unproven.Add(verdict.Total(p.Topic.Name, u.Losses))
-				case incident.LostNothing:
-					n.none++
-					if u.SameLeader {
-						n.same++
-					}
-				default:
-					n.unknown++
-				}
-			}
-		}
-	}
-	return n
 }
 
 // verdict is the first lines: unclean elections, and what is not known.
@@ -192,9 +135,9 @@ func (t *History) verdict() []string {
 		}
 		return out
 	}
-	n := t.tally()
+	n := narrate.CountElections(t.Histories)
 	clear := "OK      "
-	if len(out) > 0 || n.recoveringBefore > 0 {
+	if len(out) > 0 || n.RecoveringBefore > 0 {
 		clear = "        "
 	}
 	if t.Scope.Errors > 0 {
@@ -202,84 +145,40 @@ func (t *History) verdict() []string {
 		clear = "        "
 	}
 	switch {
-	case n.elections > 0:
+	case n.Elections > 0:
 		word := "UNCLEAN "
-		if n.same == n.elections {
+		if n.Same == n.Elections {
 			word = clear
 		}
-		where := fmt.Sprintf("%s in %s of %s", words.Count(n.elections, "unclean election", "unclean elections"), words.Comma(n.partitions), words.Count(n.selected, "partition", "partitions"))
-		if n.partitions == 1 {
-			where = fmt.Sprintf("%s: %s", t.name(n.single), words.Count(n.elections, "unclean election", "unclean elections"))
+		where := fmt.Sprintf("%s in %s of %s", words.Count(n.Elections, "unclean election", "unclean elections"), words.Comma(n.Partitions), words.Count(n.Selected, "partition", "partitions"))
+		if n.Partitions == 1 {
+			where = fmt.Sprintf("%s: %s", t.name(n.Single), words.Count(n.Elections, "unclean election", "unclean elections"))
 		}
-		say(word, "%s; %s", where, n.outcome())
-	case n.selected == 0:
+		say(word, "%s; %s", where, n.Outcome())
+	case n.Selected == 0:
 		say("NOTHING ", "no partition to show: the metadata has no topic, or none that is selected")
-	case n.recoveringBefore == 0:
-		say(clear, "no unclean election in %s, %s", words.Count(n.selected, "partition", "partitions"), t.since())
+	case n.RecoveringBefore == 0:
+		say(clear, "no unclean election in %s, %s", words.Count(n.Selected, "partition", "partitions"), narrate.Reach(t.Histories))
 	}
-	if n.recoveringBefore > 0 {
+	if n.RecoveringBefore > 0 {
 		say("UNCLEAN ", "%s: an unclean election before the metadata begin, of which nothing else is recorded",
-			words.Count(n.recoveringBefore, "partition was RECOVERING when the oldest state was saved", "partitions were RECOVERING when the oldest state was saved"))
+			words.Count(n.RecoveringBefore, "partition was RECOVERING when the oldest state was saved", "partitions were RECOVERING when the oldest state was saved"))
 	}
-	if n.recoveringAlone > 0 {
-		say("        ", "%s RECOVERING with a single replica, so no other copy was passed over.", words.Count(n.recoveringAlone, "partition was", "partitions were"))
+	if n.RecoveringAlone > 0 {
+		say("        ", "%s RECOVERING with a single replica, so no other copy was passed over.", words.Count(n.RecoveringAlone, "partition was", "partitions were"))
 	}
-	if len(n.ahead) > 0 {
-		p := n.ahead[0]
+	if len(n.Ahead) > 0 {
+		p := n.Ahead[0]
 		say("STALE   ", "the metadata end before leader epoch %d of %s began, which its leader-epoch-checkpoint knows%s: later elections are not known; give the log directory of another broker or controller as well",
-			p.Ahead, t.name(p), others(len(n.ahead)-1))
+			p.Ahead, t.name(p), others(len(n.Ahead)-1))
 	}
-	if n.leaderless > 0 {
-		say("NO LEADER ", "%s no leader at the end of the metadata, as when the eligible brokers are stopped", words.Count(n.leaderless, "partition has", "partitions have"))
+	if n.Leaderless > 0 {
+		say("NO LEADER ", "%s no leader at the end of the metadata, as when the eligible brokers are stopped", words.Count(n.Leaderless, "partition has", "partitions have"))
 	}
-	if n.elections+n.recoveringBefore > 0 {
-		say("        ", "The history is known %s.", t.since())
+	if n.Elections+n.RecoveringBefore > 0 {
+		say("        ", "The history is known %s.", narrate.Reach(t.Histories))
 	}
 	return out
-}
-
-// outcome says what unclean elections lost.
-func (n *tally) outcome() string {
-	var parts []string
-	add := func(k int, one, many string) {
-		if k == 0 {
-			return
-		}
-		if n.elections == 1 {
-			parts = append(parts, "it "+one)
-			return
-		}
-		parts = append(parts, words.Comma(k)+" "+words.If(k == 1, one, many))
-	}
-	committed := "records that had been committed"
-	if n.records.Partitions > 0 {
-		committed = n.records.Phrase()
-	}
-	add(n.yes, "lost "+committed, "lost "+committed)
-	maybe := "lost " + n.unproven.Phrase()
-	if n.unproven.Lost().All() == 0 {
-		maybe = "may have lost records"
-	}
-	add(n.maybe, maybe, maybe)
-	if n.unknown > 0 {
-		if n.elections == 1 {
-			parts = append(parts, "whether it lost anything cannot be determined")
-		} else {
-			parts = append(parts, "for "+words.Comma(n.unknown)+" the loss cannot be determined")
-		}
-	}
-	switch {
-	case n.same == n.elections && n.same == 1:
-		parts = append(parts, "it re-elected the last leader, which loses nothing unless its machine had crashed")
-	case n.same == n.elections:
-		parts = append(parts, "each re-elected the last leader, which loses nothing unless its machine had crashed")
-	case n.same > 0:
-		add(n.none-n.same, "lost nothing", "lost nothing")
-		parts = append(parts, words.Comma(n.same)+" re-elected the last leader, which loses nothing unless its machine had crashed")
-	default:
-		add(n.none, "lost nothing", "lost nothing")
-	}
-	return words.List(parts)
 }
 
 // others counts what is like the one that was named.
@@ -288,37 +187,6 @@ func others(n int) string {
 		return ""
 	}
 	return ", and likewise for " + words.Count(n, "other partition", "other partitions")
-}
-
-// since says from when on the history is known.
-func (t *History) since() string {
-	var parts []string
-	for _, h := range t.Histories {
-		if h.Log == nil {
-			continue
-		}
-		r := &h.Reach
-		w := fmt.Sprintf("without a gap since metadata offset %d", r.From)
-		switch {
-		case r.Whole():
-			w = "since the cluster began (metadata offset 0)"
-		case r.FromMs >= 0:
-			w = fmt.Sprintf("since %s (metadata offset %d)", words.Time(r.FromMs), r.From)
-		}
-		if r.ToMs >= 0 {
-			w += " until " + words.Time(r.ToMs)
-		}
-		if h.Windowed() {
-			w += "; only the time asked for is shown"
-		}
-		if h.Cluster.ID != "" && len(t.Histories) > 1 {
-			w += " in cluster " + visible.Escape(h.Cluster.ID)
-		}
-		if !slices.Contains(parts, w) {
-			parts = append(parts, w)
-		}
-	}
-	return strings.Join(parts, "; ")
 }
 
 // name is a partition's name, with its topic id where the name is not enough.
@@ -469,15 +337,15 @@ func copiesTable(h *incident.History) *page.Table {
 
 // next is the command to run after this one.
 func (t *History) next() string {
-	n := t.tally()
+	n := narrate.CountElections(t.Histories)
 	switch {
-	case n.yes+n.maybe > 0 && n.partitions == 1 && !strings.ContainsAny(n.single.Topic.Name, "*?[\\"):
-		return t.Paths.Again("loss", "--partition", n.single.Name)
-	case n.yes+n.maybe > 0 || len(t.Others) > 0:
+	case n.Yes+n.Maybe > 0 && n.Partitions == 1 && !strings.ContainsAny(n.Single.Topic.Name, "*?[\\"):
+		return t.Paths.Again("loss", "--partition", n.Single.Name)
+	case n.Yes+n.Maybe > 0 || len(t.Others) > 0:
 		return t.Paths.Again("loss")
-	case n.leaderless > 0 && n.unknown == 0 && t.Scope.Partitions+t.dirs() > 0:
+	case n.Leaderless > 0 && n.Unknown == 0 && t.Scope.Partitions+t.dirs() > 0:
 		return t.Paths.Again("predict", "leader")
-	case n.unknown > 0 && t.Scope.Partitions > 0:
+	case n.Unknown > 0 && t.Scope.Partitions > 0:
 		return t.Paths.Again("loss")
 	}
 	return ""

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/words"
 	"kafsck/report/internal/page"
@@ -14,7 +15,7 @@ import (
 func (t *History) lossHeadlines() []string {
 	var out []string
 	v := &t.losses
-	if v.Missing().Partitions > 1 || len(t.Others) > 0 && t.tally().yes > 0 {
+	if v.Missing().Partitions > 1 || len(t.Others) > 0 && narrate.CountElections(t.Histories).Yes > 0 {
 		out = page.LossSummary(t.Paths, v)
 		for _, k := range []verdict.Class{verdict.AtRisk, verdict.Repairable} {
 			if v.Totals(k).Partitions > 0 {
@@ -51,7 +52,7 @@ func uncleanByTopic(h *incident.History) *page.TopicTable {
 		for i := range p.Unclean {
 			outcomes = append(outcomes, electionOutcomes[p.Unclean[i].Lost])
 		}
-		if uncleanBefore(p) {
+		if narrate.UncleanBefore(p) {
 			outcomes = append(outcomes, "before the metadata begins")
 		}
 		if len(outcomes) > 0 {
@@ -76,10 +77,4 @@ func (t *History) summary(h *incident.History, topics *page.TopicTable) []string
 	}
 	brief := History{Limit: page.FoldedRows}
 	return slices.Concat(t.sources(h, true), page.FirstSentences(t.Paths, "", elections), topics.Lines("UNCLEAN ELECTIONS"), brief.brokers(h), brief.events(h))
-}
-
-// uncleanBefore reports whether the oldest state of a partition shows that an election passed
-// over another replica. Kafka also marks a sole replica RECOVERING when it is elected again.
-func uncleanBefore(p *incident.PartitionHistory) bool {
-	return p.RecoveringBefore && len(p.Changes[0].Replicas) > 1
 }

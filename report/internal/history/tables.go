@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/kraft"
@@ -18,7 +19,7 @@ func (t *History) partitions(h *incident.History) []string {
 	var full []*incident.PartitionHistory
 	for _, p := range h.Partitions {
 		// The last leader put back is common after a kill, and loses nothing.
-		if uncleanBefore(p) || slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) {
+		if narrate.UncleanBefore(p) || slices.ContainsFunc(p.Unclean, func(u incident.UncleanElection) bool { return !u.SameLeader }) {
 			full = append(full, p)
 		}
 	}
@@ -57,11 +58,12 @@ func gravity(p *incident.PartitionHistory) int {
 // block is one partition in full: its unclean elections, its changes, its totals.
 func (t *History) block(h *incident.History, p *incident.PartitionHistory) []string {
 	out := []string{t.name(p) + deleted(p)}
-	if uncleanBefore(p) {
+	if narrate.UncleanBefore(p) {
 		out = append(out, page.LabelRow(2, "UNCLEAN", "before the metadata begin: the oldest state says RECOVERING, which an unclean election leaves behind; when it was is not recorded")...)
 	}
 	for i := range p.Unclean {
-		out = append(out, t.unclean(p, &p.Unclean[i])...)
+		lines := narrate.UncleanElection(p, &p.Unclean[i])
+		out = slices.Concat(out, page.Narration(2, lines[:1]), page.Narration(4, lines[1:]))
 	}
 	out = append(out, t.changes(h, p)...)
 	return append(out, page.LabelRow(2, "totals", churnProse(p))...)
@@ -76,64 +78,6 @@ func deleted(p *incident.PartitionHistory) string {
 		s += ", " + words.Time(p.Topic.RemovedMs)
 	}
 	return s
-}
-
-// unclean is one unclean election with its proof and what it lost.
-func (t *History) unclean(p *incident.PartitionHistory, u *incident.UncleanElection) []string {
-	c := &p.Changes[u.Index]
-	proof := fmt.Sprintf("broker %d for epoch %d, metadata offset %d", c.Leader, c.LeaderEpoch, c.Offset)
-	if c.TimeMs >= 0 {
-		proof += ", " + words.Time(c.TimeMs)
-	}
-	if u.Before != nil {
-		proof += fmt.Sprintf(": it was in neither the ISR %v nor the ELR %v", u.Before.ISR, u.Before.ELR)
-	} else {
-		proof += ": the state before is not known for certain"
-	}
-	if c.Recovering {
-		proof += ", and the record sets the recovery state to RECOVERING"
-	}
-	switch {
-	case c.PrevLeader >= 0:
-		proof += fmt.Sprintf("; broker %d had led before", c.PrevLeader)
-	default:
-		proof += "; who had led before is not known"
-	}
-	out := page.LabelRow(2, "UNCLEAN", proof)
-	switch u.Enabled {
-	case "true":
-		if u.MayBeIgnored {
-			out = append(out, page.LabelRow(4, "why", "probably requested with kafka-leader-election.sh: unclean.leader.election.enable was true, but a KRaft controller before 3.9 ignores it")...)
-			break
-		}
-		out = append(out, page.LabelRow(4, "why", "unclean.leader.election.enable was true ("+u.EnabledSource+")")...)
-	default:
-		if u.SameLeader {
-			break
-		}
-		out = append(out, page.LabelRow(4, "why", "unclean.leader.election.enable was not true in the metadata: somebody asked for it (kafka-leader-election --election-type UNCLEAN), a broker's properties file allows it, or the controller chose the last known leader (KIP-966)")...)
-	}
-	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostUnknown: "not known"}[u.Lost]
-	prose := word + ": " + visible.Escape(u.Why)
-	if len(u.Losses) > 0 {
-		var parts []string
-		for i := range u.Losses {
-			l := &u.Losses[i]
-			s := page.RangesOf([]incident.Loss{*l}, l.Committed)
-			parts = append(parts, fmt.Sprintf("%s, %s, committed: %s, %s", s.Where(), page.LossSize(p.Topic.Name, l), l.Committed, page.HeldBy([]incident.Loss{*l})))
-		}
-		if n := len(parts); n > 4 {
-			parts = append(parts[:3], fmt.Sprintf("%d more ranges", n-3))
-		}
-		prose = word + ": " + strings.Join(parts, "; ")
-		if u.Lost == incident.LostUnknown {
-			prose += "; " + visible.Escape(u.Why)
-		}
-		if u.Lost == incident.LostNothing {
-			prose += " (" + page.NeverCommitted + ")"
-		}
-	}
-	return append(out, page.LabelRow(4, "lost", prose)...)
 }
 
 // Rows of a long table that come first; the others are the newest.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -78,7 +79,7 @@ func EventRows(p *Paths, events []verdict.Event) []string {
 func EventProse(e *verdict.Event) string {
 	where := " in " + words.Count(e.Partitions, "partition", "partitions")
 	if e.Leader < 0 {
-		return cmp.Or(causes[e.Cause], e.Cause) + "," + where
+		return cmp.Or(narrate.Causes[e.Cause], e.Cause) + "," + where
 	}
 	where += words.Prefixed(", ", words.Period(e.FromMs, e.ToMs))
 	if e.Cause == incident.CauseUnclean {
@@ -120,7 +121,7 @@ func LossTable(p *Paths, c *verdict.Case) []string {
 
 // ExportCommand saves the lost records, or is "" if no directory among the inputs holds any.
 func ExportCommand(p *Paths, t verdict.Totals) string {
-	if every(t.Holders, incident.BrokerRef.IsRemoteTier) {
+	if !slices.ContainsFunc(t.Holders, func(b incident.BrokerRef) bool { return !b.IsRemoteTier() }) {
 		return ""
 	}
 	return p.Again("export", "--lost", "--out", filepath.Join(p.OutDir, "lost.jsonl"))
@@ -146,11 +147,6 @@ func NextSteps(commands ...string) []string {
 	return out
 }
 
-// UndeterminedProse names a range that a hot copy lacks.
-func UndeterminedProse(u incident.Undetermined) string {
-	return "broker " + visible.Escape(u.Broker.Name) + " lacks " + words.Offsets(u.From, u.To) + words.Prefixed(": ", visible.Escape(u.Why))
-}
-
 // BetterCopy says how to settle undetermined ranges, if there are any.
 func BetterCopy(c *verdict.Case) []string {
 	if c.TornCopies == 0 {
@@ -165,4 +161,9 @@ func TornHeadline(c *verdict.Case) []string {
 		return nil
 	}
 	return Headline(verdict.Undetermined.Word(), "whether anything is lost in "+words.Count(c.TornCopies, "partition", "partitions")+". "+verdict.BetterCopy)
+}
+
+// PartHeadline is narrate.LossHeadline with the partition's label.
+func PartHeadline(p *Paths, x *incident.Partition, part verdict.Part) string {
+	return narrate.LossHeadline(PartitionLabel(p, x), x, part)
 }

@@ -21,9 +21,12 @@ type Table struct {
 	Wrap bool
 }
 
+// Add appends a row and escapes its cells.
 func (t *Table) Add(cells ...string) {
-	for i := range cells[:max(len(cells)-1, 0)] {
-		cells[i] = visible.Clip(cells[i], MaxCell)
+	for i := range cells {
+		if cells[i] = visible.Escape(cells[i]); i < len(cells)-1 {
+			cells[i] = visible.Clip(cells[i], MaxCell)
+		}
 	}
 	t.Rows = append(t.Rows, cells)
 }

@@ -3,42 +3,18 @@ package page
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
 
-// Brokers names brokers with their noun: "brokers 1 and 3".
-func Brokers(refs []incident.BrokerRef) string {
-	var names []string
-	tier := ""
-	for _, b := range refs {
-		if b.IsRemoteTier() {
-			tier = "the remote tier"
-		} else if name := visible.Escape(b.Name); !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-	parts := "brokers " + words.List(names)
-	switch {
-	case len(names) == 0 && tier != "":
-		return tier
-	case len(names) == 1:
-		parts = "broker " + names[0]
-	}
-	if tier != "" {
-		parts += " and " + tier
-	}
-	return parts
-}
-
 // Wrap wraps prose: the first line begins with first, the others with as
-// many spaces as first is wide. A word is never cut.
+// many spaces as first is wide. A word is never cut. The prose is escaped.
 func Wrap(first, prose string) []string {
-	return visible.Wrap(first, strings.Repeat(" ", min(visible.Width(first), words.Width()/2)), prose, words.Width())
+	return visible.Wrap(first, strings.Repeat(" ", min(visible.Width(first), words.Width()/2)), visible.Escape(prose), words.Width())
 }
 
 // LabelRow is a row of a block of proof: a label in a column of its own.
@@ -55,14 +31,6 @@ func WideLabelRow(indent int, label, prose string) []string {
 
 // Headline wraps prose behind the word of a headline.
 func Headline(word, prose string) []string { return Wrap(fmt.Sprintf("%-6s ", word), prose) }
-
-func BrokerIDs(ids []int32) string {
-	parts := make([]string, len(ids))
-	for i, id := range ids {
-		parts[i] = fmt.Sprintf("broker %d", id)
-	}
-	return words.List(parts)
-}
 
 // ShortName shortens a name in a table.
 func ShortName(name string) string { return visible.Clip(name, 44) }
@@ -82,10 +50,6 @@ func (s *Steps) Run(commands ...string) {
 	for _, c := range commands {
 		s.Out = append(s.Out, "       "+c)
 	}
-}
-
-func every[T any](list []T, is func(T) bool) bool {
-	return !slices.ContainsFunc(list, func(x T) bool { return !is(x) })
 }
 
 // Paragraphs joins blocks of lines with an empty line, leaving out empty blocks.
@@ -115,3 +79,17 @@ func LabelRows(label string, items []string, limit int, where string) (out []str
 	}
 	return out
 }
+
+// Brokers is narrate.Brokers, escaped.
+func Brokers(refs []incident.BrokerRef) string { return visible.Escape(narrate.Brokers(refs)) }
+
+// Narration lays out labelled lines.
+func Narration(indent int, lines narrate.Lines) (out []string) {
+	for _, l := range lines {
+		out = append(out, LabelRow(indent, visible.Escape(l.Label), l.Text)...)
+	}
+	return out
+}
+
+// BrokerIDs names brokers by id.
+func BrokerIDs(ids []int32) string { return narrate.BrokerIDs(ids) }

@@ -13,6 +13,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -54,7 +55,7 @@ func (t *Catchups) Print(w io.Writer) error {
 		}
 	}
 	out = page.Paragraphs(out, t.unpredicted(), t.inForce(), t.throttles(), []string{page.CheckedLine(t.Scope)})
-	if slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return lostCounts(b.Lost) != "" }) {
+	if slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return narrate.LostCounts(b.Lost) != "" }) {
 		out = append(out, "Next: "+t.Paths.Again("loss"))
 	}
 	return page.Write(w, out)
@@ -99,7 +100,7 @@ func (t *Catchups) verdict() []string {
 
 // lossHeadline reports the records that a broker discards and its leaders lack.
 func (t *Catchups) lossHeadline(b *incident.BrokerCatchup) []string {
-	what := lostCounts(b.Lost)
+	what := narrate.LostCounts(b.Lost)
 	if what == "" {
 		return nil
 	}
@@ -119,7 +120,7 @@ func (t *Catchups) lossHeadline(b *incident.BrokerCatchup) []string {
 		if len(lost) == 0 {
 			continue
 		}
-		where = append(where, visible.Escape(f.Partition)+": "+ranges(lost))
+		where = append(where, visible.Escape(f.Partition)+": "+narrate.GoneRanges(lost))
 		guess = guess || f.Guess
 		if !slices.Contains(leaders, f.Leader) {
 			leaders = append(leaders, f.Leader)
@@ -184,7 +185,7 @@ func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 	if n := b.Replicas[broker.Rebuild]; n > 0 {
 		parts = append(parts, words.Count(n, "partition is rebuilt from scratch", "partitions are rebuilt from scratch"))
 	}
-	if n := b.Truncated; n > 0 && b.FetchBytes > 0 && lostCounts(b.Lost) == "" {
+	if n := b.Truncated; n > 0 && b.FetchBytes > 0 && narrate.LostCounts(b.Lost) == "" {
 		parts = append(parts, words.Count(n, "partition cuts its log first", "partitions cut their logs first"))
 	}
 	var peak int64

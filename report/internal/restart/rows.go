@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -64,10 +65,10 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 		note("%s", visible.Escape(ps.Loaded.Why))
 		worse(rankFails)
 	} else {
-		row.cells = []string{name, string(ps.Loaded.Outcome), fmt.Sprint(ps.LogStartOffset), fmt.Sprint(ps.LogEndOffset), fmt.Sprint(ps.RecoveryPoint), cacheProse(ps)}
+		row.cells = []string{name, string(ps.Loaded.Outcome), fmt.Sprint(ps.LogStartOffset), fmt.Sprint(ps.LogEndOffset), fmt.Sprint(ps.RecoveryPoint), narrate.StartEpochs(ps, 4)}
 	}
 	if f := ps.Follows; f != nil && len(f.Lost) > 0 {
-		note("%s", followsProse(f))
+		note("%s", narrate.AsFollower(f))
 		worse(rankFollows)
 	}
 	if ps.Stray != "" {
@@ -83,7 +84,7 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 	}
 	row.notes = append(row.notes, value...)
 	if s := ps.BelowWatermark; s.From < s.To {
-		note("%s", watermarkProse(ps))
+		note("%s", narrate.BelowWatermark(ps))
 		worse(rankGone)
 	}
 	switch {
@@ -137,12 +138,12 @@ func (t *Starts) actions(ps *incident.PartitionStart) (value, rest []string) {
 	for _, x := range ps.Actions {
 		switch {
 		case !verdict.ActionMatters(ps, x):
-			rest = append(rest, actionProse(ps, x))
+			rest = append(rest, narrate.StartAction(ps, x))
 		case told >= maxStartActions && !t.All && !t.Paths.Full:
 			told++
 		default:
 			told++
-			value = append(value, actionProse(ps, x))
+			value = append(value, narrate.StartAction(ps, x))
 		}
 	}
 	if ps.Partition.State == logdir.Delete && len(ps.Gone) > 0 {

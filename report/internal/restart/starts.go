@@ -9,6 +9,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -122,20 +123,11 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 
 // dir is one log directory, and its metadata log where it changes.
 func (t *Starts) dir(b *incident.BrokerStart, d *broker.StartedDir) []string {
-	how := "unclean: no .kafka_cleanshutdown"
-	switch {
-	case d.Clean && d.Marker:
-		how = "clean: .kafka_cleanshutdown is there, and the start removes it"
-	case d.Clean:
-		how = "clean, as asked for; .kafka_cleanshutdown is not there"
-	case d.Marker:
-		how = "unclean, as asked for; .kafka_cleanshutdown is there"
-	}
 	shown := d.LogDir.Path
 	if shown == "." || shown == "" {
 		shown = cmp.Or(t.Paths.Typed(shown), shown)
 	}
-	out := page.LabelRow(2, "log dir", visible.Escape(shown)+": "+how)
+	out := page.LabelRow(2, "log dir", visible.Escape(shown)+": "+narrate.Shutdown(d))
 	for _, x := range d.Ignored {
 		out = append(out, page.LabelRow(2, "", visible.Escape(x))...)
 	}

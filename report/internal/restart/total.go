@@ -9,6 +9,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -200,7 +201,7 @@ func (s *startTotals) addCut(ps *incident.PartitionStart, label string) {
 func (k *keepStopped) add(f *incident.Follows, topic, label string) {
 	k.partitions++
 	lost := counting(f.Lost)
-	k.where = append(k.where, label+": "+ranges(lost))
+	k.where = append(k.where, label+": "+narrate.GoneRanges(lost))
 	k.lost.Add(verdict.RemovedTotals(topic, lost))
 	if !slices.Contains(k.leaders, f.Leader) {
 		k.leaders = append(k.leaders, f.Leader)

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -90,7 +91,9 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 	say := func(word, format string, args ...any) {
 		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
 	}
-	t.failure(b, who, say)
+	for _, l := range narrate.StartFailure(b, who) {
+		out = append(out, page.Headline(l.Label, l.Text)...)
+	}
 	if b.MetadataLoss != "" {
 		say(verdict.StartForgets.Word()+" ", "%s: %s", b.MetadataLoss, verdict.StartForgets.Meaning())
 	}
@@ -194,33 +197,6 @@ func (t *Starts) failedReads(b *incident.BrokerStart) []logdir.PathError {
 // alone reports whether no other broker of the cluster is among the inputs.
 func (t *Starts) alone(b *incident.BrokerStart) bool {
 	return !slices.ContainsFunc(t.Brokers, func(o *incident.BrokerStart) bool { return o != b && o.Cluster == b.Cluster })
-}
-
-// failure says why a broker does not start, or starts with less.
-func (t *Starts) failure(b *incident.BrokerStart, who string, say func(word, format string, args ...any)) {
-	reason := visible.Escape(b.Why)
-	if b.Where != "" && !strings.HasPrefix(b.Why, b.Where) {
-		reason = visible.Escape(b.Where) + ": " + reason
-	}
-	switch {
-	case b.Outcome == broker.BrokerAborts:
-		say("FAILS  ", "%s does not start: %s", who, reason)
-	case b.LastDir():
-		say("FAILS  ", "%s stops unless it has other log directories: %s goes offline: %s", who, everyDir(b), reason)
-	case b.Stops():
-		say("FAILS  ", "%s stops, because the directory with its metadata log goes offline: %s", who, reason)
-	case b.Outcome == broker.DirOffline:
-		say("FAILS  ", "%s starts without a log directory: %s", who, reason)
-	}
-	if b.Doubt != "" {
-		say(verdict.StartMayFail.Word()+" ", "do not start %s as it is: %s", who, visible.Escape(b.DoubtFile+": "+b.Doubt))
-	}
-	if b.Order != "" {
-		say("       ", "Or %s.", visible.Escape(b.Order))
-	}
-	if b.Outcome != broker.OK && !b.BeforeLogs && slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.Marker }) {
-		say("       ", "The attempt removes .kafka_cleanshutdown: the start after it recovers the logs as after a crash.")
-	}
 }
 
 // keep warns of a broker that throws lost records away as soon as it follows.

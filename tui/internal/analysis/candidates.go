@@ -37,32 +37,19 @@ func leaderRows(p *incident.Partition) *ui.Rows {
 			state.BrokerColumn(func(i int) incident.BrokerRef { return list[i].Copy.Broker }),
 			ui.TextColumn("now", 0, func(i int) string {
 				best := words.If(i < l.Best, words.Plural(l.Best, "best", "equal best"), "")
-				return strings.TrimPrefix(best+words.Prefixed(", ", candidateStatus(&list[i])), ", ")
+				return strings.TrimPrefix(best+words.Prefixed(", ", strings.Join(narrate.CandidateStatus(&list[i]), ", ")), ", ")
 			}),
 			ui.NumberColumn("log end", ui.Itoa, func(i int) int64 { return list[i].State.LogEnd }).Unless(offline, ""),
 			ui.NumberColumn("lost", words.Comma, func(i int) int64 { return list[i].Lost[commitment.Yes] }).Unless(offline, ""),
 			ui.NumberColumn("maybe lost", words.Comma, func(i int) int64 { return list[i].Lost[commitment.Unknown] }).Unless(offline, ""),
 			ui.NumberColumn("uncommitted", words.Comma, func(i int) int64 { return list[i].Lost[commitment.No] }).Unless(offline, ""),
-			ui.TextColumn("followers truncate", 40, func(i int) string { return truncations(&list[i]) }).Unless(offline, "does not start"),
+			ui.TextColumn("followers truncate", 40, func(i int) string { return narrate.Truncations(&list[i]) }).Unless(offline, "does not start"),
 			ui.NumberColumn("to fetch", ui.HumanBytes, func(i int) int64 { return list[i].FetchBytes() }).Unless(offline, ""),
 			ui.NumberColumn("forks", words.Comma, func(i int) int { return list[i].Forks() }).Unless(offline, ""),
 			ui.NumberColumn("broken txns", words.Comma, func(i int) int { return list[i].BrokenCount }).Unless(offline, ""),
 			ui.NumberColumn("epoch", ui.Itoa, func(i int) int32 { return list[i].Epoch }).Unless(offline, ""),
 		},
 	}
-}
-
-func candidateStatus(c *incident.Candidacy) string {
-	status := words.If(c.Leads, "leads", words.If(c.Eligible, "eligible", ""))
-	return strings.TrimPrefix(status+words.If(c.RepairFirst, ", repair first", ""), ", ")
-}
-
-func truncations(c *incident.Candidacy) string {
-	var cells []string
-	for _, f := range c.Followers {
-		cells = append(cells, f.Copy.Broker.Name+": "+fateWord(&f))
-	}
-	return strings.Join(cells, "; ")
 }
 
 // candidateJSON returns the predicted-leader line of --json.
@@ -74,19 +61,4 @@ func candidateJSON(p *incident.Partition, c *incident.Candidacy) any {
 	}
 	return map[string]any{"type": "predicted-leader", "partition": p.Name, "leader": state.BrokerJSON(c.Copy.Broker), "logEndOffset": c.State.LogEnd,
 		"lost": c.LostAll(), "lostCommitted": c.Lost[commitment.Yes], "followers": followers}
-}
-
-// fateWord is a follower's fate in a word or two.
-func fateWord(f *incident.FollowerFate) string {
-	switch {
-	case f.Offline != "":
-		return "does not start"
-	case f.Stuck:
-		return "stuck"
-	case f.Rebuild:
-		return "everything"
-	case f.To < f.State.LogEnd:
-		return "to " + ui.Itoa(f.To)
-	}
-	return "nothing"
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/incident"
 	"kafsck/internal/narrate"
 	"kafsck/internal/words"
 	"kafsck/tui/internal/ui"
@@ -12,26 +11,12 @@ import (
 
 func (f *changeList) severity(row int) narrate.Level {
 	if k, ok := f.unclean[row]; ok {
-		switch f.x.Unclean[k].Lost {
-		case incident.LostYes, incident.LostMaybe:
-			return narrate.LevelLoss
-		case incident.LostUnknown:
-			return narrate.LevelWarning
-		}
-		return narrate.LevelNote
+		return narrate.ElectionLevel(&f.x.Unclean[k])
 	}
 	if len(f.enables[row]) > 0 {
 		return narrate.LevelWarning
 	}
 	return narrate.LevelNone
-}
-
-// noneOr is a number, "none" for 0.
-func noneOr(n int) string {
-	if n == 0 {
-		return "none"
-	}
-	return words.Comma(n)
 }
 
 // happened says what a change did, and what it has to do with a loss.

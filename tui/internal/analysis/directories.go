@@ -169,3 +169,18 @@ func startJSON(x startRow) any {
 	out["logStartOffset"], out["logEndOffset"], out["recoveryPoint"], out["actions"] = x.part.LogStartOffset, x.part.LogEndOffset, x.part.RecoveryPoint, actions
 	return out
 }
+
+// details describes a row. p is its partition, if that has been analysed with the starts.
+func (x startRow) details(p *incident.Partition, analysing string) narrate.Lines {
+	if x.part == nil {
+		return narrate.BrokerStart(x.broker)
+	}
+	if ps := x.start(p); ps != nil {
+		return narrate.DirectoryStart(ps)
+	}
+	d := narrate.DirectoryStart(&incident.PartitionStart{StartedPartition: x.part, Start: x.broker, Dir: x.dir, RemovedAt: -1})
+	if x.part != x.dir.Metadata {
+		d.Add("", words.If(analysing == x.name, "Analysing what the start loses …", "enter: what the start loses, and what it truncates as a follower"))
+	}
+	return d
+}

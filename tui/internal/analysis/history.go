@@ -232,85 +232,41 @@ func (s *historyScreen) View(w, h int, st *ui.Theme) string {
 	return s.ViewSplit(append(st.Headline(l, text, w, h/3), st.UnreadPaths(s.found.h.Errors, w)...), s.details, w, h, st)
 }
 
-// verdict says how it came to what is now.
+// verdict gives the final state of the partition and sums up its elections.
 func (s *historyScreen) verdict() (narrate.Level, string) {
-	x, h := s.found.x, s.found.h
-	last := x.Last()
-	now := "nobody leads"
-	if last.Leader >= 0 {
-		now = fmt.Sprintf("broker %d leads", last.Leader)
-	}
-	now = fmt.Sprintf("At the end %s, epoch %d, ISR %s.", now, last.LeaderEpoch, idsText(last.ISR))
-	reach := ""
-	if !h.Reach.Whole() {
-		reach = fmt.Sprintf(" The metadata reach back to %s only.", ui.Clock(h.Reach.FromMs))
-	}
-	if x.Ahead >= 0 {
-		reach += fmt.Sprintf(" A log here knows epoch %d: the metadata end before it.", x.Ahead)
-	}
-	worst, l := "", narrate.LevelOK
-	if last.Leader < 0 || len(x.Unclean) > 0 {
-		l = narrate.LevelNote
-	}
-	for i := range x.Unclean {
-		u := &x.Unclean[i]
-		c := &x.Changes[u.Index]
-		switch {
-		case u.Lost == incident.LostYes:
-			l, worst = narrate.LevelLoss, fmt.Sprintf("Unclean election of broker %d for epoch %d lost committed records. ", c.Leader, c.LeaderEpoch)
-		case u.Lost == incident.LostMaybe && l < narrate.LevelLoss:
-			l, worst = narrate.LevelLoss, fmt.Sprintf("Unclean election of broker %d for epoch %d lost records. ", c.Leader, c.LeaderEpoch)
-		case u.Lost == incident.LostUnknown && l < narrate.LevelWarning:
-			l, worst = narrate.LevelWarning, fmt.Sprintf("Unclean election of broker %d for epoch %d; what it lost is not known. ", c.Leader, c.LeaderEpoch)
-		}
-	}
-	if worst == "" {
-		worst = fmt.Sprintf("%s, %s unclean. ", words.Count(x.Churn.Elections, "election", "elections"), noneOr(x.Churn.Unclean))
-	}
-	return l, worst + now + reach
+	one, last := *s.found.h, s.found.x.Last()
+	one.Partitions = []*incident.PartitionHistory{s.found.x}
+	l, text := narrate.HistoryHeadline(&one)
+	leader := words.If(last.Leader < 0, "nobody", "broker "+ui.Itoa(last.Leader))
+	return l, fmt.Sprintf("At the end %s leads, epoch %d, ISR %s. %s", leader, last.LeaderEpoch, idsText(last.ISR), text)
 }
 
 func (s *historyScreen) details(i int) (d narrate.Lines) {
 	f := s.found
 	c := &f.x.Changes[i]
 	l := f.severity(i)
-	d.At(l, "change", "%s", f.descriptions[i])
+	d.At(l, "change", f.descriptions[i])
 	for _, k := range f.enables[i] {
 		u := &f.x.Unclean[k]
 		e := &f.x.Changes[u.Index]
-		d.At(narrate.LevelWarning, "led to loss", "from here on broker %d was not in the ISR: the unclean election for epoch %d (metadata offset %d) took it all the same, without what was written since", e.Leader, e.LeaderEpoch, e.Offset)
+		d.At(narrate.LevelWarning, "led to loss", fmt.Sprintf("from here on broker %d was not in the ISR: the unclean election for epoch %d (metadata offset %d) took it all the same, without what was written since", e.Leader, e.LeaderEpoch, e.Offset))
 	}
 	if k, ok := f.unclean[i]; ok {
 		u := &f.x.Unclean[k]
-		d.At(l, "unclean", "lost: %s: %s", u.Lost, u.Why)
-		enabled := fmt.Sprintf("%s (%s)", u.Enabled, u.EnabledSource)
-		if u.Enabled == "" {
-			enabled = "not set in the metadata"
-		}
-		d.Add("", "unclean.leader.election.enable: %s", enabled)
-		for k := range u.Losses {
-			if k == 4 {
-				d.Add("", "%d more ranges", len(u.Losses)-k)
-				break
-			}
-			d.At(narrate.LevelLoss, first(k == 0, "threw away"), "offsets %s, committed: %s", narrate.LossRange(&u.Losses[k]), u.Losses[k].Committed)
-		}
-		if len(u.AskFor) > 0 {
-			d.At(narrate.LevelWarning, "", "broker %s, not among the inputs, may hold what was thrown away", idsText(u.AskFor))
-		}
+		d = append(d, narrate.UncleanElection(f.x, u)...)
 	}
 	when := ui.Clock(c.TimeMs) + " by the controller's clock"
 	if c.FromSnapshot {
 		when = "not after " + when + " (from a snapshot)"
 	}
-	d.Add("when", "%s; metadata offset %d, raft epoch %d", when, c.Offset, c.RaftEpoch)
+	d.Add("when", fmt.Sprintf("%s; metadata offset %d, raft epoch %d", when, c.Offset, c.RaftEpoch))
 	leader := "nobody"
 	if c.Leader >= 0 {
 		leader = "broker " + ui.Itoa(c.Leader)
 	}
-	d.Add("state", "leader %s, epoch %d, partition epoch %d; ISR %s, ELR %s, last known ELR %s, replicas %s", leader, c.LeaderEpoch, c.PartitionEpoch, idsText(c.ISR), idsText(c.ELR), idsText(c.LastKnownELR), idsText(c.Replicas))
+	d.Add("state", fmt.Sprintf("leader %s, epoch %d, partition epoch %d; ISR %s, ELR %s, last known ELR %s, replicas %s", leader, c.LeaderEpoch, c.PartitionEpoch, idsText(c.ISR), idsText(c.ELR), idsText(c.LastKnownELR), idsText(c.Replicas)))
 	if n, source, ok := f.h.Log.MinISR(c.Offset, f.x.Topic.Name, c.Leader); ok {
-		d.Add("", "min.insync.replicas %d (%s)", n, source)
+		d.Add("", fmt.Sprintf("min.insync.replicas %d (%s)", n, source))
 	}
 	if c.Recovering {
 		d.Add("", "leader recovery state: RECOVERING, since an unclean election")
@@ -322,7 +278,9 @@ func (s *historyScreen) details(i int) (d narrate.Lines) {
 	return d
 }
 
-func (s *historyScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "metadata record"}} }
+func (s *historyScreen) Hints() []ui.KeyHint {
+	return []ui.KeyHint{{Key: "enter", Text: "metadata record"}}
+}
 
 // idsText joins broker ids.
 func idsText(list []int32) string { return "[" + words.Join(list, ", ") + "]" }

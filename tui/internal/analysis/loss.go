@@ -3,10 +3,8 @@ package analysis
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
-	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
@@ -123,7 +121,7 @@ func (s *lossScreen) View(w, h int, st *ui.Theme) string {
 	}
 	l, text := s.Subject.Headline()
 	if s.of != nil {
-		l, text = narrate.LevelLoss, fmt.Sprintf("If broker %s leads, in epoch %d: %s.", s.of.Copy.Broker.Name, s.of.Epoch, narrate.CandidateLoses(s.Result.Topic, s.of.Losses))
+		l, text = narrate.LevelLoss, words.Capital(narrate.IfLeads(s.Result.Leadership, s.of))+": "+narrate.CandidateLoses(s.Result.Topic, s.of.Losses)+"."
 		if s.of.LostAll() == 0 {
 			l = narrate.LevelOK
 		}
@@ -141,14 +139,12 @@ type listedLoss struct {
 	leads string // "" the ruling leader
 }
 
+// severity is at most a warning for a loss that depends on who is elected.
 func (x listedLoss) severity() narrate.Level {
-	switch {
-	case x.loss.Committed == commitment.No:
-		return narrate.LevelNote
-	case x.loss.Committed == commitment.Yes && x.leads == "":
-		return narrate.LevelLoss
+	if x.leads != "" {
+		return min(narrate.GradeLevel(x.loss.Committed), narrate.LevelWarning)
 	}
-	return narrate.LevelWarning
+	return narrate.GradeLevel(x.loss.Committed)
 }
 
 func lossRows(p *incident.Partition, list []listedLoss) *ui.Rows {
@@ -191,92 +187,16 @@ func lossJSON(p *incident.Partition, x listedLoss) any {
 	return out
 }
 
-// lossDetails tells one loss: the grade with all proofs, for and against, who holds it,
-// and which groups had read it.
+// lossDetails returns the evidence for a loss, and what to do about it.
 func lossDetails(w *state.Session, p *incident.Partition, l *incident.Loss) (d narrate.Lines) {
-	switch l.Committed {
-	case commitment.Yes:
-		d.At(narrate.LevelLoss, "committed", "yes: a producer with acks=all may have been told that these records are safe")
-	case commitment.No:
-		d.At(narrate.LevelNote, "committed", "no: these records were never committed; a producer with acks=1 may have been told ok")
-	default:
-		d.At(narrate.LevelWarning, "committed", "unknown: nothing proves that these records were replicated, and nothing that they were not")
+	d.Add("records", narrate.LossLine(p.Topic, l)+words.If(l.Counts(), "", ": "+narrate.NeverCommitted))
+	d = append(d, narrate.LossProof(l, false)...)
+	d.Add("groups", l.GroupsUnknown)
+	if advice := verdict.Advise(p); l.Counts() && len(l.Copies) > 0 && len(advice.KeepStopped) > 0 {
+		d.At(narrate.LevelWarning, "to do", narrate.KeepStopped(advice))
 	}
-	if c := verdict.CountOf(p.Topic, l); c.Apart() != "" {
-		d.Add("records", "%s, plus %s", c.Phrase(""), c.Apart())
-	}
-	proofs := slices.Clone(l.Evidence)
-	rank := map[commitment.Grade]int{commitment.Yes: 0, commitment.No: 1, commitment.Unknown: 2}
-	slices.SortStableFunc(proofs, func(a, b commitment.Evidence) int { return cmp.Compare(rank[a.Says], rank[b.Says]) })
-	for _, e := range proofs {
-		text := fmt.Sprintf("%s: %s", e.Says, e.Claim)
-		if e.Source != "" {
-			text += "; see " + e.Source
-		}
-		d.Add(string(e.Kind), "%s", text)
-	}
-	if l.Acknowledged != "" && l.Acknowledged != commitment.AckedUnknown {
-		d.Add("acknowledged", "%s", string(l.Acknowledged))
-	}
-	for i := range l.Copies {
-		c := &l.Copies[i]
-		d.Add(first(i == 0, "still held by"), "broker %s (%s): %s", c.Broker.Name, c.State, c.File)
-	}
-	switch {
-	case len(l.Copies) == 0 && len(l.AskFor) > 0:
-		d.At(narrate.LevelWarning, "still held by", "no copy here; broker %s, not among the inputs, may hold these records: copy that disk before it is started", idsText(l.AskFor))
-	case len(l.Copies) == 0:
-		d.Add("still held by", "no copy among these inputs")
-	case l.Counts():
-		if stop := verdict.Advise(p).KeepStopped; len(stop) > 0 {
-			d.Add("", "Keep broker %s stopped: truncating as a follower would destroy lost records.", brokerNames(stop))
-		}
-	}
-	if l.Basis == "trace" {
-		d.Add("basis", "a trace: the records themselves are in no copy")
-	}
-	cause := l.Cause
-	if e := l.Election; e != nil {
-		kind := "clean election"
-		if e.Unclean {
-			kind = "unclean election"
-		}
-		cause += fmt.Sprintf(": %s of broker %d for epoch %d, %s, metadata offset %d", kind, e.Leader, e.Epoch, ui.Clock(e.TimeMs), e.Offset)
-	}
-	d.Add("cause", "%s", cause)
-	if l.FirstMs >= 0 {
-		d.Add("written", "%s – %s (by the producers' clocks, where the topic takes CreateTime)", ui.Clock(l.FirstMs), ui.Clock(max(l.LastMs, l.FirstMs)))
-	}
-	for i := range l.Groups {
-		g := &l.Groups[i]
-		text := fmt.Sprintf("%s had read up to offset %d; it stands at %d and meets: %s", g.Group, g.Read-1, g.Position, g.Meets)
-		if g.Why != "" {
-			text += " (" + g.Why + ")"
-		}
-		d.Add(first(i == 0, "groups"), "%s", text)
-	}
-	if l.GroupsUnknown != "" {
-		d.Add(first(len(l.Groups) == 0, "groups"), "%s", l.GroupsUnknown)
-	}
-	if len(l.Copies) > 0 && l.From != nil && l.To != nil && w.Source != nil {
-		if c := state.CopyOf(p, &l.Copies[0]); c != nil {
-			for _, seg := range slices.Backward(c.Log.Segments) {
-				if seg.BaseOffset <= *l.From {
-					d.Add("next", "%s", visible.Command("kafsck", "dump", "--offsets", fmt.Sprintf("%d..%d", *l.From, *l.To-1), "--records", w.Typed(seg.Log.Path)))
-					break
-				}
-			}
-		}
-	}
+	d.Add("next", narrate.DumpLoss(w.Typed, p, l))
 	return d
-}
-
-// first is a label on the first of several lines only.
-func first(is bool, label string) string {
-	if is {
-		return label
-	}
-	return ""
 }
 
 func (s *lossScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "first record"}} }

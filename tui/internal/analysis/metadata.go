@@ -2,7 +2,6 @@ package analysis
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -103,7 +102,7 @@ func (s *metadataScreen) View(w, h int, st *ui.Theme) string {
 	case s.all == nil:
 		return st.Dim.Render("Reading the cluster metadata …")
 	}
-	l, text := s.verdict()
+	l, text := narrate.HistoryHeadline(s.all.histories...)
 	head := st.Headline(l, text, w, h/3)
 	for _, t := range s.all.histories {
 		head = append(head, st.UnreadPaths(t.Errors, w)...)
@@ -112,43 +111,6 @@ func (s *metadataScreen) View(w, h int, st *ui.Theme) string {
 		return strings.Join(head[:h], "\n")
 	}
 	return strings.Join(head, "\n") + "\n" + s.ViewTable(w, h-len(head), st)
-}
-
-// verdict counts what needs a look, and says how far the metadata reach.
-func (s *metadataScreen) verdict() (narrate.Level, string) {
-	var unclean, others, leaderless int64
-	for _, t := range s.all.list {
-		for k := range t.x.Unclean {
-			unclean++
-			if !t.x.Unclean[k].SameLeader {
-				others++
-			}
-		}
-		if t.x.Last().Leader < 0 && t.x.Topic.RemovedAt < 0 {
-			leaderless++
-		}
-	}
-	l, text := narrate.LevelOK, "No unclean election."
-	if unclean > 0 {
-		l, text = narrate.LevelNote, words.Count(unclean, "unclean election", "unclean elections")+"; each put back the broker that had led last."
-	}
-	if others > 0 {
-		l, text = narrate.LevelWarning, fmt.Sprintf("%s, %s of another broker than led last.", words.Count(unclean, "unclean election", "unclean elections"), words.Comma(others))
-	}
-	if leaderless > 0 {
-		text += fmt.Sprintf(" At the end %s no leader.", words.Count(leaderless, "partition has", "partitions have"))
-	}
-	for _, h := range s.all.histories {
-		if h.Log == nil {
-			continue
-		}
-		since := "since the cluster began"
-		if !h.Reach.Whole() {
-			since = "since " + ui.Clock(h.Reach.FromMs)
-		}
-		text += fmt.Sprintf(" Known %s until %s, metadata offsets %s.", since, ui.Clock(h.Reach.ToMs), words.Span(h.Reach.From, h.Reach.To))
-	}
-	return l, text
 }
 
 func metadataRows(list []partitionHistory) *ui.Rows {

@@ -195,11 +195,7 @@ func (s *startScreen) verdict() (narrate.Level, string) {
 	tally := &s.starts.tally
 	var sentences []string
 	for _, e := range (tally.Effects &^ verdict.StartUnread).Each() {
-		var names []string
-		for _, b := range tally.Brokers[e] {
-			names = append(names, b.Name)
-		}
-		sentences = append(sentences, fmt.Sprintf("%s: broker %s: %s.", e.Word(), some(names, 6), e.Meaning()))
+		sentences = append(sentences, e.Word()+": "+narrate.Brokers(tally.Brokers[e])+": "+e.Meaning()+".")
 	}
 	effects := tally.Effects
 	if unread := s.starts.unread; len(unread) > 0 || effects&verdict.StartUnread != 0 {
@@ -219,14 +215,6 @@ func (s *startScreen) verdict() (narrate.Level, string) {
 		text += " Judging what is lost by it …"
 	}
 	return l, text
-}
-
-// some joins the first n of a list and says how many more there are.
-func some(list []string, n int) string {
-	if len(list) <= n {
-		return strings.Join(list, ", ")
-	}
-	return strings.Join(list[:n], ", ") + fmt.Sprintf(" and %d more", len(list)-n)
 }
 
 func (s *startScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "segments"}} }

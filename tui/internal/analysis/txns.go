@@ -7,7 +7,6 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/replica"
 	"kafsck/tui/internal/state"
@@ -270,15 +269,8 @@ func (s *txnsScreen) verdict() (narrate.Level, string) {
 	if len(s.all.Copies) == 0 {
 		return narrate.LevelUnread, "NOT READ: no copy could be read."
 	}
-	c := &s.all.Copies[s.copy]
-	hanging := 0
-	for i := range c.Open {
-		if c.Open[i].Hanging {
-			hanging++
-		}
-	}
-	who := fmt.Sprintf("Broker %s (replica %d of %d)", c.Copy.Broker.Name, s.copy+1, len(s.all.Copies))
-	tail := fmt.Sprintf(" %s, %s, %d open. Read-committed consumers stop at offset %d of %d.", words.Count(c.Committed, "committed", "committed"), words.Count(c.Aborted, "aborted", "aborted"), len(c.Open), c.LastStable, c.Copy.Log.LogEndOffset)
+	l, text := narrate.TransactionHeadline(s.all, &s.all.Copies[s.copy])
+	tail := fmt.Sprintf(" Replica %d of %d.", s.copy+1, len(s.all.Copies))
 	if s.truncated {
 		tail += fmt.Sprintf(" Only the first %s finished ones are listed; kafsck txns --all has all.", words.Comma(maxTxns))
 	} else if s.failed {
@@ -286,57 +278,16 @@ func (s *txnsScreen) verdict() (narrate.Level, string) {
 	} else if !s.complete {
 		tail += " Still reading."
 	}
-	if s.all.MissingCount > 0 {
-		tail += fmt.Sprintf(" %s on one replica and not on another.", words.Count(s.all.MissingCount, "marker is", "markers are"))
-	}
-	switch {
-	case hanging > 0:
-		return narrate.LevelWarning, fmt.Sprintf("HANGING: %s. %s:%s", words.Count(hanging, "transaction that nothing will end", "transactions that nothing will end"), who, tail)
-	case s.all.Counts():
-		return narrate.LevelWarning, fmt.Sprintf("MARKERS DIFFER. %s:%s", who, tail)
-	}
-	return narrate.LevelOK, who + ":" + tail
+	return l, text + tail
 }
 
-func (s *txnsScreen) details(t *txn) (d narrate.Lines) {
-	if t.open == nil {
-		switch {
-		case t.first < 0:
-			d.Add(string(t.state), "producer %d: only its marker at offset %d is in this copy", t.producer, t.marker)
-		default:
-			d.Add(string(t.state), "producer %d, epoch %d: %s at offsets %s, %s marker at offset %d", t.producer, t.epoch, words.Count(t.records, "record", "records"), words.Span(t.first, max(t.last, t.first)+1), markerWord(t.state), t.marker)
-		}
-		if t.state == replica.TransactionAborted {
-			d.Add("", "read_committed consumers do not see its records; read_uncommitted ones do")
-		}
-		return d
+func (s *txnsScreen) details(t *txn) narrate.Lines {
+	if t.open != nil {
+		return narrate.OpenTransaction(s.Result, s.all, t.open)
 	}
-	x := t.open
-	l := narrate.LevelNote
-	if x.Hanging {
-		l = narrate.LevelWarning
-	}
-	d.At(l, x.StateText(), "producer %d, epoch %d, from offset %d on: %s", x.ProducerID, x.ProducerEpoch, x.First, x.Why)
-	if x.Uncertain != "" {
-		d.At(narrate.LevelWarning, "uncertain", "%s", x.Uncertain)
-	}
-	if x.Decision != "" {
-		d.Add("coordinator", "it decided: %s; the marker is not here", x.Decision)
-	}
-	if s.all.CoordinatorUnknown != "" && x.TransactionalID == "" {
-		d.Add("coordinator", "%s", s.all.CoordinatorUnknown)
-	}
-	if x.Hanging {
-		d.Add("to end it", "%s", visible.Command(incident.AbortCommand(s.Result, x)...))
-	}
-	return d
-}
-
-func markerWord(st replica.TransactionState) string {
-	if st == replica.TransactionCommitted {
-		return "COMMIT"
-	}
-	return "ABORT"
+	return narrate.EndedTransaction(&replica.Transaction{
+		ProducerID: t.producer, ProducerEpoch: t.epoch, State: t.state, First: t.first, Last: t.last, Marker: t.marker, Records: t.records,
+	})
 }
 
 func (s *txnsScreen) Hints() []ui.KeyHint { return []ui.KeyHint{{Key: "enter", Text: "records"}} }

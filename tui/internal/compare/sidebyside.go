@@ -163,7 +163,7 @@ func (s *diffScreen) below(w int, st *ui.Theme) []string {
 		x := &r.side[i]
 		label := "broker " + s.Result.Copies[s.pair[i]].Broker.Name
 		if !x.ok {
-			d.Add(label, "nothing begins at offset %d", r.at)
+			d.Add(label, "nothing begins at offset "+ui.Itoa(r.at))
 			continue
 		}
 		text := fmt.Sprintf("%s, epoch %d, %s, checksum %08x", words.Offsets(x.base, x.last+1), x.epoch, words.Count(max(x.records, 0), "record", "records"), x.sum)
@@ -173,7 +173,7 @@ func (s *diffScreen) below(w int, st *ui.Theme) []string {
 		if x.damaged {
 			text += "; damaged"
 		}
-		d.Add(label, "%s", text)
+		d.Add(label, text)
 	}
 	lines := append([]string{st.Rule(w)}, ui.DrawLines(d, w, st)...)
 	lines = lines[:min(len(lines), 5)]

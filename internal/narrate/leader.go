@@ -1,0 +1,287 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/internal/words"
+)
+
+// Warnings about the recommended leader.
+const (
+	RepairFirst  = "the best leader does not start with its leader-epoch-checkpoint; with a regenerated one it does"
+	Forked       = "a follower goes on to hold other records than its leader at the same offsets; Kafka never corrects that"
+	EpochsMatter = "the epoch files decide: with regenerated ones a follower would end elsewhere"
+	TopicDeleted = "the topic was deleted; nobody will lead it"
+)
+
+// LeaderOutcome explains a class of leader choice; lost is what the best leader loses.
+func LeaderOutcome(class verdict.LeaderClass, lost verdict.Totals) string {
+	switch {
+	case class == verdict.LeaderNone:
+		return "no replica among these inputs starts"
+	case class == verdict.LeaderOpen:
+		return "a replica that leads, may be elected cleanly or led before is not among these inputs, and may hold records that no other has"
+	case class == verdict.LeaderSafe:
+		return "the recommended leader keeps every record that a replica holds and that may have been committed"
+	case lost.Partitions == 0:
+		return "even the best leader leaves a transaction open"
+	}
+	return "even the best leader loses " + lost.Phrase() + words.Prefixed("; also ", lost.Apart())
+}
+
+// LeaderHeadline sums up the choice of leader for one partition.
+func LeaderHeadline(x *incident.Partition) (Level, string) {
+	switch {
+	case x.Leadership == nil && x.Ruling.Removed:
+		return LevelNote, words.Capital(TopicDeleted) + "."
+	case x.Leadership == nil:
+		return LevelUnread, "NOT READ: a copy could not be read, so nothing is predicted."
+	}
+	v := verdict.ChooseLeader(x)
+	level, text := LevelWarning, v.Class.Word()+": "+LeaderOutcome(v.Class, v.Lost)
+	switch {
+	case v.Class == verdict.LeaderNone:
+		level = LevelDamage
+	case v.Class == verdict.LeaderUnsafe, v.Class == verdict.LeaderUnproven:
+		level = LevelLoss
+	case v.Class == verdict.LeaderOpen:
+	case v.Incomplete || len(x.Errors) > 0:
+		level, text = max(level, LevelUnread.When(len(x.Errors) > 0)), "UNDETERMINED: the inputs are incomplete, so another leader may be better"
+	case v.RepairFirst:
+		text = "REPAIR FIRST: " + RepairFirst
+	case v.Forked:
+		text = "FORKED: " + Forked
+	case v.EpochsMatter:
+		text = "EPOCHS: " + EpochsMatter
+	default:
+		level = LevelOK
+	}
+	for i, line := range Leadership(x) { // the recommendation, and what limits it
+		if i == 0 || line.Level == LevelLoss {
+			text += ". " + words.Capital(line.Label) + ": " + line.Text
+		}
+	}
+	return level, fmt.Sprintf("%s. Predicted for Kafka %s.", text, x.Leadership.Version)
+}
+
+// Leadership recommends a leader, then states what applies to all candidates.
+func Leadership(x *incident.Partition) (out Lines) {
+	l := x.Leadership
+	best := l.Recommended()
+	if best != nil {
+		who := "broker " + best.Copy.Broker.Name
+		if l.Best > 1 {
+			who = "any of " + Brokers(bestOf(l))
+			if l.Best == len(l.Candidates) {
+				who = "any replica"
+			}
+			who += ", such as broker " + best.Copy.Broker.Name
+		}
+		label := "least loss"
+		switch verdict.LeaderClassOf(l) {
+		case verdict.LeaderSafe:
+			label = "recommended"
+		case verdict.LeaderOpen:
+			label = "of these"
+		}
+		out.Add(label, who+": "+RecommendationReason(l))
+	} else {
+		out.Add("nobody", RecommendationReason(l))
+	}
+	out.Add("leads now", RulingProse(x))
+	for _, a := range l.Absent {
+		out.At(max(LevelWarning, LevelLoss.When(a.Better())), "absent", absentProse(&a))
+	}
+	if best != nil && l.Election() == "" {
+		out.Add("decide", "elect nobody yet: add what is absent to these inputs, or start it")
+	}
+	if l.Unclean.Enabled && best != nil && !best.Leads {
+		out.Add("unclean", "unclean.leader.election.enable is true ("+l.Unclean.Source+"): as long as nobody leads, the controller elects whichever replica is up first, by itself")
+	}
+	if anyway := verdict.Total(x.Topic, verdict.LostAnyway(x)); anyway.Partitions > 0 {
+		out.At(LevelLoss, "already lost", anyway.Phrase()+", on no replica; add these to every row below")
+	}
+	if best != nil && best.Forks() > 0 {
+		for i := range best.Followers {
+			if f := &best.Followers[i]; len(f.Kept) > 0 {
+				out.At(LevelWarning, "forked", forkProse(x, best, f))
+			}
+		}
+	}
+	return append(out, epochEffects(l)...)
+}
+
+// forkProse is what to do about a follower that stays different.
+func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.FollowerFate) string {
+	me, dir := f.Copy.Broker.Name, fmt.Sprintf("%s-%d", x.Topic, x.Number)
+	s := fmt.Sprintf("broker %s keeps %s, unlike broker %s, and Kafka %s never corrects it. Way out: ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)
+	if mendedKept(f.Kept) && !f.Stuck {
+		return s + "kafsck repair plan takes what is damaged or missing from a replica on which it stands whole; then the two are alike"
+	}
+	s += "decide which of the two is right"
+	if f.Otherwise != nil {
+		return s + "; first try the regenerated epochs (see epochs)"
+	}
+	return s + fmt.Sprintf("; if it is the leader, stop broker %s, move its directory %s out of the log directory (keep it: what it alone holds is nowhere else) and start it: it is built anew from the leader", me, dir)
+}
+
+// mendedKept reports whether a repair can take all in which a follower stays different from others.
+func mendedKept(kept []incident.KeptRange) bool {
+	return len(kept) > 0 && !slices.ContainsFunc(kept, func(k incident.KeptRange) bool { return len(k.MendedBy) == 0 })
+}
+
+// ForksRepairable reports whether a repair makes all followers that stay different like their leader.
+func ForksRepairable(c *incident.Candidacy) bool {
+	return !slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool {
+		return f.Stuck || len(f.Kept) > 0 && !mendedKept(f.Kept)
+	})
+}
+
+// RecommendationReason says why the first candidate is the best one, or why there is none.
+func RecommendationReason(l *incident.Leadership) string {
+	best := l.Recommended()
+	if best == nil {
+		if len(l.Candidates) == 0 {
+			return "no live replica could be read"
+		}
+		return "no replica starts: " + l.Candidates[0].CannotLead
+	}
+	why := ""
+	if l.Open() {
+		why = "as far as these inputs tell, "
+	}
+	switch yes, maybe := best.Lost[commitment.Yes], best.Lost[commitment.Unknown]; {
+	case yes > 0:
+		why += "it loses the fewest committed records, " + words.Comma(yes)
+		if maybe > 0 {
+			why += ", and " + words.Comma(maybe) + " that may have been committed"
+		}
+	case maybe > 0:
+		why += "it loses no record that is known to have been committed, but " + words.Comma(maybe) + " that may have been"
+	case len(best.CutShort) > 0:
+		s := best.CutShort[0]
+		why += fmt.Sprintf("nothing that any copy here holds is lost; but broker %s's log was cut short, and %s, committed, are gone", s.Broker.Name, words.Offsets(s.LogEnd, s.HighWatermark))
+	default:
+		why += "nothing that was committed, or may have been, is lost"
+	}
+	switch {
+	case best.Leads:
+		why += "; it leads already"
+	case best.Eligible:
+		why += "; it may be elected cleanly"
+	case l.Known:
+		why += "; but it is in neither ISR nor ELR, so that its election is an unclean one"
+	}
+	if best.RepairFirst {
+		why += "; it starts only after its epochs are repaired (kafsck repair epochs)"
+	}
+	if best.BrokenCount > 0 {
+		why += "; " + words.Count(best.BrokenCount, "transaction stays", "transactions stay") + " open in its log"
+	}
+	return why
+}
+
+func absentProse(a *incident.AbsentReplica) string {
+	s := fmt.Sprintf("broker %d has a replica by the metadata, and ", a.Broker)
+	switch {
+	case a.Unread:
+		s += "its directory could not be read"
+	case a.HasDisk:
+		s += "its directories hold no live replica"
+	default:
+		s += "its disk is not among the inputs"
+	}
+	if a.Foreign {
+		s += fmt.Sprintf(" (a broker %d of another cluster is)", a.Broker)
+	}
+	switch {
+	case a.Leads:
+		return s + ": it leads, so it may hold records that no candidate here has. Nothing below counts them"
+	case a.Eligible:
+		return s + ": it may be elected cleanly, so it holds every committed record and may be the better leader"
+	}
+	switch {
+	case a.Holds:
+		return s + ": it led, or was in sync, when another was elected uncleanly, so it may hold committed records that no candidate here has. Copy its disk, and add it to these inputs. Nothing below counts them"
+	case a.LastKnown:
+		return s + ": it is the last known leader and may hold committed records that no candidate here has. Copy its disk, and add it to these inputs"
+	}
+	return s + ": what it alone holds, and what it would truncate, is not known"
+}
+
+// epochEffects lists the followers that regenerated epoch files would make a difference to.
+func epochEffects(l *incident.Leadership) (out Lines) {
+	shown, more := 0, 0
+	for i := range l.Candidates {
+		c := &l.Candidates[i]
+		for k := range c.Followers {
+			f := &c.Followers[k]
+			if f.Otherwise == nil {
+				continue
+			}
+			if shown == 4 {
+				more++
+				continue
+			}
+			shown++
+			out.At(LevelWarning, "epochs", epochsProse(l, c, f))
+		}
+	}
+	if more > 0 {
+		out.At(LevelWarning, "", words.Count(more, "more such difference is told below", "more such differences are told below"))
+	}
+	return out
+}
+
+// epochsProse tells what a follower does with the epochs as they are and with regenerated
+// ones.
+func epochsProse(l *incident.Leadership, c *incident.Candidacy, f *incident.FollowerFate) string {
+	asIs, repaired := side{f.Truncation, f.Kept, f.Offline}, side{f.Otherwise.Truncation, f.Otherwise.Kept, f.Otherwise.Offline}
+	if l.Repaired {
+		asIs, repaired = repaired, asIs
+	}
+	me, leader := "broker "+f.Copy.Broker.Name, "broker "+c.Copy.Broker.Name
+	if c.CannotLead != "" && !l.Repaired {
+		return fmt.Sprintf("if %s leads: with the epoch files as they are it does not start itself; with regenerated ones (kafsck repair epochs) it does, and %s %s", leader, me, asIs.prose(f.State.LogEnd))
+	}
+	return fmt.Sprintf("if %s leads: with the epoch files as they are %s %s; with regenerated ones (kafsck repair epochs) it %s", leader, me, asIs.prose(f.State.LogEnd), repaired.prose(f.State.LogEnd))
+}
+
+// side is one of the two fates that epochsProse compares.
+type side struct {
+	broker.Truncation
+	kept    []incident.KeptRange
+	offline string
+}
+
+func (s *side) prose(end int64) string {
+	switch {
+	case s.offline != "":
+		return "does not get so far: " + s.offline
+	case s.Stuck:
+		return "is stuck in OFFSET_OUT_OF_RANGE and replicates nothing"
+	case s.Rebuild:
+		return "throws its whole log away"
+	}
+	out := "truncates nothing"
+	if s.To < end {
+		out = fmt.Sprintf("truncates to %d", s.To)
+	}
+	if len(s.kept) > 0 {
+		out += " and keeps " + keptProse(s.kept) + " for good"
+	}
+	return out
+}
+
+func bestOf(l *incident.Leadership) []incident.BrokerRef {
+	var out []incident.BrokerRef
+	for i := range l.Candidates[:l.Best] {
+		out = append(out, l.Candidates[i].Copy.Broker)
+	}
+	return out
+}
