@@ -86,8 +86,8 @@ func (c *chart) box(class string, from, to int64, y, height int) {
 // bar is a box with a text, if that fits at the width of a phone.
 func (c *chart) bar(class string, from, to int64, y int, text string) {
 	c.box(class, from, to, y, barHeight)
-	if from, to = max(from, c.window.from), min(to, c.window.to); c.x(to)-c.x(from) > 2*float64(len(text)) {
-		c.label("mid", from+(to-from)/2, y+13, text)
+	if from, to = max(from, c.window.from), min(to, c.window.to); c.x(to)-c.x(from) > 2.5*float64(len(text)) {
+		c.label("mid", from+int64(0.4*float64(to-from)), y+13, text) // off centre, where the fork often is
 	}
 }
 

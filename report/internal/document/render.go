@@ -48,7 +48,7 @@ func (d *Document) HTML(w io.Writer) error {
 		"scriptHash": func() string { return base64.StdEncoding.EncodeToString(hash[:]) },
 	}).Parse(pageTemplate))
 	out := bufio.NewWriter(w)
-	return cmp.Or(t.Execute(out, d.layout(pageEvidence)), out.Flush())
+	return cmp.Or(t.Execute(out, d.layout(pageCharts, pageEvidence)), out.Flush())
 }
 
 // Markdown writes the report without pictures and with short tables.
@@ -57,7 +57,7 @@ func (d *Document) Markdown(w io.Writer) error {
 		"text": escapeMarkdown, "code": visible.Escape, "comma": words.Comma[int],
 	}).Parse(ticketTemplate))
 	out := bufio.NewWriter(w)
-	return cmp.Or(t.Execute(out, d.layout(ticketEvidence)), out.Flush())
+	return cmp.Or(t.Execute(out, d.layout(0, ticketEvidence)), out.Flush())
 }
 
 // layout is a view with the number of partitions that get a picture, and evidence.
@@ -66,19 +66,18 @@ type layout struct {
 	Drawn, Proven int
 }
 
-func (d *Document) layout(evidence int) layout {
+// layout spends the room for charts, and gives what they leave to the evidence.
+func (d *Document) layout(charts, evidence int) layout {
 	const partitionMarkup, shapeMarkup, lineMarkup = 200, 64, 20
-	l, charts := layout{view: &d.view}, pageCharts
-	for _, p := range l.Partitions {
-		if charts > 0 {
-			l.Drawn++
-		}
-		if charts > 0 && evidence > 0 {
-			l.Proven++
-		}
+	l := layout{view: &d.view}
+	for ; l.Drawn < len(l.Partitions) && charts > 0; l.Drawn++ {
+		p := l.Partitions[l.Drawn]
 		if charts -= partitionMarkup + len(p.Name) + len(p.Headline); p.Chart != nil {
 			charts -= shapeMarkup * (len(p.Chart.Boxes) + len(p.Chart.Labels))
 		}
+	}
+	for evidence += max(charts, 0); l.Proven < cmp.Or(l.Drawn, len(l.Partitions)) && evidence > 0; l.Proven++ {
+		p := l.Partitions[l.Proven]
 		evidence -= len(p.Headline)
 		for _, line := range p.Evidence {
 			evidence -= lineMarkup + len(line.Label) + len(line.Text)
