@@ -1,9 +1,16 @@
 package cli
 
 import (
+	"context"
+	"fmt"
+
 	"github.com/spf13/pflag"
 
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
 	"kafsck/internal/input"
+	"kafsck/internal/parse"
+	"kafsck/internal/registry"
 )
 
 const schemaHelp = `--value-format schema decodes Avro, Protobuf and JSON in Schema Registry framing,
@@ -13,4 +20,36 @@ with the schemas in the _schemas topic among the inputs, or those in --schemas.
 
 func addSchemasFlag(flags *pflag.FlagSet, list *input.FileList) {
 	flags.Var(list, "schemas", "take schemas from `DIR`: a copy of _schemas-0, files named ID.avsc, ID.proto or ID.json, or the registry's answer to GET /schemas; repeatable")
+}
+
+// browserSchemas are the browser's flags for decoding, and what they load.
+type browserSchemas struct {
+	format    string
+	named     input.FileList
+	registry  *registry.Registry
+	dumpFlags []string
+}
+
+func (s *browserSchemas) addFlags(flags *pflag.FlagSet) {
+	flags.StringVar(&s.format, "value-format", "auto", "`format` of keys and values: auto, or schema to decode Avro, Protobuf and JSON")
+	addSchemasFlag(flags, &s.named)
+}
+
+func (s *browserSchemas) load(ctx context.Context, a *console.App, paths []string) (err error) {
+	switch format := parse.Word(s.format); {
+	case format != "auto" && format != "schema":
+		return exit.Usagef("--value-format %s: want auto or schema", s.format)
+	case format == "auto" && len(s.named) > 0:
+		return exit.Usagef("--schemas has no effect without --value-format schema")
+	case format == "auto":
+		return nil
+	}
+	s.dumpFlags = []string{"--value-format", "schema"}
+	for _, name := range s.named {
+		s.dumpFlags = append(s.dumpFlags, "--schemas", name)
+	}
+	if s.registry, err = input.Schemas(ctx, a, s.named, paths); err == nil && s.registry.Empty() {
+		return fmt.Errorf("found no %s topic; add --schemas with a copy of it or a folder of schemas", registry.Topic)
+	}
+	return err
 }

@@ -23,10 +23,11 @@ import (
 
 // tuiOptions are the flags of kafsck tui.
 type tuiOptions struct {
-	input input.Options
-	judge judgeOptions
-	kafka versionFlag
-	theme string
+	input   input.Options
+	judge   judgeOptions
+	kafka   versionFlag
+	theme   string
+	schemas browserSchemas
 }
 
 func newTUICommand(a *console.App) *cobra.Command {
@@ -49,6 +50,7 @@ is lost, down to the bytes of a batch. It opens at once and reads in the backgro
 	o.judge.addFlags(cmd.Flags())
 	o.judge.addGradeFlags(cmd.Flags())
 	cmd.Flags().Var(&o.kafka, "kafka", "the `RELEASE` of Kafka that starts and leaders are predicted for, such as 3.9 or 2.8")
+	o.schemas.addFlags(cmd.Flags())
 	cmd.Flags().StringVar(&o.theme, "theme", "", "colours for a `BACKGROUND`: dark, light, or plain for none (default: by NO_COLOR and COLORFGBG, else dark)")
 	return cmd
 }
@@ -63,12 +65,15 @@ func runTUI(ctx context.Context, a *console.App, cmd *cobra.Command, args []stri
 			return exit.Usagef("%s: there is no such file or directory", path)
 		}
 	}
+	if err := o.schemas.load(ctx, a, args); err != nil {
+		return err
+	}
 	release := broker.Version{}
 	if cmd.Flags().Changed("kafka") {
 		release = broker.Version(o.kafka)
 	}
 	return runBrowser(ctx, a, browse{
-		cmd: cmd, args: args, input: &o.input, judge: opt, theme: parse.Word(o.theme), kafka: release,
+		cmd: cmd, args: args, input: &o.input, judge: opt, theme: parse.Word(o.theme), kafka: release, schemas: o.schemas,
 		discover: func() (*logdir.Case, error) {
 			return logdir.Discover(args, input.DiscoveryOptions(a, o.input.Brokers))
 		},
@@ -84,6 +89,7 @@ type browse struct {
 	theme    string
 	kafka    broker.Version
 	tour     []string
+	schemas  browserSchemas
 	discover func() (*logdir.Case, error)
 }
 
@@ -163,7 +169,7 @@ func (b browse) open(ctx context.Context) (*tui.Source, error) {
 	}
 	return &tui.Source{
 		Incident: s.inc, Findings: s.findings, Bytes: input.LogBytes(c, b.input.Selects),
-		Typed: s.paths.Typed, Close: s.close,
+		Typed: s.paths.Typed, Close: s.close, Schemas: b.schemas.registry, SchemaFlags: b.schemas.dumpFlags,
 	}, nil
 }
 

@@ -52,6 +52,7 @@ func (c *batchCursor) accept(v any, ctl ui.Control) bool {
 	d, ok := v.(*batchData)
 	if ok {
 		c.data, c.log, c.target = d, d.log, logseek.Position.At(d.frame.Pos)
+		d.schemas, _ = c.schemas()
 		if d.note != "" {
 			ctl.Warn("%s", d.note)
 		}

@@ -8,14 +8,16 @@ import (
 
 	"kafsck/batch"
 	"kafsck/internal/logseek"
+	"kafsck/internal/registry"
 	"kafsck/segment"
 	"kafsck/tui/internal/ui"
 )
 
 // batchData is one frame with its bytes.
 type batchData struct {
-	log   *Log
-	frame logseek.Frame
+	schemas *registry.Registry
+	log     *Log
+	frame   logseek.Frame
 	// raw is the whole frame; nil where it is no batch or too large: then its bytes are
 	// read where they are looked at. start is its first bytes, at most 61.
 	raw, start []byte

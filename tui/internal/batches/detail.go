@@ -75,6 +75,9 @@ func (d *batchData) recordDetail(i, w int) []detailLine {
 	} else {
 		t.decoded(d, &r)
 	}
+	decoded := d.withSchemas(&r)
+	t.schemaValue("key", decoded.Key)
+	t.schemaValue("value", decoded.Value)
 	t.bytes("key", r.Key)
 	if d.secret(&r) {
 		t.add(lineHead, "value: "+notShown(r.Value))

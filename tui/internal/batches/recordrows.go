@@ -1,7 +1,6 @@
 package batches
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -41,6 +40,7 @@ func (d *batchData) describeRecord(row int, l *query.Line) bool {
 			l.Why = err.Error()
 		}
 	default:
+		l.Schema = d.withSchemas(&rec)
 		decoded, err := d.topicRecord(&rec)
 		if decoded != nil {
 			l.Decoded = decoded
@@ -87,6 +87,7 @@ func (d *batchData) recordJSON(row int) any {
 		"producerId": h.ProducerID, "producerEpoch": h.ProducerEpoch, "sequence": rec.Sequence,
 		"transactional": h.Attributes.Transactional(), "control": h.Attributes.Control(), "batchPosition": d.frame.Pos,
 	}
+	addSchemaFields(out, d.withSchemas(&rec))
 	if d.secret(&rec) {
 		sizeAndHash(out, rec.Value)
 	}
@@ -112,12 +113,12 @@ func recordRows(d *batchData, typedPath string) *ui.Rows {
 	columns := ui.AllUnless(malformed, "",
 		ui.NumberColumn("offset", ui.Itoa, func(i int) int64 { return at(i).Offset }),
 		ui.TimeColumn("time", ui.Timestamp, func(i int) int64 { return at(i).Timestamp }),
-		ui.TextColumn("key", 40, func(i int) string { return words.If(isControl, "control", preview(at(i).Key)) }),
+		ui.TextColumn("key", 40, func(i int) string { return words.If(isControl, "control", d.keyCell(at(i))) }),
 		ui.NumberColumn("headers", ui.Itoa, func(i int) int { return len(at(i).Headers) }),
 		ui.OptionalColumn("sequence", ui.Itoa, "-", func(i int) int64 { return int64(at(i).Sequence) }),
 		ui.NumberColumn("size", ui.Itoa, func(i int) int64 { return at(i).Len }),
 	)
-	value := ui.TextColumn("value", 100, func(i int) string { r := at(i); return cmp.Or(d.decodedLine(r), d.previewValue(r)) })
+	value := ui.TextColumn("value", 100, func(i int) string { return d.valueCell(at(i)) })
 	return &ui.Rows{
 		Count:    len(d.records),
 		Columns:  slices.Insert(columns, 3, value.Unless(malformed, "malformed").Growing()),

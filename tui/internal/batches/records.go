@@ -64,7 +64,8 @@ func (s *recordsScreen) Command() string {
 	} else if offset := s.selectedOffset(); offset >= 0 {
 		selection = []string{"--offsets", ui.Itoa(offset)}
 	}
-	return s.dumpCommand([]string{"--records", "--full"}, selection...)
+	_, flags := s.schemas()
+	return s.dumpCommand(append([]string{"--records", "--full"}, flags...), selection...)
 }
 
 func (s *recordsScreen) Bindings() []ui.Binding {

@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/registry"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/logdir"
@@ -219,4 +220,7 @@ type Source struct {
 	// Typed gives a shown path as the user would type it.
 	Typed func(shown string) string
 	Close func()
+	// Schemas decodes keys and values; nil shows them as stored. SchemaFlags make dump do the same.
+	Schemas     *registry.Registry
+	SchemaFlags []string
 }

@@ -1,0 +1,31 @@
+package tui
+
+import (
+	"path/filepath"
+	"testing"
+
+	"kafsck/internal/fixture"
+	"kafsck/internal/logseek"
+	"kafsck/internal/registry"
+	"kafsck/tui/internal/batches"
+)
+
+func TestSchemaValues(t *testing.T) {
+	s := newSim(t, 160, 50, openDir(filepath.Join(fixture.Unpack(t, "schemas"), "broker-1"))).settle()
+	source, logs := s.app.session.Source, map[string]*batches.Log{}
+	for p := range source.Incident.Case.AllPartitions() {
+		logs[p.Topic] = batches.LogContaining(p, p.Segments[0].Log)
+	}
+	source.Schemas = registry.New()
+	if err := source.Schemas.AddSegment(t.Context(), logs[registry.Topic].File()); err != nil {
+		t.Fatal(err)
+	}
+	for _, topic := range []string{"avro", "protobuf", "json"} {
+		s.open(batches.NewRecords(s.app.session, logs[topic], logseek.Target{}))
+		s.sees(`{"id":17,"customer":`, "decoded value (schema ", `"name": "Acme"`)
+		s.keys("/").text("=value.total < 0").keys("enter").sees(`"total": -0.05`)
+		checkFrame(t, s)
+	}
+	s.open(batches.NewRecords(s.app.session, logs["undecodable"], logseek.Target{}))
+	s.sees("value not decoded: schema 999: unknown id", "value: 15 bytes")
+}
