@@ -123,7 +123,7 @@ class ReportPage(unittest.TestCase):
                 self.assertLess(box["y"] + box["height"], size["height"])
                 self.assertLessEqual(page.evaluate("document.documentElement.scrollWidth"), size["width"])
             if stage == "incident" and (picture := os.environ.get("KAFSCK_PICTURE")):
-                page.set_viewport_size({"width": 1120, "height": 960})
+                page.set_viewport_size({"width": 1120, "height": 1040})
                 page.screenshot(path=picture)
 
     def test_markup_in_names_stays_text(self) -> None:

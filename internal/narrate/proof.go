@@ -97,7 +97,7 @@ func readers(l *incident.Loss, brief bool) (out Lines) {
 	var names []string
 	for i := range l.Groups {
 		if names = append(names, l.Groups[i].Group); i < shownReaders {
-			out.Add(onFirst(i, "read by"), reader(l, &l.Groups[i]))
+			out.Add(onFirst(i, "read by"), fmt.Sprintf("group %s, %s: %s", names[i], words.Offsets(*l.From, l.Groups[i].Read), GroupEffect(&l.Groups[i])))
 		}
 	}
 	switch n := len(names); {
@@ -110,28 +110,27 @@ func readers(l *incident.Loss, brief bool) (out Lines) {
 	return out
 }
 
-// reader says what a group had read, and what it meets.
-func reader(l *incident.Loss, g *incident.GroupLoss) string {
-	s := fmt.Sprintf("group %s, %s: ", g.Group, words.Offsets(*l.From, g.Read))
+// GroupEffect says what happens to a group that had read lost records.
+func GroupEffect(g *incident.GroupLoss) string {
 	switch g.Meets {
 	case incident.MeetsReset:
 		if g.Position < 0 {
-			return s + "it has no committed position any more; auto.offset.reset decides where it goes on"
+			return "it has no committed position any more; auto.offset.reset decides where it goes on"
 		}
-		return s + fmt.Sprintf("its position %d lies beyond the leader's log end %d: OFFSET_OUT_OF_RANGE, and auto.offset.reset decides: with latest it never reads what is written until then, with earliest it reads all again; "+
+		return fmt.Sprintf("its position %d lies beyond the leader's log end %d: OFFSET_OUT_OF_RANGE, and auto.offset.reset decides: with latest it never reads what is written until then, with earliest it reads all again; "+
 			"if producers pass %d before it comes back, it notices nothing and never reads what they wrote below", g.Position, g.LogEnd, g.Position)
 	case incident.MeetsTruncation:
-		s += fmt.Sprintf("its position %d carries leader epoch %d: the consumer notices the truncation (clients since 2.3)", g.Position, g.LeaderEpoch)
+		s := fmt.Sprintf("its position %d carries leader epoch %d: the consumer notices the truncation (clients since 2.3)", g.Position, g.LeaderEpoch)
 		if g.GapFrom >= 0 {
 			s += fmt.Sprintf(" and goes on at %d", g.GapFrom)
 		}
 		return s + "; with auto.offset.reset=none it throws LogTruncationException"
 	case incident.MeetsGap:
-		return s + fmt.Sprintf("a silent gap: its position %d carries no leader epoch, so it goes on there and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, g.Position))
+		return fmt.Sprintf("a silent gap: its position %d carries no leader epoch, so it goes on there and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, g.Position))
 	case incident.MeetsAgain:
-		return s + fmt.Sprintf("its position is %d now: it reads from there again, and gets different records than before", g.Position)
+		return fmt.Sprintf("its position is %d now: it reads from there again, and gets different records than before", g.Position)
 	case incident.MeetsNothing:
-		return s + fmt.Sprintf("it has resumed since, at position %d in the leader's log", g.Position)
+		return fmt.Sprintf("it has resumed since, at position %d in the leader's log", g.Position)
 	}
-	return s + "the effect is not known: " + g.Why
+	return "the effect is not known: " + g.Why
 }

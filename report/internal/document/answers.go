@@ -79,7 +79,7 @@ func (d *Document) lost() []string {
 		}
 	}
 	if written.known {
-		text = append(text, words.If(v.Gone.Recoverable.Ranges == v.Gone.Lost().Ranges, "They", "Those with a known time")+" were written "+words.Period(written.from, written.to)+".")
+		text = append(text, words.If(v.Gone.Recoverable.Ranges == v.Gone.Lost().Ranges, "They", "Those with a known time")+" were written around "+words.Period(written.from, written.to)+".")
 	}
 	for _, e := range v.Events() {
 		groups = append(groups, e.Groups...)

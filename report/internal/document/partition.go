@@ -44,8 +44,8 @@ func newPartition(name string, class verdict.Class, p *incident.Partition) *part
 			out.Evidence = append(out.Evidence, narrate.Line{Label: "not shown", Text: words.Count(len(p.Losses)-i, "more range", "more ranges")})
 			break
 		}
-		out.Evidence = append(out.Evidence, narrate.Line{Label: "range", Text: words.Join(narrate.LossCells(p.Topic, &p.Losses[i]), ", ")})
-		out.Evidence = append(out.Evidence, lossProof(&p.Losses[i])...)
+		out.Evidence = append(out.Evidence, narrate.Line{Label: "range", Text: narrate.LossLine(p.Topic, &p.Losses[i])})
+		out.Evidence = append(out.Evidence, narrate.LossProof(&p.Losses[i], false)...)
 	}
 	return out
 }

@@ -68,7 +68,7 @@ func groupRows(name string, p *incident.Partition) (rows [][]cell) {
 		for _, g := range l.Groups {
 			l.To = &g.Read
 			read[g.Group] = append(read[g.Group], l)
-			effects[g.Group] = append(effects[g.Group], sentence(groupEffect(l.From, g)))
+			effects[g.Group] = append(effects[g.Group], sentence(narrate.GroupEffect(&g)))
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(read)) {
