@@ -36,6 +36,9 @@ func DigestOf(t *Triage, bits int) Digest {
 		d.Headlines = []Statement{{Word: verdict.OK.Word(), Text: t.allClear()}}
 	}
 	for _, k := range v.Classes() {
+		if k == verdict.Warning && v.Class() > k {
+			continue // its headline says that nothing is lost
+		}
 		d.Headlines = append(d.Headlines, Statement{Class: k, Word: k.Word(), Text: v.Headline(k)})
 	}
 	for _, it := range t.items {

@@ -71,7 +71,7 @@ func (d *Document) lost() []string {
 			topics = append(topics, t.Name)
 		}
 	}
-	text := []string{sentence(v.Gone.Phrase() + " of " + words.Plural(len(topics), "topic ", "topics ") + words.Some(topics, page.ShownNames))}
+	text := []string{sentence(v.Gone.Phrase() + ", in " + words.Plural(len(topics), "topic ", "topics ") + words.Some(topics, page.ShownNames))}
 	var written span
 	for _, p := range d.view.Partitions {
 		if p.written.known {
