@@ -38,8 +38,11 @@ func (w *dirPlanner) noteCommittedLoss(before int) {
 	own := w.intactOffsets(w.end, hw)
 	var last *replica.Block // the last sound batch of the result
 	holders := w.holders(hw)
-	if len(holders) > 0 {
-		for b := range w.Blocks(w.log, math.MinInt64, w.end) {
+	for _, from := range []int64{w.end - 1, math.MinInt64} { // usually it ends there
+		if len(holders) == 0 || last != nil {
+			break
+		}
+		for b := range w.Blocks(w.log, from, w.end) {
 			if b.Whole() && b.Next() <= w.end {
 				last = &b
 			}

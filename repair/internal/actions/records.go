@@ -1,7 +1,9 @@
 package actions
 
 import (
+	"math"
 	"path"
+	"slices"
 
 	"kafsck/batch"
 	"kafsck/logdir"
@@ -51,9 +53,10 @@ func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 // countRecords counts the data records of the planned log by its headers. It returns nil if damaged bytes stay,
 // or if a batch with fewer records than offsets straddles an end of the log.
 func (w *dirPlanner) countRecords(p *plan.Promise) *int64 {
-	var n int64
+	planned := w.plannedLog()
+	n := w.takeUnchanged(planned, p)
 	var unzip batch.Decompressor
-	for f := range w.plannedLog().Frames(w.Reader) {
+	for f := range planned.Frames(w.Reader) {
 		switch {
 		case f.Damage != nil || f.Kind != segment.Batch && f.Kind != segment.Legacy:
 			return nil
@@ -100,4 +103,27 @@ func (w *dirPlanner) promise() plan.Promise {
 	cut = cut.TruncateFromEnd(w.end)
 	pr.Epochs = assemble.EpochPairs(cut)
 	return pr
+}
+
+// takeUnchanged removes from a planned log the segments that stay as they are, and returns their
+// data records. The first pass has seen their headers, so they need not be read again.
+func (w *dirPlanner) takeUnchanged(planned assemble.PlannedLog, p *plan.Promise) (records int64) {
+	l := w.log
+	if len(l.Segments) < 2 || l.HasFlaws() || l.HasLegacy || l.Bytes != l.BytesVerified {
+		return 0
+	}
+	counts, outside := make([]int64, len(l.Segments)), make([]bool, len(l.Segments))
+	for b := range w.Blocks(l, math.MinInt64, math.MaxInt64) {
+		outside[b.Segment] = outside[b.Segment] || b.Base < p.LogStartOffset || b.Next() > p.LogEndOffset || b.Last < b.Base
+		if !b.Control() {
+			counts[b.Segment] += int64(b.Records)
+		}
+	}
+	for i, s := range l.Segments {
+		if name := assemble.FilePath(w.dir, s.Log.Name); !outside[i] && slices.Equal(planned[name], []assemble.FileRange{{File: s.Log, To: s.Log.Size}}) {
+			records += counts[i]
+			delete(planned, name)
+		}
+	}
+	return records
 }

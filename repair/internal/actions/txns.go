@@ -45,9 +45,9 @@ func (w *dirPlanner) noteChangedTxns(before int) {
 	}
 	after.CountRecords(changed)
 	for _, x := range changed {
+		a.Confirm = a.Confirm || x.Records > 0 && x.Now != plan.TxnOpen // records appear or disappear
 		if len(a.Transactions) < maxTxns && (x.Records > 0 || x.Now == plan.TxnOpen) {
 			a.Transactions = append(a.Transactions, *x)
-			a.Confirm = a.Confirm || x.Now != plan.TxnOpen // records appear or disappear
 		}
 	}
 }

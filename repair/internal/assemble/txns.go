@@ -72,15 +72,8 @@ func FollowTxns(r *logread.Reader, log PlannedLog, end int64) *TxnOutcomes {
 	for t := range logread.Each(r, segment.ScanTxnIndex(bytes.NewReader(entries.Bytes()), int64(entries.Len()))) {
 		e.aborted[t.ProducerID] = append(e.aborted[t.ProducerID], replica.Span{From: t.FirstOffset, To: t.LastOffset + 1})
 	}
-	b := state.Snapshot()
-	snap, err := segment.ReadSnapshot(bytes.NewReader(b), int64(len(b)))
-	if !r.Check(err) {
-		return nil
-	}
-	for _, p := range snap.Producers {
-		if p.CurrentTxnFirstOffset >= 0 {
-			e.open[p.ProducerID] = p.CurrentTxnFirstOffset
-		}
+	for _, p := range state.Open() {
+		e.open[p.ProducerID] = p.CurrentTxnFirstOffset
 	}
 	return e
 }
@@ -130,6 +123,9 @@ type damagedMarker struct {
 //	| base …  | attributes  | producer | count  | record: | key: version, type | …
 func DamagedMarkers(r *logread.Reader, log *replica.Log) (out []damagedMarker) {
 	const maxBytes = 256
+	if !log.HasFlaws() {
+		return nil
+	}
 	for b := range r.Blocks(log, 0, log.LogEndOffset) {
 		if b.Flaws&(replica.BadCRC|replica.Unreadable) == replica.BadCRC && b.Control() && b.ProducerID >= 0 && b.Length <= maxBytes {
 			if raw, err := log.ReadRaw(b.Segment, b.Position, b.Length, nil); r.Check(err) && markerType(raw) != "" {

@@ -78,20 +78,20 @@ func (d *draft) refuseUnproved(s *sibling) {
 		switch {
 		case e.StartOffset <= d.cut || d.has(e) || slices.ContainsFunc(s.known, func(k EpochEntry) bool { return k.Entry == e }):
 		case s.file.Malformed != nil:
-			d.refuse(e, Sibling, &s.copy.Broker, "%s's file is malformed, so lines that its batches do not confirm are ignored", s.name())
+			d.refuse(e, Sibling, new(s.copy.Broker), "%s's file is malformed, so lines that its batches do not confirm are ignored", s.name())
 		case e.StartOffset == s.end:
-			d.refuseTail(e, Sibling, &s.copy.Broker, "starts at the end of %s's log: only a leader that has written nothing has such an entry", s.name())
+			d.refuseTail(e, Sibling, new(s.copy.Broker), "starts at the end of %s's log: only a leader that has written nothing has such an entry", s.name())
 		case e.StartOffset > s.end:
-			d.refuse(e, Sibling, &s.copy.Broker, "starts beyond the end of %s's own log, offset %d", s.name(), s.end)
+			d.refuse(e, Sibling, new(s.copy.Broker), "starts beyond the end of %s's own log, offset %d", s.name(), s.end)
 		default:
-			d.refuse(e, Sibling, &s.copy.Broker, "does not fit %s's own batches", s.name())
+			d.refuse(e, Sibling, new(s.copy.Broker), "does not fit %s's own batches", s.name())
 		}
 	}
 }
 
 // considerEntry decides on one entry of a sibling.
 func (d *draft) considerEntry(e EpochEntry, s *sibling) {
-	broker := &s.copy.Broker
+	broker := new(s.copy.Broker)
 	own := d.entryOf(e.Epoch)
 	switch {
 	case d.has(e.Entry):
@@ -147,6 +147,18 @@ func (d *draft) compare(s *sibling) {
 	from, to := max(d.firstBatch(), s.firstBatch()), min(d.end, s.end)
 	if from >= to {
 		return
+	}
+	// Below the first difference only the last batch matters.
+	if d.log.Ascending && s.log.Ascending {
+		same := to
+		if spans := d.log.Fingerprint.Differing(&s.log.Fingerprint); len(spans) > 0 {
+			same = min(same, spans[0].From)
+		}
+		for b := range d.Blocks(d.log, same-1, same) {
+			if b.Epoch >= 0 {
+				from = max(from, b.Base)
+			}
+		}
 	}
 	a, b := logread.Cursor(d.Blocks(d.log, from, to)), logread.Cursor(s.Blocks(s.log, from, to))
 	defer a.Stop()
