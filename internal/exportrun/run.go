@@ -62,7 +62,9 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	partitions := 0
 	for p := range s.Inc.Partitions(ctx) {
 		partitions++
-		if err := x.partition(ctx, p); err != nil {
+		p.Work.Expect(x.bytesToExport(p))
+		err := x.partition(ctx, p)
+		if p.Work.Expect(0); err != nil {
 			s.Progress.Finish()
 			if ctx.Err() != nil {
 				return exit.ErrInterrupted
@@ -139,4 +141,24 @@ func (x *Exporter) finish() error {
 		return x.lines.Err()
 	}
 	return x.text.Print(a.Stdout)
+}
+
+// bytesToExport estimates for the progress bar how much of a partition will be read again.
+func (x *Exporter) bytesToExport(p *incident.Partition) (bytes int64) {
+	lost := int64(0)
+	for _, l := range p.Losses {
+		if len(l.Copies) > 0 && l.Records != nil {
+			lost += *l.Records
+		}
+	}
+	for _, c := range p.Copies {
+		switch {
+		case !c.Readable():
+		case !x.o.Lost:
+			bytes = max(bytes, c.Log.Bytes)
+		case c.Log.Records > 0:
+			bytes = max(bytes, c.Log.Bytes/c.Log.Records*min(lost, c.Log.Records))
+		}
+	}
+	return bytes
 }
