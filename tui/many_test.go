@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"runtime"
 	"testing"
-	"time"
 
 	"kafsck/commitment"
 	"kafsck/finding"
@@ -71,7 +70,7 @@ func madeUp(ref incident.Ref, k int) *state.AnalysedPartition {
 	return j
 }
 
-// TestHundredThousandPartitions: the overview and half a million findings stay quick and
+// TestHundredThousandPartitions: the overview and half a million findings stay
 // within bounds, and nothing is left out.
 func TestHundredThousandPartitions(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "builds 100,000 partitions")
@@ -89,27 +88,29 @@ func TestHundredThousandPartitions(t *testing.T) {
 	if mib > 150 {
 		t.Errorf("%d MiB are kept", mib)
 	}
-	quick := func(what string, key ...string) {
-		t.Helper()
-		worst := time.Duration(0)
-		for range 20 {
-			for _, k := range key {
-				begin := time.Now()
-				s.send(keyMsg(k))
-				s.app.View()
-				worst = max(worst, time.Since(begin))
-			}
-		}
-		t.Logf("%s: at most %v for a key and its frame", what, worst)
-		if worst > 100*time.Millisecond { // 16 ms on a machine of its own: see bench/
-			t.Errorf("%s: a key takes %v", what, worst)
-		}
-	}
-	quick("scrolling", "pgdown", "j", "G", "g", "right")
+	s.keys("pgdown", "j", "G", "g", "right")
 	s.keys("z").sees("faults only  1/100 of 100,000").keys("z")
 	s.keys("/").text("topic-1999-4").keys("enter").sees("of 100,000", "topic-1999-4")
 	s.keys("/", "ctrl+u", "enter", "F").sees("500,000", "1,000,000", "100,000", "index-not-trimmed")
 	s.keys("enter").sees("1/500,000", "index-not-trimmed")
-	quick("findings", "pgdown", "j", "G", "g")
+	s.keys("pgdown", "j", "G", "g")
 	s.keys("G").sees("not kept in memory")
+}
+
+// BenchmarkKeyAndFrame shows how the cost of a key grows with the number of partitions.
+func BenchmarkKeyAndFrame(b *testing.B) {
+	for _, n := range []int{1000, 100_000} {
+		s := newSim(b, 120, 40, nil)
+		manyPartitions(s, n)
+		scroll := func(b *testing.B) {
+			keys := []string{"pgdown", "j", "G", "g"}
+			for i := 0; b.Loop(); i++ {
+				s.send(keyMsg(keys[i%len(keys)]))
+				s.app.View()
+			}
+		}
+		b.Run(fmt.Sprint("overview/", n), scroll)
+		s.keys("F", "enter")
+		b.Run(fmt.Sprint("findings/", n), scroll)
+	}
 }

@@ -19,7 +19,7 @@ import (
 // sim drives the root without a terminal: messages in, views out. Works run to their
 // end, in the order in which they were asked for.
 type sim struct {
-	t    *testing.T
+	t    testing.TB
 	app  *app
 	cmds []tea.Cmd
 	// held: works wait until settle is called.
@@ -27,7 +27,7 @@ type sim struct {
 }
 
 // newSim opens the browser on a source; open may be nil for a screen without one.
-func newSim(t *testing.T, w, h int, open func(context.Context) (*Source, error)) *sim {
+func newSim(t testing.TB, w, h int, open func(context.Context) (*Source, error)) *sim {
 	t.Helper()
 	if open == nil {
 		open = func(ctx context.Context) (*Source, error) { <-ctx.Done(); return nil, ctx.Err() }
