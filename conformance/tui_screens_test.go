@@ -36,9 +36,9 @@ var (
 
 var browserScreens = []browserScreen{
 	{"case", "unclean-election/stage-b", nil, `^›L (\S+) .* (\d+) +(\d+) [\d.]+ KiB`,
-		"The case: which partitions are hurt, on which brokers, and what is lost in all?"},
+		"The case: which partitions are affected, on which brokers, and what is lost in all?"},
 	{"partition", "unclean-election/stage-b", [][2]string{toPartition}, `offsets (\d+)–\d+; still on broker (\d+)`,
-		"A partition: where do the logs part, what is lost, and who has it still?"},
+		"A partition: where do the logs diverge, what is lost, and who still has it?"},
 	{"loss", "unclean-election/stage-b", [][2]string{toPartition, {"L", "still held by"}}, `^›L (\d+)–\d+ +(\d+) (yes)`,
 		"Loss: which records are gone, had they been committed, and what proves it?"},
 	{"leaders", "unclean-election/stage-b", [][2]string{toPartition, {"C", "followers truncate"}}, `^›L (\d+) .* (\d+) +\d+ +\d+ +\d+ +\d+: to`,
@@ -49,7 +49,7 @@ var browserScreens = []browserScreen{
 	{"history", "unclean-election/stage-b", [][2]string{toPartition, {"H", "what happened"}}, `^›L +(\d+) `,
 		"History: who led when, with which ISR, and which change made the loss possible?"},
 	{"diff", "unclean-election/stage-b", [][2]string{toPartition, {"d", "difference 1/1"}}, `(epoch-fork): broker (\d+) has offsets (\d+)`,
-		"Differences: two replicas in step, with what is not the same."},
+		"Differences: two replicas side by side, with what is not the same."},
 	{"diff-records", "unclean-election/stage-b", [][2]string{toPartition, {"d", "difference 1/1"}, {"r", "onlyleader-1"}}, `(epoch-fork): broker (\d+) has offsets (\d+)`, ""},
 	{"findings", "divergence/stage-b", [][2]string{{"F", "what it means"}}, `^›L (loss) +(\S+)`,
 		"Findings: everything that was found, grouped, worst first."},
@@ -299,9 +299,9 @@ func (x *terminal) checkKeys(listed []string) {
 func (lab *browserLab) checkTwin(t *testing.T, x *terminal, s *browserScreen) {
 	t.Helper()
 	screen := x.screen()
-	shown := x.press("x").sees("The same on the command line", "y copies it")
+	shown := x.press("x").sees("Equivalent command", "y copies it")
 	command := x.finds(shown, `^ (kafsck .*\S)\s*$`)[0]
-	x.press("Escape").until("the screen again", func(s string) bool { return !strings.Contains(s, "The same on the command line") })
+	x.press("Escape").until("the screen again", func(s string) bool { return !strings.Contains(s, "Equivalent command") })
 
 	words := strings.TrimPrefix(command, "kafsck ")
 	cmd := exec.Command("sh", "-c", `exec "$0" `+words+` --json`, lab.kafsck)

@@ -16,16 +16,16 @@ func (a *app) globalCommands() []ui.Command {
 		return ui.Command{Name: name, Help: help, Run: func(string, ui.Control) (ui.Task, error) { do(); return nil, nil }}
 	}
 	list := []ui.Command{
-		simple("quit", "leave", func() { a.quit() }),
+		simple("quit", "quit the browser", func() { a.quit() }),
 		simple("help", "keys and commands", func() { a.openHelp() }),
-		simple("back", "the screen before", func() { a.move(-1) }),
-		simple("forward", "the screen after", func() { a.move(1) }),
+		simple("back", "previous screen", func() { a.move(-1) }),
+		simple("forward", "next screen", func() { a.move(1) }),
 		{Name: "theme", Args: "dark|light|plain", Help: "colours for a dark or a light background, or none",
 			Complete: oneOf("dark", "light", "plain"),
 			Run: func(arg string, _ ui.Control) (ui.Task, error) {
 				st, ok := ui.ThemeNamed(arg)
 				if !ok {
-					return nil, fmt.Errorf("want dark, light or plain")
+					return nil, fmt.Errorf("expected dark, light or plain")
 				}
 				a.styles = st
 				return nil, nil
@@ -33,7 +33,7 @@ func (a *app) globalCommands() []ui.Command {
 	}
 	list = append(list, a.releaseCommand())
 	if t, ok := a.top().screen.(ui.Sortable); ok {
-		list = append(list, ui.Command{Name: "sort", Args: "COLUMN", Help: "sort by a column; again: the other way; without one: as read",
+		list = append(list, ui.Command{Name: "sort", Args: "COLUMN", Help: "sort by a column; repeat to reverse; no column: original order",
 			Complete: func(arg string) []string { return withPrefix(t.ColumnNames(), arg) },
 			Run:      func(arg string, ctl ui.Control) (ui.Task, error) { return t.SortByName(arg, ctl) }})
 	}
@@ -115,7 +115,7 @@ func (a *app) runCommand(text string) error {
 			}
 		}
 		if len(near) > 1 {
-			return fmt.Errorf("%s may be %s", name, strings.Join(near, ", "))
+			return fmt.Errorf("%s is ambiguous: %s", name, strings.Join(near, ", "))
 		}
 	}
 	if i < 0 {
@@ -131,7 +131,7 @@ func (a *app) runCommand(text string) error {
 
 // releaseCommand is ":kafka 3.9": screens that predict do it again when they are seen next.
 func (a *app) releaseCommand() ui.Command {
-	return ui.Command{Name: "kafka", Args: "RELEASE", Help: "predict starts and leaders for this release; none: as at first",
+	return ui.Command{Name: "kafka", Args: "RELEASE", Help: "predict starts and leaders for this release; no argument resets it",
 		Complete: oneOf("4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),
 		Run: func(arg string, _ ui.Control) (ui.Task, error) {
 			v := a.opt.Kafka
@@ -145,7 +145,7 @@ func (a *app) releaseCommand() ui.Command {
 			if _, given := a.session.Release(); given {
 				a.notify(narrate.LevelOK, "starts and leaders are predicted for Kafka "+v.String())
 			} else {
-				a.notify(narrate.LevelOK, "starts and leaders are predicted as the files tell, else for Kafka "+broker.Latest.String())
+				a.notify(narrate.LevelOK, "starts and leaders are predicted for the release that the files indicate, else for Kafka "+broker.Latest.String())
 			}
 			a.refresh(a.top())
 			return nil, nil

@@ -11,9 +11,9 @@ import (
 
 // filterHelp explains what can be typed after "/".
 var filterHelp = [][2]string{
-	{"word", "rows with it in some cell; without capitals, in any case"},
+	{"word", "rows that contain it; lower case matches any case"},
 	{"!word", "rows without it"},
-	{`"two words"`, "as one"},
+	{`"two words"`, "a phrase"},
 	{"column >= 10 && column2 == x", "by a column's value (== != < <= > >=): numbers, sizes such as 1MiB, text"},
 	{`=codec == "lz4" || offset in 10..19`, "a condition as for dump --where: also ! ( ) contains startsWith matches nil time > \"2026-11-30\""},
 }
@@ -43,7 +43,7 @@ func (a *app) openHelp() {
 		keys(own)
 	}
 	if t, ok := s.(ui.Sortable); ok && t.Unsortable() != "" {
-		head("Not here: sort. " + words.Capital(t.Unsortable()))
+		head("Sorting is unavailable. " + words.Capital(t.Unsortable()))
 	}
 	head("Everywhere")
 	keys(slices.DeleteFunc(slices.Clone(globalKeys), func(b ui.Binding) bool { return whyUnavailable(s, b.Intent) != "" }))

@@ -90,7 +90,7 @@ func (a *app) clearFilter(e *entry) bool {
 		return false
 	}
 	a.launch(e, w)
-	a.notify(narrate.LevelOK, "no filter any more")
+	a.notify(narrate.LevelOK, "filter cleared")
 	return true
 }
 

@@ -42,15 +42,15 @@ var globalKeys = []ui.Binding{
 	{Keys: []string{"shift+tab"}, Intent: ui.PrevPane, Help: "previous part of the screen"},
 	{Keys: []string{"n"}, Intent: ui.Next, Help: "next fault or difference"},
 	{Keys: []string{"N"}, Intent: ui.Previous, Help: "previous fault or difference"},
-	{Keys: []string{"s"}, Intent: ui.SortBy, Help: "sort by the selected column; again: the other way; again: as read"},
-	{Keys: []string{"z"}, Intent: ui.Faults, Help: "only faults, or all again"},
-	{Keys: []string{" ", "m"}, Intent: ui.Mark, Help: "mark the row, or take the mark away"},
+	{Keys: []string{"s"}, Intent: ui.SortBy, Help: "sort by the selected column; repeat to reverse, then to reset"},
+	{Keys: []string{"z"}, Intent: ui.Faults, Help: "toggle showing only faults"},
+	{Keys: []string{" ", "m"}, Intent: ui.Mark, Help: "mark or unmark the row"},
 	{Keys: []string{"'"}, Intent: ui.NextMark, Help: "to the next marked row"},
 
 	{Keys: []string{"/"}, Intent: openFilter, Help: "filter: words, !word to leave out, column>=number, =condition"},
 	{Keys: []string{":"}, Intent: openCommand, Help: "command line; tab completes"},
 	{Keys: []string{"?"}, Intent: openHelp, Help: "this help"},
-	{Keys: []string{"esc", "[", "alt+left"}, Intent: goBack, Help: "back; esc takes a filter away first"},
+	{Keys: []string{"esc", "[", "alt+left"}, Intent: goBack, Help: "back; esc clears a filter first"},
 	{Keys: []string{"]", "alt+right"}, Intent: goForward, Help: "forward again"},
 	{Keys: []string{"O"}, Intent: openCase, Help: "the case: brokers and partitions"},
 	{Keys: []string{"F"}, Intent: openFindings, Help: "all findings"},
@@ -70,7 +70,7 @@ func whyUnavailable(s ui.Screen, in ui.Intent) (why string) {
 	_, filters := s.(ui.Filterable)
 	_, saves := s.(ui.Saver)
 	if t, ok := s.(ui.TableHider); ok && t.TableHidden() && slices.Contains([]ui.Intent{ui.SortBy, ui.Faults, ui.Mark, ui.NextMark, openFilter, openSave}, in) {
-		return "of the table, which tab shows"
+		return "it applies to the table; press tab"
 	}
 	switch {
 	case in == ui.SortBy && !rows:

@@ -100,7 +100,7 @@ func (l *line) edit(key string, runes []rune) bool {
 			return false
 		}
 		if len(l.text)+len(runes) > maxLine {
-			l.problem = "longer than " + words.Comma(maxLine) + " characters: left out"
+			l.problem = "longer than " + words.Comma(maxLine) + " characters: ignored"
 			return false
 		}
 		var fresh []rune

@@ -318,7 +318,7 @@ func TestHistoryOfMetadata(t *testing.T) {
 	}
 }
 
-// Compacted logs: different batches, nothing of value differs, nothing is lost.
+// Compacted logs: different batches, only compaction differs, nothing is lost.
 func TestCompactedReplicas(t *testing.T) {
 	for _, stage := range []string{"stage1-clean", "stage2-killed"} {
 		s := newSim(t, 120, 40, openFixture(t, "compaction/"+stage)).settle()
@@ -335,7 +335,7 @@ func TestCompactedReplicas(t *testing.T) {
 			s.sees("OK: nothing is lost; the replicas agree.")
 			sameReplicas(t, s, want)
 			s.keys("d")
-			if v := s.view(); strings.Contains(v, "Difference 1") || !strings.Contains(v, "No difference of value") && !strings.Contains(v, "The two logs hold the same") {
+			if v := s.view(); strings.Contains(v, "Difference 1") || !strings.Contains(v, "No difference in content") && !strings.Contains(v, "The two logs are identical") {
 				t.Errorf("%s:\n%s", name, v)
 			}
 			s.keys("r", "G").sees(fmt.Sprintf("offset %d", want.Replicas[0].LogEndOffset-1))
@@ -352,7 +352,7 @@ func TestCandidateLeaders(t *testing.T) {
 	// anew; so under broker 1 these 20 are lost, and both cut to 100.
 	s.sees("NO SAFE LEADER", "Least loss: broker 1", "broker 2         truncates from 120 to 100, below its high watermark 120: 20 records")
 	s.keys("j").sees("100 committed records: offsets 100–199, held by broker 1", "broker 1         truncates from 200 to 100")
-	s.keys("enter").sees("If broker 2 goes on to lead", "100–199").keys("enter").sees("record 100")
+	s.keys("enter").sees("If broker 2 remains leader", "100–199").keys("enter").sees("record 100")
 	s.keys("esc", "esc", "k", "enter").sees("If broker 1 leads, in epoch ", ": 20 committed records lost.", "100–119")
 }
 
@@ -392,7 +392,7 @@ func TestZoom(t *testing.T) {
 	s.keys("right").sees("offset 151 on broker 1")
 	s.keys("left", "left").sees("offset 149 on broker 1")
 	s.keys("0", "home").sees("offset 0 on broker 1")
-	s.keys("G").sees("behind its log end")
+	s.keys("G").sees("past its log end")
 	s.keys("N").sees("offset 120 on broker 2")
 	s.keys(":").text("epoch 2").keys("enter").sees("offset 100 on broker 2: epoch 2")
 	s.keys(":").text("goto 500").keys("enter").sees("the logs hold offsets 0–199")

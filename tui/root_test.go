@@ -211,7 +211,7 @@ func TestCommandLine(t *testing.T) {
 	s.keys("esc", "esc").sees("LOST")
 	s.text(":f").keys("tab").sees("findings ", "forward")
 	s.keys("esc", "]").sees("findings of unclean-demo-0")
-	s.text(":theme x").keys("enter").sees("want dark, light or plain").keys("esc")
+	s.text(":theme x").keys("enter").sees("expected dark, light or plain").keys("esc")
 	s.keys("x").sees("kafsck check --partition unclean-demo-0").keys("esc")
 	s.text(":q").keys("enter")
 	if !s.app.quitting {
@@ -375,7 +375,7 @@ func TestBackAndForward(t *testing.T) {
 	crumbs("kafsck › list › other")
 	s.keys("]").sees("there is nothing to go forward to")
 	s.text("/zzz").keys("enter").sees("none of 3")
-	s.keys("esc").sees("no filter any more").keys("esc")
+	s.keys("esc").sees("filter cleared").keys("esc")
 	crumbs("kafsck › list")
 	s.keys("esc").sees("this is the first screen")
 }

@@ -27,14 +27,14 @@ type namedScreen struct {
 
 var namedScreens = []namedScreen{
 	{state.ToFindings, "[PARTITION]", "all findings, worst first, grouped by code", true, overview.NewFindings},
-	{state.ToSegments, "[PARTITION [BROKER]]", "segments and files of a partition, also before it is judged", false, nil},
+	{state.ToSegments, "[PARTITION [BROKER]]", "segments and files of a partition, even before it is analysed", false, nil},
 	{state.ToPartition, "[PARTITION]", "the replicas of a partition side by side", false, overview.NewPartition},
-	{state.ToDiff, "[BROKER BROKER | PARTITION]", "two replicas of a partition in step", false, compare.NewDiff},
+	{state.ToDiff, "[BROKER BROKER | PARTITION]", "two replicas of a partition, batch by batch", false, compare.NewDiff},
 	{state.ToLoss, "[PARTITION]", "what is lost, with its evidence", false, analysis.NewLoss},
 	{state.ToLeader, "[PARTITION]", "each replica as leader: what is lost, what followers truncate", false, analysis.NewLeaders},
 	{state.ToStart, "[PARTITION]", "what each broker does to its files at its next start", true, analysis.NewStarts},
 	{state.ToHistory, "[PARTITION]", "who led a partition when, with which ISR", false, analysis.NewHistory},
-	{state.ToMetadata, "", "partitions as the cluster metadata know them: leaders, ISR, elections", true, analysis.NewMetadata},
+	{state.ToMetadata, "", "partitions in the cluster metadata: leaders, ISR, elections", true, analysis.NewMetadata},
 	{state.ToTxns, "[PARTITION]", "transactions of a partition: open, hanging, aborted, committed", false, analysis.NewTxns},
 }
 

@@ -63,7 +63,7 @@ func (a *app) bodyHeight() int {
 func (a *app) tooSmall() string {
 	lines := []string{
 		"kafsck: window too small:",
-		"it has " + ui.Itoa(a.w) + "×" + ui.Itoa(a.h) + ", needed are " + ui.Itoa(minWidth) + "×" + ui.Itoa(minHeight),
+		"it is " + ui.Itoa(a.w) + "×" + ui.Itoa(a.h) + ", the minimum is " + ui.Itoa(minWidth) + "×" + ui.Itoa(minHeight),
 		"q quits",
 	}
 	if a.w <= 0 || a.h <= 0 {
@@ -168,7 +168,7 @@ func (a *app) status() string {
 		}
 		left = visible.Escape(j.Describe(a.now())) + a.styles.Dim.Render("  ctrl+c stops")
 		if len(a.jobs) > 1 {
-			left += a.styles.Dim.Render(" (" + ui.Itoa(len(a.jobs)) + " run)")
+			left += a.styles.Dim.Render(" (" + ui.Itoa(len(a.jobs)) + " running)")
 		}
 	case e.failed != "":
 		left = a.styles.Level(narrate.LevelUnread).Render(ui.CutPath("E ", visible.Escape(e.failed), max(a.w-12, minWidth-12)))
@@ -244,7 +244,7 @@ func (a *app) showCommand(e *entry) {
 		a.notify(narrate.LevelOK, "there is no command for this view yet: nothing has been read")
 		return
 	}
-	a.overlay = &overlay{title: "The same on the command line", lines: []string{c, "", "y copies it; any other key closes this"}, copyText: c}
+	a.overlay = &overlay{title: "Equivalent command", lines: []string{c, "", "y copies it; any other key closes this"}, copyText: c}
 }
 
 func crashOf(v any) ui.Crash {

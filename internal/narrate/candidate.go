@@ -80,7 +80,7 @@ func CandidateStatus(c *incident.Candidacy) (status []string) {
 func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb string, extra ...string) string) (out Lines) {
 	switch {
 	case c.RepairFirst:
-		out.At(LevelDamage, "cannot yet", c.CannotLead+"; the log directory goes offline. All that follows is said of it with a regenerated leader-epoch-checkpoint")
+		out.At(LevelDamage, "cannot yet", c.CannotLead+"; the log directory goes offline. The rest assumes a regenerated leader-epoch-checkpoint")
 	case c.CannotLead != "":
 		out.At(LevelDamage, "cannot", c.CannotLead+"; the log directory goes offline")
 		return out
@@ -133,9 +133,9 @@ func IfLeads(l *incident.Leadership, c *incident.Candidacy) string {
 	name := c.Copy.Broker.Name
 	switch {
 	case c.Leads && l.Known:
-		return fmt.Sprintf("if broker %s goes on to lead, in epoch %d", name, c.Epoch)
+		return fmt.Sprintf("if broker %s remains leader, in epoch %d", name, c.Epoch)
 	case c.Leads:
-		return fmt.Sprintf("if broker %s goes on to lead", name)
+		return fmt.Sprintf("if broker %s remains leader", name)
 	case l.Epoch < 0:
 		return fmt.Sprintf("if broker %s leads (these logs have no leader epochs)", name)
 	case !l.Known:
@@ -156,7 +156,7 @@ func aside(l *incident.Loss) string {
 		}
 		files = append(files, c.File+" of broker "+c.Broker.Name)
 	}
-	return "only in " + words.Few(files, 4) + ", which a start deletes: copy it first. As .log again, with no other segment of its offsets and the broker stopped, it is part of that log"
+	return "only in " + words.Few(files, 4) + ", which a start deletes: copy it first. To restore it, stop the broker and rename it to .log, unless another segment has its offsets"
 }
 
 var (
@@ -174,10 +174,10 @@ func followerProse(f *incident.FollowerFate) string {
 	var s string
 	switch {
 	case f.Stuck:
-		s = fmt.Sprintf("is stuck: its offset %d or its newest epoch is not in the leader's log, and it asks again for ever (OFFSET_OUT_OF_RANGE)", f.To)
+		s = fmt.Sprintf("is stuck: its offset %d or its newest epoch is not in the leader's log, and it retries forever (OFFSET_OUT_OF_RANGE)", f.To)
 	case f.Rebuild:
-		s = fmt.Sprintf("ends at %d, below the leader's log start %d: it throws its whole log away", f.State.LogEnd, f.To)
-		s += thrown(f) + fmt.Sprintf(" and starts anew at %d", f.To)
+		s = fmt.Sprintf("ends at %d, below the leader's log start %d: it discards its whole log", f.State.LogEnd, f.To)
+		s += thrown(f) + fmt.Sprintf(" and restarts at %d", f.To)
 		if f.Base >= 0 {
 			s += fmt.Sprintf("; that lies inside the leader's batch that begins at %d, so that its first segment begins there, below its log start", f.Base)
 		}
@@ -188,7 +188,7 @@ func followerProse(f *incident.FollowerFate) string {
 		}
 		s += decidedBy(f) + thrown(f)
 		if f.Base >= 0 {
-			s += fmt.Sprintf("; offset %d lies inside its batch that begins at %d, which goes as a whole", f.To, f.Base)
+			s += fmt.Sprintf("; offset %d lies inside its batch that begins at %d, which is dropped whole", f.To, f.Base)
 		}
 	default:
 		s = "truncates nothing"
@@ -247,7 +247,7 @@ func groupsProse(c *incident.Candidacy) string {
 	}
 	var out []string
 	if len(beyond) > 0 {
-		out = append(out, fmt.Sprintf("beyond the new end %d: %s: out of range, auto.offset.reset decides where they go on", c.State.LogEnd, words.Few(beyond, 4)))
+		out = append(out, fmt.Sprintf("beyond the new end %d: %s: out of range, auto.offset.reset decides where they resume", c.State.LogEnd, words.Few(beyond, 4)))
 	}
 	if len(inside) > 0 {
 		out = append(out, "have read records that this leader does not have: "+words.Few(inside, 4))

@@ -14,7 +14,7 @@ import (
 // Warnings about the recommended leader.
 const (
 	RepairFirst  = "the best leader does not start with its leader-epoch-checkpoint; with a regenerated one it does"
-	Forked       = "a follower goes on to hold other records than its leader at the same offsets; Kafka never corrects that"
+	Forked       = "a follower keeps records that differ from its leader's at the same offsets; Kafka never corrects that"
 	EpochsMatter = "the epoch files decide: with regenerated ones a follower would end elsewhere"
 	TopicDeleted = "the topic was deleted; nobody will lead it"
 )
@@ -104,7 +104,7 @@ func Leadership(x *incident.Partition) (out Lines) {
 		out.Add("unclean", "unclean.leader.election.enable is true ("+l.Unclean.Source+"): as long as nobody leads, the controller elects whichever replica is up first, by itself")
 	}
 	if anyway := verdict.Total(x.Topic, verdict.LostAnyway(x)); anyway.Partitions > 0 {
-		out.At(LevelLoss, "already lost", anyway.Phrase()+", on no replica; add these to every row below")
+		out.At(LevelLoss, "already lost", anyway.Phrase()+", on no replica; add these to every candidate's losses")
 	}
 	if best != nil && best.Forks() > 0 {
 		for i := range best.Followers {
@@ -119,15 +119,15 @@ func Leadership(x *incident.Partition) (out Lines) {
 // forkProse is what to do about a follower that stays different.
 func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.FollowerFate) string {
 	me, dir := f.Copy.Broker.Name, fmt.Sprintf("%s-%d", x.Topic, x.Number)
-	s := fmt.Sprintf("broker %s keeps %s, unlike broker %s, and Kafka %s never corrects it. Way out: ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)
+	s := fmt.Sprintf("broker %s keeps %s, unlike broker %s, and Kafka %s never corrects it. To fix it: ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)
 	if mendedKept(f.Kept) && !f.Stuck {
-		return s + "kafsck repair plan takes what is damaged or missing from a replica on which it stands whole; then the two are alike"
+		return s + "kafsck repair plan takes what is damaged or missing from an intact replica, which makes the two equal"
 	}
 	s += "decide which of the two is right"
 	if f.Otherwise != nil {
 		return s + "; first try the regenerated epochs (see epochs)"
 	}
-	return s + fmt.Sprintf("; if it is the leader, stop broker %s, move its directory %s out of the log directory (keep it: what it alone holds is nowhere else) and start it: it is built anew from the leader", me, dir)
+	return s + fmt.Sprintf("; if it is the leader, stop broker %s, move its directory %s out of the log directory (keep it: what it alone holds is nowhere else) and start it: it is rebuilt from the leader", me, dir)
 }
 
 // mendedKept reports whether a repair can take all in which a follower stays different from others.
@@ -187,7 +187,7 @@ func RecommendationReason(l *incident.Leadership) string {
 }
 
 func absentProse(a *incident.AbsentReplica) string {
-	s := fmt.Sprintf("broker %d has a replica by the metadata, and ", a.Broker)
+	s := fmt.Sprintf("broker %d has a replica according to the metadata, but ", a.Broker)
 	switch {
 	case a.Unread:
 		s += "its directory could not be read"
@@ -201,13 +201,13 @@ func absentProse(a *incident.AbsentReplica) string {
 	}
 	switch {
 	case a.Leads:
-		return s + ": it leads, so it may hold records that no candidate here has. Nothing below counts them"
+		return s + ": it leads, so it may hold records that no candidate here has. The counts leave them out"
 	case a.Eligible:
 		return s + ": it may be elected cleanly, so it holds every committed record and may be the better leader"
 	}
 	switch {
 	case a.Holds:
-		return s + ": it led, or was in sync, when another was elected uncleanly, so it may hold committed records that no candidate here has. Copy its disk, and add it to these inputs. Nothing below counts them"
+		return s + ": it led, or was in sync, when another was elected uncleanly, so it may hold committed records that no candidate here has. Copy its disk, and add it to these inputs. The counts leave them out"
 	case a.LastKnown:
 		return s + ": it is the last known leader and may hold committed records that no candidate here has. Copy its disk, and add it to these inputs"
 	}
@@ -233,7 +233,7 @@ func epochEffects(l *incident.Leadership) (out Lines) {
 		}
 	}
 	if more > 0 {
-		out.At(LevelWarning, "", words.Count(more, "more such difference is told below", "more such differences are told below"))
+		out.At(LevelWarning, "", words.Count(more, "more follower is affected likewise", "more followers are affected likewise"))
 	}
 	return out
 }
@@ -262,11 +262,11 @@ type side struct {
 func (s *side) prose(end int64) string {
 	switch {
 	case s.offline != "":
-		return "does not get so far: " + s.offline
+		return "does not start: " + s.offline
 	case s.Stuck:
 		return "is stuck in OFFSET_OUT_OF_RANGE and replicates nothing"
 	case s.Rebuild:
-		return "throws its whole log away"
+		return "discards its whole log"
 	}
 	out := "truncates nothing"
 	if s.To < end {

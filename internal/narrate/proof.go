@@ -115,18 +115,18 @@ func GroupEffect(g *incident.GroupLoss) string {
 	switch g.Meets {
 	case incident.MeetsReset:
 		if g.Position < 0 {
-			return "it has no committed position any more; auto.offset.reset decides where it goes on"
+			return "it has no committed position any more; auto.offset.reset decides where it resumes"
 		}
 		return fmt.Sprintf("its position %d lies beyond the leader's log end %d: OFFSET_OUT_OF_RANGE, and auto.offset.reset decides: with latest it never reads what is written until then, with earliest it reads all again; "+
 			"if producers pass %d before it comes back, it notices nothing and never reads what they wrote below", g.Position, g.LogEnd, g.Position)
 	case incident.MeetsTruncation:
 		s := fmt.Sprintf("its position %d carries leader epoch %d: the consumer notices the truncation (clients since 2.3)", g.Position, g.LeaderEpoch)
 		if g.GapFrom >= 0 {
-			s += fmt.Sprintf(" and goes on at %d", g.GapFrom)
+			s += fmt.Sprintf(" and resumes at %d", g.GapFrom)
 		}
 		return s + "; with auto.offset.reset=none it throws LogTruncationException"
 	case incident.MeetsGap:
-		return fmt.Sprintf("a silent gap: its position %d carries no leader epoch, so it goes on there and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, g.Position))
+		return fmt.Sprintf("a silent gap: its position %d carries no leader epoch, so it resumes there and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, g.Position))
 	case incident.MeetsAgain:
 		return fmt.Sprintf("its position is %d now: it reads from there again, and gets different records than before", g.Position)
 	case incident.MeetsNothing:

@@ -60,11 +60,11 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 	case broker.ActRename:
 		s = fmt.Sprintf("renames %s to %s", file, x.To)
 	case broker.ActRecover:
-		s = "reads every batch of " + file + " and builds its indexes anew"
+		s = "reads every batch of " + file + " and rebuilds its indexes"
 	case broker.ActCreateTimeIndex:
 		s = "makes an empty " + file
 	case broker.ActRebuildIndex, broker.ActRebuildTxnIndex:
-		s = "builds " + file + " anew"
+		s = "rebuilds " + file
 	case broker.ActWriteSnapshot, broker.ActRewriteEpochs, broker.ActWriteMetadata:
 		s = "writes " + file
 	case broker.ActDeleteSnapshot:
@@ -122,7 +122,7 @@ func BelowWatermark(ps *incident.PartitionStart) string {
 		return prose + Brokers(ps.WatermarkCutBy) + " " + words.Plural(len(ps.WatermarkCutBy), "does", "do") +
 			" not have all of them either: the log is damaged there, or its own start cuts it as well. Start none of them before the logs are repaired"
 	default:
-		return prose + "no other live copy among these inputs reaches over them"
+		return prose + "no other live copy among these inputs covers them"
 	}
 	return prose + Brokers(ps.WatermarkHeldBy) + " " + words.Plural(len(ps.WatermarkHeldBy), "has", "have") + " offsets up to there"
 }
@@ -131,7 +131,7 @@ func BelowWatermark(ps *incident.PartitionStart) string {
 func AsFollower(f *incident.Follows) string {
 	s := fmt.Sprintf("then, as follower of broker %s%s, ", f.Leader.Name, words.If(f.Guess, " (a guess)", ""))
 	if f.Rebuild {
-		s += fmt.Sprintf("throws its log away and begins anew at %d", f.To)
+		s += fmt.Sprintf("discards its log and restarts at %d", f.To)
 	} else {
 		s += fmt.Sprintf("truncates it to %d", f.To)
 	}

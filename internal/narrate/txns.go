@@ -88,7 +88,7 @@ func WhyOpen(x *incident.OpenTransaction) string {
 
 // DoNotAbort is the warning for a hanging transaction that its coordinator committed.
 func DoNotAbort(x *incident.OpenTransaction) string {
-	return fmt.Sprintf("producer %d, offset %d: the coordinator committed it, so that aborting it hides records that were committed; look for a replica that has the marker (kafsck diff) and have that lead", x.ProducerID, x.First)
+	return fmt.Sprintf("producer %d, offset %d: the coordinator committed it, so aborting it would hide records that were committed; look for a replica that has the marker (kafsck diff) and make it the leader", x.ProducerID, x.First)
 }
 
 // OpenTransaction describes an open transaction and, if it hangs, what to do.

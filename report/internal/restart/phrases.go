@@ -37,7 +37,7 @@ func summed(ps *incident.PartitionStart) string {
 		parts = append(parts, zerosProse(&ps.Cut))
 	}
 	if len(recovered) > 0 {
-		parts = append(parts, fmt.Sprintf("%s read and indexed anew", words.Count(len(recovered), "segment is", "segments are")))
+		parts = append(parts, fmt.Sprintf("%s read and reindexed", words.Count(len(recovered), "segment is", "segments are")))
 	}
 	if indexes > 0 {
 		parts = append(parts, words.Count(indexes, "missing index is built", "missing indexes are built"))

@@ -143,7 +143,7 @@ func startRows(w *state.Session, list []startRow) *ui.Rows {
 			ui.TextColumn("outcome", 0, func(i int) string { return list[i].outcome }),
 			offset("log start", func(i int) int64 { return list[i].part.LogStartOffset }),
 			offset("log end", func(i int) int64 { return list[i].part.LogEndOffset }),
-			ui.NumberColumn("off the log", ui.BlankIfZero(ui.HumanBytes), func(i int) int64 { return list[i].removed }).Unless(unread, "?"),
+			ui.NumberColumn("removed", ui.BlankIfZero(ui.HumanBytes), func(i int) int64 { return list[i].removed }).Unless(unread, "?"),
 			ui.NumberColumn("actions", words.Comma, func(i int) int64 { return list[i].actions }).Unless(unread, "?"),
 			offset("recovery point", func(i int) int64 { return list[i].part.RecoveryPoint }),
 			ui.NumberColumn("reads", ui.HumanBytes, func(i int) int64 { return list[i].reads }).Unless(unread, "?"),

@@ -96,7 +96,7 @@ func (s *historyScreen) readHistory() ui.Task {
 			if h.Cluster != p.Cluster || h.Log == nil {
 				continue
 			}
-			none = "The cluster metadata among these inputs do not know this partition."
+			none = "The cluster metadata among these inputs does not list this partition."
 			for _, x := range h.Partitions {
 				if x.Name != p.Name || p.TopicID != "" && x.Topic.ID.String() != p.TopicID || p.TopicID == "" && x.Topic.RemovedAt >= 0 {
 					continue
@@ -249,7 +249,7 @@ func (s *historyScreen) details(i int) (d narrate.Lines) {
 	for _, k := range f.enables[i] {
 		u := &f.x.Unclean[k]
 		e := &f.x.Changes[u.Index]
-		d.At(narrate.LevelWarning, "led to loss", fmt.Sprintf("from here on broker %d was not in the ISR: the unclean election for epoch %d (metadata offset %d) took it all the same, without what was written since", e.Leader, e.LeaderEpoch, e.Offset))
+		d.At(narrate.LevelWarning, "led to loss", fmt.Sprintf("from here on broker %d was not in the ISR: the unclean election for epoch %d (metadata offset %d) chose it anyway, without the records written since", e.Leader, e.LeaderEpoch, e.Offset))
 	}
 	if k, ok := f.unclean[i]; ok {
 		u := &f.x.Unclean[k]

@@ -162,7 +162,7 @@ func (s *startScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 		}
 		x := s.list[r]
 		if x.part == nil {
-			ctl.Notify("a partition directory below it can be opened")
+			ctl.Notify("select one of its partition directories")
 			return nil
 		}
 		p := s.analysed[x.key()]
@@ -205,14 +205,14 @@ func (s *startScreen) verdict() (narrate.Level, string) {
 			sentences = append(sentences, unread[0].Error()+".")
 		}
 	}
-	l, text := startLevel(effects), cmp.Or(strings.Join(sentences, " "), "OK: every broker starts, and nothing of value is deleted or cut.")
+	l, text := startLevel(effects), cmp.Or(strings.Join(sentences, " "), "OK: every broker starts, and no needed record is deleted or truncated.")
 	release := broker.Latest
 	if len(s.starts.Brokers) > 0 {
 		release = s.starts.Brokers[0].Version
 	}
 	text += fmt.Sprintf(" Predicted for Kafka %s.", release)
 	if s.analysing != "" {
-		text += " Judging what is lost by it …"
+		text += " Analysing what the start loses …"
 	}
 	return l, text
 }

@@ -238,7 +238,7 @@ func (s *txnsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 		return nil
 	case "next-replica":
 		if len(s.all.Copies) < 2 {
-			ctl.Notify("there is one replica only")
+			ctl.Notify("there is only one replica")
 			return nil
 		}
 		s.copy = (s.copy + 1) % len(s.all.Copies)

@@ -71,7 +71,7 @@ func (s *batchScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
 		{Keys: []string{"r"}, Intent: "records", Help: "records, with their values in full"},
 		{Keys: []string{">"}, Intent: "next-batch", Help: "next batch"},
-		{Keys: []string{"<"}, Intent: "previous-batch", Help: "batch before", Hint: "previous"},
+		{Keys: []string{"<"}, Intent: "previous-batch", Help: "previous batch", Hint: "previous"},
 		{Keys: []string{"b"}, Intent: "batches", Help: "the list of batches around this one", Hint: "batches"},
 		{Keys: []string{"+"}, Intent: "expand", Help: "show the fields of the record, or hide them", Hint: "fields of the record"},
 	}

@@ -18,7 +18,7 @@ func LogCommands(l *Log, goTo func(*Log, logseek.Target, ui.Control) ui.Task) []
 		return func(arg string, ctl ui.Control) (ui.Task, error) {
 			n, err := parse.Number(arg)
 			if err != nil {
-				return nil, fmt.Errorf("want %s", what)
+				return nil, fmt.Errorf("expected %s", what)
 			}
 			return goTo(l, kind.At(n), ctl), nil
 		}
@@ -39,7 +39,7 @@ func LogCommands(l *Log, goTo func(*Log, logseek.Target, ui.Control) ui.Task) []
 			Run: func(arg string, ctl ui.Control) (ui.Task, error) {
 				n, err := strconv.ParseInt(arg, 10, 32)
 				if err != nil || n < 0 {
-					return nil, fmt.Errorf("want a leader epoch")
+					return nil, fmt.Errorf("expected a leader epoch")
 				}
 				lineage := LineageOf(l)
 				if lineage == nil {

@@ -21,7 +21,7 @@ type FrameCount struct {
 func (c FrameCount) Text() string {
 	t := words.Count(c.Batches, "batch", "batches") + ", " + words.Count(c.records, "record", "records")
 	if c.other > 0 {
-		t += ", " + words.Count(c.other, "stretch", "stretches") + " that is no batch"
+		t += ", " + words.Count(c.other, "byte range", "byte ranges") + " without a batch"
 	}
 	if c.faults > 0 {
 		return t + ", " + words.Count(c.faults, "fault", "faults")

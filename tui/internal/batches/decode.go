@@ -31,7 +31,7 @@ type batchData struct {
 	// is not compressed it is raw.
 	payload      []byte
 	records      []int32
-	problem      string // why the records end before their number
+	problem      string // why fewer records than the header claims
 	overLimit    bool   // because of a limit of ours
 	computed     uint32
 	flip         *batch.Flip

@@ -211,7 +211,7 @@ func (t *recordText) control(r *batch.Record, h *batch.Header) {
 	case batch.ControlLeaderChange:
 		t.add(linePlain, fmt.Sprintf("Node %d became leader of the metadata quorum with epoch %d; voters %s, votes from %s.", c.LeaderID, h.PartitionLeaderEpoch, voterIDs(c.Voters), voterIDs(c.GrantingVoters)))
 	case batch.ControlSnapshotHeader:
-		t.add(linePlain, "The first record of a metadata snapshot; the newest record that it stands for is of "+ui.Timestamp(c.LastContainedLogTimestamp)+".")
+		t.add(linePlain, "The first record of a metadata snapshot; the newest record that it covers is from "+ui.Timestamp(c.LastContainedLogTimestamp)+".")
 	case batch.ControlSnapshotFooter:
 		t.add(linePlain, "The last record of a metadata snapshot: it is complete.")
 	case batch.ControlKRaftVersion:

@@ -58,7 +58,7 @@ func batchFields(d *batchData) []field {
 	add("baseOffset", 0, 8, ui.Itoa(h.BaseOffset))
 	if f := add("batchLength", 8, 12, ui.Itoa(h.Length)+": the batch has "+ui.Itoa(h.Size())+" bytes"); d.frame.Len != h.Size() && d.frame.Kind != segment.Embedded {
 		f.level = narrate.LevelDamage
-		f.value = ui.Itoa(h.Length) + ": " + ui.Itoa(h.Size()) + " bytes, and here are " + ui.Itoa(d.frame.Len)
+		f.value = ui.Itoa(h.Length) + ": " + ui.Itoa(h.Size()) + " bytes, but the file has " + ui.Itoa(d.frame.Len)
 	}
 	add("partitionLeaderEpoch", 12, 16, ui.Itoa(h.PartitionLeaderEpoch))
 	add("magic", 16, 17, ui.Itoa(int32(h.Magic)))
@@ -67,7 +67,7 @@ func batchFields(d *batchData) []field {
 	case d.raw == nil:
 		crc.value += "; not computed here"
 	case d.computed == h.CRC:
-		crc.value += ", computed the same"
+		crc.value += ", matches"
 		crc.level = narrate.LevelOK
 	default:
 		crc.level = narrate.LevelDamage
@@ -198,9 +198,9 @@ func messageFields(raw []byte, h *batch.LegacyHeader) []field {
 		crc.value += "; not computed here"
 	case batch.CheckLegacyCRC(raw) != nil:
 		crc.level = narrate.LevelDamage
-		crc.value += "; the bytes give another one"
+		crc.value += "; the computed one differs"
 	default:
-		crc.value += ", computed the same"
+		crc.value += ", matches"
 		crc.level = narrate.LevelOK
 	}
 	add("magic", 16, 17, ui.Itoa(int32(h.Magic)))
@@ -362,7 +362,7 @@ func recordFields(b []byte, at, end int64, in space, h *batch.Header, shift int6
 		if i == most {
 			begin = r.Pos()
 			r.Skip(r.Remaining())
-			add("headers", words.Comma(count-most)+" more are not taken apart here")
+			add("headers", words.Comma(count-most)+" more are not shown")
 			return out
 		}
 		for _, name := range []string{"headerKey", "headerValue"} {
@@ -378,7 +378,7 @@ func recordFields(b []byte, at, end int64, in space, h *batch.Header, shift int6
 	if r.Remaining() > 0 {
 		begin = r.Pos()
 		r.Skip(r.Remaining())
-		add("left over", "bytes behind the last header").level = narrate.LevelDamage
+		add("left over", "bytes after the last header").level = narrate.LevelDamage
 	}
 	return out
 }

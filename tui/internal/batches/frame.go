@@ -69,14 +69,14 @@ func frameText(f *logseek.Frame) string {
 		}
 		return "torn: too few bytes for a batch; Kafka ignores them"
 	case segment.Junk:
-		return "junk: no batch can be made out" + words.Prefixed(": ", damageText(f))
+		return "junk: no recognisable batch" + words.Prefixed(": ", damageText(f))
 	case segment.Embedded:
-		return "embedded: a whole batch that is no part of this log"
+		return "embedded: a whole batch that is not part of this log"
 	}
 	parts := []string{damageText(f)}
 	switch first, _ := f.Offsets(); f.Order {
 	case logseek.Overlaps:
-		parts = append(parts, "starts below offset "+ui.Itoa(f.Expected)+", the end of the one before")
+		parts = append(parts, "starts below offset "+ui.Itoa(f.Expected)+", the end of the previous batch")
 	case logseek.EpochDrops:
 		parts = append(parts, "epoch below "+ui.Itoa(f.Expected)+" before it")
 	case logseek.AfterGap:

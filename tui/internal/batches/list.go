@@ -52,7 +52,7 @@ func (a place) compare(b place) int { return cmp.Or(a.segment-b.segment, cmp.Com
 // framesKept bounds the frames in memory.
 const framesKept = 4096
 
-const noSort = "only a window of a log is in memory, in the order of the log; / and z select from all of it"
+const noSort = "only part of the log is in memory; / and z search the whole segment"
 
 func NewList(w *state.Session, l *Log, t logseek.Target) ui.Screen {
 	s := &batchesScreen{w: w, log: l, target: t, marked: map[place]bool{}, counted: map[*logdir.File]FrameCount{}}
@@ -83,7 +83,7 @@ func (s *batchesScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
 		{Keys: []string{"r"}, Intent: "records", Help: "records of the batch", Hint: "records"},
 		{Keys: []string{">"}, Intent: "next-segment", Help: "next segment of the log", Hint: "next segment"},
-		{Keys: []string{"<"}, Intent: "previous-segment", Help: "segment before", Hint: "previous"},
+		{Keys: []string{"<"}, Intent: "previous-segment", Help: "previous segment", Hint: "previous"},
 		{Keys: []string{"c"}, Intent: "count", Help: "count and check all batches of the segment", Hint: "count and check"},
 	}
 }

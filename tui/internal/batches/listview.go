@@ -17,7 +17,7 @@ func (s *batchesScreen) View(w, h int, st *ui.Theme) string {
 		return st.Loading(s.unread, "reading", w)
 	}
 	if s.scan == nil && len(s.frames) == 0 {
-		return st.Dim.Render("The file is empty: no batch was written since this segment was begun.")
+		return st.Dim.Render("The file is empty: no batch was written since this segment was created.")
 	}
 	if s.scan != nil && len(s.scan.hits) == 0 {
 		return st.Dim.Render(ui.Cut(s.scan.emptyText(), w))

@@ -125,7 +125,7 @@ func (s *batchScreen) headline() string {
 	first, last := s.data.offsets()
 	text := words.Offsets(first, last+1)
 	if f.Kind == segment.Embedded {
-		text = "embedded, no part of this log: " + text
+		text = "embedded, not part of this log: " + text
 	}
 	if f.IsMessage() {
 		if c := f.Legacy.Codec(); c != batch.None {

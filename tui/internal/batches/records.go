@@ -71,7 +71,7 @@ func (s *recordsScreen) Command() string {
 func (s *recordsScreen) Bindings() []ui.Binding {
 	return []ui.Binding{
 		{Keys: []string{">"}, Intent: "next-batch", Help: "records of the next batch", Hint: "next batch"},
-		{Keys: []string{"<"}, Intent: "previous-batch", Help: "records of the batch before", Hint: "previous"},
+		{Keys: []string{"<"}, Intent: "previous-batch", Help: "records of the previous batch", Hint: "previous"},
 		{Keys: []string{"b"}, Intent: "bytes", Help: "fields and bytes of the batch", Hint: "fields and bytes"},
 	}
 }
@@ -135,11 +135,11 @@ func (s *recordsScreen) View(w, h int, st *ui.Theme) string {
 	head += "  " + d.recordsText() + "  at " + ui.Itoa(f.Pos) + " of "
 	lines := append([]string{st.Strong.Render(ui.CutPath(head, visible.Escape(d.log.File().Path), w))}, st.Unread(s.unread, w)...)
 	if f.BadCRC() {
-		lines = append(lines, st.Level(narrate.LevelDamage).Render(ui.Cut("D the CRC does not verify: what the records say cannot be believed", w)))
+		lines = append(lines, st.Level(narrate.LevelDamage).Render(ui.Cut("D the CRC does not verify: the records may be corrupt", w)))
 	}
 	if d.problem != "" {
 		l := narrate.LevelDamage
-		text := "the records end before their number: " + d.problem
+		text := "fewer records than the header claims: " + d.problem
 		if d.overLimit {
 			l, text = narrate.LevelNote, d.problem
 		}

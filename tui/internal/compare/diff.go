@@ -15,7 +15,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// diffScreen shows two replicas in step: batches or records by offset, the left one's in
+// diffScreen shows two replicas side by side: batches or records by offset, the left one's in
 // the left column. Only windows of both logs are read, and stretches without a difference
 // are left out, but for some rows around each difference.
 type diffScreen struct {
@@ -258,7 +258,7 @@ func (s *diffScreen) Commands() []ui.Command {
 	return []ui.Command{{Name: "goto", Args: "OFFSET", Help: "to an offset", Run: func(arg string, _ ui.Control) (ui.Task, error) {
 		n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
 		if err != nil || s.src == nil {
-			return nil, fmt.Errorf("%q is no offset", arg)
+			return nil, fmt.Errorf("%q is not an offset", arg)
 		}
 		if n < s.src.from || n >= s.src.to {
 			return nil, fmt.Errorf("the two logs hold offsets %s", words.Span(s.src.from, s.src.to))

@@ -40,10 +40,10 @@ func (s *diffScreen) View(w, h int, st *ui.Theme) string {
 
 // head names the pair and the difference that the cursor is in.
 func (s *diffScreen) head(w, h int, st *ui.Theme) []string {
-	l, text := narrate.LevelOK, "The two logs hold the same."
+	l, text := narrate.LevelOK, "The two logs are identical."
 	switch n := len(s.src.hunks); {
 	case n == 0 && !s.src.logs[0].SameBlocks(s.src.logs[1]):
-		text = "No difference of value: the logs were cleaned, or cut into batches, in another way."
+		text = "No difference in content: the logs were compacted or batched differently."
 	case n > 0 && s.cursor < len(s.window) && s.window[s.cursor].hunk >= 0:
 		k := s.window[s.cursor].hunk
 		l, text = s.src.hunks[k].level, fmt.Sprintf("Difference %d of %d: %s.", k+1, n, s.src.hunks[k].text)
@@ -87,7 +87,7 @@ func (s *diffScreen) row(i, half, w int, st *ui.Theme) string {
 	if r.fold() {
 		what := "nothing differs"
 		if strings.Contains(s.Result.Ruling.Policy, "compact") {
-			what = "nothing of value differs"
+			what = "only compaction differs"
 		}
 		text := fmt.Sprintf("··· offsets %s: %s ···", words.Span(r.at, r.to), what)
 		look := st.Dim

@@ -83,7 +83,7 @@ const (
 var flawText = [...]string{
 	"",
 	"out of order: not above the entry before it",
-	"zero bytes, with others behind them",
+	"zero bytes, followed by other entries",
 	"a value below 0, which no broker writes",
 	"a version that Kafka refuses, with all that follows",
 	"points beyond the end of the .log",
@@ -160,7 +160,7 @@ func (out *entryList) index(f *logseek.File, file, log *logdir.File) (err error)
 		out.head += ", and " + words.Count(shape.ZeroEntries, "unused entry", "unused entries") + " of zero bytes: preallocated"
 	}
 	if shape.Remainder > 0 {
-		out.bad = words.Count(shape.Remainder, "byte", "bytes") + " at the end are no whole entry; Kafka ignores them"
+		out.bad = words.Count(shape.Remainder, "byte", "bytes") + " at the end are an incomplete entry; Kafka ignores them"
 	}
 	if shape.Entries > maxEntries {
 		out.bad = strings.TrimPrefix(out.bad+"; only the first "+words.Comma(maxEntries)+" entries of "+words.Comma(shape.Entries)+" are listed (x prints all)", "; ")
@@ -295,7 +295,7 @@ func (s *entriesScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 		case logdir.KindProducerSnapshot:
 			if t = logseek.Offset.At(n[3]); n[3] < 0 {
 				if n[7] < 0 {
-					ctl.Notify("the snapshot knows no offset of this producer")
+					ctl.Notify("the snapshot has no offset for this producer")
 					return nil
 				}
 				t.N = n[7]

@@ -94,7 +94,7 @@ func (s *epochFile) Start() ui.Task {
 	if s.p == nil || s.c == nil {
 		if s.index < 0 {
 			return func(context.Context) any {
-				return fmt.Errorf("this partition is not judged: its epochs are not known")
+				return fmt.Errorf("this partition was not analysed: its epochs are not known")
 			}
 		}
 		return s.w.Analyse(s.index, nil)
@@ -296,9 +296,9 @@ func (s *epochFile) View(w, h int, st *ui.Theme) string {
 	case t.bad != "":
 		lines = append(lines, text(narrate.LevelDamage, "Kafka refuses the file: "+t.bad)...)
 	case t.plan != nil && !t.plan.Changed:
-		lines = append(lines, text(narrate.LevelOK, "The file says what the batches say: nothing would change.")...)
+		lines = append(lines, text(narrate.LevelOK, "The file matches the batches: nothing would change.")...)
 	case t.plan != nil:
-		lines = append(lines, text(narrate.LevelWarning, "Regenerated, Kafka would hold other epochs than with the file as it is.")...)
+		lines = append(lines, text(narrate.LevelWarning, "Regenerating the file would change the epochs that Kafka loads.")...)
 	}
 	if t.why != "" {
 		lines = append(lines, text(narrate.LevelNote, "not regenerated: "+t.why)...)

@@ -227,7 +227,7 @@ func (s *segmentsScreen) View(w, h int, st *ui.Theme) string {
 
 func (s *segmentsScreen) headline() string {
 	if s.c == nil {
-		return s.part.Dir + "  not judged"
+		return s.part.Dir + "  not analysed"
 	}
 	l := s.c.Log
 	text := s.c.Dir + "  " + string(s.c.State) + "  "

@@ -141,7 +141,7 @@ func (p *parsedFile) parse(f *logdir.File, b []byte) {
 		if e.HasBrokerEpoch {
 			epoch = ui.Itoa(e.BrokerEpoch)
 		}
-		p.rows, p.note = pairRows([][]string{{"brokerEpoch", epoch}}), "that the file is there means a clean shutdown, whatever is in it"
+		p.rows, p.note = pairRows([][]string{{"brokerEpoch", epoch}}), "the file marks a clean shutdown, whatever it contains"
 	default:
 		p.bytes = true
 	}
@@ -168,7 +168,7 @@ func (s *textFile) Deliver(v any, ctl ui.Control) ui.Task {
 func (s *textFile) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	if in == ui.NextPane || in == ui.PrevPane {
 		if s.loaded && s.Table.Rows.Count == 0 && s.bad == nil && s.inHex {
-			ctl.Notify("kafsck does not know this kind of file: its bytes are all there is to show")
+			ctl.Notify("kafsck does not know this kind of file: only its bytes can be shown")
 			return nil
 		}
 		s.inHex = !s.inHex
@@ -237,7 +237,7 @@ func (s *textFile) Hints() []ui.KeyHint {
 	case !s.loaded || s.inHex && s.Table.Rows.Count == 0 && s.bad == nil:
 		return nil
 	case s.inHex:
-		return []ui.KeyHint{{Key: "tab", Text: "what it says"}}
+		return []ui.KeyHint{{Key: "tab", Text: "content"}}
 	}
 	return []ui.KeyHint{{Key: "tab", Text: "bytes"}}
 }

@@ -113,7 +113,7 @@ func (s *caseScreen) sums() []string {
 		}
 	}
 	if t.Undetermined > 0 {
-		parts = append(parts, words.Comma(t.Undetermined)+" not judged")
+		parts = append(parts, words.Comma(t.Undetermined)+" undetermined")
 	}
 	return append(parts,
 		words.Count(len(s.w.Brokers), "broker", "brokers"),

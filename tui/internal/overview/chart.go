@@ -151,7 +151,7 @@ func (s *partitionScreen) info(w, most int, st *ui.Theme) []string {
 		where := "offset " + ui.Itoa(s.cursor) + " on broker " + c.Broker.Name
 		switch e := c.Log.Lineage.At(s.cursor); {
 		case s.cursor >= c.Log.LogEndOffset:
-			where += ": behind its log end"
+			where += ": past its log end"
 		case e >= 0:
 			where += ": epoch " + ui.Itoa(e)
 		}

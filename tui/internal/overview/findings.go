@@ -117,7 +117,7 @@ func (s *findingsScreen) Deliver(v any, ctl ui.Control) ui.Task {
 		if full := f.FindIn(p.Findings); full != nil {
 			ctl.Open(state.FindingRoute{Partition: int(f.Part), Finding: full})
 		} else {
-			ctl.Warn("judged again, %s does not have this finding: have the files changed?", p.Name)
+			ctl.Warn("%s no longer has this finding: have the files changed?", p.Name)
 		}
 	}
 	return nil

@@ -39,7 +39,7 @@ func lanesOf(p *incident.Partition) []lane {
 		g := c.Log
 		l.from, l.to, l.ranges = g.LogStartOffset, g.LogEndOffset, g.Lineage
 		if l.from >= l.to {
-			l.empty = fmt.Sprintf("no batches; its log would go on at offset %d", l.to)
+			l.empty = fmt.Sprintf("no batches; the next offset is %d", l.to)
 		}
 		l.marks = append(l.marks, barMark{l.from, 'S', narrate.LevelNone, fmt.Sprintf("log start %d (by the %s)", l.from, g.LogStartSource)})
 		if g.HighWatermark != nil {

@@ -255,7 +255,7 @@ func (s *partitionScreen) Commands() []ui.Command {
 		{Name: "goto", Args: "OFFSET", Help: "put the cursor on an offset", Run: func(arg string, _ ui.Control) (ui.Task, error) {
 			n, err := strconv.ParseInt(strings.ReplaceAll(arg, ",", ""), 10, 64)
 			if err != nil {
-				return nil, fmt.Errorf("%q is no offset", arg)
+				return nil, fmt.Errorf("%q is not an offset", arg)
 			}
 			if n < s.whole.low || n > s.whole.high {
 				return nil, fmt.Errorf("the logs hold offsets %s", words.Span(s.whole.low, s.whole.high))
@@ -266,7 +266,7 @@ func (s *partitionScreen) Commands() []ui.Command {
 		{Name: "epoch", Args: "EPOCH", Help: "to the first offset of a leader epoch", Run: func(arg string, _ ui.Control) (ui.Task, error) {
 			n, err := strconv.ParseInt(arg, 10, 32)
 			if err != nil {
-				return nil, fmt.Errorf("%q is no leader epoch", arg)
+				return nil, fmt.Errorf("%q is not a leader epoch", arg)
 			}
 			for _, i := range s.fromSelected() {
 				for _, r := range s.lanes[i].ranges {

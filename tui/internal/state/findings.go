@@ -20,7 +20,7 @@ type FindingRef struct {
 // keepBytes bounds what whole findings take: notes get a quarter of it.
 const keepBytes = 48 << 20
 
-const NotKept = "not kept in memory: enter judges the partition again and shows it"
+const NotKept = "not kept in memory: enter analyses the partition again and shows it"
 
 // addFinding takes a finding in. It is copied: a list is not kept for one of its entries.
 func (w *Session) addFinding(part, nth int, f *finding.Finding) {

@@ -30,7 +30,7 @@ type analysisDone struct {
 // analyseAll judges all partitions.
 func analyseAll(src *Source) ui.Task {
 	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
-		add := ui.Progress(ctx, "judging", src.Bytes, true)
+		add := ui.Progress(ctx, "analysing", src.Bytes, true)
 		inc := src.Incident.With(func(o *incident.Options) { o.Progress = add })
 		v := verdict.Begin(inc, src.Findings, finding.Warning)
 		var chunk AnalysedChunk

@@ -58,7 +58,7 @@ func (FindingRoute) IsRoute()  {}
 
 // linkKeys gives each screen of a partition the same key everywhere.
 var linkKeys = map[ScreenName]ui.Binding{
-	ToDiff:     {Keys: []string{"d"}, Help: "differences: two replicas in step", Hint: "diff"},
+	ToDiff:     {Keys: []string{"d"}, Help: "differences: two replicas side by side", Hint: "diff"},
 	ToLoss:     {Keys: []string{"L"}, Help: "loss and its evidence", Hint: "loss"},
 	ToLeader:   {Keys: []string{"C"}, Help: "candidate leaders", Hint: "leaders"},
 	ToStart:    {Keys: []string{"S"}, Help: "next start of its brokers", Hint: "next start"},

@@ -136,7 +136,7 @@ func LogBytes(dirs ...*logdir.Partition) (n int64) {
 	return n
 }
 
-var errNoPartition = errors.New("the partition is not there any more")
+var errNoPartition = errors.New("the partition no longer exists")
 
 // Analyse is work that judges one partition, as judging the case does but for change
 // (nil: the same options). It delivers *incident.Partition or an error. The file bytes
@@ -144,7 +144,7 @@ var errNoPartition = errors.New("the partition is not there any more")
 func (w *Session) Analyse(index int, change func(*incident.Options)) ui.Task {
 	ref, inc := w.Refs[index], w.Source.Incident
 	return func(ctx context.Context) any {
-		add := ui.Progress(ctx, "judging "+ref.Name, LogBytes(w.DirsOf(ref)...), true)
+		add := ui.Progress(ctx, "analysing "+ref.Name, LogBytes(w.DirsOf(ref)...), true)
 		one := inc.With(func(o *incident.Options) {
 			o.Progress = add
 			if change != nil {

@@ -75,7 +75,7 @@ func (a *Subject) CommandFor(verb string, extra ...string) string {
 
 // Waiting is the view until the partition has been analysed.
 func (a *Subject) Waiting(w int, st *ui.Theme) string {
-	return st.Loading(a.Err, "Judging "+a.Name(), w)
+	return st.Loading(a.Err, "Analysing "+a.Name(), w)
 }
 
 // Head returns the lines above a table: a headline and the partition's failed reads.

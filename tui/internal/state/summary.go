@@ -129,9 +129,9 @@ func (w *Session) Headline() (narrate.Level, string) {
 	class, sofar := v.Class(), ""
 	switch {
 	case w.stopped && !w.Complete:
-		sofar = fmt.Sprintf(" (stopped: %s of %s partitions judged)", words.Comma(w.analysed), words.Comma(len(w.Refs)))
+		sofar = fmt.Sprintf(" (stopped: %s of %s partitions analysed)", words.Comma(w.analysed), words.Comma(len(w.Refs)))
 	case !w.Complete:
-		sofar = fmt.Sprintf(" so far (%s of %s partitions judged)", words.Comma(w.analysed), words.Comma(len(w.Refs)))
+		sofar = fmt.Sprintf(" so far (%s of %s partitions analysed)", words.Comma(w.analysed), words.Comma(len(w.Refs)))
 	}
 	switch {
 	case class == verdict.OK && !w.Complete:
@@ -163,7 +163,7 @@ func (w *Session) metadataHint() string {
 		for _, b := range cl.Brokers {
 			for _, d := range b.Dirs {
 				if d.Metadata != nil {
-					return "; M shows what the cluster metadata tell of them"
+					return "; M shows those in the cluster metadata"
 				}
 			}
 		}

@@ -177,7 +177,7 @@ func (t *Table) nextFault(by int, ctl Control) {
 	for i, n := t.Cursor+by, 0; i >= 0 && i < t.Len(); i, n = i+by, n+1 {
 		if n == most {
 			t.MoveTo(i)
-			ctl.Notify("no fault in %s rows; again to go on", words.Comma(most))
+			ctl.Notify("no fault in %s rows; press again to continue", words.Comma(most))
 			return
 		}
 		if t.Rows.LevelOf(t.At(i)).Fault() {

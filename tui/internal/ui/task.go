@@ -97,7 +97,7 @@ func WithMeter(ctx context.Context, running *atomic.Int32) (context.Context, *Me
 }
 
 // Progress tells how far the work of ctx has come; it may be called from several
-// goroutines. label is shown beside it ("judging"), units are bytes if bytes is set.
+// goroutines. label is shown beside it ("analysing"), units are bytes if bytes is set.
 // Work that says nothing is shown without a figure.
 func Progress(ctx context.Context, label string, total int64, bytes bool) (add func(n int64)) {
 	j, _ := ctx.Value(meterKey{}).(*Meter)
