@@ -28,7 +28,7 @@ type app struct {
 	jobs    []*job
 	ticking bool
 	pending []tea.Cmd    // collected while a message is handled
-	running atomic.Int32 // works in their goroutines
+	running atomic.Int32 // tasks in their goroutines
 
 	line    *line    // being typed
 	overlay *overlay // laid over the screen
@@ -58,7 +58,7 @@ func newApp(ctx context.Context, opt *Options, st *ui.Theme) *app {
 
 }
 
-// Init opens the first screen. Nothing is read before the first frame: works begin
+// Init opens the first screen. Nothing is read before the first frame: tasks begin
 // with the event loop.
 func (a *app) Init() tea.Cmd {
 	a.Push(overview.NewCase(a.session))

@@ -79,7 +79,7 @@ func (a *app) key(m tea.KeyMsg) {
 	a.dispatch(b)
 }
 
-// clearFilter takes a filter away, which is what esc does first.
+// clearFilter removes the filter and reports whether there was one.
 func (a *app) clearFilter(e *entry) bool {
 	f, ok := e.screen.(ui.Filterable)
 	if !ok || f.Filter() == "" {
@@ -149,7 +149,7 @@ func (a *app) enter(l *line) {
 		a.line = nil
 		if err := a.runCommand(l.value()); err != nil {
 			l.problem = err.Error()
-			a.line = l // to be mended
+			a.line = l // stays open for correction
 		}
 	case lineAsk:
 		a.line = nil

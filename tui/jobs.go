@@ -19,7 +19,7 @@ type job struct {
 	gen     int
 }
 
-// taskResult is the result of a work, addressed to the screen that asked.
+// taskResult is the result of a task, addressed to the screen that asked.
 type taskResult struct {
 	to    *entry
 	gen   int
@@ -44,7 +44,7 @@ func (a *app) runStep(j *job, w ui.Task) {
 	a.runInBackground(j.ctx, func(ctx context.Context) any { return taskResult{j.owner, j.gen, j, ui.RunTask(ctx, w)} })
 }
 
-// deliver delivers a result, unless nobody waits for it any more.
+// deliver hands a result to its screen, unless it is stale.
 func (a *app) deliver(m taskResult) {
 	if c, ok := m.value.(ui.Crash); ok {
 		a.crash(c)

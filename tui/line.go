@@ -27,7 +27,7 @@ type line struct {
 	onEnter func(answer string)
 
 	completions []string // completions of the word under the cursor
-	choice      int      // which of them stands there, -1 none yet
+	choice      int      // index of the current completion, or -1
 	complete    func(text string) []string
 	history     []string
 	recall      int

@@ -23,7 +23,7 @@ func (o *overlay) key(key string) bool {
 	return o.Scroll(b.Intent)
 }
 
-// wrapLine is wrap; what is behind a gap, such as what a key does, stays in its column.
+// wrapLine wraps a line, keeping the second of two columns aligned.
 func (o *overlay) wrapLine(l string, w int) []string {
 	text := strings.TrimLeft(l, " ")
 	i := strings.LastIndex(text, "  ")

@@ -24,13 +24,13 @@ type Options struct {
 	// frame.
 	Open func(ctx context.Context) (*Source, error)
 	// Command is the command line of a verb over the same inputs, quoted; extra words
-	// stand before the paths.
+	// go before the paths.
 	Command func(verb string, extra ...string) string
 	// Save writes a file that the user named: never over an existing one, never into an
 	// input. nil: nothing can be saved.
 	Save func(name string, write func(io.Writer) error) error
-	// Kafka is the release that starts and leaders are predicted for; zero: as the files
-	// tell, else the newest.
+	// Kafka is the release to predict for. Zero means the one that the files indicate, else the
+	// newest.
 	Kafka broker.Version
 	// Theme is dark, light or plain; "" goes by the environment.
 	Theme string
@@ -41,7 +41,7 @@ type Options struct {
 	Out *os.File
 }
 
-// Crash is a panic of ours. The terminal has been restored when it is returned.
+// Crash is a panic in the browser. The terminal has been restored when it is returned.
 type Crash struct {
 	Value any
 	Stack []byte
@@ -85,16 +85,16 @@ func Run(ctx context.Context, opt Options) error {
 }
 
 // spareThreads lets more goroutines run at once than there are cores, and returns what
-// undoes it. Judging keeps every core busy for seconds; a key would wait up to 10 ms,
+// undoes it. Analysis keeps every core busy for seconds; a key would wait up to 10 ms,
 // twice or three times, until the scheduler takes a core away from it. With threads to
-// spare the operating system shares the cores, and it favours who has slept.
+// spare the operating system shares the cores, and it favours threads that have slept.
 func spareThreads() func() {
 	before := runtime.GOMAXPROCS(0)
 	runtime.GOMAXPROCS(before + 2)
 	return func() { runtime.GOMAXPROCS(before) }
 }
 
-// waitForTasks closes the inputs when the works, which were cancelled, have ended. One
+// waitForTasks closes the inputs when the tasks, which were cancelled, have ended. One
 // that hangs in a read keeps them open; the process ends soon.
 func (a *app) waitForTasks() {
 	for range 50 {

@@ -74,7 +74,7 @@ func (a *app) tooSmall() string {
 
 const badge = " READ-ONLY "
 
-// header is the top line: where one is, and that nothing is ever written.
+// header returns the top line: breadcrumbs and the read-only badge.
 func (a *app) header() string {
 	badge := badge
 	if a.w < 60 {
@@ -145,8 +145,7 @@ func (a *app) bottomLines() []string {
 	return append(out, ui.Fit(text+a.styles.Selected.Render(at)+after+note, a.w))
 }
 
-// status is the bottom line: a message, an error, progress, or the keys to begin
-// with; at the right, where one is.
+// status returns the bottom line: a message, an error, progress or key hints, and the position.
 func (a *app) status() string {
 	e := a.top()
 	left := ""

@@ -32,25 +32,25 @@ var keptNames = map[diff.Kind]string{
 	diff.Damaged: "damaged bytes on one side", diff.MissingRange: "a hole on one side",
 }
 
-// Truncations says in a cell where the followers cut their logs, those of one fate together.
+// Truncations returns a cell that says where the followers truncate, grouped by outcome.
 func Truncations(c *incident.Candidacy) string {
-	var fates []string
+	var outcomes []string
 	who := map[string][]string{}
 	for k := range c.Followers {
-		fate := cutFate(&c.Followers[k])
-		if who[fate] == nil {
-			fates = append(fates, fate)
+		outcome := truncationCell(&c.Followers[k])
+		if who[outcome] == nil {
+			outcomes = append(outcomes, outcome)
 		}
-		who[fate] = append(who[fate], c.Followers[k].Copy.Broker.Name)
+		who[outcome] = append(who[outcome], c.Followers[k].Copy.Broker.Name)
 	}
 	var cells []string
-	for _, fate := range fates {
-		cells = append(cells, strings.Join(who[fate], ", ")+": "+fate)
+	for _, outcome := range outcomes {
+		cells = append(cells, strings.Join(who[outcome], ", ")+": "+outcome)
 	}
 	return strings.Join(cells, "; ")
 }
 
-func cutFate(f *incident.FollowerFate) string {
+func truncationCell(f *incident.FollowerFate) string {
 	switch {
 	case f.Offline != "":
 		return "offline"
@@ -100,7 +100,7 @@ func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb s
 			words.Prefixed(", ", s.File), words.Offsets(s.LogEnd, s.HighWatermark)))
 	}
 	for i := range c.Losses {
-		out.Add("saved", aside(&c.Losses[i]))
+		out.Add("saved", onlyInDeletedFiles(&c.Losses[i]))
 	}
 	if c.LostAll() == 0 && c.Lost[commitment.No] == 0 && len(c.CutShort) == 0 {
 		out.At(LevelOK, "lost", "nothing that any copy here holds")
@@ -144,8 +144,8 @@ func IfLeads(l *incident.Leadership, c *incident.Candidacy) string {
 	return fmt.Sprintf("if broker %s leads, in epoch %d", name, c.Epoch)
 }
 
-// aside tells of a loss that only files hold which wait for their deletion.
-func aside(l *incident.Loss) string {
+// onlyInDeletedFiles warns of lost records that survive only in .deleted files.
+func onlyInDeletedFiles(l *incident.Loss) string {
 	if !l.Counts() || len(l.Copies) == 0 {
 		return ""
 	}
@@ -166,7 +166,7 @@ var (
 	gradeTails  = map[commitment.Grade]string{commitment.Unknown: "; nothing proves that they were committed", commitment.No: "; never committed, acks=1 producers may have been told ok"}
 )
 
-// followerProse is a follower's fate in a sentence.
+// followerProse says what a follower does under the new leader.
 func followerProse(f *incident.FollowerFate) string {
 	if f.Offline != "" {
 		return "does not start: " + f.Offline
@@ -177,7 +177,7 @@ func followerProse(f *incident.FollowerFate) string {
 		s = fmt.Sprintf("is stuck: its offset %d or its newest epoch is not in the leader's log, and it retries forever (OFFSET_OUT_OF_RANGE)", f.To)
 	case f.Rebuild:
 		s = fmt.Sprintf("ends at %d, below the leader's log start %d: it discards its whole log", f.State.LogEnd, f.To)
-		s += thrown(f) + fmt.Sprintf(" and restarts at %d", f.To)
+		s += discardedProse(f) + fmt.Sprintf(" and restarts at %d", f.To)
 		if f.Base >= 0 {
 			s += fmt.Sprintf("; that lies inside the leader's batch that begins at %d, so that its first segment begins there, below its log start", f.Base)
 		}
@@ -186,7 +186,7 @@ func followerProse(f *incident.FollowerFate) string {
 		if f.BelowHighWatermark {
 			s += fmt.Sprintf(", below its high watermark %d", f.State.HighWatermark)
 		}
-		s += decidedBy(f) + thrown(f)
+		s += decidedBy(f) + discardedProse(f)
 		if f.Base >= 0 {
 			s += fmt.Sprintf("; offset %d lies inside its batch that begins at %d, which is dropped whole", f.To, f.Base)
 		}
@@ -216,7 +216,7 @@ func decidedBy(f *incident.FollowerFate) string {
 	return ""
 }
 
-func thrown(f *incident.FollowerFate) string {
+func discardedProse(f *incident.FollowerFate) string {
 	if f.ThrownAway == 0 && f.ThrownAwayBytes == 0 {
 		return ""
 	}

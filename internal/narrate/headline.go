@@ -24,8 +24,7 @@ func PartitionHeadline(p *incident.Partition) (Level, string) {
 	return l, text
 }
 
-// afterGuess is a reason behind the word guess, which it mostly begins with itself:
-// "guess: …" or "guess (no cluster metadata): …".
+// afterGuess returns the reason for a guess without its leading word "guess".
 func afterGuess(why string) string {
 	if rest, ok := strings.CutPrefix(why, "guess"); ok {
 		return rest

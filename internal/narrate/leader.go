@@ -120,7 +120,7 @@ func Leadership(x *incident.Partition) (out Lines) {
 func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.FollowerFate) string {
 	me, dir := f.Copy.Broker.Name, fmt.Sprintf("%s-%d", x.Topic, x.Number)
 	s := fmt.Sprintf("broker %s keeps %s, unlike broker %s, and Kafka %s never corrects it. To fix it: ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)
-	if mendedKept(f.Kept) && !f.Stuck {
+	if keptRepairable(f.Kept) && !f.Stuck {
 		return s + "kafsck repair plan takes what is damaged or missing from an intact replica, which makes the two equal"
 	}
 	s += "decide which of the two is right"
@@ -130,15 +130,15 @@ func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.Foll
 	return s + fmt.Sprintf("; if it is the leader, stop broker %s, move its directory %s out of the log directory (keep it: what it alone holds is nowhere else) and start it: it is rebuilt from the leader", me, dir)
 }
 
-// mendedKept reports whether a repair can take all in which a follower stays different from others.
-func mendedKept(kept []incident.KeptRange) bool {
+// keptRepairable reports whether a repair can restore every range in which a follower differs.
+func keptRepairable(kept []incident.KeptRange) bool {
 	return len(kept) > 0 && !slices.ContainsFunc(kept, func(k incident.KeptRange) bool { return len(k.MendedBy) == 0 })
 }
 
 // ForksRepairable reports whether a repair makes all followers that stay different like their leader.
 func ForksRepairable(c *incident.Candidacy) bool {
 	return !slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool {
-		return f.Stuck || len(f.Kept) > 0 && !mendedKept(f.Kept)
+		return f.Stuck || len(f.Kept) > 0 && !keptRepairable(f.Kept)
 	})
 }
 
@@ -238,10 +238,9 @@ func epochEffects(l *incident.Leadership) (out Lines) {
 	return out
 }
 
-// epochsProse tells what a follower does with the epochs as they are and with regenerated
-// ones.
+// epochsProse compares what a follower does with the current and with regenerated epoch files.
 func epochsProse(l *incident.Leadership, c *incident.Candidacy, f *incident.FollowerFate) string {
-	asIs, repaired := side{f.Truncation, f.Kept, f.Offline}, side{f.Otherwise.Truncation, f.Otherwise.Kept, f.Otherwise.Offline}
+	asIs, repaired := followerOutcome{f.Truncation, f.Kept, f.Offline}, followerOutcome{f.Otherwise.Truncation, f.Otherwise.Kept, f.Otherwise.Offline}
 	if l.Repaired {
 		asIs, repaired = repaired, asIs
 	}
@@ -252,14 +251,14 @@ func epochsProse(l *incident.Leadership, c *incident.Candidacy, f *incident.Foll
 	return fmt.Sprintf("if %s leads: with the epoch files as they are %s %s; with regenerated ones (kafsck repair epochs) it %s", leader, me, asIs.prose(f.State.LogEnd), repaired.prose(f.State.LogEnd))
 }
 
-// side is one of the two fates that epochsProse compares.
-type side struct {
+// followerOutcome is one of the two outcomes that epochsProse compares.
+type followerOutcome struct {
 	broker.Truncation
 	kept    []incident.KeptRange
 	offline string
 }
 
-func (s *side) prose(end int64) string {
+func (s *followerOutcome) prose(end int64) string {
 	switch {
 	case s.offline != "":
 		return "does not start: " + s.offline

@@ -25,7 +25,7 @@ func LossHeadline(name string, x *incident.Partition, part verdict.Part) string 
 	case part.Class == verdict.AtRisk:
 		return records + ": nothing is gone yet, but the next start of " + LeaderOf(x) + " deletes " + all.Where() + " from its log"
 	}
-	return records + ": " + all.Where() + words.If(all.single(), " is ", " are ") + gone(x, part.Losses)
+	return records + ": " + all.Where() + words.If(all.single(), " is ", " are ") + whereMissing(x, part.Losses)
 }
 
 // LossSize words the number of records in one loss.
@@ -34,34 +34,34 @@ func LossSize(topic string, l *incident.Loss) string {
 	return c.Phrase("") + words.Prefixed(" plus ", c.Apart())
 }
 
-// gone says what the leader's log has in place of lost records.
-func gone(x *incident.Partition, losses []incident.Loss) string {
-	damaged, rotten, traces, n := 0, 0, 0, 0
+// whereMissing says what the leader's log has in place of lost records.
+func whereMissing(x *incident.Partition, losses []incident.Loss) string {
+	damaged, damagedEverywhere, traces, n := 0, 0, 0, 0
 	for i := range losses {
 		l := &losses[i]
 		n++
 		if l.Cause == incident.CauseDamage {
 			damaged++
 			if l.Basis == "trace" {
-				rotten++
+				damagedEverywhere++
 			}
 		} else if l.Basis == "trace" {
 			traces++
 		}
 	}
 	switch n {
-	case rotten:
+	case damagedEverywhere:
 		return "damaged in every copy among these inputs"
 	case damaged:
-		return "damaged in the log of " + LeaderOf(x) + mendedProse(losses) + holdersProse(losses)
+		return "damaged in the log of " + LeaderOf(x) + repairableProse(losses) + holdersProse(losses)
 	case traces:
 		return "in no copy among these inputs"
 	}
-	return "not in the log of " + LeaderOf(x) + mendedProse(losses) + holdersProse(losses)
+	return "not in the log of " + LeaderOf(x) + repairableProse(losses) + holdersProse(losses)
 }
 
-// holdersProse names who has what is lost where that are several ranges, of which a verdict has no
-// room to tell one by one; "" where a repair was promised, or no copy has any.
+// holdersProse names the holders of several lost ranges; "" if a repair restores them or no copy
+// has any.
 func holdersProse(losses []incident.Loss) string {
 	var refs []incident.BrokerRef
 	n, held, all := 0, 0, true
@@ -91,9 +91,8 @@ func holdersProse(losses []incident.Loss) string {
 	return ". " + words.Capital(Brokers(refs)) + " together have them intact"
 }
 
-// mendedProse says that what is lost as things are stands whole on other replicas, and that a repair
-// takes it from there, "" where that does not hold for all of it.
-func mendedProse(losses []incident.Loss) string {
+// repairableProse names the replicas from which a repair restores all the losses; "" if it cannot.
+func repairableProse(losses []incident.Loss) string {
 	if !incident.Mended(losses) {
 		return ""
 	}
@@ -140,7 +139,7 @@ func HeldBy(losses []incident.Loss) string {
 
 const NeverCommitted = "no loss for acks=all producers, but acks=1 producers may have had an acknowledgement"
 
-// UncommittedProse describes the losses that are none: provably never committed.
+// UncommittedProse describes missing records that were provably never committed.
 func UncommittedProse(name string, x *incident.Partition) string {
 	s := RangesOf(x.Losses, commitment.No)
 	if s.Losses == 0 {

@@ -40,10 +40,10 @@ func BrokerIDs(ids []int32) string {
 	return words.List(parts)
 }
 
-// LeaderOf names the ruling leader and says when it is a guess.
+// LeaderOf names the leader and says when it is a guess.
 func LeaderOf(x *incident.Partition) string {
 	r := &x.Ruling
-	switch kept := keptTwin(x); {
+	switch kept := duplicateLeaderCopy(x); {
 	case r.Leader == nil:
 		return "whoever is elected"
 	case kept != nil:
@@ -54,9 +54,8 @@ func LeaderOf(x *incident.Partition) string {
 	return "its leader, broker " + r.Leader.Name
 }
 
-// keptTwin is the ruling leader's copy where that broker has a second live directory of the partition,
-// else nil.
-func keptTwin(x *incident.Partition) *incident.Copy {
+// duplicateLeaderCopy returns the leader's copy if that broker has a second live directory of the partition.
+func duplicateLeaderCopy(x *incident.Partition) *incident.Copy {
 	l := x.Ruling.Leader
 	if l == nil || !slices.ContainsFunc(x.Copies, func(c *incident.Copy) bool { return c.Extra && c.Broker == *l }) {
 		return nil

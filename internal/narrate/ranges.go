@@ -48,8 +48,7 @@ func RangesOf(losses []incident.Loss, grades ...commitment.Grade) lossRanges {
 		}
 		s.Losses++
 		r := rangeOf(l)
-		// Losses that only touch are told as one range; those that overlap are different
-		// records at the same offsets.
+		// Adjacent losses are joined. Overlapping ones are different records at the same offsets.
 		if n := len(s.ranges); n > 0 && r.from >= 0 && s.ranges[n-1].to == r.from {
 			s.ranges[n-1].to = r.to
 		} else if !slices.Contains(s.ranges, r) {

@@ -31,7 +31,7 @@ func (x startRow) key() string {
 	return x.part.Partition.Name() + " " + x.id
 }
 
-// start is what a judged partition knows of this directory, nil: not judged.
+// start returns this directory's entry in an analysed partition, or nil.
 func (x startRow) start(p *incident.Partition) *incident.PartitionStart {
 	if p == nil {
 		return nil

@@ -83,7 +83,7 @@ func (s *historyScreen) Start() ui.Task {
 	return w
 }
 
-// readHistory reads the history of the judged partition.
+// readHistory reads the history of the analysed partition.
 func (s *historyScreen) readHistory() ui.Task {
 	s.Err = nil
 	p, inc := s.Result, s.Session.Source.Incident
@@ -126,8 +126,7 @@ func listChanges(h *incident.History, x *incident.PartitionHistory) *changeList 
 		if u.SameLeader {
 			continue
 		}
-		// Back to where the elected broker was in the ISR last: with the change behind
-		// that it began to miss what was written.
+		// Find the change that removed the elected broker from the ISR.
 		elected := x.Changes[u.Index].Leader
 		for i := u.Index - 1; i > 0; i-- {
 			if !slices.Contains(x.Changes[i].ISR, elected) && slices.Contains(x.Changes[i-1].ISR, elected) {

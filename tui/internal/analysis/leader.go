@@ -18,7 +18,7 @@ import (
 type leadersScreen struct {
 	state.Subject
 	ui.Split
-	release broker.Version // that it was predicted for, as world.kafka
+	release broker.Version // of the prediction shown
 }
 
 // NewLeaders predicts what happens with each replica as leader.

@@ -14,8 +14,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// lossScreen lists what is lost, and below the evidence of the selected range. Where
-// nobody rules it lists what each candidate would lose.
+// lossScreen lists the lost ranges with their evidence. Without a leader it lists what each
+// candidate would lose.
 type lossScreen struct {
 	state.Subject
 	ui.Split
@@ -136,7 +136,7 @@ func (s *lossScreen) View(w, h int, st *ui.Theme) string {
 // listedLoss is a loss, and the candidate under whom it would be one.
 type listedLoss struct {
 	loss  *incident.Loss
-	leads string // "" the ruling leader
+	leads string // "" for the current leader
 }
 
 // severity is at most a warning for a loss that depends on who is elected.

@@ -26,12 +26,11 @@ type startScreen struct {
 	only   string // partition, "" all
 	starts *predictedStarts
 	list   []startRow
-	// analysed are the partitions that were judged with the starts, by name and topic id:
-	// they know what is lost by them.
+	// analysed holds the partitions that were analysed with the starts, by name and topic id.
 	analysed  map[string]*incident.Partition
-	analysing string // being judged
+	analysing string // being analysed
 	err       error
-	release   broker.Version // that it was predicted for, as world.kafka
+	release   broker.Version // of the prediction shown
 }
 
 // predictedStarts are the starts of all brokers with their verdict.

@@ -36,8 +36,7 @@ type txn struct {
 	open                                            *incident.OpenTransaction // nil if it has ended
 }
 
-// maxTxns bounds the finished transactions that are kept; more are told, not dropped in
-// silence.
+// maxTxns bounds the finished transactions in memory. The headline says when it is reached.
 const maxTxns = 500_000
 
 // NewTxns lists the transactions of the route's copy, else of the leader's.
@@ -61,7 +60,7 @@ func (s *txnsScreen) Bindings() []ui.Binding {
 	}
 }
 
-// analysedTxns is a story with its transactions judged.
+// analysedTxns is a partition with its transactions.
 type analysedTxns struct {
 	p   *incident.Partition
 	all *incident.Transactions
@@ -175,7 +174,7 @@ func (s *txnsScreen) show(ctl ui.Control) ui.Task {
 				return err
 			}
 			if t.State == replica.TransactionOpen {
-				continue // told already, and judged
+				continue // already listed
 			}
 			if n == maxTxns {
 				return txnChunk{list, true, true}

@@ -12,8 +12,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// batchScreen is one batch, or bytes that are none: its fields at the left, its bytes at
-// the right. What is selected on one side is lit on the other.
+// batchScreen shows the fields of one frame beside its bytes. A selection on one side is
+// highlighted on the other.
 type batchScreen struct {
 	batchCursor
 	finding *finding.Finding // what it was opened for, or nil
@@ -94,7 +94,7 @@ func (s *batchScreen) Deliver(v any, ctl ui.Control) ui.Task {
 	return nil
 }
 
-// show takes a frame in.
+// show displays a newly read frame.
 func (s *batchScreen) show(d *batchData) {
 	s.opened, s.cursor, s.top = nil, 0, 0
 	switch f := &d.frame; {

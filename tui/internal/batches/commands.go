@@ -67,7 +67,7 @@ func LogCommands(l *Log, goTo func(*Log, logseek.Target, ui.Control) ui.Task) []
 	}
 }
 
-// LineageOf is the epochs of the batches, if the copy was judged.
+// LineageOf is the epochs of the batches, if the copy was analysed.
 func LineageOf(l *Log) epoch.Lineage {
 	if l.copy == nil || l.copy.Err != nil || l.copy.Log == nil {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// FrameCount is what there is in a segment; records as the headers count them.
+// FrameCount holds the totals of a segment. Records are counted from the headers.
 type FrameCount struct {
 	File                    *logdir.File
 	Batches, records, other int64

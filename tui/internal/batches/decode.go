@@ -32,7 +32,7 @@ type batchData struct {
 	payload      []byte
 	records      []int32
 	problem      string // why fewer records than the header claims
-	overLimit    bool   // because of a limit of ours
+	overLimit    bool   // the problem is a size limit of kafsck
 	computed     uint32
 	flip         *batch.Flip
 	flipSearched bool // flip was looked for
@@ -40,7 +40,7 @@ type batchData struct {
 	selected     int // record that was asked for, -1 none
 }
 
-// readBatch is work that reads one frame and takes it apart.
+// readBatch returns a task that reads and decodes one frame.
 func readBatch(l *Log, t logseek.Target, bounds []int64) ui.Task {
 	return func(ctx context.Context) any {
 		r, err := locate(ctx, l, t, bounds)
@@ -62,7 +62,7 @@ func readBatch(l *Log, t logseek.Target, bounds []int64) ui.Task {
 	}
 }
 
-// readData reads the frame that stands at a boundary.
+// readData reads and decodes the bytes of a frame.
 func readData(ctx context.Context, l *Log, fr logseek.Frame) (*batchData, error) {
 	f, err := logseek.Open(ctx, l.File())
 	if err != nil {
@@ -77,7 +77,7 @@ func readData(ctx context.Context, l *Log, fr logseek.Frame) (*batchData, error)
 		if err != nil {
 			return nil, f.Wrap(err)
 		}
-		// Nothing is read behind this frame, so its bytes stay as they are.
+		// Nothing is read after this frame, so its bytes stay valid.
 		if raw.Pos == fr.Pos && raw.Len == fr.Len {
 			d.raw = raw.Raw
 			switch {
@@ -144,7 +144,7 @@ func (d *batchData) offsets() (first, last int64) {
 	return first, last
 }
 
-// recordSpace is what the records are counted in, and what is before them there.
+// recordSpace returns the space that holds the records, and their position in it.
 func (d *batchData) recordSpace() (in space, shift int64) {
 	switch {
 	case d.compressed:
@@ -175,7 +175,7 @@ func (d *batchData) recordRange(i int) (from, to int64) {
 	return from, int64(len(d.payload))
 }
 
-// fieldsOf takes a record apart.
+// fieldsOf splits a record into fields.
 func (d *batchData) fieldsOf(i int) []field {
 	from, to := d.recordRange(i)
 	in, shift := d.recordSpace()

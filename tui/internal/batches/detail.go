@@ -31,7 +31,7 @@ const (
 	lineBad
 )
 
-// maxShownBytes bounds the bytes of a key or value that are laid out; what is left out is told.
+// maxShownBytes bounds how much of a key or value is displayed.
 const maxShownBytes = 64 << 10
 
 // recordText collects the lines of a record.
@@ -139,7 +139,7 @@ func (t *recordText) bytes(name string, b []byte) {
 	t.rest(len(b) - len(shown))
 }
 
-// rest tells what is left out.
+// rest notes that n bytes are not shown.
 func (t *recordText) rest(n int) {
 	if n > 0 {
 		t.add(lineDim, "… "+ui.HumanBytes(int64(n))+" more; x shows the command that prints all")
@@ -263,7 +263,7 @@ func (d *batchData) decodedLine(r *batch.Record) string {
 	return rec.Name + " " + string(rec.AppendKeyJSON(nil)) + " → " + string(rec.AppendValueJSON(nil))
 }
 
-// decoded tells what Kafka's own records say.
+// decoded adds the decoded form of a record of Kafka's own topics.
 func (t *recordText) decoded(d *batchData, r *batch.Record) {
 	addJSON := func(what string, text []byte) {
 		var out bytes.Buffer

@@ -231,7 +231,7 @@ func messageFields(raw []byte, h *batch.LegacyHeader) []field {
 	return out
 }
 
-// otherFields tell of bytes that are no batch.
+// otherFields describes bytes that are not a batch.
 func otherFields(d *batchData) []field {
 	f := &d.frame
 	out := fieldList{{name: f.Kind.String(), value: frameText(f), in: nowhere, level: frameLevel(f, true), jump: -1}}
@@ -276,9 +276,8 @@ func otherFields(d *batchData) []field {
 	return out
 }
 
-// recordFields takes one record apart (see batch.View.Records). b are the records, at is
-// where it begins, in what the positions count: a batch that is not compressed has its
-// header before them. Fields that do not fit end the list with what is wrong.
+// recordFields splits the record in b[at:end] into fields, adding shift to their positions. A field
+// that does not fit ends the list with an error.
 //
 // Source: org.apache.kafka.common.record.DefaultRecord.readFrom.
 func recordFields(b []byte, at, end int64, in space, h *batch.Header, shift int64) []field {
@@ -383,8 +382,7 @@ func recordFields(b []byte, at, end int64, in space, h *batch.Header, shift int6
 	return out
 }
 
-// preview is the beginning of a key or value on one line: text in quotes, anything else
-// in hex. Raw: who shows it escapes it.
+// preview returns the start of a key or value, unescaped: text in quotes, anything else in hex.
 func preview(b []byte) string {
 	if b == nil {
 		return "null"
@@ -412,7 +410,7 @@ func cutMark(cut bool, n int) string {
 	return "… (" + words.Count(n, "byte", "bytes") + ")"
 }
 
-// inQuotes puts text into quotes without changing it: escaping is for who shows it.
+// inQuotes quotes text without escaping it.
 func inQuotes(s string) string { return `"` + s + `"` }
 
 // recordLength is the number of bytes of the record that b begins with, its length field

@@ -10,8 +10,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// scanResults is what a scan of a segment found: where the frames are that pass a filter
-// or have a fault. The frames themselves are read again where they are looked at.
+// scanResults holds the positions of the frames that a scan matched. The frames are read again when
+// they become visible.
 type scanResults struct {
 	text      string // of the filter
 	faults    bool
@@ -33,7 +33,7 @@ type hit struct {
 	level    narrate.Level
 }
 
-// maxHits bounds what a scan keeps, 32 bytes each; more is told.
+// maxHits bounds the results of a scan, at 32 bytes each.
 const maxHits = 2_000_000
 
 func (x *scanResults) failed(err error) {
@@ -86,7 +86,7 @@ func (x *scanResults) frame(row int) *logseek.Frame {
 	return x.frames[x.hits[row].pos]
 }
 
-// emptyText is what stands there instead of an empty list.
+// emptyText explains an empty list.
 func (x *scanResults) emptyText() string {
 	switch {
 	case x.why != "":

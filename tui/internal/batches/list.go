@@ -15,10 +15,9 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// batchesScreen lists the batches of a .log, segment by segment. The list is a window:
-// a few thousand frames around the cursor are kept and the others are read when one
-// comes near them. With a filter, or "only faults", it lists what a scan of the whole
-// segment found.
+// batchesScreen lists the batches of a .log. It keeps a few thousand frames around the cursor and
+// reads the others on demand. With a filter or "only faults" it lists the results of a scan of the
+// whole segment.
 //
 //	file   |‥‥‥‥‥‥‥|=== frames ===|‥‥‥‥‥‥‥‥‥‥|      ‥ not in memory; bounds are a few
 //	       0   ^      cursor ^          ^    size     boundaries in there to begin at
@@ -34,7 +33,7 @@ type batchesScreen struct {
 	loaded      bool
 	unread      error   // why there is nothing to show
 	bounds      []int64 // ascending frame boundaries of this segment
-	reading     bool    // frames before or behind are being read
+	reading     bool    // neighbouring frames are being read
 	pendingMove int     // rows to move when they are there
 	marked      map[place]bool
 	scan        *scanResults // what a scan found; nil: all are listed
@@ -88,7 +87,7 @@ func (s *batchesScreen) Bindings() []ui.Binding {
 	}
 }
 
-// Start reads around the place where one is, or is to begin.
+// Start reads around the cursor, or around the initial target.
 func (s *batchesScreen) Start() ui.Task {
 	t := s.target
 	if f := s.selected(); f != nil && s.scan == nil {
@@ -215,8 +214,7 @@ func (s *batchesScreen) prefetch() ui.Task {
 	return nil
 }
 
-// goTo gives up what is being read and goes to another place. What is shown stays until
-// that is there.
+// goTo cancels pending reads and seeks a target. The old rows stay until it is found.
 func (s *batchesScreen) goTo(l *Log, t logseek.Target, ctl ui.Control) ui.Task {
 	if s.scan != nil {
 		s.endScan()

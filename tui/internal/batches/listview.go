@@ -30,7 +30,7 @@ func (s *batchesScreen) View(w, h int, st *ui.Theme) string {
 	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
 }
 
-// cutHead is a path and the text behind it in at most w cells.
+// cutHead fits a path and the following text into w cells.
 func cutHead(path, text string, w int) string {
 	if over := ui.Width(path) + ui.Width(text) - w; over > 0 && ui.Width(path)-over > 24 {
 		path = ui.CutLeft(path, over+1)
@@ -38,7 +38,7 @@ func cutHead(path, text string, w int) string {
 	return ui.Cut(path+text, w)
 }
 
-// headline says how much there is, to stand behind the path.
+// headline returns the sizes that follow the path.
 func (s *batchesScreen) headline() string {
 	text := "  " + ui.HumanBytes(s.size)
 	if n := len(s.log.Segments); n > 1 {

@@ -15,8 +15,8 @@ import (
 
 func hex32(n uint32) string { return fmt.Sprintf("0x%08x", n) }
 
-// Log are the .log files that form one log, and which of them is looked at. It is
-// a value: works get a copy.
+// Log is the segments of one log with what is known about it. Tasks share it, so it is copied
+// instead of changed.
 type Log struct {
 	logseek.Log
 	part *logdir.Partition
@@ -24,7 +24,7 @@ type Log struct {
 	metadata bool
 	// Gaps: offsets may be missing, as in a compacted log.
 	Gaps bool
-	copy *incident.Copy // nil: not judged
+	copy *incident.Copy // nil: not analysed
 }
 
 // AtSegment is the same log at another segment.
@@ -68,7 +68,7 @@ func LogContaining(part *logdir.Partition, file *logdir.File) *Log {
 	return l
 }
 
-// errTooLarge is told where a batch is larger than what is held in memory.
+// errTooLarge is reported for a batch that is too large to hold in memory.
 var errTooLarge = fmt.Errorf("%w: batches above %s are not decoded here", batch.ErrTooLarge, ui.HumanBytes(segment.MaxRaw))
 
 // reader returns the log for use in a task, which shows its progress under label.
@@ -79,7 +79,7 @@ func (l *Log) reader(ctx context.Context, label string) logseek.Log {
 	return log
 }
 
-// withoutIndex is the log without its index, which is not to be believed.
+// withoutIndex returns a copy of the log that ignores the current segment's indexes.
 func (l *Log) withoutIndex() *Log {
 	other := *l
 	other.Segments = slices.Clone(l.Segments)

@@ -115,7 +115,7 @@ func (s *batchScreen) paneHead(text string, w int, focus bool, st *ui.Theme) str
 	return st.Dim.Render(ui.Cut("  "+text, w))
 }
 
-// headline says what the frame is, to stand before the path.
+// headline describes the frame. The path follows it.
 func (s *batchScreen) headline() string {
 	f := &s.data.frame
 	at := "  at " + ui.Itoa(f.Pos) + " of "
@@ -188,7 +188,7 @@ func (s *batchScreen) tree(w, h int, st *ui.Theme) []string {
 	return out
 }
 
-// Position says which bytes are lit.
+// Position says which bytes are highlighted.
 func (s *batchScreen) Position() string {
 	if s.data == nil {
 		return ""

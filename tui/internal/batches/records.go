@@ -168,9 +168,8 @@ func (s *recordsScreen) View(w, h int, st *ui.Theme) string {
 	return strings.Join(lines, "\n")
 }
 
-// listHeight is how many of h lines the list gets; the record below it has the others. The
-// longest record that was looked at decides, so that the list keeps its place while one
-// moves in it.
+// listHeight returns the list's share of h lines. It goes by the longest record seen, so that the
+// layout does not jump.
 func (s *recordsScreen) listHeight(w, h int) int {
 	need := 0
 	if s.Row() >= 0 {

@@ -56,7 +56,7 @@ func (s *batchesScreen) endScan() {
 	s.MoveTo(0)
 }
 
-// startScan is work that lists what passes a filter.
+// startScan returns a task that lists what passes a filter.
 func (s *batchesScreen) startScan(text string, faults bool) ui.Task {
 	f, _ := ui.ParseFilter(text, s.Rows)
 	s.scan = &scanResults{text: text, faults: faults, frames: map[int64]*logseek.Frame{}}

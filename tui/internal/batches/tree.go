@@ -20,8 +20,8 @@ func (s *batchScreen) lines() int {
 	return n
 }
 
-// line tells what stands on a line of the tree: a field, or a record (then field is -1 of
-// it). Record is -1 for the fields of the frame.
+// line returns the record on a line and the index of its field. record is -1 for a field of the
+// frame, at is -1 for a record's own line.
 func (s *batchScreen) line(i int) (record, at int) {
 	if i < len(s.fixed) {
 		return -1, i
@@ -61,7 +61,7 @@ func (s *batchScreen) openedAt(record int) *openRecord {
 	return nil
 }
 
-// field is what stands on a line.
+// field returns the content of a line.
 func (s *batchScreen) field(i int) field {
 	record, at := s.line(i)
 	switch {
@@ -104,7 +104,7 @@ func (s *batchScreen) collapse(record int) {
 	s.opened = slices.DeleteFunc(s.opened, func(o openRecord) bool { return o.record == record })
 }
 
-// selectLine moves the cursor in the tree and lights its bytes.
+// selectLine moves the cursor in the tree and highlights its bytes.
 func (s *batchScreen) selectLine(i int) {
 	s.cursor = max(min(i, s.lines()-1), 0)
 	s.scrollToCursor()

@@ -26,7 +26,7 @@ type diffItem struct {
 	text       string // of a record: key and value, shortened; raw
 }
 
-// diffRow is what both sides have at an offset, or a stretch that is left out.
+// diffRow is what both sides have at an offset, or a range that is left out.
 type diffRow struct {
 	at   int64
 	side [2]diffItem
@@ -170,8 +170,7 @@ func compareItems(a, b *comparedItem) rowMatch {
 	return different
 }
 
-// rows are both sides in step from a place on: what begins at one offset stands in one
-// row. The error comes last.
+// rows yields both sides from a place on, aligned by offset. An error comes last.
 func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, error] {
 	return func(yield func(diffRow, error) bool) {
 		var pull [2]func() (comparedItem, error, bool)
@@ -243,8 +242,8 @@ func (d *diffSource) rows(ctx context.Context, at diffPlace) iter.Seq2[diffRow, 
 	}
 }
 
-// before are the last n rows that begin below an offset. Logs are read forwards only, so
-// it looks at a stretch before it that is made longer until it holds enough.
+// before returns the last n rows below an offset. Logs are read forwards only, so it widens the
+// range until it has enough.
 func (d *diffSource) before(ctx context.Context, offset int64, n int) ([]diffRow, error) {
 	if n <= 0 {
 		return nil, nil
@@ -295,8 +294,8 @@ func (d *diffSource) after(ctx context.Context, offset int64, n int) ([]diffRow,
 // noFold: equal rows are not counted until the next difference.
 const noFold = math.MinInt32
 
-// forward reads at least n rows from a place on, without the equal stretches that lie
-// further than context from a difference. since counts the equal rows behind the last
+// forward reads at least n rows from a place on, without the equal ranges that lie
+// further than context from a difference. since counts the equal rows after the last
 // difference.
 func (d *diffSource) forward(ctx context.Context, at diffPlace, since, n int) (out []diffRow, done bool, err error) {
 	for {

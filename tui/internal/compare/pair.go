@@ -60,7 +60,7 @@ func (s *diffScreen) choosePair() string {
 		return "There is nothing to compare: fewer than two copies could be read."
 	}
 	s.pair = [2]int{live[0], live[1]}
-	for i, a := range live { // compacted logs may hold other batches without a difference of value
+	for i, a := range live { // compacted logs can differ in batches but not in content
 		for _, b := range live[i+1:] {
 			if !s.Result.Copies[a].Log.SameBlocks(s.Result.Copies[b].Log) {
 				s.pair = [2]int{a, b}
@@ -87,7 +87,7 @@ type compared struct {
 	src *diffSource
 }
 
-// compare finds the differences of the pair: those that were judged, else it compares.
+// compare takes the pair's differences from the analysis, or compares the two logs.
 func (s *diffScreen) compare() ui.Task {
 	s.gen++
 	s.window, s.src, s.readErr, s.none = nil, nil, nil, ""

@@ -152,7 +152,7 @@ func itemText(x *diffItem, records bool) string {
 	return text
 }
 
-// below tells the selected row in full.
+// below describes the selected row.
 func (s *diffScreen) below(w int, st *ui.Theme) []string {
 	if s.cursor >= len(s.window) || s.window[s.cursor].fold() {
 		return nil

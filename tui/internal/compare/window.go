@@ -11,7 +11,7 @@ import (
 // diffPart is delivered: rows of the window.
 type diffPart struct {
 	gen       int
-	direction int // 0 a new window, 1 behind it, -1 before it
+	direction int // 0 a new window, 1 after it, -1 before it
 	rows      []diffRow
 	done      bool
 	focus     int64 // of a new window: where the cursor goes

@@ -33,7 +33,7 @@ type entriesScreen struct {
 	unread  error
 }
 
-// maxEntries bounds the entries in memory; what is left out is told.
+// maxEntries bounds the entries in memory. The screen says when it is reached.
 const maxEntries = 1_000_000
 
 func newEntries(w *state.Session, p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File, position int64) *entriesScreen {

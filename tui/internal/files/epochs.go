@@ -17,15 +17,15 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// epochFile shows leader-epoch-checkpoint three times: as it was written, as Kafka holds
-// it after loading it, and as kafsck would write it anew. What differs is marked.
+// epochFile compares leader-epoch-checkpoint as written, as Kafka loads it, and as kafsck would
+// regenerate it.
 type epochFile struct {
 	*ui.Table
 	w          *state.Session
 	p          *incident.Partition
 	c          *incident.Copy
 	part       *logdir.Partition
-	index      int // of world.refs
+	index      int // of Session.Refs
 	comparison *epochComparison
 	unread     error
 }
@@ -102,7 +102,7 @@ func (s *epochFile) Start() ui.Task {
 	return compareEpochs(s.p, s.c)
 }
 
-// compareEpochs is work that compares the file with the batches and plans it anew.
+// compareEpochs returns a task that compares the file with the batches and plans its regeneration.
 func compareEpochs(p *incident.Partition, c *incident.Copy) ui.Task {
 	return func(ctx context.Context) any {
 		ui.Progress(ctx, "comparing epochs", 0, false)

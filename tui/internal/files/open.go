@@ -25,7 +25,7 @@ func OpenOffset(w *state.Session, p *incident.Partition, c *incident.Copy, offse
 }
 
 // OpenFinding opens what a finding is about: the byte it points at, else its text.
-// part is an index of world.refs, -1 where the finding belongs to none.
+// part is an index of Session.Refs, -1 where the finding belongs to none.
 func OpenFinding(w *state.Session, part int, f *finding.Finding) ui.Screen {
 	var p *incident.Partition
 	if part >= 0 {

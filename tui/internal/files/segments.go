@@ -20,7 +20,7 @@ import (
 type segmentsScreen struct {
 	*ui.Table
 	w         *state.Session
-	p         *incident.Partition // nil: not judged
+	p         *incident.Partition // nil: not analysed
 	c         *incident.Copy
 	part      *logdir.Partition
 	segments  *ui.Table
@@ -99,7 +99,7 @@ func filesOf(x *logdir.Segment) []*logdir.File {
 	return out
 }
 
-// stateOf is what a segment is to the broker.
+// stateOf names the role of a segment for the broker.
 func (s *segmentsScreen) stateOf(x *logdir.Segment, mine bool) string {
 	switch {
 	case x.Log == nil && x.Index == nil && x.TimeIndex == nil && x.TxnIndex == nil:

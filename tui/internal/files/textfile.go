@@ -81,7 +81,7 @@ func (s *textFile) Start() ui.Task {
 	}
 }
 
-// parseable tells files of which there is more to show than their bytes.
+// parseable reports whether a file can be shown as more than bytes.
 func parseable(f *logdir.File) bool {
 	switch f.Kind {
 	case logdir.KindLock, logdir.KindRemoteIndexCache:
@@ -202,7 +202,7 @@ func (s *textFile) View(w, h int, st *ui.Theme) string {
 	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
 }
 
-// problem tells why Kafka refuses the file.
+// problem says why Kafka refuses the file.
 func (s *textFile) problem(w int, st *ui.Theme) []string {
 	var out []string
 	if s.bad != nil {

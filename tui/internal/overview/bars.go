@@ -10,7 +10,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// scale places offsets on columns: low stands at column 0, high at column room. It may
+// scale places offsets on columns: low is at column 0, high at column room. It may
 // show any part of a log, down to a few offsets that take several columns each.
 //
 //	low                     high
@@ -22,7 +22,7 @@ type scale struct {
 	room      int
 }
 
-// column is where an offset stands; what lies outside is put at the edge.
+// column returns the column of an offset, clamped to the edges.
 func (s scale) column(offset int64) int {
 	if s.high <= s.low || s.room <= 0 {
 		return 0
@@ -39,8 +39,7 @@ func (s scale) holds(offset int64) bool { return s.low <= offset && offset <= s.
 // step is the smallest move that is seen: one column, at least one offset.
 func (s scale) step() int64 { return max((s.high-s.low)/int64(max(s.room, 1)), 1) }
 
-// zoom makes the scale half or twice as wide around an offset, within the bounds of what
-// there is.
+// zoom halves or doubles the scale around an offset, within bounds.
 func (s scale) zoom(around int64, in bool, bounds scale) scale {
 	size := s.high - s.low
 	switch {
@@ -81,7 +80,7 @@ type lane struct {
 	level    narrate.Level
 }
 
-// laneSpan is a stretch of a bar that is drawn otherwise.
+// laneSpan is a part of a bar with its own fill.
 type laneSpan struct {
 	from, to int64
 	fill     rune
@@ -109,7 +108,7 @@ const (
 	barCrowd   = '╫' // several epochs begin within one column
 )
 
-// bar draws a lane in room+1 cells. cursor is a column to light up, -1 none.
+// bar draws a lane in room+1 cells. cursor is the column to highlight, or -1.
 func (s scale) bar(l *lane, cursor int, st *ui.Theme) string {
 	cells := slices.Repeat([]ui.StyledRune{{Char: ' ', Style: st.Text}}, s.room+1)
 	if l.from < l.to && l.to > s.low && l.from < s.high {

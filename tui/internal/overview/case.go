@@ -33,7 +33,7 @@ func (s *caseScreen) Bindings() []ui.Binding {
 	return []ui.Binding{{Keys: []string{"M"}, Intent: "metadata", Help: "metadata: who led each partition"}}
 }
 
-// Start opens the inputs; later it only judges again.
+// Start opens the inputs; later it only analyses again.
 func (s *caseScreen) Start() ui.Task {
 	w := s.w.Load()
 	s.Rows = caseRows(s.w)

@@ -19,12 +19,12 @@ type findingsScreen struct {
 	w         *state.Session
 	partition string       // "": all
 	code      finding.Code // "": the groups
-	seen      int          // findings of the world that are in rows
-	round     int          // of the world
+	seen      int          // findings of the session that are in rows
+	round     int          // of the session
 	groups    []*findingGroup
 	shown     []findingGroup      // a sorted copy, which the table reads
 	list      []*state.FindingRef // of the code
-	wanted    *state.FindingRef   // being judged again, to be opened
+	wanted    *state.FindingRef   // being analysed again, to be opened
 }
 
 // findingGroup is all findings of one code.
@@ -61,7 +61,7 @@ func (s *findingsScreen) Start() ui.Task { return nil }
 
 // Refresh takes the findings that came since the last time.
 func (s *findingsScreen) Refresh(ctl ui.Control) ui.Task {
-	if s.round != s.w.Round { // everything is judged again
+	if s.round != s.w.Round { // everything is analysed again
 		s.round, s.seen, s.groups, s.list = s.w.Round, 0, nil, nil
 	}
 	fresh := s.w.Findings[min(s.seen, len(s.w.Findings)):]

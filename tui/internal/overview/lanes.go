@@ -92,7 +92,7 @@ func markDivergences(p *incident.Partition, lanes []lane) {
 	}
 }
 
-// markLosses marks what is lost: on the copies that hold it, else on who rules.
+// markLosses marks each loss on the copies that hold it, else on the leader.
 func markLosses(p *incident.Partition, lanes []lane) {
 	for i := range p.Losses {
 		l := &p.Losses[i]

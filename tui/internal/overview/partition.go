@@ -25,7 +25,7 @@ type partitionScreen struct {
 	stops   []stop // all marks, by offset
 	cursor  int64  // offset
 	inTable bool   // the table has the focus
-	placed  bool   // cursor and scale stand somewhere
+	placed  bool   // cursor and scale are initialised
 }
 
 // stop is a mark that n and N go to.
@@ -60,7 +60,7 @@ func (s *partitionScreen) Start() ui.Task {
 	return w
 }
 
-// show takes the story over.
+// show builds the chart and the table from the analysed partition.
 func (s *partitionScreen) show() ui.Task {
 	s.lanes = lanesOf(s.Result)
 	s.whole = scale{low: 0, high: 1}
@@ -95,8 +95,8 @@ func (s *partitionScreen) show() ui.Task {
 	return w
 }
 
-// toWorst puts the cursor where one looks first: the first lost record, on a copy that
-// holds it; else the worst mark; else the log end of who rules.
+// toWorst moves the cursor to the first lost record, else the worst mark, else the leader's log
+// end.
 func (s *partitionScreen) toWorst() {
 	best := -1
 	for i := range s.stops {

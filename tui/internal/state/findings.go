@@ -4,14 +4,14 @@ import "kafsck/finding"
 
 // FindingRef is what is kept of every finding: a healthy cluster of 100,000
 // partitions has half a million notes. The finding itself is kept as long as there is
-// room (keepBytes); what is not kept is judged again when it is opened.
+// room (keepBytes); what is not kept is analysed again when it is opened.
 type FindingRef struct {
 	Code     finding.Code // the constant of the check, not a copy
 	Broker   string
 	Full     *finding.Finding // nil: not kept
 	From     int64            // offset, -1 unknown
 	Position int64            // byte, -1 unknown
-	Part     int32            // index of world.refs, -1 none
+	Part     int32            // index of Session.Refs, -1 none
 	nth      int32            // in that partition's list
 	Count    int32
 	Severity finding.Severity
@@ -22,7 +22,7 @@ const keepBytes = 48 << 20
 
 const NotKept = "not kept in memory: enter analyses the partition again and shows it"
 
-// addFinding takes a finding in. It is copied: a list is not kept for one of its entries.
+// addFinding records a finding. It is copied, so that its slice can be freed.
 func (w *Session) addFinding(part, nth int, f *finding.Finding) {
 	found := &FindingRef{
 		Code: f.Code, Broker: w.internBroker(f.At.Broker), From: f.At.From, Position: f.At.Position,
@@ -79,7 +79,7 @@ func (w *Session) Full(f *FindingRef) *finding.Finding {
 	return nil
 }
 
-// FindIn finds f in a list that was judged again.
+// FindIn finds f in a list that was analysed again.
 func (f *FindingRef) FindIn(list []finding.Finding) *finding.Finding {
 	same := func(g *finding.Finding) bool {
 		return g.Code == f.Code && g.At.Broker == f.Broker && g.At.From == f.From && g.At.Position == f.Position

@@ -10,14 +10,14 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// OpenedCase is the first answer: the inputs are open, nothing is judged.
+// OpenedCase is the first answer: the inputs are open, nothing is analysed.
 type OpenedCase struct {
 	Source  *Source
 	Refs    []incident.Ref
 	Brokers []incident.BrokerRef
 }
 
-// AnalysedChunk is partitions that were judged since the last answer.
+// AnalysedChunk is partitions that were analysed since the last answer.
 type AnalysedChunk []*AnalysedPartition
 
 // analysisDone is the end of it, with what could not be read of no partition.
@@ -27,7 +27,7 @@ type analysisDone struct {
 	verdict  verdict.Case
 }
 
-// analyseAll judges all partitions.
+// analyseAll analyses all partitions.
 func analyseAll(src *Source) ui.Task {
 	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
 		add := ui.Progress(ctx, "analysing", src.Bytes, true)
@@ -41,7 +41,7 @@ func analyseAll(src *Source) ui.Task {
 		i, due := 0, ui.Throttle()
 		for p := range inc.Partitions(ctx) {
 			j := &AnalysedPartition{Index: i, Summary: summarize(p, v.Add(p).Class), Findings: p.Findings, errors: p.Errors, partition: p}
-			if len(chunk) >= maxRecent { // only the newest stories are kept whole
+			if len(chunk) >= maxRecent { // only the newest results are kept whole
 				chunk[len(chunk)-maxRecent].partition = nil
 			}
 			chunk = append(chunk, j)
@@ -103,7 +103,7 @@ func (w *Session) Apply(result any) ui.Task {
 	return nil
 }
 
-// reset forgets what was judged.
+// reset forgets what was analysed.
 func (w *Session) reset() {
 	w.Summaries = make([]*Summary, len(w.Refs))
 	w.Round++
@@ -117,7 +117,7 @@ func (w *Session) reset() {
 	}
 }
 
-// addPartition takes a judged partition.
+// addPartition takes a analysed partition.
 func (w *Session) addPartition(p *AnalysedPartition) {
 	if w.Summaries[p.Index] == nil {
 		w.analysed++

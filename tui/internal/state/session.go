@@ -16,7 +16,7 @@ import (
 )
 
 // Session is what all screens share. It belongs to the goroutine of Update and View;
-// works get what they need by value.
+// tasks get what they need by value.
 type Session struct {
 	open        func(context.Context) (*Source, error)
 	commandLine func(verb string, extra ...string) string
@@ -25,21 +25,21 @@ type Session struct {
 
 	Brokers []incident.BrokerRef
 	Refs    []incident.Ref // all selected partitions, in order
-	// Summaries are the judged partitions, by index of refs; nil: not yet.
+	// Summaries are the analysed partitions, by index of refs; nil: not yet.
 	Summaries []*Summary
 	analysed  int
-	// Complete: all are judged. stopped: the user ended it before.
+	// Complete: all are analysed. stopped: the user cancelled that.
 	Complete, stopped bool
 	Round             int // how often all of it was begun
 	Totals            totals
 	overall           verdict.Case
-	Findings          []*FindingRef  // in the order of judging
+	Findings          []*FindingRef  // in the order of analysis
 	keptBytes         int            // of whole ones
 	Kafka             broker.Version // release to predict for, zero: not named
 	unread            []string       // failed reads, each once, at most maxUnread
 
-	// recent are the newest whole stories, at most maxRecent: what is not among them is
-	// judged again when its screen opens.
+	// recent are the newest whole results, at most maxRecent: what is not among them is
+	// analysed again when its screen opens.
 	recent []cachedPartition
 }
 
@@ -58,7 +58,7 @@ func (w *Session) addUnread(list []logdir.PathError) {
 	}
 }
 
-// maxRecent bounds the whole stories that are kept: a story with its logs can take
+// maxRecent bounds the whole results that are kept: a result with its logs can take
 // megabytes.
 const maxRecent = 8
 
@@ -98,7 +98,7 @@ func (w *Session) Cache(index int, p *incident.Partition) {
 	}
 }
 
-// Cached is the whole story of a partition if it is kept; else nil: use judge.
+// Cached returns the full result of a partition, or nil if it needs Analyse.
 func (w *Session) Cached(index int) *incident.Partition {
 	for _, r := range w.recent {
 		if r.index == index {
@@ -138,9 +138,8 @@ func LogBytes(dirs ...*logdir.Partition) (n int64) {
 
 var errNoPartition = errors.New("the partition no longer exists")
 
-// Analyse is work that judges one partition, as judging the case does but for change
-// (nil: the same options). It delivers *incident.Partition or an error. The file bytes
-// read are its progress.
+// Analyse returns a task that analyses one partition and delivers an *incident.Partition. change,
+// if set, adjusts the options of the case.
 func (w *Session) Analyse(index int, change func(*incident.Options)) ui.Task {
 	ref, inc := w.Refs[index], w.Source.Incident
 	return func(ctx context.Context) any {
@@ -186,7 +185,7 @@ func (w *Session) ReleaseFlag(items ...string) []string {
 	return items
 }
 
-// ReleaseCrumb is the release for the breadcrumbs, "" where nobody named one.
+// ReleaseCrumb returns the chosen release for a title, or "".
 func (w *Session) ReleaseCrumb() string {
 	if v, given := w.Release(); given {
 		return " (Kafka " + v.String() + ")"
@@ -215,7 +214,7 @@ type Source struct {
 	Incident *incident.Incident
 	// Findings belong to no partition: log directories, brokers.
 	Findings []finding.Finding
-	// Bytes is the size of all .log files that judging reads.
+	// Bytes is the size of all .log files that analysis reads.
 	Bytes int64
 	// Typed gives a shown path as the user would type it.
 	Typed func(shown string) string

@@ -8,15 +8,15 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// Subject is what the screens of one partition share: which one, and its judged story.
+// Subject is the partition that a screen is about, with its analysis.
 type Subject struct {
 	Session *Session
 	Index   int
-	Result  *incident.Partition // nil until judged
-	// Options is what this screen asks beyond the options of the case, nil nothing.
+	Result  *incident.Partition // nil until analysed
+	// Options, if set, adjusts the options of the case for this screen.
 	Options func(*incident.Options)
 	started bool
-	Err     error // why there is no story
+	Err     error // why there is no result
 
 	// sentence is the verdict of toldOf: a frame must not add up all findings again.
 	headlineOf *incident.Partition
@@ -33,13 +33,12 @@ func (a *Subject) Headline() (narrate.Level, string) {
 	return a.level, a.sentence
 }
 
-// Partition is the index in world.refs.
+// Partition is the index in Session.Refs.
 func (a *Subject) Partition() int { return a.Index }
 
 func (a *Subject) Name() string { return a.Session.Refs[a.Index].Name }
 
-// Load is the first work: the kept story if it tells all that is asked for, else
-// judging. Asked again, it judges in any case.
+// Load returns the task that analyses the partition, or nil if the first call finds it cached.
 func (a *Subject) Load() ui.Task {
 	again := a.started
 	a.started, a.Result, a.Err = true, nil, nil
@@ -52,7 +51,7 @@ func (a *Subject) Load() ui.Task {
 	return a.Session.Analyse(a.Index, a.Options)
 }
 
-// Accept takes the story; false: v is none. What failed is kept for the view.
+// Accept stores a delivered partition or error, and reports whether it was a partition.
 func (a *Subject) Accept(v any) bool {
 	if err, ok := v.(error); ok && a.Result == nil {
 		a.Err = err

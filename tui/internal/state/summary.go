@@ -12,7 +12,7 @@ import (
 	"kafsck/replica"
 )
 
-// Summary is what is kept of every judged partition: small, since there may be
+// Summary is what is kept of every analysed partition: small, since there may be
 // 100,000 of them. It is not changed after it was made.
 type Summary struct {
 	Worst  narrate.Level
@@ -20,7 +20,7 @@ type Summary struct {
 	Leader string       // raw; "" without a leader
 	Guess  bool
 	Judged bool
-	To     int64 // log end of the ruling copy, else the widest; -1 unknown
+	To     int64 // log end of the leader, else the largest; -1 if unknown
 	Bytes  int64 // of all copies
 	Class  verdict.Class
 	// Lost and Maybe are the records that the leader lacks: committed, and possibly committed.
@@ -46,7 +46,7 @@ type AnalysedPartition struct {
 	Verdict *verdict.Case
 }
 
-// summarize makes the summary of a story.
+// summarize makes the summary of a result.
 func summarize(p *incident.Partition, class verdict.Class) *Summary {
 	s := &Summary{Class: class, Worst: narrate.ClassLevel(class), Judged: p.Ruling.Judged, Guess: p.Ruling.Guess, To: -1}
 	if p.Ruling.Leader != nil {
@@ -101,10 +101,10 @@ func (s *Summary) Missing() verdict.Count {
 	return verdict.Totals{Committed: s.Lost, Unproven: s.Maybe}.Lost()
 }
 
-// totals are sums over the judged partitions.
+// totals are sums over the analysed partitions.
 type totals struct {
 	ByWorst      [narrate.Levels]int
-	Undetermined int // cannot be judged
+	Undetermined int // partitions whose loss cannot be determined
 	Bytes        int64
 }
 

@@ -8,17 +8,17 @@ import (
 	"time"
 )
 
-// maxSyncRows is how many rows are sorted and filtered at once; more is work.
+// maxSyncRows: larger tables are sorted and filtered in the background.
 const maxSyncRows = 2000
 
-// Rearrange is for a changed sort or filter: an arrangement under way is given up.
+// Rearrange applies a changed sort or filter, and abandons one in progress.
 func (t *Table) Rearrange() Task {
 	t.arrangement.Add(1)
 	t.arranging, t.stale, t.cancelled = false, false, false
 	return t.arrange()
 }
 
-// arrange sorts and filters what there is, in the background if that is a lot.
+// arrange sorts and filters the rows, in the background if there are many.
 func (t *Table) arrange() Task {
 	if t.activeFilter == nil && !t.onlyFaults && t.sortCol < 0 {
 		t.setOrder(nil)

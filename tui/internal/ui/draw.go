@@ -11,7 +11,7 @@ import (
 	"kafsck/internal/words"
 )
 
-// gutter is what stands before the first cell: cursor or mark, level, a space.
+// gutter is the width before the first cell: cursor or mark, level, a space.
 const gutter = 3
 
 // ViewTable draws the head and the visible rows in h lines of w cells.
@@ -29,8 +29,7 @@ func (t *Table) ViewTable(w, h int, st *Theme) string {
 	return strings.Join(lines[:min(len(lines), h)], "\n")
 }
 
-// measure keeps the widest cell of each column seen so far, so that columns do not
-// jump while one scrolls.
+// measure keeps the largest width seen in each column, so that scrolling does not shift them.
 func (t *Table) measure(from, to int) {
 	if len(t.widths) != len(t.Rows.Columns) {
 		t.widths = make([]int, len(t.Rows.Columns))

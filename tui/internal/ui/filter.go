@@ -14,7 +14,7 @@ import (
 	"kafsck/internal/visible"
 )
 
-// filter is what is typed after "/", taken apart. All terms must hold:
+// filter is the parsed text after "/". All terms must hold:
 //
 //	word        some cell contains it; without capitals, in any case
 //	!word       no cell does
@@ -22,18 +22,18 @@ import (
 //	col>=10     comparison of a column (== = != < <= > >=) by number, size or text;
 //	            && between terms may be written and means nothing more
 //
-// A column is named by its head without spaces, in any case. Behind "=" stands a condition
-// in the language of --where instead.
+// A column is named by its heading without spaces, in any case. A leading "=" starts a condition in
+// the language of --where instead.
 type filter struct {
 	text  string
 	terms []filterTerm
 	where *whereFilter
 }
 
-// Empty tells that everything passes.
+// Empty reports whether every row passes.
 func (f *filter) Empty() bool { return len(f.terms) == 0 && f.where == nil }
 
-// matchIn is where a word of the filter stands in a cell; to is 0 where none does.
+// matchIn returns the position of a filter word in a cell; to is 0 if there is none.
 func (f *filter) matchIn(cell string) (from, to int) {
 	if f == nil {
 		return 0, 0
@@ -65,8 +65,7 @@ type filterTerm struct {
 	isNum  bool
 }
 
-// ParseFilter takes a filter apart; columns are those that can be compared, r is rows like those
-// that it is for.
+// ParseFilter parses a filter for rows with the columns of r.
 func ParseFilter(text string, r *Rows) (*filter, error) {
 	if isWhere(text) {
 		return parseWhere(text, r)

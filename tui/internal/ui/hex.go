@@ -9,8 +9,7 @@ import (
 	"kafsck/logdir"
 )
 
-// HexPane shows bytes in hex and as ASCII, with a cursor, a lit range and no more of
-// them in memory than are looked at.
+// HexPane shows bytes in hex and as ASCII, with a cursor and a highlighted range.
 //
 //	1577  00 00 00 00 00 00 00 64  00 00 01 34 00 00 00 02 │.......d...4....│
 //	└ position in the file         └ lit: the field that is selected
@@ -70,7 +69,7 @@ func (p *HexPane) MoveTo(pos int64) {
 	}
 }
 
-// Highlight lights a range and brings its beginning into sight.
+// Highlight marks a range and scrolls to its start.
 func (p *HexPane) Highlight(from, to int64) {
 	p.Highlighted = [2]int64{from, to}
 	p.MoveTo(from)
@@ -104,7 +103,7 @@ func (p *HexPane) Handle(in Intent) bool {
 	return true
 }
 
-// Load is work for the bytes that are visible and not in memory.
+// Load returns a task for the bytes that are visible and not in memory.
 func (p *HexPane) Load() Task {
 	s := p.Src
 	if s == nil || s.loading {

@@ -57,7 +57,7 @@ func (r *Rows) Write(w io.Writer, format string, selected iter.Seq[int]) error {
 	return out.Flush()
 }
 
-// JSONLine is v as one line of JSON; what cannot be marshalled is said instead.
+// JSONLine returns v as one line of JSON, or the text of the error.
 func JSONLine(v any) string {
 	data, err := json.Marshal(v)
 	if err != nil {

@@ -5,19 +5,19 @@ import (
 	"io"
 )
 
-// Screen is one view. All methods but those of the works that it returns are called
+// Screen is one view. All methods but those of the tasks that it returns are called
 // from one goroutine; none may block or read a file.
 type Screen interface {
 	// Title names the screen in the breadcrumbs; raw text, the root escapes it.
 	Title() string
 	// Command is the kafsck command for this view, complete and quoted.
 	Command() string
-	// Start returns the first work, nil if there is none. Called once, when it opens, and
+	// Start returns the first task, nil if there is none. Called once, when it opens, and
 	// again when the user asks for it to be read again.
 	Start() Task
 	// Handle takes an intent: a navigation key or one of bindings().
 	Handle(in Intent, ctl Control) Task
-	// Deliver takes the result of a work, an error like any other.
+	// Deliver takes the result of a task, an error like any other.
 	Deliver(v any, ctl Control) Task
 	// View draws the screen in at most h lines of at most w cells. It changes nothing that
 	// can be seen.
@@ -39,8 +39,8 @@ type (
 	Copier interface {
 		CopyText(what CopyKind) (string, error)
 	}
-	// Saver returns a function that writes the table, which runs in the background on what
-	// there is now; format is "csv" or "json".
+	// Saver returns a function that writes the current rows in the background; format is "csv" or
+	// "json".
 	Saver interface {
 		Save(format string) (func(w io.Writer) error, error)
 	}
@@ -54,13 +54,13 @@ type (
 	Hinter interface{ Hints() []KeyHint }
 	// TableHider has a table that is not always shown.
 	TableHider interface{ TableHidden() bool }
-	// Positioned says where one is, at the right of the status line ("12 of 345").
+	// Positioned gives the position for the status line ("12 of 345").
 	Positioned interface{ Position() string }
 	// Partitioned gives the index of the partition that it shows or has selected, or -1.
 	Partitioned interface{ Partition() int }
-	// Refresher is told that what all screens share has changed.
+	// Refresher is notified when the shared state changes.
 	Refresher interface{ Refresh(ctl Control) Task }
-	// Restarter is told that all its works were given up, and may return one to go on with.
+	// Restarter is notified when its tasks are cancelled, and may return a new one.
 	Restarter interface{ Restarted() Task }
 )
 

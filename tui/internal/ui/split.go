@@ -14,8 +14,7 @@ const labelWidth = 16
 // MinDetailLines is how many lines a text below a table is worth, its rule among them.
 const MinDetailLines = 3
 
-// Split is a table with the selected row told in full below it. tab goes from one to
-// the other, where up and down scroll the text.
+// Split is a table above the details of its selected row. Tab moves the focus between them.
 type Split struct {
 	*Table
 	textFocused bool // the text has the focus
@@ -54,7 +53,7 @@ func (s *Split) ViewSplit(head []string, details func(row int) narrate.Lines, w,
 	if s.Row() >= 0 {
 		text = DrawLines(details(s.Row()), w, st)
 	}
-	// The text stands right below the rows; where both do not fit, each has its share.
+	// The text follows the rows directly. If both do not fit, they share the room.
 	above, below := s.Len()+1, len(text)+1
 	switch {
 	case room < 8 && s.textFocused:

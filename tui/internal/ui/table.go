@@ -346,8 +346,7 @@ func (t *Table) Save(format string) (func(io.Writer) error, error) {
 
 var errMarksHidden = errors.New("the marked rows are not among those shown")
 
-// Restarted is told that the works of the screen were given up, an arrangement among
-// them.
+// Restarted resumes a sort or filter that was cancelled with the screen's other tasks.
 func (t *Table) Restarted() Task {
 	if !t.arranging {
 		return nil

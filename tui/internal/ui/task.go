@@ -11,7 +11,7 @@ import (
 	"kafsck/segment"
 )
 
-// Task is something that takes time: reading, judging, sorting a long list. A screen
+// Task is something that takes time: reading, analysis, sorting a long list. A screen
 // returns it, the root runs it in a goroutine of its own and hands the result to the
 // screen's deliver, unless the screen was closed or has restarted meanwhile. An error
 // is a result like any other; the root shows it as well.
@@ -20,8 +20,7 @@ import (
 // it needs is captured by value when it is made.
 type Task func(ctx context.Context) any
 
-// Partial is the result of a work that goes on: value is delivered now, and next runs
-// right after under the same job.
+// Partial is an intermediate result: Value is delivered, and Next continues the same job.
 type Partial struct {
 	Value any
 	Next  Task
@@ -31,12 +30,12 @@ type Partial struct {
 // Widgets use it for tasks that their screen need not know about.
 type Callback func() Task
 
-// ErrStopped is delivered where the user stopped the work.
+// ErrStopped is delivered where the user stopped the task.
 var ErrStopped = errors.New("stopped: this is not complete (R starts it again)")
 
-// Stream is work that delivers many values: produce calls emit for each, which waits
+// Stream returns a task that delivers many values: produce calls emit for each, which waits
 // until the last one was taken (so that nothing piles up) and returns false when the
-// work is over. What produce returns is delivered last; nil is not delivered.
+// task is over. What produce returns is delivered last; nil is not delivered.
 func Stream(produce func(ctx context.Context, emit func(v any) bool) any) Task {
 	return func(ctx context.Context) any {
 		values := make(chan any)
@@ -110,7 +109,7 @@ func Progress(ctx context.Context, label string, total int64, bytes bool) (add f
 	return func(n int64) { j.done.Add(n) }
 }
 
-// meterText is what running work says of itself, from its own goroutine.
+// meterText is the caption that a task sets from its own goroutine.
 type meterText struct {
 	label string
 	bytes bool
@@ -140,7 +139,7 @@ func (j *Meter) Describe(now time.Time) string {
 	return text
 }
 
-// Crash is a panic of ours, caught so that the terminal is given back first.
+// Crash is a panic, caught so that the terminal can be restored first.
 type Crash struct {
 	Value any
 	Stack []byte

@@ -34,8 +34,7 @@ func Cut(s string, w int) string {
 	return ansi.Truncate(s, w, "…")
 }
 
-// CutPath is text and the path behind it in at most w cells: of a path, the end matters more
-// than the beginning.
+// CutPath fits text and a following path into w cells. It shortens the path from the left.
 func CutPath(text, path string, w int) string {
 	const least = 24 // cells of a path that say something
 	over := Width(text) + Width(path) - w
@@ -96,7 +95,7 @@ func Clock(ms int64) string {
 
 func Itoa[N int | int32 | int64](n N) string { return strconv.FormatInt(int64(n), 10) }
 
-// CutLeft takes the first n cells of s away.
+// CutLeft removes the first n cells of s.
 func CutLeft(s string, n int) string { return ansi.TruncateLeft(s, n, "…") }
 
 // BlankIfZero wraps a number format so that it gives "" for zero and below.

@@ -21,10 +21,10 @@ type Theme struct {
 	Cell      Style // the cell under the cursor, in that row
 	marked    Style
 	Key       Style // a key in a help line
-	highlight Style // what lights up because something else is selected
+	highlight Style // what corresponds to the selection in another pane
 	match     Style
 	levels    [narrate.Levels]Style
-	// epochs are told apart by these, in turn; neighbours also by their numbers.
+	// epochs are the colours that leader epochs cycle through.
 	epochs []Style
 }
 

@@ -27,10 +27,10 @@ func WhereOf(text string) string {
 	return strings.TrimSpace(e)
 }
 
-// isWhere tells filters that are, or are about to be, an expression.
+// isWhere reports whether a filter is a condition, possibly an unfinished one.
 func isWhere(text string) bool { return strings.HasPrefix(strings.TrimLeft(text, " "), "=") }
 
-// parseWhere reads a filter behind its "=".
+// parseWhere reads a filter after its "=".
 func parseWhere(text string, r *Rows) (*filter, error) {
 	f := &filter{text: text}
 	e := WhereOf(text)
