@@ -87,11 +87,9 @@ func TestOneVerdictOnEveryStage(t *testing.T) {
 		"busy/healthy-frozen":            "OK ",
 		"busy/incident":                  "LOST ",
 	}
-	names := append(slices.Clone(fixture.Names), "busy")
-	if testing.Short() {
-		names = []string{"unclean-election"}
-	} else if fixture.Exhaustive() {
-		names = append(names, "cases")
+	names := []string{"unclean-election"}
+	if fixture.Exhaustive() {
+		names = append(slices.Clone(fixture.Names), "busy", "cases")
 	}
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
@@ -164,6 +162,7 @@ func TestTotalsWithSeveralFaults(t *testing.T) {
 }
 
 func TestBrowserOpensWorstFirst(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "analyses the busy recording")
 	if _, got := tui.Headline(t, filepath.Join(fixture.Unpack(t, "busy"), "incident")); got != "brief-4" {
 		t.Errorf("the cursor is on %s", got)
 	}

@@ -374,7 +374,7 @@ file 00000000000000000040.snapshot hex=0001
 file 00000000000000000000.index hex=0000001f00000200`)
 	keys := []string{"up", "down", "left", "right", "pgup", "pgdown", "g", "G", "enter", "tab", "n", "N", "z", " ", "'", "s", "r", "b", "c", "E", "P", ">", "<", "+", "esc", "]", "[", "R", "x", "y", "/", ":", "ctrl+d", "ctrl+u", "3", "e", "backspace", "ctrl+c"}
 	r := rand.New(rand.NewPCG(7, 11))
-	for round := range 6 {
+	for round := range rounds(6) {
 		s := newSim(t, 120, 40, openDir(dir)).settle()
 		p, c := liveCopy(s, "t-0", "1")
 		s.open(files.OpenSegments(s.app.session, p, c))

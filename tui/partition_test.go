@@ -432,7 +432,7 @@ func TestStoryScreensFit(t *testing.T) {
 // that change, nothing breaks.
 func TestRandomKeysOnStories(t *testing.T) {
 	open := openFixture(t, "divergence/stage-b")
-	for seed := range uint64(6) {
+	for seed := range rounds(6) {
 		r := rand.New(rand.NewPCG(seed, 66))
 		s := newSim(t, 80, 24, open).settle()
 		s.keys("enter")

@@ -42,6 +42,9 @@ func randomFor(t *testing.T) time.Duration {
 // their own, on disks that are slow and sometimes fail, while the window changes its size: no
 // panic, every frame fits, q quits at once, and nothing is left running. Run it with -race.
 func TestRandomProgram(t *testing.T) {
+	if os.Getenv("KAFSCK_RANDOM_KEYS") == "" {
+		fixture.SkipUnlessExhaustive(t, "types at random for seconds")
+	}
 	whole := randomFor(t)
 	end := time.Now().Add(whole)
 	trees := randomTrees(t)
@@ -304,4 +307,12 @@ func (m *monkey) next() []string {
 		}
 	}
 	return []string{pick(names)}
+}
+
+// rounds returns n in an exhaustive run, else a sample of two.
+func rounds(n uint64) uint64 {
+	if fixture.Exhaustive() {
+		return n
+	}
+	return 2
 }

@@ -290,7 +290,7 @@ func TestRandomKeys(t *testing.T) {
 	}
 	letters := strings.Split("abcdefghijklmnoprstuvwxyz0123456789!=<>&|\"'\x1b\u202e大é", "")
 	open := openFixture(t, "unclean-election/stage-b")
-	for seed := range uint64(20) {
+	for seed := range rounds(20) {
 		r := rand.New(rand.NewPCG(seed, 6))
 		s := newSim(t, 80, 24, open)
 		var typed []string

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"kafsck/internal/fixture"
 	"kafsck/tui/internal/ui"
 )
 
@@ -70,6 +71,7 @@ func TestFilter(t *testing.T) {
 // TestLongListInTheBackground: a million rows are filtered and sorted as work, and the
 // newest wish wins.
 func TestLongListInTheBackground(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "sorts 300,000 rows")
 	r := make(sizes, 300_000)
 	for i := range r {
 		r[i] = int64(i * 7919 % 1_000_003)
