@@ -105,7 +105,7 @@ func (l *Log) openWrapper(b *replica.Block, unpack *batch.Decompressor) {
 // that begins at or below it, so it never reads what an earlier segment has there.
 func (l *Log) measure() {
 	l.shadowedAt = slices.Repeat([]int64{math.MaxInt64}, len(l.Segments))
-	none := Totals{From: math.MaxInt64, To: math.MinInt64, Rejected: 2 * int64(len(l.Swaps))}
+	none := Totals{From: math.MaxInt64, To: math.MinInt64}
 	l.Usable = none
 	end, recount := int64(math.MinInt64), l.suspect
 	for b := range l.Claimed(math.MinInt64) {
@@ -118,14 +118,14 @@ func (l *Log) measure() {
 			recount = true
 		} else if l.Narrow(&b) || Flawless(&b) {
 			end = b.Next()
-			l.Usable.add(&b)
+			l.count(&b)
 		}
 	}
 	if recount {
 		l.Usable = none
 		for b := range l.Confirmed() {
 			if b.Class == Usable {
-				l.Usable.add(&b.Block)
+				l.count(&b.Block)
 			} else if b.sound() {
 				l.Usable.Rejected++
 			}
@@ -133,8 +133,13 @@ func (l *Log) measure() {
 	}
 }
 
-func (t *Totals) add(b *replica.Block) {
+// count adds a usable batch to the totals. A swapped one counts against the log.
+func (l *Log) count(b *replica.Block) {
+	t := &l.Usable
 	t.From, t.To = min(t.From, b.Base), max(t.To, b.Next())
-	t.Offsets += b.Next() - b.Base
-	t.Records += Records(b)
+	if _, swapped := Search(l.shifted, PlaceOf(b)); swapped {
+		t.Rejected++
+	} else {
+		t.Offsets, t.Records = t.Offsets+b.Next()-b.Base, t.Records+Records(b)
+	}
 }

@@ -144,14 +144,14 @@ func TestSalvageOfSwappedBatches(t *testing.T) {
 	}
 }
 
-// TestSwapIsNoEvidence: a swapped batch with a wrong epoch stays out, and of two complete copies the one
-// without a swap is followed.
+// TestSwapIsNoEvidence: a swapped batch with a wrong epoch stays out, and a swap counts against
+// a copy like two missing batches.
 func TestSwapIsNoEvidence(t *testing.T) {
 	const swapped = "broker 1" + aTopic + "batch epoch=1 ts=1 ; batch base=2 ts=3 ; batch base=1 ts=2 ; batch base=3 ts=4 ; batch ts=5 ; epochs 1:0\n"
 	if s := salvagedOne(t, logtest.Dir(t, swapped+"damage batch=2 field=epoch flip=4")); len(s.Gaps) != 1 || s.Gaps[0].From != 1 {
 		t.Error(tellSalvage(s))
 	}
-	if s := salvagedOne(t, logtest.Dir(t, swapped+"broker 2"+aTopic+"batch epoch=1 ts=1 ; batch ts=2 ; batch ts=3 ; batch ts=4 ; batch ts=5")); s.Line != 1 {
+	if s := salvagedOne(t, logtest.Dir(t, swapped+"broker 2"+aTopic+"batch epoch=1 ts=1 ; batch ts=2 ; batch ts=3 ; batch ts=4 ; batch ts=5 ; damage batch=3 flip=20")); s.Line != 1 || s.Batches != 5 {
 		t.Error(tellSalvage(s))
 	}
 }
