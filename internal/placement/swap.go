@@ -28,17 +28,24 @@ type shiftedExtent struct {
 func (l *Log) findSwaps(others []*replica.Log, strict bool) {
 	var first replica.Block
 	end, floor := l.Segments[0].BaseOffset, int32(math.MinInt32) // of the last flawless batch before first
-	swapped := false
+	swapped, refutedEnd := false, int64(math.MinInt64)
 	for second := range l.read.Blocks(l.Log, math.MinInt64, math.MaxInt64) {
 		was := [2]replica.Block{first, second}
 		if second.Flaws == replica.SuspectBase && second.WrittenBase == end && end+second.WrittenSpan() == first.Base {
 			second.Flaws, second.Base, second.Last = replica.Misplaced, end, first.Base-1 // it also fitted behind first, by chance
+		}
+		if second.Base < refutedEnd && second.Base >= max(end, first.Next()) {
+			second.Flaws &^= replica.Misplaced // it only lies below a refuted offset
 		}
 		stepsBack := first.Length > 0 && first.Whole() && second.Flaws&^replica.SuspectEpoch == replica.Misplaced &&
 			Adjacent(&first, &second) && second.Base >= end && first.Base > end && !first.Legacy && !second.Legacy
 		epochsFit := stepsBack && floor <= second.WrittenEpoch && second.WrittenEpoch <= first.WrittenEpoch && first.WrittenEpoch <= l.LatestEpoch()
 		if swapped = stepsBack && !swapped && (epochsFit || !strict) && l.arbitrate(&first, &second, end, others); swapped {
 			l.swap(&first, &second, epochsFit)
+		} else if first.Base < was[0].Base {
+			if refutedEnd = max(refutedEnd, was[0].Next()); epochsFit {
+				second.Flaws, second.Epoch = second.Flaws&^replica.SuspectEpoch, second.WrittenEpoch
+			}
 		}
 		for i, b := range [2]replica.Block{first, second} {
 			if b != was[i] {
@@ -63,7 +70,7 @@ func (l *Log) arbitrate(first, second *replica.Block, end int64, others []*repli
 		first.Flaws, second.Flaws = replica.SuspectBase, replica.SuspectBase
 	case second.Next() <= first.Base && (fills || a == confirmed && b == confirmed):
 		return true
-	case a == refuted && second.Base > end:
+	case a == refuted && (second.Base > end || b == confirmed):
 		first.Flaws |= replica.SuspectBase
 		first.Base, first.Last = end, second.Base-1
 		second.Flaws &^= replica.Misplaced

@@ -155,3 +155,17 @@ func TestSwapIsNoEvidence(t *testing.T) {
 		t.Error(tellSalvage(s))
 	}
 }
+
+// TestSwappedBatchWithWrongOffset: the other replicas refute its offset, so the batches after it are
+// not duplicates.
+func TestSwappedBatchWithWrongOffset(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "base"), "R3")
+	want := logBytes(t, filepath.Join(dir, "b1", "orders-0"))
+	b, name := batchesOf(t, dir, "b1/orders-0/"+logtest.LogName(200))
+	b[3], b[4] = b[4], b[3]
+	b[3][6] ^= 16 // offset 240 becomes 4336
+	must(t, os.WriteFile(name, slices.Concat(b...), 0o644))
+	if out := confirmedInto(t, plannedFor(t, dir, false)); !bytes.Equal(logBytes(t, filepath.Join(out, "b1", "orders-0")), want) {
+		t.Error("the result is not the original log")
+	}
+}

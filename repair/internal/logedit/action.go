@@ -13,13 +13,14 @@ import (
 // logAction builds the single action for a directory's .log files.
 type logAction struct {
 	plan.Action
-	s      *editor
-	does   []string // a clause for each place
-	tails  int64    // bytes cut from the ends of segments
-	newEnd int64    // the new log end if the last segment is cut, else -1
-	choice bool     // it is unknown which of two batches is right
-	junk   bool     // it drops trailing bytes that no crash leaves
-	epochs bool     // it drops intact batches for their leader epoch
+	s         *editor
+	does      []string // a clause for each place
+	tails     int64    // bytes cut from the ends of segments
+	newEnd    int64    // the new log end if the last segment is cut, else -1
+	choice    bool     // it is unknown which of two batches is right
+	junk      bool     // it drops trailing bytes that no crash leaves
+	epochs    bool     // it drops intact batches for their leader epoch
+	misplaced bool     // or for their offsets
 	// What it does with batches whose records cannot be read.
 	replacesUndecodable, dropsUndecodable bool
 }
@@ -96,7 +97,10 @@ func (a *logAction) addHole(h *hole) {
 			a.Confirm = true
 			a.changedAt(h.From)
 		}
-		if len(h.duplicates) == 0 {
+		if len(h.duplicates) == 0 && h.intact {
+			a.Confirm, a.misplaced = true, true
+			a.addClause("moves %d bytes with wrong offsets from between offsets %d and %d to lost+found", h.Bytes, h.From-1, h.Next.Base)
+		} else if len(h.duplicates) == 0 {
 			a.addClause("removes %d bytes without records between offsets %d and %d", h.Bytes, h.From-1, h.Next.Base)
 		}
 	case (h.lost || h.junk) && h.Next == nil && len(h.duplicates) == 0:
@@ -168,6 +172,8 @@ func (a *logAction) explain() {
 		a.Why += "; a crash leaves zeros or a torn batch, not this. If another program overwrote or encrypted the file, look for the log elsewhere first"
 	case a.Kind == plan.Quarantine && a.Confirm && a.dropsUndecodable:
 		a.Why += "; no other replica here has them readable with the same batches on both sides. A broker serves such a batch, and consumers fail on it until they skip its offsets. First save its readable records with kafsck export"
+	case a.Kind == plan.Quarantine && a.misplaced && len(a.Loses) == 0:
+		a.Why += "; their records pass the CRC but do not belong there"
 	case a.Kind == plan.Quarantine && a.Confirm:
 		a.Why += "; no other replica here has these offsets intact with the same batches on both sides"
 	case a.Kind == plan.Reorder:
