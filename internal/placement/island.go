@@ -64,20 +64,23 @@ func (l *Log) needsWitness(i *island, left, right bool, next *replica.Block) boo
 }
 
 // unindexedIslands returns the islands for Plausible: those with no offset missing on one side, unless
-// the damage can also be a torn segment end or a repeated write, or the index points into them.
+// the damage can also be a torn segment end or a misplaced write, or the index points into them.
 func (l *Log) unindexedIslands(batches iter.Seq[Batch]) []Extent {
-	repeated := Place{Segment: -1} // the latest duplicate
+	other := Place{Segment: -1} // the latest sign of another kind of damage
 	f := islandFinder{log: l, suspect: func(i *island, left, right bool, next *replica.Block) bool {
 		return i.junk >= batch.HeaderSize+minRecord-1 && // a record's header count follows its value
-			(left || right) && (next == nil || next.Segment == i.Segment) && repeated.Compare(i.before.Place) < 0 && !l.indexed(i)
+			(left || right) && (next == nil || next.Segment == i.Segment) && other.Compare(i.before.Place) < 0 && !l.indexed(i)
 	}}
 	f.current.before.slot = slot{offset: l.Segments[0].BaseOffset, known: true}
 	for b := range batches {
 		switch b.Class {
 		case Usable:
+			if i := &f.current; b.Flaws != 0 || !l.Sparse && i.End() == PlaceOf(&b.Block) && i.To < b.Base {
+				other = PlaceOf(&b.Block)
+			}
 			f.add(&b.Block)
 		case Duplicate:
-			repeated = PlaceOf(&b.Block)
+			other = PlaceOf(&b.Block)
 		}
 	}
 	f.add(nil)

@@ -169,3 +169,11 @@ func TestSwappedBatchWithWrongOffset(t *testing.T) {
 		t.Error("the result is not the original log")
 	}
 }
+
+// TestBatchesWithAGapAreNoValue: a missing offset among them explains the junk before them.
+func TestBatchesWithAGapAreNoValue(t *testing.T) {
+	dir := logtest.Dir(t, "broker 1"+aTopic+"batch epoch=0 ; raw zeros=200 ; batch ; batch base=3 ; batch ; raw zeros=100")
+	if p := plannedFor(t, dir, false); *p.Promises[0].Records != 4 {
+		t.Errorf("%+v", p.Actions)
+	}
+}

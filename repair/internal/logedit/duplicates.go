@@ -38,7 +38,9 @@ func repeats(d, b *replica.Block) bool {
 // duplicateLoss returns the records lost by dropping d, the later of two batches with offsets [from, to).
 func (s *editor) duplicateLoss(d *replica.Block, from, to int64) []plan.PlanLoss {
 	holds := func(l *replica.Log) bool {
-		return s.Find(l, from, func(b *replica.Block) bool { return repeats(d, b) }) != nil
+		return s.Find(l, from, func(b *replica.Block) bool {
+			return repeats(d, b) && (l != s.Copy.Log || placement.PlaceOf(b) != placement.PlaceOf(d))
+		}) != nil
 	}
 	if from < 0 || holds(s.Copy.Log) {
 		return nil
