@@ -143,6 +143,9 @@ func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 			continue
 		}
 		o := h.offer(&p, &b)
+		if !o.Twin && undercut(donor, &b, h.From) {
+			continue
+		}
 		o.HasNextEpoch = donor.Lineage.Has(o.Hole.After)
 		laterLeader := !o.Twin && slices.ContainsFunc(h.Headers, func(d replica.Block) bool {
 			return d.Base == b.Base && d.WrittenEpoch > b.Epoch && d.WrittenEpoch <= o.Hole.After
@@ -195,4 +198,11 @@ func (t *Target) Fragments(h *Hole, donor *replica.Log) (out []replica.Block) {
 		}
 	}
 	return out
+}
+
+// undercut reports whether the donor's next batch lies below the hole at from, so that b's offset is in doubt.
+func undercut(donor *replica.Log, b *replica.Block, from int64) bool {
+	return !donor.Ascending && slices.ContainsFunc(donor.Anomalies.Kept, func(a replica.Anomaly) bool {
+		return a.Kind == replica.Backwards && a.From < from && a.Segment == b.Segment && a.Position == b.Position+b.Length
+	})
 }

@@ -1,7 +1,9 @@
 package apply
 
 import (
+	"bytes"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -188,6 +190,34 @@ func TestSalvageGapInCompactedLog(t *testing.T) {
 		}
 		if s := salvagedOne(t, dir); int(s.Batches) != c.batches || len(s.Gaps) != c.gaps {
 			t.Errorf("%s: %d batches\n%s", name, s.Batches, tellSalvage(s))
+		}
+	}
+}
+
+// TestDamagedDonorsOfACompactedLog replays damage in which donors lack a batch or have it at a wrong offset.
+func TestDamagedDonorsOfACompactedLog(t *testing.T) {
+	recording := filepath.Join(fixture.Unpack(t, "base"), "C1")
+	var written []byte
+	for _, broker := range []string{"b1", "b2", "b3"} {
+		written = append(written, logBytes(t, filepath.Join(recording, broker))...)
+	}
+	for seed, batches := range map[uint64]int64{700208: 31, 700431: 31, 701477: 0} {
+		dir, random := t.TempDir(), rand.New(rand.NewPCG(seed, 0))
+		must(t, os.CopyFS(dir, os.DirFS(recording)))
+		random.Uint64() // the first draw chose the recording
+		logtest.Harm(t, random, dir, 1+random.IntN(10))
+		p, out := salvaged(t, dir, repair.SalvageOptions{})
+		if batches == 0 { // a case for repair
+			out = filepath.Join(confirmedInto(t, plannedFor(t, dir, false)), "b2")
+		} else if got := p.Salvaged.Partitions[0].Batches; got != batches {
+			t.Errorf("seed %d: %d batches, want %d", seed, got, batches)
+		}
+		for _, list := range rawLogs(t, out) {
+			for _, b := range list {
+				if !bytes.Contains(written, b.raw) {
+					t.Errorf("seed %d: no broker wrote the batch at offset %d", seed, b.base)
+				}
+			}
 		}
 	}
 }

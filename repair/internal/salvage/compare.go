@@ -233,11 +233,14 @@ func (c *comparison) addOffer(l *lineCursor, b *replica.Block) {
 	case w.compacted && !w.isMissing(b) && !(b.Control() && c.open[b.ProducerID]):
 		c.x.exclude(b, zoneCleaned)
 		return
+	case w.ref != nil && !b.Legacy && w.ref.lostBatchIn(b.Base+1, b.Last): // an index entry never points inside a batch
+		c.x.exclude(b, zoneUnproven)
+		return
 	}
 	c.trackTxn(b)
 	o := offer{hole: c.hole(l)}
 	if k := len(c.offers) - 1; k >= 0 && c.offers[k].hole == o.hole {
-		list := appendRun([]lineRun{c.offers[k].lineRun}, c.x, b, w.compacted)
+		list := appendRun([]lineRun{c.offers[k].lineRun}, c.x, b, w.compacted && (len(w.sources) == 2 || k >= maxLineRuns)) // see push
 		if c.offers[k].lineRun = list[0]; len(list) == 1 {
 			return
 		}
