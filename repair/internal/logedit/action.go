@@ -72,7 +72,7 @@ func (a *logAction) addHole(h *hole) {
 		a.changedAt(h.From)
 		l := plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "damaged: these bytes cannot be verified"}
 		if h.records > 0 && h.records <= h.To-h.From {
-			l.Records = &h.records
+			l.Records = new(h.records)
 		}
 		if h.blocks > 0 && len(h.Undecodable) == h.blocks {
 			a.dropsUndecodable = true
@@ -145,7 +145,7 @@ func (a *logAction) addTail() {
 		a.Kind, a.Confirm = plan.Truncate, true
 		a.changedAt(a.s.cut.From)
 		held := brokersWith(a.s.Holders(a.s.cut.To), a.s.hasCut)
-		a.Loses = append(a.Loses, plan.PlanLoss{From: a.s.cut.From, To: a.s.cut.To, Records: &a.s.cutRecords, HeldBy: held})
+		a.Loses = append(a.Loses, plan.PlanLoss{From: a.s.cut.From, To: a.s.cut.To, Records: new(a.s.cutRecords), HeldBy: held})
 		a.addClause("the log is cut at offset %d, which moves %s to lost+found", a.s.cut.From, words.Offsets(a.s.cut.From, a.s.cut.To))
 	}
 }
@@ -202,7 +202,7 @@ func (a *logAction) addBadEpoch(h *hole) {
 	a.changedAt(h.From)
 	l := plan.PlanLoss{From: h.From, To: h.To, HeldBy: []int32{}, Note: "the records are intact, but their leader epoch is wrong"}
 	if h.records <= h.To-h.From {
-		l.Records = &h.records
+		l.Records = new(h.records)
 	}
 	parts := a.s.lostParts(h, l)
 	a.Loses = append(a.Loses, parts...)
