@@ -121,6 +121,9 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		s.Lost = &export.Lost{Committed: string(l.Committed), Acknowledged: string(l.Acknowledged), Cause: l.Cause}
 		sources = append(sources, s)
 	}
+	if err := recordsCollected(sources); err != nil {
+		return err
+	}
 	if len(sources) == 0 && a.NoCopy+a.Untold == 0 {
 		return nil
 	}

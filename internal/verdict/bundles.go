@@ -52,5 +52,8 @@ func (c *Case) CollectAdvice() (advice string, commands []string) {
 	if replace {
 		advice += " A bundle named *.new.kafsck replaces the earlier ones of its broker."
 	}
+	if advice != "" && c.counts[Differs] > 0 {
+		advice += " Until then start no stopped broker: it may hold the last copy of records."
+	}
 	return advice, commands
 }

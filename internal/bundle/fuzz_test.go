@@ -1,0 +1,52 @@
+package bundle
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+	"math"
+	"slices"
+	"testing"
+)
+
+// FuzzOpen gives every input a right checksum, so that the container behind it is reached.
+func FuzzOpen(f *testing.F) {
+	var file bytes.Buffer
+	w := NewWriter(&file, Header{})
+	listing := &Listing{Facts: w.AddJSON("facts.json", Facts{}), Files: []File{{Size: 3, Chunks: []Ref{w.Add("chunk", []byte("abc"))}}}}
+	w.Close(&Index{LogDirs: []*LogDir{{Listings: []Ref{w.AddListing(listing)}}}})
+	f.Add(file.Bytes()[:file.Len()-checksumSize])
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if _, size, _ := Resume(bytes.NewReader(data), io.Discard); size > int64(len(data)) {
+			t.Fatalf("resumes after %d of %d bytes", size, len(data))
+		}
+		sum := sha256.Sum256(data)
+		data = hex.AppendEncode(slices.Clip(data), sum[:])
+		b, err := Open(io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), "b")
+		if err != nil {
+			return
+		}
+		for _, d := range b.LogDirs {
+			for _, ref := range d.Listings {
+				l, _ := d.ReadListing(ref)
+				l.ReadFacts()
+				for i := range l.Files {
+					if r := b.Content(&l.Files[i]); r != nil {
+						r.ReadAt(make([]byte, 2), 1)
+					}
+				}
+			}
+		}
+	})
+}
+
+func FuzzTable(f *testing.F) {
+	f.Add(EncodeTable([]Record{{Offset: math.MinInt64, Key: Field{-1, 0}}, {Offset: math.MaxInt64, Headers: Hash(nil)}}))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		rows, _, _ := DecodeTable[Record](data)
+		if again, rest, err := DecodeTable[Record](EncodeTable(rows)); err != nil || len(rest) > 0 || !slices.Equal(again, rows) {
+			t.Fatalf("%v became %v, %v", rows, again, err)
+		}
+	})
+}
