@@ -1,6 +1,7 @@
 package collect
 
 import (
+	"bytes"
 	"io"
 	"iter"
 	"regexp"
@@ -9,6 +10,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/internal/bundle"
+	"kafsck/internal/schema"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -97,13 +99,30 @@ func (x *collection) saveContents(l *bundle.Listing, files iter.Seq[*logdir.File
 	}
 }
 
+// withoutText masks text in an index or producer snapshot, where only damage can have put it.
+type withoutText struct{ io.ReaderAt }
+
+func (r withoutText) ReadAt(p []byte, position int64) (int, error) {
+	const shortestText = 8
+	n, err := r.ReaderAt.ReadAt(p, position)
+	start := 0
+	for i, c := range bytes.TrimRight(p[:n], "\x00") {
+		if c < ' ' || c > '~' {
+			start = i + 1
+		} else if i+1-start >= shortestText {
+			schema.Mask(p[i+1-shortestText : i+1])
+		}
+	}
+	return n, err
+}
+
 func (x *collection) saveContent(f *logdir.File) ([]bundle.Ref, error) {
 	file, err := f.Open()
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	var content io.ReaderAt = file
+	var content io.ReaderAt = withoutText{file}
 	if f.Kind == logdir.KindLog || f.Kind == logdir.KindMetadataSnapshot || f.Kind == logdir.KindBootstrap {
 		if content, err = kraft.Redact(kraft.File{Name: f.Name, R: file, Size: f.Size}); err != nil {
 			return nil, err

@@ -13,6 +13,7 @@ import (
 	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/archive"
+	"kafsck/internal/bundle"
 	"kafsck/internal/exit"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
@@ -77,6 +78,23 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 		}
 	}
 	return nil, "the leader's log is not among the inputs"
+}
+
+// recordsCollected fails for the first log from a bundle that lacks records of the sources, and names
+// all that this log lacks.
+func recordsCollected(sources []*export.Source) error {
+	var first *bundle.Missing
+	for _, s := range sources {
+		if lack := s.Log.Lacks(s.From, s.To, bundle.Records); first == nil {
+			first = lack
+		} else if lack != nil && lack.In == first.In {
+			first.From, first.To = min(first.From, lack.From), max(first.To, lack.To)
+		}
+	}
+	if first == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w\nfor many partitions, replace the bundles by ones collected --with-records and a large enough --tail, before the brokers start", first.In.LogDir.Bundle.Name, first)
 }
 
 // exportLost exports what a partition lost.

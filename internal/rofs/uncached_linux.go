@@ -2,7 +2,6 @@ package rofs
 
 import (
 	"io"
-	"os"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -52,7 +51,7 @@ func (u *uncachedFile) ReadAt(p []byte, pos int64) (int, error) {
 // cached is false if the kernel does not say: before Linux 6.5, or for a file of another user.
 func (u *uncachedFile) cached(pos, length int64) bool {
 	var stat unix.Cachestat_t
-	page := int64(os.Getpagesize())
+	page := int64(unix.Getpagesize())
 	return unix.Cachestat(uint(u.fd), &unix.CachestatRange{Off: uint64(pos), Len: uint64(length)}, &stat, 0) == nil &&
 		int64(stat.Cache) > (pos+length-1)/page-pos/page
 }
