@@ -45,6 +45,9 @@ func (l *Log) RedactedRecords(b *Block) iter.Seq2[batch.Record, error] {
 // byRecord says that its replicas will be compared record by record.
 func (l *Log) CompareWithBundles(byRecord bool) { l.hashRecords, l.byRecord = true, byRecord }
 
+// RecordsHashed reports whether RecordsOf yields hashes in place of keys and values.
+func (l *Log) RecordsHashed() bool { return l.hashRecords }
+
 // Comparable returns a key or value as RecordsOf yields it: its hash, if bundles are involved.
 func (l *Log) Comparable(field string) string {
 	if !l.hashRecords {

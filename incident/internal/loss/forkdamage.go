@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"kafsck/commitment"
+	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/logread"
@@ -30,7 +31,7 @@ func (j *Finder) damagedForks(leader *model.Copy) (out []model.Loss, err error) 
 		}
 		var damaged []replica.Block
 		before := int32(-1)
-		for b := range logread.Each(read, c.Content().Blocks(start, math.MaxInt64)) {
+		for b := range logread.Each(read, diff.Outline(c.Content(), start, math.MaxInt64)) {
 			if b.Whole() {
 				for _, d := range damaged {
 					check(d, before, b.Epoch)
