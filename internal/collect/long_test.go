@@ -115,7 +115,11 @@ func TestSupplementOfAChangedLogIsNotBelieved(t *testing.T) {
 func TestSince(t *testing.T) {
 	since := append([]string{"--since", batchTime(4200).UTC().Format(time.RFC3339)}, littleDetail...)
 	stage := writeCluster(t, longLog{to: 5000, flipped: 10}, longLog{to: 5000, segment: 1300})
-	kafsck(t, "--fail-on", "damage", collectAll(t, stage, since...)).want(t, 0, "only segments written since 2023-11-14 23:23:20Z; 7 older ones were not read")
+	write(t, stage+"/broker-1/log-start-offset-checkpoint", []byte("0\n0\n"))
+	r := kafsck(t, "check", "--fail-on", "damage", collectAll(t, stage, since...)).want(t, 0, "only segments written since 2023-11-14 23:23:20Z; 7 older ones were not read")
+	if strings.Contains(r.out, "oldest-segment-removed") {
+		t.Errorf("segments that were left out count as removed:\n%s", r.out)
+	}
 
 	stage = writeCluster(t, longLog{to: 5000, forkAt: 4500}, longLog{to: 4520, segment: 1300})
 	sameLines(t, "a recent fork", kafsck(t, "--json", collectAll(t, stage, since...)).lines(conclusions...), kafsck(t, "--json", stage).lines(conclusions...))
