@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/internal/bundle"
 	"kafsck/logdir"
 	"kafsck/segment"
 )
@@ -94,6 +95,9 @@ func holeKind(k segment.FrameKind, atEnd bool) AnomalyKind {
 
 // HasFlaws reports whether any block has a flaw.
 func (l *Log) HasFlaws() bool {
+	if l.summarized() {
+		return slices.ContainsFunc(l.collected.stretches, func(s bundle.Stretch) bool { return s.Flawed != 0 })
+	}
 	return slices.ContainsFunc(l.Fingerprint.windows, func(w Window) bool { return w.Flawed })
 }
 

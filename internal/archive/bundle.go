@@ -2,6 +2,7 @@ package archive
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path"
@@ -25,7 +26,7 @@ func (o *Opener) scanBundle(a *Archive, file *io.SectionReader) (err error) {
 			}
 			a.Bundle.Errors = append(a.Bundle.Errors, l.Errors...)
 			if o.bundles.Add(l); !a.Bundle.Supplement {
-				if err := a.addListing(l); err != nil {
+				if err := a.addListing(l, ref); err != nil {
 					return err
 				}
 			}
@@ -34,36 +35,72 @@ func (o *Opener) scanBundle(a *Archive, file *io.SectionReader) (err error) {
 	return nil
 }
 
-func (a *Archive) addListing(l *bundle.Listing) error {
-	a.listings[l.Path] = l
-	if err := a.add(l.Path, newDir("")); err != nil {
-		return err
+// addListing leaves the files of a partition in the bundle until they are asked for: a cluster has millions.
+func (a *Archive) addListing(l *bundle.Listing, ref bundle.Ref) error {
+	dir, files := newDir(""), l.Files
+	a.listings[l.Path], l.Files, l.State = l, nil, ""
+	if l.Facts != 0 {
+		dir.listing = &listingRef{l.LogDir, ref}
 	}
-	for i := range l.Files {
-		f := &l.Files[i]
-		m := &member{size: max(f.Size, 0), modified: f.ModifiedUs, mode: fs.FileMode(f.Perm).Perm(), source: a.Bundle.Content(f)}
-		switch f.Type {
-		case "":
-		case "dir":
-			m.mode |= fs.ModeDir
-		default:
-			m.mode |= fs.ModeIrregular
+	err := a.add(l.Path, dir)
+	for i := 0; i < len(files) && err == nil; i++ {
+		f := &files[i]
+		if f.Chunks != nil {
+			err = a.budget.addSize(f.Name, f.Size)
 		}
-		if f.Owner != nil {
-			m.uid, m.gid, m.hasOwner = f.Owner[0], f.Owner[1], true
-		}
-		if m.source != nil {
-			m.extents = []extent{{0, m.size, 0}}
-			if err := a.budget.addSize(f.Name, m.size); err != nil {
-				return err
-			}
-		}
-		if err := a.add(l.Path+"/"+f.Name, m); err != nil {
-			return err
+		if dir.listing == nil {
+			err = errors.Join(err, a.add(l.Path+"/"+f.Name, a.memberOf(f)))
+		} else {
+			err = errors.Join(err, a.budget.addName(len(f.Name)))
 		}
 	}
-	l.Files, l.State = nil, "" // 100,000 listings stay in memory
-	return nil
+	return err
+}
+
+type listingRef struct {
+	dir *bundle.LogDir
+	ref bundle.Ref
+}
+
+// childrenOf returns the entries of a directory. Those of the last one from a bundle are kept.
+func (a *Archive) childrenOf(dir *member) (map[string]*member, error) {
+	if dir.listing == nil {
+		return dir.children, nil
+	}
+	if last := a.lastListed.Load(); last != nil && last.listing == dir.listing {
+		return last.children, nil
+	}
+	l, err := dir.listing.dir.ReadListing(dir.listing.ref)
+	if err != nil {
+		return nil, err
+	}
+	children := make(map[string]*member, len(l.Files))
+	for i, f := range l.Files {
+		if f.Name != path.Base(f.Name) || !fs.ValidPath(f.Name) || f.Name == "." {
+			return nil, bundle.Malformed(fmt.Errorf("a file named %q", f.Name))
+		}
+		children[f.Name] = a.memberOf(&l.Files[i])
+	}
+	a.lastListed.Store(&member{listing: dir.listing, children: children})
+	return children, nil
+}
+
+func (a *Archive) memberOf(f *bundle.File) *member {
+	m := &member{name: f.Name, size: max(f.Size, 0), modified: f.ModifiedUs, mode: fs.FileMode(f.Perm).Perm(), source: a.Bundle.Content(f)}
+	switch f.Type {
+	case "":
+	case "dir":
+		m.mode |= fs.ModeDir
+	default:
+		m.mode |= fs.ModeIrregular
+	}
+	if f.Owner != nil {
+		m.uid, m.gid, m.hasOwner = f.Owner[0], f.Owner[1], true
+	}
+	if m.source != nil {
+		m.extents = []extent{{0, m.size, 0}}
+	}
+	return m
 }
 
 // BundleOf returns the bundle that fsys lies in, or nil.

@@ -51,6 +51,10 @@ func (b *budget) addMember(nameBytes int) error {
 	if b.members++; b.members > maxMembers {
 		return errTooManyMembers
 	}
+	return b.addName(nameBytes)
+}
+
+func (b *budget) addName(nameBytes int) error {
 	if b.names += nameBytes; b.names > maxNames {
 		return overLimit("more than %s of member names", inBytes(maxNames))
 	}

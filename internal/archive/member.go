@@ -24,6 +24,7 @@ type member struct {
 	extents  []extent // ascending; the gaps are zeros
 	target   string   // of a symbolic link
 	children map[string]*member
+	listing  *listingRef // where a bundle has the children
 }
 
 func (m *member) Name() string               { return m.name }

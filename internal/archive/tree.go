@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 
 	"kafsck/internal/bundle"
@@ -26,10 +27,11 @@ type Archive struct {
 	// Bundle is set if kafsck collect wrote it. Most of its files cannot be opened.
 	Bundle *bundle.Bundle
 
-	root     *member
-	budget   *budget
-	depth    int                        // how many archives lie around it
-	listings map[string]*bundle.Listing // by directory
+	root       *member
+	budget     *budget
+	depth      int                        // how many archives lie around it
+	listings   map[string]*bundle.Listing // by directory
+	lastListed atomic.Pointer[member]
 }
 
 func newDir(name string) *member { return &member{name: name, mode: fs.ModeDir | 0o755} }
@@ -93,7 +95,10 @@ func (a *Archive) find(name string, follow bool) (*member, error) {
 	for parts := split(name); len(parts) > 0; {
 		dir, part := trail[len(trail)-1], parts[0]
 		parts = parts[1:]
-		switch m := dir.children[part]; {
+		children, err := a.childrenOf(dir)
+		switch m := children[part]; {
+		case err != nil:
+			return nil, err
 		case !dir.IsDir():
 			return nil, syscall.ENOTDIR
 		case part == "..":
@@ -158,9 +163,13 @@ func (t tree) ReadDir(name string) ([]fs.DirEntry, error) {
 	if !m.IsDir() {
 		return nil, &fs.PathError{Op: "readdir", Path: name, Err: syscall.ENOTDIR}
 	}
-	entries := make([]fs.DirEntry, 0, len(m.children))
-	for _, child := range slices.Sorted(maps.Keys(m.children)) {
-		entries = append(entries, fs.FileInfoToDirEntry(m.children[child]))
+	children, err := t.archive.childrenOf(m)
+	if err != nil {
+		return nil, &fs.PathError{Op: "readdir", Path: name, Err: err}
+	}
+	entries := make([]fs.DirEntry, 0, len(children))
+	for _, child := range slices.Sorted(maps.Keys(children)) {
+		entries = append(entries, fs.FileInfoToDirEntry(children[child]))
 	}
 	return entries, nil
 }

@@ -8,6 +8,7 @@ import (
 	"math"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"kafsck/checkpoint"
 	"kafsck/incident"
@@ -82,6 +83,10 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 	}
 	c, _ := logdir.Discover(dirs, input.DiscoveryOptions(d.a, d.opt.Input.Brokers)) // the error is in Errors
 	defer c.Close()
+	if err := input.RefuseBundlesForVerb(d.a, c); err != nil {
+		d.failed(strings.Join(dirs, " "), err)
+		return
+	}
 	c.Errors = append(c.Errors, d.opt.Input.Unmatched(c)...)
 	d.DumpCase(ctx, c)
 }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"strings"
 
+	"kafsck/internal/archive"
 	"kafsck/internal/rofs"
 	"kafsck/internal/words"
 	"kafsck/logdir"
@@ -31,6 +32,9 @@ func (x *Changes) Check(f *logdir.File) {
 		return
 	}
 	fsys, name := f.Source()
+	if archive.Of(fsys) != nil {
+		return // a member does not change
+	}
 	info, err := rofs.Stat(fsys, name)
 	what := ""
 	switch {

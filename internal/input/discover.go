@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 
 	"kafsck/internal/archive"
@@ -33,10 +34,12 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 		}
 	}
 	opt, bar := DiscoveryOptions(a, brokers), a.NewCount("listing directories")
-	logDirs := 0
+	logDirs, entries := 0, 0
 	opt.Progress = func(found, listed int) {
 		if found > 0 { // how many more will follow is not known, so each has its own estimate
 			logDirs++
+			entries += found
+			AllowForReplicas(entries)
 			bar.Finish()
 			bar = a.NewCount(fmt.Sprintf("listing log dir %d:", logDirs))
 		}
@@ -59,6 +62,13 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 		a.Fail(exit.Incomplete)
 	}
 	return c, nil
+}
+
+// AllowForReplicas raises Go's soft memory limit where the listings of a very large cluster would
+// fill it, and so keep the garbage collector running without pause.
+func AllowForReplicas(n int) {
+	const bytesPerReplica = 16 << 10
+	debug.SetMemoryLimit(max(int64(n)*bytesPerReplica, debug.SetMemoryLimit(-1)))
 }
 
 var errStdinPath = exit.Usagef("standard input cannot be a PATH").Hint("save it to a file; only kafsck dump - reads a segment from a pipe")
