@@ -35,7 +35,7 @@ var shardedOutputs = map[string]func(*session, shard.Question) verbOutput{
 func (s *session) answer(ctx context.Context, cmd *cobra.Command, args []string, q shard.Question) error {
 	var inputs metrics.Inputs
 	if s.app.Metrics != nil || s.shard.Count > 0 {
-		inputs = metrics.Inputs{History: metrics.HistoryOf(s.inc), SkippedSegments: input.SkippedSegments(s.c)}
+		inputs = metrics.Inputs{History: metrics.HistoryOf(s.inc), SkippedSegments: verdict.SkippedSegments(s.c)}
 	}
 	switch {
 	case s.shard.Count == 0:

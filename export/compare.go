@@ -6,6 +6,8 @@ import (
 	"encoding/binary"
 	"iter"
 	"math"
+
+	"kafsck/internal/bundle"
 )
 
 // maxCompared bounds the lost records that are held against the new log in one pass, about
@@ -142,6 +144,12 @@ func newer(epoch int32, offset int64, e *entry) bool {
 
 // read goes through the new log and marks the entries.
 func (c *comparison) read() error {
+	if c.log.Log.Lacks(c.log.From, c.log.To, bundle.Records) != nil {
+		for i := range c.entries {
+			c.entries[i].mark.Kind = NotCompared
+		}
+		return nil
+	}
 	for r, err := range c.log.Records(c.ctx) {
 		if err != nil {
 			return err

@@ -91,6 +91,8 @@ const (
 	Absent     MarkKind = "absent"     // neither it nor a newer record of its key is there
 	Superseded MarkKind = "superseded" // the new log has a newer record of its key
 	Duplicate  MarkKind = "duplicate"  // the new log has it at another offset
+	// NotCompared: the new log is in a bundle that lacks its records.
+	NotCompared MarkKind = "unknown"
 )
 
 // Mark is how a lost record stands to the new log.

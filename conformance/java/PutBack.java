@@ -114,6 +114,7 @@ public class PutBack {
         String state = line.path("transactionState").asText();
         if (!state.equals("none") && !state.equals("committed")) return state + " transaction";
         String mark = line.path("mark").asText("absent");
+        if (mark.equals("unknown")) return "not compared with the new log";
         if (mark.equals("duplicate") || mark.equals("superseded") && !sendSuperseded) return mark;
         return null;
     }

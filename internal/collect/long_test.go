@@ -84,7 +84,7 @@ func TestLongLogs(t *testing.T) {
 		{"flip-on-leader", longLog{to: 5000, flipped: 1777}, whole, 2},
 		{"flip-on-follower", whole, longLog{to: 5000, flipped: 1777}, 2},
 		{"other-records", whole, longLog{to: 5000, rewritten: 1777}, 2},
-		{"other-last-batch", whole, longLog{to: 1777, rewritten: 1776}, 2},
+		{"other-last-batch", whole, longLog{to: 1777, rewritten: 1776}, 3}, // only the headers show that there is a difference
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			stage := writeCluster(t, c.leader, c.follower)
@@ -93,7 +93,7 @@ func TestLongLogs(t *testing.T) {
 			got := judge(bundles)
 			neverWrong(t, got, want)
 			neverWrong(t, judge(stage+"/broker-1", bundles+"/broker-2.kafsck"), want)
-			if c.rounds == 2 {
+			for range c.rounds - 1 {
 				kafsck(t, "loss", "--leader", "t-0=1", bundles).want(t, 2, "UNDETERMINED", "kafsck collect "+stage)
 				runPrinted(t, got, bundles)
 				got = judge(bundles)
@@ -142,7 +142,9 @@ func TestExportLost(t *testing.T) {
 	command, _, _ = strings.Cut(command, "\n")
 	t.Chdir(bundles)
 	kafsck(t, strings.Fields(command)...).want(t, 0, "It holds records")
-	sameLines(t, "--records", export(bundles).lines("record"), want.lines("record"))
+	unmarked := result{out: strings.ReplaceAll(want.out, `"mark":"absent"`, `"mark":"unknown"`)}
+	sameLines(t, "--records", export(bundles).lines("record"), unmarked.lines("record"))
+	sameLines(t, "a long tail", export(collectAll(t, stage, "--with-records", "--tail", "200KiB")).lines("record"), want.lines("record"))
 
 	bundles = collectAll(t, stage, "--with-records", "--tail", "16KiB")
 	os.RemoveAll(stage + "/broker-2")

@@ -87,6 +87,10 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 		d.failed(strings.Join(dirs, " "), err)
 		return
 	}
+	if err := input.RefuseBundlesForVerb(d.a, c); err != nil {
+		d.failed(strings.Join(dirs, " "), err)
+		return
+	}
 	c.Errors = append(c.Errors, d.opt.Input.Unmatched(c)...)
 	d.DumpCase(ctx, c)
 }

@@ -160,7 +160,17 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		}
 		return x.lostRecords(ctx, reporting)
 	}
-	return x.write(p, out, export.Compare(ctx, both, x.source(p, log, hanging).Everything()), reporting...)
+	against := x.source(p, log, hanging).Everything()
+	if log.Log.FromBundle() { // nothing before the logs part can be newer than a lost record
+		against.From = log.Log.LogEndOffset
+		for _, s := range sources {
+			against.From = min(against.From, s.From)
+			if forks := log.Log.OtherEpochs(s.Log); len(forks) > 0 {
+				against.From = min(against.From, forks[0].From)
+			}
+		}
+	}
+	return x.write(p, out, export.Compare(ctx, both, against), reporting...)
 }
 
 // pastDamage extends a lost range over the damage right after it, so that the export names those bytes.

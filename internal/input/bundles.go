@@ -6,7 +6,7 @@ import (
 
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
-	"kafsck/internal/words"
+	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
@@ -33,34 +33,5 @@ func RefuseBundles(c *logdir.Case, what string) error {
 	return nil
 }
 
-// BundleScope says which inputs are bundles and how far they reach; "" without any.
-func BundleScope(c *logdir.Case) string {
-	var count, from, to, since int64
-	for _, a := range ArchivesOf(c) {
-		if b := a.Bundle; b != nil {
-			if count++; count == 1 {
-				from = b.StartedMs
-			}
-			from, to, since = min(from, b.StartedMs), max(to, b.EndedMs), max(since, b.SinceMs)
-		}
-	}
-	if count == 0 {
-		return ""
-	}
-	text := "From " + words.Count(count, "bundle", "bundles") + ", collected " + words.Period(from, to) + "."
-	if since == 0 {
-		return text
-	}
-	return text + " This covers only segments written since " + words.Time(since) + "; " + words.Count(SkippedSegments(c), "older one was", "older ones were") + " not read."
-}
-
-// SkippedSegments counts the segments that collect --since left out.
-func SkippedSegments(c *logdir.Case) int {
-	older := 0
-	for p := range c.AllPartitions() {
-		if p.Collected != nil {
-			older += p.Collected.OlderSegments
-		}
-	}
-	return older
-}
+// BundleScope is verdict.BundleScope.
+func BundleScope(c *logdir.Case) string { return verdict.BundleScope(c) }

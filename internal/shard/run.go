@@ -123,7 +123,7 @@ func restoreErrors(saved []pathError) (list []logdir.PathError) {
 // the inputs in different places.
 func fingerprint(c *logdir.Case) string {
 	h := sha256.New()
-	fmt.Fprintln(h, input.BundleScope(c))
+	fmt.Fprintln(h, verdict.BundleScope(c))
 	add := func(files ...*logdir.File) {
 		for _, f := range files {
 			if f != nil {

@@ -53,7 +53,8 @@ func MissingDetail(inc *model.Inputs, p *model.Partition) {
 		}
 	}
 	if m.withdraw {
-		m.askAboutDifferences(inc.Options.Leadership != nil)
+		// Without epochs, a guessed leader is given up once the logs turn out to differ.
+		m.askAboutDifferences(inc.Options.Leadership != nil || p.Ruling.Guess && p.LatestEpoch() < 0)
 	}
 	m.report(inc.Options.Leadership != nil)
 }
@@ -90,7 +91,8 @@ func (m *missingDetail) askAll(s replica.Span, detail bundle.Detail) {
 func (m *missingDetail) uncompared(a, b *model.Copy) {
 	p := m.p
 	for _, s := range a.Log.Uncompared(b.Log) {
-		decisive := m.touchesLoss(s) || spans.Overlaps(a.Log.OtherEpochs(b.Log), s.From, s.To)
+		// Old messages have no epochs that could show a fork.
+		decisive := m.touchesLoss(s) || a.Log.HasLegacy && a.Log.Lineage.At(s.From) < 0 || spans.Overlaps(a.Log.OtherEpochs(b.Log), s.From, s.To)
 		if !decisive && (outOfScope(a, b, s) || outOfScope(b, a, s)) {
 			continue
 		}
@@ -100,7 +102,7 @@ func (m *missingDetail) uncompared(a, b *model.Copy) {
 		// Where one log begins or ends inside the other, headers nearly always show that they agree.
 		known, x, y := len(m.lacks), a.Log, b.Log
 		edge := s.From == max(x.LogStartOffset, y.LogStartOffset) || s.To == min(x.LogEndOffset, y.LogEndOffset) && x.LogEndOffset != y.LogEndOffset
-		if edge && !decisive && !p.Compacted() && !x.HasLegacy {
+		if edge && !decisive && !p.Compacted() {
 			m.add(x.Lacks(s.From, s.To, bundle.Batches))
 			m.add(y.Lacks(s.From, s.To, bundle.Batches))
 		} else {

@@ -251,6 +251,9 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			row("absent", "%12s  neither there nor newer records of their keys", words.Comma(a.Marks["absent"]))
 			row("superseded", "%12s  a newer record of the key is there", words.Comma(a.Marks["superseded"]))
 			row("duplicate", "%12s  there already, at another offset", words.Comma(a.Marks["duplicate"]))
+			if n := a.Marks["unknown"]; n > 0 {
+				row("unknown", "%12s  not compared: the bundle lacks the records of the new log", words.Comma(n))
+			}
 			row("committed", "%12s  %s unknown, %s no", words.Comma(a.Grades[commitment.Yes]), words.Comma(a.Grades[commitment.Unknown]), words.Comma(a.Grades[commitment.No]))
 		}
 		if a.Retried > 0 {

@@ -149,10 +149,22 @@ func NextSteps(commands ...string) []string {
 
 // BetterCopy says how to settle undetermined ranges, if there are any.
 func BetterCopy(c *verdict.Case) []string {
-	if c.TornCopies == 0 {
+	if c.CopyAdvice() == "" {
+		return collectLines(c)
+	}
+	return append(Wrap("", c.CopyAdvice()), collectLines(c)...)
+}
+
+func collectLines(c *verdict.Case) []string {
+	advice, commands := c.CollectAdvice()
+	if advice == "" {
 		return nil
 	}
-	return Wrap("", verdict.BetterCopy)
+	lines := Wrap("", advice)
+	for _, command := range commands {
+		lines = append(lines, "  "+visible.Escape(command))
+	}
+	return lines
 }
 
 // TornHeadline reports undetermined ranges in a verb that does not list them.
@@ -160,7 +172,8 @@ func TornHeadline(c *verdict.Case) []string {
 	if c.TornCopies == 0 {
 		return nil
 	}
-	return Headline(verdict.Undetermined.Word(), "whether anything is lost in "+words.Count(c.TornCopies, "partition", "partitions")+". "+verdict.BetterCopy)
+	prose := "whether anything is lost in " + words.Count(c.TornCopies, "partition", "partitions") + ". " + cmp.Or(c.CopyAdvice(), "The bundles have too little detail.")
+	return append(Headline(verdict.Undetermined.Word(), prose), collectLines(c)...)
 }
 
 // PartHeadline is narrate.LossHeadline with the partition's label.
