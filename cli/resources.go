@@ -57,8 +57,10 @@ func (o *resourceOptions) apply(f *pflag.FlagSet) error {
 func allowForReplicas(c *logdir.Case) {
 	const bytesPerReplica = 16 << 10
 	need := int64(0)
-	for range c.AllPartitions() {
-		need += bytesPerReplica
+	for p := range c.AllPartitions() {
+		if p.Collected == nil { // a bundle needs no more than the discovery has allowed
+			need += bytesPerReplica
+		}
 	}
 	debug.SetMemoryLimit(max(need, debug.SetMemoryLimit(-1)))
 }

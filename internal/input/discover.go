@@ -39,7 +39,7 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 		if found > 0 { // how many more will follow is not known, so each has its own estimate
 			logDirs++
 			entries += found
-			AllowForReplicas(entries)
+			allowForListings(entries)
 			bar.Finish()
 			bar = a.NewCount(fmt.Sprintf("listing log dir %d:", logDirs))
 		}
@@ -64,10 +64,10 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 	return c, nil
 }
 
-// AllowForReplicas raises Go's soft memory limit where the listings of a very large cluster would
-// fill it, and so keep the garbage collector running without pause.
-func AllowForReplicas(n int) {
-	const bytesPerReplica = 16 << 10
+// allowForListings raises Go's soft memory limit while a very large cluster is listed, which would
+// otherwise keep the garbage collector running without pause.
+func allowForListings(n int) {
+	const bytesPerReplica = 8 << 10
 	debug.SetMemoryLimit(max(int64(n)*bytesPerReplica, debug.SetMemoryLimit(-1)))
 }
 

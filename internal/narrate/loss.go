@@ -151,6 +151,9 @@ func UncommittedProse(name string, x *incident.Partition) string {
 
 // UndeterminedProse names a range that a hot copy lacks.
 func UndeterminedProse(u incident.Undetermined) string {
+	if u.Collect != "" {
+		return u.Why
+	}
 	return "broker " + u.Broker.Name + " lacks " + words.Offsets(u.From, u.To) + words.Prefixed(": ", u.Why)
 }
 

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"context"
+	"fmt"
 	"hash/crc32"
 	"iter"
 	"math"
@@ -104,6 +105,9 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[comparedItem, error] 
 				if r.Offset < from {
 					continue
 				}
+				if log.RecordsHashed() && !b.Control() {
+					r.Key, r.Value = showHash(r.Key), showHash(r.Value)
+				}
 				if !yield(recordItem(&b, &r), nil) {
 					return
 				}
@@ -113,6 +117,13 @@ func (d *diffSource) items(side int, from int64) iter.Seq2[comparedItem, error] 
 			}
 		}
 	}
+}
+
+func showHash(hash []byte) []byte {
+	if len(hash) == 0 {
+		return hash
+	}
+	return fmt.Appendf(nil, "(hash %x)", hash)
 }
 
 // comparedItem is an item with what comparing it takes.

@@ -151,8 +151,9 @@ func (w *Session) Headline() (narrate.Level, string) {
 	if hot := verdict.HotCopy(w.Source.Incident.HotCopies); hot != "" {
 		text += " " + hot
 	}
-	if v.TornCopies > 0 {
-		text += " " + verdict.BetterCopy
+	advice, commands := v.CollectAdvice()
+	for _, more := range append([]string{verdict.BundleScope(w.Source.Incident.Case), v.CopyAdvice(), advice}, commands...) {
+		text += words.Prefixed(" ", more)
 	}
 	return narrate.ClassLevel(class), text
 }
