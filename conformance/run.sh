@@ -65,13 +65,13 @@ export PYTHONDONTWRITEBYTECODE=1
 flags=()
 if [[ ${1:-} == --brokers ]]; then
 	shift
-	for version in 3.9.1 2.8.2; do
+	for version in 3.9.1 3.7.2 2.8.2; do
 		if newer_than "target/.lab-$version" "$lab"; then
 			mvn -q -B -Dstyle.color=never -f "$lab" -Dkafka.version="$version" dependency:copy-dependencies -DoutputDirectory="$PWD/target/lab-$version"
 			touch "target/.lab-$version"
 		fi
 	done
-	flags=(-tags broker -timeout 90m)
+	flags=(-tags broker -timeout 90m -p 1) # packages side by side would starve their brokers
 fi
 
 go test -count=1 -timeout 25m ${flags[@]+"${flags[@]}"} "$@" ./...

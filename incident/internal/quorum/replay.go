@@ -83,7 +83,7 @@ func surelyUnusable(f *logdir.File, checksCRC bool) bool {
 			return !hasRecords
 		case frame.Kind == segment.Zeros:
 			return true
-		case frame.Kind != segment.Batch:
+		case frame.Kind != segment.Batch || frame.Damage != nil && frame.End() == f.Size: // its length may only look torn
 			return checksCRC && !hasRecords
 		case frame.Damage != nil:
 			return checksCRC
