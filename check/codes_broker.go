@@ -2,7 +2,7 @@ package check
 
 // rebuildNode is how a node gets its metadata log from the quorum again. Whoever never votes may lose all
 // of it (KIP-595: observers); what a voter loses with it its entry voter-lost-state says.
-const rebuildNode = "If it only is a broker: stop it, move its __cluster_metadata-0 away, start it. A voter forgets its vote with that directory: see kafsck explain voter-lost-state first, and never do two at a time."
+const rebuildNode = "If it only is a broker: stop it, move its __cluster_metadata-0 away, and start it unless kafsck predict start then warns of -stray. A voter forgets its vote with that directory: see kafsck explain voter-lost-state first, and never do two at a time."
 
 // logDirCodes are about the files of a log directory and of a whole broker.
 var logDirCodes = []Code{

@@ -153,6 +153,7 @@ func TestStartAfterMetadataDamage(t *testing.T) {
 	t.Parallel()
 	const (
 		plain, twoDisks, dynamic = "kraft-nodes/plain/broker-1", "kraft-nodes/trimmed/broker-1", "kraft-nodes/dynamic/broker-1"
+		pair                     = "kraft-nodes/pair"
 		otherID                  = "b3RoZXItaWQtMDAwMDAwMQ"
 	)
 	for _, c := range []struct {
@@ -170,6 +171,9 @@ func TestStartAfterMetadataDamage(t *testing.T) {
 		{"one disk of another cluster", twoDisks, func(s scene) { s.replace("d1/meta.properties", "cluster.id=.*", "cluster.id="+otherID) }, "FAILS.*this disk of broker 1"},
 		{"metadata disk offline", twoDisks, func(s scene) { s.replace("d0/first-0/partition.metadata", "version: ", "") }, "^FAILS broker 1 stops, because"},
 		{"cleaner checkpoint", plain, func(s scene) { s.replace("cleaner-offset-checkpoint", "^", "x") }, "^FAILS"},
+		{"empty cluster id beside others", pair, func(s scene) { s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id=") }, "MAY FAIL.*is empty"},
+		{"broker ahead of its quorum", pair, func(s scene) { s.replace("broker-1/"+metadataLog+"quorum-state", `Epoch":2`, `Epoch":7`) }, "^MAY FAIL.*epoch 7"},
+		{"broker that voted for itself", pair, func(s scene) { s.replace("broker-1/"+metadataLog+"quorum-state", `votedId":-1`, `votedId":1`) }, "^MAY FAIL"},
 		{"the only controller fails", threeBrokers, func(s scene) { s.remove("broker-9/meta.properties") }, "BLOCKED brokers 1, 2 and 3"},
 	} {
 		runScene(t, c.name, c.recording, func(s scene) {
@@ -184,6 +188,14 @@ func TestStartAfterMetadataDamage(t *testing.T) {
 	runScene(t, "another topic id", plain, func(s scene) {
 		s.replace("first-0/partition.metadata", "topic_id: .*", "topic_id: "+otherID)
 		s.agree(1, "-stray")
+	})
+	runScene(t, "broker without its metadata log", pair, func(s scene) {
+		s.remove("broker-1/" + metadataLog)
+		s.expect("predict start", 0, "CAUTION broker-1/third-0: .*-stray")
+	})
+	runScene(t, "new directory id", plain, func(s scene) {
+		s.replace("meta.properties", "directory.id=.*", "")
+		s.expect("predict start", 0, "CAUTION first-0, .*may not elect")
 	})
 	runScene(t, "no metadata directory", plain, func(s scene) {
 		s.remove(metadataLog)

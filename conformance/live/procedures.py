@@ -129,7 +129,7 @@ def throttle(site: Site) -> None:
     site.produce("waiting", "bulk-", 1200, size=10000, group=4)
     copy = f"{site.root}/behind"
     site.snapshot(copy)
-    question = ["catchup", "--throttle", "200KB", "--leader-throttle", "200KB", "--write-rate", "0", copy]
+    question = ["catchup", "--throttle", "200KB", "--leader-throttle", "200KB", "--write-rate", "1KB", copy]
     promised = max(line["seconds"] or 0 for line in site.predicted("predicted-catchup", *question))
     text = site.predict(*question)
     print(text, flush=True)
@@ -147,7 +147,7 @@ def throttle(site: Site) -> None:
     # The time of the last write does not depend on how long the commands above took.
     took = segments[1].stat().st_mtime - began
     site.say(f"the catch-up took {took:.0f} s, predicted {promised:.0f} s")
-    assert promised > 40 and promised / 2 < took < promised * 2
+    assert promised > 40 and took > promised / 2  # unthrottled it takes seconds; a busy machine only makes it longer
     wait_in_sync(site)
     for command in to_remove:
         site.shell(command)

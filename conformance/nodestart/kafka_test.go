@@ -157,8 +157,8 @@ const quickStart = `controller.listener.names=CONTROLLER
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 controller.quorum.election.timeout.ms=100
 controller.quorum.append.linger.ms=1
-broker.heartbeat.interval.ms=100
-broker.session.timeout.ms=1500
+broker.heartbeat.interval.ms=250
+broker.session.timeout.ms=2000
 controlled.shutdown.enable=false
 log.cleaner.dedupe.buffer.size=2097152
 log.index.size.max.bytes=4096

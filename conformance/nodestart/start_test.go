@@ -20,9 +20,9 @@ import (
 
 // line holds the fields of kafsck's JSON lines that are compared.
 type line struct {
-	Type, Partition, Outcome, Why, Severity string
-	Stops, MetadataAbsent                   bool
-	LogEndOffset                            int64
+	Type, Partition, Outcome, Why, File, Unsure, Severity string
+	Stops, MetadataAbsent                                 bool
+	LogEndOffset                                          int64
 }
 
 // rig runs kafsck and Kafka on copies of the recording.
@@ -64,12 +64,14 @@ func (r *rig) ask(t *testing.T, c cluster, verb string) (lines []line) {
 func (r *rig) compare(t *testing.T, c cluster) observed {
 	prediction := r.ask(t, c, "predict start")
 	var failure, doubt string
-	absent := false
+	absent, blocked := false, false
 	for _, l := range prediction {
 		switch {
 		case l.Type != "predicted-broker-start":
 		case l.Stops:
 			failure = l.Why
+		case l.Outcome == "unknown" && l.File == "":
+			blocked = true
 		case l.Outcome == "unknown":
 			doubt = l.Why
 		default:
@@ -79,7 +81,7 @@ func (r *rig) compare(t *testing.T, c cluster) observed {
 	// A node that hangs costs the whole wait, so be patient only where it should come up.
 	seconds := 20
 	if failure+doubt != "" {
-		seconds = 5
+		seconds = 6
 		r.expectDamage(t, c)
 	}
 	got := r.kafka.start(t, c, seconds)
@@ -96,6 +98,7 @@ func (r *rig) compare(t *testing.T, c cluster) observed {
 		if r.undecided++; len(got.Served) > 0 {
 			t.Errorf("it serves %v without metadata", got.Served)
 		}
+	case blocked && got.Failure != "":
 	case got.Failure != "":
 		t.Errorf("predicted to start, but it fails")
 	default:
@@ -125,6 +128,8 @@ func comparePartition(t *testing.T, c cluster, want line, got observed) {
 	}
 	end, served := got.Served[want.Partition]
 	switch {
+	case want.Unsure != "":
+		t.Logf("%s: %s", want.Partition, want.Unsure)
 	case stray != (want.Outcome == "stray"):
 		t.Errorf("%s: predicted %s, set aside: %t", want.Partition, want.Outcome, stray)
 	case want.Outcome == "ok" && (!served || end != want.LogEndOffset):

@@ -51,7 +51,7 @@ var startWords = map[StartEffects][2]string{
 	0:                 {"OK", "nothing of value is deleted or cut"},
 	StartFails:        {"FAILS", "the start fails, or a log directory goes offline"},
 	StartMayFail:      {"MAY FAIL", "the node may stop, hang or come up with wrong metadata; do not start it as it is"},
-	StartBlocked:      {"BLOCKED", "no node comes up until a majority of the controllers does"},
+	StartBlocked:      {"BLOCKED", "the start depends on a majority of the controllers, and too few of them are fit to start"},
 	StartStale:        {"WARNING", "the cluster metadata are older than these logs or incomplete, so the leaders and what their followers truncate are a guess; add a controller's metadata directory"},
 	StartForgets:      {"DO NOT START", "the cluster would forget metadata, and set the partitions of forgotten topics aside as -stray. Save every __cluster_metadata-0 first: the copies on brokers may be the last ones"},
 	StartTruncates:    {"KEEP STOPPED", "following the leader truncates records that the leader lacks"},

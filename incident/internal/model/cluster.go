@@ -56,6 +56,14 @@ func IsRunning(cl *Cluster, id int32) bool {
 	return last.Kind != kraft.Unregistered && !last.Fenced
 }
 
+// IsDedicatedController reports whether a node has a metadata log, but neither partitions nor a
+// registration as a broker.
+func (cl *Cluster) IsDedicatedController(b *logdir.Broker) bool {
+	return cl.Metadata != nil && b.IDKnown && cl.Metadata.Brokers[b.ID] == nil &&
+		slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) &&
+		!slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
+}
+
 // VoterIDs are the ids of the metadata quorum, as far as the inputs name them.
 func VoterIDs(cl *Cluster) []int32 {
 	newest := cl.Metadata

@@ -39,7 +39,7 @@ type BrokerStart struct {
 	MetadataAbsent bool
 	// Doubt says why DoubtFile may make the start fail, where the model cannot decide; "" mostly.
 	Doubt, DoubtFile string
-	// Blocked: too few voters start for a quorum, so this node does not come up either.
+	// Blocked: too few voters are fit to start, and this node depends on them.
 	Blocked bool
 }
 

@@ -14,6 +14,9 @@ import (
 // identityObstacles compares the meta.properties of a node with what the cluster metadata record
 // about it. They stand in for server.properties, which is not among the inputs.
 func identityObstacles(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) []obstacle {
+	if m := b.Dirs[0].Meta; m != nil && m.Malformed == nil && m.Version >= 1 && m.ClusterID == "" && cl.ID != "" {
+		return []obstacle{{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("its cluster.id is empty, but other nodes have %s (INCONSISTENT_CLUSTER_ID)", cl.ID)}}
+	}
 	if cl.Metadata == nil || !b.IDKnown || !wholeMeta(b.Dirs[0]) {
 		return nil
 	}
@@ -112,6 +115,29 @@ func unknownNode(cl *model.Cluster, b *logdir.Broker) obstacle {
 		return obstacle{}
 	}
 	return obstacle{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("it has node.id=%d, but the metadata know no such broker or voter: compare it with server.properties", b.ID)}
+}
+
+// electionObstacle finds a quorum-state with which a node that is no voter cannot follow the quorum.
+func electionObstacle(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, dir *logdir.Partition) obstacle {
+	q, voters := dir.QuorumState, model.VoterIDs(cl)
+	if q == nil || q.Malformed != nil || cl.Metadata == nil || !b.IDKnown || len(voters) == 0 || slices.Contains(voters, b.ID) {
+		return obstacle{}
+	}
+	if q.VotedID == b.ID && cl.Metadata.KRaftVersion == 0 {
+		return obstacle{file: dir.QuorumStateFile.Path, why: "it says that this node stood for election, but the node is no voter"}
+	}
+	newest, seen := int32(0), 0
+	for _, c := range cl.MetadataCopies {
+		if v := c.Dir.QuorumState; slices.Contains(voters, c.Broker.ID) && !inc.CopiedRunning(c.Broker) {
+			if newest, seen = max(newest, c.Log.RaftEpoch), seen+1; v != nil {
+				newest = max(newest, v.LeaderEpoch)
+			}
+		}
+	}
+	if seen < len(voters) || q.LeaderEpoch <= newest+1 { // the voters' start begins one more epoch
+		return obstacle{}
+	}
+	return obstacle{file: dir.QuorumStateFile.Path, why: fmt.Sprintf("it names raft epoch %d, so the node ignores its voters, which are at epoch %d", q.LeaderEpoch, newest)}
 }
 
 // voterAbsent reports whether one of the voters is not among the inputs.

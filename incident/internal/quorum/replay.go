@@ -40,6 +40,9 @@ func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
 	end := c.Log.EndOffset
 	if loaded != nil {
 		end = loaded.LogEndOffset
+		if end >= from && loaded.Epochs.Latest() > c.Log.RaftEpoch {
+			return obstacle{file: c.Dir.Dir, why: "recovery takes a damaged raft epoch for the newest, so this log and those of other nodes seem to diverge"}
+		}
 		for _, d := range c.Log.Damaged {
 			if end >= from && isReplayed(c.Dir, d, loaded.Segments, from) {
 				return obstacle{file: path.Join(c.Dir.Dir, d.File), why: "recovery leaves a damaged batch in the metadata log, and the node replays it"}

@@ -55,6 +55,7 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 		return nil, err
 	}
 	s.Errors = append(s.Errors, unread...)
+	st.addCautions(s)
 	if !s.Stops() {
 		s.DoubtFile, s.Doubt = worst.file, worst.why
 	}
@@ -79,6 +80,9 @@ func (st *Starter) worstObstacle(node *logdir.Broker, unread *[]logdir.PathError
 	if ok && state.dir != nil && state.end == 0 && len(model.VoterIDs(st.cl)) == 0 && !neverStarted(st.cl) {
 		all = append(all, obstacle{file: state.dir.Dir, why: "the metadata log is empty. If this node is the only voter, it never comes up or renames every partition to -stray"})
 	}
+	if st.lost == nil && state.dir != nil {
+		all = append(all, electionObstacle(st.inc, st.cl, node, state.dir))
+	}
 	for _, o := range append(all, identityObstacles(st.inc, st.cl, node)...) {
 		if worst.why == "" || o.certain && !worst.certain {
 			worst = o
@@ -87,14 +91,14 @@ func (st *Starter) worstObstacle(node *logdir.Broker, unread *[]logdir.PathError
 	return worst
 }
 
-// MarkBlocked marks the cluster's nodes that would start, but have no quorum to join.
+// MarkBlocked marks the cluster's nodes that would start, but have no sound quorum to join.
 func (st *Starter) MarkBlocked(starts []*model.BrokerStart) {
 	var down []*logdir.Broker
 	var sound []*model.BrokerStart
 	for _, s := range starts {
 		switch {
 		case s.Cluster != st.cl:
-		case s.Stops() || s.Doubt != "":
+		case s.Stops() || s.Doubt != "" || s.MetadataLoss != "":
 			down = append(down, s.Started.Broker)
 		default:
 			sound = append(sound, s)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -58,6 +59,7 @@ func (t *Starts) Print(w io.Writer) error {
 	if slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
 		context = append(page.Wrap("ONLY IF ", "__cluster_metadata-0 still exists elsewhere: these inputs have none. If it is gone from the only voter, do not start: every partition would be renamed to -stray. kafsck export saves the records."), context...)
 	}
+	context = append(t.cautions(), context...)
 	body := append(t.verdicts(), context...)
 	for _, b := range t.Brokers {
 		body = append(body, t.block(b)...)
@@ -70,6 +72,24 @@ func (t *Starts) Print(w io.Writer) error {
 	}
 	out = slices.Concat(out, page.Paragraphs(body, foot), next)
 	return page.Write(w, out)
+}
+
+// cautions states once each thing that the prediction had to leave open, with its directories.
+func (t *Starts) cautions() (out []string) {
+	dirs := map[string][]string{}
+	for _, b := range t.Brokers {
+		for _, d := range b.Dirs {
+			for _, sp := range d.Partitions {
+				if sp.Unsure != "" && sp.Stray == "" {
+					dirs[sp.Unsure] = append(dirs[sp.Unsure], visible.Escape(sp.Partition.Dir))
+				}
+			}
+		}
+	}
+	for _, why := range slices.Sorted(maps.Keys(dirs)) {
+		out = append(out, page.Wrap("CAUTION ", words.Some(dirs[why], 3)+": "+why)...)
+	}
+	return out
 }
 
 // block is a broker's log directories and the partitions of which there is something to tell.

@@ -69,17 +69,8 @@ func (t *Starts) verdicts() []string {
 	return out
 }
 
-// controller reports whether a node is no broker: the metadata have no registration of it, and its
-// disks no partition.
-func (t *Starts) controller(b *incident.BrokerStart) bool {
-	if b.Cluster.Metadata == nil || !b.Broker.Known || t.total(b).dirs > 0 || b.Cluster.Metadata.Brokers[b.Broker.ID] != nil {
-		return false
-	}
-	return slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.LogDir.Metadata != nil })
-}
-
 func (t *Starts) who(b *incident.BrokerStart) string {
-	if t.controller(b) {
+	if b.Cluster.IsDedicatedController(b.Started.Broker) {
 		return "controller " + visible.Escape(b.Broker.Name)
 	}
 	return "broker " + visible.Escape(b.Broker.Name)
@@ -164,7 +155,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 		ok = "nothing is deleted or cut"
 	}
 	switch {
-	case t.controller(b):
+	case b.Cluster.IsDedicatedController(b.Started.Broker):
 		ok = "controller\x00" + ok
 	case slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.LogDir.Bare }):
 		ok = bareStart + ok + "; no broker starts on it without a meta.properties, see below"
