@@ -62,7 +62,7 @@ func Lookup(code finding.Code) (Code, bool) {
 // from the quorum, never from a repair.
 func Planned(f *finding.Finding) bool {
 	c, ok := Lookup(f.Code)
-	return ok && !strings.Contains("/"+f.At.File, "/__cluster_metadata-0/") && c.Plan > finding.Note && f.Severity >= c.Plan
+	return ok && !f.Unrepairable && !strings.Contains("/"+f.At.File, "/__cluster_metadata-0/") && c.Plan > finding.Note && f.Severity >= c.Plan
 }
 
 // Near returns the codes that a mistyped one may mean, best first, at most five:

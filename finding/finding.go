@@ -86,4 +86,6 @@ type Finding struct {
 	Next   string // the next command or act
 	// Listed: the gap list of the salvage that made this log names it, so that no plan mends it.
 	Listed bool
+	// Unrepairable: the inputs lack what a repair of it needs, so no plan is worth suggesting.
+	Unrepairable bool
 }

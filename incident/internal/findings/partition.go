@@ -54,6 +54,18 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	}
 	markSalvageGaps(inc, p)
 	addHolderEvidence(p)
+	markUnfillableGaps(p)
+}
+
+// markUnfillableGaps marks the findings about missing offsets that no other replica holds.
+func markUnfillableGaps(p *model.Partition) {
+	for i := range p.Findings {
+		f := &p.Findings[i]
+		if f.Code == "segment-gap" || f.Code == "offset-gap" || f.Code == "index-orphan" && f.Severity == finding.Loss {
+			whole, _, _ := holdersOf(p, f.At.Broker, f.At.From, f.At.To)
+			f.Unrepairable = len(whole) == 0 && !anyWhole(p, f)
+		}
+	}
 }
 
 // addHolderEvidence adds to the damage of batches what the other replicas have there.

@@ -173,6 +173,7 @@ func addSameTopicEvidence(inc *model.Inputs, list []finding.Finding) {
 		}
 		for p := range inc.Case.AllPartitions() {
 			if p.MetaFile != nil && p.MetaFile.Path == f.At.File && p.State == logdir.Live {
+				f.Unrepairable = !outvotedByTwins(inc, p)
 				if e := sameTopic(inc, p); e != nil {
 					f.Evidence = append(f.Evidence, *e)
 				}
@@ -180,6 +181,27 @@ func addSameTopicEvidence(inc *model.Inputs, list []finding.Finding) {
 			}
 		}
 	}
+}
+
+// outvotedByTwins reports whether most replicas of a partition have another topic id than own, and
+// the same records. Only then does a plan rewrite its id.
+func outvotedByTwins(inc *model.Inputs, own *logdir.Partition) bool {
+	lead := 0
+	for p := range inc.Case.AllPartitions() {
+		switch {
+		case p.State != logdir.Live || !p.HasTopicID || p.Name() != own.Name():
+		case p.TopicID == own.TopicID:
+			lead--
+		case inc.Options.FilesOnly:
+			lead++
+		default:
+			if same, err := OneTopic(own, p); err != nil || !same {
+				return false
+			}
+			lead++
+		}
+	}
+	return lead > 0
 }
 
 // adviseOnDuplicates adds to the last finding how two live directories of one broker differ, and which to

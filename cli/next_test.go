@@ -1,0 +1,84 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+)
+
+var (
+	advisedCommand = regexp.MustCompile(`(?m)(?:^ +|: )kafsck (.*?)(?: +\(.*)?$`)
+	emptyAnswer    = regexp.MustCompile(`^(NOTHING|NO REPAIR|no replica)`)
+)
+
+// adviceFollower runs the commands that kafsck prints after "Next:", and those that they print.
+type adviceFollower struct {
+	*testing.T
+	seen map[string]bool
+}
+
+func (f adviceFollower) follow(from, text string) {
+	_, advice, found := strings.Cut(text, "\nNext")
+	if !found {
+		return
+	}
+	for _, m := range advisedCommand.FindAllStringSubmatch(advice, -1) {
+		command := m[1]
+		args := strings.Fields(strings.ReplaceAll(command, "'", ""))
+		// FILE is a placeholder. A plan is applied by the Next of the command that writes it.
+		if f.seen[command] || slices.Contains(args, "FILE") || args[0] == "tui" || strings.HasPrefix(command, "repair apply plan.json") {
+			continue
+		}
+		f.seen[command] = true
+		if i := slices.Index(args, "--out"); i >= 0 {
+			args[i+1] = filepath.Join(f.TempDir(), filepath.Base(args[i+1]))
+		}
+		code, out, errs := kafsck(args...)
+		emptyPlan := strings.HasPrefix(command, "repair plan") && !strings.Contains(out, "kafsck repair apply")
+		if code >= int(exit.Refused) || emptyPlan || emptyAnswer.MatchString(out) {
+			f.Errorf("%q advises %q, which ends with exit code %d:\n%.600s", from, command, code, errs+out)
+		} else if !strings.HasPrefix(command, "repair apply") {
+			f.follow(command, out)
+		}
+	}
+}
+
+func TestEveryNextWorks(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "every verb and its advice on recordings and damaged cases")
+	t.Parallel()
+	var inputs []string
+	for _, name := range slices.Concat([]string{"cases", "pairs", "busy-elections", "kraft-nodes", "base"}, fixture.Names) {
+		pattern := "*"
+		if slices.Contains(fixture.Names, name) {
+			pattern = "stage*"
+		}
+		paths, err := filepath.Glob(filepath.Join(fixture.Unpack(t, name), pattern))
+		if err != nil {
+			t.Fatal(err)
+		}
+		inputs = append(inputs, paths...)
+	}
+	followed := 0
+	for i, dir := range inputs {
+		if info, err := os.Stat(dir); err != nil || !info.IsDir() || i%8 != 0 && os.Getenv("KAFSCK_EVERY") == "" {
+			continue
+		}
+		t.Run(filepath.Base(filepath.Dir(dir))+"-"+filepath.Base(dir), func(t *testing.T) {
+			f := adviceFollower{t, map[string]bool{}}
+			for _, verb := range []string{"", "loss", "diff", "check", "epochs", "history", "groups", "txns", "ls", "predict start", "predict leader", "predict catchup", "repair plan", "salvage"} {
+				_, out, _ := kafsck(append(strings.Fields(verb), dir)...)
+				f.follow("kafsck "+verb, out)
+			}
+			followed += len(f.seen)
+		})
+	}
+	if t.Logf("%d commands followed", followed); followed == 0 {
+		t.Error("no advice was recognised")
+	}
+}
