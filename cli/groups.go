@@ -83,7 +83,7 @@ Only records that survived compaction are visible, and only in the partitions of
 __consumer_offsets among the inputs; the hash of its name assigns a group to one
 of them. Only a running coordinator knows whether a member is still alive.` + pathHelp + exitHelp(
 			"0  done",
-			"1  a position lies beyond the log end, or above records that were replaced",
+			"1  a position lies beyond the log end, or above records that were replaced, or a group had read lost records",
 			"2  something could not be read, no partition of __consumer_offsets is among the inputs, or not the one in which the",
 			"   group asked for lives (3: both)"),
 		Example: `  kafsck groups copies/

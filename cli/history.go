@@ -222,7 +222,7 @@ func (r *historyRun) open(cmd *cobra.Command, c *logdir.Case, args []string, opt
 	if len(s.inc.Errors) > 0 {
 		r.app.Fail(exit.Incomplete)
 	}
-	s.scope.Brokers = len(c.Brokers)
+	s.scope.CountNodes(s.inc)
 	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
 	s.paths = s.newPaths(cmd, args, &r.o.input, len(opt.ServerLogs) > 0)
 	return s, nil

@@ -105,7 +105,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	if s.scope.Bundles = input.BundleScope(c); s.scope.Bundles != "" && a.JSON {
 		c.Notes = append(c.Notes, logdir.Note{Kind: logdir.NoteBundles, Paths: args, Text: s.scope.Bundles})
 	}
-	s.scope.Brokers = len(c.Brokers)
+	s.scope.CountNodes(s.inc)
 	s.scope.MetadataLogs = s.metadataLogs()
 	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
 	s.paths = s.newPaths(cmd, args, in, len(opt.ServerLogs) > 0)

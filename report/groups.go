@@ -94,6 +94,8 @@ type groupOffsetLine struct {
 	Finds            string   `json:"finds"`
 	From             *int64   `json:"from"`
 	To               *int64   `json:"to"`
+	LostFrom         *int64   `json:"lostFrom,omitempty"`
+	LostTo           *int64   `json:"lostTo,omitempty"`
 	EpochRead        *int32   `json:"epochRead"`
 	EpochByTime      bool     `json:"epochByTime"`
 	Leader           brokerID `json:"leader"`
@@ -174,6 +176,9 @@ func positionOf(v *incident.GroupView, p *incident.GroupPosition) groupOffsetLin
 		l.Finds = "deleted"
 		l.Time, l.TimeMs = timestamp(p.AtMs)
 		return l
+	}
+	if m.ReadLost() {
+		l.LostFrom, l.LostTo = &m.LostFrom, &m.LostTo
 	}
 	l.Offset, l.Metadata = &p.Offset, &p.Metadata
 	l.Time, l.TimeMs = timestamp(p.CommitMs)

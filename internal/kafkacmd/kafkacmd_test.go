@@ -15,6 +15,7 @@ func TestCommandsByRelease(t *testing.T) {
 		"HOST:2181 --alter --entity-type brokers --entity-name 1":  Alter(v(2, 8), "brokers", "1"),
 		"HOST:9092 --alter --entity-type brokers --entity-default": Alter(v(3, 9), "brokers", ""),
 		"HOST:9092 abort --topic t --partition 3":                  Transactions("abort", "t", 3),
+		"g --topic t:3 --reset-offsets --to-offset 7 --dry-run":    ResetOffset("g", "t", 3, 7),
 		"--ignore-formatted":                                       Format("id", false),
 		"--ignore-formatted --no-initial-controllers":              Format("id", true),
 		"remove advertised.listeners":                              {ControllerOnly(v(3, 8))},

@@ -318,7 +318,14 @@ func reportLeaderBehind(p *model.Partition) {
 		evidence = append(evidence, model.Evidencef("broker %s ends at %d, %s offsets above the leader's end; %s of them lie below its stored high watermark", d.B.Broker.Name, d.To, words.Comma(d.To-d.From), words.Comma(below)))
 	}
 	counts := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && longest != nil && lossOverlaps(&l, longest) })
-	if longest == nil || !counts {
+	if longest == nil {
+		return
+	}
+	if !counts {
+		if !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == "divergence" }) {
+			addRangeFinding(p, "divergence", finding.Warning, longest.B, longest.From, longest.To,
+				fmt.Sprintf("broker %s holds %s, which the leader lacks; nothing proves that they were ever committed", longest.B.Broker.Name, words.Offsets(longest.From, longest.To)), evidence...)
+		}
 		return
 	}
 	if leader.Log.LatestEpoch() <= longest.B.Log.Lineage.Latest() {

@@ -50,28 +50,18 @@ func (j *Finder) PlacedCommits() []placed {
 		}
 		switch {
 		case c.LeaderEpoch >= 0:
-			if !recreatedSince(j.p, &c) {
+			if !topics.RecreatedSince(j.p, &c) {
 				j.placed = append(j.placed, placed{c, c.LeaderEpoch, false})
 			}
 		default:
 			if e, ok := epochInForce(j.p, c.CommitMs); ok {
 				j.placed = append(j.placed, placed{c, e, true})
-			} else if !recreatedSince(j.p, &c) {
+			} else if !topics.RecreatedSince(j.p, &c) {
 				j.unplaced = append(j.unplaced, c)
 			}
 		}
 	}
 	return j.placed
-}
-
-// recreatedSince reports whether a commit without topic id is older than the topic
-// that has its name now.
-func recreatedSince(p *model.Partition, c *topics.Commit) bool {
-	if !c.TopicID.IsZero() || p.Metadata.Part == nil || c.CommitMs < 0 || len(p.Metadata.Part.Changes) == 0 {
-		return false
-	}
-	first := &p.Metadata.Part.Changes[0]
-	return !first.FromSnapshot && c.CommitMs < first.TimeMs
 }
 
 // epochInForce returns the last epoch with a leader at a given time. ok is false outside the metadata's

@@ -2,9 +2,11 @@ package topics
 
 import (
 	"fmt"
+	"slices"
 
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/kraft"
 )
 
 // MeetingKind says how a group's position lies to the log that it points into.
@@ -49,11 +51,47 @@ type Meeting struct {
 	Broker model.BrokerRef
 	Basis  string
 	Why    string // Unknown: why
-	Absent bool   // Unknown: no copy of the partition is among the inputs
+	// LostFrom and LostTo: an earlier commit shows that the group had read these offsets before they
+	// were lost, and it has resumed since. Both are 0 otherwise.
+	LostFrom, LostTo int64
+	Absent           bool // Unknown: no copy of the partition is among the inputs
 }
 
 // Harmful reports whether the group is reset or misses records.
 func (m *Meeting) Harmful() bool { return m.Kind == BeyondEnd || m.Kind == Replaced }
+
+// ReadLost reports whether the group had read records that were lost, and has resumed since.
+func (m *Meeting) ReadLost() bool { return m.LostFrom < m.LostTo }
+
+// addLostReads looks among a group's commits for earlier ones on a fork that the leader's log has left.
+func (m *Meeting) addLostReads(now *Commit, history []Commit, p *model.Partition) {
+	for i := range history {
+		c := &history[i]
+		if c.Deleted || c.Pending || c.AtMs >= now.AtMs || !c.BelongsTo(p) || RecreatedSince(p, c) {
+			continue
+		}
+		then := c.Meet(p)
+		if !then.Harmful() || then.Epoch < 0 || then.Epoch >= p.LatestEpoch() {
+			continue
+		}
+		// Without an epoch in the commit, clocks that differ would look the same.
+		if then.ByTime && !slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && x.LeaderEpoch > then.Epoch }) {
+			continue
+		}
+		if c.Offset > m.LostTo {
+			m.LostFrom, m.LostTo = then.From, c.Offset
+		}
+	}
+}
+
+// RecreatedSince reports whether a commit without topic id is older than the topic that has its name now.
+func RecreatedSince(p *model.Partition, c *Commit) bool {
+	if !c.TopicID.IsZero() || p.Metadata.Part == nil || c.CommitMs < 0 || len(p.Metadata.Part.Changes) == 0 {
+		return false
+	}
+	first := &p.Metadata.Part.Changes[0]
+	return !first.FromSnapshot && c.CommitMs < first.TimeMs
+}
 
 // Meet looks where the commit's position lies in the logs of p. p nil: no copy of the
 // partition is among the inputs.

@@ -108,6 +108,9 @@ func (v *GroupView) count(is func(m *Meeting) bool) int {
 // Harmed counts the positions at which the group is reset or misses records.
 func (v *GroupView) Harmed() int { return v.count((*Meeting).Harmful) }
 
+// ReadLost counts the positions at which the group has resumed after reading records that were lost.
+func (v *GroupView) ReadLost() int { return v.count((*Meeting).ReadLost) }
+
 // Live counts positions that are not deleted.
 func (v *GroupView) Live() int { return v.count(func(*Meeting) bool { return true }) }
 
@@ -282,6 +285,12 @@ func (vs GroupViews) Wants() func(topic string, partition int32) bool {
 
 // Meet holds the positions in p against its log.
 func (vs GroupViews) Meet(p *model.Partition) {
+	history := map[string][]Commit{}
+	if len(vs) > 0 && p.Ruling.LeaderCopy != nil && p.LatestEpoch() > 0 {
+		for _, c := range vs[0].list.store.commits(p.Topic, p.Number) {
+			history[c.Group] = append(history[c.Group], c)
+		}
+	}
 	for _, i := range vs.logs()[nameAndNumber{p.Topic, p.Number}] {
 		l := vs[0].list
 		x := &l.placed[i]
@@ -289,7 +298,11 @@ func (vs GroupViews) Meet(p *model.Partition) {
 			continue
 		}
 		if c := l.store.commit(x.row); !x.met || c.BelongsTo(p) {
-			l.meet(x, c.Meet(p))
+			m := c.Meet(p)
+			if !m.Harmful() && !x.pending {
+				m.addLostReads(&c, history[c.Group], p)
+			}
+			l.meet(x, m)
 			x.met = true
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"kafsck/incident"
+	"kafsck/internal/kafkacmd"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/internaltopic"
@@ -104,15 +105,17 @@ func (t *Groups) byRank() []*incident.GroupView {
 
 func dead(v *incident.GroupView) bool { return v.State == nil || v.State.State == "Dead" }
 
-// rank orders groups: in trouble, with positions, without.
+// rank orders groups: stranded, with lost reads, with positions, without.
 func rank(v *incident.GroupView) int {
 	switch {
 	case v.Harmed() > 0:
 		return 0
-	case v.Live() > 0:
+	case v.ReadLost() > 0:
 		return 1
+	case v.Live() > 0:
+		return 2
 	}
-	return 2
+	return 3
 }
 
 func (t *Groups) harmed() int {
@@ -167,6 +170,7 @@ func (t *Groups) verdict() (first, prose string) {
 		if unknown > 0 {
 			rest += fmt.Sprintf("; %s could not be checked", words.Comma(unknown))
 		}
+		rest += words.Prefixed("; ", t.lostReads())
 		var parts []string
 		if n := by[incident.BeyondEnd]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%s beyond the log end", words.Count(n, "position lies", "positions lie")))
@@ -176,6 +180,8 @@ func (t *Groups) verdict() (first, prose string) {
 		}
 		return "STRANDED ", fmt.Sprintf("%s of %s cannot resume where %s stopped: %s%s (%s)", words.Comma(t.harmed()), words.Count(len(t.Views), "group", "groups"),
 			words.Plural(t.harmed(), "it", "they"), words.List(parts), rest, what)
+	case t.lostReads() != "":
+		return "READ LOST ", t.lostReads() + words.If(unknown > 0, "; "+words.Comma(unknown)+" could not be checked", "") + rest + " (" + what + ")"
 	case unknown == all && all > 0 && t.absent() == all:
 		return "POSITIONS ", what + "; the logs that they point into are not among the inputs, so they could not be checked"
 	case unknown == all && all > 0:
@@ -187,6 +193,21 @@ func (t *Groups) verdict() (first, prose string) {
 		return "OK? ", what + ": none lies beyond its log end or on records that were replaced, but not everything could be read" + rest
 	}
 	return "OK ", what + ": none lies beyond its log end or on records that were replaced" + rest
+}
+
+// lostReads names the groups that have resumed after reading lost records; "" if there are none.
+func (t *Groups) lostReads() string {
+	var names []string
+	positions := 0
+	for _, v := range t.Views {
+		if n := v.ReadLost(); n > 0 {
+			names, positions = append(names, visible.Escape(v.Group)), positions+n
+		}
+	}
+	if positions == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s had read records that were then lost, and resumed at %s", words.Some(names, 3), words.Count(positions, "position", "positions"))
 }
 
 // notHere is the note on a position whose log is not among the inputs.
@@ -322,8 +343,7 @@ func (t *Groups) next(order []*incident.GroupView) []string {
 			if !m.Harmful() {
 				continue
 			}
-			reset := visible.Command("kafka-consumer-groups.sh", "--bootstrap-server", "HOST:9092", "--group", p.Group,
-				"--topic", fmt.Sprintf("%s:%d", p.Topic, p.Partition), "--reset-offsets", "--to-offset", fmt.Sprint(min(m.From, m.LogEnd)), "--dry-run")
+			reset := visible.Command(kafkacmd.ResetOffset(p.Group, p.Topic, p.Partition, min(m.From, m.LogEnd))...)
 			parts := "with the group's consumers stopped, see what a reset would do (then --execute instead of --dry-run):"
 			if t.Scope.Brokers < 2 && m.Basis == "ruling" {
 				return append(page.Wrap("Next: ", parts), "  "+reset)
@@ -335,6 +355,9 @@ func (t *Groups) next(order []*incident.GroupView) []string {
 			}
 			return append(append(out, page.Wrap("", "Then, "+parts)...), "  "+reset)
 		}
+	}
+	if t.lostReads() != "" {
+		return []string{"Next: " + t.Paths.Again("loss")}
 	}
 	return nil
 }

@@ -65,7 +65,7 @@ func trouble(p *incident.GroupPosition) int {
 		return 3
 	case p.Meeting.Harmful():
 		return 0
-	case p.Meeting.Kind == incident.BelowStart:
+	case p.Meeting.Kind == incident.BelowStart || p.Meeting.ReadLost():
 		return 1
 	}
 	return 2
@@ -104,6 +104,9 @@ func row(p *incident.GroupPosition) []string {
 		notes = append(notes, "records below were replaced")
 	case incident.OtherTopic:
 		notes = append(notes, "of a topic that was deleted")
+	}
+	if m.ReadLost() {
+		notes = append(notes, "read lost "+words.Offsets(m.LostFrom, m.LostTo))
 	}
 	switch {
 	case p.Deleted:

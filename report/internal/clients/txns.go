@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/kafkacmd"
 	"kafsck/internal/narrate"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -281,7 +282,7 @@ func commands(x *incident.Partition, rows []openRow) []string {
 		n++
 		if n == 1 {
 			lines = append(lines, "", "  To end it on the running cluster: look, then abort (Kafka 3.0 and later; older brokers need the second form)",
-				"    "+visible.Command("kafka-transactions.sh", "--bootstrap-server", "HOST:9092", "describe-producers", "--topic", x.Topic, "--partition", fmt.Sprint(x.Number)))
+				"    "+visible.Command(kafkacmd.Transactions("describe-producers", x.Topic, x.Number)...))
 		}
 		lines = append(lines,
 			"    "+visible.Command(incident.AbortCommand(x, r.x)...),

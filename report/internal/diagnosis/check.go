@@ -411,7 +411,7 @@ func (t *Check) footer() []string {
 	switch t.Level {
 	case page.LevelFiles:
 		said = fmt.Sprintf("Checked: %s, %s, %s, %s: names, sizes and small files only; no record was read, %s of .log files are not verified (--level batches)",
-			words.Count(t.Scope.Brokers, "broker", "brokers"), words.Count(t.Scope.Partitions, "partition", "partitions"), words.Count(t.Scope.Replicas, "replica", "replicas"),
+			page.Nodes(t.Scope), words.Count(t.Scope.Partitions, "partition", "partitions"), words.Count(t.Scope.Replicas, "replica", "replicas"),
 			words.Count(t.Scope.Segments, "segment", "segments"), words.Count(t.Scope.Bytes, "byte", "bytes")) + page.ManifestClause(t.Scope)
 	case page.LevelRecords:
 		said = page.ScopeProse(t.Scope) + "; every record decoded"

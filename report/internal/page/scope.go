@@ -24,6 +24,8 @@ type Scope struct {
 	Brokers, Partitions, Replicas, Segments int
 	Batches, Bytes, BytesVerified           int64
 
+	Controllers int // how many of Brokers are dedicated controllers
+
 	Findings    [finding.Loss + 1]int // facts by severity
 	Divergences int                   // those that matter
 	Behind      int                   // followers that have not fetched everything: normal
@@ -141,8 +143,28 @@ func ManifestClause(s *Scope) string {
 	return "; " + Citation(s.Manifest)
 }
 
+// CountNodes counts the nodes among the inputs.
+func (s *Scope) CountNodes(inc *incident.Incident) {
+	s.Brokers, s.Controllers = len(inc.Case.Brokers), 0
+	for _, cl := range inc.Clusters {
+		for _, b := range cl.Brokers {
+			if cl.IsDedicatedController(b) {
+				s.Controllers++
+			}
+		}
+	}
+}
+
+// Nodes states the number of brokers, or of nodes if dedicated controllers are among them.
+func Nodes(s *Scope) string {
+	if s.Controllers > 0 {
+		return words.Count(s.Brokers, "node", "nodes")
+	}
+	return words.Count(s.Brokers, "broker", "brokers")
+}
+
 func (s *Scope) counted() string {
-	line := fmt.Sprintf("Checked: %s, %s, %s, %s, %s, %s", words.Count(s.Brokers, "broker", "brokers"), words.Count(s.Partitions, "partition", "partitions"),
+	line := fmt.Sprintf("Checked: %s, %s, %s, %s, %s, %s", Nodes(s), words.Count(s.Partitions, "partition", "partitions"),
 		words.Count(s.Replicas, "replica", "replicas"), words.Count(s.Segments, "segment", "segments"), words.Count(s.Batches, "batch", "batches"), words.Count(s.Bytes, "byte", "bytes"))
 	switch rest := s.Bytes - s.BytesVerified; {
 	case s.Batches == 0 && s.Partitions == 0 && s.MetadataLogs > 0:
