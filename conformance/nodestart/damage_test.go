@@ -95,12 +95,16 @@ func (d damager) damageBytes(b []byte) ([]byte, string) {
 	return b, fmt.Sprintf("has bit %d of byte %d of %d flipped", bit, at, len(b))
 }
 
-// damageBatch does what no checksum detects.
-func (d damager) damageBatch(b []byte) ([]byte, string) {
-	var starts []int
+func batchStarts(b []byte) (starts []int) {
 	for at := 0; at < len(b); at += 12 + int(binary.BigEndian.Uint32(b[at+8:])) {
 		starts = append(starts, at)
 	}
+	return starts
+}
+
+// damageBatch does what no checksum detects.
+func (d damager) damageBatch(b []byte) ([]byte, string) {
+	starts := batchStarts(b)
 	i := d.IntN(len(starts))
 	at, which := starts[i], fmt.Sprintf("batch %d of %d", i+1, len(starts))
 	if d.IntN(3) == 0 {
