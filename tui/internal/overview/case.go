@@ -115,8 +115,16 @@ func (s *caseScreen) sums() []string {
 	if t.Undetermined > 0 {
 		parts = append(parts, words.Comma(t.Undetermined)+" undetermined")
 	}
+	noun := "broker"
+	if s.w.Source != nil {
+		for _, cl := range s.w.Source.Incident.Clusters {
+			for _, b := range cl.Brokers {
+				noun = words.If(cl.IsDedicatedController(b), "node", noun)
+			}
+		}
+	}
 	return append(parts,
-		words.Count(len(s.w.Brokers), "broker", "brokers"),
+		words.Count(len(s.w.Brokers), noun, noun+"s"),
 		words.Count(len(s.w.Refs), "partition", "partitions"),
 		ui.HumanBytes(t.Bytes)+" read")
 }
