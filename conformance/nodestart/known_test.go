@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -22,6 +23,7 @@ func appendZeros(b []byte) []byte { return append(b, make([]byte, 100)...) }
 func TestLiveKnownDamage(t *testing.T) {
 	const segment, fails = "/first-0/00000000000000000000", -1
 	r := newRig(t)
+	r.failureWait = 120 // these nodes exit; none hangs
 	flipEpoch := func(last bool) func(*testing.T, []string) {
 		return func(t *testing.T, dirs []string) {
 			rewrite(t, dirs[0]+segment+".log", func(b []byte) []byte {
@@ -65,7 +67,11 @@ func TestLiveKnownDamage(t *testing.T) {
 			node := r.copy(t, c.shape)
 			c.damage(t, node.logDirs(1))
 			r.expectDamage(t, node)
-			if got := r.compare(t, node); (got.Failure != "") != (c.end == fails) || c.end != fails && got.Served["first-0"] != c.end {
+			got := r.compare(t, node)
+			if strings.HasPrefix(got.Failure, "not up after") {
+				t.Fatal("a timeout confirms nothing")
+			}
+			if (got.Failure != "") != (c.end == fails) || c.end != fails && got.Served["first-0"] != c.end {
 				t.Errorf("want the log end %d", c.end)
 			}
 		})

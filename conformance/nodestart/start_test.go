@@ -29,11 +29,12 @@ type line struct {
 type rig struct {
 	kafsck, recording string
 	kafka             *kafka
+	failureWait       int // seconds that a node gets if it is not expected to come up
 	undecided         int // starts that kafsck warned of without predicting the outcome
 }
 
 func newRig(t *testing.T) *rig {
-	r := &rig{kafsck: filepath.Join(t.TempDir(), "kafsck"), recording: fixture.Unpack(t, "kraft-nodes"), kafka: newKafka(t)}
+	r := &rig{kafsck: filepath.Join(t.TempDir(), "kafsck"), recording: fixture.Unpack(t, "kraft-nodes"), kafka: newKafka(t), failureWait: 6}
 	if out, err := exec.Command("go", "build", "-C", "../..", "-o", r.kafsck, ".").CombinedOutput(); err != nil {
 		t.Fatalf("building kafsck: %v\n%s", err, out)
 	}
@@ -81,7 +82,7 @@ func (r *rig) compare(t *testing.T, c cluster) observed {
 	// A node that hangs costs the whole wait, so be patient only where it should come up.
 	seconds := 20
 	if failure+doubt != "" {
-		seconds = 6
+		seconds = r.failureWait
 		r.expectDamage(t, c)
 	}
 	got := r.kafka.start(t, c, seconds)
