@@ -114,10 +114,10 @@ func runRepairPlan(ctx context.Context, a *console.App, cmd *cobra.Command, args
 		a.Aftermath = console.NothingWritten
 	}
 	file, err := repairrun.NewPlanFile(o.out, args)
-	defer file.Close()
 	if err != nil {
 		return err
 	}
+	defer file.Close()
 	c, opt, err := loadInputs(a, cmd, args, &o.input, &o.judge)
 	if err != nil {
 		return err

@@ -94,10 +94,10 @@ for kafsck repair apply. Cluster metadata are not salvaged.
 
 func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *salvageOptions) error {
 	file, err := o.beginOutput(ctx, a, args)
-	defer file.Close()
 	if err != nil {
 		return err
 	}
+	defer file.Close()
 	c, err := input.Discover(a, args, o.input.Brokers)
 	if err != nil {
 		return err

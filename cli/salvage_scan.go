@@ -47,10 +47,10 @@ func runSalvageScan(ctx context.Context, a *console.App, cmd *cobra.Command, arg
 		}
 	}
 	plan, err := o.beginOutput(ctx, a, keepOut)
-	defer plan.Close()
 	if err != nil {
 		return err
 	}
+	defer plan.Close()
 	opt := repair.CarveOptions{File: o.scan, Size: file.Size, Within: file.Within, WithinID: file.TopicID, Hash: o.out+o.plan != "", Hole: file.Hole, Match: o.input.Selects}
 	if len(args) > 0 {
 		c, err := input.Discover(a, args, o.input.Brokers)

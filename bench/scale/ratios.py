@@ -13,7 +13,7 @@ from measure import FULL, Run, generate, run, spawn
 TIMEOUT = 1800  # seconds
 ONE_PARTITION = "diff --partition orders.t000-0"
 # shape: command, yardstick, highest ratio
-GOALS = {
+GOALS: dict[str, list[tuple[str, str, float]]] = {
     "a": [("triage", "bare", 1.5), ("repair plan", "triage", 3)],
     "b": [("triage", "old triage", 1 / 8), (ONE_PARTITION, f"old {ONE_PARTITION}", 1 / 50)],
     "c": [("triage", "old triage", 1 / 8)],

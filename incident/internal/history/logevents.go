@@ -22,7 +22,7 @@ const maxTimelineGaps = 20
 
 // Add adds the events in the logs of a partition. A failed read is added to the partition's errors.
 func (t *Timeline) Add(p *model.Partition) {
-	t.names[model.ClusterPartition{p.Cluster, p.Name}] = p.TopicID
+	t.names[model.ClusterPartition{Cluster: p.Cluster, Name: p.Name}] = p.TopicID
 	writes := map[write]*TimelineEvent{}
 	var order []write
 	for _, c := range p.Copies {

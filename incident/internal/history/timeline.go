@@ -155,7 +155,7 @@ func (t *Timeline) metadata(h *History) {
 		list = append(list, e)
 	}
 	for _, p := range h.Partitions {
-		t.names[model.ClusterPartition{h.Cluster, p.Name}] = p.Topic.ID.String()
+		t.names[model.ClusterPartition{Cluster: h.Cluster, Name: p.Name}] = p.Topic.ID.String()
 		for i := range p.Changes {
 			c := &p.Changes[i]
 			e := event(h.Cluster, TimeLeadership)

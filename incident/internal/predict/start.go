@@ -60,7 +60,7 @@ func StartBrokers(inc *model.Inputs, ctx context.Context, opt StartOptions) (*mo
 		out.Brokers[i] = s
 		for _, d := range s.Dirs {
 			for _, sp := range d.Partitions {
-				out.ByDir[sp.Partition] = model.StartedDir{s, d, sp}
+				out.ByDir[sp.Partition] = model.StartedDir{Start: s, Dir: d, Partition: sp}
 			}
 		}
 	}

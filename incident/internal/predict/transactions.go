@@ -59,7 +59,7 @@ func (w *leaderPrediction) findBrokenTransactions(ctx context.Context, out *mode
 			found[key] = true
 			out.BrokenCount++
 			if len(out.Broken) < maxBroken {
-				out.Broken = append(out.Broken, model.BrokenTransaction{t.ProducerID, t.ProducerEpoch, t.First, t.Marker, t.State, h.Broker})
+				out.Broken = append(out.Broken, model.BrokenTransaction{ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, First: t.First, Marker: t.Marker, State: t.State, HeldBy: h.Broker})
 			}
 		}
 	}

@@ -33,7 +33,7 @@ func joinCopies(cl *model.Cluster) model.JoinedMetadata {
 	first := copies[0]
 	alone := func() {
 		out.Log = first.Log
-		out.Copies = []model.JoinedCopy{{first, kraft.Line{From: first.Log.StartOffset, To: first.Log.EndOffset, ForkAt: -1, Against: -1, RaftEpoch: -1, Other: -1, Adds: first.Log.Batches}}}
+		out.Copies = []model.JoinedCopy{{MetadataDir: first, Line: kraft.Line{From: first.Log.StartOffset, To: first.Log.EndOffset, ForkAt: -1, Against: -1, RaftEpoch: -1, Other: -1, Adds: first.Log.Batches}}}
 	}
 	if len(copies) == 1 && !hasDeletedFiles(first.Dir) {
 		if first.Log.Batches > 0 || first.Log.EndOffset > 0 {
@@ -65,7 +65,7 @@ func joinCopies(cl *model.Cluster) model.JoinedMetadata {
 	}
 	out.Log = m.Log
 	for i, c := range read {
-		out.Copies = append(out.Copies, model.JoinedCopy{c, m.Copies[i]})
+		out.Copies = append(out.Copies, model.JoinedCopy{MetadataDir: c, Line: m.Copies[i]})
 	}
 	return out
 }

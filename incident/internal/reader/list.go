@@ -83,11 +83,11 @@ func List(inc *model.Inputs) []*PartitionDirs {
 					}
 					switch {
 					case !p.HasTopicID:
-						nameless = append(nameless, model.ReplicaDir{b, p})
+						nameless = append(nameless, model.ReplicaDir{Broker: b, Dir: p})
 					case p.TopicCut:
-						cut = append(cut, model.ReplicaDir{b, p})
+						cut = append(cut, model.ReplicaDir{Broker: b, Dir: p})
 					default:
-						put(p.TopicID, p.Topic, model.ReplicaDir{b, p})
+						put(p.TopicID, p.Topic, model.ReplicaDir{Broker: b, Dir: p})
 					}
 				}
 			}

@@ -16,7 +16,7 @@ import (
 // indexServerLogs sorts the lines of --server-log by partition. A file that is not of
 // these brokers is an error.
 func indexServerLogs(inc *model.Inputs) {
-	inc.Lines = model.ServerLines{map[model.ClusterPartition][]model.LogLine{}, map[*model.Cluster][]model.LogLine{}}
+	inc.Lines = model.ServerLines{ByPartition: map[model.ClusterPartition][]model.LogLine{}, Others: map[*model.Cluster][]model.LogLine{}}
 	for _, f := range inc.Options.ServerLogs {
 		if f.Err != nil {
 			inc.Errors = append(inc.Errors, logdir.PathError{Path: f.Name, Err: fmt.Errorf("server log: %w; %d lines before it count", f.Err, f.Lines)})
@@ -38,7 +38,7 @@ func indexServerLogs(inc *model.Inputs) {
 		}
 		names, known, about := topicNames(inc, cl), partitionNames(cl), 0
 		for _, e := range f.Events {
-			l := model.LogLine{e, f.Name}
+			l := model.LogLine{Event: e, File: f.Name}
 			if l.Topic == "" && l.TopicID != "" {
 				l.Topic = names[l.TopicID]
 			}
@@ -46,7 +46,7 @@ func indexServerLogs(inc *model.Inputs) {
 				inc.Lines.Others[cl] = append(inc.Lines.Others[cl], l)
 				continue
 			}
-			k := model.ClusterPartition{cl, fmt.Sprintf("%s-%d", l.Topic, l.Partition)}
+			k := model.ClusterPartition{Cluster: cl, Name: fmt.Sprintf("%s-%d", l.Topic, l.Partition)}
 			inc.Lines.ByPartition[k] = append(inc.Lines.ByPartition[k], l)
 			if known[k.Name] {
 				about++

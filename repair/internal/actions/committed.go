@@ -81,7 +81,7 @@ func (w *dirPlanner) compareCommitted(c *plan.PlanCommitted, own []replica.Span,
 	differs, err := diff.Conflicts(theirs, mine, own)
 	w.Check(err)
 	if n := len(differs); n > 0 {
-		c.Others = append(c.Others, plan.PlanOther{o.Broker.ID, differs[0].From, differs[n-1].To})
+		c.Others = append(c.Others, plan.PlanOther{Broker: o.Broker.ID, From: differs[0].From, To: differs[n-1].To})
 	}
 	same, err := diff.Held(mine, theirs, own)
 	w.Check(err)

@@ -109,7 +109,6 @@ func (w *partitionBuilder) resolveConflictsOf(x *source, once map[conflictKey]st
 			w.report.Contradicted = addContradicted(w.report.Contradicted, &one)
 		}
 		list = list[:0]
-		return
 	}
 	for b := range x.batchesIn(zones) {
 		i, _ := placement.Search(zones, placement.PlaceOf(&b))
