@@ -72,14 +72,11 @@ schema: .build/jsonref ## the JSON reference and schema match the code
 .build/jsonref: $(wildcard tools/jsonref/*.go) tools/go.mod
 	go -C tools build -o ../$@ ./jsonref
 
-# apidiff exits with 0 whatever it finds.
 .PHONY: api
-api: .build/apidiff ## the exported Go API is compatible with the pinned release
-	@breaks=$$(.build/apidiff -m -incompatible testdata/release/api.zip kafsck) && \
-		if [[ -n $$breaks ]]; then echo "$$breaks"; exit 1; fi
-
-.build/apidiff: tools/go.mod
-	go -C tools build -o ../$@ golang.org/x/exp/cmd/apidiff
+api: ## the exported Go API is compatible with the pinned release
+	go -C tools test ./apicheck
+	go -C tools build -o ../.build/apicheck ./apicheck
+	.build/apicheck testdata/release/api.zip
 
 # The scripts in conformance/live have no annotations and are not checked.
 python = $(filter-out $(addprefix conformance/live/,forks.py parquet.py putback.py),$(wildcard conformance/*/*.py bench/*/*.py deploy/*/*.py tools/*.py))
