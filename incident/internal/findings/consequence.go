@@ -29,6 +29,9 @@ func gradeByLoad(ctx context.Context, p *model.Partition, c *model.Copy, list []
 	}
 	release, _ := p.Cluster.ReleaseFor(broker.Latest, false)
 	loaded, err := model.LoadCopy(ctx, c.Log.Partition, release)
+	if err != nil && ctx.Err() == nil {
+		p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
+	}
 	if err != nil || appleDouble.MatchString(loaded.Why) {
 		return list
 	}
