@@ -88,10 +88,7 @@ var product = rules{
 			"internal/metrics",
 			"internal/archive", "internal/exit", "internal/outfile", "internal/verdict", "internal/visible", "internal/words", "logdir", "report",
 		},
-		"internal/input": {
-			"internal/bundle", "internal/registry", "check", "checkpoint", "commitment", "incident", "internal/archive", "internal/console", "internal/exit", "internal/parse", "internal/rofs",
-			"internal/textfile", "internal/visible", "internal/wire", "internal/words", "internaltopic", "logdir", "repair", "segment", "serverlog",
-		},
+		"internal/input": {"check", "checkpoint", "commitment", "incident", "internal/archive", "internal/bundle", "internal/console", "internal/exit", "internal/parse", "internal/registry", "internal/rofs", "internal/textfile", "internal/verdict", "internal/visible", "internal/wire", "internal/words", "internaltopic", "logdir", "repair", "segment", "serverlog"},
 		"internal/dump": {
 			"internal/registry", "batch", "checkpoint", "export", "incident", "internal/archive", "internal/console", "internal/exit", "internal/input", "internal/parse",
 			"internal/rofs", "internal/visible", "internal/words", "internaltopic", "kraft", "logdir", "query", "report", "segment",
@@ -101,10 +98,7 @@ var product = rules{
 			"batch", "checkpoint", "internal/console", "internal/exit", "internal/javatext", "internal/rofs", "internal/visible", "internal/words",
 			"internaltopic", "logdir", "report", "segment",
 		},
-		"internal/exportrun": {
-			"internal/registry", "internal/visible", "commitment", "export", "incident", "internal/archive", "internal/console", "internal/dump", "internal/exit", "internal/input", "internal/outfile",
-			"internal/parse", "internal/verdict", "internal/words", "logdir", "replica", "report", "segment",
-		},
+		"internal/exportrun": {"commitment", "export", "incident", "internal/archive", "internal/bundle", "internal/console", "internal/dump", "internal/exit", "internal/input", "internal/outfile", "internal/parse", "internal/registry", "internal/verdict", "internal/visible", "internal/words", "logdir", "replica", "report", "segment"},
 		"internal/manifestrun": {
 			"internal/archive", "internal/console", "internal/exit", "internal/input", "internal/rofs", "internal/visible", "internal/words", "logdir",
 			"manifest", "report", "segment",
@@ -115,10 +109,7 @@ var product = rules{
 		"internal/framing": {
 			"batch",
 		},
-		"export": {
-			"internal/registry", "replica", "query", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch",
-			"internal/wire", "internal/outfile",
-		},
+		"export": {"batch", "internal/bundle", "internal/registry", "replica", "segment"},
 
 		"repair/internal/actions":    {"batch", "broker", "check", "checkpoint", "diff", "epoch", "finding", "incident", "internal/logread", "internal/spans", "internal/splice", "internal/words", "kraft", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/logedit", "repair/internal/plan", "replica", "segment"},
 		"repair/internal/assemble":   {"batch", "broker", "checkpoint", "diff", "epoch", "incident", "internal/logread", "internal/placement", "internal/spans", "internal/words", "logdir", "manifest", "repair/internal/plan", "replica", "segment"},
@@ -133,7 +124,7 @@ var product = rules{
 		"internal/spans":             {},
 		"repair":                     {"broker", "incident", "repair/internal/actions", "repair/internal/assemble", "repair/internal/carve", "repair/internal/epochfile", "repair/internal/plan", "repair/internal/salvage"},
 		"internal/kafkacmd":          {"broker"},
-		"internal/verdict":           {"repair", "incident", "commitment", "diff", "check", "broker", "replica", "epoch", "logdir", "kraft", "internaltopic", "finding", "internal/words"},
+		"internal/verdict":           {"broker", "check", "commitment", "diff", "finding", "incident", "internal/bundle", "internal/words", "internaltopic", "kraft", "logdir", "repair", "replica"},
 		"internal/copywindow":        {"replica", "logdir", "kraft"},
 		"incident":                   {"internal/bundle", "finding", "incident/internal/compare", "incident/internal/findings", "incident/internal/history", "incident/internal/loss", "incident/internal/model", "incident/internal/predict", "incident/internal/quorum", "incident/internal/reader", "incident/internal/topics", "incident/internal/txns", "internaltopic", "kraft", "logdir"},
 		"incident/internal/compare":  {"internal/bundle", "internal/spans", "internal/words", "logdir", "diff", "epoch", "incident/internal/model", "incident/internal/reader", "internal/copywindow", "kraft", "replica", "serverlog"},
@@ -179,7 +170,7 @@ var product = rules{
 
 		"internal/textfile": {"internal/archive"},
 		"internal/bundle":   {"internal/visible", "internal/words"},
-		"internal/collect":  {"broker", "check", "checkpoint", "internal/budget", "internal/bundle", "internal/console", "internal/copywindow", "internal/exit", "internal/input", "internal/outfile", "internal/parse", "internal/rofs", "internal/textfile", "internal/visible", "internal/words", "internaltopic", "kraft", "logdir", "replica", "report", "segment"},
+		"internal/collect":  {"broker", "check", "checkpoint", "internal/budget", "internal/bundle", "internal/console", "internal/copywindow", "internal/exit", "internal/input", "internal/outfile", "internal/parse", "internal/rofs", "internal/schema", "internal/textfile", "internal/visible", "internal/words", "internaltopic", "kraft", "logdir", "replica", "report", "segment"},
 		"internal/archive":  {"internal/bundle", "internal/outfile", "internal/rofs"},
 		"internal/parse":    {},
 		"internal/spill":    {"internal/budget", "internal/outfile"},
