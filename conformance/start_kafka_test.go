@@ -164,6 +164,8 @@ func predicted(t *testing.T, c *startCase) *broker.Started {
 		for _, b := range found.Brokers {
 			for _, d := range b.Dirs {
 				if real, err := filepath.EvalSymlinks(root); err == nil && (d.HostPath == root || d.HostPath == real) {
+					// The oracle runs with the cleaner disabled. nodestart tests this file on a whole node.
+					d.CleanerOffsets = nil
 					one.Dirs = append(one.Dirs, d)
 				}
 			}
