@@ -176,7 +176,8 @@ func followerProse(f *incident.FollowerFate) string {
 	case f.Stuck:
 		s = fmt.Sprintf("is stuck: its offset %d or its newest epoch is not in the leader's log, and it retries forever (OFFSET_OUT_OF_RANGE)", f.To)
 	case f.Rebuild:
-		s = fmt.Sprintf("ends at %d, below the leader's log start %d: it discards its whole log", f.State.LogEnd, f.To)
+		s = words.If(f.State.LogEnd < f.To, fmt.Sprintf("ends at %d,", f.State.LogEnd), "diverges")
+		s += fmt.Sprintf(" below the leader's log start %d: it discards its whole log", f.To)
 		s += discardedProse(f) + fmt.Sprintf(" and restarts at %d", f.To)
 		if f.Base >= 0 {
 			s += fmt.Sprintf("; that lies inside the leader's batch that begins at %d, so that its first segment begins there, below its log start", f.Base)
