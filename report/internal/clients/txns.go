@@ -329,7 +329,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("        ", "Read-committed%s.", where)
 	}
 	if t.doubtful > 0 {
-		say("UNKNOWN ", "whether all records of %s were committed: a marker in between cannot be read, and no .txnindex tells", words.Count(t.doubtful, "finished transaction", "finished transactions"))
+		say("UNKNOWN ", "whether all records of %s were committed: a marker in between cannot be read, and no .txnindex covers it", words.Count(t.doubtful, "finished transaction", "finished transactions"))
 	}
 	switch {
 	case t.sure+t.likely+t.missing+t.contrary+t.open+t.Scope.Errors > 0 || t.doubtful > 0:

@@ -107,7 +107,7 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 		work = append(work, "reads "+words.Count(sum.scan, "byte of .log files", "bytes of .log files"))
 	}
 	if sum.indexes > 0 {
-		work = append(work, "builds "+words.Count(sum.indexes, "index", "indexes")+" anew")
+		work = append(work, "rebuilds "+words.Count(sum.indexes, "index", "indexes"))
 	}
 	if sum.unfilled > 0 {
 		work = append(work, "makes "+words.Count(sum.unfilled, "missing .timeindex, which stays empty", "missing .timeindex files, which stay empty"))
@@ -119,7 +119,7 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 		work = append(work, fmt.Sprintf("puts a finished compaction (.swap) in the place of %s", words.Count(sum.replaced, "segment", "segments")))
 	}
 	if sum.expiredFiles > 0 {
-		work = append(work, fmt.Sprintf("deletes %s of %s whose records have expired, were cleaned away, or stand in a live log", words.Count(sum.expiredFiles, ".deleted segment", ".deleted segments"), words.Count(sum.expiredBytes, "byte", "bytes")))
+		work = append(work, fmt.Sprintf("deletes %s of %s whose records have expired, were cleaned away, or are also in a live log", words.Count(sum.expiredFiles, ".deleted segment", ".deleted segments"), words.Count(sum.expiredBytes, "byte", "bytes")))
 	}
 	if sum.empty > 0 {
 		work = append(work, "deletes "+words.Count(sum.empty, ".deleted segment", ".deleted segments")+" of 0 bytes")
@@ -127,7 +127,7 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 	if len(work) > 0 {
 		label := "the start"
 		if b.BeforeLogs {
-			label = "once mended"
+			label = "once fixed"
 			work[0] = "the start " + work[0]
 		}
 		out = append(out, page.LabelRow(2, label, words.List(work))...)
@@ -136,7 +136,7 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 		out = append(append(out, ""), t.table(rows)...)
 	}
 	if sum.quiet > 0 {
-		out = append(out, fmt.Sprintf("  Nothing of value changes in %s (each with --all).", words.Count(sum.quiet, "partition directory", "partition directories")))
+		out = append(out, fmt.Sprintf("  No records are at risk in %s (each with --all).", words.Count(sum.quiet, "partition directory", "partition directories")))
 	}
 	return out
 }
@@ -181,7 +181,7 @@ func (t *Starts) limits() []string {
 				out = append(out, page.Wrap("", "A broker runs on "+visible.Escape(d.LogDir.Path)+": its files change, and this is what a start would do to them as they were read.")...)
 			}
 			if d.LogDir.Bare {
-				out = append(out, page.Wrap("", visible.Escape(t.Paths.Typed(d.LogDir.Path))+" has no meta.properties and no checkpoint files: these are taken for lost in the copying. A broker refuses a log directory without meta.properties, and without recovery points recovers every segment.")...)
+				out = append(out, page.Wrap("", visible.Escape(t.Paths.Typed(d.LogDir.Path))+" has no meta.properties and no checkpoint files: kafsck assumes that they were not copied. A broker refuses a log directory without meta.properties, and without recovery points recovers every segment.")...)
 			}
 		}
 	}

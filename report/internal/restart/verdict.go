@@ -90,7 +90,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 	}
 	after := "starting " + who
 	if b.BeforeLogs {
-		after = "once that is mended, starting " + who
+		after = "once that is fixed, starting " + who
 	}
 	t.keep(sum, who, b.Outcome == broker.BrokerAborts, say)
 	if len(sum.save) > 0 && sum.lost > 0 {
@@ -148,7 +148,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 	case sum.harmless.Logs > 0:
 		ok = zerosProse(&sum.harmless)
 	case sum.expiredFiles > 0 || sum.replaced > 0:
-		ok = "nothing is cut, and what it deletes has expired, was cleaned away, or stands in a live log"
+		ok = "nothing is cut, and what it deletes has expired, was cleaned away, or is also in a live log"
 	case sum.empty > 0:
 		ok = "nothing is cut, and what it deletes is empty"
 	default:
