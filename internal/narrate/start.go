@@ -283,3 +283,11 @@ func DirectoryStart(ps *incident.PartitionStart) (out Lines) {
 	out.Add("epochs", StartEpochs(ps, 12))
 	return out
 }
+
+// StartCondition returns what must be true for the predicted starts to hold, or "".
+func StartCondition(brokers []*incident.BrokerStart) string {
+	if slices.ContainsFunc(brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
+		return "__cluster_metadata-0 still exists elsewhere: these inputs have none. If it is gone from the only voter, do not start: every partition would be renamed to -stray. kafsck export saves the records."
+	}
+	return ""
+}

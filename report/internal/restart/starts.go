@@ -56,8 +56,8 @@ func (t *Starts) Print(w io.Writer) error {
 		t.tally.AddNode(b)
 	}
 	context := append(t.comparedWithLoss(), page.HotCopyLines(t.Scope, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
-	if slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
-		context = append(page.Wrap("ONLY IF ", "__cluster_metadata-0 still exists elsewhere: these inputs have none. If it is gone from the only voter, do not start: every partition would be renamed to -stray. kafsck export saves the records."), context...)
+	if condition := narrate.StartCondition(t.Brokers); condition != "" {
+		context = append(page.Wrap("ONLY IF ", condition), context...)
 	}
 	context = append(t.cautions(), context...)
 	body := append(t.verdicts(), context...)

@@ -103,6 +103,9 @@ func (s *metadataScreen) View(w, h int, st *ui.Theme) string {
 		return st.Dim.Render("Reading the cluster metadata …")
 	}
 	l, text := narrate.HistoryHeadline(s.all.histories...)
+	for _, t := range s.all.histories {
+		text += words.If(t.Log == nil, "", " It covers metadata offsets "+words.Span(t.Reach.From, t.Reach.To)+".")
+	}
 	head := st.Headline(l, text, w, h/3)
 	for _, t := range s.all.histories {
 		head = append(head, st.UnreadPaths(t.Errors, w)...)
