@@ -3,6 +3,7 @@ package findings
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path"
 	"regexp"
 	"slices"
@@ -29,7 +30,7 @@ func gradeByLoad(ctx context.Context, p *model.Partition, c *model.Copy, list []
 	}
 	release, _ := p.Cluster.ReleaseFor(broker.Latest, false)
 	loaded, err := model.LoadCopy(ctx, c.Log.Partition, release)
-	if err != nil && ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrRoutineStart) {
 		p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
 	}
 	if err != nil || appleDouble.MatchString(loaded.Why) {
