@@ -234,10 +234,10 @@ func TestAdviceOnHealthyHotCopies(t *testing.T) {
 	t.Parallel()
 	root := fixture.Unpack(t, "hot-copies")
 	for _, stage := range []string{"name-order", "reverse-order", "during-cleaning", "fast", "kafka-3.9"} {
-		for _, verb := range []string{"predict start", "predict leader", "repair plan"} {
+		for _, verb := range []string{"predict start", "predict leader", "predict catchup", "repair plan"} {
 			code, out, _ := kafsck(append(strings.Fields(verb), filepath.Join(root, stage))...)
 			allowed := exit.Incomplete
-			if stage == "kafka-3.9" && verb == "repair plan" {
+			if stage == "kafka-3.9" && (verb == "repair plan" || verb == "predict catchup") {
 				allowed |= exit.Findings // one follower really has an uncommitted record of an earlier leader
 			}
 			if code&^allowed != 0 || strings.HasPrefix(out, "PLAN") || strings.Count(out, "\n") > 100 || strings.Contains(out, "To do") {

@@ -118,6 +118,7 @@ func catchupCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		return err
 	}
 	defer s.close()
+	s.scope.HotCopies = s.inc.HotCopies
 	var j *report.JSON
 	if a.JSON && !a.Quiet {
 		j = a.JSONWriter("predict catchup")

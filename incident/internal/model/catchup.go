@@ -100,7 +100,9 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 		}
 		f := FollowerCatchup{Partition: p.Name, Topic: p.Topic, TopicID: p.TopicID, Number: p.Number,
 			Leader: leader.Broker, LeaderWhy: why, Guess: guess, Follower: c.ref, State: c.state}
-		if err = f.predict(ctx, opt.Version, lead, from, c.copy); err == nil && c.copy != nil {
+		if c.copy != nil && leader == p.Ruling.LeaderCopy && InSync(p, c.copy) {
+			f.setInSync(c.copy)
+		} else if err = f.predict(ctx, opt.Version, lead, from, c.copy); err == nil && c.copy != nil {
 			err = f.lose(p.lossesIf(leader), c.copy)
 		}
 		if err == nil {
@@ -301,6 +303,15 @@ func (f *FollowerCatchup) predict(ctx context.Context, v broker.Version, lead br
 	mine.LogEnd = max(mine.LogEnd, before.LogEnd)
 	f.Catchup, err = broker.PlanCatchup(lead, mine, from, own, t)
 	return err
+}
+
+// setInSync describes a follower that has nothing to discard or fetch.
+func (f *FollowerCatchup) setInSync(c *Copy) {
+	l := c.Log
+	f.Dir, f.LogDir, f.LogStart, f.LogEnd, f.Bytes = c.Dir, l.Partition.LogDir.Path, l.LogStartOffset, l.LogEndOffset, l.Bytes
+	f.CutByStart = replica.Span{From: f.LogEnd, To: f.LogEnd}
+	f.Catchup = broker.Catchup{Way: broker.InSync, TruncateTo: f.LogEnd, FetchFrom: f.LogEnd, FetchTo: f.LogEnd,
+		FirstBatch: -1, FirstSegment: f.LogStart, LogStart: f.LogStart, StuckAt: -1, EmptyDeleted: -1, KeptBytes: f.Bytes}
 }
 
 // lossesIf returns the losses with the given replica as leader.

@@ -183,7 +183,7 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 	out.Epoch = electionEpoch(l, &out)
 	var err error
 	measured, end := c, out.State.LogEnd
-	inStep := w.inSync(c)
+	inStep := model.InSync(w.p, c)
 	if inStep {
 		measured = w.p.Ruling.LeaderCopy
 		end, out.CutByStart = measured.Log.LogEndOffset, replica.Span{}
@@ -205,7 +205,7 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 		if err != nil {
 			return out, err
 		}
-		if inStep && w.inSync(f.Copy) {
+		if inStep && model.InSync(w.p, f.Copy) {
 			f = model.FollowerFate{Copy: f.Copy, State: f.State, Offline: f.Offline, Base: -1, Truncation: broker.Truncation{To: f.State.LogEnd}}
 		}
 		out.Followers = append(out.Followers, f)

@@ -49,6 +49,7 @@ func (t *Catchups) Print(w io.Writer) error {
 		out = append(out, page.ReleaseHints(t.Clusters)...)
 	}
 	out = append(out, t.verdict()...)
+	out = append(out, page.HotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
 	for i := range t.Plan.Brokers {
 		if b := &t.Plan.Brokers[i]; !verdict.CaughtUp(b) || t.All {
 			out = append(append(out, ""), t.broker(b)...)

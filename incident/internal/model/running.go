@@ -1,0 +1,28 @@
+package model
+
+import (
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/finding"
+)
+
+// RunningAndSound reports whether a replica was copied from a running broker and has no fault
+// beyond what the copying explains.
+func RunningAndSound(p *Partition, c *Copy) bool {
+	return c.Hot() && !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool {
+		return f.At.Broker == c.Broker.Name && f.Severity >= finding.Damage
+	})
+}
+
+// InSync reports whether a replica was running and in sync when it was copied. It then has what
+// the leader has, wherever its copy happens to end.
+func InSync(p *Partition, c *Copy) bool {
+	leader := p.Ruling.LeaderCopy
+	if leader == nil || !p.Ruling.Judged || !RunningAndSound(p, c) || !RunningAndSound(p, leader) {
+		return false
+	}
+	return c == leader || slices.Contains(p.Ruling.Eligible, c.Broker.ID) && !slices.ContainsFunc(p.Divergences, func(d Divergence) bool {
+		return d.B == c && d.Kind != diff.Behind && d.Kind != diff.Compaction && !d.CopiedLater
+	})
+}
