@@ -134,7 +134,7 @@ func (d *discovery) reportUnused() {
 
 // describeOrigin records what the content of a partition's file has shown.
 func (d *discovery) describeOrigin(f *folder, e *entry, file *File) {
-	name, _ := uncompressedName(e.name)
+	name, compressed := uncompressedName(e.name)
 	switch {
 	case e.replacedBy != "":
 		file.Kind, file.Why = KindOther, fmt.Sprintf("empty; its records are in %q", e.replacedBy)
@@ -143,7 +143,7 @@ func (d *discovery) describeOrigin(f *folder, e *entry, file *File) {
 			file.Kind, file.Why = KindOther, "made by macOS to keep the attributes of another file"
 			d.appleDoubles = append(d.appleDoubles, file.Path)
 		}
-	case name != e.standsFor || f.entry(name) != nil:
+	case !compressed || name != e.standsFor || f.entry(name) != nil:
 		file.Renamed = true
 	case e.err == nil:
 		d.compressed = append(d.compressed, file.Path)
