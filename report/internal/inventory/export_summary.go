@@ -18,6 +18,7 @@ import (
 type exportTotals struct {
 	leftOut       []leftOutPartition
 	leftOutTopics page.Tallies
+	leaderless    int // of leftOut: those that lose nothing if the right replica is elected
 	// written are the lost records in the export, found those that kafsck loss counts.
 	written verdict.Totals
 	found   verdict.Case
@@ -28,6 +29,9 @@ func (e *Export) LeaveOut(p *incident.Partition, why string) {
 	e.Untold = append(e.Untold, p.Name+": "+why)
 	e.totals.leftOut = append(e.totals.leftOut, leftOutPartition{p.Name, p.TopicID, why})
 	e.totals.leftOutTopics.Add(p.Topic)
+	if p.Ruling.Judged && p.Ruling.Leader == nil && !verdict.AllLose(p) {
+		e.totals.leaderless++
+	}
 }
 
 // leftOutPartition is a partition that an export lacks, with the reason.
@@ -81,6 +85,9 @@ func (e *Export) lostRows(records int64) []string {
 	}
 	if n := found.Recoverable.All() - lost.All(); n > 0 {
 		row("not written", words.Count(n, "recoverable record", "recoverable records")+": excluded by a flag, unreadable, only in the remote tier, or in a partition that was left out")
+	}
+	if n := e.totals.leaderless; n > 0 {
+		row("left out", words.Count(n, "partition has", "partitions have")+" no leader yet. Nothing is lost there unless the wrong replica is elected.")
 	}
 	return append(out, page.TornHeadline(&e.totals.found)...)
 }
