@@ -53,7 +53,7 @@ var dirCodes = []Code{
 		How:     "A record changed on one disk with a matching CRC, a directory of another time, a voter that lost its state and voted twice; a tail of a dead leader.",
 		Kafka:   "Does not compare records: the node replays its own, and stops where one contradicts what it knows, at every start again.",
 		Do:      "Do not skip the record: this node must fetch the metadata anew. " + rebuildNode},
-	{Code: "voter-lost-state", Scope: ScopeCase, Severities: severities(note, warning, loss), When: "loss where the node is a voter or may be one, a warning where nothing among the inputs tells, or where quorum-state alone is gone, a note for a broker that never votes, and where the metadata directory of a voter is not among the inputs (a warning if that leaves no majority)",
+	{Code: "voter-lost-state", Scope: ScopeCase, Severities: severities(note, warning, loss), When: "loss where the node is a voter or may be one, a warning where that is unknown, where only quorum-state is gone, or where the metadata directory of a voter is not among the inputs, and a note for a broker that never votes",
 		Meaning: "A node that was set up has no metadata log and no memory of its votes any more.",
 		How:     "The metadata directory was wiped, not restored, or its volume was replaced (KAFKA-12181).",
 		Kafka:   "Starts as if the node had never voted: it may vote again in the same epoch. With one more node down, metadata that had been committed may be voted away.",

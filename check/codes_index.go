@@ -27,7 +27,7 @@ var indexCodes = []Code{
 	{Code: "index-not-trimmed", Normal: true, Plan: damage, Scope: ScopeSegment, Severities: severities(note, damage), When: "damage for the .timeindex of a sealed segment that the next start does not rebuild", Meaning: "An index file has its preallocated size: zero bytes follow its last entry, or fill it.",
 		How:   "Normal for the active segment of a running or killed broker; in sealed segments a file system that cannot shrink files.",
 		Kafka: "An unclean start rebuilds the indexes of the segments that it scans. Otherwise zeros at the end of a sealed segment's .timeindex date it to 1970, and retention by time deletes it (KAFKA-10207).",
-		Do:    "For a sealed .timeindex, kafsck repair plan rebuilds it; do that before the next start. Otherwise nothing."},
+		Do:    "Zeros in a sealed .timeindex can make retention delete its segment: rebuild it with kafsck repair plan before the next start. Other index files need nothing."},
 	{Code: "index-full-of-zeros", Plan: warning, Scope: ScopeSegment, Severities: severities(note, damage), When: "a note where the next start rebuilds it: no clean shutdown marker, and a segment that it scans",
 		Meaning: "An .index is full of zeros and holds no entry, though its .log has many batches.",
 		How:     "Its entries never reached the disk before a crash.",

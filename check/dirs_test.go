@@ -101,7 +101,7 @@ func TestQuorum(t *testing.T) {
 		{"emptied broker", dir(1), observer, "voter-lost-state", finding.Note},
 		{"emptied, nothing known", dir(1), nil, "voter-lost-state", finding.Warning},
 		{"with ZooKeeper", dir(0), voter, "", 0},
-		{"a voter's data disk", gone, voter, "voter-lost-state", finding.Note},
+		{"a voter's data disk", gone, voter, "voter-lost-state", finding.Warning},
 		{"a broker's data disk", gone, observer, "", 0},
 		{"no quorum-state", dir(1, "log"), voter, "voter-lost-state", finding.Warning},
 		{"a broker without quorum-state", dir(1, "log"), observer, "", 0},

@@ -182,7 +182,7 @@ var rules = []rule{
 	{replica.ZeroTail, zeroTail, plural("segment ends in zero bytes", "segments end in zero bytes")},
 	{replica.TornTail, tornTail, plural("segment ends in a batch that was not written to its end", "segments end in batches that were not written to their end")},
 	{replica.BaseOutOfLine, is("base-offset-out-of-line", damage), plural("batch has a base offset that contradicts both neighbours; no CRC covers it", "batches have base offsets that contradict both neighbours; no CRC covers them")},
-	{replica.EpochOutOfLine, is("epoch-out-of-line", damage), plural("batch has a leader epoch that no witness supports; no CRC covers it", "batches have leader epochs that no witness supports; no CRC covers them")},
+	{replica.EpochOutOfLine, is("epoch-out-of-line", damage), plural("batch has a leader epoch that nothing else confirms; no CRC covers it", "batches have leader epochs that nothing else confirms; no CRC covers them")},
 	{replica.Backwards, backwards, plural("batch starts below the end of the one before it", "batches start below the end of those before them")},
 	{replica.Gap, insideGap, plural("gap in the offsets of a log that is not compacted", "gaps in the offsets of a log that is not compacted")},
 	{replica.SegmentGap, gap("segment-gap", loss), plural("gap between the offsets of two segments of a log that is not compacted", "gaps between the offsets of segments of a log that is not compacted")},

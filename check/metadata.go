@@ -218,9 +218,9 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			continue
 		case p == nil:
 			if voter {
-				f := raise("voter-lost-state", note, Subject{Broker: n.Name}.At(d.Path), "the inputs hold no metadata directory of this voter: it is gone, or on a disk that was not given",
+				f := raise("voter-lost-state", warning, Subject{Broker: n.Name}.At(d.Path), "node "+n.Name+" is a voter, and its metadata directory is gone, or on a disk that was not given",
 					says("%s has no __cluster_metadata-0; %s", d.Path, listVoters(voters)))
-				f.Next = "Add the directory that metadata.log.dir names, else the first of log.dirs. If it is empty, see kafsck explain voter-lost-state."
+				f.Next = "Add the directory that metadata.log.dir names, else the first of log.dirs. If it is empty, keep the node down until the other voters have elected a leader; see kafsck explain voter-lost-state."
 				out = append(out, f)
 			}
 			continue

@@ -50,7 +50,7 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 	case newest != nil && newest.EndOffset >= gaps[len(gaps)-1].To:
 		f.Evidence = append(f.Evidence, says("%s is whole and ends at %d: the state behind what is missing is known", newest.Name, newest.EndOffset))
 	default:
-		f.Evidence = append(f.Evidence, says("no whole snapshot reaches behind %s: what these records told this node does not know", span(gaps[len(gaps)-1].From, gaps[len(gaps)-1].To)))
+		f.Evidence = append(f.Evidence, says("no intact snapshot covers %s, so this node lacks the changes in them", span(gaps[len(gaps)-1].From, gaps[len(gaps)-1].To)))
 	}
 	if len(list) == 0 {
 		f.Kafka = "Not checked when the log is opened: the node replays what is there, and knows what the missing records told (leaders, ISR, topics, configurations) only from a snapshot behind them."

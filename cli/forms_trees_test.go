@@ -96,6 +96,14 @@ func (h *handover) testSegments(t *testing.T) {
 		runForm(t, "copies").loses(100)
 		runForm(t, "check", "copies").exits(exit.Findings).says(".log.1.gz", "bring it back")
 	})
+	for _, suffix := range []string{".1", ".bak"} {
+		form(t, "renamed to "+suffix, func(t *testing.T) {
+			linkTree(h.held, "copies")
+			put(segment+suffix, take(segment))
+			runForm(t, "check", "copies").exits(exit.Findings).says(".log"+suffix, "bring it back")
+			runForm(t, "repair", "plan", "copies").says("NOT READ 1 input, which may change this plan")
+		})
+	}
 	form(t, "copy beside the segment", func(t *testing.T) {
 		linkTree(h.held, "copies")
 		put(segment+".bak", contentOf(segment))

@@ -103,6 +103,40 @@ func TestStartOfAKRaftNode(t *testing.T) {
 		s.remove("broker-9/" + metadataLog)
 		s.agree(1, "node 9 is the only voter", "may be the last ones")
 	})
+	runScene(t, "only controller formatted with a new cluster id", threeBrokers, func(s scene) {
+		s.remove("broker-9/" + metadataLog)
+		s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id="+otherID)
+		s.agree(1, "cluster.id")
+		s.expect("", 1, "node 9 .* is a voter of cluster", "Start no node")
+		s.expect("predict start", 1, "FAILS.*INCONSISTENT_CLUSTER_ID")
+		s.expect("repair plan", 1, "NO REPAIR", "cluster-id-mismatch")
+	})
+	runScene(t, "only controller restored from a backup", "epoch-history", func(s scene) {
+		s.remove("stage-c/broker-9/" + metadataLog)
+		s.must(os.Rename(s.dir+"/stage-a/broker-9/"+metadataLog, s.dir+"/stage-c/broker-9/"+metadataLog))
+		s.dir += "/stage-c"
+		s.agree(1, "node 9 is the only voter")
+		s.expect("", 1, "ends before the brokers' copies", "unless this node was copied before them")
+		s.expect("repair plan", 1, "restore-metadata")
+	})
+	runScene(t, "only controller left out", threeBrokers, func(s scene) {
+		s.remove("broker-9")
+		for _, verb := range []string{"", "repair plan"} {
+			s.expect(verb, 0, `No controller \(node 9\)`, "last copies")
+		}
+		s.remove("broker-1")
+		s.expect("", 0, "!No controller")
+	})
+	runScene(t, "no metadata anywhere", threeBrokers, func(s scene) {
+		s.remove("*/" + metadataLog)
+		for _, verb := range []string{"", "repair plan"} {
+			s.expect(verb, 0, "start none", "kafsck export")
+		}
+	})
+	runScene(t, "one of three voters wiped", "unclean-election/stage-b", func(s scene) {
+		s.remove("broker-3/" + metadataLog)
+		s.expect("check", 1, "WARNING +voter-lost-state", "node 3 is a voter", "keep the node down")
+	})
 	runScene(t, "newest snapshot cut", withSnapshots, func(s scene) {
 		s.change(metadataLog+"00000000000000000611-0000000002.checkpoint", func(b []byte) []byte { return b[:4096] })
 		s.agree(1, "snapshot")
@@ -121,6 +155,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 		s.remove("broker-9/meta.properties")
 		s.agree(1, "meta.properties")
 		s.expect("predict start", 1, "FAILS controller 9")
+		s.expect("repair plan", 1, "Write version=1, node.id=9 and cluster.id=")
 	})
 	runScene(t, "controller of another cluster", threeBrokers, func(s scene) {
 		s.replace("broker-9/meta.properties", "cluster.id=.*", "cluster.id="+otherID)

@@ -21,6 +21,7 @@ type Cluster struct {
 	MetadataCopies []MetadataDir
 	Joined         func() JoinedMetadata // of all copies; reads them once
 	JoinReported   bool                  // its failed reads are among Incident.Errors
+	AbsentQuorum   string                // what to do if the controllers' metadata, which the inputs lack, are gone
 	Disks          map[*logdir.Broker]*Disk
 	BrokerRefs     map[*logdir.Broker]BrokerRef
 }

@@ -29,7 +29,9 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 		}
 		if ok && s.dir != nil && !reported && (s.end < s.reached || fatal && s.lost()) {
 			summary := "the metadata log is empty"
-			if s.end < s.reached {
+			if s.fetched {
+				summary = "the metadata log ends before the brokers' copies: it was cut short or restored from a backup, unless this node was copied before them"
+			} else if s.end < s.reached {
 				summary = "the metadata log lacks " + words.Offsets(s.end, s.reached) + ", which the files beside it prove it had: segments were removed, cut short or left out of the copy"
 			}
 			list = append(list, finding.Finding{Code: "metadata-log-damaged", Severity: finding.Warning, Count: 1, At: check.Subject{Broker: name}.At(s.dir.Dir), Summary: summary, Next: check.Next("metadata-log-damaged")})
@@ -104,16 +106,22 @@ func lastCopies(cl *model.Cluster, q *Loss, b *logdir.Broker) string {
 // SplitClusterFindings reports the smaller side of a cluster whose nodes name two cluster ids.
 func SplitClusterFindings(inc *model.Inputs) (out []finding.Finding) {
 	for _, cl := range inc.Clusters {
-		twin := twinCluster(inc, cl)
-		if twin == nil || cmp.Or(cmp.Compare(len(cl.Brokers), len(twin.Brokers)), cmp.Compare(cl.ID, twin.ID)) > 0 {
+		var fact, next string
+		if twin := twinCluster(inc, cl); twin != nil && cmp.Or(cmp.Compare(len(cl.Brokers), len(twin.Brokers)), cmp.Compare(cl.ID, twin.ID)) <= 0 {
+			fact = "holds the metadata records of cluster " + twin.ID
+			next = "This is one cluster with a wrong meta.properties. Find out which id is the original and correct the other in the file. Do not format the node."
+		} else if former := formerCluster(inc, cl); twin == nil && former != nil {
+			fact = "is a voter of cluster " + former.ID + " and has none of its metadata"
+			next = "Start no node before you have saved every __cluster_metadata-0. kafsck restores nothing into another cluster: empty this node's directory, format it with cluster id " + former.ID + ", and run kafsck repair plan on all nodes before it starts."
+		} else {
 			continue
 		}
 		for _, b := range cl.Brokers {
 			name := cl.BrokerRefs[b].Name
 			out = append(out, finding.Finding{Code: "cluster-id-mismatch", Severity: finding.Damage, Count: 1, At: check.Subject{Broker: name}.At(path.Join(b.Dirs[0].Path, "meta.properties")),
-				Summary: fmt.Sprintf("node %s has cluster.id %s, but holds the metadata records of cluster %s", name, cl.ID, twin.ID),
+				Summary: fmt.Sprintf("node %s has cluster.id %s, but %s", name, cl.ID, fact),
 				Kafka:   "Controllers reject nodes with another cluster id (INCONSISTENT_CLUSTER_ID).",
-				Next:    "This is one cluster with a wrong meta.properties. Find out which id is the original and correct the other in the file. Do not format the node."})
+				Next:    next})
 		}
 	}
 	return out

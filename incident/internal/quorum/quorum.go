@@ -16,8 +16,9 @@ import (
 type metadataState struct {
 	dir *logdir.Partition // nil: no metadata directory is among the inputs
 	// end is the offset up to which the node still knows the metadata. reached is the offset that
-	// its own files prove it once had.
+	// it once had.
 	end, reached int64
+	fetched      bool     // only the brokers' copies prove reached, so the node may have been copied earlier
 	unusable     obstacle // why the node cannot load them
 }
 
@@ -56,7 +57,36 @@ func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) 
 			}
 		}
 	}
+	if s.end >= s.reached && b.IDKnown && slices.Contains(model.VoterIDs(cl), b.ID) && brokersAreAhead(inc, cl) {
+		s.reached, s.fetched = cl.Metadata.EndOffset, true
+	}
 	return s, !dir.Incomplete
+}
+
+// brokersAreAhead reports whether a broker has fetched changes of partitions that no voter has.
+// Copies of running nodes are of different moments, and prove nothing.
+func brokersAreAhead(inc *model.Inputs, cl *model.Cluster) bool {
+	if cl.Metadata == nil || anyCopiedRunning(inc, cl) {
+		return false
+	}
+	end := int64(0)
+	for _, id := range model.VoterIDs(cl) {
+		at := slices.IndexFunc(cl.MetadataCopies, func(c model.MetadataDir) bool { return c.Broker.Known && c.Broker.ID == id })
+		if at < 0 || cl.MetadataCopies[at].Log.EndOffset >= cl.Metadata.EndOffset {
+			return false
+		}
+		end = max(end, cl.MetadataCopies[at].Log.EndOffset)
+	}
+	for _, p := range cl.Metadata.Partitions {
+		if n := len(p.Changes); n > 0 && p.Changes[n-1].Offset >= end && !p.Changes[n-1].FromSnapshot {
+			return true
+		}
+	}
+	return false
+}
+
+func anyCopiedRunning(inc *model.Inputs, cl *model.Cluster) bool {
+	return slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return inc.CopiedRunning(cl.BrokerRefs[b]) })
 }
 
 // Loss describes a quorum in which no majority of voters has kept its metadata.
@@ -109,6 +139,8 @@ func (q *Loss) Describe(b *logdir.Broker) string {
 	switch s := q.Nodes[b]; {
 	case s.dir == nil:
 		what = "its metadata directory is gone, or on a disk that was not given"
+	case s.fetched:
+		what = "after a start from this copy it lacks metadata " + words.Offsets(s.end, s.reached)
 	case s.end < s.reached:
 		what = "after a start it lacks metadata " + words.Offsets(s.end, s.reached)
 	case s.unusable.why != "":
@@ -143,6 +175,26 @@ func twinCluster(inc *model.Inputs, cl *model.Cluster) *model.Cluster {
 			}) {
 				return o
 			}
+		}
+	}
+	return nil
+}
+
+// formerCluster finds the cluster in which the nodes of cl were voters before they were formatted
+// with a new cluster.id, as a container does that starts on an empty volume.
+func formerCluster(inc *model.Inputs, cl *model.Cluster) *model.Cluster {
+	hasBeenUsed := slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool {
+		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
+	})
+	if cl.ID == "" || hasBeenUsed || cl.Metadata != nil && len(cl.Metadata.Topics) > 0 {
+		return nil
+	}
+	for _, o := range inc.Clusters {
+		voters := model.VoterIDs(o)
+		if o != cl && o.ID != "" && !slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool {
+			return !b.IDKnown || !slices.Contains(voters, b.ID) || !voterAbsent(o, []int32{b.ID})
+		}) {
+			return o
 		}
 	}
 	return nil

@@ -25,6 +25,9 @@ func identityObstacles(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) [
 
 func wrongCluster(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obstacle {
 	twin := twinCluster(inc, cl)
+	if at := slices.IndexFunc(inc.Clusters, func(o *model.Cluster) bool { return o != cl && formerCluster(inc, o) == cl }); twin == nil && at >= 0 {
+		twin = inc.Clusters[at]
+	}
 	if twin == nil || keepsMajority(model.VoterIDs(cl), twin.Brokers) {
 		return obstacle{}
 	}

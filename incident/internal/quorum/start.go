@@ -2,10 +2,12 @@ package quorum
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"kafsck/broker"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -143,4 +145,27 @@ func membership(m *kraft.Log, complete bool, id int32, p *logdir.Partition) brok
 		return broker.Unassigned
 	}
 	return broker.Member
+}
+
+// DescribeAbsence says what to do if the controllers' metadata are gone, where the inputs look like a
+// whole stopped cluster without them. It returns "" for all other inputs.
+func DescribeAbsence(inc *model.Inputs, cl *model.Cluster) string {
+	if anyCopiedRunning(inc, cl) {
+		return ""
+	}
+	if slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return metadataAbsent(cl, b) }) {
+		return "If __cluster_metadata-0 is gone from every node, start none: a start renames all partitions to -stray. kafsck export saves their records."
+	}
+	voters := model.VoterIDs(cl)
+	if cl.Metadata == nil || len(voters) == 0 || len(inc.Clusters) > 1 || slices.ContainsFunc(voters, func(id int32) bool { return !voterAbsent(cl, []int32{id}) }) {
+		return ""
+	}
+	for id, b := range cl.Metadata.Brokers {
+		if b.Events[len(b.Events)-1].Kind != kraft.Unregistered && voterAbsent(cl, []int32{id}) {
+			return ""
+		}
+	}
+	return fmt.Sprintf("No controller (%s %s) is among these inputs. If the controllers' metadata are lost, the brokers hold the last copies: "+
+		"start no node, format a directory for each controller with cluster id %s, and run kafsck repair plan on all of them.",
+		words.Plural(len(voters), "node", "nodes"), words.List(words.Each(voters)), cl.ID)
 }

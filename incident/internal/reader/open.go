@@ -37,6 +37,7 @@ func Open(inc *model.Inputs) {
 		quorum.ReadMetadata(inc, cl)
 		quorum.JoinMetadata(inc, cl)
 		findWindows(inc, cl)
+		cl.AbsentQuorum = quorum.DescribeAbsence(inc, cl)
 	}
 	indexServerLogs(inc)
 }

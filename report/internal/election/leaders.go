@@ -204,7 +204,7 @@ func (t *Leaders) Print(w io.Writer) error {
 	slices.SortStableFunc(t.parts, func(a, b ledPartition) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.yes, a.yes), cmp.Compare(b.maybe, a.maybe))
 	})
-	detailed := page.Paragraphs(append(page.UnreadHeadline(t.Scope), out...), t.table(), t.procedure(false).Out)
+	detailed := page.Paragraphs(append(page.UnreadHeadline(t.Scope, "prediction"), out...), t.table(), t.procedure(false).Out)
 	for _, p := range t.parts {
 		detailed = append(detailed, "", p.block)
 	}

@@ -152,7 +152,7 @@ func (s *procedure) repairs(cluster *incident.Cluster) {
 	for _, b := range failing {
 		refs = append(refs, b.Broker)
 	}
-	s.Step("Repair %s before any start (%s). Confirm no truncate action. Go on only when predict start no longer reports the fault.", page.Brokers(refs), visible.Escape(verdict.StartFault(failing[0])))
+	s.Step("Repair %s before any start (%s). Apply the plan with --skip truncate. Go on only when predict start no longer reports the fault.", page.Brokers(refs), visible.Escape(verdict.StartFault(failing[0])))
 	if s.t.Part {
 		s.Out = append(s.Out, page.Wrap("     ", "Run kafsck check and kafsck repair plan on all partitions.")...)
 		return

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,6 +26,8 @@ type Scope struct {
 	Batches, Bytes, BytesVerified           int64
 
 	Controllers int // how many of Brokers are dedicated controllers
+	// Quorum says what to do if the controllers' metadata, which the inputs lack, are gone; else "".
+	Quorum string
 
 	Findings    [finding.Loss + 1]int // facts by severity
 	Divergences int                   // those that matter
@@ -147,6 +150,7 @@ func ManifestClause(s *Scope) string {
 func (s *Scope) CountNodes(inc *incident.Incident) {
 	s.Brokers, s.Controllers = len(inc.Case.Brokers), 0
 	for _, cl := range inc.Clusters {
+		s.Quorum = cmp.Or(s.Quorum, cl.AbsentQuorum)
 		for _, b := range cl.Brokers {
 			if cl.IsDedicatedController(b) {
 				s.Controllers++
@@ -187,12 +191,12 @@ func OkWord(s *Scope) string {
 	return "OK     "
 }
 
-// UnreadHeadline is the first line of a prediction that lacks some of its inputs.
-func UnreadHeadline(s *Scope) []string {
+// UnreadHeadline is the first line of a prediction or plan that lacks some of its inputs.
+func UnreadHeadline(s *Scope, result string) []string {
 	if s.Errors == 0 {
 		return nil
 	}
-	return Wrap("NOT READ ", words.Count(s.Errors, "input", "inputs")+", which may change this prediction")
+	return Wrap("NOT READ ", words.Count(s.Errors, "input", "inputs")+", which may change this "+result)
 }
 
 // LimitLines states what the inputs do not allow kafsck to see.
@@ -209,7 +213,15 @@ func LimitLines(s *Scope) []string {
 		ids := slices.Sorted(maps.Keys(s.Absent))
 		out = append(out, Wrap("", "The metadata also lists replicas on "+BrokerIDs(ids)+", which are not among these inputs.")...)
 	}
-	return out
+	return append(out, QuorumLines(s)...)
+}
+
+// QuorumLines warns that the inputs do not show whether the controllers still have their metadata.
+func QuorumLines(s *Scope) []string {
+	if s.Quorum == "" {
+		return nil
+	}
+	return Wrap("", s.Quorum)
 }
 
 // HotCopyLines says what follows for a verb if brokers were copied while they ran. The line that

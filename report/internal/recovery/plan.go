@@ -51,7 +51,7 @@ func (t *RepairPlan) Add(p *incident.Partition) {
 func (t *RepairPlan) Print(w io.Writer) error {
 	p := t.Plan
 	cost := t.cost.Weigh(p)
-	out := append(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), t.verdict(&cost)...)
+	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.UnreadHeadline(t.Scope, "plan"), t.verdict(&cost), page.QuorumLines(t.Scope))
 	out = append(out, page.HotCopyLines(t.Scope, "Nothing is planned for what the copying explains. Never put a repair of this copy back: it lacks everything written since. Stop the broker and plan on its files.")...)
 	if t.undetermined > 0 {
 		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+". "+verdict.BetterCopy)...)
@@ -78,7 +78,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 			decoded += " except those of batches named above"
 		}
 	}
-	out = append(out, page.Wrap("", page.CheckedLine(t.Scope)+decoded)...)
+	out = append(out, page.ScopeLine(t.Scope, page.ScopeProse(t.Scope)+decoded))
 	out = append(out, next...)
 	return page.Write(w, out)
 }
