@@ -259,7 +259,7 @@ func (w *producerWatch) contradiction(e *segment.ProducerEntry, p *Producer, off
 		return "timestamp", show(p.Timestamp), show(e.Timestamp)
 	case e.CoordinatorEpoch != p.CoordinatorEpoch && p.LastMarker >= floor:
 		return "coordinator epoch", show(int64(p.CoordinatorEpoch)), show(int64(e.CoordinatorEpoch))
-	case e.CurrentTxnFirstOffset != p.CurrentTxnFirstOffset && (p.CurrentTxnFirstOffset >= floor || e.CurrentTxnFirstOffset >= floor || p.LastMarker >= floor && !p.open()):
+	case e.CurrentTxnFirstOffset != p.CurrentTxnFirstOffset && (e.CurrentTxnFirstOffset < 0 && p.CurrentTxnFirstOffset >= floor || e.CurrentTxnFirstOffset >= floor || p.LastMarker >= floor):
 		return "transaction's first offset", show(p.CurrentTxnFirstOffset), show(e.CurrentTxnFirstOffset)
 	}
 	return "", "", ""
