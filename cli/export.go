@@ -119,10 +119,6 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 	if err != nil {
 		return err
 	}
-	if err := input.RefuseBundles(c, "an export without --lost"); err != nil && !o.Lost {
-		c.Close()
-		return err
-	}
 	return exportCase(ctx, a, cmd, c, args, o, opt, t)
 }
 

@@ -46,7 +46,7 @@ func runMerge(a *console.App, cmd *cobra.Command, files []string) error {
 	if err := original.ParseFlags(append(m.Flags, "--tmp-dir", m.TmpDir)); err != nil {
 		return fmt.Errorf("the shards' flags: %w", err)
 	}
-	m.Paths.Again = followUpOnDisk(original, m.Args, m.Unpacked)
+	m.Paths.Again = followUpOnDisk(original, m.Args, m.Unpacked, m.Scope.Bundles != "")
 	if cmd.Flags().Changed("full") {
 		m.Paths.Full, _ = cmd.Flags().GetBool("full")
 	}

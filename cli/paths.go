@@ -122,14 +122,14 @@ func brokersOf(cmd *cobra.Command) input.BrokerFlag {
 }
 
 // followUpOnDisk is followUpCommand, with the steps that unpack archives in front of a verb that
-// needs directories. u is nil without archives.
-func followUpOnDisk(cmd *cobra.Command, args []string, u *input.Unpacked) func(verb string, extra ...string) string {
+// needs directories. u is nil without archives. With bundles, a verb that needs the files is for the broker.
+func followUpOnDisk(cmd *cobra.Command, args []string, u *input.Unpacked, bundles bool) func(verb string, extra ...string) string {
 	plain := followUpCommand(cmd, args)
-	if u == nil {
-		return plain
-	}
 	return func(verb string, extra ...string) string {
-		if !input.NeedsDisk([]string{verb}, func(name string) bool { return slices.Contains(extra, "--"+name) }) {
+		if own := append([]string{verb}, extra...); bundles && input.NeedsFiles(strings.Join(own, " ")) {
+			return "kafsck " + visible.Command(own...) + " LOGDIR...  # on the stopped broker, or on copies of its files"
+		}
+		if u == nil || !input.NeedsDisk([]string{verb}, func(name string) bool { return slices.Contains(extra, "--"+name) }) {
 			return plain(verb, extra...)
 		}
 		words := followUpWords(cmd, verb, extra)

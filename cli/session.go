@@ -102,10 +102,10 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 	if len(s.inc.Errors) > 0 {
 		a.Fail(exit.Incomplete)
 	}
-	if s.scope.Bundles = input.BundleScope(c); s.scope.Bundles != "" && a.JSON {
+	s.scope.CountNodes(s.inc)
+	if s.scope.Bundles != "" && a.JSON {
 		c.Notes = append(c.Notes, logdir.Note{Kind: logdir.NoteBundles, Paths: args, Text: s.scope.Bundles})
 	}
-	s.scope.CountNodes(s.inc)
 	s.scope.MetadataLogs = s.metadataLogs()
 	s.scope.Errors = len(c.Errors) + len(s.inc.Errors)
 	s.paths = s.newPaths(cmd, args, in, len(opt.ServerLogs) > 0)
@@ -347,8 +347,9 @@ func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) 
 func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, serverLogs bool) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
 	return &report.Paths{
-		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd))),
+		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: serverLogs, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
+		WithoutRecords: input.WithoutRecords(s.c),
 	}
 }

@@ -34,7 +34,7 @@ func (d *discovery) reportBundles() {
 		if b.Supplement && !slices.ContainsFunc(d.dirs, func(fd *found) bool {
 			return fd.ld.Collected != nil && slices.ContainsFunc(b.LogDirs, func(x *bundle.LogDir) bool { return x.Node == fd.ld.Collected.LogDir.Node })
 		}) {
-			d.fail(b.shown, errors.New("this bundle only adds detail; give the first bundle of the same broker too"))
+			d.fail(b.shown, errors.New(b.Name+" only adds detail; give the first bundle of the same broker too"))
 		}
 	}
 }

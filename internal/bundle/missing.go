@@ -33,6 +33,10 @@ func (m *Missing) What() string {
 	return [...]string{"segments", "batch headers", "record hashes", "records"}[m.Detail]
 }
 
+// WholeFlag starts the end of a Command that needs a partition hashed whole. What precedes it is the
+// same for all partitions of a bundle.
+const WholeFlag = " --whole "
+
 // Command returns the command line that fetches the detail.
 func (m *Missing) Command() string {
 	b := m.In.LogDir.Bundle
@@ -42,10 +46,11 @@ func (m *Missing) Command() string {
 		for _, d := range b.LogDirs {
 			line = append(line, d.Source)
 		}
+		command := visible.Command(append(line, "--out", stem+".new"+Extension)...)
 		if m.Detail > Summary {
-			line = append(line, "--whole", m.Partition)
+			command += WholeFlag + visible.Command(m.Partition)
 		}
-		return visible.Command(append(line, "--out", stem+".new"+Extension)...)
+		return command
 	}
 	return visible.Command("kafsck", "collect", m.In.LogDir.Source, "--"+m.Detail.String(), fmt.Sprintf("%s:%d-%d", m.Partition, m.From, m.To-1),
 		"--out", fmt.Sprintf("%s.%s.%s-%d%s", stem, m.Partition, m.Detail, m.From, Extension))

@@ -50,7 +50,9 @@ func Open(file *io.SectionReader, name string) (*Bundle, error) {
 	if err := b.readHeader(file); err != nil {
 		return nil, err
 	}
-	if err := verify(file); err != nil {
+	if err := verify(file); err == errCut && strings.HasSuffix(name, ".partial") {
+		return nil, errors.New("this collection was interrupted; the same kafsck collect command resumes it")
+	} else if err != nil {
 		return nil, err
 	}
 	z, err := zip.NewReader(file, file.Size())

@@ -124,11 +124,12 @@ func TestResume(t *testing.T) {
 }
 
 func TestVerbs(t *testing.T) {
-	for _, verb := range []string{"repair plan", "salvage", "txns", "predict start", "predict catchup", "export", "check --level records"} {
+	for _, verb := range []string{"repair plan", "salvage", "txns", "predict start", "predict catchup", "check --level records"} {
 		for _, path := range []string{version1, version1 + "/broker-1.kafsck"} {
 			kafsck(t, append(strings.Fields(verb), path)...).want(t, 64, "broker-1.kafsck is a bundle", "needs the real files")
 		}
 	}
+	kafsck(t, "export", version1, "--out", t.TempDir()+"/all.jsonl").want(t, 2, "lacks the records of offsets 0–119", "nothing was written")
 	kafsck(t, "dump", version1).want(t, 2, "needs the real files")
 	kafsck(t, "collect", version1, "--out", "-").want(t, 64, "is a bundle already")
 	stage := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -149,4 +150,23 @@ func TestExportLost(t *testing.T) {
 	bundles = collectAll(t, stage, "--with-records", "--tail", "16KiB")
 	os.RemoveAll(stage + "/broker-2")
 	sameLines(t, "--with-records", export(stage+"/broker-1", bundles+"/broker-2.kafsck").lines("record"), want.lines("record"))
+}
+
+// The broker may have truncated its log since, so whatever a bundle has saved must be reachable.
+func TestExportOfATailThatIsTooShort(t *testing.T) {
+	stage := writeCluster(t, longLog{to: 3000, forkAt: 1777}, longLog{to: 2900})
+	bundles := collectAll(t, stage, "--with-records", "--tail", "16KiB")
+	for _, how := range [][]string{{"--lost"}, {"--from", "2"}} {
+		want := kafsck(t, slices.Concat([]string{"export", stage}, how)...).lines("record")
+		file := filepath.Join(t.TempDir(), "saved.jsonl")
+		kafsck(t, slices.Concat([]string{"export", bundles, "--out", file}, how)...).want(t, 2, "INCOMPLETE", "--records t-0:")
+		got := result{out: string(must(os.ReadFile(file)))}.lines("record")
+		if len(got) == 0 || len(got) >= len(want) {
+			t.Fatalf("%v: %d of %d records were exported", how, len(got), len(want))
+		}
+		for i := range got {
+			got[i].text = strings.ReplaceAll(got[i].text, `"mark":"unknown"`, `"mark":"absent"`)
+		}
+		sameLines(t, how[0], got, want[len(want)-len(got):])
+	}
 }

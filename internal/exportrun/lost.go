@@ -13,7 +13,6 @@ import (
 	"kafsck/export"
 	"kafsck/incident"
 	"kafsck/internal/archive"
-	"kafsck/internal/bundle"
 	"kafsck/internal/exit"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
@@ -80,23 +79,6 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 	return nil, "the leader's log is not among the inputs"
 }
 
-// recordsCollected fails for the first log from a bundle that lacks records of the sources, and names
-// all that this log lacks.
-func recordsCollected(sources []*export.Source) error {
-	var first *bundle.Missing
-	for _, s := range sources {
-		if lack := s.Log.Lacks(s.From, s.To, bundle.Records); first == nil {
-			first = lack
-		} else if lack != nil && lack.In == first.In {
-			first.From, first.To = min(first.From, lack.From), max(first.To, lack.To)
-		}
-	}
-	if first == nil {
-		return nil
-	}
-	return fmt.Errorf("%s: %w\nfor many partitions, replace the bundles by ones collected --with-records and a large enough --tail, before the brokers start", first.In.LogDir.Bundle.Name, first)
-}
-
 // exportLost exports what a partition lost.
 func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
 	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
@@ -106,7 +88,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	x.app.Fail(verdict.HotCopyStatus(p))
 	log, why := x.leaderLog(p)
 	if log == nil {
-		x.text.LeaveOut(p, why)
+		x.leaveOut(p, why)
 		return nil
 	}
 	a := &report.ExportedAgainst{Broker: log.Broker, Dir: log.Dir, Marks: map[string]int64{}, Grades: map[commitment.Grade]int64{}, Retried: p.Retried}
@@ -139,9 +121,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		s.Lost = &export.Lost{Committed: string(l.Committed), Acknowledged: string(l.Acknowledged), Cause: l.Cause}
 		sources = append(sources, s)
 	}
-	if err := recordsCollected(sources); err != nil {
-		return err
-	}
+	sources = x.collectedPart(p, sources)
 	if len(sources) == 0 && a.NoCopy+a.Untold == 0 {
 		return nil
 	}

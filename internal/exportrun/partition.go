@@ -76,6 +76,10 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 		}
 	}
 	src.From, src.To, src.Overlaps = out.From, out.To, true
+	if len(x.collectedPart(p, []*export.Source{src})) == 0 {
+		return nil
+	}
+	out.From = src.From
 	return x.write(p, out, src.Records(ctx), src)
 }
 

@@ -25,6 +25,7 @@ type Exporter struct {
 	where   *dump.RecordFilter
 	schemas *dump.Schemas
 	against string // host path
+	lacking int    // partitions that are left out, wholly or in part, because a bundle lacks something
 	text    report.Export
 	lines   *report.JSON // of --json beside --out; nil: none
 }
@@ -89,8 +90,11 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		if o.Lost {
 			how = "name their leaders with --leader, or export again once they have one"
 		}
-		// Lost records may be the last copies, so those that are known are saved in any case.
-		if t.writes() && (!o.Lost || n == partitions) {
+		if x.lacking > 0 && (o.Lost || x.lacking == n) {
+			how = bundleHint
+		}
+		// Lost records and those in a bundle may be the last copies, so what is known is saved in any case.
+		if t.writes() && (!o.Lost && x.lacking < n || len(x.text.List) == 0 && (n == partitions || x.lacking > 0)) {
 			return x.abort(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
 		}
 		a.Complain("hint: %s", how)

@@ -4,19 +4,24 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/bundle"
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
-	"kafsck/internal/verdict"
 	"kafsck/logdir"
 )
 
 // needFiles are the verbs that read more than a bundle holds.
 var needFiles = []string{"repair", "salvage", "dump", "txns", "predict start", "predict catchup"}
 
+// NeedsFiles reports whether a command line, from its verb on, cannot work on a bundle.
+func NeedsFiles(command string) bool {
+	return slices.ContainsFunc(needFiles, func(v string) bool { return strings.HasPrefix(command, v) })
+}
+
 // RefuseBundlesForVerb returns an error if the running verb cannot work on a bundle among the inputs.
 func RefuseBundlesForVerb(a *console.App, c *logdir.Case) error {
 	verb := strings.Join(a.Verb, " ")
-	if slices.ContainsFunc(needFiles, func(v string) bool { return strings.HasPrefix(verb, v) }) {
+	if NeedsFiles(verb) {
 		return RefuseBundles(c, "kafsck "+verb)
 	}
 	return nil
@@ -33,5 +38,21 @@ func RefuseBundles(c *logdir.Case, what string) error {
 	return nil
 }
 
-// BundleScope is verdict.BundleScope.
-func BundleScope(c *logdir.Case) string { return verdict.BundleScope(c) }
+// WithoutRecords names the brokers that are given as bundles, of which none holds records.
+func WithoutRecords(c *logdir.Case) (names []string) {
+	for _, b := range c.Brokers {
+		if d := b.Dirs[0].Collected; d != nil && !d.LogDir.Bundle.WithRecords && !supplementedWithRecords(b) {
+			names = append(names, b.String())
+		}
+	}
+	return names
+}
+
+func supplementedWithRecords(b *logdir.Broker) bool {
+	withRecords := func(l *bundle.Listing) bool { return l.LogDir.Bundle.WithRecords }
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
+		return slices.ContainsFunc(d.Partitions, func(p *logdir.Partition) bool {
+			return p.Collected != nil && slices.ContainsFunc(p.Collected.Supplements(), withRecords)
+		})
+	})
+}

@@ -12,6 +12,7 @@ import (
 	"kafsck/internal/archive"
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
+	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/logdir"
 )
@@ -122,7 +123,7 @@ type Unpacked struct {
 // UnpackedInputs returns nil if no input is an archive.
 func UnpackedInputs(c *logdir.Case, args []string, brokers BrokerFlag) *Unpacked {
 	packed := ArchivesOf(c)
-	if len(packed) == 0 || BundleScope(c) != "" { // a bundle cannot be unpacked
+	if len(packed) == 0 || verdict.BundleScope(c) != "" { // a bundle cannot be unpacked
 		return nil
 	}
 	plan := PlanUnpacking(packed, TypedPaths(c.Inputs))

@@ -23,10 +23,13 @@ type Case struct {
 	Empty bool
 	// TornCopies is the number of partitions that a hot copy leaves undetermined.
 	TornCopies int
-	// NeedDetail is how many of those only lack detail in a bundle. Requests are the first ranges that are
-	// missing, of RequestCount.
+	// NeedDetail is how many of those only lack detail in a bundle. Requests are the first ranges that a
+	// supplement can add, of RequestCount.
 	NeedDetail, RequestCount int
 	Requests                 []incident.Undetermined
+
+	replacements []replacement
+	diverges     bool // some replicas differ, or may after an unclean election
 
 	status Status
 	counts [classes]int // findings for Damaged and Warning, else partitions
@@ -81,6 +84,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 			c.counts[Undetermined]++
 		}
 	}
+	c.diverges = c.diverges || Diverges(p) || len(PassedOver(p)) > 0
 	c.addLosses(p)
 	if c.LossOnly {
 		return v

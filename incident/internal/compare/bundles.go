@@ -174,6 +174,9 @@ func (m *missingDetail) askAboutDifferences(anyLeader bool) {
 					}
 				}
 			}
+			if h.LogEndOffset > l.LogEndOffset { // the holder's tail may be lost
+				m.add(h.Lacks(l.LogEndOffset, h.LogEndOffset, bundle.Batches))
+			}
 			for _, s := range spans.Clip(slices.Concat(l.Differing(h), l.Uncompared(h)), max(l.LogStartOffset, h.LogStartOffset), h.LogEndOffset) {
 				// Evidence about lost records is sought from there to the end, as are retries after damage.
 				rest := replica.Span{From: s.From, To: math.MaxInt64}

@@ -102,10 +102,12 @@ func (t *Diff) Add(x *incident.Partition) {
 			live = append(live, c)
 		}
 	}
-	if !x.Ruling.Judged {
+	lacksDetail := slices.ContainsFunc(x.Undetermined, func(u incident.Undetermined) bool { return u.Collect != "" })
+	if !x.Ruling.Judged && !lacksDetail {
 		t.unknown++
 	}
-	if len(x.Divergences) == 0 && x.Ruling.Judged && len(x.Errors) == 0 {
+	settled := x.Ruling.Judged && len(x.Errors) == 0 && !lacksDetail
+	if len(x.Divergences) == 0 && settled {
 		switch {
 		case len(live) < 2:
 			t.alone = append(t.alone, name+oneReplica)
@@ -117,7 +119,7 @@ func (t *Diff) Add(x *incident.Partition) {
 	var lines []string
 	say := func(more ...string) { lines = append(lines, more...) }
 	matters := verdict.Diverges(x)
-	if !matters && x.Ruling.Judged && len(x.Errors) == 0 {
+	if !matters && settled {
 		for i := range x.Divergences {
 			d := &x.Divergences[i]
 			t.healthy.Add(string(d.Kind))
@@ -135,6 +137,8 @@ func (t *Diff) Add(x *incident.Partition) {
 	say(page.LabelRow(2, "leader", narrate.RulingProse(x))...)
 	if !x.Ruling.Judged {
 		say(page.LabelRow(2, "undetermined", visible.Escape(x.Ruling.Reason))...)
+	} else if lacksDetail {
+		say(page.LabelRow(2, "undetermined", visible.Escape(x.Undetermined[0].Why))...)
 	}
 	for _, e := range x.Errors {
 		say(page.LabelRow(2, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)

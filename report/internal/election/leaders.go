@@ -36,7 +36,7 @@ type Leaders struct {
 	lost     map[verdict.LeaderClass]verdict.Totals // under the recommended leaders
 	// reported is what kafsck loss reports, anyway the part of it that no replica holds.
 	reported, anyway verdict.Totals
-	undetermined     int // partitions that a copy of running brokers leaves undecided
+	undetermined     verdict.Case // partitions that a hot copy or a bundle leaves undecided
 	topics           map[string]*leaderTopic
 	differ           int // partitions in which regenerated epochs make a difference
 	repair           int // partitions whose best leader needs them to start
@@ -71,6 +71,9 @@ var verdictRank = []verdict.LeaderClass{verdict.LeaderNone, verdict.LeaderUnsafe
 func (t *Leaders) Add(x *incident.Partition) {
 	if t.verdicts == nil {
 		t.verdicts, t.lost, t.topics = map[verdict.LeaderClass]int{}, map[verdict.LeaderClass]verdict.Totals{}, map[string]*leaderTopic{}
+	}
+	if len(x.Undetermined) > 0 {
+		t.undetermined.Add(x)
 	}
 	var lines []string
 	for _, e := range x.Errors {
@@ -117,9 +120,6 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 	t.lost[v] = lost
 	t.reported.Add(verdict.Total(x.Topic, x.Losses))
 	t.anyway.Add(verdict.Total(x.Topic, verdict.LostAnyway(x)))
-	if len(x.Undetermined) > 0 {
-		t.undetermined++
-	}
 	t.verdicts[v]++
 	part.rank = slices.Index(verdictRank, v)
 	best := l.Recommended()
@@ -235,9 +235,7 @@ func (t *Leaders) verdict() (out []string) {
 	if t.mendable > 0 {
 		say("REPAIRABLE ", "in %s the best leader's log is only damaged: kafsck repair plan restores the records from other replicas, and nothing is lost", partitions(t.mendable))
 	}
-	if t.undetermined > 0 {
-		say("UNDETERMINED ", "in %s: records at the end of a log are lost, or were written after it was copied. Copy again from stopped brokers or from a snapshot", partitions(t.undetermined))
-	}
+	out = append(out, page.TornHeadline(&t.undetermined)...)
 	if n := t.verdicts[verdict.LeaderSafe]; n > 0 {
 		say(page.OkWord(t.Scope), "in %s %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
 	}

@@ -42,7 +42,7 @@ func (t *Leaders) Files() map[string]string {
 }
 
 func (t *Leaders) exportLost() string {
-	return t.Paths.Again("export", "--lost", "--out", "lost.jsonl")
+	return cmp.Or(page.ExportCommand(t.Paths, t.reported), t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
 }
 
 func (t *Leaders) outDir() string { return cmp.Or(t.Out, "elections") }

@@ -27,6 +27,8 @@ type Paths struct {
 	Full, Proof bool
 	// OutDir is where suggested commands write: outside the inputs. "" is the working directory.
 	OutDir string
+	// WithoutRecords names the brokers whose bundles hold no records.
+	WithoutRecords []string
 }
 
 // PartitionLabel names a partition, with its topic id where the name alone could mean

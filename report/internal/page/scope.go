@@ -146,9 +146,9 @@ func ManifestClause(s *Scope) string {
 	return "; " + Citation(s.Manifest)
 }
 
-// CountNodes counts the nodes among the inputs.
+// CountNodes counts the nodes among the inputs, and notes how far they reach.
 func (s *Scope) CountNodes(inc *incident.Incident) {
-	s.Brokers, s.Controllers = len(inc.Case.Brokers), 0
+	s.Brokers, s.Controllers, s.Bundles = len(inc.Case.Brokers), 0, verdict.BundleScope(inc.Case)
 	for _, cl := range inc.Clusters {
 		s.Quorum = cmp.Or(s.Quorum, cl.AbsentQuorum)
 		for _, b := range cl.Brokers {
