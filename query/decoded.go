@@ -11,8 +11,8 @@ import (
 
 // decodedFields are the key and the value, as text and as decoded with their schemas.
 var decodedFields = slices.Concat(
-	payloadFields("key", "decodedKey", "as text, whatever --value-format shows", func(l *Line) ([]byte, *registry.Value) { return l.Record.Key, l.Schema.Key }),
-	payloadFields("value", "decodedValue", "as text; nil is a tombstone", func(l *Line) ([]byte, *registry.Value) { return l.Record.Value, l.Schema.Value }),
+	payloadFields("key", "decodedKey", "as text, decoded with --value-format schema", func(l *Line) ([]byte, *registry.Value) { return l.Record.Key, l.Schema.Key }),
+	payloadFields("value", "decodedValue", "as text, decoded with --value-format schema; nil is a tombstone", func(l *Line) ([]byte, *registry.Value) { return l.Record.Value, l.Schema.Value }),
 )
 
 func payloadFields(name, decodedName, doc string, part func(*Line) ([]byte, *registry.Value)) []Field {
@@ -24,8 +24,14 @@ func payloadFields(name, decodedName, doc string, part func(*Line) ([]byte, *reg
 		return parseJSON(v.JSON())
 	}
 	stored := bytesMaybe(name, doc+"; "+name+".NAME is short for "+decodedName+".NAME", func(l *Line) []byte {
-		raw, _ := part(l)
-		return raw
+		raw, v := part(l)
+		if !l.ShowsDecoded || v == nil || v.Failed() {
+			return raw
+		}
+		if s, ok := parseJSON(v.JSON()).(string); ok {
+			return []byte(s)
+		}
+		return v.JSON()
 	})
 	stored.inside = content
 	decoded := Field{Name: decodedName, Type: Open, Maybe: true, Doc: "decoded with its schema, or as plain JSON", inside: content,
@@ -63,7 +69,10 @@ func exact(v any, as Type) value {
 	return of(v, "", as)
 }
 
-// NeedsSchemas reports whether the condition reads Line.Schema.
+// ReadsKeyOrValue reports whether the condition uses key or value, which depend on Line.ShowsDecoded.
+func (c *Condition) ReadsKeyOrValue() bool { return c.reads("", "key", "value") }
+
+// NeedsSchemas reports whether the condition reads Line.Schema even without Line.ShowsDecoded.
 func (c *Condition) NeedsSchemas() bool {
 	return c.reads("key", "decodedKey", "keySchema") || c.reads("value", "decodedValue", "valueSchema")
 }

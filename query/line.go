@@ -25,6 +25,8 @@ type Line struct {
 	Decoded  json.Marshaler      // of an internal topic; nil: not decoded
 	Why      string              // why neither is there; "" nothing is missing
 	Schema   registry.Record     // the key and value, decoded with their schemas
+	// ShowsDecoded makes key and value stand for Schema instead of the stored bytes.
+	ShowsDecoded bool
 
 	IndexKind  string // IndexFile: index, timeindex, txnindex
 	Index      segment.IndexShape

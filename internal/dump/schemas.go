@@ -26,7 +26,7 @@ type Schemas struct {
 // LoadSchemas reads the schemas if the output shows decoded values or the filter looks into them.
 func LoadSchemas(ctx context.Context, a *console.App, named input.FileList, paths []string, show bool, filter *RecordFilter) (*Schemas, error) {
 	s := &Schemas{show: show}
-	if filter != nil && filter.filter != nil && filter.filter.cond.NeedsSchemas() {
+	if filter != nil && filter.filter != nil && (filter.filter.cond.NeedsSchemas() || show && filter.filter.cond.ReadsKeyOrValue()) {
 		s.where, filter.filter.schemas = filter.filter, s
 	}
 	if !show && s.where == nil {

@@ -180,7 +180,7 @@ func (w *whereFilter) record(r *report.DumpRecord) bool {
 	if r.Decoded != nil {
 		l.Decoded = r.Decoded
 	}
-	l.Schema = w.schemas.decode(w.at.Partition, r)
+	l.Schema, l.ShowsDecoded = w.schemas.decode(w.at.Partition, r), w.schemas != nil && w.schemas.show
 	if w.undecodable == "" && w.cond.Undecodable(&l) {
 		w.undecodable = locate(w.at.Partition, r.Offset, l.Schema.Failure())
 	}

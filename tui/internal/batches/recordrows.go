@@ -40,7 +40,7 @@ func (d *batchData) describeRecord(row int, l *query.Line) bool {
 			l.Why = err.Error()
 		}
 	default:
-		l.Schema = d.withSchemas(&rec)
+		l.Schema, l.ShowsDecoded = d.withSchemas(&rec), true
 		decoded, err := d.topicRecord(&rec)
 		if decoded != nil {
 			l.Decoded = decoded
