@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"reflect"
 	"strconv"
 	"strings"
 )
@@ -80,9 +81,20 @@ func (r *Registry) addAnswers(text []byte, fileID *int32) (added bool, err error
 				continue
 			}
 			if added = true; err != nil {
-				return added, fmt.Errorf("subject %q: %w", s.Subject, err)
+				return added, fmt.Errorf("subject %q: %w", s.Subject, plainTypeError(err))
 			}
 			r.add(s)
 		}
 	}
+}
+
+// plainTypeError rewords a JSON value of the wrong type without Go's names.
+func plainTypeError(err error) error {
+	e, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	if !ok {
+		return err
+	}
+	want := map[reflect.Kind]string{reflect.String: "a string", reflect.Slice: "an array", reflect.Struct: "an object"}[e.Type.Kind()]
+	field := e.Field[strings.LastIndexByte(e.Field, '.')+1:]
+	return fmt.Errorf("field %q: want %s, found %s", field, cmp.Or(want, "an integer"), e.Value)
 }
