@@ -207,8 +207,10 @@ func (t Totals) Phrase() string {
 		return committed
 	case t.Committed.Ranges == 0:
 		return unproven
-	case t.Unproven.All() == 0:
-		return t.Lost().Phrase("committed ") // "at least" covers ranges of unknown size
+	case t.Unproven.All() == 0, t.Unproven.Records == 0 && t.Committed.Records > 0:
+		return t.Lost().Phrase("committed ") // "at least" covers ranges of unknown size, and Apart the other kinds
+	case t.Unproven.Records == 0:
+		return committed + " and " + unproven
 	}
 	return committed + " (plus " + unproven + ")"
 }
@@ -217,7 +219,7 @@ func (t Totals) Phrase() string {
 func (t Totals) Apart() string {
 	var rest Count
 	for _, c := range []Count{t.Committed, t.Unproven} {
-		if c.Records > 0 {
+		if c.Records > 0 || t.Committed.Records > 0 {
 			rest.Add(c)
 		}
 	}

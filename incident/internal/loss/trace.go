@@ -41,7 +41,8 @@ func (j *Finder) findTraces(leader *model.Copy) ([]model.Loss, error) {
 	}
 	out = mergeTraces(withoutSkewedTraces(j.p, leader, append(out, acked...)))
 	for i := range out {
-		if l := &out[i]; l.Election != nil && l.Records != nil && l.Acknowledged == commitment.AckedUnknown {
+		// A producer is also told ok for records of a transaction that it aborts later.
+		if l := &out[i]; l.Records != nil && (l.Election != nil || l.Acknowledged != commitment.AckedUnknown) {
 			if l.Unclassified, err = transactionsNear(leader, *l.From); err != nil {
 				return nil, err
 			}
