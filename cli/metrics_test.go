@@ -65,6 +65,16 @@ func TestMetrics(t *testing.T) {
 		requireMetrics(t, `lost_partitions= findings{severity="damage"}=0`, "check", "--level", "files", stage)
 		requireMetrics(t, lost+` findings{severity="damage"}=`, "merge", saveShards(t, runShards(1, "loss", stage)...))
 	})
+	form(t, "one broker cannot rule out a loss", func(t *testing.T) {
+		busy := fixture.Unpack(t, "busy")
+		requireMetrics(t, `run_complete=1 undetermined_partitions=33 lost_partitions= lost_records{committed="yes"}=`, filepath.Join(busy, "healed", "broker-1"))
+		requireMetrics(t, "run_complete=1 undetermined_partitions=0 lost_partitions=0", filepath.Join(busy, "healthy-frozen"))
+	})
+	form(t, "a loss is not damage", func(t *testing.T) {
+		for _, args := range [][]string{{stage}, {"check", stage}} {
+			requireMetrics(t, lost+` findings{severity="loss"}=0 findings{severity="damage"}=0`, args...)
+		}
+	})
 	form(t, "failed and partial runs", func(t *testing.T) {
 		for _, args := range [][]string{{"nowhere"}, {"check", t.TempDir()}, {"check"}, {"--typo", stage}, {"--fail-on", "x", stage}, {"--shard", "1/2", stage}, {"merge", "nowhere"}} {
 			requireMetrics(t, "run_complete=0 lost_partitions=", args...)

@@ -50,7 +50,7 @@ func (f *File) End(exitCode int) error {
 
 func (f *File) status(complete int) *text {
 	t := &text{}
-	t.gauge("run_complete", complete, "1 if the run ended and left nothing unread or undetermined.")
+	t.gauge("run_complete", complete, "1 if the run ended with exit code 0 or 1 and skipped no segment.")
 	t.gauge("run_timestamp_seconds", f.start.Unix(), "Time at which the run started.")
 	return t
 }

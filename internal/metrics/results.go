@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
 	"kafsck/report"
@@ -22,6 +23,9 @@ type Results struct {
 
 	verdict   verdict.Case
 	diverging int
+	// undetermined counts as kafsck loss does, which includes partitions whose leader is absent.
+	undetermined int
+	repeats      [finding.Loss + 1]int // findings that only restate a loss or a divergence
 }
 
 // Add counts a partition.
@@ -29,6 +33,14 @@ func (r *Results) Add(p *incident.Partition) {
 	r.verdict.Add(p)
 	if verdict.Diverges(p) {
 		r.diverging++
+	}
+	if (verdict.Question{LossOnly: true}).Of(p).Status&verdict.Incomplete != 0 {
+		r.undetermined++
+	}
+	for i := range p.Findings {
+		if f := &p.Findings[i]; verdict.Repeats(p, f) {
+			r.repeats[f.Severity] += f.Count
+		}
 	}
 }
 

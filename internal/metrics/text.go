@@ -36,17 +36,20 @@ func (t *text) results(r *Results) {
 	if v := &r.verdict; r.Compared {
 		t.gauge("compared_partitions", r.Scope.Compared, "Partitions of which at least two replicas were read.")
 		t.gauge("diverging_partitions", r.diverging, "Partitions whose replicas differ by more than lag or compaction.")
-		t.gauge("lost_partitions", v.Gone.Partitions, "Partitions that lost records, including losses of unknown size.")
-		lost := t.family("lost_records", "committed", "User records that are gone from the leaders' logs; a lower bound.")
-		lost("yes", v.Gone.Committed.Records)
-		lost("unknown", v.Gone.Unproven.Records)
+		t.gauge("undetermined_partitions", r.undetermined, "Partitions of which the inputs do not show whether they lost records.")
+		if v.Gone.Partitions > 0 || r.undetermined == 0 {
+			t.gauge("lost_partitions", v.Gone.Partitions, "Partitions that lost records, including losses of unknown size.")
+			lost := t.family("lost_records", "committed", "User records that are gone from the leaders' logs; a lower bound.")
+			lost("yes", v.Gone.Committed.Records)
+			lost("unknown", v.Gone.Unproven.Records)
+		}
 		t.gauge("at_risk_records", v.AtRisk.Lost().Records, "User records that a leader's next start deletes.")
 		t.gauge("repairable_records", v.Repairable.Lost().Records, "User records that a repair restores from other replicas.")
 	}
 	if r.Checked {
-		findings := t.family("findings", "severity", "Occurrences of findings.")
+		findings := t.family("findings", "severity", "Occurrences of findings, without those that only restate a loss or a divergence.")
 		for severity, n := range r.Scope.Findings {
-			findings(finding.Severity(severity).String(), n)
+			findings(finding.Severity(severity).String(), n-r.repeats[severity])
 		}
 	}
 	if h := r.History; h != nil {
