@@ -3,6 +3,8 @@ package commitment
 import (
 	"fmt"
 	"slices"
+
+	"kafsck/internal/words"
 )
 
 // ISRWindow is a time in which one in-sync replica set was in force under one
@@ -53,12 +55,12 @@ func (w *ISRHistory) Testify(p *Piece) (Evidence, bool) {
 		if !x.enough() || i > at && !x.Wrote || !holdAll(p.Brokers, x.ISR) {
 			continue
 		}
-		when := "when they were written"
+		how := "in force when they were written holds them"
 		if i > at {
-			when = fmt.Sprintf("from %s, when the leader went on writing", utc(x.FromMs))
+			how = fmt.Sprintf("holds them, and the leader kept writing under that ISR from %s", utc(x.FromMs))
 		}
 		return Evidence{Kind: ISRHistoryKind, Says: Yes, Source: fmt.Sprintf("%s, metadata offset %d", w.Source, x.MetadataOffset),
-			Claim: fmt.Sprintf("every member of the ISR %v in force %s holds them (min.insync.replicas %d, %s)", x.ISR, when, x.MinISR, x.MinISRSource)}, true
+			Claim: fmt.Sprintf("every member of the ISR [%s] %s (min.insync.replicas %d, %s)", words.Join(x.ISR, ", "), how, x.MinISR, x.MinISRSource)}, true
 	}
 	return Evidence{}, false
 }

@@ -146,7 +146,7 @@ var product = rules{
 		"tui/internal/ui":            {"internal/logseek", "internal/narrate", "internal/parse", "internal/visible", "internal/words", "logdir", "query", "segment"},
 		"internal/narrate":           {"broker", "commitment", "diff", "finding", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "replica"},
 
-		"commitment": {"internal/textfile", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
+		"commitment": {"internal/textfile", "internal/words", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"diff":       {"internal/bundle", "internal/spans", "internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
 		"check":      {"internal/words", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"broker":     {"internal/bundle", "internal/words", "batch", "checkpoint", "epoch", "internal/budget", "internal/framing", "internal/rofs", "internal/wire", "logdir", "segment"},

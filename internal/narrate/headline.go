@@ -15,13 +15,20 @@ func PartitionHeadline(p *incident.Partition) (Level, string) {
 	l, text := classHeadline(p)
 	switch {
 	case p.Ruling.Leader == nil:
-		text += " No leader: " + p.Ruling.Why + "."
+		text += " " + whyNoLeader(p.Ruling.Why) + "."
 	case p.Ruling.Guess:
 		text += fmt.Sprintf(" Broker %s is guessed to lead%s.", p.Ruling.Leader.Name, afterGuess(p.Ruling.Why))
 	default:
 		text += fmt.Sprintf(" Broker %s leads: %s.", p.Ruling.Leader.Name, p.Ruling.Why)
 	}
 	return l, text
+}
+
+func whyNoLeader(why string) string {
+	if state, ok := strings.CutPrefix(why, "metadata: no leader"); ok {
+		return "The metadata show no leader" + state
+	}
+	return "No leader: " + why
 }
 
 // afterGuess returns the reason for a guess without its leading word "guess".
@@ -72,11 +79,16 @@ func classHeadline(p *incident.Partition) (Level, string) {
 	return ClassLevel(class), text + "."
 }
 
+// CandidateLoses counts what electing a replica loses: "100 committed records lost".
 func CandidateLoses(topic string, list []incident.Loss) string {
-	if t := verdict.Total(topic, list); t.Partitions > 0 {
-		return t.Phrase() + " lost"
+	t := verdict.Total(topic, list)
+	switch {
+	case t.Partitions == 0:
+		return "nothing lost"
+	case t.Unproven.Ranges > 0:
+		return "loses " + t.Phrase()
 	}
-	return "nothing lost"
+	return t.Phrase() + " lost"
 }
 
 // ClassSentence is the headline of one class, without a full stop.
@@ -94,16 +106,14 @@ func heldAndApart(t verdict.Totals) string {
 	for _, b := range t.Holders {
 		names = append(names, b.Name)
 	}
+	holders := words.Plural(len(names), "broker ", "brokers ") + words.Some(names, 10)
 	text := "; no copy here holds them"
 	if t.Recoverable.Ranges == t.Lost().Ranges {
-		text = "; still on broker " + words.Some(names, 10)
+		text = "; still on " + holders
 	} else if len(names) > 0 {
-		text = "; some still on broker " + words.Some(names, 10)
+		text = "; some still on " + holders
 	}
-	if apart := t.Apart(); apart != "" {
-		text += " (not counted: " + apart + ")"
-	}
-	return text
+	return text + words.Prefixed("; not counted: ", t.Apart())
 }
 
 // SideText is one side of a divergence.

@@ -18,7 +18,7 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 		proof += ", " + words.Time(c.TimeMs)
 	}
 	if u.Before != nil {
-		proof += fmt.Sprintf(": it was in neither the ISR %v nor the ELR %v", u.Before.ISR, u.Before.ELR)
+		proof += fmt.Sprintf(": it was in neither the ISR [%s] nor the ELR [%s]", words.Join(u.Before.ISR, ", "), words.Join(u.Before.ELR, ", "))
 	} else {
 		proof += ": the state before is not known for certain"
 	}

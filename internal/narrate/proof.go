@@ -115,22 +115,25 @@ func GroupEffect(g *incident.GroupLoss) string {
 	switch g.Meets {
 	case incident.MeetsReset:
 		if g.Position < 0 {
-			return "it has no committed position any more; auto.offset.reset decides where it resumes"
+			return "it has no saved position any more, so auto.offset.reset decides where it continues"
 		}
-		return fmt.Sprintf("its position %d lies beyond the leader's log end %d: OFFSET_OUT_OF_RANGE, and auto.offset.reset decides: with latest it never reads what is written until then, with earliest it reads all again; "+
-			"if producers pass %d before it comes back, it notices nothing and never reads what they wrote below", g.Position, g.LogEnd, g.Position)
+		const reset = ", so it skips to the end or starts over, as auto.offset.reset decides"
+		if g.Position <= g.LogEnd {
+			return fmt.Sprintf("its position %d is below the start of the log", g.Position) + reset
+		}
+		return fmt.Sprintf("its position %d is beyond the log's end at %d%s; if the log grows past %[1]d first, it misses the new records below that without any error", g.Position, g.LogEnd, reset)
 	case incident.MeetsTruncation:
-		s := fmt.Sprintf("its position %d carries leader epoch %d: the consumer notices the truncation (clients since 2.3)", g.Position, g.LeaderEpoch)
+		s := fmt.Sprintf("it notices that the log was cut below its position %d", g.Position)
 		if g.GapFrom >= 0 {
-			s += fmt.Sprintf(" and resumes at %d", g.GapFrom)
+			s += fmt.Sprintf(" and goes back to %d", g.GapFrom)
 		}
-		return s + "; with auto.offset.reset=none it throws LogTruncationException"
+		return s + " (clients since 2.3); with auto.offset.reset=none it fails with LogTruncationException"
 	case incident.MeetsGap:
-		return fmt.Sprintf("a silent gap: its position %d carries no leader epoch, so it resumes there and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, g.Position))
+		return fmt.Sprintf("it continues at position %d without any error, and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, g.Position))
 	case incident.MeetsAgain:
-		return fmt.Sprintf("its position is %d now: it reads from there again, and gets different records than before", g.Position)
+		return fmt.Sprintf("its position is now %d, so it will read the new records that replace the lost ones", g.Position)
 	case incident.MeetsNothing:
-		return fmt.Sprintf("it has resumed since, at position %d in the leader's log", g.Position)
+		return fmt.Sprintf("it has since continued in the leader's log, and is at position %d", g.Position)
 	}
 	return "the effect is not known: " + g.Why
 }
