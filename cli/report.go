@@ -118,7 +118,8 @@ func collectReport(a *console.App, cmd *cobra.Command, args []string, o *reportO
 	s.scope.HotCopies = s.inc.HotCopies
 	v := verdict.CoverageOf(s.inc).Begin(s.findings, finding.Severity(o.judge.failOn))
 	t := &report.Triage{Paths: s.paths, Scope: &s.scope, OneBroker: v.OneBroker}
-	doc := &report.Document{Triage: t, Version: a.Version}
+	doc := &report.Document{Triage: t, Version: a.Version, Topics: o.input.Topics, Partitions: o.input.Partitions, Acks: opt.Acks != nil}
+	doc.Begin(s.inc)
 	for p := range s.partitions(ctx, func(p *incident.Partition) verdict.Status { return v.Add(p).Status }) {
 		doc.Add(p)
 		records, err := exportrun.SampleLost(ctx, p, o.records, format, schemas)

@@ -126,6 +126,12 @@ class ReportPage(unittest.TestCase):
                 page.set_viewport_size({"width": 1120, "height": 1040})
                 page.screenshot(path=picture)
 
+    def test_groups_fit_a_phone(self) -> None:
+        page = self.open("incident")
+        page.set_viewport_size(PHONE)
+        box = page.locator("#groups td:last-child").first.bounding_box()
+        self.assertLessEqual(box["x"] + box["width"], PHONE["width"])
+
     def test_markup_in_names_stays_text(self) -> None:
         group, transaction, folder = "<img a>", "<img src=x a>", "\"'><img src=y onerror=console.log(1)>"
         stage = self.work / "markup"

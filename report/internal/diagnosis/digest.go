@@ -19,19 +19,22 @@ type Digest struct {
 	Commands   []string
 	Limits     []string // what the inputs cannot show
 	Remarks    []string
+	// Unavoidable is what the best elections lose in the partitions of class LosesAnyway.
+	Unavoidable verdict.Totals
 }
 
 // Statement is a sentence with the word of its class.
 type Statement struct {
 	Class              verdict.Class
 	Word, Text, Detail string
+	Gist               string // the main fact of Detail, or ""
 }
 
 // DigestOf completes t. bits are its exit bits.
 func DigestOf(t *Triage, bits int) Digest {
 	t.Print(io.Discard, bits) // completes and sorts the items
 	v := &t.verdict
-	d := Digest{Verdict: v, Advice: unwrap(page.AdviceLines("", v.Advice, false))}
+	d := Digest{Verdict: v, Unavoidable: t.unavoidable, Advice: unwrap(page.AdviceLines("", v.Advice, false))}
 	if v.Class() == verdict.OK || v.Class() == verdict.Warning && bits == 0 {
 		d.Headlines = []Statement{{Word: verdict.OK.Word(), Text: t.allClear()}}
 	}
@@ -42,14 +45,14 @@ func DigestOf(t *Triage, bits int) Digest {
 		d.Headlines = append(d.Headlines, Statement{Class: k, Word: k.Word(), Text: v.Headline(k)})
 	}
 	for _, it := range t.items {
-		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(it.body, "\n")})
+		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(it.body, "\n"), it.gist})
 	}
 	advice, commands := v.CollectAdvice()
 	d.Advice, d.Commands = append(d.Advice, unwrap([]string{v.CopyAdvice(), advice})...), commands
 	for _, line := range t.next() {
 		d.Commands = append(d.Commands, strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(line, "Next:"), "Then:")))
 	}
-	d.Limits = unwrap(append(page.LimitLines(t.Scope), visible.Escape(verdict.HotCopy(t.Scope.HotCopies)), t.Scope.Bundles))
+	d.Limits = unwrap(append(page.LimitLines(t.Scope), visible.Escape(verdict.HotCopy(t.Scope.HotCopies))))
 	d.Remarks = unwrap(t.footer())
 	if t.elsewhere > 0 {
 		d.Limits = slices.Insert(d.Limits, 0, d.Remarks[0])

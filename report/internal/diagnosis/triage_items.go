@@ -32,6 +32,7 @@ type item struct {
 	topic  string
 	where  string   // what a finding is about: "t-0 on broker 1"
 	short  string   // replaces prose below the headline of a group
+	gist   string   // the main fact of body, for a layout without it
 	body   []string // lines of proof
 	next   string
 	totals verdict.Totals
@@ -61,8 +62,10 @@ type Triage struct {
 	elsewhere  int // partitions led by brokers that are not among the inputs
 	removed    int // of topics that were deleted
 	retried    int64
-	notes      map[finding.Code]*noteCount
-	noteOrder  []finding.Code
+	// unavoidable is what the best elections lose where every candidate loses something.
+	unavoidable verdict.Totals
+	notes       map[finding.Code]*noteCount
+	noteOrder   []finding.Code
 }
 
 type noteCount struct {
@@ -150,19 +153,21 @@ func (t *Triage) losses(x *incident.Partition) {
 
 // differences says how replicas differ where no loss has said so already.
 func (t *Triage) differences(x *incident.Partition) {
-	var body, short []string
+	var body, short, details []string
 	for _, d := range verdict.Differences(x) {
 		if said := string(d.Kind) + " at " + words.Offsets(d.From, d.To); len(short) < 3 && !slices.Contains(short, said) {
 			short = append(short, said)
 		} else if len(short) == 3 {
 			short = append(short, "…")
 		}
-		body = append(body, page.LabelRow(page.BodyIndent, string(d.Kind), words.Offsets(d.From, d.To)+": "+meaning(d))...)
+		detail := words.Offsets(d.From, d.To) + ": " + meaning(d)
+		body, details = append(body, page.LabelRow(page.BodyIndent, string(d.Kind), detail)...), append(details, detail)
 	}
 	if len(body) == 0 {
 		return
 	}
 	it := item{class: verdict.Differs, prose: "the replicas of " + page.PartitionLabel(t.Paths, x) + " are not the same", body: body}
+	it.gist = strings.Join(words.First(details, 2), "; ")
 	it.short = page.PartitionLabel(t.Paths, x) + ": " + strings.Join(short, ", ")
 	it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", narrate.RulingProse(x))...)
 	t.items = append(t.items, it)
@@ -182,7 +187,11 @@ func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
 		it := item{class: class, next: t.Paths.Again("predict", "leader"), short: name + ": nothing is lost if the right replica leads"}
 		it.prose, it.body = candidateRows(t.Paths, x, page.BodyIndent)
 		if class == verdict.LosesAnyway {
-			it.short = name + ": at best " + leastLoss(x)
+			best := leastLoss(x)
+			it.short = name + ": at best " + narrate.CandidateLoses(x.Topic, best.Losses) + " (broker " + visible.Escape(best.Leader.Name) + " leads)"
+			lost := verdict.Total(x.Topic, best.Losses)
+			it.gist = "the best choice loses " + lost.Phrase()
+			t.unavoidable.Add(lost)
 		}
 		t.items = append(t.items, it)
 	case !x.Ruling.Judged:
@@ -195,14 +204,12 @@ func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
 	}
 }
 
-// leastLoss is what is lost under the candidate that loses least: the fewest committed
-// records, then the fewest of all.
-func leastLoss(x *incident.Partition) string {
-	best := slices.MinFunc(x.Candidates, func(a, b incident.Candidate) int {
+// leastLoss returns the candidate that loses least: the fewest committed records, then the fewest of all.
+func leastLoss(x *incident.Partition) incident.Candidate {
+	return slices.MinFunc(x.Candidates, func(a, b incident.Candidate) int {
 		p, q := verdict.Total(x.Topic, a.Losses), verdict.Total(x.Topic, b.Losses)
 		return cmp.Or(cmp.Compare(p.Committed.All(), q.Committed.All()), verdict.Compare(p, q))
 	})
-	return candidateLoss(x.Topic, best.Losses) + " (broker " + visible.Escape(best.Leader.Name) + " leads)"
 }
 
 // candidateRows says what would be lost under each possible leader.
@@ -236,7 +243,7 @@ func candidateRows(p *page.Paths, x *incident.Partition, indent int) (prose stri
 		s := narrate.RangesOf(c.Losses, narrate.LossGrades...)
 		loss := "nothing is lost"
 		if s.Losses > 0 {
-			loss = candidateLoss(x.Topic, c.Losses) + ": " + s.Where()
+			loss = narrate.CandidateLoses(x.Topic, c.Losses) + ": " + s.Where()
 		} else if c.Eligible || len(x.Ruling.Eligible) == 0 {
 			safe = append(safe, c.Leader)
 		}
@@ -253,15 +260,6 @@ func candidateRows(p *page.Paths, x *incident.Partition, indent int) (prose stri
 		body = append(body, page.LabelRow(indent, "verdict", "every eligible replica would lose something; save all of these disks first")...)
 	}
 	return prose, body
-}
-
-// candidateLoss counts losses: "100 committed records lost".
-func candidateLoss(topic string, losses []incident.Loss) string {
-	t := verdict.Total(topic, losses)
-	if t.Unproven.Ranges > 0 {
-		return "loses " + t.Phrase()
-	}
-	return t.Phrase() + " lost"
 }
 
 // Findings takes in the findings that belong to no partition.

@@ -1,9 +1,11 @@
 package document
 
 import (
+	"cmp"
 	"slices"
 
 	"kafsck/incident"
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/words"
 	"kafsck/report/internal/page"
@@ -29,79 +31,169 @@ func (d *Document) answers() []answer {
 
 func sentence(s string) string { return words.Capital(s) + "." }
 
+// openings keep a sentence from beginning with a name, whose case must not change.
+var openings = map[verdict.Class]string{
+	verdict.Undetermined: "cannot determine ", verdict.NotRead: "could not read ",
+	verdict.NoLeader: "partition ", verdict.LosesAnyway: "partition ",
+	verdict.Damaged: "damage: ", verdict.Warning: "warning: ",
+}
+
 func (d *Document) happened() (text []string) {
 	v := &d.view
 	events := v.Verdict.Events()
 	for _, e := range events {
-		text = append(text, sentence(words.If(e.Cause == incident.CauseUnknown && e.Leader < 0, "the cause is ", "")+page.EventProse(&e)))
+		text = append(text, cause(&e))
 	}
 	for _, s := range v.Statements {
 		if len(events) == 0 && s.Class == v.Verdict.Class() && s.Class != verdict.OK {
-			text = append(text, words.If(s.Class == verdict.Undetermined, "Cannot determine ", "")+s.Text+".")
+			text = append(text, sentence(openings[s.Class]+s.Text)+words.If(s.Gist == "", "", " "+sentence(s.Gist)))
+		}
+	}
+	for _, e := range d.others.undetermined {
+		text = append(text, cause(&e)+" These inputs do not show what it lost.")
+	}
+	for _, e := range d.others.harmless {
+		sameElection := func(x verdict.Event) bool {
+			return x.Cluster == e.Cluster && x.Leader == e.Leader && x.FromMs <= e.ToMs && e.FromMs <= x.ToMs
+		}
+		if !slices.ContainsFunc(events, sameElection) {
+			text = append(text, cause(&e)+" No loss is known from it.")
 		}
 	}
 	if more := len(text) - shownCauses; more > 0 {
 		text = append(text[:shownCauses], "And "+words.Comma(more)+" more; see below.")
 	}
-	if slices.ContainsFunc(events, func(e verdict.Event) bool { return e.Cause == incident.CauseUnclean }) {
+	if d.others.partitions > 0 || slices.ContainsFunc(events, func(e verdict.Event) bool { return e.Cause == incident.CauseUnclean }) {
 		text = append(text, "In an unclean election, a broker with an outdated copy of the data takes over. Records that it had not received disappear for all readers.")
 	}
 	if len(text) == 0 {
-		return []string{"These inputs show no incident.", "They cover " + words.Count(d.Triage.Scope.Partitions, "partition", "partitions") + "."}
+		return []string{words.If(v.Selection == "", "These inputs", "The selected partitions") + " show no incident.",
+			"The report covers " + words.Count(d.Triage.Scope.Partitions, "partition", "partitions") + "."}
 	}
 	return text
 }
 
+func cause(e *verdict.Event) string {
+	if e.Leader >= 0 {
+		return sentence(page.EventProse(e))
+	}
+	return "Records are missing in " + words.Count(e.Partitions, "partition", "partitions") + ". " +
+		sentence(words.If(e.Cause == incident.CauseUnknown, "the cause is ", "")+cmp.Or(narrate.Causes[e.Cause], e.Cause))
+}
+
 func (d *Document) lost() []string {
 	v := d.view.Verdict
+	unavoidable := "even the best choice of a leader among these replicas loses " + d.view.Unavoidable.Phrase()
 	switch {
+	case v.Gone.Partitions > 0 && d.view.Unavoidable.Partitions > 0:
+		return append(d.gone(), "Where there is no leader, "+unavoidable+".")
 	case v.Gone.Partitions > 0:
+		return d.gone()
+	case d.view.Unavoidable.Partitions > 0:
+		return []string{"Nothing yet, but " + unavoidable + "."}
+	case d.others.partitions > 0:
+		return []string{"Not known.", "An unclean election may have lost records in " + words.Count(d.others.partitions, "partition", "partitions") + "."}
 	case v.Status()&verdict.Incomplete != 0:
 		return []string{"Not known.", "No loss was found, but the answer is incomplete: see what could not be determined."}
 	case v.Class() > verdict.Warning:
 		return []string{"Nothing is known to be gone yet.", "That can change unless the problems above are resolved."}
 	case len(d.view.Limits) > 0:
-		return []string{"Nothing, as far as these inputs show.", d.view.Limits[0]}
-	default:
-		return []string{"No committed record."}
+		return []string{"Nothing, as far as this report shows.", d.view.Limits[0]}
 	}
-	var topics, groups []string
-	for _, t := range v.Topics() {
-		if t.Lost().Records > 0 || !verdict.IsInternal(t.Name) || v.Gone.Lost().Records == 0 {
-			topics = append(topics, t.Name)
-		}
-	}
-	text := []string{sentence(v.Gone.Phrase() + ", in " + words.Plural(len(topics), "topic ", "topics ") + words.Some(topics, page.ShownNames))}
+	return []string{"Nothing."}
+}
+
+// gone describes the records that are gone: where, when they were written and who had read them.
+func (d *Document) gone() []string {
+	v := d.view.Verdict
+	text, apart := lossesByTopic(v)
 	var written span
 	for _, p := range d.view.Partitions {
 		if p.written.known {
 			written = written.with(p.written.from, p.written.to)
 		}
 	}
+	lost := v.Gone.Lost()
+	one := lost.All() == 1 && !lost.AtLeast
 	if written.known {
-		text = append(text, words.If(v.Gone.Recoverable.Ranges == v.Gone.Lost().Ranges, "They", "Those with a known time")+" were written around "+words.Period(written.from, written.to)+".")
+		subject := words.If(v.Gone.Recoverable.Ranges == lost.Ranges, "They were", "Those with a known time were")
+		text = append(text, words.If(one, "It was", subject)+" written around "+words.Period(written.from, written.to)+".")
 	}
-	for _, e := range v.Events() {
-		groups = append(groups, e.Groups...)
+	if groups := readers(v); groups != "" {
+		text = append(text, sentence(groups+" had already read "+words.If(one, "it", "some of them")))
 	}
-	if groups = slices.Compact(slices.Sorted(slices.Values(groups))); len(groups) > 0 {
-		text = append(text, "Consumer "+words.Plural(len(groups), "group ", "groups ")+words.Some(groups, page.ShownNames)+" had already read some of them.")
-	}
-	if apart := v.Gone.Apart(); apart != "" {
+	if apart != "" {
 		text = append(text, "Not counted: "+apart+".")
 	}
 	return text
 }
 
+// topicSet is some topics with the sum of their losses.
+type topicSet struct {
+	names []string
+	verdict.Totals
+}
+
+func (s *topicSet) String() string {
+	return words.Plural(len(s.names), "topic ", "topics ") + words.Some(s.names, page.ShownNames)
+}
+
+// lossesByTopic has one sentence each for the topics that lost a known number of users' records,
+// for those that certainly lost something else, and for those that may have lost something.
+// apart is what the sentences leave out.
+func lossesByTopic(v *verdict.Case) (text []string, apart string) {
+	var counted, certain, possible, internal topicSet
+	for _, t := range v.Topics() {
+		set := &possible
+		switch {
+		case t.Lost().Records > 0:
+			set = &counted
+		case verdict.IsInternal(t.Name) && v.Gone.Lost().Records > 0:
+			set = &internal
+		case t.Committed.Ranges > 0:
+			set = &certain
+		}
+		set.names = append(set.names, t.Name)
+		set.Add(t.Totals)
+	}
+	for _, set := range []*topicSet{&counted, &certain} {
+		if len(set.names) > 0 {
+			text = append(text, sentence(words.If(len(text) > 0, "also ", "")+set.Phrase()+", in "+set.String()))
+		}
+	}
+	if len(possible.names) > 0 {
+		text = append(text, sentence(possible.String()+" may have lost "+possible.Lost().Phrase("")))
+	}
+	rest := counted.Lost()
+	rest.Add(internal.Lost())
+	return text, rest.Apart()
+}
+
+// readers names the consumer groups that had read lost records, or returns "".
+func readers(v *verdict.Case) string {
+	var groups []string
+	for _, e := range v.Events() {
+		groups = append(groups, e.Groups...)
+	}
+	groups = slices.Compact(slices.Sorted(slices.Values(groups)))
+	return words.Prefixed(words.Plural(len(groups), "consumer group ", "consumer groups "), words.Some(groups, page.ShownNames))
+}
+
 func (d *Document) recoverable() []string {
 	v := d.view.Verdict
 	missing := v.Missing()
-	if missing.Partitions == 0 {
+	switch {
+	case missing.Partitions > 0:
+	case d.view.Unavoidable.Partitions > 0:
+		return []string{"What an election drops can be exported from a copy that was saved before it."}
+	case d.others.partitions > 0:
+		return []string{"Not known."}
+	default:
 		return []string{words.If(v.Class() <= verdict.Warning, "Nothing needs to be recovered.", "No records are known to need recovery.")}
 	}
 	text := []string{sentence(page.RecoverableProse(missing))}
 	if v.Gone.Recoverable.Ranges > 0 {
-		text = append(text, "Kafka will not bring them back by itself. They have to be exported from there and sent again.")
+		text = append(text, "Kafka does not restore lost records. They have to be exported and sent again.")
 	}
 	if missing.Recoverable.Ranges < missing.Lost().Ranges {
 		text = append(text, "What no broker holds can only come from a backup, or from the applications that sent or read it.")
@@ -109,16 +201,46 @@ func (d *Document) recoverable() []string {
 	return text
 }
 
-func (d *Document) advice() (text []string) {
+func (d *Document) advice() []string {
 	v := &d.view
+	text := slices.Clone(v.Advice)
+	if v.Unavoidable.Partitions > 0 {
+		text = append(text, "Save every copy of the partitions without a leader before any election.")
+	}
 	if ids := v.Verdict.Advice.AskFor; len(ids) > 0 {
 		text = append(text, "Copy the disks of "+page.BrokerIDs(ids)+" before any restart: they may hold the records.")
 	}
-	switch text = slices.Concat(v.Advice, text); {
+	if ids := d.others.askFor; len(ids) > 0 {
+		text = append(text, "To find out what the unclean election lost, add the disks of "+page.BrokerIDs(ids)+" and write the report again.")
+	}
+	if groups := readers(v.Verdict); groups != "" {
+		text = append(text, "Tell the owners of "+groups+".")
+	}
+	if evidence := d.missingEvidence(); evidence != "" {
+		text = append(text, "For a better count, write the report again with "+evidence+".")
+	}
+	switch {
 	case len(text) > 0:
 		return text
 	case len(v.Commands) > 0:
 		return []string{"Have the cluster's operator run:"}
+	case v.Verdict.Class() == verdict.OK && d.others.partitions == 0:
+		return []string{"Nothing."}
 	}
-	return []string{words.If(v.Verdict.Class() == verdict.OK, "Nothing.", "Resolve the problems listed below, and write the report again.")}
+	return []string{"Resolve the problems listed below, and write the report again."}
+}
+
+// missingEvidence names what was not given and could show the size of a loss by an election.
+func (d *Document) missingEvidence() string {
+	if !slices.ContainsFunc(d.view.Verdict.Events(), func(e verdict.Event) bool { return e.Leader >= 0 && e.Totals.Lost().AtLeast }) {
+		return ""
+	}
+	var list []string
+	if !d.Triage.Paths.ServerLogs {
+		list = append(list, "the brokers' text logs (--server-log)")
+	}
+	if !d.Acks {
+		list = append(list, "the producers' acknowledgements (--acks)")
+	}
+	return words.Join(list, " or ")
 }

@@ -2,10 +2,12 @@ package document
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/bundle"
 	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
@@ -14,10 +16,18 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Document collects a report. Call Add for each partition, then Finish, then HTML or Markdown.
+// Document collects a report. Call Begin, then Add for each partition, then Finish, then HTML or Markdown.
 type Document struct {
 	Triage  *diagnosis.Triage
 	Version string
+	// Topics and Partitions are the filters of the command line.
+	Topics, Partitions []string
+	// Acks says that the producers' acknowledgements were given.
+	Acks bool
+
+	histories []*incident.History
+	elections *verdict.Elections
+	others    otherElections
 
 	view     view
 	written  map[*incident.Cluster]span // when the missing records were written
@@ -42,19 +52,27 @@ type view struct {
 	Unknown, Brokers                            table
 	Inputs                                      narrate.Lines
 	DetailCommand                               string
+	Selection                                   string // says that only some partitions were examined, or ""
+	GroupsUnknown                               string // why groups may be missing from Groups, or ""
+}
+
+// Begin reads the elections of the selected partitions.
+func (d *Document) Begin(inc *incident.Incident) {
+	d.written, d.unknowns = map[*incident.Cluster]span{}, map[string][]string{}
+	d.histories = inc.Histories(incident.HistoryOptions{})
+	d.elections = verdict.NewElections(d.histories)
 }
 
 // Add takes in a judged partition and keeps only what the report shows.
 func (d *Document) Add(p *incident.Partition) {
-	if d.written == nil {
-		d.written, d.unknowns = map[*incident.Cluster]span{}, map[string][]string{}
-	}
 	d.Triage.Add(p)
+	d.elections.Add(p)
 	name := page.PartitionLabel(d.Triage.Paths, p)
 	if class := (verdict.Question{OneBroker: d.Triage.OneBroker}).Of(p).Class; class > verdict.Warning {
 		d.view.Partitions = append(d.view.Partitions, newPartition(name, class, p))
 	}
-	d.groups = append(d.groups, groupRows(name, p)...)
+	groups := groupRows(name, p)
+	d.groups = append(d.groups, groups...)
 	for i := range p.Losses {
 		l := &p.Losses[i]
 		if !l.Counts() {
@@ -62,7 +80,8 @@ func (d *Document) Add(p *incident.Partition) {
 		}
 		d.written[p.Cluster] = d.written[p.Cluster].with(l.FirstMs, l.LastMs)
 		if l.GroupsUnknown != "" {
-			d.unknown(name, "Whether more consumer groups had read the records: "+l.GroupsUnknown)
+			d.view.GroupsUnknown = cmp.Or(d.view.GroupsUnknown, l.GroupsUnknown)
+			d.unknown(name, words.If(len(groups) > 0, "Whether more", "Which")+" consumer groups had read the records: "+l.GroupsUnknown)
 		}
 		if verdict.CountOf(p.Topic, l).AtLeast {
 			d.unknown(name, "The exact number of lost records")
@@ -79,7 +98,9 @@ func (d *Document) AddRecords(p *incident.Partition, records []Record, err error
 	for _, r := range records {
 		d.records = append(d.records, texts(name, words.Span(r.Offset, r.Offset+1), words.Period(r.TimeMs, r.TimeMs), r.Key, r.Value))
 	}
-	if err != nil {
+	if _, missing := errors.AsType[*bundle.Missing](err); missing {
+		d.unknown(name, "The contents of lost records, which the bundles lack. On the brokers that hold them, run kafsck collect with --with-records and a large enough --tail")
+	} else if err != nil {
 		d.unknown(name, "The contents of lost records: "+err.Error())
 	}
 }
@@ -98,11 +119,13 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 	slices.SortStableFunc(v.Partitions, func(a, b *partition) int {
 		return cmp.Or(cmp.Compare(b.Class, a.Class), verdict.Compare(b.gone, a.gone))
 	})
-	for _, h := range inc.Histories(incident.HistoryOptions{}) {
+	for _, h := range d.histories {
 		if t, ok := newTimeline(h, d.written[h.Cluster], v.Verdict.Events()); ok {
 			v.Timelines = append(v.Timelines, t)
 		}
 	}
+	d.others = otherElectionsOf(d.histories)
+	d.addLimits(inc)
 	v.Answers = d.answers()
 	d.fillTables(inc)
 	manifest := "None given, so the inputs were not compared with checksums"
@@ -114,6 +137,36 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 		{Label: "Manifest", Text: manifest},
 		{Label: "Same verdict", Text: d.Triage.Paths.Again("")},
 		{Label: "Version", Text: "kafsck " + d.Version},
+	}
+}
+
+// addLimits states what the verdict does not cover: filtered partitions, skipped segments and
+// elections whose effect the inputs do not show.
+func (d *Document) addLimits(inc *incident.Incident) {
+	v := &d.view
+	var filters []string
+	for _, f := range []struct {
+		noun  string
+		names []string
+	}{{"topic", d.Topics}, {"partition", d.Partitions}} {
+		if len(f.names) > 0 {
+			filters = append(filters, f.noun+words.Plural(len(f.names), " ", "s ")+words.Some(f.names, page.ShownNames))
+		}
+	}
+	if len(filters) > 0 {
+		v.Selection = "Only a selection was examined: " + strings.Join(filters, "; ") + ". This report says nothing about the rest."
+		v.Limits = append(v.Limits, v.Selection)
+	}
+	if verdict.SkippedSegments(inc.Case) > 0 {
+		v.Limits = append(v.Limits, d.Triage.Scope.Bundles)
+	}
+	if n := d.others.partitions; n > 0 {
+		open := diagnosis.Statement{Class: verdict.Undetermined, Word: verdict.Undetermined.Word(),
+			Text: "whether unclean elections lost records in " + words.Count(n, "partition", "partitions")}
+		v.Limits = append(v.Limits, sentence(open.Text))
+		if v.Verdict.Class() <= verdict.Warning {
+			v.Headlines = slices.Insert(v.Headlines, 0, open)
+		}
 	}
 }
 

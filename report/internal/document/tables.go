@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -60,7 +61,7 @@ func holders(t verdict.Totals) string {
 
 // groupRows has one row for each consumer group that had read missing records of a partition.
 func groupRows(name string, p *incident.Partition) (rows [][]cell) {
-	read, effects := map[string][]incident.Loss{}, map[string][]string{}
+	read, effects := map[string][]incident.Loss{}, map[string]string{}
 	for _, l := range p.Losses {
 		if !l.Counts() {
 			continue
@@ -68,12 +69,13 @@ func groupRows(name string, p *incident.Partition) (rows [][]cell) {
 		for _, g := range l.Groups {
 			l.To = &g.Read
 			read[g.Group] = append(read[g.Group], l)
-			effects[g.Group] = append(effects[g.Group], sentence(narrate.GroupEffect(&g)))
+			// The group has one position, which is described relative to the first range.
+			effects[g.Group] = cmp.Or(effects[g.Group], sentence(narrate.GroupEffect(&g)))
 		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(read)) {
 		ranges := narrate.RangesOf(read[group], narrate.LossGrades...)
-		rows = append(rows, texts(group, name, ranges.Where(), words.Join(slices.Compact(effects[group]), " ")))
+		rows = append(rows, texts(group, name, ranges.Where(), effects[group]))
 	}
 	return rows
 }

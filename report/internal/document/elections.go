@@ -1,0 +1,48 @@
+package document
+
+import (
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+	"kafsck/logdir"
+)
+
+// otherElections are the unclean elections to which no loss is attributed, as kafsck history judges them.
+type otherElections struct {
+	undetermined, harmless []verdict.Event
+	partitions             int     // with an undetermined election
+	askFor                 []int32 // brokers that are not among the inputs and could settle those
+}
+
+func otherElectionsOf(histories []*incident.History) (o otherElections) {
+	var undetermined, harmless verdict.Events
+	for _, h := range histories {
+		for _, p := range h.Partitions {
+			if p.Topic.RemovedAt >= 0 {
+				continue
+			}
+			var ask []int32
+			for _, u := range p.Unclean {
+				c := &p.Changes[u.Index]
+				election := &incident.Election{Leader: c.Leader, TimeMs: c.TimeMs, FromSnapshot: c.FromSnapshot}
+				switch u.Lost {
+				case incident.LostUnknown:
+					undetermined.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, election)
+					ask = append(append(ask, u.AskFor...), p.Changes[len(p.Changes)-1].Leader)
+				case incident.LostNothing:
+					harmless.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, election)
+				}
+			}
+			if len(ask) > 0 {
+				o.partitions++
+			}
+			o.askFor = append(o.askFor, slices.DeleteFunc(ask, func(id int32) bool {
+				return id < 0 || slices.ContainsFunc(h.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
+			})...)
+		}
+	}
+	o.undetermined, o.harmless = undetermined.List(), harmless.List()
+	o.askFor = slices.Compact(slices.Sorted(slices.Values(o.askFor)))
+	return o
+}
