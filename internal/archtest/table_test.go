@@ -70,7 +70,7 @@ var product = rules{
 		"report":                    {"batch", "broker", "check", "checkpoint", "commitment", "diff", "epoch", "finding", "incident", "internal/narrate", "internal/registry", "internal/verdict", "internal/visible", "internal/wire", "internal/words", "kraft", "logdir", "manifest", "repair", "replica", "report/internal/clients", "report/internal/diagnosis", "report/internal/document", "report/internal/dumptext", "report/internal/election", "report/internal/history", "report/internal/inventory", "report/internal/page", "report/internal/recovery", "report/internal/restart", "segment"},
 		"report/internal/clients":   {"incident", "internal/kafkacmd", "internal/narrate", "internal/visible", "internal/words", "internaltopic", "replica", "report/internal/page"},
 		"report/internal/diagnosis": {"check", "commitment", "diff", "epoch", "finding", "incident", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "logdir", "replica", "report/internal/page"},
-		"report/internal/document":  {"diff", "incident", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "kraft", "replica", "report/internal/diagnosis", "report/internal/page"},
+		"report/internal/document":  {"diff", "incident", "internal/bundle", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "kraft", "logdir", "replica", "report/internal/diagnosis", "report/internal/page"},
 		"report/internal/dumptext":  {"batch", "checkpoint", "incident", "internal/javatext", "internal/registry", "internal/visible", "internal/wire", "internal/words", "internaltopic", "kraft", "logdir", "report/internal/page", "segment"},
 		"report/internal/election":  {"broker", "commitment", "incident", "internal/kafkacmd", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "report/internal/page"},
 		"report/internal/history":   {"incident", "internal/narrate", "internal/spans", "internal/verdict", "internal/visible", "internal/words", "kraft", "logdir", "report/internal/page"},
@@ -146,7 +146,7 @@ var product = rules{
 		"tui/internal/ui":            {"internal/logseek", "internal/narrate", "internal/parse", "internal/visible", "internal/words", "logdir", "query", "segment"},
 		"internal/narrate":           {"broker", "commitment", "diff", "finding", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "replica"},
 
-		"commitment": {"internal/textfile", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
+		"commitment": {"internal/textfile", "internal/words", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"diff":       {"internal/bundle", "internal/spans", "internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
 		"check":      {"internal/words", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"broker":     {"internal/bundle", "internal/words", "batch", "checkpoint", "epoch", "internal/budget", "internal/framing", "internal/rofs", "internal/wire", "logdir", "segment"},
