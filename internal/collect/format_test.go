@@ -72,8 +72,8 @@ func TestSpoiledBundles(t *testing.T) {
 	}
 }
 
-// FuzzBundle replaces one member and makes the checksum right, so that the judges get to see the result.
-func FuzzBundle(f *testing.F) {
+// FuzzBundleEndToEnd replaces one member and makes the checksum right, so that the judges get to see the result.
+func FuzzBundleEndToEnd(f *testing.F) {
 	good := must(os.ReadFile(version1 + "/broker-1.kafsck"))
 	members := unpack(good)[1:]
 	for i, m := range members {
