@@ -21,6 +21,9 @@ type Input struct {
 	Snapshots []File // 00000000000000000367-0000000002.checkpoint
 	// CompareSnapshots makes Read do the work of [CompareSnapshots] in the same pass.
 	CompareSnapshots bool
+	// SkipPartitions leaves Log.Partitions empty, which saves most of the work. Their records are
+	// not decoded, so it must not be combined with CompareSnapshots.
+	SkipPartitions bool
 }
 
 // Damage is a place that could not be used.

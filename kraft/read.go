@@ -55,7 +55,7 @@ func Read(in Input) (*Log, error) {
 		log: l, replayer: newReplayer(l), decompressor: batch.NewDecompressor(batch.DefaultLimit),
 		next: -1, epoch: -1, suspect: -1,
 	}
-	rd.compare = in.CompareSnapshots
+	rd.compare, rd.replayer.skipPartitions = in.CompareSnapshots, in.SkipPartitions
 	segments := l.segments(in.Logs)
 	snapshots := l.snapshots(in.Snapshots)
 	for _, f := range segments {

@@ -36,6 +36,8 @@ type replayer struct {
 	doubt int
 
 	tx *transaction
+
+	skipPartitions bool
 }
 
 type partitionState struct {
@@ -78,6 +80,12 @@ func newReplayer(log *Log) *replayer {
 // record takes the value of one record in metadata order. The error says why the
 // record could not be used.
 func (p *replayer) record(at origin, value []byte) error {
+	if p.skipPartitions && isAboutPartitions(value) {
+		if !at.fromSnapshot {
+			p.log.Counts[uint32(value[1])]++
+		}
+		return nil
+	}
 	rec, err := DecodeRecord(value)
 	if !at.fromSnapshot {
 		p.count(rec, err)
@@ -127,6 +135,11 @@ func (p *replayer) record(at origin, value []byte) error {
 		return nil
 	}
 	return p.apply(at, rec, value)
+}
+
+// isAboutPartitions looks at the frame version and the apiKey, which take one byte each in such a record.
+func isAboutPartitions(value []byte) bool {
+	return len(value) > 1 && value[0] == 1 && (value[1] == keyPartition || value[1] == keyPartitionChange || value[1] == keyClearElr)
 }
 
 func (p *replayer) count(rec Record, err error) {

@@ -84,6 +84,7 @@ func (rd *reader) load(f snapshotFile) error {
 	into := p
 	if rd.started {
 		into = newReplayer(&Log{})
+		into.skipPartitions = rd.replayer.skipPartitions
 	}
 	sound := true
 	err := rd.walkSnapshot(f, func(Damage) {}, func(v *batch.View, rec batch.Record) {

@@ -56,6 +56,8 @@ type Listing struct {
 	Facts Ref    `json:"facts,omitempty"`
 	// OlderSegments counts the segments that --since left out.
 	OlderSegments int `json:"olderSegments,omitempty"`
+	// Replayed marks a metadata log in which collect found no damage and no snapshot that contradicts it.
+	Replayed bool `json:"replayed,omitempty"`
 
 	LogDir *LogDir `json:"-"`
 }

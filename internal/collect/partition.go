@@ -34,6 +34,7 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 	}
 	if s.isMetadata() {
 		x.saveContents(l, s.AllFiles(), func(f *logdir.File) bool { return f.BaseOffset >= 0 })
+		l.Replayed = len(l.Errors) == 0 && !x.Supplement && replaysCleanly(s.Partition)
 		return l, len(l.Errors) == 0
 	}
 	facts := &bundle.Facts{Ranges: j.ranges}

@@ -24,7 +24,7 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 		}
 	}
 	work.Expect(bytes)
-	compared := inc.Options.Files && !inc.Options.FilesOnly
+	compared, skimmed := inc.Options.Files && !inc.Options.FilesOnly, false
 	for i, b := range cl.Brokers {
 		d := &model.Disk{}
 		cl.Disks[b] = d
@@ -42,12 +42,13 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 			if ld.Metadata == nil {
 				continue
 			}
-			log, err := readMetadataLog(ld.Metadata, compared, work)
+			skim := len(cl.MetadataCopies) >= fullCopies && ld.Metadata.Collected != nil && ld.Metadata.Collected.Replayed
+			log, err := readMetadataLog(ld.Metadata, kraft.Input{CompareSnapshots: compared && !skim, SkipPartitions: skim}, work)
 			if err != nil {
 				inc.Errors = append(inc.Errors, logdir.PathError{Path: ld.Metadata.Dir, Err: err})
 				continue
 			}
-			cl.MetadataCopies = append(cl.MetadataCopies, model.MetadataDir{Broker: ref, Dir: ld.Metadata, Log: log, SnapshotsCompared: compared})
+			cl.MetadataCopies = append(cl.MetadataCopies, model.MetadataDir{Broker: ref, Dir: ld.Metadata, Log: log, SnapshotsCompared: compared || skim})
 			dropRedundantHistories(cl)
 			if log.Batches == 0 {
 				continue
@@ -56,14 +57,23 @@ func ReadMetadata(inc *model.Inputs, cl *model.Cluster) {
 				d.Metadata = log
 			}
 			if cl.Metadata == nil || newerMetadata(log, cl.Metadata) {
-				cl.Metadata, cl.MetadataFrom = log, from(&cl.MetadataCopies[len(cl.MetadataCopies)-1])
+				cl.Metadata, cl.MetadataFrom, skimmed = log, from(&cl.MetadataCopies[len(cl.MetadataCopies)-1]), skim
 			}
+		}
+	}
+	if skimmed { // the newest copy gives the history
+		dir := newestCopy(cl).Dir
+		if whole, err := readMetadataLog(dir, kraft.Input{}, work); err != nil {
+			inc.Errors = append(inc.Errors, logdir.PathError{Path: dir.Dir, Err: err})
+		} else {
+			*cl.Metadata = *whole
 		}
 	}
 	cl.Joined = sync.OnceValue(func() model.JoinedMetadata { return joinCopies(cl) })
 }
 
 // fullCopies is how many copies of the metadata log keep their partitions in memory, beside the newest.
+// Of further ones that collect has replayed, the records about partitions are not decoded again.
 const fullCopies = 8
 
 // dropRedundantHistories keeps memory from growing with brokers times partitions. The copy that was read
@@ -83,15 +93,15 @@ func newerMetadata(a, b *kraft.Log) bool {
 }
 
 // readMetadataLog replays the segments and snapshots of a __cluster_metadata
-// directory.
-func readMetadataLog(p *logdir.Partition, compare bool, work *model.Work) (*kraft.Log, error) {
+// directory, with the options of how.
+func readMetadataLog(p *logdir.Partition, how kraft.Input, work *model.Work) (*kraft.Log, error) {
 	var open metadataFiles
 	defer open.close()
 	in, err := open.input(p, false)
 	if err != nil {
 		return nil, err
 	}
-	in.CompareSnapshots = compare
+	in.CompareSnapshots, in.SkipPartitions = how.CompareSnapshots, how.SkipPartitions
 	for i := range in.Logs {
 		in.Logs[i].R = countingReader{in.Logs[i].R, work}
 	}
