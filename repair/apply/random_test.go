@@ -23,7 +23,6 @@ import (
 // must pass apply's verification, and no batch may come from nowhere or go nowhere.
 //
 // KAFSCK_REPAIR_SEEDS=FROM-TO names other seeds, KAFSCK_REPAIR_KEEP a folder for the inputs that failed.
-// The rejection rate in docs/performance.md is that of KAFSCK_REPAIR_SEEDS=10001-14000.
 func TestRepairOfRandomDamage(t *testing.T) {
 	var from, to uint64
 	_, err := fmt.Sscanf(cmp.Or(os.Getenv("KAFSCK_REPAIR_SEEDS"), "1-150"), "%d-%d", &from, &to)
