@@ -37,6 +37,9 @@ func (m *Missing) What() string {
 // same for all partitions of a bundle.
 const WholeFlag = " --whole "
 
+// Whole returns that flag for a partition or topic, quoted for a shell.
+func Whole(name string) string { return WholeFlag + visible.Command(name) }
+
 // Command returns the command line that fetches the detail.
 func (m *Missing) Command() string {
 	b := m.In.LogDir.Bundle
@@ -48,7 +51,7 @@ func (m *Missing) Command() string {
 		}
 		command := visible.Command(append(line, "--out", stem+".new"+Extension)...)
 		if m.Detail > Summary {
-			command += WholeFlag + visible.Command(m.Partition)
+			command += Whole(m.Partition)
 		}
 		return command
 	}

@@ -6,7 +6,6 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/bundle"
-	"kafsck/internal/visible"
 )
 
 // maxRequests is how many collect commands, or partitions in one, are worth typing one by one.
@@ -57,7 +56,7 @@ func (r replacement) String() string {
 		whole = r.topics
 	}
 	for _, name := range whole {
-		line += bundle.WholeFlag + visible.Command(name)
+		line += bundle.Whole(name)
 	}
 	return line
 }
