@@ -125,7 +125,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 			s.expect(verb, 0, `No controller \(node 9\)`, "last copies")
 		}
 		s.remove("broker-1")
-		s.expect("", 0, "!No controller")
+		s.expect("check", 1, "!No controller")
 	})
 	runScene(t, "no metadata anywhere", threeBrokers, func(s scene) {
 		s.remove("*/" + metadataLog)

@@ -124,7 +124,7 @@ func TestDirectoriesAndNodes(t *testing.T) {
 		{"another topic's id on a metadata log", "topic-id-mismatch", finding.Damage, node, write("__cluster_metadata-0/partition.metadata", "version: 0\ntopic_id: EsUA7Qt4ORCftGrw8ka-hw\n"), "AAAAAAAAAAAAAAAAAAAAAQ"},
 		{"a backup in a metadata log", "bad-segment-name", finding.Damage, node, write("__cluster_metadata-0/foo.log", ""), "is not a number"},
 		{"an emptied segment below the newest snapshot", "metadata-log-damaged", finding.Warning, node, write("__cluster_metadata-0/00000000000000000523.log", ""), "offsets 534–567"},
-		{"an emptied segment above the newest snapshot", "metadata-log-damaged", finding.Damage, node, all(gone(newerSnapshot), write("__cluster_metadata-0/00000000000000000523.log", "")), "no whole snapshot reaches behind"},
+		{"an emptied segment above the newest snapshot", "metadata-log-damaged", finding.Damage, node, all(gone(newerSnapshot), write("__cluster_metadata-0/00000000000000000523.log", "")), "no intact snapshot covers"},
 
 		{"no snapshot", "metadata-snapshot-missing", finding.Damage, node, gone(olderSnapshot, newerSnapshot), "begins at offset 523"},
 		{"snapshots below the log", "metadata-snapshot-missing", finding.Damage, node, all(moved(olderSnapshot, strings.Replace(olderSnapshot, "534", "434", 1)), gone(newerSnapshot)), "ends at 434"},
