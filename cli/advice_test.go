@@ -116,6 +116,13 @@ func TestTotalsWithSeveralFaultsInOneLog(t *testing.T) {
 	expectProse(t, "predict start", dir, 1, `orders-0, offsets 50–299\)`, "250 in all", "30 committed records, as kafsck loss counts")
 }
 
+// Recorded on Kafka 3.7.2 by fork in conformance/live/procedures.py. Broker 1 must start to lead one
+// partition, and holds the last copy of records in six others that need no election.
+func TestLostRecordsAreSavedBeforeAnyStart(t *testing.T) {
+	t.Parallel()
+	expectProse(t, "predict leader --kafka 3.7", "testdata/stopped-holder.tar.zst", 1, `1\. Save the lost records before you start broker 1.*export --lost.*2\. Start broker 1`)
+}
+
 // Broker 1 is the best leader of one partition and cannot start because of another.
 func TestRepairsComeBeforeElections(t *testing.T) {
 	t.Parallel()

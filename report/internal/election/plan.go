@@ -89,6 +89,9 @@ func (t *Leaders) procedure(brief bool) *procedure {
 			}
 		}
 		s.heading(head)
+		if len(c.Stop) == 0 && t.reported.Recoverable.Ranges > 0 {
+			s.saveLost()
+		}
 		s.saveCopies()
 		s.repairs(p.Cluster)
 		s.elections(c)
@@ -120,8 +123,7 @@ func (s *procedure) file(name, content string, entries int) (string, []string) {
 // keepLeaders is the way that leaves serving partitions alone.
 func (s *procedure) keepLeaders(p *incident.ElectionPlan) {
 	s.heading("Option A, without an outage: keep the current leaders and produce the lost records again.")
-	s.Step("Save the lost records before you start %s, which would truncate them:", page.Brokers(s.t.reported.Holders))
-	s.Run(s.t.exportLost())
+	s.saveLost()
 	c := p.KeepingLeaders().Course()
 	if c.Needed() {
 		s.Step("Keep these copies: the export leaves out the partitions without a leader.")
@@ -129,6 +131,11 @@ func (s *procedure) keepLeaders(p *incident.ElectionPlan) {
 	s.repairs(p.Cluster)
 	s.elections(c)
 	s.Step("Start any broker that is still stopped. Produce the saved records again, except aborted ones and those of Kafka's own topics. They get new offsets, after newer records with the same key.")
+}
+
+func (s *procedure) saveLost() {
+	s.Step("Save the lost records before you start %s, which would truncate them:", page.Brokers(s.t.reported.Holders))
+	s.Run(s.t.exportLost())
 }
 
 func (s *procedure) saveCopies() {
