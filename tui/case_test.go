@@ -11,3 +11,8 @@ func TestOverview(t *testing.T) {
 	s.keys("enter").sees("offsets 100–199", "held by broker 1")
 	s.keys("esc", "esc").sees("1 partition ·")
 }
+
+func TestNoPartitionToOpen(t *testing.T) {
+	s := newSim(t, 100, 24, openFixture(t, "base/M1")).settle()
+	s.keys(":").text("start").keys("enter", ":").text("partition").keys("enter").sees("which partition?")
+}

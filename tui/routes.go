@@ -87,7 +87,7 @@ func (a *app) partitionFor(name string) (int, error) {
 		return -1, fmt.Errorf("there is no partition %s", name)
 	}
 	for _, e := range slices.Backward(a.stack[:a.at+1]) {
-		if s, ok := e.screen.(ui.Partitioned); ok && s.Partition() >= 0 {
+		if s, ok := e.screen.(ui.Partitioned); ok && s.Partition() >= 0 && s.Partition() < len(a.session.Refs) {
 			return s.Partition(), nil
 		}
 	}
