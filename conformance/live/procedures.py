@@ -73,6 +73,7 @@ def fork(site: Site) -> None:
     """Broker 1 stops with 30 more records. Broker 2 then leads "forked"; "waiting" has no leader."""
     site.create("forked", {p: [1, 2] for p in FORKED})
     site.create("waiting", {0: [1, 2]})
+    time.sleep(6)  # kafsck takes a checkpoint as proof only for an epoch older than the checkpoint interval
     partitions = [("waiting", 0)] + [("forked", p) for p in FORKED]
     for prefix, count, then_stop in ("both-", 10, 2), ("first-", 30, 1):
         for topic, p in partitions:
