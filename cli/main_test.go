@@ -17,13 +17,12 @@ import (
 	"kafsck/internal/fixture"
 )
 
-// racedRecordings are those that the race detector watches. On all of them the same goroutines run; these
-// have several replicas, every codec, transactions, and a comparison that is sorted in files.
-var racedRecordings = []string{"unclean-election", "divergence", "codecs", "transactions"}
+// sampleRecordings have several replicas, every codec, transactions, and a comparison that is sorted in files.
+var sampleRecordings = []string{"unclean-election", "divergence", "codecs", "transactions"}
 
-// leftToTheFullRun reports whether a recording is for the run without the race detector alone.
+// leftToTheFullRun reports whether a recording is only for the exhaustive run.
 func leftToTheFullRun(recording string) bool {
-	return testing.Short() && !slices.Contains(racedRecordings, recording)
+	return !fixture.Exhaustive() && !slices.Contains(sampleRecordings, recording)
 }
 
 // kafsck runs the program in this process.

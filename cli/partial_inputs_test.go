@@ -10,6 +10,7 @@ import (
 
 // Operators often have only some of the disks, or a client log that goes on after the copy.
 func TestPartOfABusyCluster(t *testing.T) {
+	fixture.SkipUnlessExhaustive(t, "unpacks the busy recording")
 	t.Parallel()
 	dir := t.TempDir()
 	fixture.UnpackTo(t, "busy", dir)

@@ -51,7 +51,7 @@ func TestPlannedCases(t *testing.T) {
 	t.Parallel()
 	dir := fixture.Unpack(t, "cases")
 	cases := damagedCases(t, dir)
-	if testing.Short() {
+	if !fixture.Exhaustive() {
 		cases = sampled(cases, 7)
 	}
 	for _, c := range cases {

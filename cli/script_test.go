@@ -36,8 +36,8 @@ func TestMain(m *testing.M) {
 //	exits N PROG ...  runs a program that must end with exit code N
 //	inputs DIR ...    takes directories of the script itself as inputs
 //
-// After every script all inputs must be as they were: names, modes, sizes,
-// times and contents.
+// The condition [exhaustive] is fixture.Exhaustive. After every script all inputs must be as they were:
+// names, modes, sizes, times and contents.
 func TestScripts(t *testing.T) {
 	var mu sync.Mutex
 	inputs := map[string]map[string]string{} // tree by directory
@@ -51,6 +51,12 @@ func TestScripts(t *testing.T) {
 	params := testscript.Params{
 		Dir:           "testdata/script",
 		UpdateScripts: *update,
+		Condition: func(name string) (bool, error) {
+			if name != "exhaustive" {
+				return false, fmt.Errorf("unknown condition %q", name)
+			}
+			return fixture.Exhaustive(), nil
+		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"fixture": func(ts *testscript.TestScript, neg bool, args []string) {
 				for _, name := range args {

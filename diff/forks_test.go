@@ -11,6 +11,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/diff"
+	"kafsck/internal/fixture"
 	"kafsck/internal/logtest"
 	"kafsck/internal/rofs"
 	"kafsck/logdir"
@@ -202,7 +203,11 @@ func bruteForce(a, b *model) string {
 
 func TestRandomForks(t *testing.T) {
 	forks, behind, apart := 0, 0, 0
-	for seed := range uint64(500) {
+	seeds := 100
+	if fixture.Exhaustive() {
+		seeds = 500
+	}
+	for seed := range uint64(seeds) {
 		r := rand.New(rand.NewPCG(seed, 279))
 		replicas := randomReplicas(r)
 		c, err := logdir.DiscoverFS(rofs.FromFS(files(replicas)), "forks", logdir.Options{})
@@ -254,7 +259,7 @@ func TestRandomForks(t *testing.T) {
 			}
 		}
 	}
-	if forks < 100 || behind < 100 || apart < 10 {
+	if forks < seeds/5 || behind < seeds/5 || apart < seeds/50 {
 		t.Errorf("the generator made %d forks, %d followers behind, %d pairs without common offsets: too few to prove anything", forks, behind, apart)
 	}
 }

@@ -124,7 +124,7 @@ func TestLineFindsTheSame(t *testing.T) {
 	for _, name := range append([]string{"cases", "pairs"}, fixture.Names...) {
 		for stage, tree := range stages(fixture.Tree(t, name), 1) {
 			for s, src := range sources(t, tree) {
-				if n++; testing.Short() && n%24 != 0 {
+				if n++; !fixture.Exhaustive() && n%24 != 0 {
 					continue
 				}
 				sameBothWays(t, name+"/"+stage+"/"+s, src)

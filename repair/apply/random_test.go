@@ -25,7 +25,11 @@ import (
 // KAFSCK_REPAIR_SEEDS=FROM-TO names other seeds, KAFSCK_REPAIR_KEEP a folder for the inputs that failed.
 func TestRepairOfRandomDamage(t *testing.T) {
 	var from, to uint64
-	_, err := fmt.Sscanf(cmp.Or(os.Getenv("KAFSCK_REPAIR_SEEDS"), "1-150"), "%d-%d", &from, &to)
+	seeds := "1-30"
+	if fixture.Exhaustive() {
+		seeds = "1-150"
+	}
+	_, err := fmt.Sscanf(cmp.Or(os.Getenv("KAFSCK_REPAIR_SEEDS"), seeds), "%d-%d", &from, &to)
 	must(t, err)
 	if testing.Short() {
 		to = from + 10

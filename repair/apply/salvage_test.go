@@ -466,7 +466,7 @@ func TestSalvageRefusals(t *testing.T) {
 // TestSalvageOfManyHoles: a log with more damaged places than a repair plans for.
 func TestSalvageOfManyHoles(t *testing.T) {
 	n := 12_000
-	if testing.Short() {
+	if !fixture.Exhaustive() {
 		n = 5_000
 	}
 	from := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-a")
