@@ -14,7 +14,7 @@ const maxReplayedBytes = 192 << 20
 // metadata, so a verdict that decoded them all would take time in proportion to brokers times partitions.
 func replaysCleanly(p *logdir.Partition) bool {
 	const snapshotWeight = 8 // a snapshot is all state, while a log is mostly NoOp records
-	in, bytes := kraft.Input{CompareSnapshots: true}, int64(0)
+	in, bytes := kraft.Input{CompareSnapshots: true}, p.LogBytes()
 	for f := range p.AllFiles() {
 		list, weight := &in.Logs, int64(1)
 		if strings.HasSuffix(f.Name, ".checkpoint") {
@@ -28,7 +28,7 @@ func replaysCleanly(p *logdir.Partition) bool {
 		}
 		defer r.Close()
 		*list = append(*list, kraft.File{Name: f.Name, R: r, Size: f.Size})
-		bytes = max(bytes, weight*f.Size, p.LogBytes())
+		bytes = max(bytes, weight*f.Size)
 	}
 	if bytes > maxReplayedBytes {
 		return false

@@ -6,7 +6,6 @@ import (
 
 	"kafsck/incident"
 	"kafsck/kraft"
-	"kafsck/logdir"
 )
 
 // PassedOver returns the brokers that have not followed since an unclean election of another one,
@@ -52,6 +51,6 @@ func AbsentBrokers(p *incident.Partition) []int32 {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(p.Changes[len(p.Changes)-1].Replicas), func(id int32) bool {
-		return slices.ContainsFunc(p.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
+		return p.Cluster.Broker(id) != nil
 	})
 }

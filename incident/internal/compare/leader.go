@@ -114,11 +114,9 @@ func setLeader(p *model.Partition, id int32) {
 		}
 	}
 	r.Judged = false
-	for _, b := range p.Cluster.Brokers {
-		if b.IDKnown && b.ID == id {
-			r.Reason = fmt.Sprintf("broker %d leads %s, but its directories hold no live replica of it", id, p.Name)
-			return
-		}
+	if p.Cluster.Broker(id) != nil {
+		r.Reason = fmt.Sprintf("broker %d leads %s, but its directories hold no live replica of it", id, p.Name)
+		return
 	}
 	r.Reason = fmt.Sprintf("broker %d leads %s, and its disk is not among the inputs", id, p.Name)
 }

@@ -230,10 +230,9 @@ func (p *Partition) followers(leader *Copy, opt CatchupOptions) []followed {
 		if !wanted(ref) || p.liveOf(id) != nil {
 			continue
 		}
-		at := slices.IndexFunc(p.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
-		switch {
-		case at >= 0:
-			out = append(out, followed{ref: ref, state: FollowerEmpty, dirs: p.Cluster.Brokers[at].Dirs})
+		switch b := p.Cluster.Broker(id); {
+		case b != nil:
+			out = append(out, followed{ref: ref, state: FollowerEmpty, dirs: b.Dirs})
 		case opt.Follower != nil:
 			out = append(out, followed{ref: ref, state: FollowerAbsent})
 		}

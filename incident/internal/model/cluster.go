@@ -57,6 +57,16 @@ func IsRunning(cl *Cluster, id int32) bool {
 	return last.Kind != kraft.Unregistered && !last.Fenced
 }
 
+// Broker returns the node with that id, or nil if it is not among the inputs.
+func (cl *Cluster) Broker(id int32) *logdir.Broker {
+	for _, b := range cl.Brokers {
+		if b.IDKnown && b.ID == id {
+			return b
+		}
+	}
+	return nil
+}
+
 // IsDedicatedController reports whether a node has a metadata log, but neither partitions nor a
 // registration as a broker.
 func (cl *Cluster) IsDedicatedController(b *logdir.Broker) bool {

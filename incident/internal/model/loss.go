@@ -165,7 +165,7 @@ func AbsentHolders(p *Partition, elected *kraft.Change) []int32 {
 		return nil
 	}
 	ask := func(id int32) {
-		here := slices.ContainsFunc(p.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
+		here := p.Cluster.Broker(id) != nil
 		followed := slices.ContainsFunc(p.Changes[i:], func(c kraft.Change) bool { return slices.Contains(c.ISR, id) })
 		if id >= 0 && !here && !followed && !slices.Contains(out, id) {
 			out = append(out, id)

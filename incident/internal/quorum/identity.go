@@ -26,34 +26,32 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 			}
 		}
 		var lines []finding.Evidence
-		lacks := []string{}
+		settings, lacks := []string{"version=1"}, []string{}
+		add := func(setting, source string) {
+			settings, lines = append(settings, setting), append(lines, model.Evidencef("%s (%s)", setting, source))
+		}
 		if b.IDKnown {
 			source := b.IDSource
 			if source == "folder name" {
 				source = "by the folder's name; compare it with server.properties"
 			}
-			lines = append(lines, model.Evidencef("node.id=%d (%s)", b.ID, source))
+			add(fmt.Sprint("node.id=", b.ID), source)
 		} else {
 			lacks = append(lacks, "node.id, which server.properties has")
 		}
 		cluster, from := otherCluster(inc, d)
 		if cluster != "" {
-			lines = append(lines, model.Evidencef("cluster.id=%s (%s)", cluster, from))
+			add("cluster.id="+cluster, from)
 		} else {
 			lacks = append(lacks, "cluster.id, which the other brokers have")
 		}
 		directory := directoryOf(cl, b, d)
 		if directory != "" {
-			lines = append(lines, model.Evidencef("directory.id=%s (the broker's registration in the cluster metadata)", directory))
+			add("directory.id="+directory, "the broker's registration in the cluster metadata")
 		}
 		if len(lines) == 0 {
 			f.Next = "No input has its ids. Write a new file, version=1, with node.id from server.properties and cluster.id from meta.properties of any other node of the cluster. With another disk of this broker among the PATHs kafsck repair plan writes it; that needs --confirm."
 			continue
-		}
-		settings := []string{"version=1"}
-		for _, l := range lines {
-			setting, _, _ := strings.Cut(l.Claim, " (")
-			settings = append(settings, setting)
 		}
 		f.Evidence = append(append(f.Evidence, model.Evidencef("its lines, from the other inputs:")), append(lines, model.Evidencef("version=1"))...)
 		f.Next = "Write " + words.List(settings) + " as lines of a new meta.properties that belongs to the broker's user"

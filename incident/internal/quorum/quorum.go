@@ -192,7 +192,7 @@ func formerCluster(inc *model.Inputs, cl *model.Cluster) *model.Cluster {
 	for _, o := range inc.Clusters {
 		voters := model.VoterIDs(o)
 		if o != cl && o.ID != "" && !slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool {
-			return !b.IDKnown || !slices.Contains(voters, b.ID) || !voterAbsent(o, []int32{b.ID})
+			return !b.IDKnown || !slices.Contains(voters, b.ID) || o.Broker(b.ID) != nil
 		}) {
 			return o
 		}

@@ -145,7 +145,5 @@ func electionObstacle(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, di
 
 // voterAbsent reports whether one of the voters is not among the inputs.
 func voterAbsent(cl *model.Cluster, voters []int32) bool {
-	return slices.ContainsFunc(voters, func(id int32) bool {
-		return !slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
-	})
+	return slices.ContainsFunc(voters, func(id int32) bool { return cl.Broker(id) == nil })
 }

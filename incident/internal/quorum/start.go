@@ -157,11 +157,11 @@ func DescribeAbsence(inc *model.Inputs, cl *model.Cluster) string {
 		return "If __cluster_metadata-0 is gone from every node, start none: a start renames all partitions to -stray. kafsck export saves their records."
 	}
 	voters := model.VoterIDs(cl)
-	if cl.Metadata == nil || len(voters) == 0 || len(inc.Clusters) > 1 || slices.ContainsFunc(voters, func(id int32) bool { return !voterAbsent(cl, []int32{id}) }) {
+	if cl.Metadata == nil || len(voters) == 0 || len(inc.Clusters) > 1 || slices.ContainsFunc(voters, func(id int32) bool { return cl.Broker(id) != nil }) {
 		return ""
 	}
 	for id, b := range cl.Metadata.Brokers {
-		if b.Events[len(b.Events)-1].Kind != kraft.Unregistered && voterAbsent(cl, []int32{id}) {
+		if b.Events[len(b.Events)-1].Kind != kraft.Unregistered && cl.Broker(id) == nil {
 			return ""
 		}
 	}

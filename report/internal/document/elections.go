@@ -5,7 +5,6 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/verdict"
-	"kafsck/logdir"
 )
 
 // otherElections are the unclean elections to which no loss is attributed, as kafsck history judges them.
@@ -38,7 +37,7 @@ func otherElectionsOf(histories []*incident.History) (o otherElections) {
 				o.partitions++
 			}
 			o.askFor = append(o.askFor, slices.DeleteFunc(ask, func(id int32) bool {
-				return id < 0 || slices.ContainsFunc(h.Cluster.Brokers, func(b *logdir.Broker) bool { return b.IDKnown && b.ID == id })
+				return id < 0 || h.Cluster.Broker(id) != nil
 			})...)
 		}
 	}
