@@ -56,6 +56,9 @@ func verbOf(root *cobra.Command, words []string) *cobra.Command {
 // carriedValues are the flags with one value that another verb needs for the same answer.
 var carriedValues = []string{"min-isr", "server-properties", "acks", "server-log-zone", maxTimeoutFlag, "kafka", "prefer", "manifest"}
 
+// portableFlags are the carried flags that name no path, and so hold on another host too.
+var portableFlags = []string{"--topic", "--partition", "--leader", "--min-isr", "--kafka"}
+
 // carriedFlags returns the flags of this call that verb needs too. A --partition in extra replaces the
 // filters.
 func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
@@ -127,6 +130,12 @@ func followUpOnDisk(cmd *cobra.Command, args []string, u *input.Unpacked, bundle
 	plain := followUpCommand(cmd, args)
 	return func(verb string, extra ...string) string {
 		if own := append([]string{verb}, extra...); bundles && input.NeedsFiles(strings.Join(own, " ")) {
+			carried := carriedFlags(cmd, verbOf(cmd.Root(), own), extra)
+			for i := 0; i < len(carried)-1; i++ {
+				if slices.Contains(portableFlags, carried[i]) {
+					own = append(own, carried[i], carried[i+1])
+				}
+			}
 			return "kafsck " + visible.Command(own...) + " LOGDIR...  # on the stopped broker, or on copies of its files"
 		}
 		if u == nil || !input.NeedsDisk([]string{verb}, func(name string) bool { return slices.Contains(extra, "--"+name) }) {

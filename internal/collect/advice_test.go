@@ -18,7 +18,9 @@ func TestSuggestedCommandsFitBundles(t *testing.T) {
 	kafsck(t, "history", bundles).want(t, 1, "From 3 bundles")
 
 	write(t, stage+"/broker-2/unclean-demo-0/leader-epoch-checkpoint", make([]byte, 20))
-	kafsck(t, collectAll(t, stage)).want(t, 1, "kafsck repair plan --out plan.json LOGDIR... # on the stopped broker")
+	bundles = collectAll(t, stage)
+	kafsck(t, bundles).want(t, 1, "kafsck repair plan --out plan.json LOGDIR... # on the stopped broker")
+	kafsck(t, "--topic", "unclean-demo", bundles).want(t, 1, "kafsck repair plan --out plan.json --topic unclean-demo LOGDIR... #")
 }
 
 func TestMissingDetailIsNoAgreement(t *testing.T) {
