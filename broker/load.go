@@ -27,6 +27,9 @@ type LoadInput struct {
 	// KeepStray leaves a directory without partition.metadata where it is. A KRaft broker since 3.8
 	// renames it to -stray.
 	KeepStray bool
+
+	// findUndated fills Loaded.Undated, at the cost of one read for each sealed segment.
+	findUndated bool
 }
 
 // Outcome is what becomes of the broker, or of its log directory, by the loading of one partition.
@@ -106,6 +109,8 @@ type Loaded struct {
 	Actions            []Action        // in Kafka's order
 	Files              []LoadedFile    // all regular files afterwards, by name; .deleted ones are still there
 	ScanBytes          int64           // bytes of .log files that are read to recover segments and producers
+	// Undated names the sealed segments' .timeindex files that still end in zeros. Only Start fills it.
+	Undated []string
 
 	// readsUnstable: the load looks up the batch of the first unstable offset (a transaction that is
 	// open, or ended above the high watermark), which fails in a log directory that has failed.

@@ -69,7 +69,30 @@ func (l *loader) load() error {
 	if err != nil {
 		return err
 	}
-	return l.settle(logStart, end, recoveryPoint)
+	if err := l.settle(logStart, end, recoveryPoint); err != nil || !l.in.findUndated || l.out.Outcome != OK {
+		return err
+	}
+	return l.findUndated()
+}
+
+// findUndated looks at what retention by time looks at after the load: the last entry of each
+// sealed segment's .timeindex. Zeros there date the segment to 1970 (KAFKA-10207).
+func (l *loader) findUndated() error {
+	for _, s := range l.segments[:len(l.segments)-1] {
+		f := l.dir.files[s.name(".timeindex")]
+		// A single entry of zeros can be that of a record with timestamp 0.
+		if f == nil || f.isBuilt || f.size < 2*timeEntrySize || s.log.size == 0 {
+			continue
+		}
+		last, err := l.timeEntry(&timeIndex{f: f}, f.size/timeEntrySize-1)
+		if err != nil {
+			return err
+		}
+		if last == (timeEntry{}) {
+			l.out.Undated = append(l.out.Undated, f.name)
+		}
+	}
+	return nil
 }
 
 // loadLog is LogLoader.load.

@@ -250,6 +250,7 @@ func (s *starter) load(ctx context.Context, d *StartedDir, sp *StartedPartition)
 	if p.Incomplete {
 		sp.Err = errIncomplete
 	} else {
+		in.findUndated = true
 		sp.Loaded, sp.Err = Load(ctx, p, in)
 	}
 	if s.opt.Progress != nil {

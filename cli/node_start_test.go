@@ -243,7 +243,7 @@ func TestStartAfterMetadataDamage(t *testing.T) {
 func expectAgreement(t *testing.T, what, dir string) (unsafe bool) {
 	t.Helper()
 	_, prediction, _ := kafsck("predict", "start", dir)
-	unsafe = regexp.MustCompile(`(?m)^(FAILS|MAY FAIL|HIDES) `).MatchString(prediction)
+	unsafe = regexp.MustCompile(`(?m)^(FAILS|MAY FAIL|HIDES|EXPIRES) `).MatchString(prediction)
 	for _, verb := range [][]string{{}, {"check"}} {
 		code, out, _ := kafsck(append(verb, "--json", dir)...)
 		damaged := code&1 != 0 && regexp.MustCompile(`"severity":"(damage|loss)"`).MatchString(out)
@@ -304,7 +304,11 @@ func TestSeverityFollowsTheConsequence(t *testing.T) {
 	runScene(t, "zeros after a sealed time index", "base/P1", func(s scene) {
 		s.change("orders-0/00000000000000000000.timeindex", func(b []byte) []byte { return append(b, make([]byte, 120)...) })
 		s.expect("check", 1, "DAMAGE", "1970")
+		s.expect("predict start", 1, "EXPIRES", "00000000000000000000.timeindex", "Next: kafsck check")
 		s.expect("repair plan", 1, "rebuild-timeindex")
+		s.remove(".kafka_cleanshutdown")
+		s.remove("recovery-point-offset-checkpoint")
+		s.expect("predict start", 0, "OK") // it recovers every segment
 	})
 	runScene(t, "empty active segment after a clean stop", "base/P1", func(s scene) {
 		for _, ext := range []string{"log", "index", "timeindex"} {

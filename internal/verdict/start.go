@@ -23,6 +23,7 @@ const (
 	StartDeletes                               // it removes records that no leading log holds
 	StartCuts                                  // it shortens a log
 	StartHides                                 // records stay in the files beyond the new log end
+	StartExpires                               // retention takes a segment for one of 1970
 	StartStrays                                // a directory is renamed to -stray
 	StartElects                                // nobody leads, and who starts first decides what is lost
 	StartUnread                                // something that decides could not be read
@@ -58,6 +59,7 @@ var startWords = map[StartEffects][2]string{
 	StartDeletes:      {"COPY", "the start removes records that no leading log holds; copy the files first"},
 	StartCuts:         {"CUTS", "the start cuts a log short"},
 	StartHides:        {"HIDES", "after the start, records beyond the new log end are no longer served"},
+	StartExpires:      {"EXPIRES", "zeros at the end of a .timeindex date its segment to 1970, so retention by time can delete it; repair it first"},
 	StartStrays:       {"STRAY", "the start takes directories out of service and renames them to -stray"},
 	StartElects:       {"WAIT", "there is no leader, and the order of the starts can decide what is lost"},
 	StartUnread:       {"NOT READ", "some files could not be read, so the prediction is incomplete"},
@@ -97,7 +99,8 @@ func DirectoryEffects(ps *incident.PartitionStart) StartEffects {
 	truncates := ps.Follows != nil && slices.ContainsFunc(ps.Follows.Lost, func(g incident.GoneRecords) bool { return g.Counts() })
 	return StartFails.when(ps.Loaded.Outcome == broker.DirOffline || ps.Loaded.Outcome == broker.BrokerAborts) |
 		StartTruncates.when(truncates) | StartDeletes.when(len(ps.Gone) > 0) | StartCuts.when(cuts) |
-		StartHides.when(ps.Hidden.From < ps.Hidden.To) | StartStrays.when(ps.Stray != "") | StartElects.when(ps.Unled)
+		StartHides.when(ps.Hidden.From < ps.Hidden.To) | StartExpires.when(len(ps.Undated) > 0 && !ps.CopiedRunning) |
+		StartStrays.when(ps.Stray != "") | StartElects.when(ps.Unled)
 }
 
 // StartFault says why a node should not be started as it is, by its own files alone; "" if nothing does.

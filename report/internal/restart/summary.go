@@ -148,7 +148,7 @@ func (t *Starts) next() (out []string) {
 	if len(files) > 0 {
 		add("mkdir -p SAVED && " + visible.Command(slices.Concat([]string{"cp", "-a", "--parents"}, files, []string{"SAVED/"})...))
 	}
-	if effects&(verdict.StartFails|verdict.StartMayFail|verdict.StartForgets|verdict.StartCuts|verdict.StartHides|verdict.StartStrays) != 0 || partitions == 0 {
+	if effects&(verdict.StartFails|verdict.StartMayFail|verdict.StartForgets|verdict.StartCuts|verdict.StartHides|verdict.StartExpires|verdict.StartStrays) != 0 || partitions == 0 {
 		add(page.RepairOrCheck(t.Paths, t.failing()))
 	}
 	if effects&(verdict.StartTruncates|verdict.StartElects) != 0 || len(out) == 0 {

@@ -41,6 +41,7 @@ type startTotals struct {
 	replaced     int      // segments whose place a finished compaction takes
 	missing      []string // what was committed and is missing after a cut
 	hidden       []string // partitions with the offsets that nobody reads after the start
+	undated      []string // time indexes that let retention delete their segments
 	keep         keepStopped
 	leaderAway   int // live replicas whose leader's log is not among the inputs
 	replicated   int // live replicas of partitions that may have others
@@ -132,6 +133,11 @@ func (s *startTotals) add(ps *incident.PartitionStart, label string) {
 	}
 	if verdict.DirectoryEffects(ps)&verdict.StartTruncates != 0 {
 		s.keep.add(ps.Follows, ps.Partition.Topic, label)
+	}
+	if verdict.DirectoryEffects(ps)&verdict.StartExpires != 0 {
+		for _, name := range ps.Undated {
+			s.undated = append(s.undated, ps.Partition.Dir+"/"+name)
+		}
 	}
 	if ps.BelowWatermark.From < ps.BelowWatermark.To {
 		s.missing = append(s.missing, label+": "+watermarkShort(ps))

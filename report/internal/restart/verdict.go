@@ -122,6 +122,9 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 		}
 		say("HIDES  ", "%s: %s. Have it repaired first: kafsck repair plan", after, h)
 	}
+	if n := len(sum.undated); n > 0 {
+		say(verdict.StartExpires.Word()+" ", "%s, %s (%s): %s", who, words.Count(n, "segment", "segments"), visible.Escape(sum.undated[0])+words.If(n > 1, ", …", ""), verdict.StartExpires.Meaning())
+	}
 	if sum.stray > 0 {
 		say("STRAY  ", "%s takes %s out of service (renamed to -stray)", after, words.Count(sum.stray, "partition directory", "partition directories"))
 	}
