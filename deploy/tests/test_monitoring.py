@@ -29,7 +29,7 @@ class Monitoring(Case):
         self.call("promtool", "test", "rules", DEPLOY / "tests/alerts_test.yml")
 
     def test_units(self) -> None:
-        service, timer = (self.write(unit.name, unit.read_text().replace("/usr/local/bin/kafsck", program("kafsck")))
+        service, timer = (self.write(unit.name, re.sub(r"(ExecStart=-?)kafsck", rf"\g<1>{program('kafsck')}", unit.read_text()))
                           for unit in sorted((DEPLOY / "systemd").iterdir()))
         self.call("systemd-analyze", "verify", "--recursive-errors=no", service, timer)
         script = "\n".join(re.findall(r"ExecStart=-?(.*)", service.read_text())).replace("/var/tmp/", "")
