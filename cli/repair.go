@@ -26,8 +26,8 @@ func newRepairCommand(a *console.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "repair",
 		Short: "Plan, apply or undo a repair of damaged files",
-		Long: `Write correct files for what is damaged, into a new directory. Inputs are opened
-read-only and never changed; putting a file in place is left to you.`,
+		Long: `Write correct files for what is damaged, into a new directory. Only apply --in-place
+and undo change the inputs. A repair needs directories: unpack archives first.`,
 		Args: noCommand,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return exit.Usagef("repair needs a subcommand").Hint("kafsck repair plan PATH... --out plan.json").Hint("kafsck repair epochs PATH --out DIR")
@@ -99,8 +99,8 @@ func runRepairEpochs(ctx context.Context, a *console.App, cmd *cobra.Command, ar
 	case o.source == "headers" && len(o.with) > 0:
 		return exit.Usagef("--source headers takes nothing from other replicas: leave --with out")
 	}
-	if file, _, packed := archive.Split(args[0]); packed {
-		return input.UnpackFirst(file)
+	if err := input.RefuseArchives(slices.Concat(args, o.with)); err != nil {
+		return err
 	}
 	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
 		return exit.Usagef("%s is a file: the checkpoint belongs to a partition directory", args[0])

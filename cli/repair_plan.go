@@ -62,7 +62,10 @@ finding. They show what is dropped and who else holds it, and must be confirmed 
 --rescan lowers the recovery point and removes the clean shutdown marker.
 
 --out saves the plan for review and editing. It records the SHA-256 of every file in
-the directories to be repaired, and repair apply refuses if one has changed.` + pathHelp + exitHelp(
+the directories to be repaired, and repair apply refuses if one has changed.
+
+A PATH is a log directory, a partition directory, or a folder of several (one per
+broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
 			"0  nothing to do, and nothing is wrong",
 			"1  a plan with work in it, or findings that changing files cannot repair",
 			"2  something could not be read (3: both)",

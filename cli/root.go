@@ -15,6 +15,7 @@ import (
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
 	"kafsck/internal/input"
+	"kafsck/internal/visible"
 )
 
 const pathHelp = `
@@ -130,6 +131,12 @@ func noCommand(cmd *cobra.Command, args []string) error {
 	cmd.SuggestionsMinimumDistance = 2
 	for _, s := range cmd.SuggestionsFor(args[0]) {
 		e.Hint("did you mean \"%s %s\"?", cmd.CommandPath(), s)
+	}
+	if _, err := os.Stat(args[0]); err == nil {
+		first := map[string]string{"repair": "plan", "predict": "start"}[cmd.Name()]
+		if first != "" {
+			e.Hint("did you mean: %s", visible.Command(append([]string{"kafsck", cmd.Name(), first}, args...)...))
+		}
 	}
 	return e.Hint("%s --help", cmd.CommandPath())
 }

@@ -7,8 +7,6 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"kafsck/internal/archive"
-	"kafsck/internal/bundle"
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
 	"kafsck/internal/wire"
@@ -25,10 +23,12 @@ func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options 
 // Discover lists the log directories below paths. Failed reads go into the case's Errors and set exit bit 2.
 // An error means that nothing is usable.
 func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdir.Case, error) {
-	for _, p := range paths {
-		if file, _, packed := archive.Split(p); packed && a.NeedsDisk && !strings.HasSuffix(file, bundle.Extension) {
-			return nil, UnpackFirst(file)
+	if a.NeedsDisk {
+		if err := RefuseArchives(paths); err != nil {
+			return nil, err
 		}
+	}
+	for _, p := range paths {
 		if _, err := os.Lstat(p); p == StdinName && err != nil {
 			return nil, errStdinPath
 		}
@@ -56,7 +56,7 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 	}
 	if packed := ArchivesOf(c); len(packed) > 0 && a.NeedsDisk {
 		c.Close()
-		return nil, UnpackFirst(packed[0].Path)
+		return nil, unpackFirst(packed, TypedPaths(c.Inputs))
 	}
 	if a.Unread = c.Errors; len(a.Unread) > 0 {
 		a.Fail(exit.Incomplete)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"kafsck/internal/archive"
+	"kafsck/internal/bundle"
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
 	"kafsck/internal/verdict"
@@ -22,10 +23,27 @@ func NeedsDisk(verb []string, hasFlag func(name string) bool) bool {
 	return len(verb) > 0 && (verb[0] == "repair" || verb[0] == "salvage" && (hasFlag("out") || hasFlag("plan")))
 }
 
-// UnpackFirst refuses an archive where real directories are needed.
-func UnpackFirst(file string) error {
-	return exit.Usagef("%s is an archive, and a repair needs directories: unpack it first", file).
-		Hint("tar -xf and unzip keep the file times, which kafsck uses")
+// RefuseArchives returns an error if one of the paths is an archive or lies in one. It opens none.
+func RefuseArchives(paths []string) error {
+	var packed []*archive.Archive
+	for _, p := range paths {
+		file, _, is := archive.Split(p)
+		if is && !strings.HasSuffix(file, bundle.Extension) && !slices.ContainsFunc(packed, func(a *archive.Archive) bool { return a.Path == file }) {
+			packed = append(packed, &archive.Archive{Path: file, Zip: strings.EqualFold(filepath.Ext(file), ".zip")})
+		}
+	}
+	return unpackFirst(packed, func(string) (string, bool) { return "", false })
+}
+
+// unpackFirst refuses archives, if there are any, with the commands that unpack them.
+func unpackFirst(packed []*archive.Archive, typed func(host string) (string, bool)) error {
+	if len(packed) == 0 {
+		return nil
+	}
+	u := PlanUnpacking(packed, typed)
+	return exit.Usagef("%s is an archive, and a repair needs directories: unpack it first", packed[0].Path).
+		Hint("%s", strings.Join(u.Steps, " && ")).
+		Hint("then use the directories in %s instead", u.folder)
 }
 
 // ArchivesOf returns the archives that hold log directories of c.
