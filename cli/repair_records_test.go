@@ -87,7 +87,7 @@ func TestPlanOfRecords(t *testing.T) {
 		t.Errorf("the batch is not in lost+found: %v", err)
 	}
 	// The same batch in every replica is no better one.
-	says(run(1, "repair", "plan", "--level", "records", all), "PLAN 3 actions", "a1–a3 need --confirm")
+	says(run(1, "repair", "plan", "--level", "records", all), "PLAN 3 actions", "a1–a3 need confirmation")
 	// A fault that no change of files mends is told with the reason.
 	stamp := filepath.Join(work, "stamp")
 	put(stamp, "BR-95a")

@@ -125,6 +125,11 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	if len(sources) == 0 && a.NoCopy+a.Untold == 0 {
 		return nil
 	}
+	// Metadata that are older than the log cannot say who leads it now.
+	if last := p.Metadata.Last(); x.against != "" && x.isAgainst(log.Log.Partition) && len(sources) > 0 &&
+		last != nil && last.Leader != log.Broker.ID && last.LeaderEpoch >= log.Log.LatestEpoch() {
+		x.text.NotLeading = append(x.text.NotLeading, p.Name)
+	}
 	lost := func() iter.Seq2[*export.Record, error] { return x.lostRecords(ctx, sources) }
 	// What is skipped is reported only in the second pass, which writes the records.
 	reporting := make([]*export.Source, len(sources))

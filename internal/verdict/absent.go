@@ -28,6 +28,11 @@ func PassedOver(p *incident.Partition) []incident.BrokerRef {
 	return out
 }
 
+// HadUncleanElection reports whether the metadata record an unclean election of p.
+func HadUncleanElection(p *incident.Partition) bool {
+	return slices.ContainsFunc(p.Changes, func(c kraft.Change) bool { return c.Unclean })
+}
+
 // noEligibleCandidate reports whether a partition has no leader and every replica that has all
 // committed records is absent from the inputs.
 func noEligibleCandidate(p *incident.Partition) bool {

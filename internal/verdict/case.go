@@ -206,6 +206,9 @@ func (c *Case) Headline(k Class) string {
 	if t.Committed.Ranges == 0 {
 		records += ","
 	}
+	if maybe := c.counts[MaybeLost]; k == Lost && maybe > 0 && t.Unproven.Records == 0 {
+		return records + " in " + words.Count(n, "partition", "partitions") + "; " + words.Comma(maybe) + " more may have lost records"
+	}
 	records += " in " + words.Count(t.Partitions, "partition", "partitions")
 	have := words.Count(n, "partition has", "partitions have")
 	switch k {

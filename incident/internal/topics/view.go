@@ -117,6 +117,11 @@ func (v *GroupView) Live() int { return v.count(func(*Meeting) bool { return tru
 // Absent counts positions into partitions of which no copy is among the inputs.
 func (v *GroupView) Absent() int { return v.count(func(m *Meeting) bool { return m.Absent }) }
 
+// Ahead counts the positions that were committed after their log was copied from a running broker.
+func (v *GroupView) Ahead() int {
+	return v.count(func(m *Meeting) bool { return m.Kind == InLog && m.Lag < 0 })
+}
+
 // Finds counts positions by what they find.
 func (v *GroupView) Finds(kind MeetingKind) int {
 	return v.count(func(m *Meeting) bool { return m.Kind == kind })

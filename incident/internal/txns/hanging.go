@@ -175,7 +175,7 @@ func (j *hanging) byCoordinator(c *model.Copy, x *OpenTransaction) bool {
 		return false
 	}
 	if copied := copiedMs(c); copied >= 0 && s.UpdateMs > copied+model.CopySlack.Milliseconds() {
-		x.Why = fmt.Sprintf("__transaction_state has a later state of %s than this copy, which ends at %s, can know of", words.Time(s.UpdateMs), words.Time(copied))
+		x.Why = fmt.Sprintf("this copy ends at %s, and the transaction changed state later, at %s", words.Time(copied), words.Time(s.UpdateMs))
 		return true
 	}
 	if d, ok := w.Decided(&x.Transaction, j.p); ok {

@@ -192,6 +192,13 @@ func (t *Groups) verdict() (first, prose string) {
 	if t.Scope.Errors > 0 {
 		return "OK? ", what + ": none lies beyond its log end or on records that were replaced, but not everything could be read" + rest
 	}
+	ahead := 0
+	for _, v := range t.Views {
+		ahead += v.Ahead()
+	}
+	if ahead > 0 {
+		return "OK ", what + ": none is stranded; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + rest
+	}
 	return "OK ", what + ": none lies beyond its log end or on records that were replaced" + rest
 }
 

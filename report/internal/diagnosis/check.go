@@ -131,6 +131,9 @@ func (t *Check) Print(w io.Writer) error {
 	}
 	bottom := slices.Concat(page.FirstSentences(t.Paths, "note     ", t.notes), []string{""}, t.footer())
 	next := planCommands(&t.plan, t.Paths)
+	if len(next) == 0 && t.counts[finding.Loss] == 0 && t.losses.Class() >= verdict.MaybeLost {
+		next = page.NextSteps(t.Paths.Again("loss"))
+	}
 	lines = slices.Concat(top, lines, bottom, next)
 	if page.ShouldFold(t.Paths, t.affected, lines) {
 		if export := page.ExportCommand(t.Paths, t.losses.Gone); export != "" {
@@ -193,6 +196,8 @@ func (t *Check) verdict() []string {
 		return nil
 	case t.has("records-not-decoded"):
 		return page.Wrap("", "nothing was found in what could be decoded")
+	case t.losses.Class() >= verdict.MaybeLost:
+		return page.Wrap("OK?      ", "nothing is damaged, but kafsck loss says "+t.losses.Class().Word()+": "+t.losses.Headline(t.losses.Class()))
 	}
 	line := "nothing is damaged"
 	if t.Level == page.LevelFiles {

@@ -112,7 +112,7 @@ func (t *Diff) Add(x *incident.Partition) {
 		case len(live) < 2:
 			t.alone = append(t.alone, name+oneReplica)
 		default:
-			t.agree = append(t.agree, fmt.Sprintf("%s: %s agree, offsets %s", name, words.Count(len(live), "replica", "replicas"), extent(live)))
+			t.agree = append(t.agree, fmt.Sprintf("%s: %s agree, %s", name, words.Count(len(live), "replica", "replicas"), extent(live)))
 		}
 		return
 	}
@@ -201,9 +201,9 @@ func extent(live []*incident.Copy) string {
 		from, to = max(from, c.Log.LogStartOffset), min(to, c.Log.LogEndOffset)
 	}
 	if from >= to {
-		return "none"
+		return "no offsets in common"
 	}
-	return words.Span(from, to)
+	return "offsets " + words.Span(from, to)
 }
 
 // Print writes the comparison: the verdict, the partitions that differ, those

@@ -216,6 +216,7 @@ func (t *Losses) headlines(summary bool) []string {
 			prose += " as far as these inputs show"
 		}
 		out = append(out, page.Headline(verdict.OK.Word(), prose+": every record found is in the leader's log, was never committed, or was removed by retention or compaction")...)
+		out = append(out, page.LaterElectionLines(t.Scope)...)
 	}
 	for _, k := range v.Classes() {
 		out = append(out, page.CaseHeadline(v, k)...)
@@ -227,8 +228,8 @@ func (t *Losses) headlines(summary bool) []string {
 			out = append(out, page.FirstSentences(t.Paths, page.BodyPad, t.unread)...)
 		default:
 			out = append(out, page.LabelRow(page.BodyIndent, "topics", t.topics[k].String())...)
-			if k == verdict.Undetermined && len(t.reasons) > 0 {
-				out = append(out, page.LabelRow(page.BodyIndent, "why", t.reasons.String())...)
+			if k == verdict.Undetermined {
+				out = append(out, t.reasons.Rows(page.BodyIndent, "why")...)
 			}
 		}
 	}

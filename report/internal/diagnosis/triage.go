@@ -29,12 +29,19 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 	var top, bottom []string
 	switch class := v.Class(); {
 	case class <= verdict.Warning && bits == 0:
-		top = page.Headline(verdict.OK.Word(), t.allClear())
+		top = append(page.Headline(verdict.OK.Word(), t.allClear()), t.conditions()...)
+	case class <= verdict.Warning && t.Scope.Divergences == 0:
+		bottom = append(page.Headline("", "Apart from that: "+t.allClear()), t.conditions()...)
 	case class <= verdict.NoLeader && t.Scope.Divergences == 0:
 		bottom = page.Headline("", "Apart from that: "+t.allClear())
 	}
-	bottom = slices.Concat(bottom, page.AdviceLines("", v.Advice, page.ShowsAll(t.Paths)), page.BetterCopy(v), t.footer(), t.next())
 	summary, items := t.summary()
+	if advice := page.AdviceLines("", v.Advice, page.ShowsAll(t.Paths)); len(summary) > 0 && !page.ShowsDetail(t.Paths) {
+		summary = append(summary, advice...) // next to the records that it speaks of
+	} else {
+		bottom = append(bottom, advice...)
+	}
+	bottom = slices.Concat(bottom, page.BetterCopy(v), t.footer(), t.next())
 	// On a narrow terminal the same text takes more lines.
 	budget := max(maxLines, maxLines*words.DefaultWidth/words.Width())
 	if len(summary) > 0 || len(t.Scope.HotCopies) > 0 {
@@ -88,6 +95,14 @@ func (t *Triage) allClear() string {
 	return said
 }
 
+// conditions says what an all-clear does not cover.
+func (t *Triage) conditions() []string {
+	if t.unclean == 0 {
+		return page.LaterElectionLines(t.Scope)
+	}
+	return page.Wrap("CAUTION ", words.Count(t.unclean, "partition", "partitions")+" had an unclean election and may have lost records. Add the leaders' disks to find out.")
+}
+
 // fit lays out the items in room lines: every group of items gets its headline,
 // and what is left of the room goes to their proof, worst first. Nothing is left
 // out in silence.
@@ -97,10 +112,11 @@ func (t *Triage) fit(items []item, room int) []string {
 		all = append(append(all, items[i].head()...), items[i].body...)
 	}
 	// Below the summary of a wide loss, the proof of single partitions would only distract.
-	if len(all) <= room && t.verdict.Gone.Partitions <= page.FewPartitions || page.ShowsDetail(t.Paths) {
+	groups := groupItems(items)
+	repeats := slices.ContainsFunc(groups, func(g []item) bool { return g[0].class == verdict.Undetermined && len(g) > page.ShownNames })
+	if len(all) <= room && t.verdict.Gone.Partitions <= page.FewPartitions && !repeats || page.ShowsDetail(t.Paths) {
 		return all
 	}
-	groups := groupItems(items)
 	heads := make([][]string, len(groups))
 	used := 0
 	for i, g := range groups {
@@ -246,6 +262,9 @@ func (t *Triage) footer() []string {
 	if t.elsewhere > 0 {
 		say("One broker's data alone: %s led by brokers that are not among these inputs, so losses there cannot be determined.", words.Count(t.elsewhere, "partition is", "partitions are"))
 	}
+	if t.unjudged > 0 {
+		say("%s no leader. Some replicas are not among these inputs, so an unclean election may lose records.", words.Count(t.unjudged, "partition has", "partitions have"))
+	}
 	if t.leaderless > 0 {
 		one, many := "partition has", "partitions have"
 		if slices.ContainsFunc(t.items, func(it item) bool { return it.class == verdict.NoLeader || it.class == verdict.LosesAnyway }) {
@@ -278,9 +297,6 @@ func (t *Triage) footer() []string {
 		say("Harmless: %s; all are in --json.", line)
 	}
 	out = append(out, page.LimitLines(t.Scope)...)
-	if len(t.Scope.Absent) > 0 && t.verdict.Class() <= verdict.Warning {
-		say("A later election would not show here: add a controller's current metadata before you start a stopped broker.")
-	}
 	checked := page.ScopeProse(t.Scope)
 	if t.Scope.Batches > 0 && t.verdict.Class() <= verdict.Warning {
 		checked += "; records inside batches were not decoded (kafsck check --level records)"
@@ -304,6 +320,9 @@ func (t *Triage) next() []string {
 		if verb := detailVerbs[t.items[i].class]; first == "" && verb != "" {
 			first = t.Paths.Again(verb)
 		}
+	}
+	if first == "" && t.unclean > 0 {
+		first = t.Paths.Again("history")
 	}
 	steps := []string{first, page.ElectCommand(t.Paths, &t.verdict)}
 	if len(plan) > 0 {

@@ -59,7 +59,9 @@ type Triage struct {
 	items      []item
 	plan       verdict.PlanHint
 	leaderless int // without a leader, and no candidate would lose anything
+	unjudged   int // without a leader, and some replicas are not among the inputs
 	elsewhere  int // partitions led by brokers that are not among the inputs
+	unclean    int // those of elsewhere that had an unclean election
 	removed    int // of topics that were deleted
 	retried    int64
 	// unavoidable is what the best elections lose where every candidate loses something.
@@ -196,7 +198,13 @@ func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
 		t.items = append(t.items, it)
 	case !x.Ruling.Judged:
 		t.elsewhere++
-	case len(x.Candidates) > 0 && len(x.Losses) == 0:
+		if verdict.HadUncleanElection(x) {
+			t.unclean++
+		}
+	case len(x.Candidates) == 0 || len(x.Losses) > 0:
+	case len(verdict.AbsentBrokers(x)) > 0:
+		t.unjudged++
+	default:
 		t.leaderless++
 	}
 	if len(x.Undetermined) > 0 {

@@ -238,6 +238,7 @@ func (t *Leaders) verdict() (out []string) {
 	out = append(out, page.TornHeadline(&t.undetermined)...)
 	if n := t.verdicts[verdict.LeaderSafe]; n > 0 {
 		say(page.OkWord(t.Scope), "in %s %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
+		out = append(out, page.LaterElectionLines(t.Scope)...)
 	}
 	out = append(out, page.HotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
 	if !t.asked {
@@ -366,7 +367,7 @@ func (t *Leaders) foot() (out []string) {
 		if len(t.parts) > 0 {
 			other = "other "
 		}
-		say("In %s %s any replica may lead or the right one does, and followers drop nothing (--all shows them).", words.Comma(t.quiet), other+words.Plural(t.quiet, "partition", "partitions"))
+		say("In %s %s the leader can stay or any replica may lead, and followers drop nothing (--all shows them).", words.Comma(t.quiet), other+words.Plural(t.quiet, "partition", "partitions"))
 	}
 	if t.asked {
 		files := "the epoch files as they are"

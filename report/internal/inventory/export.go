@@ -135,6 +135,11 @@ type Export struct {
 	Full bool
 	// Unread is the number of paths that could not be read.
 	Unread int
+	// Scope counts the inputs; nil if unknown.
+	Scope *page.Scope
+	// NotLeading are the partitions that were compared with --against, though the metadata name
+	// another leader or none.
+	NotLeading []string
 
 	totals exportTotals
 }
@@ -186,6 +191,11 @@ func (e *Export) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "NONE   no record that a copy here has was lost with these grades; without --grade %s exported\n", e.OtherGrades.text())
 	case e.Lost && records == 0:
 		b.WriteString("OK     nothing is lost that a copy here still has\n")
+		if e.Scope != nil {
+			for _, line := range page.LaterElectionLines(e.Scope) {
+				fmt.Fprintln(&b, line)
+			}
+		}
 	default:
 		fmt.Fprintf(&b, "DONE   %s\n", what)
 	}
@@ -193,6 +203,11 @@ func (e *Export) Print(w io.Writer) error {
 		for _, line := range e.lostRows(records) {
 			fmt.Fprintln(&b, line)
 		}
+	}
+	if n := len(e.NotLeading); n > 0 {
+		warning := fmt.Sprintf("the metadata do not show the broker of --against as the leader of %s (%s). The real leader may have those records, and sending them would duplicate them. Export again without --against, or with the leader's copy and --partition.",
+			words.Count(n, "exported partition", "exported partitions"), visible.Escape(words.Some(e.NotLeading, 3)))
+		fmt.Fprintln(&b, strings.Join(page.Wrap("WARNING ", warning), "\n"))
 	}
 	if undecided > 0 {
 		fmt.Fprintf(&b, "UNKNOWN  %s left out: the outcome of the transaction is unknown\n", words.Count(undecided, "more record", "more records"))

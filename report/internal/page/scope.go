@@ -211,9 +211,19 @@ func LimitLines(s *Scope) []string {
 	}
 	if len(s.Absent) > 0 {
 		ids := slices.Sorted(maps.Keys(s.Absent))
-		out = append(out, Wrap("", "The metadata also lists replicas on "+BrokerIDs(ids)+", which are not among these inputs.")...)
+		out = append(out, Wrap("", "Not among these inputs: the replicas on "+BrokerIDs(ids)+".")...)
 	}
 	return append(out, QuorumLines(s)...)
+}
+
+// LaterElectionLines qualifies an all-clear. A stopped broker's metadata end where it stopped, so an
+// absent broker may have been elected since.
+func LaterElectionLines(s *Scope) []string {
+	if len(s.Absent) == 0 || s.Controllers > 0 {
+		return nil
+	}
+	return Wrap("ONLY IF ", "no leader was elected after these brokers' metadata end. Before you start a stopped broker, add the disks of "+
+		BrokerIDs(slices.Sorted(maps.Keys(s.Absent)))+" or a controller's current metadata.")
 }
 
 // QuorumLines warns that the inputs do not show whether the controllers still have their metadata.

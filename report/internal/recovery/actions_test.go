@@ -57,7 +57,7 @@ func TestPlanBlocks(t *testing.T) {
 	p.Actions = append(p.Actions, rebuilt(220, ".timeindex"), rebuilt(221, ".index"))
 	p.Actions[len(p.Actions)-1].Confirm = true
 	text = planText(t, p)
-	for _, want := range []string{"\nrebuild-timeindex: 1 action\n", "\nrebuild-index: 219 actions, 1 needs --confirm rebuild-index\n", "\nremove-file: 1 action\n", "a221 needs --confirm"} {
+	for _, want := range []string{"\nrebuild-timeindex: 1 action\n", "\nrebuild-index: 219 actions, 1 needs --confirm rebuild-index\n", "\nremove-file: 1 action\n", "a221 needs confirmation"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}

@@ -60,7 +60,7 @@ func (t *Applied) Print(w io.Writer) error {
 // logRange is the range of a log from start to end, exclusive.
 func logRange(start, end int64) string {
 	if start >= end {
-		return fmt.Sprintf("no offsets, the next is %d", end)
+		return fmt.Sprintf("empty at offset %d", end)
 	}
 	return words.Offsets(start, end)
 }
@@ -72,9 +72,9 @@ func (t *Applied) verdict() []string {
 	case !d.Complete():
 		return page.Wrap("REPAIRED IN PART  ", head+", but not the whole plan; review what remains before a broker starts on it")
 	case d.Out == "":
-		return page.Wrap("REPAIRED  ", head+" in place; a start finds what the plan promises")
+		return page.Wrap("REPAIRED  ", head+" in place and verified against the plan")
 	}
-	return page.Wrap("REPAIRED  ", head+" into "+visible.Escape(d.Out)+"; a start on it finds what the plan promises")
+	return page.Wrap("REPAIRED  ", head+" into "+visible.Escape(d.Out)+" and verified against the plan")
 }
 
 func (t *Applied) written() []string {
@@ -191,7 +191,7 @@ func (t *Applied) next() []string {
 // copies, so the commands use a placeholder.
 func (t *Applied) installCommands() []string {
 	d := t.Done
-	out := page.Wrap("", "Put in place on the broker's machine while it is stopped, owned by its user. LOGDIR is its log directory, of which the plan has a copy; the old one stays beside it (if LOGDIR is a mount point, move what is in it into a folder beside the mount point):")
+	out := page.Wrap("", "Run this on the stopped broker, and make its user the owner of the new files. LOGDIR is its log directory. If that is a mount point, move its contents to a folder outside it instead of the mv:")
 	n := 0
 	for i := range d.Plan.Roots {
 		r := &d.Plan.Roots[i]
@@ -211,7 +211,7 @@ func (t *Applied) installCommands() []string {
 		if r.Broker != nil {
 			who += fmt.Sprintf(" (broker %d)", *r.Broker)
 		}
-		out = append(out, "  # "+who, "  "+visible.Command("mv", to, aside), "  "+visible.Command("cp", "-a", from, to))
+		out = append(out, "  # "+who, "  "+visible.Command("mv", to, aside), "  "+visible.Command("cp", "-a", from+"/.", to))
 	}
 	return out
 }

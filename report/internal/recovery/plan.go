@@ -158,7 +158,7 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 		out = append(out, page.Wrap("  ", "kafsck loss counts "+cost.Reported.Phrase()+". The plan counts only what it cuts from live logs, not records that it leaves alone or that are already gone.")...)
 	}
 	if list := p.Unconfirmed(); len(list) > 0 {
-		out = append(out, page.Wrap("  ", fmt.Sprintf("%s %s --confirm at kafsck repair apply (by id or kind), --only here, or \"confirmed\": true in the plan.", actionIDs(list), words.Plural(len(list), "needs", "need")))...)
+		out = append(out, page.Wrap("  ", fmt.Sprintf("%s %s confirmation: pass --confirm ID or KIND to repair apply, or set \"confirmed\": true in the plan. --only confirms what it selects.", actionIDs(list), words.Plural(len(list), "needs", "need")))...)
 	}
 	return out
 }

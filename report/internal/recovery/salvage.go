@@ -25,7 +25,7 @@ type Salvage struct {
 
 // maxSalvaged, maxGaps and maxCopies are how many partitions, gaps of one and copies are printed.
 const (
-	maxSalvaged = 12
+	maxSalvaged = 8
 	maxGaps     = 8
 	maxCopies   = 6
 )
@@ -39,7 +39,7 @@ func (t *Salvage) Print(w io.Writer) error {
 	for i := range order {
 		order[i] = i
 	}
-	// Partitions with gaps first, since they need attention.
+	// Those that need attention come first.
 	slices.SortStableFunc(order, func(a, b int) int { return troubles(&list[b]) - troubles(&list[a]) })
 	for n, i := range order {
 		if n == maxSalvaged {
@@ -57,10 +57,15 @@ func (t *Salvage) Print(w io.Writer) error {
 func (t *Salvage) all() string { return words.If(t.Done != nil, "gaps.json", "--json") }
 
 func troubles(p *repair.SalvagedPartition) int {
-	if p.Root < 0 {
+	switch {
+	case p.Root < 0:
+		return 3
+	case len(p.Gaps) > 0:
 		return 2
+	case p.Other != nil || p.Unproven != nil:
+		return 1
 	}
-	return min(len(p.Gaps), 1)
+	return 0
 }
 
 func (t *Salvage) verdict() []string {
@@ -261,9 +266,9 @@ func (t *Salvage) copy(c *repair.SalvagedOf) string {
 	if c.Taken > 0 {
 		parts = append(parts, words.Count(c.Taken, "batch", "batches"))
 	} else if c.SameBytes > 0 {
-		parts = append(parts, "no batch, its batches are identical")
+		parts = append(parts, "none used (identical to those used)")
 	} else {
-		parts = append(parts, "no batch")
+		parts = append(parts, "none used")
 	}
 	for _, x := range []struct {
 		n    int64

@@ -135,11 +135,11 @@ func (t *Catchups) lossHeadline(b *incident.BrokerCatchup) []string {
 	if guess {
 		who += " (guessed to lead)"
 	}
-	s := fmt.Sprintf("broker %s throws away %s, which %s %s (%s)", visible.Escape(b.Follower.Name), what, who, lack, strings.Join(where, "; "))
+	s := fmt.Sprintf("broker %s drops %s, which %s %s (%s)", visible.Escape(b.Follower.Name), what, who, lack, strings.Join(where, "; "))
 	if !counts {
 		return page.Wrap("CUTS       ", s)
 	}
-	return page.Wrap("CUTS       ", s+": keep it stopped until they are saved, or it leads")
+	return page.Wrap("CUTS       ", s+": keep it stopped until they are saved or it is elected")
 }
 
 func (t *Catchups) label(b *incident.BrokerCatchup) string {

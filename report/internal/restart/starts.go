@@ -59,6 +59,9 @@ func (t *Starts) Print(w io.Writer) error {
 	if condition := narrate.StartCondition(t.Brokers); condition != "" {
 		context = append(page.Wrap("ONLY IF ", condition), context...)
 	}
+	if t.tally.Effects&(verdict.StartTruncates|verdict.StartPassedOver|verdict.StartStale|verdict.StartForgets|verdict.StartFails) == 0 {
+		context = append(page.LaterElectionLines(t.Scope), context...)
+	}
 	context = append(t.cautions(), context...)
 	body := append(t.verdicts(), context...)
 	for _, b := range t.Brokers {
