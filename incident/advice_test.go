@@ -111,7 +111,7 @@ func TestAdviceFollowsKafka(t *testing.T) {
 		}
 	})
 	t.Run("damaged on all replicas", func(t *testing.T) {
-		for name, want := range map[string]string{"BR-25a": "No replica among the inputs", "BR-25b": "kafsck repair plan takes"} {
+		for name, want := range map[string]string{"BR-25a": "No replica among the inputs", "BR-25b": "kafsck repair plan restores"} {
 			for _, f := range checked(t, incident.Options{}, below(cases, name))["batch-crc-mismatch"] {
 				if !strings.HasPrefix(f.Next, want) {
 					t.Errorf("%s: %+v", name, f)
