@@ -56,7 +56,7 @@ func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 		f.Evidence = append(f.Evidence, says("%s: %s, %s", p.Dir, words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots")))
 	}
 	f.Kafka = "Refuses to start with a second metadata log (Found unexpected metadata location)."
-	f.Next = "kafsck history shows what each tells. Keep the one in metadata.log.dir, else in the first of log.dirs, if it is the newer one, and move the other out of the log directory."
+	f.Next = "kafsck history shows what each holds. Keep the one in metadata.log.dir (default: the first of log.dirs) if it is newer, and move the other out of the log directory."
 	return []finding.Finding{f}
 }
 
@@ -83,7 +83,7 @@ func foreignCleanerLines(b *logdir.Broker, s Subject, match Match) []finding.Fin
 			}
 		}
 		if n > 0 {
-			x := raise("cleaner-checkpoint-for-foreign-partition", warning, s.At(f.File.Path), "cleaner-offset-checkpoint has "+words.Count(n, "line for a partition that lies", "lines for partitions that lie")+" on another disk of the broker", evidence...)
+			x := raise("cleaner-checkpoint-for-foreign-partition", warning, s.At(f.File.Path), "cleaner-offset-checkpoint has "+words.Count(n, "line for a partition that is", "lines for partitions that are")+" on another disk of the broker", evidence...)
 			x.Count = n
 			out = append(out, x)
 		}

@@ -65,7 +65,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 		l.Anomalies.Counts[a.Kind]++
 		a.Want, a.Got = "magic 2", fmt.Sprintf("magic %d at position %d", v.Magic, a.Position+16)
 	case whole && v.Size() != int64(len(raw)):
-		a.Detail = fmt.Sprintf("the length field at position %d is wrong, the rest is whole", a.Position+8)
+		a.Detail = fmt.Sprintf("the length field at position %d is wrong, the rest is intact", a.Position+8)
 		a.Want, a.Got = fmt.Sprint(len(raw)-batch.LogOverhead), fmt.Sprint(v.Length)
 	}
 }
@@ -74,7 +74,7 @@ func explainChecksum(l *replica.Log, a *replica.Anomaly, raw []byte) {
 func describeFlip(raw []byte, f batch.Flip) string {
 	switch {
 	case f.Field == "records":
-		return fmt.Sprintf("the records, %s bytes behind the header", words.Comma(f.Position-batch.HeaderSize))
+		return fmt.Sprintf("the records, %s bytes after the header", words.Comma(f.Position-batch.HeaderSize))
 	case f.Field == "crc":
 		return "the stored CRC itself"
 	}

@@ -142,7 +142,7 @@ func partitionMetadata(p *logdir.Partition, s Subject, kraft bool) []finding.Fin
 // LogManager.loadLogs handles an IOException, and nothing else.
 func startOutcome(unchecked bool) string {
 	if unchecked {
-		return "Aborts the start of the broker: the error is one that nobody catches."
+		return "Aborts the start of the broker: the error is not caught."
 	}
 	return "Takes the whole log directory offline; with one log directory the broker stops."
 }
@@ -176,7 +176,7 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 		out = append(out, f)
 	}
 	if len(bad) > 0 {
-		f := raise("bad-segment-name", damage, s.At(bad[0].Path), words.Count(len(bad), "file ends like a segment's but has no base offset for a name", "files end like a segment's but have no base offset for a name"))
+		f := raise("bad-segment-name", damage, s.At(bad[0].Path), words.Count(len(bad), "file has a segment suffix but is not named by base offset", "files have a segment suffix but are not named by base offset"))
 		f.Count = len(bad)
 		for _, x := range bad[:min(len(bad), maxExamples)] {
 			f.Evidence = append(f.Evidence, says("%s: %s", x.Path, x.Why))
@@ -303,7 +303,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 	}
 	var out []finding.Finding
 	if len(stray) > 0 {
-		f := raise("producer-snapshot-stray", note, s.At(stray[0].Path), words.Count(len(stray), "producer snapshot lies at no segment's base offset", "producer snapshots lie at no segment's base offset"))
+		f := raise("producer-snapshot-stray", note, s.At(stray[0].Path), words.Count(len(stray), "producer snapshot matches no segment's base offset", "producer snapshots match no segment's base offset"))
 		f.Count, f.Evidence = len(stray), fileList(stray)
 		out = append(out, f)
 	}
@@ -314,7 +314,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 		if l.Partition.LogDir.CleanShutdown && !l.HasLegacy {
 			severity = warning
 		}
-		f := raise("producer-snapshot-beyond-end", severity, s.At(beyond[0].Path), fmt.Sprintf("%s above the log end, %d", words.Count(len(beyond), "producer snapshot lies", "producer snapshots lie"), l.LogEndOffset))
+		f := raise("producer-snapshot-beyond-end", severity, s.At(beyond[0].Path), fmt.Sprintf("%s above the log end, %d", words.Count(len(beyond), "producer snapshot is", "producer snapshots are"), l.LogEndOffset))
 		f.Count, f.Evidence = len(beyond), fileList(beyond)
 		out = append(out, f)
 	}

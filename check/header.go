@@ -83,7 +83,7 @@ func (v *view) heldSince(segment int, ms int64, f *finding.Finding) string {
 	behind := len(v.log.Segments) - segment - 1
 	held := "the segment"
 	if behind > 0 {
-		held += fmt.Sprintf(" and %s behind it", words.Count(behind, "segment", "segments"))
+		held += fmt.Sprintf(" and %s after it", words.Count(behind, "segment", "segments"))
 	}
 	f.Evidence = append(f.Evidence, says(from+"; held back: %s; with tiered storage the copies in remote storage wait as well", span64(retention), held))
 	return fmt.Sprintf(": deletion by time waits until %s and holds back %s", release, inBytes(waiting))

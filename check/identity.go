@@ -93,7 +93,7 @@ func directoryIDs(c *logdir.Case) []finding.Finding {
 			continue
 		}
 		if u, err := wire.ParseUUID(id); err == nil && reservedDirectory(u) {
-			out = append(out, raise("directory-id", damage, Subject{Broker: d.Broker.String()}.At(d.MetaFile.Path), fmt.Sprintf("directory.id %s is one of those that Kafka keeps for itself", id),
+			out = append(out, raise("directory-id", damage, Subject{Broker: d.Broker.String()}.At(d.MetaFile.Path), fmt.Sprintf("directory.id %s is reserved by Kafka", id),
 				finding.Evidence{Claim: d.MetaFile.Path, Want: "a random id", Got: id}))
 			continue
 		}
@@ -118,12 +118,12 @@ func sharedDirectoryID(id string, list []*logdir.LogDir) *finding.Finding {
 		b, _, alsoDisk := last.Disk()
 		switch {
 		case d.Broker == last.Broker:
-			severity, summary = damage, fmt.Sprintf("%s of broker %s have one directory.id", words.Count(len(list), "directory", "directories"), d.Broker)
+			severity, summary = damage, fmt.Sprintf("%s of broker %s share a directory.id", words.Count(len(list), "directory", "directories"), d.Broker)
 		case d.Meta.HasNodeID && last.Meta.HasNodeID && d.Meta.NodeID != last.Meta.NodeID && d.Meta.ClusterID == last.Meta.ClusterID:
-			severity, summary = damage, fmt.Sprintf("log directories of %s have one directory.id", words.Count(len(nodesOf(list)), "node", "different nodes"))
+			severity, summary = damage, fmt.Sprintf("log directories of %s share a directory.id", words.Count(len(nodesOf(list)), "node", "different nodes"))
 			kafka = "The controller refuses to register a broker with a directory that another broker has registered (InvalidRegistrationException)."
 		case disk && alsoDisk && a == b && summary == "":
-			summary = fmt.Sprintf("two directories that look like disks of broker %s have one directory.id: a disk that was cloned, or two copies of one disk", d.Broker)
+			summary = fmt.Sprintf("two directories that look like disks of broker %s share a directory.id: a cloned disk, or two copies of one disk", d.Broker)
 		default:
 			continue
 		}

@@ -62,7 +62,7 @@ var indexRules = []rule{
 	{replica.TimeIndexMissing, absent("timeindex-missing"), plural("segment has no .timeindex", "segments have no .timeindex")},
 	{replica.TimeIndexEmpty, is("timeindex-empty", note), plural("closed segment has a .timeindex without entries", "closed segments have a .timeindex without entries")},
 	{replica.ZeroCapacityIndex, zeroCapacity, plural("index file of the empty active segment has 0 bytes", "index files of the empty active segment have 0 bytes")},
-	{replica.IndexMisaligned, is("index-misaligned", warning), plural("index file has a size that is no multiple of its entries'", "index files have sizes that are no multiple of their entries'")},
+	{replica.IndexMisaligned, is("index-misaligned", warning), plural("index file size is not a multiple of the entry size", "index file sizes are not multiples of the entry size")},
 	{replica.IndexNotTrimmed, untrimmed, plural("index file has its preallocated size", "index files have their preallocated size")},
 	{replica.IndexFullOfZeros, unlessScanned("index-full-of-zeros"), plural(".index is full of zeros and holds no entry", ".index files are full of zeros and hold no entry")},
 	{replica.TimeIndexFullOfZeros, unlessScanned("timeindex-full-of-zeros"), plural(".timeindex is full of zeros and holds no entry", ".timeindex files are full of zeros and hold no entry")},

@@ -26,7 +26,7 @@ func leftoverFiles(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 			}
 		}
 	}
-	return append(leftoverNote("foreign-files", s, foreign, "Kafka does not know and never deletes"),
+	return append(leftoverNote("foreign-files", s, foreign, "Kafka ignores and never deletes"),
 		leftoverNote("deleted-files-remain", s, queued, "Kafka has marked as .deleted but not removed")...)
 }
 

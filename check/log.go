@@ -177,18 +177,18 @@ func gap(code finding.Code, severity finding.Severity) func(*view, replica.Anoma
 var rules = []rule{
 	{replica.BadChecksum, checksum, plural("batch has a CRC that does not match its bytes", "batches have CRCs that do not match their bytes")},
 	{UnknownMagic, is("batch-magic-unknown", damage), plural("batch has a magic byte that Kafka never wrote", "batches have magic bytes that Kafka never wrote")},
-	{replica.JunkBytes, is("log-bytes-unreadable", damage), plural("stretch of bytes is no batch", "stretches of bytes are no batches")},
-	{replica.ZeroHole, zeroHole, plural("stretch of zero bytes has batches behind it", "stretches of zero bytes have batches behind them")},
+	{replica.JunkBytes, is("log-bytes-unreadable", damage), plural("byte range is not a batch", "byte ranges are not batches")},
+	{replica.ZeroHole, zeroHole, plural("stretch of zero bytes has batches after it", "stretches of zero bytes have batches after them")},
 	{replica.ZeroTail, zeroTail, plural("segment ends in zero bytes", "segments end in zero bytes")},
-	{replica.TornTail, tornTail, plural("segment ends in a batch that was not written to its end", "segments end in batches that were not written to their end")},
+	{replica.TornTail, tornTail, plural("segment ends in a partly written batch", "segments end in partly written batches")},
 	{replica.BaseOutOfLine, is("base-offset-out-of-line", damage), plural("batch has a base offset that contradicts both neighbours; no CRC covers it", "batches have base offsets that contradict both neighbours; no CRC covers them")},
 	{replica.EpochOutOfLine, is("epoch-out-of-line", damage), plural("batch has a leader epoch that nothing else confirms; no CRC covers it", "batches have leader epochs that nothing else confirms; no CRC covers them")},
 	{replica.Backwards, backwards, plural("batch starts below the end of the one before it", "batches start below the end of those before them")},
 	{replica.Gap, insideGap, plural("gap in the offsets of a log that is not compacted", "gaps in the offsets of a log that is not compacted")},
 	{replica.SegmentGap, gap("segment-gap", loss), plural("gap between the offsets of two segments of a log that is not compacted", "gaps between the offsets of segments of a log that is not compacted")},
-	{replica.BelowSegment, belowSegment, plural("batch lies below the base offset of its segment", "batches lie below the base offsets of their segments")},
-	{replica.FormatBack, formatBack, plural("message of an older format stands behind a newer one", "messages of an older format stand behind newer ones")},
-	{replica.EmbeddedBatch, is("embedded-batch", note), plural("whole batch lies inside damaged bytes; it is not part of the log", "whole batches lie inside damaged bytes; they are not part of the log")},
+	{replica.BelowSegment, belowSegment, plural("batch is below the base offset of its segment", "batches are below the base offsets of their segments")},
+	{replica.FormatBack, formatBack, plural("message of an older format follows a newer one", "messages of an older format follow newer ones")},
+	{replica.EmbeddedBatch, is("embedded-batch", note), plural("intact batch is inside damaged bytes; it is not part of the log", "intact batches are inside damaged bytes; they are not part of the log")},
 }
 
 // UnknownMagic is a batch whose magic byte alone is wrong: a special case of
@@ -202,7 +202,7 @@ func plural(one, many string) func(int) string {
 // summaries of codes that are not those of the rule: one kind of anomaly may be
 // several findings.
 var summaries = map[finding.Code]func(int) string{
-	"segment-overlap":         plural("batch of a segment lies below the end of the segment before it", "batches of a segment lie below the end of the segment before it"),
+	"segment-overlap":         plural("batch of a segment is below the end of the segment before it", "batches of a segment are below the end of the segment before it"),
 	"segment-offset-overflow": plural("segment holds offsets that do not fit its index, 2³¹ or more above its base", "segments hold offsets that do not fit their indexes, 2³¹ or more above their bases"),
 	"zero-tail":               plural("segment ends in zero bytes", "segments end in zero bytes"),
 }
@@ -411,12 +411,12 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 func (v *view) tornBehindMarker(a replica.Anomaly) (kafka, next string) {
 	const header = 17
 	if a.Length <= header {
-		kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay. The log end is right (%d) and no record is lost, but new batches are written behind these bytes, where readers fail.", v.log.LogEndOffset)
+		kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay. The log end is right (%d) and no record is lost, but new batches are written after these bytes, where readers fail.", v.log.LogEndOffset)
 	} else {
 		base := v.log.Segments[a.Segment].BaseOffset
-		kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay, and the log end may fall to %d, the base offset of the segment (where the last entry of its .index points at the torn batch): newer epochs are then cut from leader-epoch-checkpoint, whole records from %d on vanish from view, and new ones take their offsets. Otherwise new batches are written behind the torn bytes, where readers fail.", base, base)
+		kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay, and the log end may fall to %d, the base offset of the segment (if the last entry of its .index points at the torn batch): newer epochs are then cut from leader-epoch-checkpoint, intact records from %d on become invisible, and new ones take their offsets. Otherwise new batches are written after the torn bytes, where readers fail.", base, base)
 	}
-	next = "kafsck repair plan cuts these bytes off; with the marker no start does."
+	next = "kafsck repair plan cuts these bytes off; a start with the marker does not."
 	if v.lacks != "" {
 		next += " Records below the high watermark are gone from this copy: a replica that holds them must lead, not this one (kafsck diff)."
 	}

@@ -89,7 +89,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 			badLine(d.MetaFile.Path, m.Malformed))}
 	case m.Version >= 1 && m.ClusterID == "":
 		f := raise("meta-properties-missing", note, s.At(d.MetaFile.Path), "cluster.id is empty in meta.properties")
-		f.Kafka, f.Next = "Starts: the empty text is the cluster's id.", "Nothing, if it is empty on all nodes of the cluster."
+		f.Kafka, f.Next = "Starts: the cluster id is the empty string.", "Nothing, if it is empty on all nodes of the cluster."
 		return []finding.Finding{f}
 	}
 	return nil
@@ -129,11 +129,11 @@ var checkpointFiles = []checkpointFile{
 	{"replication-offset-checkpoint", "watermark-file-malformed", damage, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.HighWatermarks },
 		"Takes the log directory offline when the file is first read.", "Fails every partition of the log directory when the file is first read."},
 	{"recovery-point-offset-checkpoint", "recovery-point-file-malformed", warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.RecoveryPoints },
-		"Warns and takes all recovery points for 0: an unclean start scans every segment." + queuedAsFailed, "Warns and takes all recovery points for 0: an unclean start scans every segment."},
+		"Warns and treats all recovery points as 0: an unclean start scans every segment." + queuedAsFailed, "Warns and treats all recovery points as 0: an unclean start scans every segment."},
 	{"log-start-offset-checkpoint", "log-start-file-malformed", warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.LogStarts },
-		"Warns and lets every log start at its first segment." + queuedAsFailed, "Warns and lets every log start at its first segment."},
+		"Warns and starts every log at its first segment." + queuedAsFailed, "Warns and starts every log at its first segment."},
 	{"cleaner-offset-checkpoint", "cleaner-file-malformed", warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.CleanerOffsets },
-		"Takes it for empty: everything is cleaned again from the start." + queuedAsFailed, "The cleaner stops with the exception."},
+		"Treats it as empty: everything is cleaned again from the start." + queuedAsFailed, "The cleaner stops with the exception."},
 }
 
 func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Finding {
@@ -150,10 +150,10 @@ func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Fi
 		x := raise(c.code, warning, s.At(path), fmt.Sprintf("%s lists %s more than once", c.name, words.Count(len(twice), "partition", "partitions")))
 		x.Count = len(twice)
 		for _, t := range twice[:min(len(twice), maxExamples)] {
-			x.Evidence = append(x.Evidence, says("%s-%d: %d, then %d, which counts", t.topic, t.partition, t.first, t.last))
+			x.Evidence = append(x.Evidence, says("%s-%d: %d, then %d, which applies", t.topic, t.partition, t.first, t.last))
 		}
-		x.Kafka = "Accepts the file; of several lines the last one counts."
-		x.Next = "Nothing fails. kafsck repair plan writes the file with one line of each partition."
+		x.Kafka = "Accepts the file; if lines repeat, the last applies."
+		x.Next = "Nothing fails. kafsck repair plan writes the file with one line per partition."
 		return []finding.Finding{x}
 	}
 	return nil
@@ -260,7 +260,7 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 	if len(list) == 0 {
 		return nil
 	}
-	f := raise("foreign-directory", damage, s.At(list[0].Path), words.Count(len(list), "directory in the log directory has no partition's name", "directories in the log directory have no partition's name"))
+	f := raise("foreign-directory", damage, s.At(list[0].Path), words.Count(len(list), "directory in the log directory is not named for a partition", "directories in the log directory are not named for a partition"))
 	f.Count = len(list)
 	for _, x := range list[:min(len(list), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s: %s", x.Path, x.Why))
@@ -289,6 +289,6 @@ func StaleQuorumState(p *logdir.Partition, name string, raftEpoch int32) []findi
 	}
 	f := raise("quorum-state", warning, Subject{Broker: name}.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state names epoch %d, the metadata log has epoch %d", q.LeaderEpoch, raftEpoch),
 		finding.Evidence{Claim: p.QuorumStateFile.Path, Want: fmt.Sprintf("epoch %d or above", raftEpoch), Got: fmt.Sprint(q.LeaderEpoch)})
-	f.Kafka = "Logs a warning and takes the log's epoch; whom it voted for in that epoch is not known any more."
+	f.Kafka = "Logs a warning and uses the log's epoch; its vote in that epoch is forgotten."
 	return []finding.Finding{f}
 }

@@ -53,7 +53,7 @@ func snapshotMissing(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fin
 	if newest >= 0 {
 		got = fmt.Sprintf("the newest ends at %d", newest)
 	}
-	f := raise("metadata-snapshot-missing", damage, at, fmt.Sprintf("the metadata log begins at offset %d and no snapshot reaches it: what %s told is not here", start, span(at.From, at.To)),
+	f := raise("metadata-snapshot-missing", damage, at, fmt.Sprintf("the metadata log begins at offset %d and no snapshot reaches it: the changes in %s are missing", start, span(at.From, at.To)),
 		finding.Evidence{Claim: p.Dir, Want: fmt.Sprintf("a snapshot with an end offset of at least %d", start), Got: got})
 	return []finding.Finding{f}
 }
@@ -73,7 +73,7 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 	}
 	at := s.At(p.Dir + "/" + bad[0].File)
 	at.Position = bad[0].Pos
-	f := raise("metadata-snapshot-unusable", damage, at, words.Count(len(files), "snapshot of the cluster metadata is", "snapshots of the cluster metadata are")+" not whole")
+	f := raise("metadata-snapshot-unusable", damage, at, words.Count(len(files), "snapshot of the cluster metadata is", "snapshots of the cluster metadata are")+" not intact")
 	f.Count = len(files)
 	for _, d := range bad[:min(len(bad), maxExamples-1)] {
 		f.Evidence = append(f.Evidence, says("%s/%s position %d: %s", p.Dir, d.File, d.Pos, d.Why))
@@ -81,11 +81,11 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 	whole := wholeSnapshot(l)
 	switch {
 	case whole == nil && l.StartOffset > 0:
-		f.Evidence = append(f.Evidence, says("no whole snapshot reaches the log start, %d: the state before it cannot be read from this directory", l.StartOffset))
+		f.Evidence = append(f.Evidence, says("no intact snapshot reaches the log start, %d: the state before it cannot be read from this directory", l.StartOffset))
 	case whole == nil:
-		f.Evidence = append(f.Evidence, says("the log begins at offset 0: a replay of the log alone gives the whole state"))
+		f.Evidence = append(f.Evidence, says("the log begins at offset 0: a replay of the log alone gives the full state"))
 	default:
-		f.Evidence = append(f.Evidence, says("%s is whole, and the log goes on from there to %d: together they give the whole state", whole.Name, l.EndOffset))
+		f.Evidence = append(f.Evidence, says("%s is intact, and the log continues from there to %d: together they give the full state", whole.Name, l.EndOffset))
 	}
 	return []finding.Finding{f}
 }
@@ -117,7 +117,7 @@ func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences 
 			finding.Evidence{Claim: p.Dir + "/" + x.Name, Want: fmt.Sprintf("epoch %d", epoch), Got: fmt.Sprintf("epoch %d", x.Epoch)}))
 	}
 	for _, d := range differences {
-		f := raise("metadata-snapshot-conflict", damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from what the log tells before offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
+		f := raise("metadata-snapshot-conflict", damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from the log's state before offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
 		f.Count = d.Count
 		for _, x := range d.Examples {
 			f.Evidence = append(f.Evidence, says("%s", x))
@@ -157,7 +157,7 @@ func BootstrapCheckpoint(d *logdir.LogDir, name string, bad []kraft.Damage) []fi
 	}
 	at := Subject{Broker: name}.At(d.Bootstrap.Path)
 	at.Position = bad[0].Pos
-	f := raise("bootstrap-checkpoint-damaged", damage, at, "bootstrap.checkpoint is not whole")
+	f := raise("bootstrap-checkpoint-damaged", damage, at, "bootstrap.checkpoint is not intact")
 	f.Count = len(bad)
 	for _, x := range bad[:min(len(bad), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s position %d: %s", d.Bootstrap.Path, max(x.Pos, 0), x.Why))
@@ -211,7 +211,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			}
 			f := raise("voter-lost-state", warning, Subject{Broker: n.Name}.At(p.Dir), "quorum-state is missing beside a metadata log: this node has forgotten whom it voted for")
 			f.Evidence = append(f.Evidence, says("%s holds a log and no quorum-state", p.Dir))
-			f.Kafka = "Starts, and takes the epoch of its log; a vote that it gave in that epoch is forgotten."
+			f.Kafka = "Starts, and uses the epoch of its log; any vote it cast in that epoch is forgotten."
 			out = append(out, f)
 			continue
 		case held:
@@ -220,7 +220,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			if voter {
 				f := raise("voter-lost-state", warning, Subject{Broker: n.Name}.At(d.Path), "node "+n.Name+" is a voter, and its metadata directory is gone, or on a disk that was not given",
 					says("%s has no __cluster_metadata-0; %s", d.Path, listVoters(voters)))
-				f.Next = "Add the directory that metadata.log.dir names, else the first of log.dirs. If it is empty, keep the node down until the other voters have elected a leader; see kafsck explain voter-lost-state."
+				f.Next = "Add the metadata.log.dir directory (default: the first of log.dirs). If it is empty, keep the node down until the other voters have elected a leader; see kafsck explain voter-lost-state."
 				out = append(out, f)
 			}
 			continue
@@ -229,13 +229,13 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		var why finding.Evidence
 		switch {
 		case newest == nil:
-			why = says("no other copy of the metadata among the inputs tells whether this node votes")
+			why = says("no other copy of the metadata among the inputs shows whether this node votes")
 		case voter:
 			severity, why = loss, says("node %s is a voter: %s", n.Name, listVoters(voters))
 		case newest.Brokers[n.ID] != nil:
-			severity, why = note, says("by the newest metadata node %s is a broker and no voter: it fetches the metadata anew and never votes", n.Name)
+			severity, why = note, says("in the newest metadata node %s is a broker, not a voter: it refetches the metadata and never votes", n.Name)
 		default:
-			severity, why = loss, says("%s, and the metadata know no broker %s: what this node was, and whether controller.quorum.voters names it, they do not tell", listVoters(voters), n.Name)
+			severity, why = loss, says("%s, and the metadata lists no broker %s: it does not show what this node was or whether controller.quorum.voters names it", listVoters(voters), n.Name)
 		}
 		f := raise("voter-lost-state", severity, Subject{Broker: n.Name}.At(p.Dir), "the metadata directory is empty, though meta.properties says that this node was set up",
 			says("%s: node.id %d, cluster.id %s; no log, no snapshot and no quorum-state below %s", d.MetaFile.Path, d.Meta.NodeID, d.Meta.ClusterID, p.Dir), why)
@@ -297,7 +297,7 @@ func listVoters(voters []int32) string {
 	for _, v := range voters {
 		list = append(list, fmt.Sprint(v))
 	}
-	return "the voters by the metadata and quorum-state are " + strings.Join(list, ", ")
+	return "the voters in the metadata and quorum-state are " + strings.Join(list, ", ")
 }
 
 // leaderConflict: an epoch has one leader (LeaderState, ElectionState). Two nodes that remember
@@ -365,8 +365,8 @@ func voterDirectories(nodes []MetadataNode, newest *kraft.Log) []finding.Finding
 			if v.ID != n.ID || v.DirectoryID.IsZero() || v.DirectoryID.String() == n.Directory {
 				continue
 			}
-			f := raise("voter-directory-mismatch", warning, Subject{Broker: n.Name}.At(n.Dir.MetaFile.Path), fmt.Sprintf("the quorum knows voter %d by another directory than this one", n.ID),
-				finding.Evidence{Claim: n.Dir.MetaFile.Path, Want: "directory.id " + v.DirectoryID.String() + ", as the newest metadata name it", Got: "directory.id " + n.Directory})
+			f := raise("voter-directory-mismatch", warning, Subject{Broker: n.Name}.At(n.Dir.MetaFile.Path), fmt.Sprintf("the quorum lists a different directory for voter %d", n.ID),
+				finding.Evidence{Claim: n.Dir.MetaFile.Path, Want: "directory.id " + v.DirectoryID.String() + ", as in the newest metadata", Got: "directory.id " + n.Directory})
 			out = append(out, f)
 		}
 	}
@@ -419,7 +419,7 @@ func MetadataForks(forks []MetadataFork) []finding.Finding {
 		if severity == warning {
 			f.Summary += fmt.Sprintf(": the tail of raft epoch %d on node %s was not committed", odd.Epoch, odd.Broker)
 			f.Kafka = "The node cuts that tail when it fetches from the leader."
-			f.Next = "Nothing, if the quorum is whole; the copy with the newer epoch tells the truth."
+			f.Next = "Nothing, if the quorum is intact; the copy with the newer epoch is correct."
 		}
 		for _, x := range k.Sides[:min(len(k.Sides), maxExamples)] {
 			claim := fmt.Sprintf("node %s, %s position %d, raft epoch %d", x.Broker, x.File, x.Position, x.Epoch)

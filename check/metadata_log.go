@@ -43,17 +43,17 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 		f.Evidence = append(f.Evidence, says("%s/%s position %d: %s", p.Dir, d.File, d.Pos, d.Why))
 	}
 	for _, g := range gaps[:min(len(gaps), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("no batch that can be read has %s, and the log goes on behind them", span(g.From, g.To)))
+		f.Evidence = append(f.Evidence, says("no readable batch has %s, and the log continues after them", span(g.From, g.To)))
 	}
 	switch {
 	case len(gaps) == 0:
 	case newest != nil && newest.EndOffset >= gaps[len(gaps)-1].To:
-		f.Evidence = append(f.Evidence, says("%s is whole and ends at %d: the state behind what is missing is known", newest.Name, newest.EndOffset))
+		f.Evidence = append(f.Evidence, says("%s is intact and ends at %d: the state after the gap is known", newest.Name, newest.EndOffset))
 	default:
 		f.Evidence = append(f.Evidence, says("no intact snapshot covers %s, so this node lacks the changes in them", span(gaps[len(gaps)-1].From, gaps[len(gaps)-1].To)))
 	}
 	if len(list) == 0 {
-		f.Kafka = "Not checked when the log is opened: the node replays what is there, and knows what the missing records told (leaders, ISR, topics, configurations) only from a snapshot behind them."
+		f.Kafka = "Not checked when the log is opened: the node replays what is there, and gets the changes in the missing records (leaders, ISR, topics, configurations) only from a later snapshot."
 	}
 	return []finding.Finding{f}
 }
@@ -89,9 +89,9 @@ func MetadataFiles(p *logdir.Partition, name string) []finding.Finding {
 		f := &out[i]
 		switch f.Code {
 		case "epoch-file-malformed":
-			f.Next = "Delete the file in the copy that will be started: the start reads the metadata log from its first segment and writes the epochs anew."
+			f.Next = "Delete the file in the copy that will be started: the start reads the metadata log from its first segment and rewrites the epochs."
 		case "partition-metadata-malformed":
-			f.Next = "Delete the file in the copy that will be started: the start writes it anew."
+			f.Next = "Delete the file in the copy that will be started: the start recreates it."
 		case "bad-segment-name":
 		default:
 			continue
@@ -102,7 +102,7 @@ func MetadataFiles(p *logdir.Partition, name string) []finding.Finding {
 		f := raise("topic-id-mismatch", damage, s.At(p.MetaFile.Path), "partition.metadata of the metadata log names another topic's id",
 			finding.Evidence{Claim: p.MetaFile.Path, Want: metadataTopicID.String(), Got: p.TopicID.String()})
 		f.Kafka = "Cannot open the metadata log (InconsistentTopicIdException): the node does not start."
-		f.Next = "Delete the file in the copy that will be started: the start writes it anew. Look at the rest of the directory: the file was copied or edited."
+		f.Next = "Delete the file in the copy that will be started: the start recreates it. Look at the rest of the directory: the file was copied or edited."
 		out = append(out, f)
 	}
 	return out

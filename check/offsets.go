@@ -68,7 +68,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 		var evidence []finding.Evidence
 		if left := leftovers(l); len(left) > 0 {
 			code = "active-segment-removed"
-			summary = fmt.Sprintf("the newest segment is gone: the log ends at %d, its high watermark is %d, and files of what followed are left", end, *hw)
+			summary = fmt.Sprintf("the newest segment is gone: the log ends at %d, its high watermark is %d, and files of later offsets remain", end, *hw)
 			evidence = fileList(left)
 		}
 		evidence = append([]finding.Evidence{{Claim: l.HighWatermarkFile.Path, Want: fmt.Sprintf("at most the log end, %d", end), Got: fmt.Sprint(*hw)}}, evidence...)

@@ -83,9 +83,9 @@ func (v *view) cleanerStuck() []finding.Finding {
 	}
 	wait := fmt.Sprintf("%s from there on, the active one (from offset %d) included, are not cleaned: %s", words.Count(segments, "segment", "segments"), active, inBytes(dirty))
 	if a.Segment == n-1 {
-		wait += "; the cleaner comes to the damage when the active segment is rolled"
+		wait += "; the cleaner reaches the damage when the active segment is rolled"
 	}
-	f := raise("cleaner-stuck-before", damage, at, fmt.Sprintf("the cleaner stands at offset %d and cannot pass %s: %s in %s stay uncleaned", position, what, inBytes(dirty), words.Count(segments, "segment", "segments")),
+	f := raise("cleaner-stuck-before", damage, at, fmt.Sprintf("the cleaner is at offset %d and cannot pass %s: %s in %s stay uncleaned", position, what, inBytes(dirty), words.Count(segments, "segment", "segments")),
 		finding.Evidence{Claim: from, Got: fmt.Sprintf("%d, the first offset that is not cleaned", position)},
 		finding.Evidence{Claim: v.claim(a), Want: a.Want, Got: a.Got},
 		says("%s", wait))

@@ -57,7 +57,7 @@ func RemoteLineage(s Subject, where string, epochs epoch.Cache, end int64, list 
 	}
 	at := s.At(where)
 	at.From, at.To = out[0].From, out[0].To
-	f := raise("remote-segment-not-in-lineage", warning, at, fmt.Sprintf("%s outside the leader epochs of this log", words.Count(len(out), "remote segment lies", "remote segments lie")))
+	f := raise("remote-segment-not-in-lineage", warning, at, fmt.Sprintf("%s outside the leader epochs of this log", words.Count(len(out), "remote segment is", "remote segments are")))
 	f.Count = len(out)
 	for _, x := range out[:min(len(out), maxExamples-1)] {
 		f.Evidence = append(f.Evidence, says("segment %s, %s, epochs %s (%s): %s", x.ID, span(x.From, x.To), starts(x.Epochs), x.Source, x.why))
@@ -133,7 +133,7 @@ func outside(r RemoteSegment, lineage []internaltopic.EpochStart, end int64) str
 				return fmt.Sprintf("it has epoch %d up to offset %d, in the log epoch %d starts at %d", e.Epoch, r.To-1, lineage[k+1].Epoch, lineage[k+1].Start)
 			}
 		case k+1 >= len(lineage) || lineage[k+1] != mine[i+1]:
-			return fmt.Sprintf("behind epoch %d it goes on with epoch %d from %d, the log does not", e.Epoch, mine[i+1].Epoch, mine[i+1].Start)
+			return fmt.Sprintf("after epoch %d it continues with epoch %d from %d, the log does not", e.Epoch, mine[i+1].Epoch, mine[i+1].Start)
 		}
 	}
 	if end >= 0 && r.To > end {
@@ -178,7 +178,7 @@ func CachedName(name string) (base int64, kind logdir.Kind, ok bool, why string)
 		return 0, kind, true, "its name does not begin with a start offset"
 	}
 	if _, err := wire.ParseUUID(id); err != nil {
-		return base, kind, true, fmt.Sprintf("%q in its name is no id of a remote segment", id)
+		return base, kind, true, fmt.Sprintf("%q in its name is not a remote segment id", id)
 	}
 	return base, kind, true, ""
 }
@@ -189,7 +189,7 @@ func RemoteIndexCache(d *logdir.LogDir, name string, list []CachedIndex) []findi
 	if len(bad) == 0 {
 		return nil
 	}
-	f := raise("remote-index-cache-corrupt", warning, Subject{Broker: name}.At(bad[0].File), words.Count(len(bad), "cached index of a remote segment is", "cached indexes of remote segments are")+" not sound")
+	f := raise("remote-index-cache-corrupt", warning, Subject{Broker: name}.At(bad[0].File), words.Count(len(bad), "cached index of a remote segment is", "cached indexes of remote segments are")+" invalid")
 	f.Count = len(bad)
 	for _, x := range bad[:min(len(bad), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s: %s", x.File, x.Why))

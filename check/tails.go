@@ -72,20 +72,20 @@ func (v *view) zeroTailFate(a replica.Anomaly) (kafka, next string) {
 	if a.From >= 0 {
 		at = a.From
 	}
-	drops := fmt.Sprintf("cut the log at offset %d and delete the %s behind it, with %s", at, words.Count(n, "segment", "segments"), span(behind, v.log.LogEndOffset))
+	drops := fmt.Sprintf("cut the log at offset %d and delete the %s after it, with %s", at, words.Count(n, "segment", "segments"), span(behind, v.log.LogEndOffset))
 	const cuts = "kafsck repair plan cuts the zeros off and keeps what follows"
 	switch v.reading(a.Segment) {
 	case readRecovered:
 		kafka = fmt.Sprintf("The next start reads this segment (no clean shutdown marker, recovery point below %d). It will %s.", behind, drops)
 		next = "Do not start this broker as it is: " + cuts + "; kafsck predict start shows what a start deletes."
 	case readNever:
-		kafka = fmt.Sprintf("With the clean shutdown marker the start leaves the zeros where they are, and readers go on with the next segment. A start without the marker that reads this segment (recovery point below %d) would %s.", behind, drops)
+		kafka = fmt.Sprintf("With the clean shutdown marker the start leaves the zeros where they are, and readers skip to the next segment. A start without the marker that reads this segment (recovery point below %d) would %s.", behind, drops)
 		next = "Leave .kafka_cleanshutdown where it is until they are gone: " + cuts + "."
 	case readBelow:
-		kafka = fmt.Sprintf("The next start does not read this segment: it lies below the recovery point. Readers go on with the next one. A start with a recovery point below %d would %s.", behind, drops)
+		kafka = fmt.Sprintf("The next start does not read this segment: it is below the recovery point. Readers skip to the next one. A start with a recovery point below %d would %s.", behind, drops)
 		next = "Do not lower or delete the recovery point before they are gone: " + cuts + "."
 	case readAlone:
-		kafka = "The .index of this segment is missing, so that the next start reads it alone: it cuts the zeros off and keeps what follows."
+		kafka = "The .index of this segment is missing, so the next start reads only this one: it cuts the zeros off and keeps what follows."
 		next = "Nothing for these zeros: the start cuts them off. kafsck repair plan does it beforehand."
 	}
 	return kafka, next
@@ -99,7 +99,7 @@ func (v *view) zerosAtEnd(a replica.Anomaly) (kafka, next string) {
 			return "", "" // an empty segment follows: what a start makes of it was not seen
 		}
 		kafka = "With the clean shutdown marker the start aborts (CorruptRecordException): it looks for the log end in these bytes."
-		next = "kafsck repair plan cuts the zeros off; with the marker the broker does not start before."
+		next = "kafsck repair plan cuts the zeros off; until then the broker cannot start with the marker."
 	case readRecovered, readAlone:
 		kafka = "The next start cuts the zeros off."
 		next = "Nothing for the zeros: the start cuts them off, and so does kafsck repair plan."

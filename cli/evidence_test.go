@@ -51,7 +51,7 @@ func TestEvidenceOfCases(t *testing.T) {
 		"BR-26a": {"offsets 10–14: checksum mismatch: inner message 3 crc at decompressed byte 147: expected 0xb5b2feb3, found 0xb5b3feb3"},
 		"BR-26b": {"position 9204, 2,184 bytes, offsets 240–249: malformed record: recordCount at byte 2184: expected 10 records, found 9"},
 		"BR-85c": {"offsets 0–1: cannot decompress: lz4 at byte 67: checksum of the frame header does not match"},
-		"BR-93":  {"deletion by time waits until 2099-01-08 00:00:00Z and holds back 69,175 bytes orders-0/", "the default of retention.ms: the topic's is not known; held back: the segment and 2 segments behind it"},
+		"BR-93":  {"deletion by time waits until 2099-01-08 00:00:00Z and holds back 69,175 bytes orders-0/", "the default of retention.ms: the topic's is not known; held back: the segment and 2 segments after it"},
 		// The record of node 2 names another replica, as the recipe of the case says.
 		"BR-77": {
 			"says otherwise: PARTITION_CHANGE_RECORD at 2026-11-30T01:53:29.671Z: eligibleLeaderReplicas [16777217] node 1,",

@@ -87,7 +87,7 @@ func TestStartOfAKRaftNode(t *testing.T) {
 	})
 	runScene(t, "bad batch on the only voter", singleNode, func(s scene) {
 		s.change(metadataLog+segmentZero, corruptBatch(3))
-		s.agree(1, "only voter", "compact-swap-0.*-stray", "!fetch the metadata anew")
+		s.agree(1, "only voter", "compact-swap-0.*-stray", "!refetch the metadata")
 	})
 	runScene(t, "bad batch on one of three voters", "unclean-election/stage-b", func(s scene) {
 		s.change("broker-3/"+metadataLog+segmentZero, corruptBatch(3))
@@ -322,7 +322,7 @@ func TestSeverityFollowsTheConsequence(t *testing.T) {
 	})
 	runScene(t, "leftovers", "base/P1", func(s scene) {
 		write(s.T, s.dir+"/orders-0/old.tmp1", "12345")
-		s.expect("", 0, "1 file of 5 bytes that Kafka does not know and never deletes")
+		s.expect("", 0, "1 file of 5 bytes that Kafka ignores and never deletes")
 	})
 	runScene(t, "no high watermarks", "base/P1", func(s scene) {
 		s.remove("replication-offset-checkpoint")

@@ -70,7 +70,7 @@ func TestAdviceFollowsKafka(t *testing.T) {
 		}{
 			{"marker", func(*testing.T, fstest.MapFS) {}, finding.Warning, "leaves the zeros where they are", "Leave .kafka_cleanshutdown where it is"},                   // the log end stays 300
 			{"below the recovery point", bare, finding.Warning, "does not read this segment", "Do not lower or delete the recovery point"},                                // the same
-			{"scanned", scan, finding.Damage, "cut the log at offset 100 and delete the 2 segments behind it, with offsets 115–299", "Do not start this broker as it is"}, // the log end falls to 100
+			{"scanned", scan, finding.Damage, "cut the log at offset 100 and delete the 2 segments after it, with offsets 115–299", "Do not start this broker as it is"}, // the log end falls to 100
 			{"without its .index", noIndex, finding.Warning, "keeps what follows", "Nothing for these zeros"},                                                             // it is recovered alone
 		} {
 			f := only(t, checked(t, incident.Options{}, with(sealed, tc.do, t)), "zero-tail")
@@ -84,7 +84,7 @@ func TestAdviceFollowsKafka(t *testing.T) {
 	})
 	t.Run("zeros at the end of the newest segment", func(t *testing.T) { // the start aborts with the marker, and ends at 300 without
 		f := only(t, checked(t, incident.Options{}, with(below(cases, "BR-23b"), marker, t)), "zero-tail")
-		if !strings.Contains(f.Kafka, "the start aborts") || !strings.HasPrefix(f.Next, "kafsck repair plan cuts the zeros off; with the marker") {
+		if !strings.Contains(f.Kafka, "the start aborts") || !strings.HasPrefix(f.Next, "kafsck repair plan cuts the zeros off; until then the broker cannot start with the marker") {
 			t.Errorf("%+v", f)
 		}
 		f = only(t, checked(t, incident.Options{}, with(below(cases, "BR-23b"), func(_ *testing.T, tree fstest.MapFS) { delete(tree, ".kafka_cleanshutdown") }, t)), "zero-tail")

@@ -111,9 +111,9 @@ func TestDirectoriesAndNodes(t *testing.T) {
 		{"recovery points 0", "recovery-will-scan", finding.Note, healthy, all(gone(".kafka_cleanshutdown"), replace("recovery-point-offset-checkpoint", "orders 0 300", "orders 0 0")), "3 segments of 1 partition"},
 		{"no recovery points", "recovery-will-scan", finding.Note, healthy, gone(".kafka_cleanshutdown", "recovery-point-offset-checkpoint"), "every recovery point counts as 0"},
 
-		{"reserved directory.id", "directory-id", finding.Damage, healthy, directoryID("meta.properties", "AAAAAAAAAAAAAAAAAAAAAQ"), "keeps for itself"},
+		{"reserved directory.id", "directory-id", finding.Damage, healthy, directoryID("meta.properties", "AAAAAAAAAAAAAAAAAAAAAQ"), "is reserved by Kafka"},
 		{"one of two disks without", "directory-id", finding.Note, twoDisks, directoryID("disk2/meta.properties", ""), "have one"},
-		{"two disks of one id", "directory-id", finding.Damage, twoDisks, sameDirectoryID("disk1/meta.properties", "disk2/meta.properties"), "have one directory.id"},
+		{"two disks of one id", "directory-id", finding.Damage, twoDisks, sameDirectoryID("disk1/meta.properties", "disk2/meta.properties"), "share a directory.id"},
 		{"two nodes of one id", "directory-id", finding.Damage, twoDisks, all(sameDirectoryID("disk1/meta.properties", "disk2/meta.properties"), replace("disk2/meta.properties", "node.id=1", "node.id=2")), "2 different nodes"},
 		{"another node's disk", "node-id-mismatch", finding.Damage, under("broker-1", twoDisks), replace("broker-1/disk2/meta.properties", "node.id=1", "node.id=2"), "disk2/meta.properties: node id 2"},
 		{"a second disk of a node with a metadata log", "node-id-mismatch", finding.Damage, joined(under("c/data0", node), under("c/data1", second(t, healthy, node))), replace("c/data1/meta.properties", "node.id=1", "node.id=5"), "c/data1/meta.properties: node id 5"},
@@ -128,8 +128,8 @@ func TestDirectoriesAndNodes(t *testing.T) {
 
 		{"no snapshot", "metadata-snapshot-missing", finding.Damage, node, gone(olderSnapshot, newerSnapshot), "begins at offset 523"},
 		{"snapshots below the log", "metadata-snapshot-missing", finding.Damage, node, all(moved(olderSnapshot, strings.Replace(olderSnapshot, "534", "434", 1)), gone(newerSnapshot)), "ends at 434"},
-		{"half a snapshot", "metadata-snapshot-unusable", finding.Damage, node, patch(newerSnapshot, func(b []byte) []byte { return b[:len(b)/2] }), "534-0000000002.checkpoint is whole, and the log goes on from there to 613"},
-		{"an empty snapshot", "metadata-snapshot-unusable", finding.Damage, node, all(write(newerSnapshot, ""), gone(olderSnapshot)), "no whole snapshot reaches the log start"},
+		{"half a snapshot", "metadata-snapshot-unusable", finding.Damage, node, patch(newerSnapshot, func(b []byte) []byte { return b[:len(b)/2] }), "534-0000000002.checkpoint is intact, and the log continues from there to 613"},
+		{"an empty snapshot", "metadata-snapshot-unusable", finding.Damage, node, all(write(newerSnapshot, ""), gone(olderSnapshot)), "no intact snapshot reaches the log start"},
 		{"another history", "metadata-snapshot-conflict", finding.Damage, node, func(t *testing.T, tree fstest.MapFS) {
 			tree["__cluster_metadata-0/00000000000000000568.log"] = cases["BR-77/b2/__cluster_metadata-0/00000000000000000568.log"]
 		}, "topic-m-0: ELR 16777217 by the log, 1 by the snapshot"},
@@ -159,9 +159,9 @@ func TestDirectoriesAndNodes(t *testing.T) {
 		}, "has a replica of it"},
 
 		{"a cached index that does not ascend", "remote-index-cache-corrupt", finding.Warning, tiered, patch(cached, func(b []byte) []byte { copy(b[12:24], make([]byte, 12)); b[23] = 1; return b }), otherID},
-		{"a cached index under a bad name", "remote-index-cache-corrupt", finding.Warning, tiered, moved(cached, cached[:strings.LastIndex(cached, "/")]+"/7_x.index"), "no id of a remote segment"},
+		{"a cached index under a bad name", "remote-index-cache-corrupt", finding.Warning, tiered, moved(cached, cached[:strings.LastIndex(cached, "/")]+"/7_x.index"), "not a remote segment id"},
 		{"no list of remote segments", "remote-segments-not-checked", finding.Note, tiered, lacking("broker-3/__remote_log_metadata-1"), "were not checked"},
-		{"full disk", "out-of-space-pattern", finding.Warning, healthyOf(t, cases, "BR-87"), nothingLess(t, cases, "BR-87"), "leaves that found no space"},
+		{"full disk", "out-of-space-pattern", finding.Warning, healthyOf(t, cases, "BR-87"), nothingLess(t, cases, "BR-87"), "writes that ran out of space"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if before := checked(t, incident.Options{}, c.tree); has(before, c.code, c.want) {
@@ -295,7 +295,7 @@ func TestSameTopic(t *testing.T) {
 		want string
 	}{
 		{"BR-64a", "topic-id-mismatch", "all 300 records that both hold (offsets 0–299) are the same, epochs included: one and the same topic"},
-		{"BR-64b", "topic-id-mismatch", "differ from the first offset that both hold, 0, on: no common prefix, so the topic was created again"},
+		{"BR-64b", "topic-id-mismatch", "differ starting at their first common offset, 0: no common prefix, so the topic was created again"},
 		{"BR-67a", "duplicate-partition-dirs", "Keep disk1/orders-0: its newest epoch is 5, the other one's 3."},
 		{"BR-67c", "duplicate-partition-dirs", "Keep disk2/orders-0: its newest epoch is 8, the other one's 5."},
 		{"BR-67c", "duplicate-partition-dirs", "the first 220 records (offsets 0–219) are the same, epochs included, and they differ from offset 220 on"},

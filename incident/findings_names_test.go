@@ -34,7 +34,7 @@ func TestCopiedTopicID(t *testing.T) {
 		want int // findings about topic ids
 		says string
 	}{
-		{"on one broker", copyDir(alone, "orders-0", "bills-0"), 1, "directories of 2 topics carry one topic id"},
+		{"on one broker", copyDir(alone, "orders-0", "bills-0"), 1, "directories of 2 topics share a topic id"},
 		{"of another number", copyDir(alone, "orders-0", "bills-3"), 1, "bills and orders"},
 		{"on another broker", copyDir(brokers, "b1/orders-0", "b2/bills-0"), 1, "bills and orders"},
 		{"under three names", copyDir(copyDir(alone, "orders-0", "bills-0"), "orders-0", "carts-0"), 1, "directories of 3 topics"},

@@ -38,7 +38,7 @@ func TestManyPlaces(t *testing.T) {
 	if !strings.HasPrefix(said, active) || strings.Count(said, "the next start reads this segment and cuts the log here") != 1 || !strings.Contains(f.Evidence[0].Claim, "cuts the log here") {
 		t.Errorf("%s", said)
 	}
-	if last := f.Evidence[len(f.Evidence)-1].Claim; !strings.HasSuffix(last, ": whole on brokers 2 and 3") || strings.Count(last, "–") != 3 {
+	if last := f.Evidence[len(f.Evidence)-1].Claim; !strings.HasSuffix(last, ": intact on brokers 2 and 3") || strings.Count(last, "–") != 3 {
 		t.Errorf("who has them: %s", last)
 	}
 	// With a clean shutdown marker no start reads the segments.

@@ -75,7 +75,7 @@ func reportStuckFollowers(p *model.Partition) bool {
 			}
 		}
 		addRangeFinding(p, "leader-batch-bad-followers-stuck", finding.Loss, leader, a.From, leader.Log.LogEndOffset,
-			fmt.Sprintf("all other replicas end at %d, where the log of %s is damaged: following it they can never pass that, and it alone holds %s", a.From, describeLeader(p), words.Offsets(a.To, leader.Log.LogEndOffset)),
+			fmt.Sprintf("all other replicas end at %d, where the log of %s is damaged: as followers they can never pass that, and only it holds %s", a.From, describeLeader(p), words.Offsets(a.To, leader.Log.LogEndOffset)),
 			model.Evidencef("%s position %d, %s bytes, %s: %s", leader.Log.Segments[a.Segment].Log.Path, a.Position, words.Comma(a.Length), words.Offsets(a.From, a.To), cmp.Or(a.Detail, "not readable")))
 		f := &p.Findings[len(p.Findings)-1]
 		f.At.File, f.At.Position, f.At.Length = leader.Log.Segments[a.Segment].Log.Path, a.Position, a.Length
@@ -120,7 +120,7 @@ func reportForks(p *model.Partition) {
 				evidence = append(evidence, model.Evidencef("%s: the latest value of a key is not in the log of broker %s; compared: brokers %s and %s", words.Offsets(d.From, d.To), [2]*model.Copy{d.A, d.B}[d.Bad].Broker.Name, d.A.Broker.Name, d.B.Broker.Name))
 				continue
 			}
-			evidence = append(evidence, model.Evidencef("brokers %s and %s, %s at %s: %s against %s", d.A.Broker.Name, d.B.Broker.Name, d.Kind, words.Offsets(d.From, d.To), epochsOf(d.Sides[0].Epochs), epochsOf(d.Sides[1].Epochs)))
+			evidence = append(evidence, model.Evidencef("brokers %s and %s, %s at %s: %s versus %s", d.A.Broker.Name, d.B.Broker.Name, d.Kind, words.Offsets(d.From, d.To), epochsOf(d.Sides[0].Epochs), epochsOf(d.Sides[1].Epochs)))
 		}
 	}
 	if first == nil {
@@ -315,7 +315,7 @@ func reportLeaderBehind(p *model.Partition) {
 		if hw := d.B.Log.HighWatermark; hw != nil {
 			below = max(min(*hw, d.To)-d.From, 0)
 		}
-		evidence = append(evidence, model.Evidencef("broker %s ends at %d, %s offsets above the leader's end; %s of them lie below its stored high watermark", d.B.Broker.Name, d.To, words.Comma(d.To-d.From), words.Comma(below)))
+		evidence = append(evidence, model.Evidencef("broker %s ends at %d, %s offsets above the leader's end; %s of them are below its stored high watermark", d.B.Broker.Name, d.To, words.Comma(d.To-d.From), words.Comma(below)))
 	}
 	counts := slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return l.Counts() && longest != nil && lossOverlaps(&l, longest) })
 	if longest == nil {
@@ -343,11 +343,11 @@ func reportLeaderBehind(p *model.Partition) {
 	}
 	slices.Sort(ends)
 	slices.Reverse(ends)
-	estimate := []finding.Evidence{model.Evidencef("acks=1: the longest log counts, %s records", words.Comma(ends[0]-longest.From))}
+	estimate := []finding.Evidence{model.Evidencef("acks=1: counting the longest log, %s records", words.Comma(ends[0]-longest.From))}
 	if len(ends) > 1 {
-		estimate = append(estimate, model.Evidencef("acks=all with min.insync.replicas 2: what two replicas held counts, %s records", words.Comma(ends[1]-longest.From)))
+		estimate = append(estimate, model.Evidencef("acks=all with min.insync.replicas 2: counting what two replicas held, %s records", words.Comma(ends[1]-longest.From)))
 	} else {
-		estimate = append(estimate, model.Evidencef("acks=all with min.insync.replicas 2: 0 records, if the replicas among these inputs are all"))
+		estimate = append(estimate, model.Evidencef("acks=all with min.insync.replicas 2: 0 records, if these inputs include every replica"))
 	}
 	addRangeFinding(p, "unclean-election-estimate", finding.Loss, longest.B, longest.From, longest.To,
 		fmt.Sprintf("broker %s leads in epoch %d and lacks what other replicas wrote before it: up to %s records from offset %d on", leader.Broker.Name, leader.Log.LatestEpoch(), words.Comma(ends[0]-longest.From), longest.From), append(estimate, evidence...)...)

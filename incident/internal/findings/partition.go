@@ -87,7 +87,7 @@ func addHolderEvidence(p *model.Partition) {
 			f.Evidence = append(f.Evidence, finding.Evidence{Claim: said})
 		}
 		if !gap && f.At.From >= 0 && f.At.To > f.At.From && !anyWhole(p, f) {
-			f.Next = "No replica among the inputs holds this whole, so none can repair it: save the records around it (kafsck dump --records), and look for replicas or backups that are not among the inputs. Do not restart a broker uncleanly before they are saved. kafsck repair plan says what can be cut out."
+			f.Next = "No replica among the inputs holds this intact, so none can repair it: save the records around it (kafsck dump --records), and look for replicas or backups that are not among the inputs. Do not restart a broker uncleanly before they are saved. kafsck repair plan says what can be cut out."
 		}
 	}
 }
@@ -102,7 +102,7 @@ func describeHolders(p *model.Partition, f *finding.Finding, state string) []str
 		said := "no other replica among the inputs holds them"
 		switch {
 		case len(whole) > 0:
-			said = "whole on " + model.BrokerList(whole)
+			said = "intact on " + model.BrokerList(whole)
 		case same == others && others > 0:
 			said = fmt.Sprintf("%s on all %d replicas among the inputs, so no replica can repair it", state, others+1)
 		}
@@ -225,7 +225,7 @@ func checkDirectories(inc *model.Inputs, p *model.Partition) {
 			adviseOnDuplicates(p, live[c.Broker], c, inc.Options.FilesOnly)
 		case c.State == replica.Future && live[c.Broker] != nil:
 			addFinding(p, "duplicate-partition-dirs", finding.Note, c.Broker.Name, c.Dir,
-				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "nothing: the broker goes on copying and swaps the directories when it is done")
+				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "nothing: the broker keeps copying and swaps the directories when it is done")
 			addEvidence(p, describeCopy(live[c.Broker]), describeCopy(c))
 		case c.State == replica.Stray || c.State == replica.Delete:
 			checkLeftover(inc, p, c, live[c.Broker])
@@ -234,14 +234,14 @@ func checkDirectories(inc *model.Inputs, p *model.Partition) {
 	switch {
 	case p.Metadata.Owner != "":
 		addFinding(p, "topic-id-mismatch", finding.Damage, "", "",
-			fmt.Sprintf("by the metadata %s is the topic id of %s: partition.metadata was copied or edited", p.TopicID, p.Metadata.Owner), copiedIDNext)
+			fmt.Sprintf("in the metadata %s is the topic id of %s: partition.metadata was copied or edited", p.TopicID, p.Metadata.Owner), copiedIDNext)
 		p.Findings[len(p.Findings)-1].Kafka = copiedIDKafka
 		for _, c := range p.Copies {
 			addEvidence(p, model.Evidencef("broker %s: %s", c.Broker.Name, c.Dir))
 		}
 	case p.Metadata.Foreign && slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.State == replica.Live || c.State == replica.Future }):
 		addFinding(p, "topic-id-mismatch", finding.Warning, "", "",
-			fmt.Sprintf("the metadata know %s under another topic id than %s: these directories belong to another topic of the same name, and a broker sets them aside as -stray", p.Topic, p.TopicID), "")
+			fmt.Sprintf("the metadata lists %s with a topic id other than %s: these directories belong to another topic of the same name, and a broker sets them aside as -stray", p.Topic, p.TopicID), "")
 		for _, c := range p.Copies {
 			addEvidence(p, model.Evidencef("broker %s: %s", c.Broker.Name, c.Dir))
 		}
@@ -275,8 +275,8 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	end := c.Log.LogEndOffset
 	if c.State == replica.Stray && live != nil && live.Readable() && end > live.Log.LogEndOffset && p.TopicID != "" && !inc.Options.FilesOnly {
 		addFinding(p, "leftover-directory", finding.Loss, c.Broker.Name, c.Dir,
-			fmt.Sprintf("the -stray directory is of the same topic and reaches %d, the live one ends at %d: no broker serves what lies between", end, live.Log.LogEndOffset),
-			fmt.Sprintf("Copy this directory, and save %s, which the live one lacks (kafsck dump --records), before anybody deletes it. No plan takes it out.", words.Offsets(live.Log.LogEndOffset, end)))
+			fmt.Sprintf("the -stray directory is of the same topic and reaches %d, the live one ends at %d: no broker serves the range between", end, live.Log.LogEndOffset),
+			fmt.Sprintf("Copy this directory, and save %s, which the live one lacks (kafsck dump --records), before anybody deletes it. No plan removes it.", words.Offsets(live.Log.LogEndOffset, end)))
 		addEvidence(p, describeCopy(live), describeCopy(c))
 		return
 	}
@@ -288,12 +288,12 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	}
 	if live == nil && isAssigned(p, c) {
 		addFinding(p, "leftover-directory", finding.Warning, c.Broker.Name, c.Dir,
-			fmt.Sprintf("by the cluster metadata the topic exists and broker %s has a replica of it, and the only directory of it there is a %s one", c.Broker.Name, c.State),
-			"It is all that this broker has of the partition: a start makes an empty directory and fetches everything again. Where no other replica reaches as far (kafsck ls, kafsck diff), save what it holds first (kafsck dump --records).")
+			fmt.Sprintf("in the cluster metadata the topic exists and broker %s has a replica of it, but its only directory there is a %s one", c.Broker.Name, c.State),
+			"It is all that this broker has of the partition: a start makes an empty directory and fetches everything again. If no other replica reaches as far (kafsck ls, kafsck diff), save what it holds first (kafsck dump --records).")
 		addEvidence(p, describeCopy(c))
 		return
 	}
-	what := "keeps it for ever"
+	what := "keeps it forever"
 	if c.State == replica.Delete {
 		what = "deletes it soon after its start"
 	}

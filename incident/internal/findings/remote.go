@@ -74,7 +74,7 @@ func cachedIndexFlaw(r interface {
 }, size, base int64, kind logdir.Kind) (string, error) {
 	entry := map[logdir.Kind]int64{logdir.KindIndex: segment.IndexEntrySize, logdir.KindTimeIndex: segment.TimeEntrySize, logdir.KindTxnIndex: segment.TxnEntrySize}[kind]
 	if size%entry != 0 {
-		return fmt.Sprintf("%s bytes are no whole number of entries of %d bytes", words.Comma(size), entry), nil
+		return fmt.Sprintf("%s bytes is not a whole number of %d-byte entries", words.Comma(size), entry), nil
 	}
 	switch kind {
 	case logdir.KindIndex:
@@ -187,7 +187,7 @@ func remoteList(ctx context.Context, inc *model.Inputs, source *topics.Source, p
 func whyTiered(p *model.Partition, copies []*model.Copy) string {
 	if t, m := p.Metadata.Topic, p.Cluster.Metadata; t != nil && m != nil {
 		if v, source, ok := m.Effective(math.MaxInt64, t.Name, -1, "remote.storage.enable"); ok && model.IsTrue(v) {
-			return "remote.storage.enable=true by the cluster metadata (" + source + ")"
+			return "remote.storage.enable=true in the cluster metadata (" + source + ")"
 		}
 		return ""
 	}

@@ -39,7 +39,7 @@ func markListedGap(f *finding.Finding, gaps []model.SalvageGap) {
 		}
 		unproven = unproven || gaps[i].Unproven
 	}
-	said := "as gaps.json says: in no copy whole"
+	said := "as gaps.json says: intact in no copy"
 	if unproven {
 		said = "as gaps.json says: in no copy, or nothing proves that what a copy has there belongs here"
 	}

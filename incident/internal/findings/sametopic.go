@@ -118,7 +118,7 @@ func compareHistories(a, b *logdir.Partition) (fact, means string, err error) {
 		if x != y {
 			at := min(x.from, y.from)
 			if first < 0 {
-				return fmt.Sprintf("they differ from the first offset that both hold, %d, on", max(at, from)), "no common prefix, so the topic was created again", nil
+				return fmt.Sprintf("they differ starting at their first common offset, %d", max(at, from)), "no common prefix, so the topic was created again", nil
 			}
 			return fmt.Sprintf("the first %s records (%s) are the same, epochs included, and they differ from offset %d on", words.Comma(records), words.Offsets(first, last), at), "one topic whose logs diverge there", nil
 		}
@@ -232,9 +232,9 @@ func adviseOnDuplicates(p *model.Partition, a, b *model.Copy, filesOnly bool) {
 		if b.Log.LogEndOffset > a.Log.LogEndOffset {
 			keep, other = b, a
 		}
-		why = fmt.Sprintf("both are of epoch %d, and it ends at %d, the other one at %d", ea, keep.Log.LogEndOffset, other.Log.LogEndOffset)
+		why = fmt.Sprintf("both have epoch %d, and it ends at %d, the other one at %d", ea, keep.Log.LogEndOffset, other.Log.LogEndOffset)
 	default:
-		f.Next = fmt.Sprintf("Both are of one epoch and end at one offset: keep either of %s and %s, and move the other out of the log directory.", a.Dir, b.Dir)
+		f.Next = fmt.Sprintf("Both have the same epoch and end offset: keep either %s or %s, and move the other out of the log directory.", a.Dir, b.Dir)
 		return
 	}
 	f.Next = fmt.Sprintf("Keep %s: %s. Move %s out of the log directory, and do not delete it before the broker runs.", keep.Dir, why, other.Dir)

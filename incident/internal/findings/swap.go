@@ -94,13 +94,13 @@ func swapIncomplete(c *model.Copy, s check.Subject, left leftBySwap) finding.Fin
 	f.At.From = lowest
 	f.Count = len(gone)
 	f.Evidence = append(f.Evidence, model.Evidencef("the next start deletes %s", fileNames(gone)))
-	f.Next = "Nothing: no record is in these files alone. kafsck predict start shows every deletion."
+	f.Next = "Nothing: no record exists only in these files. kafsck predict start shows every deletion."
 	return f
 }
 
 // swapComplete follows passes 2 and 3 of LogLoader, and compares the result with the original segments.
 func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c *model.Copy, s check.Subject, left leftBySwap) []finding.Finding {
-	severity, why := finding.Note, "a kill in the middle of it leaves that"
+	severity, why := finding.Note, "a kill partway through leaves this"
 	if c.Log.Partition.LogDir.CleanShutdown {
 		severity, why = finding.Warning, "a broker that stops cleanly leaves no such files: they were renamed or copied by somebody else"
 	}
@@ -129,7 +129,7 @@ func swapComplete(ctx context.Context, inc *model.Inputs, p *model.Partition, c 
 			others++
 		}
 	}
-	state := "the originals are renamed to .deleted already"
+	state := "the originals are already renamed to .deleted"
 	switch {
 	case len(originals) > 0:
 		state = "the originals are still there"

@@ -14,7 +14,7 @@ import (
 
 const (
 	// UnifiedLog.assignTopicId.
-	copiedIDKafka = "Goes by the name of a directory. When the partition is to lead or follow under the topic's own id, the log that carries another one refuses it (InconsistentTopicIdException)."
+	copiedIDKafka = "Uses the directory name. When the partition is to lead or follow under the topic's own id, the log with a different id refuses (InconsistentTopicIdException)."
 	copiedIDNext  = "Find out which topic the records belong to (kafsck dump --records). In the copy that will be started give the other directory the id of its own topic: a replica of the same name on another broker has it."
 )
 
@@ -65,7 +65,7 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 		odd := list[len(list)-1]
 		f := finding.Finding{Code: "topic-id-mismatch", Severity: finding.Damage, Count: 1, Kafka: copiedIDKafka, Next: copiedIDNext,
 			At:      finding.Location{Partition: odd.Name(), TopicID: id.String(), Broker: cl.BrokerRefs[odd.LogDir.Broker].Name, File: odd.MetaFile.Path, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1},
-			Summary: fmt.Sprintf("directories of %d topics carry one topic id, %s (%s): partition.metadata was copied or edited", len(names), id, text)}
+			Summary: fmt.Sprintf("directories of %d topics share a topic id, %s (%s): partition.metadata was copied or edited", len(names), id, text)}
 		for _, name := range reported {
 			of, first := 0, (*logdir.Partition)(nil)
 			for _, p := range list {

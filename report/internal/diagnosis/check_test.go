@@ -89,12 +89,12 @@ func TestCheckPlaces(t *testing.T) {
 			f.Evidence = append(f.Evidence, finding.Evidence{Claim: fmt.Sprintf("x.log position %d", k)})
 			f.Ranges = append(f.Ranges, finding.Range{From: int64(10 * k), To: int64(10*k + 10)})
 		}
-		f.Evidence = append(f.Evidence, finding.Evidence{Claim: fmt.Sprintf("offsets 0–159: whole on broker %d", 3+i)})
+		f.Evidence = append(f.Evidence, finding.Evidence{Claim: fmt.Sprintf("offsets 0–159: intact on broker %d", 3+i)})
 		c.Findings("t-0", []finding.Finding{f})
 	}
 	got := checkText(t, c)
-	for _, want := range []string{"x.log position 3\n           … and 16 more: kafsck check x names 16 of the 20\n           offsets 0–159: whole on broker 3\n",
-		"x.log position 1\n           … and 18 more: kafsck check x names 16 of the 20\n           offsets 0–159: whole on broker 4\n",
+	for _, want := range []string{"x.log position 3\n           … and 16 more: kafsck check x names 16 of the 20\n           offsets 0–159: intact on broker 3\n",
+		"x.log position 1\n           … and 18 more: kafsck check x names 16 of the 20\n           offsets 0–159: intact on broker 4\n",
 		"\nNext: kafsck repair x\n      or, for the longest good log out of several damaged ones: kafsck salvage x\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing:\n%s", want, got)
