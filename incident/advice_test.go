@@ -68,10 +68,10 @@ func TestAdviceFollowsKafka(t *testing.T) {
 			severity    finding.Severity
 			kafka, next string
 		}{
-			{"marker", func(*testing.T, fstest.MapFS) {}, finding.Warning, "leaves the zeros where they are", "Leave .kafka_cleanshutdown where it is"},                   // the log end stays 300
-			{"below the recovery point", bare, finding.Warning, "does not read this segment", "Do not lower or delete the recovery point"},                                // the same
+			{"marker", func(*testing.T, fstest.MapFS) {}, finding.Warning, "leaves the zeros where they are", "Leave .kafka_cleanshutdown where it is"},                  // the log end stays 300
+			{"below the recovery point", bare, finding.Warning, "does not read this segment", "Do not lower or delete the recovery point"},                               // the same
 			{"scanned", scan, finding.Damage, "cut the log at offset 100 and delete the 2 segments after it, with offsets 115–299", "Do not start this broker as it is"}, // the log end falls to 100
-			{"without its .index", noIndex, finding.Warning, "keeps what follows", "Nothing for these zeros"},                                                             // it is recovered alone
+			{"without its .index", noIndex, finding.Warning, "keeps what follows", "Nothing for these zeros"},                                                            // it is recovered alone
 		} {
 			f := only(t, checked(t, incident.Options{}, with(sealed, tc.do, t)), "zero-tail")
 			if f.Severity != tc.severity || !strings.Contains(f.Kafka, tc.kafka) || !strings.HasPrefix(f.Next, tc.next) {
