@@ -185,9 +185,28 @@ func metadataError(value []byte, apiKey uint32, err error) string {
 // appendRemote is the text of a record of __remote_log_metadata (RemoteMetadataLogMessageParser).
 func appendRemote(b []byte, r *batch.Record) []byte {
 	rec := internaltopic.RemoteLogMetadata.Decode(r.Key, r.Value)
+	err := rec.Err
 	if e, ok := rec.RemoteEvent(); ok {
-		return append(b, e.String()...)
+		if err = checkRemote(&e); err == nil {
+			return javatext.AppendUTF8(b, []byte(e.String()))
+		}
 	}
 	b = field(b, "Error at offset ", r.Offset)
-	return append(append(b, ", skipping. "...), rec.Err.Error()...)
+	return append(append(b, ", skipping. "...), err.Error()...)
+}
+
+// checkRemote refuses the events that the constructors of Kafka's RemoteLogMetadata classes refuse.
+func checkRemote(e *internaltopic.RemoteEvent) error {
+	switch {
+	case strings.HasPrefix(e.StateName(), "UNKNOWN"):
+		return fmt.Errorf("the state is %s", e.StateName())
+	case !e.Segment:
+	case e.From < 0:
+		return fmt.Errorf("the start offset %d is negative", e.From)
+	case e.To <= e.From:
+		return fmt.Errorf("the end offset %d is below the start offset %d", e.To-1, e.From)
+	case len(e.Epochs) == 0:
+		return errors.New("the segment has no leader epochs")
+	}
+	return nil
 }
