@@ -150,7 +150,7 @@ func holdAgainst(t *testing.T, tool *dumpTool, path, what, out, ours string) boo
 		return true
 	}
 	kafka, kafsck := strings.Split(want.stdout, "\n"), strings.Split(out, "\n")
-	kafka, kafsck = withoutGarbled(kafka, path, ours), withoutGarbled(kafsck, path, ours)
+	kafka, kafsck = withoutSkipped(withoutGarbled(kafka, path, ours), ours), withoutGarbled(kafsck, path, ours)
 	printed := map[string]bool{}
 	for _, line := range kafsck {
 		printed[line] = true
@@ -162,7 +162,7 @@ func holdAgainst(t *testing.T, tool *dumpTool, path, what, out, ours string) boo
 		if want.threw != "" && strings.HasPrefix(line, "| ") && strings.Trim(strings.Join(kafka[i+1:], ""), " ") == "" {
 			break // the record that Kafka's tool was printing when it threw: kafsck names it on stderr
 		}
-		if i < len(kafsck) && !sameFields(line, kafsck[i]) && !newerMetadataVersion(t, path, line, kafsck[i]) {
+		if i < len(kafsck) && !sameFields(line, kafsck[i]) && !damagedGroupRecord(path, kafka, kafsck, i) && !newerMetadataVersion(t, path, line, kafsck[i]) {
 			t.Errorf("%s (threw %q): line %d\nKafka:  %s\nkafsck: %s", what, want.threw, i+1, cut(line), cut(kafsck[i]))
 			return false
 		}

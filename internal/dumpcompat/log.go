@@ -145,14 +145,8 @@ func (l *logDump) records(pos, total int64, v *batch.View) {
 	}
 	l.gaps.batch(&v.Header)
 	for r, err := range v.Records(l.decompressor) {
-		if errors.Is(err, batch.ErrCodec) && v.Attributes.Codec() == batch.Zstd {
-			l.d.out.CutLine()
-			l.d.warn("%s: batch at position %d: %s; kafka-dump-log ends here with an exception, or prints what its library makes of the bytes", l.path, pos, err)
-			l.d.a.Fail(exit.Incomplete)
-			return
-		}
 		if err != nil {
-			l.recordsEnd(pos, err)
+			l.recordsEnd(pos, v.Attributes.Codec(), err)
 			return
 		}
 		l.gaps.record(r.Offset)
@@ -168,12 +162,16 @@ func (l *logDump) tooLarge(pos, total int64) {
 }
 
 // recordsEnd reports why the remaining records of a batch are missing.
-func (l *logDump) recordsEnd(pos int64, err error) {
+func (l *logDump) recordsEnd(pos int64, codec batch.Codec, err error) {
 	switch {
 	case errors.Is(err, batch.ErrTorn): // Kafka takes that for the end
 	case errors.Is(err, batch.ErrTooLarge):
 		l.d.out.CutLine()
 		l.d.warn("%s: batch at position %d: %s; a limit of kafsck, the rest of its records is not shown", l.path, pos, err)
+		l.d.a.Fail(exit.Incomplete)
+	case errors.Is(err, batch.ErrCodec) && (codec == batch.Zstd || codec == batch.LZ4):
+		l.d.out.CutLine()
+		l.d.warn("%s: batch at position %d: %s; kafka-dump-log ends here with an exception, or prints what its library makes of the bytes", l.path, pos, err)
 		l.d.a.Fail(exit.Incomplete)
 	default:
 		l.d.reportException(l.path, "batch at position %d: %s", pos, err)
@@ -202,7 +200,7 @@ func (l *logDump) legacy(b *rawBatch, valid bool) {
 	l.gaps.message()
 	for r, err := range batch.LegacyRecords(b.raw, l.decompressor) {
 		if err != nil {
-			l.recordsEnd(b.Pos, err)
+			l.recordsEnd(b.Pos, h.Codec(), err)
 			return
 		}
 		l.gaps.record(r.Offset)
