@@ -53,6 +53,9 @@ func DigestOf(t *Triage, bits int) Digest {
 		d.Commands = append(d.Commands, strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(line, "Next:"), "Then:")))
 	}
 	d.Limits = unwrap(append(page.LimitLines(t.Scope), visible.Escape(verdict.HotCopy(t.Scope.HotCopies))))
+	if t.unclean == 0 { // a report states unclean elections itself
+		d.Limits = append(unwrap(t.conditions()), d.Limits...)
+	}
 	d.Remarks = unwrap(t.footer())
 	if t.elsewhere > 0 {
 		d.Limits = slices.Insert(d.Limits, 0, d.Remarks[0])

@@ -30,10 +30,8 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 	switch class := v.Class(); {
 	case class <= verdict.Warning && bits == 0:
 		top = append(page.Headline(verdict.OK.Word(), t.allClear()), t.conditions()...)
-	case class <= verdict.Warning && t.Scope.Divergences == 0:
-		bottom = append(page.Headline("", "Apart from that: "+t.allClear()), t.conditions()...)
 	case class <= verdict.NoLeader && t.Scope.Divergences == 0:
-		bottom = page.Headline("", "Apart from that: "+t.allClear())
+		bottom = append(page.Headline("", "Apart from that: "+t.allClear()), t.conditions()...)
 	}
 	summary, items := t.summary()
 	if advice := page.AdviceLines("", v.Advice, page.ShowsAll(t.Paths)); len(summary) > 0 && !page.ShowsDetail(t.Paths) {
@@ -95,8 +93,11 @@ func (t *Triage) allClear() string {
 	return said
 }
 
-// conditions says what an all-clear does not cover.
+// conditions says what an all-clear does not cover; nothing for a worse verdict.
 func (t *Triage) conditions() []string {
+	if t.verdict.Class() > verdict.Warning {
+		return nil
+	}
 	if t.unclean == 0 {
 		return page.LaterElectionLines(t.Scope)
 	}
