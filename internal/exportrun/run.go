@@ -57,7 +57,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 		return x.abort(err)
 	}
 	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
-	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()), Scope: new(report.Scope),
+	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
 	x.text.Scope.CountNodes(s.Inc)
 	t.begin(x)

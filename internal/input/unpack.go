@@ -23,7 +23,7 @@ func NeedsDisk(verb []string, hasFlag func(name string) bool) bool {
 	return len(verb) > 0 && (verb[0] == "repair" || verb[0] == "salvage" && (hasFlag("out") || hasFlag("plan")))
 }
 
-// RefuseArchives returns an error if one of the paths is an archive or lies in one. It opens none.
+// RefuseArchives returns an error if one of the paths is an archive or lies in one. It unpacks none.
 func RefuseArchives(paths []string) error {
 	var packed []*archive.Archive
 	for _, p := range paths {

@@ -135,8 +135,8 @@ type Export struct {
 	Full bool
 	// Unread is the number of paths that could not be read.
 	Unread int
-	// Scope counts the inputs; nil if unknown.
-	Scope *page.Scope
+	// Scope counts the inputs. AddLosses adds the partitions.
+	Scope page.Scope
 	// NotLeading are the partitions that were compared with --against, though the metadata name
 	// another leader or none.
 	NotLeading []string
@@ -191,10 +191,8 @@ func (e *Export) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "NONE   no record that a copy here has was lost with these grades; without --grade %s exported\n", e.OtherGrades.text())
 	case e.Lost && records == 0:
 		b.WriteString("OK     nothing is lost that a copy here still has\n")
-		if e.Scope != nil {
-			for _, line := range page.LaterElectionLines(e.Scope) {
-				fmt.Fprintln(&b, line)
-			}
+		for _, line := range page.LaterElectionLines(&e.Scope) {
+			fmt.Fprintln(&b, line)
 		}
 	default:
 		fmt.Fprintf(&b, "DONE   %s\n", what)

@@ -51,9 +51,7 @@ func (e *Export) LeftOutLines() []string {
 // AddLosses takes in the losses of a partition, to compare them with what was written.
 func (e *Export) AddLosses(p *incident.Partition) {
 	e.totals.found.Add(p)
-	if e.Scope != nil {
-		e.Scope.Add(p, verdict.AbsentBrokers(p))
-	}
+	e.Scope.Add(p, verdict.AbsentBrokers(p))
 }
 
 // AddLostRecord counts a lost record that was written.

@@ -131,10 +131,11 @@ func (s *startTotals) add(ps *incident.PartitionStart, label string) {
 	if ps.Stray != "" {
 		s.stray++
 	}
-	if verdict.DirectoryEffects(ps)&verdict.StartTruncates != 0 {
+	effects := verdict.DirectoryEffects(ps)
+	if effects&verdict.StartTruncates != 0 {
 		s.keep.add(ps.Follows, ps.Partition.Topic, label)
 	}
-	if verdict.DirectoryEffects(ps)&verdict.StartExpires != 0 {
+	if effects&verdict.StartExpires != 0 {
 		for _, name := range ps.Undated {
 			s.undated = append(s.undated, ps.Partition.Dir+"/"+name)
 		}
