@@ -30,7 +30,7 @@ func Broker(b *logdir.Broker, name string, match Match) []finding.Finding {
 		}
 	}
 	if len(clusters) > 1 {
-		f := raise("cluster-id-mismatch", damage, s.At(""), "log directories of one broker belong to different clusters")
+		f := raise(finding.ClusterIDMismatch, damage, s.At(""), "log directories of one broker belong to different clusters")
 		for _, id := range slices.Sorted(maps.Keys(clusters)) {
 			f.Evidence = append(f.Evidence, says("%s: cluster.id=%s", strings.Join(clusters[id], ", "), id))
 		}
@@ -51,7 +51,7 @@ func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 	if len(list) < 2 {
 		return nil
 	}
-	f := raise("duplicate-partition-dirs", damage, s.At(list[1].Dir), fmt.Sprintf("broker %s has %d directories of the metadata log", s.Broker, len(list)))
+	f := raise(finding.DuplicatePartitionDirs, damage, s.At(list[1].Dir), fmt.Sprintf("broker %s has %d directories of the metadata log", s.Broker, len(list)))
 	for _, p := range list[:min(len(list), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s: %s, %s", p.Dir, words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots")))
 	}
@@ -83,7 +83,7 @@ func foreignCleanerLines(b *logdir.Broker, s Subject, match Match) []finding.Fin
 			}
 		}
 		if n > 0 {
-			x := raise("cleaner-checkpoint-for-foreign-partition", warning, s.At(f.File.Path), "cleaner-offset-checkpoint has "+words.Count(n, "line for a partition that is", "lines for partitions that are")+" on another disk of the broker", evidence...)
+			x := raise(finding.CleanerCheckpointForForeignPartition, warning, s.At(f.File.Path), "cleaner-offset-checkpoint has "+words.Count(n, "line for a partition that is", "lines for partitions that are")+" on another disk of the broker", evidence...)
 			x.Count = n
 			out = append(out, x)
 		}
@@ -166,7 +166,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	// The fewest are the odd ones.
 	slices.SortStableFunc(all, func(a, b holder) int { return cmp.Compare(counts[a.cluster], counts[b.cluster]) })
 	at := Subject{Broker: all[0].broker}.At(all[0].meta.Path)
-	f := raise("cluster-id-mismatch", damage, at, fmt.Sprintf("brokers with replicas of %s name %d different clusters", words.Count(n, "common topic", "common topics"), len(counts)))
+	f := raise(finding.ClusterIDMismatch, damage, at, fmt.Sprintf("brokers with replicas of %s name %d different clusters", words.Count(n, "common topic", "common topics"), len(counts)))
 	for _, h := range all[:min(len(all), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s: cluster.id=%s", h.meta.Path, h.cluster))
 	}
@@ -204,7 +204,7 @@ func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Fi
 		})
 		odd := list[0]
 		at := Subject{Partition: odd.Name(), TopicID: odd.TopicID.String(), Broker: odd.LogDir.Broker.String()}.At(odd.MetaFile.Path)
-		f := raise("topic-id-mismatch", damage, at, fmt.Sprintf("directories of topic %s carry %d different topic ids", k.topic, len(byID)))
+		f := raise(finding.TopicIDMismatch, damage, at, fmt.Sprintf("directories of topic %s carry %d different topic ids", k.topic, len(byID)))
 		seen := map[string]bool{}
 		for _, p := range list {
 			if id := p.TopicID.String(); !seen[id] && len(f.Evidence) < maxExamples {

@@ -128,9 +128,9 @@ func Names(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 func partitionMetadata(p *logdir.Partition, s Subject, kraft bool) []finding.Finding {
 	switch {
 	case p.MetaFile == nil && kraft && p.State == logdir.Live && !p.Incomplete:
-		return []finding.Finding{raise("partition-metadata-missing", damage, s.At(p.Dir), "partition.metadata is missing; this broker would set the directory aside as -stray")}
+		return []finding.Finding{raise(finding.PartitionMetadataMissing, damage, s.At(p.Dir), "partition.metadata is missing; this broker would set the directory aside as -stray")}
 	case p.Meta != nil && p.Meta.Malformed != nil:
-		f := raise("partition-metadata-malformed", damage, s.At(p.MetaFile.Path), fmt.Sprintf("partition.metadata cannot be parsed: %s", p.Meta.Malformed),
+		f := raise(finding.PartitionMetadataMalformed, damage, s.At(p.MetaFile.Path), fmt.Sprintf("partition.metadata cannot be parsed: %s", p.Meta.Malformed),
 			badLine(p.MetaFile.Path, p.Meta.Malformed))
 		f.Kafka = startOutcome(p.Meta.Malformed.Unchecked)
 		return []finding.Finding{f}
@@ -152,7 +152,7 @@ func epochFileText(p *logdir.Partition, s Subject) []finding.Finding {
 		return nil
 	}
 	m := p.Epochs.Malformed
-	f := raise("epoch-file-malformed", damage, s.At(p.EpochsFile.Path), fmt.Sprintf("leader-epoch-checkpoint cannot be parsed (%s)", m),
+	f := raise(finding.EpochFileMalformed, damage, s.At(p.EpochsFile.Path), fmt.Sprintf("leader-epoch-checkpoint cannot be parsed (%s)", m),
 		badLine(p.EpochsFile.Path, m))
 	f.Kafka = startOutcome(m.Unchecked)
 	return []finding.Finding{f}
@@ -171,12 +171,12 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 	}
 	var out []finding.Finding
 	if len(left) > 0 {
-		f := raise("tmp-file-leftover", note, s.At(left[0].Path), words.Count(len(left), "unfinished write of a checkpoint was left behind", "unfinished writes of checkpoints were left behind"))
+		f := raise(finding.TmpFileLeftover, note, s.At(left[0].Path), words.Count(len(left), "unfinished write of a checkpoint was left behind", "unfinished writes of checkpoints were left behind"))
 		f.Count, f.Evidence = len(left), fileList(left)
 		out = append(out, f)
 	}
 	if len(bad) > 0 {
-		f := raise("bad-segment-name", damage, s.At(bad[0].Path), words.Count(len(bad), "file has a segment suffix but is not named by base offset", "files have a segment suffix but are not named by base offset"))
+		f := raise(finding.BadSegmentName, damage, s.At(bad[0].Path), words.Count(len(bad), "file has a segment suffix but is not named by base offset", "files have a segment suffix but are not named by base offset"))
 		f.Count = len(bad)
 		for _, x := range bad[:min(len(bad), maxExamples)] {
 			f.Evidence = append(f.Evidence, says("%s: %s", x.Path, x.Why))
@@ -196,7 +196,7 @@ func renamedSegments(p *logdir.Partition, s Subject) []finding.Finding {
 		if !file.Renamed {
 			continue
 		}
-		f := raise("bad-segment-name", damage, s.At(file.Path), fmt.Sprintf("%s is a renamed or rotated segment: bring it back as %020d.log", file.Name, file.BaseOffset),
+		f := raise(finding.BadSegmentName, damage, s.At(file.Path), fmt.Sprintf("%s is a renamed or rotated segment: bring it back as %020d.log", file.Name, file.BaseOffset),
 			says("%s starts with a record batch, and the segment of its offset is missing or empty", file.Path))
 		if !strings.HasSuffix(file.Name, ".log") {
 			f.Kafka = "Ignores the file: its records are not served."
@@ -242,7 +242,7 @@ func renames(l *replica.Log, s Subject) []finding.Finding {
 		}
 		at := s.At(h.file.Path)
 		at.From = h.base
-		out = append(out, raise("partial-rename", severity, at, fmt.Sprintf("segment %d: the .log was renamed to .log.deleted, its index files were not; %s", h.base, what),
+		out = append(out, raise(finding.PartialRename, severity, at, fmt.Sprintf("segment %d: the .log was renamed to .log.deleted, its index files were not; %s", h.base, what),
 			says("%s, %s", h.renamed.Path, inBytes(h.renamed.Size))))
 	}
 	if len(orphans) > 0 {
@@ -251,7 +251,7 @@ func renames(l *replica.Log, s Subject) []finding.Finding {
 			severity = loss
 			summary = words.Count(lost, "segment has index files but no .log, and its offsets are in no other segment", "segments have index files but no .log, and their offsets are in no other segment")
 		}
-		f := raise("index-orphan", severity, s.At(orphans[0].file.Path), summary)
+		f := raise(finding.IndexOrphan, severity, s.At(orphans[0].file.Path), summary)
 		f.Count = len(orphans)
 		if lost > 0 {
 			f.At.From = orphans[0].base
@@ -303,7 +303,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 	}
 	var out []finding.Finding
 	if len(stray) > 0 {
-		f := raise("producer-snapshot-stray", note, s.At(stray[0].Path), words.Count(len(stray), "producer snapshot matches no segment's base offset", "producer snapshots match no segment's base offset"))
+		f := raise(finding.ProducerSnapshotStray, note, s.At(stray[0].Path), words.Count(len(stray), "producer snapshot matches no segment's base offset", "producer snapshots match no segment's base offset"))
 		f.Count, f.Evidence = len(stray), fileList(stray)
 		out = append(out, f)
 	}
@@ -314,7 +314,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 		if l.Partition.LogDir.CleanShutdown && !l.HasLegacy {
 			severity = warning
 		}
-		f := raise("producer-snapshot-beyond-end", severity, s.At(beyond[0].Path), fmt.Sprintf("%s above the log end, %d", words.Count(len(beyond), "producer snapshot is", "producer snapshots are"), l.LogEndOffset))
+		f := raise(finding.ProducerSnapshotBeyondEnd, severity, s.At(beyond[0].Path), fmt.Sprintf("%s above the log end, %d", words.Count(len(beyond), "producer snapshot is", "producer snapshots are"), l.LogEndOffset))
 		f.Count, f.Evidence = len(beyond), fileList(beyond)
 		out = append(out, f)
 	}

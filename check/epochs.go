@@ -23,18 +23,18 @@ type difference struct {
 // file that Kafka reads otherwise than it is written makes every other difference
 // its consequence.
 var differences = []difference{
-	{epoch.FileAbsent, "epoch-file-missing", "leader-epoch-checkpoint is absent, though batches carry leader epochs"},
-	{epoch.FileEmpty, "epoch-file-missing", "leader-epoch-checkpoint has no entries, though batches carry leader epochs"},
-	{epoch.FileOnOldFormat, "epoch-file-on-legacy-format", "leader-epoch-checkpoint has entries, but no batch of this log carries a leader epoch"},
-	{epoch.NotMonotonic, "epoch-file-not-monotonic", "leader-epoch-checkpoint is out of order: Kafka loads different entries from it"},
-	{siblingFile, "epoch-file-of-sibling", "leader-epoch-checkpoint is another replica's, and does not fit the batches of this log"},
-	{epoch.InsideOtherEpoch, "epoch-start-wrong", "leader-epoch-checkpoint starts an epoch inside the batches of another"},
-	{epoch.WrongStart, "epoch-start-wrong", "leader-epoch-checkpoint starts an epoch above its first batch"},
-	{epoch.EpochMissing, "epoch-range-missing", "batches carry an epoch that leader-epoch-checkpoint does not list"},
-	{epoch.BatchesMissing, "epoch-batches-missing", "leader-epoch-checkpoint lists an epoch whose batches are not in the log"},
-	{epoch.BeyondEnd, "epoch-starts-beyond-end", "leader-epoch-checkpoint has an entry above the log end: this copy once reached that offset"},
-	{epoch.AtEnd, "epoch-entry-without-batches", "the leader of the newest epoch has written nothing yet"},
-	{epoch.EpochFallsBack, "epoch-falls-back", "batches carry an older epoch than batches before them"},
+	{epoch.FileAbsent, finding.EpochFileMissing, "leader-epoch-checkpoint is absent, though batches carry leader epochs"},
+	{epoch.FileEmpty, finding.EpochFileMissing, "leader-epoch-checkpoint has no entries, though batches carry leader epochs"},
+	{epoch.FileOnOldFormat, finding.EpochFileOnLegacyFormat, "leader-epoch-checkpoint has entries, but no batch of this log carries a leader epoch"},
+	{epoch.NotMonotonic, finding.EpochFileNotMonotonic, "leader-epoch-checkpoint is out of order: Kafka loads different entries from it"},
+	{siblingFile, finding.EpochFileOfSibling, "leader-epoch-checkpoint is another replica's, and does not fit the batches of this log"},
+	{epoch.InsideOtherEpoch, finding.EpochStartWrong, "leader-epoch-checkpoint starts an epoch inside the batches of another"},
+	{epoch.WrongStart, finding.EpochStartWrong, "leader-epoch-checkpoint starts an epoch above its first batch"},
+	{epoch.EpochMissing, finding.EpochRangeMissing, "batches carry an epoch that leader-epoch-checkpoint does not list"},
+	{epoch.BatchesMissing, finding.EpochBatchesMissing, "leader-epoch-checkpoint lists an epoch whose batches are not in the log"},
+	{epoch.BeyondEnd, finding.EpochStartsBeyondEnd, "leader-epoch-checkpoint has an entry above the log end: this copy once reached that offset"},
+	{epoch.AtEnd, finding.EpochEntryWithoutBatches, "the leader of the newest epoch has written nothing yet"},
+	{epoch.EpochFallsBack, finding.EpochFallsBack, "batches carry an older epoch than batches before them"},
 }
 
 // siblingFile is a kind that needs more than one replica to be seen.

@@ -13,9 +13,9 @@ import (
 
 // headerRules judge what the header of a batch claims although its CRC is right.
 var headerRules = []rule{
-	{replica.HeaderImpossible, is("batch-header-impossible", damage), plural("batch has a header that contradicts itself", "batches have headers that contradict themselves")},
-	{replica.AttributesUnknown, is("batch-attributes-unknown", note), plural("batch has attribute bits that Kafka does not use", "batches have attribute bits that Kafka does not use")},
-	{replica.TimestampNegative, is("timestamp-negative", warning), plural("batch has a negative timestamp", "batches have negative timestamps")},
+	{replica.HeaderImpossible, is(finding.BatchHeaderImpossible, damage), plural("batch has a header that contradicts itself", "batches have headers that contradict themselves")},
+	{replica.AttributesUnknown, is(finding.BatchAttributesUnknown, note), plural("batch has attribute bits that Kafka does not use", "batches have attribute bits that Kafka does not use")},
+	{replica.TimestampNegative, is(finding.TimestampNegative, warning), plural("batch has a negative timestamp", "batches have negative timestamps")},
 }
 
 // defaultRetention is retention.ms where nobody says otherwise: log.retention.hours=168.
@@ -49,7 +49,7 @@ func (v *view) future() []finding.Finding {
 		if examples++; examples == 1 {
 			at := v.s.At(v.file(a))
 			at.Position, at.Length, at.From, at.To, at.Epoch = a.Position, a.Length, a.From, a.To, a.Epoch
-			f = raise("future-timestamp", severity, at, words.Count(n, "segment has a timestamp in the future", "segments have timestamps in the future"), says("%s", where))
+			f = raise(finding.FutureTimestamp, severity, at, words.Count(n, "segment has a timestamp in the future", "segments have timestamps in the future"), says("%s", where))
 			f.Count = n
 			if severity == warning {
 				f.Summary += v.heldSince(a.Segment, ms, &f)
@@ -113,5 +113,5 @@ func (v *view) recordsMissing() []finding.Finding {
 	if !v.log.Sparse || v.s.Compacted || !v.s.PolicyKnown || v.log.State != replica.Live {
 		return nil
 	}
-	return []finding.Finding{raise("records-missing-in-batches", note, v.s.At(v.log.Partition.Dir), "batches have fewer records than offsets, on a topic that is not compacted")}
+	return []finding.Finding{raise(finding.RecordsMissingInBatches, note, v.s.At(v.log.Partition.Dir), "batches have fewer records than offsets, on a topic that is not compacted")}
 }

@@ -61,7 +61,7 @@ func nodeIDs(c *logdir.Case) []finding.Finding {
 			return cmp.Or(cmp.Compare(of[a.Meta.NodeID], of[b.Meta.NodeID]), compareBool(a.Metadata != nil, b.Metadata != nil))
 		})
 		odd := list[0]
-		f := raise("node-id-mismatch", damage, Subject{Broker: odd.Broker.String()}.At(odd.MetaFile.Path), fmt.Sprintf("log directories in one broker's folder name %d different nodes", len(of)))
+		f := raise(finding.NodeIDMismatch, damage, Subject{Broker: odd.Broker.String()}.At(odd.MetaFile.Path), fmt.Sprintf("log directories in one broker's folder name %d different nodes", len(of)))
 		for _, d := range list[:min(len(list), maxExamples)] {
 			f.Evidence = append(f.Evidence, says("%s: node id %d, cluster.id %s, %s", d.MetaFile.Path, d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), words.Count(len(d.Partitions), "partition directory", "partition directories")))
 		}
@@ -93,7 +93,7 @@ func directoryIDs(c *logdir.Case) []finding.Finding {
 			continue
 		}
 		if u, err := wire.ParseUUID(id); err == nil && reservedDirectory(u) {
-			out = append(out, raise("directory-id", damage, Subject{Broker: d.Broker.String()}.At(d.MetaFile.Path), fmt.Sprintf("directory.id %s is reserved by Kafka", id),
+			out = append(out, raise(finding.DirectoryID, damage, Subject{Broker: d.Broker.String()}.At(d.MetaFile.Path), fmt.Sprintf("directory.id %s is reserved by Kafka", id),
 				finding.Evidence{Claim: d.MetaFile.Path, Want: "a random id", Got: id}))
 			continue
 		}
@@ -131,7 +131,7 @@ func sharedDirectoryID(id string, list []*logdir.LogDir) *finding.Finding {
 	if summary == "" {
 		return nil
 	}
-	f := raise("directory-id", severity, Subject{Broker: last.Broker.String()}.At(last.MetaFile.Path), summary)
+	f := raise(finding.DirectoryID, severity, Subject{Broker: last.Broker.String()}.At(last.MetaFile.Path), summary)
 	f.Count, f.Kafka = len(list), kafka
 	for _, d := range list[:min(len(list), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s: node id %d, directory.id %s", d.MetaFile.Path, d.Meta.NodeID, id))
@@ -162,7 +162,7 @@ func missingDirectoryID(b *logdir.Broker) []finding.Finding {
 	if len(with) == 0 || len(without) == 0 {
 		return nil
 	}
-	f := raise("directory-id", note, Subject{Broker: b.String()}.At(without[0].MetaFile.Path), words.Count(len(without), "log directory has", "log directories have")+" no directory.id, others of the broker have one",
+	f := raise(finding.DirectoryID, note, Subject{Broker: b.String()}.At(without[0].MetaFile.Path), words.Count(len(without), "log directory has", "log directories have")+" no directory.id, others of the broker have one",
 		says("%s: no directory.id; %s: %s", without[0].MetaFile.Path, with[0].MetaFile.Path, with[0].Meta.DirectoryID))
 	f.Count = len(without)
 	f.Kafka = "3.7 and later write a new one at the start."

@@ -25,17 +25,17 @@ func unlessScanned(code finding.Code) func(*view, replica.Anomaly) verdict {
 // .timeindex. If that is zeros, retention dates the segment to 1970 (KAFKA-10207).
 func untrimmed(v *view, a replica.Anomaly) verdict {
 	if r := v.reading(a.Segment); a.File != nil && a.File.Kind == logdir.KindTimeIndex && !v.last(a.Segment) && v.log.Segments[a.Segment].Log.Size > 0 && (r == readNever || r == readBelow) {
-		return verdict{"index-not-trimmed", damage}
+		return verdict{finding.IndexNotTrimmed, damage}
 	}
-	return verdict{"index-not-trimmed", note}
+	return verdict{finding.IndexNotTrimmed, note}
 }
 
 // zeroCapacity: a clean stop trims the indexes of an empty segment to nothing.
 func zeroCapacity(v *view, _ replica.Anomaly) verdict {
 	if v.marker() {
-		return verdict{"zero-capacity-index", note}
+		return verdict{finding.ZeroCapacityIndex, note}
 	}
-	return verdict{"zero-capacity-index", warning}
+	return verdict{finding.ZeroCapacityIndex, warning}
 }
 
 // absent: where a directory holds neither index files nor small ones, only the logs
@@ -58,26 +58,26 @@ func onlyLogs(p *logdir.Partition) bool {
 
 // indexRules judge the anomalies of the files beside a .log.
 var indexRules = []rule{
-	{replica.IndexMissing, absent("index-missing"), plural("segment has no .index", "segments have no .index")},
-	{replica.TimeIndexMissing, absent("timeindex-missing"), plural("segment has no .timeindex", "segments have no .timeindex")},
-	{replica.TimeIndexEmpty, is("timeindex-empty", note), plural("closed segment has a .timeindex without entries", "closed segments have a .timeindex without entries")},
+	{replica.IndexMissing, absent(finding.IndexMissing), plural("segment has no .index", "segments have no .index")},
+	{replica.TimeIndexMissing, absent(finding.TimeIndexMissing), plural("segment has no .timeindex", "segments have no .timeindex")},
+	{replica.TimeIndexEmpty, is(finding.TimeIndexEmpty, note), plural("closed segment has a .timeindex without entries", "closed segments have a .timeindex without entries")},
 	{replica.ZeroCapacityIndex, zeroCapacity, plural("index file of the empty active segment has 0 bytes", "index files of the empty active segment have 0 bytes")},
-	{replica.IndexMisaligned, is("index-misaligned", warning), plural("index file size is not a multiple of the entry size", "index file sizes are not multiples of the entry size")},
+	{replica.IndexMisaligned, is(finding.IndexMisaligned, warning), plural("index file size is not a multiple of the entry size", "index file sizes are not multiples of the entry size")},
 	{replica.IndexNotTrimmed, untrimmed, plural("index file has its preallocated size", "index files have their preallocated size")},
-	{replica.IndexFullOfZeros, unlessScanned("index-full-of-zeros"), plural(".index is full of zeros and holds no entry", ".index files are full of zeros and hold no entry")},
-	{replica.TimeIndexFullOfZeros, unlessScanned("timeindex-full-of-zeros"), plural(".timeindex is full of zeros and holds no entry", ".timeindex files are full of zeros and hold no entry")},
-	{replica.IndexStale, is("index-stale-entries", note), plural("index file keeps entries from before a truncation", "index files keep entries from before a truncation")},
-	{replica.IndexOutOfOrder, is("index-out-of-order", damage), plural("entry of an .index does not ascend", "entries of an .index do not ascend")},
-	{replica.TimeIndexOutOfOrder, is("timeindex-out-of-order", damage), plural("entry of a .timeindex does not ascend", "entries of a .timeindex do not ascend")},
-	{replica.IndexPointsNowhere, is("index-points-nowhere", damage), plural("entry of an .index points to no batch", "entries of an .index point to no batch")},
-	{replica.IndexWrongOffset, is("index-wrong-offset", damage), plural("entry of an .index has an offset that its batch does not have", "entries of an .index have offsets that their batches do not have")},
-	{replica.TimeIndexWrong, is("timeindex-wrong", warning), plural("entry of a .timeindex contradicts the batches", "entries of a .timeindex contradict the batches")},
-	{replica.IndexSpanMissing, is("index-span-missing", warning), plural("part of a segment has no index entry", "parts of segments have no index entry")},
-	{replica.TxnIndexMalformed, is("txnindex-malformed", damage), plural("entry of a .txnindex cannot be right", "entries of a .txnindex cannot be right")},
-	{replica.TxnIndexMismatch, is("txnindex-mismatch", damage), plural("aborted transaction differs between .txnindex and .log", "aborted transactions differ between .txnindex and .log")},
-	{replica.TxnDataWithoutMarker, is("txn-data-without-marker", damage), plural("aborted transaction has records but no marker", "aborted transactions have records but no markers")},
-	{replica.TxnIndexBehind, is("txnindex-behind", note), plural(".txnindex lacks the newest aborted transactions", ".txnindex files lack the newest aborted transactions")},
-	{replica.SnapshotMalformed, is("producer-snapshot-corrupt", warning), plural("producer snapshot cannot be read", "producer snapshots cannot be read")},
-	{replica.SnapshotContent, is("producer-snapshot-content", warning), plural("producer in a snapshot contradicts the batches before it", "producers in snapshots contradict the batches before them")},
-	{replica.NotCompared, is("not-compared", note), plural("file was not compared to its end", "files were not compared to their ends")},
+	{replica.IndexFullOfZeros, unlessScanned(finding.IndexFullOfZeros), plural(".index is full of zeros and holds no entry", ".index files are full of zeros and hold no entry")},
+	{replica.TimeIndexFullOfZeros, unlessScanned(finding.TimeIndexFullOfZeros), plural(".timeindex is full of zeros and holds no entry", ".timeindex files are full of zeros and hold no entry")},
+	{replica.IndexStale, is(finding.IndexStaleEntries, note), plural("index file keeps entries from before a truncation", "index files keep entries from before a truncation")},
+	{replica.IndexOutOfOrder, is(finding.IndexOutOfOrder, damage), plural("entry of an .index does not ascend", "entries of an .index do not ascend")},
+	{replica.TimeIndexOutOfOrder, is(finding.TimeIndexOutOfOrder, damage), plural("entry of a .timeindex does not ascend", "entries of a .timeindex do not ascend")},
+	{replica.IndexPointsNowhere, is(finding.IndexPointsNowhere, damage), plural("entry of an .index points to no batch", "entries of an .index point to no batch")},
+	{replica.IndexWrongOffset, is(finding.IndexWrongOffset, damage), plural("entry of an .index has an offset that its batch does not have", "entries of an .index have offsets that their batches do not have")},
+	{replica.TimeIndexWrong, is(finding.TimeIndexWrong, warning), plural("entry of a .timeindex contradicts the batches", "entries of a .timeindex contradict the batches")},
+	{replica.IndexSpanMissing, is(finding.IndexSpanMissing, warning), plural("part of a segment has no index entry", "parts of segments have no index entry")},
+	{replica.TxnIndexMalformed, is(finding.TxnIndexMalformed, damage), plural("entry of a .txnindex cannot be right", "entries of a .txnindex cannot be right")},
+	{replica.TxnIndexMismatch, is(finding.TxnIndexMismatch, damage), plural("aborted transaction differs between .txnindex and .log", "aborted transactions differ between .txnindex and .log")},
+	{replica.TxnDataWithoutMarker, is(finding.TxnDataWithoutMarker, damage), plural("aborted transaction has records but no marker", "aborted transactions have records but no markers")},
+	{replica.TxnIndexBehind, is(finding.TxnIndexBehind, note), plural(".txnindex lacks the newest aborted transactions", ".txnindex files lack the newest aborted transactions")},
+	{replica.SnapshotMalformed, is(finding.ProducerSnapshotCorrupt, warning), plural("producer snapshot cannot be read", "producer snapshots cannot be read")},
+	{replica.SnapshotContent, is(finding.ProducerSnapshotContent, warning), plural("producer in a snapshot contradicts the batches before it", "producers in snapshots contradict the batches before them")},
+	{replica.NotCompared, is(finding.NotCompared, note), plural("file was not compared to its end", "files were not compared to their ends")},
 }

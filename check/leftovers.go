@@ -26,8 +26,8 @@ func leftoverFiles(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 			}
 		}
 	}
-	return append(leftoverNote("foreign-files", s, foreign, "Kafka ignores and never deletes"),
-		leftoverNote("deleted-files-remain", s, queued, "Kafka has marked as .deleted but not removed")...)
+	return append(leftoverNote(finding.ForeignFiles, s, foreign, "Kafka ignores and never deletes"),
+		leftoverNote(finding.DeletedFilesRemain, s, queued, "Kafka has marked as .deleted but not removed")...)
 }
 
 func leftoverNote(code finding.Code, s Subject, files []*logdir.File, what string) []finding.Finding {

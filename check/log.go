@@ -58,9 +58,9 @@ func (v *view) last(segment int) bool { return segment == len(v.log.Segments)-1 
 
 func tornTail(v *view, a replica.Anomaly) verdict {
 	if v.marker() || v.lacks != "" {
-		return verdict{"torn-tail", warning}
+		return verdict{finding.TornTail, warning}
 	}
-	return verdict{"torn-tail", note}
+	return verdict{finding.TornTail, note}
 }
 
 // zeroTail: after a kill zeros are what log.preallocate left, which keeps the size
@@ -71,13 +71,13 @@ func zeroTail(v *view, a replica.Anomaly) verdict {
 	size, flushed := a.Position+a.Length, v.log.RecoveryPoint
 	switch {
 	case v.cutsOff(a):
-		return verdict{"zero-tail", damage}
+		return verdict{finding.ZeroTail, damage}
 	case v.marker(), v.lacks != "", v.log.State == replica.Live && !v.last(a.Segment):
-		return verdict{"zero-tail", warning}
+		return verdict{finding.ZeroTail, warning}
 	case flushed != nil && *flushed >= v.end && size%100 != 0 && size%1024 != 0:
-		return verdict{"zero-tail", warning}
+		return verdict{finding.ZeroTail, warning}
 	}
-	return verdict{"zero-tail", note}
+	return verdict{finding.ZeroTail, note}
 }
 
 // holdsZeros reports whether the zeros of a tail begin inside the batch before them.
@@ -90,7 +90,7 @@ func checksum(v *view, a replica.Anomaly) verdict {
 	if v.zeros != nil && holdsZeros(&a, v.zeros) {
 		return zeroTail(v, *v.zeros)
 	}
-	return verdict{"batch-crc-mismatch", damage}
+	return verdict{finding.BatchCRCMismatch, damage}
 }
 
 // zeroHole: zeros up to the end of a sealed segment with no offset missing behind
@@ -99,11 +99,11 @@ func zeroHole(v *view, a replica.Anomaly) verdict {
 	explained := a.From < 0 || v.s.Compacted || v.log.Sparse // no offset is missing, or the cleaner took it
 	if explained && a.Position+a.Length == v.log.Segments[a.Segment].Log.Size && !v.last(a.Segment) {
 		if v.cutsOff(a) {
-			return verdict{"zero-tail", damage}
+			return verdict{finding.ZeroTail, damage}
 		}
-		return verdict{"zero-tail", warning}
+		return verdict{finding.ZeroTail, warning}
 	}
-	return verdict{"log-bytes-zeroed", damage}
+	return verdict{finding.LogBytesZeroed, damage}
 }
 
 // belowSegment: the first offset of a compressed message of format 0 or 1 is inside
@@ -112,7 +112,7 @@ func belowSegment(v *view, a replica.Anomaly) verdict {
 	if v.log.HasLegacy && a.To > v.log.Segments[a.Segment].BaseOffset {
 		return verdict{}
 	}
-	return verdict{"batch-below-segment", damage}
+	return verdict{finding.BatchBelowSegment, damage}
 }
 
 // formatBack: what was set aside may be put together of several logs.
@@ -120,14 +120,14 @@ func formatBack(v *view, _ replica.Anomaly) verdict {
 	if v.log.State != replica.Live && v.log.State != replica.Future {
 		return verdict{}
 	}
-	return verdict{"message-format-falls-back", note}
+	return verdict{finding.MessageFormatFallsBack, note}
 }
 
 func backwards(v *view, a replica.Anomaly) verdict {
 	if v.overlap[a.Segment] {
-		return verdict{"segment-overlap", damage}
+		return verdict{finding.SegmentOverlap, damage}
 	}
-	return verdict{"duplicate-offsets", damage}
+	return verdict{finding.DuplicateOffsets, damage}
 }
 
 // overflows reports whether an offset does not fit the index of its segment
@@ -140,9 +140,9 @@ func (v *view) overflows(segment int, offset int64) bool {
 // insideGap: offsets that jump out of what the index of the segment can hold are told
 // as that, not as missing.
 func insideGap(v *view, a replica.Anomaly) verdict {
-	d := gap("offset-gap", damage)(v, a)
+	d := gap(finding.OffsetGap, damage)(v, a)
 	if d.code != "" && v.overflows(a.Segment, a.To) && !v.overflows(a.Segment, a.From) {
-		return verdict{"segment-offset-overflow", warning}
+		return verdict{finding.SegmentOffsetOverflow, warning}
 	}
 	return d
 }
@@ -157,7 +157,7 @@ func (v *view) overflow() []finding.Finding {
 	s := v.log.Segments[n]
 	at := v.s.At(s.Log.Path)
 	at.From, at.To = s.BaseOffset+math.MaxInt32+1, v.log.LogEndOffset
-	f := raise("segment-offset-overflow", warning, at, summaries["segment-offset-overflow"](1),
+	f := raise(finding.SegmentOffsetOverflow, warning, at, summaries[finding.SegmentOffsetOverflow](1),
 		finding.Evidence{Claim: s.Log.Path + ", last offset", Want: fmt.Sprintf("at most %d", s.BaseOffset+math.MaxInt32), Got: fmt.Sprint(v.log.LogEndOffset - 1)})
 	return []finding.Finding{f}
 }
@@ -176,19 +176,19 @@ func gap(code finding.Code, severity finding.Severity) func(*view, replica.Anoma
 
 var rules = []rule{
 	{replica.BadChecksum, checksum, plural("batch has a CRC that does not match its bytes", "batches have CRCs that do not match their bytes")},
-	{UnknownMagic, is("batch-magic-unknown", damage), plural("batch has a magic byte that Kafka never wrote", "batches have magic bytes that Kafka never wrote")},
-	{replica.JunkBytes, is("log-bytes-unreadable", damage), plural("byte range is not a batch", "byte ranges are not batches")},
+	{UnknownMagic, is(finding.BatchMagicUnknown, damage), plural("batch has a magic byte that Kafka never wrote", "batches have magic bytes that Kafka never wrote")},
+	{replica.JunkBytes, is(finding.LogBytesUnreadable, damage), plural("byte range is not a batch", "byte ranges are not batches")},
 	{replica.ZeroHole, zeroHole, plural("stretch of zero bytes has batches after it", "stretches of zero bytes have batches after them")},
 	{replica.ZeroTail, zeroTail, plural("segment ends in zero bytes", "segments end in zero bytes")},
 	{replica.TornTail, tornTail, plural("segment ends in a partly written batch", "segments end in partly written batches")},
-	{replica.BaseOutOfLine, is("base-offset-out-of-line", damage), plural("batch has a base offset that contradicts both neighbours; no CRC covers it", "batches have base offsets that contradict both neighbours; no CRC covers them")},
-	{replica.EpochOutOfLine, is("epoch-out-of-line", damage), plural("batch has a leader epoch that nothing else confirms; no CRC covers it", "batches have leader epochs that nothing else confirms; no CRC covers them")},
+	{replica.BaseOutOfLine, is(finding.BaseOffsetOutOfLine, damage), plural("batch has a base offset that contradicts both neighbours; no CRC covers it", "batches have base offsets that contradict both neighbours; no CRC covers them")},
+	{replica.EpochOutOfLine, is(finding.EpochOutOfLine, damage), plural("batch has a leader epoch that nothing else confirms; no CRC covers it", "batches have leader epochs that nothing else confirms; no CRC covers them")},
 	{replica.Backwards, backwards, plural("batch starts below the end of the one before it", "batches start below the end of those before them")},
 	{replica.Gap, insideGap, plural("gap in the offsets of a log that is not compacted", "gaps in the offsets of a log that is not compacted")},
-	{replica.SegmentGap, gap("segment-gap", loss), plural("gap between the offsets of two segments of a log that is not compacted", "gaps between the offsets of segments of a log that is not compacted")},
+	{replica.SegmentGap, gap(finding.SegmentGap, loss), plural("gap between the offsets of two segments of a log that is not compacted", "gaps between the offsets of segments of a log that is not compacted")},
 	{replica.BelowSegment, belowSegment, plural("batch is below the base offset of its segment", "batches are below the base offsets of their segments")},
 	{replica.FormatBack, formatBack, plural("message of an older format follows a newer one", "messages of an older format follow newer ones")},
-	{replica.EmbeddedBatch, is("embedded-batch", note), plural("intact batch is inside damaged bytes; it is not part of the log", "intact batches are inside damaged bytes; they are not part of the log")},
+	{replica.EmbeddedBatch, is(finding.EmbeddedBatch, note), plural("intact batch is inside damaged bytes; it is not part of the log", "intact batches are inside damaged bytes; they are not part of the log")},
 }
 
 // UnknownMagic is a batch whose magic byte alone is wrong: a special case of
@@ -202,9 +202,9 @@ func plural(one, many string) func(int) string {
 // summaries of codes that are not those of the rule: one kind of anomaly may be
 // several findings.
 var summaries = map[finding.Code]func(int) string{
-	"segment-overlap":         plural("batch of a segment is below the end of the segment before it", "batches of a segment are below the end of the segment before it"),
-	"segment-offset-overflow": plural("segment holds offsets that do not fit its index, 2³¹ or more above its base", "segments hold offsets that do not fit their indexes, 2³¹ or more above their bases"),
-	"zero-tail":               plural("segment ends in zero bytes", "segments end in zero bytes"),
+	finding.SegmentOverlap:        plural("batch of a segment is below the end of the segment before it", "batches of a segment are below the end of the segment before it"),
+	finding.SegmentOffsetOverflow: plural("segment holds offsets that do not fit its index, 2³¹ or more above its base", "segments hold offsets that do not fit their indexes, 2³¹ or more above their bases"),
+	finding.ZeroTail:              plural("segment ends in zero bytes", "segments end in zero bytes"),
 }
 
 // Log judges the anomalies of one log. Facts of one cause are one finding.
@@ -375,7 +375,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 	cut := v.cutBy()
 	slices.SortStableFunc(list, func(a, b replica.Anomaly) int { return v.weight(b, cut) - v.weight(a, cut) })
 	for i, a := range list {
-		if d.code == "zero-tail" && a.Kind == replica.ZeroHole {
+		if d.code == finding.ZeroTail && a.Kind == replica.ZeroHole {
 			a.From, a.To = -1, -1 // no offset is missing there
 			if i == 0 {
 				f.At.From, f.At.To = -1, -1
@@ -391,12 +391,12 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		if d.severity > note && n > 1 && cut != nil && samePlace(&a, cut) {
 			a.Detail = strings.TrimPrefix(a.Detail+"; the next start reads this segment and cuts the log here", "; ")
 		}
-		if d.code == "zero-tail" && a.Kind == replica.BadChecksum {
+		if d.code == finding.ZeroTail && a.Kind == replica.BadChecksum {
 			a.Detail, a.Want, a.Got = "the zeros begin inside this batch", "", ""
 		}
 		f.Evidence = append(f.Evidence, finding.Evidence{Claim: v.claim(a), Want: a.Want, Got: a.Got})
 	}
-	if (d.code == "torn-tail" || d.code == "zero-tail") && v.lacks != "" && v.last(first.Segment) {
+	if (d.code == finding.TornTail || d.code == finding.ZeroTail) && v.lacks != "" && v.last(first.Segment) {
 		f.Evidence = append(f.Evidence, says("%s: records of this copy are gone", v.lacks))
 		f.At.From, f.At.To = v.end, pastEnd(v.log)
 	}

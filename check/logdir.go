@@ -56,7 +56,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 		if zooKeeper(d) {
 			severity, kafka = warning, "Takes a new broker id, and all partitions of the old one are under-replicated."
 		}
-		f := raise("meta-properties-missing", severity, s.At(d.Path), "meta.properties is missing", says("%s holds checkpoint files and %s, but no meta.properties", d.Path, words.Count(len(d.Partitions), "partition directory", "partition directories")))
+		f := raise(finding.MetaPropertiesMissing, severity, s.At(d.Path), "meta.properties is missing", says("%s holds checkpoint files and %s, but no meta.properties", d.Path, words.Count(len(d.Partitions), "partition directory", "partition directories")))
 		f.Kafka = kafka
 		return []finding.Finding{f}
 	}
@@ -75,7 +75,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	}
 	switch {
 	case d.MetaFile.Size == 0 || len(m.Properties) == 0 && m.Malformed == nil:
-		f := raise("meta-properties-missing", damage, s.At(d.MetaFile.Path), "meta.properties is empty", says("%s, %s", d.MetaFile.Path, inBytes(d.MetaFile.Size)))
+		f := raise(finding.MetaPropertiesMissing, damage, s.At(d.MetaFile.Path), "meta.properties is empty", says("%s, %s", d.MetaFile.Path, inBytes(d.MetaFile.Size)))
 		f.Kafka = "Parses it, then stops: the node id is not found."
 		return []finding.Finding{f}
 	case len(lacks) > 0:
@@ -83,12 +83,12 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 		if len(lacks) > 1 {
 			summary += " and " + lacks[1]
 		}
-		return []finding.Finding{raise("meta-properties-missing", damage, s.At(d.MetaFile.Path), summary, says("%s, %s", d.MetaFile.Path, inBytes(d.MetaFile.Size)))}
+		return []finding.Finding{raise(finding.MetaPropertiesMissing, damage, s.At(d.MetaFile.Path), summary, says("%s, %s", d.MetaFile.Path, inBytes(d.MetaFile.Size)))}
 	case m.Malformed != nil:
-		return []finding.Finding{raise("meta-properties-malformed", damage, s.At(d.MetaFile.Path), fmt.Sprintf("meta.properties cannot be parsed (%s)", m.Malformed),
+		return []finding.Finding{raise(finding.MetaPropertiesMalformed, damage, s.At(d.MetaFile.Path), fmt.Sprintf("meta.properties cannot be parsed (%s)", m.Malformed),
 			badLine(d.MetaFile.Path, m.Malformed))}
 	case m.Version >= 1 && m.ClusterID == "":
-		f := raise("meta-properties-missing", note, s.At(d.MetaFile.Path), "cluster.id is empty in meta.properties")
+		f := raise(finding.MetaPropertiesMissing, note, s.At(d.MetaFile.Path), "cluster.id is empty in meta.properties")
 		f.Kafka, f.Next = "Starts: the cluster id is the empty string.", "Nothing, if it is empty on all nodes of the cluster."
 		return []finding.Finding{f}
 	}
@@ -101,7 +101,7 @@ func missingWatermarks(d *logdir.LogDir, s Subject) []finding.Finding {
 	if d.HighWatermarks != nil || d.RecoveryPoints == nil || d.Partial || d.Incomplete || len(d.Partitions) == 0 {
 		return nil
 	}
-	f := raise("watermark-file-malformed", note, s.At(d.Path), "replication-offset-checkpoint is missing: records lost from the end of these logs may go unnoticed")
+	f := raise(finding.WatermarkFileMalformed, note, s.At(d.Path), "replication-offset-checkpoint is missing: records lost from the end of these logs may go unnoticed")
 	f.Kafka = "Starts with every high watermark at the log start. Consumers see the records again once the in-sync replicas have fetched."
 	f.Next = "Add the file if it was left out of the copy."
 	return []finding.Finding{f}
@@ -126,13 +126,13 @@ type checkpointFile struct {
 const queuedAsFailed = " The directory is queued as failed and goes offline once the replica manager starts; with one log directory the broker stops."
 
 var checkpointFiles = []checkpointFile{
-	{"replication-offset-checkpoint", "watermark-file-malformed", damage, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.HighWatermarks },
+	{"replication-offset-checkpoint", finding.WatermarkFileMalformed, damage, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.HighWatermarks },
 		"Takes the log directory offline when the file is first read.", "Fails every partition of the log directory when the file is first read."},
-	{"recovery-point-offset-checkpoint", "recovery-point-file-malformed", warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.RecoveryPoints },
+	{"recovery-point-offset-checkpoint", finding.RecoveryPointFileMalformed, warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.RecoveryPoints },
 		"Warns and treats all recovery points as 0: an unclean start scans every segment." + queuedAsFailed, "Warns and treats all recovery points as 0: an unclean start scans every segment."},
-	{"log-start-offset-checkpoint", "log-start-file-malformed", warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.LogStarts },
+	{"log-start-offset-checkpoint", finding.LogStartFileMalformed, warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.LogStarts },
 		"Warns and starts every log at its first segment." + queuedAsFailed, "Warns and starts every log at its first segment."},
-	{"cleaner-offset-checkpoint", "cleaner-file-malformed", warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.CleanerOffsets },
+	{"cleaner-offset-checkpoint", finding.CleanerFileMalformed, warning, func(d *logdir.LogDir) *logdir.CheckpointFile { return d.CleanerOffsets },
 		"Treats it as empty: everything is cleaned again from the start." + queuedAsFailed, "The cleaner stops with the exception."},
 }
 
@@ -237,7 +237,7 @@ func orphanLines(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	if n == 0 {
 		return nil
 	}
-	f := raise("checkpoint-entry-orphan", note, s.At(file), words.Count(n, "line of a checkpoint file names a partition", "lines of checkpoint files name partitions")+" without a directory here", evidence...)
+	f := raise(finding.CheckpointEntryOrphan, note, s.At(file), words.Count(n, "line of a checkpoint file names a partition", "lines of checkpoint files name partitions")+" without a directory here", evidence...)
 	f.Count = n
 	return []finding.Finding{f}
 }
@@ -260,7 +260,7 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 	if len(list) == 0 {
 		return nil
 	}
-	f := raise("foreign-directory", damage, s.At(list[0].Path), words.Count(len(list), "directory in the log directory is not named for a partition", "directories in the log directory are not named for a partition"))
+	f := raise(finding.ForeignDirectory, damage, s.At(list[0].Path), words.Count(len(list), "directory in the log directory is not named for a partition", "directories in the log directory are not named for a partition"))
 	f.Count = len(list)
 	for _, x := range list[:min(len(list), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s: %s", x.Path, x.Why))
@@ -274,7 +274,7 @@ func quorumState(p *logdir.Partition, s Subject) []finding.Finding {
 	if q == nil || q.Malformed == nil {
 		return nil
 	}
-	f := raise("quorum-state", damage, s.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state cannot be parsed (%s)", q.Malformed),
+	f := raise(finding.QuorumState, damage, s.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state cannot be parsed (%s)", q.Malformed),
 		badLine(p.QuorumStateFile.Path, q.Malformed))
 	f.Kafka = "Aborts the start of the node."
 	return []finding.Finding{f}
@@ -287,7 +287,7 @@ func StaleQuorumState(p *logdir.Partition, name string, raftEpoch int32) []findi
 	if q == nil || q.Malformed != nil || q.LeaderEpoch >= raftEpoch {
 		return nil
 	}
-	f := raise("quorum-state", warning, Subject{Broker: name}.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state names epoch %d, the metadata log has epoch %d", q.LeaderEpoch, raftEpoch),
+	f := raise(finding.QuorumState, warning, Subject{Broker: name}.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state names epoch %d, the metadata log has epoch %d", q.LeaderEpoch, raftEpoch),
 		finding.Evidence{Claim: p.QuorumStateFile.Path, Want: fmt.Sprintf("epoch %d or above", raftEpoch), Got: fmt.Sprint(q.LeaderEpoch)})
 	f.Kafka = "Logs a warning and uses the log's epoch; its vote in that epoch is forgotten."
 	return []finding.Finding{f}

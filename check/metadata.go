@@ -53,7 +53,7 @@ func snapshotMissing(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fin
 	if newest >= 0 {
 		got = fmt.Sprintf("the newest ends at %d", newest)
 	}
-	f := raise("metadata-snapshot-missing", damage, at, fmt.Sprintf("the metadata log begins at offset %d and no snapshot reaches it: the changes in %s are missing", start, span(at.From, at.To)),
+	f := raise(finding.MetadataSnapshotMissing, damage, at, fmt.Sprintf("the metadata log begins at offset %d and no snapshot reaches it: the changes in %s are missing", start, span(at.From, at.To)),
 		finding.Evidence{Claim: p.Dir, Want: fmt.Sprintf("a snapshot with an end offset of at least %d", start), Got: got})
 	return []finding.Finding{f}
 }
@@ -73,7 +73,7 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 	}
 	at := s.At(p.Dir + "/" + bad[0].File)
 	at.Position = bad[0].Pos
-	f := raise("metadata-snapshot-unusable", damage, at, words.Count(len(files), "snapshot of the cluster metadata is", "snapshots of the cluster metadata are")+" not intact")
+	f := raise(finding.MetadataSnapshotUnusable, damage, at, words.Count(len(files), "snapshot of the cluster metadata is", "snapshots of the cluster metadata are")+" not intact")
 	f.Count = len(files)
 	for _, d := range bad[:min(len(bad), maxExamples-1)] {
 		f.Evidence = append(f.Evidence, says("%s/%s position %d: %s", p.Dir, d.File, d.Pos, d.Why))
@@ -113,11 +113,11 @@ func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences 
 		}
 		at := s.At(p.Dir + "/" + x.Name)
 		at.Epoch = x.Epoch
-		out = append(out, raise("metadata-snapshot-conflict", damage, at, fmt.Sprintf("snapshot %s is of raft epoch %d, the log has epoch %d before offset %d", x.Name, x.Epoch, epoch, x.EndOffset),
+		out = append(out, raise(finding.MetadataSnapshotConflict, damage, at, fmt.Sprintf("snapshot %s is of raft epoch %d, the log has epoch %d before offset %d", x.Name, x.Epoch, epoch, x.EndOffset),
 			finding.Evidence{Claim: p.Dir + "/" + x.Name, Want: fmt.Sprintf("epoch %d", epoch), Got: fmt.Sprintf("epoch %d", x.Epoch)}))
 	}
 	for _, d := range differences {
-		f := raise("metadata-snapshot-conflict", damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from the log's state before offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
+		f := raise(finding.MetadataSnapshotConflict, damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from the log's state before offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
 		f.Count = d.Count
 		for _, x := range d.Examples {
 			f.Evidence = append(f.Evidence, says("%s", x))
@@ -157,7 +157,7 @@ func BootstrapCheckpoint(d *logdir.LogDir, name string, bad []kraft.Damage) []fi
 	}
 	at := Subject{Broker: name}.At(d.Bootstrap.Path)
 	at.Position = bad[0].Pos
-	f := raise("bootstrap-checkpoint-damaged", damage, at, "bootstrap.checkpoint is not intact")
+	f := raise(finding.BootstrapCheckpointDamaged, damage, at, "bootstrap.checkpoint is not intact")
 	f.Count = len(bad)
 	for _, x := range bad[:min(len(bad), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s position %d: %s", d.Bootstrap.Path, max(x.Pos, 0), x.Why))
@@ -209,7 +209,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			if newest != nil && !voter && newest.Brokers[n.ID] != nil {
 				continue // an observer, which never votes
 			}
-			f := raise("voter-lost-state", warning, Subject{Broker: n.Name}.At(p.Dir), "quorum-state is missing beside a metadata log: this node has forgotten whom it voted for")
+			f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(p.Dir), "quorum-state is missing beside a metadata log: this node has forgotten whom it voted for")
 			f.Evidence = append(f.Evidence, says("%s holds a log and no quorum-state", p.Dir))
 			f.Kafka = "Starts, and uses the epoch of its log; any vote it cast in that epoch is forgotten."
 			out = append(out, f)
@@ -218,7 +218,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			continue
 		case p == nil:
 			if voter {
-				f := raise("voter-lost-state", warning, Subject{Broker: n.Name}.At(d.Path), "node "+n.Name+" is a voter, and its metadata directory is gone, or on a disk that was not given",
+				f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(d.Path), "node "+n.Name+" is a voter, and its metadata directory is gone, or on a disk that was not given",
 					says("%s has no __cluster_metadata-0; %s", d.Path, listVoters(voters)))
 				f.Next = "Add the metadata.log.dir directory (default: the first of log.dirs). If it is empty, keep the node down until the other voters have elected a leader; see kafsck explain voter-lost-state."
 				out = append(out, f)
@@ -237,7 +237,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		default:
 			severity, why = loss, says("%s, and the metadata lists no broker %s: it does not show what this node was or whether controller.quorum.voters names it", listVoters(voters), n.Name)
 		}
-		f := raise("voter-lost-state", severity, Subject{Broker: n.Name}.At(p.Dir), "the metadata directory is empty, though meta.properties says that this node was set up",
+		f := raise(finding.VoterLostState, severity, Subject{Broker: n.Name}.At(p.Dir), "the metadata directory is empty, though meta.properties says that this node was set up",
 			says("%s: node.id %d, cluster.id %s; no log, no snapshot and no quorum-state below %s", d.MetaFile.Path, d.Meta.NodeID, d.Meta.ClusterID, p.Dir), why)
 		if whole := withState(nodes); len(whole) > 0 {
 			f.Evidence = append(f.Evidence, says("metadata directories that hold a log: %s", strings.Join(whole, ", ")))
@@ -341,7 +341,7 @@ func leaderConflict(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		slices.SortStableFunc(list, func(a, b claim) int { return cmp.Compare(votes[a.leader], votes[b.leader]) })
 		at := Subject{Broker: list[0].broker}.At(list[0].where)
 		at.Epoch = epoch
-		f := raise("quorum-leader-conflict", damage, at, fmt.Sprintf("raft epoch %d has %d different leaders", epoch, len(votes)))
+		f := raise(finding.QuorumLeaderConflict, damage, at, fmt.Sprintf("raft epoch %d has %d different leaders", epoch, len(votes)))
 		for _, c := range list[:min(len(list), maxExamples)] {
 			f.Evidence = append(f.Evidence, says("%s: leader %d in epoch %d", c.where, c.leader, epoch))
 		}
@@ -365,7 +365,7 @@ func voterDirectories(nodes []MetadataNode, newest *kraft.Log) []finding.Finding
 			if v.ID != n.ID || v.DirectoryID.IsZero() || v.DirectoryID.String() == n.Directory {
 				continue
 			}
-			f := raise("voter-directory-mismatch", warning, Subject{Broker: n.Name}.At(n.Dir.MetaFile.Path), fmt.Sprintf("the quorum lists a different directory for voter %d", n.ID),
+			f := raise(finding.VoterDirectoryMismatch, warning, Subject{Broker: n.Name}.At(n.Dir.MetaFile.Path), fmt.Sprintf("the quorum lists a different directory for voter %d", n.ID),
 				finding.Evidence{Claim: n.Dir.MetaFile.Path, Want: "directory.id " + v.DirectoryID.String() + ", as in the newest metadata", Got: "directory.id " + n.Directory})
 			out = append(out, f)
 		}
@@ -415,7 +415,7 @@ func MetadataForks(forks []MetadataFork) []finding.Finding {
 		if k.Record < 0 {
 			where = fmt.Sprintf("the batch at offset %d", k.Offset)
 		}
-		f := raise("metadata-log-diverges", severity, at, fmt.Sprintf("%s of the metadata log differ from %s on", words.Count(len(k.Sides), "copy", "copies"), where))
+		f := raise(finding.MetadataLogDiverges, severity, at, fmt.Sprintf("%s of the metadata log differ from %s on", words.Count(len(k.Sides), "copy", "copies"), where))
 		if severity == warning {
 			f.Summary += fmt.Sprintf(": the tail of raft epoch %d on node %s was not committed", odd.Epoch, odd.Broker)
 			f.Kafka = "The node cuts that tail when it fetches from the leader."

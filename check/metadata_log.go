@@ -37,7 +37,7 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 	if len(gaps) > 0 {
 		at.From, at.To = gaps[0].From, gaps[0].To
 	}
-	f := raise("metadata-log-damaged", severity, at, summary)
+	f := raise(finding.MetadataLogDamaged, severity, at, summary)
 	f.Count = n
 	for _, d := range list[:min(len(list), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s/%s position %d: %s", p.Dir, d.File, d.Pos, d.Why))
@@ -88,18 +88,18 @@ func MetadataFiles(p *logdir.Partition, name string) []finding.Finding {
 	for i := range out {
 		f := &out[i]
 		switch f.Code {
-		case "epoch-file-malformed":
+		case finding.EpochFileMalformed:
 			f.Next = "Delete the file in the copy that will be started: the start reads the metadata log from its first segment and rewrites the epochs."
-		case "partition-metadata-malformed":
+		case finding.PartitionMetadataMalformed:
 			f.Next = "Delete the file in the copy that will be started: the start recreates it."
-		case "bad-segment-name":
+		case finding.BadSegmentName:
 		default:
 			continue
 		}
 		f.Kafka = "Cannot open the metadata log: the node does not start."
 	}
 	if p.HasTopicID && p.TopicID != metadataTopicID && p.MetaFile != nil {
-		f := raise("topic-id-mismatch", damage, s.At(p.MetaFile.Path), "partition.metadata of the metadata log names another topic's id",
+		f := raise(finding.TopicIDMismatch, damage, s.At(p.MetaFile.Path), "partition.metadata of the metadata log names another topic's id",
 			finding.Evidence{Claim: p.MetaFile.Path, Want: metadataTopicID.String(), Got: p.TopicID.String()})
 		f.Kafka = "Cannot open the metadata log (InconsistentTopicIdException): the node does not start."
 		f.Next = "Delete the file in the copy that will be started: the start recreates it. Look at the rest of the directory: the file was copied or edited."

@@ -41,10 +41,10 @@ func logStart(l *replica.Log, s Subject) *finding.Finding {
 	var f finding.Finding
 	switch first := l.Segments[0].BaseOffset; {
 	case v < 0:
-		f = raise("log-start-negative", warning, at, fmt.Sprintf("log-start-offset-checkpoint says %d", v))
+		f = raise(finding.LogStartNegative, warning, at, fmt.Sprintf("log-start-offset-checkpoint says %d", v))
 	case v > l.LogEndOffset && l.LogEndOffset > first:
 		at.From, at.To = first, l.LogEndOffset
-		f = raise("log-start-beyond-end", loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, the log holds %s: the next start deletes them all", v, span(first, l.LogEndOffset)),
+		f = raise(finding.LogStartBeyondEnd, loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, the log holds %s: the next start deletes them all", v, span(first, l.LogEndOffset)),
 			finding.Evidence{Claim: d.LogStarts.File.Path, Want: fmt.Sprintf("at most %d", l.LogEndOffset), Got: fmt.Sprint(v)})
 	default:
 		return nil
@@ -64,10 +64,10 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 	case hw != nil && *hw > end:
 		at := s.At(l.HighWatermarkFile.Path)
 		at.From, at.To = end, *hw
-		code, summary := finding.Code("replica-far-behind-own-hw"), fmt.Sprintf("this copy once held everything below %d (its own high watermark), and ends at %d: %s are gone from it", *hw, end, span(end, *hw))
+		code, summary := finding.ReplicaFarBehindOwnHW, fmt.Sprintf("this copy once held everything below %d (its own high watermark), and ends at %d: %s are gone from it", *hw, end, span(end, *hw))
 		var evidence []finding.Evidence
 		if left := leftovers(l); len(left) > 0 {
-			code = "active-segment-removed"
+			code = finding.ActiveSegmentRemoved
 			summary = fmt.Sprintf("the newest segment is gone: the log ends at %d, its high watermark is %d, and files of later offsets remain", end, *hw)
 			evidence = fileList(left)
 		}
@@ -80,7 +80,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 		file := l.Partition.LogDir.RecoveryPoints.File.Path
 		at := s.At(file)
 		at.From, at.To = end, *l.RecoveryPoint
-		f = raise("recovery-point-beyond-end", warning, at, fmt.Sprintf("everything below %d had been flushed to this disk, and the log ends at %d", *l.RecoveryPoint, end),
+		f = raise(finding.RecoveryPointBeyondEnd, warning, at, fmt.Sprintf("everything below %d had been flushed to this disk, and the log ends at %d", *l.RecoveryPoint, end),
 			finding.Evidence{Claim: file, Want: fmt.Sprintf("at most the log end, %d", end), Got: fmt.Sprint(*l.RecoveryPoint)})
 	default:
 		return nil
@@ -124,7 +124,7 @@ func cleanerPosition(l *replica.Log, s Subject) *finding.Finding {
 	default:
 		return nil
 	}
-	f := raise("cleaner-position-out-of-range", warning, s.At(d.CleanerOffsets.File.Path), fmt.Sprintf("the cleaner's position is %d, %s", v, where),
+	f := raise(finding.CleanerPositionOutOfRange, warning, s.At(d.CleanerOffsets.File.Path), fmt.Sprintf("the cleaner's position is %d, %s", v, where),
 		finding.Evidence{Claim: d.CleanerOffsets.File.Path, Want: fmt.Sprintf("%d to %d", first, active), Got: fmt.Sprint(v)})
 	return &f
 }

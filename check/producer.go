@@ -20,12 +20,12 @@ func inDenseLog(code finding.Code, severity finding.Severity) func(*view, replic
 
 // producerRules judge what the batches of a producer say about each other.
 var producerRules = []rule{
-	{replica.SequenceGap, inDenseLog("sequence-gap", warning), plural("batch leaves out sequence numbers of its producer", "batches leave out sequence numbers of their producers")},
-	{replica.SequenceRepeat, inDenseLog("sequence-repeat", warning), plural("batch repeats sequence numbers of its producer", "batches repeat sequence numbers of their producers")},
-	{replica.ProducerEpochBack, is("producer-epoch-regression", damage), plural("batch has an older producer epoch than the one before it", "batches have older producer epochs than those before them")},
-	{replica.CoordinatorEpochBack, is("coordinator-epoch-regression", note), plural("transaction marker has an older coordinator epoch than the one before it", "transaction markers have older coordinator epochs than those before them")},
-	{replica.MarkerInvalid, is("transaction-marker-invalid", damage), plural("control batch of a producer holds no transaction marker", "control batches of producers hold no transaction markers")},
-	{replica.ProducersNotCompared, is("producers-not-compared", note), func(int) string { return "some producers were not compared" }},
+	{replica.SequenceGap, inDenseLog(finding.SequenceGap, warning), plural("batch leaves out sequence numbers of its producer", "batches leave out sequence numbers of their producers")},
+	{replica.SequenceRepeat, inDenseLog(finding.SequenceRepeat, warning), plural("batch repeats sequence numbers of its producer", "batches repeat sequence numbers of their producers")},
+	{replica.ProducerEpochBack, is(finding.ProducerEpochRegression, damage), plural("batch has an older producer epoch than the one before it", "batches have older producer epochs than those before them")},
+	{replica.CoordinatorEpochBack, is(finding.CoordinatorEpochRegression, note), plural("transaction marker has an older coordinator epoch than the one before it", "transaction markers have older coordinator epochs than those before them")},
+	{replica.MarkerInvalid, is(finding.TransactionMarkerInvalid, damage), plural("control batch of a producer holds no transaction marker", "control batches of producers hold no transaction markers")},
+	{replica.ProducersNotCompared, is(finding.ProducersNotCompared, note), func(int) string { return "some producers were not compared" }},
 }
 
 // cleanerStuck: the cleaner reads from its position on, and at bytes that it cannot read gives the
@@ -85,7 +85,7 @@ func (v *view) cleanerStuck() []finding.Finding {
 	if a.Segment == n-1 {
 		wait += "; the cleaner reaches the damage when the active segment is rolled"
 	}
-	f := raise("cleaner-stuck-before", damage, at, fmt.Sprintf("the cleaner is at offset %d and cannot pass %s: %s in %s stay uncleaned", position, what, inBytes(dirty), words.Count(segments, "segment", "segments")),
+	f := raise(finding.CleanerStuckBefore, damage, at, fmt.Sprintf("the cleaner is at offset %d and cannot pass %s: %s in %s stay uncleaned", position, what, inBytes(dirty), words.Count(segments, "segment", "segments")),
 		finding.Evidence{Claim: from, Got: fmt.Sprintf("%d, the first offset that is not cleaned", position)},
 		finding.Evidence{Claim: v.claim(a), Want: a.Want, Got: a.Got},
 		says("%s", wait))

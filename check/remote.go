@@ -57,7 +57,7 @@ func RemoteLineage(s Subject, where string, epochs epoch.Cache, end int64, list 
 	}
 	at := s.At(where)
 	at.From, at.To = out[0].From, out[0].To
-	f := raise("remote-segment-not-in-lineage", warning, at, fmt.Sprintf("%s outside the leader epochs of this log", words.Count(len(out), "remote segment is", "remote segments are")))
+	f := raise(finding.RemoteSegmentNotInLineage, warning, at, fmt.Sprintf("%s outside the leader epochs of this log", words.Count(len(out), "remote segment is", "remote segments are")))
 	f.Count = len(out)
 	for _, x := range out[:min(len(out), maxExamples-1)] {
 		f.Evidence = append(f.Evidence, says("segment %s, %s, epochs %s (%s): %s", x.ID, span(x.From, x.To), starts(x.Epochs), x.Source, x.why))
@@ -144,7 +144,7 @@ func outside(r RemoteSegment, lineage []internaltopic.EpochStart, end int64) str
 
 // RemoteNotChecked tells that the remote segments of a partition were not looked at.
 func RemoteNotChecked(s Subject, where, why string) []finding.Finding {
-	return []finding.Finding{raise("remote-segments-not-checked", note, s.At(where), "the partition has segments in the remote tier, and nothing among the inputs lists them: they were not checked", says("%s", why))}
+	return []finding.Finding{raise(finding.RemoteSegmentsNotChecked, note, s.At(where), "the partition has segments in the remote tier, and nothing among the inputs lists them: they were not checked", says("%s", why))}
 }
 
 // CachedIndex is a file in remote-log-index-cache and what reading it found.
@@ -189,7 +189,7 @@ func RemoteIndexCache(d *logdir.LogDir, name string, list []CachedIndex) []findi
 	if len(bad) == 0 {
 		return nil
 	}
-	f := raise("remote-index-cache-corrupt", warning, Subject{Broker: name}.At(bad[0].File), words.Count(len(bad), "cached index of a remote segment is", "cached indexes of remote segments are")+" invalid")
+	f := raise(finding.RemoteIndexCacheCorrupt, warning, Subject{Broker: name}.At(bad[0].File), words.Count(len(bad), "cached index of a remote segment is", "cached indexes of remote segments are")+" invalid")
 	f.Count = len(bad)
 	for _, x := range bad[:min(len(bad), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("%s: %s", x.File, x.Why))

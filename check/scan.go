@@ -52,7 +52,7 @@ func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	if d.RecoveryPoints != nil {
 		file = d.RecoveryPoints.File.Path
 	}
-	f := raise("recovery-will-scan", note, s.At(file), fmt.Sprintf("the next start reads %s in %s of %s before it serves them: .kafka_cleanshutdown is not there",
+	f := raise(finding.RecoveryWillScan, note, s.At(file), fmt.Sprintf("the next start reads %s in %s of %s before it serves them: .kafka_cleanshutdown is not there",
 		size(sum.bytes), words.Count(sum.segments, "segment", "segments"), words.Count(len(all), "partition", "partitions")))
 	f.Evidence = append(f.Evidence, says("most of it in %s: %s in %s, from its recovery point %d on", worst.dir.Dir, size(worst.bytes), words.Count(worst.segments, "segment", "segments"), recoveryPoint(d, worst.dir)))
 	switch {

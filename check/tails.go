@@ -116,12 +116,12 @@ func (v *view) zerosAtEnd(a replica.Anomaly) (kafka, next string) {
 func (v *view) tailFate(f *finding.Finding, a replica.Anomaly) {
 	kafka, next := "", ""
 	switch {
-	case f.Code == "zero-tail":
+	case f.Code == finding.ZeroTail:
 		if a.Kind == replica.BadChecksum { // the zeros begin inside it
 			a = *v.zeros
 		}
 		kafka, next = v.zeroTailFate(a)
-	case f.Code == "torn-tail" && v.marker() && v.last(a.Segment):
+	case f.Code == finding.TornTail && v.marker() && v.last(a.Segment):
 		kafka, next = v.tornBehindMarker(a)
 	}
 	if next != "" {

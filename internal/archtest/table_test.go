@@ -76,7 +76,7 @@ var product = rules{
 		"report/internal/history":   {"incident", "internal/narrate", "internal/spans", "internal/verdict", "internal/visible", "internal/words", "kraft", "logdir", "report/internal/page"},
 		"report/internal/inventory": {"commitment", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "replica", "report/internal/page"},
 		"report/internal/page":      {"broker", "commitment", "diff", "finding", "incident", "internal/kafkacmd", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "replica"},
-		"report/internal/recovery":  {"broker", "epoch", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir", "repair", "report/internal/page"},
+		"report/internal/recovery":  {"broker", "epoch", "finding", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir", "repair", "report/internal/page"},
 		"report/internal/restart":   {"broker", "commitment", "incident", "internal/kafkacmd", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "logdir", "report/internal/page"},
 		"internal/exit":             {},
 		"internal/shard": {
@@ -115,7 +115,7 @@ var product = rules{
 		"repair/internal/assemble":   {"batch", "broker", "checkpoint", "diff", "epoch", "incident", "internal/logread", "internal/placement", "internal/spans", "internal/words", "logdir", "manifest", "repair/internal/plan", "replica", "segment"},
 		"repair/internal/carve":      {"batch", "broker", "epoch", "incident", "internal/placement", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/plan", "segment"},
 		"repair/internal/epochfile":  {"checkpoint", "epoch", "incident", "internal/logread", "internal/words", "kraft", "logdir", "repair/internal/plan", "replica", "segment"},
-		"repair/internal/plan":       {"broker", "checkpoint", "internal/words", "manifest", "replica"},
+		"repair/internal/plan":       {"broker", "checkpoint", "finding", "internal/words", "manifest", "replica"},
 		"repair/internal/salvage":    {"broker", "diff", "epoch", "incident", "internal/logread", "internal/logseek", "internal/placement", "internal/spans", "internal/splice", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/plan", "replica"},
 		"repair/internal/logedit":    {"diff", "epoch", "finding", "incident", "internal/logread", "internal/placement", "internal/spans", "internal/splice", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/plan", "replica"},
 		"internal/splice":            {"epoch", "internal/logread", "internal/placement", "logdir", "replica"},

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"kafsck/diff"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/repair"
 	"kafsck/replica"
@@ -38,7 +39,7 @@ func Forks(p *incident.Partition) (forks []Fork) {
 func OpenForks(forks []Fork, plan *repair.Plan) []Fork {
 	open := map[string]bool{}
 	for _, l := range plan.Left {
-		open[l.Partition] = open[l.Partition] || l.Code == "divergence"
+		open[l.Partition] = open[l.Partition] || l.Code == string(finding.Divergence)
 	}
 	promises := map[string][]repair.Promise{}
 	for _, x := range plan.Promises {

@@ -189,11 +189,11 @@ func (q Question) FindingStatus(list []finding.Finding) Status {
 // Repeats reports whether a finding only repeats a loss, a divergence or a missing leader.
 func Repeats(p *incident.Partition, f *finding.Finding) bool {
 	switch f.Code {
-	case "divergence", "acked-records-only-on", "epoch-skips-committed-range", "replica-ahead-of-leader", "unclean-election-estimate":
+	case finding.Divergence, finding.AckedRecordsOnlyOn, finding.EpochSkipsCommittedRange, finding.ReplicaAheadOfLeader, finding.UncleanElectionEstimate:
 		return true // Options.Tell makes these from losses and divergences
-	case "leader-not-among-inputs":
+	case finding.LeaderNotAmongInputs:
 		return !p.Ruling.Judged
-	case "replica-far-behind-own-hw", "recovery-point-beyond-end", "active-segment-removed", "epoch-starts-beyond-end", "torn-tail", "zero-tail":
+	case finding.ReplicaFarBehindOwnHW, finding.RecoveryPointBeyondEnd, finding.ActiveSegmentRemoved, finding.EpochStartsBeyondEnd, finding.TornTail, finding.ZeroTail:
 		if f.At.From < 0 {
 			return false // no records are missing with it
 		}

@@ -17,7 +17,7 @@ type PlanHint struct {
 }
 
 // localDamage lists the findings that leave the rest of a log intact.
-var localDamage = []finding.Code{"batch-crc-mismatch", "batch-magic-unknown", "log-bytes-unreadable", "log-bytes-zeroed", "segment-gap"}
+var localDamage = []finding.Code{finding.BatchCRCMismatch, finding.BatchMagicUnknown, finding.LogBytesUnreadable, finding.LogBytesZeroed, finding.SegmentGap}
 
 // Add takes in one finding.
 func (h *PlanHint) Add(f *finding.Finding) {
@@ -29,7 +29,7 @@ func (h *PlanHint) Add(f *finding.Finding) {
 		return
 	}
 	h.Planned = true
-	h.Records = h.Records || f.Code == "inner-record-invalid"
+	h.Records = h.Records || f.Code == finding.InnerRecordInvalid
 	if f.Severity < finding.Damage || f.At.Partition == "" || !slices.Contains(localDamage, f.Code) {
 		return
 	}

@@ -185,7 +185,7 @@ func (t *StartTally) AddNode(b *incident.BrokerStart) StartEffects {
 // Add takes in a partition and returns the effects on all its directories.
 func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
 	var removed [][]incident.GoneRecords
-	stale := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == "metadata-stale" && f.Severity >= finding.Warning })
+	stale := slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.MetadataStale && f.Severity >= finding.Warning })
 	for _, ps := range p.Starts {
 		comesUp := ps.Outcome == broker.OK && ps.Start.Doubt == "" && ps.Start.MetadataLoss == ""
 		effects |= t.note(ps.Start.Broker, DirectoryEffects(ps)|StartStale.when(stale && comesUp))

@@ -25,7 +25,7 @@ func HotCopyStatus(p *incident.Partition) Status { return StatusOf(false, len(p.
 
 // DecodeStatus is Incomplete if some batches were too large to decode their records.
 func DecodeStatus(p *incident.Partition) Status {
-	return StatusOf(false, slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == "records-not-decoded" }))
+	return StatusOf(false, slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.RecordsNotDecoded }))
 }
 
 // CheckStatus is the status of a partition in kafsck check.

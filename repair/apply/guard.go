@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
+	"kafsck/finding"
 	"kafsck/logdir"
 	"kafsck/repair"
 )
@@ -90,7 +91,7 @@ func (x *run) sameIdentity(r *root) error {
 			if was.Malformed != nil || t != nil && t.edit.Op == repair.Write && t.edit.Text != nil && checkpoint.ParsePartitionMetadata([]byte(*t.edit.Text)).TopicID == was.TopicID {
 				continue
 			}
-			if t != nil && t.action.Confirm && slices.Contains(t.action.Findings, "topic-id-mismatch") && t.action.Kind == repair.WritePartitionMeta {
+			if t != nil && t.action.Confirm && slices.Contains(t.action.Findings, string(finding.TopicIDMismatch)) && t.action.Kind == repair.WritePartitionMeta {
 				continue // asked for, of a directory that its siblings contradict; the check of the result holds it against them
 			}
 			return nonsense("it changes the topic id of %s, %s, by which a cluster keeps the directory or deletes it", path.Join(r.Name, dir), was.TopicID)

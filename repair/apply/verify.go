@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/logdir"
 	"kafsck/repair"
@@ -254,7 +255,7 @@ func (l *layout) isLeft(id string) bool {
 // readsRecords reports whether an action on a root claims to mend what only shows inside of batches.
 func (x *run) readsRecords(r *root) bool {
 	return slices.ContainsFunc(x.l.todo, func(a *repair.Action) bool {
-		return x.l.roots[a.Root] == r && slices.Contains(a.Findings, "inner-record-invalid")
+		return x.l.roots[a.Root] == r && slices.Contains(a.Findings, string(finding.InnerRecordInvalid))
 	})
 }
 

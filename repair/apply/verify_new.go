@@ -49,17 +49,17 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 	if f.At.Partition == "" {
 		return false
 	}
-	if f.Code == "cleaner-stuck-before" || x.ofGap(r, f) { // the cause is a finding of its own
+	if f.Code == finding.CleanerStuckBefore || x.ofGap(r, f) { // the cause is a finding of its own
 		return true
 	}
-	if f.Code == "segment-gap" { // a segment was split there, or what went is held against the losses: verifyLosses
+	if f.Code == finding.SegmentGap { // a segment was split there, or what went is held against the losses: verifyLosses
 		return true
 	}
 	for _, a := range x.l.todo {
-		if x.l.roots[a.Root] == r && a.Partition == f.At.Partition && f.Code == "hanging-transaction" && (len(a.Transactions) > 0 || a.Committed != nil) {
+		if x.l.roots[a.Root] == r && a.Partition == f.At.Partition && f.Code == finding.HangingTransaction && (len(a.Transactions) > 0 || a.Committed != nil) {
 			return true
 		}
-		if x.l.roots[a.Root] == r && a.Partition == f.At.Partition && len(a.Loses) > 0 && (f.Code == "hanging-transaction" || f.At.From < 0 || f.At.To <= f.At.From || covers(x.l.loses(r, a.Dir), f.At.From, f.At.To)) {
+		if x.l.roots[a.Root] == r && a.Partition == f.At.Partition && len(a.Loses) > 0 && (f.Code == finding.HangingTransaction || f.At.From < 0 || f.At.To <= f.At.From || covers(x.l.loses(r, a.Dir), f.At.From, f.At.To)) {
 			return true
 		}
 	}
@@ -69,8 +69,8 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 // ofGap reports whether a finding may come of offsets that the plan leaves missing: a marker may be among
 // them, of which snapshots and transaction indexes know and the batches do not.
 func (x *run) ofGap(r *root, f *finding.Finding) bool {
-	return f.Code == "txnindex-mismatch" && slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
-		return (l.Code == "offset-gap" || l.Code == "segment-gap") && l.Partition == f.At.Partition && l.Root != nil && *l.Root == r.index
+	return f.Code == finding.TxnIndexMismatch && slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
+		return (l.Code == string(finding.OffsetGap) || l.Code == string(finding.SegmentGap)) && l.Partition == f.At.Partition && l.Root != nil && *l.Root == r.index
 	})
 }
 

@@ -74,7 +74,7 @@ func reportStuckFollowers(p *model.Partition) bool {
 				break
 			}
 		}
-		addRangeFinding(p, "leader-batch-bad-followers-stuck", finding.Loss, leader, a.From, leader.Log.LogEndOffset,
+		addRangeFinding(p, finding.LeaderBatchBadFollowersStuck, finding.Loss, leader, a.From, leader.Log.LogEndOffset,
 			fmt.Sprintf("all other replicas end at %d, where the log of %s is damaged: as followers they can never pass that, and only it holds %s", a.From, describeLeader(p), words.Offsets(a.To, leader.Log.LogEndOffset)),
 			model.Evidencef("%s position %d, %s bytes, %s: %s", leader.Log.Segments[a.Segment].Log.Path, a.Position, words.Comma(a.Length), words.Offsets(a.From, a.To), cmp.Or(a.Detail, "not readable")))
 		f := &p.Findings[len(p.Findings)-1]
@@ -136,7 +136,7 @@ func reportForks(p *model.Partition) {
 	if slices.ContainsFunc(p.Losses, func(l model.Loss) bool { return p.Pending(&l) && lossOverlaps(&l, first) }) {
 		summary += fmt.Sprintf("; broker %s still has them, in files that its next start deletes", p.Ruling.LeaderCopy.Broker.Name)
 	}
-	addRangeFinding(p, "divergence", severity, first.B, first.From, first.To, summary, evidence...)
+	addRangeFinding(p, finding.Divergence, severity, first.B, first.From, first.To, summary, evidence...)
 	p.Findings[len(p.Findings)-1].Count = n
 }
 
@@ -180,7 +180,7 @@ func reportCommittedLoss(p *model.Partition) {
 	if leader == nil || !leader.Readable() {
 		return
 	}
-	code := finding.Code("acked-records-only-on")
+	code := finding.AckedRecordsOnlyOn
 	var evidence []finding.Evidence
 	from, to, n := int64(-1), int64(-1), 0
 	var holder *model.Copy
@@ -201,7 +201,7 @@ func reportCommittedLoss(p *model.Partition) {
 			from, to = *l.From, *l.To
 			holder = copyOf(p, l)
 			if l.Cause != model.CauseUnclean && (leader.Log.HighWatermark == nil || *leader.Log.HighWatermark <= *l.From) && hasForkAt(p, *l.From) {
-				code = "epoch-skips-committed-range"
+				code = finding.EpochSkipsCommittedRange
 			}
 		}
 		to = max(to, *l.To)
@@ -220,7 +220,7 @@ func reportCommittedLoss(p *model.Partition) {
 		return
 	}
 	summary := fmt.Sprintf("committed records are gone from the log of %s and survive on other copies only: %s", describeLeader(p), words.Offsets(from, to))
-	if code == "epoch-skips-committed-range" {
+	if code == finding.EpochSkipsCommittedRange {
 		summary = fmt.Sprintf("a newer leader epoch begins at %d, below the high watermark of the one before: it replaced committed records at %s", from, words.Offsets(from, to))
 	}
 	addRangeFinding(p, code, finding.Loss, holder, from, to, summary, evidence...)
@@ -255,7 +255,7 @@ func notePendingSwap(p *model.Partition) {
 	for i := range p.Findings {
 		f := &p.Findings[i]
 		switch {
-		case f.Code != "interrupted-swap" || f.At.Broker != p.Ruling.LeaderCopy.Broker.Name:
+		case f.Code != finding.InterruptedSwap || f.At.Broker != p.Ruling.LeaderCopy.Broker.Name:
 		case len(others) > 0:
 			f.Evidence = append(f.Evidence, model.Evidencef("nothing is gone yet; such records are on %s as well", words.List(others)))
 		default:
@@ -322,14 +322,14 @@ func reportLeaderBehind(p *model.Partition) {
 		return
 	}
 	if !counts {
-		if !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == "divergence" }) {
-			addRangeFinding(p, "divergence", finding.Warning, longest.B, longest.From, longest.To,
+		if !slices.ContainsFunc(p.Findings, func(f finding.Finding) bool { return f.Code == finding.Divergence }) {
+			addRangeFinding(p, finding.Divergence, finding.Warning, longest.B, longest.From, longest.To,
 				fmt.Sprintf("broker %s holds %s, which the leader lacks; nothing proves that they were ever committed", longest.B.Broker.Name, words.Offsets(longest.From, longest.To)), evidence...)
 		}
 		return
 	}
 	if leader.Log.LatestEpoch() <= longest.B.Log.Lineage.Latest() {
-		addRangeFinding(p, "replica-ahead-of-leader", finding.Loss, longest.B, longest.From, longest.To,
+		addRangeFinding(p, finding.ReplicaAheadOfLeader, finding.Loss, longest.B, longest.From, longest.To,
 			fmt.Sprintf("broker %s holds %s offsets more than %s, in the newest epoch of both (%s): that log lost its tail", longest.B.Broker.Name, words.Comma(longest.To-longest.From), describeLeader(p), words.Offsets(longest.From, longest.To)), evidence...)
 		return
 	}
@@ -349,6 +349,6 @@ func reportLeaderBehind(p *model.Partition) {
 	} else {
 		estimate = append(estimate, model.Evidencef("acks=all with min.insync.replicas 2: 0 records, if these inputs include every replica"))
 	}
-	addRangeFinding(p, "unclean-election-estimate", finding.Loss, longest.B, longest.From, longest.To,
+	addRangeFinding(p, finding.UncleanElectionEstimate, finding.Loss, longest.B, longest.From, longest.To,
 		fmt.Sprintf("broker %s leads in epoch %d and lacks what other replicas wrote before it: up to %s records from offset %d on", leader.Broker.Name, leader.Log.LatestEpoch(), words.Comma(ends[0]-longest.From), longest.From), append(estimate, evidence...)...)
 }

@@ -108,7 +108,7 @@ func reportedElsewhere(list []finding.Finding, b *logdir.Broker, where string) b
 			return true
 		}
 	}
-	return path.Base(where) == "meta.properties" && slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Code == "cluster-id-mismatch" })
+	return path.Base(where) == "meta.properties" && slices.ContainsFunc(list, func(f finding.Finding) bool { return f.Code == finding.ClusterIDMismatch })
 }
 
 // escalate makes damage of the finding about the file that causes an effect. If there is none whose
@@ -124,7 +124,7 @@ func escalate(list []finding.Finding, at finding.Location, effect, why string, c
 			return list
 		}
 	}
-	const code = "start-unsafe"
+	const code = finding.StartUnsafe
 	return append(list, finding.Finding{Code: code, Severity: finding.Damage, Count: 1, At: at, Summary: effect + words.Prefixed(": ", why), Next: check.Next(code)})
 }
 

@@ -28,13 +28,13 @@ func CheckUnreadable(ctx context.Context, inc *model.Inputs, p *model.Partition)
 
 // fragmentCodes are the findings that depend on one segment only, and so hold for an incomplete log.
 var fragmentCodes = map[finding.Code]bool{
-	"batch-crc-mismatch": true, "batch-magic-unknown": true, "log-bytes-unreadable": true, "log-bytes-zeroed": true, "embedded-batch": true,
-	"duplicate-offsets": true, "batch-below-segment": true,
-	"inner-record-invalid": true, "batch-codec-unknown": true, "lz4-header-checksum-wrong": true, "lz4-legacy-checksum": true,
-	"max-timestamp-mismatch": true, "records-not-decoded": true,
-	"index-misaligned": true, "index-out-of-order": true, "timeindex-out-of-order": true, "index-points-nowhere": true,
-	"index-wrong-offset": true, "timeindex-wrong": true, "index-missing": true, "timeindex-missing": true,
-	"txnindex-malformed": true, "producer-snapshot-corrupt": true,
+	finding.BatchCRCMismatch: true, finding.BatchMagicUnknown: true, finding.LogBytesUnreadable: true, finding.LogBytesZeroed: true, finding.EmbeddedBatch: true,
+	finding.DuplicateOffsets: true, finding.BatchBelowSegment: true,
+	finding.InnerRecordInvalid: true, finding.BatchCodecUnknown: true, finding.LZ4HeaderChecksumWrong: true, finding.LZ4LegacyChecksum: true,
+	finding.MaxTimestampMismatch: true, finding.RecordsNotDecoded: true,
+	finding.IndexMisaligned: true, finding.IndexOutOfOrder: true, finding.TimeIndexOutOfOrder: true, finding.IndexPointsNowhere: true,
+	finding.IndexWrongOffset: true, finding.TimeIndexWrong: true, finding.IndexMissing: true, finding.TimeIndexMissing: true,
+	finding.TxnIndexMalformed: true, finding.ProducerSnapshotCorrupt: true,
 }
 
 // checkFragments checks what can be read of a directory whose log is incomplete. The

@@ -18,29 +18,29 @@ func withoutCopyArtifacts(p *model.Partition, c *model.Copy, list []finding.Find
 func isCopyArtifact(p *model.Partition, c *model.Copy, f *finding.Finding) bool {
 	from, to, active := segmentOf(c.Log, f.At.File)
 	switch f.Code {
-	case "replica-far-behind-own-hw", "recovery-point-beyond-end":
+	case finding.ReplicaFarBehindOwnHW, finding.RecoveryPointBeyondEnd:
 		return c.End != model.EndFinal
-	case "torn-tail", "zero-tail":
+	case finding.TornTail, finding.ZeroTail:
 		return c.End != model.EndFinal && c.Hot() && active
 	}
 	if !c.Hot() {
 		return false
 	}
 	switch f.Code {
-	case "active-segment-removed", "log-start-beyond-end", "producer-snapshot-beyond-end":
+	case finding.ActiveSegmentRemoved, finding.LogStartBeyondEnd, finding.ProducerSnapshotBeyondEnd:
 		return c.End != model.EndFinal
-	case "cleaner-position-out-of-range", "partial-rename", "index-orphan":
+	case finding.CleanerPositionOutOfRange, finding.PartialRename, finding.IndexOrphan:
 		return true // records that are missing with them show as a gap or a short log
-	case "segment-gap":
+	case finding.SegmentGap:
 		return !slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
 			return a.Kind == replica.SegmentGap && !compare.DeletedMeanwhile(p, c, a.From, a.To)
 		})
-	case "interrupted-swap":
+	case finding.InterruptedSwap:
 		return compare.CleanedMeanwhile(p, c, from, to)
-	case "index-points-nowhere", "index-wrong-offset", "timeindex-wrong", "index-span-missing", "index-full-of-zeros", "timeindex-full-of-zeros",
-		"zero-capacity-index", "index-not-trimmed", "txnindex-mismatch", "txn-data-without-marker", "producer-snapshot-content":
+	case finding.IndexPointsNowhere, finding.IndexWrongOffset, finding.TimeIndexWrong, finding.IndexSpanMissing, finding.IndexFullOfZeros, finding.TimeIndexFullOfZeros,
+		finding.ZeroCapacityIndex, finding.IndexNotTrimmed, finding.TxnIndexMismatch, finding.TxnDataWithoutMarker, finding.ProducerSnapshotContent:
 		return active || c.State != replica.Live || compare.CleanedMeanwhile(p, c, from, to)
-	case "partition-metadata-missing", "epoch-file-missing":
+	case finding.PartitionMetadataMissing, finding.EpochFileMissing:
 		// The directory was being created or removed.
 		return c.Log.Empty() || p.Metadata.Removed || p.Metadata.Last() != nil && !slices.Contains(p.Metadata.Last().Replicas, c.Broker.ID)
 	}

@@ -48,7 +48,7 @@ func CheckInputs(inc *model.Inputs) []finding.Finding {
 	}
 	whole := check.Case(inc.Case, inc.Options.Match, known)
 	addSameTopicEvidence(inc, whole)
-	if !slices.ContainsFunc(whole, func(f finding.Finding) bool { return f.Code == "cluster-id-mismatch" }) {
+	if !slices.ContainsFunc(whole, func(f finding.Finding) bool { return f.Code == finding.ClusterIDMismatch }) {
 		whole = append(whole, quorum.SplitClusterFindings(inc)...)
 	}
 	out = append(out, whole...)

@@ -61,7 +61,7 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 func markUnfillableGaps(p *model.Partition) {
 	for i := range p.Findings {
 		f := &p.Findings[i]
-		if f.Code == "segment-gap" || f.Code == "offset-gap" || f.Code == "index-orphan" && f.Severity == finding.Loss {
+		if f.Code == finding.SegmentGap || f.Code == finding.OffsetGap || f.Code == finding.IndexOrphan && f.Severity == finding.Loss {
 			whole, _, _ := holdersOf(p, f.At.Broker, f.At.From, f.At.To)
 			f.Unrepairable = len(whole) == 0 && !anyWhole(p, f)
 		}
@@ -75,9 +75,9 @@ func addHolderEvidence(p *model.Partition) {
 	}
 	for i := range p.Findings {
 		f := &p.Findings[i]
-		gap := f.Code == "segment-gap" || f.Code == "offset-gap"
+		gap := f.Code == finding.SegmentGap || f.Code == finding.OffsetGap
 		switch f.Code {
-		case "batch-crc-mismatch", "batch-magic-unknown", "log-bytes-unreadable", "log-bytes-zeroed":
+		case finding.BatchCRCMismatch, finding.BatchMagicUnknown, finding.LogBytesUnreadable, finding.LogBytesZeroed:
 		default:
 			if !gap {
 				continue
@@ -219,12 +219,12 @@ func checkDirectories(inc *model.Inputs, p *model.Partition) {
 		case model.OtherCopyOfBroker(p, c), dir != nil && dir.Renamed:
 			// Discovery has noted the copy; a renamed directory is a foreign-directory.
 		case c.Extra:
-			addFinding(p, "duplicate-partition-dirs", finding.Damage, c.Broker.Name, c.Dir,
+			addFinding(p, finding.DuplicatePartitionDirs, finding.Damage, c.Broker.Name, c.Dir,
 				fmt.Sprintf("broker %s has a second live directory of %s; a broker does not start with both", c.Broker.Name, p.Name), "")
 			addEvidence(p, describeCopy(live[c.Broker]), describeCopy(c))
 			adviseOnDuplicates(p, live[c.Broker], c, inc.Options.FilesOnly)
 		case c.State == replica.Future && live[c.Broker] != nil:
-			addFinding(p, "duplicate-partition-dirs", finding.Note, c.Broker.Name, c.Dir,
+			addFinding(p, finding.DuplicatePartitionDirs, finding.Note, c.Broker.Name, c.Dir,
 				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "nothing: the broker keeps copying and swaps the directories when it is done")
 			addEvidence(p, describeCopy(live[c.Broker]), describeCopy(c))
 		case c.State == replica.Stray || c.State == replica.Delete:
@@ -233,14 +233,14 @@ func checkDirectories(inc *model.Inputs, p *model.Partition) {
 	}
 	switch {
 	case p.Metadata.Owner != "":
-		addFinding(p, "topic-id-mismatch", finding.Damage, "", "",
+		addFinding(p, finding.TopicIDMismatch, finding.Damage, "", "",
 			fmt.Sprintf("in the metadata %s is the topic id of %s: partition.metadata was copied or edited", p.TopicID, p.Metadata.Owner), copiedIDNext)
 		p.Findings[len(p.Findings)-1].Kafka = copiedIDKafka
 		for _, c := range p.Copies {
 			addEvidence(p, model.Evidencef("broker %s: %s", c.Broker.Name, c.Dir))
 		}
 	case p.Metadata.Foreign && slices.ContainsFunc(p.Copies, func(c *model.Copy) bool { return c.State == replica.Live || c.State == replica.Future }):
-		addFinding(p, "topic-id-mismatch", finding.Warning, "", "",
+		addFinding(p, finding.TopicIDMismatch, finding.Warning, "", "",
 			fmt.Sprintf("the metadata lists %s with a topic id other than %s: these directories belong to another topic of the same name, and a broker sets them aside as -stray", p.Topic, p.TopicID), "")
 		for _, c := range p.Copies {
 			addEvidence(p, model.Evidencef("broker %s: %s", c.Broker.Name, c.Dir))
@@ -252,17 +252,17 @@ func checkDirectories(inc *model.Inputs, p *model.Partition) {
 		severity = finding.Note
 	}
 	if p.Stale && p.Metadata.Topic == nil && p.TopicID != "" && quorum.KnowsAllTopics(inc, p.Cluster) {
-		addFinding(p, "metadata-stale", finding.Warning, "", "", "no voter knows this topic, so the next start renames its directories to -stray",
+		addFinding(p, finding.MetadataStale, finding.Warning, "", "", "no voter knows this topic, so the next start renames its directories to -stray",
 			"If the topic was not deleted, the quorum has lost metadata: copy every node before any start. kafsck export saves the records.")
 	} else if p.Stale {
-		addFinding(p, "metadata-stale", severity, "", "",
+		addFinding(p, finding.MetadataStale, severity, "", "",
 			fmt.Sprintf("%s: %s (newest epoch in the logs: %d); the leader is a guess", p.Name, compare.WhyStale(p), p.LatestEpoch()), "")
 	}
 	if !p.Ruling.Judged && p.Ruling.Reason != "" && p.Ruling.Leader != nil {
 		if brokersWithData(inc) <= 1 {
 			severity = finding.Note // one broker's disk alone is normal use
 		}
-		addFinding(p, "leader-not-among-inputs", severity, p.Ruling.Leader.Name, "", p.Ruling.Reason,
+		addFinding(p, finding.LeaderNotAmongInputs, severity, p.Ruling.Leader.Name, "", p.Ruling.Reason,
 			fmt.Sprintf("copy broker %s's log directory and add it", p.Ruling.Leader.Name))
 	}
 }
@@ -274,20 +274,20 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	}
 	end := c.Log.LogEndOffset
 	if c.State == replica.Stray && live != nil && live.Readable() && end > live.Log.LogEndOffset && p.TopicID != "" && !inc.Options.FilesOnly {
-		addFinding(p, "leftover-directory", finding.Loss, c.Broker.Name, c.Dir,
+		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the -stray directory is of the same topic and reaches %d, the live one ends at %d: no broker serves the range between", end, live.Log.LogEndOffset),
 			fmt.Sprintf("Copy this directory, and save %s, which the live one lacks (kafsck dump --records), before anybody deletes it. No plan removes it.", words.Offsets(live.Log.LogEndOffset, end)))
 		addEvidence(p, describeCopy(live), describeCopy(c))
 		return
 	}
 	if c.State == replica.Delete && live != nil && live.Readable() && p.TopicID != "" && !inc.Options.FilesOnly && reachesFurthest(p, end) {
-		addFinding(p, "leftover-directory", finding.Loss, c.Broker.Name, c.Dir,
+		addFinding(p, finding.LeftoverDirectory, finding.Loss, c.Broker.Name, c.Dir,
 			fmt.Sprintf("the -delete directory is of the same topic and reaches %d, which no live copy among the inputs does: the next start deletes it", end), "Copy the directory away before the broker starts: kafsck dump --records shows what it holds beyond the live ones.")
 		addEvidence(p, describeCopy(live), describeCopy(c))
 		return
 	}
 	if live == nil && isAssigned(p, c) {
-		addFinding(p, "leftover-directory", finding.Warning, c.Broker.Name, c.Dir,
+		addFinding(p, finding.LeftoverDirectory, finding.Warning, c.Broker.Name, c.Dir,
 			fmt.Sprintf("in the cluster metadata the topic exists and broker %s has a replica of it, but its only directory there is a %s one", c.Broker.Name, c.State),
 			"It is all that this broker has of the partition: a start makes an empty directory and fetches everything again. If no other replica reaches as far (kafsck ls, kafsck diff), save what it holds first (kafsck dump --records).")
 		addEvidence(p, describeCopy(c))
@@ -297,7 +297,7 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	if c.State == replica.Delete {
 		what = "deletes it soon after its start"
 	}
-	addFinding(p, "leftover-directory", finding.Note, c.Broker.Name, c.Dir, fmt.Sprintf("a %s directory is left; a broker %s", c.State, what), "")
+	addFinding(p, finding.LeftoverDirectory, finding.Note, c.Broker.Name, c.Dir, fmt.Sprintf("a %s directory is left; a broker %s", c.State, what), "")
 	addEvidence(p, describeCopy(c))
 }
 

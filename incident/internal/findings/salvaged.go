@@ -19,7 +19,7 @@ func markSalvageGaps(inc *model.Inputs, p *model.Partition) {
 			continue
 		}
 		for i := range p.Findings {
-			if f := &p.Findings[i]; f.At.Broker == c.Broker.Name && (f.Code == "offset-gap" || f.Code == "segment-gap") {
+			if f := &p.Findings[i]; f.At.Broker == c.Broker.Name && (f.Code == finding.OffsetGap || f.Code == finding.SegmentGap) {
 				markListedGap(f, gaps)
 			}
 		}

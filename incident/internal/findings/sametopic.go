@@ -168,7 +168,7 @@ func sameTopic(inc *model.Inputs, odd *logdir.Partition) *finding.Evidence {
 func addSameTopicEvidence(inc *model.Inputs, list []finding.Finding) {
 	for i := range list {
 		f := &list[i]
-		if f.Code != "topic-id-mismatch" {
+		if f.Code != finding.TopicIDMismatch {
 			continue
 		}
 		for p := range inc.Case.AllPartitions() {

@@ -71,7 +71,7 @@ func interruptedSwap(ctx context.Context, inc *model.Inputs, p *model.Partition,
 }
 
 func swapFinding(s check.Subject, severity finding.Severity, f *logdir.File, summary string) finding.Finding {
-	return finding.Finding{Code: "interrupted-swap", Severity: severity, At: s.At(f.Path), Count: 1, Summary: summary, Next: check.Next("interrupted-swap")}
+	return finding.Finding{Code: finding.InterruptedSwap, Severity: severity, At: s.At(f.Path), Count: 1, Summary: summary, Next: check.Next(finding.InterruptedSwap)}
 }
 
 // swapIncomplete: LogLoader.removeTempFilesAndCollectSwapFiles.

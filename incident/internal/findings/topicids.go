@@ -63,7 +63,7 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 			text = fmt.Sprintf("%s and %d more", strings.Join(reported, ", "), n)
 		}
 		odd := list[len(list)-1]
-		f := finding.Finding{Code: "topic-id-mismatch", Severity: finding.Damage, Count: 1, Kafka: copiedIDKafka, Next: copiedIDNext,
+		f := finding.Finding{Code: finding.TopicIDMismatch, Severity: finding.Damage, Count: 1, Kafka: copiedIDKafka, Next: copiedIDNext,
 			At:      finding.Location{Partition: odd.Name(), TopicID: id.String(), Broker: cl.BrokerRefs[odd.LogDir.Broker].Name, File: odd.MetaFile.Path, Position: -1, Length: -1, From: -1, To: -1, Epoch: -1},
 			Summary: fmt.Sprintf("directories of %d topics share a topic id, %s (%s): partition.metadata was copied or edited", len(names), id, text)}
 		for _, name := range reported {

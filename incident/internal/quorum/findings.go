@@ -34,7 +34,7 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 			} else if s.end < s.reached {
 				summary = "the metadata log lacks " + words.Offsets(s.end, s.reached) + ", which the files beside it prove it had: segments were removed, cut short or left out of the copy"
 			}
-			list = append(list, finding.Finding{Code: "metadata-log-damaged", Severity: finding.Warning, Count: 1, At: check.Subject{Broker: name}.At(s.dir.Dir), Summary: summary, Next: check.Next("metadata-log-damaged")})
+			list = append(list, finding.Finding{Code: finding.MetadataLogDamaged, Severity: finding.Warning, Count: 1, At: check.Subject{Broker: name}.At(s.dir.Dir), Summary: summary, Next: check.Next(finding.MetadataLogDamaged)})
 		}
 		for i := range list {
 			switch f := &list[i]; {
@@ -44,7 +44,7 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 				if slices.ContainsFunc(Restores(inc), func(r MetadataRestore) bool { return r.Target.Broker == b && r.Refusal == "" }) {
 					f.Next += " kafsck repair plan restores this node from the newest sound files."
 				}
-			case f.Code == "voter-directory-mismatch" && !fatal && unknownVoterDirectory(cl, b).certain:
+			case f.Code == finding.VoterDirectoryMismatch && !fatal && unknownVoterDirectory(cl, b).certain:
 				f.Next = fmt.Sprintf("Without a leader no voter can be removed or added. If this is the voter's own metadata directory, set directory.id=%s in its meta.properties.", voterDirectory(cl.Metadata, b.ID))
 			case b.IDKnown && slices.Equal(voters, []int32{b.ID}) && strings.HasPrefix(string(f.Code), "metadata-") && f.Severity >= finding.Damage:
 				f.Next = "This is the only voter, so it cannot fetch the metadata again: never remove its __cluster_metadata-0. Save a copy before any start. A damaged snapshot can be moved away if an older one is whole and the log continues from it. " + lastCopies(cl, nil, b)
@@ -55,7 +55,7 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 }
 
 func reportsMetadataLoss(f *finding.Finding) bool {
-	return f.Code == "metadata-log-damaged" || f.Code == "voter-lost-state"
+	return f.Code == finding.MetadataLogDamaged || f.Code == finding.VoterLostState
 }
 
 // explain gives a finding about a voter's metadata the consequence for the whole cluster.
@@ -118,7 +118,7 @@ func SplitClusterFindings(inc *model.Inputs) (out []finding.Finding) {
 		}
 		for _, b := range cl.Brokers {
 			name := cl.BrokerRefs[b].Name
-			out = append(out, finding.Finding{Code: "cluster-id-mismatch", Severity: finding.Damage, Count: 1, At: check.Subject{Broker: name}.At(path.Join(b.Dirs[0].Path, "meta.properties")),
+			out = append(out, finding.Finding{Code: finding.ClusterIDMismatch, Severity: finding.Damage, Count: 1, At: check.Subject{Broker: name}.At(path.Join(b.Dirs[0].Path, "meta.properties")),
 				Summary: fmt.Sprintf("node %s has cluster.id %s, but %s", name, cl.ID, fact),
 				Kafka:   "Controllers reject nodes with another cluster id (INCONSISTENT_CLUSTER_ID).",
 				Next:    next})

@@ -17,7 +17,7 @@ import (
 func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker, d *logdir.LogDir, list []finding.Finding) {
 	for i := range list {
 		f := &list[i]
-		if f.Severity == finding.Note || f.Code != "meta-properties-missing" && f.Code != "meta-properties-malformed" {
+		if f.Severity == finding.Note || f.Code != finding.MetaPropertiesMissing && f.Code != finding.MetaPropertiesMalformed {
 			continue
 		}
 		for _, o := range b.Dirs {

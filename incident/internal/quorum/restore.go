@@ -79,7 +79,7 @@ func newestSoundMetadata(inc *model.Inputs, cl *model.Cluster) (best *model.Meta
 		c := &cl.MetadataCopies[i]
 		s, ok := metadataAfterStart(inc, cl, c.Dir.LogDir.Broker)
 		reached = max(reached, s.reached)
-		conflict := slices.ContainsFunc(check.MetadataSnapshots(c.Dir, "", c.Log, nil), func(f finding.Finding) bool { return f.Code == "metadata-snapshot-conflict" })
+		conflict := slices.ContainsFunc(check.MetadataSnapshots(c.Dir, "", c.Log, nil), func(f finding.Finding) bool { return f.Code == finding.MetadataSnapshotConflict })
 		sound := ok && !s.lost() && !conflict && hasWholeState(c.Log) && len(check.MetadataLog(c.Dir, "", c.Log)) == 0
 		if sound && (best == nil || newerMetadata(c.Log, best.Log)) {
 			best = c

@@ -13,7 +13,7 @@ import (
 )
 
 // HangingTransaction is the code of a transaction that nothing will end.
-const HangingTransaction finding.Code = "hanging-transaction"
+const HangingTransaction finding.Code = finding.HangingTransaction
 
 // maxHangingFindings bounds the findings of one copy; the last one counts the rest.
 const maxHangingFindings = 100

@@ -29,10 +29,10 @@ func (w *dirPlanner) fixCheckpointLines() {
 		what    string
 		because string
 	}{
-		{"log-start-beyond-end", plan.LogStarts, first, "the base offset of the first segment", "the records exist, and with this line the next start would delete them all"},
-		{"log-start-negative", plan.LogStarts, first, "the base offset of the first segment", "no log starts below 0"},
-		{"recovery-point-beyond-end", plan.RecoveryPoints, w.end, "the log end", "no record was flushed above the log end"},
-		{"cleaner-position-out-of-range", plan.CleanerOffsets, w.log.LogStartOffset, "the log start", "the cleaner restarts there, which only costs time"},
+		{finding.LogStartBeyondEnd, plan.LogStarts, first, "the base offset of the first segment", "the records exist, and with this line the next start would delete them all"},
+		{finding.LogStartNegative, plan.LogStarts, first, "the base offset of the first segment", "no log starts below 0"},
+		{finding.RecoveryPointBeyondEnd, plan.RecoveryPoints, w.end, "the log end", "no record was flushed above the log end"},
+		{finding.CleanerPositionOutOfRange, plan.CleanerOffsets, w.log.LogStartOffset, "the log start", "the cleaner restarts there, which only costs time"},
 	} {
 		list := w.findingsIn(w.dir, l.code)
 		if len(list) == 0 || w.lines[lineKey{w.t, l.name, w.dir.Topic, w.dir.Partition}] {
@@ -70,7 +70,7 @@ func (b *builder) planLogDirs() {
 // raiseRecoveryPoints shortens the next start: a log whose batches, indexes and snapshots were all verified
 // without a finding gets its recovery point at the log end.
 func (b *builder) raiseRecoveryPoints(t *assemble.Target) {
-	list := b.findingsOfRoot(t, "recovery-will-scan")
+	list := b.findingsOfRoot(t, finding.RecoveryWillScan)
 	if len(list) == 0 || t.Dir.CleanShutdown || t.Dir.RecoveryPoints == nil || t.Dir.RecoveryPoints.Malformed != nil || b.writes(t, plan.RecoveryPoints) {
 		return
 	}
@@ -102,10 +102,10 @@ func (b *builder) rewriteCheckpoints(t *assemble.Target) {
 		file *logdir.CheckpointFile
 		how  string
 	}{
-		{"recovery-point-file-malformed", plan.RecoveryPoints, t.Dir.RecoveryPoints, "a partition without a plausible line is recovered from its last segment"},
-		{"watermark-file-malformed", plan.HighWatermarks, t.Dir.HighWatermarks, "a partition without a plausible line gets none; replication restores its high watermark"},
-		{"log-start-file-malformed", plan.LogStarts, t.Dir.LogStarts, "a partition without a plausible line starts where its epoch file and another replica agree, or else at its first segment, whose deleted records are then served again"},
-		{"cleaner-file-malformed", plan.CleanerOffsets, t.Dir.CleanerOffsets, "a partition without a line is cleaned from its start"},
+		{finding.RecoveryPointFileMalformed, plan.RecoveryPoints, t.Dir.RecoveryPoints, "a partition without a plausible line is recovered from its last segment"},
+		{finding.WatermarkFileMalformed, plan.HighWatermarks, t.Dir.HighWatermarks, "a partition without a plausible line gets none; replication restores its high watermark"},
+		{finding.LogStartFileMalformed, plan.LogStarts, t.Dir.LogStarts, "a partition without a plausible line starts where its epoch file and another replica agree, or else at its first segment, whose deleted records are then served again"},
+		{finding.CleanerFileMalformed, plan.CleanerOffsets, t.Dir.CleanerOffsets, "a partition without a line is cleaned from its start"},
 	} {
 		list := b.findingsOfRoot(t, c.code)
 		if len(list) == 0 || c.file == nil {
@@ -160,9 +160,9 @@ func (b *builder) removeStaleLines(t *assemble.Target) {
 		if c.file == nil || c.file.Malformed != nil || t.Dir.Incomplete {
 			continue
 		}
-		list := b.findingsOfRoot(t, "checkpoint-entry-orphan")
+		list := b.findingsOfRoot(t, finding.CheckpointEntryOrphan)
 		if c.name == plan.CleanerOffsets {
-			list = append(list, b.findingsOfRoot(t, "cleaner-checkpoint-for-foreign-partition")...)
+			list = append(list, b.findingsOfRoot(t, finding.CleanerCheckpointForForeignPartition)...)
 		}
 		list = slices.DeleteFunc(list, func(x *locatedFinding) bool {
 			return !strings.Contains(x.At.File+" "+x.Summary+fmt.Sprint(x.Evidence), c.name)

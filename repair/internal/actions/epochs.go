@@ -14,7 +14,7 @@ import (
 )
 
 // epochCodes are the findings that a new leader-epoch-checkpoint repairs.
-var epochCodes = []finding.Code{"epoch-file-malformed", "epoch-file-not-monotonic", "epoch-file-on-legacy-format", "epoch-range-missing", "epoch-start-wrong", "epoch-file-of-sibling", "epoch-batches-missing", "epoch-file-missing"}
+var epochCodes = []finding.Code{finding.EpochFileMalformed, finding.EpochFileNotMonotonic, finding.EpochFileOnLegacyFormat, finding.EpochRangeMissing, finding.EpochStartWrong, finding.EpochFileOfSibling, finding.EpochBatchesMissing, finding.EpochFileMissing}
 
 // rewriteEpochs regenerates leader-epoch-checkpoint if it has a finding and Kafka would load different epochs.
 func (w *dirPlanner) rewriteEpochs() {

@@ -19,7 +19,7 @@ import (
 // writePartitionMeta writes partition.metadata with the topic id that the other replicas or the metadata
 // know.
 func (w *dirPlanner) writePartitionMeta() {
-	list := w.findingsIn(w.dir, "partition-metadata-missing", "partition-metadata-malformed")
+	list := w.findingsIn(w.dir, finding.PartitionMetadataMissing, finding.PartitionMetadataMalformed)
 	if len(list) == 0 || w.p.TopicID == "" {
 		return
 	}
@@ -43,7 +43,7 @@ func (w *dirPlanner) writePartitionMeta() {
 // fixTopicIDs gives a directory the topic id of the majority of its siblings, if all shared records are equal. A
 // wrong id makes the cluster delete the directory, so this needs confirmation.
 func (b *builder) fixTopicIDs(t *assemble.Target) {
-	for _, x := range b.findingsOfRoot(t, "topic-id-mismatch") {
+	for _, x := range b.findingsOfRoot(t, finding.TopicIDMismatch) {
 		own := x.dir
 		if own == nil || own.State != logdir.Live || !own.HasTopicID || own.MetaFile == nil || own.MetaFile.Path != x.At.File || x.Severity < finding.Damage {
 			continue
@@ -81,7 +81,7 @@ func (b *builder) fixTopicIDs(t *assemble.Target) {
 
 // writeMetaProperties writes meta.properties from another disk of the same broker.
 func (b *builder) writeMetaProperties(t *assemble.Target) {
-	list := b.findingsOfRoot(t, "meta-properties-missing", "meta-properties-malformed")
+	list := b.findingsOfRoot(t, finding.MetaPropertiesMissing, finding.MetaPropertiesMalformed)
 	if len(list) == 0 {
 		return
 	}
@@ -119,7 +119,7 @@ func sameBroker(a, b *logdir.LogDir) bool {
 
 // moveDirsAside removes foreign, leftover and duplicate directories from a log directory.
 func (b *builder) moveDirsAside(t *assemble.Target) {
-	for _, x := range b.findingsOfRoot(t, "foreign-directory") {
+	for _, x := range b.findingsOfRoot(t, finding.ForeignDirectory) {
 		var edits []plan.Edit
 		for _, f := range t.Dir.Unknown {
 			if f.Mode.IsDir() && (f.Path == x.At.File || x.Count > 1 && f.Kind != logdir.KindRemoteIndexCache) && f.Kind == logdir.KindOther {
@@ -132,14 +132,14 @@ func (b *builder) moveDirsAside(t *assemble.Target) {
 		b.addAction(t, nil, plan.Action{Kind: plan.MoveAside, Does: words.List(fileNames(edits)) + " is moved out of the log directory, with its contents", Why: worstSummary([]*locatedFinding{x}) + "; a broker refuses to start with it",
 			Undo: "its contents are in lost+found", Edits: edits}, []*locatedFinding{x})
 	}
-	for _, x := range b.findingsOfRoot(t, "leftover-directory") {
+	for _, x := range b.findingsOfRoot(t, finding.LeftoverDirectory) {
 		if x.Severity >= finding.Loss || x.dir == nil || x.dir.State == logdir.Live {
 			continue
 		}
 		b.addAction(t, x.dir, plan.Action{Kind: plan.MoveAside, Confirm: true, Does: assemble.DirName(x.dir) + " is moved out of the log directory", Why: worstSummary([]*locatedFinding{x}) + "; it may still be wanted, so you must decide",
 			Undo: "its contents are in lost+found", Edits: []plan.Edit{{Op: plan.Remove, File: assemble.DirName(x.dir)}}}, []*locatedFinding{x})
 	}
-	for _, x := range b.findingsOfRoot(t, "duplicate-partition-dirs") {
+	for _, x := range b.findingsOfRoot(t, finding.DuplicatePartitionDirs) {
 		switch {
 		case x.Severity > finding.Note:
 			b.moveDuplicateAside(x)
@@ -248,7 +248,7 @@ func (f *dirFacts) lossesIfRemoved() []plan.PlanLoss {
 
 // cleanRemoteCache removes corrupt files from remote-log-index-cache. The broker fetches them again.
 func (b *builder) cleanRemoteCache(t *assemble.Target) {
-	list := b.findingsOfRoot(t, "remote-index-cache-corrupt")
+	list := b.findingsOfRoot(t, finding.RemoteIndexCacheCorrupt)
 	var edits []plan.Edit
 	for _, x := range list {
 		at := strings.Index(x.At.File, "remote-log-index-cache/")
@@ -265,7 +265,7 @@ func (b *builder) cleanRemoteCache(t *assemble.Target) {
 
 // removeTempFiles removes the leftovers of unfinished writes.
 func (w *dirPlanner) removeTempFiles() {
-	list := w.findingsIn(w.dir, "tmp-file-leftover")
+	list := w.findingsIn(w.dir, finding.TmpFileLeftover)
 	var edits []plan.Edit
 	if len(list) > 0 {
 		for _, f := range w.dir.Unknown {

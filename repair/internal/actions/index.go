@@ -21,7 +21,7 @@ var indexKinds = map[string]plan.Kind{".index": plan.RebuildIndex, ".timeindex":
 
 // rebuildIndexes rebuilds index files from their .log, one action for each kind of file.
 func (w *dirPlanner) rebuildIndexes() {
-	if w.swapping() || len(w.findingsIn(w.dir, "segment-offset-overflow")) > 0 {
+	if w.swapping() || len(w.findingsIn(w.dir, finding.SegmentOffsetOverflow)) > 0 {
 		return // splitting a segment rebuilds its indexes
 	}
 	var list []*locatedFinding
@@ -80,7 +80,7 @@ func (w *dirPlanner) rebuildIndexes() {
 		if stay {
 			// The finding remains for the empty segments, which need no action.
 			answers = slices.DeleteFunc(answers, func(x *locatedFinding) bool {
-				if x.Code == "index-missing" || x.Code == "timeindex-missing" {
+				if x.Code == finding.IndexMissing || x.Code == finding.TimeIndexMissing {
 					x.answered = true
 					return true
 				}
@@ -98,12 +98,12 @@ func (w *dirPlanner) rebuildIndexes() {
 	}
 
 	if len(orphans) > 0 {
-		zeroCapacity := slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return x.Code != "zero-capacity-index" })
+		zeroCapacity := slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return x.Code != finding.ZeroCapacityIndex })
 		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: "removes the index files of an empty segment: " + listFiles(orphans), Why: cmp.Or(w.indexWhy(zeroCapacity, faults, orphans), "they refer to batches that the .log does not have") + "; the broker recreates them at its next start (after a clean shutdown it logs a harmless ERROR that it could not find them)",
 			Undo: "the files are in lost+found", Edits: orphans}, zeroCapacity)
 	}
 	if e := w.removeOrphans(); len(e) > 0 {
-		list := slices.DeleteFunc(w.findingsIn(w.dir, "index-orphan"), func(x *locatedFinding) bool { return x.Severity >= finding.Loss })
+		list := slices.DeleteFunc(w.findingsIn(w.dir, finding.IndexOrphan), func(x *locatedFinding) bool { return x.Severity >= finding.Loss })
 		w.addAction(w.t, w.dir, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(e), "index file", "index files") + " without a .log: " + listFiles(e), Why: summaryOr(list, "there is no .log beside them") + "; a broker deletes them at its start",
 			Undo: "the files are in lost+found", Edits: e}, list)
 	}
@@ -159,7 +159,7 @@ func (w *dirPlanner) emptySegment(base int64) bool {
 
 // removeOrphans returns edits that remove indexes without a .log, unless they indicate lost records.
 func (w *dirPlanner) removeOrphans() []plan.Edit {
-	if !slices.ContainsFunc(w.findingsIn(w.dir, "index-orphan"), func(x *locatedFinding) bool { return x.Severity < finding.Loss }) {
+	if !slices.ContainsFunc(w.findingsIn(w.dir, finding.IndexOrphan), func(x *locatedFinding) bool { return x.Severity < finding.Loss }) {
 		return nil
 	}
 	var out []plan.Edit

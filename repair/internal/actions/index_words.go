@@ -17,24 +17,24 @@ var indexFindings = map[finding.Code]struct {
 	kind      replica.AnomalyKind
 	one, many string
 }{
-	"index-missing":           {replica.IndexMissing, "1 segment has no *", "# segments have no *"},
-	"timeindex-missing":       {replica.TimeIndexMissing, "1 segment has no *", "# segments have no *"},
-	"timeindex-empty":         {replica.TimeIndexEmpty, "1 * of a closed segment has no entry", "# * files of closed segments have no entry"},
-	"index-misaligned":        {replica.IndexMisaligned, "the size of 1 * is not a multiple of the entry size", "the sizes of # * files are not multiples of the entry size"},
-	"index-not-trimmed":       {replica.IndexNotTrimmed, "1 * has its preallocated size", "# * files have their preallocated size"},
-	"index-full-of-zeros":     {replica.IndexFullOfZeros, "1 * is full of zeros and holds no entry", "# * files are full of zeros and hold no entry"},
-	"timeindex-full-of-zeros": {replica.TimeIndexFullOfZeros, "1 * is full of zeros and holds no entry", "# * files are full of zeros and hold no entry"},
-	"zero-capacity-index":     {replica.ZeroCapacityIndex, "1 * has 0 bytes, and no room for an entry", "# * files have 0 bytes, and no room for an entry"},
-	"index-stale-entries":     {replica.IndexStale, "1 * keeps entries from before a truncation", "# * files keep entries from before a truncation"},
-	"index-out-of-order":      {replica.IndexOutOfOrder, "entries of 1 * do not ascend", "entries of # * files do not ascend"},
-	"timeindex-out-of-order":  {replica.TimeIndexOutOfOrder, "entries of 1 * do not ascend", "entries of # * files do not ascend"},
-	"index-points-nowhere":    {replica.IndexPointsNowhere, "entries of 1 * point to no batch", "entries of # * files point to no batch"},
-	"index-wrong-offset":      {replica.IndexWrongOffset, "entries of 1 * have offsets that their batches do not have", "entries of # * files have offsets that their batches do not have"},
-	"timeindex-wrong":         {replica.TimeIndexWrong, "entries of 1 * contradict the batches", "entries of # * files contradict the batches"},
-	"index-span-missing":      {replica.IndexSpanMissing, "1 * has no entry for a part of its segment", "# * files have no entries for parts of their segments"},
-	"txnindex-malformed":      {replica.TxnIndexMalformed, "entries of 1 * cannot be right", "entries of # * files cannot be right"},
-	"txnindex-mismatch":       {replica.TxnIndexMismatch, "1 * and its .log differ in aborted transactions", "# * files and their .log files differ in aborted transactions"},
-	"txnindex-behind":         {replica.TxnIndexBehind, "1 * lacks the newest aborted transactions", "# * files lack the newest aborted transactions"},
+	finding.IndexMissing:         {replica.IndexMissing, "1 segment has no *", "# segments have no *"},
+	finding.TimeIndexMissing:     {replica.TimeIndexMissing, "1 segment has no *", "# segments have no *"},
+	finding.TimeIndexEmpty:       {replica.TimeIndexEmpty, "1 * of a closed segment has no entry", "# * files of closed segments have no entry"},
+	finding.IndexMisaligned:      {replica.IndexMisaligned, "the size of 1 * is not a multiple of the entry size", "the sizes of # * files are not multiples of the entry size"},
+	finding.IndexNotTrimmed:      {replica.IndexNotTrimmed, "1 * has its preallocated size", "# * files have their preallocated size"},
+	finding.IndexFullOfZeros:     {replica.IndexFullOfZeros, "1 * is full of zeros and holds no entry", "# * files are full of zeros and hold no entry"},
+	finding.TimeIndexFullOfZeros: {replica.TimeIndexFullOfZeros, "1 * is full of zeros and holds no entry", "# * files are full of zeros and hold no entry"},
+	finding.ZeroCapacityIndex:    {replica.ZeroCapacityIndex, "1 * has 0 bytes, and no room for an entry", "# * files have 0 bytes, and no room for an entry"},
+	finding.IndexStaleEntries:    {replica.IndexStale, "1 * keeps entries from before a truncation", "# * files keep entries from before a truncation"},
+	finding.IndexOutOfOrder:      {replica.IndexOutOfOrder, "entries of 1 * do not ascend", "entries of # * files do not ascend"},
+	finding.TimeIndexOutOfOrder:  {replica.TimeIndexOutOfOrder, "entries of 1 * do not ascend", "entries of # * files do not ascend"},
+	finding.IndexPointsNowhere:   {replica.IndexPointsNowhere, "entries of 1 * point to no batch", "entries of # * files point to no batch"},
+	finding.IndexWrongOffset:     {replica.IndexWrongOffset, "entries of 1 * have offsets that their batches do not have", "entries of # * files have offsets that their batches do not have"},
+	finding.TimeIndexWrong:       {replica.TimeIndexWrong, "entries of 1 * contradict the batches", "entries of # * files contradict the batches"},
+	finding.IndexSpanMissing:     {replica.IndexSpanMissing, "1 * has no entry for a part of its segment", "# * files have no entries for parts of their segments"},
+	finding.TxnIndexMalformed:    {replica.TxnIndexMalformed, "entries of 1 * cannot be right", "entries of # * files cannot be right"},
+	finding.TxnIndexMismatch:     {replica.TxnIndexMismatch, "1 * and its .log differ in aborted transactions", "# * files and their .log files differ in aborted transactions"},
+	finding.TxnIndexBehind:       {replica.TxnIndexBehind, "1 * lacks the newest aborted transactions", "# * files lack the newest aborted transactions"},
 }
 
 // indexFault is what is wrong with one file.
@@ -87,7 +87,7 @@ func (w *dirPlanner) anomalies(x *locatedFinding) []replica.Anomaly {
 // survivesStart reports whether a note concerns a missing or empty time index of a segment that the next start
 // does not read. Kafka creates an empty one and never fills it (LogSegment.sanityCheck).
 func (w *dirPlanner) survivesStart(x *locatedFinding) bool {
-	if x.Code != "timeindex-missing" && x.Code != "timeindex-empty" || w.copy.State != replica.Live {
+	if x.Code != finding.TimeIndexMissing && x.Code != finding.TimeIndexEmpty || w.copy.State != replica.Live {
 		return false
 	}
 	return slices.ContainsFunc(w.anomalies(x), func(a replica.Anomaly) bool {

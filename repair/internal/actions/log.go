@@ -18,10 +18,10 @@ import (
 
 // Findings that editing the .log files repairs. Tails are cut at any severity, as the next start would.
 var (
-	tailCodes = []finding.Code{"zero-tail", "torn-tail"}
-	logCodes  = []finding.Code{"batch-crc-mismatch", "log-bytes-unreadable", "log-bytes-zeroed", "batch-magic-unknown", "base-offset-out-of-line", "epoch-out-of-line",
-		"duplicate-offsets", "segment-overlap", "batch-below-segment", "segment-gap", "offset-gap", "leader-batch-bad-followers-stuck", "cleaner-stuck-before", "index-orphan",
-		"txn-data-without-marker", "inner-record-invalid"}
+	tailCodes = []finding.Code{finding.ZeroTail, finding.TornTail}
+	logCodes  = []finding.Code{finding.BatchCRCMismatch, finding.LogBytesUnreadable, finding.LogBytesZeroed, finding.BatchMagicUnknown, finding.BaseOffsetOutOfLine, finding.EpochOutOfLine,
+		finding.DuplicateOffsets, finding.SegmentOverlap, finding.BatchBelowSegment, finding.SegmentGap, finding.OffsetGap, finding.LeaderBatchBadFollowersStuck, finding.CleanerStuckBefore, finding.IndexOrphan,
+		finding.TxnDataWithoutMarker, finding.InnerRecordInvalid}
 )
 
 func (w *dirPlanner) repairLog() {
@@ -33,7 +33,7 @@ func (w *dirPlanner) repairLog() {
 		}
 	}
 	list := append(tails, w.findingsIn(w.dir, logCodes...)...)
-	list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return x.Code == "index-orphan" && x.Severity < finding.Loss })
+	list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return x.Code == finding.IndexOrphan && x.Severity < finding.Loss })
 	cut, why := w.divergenceCut()
 	asked, askedWhy, err := w.requestedCut()
 	if !w.Check(err) {
@@ -46,7 +46,7 @@ func (w *dirPlanner) repairLog() {
 		cut, why = asked, askedWhy
 	}
 	if len(list) == 0 { // an index may be the only trace of missing batches
-		list = w.findingsIn(w.dir, "index-points-nowhere", "index-wrong-offset")
+		list = w.findingsIn(w.dir, finding.IndexPointsNowhere, finding.IndexWrongOffset)
 	}
 	values := logedit.LostValues(w.p, w.copy)
 	if w.copy.Hot() && cut == nil && !slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Severity > finding.Note }) {
@@ -59,7 +59,9 @@ func (w *dirPlanner) repairLog() {
 	if cut != nil {
 		in.CutAt = cut.From
 	}
-	if i := slices.IndexFunc(list, func(x *locatedFinding) bool { return x.Code == "torn-tail" && x.At.From >= 0 && x.At.To > x.At.From }); i >= 0 {
+	if i := slices.IndexFunc(list, func(x *locatedFinding) bool {
+		return x.Code == finding.TornTail && x.At.From >= 0 && x.At.To > x.At.From
+	}); i >= 0 {
 		in.TornTail = &list[i].Finding
 	}
 	r := logedit.Repair(in)
@@ -71,7 +73,7 @@ func (w *dirPlanner) repairLog() {
 	}
 	w.restored, w.lacking = r.Restored, r.Lacking
 	resolved := func() []*locatedFinding {
-		r.Unresolved["index-orphan"] = slices.ContainsFunc(logedit.Orphans(w.dir), func(base int64) bool { return !w.rebuilt[base] })
+		r.Unresolved[finding.IndexOrphan] = slices.ContainsFunc(logedit.Orphans(w.dir), func(base int64) bool { return !w.rebuilt[base] })
 		return slices.DeleteFunc(slices.Clone(list), func(x *locatedFinding) bool { return r.Unresolved[x.Code] })
 	}
 	r.Action.Why = cmp.Or(why, summaryOr(resolved(), summaryOr(list, "the latest values of some keys are in another replica and not in this one"))) + r.Action.Why
@@ -90,12 +92,12 @@ func (w *dirPlanner) resolvedDivergences(values []replica.Span) []*locatedFindin
 	if len(values) == 0 || len(differences) != len(values) || slices.ContainsFunc(values, func(v replica.Span) bool { return !spans.Contains(w.restored, v.From, v.To) }) {
 		return nil
 	}
-	return w.filterFindings(w.findingsByName[w.p.Name], func(x *locatedFinding) bool { return x.At.TopicID == w.p.TopicID }, []finding.Code{"divergence", "acked-records-only-on"})
+	return w.filterFindings(w.findingsByName[w.p.Name], func(x *locatedFinding) bool { return x.At.TopicID == w.p.TopicID }, []finding.Code{finding.Divergence, finding.AckedRecordsOnlyOn})
 }
 
 // splitSegments plans the division of segments whose offsets do not fit their index.
 func (w *dirPlanner) splitSegments() {
-	list := w.findingsIn(w.dir, "segment-offset-overflow")
+	list := w.findingsIn(w.dir, finding.SegmentOffsetOverflow)
 	if len(list) == 0 || w.changesLogs() || w.swapping() {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/kraft"
 	"kafsck/repair/internal/assemble"
@@ -23,8 +24,8 @@ func (b *builder) restoreMetadata() {
 		if t == nil || t.Partition != nil {
 			continue
 		}
-		answers := b.findingsOfRoot(t, "metadata-log-damaged", "metadata-snapshot-missing", "metadata-snapshot-unusable", "metadata-snapshot-conflict", "voter-directory-mismatch")
-		forgotten := b.findingsOfRoot(t, "voter-lost-state")
+		answers := b.findingsOfRoot(t, finding.MetadataLogDamaged, finding.MetadataSnapshotMissing, finding.MetadataSnapshotUnusable, finding.MetadataSnapshotConflict, finding.VoterDirectoryMismatch)
+		forgotten := b.findingsOfRoot(t, finding.VoterLostState)
 		if r.Refusal != "" {
 			for _, x := range slices.Concat(answers, forgotten) {
 				x.refusal = r.Refusal

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"kafsck/finding"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
@@ -30,7 +31,7 @@ func (w *dirPlanner) repairSnapshots() {
 	if w.swapping() {
 		return
 	}
-	list := w.findingsIn(w.dir, "producer-snapshot-corrupt", "producer-snapshot-content")
+	list := w.findingsIn(w.dir, finding.ProducerSnapshotCorrupt, finding.ProducerSnapshotContent)
 	if len(list) > 0 {
 		var edits []plan.Edit
 		bad := w.badSnapshots()
@@ -48,7 +49,7 @@ func (w *dirPlanner) repairSnapshots() {
 			}
 		}
 	}
-	list = w.findingsIn(w.dir, "producer-snapshot-stray", "producer-snapshot-beyond-end")
+	list = w.findingsIn(w.dir, finding.ProducerSnapshotStray, finding.ProducerSnapshotBeyondEnd)
 	if len(list) == 0 {
 		return
 	}
@@ -56,8 +57,8 @@ func (w *dirPlanner) repairSnapshots() {
 	for _, seg := range w.log.Segments {
 		bases[seg.BaseOffset] = true
 	}
-	beyond := slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Code == "producer-snapshot-beyond-end" })
-	stray := slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Code == "producer-snapshot-stray" })
+	beyond := slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Code == finding.ProducerSnapshotBeyondEnd })
+	stray := slices.ContainsFunc(list, func(x *locatedFinding) bool { return x.Code == finding.ProducerSnapshotStray })
 	var edits []plan.Edit
 	for _, f := range snapshotsOf(w.dir) {
 		if bases[f.BaseOffset] || w.edited(f.Name) || f.BaseOffset > w.end && !beyond || f.BaseOffset < w.end && !stray {

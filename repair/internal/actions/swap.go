@@ -19,7 +19,7 @@ func (w *dirPlanner) swapping() bool { return w.log.Swapped || w.swapPlanned }
 // resolveCleaning finishes or undoes an interrupted cleaning (LogLoader.load, passes 1 to 3): any .cleaned file
 // means that the set is incomplete, and so does one with fewer records than the originals.
 func (w *dirPlanner) resolveCleaning() {
-	list := w.findingsIn(w.dir, "interrupted-swap")
+	list := w.findingsIn(w.dir, finding.InterruptedSwap)
 	if len(list) == 0 {
 		return
 	}
@@ -85,7 +85,7 @@ func (w *dirPlanner) undoCleaning(list []*locatedFinding, output, deleted []*log
 		if slices.ContainsFunc(output, func(f *logdir.File) bool { return f.Path == x.At.File }) {
 			x.answered = true
 		}
-		if w.swapPlanned && x.dir == w.dir && (x.Code == "segment-overlap" || x.Code == "index-points-nowhere") {
+		if w.swapPlanned && x.dir == w.dir && (x.Code == finding.SegmentOverlap || x.Code == finding.IndexPointsNowhere) {
 			x.answered = true
 		}
 	}
@@ -146,7 +146,7 @@ func (w *dirPlanner) finishCleaning(list []*locatedFinding, swaps, deleted []*lo
 		Undo: "the originals are in lost+found", Edits: edits}, list)
 	w.swapPlanned = true
 	for _, x := range w.findingsByDir[w.dir] {
-		if x.Code == "producer-snapshot-stray" && x.At.From < to {
+		if x.Code == finding.ProducerSnapshotStray && x.At.From < to {
 			x.answered = true
 		}
 	}
@@ -154,7 +154,7 @@ func (w *dirPlanner) finishCleaning(list []*locatedFinding, swaps, deleted []*lo
 
 // resolveRenames finishes or undoes the renaming of a segment's files.
 func (w *dirPlanner) resolveRenames() {
-	for _, x := range w.findingsIn(w.dir, "partial-rename") {
+	for _, x := range w.findingsIn(w.dir, finding.PartialRename) {
 		var seg, twin *logdir.Segment
 		for _, s := range w.dir.Segments {
 			switch {

@@ -54,7 +54,7 @@ func (w *dirPlanner) divergenceCut() (*truncation, string) {
 	}
 	t := &truncation{Span: replica.Span{From: from, To: to}}
 	for _, x := range w.findingsByName[w.p.Name] {
-		if x.Code == "divergence" && x.At.From >= from {
+		if x.Code == finding.Divergence && x.At.From >= from {
 			if x.Severity == finding.Loss && !ruled {
 				return nil, ""
 			}

@@ -174,9 +174,9 @@ func (s *editor) summarize() {
 		s.Lacking = append(s.Lacking, replica.Span{From: l.From, To: l.To})
 	}
 	s.Unresolved = map[finding.Code]bool{
-		"epoch-out-of-line": epochs, "segment-gap": gaps, "offset-gap": gaps, "inner-record-invalid": s.undecodable == nil,
-		"index-points-nowhere": true, "index-wrong-offset": true, // left to the action on indexes
-		"txn-data-without-marker": len(s.markers) == 0 || slices.ContainsFunc(s.markers, func(m int64) bool { return !spans.Contains(s.Restored, m, m+1) }),
+		finding.EpochOutOfLine: epochs, finding.SegmentGap: gaps, finding.OffsetGap: gaps, finding.InnerRecordInvalid: s.undecodable == nil,
+		finding.IndexPointsNowhere: true, finding.IndexWrongOffset: true, // left to the action on indexes
+		finding.TxnDataWithoutMarker: len(s.markers) == 0 || slices.ContainsFunc(s.markers, func(m int64) bool { return !spans.Contains(s.Restored, m, m+1) }),
 	}
 }
 

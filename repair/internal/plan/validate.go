@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/finding"
 )
 
 // Validate refuses a plan with paths outside a root, pieces that no input has, conflicting edits or missing
@@ -258,7 +259,7 @@ func (l *OffsetLine) problem(file string) string {
 
 func (v *validator) checkPieces(a *Action, e *Edit) string {
 	// The verification of the result checks that reordered batches ascend.
-	reorders := slices.Contains(a.Findings, "duplicate-offsets") || slices.Contains(a.Findings, "base-offset-out-of-line")
+	reorders := slices.Contains(a.Findings, string(finding.DuplicateOffsets)) || slices.Contains(a.Findings, string(finding.BaseOffsetOutOfLine))
 	taken := map[FileKey][]Piece{}
 	for i, x := range e.Pieces {
 		if i > 0 && e.Op == Compose && !reorders {

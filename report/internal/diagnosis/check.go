@@ -194,7 +194,7 @@ func (t *Check) verdict() []string {
 		return page.Wrap("", "nothing was found in what could be read")
 	case t.losses.TornCopies > 0:
 		return nil
-	case t.has("records-not-decoded"):
+	case t.has(finding.RecordsNotDecoded):
 		return page.Wrap("", "nothing was found in what could be decoded")
 	case t.losses.Class() >= verdict.MaybeLost:
 		return page.Wrap("OK?      ", "nothing is damaged, but kafsck loss says "+t.losses.Class().Word()+": "+t.losses.Headline(t.losses.Class()))
@@ -437,8 +437,8 @@ func (t *Check) has(code finding.Code) bool {
 func (t *Check) undecoded() bool {
 	return slices.ContainsFunc(t.groups, func(g *checkGroup) bool {
 		switch g.key.code {
-		case "batch-crc-mismatch", "leader-batch-bad-followers-stuck", "batch-magic-unknown", "batch-codec-unknown",
-			"inner-record-invalid", "lz4-header-checksum-wrong", "records-not-decoded":
+		case finding.BatchCRCMismatch, finding.LeaderBatchBadFollowersStuck, finding.BatchMagicUnknown, finding.BatchCodecUnknown,
+			finding.InnerRecordInvalid, finding.LZ4HeaderChecksumWrong, finding.RecordsNotDecoded:
 			return true
 		}
 		return false

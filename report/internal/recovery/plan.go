@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
@@ -71,7 +72,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	case t.Level == page.LevelRecords:
 		decoded = "; every record decoded"
 		unread := func(code string) bool {
-			return code == "batch-crc-mismatch" || code == "inner-record-invalid" || code == "lz4-header-checksum-wrong"
+			return code == string(finding.BatchCRCMismatch) || code == string(finding.InnerRecordInvalid) || code == string(finding.LZ4HeaderChecksumWrong)
 		}
 		if slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return slices.ContainsFunc(a.Findings, unread) }) ||
 			slices.ContainsFunc(p.Left, func(l repair.Left) bool { return unread(l.Code) }) {
