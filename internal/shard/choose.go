@@ -12,16 +12,18 @@ import (
 
 // identity is what the shards of one run have in common.
 type identity struct {
-	command, flags, inputs string
-	count, partitions      int
+	version, command, flags, inputs string
+	count, partitions               int
 }
 
 func (o *Output) identity() identity {
-	return identity{o.command, visible.Command(o.header.Flags...), o.header.Inputs, o.header.Of, o.header.Partitions}
+	return identity{o.version, o.command, visible.Command(o.header.Flags...), o.header.Inputs, o.header.Of, o.header.Partitions}
 }
 
 func (id identity) differenceFrom(want identity) string {
 	switch {
+	case id.version != want.version:
+		return fmt.Sprintf("it was written by kafsck %s, not by %s", id.version, want.version)
 	case id.command != want.command:
 		return fmt.Sprintf("its command is %s, not %s", id.command, want.command)
 	case id.count != want.count:

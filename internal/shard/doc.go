@@ -4,6 +4,8 @@
 // read. A merge restores them in their original order, and the caller passes them to the same code
 // as in an unsplit run. Nothing here judges or adds up results.
 //
-// The carried state mirrors Go types, so only the version of kafsck that wrote it can read it.
+// The carried state mirrors Go types by field name, and later releases must read it. So a carried
+// type may gain fields whose zero value means "as before", but its fields and constants must keep
+// their names, types and values. An older kafsck refuses a state with fields that it does not know.
 // docs/shards.md describes the lines.
 package shard

@@ -40,7 +40,7 @@ func TestEveryCutIsNoticed(t *testing.T) {
 
 func TestProblems(t *testing.T) {
 	for want, text := range map[string]string{
-		"written by kafsck 2":            emptyShard("2", Spec{1, 1}),
+		"written by kafsck 2, not by 1":  emptyShard("1", Spec{1, 2}) + emptyShard("2", Spec{2, 2}),
 		"shards 1/500, 3/500 to 500/500": emptyShard("1", Spec{2, 500}),
 	} {
 		if got := problemsOf(read("f", strings.NewReader(text), "1")); !strings.Contains(got, want) {
@@ -51,5 +51,11 @@ func TestProblems(t *testing.T) {
 	outputs[0].header.Partitions = 1 << 30
 	if got := problemsOf(outputs); !strings.Contains(got, "cannot be decoded") {
 		t.Errorf("partitions that the state lacks: %s", got)
+	}
+}
+
+func TestShardsOfAnotherVersionMerge(t *testing.T) {
+	if got := problemsOf(read("f", strings.NewReader(emptyShard("1", Spec{1, 1})), "2")); got != "[]" {
+		t.Error(got)
 	}
 }

@@ -133,8 +133,8 @@ func (o *Output) check(version string) error {
 		return errors.New("not a shard: it was written without --shard K/N")
 	case !o.ended || !o.verified:
 		return fmt.Errorf("%s is cut short: its last lines are missing; run it again", o.name())
-	case o.version != version || o.header.Format != stateFormat:
-		return fmt.Errorf("%s was written by kafsck %s (shard format %d), and this is %s (format %d); use one version for the shards and the merge",
+	case o.header.Format != stateFormat:
+		return fmt.Errorf("%s was written by kafsck %s (shard format %d), and this is %s (format %d); merge with the version that wrote it",
 			o.name(), o.version, o.header.Format, version, stateFormat)
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 // The state is a deflated sequence of CBOR items: a prologue, the partitions and an epilogue.
 // JSON would alter names that are not UTF-8, and gob cannot tell a pointer to 0 from nil.
 
-// stateFormat changes whenever the carried types do. It protects builds that have no version.
+// stateFormat stays the same while the carried types only gain fields.
 const stateFormat = 1
 
 // maxItemBytes limits one decompressed item.
