@@ -73,10 +73,10 @@ schema: .build/jsonref ## the JSON reference and schema match the code
 	go -C tools build -o ../$@ ./jsonref
 
 .PHONY: api
-api: ## the exported Go API is compatible with the pinned release
+api: ## the exported Go API is compatible with the pinned releases
 	go -C tools test ./apicheck
 	go -C tools build -o ../.build/apicheck ./apicheck
-	.build/apicheck testdata/release/api.zip
+	for api in testdata/release/*/api.zip; do .build/apicheck $$api; done
 
 # The scripts in conformance/live have no annotations and are not checked.
 python = $(filter-out $(addprefix conformance/live/,forks.py parquet.py putback.py),$(wildcard conformance/*/*.py bench/*/*.py deploy/*/*.py tools/*.py))

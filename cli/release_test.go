@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"encoding/json"
 	"maps"
 	"path/filepath"
@@ -15,24 +16,51 @@ import (
 	"kafsck/repair"
 )
 
-// These tests keep the promises of the pinned release; see testdata/release/README.md.
+// These tests keep the promises of the pinned releases; see testdata/release/README.md.
+
+type release struct {
+	commit, fixture string
+	schema          lazySchema
+}
+
+var releases = []release{pinned("be76247", "release"), pinned("970dd7e", "release-970dd7e")}
+
+func pinned(commit, fixture string) release {
+	return release{commit, fixture, compileSchema(filepath.Join(releaseDir, commit, "schema.json"), false)}
+}
+
+func forEachRelease(t *testing.T, list []release, test func(*testing.T, release)) {
+	for _, r := range list {
+		t.Run(r.commit, func(t *testing.T) { test(t, r) })
+	}
+}
+
+// withReleasedFiles runs a test in a fresh copy of the files that each release wrote.
+func withReleasedFiles(t *testing.T, list []release, test func(*testing.T)) {
+	forEachRelease(t, list, func(t *testing.T, r release) {
+		enterReleasedFiles(t, r)
+		test(t)
+	})
+}
 
 func TestReleasedFlags(t *testing.T) {
-	root := commandTree()
-	for line := range strings.Lines(fileText(t, "../testdata/release/flags.txt")) {
-		verb, spec, _ := strings.Cut(strings.TrimSpace(line), ": ")
-		cmd, rest, err := root.Find(strings.Fields(verb))
-		if err != nil || len(rest) > 0 {
-			t.Errorf("kafsck %s is gone", verb)
-			continue
+	forEachRelease(t, releases, func(t *testing.T, r release) {
+		root := commandTree()
+		for line := range strings.Lines(fileText(t, filepath.Join(releaseDir, r.commit, "flags.txt"))) {
+			verb, spec, _ := strings.Cut(strings.TrimSpace(line), ": ")
+			cmd, rest, err := root.Find(strings.Fields(verb))
+			if err != nil || len(rest) > 0 {
+				t.Errorf("kafsck %s is gone", verb)
+				continue
+			}
+			short, long, _ := strings.Cut(spec, "--")
+			long, takesValue := strings.CutSuffix(long, "=")
+			f := cmd.Flag(long)
+			if f == nil || takesValue != (f.NoOptDefVal == "") || short != "" && short != "-"+f.Shorthand+" " {
+				t.Errorf("kafsck %s no longer accepts %s", verb, spec)
+			}
 		}
-		short, long, _ := strings.Cut(spec, "--")
-		long, takesValue := strings.CutSuffix(long, "=")
-		f := cmd.Flag(long)
-		if f == nil || takesValue != (f.NoOptDefVal == "") || short != "" && short != "-"+f.Shorthand+" " {
-			t.Errorf("kafsck %s no longer accepts %s", verb, spec)
-		}
-	}
+	})
 }
 
 type fieldSchema struct {
@@ -42,17 +70,19 @@ type fieldSchema struct {
 }
 
 func TestReleasedJSONFields(t *testing.T) {
-	var old, now struct {
-		Lines map[string]*fieldSchema `json:"$defs"`
-	}
-	decodeFile(t, releasedSchemaPath, &old)
-	decodeFile(t, schemaPath, &now)
-	if len(old.Lines) == 0 {
-		t.Fatal("the released schema has no lines")
-	}
-	for name, line := range old.Lines {
-		requireCompatible(t, name, line, now.Lines[name])
-	}
+	forEachRelease(t, releases, func(t *testing.T, r release) {
+		var old, now struct {
+			Lines map[string]*fieldSchema `json:"$defs"`
+		}
+		decodeFile(t, filepath.Join(releaseDir, r.commit, "schema.json"), &old)
+		decodeFile(t, schemaPath, &now)
+		if len(old.Lines) == 0 {
+			t.Fatal("the released schema has no lines")
+		}
+		for name, line := range old.Lines {
+			requireCompatible(t, name, line, now.Lines[name])
+		}
+	})
 }
 
 func requireCompatible(t *testing.T, path string, old, now *fieldSchema) {
@@ -86,9 +116,9 @@ func decodeFile(t *testing.T, path string, into any) {
 }
 
 // enterReleasedFiles changes to a fresh copy of the files that the release wrote.
-func enterReleasedFiles(t *testing.T) {
+func enterReleasedFiles(t *testing.T, r release) {
 	t.Helper()
-	dir, err := filepath.EvalSymlinks(fixture.Unpack(t, "release"))
+	dir, err := filepath.EvalSymlinks(fixture.Unpack(t, r.fixture))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,54 +165,59 @@ func ignoreAddedFields(old, now any) any {
 }
 
 func TestReleasedDocumentsOpenWhole(t *testing.T) {
-	enterReleasedFiles(t)
-	for path, document := range map[string]any{"plan.json": &repair.Plan{}, "repaired/repair.json": &repair.Done{}} {
-		var old, now any
-		decodeFile(t, path, &old)
-		decodeFile(t, path, document)
-		again, err := json.Marshal(document)
-		if err == nil {
-			err = json.Unmarshal(again, &now)
+	withReleasedFiles(t, releases, func(t *testing.T) {
+		for path, document := range map[string]any{"plan.json": &repair.Plan{}, "repaired/repair.json": &repair.Done{}} {
+			var old, now any
+			decodeFile(t, path, &old)
+			decodeFile(t, path, document)
+			again, err := json.Marshal(document)
+			if err == nil {
+				err = json.Unmarshal(again, &now)
+			}
+			if diff := cmp.Diff(old, ignoreAddedFields(old, now)); err != nil || diff != "" {
+				t.Errorf("%s: %v\n%s", path, err, diff)
+			}
 		}
-		if diff := cmp.Diff(old, ignoreAddedFields(old, now)); err != nil || diff != "" {
-			t.Errorf("%s: %v\n%s", path, err, diff)
+		if out := requireExit(t, 0, "check --json repaired/broker-1"); !strings.Contains(out, `"kind":"repaired"`) {
+			t.Errorf("no note from repair.json:\n%s", out)
 		}
-	}
-	if out := requireExit(t, 0, "check --json repaired/broker-1"); !strings.Contains(out, `"kind":"repaired"`) {
-		t.Errorf("no note from repair.json:\n%s", out)
-	}
+	})
 }
 
 func TestReleasedPlanApplies(t *testing.T) {
-	enterReleasedFiles(t)
-	requireExit(t, 0, "repair apply plan.json --out again")
-	requireSameFiles(t, "repaired/broker-1", "again/broker-1")
+	withReleasedFiles(t, releases, func(t *testing.T) {
+		requireExit(t, 0, "repair apply plan.json --out again")
+		requireSameFiles(t, "repaired/broker-1", "again/broker-1")
+	})
 }
 
 func TestReleasedJournalIsUndone(t *testing.T) {
-	enterReleasedFiles(t)
-	requireExit(t, 4, "repair apply disk.json --in-place")
-	requireExit(t, 0, "repair undo disk/broker-1")
-	requireSameFiles(t, "copies/broker-1", "disk/broker-1")
+	withReleasedFiles(t, releases, func(t *testing.T) {
+		requireExit(t, 4, "repair apply disk.json --in-place")
+		requireExit(t, 0, "repair undo disk/broker-1")
+		requireSameFiles(t, "copies/broker-1", "disk/broker-1")
+	})
 }
 
 func TestReleasedManifestVerifies(t *testing.T) {
-	enterReleasedFiles(t)
-	requireExit(t, 0, "manifest copies --verify copies.sha256")
-	write(t, "copies/broker-1/orders-0/leader-epoch-checkpoint", "changed")
-	requireExit(t, 1, "manifest copies --verify copies.sha256")
-	requireExit(t, 4, "check copies --manifest copies.sha256")
+	withReleasedFiles(t, releases, func(t *testing.T) {
+		requireExit(t, 0, "manifest copies --verify copies.sha256")
+		write(t, "copies/broker-1/orders-0/leader-epoch-checkpoint", "changed")
+		requireExit(t, 1, "manifest copies --verify copies.sha256")
+		requireExit(t, 4, "check copies --manifest copies.sha256")
+	})
 }
 
 func TestReleasedExportsMatch(t *testing.T) {
-	enterReleasedFiles(t)
-	for _, format := range []string{".jsonl", ".parquet"} {
-		requireExit(t, 0, "export --lost incident --out again"+format)
-		old, now := exportedRecords(t, "lost"+format), exportedRecords(t, "again"+format)
-		if diff := cmp.Diff(old, now); len(old) != 100 || diff != "" {
-			t.Errorf("%s: %d records, want 100\n%s", format, len(old), diff)
+	withReleasedFiles(t, releases, func(t *testing.T) {
+		for _, format := range []string{".jsonl", ".parquet"} {
+			requireExit(t, 0, "export --lost incident --out again"+format)
+			old, now := exportedRecords(t, "lost"+format), exportedRecords(t, "again"+format)
+			if diff := cmp.Diff(old, now); len(old) != 100 || diff != "" {
+				t.Errorf("%s: %d records, want 100\n%s", format, len(old), diff)
+			}
 		}
-	}
+	})
 }
 
 func exportedRecords(t *testing.T, path string) (records []*export.Record) {
@@ -202,4 +237,82 @@ func exportedRecords(t *testing.T, path string) (records []*export.Record) {
 		records = append(records, new(*r))
 	}
 	return records
+}
+
+// The first release had neither bundles nor shards.
+var releasesWithBundles = releases[1:]
+
+// lostRanges lists what identifies and grades each loss in JSON output.
+func lostRanges(t *testing.T, output string) (list []lostRange) {
+	t.Helper()
+	for line := range strings.Lines(output) {
+		if strings.HasPrefix(line, `{"type":"loss",`) {
+			var l lostRange
+			if err := json.Unmarshal([]byte(line), &l); err != nil {
+				t.Fatal(err)
+			}
+			list = append(list, l)
+		}
+	}
+	return list
+}
+
+type lostRange struct {
+	Partition, Committed string
+	From, To, Records    int64
+	HeldBy               []int
+}
+
+func TestReleasedBundlesOpen(t *testing.T) {
+	withReleasedFiles(t, releasesWithBundles, func(t *testing.T) {
+		want := lostRanges(t, fileText(t, "loss.jsonl"))
+		for _, dir := range []string{"bundles", "bundles-with-records"} {
+			if diff := cmp.Diff(want, lostRanges(t, requireExit(t, 1, "loss --json "+dir))); len(want) == 0 || diff != "" {
+				t.Errorf("%s: %d losses\n%s", dir, len(want), diff)
+			}
+		}
+		requireExit(t, 0, "export --lost bundles-with-records --out again.jsonl")
+		old, now := exportedRecords(t, "lost.jsonl"), exportedRecords(t, "again.jsonl")
+		if !slices.EqualFunc(old, now, func(a, b *export.Record) bool {
+			return a.Offset == b.Offset && bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Value, b.Value)
+		}) {
+			t.Errorf("the bundles give %d records, which differ from the %d of the directories", len(now), len(old))
+		}
+	})
+}
+
+// A failure here means that a type which shards carry has lost or changed a field; see internal/shard.
+func TestReleasedShardsMerge(t *testing.T) {
+	withReleasedFiles(t, releasesWithBundles, func(t *testing.T) {
+		results, _ := filepath.Glob("shards/*.merged")
+		if len(results) == 0 {
+			t.Fatal("the release left no shards")
+		}
+		for _, result := range results {
+			dir, old := strings.TrimSuffix(result, ".merged"), fileText(t, result)
+			code, now, errs := kafsck("merge", "--json", dir)
+			if diff := cmp.Diff(lostRanges(t, old), lostRanges(t, now)); diff != "" {
+				t.Errorf("%s: %s\n%s", dir, errs, diff)
+			}
+			if diff := cmp.Diff(mergedCounts(t, old), mergedCounts(t, now)); diff != "" {
+				t.Errorf("%s: %s\n%s\n%.1000s", dir, errs, diff, now)
+			}
+			if textCode, _, errs := kafsck("merge", "--full", dir); textCode != code {
+				t.Errorf("%s: exit code %d as text, %d as JSON\n%s", dir, textCode, code, errs)
+			}
+		}
+	})
+}
+
+// mergedCounts decodes the summary, which is the last line.
+func mergedCounts(t *testing.T, output string) (counts struct {
+	ExitCode, Partitions, Replicas, Batches, Errors, Divergences int
+	Losses, Findings                                             map[string]int
+}) {
+	t.Helper()
+	output = strings.TrimSpace(output)
+	if err := json.Unmarshal([]byte(output[strings.LastIndex(output, "\n")+1:]), &counts); err != nil {
+		t.Fatal(err)
+	}
+	return counts
 }

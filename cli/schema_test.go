@@ -16,8 +16,8 @@ import (
 
 // The paths are absolute because some tests change directory.
 var (
-	schemaPath, _         = filepath.Abs("../docs/reference/schema.json")
-	releasedSchemaPath, _ = filepath.Abs("../testdata/release/schema.json")
+	schemaPath, _ = filepath.Abs("../docs/reference/schema.json")
+	releaseDir, _ = filepath.Abs("../testdata/release")
 )
 
 type lazySchema = func() (*jsonschema.Schema, error)
@@ -25,7 +25,6 @@ type lazySchema = func() (*jsonschema.Schema, error)
 var (
 	publishedSchema = compileSchema(schemaPath, false)
 	strictSchema    = compileSchema(schemaPath, true)
-	releasedSchema  = compileSchema(releasedSchemaPath, false)
 )
 
 // compileSchema compiles on first use. A strict schema rejects types and fields that it does not list.
@@ -88,13 +87,23 @@ func validateLines(output string, load lazySchema) error {
 	return nil
 }
 
-// ValidateOutput checks JSON output against today's schema and that of the pinned release.
+// validateReleased checks JSON output against the schema of every pinned release.
+func validateReleased(output string) error {
+	for _, r := range releases {
+		if err := validateLines(output, r.schema); err != nil {
+			return fmt.Errorf("release %s: %w", r.commit, err)
+		}
+	}
+	return nil
+}
+
+// ValidateOutput checks JSON output against today's schema and those of the pinned releases.
 // The scripts pass it everything that their commands print.
 func ValidateOutput(output string) error {
 	if !strings.HasPrefix(output, `{"type":"kafsck"`) {
 		return nil
 	}
-	return errors.Join(validateLines(output, publishedSchema), validateLines(output, releasedSchema))
+	return errors.Join(validateLines(output, publishedSchema), validateReleased(output))
 }
 
 // requireDocumented fails unless the reference lists every type and field of the output,
@@ -128,7 +137,7 @@ func TestEveryFieldIsDocumented(t *testing.T) {
 			t.Run(name+" "+verb, func(t *testing.T) {
 				_, out, _ := kafsck(append(strings.Fields(verb), "--json", path)...)
 				requireDocumented(t, out)
-				if err := validateLines(out, releasedSchema); err != nil {
+				if err := validateReleased(out); err != nil {
 					t.Error(err)
 				}
 			})

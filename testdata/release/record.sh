@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Records what a released binary accepts and writes: flags.txt and ../fixtures/release.tar.zst.
+# Records what a released binary accepts and writes: COMMIT/flags.txt and ../fixtures/release-COMMIT.tar.zst.
 #
-#   testdata/release/record.sh /path/to/released/kafsck
+#   testdata/release/record.sh COMMIT /path/to/released/kafsck
 set -euo pipefail
-binary=$(realpath "$1")
+commit=$1
+binary=$(realpath "$2")
 here=$(cd "$(dirname "$0")" && pwd)
 work=$(realpath "$(mktemp -d)")
 trap 'chmod -R u+rwX "$work"; rm -rf "$work"' EXIT
@@ -21,11 +22,12 @@ flags() {
 		flags "$@" "$sub"
 	done
 }
-flags >"$here/flags.txt"
+mkdir -p "$here/$commit"
+flags >"$here/$commit/flags.txt"
 
 tar -C "$work" -xf "$here/../fixtures/cases.tar.zst"
-mkdir -p "$work"/release/{copies,disk}
-cd "$work/release"
+mkdir -p "$work/release-$commit"/{copies,disk}
+cd "$work/release-$commit"
 # A torn tail below the high watermark, and an epoch checkpoint that does not parse.
 cp -a ../cases/BR-33a copies/broker-1
 cp -a ../cases/BR-01a/orders-0/leader-epoch-checkpoint copies/broker-1/orders-0/
@@ -38,8 +40,37 @@ kafsck repair apply disk.json --in-place
 kafsck demo --extract incident
 kafsck export --lost incident --out lost.jsonl
 kafsck export --lost incident --out lost.parquet
+kafsck loss --json incident >loss.jsonl
+
+mkdir bundles bundles-with-records
+for broker in broker-{1,2,3}; do
+	kafsck collect "incident/$broker" --out "bundles/$broker.kafsck"
+	kafsck collect "incident/$broker" --with-records --out "bundles-with-records/$broker.kafsck"
+done
+
+# Shards, and what the release merged them into. The inputs are not kept, since a merge needs none.
+# shards NAME ARG... records one command; it may exit with any of the codes that are results.
+shards() {
+	local name=$1 k
+	shift
+	mkdir -p "shards/$name"
+	for k in 1 2; do
+		"$binary" "$@" --shard $k/2 --json >"shards/$name/$k.jsonl" || (($? <= 3))
+	done
+	"$binary" merge --json "shards/$name" >"shards/$name.merged" || (($? <= 3))
+}
+for recording in unclean-election divergence transactions hw-truncation-loss recovery-power-loss; do
+	tar -C "$work" -xf "$here/../fixtures/$recording.tar.zst"
+done
+shards verdict incident --acks incident/acks.jsonl
+shards check check copies
+shards diff diff ../divergence/stage-a
+shards loss loss ../unclean-election/stage-b
+shards transactions ../transactions/stage1-killed
+shards truncation ../hw-truncation-loss/stage-d --acks ../hw-truncation-loss/acks.jsonl
+shards power-cut ../recovery-power-loss/power-restarted
 
 # Plans and journals hold absolute paths. The tests put their own directory back in.
 find . -name '*.json' -exec sed -i "s|$PWD|@ROOT@|g" {} +
-tar -C "$work" --format=posix --sort=name --owner=0 --group=0 --numeric-owner -cf - release |
-	zstd -19 -q -f -o "$here/../fixtures/release.tar.zst"
+tar -C "$work" --format=posix --sort=name --owner=0 --group=0 --numeric-owner -cf - "release-$commit" |
+	zstd -19 -q -f -o "$here/../fixtures/release-$commit.tar.zst"
