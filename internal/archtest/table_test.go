@@ -46,6 +46,7 @@ var layers = [][]string{
 	{"epoch", "logdir", "kraft", "internaltopic", "serverlog", "manifest"},
 	{"checkpoint", "segment", "internal/framing"},
 	{"batch"},
+	{"internal/receipt"},
 	{"internal/schema", "internal/textfile"},
 	{"internal/archive", "internal/parse", "internal/spill"},
 	{"internal/bundle"},
@@ -168,6 +169,7 @@ var product = rules{
 		"segment":    {"internal/budget", "batch", "internal/wire", "internal/rofs"},
 		"batch":      {"internal/wire"},
 
+		"internal/receipt":  {"internal/textfile"},
 		"internal/textfile": {"internal/archive"},
 		"internal/bundle":   {"internal/visible", "internal/words"},
 		"internal/collect":  {"broker", "check", "checkpoint", "internal/budget", "internal/bundle", "internal/console", "internal/copywindow", "internal/exit", "internal/input", "internal/outfile", "internal/parse", "internal/rofs", "internal/schema", "internal/textfile", "internal/visible", "internal/words", "internaltopic", "kraft", "logdir", "replica", "report", "segment"},
