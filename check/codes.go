@@ -36,6 +36,12 @@ type Code struct {
 	How     string // how that happens
 	Kafka   string // what Kafka 4.3.1 does
 	Do      string // what to do
+	// Traits are the properties that other packages act on.
+	Traits Traits
+	// WhyNotRepaired is the reason that a plan gives for leaving the finding, unless it knows a better one.
+	WhyNotRepaired string
+	// DoByHand replaces Do in a plan that leaves the finding.
+	DoByHand string
 }
 
 // Codes returns every code that any part of kafsck raises, sorted by scope, then
@@ -135,4 +141,16 @@ const (
 	warning = finding.Warning
 	damage  = finding.Damage
 	loss    = finding.Loss
+)
+
+// Texts that several rows share.
+const (
+	metadataFromQuorum = "the cluster metadata come from the quorum, never from an edited file"
+	noDonor            = "no other replica among the inputs has the missing offsets with the same batches on both sides"
+	writtenThisWay     = "the batch passes its CRC, so it was written this way"
+	chooseCopy         = "you must choose which copy to keep: export first"
+
+	moreCopies = "kafsck salvage takes any part of them from any copy, including files that were set aside. If you have another copy of the partition, add it to the PATHs and plan again."
+	saveAround = "Save the records around it (kafsck dump --records) before this broker starts after an unclean shutdown. kafsck diff shows what the other replicas have there."
+	idOutside  = "The topic id is the same in all partitions of the topic, on all brokers: give one more of them, or the directory of a controller, and plan again."
 )

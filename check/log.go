@@ -396,7 +396,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		}
 		f.Evidence = append(f.Evidence, finding.Evidence{Claim: v.claim(a), Want: a.Want, Got: a.Got})
 	}
-	if (d.code == finding.TornTail || d.code == finding.ZeroTail) && v.lacks != "" && v.last(first.Segment) {
+	if Has(d.code, Tail) && v.lacks != "" && v.last(first.Segment) {
 		f.Evidence = append(f.Evidence, says("%s: records of this copy are gone", v.lacks))
 		f.At.From, f.At.To = v.end, pastEnd(v.log)
 	}

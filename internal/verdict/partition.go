@@ -3,6 +3,7 @@ package verdict
 import (
 	"slices"
 
+	"kafsck/check"
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/finding"
@@ -188,12 +189,12 @@ func (q Question) FindingStatus(list []finding.Finding) Status {
 
 // Repeats reports whether a finding only repeats a loss, a divergence or a missing leader.
 func Repeats(p *incident.Partition, f *finding.Finding) bool {
-	switch f.Code {
-	case finding.Divergence, finding.AckedRecordsOnlyOn, finding.EpochSkipsCommittedRange, finding.ReplicaAheadOfLeader, finding.UncleanElectionEstimate:
+	switch {
+	case check.Has(f.Code, check.Restates):
 		return true // Options.Tell makes these from losses and divergences
-	case finding.LeaderNotAmongInputs:
+	case f.Code == finding.LeaderNotAmongInputs:
 		return !p.Ruling.Judged
-	case finding.ReplicaFarBehindOwnHW, finding.RecoveryPointBeyondEnd, finding.ActiveSegmentRemoved, finding.EpochStartsBeyondEnd, finding.TornTail, finding.ZeroTail:
+	case check.Has(f.Code, check.ShortLog):
 		if f.At.From < 0 {
 			return false // no records are missing with it
 		}

@@ -16,9 +16,6 @@ type PlanHint struct {
 	damaged map[string][]string // brokers by partition
 }
 
-// localDamage lists the findings that leave the rest of a log intact.
-var localDamage = []finding.Code{finding.BatchCRCMismatch, finding.BatchMagicUnknown, finding.LogBytesUnreadable, finding.LogBytesZeroed, finding.SegmentGap}
-
 // Add takes in one finding.
 func (h *PlanHint) Add(f *finding.Finding) {
 	if f.Listed {
@@ -30,7 +27,7 @@ func (h *PlanHint) Add(f *finding.Finding) {
 	}
 	h.Planned = true
 	h.Records = h.Records || f.Code == finding.InnerRecordInvalid
-	if f.Severity < finding.Damage || f.At.Partition == "" || !slices.Contains(localDamage, f.Code) {
+	if f.Severity < finding.Damage || f.At.Partition == "" || !check.Has(f.Code, check.LocalDamage) {
 		return
 	}
 	if h.damaged == nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/logdir"
@@ -49,10 +50,8 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 	if f.At.Partition == "" {
 		return false
 	}
-	if f.Code == finding.CleanerStuckBefore || x.ofGap(r, f) { // the cause is a finding of its own
-		return true
-	}
-	if f.Code == finding.SegmentGap { // a segment was split there, or what went is held against the losses: verifyLosses
+	// What blocks the cleaner is a finding of its own, and verifyLosses holds each gap against the plan.
+	if check.Has(f.Code, check.Secondary) || x.ofGap(r, f) {
 		return true
 	}
 	for _, a := range x.l.todo {
@@ -70,7 +69,7 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 // them, of which snapshots and transaction indexes know and the batches do not.
 func (x *run) ofGap(r *root, f *finding.Finding) bool {
 	return f.Code == finding.TxnIndexMismatch && slices.ContainsFunc(x.l.plan.Left, func(l repair.Left) bool {
-		return (l.Code == string(finding.OffsetGap) || l.Code == string(finding.SegmentGap)) && l.Partition == f.At.Partition && l.Root != nil && *l.Root == r.index
+		return check.Has(finding.Code(l.Code), check.Gap) && l.Partition == f.At.Partition && l.Root != nil && *l.Root == r.index
 	})
 }
 

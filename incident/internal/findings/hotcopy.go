@@ -3,6 +3,7 @@ package findings
 import (
 	"slices"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
@@ -17,30 +18,29 @@ func withoutCopyArtifacts(p *model.Partition, c *model.Copy, list []finding.Find
 
 func isCopyArtifact(p *model.Partition, c *model.Copy, f *finding.Finding) bool {
 	from, to, active := segmentOf(c.Log, f.At.File)
-	switch f.Code {
-	case finding.ReplicaFarBehindOwnHW, finding.RecoveryPointBeyondEnd:
+	switch {
+	case check.Has(f.Code, check.CheckpointAhead):
 		return c.End != model.EndFinal
-	case finding.TornTail, finding.ZeroTail:
+	case check.Has(f.Code, check.Tail):
 		return c.End != model.EndFinal && c.Hot() && active
 	}
 	if !c.Hot() {
 		return false
 	}
-	switch f.Code {
-	case finding.ActiveSegmentRemoved, finding.LogStartBeyondEnd, finding.ProducerSnapshotBeyondEnd:
+	switch {
+	case check.Has(f.Code, check.FileAhead):
 		return c.End != model.EndFinal
-	case finding.CleanerPositionOutOfRange, finding.PartialRename, finding.IndexOrphan:
+	case check.Has(f.Code, check.Transient):
 		return true // records that are missing with them show as a gap or a short log
-	case finding.SegmentGap:
+	case f.Code == finding.SegmentGap:
 		return !slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
 			return a.Kind == replica.SegmentGap && !compare.DeletedMeanwhile(p, c, a.From, a.To)
 		})
-	case finding.InterruptedSwap:
+	case f.Code == finding.InterruptedSwap:
 		return compare.CleanedMeanwhile(p, c, from, to)
-	case finding.IndexPointsNowhere, finding.IndexWrongOffset, finding.TimeIndexWrong, finding.IndexSpanMissing, finding.IndexFullOfZeros, finding.TimeIndexFullOfZeros,
-		finding.ZeroCapacityIndex, finding.IndexNotTrimmed, finding.TxnIndexMismatch, finding.TxnDataWithoutMarker, finding.ProducerSnapshotContent:
+	case check.Has(f.Code, check.DerivedFile):
 		return active || c.State != replica.Live || compare.CleanedMeanwhile(p, c, from, to)
-	case finding.PartitionMetadataMissing, finding.EpochFileMissing:
+	case check.Has(f.Code, check.FirstFile):
 		// The directory was being created or removed.
 		return c.Log.Empty() || p.Metadata.Removed || p.Metadata.Last() != nil && !slices.Contains(p.Metadata.Last().Replicas, c.Broker.ID)
 	}

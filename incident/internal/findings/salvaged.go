@@ -3,6 +3,7 @@ package findings
 import (
 	"slices"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 )
@@ -19,7 +20,7 @@ func markSalvageGaps(inc *model.Inputs, p *model.Partition) {
 			continue
 		}
 		for i := range p.Findings {
-			if f := &p.Findings[i]; f.At.Broker == c.Broker.Name && (f.Code == finding.OffsetGap || f.Code == finding.SegmentGap) {
+			if f := &p.Findings[i]; f.At.Broker == c.Broker.Name && check.Has(f.Code, check.Gap) {
 				markListedGap(f, gaps)
 			}
 		}

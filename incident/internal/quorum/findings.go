@@ -6,7 +6,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"kafsck/check"
 	"kafsck/finding"
@@ -39,14 +38,14 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 		for i := range list {
 			switch f := &list[i]; {
 			case f.At.Broker != name:
-			case fatal && (reportsMetadataLoss(f) || s.unusable.why != "" && strings.HasPrefix(string(f.Code), "metadata-snapshot-")):
+			case fatal && (reportsMetadataLoss(f) || s.unusable.why != "" && check.Has(f.Code, check.MetadataSnapshot)):
 				lost.explain(cl, b, f)
 				if slices.ContainsFunc(Restores(inc), func(r MetadataRestore) bool { return r.Target.Broker == b && r.Refusal == "" }) {
 					f.Next += " kafsck repair plan restores this node from the newest sound files."
 				}
 			case f.Code == finding.VoterDirectoryMismatch && !fatal && unknownVoterDirectory(cl, b).certain:
 				f.Next = fmt.Sprintf("Without a leader no voter can be removed or added. If this is the voter's own metadata directory, set directory.id=%s in its meta.properties.", voterDirectory(cl.Metadata, b.ID))
-			case b.IDKnown && slices.Equal(voters, []int32{b.ID}) && strings.HasPrefix(string(f.Code), "metadata-") && f.Severity >= finding.Damage:
+			case b.IDKnown && slices.Equal(voters, []int32{b.ID}) && check.Has(f.Code, check.MetadataFile) && f.Severity >= finding.Damage:
 				f.Next = "This is the only voter, so it cannot fetch the metadata again: never remove its __cluster_metadata-0. Save a copy before any start. A damaged snapshot can be moved away if an older one is whole and the log continues from it. " + lastCopies(cl, nil, b)
 			}
 		}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/check"
 	"kafsck/epoch"
-	"kafsck/finding"
 	"kafsck/internal/words"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
@@ -14,7 +14,7 @@ import (
 )
 
 // epochCodes are the findings that a new leader-epoch-checkpoint repairs.
-var epochCodes = []finding.Code{finding.EpochFileMalformed, finding.EpochFileNotMonotonic, finding.EpochFileOnLegacyFormat, finding.EpochRangeMissing, finding.EpochStartWrong, finding.EpochFileOfSibling, finding.EpochBatchesMissing, finding.EpochFileMissing}
+var epochCodes = check.CodesWith(check.EpochFile)
 
 // rewriteEpochs regenerates leader-epoch-checkpoint if it has a finding and Kafka would load different epochs.
 func (w *dirPlanner) rewriteEpochs() {

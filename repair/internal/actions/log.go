@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"kafsck/check"
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
@@ -18,10 +19,8 @@ import (
 
 // Findings that editing the .log files repairs. Tails are cut at any severity, as the next start would.
 var (
-	tailCodes = []finding.Code{finding.ZeroTail, finding.TornTail}
-	logCodes  = []finding.Code{finding.BatchCRCMismatch, finding.LogBytesUnreadable, finding.LogBytesZeroed, finding.BatchMagicUnknown, finding.BaseOffsetOutOfLine, finding.EpochOutOfLine,
-		finding.DuplicateOffsets, finding.SegmentOverlap, finding.BatchBelowSegment, finding.SegmentGap, finding.OffsetGap, finding.LeaderBatchBadFollowersStuck, finding.CleanerStuckBefore, finding.IndexOrphan,
-		finding.TxnDataWithoutMarker, finding.InnerRecordInvalid}
+	tailCodes = check.CodesWith(check.Tail)
+	logCodes  = check.CodesWith(check.LogEdit)
 )
 
 func (w *dirPlanner) repairLog() {

@@ -435,14 +435,7 @@ func (t *Check) has(code finding.Code) bool {
 // undecoded says whether a finding names batches whose records were not read: their
 // CRC is wrong, what is inside is damaged, or they decompress to too much.
 func (t *Check) undecoded() bool {
-	return slices.ContainsFunc(t.groups, func(g *checkGroup) bool {
-		switch g.key.code {
-		case finding.BatchCRCMismatch, finding.LeaderBatchBadFollowersStuck, finding.BatchMagicUnknown, finding.BatchCodecUnknown,
-			finding.InnerRecordInvalid, finding.LZ4HeaderChecksumWrong, finding.RecordsNotDecoded:
-			return true
-		}
-		return false
-	})
+	return slices.ContainsFunc(t.groups, func(g *checkGroup) bool { return check.Has(g.key.code, check.Undecoded) })
 }
 
 // KafkaDoes says what Kafka does about a finding.
