@@ -150,6 +150,7 @@ func historyCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		}
 		a.Fail(verdict.MetadataStatus(h))
 	}
+	a.Fail(verdict.StatusOf(false, verdict.CrashesOf(r.histories).Open()))
 	var rows *report.Timeline
 	if line != nil {
 		line.ServerLogs(ctx)
@@ -267,6 +268,7 @@ func (r *historyRun) lines(j *report.JSON, rows *report.Timeline) {
 		j.MetadataEvents(h)
 		for _, p := range h.Partitions {
 			j.UncleanElections(p)
+			j.CrashHistory(p)
 		}
 		j.BrokerHistories(h)
 	}

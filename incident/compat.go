@@ -43,6 +43,7 @@ type (
 	CopyTransactions   = txns.CopyTransactions
 	Cost               = predict.Cost
 	Course             = predict.Course
+	Crash              = model.Crash
 	CutShort           = model.CutShort
 	CutTotals          = model.CutTotals
 	DirSpace           = predict.DirSpace
@@ -98,6 +99,7 @@ type (
 	PlanConflict       = predict.PlanConflict
 	Plans              = predict.Plans
 	Rates              = predict.Rates
+	Process            = model.Process
 	RatesInForce       = predict.RatesInForce
 	Reach              = history.Reach
 	RecordRef          = topics.RecordRef
@@ -142,6 +144,10 @@ const (
 	ByCoordinator         = txns.ByCoordinator
 	ByEpoch               = txns.ByEpoch
 	ByFileTimes           = txns.ByFileTimes
+	CauseCrash            = model.CauseCrash
+	SettledByAcks         = model.SettledByAcks
+	SettledByCleanStart   = model.SettledByCleanStart
+	SettledByTruncation   = model.SettledByTruncation
 	CauseDamage           = model.CauseDamage
 	CauseLeaderBehind     = model.CauseLeaderBehind
 	CauseMissingRange     = model.CauseMissingRange

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"sync"
 
+	"kafsck/incident/internal/crash"
 	"kafsck/incident/internal/findings"
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
@@ -96,6 +97,9 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	inc := &Incident{Case: c, opt: opt, slots: reader.NewReadSlots(&opt)}
 	in := inc.inputs()
 	reader.Open(in)
+	for _, cl := range in.Clusters {
+		cl.Runs = crash.Runs(cl)
+	}
 	inc.Clusters, inc.HotCopies, inc.lines, inc.Errors, inc.Notes = in.Clusters, in.HotCopies, in.Lines, in.Errors, in.Notes
 	inc.txns = inc.TransactionJudge(TransactionOptions{})
 	return inc

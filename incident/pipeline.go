@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/compare"
+	"kafsck/incident/internal/crash"
 	"kafsck/incident/internal/findings"
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
@@ -34,7 +35,12 @@ func (inc *Incident) prepare(ctx context.Context, g *reader.PartitionDirs, tap r
 		findings.CheckUnreadable(ctx, in, p)
 	}
 	compare.Prepare(ctx, in, p)
-	return p, opt.FilesOnly || succeeded(p, compare.FindLeader(in, p))
+	if opt.FilesOnly {
+		return p, true
+	}
+	ready = succeeded(p, compare.FindLeader(in, p))
+	crash.Find(in, p)
+	return p, ready
 }
 
 // conclude runs the stages after prepare.
@@ -73,7 +79,9 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition) {
 		return
 	}
 	losses := loss.NewFinder(ctx, source, &inc.ignored, p)
-	succeeded(p, losses.Find())
+	if succeeded(p, crash.UnderShortest(p, losses.Find)) {
+		crash.Settle(in, p)
+	}
 	if opt.Leadership != nil {
 		succeeded(p, predict.Leaders(ctx, in, source, p, losses))
 	}

@@ -46,6 +46,7 @@ func (inc *Incident) readShared(ctx context.Context, g *reader.PartitionDirs, ta
 func evidenceOf(p *Partition) *Partition {
 	e := *p
 	e.Copies, e.Findings, e.Undetermined, e.Errors = nil, nil, nil, nil
+	e.Crashes = slices.Clone(p.Crashes)
 	for _, c := range p.Copies {
 		own := *c
 		if e.Copies = append(e.Copies, &own); c == p.Ruling.LeaderCopy {

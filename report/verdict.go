@@ -6,15 +6,16 @@ import (
 )
 
 type verdictLine struct {
-	Type        string          `json:"type"`
-	Class       string          `json:"class"`
-	Headline    string          `json:"headline"`
-	Lost        totalsLine      `json:"lost"`
-	AtRisk      totalsLine      `json:"atRisk"`
-	Repairable  totalsLine      `json:"repairable"`
-	Uncommitted verdict.Count   `json:"uncommitted"`
-	KeepStopped []brokerID      `json:"keepStopped"`
-	Events      []lossEventLine `json:"events"`
+	Type        string           `json:"type"`
+	Class       string           `json:"class"`
+	Headline    string           `json:"headline"`
+	Lost        totalsLine       `json:"lost"`
+	AtRisk      totalsLine       `json:"atRisk"`
+	Repairable  totalsLine       `json:"repairable"`
+	Uncommitted verdict.Count    `json:"uncommitted"`
+	KeepStopped []brokerID       `json:"keepStopped"`
+	Events      []lossEventLine  `json:"events"`
+	Crashes     []crashEventLine `json:"crashes"`
 }
 
 type totalsLine struct {
@@ -64,15 +65,16 @@ type undeterminedLine struct {
 func (j *JSON) Verdict(c *verdict.Case) {
 	class := c.Class()
 	l := verdictLine{"verdict", class.String(), class.Word() + " " + c.Headline(class), totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
-		c.Uncommitted, brokerIDsOf(c.Advice.KeepStopped), []lossEventLine{}}
+		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, c.Advice.ExtendFirst...)), []lossEventLine{}, crashEventLines(&c.Crashes)}
 	for _, e := range c.Events() {
 		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})
 	}
 	j.Line(l)
 }
 
-// Undetermined writes the ranges of a partition that a hot copy leaves open.
+// Undetermined writes the crashes of a partition, and the ranges that a hot copy leaves open.
 func (j *JSON) Undetermined(p *incident.Partition) {
+	j.crashes(p.Name, p.TopicID, p.Crashes)
 	for _, u := range p.Undetermined {
 		j.Line(undeterminedLine{"undetermined", p.Name, text(p.TopicID), brokerOf(u.Broker), u.From, u.To, u.Why, u.Detail, u.Collect})
 	}

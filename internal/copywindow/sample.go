@@ -139,10 +139,7 @@ func (s sample) window() Window {
 		return Window{}
 	}
 	w := Window{State: Consistent, fileTimes: s.keptFileTimes()}
-	metadataMs := int64(0)
-	if m := s.Metadata; m != nil && m.Counts[noOpRecord] > 0 {
-		metadataMs = m.EndTimeMs
-	}
+	metadataMs := s.metadataEndMs()
 	var written, short []int64
 	checkpointMs := int64(0)
 	for _, t := range s.tails {

@@ -45,6 +45,9 @@ type Window struct {
 	State        State
 	FromMs, ToMs int64  // 0 if unknown
 	Why          string // the evidence for MaybeRunning and Running
+	// LostPower marks a Stopped broker that went down together with the others and lost
+	// unflushed writes, whether or not the metadata recorded it.
+	LostPower bool
 
 	fileTimes bool // the copy kept modification times
 	busy      bool // many logs were written up to the end of the window
@@ -98,7 +101,12 @@ func Find(nodes []Node, history *kraft.Log) []Window {
 	compareReplicas(samples, history)
 	windows := make([]Window, len(nodes))
 	stayedUp := make([]bool, len(nodes))
+	lost := lostPower(samples, history)
 	for i, s := range samples {
+		if lost[i] {
+			windows[i].LostPower = true
+			continue
+		}
 		w := s.window()
 		if w.observed(s.Node, history) {
 			windows[i] = w

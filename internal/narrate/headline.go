@@ -13,7 +13,9 @@ import (
 // PartitionHeadline is a partition in one sentence: lost or not, who leads and why; raw.
 func PartitionHeadline(p *incident.Partition) (Level, string) {
 	l, text := classHeadline(p)
-	switch {
+	switch crash := p.PendingCrash(); {
+	case crash != nil && !crash.Single:
+		text += " Nobody leads: " + MayLead(crash) + "."
 	case p.Ruling.Leader == nil:
 		text += " " + whyNoLeader(p.Ruling.Why) + "."
 	case p.Ruling.Guess:
@@ -53,6 +55,8 @@ func classHeadline(p *incident.Partition) (Level, string) {
 		text = strings.Join(parts, ". ")
 	case class == verdict.NotRead:
 		text += p.Errors[0].Path + "; what follows is not complete"
+	case class == verdict.Undetermined && v.OnlyCrashed():
+		text += CrashOfPartition(p.OpenCrash())
 	case class == verdict.Undetermined && (!p.Ruling.Judged || len(p.Undetermined) == 0):
 		text = class.Word() + " whether anything is lost: " + verdict.WhyUndetermined(p)
 	case class == verdict.Undetermined:

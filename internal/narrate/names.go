@@ -43,8 +43,8 @@ func BrokerIDs(ids []int32) string {
 // LeaderOf names the leader and says when it is a guess.
 func LeaderOf(x *incident.Partition) string {
 	r := &x.Ruling
-	switch kept := duplicateLeaderCopy(x); {
-	case r.Leader == nil:
+	switch kept, crash := duplicateLeaderCopy(x), x.PendingCrash(); {
+	case r.Leader == nil, crash != nil && crash.Shortest != nil:
 		return "whoever is elected"
 	case kept != nil:
 		return "broker " + r.Leader.Name + " in " + kept.Dir + " (the newer of its two directories; the broker does not start with both)"
@@ -70,6 +70,9 @@ func duplicateLeaderCopy(x *incident.Partition) *incident.Copy {
 
 // RulingProse says who leads and how that is known.
 func RulingProse(x *incident.Partition) string {
+	if crash := x.PendingCrash(); crash != nil && !crash.Single {
+		return "nobody: " + MayLead(crash)
+	}
 	if x.Ruling.Leader == nil {
 		return "nobody: " + x.Ruling.Why
 	}

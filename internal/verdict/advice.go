@@ -15,6 +15,9 @@ type Advice struct {
 	// Guess: a leader is only guessed. Uncertain: the truncation depends on the Kafka release,
 	// or on whether an epoch file is repaired first.
 	Guess, Uncertain bool
+	// ExtendFirst are the brokers that must not start before their replicas have been extended to
+	// the longest copy, after a crash of all in-sync replicas.
+	ExtendFirst []incident.BrokerRef
 	// Save are files with such records that their broker is about to delete.
 	Save []incident.CopyRef
 	// AskFor are the brokers that are not among the inputs and may hold such records.
@@ -25,6 +28,7 @@ type Advice struct {
 func (a *Advice) Add(o Advice) {
 	a.KeepStopped, a.Leaders = Union(a.KeepStopped, o.KeepStopped...), Union(a.Leaders, o.Leaders...)
 	a.Guess, a.Uncertain = a.Guess || o.Guess, a.Uncertain || o.Uncertain
+	a.ExtendFirst = Union(a.ExtendFirst, o.ExtendFirst...)
 	a.Save = append(a.Save, o.Save...)
 	a.AskFor = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.AskFor, o.AskFor))))
 }
@@ -39,6 +43,12 @@ func Advise(p *incident.Partition) Advice {
 			continue
 		}
 		a.Add(Advice{AskFor: l.AskFor})
+		if p.AwaitsStart(l) {
+			for _, c := range p.Live() {
+				a.ExtendFirst = Union(a.ExtendFirst, c.Broker)
+			}
+			continue
+		}
 		for _, c := range l.Copies {
 			switch c.State {
 			case replica.Live:

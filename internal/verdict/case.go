@@ -17,6 +17,9 @@ type Case struct {
 	Gone, AtRisk, Repairable Totals
 	Uncommitted              Count
 	Advice                   Advice
+	Crashes                  Crashes
+	// Crashed is the number of partitions that only a crash leaves undetermined.
+	Crashed int
 	// Unread is the number of paths that could not be read, those of partitions included.
 	Unread int
 	// Empty says that the inputs hold neither a partition nor cluster metadata.
@@ -83,6 +86,11 @@ func (c *Case) Add(p *incident.Partition) Partition {
 		if v.Leader != Undetermined {
 			c.counts[Undetermined]++
 		}
+	}
+	c.Crashes.Add(p.Cluster, p.Topic, p.Crashes)
+	if p.OpenCrash() != nil && v.Leader != Undetermined && len(p.Undetermined) == 0 {
+		c.Crashed++
+		c.counts[Undetermined]++
 	}
 	c.diverges = c.diverges || Diverges(p) || len(PassedOver(p)) > 0
 	c.addLosses(p)
@@ -161,6 +169,9 @@ func (c *Case) Classes() []Class {
 	return out
 }
 
+// OnlyCrashed reports whether crashes account for all that is undetermined.
+func (c *Case) OnlyCrashed() bool { return c.Crashed > 0 && c.counts[Undetermined] == c.Crashed }
+
 // Totals returns the totals behind the headline of a class from Repairable to Lost.
 func (c *Case) Totals(k Class) *Totals {
 	switch k {
@@ -215,6 +226,9 @@ func (c *Case) Headline(k Class) string {
 	case Lost, MaybeLost:
 		return records
 	case AtRisk:
+		if len(c.Advice.ExtendFirst) > 0 {
+			return records + ": not gone yet, but starting the brokers as they are can truncate them"
+		}
 		return records + ": not gone yet, but the leader's next start deletes them from its log"
 	case Repairable:
 		return records + ": the leader's log lacks them, and a repair restores them from other replicas"
@@ -230,7 +244,7 @@ func (c *Case) Headline(k Class) string {
 		if c.Empty {
 			return "no partition directory (NAME-NUMBER) and no cluster metadata are among these inputs"
 		}
-		return "whether anything is lost in " + words.Count(n, "partition", "partitions")
+		return "whether anything is lost in " + words.Count(n, "partition", "partitions") + words.If(n == c.Crashed, " whose in-sync replicas all crashed", "")
 	case NoLeader:
 		return have + " no leader; electing the wrong replica would lose records"
 	case Warning:

@@ -46,7 +46,7 @@ func (q Question) Of(p *incident.Partition) Partition {
 		v.Status |= Incomplete
 	}
 	raise(v.Leader, 0)
-	if len(p.Undetermined) > 0 {
+	if len(p.Undetermined) > 0 || p.OpenCrash() != nil {
 		raise(Undetermined, Incomplete)
 	}
 	if len(p.Errors) > 0 {
@@ -76,7 +76,7 @@ func LossClass(p *incident.Partition, l *incident.Loss) Class {
 	switch {
 	case !l.Counts():
 		return OK
-	case p.Pending(l):
+	case p.Pending(l), p.AwaitsStart(l):
 		return AtRisk
 	case len(l.MendedBy) > 0:
 		return Repairable
@@ -144,7 +144,7 @@ func Matters(d *incident.Divergence) bool {
 
 // Diverges reports whether any divergence of a partition matters.
 func Diverges(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) })
+	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool { return Matters(&d) && !cutByCrash(p, &d) })
 }
 
 // Differences returns the divergences that matter and that no loss, actual or predicted,
@@ -159,7 +159,7 @@ func Differences(p *incident.Partition) []*incident.Divergence {
 		overlaps := func(l incident.Loss) bool {
 			return l.Counts() && l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To)
 		}
-		if Matters(d) && (d.Kind == diff.SameEpochConflict || !slices.ContainsFunc(p.Losses, overlaps)) {
+		if Matters(d) && !cutByCrash(p, d) && (d.Kind == diff.SameEpochConflict || !slices.ContainsFunc(p.Losses, overlaps)) {
 			out = append(out, d)
 		}
 	}

@@ -137,6 +137,7 @@ func Histories(inc *model.Inputs, opt HistoryOptions) []*History {
 			h.logsAhead(cl)
 			h.events()
 			h.countAll(inc.Options.MinISR, inc.Options.MinISRSource)
+			h.findCrashes(inc)
 			h.backwards()
 		}
 		out = append(out, h)

@@ -20,6 +20,8 @@ type PartitionHistory struct {
 	Again   bool
 	Changes []kraft.Change // in metadata order, never empty
 	Unclean []UncleanElection
+	// Crashes are the times when all of its in-sync replicas crashed.
+	Crashes []model.Crash
 	// RecoveringBefore: the oldest known state says RECOVERING: an unclean election
 	// happened before it, and when is not recorded.
 	RecoveringBefore bool
@@ -219,6 +221,7 @@ func (p *PartitionHistory) Join(x *model.Partition) {
 			p.joinOne(u, x)
 		}
 	}
+	p.joinCrashes(x)
 }
 
 func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -24,6 +25,7 @@ type Cluster struct {
 	AbsentQuorum   string                // what to do if the controllers' metadata, which the inputs lack, are gone
 	Disks          map[*logdir.Broker]*Disk
 	BrokerRefs     map[*logdir.Broker]BrokerRef
+	Runs           map[int32][]Run // of each broker, oldest first
 }
 
 // MetadataDir is one copy of the metadata log that could be read.
@@ -117,4 +119,21 @@ func IsTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(valu
 func MayIgnoreUnclean(cl *Cluster) bool {
 	v, _ := cl.ReleaseFor(broker.Latest, false)
 	return !kafkacmd.KRaftUnclean.In(v)
+}
+
+// UncleanSetting is what the last active controller applies to a topic: the metadata, else its
+// own properties file (ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic).
+func (inc *Inputs) UncleanSetting(cl *Cluster, topic string) UncleanSetting {
+	m, controller := cl.Metadata, int32(-1)
+	if n := len(m.Leaders); n > 0 {
+		controller = m.Leaders[n-1].LeaderID
+	}
+	if value, source, ok := m.Effective(math.MaxInt64, topic, controller, UncleanEnable); ok {
+		return UncleanSetting{Enabled: IsTrue(value), Source: source}
+	}
+	static := inc.Options.ServerProperties
+	if enabled := IsTrue(static[UncleanEnable]); enabled || strings.Contains(static["process.roles"], "controller") {
+		return UncleanSetting{Enabled: enabled, Source: "--server-properties"}
+	}
+	return UncleanSetting{Unknown: true} // a broker's file says nothing about the controller
 }

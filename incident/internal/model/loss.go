@@ -61,6 +61,7 @@ const (
 	CauseMissingRange  = "missing-range"
 	CauseRecordLoss    = "record-loss"
 	CauseDamage        = "damage"
+	CauseCrash         = "crash"
 	CauseUnknown       = "unknown"
 )
 
@@ -143,7 +144,7 @@ func Mended(losses []Loss) bool {
 }
 
 // Pending reports whether nothing of a loss is gone yet: the leader's own directory holds the records
-// in files that its next start deletes, in favour of the .swap files beside them.
+// in files that its next start deletes, in favour of the .swap files beside them. See also AwaitsStart.
 func (p *Partition) Pending(l *Loss) bool {
 	leader := p.Ruling.LeaderCopy
 	if leader == nil || !leader.Readable() {

@@ -57,6 +57,8 @@ type Partition struct {
 	Candidates  []Candidate
 	// Undetermined ranges are neither lost nor known to be safe.
 	Undetermined []Undetermined
+	// Crashes are the times when all of its in-sync replicas crashed, oldest first.
+	Crashes []Crash
 	// Leadership is what Options.Leadership asked for; nil also where a topic was deleted
 	// or a copy could not be read.
 	Leadership *Leadership

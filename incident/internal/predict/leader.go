@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strings"
 
 	"kafsck/broker"
 	"kafsck/commitment"
@@ -14,7 +13,6 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/kafkacmd"
-	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -67,8 +65,8 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, e
 	if id, ok := w.inc.Options.Leaders[w.p.Name]; ok {
 		l.Leader = id
 	}
-	if m := w.p.Cluster.Metadata; m != nil && w.p.Metadata.Topic != nil {
-		l.Unclean = w.uncleanSetting(m, w.p.Metadata.Topic.Name)
+	if w.p.Cluster.Metadata != nil && w.p.Metadata.Topic != nil {
+		l.Unclean = w.uncleanSetting(w.p.Metadata.Topic.Name)
 	}
 	w.absent(l)
 	for i := range w.starts {
@@ -268,23 +266,11 @@ func (w *leaderPrediction) copiedLater(c *model.Copy) (int64, error) {
 	return most, nil
 }
 
-// uncleanSetting is what the last active controller applies to a topic: the metadata, else its
-// own properties file (ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic).
-func (w *leaderPrediction) uncleanSetting(m *kraft.Log, topic string) model.UncleanSetting {
+// uncleanSetting is unclean.leader.election.enable as the predicted release applies it.
+func (w *leaderPrediction) uncleanSetting(topic string) model.UncleanSetting {
 	// metadata.version only bounds the release from below, so it cannot rule the setting out.
 	if w.opt.VersionGiven && !kafkacmd.KRaftUnclean.In(w.version) {
 		return model.UncleanSetting{}
 	}
-	controller := int32(-1)
-	if n := len(m.Leaders); n > 0 {
-		controller = m.Leaders[n-1].LeaderID
-	}
-	if value, source, ok := m.Effective(math.MaxInt64, topic, controller, model.UncleanEnable); ok {
-		return model.UncleanSetting{Enabled: model.IsTrue(value), Source: source}
-	}
-	static := w.inc.Options.ServerProperties
-	if enabled := model.IsTrue(static[model.UncleanEnable]); enabled || strings.Contains(static["process.roles"], "controller") {
-		return model.UncleanSetting{Enabled: enabled, Source: "--server-properties"}
-	}
-	return model.UncleanSetting{Unknown: true} // a broker's file says nothing about the controller
+	return w.inc.UncleanSetting(w.p.Cluster, topic)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/narrate"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/report/internal/page"
@@ -46,6 +47,9 @@ func DigestOf(t *Triage, bits int) Digest {
 	}
 	for _, it := range t.items {
 		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(it.body, "\n"), it.gist})
+	}
+	if events := v.Crashes.List(); v.Crashes.Open() {
+		d.Advice = append(d.Advice, "To find out what the crash lost: "+narrate.CrashEvidence(events, t.Paths.ServerLogs))
 	}
 	advice, commands := v.CollectAdvice()
 	d.Advice, d.Commands = append(d.Advice, unwrap([]string{v.CopyAdvice(), advice})...), commands

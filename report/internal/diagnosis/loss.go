@@ -64,6 +64,9 @@ func (t *Losses) Add(x *incident.Partition) {
 	for _, u := range x.Undetermined {
 		fact("undetermined", narrate.UndeterminedProse(u))
 	}
+	if c := x.OpenCrash(); c != nil && (len(x.Losses) > 0 || page.ShowsDetail(t.Paths)) {
+		fact("undetermined", narrate.CrashOfPartition(c))
+	}
 	switch {
 	case v.Leader == verdict.Undetermined:
 		fact("leader", narrate.RulingProse(x))
@@ -75,7 +78,7 @@ func (t *Losses) Add(x *incident.Partition) {
 		}
 	case len(x.Losses) > 0:
 		t.lostRecords(x, say)
-	case len(lines) == 0:
+	case len(lines) == 0 && x.OpenCrash() == nil:
 		t.none++
 	}
 	if x.Retried > 0 {
@@ -143,7 +146,7 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 		if class != verdict.OK {
 			word = class.Word()
 		}
-		atRisk = atRisk || class == verdict.AtRisk
+		atRisk = atRisk || x.Pending(l)
 		say(page.LabelRow(2, word, narrate.LossLine(x.Topic, l))...)
 		say(page.Narration(4, narrate.LossProof(l, false))...)
 		if l.Committed == commitment.No {
@@ -177,6 +180,9 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 
 // next is what to run, or to fetch, after this answer as a whole.
 func (t *Losses) next() []string {
+	if extend := page.ExtendCommand(t.Paths, &t.verdict); extend != "" {
+		return page.NextSteps(extend)
+	}
 	steps := []string{page.ExportCommand(t.Paths, t.verdict.Missing()), page.ElectCommand(t.Paths, &t.verdict)}
 	if t.verdict.Repairable.Partitions > 0 {
 		steps = append(steps, t.Paths.Again("repair", "plan"))
@@ -219,6 +225,9 @@ func (t *Losses) headlines(summary bool) []string {
 		out = append(out, page.LaterElectionLines(t.Scope)...)
 	}
 	for _, k := range v.Classes() {
+		if k == verdict.Undetermined && v.OnlyCrashed() {
+			continue
+		}
 		out = append(out, page.CaseHeadline(v, k)...)
 		switch {
 		case !summary:
@@ -233,6 +242,7 @@ func (t *Losses) headlines(summary bool) []string {
 			}
 		}
 	}
+	out = append(out, page.CrashLines(t.Paths, &v.Crashes)...)
 	if summary && v.Uncommitted.Ranges > 0 {
 		out = append(out, page.Headline("note", "the leaders lack "+v.Uncommitted.Phrase("uncommitted ")+": "+narrate.NeverCommitted)...)
 	}
@@ -241,7 +251,7 @@ func (t *Losses) headlines(summary bool) []string {
 
 // bottom says how far the answer goes.
 func (t *Losses) bottom() []string {
-	out := page.BetterCopy(&t.verdict)
+	out := append(page.BetterCopy(&t.verdict), page.CrashRemarks(&t.verdict.Crashes)...)
 	if len(t.blocks) > 0 && t.none > 0 {
 		out = append(out, page.Wrap("", "Nothing is lost in "+words.Count(t.none, "other partition", "other partitions")+".")...)
 	}

@@ -34,18 +34,20 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 		bottom = append(page.Headline("", "Apart from that: "+t.allClear()), t.conditions()...)
 	}
 	summary, items := t.summary()
-	if advice := page.AdviceLines("", v.Advice, page.ShowsAll(t.Paths)); len(summary) > 0 && !page.ShowsDetail(t.Paths) {
+	summary, items = t.atRiskSummary(summary, items)
+	if advice := page.AdviceLines("", v.Advice, page.ShowsAll(t.Paths)); len(summary) > 0 && !page.ShowsDetail(t.Paths) && len(v.Advice.ExtendFirst) == 0 {
 		summary = append(summary, advice...) // next to the records that it speaks of
 	} else {
 		bottom = append(bottom, advice...)
 	}
+	crashes := page.CrashLines(t.Paths, &v.Crashes)
 	bottom = slices.Concat(bottom, page.BetterCopy(v), t.footer(), t.next())
 	// On a narrow terminal the same text takes more lines.
 	budget := max(maxLines, maxLines*words.DefaultWidth/words.Width())
 	if len(summary) > 0 || len(t.Scope.HotCopies) > 0 {
 		budget += maxLines / 2 // their advice must not crowd out other headlines
 	}
-	lines := slices.Concat(top, summary, t.fit(items, budget-len(top)-page.LineCount(bottom)), bottom)
+	lines := slices.Concat(top, summary, t.fit(items, budget-len(top)-page.LineCount(bottom)), crashes, bottom)
 	return page.Write(w, lines)
 }
 
@@ -66,6 +68,23 @@ func (t *Triage) summary() (lines []string, rest []item) {
 		lines = append(lines, page.Wrap(page.BodyPad, t.items[i].short)...)
 	}
 	return lines, t.items[n:]
+}
+
+// atRiskSummary adds what an extension of the replicas saves in several partitions, in place of their items.
+func (t *Triage) atRiskSummary(lines []string, items []item) ([]string, []item) {
+	v := &t.verdict
+	if len(v.Advice.ExtendFirst) == 0 || v.AtRisk.Partitions < 2 || page.ShowsDetail(t.Paths) {
+		return lines, items
+	}
+	var topics page.Tallies
+	items = slices.DeleteFunc(slices.Clone(items), func(it item) bool {
+		if it.class == verdict.AtRisk {
+			topics.Add(it.topic)
+		}
+		return it.class == verdict.AtRisk
+	})
+	return slices.Concat(lines, page.CaseHeadline(v, verdict.AtRisk), page.LabelRow(page.BodyIndent, "topics", topics.String()),
+		page.LabelRow(page.BodyIndent, "recoverable", page.RecoverableProse(v.AtRisk))), items
 }
 
 // allClear says what was not found, and how far that goes.
@@ -273,6 +292,7 @@ func (t *Triage) footer() []string {
 		}
 		say("%s no leader, as after a clean stop; whoever is elected, nothing is lost there.", words.Count(t.leaderless, one, many))
 	}
+	out = append(out, page.CrashRemarks(&t.verdict.Crashes)...)
 	if t.removed > 0 {
 		say("%s to a topic that was deleted: nothing there is a loss.", words.Count(t.removed, "partition belongs", "partitions belong"))
 	}
@@ -309,6 +329,9 @@ func (t *Triage) footer() []string {
 func (t *Triage) next() []string {
 	if len(t.items) == 0 && t.Scope.Partitions == 0 {
 		return page.NextSteps(t.Paths.Again("history"))
+	}
+	if extend := page.ExtendCommand(t.Paths, &t.verdict); extend != "" {
+		return page.NextSteps(extend)
 	}
 	classes, plan := t.verdict.Classes(), planCommands(&t.plan, t.Paths)
 	worse := slices.ContainsFunc(classes, func(c verdict.Class) bool { return c > verdict.Damaged && c != verdict.Repairable })

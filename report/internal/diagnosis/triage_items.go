@@ -201,7 +201,7 @@ func (t *Triage) leadership(x *incident.Partition, class verdict.Class) {
 		if verdict.HadUncleanElection(x) {
 			t.unclean++
 		}
-	case len(x.Candidates) == 0 || len(x.Losses) > 0:
+	case len(x.Candidates) == 0 || len(x.Losses) > 0 || x.PendingCrash() != nil:
 	case len(verdict.AbsentBrokers(x)) > 0:
 		t.unjudged++
 	default:

@@ -41,6 +41,11 @@ var openings = map[verdict.Class]string{
 func (d *Document) happened() (text []string) {
 	v := &d.view
 	events := v.Verdict.Events()
+	for _, e := range v.Verdict.Crashes.List() {
+		if e.Open > 0 {
+			text = append(text, sentence(narrate.CrashHappened(&e))+" No in-sync replica of "+words.Count(e.Open, "partition", "partitions")+" stayed up.")
+		}
+	}
 	for _, e := range events {
 		text = append(text, cause(&e))
 	}
@@ -62,6 +67,9 @@ func (d *Document) happened() (text []string) {
 	}
 	if more := len(text) - shownCauses; more > 0 {
 		text = append(text[:shownCauses], "And "+words.Comma(more)+" more; see below.")
+	}
+	if v.Verdict.Crashes.Open() {
+		text = append(text, narrate.CrashRisk)
 	}
 	if d.others.partitions > 0 || slices.ContainsFunc(events, func(e verdict.Event) bool { return e.Cause == incident.CauseUnclean }) {
 		text = append(text, "In an unclean election, a broker with an outdated copy of the data takes over. Records that it had not received disappear for all readers.")
@@ -87,8 +95,12 @@ func (d *Document) lost() []string {
 	switch {
 	case v.Gone.Partitions > 0 && d.view.Unavoidable.Partitions > 0:
 		return append(d.gone(), "Where there is no leader, "+unavoidable+".")
+	case v.Gone.Partitions > 0 && v.Crashes.Open():
+		return append(d.gone(), "The crash may have lost more.")
 	case v.Gone.Partitions > 0:
 		return d.gone()
+	case v.Crashes.Open():
+		return []string{"Not known.", "The crash may have lost records without leaving a trace."}
 	case d.view.Unavoidable.Partitions > 0:
 		return []string{"Nothing yet, but " + unavoidable + "."}
 	case d.others.partitions > 0:
@@ -186,7 +198,7 @@ func (d *Document) recoverable() []string {
 	case missing.Partitions > 0:
 	case d.view.Unavoidable.Partitions > 0:
 		return []string{"What an election drops can be exported from a copy that was saved before it."}
-	case d.others.partitions > 0:
+	case d.others.partitions > 0 || v.Crashes.Open():
 		return []string{"Not known."}
 	default:
 		return []string{words.If(v.Class() <= verdict.Warning, "Nothing needs to be recovered.", "No records are known to need recovery.")}

@@ -107,12 +107,13 @@ func (t *History) lines(folded bool) []string {
 		say(page.UnfoldHint(t.Paths, example, "history")...)
 		next = cmp.Or(page.ExportCommand(t.Paths, t.losses.Gone), next)
 	}
-	return append(out, page.NextSteps(next)...)
+	return append(out, page.NextSteps(cmp.Or(page.ExtendCommand(t.Paths, &t.losses), next))...)
 }
 
 // verdict is the first lines: unclean elections, and what is not known.
 func (t *History) verdict() []string {
-	out := t.lossHeadlines()
+	crashes := verdict.CrashesOf(t.Histories)
+	out := append(t.lossHeadlines(), page.CrashLines(t.Paths, crashes)...)
 	say := func(word, format string, args ...any) {
 		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
 	}
@@ -178,7 +179,7 @@ func (t *History) verdict() []string {
 	if n.Elections+n.RecoveringBefore > 0 {
 		say("        ", "The history is known %s.", narrate.Reach(t.Histories))
 	}
-	return out
+	return append(out, page.CrashRemarks(crashes)...)
 }
 
 // others counts what is like the one that was named.

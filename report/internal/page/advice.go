@@ -13,8 +13,11 @@ import (
 // that is about to be deleted is named.
 func AdviceLines(indent string, a verdict.Advice, all bool) []string {
 	var out []string
+	if len(a.ExtendFirst) > 0 {
+		out = Wrap(indent, narrate.ExtendFirst(a.ExtendFirst))
+	}
 	if len(a.KeepStopped) > 0 {
-		out = Wrap(indent, narrate.KeepStopped(a))
+		out = append(out, Wrap(indent, narrate.KeepStopped(a))...)
 	}
 	if len(a.Save) > 2 && !all {
 		var owners []incident.BrokerRef

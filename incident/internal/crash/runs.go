@@ -1,0 +1,173 @@
+package crash
+
+import (
+	"slices"
+
+	"kafsck/incident/internal/controller"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/copywindow"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+const (
+	// sameBatchMs is how long before a registration the controller writes its partition changes.
+	sameBatchMs = 2_000
+	// recordsShutdowns is the first metadata.version that records controlled shutdowns (3.3-IV3).
+	recordsShutdowns = 7
+)
+
+// Runs lists the processes of every broker in a cluster's metadata.
+func Runs(cl *model.Cluster) map[int32][]model.Run {
+	if cl.Metadata == nil {
+		return nil
+	}
+	out := map[int32][]model.Run{}
+	for id, b := range cl.Metadata.Brokers {
+		out[id] = runsOf(b)
+	}
+	return out
+}
+
+func runsOf(b *kraft.Broker) (runs []model.Run) {
+	for i, e := range b.Events {
+		at := model.Moment{Offset: e.Offset, TimeMs: e.TimeMs}
+		if i == 0 || e.IncarnationID != b.Events[i-1].IncarnationID {
+			if i > 0 {
+				old := &runs[len(runs)-1]
+				if old.Replaced = at; !old.Down.Recorded() {
+					old.Down = at
+				}
+			}
+			runs = append(runs, model.Run{Process: model.Process{Broker: b.ID, BrokerEpoch: e.BrokerEpoch},
+				Registered: at, Stopping: model.Never, Down: model.Never, Replaced: model.Never})
+		}
+		run := &runs[len(runs)-1]
+		if e.InControlledShutdown && !run.Stopping.Recorded() {
+			run.Stopping = at
+		}
+		if !e.Fenced && e.Kind != kraft.Unregistered {
+			run.Down = model.Never
+		} else if !run.Down.Recorded() {
+			run.Down = at
+		}
+	}
+	return runs
+}
+
+// runAt returns the process of a broker that was registered at a metadata offset, or nil. A snapshot
+// gives all of its records one offset.
+func runAt(cl *model.Cluster, broker int32, offset int64) *model.Run {
+	runs := cl.Runs[broker]
+	for i := len(runs) - 1; i >= 0; i-- {
+		if runs[i].Registered.Offset <= offset {
+			return &runs[i]
+		}
+	}
+	return nil
+}
+
+// crashed reports whether a process of one of the partition's replicas has ended without a clean shutdown.
+func (j judge) crashed(run *model.Run) bool {
+	if run == nil {
+		return false
+	}
+	if run.Replaced.Recorded() {
+		if crashed, known := j.byELR(run); known {
+			return crashed
+		}
+		return !run.Stopping.Recorded() && j.wouldRecordShutdown(run)
+	}
+	b := j.cluster.Broker(run.Broker)
+	switch {
+	case run.Stopping.Recorded():
+		return false // also without .kafka_cleanshutdown, which a copy of "DIR/*" leaves out
+	case b == nil:
+		return run.Down.Recorded() && j.wouldRecordShutdown(run) || j.allLostPower()
+	case shutDownCleanly(b), copywindow.SeenRunning(b):
+		return false
+	}
+	return run.Down.Recorded() || j.cluster.Disks[b].Window.LostPower
+}
+
+// byELR reads the controller's own finding. A broker reports at its registration whether it had shut
+// down cleanly, and stays in the ELR only if it had.
+func (j judge) byELR(run *model.Run) (crashed, known bool) {
+	changes := j.p.Changes
+	i := j.indexAt(run.Replaced.Offset)
+	if i < 0 || !controller.RulesAt(j.cluster.Metadata, run.Replaced.Offset, j.p.Topic).ELR {
+		return false, false
+	}
+	if slices.Contains(changes[i].ELR, run.Broker) {
+		return false, true
+	}
+	for ; i > 0 && changes[i].TimeMs >= run.Replaced.TimeMs-sameBatchMs && !changes[i].FromSnapshot; i-- {
+		if changes[i].Leader < 0 && slices.Contains(changes[i-1].ELR, run.Broker) && !slices.Contains(changes[i].ELR, run.Broker) {
+			return true, true
+		}
+	}
+	return false, false
+}
+
+// wouldRecordShutdown reports whether the metadata would show a controlled shutdown of a process.
+// They cannot if the controllers were shut down first, as happens to the last of the combined
+// nodes when a cluster is stopped node by node.
+func (j judge) wouldRecordShutdown(run *model.Run) bool {
+	m := j.cluster.Metadata
+	if !slices.ContainsFunc(m.Features["metadata.version"], func(f kraft.FeatureChange) bool {
+		return f.Level >= recordsShutdowns && f.Offset <= run.Down.Offset
+	}) {
+		return false
+	}
+	var quorum *kraft.RaftLeader
+	for i := range m.Leaders {
+		if m.Leaders[i].Offset <= run.Down.Offset {
+			quorum = &m.Leaders[i]
+		}
+	}
+	if quorum == nil {
+		return true
+	}
+	left := 0
+	for _, v := range quorum.Voters {
+		if r := runAt(j.cluster, v.ID, quorum.Offset); r == nil || !r.Stopping.Recorded() || r.Stopping.Offset > quorum.Offset {
+			left++
+		}
+	}
+	return len(quorum.Voters) == 0 || 2*left > len(quorum.Voters)
+}
+
+// allLostPower reports whether several brokers lost power together and the metadata end with them,
+// so that nothing shows an absent broker to have stayed up.
+func (j judge) allLostPower() bool {
+	n := 0
+	for _, d := range j.cluster.Disks {
+		if d.Window.LostPower {
+			n++
+		}
+	}
+	return n > 1
+}
+
+func shutDownCleanly(b *logdir.Broker) bool {
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.CleanShutdown })
+}
+
+// RegistersClean reports whether the controller will take a broker's next start, or has taken the
+// current one, for a start after a clean shutdown.
+func RegistersClean(cl *model.Cluster, broker int32) bool {
+	runs := cl.Runs[broker]
+	if len(runs) == 0 {
+		return true
+	}
+	last := runs[len(runs)-1]
+	b := cl.Broker(broker)
+	if b == nil {
+		return last.Stopping.Recorded() || !last.Down.Recorded()
+	}
+	if last.Stopping.Recorded() || copywindow.SeenRunning(b) || !last.Down.Recorded() && !cl.Disks[b].Window.LostPower {
+		return true
+	}
+	// The broker reports its previous epoch only if every log directory has the file.
+	return !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return !d.CleanShutdown && len(d.Partitions) > 0 })
+}

@@ -1,0 +1,126 @@
+package crash
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident/internal/model"
+	"kafsck/serverlog"
+)
+
+// longestLoadMs bounds the time from loading the logs to the registration. It is less than the
+// smallest difference between time zones, so that a log read in the wrong zone proves nothing.
+const longestLoadMs = 14 * 60_000
+
+// Settle marks the crashes of p whose loss other evidence shows. The losses must have been found.
+func Settle(in *model.Inputs, p *model.Partition) {
+	j := judge{in, p.Cluster, p}
+	p.Crashes = slices.DeleteFunc(p.Crashes, j.replacedByElection)
+	for i := range p.Crashes {
+		c := &p.Crashes[i]
+		end, known := j.survivingEnd(c)
+		if c.AcksGiven = in.Options.Acks != nil; known {
+			c.End = &end
+		}
+		switch {
+		case j.startedClean(c):
+			c.SettledBy = model.SettledByCleanStart
+		case !known || !p.Ruling.Judged:
+		case j.acksCover(end):
+			c.SettledBy = model.SettledByAcks
+		case !c.Pending && j.truncationLogged(end):
+			c.SettledBy = model.SettledByTruncation
+		}
+	}
+	for i := range p.Losses {
+		j.blame(&p.Losses[i])
+	}
+}
+
+// blame names the crash as the cause of a loss at the end of the log that it left. Kafka calls the
+// election of the last known leader unclean, but that election only continued the same log.
+func (j judge) blame(l *model.Loss) {
+	if j.p.AwaitsStart(l) && l.Election != nil {
+		l.Cause, l.Election = model.CauseLeaderBehind, nil // the controller had elected a dead broker
+	}
+	c := j.p.CrashBefore(l)
+	if c == nil || c.SettledBy == model.SettledByCleanStart {
+		return
+	}
+	if l.Election != nil && l.Election.Epoch == c.LeaderEpoch || l.Election == nil && l.Cause == model.CauseUnknown {
+		l.Cause, l.Election = model.CauseCrash, nil
+	}
+}
+
+// replacedByElection reports whether a replica that was out of sync took over after the crash, and
+// the partition is known to have lost records. That election is then the cause to report.
+func (j judge) replacedByElection(c model.Crash) bool {
+	if c.Pending || c.Resumed() {
+		return false
+	}
+	return slices.ContainsFunc(j.p.Losses, func(l model.Loss) bool { return l.Counts() })
+}
+
+// survivingEnd returns the end of the log that the crash left.
+func (j judge) survivingEnd(c *model.Crash) (offset int64, known bool) {
+	if c.Pending {
+		for _, live := range j.p.ReadableLive() {
+			offset, known = max(offset, live.Log.LogEndOffset), true
+		}
+		return offset, known
+	}
+	leader := j.p.Ruling.LeaderCopy
+	if leader == nil {
+		return 0, false
+	}
+	if offset, ok := model.StartAtOrAfter(leader, c.LeaderEpoch); ok {
+		return offset, true
+	}
+	return leader.Log.LogEndOffset, true
+}
+
+// acksCover reports whether the producers were logging their acknowledgements for the partition
+// when it crashed. Whatever they list and no log has is then among the losses.
+func (j judge) acksCover(end int64) bool {
+	acks := j.inputs.Options.Acks
+	if acks == nil || slices.Contains(model.InternalTopics, j.p.Topic) || j.p.Topic == model.RemoteLogTopic {
+		return false // no producer sees the writes to Kafka's own topics
+	}
+	if acks.Complete {
+		return true
+	}
+	// The last offset may be a transaction marker, which is not acknowledged.
+	return len(acks.Of(j.p.Name, 0, end+1)) > 0 && len(acks.Of(j.p.Name, end-2, math.MaxInt64)) > 0
+}
+
+// truncationLogged reports whether a server log shows records that were cut where the surviving log ended.
+func (j judge) truncationLogged(end int64) bool {
+	return slices.ContainsFunc(j.p.Losses, func(l model.Loss) bool {
+		return l.Counts() && l.From != nil && *l.From == end &&
+			slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.ServerLogKind })
+	})
+}
+
+// startedClean reports whether the server log of the broker that took over shows that it had shut
+// down cleanly after all, when no controller was there to record it.
+func (j judge) startedClean(c *model.Crash) bool {
+	runs := j.cluster.Runs[c.Leader]
+	i := slices.IndexFunc(runs, func(r model.Run) bool { return slices.Contains(c.Processes, r.Process) })
+	if i < 0 || !runs[i].Replaced.Recorded() {
+		return false
+	}
+	to := runs[i].Replaced.TimeMs + model.ClockMargin.Milliseconds()
+	from := max(runs[i].Registered.TimeMs+model.ClockMargin.Milliseconds(), to-longestLoadMs)
+	clean := false
+	for _, line := range j.inputs.Lines.Others[j.cluster] {
+		if line.Broker != c.Leader || line.TimeMs < from || line.TimeMs > to {
+			continue
+		}
+		if line.Kind == serverlog.UncleanStart {
+			return false
+		}
+		clean = clean || line.Kind == serverlog.CleanStart
+	}
+	return clean
+}

@@ -1,0 +1,63 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident/internal/crash"
+	"kafsck/incident/internal/model"
+)
+
+// findCrashes judges each partition by the metadata alone. Join refines that with its logs.
+func (h *History) findCrashes(in *model.Inputs) {
+	for _, p := range h.Partitions {
+		if p.Topic.RemovedAt >= 0 {
+			continue
+		}
+		x := &model.Partition{Name: p.Name, Topic: p.Topic.Name, Number: p.Number, Cluster: h.Cluster, Changes: p.Changes, Stale: p.Ahead >= 0}
+		crash.Find(in, x)
+		p.Crashes = slices.DeleteFunc(x.Crashes, func(c model.Crash) bool { return !h.within(c.TimeMs) })
+		p.joinCrashes(x)
+	}
+}
+
+// joinCrashes keeps the crashes that the judged partition confirms, and corrects the elections
+// after them: a leader that continues its own log loses nothing only if that log is complete.
+func (p *PartitionHistory) joinCrashes(x *model.Partition) {
+	earlier := p.Crashes
+	p.Crashes = nil
+	for i := range x.Crashes {
+		c := &x.Crashes[i]
+		if !slices.ContainsFunc(earlier, func(e model.Crash) bool { return e.TimeMs == c.TimeMs }) {
+			continue // outside the period that was asked for
+		}
+		p.Crashes = append(p.Crashes, *c)
+		for k := range p.Unclean {
+			if u := &p.Unclean[k]; p.Changes[u.Index].LeaderEpoch == c.LeaderEpoch && !c.Single {
+				u.afterCrash(x, c)
+			}
+		}
+	}
+}
+
+func (u *UncleanElection) afterCrash(x *model.Partition, c *model.Crash) {
+	for i := range x.Losses {
+		if l := &x.Losses[i]; l.Cause == model.CauseCrash && x.CrashBefore(l) == c {
+			u.Losses = append(u.Losses, *l)
+		}
+	}
+	graded := func(g commitment.Grade) bool {
+		return slices.ContainsFunc(u.Losses, func(l model.Loss) bool { return l.Committed == g })
+	}
+	switch {
+	case graded(commitment.Yes):
+		u.Lost, u.Why = LostYes, fmt.Sprintf("broker %d had crashed, and its log lacks records that had been committed", c.Leader)
+	case graded(commitment.Unknown):
+		u.Lost, u.Why = LostMaybe, fmt.Sprintf("broker %d had crashed, and its log lacks records that may have been committed", c.Leader)
+	case c.Open():
+		u.Lost, u.Why = LostUnknown, "all in-sync replicas had crashed, so records that they had not flushed may be gone without a trace"
+	case u.SameLeader:
+		u.Lost, u.Why = LostNothing, fmt.Sprintf("broker %d had led before, and the evidence shows no loss from its crash", c.Leader)
+	}
+}

@@ -1,0 +1,114 @@
+package verdict
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident"
+)
+
+// CrashEvent is one crash of brokers, with the partitions that it left without an in-sync replica.
+type CrashEvent struct {
+	Cluster      *incident.Cluster
+	Processes    []incident.Process // by broker
+	FromMs, ToMs int64
+	// Pending, Recorded and AcksGiven hold for some partition; see incident.Crash.
+	Pending, Recorded, AcksGiven bool
+	// Open counts the partitions that stay undetermined, and Topics counts them by topic.
+	Open   int
+	Topics map[string]int
+	// Single counts the partitions with one replica.
+	Single int
+	// Settled counts the other partitions by the evidence that settled them.
+	Settled map[string]int
+}
+
+// Brokers returns the brokers that crashed.
+func (e *CrashEvent) Brokers() []int32 {
+	var ids []int32
+	for _, p := range e.Processes {
+		ids = append(ids, p.Broker)
+	}
+	return slices.Compact(ids)
+}
+
+// Crashes groups the crashes of partitions into events. The zero value is ready for Add.
+type Crashes struct{ events []CrashEvent }
+
+// Add takes in the crashes of one partition.
+func (cs *Crashes) Add(cluster *incident.Cluster, topic string, crashes []incident.Crash) {
+	for i := range crashes {
+		c := &crashes[i]
+		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.TimeMs, ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, AcksGiven: c.AcksGiven,
+			Topics: map[string]int{}, Settled: map[string]int{}}
+		switch {
+		case c.Open():
+			e.Open, e.Topics[topic] = 1, 1
+		case c.SettledBy != "":
+			e.Settled[c.SettledBy] = 1
+		default:
+			e.Single = 1
+		}
+		// The list is replaced and never changed, since a Snapshot may share it.
+		var rest []CrashEvent
+		for _, old := range cs.events {
+			if old.Cluster == cluster && slices.ContainsFunc(old.Processes, func(p incident.Process) bool { return slices.Contains(c.Processes, p) }) {
+				e.merge(&old)
+			} else {
+				rest = append(rest, old)
+			}
+		}
+		cs.events = append(rest, e)
+	}
+}
+
+func (e *CrashEvent) merge(o *CrashEvent) {
+	e.Processes = slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(e.Processes, o.Processes)), func(a, b incident.Process) int {
+		return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.BrokerEpoch, b.BrokerEpoch))
+	}))
+	e.FromMs, e.ToMs = min(e.FromMs, o.FromMs), max(e.ToMs, o.ToMs)
+	e.Pending, e.Recorded, e.AcksGiven = e.Pending || o.Pending, e.Recorded || o.Recorded, e.AcksGiven || o.AcksGiven
+	e.Open, e.Single = e.Open+o.Open, e.Single+o.Single
+	for topic, n := range o.Topics {
+		e.Topics[topic] += n
+	}
+	for by, n := range o.Settled {
+		e.Settled[by] += n
+	}
+}
+
+// List returns the events, the latest first.
+func (cs *Crashes) List() []CrashEvent {
+	return slices.SortedFunc(slices.Values(cs.events), func(a, b CrashEvent) int {
+		return cmp.Or(cmp.Compare(b.ToMs, a.ToMs), cmp.Compare(a.Processes[0].Broker, b.Processes[0].Broker))
+	})
+}
+
+// Open reports whether any partition stays undetermined.
+func (cs *Crashes) Open() bool {
+	return slices.ContainsFunc(cs.events, func(e CrashEvent) bool { return e.Open > 0 })
+}
+
+// CrashesOf gathers the crashes in the histories of the metadata.
+func CrashesOf(histories []*incident.History) *Crashes {
+	cs := new(Crashes)
+	for _, h := range histories {
+		for _, p := range h.Partitions {
+			cs.Add(h.Cluster, p.Topic.Name, p.Crashes)
+		}
+	}
+	return cs
+}
+
+// cutByCrash reports whether two replicas differ only in how much of their end a crash has left.
+func cutByCrash(p *incident.Partition, d *incident.Divergence) bool {
+	return p.PendingCrash() != nil && (d.Kind == diff.MissingRange || d.Kind == diff.LeaderBehind) &&
+		d.From >= min(d.A.Log.LogEndOffset, d.B.Log.LogEndOffset)
+}
+
+// NeedsExtension reports whether the brokers must not start as they are: all in-sync replicas
+// have crashed, and Kafka may elect one that lacks records which another still has.
+func NeedsExtension(p *incident.Partition) bool {
+	return slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() && p.AwaitsStart(&l) })
+}

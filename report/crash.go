@@ -1,0 +1,69 @@
+package report
+
+import (
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+)
+
+type crashLine struct {
+	Type        string   `json:"type"`
+	Partition   string   `json:"partition"`
+	TopicID     *string  `json:"topicId"`
+	Processes   []string `json:"processes"`
+	Time        *string  `json:"time"`
+	TimeMs      *int64   `json:"timeMs"`
+	Recorded    bool     `json:"recorded"`
+	Pending     bool     `json:"pending"`
+	MayLead     []int32  `json:"mayLead"`
+	Leader      *int32   `json:"leader"`
+	LeaderEpoch *int32   `json:"leaderEpoch"`
+	End         *int64   `json:"end"`
+	Single      bool     `json:"singleReplica"`
+	SettledBy   *string  `json:"settledBy"`
+	Open        bool     `json:"undetermined"`
+}
+
+type crashEventLine struct {
+	Processes []string `json:"processes"`
+	periodFields
+	Pending bool `json:"pending"`
+	Open    int  `json:"undetermined"`
+	Single  int  `json:"singleReplica"`
+	Settled int  `json:"settled"`
+}
+
+// crashes writes the times when all in-sync replicas of a partition crashed.
+func (j *JSON) crashes(partition, topicID string, crashes []incident.Crash) {
+	for i := range crashes {
+		c := &crashes[i]
+		l := crashLine{Type: "crash", Partition: partition, TopicID: text(topicID), Processes: processNames(c.Processes), Recorded: c.Recorded,
+			Pending: c.Pending, MayLead: append([]int32{}, c.MayLead...), Leader: atLeast0(c.Leader), LeaderEpoch: atLeast0(c.LeaderEpoch),
+			End: c.End, Single: c.Single, SettledBy: text(c.SettledBy), Open: c.Open()}
+		l.Time, l.TimeMs = timestamp(c.TimeMs)
+		j.Line(l)
+	}
+}
+
+// CrashHistory writes the crashes in the history of a partition.
+func (j *JSON) CrashHistory(p *incident.PartitionHistory) {
+	j.crashes(p.Name, p.Topic.ID.String(), p.Crashes)
+}
+
+func crashEventLines(crashes *verdict.Crashes) []crashEventLine {
+	out := []crashEventLine{}
+	for _, e := range crashes.List() {
+		l := crashEventLine{Processes: processNames(e.Processes), periodFields: periodOf(e.FromMs, e.ToMs), Pending: e.Pending, Open: e.Open, Single: e.Single}
+		for _, n := range e.Settled {
+			l.Settled += n
+		}
+		out = append(out, l)
+	}
+	return out
+}
+
+func processNames(list []incident.Process) (names []string) {
+	for _, p := range list {
+		names = append(names, p.String())
+	}
+	return names
+}

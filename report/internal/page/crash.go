@@ -1,0 +1,62 @@
+package page
+
+import (
+	"maps"
+	"slices"
+
+	"kafsck/internal/narrate"
+	"kafsck/internal/verdict"
+	"kafsck/internal/words"
+)
+
+// CrashLines reports the crashes that leave partitions undetermined, each once, with the evidence
+// that would settle them.
+func CrashLines(p *Paths, crashes *verdict.Crashes) []string {
+	events := slices.DeleteFunc(crashes.List(), func(e verdict.CrashEvent) bool { return e.Open == 0 })
+	if len(events) == 0 {
+		return nil
+	}
+	out := Headline(verdict.Undetermined.Word(), CrashHeadline(events))
+	var topics Tallies
+	for i := range events {
+		e := &events[i]
+		for _, topic := range slices.Sorted(maps.Keys(e.Topics)) {
+			for range e.Topics[topic] {
+				topics.Add(topic)
+			}
+		}
+		switch {
+		case i < shownEvents || ShowsAll(p):
+			out = append(out, LabelRow(BodyIndent, "crash", narrate.CrashHappened(e)+words.If(len(events) > 1, ": "+words.Count(e.Open, "partition", "partitions"), ""))...)
+		case i == shownEvents:
+			out = append(out, LabelRow(BodyIndent, "crash", "… and "+words.Count(len(events)-i, "earlier one", "earlier ones")+" (--full shows all)")...)
+		}
+	}
+	return slices.Concat(out, LabelRow(BodyIndent, "topics", topics.String()), LabelRow(BodyIndent, "why", narrate.CrashRisk),
+		LabelRow(BodyIndent, "to find out", narrate.CrashEvidence(events, p.ServerLogs)))
+}
+
+// CrashHeadline is the sentence that follows the word UNDETERMINED. A partition that crashed
+// several times is in several events, so those are not added up.
+func CrashHeadline(events []verdict.CrashEvent) string {
+	if len(events) > 1 {
+		return "what was lost in " + words.Comma(len(events)) + " crashes, each of all in-sync replicas of some partitions"
+	}
+	return "what was lost when all in-sync replicas of " + words.Count(events[0].Open, "partition", "partitions") + " crashed"
+}
+
+// CrashRemarks reports the crashes that leave nothing undetermined.
+func CrashRemarks(crashes *verdict.Crashes) (out []string) {
+	for _, remark := range narrate.CrashRemarks(crashes.List()) {
+		out = append(out, Wrap("", remark)...)
+	}
+	return out
+}
+
+// ExtendCommand plans the extension of the replicas, or is "" if none is needed.
+func ExtendCommand(p *Paths, c *verdict.Case) string {
+	if len(c.Advice.ExtendFirst) == 0 {
+		return ""
+	}
+	return p.Again("repair", "plan", "--out", "plan.json")
+}
