@@ -14,7 +14,7 @@ func TestBusyClusterCollected(t *testing.T) {
 	if err := os.RemoveAll(bundles); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.Command("python3", "-B", "lab/collect.py", bundles, buildKafsck(t), "--libs", "target/lab", "--port", "22180").CombinedOutput()
+	out, err := exec.Command("python3", "-B", "lab/collect.py", bundles, buildKafsck(t), "--libs", "target/lab", "--port", "20100").CombinedOutput()
 	if t.Logf("%s", out); err != nil {
 		t.Fatal(err)
 	}

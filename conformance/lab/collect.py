@@ -5,7 +5,6 @@ The rounds differ in whether the nodes are collected together or one by one, and
 """
 
 import argparse
-import contextlib
 import json
 import subprocess
 import sys
@@ -14,7 +13,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from busy import CONTROLLER, TIMEOUT, Recording
+from busy import Recording
+from jvm import Jvm
+from loadlab import CONTROLLER, Shape, running
 
 OPTIONS: list[list[str]] = [[], [], ["--rate", "8MiB"], ["--with-records"], ["--since", "10s"]]
 
@@ -34,7 +35,7 @@ def collect_round(cluster: Recording, kafsck: str, number: int) -> list[str]:
     folder = cluster.out / f"round-{number}"
     folder.mkdir()
     options = OPTIONS[number % len(OPTIONS)]
-    nodes = cluster.brokers + [CONTROLLER] * cluster.rng.randrange(2)
+    nodes = cluster.lab.brokers + [CONTROLLER] * cluster.rng.randrange(2)
     cluster.rng.shuffle(nodes)
 
     def collect(node: int) -> None:
@@ -44,7 +45,7 @@ def collect_round(cluster: Recording, kafsck: str, number: int) -> list[str]:
 
     with ThreadPoolExecutor(1 if number % 2 else len(nodes)) as pool:
         list(pool.map(collect, nodes))
-    alone = folder / f"broker-{cluster.brokers[0]}.kafsck"
+    alone = folder / f"broker-{cluster.lab.brokers[0]}.kafsck"
     found = [text for path in (folder, alone) for text in objections(kafsck, path, "--since" in options)]
     cluster.lab.say(folder.name, nodes, options, f"{len(found)} objections")
     return found
@@ -55,22 +56,19 @@ def main() -> None:
     parser.add_argument("out", type=Path, help="a new directory for the bundles")
     parser.add_argument("kafsck", help="the binary to test")
     parser.add_argument("--libs", type=Path, required=True, help="the directory with Kafka's jars")
-    parser.add_argument("--port", type=int, default=19100, help="the first of eight loopback ports")
+    parser.add_argument("--port", type=int, default=20000, help="the first of 20 loopback ports")
     args = parser.parse_args()
     args.out.mkdir(parents=True)
-    with (
-        tempfile.TemporaryDirectory() as work,
-        contextlib.closing(Recording(args.out.resolve(), work, args.libs.resolve(), 1, args.port)) as cluster,
-    ):
-        cluster.create_cluster()
-        load = cluster.client("load", "acks.jsonl")
-        try:
-            cluster.lab.until("load", lambda: (cluster.out / "acks.jsonl").stat().st_size > 400_000, TIMEOUT)
+    out = args.out.resolve()
+    with tempfile.TemporaryDirectory() as work:
+        jvm = Jvm(args.libs, Path(work))
+        with running(out, args.libs, jvm, Shape(1, share=not jvm.before_4), args.port, unclean=True) as lab:
+            cluster = Recording(lab, out)
+            cluster.load.create_topics()
+            cluster.load.start()
+            cluster.load.wait_acks(cluster.load.topics, 40)
             found = [text for number in range(10) for text in collect_round(cluster, args.kafsck, number)]
-            if load.poll() is not None:
-                found.append("the load ended early")
-        finally:
-            load.kill()
+            cluster.load.wait_acks(cluster.load.topics, 1)  # the load still runs
     sys.exit("\n".join(found) or 0)
 
 

@@ -1,5 +1,5 @@
 // Package busytest compares kafsck's answers on a recording of conformance/lab/busy.py with what the
-// cluster's clients saw. kafsck is given the log directories alone. Only tests import this package.
+// cluster's clients saw. Only tests import this package.
 package busytest
 
 import (
@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -27,29 +26,38 @@ type record struct {
 
 // line has the fields of kafsck's JSON lines that are judged here.
 type line struct {
-	Type, Partition, Committed, Cause, Basis, Severity, Code, Summary string
+	Type, Partition, Committed, Cause, Basis, Severity, Code, Summary, Group, Finds string
 
 	From, To, DataRecords *int64
 	Offset                int64
 	Value                 []byte
-	Control               bool
+	Control, HistoryGone  bool
+	Undetermined          bool
+	HeldBy                []any
+	Skip                  *struct{}
+	Lost                  struct{ Committed struct{ UserRecords int } }
 }
 
 type judge struct {
-	kafsck Kafsck
-	acked  []record // in the order of acknowledgement
-	kept   map[record]bool
+	kafsck    Kafsck
+	recording string
+	*truth
 }
 
 // Check judges every stage of a recording, first with its file times and then without.
 func Check(t *testing.T, recording string, kafsck Kafsck) {
-	j := judge{kafsck: kafsck, acked: clientRecords(t, recording, "acks.jsonl"), kept: map[record]bool{}}
-	for _, r := range clientRecords(t, recording, "read.jsonl") {
-		j.kept[r] = true
+	j := judge{kafsck, recording, readTruth(t, recording)}
+	t.Logf("truth: acknowledged=%d lost=%d skipped=%d", len(j.acked), sum(j.lostAcked), sum(j.skipped))
+	checks := map[string]func(*testing.T, string){"healthy": j.healthy, "incident": j.incident, "healed": j.afterwards}
+	if j.powerCut {
+		checks = map[string]func(*testing.T, string){"healthy": j.healthy, "power": j.beforeStart, "restarted": j.afterwards}
 	}
-	j.addCleanedRecords()
-	for prefix, check := range map[string]func(*testing.T, string){"healthy": j.healthy, "incident": j.incident, "healed": j.healed} {
+	if j.skipped != nil {
+		checks["resumed"] = j.afterwards
+	}
+	for prefix, check := range checks {
 		stages, err := filepath.Glob(filepath.Join(recording, prefix+"*"))
+		stages = slices.DeleteFunc(stages, func(path string) bool { return filepath.Ext(filepath.Base(path)) != "" })
 		if err != nil || len(stages) == 0 {
 			t.Fatalf("no %s stage in %s (%v)", prefix, recording, err)
 		}
@@ -59,19 +67,6 @@ func Check(t *testing.T, recording string, kafsck Kafsck) {
 				hideFileTimes(t, stage)
 				check(t, stage)
 			})
-		}
-	}
-}
-
-// addCleanedRecords adds the kept records that compaction and retention hide from the final read: those
-// acknowledged directly before a kept record, at the offset before it.
-func (j judge) addCleanedRecords() {
-	below := map[string]int64{} // by partition, the offset of the next acknowledged record if that was kept
-	for _, r := range slices.Backward(j.acked) {
-		if j.kept[r] || r.offset == below[r.partition]-1 {
-			j.kept[r], below[r.partition] = true, r.offset
-		} else {
-			delete(below, r.partition)
 		}
 	}
 }
@@ -125,30 +120,7 @@ func (j judge) incident(t *testing.T, stage string) {
 		t.Errorf("%d of %d lost records were missed", missed, len(lost))
 	}
 	t.Logf("%d lost records, %d missed; %d exported", len(lost), missed, len(exported))
-}
-
-var atLeast = regexp.MustCompile(`at least (\d+) committed records`)
-
-func (j judge) healed(t *testing.T, stage string) {
-	ranges, _ := j.losses(t, stage)
-	if len(ranges) == 0 {
-		t.Error("no trace of the loss was found")
-	}
-	gone := 0
-	for _, r := range j.lost(t, stage) {
-		if !strings.HasPrefix(r.partition, "state-") { // the group does not read it, so it leaves no count
-			gone++
-		}
-	}
-	_, text, _ := j.kafsck("loss", stage)
-	if m := atLeast.FindStringSubmatch(strings.ReplaceAll(text, ",", "")); m != nil && decode[int](t, m[1]) > gone {
-		t.Errorf("%q, but only %d were lost", m[0], gone)
-	}
-	for _, l := range ranges {
-		if strings.HasPrefix(l.Partition, "safe-") {
-			t.Errorf("%s: loss with min.insync.replicas 2 and clean elections (%s)", l.Partition, l.Cause)
-		}
-	}
+	j.groups(t, stage)
 }
 
 // losses returns the ranges that count as lost, and their offsets. None may be counted twice.
@@ -177,8 +149,8 @@ func (j judge) losses(t *testing.T, stage string) (ranges []line, offsets map[re
 
 var stateValue = regexp.MustCompile(`state-\d+`)
 
-// lost lists acknowledged records that are known to be lost and that the stage holds. In orders and
-// ledger the final read shows them. The cleaner hides them in state, where the proof is that the
+// lost lists acknowledged records that are known to be lost and that the stage holds. In the event
+// topics the final read shows them. The cleaner hides them in state, where the proof is that the
 // offset was acknowledged again, and the uncompressed files show what is still held.
 func (j judge) lost(t *testing.T, stage string) []record {
 	held := map[string]bool{}
@@ -196,7 +168,7 @@ func (j judge) lost(t *testing.T, stage string) []record {
 	earlier := map[record]record{}
 	for _, r := range j.acked {
 		switch topic, _, _ := strings.Cut(r.partition, "-"); topic {
-		case "orders", "ledger":
+		case "orders", "ledger", "audit", "jobs":
 			if !j.kept[r] {
 				lost = append(lost, r)
 			}
@@ -211,8 +183,13 @@ func (j judge) lost(t *testing.T, stage string) []record {
 	return lost
 }
 
-// lines runs kafsck and returns its loss, finding and record lines.
 func (j judge) lines(t *testing.T, args ...string) []line {
+	_, lines := j.run(t, args...)
+	return lines
+}
+
+// run runs kafsck and returns its exit code and the lines that are judged.
+func (j judge) run(t *testing.T, args ...string) (int, []line) {
 	code, stdout, stderr := j.kafsck(args...)
 	if code < 0 || code > 3 || stdout == "" {
 		t.Fatalf("kafsck %v: exit %d\n%s", args, code, stderr)
@@ -220,28 +197,11 @@ func (j judge) lines(t *testing.T, args ...string) []line {
 	var out []line
 	for text := range strings.Lines(stdout) {
 		switch decode[struct{ Type string }](t, text).Type {
-		case "loss", "finding", "record":
+		case "loss", "finding", "record", "verdict", "undetermined", "crash", "group-offset", "commit-gap":
 			out = append(out, decode[line](t, text))
 		}
 	}
-	return out
-}
-
-func clientRecords(t *testing.T, recording, name string) []record {
-	data, err := os.ReadFile(filepath.Join(recording, name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out []record
-	for text := range strings.Lines(string(data)) {
-		r := decode[struct {
-			Topic, Value string
-			Partition    int
-			Offset       int64
-		}](t, text)
-		out = append(out, record{r.Topic + "-" + strconv.Itoa(r.Partition), r.Offset, r.Value})
-	}
-	return out
+	return code, out
 }
 
 func decode[T any](t *testing.T, text string) (v T) {

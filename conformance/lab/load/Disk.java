@@ -1,0 +1,38 @@
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.*;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.*;
+import java.util.*;
+import org.apache.kafka.common.record.*;
+import org.apache.kafka.common.record.internal.*;
+
+/** Lists the records of stopped or frozen replicas with Kafka's own classes, so that the truth does not depend on kafsck. */
+class Disk {
+    /** Writes one line for each record in the partition directories "dirs". A torn last batch is left out. */
+    static ObjectNode list(ObjectNode q) throws Exception {
+        try (var out = new PrintWriter(q.get("out").asText(), StandardCharsets.UTF_8)) {
+            for (var replica : q.get("dirs")) {
+                File dir = new File(replica.get("path").asText());
+                File[] segments = dir.listFiles((parent, name) -> name.endsWith(".log"));
+                Arrays.sort(segments);
+                for (File segment : segments)
+                    for (RecordBatch batch : MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(segment.toPath()))).batches())
+                        list(batch, replica.get("node").asInt(), dir.getName(), out);
+            }
+        }
+        return Workload.object();
+    }
+
+    static void list(RecordBatch batch, int node, String partition, PrintWriter out) {
+        batch.ensureValid();
+        for (var record : batch) {
+            ObjectNode row = Workload.object().put("node", node).put("partition", partition).put("offset", record.offset())
+                .put("epoch", batch.partitionLeaderEpoch()).put("producer", batch.producerId())
+                .put("content", Objects.hash(record.key(), record.value(), record.timestamp()));
+            if (batch.isControlBatch()) row.put("marker", ControlRecordType.parse(record.key()).name());
+            for (var header : record.headers()) if (header.key().equals("id")) row.put("id", new String(header.value(), StandardCharsets.UTF_8));
+            out.println(row);
+        }
+    }
+}

@@ -1,0 +1,228 @@
+"""A three-broker cluster that is tuned for short runs under load on a small machine."""
+
+import json
+import os
+import random
+import shutil
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from jvm import Jvm
+from kafkalab import Client, Cluster, Reply, java_bin
+
+CONTROLLER = 9
+TIMEOUT = 150
+PASSWORD = "lab-only-password"
+CONFIG = {
+    "broker.session.timeout.ms": 7000,
+    # Shorter than the session, or a follower that is back after its fencing would still hold the high watermark back.
+    "replica.lag.time.max.ms": 6000,
+    "initial.broker.registration.timeout.ms": TIMEOUT * 1000,
+    "controller.quorum.fetch.timeout.ms": 4000,
+    "controller.quorum.election.timeout.ms": 2000,
+    "auto.leader.rebalance.enable": "false",
+    "num.network.threads": 1,
+    "num.io.threads": 2,
+    "offsets.topic.num.partitions": 2,
+    "offsets.topic.replication.factor": 3,
+    "transaction.state.log.num.partitions": 1,
+    "transaction.state.log.min.isr": 1,
+    "transaction.abort.timed.out.transaction.cleanup.interval.ms": 1000,
+    "group.initial.rebalance.delay.ms": 0,
+    "log.retention.check.interval.ms": 3000,
+    "log.cleaner.backoff.ms": 3000,
+    "log.segment.delete.delay.ms": 5000,
+    # A throttled leader must remember for the whole run that it is above its quota.
+    "replication.quota.window.size.seconds": 60,
+}
+CONFIG_SINCE_4 = {
+    "share.coordinator.state.topic.num.partitions": 1,
+    "share.coordinator.state.topic.min.isr": 1,
+    "group.share.record.lock.duration.ms": 4000,
+    "group.share.min.record.lock.duration.ms": 4000,
+    **{
+        f"group.{kind}.{bound}{name}.ms": value
+        for kind in ("consumer", "share")
+        for bound in ("", "min.")
+        for name, value in (("session.timeout", 8000), ("heartbeat.interval", 1000))
+    },
+}
+
+
+@dataclass(frozen=True)
+class Shape:
+    seed: int
+    combined: bool = False  # every broker is a controller too; otherwise node 9 is the only one
+    dirs: int = 1
+    share: bool = False
+    secure: bool = False  # a second listener with SASL_SSL
+
+    def __str__(self) -> str:
+        words = ["combined" if self.combined else "separate-controller", f"dirs={self.dirs}"]
+        return " ".join(words + ["share"] * self.share + ["SASL_SSL"] * self.secure)
+
+
+class WorkloadClient(Client):
+    def __init__(self, jvm: Jvm, log: str) -> None:
+        self.launch([*jvm.command(), "-Xms96m", "-Xmx384m", "Workload"], None, log)
+
+
+class LoadCluster(Cluster):
+    """It uses 20 ports, from the given one on."""
+
+    def __init__(self, work: Path, libs: Path, jvm: Jvm, shape: Shape, port: int, unclean: bool) -> None:
+        self.jvm = jvm
+        self.shape = shape
+        self.brokers = random.Random(shape.seed).sample(range(1, CONTROLLER), 3)
+        config = CONFIG | ({} if jvm.before_4 else CONFIG_SINCE_4) | {"unclean.leader.election.enable": str(unclean).lower()}
+        super().__init__(str(work), str(libs), self.brokers, port, shape.dirs, config, controller=None if shape.combined else CONTROLLER)
+
+    def java(self) -> list[str]:
+        return self.jvm.command()
+
+    def client(self) -> Client:
+        if self._client is None:
+            self._client = WorkloadClient(self.jvm, os.path.join(self.root, "client.log"))
+        return self._client
+
+    def bootstrap(self, only: Sequence[int] | None = None) -> str:
+        return super().bootstrap(only) or f"127.0.0.1:{self.ports(self.brokers[0])[0]}"
+
+    def secure_address(self, n: int) -> str:
+        return f"127.0.0.1:{self.ports(n)[0] + 10}"
+
+    def config(self, n: int) -> dict[str, object]:
+        config = super().config(n)
+        if self.shape.secure and n in self.brokers:
+            for key in ("listeners", "advertised.listeners"):
+                config[key] = f"{config[key]},SECURE://{self.secure_address(n)}"
+            config |= {
+                "listener.security.protocol.map": f"{config['listener.security.protocol.map']},SECURE:SASL_SSL",
+                "sasl.enabled.mechanisms": "SCRAM-SHA-512",
+                "listener.name.secure.scram-sha-512.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;",
+                "ssl.keystore.location": f"{self.root}/broker.p12",
+                "ssl.keystore.type": "PKCS12",
+                "ssl.keystore.password": PASSWORD,
+            }
+        return config
+
+    def write_credentials(self) -> None:
+        """Write the brokers' key store, and a trust store and client.properties as Kafka's documentation describes them."""
+        for args in (
+            "-genkeypair -keyalg EC -dname CN=lab -ext san=ip:127.0.0.1 -keystore broker.p12",
+            "-exportcert -keystore broker.p12 -file broker.crt",
+            "-importcert -noprompt -file broker.crt -keystore truststore.jks",
+        ):
+            keytool = [java_bin().removesuffix("java") + "keytool", "-J-XX:TieredStopAtLevel=1", "-alias", "lab", "-storepass", PASSWORD]
+            subprocess.run([*keytool, *args.split()], cwd=self.root, check=True, capture_output=True)
+        Path(self.root, "client.properties").write_text(
+            "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\n"
+            "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required \\\n"
+            f'    username="operator" password="{PASSWORD}";\n'
+            f"ssl.truststore.location={self.root}/truststore.jks\nssl.truststore.password={PASSWORD}\n"
+        )
+
+    def up(self) -> None:
+        user = []
+        if self.shape.secure:
+            self.write_credentials()
+            user = ["--add-scram", f"SCRAM-SHA-512=[name=operator,password={PASSWORD}]"]
+        for n in self.all_ids():
+            self.format_node(n, *user)
+        self.start_all(self.all_ids())
+
+    def start_all(self, nodes: Sequence[int]) -> None:
+        for n in nodes:
+            self.start(n)
+        self.ready(timeout=TIMEOUT)
+
+    def start_in_turn(self, nodes: Sequence[int]) -> None:
+        """Start each node once the one before it serves, or waits for a quorum that needs the next one."""
+        for n in nodes:
+            self.start(n)
+            if not self.shape.combined or sum(map(self.alive, self.brokers)) > 1:
+                self.ready(timeout=TIMEOUT)
+
+    def stopped(self) -> list[int]:
+        return [n for n in self.brokers if not self.alive(n)]
+
+    def until(self, what: str, cond: Callable[[], object], timeout: float = 60, step: float = 0.25) -> None:
+        """Wait as Cluster does, but give up at once when a node has exited by itself."""
+        super().until(what, lambda: self.exited() or cond(), timeout, step)
+        if exited := self.exited():
+            raise NodeExited(f"node {exited[0]} exited while the lab waited for {what}: see server-{exited[0]}.log")
+
+    def exited(self) -> list[int]:
+        return [n for n in self.all_ids() if str(n) in self.s["pids"] and not self.alive(n)]
+
+    def within(self, seconds: float, cond: Callable[[], object]) -> bool:
+        """Report whether the condition comes to hold in time."""
+        try:
+            self.until("a condition", cond, seconds, 0.5)
+        except RuntimeError:
+            return False
+        return True
+
+    def retry(self, op: str, **request: Any) -> Reply:
+        """Repeat a request that may fail while leaders move."""
+        deadline = time.time() + TIMEOUT
+        while not (reply := self.call(op, check=time.time() > deadline, **request))["ok"]:
+            time.sleep(0.5)
+        return reply
+
+    def states(self, offsets: bool = False) -> list[Reply]:
+        return list(self.call("states", offsets=offsets)["partitions"])
+
+    def wait_states(self, what: str, holds: Callable[[Reply], object]) -> None:
+        self.until(what, lambda: all(map(holds, self.states())), TIMEOUT, 0.7)
+        self.say(what)
+
+    def wait_in_sync(self) -> None:
+        self.wait_states("full ISRs", lambda state: len(state["isr"]) == 3 and state["leader"] >= 0)
+
+    def wait_fenced(self, *nodes: int) -> None:
+        self.wait_states(f"ISRs without {list(nodes)}", lambda state: len(state["isr"]) == 1 or not set(nodes) & set(state["isr"]))
+
+    def kill_at_once(self, nodes: Sequence[int]) -> None:
+        for n in nodes:
+            self._signal(n, signal.SIGSTOP)
+        for n in nodes:
+            self.kill(n)
+
+    def replica_dirs(self, n: int) -> list[Path]:
+        dirs = [path for log_dir in self.log_dirs(n) for path in sorted(Path(log_dir).glob("*-*")) if path.is_dir()]
+        return [path for path in dirs if path.name.rpartition("-")[2].isdigit() and path.name != "__cluster_metadata-0"]
+
+    def list_disks(self, nodes: Sequence[int]) -> list[Reply]:
+        """List the records of all replicas of stopped brokers."""
+        out = Path(self.root, "listing.jsonl")
+        self.call("disk", out=str(out), dirs=[{"node": n, "path": str(path)} for n in nodes for path in self.replica_dirs(n)])
+        return [json.loads(line) for line in out.read_text().splitlines()]
+
+    def save_logs(self, out: Path) -> None:
+        for log in [*Path(self.root).glob("server-*.log"), *Path(self.root).glob("client.log")]:
+            shutil.copy(log, out)
+
+
+class NodeExited(Exception):
+    """A node ended although the lab did not stop it."""
+
+
+@contextmanager
+def running(out: Path, libs: Path, jvm: Jvm, shape: Shape, port: int, unclean: bool) -> Iterator[LoadCluster]:
+    """Start a cluster in the work directory of jvm. At the end, also after SIGTERM, stop it and copy its text logs to out."""
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    lab = LoadCluster(jvm.work, libs, jvm, shape, port, unclean)
+    try:
+        lab.up()
+        yield lab
+    finally:
+        lab.down()
+        lab.save_logs(out)
+    jvm.save_archive()
