@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -9,42 +10,39 @@ import (
 // Version is a release of Kafka, as far as behaviour depends on it.
 type Version struct{ Major, Minor int }
 
-// Latest is the release that is assumed where nobody says otherwise.
-var Latest = Version{4, 3}
+// Latest is the newest release that is modelled. It is assumed where nobody says otherwise, and
+// it stands in for later releases.
+var Latest = Version{4, 4}
 
-// ParseVersion reads "4", "3.9", "2.8.2". A missing minor number is the newest
-// release of that major one.
+// ParseVersion reads "4", "3.9", "2.8.2". A missing minor number is the newest known release of
+// that major one. Releases after Latest are accepted; see Version.Newer.
 func ParseVersion(s string) (Version, error) {
-	parts := strings.Split(s, ".")
-	major, err := strconv.Atoi(parts[0])
-	last, known := lastMinor[major]
-	if err != nil || !known || len(parts) > 4 {
-		return Version{}, errRelease
-	}
-	v := Version{major, last}
-	for i, p := range parts[1:] {
-		n, err := strconv.Atoi(p)
-		if err != nil || n < 0 || n > 1000 {
+	var numbers []int
+	for part := range strings.SplitSeq(s, ".") {
+		n, err := strconv.Atoi(part)
+		if err != nil || n < 0 || n > 1000 || len(numbers) == 4 {
 			return Version{}, errRelease
 		}
-		if i > 0 {
-			continue
-		}
-		if v.Minor = n; n > last || major == 0 && n < 8 {
-			return Version{}, fmt.Errorf("want a release of Kafka from 0.8 to %s, such as 3.9", Latest)
-		}
+		numbers = append(numbers, n)
 	}
-	if v.Minor > last || v.Before(0, 8) {
+	v := Version{numbers[0], lastMinor[numbers[0]]}
+	if len(numbers) > 1 {
+		v.Minor = numbers[1]
+	}
+	// A major number of two digits is more likely a slip, such as 39 for 3.9.
+	if v.Before(0, 8) || v.Major > 9 || v.Minor > lastMinor[v.Major] && !v.Newer() {
 		return Version{}, errRelease
 	}
 	return v, nil
 }
 
-// errRelease is the answer to what is no release whose behaviour is known.
-var errRelease = fmt.Errorf("want a release of Kafka from 0.8 to %s, such as 3.9", Latest)
+var errRelease = errors.New("want a release of Kafka from 0.8 on, such as 3.9")
 
 // lastMinor is the newest minor release of each major one.
 var lastMinor = map[int]int{0: 11, 1: 1, 2: 8, 3: 9, 4: Latest.Minor}
+
+// Newer reports whether v is later than every release that is modelled.
+func (v Version) Newer() bool { return Latest.Before(v.Major, v.Minor) }
 
 func (v Version) String() string { return fmt.Sprintf("%d.%d", v.Major, v.Minor) }
 

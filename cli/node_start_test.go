@@ -235,6 +235,8 @@ func TestStartAfterMetadataDamage(t *testing.T) {
 	runScene(t, "no metadata directory", plain, func(s scene) {
 		s.remove(metadataLog)
 		s.expect("predict start", 0, "ONLY IF.*do not start.*-stray.*export")
+		s.remove("bootstrap.checkpoint") // as on a node that Kafka 4.4 formatted
+		s.expect("predict start", 0, "ONLY IF.*do not start.*-stray.*export")
 	})
 }
 

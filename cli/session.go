@@ -91,7 +91,7 @@ func openCase(a *console.App, cmd *cobra.Command, c *logdir.Case, args []string,
 			return nil, err
 		}
 	}
-	c.Notes = append(c.Notes, s.inc.Notes...)
+	c.Notes = slices.Concat(c.Notes, s.inc.Notes, newerReleaseNote(cmd))
 	if opt.Files {
 		s.findings = s.inc.Findings()
 		s.scope.AddFindings(s.findings)
@@ -350,6 +350,6 @@ func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options,
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
 		ServerLogs: serverLogs, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
-		WithoutRecords: input.WithoutRecords(s.c),
+		WithoutRecords: input.WithoutRecords(s.c), Newer: newerKafka(s.c.Notes),
 	}
 }

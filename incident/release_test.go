@@ -28,7 +28,7 @@ func TestReleaseForAllPredictions(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		opt := predictWith("4.3")
+		opt := predictWith(broker.Latest.String())
 		opt.Compare = true
 		inc := incident.Open(c, opt)
 		if v, hint := inc.Clusters[0].ReleaseFor(broker.Version{}, false); v != x.want || (hint != nil) != x.hint {

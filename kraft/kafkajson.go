@@ -7,7 +7,7 @@ import (
 	"kafsck/internal/schema"
 )
 
-// Exact returns an error if DecodeRecord was more generous than Kafka 4.3.1: a version newer than
+// Exact returns an error if DecodeRecord was more generous than Kafka 4.4.0: a version newer than
 // the newest known one, or the layout that FeatureLevelRecord had in 3.0 to 3.2.
 func (r *Record) Exact() error {
 	if r.kind == nil {

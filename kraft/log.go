@@ -82,6 +82,8 @@ type Log struct {
 	Newer         map[uint32]int // of these, such with a newer version than is known
 	Others        []OtherRecord  // records of all types not named above but NoOp, in metadata order, at most 1,000
 	OthersDropped int            // how many more there were
+	// Unknown are the types and versions in segments and snapshots that are newer than this package, at most 32.
+	Unknown []UnknownRecord
 	// OpenTransaction is the offset of a BeginTransactionRecord without end; its records
 	// have not been applied. -1 none.
 	OpenTransaction int64

@@ -1,6 +1,7 @@
 package kraft
 
 import (
+	"errors"
 	"fmt"
 
 	"kafsck/batch"
@@ -200,7 +201,9 @@ func (rd *reader) batch(f *segmentFile, pos int64, v batch.View) error {
 	l.EndOffset, l.EndTimeMs = v.NextOffset(), v.MaxTimestamp
 
 	fail := func(offset int64, err error) {
-		l.damage(Damage{f.Name, pos, offset, err.Error()})
+		if !errors.Is(err, errNewerLayout) {
+			l.damage(Damage{f.Name, pos, offset, err.Error()})
+		}
 		p.lose()
 		rd.certain = false
 	}

@@ -20,7 +20,7 @@ var (
 	ErrFrameVersion = errors.New("unsupported frame version")
 	// ErrVersion: the type is known, and this version of it is not.
 	ErrVersion = schema.ErrVersion
-	// ErrUnknownType: no release up to 4.3 writes this apiKey.
+	// ErrUnknownType: no release up to 4.4 writes this apiKey.
 	ErrUnknownType = errors.New("unknown record type")
 )
 

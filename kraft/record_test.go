@@ -133,7 +133,7 @@ func TestSecretsAreNotKept(t *testing.T) {
 	}
 }
 
-// Every record type that a release from 3.0 to 4.3 writes has its table
+// Every record type that a release from 3.0 to 4.4 writes has its table
 // (org.apache.kafka.common.metadata.MetadataRecordType), and under its own name.
 func TestEveryTypeHasATable(t *testing.T) {
 	names := map[uint32]string{
@@ -141,7 +141,7 @@ func TestEveryTypeHasATable(t *testing.T) {
 		8: "UnfenceBrokerRecord", 9: "RemoveTopicRecord", 10: "DelegationTokenRecord", 11: "UserScramCredentialRecord", 12: "FeatureLevelRecord", 14: "ClientQuotaRecord",
 		15: "ProducerIdsRecord", 17: "BrokerRegistrationChangeRecord", 18: "AccessControlEntryRecord", 19: "RemoveAccessControlEntryRecord", 20: "NoOpRecord",
 		21: "ZkMigrationStateRecord", 22: "RemoveUserScramCredentialRecord", 23: "BeginTransactionRecord", 24: "EndTransactionRecord", 25: "AbortTransactionRecord",
-		26: "RemoveDelegationTokenRecord", 27: "RegisterControllerRecord", 28: "ClearElrRecord",
+		26: "RemoveDelegationTokenRecord", 27: "RegisterControllerRecord", 28: "ClearElrRecord", 29: "UnregisterControllerRecord",
 	}
 	for key, name := range names {
 		kind := recordTypes[key]

@@ -66,10 +66,23 @@ func redactBatch(v batch.View) batch.View {
 	return v
 }
 
+// frameSize is the size of the frame version, type and version of a record.
+const frameSize = 3
+
+// isMaskedUnregistration recognises an UnregisterControllerRecord in a bundle.
+func isMaskedUnregistration(value []byte) bool {
+	if len(value) <= frameSize || value[1] != keyUnregisterController {
+		return false
+	}
+	masked := bytes.Clone(value)
+	redactRecord(masked)
+	return bytes.Equal(masked, value)
+}
+
 func redactRecord(value []byte) {
-	const frameSize = 3 // frame version, type and version
 	rec, err := DecodeRecord(value)
-	if err != nil {
+	// The first bundles were written before UnregisterControllerRecord was known, so it stays masked.
+	if err != nil || rec.APIKey == keyUnregisterController {
 		schema.Mask(value[min(len(value), frameSize):])
 		return
 	}

@@ -90,7 +90,11 @@ func (p *replayer) record(at origin, value []byte) error {
 	if !at.fromSnapshot {
 		p.count(rec, err)
 	}
-	if errors.Is(err, ErrUnknownType) {
+	if isMaskedUnregistration(value) {
+		p.other(at, rec, value)
+		return nil
+	}
+	if err = p.log.noteUnknown(rec, err); errors.Is(err, ErrUnknownType) {
 		p.other(at, rec, value)
 		return nil
 	}

@@ -95,7 +95,9 @@ func (rd *reader) load(f snapshotFile) error {
 			return
 		}
 		if err := into.record(at, rec.Value); err != nil {
-			l.damage(Damage{f.Name, -1, rec.Offset, err.Error()})
+			if !errors.Is(err, errNewerLayout) {
+				l.damage(Damage{f.Name, -1, rec.Offset, err.Error()})
+			}
 			sound = false
 		}
 	})
@@ -104,6 +106,7 @@ func (rd *reader) load(f snapshotFile) error {
 	}
 	if into != p {
 		p.reconcile(at, into.log)
+		l.addUnknown(into.log.Unknown...)
 	}
 	f.info.Used = true
 	if l.SnapshotEnd < 0 && !rd.fromZero {

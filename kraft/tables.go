@@ -30,6 +30,7 @@ const (
 	keyRemoveDelegationToken    = 26
 	keyRegisterController       = 27
 	keyClearElr                 = 28
+	keyUnregisterController     = 29
 )
 
 // recordType is one type of metadata record.
@@ -68,7 +69,7 @@ var supportedFeatures = fields{
 	{Name: "maxSupportedVersion", Type: int16s},
 }
 
-// recordTypes are those of Kafka 4.3.1, all flexible. Fields are in the order of
+// recordTypes are those of Kafka 4.4.0, all flexible. Fields are in the order of
 // Kafka's schemas, which is the order on the wire for those not tagged.
 var recordTypes = map[uint32]*recordType{
 	keyRegisterBroker: {"REGISTER_BROKER_RECORD", schema.Message{Name: "RegisterBrokerRecord", Max: 4, Fields: fields{
@@ -214,6 +215,9 @@ var recordTypes = map[uint32]*recordType{
 	}}},
 	keyClearElr: {"CLEAR_ELR_RECORD", schema.Message{Name: "ClearElrRecord", Fields: fields{
 		{Name: "topicName", Type: text},
+	}}},
+	keyUnregisterController: {"UNREGISTER_CONTROLLER_RECORD", schema.Message{Name: "UnregisterControllerRecord", Fields: fields{
+		{Name: "controllerId", Type: int32s},
 	}}},
 }
 

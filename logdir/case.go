@@ -92,6 +92,8 @@ const (
 	NoteRepaired
 	// NoteBundles says how far the bundles among the inputs reach.
 	NoteBundles
+	// NoteNewerKafka names a release, metadata.version or metadata record that is newer than kafsck.
+	NoteNewerKafka
 )
 
 func (k NoteKind) String() string {
@@ -120,6 +122,8 @@ func (k NoteKind) String() string {
 		return "repaired"
 	case NoteBundles:
 		return "bundles"
+	case NoteNewerKafka:
+		return "newer-kafka"
 	case NoteChanged:
 		return "changed"
 	}

@@ -132,7 +132,7 @@ func (a *app) runCommand(text string) error {
 // releaseCommand is ":kafka 3.9": screens that predict do it again when they are seen next.
 func (a *app) releaseCommand() ui.Command {
 	return ui.Command{Name: "kafka", Args: "RELEASE", Help: "predict starts and leaders for this release; no argument resets it",
-		Complete: oneOf("4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),
+		Complete: oneOf("4.4", "4.3", "4.2", "4.1", "4.0", "3.9", "3.6", "3.3", "3.0", "2.8", "2.4", "2.0", "1.1", "1.0", "0.11", "0.10", "0.9", "0.8"),
 		Run: func(arg string, _ ui.Control) (ui.Task, error) {
 			v := a.opt.Kafka
 			if arg != "" {
@@ -142,7 +142,9 @@ func (a *app) releaseCommand() ui.Command {
 				}
 			}
 			a.session.Kafka = v
-			if _, given := a.session.Release(); given {
+			if v.Newer() {
+				a.notify(narrate.LevelOK, "Kafka "+v.String()+" is newer than this kafsck, which uses its model of Kafka "+broker.Latest.String())
+			} else if _, given := a.session.Release(); given {
 				a.notify(narrate.LevelOK, "starts and leaders are predicted for Kafka "+v.String())
 			} else {
 				a.notify(narrate.LevelOK, "starts and leaders are predicted for the release that the files indicate, else for Kafka "+broker.Latest.String())

@@ -37,8 +37,9 @@ func (cl *Cluster) Contradicts(v broker.Version) []string {
 	if kraft && v.Before(2, 8) {
 		say("there is a metadata log, or a meta.properties of version 1: that is KRaft, which no release before 2.8 has")
 	}
-	if cl.Metadata != nil {
-		if level, ok := metadataVersion(cl.Metadata); ok {
+	// The latest model also stands in for later releases, which a note says.
+	if cl.Metadata != nil && v.Before(broker.Latest.Major, broker.Latest.Minor) {
+		if level, ok := cl.Metadata.MetadataVersion(); ok {
 			for _, x := range metadataReleases {
 				if level < x.level {
 					continue

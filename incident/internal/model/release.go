@@ -12,11 +12,12 @@ import (
 )
 
 // metadataReleases are the levels of the feature metadata.version with which a release
-// begins (MetadataVersion of Kafka 4.3.1), newest first.
+// begins (MetadataVersion of Kafka 4.4.0), newest first.
 var metadataReleases = []struct {
 	level   int16
 	release broker.Version
 }{
+	{kraft.NewestMetadataVersion + 1, broker.Version{Major: 4, Minor: 5}},
 	{31, broker.Version{Major: 4, Minor: 4}}, {30, broker.Version{Major: 4, Minor: 3}}, {28, broker.Version{Major: 4, Minor: 2}},
 	{26, broker.Version{Major: 4, Minor: 1}}, {22, broker.Version{Major: 4, Minor: 0}}, {21, broker.Version{Major: 3, Minor: 9}},
 	{20, broker.Version{Major: 3, Minor: 8}}, {15, broker.Version{Major: 3, Minor: 7}}, {12, broker.Version{Major: 3, Minor: 6}},
@@ -49,7 +50,7 @@ func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
 	if cl.Metadata == nil {
 		return nil
 	}
-	level, ok := metadataVersion(cl.Metadata)
+	level, ok := cl.Metadata.MetadataVersion()
 	for _, x := range metadataReleases {
 		if !ok || level < x.level {
 			continue
@@ -83,15 +84,6 @@ func (cl *Cluster) Refs() []BrokerRef {
 	}
 	slices.SortFunc(out, func(a, b BrokerRef) int { return cmp.Or(cmp.Compare(a.ID, b.ID), strings.Compare(a.Name, b.Name)) })
 	return out
-}
-
-// metadataVersion is the last level of the feature; ok is false without one.
-func metadataVersion(m *kraft.Log) (level int16, ok bool) {
-	list := m.Features["metadata.version"]
-	if len(list) == 0 {
-		return 0, false
-	}
-	return list[len(list)-1].Level, true
 }
 
 // usesZooKeeper reports whether a broker's directories are those of one with ZooKeeper.

@@ -115,7 +115,9 @@ func (st *Starter) MarkBlocked(starts []*model.BrokerStart) {
 // metadataAbsent reports whether a KRaft node with partitions is given without any metadata log.
 func metadataAbsent(cl *model.Cluster, node *logdir.Broker) bool {
 	return len(cl.MetadataCopies) == 0 && slices.ContainsFunc(node.Dirs, func(d *logdir.LogDir) bool {
-		return d.Bootstrap != nil && d.Metadata == nil && !d.Partial && len(d.Partitions) > 0
+		// Since 4.4 no bootstrap.checkpoint is written, so only meta.properties shows KRaft.
+		usesKRaft := d.Bootstrap != nil || d.Meta != nil && d.Meta.Malformed == nil && d.Meta.Version == 1
+		return usesKRaft && d.Metadata == nil && !d.Partial && len(d.Partitions) > 0
 	})
 }
 

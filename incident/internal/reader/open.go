@@ -36,6 +36,7 @@ func Open(inc *model.Inputs) {
 	for _, cl := range inc.Clusters {
 		quorum.ReadMetadata(inc, cl)
 		quorum.JoinMetadata(inc, cl)
+		quorum.NoteNewer(inc, cl)
 		findWindows(inc, cl)
 		cl.AbsentQuorum = quorum.DescribeAbsence(inc, cl)
 	}

@@ -56,7 +56,7 @@ func TestDecode(t *testing.T) {
 		"another version":      {`"version": 1`, `"version": 2`, "version"},
 		"another document":     {`"repair-plan"`, `"kafsck"`, "type"},
 		"no id":                {`0123456789abcdef"`, `xyz"`, "id"},
-		"release":              {`"kafka": "4.3"`, `"kafka": "9.9"`, "kafka"},
+		"release":              {`"kafka": "4.3"`, `"kafka": "3.12"`, "kafka"},
 		"root up":              {`"name": "b1"`, `"name": "../b1"`, "root 0"},
 		"absolute root":        {`"name": "b1"`, `"name": "/b1"`, "root 0"},
 		"root over our files":  {`"name": "b1"`, `"name": "lost+found"`, "root 0"},

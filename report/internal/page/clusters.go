@@ -84,10 +84,20 @@ func MixedClusters(all []*logdir.Broker) string {
 	return strings.Join(parts, "; ") + ": each cluster is checked separately"
 }
 
-// MixedHeadline is the first lines of an answer about several clusters.
+// MixedHeadline is the first lines of an answer about several clusters, or about a newer Kafka.
 func MixedHeadline(p *Paths) []string {
 	if p == nil || p.Mixed == "" {
-		return nil
+		return NewerHeadline(p)
 	}
-	return Wrap("MIXED  ", p.Mixed)
+	return append(Wrap("MIXED  ", p.Mixed), NewerHeadline(p)...)
+}
+
+// NewerHeadline is the first lines of an answer about a Kafka that is newer than kafsck.
+func NewerHeadline(p *Paths) (out []string) {
+	if p != nil {
+		for _, text := range p.Newer {
+			out = append(out, Wrap("NEWER  ", text)...)
+		}
+	}
+	return out
 }

@@ -22,6 +22,8 @@ type Paths struct {
 	ServerLogs bool
 	// Mixed says which brokers are of which cluster, "" where all are of one.
 	Mixed string
+	// Newer names what is newer than kafsck, and the model that was used for it.
+	Newer []string
 	// Full shows everything. Proof shows each partition in detail, because the user chose them by
 	// name. Without either, long text is replaced by a summary.
 	Full, Proof bool

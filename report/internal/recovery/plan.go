@@ -52,7 +52,7 @@ func (t *RepairPlan) Add(p *incident.Partition) {
 func (t *RepairPlan) Print(w io.Writer) error {
 	p := t.Plan
 	cost := t.cost.Weigh(p)
-	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.UnreadHeadline(t.Scope, "plan"), t.verdict(&cost), page.QuorumLines(t.Scope))
+	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.verdict(&cost), page.QuorumLines(t.Scope))
 	out = append(out, page.HotCopyLines(t.Scope, "Nothing is planned for what the copying explains. Never put a repair of this copy back: it lacks everything written since. Stop the broker and plan on its files.")...)
 	if t.undetermined > 0 {
 		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+". "+verdict.BetterCopy)...)

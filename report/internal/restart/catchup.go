@@ -44,7 +44,7 @@ const (
 
 // Print writes the text.
 func (t *Catchups) Print(w io.Writer) error {
-	out := page.ClustersApart(t.Clusters)
+	out := append(page.ClustersApart(t.Clusters), page.NewerHeadline(t.Paths)...)
 	if t.Assumed {
 		out = append(out, page.ReleaseHints(t.Clusters)...)
 	}

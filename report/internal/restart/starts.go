@@ -40,7 +40,7 @@ type Starts struct {
 // Print writes a verdict for each broker, what to copy first, a table of what changes, and the next
 // command.
 func (t *Starts) Print(w io.Writer) error {
-	out := append(page.UnreadHeadline(t.Scope, "prediction"), page.ClustersApart(t.Clusters)...)
+	out := slices.Concat(page.UnreadHeadline(t.Scope, "prediction"), page.ClustersApart(t.Clusters), page.NewerHeadline(t.Paths))
 	if t.Assumed && len(t.Brokers) > 0 {
 		out = append(out, page.ReleaseHints(t.Clusters)...)
 	}

@@ -1,0 +1,44 @@
+package quorum
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/words"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// NoteNewer adds a note if a cluster's metadata hold anything that is newer than kafsck. A record
+// that had to be skipped may have changed a leader, so it is also an error.
+func NoteNewer(inc *model.Inputs, cl *model.Cluster) {
+	if cl.Metadata == nil {
+		return
+	}
+	path := slices.MaxFunc(cl.MetadataCopies, func(a, b model.MetadataDir) int { return cmp.Compare(a.Log.EndOffset, b.Log.EndOffset) }).Dir.Dir
+	var facts []string
+	if level, _ := cl.Metadata.MetadataVersion(); level > kraft.NewestMetadataVersion {
+		facts = append(facts, fmt.Sprintf("metadata.version is %d, and kafsck knows the levels up to %d", level, kraft.NewestMetadataVersion))
+	}
+	for _, u := range cl.Metadata.Unknown {
+		name := fmt.Sprintf("%s version %d", kraft.TypeName(u.APIKey), u.Version)
+		switch {
+		case u.ReadAs < 0:
+			facts = append(facts, fmt.Sprintf("record type %d (version %d) is unknown and was ignored", u.APIKey, u.Version))
+		case u.Skipped:
+			facts = append(facts, name+" could not be read")
+			inc.Errors = append(inc.Errors, logdir.PathError{Path: path, Err: fmt.Errorf(
+				"%s does not have the layout of version %d, the newest that kafsck knows, so leaders and in-sync replicas may be wrong; use a newer kafsck", name, u.ReadAs)})
+		default:
+			facts = append(facts, fmt.Sprintf("%s was read as version %d", name, u.ReadAs))
+		}
+	}
+	if len(facts) > 0 {
+		inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteNewerKafka, Paths: []string{path}, Text: fmt.Sprintf(
+			"the metadata are newer than this kafsck, which used its model of Kafka %s: %s", broker.Latest, strings.Join(words.First(facts, 6), "; "))})
+	}
+}
