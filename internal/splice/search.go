@@ -157,26 +157,6 @@ func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
 	return p
 }
 
-// Continues reports whether a donor has last, unless that is nil, and then batches for all of
-// [from, to) with none but the tolerated flaws.
-func Continues(r *logread.Reader, donor *replica.Log, last *replica.Block, from, to int64, tolerated replica.Flaw) bool {
-	start := from
-	if last != nil {
-		start = last.Base
-	}
-	for b := range r.Blocks(donor, start, to) {
-		switch {
-		case last != nil && b.Same(last):
-			last = nil
-		case last != nil || b.Flaws&^tolerated != 0 || b.Base > from && !donor.Sparse:
-			return false
-		default:
-			from = max(from, b.Next())
-		}
-	}
-	return last == nil && from >= to
-}
-
 // Fragments returns a donor's sound batches inside a hole without any proof, or nil if its batches
 // around the hole, or its epochs, show another history.
 func (t *Target) Fragments(h *Hole, donor *replica.Log) (out []replica.Block) {

@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"kafsck/check"
@@ -50,123 +49,12 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 		if !inc.Options.FilesOnly {
 			own = gradeByLoad(ctx, p, c, own)
 		}
+		for i := range own {
+			addHolders(p, c, &own[i])
+		}
 		p.Findings = append(p.Findings, own...)
 	}
 	markSalvageGaps(inc, p)
-	addHolderEvidence(p)
-	markUnfillableGaps(p)
-}
-
-// markUnfillableGaps marks the findings about missing offsets that no other replica holds.
-func markUnfillableGaps(p *model.Partition) {
-	for i := range p.Findings {
-		f := &p.Findings[i]
-		if f.Code == finding.SegmentGap || f.Code == finding.OffsetGap || f.Code == finding.IndexOrphan && f.Severity == finding.Loss {
-			whole, _, _ := holdersOf(p, f.At.Broker, f.At.From, f.At.To)
-			f.Unrepairable = len(whole) == 0 && !anyWhole(p, f)
-		}
-	}
-}
-
-// addHolderEvidence adds to the damage of batches what the other replicas have there.
-func addHolderEvidence(p *model.Partition) {
-	if len(p.Live()) < 2 {
-		return
-	}
-	for i := range p.Findings {
-		f := &p.Findings[i]
-		gap := f.Code == finding.SegmentGap || f.Code == finding.OffsetGap
-		switch f.Code {
-		case finding.BatchCRCMismatch, finding.BatchMagicUnknown, finding.LogBytesUnreadable, finding.LogBytesZeroed:
-		default:
-			if !gap {
-				continue
-			}
-		}
-		for _, said := range describeHolders(p, f, words.If(gap, "missing", "damaged")) {
-			f.Evidence = append(f.Evidence, finding.Evidence{Claim: said})
-		}
-		if !gap && f.At.From >= 0 && f.At.To > f.At.From && !anyWhole(p, f) {
-			f.Next = "No replica among the inputs holds this intact, so none can repair it: save the records around it (kafsck dump --records), and look for replicas or backups that are not among the inputs. Do not restart a broker uncleanly before they are saved. kafsck repair plan says what can be cut out."
-		}
-	}
-}
-
-// describeHolders says who else has each range of a finding. Ranges with the same answer share a line.
-func describeHolders(p *model.Partition, f *finding.Finding, state string) []string {
-	const most = 6 // ranges on a line
-	var answers []string
-	ranges := map[string][]finding.Range{}
-	for _, r := range f.Ranges {
-		whole, same, others := holdersOf(p, f.At.Broker, r.From, r.To)
-		said := "no other replica among the inputs holds them"
-		switch {
-		case len(whole) > 0:
-			said = "intact on " + model.BrokerList(whole)
-		case same == others && others > 0:
-			said = fmt.Sprintf("%s on all %d replicas among the inputs, so no replica can repair it", state, others+1)
-		}
-		if ranges[said] == nil {
-			answers = append(answers, said)
-		}
-		ranges[said] = append(ranges[said], r)
-	}
-	var out []string
-	for _, said := range answers {
-		list := ranges[said]
-		slices.SortFunc(list, func(a, b finding.Range) int { return cmp.Compare(a.From, b.From) })
-		phrases := []string{}
-		for _, r := range list[:min(len(list), most)] {
-			phrases = append(phrases, strings.TrimPrefix(strings.TrimPrefix(words.Offsets(r.From, r.To), "offsets "), "offset "))
-		}
-		if n := len(list) - most; n > 0 {
-			phrases = append(phrases, fmt.Sprintf("%s more ranges", words.Comma(int64(n))))
-		}
-		what := words.Offsets(list[0].From, list[0].To)
-		if len(list) > 1 {
-			what = "offsets " + words.List(phrases)
-		}
-		out = append(out, what+": "+said)
-	}
-	return out
-}
-
-// holdersOf names the live replicas on other brokers that hold all of [from, to), and
-// counts those that are damaged there, and all that could be read.
-func holdersOf(p *model.Partition, broker string, from, to int64) (whole []string, damaged, others int) {
-	for _, c := range p.Live() {
-		if c.Broker.Name == broker || !c.Readable() {
-			continue
-		}
-		others++
-		switch {
-		case overlapsDamage(c, from, to):
-			damaged++
-		case c.Log.LogStartOffset <= from && to <= c.Log.LogEndOffset:
-			whole = append(whole, c.Broker.Name)
-		}
-	}
-	return whole, damaged, others
-}
-
-// anyWhole reports whether another replica holds any range of a finding intact.
-func anyWhole(p *model.Partition, f *finding.Finding) bool {
-	return slices.ContainsFunc(f.Ranges, func(r finding.Range) bool {
-		whole, _, _ := holdersOf(p, f.At.Broker, r.From, r.To)
-		return len(whole) > 0
-	})
-}
-
-// overlapsDamage reports whether something in [from, to) of the copy cannot be read.
-func overlapsDamage(c *model.Copy, from, to int64) bool {
-	anomalies, err := c.Log.AnomaliesIn(from, to)
-	return err != nil || slices.ContainsFunc(anomalies, func(a replica.Anomaly) bool {
-		switch a.Kind {
-		case replica.BadChecksum, check.UnknownMagic, replica.JunkBytes, replica.ZeroHole, replica.Gap, replica.SegmentGap:
-			return a.From < to && from < a.To
-		}
-		return false
-	})
 }
 
 // epochDifferences compares leader-epoch-checkpoint with the batches of each copy. Without batches only

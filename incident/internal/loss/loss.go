@@ -12,6 +12,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
 	"kafsck/internal/spans"
+	"kafsck/internal/splice"
 	"kafsck/replica"
 )
 
@@ -105,6 +106,9 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 				g.Reason = diff.Rotten
 			}
 		}
+		if list, err = separateForks(leader, h, list); err != nil {
+			return nil, nil, err
+		}
 		forked[h.Index] = slices.ContainsFunc(list, func(g diff.Gone) bool { return g.Reason == diff.Other && g.To == leader.Log.LogEndOffset })
 		if list, err = compare.WithoutCopySkew(j.p, leader, h, list); err != nil {
 			return nil, nil, err
@@ -172,6 +176,33 @@ func (j *Finder) Under(leader *model.Copy) (losses []model.Loss, retried []repli
 		losses = joinCompactedForks(losses)
 	}
 	return losses, retried, findRepairSources(j.p, leader, losses)
+}
+
+// separateForks corrects the reason for records of another history at offsets where the leader's log is
+// damaged. The leader never had those, so the fork explains their loss and the damage does not.
+func separateForks(leader, holder *model.Copy, list []diff.Gone) (out []diff.Gone, err error) {
+	for _, g := range list {
+		if g.Reason != diff.Rotten {
+			out = append(out, g)
+			continue
+		}
+		holdings, err := splice.Holders(leader.Log, replica.Span{From: g.From, To: g.To}, holder.Log)
+		if err != nil {
+			return nil, err
+		}
+		add := func(s replica.Span, reason diff.Reason) {
+			if s.From < s.To {
+				out = append(out, diff.Gone{From: s.From, To: s.To, Reason: reason, Unsure: g.Unsure})
+			}
+		}
+		for _, s := range holdings[0].Offsets(splice.OtherHistory) {
+			add(replica.Span{From: g.From, To: s.From}, diff.Rotten)
+			add(s, diff.Other)
+			g.From = s.To
+		}
+		add(replica.Span{From: g.From, To: g.To}, diff.Rotten)
+	}
+	return out, nil
 }
 
 // part is a range of gone records with all copies that hold them.

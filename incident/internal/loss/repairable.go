@@ -56,11 +56,11 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 	if c.Log.Sparse || c.Log.Swapped || to > c.Log.LogEndOffset {
 		return nil, nil
 	}
-	var donors []*replica.Log
+	var others []*replica.Log
 	copyOf := map[*replica.Log]*model.Copy{c.Log: c}
 	for _, o := range p.ReadableLive() {
 		if o.Broker != c.Broker && !o.Log.Swapped && !o.Log.Sparse {
-			donors, copyOf[o.Log] = append(donors, o.Log), o
+			others, copyOf[o.Log] = append(others, o.Log), o
 		}
 	}
 	read := &logread.Reader{Ctx: context.Background()}
@@ -79,6 +79,10 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 			continue
 		}
 		if h.Next, h.To = &b, b.Base; h.Prev != nil && (h.Headers != nil || h.From < h.To) {
+			donors, err := donorsFor(c.Log, h.Span, others)
+			if err != nil {
+				return nil, err
+			}
 			sources := t.Sources(&h, donors...)
 			if sources == nil {
 				return nil, read.Err()
@@ -95,6 +99,17 @@ func repairSources(p *model.Partition, c *model.Copy, from, to int64) (out []mod
 		out = nil
 	}
 	return out, read.Err()
+}
+
+// donorsFor returns the logs that may have some of what log lacks in a hole.
+func donorsFor(log *replica.Log, hole replica.Span, others []*replica.Log) (donors []*replica.Log, err error) {
+	holdings, err := splice.Holders(log, hole, others...)
+	for _, h := range holdings {
+		if len(h.Offsets(splice.OtherHistory)) == 0 {
+			donors = append(donors, h.Log)
+		}
+	}
+	return donors, err
 }
 
 // intactBefore returns the base of the intact batch before an offset, or the log end if none is near.

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/spans"
+	"kafsck/internal/splice"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -261,26 +262,16 @@ func gapLosses(p *model.Partition, spans []replica.Span, cause string) []model.L
 	return out
 }
 
-// heldNowhere returns the parts of a range for which no other copy has an intact batch.
-func heldNowhere(p *model.Partition, leader *model.Copy, s replica.Span) ([]replica.Span, error) {
-	rest := []replica.Span{s}
-	for _, c := range p.Copies {
-		if c == leader || !c.Readable() {
-			continue
-		}
-		for b, err := range c.Content().Blocks(s.From, s.To) {
-			if err != nil {
-				return nil, err
-			}
-			if b.Whole() {
-				rest = spans.Remove(rest, b.Base, b.Next())
-			}
-			if len(rest) == 0 {
-				return nil, nil
-			}
-		}
+// heldNowhere returns the parts of a range for which no other copy has the records that c had there.
+func heldNowhere(p *model.Partition, c *model.Copy, s replica.Span) ([]replica.Span, error) {
+	others := slices.DeleteFunc(slices.Clone(p.Copies), func(o *model.Copy) bool { return o == c || !o.Readable() })
+	holdings, err := splice.Holders(c.Log, s, model.Logs(others)...)
+	var held []replica.Span
+	for _, h := range holdings {
+		// Batches of an unknown history are already counted as what that copy holds and the leader lacks.
+		held = append(held, h.Offsets(splice.Same, splice.Unknown)...)
 	}
-	return rest, nil
+	return spans.Gaps(spans.Merge(held), s.From, s.To), err
 }
 
 // watermarksAbove returns the high watermarks at or above end, as proof that lower offsets were committed.

@@ -73,6 +73,15 @@ func (c *Copy) Content() diff.Content {
 
 func (c *Copy) Readable() bool { return c.Err == nil && c.Log != nil }
 
+// Logs returns the logs of copies, in their order.
+func Logs(copies []*Copy) []*replica.Log {
+	out := make([]*replica.Log, len(copies))
+	for i, c := range copies {
+		out[i] = c.Log
+	}
+	return out
+}
+
 // file names the copy in lists: the directory, or the first file when files of
 // it were set aside.
 func (c *Copy) file() string {

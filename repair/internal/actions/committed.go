@@ -1,11 +1,9 @@
 package actions
 
 import (
-	"math"
 	"path"
 	"slices"
 
-	"kafsck/diff"
 	"kafsck/incident"
 	"kafsck/internal/spans"
 	"kafsck/internal/splice"
@@ -36,20 +34,8 @@ func (w *dirPlanner) noteCommittedLoss(before int) {
 		}
 	}
 	own := w.intactOffsets(w.end, hw)
-	var last *replica.Block // the last sound batch of the result
-	holders := w.holders(hw)
-	for _, from := range []int64{w.end - 1, math.MinInt64} { // usually it ends there
-		if len(holders) == 0 || last != nil {
-			break
-		}
-		for b := range w.Blocks(w.log, from, w.end) {
-			if b.Whole() && b.Next() <= w.end {
-				last = &b
-			}
-		}
-	}
-	for _, o := range holders {
-		w.compareCommitted(c, own, last, o)
+	for _, o := range w.holders(hw) {
+		w.compareCommitted(c, own, o)
 	}
 	slices.Sort(c.HeldBy)
 	c.Uncompared = slices.DeleteFunc(c.Uncompared, func(id int32) bool { return slices.Contains(c.HeldBy, id) })
@@ -76,22 +62,22 @@ func (w *dirPlanner) intactOffsets(from, to int64) []replica.Span {
 }
 
 // compareCommitted compares another copy with own, this log's intact part of the committed offsets.
-func (w *dirPlanner) compareCommitted(c *plan.PlanCommitted, own []replica.Span, last *replica.Block, o *incident.Copy) {
-	mine, theirs := diff.LogContent{Log: w.log}, diff.LogContent{Log: o.Log}
-	differs, err := diff.Conflicts(theirs, mine, own)
-	w.Check(err)
-	if n := len(differs); n > 0 {
-		c.Others = append(c.Others, plan.PlanOther{Broker: o.Broker.ID, From: differs[0].From, To: differs[n-1].To})
+func (w *dirPlanner) compareCommitted(c *plan.PlanCommitted, own []replica.Span, o *incident.Copy) {
+	holdings, err := splice.Holders(w.log, replica.Span{From: c.From, To: c.To}, o.Log)
+	if !w.Check(err) {
+		return
 	}
-	same, err := diff.Held(mine, theirs, own)
-	w.Check(err)
-	c.Part = c.Part || len(same) > 0
+	h := holdings[0]
+	if differs := h.Offsets(splice.OtherHistory); len(differs) > 0 {
+		c.Others = append(c.Others, plan.PlanOther{Broker: o.Broker.ID, From: differs[0].From, To: differs[len(differs)-1].To})
+	}
+	c.Part = c.Part || len(spans.Intersect(h.Offsets(splice.Same), own)) > 0
 	compared := len(own) == 1 && own[0].To == c.To && (own[0].From == c.From || w.log.Sparse)
 	switch {
-	case len(differs) > 0 || !slices.Equal(spans.Merge(same), own):
+	case h.Answer() != splice.Same:
 	case compared:
 		c.HeldBy = append(c.HeldBy, o.Broker.ID)
-	case splice.Continues(w.Reader, o.Log, last, c.From, c.To, replica.SuspectBase|replica.SuspectEpoch):
+	default:
 		c.Uncompared = append(c.Uncompared, o.Broker.ID)
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/logread"
 	"kafsck/internal/splice"
 	"kafsck/internal/words"
 	"kafsck/repair/internal/plan"
@@ -19,7 +18,7 @@ func (s *editor) junkLoss(h *hole) []plan.PlanLoss {
 	if !ok || hw <= h.From {
 		return nil
 	}
-	held := brokersWith(s.Others, func(o *replica.Log) bool { return splice.Continues(s.Reader, o, s.last, h.From, hw, 0) })
+	held := brokersWith(s.Others, func(o *replica.Log) bool { return s.holds(o, h.From, hw) })
 	return []plan.PlanLoss{{From: h.From, To: hw, HeldBy: held, Note: "no batch is left there, but the high watermark shows that committed records existed"}}
 }
 
@@ -36,7 +35,7 @@ func (s *editor) describeTornTail(x *finding.Finding) string {
 	}
 	var whole []string
 	for _, o := range s.Others {
-		if splice.Continues(s.Reader, o.Log, s.last, x.At.From, x.At.To, 0) {
+		if s.holds(o.Log, x.At.From, x.At.To) {
 			whole = append(whole, o.Broker.Name)
 		}
 	}
@@ -60,18 +59,14 @@ func brokersWith(copies []*incident.Copy, has func(*replica.Log) bool) []int32 {
 	return ids
 }
 
-// hasCut reports whether another log has the same batches as those that CutAt drops.
-func (s *editor) hasCut(other *replica.Log) (same bool) {
-	theirs := logread.Cursor(s.Blocks(other, s.cut.From, s.cut.To))
-	defer theirs.Stop()
-	for b := range s.Blocks(s.Copy.Log, s.cut.From, s.cut.To) {
-		if same = theirs.OK && b.Same(&theirs.Block); !same {
-			break
-		}
-		theirs.Advance()
-	}
-	return same
+// holds reports whether another log has the records that this one has, or had, in [from, to).
+func (s *editor) holds(other *replica.Log, from, to int64) bool {
+	holdings, err := splice.Holders(s.Copy.Log, replica.Span{From: from, To: to}, other)
+	return s.Check(err) && holdings[0].Answer() == splice.Same
 }
+
+// hasCut reports whether another log has the records that CutAt drops.
+func (s *editor) hasCut(other *replica.Log) bool { return s.holds(other, s.cut.From, s.cut.To) }
 
 // lostParts splits the loss of a hole by the brokers that have sound batches in it. The plan does not
 // take those, because they do not lead across the hole.

@@ -1,0 +1,121 @@
+package findings
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/splice"
+	"kafsck/internal/words"
+	"kafsck/replica"
+)
+
+// rangeHolders is what the live replicas of other brokers have in one range of a finding.
+type rangeHolders struct {
+	finding.Range
+	intact  []string // brokers that have the same records
+	forked  []string // brokers that have other records at these offsets
+	damaged int
+	others  int
+}
+
+// addHolders adds to a finding about damaged or missing batches of c what the other replicas have there.
+func addHolders(p *model.Partition, c *model.Copy, f *finding.Finding) {
+	gap := f.Code == finding.SegmentGap || f.Code == finding.OffsetGap
+	orphan := f.Code == finding.IndexOrphan && f.Severity == finding.Loss
+	damage := slices.Contains([]finding.Code{finding.BatchCRCMismatch, finding.BatchMagicUnknown, finding.LogBytesUnreadable, finding.LogBytesZeroed}, f.Code)
+	if !gap && !orphan && !damage {
+		return
+	}
+	ranges := f.Ranges
+	if len(ranges) == 0 && !damage {
+		ranges = []finding.Range{{From: f.At.From, To: f.At.To}}
+	}
+	list, err := holdersOf(p, c, ranges)
+	if err != nil {
+		return // the comparison of the replicas reads the same batches, and reports the failure
+	}
+	heldNowhere := !slices.ContainsFunc(list, func(h rangeHolders) bool { return len(h.intact) > 0 })
+	if !damage {
+		f.Unrepairable = heldNowhere
+	}
+	if orphan || len(p.Live()) < 2 {
+		return
+	}
+	for _, said := range describeHolders(list[:len(f.Ranges)], words.If(gap, "missing", "damaged")) {
+		f.Evidence = append(f.Evidence, finding.Evidence{Claim: said})
+	}
+	if damage && heldNowhere && f.At.From >= 0 && f.At.To > f.At.From {
+		f.Next = "No replica among the inputs holds this intact, so none can repair it: save the records around it (kafsck dump --records), and look for replicas or backups that are not among the inputs. Do not restart a broker uncleanly before they are saved. kafsck repair plan says what can be cut out."
+	}
+}
+
+func holdersOf(p *model.Partition, c *model.Copy, ranges []finding.Range) ([]rangeHolders, error) {
+	others := slices.DeleteFunc(p.ReadableLive(), func(o *model.Copy) bool { return o.Broker == c.Broker })
+	out := make([]rangeHolders, len(ranges))
+	for i, r := range ranges {
+		holdings, err := splice.Holders(c.Log, replica.Span{From: r.From, To: r.To}, model.Logs(others)...)
+		if err != nil {
+			return nil, err
+		}
+		h := rangeHolders{Range: r, others: len(others)}
+		for k, holding := range holdings {
+			switch holding.Answer() {
+			case splice.Same:
+				h.intact = append(h.intact, others[k].Broker.Name)
+			case splice.OtherHistory:
+				h.forked = append(h.forked, others[k].Broker.Name)
+			case splice.Damaged:
+				h.damaged++
+			}
+		}
+		out[i] = h
+	}
+	return out, nil
+}
+
+func (h *rangeHolders) describe(state string) string {
+	switch {
+	case len(h.intact) > 0:
+		return "intact on " + model.BrokerList(h.intact)
+	case len(h.forked) > 0:
+		return "no other replica among the inputs holds them; " + model.BrokerList(h.forked) + words.Plural(len(h.forked), " has", " have") + " other records at these offsets"
+	case h.damaged == h.others && h.others > 0:
+		return fmt.Sprintf("%s on all %d replicas among the inputs, so no replica can repair it", state, h.others+1)
+	}
+	return "no other replica among the inputs holds them"
+}
+
+// describeHolders says who else has each range of a finding. Ranges with the same answer share a line.
+func describeHolders(list []rangeHolders, state string) []string {
+	const most = 6 // ranges on a line
+	var answers []string
+	ranges := map[string][]finding.Range{}
+	for i := range list {
+		said := list[i].describe(state)
+		if ranges[said] == nil {
+			answers = append(answers, said)
+		}
+		ranges[said] = append(ranges[said], list[i].Range)
+	}
+	var out []string
+	for _, said := range answers {
+		list := ranges[said]
+		slices.SortFunc(list, func(a, b finding.Range) int { return cmp.Compare(a.From, b.From) })
+		phrases := []string{}
+		for _, r := range list[:min(len(list), most)] {
+			phrases = append(phrases, fmt.Sprint(r.From)+words.If(r.To-r.From > 1, fmt.Sprintf("–%d", r.To-1), ""))
+		}
+		if n := len(list) - most; n > 0 {
+			phrases = append(phrases, fmt.Sprintf("%s more ranges", words.Comma(int64(n))))
+		}
+		what := words.Offsets(list[0].From, list[0].To)
+		if len(list) > 1 {
+			what = "offsets " + words.List(phrases)
+		}
+		out = append(out, what+": "+said)
+	}
+	return out
+}
