@@ -44,7 +44,7 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 		together = append(together, i)
 		for _, t := range s.tails {
 			checkpoint := t.dir.LogDir.HighWatermarks
-			if watermark, ok := checkpoint.Line(t.dir); !ok || watermark <= t.End {
+			if watermark, ok := checkpoint.Line(t.dir); !ok || watermark <= t.End || justElected(history, t.dir, moment) {
 				continue
 			}
 			short++
@@ -67,6 +67,15 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 		}
 	}
 	return lost
+}
+
+// justElected reports whether a partition got a leader shortly before a moment. A follower that has
+// truncated for it ends below its high watermark until the next checkpoint.
+func justElected(history *kraft.Log, dir *logdir.Partition, ms int64) bool {
+	p := history.Partitions[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]
+	return p != nil && slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
+		return c.LeaderWritten && c.Leader >= 0 && c.LeaderEpoch > 0 && c.TimeMs <= ms+slack && c.TimeMs > ms-2*checkpointInterval
+	})
 }
 
 // metadataEndMs is when the node last wrote its metadata log, 0 if that log does not keep time.

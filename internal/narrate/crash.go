@@ -17,7 +17,7 @@ const CrashRisk = "A killed process loses nothing, but a machine that goes down 
 func CrashHappened(e *verdict.CrashEvent) string {
 	who := brokerIDs(e.Brokers()) + " went down without a clean shutdown"
 	if !e.Recorded {
-		return who + words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)) + ", before a controller could record it"
+		return who + words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)) + ", before a controller could record it (a snapshot of running nodes that misses their unflushed data looks the same)"
 	}
 	return who + words.Prefixed(", noticed by the controller at ", words.Period(e.FromMs, e.ToMs))
 }

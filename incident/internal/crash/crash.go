@@ -16,9 +16,12 @@ import (
 	"kafsck/kraft"
 )
 
-// togetherMs is how far apart the controller fences brokers that died together: two sessions of
-// the default length.
-const togetherMs = 18_000
+const (
+	// togetherMs is how far apart the controller fences brokers that died together.
+	togetherMs = 5_000
+	// noticedMs is how long it can take to fence a dead broker: two sessions of the default length.
+	noticedMs = 18_000
+)
 
 type judge struct {
 	inputs  *model.Inputs
@@ -43,6 +46,8 @@ func Find(in *model.Inputs, p *model.Partition) {
 		case c.Leader >= 0:
 			if outage >= 0 {
 				j.afterOutage(outage, c)
+			} else if i > 0 && c.LeaderWritten {
+				j.afterHandover(i)
 			}
 			outage = -1
 			j.restartsOfLeader(i)
@@ -57,36 +62,83 @@ func Find(in *model.Inputs, p *model.Partition) {
 func (j judge) afterOutage(outage int, elected *kraft.Change) {
 	began := &j.p.Changes[outage]
 	members := j.inSync(outage)
-	if slices.Contains(members, elected.Leader) {
-		members = []int32{elected.Leader} // its log is the one that counts from now on
-		if run := runAt(j.cluster, elected.Leader, began.Offset); run == nil || !run.Replaced.Recorded() || run.Replaced.Offset > elected.Offset {
+	resumed := slices.Contains(members, elected.Leader)
+	if resumed {
+		if !j.restartedBefore(elected, began.Offset) {
 			return // the same process came back
 		}
+		members = []int32{elected.Leader} // its log is the one that counts from now on
 	}
 	if !elected.FromSnapshot && j.allCrashed(members, began.Offset) {
-		j.addPast(j.describe(outage, began.TimeMs), elected)
+		c := j.describe(outage, began.TimeMs)
+		c.Resumed = resumed
+		j.addPast(c, elected)
+	}
+}
+
+// afterHandover judges an election from the ISR. Without ELR, a broker that registers again before
+// the controller has fenced it stays in the ISR, and can take over from a dead leader at once.
+func (j judge) afterHandover(i int) {
+	before, elected := &j.p.Changes[i-1], &j.p.Changes[i]
+	if !elected.FromSnapshot && !before.Uncertain && j.restartedBefore(elected, elected.Offset) && j.allCrashed(before.ISR, elected.Offset) {
+		c := j.describe(i, elected.TimeMs)
+		c.Resumed = true
+		j.addPast(c, elected)
 	}
 }
 
 // restartsOfLeader finds a leader that registered again before the controller had fenced it.
-// Controllers without ELR may leave it in place.
 func (j judge) restartsOfLeader(i int) {
-	c := &j.p.Changes[i]
-	run := runAt(j.cluster, c.Leader, c.Offset)
+	state := &j.p.Changes[i]
+	run := runAt(j.cluster, state.Leader, state.Offset)
 	if run == nil || !run.Replaced.Recorded() || j.indexAt(run.Replaced.Offset) != i {
 		return
 	}
 	if next := i + 1; next < len(j.p.Changes) && (j.p.Changes[next].FromSnapshot || j.p.Changes[next].Uncertain) {
 		return // records in between are missing
 	}
-	if j.allCrashed(c.ISR, c.Offset) {
-		j.addPast(j.describe(i, run.Replaced.TimeMs), c)
+	if j.allCrashed(state.ISR, state.Offset) {
+		c := j.describe(i, run.Replaced.TimeMs)
+		c.Resumed, c.InPlace = true, true
+		j.addPast(c, state)
 	}
 }
 
+// restartedBefore reports whether the process that a change elects is a later one than that which
+// was in sync at a metadata offset.
+func (j judge) restartedBefore(elected *kraft.Change, offset int64) bool {
+	run := j.syncedRun(elected.Leader, offset)
+	return run != nil && run.Replaced.Recorded() && run.Replaced.Offset < elected.Offset
+}
+
+// syncedRun returns the process that had earned a broker its place in the ISR or ELR at a metadata
+// offset, or nil. That is the previous one if the broker kept its place through a restart, and the
+// leader was not there to catch up from.
+func (j judge) syncedRun(broker int32, offset int64) *model.Run {
+	run := runAt(j.cluster, broker, offset)
+	if run == nil {
+		return nil
+	}
+	previous, i := runAt(j.cluster, broker, run.Registered.Offset-1), j.indexAt(run.Registered.Offset)
+	if previous == nil || i < 0 || j.p.Changes[i].Leader < 0 || !slices.Contains(j.p.Changes[i].ISR, broker) {
+		return run
+	}
+	soon := run.Registered.TimeMs + noticedMs
+	leader := runAt(j.cluster, j.p.Changes[i].Leader, j.p.Changes[i].Offset)
+	if leader == nil || !leader.Down.Recorded() || leader.Down.TimeMs > soon || j.p.Changes[j.indexAt(offset)].TimeMs > soon {
+		return run
+	}
+	return previous
+}
+
+// addPast records a crash that an election has ended. While the controller still hands a partition
+// among dead brokers, one crash can seem to end several times; the last time counts.
 func (j judge) addPast(c model.Crash, elected *kraft.Change) {
 	c.Recorded, c.Leader, c.LeaderEpoch = true, elected.Leader, elected.LeaderEpoch
-	if leader := j.p.Ruling.LeaderCopy; leader != nil {
+	j.p.Crashes = slices.DeleteFunc(j.p.Crashes, func(old model.Crash) bool {
+		return slices.ContainsFunc(old.Processes, func(p model.Process) bool { return slices.Contains(c.Processes, p) })
+	})
+	if leader := j.p.Ruling.LeaderCopy; leader != nil && !c.InPlace {
 		if resumed, ok := model.StartAtOrAfter(leader, c.LeaderEpoch); ok && leader.Log.LogStartOffset > resumed {
 			return // retention has since removed that part of the log
 		}
@@ -175,7 +227,7 @@ func (j judge) inSync(i int) []int32 {
 }
 
 func (j judge) allCrashed(brokers []int32, offset int64) bool {
-	return len(brokers) > 0 && !slices.ContainsFunc(brokers, func(b int32) bool { return !j.crashed(runAt(j.cluster, b, offset)) })
+	return len(brokers) > 0 && !slices.ContainsFunc(brokers, func(b int32) bool { return !j.crashed(j.syncedRun(b, offset)) })
 }
 
 // describe lists the crashed processes of the replicas that were in sync at change i, and of those
@@ -185,7 +237,7 @@ func (j judge) describe(i int, ms int64) model.Crash {
 	c := model.Crash{TimeMs: ms, Single: len(changes[i].Replicas) == 1}
 	add := func(brokers []int32, offset int64) {
 		for _, b := range brokers {
-			run := runAt(j.cluster, b, offset)
+			run := j.syncedRun(b, offset)
 			if !slices.ContainsFunc(c.Processes, func(p model.Process) bool { return p.Broker == b }) && j.crashed(run) {
 				c.Processes = append(c.Processes, run.Process)
 			}

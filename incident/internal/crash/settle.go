@@ -26,10 +26,10 @@ func Settle(in *model.Inputs, p *model.Partition) {
 		switch {
 		case j.startedClean(c):
 			c.SettledBy = model.SettledByCleanStart
-		case !known || !p.Ruling.Judged:
-		case j.acksCover(end):
+		case !p.Ruling.Judged:
+		case j.acksCover(c.End):
 			c.SettledBy = model.SettledByAcks
-		case !c.Pending && j.truncationLogged(end):
+		case known && !c.Pending && j.truncationLogged(end):
 			c.SettledBy = model.SettledByTruncation
 		}
 	}
@@ -48,7 +48,9 @@ func (j judge) blame(l *model.Loss) {
 	if c == nil || c.SettledBy == model.SettledByCleanStart {
 		return
 	}
-	if l.Election != nil && l.Election.Epoch == c.LeaderEpoch || l.Election == nil && l.Cause == model.CauseUnknown {
+	e := l.Election
+	amongDead := e != nil && !e.Unclean && e.Epoch < c.LeaderEpoch && e.TimeMs >= c.TimeMs-togetherMs
+	if amongDead || e != nil && e.Epoch == c.LeaderEpoch || e == nil && l.Cause == model.CauseUnknown {
 		l.Cause, l.Election = model.CauseCrash, nil
 	}
 }
@@ -56,7 +58,7 @@ func (j judge) blame(l *model.Loss) {
 // replacedByElection reports whether a replica that was out of sync took over after the crash, and
 // the partition is known to have lost records. That election is then the cause to report.
 func (j judge) replacedByElection(c model.Crash) bool {
-	if c.Pending || c.Resumed() {
+	if c.Pending || c.Resumed {
 		return false
 	}
 	return slices.ContainsFunc(j.p.Losses, func(l model.Loss) bool { return l.Counts() })
@@ -71,7 +73,7 @@ func (j judge) survivingEnd(c *model.Crash) (offset int64, known bool) {
 		return offset, known
 	}
 	leader := j.p.Ruling.LeaderCopy
-	if leader == nil {
+	if leader == nil || c.InPlace {
 		return 0, false
 	}
 	if offset, ok := model.StartAtOrAfter(leader, c.LeaderEpoch); ok {
@@ -82,16 +84,16 @@ func (j judge) survivingEnd(c *model.Crash) (offset int64, known bool) {
 
 // acksCover reports whether the producers were logging their acknowledgements for the partition
 // when it crashed. Whatever they list and no log has is then among the losses.
-func (j judge) acksCover(end int64) bool {
+func (j judge) acksCover(end *int64) bool {
 	acks := j.inputs.Options.Acks
 	if acks == nil || slices.Contains(model.InternalTopics, j.p.Topic) || j.p.Topic == model.RemoteLogTopic {
 		return false // no producer sees the writes to Kafka's own topics
 	}
-	if acks.Complete {
-		return true
+	if acks.Complete || end == nil {
+		return acks.Complete
 	}
 	// The last offset may be a transaction marker, which is not acknowledged.
-	return len(acks.Of(j.p.Name, 0, end+1)) > 0 && len(acks.Of(j.p.Name, end-2, math.MaxInt64)) > 0
+	return len(acks.Of(j.p.Name, 0, *end+1)) > 0 && len(acks.Of(j.p.Name, *end-2, math.MaxInt64)) > 0
 }
 
 // truncationLogged reports whether a server log shows records that were cut where the surviving log ended.

@@ -60,6 +60,9 @@ type Crash struct {
 	Shortest *BrokerRef
 	// Leader took the partition over in LeaderEpoch; both are -1 while the crash is Pending.
 	Leader, LeaderEpoch int32
+	// Resumed means that Leader is one of the in-sync replicas, and InPlace that the controller
+	// did not even replace it, so that its epoch went on.
+	Resumed, InPlace bool
 	// End is where the log ends that the crash left: the longest while it is Pending, else the
 	// leader's. It is nil without that log.
 	End *int64
@@ -73,11 +76,6 @@ type Crash struct {
 
 // Open reports whether the crash leaves undetermined what the partition lost.
 func (c *Crash) Open() bool { return !c.Single && c.SettledBy == "" }
-
-// Resumed reports whether one of the crashed brokers took the partition over.
-func (c *Crash) Resumed() bool {
-	return slices.ContainsFunc(c.Processes, func(p Process) bool { return p.Broker == c.Leader })
-}
 
 // Same reports whether processes, in their JSON form, are of this crash. A process ends only
 // once, so one in common is enough. Copies taken before and after the start need not list the
@@ -110,7 +108,7 @@ func (p *Partition) CrashBefore(l *Loss) *Crash {
 	for i := len(p.Crashes) - 1; i >= 0 && l.From != nil; i-- {
 		c := &p.Crashes[i]
 		later := !c.Pending && len(l.Epochs) > 0 && slices.Min(l.Epochs) >= c.LeaderEpoch
-		if c.End != nil && *c.End <= *l.From && !later && (c.Pending || c.Resumed()) {
+		if c.End != nil && *c.End <= *l.From && !later && (c.Pending || c.Resumed) {
 			return c
 		}
 	}
