@@ -17,6 +17,7 @@ from pathlib import Path
 
 import faults
 import judge
+from hotcopy import copy_hot
 from jvm import Jvm
 from loadlab import LoadCluster, NodeExited, Shape, running
 from oncall import OnCall, Step, WrongAnswer
@@ -34,6 +35,7 @@ class Variant:
     producers_survive: bool = False  # they reconnect as soon as a broker is back
     restore_killed: bool = False
     share_group_runs: bool = False  # it reads on after the election
+    hot_copy: bool = False  # the running brokers are copied file by file, not from a snapshot
     commits_lost: bool = False  # the internal topics lose their tails too
 
     def __str__(self) -> str:
@@ -167,8 +169,8 @@ class UncleanElection(Drill):
     variants = (
         Variant(combined=True, dirs=2, secure=True, restore_killed=True, share_group_runs=True),
         Variant(),
-        Variant(combined=True, restore_killed=True),
-        Variant(secure=True, dirs=2, share_group_runs=True),
+        Variant(combined=True, restore_killed=True, hot_copy=True),
+        Variant(secure=True, dirs=2, share_group_runs=True, hot_copy=True),
         Variant(commits_lost=True),
     )
     unclean = True
@@ -185,7 +187,10 @@ class UncleanElection(Drill):
         self.write_keys(20, 10)
         faults.elect_followers(self.lab, leader)
         self.load.wait_acks(["orders", "state", "audit", "jobs"], 3)
-        self.lab.snapshot(str(self.out / "copies"))
+        if self.variant.hot_copy:
+            copy_hot(self.lab, self.rng, self.out / "copies", controller=True)
+        else:
+            self.lab.snapshot(str(self.out / "copies"))
         acknowledged = {row["id"] for row in self.load.acks.rows()}
         before = self.load.read("read-before.jsonl", "read_uncommitted")
         self.lost = self.find_lost(acknowledged, before)

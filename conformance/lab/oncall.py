@@ -21,6 +21,7 @@ TOOLS = {
 COMMAND = re.compile(
     r"(?:Next: |Then: |\s+)(?:[Oo]n broker (?P<broker>\d+): +)?(?P<text>(?:kafsck|kafsck-restore|kafka-[a-z-]+\.sh|mv|cp) .*)"
 )
+PROSE = re.compile(r"\w[,.;:)]( |$)")  # a wrapped sentence may begin with the name of a program
 LOG_DIR = re.compile(r"\s*# \S*broker-(?P<broker>\d+)(?P<disk>/d\d)?/? ")
 START_BROKERS = re.compile(r"\b[Ss]tart (the |all )?(stopped )?brokers?\b")
 
@@ -77,7 +78,7 @@ class OnCall:
         for line in output.splitlines():
             if heading := LOG_DIR.match(line):
                 log_dir = self.lab.node_dir(int(heading["broker"])) + (heading["disk"] or "")
-            elif command := COMMAND.fullmatch(line):
+            elif (command := COMMAND.fullmatch(line)) and not PROSE.search(command["text"]):
                 text = command["text"].replace("LOGDIR", log_dir) if log_dir else command["text"]
                 steps.append(Step(text, int(command["broker"]) if command["broker"] else broker))
             elif START_BROKERS.search(line):

@@ -46,6 +46,8 @@ type diskRow struct {
 	Before, After []int
 }
 
+func (d diskRow) record() record { return record{d.Partition, d.Offset, d.ID} }
+
 func readTruth(t *testing.T, recording string) *truth {
 	_, err := os.Stat(filepath.Join(recording, "power-cuts.json"))
 	tr := &truth{
@@ -81,28 +83,39 @@ func (tr *truth) countLost(read []clientRow, disks []diskRow) {
 	for _, r := range read {
 		end[r.record().partition] = r.Offset + 1
 	}
-	acked, firstLost := map[record]bool{}, map[string]int64{}
+	acked, lost, firstLost := map[record]bool{}, map[record]bool{}, map[string]record{}
 	for _, r := range slices.Backward(tr.acked) {
 		acked[r] = true
 		if !tr.kept[r] && (!cleaned(r.partition) || r.offset >= end[r.partition]) {
 			tr.lostAcked[r.partition]++
 			tr.lostAtMost[r.partition]++
-			firstLost[r.partition] = r.offset
+			lost[r], firstLost[r.partition] = true, r
 		}
 		end[r.partition] = min(end[r.partition], r.offset)
 	}
+	// So was one that survived a power cut on the same disks as a lost one.
+	lostWith := map[string][]int{}
 	for _, d := range disks {
-		if len(d.After) < len(d.Before) && d.ID != "" {
-			tr.cutSomewhere[d.Partition]++
-			if len(d.After) == 0 {
-				tr.cutEverywhere[d.Partition]++
-			}
+		if d.record() == firstLost[d.Partition] && len(d.After) < len(d.Before) {
+			lostWith[d.Partition] = d.After
 		}
-		r := record{d.Partition, d.Offset, d.ID}
-		first, anyLost := firstLost[d.Partition]
-		gone := !tr.kept[r] && (!cleaned(d.Partition) || anyLost && d.Offset >= first)
-		if d.ID != "" && gone && !acked[r] && (!tr.powerCut || len(d.Before) == 3) {
-			tr.lostAtMost[d.Partition]++
+	}
+	for _, d := range disks {
+		r := d.record()
+		if d.ID == "" {
+			continue
+		}
+		if len(d.After) < len(d.Before) {
+			tr.cutSomewhere[r.partition]++
+		}
+		if len(d.After) == 0 {
+			tr.cutEverywhere[r.partition]++
+		}
+		first, anyLost := firstLost[r.partition]
+		holders, cut := lostWith[r.partition]
+		gone := !cleaned(r.partition) || anyLost && r.offset >= first.offset || cut && slices.Equal(d.After, holders)
+		if gone && !tr.kept[r] && !lost[r] && (acked[r] || !tr.powerCut || len(d.Before) == 3) {
+			tr.lostAtMost[r.partition]++
 		}
 	}
 }
