@@ -123,7 +123,6 @@ class PowerCut(Drill):
     def first_steps(self) -> list[Step]:
         if not self.variant.bundles:
             return [Step("kafsck copies")]
-        (self.out / "bundles").mkdir()
         collect = [Step(f"kafsck collect LOGDIR... --out bundles/broker-{n}.kafsck", n) for n in self.lab.all_ids()]
         for step in collect:
             self.oncall.run(step)
@@ -135,7 +134,7 @@ class PowerCut(Drill):
         self.load.wait_groups_empty()
 
     def check_records(self, acks: list[Row], disks: list[Row], final: list[Row]) -> None:
-        """A transaction whose commit marker no disk held may end either way, but its records keep their offsets."""
+        """A transaction of which no disk held any commit marker may end either way, but its records keep their offsets."""
         everything = self.load.read("read-uncommitted.jsonl", "read_uncommitted")
         starts = {partition_of(row): row["offset"] for row in reversed(everything) if row["topic"] == "brief"}
         on_disk = {(row["partition"], row["offset"], row.get("id")) for row in disks if row["after"]}
@@ -143,7 +142,9 @@ class PowerCut(Drill):
         cut = {row.get("id") for row in disks if not row["after"]}
         held = [row for row in acks if (partition_of(row), row["offset"], row["id"]) in on_disk]
         with_commit = judge.held_with_commit(disks)
-        visible = [row for row in held if row["transaction"] is None or row["id"] in with_commit]
+        proved = {None} | {row["transaction"] for row in acks if row["id"] in with_commit}
+        visible = [row for row in held if row["transaction"] in proved]
+        unproved = [row for row in judge.promised(held, self.load.transactions.rows()) if row["transaction"] not in proved]
         gone = {row["id"]: row for row in judge.missing(held, everything, starts) + judge.missing(visible, final, starts)}
         self.objections += judge.objection("acknowledged records that a disk held are not at their offsets", map(judge.place, gone.values()))
         aborted = judge.aborted(self.load.acks.rows(), self.load.transactions.rows())
@@ -152,6 +153,7 @@ class PowerCut(Drill):
             "acknowledged": len(acks),
             "at-risk": sum(row["id"] not in on_all for row in held),
             "on-no-disk": sum(row["id"] in cut for row in acks),
+            "commit-on-no-disk": len(judge.missing(unproved, final, starts)),
             "avoidably-lost": len(gone),
         }
         if not self.figures["at-risk"]:

@@ -19,7 +19,8 @@ TOOLS = {
     "kafka-transactions.sh": "TransactionsCommand",
 }
 COMMAND = re.compile(
-    r"(?:Next: |Then: |\s+)(?:[Oo]n broker (?P<broker>\d+): +)?(?P<text>(?:kafsck|kafsck-restore|kafka-[a-z-]+\.sh|mv|cp) .*)"
+    r"(?:Next: |Then: |\s+)(?:[Oo]n (?:broker (?P<broker>\d+)|(?P<each>each node)): +)?"
+    r"(?P<text>(?:kafsck|kafsck-restore|kafka-[a-z-]+\.sh|mkdir|mv|cp) .*)"
 )
 PROSE = re.compile(r"\w[,.;:)]( |$)")  # a wrapped sentence may begin with the name of a program
 LOG_DIR = re.compile(r"\s*# \S*broker-(?P<broker>\d+)(?P<disk>/d\d)?/? ")
@@ -63,16 +64,17 @@ class OnCall:
                 started, queue = True, after_start
                 continue
             step = queue.pop(0)
-            steps = self.printed_steps(self.run(step), step.broker)
+            steps = self.printed_steps(self.run(step))
             if START in steps and not started:
                 at = steps.index(START)
-                steps, later = steps[:at], [Step(s.text) for s in steps[at:] if s != START]
+                steps, later = steps[:at], [s for s in steps[at:] if s != START]
                 after_start = [s for s in after_start if s not in later] + later
-            queue = [s for s in steps if s != START and s not in queue] + queue
+            steps = [Step(s.text, s.broker or step.broker) for s in steps if s != START]
+            queue = [s for s in steps if s not in queue] + queue
         if "--known" not in self.commands[-1]:
             raise WrongAnswer(f"the printed commands end without a confirmation, at: {self.commands[-1]}")
 
-    def printed_steps(self, output: str, broker: int | None) -> list[Step]:
+    def printed_steps(self, output: str) -> list[Step]:
         steps = []
         log_dir = None
         for line in output.splitlines():
@@ -80,7 +82,10 @@ class OnCall:
                 log_dir = self.lab.node_dir(int(heading["broker"])) + (heading["disk"] or "")
             elif (command := COMMAND.fullmatch(line)) and not PROSE.search(command["text"]):
                 text = command["text"].replace("LOGDIR", log_dir) if log_dir else command["text"]
-                steps.append(Step(text, int(command["broker"]) if command["broker"] else broker))
+                if command["each"]:
+                    steps += [Step(text.replace("-N.", f"-{n}."), n) for n in self.lab.all_ids()]
+                else:
+                    steps.append(Step(text, int(command["broker"]) if command["broker"] else None))
             elif START_BROKERS.search(line):
                 steps.append(START)
         return steps
@@ -103,11 +108,13 @@ class OnCall:
 
     def launch(self, step: Step, extra: str = "") -> "subprocess.Popen[str]":
         folder = self.desk
-        if step.broker is not None:  # the link stands for copying the bundles between the machines
+        if step.broker is not None:  # the links stand for copying the bundles between the machines
             folder = self.desk / f"on-broker-{step.broker}"
             if not folder.exists():
                 folder.mkdir()
-                (folder / "bundles").symlink_to("../bundles")
+                for shared in ("bundles", "restarted"):
+                    (self.desk / shared).mkdir(exist_ok=True)
+                    (folder / shared).symlink_to(f"../{shared}")
         text = self.filled_in(step) + extra
         self.lab.say("$", text[:200])
         self.note(f"\n[{folder.name}] $ {text}\n")
