@@ -40,7 +40,7 @@ type Code struct {
 	Traits Traits
 	// WhyNotRepaired is the reason that a plan gives for leaving the finding, unless it knows a better one.
 	WhyNotRepaired string
-	// DoByHand replaces Do in a plan that leaves the finding.
+	// DoByHand replaces Do in a plan that leaves the finding. It must repeat every warning of Do.
 	DoByHand string
 }
 

@@ -92,7 +92,8 @@ var dirCodes = []Code{
 		Kafka: "Nothing; this is about the inputs.",
 		Do:    "Add the brokers that hold __remote_log_metadata, or give a list: kafsck check --remote-segments PARTITION=FILE."},
 	{Code: finding.RemoteIndexCacheCorrupt, Plan: warning, Scope: ScopeLogDir, Severities: severities(warning), Meaning: "A file in remote-log-index-cache is not a valid index: its entries are incomplete or out of order.",
-		How:   "A crash while it was fetched, a bad file in the remote store (KAFKA-15511, KAFKA-15401).",
-		Kafka: "Current releases check it on load and refetch it. Older ones keep it, so every read of that segment fails.",
-		Do:    "The file is a cache: kafsck repair plan removes it, and the broker refetches it. Local segments are not affected. If the finding recurs, the index in the remote store is bad."},
+		How:      "A crash while it was fetched, a bad file in the remote store (KAFKA-15511, KAFKA-15401).",
+		Kafka:    "Current releases check it on load and refetch it. Older ones keep it, so every read of that segment fails.",
+		Do:       "The file is a cache: kafsck repair plan removes it, and the broker refetches it. Local segments are not affected. If the finding recurs, the index in the remote store is bad.",
+		DoByHand: "Local segments are not affected. If the finding recurs, the index in the remote store is bad."},
 }

@@ -67,5 +67,6 @@ var producerCodes = []Code{
 		How:            "A batch with a bad CRC or records that do not decode, zeros at the end of a preallocated segment (KAFKA-5431).",
 		Kafka:          "The cleaner fails there once and skips the partition until the broker restarts (uncleanable-partitions-count). Before 2.1 its thread died, and nothing was cleaned. The partition keeps growing; loading __consumer_offsets takes longer each time.",
 		Do:             "kafsck repair plan restores the batch from an intact replica; cleaning resumes only after a restart. Do not move the line in cleaner-offset-checkpoint past the damage: the records below it would never be cleaned.",
-		WhyNotRepaired: "another finding describes what blocks the cleaner"},
+		WhyNotRepaired: "another finding describes what blocks the cleaner",
+		DoByHand:       "Cleaning resumes only after a restart. Do not move the line in cleaner-offset-checkpoint past the damage: the records below it would never be cleaned."},
 }

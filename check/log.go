@@ -408,19 +408,20 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 // log end from the last index entry on, and takes the base offset of the segment where
 // that entry points at the torn batch. Fewer bytes than a header, offset to magic, are no
 // batch that was ever indexed.
-func (v *view) tornBehindMarker(a replica.Anomaly) (kafka, next string) {
+func (v *view) tornBehindMarker(a replica.Anomaly) (x startAdvice) {
 	const header = 17
 	if a.Length <= header {
-		kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay. The log end is right (%d) and no record is lost, but new batches are written after these bytes, where readers fail.", v.log.LogEndOffset)
+		x.kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay. The log end is right (%d) and no record is lost, but new batches are written after these bytes, where readers fail.", v.log.LogEndOffset)
 	} else {
 		base := v.log.Segments[a.Segment].BaseOffset
-		kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay, and the log end may fall to %d, the base offset of the segment (if the last entry of its .index points at the torn batch): newer epochs are then cut from leader-epoch-checkpoint, intact records from %d on become invisible, and new ones take their offsets. Otherwise new batches are written after the torn bytes, where readers fail.", base, base)
+		x.kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay, and the log end may fall to %d, the base offset of the segment (if the last entry of its .index points at the torn batch): newer epochs are then cut from leader-epoch-checkpoint, intact records from %d on become invisible, and new ones take their offsets. Otherwise new batches are written after the torn bytes, where readers fail.", base, base)
 	}
-	next = "kafsck repair plan cuts these bytes off; a start with the marker does not."
+	x.next = "kafsck repair plan cuts these bytes off; a start with the marker does not."
+	x.byHand = "A start with the marker does not cut these bytes off: see kafsck predict start first."
 	if v.lacks != "" {
-		next += " Records below the high watermark are gone from this copy: a replica that holds them must lead, not this one (kafsck diff)."
+		x.add("Records below the high watermark are gone from this copy: a replica that holds them must lead, not this one (kafsck diff).")
 	}
-	return kafka, next
+	return x
 }
 
 // weight sorts examples: the place at which the next start cuts the log is worth more than one that

@@ -153,7 +153,8 @@ func (c *checkpointFile) judge(f *logdir.CheckpointFile, s Subject) []finding.Fi
 			x.Evidence = append(x.Evidence, says("%s-%d: %d, then %d, which applies", t.topic, t.partition, t.first, t.last))
 		}
 		x.Kafka = "Accepts the file; if lines repeat, the last applies."
-		x.Next = "Nothing fails. kafsck repair plan writes the file with one line per partition."
+		x.ByHand = "Nothing fails."
+		x.Next = x.ByHand + " kafsck repair plan writes the file with one line per partition."
 		return []finding.Finding{x}
 	}
 	return nil

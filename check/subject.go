@@ -63,3 +63,18 @@ func inBytes(n int64) string {
 func span(from, to int64) string {
 	return words.If(to <= from, fmt.Sprint("offset ", from), words.Offsets(from, to))
 }
+
+// ByHand returns what to do about a finding that a plan leaves, where advice to make a plan is useless.
+// It is "" if a plan is the only advice.
+func ByHand(f *finding.Finding) string {
+	c := byCode[f.Code]
+	switch {
+	case f.ByHand != "":
+		return f.ByHand
+	case f.Next != "" && f.Next != c.Do:
+		return f.Next // the rule knew more than the table, whose advice may be harmful here
+	case c.DoByHand != "" || c.Plan > finding.Note:
+		return c.DoByHand
+	}
+	return c.Do
+}

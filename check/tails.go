@@ -59,10 +59,19 @@ func (v *view) cutsOff(a replica.Anomaly) bool {
 	return v.reading(a.Segment) == readRecovered && v.later(a.Segment) > 0
 }
 
+// startAdvice is what the next start does with a tail, and the finding's Next and ByHand for that case.
+type startAdvice struct{ kafka, next, byHand string }
+
+// add appends a sentence to the advice.
+func (x *startAdvice) add(sentence string) {
+	x.next += " " + sentence
+	x.byHand += " " + sentence
+}
+
 // zeroTailFate says what the next start does with the zeros at the end of a segment, and what that leaves
 // to do: in the newest segment they are cut off or stop the broker, in a sealed one they are passed over
 // or cost all that follows. "" where the copy does not tell.
-func (v *view) zeroTailFate(a replica.Anomaly) (kafka, next string) {
+func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 	n := v.later(a.Segment)
 	if n == 0 {
 		return v.zerosAtEnd(a)
@@ -76,55 +85,61 @@ func (v *view) zeroTailFate(a replica.Anomaly) (kafka, next string) {
 	const cuts = "kafsck repair plan cuts the zeros off and keeps what follows"
 	switch v.reading(a.Segment) {
 	case readRecovered:
-		kafka = fmt.Sprintf("The next start reads this segment (no clean shutdown marker, recovery point below %d). It will %s.", behind, drops)
-		next = "Do not start this broker as it is: " + cuts + "; kafsck predict start shows what a start deletes."
+		x.kafka = fmt.Sprintf("The next start reads this segment (no clean shutdown marker, recovery point below %d). It will %s.", behind, drops)
+		x.next = "Do not start this broker as it is: " + cuts + "; kafsck predict start shows what a start deletes."
+		x.byHand = "Do not start this broker as it is: kafsck predict start shows what a start deletes."
 	case readNever:
-		kafka = fmt.Sprintf("With the clean shutdown marker the start leaves the zeros where they are, and readers skip to the next segment. A start without the marker that reads this segment (recovery point below %d) would %s.", behind, drops)
-		next = "Leave .kafka_cleanshutdown where it is until they are gone: " + cuts + "."
+		x.kafka = fmt.Sprintf("With the clean shutdown marker the start leaves the zeros where they are, and readers skip to the next segment. A start without the marker that reads this segment (recovery point below %d) would %s.", behind, drops)
+		x.next = "Leave .kafka_cleanshutdown where it is until they are gone: " + cuts + "."
+		x.byHand = "Leave .kafka_cleanshutdown where it is until the zeros are gone."
 	case readBelow:
-		kafka = fmt.Sprintf("The next start does not read this segment: it is below the recovery point. Readers skip to the next one. A start with a recovery point below %d would %s.", behind, drops)
-		next = "Do not lower or delete the recovery point before they are gone: " + cuts + "."
+		x.kafka = fmt.Sprintf("The next start does not read this segment: it is below the recovery point. Readers skip to the next one. A start with a recovery point below %d would %s.", behind, drops)
+		x.next = "Do not lower or delete the recovery point before they are gone: " + cuts + "."
+		x.byHand = "Do not lower or delete the recovery point before the zeros are gone."
 	case readAlone:
-		kafka = "The .index of this segment is missing, so the next start reads only this one: it cuts the zeros off and keeps what follows."
-		next = "Nothing for these zeros: the start cuts them off. kafsck repair plan does it beforehand."
+		x.kafka = "The .index of this segment is missing, so the next start reads only this one: it cuts the zeros off and keeps what follows."
+		x.next = "Nothing for these zeros: the start cuts them off. kafsck repair plan does it beforehand."
+		x.byHand = "Nothing for these zeros: the start cuts them off."
 	}
-	return kafka, next
+	return x
 }
 
 // zerosAtEnd: behind the zeros there is no batch.
-func (v *view) zerosAtEnd(a replica.Anomaly) (kafka, next string) {
+func (v *view) zerosAtEnd(a replica.Anomaly) (x startAdvice) {
 	switch v.reading(a.Segment) {
 	case readNever:
 		if !v.last(a.Segment) {
-			return "", "" // an empty segment follows: what a start makes of it was not seen
+			return x // an empty segment follows: what a start makes of it was not seen
 		}
-		kafka = "With the clean shutdown marker the start aborts (CorruptRecordException): it looks for the log end in these bytes."
-		next = "kafsck repair plan cuts the zeros off; until then the broker cannot start with the marker."
+		x.kafka = "With the clean shutdown marker the start aborts (CorruptRecordException): it looks for the log end in these bytes."
+		x.next = "kafsck repair plan cuts the zeros off; until then the broker cannot start with the marker."
+		x.byHand = "The broker cannot start with the marker until the zeros are gone."
 	case readRecovered, readAlone:
-		kafka = "The next start cuts the zeros off."
-		next = "Nothing for the zeros: the start cuts them off, and so does kafsck repair plan."
+		x.kafka = "The next start cuts the zeros off."
+		x.next = "Nothing for the zeros: the start cuts them off, and so does kafsck repair plan."
+		x.byHand = "Nothing for the zeros: the start cuts them off."
 	default:
-		return "", ""
+		return x
 	}
 	if v.lacks != "" {
-		next += " But records of this copy are gone with them: a replica that holds them must lead, not this one (kafsck diff)."
+		x.add("But records of this copy are gone with them: a replica that holds them must lead, not this one (kafsck diff).")
 	}
-	return kafka, next
+	return x
 }
 
 // tailFate puts what the next start does with a torn or zero tail into its finding.
 func (v *view) tailFate(f *finding.Finding, a replica.Anomaly) {
-	kafka, next := "", ""
+	var x startAdvice
 	switch {
 	case f.Code == finding.ZeroTail:
 		if a.Kind == replica.BadChecksum { // the zeros begin inside it
 			a = *v.zeros
 		}
-		kafka, next = v.zeroTailFate(a)
+		x = v.zeroTailFate(a)
 	case f.Code == finding.TornTail && v.marker() && v.last(a.Segment):
-		kafka, next = v.tornBehindMarker(a)
+		x = v.tornBehindMarker(a)
 	}
-	if next != "" {
-		f.Kafka, f.Next = kafka, next
+	if x.next != "" {
+		f.Kafka, f.Next, f.ByHand = x.kafka, x.next, x.byHand
 	}
 }

@@ -84,6 +84,8 @@ type Finding struct {
 	Places []Place
 	Kafka  string // what Kafka does here, where that is more exact than what the code's entry says; else ""
 	Next   string // the next command or act
+	// ByHand replaces Next in a plan that leaves the finding. It is set where a rule's own Next mentions a plan.
+	ByHand string
 	// Listed: the gap list of the salvage that made this log names it, so that no plan mends it.
 	Listed bool
 	// Unrepairable: the inputs lack what a repair of it needs, so no plan is worth suggesting.

@@ -80,7 +80,8 @@ func reportStuckFollowers(p *model.Partition) bool {
 		f := &p.Findings[len(p.Findings)-1]
 		f.At.File, f.At.Position, f.At.Length = leader.Log.Segments[a.Segment].Log.Path, a.Position, a.Length
 		if d := leader.Log.Partition.LogDir; !d.CleanShutdown && !d.Bare && !d.Partial && !d.Incomplete {
-			f.Next = "Do not start this broker: there is no clean shutdown marker, and a start may cut the log at the batch (kafsck predict start). The records after it exist nowhere else: save them first (kafsck dump --records --offsets); kafsck repair plan then says what can be cut out."
+			const save = "Do not start this broker: there is no clean shutdown marker, and a start may cut the log at the batch (kafsck predict start). The records after it exist nowhere else: save them first (kafsck dump --records --offsets)"
+			f.Next, f.ByHand = save+"; kafsck repair plan then says what can be cut out.", save+"."
 		}
 		return true
 	}

@@ -41,6 +41,7 @@ func AddConsequences(inc *model.Inputs, cl *model.Cluster, list []finding.Findin
 			case fatal && (reportsMetadataLoss(f) || s.unusable.why != "" && check.Has(f.Code, check.MetadataSnapshot)):
 				lost.explain(cl, b, f)
 				if slices.ContainsFunc(Restores(inc), func(r MetadataRestore) bool { return r.Target.Broker == b && r.Refusal == "" }) {
+					f.ByHand = f.Next
 					f.Next += " kafsck repair plan restores this node from the newest sound files."
 				}
 			case f.Code == finding.VoterDirectoryMismatch && !fatal && unknownVoterDirectory(cl, b).certain:

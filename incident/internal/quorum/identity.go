@@ -50,14 +50,16 @@ func SuggestMetaProperties(inc *model.Inputs, cl *model.Cluster, b *logdir.Broke
 			add("directory.id="+directory, "the broker's registration in the cluster metadata")
 		}
 		if len(lines) == 0 {
-			f.Next = "No input has its ids. Write a new file, version=1, with node.id from server.properties and cluster.id from meta.properties of any other node of the cluster. With another disk of this broker among the PATHs kafsck repair plan writes it; that needs --confirm."
+			f.ByHand = "No input has its ids. Write a new file, version=1, with node.id from server.properties and cluster.id from meta.properties of any other node of the cluster."
+			f.Next = f.ByHand + " With another disk of this broker among the PATHs kafsck repair plan writes it; that needs --confirm."
 			continue
 		}
 		f.Evidence = append(append(f.Evidence, model.Evidencef("its lines, from the other inputs:")), append(lines, model.Evidencef("version=1"))...)
-		f.Next = "Write " + words.List(settings) + " as lines of a new meta.properties that belongs to the broker's user"
+		f.Next = "Write "
 		if d.MetaFile != nil {
-			f.Next = "Move what is left of the file aside: while it is there kafka-storage.sh format only says that the directory is formatted. Then write" + strings.TrimPrefix(f.Next, "Write")
+			f.Next = "Move what is left of the file aside: while it is there kafka-storage.sh format only says that the directory is formatted. Then write "
 		}
+		f.Next += words.List(settings) + " as lines of a new meta.properties that belongs to the broker's user"
 		if len(lacks) > 0 {
 			f.Next += fmt.Sprintf(", with %s", words.List(lacks))
 		}

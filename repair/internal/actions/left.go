@@ -8,7 +8,6 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/internal/words"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 )
@@ -19,36 +18,8 @@ func whyLeft(x *locatedFinding) (why, next string) {
 	if why = cmp.Or(x.refusal, c.WhyNotRepaired); why == "" {
 		why = "these inputs do not support a safe repair"
 	}
-	for _, next = range []string{c.DoByHand, x.Next, check.Next(x.Code)} {
-		if next = withoutPlan(next); next != "" {
-			return why, next
-		}
-	}
-	return why, "kafsck explain " + string(x.Code) + " has details; kafsck diff compares the replicas."
+	return why, cmp.Or(check.ByHand(&x.Finding), "kafsck explain "+string(x.Code)+" has details; kafsck diff compares the replicas.")
 }
-
-// withoutPlan removes the advice to make a plan, which is useless inside one.
-func withoutPlan(next string) string {
-	const command = "kafsck repair plan"
-	if !strings.Contains(next, command) {
-		return next
-	}
-	var kept []string
-	for _, sentence := range strings.SplitAfter(next, ". ") {
-		if strings.Contains(sentence, command) {
-			clauses := slices.DeleteFunc(strings.Split(strings.TrimSuffix(strings.TrimSpace(sentence), "."), "; "), func(c string) bool { return strings.Contains(c, command) })
-			if sentence = strings.Join(clauses, "; "); sentence == "" || strings.HasSuffix(sentence, ":") {
-				continue
-			}
-			sentence = capital(sentence) + "."
-		}
-		kept = append(kept, strings.TrimSpace(sentence))
-	}
-	return capital(strings.TrimPrefix(strings.Join(kept, " "), "Else "))
-}
-
-// capital capitalises a sentence unless it begins with a command.
-func capital(s string) string { return words.If(strings.HasPrefix(s, "kafsck "), s, words.Capital(s)) }
 
 // listUnrepaired adds each finding above a note that no action repairs to Plan.Left.
 func (b *builder) listUnrepaired() {

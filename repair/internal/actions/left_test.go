@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -8,25 +9,29 @@ import (
 	"kafsck/finding"
 )
 
-// TestLeftSendsToNoPlan: what a plan leaves has an advice, and never the one to make a plan.
-func TestLeftSendsToNoPlan(t *testing.T) {
+// What a plan leaves has a reason and advice. The advice is never to make a plan, and it keeps the
+// warnings that check gives for the same finding.
+func TestAdviceForUnrepairedFindings(t *testing.T) {
 	for _, c := range check.Codes() {
-		for _, next := range []string{"", c.Do} {
-			why, next := whyLeft(&locatedFinding{Finding: finding.Finding{Code: c.Code, Next: next}})
-			if why == "" || len(next) < 5 || strings.Contains(next, "kafsck repair plan") || strings.Contains(next, "..") || strings.HasPrefix(next, "Else") {
-				t.Errorf("%s: %q -> %q", c.Code, why, next)
+		if slices.Max(c.Severities) == finding.Note {
+			continue // a plan does not list notes
+		}
+		why, next := whyLeft(&locatedFinding{Finding: finding.Finding{Code: c.Code, Next: c.Do}})
+		if why == "" || next == "" || strings.Contains(next, "kafsck repair plan") {
+			t.Errorf("%s: %q, then %q", c.Code, why, next)
+		}
+		for _, warning := range []string{"do not start", "do not stop", "do not empty", "do not move", "do not let"} {
+			if strings.Contains(strings.ToLower(c.Do), warning) && !strings.Contains(strings.ToLower(next), warning) {
+				t.Errorf("%s: check says %q, and the plan only %q", c.Code, warning, next)
 			}
 		}
 	}
-	for clauses, want := range map[string]string{
-		"Do this.": "Do this.",
-		"kafsck repair plan takes it; where none does it says what goes. Do not restart.":     "Where none does it says what goes. Do not restart.",
-		"Nothing; kafsck repair plan --all writes it. Look.":                                  "Nothing. Look.",
-		"kafsck repair plan brings it back. Else look for the segment (kafsck ls).":           "Look for the segment (kafsck ls).",
-		"Where the offsets are real a start splits it, or kafsck repair plan does. See dump.": "See dump.",
-	} {
-		if got := withoutPlan(clauses); got != want {
-			t.Errorf("%q: %q, want %q", clauses, got, want)
-		}
+}
+
+// The table says to fetch the metadata again, which would destroy those of an only voter.
+func TestOwnAdviceOutranksTheTable(t *testing.T) {
+	f := finding.Finding{Code: finding.MetadataLogDamaged, Next: "Never remove it."}
+	if _, next := whyLeft(&locatedFinding{Finding: f}); next != f.Next {
+		t.Errorf("the advice is %q", next)
 	}
 }
