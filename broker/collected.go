@@ -39,7 +39,7 @@ func CollectLoads(ctx context.Context, dir *logdir.Partition) (loads []bundle.Lo
 		if err != nil {
 			return nil, err
 		}
-		x := bundle.Load{Outcome: string(l.Outcome), Why: l.Why, Start: l.LogStartOffset, End: l.LogEndOffset, HighWatermark: l.HighWatermark}
+		x := bundle.Load{Outcome: string(l.Outcome), Why: l.Why, File: l.File, Start: l.LogStartOffset, End: l.LogEndOffset, HighWatermark: l.HighWatermark}
 		for _, e := range l.Epochs {
 			x.Epochs = append(x.Epochs, [2]int64{int64(e.Epoch), e.StartOffset})
 		}
@@ -74,7 +74,7 @@ func collectedLoad(dir *logdir.Partition, v Version) (*Loaded, error) {
 			x = later
 		}
 	}
-	l := &Loaded{Dir: dir.Dir, Outcome: Outcome(x.Outcome), Why: x.Why, LogStartOffset: x.Start, LogEndOffset: x.End, HighWatermark: x.HighWatermark}
+	l := &Loaded{Dir: dir.Dir, Outcome: Outcome(x.Outcome), Why: x.Why, File: x.FailingFile(), LogStartOffset: x.Start, LogEndOffset: x.End, HighWatermark: x.HighWatermark}
 	for _, e := range x.Epochs {
 		l.Epochs = append(l.Epochs, epoch.Entry{Epoch: int32(e[0]), StartOffset: e[1]})
 	}

@@ -100,6 +100,7 @@ type Loaded struct {
 	Dir     string // shown path
 	Outcome Outcome
 	Why     string // sentence for a failing outcome: file, position and Kafka's exception
+	File    string // base name of the file that the load fails on; "" if there is none
 
 	LogStartOffset, LogEndOffset, RecoveryPoint, HighWatermark, LastStableOffset int64
 
@@ -155,7 +156,7 @@ func Load(ctx context.Context, p *logdir.Partition, in LoadInput) (*Loaded, erro
 		return nil, ctx.Err()
 	case err == nil:
 	case errors.As(err, &t):
-		l.out.Outcome, l.out.Why = BrokerAborts, t.Error()
+		l.out.Outcome, l.out.Why, l.out.File = BrokerAborts, t.Error(), t.file
 		if t.kind == ioException || t.kind == storageException {
 			l.out.Outcome = DirOffline
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
 	"kafsck/checkpoint"
 	"kafsck/logdir"
@@ -274,11 +273,14 @@ func reportsAtOnce(p *logdir.Partition) bool {
 
 // sentence joins where and why.
 func sentence(where, why string) string {
-	if where == "" || strings.HasPrefix(why, where) {
+	if where == "" {
 		return why
 	}
 	return where + ": " + why
 }
+
+// Reason is Why with the path that it is about.
+func (s *Started) Reason() string { return sentence(s.Where, s.Why) }
 
 // Stops reports whether the node does not stay up: its start aborts, or it loses its last log
 // directory or, since 3.7, the one with the metadata log (ReplicaManager.handleLogDirFailure).

@@ -53,7 +53,7 @@ func metadataTwice(b *logdir.Broker, s Subject) []finding.Finding {
 	}
 	f := raise(finding.DuplicatePartitionDirs, damage, s.At(list[1].Dir), fmt.Sprintf("broker %s has %d directories of the metadata log", s.Broker, len(list)))
 	for _, p := range list[:min(len(list), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("%s: %s, %s", p.Dir, words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots")))
+		f.Evidence = append(f.Evidence, finding.About(p.Dir, ": %s, %s", words.Count(len(p.Segments), "segment", "segments"), words.Count(len(p.Snapshots), "snapshot", "snapshots")))
 	}
 	f.Kafka = "Refuses to start with a second metadata log (Found unexpected metadata location)."
 	f.Next = "kafsck history shows what each holds. Keep the one in metadata.log.dir (default: the first of log.dirs) if it is newer, and move the other out of the log directory."
@@ -78,7 +78,7 @@ func foreignCleanerLines(b *logdir.Broker, s Subject, match Match) []finding.Fin
 			}
 			if other := liveElsewhere(b, d, e.Topic, e.Partition); other != nil {
 				if n++; n <= maxExamples {
-					evidence = append(evidence, says("%s: %s-%d %d, but the directory is %s", f.File.Path, e.Topic, e.Partition, e.Offset, other.Dir))
+					evidence = append(evidence, finding.About(f.File.Path, ": %s-%d %d, but the directory is %s", e.Topic, e.Partition, e.Offset, other.Dir))
 				}
 			}
 		}
@@ -168,7 +168,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	at := Subject{Broker: all[0].broker}.At(all[0].meta.Path)
 	f := raise(finding.ClusterIDMismatch, damage, at, fmt.Sprintf("brokers with replicas of %s name %d different clusters", words.Count(n, "common topic", "common topics"), len(counts)))
 	for _, h := range all[:min(len(all), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("%s: cluster.id=%s", h.meta.Path, h.cluster))
+		f.Evidence = append(f.Evidence, finding.About(h.meta.Path, ": cluster.id=%s", h.cluster))
 	}
 	return []finding.Finding{f}
 }
@@ -209,7 +209,7 @@ func topicIDs(c *logdir.Case, match Match, known func(string) bool) []finding.Fi
 		for _, p := range list {
 			if id := p.TopicID.String(); !seen[id] && len(f.Evidence) < maxExamples {
 				seen[id] = true
-				f.Evidence = append(f.Evidence, says("%s: topic_id %s (%s in all)", p.MetaFile.Path, id, words.Count(byID[id], "directory", "directories")))
+				f.Evidence = append(f.Evidence, finding.About(p.MetaFile.Path, ": topic_id %s (%s in all)", id, words.Count(byID[id], "directory", "directories")))
 			}
 		}
 		out = append(out, f)

@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"iter"
+	"strconv"
 	"strings"
 
 	"kafsck/finding"
@@ -172,16 +173,16 @@ func oddNames(unknown []*logdir.File, s Subject) []finding.Finding {
 	var out []finding.Finding
 	if len(left) > 0 {
 		f := raise(finding.TmpFileLeftover, note, s.At(left[0].Path), words.Count(len(left), "unfinished write of a checkpoint was left behind", "unfinished writes of checkpoints were left behind"))
-		f.Count, f.Evidence = len(left), fileList(left)
+		f.Count, f.Evidence, f.Files = len(left), fileList(left), paths(left)
 		out = append(out, f)
 	}
 	if len(bad) > 0 {
 		f := raise(finding.BadSegmentName, damage, s.At(bad[0].Path), words.Count(len(bad), "file has a segment suffix but is not named by base offset", "files have a segment suffix but are not named by base offset"))
-		f.Count = len(bad)
+		f.Count, f.Files = len(bad), paths(bad)
 		for _, x := range bad[:min(len(bad), maxExamples)] {
-			f.Evidence = append(f.Evidence, says("%s: %s", x.Path, x.Why))
+			f.Evidence = append(f.Evidence, finding.About(x.Path, ": %s", x.Why))
 		}
-		if strings.Contains(bad[0].Why, "20 digits") {
+		if hasNumericStem(bad[0].Name) {
 			f.Kafka = "Opens, and so creates, the file with that number in 20 digits instead: these records are not served."
 		}
 		out = append(out, f)
@@ -197,7 +198,7 @@ func renamedSegments(p *logdir.Partition, s Subject) []finding.Finding {
 			continue
 		}
 		f := raise(finding.BadSegmentName, damage, s.At(file.Path), fmt.Sprintf("%s is a renamed or rotated segment: bring it back as %020d.log", file.Name, file.BaseOffset),
-			says("%s starts with a record batch, and the segment of its offset is missing or empty", file.Path))
+			finding.About(file.Path, " starts with a record batch, and the segment of its offset is missing or empty"))
 		if !strings.HasSuffix(file.Name, ".log") {
 			f.Kafka = "Ignores the file: its records are not served."
 		}
@@ -207,10 +208,24 @@ func renamedSegments(p *logdir.Partition, s Subject) []finding.Finding {
 	return out
 }
 
+// hasNumericStem reports whether Kafka can parse an offset from a file name, in whatever number of digits.
+func hasNumericStem(name string) bool {
+	stem, _, _ := strings.Cut(name, ".")
+	_, err := strconv.ParseInt(stem, 10, 64)
+	return err == nil && stem[0] != '-'
+}
+
+func paths(list []*logdir.File) (out []string) {
+	for _, f := range list {
+		out = append(out, f.Path)
+	}
+	return out
+}
+
 func fileList(list []*logdir.File) []finding.Evidence {
 	var out []finding.Evidence
 	for _, f := range list[:min(len(list), maxExamples)] {
-		out = append(out, says("%s, %s", f.Path, inBytes(f.Size)))
+		out = append(out, finding.About(f.Path, ", %s", inBytes(f.Size)))
 	}
 	return out
 }
@@ -243,7 +258,7 @@ func renames(l *replica.Log, s Subject) []finding.Finding {
 		at := s.At(h.file.Path)
 		at.From = h.base
 		out = append(out, raise(finding.PartialRename, severity, at, fmt.Sprintf("segment %d: the .log was renamed to .log.deleted, its index files were not; %s", h.base, what),
-			says("%s, %s", h.renamed.Path, inBytes(h.renamed.Size))))
+			finding.About(h.renamed.Path, ", %s", inBytes(h.renamed.Size))))
 	}
 	if len(orphans) > 0 {
 		severity, summary := note, words.Count(len(orphans), "index file has no .log", "index files have no .log")
@@ -253,12 +268,15 @@ func renames(l *replica.Log, s Subject) []finding.Finding {
 		}
 		f := raise(finding.IndexOrphan, severity, s.At(orphans[0].file.Path), summary)
 		f.Count = len(orphans)
+		for _, h := range orphans {
+			f.Files = append(f.Files, h.file.Path)
+		}
 		if lost > 0 {
 			f.At.From = orphans[0].base
 			f.At.To = gapEnd(l, orphans[0].base)
 		}
 		for _, h := range orphans[:min(len(orphans), maxExamples)] {
-			claim := says("%s has no .log", h.file.Path)
+			claim := finding.About(h.file.Path, " has no .log")
 			if end := gapEnd(l, h.base); h.gone && end > h.base {
 				claim.Claim += fmt.Sprintf(": %s are missing", span(h.base, end))
 			}
@@ -304,7 +322,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 	var out []finding.Finding
 	if len(stray) > 0 {
 		f := raise(finding.ProducerSnapshotStray, note, s.At(stray[0].Path), words.Count(len(stray), "producer snapshot matches no segment's base offset", "producer snapshots match no segment's base offset"))
-		f.Count, f.Evidence = len(stray), fileList(stray)
+		f.Count, f.Evidence, f.Files = len(stray), fileList(stray), paths(stray)
 		out = append(out, f)
 	}
 	// Where the watermark or the recovery point lies above the log end the missing tail
@@ -315,7 +333,7 @@ func snapshots(l *replica.Log, s Subject) []finding.Finding {
 			severity = warning
 		}
 		f := raise(finding.ProducerSnapshotBeyondEnd, severity, s.At(beyond[0].Path), fmt.Sprintf("%s above the log end, %d", words.Count(len(beyond), "producer snapshot is", "producer snapshots are"), l.LogEndOffset))
-		f.Count, f.Evidence = len(beyond), fileList(beyond)
+		f.Count, f.Evidence, f.Files = len(beyond), fileList(beyond), paths(beyond)
 		out = append(out, f)
 	}
 	return out

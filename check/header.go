@@ -49,15 +49,16 @@ func (v *view) future() []finding.Finding {
 		if examples++; examples == 1 {
 			at := v.s.At(v.file(a))
 			at.Position, at.Length, at.From, at.To, at.Epoch = a.Position, a.Length, a.From, a.To, a.Epoch
-			f = raise(finding.FutureTimestamp, severity, at, words.Count(n, "segment has a timestamp in the future", "segments have timestamps in the future"), says("%s", where))
-			f.Count = n
+			f = raise(finding.FutureTimestamp, severity, at, words.Count(n, "segment has a timestamp in the future", "segments have timestamps in the future"), finding.Evidence{Claim: where, Place: v.place(a)})
+			f.Count, f.Files = n, []string{v.file(a)}
 			if severity == warning {
 				f.Summary += v.heldSince(a.Segment, ms, &f)
 			}
 			continue
 		}
+		f.AddFile(v.file(a))
 		if examples <= maxExamples {
-			f.Evidence = append(f.Evidence, says("%s", where))
+			f.Evidence = append(f.Evidence, finding.Evidence{Claim: where, Place: v.place(a)})
 		}
 	}
 	if examples == 0 {

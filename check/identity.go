@@ -63,7 +63,7 @@ func nodeIDs(c *logdir.Case) []finding.Finding {
 		odd := list[0]
 		f := raise(finding.NodeIDMismatch, damage, Subject{Broker: odd.Broker.String()}.At(odd.MetaFile.Path), fmt.Sprintf("log directories in one broker's folder name %d different nodes", len(of)))
 		for _, d := range list[:min(len(list), maxExamples)] {
-			f.Evidence = append(f.Evidence, says("%s: node id %d, cluster.id %s, %s", d.MetaFile.Path, d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), words.Count(len(d.Partitions), "partition directory", "partition directories")))
+			f.Evidence = append(f.Evidence, finding.About(d.MetaFile.Path, ": node id %d, cluster.id %s, %s", d.Meta.NodeID, cmp.Or(d.Meta.ClusterID, "(none)"), words.Count(len(d.Partitions), "partition directory", "partition directories")))
 		}
 		out = append(out, f)
 	}
@@ -94,7 +94,7 @@ func directoryIDs(c *logdir.Case) []finding.Finding {
 		}
 		if u, err := wire.ParseUUID(id); err == nil && reservedDirectory(u) {
 			out = append(out, raise(finding.DirectoryID, damage, Subject{Broker: d.Broker.String()}.At(d.MetaFile.Path), fmt.Sprintf("directory.id %s is reserved by Kafka", id),
-				finding.Evidence{Claim: d.MetaFile.Path, Want: "a random id", Got: id}))
+				finding.Evidence{Place: finding.InFile(d.MetaFile.Path), Claim: d.MetaFile.Path, Want: "a random id", Got: id}))
 			continue
 		}
 		byID[id] = append(byID[id], d)
@@ -134,7 +134,7 @@ func sharedDirectoryID(id string, list []*logdir.LogDir) *finding.Finding {
 	f := raise(finding.DirectoryID, severity, Subject{Broker: last.Broker.String()}.At(last.MetaFile.Path), summary)
 	f.Count, f.Kafka = len(list), kafka
 	for _, d := range list[:min(len(list), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("%s: node id %d, directory.id %s", d.MetaFile.Path, d.Meta.NodeID, id))
+		f.Evidence = append(f.Evidence, finding.About(d.MetaFile.Path, ": node id %d, directory.id %s", d.Meta.NodeID, id))
 	}
 	return &f
 }
@@ -163,7 +163,7 @@ func missingDirectoryID(b *logdir.Broker) []finding.Finding {
 		return nil
 	}
 	f := raise(finding.DirectoryID, note, Subject{Broker: b.String()}.At(without[0].MetaFile.Path), words.Count(len(without), "log directory has", "log directories have")+" no directory.id, others of the broker have one",
-		says("%s: no directory.id; %s: %s", without[0].MetaFile.Path, with[0].MetaFile.Path, with[0].Meta.DirectoryID))
+		finding.About(without[0].MetaFile.Path, ": no directory.id; %s: %s", with[0].MetaFile.Path, with[0].Meta.DirectoryID))
 	f.Count = len(without)
 	f.Kafka = "3.7 and later write a new one at the start."
 	f.Next = "Nothing."

@@ -39,6 +39,6 @@ func leftoverNote(code finding.Code, s Subject, files []*logdir.File, what strin
 		size += f.Size
 	}
 	f := raise(code, note, s.At(files[0].Path), fmt.Sprintf("%s of %s that %s", words.Count(len(files), "file", "files"), inBytes(size), what), fileList(files)...)
-	f.Count = len(files)
+	f.Count, f.Files = len(files), paths(files)
 	return []finding.Finding{f}
 }

@@ -158,7 +158,7 @@ func (v *view) overflow() []finding.Finding {
 	at := v.s.At(s.Log.Path)
 	at.From, at.To = s.BaseOffset+math.MaxInt32+1, v.log.LogEndOffset
 	f := raise(finding.SegmentOffsetOverflow, warning, at, summaries[finding.SegmentOffsetOverflow](1),
-		finding.Evidence{Claim: s.Log.Path + ", last offset", Want: fmt.Sprintf("at most %d", s.BaseOffset+math.MaxInt32), Got: fmt.Sprint(v.log.LogEndOffset - 1)})
+		finding.Evidence{Place: finding.InFile(s.Log.Path), Claim: s.Log.Path + ", last offset", Want: fmt.Sprintf("at most %d", s.BaseOffset+math.MaxInt32), Got: fmt.Sprint(v.log.LogEndOffset - 1)})
 	return []finding.Finding{f}
 }
 
@@ -254,6 +254,9 @@ func merge(list []finding.Finding, f finding.Finding) []finding.Finding {
 			}
 		}
 		o.Places = append(o.Places, f.Places...)
+		for _, file := range f.Files {
+			o.AddFile(file)
+		}
 		return list
 	}
 	return append(list, f)
@@ -384,7 +387,8 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		if d.severity > note && a.From >= 0 && a.To > a.From {
 			f.Ranges = append(f.Ranges, finding.Range{From: a.From, To: a.To})
 		}
-		f.Places = append(f.Places, finding.Place{File: v.file(a), Position: a.Position, Length: a.Length, From: a.From, To: a.To})
+		f.Places = append(f.Places, v.place(a))
+		f.AddFile(v.file(a))
 		if i >= maxPlaces {
 			continue
 		}
@@ -394,7 +398,7 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		if d.code == finding.ZeroTail && a.Kind == replica.BadChecksum {
 			a.Detail, a.Want, a.Got = "the zeros begin inside this batch", "", ""
 		}
-		f.Evidence = append(f.Evidence, finding.Evidence{Claim: v.claim(a), Want: a.Want, Got: a.Got})
+		f.Evidence = append(f.Evidence, v.evidence(a))
 	}
 	if Has(d.code, Tail) && v.lacks != "" && v.last(first.Segment) {
 		f.Evidence = append(f.Evidence, says("%s: records of this copy are gone", v.lacks))
@@ -481,7 +485,11 @@ func (v *view) file(a replica.Anomaly) string {
 	return v.log.Segments[a.Segment].Log.Path
 }
 
-func (v *view) claim(a replica.Anomaly) string {
+func (v *view) place(a replica.Anomaly) finding.Place {
+	return finding.Place{File: v.file(a), Position: a.Position, Length: a.Length, From: a.From, To: a.To}
+}
+
+func (v *view) evidence(a replica.Anomaly) finding.Evidence {
 	where := v.file(a)
 	if a.Position >= 0 && a.Length > 0 {
 		where += fmt.Sprintf(" position %d, %s", a.Position, inBytes(a.Length))
@@ -494,5 +502,5 @@ func (v *view) claim(a replica.Anomaly) string {
 	if a.Detail != "" {
 		where += ": " + a.Detail
 	}
-	return where
+	return finding.Evidence{Claim: where, Want: a.Want, Got: a.Got, Place: v.place(a)}
 }

@@ -56,7 +56,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 		if zooKeeper(d) {
 			severity, kafka = warning, "Takes a new broker id, and all partitions of the old one are under-replicated."
 		}
-		f := raise(finding.MetaPropertiesMissing, severity, s.At(d.Path), "meta.properties is missing", says("%s holds checkpoint files and %s, but no meta.properties", d.Path, words.Count(len(d.Partitions), "partition directory", "partition directories")))
+		f := raise(finding.MetaPropertiesMissing, severity, s.At(d.Path), "meta.properties is missing", finding.About(d.Path, " holds checkpoint files and %s, but no meta.properties", words.Count(len(d.Partitions), "partition directory", "partition directories")))
 		f.Kafka = kafka
 		return []finding.Finding{f}
 	}
@@ -75,7 +75,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 	}
 	switch {
 	case d.MetaFile.Size == 0 || len(m.Properties) == 0 && m.Malformed == nil:
-		f := raise(finding.MetaPropertiesMissing, damage, s.At(d.MetaFile.Path), "meta.properties is empty", says("%s, %s", d.MetaFile.Path, inBytes(d.MetaFile.Size)))
+		f := raise(finding.MetaPropertiesMissing, damage, s.At(d.MetaFile.Path), "meta.properties is empty", finding.About(d.MetaFile.Path, ", %s", inBytes(d.MetaFile.Size)))
 		f.Kafka = "Parses it, then stops: the node id is not found."
 		return []finding.Finding{f}
 	case len(lacks) > 0:
@@ -83,7 +83,7 @@ func metaProperties(d *logdir.LogDir, s Subject) []finding.Finding {
 		if len(lacks) > 1 {
 			summary += " and " + lacks[1]
 		}
-		return []finding.Finding{raise(finding.MetaPropertiesMissing, damage, s.At(d.MetaFile.Path), summary, says("%s, %s", d.MetaFile.Path, inBytes(d.MetaFile.Size)))}
+		return []finding.Finding{raise(finding.MetaPropertiesMissing, damage, s.At(d.MetaFile.Path), summary, finding.About(d.MetaFile.Path, ", %s", inBytes(d.MetaFile.Size)))}
 	case m.Malformed != nil:
 		return []finding.Finding{raise(finding.MetaPropertiesMalformed, damage, s.At(d.MetaFile.Path), fmt.Sprintf("meta.properties cannot be parsed (%s)", m.Malformed),
 			badLine(d.MetaFile.Path, m.Malformed))}
@@ -218,7 +218,8 @@ func orphanLines(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 		}
 	}
 	var evidence []finding.Evidence
-	n, file := 0, ""
+	var files []string
+	n := 0
 	for _, c := range checkpointFiles {
 		f := c.of(d)
 		if f == nil || f.Malformed != nil {
@@ -230,16 +231,16 @@ func orphanLines(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 				continue
 			}
 			if n++; n <= maxExamples {
-				evidence = append(evidence, says("%s: %s-%d %d", f.File.Path, e.Topic, e.Partition, e.Offset))
+				evidence = append(evidence, finding.About(f.File.Path, ": %s-%d %d", e.Topic, e.Partition, e.Offset))
 			}
-			file = cmp.Or(file, f.File.Path)
+			files = slices.Compact(append(files, f.File.Path))
 		}
 	}
 	if n == 0 {
 		return nil
 	}
-	f := raise(finding.CheckpointEntryOrphan, note, s.At(file), words.Count(n, "line of a checkpoint file names a partition", "lines of checkpoint files name partitions")+" without a directory here", evidence...)
-	f.Count = n
+	f := raise(finding.CheckpointEntryOrphan, note, s.At(files[0]), words.Count(n, "line of a checkpoint file names a partition", "lines of checkpoint files name partitions")+" without a directory here", evidence...)
+	f.Count, f.Files = n, files
 	return []finding.Finding{f}
 }
 
@@ -262,9 +263,9 @@ func foreign(d *logdir.LogDir, s Subject) []finding.Finding {
 		return nil
 	}
 	f := raise(finding.ForeignDirectory, damage, s.At(list[0].Path), words.Count(len(list), "directory in the log directory is not named for a partition", "directories in the log directory are not named for a partition"))
-	f.Count = len(list)
+	f.Count, f.Files = len(list), paths(list)
 	for _, x := range list[:min(len(list), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("%s: %s", x.Path, x.Why))
+		f.Evidence = append(f.Evidence, finding.About(x.Path, ": %s", x.Why))
 	}
 	return []finding.Finding{f}
 }
@@ -289,7 +290,7 @@ func StaleQuorumState(p *logdir.Partition, name string, raftEpoch int32) []findi
 		return nil
 	}
 	f := raise(finding.QuorumState, warning, Subject{Broker: name}.At(p.QuorumStateFile.Path), fmt.Sprintf("quorum-state names epoch %d, the metadata log has epoch %d", q.LeaderEpoch, raftEpoch),
-		finding.Evidence{Claim: p.QuorumStateFile.Path, Want: fmt.Sprintf("epoch %d or above", raftEpoch), Got: fmt.Sprint(q.LeaderEpoch)})
+		finding.Evidence{Place: finding.InFile(p.QuorumStateFile.Path), Claim: p.QuorumStateFile.Path, Want: fmt.Sprintf("epoch %d or above", raftEpoch), Got: fmt.Sprint(q.LeaderEpoch)})
 	f.Kafka = "Logs a warning and uses the log's epoch; its vote in that epoch is forgotten."
 	return []finding.Finding{f}
 }

@@ -54,7 +54,7 @@ func snapshotMissing(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fin
 		got = fmt.Sprintf("the newest ends at %d", newest)
 	}
 	f := raise(finding.MetadataSnapshotMissing, damage, at, fmt.Sprintf("the metadata log begins at offset %d and no snapshot reaches it: the changes in %s are missing", start, span(at.From, at.To)),
-		finding.Evidence{Claim: p.Dir, Want: fmt.Sprintf("a snapshot with an end offset of at least %d", start), Got: got})
+		finding.Evidence{Place: finding.InFile(p.Dir), Claim: p.Dir, Want: fmt.Sprintf("a snapshot with an end offset of at least %d", start), Got: got})
 	return []finding.Finding{f}
 }
 
@@ -75,8 +75,11 @@ func snapshotUnusable(p *logdir.Partition, s Subject, l *kraft.Log) []finding.Fi
 	at.Position = bad[0].Pos
 	f := raise(finding.MetadataSnapshotUnusable, damage, at, words.Count(len(files), "snapshot of the cluster metadata is", "snapshots of the cluster metadata are")+" not intact")
 	f.Count = len(files)
+	for _, d := range bad {
+		f.AddFile(p.Dir + "/" + d.File)
+	}
 	for _, d := range bad[:min(len(bad), maxExamples-1)] {
-		f.Evidence = append(f.Evidence, says("%s/%s position %d: %s", p.Dir, d.File, d.Pos, d.Why))
+		f.Evidence = append(f.Evidence, finding.About(p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why))
 	}
 	whole := wholeSnapshot(l)
 	switch {
@@ -114,7 +117,7 @@ func snapshotConflict(p *logdir.Partition, s Subject, l *kraft.Log, differences 
 		at := s.At(p.Dir + "/" + x.Name)
 		at.Epoch = x.Epoch
 		out = append(out, raise(finding.MetadataSnapshotConflict, damage, at, fmt.Sprintf("snapshot %s is of raft epoch %d, the log has epoch %d before offset %d", x.Name, x.Epoch, epoch, x.EndOffset),
-			finding.Evidence{Claim: p.Dir + "/" + x.Name, Want: fmt.Sprintf("epoch %d", epoch), Got: fmt.Sprintf("epoch %d", x.Epoch)}))
+			finding.Evidence{Place: finding.InFile(p.Dir + "/" + x.Name), Claim: p.Dir + "/" + x.Name, Want: fmt.Sprintf("epoch %d", epoch), Got: fmt.Sprintf("epoch %d", x.Epoch)}))
 	}
 	for _, d := range differences {
 		f := raise(finding.MetadataSnapshotConflict, damage, s.At(p.Dir+"/"+d.Name), fmt.Sprintf("snapshot %s differs from the log's state before offset %d in %s", d.Name, d.EndOffset, words.Count(d.Count, "place", "places")))
@@ -160,7 +163,7 @@ func BootstrapCheckpoint(d *logdir.LogDir, name string, bad []kraft.Damage) []fi
 	f := raise(finding.BootstrapCheckpointDamaged, damage, at, "bootstrap.checkpoint is not intact")
 	f.Count = len(bad)
 	for _, x := range bad[:min(len(bad), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("%s position %d: %s", d.Bootstrap.Path, max(x.Pos, 0), x.Why))
+		f.Evidence = append(f.Evidence, finding.About(d.Bootstrap.Path, " position %d: %s", max(x.Pos, 0), x.Why))
 	}
 	return []finding.Finding{f}
 }
@@ -210,7 +213,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 				continue // an observer, which never votes
 			}
 			f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(p.Dir), "quorum-state is missing beside a metadata log: this node has forgotten whom it voted for")
-			f.Evidence = append(f.Evidence, says("%s holds a log and no quorum-state", p.Dir))
+			f.Evidence = append(f.Evidence, finding.About(p.Dir, " holds a log and no quorum-state"))
 			f.Kafka = "Starts, and uses the epoch of its log; any vote it cast in that epoch is forgotten."
 			out = append(out, f)
 			continue
@@ -219,7 +222,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 		case p == nil:
 			if voter {
 				f := raise(finding.VoterLostState, warning, Subject{Broker: n.Name}.At(d.Path), "node "+n.Name+" is a voter, and its metadata directory is gone, or on a disk that was not given",
-					says("%s has no __cluster_metadata-0; %s", d.Path, listVoters(voters)))
+					finding.About(d.Path, " has no __cluster_metadata-0; %s", listVoters(voters)))
 				f.Next = "Add the metadata.log.dir directory (default: the first of log.dirs). If it is empty, keep the node down until the other voters have elected a leader; see kafsck explain voter-lost-state."
 				out = append(out, f)
 			}
@@ -238,7 +241,7 @@ func lostState(nodes []MetadataNode, newest *kraft.Log) []finding.Finding {
 			severity, why = loss, says("%s, and the metadata lists no broker %s: it does not show what this node was or whether controller.quorum.voters names it", listVoters(voters), n.Name)
 		}
 		f := raise(finding.VoterLostState, severity, Subject{Broker: n.Name}.At(p.Dir), "the metadata directory is empty, though meta.properties says that this node was set up",
-			says("%s: node.id %d, cluster.id %s; no log, no snapshot and no quorum-state below %s", d.MetaFile.Path, d.Meta.NodeID, d.Meta.ClusterID, p.Dir), why)
+			finding.About(p.Dir, " has no log, no snapshot and no quorum-state; %s: node.id %d, cluster.id %s", d.MetaFile.Path, d.Meta.NodeID, d.Meta.ClusterID), why)
 		if whole := withState(nodes); len(whole) > 0 {
 			f.Evidence = append(f.Evidence, says("metadata directories that hold a log: %s", strings.Join(whole, ", ")))
 		}
@@ -366,7 +369,7 @@ func voterDirectories(nodes []MetadataNode, newest *kraft.Log) []finding.Finding
 				continue
 			}
 			f := raise(finding.VoterDirectoryMismatch, warning, Subject{Broker: n.Name}.At(n.Dir.MetaFile.Path), fmt.Sprintf("the quorum lists a different directory for voter %d", n.ID),
-				finding.Evidence{Claim: n.Dir.MetaFile.Path, Want: "directory.id " + v.DirectoryID.String() + ", as in the newest metadata", Got: "directory.id " + n.Directory})
+				finding.Evidence{Place: finding.InFile(n.Dir.MetaFile.Path), Claim: n.Dir.MetaFile.Path, Want: "directory.id " + v.DirectoryID.String() + ", as in the newest metadata", Got: "directory.id " + n.Directory})
 			out = append(out, f)
 		}
 	}
@@ -426,7 +429,7 @@ func MetadataForks(forks []MetadataFork) []finding.Finding {
 			if x.Doubt != "" {
 				claim += ", and " + x.Doubt
 			}
-			f.Evidence = append(f.Evidence, finding.Evidence{Claim: claim, Got: x.Says})
+			f.Evidence = append(f.Evidence, finding.Evidence{Claim: claim, Got: x.Says, Place: finding.InFile(x.File)})
 		}
 		out = append(out, f)
 	}

@@ -40,7 +40,7 @@ func MetadataLog(p *logdir.Partition, name string, l *kraft.Log) []finding.Findi
 	f := raise(finding.MetadataLogDamaged, severity, at, summary)
 	f.Count = n
 	for _, d := range list[:min(len(list), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("%s/%s position %d: %s", p.Dir, d.File, d.Pos, d.Why))
+		f.Evidence = append(f.Evidence, finding.About(p.Dir+"/"+d.File, " position %d: %s", d.Pos, d.Why))
 	}
 	for _, g := range gaps[:min(len(gaps), maxExamples)] {
 		f.Evidence = append(f.Evidence, says("no readable batch has %s, and the log continues after them", span(g.From, g.To)))
@@ -100,7 +100,7 @@ func MetadataFiles(p *logdir.Partition, name string) []finding.Finding {
 	}
 	if p.HasTopicID && p.TopicID != metadataTopicID && p.MetaFile != nil {
 		f := raise(finding.TopicIDMismatch, damage, s.At(p.MetaFile.Path), "partition.metadata of the metadata log names another topic's id",
-			finding.Evidence{Claim: p.MetaFile.Path, Want: metadataTopicID.String(), Got: p.TopicID.String()})
+			finding.Evidence{Place: finding.InFile(p.MetaFile.Path), Claim: p.MetaFile.Path, Want: metadataTopicID.String(), Got: p.TopicID.String()})
 		f.Kafka = "Cannot open the metadata log (InconsistentTopicIdException): the node does not start."
 		f.Next = "Delete the file in the copy that will be started: the start recreates it. Look at the rest of the directory: the file was copied or edited."
 		out = append(out, f)

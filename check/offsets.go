@@ -45,7 +45,7 @@ func logStart(l *replica.Log, s Subject) *finding.Finding {
 	case v > l.LogEndOffset && l.LogEndOffset > first:
 		at.From, at.To = first, l.LogEndOffset
 		f = raise(finding.LogStartBeyondEnd, loss, at, fmt.Sprintf("log-start-offset-checkpoint says %d, the log holds %s: the next start deletes them all", v, span(first, l.LogEndOffset)),
-			finding.Evidence{Claim: d.LogStarts.File.Path, Want: fmt.Sprintf("at most %d", l.LogEndOffset), Got: fmt.Sprint(v)})
+			finding.Evidence{Place: finding.InFile(d.LogStarts.File.Path), Claim: d.LogStarts.File.Path, Want: fmt.Sprintf("at most %d", l.LogEndOffset), Got: fmt.Sprint(v)})
 	default:
 		return nil
 	}
@@ -71,7 +71,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 			summary = fmt.Sprintf("the newest segment is gone: the log ends at %d, its high watermark is %d, and files of later offsets remain", end, *hw)
 			evidence = fileList(left)
 		}
-		evidence = append([]finding.Evidence{{Claim: l.HighWatermarkFile.Path, Want: fmt.Sprintf("at most the log end, %d", end), Got: fmt.Sprint(*hw)}}, evidence...)
+		evidence = append([]finding.Evidence{{Place: finding.InFile(l.HighWatermarkFile.Path), Claim: l.HighWatermarkFile.Path, Want: fmt.Sprintf("at most the log end, %d", end), Got: fmt.Sprint(*hw)}}, evidence...)
 		if l.RecoveryPoint != nil && *l.RecoveryPoint > end {
 			evidence = append(evidence, says("the recovery point, up to which everything had been flushed, is %d", *l.RecoveryPoint))
 		}
@@ -81,7 +81,7 @@ func shortOfOwnPast(l *replica.Log, s Subject) *finding.Finding {
 		at := s.At(file)
 		at.From, at.To = end, *l.RecoveryPoint
 		f = raise(finding.RecoveryPointBeyondEnd, warning, at, fmt.Sprintf("everything below %d had been flushed to this disk, and the log ends at %d", *l.RecoveryPoint, end),
-			finding.Evidence{Claim: file, Want: fmt.Sprintf("at most the log end, %d", end), Got: fmt.Sprint(*l.RecoveryPoint)})
+			finding.Evidence{Place: finding.InFile(file), Claim: file, Want: fmt.Sprintf("at most the log end, %d", end), Got: fmt.Sprint(*l.RecoveryPoint)})
 	default:
 		return nil
 	}
@@ -125,6 +125,6 @@ func cleanerPosition(l *replica.Log, s Subject) *finding.Finding {
 		return nil
 	}
 	f := raise(finding.CleanerPositionOutOfRange, warning, s.At(d.CleanerOffsets.File.Path), fmt.Sprintf("the cleaner's position is %d, %s", v, where),
-		finding.Evidence{Claim: d.CleanerOffsets.File.Path, Want: fmt.Sprintf("%d to %d", first, active), Got: fmt.Sprint(v)})
+		finding.Evidence{Place: finding.InFile(d.CleanerOffsets.File.Path), Claim: d.CleanerOffsets.File.Path, Want: fmt.Sprintf("%d to %d", first, active), Got: fmt.Sprint(v)})
 	return &f
 }

@@ -87,7 +87,7 @@ func (v *view) cleanerStuck() []finding.Finding {
 	}
 	f := raise(finding.CleanerStuckBefore, damage, at, fmt.Sprintf("the cleaner is at offset %d and cannot pass %s: %s in %s stay uncleaned", position, what, inBytes(dirty), words.Count(segments, "segment", "segments")),
 		finding.Evidence{Claim: from, Got: fmt.Sprintf("%d, the first offset that is not cleaned", position)},
-		finding.Evidence{Claim: v.claim(a), Want: a.Want, Got: a.Got},
+		v.evidence(a),
 		says("%s", wait))
 	return []finding.Finding{f}
 }

@@ -191,8 +191,11 @@ func RemoteIndexCache(d *logdir.LogDir, name string, list []CachedIndex) []findi
 	}
 	f := raise(finding.RemoteIndexCacheCorrupt, warning, Subject{Broker: name}.At(bad[0].File), words.Count(len(bad), "cached index of a remote segment is", "cached indexes of remote segments are")+" invalid")
 	f.Count = len(bad)
+	for _, x := range bad {
+		f.Files = append(f.Files, x.File)
+	}
 	for _, x := range bad[:min(len(bad), maxExamples)] {
-		f.Evidence = append(f.Evidence, says("%s: %s", x.File, x.Why))
+		f.Evidence = append(f.Evidence, finding.About(x.File, ": %s", x.Why))
 	}
 	return []finding.Finding{f}
 }

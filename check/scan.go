@@ -59,7 +59,7 @@ func recoveryScan(d *logdir.LogDir, s Subject, match Match) []finding.Finding {
 	case d.RecoveryPoints == nil:
 		f.Evidence = append(f.Evidence, says("recovery-point-offset-checkpoint is missing: every recovery point counts as 0"))
 	case d.RecoveryPoints.Malformed != nil:
-		f.Evidence = append(f.Evidence, says("%s is refused: every recovery point counts as 0", d.RecoveryPoints.File.Path))
+		f.Evidence = append(f.Evidence, finding.About(d.RecoveryPoints.File.Path, " is refused: every recovery point counts as 0"))
 	}
 	return []finding.Finding{f}
 }

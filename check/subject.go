@@ -48,7 +48,7 @@ func says(format string, args ...any) finding.Evidence {
 
 // badLine shows the line at which Kafka refuses a file.
 func badLine(path string, m *checkpoint.Malformed) finding.Evidence {
-	return finding.Evidence{Claim: fmt.Sprintf("%s line %d", path, m.Line), Got: cmp.Or(m.Text, "(nothing)")}
+	return finding.Evidence{Place: finding.InFile(path), Claim: fmt.Sprintf("%s line %d", path, m.Line), Got: cmp.Or(m.Text, "(nothing)")}
 }
 
 // inBytes says how many, "69,030 bytes".

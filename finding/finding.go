@@ -1,6 +1,9 @@
 package finding
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Code names one kind of finding: stable, kebab-case, documented in
 // docs/reference/findings.md.
@@ -55,6 +58,8 @@ type Evidence struct {
 	Claim string
 	Want  string
 	Got   string
+	// Place is what Claim is about. Its File is empty for a statement about the finding as a whole.
+	Place Place
 }
 
 // Range is the offsets [From, To).
@@ -66,6 +71,14 @@ type Place struct {
 	Position int64  // byte
 	Length   int64  // bytes
 	From, To int64  // offsets [From, To)
+}
+
+// InFile is the place of a fact about a whole file or directory.
+func InFile(file string) Place { return Place{File: file, Position: -1, Length: -1, From: -1, To: -1} }
+
+// About makes evidence whose claim begins with the path of a file or directory and goes on with the format.
+func About(file, format string, args ...any) Evidence {
+	return Evidence{Claim: file + fmt.Sprintf(format, args...), Place: InFile(file)}
 }
 
 // Finding is one judged fact, possibly standing for many of one cause.
@@ -82,12 +95,27 @@ type Finding struct {
 	// Places are where the facts are, those that are known, where they are more than the evidence tells
 	// of; else empty.
 	Places []Place
-	Kafka  string // what Kafka does here, where that is more exact than what the code's entry says; else ""
-	Next   string // the next command or act
+	// Files are the files that hold the facts, where there may be others than At.File. Evidence only has
+	// examples, so a repair must go by this list.
+	Files []string
+	Kafka string // what Kafka does here, where that is more exact than what the code's entry says; else ""
+	Next  string // the next command or act
 	// ByHand replaces Next in a plan that leaves the finding. It is set where a rule's own Next mentions a plan.
 	ByHand string
 	// Listed: the gap list of the salvage that made this log names it, so that no plan mends it.
 	Listed bool
 	// Unrepairable: the inputs lack what a repair of it needs, so no plan is worth suggesting.
 	Unrepairable bool
+}
+
+// AddFile adds a file to Files unless it is there.
+func (f *Finding) AddFile(file string) {
+	if !slices.Contains(f.Files, file) {
+		f.Files = append(f.Files, file)
+	}
+}
+
+// Concerns reports whether one of the facts is in the file.
+func (f *Finding) Concerns(file string) bool {
+	return f.At.File == file || slices.Contains(f.Files, file)
 }

@@ -1,5 +1,7 @@
 package bundle
 
+import "strings"
+
 // Version is the newest version of the format.
 const Version = 1
 
@@ -100,11 +102,26 @@ type Load struct {
 	Release       [2]int     `json:"release"`
 	Outcome       string     `json:"outcome"`
 	Why           string     `json:"why,omitempty"`
+	File          string     `json:"file,omitempty"` // the one that the load fails on
 	Start         int64      `json:"start"`
 	End           int64      `json:"end"`
 	HighWatermark int64      `json:"highWatermark"`
 	Epochs        [][2]int64 `json:"epochs"` // epoch, start offset
 	Actions       []Action   `json:"actions,omitempty"`
+}
+
+// FailingFile returns File. The first bundles lacked that field, and their text begins with the name:
+// "NAME: ..." or "NAME at position N: ...".
+func (l *Load) FailingFile() string {
+	if l.File != "" {
+		return l.File
+	}
+	name, _, found := strings.Cut(l.Why, ": ")
+	name, _, _ = strings.Cut(name, " at position ")
+	if !found || strings.Contains(name, " ") {
+		return ""
+	}
+	return name
 }
 
 // Action is what a start does to one file.

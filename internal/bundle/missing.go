@@ -33,28 +33,26 @@ func (m *Missing) What() string {
 	return [...]string{"segments", "batch headers", "record hashes", "records"}[m.Detail]
 }
 
-// WholeFlag starts the end of a Command that needs a partition hashed whole. What precedes it is the
-// same for all partitions of a bundle.
-const WholeFlag = " --whole "
+// Whole returns the flag that has a partition or topic hashed in full, quoted for a shell.
+func Whole(name string) string { return " --whole " + visible.Command(name) }
 
-// Whole returns that flag for a partition or topic, quoted for a shell.
-func Whole(name string) string { return WholeFlag + visible.Command(name) }
+// Replacement returns the command that makes a new bundle, and whether it needs Whole for this partition.
+func (m *Missing) Replacement() (command string, whole bool) {
+	b := m.In.LogDir.Bundle
+	line := []string{"kafsck", "collect"}
+	for _, d := range b.LogDirs {
+		line = append(line, d.Source)
+	}
+	return visible.Command(append(line, "--out", strings.TrimSuffix(b.Name, Extension)+".new"+Extension)...), m.Detail > Summary
+}
 
 // Command returns the command line that fetches the detail.
 func (m *Missing) Command() string {
-	b := m.In.LogDir.Bundle
-	stem := strings.TrimSuffix(b.Name, Extension)
 	if m.Anew {
-		line := []string{"kafsck", "collect"}
-		for _, d := range b.LogDirs {
-			line = append(line, d.Source)
-		}
-		command := visible.Command(append(line, "--out", stem+".new"+Extension)...)
-		if m.Detail > Summary {
-			command += Whole(m.Partition)
-		}
-		return command
+		command, whole := m.Replacement()
+		return command + words.If(whole, Whole(m.Partition), "")
 	}
+	stem := strings.TrimSuffix(m.In.LogDir.Bundle.Name, Extension)
 	return visible.Command("kafsck", "collect", m.In.LogDir.Source, "--"+m.Detail.String(), fmt.Sprintf("%s:%d-%d", m.Partition, m.From, m.To-1),
 		"--out", fmt.Sprintf("%s.%s.%s-%d%s", stem, m.Partition, m.Detail, m.From, Extension))
 }

@@ -16,29 +16,16 @@ func PartitionHeadline(p *incident.Partition) (Level, string) {
 	switch crash := p.PendingCrash(); {
 	case crash != nil && !crash.Single:
 		text += " Nobody leads: " + MayLead(crash) + "."
+	case p.Ruling.Leader == nil && p.Ruling.Grounds != "":
+		text += " The metadata show no leader " + p.Ruling.Grounds + "."
 	case p.Ruling.Leader == nil:
-		text += " " + whyNoLeader(p.Ruling.Why) + "."
-	case p.Ruling.Guess:
-		text += fmt.Sprintf(" Broker %s is guessed to lead%s.", p.Ruling.Leader.Name, afterGuess(p.Ruling.Why))
+		text += " No leader: " + p.Ruling.Why + "."
+	case p.Ruling.Guess && p.Ruling.Grounds != "":
+		text += fmt.Sprintf(" Broker %s is guessed to lead %s.", p.Ruling.Leader.Name, p.Ruling.GuessGrounds("lowest id"))
 	default:
 		text += fmt.Sprintf(" Broker %s leads: %s.", p.Ruling.Leader.Name, p.Ruling.Why)
 	}
 	return l, text
-}
-
-func whyNoLeader(why string) string {
-	if state, ok := strings.CutPrefix(why, "metadata: no leader"); ok {
-		return "The metadata show no leader" + state
-	}
-	return "No leader: " + why
-}
-
-// afterGuess returns the reason for a guess without its leading word "guess".
-func afterGuess(why string) string {
-	if rest, ok := strings.CutPrefix(why, "guess"); ok {
-		return rest
-	}
-	return ": " + why
 }
 
 func classHeadline(p *incident.Partition) (Level, string) {

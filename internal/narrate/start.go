@@ -198,10 +198,7 @@ func everyDir(b *incident.BrokerStart) string {
 // StartFailure says why a broker does not start, or starts without a log directory.
 func StartFailure(b *incident.BrokerStart, who string) (out Lines) {
 	say := func(word, format string, args ...any) { out.At(LevelDamage, word, fmt.Sprintf(format, args...)) }
-	reason := b.Why
-	if b.Where != "" && !strings.HasPrefix(b.Why, b.Where) {
-		reason = b.Where + ": " + reason
-	}
+	reason := b.Reason()
 	switch {
 	case b.Outcome == broker.BrokerAborts:
 		say("FAILS", "%s does not start: %s", who, reason)

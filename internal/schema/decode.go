@@ -130,7 +130,7 @@ func (d *decoder) tags(s *Struct) {
 			continue
 		}
 		if size > d.r.Remaining() {
-			d.r.Fail(fmt.Sprintf("tag %d: %d bytes needed, %d left", tag, size, d.r.Remaining()))
+			d.r.FailWith(wire.Error{Short: true, What: fmt.Sprintf("tag %d: %d bytes needed, %d left", tag, size, d.r.Remaining())})
 			return
 		}
 		if d.spend(1) {
@@ -210,9 +210,9 @@ func (d *decoder) length(short, nullable bool, name string) int64 {
 	case !d.ok():
 		return -1
 	case n < -1:
-		d.r.Fail(fmt.Sprintf("%s: negative length %d", name, n))
+		d.r.FailWith(wire.Error{Null: name, What: fmt.Sprintf("%s: negative length %d", name, n)})
 	case n == -1 && !nullable:
-		d.r.Fail(name + " is null and must not be")
+		d.r.FailWith(wire.Error{Null: name, What: name + " is null and must not be"})
 	case n > d.r.Remaining():
 		d.r.Fail(fmt.Sprintf("%s: length %d, %d bytes left", name, n, d.r.Remaining()))
 	default:

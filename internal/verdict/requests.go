@@ -1,8 +1,8 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/internal/bundle"
@@ -35,8 +35,8 @@ func (c *Case) addRequests(p *incident.Partition) {
 }
 
 func (c *Case) addReplacement(p *incident.Partition, u incident.Undetermined) {
-	command, _, whole := strings.Cut(u.Collect, bundle.WholeFlag)
-	c.replacements = slices.Clone(c.replacements) // a Snapshot may share it
+	command, whole := cmp.Or(u.Replace, u.Collect), u.Whole // the first shard files have only Collect
+	c.replacements = slices.Clone(c.replacements)           // a Snapshot may share it
 	at := slices.IndexFunc(c.replacements, func(r replacement) bool { return r.command == command })
 	if at < 0 {
 		at, c.replacements = len(c.replacements), append(c.replacements, replacement{broker: u.Broker.Name, command: command})

@@ -3,7 +3,6 @@ package verdict
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"kafsck/broker"
 	"kafsck/finding"
@@ -106,7 +105,7 @@ func DirectoryEffects(ps *incident.PartitionStart) StartEffects {
 // StartFault says why a node should not be started as it is, by its own files alone; "" if nothing does.
 func StartFault(b *incident.BrokerStart) string {
 	if b.Outcome != broker.OK {
-		return strings.TrimPrefix(b.Where+": "+strings.TrimPrefix(b.Why, b.Where+": "), ": ")
+		return b.Reason()
 	}
 	if b.Doubt != "" {
 		return b.DoubtFile + ": " + b.Doubt

@@ -6,6 +6,10 @@ import "strconv"
 type Error struct {
 	Pos  int64  // byte position in the slice where the failed read began
 	What string // for example "int32: 4 bytes needed, 1 left"
+	// Short: the input ended inside the value.
+	Short bool
+	// Null names a field that is null, or has a negative length, where that is not allowed.
+	Null string
 }
 
 func (e *Error) Error() string {

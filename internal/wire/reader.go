@@ -40,9 +40,14 @@ func (r *Reader) Err() error {
 
 // Fail records a failure found by the caller at the current position (a value out
 // of its range, say), unless an earlier one is already there.
-func (r *Reader) Fail(what string) {
+func (r *Reader) Fail(what string) { r.FailWith(Error{What: what}) }
+
+// FailWith is Fail for an error whose kind callers can tell. It sets the position.
+func (r *Reader) FailWith(e Error) {
 	if r.err == nil {
-		r.err = &Error{Pos: int64(r.pos), What: what}
+		failure := e // only a failure allocates
+		failure.Pos = int64(r.pos)
+		r.err = &failure
 	}
 }
 
@@ -57,7 +62,7 @@ func (r *Reader) need(n int, kind string) bool {
 
 func (r *Reader) short(n int64, kind string) {
 	if r.err == nil {
-		r.Fail(kind + ": " + strconv.FormatInt(n, 10) + " bytes needed, " + strconv.Itoa(len(r.b)-r.pos) + " left")
+		r.FailWith(Error{Short: true, What: kind + ": " + strconv.FormatInt(n, 10) + " bytes needed, " + strconv.Itoa(len(r.b)-r.pos) + " left"})
 	}
 }
 
@@ -160,7 +165,7 @@ func (r *Reader) Bytes(n int64) []byte {
 		return nil
 	}
 	if n < 0 {
-		r.Fail("bytes: negative length " + strconv.FormatInt(n, 10))
+		r.FailWith(Error{Null: "bytes", What: "bytes: negative length " + strconv.FormatInt(n, 10)})
 		return nil
 	}
 	// Compared as int64: a length that does not fit an int can never be there.

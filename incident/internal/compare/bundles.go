@@ -220,6 +220,7 @@ func (m *missingDetail) report(predicting bool) {
 			u.Why = "the bundle of broker " + u.Broker.Name + " lacks the " + x.What() + " of " + words.Offsets(x.From, x.To)
 			if x.Anew {
 				u.Why += ", and must be replaced by a new one"
+				u.Replace, u.Whole = x.Replacement()
 			} else {
 				u.Detail = x.Detail.String()
 			}

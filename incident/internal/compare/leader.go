@@ -60,7 +60,7 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	r.Judged = true
 	last := p.Metadata.Last()
 	if id, ok := inc.Options.Leaders[p.Name]; ok {
-		r.Why = "--leader says so"
+		r.Basis, r.Why = model.LeaderByFlag, "--leader says so"
 		setLeader(p, id)
 		return nil
 	}
@@ -87,8 +87,10 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	if len(r.Eligible) == 0 {
 		r.Eligible = slices.Clone(last.ELR)
 	}
+	r.Basis = model.LeaderByMetadata
 	if last.Leader < 0 {
-		r.Why = fmt.Sprintf("metadata: no leader (epoch %d, ISR %s, ELR %s)", last.LeaderEpoch, model.IdList(last.ISR), model.IdList(last.ELR))
+		r.Grounds = fmt.Sprintf("(epoch %d, ISR %s, ELR %s)", last.LeaderEpoch, model.IdList(last.ISR), model.IdList(last.ELR))
+		r.Why = "metadata: no leader " + r.Grounds
 		return nil
 	}
 	r.Why = fmt.Sprintf("metadata: leader of epoch %d, ISR %s", last.LeaderEpoch, model.IdList(last.ISR))
@@ -205,13 +207,15 @@ func guessLeader(p *model.Partition) error {
 	})
 	ref := best.Broker
 	r.Leader, r.LeaderCopy, r.Guess = &ref, best, true
-	r.Why = fmt.Sprintf("guess (%s): highest leader epoch in its lineage (%d)", because, newest)
+	r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): highest leader epoch in its lineage (%d)", because, newest)
 	if newest < 0 {
-		r.Why = fmt.Sprintf("guess (%s): no leader epochs", because)
+		r.Grounds = fmt.Sprintf("(%s): no leader epochs", because)
 	}
 	if len(tied) > 1 {
-		r.Why += fmt.Sprintf(", shared by brokers %s: longest log, then lowest id", nameList(tied))
+		r.Basis = model.LeaderByTieBreak
+		r.Grounds += fmt.Sprintf(", shared by brokers %s: longest log", nameList(tied))
 	}
+	r.Why = "guess " + r.GuessGrounds("lowest id")
 	return nil
 }
 

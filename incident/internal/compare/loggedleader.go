@@ -33,7 +33,8 @@ func leaderByLogs(p *model.Partition, because string) {
 			if c.Broker.Known && c.Broker.ID == last.Leader {
 				ref := c.Broker
 				r.Leader, r.LeaderCopy, r.Guess = &ref, c, true
-				r.Why = fmt.Sprintf("guess (%s): according to the server logs the leader was %s", because, says[0])
+				r.Basis, r.Grounds = model.LeaderByGuess, fmt.Sprintf("(%s): according to the server logs the leader was %s", because, says[0])
+				r.Why = "guess " + r.Grounds
 				return
 			}
 		}

@@ -76,7 +76,7 @@ func reportStuckFollowers(p *model.Partition) bool {
 		}
 		addRangeFinding(p, finding.LeaderBatchBadFollowersStuck, finding.Loss, leader, a.From, leader.Log.LogEndOffset,
 			fmt.Sprintf("all other replicas end at %d, where the log of %s is damaged: as followers they can never pass that, and only it holds %s", a.From, describeLeader(p), words.Offsets(a.To, leader.Log.LogEndOffset)),
-			model.Evidencef("%s position %d, %s bytes, %s: %s", leader.Log.Segments[a.Segment].Log.Path, a.Position, words.Comma(a.Length), words.Offsets(a.From, a.To), cmp.Or(a.Detail, "not readable")))
+			finding.About(leader.Log.Segments[a.Segment].Log.Path, " position %d, %s bytes, %s: %s", a.Position, words.Comma(a.Length), words.Offsets(a.From, a.To), cmp.Or(a.Detail, "not readable")))
 		f := &p.Findings[len(p.Findings)-1]
 		f.At.File, f.At.Position, f.At.Length = leader.Log.Segments[a.Segment].Log.Path, a.Position, a.Length
 		if d := leader.Log.Partition.LogDir; !d.CleanShutdown && !d.Bare && !d.Partial && !d.Incomplete {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -33,13 +32,13 @@ func gradeByLoad(ctx context.Context, p *model.Partition, c *model.Copy, list []
 	if err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrRoutineStart) {
 		p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
 	}
-	if err != nil || appleDouble.MatchString(loaded.Why) {
+	if err != nil || isAppleDouble(loaded.File) {
 		return list
 	}
 	at := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name}.At(c.Dir)
 	switch {
 	case loaded.Outcome == broker.BrokerAborts || loaded.Outcome == broker.DirOffline:
-		return escalate(list, at, "the next start fails", loaded.Why, func(file string) bool { return strings.HasPrefix(loaded.Why, path.Base(file)) })
+		return escalate(list, at, "the next start fails", loaded.Why, func(file string) bool { return path.Base(file) == loaded.File })
 	case !c.Hot() && hasWholeBatchFrom(c.Log, loaded.LogEndOffset):
 		cuts := slices.ContainsFunc(loaded.Actions, func(a broker.Action) bool { return a.Action == broker.ActTruncate })
 		effect := "the next start " + words.If(cuts, "drops ", "hides ") + words.Offsets(loaded.LogEndOffset, c.Log.LogEndOffset)
@@ -48,9 +47,16 @@ func gradeByLoad(ctx context.Context, p *model.Partition, c *model.Copy, list []
 	return list
 }
 
-// appleDouble matches the files that macOS adds to a copy. Discovery has a note on them, and the
-// broker's own disk has none.
-var appleDouble = regexp.MustCompile(`(^|[ /"])\._`)
+// isAppleDouble reports whether a path names a file that macOS adds to a copy. Discovery has a note on
+// these, and the broker's own disk has none.
+func isAppleDouble(file string) bool { return strings.Contains("/"+file, "/._") }
+
+func failsOnAppleDouble(s *model.BrokerStart) bool {
+	return isAppleDouble(s.Where) || slices.ContainsFunc(s.Dirs, func(d *broker.StartedDir) bool {
+		m := d.Metadata
+		return m != nil && m.Loaded != nil && m.Partition.Dir == s.Where && isAppleDouble(m.Loaded.File)
+	})
+}
 
 func hasWholeBatchFrom(l *replica.Log, offset int64) bool {
 	if offset >= l.LogEndOffset {
@@ -78,7 +84,7 @@ func gradeByStart(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) 
 			continue
 		}
 		s, err := starter.Start(context.Background(), ref, b, opt)
-		if err != nil || s.Outcome == broker.OK && s.Doubt == "" || appleDouble.MatchString(s.Where+" "+s.Why) {
+		if err != nil || s.Outcome == broker.OK && s.Doubt == "" || failsOnAppleDouble(s) {
 			continue
 		}
 		where := cmp.Or(s.Where, s.DoubtFile)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/splice"
@@ -23,9 +24,9 @@ type rangeHolders struct {
 
 // addHolders adds to a finding about damaged or missing batches of c what the other replicas have there.
 func addHolders(p *model.Partition, c *model.Copy, f *finding.Finding) {
-	gap := f.Code == finding.SegmentGap || f.Code == finding.OffsetGap
+	gap := check.Has(f.Code, check.Gap)
 	orphan := f.Code == finding.IndexOrphan && f.Severity == finding.Loss
-	damage := slices.Contains([]finding.Code{finding.BatchCRCMismatch, finding.BatchMagicUnknown, finding.LogBytesUnreadable, finding.LogBytesZeroed}, f.Code)
+	damage := check.Has(f.Code, check.DamagedBytes)
 	if !gap && !orphan && !damage {
 		return
 	}
@@ -48,7 +49,8 @@ func addHolders(p *model.Partition, c *model.Copy, f *finding.Finding) {
 		f.Evidence = append(f.Evidence, finding.Evidence{Claim: said})
 	}
 	if damage && heldNowhere && f.At.From >= 0 && f.At.To > f.At.From {
-		f.Next = "No replica among the inputs holds this intact, so none can repair it: save the records around it (kafsck dump --records), and look for replicas or backups that are not among the inputs. Do not restart a broker uncleanly before they are saved. kafsck repair plan says what can be cut out."
+		f.ByHand = "No replica among the inputs holds this intact, so none can repair it: save the records around it (kafsck dump --records), and look for replicas or backups that are not among the inputs. Do not restart a broker uncleanly before they are saved."
+		f.Next = f.ByHand + " kafsck repair plan says what can be cut out."
 	}
 }
 

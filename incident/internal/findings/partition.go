@@ -144,7 +144,7 @@ func checkDirectories(inc *model.Inputs, p *model.Partition) {
 			"If the topic was not deleted, the quorum has lost metadata: copy every node before any start. kafsck export saves the records.")
 	} else if p.Stale {
 		addFinding(p, finding.MetadataStale, severity, "", "",
-			fmt.Sprintf("%s: %s (newest epoch in the logs: %d); the leader is a guess", p.Name, compare.WhyStale(p), p.LatestEpoch()), "")
+			fmt.Sprintf("%s (newest epoch in the logs: %d); the leader is a guess", compare.WhyStale(p), p.LatestEpoch()), "")
 	}
 	if !p.Ruling.Judged && p.Ruling.Reason != "" && p.Ruling.Leader != nil {
 		if brokersWithData(inc) <= 1 {
@@ -212,10 +212,10 @@ func describeCopy(c *model.Copy) finding.Evidence {
 		return model.Evidencef("no live directory")
 	}
 	if !c.Readable() {
-		return model.Evidencef("%s could not be read", c.Dir)
+		return finding.About(c.Dir, " could not be read")
 	}
 	l := c.Log
-	return model.Evidencef("%s: offsets from %d, log end %d, newest epoch %d, %s bytes", c.Dir, l.LogStartOffset, l.LogEndOffset, l.LatestEpoch(), words.Comma(l.Bytes))
+	return finding.About(c.Dir, ": offsets from %d, log end %d, newest epoch %d, %s bytes", l.LogStartOffset, l.LogEndOffset, l.LatestEpoch(), words.Comma(l.Bytes))
 }
 
 // addEvidence adds evidence to the finding that was added last.

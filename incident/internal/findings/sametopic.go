@@ -149,7 +149,7 @@ func sameTopic(inc *model.Inputs, odd *logdir.Partition) *finding.Evidence {
 			continue
 		}
 		if inc.Options.FilesOnly {
-			e := model.Evidencef("%s and %s: their records were not compared at --level files", odd.Dir, p.Dir)
+			e := finding.About(odd.Dir, " and %s: their records were not compared at --level files", p.Dir)
 			return &e
 		}
 		fact, means, err := compareHistories(odd, p)
@@ -158,7 +158,7 @@ func sameTopic(inc *model.Inputs, odd *logdir.Partition) *finding.Evidence {
 			text = "their records could not be compared: " + err.Error()
 			inc.Errors = append(inc.Errors, model.FailedRead(odd.Dir, err))
 		}
-		e := model.Evidencef("%s and %s: %s", odd.Dir, p.Dir, text)
+		e := finding.About(odd.Dir, " and %s: %s", p.Dir, text)
 		return &e
 	}
 	return nil

@@ -180,7 +180,7 @@ func swapCovers(p *model.Partition, c *model.Copy, f *finding.Finding) {
 			}
 			f.Severity = finding.Loss
 			f.Summary = "a replacement of segments was interrupted, and its .swap file is cut short or damaged: the next start still replaces the original with it"
-			f.Evidence = append(f.Evidence, model.Evidencef("%s, position %d: %s; when that segment is recovered, Kafka cuts the log there and drops every later segment", where.Path, a.Position, strings.ReplaceAll(string(a.Kind), "-", " ")))
+			f.Evidence = append(f.Evidence, finding.About(where.Path, ", position %d: %s; when that segment is recovered, Kafka cuts the log there and drops every later segment", a.Position, strings.ReplaceAll(string(a.Kind), "-", " ")))
 			break
 		}
 	}

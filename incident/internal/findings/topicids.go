@@ -76,7 +76,7 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 					}
 				}
 			}
-			e := model.Evidencef("%s: topic_id %s", first.MetaFile.Path, id)
+			e := finding.About(first.MetaFile.Path, ": topic_id %s", id)
 			if of > 1 {
 				e.Claim += fmt.Sprintf(" (%d directories of %s)", of, name)
 			}

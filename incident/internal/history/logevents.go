@@ -92,13 +92,11 @@ func (t *Timeline) writesOf(p *model.Partition, c *model.Copy) ([]TimelineEvent,
 				e := event(p.Cluster, end.kind)
 				e.Partition, e.TopicID, e.Epoch, e.From, e.To, e.rank = p.Name, p.TopicID, r.Epoch, b.Base, b.Next(), rankBatch
 				e.Brokers, e.Source = []model.BrokerRef{c.Broker}, c.Dir
-				e.Says = fmt.Sprintf("%s of epoch %d: offsets %s", end.says, r.Epoch, words.Span(b.Base, b.Next()))
-				if r.Epoch < 0 {
-					e.Says = fmt.Sprintf("%s without a leader epoch: offsets %s", end.says, words.Span(b.Base, b.Next()))
-				}
+				what := words.If(r.Epoch < 0, " without a leader epoch", fmt.Sprint(" of epoch ", r.Epoch)) + ": offsets " + words.Span(b.Base, b.Next())
 				if c.State != replica.Live {
-					e.Says += ", " + string(c.State)
+					what += ", " + string(c.State)
 				}
+				e.Says, e.SaysIfOnly = end.says+what, "only batch"+what
 				if b.Attributes.TimestampType() == batch.LogAppendTime {
 					t.at(&e, b.MaxTimestamp, BrokerClock, leaderOfEpoch(p.Changes, r.Epoch))
 				} else {

@@ -56,6 +56,10 @@ type TimelineEvent struct {
 	Epoch          int32 // leader epoch, -1 none
 	Says           string
 	Source         string
+	// SaysIfOnly replaces Says where the first batch of an epoch is also its last.
+	SaysIfOnly string
+
+	line int64 // in a server log
 
 	key  int64 // by which it is placed; -1 after all others
 	rank int   // of several at one time
@@ -212,6 +216,7 @@ func (t *Timeline) ServerLogs(ctx context.Context) {
 			l := &lines[i]
 			e := event(cl, TimeServerLog)
 			e.Partition, e.TopicID, e.Epoch, e.Source, e.rank = partition, topicID, l.Epoch, l.Source(), rankServerLog
+			e.line = int64(l.Line)
 			if l.Offset >= 0 {
 				e.From = l.Offset
 			}
@@ -241,7 +246,7 @@ func (t *Timeline) ServerLogs(ctx context.Context) {
 	slices.Sort(files)
 	for _, name := range files {
 		list := byFile[name]
-		slices.SortStableFunc(list, func(a, b TimelineEvent) int { return cmp.Compare(lineOf(a.Source), lineOf(b.Source)) })
+		slices.SortStableFunc(list, func(a, b TimelineEvent) int { return cmp.Compare(a.line, b.line) })
 		inOrder(list)
 		for _, e := range list {
 			t.add(e)
@@ -269,16 +274,6 @@ func (t *Timeline) replayed(cl *model.Cluster, partition, topicID string, l *mod
 		}
 	}
 	return at
-}
-
-// lineOf is the number of the line in its file: lines of several partitions are put
-// together again as the file has them.
-func lineOf(source string) int64 {
-	var n int64
-	if i := strings.LastIndex(source, " line "); i >= 0 {
-		fmt.Sscan(source[i+len(" line "):], &n)
-	}
-	return n
 }
 
 func aboutBroker(k serverlog.Kind) bool {

@@ -29,6 +29,10 @@ type Undetermined struct {
 	Broker   BrokerRef
 	From, To int64 // [From, To)
 	Why      string
+	// Replace is the part of Collect that makes a new bundle, which is the same for all its partitions.
+	Replace string
+	// Whole: the new bundle must hash this partition in full.
+	Whole bool
 	// Collect is the command that fetches what a bundle lacks. Detail is "batches" or "hashes" if a
 	// supplement will do.
 	Collect, Detail string

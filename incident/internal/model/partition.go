@@ -12,8 +12,11 @@ import (
 
 // Ruling says the leader a partition and how that is known.
 type Ruling struct {
-	Leader   *BrokerRef // nil: there is no leader
-	Why      string
+	Leader *BrokerRef // nil: there is no leader
+	Why    string
+	// Basis and Grounds are the parts of Why, for those who word it differently.
+	Basis    RulingBasis
+	Grounds  string // what follows the heading "guess" or "no leader", without a tie-break
 	Guess    bool
 	Judged   bool    // false: cannot determine, see Reason
 	Reason   string  // why it cannot be determined
@@ -27,6 +30,26 @@ type Ruling struct {
 
 	// LeaderCopy is the leader's live replica; nil if it is not among the inputs or unreadable.
 	LeaderCopy *Copy `json:"-"`
+}
+
+// RulingBasis says how the leader was determined. It is empty where the topic is unknown or deleted, and
+// where no guess was possible.
+type RulingBasis string
+
+// The bases of a ruling.
+const (
+	LeaderByFlag     RulingBasis = "flag"      // --leader names it
+	LeaderByMetadata RulingBasis = "metadata"  // the newest metadata name a leader, or say that there is none
+	LeaderByGuess    RulingBasis = "guess"     // the logs or the server logs point to one replica
+	LeaderByTieBreak RulingBasis = "tie-break" // several replicas have the newest epoch
+)
+
+// GuessGrounds says why the leader was guessed. tieBreak names what decides between logs of equal length.
+func (r *Ruling) GuessGrounds(tieBreak string) string {
+	if r.Basis == LeaderByTieBreak {
+		return r.Grounds + ", then " + tieBreak
+	}
+	return r.Grounds
 }
 
 // Divergence is a difference between two live replicas.

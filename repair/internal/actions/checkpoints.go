@@ -3,7 +3,6 @@ package actions
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/checkpoint"
 	"kafsck/finding"
@@ -164,9 +163,7 @@ func (b *builder) removeStaleLines(t *assemble.Target) {
 		if c.name == plan.CleanerOffsets {
 			list = append(list, b.findingsOfRoot(t, finding.CleanerCheckpointForForeignPartition)...)
 		}
-		list = slices.DeleteFunc(list, func(x *locatedFinding) bool {
-			return !strings.Contains(x.At.File+" "+x.Summary+fmt.Sprint(x.Evidence), c.name)
-		})
+		list = slices.DeleteFunc(list, func(x *locatedFinding) bool { return !x.Concerns(c.file.File.Path) })
 		if len(list) == 0 {
 			continue
 		}

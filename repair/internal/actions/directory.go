@@ -147,7 +147,7 @@ func undoWrite(old *logdir.File) string {
 // worstSummary returns the summary of the most severe finding, without its full stop.
 func worstSummary(list []*locatedFinding) string {
 	worst := slices.MaxFunc(list, func(a, b *locatedFinding) int { return cmp.Compare(a.Severity, b.Severity) })
-	return strings.TrimSuffix(worst.Summary, ".")
+	return worst.Summary
 }
 
 // summaryOr is worstSummary, or fallback if there are no findings.

@@ -251,11 +251,11 @@ func (b *builder) cleanRemoteCache(t *assemble.Target) {
 	list := b.findingsOfRoot(t, finding.RemoteIndexCacheCorrupt)
 	var edits []plan.Edit
 	for _, x := range list {
-		at := strings.Index(x.At.File, "remote-log-index-cache/")
-		if at < 0 {
-			continue
+		for _, file := range x.Files {
+			if at := strings.Index(file, "remote-log-index-cache/"); at >= 0 {
+				edits = append(edits, plan.Edit{Op: plan.Remove, File: file[at:]})
+			}
 		}
-		edits = append(edits, plan.Edit{Op: plan.Remove, File: x.At.File[at:]})
 	}
 	if len(edits) > 0 {
 		b.addAction(t, nil, plan.Action{Kind: plan.RemoveFile, Does: words.Count(len(edits), "cached index", "cached indexes") + " of a remote segment: " + listFiles(edits), Why: worstSummary(list) + "; it is a copy, and the broker fetches it again",

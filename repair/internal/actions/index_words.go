@@ -68,7 +68,7 @@ func (w *dirPlanner) indexWhy(answers []*locatedFinding, faults []indexFault, ed
 			noun = "index file"
 		}
 		if s = strings.NewReplacer("#", fmt.Sprint(n), "*", noun).Replace(s); n == 0 || s == "" || w.log.Anomalies.Counts[indexFindings[x.Code].kind] > len(w.anomalies(x)) {
-			s = strings.TrimSuffix(x.Summary, ".")
+			s = x.Summary
 		}
 		if !slices.Contains(clauses, s) {
 			clauses = append(clauses, s)

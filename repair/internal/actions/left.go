@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"path"
 	"slices"
-	"strings"
 
 	"kafsck/check"
 	"kafsck/finding"
@@ -76,8 +75,8 @@ func concernsOneFile(x *locatedFinding) bool {
 	if x.Count > 1 && x.Count > len(x.Evidence) && len(x.Places) < x.Count {
 		return false
 	}
-	return !slices.ContainsFunc(x.Evidence, func(e finding.Evidence) bool { return !strings.HasPrefix(e.Claim, x.At.File) }) &&
-		!slices.ContainsFunc(x.Places, func(p finding.Place) bool { return p.File != x.At.File })
+	return !slices.ContainsFunc(x.Evidence, func(e finding.Evidence) bool { return e.Place.File != x.At.File }) &&
+		!slices.ContainsFunc(x.Files, func(file string) bool { return file != x.At.File })
 }
 
 // relativeFile returns the finding's file relative to its root.

@@ -128,7 +128,7 @@ type CarvedPiece struct {
 //
 // The error is ctx's. What could not be read is in Carving.Unread.
 func Carve(ctx context.Context, r io.ReaderAt, opt CarveOptions) (*Carving, error) {
-	c := &imageScan{ctx: ctx, r: r, opt: opt, ids: map[string]string{}, result: &Carving{File: opt.File, Apart: []CarvedPiece{}}}
+	c := &imageScan{ctx: ctx, r: r, opt: opt, ids: map[string]string{}, plainName: map[string]string{}, result: &Carving{File: opt.File, Apart: []CarvedPiece{}}}
 	hash := sha256.New()
 	scan := segment.CarveOptions{Size: opt.Size, Hole: opt.Hole, Progress: opt.Progress, Stats: &c.result.Stats}
 	if opt.Hash {

@@ -86,6 +86,7 @@ func (c *imageScan) readKnown(p *logdir.Partition) error {
 	}
 	if old, ok := c.ids[name]; ok && old != id && id != "" && old != "" {
 		name += " of topic " + id // another topic of the same name
+		c.plainName[name] = p.Name()
 	}
 	if old := c.ids[name]; old == "" {
 		c.ids[name] = id

@@ -3,7 +3,6 @@ package carve
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"kafsck/incident"
 	"kafsck/logdir"
@@ -35,7 +34,7 @@ func (c *imageScan) leaders() map[string]leadership {
 		}
 	}
 	for name, id := range c.ids {
-		if d, err := logdir.ParseDirName(strings.TrimSuffix(name, " of topic "+id)); err == nil {
+		if d, err := logdir.ParseDirName(cmp.Or(c.plainName[name], name)); err == nil {
 			if r, ok := byID[fmt.Sprintf("%s-%d", id, d.Partition)]; ok && id != "" {
 				out[name] = r
 			}

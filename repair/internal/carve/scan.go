@@ -36,6 +36,7 @@ type imageScan struct {
 	reread    int64                  // bytes read again
 	ignored   bool                   // maxRuns reached
 	ids       map[string]string      // topic ids by name
+	plainName map[string]string      // for a name that was extended to tell two topics apart, the partition's own
 	edges     []knownEdge
 	order     edgeOrder
 }

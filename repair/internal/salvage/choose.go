@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"kafsck/internal/placement"
 	"kafsck/repair/internal/epochfile"
@@ -54,7 +53,7 @@ func (w *partitionBuilder) chooseReference() {
 						c := o.copy
 						if n, _ := w.compareSoundness(o, w.ref); n < 0 && tie(o, x) == 0 && c.State == replica.Live && !c.Extra {
 							_, by := w.compareSoundness(o, x)
-							w.ref, why = o, strings.TrimSuffix(r.Why, ", then lowest id")+", then "+by
+							w.ref, why = o, "guess "+r.Grounds+", then "+by
 						}
 					}
 					w.report.Why = fmt.Sprintf("%s: %s", w.ref.name(), why)

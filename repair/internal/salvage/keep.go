@@ -7,7 +7,6 @@ import (
 	"math"
 	"path"
 	"slices"
-	"strings"
 
 	"kafsck/internal/placement"
 	"kafsck/internal/words"
@@ -237,7 +236,7 @@ func (w *partitionBuilder) describe() string {
 			from = append(from, fmt.Sprintf("%s of broker %s", words.Count(c.Taken, "batch", "batches"), c.Broker))
 		}
 	}
-	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, strings.ReplaceAll(words.Few(from, 3), "broker broker", "broker"))
+	s := fmt.Sprintf("offsets %d–%d from %s", o.start, o.end-1, words.Few(from, 3))
 	if n := len(w.report.Gaps); n > 0 {
 		s += fmt.Sprintf("; %s", words.Count(n, "gap", "gaps"))
 	}

@@ -69,7 +69,7 @@ func (t *Txns) Add(x *incident.Partition, tx *incident.Transactions, finished []
 		}
 	}
 	if open+sure+likely > 0 {
-		t.stops = append(t.stops, stopText(x, tx, rows))
+		t.stops = append(t.stops, stopPlaces(x, tx))
 	}
 	t.open, t.sure, t.likely = t.open+open, t.sure+sure, t.likely+likely
 	if open > 0 {
@@ -127,9 +127,9 @@ func (t *Txns) block(x *incident.Partition, tx *incident.Transactions, rows []op
 	return strings.Join(lines, "\n")
 }
 
-// stopText says where read-committed consumers stop: on the leader, or, where nobody is
+// stopPlaces says where read-committed consumers stop: on the leader, or, where nobody is
 // known to lead, on each live replica.
-func stopText(x *incident.Partition, tx *incident.Transactions, rows []openRow) string {
+func stopPlaces(x *incident.Partition, tx *incident.Transactions) string {
 	var said []string
 	leader := leaderCopy(x, tx)
 	for i := range tx.Copies {
@@ -163,9 +163,14 @@ func stopText(x *incident.Partition, tx *incident.Transactions, rows []openRow) 
 	if len(said) > 3 {
 		said = append(said[:3], "…")
 	}
-	text := ": read-committed consumers stop at " + strings.Join(said, ", ")
+	return strings.Join(said, ", ")
+}
+
+// stopText says where read-committed consumers stop, and since when; "" if they do not.
+func stopText(x *incident.Partition, tx *incident.Transactions, rows []openRow) string {
+	text := words.Prefixed(": read-committed consumers stop at ", stopPlaces(x, tx))
 	for _, r := range rows {
-		if r.live && !r.behind {
+		if text != "" && r.live && !r.behind {
 			text += fmt.Sprintf(". The transaction of producer %d is open since %s", r.x.ProducerID, clockOr(r.x.SinceMs, "an unknown time"))
 			if r.x.OpenMs >= 60_000 {
 				text += ", " + words.Millis(r.x.OpenMs)
@@ -325,8 +330,7 @@ func (t *Txns) Print(w io.Writer) error {
 		say("OPEN    ", "%s in %s: normal while the producer works", words.Count(t.open, "transaction", "transactions"), of(t.opens))
 	}
 	if t.open+t.sure+t.likely > 0 && len(t.stops) == 1 && t.stops[0] != "" {
-		where, _, _ := strings.Cut(strings.TrimPrefix(t.stops[0], ": read-committed"), ". The transaction")
-		say("        ", "Read-committed%s.", where)
+		say("        ", "Read-committed consumers stop at %s.", t.stops[0])
 	}
 	if t.doubtful > 0 {
 		say("UNKNOWN ", "whether all records of %s were committed: a marker in between cannot be read, and no .txnindex covers it", words.Count(t.doubtful, "finished transaction", "finished transactions"))

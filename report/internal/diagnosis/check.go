@@ -161,7 +161,7 @@ func (t *Check) summary() []string {
 		if g.n > 1 {
 			head = fmt.Sprintf("%s, %s findings, such as ", g.key.code, words.Comma(g.n))
 		}
-		out = append(out, page.Wrap(fmt.Sprintf("%-*s", checkIndent, severityWords[severity]), head+first.where()+visible.Escape(first.summary()))...)
+		out = append(out, page.Wrap(fmt.Sprintf("%-*s", checkIndent, severityWords[severity]), head+first.where()+visible.Escape(first.f.Summary))...)
 		out = append(out, checkRow(checkIndent, "do", first.f.Next)...)
 	}
 	for severity, codes := range slices.Backward(rest[:]) {
@@ -224,7 +224,7 @@ func (t *Check) group(g *checkGroup) []string {
 	kafka, next := "", ""
 	for i := range g.shown {
 		it := &g.shown[i]
-		lines = append(lines, page.Wrap(pad, it.where()+visible.Escape(it.summary()))...)
+		lines = append(lines, page.Wrap(pad, it.where()+visible.Escape(it.f.Summary))...)
 		lines = append(lines, it.proof(i > 0, page.ShowsAll(t.Paths), t.Paths.Again("check", "--json"))...)
 		if k := KafkaDoes(&it.f); k != kafka {
 			kafka = k
@@ -277,17 +277,15 @@ func findingPlace(label string, f *finding.Finding) string {
 	return label + words.Prefixed(words.If(label == "", "broker ", " on broker "), visible.Escape(f.At.Broker))
 }
 
-func (it *checkItem) summary() string {
-	return strings.TrimPrefix(it.f.Summary, it.f.At.Partition+": ")
-}
-
 // proof is the place and the evidence, which mostly names the place itself; short shows fewer places.
 // more is the command that shows all.
 func (it *checkItem) proof(short, full bool, more string) []string {
 	pad := strings.Repeat(" ", checkIndent+2)
 	f := &it.f
 	var lines []string
-	named := f.At.File == "" || slices.ContainsFunc(f.Evidence, func(e finding.Evidence) bool { return strings.Contains(e.Claim, f.At.File) })
+	named := f.At.File == "" || slices.ContainsFunc(f.Evidence, func(e finding.Evidence) bool {
+		return isWithin(e.Place.File, f.At.File)
+	})
 	if !named {
 		place := visible.Escape(f.At.File)
 		if f.At.Position >= 0 {
@@ -335,10 +333,15 @@ const (
 	maxPlacesMore  = 2 // of each further one
 )
 
+// isWithin reports whether a path is dir or lies below it.
+func isWithin(file, dir string) bool {
+	return file == dir || dir == "." && file != "" || strings.HasPrefix(file, dir+"/")
+}
+
 // splitEvidence separates the evidence about single files from statements about all of them.
 func splitEvidence(f *finding.Finding) (places, said []finding.Evidence) {
 	for _, e := range f.Evidence {
-		if len(f.Ranges) > 0 && (strings.HasPrefix(e.Claim, "offset ") || strings.HasPrefix(e.Claim, "offsets ")) {
+		if len(f.Ranges) > 0 && e.Place.File == "" {
 			said = append(said, e)
 		} else {
 			places = append(places, e)
@@ -377,7 +380,7 @@ func clip(s string) string {
 func (g *checkGroup) note() []string {
 	first := &g.shown[0]
 	if g.n == 1 {
-		return page.Wrap(fmt.Sprintf("%-*s", checkIndent, "note"), string(g.key.code)+": "+first.where()+visible.Escape(first.summary())+first.file())
+		return page.Wrap(fmt.Sprintf("%-*s", checkIndent, "note"), string(g.key.code)+": "+first.where()+visible.Escape(first.f.Summary)+first.file())
 	}
 	var where []string
 	for i := range g.shown {

@@ -115,9 +115,9 @@ func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
 	for _, err := range x.Errors {
 		say(page.LabelRow(2, "not read", visible.Escape(err.Path)+": "+visible.Escape(err.Err.Error()))...)
 	}
-	names := copyNames(e)
+	names := copyNames(e, "broker")
 	say(t.bars(e, names)...)
-	say(t.epochTable(e, names)...)
+	say(t.epochTable(e, copyNames(e, "BROKER"))...)
 	for i := range e.Copies {
 		say(suspectRows(&e.Copies[i], names[i])...)
 		say(defectRows(&e.Copies[i], names[i])...)
@@ -129,11 +129,11 @@ func (t *Epochs) block(x *incident.Partition, e *incident.Epochs) string {
 
 // copyNames names each directory: its broker, and its state where that is not
 // enough.
-func copyNames(e *incident.Epochs) []string {
+func copyNames(e *incident.Epochs, noun string) []string {
 	names, used := make([]string, len(e.Copies)), map[string]bool{}
 	for i := range e.Copies {
 		c := e.Copies[i].Copy
-		name := "broker " + visible.Escape(c.Broker.Name)
+		name := noun + " " + visible.Escape(c.Broker.Name)
 		if c.State != replica.Live {
 			name += " (" + string(c.State) + ")"
 		}
@@ -217,10 +217,7 @@ func (t *Epochs) epochTable(e *incident.Epochs, names []string) []string {
 		}
 	}
 
-	tab := page.Table{Header: []string{">EPOCH"}}
-	for _, n := range names {
-		tab.Header = append(tab.Header, strings.Replace(n, "broker", "BROKER", 1))
-	}
+	tab := page.Table{Header: append([]string{">EPOCH"}, names...)}
 	elected, began := map[int32]incident.Election{}, map[int32]int64{}
 	for _, x := range e.Elections {
 		elected[x.Epoch] = x

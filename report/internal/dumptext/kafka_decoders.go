@@ -136,17 +136,12 @@ func coordinatorError(rec *internaltopic.Record) string {
 // buffer underflow, and the field's name for a null. Other errors keep kafsck's wording.
 func kafkaMessage(err error) string {
 	e, ok := errors.AsType[*wire.Error](err)
-	if !ok {
+	switch {
+	case !ok:
 		return err.Error()
-	}
-	field, _, _ := strings.Cut(e.What, ": negative length ")
-	if field != e.What {
-		return "non-nullable field " + field + " was serialized as null"
-	}
-	if field, ok = strings.CutSuffix(e.What, " is null and must not be"); ok {
-		return "non-nullable field " + field + " was serialized as null"
-	}
-	if strings.Contains(e.What, " needed, ") {
+	case e.Null != "":
+		return "non-nullable field " + e.Null + " was serialized as null"
+	case e.Short:
 		return "null"
 	}
 	return e.What

@@ -271,10 +271,7 @@ func copyRemarks(h *incident.History, i int, say func(string)) {
 	c := &h.Copies[i]
 	if n := len(c.Log.Damaged) + c.Log.DamagedDropped; n > 0 {
 		d := c.Log.Damaged[0]
-		prose := fmt.Sprintf("%s is damaged in %s: %s at position %d: %s", copyName(c), words.Count(n, "place", "places"), visible.Escape(d.File), d.Pos, visible.Escape(d.Why))
-		if n > 1 {
-			prose = strings.Replace(prose, "places: ", "places, first in ", 1)
-		}
+		prose := fmt.Sprintf("%s is damaged in %s %s at position %d: %s", copyName(c), words.Count(n, "place:", "places, first in"), visible.Escape(d.File), d.Pos, visible.Escape(d.Why))
 		if len(h.Copies) > 1 && len(h.Log.Gaps) == 0 {
 			prose += "; another copy has what it lacks"
 		}

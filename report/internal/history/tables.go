@@ -229,7 +229,7 @@ func (t *History) totals(h *incident.History) []string {
 				leaderless = words.Millis(n.LeaderlessMs)
 			}
 			if c.Leader < 0 && p.Topic.RemovedAt < 0 {
-				leaderless = strings.TrimPrefix(leaderless+", still", "-, ")
+				leaderless = words.If(n.LeaderlessMs > 0, leaderless+", still", "still")
 			}
 			tab.Add(t.name(p), leader, fmt.Sprint(c.LeaderEpoch), ids(c.ISR), words.Comma(n.LeaderChanges), words.Comma(n.Unclean), words.Comma(n.Shrinks), words.Comma(n.Expands), leaderless, under)
 		}

@@ -93,7 +93,7 @@ func onlyBatches(all []incident.TimelineEvent) []incident.TimelineEvent {
 	for i := range all {
 		e := all[i]
 		if n := len(out); n > 0 && e.Kind == incident.TimeLastWrite && out[n-1].Kind == incident.TimeFirstWrite && sameBatch(&e, &out[n-1]) {
-			out[n-1].Says = strings.Replace(out[n-1].Says, "first batch", "only batch", 1)
+			out[n-1].Says = e.SaysIfOnly
 			continue
 		}
 		out = append(out, e)

@@ -112,7 +112,7 @@ func (t *Listing) Print(w io.Writer) error {
 	if n := len(out); n > 0 && out[n-1] != "" {
 		out = append(out, "")
 	}
-	out = append(out, strings.Replace(page.CheckedLine(t.Scope), "Checked:", "Listed:", 1))
+	out = append(out, page.ListedLine(t.Scope))
 	return page.Write(w, out)
 }
 

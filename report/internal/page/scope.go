@@ -136,7 +136,10 @@ func ScopeLine(s *Scope, prose string) string {
 }
 
 // ScopeProse counts what was checked and cites the manifest.
-func ScopeProse(s *Scope) string { return s.counted() + ManifestClause(s) }
+func ScopeProse(s *Scope) string { return "Checked: " + s.counted() + ManifestClause(s) }
+
+// ListedLine is CheckedLine for a verb that only lists.
+func ListedLine(s *Scope) string { return ScopeLine(s, "Listed: "+s.counted()+ManifestClause(s)) }
 
 // ManifestClause is the clause about the manifest, "" without one.
 func ManifestClause(s *Scope) string {
@@ -168,7 +171,7 @@ func Nodes(s *Scope) string {
 }
 
 func (s *Scope) counted() string {
-	line := fmt.Sprintf("Checked: %s, %s, %s, %s, %s, %s", Nodes(s), words.Count(s.Partitions, "partition", "partitions"),
+	line := fmt.Sprintf("%s, %s, %s, %s, %s, %s", Nodes(s), words.Count(s.Partitions, "partition", "partitions"),
 		words.Count(s.Replicas, "replica", "replicas"), words.Count(s.Segments, "segment", "segments"), words.Count(s.Batches, "batch", "batches"), words.Count(s.Bytes, "byte", "bytes"))
 	switch rest := s.Bytes - s.BytesVerified; {
 	case s.Batches == 0 && s.Partitions == 0 && s.MetadataLogs > 0:

@@ -123,10 +123,7 @@ func (t *Salvage) verdict() []string {
 		for _, name := range t.results() {
 			at = append(at, visible.Escape(path.Join(t.Done.Out, name)))
 		}
-		head += "; a start on " + words.Few(at, 4) + " loads it as planned, nothing truncated"
-		if !t.Done.Complete() {
-			head = strings.TrimSuffix(head, " loads it as planned, nothing truncated") + " fails, see below"
-		}
+		head += "; a start on " + words.Few(at, 4) + words.If(t.Done.Complete(), " loads it as planned, nothing truncated", " fails, see below")
 	}
 	return page.Wrap(label, head)
 }

@@ -67,7 +67,7 @@ func (t *Starts) summary() (out []string) {
 		}
 	}
 	if len(safe) > 0 && t.tally.Effects&verdict.StartForgets == 0 {
-		out = append(out, page.Wrap(page.OkWord(t.Scope), strings.Replace(page.Brokers(safe), "broker", "node", 1)+": "+verdict.StartEffects(0).Meaning())...)
+		out = append(out, page.Wrap(page.OkWord(t.Scope), nodes("node", safe)+": "+verdict.StartEffects(0).Meaning())...)
 	}
 	if removed := t.tally.Removed; removed.Partitions > 0 {
 		out = append(out, page.Wrap("TOTAL  ", "starting all brokers removes "+removed.Phrase()+", each counted once"+words.Prefixed("; also ", removed.Apart()))...)

@@ -15,18 +15,22 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// bareStart begins what is said of partition directories without a log directory around them.
-const bareStart = "bare\x01"
+// safeStart is what is said of a node whose start does no harm. Nodes with the same one share a line.
+type safeStart struct {
+	prose      string // "" if the start is not safe
+	controller bool   // the node is a dedicated controller
+	bare       bool   // only partition directories are here, without a log directory around them
+}
 
 // verdicts are those of all brokers; the ones that start with nothing to tell share a line.
 func (t *Starts) verdicts() []string {
 	var out []string
-	fine := map[string][]incident.BrokerRef{}
-	var kinds []string
+	fine := map[safeStart][]incident.BrokerRef{}
+	var kinds []safeStart
 	for _, b := range t.Brokers {
 		lines, ok := t.verdict(b)
 		out = append(out, lines...)
-		if ok == "" || b.Blocked || slices.Contains(t.tally.Brokers[verdict.StartStale], b.Broker) {
+		if ok.prose == "" || b.Blocked || slices.Contains(t.tally.Brokers[verdict.StartStale], b.Broker) {
 			continue
 		}
 		if fine[ok] == nil {
@@ -49,24 +53,28 @@ func (t *Starts) verdicts() []string {
 		return out // no start is known to be safe then
 	}
 	for _, k := range kinds {
-		refs, verb := fine[k], "starts"
-		if len(refs) > 1 {
-			verb = "start"
+		refs := fine[k]
+		who, verb := page.Brokers(refs), words.Plural(len(refs), "starts", "start")
+		switch {
+		case k.controller:
+			who = nodes("controller", refs)
+		case k.bare:
+			who, verb = "what is here of "+who, words.Plural(len(refs), "loads", "load")
 		}
-		who := page.Brokers(refs)
-		if prose, bare := strings.CutPrefix(k, bareStart); bare {
-			verb = words.Plural(len(refs), "loads", "load")
-			who, k = "what is here of "+who, prose
-		}
-		if noun, prose, special := strings.Cut(k, "\x00"); special {
-			if len(refs) > 1 {
-				noun += "s"
-			}
-			who, k = strings.NewReplacer("brokers", noun, "broker", noun).Replace(who), prose
-		}
-		out = append(out, page.Wrap(page.OkWord(t.Scope), fmt.Sprintf("%s %s; %s", who, verb, k))...)
+		out = append(out, page.Wrap(page.OkWord(t.Scope), fmt.Sprintf("%s %s; %s", who, verb, k.prose))...)
 	}
 	return out
+}
+
+// nodes names nodes with another noun than "broker".
+func nodes(noun string, refs []incident.BrokerRef) string {
+	var names []string
+	for _, b := range refs {
+		if name := visible.Escape(b.Name); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return words.Plural(len(names), noun+" ", noun+"s ") + words.List(names)
 }
 
 func (t *Starts) who(b *incident.BrokerStart) string {
@@ -77,7 +85,7 @@ func (t *Starts) who(b *incident.BrokerStart) string {
 }
 
 // verdict is a broker in at most a few lines; ok is what is said of one with nothing to tell.
-func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
+func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok safeStart) {
 	sum, who := t.total(b), t.who(b)
 	say := func(word, format string, args ...any) {
 		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
@@ -142,28 +150,29 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok string) {
 		say("NOT READ ", "%s: how %s starts is not known for certain", visible.Escape(failed[0].Path)+more, who)
 	}
 	if len(out) > 0 {
-		return out, ""
+		return out, ok
 	}
 	switch {
 	case sum.uncommitted > 0:
 		say("COPY   ", "%s deletes %s never committed; acks=1 producers may have been told otherwise", after, words.Count(sum.uncommitted, "record that was", "records that were"))
-		return out, ""
+		return out, ok
 	case sum.harmless.Logs > 0:
-		ok = zerosProse(&sum.harmless)
+		ok.prose = zerosProse(&sum.harmless)
 	case sum.expiredFiles > 0 || sum.replaced > 0:
-		ok = "nothing is cut, and what it deletes has expired, was cleaned away, or is also in a live log"
+		ok.prose = "nothing is cut, and what it deletes has expired, was cleaned away, or is also in a live log"
 	case sum.empty > 0:
-		ok = "nothing is cut, and what it deletes is empty"
+		ok.prose = "nothing is cut, and what it deletes is empty"
 	default:
-		ok = "nothing is deleted or cut"
+		ok.prose = "nothing is deleted or cut"
 	}
 	switch {
 	case b.Cluster.IsDedicatedController(b.Started.Broker):
-		ok = "controller\x00" + ok
+		ok.controller = true
 	case slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.LogDir.Bare }):
-		ok = bareStart + ok + "; no broker starts on it without a meta.properties, see below"
+		ok.bare = true
+		ok.prose += "; no broker starts on it without a meta.properties, see below"
 	case sum.leaderAway > 0 || sum.replicated > 0 && t.alone(b):
-		ok += "; add the leader's disk to see what it truncates as a follower"
+		ok.prose += "; add the leader's disk to see what it truncates as a follower"
 	}
 	return nil, ok
 }

@@ -2,7 +2,6 @@ package analysis
 
 import (
 	"fmt"
-	"strings"
 
 	"kafsck/internal/narrate"
 	"kafsck/internal/words"
@@ -22,7 +21,7 @@ func (f *changeList) severity(row int) narrate.Level {
 // happened says what a change did, and what it has to do with a loss.
 func (f *changeList) happened(row int) string {
 	text := f.descriptions[row] + words.If(len(f.enables[row]) > 0, "; made the loss possible", "")
-	if k, ok := f.unclean[row]; ok && !strings.Contains(text, "unclean") {
+	if k, ok := f.unclean[row]; ok {
 		text += fmt.Sprintf("; unclean, lost: %s", f.x.Unclean[k].Lost)
 	}
 	return text

@@ -71,13 +71,14 @@ func (s scale) around(offset, size int64, bounds scale) scale {
 
 // lane is the bar of one replica.
 type lane struct {
-	label    string // raw
-	from, to int64  // log start and end
-	ranges   epoch.Lineage
-	spans    []laneSpan // painted in this order: the last one wins
-	marks    []barMark
-	empty    string // what to say in place of a bar, raw; "" draws one
-	level    narrate.Level
+	label     string // raw
+	from, to  int64  // log start and end
+	ranges    epoch.Lineage
+	spans     []laneSpan // painted in this order: the last one wins
+	marks     []barMark
+	empty     string // what to say in place of a bar, raw; "" draws one
+	readError string // follows empty, and may be shortened
+	level     narrate.Level
 }
 
 // laneSpan is a part of a bar with its own fill.

@@ -118,11 +118,7 @@ func (s *partitionScreen) viewLane(i int, selected bool, labels, column int, dou
 		if l.level == narrate.LevelUnread {
 			empty = narrate.LevelUnread
 		}
-		note, path := l.empty, ""
-		if rest, ok := strings.CutPrefix(note, "not read: "); ok {
-			note, path = "not read: ", visible.Escape(rest)
-		}
-		out := []string{head + st.Level(empty).Render(ui.CutPath(visible.Escape(note), path, max(w-labels-4, 1)))}
+		out := []string{head + st.Level(empty).Render(ui.CutPath(visible.Escape(l.empty), visible.Escape(l.readError), max(w-labels-4, 1)))}
 		if double {
 			out = append(out, strings.Repeat(" ", labels+4)+s.chart.signs(l, -1, st))
 		}

@@ -30,7 +30,7 @@ func lanesOf(p *incident.Partition) []lane {
 		l.level = copyLevel(p, c)
 		switch {
 		case c.Err != nil:
-			l.empty = "not read: " + c.Err.Error()
+			l.empty, l.readError = "not read: ", c.Err.Error()
 			continue
 		case c.Log == nil:
 			l.empty = "not read"
