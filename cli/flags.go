@@ -99,6 +99,7 @@ type judgeOptions struct {
 	acksComplete     bool
 	serverLogs       input.ServerLogFlag
 	serverLogZone    string
+	unfilteredLogs   bool // --topic and --partition do not select the lines of server logs
 	all              bool
 	failOn           severityFlag
 }
@@ -189,7 +190,11 @@ func (o *judgeOptions) readServerLogs(cmd *cobra.Command) ([]*serverlog.File, er
 	if cmd.Flags().Changed("server-log-zone") && len(o.serverLogs) == 0 {
 		return nil, exit.Usagef("--server-log-zone needs --server-log FILE")
 	}
-	return input.ReadServerLogs(cmd.Context(), appOf(cmd), o.serverLogs, serverlog.Options{Zone: zone, Match: selectionOf(cmd)})
+	opt := serverlog.Options{Zone: zone}
+	if !o.unfilteredLogs {
+		opt.Match = selectionOf(cmd)
+	}
+	return input.ReadServerLogs(cmd.Context(), appOf(cmd), o.serverLogs, opt)
 }
 
 // selectionOf is what --topic and --partition of a command select.

@@ -14,6 +14,7 @@ import (
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
 	"kafsck/internal/input"
+	"kafsck/internal/outfile"
 	"kafsck/internal/parse"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
@@ -22,7 +23,8 @@ import (
 
 type groupsOptions struct {
 	input   input.Options
-	leaders leaderFlag
+	judge   judgeOptions
+	out     string
 	groups  input.Patterns
 	asOf    asOfFlag
 	members bool
@@ -65,33 +67,35 @@ func (f *asOfFlag) Set(s string) error {
 }
 
 func newGroupsCommand(a *console.App) *cobra.Command {
-	o := &groupsOptions{asOf: asOfFlag{partition: -1}}
+	o := &groupsOptions{asOf: asOfFlag{partition: -1}, judge: judgeOptions{unfilteredLogs: true}}
 	cmd := &cobra.Command{
 		Use:   "groups PATH...",
 		Short: "Show consumer groups and whether their positions still fit the logs",
-		Long: `Show the groups recorded in __consumer_offsets: committed positions, members,
-generation or epoch, protocol and state, for classic, KIP-848, share and streams
-groups. Each position is compared with its log: the lag, whether it is beyond the
-log end or below the log start, and whether the records below it were truncated
-and replaced. A transactional commit counts only after its COMMIT marker.
+		Long: `Show classic, KIP-848, share and streams groups with their positions, members and
+state, from __consumer_offsets and __share_group_state. Each position is compared
+with its log and with the records that the log has lost: what the group will skip
+or read twice, what stops it, and the reset that prevents a skip. If commits may
+themselves be gone, the answer is UNDETERMINED.
 
 --as-of shows the positions at a time, or before an offset in __consumer_offsets.
 The logs are always taken as they are now. --topic and --partition select
-positions, not inputs.
+positions, not inputs. A transactional commit counts only after its COMMIT marker.
 
 Only records that survived compaction are visible, and only in the partitions of
 __consumer_offsets among the inputs; the hash of its name assigns a group to one
 of them. Only a running coordinator knows whether a member is still alive.` + pathHelp + exitHelp(
-			"0  done",
-			"1  a position lies beyond the log end, or above records that were replaced, or a group had read lost records",
-			"2  something could not be read, no partition of __consumer_offsets is among the inputs, or not the one in which the",
-			"   group asked for lives (3: both)"),
+			"0  no group is affected",
+			"1  a group skips records, reads some twice, is stopped by the log or had read lost records; or commits were lost",
+			"2  commits may be gone, something could not be read, or the group's partition of __consumer_offsets is not among",
+			"   the inputs (3: both)",
+			"4  refused: the --out directory exists or lies below a PATH"),
 		Example: `  kafsck groups copies/
   kafsck groups --group billing copies/
+  kafsck groups --server-log logs/ --out resets copies/
   kafsck groups --topic orders --members copies/broker-1 copies/broker-2
   kafsck groups --group billing --as-of 2026-11-30T01:52:00Z copies/`,
 		Args: needPaths,
-		RunE: func(cmd *cobra.Command, args []string) error { return runGroups(cmd.Context(), a, cmd, args, o) },
+		RunE: judging(a, &o.input, &o.judge, o, groupsCase),
 	}
 	f := cmd.Flags()
 	addInputFlags(&o.input, f)
@@ -99,31 +103,34 @@ of them. Only a running coordinator knows whether a member is still alive.` + pa
 	f.Var(&o.asOf, "as-of", "positions as of a time, or as of an offset in __consumer_offsets")
 	f.BoolVar(&o.members, "members", false, "each member with what it is assigned")
 	f.BoolVar(&o.all, "all", false, "every group and position in full, deleted positions too")
-	f.Var(&o.leaders, "leader", "take this broker as the leader, whatever the metadata say, such as orders-0=2 (repeatable)")
+	f.StringVar(&o.out, "out", "", "write a script with all resets, and the files that it reads, to the new `DIR`")
+	o.judge.addFlags(f)
+	o.judge.addGradeFlags(f)
 	addFullFlag(cmd)
 	return cmd
 }
 
-func runGroups(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *groupsOptions) error {
-	c, err := input.Discover(a, args, o.input.Brokers)
-	if err != nil {
-		return err
-	}
-	return groupsCase(ctx, a, cmd, c, args, o)
-}
-
 // groupsCase runs the verb on discovered inputs.
-func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *groupsOptions) error {
+func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *groupsOptions, opt incident.Options) error {
 	// --topic and --partition choose positions: the directories of other topics do not matter,
 	// and __consumer_offsets always does.
 	in := input.Options{Brokers: o.input.Brokers}
-	s, err := openCase(a, cmd, c, args, &in, incident.Options{Leaders: o.leaders})
+	s, err := openCase(a, cmd, c, args, &in, opt)
 	if err != nil {
 		return err
 	}
 	defer s.close()
 	s.scope.HotCopies, s.paths.Proof = s.inc.HotCopies, len(o.input.Partitions) > 0
-	g := s.inc.GroupsAsOf(ctx, o.asOf.moment)
+	var dir *outfile.Dir
+	if o.out != "" {
+		if dir, err = console.CreateDir(o.out, args); err != nil {
+			return err
+		}
+		defer dir.Discard()
+	}
+	// Set after opening, where it would make an error of every partition that was not copied.
+	s.inc = s.inc.With(func(opt *incident.Options) { opt.Compare, opt.Transactions = true, true })
+	g := o.read(ctx, s.inc)
 	if ctx.Err() != nil {
 		return exit.ErrInterrupted
 	}
@@ -139,16 +146,18 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	if err := o.onePartition(views); err != nil {
 		return err
 	}
-	failed := g.Errors
+	failed := slices.Concat(g.Errors, g.Shares.Errors)
 	s.scope.Errors += len(failed)
-	for _, p := range g.Partitions {
-		p.Story.Errors = nil // counted among g.Errors
-		s.scope.Add(p.Story, verdict.AbsentBrokers(p.Story))
-	}
-	for p := range s.inc.Logs(ctx, views.Wants()) {
+	var gaps []incident.CommitGap
+	for p := range s.inc.MeetGroups(ctx, views) {
+		p.Errors = slices.DeleteFunc(p.Errors, func(e logdir.PathError) bool {
+			return slices.ContainsFunc(failed, func(known logdir.PathError) bool { return known.Path == e.Path })
+		})
 		s.scope.Add(p, verdict.AbsentBrokers(p))
-		views.Meet(p)
-		failed = slices.Concat(failed, p.Errors)
+		failed = append(failed, p.Errors...)
+		if gap, ok := incident.CommitGapIn(p); ok && o.concerns(gap, g, views) {
+			gaps = append(gaps, gap)
+		}
 	}
 	if len(failed) > 0 {
 		a.Fail(exit.Incomplete)
@@ -166,9 +175,14 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 		}
 		s.notUsed(o.groups.Unmatched("--group", found))
 	}
-	a.Fail(verdict.GroupsStatus(g, views))
-	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: missing,
+	a.Fail(verdict.GroupsStatus(g, views, gaps))
+	x := &report.Groups{Paths: s.paths, Scope: &s.scope, Groups: g, Views: views, Clusters: len(s.inc.Clusters), Homeless: missing, Gaps: gaps, Out: o.out,
 		AsOf: o.asOf.text, Members: o.members, All: o.all || s.paths.Full, Chosen: len(o.groups) > 0}
+	if dir != nil {
+		if err := writeElectionFiles(dir, x.Files()); err != nil {
+			return err
+		}
+	}
 	switch {
 	case a.JSON:
 		j := a.JSONWriter("groups")
@@ -186,6 +200,22 @@ func groupsCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	a.ComplainAll(failed)
 	return finishError(ctx, err)
 }
+
+// read returns the groups at the moment asked for. Those at the end are shared with the search for losses.
+func (o *groupsOptions) read(ctx context.Context, inc *incident.Incident) *incident.Groups {
+	if o.asOf.text == "" {
+		return inc.Groups(ctx)
+	}
+	return inc.GroupsAsOf(ctx, o.asOf.moment)
+}
+
+// concerns reports whether a gap may hold commits of the groups asked for. Any gap may, unless they are named
+// one by one.
+func (o *groupsOptions) concerns(gap incident.CommitGap, g *incident.Groups, views incident.GroupViews) bool {
+	return len(o.groups) == 0 || slices.ContainsFunc(o.groups, func(name string) bool { return isPattern(name) || g.MayKeep(gap, name, views) })
+}
+
+func isPattern(name string) bool { return strings.ContainsAny(name, `*?[\,`) }
 
 func (o *groupsOptions) filter() incident.GroupFilter {
 	f := incident.GroupFilter{OffsetsPartition: o.asOf.partition}
@@ -217,7 +247,7 @@ func (o *groupsOptions) onePartition(views incident.GroupViews) error {
 func (o *groupsOptions) missingGroups(inc *incident.Incident, g *incident.Groups, views incident.GroupViews) []string {
 	var out []string
 	for _, name := range o.groups {
-		if strings.ContainsAny(name, `*?[\,`) || slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Group == name }) {
+		if isPattern(name) || slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Group == name }) {
 			continue
 		}
 		for _, cl := range inc.Clusters {

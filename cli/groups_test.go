@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/incident"
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
 	"kafsck/internal/fixture"
@@ -36,7 +37,7 @@ func groupsOf(t *testing.T, fsys rofs.FS, json bool, o *groupsOptions) (code int
 		o = &groupsOptions{asOf: asOfFlag{partition: -1}}
 	}
 	code = guard(a, func() int {
-		if err := groupsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o); err != nil {
+		if err := groupsCase(context.Background(), a, &cobra.Command{}, c, []string{"x"}, o, incident.Options{}); err != nil {
 			return reportError(a, err)
 		}
 		return a.Bits

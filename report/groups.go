@@ -1,9 +1,11 @@
 package report
 
 import (
+	"slices"
 	"unicode/utf8"
 
 	"kafsck/incident"
+	"kafsck/internaltopic"
 	"kafsck/report/internal/clients"
 )
 
@@ -30,6 +32,27 @@ type undecodedRecordsLine struct {
 	Offset    int64    `json:"offset"`
 	Broker    brokerID `json:"broker"`
 	File      string   `json:"file"`
+}
+
+type commitGapLine struct {
+	Type      string  `json:"type"`
+	Cluster   *string `json:"cluster"`
+	Partition string  `json:"partition"`
+	Cause     string  `json:"cause"`
+	Held      bool    `json:"held"`
+}
+
+type skipLine struct {
+	Outcome string `json:"outcome"`
+	From    int64  `json:"from"`
+	To      int64  `json:"to"`
+}
+
+type stopLine struct {
+	Cause    string   `json:"cause"`
+	From     int64    `json:"from"`
+	To       int64    `json:"to"`
+	IntactOn brokerID `json:"intactOn"`
 }
 
 type memberLine struct {
@@ -105,12 +128,21 @@ type groupOffsetLine struct {
 	RecordOffset     int64    `json:"recordOffset"`
 	Broker           brokerID `json:"broker"`
 	File             string   `json:"file"`
+
+	Share          bool      `json:"share,omitempty"`
+	Skip           *skipLine `json:"skip,omitempty"`
+	ReadAgainTo    int64     `json:"readAgainTo,omitempty"`
+	Stop           *stopLine `json:"stop,omitempty"`
+	ResetTo        *int64    `json:"resetTo,omitempty"`
+	OnlyMarkers    bool      `json:"onlyMarkers,omitempty"`
+	HistoryGone    bool      `json:"historyGone,omitempty"`
+	ShortestLogEnd *int64    `json:"shortestLogEnd,omitempty"`
 }
 
 // Groups writes where the answer was read, what could not be decoded, and each group with
 // its positions.
 func (j *JSON) Groups(t *Groups) {
-	for _, p := range t.Groups.Partitions {
+	for _, p := range slices.Concat(t.Groups.Partitions, t.Groups.Shares.Partitions) {
 		l := offsetsSourceLine{Type: "offsets-source", Partition: p.Name(), TopicID: text(p.TopicID), Why: p.Why, Copies: len(p.Copies)}
 		if c := p.From; c != nil {
 			state := string(c.State)
@@ -119,8 +151,13 @@ func (j *JSON) Groups(t *Groups) {
 		}
 		j.Line(l)
 	}
-	for _, u := range t.Groups.Undecoded {
-		j.Line(undecodedRecordsLine{"undecoded-records", u.Reason, u.Count, clients.OffsetsPartition(u.First.Partition), u.First.Offset, brokerOf(u.First.Broker), u.First.File})
+	for _, topic := range t.Topics() {
+		for _, u := range topic.Undecoded {
+			j.Line(undecodedRecordsLine{"undecoded-records", u.Reason, u.Count, clients.PartitionName(topic.Topic.String(), u.First.Partition), u.First.Offset, brokerOf(u.First.Broker), u.First.File})
+		}
+	}
+	for _, g := range t.Gaps {
+		j.Line(commitGapLine{"commit-gap", text(g.Cluster.ID), clients.PartitionName(g.Topic.String(), g.Partition), string(g.Cause), g.Held})
 	}
 	for _, v := range t.Views {
 		j.group(v)
@@ -189,7 +226,26 @@ func positionOf(v *incident.GroupView, p *incident.GroupPosition) groupOffsetLin
 		l.EpochRead, l.EpochByTime = atLeast0(m.Epoch), m.ByTime
 	}
 	if m.From >= 0 {
-		l.From, l.To = &m.From, &p.Offset
+		l.From, l.To = &m.From, new(p.Reach())
+	}
+	l.ReadAgainTo, l.OnlyMarkers, l.HistoryGone = m.AgainTo, m.OnlyMarkers, m.HistoryGone
+	if m.BeyondShortest {
+		l.ShortestLogEnd = &m.ShortestEnd
+	}
+	if p.Share {
+		l.Share, l.OffsetsPartition = true, clients.PartitionName(internaltopic.ShareGroupState.String(), p.OffsetsPartition)
+	}
+	if m.Skip != incident.NoSkip {
+		l.Skip = &skipLine{string(m.Skip), m.SkipFrom, m.SkipTo}
+	}
+	if s := m.Stop; s.Cause != "" {
+		l.Stop = &stopLine{Cause: string(s.Cause), From: s.From, To: s.To}
+		if s.IntactOn.Name != "" {
+			l.Stop.IntactOn = brokerOf(s.IntactOn)
+		}
+	}
+	if offset, ok := p.Reset(); ok {
+		l.ResetTo = &offset
 	}
 	return l
 }

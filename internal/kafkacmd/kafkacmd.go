@@ -70,11 +70,6 @@ func Transactions(subcommand, topic string, partition int32) []string {
 	return tool("kafka-transactions.sh", true, subcommand, "--topic", topic, "--partition", fmt.Sprint(partition))
 }
 
-// ResetOffset previews moving a group's position in a partition.
-func ResetOffset(group, topic string, partition int32, offset int64) []string {
-	return tool("kafka-consumer-groups.sh", true, "--group", group, "--topic", fmt.Sprintf("%s:%d", topic, partition), "--reset-offsets", "--to-offset", fmt.Sprint(offset), "--dry-run")
-}
-
 // Format writes a missing meta.properties and leaves the node's other disks alone. A controller
 // of a dynamic quorum must join the existing voters: --standalone would found a second quorum.
 func Format(clusterID string, dynamicVoter bool) []string {

@@ -44,12 +44,6 @@ func EpochsStatus(e *incident.Epochs) Status {
 		slices.ContainsFunc(e.Pairs, func(p incident.EpochPair) bool { return p.Parted }), false)
 }
 
-// GroupsStatus is Problem if a group cannot resume or had read lost records, and Incomplete if no commits could be read at all.
-func GroupsStatus(g *incident.Groups, views incident.GroupViews) Status {
-	return StatusOf(slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Harmed()+v.ReadLost() > 0 }),
-		!slices.ContainsFunc(g.Partitions, func(p *incident.InternalPartition) bool { return p.From != nil }))
-}
-
 // StartStatus is the status of a predicted start.
 func StartStatus(e StartEffects) Status { return StatusOf(e.Findings(), e.Incomplete()) }
 

@@ -17,6 +17,9 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 	if len(losses) == 0 || j.inc.Options.DivergencesOnly {
 		return
 	}
+	if slices.Contains(model.InternalTopics, j.p.Topic) {
+		return
+	}
 	list := j.PlacedCommits()
 	if why := j.groupsUnknown(); why != "" {
 		for i := range losses {
@@ -30,15 +33,15 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 			}
 		}
 	}()
-	if len(list) == 0 {
-		return
+	if leader == nil && j.p.PendingCrash() != nil {
+		leader = j.p.LossBaseline()
 	}
+	readers := j.topics.Groups(j.ctx).ReadersOf(j.p, leader, losses)
 	now := map[string]topics.Commit{}
-	for _, c := range j.topics.Groups(j.ctx).Positions(j.p.Topic, j.p.Number) {
-		if c.BelongsTo(j.p) {
-			now[c.Group] = c
-		}
+	for _, c := range readers.Positions() {
+		now[c.Group] = c
 	}
+	shares := readers.ShareStates()
 	for i := range losses {
 		l := &losses[i]
 		if l.From == nil {
@@ -51,13 +54,18 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 				read[c.Group] = max(read[c.Group], c.Offset)
 			}
 		}
+		for k := range shares {
+			if c := &shares[k]; c.Reach() > *l.From && OnHistoryOf(losses, l, c.LeaderEpoch) {
+				read[c.Group] = max(read[c.Group], c.Reach())
+			}
+		}
 		for group, to := range read {
 			if l.To != nil {
 				to = min(to, *l.To)
 			}
 			g := model.GroupLoss{Group: group, Read: to, Position: -1, CommitMs: -1, LeaderEpoch: -1, Meets: model.MeetsReset, GapFrom: -1}
-			if c, ok := now[group]; ok {
-				m := topics.MeetUnder(&c, j.p, leader)
+			if c, ok := now[group]; ok && c.Rules {
+				m := readers.Meet(&c)
 				if m.Kind == topics.InLog && c.LeaderEpoch > newestKnownEpoch(j.p) {
 					m.Kind, m.Why = topics.MeetingUnknown, fmt.Sprintf("its position carries leader epoch %d, which no log and no metadata here know", c.LeaderEpoch)
 				}
@@ -109,15 +117,17 @@ func setOutcome(g *model.GroupLoss, l *model.Loss, c *topics.Commit, m topics.Me
 	g.Position, g.CommitMs, g.LeaderEpoch = c.Offset, c.CommitMs, c.LeaderEpoch
 	g.LogEnd = m.LogEnd
 	switch {
-	case m.Kind == topics.BeyondEnd && c.LeaderEpoch < 0, m.Kind == topics.BelowStart:
+	case m.Kind == topics.BeyondEnd && c.LeaderEpoch < 0 && !c.Share, m.Kind == topics.BelowStart:
 		g.Meets = model.MeetsReset
-	case m.Kind == topics.BeyondEnd, m.Kind == topics.Replaced && c.LeaderEpoch >= 0:
+	case c.Checked() && (m.Kind == topics.BeyondEnd || m.Kind == topics.Replaced):
 		g.Meets, g.GapFrom = model.MeetsTruncation, m.From
-	case m.Kind == topics.Replaced:
-		g.Meets, g.GapFrom = model.MeetsGap, m.From
+	case m.Skip == topics.WillSkip, m.Skip == topics.HasSkipped:
+		g.Meets, g.GapFrom, g.GapTo = model.MeetsGap, m.SkipFrom, m.SkipTo
+	case m.Skip == topics.MayHaveSkipped:
+		g.Meets, g.Why = model.MeetsNothing, "it may have skipped the new records at "+words.Offsets(m.SkipFrom, m.SkipTo)
 	case m.Kind == topics.InLog && c.Offset <= *l.From:
 		g.Meets = model.MeetsAgain
-	case m.Kind == topics.InLog:
+	case m.Kind == topics.InLog, m.Kind == topics.LostEpoch:
 		g.Meets = model.MeetsNothing
 	default:
 		g.Meets, g.Why = model.MeetsUnknown, m.Why
@@ -127,9 +137,6 @@ func setOutcome(g *model.GroupLoss, l *model.Loss, c *topics.Commit, m topics.Me
 // groupsUnknown says what is not known of the groups that had read lost records, ""
 // if all that __consumer_offsets could say is there.
 func (j *Finder) groupsUnknown() string {
-	if slices.Contains(model.InternalTopics, j.p.Topic) {
-		return ""
-	}
 	g := j.topics.Groups(j.ctx)
 	copies, skipped := 0, int64(0)
 	for _, p := range g.Partitions {

@@ -80,7 +80,9 @@ type GroupLoss struct {
 	Meets       Meets
 	// LogEnd is the leader's. GapFrom is the offset of the fork below Position, or -1.
 	LogEnd, GapFrom int64
-	Why             string // MeetsUnknown: why
+	// GapTo is the end of the new records that it skips, with MeetsGap; 0 means Position.
+	GapTo int64
+	Why   string // MeetsUnknown: why; MeetsNothing: a doubt, if any
 }
 
 // Meets says what a group that had read lost records meets when it comes back.

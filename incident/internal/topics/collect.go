@@ -20,7 +20,9 @@ func (t *Source) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
 	b.g.InternalTopic = r.read(ctx)
 	g := b.g
 	g.store.settleAll()
-	g.nameTopics(t.Inputs)
+	names := g.topicNames(t.Inputs)
+	g.nameAssignedTopics(names)
+	g.readShares(ctx, t, names)
 	g.Thinned, g.ThinnedMs = g.store.thinned, g.store.thinnedMs
 	slices.SortFunc(g.States, func(a, b *GroupState) int {
 		return cmp.Or(strings.Compare(a.Cluster.ID, b.Cluster.ID), strings.Compare(a.Group, b.Group), cmp.Compare(a.Partition, b.Partition))
@@ -28,9 +30,9 @@ func (t *Source) GroupsAsOf(ctx context.Context, asOf AsOf) *Groups {
 	return g
 }
 
-// nameTopics gives the topics in members' assignments their names, which the newer groups
-// know by id: from the metadata, the directories and the commits.
-func (g *Groups) nameTopics(inc *model.Inputs) {
+// topicNames finds the names of topics, which the newer groups know by id, in the metadata, the directories
+// and the commits.
+func (g *Groups) topicNames(inc *model.Inputs) map[wire.UUID]string {
 	names := map[wire.UUID]string{}
 	for _, r := range g.store.positions {
 		names[g.store.ids[r.id]] = g.store.names.text(g.store.keys[r.key].topic)
@@ -48,6 +50,10 @@ func (g *Groups) nameTopics(inc *model.Inputs) {
 		}
 	}
 	delete(names, wire.UUID{})
+	return names
+}
+
+func (g *Groups) nameAssignedTopics(names map[wire.UUID]string) {
 	for _, s := range g.States {
 		for i := range s.Members {
 			for k := range s.Members[i].Assigned {

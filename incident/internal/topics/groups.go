@@ -30,6 +30,12 @@ type Commit struct {
 	CommitMs, ExpireMs int64
 	Deleted            bool
 
+	// Share marks the state of a share group, from __share_group_state. Offset is then its start offset, and
+	// LeaderEpoch that of the leader that wrote the state. DoneTo is the end of the highest range that it has
+	// acknowledged, which may lie above the start offset.
+	Share  bool
+	DoneTo int64
+
 	// Transactional: sent in a transaction of ProducerID, and counts only after its COMMIT marker, which
 	// stands at MarkerOffset of the same partition. Pending: there is no marker.
 	Transactional bool
@@ -106,7 +112,13 @@ type Groups struct {
 	Thinned   int64
 	ThinnedMs int64
 
-	store *commitStore
+	// Shares is what was read of __share_group_state.
+	Shares InternalTopic
+
+	store      *commitStore
+	shares     map[nameAndNumber][]Commit // oldest first
+	others     map[nameAndNumber][]Commit // see otherPositions
+	othersOnce sync.Once
 }
 
 // Cache holds what is read of internal topics, once for each Incident.

@@ -27,6 +27,12 @@ const (
 	// consumer notices (KIP-320, clients since 2.3); without one it goes on and never reads
 	// the new records [From, Offset).
 	Replaced MeetingKind = "replaced"
+	// LostEpoch: within the log, but the commit is from a leader epoch whose records the log does not have. No
+	// client notices, because the log goes on beyond the position under an earlier epoch.
+	LostEpoch MeetingKind = "lost-epoch"
+	// CommitLost: the group has no position, because all its commits for the partition were lost. The position
+	// shown is the last of these, from another copy.
+	CommitLost MeetingKind = "commit-lost"
 	// OtherTopic: the commit is for another topic id: the topic was deleted and made anew.
 	OtherTopic MeetingKind = "other-topic"
 	// MeetingUnknown: see Why.
@@ -46,8 +52,8 @@ type Meeting struct {
 	// but follows from the time of the commit and the elections in the metadata.
 	Epoch  int32
 	ByTime bool
-	// Broker is whose log it is, and Basis how that is known: "ruling", "guess", or "longest" where there is
-	// no leader and all live copies agree on Kind.
+	// Broker is whose log it is, and Basis how that is known: "ruling", "guess", "longest" where there is
+	// no leader and all copies that may lead agree on Kind, or "extended": see extendedLog.
 	Broker model.BrokerRef
 	Basis  string
 	Why    string // Unknown: why
@@ -55,34 +61,50 @@ type Meeting struct {
 	// were lost, and it has resumed since. Both are 0 otherwise.
 	LostFrom, LostTo int64
 	Absent           bool // Unknown: no copy of the partition is among the inputs
+
+	// Skip says whether the group misses the offsets [SkipFrom, SkipTo) of the leader's log.
+	Skip             Skip
+	SkipFrom, SkipTo int64
+	// ResetMs is a time whose first record lies at or before GroupPosition.Reset, for tools that cannot reset
+	// a share group to an offset; 0 means the start of the log.
+	ResetMs int64
+	// AgainTo, if above 0: the group had already read from its position up to there, and reads that again.
+	AgainTo int64
+	// Stop is the first obstacle that the group runs into.
+	Stop Stop
+	// OnlyMarkers: the lag consists of transaction markers, so nothing is unread.
+	OnlyMarkers bool
+	// HistoryGone: the partition lost records, and the group's commits from that time have been cleaned up.
+	HistoryGone bool
+	// NoCommitSinceFork: the position is older than a loss. A consumer that kept running may be further.
+	NoCommitSinceFork bool
+	// BeyondShortest: after a crash, Kafka may elect a replica that ends at ShortestEnd, before the position.
+	BeyondShortest bool
+	ShortestEnd    int64
+
+	// sharedTo, if Harmful: up to here the group has certainly read the same records as the log has.
+	sharedTo int64
 }
 
-// Harmful reports whether the group is reset or misses records.
-func (m *Meeting) Harmful() bool { return m.Kind == BeyondEnd || m.Kind == Replaced }
+// Harmful reports whether the position does not belong to the log, so that the group is reset, misses records
+// or reads some twice.
+func (m *Meeting) Harmful() bool {
+	return m.Kind == BeyondEnd || m.Kind == Replaced || m.Kind == LostEpoch || m.Kind == CommitLost
+}
 
 // ReadLost reports whether the group had read records that were lost, and has resumed since.
 func (m *Meeting) ReadLost() bool { return m.LostFrom < m.LostTo }
 
-// addLostReads looks among a group's commits for earlier ones on a fork that the leader's log has left.
-func (m *Meeting) addLostReads(now *Commit, history []Commit, p *model.Partition) {
-	for i := range history {
-		c := &history[i]
-		if c.Deleted || c.Pending || c.AtMs >= now.AtMs || !c.BelongsTo(p) || RecreatedSince(p, c) {
-			continue
-		}
-		then := c.Meet(p)
-		if !then.Harmful() || then.Epoch < 0 || then.Epoch >= p.LatestEpoch() {
-			continue
-		}
-		// Without an epoch in the commit, clocks that differ would look the same.
-		if then.ByTime && !slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && x.LeaderEpoch > then.Epoch }) {
-			continue
-		}
-		if c.Offset > m.LostTo {
-			m.LostFrom, m.LostTo = then.From, c.Offset
-		}
-	}
+// Affected reports whether something is known to be wrong with the position, or with what the group has read.
+func (m *Meeting) Affected() bool {
+	return m.Harmful() || m.ReadLost() || m.Skip != NoSkip || m.AgainTo > 0 || m.Stop.Cause != "" || m.BeyondShortest
 }
+
+// Settled reports whether the log is the one that will lead, so that no choice of a leader changes the answer.
+func (m *Meeting) Settled() bool { return m.Basis == "ruling" || m.Basis == "extended" }
+
+// Reach is the end of what the group has finished with.
+func (c *Commit) Reach() int64 { return max(c.Offset, c.DoneTo) }
 
 // RecreatedSince reports whether a commit without topic id is older than the topic that has its name now.
 func RecreatedSince(p *model.Partition, c *Commit) bool {
@@ -110,6 +132,13 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 	case !p.Ruling.Judged:
 		m.Why = p.Ruling.Reason
 		return m
+	case extendedLog(p) != nil:
+		m.Basis = "extended"
+		c.locateIn(extendedLog(p), p, &m)
+		if short := p.LossBaseline(); short != nil && short.Log.LogEndOffset < min(c.Reach(), m.LogEnd) {
+			m.ShortestEnd, m.BeyondShortest = short.Log.LogEndOffset, true
+		}
+		return m
 	case p.Ruling.LeaderCopy != nil:
 		m.Basis = "ruling"
 		if p.Ruling.Guess {
@@ -119,7 +148,7 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 		return m
 	}
 	var all []Meeting
-	for _, l := range p.Live() {
+	for _, l := range mayLead(p) {
 		if !l.Readable() {
 			m.Why = fmt.Sprintf("there is no leader, and broker %s's copy could not be read", l.Broker.Name)
 			return m
@@ -146,6 +175,31 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 	return best
 }
 
+// extendedLog is the log that every replica has once a repair has extended them. It is nil unless all in-sync
+// replicas have crashed and none has led since.
+func extendedLog(p *model.Partition) (longest *model.Copy) {
+	crash := p.PendingCrash()
+	if crash == nil || crash.End == nil {
+		return nil
+	}
+	for _, c := range p.ReadableLive() {
+		if c.Log.LogEndOffset == *crash.End && (longest == nil || c == p.Ruling.LeaderCopy || c.Log.Lineage.Latest() > longest.Log.Lineage.Latest()) {
+			longest = c
+		}
+	}
+	return longest
+}
+
+// mayLead are the replicas that Kafka elects by itself in a partition without a leader, or all replicas if
+// none of those is among the inputs.
+func mayLead(p *model.Partition) []*model.Copy {
+	eligible := slices.DeleteFunc(p.Live(), func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(p.Ruling.Eligible, c.Broker.ID) })
+	if len(eligible) == 0 {
+		return p.Live()
+	}
+	return eligible
+}
+
 // MeetUnder looks where the commit's position lies if a copy of p leads; leader nil: see Meet.
 func MeetUnder(c *Commit, p *model.Partition, leader *model.Copy) Meeting {
 	if leader == nil || !c.BelongsTo(p) {
@@ -161,17 +215,19 @@ func (c *Commit) locateIn(l *model.Copy, p *model.Partition, m *Meeting) {
 	m.Broker, m.LogStart, m.LogEnd = l.Broker, l.Log.LogStartOffset, l.Log.LogEndOffset
 	m.Lag = m.LogEnd - c.Offset
 	m.Epoch, m.ByTime = c.epochRead(p)
-	if m.Epoch >= 0 && c.Offset > 0 {
-		if left, ok := epoch.StartAtOrAfter(l.Log.Lineage, l.Log.Checkpoint, m.Epoch+1); ok && left < c.Offset {
+	reach := c.Reach()
+	if m.Epoch >= 0 && reach > 0 {
+		if left, ok := model.StartAtOrAfter(l, m.Epoch+1); ok && left < reach {
 			m.From = left
 		}
 	}
+	branch, exact, branched := c.branchPoint(l, p, m.Epoch)
 	switch {
-	case c.Offset > m.LogEnd && m.From < 0 && l.Hot() && l.End == model.EndGrowing:
+	case reach > m.LogEnd && m.From < 0 && l.Hot() && l.End == model.EndGrowing:
 		m.Kind, m.Lag = InLog, -1 // the log was copied before the commit
-	case c.Offset > m.LogEnd && m.From < 0 && l.Hot() && l.End == model.EndUncertain:
+	case reach > m.LogEnd && m.From < 0 && l.Hot() && l.End == model.EndUncertain:
 		m.Kind, m.Lag, m.Why = MeetingUnknown, -1, "the log may have been copied before the group committed this position"
-	case c.Offset > m.LogEnd:
+	case reach > m.LogEnd:
 		m.Kind, m.Lag = BeyondEnd, -1
 		if m.From < 0 || m.From > m.LogEnd {
 			m.From = m.LogEnd
@@ -180,9 +236,43 @@ func (c *Commit) locateIn(l *model.Copy, p *model.Partition, m *Meeting) {
 		m.Kind, m.From = BelowStart, -1
 	case m.From >= 0:
 		m.Kind = Replaced
+	case branched && branch < reach:
+		m.Kind, m.From, m.sharedTo = LostEpoch, reach-1, branch
+		if exact {
+			m.From = branch
+		}
+		return
 	default:
 		m.Kind = InLog
 	}
+	if m.sharedTo = m.From; exact {
+		m.sharedTo = min(m.From, branch)
+	}
+}
+
+// branchPoint finds out whether epoch e was written on a branch that left l in the middle of an earlier epoch.
+// That happens when a second unclean election returns to the first leader. Unless a copy of that branch shows
+// the exact offset, at is the lowest possible one.
+func (c *Commit) branchPoint(l *model.Copy, p *model.Partition, e int32) (at int64, exact, ok bool) {
+	if e <= 0 || l.Log.Lineage.Has(e) {
+		return 0, false, false
+	}
+	for _, other := range p.Copies {
+		if other.Readable() && other.Log.Lineage.Has(e) {
+			if met := epoch.Meet(l.Log.Lineage, other.Log.Lineage); met.Parted && met.Epochs[0] < e && met.Epochs[1] <= e {
+				return met.Offset, true, true
+			}
+		}
+	}
+	i := slices.IndexFunc(l.Log.Lineage, func(r epoch.Range) bool { return r.From < c.Reach() && c.Reach() <= r.To })
+	if i < 0 || l.Log.Lineage[i].Epoch < 0 || l.Log.Lineage[i].Epoch > e {
+		return 0, false, false
+	}
+	run := l.Log.Lineage[i]
+	// The epoch of a share group, or one known by its time, may just be one in which nothing was written.
+	left := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.Unclean && run.Epoch < x.LeaderEpoch && x.LeaderEpoch <= e })
+	unrecorded := c.Checked() && c.Offset < run.To && e < l.Log.LatestEpoch() && (len(p.Changes) == 0 || p.Changes[0].LeaderEpoch > e)
+	return max(run.From, l.Log.LogStartOffset), false, left && uncleanAfter(p, e) || unrecorded
 }
 
 // epochRead is the leader epoch of the last record that the group had read: by the commit,

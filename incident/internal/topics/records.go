@@ -26,6 +26,7 @@ type internalScan struct {
 
 	rec    internalRecord
 	lastMs int64
+	next   int64 // the offset after the last record
 
 	undecoded map[string]*Undecoded
 }
@@ -122,7 +123,7 @@ func (s *internalScan) records(v *batch.Header, position int64, records iter.Seq
 			ok = false
 			break
 		}
-		s.lastMs = max(s.lastMs, rec.Timestamp)
+		s.advance(rec.Offset, rec.Timestamp)
 		if c.Type == batch.ControlAbort || c.Type == batch.ControlCommit {
 			s.to.marker(v.ProducerID, c.Type == batch.ControlCommit, rec.Offset, s.lastMs)
 		}
@@ -132,13 +133,21 @@ func (s *internalScan) records(v *batch.Header, position int64, records iter.Seq
 	}
 }
 
+// advance notes the offset and the time of a record.
+func (s *internalScan) advance(offset, ms int64) {
+	if s.lastMs = max(s.lastMs, ms); offset > s.next {
+		s.ic.CompleteSinceMs = s.lastMs
+	}
+	s.next = offset + 1
+}
+
 func (s *internalScan) record(rec *batch.Record, epoch int32, producerID int64, transactional bool) {
 	r := &s.rec
 	r.offset, r.timeMs, r.epoch, r.producerID, r.transactional = rec.Offset, rec.Timestamp, epoch, producerID, transactional
 	if r.timeMs < 0 {
 		r.timeMs = s.lastMs
 	}
-	s.lastMs = max(s.lastMs, r.timeMs)
+	s.advance(r.offset, r.timeMs)
 	r.file = s.file
 	if c, ok := s.to.(*groupCollector); ok && c.repeat(rec.Key, rec.Value, r) {
 		return

@@ -63,6 +63,9 @@ type InternalCopy struct {
 	LogStartOffset, LogEndOffset int64
 	// NewestMs is the largest timestamp in it, ms; -1 none.
 	NewestMs int64
+	// CompleteSinceMs is the time of the first record after the last offset that compaction or retention has
+	// removed; 0 if none was removed.
+	CompleteSinceMs int64
 	// Skipped counts batches and stretches of bytes that could not be used: a wrong CRC, no
 	// batch, records that cannot be decoded. SkippedAt names the first: file and position.
 	Skipped   int64
@@ -208,7 +211,7 @@ func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs)
 			ic.LogStartOffset, ic.LogEndOffset = c.Log.LogStartOffset, c.Log.LogEndOffset
 		}
 		if c == from && early != nil {
-			ic.Skipped, ic.SkippedAt = early.ic.Skipped, early.ic.SkippedAt
+			ic.Skipped, ic.SkippedAt, ic.CompleteSinceMs = early.ic.Skipped, early.ic.SkippedAt, early.ic.CompleteSinceMs
 			*early.ic, ic = *ic, early.ic
 		}
 		p.Copies = append(p.Copies, ic)
@@ -258,6 +261,10 @@ func (r *internalReader) partition(ctx context.Context, g *reader.PartitionDirs)
 // choose finds the authoritative copy, and says why.
 func (p *InternalPartition) choose(judged *model.Partition) *model.Copy {
 	r := &judged.Ruling
+	if longest := extendedLog(judged); r.Judged && longest != nil && longest != r.LeaderCopy {
+		p.Why = "the longest copy, since all in-sync replicas have crashed"
+		return longest
+	}
 	if r.Judged && r.LeaderCopy != nil {
 		p.Why = r.Why
 		return r.LeaderCopy

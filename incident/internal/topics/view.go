@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +22,19 @@ type GroupPosition struct {
 	Expired bool
 }
 
+// Reset is the offset to which the position should be moved: back, so that nothing is skipped, or past a
+// damaged batch at which the group stands and which no copy has intact.
+func (p *GroupPosition) Reset() (offset int64, ok bool) {
+	switch m := &p.Meeting; {
+	case p.Deleted || p.Pending:
+	case m.Skip != NoSkip:
+		return min(max(m.SkipFrom, m.LogStart), p.Offset), true
+	case m.Stop.Cause == StopDamage && m.Stop.IntactOn.Name == "" && !m.Stop.MoreReplicas && m.Stop.From <= p.Offset:
+		return m.Stop.To, true
+	}
+	return 0, false
+}
+
 // GroupView is one group with its positions.
 type GroupView struct {
 	Cluster *model.Cluster
@@ -32,13 +46,15 @@ type GroupView struct {
 	list                       *viewList
 	from, to                   uint32 // its positions in list
 	pendingFrom, pendingBehind uint32
+	others                     []*GroupPosition // see Groups.otherPositions
 }
 
 // viewList holds the positions of all views, in little memory.
 type viewList struct {
-	store    *commitStore
-	newestMs func(*commitRow) int64
-	placed   []placedRow // in the order of the groups; the pending ones behind
+	groups *Groups
+	store  *commitStore
+	others map[nameAndNumber][]*GroupPosition
+	placed []placedRow // in the order of the groups; the pending ones behind
 	// meetings are the different ones, the first that of a log which is not there. Where Lag
 	// is not -1, it follows from the position.
 	meetings  []Meeting
@@ -60,7 +76,7 @@ func (l *viewList) position(i uint32) GroupPosition {
 	if p.Meeting.Lag >= 0 {
 		p.Meeting.Lag = p.Meeting.LogEnd - p.Offset
 	}
-	p.Expired = !p.Deleted && p.ExpireMs >= 0 && p.ExpireMs < l.newestMs(x.row)
+	p.Expired = !p.Deleted && p.ExpireMs >= 0 && p.ExpireMs < l.groups.newestMs(x.row)
 	return p
 }
 
@@ -82,7 +98,20 @@ func (l *viewList) each(from, to uint32) iter.Seq[GroupPosition] {
 }
 
 // Positions by topic and partition, deleted ones among them.
-func (v *GroupView) Positions() iter.Seq[GroupPosition] { return v.list.each(v.from, v.to) }
+func (v *GroupView) Positions() iter.Seq[GroupPosition] {
+	return func(yield func(GroupPosition) bool) {
+		for p := range v.list.each(v.from, v.to) {
+			if !yield(p) {
+				return
+			}
+		}
+		for _, p := range v.others {
+			if !yield(*p) {
+				return
+			}
+		}
+	}
+}
 
 // Pending are commits in transactions without a marker, by topic and partition.
 func (v *GroupView) Pending() iter.Seq[GroupPosition] {
@@ -91,7 +120,7 @@ func (v *GroupView) Pending() iter.Seq[GroupPosition] {
 
 // Len counts the positions, deleted ones too, and the pending commits.
 func (v *GroupView) Len() (positions, pending int) {
-	return int(v.to - v.from), int(v.pendingBehind - v.pendingFrom)
+	return int(v.to-v.from) + len(v.others), int(v.pendingBehind - v.pendingFrom)
 }
 
 // count counts positions that are not deleted and that meet what is asked for.
@@ -102,8 +131,16 @@ func (v *GroupView) count(is func(m *Meeting) bool) int {
 			n++
 		}
 	}
+	for _, p := range v.others {
+		if is(&p.Meeting) {
+			n++
+		}
+	}
 	return n
 }
+
+// Count counts the positions, other than deleted ones, for which is returns true.
+func (v *GroupView) Count(is func(m *Meeting) bool) int { return v.count(is) }
 
 // Harmed counts the positions at which the group is reset or misses records.
 func (v *GroupView) Harmed() int { return v.count((*Meeting).Harmful) }
@@ -143,7 +180,7 @@ type GroupViews []*GroupView
 // partitions, groups without a position left are not among them.
 func (g *Groups) Views(f GroupFilter) GroupViews {
 	s := g.store
-	l := &viewList{store: s, newestMs: g.newestMs, meetingOf: map[Meeting]uint32{}}
+	l := &viewList{groups: g, store: s, others: map[nameAndNumber][]*GroupPosition{}, meetingOf: map[Meeting]uint32{}}
 	intern((&Commit{}).Meet(nil), l.meetingOf, &l.meetings)
 	wanted := func(group string, partition int32) bool {
 		return (f.Group == nil || f.Group(group)) && (f.OffsetsPartition < 0 || partition == f.OffsetsPartition)
@@ -200,6 +237,19 @@ func (g *Groups) Views(f GroupFilter) GroupViews {
 			v.pendingBehind = at + 1
 		}
 	}
+	for _, c := range g.sortedOthers() {
+		if f.Partition != nil && !f.Partition(c.Topic, c.Partition) {
+			continue
+		}
+		home := c.OffsetsPartition
+		if c.Share {
+			home = g.coordinatorOf(&c)
+		}
+		if wanted(c.Group, home) {
+			v, p, log := find(GroupView{Cluster: c.Cluster, Group: c.Group, Partition: home, list: l}), &GroupPosition{Commit: c, Meeting: c.Meet(nil)}, nameAndNumber{c.Topic, c.Partition}
+			v.others, l.others[log] = append(v.others, p), append(l.others[log], p)
+		}
+	}
 	if f.Partition != nil {
 		out = slices.DeleteFunc(out, func(v *GroupView) bool {
 			positions, pending := v.Len()
@@ -210,6 +260,23 @@ func (g *Groups) Views(f GroupFilter) GroupViews {
 		slices.SortStableFunc(out, s.compareViews)
 	}
 	return out
+}
+
+// sortedOthers lists otherPositions by topic and partition.
+func (g *Groups) sortedOthers() []Commit {
+	all := slices.Concat(slices.Collect(maps.Values(g.otherPositions()))...)
+	slices.SortFunc(all, func(a, b Commit) int {
+		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), strings.Compare(a.Group, b.Group), byAge(a, b))
+	})
+	return all
+}
+
+// coordinatorOf is the partition of __consumer_offsets that has the members of a share group.
+func (g *Groups) coordinatorOf(c *Commit) int32 {
+	if i := slices.IndexFunc(g.States, func(s *GroupState) bool { return s.Cluster == c.Cluster && s.Group == c.Group }); i >= 0 {
+		return g.States[i].Partition
+	}
+	return internaltopic.PartitionFor(c.Group, cmp.Or(g.Total(c.Cluster), defaultOffsetsPartitions))
 }
 
 // groupID is a group of a cluster.
@@ -285,32 +352,59 @@ func (vs GroupViews) logs() map[nameAndNumber][]uint32 {
 // Wants reports whether some position lies in the partition.
 func (vs GroupViews) Wants() func(topic string, partition int32) bool {
 	logs := vs.logs()
-	return func(topic string, partition int32) bool { return len(logs[nameAndNumber{topic, partition}]) > 0 }
+	return func(topic string, partition int32) bool {
+		log := nameAndNumber{topic, partition}
+		return len(vs) > 0 && len(logs[log])+len(vs[0].list.others[log]) > 0
+	}
 }
 
-// Meet holds the positions in p against its log.
+// Meet holds the positions in p against its log, and against its losses if these have been looked for.
 func (vs GroupViews) Meet(p *model.Partition) {
-	history := map[string][]Commit{}
-	if len(vs) > 0 && p.Ruling.LeaderCopy != nil && p.LatestEpoch() > 0 {
-		for _, c := range vs[0].list.store.commits(p.Topic, p.Number) {
-			history[c.Group] = append(history[c.Group], c)
-		}
+	if len(vs) == 0 {
+		return
 	}
-	for _, i := range vs.logs()[nameAndNumber{p.Topic, p.Number}] {
-		l := vs[0].list
+	l, log := vs[0].list, nameAndNumber{p.Topic, p.Number}
+	readers, obstacles := l.groups.ReadersOf(p, nil, p.Losses), obstaclesIn(p)
+	meet := func(c *Commit) Meeting {
+		m := readers.Meet(c)
+		obstacles.add(&m, c)
+		return m
+	}
+	for _, i := range vs.logs()[log] {
 		x := &l.placed[i]
 		if x.row.deleted || l.store.clusters[l.store.keys[x.row.key].cluster] != p.Cluster {
 			continue
 		}
 		if c := l.store.commit(x.row); !x.met || c.BelongsTo(p) {
-			m := c.Meet(p)
-			if !m.Harmful() && !x.pending {
-				m.addLostReads(&c, history[c.Group], p)
-			}
-			l.meet(x, m)
+			c.Pending = c.Pending || x.pending
+			l.meet(x, meet(&c))
 			x.met = true
 		}
 	}
+	for _, x := range l.others[log] {
+		if x.Cluster == p.Cluster && (x.Meeting.Absent || x.BelongsTo(p)) {
+			x.Meeting = meet(&x.Commit)
+			if offset, ok := x.Reset(); ok {
+				x.Meeting.ResetMs = timeBefore(p, x.Meeting.Broker, offset)
+			}
+		}
+	}
+}
+
+// timeBefore is a timestamp that a broker's log first reaches before an offset; 0 if none is known.
+func timeBefore(p *model.Partition, broker model.BrokerRef, offset int64) (ms int64) {
+	for _, c := range p.ReadableLive() {
+		if c.Broker != broker {
+			continue
+		}
+		for b, err := range c.Log.Blocks(max(offset-1, 0), offset) {
+			if err == nil && b.Whole() {
+				ms = max(b.MaxTimestamp, 0)
+			}
+		}
+		c.Log.Release()
+	}
+	return ms
 }
 
 // defaultOffsetsPartitions is Kafka's default of offsets.topic.num.partitions.

@@ -1,0 +1,88 @@
+package incident_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/incident"
+	"kafsck/internal/logtest"
+)
+
+// epochLog has ten records for each epoch given. A batch's time grows with its epoch.
+func epochLog(epochs ...int32) []byte {
+	var l builtLog
+	for _, e := range epochs {
+		records := make([]logtest.Record, 10)
+		for i := range records {
+			records[i] = logtest.Record{Timestamp: t0 + 1000*int64(e), Value: []byte{byte(e)}}
+		}
+		l.add(logtest.Batch{Epoch: e, Records: records})
+	}
+	return l.bytes
+}
+
+// Broker 1 took over at offset 20 in epoch 2. Broker 2 has the lost offsets 20–39 of epoch 0, and the commits
+// that broker 1 lacks.
+func TestWhatAGroupSkipsOrReadsTwice(t *testing.T) {
+	type commit struct {
+		offset int64
+		epoch  int32
+	}
+	for _, x := range []struct {
+		name                string
+		before, lost, after []commit
+		want                string
+	}{
+		{"stopped before the fork", []commit{{15, 0}}, nil, nil, "in-log"},
+		{"stopped after the fork", []commit{{35, 0}}, nil, nil, "replaced, client-decides 20–35, reset 20"},
+		{"its client went back", []commit{{35, 0}}, nil, []commit{{45, 2}}, "in-log, read lost 20–35"},
+		{"went on without an epoch", []commit{{35, 0}}, nil, []commit{{45, -1}}, "in-log, read lost 20–35, may-have-skipped 20–35, reset 20"},
+		{"was reset and read on", []commit{{35, 0}}, nil, []commit{{20, -1}, {45, -1}}, "in-log, read lost 20–35"},
+		{"its later commits were lost", []commit{{5, 0}}, []commit{{35, 0}}, nil, "in-log, read lost 20–35, again to 20"},
+		{"all its commits were lost", nil, []commit{{35, 0}}, nil, "commit-lost, will-skip 20–50, reset 20"},
+	} {
+		ms := int64(t0)
+		add := func(l *builtLog, recordEpoch int32, commits []commit) {
+			for _, c := range commits {
+				ms++
+				l.add(logtest.Batch{Epoch: recordEpoch, Records: []logtest.Record{commitOf("g", "t", 0, c.offset, c.epoch, ms)}})
+			}
+		}
+		leader := new(builtLog).plain(commitOf("other", "u", 0, 0, -1, ms))
+		add(leader, 0, x.before)
+		old := &builtLog{next: leader.next, bytes: slices.Clone(leader.bytes)}
+		add(old, 0, x.lost)
+		ms += 5000
+		add(leader, 2, x.after)
+		leader.add(logtest.Batch{Epoch: 2, Records: []logtest.Record{commitOf("other", "u", 0, 0, -1, ms)}})
+		inc := built(t, map[string][]byte{"1/__consumer_offsets-0": leader.bytes, "2/__consumer_offsets-0": old.bytes, "1/t-0": epochLog(0, 0, 2, 2, 2), "2/t-0": epochLog(0, 0, 0, 0)}).
+			With(func(o *incident.Options) { o.Compare = true })
+		views := inc.Groups(context.Background()).Views(incident.GroupFilter{OffsetsPartition: -1, Group: func(g string) bool { return g == "g" }})
+		for range inc.MeetGroups(context.Background(), views) {
+		}
+		if got := describePosition(slices.Collect(views[0].Positions())[0]); got != x.want {
+			t.Errorf("%s: %s, want %s", x.name, got, x.want)
+		}
+	}
+}
+
+func describePosition(p incident.GroupPosition) string {
+	m := p.Meeting
+	parts := []string{string(m.Kind)}
+	if m.ReadLost() {
+		parts = append(parts, fmt.Sprintf("read lost %d–%d", m.LostFrom, m.LostTo))
+	}
+	if m.Skip != incident.NoSkip {
+		parts = append(parts, fmt.Sprintf("%s %d–%d", m.Skip, m.SkipFrom, m.SkipTo))
+	}
+	if m.AgainTo > 0 {
+		parts = append(parts, fmt.Sprint("again to ", m.AgainTo))
+	}
+	if offset, ok := p.Reset(); ok {
+		parts = append(parts, fmt.Sprint("reset ", offset))
+	}
+	return strings.Join(parts, ", ")
+}

@@ -1,0 +1,62 @@
+package topics
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"kafsck/incident/internal/model"
+	"kafsck/internal/groupreset"
+)
+
+// Exported describes, for an export, the groups that read p if its log was cut or their commits were lost.
+func (g *Groups) Exported(p *model.Partition) []groupreset.Reader {
+	leader := p.LossBaseline()
+	if leader == nil || slices.Contains(model.InternalTopics, p.Topic) {
+		return nil
+	}
+	r := g.ReadersOf(p, leader, p.Losses)
+	var out []groupreset.Reader
+	for _, c := range r.Positions() {
+		at := GroupPosition{Commit: c, Meeting: r.Meet(&c)}
+		m := &at.Meeting
+		if len(r.Forks) == 0 && m.Kind != CommitLost && (m.Skip == NoSkip || len(p.Losses) == 0) {
+			continue
+		}
+		x := groupreset.Reader{Group: strings.ToValidUTF8(c.Group, "\uFFFD"), Kind: groupreset.Consumer, Topic: p.Topic, TopicID: p.TopicID, Partition: p.Number,
+			Epoch: -1, Position: c.Offset, Risk: r.risk(&c, m)}
+		if !utf8.ValidString(c.Group) {
+			x.GroupBytes = []byte(c.Group)
+		}
+		if c.Share {
+			x.Kind = groupreset.Share
+		}
+		if m.Kind == CommitLost {
+			x.Position = -1
+		}
+		if len(r.Forks) > 0 {
+			// The group's history has settled the earlier elections.
+			last := slices.MaxFunc(r.Forks, func(a, b Fork) int { return int(a.Epoch - b.Epoch) })
+			x.Fork, x.Epoch = last.Offset, last.Epoch
+		}
+		if offset, ok := at.Reset(); ok {
+			x.Fork = offset
+		}
+		out = append(out, x)
+	}
+	return out
+}
+
+func (r *Readers) risk(c *Commit, m *Meeting) groupreset.Risk {
+	switch {
+	case m.Skip == ClientDecides:
+		return groupreset.Stranded
+	case m.Skip != NoSkip:
+		return groupreset.Skips
+	case c.Share && m.Kind != MeetingUnknown:
+		return groupreset.Safe // its state has all that it acknowledged
+	case m.NoCommitSinceFork || m.Kind == MeetingUnknown:
+		return groupreset.Open
+	}
+	return groupreset.Safe
+}

@@ -1,0 +1,309 @@
+package topics
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/incident/internal/model"
+	"kafsck/kraft"
+)
+
+// Skip says whether a group misses records that the leader's log has, or will have.
+type Skip string
+
+const (
+	// NoSkip: nothing shows that it does.
+	NoSkip Skip = ""
+	// WillSkip: its position is after the fork, and nothing makes it go back.
+	WillSkip Skip = "will-skip"
+	// ClientDecides: its position is after the fork, but has a leader epoch. A client that checks the epoch
+	// (KIP-320) goes back by itself.
+	ClientDecides Skip = "client-decides"
+	// HasSkipped: it has continued from a position after the fork.
+	HasSkipped Skip = "has-skipped"
+	// MayHaveSkipped: it has continued, and its commits do not show whether it went back to the fork first.
+	MayHaveSkipped Skip = "may-have-skipped"
+)
+
+// Fork is a place where the leader's log was cut and lost records. New records take their offsets.
+type Fork struct {
+	Offset int64
+	// LostTo is the end of the lost offsets; -1 unknown.
+	LostTo int64
+	// Epoch is the first leader epoch after the cut, and TimeMs the time of its election; -1 unknown.
+	Epoch  int32
+	TimeMs int64
+}
+
+// Readers judges the positions in one partition, in the light of each group's earlier commits.
+type Readers struct {
+	// Forks are in the order of their offsets.
+	Forks []Fork
+
+	g       *Groups
+	p       *model.Partition
+	leader  *model.Copy
+	history map[string][]Commit // by group, oldest first
+}
+
+// ReadersOf prepares to judge positions in p if leader leads and lacks losses. A nil leader means the
+// current one.
+func (g *Groups) ReadersOf(p *model.Partition, leader *model.Copy, losses []model.Loss) *Readers {
+	r := &Readers{g: g, p: p, leader: leader, history: map[string][]Commit{}}
+	if l := cmp.Or(leader, extendedLog(p), p.Ruling.LeaderCopy); l != nil {
+		r.Forks = forksOf(p, l, losses)
+	}
+	if p.LatestEpoch() <= 0 && len(r.Forks) == 0 && !g.hasLostCommits() {
+		return r
+	}
+	for _, c := range slices.Concat(g.store.commits(p.Topic, p.Number), g.shares[nameAndNumber{p.Topic, p.Number}]) {
+		if !c.Pending && c.Offset >= 0 && c.BelongsTo(p) && !RecreatedSince(p, &c) {
+			r.history[c.Group] = append(r.history[c.Group], c)
+		}
+	}
+	for _, list := range r.history {
+		slices.SortStableFunc(list, byAge)
+	}
+	return r
+}
+
+// byAge orders commits by their place in the internal topic. The epoch comes first, because a lost commit
+// may have a higher offset than a later one.
+func byAge(a, b Commit) int {
+	if a.OffsetsPartition != b.OffsetsPartition || a.Share != b.Share {
+		return cmp.Compare(a.AtMs, b.AtMs)
+	}
+	return cmp.Or(cmp.Compare(a.RecordEpoch, b.RecordEpoch), cmp.Compare(a.RecordOffset, b.RecordOffset))
+}
+
+// forksOf picks the losses at which the leader's log was cut, as opposed to holes in it.
+func forksOf(p *model.Partition, leader *model.Copy, losses []model.Loss) []Fork {
+	var out []Fork
+	for i := range losses {
+		l := &losses[i]
+		if !l.Counts() || l.From == nil || len(l.Epochs) == 0 || l.Cause == model.CauseDamage {
+			continue
+		}
+		last := slices.Max(l.Epochs)
+		at, ok := model.StartAtOrAfter(leader, last+1)
+		if !ok {
+			at = leader.Log.LogEndOffset
+		}
+		if at > *l.From {
+			continue
+		}
+		k := slices.IndexFunc(out, func(f Fork) bool { return f.Offset == at })
+		if k < 0 {
+			k, out = len(out), append(out, Fork{Offset: at, LostTo: -1, Epoch: -1, TimeMs: -1})
+		}
+		if l.To != nil {
+			out[k].LostTo = max(out[k].LostTo, *l.To)
+		}
+		if e, ms := electionAfter(p, leader, last); e > out[k].Epoch {
+			out[k].Epoch, out[k].TimeMs = e, ms
+		}
+	}
+	slices.SortFunc(out, func(a, b Fork) int { return cmp.Compare(a.Offset, b.Offset) })
+	return out
+}
+
+// electionAfter returns the election that abandoned an epoch. Without metadata, the first batch of the next
+// epoch in the log stands for it.
+func electionAfter(p *model.Partition, leader *model.Copy, e int32) (epoch int32, ms int64) {
+	elected := func(c kraft.Change) bool { return c.Leader >= 0 && c.LeaderEpoch > e }
+	i := slices.IndexFunc(p.Changes, func(c kraft.Change) bool { return elected(c) && c.Unclean })
+	if i < 0 {
+		i = slices.IndexFunc(p.Changes, elected)
+	}
+	if i >= 0 && !p.Changes[i].FromSnapshot {
+		return p.Changes[i].LeaderEpoch, p.Changes[i].TimeMs
+	}
+	for _, r := range leader.Log.Lineage {
+		if started, ok := leader.Log.EpochStarted[r.Epoch]; ok && r.Epoch > e {
+			return r.Epoch, started
+		}
+	}
+	return e + 1, -1
+}
+
+// Positions are those of all groups in the partition, in the order of the groups' names.
+func (r *Readers) Positions() []Commit {
+	all := slices.Concat(r.g.Positions(r.p.Topic, r.p.Number), r.g.otherPositions()[nameAndNumber{r.p.Topic, r.p.Number}])
+	all = slices.DeleteFunc(all, func(c Commit) bool { return c.Deleted || !c.BelongsTo(r.p) })
+	slices.SortStableFunc(all, func(a, b Commit) int { return cmp.Compare(a.Group, b.Group) })
+	return all
+}
+
+// ShareStates are the states that share groups have had in the partition, in every copy.
+func (r *Readers) ShareStates() []Commit {
+	return slices.DeleteFunc(slices.Clone(r.g.shares[nameAndNumber{r.p.Topic, r.p.Number}]), func(c Commit) bool { return !c.BelongsTo(r.p) })
+}
+
+// Meet says what a group finds at its position, and what it skips or reads twice.
+func (r *Readers) Meet(now *Commit) Meeting {
+	m := MeetUnder(now, r.p, r.leader)
+	if now.Pending || m.Kind == MeetingUnknown || m.Kind == OtherTopic {
+		return m
+	}
+	history := r.history[now.Group]
+	at, _ := slices.BinarySearchFunc(history, *now, byAge)
+	earlier := history[:at]
+	var t trail
+	for i := range earlier {
+		t.follow(&earlier[i], r.placed(&earlier[i]))
+	}
+	read := t.readTo
+	if m.Kind == LostEpoch && now.Share && read == now.Reach() {
+		m.Kind, m.From = InLog, -1 // the group did nothing on the other branch
+	}
+	t.follow(now, m)
+	if t.skipFrom < t.skipTo {
+		m.Skip, m.SkipFrom, m.SkipTo = t.skip, t.skipFrom, t.skipTo
+	}
+	if m.Kind != LostEpoch {
+		read = 0 // a group may well be rewound on purpose
+	}
+	for i := at; i < len(history); i++ {
+		if c := &history[i]; byAge(*c, *now) > 0 && r.g.AsOf.includes(c.RecordOffset, c.AtMs) && r.g.isLost(c) {
+			then := r.placed(c)
+			t.noteLostReads(c, then)
+			read = max(read, then.sharedEnd(c))
+		}
+	}
+	if !m.Harmful() {
+		m.LostFrom, m.LostTo = t.lostFrom, t.lostTo
+	} else if m.Kind != LostEpoch && !now.Checked() {
+		m.From = min(m.From, t.lostFrom)
+	}
+	if !now.Rules {
+		m.Kind, m.Skip, m.Lag = CommitLost, WillSkip, -1
+		m.SkipFrom, m.SkipTo = min(m.sharedEnd(now), now.Offset), max(m.LogEnd, now.Offset)
+		if t.skipFrom < t.skipTo {
+			m.SkipFrom = min(m.SkipFrom, t.skipFrom)
+		}
+		return m
+	}
+	if read > now.Offset {
+		m.AgainTo = read
+	}
+	for _, f := range r.Forks {
+		r.addDoubts(&m, f, append(slices.Clip(earlier), *now))
+	}
+	return m
+}
+
+// placed locates an earlier commit. Unlike a position, it counts as being on a lost branch only if the log
+// has since moved on to a later epoch.
+func (r *Readers) placed(c *Commit) Meeting {
+	m := MeetUnder(c, r.p, r.leader)
+	// Without an epoch in the commit, clocks that differ would look the same.
+	unproven := m.ByTime && !slices.ContainsFunc(r.p.Changes, func(x kraft.Change) bool { return x.Unclean && x.LeaderEpoch > m.Epoch })
+	if m.Harmful() && (m.Epoch < 0 || m.Epoch >= r.p.LatestEpoch() || unproven) {
+		m.Kind, m.From = MeetingUnknown, -1
+	}
+	return m
+}
+
+// sharedEnd is how far a commit shows that its group has read the log that m describes.
+func (m *Meeting) sharedEnd(c *Commit) int64 {
+	switch {
+	case m.Harmful():
+		return m.sharedTo
+	case m.Kind == MeetingUnknown:
+		return 0
+	}
+	return c.Reach()
+}
+
+// trail follows the commits of one group in one partition, oldest first.
+type trail struct {
+	// readTo is how far the group has read the leader's log without leaving anything out.
+	readTo           int64
+	skip             Skip
+	skipFrom, skipTo int64
+	lostFrom, lostTo int64
+}
+
+func (t *trail) follow(c *Commit, m Meeting) {
+	t.noteLostReads(c, m)
+	open := t.skipFrom < t.skipTo
+	switch {
+	case m.Kind == MeetingUnknown:
+	case m.Harmful():
+		// The group may have read more of this log before it followed another leader.
+		from, to := max(m.sharedTo, t.readTo), c.Reach()
+		if m.Kind != LostEpoch {
+			from = min(from, m.From)
+		}
+		if t.readTo = max(t.readTo, from); open {
+			from = min(from, t.skipFrom)
+		}
+		t.skip = WillSkip
+		// A client that checks goes back to m.From, where the leader says that the commit's epoch ends.
+		if c.Checked() && m.Kind != LostEpoch {
+			if from < m.From {
+				to = m.From
+			} else {
+				t.skip = ClientDecides
+			}
+		}
+		t.skipFrom, t.skipTo = from, to
+	case !open || c.Reach() <= t.skipFrom || t.skip == ClientDecides && c.Checked():
+		t.skip, t.skipFrom, t.skipTo = NoSkip, 0, 0
+		t.readTo = max(t.readTo, c.Reach())
+	case c.Share || c.Checked() && t.skip != MayHaveSkipped:
+		if t.skipTo = min(t.skipTo, c.Reach()); c.Reach() > t.skipTo {
+			t.skip = HasSkipped
+		}
+	default:
+		t.skip, t.skipTo = MayHaveSkipped, min(t.skipTo, c.Reach())
+	}
+}
+
+func (t *trail) noteLostReads(c *Commit, m Meeting) {
+	if !m.Harmful() {
+		return
+	}
+	switch {
+	case t.lostFrom >= t.lostTo || m.From >= t.lostTo && m.Kind != LostEpoch:
+		t.lostFrom, t.lostTo = m.From, c.Reach()
+	case c.Reach() > t.lostTo:
+		t.lostFrom, t.lostTo = min(t.lostFrom, m.From), c.Reach()
+	}
+}
+
+// Checked reports whether a client can validate the position against the leader's log. The brokers keep the
+// position of a share group, and never validate it.
+func (c *Commit) Checked() bool { return !c.Share && c.LeaderEpoch >= 0 }
+
+// addDoubts adds what the commits, of which the position is the last, leave open about a fork.
+func (r *Readers) addDoubts(m *Meeting, f Fork, commits []Commit) {
+	now := &commits[len(commits)-1]
+	after := func(c Commit) bool {
+		return f.TimeMs >= 0 && c.AtMs > f.TimeMs || f.Epoch >= 0 && c.LeaderEpoch >= f.Epoch
+	}
+	if m.Harmful() {
+		return
+	}
+	if !after(*now) {
+		m.NoCommitSinceFork = true
+		return
+	}
+	if f.TimeMs < 0 {
+		return
+	}
+	if after(commits[0]) {
+		if home := r.g.homeOf(now); home == nil || home.From.CompleteSinceMs <= f.TimeMs {
+			return // the group came later
+		}
+		m.HistoryGone = true
+	}
+	// A share group records every step, so its trail is enough wherever it reaches back to the fork.
+	if now.Checked() || now.Share && !m.HistoryGone || m.Skip != NoSkip || f.LostTo < 0 {
+		return
+	}
+	first := commits[slices.IndexFunc(commits, after)]
+	if !slices.ContainsFunc(commits, func(c Commit) bool { return after(c) && c.Reach() <= f.Offset }) {
+		m.Skip, m.SkipFrom, m.SkipTo = MayHaveSkipped, f.Offset, min(first.Reach(), f.LostTo)
+	}
+}

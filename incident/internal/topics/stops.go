@@ -1,0 +1,119 @@
+package topics
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+)
+
+// StopCause says what keeps a consumer from reading on.
+type StopCause string
+
+const (
+	// StopDamage: a batch cannot be read, so the consumer fails there until it is moved past it.
+	StopDamage StopCause = "damaged-batch"
+	// StopTransaction: a transaction hangs, so a read_committed consumer waits at its first record.
+	StopTransaction StopCause = "hanging-transaction"
+)
+
+// Stop is an obstacle at or after a group's position. The zero value is none.
+type Stop struct {
+	Cause    StopCause
+	From, To int64 // offsets [From, To)
+	// IntactOn is a broker whose replica has the damaged records intact; zero if there is none.
+	IntactOn model.BrokerRef
+	// MoreReplicas: the partition has replicas that are not among the inputs, and may have them intact.
+	MoreReplicas bool
+}
+
+// markerWindow is how many offsets before an end are searched for transaction markers.
+const markerWindow = 64
+
+// obstacles are what stops consumers in the leader's log.
+type obstacles struct {
+	leader  *model.Copy
+	damage  []Stop // by offset
+	hanging Stop
+	// markersBefore remembers, for an offset, where the run of markers that ends there begins.
+	markersBefore map[int64]int64
+}
+
+func obstaclesIn(p *model.Partition) *obstacles {
+	o := &obstacles{leader: cmp.Or(extendedLog(p), p.Ruling.LeaderCopy), markersBefore: map[int64]int64{}}
+	if o.leader == nil || !p.Ruling.Judged {
+		return o
+	}
+	last := p.Metadata.Last()
+	more := last != nil && len(last.Replicas) > len(p.ReadableLive())
+	for _, a := range o.leader.Log.Anomalies.Kept {
+		if slices.Contains(model.UnreadableKinds, a.Kind) && a.From >= 0 && a.From < a.To && a.From < o.leader.Log.LogEndOffset {
+			o.addDamage(Stop{Cause: StopDamage, From: a.From, To: a.To, IntactOn: intactOn(p, a.From), MoreReplicas: more})
+		}
+	}
+	for i := range p.Findings {
+		f := &p.Findings[i]
+		if f.Code == finding.HangingTransaction && f.Severity >= finding.Warning && f.At.Broker == o.leader.Broker.Name && (o.hanging.Cause == "" || f.At.From < o.hanging.From) {
+			o.hanging = Stop{Cause: StopTransaction, From: f.At.From, To: f.At.To}
+		}
+	}
+	return o
+}
+
+// addDamage joins adjacent damaged batches, so that one reset gets past all of them.
+func (o *obstacles) addDamage(s Stop) {
+	if n := len(o.damage); n > 0 && o.damage[n-1].To >= s.From && o.damage[n-1].IntactOn == s.IntactOn {
+		o.damage[n-1].To = max(o.damage[n-1].To, s.To)
+		return
+	}
+	o.damage = append(o.damage, s)
+}
+
+// intactOn is a broker that holds an offset which the leader has lost to damage.
+func intactOn(p *model.Partition, offset int64) model.BrokerRef {
+	for l := range model.Pieces(p.Losses) {
+		holders := slices.Concat(l.MendedBy, l.HeldBy)
+		if l.Cause == model.CauseDamage && l.From != nil && l.To != nil && *l.From <= offset && offset < *l.To && len(holders) > 0 {
+			return holders[0]
+		}
+	}
+	return model.BrokerRef{}
+}
+
+// add notes the first obstacle that a consumer at c runs into, and whether only markers are left to read.
+func (o *obstacles) add(m *Meeting, c *Commit) {
+	if o.leader == nil || m.Kind != InLog || m.Lag <= 0 {
+		return
+	}
+	// A share consumer reports a damaged batch, and continues after it.
+	if i := slices.IndexFunc(o.damage, func(s Stop) bool { return s.To > c.Offset }); i >= 0 && !c.Share {
+		m.Stop = o.damage[i]
+	}
+	// The commit does not name the isolation level, so only a group that waits there is known to be stopped.
+	if o.hanging.Cause != "" && o.onlyMarkers(c.Offset, o.hanging.From) {
+		m.Stop = o.hanging
+	}
+	m.OnlyMarkers = m.Stop.Cause == "" && o.onlyMarkers(c.Offset, m.LogEnd)
+}
+
+// onlyMarkers reports whether the offsets [from, to) hold nothing that a consumer is given.
+func (o *obstacles) onlyMarkers(from, to int64) bool {
+	if from >= to || to-from > markerWindow {
+		return from == to
+	}
+	start, known := o.markersBefore[to]
+	if !known {
+		defer o.leader.Log.Release()
+		start = to - markerWindow
+		for b, err := range o.leader.Log.Blocks(max(start, 0), to) {
+			if err != nil {
+				start = to // the remark is left out; the first pass has reported what cannot be read
+			} else if !b.Control() || !b.Whole() {
+				start = b.Next()
+			}
+		}
+		o.markersBefore[to] = start
+	}
+	return from >= start
+}

@@ -1,0 +1,20 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/incident"
+)
+
+// GroupsStatus is Problem if something is known to be wrong with a group, and Incomplete if commits that would
+// show it may be gone, or none could be read at all.
+func GroupsStatus(g *incident.Groups, views incident.GroupViews, gaps []incident.CommitGap) Status {
+	some := func(is func(*incident.Meeting) bool) bool {
+		return slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Count(is) > 0 })
+	}
+	s := StatusOf(some((*incident.Meeting).Affected), some(func(m *incident.Meeting) bool { return m.HistoryGone }))
+	for _, gap := range gaps {
+		s |= StatusOf(gap.Held, !gap.Held)
+	}
+	return s | StatusOf(false, !slices.ContainsFunc(g.Partitions, func(p *incident.InternalPartition) bool { return p.From != nil }))
+}

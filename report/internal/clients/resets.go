@@ -1,0 +1,234 @@
+package clients
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/kafkacmd"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/internal/page"
+)
+
+// More resets than this are written to files instead of being printed.
+const (
+	shownResetGroups = 6
+	shownResetLines  = 24
+)
+
+// resetScript is the file in --out that runs all resets.
+const resetScript = "reset.sh"
+
+// groupReset is the positions of one group that have to be moved.
+type groupReset struct {
+	group     kafkacmd.Group
+	byTime    bool // the release's tool cannot reset this group to an offset
+	positions []incident.GroupPosition
+}
+
+// resets lists what has to be moved, by group.
+func (t *Groups) resets() []groupReset {
+	var out []groupReset
+	for _, v := range t.Views {
+		if v.Count((*incident.Meeting).Affected) == 0 {
+			continue
+		}
+		r := groupReset{group: kafkacmd.Group{ID: v.Group}}
+		for p := range v.Positions() {
+			if _, ok := p.Reset(); ok {
+				r.positions = append(r.positions, p)
+				r.group.Share, r.group.Preview = p.Share, r.group.Preview || p.Meeting.Skip != incident.NoSkip && !p.Meeting.Settled()
+			}
+		}
+		if r.byTime = r.group.Share && !v.Cluster.Has(kafkacmd.ShareResetToOffset); len(r.positions) > 0 {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// commands returns the command lines of a reset, and the lines of the file that they read, if any.
+func (r *groupReset) commands(file string) (commands [][]string, lines []string) {
+	for i := range r.positions {
+		p := &r.positions[i]
+		switch offset, _ := p.Reset(); {
+		case r.byTime:
+			commands = append(commands, r.group.ResetToTime(p.Topic, p.Partition, p.Meeting.ResetMs))
+		case len(r.positions) == 1:
+			commands = append(commands, r.group.ResetTo(p.Topic, p.Partition, offset))
+		default:
+			lines = append(lines, kafkacmd.ResetLine(p.Topic, p.Partition, offset))
+		}
+	}
+	if len(lines) > 0 {
+		commands = append(commands, r.group.ResetFromFile(file))
+	}
+	return commands, lines
+}
+
+// resetFile is named by number, because a group id may be any text.
+func resetFile(i int) string { return fmt.Sprintf("reset-%d.csv", i+1) }
+
+// Files returns what --out writes, by name: a script with all resets, and the files that it reads.
+func (t *Groups) Files() map[string]string {
+	resets := t.resets()
+	if len(resets) == 0 {
+		return nil
+	}
+	files := map[string]string{}
+	var script strings.Builder
+	script.WriteString("#!/usr/bin/env bash\n" +
+		"# Usage: bash " + resetScript + " " + kafkacmd.Broker + " [--command-config FILE]\n" +
+		"# Stop the consumers of these groups first. Kafka's tools must be on the PATH.\n" +
+		"server=${1:?give a broker as " + kafkacmd.Broker + "}\nshift\nhere=$(dirname \"$0\")\nstatus=0\n" +
+		"# The tools report a group that is still active with the word Error, but not always in their exit code.\n" +
+		"run() { out=$(\"$@\" 2>&1) && ! grep -q '^Error' <<<\"$out\" || status=1; printf '%s\\n' \"$out\"; }\n")
+	for i, r := range resets {
+		commands, lines := r.commands(resetFile(i))
+		if len(lines) > 0 {
+			files[resetFile(i)] = strings.Join(lines, "\n") + "\n"
+		}
+		for _, c := range commands {
+			script.WriteString("run")
+			for k, word := range c {
+				switch {
+				case k > 0 && c[k-1] == "--bootstrap-server" && word == kafkacmd.Broker:
+					word = `"$server"`
+				case len(lines) > 0 && k == len(c)-2:
+					word = `"$here"/` + word
+				default:
+					word = visible.Word(word)
+				}
+				script.WriteString(" " + word)
+			}
+			script.WriteString(" \"$@\"\n")
+		}
+	}
+	files[resetScript] = script.String() + "exit $status\n"
+	return files
+}
+
+// next returns the resets and the command to go on with.
+func (t *Groups) next() []string {
+	resets := t.resets()
+	var out []string
+	last := t.nextCommand()
+	if len(resets) > 0 {
+		out = append([]string{""}, page.Wrap("", t.resetAdvice(resets))...)
+		commands := printedResets(resets)
+		switch {
+		case t.Out != "":
+			last = visible.Command("bash", filepath.Join(t.Out, resetScript), kafkacmd.Broker)
+		case commands == nil:
+			out = append(out, "They are too many to print; this command writes them to a script.")
+			last = t.Paths.Again("groups", "--out", filepath.Join(t.Paths.OutDir, "resets"))
+		case last == "":
+			last, commands = commands[len(commands)-1], commands[:len(commands)-1]
+			fallthrough
+		default:
+			for _, c := range commands {
+				out = append(out, "  "+c)
+			}
+		}
+	}
+	return append(out, page.NextSteps(last)...)
+}
+
+// printedResets are the shell commands of all resets; nil if they are too many to print.
+func printedResets(resets []groupReset) (out []string) {
+	positions := 0
+	for i, r := range resets {
+		if positions += len(r.positions); i >= shownResetGroups || positions > shownResetLines {
+			return nil
+		}
+		commands, lines := r.commands(resetFile(i))
+		if len(lines) > 0 {
+			out = append(out, `printf '%s\n' `+visible.Command(lines...)+" > "+resetFile(i))
+		}
+		for _, c := range commands {
+			out = append(out, visible.Command(c...))
+		}
+	}
+	return out
+}
+
+// resetAdvice says when to reset, and what it costs.
+func (t *Groups) resetAdvice(resets []groupReset) string {
+	var names []string
+	var back, twice, dropped int64
+	for _, r := range resets {
+		names = append(names, visible.Escape(r.group.ID))
+		for _, p := range r.positions {
+			offset, _ := p.Reset()
+			if dropped += max(offset-p.Offset, 0); offset <= p.Offset {
+				back++
+			}
+			if m := &p.Meeting; m.Skip == incident.HasSkipped || m.Skip == incident.MayHaveSkipped {
+				twice += p.Offset - m.SkipTo
+			}
+		}
+	}
+	s := fmt.Sprintf("Reset %s %s while the brokers are running and all %s consumers are stopped, and start the consumers only afterwards. Kafka refuses to reset an active group.",
+		words.Plural(len(names), "group", "groups"), words.Some(names, 3), words.Plural(len(names), "its", "their"))
+	if _, n := t.where(func(m *incident.Meeting) bool { return m.BeyondShortest }); n > 0 {
+		s += " These offsets hold once the replicas have been extended. If the brokers start without that, copy their disks again and repeat this command."
+	}
+	if back > 0 {
+		s += " Going back prevents the skip, however much has been written since."
+	}
+	if twice > 0 {
+		s += " " + words.Count(twice, "offset that was read after the skip is", "offsets that were read after the skip are") + " then read twice."
+	}
+	if dropped > 0 {
+		s += " Moving past the damage skips " + words.Count(dropped, "record", "records") + "."
+	}
+	if slices.ContainsFunc(resets, func(r groupReset) bool { return r.byTime }) {
+		s += " Before Kafka 4.4 a share group can only be reset to a time, so it also gets a few earlier records again."
+	}
+	if slices.ContainsFunc(resets, func(r groupReset) bool { return r.group.Preview }) {
+		s += " The leader is not certain, and another replica may have what was read: decide who leads before you replace --dry-run with --execute."
+	}
+	return s
+}
+
+// nextCommand is the kafsck command that deals with the worst cause; "" if there is none.
+func (t *Groups) nextCommand() string {
+	var leader, damage, hanging string
+	lost, extend := len(t.Gaps) > 0, false
+	for _, v := range t.Views {
+		lost = lost || v.Count(func(m *incident.Meeting) bool { return m.ReadLost() || m.HistoryGone }) > 0
+		if v.Count((*incident.Meeting).Affected) == 0 {
+			continue
+		}
+		for p := range v.Positions() {
+			switch m, name := &p.Meeting, PartitionName(p.Topic, p.Partition); {
+			case m.BeyondShortest:
+				extend = true
+			case m.Harmful() && !m.Settled():
+				leader = name
+			case m.Stop.Cause == incident.StopTransaction:
+				hanging = name
+			case m.Stop.Cause == incident.StopDamage:
+				if _, reset := p.Reset(); !reset {
+					damage = name
+				}
+			}
+		}
+	}
+	switch {
+	case extend:
+		return t.Paths.Again("repair", "plan", "--out", filepath.Join(t.Paths.OutDir, "plan.json"))
+	case leader != "":
+		return t.Paths.Again("predict", "leader", "--partition", leader)
+	case hanging != "":
+		return t.Paths.Again("txns", "--partition", hanging)
+	case damage != "":
+		return t.Paths.Again("", "--partition", damage)
+	case lost:
+		return t.Paths.Again("loss")
+	}
+	return ""
+}
