@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 
+	"kafsck/internal/buildinfo"
 	"kafsck/internal/console"
 )
 
@@ -88,9 +89,9 @@ func TestVersionNamesCommitAndDate(t *testing.T) {
 	info := &debug.BuildInfo{Main: debug.Module{Version: "v1.2.3"}, Settings: []debug.BuildSetting{
 		{Key: "vcs.revision", Value: "0123456789abcdef"}, {Key: "vcs.time", Value: "2026-01-02T03:04:05Z"},
 	}}
-	for want, got := range map[string]build{
-		"v1.2.3 (commit 0123456789ab, date 2026-01-02T03:04:05Z)": buildOf(info, true),
-		"dev (commit unknown, date unknown)":                      buildOf(&debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}, true),
+	for want, got := range map[string]buildinfo.Build{
+		"v1.2.3 (commit 0123456789ab, date 2026-01-02T03:04:05Z)": buildinfo.Of(info, true),
+		"dev (commit unknown, date unknown)":                      buildinfo.Of(&debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}, true),
 	} {
 		if got.String() != want {
 			t.Errorf("got %s, want %s", got, want)
