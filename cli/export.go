@@ -35,7 +35,7 @@ rest is exported. Records below the log start offset count as deleted; use
 --lost exports the lost records that "kafsck loss" finds in a copy, each with its
 grade and its state in the new log (the leader's, or the one in --against): absent,
 superseded by a newer record with its key, or already present, with the offset.
-docs/export.md shows how to produce them again with a standard client.
+kafsck-restore writes them to the running cluster again.
 
 --redact replaces keys, values and header values with their sizes and SHA-256, like
 dump --value-format redacted. Such a file can be shared and compared, but records
@@ -138,5 +138,12 @@ func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logd
 	if err != nil {
 		return err
 	}
-	return x.Run(ctx, exportrun.Source{Inc: s.inc, From: from, Paths: s.paths, Progress: s.progress, Errors: s.errors})
+	confirmWith := carriedFlags(cmd, cmd.Root(), nil)
+	for _, path := range args {
+		confirmWith = append(confirmWith, input.NotFlag(path))
+	}
+	if o.Against != "" && !slices.ContainsFunc(args, func(p string) bool { return o.Against == p || console.Within(o.Against, p) }) {
+		confirmWith = append(confirmWith, input.NotFlag(o.Against))
+	}
+	return x.Run(ctx, exportrun.Source{Inc: s.inc, From: from, Paths: s.paths, Progress: s.progress, Errors: s.errors, ConfirmWith: confirmWith})
 }

@@ -6,8 +6,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/parquet-go/parquet-go"
-
-	"kafsck/batch"
 )
 
 // A Parquet file has one row for each record; docs/export.md describes the columns. The
@@ -68,6 +66,8 @@ type lostRow struct {
 
 // redactedKey is the key in a file's metadata that says that it is redacted.
 const redactedKey = "kafsck.redacted"
+
+const incidentKey = "kafsck.incident"
 
 // A row group is written when its records have groupBytes bytes, or groupRows of them.
 const (
@@ -197,46 +197,13 @@ func (p *Parquet) Close() error { return p.w.Close() }
 // SetLeftOut stores, as the metadata key kafsck.leftOut, what is missing from the file.
 func (p *Parquet) SetLeftOut(lines string) { p.w.SetKeyValueMetadata("kafsck.leftOut", lines) }
 
+// SetIncident stores, as the metadata key kafsck.incident, the JSON lines that describe the lost ranges.
+func (p *Parquet) SetIncident(lines string) { p.w.SetKeyValueMetadata(incidentKey, lines) }
+
 // text is s for a column of text, which must be UTF-8.
 func text(s string) string {
 	if utf8.ValidString(s) {
 		return s
 	}
 	return fmt.Sprintf("%q", s)
-}
-
-// ReadParquet returns the records of a file that Parquet wrote, all at once: for small ones.
-// Origin is not set. ErrRedacted: the file has no keys and values.
-func ReadParquet(in io.ReaderAt, size int64) ([]*Record, error) {
-	f, err := parquet.OpenFile(in, size)
-	if err != nil {
-		return nil, err
-	}
-	if _, redacted := f.Lookup(redactedKey); redacted {
-		return nil, ErrRedacted
-	}
-	rows, err := parquet.Read[row](in, size)
-	if err != nil {
-		return nil, err
-	}
-	out := make([]*Record, 0, len(rows))
-	for i := range rows {
-		x := &rows[i]
-		r := &Record{Place: Place{Partition: x.Partition, TopicID: or(x.TopicID, ""), BrokerName: or(x.BrokerName, ""), Broker: or(x.Broker, -1), File: x.File, Position: x.BatchPosition}, Magic: int8(x.Magic),
-			Offset: x.Offset, WrittenOffset: or(x.WrittenOffset, x.Offset), LeaderEpoch: x.LeaderEpoch, WrittenEpoch: or(x.WrittenEpoch, x.LeaderEpoch), Misread: x.WrittenOffset != nil,
-			Timestamp: x.TimestampMs, Key: bytesOf(x.Key), Value: bytesOf(x.Value), ProducerID: x.ProducerID, ProducerEpoch: int16(x.ProducerEpoch), Sequence: x.Sequence,
-			Transactional: x.Transactional, State: TransactionState(x.TransactionState), Control: x.Control, ControlType: or(x.ControlType, ""), Coordinator: or(x.CoordinatorEpoch, -1)}
-		if r.TimestampType, err = timestampTypeOf(x.TimestampType); err != nil {
-			return nil, fmt.Errorf("row %d: %w", i, err)
-		}
-		r.Codec = codecOf(x.Codec)
-		for _, h := range x.Headers {
-			r.Headers = append(r.Headers, batch.RecordHeader{Key: string(h.Key), Value: bytesOf(h.Value)})
-		}
-		if l := x.Lost; l != nil {
-			r.Lost = &Lost{Committed: l.Committed, Acknowledged: l.Acknowledged, Cause: l.Cause, Mark: Mark{Kind: MarkKind(l.Mark), Offset: or(l.MarkOffset, -1), By: or(l.DuplicateBy, "")}}
-		}
-		out = append(out, r)
-	}
-	return out, nil
 }

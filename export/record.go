@@ -83,6 +83,13 @@ type Lost struct {
 	Mark         Mark
 }
 
+// The causes of records that the new log has at their offsets, in a committed transaction whose
+// marker is lost.
+const (
+	CauseAbortedLater = "aborted-by-later-marker" // the producer's next marker there is an ABORT
+	CauseMarkerLost   = "commit-marker-lost"      // no marker has ended the transaction there yet
+)
+
 // MarkKind says how a lost record stands to the new log.
 type MarkKind string
 

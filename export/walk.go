@@ -32,6 +32,8 @@ type Source struct {
 	Overlaps bool
 	// Lost is set on every record; nil: none.
 	Lost *Lost
+	// Producer selects the records of one producer id; nil: all.
+	Producer *int64
 	// MaxBatchBytes bounds a batch in memory, as stored and decompressed; 0: batch.DefaultLimit.
 	MaxBatchBytes int64
 }
@@ -356,6 +358,9 @@ func (w *walk) messages(b *replica.Block, raw []byte) error {
 
 // give hands the record out; false: nobody wants more.
 func (w *walk) give() bool {
+	if w.Producer != nil && w.rec.ProducerID != *w.Producer {
+		return true
+	}
 	if w.Lost != nil {
 		w.lost = *w.Lost
 		w.rec.Lost = &w.lost

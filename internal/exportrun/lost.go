@@ -14,6 +14,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/archive"
 	"kafsck/internal/exit"
+	"kafsck/internal/receipt"
 	"kafsck/internal/verdict"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -60,6 +61,9 @@ func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why strin
 	if len(p.Errors) > 0 {
 		return nil, "a copy could not be read"
 	}
+	if crash := p.PendingCrash(); crash != nil && crash.Shortest != nil && p.LossBaseline() != nil {
+		return p.LossBaseline(), "the shortest log that Kafka may elect after the crash"
+	}
 	if !p.Ruling.Judged || p.Ruling.Leader == nil {
 		return nil, "cannot determine what is lost; " + cmp.Or(p.Ruling.Reason, p.Ruling.Why)
 	}
@@ -89,6 +93,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	log, why := x.leaderLog(p)
 	if log == nil {
 		x.leaveOut(p, why)
+		x.addPartition(describe(p), false)
 		return nil
 	}
 	a := &report.ExportedAgainst{Broker: log.Broker, Dir: log.Dir, Marks: map[string]int64{}, Grades: map[commitment.Grade]int64{}, Retried: p.Retried}
@@ -96,18 +101,42 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	out.LogEnd, out.From = log.Log.LogEndOffset, 1 // no range of its own: To is 0
 	hanging := x.hanging(ctx, p)
 	var sources []*export.Source
+	described, lacking, filtered := describe(p), x.lacking, x.filtered
+	if last := p.Metadata.Last(); last != nil && p.Ruling.Judged && verdict.HadUncleanElection(p) {
+		described.LeaderEpoch = &last.LeaderEpoch
+	}
+	defer func() {
+		described.Records = out.Records
+		x.addPartition(described, x.lacking > lacking || x.filtered > filtered || out.TooLarge > 0)
+	}()
+	cuts, err := cutTransactions(ctx, p, log)
+	if err != nil {
+		return err
+	}
+	for i := range cuts {
+		if len(x.o.Grades) == 0 || slices.Contains(x.o.Grades, commitment.Yes) {
+			s, r := cuts[i].source(x.source(p, cuts[i].holder, hanging))
+			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
+		}
+	}
 	for l := range incident.Pieces(p.Losses) {
 		if len(x.o.Grades) > 0 && !slices.Contains(x.o.Grades, l.Committed) {
 			x.text.OtherGrades.Add(l)
+			if l.Counts() {
+				described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedPart))
+			}
 			continue
 		}
 		c, remote := holderOf(p, l)
 		switch {
 		case c != nil:
+			described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedAll))
 		case remote:
+			described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedPart))
 			a.Untold++
 			continue
 		default:
+			described.Ranges = append(described.Ranges, rangeOf(l, receipt.NoCopy))
 			if l.Counts() {
 				a.NoCopy++
 			}
@@ -174,6 +203,9 @@ func (x *Exporter) lostRecords(ctx context.Context, sources []*export.Source) it
 		for _, s := range sources {
 			for r, err := range s.Records(ctx) {
 				if err == nil && !x.keeps(r) {
+					if !r.Control && r.State != export.Aborted {
+						x.filtered++
+					}
 					continue
 				}
 				if !yield(r, err) || err != nil {

@@ -210,6 +210,9 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 			out.Undecided.Add(r.Offset)
 			continue
 		}
+		if r.Lost != nil && r.Lost.Cause == export.CauseMarkerLost {
+			r.Lost.Mark = export.Mark{Kind: export.NotCompared, Offset: -1} // only the live log can decide
+		}
 		x.schemas.Attach(r)
 		if err := w.Write(r); err != nil {
 			return fmt.Errorf("writing the result: %w", err)
@@ -223,7 +226,11 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 			out.Control++
 		}
 		if l := r.Lost; l != nil {
-			x.text.AddLostRecord(p.Topic, commitment.Grade(l.Committed), r.Control, r.State == export.Aborted)
+			if l.Cause == export.CauseMarkerLost || l.Cause == export.CauseAbortedLater {
+				x.text.BeforeFork++
+			} else {
+				x.text.AddLostRecord(p.Topic, commitment.Grade(l.Committed), r.Control, r.State == export.Aborted)
+			}
 			out.Against.Marks[string(l.Mark.Kind)]++
 			out.Against.Grades[commitment.Grade(l.Committed)]++
 		}

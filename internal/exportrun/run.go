@@ -10,6 +10,7 @@ import (
 	"kafsck/internal/dump"
 	"kafsck/internal/exit"
 	"kafsck/internal/outfile"
+	"kafsck/internal/receipt"
 	"kafsck/internal/words"
 	"kafsck/logdir"
 	"kafsck/report"
@@ -26,8 +27,11 @@ type Exporter struct {
 	schemas *dump.Schemas
 	against string // host path
 	lacking int    // partitions that are left out, wholly or in part, because a bundle lacks something
-	text    report.Export
-	lines   *report.JSON // of --json beside --out; nil: none
+	// filtered counts the records that a filter of --lost dropped and that could be restored.
+	filtered int64
+	lost     []*receipt.ExportedPartition
+	text     report.Export
+	lines    *report.JSON // of --json beside --out; nil: none
 }
 
 // Source is the opened inputs of an export.
@@ -37,6 +41,8 @@ type Source struct {
 	Paths    *report.Paths
 	Progress *console.Progress
 	Errors   func() []logdir.PathError // failed reads that belong to no partition
+	// ConfirmWith are the flags and paths with which kafsck gives its verdict on the same inputs.
+	ConfirmWith []string
 }
 
 // New checks --where and --against, and sets in opt what the export needs of the incident.
@@ -59,6 +65,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
 	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
+	x.text.Selected = len(o.Input.Topics)+len(o.Input.Partitions) > 0
 	x.text.Scope.CountNodes(s.Inc)
 	t.begin(x)
 	partitions := 0
@@ -82,7 +89,9 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	a.ComplainAll(s.Errors())
 	x.schemas.Report(a)
 
-	if n := len(x.text.Untold); n > 0 {
+	if n := len(x.text.Untold); n > 0 && x.text.SavedAll() && !a.Quiet && !a.JSON {
+		a.Fail(exit.Incomplete) // the summary names the partitions without a leader
+	} else if n > 0 {
 		a.Fail(exit.Incomplete)
 		for _, line := range x.text.LeftOutLines() {
 			a.Complain("left out: %s", line)

@@ -140,29 +140,48 @@ func (w *fileWriter) close(bits int, list []*report.ExportedPartition, errors in
 // that begin with an underscore.
 const LeftOutFile = "_left-out.jsonl"
 
+// IncidentFile describes the lost ranges of an export to a directory.
+const IncidentFile = "_incident.jsonl"
+
 // noteLeftOut records in the output which partitions and inputs are missing from it.
 func (t *Target) noteLeftOut(x *Exporter) error {
 	if len(x.text.Untold)+len(x.Errors()) == 0 {
 		return nil
 	}
-	write := func(j *report.JSON) error {
+	return t.note(LeftOutFile, (*export.Parquet).SetLeftOut, func(j *report.JSON) {
 		if t.writes() { // standard output began with the errors
 			j.Errors(x.Errors())
 		}
 		j.LeftOut(&x.text)
+	})
+}
+
+// noteIncident records in the output what kafsck-restore needs besides the records.
+func (t *Target) noteIncident(x *Exporter) error {
+	if len(x.lost) == 0 {
+		return nil
+	}
+	return t.note(IncidentFile, (*export.Parquet).SetIncident, x.writeIncident)
+}
+
+// note writes lines that are not records: to a file of a directory, to the metadata of a Parquet
+// file, or after the records.
+func (t *Target) note(file string, metadata func(*export.Parquet, string), lines func(*report.JSON)) error {
+	write := func(j *report.JSON) error {
+		lines(j)
 		return j.Err()
 	}
 	switch {
 	case t.dir != nil:
-		f, err := t.dir.Create(LeftOutFile)
+		f, err := t.dir.Create(file)
 		if err != nil {
 			return err
 		}
 		return errors.Join(write(report.NewJSON(f, "export", t.App.Version)), f.Close())
 	case t.shared.parquet != nil:
-		var lines strings.Builder
-		err := write(report.NewJSON(&lines, "export", t.App.Version))
-		t.shared.parquet.SetLeftOut(lines.String())
+		var text strings.Builder
+		err := write(report.NewJSON(&text, "export", t.App.Version))
+		metadata(t.shared.parquet, text.String())
 		return err
 	}
 	return write(t.shared.json)
@@ -170,7 +189,7 @@ func (t *Target) noteLeftOut(x *Exporter) error {
 
 // commit makes the output appear.
 func (t *Target) commit(x *Exporter) error {
-	if err := t.noteLeftOut(x); err != nil {
+	if err := errors.Join(t.noteLeftOut(x), t.noteIncident(x)); err != nil {
 		return fmt.Errorf("writing the result: %w", err)
 	}
 	if t.shared != nil {

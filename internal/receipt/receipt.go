@@ -22,7 +22,7 @@ type Header struct {
 	Export    string `json:"export"`    // the path as typed
 }
 
-// Partition is a partition that lost records.
+// Partition is a partition that lost records, or may have.
 type Partition struct {
 	Topic   string `json:"topic"`
 	Number  int32  `json:"partition"`
@@ -31,6 +31,15 @@ type Partition struct {
 	ToTopic   string  `json:"toTopic,omitempty"`
 	ToTopicID string  `json:"toTopicId,omitempty"`
 	Ranges    []Range `json:"ranges"`
+	// LeaderEpoch, if set, says that Ranges has every loss that counts up to this leader epoch.
+	LeaderEpoch *int32 `json:"leaderEpoch,omitempty"`
+	// Crashes are the times when all in-sync replicas crashed, which left undetermined what was lost.
+	Crashes []Crash `json:"crashes,omitempty"`
+}
+
+// Crash is identified by the broker processes that ended, such as "3@247".
+type Crash struct {
+	Processes []string `json:"processes"`
 }
 
 // Loss identifies a lost range as "kafsck loss" reports it. Exports carry it to the receipt.
@@ -43,8 +52,8 @@ type Loss struct {
 	// Election caused the loss. It is nil if none is known, as in exports of earlier releases.
 	Election *Election `json:"election"`
 	Cause    string    `json:"cause,omitempty"`
-	// Committed is yes, no or unknown.
-	Committed string `json:"committed,omitempty"`
+	// Committed is the grade: yes, no or unknown.
+	Committed string `json:"grade,omitempty"`
 	// Records is the number of lost records, markers included; nil if unknown.
 	Records *int64 `json:"records"`
 	// Saved says how much of the range is in the export.

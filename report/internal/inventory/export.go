@@ -140,6 +140,10 @@ type Export struct {
 	// NotLeading are the partitions that were compared with --against, though the metadata name
 	// another leader or none.
 	NotLeading []string
+	// Partial is set if lost records that a copy has were left out, Selected if only some partitions were read.
+	Partial, Selected bool
+	// BeforeFork counts the records that were written because the COMMIT marker of their transaction is lost.
+	BeforeFork int64
 
 	totals exportTotals
 }
@@ -166,6 +170,8 @@ func (e *Export) Print(w io.Writer) error {
 		what += " in " + visible.Escape(e.Out)
 	}
 	switch {
+	case e.SavedAll():
+		fmt.Fprintln(&b, e.savedHeadline(what))
 	case len(e.Untold) > 0:
 		fmt.Fprintf(&b, "INCOMPLETE  %s; %s left out\n", what, words.Count(len(e.Untold), "partition was", "partitions were"))
 	case e.Unread > 0:
@@ -222,6 +228,9 @@ func (e *Export) Print(w io.Writer) error {
 	} else {
 		b.WriteString(details.String())
 	}
+	for _, line := range e.nextSteps(records) {
+		fmt.Fprintln(&b, line)
+	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -265,7 +274,7 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			row("superseded", "%12s  a newer record of the key is there", words.Comma(a.Marks["superseded"]))
 			row("duplicate", "%12s  there already, at another offset", words.Comma(a.Marks["duplicate"]))
 			if n := a.Marks["unknown"]; n > 0 {
-				row("unknown", "%12s  not compared: the bundle lacks the records of the new log", words.Comma(n))
+				row("unknown", "%12s  not compared: a bundle lacks the new log, or a transaction there is open", words.Comma(n))
 			}
 			row("committed", "%12s  %s unknown, %s no", words.Comma(a.Grades[commitment.Yes]), words.Comma(a.Grades[commitment.Unknown]), words.Comma(a.Grades[commitment.No]))
 		}

@@ -73,6 +73,9 @@ func (e *Export) lostRows(records int64) []string {
 		if n := written.Uncommitted.All(); n > 0 {
 			kinds = append(kinds, words.Comma(n)+" never committed")
 		}
+		if e.BeforeFork > 0 {
+			kinds = append(kinds, words.Comma(e.BeforeFork)+" earlier ones of transactions whose COMMIT marker is lost")
+		}
 		row("written", words.Count(records, "record", "records")+" in all"+words.Prefixed(": ", strings.Join(kinds, "; ")))
 	}
 	if written.Committed.All() > 0 && written.Unproven.All() > 0 {
@@ -90,7 +93,7 @@ func (e *Export) lostRows(records int64) []string {
 		row("not written", words.Count(n, "recoverable record", "recoverable records")+": excluded by a flag, unreadable, only in the remote tier, or in a partition that was left out")
 	}
 	if n := e.totals.leaderless; n > 0 {
-		row("left out", words.Count(n, "partition has", "partitions have")+" no leader yet. Nothing is lost there unless the wrong replica is elected.")
+		row("left out", words.Count(n, "partition", "partitions")+words.If(n == len(e.Untold), " of "+e.totals.leftOutTopics.String(), "")+words.Plural(n, " has", " have")+" no leader yet. Nothing is lost there unless the wrong replica is elected.")
 	}
 	return append(out, page.TornHeadline(&e.totals.found)...)
 }

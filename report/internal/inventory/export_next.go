@@ -1,0 +1,65 @@
+package inventory
+
+import (
+	"slices"
+	"strings"
+
+	"kafsck/internal/narrate"
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/report/internal/page"
+)
+
+// SavedAll reports whether the output has every lost record that a copy among the inputs holds.
+// A partition without a leader has lost nothing yet, so leaving it out does not count.
+func (e *Export) SavedAll() bool {
+	t := &e.totals
+	return e.Lost && !e.Redacted && !e.Partial && e.Unread == 0 && t.found.TornCopies == 0 && len(t.leftOut) == t.leaderless &&
+		t.written.Lost().All() > 0 && !slices.ContainsFunc(e.List, func(p *ExportedPartition) bool { return p.SkippedN > 0 })
+}
+
+// savedHeadline is the first line of an export of which SavedAll holds.
+func (e *Export) savedHeadline(what string) string {
+	if e.noCopy() > 0 {
+		return "SAVED  every lost record that a copy here has: " + what
+	}
+	return "SAVED  every lost record: " + what
+}
+
+// nextSteps ends the summary of lost records that were written to a file.
+func (e *Export) nextSteps(records int64) []string {
+	if !e.Lost || e.Redacted || e.Out == "" || records == 0 {
+		return nil
+	}
+	out := []string{""}
+	if step := e.startStep(); step != "" {
+		out = append(out, page.Wrap("", step)...)
+	}
+	file := e.Out
+	if strings.HasPrefix(file, "-") {
+		file = "./" + file
+	}
+	return append(out, page.NextSteps(visible.Command("kafsck-restore", file, "--bootstrap-server", "HOST:9092"))...)
+}
+
+// startStep says whether the brokers that hold lost records may start, which deletes those records.
+func (e *Export) startStep() string {
+	advice := e.totals.found.Advice
+	stopped := "the stopped brokers"
+	if len(advice.KeepStopped) > 0 {
+		stopped = narrate.Brokers(advice.KeepStopped)
+	}
+	switch {
+	case !e.SavedAll():
+		return "Keep " + stopped + " stopped, or keep copies of the disks: they may hold lost records that this export lacks."
+	case len(advice.AskFor) > 0:
+		return "Before you start " + narrate.BrokerIDs(advice.AskFor) + ", copy " + words.Plural(len(advice.AskFor), "its disk", "their disks") +
+			" and export again with the copy: it may hold more of the lost records."
+	case e.Selected:
+		return "Only the selected partitions were exported. Start " + stopped + " once the lost records of all others are saved too."
+	case slices.Contains(e.totals.found.Classes(), verdict.NoLeader):
+		return "Start the stopped brokers. Do not force an unclean election in the partitions without a leader."
+	}
+	return "Start the stopped brokers."
+}
