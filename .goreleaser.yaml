@@ -8,12 +8,18 @@ before:
     - make -s manual notices
 
 builds:
-  - env: [CGO_ENABLED=0]
+  - &build
+    id: kafsck
+    env: [CGO_ENABLED=0]
     goos: [linux, darwin, windows]
     goarch: [amd64, arm64]
     flags: [-trimpath, -buildvcs=true]
-    ldflags: ["-s -w -X kafsck/cli.releaseVersion=v{{ .Version }}"]
+    ldflags: ["-s -w -X kafsck/internal/buildinfo.releaseVersion=v{{ .Version }}"]
     mod_timestamp: "{{ .CommitTimestamp }}"
+  - <<: *build
+    id: kafsck-restore
+    main: ./cmd/kafsck-restore
+    binary: kafsck-restore
 
 snapshot:
   version_template: "{{ .Env.VERSION }}"

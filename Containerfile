@@ -8,7 +8,9 @@ RUN make build notices && mkdir -p /image/data && mkdir -m 1777 /image/tmp
 
 FROM scratch
 COPY --from=build /image/ /
-COPY --from=build /src/.build/kafsck /src/.build/share/THIRD-PARTY-NOTICES /
+COPY --from=build /src/.build/kafsck /src/.build/kafsck-restore /src/.build/share/THIRD-PARTY-NOTICES /
+# The public certificate authorities, for kafsck-restore without a trust store.
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 # Time zones, for --server-log-zone.
 COPY --from=build /usr/local/go/lib/time/zoneinfo.zip /
 ENV ZONEINFO=/zoneinfo.zip

@@ -23,8 +23,8 @@ staticcheck := .build/staticcheck
 buildflags ?= -trimpath -ldflags=-s
 
 .PHONY: build
-build: ## the binary: .build/kafsck
-	CGO_ENABLED=0 go build -buildvcs=auto $(buildflags) -o .build/kafsck .
+build: ## the binaries: .build/kafsck and .build/kafsck-restore
+	CGO_ENABLED=0 go build -buildvcs=auto $(buildflags) -o .build/ . ./cmd/kafsck-restore
 
 .PHONY: manual
 manual: build ## man pages and shell completions, in .build/share
@@ -36,9 +36,9 @@ notices: ## the licence notices of the dependencies, in .build/share
 	packaging/notices.sh >.build/share/THIRD-PARTY-NOTICES
 
 .PHONY: install
-install: manual ## binary, man pages and completions, below PREFIX
+install: manual ## binaries, man pages and completions, below PREFIX
 	mkdir -p "$(dest)"/{bin,share/{man/man1,bash-completion/completions,zsh/site-functions,fish/vendor_completions.d}}
-	install -m 755 .build/kafsck "$(dest)/bin"
+	install -m 755 .build/kafsck .build/kafsck-restore "$(dest)/bin"
 	install -m 644 .build/share/man/* "$(dest)/share/man/man1"
 	install -m 644 .build/share/completions/kafsck.bash "$(dest)/share/bash-completion/completions/kafsck"
 	install -m 644 .build/share/completions/_kafsck "$(dest)/share/zsh/site-functions"
@@ -47,7 +47,7 @@ install: manual ## binary, man pages and completions, below PREFIX
 
 .PHONY: uninstall
 uninstall:
-	rm -f "$(dest)"/bin/kafsck "$(dest)"/share/man/man1/kafsck{,-*}.1.gz \
+	rm -f "$(dest)"/bin/kafsck{,-restore} "$(dest)"/share/man/man1/kafsck{,-*}.1.gz \
 		"$(dest)"/share/{bash-completion/completions/kafsck,zsh/site-functions/_kafsck,fish/vendor_completions.d/kafsck.fish}
 
 .PHONY: release

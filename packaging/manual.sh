@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Writes a binary's man pages to OUT/man and its shell completions to OUT/completions.
+# Writes the man pages of kafsck, and of the kafsck-restore beside it, to OUT/man, and kafsck's
+# shell completions to OUT/completions.
 #
 #   packaging/manual.sh KAFSCK OUT
 set -euo pipefail
@@ -38,3 +39,4 @@ pages() {
 	done
 }
 pages kafsck
+"$kafsck-restore" --help | roff kafsck-restore | gzip -9n >"$out/man/kafsck-restore.1.gz"

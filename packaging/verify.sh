@@ -9,11 +9,12 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 
-# try BINARY FILE...: the binary works, and the files were installed with it.
+# try BINARY FILE...: the binary and the kafsck-restore beside it work, and the files were installed with them.
 try() {
 	local kafsck=$1 verdict code=0
 	ls "$@"
 	"$kafsck" --version | grep -E "^kafsck .+ \(commit $commit, date .+\)$"
+	"$kafsck-restore" --version | grep -E "^kafsck-restore .+ \(commit $commit, date .+\)$"
 	rm -rf incident
 	"$kafsck" demo --extract incident >/dev/null
 	verdict=$("$kafsck" incident) || code=$?
@@ -33,7 +34,7 @@ source)
 		commit=unknown # a source archive
 	fi
 	make -s -C "$repo" install PREFIX="$work/prefix"
-	try prefix/bin/kafsck prefix/share/man/man1/kafsck-repair-plan.1.gz prefix/share/bash-completion/completions/kafsck
+	try prefix/bin/kafsck prefix/share/man/man1/kafsck-{repair-plan,restore}.1.gz prefix/share/bash-completion/completions/kafsck
 	make -s -C "$repo" uninstall PREFIX="$work/prefix"
 	test -z "$(find prefix -type f)"
 	;;
@@ -42,9 +43,9 @@ release)
 	(cd "$dist" && sha256sum --check --quiet checksums.txt)
 	mkdir -p tarball root/var/lib/dpkg
 	tar -C tarball --strip-components=1 -xf "$dist"/*_linux_"$(go env GOARCH)".tar.gz
-	try tarball/{kafsck,man/kafsck.1.gz,completions/_kafsck,THIRD-PARTY-NOTICES,conformance/java/PutBack.java,deploy/prometheus/alerts.yml}
+	try tarball/{kafsck,man/kafsck{,-restore}.1.gz,completions/_kafsck,THIRD-PARTY-NOTICES,conformance/java/PutBack.java,deploy/prometheus/alerts.yml}
 	dpkg --root="$work/root" --log=dpkg.log --force-not-root,bad-path --install "$dist"/*_"$(go env GOARCH)".deb
-	try root/usr/bin/kafsck root/usr/share/{man/man1/kafsck.1.gz,bash-completion/completions/kafsck,doc/kafsck/{THIRD-PARTY-NOTICES,conformance/java/PutBack.java,deploy/prometheus/alerts.yml}}
+	try root/usr/bin/kafsck root/usr/share/{man/man1/kafsck{,-restore}.1.gz,bash-completion/completions/kafsck,doc/kafsck/{THIRD-PARTY-NOTICES,conformance/java/PutBack.java,deploy/prometheus/alerts.yml}}
 	;;
 *)
 	echo "usage: $0 source|release" >&2

@@ -1,0 +1,221 @@
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"kafsck/batch"
+	"kafsck/internal/receipt"
+	"kafsck/internal/restore/cluster"
+	"kafsck/internal/restore/lostfile"
+	"kafsck/internal/words"
+)
+
+// Problem is the result of a check that failed.
+type Problem struct {
+	Check Check
+	Topic string // of the live cluster; "" if it concerns all
+	Text  string // what is wrong and, unless there is a Setting, what to do
+	// Setting is the topic setting that removes the problem, as NAME=VALUE, and Was its present value.
+	Setting, Was string
+}
+
+// Check names what was checked.
+type Check string
+
+// The checks.
+const (
+	CheckCluster    Check = "cluster"
+	CheckTopic      Check = "topic"
+	CheckPermission Check = "permission"
+	CheckSize       Check = "size"
+	CheckTimestamp  Check = "timestamp"
+	CheckKey        Check = "key"
+	CheckRetention  Check = "retention"
+	CheckReplicas   Check = "replicas"
+)
+
+func hasPolicy(t *cluster.Topic, policy string) bool {
+	return strings.Contains(t.Config("cleanup.policy"), policy)
+}
+
+func isCompacted(t *cluster.Topic) bool { return hasPolicy(t, "compact") }
+
+// sizeLimit is the largest batch that a topic accepts.
+func sizeLimit(t *cluster.Topic) int64 {
+	return min(t.Number("max.message.bytes", maxBatchBytes), t.Number("segment.bytes", math.MaxInt32))
+}
+
+// checkIdentity makes sure that these are the cluster and the topics of the export, and that they may be used.
+func (r *Restore) checkIdentity(exportedFrom string) {
+	if exportedFrom != "" && r.ClusterID != "" && exportedFrom != r.ClusterID {
+		r.Problems = append(r.Problems, Problem{Check: CheckCluster,
+			Text: fmt.Sprintf("This is cluster %s, but the export is from cluster %s. Give a broker of that cluster.", r.ClusterID, exportedFrom)})
+		return
+	}
+	for _, t := range r.Topics {
+		if t.Live == nil {
+			continue
+		}
+		if check, text := r.identityProblem(t); text != "" {
+			r.Problems = append(r.Problems, Problem{Check: check, Topic: t.Live.Name, Text: text})
+		} else if exportedFrom == "" && r.ToTopic == "" && (t.Live.ID() == "" || t.Partitions[0].Lost.TopicID == "") {
+			r.Warnings = append(r.Warnings, Problem{Check: CheckCluster, Topic: t.Name, Text: "No cluster id or topic id could be compared. Make sure that this is the right cluster."})
+		}
+	}
+}
+
+func (r *Restore) identityProblem(t *Topic) (Check, string) {
+	const needed = "The restore needs Describe, DescribeConfigs, Read and Write on it."
+	switch live := t.Live; {
+	case errors.Is(live.Err, kerr.UnknownTopicOrPartition) && r.ToTopic != "":
+		return CheckTopic, "The cluster has no such topic. Create it first."
+	case errors.Is(live.Err, kerr.UnknownTopicOrPartition):
+		return CheckTopic, "The cluster has no such topic. Select the other topics with --topic, or send these records elsewhere with --to-topic."
+	case errors.Is(live.Err, kerr.TopicAuthorizationFailed):
+		return CheckPermission, "This user may not describe the topic. " + needed
+	case errors.Is(live.Err, cluster.ErrNoConfigs):
+		return CheckPermission, "This user may not read the topic's settings. " + needed
+	case live.Err != nil:
+		return CheckTopic, "The cluster cannot describe it: " + live.Err.Error()
+	case len(live.Denied()) > 0:
+		return CheckPermission, "This user lacks " + words.List(live.Denied()) + " on the topic. " + needed
+	}
+	taken := map[int32]bool{}
+	for _, p := range t.Partitions {
+		_, exists := t.Live.Partitions[p.Lost.Number]
+		switch {
+		case p.Lost.Count == 0:
+			continue
+		case r.ToTopic == "" && p.Lost.TopicID != "" && t.Live.ID() != "" && p.Lost.TopicID != t.Live.ID():
+			return CheckTopic, fmt.Sprintf("Its id is %s, but the records are from a topic with the id %s. Either this is another cluster, or the topic was deleted "+
+				"and created again. To send them to it anyway, use --topic %[3]s --to-topic %[3]s.", t.Live.ID(), p.Lost.TopicID, t.Name)
+		case !exists:
+			return CheckTopic, fmt.Sprintf("It has %s, but the export has records of partition %d. Records keep their partition, so add partitions first.",
+				words.Count(len(t.Live.Partitions), "partition", "partitions"), p.Lost.Number)
+		case taken[p.Lost.Number]:
+			return CheckTopic, "The export has records of two topics with the name " + t.Name + ". Export each of them on its own."
+		}
+		taken[p.Lost.Number] = true
+	}
+	return "", ""
+}
+
+// planned sums up the records that may be sent to a partition or a topic.
+type planned struct {
+	records, bytes int64
+	keyless        int64
+	largest        int64 // the largest batch of one record, if that is above the topic's limit
+	oldest, newest int64 // timestamps; 0 if no record has one
+}
+
+func (a *planned) add(b planned) {
+	a.records, a.bytes, a.keyless = a.records+b.records, a.bytes+b.bytes, a.keyless+b.keyless
+	a.largest, a.newest = max(a.largest, b.largest), max(a.newest, b.newest)
+	if a.oldest == 0 || b.oldest != 0 && b.oldest < a.oldest {
+		a.oldest = b.oldest
+	}
+}
+
+// measure fills in p.planned.
+func (p *Partition) measure() error {
+	limit := sizeLimit(p.topic.Live)
+	i := -1
+	for r, err := range p.Lost.Records() {
+		if err != nil {
+			return err
+		}
+		i++
+		if outcome, _ := p.records.Outcome(i); outcome != receipt.Missing && !p.records.Waits(i) {
+			continue
+		}
+		one := planned{records: 1, bytes: int64(len(r.Body))}
+		if r.Timestamp >= 0 {
+			one.oldest, one.newest = max(r.Timestamp, 1), max(r.Timestamp, 1)
+		}
+		if lostfile.KeyOf(r.Body) == nil {
+			one.keyless = 1
+		}
+		if one.bytes+batch.HeaderSize+cluster.RecordOverhead > limit {
+			var b cluster.Builder
+			b.Add(r.Timestamp, r.Body)
+			if size := int64(len(encodeFor(p.topic.Live, &b, r.Codec, 0, 0))); size > limit {
+				one.largest = size
+			}
+		}
+		p.planned.add(one)
+	}
+	return nil
+}
+
+// checkLimits compares the records that may be sent with the settings of their topic.
+func (r *Restore) checkLimits(t *Topic) {
+	var all planned
+	var shortOfReplicas int
+	var mostBytes int64
+	for _, p := range t.Partitions {
+		all.add(p.planned)
+		mostBytes = max(mostBytes, p.planned.bytes)
+		if p.planned.records > 0 && int64(t.Live.Partitions[p.Lost.Number].InSync) < min(t.Live.Number("min.insync.replicas", 1), int64(t.Live.Partitions[p.Lost.Number].Replicas)) {
+			shortOfReplicas++
+		}
+	}
+	if all.records == 0 {
+		return
+	}
+	live := t.Live
+	note := func(list *[]Problem, check Check, setting string, value int64, format string, args ...any) {
+		p := Problem{Check: check, Topic: live.Name, Text: fmt.Sprintf(format, args...)}
+		if setting != "" {
+			p.Setting, p.Was = setting+"="+strconv.FormatInt(value, 10), live.Config(setting)
+		}
+		*list = append(*list, p)
+	}
+	for _, setting := range []string{"max.message.bytes", "segment.bytes"} {
+		if limit := live.Number(setting, math.MaxInt64); all.largest > limit {
+			note(&r.Problems, CheckSize, setting, all.largest+all.largest/10, "A record needs %s bytes, and %s is %s.", words.Comma(all.largest), setting, words.Comma(limit))
+		}
+	}
+	if t.Compacted && all.keyless > 0 {
+		note(&r.Problems, CheckKey, "", 0, "The topic is compacted, and refuses the %s without a key. Send them to another topic with --to-topic.", words.Count(all.keyless, "record", "records"))
+	}
+	if shortOfReplicas > 0 {
+		note(&r.Warnings, CheckReplicas, "", 0, "%s fewer in-sync replicas than min.insync.replicas, and cannot be written to until more are back. Start the stopped brokers.",
+			words.Count(shortOfReplicas, "partition has", "partitions have"))
+	}
+	if limit := live.Number("retention.bytes", -1); hasPolicy(live, "delete") && limit >= 0 && mostBytes > limit {
+		note(&r.Warnings, CheckRetention, "", 0, "A partition gets %s, more than retention.bytes. Older records, and the first restored ones, will be deleted.", words.Bytes(mostBytes))
+	}
+	if live.Config("message.timestamp.type") == "LogAppendTime" || all.oldest == 0 {
+		return
+	}
+	now := time.Now().UnixMilli()
+	age, ahead := now-all.oldest, all.newest-now
+	for setting, distance := range map[string]int64{"message.timestamp.before.max.ms": age, "message.timestamp.after.max.ms": ahead} {
+		// Before Kafka 3.6 one setting limits both, and until 4.0 it applies where the new one is not set.
+		if old := "message.timestamp.difference.max.ms"; live.Config(old) != "" && live.Number(setting, math.MaxInt64) == math.MaxInt64 {
+			setting = old
+		}
+		if limit := live.Number(setting, math.MaxInt64); distance > limit {
+			note(&r.Problems, CheckTimestamp, setting, min(distance, math.MaxInt64-day)+day, "A record's timestamp is %s from now, and %s allows %s.", span(distance), setting, span(limit))
+		}
+	}
+	slices.SortStableFunc(r.Problems, func(a, b Problem) int { return strings.Compare(a.Topic+" "+a.Setting, b.Topic+" "+b.Setting) })
+	if limit := live.Number("retention.ms", -1); hasPolicy(live, "delete") && limit >= 0 && age > limit {
+		note(&r.Warnings, CheckRetention, "", 0, "The oldest record is %s old, and retention.ms is %s. Such records may be deleted within minutes; raise the setting if consumers need longer.", span(age), span(limit))
+	}
+	if limit := live.Number("delete.retention.ms", math.MaxInt64); t.Compacted && age > limit {
+		note(&r.Warnings, CheckRetention, "", 0, "The oldest record is %s old, and tombstones are kept for %s. A key that was deleted since may come back.", span(age), span(limit))
+	}
+}
+
+const day = 24 * 60 * 60 * 1000
+
+func span(ms int64) string { return words.Duration(float64(ms) / 1000) }

@@ -1,0 +1,154 @@
+package clientconfig
+
+import (
+	"bytes"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"regexp"
+	"strings"
+
+	"github.com/pavlo-v-chernykh/keystore-go/v4"
+	"github.com/youmark/pkcs8"
+	"software.sslmate.com/src/go-pkcs12"
+)
+
+// A store's format is taken from its content. Java does so too for JKS and PKCS12, so files that
+// contradict their ssl.*.type are common.
+
+func isJKS(data []byte) bool { return bytes.HasPrefix(data, []byte{0xfe, 0xed, 0xfe, 0xed}) }
+
+func isPEM(data []byte) bool { return bytes.Contains(data, []byte("-----BEGIN ")) }
+
+var errStore = errors.New("its password is wrong, or it is not an intact JKS, PKCS12 or PEM store")
+
+func readTrustStore(data []byte, password string) ([]*x509.Certificate, error) {
+	switch {
+	case isPEM(data):
+		_, certificates, err := readPEM(data, nil)
+		return certificates, err
+	case isJKS(data):
+		store, err := loadJKS(data, password)
+		if err != nil {
+			return nil, err
+		}
+		var all []keystore.Certificate
+		for _, alias := range store.Aliases() {
+			if entry, err := store.GetTrustedCertificateEntry(alias); err == nil {
+				all = append(all, entry.Certificate)
+			} else if chain, err := store.GetPrivateKeyEntryCertificateChain(alias); err == nil && len(chain) > 0 {
+				all = append(all, chain[0])
+			}
+		}
+		return parseCertificates(all)
+	}
+	if certificates, err := pkcs12.DecodeTrustStore(data, password); err == nil {
+		return certificates, nil
+	}
+	_, leaf, chain, err := pkcs12.DecodeChain(data, password) // one file for both purposes
+	if err != nil {
+		return nil, errStore
+	}
+	return append(chain, leaf), nil
+}
+
+func readKeyStore(data []byte, storePassword, keyPassword string) (key any, chain []*x509.Certificate, err error) {
+	switch {
+	case isPEM(data):
+		return readPEM(data, &keyPassword)
+	case isJKS(data):
+		store, err := loadJKS(data, storePassword)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, alias := range store.Aliases() {
+			if !store.IsPrivateKeyEntry(alias) {
+				continue
+			}
+			entry, err := store.GetPrivateKeyEntry(alias, []byte(keyPassword))
+			if err != nil {
+				return nil, nil, errKeyPassword
+			}
+			if key, err = x509.ParsePKCS8PrivateKey(entry.PrivateKey); err != nil {
+				return nil, nil, errKey
+			}
+			chain, err = parseCertificates(entry.CertificateChain)
+			return key, chain, err
+		}
+		return nil, nil, nil
+	}
+	key, leaf, rest, err := pkcs12.DecodeChain(data, storePassword)
+	if err != nil {
+		return nil, nil, errStore
+	}
+	return key, append([]*x509.Certificate{leaf}, rest...), nil
+}
+
+var (
+	errKeyPassword = errors.New("the private key cannot be decrypted: check ssl.key.password")
+	errKey         = errors.New("the private key is not an intact RSA, EC or Ed25519 key")
+)
+
+func loadJKS(data []byte, password string) (keystore.KeyStore, error) {
+	store := keystore.New(keystore.WithOrderedAliases())
+	err := store.Load(bytes.NewReader(data), []byte(password))
+	// As in Java, a store is read without its password, which only protects it against changes.
+	if err != nil && !(password == "" && strings.Contains(err.Error(), "digest")) {
+		return store, errStore
+	}
+	return store, nil
+}
+
+func parseCertificates(list []keystore.Certificate) (parsed []*x509.Certificate, err error) {
+	for _, c := range list {
+		certificate, err := x509.ParseCertificate(c.Content)
+		if err != nil {
+			return nil, err
+		}
+		parsed = append(parsed, certificate)
+	}
+	return parsed, nil
+}
+
+// pemBlock also matches PEM text in a property, where the line breaks are gone.
+var pemBlock = regexp.MustCompile(`-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END`)
+
+// readPEM returns the certificates in PEM text and, if keyPassword is not nil, the private key.
+func readPEM(data []byte, keyPassword *string) (key any, certificates []*x509.Certificate, err error) {
+	for _, block := range pemBlock.FindAllSubmatch(data, -1) {
+		der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(string(block[2])), ""))
+		switch kind := string(block[1]); {
+		case err != nil:
+			return nil, nil, errors.New("a PEM block is not valid base64")
+		case kind == "CERTIFICATE":
+			certificate, err := x509.ParseCertificate(der)
+			if err != nil {
+				return nil, nil, err
+			}
+			certificates = append(certificates, certificate)
+		case keyPassword == nil || !strings.HasSuffix(kind, "PRIVATE KEY"):
+		case kind == "ENCRYPTED PRIVATE KEY":
+			if key, err = pkcs8.ParsePKCS8PrivateKey(der, []byte(*keyPassword)); err != nil {
+				return nil, nil, errors.New(errKeyPassword.Error() + "; only PBES2 encryption is supported")
+			}
+		default:
+			if key, err = parseKey(der); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	return key, certificates, nil
+}
+
+func parseKey(der []byte) (any, error) {
+	if key, err := x509.ParsePKCS8PrivateKey(der); err == nil {
+		return key, nil
+	}
+	if key, err := x509.ParsePKCS1PrivateKey(der); err == nil {
+		return key, nil
+	}
+	if key, err := x509.ParseECPrivateKey(der); err == nil {
+		return key, nil
+	}
+	return nil, errKey
+}

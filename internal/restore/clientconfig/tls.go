@@ -1,0 +1,149 @@
+package clientconfig
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+var tlsProperties = []string{
+	"ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.type", "ssl.truststore.certificates",
+	"ssl.keystore.location", "ssl.keystore.password", "ssl.keystore.type", "ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.key.password",
+	"ssl.endpoint.identification.algorithm", "ssl.protocol", "ssl.enabled.protocols",
+}
+
+func (s settings) tlsOption() (kgo.Opt, error) {
+	config, err := s.tlsConfig()
+	return kgo.DialTLSConfig(config), err
+}
+
+func (s settings) tlsConfig() (config *tls.Config, err error) {
+	config = &tls.Config{}
+	if config.MinVersion, config.MaxVersion, err = s.versions(); err != nil {
+		return nil, err
+	}
+	for _, name := range []string{"ssl.truststore.type", "ssl.keystore.type"} {
+		if !slices.Contains([]string{"JKS", "PKCS12", "PEM"}, strings.ToUpper(s.get(name, "JKS"))) {
+			return nil, errors.New(name + " must be JKS, PKCS12 or PEM; other stores are not supported")
+		}
+	}
+	if config.RootCAs, err = s.trusted(); err != nil {
+		return nil, err
+	}
+	identity, err := s.identity()
+	if err != nil {
+		return nil, err
+	}
+	if identity != nil {
+		config.Certificates = []tls.Certificate{*identity}
+	}
+	switch algorithm, set := s["ssl.endpoint.identification.algorithm"]; {
+	case set && algorithm == "":
+		// Only the host name goes unchecked: the chain is verified here instead.
+		config.InsecureSkipVerify = true
+		config.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state.PeerCertificates, config.RootCAs) }
+	case set && !strings.EqualFold(algorithm, "https"):
+		return nil, errors.New("ssl.endpoint.identification.algorithm must be https or empty")
+	}
+	return config, nil
+}
+
+func verifyChain(chain []*x509.Certificate, roots *x509.CertPool) error {
+	if len(chain) == 0 {
+		return errors.New("the broker sent no certificate")
+	}
+	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: poolOf(chain[1:])}); err != nil {
+		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+	}
+	return nil
+}
+
+func poolOf(certificates []*x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, c := range certificates {
+		pool.AddCert(c)
+	}
+	return pool
+}
+
+// versions returns the lowest and the highest TLS version that are allowed.
+func (s settings) versions() (lowest, highest uint16, err error) {
+	known := map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13, "TLS": tls.VersionTLS13}
+	limit := known[s.get("ssl.protocol", "TLS")]
+	if limit == 0 {
+		return 0, 0, errors.New("ssl.protocol must be TLSv1.2 or TLSv1.3; older versions are not supported")
+	}
+	var enabled []uint16
+	for name := range strings.SplitSeq(s.get("ssl.enabled.protocols", "TLSv1.2,TLSv1.3"), ",") {
+		if version := known[strings.TrimSpace(name)]; version != 0 && version <= limit {
+			enabled = append(enabled, version)
+		}
+	}
+	if len(enabled) == 0 {
+		return 0, 0, errors.New("ssl.enabled.protocols must include TLSv1.2 or TLSv1.3, as far as ssl.protocol allows; older versions are not supported")
+	}
+	return slices.Min(enabled), slices.Max(enabled), nil
+}
+
+// trusted returns the trust store's certificates, or nil for those of the system.
+func (s settings) trusted() (*x509.CertPool, error) {
+	data, source, err := s.store("ssl.truststore.location", "ssl.truststore.certificates")
+	if data == nil || err != nil {
+		return nil, err
+	}
+	certificates, err := readTrustStore(data, s["ssl.truststore.password"])
+	if err == nil && len(certificates) == 0 {
+		err = errors.New("it has no certificate")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", source, err)
+	}
+	return poolOf(certificates), nil
+}
+
+// identity returns the client's key and certificate chain, or nil if it has none.
+func (s settings) identity() (*tls.Certificate, error) {
+	data, source, err := s.store("ssl.keystore.location", "ssl.keystore.key", "ssl.keystore.certificate.chain")
+	if data == nil || err != nil {
+		return nil, err
+	}
+	key, chain, err := readKeyStore(data, s["ssl.keystore.password"], s.get("ssl.key.password", s["ssl.keystore.password"]))
+	if err == nil && (key == nil || len(chain) == 0) {
+		err = errors.New("it needs a private key and its certificate")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", source, err)
+	}
+	identity := &tls.Certificate{PrivateKey: key}
+	for _, c := range chain {
+		identity.Certificate = append(identity.Certificate, c.Raw)
+	}
+	return identity, nil
+}
+
+// store returns the content of the file that the property location names, or else of the inline
+// properties, and how to name it in a message. The content is nil if none of them is set.
+func (s settings) store(location string, inline ...string) (data []byte, source string, err error) {
+	for _, name := range inline {
+		data = append(data, s[name]...)
+	}
+	switch path := s[location]; {
+	case path == "":
+		return data, strings.Join(inline, " and "), nil
+	case data != nil:
+		return nil, "", fmt.Errorf("%s and %s exclude each other", location, inline[0])
+	case strings.Contains(path, "-----"):
+		return nil, "", fmt.Errorf("%s must be the path of a file; PEM text belongs in %s", location, inline[0])
+	default:
+		source = location + " " + path
+		if data, err = readFile(path); err != nil {
+			return nil, "", fmt.Errorf("%s: %w", source, err)
+		}
+		return data, source, nil
+	}
+}

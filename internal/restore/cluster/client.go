@@ -1,0 +1,202 @@
+// Package cluster is the requests that kafsck-restore makes to Kafka: it describes topics, reads
+// a partition, and appends batches to it.
+//
+// It builds Produce and Fetch requests itself. The library's producer chooses producer ids and
+// sequence numbers and goes on after a refusal, and its consumer hides batches without records;
+// a restore that writes each record once needs control of all three.
+package cluster
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Client is a connection to a cluster.
+type Client struct {
+	Kafka *kgo.Client
+	// Patience is how long a request is repeated while it fails in a way that may pass.
+	Patience time.Duration
+}
+
+// maxMessage is the largest request or response that the library allows.
+const maxMessage = 1 << 30
+
+// New prepares a connection to the given brokers. options set up security.
+func New(bootstrap []string, patience time.Duration, options ...kgo.Opt) (*Client, error) {
+	if len(bootstrap) == 0 { // the library would try localhost
+		return nil, errors.New("no bootstrap server was given")
+	}
+	kafka, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.SeedBrokers(bootstrap...), kgo.ClientID("kafsck-restore"), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.DisableClientMetrics(),
+		kgo.BrokerMaxWriteBytes(maxMessage), kgo.BrokerMaxReadBytes(maxMessage), kgo.RetryTimeout(min(patience, 10*time.Second)),
+	}, options...)...)
+	return &Client{kafka, patience}, err
+}
+
+// Close closes the connections.
+func (c *Client) Close() { c.Kafka.Close() }
+
+// Topic is a topic of the live cluster.
+type Topic struct {
+	Name string
+	// Err says why it cannot be used, such as kerr.UnknownTopicOrPartition. The rest is then unset.
+	Err        error
+	id         [16]byte
+	Partitions map[int32]Partition
+	operations int32
+	configs    map[string]string
+}
+
+// Partition is the state of a partition when its topic was described.
+type Partition struct {
+	Leader           int32 // -1 if it has none
+	InSync, Replicas int
+}
+
+// ID returns the topic id in Kafka's text form, or "" if the brokers are too old to report it.
+func (t *Topic) ID() string {
+	if t.id == [16]byte{} {
+		return ""
+	}
+	return base64.RawURLEncoding.EncodeToString(t.id[:])
+}
+
+// Denied returns those of the operations Read and Write that the broker says are not allowed.
+func (t *Topic) Denied() (names []string) {
+	const notReported = -1 << 31
+	for name, op := range map[string]kmsg.ACLOperation{"Read": kmsg.ACLOperationRead, "Write": kmsg.ACLOperationWrite} {
+		if t.operations != notReported && t.operations&(1<<op) == 0 {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// Config returns the value of a setting, or "".
+func (t *Topic) Config(name string) string { return t.configs[name] }
+
+// Number returns the value of a numeric setting, or otherwise.
+func (t *Topic) Number(name string, otherwise int64) int64 {
+	if n, err := strconv.ParseInt(t.configs[name], 10, 64); err == nil {
+		return n
+	}
+	return otherwise
+}
+
+// ErrNoConfigs is a Topic's error if its settings may not be read.
+var ErrNoConfigs = errors.New("its settings may not be read")
+
+// Describe returns the cluster's id and the named topics. It creates none.
+func (c *Client) Describe(ctx context.Context, names []string) (clusterID string, topics map[string]*Topic, err error) {
+	metadata, err := c.metadata(ctx, names...)
+	if err != nil {
+		return "", nil, err
+	}
+	if metadata.ClusterID != nil {
+		clusterID = *metadata.ClusterID
+	}
+	topics = map[string]*Topic{}
+	for _, name := range names {
+		topics[name] = &Topic{Name: name, Err: kerr.UnknownTopicOrPartition}
+	}
+	configs := kmsg.NewPtrDescribeConfigsRequest()
+	for _, m := range metadata.Topics {
+		if m.Topic == nil || topics[*m.Topic] == nil {
+			continue
+		}
+		t := topics[*m.Topic]
+		if t.Err = kerr.ErrorForCode(m.ErrorCode); t.Err != nil {
+			continue
+		}
+		t.Err, t.id, t.operations, t.Partitions = ErrNoConfigs, m.TopicID, m.AuthorizedOperations, map[int32]Partition{}
+		for _, p := range m.Partitions {
+			t.Partitions[p.Partition] = Partition{p.Leader, len(p.ISR), len(p.Replicas)}
+		}
+		configs.Resources = append(configs.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: t.Name})
+	}
+	if len(configs.Resources) == 0 {
+		return clusterID, topics, nil
+	}
+	response, err := configs.RequestWith(ctx, c.Kafka)
+	if err != nil {
+		return "", nil, fmt.Errorf("reading the settings of the topics: %w", err)
+	}
+	for _, r := range response.Resources {
+		t := topics[r.ResourceName]
+		if t == nil || r.ErrorCode == kerr.TopicAuthorizationFailed.Code {
+			continue
+		}
+		t.Err, t.configs = kerr.ErrorForCode(r.ErrorCode), map[string]string{}
+		for _, setting := range r.Configs {
+			if setting.Value != nil {
+				t.configs[setting.Name] = *setting.Value
+			}
+		}
+	}
+	return clusterID, topics, nil
+}
+
+func (c *Client) metadata(ctx context.Context, names ...string) (*kmsg.MetadataResponse, error) {
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics, request.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{}, true
+	for _, name := range names {
+		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &name})
+	}
+	return request.RequestWith(ctx, c.Kafka)
+}
+
+// networkError is what the standard library's errors of dialling, reading and writing have in common.
+type networkError interface {
+	error
+	Timeout() bool
+}
+
+// mayPass reports whether an error can go away by itself, as during an election or a restart.
+func mayPass(err error) bool {
+	if refusal, ok := errors.AsType[*kerr.Error](err); ok {
+		return refusal.Retriable && refusal != kerr.CorruptMessage
+	}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return false
+	}
+	_, network := errors.AsType[networkError](err)
+	return network || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || kgo.IsRetryableBrokerErr(err)
+}
+
+// Pause waits for a time, or until ctx ends.
+func Pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err()
+}
+
+// Advice says what to check after the first request to a cluster has failed.
+func Advice(err error) string {
+	_, certificate := errors.AsType[*tls.CertificateVerificationError](err)
+	switch {
+	case certificate:
+		return "Check the trust store in --command-config, and that the broker's certificate names this host"
+	case errors.Is(err, kerr.SaslAuthenticationFailed):
+		return "Check the user name and the password in --command-config"
+	case errors.Is(err, kerr.UnsupportedSaslMechanism):
+		return "Set sasl.mechanism in --command-config to one that this listener has"
+	case strings.Contains(err.Error(), "dial tcp"):
+		return "Check the address, and that the broker has started"
+	}
+	return "Check that --command-config has the security settings of this listener"
+}

@@ -1,0 +1,262 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Log is one partition of the live cluster. It is for one goroutine at a time.
+type Log struct {
+	client *Client
+	topic  *Topic
+	number int32
+	leader int32
+}
+
+// Log returns a partition of a topic.
+func (c *Client) Log(t *Topic, number int32) *Log {
+	return &Log{c, t, number, t.Partitions[number].Leader}
+}
+
+var errNoAnswer = errors.New("the broker's response lacks the partition")
+
+// atLeader calls request with the partition's leader, and again while its error may pass.
+func (l *Log) atLeader(ctx context.Context, request func(leader *kgo.Broker) error) error {
+	deadline := time.Now().Add(l.client.Patience)
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		var err error = kerr.LeaderNotAvailable
+		if l.leader >= 0 {
+			err = request(l.client.Kafka.Broker(int(l.leader)))
+		}
+		if err == nil || !mayPass(err) || time.Now().After(deadline) {
+			return err
+		}
+		if err := Pause(ctx, pause); err != nil {
+			return err
+		}
+		metadata, err := l.client.metadata(ctx, l.topic.Name)
+		if err != nil || len(metadata.Topics) != 1 {
+			continue
+		}
+		if t := &metadata.Topics[0]; t.ErrorCode == 0 && t.TopicID != l.topic.id {
+			return errors.New("the topic was deleted and created again during the restore")
+		}
+		for _, p := range metadata.Topics[0].Partitions {
+			if p.Partition == l.number {
+				l.leader = p.Leader
+			}
+		}
+	}
+}
+
+// Bounds returns the log start offset and the high watermark. With unreplicated, it returns the
+// leader's log end in place of the high watermark.
+func (l *Log) Bounds(ctx context.Context, unreplicated bool) (start, end int64, err error) {
+	const earliest, latest = -2, -1
+	if start, err = l.listOffset(ctx, earliest, false); err == nil {
+		end, err = l.listOffset(ctx, latest, unreplicated)
+	}
+	return start, end, err
+}
+
+func (l *Log) listOffset(ctx context.Context, which int64, unreplicated bool) (offset int64, err error) {
+	partition := kmsg.NewListOffsetsRequestTopicPartition()
+	partition.Partition, partition.Timestamp = l.number, which
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: l.topic.Name, Partitions: []kmsg.ListOffsetsRequestTopicPartition{partition}}}
+	if unreplicated {
+		request.ReplicaID = -2 // ListOffsetsRequest.DEBUGGING_REPLICA_ID
+	}
+	err = l.atLeader(ctx, func(leader *kgo.Broker) error {
+		response, err := request.RequestWith(ctx, leader)
+		if err != nil {
+			return err
+		}
+		if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+			return errNoAnswer
+		}
+		offset = response.Topics[0].Partitions[0].Offset
+		return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
+	})
+	return offset, err
+}
+
+// EndOfEpoch returns the offset at which the first leader epoch after the given one begins, or -1
+// if the leader does not know.
+func (l *Log) EndOfEpoch(ctx context.Context, epoch int32) (offset int64, err error) {
+	partition := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
+	partition.Partition, partition.LeaderEpoch = l.number, epoch
+	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
+	request.ReplicaID = -1
+	request.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: l.topic.Name, Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{partition}}}
+	err = l.atLeader(ctx, func(leader *kgo.Broker) error {
+		response, err := request.RequestWith(ctx, leader)
+		if err != nil {
+			return err
+		}
+		if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+			return errNoAnswer
+		}
+		offset = response.Topics[0].Partitions[0].EndOffset
+		return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
+	})
+	return offset, err
+}
+
+// Producer is what the leader remembers of a producer.
+type Producer struct {
+	ID           int64
+	Epoch        int16
+	LastSequence int32
+	// OpenSince is the first offset of its open transaction, or -1.
+	OpenSince int64
+}
+
+// Producers returns the leader's producer state, or nothing if it is older than Kafka 2.8.
+func (l *Log) Producers(ctx context.Context) (list []Producer, err error) {
+	request := kmsg.NewPtrDescribeProducersRequest()
+	request.Topics = []kmsg.DescribeProducersRequestTopic{{Topic: l.topic.Name, Partitions: []int32{l.number}}}
+	err = l.atLeader(ctx, func(leader *kgo.Broker) error {
+		response, err := request.RequestWith(ctx, leader)
+		if err != nil {
+			if versions, e := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, leader); e == nil &&
+				!slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == request.Key() }) {
+				return nil
+			}
+			return err
+		}
+		if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+			return errNoAnswer
+		}
+		for _, p := range response.Topics[0].Partitions[0].ActiveProducers {
+			list = append(list, Producer{p.ProducerID, int16(p.ProducerEpoch), p.LastSequence, p.CurrentTxnStartOffset})
+		}
+		return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
+	})
+	return list, err
+}
+
+// TransactionRuns reports whether a coordinator still has a transaction of a producer session open
+// in this partition. It is false if that may not be asked.
+func (l *Log) TransactionRuns(ctx context.Context, producerID int64, epoch int16) bool {
+	list := kmsg.NewPtrListTransactionsRequest()
+	list.ProducerIDFilters, list.StateFilters = []int64{producerID}, []string{"Ongoing", "PrepareCommit"}
+	listed, _ := list.RequestWith(ctx, l.client.Kafka)
+	if listed == nil || len(listed.TransactionStates) == 0 {
+		return false
+	}
+	describe := kmsg.NewPtrDescribeTransactionsRequest()
+	describe.TransactionalIDs = []string{listed.TransactionStates[0].TransactionalID}
+	described, err := describe.RequestWith(ctx, l.client.Kafka)
+	if err != nil || len(described.TransactionStates) == 0 {
+		return true
+	}
+	t := &described.TransactionStates[0]
+	same := t.ProducerEpoch == epoch || t.ProducerEpoch == epoch+1 && t.State == "PrepareCommit"
+	return same && slices.ContainsFunc(t.Topics, func(x kmsg.DescribeTransactionsResponseTransactionStateTopic) bool {
+		return x.Topic == l.topic.Name && slices.Contains(x.Partitions, l.number)
+	})
+}
+
+// Fetched is a part of a log, including aborted and open transactions.
+type Fetched struct {
+	// Batches are as in a segment. The first may begin before the offset that was asked for, and
+	// the last may be cut off.
+	Batches []byte
+	// From is that offset or, if retention has passed it, the log start offset.
+	From          int64
+	HighWatermark int64
+}
+
+// ErrTruncated means that the log no longer reaches an offset that it had.
+var ErrTruncated = errors.New("the log was truncated during the restore, as by another unclean election")
+
+const fetchBytes = 1 << 20
+
+// Fetch reads from an offset on, without waiting for new records.
+func (l *Log) Fetch(ctx context.Context, offset int64) (Fetched, error) {
+	partition := kmsg.NewFetchRequestTopicPartition()
+	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = l.number, offset, fetchBytes
+	request := kmsg.NewPtrFetchRequest()
+	request.MaxBytes = fetchBytes
+	request.Topics = []kmsg.FetchRequestTopic{{Topic: l.topic.Name, TopicID: l.topic.id, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
+	got := Fetched{From: offset}
+	err := l.atLeader(ctx, func(leader *kgo.Broker) error {
+		response, err := request.RequestWith(ctx, leader)
+		if err == nil {
+			err = kerr.ErrorForCode(response.ErrorCode)
+		}
+		if err != nil {
+			return err
+		}
+		if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+			return errNoAnswer
+		}
+		p := &response.Topics[0].Partitions[0]
+		got.Batches, got.HighWatermark = p.RecordBatches, p.HighWatermark
+		return kerr.ErrorForCode(p.ErrorCode)
+	})
+	if !errors.Is(err, kerr.OffsetOutOfRange) {
+		return got, err
+	}
+	start, _, err := l.Bounds(ctx, false)
+	if err != nil {
+		return got, err
+	}
+	if start <= offset {
+		return got, ErrTruncated
+	}
+	return l.Fetch(ctx, start)
+}
+
+// ErrOutOfSequence means that the log has records of the producer that the caller has not seen.
+var ErrOutOfSequence = errors.New("another run of kafsck-restore has written to the partition")
+
+// UncertainError is the failure of an append that the broker may have carried out all the same.
+type UncertainError struct{ Err error }
+
+func (e *UncertainError) Error() string { return e.Err.Error() }
+func (e *UncertainError) Unwrap() error { return e.Err }
+
+// Append writes one batch and returns its first offset, once all in-sync replicas have it. The
+// batch's sequence numbers make repeating the request harmless. A request that is under way is
+// not abandoned when ctx ends, so that its result is known.
+func (l *Log) Append(ctx context.Context, batch []byte) (offset int64, err error) {
+	request := kmsg.NewPtrProduceRequest()
+	request.Topics = []kmsg.ProduceRequestTopic{{Topic: l.topic.Name, TopicID: l.topic.id,
+		Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: l.number, Records: batch}}}}
+	uncertain := false
+	err = l.atLeader(ctx, func(leader *kgo.Broker) error {
+		response, err := request.RequestWith(context.WithoutCancel(ctx), leader)
+		if err == nil && (len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1) {
+			err = errNoAnswer
+		}
+		if err != nil {
+			uncertain = true
+			return err
+		}
+		p := &response.Topics[0].Partitions[0]
+		offset, err = p.BaseOffset, kerr.ErrorForCode(p.ErrorCode)
+		switch err {
+		case kerr.OutOfOrderSequenceNumber, kerr.DuplicateSequenceNumber:
+			return ErrOutOfSequence
+		case kerr.RequestTimedOut, kerr.NotEnoughReplicasAfterAppend, kerr.NotLeaderForPartition, kerr.KafkaStorageError, kerr.UnknownServerError:
+			uncertain = true
+		}
+		if err != nil && p.ErrorMessage != nil && *p.ErrorMessage != "" {
+			return fmt.Errorf("%w (%s)", err, *p.ErrorMessage)
+		}
+		return err
+	})
+	if err != nil && uncertain && !errors.Is(err, ErrOutOfSequence) {
+		err = &UncertainError{err}
+	}
+	return offset, err
+}

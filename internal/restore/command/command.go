@@ -1,0 +1,218 @@
+// Package command is the command line of kafsck-restore: its flags, its text and its exit codes.
+package command
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"strings"
+	"syscall"
+	"time"
+
+	"kafsck/internal/buildinfo"
+	"kafsck/internal/exit"
+	"kafsck/internal/outfile"
+	"kafsck/internal/receipt"
+	"kafsck/internal/restore"
+	"kafsck/internal/restore/clientconfig"
+	"kafsck/internal/restore/cluster"
+	"kafsck/internal/restore/lostfile"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+const program = "kafsck-restore"
+
+// memoryTarget makes the garbage collector work harder before the process passes 256 MiB. An export
+// that needs more gets it.
+const memoryTarget = 200 << 20
+
+// Main runs the program and returns its exit code.
+func Main(args []string, stdout, stderr io.Writer) int {
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), signals...)
+	defer stop()
+	context.AfterFunc(ctx, stop) // a second signal kills, which is safe
+	return Run(ctx, args, stdout, stderr)
+}
+
+// Run is Main with a context whose end interrupts it.
+func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	o, err := parseArguments(args)
+	code := 0
+	switch {
+	case err != nil:
+	case o.help:
+		_, err = io.WriteString(stdout, o.usage())
+	case o.version:
+		_, err = fmt.Fprintln(stdout, program, buildinfo.This())
+	default:
+		s := &session{options: o, stdout: stdout, stderr: stderr}
+		code, err = s.run(ctx)
+	}
+	if ctx.Err() != nil && (err != nil || code == exit.Incomplete) {
+		if code = exit.Interrupted; err != nil {
+			fmt.Fprintf(stderr, "%s: interrupted; nothing was sent\n", program)
+		}
+		return code
+	}
+	if err == nil {
+		return code
+	}
+	fmt.Fprintf(stderr, "%s: %s\n", program, visible.Escape(err.Error()))
+	if _, ok := errors.AsType[*exit.UsageError](err); ok {
+		fmt.Fprintf(stderr, "Run %s --help for usage.\n", program)
+		return exit.Usage
+	}
+	if failure, ok := errors.AsType[*exit.Failure](err); ok {
+		return failure.Bits
+	}
+	return exit.Incomplete
+}
+
+// session is one run of the program.
+type session struct {
+	*options
+	stdout, stderr io.Writer
+	progress       *progress
+	lost           *lostfile.Export
+	client         *cluster.Client
+	restore        *restore.Restore
+}
+
+// run returns an error only if nothing was sent.
+func (s *session) run(ctx context.Context) (code int, err error) {
+	config := &clientconfig.Config{Protocol: "PLAINTEXT"}
+	if s.commandConfig != "" {
+		if config, err = clientconfig.Load(s.commandConfig); err != nil {
+			return 0, &exit.Failure{Bits: exit.Usage, Err: fmt.Errorf("--command-config %s: %w", s.commandConfig, err)}
+		}
+		if len(config.Unused) > 0 {
+			s.note("security.protocol is %s, so these are not used: %s", config.Protocol, strings.Join(config.Unused, ", "))
+		}
+	}
+	earlier, err := s.readReceipt()
+	if err != nil {
+		return 0, &exit.Failure{Bits: exit.Refused, Err: err}
+	}
+	s.progress = startProgress(s.stderr, s.quiet)
+	defer s.progress.stop()
+	if s.lost, err = lostfile.Open(ctx, s.export, func() { s.progress.read.Add(1) }); err != nil {
+		return 0, err
+	}
+	defer s.lost.Close()
+	selected, err := s.selectPartitions(s.lost)
+	if err != nil {
+		return 0, err
+	}
+	limitMemory(s.progress.read.Load())
+	if s.client, err = cluster.New(s.bootstrap, s.timeout, config.Options...); err != nil {
+		return 0, err
+	}
+	defer s.client.Close()
+	s.progress.phase.Store(comparing)
+	o := restore.Options{Partitions: selected, ToTopic: s.toTopic, Rate: s.rate, Earlier: earlier, Progress: &s.progress.Progress}
+	if s.restore, err = restore.Plan(ctx, s.client, s.lost.ClusterID, o, s.execute); err != nil {
+		if _, ok := errors.AsType[*restore.ConnectError](err); ok {
+			return 0, fmt.Errorf("cannot use %s with %s: %w. %s", strings.Join(s.bootstrap, ","), config.Protocol, err, cluster.Advice(err))
+		}
+		return 0, fmt.Errorf("%w. Nothing was sent; run the command again once that is resolved", err)
+	}
+	switch {
+	case len(s.restore.Problems) > 0:
+		return s.print(s.refusal(), exit.Refused)
+	case !s.execute:
+		return s.print(s.dryRun(), 0)
+	}
+	return s.send(ctx)
+}
+
+// send carries out the plan, and writes the receipt whatever the result.
+func (s *session) send(ctx context.Context) (code int, err error) {
+	// This finds out in time whether the receipt can be written.
+	if _, err := s.writeReceipt(); err != nil {
+		return 0, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w. Nothing was sent", err)}
+	}
+	s.progress.total.Store(s.totals()[receipt.Missing])
+	s.progress.phase.Store(sending)
+	failure := s.restore.Execute(ctx)
+	if ctx.Err() != nil && failure != nil {
+		failure = exit.ErrInterrupted
+	}
+	written, err := s.writeReceipt()
+	if failure != nil || err != nil {
+		return s.print(s.stopped(failure, err), exit.Incomplete)
+	}
+	return s.print(s.result(written))
+}
+
+func (s *session) print(lines []string, code int) (int, error) {
+	s.progress.stop()
+	if _, err := io.WriteString(s.stdout, strings.Join(lines, "\n")+"\n"); err != nil {
+		s.note("writing the result: %v", err)
+		return code | exit.Incomplete, nil
+	}
+	return code, nil
+}
+
+func (s *session) note(format string, args ...any) {
+	fmt.Fprintf(s.stderr, "%s: %s\n", program, visible.Escape(fmt.Sprintf(format, args...)))
+}
+
+func limitMemory(records int64) {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(max(memoryTarget, records*200))
+	}
+}
+
+// readReceipt returns the receipt of an earlier run, if there is one. Any other file under its
+// name is an error, since the receipt would replace it.
+func (s *session) readReceipt() (*receipt.Receipt, error) {
+	info, err := os.Stat(s.receipt)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case !info.Mode().IsRegular():
+		return nil, fmt.Errorf("%s is not a regular file: name another one with --receipt", s.receipt)
+	case info.Size() == 0:
+		return nil, nil
+	}
+	f, err := os.Open(s.receipt)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	earlier, err := receipt.Read(f)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w. Move the file away, or name another one with --receipt", s.receipt, err)
+	}
+	return earlier, nil
+}
+
+func (s *session) writeReceipt() (*receipt.Receipt, error) {
+	r, err := s.restore.Receipt(receipt.Header{Program: program + " " + buildinfo.This().Version, WrittenMs: time.Now().UnixMilli(), Export: s.export})
+	var text bytes.Buffer
+	if err == nil {
+		err = r.Write(&text)
+	}
+	if err == nil {
+		err = outfile.Replace(s.receipt, text.Bytes())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the receipt %s cannot be written: %w; name another file with --receipt", s.receipt, err)
+	}
+	return r, nil
+}
+
+func records(n int64) string { return words.Count(n, "record", "records") }

@@ -1,0 +1,230 @@
+package command
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"kafsck/internal/exit"
+	"kafsck/internal/parse"
+	"kafsck/internal/restore"
+	"kafsck/internal/restore/lostfile"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+// options are the command line.
+type options struct {
+	export        string
+	bootstrap     []string
+	commandConfig string
+	execute       bool
+	topics        []string
+	toTopic       string
+	rate          float64
+	receipt       string
+	timeout       time.Duration
+	quiet         bool
+	help, version bool
+
+	flags *pflag.FlagSet
+	// typed is the command line without --execute.
+	typed []string
+}
+
+const about = `Write the lost records of an export to the running Kafka cluster
+
+Usage:
+  kafsck-restore EXPORT --bootstrap-server HOST:9092 [--execute] [flags]
+
+EXPORT is the file or directory that "kafsck export --lost --out" wrote, in JSON Lines
+or Parquet. Without --execute, kafsck-restore checks the cluster, prints what it would
+send to each topic, and changes nothing.
+
+It compares the export with the live log. An ordinary topic gets every missing record,
+in order. A compacted topic gets each key's last lost value, unless someone else has
+written that key since. Records of Kafka's own topics, records of transactions that were
+not committed, and records that are there already are never sent. Keys, values, headers,
+timestamps and partitions are kept; offsets are new.
+
+It can be stopped or killed at any moment. Run the same command again, and each record
+is there once. It reads back what it sent and writes a receipt, which
+"kafsck --known RECEIPT" takes to close the incident.
+
+Examples:
+  kafsck-restore lost.jsonl --bootstrap-server kafka-1:9092
+  kafsck-restore lost.jsonl --bootstrap-server kafka-1:9092 --execute
+  kafsck-restore lost.jsonl --bootstrap-server kafka-1:9093 --command-config client.properties
+  kafsck-restore lost.jsonl --bootstrap-server kafka-1:9092 --topic orders --to-topic orders-lost
+
+Flags:
+%s
+Exit codes:
+  0   the checks passed; with --execute, nothing is left to do
+  1   some records were held back, because the outcome of a transaction is not known
+  2   an input or the cluster failed; the output says what was written
+  4   a check failed, and nothing was written
+  64  the command line is wrong
+`
+
+func newFlags(o *options) *pflag.FlagSet {
+	f := pflag.NewFlagSet(program, pflag.ContinueOnError)
+	f.SetOutput(io.Discard)
+	f.SortFlags = false
+	f.StringSliceVar(&o.bootstrap, "bootstrap-server", nil, "`HOST:PORT` of one or more brokers, separated by commas; required")
+	f.BoolVar(&o.execute, "execute", false, "send the records")
+	f.StringVar(&o.commandConfig, "command-config", "", "`FILE` with Kafka's client properties for TLS, mutual TLS, PLAIN and SCRAM")
+	f.StringSliceVar(&o.topics, "topic", nil, "restore only topics that match `GLOB`; may be repeated")
+	f.StringVar(&o.toTopic, "to-topic", "", "send the records of one topic to the existing `TOPIC` instead")
+	f.Func("rate", "send at most `N` records a second", func(s string) error {
+		n, err := parse.Number(strings.TrimSuffix(s, "/s"))
+		if o.rate = float64(n); err != nil || n < 1 {
+			return errors.New("want a number of records a second, such as 5000")
+		}
+		return nil
+	})
+	f.StringVar(&o.receipt, "receipt", "", "write the receipt to `FILE` (default EXPORT.receipt)")
+	o.timeout = 90 * time.Second
+	f.Func("timeout", "wait this `TIME` for a leader, for replicas, or for a transaction to end (default 90s)", func(s string) (err error) {
+		if o.timeout, err = parse.Duration(s); err != nil || o.timeout < 100*time.Millisecond {
+			return errors.New("want a time such as 30s or 5m")
+		}
+		return nil
+	})
+	f.BoolVarP(&o.quiet, "quiet", "q", false, "show no progress")
+	f.BoolVarP(&o.help, "help", "h", false, "show this help")
+	f.BoolVar(&o.version, "version", false, "show the version")
+	return f
+}
+
+func (o *options) usage() string { return fmt.Sprintf(about, o.flags.FlagUsagesWrapped(100)) }
+
+var (
+	addressPattern = regexp.MustCompile(`^(?:[A-Za-z_]+://)?((?:[A-Za-z0-9_.-]+|\[[0-9A-Za-z:.%]+\]):([0-9]{1,5}))$`)
+	topicPattern   = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+)
+
+func parseArguments(args []string) (*options, error) {
+	o := &options{}
+	o.flags = newFlags(o)
+	var flags []string
+	err := o.flags.ParseAll(args, func(f *pflag.Flag, value string) error {
+		switch {
+		case f.Name == "execute":
+		case f.NoOptDefVal != "" && value == f.NoOptDefVal:
+			flags = append(flags, "--"+f.Name)
+		case f.NoOptDefVal != "":
+			flags = append(flags, "--"+f.Name+"="+value)
+		case value == "":
+			return fmt.Errorf("--%s needs a value", f.Name)
+		default:
+			flags = append(flags, "--"+f.Name, value)
+		}
+		return o.flags.Set(f.Name, value)
+	})
+	switch {
+	case err != nil:
+		return nil, exit.Usagef("%v", err)
+	case o.help || o.version:
+		return o, nil
+	case o.flags.NArg() != 1 || o.flags.Arg(0) == "":
+		return nil, exit.Usagef("give one export, the file that kafsck export --lost --out wrote")
+	case len(o.bootstrap) == 0:
+		return nil, exit.Usagef("--bootstrap-server HOST:PORT is required")
+	case o.toTopic != "" && !topicPattern.MatchString(o.toTopic):
+		return nil, exit.Usagef("--to-topic %q is not the name of a topic", o.toTopic)
+	case restore.IsInternal(o.toTopic):
+		return nil, exit.Usagef("--to-topic %s: only Kafka writes to its own topics", o.toTopic)
+	}
+	o.export = o.flags.Arg(0)
+	o.typed = append([]string{notFlag(o.export)}, flags...)
+	if o.receipt == "" {
+		o.receipt = receiptFor(o.export)
+	}
+	return o, o.checkAddresses()
+}
+
+// receiptFor returns the default name of the receipt: beside the export, never inside it.
+func receiptFor(export string) string {
+	export = filepath.Clean(export)
+	if name := filepath.Base(export); name == "." || name == ".." {
+		export, _ = filepath.Abs(export)
+	} else if strings.HasPrefix(export, "/dev/") && !strings.HasPrefix(export, "/dev/shm/") || strings.HasPrefix(export, "/proc/") {
+		export = "lost"
+	}
+	return export + ".receipt"
+}
+
+func (o *options) checkAddresses() error {
+	for i, address := range o.bootstrap {
+		parts := addressPattern.FindStringSubmatch(strings.TrimSpace(address))
+		if parts == nil { // not repeated: a URL may have a password in it
+			return exit.Usagef("--bootstrap-server wants HOST:PORT, such as kafka-1:9092")
+		}
+		if port, _ := strconv.Atoi(parts[2]); port < 1 || port > math.MaxUint16 {
+			return exit.Usagef("--bootstrap-server %s: there is no such port", parts[1])
+		}
+		if strings.HasPrefix(parts[1], "HOST:") {
+			return exit.Usagef("--bootstrap-server: replace %s with the address of one of your brokers", parts[1])
+		}
+		o.bootstrap[i] = parts[1]
+	}
+	return nil
+}
+
+// selectPartitions applies --topic, and checks that --to-topic gets the records of one topic.
+func (o *options) selectPartitions(export *lostfile.Export) ([]*lostfile.Partition, error) {
+	var all, sources []string
+	var selected []*lostfile.Partition
+	unused := slices.Clone(o.topics)
+	for _, p := range export.Partitions {
+		matches := func(pattern string) bool { ok, _ := path.Match(strings.TrimSpace(pattern), p.Topic); return ok }
+		all = append(all, p.Topic)
+		if len(o.topics) > 0 && !slices.ContainsFunc(o.topics, matches) {
+			continue
+		}
+		selected, unused = append(selected, p), slices.DeleteFunc(unused, matches)
+		if p.Count > 0 && !restore.IsInternal(p.Topic) {
+			sources = append(sources, p.Topic)
+		}
+	}
+	distinct := func(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+	if len(unused) > 0 {
+		return nil, exit.Usagef("--topic %s matches no topic of the export%s", unused[0], words.Prefixed(", which has ", words.Some(distinct(all), 10)))
+	}
+	if sources = distinct(sources); o.toTopic != "" && len(sources) > 1 {
+		return nil, exit.Usagef("--to-topic would mix the records of %s: select one of them with --topic", words.Some(sources, 10))
+	}
+	return selected, nil
+}
+
+// again returns this command line, without --execute and with extra flags.
+func (o *options) again(extra ...string) string {
+	return visible.Command(slices.Concat([]string{program}, o.typed, extra)...)
+}
+
+// kafkaTool returns the command line of one of Kafka's tools for the same cluster.
+func (o *options) kafkaTool(name string, args ...string) string {
+	line := []string{name, "--bootstrap-server", strings.Join(o.bootstrap, ",")}
+	if o.commandConfig != "" {
+		line = append(line, "--command-config", o.commandConfig)
+	}
+	return visible.Command(append(line, args...)...)
+}
+
+func notFlag(path string) string {
+	if strings.HasPrefix(path, "-") {
+		return "./" + path
+	}
+	return path
+}

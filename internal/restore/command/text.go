@@ -1,0 +1,289 @@
+package command
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/internal/exit"
+	"kafsck/internal/receipt"
+	"kafsck/internal/restore"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+// maxRows is how many topics, partitions or problems are listed.
+const maxRows = 30
+
+const indent = "  "
+
+type counts map[receipt.Outcome]int64
+
+func countsOf(partitions ...*restore.Partition) (c counts, sent int64) {
+	c = counts{}
+	for _, p := range partitions {
+		for outcome, n := range p.Outcomes() {
+			c[outcome] += n
+		}
+		sent += p.Sent
+	}
+	return c, sent
+}
+
+func (s *session) totals() counts {
+	c, _ := countsOf(slices.Collect(s.restore.All())...)
+	return c
+}
+
+// paragraph wraps prose, which may contain text from the export or the cluster.
+func paragraph(first, prose string) []string {
+	return visible.Wrap(first, strings.Repeat(" ", len(first)), visible.Escape(prose), words.Width())
+}
+
+// refusal is the text after a failed check.
+func (s *session) refusal() []string {
+	problems := s.restore.Problems
+	out := []string{"REFUSED  " + words.Count(len(problems), "check", "checks") + " failed; nothing was sent", ""}
+	for _, p := range problems[:min(len(problems), maxRows)] {
+		out = append(out, paragraph("", words.If(p.Topic == "", "", p.Topic+": ")+p.Text)...)
+		if p.Setting != "" {
+			out = append(out, "Change the setting for the restore, and set it back to "+visible.Escape(p.Was)+" afterwards:",
+				indent+s.kafkaTool("kafka-configs.sh", "--alter", "--entity-type", "topics", "--entity-name", p.Topic, "--add-config", p.Setting))
+		}
+	}
+	if len(problems) > maxRows {
+		out = append(out, fmt.Sprintf("%d more are shown once these are resolved.", len(problems)-maxRows))
+	}
+	if problems[0].Check == restore.CheckCluster {
+		return out
+	}
+	return append(out, "", "Next: "+s.sameCommand())
+}
+
+func (s *session) sameCommand() string {
+	if s.execute {
+		return s.again("--execute")
+	}
+	return s.again()
+}
+
+// dryRun is the text without --execute.
+func (s *session) dryRun() []string {
+	total := s.totals()
+	out := []string{"DRY RUN  " + records(total[receipt.Missing]) + " would be sent; the checks passed, and nothing was changed"}
+	if total[receipt.Missing]+total[receipt.Undecided] == 0 {
+		out[0] = "DRY RUN  no record needs to be sent; --execute only writes the receipt"
+	}
+	out = append(out, s.table()...)
+	out = append(out, s.warnings()...)
+	if n := total[receipt.Undecided] - s.unknown(); n > 0 {
+		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
+			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)
+	}
+	return append(out, "", "Next: "+s.again("--execute"))
+}
+
+// unknown counts the records whose transaction marker the export could not read.
+func (s *session) unknown() (n int64) {
+	for p := range s.restore.All() {
+		n += p.Unknown()
+	}
+	return n
+}
+
+// result is the text and the exit code after a restore that ran to its end.
+func (s *session) result(written *receipt.Receipt) (out []string, code int) {
+	total, sent := countsOf(slices.Collect(s.restore.All())...)
+	open := total[receipt.Missing] + total[receipt.Undecided]
+	headline := words.Count(sent, "record was", "records were") + " sent and read back"
+	if sent == 0 {
+		headline = "no record needed to be sent"
+	}
+	if open > 0 {
+		headline, code = "INCOMPLETE  "+words.If(sent > 0, headline+"; ", "")+words.Count(open, "record was", "records were")+" held back", exit.Findings
+	} else {
+		headline = "RESTORED  " + headline
+	}
+	out = slices.Concat([]string{headline}, s.table(), s.warnings(), []string{""})
+	var rewritten int64
+	for p := range s.restore.All() {
+		rewritten += p.Rewritten
+	}
+	if rewritten > 0 {
+		out = append(out, paragraph("", words.Count(rewritten, "key was", "keys were")+" written by another producer just before the lost value arrived. The newer value was written once more, so that it stands.")...)
+	}
+	if n := s.unknown(); n > 0 {
+		out = append(out, paragraph("", "The marker that ended the transaction of "+records(n)+" is damaged, so they may have been aborted. Export again from another copy, if there is one.")...)
+	}
+	if n := partlySaved(written); n > 0 {
+		out = append(out, paragraph("", "The export has only a part of the lost records of "+words.Count(n, "partition", "partitions")+", so kafsck will go on reporting them. Export without filters to restore the rest.")...)
+	}
+	blocking := s.blocking(open > s.unknown())
+	out = append(append(out, blocking...), "Receipt: "+visible.Escape(s.receipt))
+	if open > s.unknown() {
+		if len(blocking) == 0 {
+			out = append(out, "A transaction that these records depend on is still open. Run the command again once it has ended.")
+		}
+		return append(out, "Next: "+s.sameCommand()), code
+	}
+	return append(out, s.confirmation()...), code
+}
+
+func partlySaved(r *receipt.Receipt) (partitions int) {
+	for _, p := range r.Partitions {
+		if slices.ContainsFunc(p.Ranges, func(x receipt.Range) bool { return !x.Complete && x.Saved == receipt.SavedPart }) {
+			partitions++
+		}
+	}
+	return partitions
+}
+
+func (s *session) confirmation() []string {
+	command := visible.Command(slices.Concat([]string{"kafsck", "--known", notFlag(s.receipt)}, s.lost.ConfirmWith)...)
+	if s.lost.ConfirmWith == nil {
+		return []string{"For PATH, give the directories that the export was made from.", "Next: " + command + " PATH..."}
+	}
+	return []string{"Next: " + command}
+}
+
+// blocking says how to end the transactions that the election left open.
+func (s *session) blocking(holdsRecords bool) (out []string) {
+	for p := range s.restore.All() {
+		for _, t := range p.Blocking {
+			out = append(out, indent+s.kafkaTool("kafka-transactions.sh", "abort", "--topic", p.Lost.Topic,
+				"--partition", strconv.Itoa(int(p.Lost.Number)), "--start-offset", strconv.FormatInt(t.OpenSince, 10)))
+		}
+	}
+	if len(out) == 0 {
+		return nil
+	}
+	return append(paragraph("", words.Count(len(out), "transaction has", "transactions have")+" been open since before the loss, and no coordinator is ending "+words.Plural(len(out), "it", "them")+
+		". Consumers with read_committed cannot read on until you abort "+words.Plural(len(out), "it", "them")+"."+
+		words.If(holdsRecords, " Committed records that this aborts are sent again by the next run.", "")), out...)
+}
+
+// stopped is the text after a failure in the middle of a restore.
+func (s *session) stopped(failure, receiptError error) []string {
+	var sent, inDoubt int64
+	var rows []string
+	failed, _ := errors.AsType[*restore.PartitionError](failure)
+	for p := range s.restore.All() {
+		sent, inDoubt = sent+p.Sent, inDoubt+p.InDoubt
+		row := indent + p.Lost.Name() + ": nothing"
+		if p.Sent > 0 {
+			row = fmt.Sprintf("%s%s: %s, the last from old offset %d at offset %d", indent, p.Lost.Name(), records(p.Sent), p.LastOld, p.LastNew)
+		}
+		if p.InDoubt > 0 {
+			row += "; the next " + words.Comma(p.InDoubt) + " may have been written too"
+		}
+		switch {
+		case p.InDoubt > 0 || failed != nil && failed.Partition == p.Lost.Name():
+			rows = slices.Insert(rows, 0, row)
+		case p.Sent > 0:
+			rows = append(rows, row)
+		}
+	}
+	total := s.totals()
+	out := []string{fmt.Sprintf("STOPPED  %s written in this run, and %s left to send", words.Count(sent, "record was", "records were"),
+		words.Count(total[receipt.Missing]+total[receipt.Undecided], "is", "are"))}
+	for _, err := range []error{failure, receiptError} {
+		if err != nil {
+			out = append(out, paragraph(indent+"cause: ", err.Error())...)
+		}
+	}
+	if len(rows) > maxRows {
+		rows = append(rows[:maxRows], fmt.Sprintf("%sand %s more partitions", indent, words.Comma(len(rows)-maxRows)))
+	}
+	if len(rows) > 0 {
+		out = append(append(out, "", "Written:"), rows...)
+	}
+	if out = append(out, ""); receiptError == nil {
+		out = append(out, "The receipt "+visible.Escape(s.receipt)+" lists every offset.")
+	}
+	return append(out, "The same command goes on where this one stopped, and writes nothing twice.", "Next: "+s.sameCommand())
+}
+
+func (s *session) warnings() (out []string) {
+	list := s.restore.Warnings
+	for _, w := range list[:min(len(list), maxRows)] {
+		if !s.execute || w.Check != restore.CheckReplicas { // they have come back since
+			out = append(out, paragraph("WARNING  ", w.Topic+": "+w.Text)...)
+		}
+	}
+	if len(list) > maxRows {
+		out = append(out, fmt.Sprintf("WARNING  %d more; select topics with --topic to see them", len(list)-maxRows))
+	}
+	if len(out) > 0 {
+		out = slices.Insert(out, 0, "")
+	}
+	return out
+}
+
+// notSent words the outcomes of records that are left out.
+var notSent = []struct {
+	outcome   receipt.Outcome
+	one, many string
+}{
+	{receipt.Undecided, "undecided", "undecided"},
+	{receipt.Superseded, "key written since", "keys written since"},
+	{receipt.Replaced, "older value", "older values"},
+	{receipt.Uncommitted, "never committed", "never committed"},
+	{receipt.Aborted, "aborted", "aborted"},
+	{receipt.Marker, "marker", "markers"},
+	{receipt.Internal, "internal record", "internal records"},
+}
+
+// table has a row for each topic with records, those with the most to send first.
+func (s *session) table() []string {
+	type row struct {
+		weight int64
+		cells  []string
+	}
+	var rows []row
+	for _, t := range s.restore.Topics {
+		c, sent := countsOf(t.Partitions...)
+		if len(c) == 0 {
+			continue
+		}
+		var left []string
+		first := sent
+		if !s.execute {
+			first = c[receipt.Missing]
+		} else if n := c[receipt.Missing]; n > 0 {
+			left = append(left, words.Comma(n)+" held back")
+		}
+		for _, x := range notSent {
+			if c[x.outcome] > 0 {
+				left = append(left, words.Count(c[x.outcome], x.one, x.many))
+			}
+		}
+		name := t.Name + words.If(t.Live != nil && s.toTopic != "" && s.toTopic != t.Name, " -> "+s.toTopic, "")
+		there := max(c[receipt.Present]+c[receipt.Restored]-sent, 0)
+		policy := words.If(t.Internal, "internal", words.If(t.Compacted, "compacted", "events"))
+		rows = append(rows, row{first + c[receipt.Undecided], []string{name, policy, words.Comma(first), words.Comma(there), strings.Join(left, ", ")}})
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(b.weight, a.weight) })
+	more := len(rows) - maxRows
+	rows = slices.Insert(rows[:min(len(rows), maxRows)], 0, row{0, []string{"TOPIC", "KIND", words.If(s.execute, "SENT", "TO SEND"), "ALREADY THERE", "NOT SENT"}})
+	var widths [4]int
+	for _, r := range rows {
+		for i := range widths {
+			widths[i] = max(widths[i], len(r.cells[i]))
+		}
+	}
+	out := []string{""}
+	for _, r := range rows {
+		c := r.cells
+		out = append(out, strings.TrimRight(fmt.Sprintf("%s%-*s  %-*s  %*s  %*s  %s", indent, widths[0], c[0], widths[1], c[1], widths[2], c[2], widths[3], c[3], c[4]), " "))
+	}
+	if more > 0 {
+		out = append(out, indent+"and "+words.Count(more, "more topic", "more topics")+"; select them with --topic to see them")
+	}
+	return out
+}

@@ -1,0 +1,182 @@
+// Package lostfile reads an export of kafsck, in JSON Lines or Parquet, for kafsck-restore.
+//
+// The export is read and checked once, to its end, before anything is sent. Its records go to a
+// temporary file in Kafka's own encoding, from which each partition can be read on its own.
+package lostfile
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"kafsck/export"
+	"kafsck/internal/receipt"
+	"kafsck/internal/textfile"
+)
+
+// Export is the content of an export. Close it to remove the temporary file.
+type Export struct {
+	Partitions []*Partition // in the order of the export
+	// ClusterID is "" in exports of earlier releases, and ConfirmWith is then nil.
+	ClusterID   string
+	ConfirmWith []string
+
+	byName map[partitionName]*Partition
+	spool  *spool
+	ctx    context.Context
+	onRead func()
+}
+
+// A name can be in an export twice, if its topic was deleted and created again.
+type partitionName struct{ name, topicID string }
+
+// Partition is one partition of an export.
+type Partition struct {
+	Topic   string
+	Number  int32
+	TopicID string // "" if unknown
+	Count   int    // of its records
+	// Described is nil in exports of earlier releases, and in those made without --lost.
+	Described *receipt.ExportedPartition
+
+	spool   *spool
+	extents []extent
+}
+
+// Name returns the partition's name, such as "orders-0".
+func (p *Partition) Name() string { return p.Topic + "-" + strconv.Itoa(int(p.Number)) }
+
+// Open reads the export at path, a file or a directory. It calls onRead for each record.
+func Open(ctx context.Context, path string, onRead func()) (*Export, error) {
+	files, err := filesOf(path)
+	if err != nil {
+		return nil, err
+	}
+	spool, err := newSpool()
+	if err != nil {
+		return nil, err
+	}
+	e := &Export{byName: map[partitionName]*Partition{}, spool: spool, ctx: ctx, onRead: onRead}
+	for _, file := range files {
+		if err := e.readFile(file); err != nil {
+			e.Close()
+			if cause, ok := errors.AsType[*os.PathError](err); ok && cause.Path == file {
+				err = cause.Err
+			}
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+	}
+	if err := spool.flush(); err != nil {
+		e.Close()
+		return nil, err
+	}
+	return e, nil
+}
+
+// Close removes the temporary file.
+func (e *Export) Close() { e.spool.file.Close() }
+
+// filesOf returns path itself, or the files of a directory that "export --out DIR/" wrote.
+func filesOf(path string) ([]string, error) {
+	if info, err := os.Stat(path); err != nil || !info.IsDir() {
+		return []string{path}, nil
+	}
+	entries, err := os.ReadDir(path)
+	if err != nil {
+		return nil, err
+	}
+	var files []string
+	for _, entry := range entries {
+		switch name := entry.Name(); {
+		case strings.HasPrefix(name, ".") && !strings.HasSuffix(name, ".jsonl") && !strings.HasSuffix(name, ".parquet"), strings.HasPrefix(name, "._"):
+			// Left by a file manager or an archiver.
+		case entry.IsDir():
+			return nil, fmt.Errorf("%s is not an export: it has the directory %s. Give the file that kafsck export --lost --out wrote", path, name)
+		default:
+			files = append(files, filepath.Join(path, name))
+		}
+	}
+	if len(files) == 0 {
+		return nil, fmt.Errorf("%s is an empty directory: give the file that kafsck export --lost --out wrote", path)
+	}
+	return files, nil
+}
+
+func (e *Export) readFile(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	in := bufio.NewReader(f)
+	if magic, _ := in.Peek(4); string(magic) == "PAR1" {
+		return e.readParquet(f)
+	}
+	text, err := textfile.NewReader(in)
+	if err != nil {
+		return err
+	}
+	// The files of a directory that hold no records have no summary.
+	name := filepath.Base(path)
+	return e.readLines(text, name != "_incident.jsonl" && name != "_left-out.jsonl")
+}
+
+func (e *Export) readParquet(f *os.File) error {
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return errors.New("a Parquet export cannot be read from a pipe: give the file")
+	}
+	file, err := export.OpenParquet(f, size)
+	if err != nil {
+		return err
+	}
+	for r, err := range file.Records() {
+		if err == nil {
+			err = e.add(r)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if lines := file.Incident(); lines != "" {
+		return e.readLines(strings.NewReader(lines), false)
+	}
+	return nil
+}
+
+var partitionPattern = regexp.MustCompile(`^([a-zA-Z0-9._-]{1,249})-([0-9]{1,9})$`)
+
+// partition returns the partition with a name and topic id, and adds it if it is new.
+func (e *Export) partition(name, topicID string) (*Partition, error) {
+	if p := e.byName[partitionName{name, topicID}]; p != nil {
+		return p, nil
+	}
+	parts := partitionPattern.FindStringSubmatch(name)
+	if parts == nil {
+		return nil, fmt.Errorf("%.80q is not the name of a partition", name)
+	}
+	number, _ := strconv.Atoi(parts[2])
+	p := &Partition{Topic: parts[1], Number: int32(number), TopicID: topicID, spool: e.spool}
+	e.byName[partitionName{name, topicID}] = p
+	e.Partitions = append(e.Partitions, p)
+	return p, nil
+}
+
+func (e *Export) add(r *export.Record) error {
+	if err := e.ctx.Err(); err != nil {
+		return err
+	}
+	p, err := e.partition(r.Partition, r.TopicID)
+	if err != nil {
+		return err
+	}
+	e.onRead()
+	return e.spool.add(p, r)
+}

@@ -1,0 +1,136 @@
+package lostfile
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"kafsck/export"
+	"kafsck/internal/receipt"
+	"kafsck/internal/textfile"
+)
+
+// maxLine is the longest line in bytes. It holds a record of several times Kafka's largest request.
+const maxLine = 1 << 30
+
+var errNotExport = errors.New("not an export of kafsck: give the file that kafsck export --lost --out wrote")
+
+// readLines reads JSON Lines. With needSummary they must end with a summary, which shows that
+// the file was not cut short.
+func (e *Export) readLines(text io.Reader, needSummary bool) error {
+	in := bufio.NewReaderSize(text, 256<<10)
+	if start, _ := in.Peek(64); !bytes.HasPrefix(bytes.TrimSpace(start), []byte("{")) {
+		return errNotExport
+	}
+	lines := bufio.NewScanner(in)
+	lines.Buffer(make([]byte, 256<<10), maxLine)
+	var record export.Record
+	begun, ended := false, false
+	for n := 1; lines.Scan(); n++ {
+		line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte(textfile.BOM)))
+		if len(line) == 0 {
+			continue
+		}
+		kind, err := record.UnmarshalLine(line)
+		switch {
+		case !begun:
+			if err := checkHeader(line); err != nil {
+				return err
+			}
+		case err != nil:
+		case ended || kind == "kafsck":
+			err = errors.New("the export goes on after its end; give one export at a time")
+		case kind == "record":
+			err = e.add(&record)
+		default:
+			err = e.note(kind, line)
+		}
+		if _, syntax := errors.AsType[*json.SyntaxError](err); syntax {
+			err = fmt.Errorf("%w; the file is damaged or was cut short: copy it or export it again", err)
+		}
+		if err != nil {
+			return fmt.Errorf("line %d: %w", n, err)
+		}
+		begun, ended = true, kind == "summary"
+	}
+	if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
+		return errors.New("it has a line of more than 1 GiB, which no broker would accept as a record")
+	} else if err != nil {
+		return err
+	}
+	if needSummary && !ended {
+		return fmt.Errorf("%w; copy it or export it again", export.ErrNotWhole)
+	}
+	return nil
+}
+
+func checkHeader(line []byte) error {
+	var header struct {
+		Type, Command string
+		Schema        int
+	}
+	err := json.Unmarshal(line, &header)
+	switch {
+	case header.Type == receipt.HeaderType:
+		return errors.New("this is a receipt: give the export that it was made from")
+	case err != nil || header.Type != "kafsck" || header.Command != "export":
+		return errNotExport
+	case header.Schema != 1:
+		return fmt.Errorf("the export has JSON schema %d, and this release reads schema 1", header.Schema)
+	}
+	return nil
+}
+
+// note takes in a line that is not a record. Types that a restore does not need are skipped.
+func (e *Export) note(kind string, line []byte) error {
+	switch kind {
+	case receipt.ExportedPartitionType:
+		return e.describe(line)
+	case receipt.ConfirmationType:
+		var c receipt.Confirmation
+		err := json.Unmarshal(line, &c)
+		e.ConfirmWith = c.Arguments
+		return err
+	case "summary":
+		var summary struct {
+			Redacted bool
+			Records  int64
+		}
+		if err := json.Unmarshal(line, &summary); err != nil {
+			return err
+		}
+		if summary.Redacted {
+			return export.ErrRedacted
+		}
+		if summary.Records > 0 && e.spool.size == 0 {
+			return errors.New("this is the report of an export, without its records: give the file that --out named")
+		}
+	}
+	return nil
+}
+
+func (e *Export) describe(line []byte) error {
+	var d receipt.ExportedPartition
+	if err := json.Unmarshal(line, &d); err != nil {
+		return err
+	}
+	topicID := ""
+	if d.TopicID != nil {
+		topicID = *d.TopicID
+	}
+	p, err := e.partition(d.Partition, topicID)
+	if err != nil {
+		return err
+	}
+	p.Described = &d
+	if d.ClusterID != nil {
+		if e.ClusterID != "" && e.ClusterID != *d.ClusterID {
+			return fmt.Errorf("the export has records of the clusters %s and %s: export each cluster on its own", e.ClusterID, *d.ClusterID)
+		}
+		e.ClusterID = *d.ClusterID
+	}
+	return nil
+}

@@ -1,0 +1,221 @@
+package match
+
+import (
+	"slices"
+
+	"github.com/zeebo/xxh3"
+
+	"kafsck/internal/restore/lostfile"
+)
+
+// Live is a data record of the live log.
+type Live struct {
+	Offset        int64
+	Timestamp     int64
+	ProducerID    int64
+	Epoch         int32
+	Sequence      int32
+	ProducerEpoch int16
+	AppendTime    bool // the broker set the timestamp
+	Transactional bool
+	Body          []byte // as lostfile.AppendBody encodes it
+}
+
+// seen is a live record, in the form of an entry so that the indexes can look it up.
+type seen struct {
+	entry
+	appendTime bool
+}
+
+// producer is what the log has shown about a producer since the fork. Where the broker sets the
+// timestamps, that is all that distinguishes a copy of a lost record from a new, equal record.
+type producer struct {
+	// movedOn: it has written something new, so its retries of lost records are over.
+	movedOn bool
+	// replaying: it is new, and all that it wrote are lost records in their order, as with
+	// PutBack.java. They are in replayed, until the end of the log confirms that.
+	replaying bool
+	replayed  []replay
+}
+
+type replay struct {
+	offset       int64
+	epoch, entry int32
+}
+
+// Observe takes in the next data record of the live log.
+func (p *Partition) Observe(r *Live) {
+	s := seen{entry{body: xxh3.Hash128(r.Body), timestamp: r.Timestamp, offset: r.Offset, producerID: r.ProducerID,
+		epoch: r.Epoch, sequence: r.Sequence, key: p.keyOf(lostfile.KeyOf(r.Body)), producerEpoch: r.ProducerEpoch}, r.AppendTime}
+	switch {
+	case r.ProducerID == p.Writer:
+		p.observeOwn(&s)
+	case r.ProducerID == p.Rewriter:
+		p.rewritten[s.key] = rewrite{s.offset, s.body.Lo}
+	case r.Transactional:
+		p.observeTransactional(&s)
+	default:
+		p.observeOther(&s, false)
+	}
+}
+
+// observeOwn takes in a record that this run or an earlier one sent.
+func (p *Partition) observeOwn(s *seen) {
+	i := p.expected(s)
+	if i == none {
+		by := p.byContent
+		if s.appendTime {
+			by = p.byBody
+		}
+		if group := by.equal(&s.entry); len(group) > 0 {
+			i = by.pick(group)
+		}
+	}
+	if i == none { // it was restored from another export
+		p.Unexpected++
+		p.noteOther(s.key, s.position(), s.body)
+		return
+	}
+	if p.firstOwn == none && !p.Compacted {
+		p.firstOwn, p.ownBefore = i, s.sequence
+	}
+	p.noteCopy(i, s.offset, restored)
+}
+
+// expected returns the entry that the Writer sends next, if s equals it. That is the usual case,
+// and needs no index.
+func (p *Partition) expected(s *seen) int32 {
+	for p.next < len(p.entries) && (p.entries[p.next].kind != sendable || p.entries[p.next].found >= restored) {
+		p.next++
+	}
+	i := int32(p.next)
+	if s.key != none {
+		i = p.keys[s.key].last
+	}
+	if i == none || int(i) == len(p.entries) || p.entries[i].body != s.body || !s.appendTime && p.entries[i].timestamp != s.timestamp {
+		return none
+	}
+	return i
+}
+
+// observeOther takes in a record of another producer that readers can see.
+func (p *Partition) observeOther(s *seen, transactional bool) {
+	i := p.copyOf(s)
+	if i == none && (s.appendTime || p.untimed) {
+		var replayed bool
+		if i, replayed = p.untimedCopyOf(s, transactional); replayed {
+			return
+		}
+	}
+	if i == none {
+		p.noteOther(s.key, s.position(), s.body)
+		return
+	}
+	p.noteCopy(i, s.offset, present)
+}
+
+// copyOf returns the entry of which s is certainly a copy, or none.
+func (p *Partition) copyOf(s *seen) int32 {
+	if !p.Redirected && !s.position().after(p.last) {
+		if same := p.byPosition.equal(&s.entry); len(same) > 0 {
+			return same[0] // a replica that has it leads again
+		}
+	}
+	if !p.Redirected && s.producerID >= 0 {
+		if same := p.bySequence.equal(&s.entry); len(same) > 0 {
+			return same[0] // its producer's retry
+		}
+	}
+	if s.appendTime {
+		return none
+	}
+	group := p.byContent.equal(&s.entry)
+	if len(group) == 0 {
+		return none
+	}
+	i := p.byContent.pick(group)
+	e := &p.entries[i]
+	sameSession := s.producerID == e.producerID && s.producerEpoch == e.producerEpoch && (s.producerID >= 0 || s.epoch == e.epoch)
+	if !p.Redirected && (sameSession || !s.position().after(e.position())) {
+		return none // an equal record that was written in the same millisecond
+	}
+	return i
+}
+
+// untimedCopyOf is copyOf for records whose timestamps cannot be compared. If replayed is set,
+// s has been put aside until the rest of its producer's records are known.
+func (p *Partition) untimedCopyOf(s *seen, transactional bool) (i int32, replayed bool) {
+	from := p.producers[s.producerID]
+	if from == nil {
+		// Compaction and retention may have removed a new producer's first records.
+		isNew := s.producerID >= 0 && s.producerEpoch == 0 && (s.sequence == 0 || p.Compacted)
+		from = &producer{replaying: isNew && !transactional && !p.caughtUp && !p.wroteLostRecords(s.producerID)}
+		p.producers[s.producerID] = from
+	}
+	group := p.byBody.equal(&s.entry)
+	if len(group) > 0 && !s.appendTime && p.entries[group[0]].timestamp >= 0 {
+		group = nil
+	}
+	if from.replaying {
+		previous := int32(none)
+		if n := len(from.replayed); n > 0 {
+			previous = from.replayed[n-1].entry
+		}
+		if at, _ := slices.BinarySearch(group, previous+1); at < len(group) {
+			from.replayed = append(from.replayed, replay{s.offset, s.epoch, group[at]})
+			return none, true
+		}
+		for _, r := range from.replayed {
+			p.noteOther(p.entries[r.entry].key, position{r.offset, r.epoch}, p.entries[r.entry].body)
+		}
+		from.replaying, from.replayed = false, nil
+	}
+	if p.Redirected || s.epoch <= p.last.epoch {
+		return none, false
+	}
+	// A producer retries before it writes anything new: without idempotence, or under a new epoch.
+	if len(group) == 1 && !from.movedOn {
+		if e := &p.entries[group[0]]; e.producerID == s.producerID && (s.producerID < 0 || s.producerEpoch > e.producerEpoch) && !transactional {
+			return group[0], false
+		}
+	}
+	from.movedOn = true
+	return none, false
+}
+
+func (p *Partition) wroteLostRecords(producerID int64) bool {
+	if p.lostProducers == nil {
+		p.lostProducers = map[int64]bool{}
+		for i := range p.entries {
+			p.lostProducers[p.entries[i].producerID] = true
+		}
+	}
+	return p.lostProducers[producerID]
+}
+
+// acceptReplays counts the records of the producers that wrote nothing but lost records as copies.
+func (p *Partition) acceptReplays() {
+	for _, from := range p.producers {
+		for _, r := range from.replayed {
+			i := r.entry
+			if p.entries[i].found >= restored {
+				i = p.byBody.pick(p.byBody.equal(&p.entries[i]))
+			}
+			p.noteCopy(i, r.offset, present)
+		}
+		from.replaying, from.replayed = false, nil
+	}
+}
+
+// noteCopy records that the live log has entry i at an offset.
+func (p *Partition) noteCopy(i int32, offset int64, how found) {
+	e := &p.entries[i]
+	if e.found < restored || e.key != none && offset > e.now {
+		e.found, e.now = how, offset
+	}
+	if e.key != none {
+		if k := &p.keys[e.key]; k.copy == none || offset >= p.entries[k.copy].now {
+			k.copy = i
+		}
+	}
+}

@@ -1,0 +1,214 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"time"
+
+	"kafsck/internal/receipt"
+	"kafsck/internal/restore/cluster"
+	"kafsck/internal/restore/lostfile"
+	"kafsck/internal/restore/match"
+)
+
+// Partition is a partition of the export and its state in this run.
+type Partition struct {
+	Lost *lostfile.Partition
+	// Sent counts the lost records that brokers acknowledged in this run. LastOld and LastNew are
+	// the offsets of the last of them.
+	Sent             int64
+	LastOld, LastNew int64
+	// InDoubt counts the records of a request whose result could not be learned.
+	InDoubt int64
+	// Rewritten counts the values of other producers that were written again, because they arrived
+	// just before a lost value of the same key.
+	Rewritten int64
+	// Blocking are transactions that were open at the fork and that nothing has ended while the
+	// restore waited. Consumers with read_committed cannot get past them to the restored records.
+	Blocking []cluster.Producer
+
+	run     *Restore
+	topic   *Topic
+	log     *cluster.Log
+	records *match.Partition // nil if the live log was not consulted
+	reader  reader
+	fork    int64 // where the live log was read from
+	planned planned
+	open    []cluster.Producer // with a transaction that has been open since the fork
+}
+
+// All yields the partitions of all topics.
+func (r *Restore) All() iter.Seq[*Partition] {
+	return func(yield func(*Partition) bool) {
+		for _, t := range r.Topics {
+			for _, p := range t.Partitions {
+				if !yield(p) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// plan compares the lost records with the live log.
+func (p *Partition) plan(ctx context.Context, unreplicated bool) (err error) {
+	writer := WriterID(p.Lost.Topic)
+	options := match.Options{Compacted: p.topic.Compacted, Redirected: p.redirected(), Writer: writer, Rewriter: writer + 1}
+	if p.records, err = match.Load(p.Lost.Records(), p.Lost.Count, options); err != nil {
+		return err
+	}
+	offset, epoch, sendable := p.records.Oldest()
+	if !sendable {
+		return nil
+	}
+	p.log = p.run.client.Log(p.topic.Live, p.Lost.Number)
+	// The leader's producer state comes first: whatever it counts is then below the end read next.
+	producers, err := p.log.Producers(ctx)
+	if err != nil {
+		return err
+	}
+	start, end, err := p.log.Bounds(ctx, unreplicated)
+	if err != nil {
+		return err
+	}
+	if !options.Redirected && epoch >= 0 {
+		// The fork is below the first lost offset if the export lacks the first part of the loss.
+		epochEnd, err := p.log.EndOfEpoch(ctx, epoch)
+		if err != nil {
+			return err
+		}
+		p.fork = max(min(offset, epochEnd, end), 0)
+	}
+	p.reader = newReader(p.log, p.records, max(p.fork, start), producers, p.run.Progress)
+	if err := p.reader.readTo(ctx, end, p.run.client.Patience); err != nil {
+		return err
+	}
+	p.decide(ctx)
+	if start > p.fork {
+		earlier := p.earlierRanges()
+		p.records.Deleted(start, func(offset int64, epoch int32) int64 { return earlierOffset(earlier, offset, epoch) })
+	}
+	p.open = p.openAtFork(producers)
+	return p.measure()
+}
+
+// redirected reports whether the records go to another topic than they came from.
+func (p *Partition) redirected() bool {
+	live := p.topic.Live
+	return live != nil && p.run.ToTopic != "" && (live.Name != p.Lost.Topic || p.Lost.TopicID != live.ID() && p.Lost.TopicID != "" && live.ID() != "")
+}
+
+func (p *Partition) decide(ctx context.Context) {
+	if !p.redirected() {
+		p.records.AskCoordinator(func(id int64, epoch int16) bool { return p.log.TransactionRuns(ctx, id, epoch) })
+	}
+	p.records.Decide()
+}
+
+// readToEnd reads what has been appended since the last look, and decides again.
+func (p *Partition) readToEnd(ctx context.Context) error {
+	start, end, err := p.log.Bounds(ctx, true)
+	if err != nil {
+		return err
+	}
+	unexpected := p.records.Unexpected
+	if err := p.reader.readTo(ctx, end, p.run.client.Patience); err != nil {
+		return err
+	}
+	if p.Sent > 0 && p.records.Unexpected > unexpected {
+		return fmt.Errorf("%d records were read back with other content than was sent; is a proxy changing them, or is another export being restored?", p.records.Unexpected-unexpected)
+	}
+	p.records.ReadBack(max(start, p.reader.deletedBelow))
+	p.InDoubt = 0
+	p.decide(ctx)
+	return nil
+}
+
+// waits reports whether the partition cannot be finished before a transaction ends.
+func (p *Partition) waits() bool {
+	if p.log == nil {
+		return false
+	}
+	for i := range p.records.Len() {
+		if p.records.Waits(i) {
+			return true
+		}
+	}
+	_, undecided := p.records.Overtaken()
+	return undecided
+}
+
+// maxRounds bounds how often a partition is sent to without any progress that can be seen.
+const maxRounds = 20
+
+// restore sends and reads back until nothing is missing, or the rest depends on a transaction.
+func (p *Partition) restore(ctx context.Context) error {
+	if p.log == nil {
+		return nil
+	}
+	fewest := int64(p.records.Len()) + 1
+	for round := 0; round < maxRounds; round++ {
+		missing := p.Outcomes()[receipt.Missing]
+		if missing < fewest {
+			fewest, round = missing, 0
+		}
+		overtaken, _ := p.records.Overtaken()
+		var err error
+		switch {
+		case len(overtaken) > 0:
+			err = p.rewrite(ctx, overtaken)
+		case missing == 0 || !p.topic.Compacted && p.waits(): // events must stay in order
+			return nil
+		default:
+			err = p.send(ctx)
+		}
+		if err != nil && !errors.Is(err, cluster.ErrOutOfSequence) {
+			p.settle(ctx)
+			return err
+		}
+		if err := p.readToEnd(ctx); err != nil {
+			p.settle(ctx)
+			return err
+		}
+	}
+	return errors.New("what is sent does not appear in the log, or other writers keep overtaking it")
+}
+
+// settleTime bounds the work on a partition after the restore has been stopped.
+const settleTime = 10 * time.Second
+
+// settle learns the result of a request that is in doubt, and leaves no key with an outdated value.
+// If it fails, the next run does both.
+func (p *Partition) settle(ctx context.Context) {
+	if p.InDoubt == 0 && !(p.topic.Compacted && p.Sent > 0) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(settleTime, p.run.client.Patience))
+	defer cancel()
+	before, inDoubt := p.Outcomes()[receipt.Restored], p.InDoubt
+	if p.readToEnd(ctx) != nil {
+		return
+	}
+	if inDoubt > 0 && p.Outcomes()[receipt.Restored] == before {
+		p.InDoubt = inDoubt // the request may still arrive
+	} else if inDoubt > 0 {
+		p.Sent += inDoubt
+		p.LastOld, p.LastNew = p.lastRestored()
+	}
+	if overtaken, _ := p.records.Overtaken(); len(overtaken) > 0 {
+		_ = p.rewrite(ctx, overtaken)
+	}
+}
+
+func (p *Partition) lastRestored() (old, now int64) {
+	now = -1
+	for i := range p.records.Len() {
+		if outcome, at := p.records.Outcome(i); outcome == receipt.Restored && at > now {
+			old, _ = p.records.Old(i)
+			now = at
+		}
+	}
+	return old, now
+}

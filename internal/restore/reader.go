@@ -1,0 +1,201 @@
+package restore
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"iter"
+	"sync"
+	"time"
+
+	"kafsck/batch"
+	"kafsck/internal/restore/cluster"
+	"kafsck/internal/restore/lostfile"
+	"kafsck/internal/restore/match"
+)
+
+// reader shows a live log to package match, each record once.
+type reader struct {
+	log      *cluster.Log
+	records  *match.Partition
+	progress *Progress
+	position int64 // the next offset to read
+	// deletedBelow is the log start offset, if retention overtook the reader.
+	deletedBelow int64
+	// sequences are the next sequence numbers of our two producer ids.
+	sequences map[int64]int32
+}
+
+func newReader(log *cluster.Log, records *match.Partition, from int64, producers []cluster.Producer, progress *Progress) reader {
+	r := reader{log: log, records: records, progress: progress, position: from, sequences: map[int64]int32{records.Writer: 0, records.Rewriter: 0}}
+	// The leader remembers batches that are below the fork, or deleted.
+	for _, p := range producers {
+		r.advance(p.ID, p.LastSequence)
+	}
+	return r
+}
+
+// advance notes the last sequence number of a batch in the log, if the producer id is ours.
+func (r *reader) advance(producerID int64, last int32) {
+	if _, ours := r.sequences[producerID]; ours {
+		r.sequences[producerID] = batch.IncrementSequence(last, 1)
+	}
+}
+
+// readTo reads up to an offset at least, and waits for the high watermark to get there.
+func (r *reader) readTo(ctx context.Context, end int64, patience time.Duration) error {
+	for moved := time.Now(); r.position < end; {
+		before := r.position
+		if _, err := r.readOnce(ctx); err != nil {
+			return err
+		}
+		if r.position > before {
+			moved = time.Now()
+			continue
+		}
+		if time.Since(moved) > patience {
+			return fmt.Errorf("offsets %d to %d cannot be read, since they are not replicated: start the partition's other replicas", r.position, end-1)
+		}
+		if err := cluster.Pause(ctx, min(time.Since(moved)+time.Millisecond, 200*time.Millisecond)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// catchUp reads up to the high watermark.
+func (r *reader) catchUp(ctx context.Context, patience time.Duration) error {
+	highWatermark, err := r.readOnce(ctx)
+	if err != nil {
+		return err
+	}
+	return r.readTo(ctx, highWatermark, patience)
+}
+
+func (r *reader) readOnce(ctx context.Context) (highWatermark int64, err error) {
+	got, err := r.log.Fetch(ctx, r.position)
+	if err != nil {
+		return 0, err
+	}
+	if got.From > r.position {
+		r.position, r.deletedBelow = got.From, got.From
+	}
+	if len(got.Batches) == 0 && got.HighWatermark > r.position {
+		// Compaction has left nothing at this offset.
+		r.position++
+	}
+	var count int64
+	defer func() { r.progress.Compared.Add(count) }()
+	for b, err := range batchesOf(got.Batches) {
+		if err != nil {
+			return 0, fmt.Errorf("the live log cannot be read at offset %d: %w", r.position, err)
+		}
+		if b.next <= r.position {
+			continue
+		}
+		for record, err := range b.records {
+			if err != nil {
+				return 0, fmt.Errorf("the live log cannot be read at offset %d: %w", r.position, err)
+			}
+			if record.Offset >= r.position {
+				r.observe(&b, record)
+				count++
+			}
+		}
+		r.advance(b.ProducerID, b.LastSequence())
+		r.position = b.next
+	}
+	return got.HighWatermark, nil
+}
+
+func (r *reader) observe(b *liveBatch, record *liveRecord) {
+	if !b.Attributes.Control() {
+		r.records.Observe(&record.Live)
+		return
+	}
+	if c, err := batch.ParseControl(record.key, record.value); err == nil && (c.Type == batch.ControlCommit || c.Type == batch.ControlAbort) {
+		r.records.ObserveMarker(b.ProducerID, b.ProducerEpoch, record.Offset, b.PartitionLeaderEpoch, c.Type == batch.ControlCommit)
+	}
+}
+
+// liveBatch is a batch of a fetch response. For message formats 0 and 1 its Header only says that
+// there is no producer.
+type liveBatch struct {
+	batch.Header
+	next    int64 // the offset after it
+	records iter.Seq2[*liveRecord, error]
+}
+
+// liveRecord is valid until the next one.
+type liveRecord struct {
+	match.Live
+	key, value []byte
+}
+
+// maxDecompressed bounds a batch of the live log in memory.
+const maxDecompressed = 1 << 30
+
+// batchesOf yields the complete batches in a fetch response. An error comes last.
+func batchesOf(data []byte) iter.Seq2[liveBatch, error] {
+	return func(yield func(liveBatch, error) bool) {
+		const magicAt = 16
+		decompressor := decompressors.Get().(*batch.Decompressor)
+		defer decompressors.Put(decompressor)
+		for len(data) > magicAt {
+			size := batch.LogOverhead + int64(int32(binary.BigEndian.Uint32(data[8:])))
+			if size > int64(len(data)) {
+				return
+			}
+			if size <= magicAt {
+				yield(liveBatch{}, errors.New("a batch has an impossible length"))
+				return
+			}
+			parse := parseBatch
+			if data[magicAt] < 2 {
+				parse = parseLegacy
+			}
+			b, err := parse(data[:size], decompressor)
+			if !yield(b, err) || err != nil {
+				return
+			}
+			data = data[size:]
+		}
+	}
+}
+
+var decompressors = sync.Pool{New: func() any { return batch.NewDecompressor(maxDecompressed) }}
+
+func parseBatch(raw []byte, d *batch.Decompressor) (liveBatch, error) {
+	v, err := batch.ParseView(raw)
+	if err == nil {
+		err = v.CheckCRC()
+	}
+	return liveBatch{v.Header, v.NextOffset(), func(yield func(*liveRecord, error) bool) {
+		out := liveRecord{Live: match.Live{ProducerID: v.ProducerID, ProducerEpoch: v.ProducerEpoch, Epoch: v.PartitionLeaderEpoch,
+			AppendTime: v.Attributes.TimestampType() == batch.LogAppendTime, Transactional: v.Attributes.Transactional()}}
+		for r, err := range v.Records(d) {
+			if !yield(out.take(&r), err) {
+				return
+			}
+		}
+	}}, err
+}
+
+func parseLegacy(raw []byte, d *batch.Decompressor) (liveBatch, error) {
+	last := int64(binary.BigEndian.Uint64(raw))
+	return liveBatch{batch.Header{ProducerID: -1, BaseSequence: -1}, last + 1, func(yield func(*liveRecord, error) bool) {
+		out := liveRecord{Live: match.Live{ProducerID: -1, ProducerEpoch: -1, Epoch: -1}}
+		for m, err := range batch.LegacyRecords(raw, d) {
+			if out.AppendTime = m.TimestampType == batch.LogAppendTime; !yield(out.take(&m.Record), err) {
+				return
+			}
+		}
+	}}, batch.CheckLegacyCRC(raw)
+}
+
+func (l *liveRecord) take(r *batch.Record) *liveRecord {
+	l.Offset, l.Timestamp, l.Sequence, l.key, l.value = r.Offset, r.Timestamp, r.Sequence, r.Key, r.Value
+	l.Body = lostfile.AppendBody(l.Body[:0], r.Key, r.Value, r.Headers)
+	return l
+}

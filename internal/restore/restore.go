@@ -1,0 +1,188 @@
+// Package restore writes the records of an export to a running cluster, each exactly once.
+//
+// The live log is the only state. Each run reads it from the fork on, lets package match decide
+// what is missing, sends that in order, and reads on to check what it sent.
+//
+// Every run writes under the same producer id, which is derived from the topic's name, and gives
+// each batch the sequence number after the last that it has seen in the log. A broker accepts each
+// sequence number once. So if a killed run's request arrives late, or two runs are started, only
+// one batch is appended; the other is refused or dropped as a duplicate, and its sender reads on
+// and decides again. Transactions could fence the old run too, but consumers with the default
+// isolation level would see the aborted records.
+package restore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/zeebo/xxh3"
+
+	"kafsck/internal/receipt"
+	"kafsck/internal/restore/cluster"
+	"kafsck/internal/restore/lostfile"
+)
+
+// Options select and direct a restore.
+type Options struct {
+	// Partitions are those of the export that were selected.
+	Partitions []*lostfile.Partition
+	// ToTopic, if set, receives the records in place of their own topic.
+	ToTopic string
+	// Rate limits the records sent in a second; 0 is no limit.
+	Rate float64
+	// Earlier is the receipt of an earlier run, or nil. It matters only for records that retention
+	// has deleted since.
+	Earlier  *receipt.Receipt
+	Progress *Progress
+}
+
+// Progress counts what a restore has done so far. It may be read at any time.
+type Progress struct {
+	Compared atomic.Int64 // records of the live logs
+	Sent     atomic.Int64
+	Waiting  atomic.Int64 // partitions that wait for a transaction to end
+}
+
+// Restore is one run.
+type Restore struct {
+	Options
+	ClusterID string
+	Topics    []*Topic
+	// Problems are the reasons why nothing may be sent. Warnings do not stop the restore.
+	Problems, Warnings []Problem
+
+	client  *cluster.Client
+	limiter limiter
+}
+
+// Topic is a topic of the export.
+type Topic struct {
+	Name       string
+	Partitions []*Partition
+	// Live is the topic that the records go to; nil if it has none to send.
+	Live      *cluster.Topic
+	Compacted bool
+	Internal  bool
+}
+
+// internalTopics are written by Kafka itself. Brokers refuse the first three, and old records in
+// any of them would set state back.
+var internalTopics = []string{"__consumer_offsets", "__transaction_state", "__share_group_state", "__remote_log_metadata", "__cluster_metadata"}
+
+// IsInternal reports whether a topic is one of Kafka's own.
+func IsInternal(topic string) bool { return slices.Contains(internalTopics, topic) }
+
+// WriterID returns the producer id under which the lost records of a topic are sent; the next
+// higher one is used to write other producers' values again. A cluster hands out ids from 0 upwards
+// and never gets to these. They stay below 2^53, which every JSON reader can hold.
+//
+// A run must recognise the records of earlier releases, so this function must never change.
+func WriterID(topic string) int64 { return 1<<52 | int64(xxh3.HashString(topic)>>24)<<1 }
+
+// Plan checks the cluster and decides what is to be sent. It writes nothing. If a check fails, the
+// result has Problems. With execute, it waits for records that are not replicated yet.
+func Plan(ctx context.Context, client *cluster.Client, exportedFrom string, o Options, execute bool) (*Restore, error) {
+	r := &Restore{Options: o, client: client, limiter: limiter{rate: o.Rate}}
+	if err := r.describe(ctx); err != nil {
+		return nil, err
+	}
+	if r.checkIdentity(exportedFrom); len(r.Problems) > 0 {
+		return r, nil
+	}
+	if err := r.eachPartition(ctx, func(ctx context.Context, p *Partition) error { return p.plan(ctx, execute) }); err != nil {
+		return nil, err
+	}
+	for _, t := range r.Topics {
+		r.checkLimits(t)
+	}
+	return r, nil
+}
+
+// describe groups the partitions by topic and looks up the live topics.
+func (r *Restore) describe(ctx context.Context) error {
+	byName := map[string]*Topic{}
+	targets := map[*Topic]string{}
+	var names []string
+	for _, lost := range r.Partitions {
+		t := byName[lost.Topic]
+		if t == nil {
+			t = &Topic{Name: lost.Topic, Internal: IsInternal(lost.Topic)}
+			byName[t.Name], r.Topics = t, append(r.Topics, t)
+		}
+		t.Partitions = append(t.Partitions, &Partition{Lost: lost, topic: t, run: r})
+		if lost.Count > 0 && !t.Internal && targets[t] == "" {
+			if targets[t] = t.Name; r.ToTopic != "" {
+				targets[t] = r.ToTopic
+			}
+			names = append(names, targets[t])
+		}
+	}
+	clusterID, live, err := r.client.Describe(ctx, names)
+	if err != nil {
+		return &ConnectError{err}
+	}
+	r.ClusterID = clusterID
+	for t, name := range targets {
+		t.Live = live[name]
+		t.Compacted = isCompacted(t.Live)
+	}
+	return nil
+}
+
+// ConnectError is the failure of the first request to the cluster.
+type ConnectError struct{ Err error }
+
+func (e *ConnectError) Error() string { return e.Err.Error() }
+func (e *ConnectError) Unwrap() error { return e.Err }
+
+// Execute sends what is missing and reads it back. At the first error no further batch is sent;
+// the partitions still say exactly what was written.
+func (r *Restore) Execute(ctx context.Context) error {
+	if len(r.Problems) > 0 {
+		return errors.New("a check has failed")
+	}
+	if err := r.eachPartition(ctx, func(ctx context.Context, p *Partition) error { return p.restore(ctx) }); err != nil {
+		return err
+	}
+	return r.awaitTransactions(ctx)
+}
+
+// workers is how many partitions are worked on at a time. Each holds a few MiB.
+const workers = 6
+
+// eachPartition calls work for the partitions that have records for the cluster, until one fails.
+func (r *Restore) eachPartition(ctx context.Context, work func(context.Context, *Partition) error) error {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var running sync.WaitGroup
+	slots := make(chan struct{}, workers)
+	for p := range r.All() {
+		if p.topic.Live == nil || p.Lost.Count == 0 {
+			continue
+		}
+		slots <- struct{}{}
+		if ctx.Err() != nil {
+			break
+		}
+		running.Go(func() {
+			defer func() { <-slots }()
+			if err := work(ctx, p); err != nil {
+				stop(&PartitionError{p.Lost.Name(), err})
+			}
+		})
+	}
+	running.Wait()
+	return context.Cause(ctx)
+}
+
+// PartitionError is a failure in one partition.
+type PartitionError struct {
+	Partition string
+	Err       error
+}
+
+func (e *PartitionError) Error() string { return e.Partition + ": " + e.Err.Error() }
+func (e *PartitionError) Unwrap() error { return e.Err }

@@ -1,0 +1,207 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"kafsck/batch"
+	"kafsck/internal/receipt"
+	"kafsck/internal/restore/cluster"
+	"kafsck/internal/words"
+)
+
+// maxBatchBytes is the size up to which records share a batch, before compression.
+const maxBatchBytes = 1 << 20
+
+// queue is the records of the next batch.
+type queue struct {
+	records []queued
+	bodies  []byte
+	codec   batch.Codec
+	builder cluster.Builder
+}
+
+type queued struct {
+	index     int
+	timestamp int64
+	end       int // of its body in bodies
+}
+
+func (q *queue) size() int {
+	return batch.HeaderSize + len(q.bodies) + len(q.records)*cluster.RecordOverhead
+}
+
+// send appends the missing records in the order of the export, one batch at a time.
+func (p *Partition) send(ctx context.Context) error {
+	// The margin is for a broker that compresses the batch anew, which can make it larger.
+	limit := int(min(maxBatchBytes, sizeLimit(p.topic.Live)*9/10))
+	var q queue
+	i := -1
+	for r, err := range p.Lost.Records() {
+		if err != nil {
+			return err
+		}
+		i++
+		if outcome, _ := p.records.Outcome(i); outcome != receipt.Missing {
+			continue
+		}
+		if q.size()+len(r.Body)+cluster.RecordOverhead > limit || len(q.records) >= p.run.limiter.burst() {
+			if err := p.flush(ctx, &q); err != nil {
+				return err
+			}
+		}
+		if len(q.records) == 0 {
+			q.codec = r.Codec
+		}
+		q.bodies = append(q.bodies, r.Body...)
+		q.records = append(q.records, queued{i, r.Timestamp, len(q.bodies)})
+	}
+	return p.flush(ctx, &q)
+}
+
+// flush sends the queue as one batch and empties it.
+func (p *Partition) flush(ctx context.Context, q *queue) error {
+	if len(q.records) == 0 {
+		return nil
+	}
+	defer func() { q.records, q.bodies = q.records[:0], q.bodies[:0] }()
+	if err := p.run.limiter.wait(ctx, len(q.records)); err != nil {
+		return err
+	}
+	if p.topic.Compacted {
+		// A last look leaves other producers one round trip in which to write a key unnoticed.
+		if err := p.reader.catchUp(ctx, p.run.client.Patience); err != nil {
+			return err
+		}
+	}
+	q.builder.Reset()
+	var indexes []int
+	start := 0
+	for _, r := range q.records {
+		if outcome, _ := p.records.Outcome(r.index); outcome == receipt.Missing {
+			q.builder.Add(r.timestamp, q.bodies[start:r.end])
+			indexes = append(indexes, r.index)
+		}
+		start = r.end
+	}
+	if len(indexes) == 0 {
+		return nil
+	}
+	first, _ := p.records.Old(indexes[0])
+	last, _ := p.records.Old(indexes[len(indexes)-1])
+	offset, err := p.append(ctx, &q.builder, q.codec, p.records.Writer, len(indexes))
+	if _, uncertain := errors.AsType[*cluster.UncertainError](err); uncertain {
+		p.InDoubt = int64(len(indexes))
+		return fmt.Errorf("the batch with the old %s was not acknowledged: %w", words.Offsets(first, last+1), err)
+	} else if err != nil {
+		return fmt.Errorf("the batch with the old %s was refused: %w", words.Offsets(first, last+1), err)
+	}
+	for n, i := range indexes {
+		p.records.Acknowledged(i, offset+int64(n))
+	}
+	p.Sent, p.LastOld, p.LastNew = p.Sent+int64(len(indexes)), last, offset+int64(len(indexes))-1
+	p.run.Progress.Sent.Add(int64(len(indexes)))
+	return nil
+}
+
+// append sends a batch of count records with the next sequence numbers of a producer id.
+func (p *Partition) append(ctx context.Context, b *cluster.Builder, codec batch.Codec, producerID int64, count int) (int64, error) {
+	if err := ctx.Err(); err != nil {
+		return 0, err
+	}
+	sequence := p.reader.sequences[producerID]
+	offset, err := p.log.Append(ctx, encodeFor(p.topic.Live, b, codec, producerID, sequence))
+	if err == nil {
+		p.reader.advance(producerID, batch.IncrementSequence(sequence, int32(count-1)))
+	}
+	return offset, err
+}
+
+var codecsByName = map[string]batch.Codec{"uncompressed": batch.None, "gzip": batch.Gzip, "snappy": batch.Snappy, "lz4": batch.LZ4, "zstd": batch.Zstd}
+
+// encodeFor encodes a batch with the topic's codec if it has one, and else with the given one.
+// A record can have fitted only because its producer compressed better, so gzip is the last resort.
+func encodeFor(t *cluster.Topic, b *cluster.Builder, codec batch.Codec, producerID int64, sequence int32) []byte {
+	if fixed, ok := codecsByName[t.Config("compression.type")]; ok {
+		return b.Encode(fixed, producerID, sequence)
+	}
+	encoded := b.Encode(codec, producerID, sequence)
+	if int64(len(encoded)) > sizeLimit(t) && codec != batch.None {
+		return b.Encode(batch.Gzip, producerID, sequence)
+	}
+	return encoded
+}
+
+// rewrite appends the records at the given offsets once more, so that they are their keys' latest values again.
+func (p *Partition) rewrite(ctx context.Context, offsets []int64) error {
+	for _, offset := range offsets {
+		var b cluster.Builder
+		codec, err := p.copyRecord(ctx, offset, &b)
+		if err != nil {
+			return err
+		}
+		if err := p.reader.catchUp(ctx, p.run.client.Patience); err != nil {
+			return err
+		}
+		if still, _ := p.records.Overtaken(); !slices.Contains(still, offset) {
+			continue
+		}
+		if _, err := p.append(ctx, &b, codec, p.records.Rewriter, 1); err != nil {
+			return fmt.Errorf("writing the newer value at offset %d again: %w", offset, err)
+		}
+		p.Rewritten++
+	}
+	return nil
+}
+
+func (p *Partition) copyRecord(ctx context.Context, offset int64, to *cluster.Builder) (batch.Codec, error) {
+	got, err := p.log.Fetch(ctx, offset)
+	if err != nil {
+		return 0, err
+	}
+	for b, err := range batchesOf(got.Batches) {
+		if err != nil {
+			return 0, err
+		}
+		for r, err := range b.records {
+			if err != nil {
+				return 0, err
+			}
+			if r.Offset == offset {
+				to.Add(r.Timestamp, r.Body)
+				return b.Attributes.Codec(), nil
+			}
+		}
+	}
+	return 0, fmt.Errorf("a restored record replaced the newer value at offset %d, which compaction has removed since: its producer has to write it again", offset)
+}
+
+// limiter spaces out batches so that all partitions together keep to a rate.
+type limiter struct {
+	rate float64 // records in a second; 0 is no limit
+	mu   sync.Mutex
+	free time.Time // when the next batch may be sent
+}
+
+// burst is the most records in a batch: those of a tenth of a second.
+func (l *limiter) burst() int {
+	if l.rate == 0 {
+		return maxBatchBytes
+	}
+	return int(min(max(l.rate/10, 1), maxBatchBytes))
+}
+
+func (l *limiter) wait(ctx context.Context, records int) error {
+	if l.rate == 0 {
+		return nil
+	}
+	l.mu.Lock()
+	delay := max(time.Until(l.free), 0)
+	l.free = time.Now().Add(delay + time.Duration(float64(records)/l.rate*float64(time.Second)))
+	l.mu.Unlock()
+	return cluster.Pause(ctx, delay)
+}
