@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 
 from loadlab import CONTROLLER, TIMEOUT, LoadCluster
-from workload import Row, Workload, write_rows
+from workload import TOPICS, Row, Workload, write_rows
 
 BATCH_HEADER = struct.Struct(">qi15xqq")  # base offset, length, first timestamp, highest timestamp
 LOG_OVERHEAD = 12
@@ -115,4 +115,10 @@ def elect_followers(lab: LoadCluster, leader: int) -> None:
     lab.kill(leader)
     for n in list(lab.s.get("paused", [])):
         lab.resume(n)
-    lab.wait_states("new leaders", lambda state: state["topic"] == "safe" or state["leader"] not in (leader, -1))
+    wait_for_leaders(lab)
+
+
+def wait_for_leaders(lab: LoadCluster) -> None:
+    """Wait for the topics that allow unclean elections. safe and the transaction log do not."""
+    topics = set(TOPICS) - {"safe"}
+    lab.wait_states("new leaders", lambda state: state["topic"] not in topics or state["leader"] not in (*lab.stopped(), -1))

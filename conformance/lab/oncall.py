@@ -80,7 +80,7 @@ class OnCall:
         for line in output.splitlines():
             if heading := LOG_DIR.match(line):
                 log_dir = self.lab.node_dir(int(heading["broker"])) + (heading["disk"] or "")
-            elif (command := COMMAND.fullmatch(line)) and not PROSE.search(command["text"]):
+            elif (command := COMMAND.fullmatch(line.partition("  # ")[0])) and not PROSE.search(command["text"]):
                 text = command["text"].replace("LOGDIR", log_dir) if log_dir else command["text"]
                 if command["each"]:
                     steps += [Step(text.replace("-N.", f"-{n}."), n) for n in self.lab.all_ids()]
