@@ -20,7 +20,7 @@ const defaultTail = 16 << 20
 
 func newCollectCommand(a *console.App) *cobra.Command {
 	var o collect.Options
-	var out, missing string
+	var out, missing, tails string
 	var withRecords bool
 	cmd := &cobra.Command{
 		Use:   "collect LOGDIR... --out FILE",
@@ -33,7 +33,9 @@ credentials unless you ask for records. The broker may be running.
 After an interrupt the same command resumes from FILE.partial.
 
 Where a verdict needs more detail it prints a command with --batches, --hashes,
---records or --missing. Put that second bundle beside the first.` + exitHelp(
+--records or --missing. Put that second bundle beside the first. After a crash of
+all in-sync replicas it prints one with --tails, which saves the records that
+repair plan adds to the shorter replicas.` + exitHelp(
 			"0 the bundle was written; it is not judged here",
 			"2 something could not be read, which the bundle records; or no bundle could be written",
 			"4 FILE exists, or lies in a LOGDIR"),
@@ -42,7 +44,7 @@ Where a verdict needs more detail it prints a command with --batches, --hashes,
   kafsck broker-*.kafsck`,
 		Args: needPaths,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.Supplement = len(o.Ranges) > 0 || cmd.Flags().Changed("missing")
+			o.Supplement = len(o.Ranges) > 0 || cmd.Flags().Changed("missing") || cmd.Flags().Changed("tails")
 			switch {
 			case out == "":
 				return exit.Usagef("collect needs --out FILE, or --out - for standard output")
@@ -53,13 +55,18 @@ Where a verdict needs more detail it prints a command with --batches, --hashes,
 			case o.TailBytes > 0 && !withRecords:
 				return exit.Usagef("--tail needs --with-records")
 			case o.Supplement && (withRecords || o.SinceMs != 0 || o.Detail > 0 || len(o.Whole) > 0):
-				return exit.Usagef("--batches, --hashes, --records and --missing fetch only ranges; leave out --with-records, --since, --detail and --whole")
+				return exit.Usagef("--batches, --hashes, --records, --missing and --tails fetch only ranges; leave out --with-records, --since, --detail and --whole")
 			case withRecords && o.TailBytes == 0:
 				o.TailBytes = defaultTail
 			}
 			if cmd.Flags().Changed("missing") {
 				if err := readMissing(a, missing, &o); err != nil {
 					return exit.Usagef("--missing %s: %v", missing, err)
+				}
+			}
+			if cmd.Flags().Changed("tails") {
+				if err := readTails(cmd.Context(), a, tails, &o); err != nil {
+					return err
 				}
 			}
 			return collect.Run(cmd.Context(), a, args, out, o)
@@ -84,6 +91,7 @@ Where a verdict needs more detail it prints a command with --batches, --hashes,
 		})
 	}
 	f.StringVar(&missing, "missing", "", "fetch only what this `FILE`, the output of kafsck --json, lacks from this broker")
+	f.StringVar(&tails, "tails", "", "after a crash, fetch only the records that the other brokers' bundles in `DIR` lack")
 	return cmd
 }
 

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 
@@ -81,6 +82,9 @@ func planFailed(err error) error {
 	}
 	if x, ok := errors.AsType[*repair.NeedRelease](err); ok {
 		return exit.Usagef("%s", x)
+	}
+	if x, ok := errors.AsType[*repair.NeedTails](err); ok {
+		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%w: run kafsck on the folder of bundles, and it prints the collect commands", x)}
 	}
 	if _, ok := errors.AsType[*repair.Running](err); ok || repair.Changed(err) || errors.Is(err, manifest.ErrChanging) {
 		return &exit.Failure{Bits: exit.Refused, Err: err}

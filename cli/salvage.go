@@ -102,7 +102,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 	if err != nil {
 		return err
 	}
-	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{Leaders: o.leaders})
+	s, err := openCase(a, cmd, c, args, &o.input, incident.Options{Leaders: o.leaders, Compare: true})
 	if err != nil {
 		return err
 	}
@@ -116,9 +116,13 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 		return err
 	}
 	work := s.planning()
+	var lost verdict.Totals
 	plan, err := repair.Salvage(ctx, s.inc, repair.SalvageOptions{
 		Kafsck: version(), Kafka: release, Now: time.Now(), Prefer: prefer, Typed: s.paths.Typed,
-		Seen:     work.seen,
+		Seen: func(p *incident.Partition) {
+			work.seen(p)
+			lost.Add(verdict.Total(p.Topic, p.Losses))
+		},
 		Hash:     work.hash,
 		Progress: work.hashed,
 	})
@@ -139,7 +143,7 @@ func runSalvage(ctx context.Context, a *console.App, cmd *cobra.Command, args []
 		ctx = a.Committed(ctx)
 	}
 	s.scope.HotCopies = s.inc.HotCopies
-	t := &report.Salvage{Plan: plan, Paths: s.paths, Scope: &s.scope, File: o.plan, Args: args}
+	t := &report.Salvage{Plan: plan, Paths: s.paths, Scope: &s.scope, File: o.plan, Args: args, Lost: lost}
 	if o.out != "" {
 		if t.Done, err = applyPlan(ctx, a, plan, apply.Options{Out: o.out, Link: o.link, Resume: o.resume, KeepOut: args}); err != nil {
 			return err

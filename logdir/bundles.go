@@ -32,11 +32,19 @@ func (d *discovery) reportBundles() {
 			d.fail(path.Join(b.shown, e.Path), errors.New("when it was collected: "+e.Why))
 		}
 		if b.Supplement && !slices.ContainsFunc(d.dirs, func(fd *found) bool {
-			return fd.ld.Collected != nil && slices.ContainsFunc(b.LogDirs, func(x *bundle.LogDir) bool { return x.Node == fd.ld.Collected.LogDir.Node })
+			return slices.ContainsFunc(b.LogDirs, func(x *bundle.LogDir) bool { return d.hasNode(fd.ld, x.Node) })
 		}) {
 			d.fail(b.shown, errors.New(b.Name+" only adds detail; give the first bundle of the same broker too"))
 		}
 	}
+}
+
+// hasNode reports whether a log directory is the first bundle of a node, or the disk that takes its place.
+func (d *discovery) hasNode(ld *LogDir, node string) bool {
+	if ld.Collected != nil {
+		return ld.Collected.LogDir.Node == node
+	}
+	return d.opt.PreferUnpacked && ld.Broker != nil && ld.Broker.ClusterID+"/"+ld.Broker.String() == node
 }
 
 // Relist lists a partition directory again, through a tree that stands for its LogDir.FS. The result

@@ -16,6 +16,7 @@ import (
 
 type (
 	Action            = plan.Action
+	AfterCrash        = plan.AfterCrash
 	Apart             = plan.Apart
 	BuildOptions      = actions.BuildOptions
 	CarveOptions      = carve.CarveOptions
@@ -26,15 +27,18 @@ type (
 	Carving           = carve.Carving
 	Change            = epochfile.Change
 	Contradicted      = plan.Contradicted
+	CrashTxn          = plan.CrashTxn
 	Done              = plan.Done
 	DoneFiles         = plan.DoneFiles
 	DonePartition     = plan.DonePartition
 	DoneStart         = plan.DoneStart
 	Dropped           = plan.Dropped
 	Edit              = plan.Edit
+	EndedBy           = plan.EndedBy
 	EpochEntry        = epochfile.EpochEntry
 	EpochOptions      = epochfile.EpochOptions
 	EpochPlan         = epochfile.EpochPlan
+	Extended          = plan.Extended
 	Gap               = plan.Gap
 	GapHas            = plan.GapHas
 	GapWhy            = plan.GapWhy
@@ -43,7 +47,11 @@ type (
 	Kind              = plan.Kind
 	Left              = plan.Left
 	Malformed         = plan.Malformed
+	MissingTail       = plan.MissingTail
 	NeedRelease       = actions.NeedRelease
+	NeedTails         = actions.NeedTails
+	NewBatch          = plan.NewBatch
+	NewMarker         = plan.NewMarker
 	NotDone           = plan.NotDone
 	OffsetLine        = plan.OffsetLine
 	OldFile           = epochfile.OldFile
@@ -66,18 +74,24 @@ type (
 	SalvagedOf        = plan.SalvagedOf
 	SalvagedPartition = plan.SalvagedPartition
 	Source            = epochfile.Source
+	StaleID           = plan.StaleID
 	StartCut          = actions.StartCut
 	StartReads        = plan.StartReads
 	Truncation        = actions.Truncation
 	Uncut             = actions.Uncut
+	Unextended        = plan.Unextended
 	Unnamed           = plan.Unnamed
 )
 
 const (
+	ByCoordinator       = plan.ByCoordinator
+	ByOperator          = plan.ByOperator
+	ByPlan              = plan.ByPlan
 	CarvedTopic         = carve.CarvedTopic
 	Compose             = plan.Compose
 	CutTail             = plan.CutTail
 	DoneVersion         = plan.DoneVersion
+	Extend              = plan.Extend
 	File                = epochfile.File
 	FinishCleaning      = plan.FinishCleaning
 	FinishRename        = plan.FinishRename
@@ -86,6 +100,7 @@ const (
 	GapMissing          = plan.GapMissing
 	GapTail             = plan.GapTail
 	GapUnproven         = plan.GapUnproven
+	Generate            = plan.Generate
 	HasDamage           = plan.HasDamage
 	HasEnded            = plan.HasEnded
 	HasNotYet           = plan.HasNotYet

@@ -44,7 +44,7 @@ var ErrChanged = errors.New("the log changed while it was read")
 // Read is [Read] for a log that will be saved.
 func (c *Collector) Read(ctx context.Context, src Source, opt Options) (*Log, error) {
 	opt.Transactions, opt.KeepBlocks = true, true
-	opt.keepTransactions = int(min(max(c.Budget/128, c.RawBytes/1024, 256), bundle.MaxRows/8))
+	opt.keepTransactions = int(min(max(c.Budget/128, c.RawBytes/1024, MinBundledTransactions), bundle.MaxRows/8))
 	return Read(ctx, src, opt)
 }
 

@@ -17,6 +17,7 @@ func (o *Opener) scanBundle(a *Archive, file *io.SectionReader) (err error) {
 	if a.Bundle, err = bundle.Open(file, filepath.Base(a.Path)); err != nil {
 		return err
 	}
+	a.Bundle.Path = a.Path
 	a.listings = map[string]*bundle.Listing{}
 	for _, d := range a.Bundle.LogDirs {
 		for _, ref := range d.Listings {

@@ -26,6 +26,7 @@ type Bundle struct {
 	Header
 	Index
 	Name string // of its file
+	Path string // of its file on this machine, if an archive.Opener has opened it
 
 	file    io.ReaderAt
 	members []extent

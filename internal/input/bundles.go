@@ -21,10 +21,14 @@ func NeedsFiles(command string) bool {
 // RefuseBundlesForVerb returns an error if the running verb cannot work on a bundle among the inputs.
 func RefuseBundlesForVerb(a *console.App, c *logdir.Case) error {
 	verb := strings.Join(a.Verb, " ")
-	if NeedsFiles(verb) {
+	if NeedsFiles(verb) && !(verb == "repair plan" && hasDirectory(c)) { // it takes the other brokers as bundles
 		return RefuseBundles(c, "kafsck "+verb)
 	}
 	return nil
+}
+
+func hasDirectory(c *logdir.Case) bool {
+	return slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool { return b.Dirs[0].Collected == nil })
 }
 
 // RefuseBundles returns an error if there is a bundle among the inputs. what needs the real files.

@@ -5,8 +5,10 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strings"
 
+	"kafsck/internal/archive"
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
 	"kafsck/internal/wire"
@@ -54,7 +56,8 @@ func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdi
 		c.Close()
 		return nil, err
 	}
-	if packed := ArchivesOf(c); len(packed) > 0 && a.NeedsDisk {
+	packed := slices.DeleteFunc(ArchivesOf(c), func(x *archive.Archive) bool { return x.Bundle != nil })
+	if len(packed) > 0 && a.NeedsDisk {
 		c.Close()
 		return nil, unpackFirst(packed, TypedPaths(c.Inputs))
 	}

@@ -18,6 +18,7 @@ type Case struct {
 	Uncommitted              Count
 	Advice                   Advice
 	Crashes                  Crashes
+	Extension                Extension
 	// Crashed is the number of partitions that only a crash leaves undetermined.
 	Crashed int
 	// Unread is the number of paths that could not be read, those of partitions included.
@@ -88,6 +89,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 		}
 	}
 	c.Crashes.Add(p.Cluster, p.Topic, p.Crashes)
+	c.Extension.add(p)
 	if p.OpenCrash() != nil && v.Leader != Undetermined && len(p.Undetermined) == 0 {
 		c.Crashed++
 		c.counts[Undetermined]++

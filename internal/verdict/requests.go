@@ -78,6 +78,8 @@ func (c *Case) CollectAdvice() (advice string, commands []string) {
 		for _, r := range c.replacements {
 			commands = append(commands, r.String())
 		}
+	case c.Extension.LacksTails():
+		return "", nil // collect --tails fetches that detail too
 	case c.RequestCount > len(c.Requests):
 		advice = "To settle this, run again with --json > verdict.jsonl, copy that file to the brokers, and put the bundles that they make of it beside the first ones."
 		commands = []string{"on each broker: kafsck collect LOGDIR... --missing verdict.jsonl --out $(hostname).detail.kafsck"}

@@ -198,7 +198,11 @@ func (l *layout) closed(t *target) bool {
 // newest is the file of a folder that was written last.
 func newest(r *root, dir string) fs.FileInfo {
 	var best fs.FileInfo
-	for _, name := range slices.Sorted(maps.Keys(r.inputs)) {
+	names := r.names
+	if dir != "." {
+		names = r.inputsBelow(dir)
+	}
+	for _, name := range names {
 		if info := r.infos[name]; parent(name) == dir && info != nil && (best == nil || info.ModTime().After(best.ModTime())) {
 			best = info
 		}
@@ -290,7 +294,7 @@ type buffers struct{ two [2][]byte }
 // copyOne reads an input, and writes its spans unless the file system can share its blocks.
 func (x *run) copyOne(ctx context.Context, j *job, buf *buffers) error {
 	spans := j.spans
-	if o := j.whole(); o != nil && !o.kept {
+	if o := j.whole(); o != nil && !o.kept && !j.root.Bundle {
 		done, err := x.share(j, o)
 		if err != nil {
 			return err

@@ -39,7 +39,11 @@ func (x *run) openRoots() error {
 			host = filepath.Clean(host)
 		}
 		r.host = host
-		if r.fsys, err = x.open(host); err != nil {
+		open := x.open
+		if r.Bundle {
+			open = openBundle
+		}
+		if r.fsys, err = open(host); err != nil {
 			return err
 		}
 		x.closers = append(x.closers, r.fsys)
@@ -48,7 +52,7 @@ func (x *run) openRoots() error {
 				return err
 			}
 		}
-		if !r.File {
+		if !r.File && !r.Bundle {
 			if err := x.refuseLive(r); err != nil {
 				return err
 			}

@@ -252,7 +252,7 @@ func (l *layout) place() error {
 		}
 	}
 	// Names become free before they are taken.
-	for _, ops := range [][]repair.Op{{repair.Remove}, {repair.Rename}, {repair.Compose, repair.Write, repair.Rebuild, repair.Line}} {
+	for _, ops := range [][]repair.Op{{repair.Remove}, {repair.Rename}, {repair.Compose, repair.Write, repair.Rebuild, repair.Line, repair.Generate}} {
 		var made []*target
 		for _, a := range l.todo {
 			for i := range a.Edits {
@@ -384,6 +384,7 @@ func (l *layout) edit(files map[string]*target, r *root, a *repair.Action, e *re
 			from.used = true
 			made.size += p.Length
 		}
+	case repair.Generate:
 	case repair.Rebuild:
 		if _, ok := rebuilder(e); !ok {
 			return nil, nonsense("action %s rebuilds %s, which is no index and no snapshot with logs to be built from", a.ID, e.File)

@@ -265,7 +265,7 @@ func (x *run) rebuildState(ctx context.Context, t *target) error {
 // writeTexts writes the files that the plan holds whole.
 func (x *run) writeTexts(ctx context.Context) error {
 	for _, t := range x.l.files {
-		if t.edit == nil || t.edit.Op != repair.Write && t.edit.Op != repair.Line {
+		if t.edit == nil || t.edit.Op != repair.Write && t.edit.Op != repair.Line && t.edit.Op != repair.Generate {
 			continue
 		}
 		text, err := x.text(t)
@@ -294,6 +294,13 @@ func (x *run) writeTexts(ctx context.Context) error {
 func (x *run) text(t *target) ([]byte, error) {
 	if t.edit.Op == repair.Write {
 		return []byte(*t.edit.Text), nil
+	}
+	if t.edit.Op == repair.Generate {
+		var log []byte
+		for i := range t.edit.Batches {
+			log = t.edit.Batches[i].Append(log)
+		}
+		return log, nil
 	}
 	var old []byte
 	if in := t.root.inputs[t.file]; in != nil {

@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -54,6 +55,7 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	b := &builder{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed), inc: inc, opt: opt,
 		cuts: map[int]bool{}, scans: map[int]bool{}, findingsByDir: map[*logdir.Partition][]*locatedFinding{}, findingsByName: map[string][]*locatedFinding{},
 		dirs: map[*assemble.Target][]*dirFacts{}, lines: map[lineKey]bool{}, sizes: map[*logdir.Partition][]segmentSize{}}
+	b.crash.resolver.FromBundles = len(b.bundledBrokers()) > 0
 	if err := b.chooseRelease(); err != nil {
 		return nil, err
 	}
@@ -66,11 +68,14 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 			opt.Seen(p)
 		}
 		b.addFindings(p.Findings)
-		if b.planPartition(p); b.Err() != nil {
+		if !b.noteCrash(p) {
+			b.planPartition(p)
+		}
+		if b.Err() != nil {
 			break
 		}
 	}
-	if err := b.Err(); err != nil {
+	if err := cmp.Or(b.Err(), b.finishCrash()); err != nil {
 		return nil, err
 	}
 	if err := b.checkRequestsPlanned(); err != nil {
@@ -109,6 +114,7 @@ type builder struct {
 	dirs           map[*assemble.Target][]*dirFacts
 	lines          map[lineKey]bool                    // checkpoint lines that an action edits
 	sizes          map[*logdir.Partition][]segmentSize // segments of the changed logs in the result
+	crash          crashState
 }
 
 // dirFacts has the offsets of a log that its checkpoint lines are checked against.
@@ -145,6 +151,7 @@ func (b *builder) addFindings(list []finding.Finding) {
 		if x.target != nil && x.dir == nil && f.At.Partition != "" {
 			x.dir = x.target.Live[f.At.Partition]
 		}
+		x.answered = x.target == nil && b.crash.resolver.FromBundles // the plan of that broker has it
 		b.findings = append(b.findings, x)
 		b.findingsByDir[x.dir] = append(b.findingsByDir[x.dir], x)
 		b.findingsByName[f.At.Partition] = append(b.findingsByName[f.At.Partition], x)
@@ -207,4 +214,5 @@ func (b *builder) planPartition(p *incident.Partition) {
 		w := &dirPlanner{builder: b, t: t, p: p, copy: c, log: c.Log, dir: dir, firstAction: first}
 		w.planDirectory()
 	}
+	b.endCrashed(p)
 }

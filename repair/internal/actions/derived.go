@@ -134,7 +134,7 @@ func (w *dirPlanner) rebuiltIndexes(base int64, empty bool) []plan.Edit {
 }
 
 func (w *dirPlanner) transactional(base int64) bool {
-	if w.log.Txns != nil && w.log.Txns.Aborted > 0 {
+	if w.takesMarkers || w.log.Txns != nil && w.log.Txns.Aborted > 0 {
 		return true
 	}
 	return slices.ContainsFunc(w.indexFiles(base), func(f *logdir.File) bool { return f.Kind == logdir.KindTxnIndex })

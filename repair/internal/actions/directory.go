@@ -36,6 +36,7 @@ type dirPlanner struct {
 	// restored are the offsets that the repair makes complete; lacking stay missing or are dropped.
 	restored, lacking []replica.Span
 	lineage           epoch.Cache // the epochs after the repair
+	takesMarkers      bool        // an extension adds transaction markers
 }
 
 func (w *dirPlanner) planDirectory() {
@@ -53,7 +54,7 @@ func (w *dirPlanner) planDirectory() {
 	if start, known := assemble.RecoverLogStart(w.p, w.copy); known && w.t.Partition == nil {
 		w.start, w.dirs[w.t][len(w.dirs[w.t])-1].start = start, start
 	}
-	steps := []func(){w.resolveCleaning, w.resolveRenames, w.repairLog, w.splitSegments, w.rewriteEpochs, w.rebuildIndexes, w.repairSnapshots, w.removeTempFiles, w.writePartitionMeta, w.fixCheckpointLines, w.rescan}
+	steps := []func(){w.resolveCleaning, w.resolveRenames, w.extendOrRepairLog, w.splitSegments, w.rewriteEpochs, w.rebuildIndexes, w.repairSnapshots, w.removeTempFiles, w.writePartitionMeta, w.fixCheckpointLines, w.rescan}
 	if w.copy.State == replica.Stray {
 		steps = nil
 	}

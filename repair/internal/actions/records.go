@@ -25,7 +25,7 @@ func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 			logs[name] = []assemble.FileRange{{File: f, To: f.Size}}
 		}
 	}
-	for _, op := range []plan.Op{plan.Remove, plan.Rename, plan.Compose} { // names become free before they are taken
+	for _, op := range []plan.Op{plan.Remove, plan.Rename, plan.Compose, plan.Generate} { // names become free before they are taken
 		for i := w.firstAction; i < len(w.Plan.Actions); i++ {
 			a := &w.Plan.Actions[i]
 			if a.Root != w.t.Index || a.Dir != assemble.DirName(w.dir) {
@@ -39,6 +39,8 @@ func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 				case op == plan.Rename && f != nil && path.Ext(e.To) == ".log":
 					logs[e.To] = []assemble.FileRange{{File: f, To: f.Size}}
 					delete(logs, e.File)
+				case op == plan.Generate:
+					logs[e.File] = nil // no input has its bytes
 				case op != plan.Compose:
 					delete(logs, e.File)
 				case path.Ext(e.File) == ".log":
@@ -54,7 +56,7 @@ func (w *dirPlanner) plannedLog() assemble.PlannedLog {
 // or if a batch with fewer records than offsets straddles an end of the log.
 func (w *dirPlanner) countRecords(p *plan.Promise) *int64 {
 	planned := w.plannedLog()
-	n := w.takeUnchanged(planned, p)
+	n := w.takeUnchanged(planned, p) + w.newTombstones()
 	var unzip batch.Decompressor
 	for f := range planned.Frames(w.Reader) {
 		switch {

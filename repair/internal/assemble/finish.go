@@ -34,7 +34,9 @@ func (b *Planner) Finish(begin, progress func(bytes int64)) error {
 	b.prunePromises()
 	for _, t := range b.Roots {
 		if !t.repaired && len(t.Inputs) == 0 {
-			t.Index = -1
+			if t.Index = -1; b.Plan.Salvaged == nil && !t.Spec.Bundle {
+				b.Plan.Unused = append(b.Plan.Unused, t.Spec.Path)
+			}
 			continue
 		}
 		if (t.repaired || b.Plan.Salvaged != nil) && t.Dir.Live && !t.Spec.New {
@@ -129,8 +131,13 @@ type hashJob struct {
 func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
 	var todo []hashJob
 	var total int64
+	var members []plan.PlanInput
 	for _, t := range b.Roots {
 		if t.Index < 0 || t.Spec.New {
+			continue
+		}
+		if t.Spec.Bundle {
+			members = append(members, b.hashMembers(t)...)
 			continue
 		}
 		dir, prefix := t.Dir.Root, ""
@@ -162,7 +169,7 @@ func (b *Planner) hashInputs(begin, progress func(bytes int64)) error {
 	if begin != nil {
 		begin(total)
 	}
-	b.Plan.Inputs = make([]plan.PlanInput, len(todo))
+	b.Plan.Inputs = append(make([]plan.PlanInput, len(todo)), members...)
 	ctx, fail := context.WithCancelCause(b.Ctx)
 	defer fail(nil)
 	var next atomic.Int64

@@ -14,6 +14,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
+	"kafsck/internal/bundle"
 	"kafsck/internal/logread"
 	"kafsck/internal/placement"
 	"kafsck/logdir"
@@ -30,12 +31,13 @@ type Planner struct {
 	// Unchanged are promises for logs without an action. Finish keeps those whose checkpoint lines change.
 	Unchanged []plan.Promise
 	files     map[plan.FileKey]*logdir.File // the files that Piece has named
+	bundles   map[*bundle.Bundle]*Target    // those that BatchPiece has named
 }
 
 // NewPlanner makes a root of every log directory, and of every partition directory that was given
 // alone. typed, unless nil, turns a shown path into the one that the user would type.
 func NewPlanner(ctx context.Context, p *plan.Plan, c *logdir.Case, typed func(string) string) *Planner {
-	b := &Planner{Reader: &logread.Reader{Ctx: ctx}, Plan: p, files: map[plan.FileKey]*logdir.File{}, ByDir: map[string]*Target{}, ByPartition: map[string]*logdir.Partition{}}
+	b := &Planner{Reader: &logread.Reader{Ctx: ctx}, Plan: p, files: map[plan.FileKey]*logdir.File{}, bundles: map[*bundle.Bundle]*Target{}, ByDir: map[string]*Target{}, ByPartition: map[string]*logdir.Partition{}}
 	add := func(d *logdir.LogDir, shown, host string, only *logdir.Partition) *Target {
 		spec := plan.Root{Name: b.rootName(c, shown, host, only), Partition: only != nil}
 		if d.Broker.IDKnown {
@@ -51,6 +53,9 @@ func NewPlanner(ctx context.Context, p *plan.Plan, c *logdir.Case, typed func(st
 	}
 	for _, br := range c.Brokers {
 		for _, d := range br.Dirs {
+			if d.Collected != nil {
+				continue // a bundle is only evidence, and a source for BatchPiece
+			}
 			parts := slices.Clone(d.Partitions)
 			if d.Metadata != nil {
 				parts = append(parts, d.Metadata)
@@ -81,9 +86,9 @@ type Target struct {
 
 	Live map[string]*logdir.Partition // live directories of a log directory, by partition name
 
-	repaired bool            // it has actions
-	Inputs   map[string]bool // files that bytes are taken from
-
+	repaired bool               // it has actions
+	Inputs   map[string]bool    // files that bytes are taken from
+	members  map[string]*Member // of a bundle
 }
 
 // AddRoot registers a root.
@@ -111,6 +116,11 @@ func (b *Planner) rootName(c *logdir.Case, shown, host string, only *logdir.Part
 	if !plan.IsRelative(name) || slices.Contains(plan.ReservedNames, strings.Split(name, "/")[0]) {
 		name = "logdir"
 	}
+	return b.uniqueName(name)
+}
+
+// uniqueName numbers a name if a root has it already.
+func (b *Planner) uniqueName(name string) string {
 	for i := 2; slices.ContainsFunc(b.Roots, func(o *Target) bool { return o.Spec.Name == name }); i++ {
 		name = fmt.Sprintf("%s-%d", strings.TrimRight(name, "-0123456789"), i)
 	}
@@ -165,7 +175,7 @@ func ResultName(place int) string {
 // Ranges returns the bytes that pieces made by Piece refer to.
 func (b *Planner) Ranges(pieces []plan.Piece) (out []FileRange) {
 	for _, x := range pieces {
-		out = append(out, FileRange{b.files[plan.At(x.Root, x.File)], x.Position, x.Position + x.Length})
+		out = append(out, FileRange{File: b.files[plan.At(x.Root, x.File)], Member: b.Roots[x.Root].members[x.File], From: x.Position, To: x.Position + x.Length})
 	}
 	return out
 }

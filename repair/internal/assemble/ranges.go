@@ -15,6 +15,7 @@ import (
 // FileRange is the bytes [From, To) of a file.
 type FileRange struct {
 	File     *logdir.File
+	Member   *Member // in place of File
 	From, To int64
 }
 
@@ -26,6 +27,13 @@ func (l PlannedLog) sections(r *logread.Reader) iter.Seq2[string, *io.SectionRea
 	return func(yield func(string, *io.SectionReader) bool) {
 		for _, name := range slices.Sorted(maps.Keys(l)) {
 			for _, x := range l[name] {
+				if x.Member != nil {
+					data, err := x.Member.open()
+					if !r.Check(err) || !yield(x.Member.bundle.Name, io.NewSectionReader(data, x.From, x.To-x.From)) {
+						return
+					}
+					continue
+				}
 				f, err := x.File.Open()
 				if err != nil {
 					r.Check(fmt.Errorf("%s: %w", x.File.Path, err))

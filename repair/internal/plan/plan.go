@@ -36,6 +36,8 @@ type Plan struct {
 
 	// Paths are the PATHs that it was made from, as they were typed: OUT must lie in none of them.
 	Paths []string `json:"paths,omitempty"`
+	// Unused are the directories among them that are no root. A check of the result needs them too.
+	Unused []string `json:"unused,omitempty"`
 	// Manifest is the list that all files below Paths agreed with, nil where none was given.
 	Manifest *manifest.Citation `json:"manifest,omitempty"`
 	Roots    []Root             `json:"roots"`
@@ -48,6 +50,8 @@ type Plan struct {
 	Promises []Promise `json:"promises"`
 	// Salvaged is what a salvage found, nil for a repair: the gap list.
 	Salvaged *Salvaged `json:"salvaged,omitempty"`
+	// AfterCrash is set if all in-sync replicas of some partition crashed and none has led since.
+	AfterCrash *AfterCrash `json:"afterCrash,omitempty"`
 }
 
 // Root is an input directory with a counterpart in the result: a log directory or a partition directory.
@@ -67,6 +71,8 @@ type Root struct {
 	New bool `json:"new,omitempty"`
 	// File: the root is a source, and Path is its only input file.
 	File bool `json:"file,omitempty"`
+	// Bundle: the root is a source, Path is a bundle, and its inputs are the members, by number.
+	Bundle bool `json:"bundle,omitempty"`
 }
 
 // PlanInput is a file that the result depends on. Apply refuses if one changed, or files were added or removed.
@@ -91,6 +97,7 @@ const (
 	Truncate            Kind = "truncate"            // drops the records from an offset on
 	Quarantine          Kind = "quarantine-segment"  // drops damaged or overlapping parts of a segment
 	TakeRange           Kind = "take-from-sibling"   // batches of another replica with the same offsets and epochs
+	Extend              Kind = "extend"              // after a crash of all in-sync replicas, what the longest copy has
 	Reorder             Kind = "reorder-batches"     // neighbours that changed places
 	SplitSegment        Kind = "split-segment"       // one whose offsets do not fit its index
 	FixLine             Kind = "fix-checkpoint-line" // one line of an offset checkpoint, the others kept
@@ -126,6 +133,8 @@ type Action struct {
 	Transactions []PlanTxn `json:"transactions,omitempty"`
 	// Committed is set if the log then ends below its high watermark.
 	Committed *PlanCommitted `json:"committed,omitempty"`
+	// Extended is what an extend action adds.
+	Extended *Extended `json:"extended,omitempty"`
 	// Undo says how to go back.
 	Undo string `json:"undo"`
 	// Reads is set if it makes the next start read more of the .log files.
@@ -164,13 +173,14 @@ type Op string
 
 // The edits. Together they are all that apply can do.
 const (
-	Compose Op = "compose" // File is the Pieces of inputs, one after the other: whole batches, unchanged
-	Write   Op = "write"   // File is Text
-	Rebuild Op = "rebuild" // File, an index or snapshot by its suffix, is built from Logs as they are in the result
-	Remove  Op = "remove"  // File, or a directory with all below it, is not in the result
-	Rename  Op = "rename"  // File appears as To
-	Line    Op = "line"    // one line of File, an offset checkpoint, is set or removed; all others stay as they are
-	Keep    Op = "keep"    // the one piece of Pieces, of a root that is a source, goes to lost+found; File is its name there
+	Compose  Op = "compose"  // File is the Pieces of inputs, one after the other: whole batches, unchanged
+	Write    Op = "write"    // File is Text
+	Rebuild  Op = "rebuild"  // File, an index or snapshot by its suffix, is built from Logs as they are in the result
+	Remove   Op = "remove"   // File, or a directory with all below it, is not in the result
+	Rename   Op = "rename"   // File appears as To
+	Line     Op = "line"     // one line of File, an offset checkpoint, is set or removed; all others stay as they are
+	Generate Op = "generate" // File, a .log, is Batches
+	Keep     Op = "keep"     // the one piece of Pieces, of a root that is a source, goes to lost+found; File is its name there
 )
 
 // Edit is one change of one file, by its slash path below the action's root. Edits that are carried out may
@@ -186,8 +196,9 @@ type Edit struct {
 	Snapshot string `json:"snapshot,omitempty"`
 	// Interval is index.interval.bytes of a rebuilt index.
 	Interval int64       `json:"interval,omitempty"`
-	Line     *OffsetLine `json:"line,omitempty"` // Line
-	Kept     *Kept       `json:"kept,omitempty"` // Keep
+	Line     *OffsetLine `json:"line,omitempty"`    // Line
+	Kept     *Kept       `json:"kept,omitempty"`    // Keep
+	Batches  []NewBatch  `json:"batches,omitempty"` // Generate
 }
 
 // Kept describes bytes that go to lost+found.

@@ -72,6 +72,8 @@ func (v *validator) checkRoots() error {
 			return malformed(at, "no path")
 		case r.File && (!r.Source || r.Partition || r.New):
 			return malformed(at, "a file root can only be a source")
+		case r.Bundle && (!r.Source || r.Partition || r.File):
+			return malformed(at, "a bundle can only be a source")
 		case r.Name == "." && r.Partition:
 		case !IsRelative(r.Name):
 			return malformed(at, "name %q is not a path below the output", r.Name)
@@ -127,7 +129,7 @@ func (v *validator) inside(root int, file string) bool {
 	return IsRelative(file) && (!v.plan.Roots[root].Partition || strings.Count(file, "/") > 0) && (!v.plan.Roots[root].File || strings.Count(file, "/") == 0)
 }
 
-var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Reorder, SplitSegment, FixLine, RewriteOffsets,
+var kinds = []Kind{RewriteEpochs, RebuildIndex, RebuildTimeIndex, RebuildTxnIndex, RebuildSnapshot, CutTail, Truncate, Quarantine, TakeRange, Extend, Reorder, SplitSegment, FixLine, RewriteOffsets,
 	WritePartitionMeta, WriteMetaProperties, FinishCleaning, UndoCleaning, FinishRename, LowerRecovery, RemoveFile, MoveAside, SalvageLog, WriteDirectory, RestoreMetadata}
 
 func (v *validator) checkActions() error {
@@ -178,15 +180,15 @@ func (v *validator) checkActions() error {
 
 // opFields lists the optional fields of Edit that each op may have.
 var opFields = map[Op][]string{Compose: {"pieces"}, Write: {"text"}, Rebuild: {"logs", "snapshot", "interval"},
-	Remove: {}, Rename: {"to"}, Line: {"line"}, Keep: {"pieces", "kept"}}
+	Remove: {}, Rename: {"to"}, Line: {"line"}, Keep: {"pieces", "kept"}, Generate: {"batches"}}
 
 // checkEdit returns what is wrong with an edit, or "".
 func (v *validator) checkEdit(a *Action, e *Edit) string {
 	if opFields[e.Op] == nil {
 		return fmt.Sprintf("unknown op %q", e.Op)
 	}
-	present := []bool{e.To != "", e.Pieces != nil, e.Text != nil, e.Logs != nil, e.Snapshot != "", e.Interval != 0, e.Line != nil, e.Kept != nil}
-	for i, name := range []string{"to", "pieces", "text", "logs", "snapshot", "interval", "line", "kept"} {
+	present := []bool{e.To != "", e.Pieces != nil, e.Text != nil, e.Logs != nil, e.Snapshot != "", e.Interval != 0, e.Line != nil, e.Kept != nil, e.Batches != nil}
+	for i, name := range []string{"to", "pieces", "text", "logs", "snapshot", "interval", "line", "kept", "batches"} {
 		if present[i] && !slices.Contains(opFields[e.Op], name) {
 			return fmt.Sprintf("%s has no field %q", e.Op, name)
 		}
@@ -208,6 +210,8 @@ func (v *validator) checkEdit(a *Action, e *Edit) string {
 		return "to is the same name"
 	case e.Op == Compose:
 		return v.checkPieces(a, e)
+	case e.Op == Generate:
+		return checkGenerate(a, e)
 	case e.Op == Rebuild:
 		return v.checkRebuild(a, e)
 	case e.Op == Line:

@@ -180,8 +180,8 @@ func (t *Losses) lostRecords(x *incident.Partition, say func(...string)) {
 
 // next is what to run, or to fetch, after this answer as a whole.
 func (t *Losses) next() []string {
-	if extend := page.ExtendCommand(t.Paths, &t.verdict); extend != "" {
-		return page.NextSteps(extend)
+	if extend := page.ExtendSteps(t.Paths, &t.verdict); len(extend) > 0 {
+		return extend
 	}
 	steps := []string{page.ExportCommand(t.Paths, t.verdict.Missing()), page.ElectCommand(t.Paths, &t.verdict)}
 	if t.verdict.Repairable.Partitions > 0 {

@@ -330,8 +330,8 @@ func (t *Triage) next() []string {
 	if len(t.items) == 0 && t.Scope.Partitions == 0 {
 		return page.NextSteps(t.Paths.Again("history"))
 	}
-	if extend := page.ExtendCommand(t.Paths, &t.verdict); extend != "" {
-		return page.NextSteps(extend)
+	if extend := page.ExtendSteps(t.Paths, &t.verdict); len(extend) > 0 {
+		return extend
 	}
 	classes, plan := t.verdict.Classes(), planCommands(&t.plan, t.Paths)
 	worse := slices.ContainsFunc(classes, func(c verdict.Class) bool { return c > verdict.Damaged && c != verdict.Repairable })

@@ -107,7 +107,10 @@ func (t *History) lines(folded bool) []string {
 		say(page.UnfoldHint(t.Paths, example, "history")...)
 		next = cmp.Or(page.ExportCommand(t.Paths, t.losses.Gone), next)
 	}
-	return append(out, page.NextSteps(cmp.Or(page.ExtendCommand(t.Paths, &t.losses), next))...)
+	if extend := page.ExtendSteps(t.Paths, &t.losses); len(extend) > 0 {
+		return append(out, extend...)
+	}
+	return append(out, page.NextSteps(next)...)
 }
 
 // verdict is the first lines: unclean elections, and what is not known.

@@ -52,11 +52,3 @@ func CrashRemarks(crashes *verdict.Crashes) (out []string) {
 	}
 	return out
 }
-
-// ExtendCommand plans the extension of the replicas, or is "" if none is needed.
-func ExtendCommand(p *Paths, c *verdict.Case) string {
-	if len(c.Advice.ExtendFirst) == 0 {
-		return ""
-	}
-	return p.Again("repair", "plan", "--out", "plan.json")
-}

@@ -38,7 +38,11 @@ func (t *Applied) Print(w io.Writer) error {
 			logs = append(logs, fmt.Sprintf("%s: %s, nothing truncated, %s", visible.Escape(p.Dir), logRange(p.LogStartOffset, p.LogEndOffset), words.Count(len(p.Epochs), "epoch", "epochs")))
 		}
 	}
-	out = slices.Concat(out, page.LabelRows("start", logs, maxApplied, "repair.json"), t.cautions(), t.dropped())
+	if d.Plan.AfterCrash != nil && d.Complete() { // nearly every log has changed, and the plan has listed them
+		out = slices.Concat(out, crashRows(d.Plan), t.cautions(), t.dropped(0))
+	} else {
+		out = slices.Concat(out, page.LabelRows("start", logs, maxApplied, "repair.json"), t.cautions(), t.dropped(maxApplied))
+	}
 	for _, x := range d.NotDone {
 		out = append(out, page.LabelRow(2, "not done", x.ID+": "+visible.Escape(x.Why))...)
 	}
@@ -114,7 +118,7 @@ func (t *Applied) cautions() []string {
 		if !slices.Contains(t.Done.Carried, a.ID) {
 			continue
 		}
-		if a.Committed != nil {
+		if a.Committed != nil && (t.Done.Plan.AfterCrash == nil || len(a.Loses) > 0) {
 			said = append(said, fmt.Sprintf("%s: %s (%s)", a.Partition, a.Committed.Said(), a.ID))
 		}
 		for j := range a.Transactions {
@@ -124,8 +128,8 @@ func (t *Applied) cautions() []string {
 	return page.LabelRows("caution", escapeAll(said), maxCautions, "repair.json")
 }
 
-// dropped says which bytes are not in the result, and where they lie.
-func (t *Applied) dropped() []string {
+// dropped says which bytes are not in the result, and where they lie. It lists at most limit pieces.
+func (t *Applied) dropped(limit int) []string {
 	d := t.Done
 	if len(d.Dropped) == 0 {
 		return page.LabelRow(2, "set aside", "nothing")
@@ -142,11 +146,14 @@ func (t *Applied) dropped() []string {
 		}
 	}
 	out := page.LabelRow(2, "set aside", fmt.Sprintf("%s of inputs in %s that the result does not hold, kept in %s", words.Bytes(bytes), words.Count(len(d.Dropped), "piece", "pieces"), visible.Escape(where)))
+	if limit == 0 {
+		return out
+	}
 	var pieces []string
 	for _, x := range d.Dropped {
 		pieces = append(pieces, fmt.Sprintf("%s  %s (%s)", visible.Escape(x.Kept), bytesOf(&x), x.Action))
 	}
-	return append(out, page.LabelRows("", pieces, maxApplied, words.If(d.Out == "", "repair.json", "lost+found/manifest.json"))...)
+	return append(out, page.LabelRows("", pieces, limit, words.If(d.Out == "", "repair.json", "lost+found/manifest.json"))...)
 }
 
 // bytesOf says which bytes of a file were dropped.
@@ -160,47 +167,89 @@ func bytesOf(x *repair.Dropped) string {
 	return fmt.Sprintf("%s bytes from position %d", words.Comma(x.To-x.From), x.From)
 }
 
-// next is how to put the result in place.
+// next is how to check the result and put it in place.
 func (t *Applied) next() []string {
 	d := t.Done
+	if d.Plan.AfterCrash != nil && d.OK() && t.extendedAll() {
+		return t.restart()
+	}
+	check := "  " + onPaths(t.resultPaths(), "predict", "start")
 	if d.Out == "" {
-		out := []string{"Check the result before you start the broker:"}
-		var roots []string
-		for i := range d.Plan.Roots {
-			if r := &d.Plan.Roots[i]; isRepaired(d, i) {
-				roots = append(roots, r.Path)
-			}
-		}
-		out = append(out, "  "+visible.Command(append([]string{"kafsck", "predict", "start"}, roots...)...))
-		if len(d.Backups) > 0 {
-			out = append(out, "To undo it, as long as no broker has run on it:", "  "+visible.Command("kafsck", "repair", "undo", d.Backups[0]))
-		}
-		return out
+		return append([]string{"Check the result before you start the broker:", check}, t.undo()...)
 	}
-	out := []string{"Check the result:", "  " + visible.Command("kafsck", "predict", "start", d.Out)}
 	if slices.ContainsFunc(d.Plan.Roots, func(r repair.Root) bool { return r.New }) {
-		return append(out, installSalvage(d.Plan, d.Out)...)
+		return append([]string{"Check the result:", "  " + onPaths([]string{d.Out}, "predict", "start")}, installSalvage(d.Plan, d.Out)...)
 	}
+	out := []string{"Check the result:", check}
 	if !d.OK() {
 		return append(out, page.Wrap("", "A broker would not start on this yet. Fix the problems above, or leave the old directory where it is.")...)
 	}
-	return append(out, t.installCommands()...)
+	out = append(out, page.Wrap("", "Run this on the stopped broker, and "+installNotes)...)
+	for _, line := range t.installCommands(maxCommands) {
+		out = append(out, "  "+line)
+	}
+	return out
 }
 
-// installCommands says how to put the repaired directories on their brokers. The plan's paths are those of
-// copies, so the commands use a placeholder.
-func (t *Applied) installCommands() []string {
+// extendedAll reports whether no extend action was left out. Otherwise the start order still matters.
+func (t *Applied) extendedAll() bool {
+	actions := t.Done.Plan.Actions
+	return !slices.ContainsFunc(t.Done.NotDone, func(n repair.NotDone) bool {
+		i := slices.IndexFunc(actions, func(a repair.Action) bool { return a.ID == n.ID })
+		return i < 0 || actions[i].Kind == repair.Extend
+	})
+}
+
+// restart lists the steps after a crash of all in-sync replicas.
+func (t *Applied) restart() []string {
+	var s page.Steps
+	if t.Done.Out == "" {
+		s.Out = t.undo()
+	} else {
+		s.Step("Put the result in place. Run this on each stopped broker, and %s", installNotes)
+		s.Run(t.installCommands(maxInstalls)...)
+	}
+	return restartSteps(&s, t.Done.Plan, t.resultPaths())
+}
+
+func (t *Applied) undo() []string {
+	if len(t.Done.Backups) == 0 {
+		return nil
+	}
+	return []string{"To undo it, as long as no broker has run on it:", "  " + visible.Command("kafsck", "repair", "undo", t.Done.Backups[0])}
+}
+
+// resultPaths are the repaired directories with the inputs that needed no repair. Without those, another broker
+// would be taken for the leader.
+func (t *Applied) resultPaths() (paths []string) {
 	d := t.Done
-	out := page.Wrap("", "Run this on the stopped broker, and make its user the owner of the new files. LOGDIR is its log directory. If that is a mount point, move its contents to a folder outside it instead of the mv:")
-	n := 0
+	if d.Out != "" {
+		paths = append(paths, d.Out)
+	}
+	for i := range d.Plan.Roots {
+		if r := &d.Plan.Roots[i]; !r.Bundle && !r.File && !r.New && (d.Out == "" || !isRepaired(d, i)) {
+			paths = append(paths, r.Path)
+		}
+	}
+	return append(paths, d.Plan.Unused...)
+}
+
+const installNotes = "make its user the owner of the new files. LOGDIR is its log directory. If that is a mount point, move its contents to a folder outside it instead of the mv:"
+
+// maxInstalls is for how many log directories the steps after a crash have commands.
+const maxInstalls = 12
+
+// installCommands puts the repaired directories on their brokers. The plan's paths are those of copies, so the
+// commands use a placeholder.
+func (t *Applied) installCommands(limit int) (out []string) {
+	d, n := t.Done, 0
 	for i := range d.Plan.Roots {
 		r := &d.Plan.Roots[i]
 		if !isRepaired(d, i) {
 			continue
 		}
-		if n++; n > maxCommands {
-			out = append(out, "  … and so on for all directories of the result")
-			break
+		if n++; n > limit {
+			return append(out, "… and so on for all directories of the result")
 		}
 		from, to, aside := path.Join(d.Out, r.Name), "LOGDIR", "LOGDIR.before-repair"
 		if r.Partition { // a foreign folder in a log directory stops a broker
@@ -211,7 +260,7 @@ func (t *Applied) installCommands() []string {
 		if r.Broker != nil {
 			who += fmt.Sprintf(" (broker %d)", *r.Broker)
 		}
-		out = append(out, "  # "+who, "  "+visible.Command("mv", to, aside), "  "+visible.Command("cp", "-a", from+"/.", to))
+		out = append(out, "# "+who, visible.Command("mv", to, aside), visible.Command("cp", "-a", from+"/.", to))
 	}
 	return out
 }

@@ -36,6 +36,7 @@ type RepairPlan struct {
 	Undecoded bool
 
 	cost         verdict.RepairCost
+	followers    verdict.SelfTruncating
 	undetermined int // partitions
 }
 
@@ -43,6 +44,7 @@ type RepairPlan struct {
 func (t *RepairPlan) Add(p *incident.Partition) {
 	t.Forks.Add(p)
 	t.cost.Add(p)
+	t.followers.Add(p)
 	if len(p.Undetermined) > 0 {
 		t.undetermined++
 	}
@@ -61,8 +63,17 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	if len(p.Left) > 0 {
 		body = append(append(body, "", "Not repaired:"), leftLines(p, t.Paths.Full || t.Paths.Proof)...)
 	}
-	if page.ShouldFold(t.Paths, t.affected(), slices.Concat(out, body, next, make([]string, page.ScopeHeight))) {
+	detailed := t.Paths.Full || t.Paths.Proof
+	switch {
+	case !detailed && t.needless():
+		body = nil
+	case !detailed && p.Extends():
+		body = t.crashSummary()
+	case page.ShouldFold(t.Paths, t.affected(), slices.Concat(out, body, next, make([]string, page.ScopeHeight))):
 		body = t.summary()
+	}
+	if p.AfterCrash != nil {
+		body = slices.Concat([]string{""}, crashRows(p), body)
 	}
 	out = append(append(out, body...), "")
 	decoded := "; records inside batches were not decoded (--level records)"
@@ -137,6 +148,12 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 		}
 		return out
 	}
+	if t.needless() {
+		return t.needlessVerdict(cost)
+	}
+	if p.Extends() && len(p.Unconfirmed()) == 0 {
+		return t.crashVerdict(cost)
+	}
 	head := words.Count(len(p.Actions), "action", "actions")
 	switch {
 	case cost.Drops:
@@ -162,6 +179,20 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 		out = append(out, page.Wrap("  ", fmt.Sprintf("%s %s confirmation: pass --confirm ID or KIND to repair apply, or set \"confirmed\": true in the plan. --only confirms what it selects.", actionIDs(list), words.Plural(len(list), "needs", "need")))...)
 	}
 	return out
+}
+
+// needless reports whether the plan only cuts followers that Kafka cuts too, and nobody has asked for that.
+func (t *RepairPlan) needless() bool {
+	return len(t.Asked) == 0 && t.followers.Covers(t.Plan) && !slices.ContainsFunc(t.Plan.Left, func(l repair.Left) bool { return !verdict.OfElection(l) })
+}
+
+func (t *RepairPlan) needlessVerdict(cost *verdict.RepairCost) []string {
+	out := page.Wrap("NO REPAIR NEEDED  ", "nothing is damaged; followers truncate by themselves when they start")
+	text := fmt.Sprintf("The plan lists the same %s (--full shows them). Do not apply it", words.Count(len(t.Plan.Actions), "cut", "cuts"))
+	if cost.Reported.Partitions > 0 {
+		text += ". Save the lost records before those brokers start: kafsck loss counts " + cost.Reported.Phrase()
+	}
+	return append(out, page.Wrap("  ", text+".")...)
 }
 
 // droppedPhrase says how many records a plan drops and who else holds them.
@@ -197,6 +228,9 @@ func planRoot(p *repair.Plan, i *int) string {
 }
 
 func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
+	if t.needless() {
+		return t.afterNeedless(cost)
+	}
 	out := t.forks()
 	if len(out) == 0 && cost.Dropped.Partitions > 0 {
 		out = page.WithCommand("", "Before you confirm, save the lost records:", t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
@@ -205,6 +239,9 @@ func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
 		if t.Out != "" {
 			out = append(out, "Written: "+visible.Escape(t.Out)+", a plan without actions, and nothing else.")
 		}
+		if t.Plan.AfterCrash != nil && len(t.Plan.Left) == 0 {
+			out = append(out, restartSteps(new(page.Steps), t.Plan, t.Plan.Paths)...)
+		}
 		return out
 	}
 	if t.Plan.KafkaWhy != "" {
@@ -212,27 +249,53 @@ func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
 	}
 	if t.Out == "" {
 		again := append([]string{"plan", "--out", "plan.json"}, t.flags()...)
+		if t.Plan.AfterCrash != nil {
+			return append(out, "Next: "+t.Paths.Again("repair", again...))
+		}
 		return append(out, "Next: "+t.Paths.Again("repair", again...), "      then review plan.json, and: "+t.apply("plan.json"))
 	}
 	out = append(out, "Written: "+visible.Escape(t.Out)+", and nothing else. Review it; it may be edited.", "Next: "+t.apply(t.Out))
-	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(list) < len(t.Plan.Actions) {
+	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(t.confirmed()) == 0 {
 		out = append(out, "      that leaves "+actionIDs(list)+" undone: add --confirm with the id or kind of those you want")
 	}
 	return out
 }
 
-// apply is the command that carries the plan out. If every action needs --confirm, it confirms all.
+// afterNeedless leads to the export, and never to cuts that Kafka makes by itself.
+func (t *RepairPlan) afterNeedless(cost *verdict.RepairCost) (out []string) {
+	if t.Out != "" {
+		out = append(out, "Written: "+visible.Escape(t.Out)+", and nothing else.")
+	}
+	if cost.Reported.Partitions > 0 {
+		out = append(out, "Next: "+t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
+	}
+	return out
+}
+
+// confirmed are the actions that the printed command confirms: all if none runs without that. Otherwise only
+// extensions, since a replica that is left out could be elected.
+func (t *RepairPlan) confirmed() []*repair.Action {
+	list := t.Plan.Unconfirmed()
+	if len(list) == len(t.Plan.Actions) {
+		return list
+	}
+	return slices.DeleteFunc(list, func(a *repair.Action) bool { return a.Kind != repair.Extend })
+}
+
+// apply is the command that carries the plan out. A broker that plans beside bundles repairs its own disks.
 func (t *RepairPlan) apply(plan string) string {
 	parts := []string{"kafsck", "repair", "apply", plan, "--out", "repaired"}
-	if list := t.Plan.Unconfirmed(); len(list) > 0 && len(list) == len(t.Plan.Actions) {
-		for _, a := range list {
-			name := a.ID
-			if len(list) > page.FewPartitions {
-				name = string(a.Kind)
-			}
-			if !slices.Contains(parts, name) {
-				parts = append(parts, "--confirm", name)
-			}
+	if after := t.Plan.AfterCrash; after != nil && len(after.OtherBrokers) > 0 {
+		parts = append(parts[:4], "--in-place")
+	}
+	list := t.confirmed()
+	for _, a := range list {
+		name := a.ID
+		if len(list) > page.FewPartitions {
+			name = string(a.Kind)
+		}
+		if !slices.Contains(parts, name) {
+			parts = append(parts, "--confirm", name)
 		}
 	}
 	return visible.Command(parts...)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/repair"
@@ -21,6 +22,8 @@ type Salvage struct {
 	Scope *page.Scope
 	File  string // that the plan was written to, "" none
 	Args  []string
+	// Lost is what kafsck loss counts in the same partitions.
+	Lost verdict.Totals
 }
 
 // maxSalvaged, maxGaps and maxCopies are how many partitions, gaps of one and copies are printed.
@@ -125,7 +128,11 @@ func (t *Salvage) verdict() []string {
 		}
 		head += "; a start on " + words.Few(at, 4) + words.If(t.Done.Complete(), " loads it as planned, nothing truncated", " fails, see below")
 	}
-	return page.Wrap(label, head)
+	out := page.Wrap(label, head)
+	if t.Lost.Partitions > 0 {
+		out = append(out, page.Wrap("  ", "kafsck loss counts "+t.Lost.Phrase()+" as lost. The figures above count all that is not in the result: also uncommitted and aborted records, and those of internal topics.")...)
+	}
+	return out
 }
 
 // none reports whether no partition of the plan has a batch.

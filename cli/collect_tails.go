@@ -1,0 +1,30 @@
+package cli
+
+import (
+	"context"
+
+	"kafsck/incident"
+	"kafsck/internal/collect"
+	"kafsck/internal/console"
+	"kafsck/internal/exit"
+	"kafsck/internal/input"
+)
+
+// readTails compares the bundles in a folder, and asks for what other replicas need from this broker.
+func readTails(ctx context.Context, a *console.App, folder string, o *collect.Options) error {
+	c, err := input.Discover(a, []string{folder}, nil)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if a.ComplainAll(c.Errors); len(c.Brokers) == 0 || len(input.ArchivesOf(c)) == 0 {
+		return exit.Usagef("--tails %s: it holds no bundle", folder).Hint("give the folder with the first bundles of all brokers and a controller")
+	}
+	for p := range incident.Open(c, incident.Options{Compare: true}).Partitions(ctx) {
+		o.Ranges = append(o.Ranges, collect.TailRequests(p)...)
+	}
+	if ctx.Err() != nil {
+		return exit.ErrInterrupted
+	}
+	return nil
+}

@@ -1,0 +1,219 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/internal/exit"
+	"kafsck/internal/fixture"
+	"kafsck/internal/rofs"
+	"kafsck/repair"
+)
+
+// runWith runs kafsck and fails unless the exit code is one of those given.
+func runWith(t *testing.T, codes []int, args ...string) string {
+	t.Helper()
+	code, out, errs := kafsck(args...)
+	if !slices.Contains(codes, code) {
+		t.Fatalf("kafsck %s: exit code %d, want one of %v\n%s%s", strings.Join(args, " "), code, codes, errs, out)
+	}
+	return out
+}
+
+var succeeds, anyVerdict = []int{0}, []int{0, 1, 2, 3}
+
+// planAndApply plans on the paths, and applies the plan if it has actions.
+func planAndApply(t *testing.T, paths []string, applyFlags ...string) (*repair.Plan, string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "plan.json")
+	runWith(t, anyVerdict, append([]string{"repair", "plan", "--out", file}, paths...)...)
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := repair.Decode(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(plan.Actions) == 0 {
+		return plan, ""
+	}
+	return plan, runWith(t, succeeds, append([]string{"repair", "apply", file}, applyFlags...)...)
+}
+
+func glob(t *testing.T, parts ...string) []string {
+	t.Helper()
+	list, err := filepath.Glob(filepath.Join(parts...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list
+}
+
+func snapshotOf(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	fsys, err := rofs.Dir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer rofs.Close(fsys)
+	tree, err := rofs.Snapshot(fsys)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tree
+}
+
+// missingAcks counts the acknowledged records that a read_committed consumer of some replica does not get. It leaves
+// out the compacted topic.
+func missingAcks(t *testing.T, recording, cluster string) (missing int) {
+	t.Helper()
+	read := func(name string) []map[string]any {
+		data, err := os.ReadFile(filepath.Join(recording, "truth-at-power", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return lines(t, string(data))
+	}
+	outcome := map[any]any{}
+	for _, row := range read("txns.jsonl") {
+		outcome[row["txn"]] = row["state"]
+	}
+	logs := map[string][]storedLog{}
+	for _, ack := range read("acks.jsonl") {
+		name := fmt.Sprint(ack["topic"], "-", ack["partition"])
+		if logs[name] == nil {
+			logs[name] = replicasOf(t, cluster, name)
+		}
+		offset, _ := ack["offset"].(json.Number).Int64()
+		if ack["topic"] != "state" && (ack["txn"] == nil || outcome[ack["txn"]] == "committed") {
+			if slices.ContainsFunc(logs[name], func(l storedLog) bool { return offset >= l.end() || ack["txn"] != nil && !l.committed()[offset] }) {
+				missing++
+			}
+		}
+	}
+	return missing
+}
+
+func TestExtendAfterPowerCut(t *testing.T) {
+	t.Parallel()
+	recording := fixture.Unpack(t, "recovery-power-loss")
+	power, result := filepath.Join(recording, "power"), filepath.Join(t.TempDir(), "repaired")
+	plan, text := planAndApply(t, []string{power}, "--out", result)
+	if len(plan.Unconfirmed()) > 0 || len(plan.Left) > 0 || len(plan.AfterCrash.Unextended) > 0 {
+		t.Errorf("unconfirmed %v, left %v, unextended %v", plan.Unconfirmed(), plan.Left, plan.AfterCrash.Unextended)
+	}
+	if got := missingAcks(t, recording, result); got != 368 {
+		t.Errorf("%d acknowledged records are missing, want the 368 that no disk has", got)
+	}
+	if last := text[strings.LastIndex(strings.TrimSpace(text), "\n")+1:]; !strings.HasPrefix(last, "Next: kafsck --known ") {
+		t.Errorf("the last line is %q", last)
+	}
+	if again, _ := planAndApply(t, []string{result}, "--in-place"); len(again.Actions) > 0 {
+		t.Errorf("a second plan has %d actions", len(again.Actions))
+	}
+
+	before := snapshotOf(t, power)
+	planAndApply(t, []string{power}, "--in-place")
+	sameLogs(t, power, result)
+	runWith(t, succeeds, "repair", "undo", glob(t, power, "broker-1", "d0.kafsck-*")[0])
+	if after := snapshotOf(t, power); !maps.Equal(filesIn(after), filesIn(before)) {
+		t.Errorf("undo leaves changes: %v", rofs.Changes(before, after))
+	}
+}
+
+// filesIn leaves out the directories, whose times a repair changes.
+func filesIn(tree map[string]string) map[string]string {
+	files := maps.Clone(tree)
+	maps.DeleteFunc(files, func(name, _ string) bool {
+		return !strings.Contains(filepath.Base(name), "000.") && !strings.HasSuffix(name, "checkpoint") || strings.Contains(name, ".kafsck-")
+	})
+	return files
+}
+
+// sameLogs fails unless two clusters have the same .log files.
+func sameLogs(t *testing.T, got, want string) {
+	t.Helper()
+	content := func(cluster string) map[string][]byte {
+		files := map[string][]byte{}
+		for _, name := range glob(t, cluster, "broker-?", "d?", "*", "*.log") {
+			files[strings.TrimPrefix(name, cluster)], _ = os.ReadFile(name)
+		}
+		return files
+	}
+	if a, b := content(got), content(want); len(a) == 0 || !maps.EqualFunc(a, b, bytes.Equal) {
+		t.Errorf("the logs of %s and %s differ", got, want)
+	}
+}
+
+var brokerCommand = regexp.MustCompile(`(?m)on broker \d+: kafsck (.*)$`)
+
+// extendFromBundles collects bundles, and runs the commands that the verdict prints for each broker.
+func extendFromBundles(t *testing.T, cluster string, collectFlags ...string) (plans []*repair.Plan) {
+	t.Helper()
+	bundles := filepath.Join(t.TempDir(), "bundles")
+	if err := os.Mkdir(bundles, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for _, node := range glob(t, cluster, "*-?") {
+		runWith(t, succeeds, slices.Concat([]string{"collect", "--out", filepath.Join(bundles, filepath.Base(node)+".kafsck")}, collectFlags, []string{node})...)
+	}
+	printed := func() (commands [][]string) {
+		for _, m := range brokerCommand.FindAllStringSubmatch(runWith(t, anyVerdict, bundles), -1) {
+			commands = append(commands, strings.Fields(strings.ReplaceAll(m[1], " bundles", " "+bundles)))
+		}
+		return commands
+	}
+	refused := func(node string) bool {
+		code, _, _ := kafsck("repair", "plan", node, bundles)
+		return code&int(exit.Refused) != 0
+	}
+	if !slices.ContainsFunc(glob(t, cluster, "broker-?"), refused) {
+		t.Error("every broker made a plan without the tails")
+	}
+	for _, args := range printed() {
+		if args[0] == "collect" {
+			runWith(t, succeeds, args...)
+		}
+	}
+	for _, args := range printed() {
+		if args[0] == "repair" {
+			plan, _ := planAndApply(t, args[4:], "--in-place")
+			plans = append(plans, plan)
+		}
+	}
+	return plans
+}
+
+func TestExtendFromBundles(t *testing.T) {
+	t.Parallel()
+	recording := fixture.Unpack(t, "recovery-power-loss")
+	power := filepath.Join(recording, "power")
+	// So little detail leaves most of each log as fingerprints, as it is for large ones.
+	if plans := extendFromBundles(t, power, "--detail", "1KiB"); len(plans) != 3 {
+		t.Fatalf("%d brokers made a plan", len(plans))
+	}
+	if got := missingAcks(t, recording, power); got != 368 {
+		t.Errorf("%d acknowledged records are missing, want the 368 that no disk has", got)
+	}
+}
+
+// TestExtendIsNotPlanned: replicas that lag, diverge or run are left to Kafka.
+func TestExtendIsNotPlanned(t *testing.T) {
+	t.Parallel()
+	busy := fixture.Unpack(t, "busy")
+	for _, stage := range []string{"healthy-frozen", "healthy-hot", "incident"} {
+		out := runWith(t, anyVerdict, "repair", "plan", "--json", "--topic", "orders", filepath.Join(busy, stage))
+		if strings.Contains(out, `"kind":"extend"`) || !strings.Contains(out, `"repair-plan"`) {
+			t.Errorf("%s: %.300s", stage, out)
+		}
+	}
+}

@@ -1,0 +1,56 @@
+package verdict
+
+import (
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/repair"
+)
+
+// SelfTruncating are the forks that a follower removes by itself when it starts.
+type SelfTruncating struct{ offsets map[follower]int64 }
+
+type follower struct {
+	partition string
+	broker    int32
+}
+
+// Add takes in the forks of a partition.
+func (s *SelfTruncating) Add(p *incident.Partition) {
+	leader := p.Ruling.LeaderCopy
+	if leader == nil || p.Ruling.Guess || p.Cluster.Metadata == nil {
+		return
+	}
+	release, _ := p.Cluster.ReleaseFor(broker.Version{}, false)
+	for _, c := range p.ReadableLive() {
+		if c == leader || !slices.ContainsFunc(Forks(p), func(f Fork) bool { return f.Follower == c.Broker.ID }) {
+			continue
+		}
+		lead, follow := leader.BrokerState(release), c.BrokerState(release)
+		next := max(lead.Epochs.Latest(), follow.Epochs.Latest()) + 1
+		if s.offsets == nil {
+			s.offsets = map[follower]int64{}
+		}
+		s.offsets[follower{p.Name, c.Broker.ID}] = broker.Truncate(release.Era(), broker.BecomeLeader(lead, next), follow).To
+	}
+}
+
+// Covers reports whether all that a plan does is to cut followers where their start would cut them anyway.
+func (s *SelfTruncating) Covers(p *repair.Plan) bool {
+	return len(p.Actions) > 0 && !slices.ContainsFunc(p.Actions, func(a repair.Action) bool {
+		id := p.Roots[a.Root].Broker
+		if a.Kind != repair.Truncate || id == nil || len(a.Loses) != 1 {
+			return true
+		}
+		to, ok := s.offsets[follower{a.Partition, *id}]
+		return !ok || to > a.Loses[0].From
+	})
+}
+
+// OfElection reports whether a finding that a plan leaves is a result of an election, and no damage.
+func OfElection(l repair.Left) bool {
+	return slices.Contains([]finding.Code{finding.Divergence, finding.AckedRecordsOnlyOn, finding.ReplicaAheadOfLeader, finding.UncleanElectionEstimate,
+		finding.EpochSkipsCommittedRange, finding.MetadataStale, finding.LeaderNotAmongInputs}, finding.Code(l.Code))
+}

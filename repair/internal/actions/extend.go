@@ -1,0 +1,168 @@
+package actions
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/tails"
+	"kafsck/internal/words"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/logedit"
+	"kafsck/repair/internal/plan"
+)
+
+// crashCodes are the findings that only say that a replica is shorter than another, or than it was.
+var crashCodes = []finding.Code{finding.ReplicaAheadOfLeader, finding.AckedRecordsOnlyOn, finding.Divergence, finding.ReplicaFarBehindOwnHW,
+	finding.ActiveSegmentRemoved, finding.EpochStartsBeyondEnd, finding.HangingTransaction}
+
+// extendOrRepairLog plans the one action on the directory's .log files.
+func (w *dirPlanner) extendOrRepairLog() {
+	x := w.crash.extensions[w.p]
+	if x == nil || x.Replica(w.copy) == nil || !w.extend(x, x.Replica(w.copy)) {
+		w.repairLog()
+	}
+}
+
+// extend gives a replica what the others have, and reports whether there was anything to do.
+func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
+	added := w.crash.batches[w.p]
+	if r.Obstacle != "" || r.From == x.End && w.log.LogEndOffset == x.End && len(added) == 0 {
+		return false
+	}
+	edit, obstacle := logedit.Extend(w.Planner, w.p, x, r)
+	if obstacle == "" && w.swapping() {
+		obstacle = tails.Disordered
+	}
+	if r.Obstacle = obstacle; obstacle != "" {
+		w.Plan.AfterCrash.Unextended = append(w.Plan.AfterCrash.Unextended, plan.Unextended{Partition: w.p.Name, Broker: w.copy.Broker.ID, Reason: string(obstacle)})
+		return false
+	}
+	a := &edit.Action
+	w.takesMarkers, w.restored, w.lacking = edit.Markers || len(added) > 0, edit.Restored, r.Gaps
+	w.addNewBatches(edit, added)
+	w.closeSegments(edit)
+	w.addDerivedEdits(&edit.Result)
+	w.lineage = edit.Epochs(w.epochs.Cache())
+	a.Edits = firstEditOfEachFile(slices.Insert(a.Edits, 0, assemble.WriteEpochs(assemble.DirName(w.dir), w.lineage)))
+	w.raiseHighWatermark(a, min(x.HighWatermark, x.End))
+	w.describeExtension(a, added)
+	w.addAction(w.t, w.dir, *a, w.repairedByExtension(edit, r))
+	return true
+}
+
+// firstEditOfEachFile drops the derived edits of files that the extension has already dealt with.
+func firstEditOfEachFile(edits []plan.Edit) []plan.Edit {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(edits, func(e plan.Edit) bool {
+		again := seen[e.File]
+		seen[e.File] = true
+		return again
+	})
+}
+
+// addNewBatches puts the markers and tombstones into a segment of their own.
+func (w *dirPlanner) addNewBatches(edit *logedit.Extended, added []plan.NewBatch) {
+	if len(added) == 0 {
+		return
+	}
+	base, a := edit.End, &edit.Action
+	edit.Segments = slices.DeleteFunc(edit.Segments, func(s logedit.Segment) bool { return s.Base == base })
+	edit.Segments = append(edit.Segments, logedit.Segment{Base: base, Name: assemble.LogName(base)})
+	a.Edits = append(a.Edits, plan.Edit{Op: plan.Generate, File: assemble.FilePath(w.dir, assemble.LogName(base)), Batches: added})
+	edit.End += int64(len(added))
+	edit.Generated, a.Extended.To = true, edit.End
+}
+
+// closeSegments gives each segment from the first change on what a roll would have left: complete indexes, and a
+// producer snapshot at the base of the next one. A start trusts both below its recovery point.
+func (w *dirPlanner) closeSegments(edit *logedit.Extended) {
+	a := &edit.Action
+	kept := slices.DeleteFunc(slices.Clone(edit.Segments), func(s logedit.Segment) bool { return s.Dropped })
+	for i, s := range kept {
+		last := i == len(kept)-1
+		if !last && kept[i+1].Base < edit.Changed {
+			continue
+		}
+		if !s.Changed {
+			a.Edits = append(a.Edits, w.rebuiltIndexes(s.Base, w.emptySegment(s.Base) && !(last && edit.Generated))...)
+			w.rebuilt[s.Base] = true
+		}
+		if !last {
+			a.Edits = append(a.Edits, plan.Edit{Op: plan.Rebuild, File: snapshotName(w.dir, kept[i+1].Base)})
+		}
+	}
+}
+
+// raiseHighWatermark lets consumers read what was committed at once, even if this replica leads alone.
+func (w *dirPlanner) raiseHighWatermark(a *plan.Action, committed int64) {
+	if f := w.t.Dir.HighWatermarks; w.t.Partition == nil && f != nil && f.Malformed == nil {
+		if at, _ := f.Line(w.dir); at < committed {
+			w.setLine(a, plan.HighWatermarks, committed)
+		}
+	}
+}
+
+func (w *dirPlanner) describeExtension(a *plan.Action, added []plan.NewBatch) {
+	var does []string
+	if x := a.Extended; len(x.Sources) > 0 {
+		does = append(does, fmt.Sprintf("adds %s (%s) from %s %s", words.Offsets(x.From, x.To-int64(len(added))), words.Count(x.Records, "record", "records"),
+			words.Plural(len(x.Sources), "broker", "brokers"), words.List(words.Each(x.Sources))))
+	}
+	if len(added) > 0 {
+		does = append(does, "adds "+words.If(added[0].Marker != nil, words.Count(len(added), "transaction marker", "transaction markers"),
+			words.Count(len(added), "tombstone of a transactional id", "tombstones of transactional ids")))
+	}
+	does = append(does, fmt.Sprintf("the log ends at offset %d; indexes, epochs, producer state and checkpoints follow", w.end))
+	a.Does = strings.Join(does, "; ")
+	a.Why = "all in-sync replicas crashed, and Kafka may elect any of them, so each needs every record" + a.Why
+}
+
+// repairedByExtension returns the findings of the directory that an extension repairs. Damage in older segments
+// stays for a second plan.
+func (w *dirPlanner) repairedByExtension(edit *logedit.Extended, r *tails.Replica) (list []*locatedFinding) {
+	for _, x := range w.findingsByDir[w.dir] {
+		switch {
+		case slices.Contains(tailCodes, x.Code) || slices.Contains(epochCodes, x.Code):
+			list = append(list, x)
+		case indexFindings[x.Code].kind != "":
+			// Those of other segments have their own action, which does not go by this mark.
+			x.answered = w.rebuilt[offsetOf(x.At.File)]
+		case !slices.Contains(logCodes, x.Code):
+		case x.At.From >= 0 && x.At.From < edit.RewrittenFrom:
+			x.refusal = "it lies in an older segment than the crash touched: apply this plan, and then plan again"
+		case len(r.Gaps) == 0 && x.Count <= 1:
+			list = append(list, x)
+		default:
+			x.answered = true
+		}
+	}
+	return list
+}
+
+// endCrashed marks the findings that the extension of a partition settles or that AfterCrash reports, and lets
+// go of the partition.
+func (b *builder) endCrashed(p *incident.Partition) {
+	x := b.crash.extensions[p]
+	if x == nil {
+		return
+	}
+	delete(b.crash.extensions, p)
+	if slices.ContainsFunc(x.Replicas, func(r tails.Replica) bool { return r.Obstacle == tails.Forked }) {
+		return
+	}
+	for _, f := range b.findingsByName[p.Name] {
+		f.answered = f.answered || slices.Contains(crashCodes, f.Code)
+	}
+}
+
+// newTombstones counts the records that the directory's actions generate. Markers are no records.
+func (w *dirPlanner) newTombstones() int64 {
+	added := w.crash.batches[w.p]
+	if len(added) == 0 || added[0].Marker != nil || !w.edited(assemble.LogName(added[0].Offset)) {
+		return 0
+	}
+	return int64(len(added))
+}

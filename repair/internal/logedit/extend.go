@@ -1,0 +1,189 @@
+package logedit
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/epoch"
+	"kafsck/incident"
+	"kafsck/internal/spans"
+	"kafsck/internal/tails"
+	"kafsck/repair/internal/assemble"
+	"kafsck/repair/internal/plan"
+	"kafsck/replica"
+)
+
+// Extended describes a log after it has taken what other copies have.
+type Extended struct {
+	Result
+	RewrittenFrom int64 // the base offset of the first segment that was examined
+	Markers       bool  // it takes transaction markers
+	Generated     bool  // its last segment comes from a Generate edit
+
+	lineage epoch.Lineage // of the batches from Changed on
+}
+
+// Epochs returns the epochs of the result, given those of the log as it was.
+func (x *Extended) Epochs(before epoch.Cache) epoch.Cache {
+	c := before.TruncateFromEnd(x.Changed)
+	for _, r := range x.lineage {
+		if r.Epoch > c.Latest() {
+			c = c.Assign(r.Epoch, r.From)
+		}
+	}
+	return c
+}
+
+// extender holds the state of one Extend call.
+type extender struct {
+	*assemble.Planner
+	Extended
+	replica   *tails.Replica
+	compacted bool
+	obstacle  tails.Obstacle
+
+	built    []Segment
+	next     int64          // the offset after the batches so far
+	last     *replica.Block // the last of them
+	borrowed bool           // that batch is from another copy
+}
+
+// Extend merges a replica's intact batches with the ranges that it takes. Those go into new segments, so that a
+// segment is only written again if it has bytes to drop, and none outgrows its limit.
+//
+//	replica   | 0.log  0–699  torn |
+//	source    | 0.log  0–749       | 750.log  750–899 |
+//	result    | 0.log  0–699 | 700.log  700–749 | 750.log  750–899 |
+func Extend(p *assemble.Planner, part *incident.Partition, x *tails.Extension, r *tails.Replica) (*Extended, tails.Obstacle) {
+	log := r.Copy.Log
+	first := 0
+	for i, s := range log.Segments {
+		if s.BaseOffset < r.From {
+			first = i
+		}
+	}
+	s := &extender{Planner: p, replica: r, compacted: part.Compacted() || log.Sparse, next: log.Segments[first].BaseOffset}
+	s.Changed, s.Reclean, s.End, s.RewrittenFrom = r.From, r.From, x.End, s.next
+	s.Action = plan.Action{Kind: plan.Extend, Extended: &plan.Extended{From: r.From, To: x.End, Sources: []int32{}},
+		Undo: "the old files are in the input, and torn bytes in lost+found"}
+	for b := range p.Blocks(log, s.next, math.MaxInt64) {
+		if b.Flaws == 0 && b.Segment >= first {
+			s.takeUpTo(b.Base)
+			s.keep(&b)
+		}
+	}
+	s.takeUpTo(x.End)
+	if s.next < x.End || len(s.built) == 0 { // the longest log ends with an empty segment, after retention or cleaning
+		s.built = append(s.built, Segment{Base: x.End})
+	}
+	s.compareSegments(first)
+	s.listGaps()
+	return &s.Extended, s.obstacle
+}
+
+// keep adds one of the replica's own batches.
+func (s *extender) keep(b *replica.Block) {
+	base := s.replica.Copy.Log.Segments[b.Segment].BaseOffset
+	if base >= s.next && (s.last == nil || s.borrowed || s.last.Segment != b.Segment) {
+		s.built = append(s.built, Segment{Base: base})
+	}
+	s.borrowed = false
+	s.add(s.replica.Copy, b)
+}
+
+// takeUpTo adds the batches of other copies that lie below an offset.
+func (s *extender) takeUpTo(limit int64) {
+	for _, t := range s.replica.Takes {
+		from, to := max(t.From, s.next), min(t.To, limit)
+		if from >= to {
+			continue
+		}
+		s.checkJunction(t.Source.Log)
+		for b := range s.Blocks(t.Source.Log, from, to) {
+			if b.Flaws != 0 || b.Base < s.next || b.Next() > limit || b.Legacy {
+				s.obstacle = tails.Disordered
+				return
+			}
+			if !s.borrowed || b.Position == 0 {
+				s.built = append(s.built, Segment{Base: max(s.next, b.Last-math.MaxInt32)})
+			}
+			s.borrowed = true
+			s.add(t.Source, &b)
+			s.count(t.Source, &b)
+		}
+		s.Restored = spans.Append(s.Restored, replica.Span{From: from, To: to})
+	}
+}
+
+// checkJunction confirms by content what the epochs say: that a source has the batch that it is to continue.
+func (s *extender) checkJunction(source *replica.Log) {
+	if s.last == nil || !slices.ContainsFunc(s.replica.Takes, func(t tails.Take) bool { return t.From == s.next }) {
+		return
+	}
+	for b := range s.Blocks(source, s.last.Last, s.next) {
+		// The cleaner keeps the offsets and the epoch of a batch whose records it removes.
+		if b.Flaws == 0 && !b.Same(s.last) && !(s.compacted && b.Last == s.last.Last && b.Epoch == s.last.Epoch) {
+			s.obstacle = tails.Forked
+		}
+	}
+}
+
+func (s *extender) add(from *incident.Copy, b *replica.Block) {
+	if s.last != nil && b.Epoch < s.last.Epoch {
+		s.obstacle = tails.Forked
+	}
+	if len(s.built) == 0 {
+		s.built = append(s.built, Segment{Base: s.next})
+	}
+	segment := &s.built[len(s.built)-1]
+	segment.Pieces = assemble.AppendPiece(segment.Pieces, s.BatchPiece(from, b))
+	if s.last, s.next = b, b.Next(); b.Next() > s.Changed {
+		s.lineage = s.lineage.Add(b.Epoch, b.Base, b.Next())
+	}
+}
+
+func (s *extender) count(from *incident.Copy, b *replica.Block) {
+	x := s.Action.Extended
+	if x.Bytes += b.Length; b.Control() {
+		s.Markers = true
+	} else {
+		x.Records += int64(b.Records)
+	}
+	if !slices.Contains(x.Sources, from.Broker.ID) {
+		x.Sources = append(x.Sources, from.Broker.ID)
+	}
+}
+
+// compareSegments sets Segments from the built ones and from the replica's, of which those before first stay.
+func (s *extender) compareSegments(first int) {
+	own, root := s.replica.Copy.Log.Segments, s.ByDir[s.replica.Copy.Dir].Index
+	for i, old := range own {
+		at := slices.IndexFunc(s.built, func(b Segment) bool { return b.Base == old.BaseOffset })
+		whole := plan.Piece{Root: root, File: assemble.FilePath(s.replica.Copy.Log.Partition, old.Log.Name), Length: old.Log.Size}
+		result := Segment{Base: old.BaseOffset, Name: old.Log.Name}
+		switch {
+		case at >= 0:
+			result.Pieces = s.built[at].Pieces
+			result.Changed = !slices.Equal(result.Pieces, []plan.Piece{whole}) && len(result.Pieces)+int(old.Log.Size) > 0
+			s.built = slices.Delete(s.built, at, at+1)
+		case i < first || old.Log.Size == 0 && (old.BaseOffset == s.End || i == first && old.BaseOffset < s.Changed):
+		default:
+			result.Dropped = true
+		}
+		s.Segments = append(s.Segments, result)
+	}
+	for _, b := range s.built {
+		b.Name, b.Changed = assemble.LogName(b.Base), true
+		s.Segments = append(s.Segments, b)
+	}
+	slices.SortFunc(s.Segments, func(a, b Segment) int { return int(min(max(a.Base-b.Base, -1), 1)) })
+}
+
+// listGaps asks for confirmation if the result skips offsets. The batches after them are kept, which a start
+// would not do, but a transaction marker may be among those that are missing.
+func (s *extender) listGaps() {
+	for _, g := range s.replica.Gaps {
+		s.Action.Confirm = true
+		s.Action.Loses = append(s.Action.Loses, plan.PlanLoss{From: g.From, To: g.To, HeldBy: []int32{}, Note: "no copy has these offsets intact; the batches after them are kept"})
+	}
+}

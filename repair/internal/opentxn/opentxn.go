@@ -1,0 +1,192 @@
+package opentxn
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/logread"
+	"kafsck/internal/tails"
+	"kafsck/internaltopic"
+	"kafsck/repair/internal/plan"
+	"kafsck/replica"
+)
+
+// Resolver collects partitions, and then decides on their open transactions.
+type Resolver struct {
+	// FromBundles limits the evidence to what every bundle has. Each broker reads its own logs whole, and would
+	// otherwise prove more than the others and write different markers.
+	FromBundles bool
+
+	partitions   []*partition
+	coordinators map[coordinatorKey]*partition
+}
+
+// partition is one that has transactions, or is part of __transaction_state.
+type partition struct {
+	*incident.Partition
+	extension *tails.Extension // nil unless it crashed
+	log       *replica.Log     // the longest
+}
+
+type coordinatorKey struct {
+	cluster *incident.Cluster
+	number  int32
+}
+
+// Result is the decision.
+type Result struct {
+	// Batches are to be appended to every replica of a partition.
+	Batches      map[*incident.Partition][]plan.NewBatch
+	Transactions []plan.CrashTxn
+	StaleIDs     []plan.StaleID
+}
+
+// Add takes in a partition with its extension, which may be nil. It reports whether the Result may have batches
+// for the partition.
+func (r *Resolver) Add(p *incident.Partition, x *tails.Extension) (pending bool) {
+	q := &partition{Partition: p, extension: x}
+	if x != nil && x.Longest != nil {
+		q.log = x.Longest.Log
+	} else if c := p.Ruling.LeaderCopy; c != nil && c.Readable() {
+		q.log = c.Log
+	}
+	switch {
+	case q.log == nil:
+		return false
+	case p.Topic == internaltopic.TransactionState.String():
+		if r.coordinators == nil {
+			r.coordinators = map[coordinatorKey]*partition{}
+		}
+		r.coordinators[coordinatorKey{p.Cluster, p.Number}] = q
+		return q.writable()
+	case q.log.Txns == nil || !q.log.Txns.Any():
+		return false
+	}
+	r.partitions = append(r.partitions, q)
+	return q.writable() && len(q.log.Txns.Open) > 0
+}
+
+// writable reports whether a batch can be added after the end of all replicas.
+func (p *partition) writable() bool {
+	return p != nil && p.extension != nil && p.extension.Complete() && p.log.Lineage.Latest() >= 0
+}
+
+// Resolve reads the transactional logs again, and __transaction_state.
+func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result {
+	out := &Result{Batches: map[*incident.Partition][]plan.NewBatch{}}
+	if len(r.partitions) == 0 {
+		return out
+	}
+	producers := r.gather(read, inc.TransactionLog(read.Ctx))
+	for _, p := range r.partitions {
+		for _, t := range p.log.Txns.Open {
+			// Elsewhere an open transaction is ordinary, unless its coordinator has lost records.
+			if who := producers.of(p.Cluster, t.ProducerID); t.First >= 0 && (p.extension != nil || who.stale()) {
+				out.end(p, &t, who)
+			}
+		}
+	}
+	for _, who := range producers.ordered {
+		if !who.stale() {
+			continue
+		}
+		home := r.coordinators[coordinatorKey{who.state.Last.Cluster, who.state.Last.Partition}]
+		if home == nil || home.extension == nil {
+			continue // it did not crash, and was only copied earlier
+		}
+		if home.writable() {
+			out.append(home, plan.NewBatch{TimeMs: who.state.UpdateMs, Expire: who.state.TransactionalID})
+		}
+		out.StaleIDs = append(out.StaleIDs, plan.StaleID{TransactionalID: who.state.TransactionalID, Expired: home.writable()})
+	}
+	return out
+}
+
+// end decides on one open transaction.
+func (out *Result) end(p *partition, t *replica.Transaction, who *producer) {
+	x := plan.CrashTxn{Topic: p.Topic, Partition: p.Number, ProducerID: t.ProducerID, First: t.First, Records: t.Records,
+		Outcome: plan.TxnUnknown, EndedBy: plan.ByOperator}
+	if who.state != nil {
+		x.TransactionalID = who.state.TransactionalID
+	}
+	d := who.decision(p, t)
+	if d != nil {
+		x.Outcome, x.Proof = plan.TxnAborted, d.proof
+		if d.commit {
+			x.Outcome = plan.TxnCommitted
+		}
+	}
+	switch {
+	case d != nil && p.writable():
+		x.EndedBy = plan.ByPlan
+		// The coordinator epoch of the marker before cannot fence any later coordinator.
+		out.append(p, plan.NewBatch{TimeMs: d.timeMs, Marker: &plan.NewMarker{Commit: d.commit, ProducerID: t.ProducerID,
+			ProducerEpoch: d.producerEpoch, CoordinatorEpoch: max(t.CoordinatorEpoch, 0)}})
+	case who.coordinatorEnds(p, t):
+		x.EndedBy = plan.ByCoordinator
+	}
+	out.Transactions = append(out.Transactions, x)
+}
+
+func (out *Result) append(p *partition, n plan.NewBatch) {
+	list := out.Batches[p.Partition]
+	n.Offset, n.LeaderEpoch = p.extension.End+int64(len(list)), p.extension.Longest.EpochAt(p.extension.End-1)
+	out.Batches[p.Partition] = append(list, n)
+}
+
+// gather sorts the coordinators' records and the markers by producer.
+func (r *Resolver) gather(read *logread.Reader, coordinator *incident.TransactionLog) *producers {
+	all := &producers{byID: map[producerKey]*producer{}}
+	newest := map[string]*producer{} // by cluster and transactional id
+	for i := range coordinator.Transactions {
+		t := &coordinator.Transactions[i]
+		if !r.survives(t) {
+			continue
+		}
+		who, id := all.of(t.Last.Cluster, t.ProducerID), fmt.Sprint(t.Last.Cluster.ID, "/", t.TransactionalID)
+		if before := newest[id]; before != nil {
+			before.state = nil
+		}
+		if who.logged, newest[id] = append(who.logged, t), who; !t.Deleted {
+			who.state = t
+		}
+		if t.Committed() && t.ProducerEpoch == t.FirstEpoch+1 {
+			who.bumpsFrom = min(who.bumpsFrom, int(t.FirstEpoch))
+		}
+	}
+	for _, p := range r.partitions {
+		for _, t := range p.log.Txns.Open {
+			who := all.of(p.Cluster, t.ProducerID)
+			who.open, who.epoch = append(who.open, t.ProducerEpoch), max(who.epoch, t.ProducerEpoch)
+		}
+	}
+	for _, p := range r.partitions {
+		var recent []replica.Transaction
+		for t := range logread.Each(read, p.log.Transactions(read.Ctx)) {
+			switch {
+			case t.State == replica.TransactionOpen:
+			case r.FromBundles:
+				recent = append(recent[max(len(recent)+1-replica.MinBundledTransactions, 0):], t)
+			default:
+				all.of(p.Cluster, t.ProducerID).addMarker(p, t)
+			}
+		}
+		for _, t := range recent {
+			all.of(p.Cluster, t.ProducerID).addMarker(p, t)
+		}
+		p.log.Release()
+	}
+	return all
+}
+
+// survives reports whether a record of __transaction_state is in the log with which the brokers will start.
+func (r *Resolver) survives(t *incident.LoggedTransaction) bool {
+	home := r.coordinators[coordinatorKey{t.Last.Cluster, t.Last.Partition}]
+	if home == nil || home.extension == nil {
+		return t.Rules
+	}
+	return t.Last.Offset < home.extension.End && !slices.ContainsFunc(home.extension.Replicas, func(x tails.Replica) bool {
+		return x.Obstacle == tails.Forked && x.Copy.Broker == t.Last.Broker && home.extension.Longest.EpochAt(t.Last.Offset) != t.Last.Epoch
+	})
+}

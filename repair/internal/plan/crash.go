@@ -1,0 +1,86 @@
+package plan
+
+import "slices"
+
+// AfterCrash is what a plan found in the partitions whose in-sync replicas all crashed, and what remains to be
+// done for them once the brokers run.
+type AfterCrash struct {
+	Partitions int `json:"partitions"`
+	// OtherBrokers are those that were given as bundles. Each of them makes and applies its own plan.
+	OtherBrokers []int32 `json:"otherBrokers,omitempty"`
+	// Missing are the offsets that a high watermark shows as committed and that no copy has.
+	Missing []MissingTail `json:"missing,omitempty"`
+	// Unextended are the replicas that stay as they are although they may differ from the others.
+	Unextended   []Unextended `json:"unextended,omitempty"`
+	Transactions []CrashTxn   `json:"transactions,omitempty"`
+	StaleIDs     []StaleID    `json:"staleIds,omitempty"`
+	// Groups have a position beyond the end of an extended log.
+	Groups []string `json:"groups,omitempty"`
+}
+
+// MissingTail is the offsets [From, To) at the end of a partition.
+type MissingTail struct {
+	Partition string `json:"partition"`
+	From      int64  `json:"from"`
+	To        int64  `json:"to"`
+}
+
+// Unextended is a replica that the plan cannot extend.
+type Unextended struct {
+	Partition string `json:"partition"`
+	Broker    int32  `json:"broker"`
+	// Reason is "absent", "forked", "unreadable" or "disordered".
+	Reason string `json:"reason"`
+}
+
+// ReasonAbsent says that a replica is not among the inputs.
+const ReasonAbsent = "absent"
+
+// CrashTxn is a transaction that is open at the end of an extended log.
+type CrashTxn struct {
+	Topic           string `json:"topic"`
+	Partition       int32  `json:"partition"`
+	ProducerID      int64  `json:"producerId"`
+	TransactionalID string `json:"transactionalId,omitempty"`
+	First           int64  `json:"first"` // the offset of its first record
+	Records         int64  `json:"records"`
+	// Outcome is "committed", "aborted" or "unknown", and Proof the evidence for the first two.
+	Outcome string  `json:"outcome"`
+	Proof   string  `json:"proof,omitempty"`
+	EndedBy EndedBy `json:"endedBy"`
+}
+
+// Committed reports whether its commit is proved.
+func (t CrashTxn) Committed() bool { return t.Outcome == TxnCommitted }
+
+// EndedBy says who ends an open transaction.
+type EndedBy string
+
+// The ways in which a transaction ends.
+const (
+	ByPlan        EndedBy = "plan"        // the plan writes its marker
+	ByCoordinator EndedBy = "coordinator" // the coordinator still knows it
+	ByOperator    EndedBy = "operator"    // it hangs until it is aborted
+)
+
+// StaleID is a transactional id whose producer has written under a later epoch than __transaction_state knows.
+// The partitions would refuse the coordinator's markers, so that the id could never be used again.
+type StaleID struct {
+	TransactionalID string `json:"transactionalId"`
+	// Expired means that the plan writes a tombstone for it, as its expiry would. It then gets a new producer id.
+	Expired bool `json:"expired"`
+}
+
+// Extended is what an extend action adds to a log.
+type Extended struct {
+	From    int64   `json:"from"` // the first offset that the log lacked
+	To      int64   `json:"to"`   // its end in the result
+	Records int64   `json:"records"`
+	Bytes   int64   `json:"bytes"`
+	Sources []int32 `json:"sources"` // brokers
+}
+
+// Extends reports whether the plan has an extend action.
+func (p *Plan) Extends() bool {
+	return slices.ContainsFunc(p.Actions, func(a Action) bool { return a.Kind == Extend })
+}

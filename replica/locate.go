@@ -1,0 +1,16 @@
+package replica
+
+import "kafsck/internal/bundle"
+
+// MinBundledTransactions is how many of a log's newest finished transactions every bundle lists.
+const MinBundledTransactions = 256
+
+// Locate returns the bundle, the member and the position at which the bytes of a block are saved. The log must be
+// from a bundle. The error is a *segment.ReadError.
+func (l *Log) Locate(b *Block) (in *bundle.Bundle, member bundle.Ref, position int64, err error) {
+	d, stored, err := l.findStored(b, bundle.HasRaw)
+	if err != nil {
+		return nil, 0, 0, err
+	}
+	return d.page.in, bundle.Ref(d.page.Raw), stored.rawAt, nil
+}

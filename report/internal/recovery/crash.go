@@ -1,0 +1,124 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/repair"
+	"kafsck/report/internal/page"
+)
+
+// examples is how many partitions, ids or groups a sentence names.
+const examples = 3
+
+// crashRows says what a plan does after a crash of all in-sync replicas, in a few lines for any number of partitions.
+func crashRows(p *repair.Plan) (out []string) {
+	after := p.AfterCrash
+	row := func(label, format string, args ...any) {
+		out = append(out, page.LabelRow(2, label, visible.Escape(fmt.Sprintf(format, args...)))...)
+	}
+	var replicas int
+	var records, bytes int64
+	partitions := map[string]bool{}
+	for i := range p.Actions {
+		if x := p.Actions[i].Extended; x != nil && x.Bytes > 0 {
+			replicas, records, bytes = replicas+1, records+x.Records, bytes+x.Bytes
+			partitions[p.Actions[i].Partition] = true
+		}
+	}
+	if replicas > 0 {
+		row("extended", "%s of %s, with %s (%s) in all from the longest copies", words.Count(replicas, "replica", "replicas"),
+			words.Count(len(partitions), "partition", "partitions"), words.Count(records, "record", "records"), words.Bytes(bytes))
+	}
+	if list := transactionsEndedBy(after, repair.ByPlan); len(list) > 0 {
+		commits := len(slices.DeleteFunc(slices.Clone(list), func(t repair.CrashTxn) bool { return !t.Committed() }))
+		row("markers", "%s and %s are written again: the markers are on no disk, but other logs prove the outcome",
+			words.Count(commits, "commit", "commits"), words.Count(len(list)-commits, "abort", "aborts"))
+	}
+	if list := transactionsEndedBy(after, repair.ByCoordinator); len(list) > 0 {
+		row("open", "%s, which the coordinator still knows and ends by itself", words.Count(len(list), "transaction", "transactions"))
+	}
+	if list := transactionsEndedBy(after, repair.ByOperator); len(list) > 0 {
+		row("hanging", "%s, to be ended after the start", words.Count(len(list), "transaction", "transactions"))
+	}
+	if ids := staleIDs(after, true); len(ids) > 0 {
+		row("expired", "transactional %s %s: the coordinator's log is older than the partitions, which would refuse its markers",
+			words.Plural(len(ids), "id", "ids"), words.Few(ids, examples))
+	}
+	if n := len(after.Missing); n > 0 {
+		var offsets int64
+		for _, m := range after.Missing {
+			offsets += m.To - m.From
+		}
+		row("on no disk", "at least %s at the end of %s, such as %s of %s", words.Count(offsets, "committed offset", "committed offsets"),
+			words.Count(n, "partition", "partitions"), words.Offsets(after.Missing[0].From, after.Missing[0].To), after.Missing[0].Partition)
+	}
+	return append(out, unextendedRows(after)...)
+}
+
+// unextendedAdvice gives, by reason, what is wrong with such replicas and what to do.
+var unextendedAdvice = map[string]string{
+	"absent":     "not among the inputs. If Kafka elects it, the others are cut to its length: add its directories or its bundle, and plan again",
+	"forked":     "it has records of another history, and no fork is crossed. Save them before the start, with kafsck export --lost",
+	"unreadable": "it could not be read. If Kafka elects it, the others are cut to its length: make it readable, and plan again",
+	"disordered": "it needs another repair first, or a start may cut the others to its length: apply this plan, and plan again with --all",
+}
+
+func unextendedRows(after *repair.AfterCrash) (out []string) {
+	type key struct {
+		broker int32
+		reason string
+	}
+	groups := map[key][]string{}
+	for _, u := range after.Unextended {
+		groups[key{u.Broker, u.Reason}] = append(groups[key{u.Broker, u.Reason}], u.Partition)
+	}
+	var rows []string
+	for _, k := range slices.SortedFunc(maps.Keys(groups), func(a, b key) int { return cmp.Or(cmp.Compare(a.broker, b.broker), cmp.Compare(a.reason, b.reason)) }) {
+		rows = append(rows, visible.Escape(fmt.Sprintf("broker %d in %s: %s", k.broker, words.Few(groups[k], examples), cmp.Or(unextendedAdvice[k.reason], k.reason))))
+	}
+	return page.LabelRows("NOT EXTENDED", rows, maxCautions, "--json")
+}
+
+func transactionsEndedBy(after *repair.AfterCrash, by repair.EndedBy) []repair.CrashTxn {
+	return slices.DeleteFunc(slices.Clone(after.Transactions), func(t repair.CrashTxn) bool { return t.EndedBy != by })
+}
+
+func staleIDs(after *repair.AfterCrash, expired bool) (ids []string) {
+	for _, s := range after.StaleIDs {
+		if s.Expired == expired {
+			ids = append(ids, s.TransactionalID)
+		}
+	}
+	return ids
+}
+
+// crashVerdict heads a plan that extends replicas.
+func (t *RepairPlan) crashVerdict(cost *verdict.RepairCost) []string {
+	p := t.Plan
+	head := words.Count(len(p.Actions), "action", "actions") + words.If(len(p.AfterCrash.OtherBrokers) > 0, " on this broker", "")
+	out := page.Wrap("PLAN  ", fmt.Sprintf("%s, no record is dropped. All in-sync replicas of %s crashed, and Kafka may elect the shortest: keep the brokers stopped until this is applied.",
+		head, words.Count(p.AfterCrash.Partitions, "partition", "partitions")))
+	if cost.Reported.Partitions > 0 {
+		out = append(out, page.Wrap("      ", "Without it, kafsck loss counts "+cost.Reported.Phrase()+" as lost or at risk.")...)
+	}
+	return out
+}
+
+// crashSummary stands for the list of actions, of which nearly every replica has one.
+func (t *RepairPlan) crashSummary() (out []string) {
+	var kinds []string
+	for _, group := range t.groupActions(func(a *repair.Action) string { return string(a.Kind) }) {
+		kinds = append(kinds, words.Comma(len(group))+" "+string(group[0].Kind))
+	}
+	out = page.LabelRow(2, "actions", words.List(kinds)+"; --full lists them, and --partition those of one partition")
+	if len(t.Plan.Left) > 0 {
+		out = append(append(out, "", "Not repaired:"), leftLines(t.Plan, false)...)
+	}
+	return out
+}

@@ -1,0 +1,82 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/internal/kafkacmd"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+	"kafsck/repair"
+	"kafsck/report/internal/page"
+)
+
+// The files and folders that the steps after a crash create.
+const (
+	knownFile  = "known.jsonl"
+	newBundles = "restarted"
+)
+
+// restartSteps continues steps with all that follows a repair after a crash, up to the confirmation. result are
+// the PATHs that show the cluster as it will start.
+func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
+	after, cluster := p.AfterCrash, p.Paths
+	bundled := len(after.OtherBrokers) > 0
+	if bundled {
+		s.Step("Plan and apply in the same way on %s %s, if you have not yet. The other steps are needed only once.",
+			words.Plural(len(after.OtherBrokers), "broker", "brokers"), words.Few(words.Each(after.OtherBrokers), maxDirs))
+	}
+	s.Step("Keep producers and consumers stopped. Start the brokers, in any order, and wait until every partition has a leader.")
+	abortSteps(s, after)
+	if bundled {
+		cluster, result = []string{newBundles}, []string{newBundles}
+		s.Step("Collect a new bundle from every broker and controller into the new folder %s. N is the node's id:", newBundles)
+		s.Run("on each node: kafsck collect LOGDIR... --out " + newBundles + "/broker-N.kafsck")
+	}
+	if n := len(after.Groups); n > 0 {
+		s.Step("%s %s had read records that are on no disk, and would skip new ones. Run the resets that this prints:",
+			words.Plural(n, "Group", "Groups"), visible.Escape(words.Few(after.Groups, examples)))
+		s.Run(onPaths(result, "groups"))
+	}
+	clients := "Start the clients. Restart any that kept running: the brokers may have lost a producer's sequence numbers, and a consumer may be beyond the log end."
+	if ids := staleIDs(after, false); len(ids) > 0 {
+		clients += " The partitions refuse the markers of " + visible.Escape(words.Few(ids, examples)) + ": use a new transactional.id."
+	}
+	s.Step("%s", clients)
+	if bundled {
+		s.Step("Record what the crash has cost, so that only new losses are reported:")
+	} else {
+		s.Step("Record what the crash has cost, so that only new losses are reported. If the PATHs are copies, take new ones first:")
+	}
+	s.Run(onPaths(cluster, "loss", "--json") + " > " + knownFile)
+	return append(s.Out, "Next: "+onPaths(cluster, "--known", knownFile))
+}
+
+// abortSteps ends the transactions that would hang. It never aborts one that is known to be committed.
+func abortSteps(s *page.Steps, after *repair.AfterCrash) {
+	hanging := transactionsEndedBy(after, repair.ByOperator)
+	committed := slices.DeleteFunc(slices.Clone(hanging), func(t repair.CrashTxn) bool { return !t.Committed() })
+	if hanging = slices.DeleteFunc(hanging, func(t repair.CrashTxn) bool { return t.Committed() }); len(hanging) > 0 {
+		var records int64
+		for _, t := range hanging {
+			records += t.Records
+		}
+		s.Step("Abort the %s that the coordinator no longer knows. No disk shows a commit, although a producer may have seen one. This hides %s from read_committed consumers:",
+			words.Count(len(hanging), "open transaction", "open transactions"), words.Count(records, "record", "records"))
+		for _, t := range hanging {
+			s.Run(visible.Command(append(kafkacmd.Transactions("abort", t.Topic, t.Partition), "--start-offset", fmt.Sprint(t.First))...))
+		}
+	}
+	if len(committed) > 0 {
+		var places []string
+		for _, t := range committed {
+			places = append(places, fmt.Sprintf("%s-%d at offset %d", t.Topic, t.Partition, t.First))
+		}
+		s.Step("Committed transactions hang in %s. Their markers can only be written if every replica is extended, and no Kafka tool commits. Save their records with kafsck export, abort them with kafka-transactions.sh, and send the records again.",
+			visible.Escape(words.Few(places, examples)))
+	}
+}
+
+func onPaths(paths []string, words ...string) string {
+	return visible.Command(slices.Concat([]string{"kafsck"}, words, paths)...)
+}
