@@ -25,7 +25,7 @@ func Broker(b *logdir.Broker, name string, match Match) []finding.Finding {
 		if d.Meta == nil {
 			continue
 		}
-		if id := d.Meta.ClusterID; id != "" {
+		if id := d.Meta.ClusterID; id != "" && d.Meta.Malformed == nil {
 			clusters[id] = append(clusters[id], d.Path)
 		}
 	}
@@ -129,7 +129,7 @@ func clusterIDs(c *logdir.Case, match Match) []finding.Finding {
 	byTopic := map[string][]holder{}
 	for p := range c.AllPartitions() {
 		m := p.LogDir.Meta
-		if p.State != logdir.Live || !p.HasTopicID || m == nil || m.ClusterID == "" || !match.takes(p.Topic, p.Partition) {
+		if p.State != logdir.Live || !p.HasTopicID || m == nil || m.Malformed != nil || m.ClusterID == "" || !match.takes(p.Topic, p.Partition) {
 			continue
 		}
 		id := p.TopicID.String()

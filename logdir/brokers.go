@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"kafsck/checkpoint"
 	"kafsck/internal/archive"
 	"kafsck/internal/wire"
 )
@@ -57,7 +58,7 @@ func (d *discovery) identify(fd *found) identity {
 	is.name, is.disk = folderName(fd.name)
 	asked := d.askedID(fd)
 	if meta := fd.ld.Meta; meta != nil {
-		is.clusterID, is.dirID = meta.ClusterID, meta.DirectoryID
+		is.clusterID, is.dirID = trustedClusterID(meta), meta.DirectoryID
 		if meta.HasNodeID {
 			is.id, is.known, is.source = meta.NodeID, true, "meta.properties"
 			if asked != nil && asked.ID != meta.NodeID {
@@ -325,11 +326,20 @@ func shared(a, b member) string {
 	return ""
 }
 
+// trustedClusterID is "" for a file that Kafka refuses: a damaged id would put the directory into a cluster of
+// its own, and hide its records from the comparison.
+func trustedClusterID(m *checkpoint.MetaProperties) string {
+	if m == nil || m.Malformed != nil {
+		return ""
+	}
+	return m.ClusterID
+}
+
 func (d *discovery) noteClusters() {
 	where := map[string][]string{}
 	var ids []string
 	for _, fd := range d.dirs {
-		if m := fd.ld.Meta; m != nil && m.ClusterID != "" {
+		if m := fd.ld.Meta; trustedClusterID(m) != "" {
 			if len(where[m.ClusterID]) == 0 {
 				ids = append(ids, m.ClusterID)
 			}
