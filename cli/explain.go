@@ -17,7 +17,8 @@ func newExplainCommand(a *console.App) *cobra.Command {
 		Use:   "explain [CODE]",
 		Short: "Explain a finding: its cause, what Kafka does, and what to do",
 		Long: `What a finding means, how it happens, what Kafka does with it, and what to do.
-Without a CODE all codes are listed.` + exitHelp(
+It also explains the kinds of difference between replicas, such as epoch-fork, and
+the causes of a loss. Without a CODE all findings are listed.` + exitHelp(
 			"0  done"),
 		Example: `  kafsck explain
   kafsck explain torn-tail`,
@@ -36,7 +37,11 @@ Without a CODE all codes are listed.` + exitHelp(
 func runExplain(cmd *cobra.Command, a *console.App, args []string) error {
 	codes := check.Codes()
 	if len(args) == 1 {
-		c, ok := check.Lookup(finding.Code(strings.ToLower(strings.ReplaceAll(args[0], "_", "-"))))
+		name := strings.ToLower(strings.ReplaceAll(args[0], "_", "-"))
+		c, ok := check.Lookup(finding.Code(name))
+		if !ok {
+			c, ok = check.LookupTerm(name)
+		}
 		if !ok {
 			e := exit.Usagef("there is no finding %q", args[0])
 			for _, near := range check.Near(args[0]) {
