@@ -5,6 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/replica"
 )
 
 // Replicas compares the live replicas: each with the leader, or all pairs where there is no leader or the
@@ -72,9 +73,27 @@ func comparePair(inc *model.Inputs, p *model.Partition, a, b, leader *model.Copy
 		if d.Kind == diff.Compaction && !opt.All {
 			continue
 		}
-		p.Divergences = append(p.Divergences, model.Divergence{Divergence: d, A: a, B: b, Ruled: leader == a})
+		p.Divergences = append(p.Divergences, model.Divergence{Divergence: d, A: a, B: b, Ruled: leader == a, Key: missingKey(&d, a, b)})
 	}
 	return nil
+}
+
+// missingKey returns the first key of a record-loss. The key only adds to a message, so it is "" where
+// it cannot be read, as in a bundle without records.
+func missingKey(d *diff.Divergence, a, b *model.Copy) string {
+	if d.Kind != diff.RecordLoss || d.Bad < 0 {
+		return ""
+	}
+	holder := [2]*model.Copy{a, b}[1-d.Bad]
+	if holder.Log.RecordsHashed() {
+		return ""
+	}
+	for r, err := range diff.Records(holder.Content(), []replica.Span{{From: d.From, To: d.To}}) {
+		if err == nil {
+			return string(r.Key[:min(len(r.Key), model.MaxKeyBytes)])
+		}
+	}
+	return ""
 }
 
 // Prepare finds the cleanup policy, and removes from the logs what would mislead a comparison:

@@ -57,7 +57,12 @@ type Divergence struct {
 	diff.Divergence
 	A, B  *Copy // sides 0 and 1
 	Ruled bool  // A is the leader
+	// Key is the first key that one side of a record-loss lacks, cut to MaxKeyBytes; "" if it is not known.
+	Key string
 }
+
+// MaxKeyBytes is how much of a key a Divergence keeps.
+const MaxKeyBytes = 64
 
 // Partition is one partition with the results of every stage.
 type Partition struct {

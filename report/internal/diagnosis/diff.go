@@ -49,7 +49,7 @@ func meaning(d *incident.Divergence) string {
 	case diff.Damaged:
 		s = "damaged on " + fault
 	case diff.RecordLoss:
-		s = "the latest value of a key is gone on " + fault
+		s = missingKeys(d) + " missing on " + fault + ", and " + words.Plural(d.To-d.From, "disappears", "disappear") + " if that broker leads"
 	case diff.Compaction:
 		s = a + " and " + b + " were cleaned at different times, which is normal"
 	}
@@ -57,6 +57,17 @@ func meaning(d *incident.Divergence) string {
 		s += fmt.Sprintf("; equal again from offset %d", *d.EqualFrom)
 	}
 	return s
+}
+
+// missingKeys is the subject and verb of a sentence about a record-loss.
+func missingKeys(d *incident.Divergence) string {
+	switch {
+	case d.Key == "":
+		return words.Plural(d.To-d.From, "the latest value of a key is", "the latest values of keys are")
+	case d.To-d.From > 1:
+		return fmt.Sprintf("key %q and %s are", d.Key, words.Count(d.To-d.From-1, "other key", "other keys"))
+	}
+	return fmt.Sprintf("key %q is", d.Key)
 }
 
 // sideName names one of two copies that are compared: by its directory, too, where both are on one

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/check"
+	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/narrate"
@@ -157,9 +158,13 @@ func (t *Triage) losses(x *incident.Partition) {
 func (t *Triage) differences(x *incident.Partition) {
 	var body, short, details []string
 	for _, d := range verdict.Differences(x) {
-		if said := string(d.Kind) + " at " + words.Offsets(d.From, d.To); len(short) < 3 && !slices.Contains(short, said) {
+		said := string(d.Kind) + " at " + words.Offsets(d.From, d.To)
+		if d.Kind == diff.RecordLoss {
+			said = missingKeys(d) + " missing on " + narrate.Brokers(brokersLacking(x, d))
+		}
+		if len(short) < 3 && !slices.Contains(short, said) {
 			short = append(short, said)
-		} else if len(short) == 3 {
+		} else if len(short) == 3 && !slices.Contains(short, said) {
 			short = append(short, "…")
 		}
 		detail := words.Offsets(d.From, d.To) + ": " + meaning(d)
@@ -173,6 +178,16 @@ func (t *Triage) differences(x *incident.Partition) {
 	it.short = page.PartitionLabel(t.Paths, x) + ": " + strings.Join(short, ", ")
 	it.body = append(it.body, page.LabelRow(page.BodyIndent, "leader", narrate.RulingProse(x))...)
 	t.items = append(t.items, it)
+}
+
+// brokersLacking returns the brokers that lack the same records as one side of a divergence.
+func brokersLacking(x *incident.Partition, d *incident.Divergence) (brokers []incident.BrokerRef) {
+	for _, o := range x.Divergences {
+		if o.Kind == d.Kind && o.From == d.From && o.Bad >= 0 {
+			brokers = verdict.Union(brokers, [2]*incident.Copy{o.A, o.B}[o.Bad].Broker)
+		}
+	}
+	return brokers
 }
 
 // leadership reports a partition without a leader, or one that cannot be judged.
