@@ -40,6 +40,9 @@ type Evidence struct {
 	Says   Grade
 	Claim  string // a sentence for people
 	Source string // file or metadata offset it comes from
+	// From and To are the offsets [From, To) that it covers. If both are zero, it covers all of the
+	// range that it belongs to.
+	From, To int64
 }
 
 // Piece is a stretch of lost records of one leader epoch for which every witness

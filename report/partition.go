@@ -88,6 +88,8 @@ type proofLine struct {
 	Says   commitment.Grade `json:"says"`
 	Claim  string           `json:"claim"`
 	Source string           `json:"source"`
+	From   *int64           `json:"from"`
+	To     *int64           `json:"to"`
 }
 
 type copyLine struct {
@@ -246,7 +248,11 @@ func lossOf(p *incident.Partition, x *incident.Loss, leader brokerID) lossLine {
 	l := lossLine{Type: "loss", Partition: p.Name, TopicID: text(p.TopicID), From: x.From, To: x.To, Records: x.Records, Epochs: orEmpty(x.Epochs), Basis: x.Basis,
 		ToExact: x.ToExact, Committed: x.Committed, Acknowledged: x.Acknowledged, Evidence: []proofLine{}, HeldBy: brokersOf(x.HeldBy), Copies: []copyLine{}, Leader: leader, Cause: x.Cause}
 	for _, e := range x.Evidence {
-		l.Evidence = append(l.Evidence, proofLine{e.Kind, e.Says, e.Claim, e.Source})
+		proof := proofLine{e.Kind, e.Says, e.Claim, e.Source, x.From, x.To}
+		if e.From < e.To {
+			proof.From, proof.To = &e.From, &e.To
+		}
+		l.Evidence = append(l.Evidence, proof)
 	}
 	for _, c := range x.Copies {
 		l.Copies = append(l.Copies, copyLine{brokerOf(c.Broker), string(c.State), c.File})

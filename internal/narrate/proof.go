@@ -43,7 +43,7 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 			out.Add("", fmt.Sprintf("and %s: kafsck loss shows all", words.Count(len(l.Evidence)-i, "more proof", "more proofs")))
 			break
 		}
-		out.At(GradeLevel(e.Says).When(i == 0), onFirst(i, "committed"), words.If(e.Says == commitment.Unknown, "", string(e.Says)+": ")+e.Claim+"; see "+e.Source)
+		out.At(GradeLevel(e.Says).When(i == 0), onFirst(i, "committed"), proofLabel(l, e)+e.Claim+"; see "+e.Source)
 	}
 	if len(l.Evidence) == 0 {
 		out.Add("committed", unproved(l))
@@ -58,6 +58,17 @@ func LossProof(l *incident.Loss, brief bool) (out Lines) {
 	}
 	out.Add("cause", causeOf(l))
 	return append(out, readers(l, brief)...)
+}
+
+// proofLabel is what a proof says, with its offsets if it covers only a part of the loss.
+func proofLabel(l *incident.Loss, e commitment.Evidence) string {
+	switch {
+	case e.Says == commitment.Unknown:
+		return ""
+	case e.From < e.To && (e.From != *l.From || e.To != *l.To):
+		return string(e.Says) + ", for " + words.Offsets(e.From, e.To) + ": "
+	}
+	return string(e.Says) + ": "
 }
 
 func sortedEvidence(list []commitment.Evidence) []commitment.Evidence {

@@ -124,11 +124,6 @@ func epochStart(p *model.Partition, e int32) (start int64, known bool) {
 // leader's log, where an offset stands for one record.
 func sameElection(a, b *model.Election) bool { return a != nil && b != nil && *a == *b }
 
-// differentElections reports whether two losses are known to come from different forks. Only then
-// can one offset of different epochs be counted twice: the epoch of a trace is that of its last
-// record, and says little about those before.
-func differentElections(a, b *model.Election) bool { return a != nil && b != nil && *a != *b }
-
 // sameCause reports whether two losses have the same cause and the same election, or none.
 func sameCause(a, b *model.Loss) bool {
 	return a.Cause == b.Cause && (a.Election == b.Election || sameElection(a.Election, b.Election))

@@ -158,7 +158,7 @@ func (j *Finder) groupWitness(holders []*model.Copy) commitment.Witness {
 	return w
 }
 
-// consumedTraces finds offsets that a group had read on an abandoned fork, and that no copy holds.
+// consumedTraces finds offsets that a group had read on an abandoned fork.
 func (j *Finder) consumedTraces(leader *model.Copy) []model.Loss {
 	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 {
 		return nil
@@ -201,13 +201,10 @@ func (j *Finder) readAfterFork(leader *model.Copy, c *placed) []model.Loss {
 	if s.From >= s.To {
 		return nil
 	}
-	var out []model.Loss
-	for _, x := range j.notInCopies(leader, s, []int32{c.Epoch}) {
-		cause, election := traceCause(j.p, leader, x.From, c.Epoch)
-		for _, l := range readTraces(j.p, c, x) {
-			l.Epochs, l.Cause, l.Election = []int32{c.Epoch}, cause, election
-			out = append(out, l)
-		}
+	out := readTraces(j.p, c, s)
+	cause, election := traceCause(j.p, leader, s.From, c.Epoch)
+	for i := range out {
+		out[i].Epochs, out[i].Cause, out[i].Election = []int32{c.Epoch}, cause, election
 	}
 	return out
 }
@@ -296,14 +293,7 @@ func highestOffsetSeen(p *model.Partition) int64 {
 		if !c.Readable() {
 			continue
 		}
-		for _, mark := range []*int64{c.Log.HighWatermark, c.Log.RecoveryPoint} {
-			if mark != nil {
-				end = max(end, *mark)
-			}
-		}
-		for _, e := range c.Log.Checkpoint {
-			end = max(end, e.StartOffset)
-		}
+		end = max(end, highestMark(c))
 	}
 	for _, l := range p.ServerLines {
 		end = max(end, l.Offset, l.From, l.End, l.HighWatermark)

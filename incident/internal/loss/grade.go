@@ -71,6 +71,11 @@ func (g *grader) grade(x part) ([]model.Loss, error) {
 				// Most batches of a long tail get the answer of the one before.
 				if n := len(out); n > 0 && *out[n-1].To == from && !atCut && b.Epoch == last.Epoch && g.sameISR(&last, b.MaxTimestamp) {
 					l := &out[n-1]
+					for i := range l.Evidence {
+						if e := &l.Evidence[i]; e.To == from {
+							e.To = to
+						}
+					}
 					*l.To, l.LastMs = to, max(l.LastMs, b.MaxTimestamp)
 					*l.Records += to - from
 					*l.DataRecords += data
@@ -100,6 +105,9 @@ func (g *grader) gradePiece(l model.Loss, p *commitment.Piece, unsure bool) mode
 	if l.Cause == model.CauseUnclean {
 		// They outlasted the clean elections, if only because a producer sent them again.
 		l.Evidence = slices.DeleteFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.CleanElectionKind })
+	}
+	for i := range l.Evidence {
+		l.Evidence[i].From, l.Evidence[i].To = p.From, p.To
 	}
 	l.Committed = commitment.Weigh(l.Evidence)
 	for _, w := range g.witnesses {

@@ -29,16 +29,19 @@ func (j *Finder) Find() error {
 		if err != nil {
 			return err
 		}
-		p.Losses, j.retried = losses, retried
 		for _, s := range retried {
 			p.Retried += s.To - s.From
 		}
-		traces, err := j.findTraces(leader)
-		if err != nil {
+		p.Losses = losses // the search for traces looks at them
+		a := newAccount(p, leader, losses, retried)
+		if err := j.addTraces(a); err != nil {
 			return err
 		}
-		p.Losses = append(p.Losses, traces...)
-		Sort(p.Losses)
+		p.Losses = a.losses()
+		blameElections(p, leader, p.Losses)
+		if err := markUnclassified(leader, p.Losses); err != nil {
+			return err
+		}
 		j.addReaders(p.Losses, nil)
 		return nil
 	}
@@ -58,14 +61,16 @@ func (j *Finder) Find() error {
 	if err != nil {
 		return err
 	}
+	a := newAccount(p, nil, nil, nil)
 	if live := j.p.ReadableLive(); len(live) > 0 {
 		gone, err := intactNowhere(j.p, slices.MaxFunc(live, func(a, b *model.Copy) int { return cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset) }))
 		if err != nil {
 			return err
 		}
-		acked = append(gone, acked...)
+		a.addUnheld(gone...)
 	}
-	p.Losses = mergeTraces(acked)
+	a.addAcknowledged(acked...)
+	p.Losses = a.losses()
 	j.addReaders(p.Losses, nil)
 	return nil
 }
@@ -258,15 +263,7 @@ func canJoin(a, b *model.Loss) bool {
 
 func joinLoss(a, b *model.Loss) {
 	a.To = b.To
-	// A high watermark inside the joined range does not lie above all of it.
-	passed := func(e commitment.Evidence) bool {
-		return e.Kind == commitment.HighWatermarkKind && !slices.Contains(b.Evidence, e) && slices.ContainsFunc(b.Evidence, func(x commitment.Evidence) bool {
-			return x.Kind == e.Kind && slices.Contains(a.Evidence, x)
-		})
-	}
-	if slices.ContainsFunc(a.Evidence, passed) {
-		a.Evidence = slices.DeleteFunc(slices.Clone(a.Evidence), passed)
-	}
+	a.Evidence = joinEvidence(a.Evidence, b.Evidence)
 	a.Records = new(*a.Records + *b.Records)
 	a.LastMs = max(a.LastMs, b.LastMs)
 	a.DataRecords = new(*a.DataRecords + *b.DataRecords)
@@ -310,7 +307,6 @@ type Finder struct {
 	ignored *IgnoredEvidence
 	p       *model.Partition
 
-	retried    []replica.Span  // lost offsets whose records the leader has at other offsets
 	placed     []placed        // group commits with a known leader epoch
 	unplaced   []topics.Commit // the others
 	placedOnce bool

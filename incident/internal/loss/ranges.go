@@ -37,7 +37,7 @@ func joinCompactedForks(list []model.Loss) []model.Loss {
 func addPart(whole *model.Loss, l model.Loss) {
 	if len(whole.Parts) == 0 {
 		whole.Parts = []model.Loss{*whole}
-		whole.Epochs, whole.Evidence = slices.Clone(whole.Epochs), slices.Clone(whole.Evidence)
+		whole.Epochs = slices.Clone(whole.Epochs)
 		whole.HeldBy, whole.Copies = slices.Clone(whole.HeldBy), slices.Clone(whole.Copies)
 	}
 	whole.Parts = append(whole.Parts, l)
@@ -45,10 +45,6 @@ func addPart(whole *model.Loss, l model.Loss) {
 	whole.Copies = appendNew(whole.Copies, l.Copies)
 	whole.HeldBy = appendNew(whole.HeldBy, l.HeldBy)
 	slices.SortFunc(whole.HeldBy, func(a, b model.BrokerRef) int { return int(a.ID) - int(b.ID) })
-	for _, e := range l.Evidence {
-		// The proof of the highest offsets covers those below, so the last of a kind is kept.
-		whole.Evidence = append(slices.DeleteFunc(whole.Evidence, func(x commitment.Evidence) bool { return x.Kind == e.Kind }), e)
-	}
 	if whole.Acknowledged != l.Acknowledged {
 		whole.Acknowledged = commitment.AckedUnknown
 	}
@@ -71,13 +67,15 @@ func commitEarlier(p *model.Partition, list []model.Loss) {
 	var epochs []int32
 	for i := len(list) - 1; i >= 0; i-- {
 		l := &list[i]
-		if len(l.Epochs) == 0 || l.Cause == model.CauseRecordLoss {
+		if len(l.Epochs) == 0 || l.From == nil || l.To == nil || l.Cause == model.CauseRecordLoss {
 			continue // a record-loss is uncertain because cleaning may explain it
+		}
+		if l.Basis == "trace" && l.Election == nil {
+			continue // nothing shows which history it belongs to
 		}
 		for _, e := range epochs {
 			if later := nearest[e]; l.Committed == commitment.Unknown && precedes(p, l, later) {
-				l.Committed = commitment.Yes
-				l.Evidence = append(l.Evidence, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: commitment.Yes, Source: later.Copies[0].File,
+				prove(l, commitment.Evidence{Kind: commitment.LaterRecordKind, Says: commitment.Yes, Source: sourceOf(later),
 					Claim: fmt.Sprintf("offset %d of the same history is committed, and so is every record before it", *later.From)})
 			}
 		}
@@ -87,8 +85,19 @@ func commitEarlier(p *model.Partition, list []model.Loss) {
 	}
 }
 
+// sourceOf names a file that shows the records of a committed loss.
+func sourceOf(l *model.Loss) string {
+	if len(l.Copies) > 0 {
+		return l.Copies[0].File
+	}
+	return l.Evidence[slices.IndexFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Says == commitment.Yes })].Source
+}
+
 // precedes reports whether the records of a stood before those of b in one log.
 func precedes(p *model.Partition, a, b *model.Loss) bool {
+	if a.Basis == "trace" || b.Basis == "trace" {
+		return *a.To <= *b.From && sameElection(a.Election, b.Election) // the epochs of a trace are only candidates
+	}
 	e := slices.Max(a.Epochs)
 	if *a.To > *b.From || e > b.Epochs[0] || !sameCause(a, b) {
 		return false

@@ -14,11 +14,10 @@ import (
 	"kafsck/serverlog"
 )
 
-// truncationTraces finds truncations in the server logs whose records neither the leader nor any copy
-// holds.
+// truncationTraces finds truncations in the server logs whose records the leader does not have again.
 func (j *Finder) truncationTraces(leader *model.Copy) ([]model.Loss, error) {
 	lines := j.p.ServerLines
-	if len(lines) == 0 || j.p.Compacted() {
+	if len(lines) == 0 {
 		return nil, nil
 	}
 	var out []model.Loss
@@ -29,15 +28,13 @@ func (j *Finder) truncationTraces(leader *model.Copy) ([]model.Loss, error) {
 		}
 		inferFollowedEpoch(j.p, leader, &t)
 		epochs := epochsCut(j.p, leader, &t)
-		lost, err := lostOf(leader, &t, epochs)
+		lost, err := lostOf(leader, &t, epochs, j.p.Compacted())
 		if err != nil {
 			return nil, err
 		}
 		for _, s := range lost {
-			for _, x := range j.notInCopies(leader, s, epochs) {
-				for _, piece := range t.pieces(x) {
-					out = append(out, truncationTrace(j.p, leader, &t, piece, epochs))
-				}
+			for _, piece := range t.pieces(s) {
+				out = append(out, truncationTrace(j.p, leader, &t, piece, epochs))
 			}
 		}
 	}
@@ -114,7 +111,7 @@ func epochsCut(p *model.Partition, leader *model.Copy, t *truncation) []int32 {
 // lostOf returns the parts of what was cut off that the leader's log cannot hold: it has records there of
 // another epoch than the ones cut off, or it ends below. Where no epoch is known, only a leader that
 // refused the offsets, and the broker that cut them off, are known not to have had them.
-func lostOf(leader *model.Copy, t *truncation, epochs []int32) ([]replica.Span, error) {
+func lostOf(leader *model.Copy, t *truncation, epochs []int32, compacted bool) ([]replica.Span, error) {
 	from, to := max(t.to, leader.Log.LogStartOffset), t.end
 	switch {
 	case to < 0 && t.split:
@@ -127,6 +124,9 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32) ([]replica.Span, 
 	}
 	whole := []replica.Span{{From: from, To: to}}
 	if t.epoch < 0 || leader.Log.LatestEpoch() < 0 {
+		if compacted {
+			return nil, nil // without epochs, records that the leader has cleaned away look lost
+		}
 		if t.leader != serverlog.NotSaid && leader.Broker.Known && (leader.Broker.ID == t.broker || leader.Broker.ID == t.leader) {
 			return writtenSince(leader, t, whole)
 		}
@@ -136,9 +136,22 @@ func lostOf(leader *model.Copy, t *truncation, epochs []int32) ([]replica.Span, 
 		}
 		return nil, nil
 	}
+	wasCut := func(e int32) bool { return e < t.epoch && (len(epochs) == 0 || slices.Contains(epochs, e)) }
 	for _, r := range leader.Log.Lineage {
-		if r.Epoch < t.epoch && (len(epochs) == 0 || slices.Contains(epochs, r.Epoch)) {
+		if wasCut(r.Epoch) {
 			whole = spans.Remove(whole, r.From, r.To)
+		}
+	}
+	if compacted {
+		// The cleaner may have removed all batches of an epoch, or those at its ends.
+		for i, e := range leader.Log.Loaded {
+			to := leader.Log.LogEndOffset
+			if i+1 < len(leader.Log.Loaded) {
+				to = leader.Log.Loaded[i+1].StartOffset
+			}
+			if wasCut(e.Epoch) {
+				whole = spans.Remove(whole, e.StartOffset, to)
+			}
 		}
 	}
 	return whole, nil
@@ -157,27 +170,6 @@ func writtenSince(leader *model.Copy, t *truncation, list []replica.Span) ([]rep
 		}
 	}
 	return list, nil
-}
-
-// notInCopies removes from s the offsets that are already reported as a loss with a copy.
-func (j *Finder) notInCopies(leader *model.Copy, s replica.Span, epochs []int32) []replica.Span {
-	rest := []replica.Span{s}
-	for _, again := range j.retried {
-		rest = spans.Remove(rest, again.From, again.To)
-	}
-	_, election := traceCause(j.p, leader, s.From, epochs...)
-	for i := range j.p.Losses {
-		l := &j.p.Losses[i]
-		if l.Basis == "copy" && l.From != nil && l.To != nil && (sameHistory(l.Epochs, epochs) || !differentElections(l.Election, election)) {
-			rest = spans.Remove(rest, *l.From, *l.To)
-		}
-	}
-	return rest
-}
-
-// sameHistory reports whether records of these epochs can be the same records.
-func sameHistory(a, b []int32) bool {
-	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(e int32) bool { return slices.Contains(b, e) })
 }
 
 // pieces cuts a lost range at the broker's high watermark.

@@ -71,9 +71,8 @@ func (j *Finder) alsoRemote(l *model.Loss, e int32) {
 	}
 }
 
-// onlyRemote finds records that the remote tier holds in an epoch that the leader's log left below them,
-// and no copy among the inputs does: brokers do not serve them any more, since their epoch is not in the
-// leader's lineage there.
+// onlyRemote finds records that the remote tier holds in an epoch that the leader's log left below them.
+// Brokers do not serve them any more, since their epoch is not in the leader's lineage there.
 func (j *Finder) onlyRemote(leader *model.Copy) []model.Loss {
 	if j.p.Compacted() || leader.Log.LatestEpoch() < 0 {
 		return nil
@@ -89,16 +88,14 @@ func (j *Finder) onlyRemote(leader *model.Copy) []model.Loss {
 			continue
 		}
 		w := &commitment.Tiered{Segments: []commitment.TieredSegment{r.TieredSegment}}
-		for _, x := range j.notInCopies(leader, s, []int32{r.Epoch}) {
-			proof, _ := w.Testify(&commitment.Piece{From: x.From, To: x.To, Epoch: r.Epoch})
-			cause, election := traceCause(j.p, leader, x.From, r.Epoch)
-			l := trace(new(x.From), new(x.To), commitment.Yes, cause, proof)
-			l.Epochs, l.Election = []int32{r.Epoch}, election
-			if r.held {
-				l.HeldBy, l.Copies = []model.BrokerRef{model.RemoteTier}, []model.CopyRef{{Broker: model.RemoteTier, State: model.RemoteState, File: r.ID}}
-			}
-			out = append(out, l)
+		proof, _ := w.Testify(&commitment.Piece{From: s.From, To: s.To, Epoch: r.Epoch})
+		cause, election := traceCause(j.p, leader, s.From, r.Epoch)
+		l := trace(new(s.From), new(s.To), commitment.Yes, cause, proof)
+		l.Epochs, l.Election = []int32{r.Epoch}, election
+		if r.held {
+			l.HeldBy, l.Copies = []model.BrokerRef{model.RemoteTier}, []model.CopyRef{{Broker: model.RemoteTier, State: model.RemoteState, File: r.ID}}
 		}
+		out = append(out, l)
 	}
 	return out
 }

@@ -15,41 +15,46 @@ import (
 	"kafsck/replica"
 )
 
-// findTraces finds losses of which no copy is left: offsets that checkpoint files
-// name beyond every log's end, elections that threw a line away, bytes damaged
-// in every copy, acknowledgements without a record.
-func (j *Finder) findTraces(leader *model.Copy) ([]model.Loss, error) {
-	out, err := intactNowhere(j.p, leader)
+// addTraces enters the losses that are known from other evidence than a copy of the records.
+func (j *Finder) addTraces(a *account) error {
+	p, leader := j.p, a.leader
+	gone, err := intactNowhere(p, leader)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	forks, err := j.damagedForks(leader)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	out = slices.Concat(out, forks, uncleanElectionTraces(j.p, leader))
 	cut, err := j.truncationTraces(leader)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	out = append(out, cut...)
-	out = append(out, j.consumedTraces(leader)...)
-	out = append(out, j.readBeyondEveryEnd(leader)...)
-	out = append(out, j.onlyRemote(leader)...)
 	acked, err := j.ackedWithoutRecord(leader.Log.LogStartOffset)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	out = mergeTraces(withoutSkewedTraces(j.p, leader, append(out, acked...)))
-	for i := range out {
-		// A producer is also told ok for records of a transaction that it aborts later.
-		if l := &out[i]; l.Records != nil && (l.Election != nil || l.Acknowledged != commitment.AckedUnknown) {
+	unheld := slices.Concat(gone, forks)
+	reported := slices.Concat(uncleanElectionTraces(p, leader), cut, j.consumedTraces(leader), j.readBeyondEveryEnd(leader), j.onlyRemote(leader))
+	forked := forkReachesEnd(p, leader, slices.Concat(unheld, reported, acked))
+	a.addUnheld(withoutSkewedTraces(p, leader, forked, unheld)...)
+	a.addReported(withoutSkewedTraces(p, leader, forked, reported)...)
+	a.addAcknowledged(withoutSkewedTraces(p, leader, forked, acked)...)
+	return nil
+}
+
+// markUnclassified marks the traces that may include transaction markers and aborted records. A producer
+// also gets acknowledgements for a transaction that it aborts later.
+func markUnclassified(leader *model.Copy, losses []model.Loss) (err error) {
+	for i := range losses {
+		l := &losses[i]
+		if l.Basis == "trace" && l.Records != nil && !isInLeadingHistory(l) {
 			if l.Unclassified, err = transactionsNear(leader, *l.From); err != nil {
-				return nil, err
+				return err
 			}
 		}
 	}
-	return out, nil
+	return nil
 }
 
 // transactionsNear reports whether a log has transactional batches around an offset.
@@ -65,8 +70,8 @@ func transactionsNear(c *model.Copy, offset int64) (bool, error) {
 
 // intactNowhere finds the offsets that a log shows or its checkpoints name, and that no copy has whole.
 func intactNowhere(p *model.Partition, c *model.Copy) ([]model.Loss, error) {
-	out := beyondEnds(p, c)
-	for _, find := range []func(*model.Partition, *model.Copy) ([]model.Loss, error){damagedEverywhere, missingEverywhere, tornEverywhere} {
+	var out []model.Loss
+	for _, find := range []func(*model.Partition, *model.Copy) ([]model.Loss, error){beyondEnds, damagedEverywhere, missingEverywhere, tornEverywhere} {
 		more, err := find(p, c)
 		if err != nil {
 			return nil, err
@@ -83,55 +88,6 @@ func trace(from, to *int64, grade commitment.Grade, cause string, evidence ...co
 		l.Records = new(*to - *from)
 	}
 	return l
-}
-
-// beyondEnds looks for high watermarks, recovery points and epoch starts above
-// the log end of every copy: more was there once.
-func beyondEnds(p *model.Partition, leader *model.Copy) []model.Loss {
-	reached := int64(0)
-	for _, c := range p.Copies {
-		if c.Readable() {
-			reached = max(reached, c.Log.LogEndOffset)
-		}
-	}
-	var out []model.Loss
-	top := reached
-	var proofs []commitment.Evidence
-	settled := slices.DeleteFunc(p.ReadableLive(), func(c *model.Copy) bool { return c.End != model.EndFinal })
-	for _, c := range settled {
-		if hw := c.Log.HighWatermark; hw != nil && *hw > reached {
-			top = max(top, *hw)
-			claim := fmt.Sprintf("broker %s's checkpointed high watermark is %d, and no copy reaches beyond %d: these offsets existed and were committed", c.Broker.Name, *hw, reached)
-			if c.Log.HasLegacy {
-				// LogSegment.truncateTo cuts where the message begins that holds the offset.
-				claim += "; a follower that cut its log at an offset inside a compressed message of an old format lost all of that message"
-			}
-			proofs = append(proofs, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: c.Log.HighWatermarkFile.Path, Claim: claim})
-		}
-	}
-	if top > reached {
-		out = append(out, trace(new(reached), new(top), commitment.Yes, model.CauseUnknown, proofs...))
-	}
-	weak, below := top, top
-	proofs = nil
-	for _, c := range settled {
-		if rp := c.Log.RecoveryPoint; rp != nil && *rp > below {
-			weak = max(weak, *rp)
-			proofs = append(proofs, commitment.Evidence{Kind: commitment.RecoveryPointKind, Says: commitment.Unknown, Source: c.Log.Partition.LogDir.RecoveryPoints.File.Path,
-				Claim: fmt.Sprintf("broker %s's recovery point is %d: records up to there were flushed; nothing says that they were replicated", c.Broker.Name, *rp)})
-		}
-		for _, e := range c.Log.Checkpoint {
-			if e.StartOffset > below {
-				weak = max(weak, e.StartOffset)
-				proofs = append(proofs, commitment.Evidence{Kind: commitment.EpochStartKind, Says: commitment.Unknown, Source: c.Log.Partition.EpochsFile.Path,
-					Claim: fmt.Sprintf("broker %s's leader-epoch-checkpoint starts epoch %d at %d: its log once reached that far", c.Broker.Name, e.Epoch, e.StartOffset)})
-			}
-		}
-	}
-	if weak > below {
-		out = append(out, trace(new(below), new(weak), commitment.Unknown, model.CauseUnknown, proofs...))
-	}
-	return out
 }
 
 // damagedEverywhere finds offsets that are damaged in the leader's log and whole in no copy.
@@ -161,12 +117,18 @@ func damagedEverywhere(p *model.Partition, leader *model.Copy) ([]model.Loss, er
 			}
 			l := trace(new(s.From), new(s.To), commitment.Weigh(proofs), model.CauseDamage, proofs...)
 			l.ToExact = true
+			// The cleaner may have emptied some of the offsets. Only the header says how many records were left.
+			if (compacted || leader.Log.Sparse) && int64(b.Records) != b.Next()-b.Base {
+				l.Records = nil
+				if n := int64(b.Records); s.From == b.Base && s.To == b.Next() && 0 <= n && n < s.To-s.From {
+					l.Records = &n
+				}
+			}
 			if b.Epoch >= 0 {
 				l.Epochs = []int32{b.Epoch}
 			}
-			if n := len(out); n > 0 && *out[n-1].To == s.From && out[n-1].Committed == l.Committed {
-				out[n-1].To = l.To
-				out[n-1].Records = new(*out[n-1].To - *out[n-1].From)
+			if n := len(out); n > 0 && *out[n-1].To == s.From && out[n-1].Committed == l.Committed && out[n-1].Records != nil && l.Records != nil {
+				out[n-1].To, out[n-1].Records = l.To, new(*out[n-1].Records+*l.Records)
 				continue
 			}
 			out = append(out, l)
@@ -286,62 +248,6 @@ func watermarksAbove(p *model.Partition, end int64) []commitment.Evidence {
 	return proofs
 }
 
-// ackedWithoutRecord finds acknowledgements of offsets from start on whose record no copy has.
-func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
-	log := j.inc.Options.Acks
-	if log == nil || j.p.Compacted() {
-		return nil, nil
-	}
-	acks := log.Of(j.p.Name, start, math.MaxInt64)
-	if len(acks) == 0 {
-		return nil, nil
-	}
-	type id struct {
-		offset int64
-		value  string
-	}
-	wanted := map[id]bool{}
-	last := start
-	for _, a := range acks {
-		wanted[id{a.Offset, j.comparable(a.Value)}] = true
-		last = max(last, a.Offset)
-	}
-	for _, c := range j.p.Copies {
-		if !c.Readable() {
-			continue
-		}
-		for r, err := range diff.Records(c.Content(), []replica.Span{{From: start, To: last + 1}}) {
-			if err != nil {
-				return nil, err
-			}
-			delete(wanted, id{r.Offset, string(r.Value)})
-		}
-	}
-	var out []model.Loss
-	for _, a := range acks {
-		k := id{a.Offset, j.comparable(a.Value)}
-		if !wanted[k] {
-			continue
-		}
-		delete(wanted, k)
-		grade, acked := commitment.Unknown, commitment.AckedLeader
-		var proof []commitment.Evidence
-		if a.All {
-			grade, acked = commitment.Yes, commitment.AckedAll
-			proof = []commitment.Evidence{{Kind: commitment.AcksKind, Says: commitment.Yes, Source: log.Name, Claim: "an acks=all producer was told ok for these records; no copy has them"}}
-		}
-		if n := len(out); n > 0 && *out[n-1].To == a.Offset && out[n-1].Acknowledged == acked {
-			out[n-1].To = new(a.Offset + 1)
-			out[n-1].Records = new(*out[n-1].To - *out[n-1].From)
-			continue
-		}
-		l := trace(new(a.Offset), new(a.Offset+1), grade, model.CauseUnknown, proof...)
-		l.Acknowledged, l.ToExact = acked, false
-		out = append(out, l)
-	}
-	return out, nil
-}
-
 // forkReachesEnd reports whether an unclean election can explain records past the end of a log: the
 // log has not grown since, or not past the records that the election lost.
 func forkReachesEnd(p *model.Partition, log *model.Copy, traces []model.Loss) bool {
@@ -352,18 +258,9 @@ func forkReachesEnd(p *model.Partition, log *model.Copy, traces []model.Loss) bo
 	})
 }
 
-// comparable returns an acknowledged value as the records of the copies show it.
-func (j *Finder) comparable(value string) string {
-	if i := slices.IndexFunc(j.p.Copies, (*model.Copy).Readable); i >= 0 {
-		return j.p.Copies[i].Log.Comparable(value)
-	}
-	return value
-}
-
 // withoutSkewedTraces leaves out traces of offsets that a running broker wrote or deleted while its
-// log was being copied.
-func withoutSkewedTraces(p *model.Partition, log *model.Copy, traces []model.Loss) []model.Loss {
-	forked := forkReachesEnd(p, log, traces)
+// log was being copied. forked is the answer of forkReachesEnd.
+func withoutSkewedTraces(p *model.Partition, log *model.Copy, forked bool, traces []model.Loss) []model.Loss {
 	return slices.DeleteFunc(traces, func(l model.Loss) bool {
 		switch {
 		case l.From == nil || l.To == nil:

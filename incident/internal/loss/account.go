@@ -1,0 +1,216 @@
+package loss
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/spans"
+	"kafsck/replica"
+)
+
+// account is the one list of the records that a partition has lost, by history and offset. Every source of
+// evidence enters what it knows, and the account decides what is new and what is a record that it has
+// already. No source counts for itself, so none can count a record twice.
+type account struct {
+	p *model.Partition
+	// leader is the log that lacks the records; nil if the partition has no leader.
+	leader *model.Copy
+	// held are the ranges that some copy still has. They were compared record by record.
+	held []model.Loss
+	// retried are the offsets whose records the leader has at other offsets.
+	retried []replica.Span
+	// traces are the ranges that no copy has. Those of one history do not overlap.
+	traces []model.Loss
+	end    int64 // no trace reaches beyond it
+	// open are the traces whose end is not recorded.
+	open []model.Loss
+}
+
+func newAccount(p *model.Partition, leader *model.Copy, held []model.Loss, retried []replica.Span) *account {
+	return &account{p: p, leader: leader, held: held, retried: retried, end: math.MinInt64}
+}
+
+// addReported enters offsets that something outside the logs reports as having existed: a group's commit, a
+// server log, the metadata. Where a copy has these records, the report can only grade them.
+func (a *account) addReported(traces ...model.Loss) {
+	for _, t := range traces {
+		if t.From == nil || t.To == nil {
+			a.open = append(a.open, t)
+			continue
+		}
+		a.gradeHeld(&t)
+		if a.p.Compacted() {
+			// The cleaner empties offsets, so only copies can say how many records were left.
+			if t.Records = nil; a.holdsFork(&t) {
+				continue
+			}
+		}
+		for _, s := range spans.Gaps(a.covered(&t), *t.From, *t.To) {
+			a.addUnheld(pieceOf(t, s.From, s.To)...)
+		}
+	}
+}
+
+// addUnheld enters records that were looked for in every copy, and that none has.
+func (a *account) addUnheld(traces ...model.Loss) {
+	for _, t := range traces {
+		if *t.From >= a.end { // thousands of damaged batches come in order, and overlap nothing
+			a.traces = append(a.traces, t)
+		} else {
+			a.traces = a.foldIn(t)
+		}
+		a.end = max(a.end, *t.To)
+	}
+}
+
+// addAcknowledged enters acknowledged records that no copy has. In a compacted partition that does not make
+// them new, since a copy of their history may have cleaned them away.
+func (a *account) addAcknowledged(traces ...model.Loss) {
+	if a.p.Compacted() {
+		a.addReported(traces...)
+	} else {
+		a.addUnheld(traces...)
+	}
+}
+
+// covered returns the offsets of a trace's history that are accounted for by copies.
+func (a *account) covered(t *model.Loss) []replica.Span {
+	list := slices.Clone(a.retried)
+	for i := range a.held {
+		if l := &a.held[i]; a.sameHistory(l, t) {
+			list = append(list, replica.Span{From: *l.From, To: *l.To})
+		}
+	}
+	return spans.Merge(list)
+}
+
+// holdsFork reports whether a copy has records of the abandoned history that a trace belongs to.
+func (a *account) holdsFork(t *model.Loss) bool {
+	return slices.ContainsFunc(a.held, func(l model.Loss) bool {
+		return l.Counts() && l.Cause != model.CauseRecordLoss && !isInLeadingHistory(&l) && a.sameHistory(&l, t)
+	})
+}
+
+// sameHistory reports whether two losses may be the same records where their offsets overlap. At any one
+// time the leading log has one record at an offset, so they differ only if one was removed before the other
+// was written. In doubt they are the same, which keeps every total a lower bound.
+func (a *account) sameHistory(x, y *model.Loss) bool {
+	return !a.excludes(x, y) && !a.excludes(y, x)
+}
+
+// excludes reports whether the records of x were in no leader's log together with those of y.
+func (a *account) excludes(x, y *model.Loss) bool {
+	if len(y.Epochs) == 0 {
+		return false
+	}
+	leading := int32(-1) // the epoch of the leader's own record where both have one
+	if a.leader != nil && x.From != nil && y.From != nil {
+		leading = a.leader.EpochAt(max(*x.From, *y.From))
+	}
+	switch {
+	case isInLeadingHistory(x):
+		return !isInLeadingHistory(y) && leading >= 0 && !slices.Contains(y.Epochs, leading)
+	case x.Election != nil:
+		return x.Election.Epoch <= slices.Min(y.Epochs)
+	}
+	return len(x.Epochs) > 0 && slices.Max(x.Epochs) < leading && leading <= slices.Min(y.Epochs)
+}
+
+// isInLeadingHistory reports whether a loss is a defect of the leader's log rather than an abandoned fork.
+func isInLeadingHistory(l *model.Loss) bool {
+	return l.Cause == model.CauseDamage || l.Cause == model.CauseMissingRange
+}
+
+// gradeHeld lets a trace that proves its offsets committed grade the same records in copies.
+func (a *account) gradeHeld(t *model.Loss) {
+	if t.Committed != commitment.Yes {
+		return
+	}
+	for i := 0; i < len(a.held); i++ {
+		l := &a.held[i]
+		if l.Committed != commitment.Unknown || !sameElection(l.Election, t.Election) || *l.From < *t.From || *l.From >= *t.To {
+			continue
+		}
+		if *l.To > *t.To {
+			if !hasDataAtEveryOffset(l) {
+				continue // without reading it again, its records cannot be divided
+			}
+			a.held = slices.Insert(a.held, i+1, splitOff(l, *t.To))
+			l = &a.held[i]
+		}
+		prove(l, t.Evidence...)
+	}
+}
+
+func hasDataAtEveryOffset(l *model.Loss) bool {
+	return len(l.Parts) == 0 && *l.DataRecords == *l.To-*l.From && l.AbortedRecords == 0
+}
+
+// splitOff ends l at an offset and returns the rest. l has a data record at every offset.
+func splitOff(l *model.Loss, at int64) model.Loss {
+	rest := *l
+	rest.From, rest.Records, rest.DataRecords = new(at), new(*l.To-at), new(*l.To-at)
+	l.To, l.Records, l.DataRecords = new(at), new(at-*l.From), new(at-*l.From)
+	return rest
+}
+
+// losses closes the account and returns its ranges in order.
+func (a *account) losses() []model.Loss {
+	var open []model.Loss
+	for _, t := range a.open {
+		if !a.absorb(&t) {
+			open = append(open, t)
+		}
+	}
+	list := slices.Concat(a.held, joinTraces(a.traces), open)
+	Sort(list)
+	commitEarlier(a.p, list)
+	for i := range list {
+		if l := &list[i]; l.Basis == "trace" {
+			l.DataRecords = l.Records
+		}
+	}
+	return joinLosses(list)
+}
+
+// absorb makes a trace without an end evidence for the traces of its history that say which offsets existed,
+// and reports whether there are any. Otherwise it moves the trace after the records that copies hold.
+func (a *account) absorb(open *model.Loss) bool {
+	first := int64(math.MaxInt64)
+	for i := range a.traces {
+		t := &a.traces[i]
+		if isInLeadingHistory(t) || !a.sameHistory(t, open) || open.From != nil && *t.To <= *open.From {
+			continue
+		}
+		first = min(first, *t.From)
+		t.Evidence = appendEvidence(t.Evidence, open.Evidence)
+		t.Committed = commitment.Weigh(t.Evidence)
+		if len(t.Epochs) == 0 {
+			t.Epochs = slices.Clone(open.Epochs)
+		}
+		if open.Cause != model.CauseUnknown && (t.Election == nil || !t.Election.Unclean) {
+			t.Cause, t.Election = open.Cause, cmp.Or(open.Election, t.Election)
+		}
+	}
+	if open.From == nil {
+		return first < math.MaxInt64
+	}
+	if covered := a.covered(open); len(covered) > 0 {
+		open.From = new(max(*open.From, covered[len(covered)-1].To))
+	}
+	if first == math.MaxInt64 {
+		return false
+	}
+	if *open.From < first {
+		// A log has no gaps unless it is compacted, so the offsets below a known record existed.
+		below := *open
+		if below.To = new(first); !a.p.Compacted() {
+			below.Records = new(first - *open.From)
+		}
+		a.traces = append(a.traces, below)
+	}
+	return true
+}

@@ -1,0 +1,110 @@
+package loss
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/epoch"
+	"kafsck/incident/internal/model"
+	"kafsck/replica"
+)
+
+// ackedWithoutRecord finds acknowledgements of offsets from start on whose record no copy has.
+func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
+	log := j.inc.Options.Acks
+	if log == nil {
+		return nil, nil
+	}
+	acks := log.Of(j.p.Name, start, math.MaxInt64)
+	if len(acks) == 0 {
+		return nil, nil
+	}
+	type id struct {
+		offset int64
+		value  string
+	}
+	wanted := map[id]bool{}
+	last := start
+	for _, a := range acks {
+		wanted[id{a.Offset, j.comparable(a.Value)}] = true
+		last = max(last, a.Offset)
+	}
+	// In a compacted log, a record that is gone may have been cleaned away. It is lost for certain only
+	// where its offset was used again, or lies beyond the end.
+	reused := map[int64]bool{}
+	for i := 1; i < len(acks); i++ {
+		if acks[i].Offset == acks[i-1].Offset && acks[i].Value != acks[i-1].Value {
+			reused[acks[i].Offset] = true
+		}
+	}
+	leader, end := j.p.Ruling.LeaderCopy, highestLogEnd(j.p)
+	if leader != nil {
+		end = leader.Log.LogEndOffset
+	}
+	for _, c := range j.p.Copies {
+		if !c.Readable() {
+			continue
+		}
+		for r, err := range diff.Records(c.Content(), []replica.Span{{From: start, To: last + 1}}) {
+			if err != nil {
+				return nil, err
+			}
+			delete(wanted, id{r.Offset, string(r.Value)})
+			if c == leader && j.p.Compacted() {
+				reused[r.Offset] = true
+			}
+		}
+	}
+	var out []model.Loss
+	for _, a := range acks {
+		k := id{a.Offset, j.comparable(a.Value)}
+		if !wanted[k] || j.p.Compacted() && !reused[a.Offset] && a.Offset < end {
+			continue
+		}
+		delete(wanted, k)
+		grade, acked := commitment.Unknown, commitment.AckedLeader
+		var proof []commitment.Evidence
+		if a.All {
+			grade, acked = commitment.Yes, commitment.AckedAll
+			proof = []commitment.Evidence{{Kind: commitment.AcksKind, Says: commitment.Yes, Source: log.Name, Claim: "an acks=all producer was told ok for these records; no copy has them"}}
+		}
+		if n := len(out); n > 0 && *out[n-1].To == a.Offset && out[n-1].Acknowledged == acked {
+			out[n-1].To = new(a.Offset + 1)
+			out[n-1].Records = new(*out[n-1].To - *out[n-1].From)
+			continue
+		}
+		l := trace(new(a.Offset), new(a.Offset+1), grade, model.CauseUnknown, proof...)
+		l.Acknowledged, l.ToExact = acked, false
+		out = append(out, l)
+	}
+	return out, nil
+}
+
+// comparable returns an acknowledged value as the records of the copies show it.
+func (j *Finder) comparable(value string) string {
+	if i := slices.IndexFunc(j.p.Copies, (*model.Copy).Readable); i >= 0 {
+		return j.p.Copies[i].Log.Comparable(value)
+	}
+	return value
+}
+
+// blameElections names the unclean election as the cause where its epoch has replaced acknowledged
+// records, or begins where they do.
+func blameElections(p *model.Partition, leader *model.Copy, losses []model.Loss) {
+	for i := range losses {
+		l := &losses[i]
+		if l.Basis != "trace" || l.Cause != model.CauseUnknown || l.Acknowledged == commitment.AckedUnknown {
+			continue
+		}
+		replacing := epoch.Cache(leader.Log.Checkpoint).EpochFor(*l.From)
+		start, known := model.StartAtOrAfter(leader, replacing)
+		if replacing < 0 || !known || *l.From >= leader.Log.LogEndOffset && start != leader.Log.LogEndOffset {
+			continue
+		}
+		if cause, election := traceCause(p, leader, *l.From, leader.EpochAt(start-1)); cause == model.CauseUnclean {
+			l.Cause, l.Election = cause, election
+		}
+	}
+}

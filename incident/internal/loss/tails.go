@@ -1,0 +1,128 @@
+package loss
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/epoch"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/splice"
+	"kafsck/kraft"
+	"kafsck/replica"
+)
+
+// beyondEnds finds the tails that checkpoint files name and that no copy of the same history reaches.
+func beyondEnds(p *model.Partition, leader *model.Copy) ([]model.Loss, error) {
+	byEnd := map[int64][]*model.Copy{}
+	for _, c := range p.ReadableLive() {
+		if c.End != model.EndFinal || highestMark(c) <= c.Log.LogEndOffset {
+			continue
+		}
+		end, err := historyEnd(p, c)
+		if err != nil {
+			return nil, err
+		}
+		byEnd[end] = append(byEnd[end], c)
+	}
+	var out []model.Loss
+	for _, end := range slices.Sorted(maps.Keys(byEnd)) {
+		for _, l := range namedBeyond(byEnd[end], end) {
+			if end < highestLogEnd(p) {
+				// Another history has records at these offsets, so the epoch must tell the two apart.
+				if e := epoch.Cache(byEnd[end][0].Log.Checkpoint).EpochFor(*l.To - 1); e >= 0 {
+					l.Epochs = []int32{e}
+					l.Cause, l.Election = traceCause(p, leader, end, e)
+				}
+				out = append(out, pieceOf(l, max(end, leader.Log.LogStartOffset), *l.To)...)
+				continue
+			}
+			out = append(out, l)
+		}
+	}
+	return out, nil
+}
+
+// highestMark is the highest offset that a copy's checkpoint files say its log had reached.
+func highestMark(c *model.Copy) (mark int64) {
+	for _, offset := range []*int64{c.Log.HighWatermark, c.Log.RecoveryPoint} {
+		if offset != nil {
+			mark = max(mark, *offset)
+		}
+	}
+	for _, e := range c.Log.Checkpoint {
+		mark = max(mark, e.StartOffset)
+	}
+	return mark
+}
+
+// historyEnd returns the highest log end among the copies that may continue c's history.
+func historyEnd(p *model.Partition, c *model.Copy) (int64, error) {
+	end := c.Log.LogEndOffset
+	longer := slices.DeleteFunc(slices.Clone(p.Copies), func(o *model.Copy) bool { return !o.Readable() || o.Log.LogEndOffset <= end })
+	holdings, err := splice.Holders(c.Log, replica.Span{From: end, To: highestMark(c)}, model.Logs(longer)...)
+	for _, h := range holdings {
+		if forked := h.Offsets(splice.OtherHistory); len(forked) > 0 && !mayHaveLeft(p, c, h.Log) {
+			end = max(end, forked[0].From)
+		} else {
+			end = max(end, h.Log.LogEndOffset)
+		}
+	}
+	return end, err
+}
+
+// mayHaveLeft reports whether c may have been truncated away from another log's history so recently that
+// its checkpoints, which are written every few seconds, still describe that history.
+func mayHaveLeft(p *model.Partition, c *model.Copy, other *replica.Log) bool {
+	own := max(c.Log.LatestEpoch(), epoch.Cache(c.Log.Checkpoint).Latest())
+	isOlder := own < other.LatestEpoch()
+	wasElected := slices.ContainsFunc(p.Changes, func(x kraft.Change) bool { return x.LeaderEpoch == own && x.Leader == c.Broker.ID })
+	// A truncation cuts between batches, so junk at the end is what remains of a lost tail.
+	endsInJunk := slices.ContainsFunc(c.Log.Anomalies.Kept, func(a replica.Anomaly) bool {
+		return a.Kind == replica.TornTail || a.Kind == replica.JunkBytes && a.From < 0
+	})
+	return !isOlder && !wasElected && !endsInJunk
+}
+
+// namedBeyond returns the offsets from reached on that the copies' high watermarks, recovery points and
+// epoch starts show to have existed.
+func namedBeyond(copies []*model.Copy, reached int64) []model.Loss {
+	var out []model.Loss
+	top := reached
+	var proofs []commitment.Evidence
+	for _, c := range copies {
+		if hw := c.Log.HighWatermark; hw != nil && *hw > reached {
+			top = max(top, *hw)
+			claim := fmt.Sprintf("broker %s's checkpointed high watermark is %d, and no copy reaches beyond %d: these offsets existed and were committed", c.Broker.Name, *hw, reached)
+			if c.Log.HasLegacy {
+				// LogSegment.truncateTo cuts where the message begins that holds the offset.
+				claim += "; a follower that cut its log at an offset inside a compressed message of an old format lost all of that message"
+			}
+			proofs = append(proofs, commitment.Evidence{Kind: commitment.HighWatermarkKind, Says: commitment.Yes, Source: c.Log.HighWatermarkFile.Path, Claim: claim})
+		}
+	}
+	if top > reached {
+		out = append(out, trace(new(reached), new(top), commitment.Yes, model.CauseUnknown, proofs...))
+	}
+	weak, below := top, top
+	proofs = nil
+	for _, c := range copies {
+		if rp := c.Log.RecoveryPoint; rp != nil && *rp > below {
+			weak = max(weak, *rp)
+			proofs = append(proofs, commitment.Evidence{Kind: commitment.RecoveryPointKind, Says: commitment.Unknown, Source: c.Log.Partition.LogDir.RecoveryPoints.File.Path,
+				Claim: fmt.Sprintf("broker %s's recovery point is %d: records up to there were flushed; nothing says that they were replicated", c.Broker.Name, *rp)})
+		}
+		for _, e := range c.Log.Checkpoint {
+			if e.StartOffset > below {
+				weak = max(weak, e.StartOffset)
+				proofs = append(proofs, commitment.Evidence{Kind: commitment.EpochStartKind, Says: commitment.Unknown, Source: c.Log.Partition.EpochsFile.Path,
+					Claim: fmt.Sprintf("broker %s's leader-epoch-checkpoint starts epoch %d at %d: its log once reached that far", c.Broker.Name, e.Epoch, e.StartOffset)})
+			}
+		}
+	}
+	if weak > below {
+		out = append(out, trace(new(below), new(weak), commitment.Unknown, model.CauseUnknown, proofs...))
+	}
+	return out
+}
