@@ -8,5 +8,5 @@
 // not skip.
 //
 // Source of truth: org.apache.kafka.tools.DumpLogSegments,
-// org.apache.kafka.storage.internals.log.UnifiedLog, both of 4.3.1.
+// org.apache.kafka.storage.internals.log.UnifiedLog, both of 4.4.0.
 package conformance

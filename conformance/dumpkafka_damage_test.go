@@ -134,7 +134,7 @@ func compareDamaged(t *testing.T, tool *dumpTool, path, what string) bool {
 	t.Helper()
 	set := decoderFor(path)
 	// kafsck first: Kafka's tool makes an empty .index where a .timeindex has none.
-	out, _, ours, _ := kafkaFormat(t, "", append([]string{"--files", path}, set...)...)
+	out, _, ours, _ := kafkaFormatOfJars(t, append([]string{"--files", path}, set...)...)
 	return holdAgainst(t, tool, path, what, out, ours)
 }
 

@@ -40,6 +40,12 @@ func kafkaFormat(t *testing.T, dir string, args ...string) (out, errs, ours stri
 	return stdout.String(), theirs.String(), own.String(), code
 }
 
+// kafkaFormatOfJars prints as the release in pom.xml. The stored dumps are those of the default, 4.3.1.
+func kafkaFormatOfJars(t *testing.T, args ...string) (out, errs, ours string, code int) {
+	t.Helper()
+	return kafkaFormat(t, "", append([]string{"--kafka", "4.4"}, args...)...)
+}
+
 // storedRun is one file in a stored output of kafka-dump-log.
 type storedRun struct {
 	path   string // as it was given
@@ -415,7 +421,7 @@ func TestKafkaFormatLive(t *testing.T) {
 				group[i] = &storedFile{storedRun: storedRun{path: p}}
 			}
 			args := append(slices.Clone(set), paths...)
-			out, errs, _, _ := kafkaFormat(t, "", args...)
+			out, errs, _, _ := kafkaFormatOfJars(t, args...)
 			parts, _, _ := storedRuns(out)
 			reports := reportsByFile(errs)
 			if len(parts) != len(paths) {

@@ -84,7 +84,7 @@ type liveRelease struct {
 	zooKeeper bool
 }
 
-var newestLive = liveRelease{"4.3", "target/lab", false}
+var newestLive = liveRelease{"4.4", "target/lab", false}
 
 // TestLiveRepaired repairs a case for each kind of action, has brokers run on all results, and
 // reads them: what was promised, with both isolation levels, nothing else. A second replica follows

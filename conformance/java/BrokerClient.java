@@ -39,8 +39,8 @@ import org.apache.kafka.common.metadata.PartitionRecord;
 import org.apache.kafka.common.metadata.TopicRecord;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.metadata.bootstrap.BootstrapDirectory;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
+import org.apache.kafka.metadata.util.BatchFileWriter;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 
@@ -96,7 +96,10 @@ public class BrokerClient {
             for (Map.Entry<String, JsonNode> c : t.get("config").properties())
                 add(records, new ConfigRecord().setResourceType((byte) 2).setResourceName(t.get("name").asText()).setName(c.getKey()).setValue(c.getValue().asText()), 0);
         }
-        new BootstrapDirectory(q.get("dir").asText()).writeBinaryFile(BootstrapMetadata.fromRecords(records, "test"));
+        // Kafka 4.4 no longer writes this file, but every release reads it.
+        try (BatchFileWriter out = BatchFileWriter.open(java.nio.file.Path.of(q.get("dir").asText(), BootstrapMetadata.BINARY_BOOTSTRAP_FILENAME))) {
+            out.append(records);
+        }
     }
 
     static void add(List<ApiMessageAndVersion> records, org.apache.kafka.common.protocol.ApiMessage message, int version) {

@@ -8,6 +8,7 @@ import kafka.server.KafkaRaftServer;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.*;
+import org.apache.kafka.common.utils.internals.Exit;
 
 /**
  * Starts and stops one KRaft cluster after another in a single JVM, with the server class that kafka.Kafka runs.
