@@ -96,8 +96,8 @@ func (l *loader) eachTxn(s *modelSegment, visit func(segment.AbortedTxn) (bool, 
 		if err != nil {
 			return err
 		}
-		if t.Refused() {
-			return throwAt(unchecked, "KafkaException", s.txns.name, t.Pos(), "an entry of version %d", int8(t.Version>>8))
+		if l.in.Version.RefusesTxnEntry(&t) {
+			return throwAt(unchecked, "KafkaException", s.txns.name, t.Pos(), "an entry of version %d", t.Version)
 		}
 		if more, err := visit(t); err != nil || !more {
 			return err

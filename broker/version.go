@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"kafsck/segment"
 )
 
 // Version is a release of Kafka, as far as behaviour depends on it.
@@ -49,6 +51,12 @@ func (v Version) String() string { return fmt.Sprintf("%d.%d", v.Major, v.Minor)
 // Before reports whether v is an earlier release than major.minor.
 func (v Version) Before(major, minor int) bool {
 	return v.Major < major || v.Major == major && v.Minor < minor
+}
+
+// RefusesTxnEntry reports whether this release throws at an entry of a .txnindex. Before 4.4 only
+// the first byte of the entry's version was looked at.
+func (v Version) RefusesTxnEntry(t *segment.AbortedTxn) bool {
+	return t.Refused() || t.Version != 0 && !v.Before(4, 4)
 }
 
 // Era is how a follower finds where to cut its log when it meets a leader.

@@ -20,7 +20,8 @@ var dumpFormats = []string{"text", "json", "kafka"}
 
 const kafkaHelp = `
 --format kafka matches kafka-dump-log of Kafka 4.3.1 byte for byte and takes the same
-options (listed below), so a script only has to change the program name. Where
+options (listed below), so a script only has to change the program name. With
+--kafka 4.4 it matches that release, which prints transactionStatus as a name. Where
 kafka-dump-log would stop with an exception, kafsck says so on stderr and continues.
 A mismatch or gap that it reports wrongly is followed by an explanation on stderr.
 Secrets in metadata records are shown, as in kafka-dump-log. The exit code is 2 if
@@ -64,6 +65,9 @@ func addDumpFormat(a *console.App, cmd *cobra.Command) {
 			a.JSON = true
 		case "kafka":
 			k.DecoderGiven = flags.Changed("key-decoder-class") || flags.Changed("value-decoder-class")
+			for _, text := range newerKafka(newerReleaseNote(cmd)) {
+				a.Complain("%s", text)
+			}
 			return dumpcompat.Run(cmd.Context(), a, list, &k)
 		}
 		return run(cmd, list)
@@ -90,11 +94,13 @@ func firstChanged(flags *pflag.FlagSet, names []string) string {
 var kafkaFlagNames = []string{
 	"files", "deep-iteration", "print-data-log", "skip-record-metadata", "verify-index-only", "index-sanity-check", "max-message-size", "max-bytes",
 	"offsets-decoder", "transaction-log-decoder", "cluster-metadata-decoder", "remote-log-metadata-decoder", "share-group-state-decoder",
-	"key-decoder-class", "value-decoder-class",
+	"key-decoder-class", "value-decoder-class", "kafka",
 }
 
 func addKafkaFlags(k *dumpcompat.Options, flags *pflag.FlagSet) {
 	const only = "with --format kafka: "
+	k.Release = dumpcompat.DefaultRelease
+	flags.Var((*versionFlag)(&k.Release), "kafka", only+"print as the kafka-dump-log of this `RELEASE`, 4.3 or later")
 	flags.StringArrayVar(&k.Files, "files", nil, only+"the `FILES` to dump, separated by commas; the same as FILE...")
 	flags.BoolVar(&k.Deep, "deep-iteration", false, only+"a line for each record, too")
 	flags.BoolVar(&k.Print, "print-data-log", false, only+"keys and values of the records, too")

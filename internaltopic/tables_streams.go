@@ -34,6 +34,8 @@ var streamsTypes = map[int16]*recordType{
 			{Name: "metadataHash", Type: int64s},
 			{Name: "validatedTopologyEpoch", Type: int32s, Tagged: true, Tag: 0, Default: -1},
 			{Name: "lastAssignmentConfigs", Type: nested, Array: true, Nullable: true, Tagged: true, Tag: 1, Fields: keyValue},
+			{Name: "storedDescriptionTopologyEpoch", Type: int32s, Tagged: true, Tag: 2, Default: -1},
+			{Name: "failedDescriptionTopologyEpoch", Type: int32s, Tagged: true, Tag: 3, Default: -1},
 		}}},
 	typeStreamsGroupPartitions: {name: "StreamsGroupPartitionMetadata", key: key("StreamsGroupPartitionMetadataKey", groupKey),
 		value: partitionMetadata("StreamsGroupPartitionMetadataValue")},

@@ -110,7 +110,7 @@ func (w *producerWatch) nextTxn() error {
 			want, got, why = fmt.Sprintf("first offset at most %d, the last", t.LastOffset), fmt.Sprint(t.FirstOffset), "first behind last"
 		case t.Version != 0:
 			c.last = t.LastOffset
-			w.badTxn(TxnIndexMalformed, "version 0", fmt.Sprintf("version 0x%04x", uint16(t.Version)), "Kafka reads the entry all the same")
+			w.badTxn(TxnIndexMalformed, "version 0", fmt.Sprintf("version 0x%04x", uint16(t.Version)), "Kafka 4.4 throws here; earlier releases read the entry all the same")
 			return nil
 		default:
 			c.last = t.LastOffset

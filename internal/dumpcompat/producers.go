@@ -73,7 +73,7 @@ func (d *dumper) txnIndex(path string) {
 		}
 	}
 	print(func(e *segment.AbortedTxn) {
-		if e.Refused() {
+		if d.k.Release.RefusesTxnEntry(e) {
 			d.reportException(path, "entry %d has version %d", e.Number, e.Version)
 		}
 	})

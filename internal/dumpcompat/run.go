@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"kafsck/broker"
 	"kafsck/internal/console"
 	"kafsck/internal/exit"
 	"kafsck/internal/rofs"
@@ -30,7 +31,12 @@ type Options struct {
 	Remote, Share                   bool
 	KeyDecoder, ValueDecoder        string
 	DecoderGiven                    bool // naming a class turns on keys and values, even the default class
+	// Release is the one whose tool is matched.
+	Release broker.Version
 }
+
+// DefaultRelease does not follow broker.Latest, because scripts parse its output.
+var DefaultRelease = broker.Version{Major: 4, Minor: 3}
 
 const DecoderPackage = "org.apache.kafka.tools.api."
 
@@ -47,6 +53,10 @@ func (k *Options) printerOptions() (report.KafkaOptions, error) {
 		}
 		*c.to = d
 	}
+	if k.Release.Before(DefaultRelease.Major, DefaultRelease.Minor) {
+		return opt, exit.Usagef("--kafka %s: --format kafka matches the kafka-dump-log of 4.3 and later", k.Release).Hint("leave it out; files of older releases are read all the same")
+	}
+	opt.Parser.StatusNames = !k.Release.Before(4, 4)
 	if k.MaxBytes < 0 || k.MaxMessageSize < 0 {
 		return opt, exit.Usagef("--max-bytes and --max-message-size cannot be below 0")
 	}

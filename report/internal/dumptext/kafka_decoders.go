@@ -1,6 +1,7 @@
 package dumptext
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
@@ -22,6 +23,8 @@ type KafkaParser struct {
 	Key, Value KafkaDecoder
 	Topic      internaltopic.Topic // 0: none
 	Metadata   bool                // --cluster-metadata-decoder
+	// StatusNames prints transactionStatus as a name, as Kafka does since 4.4.
+	StatusNames bool
 }
 
 // KafkaDecoder is a class that implements org.apache.kafka.tools.api.Decoder.
@@ -81,7 +84,7 @@ func (p *KafkaParser) append(b []byte, prefix string, r *batch.Record) ([]byte, 
 	case p.Topic != 0 && r.Key == nil:
 		return b, errMissingKey
 	case p.Topic != 0:
-		return appendCoordinator(append(append(b, prefix...), "key: "...), p.Topic, r), nil
+		return p.appendCoordinator(append(append(b, prefix...), "key: "...), r), nil
 	}
 	if err := p.Key.checkLength("key", r.Key); err != nil {
 		return b, err
@@ -103,8 +106,8 @@ func (p *KafkaParser) append(b []byte, prefix string, r *batch.Record) ([]byte, 
 
 // appendCoordinator is the text of a record of __consumer_offsets, __transaction_state or
 // __share_group_state (CoordinatorRecordMessageParser).
-func appendCoordinator(b []byte, topic internaltopic.Topic, r *batch.Record) []byte {
-	rec := topic.DecodeAsKafka(r.Key, r.Value)
+func (p *KafkaParser) appendCoordinator(b []byte, r *batch.Record) []byte {
+	rec := p.Topic.DecodeAsKafka(r.Key, r.Value)
 	switch {
 	case errors.Is(rec.Err, internaltopic.ErrUnknownType):
 		b = field(b, "Unknown record type ", int64(rec.Type))
@@ -117,7 +120,22 @@ func appendCoordinator(b []byte, topic internaltopic.Topic, r *batch.Record) []b
 	if rec.Tombstone {
 		return append(b, "<DELETE>"...)
 	}
+	if t, ok := rec.Transaction(); ok && p.StatusNames {
+		return append(b, withStatusName(rec.AppendValueJSON(nil), t.Status)...)
+	}
 	return rec.AppendValueJSON(b)
+}
+
+// withStatusName replaces the number of a transaction's status. Only numbers come before that
+// field, so no text from the record can be mistaken for it.
+func withStatusName(value []byte, status internaltopic.TransactionStatus) []byte {
+	const field = `"transactionStatus":`
+	number := strconv.Itoa(int(status))
+	name := number
+	if internaltopic.TransactionEmpty <= status && status <= internaltopic.TransactionPrepareEpochFence {
+		name = status.String()
+	}
+	return bytes.Replace(value, []byte(field+number), []byte(field+`"`+name+`"`), 1)
 }
 
 // coordinatorError is what Kafka says of a record that it cannot read (CoordinatorRecordSerde).
