@@ -23,11 +23,14 @@ type sequenceKey struct {
 	sequence int32
 }
 
-// newest is the last record of a key in the new log.
+// newest is the last record of a key in the new log that is no copy of a lost record.
 type newest struct {
 	seen   bool
 	epoch  int32
 	offset int64
+	// copied is the key's last lost record that the new log has, or nil. A copy supersedes only
+	// the lost records before its original, as when putting them back was interrupted.
+	copied *entry
 }
 
 // entry is a lost record while the new log is read.
@@ -157,37 +160,52 @@ func (c *comparison) read() error {
 		if r.Control || r.State != None && r.State != Committed || r.LeaderEpoch >= 0 && r.LeaderEpoch < c.lowest {
 			continue
 		}
-		if r.Key != nil {
+		switch original := c.markDuplicate(r); {
+		case r.Key == nil:
+		case original == nil:
 			if k := c.byKey[c.h.key(r.Key)]; k != nil {
-				*k = newest{true, r.LeaderEpoch, r.Offset}
+				k.seen, k.epoch, k.offset = true, r.LeaderEpoch, r.Offset
 			}
-		}
-		body, content := c.h.of(r)
-		if r.ProducerID >= 0 && r.Sequence >= 0 {
-			if i, ok := c.bySequence[sequenceKey{r.ProducerID, r.ProducerEpoch, r.Sequence}]; ok && c.entries[i].body == body {
-				c.entries[i].mark = Mark{Duplicate, r.Offset, "producer"}
-				continue
-			}
-		}
-		// The first of equal ones is the oldest: where that is no older than r, none is.
-		for list := c.byContent[content]; len(list) > 0; c.byContent[content] = list {
-			e := &c.entries[list[0]]
-			if e.mark.Kind == Absent {
-				if !c.later(r, e) {
-					break
-				}
-				e.mark = Mark{Duplicate, r.Offset, "content"}
-				c.byContent[content] = list[1:]
-				break
-			}
-			list = list[1:]
+		case original.key.copied == nil || newer(original.epoch, original.offset, original.key.copied):
+			original.key.copied = original
 		}
 	}
 	for i := range c.entries {
 		e := &c.entries[i]
-		if e.mark.Kind == Absent && e.key != nil && e.key.seen && newer(e.key.epoch, e.key.offset, e) {
+		if e.mark.Kind != Absent || e.key == nil {
+			continue
+		}
+		if e.key.seen && newer(e.key.epoch, e.key.offset, e) {
 			e.mark = Mark{Superseded, e.key.offset, ""}
 		}
+		if later := e.key.copied; later != nil && newer(later.epoch, later.offset, e) {
+			e.mark = Mark{Superseded, max(e.mark.Offset, later.mark.Offset), ""}
+		}
+	}
+	return nil
+}
+
+// markDuplicate marks the lost record of which r is a copy and returns it, or nil.
+func (c *comparison) markDuplicate(r *Record) *entry {
+	body, content := c.h.of(r)
+	if r.ProducerID >= 0 && r.Sequence >= 0 {
+		if i, ok := c.bySequence[sequenceKey{r.ProducerID, r.ProducerEpoch, r.Sequence}]; ok && c.entries[i].body == body {
+			c.entries[i].mark = Mark{Duplicate, r.Offset, "producer"}
+			return &c.entries[i]
+		}
+	}
+	// The first of equal ones is the oldest: where that is no older than r, none is.
+	for list := c.byContent[content]; len(list) > 0; c.byContent[content] = list {
+		e := &c.entries[list[0]]
+		if e.mark.Kind == Absent {
+			if !c.later(r, e) {
+				break
+			}
+			e.mark = Mark{Duplicate, r.Offset, "content"}
+			c.byContent[content] = list[1:]
+			return e
+		}
+		list = list[1:]
 	}
 	return nil
 }

@@ -152,7 +152,7 @@ func TestStatesInLots(t *testing.T) {
 
 // TestMarks: the new log lacks one record, has a newer one of a key, another one that was sent
 // again with the same content, and one of an idempotent producer. Older ones and those of an
-// aborted transaction say nothing. However few are compared at a time, the marks are the same.
+// aborted transaction say nothing, nor does the copy of an older lost record. However few are compared at a time, the marks are the same.
 func TestMarks(t *testing.T) {
 	fsys := built(t, `broker 1
 topic t-0 ; segment 0
@@ -174,7 +174,7 @@ batch base=4 records=1 epoch=2 key=k5 value=aborted pid=9 pepoch=0 seq=0 txn
 marker base=5 abort pid=9 pepoch=0 epoch=2
 batch base=6 records=1 epoch=2 key=k2 value=newest ts=2005`)
 	old, now := &Source{Log: logOf(t, fsys, 1, "t-0"), From: 1, To: 8}, (&Source{Log: logOf(t, fsys, 2, "t-0")}).Everything()
-	want := []string{"1 absent -1 ", "2 superseded 6 ", "3 duplicate 2 content", "4 superseded 2 ", "5 absent -1 ", "6 duplicate 3 producer", "7 absent -1 "}
+	want := []string{"1 absent -1 ", "2 superseded 6 ", "3 duplicate 2 content", "4 absent -1 ", "5 absent -1 ", "6 duplicate 3 producer", "7 absent -1 "}
 	defer func(n int) { maxCompared = n }(maxCompared)
 	for _, n := range []int{maxCompared, 7, 3} {
 		maxCompared = n
