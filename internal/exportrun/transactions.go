@@ -41,7 +41,9 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 			if err != nil {
 				return nil, err
 			}
-			if t.State != replica.TransactionCommitted || t.Doubtful() {
+			// One that begins after the fork is lost with its range, whatever the leader has at that offset.
+			lost := func(l *incident.Loss) bool { return *l.From <= t.First && t.First < *l.To }
+			if t.State != replica.TransactionCommitted || t.Doubtful() || t.First < 0 || slices.ContainsFunc(losses, lost) || holder.EpochAt(t.First) != leader.EpochAt(t.First) {
 				continue
 			}
 			cut := cutTransaction{holder: holder, producer: t.ProducerID, from: t.First, to: t.Marker}
