@@ -3,12 +3,13 @@ package export
 import (
 	"bufio"
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"iter"
 	"slices"
+
+	"github.com/segmentio/encoding/json" // several times as fast as encoding/json, which would limit a restore
 
 	"kafsck/batch"
 )
@@ -122,7 +123,10 @@ var codecs = []batch.Codec{batch.None, batch.Gzip, batch.Snappy, batch.LZ4, batc
 // UnmarshalLine reads one line and returns its type; of other types than "record" the
 // Record stays as it was.
 func (r *Record) UnmarshalLine(line []byte) (kind string, err error) {
-	var j jsonRecord
+	// Decoding replaces or clears these, so that a missing field is not taken for null.
+	missing := []byte("missing")
+	key, value := missing, missing
+	j := jsonRecord{Key: &key, Value: &value}
 	if err := json.Unmarshal(line, &j); err != nil {
 		// A line of another type may have other types of values.
 		var only struct {
@@ -142,6 +146,11 @@ func (r *Record) UnmarshalLine(line []byte) (kind string, err error) {
 		return "", errors.New("a record without offset")
 	case j.KeySize != nil || j.ValueSize != nil || slices.ContainsFunc(j.Headers, func(h jsonHeader) bool { return h.Size != nil }):
 		return "", fmt.Errorf("offset %d: %w", *j.Offset, ErrRedacted)
+	}
+	for _, field := range []*[]byte{j.Key, j.Value} {
+		if field != nil && len(*field) > 0 && &(*field)[0] == &missing[0] {
+			return "", fmt.Errorf("offset %d: a record without the fields key and value", *j.Offset)
+		}
 	}
 	*r = Record{Place: Place{Partition: j.Partition, Broker: -1, File: j.File, Position: j.Position}, Magic: 2, Offset: *j.Offset, WrittenOffset: *j.Offset,
 		LeaderEpoch: or(j.LeaderEpoch, -1), Timestamp: or(j.TimestampMs, -1), Key: bytesOf(j.Key), Value: bytesOf(j.Value),

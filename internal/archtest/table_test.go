@@ -249,6 +249,7 @@ var product = rules{
 		"github.com/pavlo-v-chernykh/keystore-go/v4": {"internal/restore/clientconfig"},
 		"github.com/youmark/pkcs8":                   {"internal/restore/clientconfig"},
 		"software.sslmate.com/src/go-pkcs12":         {"internal/restore/clientconfig"},
+		"github.com/segmentio/encoding":              {"export"},
 		"github.com/spf13/cobra":                     {"cli"},
 		"github.com/spf13/pflag":                     {"internal/restore/command", "cli"},
 		"github.com/schollz/progressbar/v3":          {"internal/console"},

@@ -61,6 +61,10 @@ func (r *Restore) checkIdentity(exportedFrom string) {
 		return
 	}
 	for _, t := range r.Topics {
+		if t.Internal && t.Name == SchemasTopic && slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.Lost.Count > 0 }) {
+			r.Warnings = append(r.Warnings, Problem{Check: CheckTopic, Topic: t.Name,
+				Text: "Lost schemas are not sent, because Schema Registry may have given their ids to others since. If it has not, send them with --topic " + t.Name + "."})
+		}
 		if t.Live == nil {
 			continue
 		}

@@ -31,6 +31,8 @@ type Options struct {
 	Partitions []*lostfile.Partition
 	// ToTopic, if set, receives the records in place of their own topic.
 	ToTopic string
+	// Schemas allows records of Schema Registry's topic to be sent.
+	Schemas bool
 	// Rate limits the records sent in a second; 0 is no limit.
 	Rate float64
 	// Earlier is the receipt of an earlier run, or nil. It matters only for records that retention
@@ -72,6 +74,10 @@ type Topic struct {
 // any of them would set state back.
 var internalTopics = []string{"__consumer_offsets", "__transaction_state", "__share_group_state", "__remote_log_metadata", "__cluster_metadata"}
 
+// SchemasTopic is Schema Registry's log. The registry may have given the ids of lost schemas to
+// others since, so its records are sent only on request.
+const SchemasTopic = "_schemas"
+
 // IsInternal reports whether a topic is one of Kafka's own.
 func IsInternal(topic string) bool { return slices.Contains(internalTopics, topic) }
 
@@ -109,7 +115,7 @@ func (r *Restore) describe(ctx context.Context) error {
 	for _, lost := range r.Partitions {
 		t := byName[lost.Topic]
 		if t == nil {
-			t = &Topic{Name: lost.Topic, Internal: IsInternal(lost.Topic)}
+			t = &Topic{Name: lost.Topic, Internal: IsInternal(lost.Topic) || lost.Topic == SchemasTopic && !r.Schemas}
 			byName[t.Name], r.Topics = t, append(r.Topics, t)
 		}
 		t.Partitions = append(t.Partitions, &Partition{Lost: lost, topic: t, run: r})

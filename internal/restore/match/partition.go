@@ -8,6 +8,7 @@ package match
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
 	"math"
 
@@ -138,7 +139,20 @@ func Load(records iter.Seq2[*lostfile.Record, error], count int, o Options) (*Pa
 	}
 	p.mergeKeys()
 	p.buildIndexes()
-	return p, nil
+	return p, p.refuseRepeats()
+}
+
+// refuseRepeats finds a record that is in the export twice, which would be sent twice.
+func (p *Partition) refuseRepeats() error {
+	highest := int64(none)
+	for i := range p.entries {
+		e := &p.entries[i]
+		if e.offset <= highest && len(p.byPosition.equal(e)) > 1 {
+			return fmt.Errorf("the export has the record at offset %d twice: use it as kafsck wrote it", e.offset)
+		}
+		highest = max(highest, e.offset)
+	}
+	return nil
 }
 
 func (p *Partition) add(r *lostfile.Record) {
