@@ -141,11 +141,11 @@ func GroupEffect(g *incident.GroupLoss) string {
 		}
 		return s + " (clients since 2.3); with auto.offset.reset=none it fails with LogTruncationException"
 	case incident.MeetsGap:
-		return fmt.Sprintf("it continues at position %d without any error, and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, g.Position))
+		return fmt.Sprintf("it continues at position %d without any error, and never reads the new records at %s", g.Position, words.Offsets(g.GapFrom, cmp.Or(g.GapTo, g.Position)))
 	case incident.MeetsAgain:
 		return fmt.Sprintf("its position is now %d, so it will read the new records that replace the lost ones", g.Position)
 	case incident.MeetsNothing:
-		return fmt.Sprintf("it has since continued in the leader's log, and is at position %d", g.Position)
+		return fmt.Sprintf("it has since continued in the leader's log, and is at position %d", g.Position) + words.Prefixed("; ", g.Why)
 	}
 	return "the effect is not known: " + g.Why
 }

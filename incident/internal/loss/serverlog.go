@@ -34,7 +34,12 @@ func (j *Finder) truncationTraces(leader *model.Copy) ([]model.Loss, error) {
 		}
 		for _, s := range lost {
 			for _, piece := range t.pieces(s) {
-				out = append(out, truncationTrace(j.p, leader, &t, piece, epochs))
+				l := truncationTrace(j.p, leader, &t, piece, epochs)
+				if lost, err := withoutResent(leader, t.to, &l); err != nil {
+					return nil, err
+				} else if lost {
+					out = append(out, l)
+				}
 			}
 		}
 	}

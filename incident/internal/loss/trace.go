@@ -59,8 +59,7 @@ func markUnclassified(leader *model.Copy, losses []model.Loss) (err error) {
 
 // transactionsNear reports whether a log has transactional batches around an offset.
 func transactionsNear(c *model.Copy, offset int64) (bool, error) {
-	const reach = 1000
-	for b, err := range c.Content().Blocks(min(offset, c.Log.LogEndOffset)-reach, offset+reach) {
+	for b, err := range c.Content().Blocks(min(offset, c.Log.LogEndOffset)-nearFork, offset+nearFork) {
 		if err != nil || b.Whole() && !b.Legacy && b.Attributes.Transactional() {
 			return err == nil, err
 		}

@@ -1,0 +1,72 @@
+package loss
+
+import (
+	"kafsck/batch"
+	"kafsck/commitment"
+	"kafsck/incident/internal/model"
+	"kafsck/replica"
+)
+
+const (
+	// nearFork is how many offsets on each side of a fork are read to see what its producers did.
+	nearFork = 1000
+	// maxInFlight is how many batches an idempotent producer can have unanswered, and so send again.
+	maxInFlight = 5
+)
+
+// withoutResent corrects the trace of a truncated tail that nothing proves committed. Its producers may have
+// had no acknowledgement and sent it again, and no copy is left to compare. lost is false if they all did.
+func withoutResent(leader *model.Copy, fork int64, l *model.Loss) (lost bool, err error) {
+	if l.Committed != commitment.Unknown || l.Records == nil {
+		return true, nil
+	}
+	r, err := readResumption(leader, fork)
+	if r.unbroken && r.retries >= *l.To-fork {
+		return false, err
+	}
+	if r.retries > 0 {
+		l.Records = nil
+	}
+	return true, err
+}
+
+// resumption is how the producers went on after a fork.
+type resumption struct {
+	// retries is the number of records after the fork that can be retries: the first batches of the
+	// producers that wrote before it.
+	retries int64
+	// unbroken is set if every producer continues its sequence numbers across the fork. One that had lost an
+	// acknowledged record there would have been refused, and gone on with a new producer epoch.
+	unbroken bool
+}
+
+func readResumption(leader *model.Copy, fork int64) (resumption, error) {
+	r := resumption{unbroken: true}
+	last := map[int64]replica.Block{} // of each producer, before the fork
+	after := map[int64]int{}          // batches of each producer
+	for b, err := range leader.Content().Blocks(fork-nearFork, fork+nearFork) {
+		switch {
+		case err != nil:
+			return resumption{}, err
+		case !b.Whole() || b.Legacy || b.ProducerID < 0 || b.Control():
+			r.unbroken = false
+		case b.Base < fork:
+			last[b.ProducerID] = b
+		case after[b.ProducerID] < maxInFlight:
+			before, wrote := last[b.ProducerID]
+			if wrote {
+				r.retries += int64(b.Records)
+			}
+			isNew := !wrote && b.ProducerEpoch == 0 && b.BaseSequence == 0
+			continues := wrote && b.ProducerEpoch == before.ProducerEpoch && b.BaseSequence == batch.IncrementSequence(before.LastSequence(), 1)
+			if after[b.ProducerID] == 0 && !isNew && !continues {
+				r.unbroken = false
+			}
+			after[b.ProducerID]++
+		}
+	}
+	for id := range last {
+		r.unbroken = r.unbroken && after[id] > 0
+	}
+	return r, nil
+}
