@@ -106,9 +106,12 @@ def replicas_agree(disks: list[Row], ends: dict[str, int]) -> list[str]:
     diverged = []
     for partition, replicas in logs.items():
         start = max(min(log) for log in replicas.values())
+        compacted = partition.startswith(("state-", "__consumer_offsets-", "__transaction_state-"))
         for offset in range(start, ends[partition]):
             versions = {log.get(offset) for log in replicas.values()}
-            if len(versions - {None} if partition.startswith("state-") else versions) > 1 or len(replicas) < 3:
+            if compacted and offset < ends[partition] - 1:
+                versions.discard(None)
+            if len(versions) > 1 or len(replicas) < 3:
                 diverged.append(f"{partition}@{offset}")
                 break
     return objection("partitions have replicas that diverge", diverged)
