@@ -50,7 +50,7 @@ func (x *Exporter) addPartition(d *receipt.ExportedPartition, partial bool) {
 		}
 		x.text.Partial = x.text.Partial || r.Saved == receipt.SavedPart
 	}
-	if len(d.Ranges)+len(d.Crashes) > 0 || d.LeaderEpoch != nil {
+	if len(d.Ranges)+len(d.Crashes)+len(d.Groups) > 0 || d.LeaderEpoch != nil {
 		x.lost = append(x.lost, d)
 	}
 }

@@ -105,6 +105,9 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	if last := p.Metadata.Last(); last != nil && p.Ruling.Judged && verdict.HadUncleanElection(p) {
 		described.LeaderEpoch = &last.LeaderEpoch
 	}
+	if !x.text.Redacted {
+		described.Groups = x.Inc.GroupReaders(ctx, p)
+	}
 	defer func() {
 		described.Records = out.Records
 		x.addPartition(described, x.lacking > lacking || x.filtered > filtered || out.TooLarge > 0)

@@ -78,7 +78,7 @@ func (r Reader) Target(live Position) (offset int64, ok bool) {
 	return r.Fork, r.AtRisk()
 }
 
-// Done records a reset that was made, so that another run does not move the group back again.
+// Done records that a position has been dealt with, so that another run does not move the group back again.
 type Done struct {
 	Group     string `json:"group"`
 	Kind      Kind   `json:"kind"`
@@ -86,6 +86,8 @@ type Done struct {
 	Partition int32  `json:"partition"`
 	From      int64  `json:"from"`
 	To        int64  `json:"to"`
+	// Moved is false for a stopped group that needed no reset.
+	Moved bool `json:"moved"`
 }
 
 // Settles reports whether d is the reset of r.

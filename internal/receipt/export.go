@@ -1,5 +1,7 @@
 package receipt
 
+import "kafsck/internal/groupreset"
+
 // An export of lost records ends with lines that describe the incident, so that kafsck-restore
 // needs no other input. These are their types.
 const (
@@ -20,6 +22,8 @@ type ExportedPartition struct {
 	// LeaderEpoch and Crashes are as in Partition.
 	LeaderEpoch *int32  `json:"leaderEpoch,omitempty"`
 	Crashes     []Crash `json:"crashes,omitempty"`
+	// Groups are those that read the partition, and may have to be moved back.
+	Groups []groupreset.Reader `json:"groups,omitempty"`
 }
 
 // Confirmation holds the flags and paths that follow "kafsck --known RECEIPT".

@@ -5,6 +5,8 @@
 // the file is complete. Later versions may add fields and line types, and must read version 1.
 package receipt
 
+import "kafsck/internal/groupreset"
+
 // Version is the format that Write writes and the newest that Read accepts.
 const Version = 1
 
@@ -35,6 +37,8 @@ type Partition struct {
 	LeaderEpoch *int32 `json:"leaderEpoch,omitempty"`
 	// Crashes are the times when all in-sync replicas crashed, which left undetermined what was lost.
 	Crashes []Crash `json:"crashes,omitempty"`
+	// Resets are the groups that --reset-groups has dealt with.
+	Resets []groupreset.Done `json:"resets,omitempty"`
 }
 
 // Crash is identified by the broker processes that ended, such as "3@247".

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"time"
 
+	"kafsck/internal/groupreset"
 	"kafsck/internal/receipt"
 	"kafsck/internal/restore/cluster"
 	"kafsck/internal/restore/lostfile"
@@ -29,6 +30,7 @@ type Partition struct {
 	// restore waited. Consumers with read_committed cannot get past them to the restored records.
 	Blocking []cluster.Producer
 
+	resets  []groupreset.Done // see resetsMade
 	run     *Restore
 	topic   *Topic
 	log     *cluster.Log

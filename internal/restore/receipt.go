@@ -40,6 +40,7 @@ func (r *Restore) Receipt(header receipt.Header) (*receipt.Receipt, error) {
 	ours := map[receiptKey]bool{}
 	for p := range r.All() {
 		line := p.receiptLine()
+		line.Resets = p.resetsMade()
 		var err error
 		if line.Ranges, err = p.ranges(); err != nil {
 			return nil, err

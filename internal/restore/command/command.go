@@ -88,6 +88,7 @@ type session struct {
 	lost           *lostfile.Export
 	client         *cluster.Client
 	restore        *restore.Restore
+	groups         []*restore.Group
 }
 
 // run returns an error only if nothing was sent.
@@ -133,6 +134,9 @@ func (s *session) run(ctx context.Context) (code int, err error) {
 	case len(s.restore.Problems) > 0:
 		return s.print(s.refusal(), exit.Refused)
 	case !s.execute:
+		if err := s.settleGroups(ctx); err != nil {
+			return 0, err
+		}
 		return s.print(s.dryRun(), 0)
 	}
 	return s.send(ctx)
@@ -147,6 +151,9 @@ func (s *session) send(ctx context.Context) (code int, err error) {
 	s.progress.total.Store(s.totals()[receipt.Missing])
 	s.progress.phase.Store(sending)
 	failure := s.restore.Execute(ctx)
+	if failure == nil {
+		failure = s.settleGroups(ctx)
+	}
 	if ctx.Err() != nil && failure != nil {
 		failure = exit.ErrInterrupted
 	}

@@ -29,6 +29,7 @@ type options struct {
 	bootstrap     []string
 	commandConfig string
 	execute       bool
+	resetGroups   bool
 	topics        []string
 	toTopic       string
 	rate          float64
@@ -57,6 +58,9 @@ written that key since. Records of Kafka's own topics, records of transactions t
 not committed, and records that are there already are never sent. Keys, values, headers,
 timestamps and partitions are kept; offsets are new.
 
+Groups that had read lost records would skip the records that took their offsets. They
+are listed with their live positions, and --reset-groups moves them back, each only once.
+
 It can be stopped or killed at any moment. Run the same command again, and each record
 is there once. It reads back what it sent and writes a receipt, which
 "kafsck --known RECEIPT" takes to close the incident.
@@ -71,7 +75,8 @@ Flags:
 %s
 Exit codes:
   0   the checks passed; with --execute, nothing is left to do
-  1   some records were held back, because the outcome of a transaction is not known
+  1   some records were held back, because the outcome of a transaction is not known;
+      or a group could not be reset
   2   an input or the cluster failed; the output says what was written
   4   a check failed, and nothing was written
   64  the command line is wrong
@@ -83,6 +88,7 @@ func newFlags(o *options) *pflag.FlagSet {
 	f.SortFlags = false
 	f.StringSliceVar(&o.bootstrap, "bootstrap-server", nil, "`HOST:PORT` of one or more brokers, separated by commas; required")
 	f.BoolVar(&o.execute, "execute", false, "send the records")
+	f.BoolVar(&o.resetGroups, "reset-groups", false, "with --execute, also move back the stopped groups that would skip records, or have")
 	f.StringVar(&o.commandConfig, "command-config", "", "`FILE` with Kafka's client properties for TLS, mutual TLS, PLAIN and SCRAM")
 	f.StringSliceVar(&o.topics, "topic", nil, "restore only topics that match `GLOB`; may be repeated")
 	f.StringVar(&o.toTopic, "to-topic", "", "send the records of one topic to the existing `TOPIC` instead")

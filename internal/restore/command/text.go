@@ -75,7 +75,7 @@ func (s *session) dryRun() []string {
 	total := s.totals()
 	out := []string{"DRY RUN  " + records(total[receipt.Missing]) + " would be sent; the checks passed, and nothing was changed"}
 	if total[receipt.Missing]+total[receipt.Undecided] == 0 {
-		out[0] = "DRY RUN  no record needs to be sent; --execute only writes the receipt"
+		out[0] = "DRY RUN  no record needs to be sent; --execute writes the receipt"
 	}
 	out = append(out, s.table()...)
 	out = append(out, s.warnings()...)
@@ -83,7 +83,7 @@ func (s *session) dryRun() []string {
 		out = append(append(out, ""), paragraph("", fmt.Sprintf("%s on transactions that are still open. The restore waits up to %s for them to end.",
 			words.Count(n, "record depends", "records depend"), words.Duration(s.timeout.Seconds())))...)
 	}
-	return append(out, "", "Next: "+s.again("--execute"))
+	return append(append(out, s.groupLines()...), "", "Next: "+s.again(s.executeFlags()...))
 }
 
 // unknown counts the records whose transaction marker the export could not read.
@@ -104,10 +104,12 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 	}
 	if open > 0 {
 		headline, code = "INCOMPLETE  "+words.If(sent > 0, headline+"; ", "")+words.Count(open, "record was", "records were")+" held back", exit.Findings
+	} else if left := s.groupsLeft(); left > 0 {
+		headline, code = "INCOMPLETE  "+headline+"; "+words.Count(left, "group was", "groups were")+" not reset", exit.Findings
 	} else {
 		headline = "RESTORED  " + headline
 	}
-	out = slices.Concat([]string{headline}, s.table(), s.warnings(), []string{""})
+	out = slices.Concat([]string{headline}, s.table(), s.warnings(), s.groupLines(), []string{""})
 	var rewritten int64
 	for p := range s.restore.All() {
 		rewritten += p.Rewritten
@@ -127,6 +129,9 @@ func (s *session) result(written *receipt.Receipt) (out []string, code int) {
 		if len(blocking) == 0 {
 			out = append(out, "A transaction that these records depend on is still open. Run the command again once it has ended.")
 		}
+		return append(out, "Next: "+s.sameCommand()), code
+	}
+	if s.groupsLeft() > 0 {
 		return append(out, "Next: "+s.sameCommand()), code
 	}
 	return append(out, s.confirmation()...), code

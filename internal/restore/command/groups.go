@@ -1,0 +1,111 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"kafsck/internal/groupreset"
+	"kafsck/internal/restore"
+	"kafsck/internal/visible"
+	"kafsck/internal/words"
+)
+
+const resetFlag = "--reset-groups"
+
+// settleGroups judges the export's groups by their live positions and, if asked to, moves them back.
+func (s *session) settleGroups(ctx context.Context) (err error) {
+	if s.groups, err = s.restore.Groups(ctx); err != nil {
+		return fmt.Errorf("checking the groups: %w", err)
+	}
+	if !s.execute || !s.resetGroups {
+		return nil
+	}
+	return s.restore.ResetGroups(ctx, s.groups, func() error {
+		_, err := s.writeReceipt()
+		return err
+	})
+}
+
+// groupNames lists the groups for which is returns true.
+func (s *session) groupNames(is func(*restore.Group) bool) (names []string) {
+	for _, g := range s.groups {
+		if is(g) {
+			names = append(names, g.ID)
+		}
+	}
+	return names
+}
+
+// groupsLeft counts the groups that were to be reset and were not.
+func (s *session) groupsLeft() int {
+	if !s.resetGroups {
+		return 0
+	}
+	return len(s.groupNames((*restore.Group).Open))
+}
+
+// executeFlags are those that the command after a dry run needs.
+func (s *session) executeFlags() []string {
+	if !s.resetGroups && slices.ContainsFunc(s.groups, (*restore.Group).AtRisk) {
+		return []string{"--execute", resetFlag}
+	}
+	return []string{"--execute"}
+}
+
+// groupLines says what each group needs or has had, those with something left to do first.
+func (s *session) groupLines() (out []string) {
+	if len(s.groups) == 0 {
+		return nil
+	}
+	out = []string{"", "Groups that read these partitions:"}
+	rank := func(g *restore.Group) int { return slices.Index([]bool{g.Open(), g.Moved, true}, true) }
+	sorted := slices.SortedStableFunc(slices.Values(s.groups), func(a, b *restore.Group) int { return rank(a) - rank(b) })
+	for _, g := range sorted[:min(len(sorted), maxRows)] {
+		name := visible.Clip(g.ID, 120) + words.If(g.Kind == groupreset.Share, " (share group)", "")
+		out = append(out, visible.Wrap(indent, indent+indent, visible.Escape(name+": "+groupState(g)), words.Width())...)
+	}
+	if n := len(sorted) - maxRows; n > 0 {
+		out = append(out, indent+"and "+words.Count(n, "more group", "more groups"))
+	}
+	return append(out, s.groupAdvice()...)
+}
+
+func groupState(g *restore.Group) string {
+	var moves []string
+	for _, m := range g.Moves {
+		moves = append(moves, fmt.Sprintf("%s-%d %sto %d", m.Topic, m.Partition, words.If(m.From < 0, "", fmt.Sprintf("from %d ", m.From)), m.To))
+	}
+	switch {
+	case g.Err != nil:
+		return "not reset; " + g.Err.Error()
+	case g.Moved:
+		return "moved back in " + words.Some(moves, 3)
+	case len(moves) > 0:
+		return words.If(g.Active, "is running, and ", "") + "has to go back in " + words.Some(moves, 3)
+	case g.Earlier > 0:
+		return "was moved back by an earlier run"
+	}
+	return "skips nothing"
+}
+
+func (s *session) groupAdvice() []string {
+	behind := s.groupNames(func(g *restore.Group) bool { return len(g.Moves) > 0 && !g.Moved })
+	active := s.groupNames(func(g *restore.Group) bool { return len(g.Moves) > 0 && g.Active })
+	var advice string
+	switch {
+	case len(behind) > 0 && !s.execute:
+		advice = "Without that, a group may miss records that took the offsets of lost ones. After it, the group gets again what it has read since. "
+	case len(behind) > 0 && !s.resetGroups:
+		advice = "Without that, a group may miss records that took the offsets of lost ones. To move them back, run this command again with " + resetFlag + ". "
+	}
+	if len(active) > 0 {
+		advice += fmt.Sprintf("Stop all consumers of %s first: Kafka does not reset a group that has members. A consumer that was killed remains a member until its session times out.", words.Some(active, maxRows))
+	} else if slices.ContainsFunc(s.groups, func(g *restore.Group) bool { return g.Moved }) {
+		advice += "The consumers of the groups that were moved may be started again."
+	}
+	if advice == "" {
+		return nil
+	}
+	return paragraph("", advice)
+}

@@ -1,0 +1,189 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"kafsck/internal/groupreset"
+	"kafsck/internal/restore/cluster"
+)
+
+// Group is a group of the export, judged by its positions on the live cluster.
+type Group struct {
+	cluster.Group
+	// Active means that it has members, so that it cannot be moved.
+	Active bool
+	// Moves are the resets that it needs, and Moved says that this run has made them.
+	Moves []groupreset.Done
+	Moved bool
+	// Earlier counts the positions that an earlier run has moved.
+	Earlier int
+	// Err says why it could not be judged or moved.
+	Err error
+
+	readers []groupReader
+}
+
+// reader is a group in one partition.
+type groupReader struct {
+	groupreset.Reader
+	partition *Partition
+	place     cluster.Place
+	live      groupreset.Position
+}
+
+// Open reports whether the group may still skip records.
+func (g *Group) Open() bool { return g.Err != nil || len(g.Moves) > 0 && !g.Moved }
+
+// AtRisk reports whether the group needs a reset, or may by the time that the records have been sent.
+func (g *Group) AtRisk() bool {
+	return g.Open() || slices.ContainsFunc(g.readers, func(x groupReader) bool { return x.Risk == groupreset.Open })
+}
+
+// Groups judges the groups that the export lists for the selected partitions. It changes nothing.
+func (r *Restore) Groups(ctx context.Context) ([]*Group, error) {
+	byID := map[cluster.Group]*Group{}
+	var groups []*Group
+	var names []string
+	for p := range r.All() {
+		if p.Lost.Described == nil {
+			continue
+		}
+		for _, x := range p.Lost.Described.Groups {
+			id := cluster.Group{ID: x.ID(), Kind: x.Kind}
+			if byID[id] == nil {
+				byID[id] = &Group{Group: id}
+				groups = append(groups, byID[id])
+			}
+			g := byID[id]
+			if i := slices.IndexFunc(p.resetsMade(), func(d groupreset.Done) bool { return d.Settles(x) }); i < 0 {
+				g.readers, names = append(g.readers, groupReader{Reader: x, partition: p}), append(names, p.Lost.Topic)
+			} else if d := p.resetsMade()[i]; d.Moved {
+				g.Earlier++
+			}
+		}
+	}
+	slices.SortFunc(groups, func(a, b *Group) int { return cmp.Compare(a.ID, b.ID) })
+	if len(names) == 0 {
+		return groups, nil
+	}
+	_, topics, err := r.client.Describe(ctx, slices.Compact(slices.Sorted(slices.Values(names))))
+	if err != nil {
+		return nil, err
+	}
+	active := r.client.ActiveGroups(ctx)
+	for _, g := range groups {
+		g.place(topics)
+		g.Active, g.Err = active[g.ID], r.judge(ctx, g)
+	}
+	return groups, ctx.Err()
+}
+
+// place finds the live partitions. A topic that was deleted or created again has other offsets, and is left out.
+func (g *Group) place(topics map[string]*cluster.Topic) {
+	for i := range g.readers {
+		x := &g.readers[i]
+		x.place = cluster.Place{Topic: topics[x.partition.Lost.Topic], Number: x.partition.Lost.Number}
+	}
+	g.readers = slices.DeleteFunc(g.readers, func(x groupReader) bool {
+		t, exported := x.place.Topic, x.partition.Lost.TopicID
+		return t.Missing() || exported != "" && t.ID() != "" && exported != t.ID()
+	})
+}
+
+// judge reads the group's positions and decides which of them have to move.
+func (r *Restore) judge(ctx context.Context, g *Group) error {
+	g.Moves = nil
+	if len(g.readers) == 0 {
+		return nil
+	}
+	var places []cluster.Place
+	for _, x := range g.readers {
+		if t := x.place.Topic; t.Partitions == nil {
+			return fmt.Errorf("topic %s: %w", t.Name, t.Err)
+		}
+		places = append(places, x.place)
+	}
+	live, err := r.client.Positions(ctx, g.Group, places)
+	if err != nil {
+		return fmt.Errorf("reading its positions: %w", err)
+	}
+	for i := range g.readers {
+		x := &g.readers[i]
+		x.live = live[x.place]
+		to, ok := x.Target(x.live)
+		if !ok {
+			continue
+		}
+		// A position below the log start would leave the group to auto.offset.reset.
+		start, _, err := r.client.Log(x.place.Topic, x.place.Number).Bounds(ctx, false)
+		if err != nil {
+			return &PartitionError{x.partition.Lost.Name(), err}
+		}
+		if to = max(to, start); x.live.Offset < 0 || to <= x.live.Offset {
+			g.Moves = append(g.Moves, x.done(to, true))
+		}
+	}
+	return nil
+}
+
+func (x *groupReader) done(to int64, moved bool) groupreset.Done {
+	return groupreset.Done{Group: x.Group, Kind: x.Kind, Topic: x.partition.Lost.Topic, Partition: x.partition.Lost.Number, From: x.live.Offset, To: to, Moved: moved}
+}
+
+// ResetGroups moves back the groups that need it, as far as they are stopped. After each one it calls save, which
+// must write the receipt: only that keeps a later run from moving the group again once it has read on.
+func (r *Restore) ResetGroups(ctx context.Context, groups []*Group, save func() error) error {
+	for _, g := range groups {
+		if g.Err != nil || g.Active || len(g.readers) == 0 {
+			continue
+		}
+		to := map[cluster.Place]int64{}
+		settled := make([]groupreset.Done, len(g.readers))
+		for i, x := range g.readers {
+			// A stopped group that needs no reset is settled too: it will pass the fork by reading the new records.
+			settled[i] = x.done(x.live.Offset, false)
+			if k := slices.IndexFunc(g.Moves, func(d groupreset.Done) bool { return d.Settles(x.Reader) }); k >= 0 {
+				settled[i], to[x.place] = g.Moves[k], g.Moves[k].To
+			}
+		}
+		if len(to) > 0 {
+			switch err := r.client.Move(ctx, g.Group, to); {
+			case ctx.Err() != nil && err != nil:
+				return ctx.Err()
+			case errors.Is(err, cluster.ErrActive):
+				g.Active = true
+				continue
+			case err != nil:
+				g.Err = fmt.Errorf("moving it: %w", err)
+				continue
+			}
+		}
+		for i, x := range g.readers {
+			x.partition.resets = append(x.partition.resetsMade(), settled[i])
+		}
+		if g.Moved = len(to) > 0; g.Moved {
+			if err := save(); err != nil {
+				return err
+			}
+		}
+	}
+	return save()
+}
+
+// resetsMade returns the resets of this run and of earlier ones.
+func (p *Partition) resetsMade() []groupreset.Done {
+	if earlier := p.run.Earlier; p.resets == nil && earlier != nil && earlier.ClusterID == p.run.ClusterID {
+		p.resets = []groupreset.Done{}
+		// A reset concerns the partition itself, wherever its records were sent.
+		for _, line := range earlier.Partitions {
+			if line.Topic == p.Lost.Topic && line.Number == p.Lost.Number && line.TopicID == p.Lost.TopicID && len(line.Resets) > len(p.resets) {
+				p.resets = slices.Clone(line.Resets)
+			}
+		}
+	}
+	return p.resets
+}
