@@ -20,7 +20,7 @@ TOOLS = {
 }
 COMMAND = re.compile(
     r"(?:Next: |Then: |\s+)(?:[Oo]n (?:broker (?P<broker>\d+)|(?P<each>each node)): +)?"
-    r"(?P<text>(?:kafsck|kafsck-restore|kafka-[a-z-]+\.sh|mkdir|mv|cp) .*)"
+    r"(?P<text>(?:kafsck|kafsck-restore|kafka-[a-z-]+\.sh|mkdir|mv|cp|printf) .*)"
 )
 PROSE = re.compile(r"\w[,.;:)]( |$)")  # a wrapped sentence may begin with the name of a program
 LOG_DIR = re.compile(r"\s*# \S*broker-(?P<broker>\d+)(?P<disk>/d\d)?/? ")
