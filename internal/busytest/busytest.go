@@ -96,9 +96,13 @@ func (j judge) incident(t *testing.T, stage string) {
 			t.Errorf("%s: the cause of the loss at offset %d is %s", l.Partition, *l.From, l.Cause)
 		}
 	}
-	exported := map[record]bool{}
+	exported, uncommitted := map[record]bool{}, map[record]bool{}
 	for _, l := range j.lines(t, "export", "--lost", "--grade", "yes,unknown", stage) {
 		if l.Type != "record" || l.Control {
+			continue
+		}
+		if l.Cause == "commit-marker-lost" {
+			uncommitted[record{l.Partition, l.Offset, ""}] = true
 			continue
 		}
 		r := record{l.Partition, l.Offset, string(l.Value)}
@@ -106,6 +110,14 @@ func (j judge) incident(t *testing.T, stage string) {
 			t.Errorf("%v is exported twice (%t) or was kept (%t)", r, exported[r], j.kept[r])
 		}
 		exported[r] = true
+	}
+	// The export also has the surviving first records of a transaction whose commit marker is lost. With
+	// one transactional producer, they reach up to the lost offsets without a gap.
+	for r := range uncommitted {
+		next := record{r.partition, r.offset + 1, ""}
+		if topicOf(r.partition) != "ledger" || offsets[r] || !uncommitted[next] && !offsets[next] {
+			t.Errorf("%s: offset %d is exported, but its transaction does not reach the lost offsets", r.partition, r.offset)
+		}
 	}
 	if counted != int64(len(exported)) {
 		t.Errorf("loss counts %d data records, export --lost writes %d", counted, len(exported))
