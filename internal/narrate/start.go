@@ -41,7 +41,7 @@ func StartAction(ps *incident.PartitionStart, x broker.Action) string {
 		}
 	case broker.ActDelete:
 		switch {
-		case x.Bytes == 0 && strings.HasSuffix(x.File, ".log.deleted"):
+		case x.Bytes == 0 && x.Effect() == broker.DeletesSetAside:
 			return "deletes " + file + ": it is empty (0 bytes)"
 		default:
 			s = fmt.Sprintf("deletes %s: %s", file, words.Count(x.Bytes, "byte", "bytes"))

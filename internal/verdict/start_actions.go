@@ -3,7 +3,6 @@ package verdict
 import (
 	"path"
 	"slices"
-	"strings"
 
 	"kafsck/broker"
 	"kafsck/incident"
@@ -17,11 +16,16 @@ func ActionMatters(ps *incident.PartitionStart, x broker.Action) bool {
 	case broker.ActMarkDeleted:
 		return ShortensLog(ps, x)
 	case broker.ActDelete:
-		return ShortensLog(ps, x) || slices.ContainsFunc(ps.Gone, func(g incident.GoneRecords) bool { return path.Base(g.File) == x.File })
+		return ShortensLog(ps, x) || holdsGone(ps, x.File)
 	case broker.ActSplit:
 		return true
 	}
 	return false
+}
+
+// holdsGone reports whether a file has records that exist nowhere else after the start.
+func holdsGone(ps *incident.PartitionStart, name string) bool {
+	return slices.ContainsFunc(ps.Gone, func(g incident.GoneRecords) bool { return path.Base(g.File) == name })
 }
 
 // CutsOnlyZeros reports whether all that a start cuts off a log is zeros, and nothing that was committed
@@ -48,21 +52,10 @@ func CutBytes(ps *incident.PartitionStart) int64 {
 
 // ShortensLog reports whether an action takes bytes off the log, and no finished compaction replaces them.
 func ShortensLog(ps *incident.PartitionStart, x broker.Action) bool {
-	switch x.Action {
-	case broker.ActTruncate, broker.ActMarkDeleted, broker.ActDelete:
-		return strings.HasSuffix(x.File, ".log") && x.Bytes > 0 && !ps.CopiedRunning && !(x.Replaced && ps.Compacted)
-	}
-	return false
+	return x.Shortens(ps.Compacted) && !ps.CopiedRunning
 }
 
-// LoadCuts reports whether a load takes bytes of a log away: a cut, or a segment of the log that is
-// deleted with something in it. Files that were set aside before do not count.
+// LoadCuts reports whether a load takes records off a log that is not compacted, such as the metadata log.
 func LoadCuts(sp *broker.StartedPartition) bool {
-	return slices.ContainsFunc(sp.Actions, func(x broker.Action) bool {
-		switch x.Action {
-		case broker.ActTruncate, broker.ActMarkDeleted, broker.ActDelete:
-			return x.Bytes > 0 && strings.HasSuffix(x.File, ".log")
-		}
-		return false
-	})
+	return slices.ContainsFunc(sp.Actions, func(x broker.Action) bool { return x.Shortens(false) })
 }

@@ -2,7 +2,6 @@ package actions
 
 import (
 	"slices"
-	"strings"
 
 	"kafsck/broker"
 	"kafsck/internal/spans"
@@ -26,18 +25,8 @@ func StartCuts(l *broker.Loaded) []StartCut {
 		return nil
 	}
 	var out []StartCut
-	for i := range l.Actions {
-		a := &l.Actions[i]
-		switch a.Action {
-		case broker.ActTruncate:
-		case broker.ActDelete, broker.ActMarkDeleted:
-			if !strings.HasSuffix(a.File, ".log") || a.Replaced {
-				continue
-			}
-		default:
-			continue
-		}
-		if a.Bytes > 0 {
+	for _, a := range l.Actions {
+		if a.Effect() == broker.ShortensLog {
 			out = append(out, StartCut{a.Action, a.File, a.Position, a.Bytes, a.From, a.ToOffset, a.Why})
 		}
 	}

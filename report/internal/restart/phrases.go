@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
 	"kafsck/internal/words"
@@ -13,36 +12,22 @@ import (
 
 // summed is the rest of a directory's actions in a few words.
 func summed(ps *incident.PartitionStart) string {
-	var recovered []string // a segment may be read twice
-	indexes, replaced := 0, 0
-	for _, x := range ps.Actions {
-		switch x.Action {
-		case broker.ActRecover:
-			if !slices.Contains(recovered, x.File) {
-				recovered = append(recovered, x.File)
-			}
-		case broker.ActDelete:
-			if x.Replaced && ps.Compacted && strings.HasSuffix(x.File, ".log") {
-				replaced++
-			}
-		case broker.ActRebuildIndex, broker.ActRebuildTxnIndex:
-			indexes++
-		}
-	}
+	var work verdict.StartWork
+	work.Add(ps)
 	var parts []string
-	if replaced > 0 {
-		parts = append(parts, "a finished compaction (.swap) takes the place of "+words.Count(replaced, "segment", "segments"))
+	if work.Replaced > 0 {
+		parts = append(parts, "a finished compaction (.swap) takes the place of "+words.Count(work.Replaced, "segment", "segments"))
 	}
 	if verdict.CutsOnlyZeros(ps) {
 		parts = append(parts, zerosProse(&ps.Cut))
 	}
-	if len(recovered) > 0 {
-		parts = append(parts, fmt.Sprintf("%s read and reindexed", words.Count(len(recovered), "segment is", "segments are")))
+	if work.Recovered > 0 {
+		parts = append(parts, fmt.Sprintf("%s read and reindexed", words.Count(work.Recovered, "segment is", "segments are")))
 	}
-	if indexes > 0 {
-		parts = append(parts, words.Count(indexes, "missing index is built", "missing indexes are built"))
+	if work.Indexes > 0 {
+		parts = append(parts, words.Count(work.Indexes, "missing index is built", "missing indexes are built"))
 	}
-	if n := unfilled(ps); n > 0 {
+	if n := work.Unfilled; n > 0 {
 		parts = append(parts, words.Count(n, "missing .timeindex is made and stays empty", "missing .timeindex files are made and stay empty"))
 	}
 	if ps.EpochFileRewritten {
@@ -51,35 +36,17 @@ func summed(ps *incident.PartitionStart) string {
 	return strings.Join(parts, ", ")
 }
 
-// unfilled counts the time indexes that a start makes and leaves empty: those of segments that it does not
-// read.
-func unfilled(ps *incident.PartitionStart) int {
-	read := map[string]bool{}
-	for _, x := range ps.Actions {
-		if x.Action == broker.ActRecover {
-			read[strings.TrimSuffix(x.File, ".log")] = true
-		}
-	}
-	n := 0
-	for _, x := range ps.Actions {
-		if x.Action == broker.ActCreateTimeIndex && !read[strings.TrimSuffix(x.File, ".timeindex")] {
-			n++
-		}
-	}
-	return n
-}
-
 // savedProse is what a file to save holds.
-func savedProse(f *savedFile) string {
+func savedProse(f *verdict.DoomedFile) string {
 	var parts []string
-	for _, g := range f.gone {
+	for _, g := range f.Records {
 		parts = append(parts, words.Offsets(g.From, g.To))
 	}
 	if len(parts) > 4 {
 		parts = append(parts[:3], fmt.Sprintf("%d more ranges", len(parts)-3))
 	}
 	grade := ""
-	if slices.ContainsFunc(f.gone, func(g incident.GoneRecords) bool { return g.Committed == "yes" }) {
+	if slices.ContainsFunc(f.Records, func(g incident.GoneRecords) bool { return g.Committed == "yes" }) {
 		grade = ", committed"
 	}
 	return words.List(parts) + grade
@@ -107,22 +74,21 @@ func cutProse(c *incident.CutTotals) string {
 }
 
 // watermarkShort is narrate.BelowWatermark in few words, for a verdict.
-func watermarkShort(ps *incident.PartitionStart) string {
-	s := ps.BelowWatermark
-	return words.Offsets(s.From, s.To) + words.If(s.To == s.From+1, " was", " were") + " committed (" + words.Comma(s.To-s.From) + " in all)"
+func watermarkShort(s verdict.PartitionSpan) string {
+	return s.Partition + ": " + words.Offsets(s.From, s.To) + words.If(s.To == s.From+1, " was", " were") + " committed (" + words.Comma(s.To-s.From) + " in all)"
+}
+
+// things names what is to be copied: files, or whole -delete directories.
+func things(list []verdict.DoomedFile) (one, many string) {
+	for _, f := range list {
+		if !f.Directory {
+			return "file", "files"
+		}
+	}
+	return "directory", "directories"
 }
 
 // counting are the records that may have been committed.
 func counting(list []incident.GoneRecords) []incident.GoneRecords {
 	return slices.DeleteFunc(slices.Clone(list), func(g incident.GoneRecords) bool { return !g.Counts() })
-}
-
-// things names what is to be copied: files, or whole -delete directories.
-func things(list []savedFile) (one, many string) {
-	for _, f := range list {
-		if !strings.HasSuffix(f.shown, "-delete") {
-			return "file", "files"
-		}
-	}
-	return "directory", "directories"
 }

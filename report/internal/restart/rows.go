@@ -58,6 +58,9 @@ func (t *Starts) rowName(x *incident.Partition, ps *incident.PartitionStart) str
 // row is a partition directory; tells is false when nothing of value changes.
 func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row partitionRow, tells bool) {
 	name := t.rowName(x, ps)
+	if ps.Loaded == nil {
+		return partitionRow{rank: rankUnread, cells: []string{name, "not read", "?", "?", "?", "?"}, notes: []string{"not read: " + visible.Escape(fmt.Sprint(ps.Err))}}, true
+	}
 	row = partitionRow{rank: rankRest, cells: []string{name, string(ps.Loaded.Outcome), "-", "-", "-", "-"}}
 	note := func(format string, args ...any) { row.notes = append(row.notes, fmt.Sprintf(format, args...)) }
 	worse := func(rank int) { row.rank, tells = min(row.rank, rank), true }

@@ -33,8 +33,32 @@ type Starts struct {
 	tally  verdict.StartTally
 	topics map[string]*startTopic
 	parts  map[*incident.BrokerStart][]partitionRow
-	totals map[*incident.BrokerStart]*startTotals
+	totals map[*incident.BrokerStart]*verdict.NodeStart
 	unled  []string // partitions
+}
+
+// Add takes in the directories of one partition.
+func (t *Starts) Add(x *incident.Partition) {
+	if t.parts == nil {
+		t.parts = map[*incident.BrokerStart][]partitionRow{}
+	}
+	t.tallyPartition(x)
+	for _, ps := range x.Starts {
+		t.total(ps.Start).Add(x, ps, page.PartitionLabel(t.Paths, x))
+		if row, tells := t.row(x, ps); tells || ps.Hidden.From < ps.Hidden.To || t.All {
+			t.parts[ps.Start] = append(t.parts[ps.Start], row)
+		}
+	}
+}
+
+func (t *Starts) total(b *incident.BrokerStart) *verdict.NodeStart {
+	if t.totals == nil {
+		t.totals = map[*incident.BrokerStart]*verdict.NodeStart{}
+	}
+	if t.totals[b] == nil {
+		t.totals[b] = &verdict.NodeStart{}
+	}
+	return t.totals[b]
 }
 
 // Print writes a verdict for each broker, what to copy first, a table of what changes, and the next
@@ -103,29 +127,29 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 		out = append(out, t.dir(b, d)...)
 	}
 	var work []string
-	if sum.recovered > 0 {
-		work = append(work, fmt.Sprintf("recovers %s", words.Count(sum.recovered, "segment", "segments")))
+	if sum.Recovered > 0 {
+		work = append(work, fmt.Sprintf("recovers %s", words.Count(sum.Recovered, "segment", "segments")))
 	}
-	if sum.scan > 0 {
-		work = append(work, "reads "+words.Count(sum.scan, "byte of .log files", "bytes of .log files"))
+	if sum.ScanBytes > 0 {
+		work = append(work, "reads "+words.Count(sum.ScanBytes, "byte of .log files", "bytes of .log files"))
 	}
-	if sum.indexes > 0 {
-		work = append(work, "rebuilds "+words.Count(sum.indexes, "index", "indexes"))
+	if sum.Indexes > 0 {
+		work = append(work, "rebuilds "+words.Count(sum.Indexes, "index", "indexes"))
 	}
-	if sum.unfilled > 0 {
-		work = append(work, "makes "+words.Count(sum.unfilled, "missing .timeindex, which stays empty", "missing .timeindex files, which stay empty"))
+	if sum.Unfilled > 0 {
+		work = append(work, "makes "+words.Count(sum.Unfilled, "missing .timeindex, which stays empty", "missing .timeindex files, which stay empty"))
 	}
-	if sum.harmless.Zeros > 0 {
-		work = append(work, fmt.Sprintf("cuts %s of zeros off %s", words.Count(sum.harmless.Zeros, "byte", "bytes"), words.Count(sum.harmless.Logs, "log", "logs")))
+	if sum.Zeros.Zeros > 0 {
+		work = append(work, fmt.Sprintf("cuts %s of zeros off %s", words.Count(sum.Zeros.Zeros, "byte", "bytes"), words.Count(sum.Zeros.Logs, "log", "logs")))
 	}
-	if sum.replaced > 0 {
-		work = append(work, fmt.Sprintf("puts a finished compaction (.swap) in the place of %s", words.Count(sum.replaced, "segment", "segments")))
+	if sum.Replaced > 0 {
+		work = append(work, fmt.Sprintf("puts a finished compaction (.swap) in the place of %s", words.Count(sum.Replaced, "segment", "segments")))
 	}
-	if sum.expiredFiles > 0 {
-		work = append(work, fmt.Sprintf("deletes %s of %s whose records have expired, were cleaned away, or are also in a live log", words.Count(sum.expiredFiles, ".deleted segment", ".deleted segments"), words.Count(sum.expiredBytes, "byte", "bytes")))
+	if sum.Expired > 0 {
+		work = append(work, fmt.Sprintf("deletes %s of %s whose records have expired, were cleaned away, or are also in a live log", words.Count(sum.Expired, ".deleted segment", ".deleted segments"), words.Count(sum.ExpiredBytes, "byte", "bytes")))
 	}
-	if sum.empty > 0 {
-		work = append(work, "deletes "+words.Count(sum.empty, ".deleted segment", ".deleted segments")+" of 0 bytes")
+	if sum.Empty > 0 {
+		work = append(work, "deletes "+words.Count(sum.Empty, ".deleted segment", ".deleted segments")+" of 0 bytes")
 	}
 	if len(work) > 0 {
 		label := "the start"
@@ -138,8 +162,8 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 	if rows := t.parts[b]; len(rows) > 0 {
 		out = append(append(out, ""), t.table(rows)...)
 	}
-	if sum.quiet > 0 {
-		out = append(out, fmt.Sprintf("  No records are at risk in %s (each with --all).", words.Count(sum.quiet, "partition directory", "partition directories")))
+	if quiet := sum.Dirs - len(t.parts[b]); quiet > 0 {
+		out = append(out, fmt.Sprintf("  No records are at risk in %s (each with --all).", words.Count(quiet, "partition directory", "partition directories")))
 	}
 	return out
 }
@@ -174,7 +198,7 @@ func (t *Starts) dir(b *incident.BrokerStart, d *broker.StartedDir) []string {
 func (t *Starts) limits() []string {
 	var out []string
 	if slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool {
-		return !b.Asked && !b.MetadataAbsent && !b.ZooKeeper && !b.Version.Before(3, 7) && t.total(b).dirs > 0
+		return !b.Asked && !b.MetadataAbsent && !b.ZooKeeper && !b.Version.Before(3, 7) && t.total(b).Dirs > 0
 	}) {
 		out = append(out, page.Wrap("", "Without cluster metadata kafsck cannot determine which directories are no longer assigned to a broker: a start renames those to -stray as well.")...)
 	}

@@ -125,15 +125,15 @@ func (t *Starts) next() (out []string) {
 	partitions := 0
 	for _, b := range t.Brokers {
 		sum := t.total(b)
-		partitions += sum.dirs
+		partitions += sum.Dirs
 		if len(b.Dirs) > 0 && b.Dirs[0].LogDir.Archived() {
 			continue // in an archive, which no start changes
 		}
-		for _, f := range sum.save {
-			files = append(files, t.Paths.Typed(f.shown))
+		for _, f := range sum.Save.Files {
+			files = append(files, t.Paths.Typed(f.Path))
 		}
 		for _, d := range b.Dirs {
-			if len(sum.save) > 0 {
+			if len(sum.Save.Files) > 0 {
 				dirs = append(dirs, t.Paths.Typed(d.LogDir.Path))
 			}
 		}

@@ -101,46 +101,46 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok safeStart) {
 		after = "once that is fixed, starting " + who
 	}
 	t.keep(sum, who, b.Outcome == broker.BrokerAborts, say)
-	if len(sum.save) > 0 && sum.lost > 0 {
-		kind := words.If(sum.lost == 1, "lost record", "lost records")
-		if !sum.lostCounted {
-			kind = words.Plural(sum.lost, "record", "records") + " that no other live copy among these inputs holds"
+	if len(sum.Save.Files) > 0 && sum.Save.Records > 0 {
+		kind := words.If(sum.Save.Records == 1, "lost record", "lost records")
+		if !sum.SaveIsLost {
+			kind = words.Plural(sum.Save.Records, "record", "records") + " that no other live copy among these inputs holds"
 		}
-		say("COPY   ", "%s %s %s %s: copy %s first, on the broker's own disk if these inputs are copies", after, actsOn(sum.save), words.Comma(sum.lost), kind, words.Plural(len(sum.save), "it", "these"))
-		out = append(out, savedLines(sum.save)...)
+		say("COPY   ", "%s %s %s %s: copy %s first, on the broker's own disk if these inputs are copies", after, actsOn(sum.Save.Files), words.Comma(sum.Save.Records), kind, words.Plural(len(sum.Save.Files), "it", "these"))
+		out = append(out, savedLines(sum.Save.Files)...)
 	}
-	if n := len(sum.onPurpose); n > 0 {
-		say("DELETES ", "%s deletes %s, with %s: copy what was deleted by mistake first", after, words.Count(n, "directory of a deleted topic", "directories of deleted topics"), words.Count(sum.purpose, "record", "records"))
-		out = append(out, savedLines(sum.onPurpose)...)
+	if n := len(sum.DeletedTopics.Files); n > 0 {
+		say("DELETES ", "%s deletes %s, with %s: copy what was deleted by mistake first", after, words.Count(n, "directory of a deleted topic", "directories of deleted topics"), words.Count(sum.DeletedTopics.Records, "record", "records"))
+		out = append(out, savedLines(sum.DeletedTopics.Files)...)
 	}
-	if sum.cut.Logs > 0 {
-		say("CUTS   ", "%s cuts %s: %s (%s)", after, words.Count(sum.cut.Logs, "log", "logs"), cutProse(&sum.cut), sum.cutAt+words.If(sum.cut.Logs > 1, ", …", ""))
-		for i, m := range sum.missing {
+	if sum.Cut.Logs > 0 {
+		say("CUTS   ", "%s cuts %s: %s (%s)", after, words.Count(sum.Cut.Logs, "log", "logs"), cutProse(&sum.Cut), firstCut(sum.FirstCut)+words.If(sum.Cut.Logs > 1, ", …", ""))
+		for i, m := range sum.Missing {
 			if i == maxStartActions {
-				say("       ", "… and %d more partitions", len(sum.missing)-i)
+				say("       ", "… and %d more partitions", len(sum.Missing)-i)
 				break
 			}
-			say("       ", "%s", m)
+			say("       ", "%s", watermarkShort(m))
 		}
 	}
-	for i, h := range sum.hidden {
+	for i, h := range sum.Hidden {
 		if i == maxStartActions {
-			say("HIDES  ", "… and records of %d more partitions", len(sum.hidden)-i)
+			say("HIDES  ", "… and records of %d more partitions", len(sum.Hidden)-i)
 			break
 		}
-		say("HIDES  ", "%s: %s. Have it repaired first: kafsck repair plan", after, h)
+		say("HIDES  ", "%s: %s ends at offset %d then, and nobody reads its offsets %d–%d any more: they stay in its files, and new records take their offsets. Have it repaired first: kafsck repair plan", after, h.Partition, h.From, h.From, h.To-1)
 	}
-	if n := len(sum.undated); n > 0 {
-		say(verdict.StartExpires.Word()+" ", "%s, %s (%s): %s", who, words.Count(n, "segment", "segments"), visible.Escape(sum.undated[0])+words.If(n > 1, ", …", ""), verdict.StartExpires.Meaning())
+	if n := len(sum.Undated); n > 0 {
+		say(verdict.StartExpires.Word()+" ", "%s, %s (%s): %s", who, words.Count(n, "segment", "segments"), visible.Escape(sum.Undated[0])+words.If(n > 1, ", …", ""), verdict.StartExpires.Meaning())
 	}
-	if sum.stray > 0 {
-		say("STRAY  ", "%s takes %s out of service (renamed to -stray)", after, words.Count(sum.stray, "partition directory", "partition directories"))
+	if sum.Strays > 0 {
+		say("STRAY  ", "%s takes %s out of service (renamed to -stray)", after, words.Count(sum.Strays, "partition directory", "partition directories"))
 	}
 	if m := metadataTakes(b); m != nil {
 		say("CUTS   ", "%s cuts its metadata log %s", after, visible.Escape(m.Partition.Dir))
 	}
-	if sum.unreadable > 0 {
-		say("NOT READ ", "%s of %s: nothing is known of these", words.Count(sum.unreadable, "partition directory", "partition directories"), who)
+	if sum.Unreadable > 0 {
+		say("NOT READ ", "%s of %s: nothing is known of these", words.Count(sum.Unreadable, "partition directory", "partition directories"), who)
 	}
 	if failed := t.failedReads(b); len(failed) > 0 {
 		more := ""
@@ -153,14 +153,14 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok safeStart) {
 		return out, ok
 	}
 	switch {
-	case sum.uncommitted > 0:
-		say("COPY   ", "%s deletes %s never committed; acks=1 producers may have been told otherwise", after, words.Count(sum.uncommitted, "record that was", "records that were"))
+	case sum.Uncommitted > 0:
+		say("COPY   ", "%s deletes %s never committed; acks=1 producers may have been told otherwise", after, words.Count(sum.Uncommitted, "record that was", "records that were"))
 		return out, ok
-	case sum.harmless.Logs > 0:
-		ok.prose = zerosProse(&sum.harmless)
-	case sum.expiredFiles > 0 || sum.replaced > 0:
+	case sum.Zeros.Logs > 0:
+		ok.prose = zerosProse(&sum.Zeros)
+	case sum.Expired > 0 || sum.Replaced > 0:
 		ok.prose = "nothing is cut, and what it deletes has expired, was cleaned away, or is also in a live log"
-	case sum.empty > 0:
+	case sum.Empty > 0:
 		ok.prose = "nothing is cut, and what it deletes is empty"
 	default:
 		ok.prose = "nothing is deleted or cut"
@@ -171,7 +171,7 @@ func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok safeStart) {
 	case slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.LogDir.Bare }):
 		ok.bare = true
 		ok.prose += "; no broker starts on it without a meta.properties, see below"
-	case sum.leaderAway > 0 || sum.replicated > 0 && t.alone(b):
+	case sum.LeaderAway > 0 || sum.Replicated > 0 && t.alone(b):
 		ok.prose += "; add the leader's disk to see what it truncates as a follower"
 	}
 	return nil, ok
@@ -203,12 +203,15 @@ func (t *Starts) alone(b *incident.BrokerStart) bool {
 }
 
 // keep warns of a broker that throws lost records away as soon as it follows.
-func (t *Starts) keep(sum *startTotals, who string, aborts bool, say func(word, format string, args ...any)) {
-	k := &sum.keep
-	if k.partitions == 0 {
+func (t *Starts) keep(sum *verdict.NodeStart, who string, aborts bool, say func(word, format string, args ...any)) {
+	k := &sum.Follower
+	if len(k.Partitions) == 0 {
 		return
 	}
-	where := k.where
+	var where []string
+	for i, name := range k.Partitions {
+		where = append(where, name+": "+narrate.GoneRanges(k.Records[i]))
+	}
 	if len(where) > 4 {
 		where = append(slices.Clone(where[:3]), fmt.Sprintf("and %d partitions more", len(where)-3))
 	}
@@ -216,23 +219,31 @@ func (t *Starts) keep(sum *startTotals, who string, aborts bool, say func(word, 
 	switch {
 	case aborts:
 		begins = "it does not start now, but once it does,"
-	case sum.cut.Logs > 0 || len(sum.save) > 0 || len(sum.onPurpose) > 0:
+	case sum.Cut.Logs > 0 || len(sum.Save.Files) > 0 || len(sum.DeletedTopics.Files) > 0:
 		begins = "after its start,"
 	}
 	maybe := "then truncates"
-	if k.guess {
+	if k.Guess {
 		maybe = "(a guess) it may then truncate"
 	} else {
 		maybe = "it " + maybe
 	}
-	say("KEEP STOPPED  ", "%s: %s as follower of %s %s %s (%s)", who, begins, page.Brokers(k.leaders), maybe, k.lost.Phrase(), strings.Join(where, "; "))
+	say("KEEP STOPPED  ", "%s: %s as follower of %s %s %s (%s)", who, begins, page.Brokers(k.Leaders), maybe, k.Lost.Phrase(), strings.Join(where, "; "))
+}
+
+// firstCut names the partition of a cut, and its offsets if they are known.
+func firstCut(s verdict.PartitionSpan) string {
+	if s.From >= s.To {
+		return s.Partition
+	}
+	return s.Partition + ", " + words.Offsets(s.From, s.To)
 }
 
 // actsOn says what a start does to the files that hold something.
-func actsOn(save []savedFile) string {
+func actsOn(save []verdict.DoomedFile) string {
 	deletes := 0
 	for _, f := range save {
-		if f.deletes {
+		if f.Deleted {
 			deletes++
 		}
 	}
@@ -247,13 +258,13 @@ func actsOn(save []savedFile) string {
 }
 
 // savedLines lists files with what they hold.
-func savedLines(save []savedFile) []string {
+func savedLines(save []verdict.DoomedFile) []string {
 	var out []string
 	for i, f := range save {
 		if i == maxStartActions {
 			return append(out, fmt.Sprintf("         … and %d more", len(save)-i))
 		}
-		out = append(out, "         "+visible.Escape(f.shown)+"  "+savedProse(&f))
+		out = append(out, "         "+visible.Escape(f.Path)+"  "+savedProse(&f))
 	}
 	return out
 }

@@ -1,8 +1,6 @@
 package analysis
 
 import (
-	"strings"
-
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/narrate"
@@ -108,21 +106,12 @@ func bytesRemoved(p *broker.StartedPartition) (n int64) {
 	if p.Loaded == nil {
 		return 0
 	}
-	for i := range p.Actions {
-		if removesLogBytes(&p.Actions[i]) {
-			n += p.Actions[i].Bytes
+	for _, a := range p.Actions {
+		if a.Effect() != broker.KeepsRecords {
+			n += a.Bytes
 		}
 	}
 	return n
-}
-
-// removesLogBytes reports whether an action takes bytes off a log.
-func removesLogBytes(a *broker.Action) bool {
-	switch a.Action {
-	case broker.ActTruncate, broker.ActDelete, broker.ActMarkDeleted:
-		return a.Bytes > 0 && (strings.HasSuffix(a.File, ".log") || strings.HasSuffix(a.File, ".log.deleted"))
-	}
-	return false
 }
 
 func startRows(w *state.Session, list []startRow) *ui.Rows {
