@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"kafsck/finding"
 	"kafsck/internal/words"
@@ -35,6 +34,7 @@ type rule struct {
 type view struct {
 	log     *replica.Log
 	s       Subject
+	load    Loader
 	overlap map[int]bool // segments whose first batch lies below the end of the one before
 	torn    bool         // the log ends in a torn batch or in zeros
 	lacks   string       // why this copy once held more than it does, "" otherwise
@@ -208,8 +208,12 @@ var summaries = map[finding.Code]func(int) string{
 }
 
 // Log judges the anomalies of one log. Facts of one cause are one finding.
-func Log(l *replica.Log, s Subject) []finding.Finding {
+func Log(l *replica.Log, s Subject) []finding.Finding { return LogWith(l, s, latestLoader(l)) }
+
+// LogWith is Log for a caller that predicts the next start itself. load may be called many times.
+func LogWith(l *replica.Log, s Subject, load Loader) []finding.Finding {
 	v := newView(l, s)
+	v.load = load
 	var out []finding.Finding
 	lists := [][]rule{rules, headerRules, producerRules, recordRules}
 	if l.State == replica.Live || l.State == replica.Future {
@@ -373,10 +377,9 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 	at.Position, at.Length, at.From, at.To, at.Epoch = first.Position, first.Length, first.From, first.To, first.Epoch
 	f := raise(d.code, d.severity, at, summary(n))
 	f.Count = n
-	// What the next start meets is the first to know; then one that could be explained is the
-	// better example.
-	cut := v.cutBy()
-	slices.SortStableFunc(list, func(a, b replica.Anomaly) int { return v.weight(b, cut) - v.weight(a, cut) })
+	ranked := n > 1 && d.severity > note && Has(d.code, DamagedBytes|Tail)
+	isCut := func(a replica.Anomaly) bool { return ranked && v.isCutAt(a) }
+	slices.SortStableFunc(list, func(a, b replica.Anomaly) int { return weight(b, isCut(b)) - weight(a, isCut(a)) })
 	for i, a := range list {
 		if d.code == finding.ZeroTail && a.Kind == replica.ZeroHole {
 			a.From, a.To = -1, -1 // no offset is missing there
@@ -392,8 +395,8 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 		if i >= maxPlaces {
 			continue
 		}
-		if d.severity > note && n > 1 && cut != nil && samePlace(&a, cut) {
-			a.Detail = strings.TrimPrefix(a.Detail+"; the next start reads this segment and cuts the log here", "; ")
+		if isCut(a) {
+			a.Detail += words.If(a.Detail == "", "", "; ") + "the next start reads this segment and cuts the log here"
 		}
 		if d.code == finding.ZeroTail && a.Kind == replica.BadChecksum {
 			a.Detail, a.Want, a.Got = "the zeros begin inside this batch", "", ""
@@ -408,73 +411,16 @@ func (v *view) finding(r rule, d verdict, n int, list []replica.Anomaly) finding
 	return f
 }
 
-// tornBehindMarker: with a clean shutdown marker LogSegment.readNextOffset looks for the
-// log end from the last index entry on, and takes the base offset of the segment where
-// that entry points at the torn batch. Fewer bytes than a header, offset to magic, are no
-// batch that was ever indexed.
-func (v *view) tornBehindMarker(a replica.Anomaly) (x startAdvice) {
-	const header = 17
-	if a.Length <= header {
-		x.kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay. The log end is right (%d) and no record is lost, but new batches are written after these bytes, where readers fail.", v.log.LogEndOffset)
-	} else {
-		base := v.log.Segments[a.Segment].BaseOffset
-		x.kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay, and the log end may fall to %d, the base offset of the segment (if the last entry of its .index points at the torn batch): newer epochs are then cut from leader-epoch-checkpoint, intact records from %d on become invisible, and new ones take their offsets. Otherwise new batches are written after the torn bytes, where readers fail.", base, base)
-	}
-	x.next = "kafsck repair plan cuts these bytes off; a start with the marker does not."
-	x.byHand = "A start with the marker does not cut these bytes off: see kafsck predict start first."
-	if v.lacks != "" {
-		x.add("Records below the high watermark are gone from this copy: a replica that holds them must lead, not this one (kafsck diff).")
-	}
-	return x
-}
-
-// weight sorts examples: the place at which the next start cuts the log is worth more than one that
-// could be explained.
-func (v *view) weight(a replica.Anomaly, cut *replica.Anomaly) int {
+// weight orders the examples of a finding: first the place at which the next start cuts the log, then
+// those that could be explained.
+func weight(a replica.Anomaly, cut bool) int {
 	switch {
-	case cut != nil && samePlace(&a, cut):
+	case cut:
 		return 2
 	case a.Detail != "":
 		return 1
 	}
 	return 0
-}
-
-func samePlace(a, b *replica.Anomaly) bool {
-	return a.Kind == b.Kind && a.Segment == b.Segment && a.Position == b.Position
-}
-
-// cutBy is the damage at which the next start cuts the log, nil without any: without a clean shutdown
-// marker it reads each segment from the recovery point on and stops at the first batch that is not
-// whole (LogLoader.recoverLog, LogSegment.recover). Where offsets go backwards it may stop elsewhere.
-func (v *view) cutBy() *replica.Anomaly {
-	dir := v.log.Partition
-	if v.log.State != replica.Live || dir == nil || dir.LogDir == nil || v.log.Swapped {
-		return nil
-	}
-	if d := dir.LogDir; d.CleanShutdown || d.Bare || d.Partial || d.Incomplete {
-		return nil
-	}
-	for _, kind := range []replica.AnomalyKind{UnknownMagic, replica.BaseOutOfLine, replica.Backwards, replica.BelowSegment} {
-		if v.log.Anomalies.Counts[kind] > 0 {
-			return nil
-		}
-	}
-	var first *replica.Anomaly
-	point, _ := dir.LogDir.RecoveryPoints.Line(dir)
-	for i := range v.log.Anomalies.Kept {
-		a := &v.log.Anomalies.Kept[i]
-		switch a.Kind {
-		case replica.BadChecksum, replica.JunkBytes, replica.ZeroHole:
-		default:
-			continue
-		}
-		read := v.last(a.Segment) || v.log.Segments[a.Segment+1].BaseOffset > point
-		if read && (first == nil || a.Segment < first.Segment || a.Segment == first.Segment && a.Position < first.Position) {
-			first = a
-		}
-	}
-	return first
 }
 
 // file is the file that an anomaly is about.

@@ -1,47 +1,14 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 
+	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/internal/words"
 	"kafsck/replica"
 )
-
-// reading is what the next start does with a segment of a log before anybody reads it.
-type reading uint8
-
-// LogLoader.load: every segment without its .index is recovered alone (loadSegmentFiles); without a clean
-// shutdown marker each one that reaches above the recovery point is, and the log ends at the first batch
-// that is not whole (recoverLog); all others are taken as they are.
-const (
-	readUnknown   reading = iota // the copy does not tell
-	readNever                    // the clean shutdown marker is there
-	readBelow                    // no marker, and the segment lies below the recovery point
-	readAlone                    // its .index is missing: it is cut, and the later segments stay
-	readRecovered                // it is cut, and every later segment is deleted
-)
-
-func (v *view) reading(segment int) reading {
-	dir := v.log.Partition
-	if v.log.State != replica.Live && v.log.State != replica.Future || dir == nil || dir.LogDir == nil || v.log.Swapped {
-		return readUnknown
-	}
-	d := dir.LogDir
-	if d.Bare || d.Partial || d.Incomplete || onlyLogs(dir) {
-		return readUnknown
-	}
-	point, _ := d.RecoveryPoints.Line(dir)
-	switch {
-	case v.log.Segments[segment].Index == nil:
-		return readAlone
-	case d.CleanShutdown:
-		return readNever
-	case v.last(segment) || v.log.Segments[segment+1].BaseOffset > point:
-		return readRecovered
-	}
-	return readBelow
-}
 
 // later counts the segments behind one that hold anything.
 func (v *view) later(segment int) int {
@@ -56,7 +23,11 @@ func (v *view) later(segment int) int {
 
 // cutsOff reports whether the next start deletes good segments behind the zeros at the end of a sealed one.
 func (v *view) cutsOff(a replica.Anomaly) bool {
-	return v.reading(a.Segment) == readRecovered && v.later(a.Segment) > 0
+	if v.later(a.Segment) == 0 {
+		return false
+	}
+	r := v.reading(a.Segment)
+	return r == readRecovered || r == readDropped
 }
 
 // startAdvice is what the next start does with a tail, and the finding's Next and ByHand for that case.
@@ -81,11 +52,17 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 	if a.From >= 0 {
 		at = a.From
 	}
+	if cut, ok := v.startAction(a.Segment, broker.ActTruncate); ok && cut.From < cut.ToOffset {
+		at = min(at, cut.From) // damage before the zeros
+	}
 	drops := fmt.Sprintf("cut the log at offset %d and delete the %s after it, with %s", at, words.Count(n, "segment", "segments"), span(behind, v.log.LogEndOffset))
 	const cuts = "kafsck repair plan cuts the zeros off and keeps what follows"
 	switch v.reading(a.Segment) {
-	case readRecovered:
+	case readRecovered, readDropped:
 		x.kafka = fmt.Sprintf("The next start reads this segment (no clean shutdown marker, recovery point below %d). It will %s.", behind, drops)
+		if v.reading(a.Segment) == readDropped {
+			x.kafka = "The next start deletes this segment and the later ones, because of an earlier fault in the log."
+		}
 		x.next = "Do not start this broker as it is: " + cuts + "; kafsck predict start shows what a start deletes."
 		x.byHand = "Do not start this broker as it is: kafsck predict start shows what a start deletes."
 	case readNever:
@@ -97,7 +74,8 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 		x.next = "Do not lower or delete the recovery point before they are gone: " + cuts + "."
 		x.byHand = "Do not lower or delete the recovery point before the zeros are gone."
 	case readAlone:
-		x.kafka = "The .index of this segment is missing, so the next start reads only this one: it cuts the zeros off and keeps what follows."
+		x.kafka = words.If(v.log.Segments[a.Segment].Index == nil, "The .index of this segment is missing", "Kafka refuses the .txnindex of this segment") +
+			", so the next start reads only this one: it cuts the zeros off and keeps what follows."
 		x.next = "Nothing for these zeros: the start cuts them off. kafsck repair plan does it beforehand."
 		x.byHand = "Nothing for these zeros: the start cuts them off."
 	}
@@ -108,8 +86,11 @@ func (v *view) zeroTailFate(a replica.Anomaly) (x startAdvice) {
 func (v *view) zerosAtEnd(a replica.Anomaly) (x startAdvice) {
 	switch v.reading(a.Segment) {
 	case readNever:
-		if !v.last(a.Segment) {
-			return x // an empty segment follows: what a start makes of it was not seen
+		if l := v.loaded(); l.Outcome != broker.BrokerAborts || l.File != v.log.Segments[a.Segment].Log.Name {
+			if v.last(a.Segment) {
+				return v.tornWithMarker() // too few zeros for a batch header
+			}
+			return x
 		}
 		x.kafka = "With the clean shutdown marker the start aborts (CorruptRecordException): it looks for the log end in these bytes."
 		x.next = "kafsck repair plan cuts the zeros off; until then the broker cannot start with the marker."
@@ -118,11 +99,36 @@ func (v *view) zerosAtEnd(a replica.Anomaly) (x startAdvice) {
 		x.kafka = "The next start cuts the zeros off."
 		x.next = "Nothing for the zeros: the start cuts them off, and so does kafsck repair plan."
 		x.byHand = "Nothing for the zeros: the start cuts them off."
+	case readDropped:
+		x.kafka = "The next start deletes this segment, because of an earlier fault in the log."
+		x.byHand = "See the other findings of this log before the broker starts; kafsck predict start shows what a start deletes."
+		x.next = x.byHand
 	default:
 		return x
 	}
 	if v.lacks != "" {
 		x.add("But records of this copy are gone with them: a replica that holds them must lead, not this one (kafsck diff).")
+	}
+	return x
+}
+
+// tornWithMarker says what a clean start makes of a torn batch. Kafka looks for the log end from the last
+// index entry on, and takes the base offset of the segment if that entry points at the torn batch.
+func (v *view) tornWithMarker() (x startAdvice) {
+	switch l := v.loaded(); {
+	case l == nil || l.Outcome != broker.OK:
+		return x
+	case v.reading(len(v.log.Segments)-1) != readNever:
+		return startAdvice{kafka: "The next start rebuilds an index of this segment, and so cuts these bytes off in spite of the clean shutdown marker."}
+	case l.LogEndOffset < v.log.LogEndOffset:
+		x.kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay, and the log end falls to %d, because the last entry of the .index points at the torn batch: newer epochs are cut from leader-epoch-checkpoint, intact records from %[1]d on become invisible, and new ones take their offsets.", l.LogEndOffset)
+	default:
+		x.kafka = fmt.Sprintf("With the clean shutdown marker the bytes stay. The log end is right (%d) and no intact record is lost, but new batches are written after these bytes, where readers fail.", l.LogEndOffset)
+	}
+	x.next = "kafsck repair plan cuts these bytes off; a start with the marker does not."
+	x.byHand = "A start with the marker does not cut these bytes off: see kafsck predict start first."
+	if v.lacks != "" {
+		x.add("Records below the high watermark are gone from this copy: a replica that holds them must lead, not this one (kafsck diff).")
 	}
 	return x
 }
@@ -137,9 +143,7 @@ func (v *view) tailFate(f *finding.Finding, a replica.Anomaly) {
 		}
 		x = v.zeroTailFate(a)
 	case f.Code == finding.TornTail && v.marker() && v.last(a.Segment):
-		x = v.tornBehindMarker(a)
+		x = v.tornWithMarker()
 	}
-	if x.next != "" {
-		f.Kafka, f.Next, f.ByHand = x.kafka, x.next, x.byHand
-	}
+	f.Kafka, f.Next, f.ByHand = x.kafka, cmp.Or(x.next, f.Next), x.byHand
 }

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"kafsck/broker"
 	"kafsck/check"
@@ -22,17 +23,25 @@ import (
 // it drop whole records, is at least damage. The model of the broker reads logs again, so it is
 // asked only where something unusual was found.
 
+// loaderOf predicts the load of a copy once, when it is first needed. A failed read is an error of the partition.
+func loaderOf(ctx context.Context, p *model.Partition, c *model.Copy) check.Loader {
+	return sync.OnceValue(func() *broker.Loaded {
+		release, _ := p.Cluster.ReleaseFor(broker.Latest, false)
+		loaded, err := model.LoadCopy(ctx, c.Log.Partition, release)
+		if err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrRoutineStart) {
+			p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
+		}
+		return loaded
+	})
+}
+
 // gradeByLoad applies the rule to the findings about one replica.
-func gradeByLoad(ctx context.Context, p *model.Partition, c *model.Copy, list []finding.Finding) []finding.Finding {
+func gradeByLoad(p *model.Partition, c *model.Copy, load check.Loader, list []finding.Finding) []finding.Finding {
 	if c.State != replica.Live || slices.ContainsFunc(list, isDamage) || !slices.ContainsFunc(list, isUnusual) {
 		return list
 	}
-	release, _ := p.Cluster.ReleaseFor(broker.Latest, false)
-	loaded, err := model.LoadCopy(ctx, c.Log.Partition, release)
-	if err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrRoutineStart) {
-		p.Errors = append(p.Errors, model.FailedRead(c.Dir, err))
-	}
-	if err != nil || isAppleDouble(loaded.File) {
+	loaded := load()
+	if loaded == nil || isAppleDouble(loaded.File) {
 		return list
 	}
 	at := check.Subject{Partition: p.Name, TopicID: p.TopicID, Broker: c.Broker.Name}.At(c.Dir)

@@ -39,15 +39,16 @@ func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 			}
 			continue
 		}
+		load := loaderOf(ctx, p, c)
 		own := withoutCopyArtifacts(p, c, slices.Concat(
-			check.Log(c.Log, s),
+			check.LogWith(c.Log, s, load),
 			check.Directory(c.Log, s, kraftBroker(c.Log.Partition.LogDir)),
 			interruptedSwap(ctx, inc, p, c, s),
 			check.Offsets(c.Log, s),
 			check.Epochs(c.Log, s, differences[c]),
 		))
 		if !inc.Options.FilesOnly {
-			own = gradeByLoad(ctx, p, c, own)
+			own = gradeByLoad(p, c, load, own)
 		}
 		for i := range own {
 			addHolders(p, c, &own[i])
