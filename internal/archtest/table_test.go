@@ -41,7 +41,8 @@ var layers = [][]string{
 	{"incident/internal/model"},
 	{"internal/kafkacmd"},
 	{"internal/splice"},
-	{"commitment", "diff", "check", "broker", "internal/copywindow"},
+	{"check"},
+	{"commitment", "diff", "broker", "internal/copywindow"},
 	{"internal/placement"},
 	{"internal/logread"},
 	{"replica", "query"},
@@ -89,7 +90,7 @@ var product = rules{
 		"report/internal/history":   {"incident", "internal/narrate", "internal/spans", "internal/verdict", "internal/visible", "internal/words", "kraft", "logdir", "report/internal/page"},
 		"report/internal/inventory": {"internal/narrate", "commitment", "incident", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "replica", "report/internal/page"},
 		"report/internal/page":      {"broker", "commitment", "diff", "finding", "incident", "internal/kafkacmd", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "logdir", "manifest", "repair", "replica"},
-		"report/internal/recovery":  {"broker", "epoch", "finding", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir", "repair", "report/internal/page"},
+		"report/internal/recovery":  {"broker", "check", "epoch", "finding", "incident", "internal/kafkacmd", "internal/verdict", "internal/visible", "internal/words", "logdir", "repair", "report/internal/page"},
 		"report/internal/restart":   {"broker", "commitment", "incident", "internal/kafkacmd", "internal/narrate", "internal/verdict", "internal/visible", "internal/words", "logdir", "report/internal/page"},
 		"internal/exit":             {},
 		"internal/shard": {
@@ -165,7 +166,7 @@ var product = rules{
 
 		"commitment": {"internal/textfile", "internal/words", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"diff":       {"internal/bundle", "internal/spans", "internal/budget", "internal/spill", "replica", "epoch", "logdir", "segment", "batch", "finding"},
-		"check":      {"internal/words", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
+		"check":      {"broker", "internal/words", "replica", "epoch", "logdir", "kraft", "internaltopic", "serverlog", "checkpoint", "segment", "batch", "finding", "internal/wire"},
 		"broker":     {"internal/bundle", "internal/words", "batch", "checkpoint", "epoch", "internal/budget", "internal/framing", "internal/rofs", "internal/wire", "logdir", "segment"},
 
 		"internal/registry": {"batch", "internal/wire", "logdir", "segment"},

@@ -19,10 +19,7 @@ func positionTable(v *incident.GroupView, shown []*incident.GroupPosition, allAb
 	tab := page.Table{Header: []string{"PARTITION", ">OFFSET", ">LOG START", ">LOG END", ">LAG", ">LEADER EPOCH", "COMMITTED", ""}, Wrap: true}
 	known := false
 	add := func(p *incident.GroupPosition, note string) {
-		cells := row(p)
-		if allAbsent && p.Meeting.Absent { // the verdict has said so
-			cells[7] = strings.TrimPrefix(strings.TrimPrefix(cells[7], notHere), ", ")
-		}
+		cells := row(p, allAbsent)
 		if note != "" {
 			cells[7] = note
 		}
@@ -71,7 +68,7 @@ func trouble(p *incident.GroupPosition) int {
 	return 2
 }
 
-func row(p *incident.GroupPosition) []string {
+func row(p *incident.GroupPosition, allAbsent bool) []string {
 	known := func(n int64) string {
 		if n < 0 {
 			return "?"
@@ -94,7 +91,9 @@ func row(p *incident.GroupPosition) []string {
 	var notes []string
 	switch m.Kind {
 	case incident.MeetingUnknown:
-		notes = append(notes, words.If(m.Absent, notHere, "not checked"))
+		if !allAbsent || !m.Absent { // otherwise the verdict has said so
+			notes = append(notes, words.If(m.Absent, notHere, "not checked"))
+		}
 	case incident.BeyondEnd:
 		cells[4] = "-" // not unknown: there is none
 		notes = append(notes, fmt.Sprintf("%s beyond the log end", words.Comma(p.Offset-m.LogEnd)))

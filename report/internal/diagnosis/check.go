@@ -130,18 +130,14 @@ func (t *Check) Print(w io.Writer) error {
 		lines = append(lines, t.group(g)...)
 	}
 	bottom := slices.Concat(page.FirstSentences(t.Paths, "note     ", t.notes), []string{""}, t.footer())
-	next := planCommands(&t.plan, t.Paths)
-	if len(next) == 0 && t.counts[finding.Loss] == 0 && t.losses.Class() >= verdict.MaybeLost {
-		next = page.NextSteps(t.Paths.Again("loss"))
+	step, alternative := planCommand(&t.plan, t.Paths)
+	if step == "" && t.counts[finding.Loss] == 0 && t.losses.Class() >= verdict.MaybeLost {
+		step = t.Paths.Again("loss")
 	}
+	next := append(page.NextSteps(step), alternative...)
 	lines = slices.Concat(top, lines, bottom, next)
 	if page.ShouldFold(t.Paths, t.affected, lines) {
-		if export := page.ExportCommand(t.Paths, t.losses.Gone); export != "" {
-			if len(next) > 0 {
-				next[0] = strings.Replace(next[0], "Next: ", "Then: ", 1)
-			}
-			next = append(page.NextSteps(export), next...)
-		}
+		next = append(page.NextSteps(page.ExportCommand(t.Paths, t.losses.Gone), step), alternative...)
 		lines = slices.Concat(top, t.summary(), bottom, page.UnfoldHint(t.Paths, t.topics.Example(), "check"), next)
 	}
 	return page.Write(w, lines)
@@ -447,23 +443,23 @@ func KafkaDoes(f *finding.Finding) string {
 	return cmp.Or(f.Kafka, c.Kafka)
 }
 
-// planCommands returns the next commands, or nil if a plan would have nothing to do.
-func planCommands(h *verdict.PlanHint, p *page.Paths) []string {
+// planCommand returns the next command, or "" if a plan would have nothing to do. alternative are lines
+// that offer another one.
+func planCommand(h *verdict.PlanHint, p *page.Paths) (command string, alternative []string) {
 	switch {
 	case p.Again == nil:
-		return nil
+		return "", nil
 	case !h.Planned && h.Listed:
-		return []string{"Next: " + p.Again("predict", "start") + " (no plan can fill the gaps in gaps.json)"}
+		return p.Again("predict", "start") + " (no plan can fill the gaps in gaps.json)", nil
 	case !h.Planned:
-		return nil
+		return "", nil
 	}
 	verb := []string{"plan"}
 	if h.Records {
 		verb = append(verb, "--level", "records")
 	}
-	out := []string{"Next: " + p.Again("repair", append(verb, "--out", "plan.json")...)}
 	if h.Salvage {
-		out = append(out, "      or, for the longest good log out of several damaged ones: "+p.Again("salvage"))
+		alternative = []string{"      or, for the longest good log out of several damaged ones: " + p.Again("salvage")}
 	}
-	return out
+	return p.Again("repair", append(verb, "--out", "plan.json")...), alternative
 }

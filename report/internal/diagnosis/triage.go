@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"kafsck/commitment"
 	"kafsck/internal/verdict"
@@ -142,7 +141,8 @@ func (t *Triage) fit(items []item, room int) []string {
 	for i, g := range groups {
 		heads[i] = g[0].head()
 		if len(g) > 1 {
-			heads[i] = page.Wrap(t.groupHead(g))
+			word, prose := t.groupHead(g)
+			heads[i] = page.Wrap(word, prose+":")
 		}
 		if i > 0 && used+len(heads[i]) >= room {
 			rest := 0
@@ -165,9 +165,9 @@ func (t *Triage) fit(items []item, room int) []string {
 		inner := t.groupBody(g, left-2*min(later, 2))
 		if len(g) > 1 && len(inner) == 0 { // nothing follows its colon
 			word, prose := t.groupHead(g)
-			head := page.Wrap(word, prose+placesOf(g))
+			head := page.Wrap(word, prose+":"+placesOf(g))
 			if len(head) > len(heads[i])+max(left, 0) || placesOf(g) == "" {
-				head = page.Wrap(word, strings.TrimSuffix(prose, ":"))
+				head = page.Wrap(word, prose)
 			}
 			left -= len(head) - len(heads[i])
 			heads[i] = head
@@ -260,7 +260,7 @@ func (t *Triage) groupHead(g []item) (word, prose string) {
 	default:
 		prose = t.verdict.Headline(first.class)
 	}
-	return fmt.Sprintf("%-6s ", g[0].word()), prose + ":"
+	return fmt.Sprintf("%-6s ", g[0].word()), prose
 }
 
 // placesOf names what findings of one code are about: partitions, or the brokers themselves.
@@ -333,10 +333,11 @@ func (t *Triage) next() []string {
 	if extend := page.ExtendSteps(t.Paths, &t.verdict); len(extend) > 0 {
 		return extend
 	}
-	classes, plan := t.verdict.Classes(), planCommands(&t.plan, t.Paths)
+	classes := t.verdict.Classes()
+	plan, alternative := planCommand(&t.plan, t.Paths)
 	worse := slices.ContainsFunc(classes, func(c verdict.Class) bool { return c > verdict.Damaged && c != verdict.Repairable })
-	if len(plan) > 0 && !worse {
-		return plan
+	if plan != "" && !worse {
+		return append(page.NextSteps(plan), alternative...)
 	}
 	first := page.ExportCommand(t.Paths, t.verdict.Missing())
 	for i := 0; first == "" && i < len(t.items); i++ {
@@ -348,9 +349,5 @@ func (t *Triage) next() []string {
 	if first == "" && t.unclean > 0 {
 		first = t.Paths.Again("history")
 	}
-	steps := []string{first, page.ElectCommand(t.Paths, &t.verdict)}
-	if len(plan) > 0 {
-		steps = append(steps, strings.TrimPrefix(plan[0], "Next: "))
-	}
-	return page.NextSteps(steps...)
+	return page.NextSteps(first, page.ElectCommand(t.Paths, &t.verdict), plan)
 }

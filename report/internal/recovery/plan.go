@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
@@ -82,9 +83,7 @@ func (t *RepairPlan) Print(w io.Writer) error {
 		decoded = "; records decoded except those of batches that are too large"
 	case t.Level == page.LevelRecords:
 		decoded = "; every record decoded"
-		unread := func(code string) bool {
-			return code == string(finding.BatchCRCMismatch) || code == string(finding.InnerRecordInvalid) || code == string(finding.LZ4HeaderChecksumWrong)
-		}
+		unread := func(code string) bool { return check.Has(finding.Code(code), check.Undecoded) }
 		if slices.ContainsFunc(p.Actions, func(a repair.Action) bool { return slices.ContainsFunc(a.Findings, unread) }) ||
 			slices.ContainsFunc(p.Left, func(l repair.Left) bool { return unread(l.Code) }) {
 			decoded += " except those of batches named above"
