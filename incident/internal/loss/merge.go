@@ -67,9 +67,10 @@ func mergeOverlap(a, b model.Loss, from, to int64) model.Loss {
 	return a
 }
 
-// mergedCount is the number of records in n offsets of two traces, or nil unless both have a record at every offset.
+// mergedCount is the number of records in n offsets of two traces, or nil unless one of them has a
+// record at every offset.
 func mergedCount(a, b *model.Loss, n int64) *int64 {
-	if !isDense(a) || !isDense(b) {
+	if !isDense(a) && !isDense(b) {
 		return nil
 	}
 	return new(n)
