@@ -27,6 +27,7 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 	}
 	var together []int
 	var short, certain, old int
+	partitions, uneven := map[string]bool{}, false
 	for i, s := range samples {
 		if len(s.tails) == 0 {
 			continue
@@ -48,6 +49,7 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 				continue
 			}
 			short++
+			partitions[t.dir.Name()], uneven = true, uneven || t.longest.End > t.End
 			if w.WrittenAfter(t.segment.Log, checkpoint.File) {
 				certain++
 			} else if t.TimeMs < moment-2*slack {
@@ -61,7 +63,8 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 	if len(together) < 2 {
 		old = 0
 	}
-	if n := certain + old; n >= 2 && 2*n >= short {
+	// One partition whose replicas all end at the same offset may just have a wrong checkpoint.
+	if n := certain + old; n >= 2 && 2*n >= short && (len(partitions) > 1 || uneven) {
 		for _, i := range together {
 			lost[i] = true
 		}

@@ -29,7 +29,7 @@ func Settle(in *model.Inputs, p *model.Partition) {
 		case !p.Ruling.Judged:
 		case j.acksCover(c.End):
 			c.SettledBy = model.SettledByAcks
-		case known && !c.Pending && j.truncationLogged(end):
+		case known && !c.Pending && j.lossShownBy(commitment.ServerLogKind, c.End):
 			c.SettledBy = model.SettledByTruncation
 		}
 	}
@@ -56,12 +56,12 @@ func (j judge) blame(l *model.Loss) {
 }
 
 // replacedByElection reports whether a replica that was out of sync took over after the crash, and
-// the partition is known to have lost records. That election is then the cause to report.
+// the partition has lost records or cannot be judged. That election is then the cause to report.
 func (j judge) replacedByElection(c model.Crash) bool {
 	if c.Pending || c.Resumed {
 		return false
 	}
-	return slices.ContainsFunc(j.p.Losses, func(l model.Loss) bool { return l.Counts() })
+	return !j.p.Ruling.Judged || slices.ContainsFunc(j.p.Losses, func(l model.Loss) bool { return l.Counts() })
 }
 
 // survivingEnd returns the end of the log that the crash left.
@@ -89,6 +89,9 @@ func (j judge) acksCover(end *int64) bool {
 	if acks == nil || slices.Contains(model.InternalTopics, j.p.Topic) || j.p.Topic == model.RemoteLogTopic {
 		return false // no producer sees the writes to Kafka's own topics
 	}
+	if j.p.Compacted() && !j.lossShownBy(commitment.AcksKind, nil) {
+		return false // an acknowledged record that no log has may have been compacted away
+	}
 	if acks.Complete || end == nil {
 		return acks.Complete
 	}
@@ -96,11 +99,11 @@ func (j judge) acksCover(end *int64) bool {
 	return len(acks.Of(j.p.Name, 0, *end+1)) > 0 && len(acks.Of(j.p.Name, *end-2, math.MaxInt64)) > 0
 }
 
-// truncationLogged reports whether a server log shows records that were cut where the surviving log ended.
-func (j judge) truncationLogged(end int64) bool {
+// lossShownBy reports whether a kind of evidence shows a loss that begins at an offset; nil is any.
+func (j judge) lossShownBy(kind commitment.Kind, from *int64) bool {
 	return slices.ContainsFunc(j.p.Losses, func(l model.Loss) bool {
-		return l.Counts() && l.From != nil && *l.From == end &&
-			slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == commitment.ServerLogKind })
+		return l.Counts() && (from == nil || l.From != nil && *l.From == *from) &&
+			slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool { return e.Kind == kind })
 	})
 }
 

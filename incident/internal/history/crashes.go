@@ -17,20 +17,21 @@ func (h *History) findCrashes(in *model.Inputs) {
 		}
 		x := &model.Partition{Name: p.Name, Topic: p.Topic.Name, Number: p.Number, Cluster: h.Cluster, Changes: p.Changes, Stale: p.Ahead >= 0}
 		crash.Find(in, x)
-		p.Crashes = slices.DeleteFunc(x.Crashes, func(c model.Crash) bool { return !h.within(c.TimeMs) })
+		// What an election of a replica that was out of sync lost depends on the logs.
+		x.Crashes = slices.DeleteFunc(x.Crashes, func(c model.Crash) bool { return !c.Pending && !c.Resumed })
+		p.history = h
 		p.joinCrashes(x)
 	}
 }
 
-// joinCrashes keeps the crashes that the judged partition confirms, and corrects the elections
+// joinCrashes takes over the crashes of a judged partition, and corrects the elections
 // after them: a leader that continues its own log loses nothing only if that log is complete.
 func (p *PartitionHistory) joinCrashes(x *model.Partition) {
-	earlier := p.Crashes
 	p.Crashes = nil
 	for i := range x.Crashes {
 		c := &x.Crashes[i]
-		if !slices.ContainsFunc(earlier, func(e model.Crash) bool { return e.TimeMs == c.TimeMs }) {
-			continue // outside the period that was asked for
+		if p.history == nil || !p.history.within(c.TimeMs) {
+			continue
 		}
 		p.Crashes = append(p.Crashes, *c)
 		for k := range p.Unclean {

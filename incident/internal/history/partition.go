@@ -31,6 +31,8 @@ type PartitionHistory struct {
 	Ahead int32
 	// Here: a directory of this partition is among the inputs, and was judged.
 	Here bool
+
+	history *History // nil for a deleted topic
 }
 
 // Last is the state at the end of the history.
