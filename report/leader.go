@@ -253,6 +253,7 @@ type planStartLine struct {
 	Broker    int32    `json:"broker"`
 	Automatic []string `json:"electedByItself"`
 	Unclean   []string `json:"electUncleanly"`
+	Resumed   []string `json:"electedAfterCrash"`
 }
 
 type planConflictLine struct {
@@ -276,7 +277,7 @@ func (j *JSON) LeaderPlans(plans incident.Plans) {
 			out.SetFalse = append(out.SetFalse, u.Topic)
 		}
 		for _, s := range c.Starts {
-			out.Starts = append(out.Starts, planStartLine{s.Broker, election.PartitionNames(s.Automatic), election.PartitionNames(s.Unclean)})
+			out.Starts = append(out.Starts, planStartLine{s.Broker, election.PartitionNames(s.Automatic), election.PartitionNames(s.Unclean), election.PartitionNames(s.Resumed)})
 		}
 		for _, x := range c.Conflicts {
 			out.Conflicts = append(out.Conflicts, planConflictLine{x.Name, x.Wanted, x.First, x.More.Committed, x.More.Maybe})

@@ -8,15 +8,17 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/verdict"
+	"kafsck/internal/visible"
 	"kafsck/internal/words"
 )
 
 // Warnings about the recommended leader.
 const (
-	RepairFirst  = "the best leader does not start with its leader-epoch-checkpoint; with a regenerated one it does"
-	Forked       = "a follower keeps records that differ from its leader's at the same offsets; Kafka never corrects that"
-	EpochsMatter = "the epoch files decide: with regenerated ones a follower would end elsewhere"
-	TopicDeleted = "the topic was deleted; nobody will lead it"
+	RepairFirst     = "the best leader does not start with its leader-epoch-checkpoint; with a regenerated one it does"
+	Forked          = "a follower keeps records that differ from its leader's at the same offsets; Kafka never corrects that"
+	EpochsMatter    = "the epoch files decide: with regenerated ones a follower would end elsewhere"
+	ShortestMayLead = "all in-sync replicas crashed, and Kafka may elect one that lacks records which another still has"
+	TopicDeleted    = "the topic was deleted; nobody will lead it"
 )
 
 // LeaderOutcome explains a class of leader choice; lost is what the best leader loses.
@@ -29,7 +31,7 @@ func LeaderOutcome(class verdict.LeaderClass, lost verdict.Totals) string {
 	case class == verdict.LeaderSafe:
 		return "the recommended leader keeps every record that a replica holds and that may have been committed"
 	case lost.Partitions == 0:
-		return "even the best leader leaves a transaction open"
+		return "even the best leader leaves a transaction open, or lacks offsets below a high watermark"
 	}
 	return "even the best leader loses " + lost.Phrase() + words.Prefixed("; also ", lost.Apart())
 }
@@ -52,6 +54,10 @@ func LeaderHeadline(x *incident.Partition) (Level, string) {
 	case v.Class == verdict.LeaderOpen:
 	case v.Incomplete || len(x.Errors) > 0:
 		level, text = max(level, LevelUnread.When(len(x.Errors) > 0)), "UNDETERMINED: the inputs are incomplete, so another leader may be better"
+	case x.Leadership.Extend:
+		text = "EXTEND FIRST: " + ShortestMayLead
+	case v.Holes:
+		text = "FAILOVER: " + Holes(x)
 	case v.RepairFirst:
 		text = "REPAIR FIRST: " + RepairFirst
 	case v.Forked:
@@ -94,6 +100,9 @@ func Leadership(x *incident.Partition) (out Lines) {
 		out.Add("nobody", RecommendationReason(l))
 	}
 	out.Add("leads now", RulingProse(x))
+	if holes := Holes(x); holes != "" {
+		out.At(LevelWarning, "failover", holes)
+	}
 	for _, a := range l.Absent {
 		out.At(max(LevelWarning, LevelLoss.When(a.Better())), "absent", absentProse(&a))
 	}
@@ -114,6 +123,39 @@ func Leadership(x *incident.Partition) (out Lines) {
 		}
 	}
 	return append(out, epochEffects(l)...)
+}
+
+// Holes says what a failover to an in-sync follower would lose, or returns "".
+func Holes(x *incident.Partition) string {
+	var brokers []incident.BrokerRef
+	var worst *incident.Candidacy
+	for i := range x.Leadership.Candidates {
+		c := &x.Leadership.Candidates[i]
+		switch {
+		case c.Holes == 0:
+		case worst == nil || c.Holes > worst.Holes:
+			worst, brokers = c, []incident.BrokerRef{c.Copy.Broker}
+		case c.Holes == worst.Holes && slices.Equal(c.HoleKeys, worst.HoleKeys):
+			brokers = verdict.Union(brokers, c.Copy.Broker)
+		}
+	}
+	if worst == nil {
+		return ""
+	}
+	n := int(worst.Holes)
+	what := words.Count(n, "committed record", "committed records")
+	if len(worst.HoleKeys) > 0 {
+		var keys []string
+		for _, key := range worst.HoleKeys {
+			keys = append(keys, visible.Clip(key, 40))
+		}
+		if n > len(keys) {
+			keys = append(keys, words.Comma(n-len(keys))+" more")
+		}
+		what = words.Plural(n, "the latest value of key ", "the latest values of keys ") + words.List(keys)
+	}
+	return fmt.Sprintf("%s %s missing on %s, and %s if %s becomes leader", what, words.Plural(n, "is", "are"), Brokers(brokers),
+		words.Plural(n, "disappears", "disappear"), words.Plural(len(brokers), "it", "one of them"))
 }
 
 // forkProse is what to do about a follower that stays different.
@@ -172,8 +214,14 @@ func RecommendationReason(l *incident.Leadership) string {
 	switch {
 	case best.Leads:
 		why += "; it leads already"
+	case l.Extend:
+		why += "; but Kafka may elect a shorter one, so extend the replicas first (kafsck repair plan)"
+	case best.Eligible && len(l.Awaited) > 0:
+		why += "; Kafka elects a leader by itself once " + brokerIDs(l.Awaited) + words.Plural(len(l.Awaited), " has", " have") + " started"
 	case best.Eligible:
 		why += "; it may be elected cleanly"
+	case l.Known && slices.Contains(l.ELR, best.Copy.Broker.ID) && len(l.ISR) == 0:
+		why += "; but it did not shut down cleanly and leaves the ELR when it starts, so that its election is an unclean one"
 	case l.Known:
 		why += "; but it is in neither ISR nor ELR, so that its election is an unclean one"
 	}

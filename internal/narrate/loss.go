@@ -22,7 +22,7 @@ func LossHeadline(name string, x *incident.Partition, part verdict.Part) string 
 	switch {
 	case part.Class == verdict.MaybeLost && !slices.ContainsFunc(part.Losses, func(l incident.Loss) bool { return l.To != nil || l.Cause != incident.CauseUnclean }):
 		return "records of " + name + " may have been thrown away by an unclean election; how many is not recorded: " + all.Where()
-	case part.Class == verdict.AtRisk && verdict.NeedsExtension(x):
+	case part.Class == verdict.AtRisk && x.NeedsExtension():
 		return records + ": nothing is gone yet, but " + all.Where() + words.If(all.single(), " is", " are") + " truncated if Kafka elects broker " + x.LossBaseline().Broker.Name
 	case part.Class == verdict.AtRisk:
 		return records + ": nothing is gone yet, but the next start of " + LeaderOf(x) + " deletes " + all.Where() + " from its log"

@@ -106,9 +106,3 @@ func cutByCrash(p *incident.Partition, d *incident.Divergence) bool {
 	return p.PendingCrash() != nil && (d.Kind == diff.MissingRange || d.Kind == diff.LeaderBehind) &&
 		d.From >= min(d.A.Log.LogEndOffset, d.B.Log.LogEndOffset)
 }
-
-// NeedsExtension reports whether the brokers must not start as they are: all in-sync replicas
-// have crashed, and Kafka may elect one that lacks records which another still has.
-func NeedsExtension(p *incident.Partition) bool {
-	return slices.ContainsFunc(p.Losses, func(l incident.Loss) bool { return l.Counts() && p.AwaitsStart(&l) })
-}

@@ -48,6 +48,8 @@ type LeaderChoice struct {
 	RepairFirst  bool // the recommended leader starts only with a repaired epoch file
 	Forked       bool // a follower stays different from it
 	EpochsMatter bool // with other epoch files a follower would truncate elsewhere
+	// Holes means that a follower in the ISR lacks committed records, so that a failover loses them.
+	Holes bool
 	// Findings and Incomplete are the exit bits.
 	Findings, Incomplete bool
 }
@@ -59,9 +61,10 @@ func ChooseLeader(p *incident.Partition) LeaderChoice {
 	v.EpochsMatter = slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool {
 		return slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool { return f.Otherwise != nil })
 	})
+	v.Holes = slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool { return c.Holes > 0 })
 	if best := l.Recommended(); best != nil {
 		v.Lost, v.RepairFirst, v.Forked = LostUnder(p, best), best.RepairFirst, best.Forks() > 0
-		v.Findings = !best.Harmless() || v.RepairFirst || v.Forked || v.EpochsMatter
+		v.Findings = !best.Harmless() || v.RepairFirst || v.Forked || v.EpochsMatter || v.Holes || l.Extend
 	}
 	return v
 }
@@ -74,21 +77,5 @@ func LostAnyway(p *incident.Partition) []incident.Loss {
 // LostUnder adds up what is lost if c leads: the records that it lacks or cuts at its start, and
 // those that are lost anyway.
 func LostUnder(p *incident.Partition, c *incident.Candidacy) Totals {
-	anyway := LostAnyway(p)
-	losses := slices.Concat(c.Losses, anyway)
-	// A replica that ends below its high watermark proves a loss, which may be counted already.
-	var missing int64
-	for _, s := range c.CutShort {
-		n := s.HighWatermark - s.LogEnd
-		for _, l := range losses {
-			if l.From != nil && l.To != nil {
-				n -= max(0, min(*l.To, s.HighWatermark)-max(*l.From, s.LogEnd))
-			}
-		}
-		missing = max(missing, n)
-	}
-	if missing > 0 {
-		losses = append(losses, incident.Loss{Records: &missing, Committed: commitment.Yes, Basis: "trace"})
-	}
-	return Total(p.Topic, losses)
+	return Total(p.Topic, slices.Concat(c.Losses, LostAnyway(p)))
 }

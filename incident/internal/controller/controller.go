@@ -154,29 +154,6 @@ func (p Partition) elect() int32 {
 	return -1
 }
 
-// MayLead returns the brokers that can end up as leader when every replica that is down starts,
-// in any order. No member of the ISR may be alive. clean reports whether a broker will register
-// after a clean shutdown.
-func (p Partition) MayLead(clean func(broker int32) bool) []int32 {
-	cleanELR := slices.DeleteFunc(slices.Clone(p.ELR), func(b int32) bool { return !clean(b) })
-	var out []int32
-	switch {
-	case p.Unclean:
-		out = p.Replicas
-	case p.Leader >= 0:
-		// The controller hands the partition from one dead broker to the next as their sessions
-		// end, in an order that no file records. The last one is elected again.
-		out = slices.Concat(p.ISR, cleanELR)
-	case len(p.ISR) > 0:
-		out = p.ISR
-	case len(cleanELR) > 0:
-		out = cleanELR
-	case p.Rules.ELR && p.LastKnown >= 0:
-		out = []int32{p.LastKnown}
-	}
-	return slices.Sorted(slices.Values(out))
-}
-
 func without(list []int32, broker int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(list), func(b int32) bool { return b == broker })
 }

@@ -160,20 +160,22 @@ func (j judge) pending(outage int) {
 	}
 	c := j.describe(at, ms)
 	c.Pending, c.Recorded, c.Leader, c.LeaderEpoch = true, outage >= 0, -1, -1
-	state := controller.At(&j.p.Changes[last], Rules(j.inputs, j.p), nil)
-	c.MayLead = state.MayLead(func(b int32) bool { return RegistersClean(j.cluster, b) })
+	outlook := Outlook(j.p, j.inputs.UncleanSetting(j.cluster, j.p.Topic).Enabled)
+	c.MayLead, c.Awaited = outlook.MayLead, outlook.Awaited
 	if _, named := j.inputs.Options.Leaders[j.p.Name]; !named && !c.Single {
 		c.Shortest = j.shortest(c.MayLead)
 	}
 	j.p.Crashes = append(j.p.Crashes, c)
 }
 
-// Rules returns the rules under which the controller elects a leader of p now. An unknown
-// unclean.leader.election.enable counts as false, its default.
-func Rules(in *model.Inputs, p *model.Partition) controller.Rules {
-	rules := controller.RulesAt(p.Cluster.Metadata, controller.Now, p.Topic)
-	rules.Unclean = in.UncleanSetting(p.Cluster, p.Topic).Enabled
-	return rules
+// Outlook says who becomes leader of a partition whose metadata name no leader, or a crashed one.
+// unclean is unclean.leader.election.enable.
+func Outlook(p *model.Partition, unclean bool) controller.Outlook {
+	cl, last := p.Cluster, &p.Changes[len(p.Changes)-1]
+	rules := controller.RulesAt(cl.Metadata, controller.Now, p.Topic)
+	rules.Unclean = unclean
+	up := slices.DeleteFunc(slices.Clone(last.Replicas), func(b int32) bool { return !model.IsRunning(cl, b) || slices.Contains(last.ISR, b) })
+	return controller.At(last, rules, up).Outlook(func(b int32) bool { return registersClean(cl, b) })
 }
 
 // shortest returns the possible leader with the least of the history, if it has lost the end of

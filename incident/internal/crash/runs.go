@@ -153,21 +153,20 @@ func shutDownCleanly(b *logdir.Broker) bool {
 	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.CleanShutdown })
 }
 
-// RegistersClean reports whether the controller will take a broker's next start, or has taken the
-// current one, for a start after a clean shutdown.
-func RegistersClean(cl *model.Cluster, broker int32) bool {
+// registersClean reports whether the controller will take a broker's next start for one after a
+// clean shutdown. For that, every log directory needs a .kafka_cleanshutdown.
+func registersClean(cl *model.Cluster, broker int32) bool {
 	runs := cl.Runs[broker]
 	if len(runs) == 0 {
 		return true
 	}
-	last := runs[len(runs)-1]
-	b := cl.Broker(broker)
-	if b == nil {
-		return last.Stopping.Recorded() || !last.Down.Recorded()
+	last, b := runs[len(runs)-1], cl.Broker(broker)
+	switch {
+	case model.IsRunning(cl, broker), len(runs) > 1 && last.Down == last.Registered:
+		return true // it has registered already, and the ELR shows the result
+	case b == nil:
+		return last.Stopping.Recorded()
 	}
-	if last.Stopping.Recorded() || copywindow.SeenRunning(b) || !last.Down.Recorded() && !cl.Disks[b].Window.LostPower {
-		return true
-	}
-	// The broker reports its previous epoch only if every log directory has the file.
-	return !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return !d.CleanShutdown && len(d.Partitions) > 0 })
+	return last.Stopping.Recorded() || copywindow.SeenRunning(b) ||
+		!slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return !d.CleanShutdown && len(d.Partitions) > 0 })
 }

@@ -38,6 +38,9 @@ const (
 // FollowerCatchup is how one replica gets to the end of its leader's log. It holds
 // no log.
 type FollowerCatchup struct {
+	// Extend means that an extension of the replicas before the start prevents the truncation.
+	Extend bool
+
 	Partition, Topic, TopicID string
 	Number                    int32
 	Leader                    BrokerRef
@@ -99,7 +102,7 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 			break
 		}
 		f := FollowerCatchup{Partition: p.Name, Topic: p.Topic, TopicID: p.TopicID, Number: p.Number,
-			Leader: leader.Broker, LeaderWhy: why, Guess: guess, Follower: c.ref, State: c.state}
+			Leader: leader.Broker, LeaderWhy: why, Guess: guess, Follower: c.ref, State: c.state, Extend: p.NeedsExtension()}
 		if c.copy != nil && leader == p.Ruling.LeaderCopy && InSync(p, c.copy) {
 			f.setInSync(c.copy)
 		} else if err = f.predict(ctx, opt.Version, lead, from, c.copy); err == nil && c.copy != nil {
@@ -134,12 +137,13 @@ func (p *Partition) concerns(id int32) bool {
 	return p.liveOf(id) != nil || n > 0 && slices.Contains(p.Changes[n-1].Replicas, id)
 }
 
-// fetchSource is the replica that the followers fetch from: the leader's; where the metadata name none,
-// that of the first eligible replica in the order of the assignment, which is whom the controller elects
-// (PartitionChangeBuilder. electAnyLeader).
+// fetchSource is the replica that the followers fetch from: the leader's; where nobody leads, that of the
+// first broker in the assignment that the controller may elect. After a crash it is the shortest of those.
 func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 	r := &p.Ruling
-	switch {
+	switch crash := p.PendingCrash(); {
+	case crash != nil && crash.Shortest != nil:
+		return p.LossBaseline(), fmt.Sprintf("all in-sync replicas crashed; broker %s has the shortest log that Kafka may elect", crash.Shortest.Name), len(crash.MayLead) > 1
 	case r.LeaderCopy != nil && r.LeaderCopy.Readable():
 		return r.LeaderCopy, r.Why, r.Guess
 	case r.Leader != nil:
@@ -180,7 +184,7 @@ func (p *Partition) leading(ctx context.Context, c *Copy, v broker.Version) (s b
 // leadsByMetadata reports whether the replica's broker leads, and so runs.
 func (p *Partition) leadsByMetadata(c *Copy) bool {
 	n := len(p.Changes)
-	return n > 0 && !p.Stale && p.Changes[n-1].Leader == c.Broker.ID
+	return n > 0 && !p.Stale && p.Changes[n-1].Leader == c.Broker.ID && p.PendingCrash() == nil
 }
 
 // LeadingEpoch is the epoch in which a replica leads.
@@ -194,7 +198,7 @@ func LeadingEpoch(p *Partition, c *Copy) int32 {
 	if n := len(p.Changes); n > 0 && !p.Stale {
 		last := &p.Changes[n-1]
 		next = last.LeaderEpoch
-		if last.Leader != c.Broker.ID {
+		if !p.leadsByMetadata(c) {
 			next++
 		}
 	}
@@ -315,7 +319,7 @@ func (f *FollowerCatchup) setInSync(c *Copy) {
 
 // lossesIf returns the losses with the given replica as leader.
 func (p *Partition) lossesIf(leader *Copy) []Loss {
-	if p.Ruling.LeaderCopy == leader {
+	if p.LossBaseline() == leader {
 		return p.Losses
 	}
 	for i := range p.Candidates {

@@ -49,9 +49,13 @@ type JoinedCopy struct {
 	Line kraft.Line
 }
 
-// IsRunning reports whether the newest metadata show a broker as registered and not fenced.
+// IsRunning reports whether the newest metadata show a broker as registered and not fenced,
+// and its disk does not show that it lost power since.
 func IsRunning(cl *Cluster, id int32) bool {
 	if cl.Metadata == nil || cl.Metadata.Brokers[id] == nil {
+		return false
+	}
+	if d := cl.Disks[cl.Broker(id)]; d != nil && d.Window.LostPower {
 		return false
 	}
 	events := cl.Metadata.Brokers[id].Events

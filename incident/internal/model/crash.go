@@ -53,8 +53,9 @@ type Crash struct {
 	Recorded bool
 	// Pending means that nobody has led since, so that every replica still has its whole log.
 	Pending bool
-	// MayLead are the brokers that Kafka may elect for a Pending crash.
-	MayLead []int32
+	// MayLead are the brokers that Kafka may elect for a Pending crash, and Awaited those that must
+	// all have started before it is sure to elect one; see controller.Outlook.
+	MayLead, Awaited []int32
 	// Shortest is the one of MayLead with the shortest log, if it lacks records. Partition.Losses
 	// are then what that log lacks: see Partition.LossBaseline.
 	Shortest *BrokerRef
@@ -138,6 +139,16 @@ func (p *Partition) AwaitsStart(l *Loss) bool {
 	return slices.ContainsFunc(p.ReadableLive(), func(c *Copy) bool {
 		return Continues(c, short) && slices.ContainsFunc(l.Copies, func(r CopyRef) bool { return r.Broker == c.Broker && r.State == replica.Live })
 	})
+}
+
+// LostSoFar returns the losses without those that only a start would cause.
+func (p *Partition) LostSoFar() []Loss {
+	return slices.DeleteFunc(slices.Clone(p.Losses), func(l Loss) bool { return p.AwaitsStart(&l) })
+}
+
+// NeedsExtension reports whether the brokers must not start as they are: see AwaitsStart.
+func (p *Partition) NeedsExtension() bool {
+	return slices.ContainsFunc(p.Losses, func(l Loss) bool { return l.Counts() && p.AwaitsStart(&l) })
 }
 
 // Continues reports whether long goes on where short ends, in the same history.

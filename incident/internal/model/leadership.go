@@ -26,12 +26,18 @@ type Leadership struct {
 	// lead. The first of them is the recommended one.
 	Best int
 	// Known: the metadata are there and not stale. Then the rest is what they say:
-	// Replicas in the order of the assignment, Leader -1 for none.
+	// Replicas in the order of the assignment, Leader -1 for none or for one that has crashed.
 	Known        bool
 	Replicas     []int32
 	Leader       int32
 	ISR, ELR     []int32
 	LastKnownELR []int32
+	// MayLead are the brokers that the controller may elect without an unclean election, if nobody
+	// leads or the leader has crashed. A member of the ELR that crashed is not among them: it leaves
+	// the ELR when it registers. Awaited must all have started before one of them is sure to lead.
+	MayLead, Awaited []int32
+	// Extend means that the replicas should be made equally long instead of choosing among them.
+	Extend bool
 	// Unclean is unclean.leader.election.enable for the partition, by the metadata.
 	Unclean UncleanSetting
 	// Absent are the replicas by the metadata, stale or not, that are not among the
@@ -116,6 +122,10 @@ type Candidacy struct {
 	// CutShort are replicas below whose high watermark records are missing that this one
 	// does not have either. They are not counted in Lost.
 	CutShort []CutShort
+	// Holes counts the committed records that it lacks below its log end although it is in the ISR.
+	// HoleKeys are the first of their keys, in a compacted topic.
+	Holes    int64
+	HoleKeys []string
 }
 
 // FollowerFate is what a replica does when it meets the leader.
@@ -208,7 +218,7 @@ type ElectionKind string
 // The kinds. The controller elects, not a tool: of the replicas that are alive the first one in
 // the assignment that is in the ISR (with an empty ISR, in the ELR), then a sole last known
 // leader, and only in an unclean election the first one that is alive
-// (PartitionChangeBuilder.electAnyLeader, Kafka 4.3). So what decides is who is up.
+// (see package controller). So what decides is who is up.
 const (
 	NoElection ElectionKind = "none"      // it leads
 	Automatic  ElectionKind = "automatic" // nobody leads, and it may be elected cleanly
@@ -224,6 +234,8 @@ func (l *Leadership) Election() ElectionKind {
 		return ""
 	case best.Leads:
 		return NoElection
+	case len(l.Awaited) > 0 && slices.ContainsFunc(l.Candidates[l.Best:], func(c Candidacy) bool { return c.Eligible && c.LostAll() > best.LostAll() }):
+		return Unclean // the order of the starts does not decide which of MayLead is elected
 	case best.Eligible && l.Leader < 0:
 		return Automatic
 	case best.Eligible:
@@ -232,9 +244,12 @@ func (l *Leadership) Election() ElectionKind {
 	return Unclean
 }
 
-// Electable are the brokers that may be elected cleanly: the ISR, with an empty one the ELR.
+// Electable are the brokers that may be elected without an unclean election.
 func (l *Leadership) Electable() []int32 {
-	if len(l.ISR) > 0 {
+	switch {
+	case l.MayLead != nil:
+		return l.MayLead
+	case len(l.ISR) > 0:
 		return l.ISR
 	}
 	return l.ELR

@@ -68,7 +68,12 @@ func predictFollowing(inc *model.Inputs, p *model.Partition, dir *logdir.Partiti
 		// The last entry of an .index points at a torn batch, and the log ends at the base of its segment.
 		ps.Hidden = replica.Span{From: ps.LogEndOffset, To: me.Log.LogEndOffset}
 	}
-	switch {
+	leader, guess := r.LeaderCopy, r.Guess
+	switch crash := p.PendingCrash(); {
+	case crash != nil && crash.Shortest != nil:
+		if leader, guess = p.LossBaseline(), len(crash.MayLead) > 1; leader == me {
+			return nil
+		}
 	case r.LeaderCopy == me || r.Leader != nil && *r.Leader == me.Broker && !me.Extra:
 		return nil
 	case r.Leader == nil:
@@ -83,9 +88,9 @@ func predictFollowing(inc *model.Inputs, p *model.Partition, dir *logdir.Partiti
 	case !r.Judged:
 		return nil
 	}
-	lead := startedState(inc, p, r.LeaderCopy, ps.Start.Version)
-	f := &model.Follows{Leader: r.LeaderCopy.Broker, Guess: r.Guess,
-		Truncation: broker.Truncate(ps.Start.Version.Era(), broker.BecomeLeader(lead, model.LeadingEpoch(p, r.LeaderCopy)), mine)}
+	lead := startedState(inc, p, leader, ps.Start.Version)
+	f := &model.Follows{Leader: leader.Broker, Guess: guess,
+		Truncation: broker.Truncate(ps.Start.Version.Era(), broker.BecomeLeader(lead, model.LeadingEpoch(p, leader)), mine)}
 	spans, err := model.DroppedOffsets(me, mine, f.Truncation)
 	if err != nil {
 		return err

@@ -20,6 +20,8 @@ type planned struct {
 	unclean           model.UncleanSetting
 	// equals are as good as the wanted one, and are elected cleanly if they are up first.
 	equals []int32
+	// awaited must all be up before the controller elects anybody.
+	awaited []int32
 	// more is what is lost under another leader beyond what is lost anyway.
 	more map[int32]Cost
 }
@@ -41,7 +43,7 @@ func (c Cost) less(o Cost) bool {
 // nothing depends on it.
 func planOf(p *model.Partition) (out planned, ok bool) {
 	l := p.Leadership
-	if l == nil || !l.Known || l.Election() == "" || !l.Recommended().Copy.Broker.Known {
+	if l == nil || !l.Known || l.Election() == "" || !l.Recommended().Copy.Broker.Known || l.Extend {
 		return out, false
 	}
 	if l.Election() == model.Preferred && l.LeaderAbsent() {
@@ -49,6 +51,9 @@ func planOf(p *model.Partition) (out planned, ok bool) {
 	}
 	best := l.Recommended()
 	out = planned{ElectedPartition: ElectedPartition{p.Name, p.Topic, p.Number}, kind: l.Election(), wanted: best.Copy.Broker.ID, leader: l.Leader, unclean: l.Unclean, more: map[int32]Cost{}}
+	if out.kind == model.Automatic {
+		out.awaited = l.Awaited
+	}
 	asked := map[int32]bool{out.wanted: true}
 	ok = out.kind == model.Unclean || out.kind == model.Preferred
 	dangerous := func(id int32) {
@@ -56,7 +61,7 @@ func planOf(p *model.Partition) (out planned, ok bool) {
 			return
 		}
 		asked[id] = true
-		clean := slices.Contains(l.Electable(), id) || l.Leader < 0 && slices.Contains(l.LastKnownELR, id)
+		clean := slices.Contains(l.Electable(), id)
 		switch {
 		case clean || id == l.Leader || out.kind == model.Unclean && slices.Contains(l.Ahead(out.wanted), id):
 			out.before = append(out.before, id)

@@ -9,6 +9,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident/internal/compare"
+	"kafsck/incident/internal/crash"
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
@@ -64,6 +65,9 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, e
 	}
 	if id, ok := w.inc.Options.Leaders[w.p.Name]; ok {
 		l.Leader = id
+	} else if l.Known && (l.Leader < 0 || w.p.PendingCrash() != nil) {
+		outlook := crash.Outlook(w.p, false)
+		l.Leader, l.MayLead, l.Awaited, l.Extend = -1, append([]int32{}, outlook.MayLead...), outlook.Awaited, w.p.NeedsExtension()
 	}
 	if w.p.Cluster.Metadata != nil && w.p.Metadata.Topic != nil {
 		l.Unclean = w.uncleanSetting(w.p.Metadata.Topic.Name)
@@ -164,6 +168,14 @@ func (w *leaderPrediction) absent(l *model.Leadership) {
 	}
 }
 
+// eligible returns the brokers that become leader without an unclean election.
+func (w *leaderPrediction) eligible(l *model.Leadership) []int32 {
+	if l.MayLead != nil {
+		return l.MayLead
+	}
+	return w.p.Ruling.Eligible
+}
+
 func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i int) (model.Candidacy, error) {
 	s := &w.starts[i]
 	c := s.copy
@@ -175,7 +187,7 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 		out.State, out.RepairFirst = s.repaired, true
 	}
 	if c.Broker.Known {
-		out.Eligible = l.Known && slices.Contains(w.p.Ruling.Eligible, c.Broker.ID)
+		out.Eligible = l.Known && slices.Contains(w.eligible(l), c.Broker.ID)
 		out.Leads = c.Broker.ID == l.Leader
 	}
 	out.Epoch = electionEpoch(l, &out)
@@ -208,6 +220,9 @@ func (w *leaderPrediction) candidacy(ctx context.Context, l *model.Leadership, i
 		}
 		out.Followers = append(out.Followers, f)
 	}
+	if err := w.findHoles(l, &out); err != nil {
+		return out, err
+	}
 	if inStep && out.LostAll() == 0 {
 		return out, nil // markers and group commits beyond its end were merely copied later
 	}
@@ -229,7 +244,7 @@ func (w *leaderPrediction) lossesIf(c *model.Copy, end int64) (losses []model.Lo
 	if later, err = w.copiedLater(c); err != nil {
 		return nil, 0, err
 	}
-	if w.p.Ruling.LeaderCopy == c && w.p.Ruling.Judged {
+	if w.p.LossBaseline() == c && w.p.Ruling.Judged {
 		for _, l := range w.p.Losses {
 			if l.Basis == "copy" {
 				losses = append(losses, l)

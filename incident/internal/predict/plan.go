@@ -48,7 +48,7 @@ type Course struct {
 	Leaders   []int32
 	// Conflicts are partitions that do not get the leader that is best for them.
 	Conflicts []PlanConflict
-	// Voters of the metadata quorum, and those of them among Stop and Hold.
+	// Voters of the metadata quorum, and those of them that are down during an election.
 	Voters, HeldVoters []int32
 }
 
@@ -62,6 +62,9 @@ type BrokerElections struct {
 	Broker    int32
 	Automatic []ElectedPartition // by the controller itself
 	Unclean   []ElectedPartition // by command
+	// Resumed are partitions that had been waiting for this broker as the last of their crashed
+	// in-sync replicas. The controller elects one of those by itself, not necessarily this one.
+	Resumed []ElectedPartition
 }
 
 // PlanConflict is a partition whose best leader must start too late, because other partitions need another
@@ -75,8 +78,11 @@ type PlanConflict struct {
 // Needed reports whether there is anything to do.
 func (c *Course) Needed() bool {
 	return len(c.Unset) > 0 || len(c.Stop) > 0 || len(c.Preferred) > 0 || len(c.Conflicts) > 0 ||
-		slices.ContainsFunc(c.Starts, func(s BrokerElections) bool { return len(s.Automatic)+len(s.Unclean) > 0 })
+		slices.ContainsFunc(c.Starts, BrokerElections.Elects)
 }
+
+// Elects reports whether any partition gets a leader with this start.
+func (s BrokerElections) Elects() bool { return len(s.Automatic)+len(s.Unclean)+len(s.Resumed) > 0 }
 
 // Course orders the steps. In a conflict it chooses the order that loses the fewest records.
 func (e *ElectionPlan) Course() *Course {
@@ -105,7 +111,7 @@ func (e *ElectionPlan) Course() *Course {
 		}
 		open = append(open, x)
 		nodes[x.wanted] = true
-		for _, id := range x.before {
+		for _, id := range slices.Concat(x.before, x.awaited) {
 			nodes[id] = true
 		}
 		for _, id := range x.byUnclean {
@@ -124,14 +130,14 @@ func (e *ElectionPlan) Course() *Course {
 	out.order(open, nodes)
 	for i, s := range out.Starts {
 		if i > 0 && !stop[s.Broker] && slices.ContainsFunc(open, func(x *planned) bool {
-			return slices.Contains(x.before, s.Broker) || slices.Contains(x.byUnclean, s.Broker) && !model.IsRunning(e.Cluster, s.Broker)
+			return slices.Contains(x.before, s.Broker) || slices.Contains(x.byUnclean, s.Broker) && !model.IsRunning(e.Cluster, s.Broker) && !slices.Contains(x.awaited, s.Broker)
 		}) {
 			out.Hold = append(out.Hold, s.Broker)
 		}
 	}
 	slices.Sort(out.Hold)
 	if m := e.Cluster.Metadata; m != nil {
-		out.voters(m)
+		out.voters(e.Cluster, m)
 	}
 	return out
 }
@@ -151,7 +157,7 @@ func (c *Course) order(open []*planned, nodes map[int32]bool) {
 			n, harmed := 0, false
 			for _, x := range open {
 				switch {
-				case x.wanted == id:
+				case x.wanted == id || slices.Contains(x.awaited, id):
 					n++
 				case slices.Contains(x.before, id):
 					harmed = true
@@ -172,6 +178,10 @@ func (c *Course) order(open []*planned, nodes map[int32]bool) {
 		var rest []*planned
 		for _, x := range open {
 			switch {
+			case len(x.awaited) > 0 && slices.ContainsFunc(x.awaited, func(b int32) bool { return nodes[b] }):
+				rest = append(rest, x)
+			case len(x.awaited) > 0:
+				step.Resumed = append(step.Resumed, x.ElectedPartition)
 			case x.wanted == next && x.kind == model.Unclean:
 				step.Unclean = append(step.Unclean, x.ElectedPartition)
 			case x.wanted == next || slices.Contains(x.equals, next):
@@ -191,10 +201,15 @@ func (c *Course) order(open []*planned, nodes map[int32]bool) {
 }
 
 // voters notes which controllers the plan keeps down.
-func (c *Course) voters(m *kraft.Log) {
+func (c *Course) voters(cl *model.Cluster, m *kraft.Log) {
+	var later []BrokerElections // after the first step that waits for an election
+	if i := slices.IndexFunc(c.Starts, BrokerElections.Elects); i >= 0 {
+		later = c.Starts[i+1:]
+	}
 	for _, v := range m.Voters {
 		c.Voters = append(c.Voters, v.ID)
-		if slices.Contains(c.Stop, v.ID) || slices.Contains(c.Hold, v.ID) {
+		if slices.Contains(c.Stop, v.ID) || slices.Contains(c.Hold, v.ID) ||
+			!model.IsRunning(cl, v.ID) && slices.ContainsFunc(later, func(s BrokerElections) bool { return s.Broker == v.ID }) {
 			c.HeldVoters = append(c.HeldVoters, v.ID)
 		}
 	}

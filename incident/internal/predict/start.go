@@ -198,7 +198,7 @@ func spansFrom(c *model.Copy, segment int, position int64) ([]replica.Span, erro
 // lostWith is the part of ranges of a copy whose records the leader's log lacks, or, where there is no
 // leader or the copy itself does, those that no other live copy holds.
 func lostWith(p *model.Partition, c *model.Copy, ranges []replica.Span) ([]model.GoneRecords, error) {
-	if leader := p.Ruling.LeaderCopy; p.Ruling.Judged && leader != nil && leader != c {
+	if leader := p.LossBaseline(); p.Ruling.Judged && leader != nil && leader != c {
 		return model.LossesWith(p.Losses, c, ranges)
 	}
 	compacted := p.Compacted()

@@ -32,6 +32,7 @@ type Leaders struct {
 
 	parts    []ledPartition
 	quiet    int // partitions of which nothing is to be said
+	led      int // those of quiet that have a leader
 	verdicts map[verdict.LeaderClass]int
 	lost     map[verdict.LeaderClass]verdict.Totals // under the recommended leaders
 	// reported is what kafsck loss reports, anyway the part of it that no replica holds.
@@ -52,7 +53,13 @@ type Leaders struct {
 	plans              incident.Plans
 	prefer             []page.PreferredElection
 	unknown            unknownElections
-	save               []incident.BrokerRef // who alone holds what the elections give up
+	// extend covers the partitions whose replicas are to be extended before any start.
+	extend verdict.Case
+	// holes describes the partitions in which a failover would lose committed records.
+	holes []string
+	// elected has the leader that the steps elect for each partition, where that drops records.
+	elected map[*incident.Cluster]*givenUp
+	save    []incident.BrokerRef // who alone holds what the elections give up
 }
 
 // ledPartition is what is kept of a partition.
@@ -95,7 +102,9 @@ func (t *Leaders) Add(x *incident.Partition) {
 		}
 	}
 	if len(lines) == 0 {
-		t.quiet++
+		if t.quiet++; l != nil && l.Best > 0 && l.Recommended().Leads {
+			t.led++
+		}
 		return
 	}
 	part.block = part.name + "\n" + strings.Join(lines, "\n")
@@ -114,11 +123,17 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 	}) {
 		t.hints = append(t.hints, l.Hint)
 	}
+	if l.Extend {
+		t.extend.Add(x)
+	}
+	if choice.Holes {
+		t.holes = append(t.holes, part.name+": "+visible.Escape(narrate.Holes(x)))
+	}
 	v := choice.Class
 	lost := t.lost[v]
 	lost.Add(choice.Lost)
 	t.lost[v] = lost
-	t.reported.Add(verdict.Total(x.Topic, x.Losses))
+	t.reported.Add(verdict.Total(x.Topic, x.LostSoFar()))
 	t.anyway.Add(verdict.Total(x.Topic, verdict.LostAnyway(x)))
 	t.verdicts[v]++
 	part.rank = slices.Index(verdictRank, v)
@@ -143,8 +158,9 @@ func (t *Leaders) sum(x *incident.Partition, choice verdict.LeaderChoice, part *
 		if best.RepairFirst {
 			t.repair++
 		}
-		if !unremarkable(l, choice) && l.Election() != "" && l.Election() != incident.NoElection {
+		if !unremarkable(l, choice) && l.Election() != "" && l.Election() != incident.NoElection && !l.Extend {
 			t.holders(best)
+			t.giveUp(x, best)
 		}
 	}
 	t.plans.Add(x)
@@ -173,7 +189,7 @@ func (t *Leaders) holders(best *incident.Candidacy) {
 // follower drops, keeps or rebuilds anything.
 func unremarkable(l *incident.Leadership, choice verdict.LeaderChoice) bool {
 	best := l.Recommended()
-	if best == nil || !l.Safe() || choice.EpochsMatter || l.EraMatters {
+	if best == nil || !l.Safe() || choice.EpochsMatter || l.EraMatters || choice.Holes {
 		return false
 	}
 	if best.Leads {
@@ -224,6 +240,9 @@ func (t *Leaders) verdict() (out []string) {
 	if t.eras > 0 {
 		t.release(say)
 	}
+	if n := t.extend.AtRisk.Partitions; n > 0 {
+		say("EXTEND FIRST ", "in %s %s. At risk: %s.", partitions(n), narrate.ShortestMayLead, t.extend.AtRisk.Phrase())
+	}
 	for _, class := range verdictRank {
 		if n := t.verdicts[class]; n > 0 && class != verdict.LeaderSafe { // that one comes last
 			say(fmt.Sprintf("%-6s ", class.Word()), "in %s: %s", partitions(n), narrate.LeaderOutcome(class, t.lost[class]))
@@ -231,6 +250,9 @@ func (t *Leaders) verdict() (out []string) {
 	}
 	if t.reported.Partitions > 0 {
 		say("LOST NOW ", "%s", t.lostNowPhrase())
+	}
+	if n := len(t.holes); n > 0 {
+		say("FAILOVER ", "in %s a follower in the ISR lacks committed records. %s%s", partitions(n), words.If(n > 1, "For example ", ""), t.holes[0])
 	}
 	if t.mendable > 0 {
 		say("REPAIRABLE ", "in %s the best leader's log is only damaged: kafsck repair plan restores the records from other replicas, and nothing is lost", partitions(t.mendable))
@@ -353,6 +375,9 @@ func lostNow(x *incident.Partition) string {
 var electionWords = map[incident.ElectionKind]string{"": "not yet", incident.NoElection: "none needed", incident.Automatic: "by itself", incident.Preferred: "preferred", incident.Unclean: "unclean"}
 
 func electionWord(l *incident.Leadership) string {
+	if l.Extend {
+		return "extend first"
+	}
 	if !l.Known && l.Election() == incident.Unclean {
 		return "depends on the ISR"
 	}
@@ -367,7 +392,14 @@ func (t *Leaders) foot() (out []string) {
 		if len(t.parts) > 0 {
 			other = "other "
 		}
-		say("In %s %s the leader can stay or any replica may lead, and followers drop nothing (--all shows them).", words.Comma(t.quiet), other+words.Plural(t.quiet, "partition", "partitions"))
+		outcome := "the leader can stay or, where there is none, any replica may lead"
+		switch t.led {
+		case t.quiet:
+			outcome = "the leader can stay"
+		case 0:
+			outcome = "any replica may lead"
+		}
+		say("In %s %s %s, and followers drop nothing (--all shows them).", words.Comma(t.quiet), other+words.Plural(t.quiet, "partition", "partitions"), outcome)
 	}
 	if t.asked {
 		files := "the epoch files as they are"
@@ -396,12 +428,16 @@ func (t *Leaders) next() []string {
 		return nil
 	}
 	switch {
+	case t.extend.AtRisk.Partitions > 0:
+		return page.NextSteps(page.ExportCommand(t.Paths, t.reported), page.ExtendCommand(t.Paths, &t.extend))
 	case t.reported.Recoverable.Ranges > 0 && t.mendable == 0 && t.HasSteps():
 		return []string{"Next: " + t.exportLost()}
 	case (t.repair > 0 || t.differ > 0) && !t.repaired:
 		return []string{"Next: " + t.Paths.Again("repair", "epochs", "--out", "DIR"), "      " + t.Paths.Again("predict", "leader", "--with-repair", "epochs")}
 	case t.mendable+t.unforked > 0:
 		return []string{"Next: " + t.Paths.Again("repair", "plan", "--out", "plan.json")}
+	case len(t.holes) > 0 && t.reported.Partitions == 0:
+		return page.NextSteps(t.Paths.Again("diff"))
 	case t.verdicts[verdict.LeaderUnsafe]+t.verdicts[verdict.LeaderUnproven]+t.reported.Partitions > 0:
 		if len(t.parts) == 1 && t.quiet == 0 {
 			return []string{"Next: " + t.Paths.Again("loss", "--partition", t.parts[0].plain)}

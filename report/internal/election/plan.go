@@ -29,7 +29,7 @@ type procedure struct {
 
 // HasSteps reports whether any election is advised.
 func (t *Leaders) HasSteps() bool {
-	return len(t.unknown.wanted) > 0 || slices.ContainsFunc(t.plans, func(p *incident.ElectionPlan) bool { return p.Course().Needed() })
+	return t.extend.AtRisk.Partitions > 0 || len(t.unknown.wanted) > 0 || slices.ContainsFunc(t.plans, func(p *incident.ElectionPlan) bool { return p.Course().Needed() })
 }
 
 // Files returns, by name, the contents that belong in Out: the steps and the files that they use.
@@ -42,7 +42,7 @@ func (t *Leaders) Files() map[string]string {
 }
 
 func (t *Leaders) exportLost() string {
-	return cmp.Or(page.ExportCommand(t.Paths, t.reported), t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
+	return cmp.Or(page.ExportCommand(t.Paths, t.reported), t.Paths.Again("export", "--lost", "--out", t.lostFile()))
 }
 
 func (t *Leaders) outDir() string { return cmp.Or(t.Out, "elections") }
@@ -71,6 +71,7 @@ func (t *Leaders) procedure(brief bool) *procedure {
 	if t.Part {
 		s.heading("These steps cover the selected partitions only. Others on the same brokers may need another order: run this again without --partition and --topic.")
 	}
+	s.afterCrash()
 	for _, p := range t.plans {
 		c := p.Course()
 		if !c.Needed() {
@@ -82,7 +83,7 @@ func (t *Leaders) procedure(brief bool) *procedure {
 		head := "To do, in this order"
 		if len(c.Stop) > 0 && t.reported.Recoverable.Ranges > 0 {
 			s.keepLeaders(p)
-			head = "Option B: elect the replicas that lose the least. This means an outage of " + page.BrokerIDs(c.Stop) + ", and drops whatever was written to these partitions since the copy."
+			head = "Option B: elect the replicas that lose the least. " + t.costOfElections(p.Cluster, c)
 			if brief {
 				s.Out = page.Paragraphs(s.Out, t.stepsPointer(head))
 				continue
@@ -92,9 +93,8 @@ func (t *Leaders) procedure(brief bool) *procedure {
 		if len(c.Stop) == 0 && t.reported.Recoverable.Ranges > 0 {
 			s.saveLost()
 		}
-		s.saveCopies()
 		s.repairs(p.Cluster)
-		s.elections(c)
+		s.elections(c, t.elected[p.Cluster])
 	}
 	if len(t.unknown.wanted) > 0 {
 		s.heading("To do (who leads and who is in the ISR is not known from these inputs)")
@@ -122,15 +122,16 @@ func (s *procedure) file(name, content string, entries int) (string, []string) {
 
 // keepLeaders is the way that leaves serving partitions alone.
 func (s *procedure) keepLeaders(p *incident.ElectionPlan) {
-	s.heading("Option A, without an outage: keep the current leaders and produce the lost records again.")
+	s.heading("Option A, without an outage: keep the current leaders and produce the lost records again. " + s.t.costOfKeeping())
 	s.saveLost()
 	c := p.KeepingLeaders().Course()
 	if c.Needed() {
-		s.Step("Keep these copies: the export leaves out the partitions without a leader.")
+		s.Step("Do not delete these copies yet: the export leaves out the partitions without a leader.")
 	}
 	s.repairs(p.Cluster)
-	s.elections(c)
-	s.Step("Start any broker that is still stopped. Produce the saved records again, except aborted ones and those of Kafka's own topics. They get new offsets, after newer records with the same key.")
+	s.elections(c, nil)
+	s.Step("Start any broker that is still stopped. Then produce the saved records again; this command shows what it would send:")
+	s.Run(restoreCommand(s.t.lostFile()))
 }
 
 func (s *procedure) saveLost() {
@@ -167,8 +168,8 @@ func (s *procedure) repairs(cluster *incident.Cluster) {
 	s.Run(page.RepairOrCheck(s.t.Paths, failing))
 }
 
-// elections are the settings, stops, starts and elections of a course.
-func (s *procedure) elections(c *incident.Course) {
+// elections are the settings, stops, starts and elections of a course. dropped is what it gives up, or nil.
+func (s *procedure) elections(c *incident.Course, dropped *givenUp) {
 	for i, x := range c.Conflicts {
 		if i == maxInline && !s.t.Paths.Full && s.t.Out == "" {
 			s.Out = append(s.Out, "  CONFLICT in "+words.Count(len(c.Conflicts)-i, "more partition", "more partitions")+" (--full)")
@@ -178,13 +179,15 @@ func (s *procedure) elections(c *incident.Course) {
 	}
 	ownSetting, inherited := s.disableUnclean(c)
 	s.stops(c)
+	saved := s.saveDropped(c, dropped)
 	var followers []int32
 	for _, x := range c.Starts {
-		if len(x.Automatic)+len(x.Unclean) == 0 {
+		if !x.Elects() {
 			followers = append(followers, x.Broker)
-		} else {
-			s.start(x)
+			continue
 		}
+		s.start(followers, x)
+		followers = nil
 	}
 	if len(followers) > 0 {
 		s.Step("Start %s. Followers truncate their logs to match the leader.", page.BrokerIDs(followers))
@@ -196,6 +199,10 @@ func (s *procedure) elections(c *incident.Course) {
 		}
 		s.Step("Hand over %s. Both must be up and in the ISR; a preferred election takes the first replica of the assignment, so that one is put first. No data moves.", words.Few(moves, 4))
 		s.Run(page.PreferredCommands(s.t.prefer, s.t.versions[0], s.file)...)
+	}
+	if saved != "" {
+		s.Step("Produce the dropped records again; this command shows what it would send:")
+		s.Run(restoreCommand(saved))
 	}
 	if len(c.Unset) > 0 {
 		s.Step("When all replicas are back in the ISR, restore %s:", page.UncleanEnable)
@@ -261,18 +268,28 @@ func (s *procedure) stops(c *incident.Course) {
 	s.Out = append(s.Out, page.Wrap("     ", quorum)...)
 }
 
-// start is the start of a broker with the elections that follow it.
-func (s *procedure) start(x incident.BrokerElections) {
-	text := fmt.Sprintf("Start broker %d.", x.Broker)
-	if len(x.Automatic) > 0 {
-		text += " The controller elects it for " + words.Few(escaped(PartitionNames(x.Automatic)), 4) + "."
+// start is the start of a broker with the elections that follow it. earlier are brokers that need
+// no step of their own, because their start elects nobody.
+func (s *procedure) start(earlier []int32, x incident.BrokerElections) {
+	names := func(list []incident.ElectedPartition) string { return words.Few(escaped(PartitionNames(list)), 4) }
+	text := "Start " + page.BrokerIDs(append(slices.Clone(earlier), x.Broker)) + "."
+	who, until := "it", "it is shown as the leader"
+	if len(earlier) > 0 {
+		who = fmt.Sprintf("broker %d", x.Broker)
 	}
-	commands := []string{page.DescribeCommand(x.Automatic, s.t.versions[0])}
+	if len(x.Resumed) > 0 {
+		text += " All in-sync replicas of " + names(x.Resumed) + " had crashed; now that they are back, the controller elects the last known leader."
+		until = "each of these partitions has a leader"
+	}
+	if len(x.Automatic) > 0 {
+		text += " The controller elects " + who + " for " + names(x.Automatic) + "."
+	}
+	commands := []string{page.DescribeCommand(slices.Concat(x.Automatic, x.Resumed), s.t.versions[0])}
 	if len(x.Unclean) > 0 {
-		text += " Elect it for " + words.Few(escaped(PartitionNames(x.Unclean)), 4) + "."
+		text += " Elect " + who + " for " + names(x.Unclean) + "."
 		commands = page.UncleanCommands(x.Unclean, s.t.versions[0], s.file)
 	}
-	s.Step("%s Go on only when it is shown as the leader:", text)
+	s.Step("%s Go on only when %s:", text, until)
 	s.Run(commands...)
 }
 

@@ -31,13 +31,13 @@ func (t *Leaders) addToTopic(x *incident.Partition, choice verdict.LeaderChoice)
 	if l.Known && l.Leader < 0 {
 		sum.leaderless++
 	}
-	if l.Known && l.Election() == incident.Unclean {
+	if l.Known && l.Election() == incident.Unclean && !l.Extend {
 		sum.unclean++
 	}
 	if best := l.Recommended(); best != nil {
 		sum.best = verdict.Union(sum.best, best.Copy.Broker)
 	}
-	sum.now.Add(verdict.Total(x.Topic, x.Losses).Lost())
+	sum.now.Add(verdict.Total(x.Topic, x.LostSoFar()).Lost())
 	sum.then.Add(choice.Lost.Lost())
 }
 

@@ -1,0 +1,41 @@
+package predict
+
+import (
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/diff"
+	"kafsck/incident/internal/model"
+	"kafsck/replica"
+)
+
+// maxHoleKeys is how many keys are enough to name.
+const maxHoleKeys = 3
+
+// findHoles finds the committed records that an in-sync follower lacks inside its log. It never
+// fetches them again, and an ordinary failover makes it the leader.
+func (w *leaderPrediction) findHoles(l *model.Leadership, c *model.Candidacy) error {
+	leader := w.p.Ruling.LeaderCopy
+	if leader == nil || l.Leader < 0 || !c.Eligible || c.Leads {
+		return nil
+	}
+	var holes []replica.Span
+	for piece := range model.Pieces(c.Losses) {
+		if piece.Committed == commitment.Yes && piece.To != nil && *piece.To <= c.Copy.Log.LogEndOffset && piece.Records != nil && slices.Contains(piece.Copies, leader.Ref()) {
+			c.Holes += *piece.Records
+			holes = append(holes, replica.Span{From: *piece.From, To: *piece.To})
+		}
+	}
+	if len(holes) == 0 || !w.p.Compacted() || leader.Log.FromBundle() {
+		return nil
+	}
+	for r, err := range diff.Records(leader.Content(), holes[:min(len(holes), maxHoleKeys)]) {
+		if err != nil || len(c.HoleKeys) == maxHoleKeys {
+			return err
+		}
+		if slices.ContainsFunc(holes, func(s replica.Span) bool { return s.From <= r.Offset && r.Offset < s.To }) {
+			c.HoleKeys = append(c.HoleKeys, string(r.Key))
+		}
+	}
+	return nil
+}
