@@ -53,6 +53,11 @@ func histories(t testing.TB, tree fstest.MapFS) []*incident.History {
 	return hs
 }
 
+// crashedBefore reports whether an election ended a crash of all in-sync replicas.
+func crashedBefore(p *incident.PartitionHistory, u *incident.UncleanElection) bool {
+	return slices.ContainsFunc(p.Crashes, func(c incident.Crash) bool { return c.Open() && c.LeaderEpoch == p.Changes[u.Index].LeaderEpoch })
+}
+
 func theHistory(t testing.TB, hs []*incident.History) *incident.History {
 	t.Helper()
 	if len(hs) != 1 || hs[0].Log == nil {
@@ -145,6 +150,9 @@ func TestUncleanElectionsAndTheirLosses(t *testing.T) {
 						if !u.SameLeader {
 							lost = incident.LostUnknown // nobody leads: that is not decided
 						}
+					}
+					if lost == incident.LostNothing && crashedBefore(p, u) {
+						lost = incident.LostUnknown // the recording killed all in-sync replicas
 					}
 					if u.Lost != lost || u.Why == "" {
 						t.Errorf("%s %s %s, epoch %d: lost %q (%s), want %q", name, stage, p.Name, c.LeaderEpoch, u.Lost, u.Why, lost)
@@ -242,7 +250,8 @@ func TestHistoryOfMetadataAlone(t *testing.T) {
 			for _, p := range h.Partitions {
 				for i := range p.Unclean {
 					// Without any data directory nobody can say, but for the leader put back.
-					if u := &p.Unclean[i]; u.SameLeader != (u.Lost == incident.LostNothing) || !u.SameLeader && u.Lost != incident.LostUnknown {
+					u := &p.Unclean[i]
+					if known := u.SameLeader && !crashedBefore(p, u); known != (u.Lost == incident.LostNothing) || !known && u.Lost != incident.LostUnknown {
 						t.Errorf("%s %s: %+v", run, p.Name, u)
 					}
 				}
