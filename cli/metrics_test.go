@@ -67,7 +67,7 @@ func TestMetrics(t *testing.T) {
 	})
 	form(t, "one broker cannot rule out a loss", func(t *testing.T) {
 		busy := fixture.Unpack(t, "busy")
-		requireMetrics(t, `run_complete=1 undetermined_partitions=33 lost_partitions= lost_records{committed="yes"}=`, filepath.Join(busy, "healed", "broker-1"))
+		requireMetrics(t, `run_complete=0 undetermined_partitions=47 lost_partitions= lost_records{committed="yes"}=`, filepath.Join(busy, "healed", "broker-1"))
 		requireMetrics(t, "run_complete=1 undetermined_partitions=0 lost_partitions=0", filepath.Join(busy, "healthy-frozen"))
 	})
 	form(t, "a loss is not damage", func(t *testing.T) {

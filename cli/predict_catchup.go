@@ -141,7 +141,9 @@ func catchupCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		}
 		return verdict.StatusOf(false, not != nil || len(unread) > 0)
 	}
+	var reported verdict.Totals
 	for p := range s.partitions(ctx, bits) {
+		reported.Add(verdict.Total(p.Topic, p.LostSoFar()))
 		switch {
 		case j != nil:
 			j.Ruling(p)
@@ -173,7 +175,7 @@ func catchupCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *log
 		return finishError(ctx, nil)
 	}
 	s.explainErrors()
-	t := &report.Catchups{Paths: s.paths, Scope: &s.scope, Plan: plan, InForce: s.inc.ThrottlesInForce(plan), Follower: how.Follower, Version: how.Version, Assumed: !cmd.Flags().Changed("kafka"), Clusters: s.inc.Clusters, All: o.all}
+	t := &report.Catchups{Paths: s.paths, Scope: &s.scope, Plan: plan, InForce: s.inc.ThrottlesInForce(plan), Follower: how.Follower, Version: how.Version, Assumed: !cmd.Flags().Changed("kafka"), Clusters: s.inc.Clusters, All: o.all, Reported: reported}
 	return finishError(ctx, t.Print(a.Stdout))
 }
 

@@ -61,6 +61,7 @@ func TestControllerModelReplaysRecordedMetadata(t *testing.T) {
 	for _, at := range [][2]string{
 		{"recovery-power-loss", "power-restarted"}, {"recovery-unclean-election", "option-b"}, {"busy", "healed"},
 		{"crashes", "combined-3.9/restarted"}, {"crashes", "separate-4.4/restarted"},
+		{"crashes", "crashed-elr/up"}, {"crashes", "stopped-one-by-one-3.9"},
 		{"divergence", "stage-c"}, {"unclean-three-replicas", "stage-b"}, {"kraft39-unclean-election", "stage-c"},
 		{"below-hw-clean", "stage-c"}, {"epoch-history", "stage-c"},
 	} {
@@ -77,15 +78,21 @@ func TestControllerModelReplaysRecordedMetadata(t *testing.T) {
 				if after < 0 {
 					after = len(p.Changes)
 				}
+				// A leader's report that a follower has caught up can share the millisecond.
+				for after > max(before, 1) && !p.Changes[after-1].LeaderWritten && len(p.Changes[after-1].ISR) > len(p.Changes[after-2].ISR) {
+					after--
+				}
 				topic := m.Topics[id.Topic]
 				if before == 0 || first.FromSnapshot || topic.RemovedAt >= 0 {
 					continue
 				}
 				rules := controller.RulesAt(m, first.Offset, topic.Name)
-				unclean, _, _ := m.Effective(first.Offset, topic.Name, -1, model.UncleanEnable)
-				rules.Unclean = model.IsTrue(unclean)
+				unclean, _, set := m.Effective(first.Offset, topic.Name, -1, model.UncleanEnable)
+				rules.Unclean = model.IsTrue(unclean) || !set && at[0] == "busy" // its controller has it in server.properties
 				state := controller.At(&p.Changes[before-1], rules, active)
 				for _, s := range batch {
+					// A broker that leads nothing may stop at once, without a record.
+					s.clean = s.clean || at[1] == "crashed-elr/up" && s.broker == 1
 					state = s.apply(state)
 				}
 				if got, want := stateText(state), stateText(controller.At(&p.Changes[after-1], rules, nil)); got != want {

@@ -157,3 +157,28 @@ func TestFailoverWouldLoseAKey(t *testing.T) {
 		t.Error("no exit bit")
 	}
 }
+
+// The steps are those that were followed between the two copies, on a cluster whose controller
+// stayed up. Broker 1 had stopped cleanly, and brokers 2 and 3 were killed.
+func TestStepsWaitForEveryCrashedMemberOfTheELR(t *testing.T) {
+	tree := below(fixture.Tree(t, "crashes"), "crashed-elr")
+	var plans incident.Plans
+	up := stories(t, incident.Options{}, below(tree, "up"))
+	for name, p := range stories(t, predictWith("4.4"), below(tree, "down")) {
+		plans.Add(p)
+		if got, want := p.Leadership.Recommended().Copy.Broker, *up[name].Ruling.Leader; got != want {
+			t.Errorf("%s: broker %s is recommended, Kafka elected broker %s", name, got.Name, want.Name)
+		}
+		if open := name != "mixed-0"; (p.OpenCrash() != nil) != open || (up[name].OpenCrash() != nil) != open {
+			t.Errorf("%s: crashes %+v, then %+v", name, p.Crashes, up[name].Crashes)
+		}
+	}
+	var started []int32
+	for _, s := range plans[0].Course().Starts {
+		started = append(started, s.Broker)
+		if len(s.Resumed) == 1 && s.Resumed[0].Name == "both-0" && slices.Contains(started, 2) && slices.Contains(started, 3) {
+			return
+		}
+	}
+	t.Errorf("no step waits for both-0 after brokers 2 and 3: %+v", plans[0].Course().Starts)
+}

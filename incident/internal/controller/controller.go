@@ -15,6 +15,8 @@ type Rules struct {
 	ELR     bool // the feature eligible.leader.replicas.version is on
 	MinISR  int
 	Unclean bool // unclean.leader.election.enable
+	// Before4 is a controller of Kafka 3, which changes no partition when a broker registers.
+	Before4 bool
 }
 
 // RulesAt returns the rules for a topic at a metadata offset; math.MaxInt64 is now. Unclean is
@@ -26,12 +28,20 @@ func RulesAt(m *kraft.Log, offset int64, topic string) Rules {
 			r.ELR = f.Level > 0
 		}
 	}
+	for _, f := range m.Features["metadata.version"] {
+		if f.Offset <= offset {
+			r.Before4 = f.Level < firstOfKafka4
+		}
+	}
 	// With ELR on, Kafka keeps this setting in the metadata. Without, elections do not use it.
 	if n, _, ok := m.MinISR(offset, topic, -1); ok {
 		r.MinISR = n
 	}
 	return r
 }
+
+// firstOfKafka4 is the metadata.version 4.0-IV0.
+const firstOfKafka4 = 22
 
 // Now is the offset of the newest state for RulesAt.
 const Now = math.MaxInt64
@@ -70,10 +80,13 @@ func (p Partition) Fence(broker int32) Partition {
 // may have lost committed records, so it also leaves the ELR. Without ELR the controller makes
 // no such distinction, and the last member of the ISR keeps its place.
 func (p Partition) Register(broker int32, clean bool) Partition {
-	if clean || !p.Rules.ELR {
+	p.Active = without(p.Active, broker)
+	switch {
+	case p.Before4:
+		return p
+	case clean || !p.Rules.ELR:
 		return p.Fence(broker)
 	}
-	p.Active = without(p.Active, broker)
 	if !slices.Contains(p.ISR, broker) && !slices.Contains(p.ELR, broker) {
 		return p
 	}

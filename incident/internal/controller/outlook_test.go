@@ -50,7 +50,7 @@ func leadersOfAllOrders(p Partition, clean func(int32) bool) []int32 {
 // Outlook tries only some orders, and must still find every possible leader.
 func TestOutlookFindsTheLeadersOfAllOrders(t *testing.T) {
 	all := []int32{0, 1, 2}
-	for _, rules := range []Rules{{}, {Unclean: true}, {ELR: true, MinISR: 1}, {ELR: true, MinISR: 2}, {ELR: true, MinISR: 3}, {ELR: true, MinISR: 2, Unclean: true}} {
+	for _, rules := range []Rules{{}, {Before4: true}, {Unclean: true}, {ELR: true, MinISR: 1}, {ELR: true, MinISR: 2}, {ELR: true, MinISR: 3}, {ELR: true, MinISR: 2, Unclean: true}} {
 		for _, stopped := range [][]int32{{}, {0}, {2}, {1, 0}, {0, 1, 2}, {2, 0, 1}} {
 			p := Partition{Rules: rules, Replicas: all, ISR: all, LastKnown: -1, Active: all}
 			for _, b := range stopped {

@@ -156,12 +156,16 @@ func (j judge) pending(outage int) {
 		offset, ms = j.p.Changes[outage].Offset, j.p.Changes[outage].TimeMs
 	}
 	if !j.allCrashed(j.inSync(at), offset) {
+		if outage >= 0 {
+			j.p.Ruling.MayLead = Outlook(j.p, false).MayLead
+		}
 		return
 	}
 	c := j.describe(at, ms)
 	c.Pending, c.Recorded, c.Leader, c.LeaderEpoch = true, outage >= 0, -1, -1
 	outlook := Outlook(j.p, j.inputs.UncleanSetting(j.cluster, j.p.Topic).Enabled)
 	c.MayLead, c.Awaited = outlook.MayLead, outlook.Awaited
+	j.p.Ruling.MayLead = c.MayLead
 	if _, named := j.inputs.Options.Leaders[j.p.Name]; !named && !c.Single {
 		c.Shortest = j.shortest(c.MayLead)
 	}
@@ -175,7 +179,7 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 	rules := controller.RulesAt(cl.Metadata, controller.Now, p.Topic)
 	rules.Unclean = unclean
 	up := slices.DeleteFunc(slices.Clone(last.Replicas), func(b int32) bool { return !model.IsRunning(cl, b) || slices.Contains(last.ISR, b) })
-	return controller.At(last, rules, up).Outlook(func(b int32) bool { return registersClean(cl, b) })
+	return controller.At(last, rules, up).Outlook(func(b int32) bool { return !slices.Contains(last.ISR, b) && registersClean(cl, b) })
 }
 
 // shortest returns the possible leader with the least of the history, if it has lost the end of

@@ -191,6 +191,9 @@ func reportCommittedLoss(p *model.Partition) {
 		if p.Pending(l) {
 			continue // reported as interrupted-swap
 		}
+		if p.AwaitsStart(l) {
+			continue // not gone yet
+		}
 		if onlyDuplicateHolds(p, leader, l) {
 			continue // reported as duplicate-partition-dirs
 		}

@@ -150,7 +150,7 @@ func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 		return nil, cmp.Or(r.Reason, "the leader, broker "+r.Leader.Name+", has no readable replica among these inputs"), r.Guess
 	case len(p.Changes) > 0 && !p.Stale:
 		for _, id := range p.Changes[len(p.Changes)-1].Replicas {
-			if !slices.Contains(r.Eligible, id) {
+			if !slices.Contains(r.MayLead, id) {
 				continue
 			}
 			if c := p.liveOf(id); c != nil && c.Readable() {

@@ -21,7 +21,10 @@ type Ruling struct {
 	Judged   bool    // false: cannot determine, see Reason
 	Reason   string  // why it cannot be determined
 	Eligible []int32 // who may be elected cleanly by the newest metadata: the ISR, else the ELR
-	Policy   string  // "delete" or "compact"
+	// MayLead is who the controller may elect by itself if nobody leads or the leader has crashed. Unlike
+	// Eligible it allows for members of the ELR that leave it when they start.
+	MayLead []int32
+	Policy  string // "delete" or "compact"
 	// PolicySource: "metadata", "cleaner-checkpoint", "batches", "internal-topic" or
 	// "default".
 	PolicySource string

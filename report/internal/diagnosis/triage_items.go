@@ -262,25 +262,30 @@ func candidateRows(p *page.Paths, x *incident.Partition, indent int) (prose stri
 				role = " (eligible)"
 				eligible++
 			}
+			if c.Eligible && x.Ruling.MayLead != nil && !slices.Contains(x.Ruling.MayLead, c.Leader.ID) {
+				role = " (crashed, so it leaves the ELR when it starts)"
+			}
 		}
 		s := narrate.RangesOf(c.Losses, narrate.LossGrades...)
 		loss := "nothing is lost"
 		if s.Losses > 0 {
 			loss = narrate.CandidateLoses(x.Topic, c.Losses) + ": " + s.Where()
-		} else if c.Eligible || len(x.Ruling.Eligible) == 0 {
+		} else if slices.Contains(x.Ruling.MayLead, c.Leader.ID) || len(x.Ruling.Eligible)+len(x.Ruling.MayLead) == 0 {
 			safe = append(safe, c.Leader)
 		}
 		body = append(body, page.LabelRow(indent, "if "+visible.Escape(c.Leader.Name)+" leads", loss+role)...)
 	}
 	switch {
-	case len(x.Ruling.Eligible) == 0:
+	case len(x.Ruling.Eligible) == 0 && len(x.Ruling.MayLead) == 0:
 		body = append(body, page.LabelRow(indent, "decide", "name the leader with --leader "+visible.Escape(x.Name)+"=ID, or add the newest cluster metadata")...)
-	case eligible == 0:
+	case eligible == 0 && len(x.Ruling.Eligible) > 0:
 		body = append(body, page.LabelRow(indent, "verdict", fmt.Sprintf("no eligible replica (%s) is among these inputs: add its disk", page.BrokerIDs(x.Ruling.Eligible)))...)
+	case len(safe) > 0 && x.PendingCrash() != nil:
+		body = append(body, page.LabelRow(indent, "verdict", narrate.MayLead(x.PendingCrash())+"; elect no other")...)
 	case len(safe) > 0:
 		body = append(body, page.LabelRow(indent, "verdict", "nothing is lost if "+words.Plural(len(safe), "", "one of ")+page.Brokers(safe)+" leads; start it first, and elect no other")...)
 	default:
-		body = append(body, page.LabelRow(indent, "verdict", "every eligible replica would lose something; save all of these disks first")...)
+		body = append(body, page.LabelRow(indent, "verdict", "every replica that Kafka may elect would lose something; save all of these disks first")...)
 	}
 	return prose, body
 }

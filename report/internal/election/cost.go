@@ -104,7 +104,7 @@ func (s *procedure) afterCrash() {
 		s.saveLost()
 	}
 	s.Step("Keep %s stopped, and plan the repair. Then run the commands that it prints:", brokers)
-	s.Run(page.ExtendCommand(s.t.Paths, v))
+	s.Run(page.ExtendCommand(s.t.Paths, s.t.Scope))
 	s.Step("Start %s, in any order. Some partitions get a leader only when all have started.", brokers)
 	s.heading("Without the repair, a start can also truncate " + v.AtRisk.Phrase() + ". They can be produced again with new offsets, but " +
 		"group offsets and transaction outcomes that are truncated with them cannot.")

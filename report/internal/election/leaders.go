@@ -429,7 +429,7 @@ func (t *Leaders) next() []string {
 	}
 	switch {
 	case t.extend.AtRisk.Partitions > 0:
-		return page.NextSteps(page.ExportCommand(t.Paths, t.reported), page.ExtendCommand(t.Paths, &t.extend))
+		return page.NextSteps(page.ExportCommand(t.Paths, t.reported), page.ExtendCommand(t.Paths, t.Scope))
 	case t.reported.Recoverable.Ranges > 0 && t.mendable == 0 && t.HasSteps():
 		return []string{"Next: " + t.exportLost()}
 	case (t.repair > 0 || t.differ > 0) && !t.repaired:

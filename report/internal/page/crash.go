@@ -52,3 +52,11 @@ func CrashRemarks(crashes *verdict.Crashes) (out []string) {
 	}
 	return out
 }
+
+// ExtendCommand begins the extension of the replicas. With bundles that takes several commands, which the verdict prints.
+func ExtendCommand(p *Paths, s *Scope) string {
+	if s.Bundles != "" {
+		return p.Again("")
+	}
+	return p.Again("repair", "plan", "--out", "plan.json")
+}

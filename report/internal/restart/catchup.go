@@ -32,6 +32,8 @@ type Catchups struct {
 	Assumed  bool
 	Clusters []*incident.Cluster
 	All      bool
+	// Reported is what kafsck loss reports for the same partitions.
+	Reported verdict.Totals
 }
 
 // What is shown without All.
@@ -48,6 +50,10 @@ func (t *Catchups) Print(w io.Writer) error {
 	if t.Assumed {
 		out = append(out, page.ReleaseHints(t.Clusters)...)
 	}
+	extend := slices.ContainsFunc(t.Plan.Followers, func(f incident.TimedCatchup) bool { return f.Extend })
+	if extend {
+		out = append(out, page.Wrap("EXTEND FIRST ", narrate.ShortestMayLead+". This prediction is for that case; an extension of the replicas prevents it.")...)
+	}
 	out = append(out, t.verdict()...)
 	out = append(out, page.HotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
 	for i := range t.Plan.Brokers {
@@ -56,10 +62,17 @@ func (t *Catchups) Print(w io.Writer) error {
 		}
 	}
 	out = page.Paragraphs(out, t.unpredicted(), t.inForce(), t.throttles(), []string{page.CheckedLine(t.Scope)})
-	if slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return narrate.LostCounts(b.Lost) != "" }) {
+	if extend {
+		out = append(out, page.NextSteps(page.ExtendCommand(t.Paths, t.Scope))...)
+	} else if t.drops() {
 		out = append(out, "Next: "+t.Paths.Again("loss"))
 	}
 	return page.Write(w, out)
+}
+
+// drops reports whether any follower discards records that its leader lacks.
+func (t *Catchups) drops() bool {
+	return slices.ContainsFunc(t.Plan.Brokers, func(b incident.BrokerCatchup) bool { return narrate.LostCounts(b.Lost) != "" })
 }
 
 // verdict is one sentence for each broker that has something to do.
@@ -76,6 +89,10 @@ func (t *Catchups) verdict() []string {
 		}
 		out = append(out, t.lossHeadline(b)...)
 		out = append(out, page.Wrap(t.label(b), t.sentence(b))...)
+	}
+	if t.drops() && t.Reported.Partitions > 0 {
+		out = append(out, page.Wrap("LOST NOW   ", t.Reported.Phrase()+", as kafsck loss counts. The numbers above count a record once for each broker that drops it, "+
+			"and include transaction markers, aborted records and Kafka's own topics.")...)
 	}
 	switch {
 	case len(out) == 0 && len(synced) > 0:
@@ -106,7 +123,7 @@ func (t *Catchups) lossHeadline(b *incident.BrokerCatchup) []string {
 		return nil
 	}
 	counts := b.Lost[commitment.Yes]+b.Lost[commitment.Unknown] > 0
-	var where []string
+	var where, internal []string
 	var leaders []incident.BrokerRef
 	guess := false
 	for i := range t.Plan.Followers {
@@ -121,13 +138,17 @@ func (t *Catchups) lossHeadline(b *incident.BrokerCatchup) []string {
 		if len(lost) == 0 {
 			continue
 		}
-		where = append(where, visible.Escape(f.Partition)+": "+narrate.GoneRanges(lost))
+		if place := visible.Escape(f.Partition) + ": " + narrate.GoneRanges(lost); verdict.IsInternal(f.Topic) {
+			internal = append(internal, place)
+		} else {
+			where = append(where, place)
+		}
 		guess = guess || f.Guess
 		if !slices.Contains(leaders, f.Leader) {
 			leaders = append(leaders, f.Leader)
 		}
 	}
-	if len(where) > 4 {
+	if where = append(where, internal...); len(where) > 4 {
 		where = append(where[:3], fmt.Sprintf("and %d partitions more", len(where)-3))
 	}
 	lack := words.If(len(leaders) > 1, "lack", "lacks")
