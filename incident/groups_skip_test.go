@@ -58,12 +58,8 @@ func TestWhatAGroupSkipsOrReadsTwice(t *testing.T) {
 		ms += 5000
 		add(leader, 2, x.after)
 		leader.add(logtest.Batch{Epoch: 2, Records: []logtest.Record{commitOf("other", "u", 0, 0, -1, ms)}})
-		inc := built(t, map[string][]byte{"1/__consumer_offsets-0": leader.bytes, "2/__consumer_offsets-0": old.bytes, "1/t-0": epochLog(0, 0, 2, 2, 2), "2/t-0": epochLog(0, 0, 0, 0)}).
-			With(func(o *incident.Options) { o.Compare = true })
-		views := inc.Groups(context.Background()).Views(incident.GroupFilter{OffsetsPartition: -1, Group: func(g string) bool { return g == "g" }})
-		for range inc.MeetGroups(context.Background(), views) {
-		}
-		if got := describePosition(slices.Collect(views[0].Positions())[0]); got != x.want {
+		logs := map[string][]byte{"1/__consumer_offsets-0": leader.bytes, "2/__consumer_offsets-0": old.bytes, "1/t-0": epochLog(0, 0, 2, 2, 2), "2/t-0": epochLog(0, 0, 0, 0)}
+		if got := describePosition(positionOfG(t, logs)); got != x.want {
 			t.Errorf("%s: %s, want %s", x.name, got, x.want)
 		}
 	}
@@ -85,4 +81,43 @@ func describePosition(p incident.GroupPosition) string {
 		parts = append(parts, fmt.Sprint("reset ", offset))
 	}
 	return strings.Join(parts, ", ")
+}
+
+// positionOfG judges the logs, and returns the only position of group g.
+func positionOfG(t *testing.T, logs map[string][]byte) incident.GroupPosition {
+	t.Helper()
+	inc := built(t, logs).With(func(o *incident.Options) { o.Compare, o.Transactions = true, true })
+	views := inc.Groups(context.Background()).Views(incident.GroupFilter{OffsetsPartition: -1, Group: func(g string) bool { return g == "g" }})
+	for p := range inc.MeetGroups(context.Background(), views) {
+		if len(p.Errors) > 0 {
+			t.Fatal(p.Errors)
+		}
+	}
+	return slices.Collect(views[0].Positions())[0]
+}
+
+func TestDamageThatAReplicaHasIntactNeedsNoReset(t *testing.T) {
+	damaged := epochLog(0, 0, 0, 0)
+	damaged[len(damaged)/2-3] ^= 1 // in the second batch
+	commits := new(builtLog).plain(commitOf("g", "t", 0, 10, 0, t0)).bytes
+	p := positionOfG(t, map[string][]byte{"1/__consumer_offsets-0": commits, "1/t-0": damaged, "2/t-0": epochLog(0, 0, 0)})
+	if _, reset := p.Reset(); reset || p.Meeting.Stop.From != 10 || p.Meeting.Stop.IntactOn.ID != 2 {
+		t.Errorf("reset %v, %+v", reset, p.Meeting.Stop)
+	}
+}
+
+func TestOnlyAGroupAtAHangingTransactionIsStopped(t *testing.T) {
+	const day = 24 * 3600 * 1000
+	at := func(ms int64) logtest.Record { return logtest.Record{Timestamp: ms} }
+	log := new(builtLog).plain(at(t0)).inTxn(7, at(t0))
+	for _, ms := range []int64{t0, t0 + day} { // the markers of another producer show how long it has been open
+		log.inTxn(8, at(ms))
+		log.add(logtest.Marker{Offset: log.next, ProducerID: 8, Commit: true, Timestamp: ms}.Batch())
+	}
+	for offset, want := range []incident.StopCause{"", incident.StopTransaction, ""} {
+		commits := new(builtLog).plain(commitOf("g", "t", 0, int64(offset), 0, t0)).bytes
+		if got := positionOfG(t, map[string][]byte{"1/__consumer_offsets-0": commits, "1/t-0": log.bytes}).Meeting.Stop; got.Cause != want {
+			t.Errorf("at offset %d: %+v", offset, got)
+		}
+	}
 }

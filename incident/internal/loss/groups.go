@@ -38,7 +38,7 @@ func (j *Finder) addReaders(losses []model.Loss, leader *model.Copy) {
 	}
 	readers := j.topics.Groups(j.ctx).ReadersOf(j.p, leader, losses)
 	now := map[string]topics.Commit{}
-	for _, c := range readers.Positions() {
+	for _, c := range j.topics.Groups(j.ctx).PositionsIn(j.p) {
 		now[c.Group] = c
 	}
 	shares := readers.ShareStates()

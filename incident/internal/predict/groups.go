@@ -13,8 +13,8 @@ import (
 // findStrandedGroups finds the group positions that do not match the candidate's log.
 func (w *leaderPrediction) findStrandedGroups(ctx context.Context, out *model.Candidacy) {
 	p := w.p
-	for _, c := range w.topics.Groups(ctx).Positions(p.Topic, p.Number) {
-		if !c.BelongsTo(p) || c.Deleted || c.Offset < 0 {
+	for _, c := range w.topics.Groups(ctx).PositionsIn(p) {
+		if !c.Rules || c.Offset < 0 {
 			continue
 		}
 		g := model.StrandedGroup{Group: c.Group, Position: c.Offset, TimeMs: c.CommitMs, Beyond: c.Offset > out.State.LogEnd}

@@ -17,7 +17,7 @@ func (g *Groups) Exported(p *model.Partition) []groupreset.Reader {
 	}
 	r := g.ReadersOf(p, leader, p.Losses)
 	var out []groupreset.Reader
-	for _, c := range r.Positions() {
+	for _, c := range g.PositionsIn(p) {
 		at := GroupPosition{Commit: c, Meeting: r.Meet(&c)}
 		m := &at.Meeting
 		if len(r.Forks) == 0 && m.Kind != CommitLost && (m.Skip == NoSkip || len(p.Losses) == 0) {

@@ -126,10 +126,10 @@ func electionAfter(p *model.Partition, leader *model.Copy, e int32) (epoch int32
 	return e + 1, -1
 }
 
-// Positions are those of all groups in the partition, in the order of the groups' names.
-func (r *Readers) Positions() []Commit {
-	all := slices.Concat(r.g.Positions(r.p.Topic, r.p.Number), r.g.otherPositions()[nameAndNumber{r.p.Topic, r.p.Number}])
-	all = slices.DeleteFunc(all, func(c Commit) bool { return c.Deleted || !c.BelongsTo(r.p) })
+// PositionsIn returns the positions of all groups in a partition, share groups too, by the groups' names.
+func (g *Groups) PositionsIn(p *model.Partition) []Commit {
+	all := slices.Concat(g.Positions(p.Topic, p.Number), g.otherPositions()[nameAndNumber{p.Topic, p.Number}])
+	all = slices.DeleteFunc(all, func(c Commit) bool { return c.Deleted || !c.BelongsTo(p) })
 	slices.SortStableFunc(all, func(a, b Commit) int { return cmp.Compare(a.Group, b.Group) })
 	return all
 }

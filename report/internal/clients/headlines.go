@@ -90,7 +90,7 @@ func (t *Groups) doubts() (out []headline) {
 	}
 	if names := t.gapNames(false); names != "" {
 		out = append(out, headline{"UNDETERMINED", "commits may be gone from " + names + ". Groups may have read further than shown, lost records included, " +
-			"and will read records twice. A group whose commits are all gone is not listed, and starts where auto.offset.reset says"})
+			"and would then read some records twice. A group whose commits are all gone is not listed, and starts where auto.offset.reset says"})
 	}
 	if groups, n := t.where(func(m *incident.Meeting) bool { return m.HistoryGone }); n > 0 {
 		out = append(out, headline{"UNDETERMINED", fmt.Sprintf("%s may have read lost records in %s: Kafka has cleaned up the commits from that time",
