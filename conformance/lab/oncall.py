@@ -78,6 +78,8 @@ class OnCall:
         steps = []
         log_dir = None
         for line in output.splitlines():
+            if "kafsck repair undo" in line:  # offered for a change of mind, not as a step
+                continue
             if heading := LOG_DIR.match(line):
                 log_dir = self.lab.node_dir(int(heading["broker"])) + (heading["disk"] or "")
             elif (command := COMMAND.fullmatch(line.partition("  # ")[0])) and not PROSE.search(command["text"]):

@@ -47,6 +47,11 @@ func (j judge) afterwards(t *testing.T, stage string) {
 			withinTruth(t, lines, j.lostAtMost)
 		})
 	}
+	for _, l := range j.lines(t, "export", "--lost", "--grade", "yes,unknown", stage) {
+		if r := (record{l.Partition, l.Offset, string(l.Value)}); l.Type == "record" && l.Cause != "commit-marker-lost" && j.kept[r] {
+			t.Errorf("%v is exported as lost, but was kept", r)
+		}
+	}
 	ledger := maps.Clone(j.lostAtMost)
 	maps.DeleteFunc(ledger, func(partition string, _ int) bool { return topicOf(partition) != "ledger" })
 	withinTruth(t, j.lines(t, "--json", "--topic", "ledger", stage), ledger)
