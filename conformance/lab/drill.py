@@ -33,6 +33,7 @@ class Variant:
     secure: bool = False
     bundles: bool = False  # the disks are not copied
     producers_survive: bool = False  # they reconnect as soon as a broker is back
+    unclean_allowed: bool = False  # by server.properties, which the metadata do not show
     restore_killed: bool = False
     share_group_runs: bool = False  # it reads on after the election
     hot_copy: bool = False  # the running brokers are copied file by file, not from a snapshot
@@ -95,7 +96,7 @@ class PowerCut(Drill):
         Variant(combined=True),
         Variant(bundles=True, dirs=2),
         Variant(combined=True, bundles=True, producers_survive=True),
-        Variant(dirs=2, producers_survive=True),
+        Variant(dirs=2, producers_survive=True, unclean_allowed=True),
     )
 
     def run(self) -> None:
@@ -295,7 +296,7 @@ def main() -> int:
             jvm = Jvm(args.libs, Path(work))
             shape = Shape(args.seed, variant.combined, variant.dirs, not jvm.before_4, variant.secure)
             name = f"{shape} {variant}".strip()
-            with running(out, args.libs, jvm, shape, args.port, kind.unclean) as lab:
+            with running(out, args.libs, jvm, shape, args.port, kind.unclean or variant.unclean_allowed) as lab:
                 drill = kind(lab, variant, out, args.bin.resolve())
                 try:
                     drill.run()
