@@ -55,7 +55,7 @@ func (r *reader) readTo(ctx context.Context, end int64, patience time.Duration) 
 			continue
 		}
 		if time.Since(moved) > patience {
-			return fmt.Errorf("offsets %d to %d cannot be read, since they are not replicated: start the partition's other replicas", r.position, end-1)
+			return fmt.Errorf("the leader does not serve offsets %d to %d; if they are not replicated yet, start the partition's other replicas", r.position, end-1)
 		}
 		if err := cluster.Pause(ctx, min(time.Since(moved)+time.Millisecond, 200*time.Millisecond)); err != nil {
 			return err
@@ -80,10 +80,6 @@ func (r *reader) readOnce(ctx context.Context) (highWatermark int64, err error) 
 	}
 	if got.From > r.position {
 		r.position, r.deletedBelow = got.From, got.From
-	}
-	if len(got.Batches) == 0 && got.HighWatermark > r.position {
-		// Compaction has left nothing at this offset.
-		r.position++
 	}
 	var count int64
 	defer func() { r.progress.Compared.Add(count) }()

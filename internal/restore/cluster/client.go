@@ -12,7 +12,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -158,22 +157,14 @@ func (c *Client) metadata(ctx context.Context, names ...string) (*kmsg.MetadataR
 	return request.RequestWith(ctx, c.Kafka)
 }
 
-// networkError is what the standard library's errors of dialling, reading and writing have in common.
-type networkError interface {
-	error
-	Timeout() bool
-}
-
-// mayPass reports whether an error can go away by itself, as during an election or a restart.
+// mayPass reports whether an error can go away by itself, as during an election or a restart. The
+// first request has shown that the connection settings work, so most failures to connect can.
 func mayPass(err error) bool {
 	if refusal, ok := errors.AsType[*kerr.Error](err); ok {
 		return refusal.Retriable && refusal != kerr.CorruptMessage
 	}
-	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return false
-	}
-	_, network := errors.AsType[networkError](err)
-	return network || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || kgo.IsRetryableBrokerErr(err)
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	return !untrusted && !errors.Is(err, ErrOutOfSequence)
 }
 
 // Pause waits for a time, or until ctx ends.

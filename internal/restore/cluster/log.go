@@ -196,6 +196,9 @@ func (l *Log) Fetch(ctx context.Context, offset int64) (Fetched, error) {
 		if err != nil {
 			return err
 		}
+		if len(response.Topics) == 0 && response.ThrottleMillis > 0 {
+			return kerr.ThrottlingQuotaExceeded // a broker answers with nothing while a quota is used up
+		}
 		if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
 			return errNoAnswer
 		}

@@ -112,6 +112,9 @@ func (s *session) run(ctx context.Context) (code int, err error) {
 		return 0, err
 	}
 	defer s.lost.Close()
+	if n := s.lost.Removed(); n > 0 {
+		s.note("%s has %s fewer than its summary counts; only those that it has are restored", s.export, records(n))
+	}
 	selected, err := s.selectPartitions(s.lost)
 	if err != nil {
 		return 0, err

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"kafsck/batch"
@@ -141,6 +142,51 @@ func TestAWriterThatRacesKeepsItsValue(t *testing.T) {
 	}
 }
 
+func TestPassingErrorsAreWaitedOut(t *testing.T) {
+	m := newMock(t)
+	m.topic("t")
+	m.save(m.lose("t", "a=1", "b=1"))
+	m.ControlKey(kmsg.Fetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		throttled := r.ResponseKind().(*kmsg.FetchResponse)
+		throttled.ThrottleMillis = 1
+		return throttled, nil, true
+	})
+	m.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.RequestTimedOut}) // the batch is appended all the same
+	m.run(0, "--execute")
+	if got := m.texts("t"); got != "a=1 b=1" {
+		t.Error(got)
+	}
+}
+
+// TestATransactionThatNobodyEnds has the first record of a committed transaction in the log, and
+// the rest among the lost ones.
+func TestATransactionThatNobodyEnds(t *testing.T) {
+	m := newMock(t)
+	m.topic("t")
+	lost := m.lose("t", "a=1", "b=1")
+	producer, ctx := m.connect(kgo.TransactionalID("x")), context.Background()
+	first := &kgo.Record{Topic: "t", Key: lost[0].Key, Value: lost[0].Value}
+	m.must(producer.BeginTransaction())
+	m.must(producer.ProduceSync(ctx, first).FirstErr())
+	for _, r := range lost {
+		r.State, r.LeaderEpoch = export.Committed, m.PartitionInfo("t", 0).Epoch
+	}
+	m.save(lost)
+	m.ControlKey(kmsg.ListTransactions.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		m.KeepControl()
+		return r.ResponseKind(), nil, true
+	})
+	output := m.run(exit.Findings, "--execute", "--timeout", "100ms")
+	if !strings.Contains(output, "abort --topic t --partition 0 --start-offset 2\n") || m.PartitionInfo("t", 0).HighWatermark != fork+1 || m.receipt().Partitions[0].Ranges[0].Complete {
+		t.Fatal(output)
+	}
+	m.must(producer.EndTransaction(ctx, kgo.TryAbort))
+	m.run(0, "--execute")
+	if got := m.texts("t"); got != "a=1 a=1 b=1" { // the first is aborted
+		t.Error(got)
+	}
+}
+
 func TestItStopsAtTheFirstRefusal(t *testing.T) {
 	m := newMock(t)
 	m.topic("t", tinyBatches)
@@ -263,6 +309,7 @@ func TestBadInputIsRefusedBeforeAnythingIsSent(t *testing.T) {
 		"of another verb":  strings.Replace(text, `"export"`, `"dump"`, 1),
 		"redacted":         strings.Replace(text, `"value":"MQ=="`, `"valueSize":1`, 1),
 		"without a value":  strings.Replace(text, `"value":"MQ==",`, ``, 1),
+		"a mistyped type":  strings.Replace(text, `"record"`, `"Record"`, 1),
 		"not base64":       strings.Replace(text, `"MQ=="`, `"1"`, 1),
 		"not Parquet":      "PAR1" + text + "PAR1",
 		"a repeated line":  strings.Replace(text, first, first+first, 1),

@@ -29,6 +29,7 @@ type Export struct {
 	ConfirmWith []string
 
 	byName map[partitionName]*Partition
+	summed int64 // the records that the summary lines count
 	spool  *spool
 	ctx    context.Context
 	onRead func()
@@ -78,6 +79,15 @@ func Open(ctx context.Context, path string, onRead func()) (*Export, error) {
 		return nil, err
 	}
 	return e, nil
+}
+
+// Removed returns how many records the export lacks that kafsck wrote to it.
+func (e *Export) Removed() int64 {
+	n := e.summed
+	for _, p := range e.Partitions {
+		n -= int64(p.Count)
+	}
+	return max(n, 0)
 }
 
 // Close removes the temporary file.

@@ -108,6 +108,11 @@ func (e *Export) note(kind string, line []byte) error {
 		if summary.Records > 0 && e.spool.size == 0 {
 			return errors.New("this is the report of an export, without its records: give the file that --out named")
 		}
+		e.summed += summary.Records
+	default:
+		if bytes.Contains(line, []byte(`"transactionState"`)) && bytes.Contains(line, []byte(`"timestampMs"`)) {
+			return fmt.Errorf("the line has the fields of a record, but the type %.40q", kind)
+		}
 	}
 	return nil
 }
