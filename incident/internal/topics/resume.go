@@ -163,8 +163,8 @@ func (r *Readers) Meet(now *Commit) Meeting {
 	if m.Kind != LostEpoch {
 		read = 0 // a group may well be rewound on purpose
 	}
-	for i := at; i < len(history); i++ {
-		if c := &history[i]; byAge(*c, *now) > 0 && r.g.AsOf.includes(c.RecordOffset, c.AtMs) && r.g.isLost(c) {
+	for i := range history {
+		if c := &history[i]; r.g.AsOf.includes(c.RecordOffset, c.AtMs) && r.g.isLost(c) {
 			then := r.placed(c)
 			t.noteLostReads(c, then)
 			read = max(read, then.sharedEnd(c))

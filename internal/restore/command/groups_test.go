@@ -1,0 +1,72 @@
+package command
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"kafsck/internal/exit"
+)
+
+// commit sets a stopped group's position in orders-0.
+func (m *mock) commit(group string, offset int64) {
+	m.t.Helper()
+	request, p := kmsg.NewPtrOffsetCommitRequest(), kmsg.NewOffsetCommitRequestTopicPartition()
+	p.Offset, request.Group = offset, group
+	request.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: "orders", TopicID: m.TopicInfo("orders").TopicID, Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}}}
+	response, err := request.RequestWith(context.Background(), m.client)
+	m.must(err)
+	m.must(kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
+}
+
+func (m *mock) requirePosition(group string, want int64) {
+	m.t.Helper()
+	request := kmsg.NewPtrOffsetFetchRequest()
+	request.Group = group
+	response, err := request.RequestWith(context.Background(), m.client)
+	m.must(err)
+	if got := response.Topics[0].Partitions[0].Offset; got != want {
+		m.t.Errorf("group %s is at %d, want %d", group, got, want)
+	}
+}
+
+func TestGroupsAreMovedBackOnce(t *testing.T) {
+	m := newMock(t)
+	m.topic("orders")
+	m.write("orders", "new=1", "new=2")
+	var listed []string
+	for group, at := range map[string]int64{"ahead": 4, "running": 4, "behind": 1} {
+		m.commit(group, at)
+		listed = append(listed, `{"group":"`+group+`","kind":"consumer","topic":"orders","partition":0,"fork":2,"epoch":1,"position":1,"risk":"open"}`)
+	}
+	lost := m.lose("orders", "a=1")
+	m.save(lost, `{"type":"lost-partition","partition":"orders-0","topicId":"`+lost[0].TopicID+`","records":1,"groups":[`+strings.Join(listed, ",")+`]}`)
+
+	if next := lastLine(m.run(0)); !strings.HasSuffix(next, " --execute --reset-groups\n") {
+		t.Error(next)
+	}
+	m.run(0, "--execute")
+	m.requirePosition("ahead", 4)
+
+	member := m.connect(kgo.ConsumerGroup("running"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+	m.must(member.PollFetches(context.Background()).Err())
+	if out := m.run(exit.Findings, "--execute", "--reset-groups"); !strings.Contains(out, "consumers of running ") || !strings.Contains(lastLine(out), "--reset-groups") {
+		t.Error(out)
+	}
+	m.requirePosition("ahead", fork)
+	m.requirePosition("behind", 1)
+	m.requirePosition("running", 4)
+
+	// The two stopped groups read on past the fork before the command is repeated.
+	member.Close()
+	m.commit("ahead", 5)
+	m.commit("behind", 5)
+	m.run(0, "--execute", "--reset-groups")
+	m.requirePosition("ahead", 5)
+	m.requirePosition("behind", 5)
+	m.requirePosition("running", fork)
+}
