@@ -124,15 +124,17 @@ batch base=5 records=1 epoch=1 pid=7 pepoch=0 seq=3 txn
 marker base=6 commit pid=7 pepoch=0 epoch=1
 `
 	for after, want := range map[string][]int64{
-		"batch base=3 records=1 epoch=2":             {0, 1, 3, 4, 5, 6},
-		"marker base=3 abort pid=7 pepoch=1 epoch=2": {0, 1, 3, 4, 5, 6},
+		"batch base=3 records=1 epoch=2":             {0, 1, 3, 5},
+		"marker base=3 abort pid=7 pepoch=1 epoch=2": {0, 1, 3, 5},
 		// The producer has another transaction open where a lost one began.
-		"batch base=3 records=1 epoch=2 value=new\nmarker base=4 commit pid=7 pepoch=1 epoch=2\nbatch base=5 records=1 epoch=2 value=newer pid=7 pepoch=1 seq=0 txn": {3, 4, 5, 6},
+		"batch base=3 records=1 epoch=2 value=new\nmarker base=4 commit pid=7 pepoch=1 epoch=2\nbatch base=5 records=1 epoch=2 value=newer pid=7 pepoch=1 seq=0 txn": {3, 5},
 	} {
 		lost, _ := exportLostTo(t, "lost.jsonl", "--leader", "t-0=2", logtest.Dir(t, old+"broker 2"+shared+after))
 		var got []int64
 		for _, r := range recordsByPartition(t, lost)["t-0"] {
-			got = append(got, r.Offset)
+			if !r.Control {
+				got = append(got, r.Offset)
+			}
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("after %q: offsets %v, want %v", after, got, want)
