@@ -351,7 +351,12 @@ func commonEnd(low, high Content) (common int64, forked bool) {
 	if len(cache) == 0 {
 		cache = high.Lineage().Rebuild()
 	}
-	if l := high.Lineage(); len(l) > 0 && l[0].Epoch >= 0 && l[0].Epoch < e {
+	// Its first segment may still hold batches far below its log start. Those say nothing about the low log's end.
+	l := high.Lineage()
+	for len(l) > 0 && l[0].To < lowEnd {
+		l = l[1:]
+	}
+	if len(l) > 0 && l[0].Epoch >= 0 && l[0].Epoch < e {
 		// The high log goes on in an older epoch than the low log has reached: the low
 		// one left the line where its first newer epoch starts.
 		if start, ok := epoch.StartAtOrAfter(low.Lineage(), low.Cache(), l[0].Epoch+1); ok {
