@@ -59,15 +59,26 @@ func Advise(p *incident.Partition) Advice {
 				if will {
 					certain = Union(certain, c.Broker)
 				}
-			case replica.Deleted, replica.Replaced, replica.Swap, replica.Delete:
-				if !slices.Contains(a.Save, c) {
-					a.Save = append(a.Save, c)
+			case replica.Delete:
+				a.save(c)
+			case replica.Deleted, replica.Replaced, replica.Swap:
+				if len(l.Files) == 0 { // the first shard files name only the copy
+					a.save(c)
 				}
 			}
 		}
+		a.save(l.Files...)
 	}
 	a.Uncertain = len(certain) < len(a.KeepStopped)
 	return a
+}
+
+func (a *Advice) save(files ...incident.CopyRef) {
+	for _, f := range files {
+		if !slices.Contains(a.Save, f) {
+			a.Save = append(a.Save, f)
+		}
+	}
 }
 
 // truncates reports whether broker b may, and whether it will, drop records of l when it starts

@@ -24,6 +24,7 @@ func (j *Finder) Find() error {
 		return nil
 	}
 	defer nameAbsentHolders(p)
+	defer model.NameSetAsideFiles(p)
 	if leader := p.Ruling.LeaderCopy; leader != nil {
 		losses, retried, err := j.Under(leader)
 		if err != nil {

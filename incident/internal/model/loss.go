@@ -23,6 +23,8 @@ type Loss struct {
 	HeldBy       []BrokerRef
 	Copies       []CopyRef
 	Cause        string
+	// Files are the files with these records, for those of Copies that are set aside inside a directory.
+	Files []CopyRef
 	// MendedBy are the brokers from which a repair takes these records into the log that lacks them,
 	// which is only damaged there; nil: none, or it is not known.
 	MendedBy []BrokerRef

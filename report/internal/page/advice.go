@@ -9,6 +9,9 @@ import (
 	"kafsck/replica"
 )
 
+// maxFilesToSave is how many files the advice names one by one.
+const maxFilesToSave = 3
+
 // AdviceLines says what must not happen before the lost records are saved. With all, every file
 // that is about to be deleted is named.
 func AdviceLines(indent string, a verdict.Advice, all bool) []string {
@@ -19,12 +22,12 @@ func AdviceLines(indent string, a verdict.Advice, all bool) []string {
 	if len(a.KeepStopped) > 0 {
 		out = append(out, Wrap(indent, narrate.KeepStopped(a))...)
 	}
-	if len(a.Save) > 2 && !all {
+	if len(a.Save) > maxFilesToSave && !all {
 		var owners []incident.BrokerRef
 		for _, c := range a.Save {
 			owners = verdict.Union(owners, c.Broker)
 		}
-		return append(out, Wrap(indent, "Some of the records are in files that a start of "+Brokers(owners)+" deletes: save them first.")...)
+		return append(out, Wrap(indent, "Some of the records are in files that a start of "+Brokers(owners)+" deletes: save them first (kafsck predict start lists them).")...)
 	}
 	for _, c := range a.Save {
 		out = append(out, Wrap(indent, "Save "+visible.Escape(c.File)+" of broker "+visible.Escape(c.Broker.Name)+": "+whenDeleted(c.State)+".")...)

@@ -1,0 +1,65 @@
+package model
+
+import (
+	"slices"
+
+	"kafsck/internal/spans"
+	"kafsck/replica"
+)
+
+// SpansFrom is the offsets of the intact batches of a segment at and after a position.
+func SpansFrom(c *Copy, segment int, position int64) ([]replica.Span, error) {
+	bounds := segmentBounds(c, segment)
+	var out []replica.Span
+	for b, err := range c.Content().Blocks(bounds.From, bounds.To) {
+		if err != nil {
+			return nil, err
+		}
+		if b.Segment == segment && b.Position >= position && b.Whole() {
+			out = spans.Append(out, replica.Span{From: b.Base, To: b.Next()})
+		}
+	}
+	return out, nil
+}
+
+func segmentBounds(c *Copy, segment int) replica.Span {
+	from, to := c.Log.Segments[segment].BaseOffset, c.Log.LogEndOffset
+	if segment+1 < len(c.Log.Segments) {
+		to = c.Log.Segments[segment+1].BaseOffset
+	}
+	return replica.Span{From: from, To: max(from, to)}
+}
+
+// NameSetAsideFiles fills in Loss.Files, by the same steps that say what a start removes with a file.
+func NameSetAsideFiles(p *Partition) {
+	for _, c := range p.Copies {
+		if !c.Readable() || !slices.Contains([]replica.State{replica.Deleted, replica.Replaced, replica.Swap}, c.State) {
+			continue
+		}
+		for i := range p.Losses {
+			l := &p.Losses[i]
+			if l.From == nil || l.To == nil || !slices.Contains(l.Copies, c.Ref()) {
+				continue
+			}
+			for k, segment := range c.Log.Segments {
+				if mayHoldLost(c, k, p.Losses[i:i+1]) {
+					l.Files = append(l.Files, CopyRef{Broker: c.Broker, State: c.State, File: segment.Log.Path})
+				}
+			}
+		}
+	}
+}
+
+// mayHoldLost reports whether a segment has records of the one loss. Where that cannot be read, as from
+// some bundles, it errs on the side of saving the file.
+func mayHoldLost(c *Copy, segment int, loss []Loss) bool {
+	if b := segmentBounds(c, segment); b.To <= *loss[0].From || *loss[0].To <= b.From {
+		return false
+	}
+	ranges, err := SpansFrom(c, segment, 0)
+	if err != nil {
+		return true
+	}
+	gone, err := LossesWith(loss, c, ranges)
+	return err != nil || len(gone) > 0
+}
