@@ -102,6 +102,7 @@ const (
 	RemoteSegmentsNotChecked             Code = "remote-segments-not-checked"
 	ReplicaAheadOfLeader                 Code = "replica-ahead-of-leader"
 	ReplicaFarBehindOwnHW                Code = "replica-far-behind-own-hw"
+	ReplicasMissing                      Code = "replicas-missing"
 	SegmentGap                           Code = "segment-gap"
 	SegmentOffsetOverflow                Code = "segment-offset-overflow"
 	SegmentOverlap                       Code = "segment-overlap"

@@ -41,6 +41,7 @@ func CheckInputs(inc *model.Inputs) []finding.Finding {
 		}
 		out = append(out, quorum.MetadataFindings(inc, cl)...)
 		out = append(out, copiedIDs(inc, cl)...)
+		out = append(out, missingReplicas(inc, cl)...)
 		out = append(out[:first], quorum.AddConsequences(inc, cl, out[first:])...)
 	}
 	known := func(topic string) bool {
@@ -60,7 +61,7 @@ func CheckInputs(inc *model.Inputs) []finding.Finding {
 
 // MissingPartitions names the selected partitions that had records and are still assigned to
 // brokers among the inputs, but have no directory on any of them. They were removed or left out
-// of the copy; either way no verdict covers them. There is at most one error for each cluster.
+// of the copy; either way no verdict covers them. So it is for those whose only disks are missing.
 func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 	for _, cl := range inc.Clusters {
 		if cl.Metadata == nil {
@@ -91,6 +92,10 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 					}
 				}
 			}
+		}
+		if names := slices.DeleteFunc(uncoveredPartitions(inc, cl), func(name string) bool { return watermarks[name] > 0 }); len(names) > 0 {
+			out = append(out, logdir.PathError{Path: names[0], Err: fmt.Errorf("no replica of it is left among these inputs%s. Add the missing disk; if that is gone, so are the records, and a start creates the partition empty",
+				words.Prefixed("; likewise ", words.Some(names[1:], 3)))})
 		}
 		if len(watermarks) == 0 {
 			continue

@@ -1,0 +1,169 @@
+package findings
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"kafsck/check"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/wire"
+	"kafsck/internal/words"
+	"kafsck/kraft"
+	"kafsck/logdir"
+)
+
+// absentReplica is a replica that the metadata assign to a broker whose directories lack it.
+type absentReplica struct {
+	name string
+	// disk is the directory.id that it is assigned to, if the broker has no such directory among the inputs.
+	disk string
+	// lastEligible: Kafka may elect this broker, and no other.
+	lastEligible bool
+	// uncovered: every broker that it is assigned to is among the inputs, and none of them has it.
+	uncovered bool
+}
+
+// brokerHoldings is what the directories of one broker hold.
+type brokerHoldings struct {
+	partitions map[string]bool // by name, in any state
+	disks      map[string]bool // by directory.id; nil if a directory has none
+}
+
+// holdingsOf returns nil where the inputs are only a part of a directory, so that an absence means nothing.
+func holdingsOf(b *logdir.Broker) *brokerHoldings {
+	h := &brokerHoldings{partitions: map[string]bool{}, disks: map[string]bool{}}
+	for _, d := range b.Dirs {
+		if d.Partial || d.Bare || d.Incomplete || !b.IDKnown {
+			return nil
+		}
+		for _, p := range d.Partitions {
+			h.partitions[p.Name()] = true
+		}
+		if d.Meta == nil || d.Meta.DirectoryID == "" {
+			h.disks = nil
+		} else if h.disks != nil {
+			h.disks[d.Meta.DirectoryID] = true
+		}
+	}
+	return h
+}
+
+// absentReplicas finds the selected replicas that the brokers of a cluster should have and do not.
+func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]absentReplica {
+	if cl.Metadata == nil {
+		return nil
+	}
+	holdings, present := map[*logdir.Broker]*brokerHoldings{}, map[string]bool{}
+	for _, b := range cl.Brokers {
+		holdings[b] = holdingsOf(b)
+		for _, d := range b.Dirs {
+			for _, p := range d.Partitions {
+				present[p.Name()] = true
+			}
+		}
+	}
+	if len(present) == 0 {
+		return nil // only the metadata were copied
+	}
+	out := map[*logdir.Broker][]absentReplica{}
+	for id, p := range cl.Metadata.Partitions {
+		t, last := cl.Metadata.Topics[id.Topic], &p.Changes[len(p.Changes)-1]
+		if t == nil || t.RemovedAt >= 0 || last.Uncertain || inc.Options.Match != nil && !inc.Options.Match(t.Name, id.Partition) {
+			continue
+		}
+		name := fmt.Sprintf("%s-%d", t.Name, id.Partition)
+		for i, node := range last.Replicas {
+			b := cl.Broker(node)
+			h := holdings[b]
+			if h == nil || h.partitions[name] || slices.Contains(last.Adding, node) || slices.Contains(last.Removing, node) {
+				continue
+			}
+			r := absentReplica{name: name}
+			if i < len(last.Directories) && namesDisk(last.Directories[i]) && h.disks != nil && !h.disks[last.Directories[i].String()] {
+				r.disk = last.Directories[i].String()
+			}
+			// With the disk among the inputs, the directory may be younger than the copy, or the whole topic
+			// may have been left out of it.
+			leftOut := !present[name] && len(h.partitions) > 0
+			if r.disk == "" && (leftOut || inc.CopiedRunning(cl.BrokerRefs[b]) || !knowsAssignment(cl, b, p.Changes)) {
+				continue
+			}
+			eligible := slices.Concat(last.ISR, last.ELR)
+			r.lastEligible = len(last.Replicas) > 1 && slices.Equal(eligible, []int32{node})
+			r.uncovered = !present[name] && !slices.ContainsFunc(last.Replicas, func(id int32) bool { return cl.Broker(id) == nil })
+			out[b] = append(out[b], r)
+		}
+	}
+	for _, list := range out {
+		slices.SortFunc(list, func(a, b absentReplica) int { return cmp.Compare(a.name, b.name) })
+	}
+	return out
+}
+
+// namesDisk reports whether a directory id is that of a disk. Kafka reserves the 100 lowest for replicas that
+// are unassigned, migrating or lost.
+func namesDisk(id wire.UUID) bool { return [15]byte(id[:15]) != [15]byte{} || id[15] >= 100 }
+
+// knowsAssignment reports whether a broker can have created its replica. It cannot if its own copy of the
+// metadata ends before the assignment, as when a topic is created while it is down. A broker without such a
+// copy has lost that too.
+func knowsAssignment(cl *model.Cluster, b *logdir.Broker, changes []kraft.Change) bool {
+	first := len(changes) - 1
+	for first > 0 && slices.Contains(changes[first-1].Replicas, b.ID) {
+		first--
+	}
+	own := cl.Disks[b].Metadata
+	return own == nil || own.EndOffset == 0 || own.EndOffset > changes[first].Offset || changes[first].FromSnapshot && slices.Contains(changes[first].ISR, b.ID)
+}
+
+// missingReplicas makes one finding for each broker that lacks replicas.
+func missingReplicas(inc *model.Inputs, cl *model.Cluster) (out []finding.Finding) {
+	absent := absentReplicas(inc, cl)
+	for _, b := range cl.Brokers {
+		if list := absent[b]; len(list) > 0 {
+			out = append(out, replicasMissing(cl.BrokerRefs[b].Name, list))
+		}
+	}
+	return out
+}
+
+func replicasMissing(broker string, list []absentReplica) finding.Finding {
+	var names, lastEligible []string
+	disks := map[string]int{}
+	for _, r := range list {
+		names = append(names, r.name)
+		if r.disk != "" {
+			disks[r.disk]++
+		}
+		if r.lastEligible {
+			lastEligible = append(lastEligible, r.name)
+		}
+	}
+	f := finding.Finding{Code: finding.ReplicasMissing, Severity: finding.Warning, Count: len(list), At: check.Subject{Broker: broker}.At(""), Next: check.Next(finding.ReplicasMissing),
+		Summary: words.Count(len(list), "replica that the metadata assign to it is", "replicas that the metadata assign to it are") + " not in its log directories; " +
+			words.Plural(len(list), "that partition has", "those partitions have") + " one copy less"}
+	f.Evidence = []finding.Evidence{model.Evidencef("missing: %s", words.Some(names, 4))}
+	for _, id := range slices.Sorted(maps.Keys(disks)) {
+		f.Evidence = append(f.Evidence, model.Evidencef("the disk with directory.id %s is not among the inputs, and had %s of them", id, words.Comma(disks[id])))
+	}
+	if len(lastEligible) > 0 {
+		f.Next = "If a disk was left out of the copy, add it. Otherwise do not start this broker before the other replicas of " + words.Some(lastEligible, 3) +
+			" are copied and one of them is elected: this broker is their last eligible leader, and as an empty leader it makes the others truncate their logs."
+	}
+	return f
+}
+
+// uncoveredPartitions names the partitions whose only replicas are on missing disks.
+func uncoveredPartitions(inc *model.Inputs, cl *model.Cluster) (names []string) {
+	for _, list := range absentReplicas(inc, cl) {
+		for _, r := range list {
+			if r.uncovered {
+				names = append(names, r.name)
+			}
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
