@@ -113,7 +113,7 @@ func (t *Triage) Add(x *incident.Partition) {
 	for i := range x.Findings {
 		t.plan.Add(&x.Findings[i])
 		if f := &x.Findings[i]; !verdict.Repeats(x, f) {
-			t.finding(page.PartitionLabel(t.Paths, x), strings.TrimPrefix(f.Summary, x.Name+": "), f)
+			t.finding(page.PartitionLabel(t.Paths, x), f.Summary, f)
 		}
 	}
 	t.retried += x.Retried

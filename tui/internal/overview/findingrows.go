@@ -3,7 +3,6 @@ package overview
 import (
 	"cmp"
 	"strconv"
-	"strings"
 
 	"kafsck/check"
 	"kafsck/finding"
@@ -46,7 +45,7 @@ func findingRows(w *state.Session, list []*state.FindingRef) *ui.Rows {
 			ui.NumberColumn("facts", words.Comma, func(i int) int32 { return list[i].Count }),
 			ui.OptionalColumn("offset", ui.Itoa, "", func(i int) int64 { return list[i].From }),
 			ui.OptionalColumn("position", ui.Itoa, "", func(i int) int64 { return list[i].Position }),
-			ui.TextColumn("finding", 100, func(i int) string { return strings.TrimPrefix(full(i).Summary, full(i).At.Partition+": ") }).Growing(),
+			ui.TextColumn("finding", 100, func(i int) string { return full(i).Summary }).Growing(),
 			ui.TextColumn("file", 80, func(i int) string { return full(i).At.File }),
 		},
 	}
