@@ -77,6 +77,7 @@ func (s *session) writeOutput(ctx context.Context, x verbOutput) error {
 		for p := range s.partitions(ctx, x.bits) {
 			x.lines(j, p)
 			j.Undetermined(p)
+			j.Known(p)
 			j.Errors(p.Errors)
 		}
 		changes := s.changes()

@@ -66,6 +66,7 @@ a crash that the next start repairs are only notes.
 	addInputFlags(&o.input, cmd.Flags())
 	addManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
+	o.judge.addKnownFlag(cmd.Flags())
 	o.judge.addFailOnFlag(cmd.Flags())
 	addMaxTimeoutFlag(cmd, &o.judge)
 	cmd.Flags().Var(&o.remote, "remote-segments", "the remote segments of this partition, such as orders-0=remote.json (JSON, see docs/json.md), where __remote_log_metadata is not among the inputs (repeatable)")

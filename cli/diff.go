@@ -38,6 +38,7 @@ compared with the leader's, or with all others if there is no leader.` + pathHel
 	addInputFlags(&o.input, cmd.Flags())
 	addManifestFlag(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
+	o.judge.addKnownFlag(cmd.Flags())
 	o.judge.addAllFlag(cmd.Flags())
 	addFullFlag(cmd)
 	addShardFlag(cmd)
@@ -49,7 +50,7 @@ func diffCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir
 	opt.Compare = true
 	// Only the JSON summary and the folded text mention losses.
 	full, _ := cmd.Flags().GetBool("full")
-	opt.DivergencesOnly = !a.JSON && (a.Quiet || full || len(o.input.Partitions) > 0)
+	opt.DivergencesOnly = opt.Known == nil && !a.JSON && (a.Quiet || full || len(o.input.Partitions) > 0)
 	s, err := openCase(a, cmd, c, args, &o.input, opt)
 	if err != nil {
 		return err

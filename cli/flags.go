@@ -97,6 +97,7 @@ type judgeOptions struct {
 	serverProperties input.FileList
 	acks             input.FileList
 	acksComplete     bool
+	known            input.FileList
 	serverLogs       input.ServerLogFlag
 	serverLogZone    string
 	unfilteredLogs   bool // --topic and --partition do not select the lines of server logs
@@ -114,6 +115,11 @@ func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
 	f.Var(&o.acks, "acks", "acknowledged records are in this `FILE` or folder (JSON Lines, see docs/json.md; repeatable)")
 	f.BoolVar(&o.acksComplete, "acks-complete", false, "nothing is missing from the --acks file: what it does not list was not acknowledged")
 	o.addServerLogFlags(f)
+	o.addKnownFlag(f)
+}
+
+func (o *judgeOptions) addKnownFlag(f *pflag.FlagSet) {
+	f.Var(&o.known, "known", "losses in this `FILE`, a receipt of kafsck-restore or an earlier loss --json, are shown as restored or known and set no exit bit (repeatable)")
 }
 
 func (o *judgeOptions) addServerLogFlags(f *pflag.FlagSet) {
@@ -153,6 +159,9 @@ func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
 	}
 	var err error
 	if opt.Acks, err = input.ReadAcks(appOf(cmd), o.acks, o.acksComplete); err != nil {
+		return opt, err
+	}
+	if opt.Known, err = input.ReadKnown(appOf(cmd), o.known); err != nil {
 		return opt, err
 	}
 	if opt.MaxTransactionTimeout, err = maxTransactionTimeout(cmd, opt.ServerProperties); err != nil {

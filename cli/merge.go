@@ -9,11 +9,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/internal/console"
+	"kafsck/internal/input"
 	"kafsck/internal/shard"
 	"kafsck/logdir"
 )
 
 func newMergeCommand(a *console.App) *cobra.Command {
+	var judge judgeOptions
 	cmd := &cobra.Command{
 		Use:   "merge FILE...",
 		Short: "Join the results of --shard runs into the result of one run",
@@ -27,19 +29,28 @@ a folder of such files; - is standard input.` + exitHelp(
   kafsck --shard 2/2 --json copies/ > 2.jsonl
   kafsck merge 1.jsonl 2.jsonl`,
 		Args: needArgs(math.MaxInt, "a FILE: the output of a run with --shard K/N --json"),
-		RunE: func(cmd *cobra.Command, args []string) error { return runMerge(a, cmd, args) },
+		RunE: func(cmd *cobra.Command, args []string) error { return runMerge(a, cmd, args, judge.known) },
 	}
+	judge.addKnownFlag(cmd.Flags())
 	addFullFlag(cmd)
 	addMetricsFlag(cmd)
 	return cmd
 }
 
-func runMerge(a *console.App, cmd *cobra.Command, files []string) error {
+func runMerge(a *console.App, cmd *cobra.Command, files, knownFiles []string) error {
+	known, err := input.ReadKnown(a, knownFiles)
+	if err != nil {
+		return err
+	}
 	m, unusable := shard.Merge(shard.ReadFiles(cmd.Context(), a, files))
 	if m == nil {
 		a.Unread = unusable
 		a.ComplainAll(unusable)
 		return errors.New("no usable shard, so there is no result")
+	}
+	m.AddKnown(known)
+	for _, name := range knownFiles {
+		m.Flags = append(m.Flags, "--known", name)
 	}
 	// Suggested commands repeat the flags and PATHs of the shards.
 	original := verbOf(newRootCommand(&console.App{}), []string{m.Question.Verb})

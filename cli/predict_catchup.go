@@ -73,6 +73,7 @@ first, with whether they were committed. Nothing is changed.` + pathHelp + exitH
 	}
 	addInputFlags(&o.input, cmd.Flags())
 	o.judge.addFlags(cmd.Flags())
+	o.judge.addKnownFlag(cmd.Flags())
 	f := cmd.Flags()
 	f.Int32Var(&o.follower, "follower", -1, "only the replicas of this broker `ID`; disks that are not among the inputs count as empty")
 	f.Lookup("follower").DefValue = ""

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/incident/internal/crash"
 	"kafsck/incident/internal/findings"
+	"kafsck/incident/internal/known"
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
@@ -97,6 +98,7 @@ func Open(c *logdir.Case, opt Options) *Incident {
 	inc := &Incident{Case: c, opt: opt, slots: reader.NewReadSlots(&opt)}
 	in := inc.inputs()
 	reader.Open(in)
+	in.Errors = append(in.Errors, known.Foreign(opt.Known, in.Clusters)...)
 	for _, cl := range in.Clusters {
 		cl.Runs = crash.Runs(cl)
 	}

@@ -10,6 +10,7 @@ import (
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/crash"
 	"kafsck/incident/internal/findings"
+	"kafsck/incident/internal/known"
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/predict"
@@ -63,6 +64,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 	}
 	inc.compareCopies(ctx, p)
 	compare.MissingDetail(in, p)
+	known.Rest(opt.Known, p)
 	if opt.Tell {
 		findings.ReportComparison(p)
 	}
@@ -81,6 +83,7 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition) {
 	losses := loss.NewFinder(ctx, source, &inc.ignored, p)
 	if succeeded(p, crash.UnderShortest(p, losses.Find)) {
 		crash.Settle(in, p)
+		known.Losses(opt.Known, p)
 	}
 	if opt.Leadership != nil {
 		succeeded(p, predict.Leaders(ctx, in, source, p, losses))

@@ -60,6 +60,8 @@ type rulingLine struct {
 	Policy       string   `json:"policy"`
 	PolicySource string   `json:"policySource"`
 	TopicDeleted bool     `json:"topicDeleted"`
+	ClusterID    *string  `json:"clusterId"`
+	LeaderEpoch  *int32   `json:"leaderEpoch"`
 }
 
 type sideLine struct {
@@ -202,7 +204,8 @@ func setAsideOf(p *incident.Partition, c *incident.Copy) setAsideLine {
 func (j *JSON) Ruling(p *incident.Partition) {
 	r := &p.Ruling
 	l := rulingLine{Type: "ruling", Partition: p.Name, TopicID: text(p.TopicID), Why: r.Why, Guess: r.Guess, Judged: r.Judged, Reason: text(r.Reason),
-		Eligible: orEmpty(r.Eligible), Policy: r.Policy, PolicySource: r.PolicySource, TopicDeleted: r.Removed}
+		Eligible: orEmpty(r.Eligible), Policy: r.Policy, PolicySource: r.PolicySource, TopicDeleted: r.Removed,
+		ClusterID: text(p.Cluster.ID), LeaderEpoch: p.LeaderEpoch()}
 	if r.Leader != nil {
 		l.Leader = brokerOf(*r.Leader)
 	}

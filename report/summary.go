@@ -20,6 +20,7 @@ type summaryLine struct {
 	Errors        int    `json:"errors"`
 
 	Manifest *manifest.Citation `json:"manifest,omitempty"`
+	Known    *knownTotalsLine   `json:"known,omitempty"`
 }
 
 type judgedSummaryLine struct {
@@ -34,7 +35,7 @@ type judgedSummaryLine struct {
 // listed.
 func (j *JSON) Summary(s *Scope, exitCode int, judged bool) {
 	j.hotCopies(s.HotCopies)
-	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest}}
+	l := judgedSummaryLine{summaryLine: summaryLine{"summary", exitCode, s.Brokers, s.Partitions, s.Replicas, s.Segments, s.Batches, s.Bytes, s.BytesVerified, s.Errors, s.Manifest, knownTotalsOf(&s.Known)}}
 	if !judged {
 		j.Line(l.summaryLine)
 		return

@@ -45,6 +45,11 @@ func (t *text) results(r *Results) {
 		}
 		t.gauge("at_risk_records", v.AtRisk.Lost().Records, "User records that a leader's next start deletes.")
 		t.gauge("repairable_records", v.Repairable.Lost().Records, "User records that a repair restores from other replicas.")
+		if k := &v.Known; k.Any() {
+			known := t.family("known_records", "state", "User records whose loss the files of --known list; they are in no other metric.")
+			known("restored", k.Restored)
+			known("lost", k.Lost.Lost().Records)
+		}
 	}
 	if r.Checked {
 		findings := t.family("findings", "severity", "Occurrences of findings, without those that only restate a loss or a divergence.")
@@ -54,8 +59,8 @@ func (t *text) results(r *Results) {
 	}
 	if h := r.History; h != nil {
 		t.gauge("unclean_elections", h.Unclean, "Unclean leader elections in the retained metadata log.")
-		if h.LastUncleanMs > 0 {
-			t.gauge("last_unclean_election_timestamp_seconds", h.LastUncleanMs/1000, "Time of the newest unclean leader election.")
+		if ms := r.lastUnclean(); ms > 0 {
+			t.gauge("last_unclean_election_timestamp_seconds", ms/1000, "Time of the newest unclean leader election that --known does not list.")
 		}
 		changes := t.family("isr_changes", "direction", "ISR changes in the retained metadata log.")
 		changes("shrink", h.Shrinks)

@@ -57,6 +57,8 @@ func classHeadline(p *incident.Partition) (Level, string) {
 		text += "the replicas are not the same, but no committed record is lost"
 	case class != verdict.OK:
 		text += v.Headline(class)
+	case v.Known.Any():
+		text += v.Known.NothingLost()
 	case len(p.Live()) < 2:
 		text += "nothing points to a loss; only one live replica is here, so there is nothing to compare it with"
 	case len(p.Divergences) > 0:
@@ -67,7 +69,7 @@ func classHeadline(p *incident.Partition) (Level, string) {
 	if class < verdict.Repairable && v.Uncommitted.Ranges > 0 {
 		text += "; the leader's log lacks " + v.Uncommitted.Phrase("uncommitted ")
 	}
-	return ClassLevel(class), text + "."
+	return ClassLevel(class), text + "." + KnownSentences(&v.Known)
 }
 
 // CandidateLoses counts what electing a replica loses: "100 committed records lost".

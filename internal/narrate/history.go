@@ -45,7 +45,7 @@ func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) 
 		}
 		out.Add("why", "unclean.leader.election.enable was not true in the metadata: somebody asked for it (kafka-leader-election --election-type UNCLEAN), a broker's properties file allows it, or the controller chose the last known leader (KIP-966)")
 	}
-	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostUnknown: "not known"}[u.Lost]
+	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostKnown: "known", incident.LostUnknown: "not known"}[u.Lost]
 	prose := word + ": " + u.Why
 	if len(u.Losses) > 0 {
 		var parts []string
@@ -76,6 +76,7 @@ func UncleanBefore(p *incident.PartitionHistory) bool {
 
 // Elections counts unclean elections by what they lost.
 type Elections struct {
+	Known                      int // those whose losses the files of --known list
 	Elections, Partitions      int
 	Yes, Maybe, None, Unknown  int
 	Same                       int            // of None: those that re-elected the last leader
@@ -118,6 +119,8 @@ func CountElections(histories []*incident.History) (n Elections) {
 				case incident.LostMaybe:
 					n.Maybe++
 					n.unproven.Add(verdict.Total(p.Topic.Name, u.Losses))
+				case incident.LostKnown:
+					n.Known++
 				case incident.LostNothing:
 					n.None++
 					if u.SameLeader {
@@ -155,6 +158,7 @@ func (n *Elections) Outcome() string {
 		maybe = "may have lost records"
 	}
 	add(n.Maybe, maybe, maybe)
+	add(n.Known, "has a known or restored loss", "have known or restored losses")
 	if n.Unknown > 0 {
 		if n.Elections == 1 {
 			parts = append(parts, "whether it lost anything cannot be determined")

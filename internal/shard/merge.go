@@ -21,6 +21,7 @@ type Merged struct {
 
 	streams   []*stream
 	typed     map[string]string
+	known     *incident.KnownList
 	lateNotes []logdir.Note
 	lateErrs  []pathError
 }
@@ -103,6 +104,14 @@ func (m *Merged) end(last *epilogue) {
 	}
 }
 
+// AddKnown adds files of --known to those that the shards had.
+func (m *Merged) AddKnown(list *incident.KnownList) {
+	foreign := m.Incident.ForeignKnown(list)
+	m.known, m.Incident.Errors = list, append(m.Incident.Errors, foreign...)
+	m.Scope.Errors += len(foreign)
+	m.Status |= verdict.StatusOf(false, len(foreign) > 0)
+}
+
 // Partitions yields the partitions in the order of an unsplit run. It can be used once.
 func (m *Merged) Partitions(ctx context.Context) iter.Seq[*incident.Partition] {
 	return func(yield func(*incident.Partition) bool) {
@@ -116,7 +125,9 @@ func (m *Merged) Partitions(ctx context.Context) iter.Seq[*incident.Partition] {
 			m.streams = append(m.streams, s)
 			var saved partition
 			s.mustDecode(&saved)
-			if !yield(saved.restore(m.Incident.Clusters, m.typed)) {
+			p := saved.restore(m.Incident.Clusters, m.typed)
+			incident.ApplyKnown(m.known, p)
+			if !yield(p) {
 				return
 			}
 		}

@@ -19,6 +19,7 @@ type Case struct {
 	Advice                   Advice
 	Crashes                  Crashes
 	Extension                Extension
+	Known                    Known
 	// Crashed is the number of partitions that only a crash leaves undetermined.
 	Crashed int
 	// Unread is the number of paths that could not be read, those of partitions included.
@@ -96,6 +97,7 @@ func (c *Case) Add(p *incident.Partition) Partition {
 	}
 	c.diverges = c.diverges || Diverges(p) || len(PassedOver(p)) > 0
 	c.addLosses(p)
+	c.Known.Add(p)
 	if c.LossOnly {
 		return v
 	}
@@ -250,10 +252,10 @@ func (c *Case) Headline(k Class) string {
 	case NoLeader:
 		return have + " no leader; electing the wrong replica would lose records"
 	case Warning:
-		return words.Count(n, "warning", "warnings") + "; nothing is lost or damaged"
+		return words.Count(n, "warning", "warnings") + "; " + c.Known.NothingLost() + " or damaged"
 	}
 	if c.LossOnly {
-		return "nothing is lost"
+		return c.Known.NothingLost()
 	}
-	return "nothing is lost, nothing is damaged"
+	return c.Known.NothingLost() + ", nothing is damaged"
 }

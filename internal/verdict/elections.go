@@ -64,7 +64,7 @@ func (e *Elections) Add(p *incident.Partition) Status {
 		h.Join(p)
 		for _, u := range h.Unclean {
 			status |= StatusOf(u.Lost == incident.LostYes || u.Lost == incident.LostMaybe,
-				u.Lost == incident.LostUnknown && (len(u.AskFor) > 0 || !p.Ruling.Judged))
+				u.Lost == incident.LostUnknown && (len(u.AskFor) > 0 || Unjudged(p)))
 		}
 	}
 	other := &incident.Partition{Name: p.Name, Topic: p.Topic, Number: p.Number, TopicID: p.TopicID, Cluster: p.Cluster, Ruling: p.Ruling}

@@ -12,7 +12,7 @@ func GroupsStatus(g *incident.Groups, views incident.GroupViews, gaps []incident
 	some := func(is func(*incident.Meeting) bool) bool {
 		return slices.ContainsFunc(views, func(v *incident.GroupView) bool { return v.Count(is) > 0 })
 	}
-	s := StatusOf(some((*incident.Meeting).Affected), some(func(m *incident.Meeting) bool { return m.HistoryGone }))
+	s := StatusOf(some((*incident.Meeting).Alerts), some(func(m *incident.Meeting) bool { return m.HistoryGone && !m.Known }))
 	for _, gap := range gaps {
 		s |= StatusOf(gap.Held, !gap.Held)
 	}

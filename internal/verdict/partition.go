@@ -28,6 +28,9 @@ func (q Question) Of(p *incident.Partition) Partition {
 		}
 	}
 	switch {
+	case p.Known.Unsettled && !slices.ContainsFunc(p.Candidates, Loses):
+	case p.Known.Unsettled:
+		v.Leader = NoLeader
 	case !p.Ruling.Judged && q.OneBroker && len(p.Errors) == 0 && len(PassedOver(p)) == 0:
 	case !p.Ruling.Judged:
 		v.Leader = Undetermined

@@ -35,7 +35,7 @@ func (q Question) CheckStatus(p *incident.Partition) Status {
 
 // DiffStatus is the status of a partition in kafsck diff.
 func DiffStatus(p *incident.Partition) Status {
-	return StatusOf(Diverges(p), !p.Ruling.Judged) | HotCopyStatus(p)
+	return StatusOf(Diverges(p), Unjudged(p)) | HotCopyStatus(p)
 }
 
 // EpochsStatus is Problem for a wrong epoch file, a batch with an unconfirmed epoch, or diverged replicas.
@@ -58,7 +58,9 @@ func LeadershipStatus(p *incident.Partition) Status {
 
 // CatchupStatus is Problem if a follower drops data or never catches up.
 func CatchupStatus(p *incident.CatchupPlan) Status {
-	return StatusOf(slices.ContainsFunc(p.Followers, func(t incident.TimedCatchup) bool { return t.Way == broker.Rebuild || t.Truncates() || t.Never() }), false)
+	return StatusOf(slices.ContainsFunc(p.Followers, func(t incident.TimedCatchup) bool {
+		return t.Way == broker.Rebuild || t.Truncates() && !t.Known || t.Never()
+	}), false)
 }
 
 // SalvageStatus is Problem if the result lacks batches, revives deleted keys or changes the outcome of a transaction.

@@ -224,6 +224,7 @@ func (p *PartitionHistory) Join(x *model.Partition) {
 		}
 	}
 	p.joinCrashes(x)
+	p.joinKnown(x)
 }
 
 func (p *PartitionHistory) joinOne(u *UncleanElection, x *model.Partition) {

@@ -40,6 +40,8 @@ const (
 type FollowerCatchup struct {
 	// Extend means that an extension of the replicas before the start prevents the truncation.
 	Extend bool
+	// Known means that the files of --known list every loss of the partition.
+	Known bool
 
 	Partition, Topic, TopicID string
 	Number                    int32
@@ -102,7 +104,7 @@ func (p *Partition) Catchups(ctx context.Context, opt CatchupOptions) (list []Fo
 			break
 		}
 		f := FollowerCatchup{Partition: p.Name, Topic: p.Topic, TopicID: p.TopicID, Number: p.Number,
-			Leader: leader.Broker, LeaderWhy: why, Guess: guess, Follower: c.ref, State: c.state, Extend: p.NeedsExtension()}
+			Leader: leader.Broker, LeaderWhy: why, Guess: guess, Follower: c.ref, State: c.state, Extend: p.NeedsExtension(), Known: p.OnlyKnownLosses()}
 		if c.copy != nil && leader == p.Ruling.LeaderCopy && InSync(p, c.copy) {
 			f.setInSync(c.copy)
 		} else if err = f.predict(ctx, opt.Version, lead, from, c.copy); err == nil && c.copy != nil {

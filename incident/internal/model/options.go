@@ -9,6 +9,7 @@ import (
 	"kafsck/check"
 	"kafsck/commitment"
 	"kafsck/epoch"
+	"kafsck/internal/knownfile"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/serverlog"
@@ -27,6 +28,8 @@ type Options struct {
 	// MaxTransactionTimeout is the brokers' transaction.max.timeout.ms; 0: unknown.
 	MaxTransactionTimeout time.Duration
 	Acks                  *commitment.AckLog
+	// Known lists losses and undetermined partitions that are not to be reported again; nil: none.
+	Known *knownfile.List
 	// ServerLogs are server logs of brokers, as they were read.
 	ServerLogs []*serverlog.File
 	// Match selects partitions; nil takes all.

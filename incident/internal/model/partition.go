@@ -90,6 +90,8 @@ type Partition struct {
 	Undetermined []Undetermined
 	// Crashes are the times when all of its in-sync replicas crashed, oldest first.
 	Crashes []Crash
+	// Known is what the files of Options.Known list.
+	Known Known
 	// Leadership is what Options.Leadership asked for; nil also where a topic was deleted
 	// or a copy could not be read.
 	Leadership *Leadership

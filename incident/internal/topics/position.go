@@ -76,6 +76,8 @@ type Meeting struct {
 	OnlyMarkers bool
 	// HistoryGone: the partition lost records, and the group's commits from that time have been cleaned up.
 	HistoryGone bool
+	// Known: the files of --known list every loss of the partition.
+	Known bool
 	// NoCommitSinceFork: the position is older than a loss. A consumer that kept running may be further.
 	NoCommitSinceFork bool
 	// BeyondShortest: after a crash, Kafka may elect a replica that ends at ShortestEnd, before the position.
@@ -98,6 +100,11 @@ func (m *Meeting) ReadLost() bool { return m.LostFrom < m.LostTo }
 // Affected reports whether something is known to be wrong with the position, or with what the group has read.
 func (m *Meeting) Affected() bool {
 	return m.Harmful() || m.ReadLost() || m.Skip != NoSkip || m.AgainTo > 0 || m.Stop.Cause != "" || m.BeyondShortest
+}
+
+// Alerts is Affected, but for what a known loss has already done to the group. What is still to come can be prevented.
+func (m *Meeting) Alerts() bool {
+	return m.Affected() && (!m.Known || m.Harmful() || m.Skip == WillSkip || m.Stop.Cause != "" || m.BeyondShortest)
 }
 
 // Settled reports whether the log is the one that will lead, so that no choice of a leader changes the answer.

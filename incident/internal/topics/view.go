@@ -364,10 +364,11 @@ func (vs GroupViews) Meet(p *model.Partition) {
 		return
 	}
 	l, log := vs[0].list, nameAndNumber{p.Topic, p.Number}
-	readers, obstacles := l.groups.ReadersOf(p, nil, p.Losses), obstaclesIn(p)
+	readers, obstacles := l.groups.ReadersOf(p, nil, p.AllLosses()), obstaclesIn(p)
 	meet := func(c *Commit) Meeting {
 		m := readers.Meet(c)
 		obstacles.add(&m, c)
+		m.Known = p.OnlyKnownLosses()
 		return m
 	}
 	for _, i := range vs.logs()[log] {

@@ -228,6 +228,8 @@ func (t *Diff) Print(w io.Writer) error {
 	case t.differ > 0:
 		say("DIFFER ", "%s of %s: their replicas are not the same", words.Comma(t.differ), words.Count(n, "partition", "partitions"))
 	case t.unknown+t.Scope.Errors+t.verdict.TornCopies > 0:
+	case t.Scope.Known.Any():
+		say("OK     ", "the replicas agree, apart from what is known")
 	case t.Scope.Compared == 0:
 		say("", "Nothing to compare: one replica of each partition is among these inputs.")
 	case len(t.normal) > 0:

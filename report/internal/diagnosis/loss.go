@@ -217,11 +217,11 @@ func (t *Losses) Print(w io.Writer) error {
 func (t *Losses) headlines(summary bool) []string {
 	v, out := &t.verdict, page.MixedHeadline(t.Paths)
 	if v.Class() == verdict.OK {
-		prose := "nothing is lost"
+		prose := v.Known.NothingLost()
 		if len(t.Scope.Absent) > 0 || t.Scope.WithoutMetadata > 0 || t.Scope.Compared == 0 {
 			prose += " as far as these inputs show"
 		}
-		out = append(out, page.Headline(verdict.OK.Word(), prose+": every record found is in the leader's log, was never committed, or was removed by retention or compaction")...)
+		out = append(out, page.Headline(verdict.OK.Word(), prose+words.If(v.Known.Any(), "", ": every record found is in the leader's log, was never committed, or was removed by retention or compaction"))...)
 		out = append(out, page.LaterElectionLines(t.Scope)...)
 	}
 	for _, k := range v.Classes() {
@@ -253,7 +253,7 @@ func (t *Losses) headlines(summary bool) []string {
 func (t *Losses) bottom() []string {
 	out := append(page.BetterCopy(&t.verdict), page.CrashRemarks(&t.verdict.Crashes)...)
 	if len(t.blocks) > 0 && t.none > 0 {
-		out = append(out, page.Wrap("", "Nothing is lost in "+words.Count(t.none, "other partition", "other partitions")+".")...)
+		out = append(out, page.Wrap("", words.Capital(t.verdict.Known.NothingLost())+" in "+words.Count(t.none, "other partition", "other partitions")+".")...)
 	}
 	var groups []string
 	for _, why := range t.groups {

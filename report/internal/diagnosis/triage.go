@@ -88,13 +88,14 @@ func (t *Triage) atRiskSummary(lines []string, items []item) ([]string, []item) 
 
 // allClear says what was not found, and how far that goes.
 func (t *Triage) allClear() string {
-	said := "nothing is lost, nothing is damaged"
+	said := t.Scope.Known.NothingLost() + ", nothing is damaged"
 	if len(t.Scope.Absent) > 0 {
-		said = "nothing is lost as far as these inputs show, nothing is damaged"
+		said = t.Scope.Known.NothingLost() + " as far as these inputs show, nothing is damaged"
 	}
 	switch {
 	case t.Scope.Partitions == 0:
 		return "cluster metadata only (" + words.Count(t.Scope.MetadataLogs, "metadata log", "metadata logs") + "): nothing is damaged there; no partition is among these inputs, so nothing can be said about records"
+	case t.Scope.Known.Any():
 	case t.Scope.Compared == 0:
 		said = "nothing is damaged; one replica of each partition is among these inputs, so nothing was compared"
 	case t.Scope.Compared < t.Scope.Partitions:

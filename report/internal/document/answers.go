@@ -23,7 +23,7 @@ const shownCauses = 3
 func (d *Document) answers() []answer {
 	return []answer{
 		{Question: "What happened", Text: d.happened()},
-		{Question: "What was lost", Text: d.lost()},
+		{Question: "What was lost", Text: d.lostAndKnown()},
 		{Question: "What can be recovered", Text: d.recoverable()},
 		{"What to do", d.advice(), d.view.Commands},
 	}
@@ -87,6 +87,21 @@ func cause(e *verdict.Event) string {
 	}
 	return "Records are missing in " + words.Count(e.Partitions, "partition", "partitions") + ". " +
 		sentence(words.If(e.Cause == incident.CauseUnknown, "the cause is ", "")+cmp.Or(narrate.Causes[e.Cause], e.Cause))
+}
+
+// lostAndKnown adds what the files of --known list to the answer about the rest.
+func (d *Document) lostAndKnown() (text []string) {
+	known := &d.view.Verdict.Known
+	if !known.Any() {
+		return d.lost()
+	}
+	if text = []string{"Nothing new."}; d.view.Verdict.Class() > verdict.Warning || d.others.partitions > 0 {
+		text = d.lost()
+	}
+	for _, line := range narrate.Known(known) {
+		text = append(text, words.Capital(line.Label)+": "+line.Text+".")
+	}
+	return text
 }
 
 func (d *Document) lost() []string {

@@ -42,7 +42,7 @@ func (t *History) lossHeadlines() []string {
 
 var electionOutcomes = map[incident.Lost]string{
 	incident.LostYes: "lost records", incident.LostMaybe: "may have lost records",
-	incident.LostNothing: "lost nothing", incident.LostUnknown: "loss not known",
+	incident.LostNothing: "lost nothing", incident.LostUnknown: "loss not known", incident.LostKnown: "restored or listed as known",
 }
 
 func uncleanByTopic(h *incident.History) *page.TopicTable {

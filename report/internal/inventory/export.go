@@ -196,7 +196,7 @@ func (e *Export) Print(w io.Writer) error {
 	case e.Lost && records == 0 && e.OtherGrades.Losses > 0:
 		fmt.Fprintf(&b, "NONE   no record that a copy here has was lost with these grades; without --grade %s exported\n", e.OtherGrades.text())
 	case e.Lost && records == 0:
-		b.WriteString("OK     nothing is lost that a copy here still has\n")
+		fmt.Fprintf(&b, "OK     %s that a copy here still has\n", e.Scope.Known.NothingLost())
 		for _, line := range page.LaterElectionLines(&e.Scope) {
 			fmt.Fprintln(&b, line)
 		}
@@ -204,7 +204,7 @@ func (e *Export) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "DONE   %s\n", what)
 	}
 	if e.Lost {
-		for _, line := range e.lostRows(records) {
+		for _, line := range append(e.lostRows(records), page.KnownLines(&e.Scope.Known)...) {
 			fmt.Fprintln(&b, line)
 		}
 	}

@@ -33,7 +33,8 @@ type Scope struct {
 	Divergences int                   // those that matter
 	Behind      int                   // followers that have not fetched everything: normal
 	Losses      map[commitment.Grade]int
-	NotJudged   int // partitions of which it cannot be told
+	Known       verdict.Known // what --known lists, which is in no other count
+	NotJudged   int           // partitions of which it cannot be told
 	Errors      int
 	// MetadataLogs are directories of the cluster's metadata that were read; no count has them.
 	MetadataLogs int
@@ -54,6 +55,7 @@ type Scope struct {
 // the metadata and none among the inputs.
 func (s *Scope) Add(p *incident.Partition, absent []int32) {
 	s.Partitions++
+	s.Known.Add(p)
 	live := 0
 	for _, c := range p.Copies {
 		if !IsSetAside(c.State) {
@@ -132,7 +134,7 @@ func ScopeLine(s *Scope, prose string) string {
 	if hot := verdict.HotCopy(s.HotCopies); hot != "" {
 		lines = append(Wrap("", visible.Escape(hot)), lines...)
 	}
-	return strings.Join(lines, "\n")
+	return strings.Join(append(KnownLines(&s.Known), lines...), "\n")
 }
 
 // ScopeProse counts what was checked and cites the manifest.

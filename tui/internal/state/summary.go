@@ -139,7 +139,7 @@ func (w *Session) Headline() (narrate.Level, string) {
 	case class == verdict.OK && len(w.Refs) == 0:
 		return narrate.LevelOK, "OK: nothing is damaged. No partition of a topic is among these inputs" + w.metadataHint() + "."
 	}
-	text := narrate.ClassSentence(&v, class) + sofar + "."
+	text := narrate.ClassSentence(&v, class) + sofar + "." + narrate.KnownSentences(&v.Known)
 	if v.Unread > 0 {
 		text += " NOT READ: " + words.Some(w.unread, 1) + "."
 	}

@@ -1,0 +1,38 @@
+package history
+
+import (
+	"slices"
+
+	"kafsck/incident/internal/model"
+)
+
+// LostKnown is the outcome of an election whose losses the files of --known list.
+const LostKnown Lost = "known"
+
+// joinKnown corrects the elections whose losses have been taken out of x.
+func (p *PartitionHistory) joinKnown(x *model.Partition) {
+	for i := range p.Unclean {
+		u := &p.Unclean[i]
+		epoch := p.Changes[u.Index].LeaderEpoch
+		if len(x.Errors) > 0 || !slices.Contains(x.Known.Elections, epoch) || slices.ContainsFunc(u.Losses, func(l model.Loss) bool { return l.Counts() }) {
+			continue
+		}
+		at := slices.IndexFunc(x.Known.Losses, func(k model.KnownLoss) bool {
+			crash := x.CrashBefore(&k.Loss)
+			return k.State != model.KnownHarmless && (k.Loss.Election != nil && k.Loss.Election.Epoch == epoch || crash != nil && crash.LeaderEpoch == epoch)
+		})
+		switch {
+		case at >= 0:
+			u.Lost, u.Why = LostKnown, x.Known.Losses[at].File+" lists the loss as "+string(x.Known.Losses[at].State)
+		case slices.ContainsFunc(x.Crashes, func(c model.Crash) bool { return c.SettledBy == model.SettledByKnown && c.LeaderEpoch == epoch }):
+			u.Lost, u.Why = LostKnown, "--known lists the crash that left the loss undetermined"
+		case u.Lost == LostUnknown && !x.Ruling.Judged:
+			continue
+		case u.Lost != LostNothing:
+			u.Lost, u.Why = LostNothing, "an earlier run, given with --known, found no loss"
+		}
+		if u.AskFor = nil; u.Lost == LostKnown {
+			u.Losses = nil
+		}
+	}
+}

@@ -1,0 +1,132 @@
+// Package known takes what the files of --known list out of a partition's results and into
+// Partition.Known. It runs after the losses are found, so verdicts, predictions and exports need no
+// rule of their own.
+package known
+
+import (
+	"slices"
+
+	"kafsck/check"
+	"kafsck/diff"
+	"kafsck/finding"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/knownfile"
+)
+
+// Losses settles the listed crashes of p and moves its listed losses.
+func Losses(list *knownfile.List, p *model.Partition) {
+	m := matcherOf(list, p)
+	if len(m.files) == 0 {
+		return
+	}
+	for i := range p.Crashes {
+		if c := &p.Crashes[i]; c.Open() && m.listsCrash(c) {
+			c.SettledBy = model.SettledByKnown
+		}
+	}
+	counted := map[[2]int64]bool{} // by offsets, since two files may list the same records
+	p.Losses = slices.DeleteFunc(p.Losses, func(l model.Loss) bool {
+		entries, ok := m.match(&l)
+		if !ok {
+			return false
+		}
+		k := model.KnownLoss{Loss: l, State: model.KnownListed, File: entries[0].file.File}
+		for _, e := range entries {
+			if e.Range == nil || !l.Counts() && e.Restored == 0 {
+				k.State = model.KnownHarmless
+			} else if e.Restored > 0 {
+				k.State, k.File = model.KnownRestored, e.file.File
+				if from, to := e.bounds(); !counted[[2]int64{from, to}] {
+					counted[[2]int64{from, to}], k.Restored = true, k.Restored+e.Restored
+				}
+			}
+		}
+		p.Known.Losses = append(p.Known.Losses, k)
+		return true
+	})
+	for i := range p.Candidates {
+		p.Candidates[i].Losses = m.without(p.Candidates[i].Losses)
+	}
+}
+
+func (m matcher) without(losses []model.Loss) []model.Loss {
+	return slices.DeleteFunc(losses, func(l model.Loss) bool { _, ok := m.match(&l); return ok })
+}
+
+// Rest moves the listed undetermined ranges of p, and the divergences and findings that only show
+// its known losses once more. Losses must have run.
+func Rest(list *knownfile.List, p *model.Partition) {
+	m := matcherOf(list, p)
+	if len(m.files) == 0 {
+		return
+	}
+	p.Undetermined = slices.DeleteFunc(p.Undetermined, func(u model.Undetermined) bool {
+		listed := m.listsUndetermined(u)
+		if listed {
+			p.Known.Undetermined = append(p.Known.Undetermined, u)
+		}
+		return listed
+	})
+	for i := range p.Changes {
+		if c := &p.Changes[i]; c.LeaderWritten && (c.Unclean || c.Recovering) && m.listsElection(c) {
+			p.Known.Elections = append(p.Known.Elections, c.LeaderEpoch)
+		}
+	}
+	p.Known.Unsettled = p.Known.Unsettled || m.stillUnsettled()
+	before := len(p.Divergences)
+	p.Divergences = slices.DeleteFunc(p.Divergences, func(d model.Divergence) bool { return m.holdsKnownRecords(&d) })
+	// Only a merge meets such findings: in one run they are made later, from what is left.
+	if len(p.Divergences) < before && !slices.ContainsFunc(p.Divergences, isFork) && !anyCounts(p.Losses) {
+		p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.Restates) })
+	}
+	for i := range p.Findings {
+		if f := &p.Findings[i]; endsAtKnownLoss(p, f) {
+			f.Severity = finding.Note
+		}
+	}
+}
+
+func anyCounts(losses []model.Loss) bool {
+	return slices.ContainsFunc(losses, func(l model.Loss) bool { return l.Counts() })
+}
+
+// isFork reports whether one side of d has intact records that the other one lacks.
+func isFork(d model.Divergence) bool {
+	return slices.Contains([]diff.Kind{diff.EpochFork, diff.ContentFork, diff.LeaderBehind, diff.MissingRange, diff.RecordLoss}, d.Kind)
+}
+
+// holdsKnownRecords reports whether two replicas differ because one still has records that are
+// known to be lost, and nothing else in that range is lost.
+func (m matcher) holdsKnownRecords(d *model.Divergence) bool {
+	overlaps := func(l *model.Loss) bool { return l.From != nil && *l.From < d.To && (l.To == nil || d.From < *l.To) }
+	if !isFork(*d) || slices.ContainsFunc(m.p.Losses, func(l model.Loss) bool { return l.Counts() && overlaps(&l) }) {
+		return false
+	}
+	if slices.ContainsFunc(m.p.Known.Losses, func(k model.KnownLoss) bool {
+		return overlaps(&k.Loss) && (slices.Contains(k.Loss.HeldBy, d.A.Broker) || slices.Contains(k.Loss.HeldBy, d.B.Broker))
+	}) {
+		return true
+	}
+	// A fork need not hold any loss, as when the leader has deleted those offsets since.
+	if lost := d.Sides[1].Epochs; d.Ruled && d.Kind != diff.RecordLoss && d.Kind != diff.MissingRange && len(lost) > 0 {
+		if epoch, ok := m.electionOf(entry{Range: &knownfile.Range{Epochs: lost}}); ok && slices.Contains(m.p.Known.Elections, epoch) {
+			return true
+		}
+	}
+	// Without a leader there are no losses, but the side of a fork can be looked up like one.
+	return d.Kind == diff.EpochFork && slices.ContainsFunc(d.Sides[:], func(s diff.Side) bool {
+		return s.From < s.To && len(m.matchCopy(&model.Loss{From: &s.From, To: &s.To, Epochs: s.Epochs})) > 0
+	})
+}
+
+// endsAtKnownLoss reports whether f is about the missing end of a log, and that end is a known
+// loss. After an election the same offsets hold other records, so such a loss explains nothing.
+func endsAtKnownLoss(p *model.Partition, f *finding.Finding) bool {
+	if !check.Has(f.Code, check.ShortLog) || f.At.From < 0 || anyCounts(p.Losses) || p.OpenCrash() != nil {
+		return false
+	}
+	return slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool {
+		c := p.CrashBefore(&k.Loss)
+		return k.Loss.Election == nil && (c == nil || c.Pending) && k.Loss.To != nil && f.At.From < *k.Loss.To
+	})
+}

@@ -1,0 +1,259 @@
+package known
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident/internal/model"
+	"kafsck/internal/knownfile"
+	"kafsck/kraft"
+)
+
+// matcher compares one partition with what the files say about it. Offsets alone never identify a
+// loss, because Kafka reuses them after a truncation.
+type matcher struct {
+	p     *model.Partition
+	files []*knownfile.Partition
+	// ranges chooses the ranges of a file that losses are compared with.
+	ranges func(*knownfile.Partition) []knownfile.Range
+}
+
+func matcherOf(list *knownfile.List, p *model.Partition) matcher {
+	return matcher{p, list.Of(p.Cluster.ID, p.TopicID, p.Name), func(f *knownfile.Partition) []knownfile.Range { return f.Ranges }}
+}
+
+// entry is a range of a file. Range is nil where the file shows that there was no loss.
+type entry struct {
+	file *knownfile.Partition
+	*knownfile.Range
+}
+
+// bounds returns the offsets that the entry records.
+func (e entry) bounds() (from, to int64) {
+	if e.From != nil {
+		from = *e.From
+	}
+	if e.To == nil {
+		return from, from
+	}
+	return from, *e.To
+}
+
+func (m matcher) entries(keep func(entry) bool) (out []entry) {
+	for _, f := range m.files {
+		ranges := m.ranges(f)
+		for i := range ranges {
+			if e := (entry{f, &ranges[i]}); keep(e) {
+				out = append(out, e)
+			}
+		}
+	}
+	return out
+}
+
+// match returns the entries that together list all of l. A loss that is listed only in part stays
+// a loss.
+func (m matcher) match(l *model.Loss) (entries []entry, ok bool) {
+	if l.Basis == "copy" && l.From != nil && l.To != nil {
+		entries = m.matchCopy(l)
+	} else {
+		entries = m.matchTrace(l)
+	}
+	if len(entries) == 0 {
+		if i := slices.IndexFunc(m.files, func(f *knownfile.Partition) bool { return m.foundHarmless(f, l) }); i >= 0 {
+			entries = []entry{{file: m.files[i]}}
+		}
+	}
+	return entries, len(entries) > 0
+}
+
+// matchCopy looks up records that a copy holds. A leader epoch and an offset identify a record,
+// whichever election is blamed for its loss.
+func (m matcher) matchCopy(l *model.Loss) []entry {
+	entries := m.entries(func(e entry) bool {
+		if from, to := e.bounds(); to <= *l.From || from >= *l.To {
+			return false
+		}
+		if len(e.Epochs) == 0 || len(l.Epochs) == 0 {
+			return m.sameEvent(e, l)
+		}
+		return shareEpoch(e.Epochs, l.Epochs)
+	})
+	for _, epoch := range l.Epochs {
+		if !slices.ContainsFunc(entries, func(e entry) bool { return len(e.Epochs) == 0 || slices.Contains(e.Epochs, epoch) }) {
+			return nil
+		}
+	}
+	spare := int64(0)
+	if l.Records != nil && slices.ContainsFunc(entries, func(e entry) bool { return e.OnlyData }) {
+		spare = *l.Records - *cmp.Or(l.DataRecords, l.Records) + l.AbortedRecords
+	}
+	if unlisted(*l.From, *l.To, entries, false) > spare {
+		return nil
+	}
+	return entries
+}
+
+// matchTrace looks up a loss of which no copy is left. Its epochs and its end may be unknown, so
+// the election or crash identifies it. Offsets that it proves must be listed as well.
+func (m matcher) matchTrace(l *model.Loss) []entry {
+	same := func(e entry) bool { return m.sameEvent(e, l) }
+	entries := m.entries(same)
+	if len(entries) == 0 {
+		return nil
+	}
+	unfinished := m
+	unfinished.ranges = func(f *knownfile.Partition) []knownfile.Range { return f.Unfinished }
+	for _, e := range unfinished.entries(same) {
+		if from, to := e.bounds(); from == to || unlisted(from, to, entries, false) > 0 {
+			return nil
+		}
+	}
+	from := int64(0)
+	if l.From != nil {
+		from = *l.From
+	}
+	if l.Election != nil {
+		// An election discards one tail. Its first offsets may hold nothing that had to be listed.
+		first, _ := slices.MinFunc(entries, byOffset).bounds()
+		from = max(from, first)
+	}
+	switch {
+	case l.To != nil && unlisted(from, *l.To, entries, true) > 0:
+		return nil
+	case l.To == nil && l.Election == nil && !slices.ContainsFunc(entries, func(e entry) bool { a, b := e.bounds(); return a <= from && from <= b }):
+		return nil
+	}
+	return entries
+}
+
+// sameEvent reports whether e and l were lost at the same election or crash. Without either, their
+// epochs must not contradict each other.
+func (m matcher) sameEvent(e entry, l *model.Loss) bool {
+	if l.Election != nil {
+		epoch, ok := m.electionOf(e)
+		return ok && epoch == l.Election.Epoch
+	}
+	if len(e.Epochs) > 0 && len(l.Epochs) > 0 && !shareEpoch(e.Epochs, l.Epochs) {
+		return false
+	}
+	c := m.p.CrashBefore(l)
+	switch {
+	case c == nil:
+		return e.Election == nil
+	case e.Election != nil && e.Election.Epoch != c.LeaderEpoch:
+		return false
+	case e.file.LastElection != nil:
+		return c == &m.p.Crashes[0] // that release did not list crashes
+	}
+	return slices.ContainsFunc(e.file.Crashes, c.Same)
+}
+
+// electionOf returns the leader epoch of the election that discarded e. If the file names none, it
+// is the first unclean one after the records were written.
+func (m matcher) electionOf(e entry) (epoch int32, ok bool) {
+	if e.Election != nil {
+		return e.Election.Epoch, true
+	}
+	for i := range m.p.Changes {
+		if c := &m.p.Changes[i]; c.Unclean && len(e.Epochs) > 0 && c.LeaderEpoch > slices.Max(e.Epochs) {
+			// Metadata that begin later may lack an earlier election.
+			return c.LeaderEpoch, m.p.Changes[0].LeaderEpoch <= slices.Max(e.Epochs)
+		}
+	}
+	return 0, false
+}
+
+// foundHarmless reports whether the run that wrote f had examined the election of l and listed no
+// loss there, and nothing here proves one. That run may have had the former leader's disk.
+func (m matcher) foundHarmless(f *knownfile.Partition, l *model.Loss) bool {
+	election := l.Election
+	switch {
+	case !f.Examined || l.Counts() && (election == nil || l.Basis == "copy" || l.To != nil || l.Committed == commitment.Yes):
+		return false
+	case !l.Counts():
+		return f.LeaderEpoch != nil && len(l.Epochs) > 0 && slices.Max(l.Epochs) < *f.LeaderEpoch
+	case slices.ContainsFunc(slices.Concat(f.Ranges, f.Unfinished), func(r knownfile.Range) bool { return m.sameEvent(entry{f, &r}, l) }):
+		return false
+	}
+	return hadSeen(f, election)
+}
+
+// hadSeen reports whether an election came before the run that wrote f.
+func hadSeen(f *knownfile.Partition, election *model.Election) bool {
+	if f.LeaderEpoch != nil {
+		return election.Epoch <= *f.LeaderEpoch
+	}
+	// Without an epoch, the elections of other partitions show how far that run's metadata reached.
+	last := f.LastElection
+	return last != nil && last.Offset >= 0 && f.Leader != nil && *f.Leader == election.Leader &&
+		(election.Offset <= last.Offset || election.TimeMs <= last.TimeMs+model.ClockMargin.Milliseconds())
+}
+
+// listsElection reports whether the files say what an election lost, or that a crash before it
+// leaves that undetermined.
+func (m matcher) listsElection(c *kraft.Change) bool {
+	election := &model.Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs}
+	return slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return f.Examined && len(f.Unfinished) == 0 && hadSeen(f, election) }) ||
+		slices.ContainsFunc(m.p.Known.Losses, func(k model.KnownLoss) bool { return k.Loss.Election != nil && k.Loss.Election.Epoch == c.LeaderEpoch }) ||
+		slices.ContainsFunc(m.p.Crashes, func(x model.Crash) bool { return x.LeaderEpoch == c.LeaderEpoch && x.Resumed && m.listsCrash(&x) })
+}
+
+func (m matcher) listsCrash(c *model.Crash) bool {
+	return slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return slices.ContainsFunc(f.Crashes, c.Same) })
+}
+
+func (m matcher) listsUndetermined(u model.Undetermined) bool {
+	m.ranges = func(f *knownfile.Partition) []knownfile.Range { return f.Undetermined }
+	entries := m.entries(func(e entry) bool { return e.file.LeaderEpoch == nil || m.sameEpoch(e.file) })
+	return len(entries) > 0 && unlisted(u.From, u.To, entries, false) == 0 &&
+		(u.From < u.To || slices.ContainsFunc(entries, func(e entry) bool { from, _ := e.bounds(); return from == u.From }))
+}
+
+// sameEpoch reports whether no leader has been elected since f was written.
+func (m matcher) sameEpoch(f *knownfile.Partition) bool {
+	epoch := m.p.LeaderEpoch()
+	return f.LeaderEpoch != nil && epoch != nil && *f.LeaderEpoch == *epoch
+}
+
+// stillUnsettled reports whether the partition cannot be judged or has no leader, just as a file
+// says. What its candidates would lose stays visible, because no election has happened yet.
+func (m matcher) stillUnsettled() bool {
+	r := &m.p.Ruling
+	if len(m.p.Errors) > 0 || r.Judged && r.Leader != nil {
+		return false
+	}
+	m.files = slices.DeleteFunc(slices.Clone(m.files), func(f *knownfile.Partition) bool {
+		sameLeader := f.Leader == nil && (r.Leader == nil || !r.Leader.Known) || f.Leader != nil && r.Leader != nil && *f.Leader == r.Leader.ID
+		return !f.Unsettled || f.Examined != r.Judged || !sameLeader || f.LeaderEpoch != nil && !m.sameEpoch(f)
+	})
+	m.ranges = func(f *knownfile.Partition) []knownfile.Range { return f.Candidates }
+	return len(m.files) > 0 && !slices.ContainsFunc(m.p.Candidates, func(c model.Candidate) bool { return anyCounts(m.without(slices.Clone(c.Losses))) })
+}
+
+func shareEpoch(a, b []int32) bool {
+	return slices.ContainsFunc(a, func(e int32) bool { return slices.Contains(b, e) })
+}
+
+func byOffset(a, b entry) int {
+	x, _ := a.bounds()
+	y, _ := b.bounds()
+	return cmp.Compare(x, y)
+}
+
+// unlisted counts the offsets in [from, to) that no entry has. With open, an entry whose end was
+// not known reaches to any offset.
+func unlisted(from, to int64, entries []entry, open bool) (n int64) {
+	for _, e := range slices.SortedFunc(slices.Values(entries), byOffset) {
+		a, b := e.bounds()
+		if open && e.Open {
+			b = math.MaxInt64
+		}
+		if a < to && b > from {
+			n, from = n+max(a-from, 0), b
+		}
+	}
+	return n + max(to-from, 0)
+}

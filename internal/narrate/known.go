@@ -1,0 +1,40 @@
+package narrate
+
+import (
+	"kafsck/internal/verdict"
+	"kafsck/internal/words"
+)
+
+// Known states what the files of --known list, under the labels "restored" and "known".
+func Known(k *verdict.Known) (out Lines) {
+	partitions := func(n int) string { return words.Count(n, "partition", "partitions") }
+	if k.RestoredPartitions > 0 {
+		out.Add("restored", words.Count(k.Restored, "lost record", "lost records")+" in "+partitions(k.RestoredPartitions)+", according to "+words.Some(k.Receipts, 3))
+	}
+	var facts []string
+	if k.Lost.Partitions > 0 {
+		fact := k.Lost.Phrase() + " lost in " + partitions(k.Lost.Partitions) + " and not restored"
+		if k.Lost.Recoverable.Records > 0 {
+			fact += " (kafsck export --lost without --known saves " + words.Comma(k.Lost.Recoverable.Records) + " from these copies)"
+		}
+		facts = append(facts, fact)
+	}
+	if k.Undetermined > 0 {
+		facts = append(facts, partitions(k.Undetermined)+" undetermined")
+	}
+	if k.Harmless > 0 {
+		facts = append(facts, partitions(k.Harmless)+" in which the unclean election had lost nothing")
+	}
+	if len(facts) > 0 {
+		out.Add("known", words.Join(facts, "; "))
+	}
+	return out
+}
+
+// KnownSentences is Known as text that follows another sentence.
+func KnownSentences(k *verdict.Known) (text string) {
+	for _, line := range Known(k) {
+		text += " " + words.Capital(line.Label) + ": " + line.Text + "."
+	}
+	return text
+}

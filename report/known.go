@@ -1,0 +1,48 @@
+package report
+
+import (
+	"kafsck/incident"
+	"kafsck/internal/verdict"
+)
+
+// knownLossLine has a type of its own, so that programs which alert on loss lines stay quiet.
+type knownLossLine struct {
+	Type            string              `json:"type"`
+	Partition       string              `json:"partition"`
+	TopicID         *string             `json:"topicId"`
+	Known           incident.KnownState `json:"known"`
+	KnownFrom       string              `json:"knownFrom"`
+	RestoredRecords int64               `json:"restoredRecords"`
+	Loss            lossLine            `json:"loss"`
+}
+
+type knownTotalsLine struct {
+	RestoredRecords    int64      `json:"restoredRecords"`
+	RestoredPartitions int        `json:"restoredPartitions"`
+	Lost               totalsLine `json:"lost"`
+	Undetermined       int        `json:"undeterminedPartitions"`
+	Harmless           int        `json:"harmlessPartitions"`
+}
+
+// Known writes the losses and undetermined ranges of a partition that the files of --known list.
+func (j *JSON) Known(p *incident.Partition) {
+	var leader brokerID
+	if p.Ruling.Leader != nil {
+		leader = brokerOf(*p.Ruling.Leader)
+	}
+	for i := range p.Known.Losses {
+		k := &p.Known.Losses[i]
+		j.Line(knownLossLine{"known-loss", p.Name, text(p.TopicID), k.State, k.File, k.Restored, lossOf(p, &k.Loss, leader)})
+	}
+	for _, u := range p.Known.Undetermined {
+		j.Line(undeterminedLine{"known-undetermined", p.Name, text(p.TopicID), brokerOf(u.Broker), u.From, u.To, u.Why, u.Detail, u.Collect})
+	}
+}
+
+// knownTotalsOf returns nil if the files changed nothing.
+func knownTotalsOf(k *verdict.Known) *knownTotalsLine {
+	if !k.Any() {
+		return nil
+	}
+	return &knownTotalsLine{k.Restored, k.RestoredPartitions, totalsLineOf(k.Lost), k.Undetermined, k.Harmless}
+}
