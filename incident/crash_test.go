@@ -84,11 +84,12 @@ func TestNoCrashWhileAnInSyncReplicaSurvives(t *testing.T) {
 	for _, at := range [][2]string{
 		{"busy", "healthy-frozen"}, {"busy", "healthy-hot"}, {"hot-copies", "reverse-order"}, {"hot-copies", "fast"},
 		{"epoch-history", "stage-c"}, {"replica-rebuild", "stage-c"}, {"static-unclean", "copies"}, {"recovery-disks", "unregistered"},
-		{"crashes", "followers-just-truncated"}, {"crashes", "stopped-one-by-one-3.9"},
+		{"crashes", "followers-just-truncated"}, {"crashes", "followers-just-rejoined"}, {"crashes", "stopped-one-by-one-3.9"},
 	} {
 		h := theHistory(t, openCase(t, incident.Options{}, below(fixture.Tree(t, at[0]), at[1])).Histories(incident.HistoryOptions{}))
 		for _, p := range h.Partitions {
-			if len(p.Crashes) > 0 {
+			// Before the followers rejoined, their brokers had been killed.
+			if slices.ContainsFunc(p.Crashes, func(c incident.Crash) bool { return c.Pending || at[1] != "followers-just-rejoined" }) {
 				t.Errorf("%v %s: %+v", at, p.Name, p.Crashes)
 			}
 		}

@@ -45,7 +45,7 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 		together = append(together, i)
 		for _, t := range s.tails {
 			checkpoint := t.dir.LogDir.HighWatermarks
-			if watermark, ok := checkpoint.Line(t.dir); !ok || watermark <= t.End || justElected(history, t.dir, moment) {
+			if watermark, ok := checkpoint.Line(t.dir); !ok || watermark <= t.End || !stayedInSync(history, t.dir, s.Broker.ID, moment) {
 				continue
 			}
 			short++
@@ -72,13 +72,26 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 	return lost
 }
 
-// justElected reports whether a partition got a leader shortly before a moment. A follower that has
-// truncated for it ends below its high watermark until the next checkpoint.
-func justElected(history *kraft.Log, dir *logdir.Partition, ms int64) bool {
+// stayedInSync reports whether a replica was in the ISR of one leader for the last checkpoint intervals
+// before a moment. Any other may have just truncated its log to follow a leader, and then ends below
+// its high watermark until the next checkpoint.
+func stayedInSync(history *kraft.Log, dir *logdir.Partition, broker int32, ms int64) bool {
 	p := history.Partitions[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]
-	return p != nil && slices.ContainsFunc(p.Changes, func(c kraft.Change) bool {
-		return c.LeaderWritten && c.Leader >= 0 && c.LeaderEpoch > 0 && c.TimeMs <= ms+slack && c.TimeMs > ms-2*checkpointInterval
-	})
+	if p == nil {
+		return false
+	}
+	for _, c := range slices.Backward(p.Changes) {
+		switch {
+		case c.TimeMs > ms+slack: // the controller has noticed the crash
+		case !slices.Contains(c.ISR, broker):
+			return false
+		case c.TimeMs <= ms-2*checkpointInterval:
+			return true
+		case c.LeaderWritten && c.LeaderEpoch > 0 && !c.FromSnapshot:
+			return false
+		}
+	}
+	return true
 }
 
 // metadataEndMs is when the node last wrote its metadata log, 0 if that log does not keep time.

@@ -163,6 +163,8 @@ type StartTally struct {
 	// Removed are the records that starting and following remove, each counted once. Reported is
 	// what kafsck loss reports before any start.
 	Removed, Reported Totals
+	// ExtendFirst is that of Advice.
+	ExtendFirst []incident.BrokerRef
 }
 
 func (t *StartTally) note(b incident.BrokerRef, effects StartEffects) StartEffects {
@@ -209,6 +211,9 @@ func (t *StartTally) Add(p *incident.Partition) (effects StartEffects) {
 		t.Partitions[e]++
 	}
 	t.Removed.Add(RemovedTotals(p.Topic, removed...))
-	t.Reported.Add(Total(p.Topic, p.Losses))
+	t.Reported.Add(Total(p.Topic, p.LostSoFar()))
+	if p.NeedsExtension() {
+		t.ExtendFirst = Union(t.ExtendFirst, Advise(p).ExtendFirst...)
+	}
 	return effects
 }

@@ -155,15 +155,16 @@ func (j judge) pending(outage int) {
 	} else {
 		offset, ms = j.p.Changes[outage].Offset, j.p.Changes[outage].TimeMs
 	}
+	unclean := j.inputs.UncleanSetting(j.cluster, j.p.Topic).Enabled
 	if !j.allCrashed(j.inSync(at), offset) {
 		if outage >= 0 {
-			j.p.Ruling.MayLead = Outlook(j.p, false).MayLead
+			j.p.Ruling.MayLead = Outlook(j.p, unclean).MayLead
 		}
 		return
 	}
 	c := j.describe(at, ms)
 	c.Pending, c.Recorded, c.Leader, c.LeaderEpoch = true, outage >= 0, -1, -1
-	outlook := Outlook(j.p, j.inputs.UncleanSetting(j.cluster, j.p.Topic).Enabled)
+	outlook := Outlook(j.p, unclean)
 	c.MayLead, c.Awaited = outlook.MayLead, outlook.Awaited
 	j.p.Ruling.MayLead = c.MayLead
 	if _, named := j.inputs.Options.Leaders[j.p.Name]; !named && !c.Single {

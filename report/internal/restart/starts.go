@@ -68,6 +68,9 @@ func (t *Starts) Print(w io.Writer) error {
 	if t.Assumed && len(t.Brokers) > 0 {
 		out = append(out, page.ReleaseHints(t.Clusters)...)
 	}
+	if len(t.tally.ExtendFirst) > 0 {
+		out = append(out, page.Wrap("EXTEND FIRST ", narrate.ShortestMayLead+". This prediction is for that case; an extension of the replicas prevents it.")...)
+	}
 	told := map[string]bool{}
 	for _, b := range t.Brokers {
 		lines := page.ReleaseDoubts(b.Version.String(), b.Cluster.Contradicts(b.Version))

@@ -70,7 +70,7 @@ func (t *Starts) summary() (out []string) {
 		out = append(out, page.Wrap(page.OkWord(t.Scope), nodes("node", safe)+": "+verdict.StartEffects(0).Meaning())...)
 	}
 	if removed := t.tally.Removed; removed.Partitions > 0 {
-		out = append(out, page.Wrap("TOTAL  ", "starting all brokers removes "+removed.Phrase()+", each counted once"+words.Prefixed("; also ", removed.Apart()))...)
+		out = append(out, page.Wrap("TOTAL  ", "starting all brokers "+words.If(len(t.tally.ExtendFirst) > 0, "can remove ", "removes ")+removed.Phrase()+", each counted once"+words.Prefixed("; also ", removed.Apart()))...)
 	}
 	return out
 }
@@ -142,6 +142,9 @@ func (t *Starts) next() (out []string) {
 		files = dirs
 	}
 	effects := t.tally.Effects
+	if len(t.tally.ExtendFirst) > 0 {
+		return page.NextSteps(page.ExportCommand(t.Paths, t.tally.Reported), page.ExtendCommand(t.Paths, t.Scope))
+	}
 	if effects&verdict.StartTruncates != 0 {
 		add(t.Paths.Again("export", "--lost", "--out", "lost.jsonl"))
 	}
