@@ -92,6 +92,6 @@ func MayLead(c *incident.Crash) string {
 	if len(c.MayLead) == 0 {
 		return "all in-sync replicas crashed, and Kafka elects nobody by itself"
 	}
-	return "all in-sync replicas crashed, and Kafka " + words.Plural(len(c.MayLead), "will elect ", "may elect any of ") + brokerIDs(c.MayLead) +
+	return "all in-sync replicas crashed, and Kafka " + words.Plural(len(c.MayLead), "would elect ", "may elect any of ") + brokerIDs(c.MayLead) +
 		words.If(len(c.MayLead) == 1 && len(c.Awaited) > 1, " once "+brokerIDs(c.Awaited)+" have started", "")
 }

@@ -168,7 +168,7 @@ func (j judge) pending(outage int) {
 	c.MayLead, c.Awaited = outlook.MayLead, outlook.Awaited
 	j.p.Ruling.MayLead = c.MayLead
 	if _, named := j.inputs.Options.Leaders[j.p.Name]; !named && !c.Single {
-		c.Shortest = j.shortest(c.MayLead)
+		c.Shortest = j.shortest(&c, j.inSync(at))
 	}
 	j.p.Crashes = append(j.p.Crashes, c)
 }
@@ -183,43 +183,44 @@ func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 	return controller.At(last, rules, up).Outlook(func(b int32) bool { return !slices.Contains(last.ISR, b) && registersClean(cl, b) })
 }
 
-// shortest returns the possible leader with the least of the history, if it has lost the end of
-// its log: another replica continues it, or it ends below a high watermark. A replica that was out
-// of sync is short for another reason, which the candidates of a partition without a leader show.
-func (j judge) shortest(mayLead []int32) *model.BrokerRef {
+// shortest returns the possible leader with the shortest log, if an in-sync replica has lost the end
+// of its own. A replica that was out of sync is short for another reason, which the candidates of a
+// partition without a leader show.
+func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	live := j.p.ReadableLive()
-	var possible []*model.Copy
-	for _, c := range live {
-		if c.Broker.Known && slices.Contains(mayLead, c.Broker.ID) {
-			possible = append(possible, c)
-		}
-	}
-	if len(possible) == 0 || len(live) < len(j.p.Live()) {
+	if len(live) < len(j.p.Live()) {
 		return nil
 	}
-	short := slices.MinFunc(possible, func(a, b *model.Copy) int {
+	among := func(brokers []int32) []*model.Copy {
+		return slices.DeleteFunc(slices.Clone(live), func(c *model.Copy) bool { return !c.Broker.Known || !slices.Contains(brokers, c.Broker.ID) })
+	}
+	byLength := func(a, b *model.Copy) int {
 		return cmp.Or(cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(a.Broker.ID, b.Broker.ID))
-	})
-	// Every member of the ISR or ELR has had all that lies below any high watermark.
-	cut := func(c *model.Copy) bool {
-		return slices.Contains(j.inSync(j.lastOutage()), c.Broker.ID) && slices.ContainsFunc(live, func(o *model.Copy) bool {
+	}
+	// A member of the ISR or ELR has had all that lies below any high watermark, and every replica
+	// what lies below its own.
+	belowWatermark := func(c *model.Copy) bool {
+		return slices.ContainsFunc(live, func(o *model.Copy) bool {
 			watermark := o.Log.HighWatermark
-			return watermark != nil && *watermark > c.Log.LogEndOffset && (o == c || model.Continues(o, c)) || c == short && model.Continues(o, c)
+			return watermark != nil && *watermark > c.Log.LogEndOffset && (o == c || slices.Contains(inSync, c.Broker.ID) && model.Continues(o, c))
 		})
 	}
-	if !slices.ContainsFunc(possible, cut) {
-		return nil
+	var crashed []int32
+	for _, p := range crash.Processes {
+		crashed = append(crashed, p.Broker)
 	}
-	return &short.Broker
-}
-
-// lastOutage is the change since which nobody leads, or else the newest.
-func (j judge) lastOutage() int {
-	i := len(j.p.Changes) - 1
-	for i > 0 && j.p.Changes[i].Leader < 0 && j.p.Changes[i-1].Leader < 0 {
-		i--
+	if slices.ContainsFunc(among(crashed), belowWatermark) {
+		// Any of them can come to lead: the expected one may not start, and a controller's own
+		// properties may allow unclean elections.
+		return &slices.MinFunc(among(slices.Concat(crashed, crash.MayLead)), byLength).Broker
 	}
-	return i
+	if possible := among(crash.MayLead); len(possible) > 0 {
+		short := slices.MinFunc(possible, byLength)
+		if slices.Contains(inSync, short.Broker.ID) && slices.ContainsFunc(live, func(o *model.Copy) bool { return model.Continues(o, short) }) {
+			return &short.Broker
+		}
+	}
+	return nil
 }
 
 // inSync returns the replicas that had every committed record at a change. A change that leaves

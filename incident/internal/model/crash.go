@@ -56,7 +56,7 @@ type Crash struct {
 	// MayLead are the brokers that Kafka may elect for a Pending crash, and Awaited those that must
 	// all have started before it is sure to elect one; see controller.Outlook.
 	MayLead, Awaited []int32
-	// Shortest is the one of MayLead with the shortest log, if it lacks records. Partition.Losses
+	// Shortest is the possible leader with the shortest log, if the crash has cut a log. Partition.Losses
 	// are then what that log lacks: see Partition.LossBaseline.
 	Shortest *BrokerRef
 	// Leader took the partition over in LeaderEpoch; both are -1 while the crash is Pending.
