@@ -65,6 +65,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
 	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
+	x.text.Paths = s.Paths
 	x.text.Selected = len(o.Input.Topics)+len(o.Input.Partitions) > 0
 	x.text.Scope.CountNodes(s.Inc)
 	t.begin(x)

@@ -142,6 +142,8 @@ type Export struct {
 	NotLeading []string
 	// Partial is set if lost records that a copy has were left out, Selected if only some partitions were read.
 	Partial, Selected bool
+	// Paths writes follow-up commands; it may be nil.
+	Paths *page.Paths
 	// BeforeFork counts the records that were written because the COMMIT marker of their transaction is lost.
 	BeforeFork int64
 

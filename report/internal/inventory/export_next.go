@@ -22,9 +22,9 @@ func (e *Export) SavedAll() bool {
 // savedHeadline is the first line of an export of which SavedAll holds.
 func (e *Export) savedHeadline(what string) string {
 	if e.noCopy() > 0 {
-		return "SAVED  every lost record that a copy here has: " + what
+		return "SAVED  " + what + ": all that a copy here has"
 	}
-	return "SAVED  every lost record: " + what
+	return "SAVED  " + what + ": all that were lost"
 }
 
 // nextSteps ends the summary of lost records that were written to a file.
@@ -33,14 +33,16 @@ func (e *Export) nextSteps(records int64) []string {
 		return nil
 	}
 	out := []string{""}
-	if step := e.startStep(); step != "" {
-		out = append(out, page.Wrap("", step)...)
-	}
 	file := e.Out
 	if strings.HasPrefix(file, "-") {
 		file = "./" + file
 	}
-	return append(out, page.NextSteps(visible.Command("kafsck-restore", file, "--bootstrap-server", "HOST:9092"))...)
+	restore := visible.Command("kafsck-restore", file, "--bootstrap-server", "HOST:9092")
+	if found := &e.totals.found; len(found.Advice.ExtendFirst) > 0 && e.Paths != nil && found.Gone.Recoverable.All() == 0 {
+		out = append(out, page.Wrap("", "Do not start the brokers yet. Extending the replicas keeps these records at their offsets, and needs no restore.")...)
+		return append(out, page.NextSteps(e.Paths.Again("repair", "plan", "--out", "plan.json"))...)
+	}
+	return slices.Concat(out, page.Wrap("", e.startStep()), page.NextSteps(restore))
 }
 
 // startStep says whether the brokers that hold lost records may start, which deletes those records.
