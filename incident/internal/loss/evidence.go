@@ -32,16 +32,16 @@ func prove(l *model.Loss, proofs ...commitment.Evidence) {
 func joinEvidence(list, later []commitment.Evidence) []commitment.Evidence {
 	list = slices.Clone(list)
 	for _, e := range later {
-		i := slices.IndexFunc(list, func(x commitment.Evidence) bool {
-			// A later committed record also proves what the one before it proved.
-			return x.Kind == e.Kind && x.Says == e.Says && (x.Kind == commitment.LaterRecordKind || x.Claim == e.Claim && x.Source == e.Source)
-		})
-		if i < 0 {
+		i := slices.IndexFunc(list, func(x commitment.Evidence) bool { return isSameProof(x, e) })
+		switch {
+		case i < 0:
 			list = append(list, e)
-			continue
+		case e.Kind == commitment.LaterRecordKind: // it also proves what the one before it proved
+			e.From = list[i].From
+			list[i] = e
+		default:
+			list[i].To = e.To
 		}
-		e.From = list[i].From
-		list[i] = e
 	}
 	all := slices.Clone(list)
 	return slices.DeleteFunc(list, func(e commitment.Evidence) bool {
@@ -49,4 +49,17 @@ func joinEvidence(list, later []commitment.Evidence) []commitment.Evidence {
 			return x.Kind == e.Kind && x.Says == e.Says && x.From <= e.From && e.To <= x.To && x.To-x.From > e.To-e.From
 		})
 	})
+}
+
+// isSameProof reports whether two pieces of evidence on different offsets can be given as one.
+func isSameProof(a, b commitment.Evidence) bool {
+	switch {
+	case a.Kind != b.Kind || a.Says != b.Says:
+		return false
+	case a.Kind == commitment.LaterRecordKind:
+		return true
+	case a.Kind == commitment.TransactionKind: // its claim for the records before a transaction includes the transaction
+		return a.Source == b.Source
+	}
+	return a.Source == b.Source && a.Claim == b.Claim
 }
