@@ -20,7 +20,7 @@ from kafkalab import Client, Cluster, java_bin
 PATIENCE = 300  # seconds
 FORKED = range(6)  # more partitions than a command lists inline, so the steps need their files
 TOOLS = {
-    "kafka-configs.sh": "kafka.admin.ConfigCommand",
+    "kafka-configs.sh": "org.apache.kafka.tools.ConfigCommand",
     "kafka-leader-election.sh": "org.apache.kafka.tools.LeaderElectionCommand",
     "kafka-storage.sh": "kafka.tools.StorageTool",
     "kafka-topics.sh": "org.apache.kafka.tools.TopicCommand",
@@ -36,7 +36,8 @@ class Site(Cluster):
         super().__init__(work, libs, [1, 2], int(port), config=config, controller=9)
         self.kafsck, self.release = kafsck, release
         self._client = Client(client_libs, f"{work}/classes")  # LabClient does not compile against old releases
-        for name, main_class in TOOLS.items():
+        moved_in_4_4 = {"kafka-configs.sh": "kafka.admin.ConfigCommand"} if release.startswith("3.") else {}
+        for name, main_class in (TOOLS | moved_in_4_4).items():
             java = [java_bin(), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", self.s["libs"] + "/*", main_class]
             Path(work, name).write_text(f'#!/bin/sh\nexec {shlex.join(java)} "$@"\n')
             Path(work, name).chmod(0o755)
