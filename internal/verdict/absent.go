@@ -40,14 +40,29 @@ func noEligibleCandidate(p *incident.Partition) bool {
 }
 
 // WhyUndetermined explains a Partition.Leader of Undetermined.
-func WhyUndetermined(p *incident.Partition) string {
+func WhyUndetermined(p *incident.Partition) string { return whyUndetermined(p, p.Ruling.Reason) }
+
+// SharedWhyUndetermined is WhyUndetermined without the partition's name where the leader's replica is absent,
+// so that all partitions of that leader share one reason.
+func SharedWhyUndetermined(p *incident.Partition) string {
+	leader := p.Ruling.Leader
+	switch {
+	case leader == nil || p.Ruling.Judged || len(p.Errors) > 0 || slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker == *leader }):
+		return WhyUndetermined(p)
+	case p.Cluster.Broker(leader.ID) != nil:
+		return whyUndetermined(p, "broker "+leader.Name+" is the leader, but its directories hold no live replica of it")
+	}
+	return whyUndetermined(p, "broker "+leader.Name+" is the leader, and its disk is not among the inputs")
+}
+
+func whyUndetermined(p *incident.Partition, reason string) string {
 	if p.Ruling.Judged && noEligibleCandidate(p) {
 		return fmt.Sprintf("there is no leader and none of these replicas is eligible, so electing one may lose records; add the disk of broker %d", p.Ruling.Eligible[0])
 	}
 	if passed := PassedOver(p); len(passed) > 0 {
-		return p.Ruling.Reason + "; there was an unclean election, so keep broker " + passed[0].Name + " stopped: it may hold the last copy of records"
+		return reason + "; there was an unclean election, so keep broker " + passed[0].Name + " stopped: it may hold the last copy of records"
 	}
-	return p.Ruling.Reason
+	return reason
 }
 
 // AbsentBrokers returns the brokers that have a replica of p by the metadata, but are not among the inputs.

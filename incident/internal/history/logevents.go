@@ -54,7 +54,11 @@ func (t *Timeline) Add(p *model.Partition) {
 				names = append(names, b.Name)
 			}
 		}
-		e.Says += " (on " + model.BrokerList(names) + ")"
+		on := " (on " + model.BrokerList(names) + ")"
+		e.Says += on
+		if e.SaysIfOnly != "" {
+			e.SaysIfOnly += on
+		}
 		t.add(*e)
 	}
 	t.traces(p)

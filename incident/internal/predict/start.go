@@ -131,7 +131,7 @@ func droppedAtStart(p *model.Partition, dir *logdir.Partition, ps *model.Partiti
 			if !ok {
 				continue
 			}
-			ranges, err := spansFrom(c, i, position)
+			ranges, err := model.SpansFrom(c, i, position)
 			if err != nil {
 				return err
 			}
@@ -174,25 +174,6 @@ func removalOf(sp *broker.StartedPartition, name string) (action broker.Action, 
 		return broker.Action{Action: broker.ActDelete, File: name, Why: "the whole directory is queued for deletion"}, 0, true
 	}
 	return broker.Action{}, 0, false
-}
-
-// spansFrom is the offsets of the whole batches of a segment at and after a position.
-func spansFrom(c *model.Copy, segment int, position int64) ([]replica.Span, error) {
-	from, to := c.Log.Segments[segment].BaseOffset, c.Log.LogEndOffset
-	if segment+1 < len(c.Log.Segments) {
-		to = c.Log.Segments[segment+1].BaseOffset
-	}
-	var out []replica.Span
-	for b, err := range c.Content().Blocks(from, max(to, from)) {
-		if err != nil {
-			return nil, err
-		}
-		if b.Segment != segment || b.Position < position || !b.Whole() {
-			continue
-		}
-		out = spans.Append(out, replica.Span{From: b.Base, To: b.Next()})
-	}
-	return out, nil
 }
 
 // lostWith is the part of ranges of a copy whose records the leader's log lacks, or, where there is no

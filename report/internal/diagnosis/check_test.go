@@ -86,7 +86,7 @@ func TestCheckPlaces(t *testing.T) {
 		f := finding.Finding{Code: "batch-crc-mismatch", Severity: finding.Damage, Count: 20, Summary: "20 batches are bad", Next: "Plan.",
 			At: finding.Location{Partition: "t-0", Broker: fmt.Sprint(i + 1), File: "x.log", Position: 0, Length: -1, From: 0, To: 10, Epoch: -1}}
 		for k := range 16 {
-			f.Evidence = append(f.Evidence, finding.Evidence{Claim: fmt.Sprintf("x.log position %d", k)})
+			f.Evidence = append(f.Evidence, finding.About("x.log", " position %d", k))
 			f.Ranges = append(f.Ranges, finding.Range{From: int64(10 * k), To: int64(10*k + 10)})
 		}
 		f.Evidence = append(f.Evidence, finding.Evidence{Claim: fmt.Sprintf("offsets 0–159: intact on broker %d", 3+i)})

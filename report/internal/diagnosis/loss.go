@@ -96,7 +96,7 @@ func (t *Losses) count(x *incident.Partition, v verdict.Partition) {
 		classes = append(classes, part.Class)
 	}
 	if v.Leader == verdict.Undetermined {
-		t.reasons.Add(strings.Replace(verdict.WhyUndetermined(x), " leads "+x.Name+",", " is the leader,", 1))
+		t.reasons.Add(verdict.SharedWhyUndetermined(x))
 	} else if len(x.Undetermined) > 0 {
 		classes = append(classes, verdict.Undetermined)
 	}
