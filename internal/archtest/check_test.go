@@ -57,6 +57,9 @@ func (r *rules) check(t *tree) []string {
 		}
 		for _, f := range p.files {
 			bad = append(bad, r.checkImports(t, p, f)...)
+			if !slices.Contains(r.TestSupport, p.name) {
+				bad = append(bad, r.checkProse(t, p, f)...)
+			}
 			if !slices.Contains(r.Writers, p.name) && !slices.Contains(r.TestSupport, p.name) {
 				bad = append(bad, r.checkWrites(t, p, f)...)
 			}
