@@ -18,6 +18,8 @@ type Advice struct {
 	// ExtendFirst are the brokers that must not start before their replicas have been extended to
 	// the longest copy, after a crash of all in-sync replicas.
 	ExtendFirst []incident.BrokerRef
+	// ChooseLeader means that a partition without a leader can lose records if the brokers are simply started.
+	ChooseLeader bool
 	// Save are files with such records that their broker is about to delete.
 	Save []incident.CopyRef
 	// AskFor are the brokers that are not among the inputs and may hold such records.
@@ -28,6 +30,7 @@ type Advice struct {
 func (a *Advice) Add(o Advice) {
 	a.KeepStopped, a.Leaders = Union(a.KeepStopped, o.KeepStopped...), Union(a.Leaders, o.Leaders...)
 	a.Guess, a.Uncertain = a.Guess || o.Guess, a.Uncertain || o.Uncertain
+	a.ChooseLeader = a.ChooseLeader || o.ChooseLeader
 	a.ExtendFirst = Union(a.ExtendFirst, o.ExtendFirst...)
 	a.Save = append(a.Save, o.Save...)
 	a.AskFor = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.AskFor, o.AskFor))))
@@ -35,7 +38,9 @@ func (a *Advice) Add(o Advice) {
 
 // Advise returns the advice for one partition.
 func Advise(p *incident.Partition) Advice {
-	var a Advice
+	a := Advice{ChooseLeader: slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool {
+		return Loses(c) && (len(p.Ruling.MayLead) == 0 || slices.Contains(p.Ruling.MayLead, c.Leader.ID))
+	})}
 	var certain []incident.BrokerRef
 	for i := range p.Losses {
 		l := &p.Losses[i]

@@ -151,7 +151,9 @@ func (p *Partition) fetchSource() (c *Copy, why string, guess bool) {
 	case r.Leader != nil:
 		return nil, cmp.Or(r.Reason, "the leader, broker "+r.Leader.Name+", has no readable replica among these inputs"), r.Guess
 	case len(p.Changes) > 0 && !p.Stale:
-		for _, id := range p.Changes[len(p.Changes)-1].Replicas {
+		replicas := p.Changes[len(p.Changes)-1].Replicas
+		eligible := slices.DeleteFunc(slices.Clone(replicas), func(id int32) bool { return !slices.Contains(r.Eligible, id) })
+		for _, id := range append(eligible, replicas...) {
 			if !slices.Contains(r.MayLead, id) {
 				continue
 			}

@@ -132,7 +132,11 @@ func ExportCommand(p *Paths, t verdict.Totals) string {
 }
 
 // ElectCommand chooses leaders, or is "" if no loss depends on an election.
+// After an export it is also left out if starting the brokers elects leaders that lose nothing.
 func ElectCommand(p *Paths, c *verdict.Case) string {
+	if c.Gone.Recoverable.Ranges > 0 && !c.Advice.ChooseLeader {
+		return ""
+	}
 	if k := c.Classes(); slices.Contains(k, verdict.NoLeader) || slices.Contains(k, verdict.LosesAnyway) {
 		return p.Again("predict", "leader")
 	}
