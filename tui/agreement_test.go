@@ -77,7 +77,7 @@ func agreedHeadline(t *testing.T, dir string) string {
 func TestOneVerdictOnEveryStage(t *testing.T) {
 	const anyLeader = "whichever of these replicas is elected, records are lost"
 	known := map[string]string{
-		"unclean-election/stage-a":       "NO LEADER 1 partition has no leader; electing the wrong",
+		"unclean-election/stage-a":       "UNDETERMINED whether anything is lost in 1 partition",
 		"hw-truncation-loss/stage-b":     anyLeader,
 		"hw-truncation-loss/stage-c":     anyLeader,
 		"hw-truncation-loss/stage-d":     anyLeader,

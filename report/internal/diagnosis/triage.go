@@ -40,10 +40,13 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 		bottom = append(bottom, advice...)
 	}
 	crashes := page.CrashLines(t.Paths, &v.Crashes)
+	if v.Class() == verdict.Undetermined && v.OnlyCrashed() { // nothing is worse, so they come first
+		top, crashes = append(top, crashes...), nil
+	}
 	bottom = slices.Concat(bottom, page.BetterCopy(v), t.footer(), t.next())
 	// On a narrow terminal the same text takes more lines.
 	budget := max(maxLines, maxLines*words.DefaultWidth/words.Width())
-	if len(summary) > 0 || len(t.Scope.HotCopies) > 0 {
+	if len(summary) > 0 || len(t.Scope.HotCopies) > 0 || v.Crashes.Open() {
 		budget += maxLines / 2 // their advice must not crowd out other headlines
 	}
 	lines := slices.Concat(top, summary, t.fit(items, budget-len(top)-page.LineCount(bottom)), crashes, bottom)

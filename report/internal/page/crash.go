@@ -40,9 +40,9 @@ func CrashLines(p *Paths, crashes *verdict.Crashes) []string {
 // several times is in several events, so those are not added up.
 func CrashHeadline(events []verdict.CrashEvent) string {
 	if len(events) > 1 {
-		return "what was lost in " + words.Comma(len(events)) + " crashes, each of all in-sync replicas of some partitions"
+		return "whether anything is lost after " + words.Comma(len(events)) + " crashes, each of all in-sync replicas of some partitions"
 	}
-	return "what was lost when all in-sync replicas of " + words.Count(events[0].Open, "partition", "partitions") + " crashed"
+	return "whether anything is lost in " + words.Count(events[0].Open, "partition", "partitions") + " whose in-sync replicas all crashed"
 }
 
 // CrashRemarks reports the crashes that leave nothing undetermined.

@@ -20,9 +20,11 @@ type Summary struct {
 	Leader string       // raw; "" without a leader
 	Guess  bool
 	Judged bool
-	To     int64 // log end of the leader, else the largest; -1 if unknown
-	Bytes  int64 // of all copies
-	Class  verdict.Class
+	// Crashed means that a crash of all in-sync replicas leaves its loss undetermined.
+	Crashed bool
+	To      int64 // log end of the leader, else the largest; -1 if unknown
+	Bytes   int64 // of all copies
+	Class   verdict.Class
 	// Lost and Maybe are the records that the leader lacks: committed, and possibly committed.
 	Lost, Maybe verdict.Count
 	Findings    int
@@ -48,7 +50,7 @@ type AnalysedPartition struct {
 
 // summarize makes the summary of a result.
 func summarize(p *incident.Partition, class verdict.Class) *Summary {
-	s := &Summary{Class: class, Worst: narrate.ClassLevel(class), Judged: p.Ruling.Judged, Guess: p.Ruling.Guess, To: -1}
+	s := &Summary{Class: class, Worst: narrate.ClassLevel(class), Judged: p.Ruling.Judged, Crashed: p.OpenCrash() != nil, Guess: p.Ruling.Guess, To: -1}
 	if p.Ruling.Leader != nil {
 		s.Leader = p.Ruling.Leader.Name
 	}
@@ -110,7 +112,7 @@ type totals struct {
 
 func (t *totals) add(s *Summary) {
 	t.ByWorst[s.Worst]++
-	if !s.Judged {
+	if !s.Judged || s.Crashed {
 		t.Undetermined++
 	}
 	t.Bytes += s.Bytes
