@@ -49,7 +49,7 @@ func DigestOf(t *Triage, bits int) Digest {
 		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(it.body, "\n"), it.gist})
 	}
 	if events := v.Crashes.List(); v.Crashes.Open() {
-		d.Advice = append(d.Advice, "To find out what the crash lost: "+narrate.CrashEvidence(events, t.Paths.ServerLogs))
+		d.Advice = append(d.Advice, "More evidence can show what the crash lost. "+narrate.CrashEvidence(events, t.Paths.ServerLogs))
 	}
 	advice, commands := v.CollectAdvice()
 	d.Advice, d.Commands = append(d.Advice, unwrap([]string{v.CopyAdvice(), advice})...), commands

@@ -25,6 +25,9 @@ func otherElectionsOf(histories []*incident.History) (o otherElections) {
 			for _, u := range p.Unclean {
 				c := &p.Changes[u.Index]
 				election := &incident.Election{Leader: c.Leader, TimeMs: c.TimeMs, FromSnapshot: c.FromSnapshot}
+				if slices.ContainsFunc(p.Crashes, func(x incident.Crash) bool { return x.Open() && x.Resumed && x.LeaderEpoch == c.LeaderEpoch }) {
+					continue // the report states the crash, of which this election is only the end
+				}
 				switch u.Lost {
 				case incident.LostUnknown:
 					undetermined.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, election)
