@@ -84,6 +84,8 @@ class Drill:
         self.objections += judge.objection("transactions hang", held_back)
 
     def check_groups(self, final: list[Row]) -> None:
+        aborted = judge.aborted(self.load.acks.rows(), self.load.transactions.rows())
+        final = [row for row in final if row["id"] not in aborted]  # check_records accounts for those
         self.load.drain(final)
         for group, rows in self.load.skipped(final).items():
             self.objections += judge.objection(f"records were skipped by {group}", map(judge.place, rows))
@@ -272,6 +274,8 @@ class UncleanElection(Drill):
         self.objections += judge.in_order(self.lost, final) + judge.right_values(acks, final)
         self.objections += judge.objection("aborted records were restored", map(judge.place, sent))
         self.figures["acknowledged"] = len(acks)
+        # When the election loses an abort marker, the producer's next marker may commit the surviving records. No restore can undo that.
+        self.figures["committed-by-mistake"] = sum(row["id"] in aborted for row in final) - len(sent)
 
 
 DRILLS: dict[str, type[Drill]] = {"power": PowerCut, "unclean": UncleanElection}

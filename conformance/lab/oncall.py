@@ -25,6 +25,7 @@ COMMAND = re.compile(
 PROSE = re.compile(r"\w[,.;:)]( |$)")  # a wrapped sentence may begin with the name of a program
 LOG_DIR = re.compile(r"\s*# \S*broker-(?P<broker>\d+)(?P<disk>/d\d)?/? ")
 START_BROKERS = re.compile(r"\b[Ss]tart (the |all )?(stopped )?brokers?\b")
+TAKE_NEW_COPIES = re.compile(r"\btake\s+new\s+(ones|copies)\b")
 
 
 class WrongAnswer(Exception):
@@ -38,6 +39,7 @@ class Step:
 
 
 START = Step("start the brokers")
+NEW_COPIES = Step("take new copies")
 
 
 class OnCall:
@@ -64,7 +66,12 @@ class OnCall:
                 started, queue = True, after_start
                 continue
             step = queue.pop(0)
-            steps = self.printed_steps(self.run(step))
+            if step == NEW_COPIES:
+                (self.desk / "copies").rename(self.desk / "copies-before")
+                self.lab.snapshot(str(self.desk / "copies"))
+                continue
+            output = self.run(step)
+            steps = [] if " --known " in step.text else self.printed_steps(output)
             if START in steps and not started:
                 at = steps.index(START)
                 steps, later = steps[:at], [s for s in steps[at:] if s != START]
@@ -77,12 +84,16 @@ class OnCall:
     def printed_steps(self, output: str) -> list[Step]:
         steps = []
         log_dir = None
+        prose = ""  # since the last command
         for line in output.splitlines():
             if "kafsck repair undo" in line:  # offered for a change of mind, not as a step
                 continue
             if heading := LOG_DIR.match(line):
                 log_dir = self.lab.node_dir(int(heading["broker"])) + (heading["disk"] or "")
             elif (command := COMMAND.fullmatch(line.partition("  # ")[0])) and not PROSE.search(command["text"]):
+                if TAKE_NEW_COPIES.search(prose):
+                    steps.append(NEW_COPIES)
+                prose = ""
                 text = command["text"].replace("LOGDIR", log_dir) if log_dir else command["text"]
                 if command["each"]:
                     steps += [Step(text.replace("-N.", f"-{n}."), n) for n in self.lab.all_ids()]
@@ -90,6 +101,8 @@ class OnCall:
                     steps.append(Step(text, int(command["broker"]) if command["broker"] else None))
             elif START_BROKERS.search(line):
                 steps.append(START)
+            else:
+                prose += " " + line
         return steps
 
     def filled_in(self, step: Step) -> str:
