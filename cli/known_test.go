@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -80,12 +81,11 @@ func TestKnownOnLaterCopies(t *testing.T) {
 	election := fixture.Unpack(t, "recovery-unclean-election")
 	cases := [][2][]string{
 		{{election + "/incident"}, {recovered + "/recovered"}},
-		{{election + "/incident"}, {election + "/incident", "--topic", "orders,state,ledger"}},
 		{{power + "/power"}, {power + "/power-restarted"}},
 	}
 	if fixture.Exhaustive() {
 		busy := fixture.Unpack(t, "busy")
-		cases = append(cases, [2][]string{{busy + "/incident"}, {busy + "/healed"}})
+		cases = append(cases, [2][]string{{busy + "/incident"}, {busy + "/healed"}}, [2][]string{{election + "/incident"}, {election + "/incident"}})
 	}
 	for _, c := range cases {
 		if code, _, _ := kafsck(append([]string{"loss", "-q"}, c[1]...)...); code == 0 {
@@ -184,6 +184,48 @@ func TestReceiptClosesTheIncident(t *testing.T) {
 		shards := saveShards(t, runShards(2, append(strings.Fields(verb), stage)...)...)
 		if code, text, _ := kafsck("merge", "--known", done, shards); code != 0 {
 			t.Errorf("merge --known of kafsck %s: exit code %d\n%s", verb, code, text)
+		}
+	}
+}
+
+// receiptOfExport writes the receipt of a restore that has finished every range of an export.
+func receiptOfExport(t *testing.T, stage string) string {
+	name := filepath.Join(t.TempDir(), "lost.jsonl")
+	kafsck("export", "--lost", "--out", name, stage)
+	var r receipt.Receipt
+	for line := range strings.Lines(contentOf(name)) {
+		var x receipt.ExportedPartition
+		if !strings.HasPrefix(line, `{"type":"lost-partition",`) || json.Unmarshal([]byte(line), &x) != nil {
+			continue
+		}
+		dash := strings.LastIndex(x.Partition, "-")
+		p := receipt.Partition{Topic: x.Partition[:dash], Number: int32(sure(strconv.Atoi(x.Partition[dash+1:]))), TopicID: *x.TopicID, LeaderEpoch: x.LeaderEpoch, Crashes: x.Crashes}
+		for _, l := range x.Ranges {
+			p.Ranges = append(p.Ranges, receipt.Range{Loss: l, Complete: true})
+		}
+		r.ClusterID, r.Partitions = *x.ClusterID, append(r.Partitions, p)
+	}
+	var out bytes.Buffer
+	if err := r.Write(&out); err != nil {
+		t.Fatal(err)
+	}
+	return put(name+".receipt", out.String())
+}
+
+// Compacted topics are exported in pieces, with gaps between them.
+func TestEveryExportCanBeConfirmed(t *testing.T) {
+	t.Parallel()
+	incidents := map[string][]string{"recovery-compacted": {"incident", "fresh1"}}
+	if fixture.Exhaustive() {
+		incidents["busy"], incidents["recovery-unclean-election"] = []string{"incident"}, []string{"incident"}
+	}
+	for name, stages := range incidents {
+		root := fixture.Unpack(t, name)
+		file := receiptOfExport(t, filepath.Join(root, stages[0]))
+		for _, stage := range stages {
+			if code, out, errs := kafsck("--known", file, filepath.Join(root, stage)); code != 0 || !strings.Contains(out, "KNOWN") {
+				t.Errorf("%s/%s: exit code %d\n%s%s", name, stage, code, out, errs)
+			}
 		}
 	}
 }

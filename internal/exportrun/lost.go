@@ -102,7 +102,7 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 	hanging := x.hanging(ctx, p)
 	var sources []*export.Source
 	described, lacking, filtered := describe(p), x.lacking, x.filtered
-	if last := p.Metadata.Last(); last != nil && p.Ruling.Judged && verdict.HadUncleanElection(p) {
+	if last := p.Metadata.Last(); last != nil && p.Ruling.Judged && (verdict.HadUncleanElection(p) || verdict.Diverges(p)) {
 		described.LeaderEpoch = &last.LeaderEpoch
 	}
 	if !x.text.Redacted {

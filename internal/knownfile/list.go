@@ -20,7 +20,9 @@ type File struct {
 type Partition struct {
 	File               string
 	ClusterID, TopicID string // "" if the file does not say
-	Ranges             []Range
+	// Receipt says that kafsck-restore wrote the file.
+	Receipt bool
+	Ranges  []Range
 	// Unfinished are the ranges of a receipt that still have records to restore.
 	Unfinished []Range
 	// Undetermined are the ranges of which the files did not show whether they were lost.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"kafsck/internal/textfile"
 )
@@ -17,11 +18,11 @@ var errNeither = errors.New("neither a receipt of kafsck-restore nor the output 
 // outputLine has the fields of all lines that are used.
 type outputLine struct {
 	rangeFields
-	Command   string
-	Schema    int
-	Partition string
-	TopicID   string
-	ClusterID string
+	Command   string `json:"command"`
+	Schema    int    `json:"schema"`
+	Partition string `json:"partition"`
+	TopicID   string `json:"topicId"`
+	ClusterID string `json:"clusterId"`
 	// Leader is a broker id, or the name of a folder without one.
 	Leader any
 	// LeaderEpoch is absent in the output of earlier releases, and null without metadata.
@@ -34,9 +35,10 @@ type outputLine struct {
 }
 
 type rangeFields struct {
-	From, To *int64
+	From     *int64 `json:"from"`
+	To       *int64 `json:"to"`
 	ToExact  bool
-	Epochs   []int32
+	Epochs   []int32 `json:"epochs"`
 	Election *struct {
 		Leader, LeaderEpoch    int32
 		MetadataOffset, TimeMs int64
@@ -111,7 +113,8 @@ func (o *output) add(line json.RawMessage) error {
 	var x outputLine
 	if err := json.Unmarshal(line, &x); err != nil {
 		if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-			return fmt.Errorf("the field %s cannot be a %s", e.Field, e.Value)
+			field := e.Field[strings.LastIndex(e.Field, ".")+1:]
+			return fmt.Errorf("the field %s has a value that kafsck does not write (%s)", field, e.Value)
 		}
 		return err
 	}

@@ -28,7 +28,7 @@ func (l *List) Read(name string, in io.Reader) error {
 }
 
 func fromReceipt(clusterID string, in *receipt.Partition) *Partition {
-	p := &Partition{ClusterID: clusterID, TopicID: in.TopicID, LeaderEpoch: in.LeaderEpoch, Examined: in.LeaderEpoch != nil}
+	p := &Partition{Receipt: true, ClusterID: clusterID, TopicID: in.TopicID, LeaderEpoch: in.LeaderEpoch, Examined: in.LeaderEpoch != nil}
 	for _, c := range in.Crashes {
 		p.Crashes = append(p.Crashes, c.Processes)
 	}

@@ -13,9 +13,9 @@ func Known(k *verdict.Known) (out Lines) {
 	}
 	var facts []string
 	if k.Lost.Partitions > 0 {
-		fact := k.Lost.Phrase() + " lost in " + partitions(k.Lost.Partitions) + " and not restored"
+		fact := k.Lost.Phrase() + " lost in " + partitions(k.Lost.Partitions)
 		if k.Lost.Recoverable.Records > 0 {
-			fact += " (kafsck export --lost without --known saves " + words.Comma(k.Lost.Recoverable.Records) + " from these copies)"
+			fact += " (these copies still hold " + words.Comma(k.Lost.Recoverable.Records) + ")"
 		}
 		facts = append(facts, fact)
 	}

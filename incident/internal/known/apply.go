@@ -11,6 +11,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/internal/knownfile"
+	"kafsck/kraft"
 )
 
 // Losses settles the listed crashes of p and moves its listed losses.
@@ -107,15 +108,37 @@ func (m matcher) holdsKnownRecords(d *model.Divergence) bool {
 	}) {
 		return true
 	}
-	// A fork need not hold any loss, as when the leader has deleted those offsets since.
-	if lost := d.Sides[1].Epochs; d.Ruled && d.Kind != diff.RecordLoss && d.Kind != diff.MissingRange && len(lost) > 0 {
-		if epoch, ok := m.electionOf(entry{Range: &knownfile.Range{Epochs: lost}}); ok && slices.Contains(m.p.Known.Elections, epoch) {
-			return true
-		}
+	if d.Ruled && (m.examinedFork(d) || m.healedByRestore(d)) {
+		return true
 	}
-	// Without a leader there are no losses, but the side of a fork can be looked up like one.
+	// Without a leader a fork has lost nothing yet, and Candidates still show what an election would cost.
+	if crash := m.p.PendingCrash(); m.p.Ruling.Judged && m.p.Ruling.Leader == nil && (m.p.Known.Unsettled || crash != nil && m.listsCrash(crash)) {
+		return d.Kind != diff.RecordLoss
+	}
+	// The side of a fork can be looked up like a loss, where none was looked for.
 	return d.Kind == diff.EpochFork && slices.ContainsFunc(d.Sides[:], func(s diff.Side) bool {
 		return s.From < s.To && len(m.matchCopy(&model.Loss{From: &s.From, To: &s.To, Epochs: s.Epochs})) > 0
+	})
+}
+
+// examinedFork reports whether a follower's tail was abandoned before a file was written. Such a
+// tail need not be a loss: its producers may have sent it again.
+func (m matcher) examinedFork(d *model.Divergence) bool {
+	epochs := d.Sides[1].Epochs
+	if d.Kind != diff.EpochFork && d.Kind != diff.LeaderBehind || len(epochs) == 0 {
+		return false
+	}
+	i := slices.IndexFunc(m.p.Changes, func(c kraft.Change) bool { return c.Leader >= 0 && c.LeaderEpoch > slices.Max(epochs) })
+	return i >= 0 && m.examinedAfter(&m.p.Changes[i])
+}
+
+// healedByRestore reports whether a follower lacks keys because it had compacted them against
+// records that were then lost, and a restore has given those keys newer values. That only holds for
+// copies from before the restore, which still have the lost records.
+func (m matcher) healedByRestore(d *model.Divergence) bool {
+	return d.Kind == diff.RecordLoss && d.Bad == 1 && slices.ContainsFunc(m.p.Known.Losses, func(k model.KnownLoss) bool {
+		fromReceipt := slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return f.Receipt && f.File == k.File && len(f.Unfinished) == 0 })
+		return fromReceipt && k.Loss.Basis == "copy" && k.Loss.From != nil && d.To <= *k.Loss.From
 	})
 }
 

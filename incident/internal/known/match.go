@@ -86,14 +86,35 @@ func (m matcher) matchCopy(l *model.Loss) []entry {
 			return nil
 		}
 	}
-	spare := int64(0)
-	if l.Records != nil && slices.ContainsFunc(entries, func(e entry) bool { return e.OnlyData }) {
-		spare = *l.Records - *cmp.Or(l.DataRecords, l.Records) + l.AbortedRecords
-	}
-	if unlisted(*l.From, *l.To, entries, false) > spare {
+	if len(entries) == 0 || unlisted(*l.From, *l.To, entries, false) > spareOffsets(l, entries) {
 		return nil
 	}
 	return entries
+}
+
+// spareOffsets returns how many offsets of l a complete list may lack: those that compaction has
+// emptied between its entries, and whatever an export of only the data leaves out.
+func spareOffsets(l *model.Loss, entries []entry) int64 {
+	span := *l.To - *l.From
+	switch from, to := extent(entries); {
+	case l.Records == nil:
+		return 0
+	case slices.ContainsFunc(entries, func(e entry) bool { return e.OnlyData }):
+		return span - *cmp.Or(l.DataRecords, l.Records) + l.AbortedRecords
+	case from <= *l.From && to >= *l.To:
+		return max(span-*l.Records, 0)
+	}
+	return 0
+}
+
+// extent returns the lowest and the highest offset of some entries.
+func extent(entries []entry) (from, to int64) {
+	from = math.MaxInt64
+	for _, e := range entries {
+		a, b := e.bounds()
+		from, to = min(from, a), max(to, b)
+	}
+	return from, to
 }
 
 // matchTrace looks up a loss of which no copy is left. Its epochs and its end may be unknown, so
@@ -116,9 +137,9 @@ func (m matcher) matchTrace(l *model.Loss) []entry {
 		from = *l.From
 	}
 	if l.Election != nil {
-		// An election discards one tail. Its first offsets may hold nothing that had to be listed.
-		first, _ := slices.MinFunc(entries, byOffset).bounds()
-		from = max(from, first)
+		// An election discards one tail. What the entries leave out before its end held nothing to list.
+		_, end := extent(entries)
+		from = max(from, end)
 	}
 	switch {
 	case l.To != nil && unlisted(from, *l.To, entries, true) > 0:
@@ -192,11 +213,16 @@ func hadSeen(f *knownfile.Partition, election *model.Election) bool {
 		(election.Offset <= last.Offset || election.TimeMs <= last.TimeMs+model.ClockMargin.Milliseconds())
 }
 
+// examinedAfter reports whether a file accounts for all that the partition had lost after an election.
+func (m matcher) examinedAfter(c *kraft.Change) bool {
+	election := &model.Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs}
+	return slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return f.Examined && len(f.Unfinished) == 0 && hadSeen(f, election) })
+}
+
 // listsElection reports whether the files say what an election lost, or that a crash before it
 // leaves that undetermined.
 func (m matcher) listsElection(c *kraft.Change) bool {
-	election := &model.Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs}
-	return slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return f.Examined && len(f.Unfinished) == 0 && hadSeen(f, election) }) ||
+	return m.examinedAfter(c) ||
 		slices.ContainsFunc(m.p.Known.Losses, func(k model.KnownLoss) bool { return k.Loss.Election != nil && k.Loss.Election.Epoch == c.LeaderEpoch }) ||
 		slices.ContainsFunc(m.p.Crashes, func(x model.Crash) bool { return x.LeaderEpoch == c.LeaderEpoch && x.Resumed && m.listsCrash(&x) })
 }
@@ -251,7 +277,7 @@ func unlisted(from, to int64, entries []entry, open bool) (n int64) {
 		if open && e.Open {
 			b = math.MaxInt64
 		}
-		if a < to && b > from {
+		if a < to && b > from && from < to {
 			n, from = n+max(a-from, 0), b
 		}
 	}
