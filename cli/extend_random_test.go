@@ -91,6 +91,9 @@ func cutPower(t *testing.T, random *rand.Rand, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if len(data) == 0 {
+		return
+	}
 	keep := len(data) - random.IntN(len(data)/2+1)
 	switch random.IntN(3) {
 	case 0:
@@ -157,12 +160,12 @@ func checkRandomCuts(t *testing.T, cluster string, seed uint64, partitions ...st
 	}
 	for _, name := range partitions {
 		replicas := replicasOf(t, cluster, name)
-		log := replicas[0]
+		log := slices.MaxFunc(replicas, func(a, b storedLog) int { return int(a.end() - b.end()) })
 		for i, other := range replicas {
 			// Retention need not have removed the same segments.
 			n := min(len(log), len(other))
 			if !slices.EqualFunc(log[len(log)-n:], other[len(other)-n:], func(a, b storedBatch) bool { return bytes.Equal(a, b) }) {
-				t.Errorf("%s: replicas 0 and %d differ", name, i)
+				t.Errorf("%s: replica %d differs from the longest", name, i)
 			}
 		}
 		for _, b := range held[name] {

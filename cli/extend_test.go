@@ -211,9 +211,25 @@ func TestExtendIsNotPlanned(t *testing.T) {
 	t.Parallel()
 	busy := fixture.Unpack(t, "busy")
 	for _, stage := range []string{"healthy-frozen", "healthy-hot", "incident"} {
-		out := runWith(t, anyVerdict, "repair", "plan", "--json", "--topic", "orders", filepath.Join(busy, stage))
+		out := runWith(t, anyVerdict, "repair", "plan", "--json", "--topic", "safe", filepath.Join(busy, stage))
 		if strings.Contains(out, `"kind":"extend"`) || !strings.Contains(out, `"repair-plan"`) {
 			t.Errorf("%s: %.300s", stage, out)
 		}
+	}
+}
+
+// TestPlanAfterUncleanElection: the cuts are in the plan, but the advice is to save the records.
+func TestPlanAfterUncleanElection(t *testing.T) {
+	t.Parallel()
+	incident := filepath.Join(fixture.Unpack(t, "busy"), "incident")
+	paths := []string{"--partition", "orders-0", "--partition", "orders-1", incident}
+	text := runWith(t, anyVerdict, append([]string{"repair", "plan"}, paths...)...)
+	if strings.Contains(text, "kafsck repair apply") || !strings.Contains(text, "\nNext: kafsck export --lost") {
+		t.Errorf("the plan advises:\n%s", text)
+	}
+	result := filepath.Join(t.TempDir(), "repaired")
+	_, text = planAndApply(t, paths, "--out", result, "--confirm", "truncate")
+	if check := regexp.MustCompile(`kafsck predict start .*`).FindString(text); !strings.Contains(check, result) || !strings.Contains(check, filepath.Join(incident, "broker-5")) {
+		t.Errorf("the check %q lacks the result or the leader", check)
 	}
 }

@@ -18,6 +18,7 @@ type holding struct {
 	unflushed int64
 	// damaged is the first offset from there on at which it has bytes that are no intact batch, or never.
 	damaged    int64
+	torn       bool // it ends with a partly written batch, or with zeros
 	forked     bool // it also has batches of another history
 	disordered bool // it has flaws from there on that no crash leaves
 }
@@ -88,8 +89,10 @@ func holdingOf(p *incident.Partition, c *incident.Copy, history epoch.Cache) hol
 		switch a.Kind {
 		case replica.BadChecksum, replica.JunkBytes, replica.ZeroHole:
 			if a.Segment >= first {
-				h.damaged = min(h.damaged, max(a.From, l.Segments[a.Segment].BaseOffset))
+				h.damaged = min(h.damaged, damagedFrom(l, a))
 			}
+		case replica.TornTail, replica.ZeroTail:
+			h.torn = true
 		case replica.BaseOutOfLine, replica.EpochOutOfLine, replica.BelowSegment, replica.EmbeddedBatch:
 			h.disordered = h.disordered || a.Segment >= first
 		case replica.Gap, replica.SegmentGap:
@@ -105,4 +108,13 @@ func holdingOf(p *incident.Partition, c *incident.Copy, history epoch.Cache) hol
 		}
 	}
 	return h
+}
+
+// damagedFrom returns the first offset of some damage. Bytes that leave no offset open count from the start of their
+// segment, unless no batch follows them.
+func damagedFrom(l *replica.Log, a replica.Anomaly) int64 {
+	if a.From < 0 && a.Segment == len(l.Segments)-1 && a.Position+a.Length == l.Segments[a.Segment].Log.Size {
+		return l.LogEndOffset
+	}
+	return max(a.From, l.Segments[a.Segment].BaseOffset)
 }

@@ -9,6 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/bundle"
 	"kafsck/internal/spans"
+	"kafsck/kraft"
 	"kafsck/replica"
 )
 
@@ -32,6 +33,8 @@ type Replica struct {
 	// From is the first offset that it lacks, or the end of the extension.
 	From  int64
 	Takes []Take
+	// Torn means that it has bytes which are no intact batch, in the segments that a start reads again.
+	Torn bool
 	// Gaps are the offsets above From that no copy has, although retention and compaction have not removed them.
 	Gaps []replica.Span
 }
@@ -56,7 +59,7 @@ const (
 // Of returns the extension of a partition. It is nil unless all in-sync replicas crashed and none runs again.
 func Of(p *incident.Partition) *Extension {
 	crash := p.PendingCrash()
-	if crash == nil || slices.ContainsFunc(p.Live(), running) {
+	if crash == nil || len(Running(p)) > 0 {
 		return nil
 	}
 	x := &Extension{Absent: absent(p)}
@@ -92,14 +95,17 @@ func Of(p *incident.Partition) *Extension {
 		}
 		x.Replicas = append(x.Replicas, r)
 	}
-	x.leaveLagging(crash.MayLead)
+	x.leaveLagging(crash)
 	return x
 }
 
-// leaveLagging leaves the replicas that cannot be elected to replication, if no other lacks anything or if
-// retention has removed the records that they would need next.
-func (x *Extension) leaveLagging(mayLead []int32) {
-	eligible := func(r Replica) bool { return slices.Contains(mayLead, r.Copy.Broker.ID) }
+// leaveLagging leaves to replication the replicas that were out of sync before the crash and cannot be elected, if
+// no other lacks anything or if retention has removed the records that they would need next.
+func (x *Extension) leaveLagging(crash *incident.Crash) {
+	eligible := func(r Replica) bool {
+		id := r.Copy.Broker.ID
+		return slices.Contains(crash.MayLead, id) || slices.ContainsFunc(crash.Processes, func(p incident.Process) bool { return p.Broker == id })
+	}
 	needed := slices.ContainsFunc(x.Replicas, func(r Replica) bool { return eligible(r) && r.From < x.End })
 	for i, r := range x.Replicas {
 		if r.Obstacle == "" && !eligible(r) && (!needed || r.From < x.Longest.Log.Segments[0].BaseOffset) {
@@ -119,7 +125,7 @@ func (x *Extension) fill(r *Replica, own holding, sources []holding) {
 	}
 	slices.SortFunc(r.Takes, func(a, b Take) int { return cmp.Compare(a.From, b.From) })
 	// A start would cut the log at damage that nobody can fill. An old gap that all copies share is harmless.
-	r.From = min(r.From, own.end, own.damaged)
+	r.From, r.Torn = min(r.From, own.end, own.damaged), own.torn || own.damaged != never
 	r.Gaps = spans.Clip(lacking, max(r.From, x.Longest.Log.LogStartOffset), x.End)
 }
 
@@ -129,6 +135,11 @@ func (x *Extension) Replica(c *incident.Copy) *Replica {
 		return &x.Replicas[i]
 	}
 	return nil
+}
+
+// CutShort reports whether some replica has lost records, as opposed to being stopped in the middle of a write.
+func (x *Extension) CutShort() bool {
+	return len(x.Replicas) > 1 && (x.HighWatermark > x.End || slices.ContainsFunc(x.Replicas, func(r Replica) bool { return len(r.Takes) > 0 }))
 }
 
 // Complete reports whether no assigned replica can have anything at End, so that a batch may be added there.
@@ -165,12 +176,20 @@ func (r *Replica) Requests() (list []Request) {
 	return list
 }
 
-func running(c *incident.Copy) bool {
-	if !c.Readable() {
-		return false
-	}
-	d := c.Log.Partition.LogDir
-	return d.Live || d.Collected != nil && d.Collected.LogDir.Running
+// Running returns the replicas whose broker runs although the partition has had no leader since its crash. If the
+// controllers went down too, the metadata still show every broker as running, and only the files can tell.
+func Running(p *incident.Partition) []*incident.Copy {
+	crash := p.PendingCrash()
+	return slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool {
+		d := c.Log.Partition.LogDir
+		registered := crash != nil && crash.Recorded && c.Broker.Known && unfenced(p.Cluster, c.Broker.ID)
+		return !registered && !d.Live && (d.Collected == nil || !d.Collected.LogDir.Running)
+	})
+}
+
+func unfenced(cl *incident.Cluster, id int32) bool {
+	b := cl.Metadata.Brokers[id]
+	return b != nil && b.Events[len(b.Events)-1].Kind != kraft.Unregistered && !b.Events[len(b.Events)-1].Fenced
 }
 
 func absent(p *incident.Partition) (ids []int32) {

@@ -55,7 +55,7 @@ func (x *run) toldOf(r *root, f *finding.Finding) bool {
 		return true
 	}
 	for _, a := range x.l.todo {
-		if x.l.roots[a.Root] == r && a.Partition == f.At.Partition && f.Code == finding.HangingTransaction && (len(a.Transactions) > 0 || a.Committed != nil) {
+		if x.l.roots[a.Root] == r && a.Partition == f.At.Partition && f.Code == finding.HangingTransaction && (len(a.Transactions) > 0 || a.Committed != nil || x.l.plan.AfterCrash != nil) {
 			return true
 		}
 		if x.l.roots[a.Root] == r && a.Partition == f.At.Partition && len(a.Loses) > 0 && (f.Code == finding.HangingTransaction || f.At.From < 0 || f.At.To <= f.At.From || covers(x.l.loses(r, a.Dir), f.At.From, f.At.To)) {

@@ -55,7 +55,8 @@ func Build(ctx context.Context, inc *incident.Incident, opt BuildOptions) (*plan
 	b := &builder{Planner: assemble.NewPlanner(ctx, assemble.NewPlan(opt.Kafsck, opt.Kafka, opt.Now), inc.Case, opt.Typed), inc: inc, opt: opt,
 		cuts: map[int]bool{}, scans: map[int]bool{}, findingsByDir: map[*logdir.Partition][]*locatedFinding{}, findingsByName: map[string][]*locatedFinding{},
 		dirs: map[*assemble.Target][]*dirFacts{}, lines: map[lineKey]bool{}, sizes: map[*logdir.Partition][]segmentSize{}}
-	b.crash.resolver.FromBundles = len(b.bundledBrokers()) > 0
+	bundled, _ := b.bundledBrokers()
+	b.crash.resolver.FromBundles = len(bundled) > 0
 	if err := b.chooseRelease(); err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package actions
 
 import (
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"kafsck/incident"
@@ -26,22 +27,23 @@ type crashState struct {
 	batches    map[*incident.Partition][]plan.NewBatch
 	groups     map[string]bool
 	lacking    map[string]bool // brokers whose bundles lack tails
+	cutShort   bool            // some replica has lost records
 }
 
 // noteCrash records what a crash means for a partition. It reports whether planning the partition must wait until
 // all others are known.
 func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
+	if len(b.opt.Truncate) > 0 {
+		return false // the user chooses where the logs end
+	}
 	x, c := tails.Of(p), &b.crash
 	if wait = c.resolver.Add(p, x); x == nil {
+		b.noteRunning(p)
 		return false
 	}
-	if b.Plan.AfterCrash == nil {
-		b.Plan.AfterCrash = &plan.AfterCrash{OtherBrokers: b.bundledBrokers()}
-		c.extensions, c.groups, c.lacking = map[*incident.Partition]*tails.Extension{}, map[string]bool{}, map[string]bool{}
-	}
-	after := b.Plan.AfterCrash
+	after := b.afterCrash()
 	after.Partitions++
-	c.extensions[p] = x
+	c.extensions[p], c.cutShort = x, c.cutShort || x.CutShort()
 	if x.HighWatermark > x.End {
 		after.Missing = append(after.Missing, plan.MissingTail{Partition: p.Name, From: x.End, To: x.HighWatermark})
 	}
@@ -58,24 +60,44 @@ func (b *builder) noteCrash(p *incident.Partition) (wait bool) {
 			}
 		}
 	}
-	b.noteGroupsBeyond(p, x.End)
+	b.noteSkippingGroups(p)
 	if wait {
 		c.waiting = append(c.waiting, p)
 	}
 	return wait || len(c.lacking) > 0
 }
 
-// noteGroupsBeyond records the groups whose last commit lies beyond the end of the extended log.
-func (b *builder) noteGroupsBeyond(p *incident.Partition, end int64) {
-	newest := map[string]incident.Commit{}
-	for _, c := range b.inc.Groups(b.Ctx).CommitsOf(p) {
-		if c.RecordOffset >= newest[c.Group].RecordOffset {
-			newest[c.Group] = c
-		}
+// afterCrash returns the plan's AfterCrash, which it adds if there is none.
+func (b *builder) afterCrash() *plan.AfterCrash {
+	if c := &b.crash; b.Plan.AfterCrash == nil {
+		b.Plan.AfterCrash = new(plan.AfterCrash)
+		b.Plan.AfterCrash.OtherBrokers, b.Plan.AfterCrash.BundleFolder = b.bundledBrokers()
+		c.extensions, c.groups, c.lacking = map[*incident.Partition]*tails.Extension{}, map[string]bool{}, map[string]bool{}
 	}
-	for group, c := range newest {
-		if c.Offset > end {
-			b.crash.groups[group] = true
+	return b.Plan.AfterCrash
+}
+
+// noteRunning names the running brokers that keep a partition from being extended although it needs that.
+func (b *builder) noteRunning(p *incident.Partition) {
+	if crash := p.PendingCrash(); crash == nil || crash.Shortest == nil {
+		return
+	}
+	after := b.afterCrash()
+	after.Partitions++
+	b.crash.cutShort = true
+	for _, c := range tails.Running(p) {
+		after.Unextended = append(after.Unextended, plan.Unextended{Partition: p.Name, Broker: c.Broker.ID, Reason: plan.ReasonRunning})
+	}
+}
+
+// noteSkippingGroups records the groups that would skip records of the extended log.
+func (b *builder) noteSkippingGroups(p *incident.Partition) {
+	groups := b.inc.Groups(b.Ctx)
+	readers := groups.ReadersOf(p, nil, nil)
+	for _, c := range groups.PositionsIn(p) {
+		at := incident.GroupPosition{Commit: c, Meeting: readers.Meet(&c)}
+		if offset, needed := at.Reset(); needed && offset <= c.Offset {
+			b.crash.groups[c.Group] = true
 		}
 	}
 }
@@ -100,15 +122,19 @@ func (b *builder) finishCrash() error {
 			}
 		}
 	}
+	forgotten := slices.ContainsFunc(after.Transactions, func(t plan.CrashTxn) bool { return t.EndedBy == plan.ByOperator })
+	if !c.cutShort && !forgotten && len(after.StaleIDs) == 0 && !b.Plan.Extends() {
+		b.Plan.AfterCrash = nil // as after killed processes, which lose nothing
+	}
 	return b.Err()
 }
 
-// bundledBrokers returns the brokers with partitions that are given as bundles.
-func (b *builder) bundledBrokers() (ids []int32) {
+// bundledBrokers returns the brokers with partitions that are given as bundles, and the name of their folder.
+func (b *builder) bundledBrokers() (ids []int32, folder string) {
 	for p := range b.inc.Case.AllPartitions() {
 		if id := p.LogDir.Broker.ID; p.Collected != nil && !slices.Contains(ids, id) {
-			ids = append(ids, id)
+			ids, folder = append(ids, id), filepath.Base(filepath.Dir(p.Collected.LogDir.Bundle.Path))
 		}
 	}
-	return ids
+	return ids, folder
 }

@@ -36,6 +36,7 @@ type dirPlanner struct {
 	// restored are the offsets that the repair makes complete; lacking stay missing or are dropped.
 	restored, lacking []replica.Span
 	lineage           epoch.Cache // the epochs after the repair
+	extended          bool        // the log is made equal to the other replicas after a crash
 	takesMarkers      bool        // an extension adds transaction markers
 }
 

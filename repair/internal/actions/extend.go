@@ -16,7 +16,7 @@ import (
 
 // crashCodes are the findings that only say that a replica is shorter than another, or than it was.
 var crashCodes = []finding.Code{finding.ReplicaAheadOfLeader, finding.AckedRecordsOnlyOn, finding.Divergence, finding.ReplicaFarBehindOwnHW,
-	finding.ActiveSegmentRemoved, finding.EpochStartsBeyondEnd, finding.HangingTransaction}
+	finding.ActiveSegmentRemoved, finding.EpochStartsBeyondEnd, finding.HangingTransaction, finding.UncleanElectionEstimate}
 
 // extendOrRepairLog plans the one action on the directory's .log files.
 func (w *dirPlanner) extendOrRepairLog() {
@@ -29,7 +29,9 @@ func (w *dirPlanner) extendOrRepairLog() {
 // extend gives a replica what the others have, and reports whether there was anything to do.
 func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
 	added := w.crash.batches[w.p]
-	if r.Obstacle != "" || r.From == x.End && w.log.LogEndOffset == x.End && len(added) == 0 {
+	// In a log that was cut short, whatever follows the last intact batch is a torn write, however it looks.
+	wrongEnd := len(r.Gaps) == 0 && (w.log.LogEndOffset != x.End || r.Torn && x.CutShort())
+	if r.Obstacle != "" || len(r.Takes)+len(added) == 0 && !wrongEnd {
 		return false
 	}
 	edit, obstacle := logedit.Extend(w.Planner, w.p, x, r)
@@ -41,6 +43,7 @@ func (w *dirPlanner) extend(x *tails.Extension, r *tails.Replica) bool {
 		return false
 	}
 	a := &edit.Action
+	w.extended = true
 	w.takesMarkers, w.restored, w.lacking = edit.Markers || len(added) > 0, edit.Restored, r.Gaps
 	w.addNewBatches(edit, added)
 	w.closeSegments(edit)
@@ -115,9 +118,12 @@ func (w *dirPlanner) describeExtension(a *plan.Action, added []plan.NewBatch) {
 		does = append(does, "adds "+words.If(added[0].Marker != nil, words.Count(len(added), "transaction marker", "transaction markers"),
 			words.Count(len(added), "tombstone of a transactional id", "tombstones of transactional ids")))
 	}
+	if len(does) == 0 {
+		a.Kind, a.Extended, does = plan.CutTail, nil, []string{"cuts what follows the last intact batch"}
+	}
 	does = append(does, fmt.Sprintf("the log ends at offset %d; indexes, epochs, producer state and checkpoints follow", w.end))
 	a.Does = strings.Join(does, "; ")
-	a.Why = "all in-sync replicas crashed, and Kafka may elect any of them, so each needs every record" + a.Why
+	a.Why = "all in-sync replicas crashed, and Kafka may elect any of them, so all must have the same records"
 }
 
 // repairedByExtension returns the findings of the directory that an extension repairs. Damage in older segments

@@ -24,12 +24,13 @@ import (
 // maxTxns bounds the transactions that are listed.
 const maxTxns = 1000
 
-// noteChangedTxns lists the transactions whose outcome the actions from index before on change.
+// noteChangedTxns lists the transactions whose outcome the actions from index before on change. Plan.AfterCrash
+// has those that an extension leaves open.
 func (w *dirPlanner) noteChangedTxns(before int) {
 	a := w.firstWith(before, func(e plan.Edit) bool {
 		return path.Ext(e.File) == ".log" && (e.Op == plan.Compose || e.Op == plan.Remove)
 	})
-	if a == nil || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
+	if a == nil || w.extended && len(w.lacking) == 0 || w.log.Txns == nil || !w.log.Txns.Any() && len(w.log.Txns.Open) == 0 {
 		return
 	}
 	after := assemble.FollowTxns(w.Reader, w.plannedLog(), w.end)

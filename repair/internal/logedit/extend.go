@@ -166,7 +166,9 @@ func (s *extender) compareSegments(first int) {
 			result.Pieces = s.built[at].Pieces
 			result.Changed = !slices.Equal(result.Pieces, []plan.Piece{whole}) && len(result.Pieces)+int(old.Log.Size) > 0
 			s.built = slices.Delete(s.built, at, at+1)
-		case i < first || old.Log.Size == 0 && (old.BaseOffset == s.End || i == first && old.BaseOffset < s.Changed):
+		case old.BaseOffset == s.End: // it stays the active segment, without its torn bytes
+			result.Changed = old.Log.Size > 0
+		case i < first || old.Log.Size == 0 && i == first && old.BaseOffset < s.Changed:
 		default:
 			result.Dropped = true
 		}

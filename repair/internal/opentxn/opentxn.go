@@ -2,6 +2,7 @@ package opentxn
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"kafsck/incident"
@@ -25,8 +26,9 @@ type Resolver struct {
 // partition is one that has transactions, or is part of __transaction_state.
 type partition struct {
 	*incident.Partition
-	extension *tails.Extension // nil unless it crashed
-	log       *replica.Log     // the longest
+	extension *tails.Extension      // nil unless it crashed
+	log       *replica.Log          // the longest
+	open      []replica.Transaction // at the end of the result
 }
 
 type coordinatorKey struct {
@@ -64,12 +66,18 @@ func (r *Resolver) Add(p *incident.Partition, x *tails.Extension) (pending bool)
 		return false
 	}
 	r.partitions = append(r.partitions, q)
-	return q.writable() && len(q.log.Txns.Open) > 0
+	return q.writable()
 }
 
 // writable reports whether a batch can be added after the end of all replicas.
 func (p *partition) writable() bool {
 	return p != nil && p.extension != nil && p.extension.Complete() && p.log.Lineage.Latest() >= 0
+}
+
+// onlyEndIsCut reports whether the longest log is intact up to its last batch. Torn bytes after that are dropped
+// with any marker that they held.
+func (p *partition) onlyEndIsCut() bool {
+	return p.extension != nil && p.extension.Replica(p.extension.Longest).From == p.extension.End
 }
 
 // Resolve reads the transactional logs again, and __transaction_state.
@@ -80,9 +88,9 @@ func (r *Resolver) Resolve(read *logread.Reader, inc *incident.Incident) *Result
 	}
 	producers := r.gather(read, inc.TransactionLog(read.Ctx))
 	for _, p := range r.partitions {
-		for _, t := range p.log.Txns.Open {
+		for _, t := range p.open {
 			// Elsewhere an open transaction is ordinary, unless its coordinator has lost records.
-			if who := producers.of(p.Cluster, t.ProducerID); t.First >= 0 && (p.extension != nil || who.stale()) {
+			if who := producers.of(p.Cluster, t.ProducerID); p.extension != nil || who.stale() {
 				out.end(p, &t, who)
 			}
 		}
@@ -122,7 +130,7 @@ func (out *Result) end(p *partition, t *replica.Transaction, who *producer) {
 		x.EndedBy = plan.ByPlan
 		// The coordinator epoch of the marker before cannot fence any later coordinator.
 		out.append(p, plan.NewBatch{TimeMs: d.timeMs, Marker: &plan.NewMarker{Commit: d.commit, ProducerID: t.ProducerID,
-			ProducerEpoch: d.producerEpoch, CoordinatorEpoch: max(t.CoordinatorEpoch, 0)}})
+			ProducerEpoch: d.producerEpoch, CoordinatorEpoch: max(t.CoordinatorBefore, 0)}})
 	case who.coordinatorEnds(p, t):
 		x.EndedBy = plan.ByCoordinator
 	}
@@ -156,7 +164,8 @@ func (r *Resolver) gather(read *logread.Reader, coordinator *incident.Transactio
 		}
 	}
 	for _, p := range r.partitions {
-		for _, t := range p.log.Txns.Open {
+		p.findOpen(read)
+		for _, t := range p.open {
 			who := all.of(p.Cluster, t.ProducerID)
 			who.open, who.epoch = append(who.open, t.ProducerEpoch), max(who.epoch, t.ProducerEpoch)
 		}
@@ -178,6 +187,24 @@ func (r *Resolver) gather(read *logread.Reader, coordinator *incident.Transactio
 		p.log.Release()
 	}
 	return all
+}
+
+// findOpen lists the transactions that have records but no marker in the result. The log counts one as aborted if
+// its .txnindex has outlived the marker.
+func (p *partition) findOpen(read *logread.Reader) {
+	list, end := p.log.Txns.Open, int64(math.MaxInt64)
+	if p.extension != nil {
+		end = p.extension.End
+	}
+	if p.extension != nil && (p.log.Txns.AbortedByIndex > 0 || p.log.HasFlaws()) {
+		list = nil
+		for t := range logread.Each(read, p.log.Transactions(read.Ctx)) {
+			if t.State == replica.TransactionOpen || t.Marker >= end {
+				list = append(list, t)
+			}
+		}
+	}
+	p.open = slices.DeleteFunc(slices.Clone(list), func(t replica.Transaction) bool { return t.First < 0 || t.First >= end })
 }
 
 // survives reports whether a record of __transaction_state is in the log with which the brokers will start.

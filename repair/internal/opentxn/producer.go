@@ -49,7 +49,7 @@ func (all *producers) of(cl *incident.Cluster, id int64) *producer {
 }
 
 func (who *producer) addMarker(p *partition, t replica.Transaction) {
-	if t.FromIndex {
+	if t.FromIndex || p.extension != nil && t.Marker >= p.extension.End {
 		return
 	}
 	who.epoch = max(who.epoch, t.MarkerEpoch)
@@ -83,7 +83,7 @@ type decision struct {
 
 // decision returns the outcome of an open transaction, or nil if nothing proves it.
 func (who *producer) decision(p *partition, t *replica.Transaction) *decision {
-	if t.Damaged || t.SpansEpochs() || t.Gap && !p.Compacted() {
+	if t.SpansEpochs() || (t.Damaged || t.Gap && !p.Compacted()) && !p.onlyEndIsCut() {
 		return nil // a marker may be missing among its records
 	}
 	logged := who.identify(p, t)
@@ -97,6 +97,9 @@ func (who *producer) decision(p *partition, t *replica.Transaction) *decision {
 			return &decision{m.State == replica.TransactionCommitted, m.MarkerEpoch, m.MarkerMs,
 				fmt.Sprintf("%s has its marker at offset %d", m.in.Name, m.Marker)}
 		}
+	}
+	if t.FromIndex {
+		return &decision{false, t.ProducerEpoch, t.LastMs, fmt.Sprintf("its .txnindex has an abort at offset %d", t.Marker)}
 	}
 	return nil
 }
@@ -115,7 +118,7 @@ func (who *producer) identify(p *partition, t *replica.Transaction) *incident.Lo
 		if !l.Has(p.Topic, p.Number) || !decided && l.Status != internaltopic.TransactionOngoing {
 			continue
 		}
-		follows := before == nil && t.BeforeMs < 0 || before != nil && before.StartMs <= t.BeforeMs && t.BeforeMs <= before.UpdateMs
+		follows := before == nil && t.BeforeMs < 0 || before != nil && before.StartMs <= t.BeforeMs && t.BeforeMs <= before.Last.TimeMs
 		timely := (before == nil || before.StartMs <= t.FirstMs) && (!decided || t.LastMs <= l.UpdateMs)
 		if l.FirstEpoch == t.ProducerEpoch && (who.bumps(t) || follows && timely) {
 			return l

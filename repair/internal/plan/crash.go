@@ -8,13 +8,14 @@ type AfterCrash struct {
 	Partitions int `json:"partitions"`
 	// OtherBrokers are those that were given as bundles. Each of them makes and applies its own plan.
 	OtherBrokers []int32 `json:"otherBrokers,omitempty"`
+	BundleFolder string  `json:"bundleFolder,omitempty"` // the name of the folder with those bundles
 	// Missing are the offsets that a high watermark shows as committed and that no copy has.
 	Missing []MissingTail `json:"missing,omitempty"`
 	// Unextended are the replicas that stay as they are although they may differ from the others.
 	Unextended   []Unextended `json:"unextended,omitempty"`
 	Transactions []CrashTxn   `json:"transactions,omitempty"`
 	StaleIDs     []StaleID    `json:"staleIds,omitempty"`
-	// Groups have a position beyond the end of an extended log.
+	// Groups would skip records, because they had read beyond the end of an extended log.
 	Groups []string `json:"groups,omitempty"`
 }
 
@@ -29,12 +30,15 @@ type MissingTail struct {
 type Unextended struct {
 	Partition string `json:"partition"`
 	Broker    int32  `json:"broker"`
-	// Reason is "absent", "forked", "unreadable" or "disordered".
+	// Reason is "absent", "running", "forked", "unreadable" or "disordered".
 	Reason string `json:"reason"`
 }
 
-// ReasonAbsent says that a replica is not among the inputs.
-const ReasonAbsent = "absent"
+// The reasons that are no property of the replica's files.
+const (
+	ReasonAbsent  = "absent"  // it is not among the inputs
+	ReasonRunning = "running" // its broker runs, so that no replica of the partition is extended
+)
 
 // CrashTxn is a transaction that is open at the end of an extended log.
 type CrashTxn struct {

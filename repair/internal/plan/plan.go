@@ -50,7 +50,7 @@ type Plan struct {
 	Promises []Promise `json:"promises"`
 	// Salvaged is what a salvage found, nil for a repair: the gap list.
 	Salvaged *Salvaged `json:"salvaged,omitempty"`
-	// AfterCrash is set if all in-sync replicas of some partition crashed and none has led since.
+	// AfterCrash is set if all in-sync replicas of some partition crashed, none has led since, and records are missing.
 	AfterCrash *AfterCrash `json:"afterCrash,omitempty"`
 }
 

@@ -203,8 +203,8 @@ func (t *Applied) extendedAll() bool {
 // restart lists the steps after a crash of all in-sync replicas.
 func (t *Applied) restart() []string {
 	var s page.Steps
-	if t.Done.Out == "" {
-		s.Out = t.undo()
+	if backups := t.Done.Backups; len(backups) > 0 { // not on a line of its own, where it would pass for a step
+		s.Out = []string{"Until a broker starts, this can be reverted with " + visible.Command("kafsck", "repair", "undo", backups[0]), ""}
 	} else {
 		s.Step("Put the result in place. Run this on each stopped broker, and %s", installNotes)
 		s.Run(t.installCommands(maxInstalls)...)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"kafsck/incident"
 	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
@@ -64,6 +65,7 @@ func crashRows(p *repair.Plan) (out []string) {
 // unextendedAdvice gives, by reason, what is wrong with such replicas and what to do.
 var unextendedAdvice = map[string]string{
 	"absent":     "not among the inputs. If Kafka elects it, the others are cut to its length: add its directories or its bundle, and plan again",
+	"running":    "it is running, so no replica is extended. Start no other broker: stop this one, and plan again",
 	"forked":     "it has records of another history, and no fork is crossed. Save them before the start, with kafsck export --lost",
 	"unreadable": "it could not be read. If Kafka elects it, the others are cut to its length: make it readable, and plan again",
 	"disordered": "it needs another repair first, or a start may cut the others to its length: apply this plan, and plan again with --all",
@@ -121,4 +123,11 @@ func (t *RepairPlan) crashSummary() (out []string) {
 		out = append(append(out, "", "Not repaired:"), leftLines(t.Plan, false)...)
 	}
 	return out
+}
+
+// repairsHotCopy reports whether a root of the plan was copied from a running broker.
+func (t *RepairPlan) repairsHotCopy() bool {
+	return slices.ContainsFunc(t.Scope.HotCopies, func(h incident.HotCopy) bool {
+		return slices.ContainsFunc(t.Plan.Roots, func(r repair.Root) bool { return r.Broker == nil || *r.Broker == h.Broker.ID })
+	})
 }

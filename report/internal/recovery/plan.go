@@ -56,7 +56,9 @@ func (t *RepairPlan) Print(w io.Writer) error {
 	p := t.Plan
 	cost := t.cost.Weigh(p)
 	out := slices.Concat(page.ReleaseDoubts(p.Kafka, p.KafkaDoubts), page.NewerHeadline(t.Paths), page.UnreadHeadline(t.Scope, "plan"), t.verdict(&cost), page.QuorumLines(t.Scope))
-	out = append(out, page.HotCopyLines(t.Scope, "Nothing is planned for what the copying explains. Never put a repair of this copy back: it lacks everything written since. Stop the broker and plan on its files.")...)
+	if p.AfterCrash == nil || t.repairsHotCopy() { // a controller that survived the crash is no reason to warn
+		out = append(out, page.HotCopyLines(t.Scope, "Nothing is planned for what the copying explains. Never put a repair of this copy back: it lacks everything written since. Stop the broker and plan on its files.")...)
+	}
 	if t.undetermined > 0 {
 		out = append(out, page.Wrap("UNDETERMINED ", "in "+words.Count(t.undetermined, "partition", "partitions")+". "+verdict.BetterCopy)...)
 	}
@@ -238,7 +240,7 @@ func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
 		if t.Out != "" {
 			out = append(out, "Written: "+visible.Escape(t.Out)+", a plan without actions, and nothing else.")
 		}
-		if t.Plan.AfterCrash != nil && len(t.Plan.Left) == 0 {
+		if after := t.Plan.AfterCrash; after != nil && len(t.Plan.Left)+len(after.Unextended) == 0 {
 			out = append(out, restartSteps(new(page.Steps), t.Plan, t.Plan.Paths)...)
 		}
 		return out

@@ -26,12 +26,13 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 		s.Step("Plan and apply in the same way on %s %s, if you have not yet. The other steps are needed only once.",
 			words.Plural(len(after.OtherBrokers), "broker", "brokers"), words.Few(words.Each(after.OtherBrokers), maxDirs))
 	}
+	if len(after.Unextended) > 0 {
+		s.Step("Deal with the replicas under NOT EXTENDED. Until then, the start order still decides what those partitions lose.")
+	}
 	s.Step("Keep producers and consumers stopped. Start the brokers, in any order, and wait until every partition has a leader.")
 	abortSteps(s, after)
 	if bundled {
-		cluster, result = []string{newBundles}, []string{newBundles}
-		s.Step("Collect a new bundle from every broker and controller into the new folder %s. N is the node's id:", newBundles)
-		s.Run("on each node: kafsck collect LOGDIR... --out " + newBundles + "/broker-N.kafsck")
+		result = []string{after.BundleFolder} // kafsck groups judges them as they are once extended
 	}
 	if n := len(after.Groups); n > 0 {
 		s.Step("%s %s had read records that are on no disk, and would skip new ones. Run the resets that this prints:",
@@ -44,7 +45,9 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 	}
 	s.Step("%s", clients)
 	if bundled {
-		s.Step("Record what the crash has cost, so that only new losses are reported:")
+		cluster = []string{newBundles}
+		s.Step("Record what the crash has cost, so that only new losses are reported. First collect a bundle from every broker and controller into the new folder %s; N is the node's id:", newBundles)
+		s.Run("on each node: kafsck collect LOGDIR... --out " + newBundles + "/broker-N.kafsck")
 	} else {
 		s.Step("Record what the crash has cost, so that only new losses are reported. If the PATHs are copies, take new ones first:")
 	}

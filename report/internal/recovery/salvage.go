@@ -129,8 +129,14 @@ func (t *Salvage) verdict() []string {
 		head += "; a start on " + words.Few(at, 4) + words.If(t.Done.Complete(), " loads it as planned, nothing truncated", " fails, see below")
 	}
 	out := page.Wrap(label, head)
-	if t.Lost.Partitions > 0 {
-		out = append(out, page.Wrap("  ", "kafsck loss counts "+t.Lost.Phrase()+" as lost. The figures above count all that is not in the result: also uncommitted and aborted records, and those of internal topics.")...)
+	var apart int64
+	for i := range s.Partitions {
+		if other := s.Partitions[i].Other; other != nil {
+			apart += other.Records
+		}
+	}
+	if apart > 0 && t.Lost.Partitions > 0 && apart != t.Lost.Committed.Records {
+		out = append(out, page.Wrap("  ", "kafsck loss counts "+t.Lost.Phrase()+" as lost. The figures above count what is left out of this history, committed or not, also in internal topics.")...)
 	}
 	return out
 }
