@@ -3,6 +3,7 @@ package receipt
 import (
 	"bytes"
 	"errors"
+	"os"
 	"strings"
 	"testing"
 
@@ -54,5 +55,34 @@ func TestRoundTrip(t *testing.T) {
 	}
 	if _, err := Read(strings.NewReader(`{"type":"kafsck","schema":1,"version":"dev"}`)); !errors.Is(err, ErrNotReceipt) {
 		t.Errorf("another kind of file: %v", err)
+	}
+}
+
+// TestStoredReceipt reads a receipt that kafsck-restore wrote after a restore to a Kafka 4.4.0
+// cluster. Users keep such files, so it must never be recorded again.
+func TestStoredReceipt(t *testing.T) {
+	stored, err := os.ReadFile("testdata/version-1.receipt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Read(bytes.NewReader(stored))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var inLog, withOffsets, resets int64
+	for _, p := range r.Partitions {
+		resets += int64(len(p.Resets))
+		for _, x := range p.Ranges {
+			if !x.Complete {
+				t.Errorf("%s-%d is not complete", p.Topic, p.Number)
+			}
+			inLog += x.InLog()
+			for _, run := range x.Offsets {
+				withOffsets += run.Count
+			}
+		}
+	}
+	if inLog != 2058 || withOffsets != inLog || resets != 13 || r.ClusterID == "" {
+		t.Errorf("cluster %q: %d records, %d with offsets, %d resets", r.ClusterID, inLog, withOffsets, resets)
 	}
 }
