@@ -86,7 +86,11 @@ func (p *Partition) superseded(k *key) bool {
 		// If the export saw a newer record and the log has none, a tombstone has expired.
 		return k.markedSuperseded && k.copy == none
 	}
-	return p.Redirected || position{k.other, k.otherEpoch}.after(p.entries[k.last].position())
+	last := p.entries[k.last].position()
+	if k.otherEpoch < 0 && last.epoch < 0 {
+		last.offset = p.lowest - 1 // without epochs, all from the fork on is newer
+	}
+	return p.Redirected || position{k.other, k.otherEpoch}.after(last)
 }
 
 // keyedOutcome is Outcome for a committed record of a compacted topic.

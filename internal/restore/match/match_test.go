@@ -29,6 +29,7 @@ type rec struct {
 	state    export.TransactionState // of a lost record; on a live one, Open means transactional
 	marker   export.TransactionState
 	mark     export.MarkKind
+	noEpoch  bool // a lost record of format 1
 	old      bool // a live record of the lost epoch
 }
 
@@ -43,7 +44,11 @@ func body(text string) []byte {
 func replayLog(t *testing.T, lost, live []rec, compacted, appendTime bool) *Partition {
 	p, err := Load(func(yield func(*lostfile.Record, error) bool) {
 		for i, r := range lost {
-			yield(&lostfile.Record{Offset: fork + int64(i), Epoch: 1, Timestamp: r.ms, ProducerID: cmp.Or(r.by, original), Sequence: 50 + int32(i),
+			epoch := int32(1)
+			if r.noEpoch {
+				epoch = -1
+			}
+			yield(&lostfile.Record{Offset: fork + int64(i), Epoch: epoch, Timestamp: r.ms, ProducerID: cmp.Or(r.by, original), Sequence: 50 + int32(i),
 				State: cmp.Or(r.marker, r.state, export.None), Control: r.marker != "", ProducerEpoch: r.session, Mark: r.mark, Body: body(r.text)}, nil)
 		}
 	}, len(lost), Options{Compacted: compacted, Writer: writer, Rewriter: rewriter})
@@ -105,6 +110,9 @@ func TestOutcomes(t *testing.T) {
 		"written in an aborted one":    {compacted: true, lost: updates[:1], live: []rec{{text: "a=9", by: stranger, state: open}, {by: stranger, marker: abort}}, want: "missing"},
 		"its tombstone has expired":    {compacted: true, lost: []rec{{text: "a=1", mark: export.Superseded}}, want: "superseded"},
 		"the last value was aborted":   {compacted: true, lost: []rec{{text: "a=1"}, {text: "a=2", state: abort}, {marker: abort}}, want: "missing aborted marker"},
+
+		"old format: PutBack":       {lost: []rec{{text: "a=1", noEpoch: true}}, live: []rec{{text: "a=1", by: putBack}}, want: "present"},
+		"old format: written since": {compacted: true, lost: []rec{{text: "a=1", noEpoch: true}}, live: []rec{{text: "a=2", by: stranger}}, want: "superseded"},
 
 		"no marker anywhere":               {lost: unfinished, want: "uncommitted"},
 		"committed by the coordinator":     {lost: unfinished, live: []rec{{marker: commit, session: 1}}, want: "missing"},

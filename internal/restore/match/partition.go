@@ -70,9 +70,10 @@ type position struct {
 	epoch  int32
 }
 
-// after reports whether a was written later than b. Formats 0 and 1 have no epochs.
+// after reports whether a was written later than b. Formats 0 and 1 have the epoch -1, and come
+// before format 2 in a log.
 func (a position) after(b position) bool {
-	if a.epoch >= 0 && b.epoch >= 0 && a.epoch != b.epoch {
+	if a.epoch != b.epoch {
 		return a.epoch > b.epoch
 	}
 	return a.offset > b.offset
