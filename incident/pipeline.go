@@ -15,8 +15,8 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/predict"
 	"kafsck/incident/internal/reader"
+	"kafsck/incident/internal/topics"
 	"kafsck/internal/bundle"
-	"kafsck/internaltopic"
 	"kafsck/logdir"
 )
 
@@ -172,7 +172,7 @@ func (inc *Incident) SomePartitions(ctx context.Context, keep func(index int) bo
 				for i := range next {
 					var r result
 					r.panicked = reader.Guard(func() {
-						if needsCommits && groups[i].Ref().Topic == internaltopic.ConsumerOffsets.String() {
+						if needsCommits && topics.KeepsPositions(groups[i].Ref().Topic) {
 							inc.Groups(ctx)
 						}
 						r.partition = inc.judge(ctx, groups[i])

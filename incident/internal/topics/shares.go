@@ -56,8 +56,8 @@ type shareFold struct {
 	// commits has the first and the last state of each run in which the group moved forwards under one leader.
 	commits    []Commit
 	stateEpoch int32
-	// reset is set while the state is as an administrator left it. Such a state names leader epoch 0,
-	// whatever the partition's epoch is.
+	// reset is set from a reset of the group until the next change of leader. All that time Kafka writes leader
+	// epoch 0, whatever the partition's epoch is.
 	reset bool
 }
 
@@ -67,21 +67,26 @@ func (c *shareCollector) record(r *internalRecord) {
 		return
 	}
 	key := shareKey{c.p.Cluster, s.Group, s.TopicID, s.Partition}
-	f, seen := c.states[key]
-	if !seen {
-		f = &shareFold{}
-		c.states[key] = f
+	if c.states[key] == nil {
+		c.states[key] = &shareFold{}
 	}
 	next := Commit{Cluster: key.cluster, Group: s.Group, TopicID: s.TopicID, Partition: s.Partition, Share: true,
 		Offset: s.StartOffset, LeaderEpoch: s.LeaderEpoch, CommitMs: r.timeMs, ExpireMs: -1, Deleted: s.Deleted, ProducerID: -1, MarkerOffset: -1,
 		Broker: c.ic.Broker, State: c.ic.State, File: r.file.Path, OffsetsPartition: c.p.Number, RecordOffset: r.offset, RecordEpoch: r.epoch, AtMs: r.timeMs, Rules: c.from}
+	c.states[key].replay(&s, next, s.Snapshot && key.electedBefore(s.CreateMs))
+}
+
+// replay completes next with the record and the state before it. late says that the state was created after the
+// partition had left leader epoch 0.
+func (f *shareFold) replay(s *internaltopic.ShareState, next Commit, late bool) {
+	seen := len(f.commits) > 0
 	if s.Snapshot {
-		f.reset = s.LeaderEpoch <= 0 && len(s.Batches) == 0 && (f.reset || seen && s.StateEpoch > f.stateEpoch || key.electedBefore(s.CreateMs))
+		f.reset = f.reset || late || seen && s.StateEpoch > f.stateEpoch
 		f.stateEpoch = s.StateEpoch
-	} else if f.reset = false; len(f.commits) > 0 {
+	} else if seen {
 		next.inherit(&f.commits[len(f.commits)-1])
 	}
-	if f.reset {
+	if f.reset = f.reset && s.LeaderEpoch <= 0; f.reset {
 		next.LeaderEpoch = -1
 	}
 	for _, b := range s.Batches {
