@@ -55,7 +55,7 @@ var layers = [][]string{
 	{"internal/schema", "internal/textfile"},
 	{"internal/archive", "internal/parse", "internal/spill"},
 	{"internal/bundle"},
-	{"finding", "internal/buildinfo", "internal/spans", "internal/exit", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/budget", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
+	{"finding", "internal/groupreset", "internal/buildinfo", "internal/spans", "internal/exit", "internal/wire", "internal/rofs", "internal/outfile", "internal/demodata", "internal/budget", "internal/visible", "internal/quietterm", "internal/javatext", "internal/words"},
 	{"internal/archtest", "internal/logtest", "internal/fixture", "internal/busytest"},
 }
 

@@ -186,15 +186,33 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 // replicas have crashed and none has led since.
 func extendedLog(p *model.Partition) (longest *model.Copy) {
 	crash := p.PendingCrash()
-	if crash == nil || crash.End == nil {
+	if crash == nil {
 		return nil
 	}
-	for _, c := range p.ReadableLive() {
-		if c.Log.LogEndOffset == *crash.End && (longest == nil || c == p.Ruling.LeaderCopy || c.Log.Lineage.Latest() > longest.Log.Lineage.Latest()) {
+	longest = p.LossBaseline()
+	live := p.ReadableLive()
+	for _, c := range live {
+		if longest == nil && c.Broker.Known && slices.Contains(crash.MayLead, c.Broker.ID) {
+			longest = c
+		}
+	}
+	for _, c := range live {
+		// The tail of a replica that an unclean election has left behind is another history.
+		if longest != nil && model.Continues(c, longest) && c.EpochAt(longest.Log.LogEndOffset) >= lastUncleanEpoch(p, longest) {
 			longest = c
 		}
 	}
 	return longest
+}
+
+// lastUncleanEpoch is the epoch of the last unclean election that l has taken part in, or -1.
+func lastUncleanEpoch(p *model.Partition, l *model.Copy) int32 {
+	for _, c := range slices.Backward(p.Changes) {
+		if start, ok := model.StartAtOrAfter(l, c.LeaderEpoch); c.Unclean && ok && start <= l.Log.LogEndOffset {
+			return c.LeaderEpoch
+		}
+	}
+	return -1
 }
 
 // mayLead are the replicas that Kafka elects by itself in a partition without a leader, or all replicas if
