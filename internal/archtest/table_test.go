@@ -109,7 +109,7 @@ var product = rules{
 			"internal/rofs", "internal/visible", "internal/words", "internaltopic", "kraft", "logdir", "query", "report", "segment",
 		},
 		"internal/dumpcompat": {
-			"internal/framing",
+			"broker", "internal/framing",
 			"batch", "checkpoint", "internal/console", "internal/exit", "internal/javatext", "internal/rofs", "internal/visible", "internal/words",
 			"internaltopic", "logdir", "report", "segment",
 		},
