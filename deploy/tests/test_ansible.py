@@ -1,10 +1,19 @@
-"""The playbook over a real sshd, with one host down and one misconfigured."""
+"""The playbooks over a real sshd, also with a host that is down or misconfigured."""
 
 import getpass
 import socket
 import sys
+from pathlib import Path
 
 from harness import DEPLOY, LOOPBACK, Case, free_port, program
+
+
+def playbook(name: str) -> list[str]:
+    return ["ansible-playbook", "-i", "hosts.ini", "--forks", "50", str(DEPLOY / f"ansible/{name}.yml")]
+
+
+def logs(cluster: Path) -> dict[Path, bytes]:
+    return {log.relative_to(cluster): log.read_bytes() for log in cluster.glob("broker-?/d?/*/*.log")}
 
 
 class Ansible(Case):
@@ -28,19 +37,18 @@ class Ansible(Case):
         self.wait_until(lambda: "Server listening" in self.log("sshd"))
         return port
 
-    def test_one_host_down(self) -> None:
-        stage = self.recording("busy/incident")
-        brokers = sorted(stage.iterdir())
+    def closed_port(self) -> int:
         closed = self.enterContext(socket.socket())
         closed.bind((LOOPBACK, 0))  # ours, and never listening
+        return int(closed.getsockname()[1])
+
+    def inventory(self, *hosts: str) -> None:
         (self.dir / "work").mkdir()
         (self.dir / "kafsck").symlink_to(program("kafsck"))
-        hosts = "\n".join(f"{b.name} kafsck_log_dirs={b}" for b in brokers)
+        lines = "\n".join(hosts)
         self.write("hosts.ini", f"""
             [kafka]
-            down ansible_port={closed.getsockname()[1]} kafsck_log_dirs={brokers[0]}
-            typo kafsck_log_dirs={self.dir}/nowhere
-            {hosts}
+            {lines}
             [kafka:vars]
             ansible_host={LOOPBACK}
             ansible_port={self.start_sshd()}
@@ -52,7 +60,34 @@ class Ansible(Case):
             kafsck_work_dir={self.dir}/work
             kafsck_flags=--rate 1GiB
         """)
-        command = ["ansible-playbook", "-i", "hosts.ini", "--forks", "50", str(DEPLOY / "ansible/collect.yml")]
+
+    def test_extend(self) -> None:
+        stage = self.recording("recovery-power-loss/power")
+        self.call("kafsck", "repair", "plan", "--out", "plan.json", stage, code=1)
+        self.call("kafsck", "repair", "apply", "plan.json", "--out", "repaired")
+        self.inventory(*(f"{b.name} kafsck_log_dirs={b}/d0,{b}/d1" for b in sorted(stage.iterdir())))
+        self.assertIn("Run collect.yml first", self.call(*playbook("extend"), code=2))
+        self.call(*playbook("collect"))
+
+        before = logs(stage)
+        self.write("down.ini", f"[kafka]\nbroker-2 ansible_port={self.closed_port()}\n")
+        self.call(*playbook("extend"), "-i", "down.ini", code=4)
+        self.assertEqual(logs(stage), before)
+        for left in (self.dir / "work").iterdir():  # an unreachable host ends the play at once
+            left.rmdir()
+
+        output = self.call(*playbook("extend"))
+        self.assertNotEqual(logs(stage), before)
+        self.assertEqual(logs(stage), logs(self.dir / "repaired"))
+        self.assertIn("Next: kafsck --known", output)
+        self.assertEqual(list((self.dir / "work").iterdir()), [])
+
+    def test_one_host_down(self) -> None:
+        stage = self.recording("busy/incident")
+        brokers = sorted(stage.iterdir())
+        self.inventory(f"down ansible_port={self.closed_port()} kafsck_log_dirs={brokers[0]}", f"typo kafsck_log_dirs={self.dir}/nowhere",
+                       *(f"{b.name} kafsck_log_dirs={b}" for b in brokers))
+        command = playbook("collect")
 
         output = self.call(*command, code=4)
         self.assertRegex(output, r"down +:.*unreachable=1")

@@ -1,0 +1,111 @@
+# After a crash of all in-sync replicas: gives every stopped broker the records that only others have.
+# Run collect.yml first. See ../README.md.
+- name: Extend the replicas of stopped brokers
+  hosts: "{{ kafsck_hosts | default('kafka') }}"
+  gather_facts: false
+  any_errors_fatal: true # no broker is changed unless all have a plan
+  vars:
+    start_dir: "{{ lookup('ansible.builtin.env', 'PWD') }}"
+    local_binary: "{{ [start_dir, kafsck_binary | default('kafsck')] | path_join }}"
+    local_bundles: "{{ [start_dir, kafsck_out | default('bundles')] | path_join }}"
+    local_tails: "{{ [local_bundles, inventory_hostname ~ '.tails.kafsck'] | path_join }}"
+    log_dirs: "{{ kafsck_log_dirs.split(',') | map('trim') | list if kafsck_log_dirs is string else kafsck_log_dirs }}"
+    quoted_log_dirs: "{{ log_dirs | map('quote') | join(' ') }}"
+  tasks:
+    - name: Require the first bundle of every host
+      ansible.builtin.assert:
+        that: ([local_bundles, inventory_hostname ~ '.kafsck'] | path_join) is exists
+        fail_msg: "{{ local_bundles }} has no bundle of {{ inventory_hostname }}. Run collect.yml first, with all brokers stopped."
+        quiet: true
+
+    - name: Create a work directory
+      ansible.builtin.tempfile:
+        state: directory
+        path: "{{ kafsck_work_dir | default('/var/tmp') }}"
+        prefix: kafsck-
+      register: work
+
+    - name: Exchange the tails and plan
+      block:
+        - name: Copy kafsck
+          ansible.builtin.copy:
+            src: "{{ local_binary }}"
+            dest: "{{ work.path }}/kafsck"
+            mode: "0700"
+
+        - name: Copy the bundles
+          ansible.builtin.copy: &bundles
+            src: "{{ local_bundles }}/"
+            dest: "{{ work.path }}/bundles/"
+            mode: "0600"
+
+        - name: Save the tails that other brokers lack
+          ansible.builtin.command:
+            cmd: "./kafsck collect --tails bundles --out tails.kafsck {{ quoted_log_dirs }}"
+            chdir: "{{ work.path }}"
+          register: tails
+          changed_when: false
+          when: local_tails is not exists
+
+        - name: Fetch the tails
+          ansible.builtin.fetch:
+            src: "{{ work.path }}/tails.kafsck"
+            dest: "{{ local_tails }}"
+            flat: true
+          when: tails is not skipped
+
+        - name: Copy the tails of all brokers
+          ansible.builtin.copy: *bundles
+
+        - name: Plan
+          ansible.builtin.command:
+            cmd: "./kafsck repair plan --out plan.json {{ quoted_log_dirs }} bundles"
+            chdir: "{{ work.path }}"
+          register: planned
+          changed_when: false
+          failed_when: planned.rc not in [0, 1]
+
+        - name: Read the plan
+          ansible.builtin.slurp:
+            src: "{{ work.path }}/plan.json"
+          register: saved
+
+        - name: Refuse a plan that needs a decision
+          vars:
+            plan: "{{ saved.content | b64decode | from_json }}"
+          ansible.builtin.assert:
+            that:
+              - plan.afterCrash is defined
+              - plan.actions | selectattr('confirm', 'defined') | list | length == 0
+            fail_msg: "No crash of all in-sync replicas awaits a start, or an action needs --confirm. Run kafsck repair plan on this host and read it."
+            quiet: true
+      rescue:
+        - name: Remove the work directory after a failure
+          ansible.builtin.file:
+            path: "{{ work.path }}"
+            state: absent
+
+        - name: Stop before anything is changed
+          ansible.builtin.fail:
+            msg: "{{ ansible_failed_result.stderr | default('') or ansible_failed_result.msg }}"
+
+    # If this fails, the work directory stays: the same command there finishes an interrupted repair.
+    - name: Apply in place
+      ansible.builtin.command:
+        cmd: ./kafsck repair apply plan.json --in-place
+        chdir: "{{ work.path }}"
+      register: applied
+      changed_when: true
+      when: (saved.content | b64decode | from_json).actions | length > 0
+
+    - name: Remove the work directory
+      ansible.builtin.file:
+        path: "{{ work.path }}"
+        state: absent
+
+    - name: Show the remaining steps
+      vars:
+        outputs: "{{ ansible_play_hosts | map('extract', hostvars, 'applied') | selectattr('stdout_lines', 'defined') | map(attribute='stdout_lines') }}"
+      ansible.builtin.debug:
+        msg: "{{ outputs | first | default('No replica needed a change. Start the brokers.') }}"
+      run_once: true
