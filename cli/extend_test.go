@@ -233,3 +233,42 @@ func TestPlanAfterUncleanElection(t *testing.T) {
 		t.Errorf("the check %q lacks the result or the leader", check)
 	}
 }
+
+// TestExtendStopsAtAFork: broker 3 holds records that a leader of epoch 2 had abandoned.
+func TestExtendStopsAtAFork(t *testing.T) {
+	t.Parallel()
+	power := filepath.Join(fixture.Unpack(t, "recovery-power-loss"), "power")
+	const fork = 2754 // the end of broker 2's log
+	for i, dir := range replicaDirs(t, power, "orders-1") {
+		var data []byte
+		for _, b := range readStored(t, dir) {
+			b[15] = min(b[15], 1) // the leader epoch, which no CRC covers
+			data = append(data, b...)
+		}
+		write(t, filepath.Join(dir, "00000000000000000000.log"), string(data))
+		epochs := readEpochs(t, dir)
+		if i == 0 {
+			epochs = append(epochs, fmt.Sprint("2 ", fork))
+		}
+		write(t, filepath.Join(dir, "leader-epoch-checkpoint"), fmt.Sprintf("0\n%d\n%s\n", len(epochs), strings.Join(epochs, "\n")))
+	}
+	plan, _ := planAndApply(t, []string{"--partition", "orders-1", power}, "--in-place")
+	var ends []int64
+	for _, log := range replicasOf(t, power, "orders-1") {
+		ends = append(ends, log.end())
+	}
+	if want := []repair.Unextended{{Partition: "orders-1", Broker: 3, Reason: "forked"}}; !slices.Equal(ends, []int64{fork, fork, 2918}) || !slices.Equal(plan.AfterCrash.Unextended, want) {
+		t.Errorf("the logs end at %v; not extended: %v", ends, plan.AfterCrash.Unextended)
+	}
+}
+
+// readEpochs returns the lines of an epoch checkpoint that describes the batches of a log.
+func readEpochs(t *testing.T, dir string) (entries []string) {
+	last := -1
+	for _, b := range readStored(t, dir) {
+		if int(b[15]) != last {
+			last, entries = int(b[15]), append(entries, fmt.Sprint(b[15], " ", b.base()))
+		}
+	}
+	return entries
+}

@@ -131,7 +131,7 @@ var product = rules{
 		"repair/internal/carve":        {"batch", "broker", "epoch", "incident", "internal/placement", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/plan", "segment"},
 		"repair/internal/epochfile":    {"checkpoint", "epoch", "incident", "internal/logread", "internal/words", "kraft", "logdir", "repair/internal/plan", "replica", "segment"},
 		"repair/internal/opentxn":      {"incident", "internal/logread", "internal/tails", "internaltopic", "repair/internal/plan", "replica"},
-		"internal/tails":               {"diff", "epoch", "incident", "internal/bundle", "internal/spans", "replica"},
+		"internal/tails":               {"diff", "epoch", "incident", "internal/bundle", "internal/spans", "kraft", "replica"},
 		"repair/internal/plan":         {"batch", "broker", "checkpoint", "finding", "internal/words", "manifest", "replica"},
 		"repair/internal/salvage":      {"broker", "diff", "epoch", "incident", "internal/logread", "internal/logseek", "internal/placement", "internal/spans", "internal/splice", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/plan", "replica"},
 		"repair/internal/logedit":      {"internal/tails", "diff", "epoch", "finding", "incident", "internal/logread", "internal/placement", "internal/spans", "internal/splice", "internal/words", "logdir", "repair/internal/assemble", "repair/internal/epochfile", "repair/internal/plan", "replica"},

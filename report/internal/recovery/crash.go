@@ -38,8 +38,8 @@ func crashRows(p *repair.Plan) (out []string) {
 	}
 	if list := transactionsEndedBy(after, repair.ByPlan); len(list) > 0 {
 		commits := len(slices.DeleteFunc(slices.Clone(list), func(t repair.CrashTxn) bool { return !t.Committed() }))
-		row("markers", "%s and %s are written again: the markers are on no disk, but other logs prove the outcome",
-			words.Count(commits, "commit", "commits"), words.Count(len(list)-commits, "abort", "aborts"))
+		row("markers", "written again for %s (%s committed): no disk has them, but other files prove the outcome",
+			words.Count(len(list), "transaction", "transactions"), words.Comma(commits))
 	}
 	if list := transactionsEndedBy(after, repair.ByCoordinator); len(list) > 0 {
 		row("open", "%s, which the coordinator still knows and ends by itself", words.Count(len(list), "transaction", "transactions"))

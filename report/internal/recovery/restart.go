@@ -29,7 +29,7 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 	if len(after.Unextended) > 0 {
 		s.Step("Deal with the replicas under NOT EXTENDED. Until then, the start order still decides what those partitions lose.")
 	}
-	s.Step("Keep producers and consumers stopped. Start the brokers, in any order, and wait until every partition has a leader.")
+	s.Step("Keep producers and consumers stopped. Start the brokers, in any order, and wait until no partition is under-replicated.")
 	abortSteps(s, after)
 	if bundled {
 		result = []string{after.BundleFolder} // kafsck groups judges them as they are once extended
