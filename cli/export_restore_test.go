@@ -140,4 +140,11 @@ marker base=6 commit pid=7 pepoch=0 epoch=1
 			t.Errorf("after %q: offsets %v, want %v", after, got, want)
 		}
 	}
+	aborted := strings.Replace(old, "base=4 commit", "base=4 abort", 1)
+	for marker, warns := range map[string]bool{"commit": true, "abort": false} {
+		lost, out := exportLostTo(t, "lost.jsonl", "--leader", "t-0=2", logtest.Dir(t, aborted+"broker 2"+shared+"marker base=3 "+marker+" pid=7 pepoch=1 epoch=2"))
+		if strings.Contains(out, "WARNING") != warns || recordsByPartition(t, lost)["t-0"][0].Offset != 3 {
+			t.Errorf("a lost ABORT, and then %s:\n%s", marker, out)
+		}
+	}
 }

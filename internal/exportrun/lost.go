@@ -117,7 +117,9 @@ func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *r
 		return err
 	}
 	for i := range cuts {
-		if len(x.o.Grades) == 0 || slices.Contains(x.o.Grades, commitment.Yes) {
+		if cuts[i].aborted {
+			x.text.AddExposed(p.Name, cuts[i].producer, cuts[i].from, cuts[i].to)
+		} else if len(x.o.Grades) == 0 || slices.Contains(x.o.Grades, commitment.Yes) {
 			s, r := cuts[i].source(x.source(p, cuts[i].holder, hanging))
 			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
 		}

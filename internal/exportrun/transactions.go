@@ -20,9 +20,12 @@ type cutTransaction struct {
 	producer int64
 	from, to int64 // the offsets before the fork
 	cause    string
+	// aborted is the opposite case: a lost ABORT, so that the producer's next COMMIT exposes the records.
+	aborted bool
 }
 
-// cutTransactions finds the committed transactions whose first records the leader has not committed.
+// cutTransactions finds the transactions whose first records do not have their true outcome in the
+// leader's log.
 func cutTransactions(ctx context.Context, p *incident.Partition, leader *incident.Copy) ([]cutTransaction, error) {
 	var losses []*incident.Loss
 	var holders []*incident.Copy
@@ -43,10 +46,10 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 			}
 			// One that begins after the fork is lost with its range, whatever the leader has at that offset.
 			lost := func(l *incident.Loss) bool { return *l.From <= t.First && t.First < *l.To }
-			if t.State != replica.TransactionCommitted || t.Doubtful() || t.First < 0 || slices.ContainsFunc(losses, lost) || holder.EpochAt(t.First) != leader.EpochAt(t.First) {
+			if t.State == replica.TransactionOpen || t.Doubtful() || t.First < 0 || slices.ContainsFunc(losses, lost) || holder.EpochAt(t.First) != leader.EpochAt(t.First) {
 				continue
 			}
-			cut := cutTransaction{holder: holder, producer: t.ProducerID, from: t.First, to: t.Marker}
+			cut := cutTransaction{holder: holder, producer: t.ProducerID, from: t.First, to: t.Marker, aborted: t.State == replica.TransactionAborted}
 			for k, l := range losses {
 				if t.Across(*l.From) {
 					cut.to = min(cut.to, *l.From)
@@ -70,6 +73,10 @@ func cutTransactions(ctx context.Context, p *incident.Partition, leader *inciden
 		i := slices.IndexFunc(found, func(c cutTransaction) bool { return c.producer == t.ProducerID && c.from == t.First })
 		switch {
 		case i < 0:
+		case found[i].aborted:
+			if t.State != replica.TransactionAborted {
+				found[i].cause = export.CauseMarkerLost
+			}
 		case t.State == replica.TransactionAborted:
 			found[i].cause = export.CauseAbortedLater
 		case t.State == replica.TransactionOpen:

@@ -147,7 +147,8 @@ type Export struct {
 	// BeforeFork counts the records that were written because the COMMIT marker of their transaction is lost.
 	BeforeFork int64
 
-	totals exportTotals
+	totals  exportTotals
+	exposed []string // see AddExposed
 }
 
 // Print writes the verdict, then a row for each partition, then what is missing.
@@ -214,6 +215,9 @@ func (e *Export) Print(w io.Writer) error {
 		warning := fmt.Sprintf("the metadata do not show the broker of --against as the leader of %s (%s). The real leader may have those records, and sending them would duplicate them. Export again without --against, or with the leader's copy and --partition.",
 			words.Count(n, "exported partition", "exported partitions"), visible.Escape(words.Some(e.NotLeading, 3)))
 		fmt.Fprintln(&b, strings.Join(page.Wrap("WARNING ", warning), "\n"))
+	}
+	for _, line := range e.exposedWarning() {
+		fmt.Fprintln(&b, line)
 	}
 	if undecided > 0 {
 		fmt.Fprintf(&b, "UNKNOWN  %s left out: the outcome of the transaction is unknown\n", words.Count(undecided, "more record", "more records"))

@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -25,6 +26,24 @@ func (e *Export) savedHeadline(what string) string {
 		return "SAVED  " + what + ": all that a copy here has"
 	}
 	return "SAVED  " + what + ": all that were lost"
+}
+
+// AddExposed records an aborted transaction that began in the offsets [from, to) before a fork,
+// and whose ABORT marker is lost.
+func (e *Export) AddExposed(partition string, producerID, from, to int64) {
+	e.exposed = append(e.exposed, fmt.Sprintf("%s (producer %d, %s)", visible.Escape(partition), producerID, words.Offsets(from, to)))
+}
+
+func (e *Export) exposedWarning() []string {
+	if len(e.exposed) == 0 {
+		return nil
+	}
+	limit := page.ShownNames
+	if e.Full {
+		limit = len(e.exposed)
+	}
+	return page.Wrap("WARNING ", "ABORT markers are lost. If the producer's next marker is a COMMIT, read_committed consumers get aborted records in "+
+		words.Some(e.exposed, limit)+". No restore undoes that: tell the owners of the data.")
 }
 
 // nextSteps ends the summary of lost records that were written to a file.
