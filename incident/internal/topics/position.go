@@ -142,7 +142,7 @@ func (c *Commit) Meet(p *model.Partition) Meeting {
 	case extendedLog(p) != nil:
 		m.Basis = "extended"
 		c.locateIn(extendedLog(p), p, &m)
-		if short := p.LossBaseline(); short != nil && short.Log.LogEndOffset < min(c.Reach(), m.LogEnd) {
+		if short := shortestCrashed(p); short != nil && short.Log.LogEndOffset < min(c.Reach(), m.LogEnd) {
 			m.ShortestEnd, m.BeyondShortest = short.Log.LogEndOffset, true
 		}
 		return m
@@ -203,6 +203,19 @@ func extendedLog(p *model.Partition) (longest *model.Copy) {
 		}
 	}
 	return longest
+}
+
+// shortestCrashed is the shortest log that may lead after a pending crash. A position beyond any crashed replica
+// shows that it lost its end, also where no watermark does.
+func shortestCrashed(p *model.Partition) *model.Copy {
+	short := p.LossBaseline()
+	for _, c := range p.ReadableLive() {
+		crashed := c.Broker.Known && slices.ContainsFunc(p.PendingCrash().Processes, func(x model.Process) bool { return x.Broker == c.Broker.ID })
+		if crashed && !c.Hot() && (short == nil || c.Log.LogEndOffset < short.Log.LogEndOffset) {
+			short = c
+		}
+	}
+	return short
 }
 
 // lastUncleanEpoch is the epoch of the last unclean election that l has taken part in, or -1.
