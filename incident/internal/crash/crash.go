@@ -209,7 +209,14 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	for _, p := range crash.Processes {
 		crashed = append(crashed, p.Broker)
 	}
-	if slices.ContainsFunc(among(crashed), belowWatermark) {
+	// A cut of less than a checkpoint interval stays above every high watermark. It shows only as
+	// a difference between replicas that went down together.
+	cut := func(c *model.Copy) bool {
+		run := runAt(j.cluster, c.Broker.ID, j.cluster.Metadata.EndOffset)
+		together := run != nil && (!run.Down.Recorded() || run.Down.TimeMs >= crash.TimeMs-togetherMs)
+		return belowWatermark(c) || together && slices.ContainsFunc(live, func(o *model.Copy) bool { return model.Continues(o, c) })
+	}
+	if slices.ContainsFunc(among(crashed), cut) {
 		// Any of them can come to lead: the expected one may not start, and a controller's own
 		// properties may allow unclean elections.
 		return &slices.MinFunc(among(slices.Concat(crashed, crash.MayLead)), byLength).Broker
