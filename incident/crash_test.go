@@ -145,6 +145,25 @@ func TestEvidenceSettlesACrash(t *testing.T) {
 	}
 }
 
+// Acknowledgements below the log start cannot be checked, so they prove nothing about a crash there.
+func TestAcksDoNotSettleACrashThatRetentionHasPassed(t *testing.T) {
+	recording := fixture.Tree(t, "recovery-power-loss")
+	acks, err := commitment.ReadAcks(bytes.NewReader(recording["truth-at-power/acks.jsonl"].Data), "acks", true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tree := below(recording, "power-restarted")
+	for name := range tree {
+		if strings.HasSuffix(name, "/log-start-offset-checkpoint") {
+			tree[name] = &fstest.MapFile{Data: []byte("0\n1\norders 0 2786\n")}
+		}
+	}
+	opt := incident.Options{Acks: acks, Match: func(topic string, partition int32) bool { return topic == "orders" && partition == 0 }}
+	if p := stories(t, opt, tree)["orders-0"]; p.OpenCrash() == nil {
+		t.Errorf("crashes %+v", p.Crashes)
+	}
+}
+
 func TestFailoverWouldLoseAKey(t *testing.T) {
 	opt := predictWith("4.4")
 	opt.Match = func(topic string, partition int32) bool { return topic == "state" && partition == 2 }

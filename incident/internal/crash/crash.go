@@ -138,11 +138,6 @@ func (j judge) addPast(c model.Crash, elected *kraft.Change) {
 	j.p.Crashes = slices.DeleteFunc(j.p.Crashes, func(old model.Crash) bool {
 		return slices.ContainsFunc(old.Processes, func(p model.Process) bool { return slices.Contains(c.Processes, p) })
 	})
-	if leader := j.p.Ruling.LeaderCopy; leader != nil && !c.InPlace {
-		if resumed, ok := model.StartAtOrAfter(leader, c.LeaderEpoch); ok && leader.Log.LogStartOffset > resumed {
-			return // retention has since removed that part of the log
-		}
-	}
 	j.p.Crashes = append(j.p.Crashes, c)
 }
 

@@ -26,7 +26,7 @@ func Settle(in *model.Inputs, p *model.Partition) {
 		switch {
 		case j.startedClean(c):
 			c.SettledBy = model.SettledByCleanStart
-		case !p.Ruling.Judged:
+		case !p.Ruling.Judged, j.expired(c):
 		case j.acksCover(c.End):
 			c.SettledBy = model.SettledByAcks
 		case known && !c.Pending && j.lossShownBy(commitment.ServerLogKind, c.End):
@@ -62,6 +62,13 @@ func (j judge) replacedByElection(c model.Crash) bool {
 		return false
 	}
 	return !j.p.Ruling.Judged || slices.ContainsFunc(j.p.Losses, func(l model.Loss) bool { return l.Counts() })
+}
+
+// expired reports whether retention may have removed the part of the log in which the crash lay.
+// Nothing is then left to compare the evidence with.
+func (j judge) expired(c *model.Crash) bool {
+	leader := j.p.Ruling.LeaderCopy
+	return !c.Pending && leader != nil && leader.Log.LogStartOffset > 0 && (c.End == nil || *c.End <= leader.Log.LogStartOffset)
 }
 
 // survivingEnd returns the end of the log that the crash left.
