@@ -49,7 +49,7 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 		s.Step("Record what the crash has cost, so that only new losses are reported. First collect a bundle from every broker and controller into the new folder %s; N is the node's id:", newBundles)
 		s.Run("on each node: kafsck collect LOGDIR... --out " + newBundles + "/broker-N.kafsck")
 	} else {
-		s.Step("Record what the crash has cost, so that only new losses are reported. If the PATHs are copies, take new ones first:")
+		s.Step("Record what the crash has cost, so that only new losses are reported. If the PATHs are copies, take new ones first. Leave out the directories from before the repair:")
 	}
 	s.Run(onPaths(cluster, "loss", "--json") + " > " + knownFile)
 	return append(s.Out, "Next: "+onPaths(cluster, "--known", knownFile))
