@@ -3,6 +3,7 @@
 import os
 import re
 import shlex
+import shutil
 import subprocess
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -69,6 +70,8 @@ class OnCall:
             if step == NEW_COPIES:
                 (self.desk / "copies").rename(self.desk / "copies-before")
                 self.lab.snapshot(str(self.desk / "copies"))
+                for set_aside in list(self.desk.glob("copies/*/*.before-repair*")):  # no longer log directories
+                    shutil.rmtree(set_aside)
                 continue
             output = self.run(step)
             steps = [] if " --known " in step.text else self.printed_steps(output)

@@ -61,6 +61,8 @@ public class Workload {
     static Map<String, Object> properties(ObjectNode q) {
         Map<String, Object> p = new HashMap<>(Map.of("bootstrap.servers", q.get("bootstrap").asText(), "request.timeout.ms", 3000,
             "reconnect.backoff.max.ms", 1000, "metadata.max.age.ms", 3000, "enable.metrics.push", false));
+        // The default since Kafka 4. Without it, a client that last heard of one live broker waits for that broker forever.
+        p.put("metadata.recovery.strategy", "rebootstrap");
         if (q.has("props")) q.get("props").fields().forEachRemaining(e -> p.put(e.getKey(), e.getValue().asText()));
         return p;
     }
