@@ -21,6 +21,8 @@ type Ack struct {
 	Offset int64
 	Value  string
 	All    bool
+	// Order is its position among all acknowledgements of the log.
+	Order int
 }
 
 // AckLog is an acknowledgement log in JSON Lines: one object a record with
@@ -33,6 +35,8 @@ type AckLog struct {
 	// Skipped counts lines that are no acknowledgement.
 	Skipped int
 	files   []*AckLog // of a joined log
+	count   int
+	reuses  []int // the Order of those whose offset another value had before, ascending
 }
 
 // Of returns the acknowledgements of a partition, named like "t-0", in [from,
@@ -42,6 +46,16 @@ func (l *AckLog) Of(partition string, from, to int64) []Ack {
 	lo, _ := slices.BinarySearchFunc(list, from, func(a Ack, o int64) int { return cmp.Compare(a.Offset, o) })
 	hi, _ := slices.BinarySearchFunc(list, to, func(a Ack, o int64) int { return cmp.Compare(a.Offset, o) })
 	return list[lo:hi]
+}
+
+// FirstReuseAfter returns the Order of the first acknowledgement after the given one, in any partition, whose
+// offset had been acknowledged for another value. It shows that a log had been truncated by then.
+func (l *AckLog) FirstReuseAfter(order int) (reuse int, found bool) {
+	i, _ := slices.BinarySearch(l.reuses, order+1)
+	if i == len(l.reuses) {
+		return 0, false
+	}
+	return l.reuses[i], true
 }
 
 // Answer says what the log knows of one record. An offset is acknowledged again

@@ -83,6 +83,7 @@ func (l *AckLog) addLine(line []byte) error {
 		return errors.New("no value as text: an offset alone does not tell which record was acknowledged")
 	}
 	key := fmt.Sprintf("%s-%d", strings.TrimSpace(x.Topic), partition)
+	ack.Order, l.count = l.count, l.count+1
 	l.acks[key] = append(l.acks[key], ack)
 	return nil
 }
@@ -95,7 +96,13 @@ func wholeNumber(n json.Number) (int64, error) {
 func (l *AckLog) sort() {
 	for _, list := range l.acks {
 		slices.SortStableFunc(list, func(a, b Ack) int { return cmp.Compare(a.Offset, b.Offset) })
+		for i := 1; i < len(list); i++ {
+			if list[i].Offset == list[i-1].Offset && list[i].Value != list[i-1].Value {
+				l.reuses = append(l.reuses, list[i].Order)
+			}
+		}
 	}
+	slices.Sort(l.reuses)
 }
 
 // JoinAcks makes one log of several files; nil of none.
@@ -105,15 +112,19 @@ func JoinAcks(files []*AckLog, complete bool) *AckLog {
 	}
 	joined := &AckLog{Name: files[0].Name, Complete: complete, acks: map[string][]Ack{}, files: files}
 	if len(files) == 1 {
-		joined.acks, joined.Skipped = files[0].acks, files[0].Skipped
+		joined.acks, joined.Skipped, joined.reuses = files[0].acks, files[0].Skipped, files[0].reuses
 		return joined
 	}
 	joined.Name += fmt.Sprintf(" and %d more", len(files)-1)
 	for _, f := range files {
 		joined.Skipped += f.Skipped
 		for key, list := range f.acks {
-			joined.acks[key] = append(joined.acks[key], list...)
+			for _, a := range list {
+				a.Order += joined.count
+				joined.acks[key] = append(joined.acks[key], a)
+			}
 		}
+		joined.count += f.count
 	}
 	joined.sort()
 	return joined

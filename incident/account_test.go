@@ -1,7 +1,9 @@
 package incident_test
 
 import (
+	"bytes"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"testing"
@@ -133,5 +135,50 @@ func TestSideInputsShowLossInACompactedPartition(t *testing.T) {
 		if !slices.ContainsFunc(losses, func(l incident.Loss) bool { return l.Committed == commitment.Yes && l.Records == nil }) {
 			t.Errorf("%s: %s", name, lossLines(losses, true))
 		}
+	}
+}
+
+// Before the start after a power cut, only what is on no disk is lost. A disk that is missing may have it.
+func TestMissingDiskAddsNoLossBeforeTheStart(t *testing.T) {
+	all := below(fixture.Tree(t, "recovery-power-loss"), "power")
+	lost := func(tree fstest.MapFS) (records int64) {
+		match := func(topic string, _ int32) bool { return topic == "orders" }
+		for _, p := range stories(t, incident.Options{Match: match}, tree) {
+			for _, l := range p.LostSoFar() {
+				records += *l.Records
+			}
+		}
+		return records
+	}
+	if got := lost(all); got != 78 {
+		t.Errorf("%d records are lost with all disks, want 78", got)
+	}
+	for _, missing := range []string{"broker-1", "broker-2", "broker-3"} {
+		tree := maps.Clone(all)
+		maps.DeleteFunc(tree, func(file string, _ *fstest.MapFile) bool { return nodeOf(file) == missing })
+		if got := lost(tree); got > 78 {
+			t.Errorf("%d records are lost without %s, and 78 with it", got, missing)
+		}
+	}
+}
+
+// Producers go on logging after the brokers have started, and the copies are from before the start.
+func TestAcknowledgementsAfterTheRestartAreNoLoss(t *testing.T) {
+	tree := fixture.Tree(t, "recovery-power-loss")
+	lost := func(text []byte) []string {
+		acks, err := commitment.ReadAcks(bytes.NewReader(text), "acks.jsonl", false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		match := func(topic string, partition int32) bool { return topic == "orders" && partition == 0 }
+		return spansAndCauses(stories(t, incident.Options{Match: match, Acks: acks}, below(tree, "power"))["orders-0"].Losses)
+	}
+	atTheCut := tree["truth-at-power/acks.jsonl"].Data
+	later := bytes.Clone(atTheCut)
+	for offset := 2786; offset < 4000; offset++ { // the shortest replica ends at 2786
+		later = fmt.Appendf(later, `{"topic":"orders","partition":0,"offset":%d,"value":"new","acks":"all"}`+"\n", offset)
+	}
+	if got, want := lost(later), lost(atTheCut); len(want) == 0 || !slices.Equal(got, want) {
+		t.Errorf("losses %q, want %q", got, want)
 	}
 }

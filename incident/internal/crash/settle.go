@@ -53,6 +53,22 @@ func (j judge) blame(l *model.Loss) {
 	if amongDead || e != nil && e.Epoch == c.LeaderEpoch || e == nil && l.Cause == model.CauseUnknown {
 		l.Cause, l.Election = model.CauseCrash, nil
 	}
+	if l.Cause == model.CauseCrash && l.Basis == "trace" {
+		l.ToExact = false // the leader may have had more than any follower
+		if c.Pending {
+			l.AskFor = j.absentMembers(c)
+		}
+	}
+}
+
+// absentMembers returns the crashed brokers whose disks are not among the inputs.
+func (j judge) absentMembers(c *model.Crash) (ids []int32) {
+	for _, p := range c.Processes {
+		if j.cluster.Broker(p.Broker) == nil {
+			ids = append(ids, p.Broker)
+		}
+	}
+	return ids
 }
 
 // replacedByElection reports whether a replica that was out of sync took over after the crash, and

@@ -1,12 +1,14 @@
 package loss
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/epoch"
+	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
 	"kafsck/replica"
 )
@@ -57,8 +59,14 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 			}
 		}
 	}
-	var out []model.Loss
+	lastHeld := -1
 	for _, a := range acks {
+		if !wanted[id{a.Offset, j.comparable(a.Value)}] {
+			lastHeld = max(lastHeld, a.Order)
+		}
+	}
+	var out []model.Loss
+	for _, a := range j.beforeRestart(acks, lastHeld) {
 		k := id{a.Offset, j.comparable(a.Value)}
 		if !wanted[k] || j.p.Compacted() && !reused[a.Offset] && a.Offset < end {
 			continue
@@ -80,6 +88,23 @@ func (j *Finder) ackedWithoutRecord(start int64) ([]model.Loss, error) {
 		out = append(out, l)
 	}
 	return out, nil
+}
+
+// beforeRestart leaves out what was acknowledged after the start that followed a crash, if the copies were
+// taken before that start. The acknowledgements show such a start by using offsets a second time. lastHeld is
+// the Order of the last one whose record a copy has.
+func (j *Finder) beforeRestart(acks []commitment.Ack, lastHeld int) []commitment.Ack {
+	restart, restarted := j.inc.Options.Acks.FirstReuseAfter(lastHeld)
+	if !restarted || lastHeld < 0 || j.p.PendingCrash() == nil || len(j.p.ReadableLive()) == 0 {
+		return acks
+	}
+	log := cmp.Or(j.p.Ruling.LeaderCopy, j.p.ReadableLive()[0])
+	return slices.DeleteFunc(slices.Clone(acks), func(a commitment.Ack) bool {
+		if a.Order >= restart {
+			compare.AddUndetermined(j.p, log, a.Offset, a.Offset+1, "they were acknowledged after a restart that is later than these copies")
+		}
+		return a.Order >= restart
+	})
 }
 
 // comparable returns an acknowledged value as the records of the copies show it.

@@ -130,9 +130,13 @@ func (p *Partition) LossBaseline() *Copy {
 }
 
 // AwaitsStart reports whether l is only lost if the brokers start as they are: all in-sync replicas
-// have crashed, and a replica that is longer than the one Kafka may elect still has the records.
+// have crashed, and a replica that is longer than the one Kafka may elect still has the records, or
+// one that is not among the inputs may have them.
 func (p *Partition) AwaitsStart(l *Loss) bool {
 	crash, short := p.PendingCrash(), p.LossBaseline()
+	if crash != nil && l.Cause == CauseCrash && len(l.AskFor) > 0 {
+		return true
+	}
 	if crash == nil || crash.Shortest == nil || short == nil || l.From == nil || *l.From < short.Log.LogEndOffset {
 		return false
 	}
