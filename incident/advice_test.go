@@ -44,13 +44,13 @@ func TestAdviceFollowsKafka(t *testing.T) {
 
 	t.Run("torn tail behind a marker", func(t *testing.T) { // the log end falls from 300 to 200
 		f := only(t, checked(t, incident.Options{}, with(below(cases, "BR-33a"), marker, t)), "torn-tail")
-		if f.Severity != finding.Damage || !strings.Contains(f.Kafka, "the log end may fall to 200") || !strings.HasPrefix(f.Next, "kafsck repair plan cuts") {
+		if f.Severity != finding.Damage || !strings.Contains(f.Kafka, "the log end falls to 200") || !strings.HasPrefix(f.Next, "kafsck repair plan cuts") {
 			t.Errorf("%+v", f)
 		}
 	})
 	t.Run("less than a header behind a marker", func(t *testing.T) { // the log end stays 300
 		f := only(t, checked(t, incident.Options{}, with(below(cases, "BR-33b"), marker, t)), "torn-tail")
-		if !strings.Contains(f.Kafka, "The log end is right (300) and no record is lost") || !strings.HasPrefix(f.Next, "kafsck repair plan cuts") {
+		if !strings.Contains(f.Kafka, "The log end is right (300) and no intact record is lost") || !strings.HasPrefix(f.Next, "kafsck repair plan cuts") {
 			t.Errorf("%+v", f)
 		}
 	})
