@@ -197,7 +197,7 @@ class UncleanElection(Drill):
         else:
             self.lab.snapshot(str(self.out / "copies"))
         acknowledged = {row["id"] for row in self.load.acks.rows()}
-        before = self.load.read("read-before.jsonl", "read_uncommitted")
+        before = self.load.read("read-before.jsonl", "read_uncommitted", without="safe")  # it loses nothing, but may have no leader
         self.lost = self.find_lost(acknowledged, before)
         self.oncall.before_command = self.before_command
         self.follow([Step("kafsck copies")], self.start_brokers)
@@ -218,7 +218,7 @@ class UncleanElection(Drill):
 
     def find_lost(self, acknowledged: set[str], before: list[Row]) -> list[Row]:
         acks = judge.promised(self.load.acks.rows(), self.load.transactions.rows())
-        earlier = [row for row in acks if row["topic"] != "state" and row["id"] in acknowledged]
+        earlier = [row for row in acks if row["topic"] not in ("state", "safe") and row["id"] in acknowledged]
         lost = judge.missing(earlier, before, {})
         leaders = {s["leader"] for s in self.lab.retry("states")["partitions"] if partition_of(s) in set(map(partition_of, lost))}
         self.figures |= {"lost": len(lost), "leaders": len(leaders)}

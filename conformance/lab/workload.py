@@ -170,8 +170,9 @@ class Workload:
         for topic in topics:
             self.lab.call("tune", name=topic, perRound=TOPICS[topic].per_round)
 
-    def read(self, name: str, isolation: str) -> list[Row]:
-        self.lab.retry("read", topics=self.topics, out=str(self.out / name), props={"isolation.level": isolation})
+    def read(self, name: str, isolation: str, without: str = "") -> list[Row]:
+        topics = [topic for topic in self.topics if topic != without]
+        self.lab.retry("read", topics=topics, out=str(self.out / name), props={"isolation.level": isolation})
         return read_rows(self.out / name)
 
     def skipped(self, final: list[Row]) -> dict[str, list[Row]]:
