@@ -23,7 +23,7 @@ COMMAND = re.compile(
     r"(?:Next: |Then: |\s+)(?:[Oo]n (?:broker (?P<broker>\d+)|(?P<each>each node)): +)?"
     r"(?P<text>(?:kafsck|kafsck-restore|kafka-[a-z-]+\.sh|mkdir|mv|cp|printf) .*)"
 )
-PROSE = re.compile(r"\w[,.;:)]( |$)")  # a wrapped sentence may begin with the name of a program
+PROSE = re.compile(r"\w\)?[,.;:)]( |$)")  # a wrapped sentence may begin with the name of a program
 LOG_DIR = re.compile(r"\s*# \S*broker-(?P<broker>\d+)(?P<disk>/d\d)?/? ")
 START_BROKERS = re.compile(r"\b[Ss]tart (the |all )?(stopped )?brokers?\b")
 TAKE_NEW_COPIES = re.compile(r"\btake\s+new\s+(ones|copies)\b")
