@@ -135,5 +135,5 @@ var caseCodes = []Code{
 		How:            "Not all brokers were copied.",
 		Kafka:          "Nothing; this is about the inputs.",
 		Do:             "Add that broker's log directory.",
-		WhyNotRepaired: "it only concerns which files were copied"},
+		WhyNotRepaired: "the leader's disk decides what the other replicas truncate, and it is missing"},
 }

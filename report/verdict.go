@@ -1,6 +1,8 @@
 package report
 
 import (
+	"slices"
+
 	"kafsck/incident"
 	"kafsck/internal/verdict"
 )
@@ -65,7 +67,7 @@ type undeterminedLine struct {
 func (j *JSON) Verdict(c *verdict.Case) {
 	class := c.Class()
 	l := verdictLine{"verdict", class.String(), class.Word() + " " + c.Headline(class), totalsLineOf(c.Gone), totalsLineOf(c.AtRisk), totalsLineOf(c.Repairable),
-		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, c.Advice.ExtendFirst...)), []lossEventLine{}, crashEventLines(&c.Crashes)}
+		c.Uncommitted, brokerIDsOf(verdict.Union(c.Advice.KeepStopped, slices.Concat(c.Advice.ExtendFirst, c.Advice.Wait.KeepStopped)...)), []lossEventLine{}, crashEventLines(&c.Crashes)}
 	for _, e := range c.Events() {
 		l.Events = append(l.Events, lossEventLine{e.Cause, atLeast0(e.Leader), periodOf(e.FromMs, e.ToMs), totalsLineOf(e.Totals), append([]string{}, e.Groups...)})
 	}

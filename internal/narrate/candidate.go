@@ -103,7 +103,11 @@ func Candidate(x *incident.Partition, c *incident.Candidacy, command func(verb s
 		out.Add("saved", onlyInDeletedFiles(&c.Losses[i]))
 	}
 	if c.LostAll() == 0 && c.Lost[commitment.No] == 0 && len(c.CutShort) == 0 {
-		out.At(LevelOK, "lost", "nothing that any copy here holds")
+		if x.Leadership != nil && verdict.LossUnknown(x.Leadership) {
+			out.At(LevelWarning, "lost", "not known: every record that only an absent replica holds")
+		} else {
+			out.At(LevelOK, "lost", "nothing that any copy here holds")
+		}
 	}
 	if c.CopiedLater > 0 {
 		counted := "all of these are counted as lost"

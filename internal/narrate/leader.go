@@ -208,6 +208,8 @@ func RecommendationReason(l *incident.Leadership) string {
 	case len(best.CutShort) > 0:
 		s := best.CutShort[0]
 		why += fmt.Sprintf("nothing that any copy here holds is lost; but broker %s's log was cut short, and %s, committed, are gone", s.Broker.Name, words.Offsets(s.LogEnd, s.HighWatermark))
+	case verdict.LossUnknown(l):
+		why = "it has every committed record that these inputs hold; what it would lose depends on the absent replica"
 	default:
 		why += "nothing that was committed, or may have been, is lost"
 	}

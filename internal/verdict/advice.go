@@ -24,6 +24,8 @@ type Advice struct {
 	Save []incident.CopyRef
 	// AskFor are the brokers that are not among the inputs and may hold such records.
 	AskFor []int32
+	// Wait comes before all other advice. Its MayBeDown is not settled; see Wait.Given.
+	Wait Wait
 }
 
 // Add merges the advice for other partitions into a.
@@ -33,12 +35,13 @@ func (a *Advice) Add(o Advice) {
 	a.ChooseLeader = a.ChooseLeader || o.ChooseLeader
 	a.ExtendFirst = Union(a.ExtendFirst, o.ExtendFirst...)
 	a.Save = append(a.Save, o.Save...)
+	a.Wait.Add(o.Wait)
 	a.AskFor = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.AskFor, o.AskFor))))
 }
 
 // Advise returns the advice for one partition.
 func Advise(p *incident.Partition) Advice {
-	a := Advice{ChooseLeader: slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool {
+	a := Advice{Wait: WaitOf(p), ChooseLeader: slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool {
 		return Loses(c) && (len(p.Ruling.MayLead) == 0 || slices.Contains(p.Ruling.MayLead, c.Leader.ID))
 	})}
 	var certain []incident.BrokerRef

@@ -183,6 +183,9 @@ func (t *Losses) next() []string {
 	if extend := page.ExtendSteps(t.Paths, &t.verdict); len(extend) > 0 {
 		return extend
 	}
+	if w := t.Scope.Wait(); w.Any() {
+		return page.WaitSteps(w, nil, page.ExportCommand(t.Paths, t.verdict.Missing()))
+	}
 	steps := []string{page.ExportCommand(t.Paths, t.verdict.Missing()), page.ElectCommand(t.Paths, &t.verdict)}
 	if t.verdict.Repairable.Partitions > 0 {
 		steps = append(steps, t.Paths.Again("repair", "plan"))

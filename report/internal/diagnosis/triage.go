@@ -339,6 +339,9 @@ func (t *Triage) next() []string {
 	}
 	classes := t.verdict.Classes()
 	plan, alternative := planCommand(&t.plan, t.Paths)
+	if w := t.Scope.Wait(); w.Any() {
+		return page.WaitSteps(w, nil, page.ExportCommand(t.Paths, t.verdict.Missing()), plan)
+	}
 	worse := slices.ContainsFunc(classes, func(c verdict.Class) bool { return c > verdict.Damaged && c != verdict.Repairable })
 	if plan != "" && !worse {
 		return append(page.NextSteps(plan), alternative...)

@@ -7,6 +7,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/narrate"
+	"kafsck/internal/verdict"
 	"kafsck/internal/visible"
 	"kafsck/internal/words"
 	"kafsck/report/internal/page"
@@ -39,7 +40,13 @@ func candidateTable(l *incident.Leadership) []string {
 			t.Add(name, "-", "-", "-", "-", "does not start", "-")
 			continue
 		}
-		t.Add(name, fmt.Sprint(c.State.LogEnd), words.Comma(c.Lost[commitment.Yes]), words.Comma(c.Lost[commitment.Unknown]), words.Comma(c.Lost[commitment.No]), cmp.Or(cuts, "-"), words.Comma(c.FetchBytes()))
+		lost := func(g commitment.Grade) string {
+			if verdict.LossUnknown(l) {
+				return words.If(c.Lost[g] == 0, "?", words.Comma(c.Lost[g])+"+")
+			}
+			return words.Comma(c.Lost[g])
+		}
+		t.Add(name, fmt.Sprint(c.State.LogEnd), lost(commitment.Yes), lost(commitment.Unknown), lost(commitment.No), cmp.Or(cuts, "-"), words.Comma(c.FetchBytes()))
 	}
 	return t.Lines("  ")
 }

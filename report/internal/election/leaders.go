@@ -53,6 +53,7 @@ type Leaders struct {
 	plans              incident.Plans
 	prefer             []page.PreferredElection
 	unknown            unknownElections
+	beforeSteps        verdict.Wait
 	// extend covers the partitions whose replicas are to be extended before any start.
 	extend verdict.Case
 	// holes describes the partitions in which a failover would lose committed records.
@@ -82,6 +83,7 @@ func (t *Leaders) Add(x *incident.Partition) {
 	if len(x.Undetermined) > 0 {
 		t.undetermined.Add(x)
 	}
+	t.beforeSteps.Add(verdict.WaitBeforeSteps(x))
 	var lines []string
 	for _, e := range x.Errors {
 		lines = append(lines, page.LabelRow(2, "not read", visible.Escape(e.Path)+": "+visible.Escape(e.Err.Error()))...)
@@ -298,7 +300,9 @@ func (t *Leaders) release(say func(word, format string, args ...any)) {
 // lostNowPhrase relates the prediction to the total of kafsck loss.
 func (t *Leaders) lostNowPhrase() string {
 	s := t.reported.Phrase() + ", as kafsck loss counts: with the current leaders, before any restart."
-	switch {
+	switch w := t.wait(); {
+	case t.anyway.Partitions > 0 && len(w.Disks) > 0:
+		s += " What no replica here holds may still be on " + page.Brokers(w.Disks) + "."
 	case t.anyway.Lost() == t.reported.Lost():
 		s += " No replica holds them, so no election brings them back."
 	case t.anyway.Partitions > 0:
@@ -337,6 +341,9 @@ func leaderRowOf(x *incident.Partition, choice verdict.LeaderChoice) []string {
 	if best == nil {
 		return []string{now, "-", "-", "-", "-", "-"}
 	}
+	if verdict.LossUnknown(l) {
+		return []string{now, "?", "?", "?", "?", electNobody}
+	}
 	who := visible.Escape(best.Copy.Broker.Name)
 	if l.Best > 1 {
 		who = "any"
@@ -372,6 +379,9 @@ func lostNow(x *incident.Partition) string {
 	return words.Comma(most)
 }
 
+// electNobody stands for the best leader or the election while a missing disk leaves the loss unknown.
+const electNobody = "elect nobody yet"
+
 var electionWords = map[incident.ElectionKind]string{"": "not yet", incident.NoElection: "none needed", incident.Automatic: "by itself", incident.Preferred: "preferred", incident.Unclean: "unclean"}
 
 func electionWord(l *incident.Leadership) string {
@@ -399,7 +409,8 @@ func (t *Leaders) foot() (out []string) {
 		case 0:
 			outcome = "any replica may lead"
 		}
-		say("In %s %s %s, and followers drop nothing (--all shows them).", words.Comma(t.quiet), other+words.Plural(t.quiet, "partition", "partitions"), outcome)
+		say("In %s %s %s, and followers drop nothing%s (--all shows them).", words.Comma(t.quiet), other+words.Plural(t.quiet, "partition", "partitions"), outcome,
+			words.If(len(t.wait().MayBeDown) > 0, ", but only if the brokers are running", ""))
 	}
 	if t.asked {
 		files := "the epoch files as they are"
@@ -427,7 +438,10 @@ func (t *Leaders) next() []string {
 	if t.Paths.Again == nil {
 		return nil
 	}
-	switch {
+	switch w := t.wait(); {
+	case w.Any():
+		extend := words.If(t.extend.AtRisk.Partitions > 0, page.ExtendCommand(t.Paths, t.Scope), "")
+		return page.WaitSteps(w, page.Indented(extend), page.ExportCommand(t.Paths, t.reported))
 	case t.extend.AtRisk.Partitions > 0:
 		return page.NextSteps(page.ExportCommand(t.Paths, t.reported), page.ExtendCommand(t.Paths, t.Scope))
 	case t.reported.Recoverable.Ranges > 0 && t.mendable == 0 && t.HasSteps():

@@ -28,7 +28,18 @@ type procedure struct {
 }
 
 // HasSteps reports whether any election is advised.
-func (t *Leaders) HasSteps() bool {
+func (t *Leaders) HasSteps() bool { return t.needsSteps() && !t.wait().Forbids() }
+
+// wait returns the missing disks that come before any step.
+func (t *Leaders) wait() verdict.Wait {
+	w := t.Scope.Wait()
+	if t.needsSteps() {
+		w.Add(t.beforeSteps)
+	}
+	return w
+}
+
+func (t *Leaders) needsSteps() bool {
 	return t.extend.AtRisk.Partitions > 0 || len(t.unknown.wanted) > 0 || slices.ContainsFunc(t.plans, func(p *incident.ElectionPlan) bool { return p.Course().Needed() })
 }
 

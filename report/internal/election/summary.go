@@ -18,6 +18,7 @@ type leaderTopic struct {
 	partitions, leaderless, unclean int
 	best                            []incident.BrokerRef
 	now, then                       verdict.Count
+	unknown                         bool // a missing disk leaves the loss open
 }
 
 func (t *Leaders) addToTopic(x *incident.Partition, choice verdict.LeaderChoice) {
@@ -31,10 +32,12 @@ func (t *Leaders) addToTopic(x *incident.Partition, choice verdict.LeaderChoice)
 	if l.Known && l.Leader < 0 {
 		sum.leaderless++
 	}
-	if l.Known && l.Election() == incident.Unclean && !l.Extend {
+	sum.unknown = sum.unknown || verdict.LossUnknown(l)
+	best := l.Recommended()
+	if l.Known && !l.Extend && (l.Election() == incident.Unclean || best != nil && l.Election() == "") {
 		sum.unclean++
 	}
-	if best := l.Recommended(); best != nil {
+	if best != nil {
 		sum.best = verdict.Union(sum.best, best.Copy.Broker)
 	}
 	sum.now.Add(verdict.Total(x.Topic, x.LostSoFar()).Lost())
@@ -51,7 +54,11 @@ func (t *Leaders) summary(head []string) []string {
 		if len(x.best) > 0 {
 			best = page.ShortName(page.Brokers(x.best))
 		}
-		tab.Add(page.ShortName(visible.Escape(x.name)), words.Comma(x.partitions), words.Comma(x.leaderless), words.Comma(page.TableCount(x.now)), words.Comma(page.TableCount(x.then)), words.Comma(x.unclean), best)
+		now, then := words.Comma(page.TableCount(x.now)), words.Comma(page.TableCount(x.then))
+		if x.unknown {
+			now, then, best = "?", "?", electNobody
+		}
+		tab.Add(page.ShortName(visible.Escape(x.name)), words.Comma(x.partitions), words.Comma(x.leaderless), now, then, words.Comma(x.unclean), best)
 	}
 	example := ""
 	if len(t.parts) > 0 {
@@ -63,7 +70,7 @@ func (t *Leaders) summary(head []string) []string {
 	head = page.Paragraphs(head, tab.Top("", "topic", "topics"))
 	foot := slices.Concat(t.foot(), page.UnfoldHint(t.Paths, example, "predict", "leader"), t.next())
 	steps := t.procedure(t.Out == "").Out
-	if len(head)+len(steps)+len(foot)+page.ScopeHeight > page.LongestText { // half a procedure is worse than none
+	if t.HasSteps() && len(head)+len(steps)+len(foot)+page.ScopeHeight > page.LongestText { // half a procedure is worse than none
 		steps = t.stepsPointer("Start and stop no broker before you have read the steps.")
 	}
 	return page.Paragraphs(head, steps, foot)

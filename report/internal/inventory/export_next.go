@@ -57,6 +57,10 @@ func (e *Export) nextSteps(records int64) []string {
 		file = "./" + file
 	}
 	restore := visible.Command("kafsck-restore", file, "--bootstrap-server", "HOST:9092")
+	if w := e.totals.found.Advice.Wait; w.Forbids() {
+		w.MayBeDown = nil
+		return append(out, page.WaitSteps(w, nil)...)
+	}
 	if found := &e.totals.found; len(found.Advice.ExtendFirst) > 0 && e.Paths != nil && found.Gone.Recoverable.All() == 0 {
 		out = append(out, page.Wrap("", "Do not start the brokers yet. Extending the replicas keeps these records at their offsets, and needs no restore.")...)
 		return append(out, page.NextSteps(e.Paths.Again("repair", "plan", "--out", "plan.json"))...)

@@ -16,7 +16,7 @@ const maxFilesToSave = 3
 // that is about to be deleted is named.
 func AdviceLines(indent string, a verdict.Advice, all bool) []string {
 	var out []string
-	if len(a.ExtendFirst) > 0 {
+	if len(a.ExtendFirst) > 0 && !a.Wait.Forbids() {
 		out = Wrap(indent, narrate.ExtendFirst(a.ExtendFirst))
 	}
 	if len(a.KeepStopped) > 0 {

@@ -13,16 +13,26 @@ const maxBrokerCommands = 12
 
 // ExtendSteps leads to the extension of the replicas, or is empty if none is needed. From bundles, the brokers
 // first exchange their tails, and then each makes its own plan. Records that no extension saves are exported first.
+// If a missing disk forbids a start, the steps lead to that disk instead.
 func ExtendSteps(p *Paths, c *verdict.Case) []string {
-	x, export := &c.Extension, ExportCommand(p, c.Gone)
+	export := ExportCommand(p, c.Gone)
+	if w := c.Advice.Wait; w.Forbids() {
+		w.MayBeDown = nil
+		return WaitSteps(w, extendSteps(p, c, "", Indented), export)
+	}
+	return extendSteps(p, c, export, NextSteps)
+}
+
+func extendSteps(p *Paths, c *verdict.Case, export string, layout func(...string) []string) []string {
+	x := &c.Extension
 	switch {
 	case !x.Needed && len(c.Advice.ExtendFirst) == 0:
 		return nil
 	case len(x.Brokers) == 0:
-		return NextSteps(export, p.Again("repair", "plan", "--out", "plan.json"))
+		return layout(export, p.Again("repair", "plan", "--out", "plan.json"))
 	case !x.LacksTails():
 		out := Wrap("", "Copy the folder "+visible.Escape(x.Folder)+" to each stopped broker, and plan there.")
-		return append(out, NextSteps(append([]string{export}, onBrokers(x.Brokers, func(b verdict.BundledBroker) []string {
+		return append(out, layout(append([]string{export}, onBrokers(x.Brokers, func(b verdict.BundledBroker) []string {
 			return slices.Concat([]string{"kafsck", "repair", "plan", "--out", "plan.json"}, b.Dirs, []string{x.Folder})
 		})...)...)...)
 	}
@@ -33,7 +43,7 @@ func ExtendSteps(p *Paths, c *verdict.Case) []string {
 	}) {
 		out = append(out, "  "+command)
 	}
-	return append(out, NextSteps(visible.Command("kafsck", x.Folder))...)
+	return append(out, layout(visible.Command("kafsck", x.Folder))...)
 }
 
 // onBrokers writes a command for each broker or, for many, one with placeholders.

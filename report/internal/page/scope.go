@@ -49,6 +49,8 @@ type Scope struct {
 	Guessed         int            // partitions whose leader is a guess
 	Compared        int            // partitions of which at least two live directories were read
 	Absent          map[int32]bool // brokers with replicas by the metadata whose disks are not among the inputs
+
+	wait verdict.Wait
 }
 
 // Add counts a partition. absent are the brokers that have a replica of it by
@@ -56,6 +58,7 @@ type Scope struct {
 func (s *Scope) Add(p *incident.Partition, absent []int32) {
 	s.Partitions++
 	s.Known.Add(p)
+	s.wait.Add(verdict.WaitOf(p))
 	live := 0
 	for _, c := range p.Copies {
 		if !IsSetAside(c.State) {
@@ -188,9 +191,9 @@ func (s *Scope) counted() string {
 }
 
 // OkWord opens the line of a prediction that found nothing wrong. It is no plain OK while an
-// input was not read.
+// input was not read, or a missing disk may forbid a start.
 func OkWord(s *Scope) string {
-	if s.Errors > 0 {
+	if s.Errors > 0 || s.Wait().Doubts() {
 		return "OK?    "
 	}
 	return "OK     "

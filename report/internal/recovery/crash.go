@@ -56,7 +56,11 @@ func crashRows(p *repair.Plan) (out []string) {
 		for _, m := range after.Missing {
 			offsets += m.To - m.From
 		}
-		row("on no disk", "at least %s at the end of %s, such as %s of %s", words.Count(offsets, "committed offset", "committed offsets"),
+		label := "on no disk"
+		if len(absentBrokers(after)) > 0 {
+			label = "not here"
+		}
+		row(label, "at least %s at the end of %s, such as %s of %s", words.Count(offsets, "committed offset", "committed offsets"),
 			words.Count(n, "partition", "partitions"), words.Offsets(after.Missing[0].From, after.Missing[0].To), after.Missing[0].Partition)
 	}
 	return append(out, unextendedRows(after)...)

@@ -139,6 +139,8 @@ func (t *RepairPlan) verdict(cost *verdict.RepairCost) []string {
 		switch {
 		case t.Skipped:
 			head = "every action was left out with --skip"
+		case len(p.Left) == 0 && t.Scope.Wait().Doubts():
+			label, head = "NOT KNOWN  ", "no repair can be planned from these inputs, but a missing disk may call for one"
 		case len(p.Left) > 0:
 			label = "NO REPAIR  "
 			head = words.Count(len(p.Left), "finding", "findings") + " that cannot be repaired by changing files; see below for what to do"
@@ -228,7 +230,29 @@ func planRoot(p *repair.Plan, i *int) string {
 	return p.Roots[*i].Name
 }
 
+// waitSteps replaces the next command while a missing disk may change the plan. It is empty otherwise.
+func (t *RepairPlan) waitSteps() (out []string) {
+	w, planned := t.Scope.Wait(), len(t.Plan.Actions) > 0
+	if !w.Doubts() || t.needless() {
+		return nil
+	}
+	command := t.Paths.Again("repair", append([]string{"plan", "--out", "plan.json"}, t.flags()...)...)
+	if t.Out != "" {
+		out, command = []string{"Written: " + visible.Escape(t.Out) + words.If(planned, "", ", a plan without actions") + ", and nothing else."}, t.apply(t.Out)
+	}
+	switch {
+	case !planned:
+		return append(out, page.WaitSteps(w, nil)...)
+	case t.Plan.AfterCrash != nil && w.Forbids():
+		return append(out, page.WaitSteps(w, page.Indented(command))...)
+	}
+	return nil // other repairs start no broker, and may be applied at once
+}
+
 func (t *RepairPlan) next(cost *verdict.RepairCost) []string {
+	if wait := t.waitSteps(); len(wait) > 0 {
+		return wait
+	}
 	if t.needless() {
 		return t.afterNeedless(cost)
 	}

@@ -29,7 +29,12 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 	if len(after.Unextended) > 0 {
 		s.Step("Deal with the replicas under NOT EXTENDED. Until then, the start order still decides what those partitions lose.")
 	}
-	s.Step("Keep producers and consumers stopped. Start the brokers, in any order, and wait until no partition is under-replicated.")
+	if absent := absentBrokers(after); len(absent) > 0 {
+		s.Step("Keep producers and consumers stopped, and start no broker before you have planned with the replicas of %s. If they are gone for good, start the other brokers, "+
+			"force an unclean election where no leader is elected, and start %[1]s last. Wait until no partition is under-replicated.", page.BrokerIDs(absent))
+	} else {
+		s.Step("Keep producers and consumers stopped. Start the brokers, in any order, and wait until no partition is under-replicated.")
+	}
 	abortSteps(s, after)
 	if bundled {
 		result = []string{after.BundleFolder} // kafsck groups judges them as they are once extended
@@ -53,6 +58,17 @@ func restartSteps(s *page.Steps, p *repair.Plan, result []string) []string {
 	}
 	s.Run(onPaths(cluster, "loss", "--json") + " > " + knownFile)
 	return append(s.Out, "Next: "+onPaths(cluster, "--known", knownFile))
+}
+
+// absentBrokers returns the brokers whose replicas were not extended because their disks are missing.
+func absentBrokers(after *repair.AfterCrash) (ids []int32) {
+	for _, u := range after.Unextended {
+		if u.Reason == "absent" {
+			ids = append(ids, u.Broker)
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // abortSteps ends the transactions that would hang. It never aborts one that is known to be committed.

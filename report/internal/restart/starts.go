@@ -165,7 +165,7 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 	if rows := t.parts[b]; len(rows) > 0 {
 		out = append(append(out, ""), t.table(rows)...)
 	}
-	if quiet := sum.Dirs - len(t.parts[b]); quiet > 0 {
+	if quiet := sum.Dirs - len(t.parts[b]); quiet > 0 && !t.Scope.Wait().Doubts() {
 		out = append(out, fmt.Sprintf("  No records are at risk in %s (each with --all).", words.Count(quiet, "partition directory", "partition directories")))
 	}
 	return out

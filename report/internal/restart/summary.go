@@ -66,7 +66,7 @@ func (t *Starts) summary() (out []string) {
 			safe = append(safe, b.Broker)
 		}
 	}
-	if len(safe) > 0 && t.tally.Effects&verdict.StartForgets == 0 {
+	if len(safe) > 0 && t.tally.Effects&verdict.StartForgets == 0 && !t.Scope.Wait().Doubts() {
 		out = append(out, page.Wrap(page.OkWord(t.Scope), nodes("node", safe)+": "+verdict.StartEffects(0).Meaning())...)
 	}
 	if removed := t.tally.Removed; removed.Partitions > 0 {
@@ -120,7 +120,10 @@ func (t *Starts) topicTable() []string {
 
 // next lists the commands to run: save, repair, then choose leaders.
 func (t *Starts) next() (out []string) {
-	add := func(command string) { out = append(out, words.Plural(len(out)+1, "Next: ", "Then: ")+command) }
+	var commands []string
+	add := func(command string) {
+		out, commands = append(out, words.Plural(len(out)+1, "Next: ", "Then: ")+command), append(commands, command)
+	}
 	var files, dirs []string
 	partitions := 0
 	for _, b := range t.Brokers {
@@ -142,6 +145,10 @@ func (t *Starts) next() (out []string) {
 		files = dirs
 	}
 	effects := t.tally.Effects
+	if w := t.Scope.Wait(); w.Forbids() || w.Doubts() && !effects.Findings() {
+		extend := words.If(len(t.tally.ExtendFirst) > 0, page.ExtendCommand(t.Paths, t.Scope), "")
+		return page.WaitSteps(w, page.Indented(extend), page.ExportCommand(t.Paths, t.tally.Reported))
+	}
 	if len(t.tally.ExtendFirst) > 0 {
 		return page.NextSteps(page.ExportCommand(t.Paths, t.tally.Reported), page.ExtendCommand(t.Paths, t.Scope))
 	}
@@ -159,6 +166,9 @@ func (t *Starts) next() (out []string) {
 		if len(t.Brokers) == 1 {
 			out = append(out, "      (add the copies of the other brokers)")
 		}
+	}
+	if w := t.Scope.Wait(); w.Doubts() {
+		return page.WaitSteps(w, nil, commands...)
 	}
 	return out
 }

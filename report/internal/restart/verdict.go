@@ -49,7 +49,7 @@ func (t *Starts) verdicts() []string {
 	for _, e := range (t.tally.Effects & (verdict.StartBlocked | verdict.StartStale | verdict.StartUndetermined | verdict.StartPassedOver)).Each() {
 		out = append(out, t.effectLines(e)...)
 	}
-	if t.tally.Effects&(verdict.StartForgets|verdict.StartPassedOver) != 0 {
+	if t.tally.Effects&(verdict.StartForgets|verdict.StartPassedOver) != 0 || t.Scope.Wait().Doubts() {
 		return out // no start is known to be safe then
 	}
 	for _, k := range kinds {

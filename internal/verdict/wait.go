@@ -1,0 +1,113 @@
+package verdict
+
+import (
+	"slices"
+	"strconv"
+
+	"kafsck/incident"
+)
+
+// Wait names the missing disks that may decide what is lost, and what must not happen until they are added.
+// While it applies, no verb advises a start or says that nothing is at risk.
+type Wait struct {
+	// Disks are the brokers whose log directories are missing.
+	Disks []incident.BrokerRef
+	// KeepStopped are the brokers, among the inputs or not, whose start may truncate the last copy of records.
+	KeepStopped []incident.BrokerRef
+	// Leaderless means that some partition has no leader, and only a missing replica is eligible.
+	Leaderless bool
+	// MayBeDown are the brokers whose short logs are explained by a hot copy or by a crash. Only a
+	// controller's metadata tell which.
+	MayBeDown []incident.BrokerRef
+}
+
+// Add merges the wait for other partitions into w.
+func (w *Wait) Add(o Wait) {
+	w.Disks, w.KeepStopped = Union(w.Disks, o.Disks...), Union(w.KeepStopped, o.KeepStopped...)
+	w.Leaderless, w.MayBeDown = w.Leaderless || o.Leaderless, Union(w.MayBeDown, o.MayBeDown...)
+}
+
+// Any reports whether a disk is awaited.
+func (w Wait) Any() bool { return len(w.Disks)+len(w.MayBeDown) > 0 }
+
+// Forbids reports whether some broker must not start.
+func (w Wait) Forbids() bool { return len(w.KeepStopped) > 0 }
+
+// Doubts reports whether some broker must not start, or may not be safe to start.
+func (w Wait) Doubts() bool { return w.Forbids() || len(w.MayBeDown) > 0 }
+
+// WaitOf returns the wait for one partition. MayBeDown holds only after Given.
+func WaitOf(p *incident.Partition) (w Wait) {
+	for _, u := range p.Undetermined {
+		if u.Collect == "" {
+			w.MayBeDown = Union(w.MayBeDown, u.Broker)
+		}
+	}
+	absent := AbsentBrokers(p)
+	if len(absent) == 0 || p.Ruling.Removed || p.Known.Unsettled {
+		return w
+	}
+	if passed := PassedOver(p); len(passed) > 0 && p.Ruling.Leader != nil && slices.Contains(absent, p.Ruling.Leader.ID) {
+		w.Disks, w.KeepStopped = among(absent, p.Ruling.Leader.ID), passed
+	}
+	if crash := p.PendingCrash(); crash != nil {
+		inSync := slices.Clone(crash.MayLead)
+		for _, process := range crash.Processes {
+			inSync = append(inSync, process.Broker)
+		}
+		// Any of them may be the shortest and be elected, and any may be the longest.
+		if missing := among(absent, inSync...); len(missing) > 0 {
+			for _, c := range p.Live() {
+				if slices.Contains(inSync, c.Broker.ID) {
+					w.Add(Wait{Disks: missing, KeepStopped: Union(missing, c.Broker)})
+				}
+			}
+		}
+	}
+	if missing := among(absent, p.Ruling.Eligible...); len(missing) > 0 && noEligibleCandidate(p) {
+		w.Add(Wait{Disks: missing, Leaderless: true})
+	}
+	return w
+}
+
+// Given keeps in MayBeDown only the brokers that are not proved to have been running, and none if a
+// controller is among the inputs.
+func (w Wait) Given(copies []incident.HotCopy, controller bool) Wait {
+	w.MayBeDown = slices.DeleteFunc(slices.Clone(w.MayBeDown), func(b incident.BrokerRef) bool {
+		return controller || !slices.ContainsFunc(copies, func(h incident.HotCopy) bool { return h.Broker == b && !h.Proved })
+	})
+	return w
+}
+
+// WaitBeforeSteps is the stricter wait for a procedure that starts brokers for the sake of other partitions.
+// It must start no broker with a replica that cannot be judged, nor a missing one that may hold lost records.
+func WaitBeforeSteps(p *incident.Partition) (w Wait) {
+	absent := AbsentBrokers(p)
+	if leader := p.Ruling.Leader; !p.Ruling.Judged && leader != nil && slices.Contains(absent, leader.ID) {
+		for _, c := range p.Live() {
+			w.Add(Wait{Disks: among(absent, leader.ID), KeepStopped: []incident.BrokerRef{c.Broker}})
+		}
+	}
+	for i := range p.Losses {
+		if l := &p.Losses[i]; l.Counts() {
+			holders := among(absent, l.AskFor...)
+			w.Add(Wait{Disks: holders, KeepStopped: holders})
+		}
+	}
+	return w
+}
+
+// among returns those of ids that are absent.
+func among(absent []int32, ids ...int32) (out []incident.BrokerRef) {
+	for _, id := range ids {
+		if slices.Contains(absent, id) {
+			out = Union(out, incident.BrokerRef{ID: id, Known: true, Name: strconv.Itoa(int(id))})
+		}
+	}
+	return out
+}
+
+// LossUnknown reports whether an absent replica leaves open what an election would lose.
+func LossUnknown(l *incident.Leadership) bool {
+	return l.Open() && !slices.ContainsFunc(l.Candidates, func(c incident.Candidacy) bool { return c.Leads })
+}
