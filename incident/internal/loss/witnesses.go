@@ -7,6 +7,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/diff"
+	"kafsck/epoch"
 	"kafsck/incident/internal/model"
 	"kafsck/kraft"
 	"kafsck/replica"
@@ -296,12 +297,31 @@ func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Wit
 		if !ok {
 			continue
 		}
+		// A candidate may have been elected later, with less than the leaders in between had.
+		if own, ownStart := firstElectionIn(p, leader, c.LeaderEpoch); clean && own != nil && ownStart < start && !uncleanRestart(p, c.LeaderEpoch, own) {
+			next, start = own, ownStart
+		}
 		w.After[c.LeaderEpoch] = commitment.CleanSuccession{Leader: next.Leader, Epoch: next.LeaderEpoch, Start: start, MetadataOffset: next.Offset}
 	}
 	if len(w.After) == 0 {
 		return nil
 	}
 	return w
+}
+
+// firstElectionIn returns the election of the first epoch after e that has batches in a log, and where they
+// begin. It is nil if there is none, or if retention or compaction may have moved that beginning.
+func firstElectionIn(p *model.Partition, log *model.Copy, e int32) (*kraft.Change, int64) {
+	i := slices.IndexFunc(log.Log.Lineage, func(r epoch.Range) bool { return r.Epoch > e })
+	if i <= 0 || log.Log.Lineage[i-1].To != log.Log.Lineage[i].From {
+		return nil, 0
+	}
+	run := log.Log.Lineage[i]
+	k := slices.IndexFunc(p.Metadata.Part.Changes, func(c kraft.Change) bool { return c.LeaderEpoch == run.Epoch && c.Leader >= 0 })
+	if k < 0 {
+		return nil, 0
+	}
+	return &p.Metadata.Part.Changes[k], run.From
 }
 
 // stillFollows reports whether a log continues the epoch of a clean election, and no unclean
