@@ -39,7 +39,7 @@ func (x *Extension) add(p *incident.Partition) {
 	if crash == nil {
 		return
 	}
-	x.Needed = x.Needed || crash.Shortest != nil
+	x.Needed = x.Needed || crash.Shortest != nil && len(tails.Running(p)) == 0 // a plan extends no running broker
 	bundled := slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool { return !c.Log.FromBundle() })
 	if len(bundled) == 0 {
 		return

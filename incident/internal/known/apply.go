@@ -12,6 +12,7 @@ import (
 	"kafsck/incident/internal/model"
 	"kafsck/internal/knownfile"
 	"kafsck/kraft"
+	"kafsck/replica"
 )
 
 // Losses settles the listed crashes of p and moves its listed losses.
@@ -81,7 +82,7 @@ func Rest(list *knownfile.List, p *model.Partition) {
 		p.Findings = slices.DeleteFunc(p.Findings, func(f finding.Finding) bool { return check.Has(f.Code, check.Restates) })
 	}
 	for i := range p.Findings {
-		if f := &p.Findings[i]; endsAtKnownLoss(p, f) {
+		if f := &p.Findings[i]; endsAtKnownLoss(p, f) || endedBeforeRestore(p, f) {
 			f.Severity = finding.Note
 		}
 	}
@@ -139,6 +140,15 @@ func (m matcher) healedByRestore(d *model.Divergence) bool {
 	return d.Kind == diff.RecordLoss && d.Bad == 1 && slices.ContainsFunc(m.p.Known.Losses, func(k model.KnownLoss) bool {
 		fromReceipt := slices.ContainsFunc(m.files, func(f *knownfile.Partition) bool { return f.Receipt && f.File == k.File && len(f.Unfinished) == 0 })
 		return fromReceipt && k.Loss.Basis == "copy" && k.Loss.From != nil && d.To <= *k.Loss.From
+	})
+}
+
+// endedBeforeRestore reports whether f is about a transaction that the fork left open, in copies from
+// before a restore. The restore completes a range only after such a transaction has ended on the cluster.
+func endedBeforeRestore(p *model.Partition, f *finding.Finding) bool {
+	return f.Code == finding.HangingTransaction && slices.ContainsFunc(p.Known.Losses, func(k model.KnownLoss) bool {
+		heldLive := slices.ContainsFunc(k.Loss.Copies, func(c model.CopyRef) bool { return c.State == replica.Live })
+		return k.State == model.KnownRestored && heldLive && f.At.From < *k.Loss.From
 	})
 }
 
