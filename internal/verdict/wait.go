@@ -14,6 +14,9 @@ type Wait struct {
 	Disks []incident.BrokerRef
 	// KeepStopped are the brokers, among the inputs or not, whose start may truncate the last copy of records.
 	KeepStopped []incident.BrokerRef
+	// Holders are the missing brokers that may hold records which the leader lacks. They cause no wait by
+	// themselves, since Advice.AskFor covers them, but a wait for any other reason includes them.
+	Holders []incident.BrokerRef
 	// Leaderless means that some partition has no leader, and only a missing replica is eligible.
 	Leaderless bool
 	// MayBeDown are the brokers whose short logs are explained by a hot copy or by a crash. Only a
@@ -24,6 +27,7 @@ type Wait struct {
 // Add merges the wait for other partitions into w.
 func (w *Wait) Add(o Wait) {
 	w.Disks, w.KeepStopped = Union(w.Disks, o.Disks...), Union(w.KeepStopped, o.KeepStopped...)
+	w.Holders = Union(w.Holders, o.Holders...)
 	w.Leaderless, w.MayBeDown = w.Leaderless || o.Leaderless, Union(w.MayBeDown, o.MayBeDown...)
 }
 
@@ -47,6 +51,7 @@ func WaitOf(p *incident.Partition) (w Wait) {
 	if len(absent) == 0 || p.Ruling.Removed || p.Known.Unsettled {
 		return w
 	}
+	w.Holders = absentHolders(p, absent)
 	if passed := PassedOver(p); len(passed) > 0 && p.Ruling.Leader != nil && slices.Contains(absent, p.Ruling.Leader.ID) {
 		w.Disks, w.KeepStopped = among(absent, p.Ruling.Leader.ID), passed
 	}
@@ -88,13 +93,18 @@ func WaitBeforeSteps(p *incident.Partition) (w Wait) {
 			w.Add(Wait{Disks: among(absent, leader.ID), KeepStopped: []incident.BrokerRef{c.Broker}})
 		}
 	}
+	holders := absentHolders(p, absent)
+	w.Add(Wait{Disks: holders, KeepStopped: holders})
+	return w
+}
+
+func absentHolders(p *incident.Partition, absent []int32) (out []incident.BrokerRef) {
 	for i := range p.Losses {
 		if l := &p.Losses[i]; l.Counts() {
-			holders := among(absent, l.AskFor...)
-			w.Add(Wait{Disks: holders, KeepStopped: holders})
+			out = Union(out, among(absent, l.AskFor...)...)
 		}
 	}
-	return w
+	return out
 }
 
 // among returns those of ids that are absent.

@@ -14,13 +14,15 @@ func (s *Scope) Wait() verdict.Wait { return s.wait.Given(s.HotCopies, s.Control
 // disk. extend are the lines that extend the other replicas after a crash, in case the disk is dead.
 func WaitSteps(w verdict.Wait, extend []string, first ...string) (out []string) {
 	var keep, add []string
+	w.Add(verdict.Wait{Disks: w.Holders, KeepStopped: w.Holders})
 	if len(w.Disks) > 0 {
 		out = ifDead(w, extend)
 		add = append(add, "the log directories of "+Brokers(w.Disks))
 	}
 	if w.Forbids() {
 		keep = append(keep, "keep "+Brokers(w.KeepStopped)+" stopped")
-	} else if w.Leaderless {
+	}
+	if w.Leaderless {
 		keep = append(keep, "elect nobody yet")
 	}
 	if n := len(w.MayBeDown); n > 0 {
