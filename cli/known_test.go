@@ -257,3 +257,36 @@ func TestBadKnownFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordsAtRiskAreNoKnownLoss(t *testing.T) {
+	t.Parallel()
+	root := fixture.Unpack(t, "recovery-power-loss")
+	before, after := root+"/power", root+"/power-restarted"
+	file := saveLosses(t, before)
+	for _, c := range []struct {
+		args      []string
+		code      int // -1: any
+		want, not string
+	}{
+		{[]string{"--known", file, before}, 0, "AT RISK", "OK  "},
+		{[]string{"predict", "start", "--known", file, before}, -1, "EXTEND FIRST", "RECORDS REMOVED 0"},
+		{[]string{"predict", "leader", "--known", file, before}, -1, "EXTEND FIRST", "OK  "},
+		{[]string{"--known", file, "--server-log", root + "/server-logs-restarted", after}, 1, "LOST", "OK  "},
+		{[]string{"--known", file, after}, 0, "KNOWN", "repair plan"},
+		{[]string{after}, 2, "--known known.jsonl", "OK  "},
+		{[]string{"loss", "--acks", root + "/truth-at-power/acks.jsonl", "--acks-complete", after}, -1, "LOST", "Add --acks-complete"},
+	} {
+		code, out, errs := kafsck(c.args...)
+		if c.code >= 0 && code != c.code || !strings.Contains(out, c.want) || strings.Contains(out, c.not) {
+			t.Errorf("%v: exit code %d\n%s%s", c.args, code, out, errs)
+		}
+	}
+}
+
+func TestKnownRecordsAreSavedBeforeAStart(t *testing.T) {
+	t.Parallel()
+	stage := fixture.Unpack(t, "unclean-election") + "/stage-b"
+	if code, out, _ := kafsck("predict", "leader", "--known", saveLosses(t, stage), stage); code != 0 || !strings.Contains(out, "SAVE FIRST") {
+		t.Errorf("exit code %d\n%s", code, out)
+	}
+}

@@ -83,7 +83,11 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition) {
 	losses := loss.NewFinder(ctx, source, &inc.ignored, p)
 	if succeeded(p, crash.UnderShortest(p, losses.Find)) {
 		crash.Settle(in, p)
-		known.Losses(opt.Known, p)
+		if opt.Leadership != nil || opt.Starts != nil {
+			known.LossesBeforeStart(opt.Known, p)
+		} else {
+			known.Losses(opt.Known, p)
+		}
 	}
 	if opt.Leadership != nil {
 		succeeded(p, predict.Leaders(ctx, in, source, p, losses))

@@ -127,6 +127,7 @@ type lossLine struct {
 	AskFor           []int32          `json:"askFor"`
 	DataRecords      *int64           `json:"dataRecords"`
 	AbortedRecords   int64            `json:"abortedRecords"`
+	AtRisk           bool             `json:"atRisk,omitempty"`
 }
 
 // causeLine is the election that caused a loss.
@@ -266,7 +267,7 @@ func lossOf(p *incident.Partition, x *incident.Loss, leader brokerID) lossLine {
 		l.Election = &c
 	}
 	l.DataRecords, l.AbortedRecords = cmp.Or(x.DataRecords, x.Records), x.AbortedRecords
-	l.AskFor = orEmpty(x.AskFor)
+	l.AskFor, l.AtRisk = orEmpty(x.AskFor), p.AwaitsStart(x)
 	l.Groups, l.GroupsUnknown = []groupLossLine{}, text(x.GroupsUnknown)
 	for _, g := range x.Groups {
 		y := groupLossLine{Group: g.Group, ReadTo: g.Read, Position: atLeast0(g.Position), LeaderEpoch: atLeast0(g.LeaderEpoch), Meets: g.Meets, PartsAt: atLeast0(g.GapFrom), Why: g.Why}

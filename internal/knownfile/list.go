@@ -52,6 +52,8 @@ type Range struct {
 	// OnlyData says that From and To are those of exported records, so that transaction markers and
 	// aborted records may lie outside.
 	OnlyData bool
+	// AtRisk says that the records were not lost yet: only a start without an extension would lose them.
+	AtRisk bool
 	// Restored is the number of its records that are in the log again.
 	Restored int64
 }

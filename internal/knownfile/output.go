@@ -38,6 +38,7 @@ type rangeFields struct {
 	From     *int64 `json:"from"`
 	To       *int64 `json:"to"`
 	ToExact  bool
+	AtRisk   bool
 	Epochs   []int32 `json:"epochs"`
 	Election *struct {
 		Leader, LeaderEpoch    int32
@@ -47,7 +48,7 @@ type rangeFields struct {
 }
 
 func (x *rangeFields) asRange() (Range, error) {
-	r := Range{From: x.From, To: x.To, Epochs: x.Epochs, Open: !x.ToExact, Restored: max(x.RestoredRecords, 0)}
+	r := Range{From: x.From, To: x.To, Epochs: x.Epochs, Open: !x.ToExact, AtRisk: x.AtRisk, Restored: max(x.RestoredRecords, 0)}
 	if e := x.Election; e != nil {
 		r.Election = &Election{e.LeaderEpoch, e.Leader, e.MetadataOffset, e.TimeMs}
 	}

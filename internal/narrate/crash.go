@@ -31,7 +31,10 @@ func CrashOfPartition(c *incident.Crash) string {
 // CrashEvidence names the evidence that would settle open crashes and has not been given.
 func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 	var list []string
-	if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksGiven }) {
+	advice := ""
+	if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksComplete }) {
+		advice = "The acknowledgements cannot settle these partitions: they never cover Kafka's own topics, and compaction or retention may have removed a record. "
+	} else if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksGiven }) {
 		list = append(list, "--acks-complete, if the --acks files list every acknowledged record (they never cover Kafka's own topics)")
 	} else {
 		list = append(list, "--acks FILE, the producers' acknowledgements, which show every lost record")
@@ -39,7 +42,10 @@ func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
 	if !serverLogs && slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending }) {
 		list = append(list, "--server-log FILE, the brokers' logs of the restart, which show what followers truncated")
 	}
-	return "Add " + words.Join(list, "; or ") + ". If the machines stayed up (see their uptime), the crash lost nothing."
+	if len(list) > 0 {
+		advice += "Add " + words.Join(list, "; or ") + ". "
+	}
+	return advice + "If the machines stayed up (see their uptime), the crash lost nothing."
 }
 
 var settledBy = map[string]string{

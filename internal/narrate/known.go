@@ -1,15 +1,20 @@
 package narrate
 
 import (
+	"strings"
+
 	"kafsck/internal/verdict"
 	"kafsck/internal/words"
 )
 
-// Known states what the files of --known list, under the labels "restored" and "known".
+// Known states what the files of --known list, under the labels "restored", "at risk" and "known".
 func Known(k *verdict.Known) (out Lines) {
 	partitions := func(n int) string { return words.Count(n, "partition", "partitions") }
 	if k.RestoredPartitions > 0 {
 		out.Add("restored", words.Count(k.Restored, "lost record", "lost records")+" in "+partitions(k.RestoredPartitions)+", according to "+words.Some(k.Receipts, 3))
+	}
+	if k.AtRisk.Partitions > 0 {
+		out.Add("at risk", k.AtRisk.Phrase()+" in "+partitions(k.AtRisk.Partitions)+", listed by --known but not gone yet. "+strings.TrimSuffix(ExtendFirst(k.ExtendFirst), "."))
 	}
 	var facts []string
 	if k.Lost.Partitions > 0 {

@@ -18,7 +18,7 @@ var Causes = map[string]string{
 	incident.CauseMissingRange:  "the leader's log has a hole there",
 	incident.CauseRecordLoss:    "compacted topic: the latest value of a key is gone",
 	incident.CauseDamage:        "the bytes are damaged in the leader's log",
-	incident.CauseCrash:         "all in-sync replicas crashed before they had flushed these records",
+	incident.CauseCrash:         "all in-sync replicas crashed, and at least one had not flushed these records",
 	incident.CauseUnknown:       "not known",
 }
 

@@ -44,6 +44,13 @@ func Advise(p *incident.Partition) Advice {
 	a := Advice{Wait: WaitOf(p), ChooseLeader: slices.ContainsFunc(p.Candidates, func(c incident.Candidate) bool {
 		return Loses(c) && (len(p.Ruling.MayLead) == 0 || slices.Contains(p.Ruling.MayLead, c.Leader.ID))
 	})}
+	// Uneven logs are extended even if the files do not prove their ends committed. Known has the
+	// advice for records that --known lists.
+	if crash := p.PendingCrash(); crash != nil && crash.Shortest != nil && len(p.Known.Losses) == 0 {
+		for _, c := range p.Live() {
+			a.ExtendFirst = Union(a.ExtendFirst, c.Broker)
+		}
+	}
 	var certain []incident.BrokerRef
 	for i := range p.Losses {
 		l := &p.Losses[i]

@@ -13,8 +13,8 @@ type CrashEvent struct {
 	Cluster      *incident.Cluster
 	Processes    []incident.Process // by broker
 	FromMs, ToMs int64
-	// Pending, Recorded and AcksGiven hold for some partition; see incident.Crash.
-	Pending, Recorded, AcksGiven bool
+	// Pending, Recorded, AcksGiven and AcksComplete hold for some partition; see incident.Crash.
+	Pending, Recorded, AcksGiven, AcksComplete bool
 	// Open counts the partitions that stay undetermined, and Topics counts them by topic.
 	Open   int
 	Topics map[string]int
@@ -40,7 +40,7 @@ type Crashes struct{ events []CrashEvent }
 func (cs *Crashes) Add(cluster *incident.Cluster, topic string, crashes []incident.Crash) {
 	for i := range crashes {
 		c := &crashes[i]
-		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.TimeMs, ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, AcksGiven: c.AcksGiven,
+		e := CrashEvent{Cluster: cluster, Processes: c.Processes, FromMs: c.TimeMs, ToMs: c.TimeMs, Pending: c.Pending, Recorded: c.Recorded, AcksGiven: c.AcksGiven, AcksComplete: c.AcksComplete,
 			Topics: map[string]int{}, Settled: map[string]int{}}
 		switch {
 		case c.Open():
@@ -69,6 +69,7 @@ func (e *CrashEvent) merge(o *CrashEvent) {
 	}))
 	e.FromMs, e.ToMs = min(e.FromMs, o.FromMs), max(e.ToMs, o.ToMs)
 	e.Pending, e.Recorded, e.AcksGiven = e.Pending || o.Pending, e.Recorded || o.Recorded, e.AcksGiven || o.AcksGiven
+	e.AcksComplete = e.AcksComplete || o.AcksComplete
 	e.Open, e.Single = e.Open+o.Open, e.Single+o.Single
 	for topic, n := range o.Topics {
 		e.Topics[topic] += n

@@ -3,6 +3,8 @@ package verdict
 import (
 	"slices"
 
+	"kafsck/check"
+	"kafsck/finding"
 	"kafsck/incident"
 )
 
@@ -13,6 +15,9 @@ type Known struct {
 	RestoredPartitions int
 	// Lost are the listed losses of which nothing was restored.
 	Lost Totals
+	// AtRisk are the listed records that an extension of the replicas of ExtendFirst still saves.
+	AtRisk      Totals
+	ExtendFirst []incident.BrokerRef
 	// Undetermined is the number of partitions that would be undetermined without the files.
 	Undetermined int
 	// Harmless is the number of partitions in which an earlier run had found no loss.
@@ -23,7 +28,7 @@ type Known struct {
 
 // Add counts one partition.
 func (k *Known) Add(p *incident.Partition) {
-	var lost []incident.Loss
+	var lost, atRisk []incident.Loss
 	var restored, harmless bool
 	for i := range p.Known.Losses {
 		switch x := &p.Known.Losses[i]; x.State {
@@ -33,12 +38,22 @@ func (k *Known) Add(p *incident.Partition) {
 				k.Receipts = append(slices.Clip(k.Receipts), x.File)
 			}
 		case incident.KnownListed:
-			lost = append(lost, x.Loss)
+			if x.Loss.Counts() && p.AwaitsStart(&x.Loss) {
+				atRisk = append(atRisk, x.Loss)
+			} else {
+				lost = append(lost, x.Loss)
+			}
 		default:
 			harmless = harmless || x.Loss.Counts()
 		}
 	}
 	k.Lost.Add(Total(p.Topic, lost))
+	if len(atRisk) > 0 {
+		k.AtRisk.Add(Total(p.Topic, atRisk))
+		for _, c := range p.Live() {
+			k.ExtendFirst = Union(k.ExtendFirst, c.Broker)
+		}
+	}
 	if restored {
 		k.RestoredPartitions++
 	}
@@ -53,7 +68,7 @@ func (k *Known) Add(p *incident.Partition) {
 
 // Any reports whether a verdict would have been worse without the files.
 func (k *Known) Any() bool {
-	return k.RestoredPartitions+k.Lost.Partitions+k.Undetermined+k.Harmless > 0
+	return k.RestoredPartitions+k.Lost.Partitions+k.AtRisk.Partitions+k.Undetermined+k.Harmless > 0
 }
 
 // NothingLost begins an all-clear, which must not deny the known losses.
@@ -71,3 +86,9 @@ func leaderStatus(p *incident.Partition) Status {
 
 // Unjudged reports whether a partition cannot be judged and no file of --known says so.
 func Unjudged(p *incident.Partition) bool { return !p.Ruling.Judged && !p.Known.Unsettled }
+
+// RepeatsKnown reports whether a note only shows the short log of a known loss once more.
+func RepeatsKnown(p *incident.Partition, f *finding.Finding) bool {
+	return f.Severity == finding.Note && check.Has(f.Code, check.ShortLog) && f.At.From >= 0 &&
+		slices.ContainsFunc(p.Known.Losses, func(k incident.KnownLoss) bool { return k.Loss.To == nil || *k.Loss.To > f.At.From })
+}

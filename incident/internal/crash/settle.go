@@ -23,6 +23,7 @@ func Settle(in *model.Inputs, p *model.Partition) {
 		if c.AcksGiven = in.Options.Acks != nil; known {
 			c.End = &end
 		}
+		c.AcksComplete = c.AcksGiven && in.Options.Acks.Complete
 		switch {
 		case j.startedClean(c):
 			c.SettledBy = model.SettledByCleanStart

@@ -56,6 +56,12 @@ func (m matcher) entries(keep func(entry) bool) (out []entry) {
 // match returns the entries that together list all of l. A loss that is listed only in part stays
 // a loss.
 func (m matcher) match(l *model.Loss) (entries []entry, ok bool) {
+	if m.shownLost(l) {
+		all := m.ranges
+		m.ranges = func(f *knownfile.Partition) []knownfile.Range {
+			return slices.DeleteFunc(slices.Clone(all(f)), func(r knownfile.Range) bool { return r.AtRisk })
+		}
+	}
 	if l.Basis == "copy" && l.From != nil && l.To != nil {
 		entries = m.matchCopy(l)
 	} else {
@@ -67,6 +73,14 @@ func (m matcher) match(l *model.Loss) (entries []entry, ok bool) {
 		}
 	}
 	return entries, len(entries) > 0
+}
+
+// shownLost reports whether a copy, a server log or acknowledgements show that l is gone after the
+// start. A file that lists those records as only at risk has not accepted that loss.
+func (m matcher) shownLost(l *model.Loss) bool {
+	return l.Counts() && m.p.PendingCrash() == nil && (l.Basis == "copy" || slices.ContainsFunc(l.Evidence, func(e commitment.Evidence) bool {
+		return e.Kind == commitment.ServerLogKind || e.Kind == commitment.AcksKind
+	}))
 }
 
 // matchCopy looks up records that a copy holds. A leader epoch and an offset identify a record,

@@ -71,6 +71,8 @@ type Crash struct {
 	Single bool
 	// AcksGiven means that the run had acknowledgements, whether or not they settle it.
 	AcksGiven bool
+	// AcksComplete means that they were declared complete.
+	AcksComplete bool
 	// SettledBy is the evidence that shows what was lost, or "".
 	SettledBy string
 }

@@ -219,7 +219,7 @@ func (t *Losses) Print(w io.Writer) error {
 // headlines is a headline for each class that applies; summary adds causes and topics.
 func (t *Losses) headlines(summary bool) []string {
 	v, out := &t.verdict, page.MixedHeadline(t.Paths)
-	if v.Class() == verdict.OK {
+	if v.Class() == verdict.OK && v.Known.AtRisk.Partitions == 0 {
 		prose := v.Known.NothingLost()
 		if len(t.Scope.Absent) > 0 || t.Scope.WithoutMetadata > 0 || t.Scope.Compared == 0 {
 			prose += " as far as these inputs show"

@@ -27,6 +27,7 @@ func (t *Triage) Print(w io.Writer, bits int) error {
 	})
 	var top, bottom []string
 	switch class := v.Class(); {
+	case v.Known.AtRisk.Partitions > 0: // no all-clear while a start can still lose records
 	case class <= verdict.Warning && bits == 0:
 		top = append(page.Headline(verdict.OK.Word(), t.allClear()), t.conditions()...)
 	case class <= verdict.NoLeader && t.Scope.Divergences == 0:
@@ -342,6 +343,9 @@ func (t *Triage) next() []string {
 	if w := t.Scope.Wait(); w.Any() {
 		return page.WaitSteps(w, nil, page.ExportCommand(t.Paths, t.verdict.Missing()), plan)
 	}
+	if len(classes) == 0 && t.verdict.Known.Any() {
+		plan = "" // notes alone do not reopen a closed incident
+	}
 	worse := slices.ContainsFunc(classes, func(c verdict.Class) bool { return c > verdict.Damaged && c != verdict.Repairable })
 	if plan != "" && !worse {
 		return append(page.NextSteps(plan), alternative...)
@@ -355,6 +359,9 @@ func (t *Triage) next() []string {
 	}
 	if first == "" && t.unclean > 0 {
 		first = t.Paths.Again("history")
+	}
+	if first == "" && t.verdict.OnlyCrashed() && !slices.ContainsFunc(t.verdict.Crashes.List(), func(e verdict.CrashEvent) bool { return e.Pending }) {
+		return page.AcceptSteps(t.Paths)
 	}
 	return page.NextSteps(first, page.ElectCommand(t.Paths, &t.verdict), plan)
 }

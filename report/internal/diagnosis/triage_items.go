@@ -112,7 +112,7 @@ func (t *Triage) Add(x *incident.Partition) {
 	t.leadership(x, v.Leader)
 	for i := range x.Findings {
 		t.plan.Add(&x.Findings[i])
-		if f := &x.Findings[i]; !verdict.Repeats(x, f) {
+		if f := &x.Findings[i]; !verdict.Repeats(x, f) && !verdict.RepeatsKnown(x, f) {
 			t.finding(page.PartitionLabel(t.Paths, x), f.Summary, f)
 		}
 	}

@@ -218,7 +218,7 @@ func harmless(c *incident.Candidacy) bool {
 // something to say, worst first.
 func (t *Leaders) Print(w io.Writer) error {
 	out := page.MixedHeadline(t.Paths)
-	out = append(out, t.verdict()...)
+	out = slices.Concat(out, t.verdict(), page.SaveKnownLines(&t.Scope.Known))
 	slices.SortStableFunc(t.parts, func(a, b ledPartition) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.yes, a.yes), cmp.Compare(b.maybe, a.maybe))
 	})

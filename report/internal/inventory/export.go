@@ -288,10 +288,10 @@ func (e *Export) partition(b *strings.Builder, p *ExportedPartition) {
 			row("not here", "%12s  were sent again by their producers and are in the log: no loss", words.Comma(a.Retried))
 		}
 		if a.NoCopy > 0 {
-			row("no copy", "%12s  of these ranges no copy here has the records; kafsck loss names who may", words.Comma(a.NoCopy))
+			row("no copy", "%12s  lost ranges that no copy here holds; kafsck loss names the brokers that may", words.Comma(a.NoCopy))
 		}
 		if a.Untold > 0 {
-			row("remote tier", "%12s  of these ranges only the remote tier has the records", words.Comma(a.Untold))
+			row("remote tier", "%12s  lost ranges that only the remote tier holds", words.Comma(a.Untold))
 		}
 	} else {
 		row("taken from", "%s, %s", visible.Escape(p.Dir), p.Why)

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"fmt"
 	"strings"
 
 	"kafsck/internal/narrate"
@@ -14,4 +15,23 @@ func KnownLines(k *verdict.Known) (out []string) {
 		out = append(out, Headline(strings.ToUpper(line.Label), visible.Escape(line.Text))...)
 	}
 	return out
+}
+
+// AcceptSteps closes a past crash for which no further evidence exists.
+func AcceptSteps(p *Paths) []string {
+	list, file := p.Again("loss", "--json"), "known.jsonl"
+	for n := 2; strings.Contains(list, file); n++ { // the shell would empty a file that the command reads
+		file = fmt.Sprintf("known-%d.jsonl", n)
+	}
+	return append(Wrap("", "If no such evidence exists, accept the crash so that it is not reported again."),
+		NextSteps(list+" > "+file, p.Again("", "--known", file))...)
+}
+
+// SaveKnownLines warns that an election or a start truncates known records that were never restored.
+func SaveKnownLines(k *verdict.Known) []string {
+	if k.Lost.Recoverable.Records == 0 {
+		return nil
+	}
+	return Wrap("SAVE FIRST ", "the copies of "+Brokers(k.Lost.Holders)+" still hold "+k.Lost.Recoverable.Phrase("")+
+		" that --known lists as lost and not as restored. A start can truncate them: before any step below, run kafsck export --lost without --known.")
 }

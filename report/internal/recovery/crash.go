@@ -60,7 +60,7 @@ func crashRows(p *repair.Plan) (out []string) {
 		if len(absentBrokers(after)) > 0 {
 			label = "not here"
 		}
-		row(label, "at least %s at the end of %s, such as %s of %s", words.Count(offsets, "committed offset", "committed offsets"),
+		row(label, "at least %s (records, transaction markers and internal-topic records together) at the end of %s, such as %s of %s", words.Count(offsets, "committed offset", "committed offsets"),
 			words.Count(n, "partition", "partitions"), words.Offsets(after.Missing[0].From, after.Missing[0].To), after.Missing[0].Partition)
 	}
 	return append(out, unextendedRows(after)...)
