@@ -270,7 +270,7 @@ func TestRecordsAtRiskAreNoKnownLoss(t *testing.T) {
 	}{
 		{[]string{"--known", file, before}, 0, "AT RISK", "OK  "},
 		{[]string{"predict", "start", "--known", file, before}, -1, "EXTEND FIRST", "RECORDS REMOVED 0"},
-		{[]string{"predict", "leader", "--known", file, before}, -1, "EXTEND FIRST", "OK  "},
+		{[]string{"predict", "leader", "--known", file, before}, -1, "EXTEND FIRST", "SAVE FIRST"},
 		{[]string{"--known", file, "--server-log", root + "/server-logs-restarted", after}, 1, "LOST", "OK  "},
 		{[]string{"--known", file, after}, 0, "KNOWN", "repair plan"},
 		{[]string{after}, 2, "--known known.jsonl", "OK  "},

@@ -193,7 +193,11 @@ func (t *Triage) groupBody(g []item, room int) []string {
 		case room < 2:
 			return nil // the headline stands alone, and Next says where the rest is
 		default:
-			return append(slices.Clone(body[:room-1]), more)
+			n := room - 1
+			for n > 0 && g[0].breaks != nil && !slices.Contains(g[0].breaks, n) {
+				n--
+			}
+			return append(slices.Clone(body[:n]), more)
 		}
 	}
 	if len(g) > page.ShownNames && g[0].topic != "" {

@@ -35,6 +35,7 @@ type item struct {
 	short  string   // replaces prose below the headline of a group
 	gist   string   // the main fact of body, for a layout without it
 	body   []string // lines of proof
+	breaks []int    // the lengths to which body may be cut; nil: any
 	next   string
 	totals verdict.Totals
 }
@@ -329,9 +330,11 @@ func (t *Triage) finding(label, summary string, f *finding.Finding) {
 			it.body = append(it.body, fmt.Sprintf("%*s… and more: %s", page.BodyIndent, "", t.Paths.Again("check")))
 			break
 		}
-		claim := visible.Escape(e.Claim + words.Prefixed(", expected ", e.Want) + words.Prefixed(", found ", e.Got))
+		it.breaks = append(it.breaks, len(it.body))
+		claim := visible.Escape(e.Claim + words.Prefixed(", expected ", e.Want) + words.Prefixed(words.If(e.Want == "", ": ", ", found "), e.Got))
 		it.body = append(it.body, page.Wrap(fmt.Sprintf("%*s", page.BodyIndent, ""), claim)...)
 	}
+	it.breaks = append(it.breaks, len(it.body))
 	if f.Next != "" {
 		it.body = append(it.body, page.LabelRow(page.BodyIndent, "do", visible.Escape(f.Next))...)
 	}

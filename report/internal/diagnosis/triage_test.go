@@ -69,3 +69,12 @@ func TestTriageNamesWhatWasNotRead(t *testing.T) {
 		t.Errorf("got\n%s", got)
 	}
 }
+
+func TestBodyIsCutBetweenSentences(t *testing.T) {
+	triage := &Triage{Paths: &page.Paths{}}
+	triage.Paths.Again = func(verb string, _ ...string) string { return "kafsck " + verb }
+	it := item{class: verdict.Warning, body: []string{"first", "second,", "continued", "third"}, breaks: []int{0, 1, 3}}
+	if got := triage.groupBody([]item{it}, 3); len(got) != 2 || got[0] != "first" {
+		t.Errorf("%q", got)
+	}
+}
