@@ -44,9 +44,13 @@ func CatchUpTimes(flows []Flow, budgets []float64, moment float64) []Arrival {
 	for {
 		share(groups, budgets)
 		next := math.Inf(1)
+		var first *flowGroup // the one that arrives at next
 		for _, g := range groups {
-			if g.open() && g.rate > g.write {
-				next = min(next, now+(float64(flows[g.waiting()].Bytes)-g.gained)/(g.rate-g.write))
+			if !g.open() || g.rate <= g.write {
+				continue
+			}
+			if at := now + (float64(flows[g.waiting()].Bytes)-g.gained)/(g.rate-g.write); at < next {
+				next, first = at, g
 			}
 		}
 		if now < moment && moment <= next { // look around on the way
@@ -67,6 +71,9 @@ func CatchUpTimes(flows []Flow, budgets []float64, moment float64) []Arrival {
 				continue
 			}
 			g.gained += (g.rate - g.write) * (next - now)
+			if g == first { // after a very long wait, next - now can be rounded to zero
+				g.gained = max(g.gained, float64(flows[g.waiting()].Bytes))
+			}
 			for g.open() && g.gained >= float64(flows[g.waiting()].Bytes)*(1-1e-12) {
 				out[g.waiting()].Seconds = next
 				g.done++

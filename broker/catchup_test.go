@@ -221,3 +221,14 @@ func TestCatchUpTimesHold(t *testing.T) {
 		}
 	}
 }
+
+// The first flow gains so slowly that, when it arrives, the time that the second still needs is below
+// the precision of the clock.
+func TestCatchUpTimesEndAfterAVeryLongWait(t *testing.T) {
+	flows := []Flow{{Bytes: 1 << 62, Through: []int{0}}, {Bytes: 1, Write: 0.6, Through: []int{0}}}
+	for i, a := range CatchUpTimes(flows, []float64{1.2}, 0) {
+		if a.Seconds <= 0 || math.IsInf(a.Seconds, 1) {
+			t.Errorf("flow %d arrives after %g s", i, a.Seconds)
+		}
+	}
+}
