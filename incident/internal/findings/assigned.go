@@ -158,9 +158,13 @@ func replicasMissing(broker string, list []absentReplica) finding.Finding {
 
 // uncoveredPartitions names the partitions whose only replicas are on missing disks.
 func uncoveredPartitions(inc *model.Inputs, cl *model.Cluster) (names []string) {
+	read := map[string]bool{} // also on a disk whose meta.properties names another cluster
+	for p := range inc.Case.AllPartitions() {
+		read[p.Name()] = read[p.Name()] || p.HasTopicID && cl.Metadata.Topics[p.TopicID] != nil
+	}
 	for _, list := range absentReplicas(inc, cl) {
 		for _, r := range list {
-			if r.uncovered {
+			if r.uncovered && !read[r.name] {
 				names = append(names, r.name)
 			}
 		}
