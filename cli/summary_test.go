@@ -70,7 +70,7 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 		}
 	}
 	total := words.Comma(userRecords)
-	if leftOut != 14 || !strings.HasPrefix(out, "INCOMPLETE  "+total+" lost records") {
+	if leftOut != 14 || !strings.HasPrefix(out, "SAVED  "+total+" lost records") {
 		t.Errorf("the file has %s user records and names %d partitions as left out:\n%s", total, leftOut, out)
 	}
 	for _, verb := range []string{"", "loss", "diff", "check", "history"} {
