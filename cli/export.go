@@ -124,6 +124,7 @@ func runExport(ctx context.Context, a *console.App, cmd *cobra.Command, args []s
 
 // exportCase runs the verb on discovered inputs.
 func exportCase(ctx context.Context, a *console.App, cmd *cobra.Command, c *logdir.Case, args []string, o *exportrun.Options, opt incident.Options, t *exportrun.Target) error {
+	opt.KeepAtRisk = true
 	x, err := exportrun.New(c, o, &opt, t)
 	if err != nil {
 		c.Close()

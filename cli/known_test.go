@@ -273,6 +273,7 @@ func TestRecordsAtRiskAreNoKnownLoss(t *testing.T) {
 		{[]string{"predict", "leader", "--known", file, before}, -1, "EXTEND FIRST", "SAVE FIRST"},
 		{[]string{"--known", file, "--server-log", root + "/server-logs-restarted", after}, 1, "LOST", "OK  "},
 		{[]string{"--known", file, after}, 0, "KNOWN", "repair plan"},
+		{[]string{"export", "--lost", "--known", file, before}, -1, `"lost-partition"`, "OK  "},
 		{[]string{after}, 2, "--known known.jsonl", "OK  "},
 		{[]string{"loss", "--acks", root + "/truth-at-power/acks.jsonl", "--acks-complete", after}, -1, "LOST", "Add --acks-complete"},
 	} {

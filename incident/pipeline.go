@@ -83,7 +83,7 @@ func (inc *Incident) compareCopies(ctx context.Context, p *Partition) {
 	losses := loss.NewFinder(ctx, source, &inc.ignored, p)
 	if succeeded(p, crash.UnderShortest(p, losses.Find)) {
 		crash.Settle(in, p)
-		if opt.Leadership != nil || opt.Starts != nil {
+		if opt.KeepAtRisk || opt.Leadership != nil || opt.Starts != nil {
 			known.LossesBeforeStart(opt.Known, p)
 		} else {
 			known.Losses(opt.Known, p)

@@ -30,6 +30,8 @@ type Options struct {
 	Acks                  *commitment.AckLog
 	// Known lists losses and undetermined partitions that are not to be reported again; nil: none.
 	Known *knownfile.List
+	// KeepAtRisk leaves records that only a start would lose among the losses, even if Known lists them.
+	KeepAtRisk bool
 	// ServerLogs are server logs of brokers, as they were read.
 	ServerLogs []*serverlog.File
 	// Match selects partitions; nil takes all.
