@@ -25,6 +25,13 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 	if moment == 0 {
 		return lost
 	}
+	// Copies of running brokers rarely end at the very same record, so less is needed where they do.
+	longBefore := int64(slack)
+	for _, s := range samples {
+		if end := s.metadataEndMs(); len(s.tails) > 0 && end != moment {
+			longBefore = 2 * slack
+		}
+	}
 	var together []int
 	var short, certain, old int
 	partitions, uneven := map[string]bool{}, false
@@ -50,9 +57,10 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 			}
 			short++
 			partitions[t.dir.Name()], uneven = true, uneven || t.longest.End > t.End
-			if w.WrittenAfter(t.segment.Log, checkpoint.File) {
+			// Rounding keeps the order of two file times, so any difference counts here.
+			if w.fileTimes && t.segment.Log.ModTime.After(checkpoint.File.ModTime) {
 				certain++
-			} else if t.TimeMs < moment-2*slack {
+			} else if t.TimeMs < moment-longBefore {
 				old++
 			}
 		}
