@@ -97,6 +97,7 @@ type judgeOptions struct {
 	serverProperties input.FileList
 	acks             input.FileList
 	acksComplete     bool
+	stopped          bool
 	known            input.FileList
 	serverLogs       input.ServerLogFlag
 	serverLogZone    string
@@ -114,8 +115,13 @@ func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
 	f.Var(&o.serverProperties, "server-properties", "read min.insync.replicas, unclean.leader.election.enable and transaction.max.timeout.ms from this `FILE`")
 	f.Var(&o.acks, "acks", "acknowledged records are in this `FILE` or folder (JSON Lines, see docs/json.md; repeatable)")
 	f.BoolVar(&o.acksComplete, "acks-complete", false, "nothing is missing from the --acks file: what it does not list was not acknowledged")
+	o.addStoppedFlag(f)
 	o.addServerLogFlags(f)
 	o.addKnownFlag(f)
+}
+
+func (o *judgeOptions) addStoppedFlag(f *pflag.FlagSet) {
+	f.BoolVar(&o.stopped, "stopped", false, "all brokers were down when they were copied, so those without a clean shutdown have crashed")
 }
 
 func (o *judgeOptions) addKnownFlag(f *pflag.FlagSet) {
@@ -139,7 +145,7 @@ func (o *judgeOptions) addFailOnFlag(f *pflag.FlagSet) {
 // options reads the files that the flags name. A file that the user named and
 // that cannot be used is bad usage: the answer would not be the one asked for.
 func (o *judgeOptions) options(cmd *cobra.Command) (incident.Options, error) {
-	opt := incident.Options{Leaders: o.leaders, All: o.all}
+	opt := incident.Options{Leaders: o.leaders, All: o.all, Stopped: o.stopped}
 	if cmd.Flags().Changed("min-isr") {
 		if o.minISR < 1 {
 			return opt, exit.Usagef("--min-isr %d: want a number above 0", o.minISR)

@@ -97,8 +97,10 @@ func carriedFlags(cmd, verb *cobra.Command, extra []string) []string {
 			}
 		}
 	}
-	if f := cmd.Flags().Lookup("acks-complete"); f != nil && f.Changed && verb.Flags().Lookup(f.Name) != nil {
-		flags = append(flags, "--acks-complete")
+	for _, name := range []string{"acks-complete", "stopped"} {
+		if f := cmd.Flags().Lookup(name); f != nil && f.Changed && verb.Flags().Lookup(name) != nil {
+			flags = append(flags, "--"+name)
+		}
 	}
 	if f := cmd.Flags().Lookup("server-log"); f != nil && verb.Flags().Lookup(f.Name) != nil {
 		if logs, ok := f.Value.(*input.ServerLogFlag); ok {

@@ -81,6 +81,7 @@ broker). Unpack archives first. Inputs are opened read-only.` + exitHelp(
 	addInputFlags(&o.input, f)
 	addManifestFlag(&o.input, f)
 	o.judge.addFlags(f)
+	o.judge.addStoppedFlag(f)
 	f.Var(&o.kafka, "kafka", fmt.Sprintf("the `RELEASE` of Kafka that is to start on the result, such as 3.9 (default: what the directories and the metadata say, else %s)", broker.Latest))
 	f.StringSliceVar(&o.only, "only", nil, "only these actions, by `KIND` or id; that confirms them")
 	f.StringSliceVar(&o.skip, "skip", nil, "leave these actions out, by `KIND` or id")

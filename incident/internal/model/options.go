@@ -28,6 +28,8 @@ type Options struct {
 	// MaxTransactionTimeout is the brokers' transaction.max.timeout.ms; 0: unknown.
 	MaxTransactionTimeout time.Duration
 	Acks                  *commitment.AckLog
+	// Stopped says that all brokers were down when they were copied, which their files cannot always show.
+	Stopped bool
 	// Known lists losses and undetermined partitions that are not to be reported again; nil: none.
 	Known *knownfile.List
 	// KeepAtRisk leaves records that only a start would lose among the losses, even if Known lists them.

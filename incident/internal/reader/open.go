@@ -51,6 +51,9 @@ func findWindows(inc *model.Inputs, cl *model.Cluster) {
 	}
 	for i, w := range copywindow.Find(nodes, cl.Metadata) {
 		b := cl.Brokers[i]
+		if inc.Options.Stopped && w.State != copywindow.Running && !copywindow.SeenRunning(b) {
+			w = copywindow.Window{State: copywindow.Stopped, LostPower: true}
+		}
 		cl.Disks[b].Window = w
 		if w.Hot() {
 			inc.HotCopies = append(inc.HotCopies, model.HotCopy{Broker: cl.BrokerRefs[b], FromMs: w.FromMs, ToMs: w.ToMs, Why: w.Why, Proved: w.State == copywindow.Running})

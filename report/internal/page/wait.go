@@ -27,7 +27,8 @@ func WaitSteps(w verdict.Wait, extend []string, first ...string) (out []string) 
 	}
 	if n := len(w.MayBeDown); n > 0 {
 		down := Brokers(w.MayBeDown) + words.Plural(n, " is", " are") + " down"
-		out = append(out, Wrap("", "If "+down+", this is a crash and not a hot copy, and a start can truncate records that another replica still has.")...)
+		out = append(out, Wrap("", "If "+down+", this is a crash and not a hot copy, and a start can truncate records that another replica still has. "+
+			"Where the controllers are down too, run this again with --stopped.")...)
 		keep = append(keep, "if "+down+", keep "+words.Plural(n, "it", "them")+" stopped")
 		add = append(add, "a controller's __cluster_metadata-0")
 	}
