@@ -10,7 +10,7 @@ import (
 // lostPower reports for each node whether it went down together with the others and without
 // flushing. Combined nodes take the metadata quorum with them, so no record says so. The files do:
 // every metadata log, which Kafka flushes twice a second, ends at the same moment, nothing was
-// written after it, and logs end long before it, below their own high watermark.
+// written after it, and logs end long before it, below their own high watermark or their followers.
 func lostPower(samples []sample, history *kraft.Log) []bool {
 	lost := make([]bool, len(samples))
 	if history == nil {
@@ -52,15 +52,18 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 		together = append(together, i)
 		for _, t := range s.tails {
 			checkpoint := t.dir.LogDir.HighWatermarks
-			if watermark, ok := checkpoint.Line(t.dir); !ok || watermark <= t.End || !stayedInSync(history, t.dir, s.Broker.ID, moment) {
+			watermark, ok := checkpoint.Line(t.dir)
+			// Watermarks are saved only every few seconds, so a short cut may show only by comparison.
+			below, cut := ok && watermark > t.End, t.shortLeader || t.Torn && t.longest.End > t.End
+			if !below && !cut || !stayedInSync(history, t.dir, s.Broker.ID, moment) {
 				continue
 			}
 			short++
 			partitions[t.dir.Name()], uneven = true, uneven || t.longest.End > t.End
 			// Rounding keeps the order of two file times, so any difference counts here.
-			if w.fileTimes && t.segment.Log.ModTime.After(checkpoint.File.ModTime) {
+			if below && w.fileTimes && t.segment.Log.ModTime.After(checkpoint.File.ModTime) {
 				certain++
-			} else if t.TimeMs < moment-longBefore {
+			} else if t.TimeMs < moment-longBefore || t.Torn { // a copy rarely catches half an append
 				old++
 			}
 		}
