@@ -20,7 +20,8 @@ func readTails(ctx context.Context, a *console.App, folder string, o *collect.Op
 	if a.ComplainAll(c.Errors); len(c.Brokers) == 0 || len(input.ArchivesOf(c)) == 0 {
 		return exit.Usagef("--tails %s: it holds no bundle", folder).Hint("give the folder with the first bundles of all brokers and a controller")
 	}
-	for p := range incident.Open(c, incident.Options{Compare: true}).Partitions(ctx) {
+	// Tails are asked for only after a crash, which the verdict may have known only from --stopped.
+	for p := range incident.Open(c, incident.Options{Compare: true, Stopped: true}).Partitions(ctx) {
 		o.Ranges = append(o.Ranges, collect.TailRequests(p)...)
 	}
 	if ctx.Err() != nil {

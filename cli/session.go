@@ -346,10 +346,11 @@ func (s *session) predictStarts(ctx context.Context, opt incident.StartOptions) 
 // newPaths tells the printers how to name things and how much to show.
 func (s *session) newPaths(cmd *cobra.Command, args []string, in *input.Options, serverLogs bool) *report.Paths {
 	full, _ := cmd.Flags().GetBool("full") // false for a verb without the flag
+	stopped, _ := cmd.Flags().GetBool("stopped")
 	return &report.Paths{
 		Typed: input.Locate(s.c), Again: followUpOnDisk(cmd, args, input.UnpackedInputs(s.c, args, brokersOf(cmd)), s.scope.Bundles != ""),
 		Ambiguous: input.AmbiguousNames(s.c, in), Mixed: report.MixedClusters(s.c.Brokers),
-		ServerLogs: serverLogs, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
+		ServerLogs: serverLogs, Stopped: stopped, Full: full, Proof: len(in.Partitions) > 0, OutDir: console.OutsideOf(args),
 		WithoutRecords: input.WithoutRecords(s.c), Newer: newerKafka(s.c.Notes),
 	}
 }

@@ -33,7 +33,7 @@ func extendSteps(p *Paths, c *verdict.Case, export string, layout func(...string
 	case !x.LacksTails():
 		out := Wrap("", "Copy the folder "+visible.Escape(x.Folder)+" to each stopped broker, and plan there.")
 		return append(out, layout(append([]string{export}, onBrokers(x.Brokers, func(b verdict.BundledBroker) []string {
-			return slices.Concat([]string{"kafsck", "repair", "plan", "--out", "plan.json"}, b.Dirs, []string{x.Folder})
+			return slices.Concat([]string{"kafsck", "repair", "plan", "--out", "plan.json"}, stoppedFlag(p), b.Dirs, []string{x.Folder})
 		})...)...)...)
 	}
 	out := Wrap("", "The bundles lack the records to extend the replicas with. Copy the folder "+visible.Escape(x.Folder)+" to these brokers, collect the tails there, and bring the new bundles back into it:")
@@ -43,7 +43,14 @@ func extendSteps(p *Paths, c *verdict.Case, export string, layout func(...string
 	}) {
 		out = append(out, "  "+command)
 	}
-	return append(out, layout(visible.Command("kafsck", x.Folder))...)
+	return append(out, layout(visible.Command(slices.Concat([]string{"kafsck"}, stoppedFlag(p), []string{x.Folder})...))...)
+}
+
+func stoppedFlag(p *Paths) []string {
+	if p.Stopped {
+		return []string{"--stopped"}
+	}
+	return nil
 }
 
 // onBrokers writes a command for each broker or, for many, one with placeholders.

@@ -20,6 +20,8 @@ type Paths struct {
 	Ambiguous map[string]bool
 	// ServerLogs: the brokers' text logs were given.
 	ServerLogs bool
+	// Stopped: --stopped was given.
+	Stopped bool
 	// Mixed says which brokers are of which cluster, "" where all are of one.
 	Mixed string
 	// Newer names what is newer than kafsck, and the model that was used for it.
