@@ -46,7 +46,7 @@ func Advise(p *incident.Partition) Advice {
 	})}
 	// Uneven logs are extended even if the files do not prove their ends committed. Known has the
 	// advice for records that --known lists.
-	if crash := p.PendingCrash(); crash != nil && crash.Shortest != nil && len(p.Known.Losses) == 0 {
+	if isExtensible(p) && len(p.Known.Losses) == 0 {
 		for _, c := range p.Live() {
 			a.ExtendFirst = Union(a.ExtendFirst, c.Broker)
 		}

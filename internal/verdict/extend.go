@@ -34,12 +34,18 @@ func (x *Extension) LacksTails() bool {
 	return x.Needed && slices.ContainsFunc(x.Brokers, func(b BundledBroker) bool { return b.LacksTails })
 }
 
-func (x *Extension) add(p *incident.Partition) {
+// isExtensible reports whether a crash has left uneven logs, and a plan can extend them: it leaves a
+// partition alone while one of its brokers runs.
+func isExtensible(p *incident.Partition) bool {
 	crash := p.PendingCrash()
-	if crash == nil {
+	return crash != nil && crash.Shortest != nil && len(tails.Running(p)) == 0
+}
+
+func (x *Extension) add(p *incident.Partition) {
+	if p.PendingCrash() == nil {
 		return
 	}
-	x.Needed = x.Needed || crash.Shortest != nil && len(tails.Running(p)) == 0 // a plan extends no running broker
+	x.Needed = x.Needed || isExtensible(p)
 	bundled := slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool { return !c.Log.FromBundle() })
 	if len(bundled) == 0 {
 		return
