@@ -65,9 +65,9 @@ func TestGroupsThatResumedAfterALoss(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "the busy recording")
 	t.Parallel()
 	root := fixture.Unpack(t, "busy")
-	// Once the old leaders have truncated, no copy shows which commits were lost.
-	for stage, code := range map[string]int{"incident": 1, "healed": 3} {
-		expectProse(t, "groups", root+"/"+stage, code, "^READ LOST billing", "read lost offsets", "Next: kafsck loss")
+	// Commits may be gone in both stages: all replicas of an offsets partition crashed.
+	for _, stage := range []string{"incident", "healed"} {
+		expectProse(t, "groups", root+"/"+stage, 3, "^READ LOST billing", "read lost offsets", "Next: kafsck loss")
 	}
 	for _, stage := range []string{"healthy-frozen", "healthy-hot"} {
 		expectProse(t, "groups", root+"/"+stage, 0, "^OK")

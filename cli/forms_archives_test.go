@@ -80,9 +80,9 @@ func TestFormsOfArchives(t *testing.T) {
 func TestFormsOfTheBusyCluster(t *testing.T) {
 	fixture.SkipUnlessExhaustive(t, "the busy recording in every kind of archive")
 	dir := fixture.Unpack(t, "busy") + "/incident"
-	want := runForm(t, "loss", dir).exits(exit.Findings).of("loss")
+	want := runForm(t, "loss", dir).exits(exit.Findings | exit.Incomplete).of("loss") // all replicas of safe have crashed
 	for _, kind := range archiveKinds {
-		got := runForm(t, "loss", pack(dir, t.TempDir()+"/a"+kind)).exits(exit.Findings).of("loss")
+		got := runForm(t, "loss", pack(dir, t.TempDir()+"/a"+kind)).exits(exit.Findings | exit.Incomplete).of("loss")
 		if len(got) == 0 || fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Errorf("%s: its %d loss lines differ from the directory's %d", kind, len(got), len(want))
 		}

@@ -21,6 +21,8 @@ var (
 type adviceFollower struct {
 	*testing.T
 	seen map[string]bool
+	// saved are the files that commands have written with ">", by the name in the advice.
+	saved map[string]string
 }
 
 func (f adviceFollower) follow(from, text string) {
@@ -39,7 +41,20 @@ func (f adviceFollower) follow(from, text string) {
 		if i := slices.Index(args, "--out"); i >= 0 {
 			args[i+1] = filepath.Join(f.TempDir(), filepath.Base(args[i+1]))
 		}
+		if i := slices.Index(args, "--known"); i >= 0 && f.saved[args[i+1]] != "" {
+			args[i+1] = f.saved[args[i+1]]
+		}
+		redirect := ""
+		if i := slices.Index(args, ">"); i >= 0 {
+			args, redirect = args[:i], args[i+1]
+		}
 		code, out, errs := kafsck(args...)
+		if redirect != "" {
+			f.saved[redirect] = filepath.Join(f.TempDir(), redirect)
+			if err := os.WriteFile(f.saved[redirect], []byte(out), 0o644); err != nil {
+				f.Fatal(err)
+			}
+		}
 		emptyPlan := strings.HasPrefix(command, "repair plan") && !strings.Contains(out, "kafsck repair apply")
 		if code >= int(exit.Refused) || emptyPlan || emptyAnswer.MatchString(out) {
 			f.Errorf("%q advises %q, which ends with exit code %d:\n%.600s", from, command, code, errs+out)
@@ -70,7 +85,7 @@ func TestEveryNextWorks(t *testing.T) {
 			continue
 		}
 		t.Run(filepath.Base(filepath.Dir(dir))+"-"+filepath.Base(dir), func(t *testing.T) {
-			f := adviceFollower{t, map[string]bool{}}
+			f := adviceFollower{t, map[string]bool{}, map[string]string{}}
 			for _, verb := range []string{"", "loss", "diff", "check", "epochs", "history", "groups", "txns", "ls", "predict start", "predict leader", "predict catchup", "repair plan", "salvage"} {
 				_, out, _ := kafsck(append(strings.Fields(verb), dir)...)
 				f.follow("kafsck "+verb, out)

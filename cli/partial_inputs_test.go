@@ -23,7 +23,7 @@ func TestPartOfABusyCluster(t *testing.T) {
 		{"--topic safe busy/incident/broker-5 busy/incident/broker-9", 2, "none of these replicas is eligible", "whoever is elected"},
 		{"--topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "keep broker 1 stopped", "OK"},
 		{"predict start --topic orders busy/incident/broker-1 busy/incident/broker-9", 2, "KEEP STOPPED", "OK broker 1"},
-		{"--topic safe busy/incident/broker-3 busy/incident/broker-9", 2, "an unclean election may lose records", "whoever is elected"},
+		{"--topic safe busy/incident/broker-3 busy/incident/broker-9", 2, "add the log directories of broker 1", "whoever is elected"},
 		{"--topic orders busy/incident/broker-1 busy/incident/broker-3", 0, "ONLY IF no leader was elected", "LOST"},
 		{"loss --topic orders busy/incident/broker-1 busy/incident/broker-3", 0, "ONLY IF no leader was elected", "LOST"},
 		{"predict start --topic orders busy/incident/broker-1 busy/incident/broker-3", 0, "ONLY IF no leader was elected", "KEEP STOPPED"},

@@ -43,7 +43,7 @@ func TestBusyClusterIsSummarised(t *testing.T) {
 
 	file := filepath.Join(t.TempDir(), "lost.jsonl")
 	code, out, errs := kafsck("export", "--lost", "--out", file, dir)
-	if code&exit.Incomplete == 0 || !strings.Contains(errs, "safe (12)") || strings.Count(out+errs, "\n") > 40 {
+	if code&exit.Incomplete == 0 || !strings.Contains(out, "safe (12)") || strings.Count(out+errs, "\n") > 40 {
 		t.Errorf("export: exit code %d\n%s%s", code, out, errs)
 	}
 	data, err := os.ReadFile(file)
