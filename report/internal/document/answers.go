@@ -54,14 +54,18 @@ func (d *Document) happened() (text []string) {
 			text = append(text, sentence(openings[s.Class]+s.Text)+words.If(s.Gist == "", "", " "+sentence(s.Gist)))
 		}
 	}
+	isReported := func(e verdict.Event) bool {
+		return slices.ContainsFunc(events, func(x verdict.Event) bool {
+			return x.Cluster == e.Cluster && x.Leader == e.Leader && x.FromMs <= e.ToMs && e.FromMs <= x.ToMs
+		})
+	}
 	for _, e := range d.others.undetermined {
-		text = append(text, cause(&e)+" These inputs do not show what it lost.")
+		if !isReported(e) {
+			text = append(text, cause(&e)+" These inputs do not show what it lost.")
+		}
 	}
 	for _, e := range d.others.harmless {
-		sameElection := func(x verdict.Event) bool {
-			return x.Cluster == e.Cluster && x.Leader == e.Leader && x.FromMs <= e.ToMs && e.FromMs <= x.ToMs
-		}
-		if !slices.ContainsFunc(events, sameElection) {
+		if !isReported(e) {
 			text = append(text, cause(&e)+" No loss is known from it.")
 		}
 	}
