@@ -46,7 +46,15 @@ type GroupView struct {
 	list                       *viewList
 	from, to                   uint32 // its positions in list
 	pendingFrom, pendingBehind uint32
-	others                     []*GroupPosition // see Groups.otherPositions
+	// others are those of Groups.otherPositions. It is a pointer, because released code may compare views.
+	others *[]*GroupPosition
+}
+
+func (v *GroupView) otherPositions() []*GroupPosition {
+	if v.others == nil {
+		return nil
+	}
+	return *v.others
 }
 
 // viewList holds the positions of all views, in little memory.
@@ -105,7 +113,7 @@ func (v *GroupView) Positions() iter.Seq[GroupPosition] {
 				return
 			}
 		}
-		for _, p := range v.others {
+		for _, p := range v.otherPositions() {
 			if !yield(*p) {
 				return
 			}
@@ -120,7 +128,7 @@ func (v *GroupView) Pending() iter.Seq[GroupPosition] {
 
 // Len counts the positions, deleted ones too, and the pending commits.
 func (v *GroupView) Len() (positions, pending int) {
-	return int(v.to-v.from) + len(v.others), int(v.pendingBehind - v.pendingFrom)
+	return int(v.to-v.from) + len(v.otherPositions()), int(v.pendingBehind - v.pendingFrom)
 }
 
 // count counts positions that are not deleted and that meet what is asked for.
@@ -131,7 +139,7 @@ func (v *GroupView) count(is func(m *Meeting) bool) int {
 			n++
 		}
 	}
-	for _, p := range v.others {
+	for _, p := range v.otherPositions() {
 		if is(&p.Meeting) {
 			n++
 		}
@@ -247,7 +255,7 @@ func (g *Groups) Views(f GroupFilter) GroupViews {
 		}
 		if wanted(c.Group, home) {
 			v, p, log := find(GroupView{Cluster: c.Cluster, Group: c.Group, Partition: home, list: l}), &GroupPosition{Commit: c, Meeting: c.Meet(nil)}, nameAndNumber{c.Topic, c.Partition}
-			v.others, l.others[log] = append(v.others, p), append(l.others[log], p)
+			v.others, l.others[log] = new(append(v.otherPositions(), p)), append(l.others[log], p)
 		}
 	}
 	if f.Partition != nil {
