@@ -61,7 +61,7 @@ class ReportPage(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stderr)
         return done.stdout
 
-    def open(self, stage: str, code: int = 1, script: bool = True) -> Any:
+    def open(self, stage: str, code: int = 3, script: bool = True) -> Any:
         """Open a stage's report. The test fails if the page requests or logs anything."""
         file = self.work / f"{stage}.html"
         if not file.exists():
@@ -78,7 +78,7 @@ class ReportPage(unittest.TestCase):
         return page
 
     def test_numbers_equal_loss_json_without_javascript(self) -> None:
-        lines = [json.loads(line) for line in self.kafsck(1, "loss", "--json", "incident").splitlines()]
+        lines = [json.loads(line) for line in self.kafsck(3, "loss", "--json", "incident").splitlines()]
         losses = [line for line in lines if line["type"] == "loss"]
         page = self.open("incident", script=False)
         self.assertEqual([page.inner_text("h1")], [line["headline"] for line in lines if line["type"] == "verdict"])
@@ -89,7 +89,9 @@ class ReportPage(unittest.TestCase):
                 records = loss["dataRecords"] - loss["abortedRecords"]
                 counts[0] += records
                 counts[1] += records if loss["heldBy"] else 0
-            self.assertEqual({r[0]: [number(r[1]), number(r[2])] for r in rows(page, table) if r[1] != "0"}, want)
+            self.assertEqual({r[0]: [number(r[1]), number(r[2])] for r in rows(page, table) if r[1] not in ("0", "?")}, want)
+        crashed = {line["partition"] for line in lines if line["type"] == "crash" and line["undetermined"]}
+        self.assertEqual({r[0] for r in rows(page, "partitions") if r[1] == "?"}, crashed)
         readers = {(group["group"], loss["partition"]) for loss in losses for group in loss["groups"]}
         self.assertTrue(readers)
         self.assertCountEqual([(r[0], r[1]) for r in rows(page, "groups")], readers)
@@ -99,10 +101,11 @@ class ReportPage(unittest.TestCase):
 
     def test_sort_filter_and_print(self) -> None:
         page = self.open("incident")
-        lost = [number(r[1]) for r in rows(page, "partitions")]
+        listed = rows(page, "partitions")
+        lost = [number(r[1]) for r in listed if r[1] != "?"]
         for descending in (False, True):
             page.click("#partitions th:nth-child(2) button")
-            self.assertEqual([number(r[1]) for r in rows(page, "partitions")], sorted(lost, reverse=descending))
+            self.assertEqual([number(r[1]) for r in rows(page, "partitions") if r[1] != "?"], sorted(lost, reverse=descending))
         page.get_by_label("Filter partitions").fill("Orders-1")
         self.assertCountEqual([r[0] for r in rows(page, "partitions")], ["orders-1", "orders-10", "orders-11"])
         page.get_by_role("link", name="orders-10").click()
@@ -110,11 +113,11 @@ class ReportPage(unittest.TestCase):
         page.get_by_label("Filter partitions").fill("")
         page.emulate_media(media="print")
         page.evaluate("dispatchEvent(new Event('beforeprint'))")
-        self.assertEqual(page.locator("#replicas svg:visible").count(), len(lost))
+        self.assertEqual(page.locator("#replicas svg:visible").count(), len(listed))
         self.assertTrue(page.locator(".table:visible").evaluate_all("all => all.every(t => t.scrollHeight <= t.clientHeight + 1)"))
 
     def test_first_screen(self) -> None:
-        for stage, code, word in (("incident", 1, "LOST"), ("healthy-frozen", 0, "OK")):
+        for stage, code, word in (("incident", 3, "LOST"), ("healthy-frozen", 0, "OK")):
             page = self.open(stage, code)
             self.assertEqual(page.inner_text("h1 .badge"), word)
             for size in (LAPTOP, PHONE):
@@ -144,7 +147,7 @@ class ReportPage(unittest.TestCase):
         for name in (group, transaction, folder):
             self.assertTrue(name in page.text_content("main"), name)
         self.assertEqual(page.locator("img, [onerror]").count(), 0)
-        self.kafsck(1, "report", "markup", "--out", "markup.md")
+        self.kafsck(3, "report", "markup", "--out", "markup.md")
         ticket = (self.work / "markup.md").read_text()
         self.assertIn(r"\<img a\>", ticket)
         self.assertNotRegex(ticket, r"[^\\]<img")

@@ -100,3 +100,8 @@ func (e *Events) List() []Event {
 	})
 	return events
 }
+
+// LostByUncleanElection reports whether an unclean election is among the causes of the losses.
+func (c *Case) LostByUncleanElection() bool {
+	return slices.ContainsFunc(c.Events(), func(e Event) bool { return e.Cause == incident.CauseUnclean })
+}

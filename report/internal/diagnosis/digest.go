@@ -49,14 +49,19 @@ func DigestOf(t *Triage, bits int) Digest {
 		d.Statements = append(d.Statements, Statement{it.class, it.word(), it.prose, strings.Join(it.body, "\n"), it.gist})
 	}
 	if events := v.Crashes.List(); v.Crashes.Open() {
-		d.Advice = append(d.Advice, "More evidence can show what the crash lost. "+narrate.CrashEvidence(events, t.Paths.ServerLogs))
+		evidence := "More evidence can show what the crash lost. " + narrate.CrashEvidence(events, t.Paths.ServerLogs)
+		if v.LostByUncleanElection() { // that is the main event, and the first screen has room for one
+			d.Limits = append(d.Limits, narrate.CrashRisk+" "+evidence)
+		} else {
+			d.Advice = append(d.Advice, evidence)
+		}
 	}
 	advice, commands := v.CollectAdvice()
 	d.Advice, d.Commands = append(d.Advice, unwrap([]string{v.CopyAdvice(), advice})...), commands
 	for _, line := range t.next() {
 		d.Commands = append(d.Commands, strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(line, "Next:"), "Then:")))
 	}
-	d.Limits = unwrap(append(page.LimitLines(t.Scope), visible.Escape(verdict.HotCopy(t.Scope.HotCopies))))
+	d.Limits = append(d.Limits, unwrap(append(page.LimitLines(t.Scope), visible.Escape(verdict.HotCopy(t.Scope.HotCopies))))...)
 	if t.unclean == 0 { // a report states unclean elections itself
 		d.Limits = append(unwrap(t.conditions()), d.Limits...)
 	}

@@ -42,7 +42,7 @@ func (d *Document) happened() (text []string) {
 	v := &d.view
 	events := v.Verdict.Events()
 	for _, e := range v.Verdict.Crashes.List() {
-		if e.Open > 0 {
+		if e.Open > 0 && !v.Verdict.LostByUncleanElection() {
 			text = append(text, sentence(narrate.CrashHappened(&e))+" No in-sync replica of "+words.Count(e.Open, "partition", "partitions")+" stayed up.")
 		}
 	}
@@ -72,10 +72,10 @@ func (d *Document) happened() (text []string) {
 	if more := len(text) - shownCauses; more > 0 {
 		text = append(text[:shownCauses], "And "+words.Comma(more)+" more; see below.")
 	}
-	if v.Verdict.Crashes.Open() {
+	if v.Verdict.Crashes.Open() && !v.Verdict.LostByUncleanElection() {
 		text = append(text, narrate.CrashRisk)
 	}
-	if d.others.partitions > 0 || slices.ContainsFunc(events, func(e verdict.Event) bool { return e.Cause == incident.CauseUnclean }) {
+	if d.others.partitions > 0 || v.Verdict.LostByUncleanElection() {
 		text = append(text, "In an unclean election, a broker with an outdated copy of the data takes over. Records that it had not received disappear for all readers.")
 	}
 	if len(text) == 0 {
@@ -114,7 +114,7 @@ func (d *Document) lost() []string {
 	switch {
 	case v.Gone.Partitions > 0 && d.view.Unavoidable.Partitions > 0:
 		return append(d.gone(), "Where there is no leader, "+unavoidable+".")
-	case v.Gone.Partitions > 0 && v.Crashes.Open():
+	case v.Gone.Partitions > 0 && v.Crashes.Open() && !v.LostByUncleanElection():
 		return append(d.gone(), "The crash may have lost more.")
 	case v.Gone.Partitions > 0:
 		return d.gone()
