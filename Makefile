@@ -115,8 +115,8 @@ $(staticcheck): tools/go.mod tools/go.sum
 lint: fmt tidy vet staticcheck python api schema
 
 .PHONY: layout
-layout: ## imports, writers and package comments are as the table in internal/archtest says
-	go test ./internal/archtest
+layout: ## imports, writers and package comments are as the table in internal/testing/archtest says
+	go test ./internal/testing/archtest
 
 .PHONY: test
 test:

@@ -3,7 +3,7 @@ package batch
 import (
 	"errors"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // ControlType is the type of a control record as written in its key; Kafka skips those

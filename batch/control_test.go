@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // controls decodes the control records of a batch.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // legacyRecords collects copies of what LegacyRecords yields, and the error that ends it.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"iter"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // RecordHeader is one header of a record.

@@ -6,7 +6,7 @@ import (
 	"reflect"
 
 	"kafsck/epoch"
-	"kafsck/internal/bundle"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 )
 

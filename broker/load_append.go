@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"kafsck/batch"
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 )
 
 // appended is a ProducerAppendInfo: what the batches of one producer make of its entry.

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 )
 

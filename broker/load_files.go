@@ -10,7 +10,7 @@ import (
 	"strings"
 	"unicode"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 )
 

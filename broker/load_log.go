@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 	"kafsck/logdir"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/budget"
-	"kafsck/internal/words"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/base/words"
 	"kafsck/segment"
 )
 

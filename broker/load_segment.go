@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/internal/framing"
+	"kafsck/internal/logs/framing"
 	"kafsck/segment"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
 )
 

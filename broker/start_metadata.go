@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"kafsck/broker"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 

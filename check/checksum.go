@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"kafsck/batch"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 var update = flag.Bool("update", false, "write docs/reference/findings.md from the table of codes")

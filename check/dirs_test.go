@@ -9,7 +9,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/finding"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 	"kafsck/logdir"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"kafsck/finding"
-	"kafsck/internal/wire"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
 

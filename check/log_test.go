@@ -11,9 +11,9 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

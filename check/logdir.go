@@ -7,7 +7,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )

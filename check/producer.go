@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"kafsck/check"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/replica"
 )
 

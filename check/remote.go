@@ -9,8 +9,8 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/finding"
-	"kafsck/internal/wire"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/wire"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )

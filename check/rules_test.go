@@ -18,7 +18,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/finding"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // fault is something that can be wrong in one log, or that looks wrong and is not.

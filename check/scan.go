@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

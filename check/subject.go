@@ -6,7 +6,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 )
 
 // Subject is what the rules need to know of a log beyond its facts.

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
 

@@ -6,7 +6,7 @@ import (
 	"iter"
 
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
 

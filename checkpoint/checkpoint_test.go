@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 func readFile(t testing.TB, name string) []byte {

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // PartitionMetadata is a parsed partition.metadata.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // QuorumState is a parsed quorum-state: what a KRaft node remembers of the last

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 )
 
 // prose runs kafsck and returns its exit code and its text without line breaks.

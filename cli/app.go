@@ -14,12 +14,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/archive"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/input"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/files/archive"
 	"kafsck/logdir"
 	"kafsck/report"
 )

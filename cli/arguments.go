@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/input"
+	"kafsck/cli/internal/input"
+	"kafsck/internal/base/exit"
 )
 
 var (

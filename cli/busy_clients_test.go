@@ -4,8 +4,8 @@ import (
 	"os"
 	"testing"
 
-	"kafsck/internal/busytest"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/busytest"
+	"kafsck/internal/testing/fixture"
 )
 
 // KAFSCK_BUSY_RECORDING names another recording of conformance/lab/busy.py to judge.

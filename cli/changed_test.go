@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
+	"kafsck/cli/internal/input"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/dump"
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
-	"kafsck/internal/input"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 

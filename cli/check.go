@@ -7,13 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/shard"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/input"
-	"kafsck/internal/parse"
-	"kafsck/internal/shard"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/parse"
 	"kafsck/logdir"
 	"kafsck/report"
 )

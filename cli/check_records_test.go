@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 )
 
 // TestRecordsNotDecoded: a batch that decompresses to more than is decoded. Nothing is known of its

@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/bundle"
-	"kafsck/internal/collect"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/input"
-	"kafsck/internal/parse"
+	"kafsck/cli/internal/collect"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/files/bundle"
 )
 
 // defaultTail is how much of each log --with-records saves.

@@ -3,11 +3,11 @@ package cli
 import (
 	"context"
 
+	"kafsck/cli/internal/collect"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
 	"kafsck/incident"
-	"kafsck/internal/collect"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/input"
+	"kafsck/internal/base/exit"
 )
 
 // readTails compares the bundles in a folder, and asks for what other replicas need from this broker.

@@ -3,8 +3,8 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
 )
 
 func newCompletionCommand(a *console.App) *cobra.Command {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/demodata"
-	"kafsck/internal/exit"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/demodata"
 )
 
 // What the demo shows under each prompt is what that command prints on the extracted

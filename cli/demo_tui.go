@@ -3,9 +3,9 @@ package cli
 import (
 	"context"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/input"
 	"kafsck/logdir"
 )
 

@@ -5,11 +5,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/shard"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/input"
-	"kafsck/internal/shard"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )

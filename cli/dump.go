@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/console"
-	"kafsck/internal/dump"
-	"kafsck/internal/words"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
+	"kafsck/internal/base/words"
 	"kafsck/report"
 )
 

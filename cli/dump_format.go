@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"kafsck/internal/console"
-	"kafsck/internal/dumpcompat"
-	"kafsck/internal/exit"
-	"kafsck/internal/parse"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dumpcompat"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
 	"kafsck/report"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 func TestKafkaFormatByRelease(t *testing.T) {

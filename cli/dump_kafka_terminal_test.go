@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 )
 
 func hostileLog(t *testing.T) string {

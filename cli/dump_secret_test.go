@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestSecretsAreNotShown: what --format kafka shows of a user's credentials, as kafka-dump-log does,

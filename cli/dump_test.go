@@ -13,11 +13,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/console"
-	"kafsck/internal/dump"
-	"kafsck/internal/exit"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/report"
 )

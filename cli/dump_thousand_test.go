@@ -14,14 +14,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/dump"
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/report"
 )

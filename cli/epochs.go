@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/input"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )

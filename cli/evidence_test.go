@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // ungrouped is a count of four digits or more without separators. Offsets and positions have none.

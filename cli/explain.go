@@ -6,9 +6,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/check"
+	"kafsck/cli/internal/console"
 	"kafsck/finding"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
+	"kafsck/internal/base/exit"
 	"kafsck/report"
 )
 

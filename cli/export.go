@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
+	"kafsck/cli/internal/exportrun"
+	"kafsck/cli/internal/input"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/dump"
-	"kafsck/internal/exportrun"
-	"kafsck/internal/input"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

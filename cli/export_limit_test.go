@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/logtest"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/logtest"
 )
 
 func TestExportOfAHugeBatch(t *testing.T) {

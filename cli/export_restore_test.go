@@ -11,11 +11,11 @@ import (
 
 	"kafsck/batch"
 	"kafsck/export"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
-	"kafsck/internal/receipt"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore/lostfile"
 	"kafsck/internal/restore/match"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 )
 
 // openExport reads an export as kafsck-restore does.

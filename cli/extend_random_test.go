@@ -11,7 +11,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/repair"
 )
 

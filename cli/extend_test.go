@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/repair"
 )
 

@@ -12,12 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/report"
 )

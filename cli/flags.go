@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"kafsck/cli/internal/input"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/exit"
-	"kafsck/internal/input"
-	"kafsck/internal/parse"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
 	"kafsck/serverlog"
 )
 

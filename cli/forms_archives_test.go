@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 )
 
 func TestFormsOfArchives(t *testing.T) {

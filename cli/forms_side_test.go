@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/exit"
+	"kafsck/internal/base/exit"
 )
 
 // encodings returns a text as editors, shells and log rotation save it.

@@ -20,8 +20,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 )
 
 // The tests in forms_*_test.go hand a recorded incident over in the forms that people use. Each

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/exit"
+	"kafsck/internal/base/exit"
 )
 
 func TestFormsOfTrees(t *testing.T) {

@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/input"
-	"kafsck/internal/outfile"
-	"kafsck/internal/parse"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/files/outfile"
 	"kafsck/logdir"
 	"kafsck/report"
 )

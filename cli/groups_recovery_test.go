@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 )
 
 // groupLine has the fields of the lines of groups that these tests compare.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/visible"
+	"kafsck/internal/base/visible"
 )
 
 // helpWidth is the number of columns that every help text fits.

@@ -12,8 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/buildinfo"
-	"kafsck/internal/console"
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/buildinfo"
 )
 
 func commandTree() *cobra.Command {

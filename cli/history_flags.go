@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/parse"
+	"kafsck/internal/base/parse"
 )
 
 // timeFlag is --from and --to.

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // Every field of the lines of history stands in the JSON reference.

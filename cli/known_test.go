@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
-	"kafsck/internal/receipt"
+	"kafsck/internal/formats/receipt"
+	"kafsck/internal/testing/fixture"
 )
 
 // saveLosses writes the output of loss --json to a file.

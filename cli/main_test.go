@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 )
 
 // sampleRecordings have several replicas, every codec, transactions, and a comparison that is sorted in files.

@@ -3,9 +3,9 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/manifestrun"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/manifestrun"
+	"kafsck/internal/base/exit"
 )
 
 func newManifestCommand(a *console.App) *cobra.Command {

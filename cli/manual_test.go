@@ -11,8 +11,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 )
 
 var (

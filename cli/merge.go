@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/console"
-	"kafsck/internal/input"
-	"kafsck/internal/shard"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/shard"
 	"kafsck/logdir"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // runShards returns the output of each of n shards.

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
 )
 
 func addMetricsFlag(cmd *cobra.Command) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // oldAnswers is what expected.json says of one partition of a recording without leader epochs.

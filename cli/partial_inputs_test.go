@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // Operators often have only some of the disks, or a client log that goes on after the copy.

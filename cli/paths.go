@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"kafsck/internal/input"
-	"kafsck/internal/visible"
+	"kafsck/cli/internal/input"
+	"kafsck/internal/base/visible"
 )
 
 // followUpCommand returns a function that writes the command line of another verb over the same inputs. It

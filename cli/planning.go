@@ -7,10 +7,10 @@ import (
 	"io"
 	"slices"
 
+	"kafsck/cli/internal/console"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/manifest"
 	"kafsck/repair"

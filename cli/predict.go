@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/console"
+	"kafsck/cli/internal/console"
 )
 
 func newPredictCommand(a *console.App) *cobra.Command {

@@ -8,11 +8,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/broker"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/input"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
 	"kafsck/logdir"
 	"kafsck/report"
 )

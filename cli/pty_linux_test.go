@@ -15,10 +15,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
-	"kafsck/internal/input"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 

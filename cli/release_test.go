@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"kafsck/export"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/repair"
 )
 
@@ -281,7 +281,7 @@ func TestReleasedBundlesOpen(t *testing.T) {
 	})
 }
 
-// A failure here means that a type which shards carry has lost or changed a field; see internal/shard.
+// A failure here means that a type which shards carry has lost or changed a field; see cli/internal/shard.
 func TestReleasedShardsMerge(t *testing.T) {
 	withReleasedFiles(t, releasesWithBundles, func(t *testing.T) {
 		results, _ := filepath.Glob("shards/*.merged")

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/repairrun"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/repairrun"
+	"kafsck/internal/base/exit"
 	"kafsck/repair/apply"
 	"kafsck/report"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"kafsck/finding"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // The evidence of a finding shows four examples. A repair must reach the files after them too.

@@ -12,11 +12,11 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/internal/archive"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/console"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/repair/apply"
 	"kafsck/report"
 )

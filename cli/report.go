@@ -9,16 +9,16 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
+	"kafsck/cli/internal/exportrun"
+	"kafsck/cli/internal/input"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/dump"
-	"kafsck/internal/exit"
-	"kafsck/internal/exportrun"
-	"kafsck/internal/input"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"kafsck/internal/budget"
-	"kafsck/internal/exit"
-	"kafsck/internal/parse"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
 	"kafsck/logdir"
 )
 

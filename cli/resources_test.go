@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/budget"
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 )
 
 func TestResourceFlags(t *testing.T) {

@@ -12,10 +12,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"kafsck/check"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/input"
-	"kafsck/internal/visible"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
 )
 
 const pathHelp = `

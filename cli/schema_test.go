@@ -11,7 +11,7 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // The paths are absolute because some tests change directory.

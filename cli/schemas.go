@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/input"
-	"kafsck/internal/parse"
-	"kafsck/internal/registry"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/formats/registry"
 )
 
 const schemaHelp = `--value-format schema decodes Avro, Protobuf and JSON in Schema Registry framing,

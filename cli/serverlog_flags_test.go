@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestServerLogCutGzip: a .gz with garbage behind it, and one that is cut: the lines that could

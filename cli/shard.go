@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"kafsck/internal/input"
-	"kafsck/internal/metrics"
-	"kafsck/internal/shard"
-	"kafsck/internal/verdict"
-	"kafsck/internal/words"
+	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/metrics"
+	"kafsck/cli/internal/shard"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
 	"kafsck/report"
 )
 

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
 	"kafsck/repair/apply"
 )
 

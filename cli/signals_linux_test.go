@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/fixture"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/testing/fixture"
 )
 
 // signalled runs the program, waits until it has something below a folder open, and sends it signals,

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/exportrun"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
-	"kafsck/internal/words"
+	"kafsck/cli/internal/exportrun"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/words"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 )
 
 func TestBusyClusterIsSummarised(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kafsck/internal/console"
-	"kafsck/internal/fixture"
+	"kafsck/cli/internal/console"
+	"kafsck/internal/testing/fixture"
 )
 
 // pty opens a pseudo terminal; what is written to the terminal can be read from

@@ -6,12 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/shard"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/input"
-	"kafsck/internal/shard"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/report"
 )

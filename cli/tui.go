@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/broker"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
 	"kafsck/incident"
-	"kafsck/internal/console"
-	"kafsck/internal/exit"
-	"kafsck/internal/input"
-	"kafsck/internal/parse"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
 	"kafsck/logdir"
 	"kafsck/tui"
 )

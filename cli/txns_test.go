@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 )
 
 // Every field of the lines of txns stands in the JSON reference.

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
-	"kafsck/internal/exit"
+	"kafsck/internal/base/exit"
 )
 
 const maxTimeoutFlag = "max-transaction-timeout"

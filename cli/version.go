@@ -1,6 +1,6 @@
 package cli
 
-import "kafsck/internal/buildinfo"
+import "kafsck/internal/base/buildinfo"
 
 func thisBuild() buildinfo.Build { return buildinfo.This() }
 

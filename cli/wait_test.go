@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 var startAdvice = regexp.MustCompile(`\d\. Start |in any order|No records are at risk|NOTHING TO DO`)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/query"
 )
 

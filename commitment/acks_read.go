@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/textfile"
+	"kafsck/internal/files/textfile"
 )
 
 // ackLine is a line of an acknowledgement log. Numbers may stand in quotes.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 )
 
 // ISRWindow is a time in which one in-sync replica set was in force under one

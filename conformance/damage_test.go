@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/segment"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // damagedFiles is how many random mutations TestKafkaFormatDamaged makes.

@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"kafsck/epoch"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 )
 
 // TestRepairedHarm damages recordings in up to five random places at once, repairs them, and has Kafka

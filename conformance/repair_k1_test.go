@@ -14,7 +14,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/repair"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/repair"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // tuiRecordings are what the browser is walked through.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"kafsck/diff"
-	"kafsck/internal/budget"
-	"kafsck/internal/logtest"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/testing/logtest"
 )
 
 // cleanedPair makes two replicas that were cleaned up to different offsets. lost are the latest

@@ -5,8 +5,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"kafsck/internal/budget"
-	"kafsck/internal/spill"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/files/spill"
 )
 
 // Under the default budget, for all jobs together.

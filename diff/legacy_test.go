@@ -9,8 +9,8 @@ import (
 	"testing/fstest"
 
 	"kafsck/diff"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/batch"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
 	"kafsck/replica"
 	"kafsck/segment"
 )

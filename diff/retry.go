@@ -9,8 +9,8 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/batch"
-	"kafsck/internal/bundle"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/files/bundle"
 	"kafsck/replica"
 )
 

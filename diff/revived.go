@@ -7,7 +7,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 	"kafsck/replica"
 )
 

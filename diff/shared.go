@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 	"kafsck/replica"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 )
 
 // DifferenceKind names one way in which leader-epoch-checkpoint can differ from

@@ -7,7 +7,7 @@ import (
 	"iter"
 	"math"
 
-	"kafsck/internal/bundle"
+	"kafsck/internal/files/bundle"
 )
 
 // maxCompared bounds the lost records that are held against the new log in one pass, about

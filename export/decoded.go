@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"unicode/utf16"
 
-	"kafsck/internal/registry"
+	"kafsck/internal/formats/registry"
 )
 
 // decodedColumns returns the schema and the content of a key or value as JSON, nil if absent.

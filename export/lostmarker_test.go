@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestLostMarker: in a log of a real broker one marker is damaged. Its transaction is what an

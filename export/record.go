@@ -2,7 +2,7 @@ package export
 
 import (
 	"kafsck/batch"
-	"kafsck/internal/registry"
+	"kafsck/internal/formats/registry"
 	"kafsck/segment"
 )
 

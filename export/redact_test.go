@@ -13,8 +13,8 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"kafsck/batch"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 )
 
 // abc and nothing are SHA-256 digests of FIPS 180-4's examples: of "abc" and of no byte at all.

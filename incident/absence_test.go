@@ -15,7 +15,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/replica"
 )
 

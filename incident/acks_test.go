@@ -10,7 +10,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestAcks gives the producers' own acknowledgement log too: losses of which the

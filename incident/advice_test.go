@@ -7,7 +7,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // only returns the one finding of a code.

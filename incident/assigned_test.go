@@ -9,8 +9,8 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 

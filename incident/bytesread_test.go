@@ -10,9 +10,9 @@ import (
 	"testing/fstest"
 
 	"kafsck/incident"
-	"kafsck/internal/budget"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // What the follower of replica-rebuild did between stage-a and stage-b, by its own

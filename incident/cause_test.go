@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 func TestElectionThatRemovedTheRecords(t *testing.T) {

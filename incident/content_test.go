@@ -14,7 +14,7 @@ import (
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/reader"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -9,7 +9,7 @@ import (
 	"kafsck/incident"
 	"kafsck/incident/internal/controller"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"
 )
 

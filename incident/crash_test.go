@@ -11,8 +11,8 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/testing/fixture"
 	"kafsck/serverlog"
 )
 

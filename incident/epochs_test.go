@@ -12,8 +12,8 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 )
 

@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"kafsck/incident"
-	"kafsck/internal/demodata"
+	"kafsck/internal/files/demodata"
 	"kafsck/logdir"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // copyDir puts the files of a partition directory under another name as well.

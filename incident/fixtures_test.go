@@ -11,8 +11,8 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

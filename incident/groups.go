@@ -5,7 +5,7 @@ import (
 	"iter"
 
 	"kafsck/incident/internal/topics"
-	"kafsck/internal/groupreset"
+	"kafsck/internal/admin/groupreset"
 )
 
 // What groups find at their positions.

@@ -10,8 +10,8 @@ import (
 	"testing/fstest"
 
 	"kafsck/incident"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/logtest"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )

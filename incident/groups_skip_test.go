@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 )
 
 // epochLog has ten records for each epoch given. A batch's time grows with its epoch.

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestSoundBytesRaiseNothing: no recorded directory has damaged bytes, whatever

@@ -12,8 +12,8 @@ import (
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 

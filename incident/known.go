@@ -4,7 +4,7 @@ import (
 	"kafsck/incident/internal/history"
 	"kafsck/incident/internal/known"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/knownfile"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/logdir"
 )
 

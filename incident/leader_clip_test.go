@@ -9,7 +9,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/replica"
 )
 

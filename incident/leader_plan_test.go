@@ -10,7 +10,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestPlanOfDivergence: in stage-b broker 1 must be up before broker 2 for one topic, and must

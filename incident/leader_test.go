@@ -13,7 +13,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 func predictWith(version string) incident.Options {

@@ -8,8 +8,8 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 )
 
 // TestLossesOfOneBroker: what the cases made from field reports have lost, by what was done to them:

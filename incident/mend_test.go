@@ -9,7 +9,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // flip changes a byte of a file.

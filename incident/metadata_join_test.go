@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 

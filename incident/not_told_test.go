@@ -5,8 +5,8 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestUnreadLogIsNamed: a .log that cannot be opened is told once, under its path as the user knows it,

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestOverlappingSegments: base/R3, three equal replicas with segments 0, 100 and 200. On one of

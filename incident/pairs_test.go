@@ -10,7 +10,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // pair is one case of the pairs archive: a recorded cluster with one precise

@@ -16,7 +16,7 @@ import (
 	"kafsck/incident/internal/predict"
 	"kafsck/incident/internal/reader"
 	"kafsck/incident/internal/topics"
-	"kafsck/internal/bundle"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 )
 

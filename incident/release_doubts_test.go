@@ -6,8 +6,8 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 

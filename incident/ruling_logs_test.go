@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestLeaderByServerLogs: without metadata and without leader epochs only the brokers' own

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/serverlog"
 )
 

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 )
 

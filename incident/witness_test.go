@@ -7,7 +7,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestHealthyInternalTopics: recordings with group commits, transactions and tiered

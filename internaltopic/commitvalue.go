@@ -3,7 +3,7 @@ package internaltopic
 import (
 	"encoding/binary"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // ReadValue sets all fields but Group, Topic and Partition from the value of a commit, many times

@@ -14,7 +14,7 @@
 //
 //	value | frame version, uvarint = 1 | apiKey, uvarint | version, uvarint | message |
 //
-// All messages are read from tables ([kafsck/internal/schema]), one for each message of
+// All messages are read from tables ([kafsck/internal/formats/schema]), one for each message of
 // Kafka 4.4.0 with all its versions since 0.8.2. Tagged fields that a table does not know
 // are kept. A key type or version that no table knows, and bytes that do not fit their
 // table, are not decoded: [Record.Err] says why, and the raw bytes are there.

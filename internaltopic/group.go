@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/schema"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/wire"
 )
 
 // GroupKind says which protocol a group speaks.

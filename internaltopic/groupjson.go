@@ -4,8 +4,8 @@ import (
 	"encoding/base64"
 	"strconv"
 
-	"kafsck/internal/javatext"
-	"kafsck/internal/schema"
+	"kafsck/internal/formats/javatext"
+	"kafsck/internal/formats/schema"
 )
 
 // appendGroupJSON writes a GroupMetadataValue as kafka-dump-log does: with subscription and

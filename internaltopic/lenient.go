@@ -3,8 +3,8 @@ package internaltopic
 import (
 	"fmt"
 
-	"kafsck/internal/schema"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/wire"
 )
 
 // DecodeAsKafka is Decode as kafka-dump-log 4.3.1 reads records of the topics that have keys:

@@ -3,7 +3,7 @@ package internaltopic
 import (
 	"cmp"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // OffsetCommit is a committed offset of a group, or its deletion.

@@ -3,8 +3,8 @@ package internaltopic
 import (
 	"fmt"
 
-	"kafsck/internal/schema"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/wire"
 )
 
 // The blobs of consumers in a classic group (ConsumerProtocol):

@@ -6,8 +6,8 @@ import (
 	"math"
 	"strconv"
 
-	"kafsck/internal/schema"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/wire"
 )
 
 // Topic is one of Kafka's own topics.

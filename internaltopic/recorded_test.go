@@ -12,7 +12,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/batch"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // raw is a record as it stands in a log.

@@ -3,8 +3,8 @@ package internaltopic
 import (
 	"bytes"
 
-	"kafsck/internal/schema"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/wire"
 )
 
 // Redact returns a record without what applications put into it: commit metadata, the user data of

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/schema"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/wire"
 )
 
 // RemoteState is the state of a copy in the remote tier as written

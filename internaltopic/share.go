@@ -3,7 +3,7 @@ package internaltopic
 import (
 	"math"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // ShareBatch is a range of records with one state in a share group.

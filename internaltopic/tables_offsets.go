@@ -1,6 +1,6 @@
 package internaltopic
 
-import "kafsck/internal/schema"
+import "kafsck/internal/formats/schema"
 
 // The types of keys in __consumer_offsets (org.apache.kafka.coordinator.group.generated.
 // CoordinatorRecordType). 0 is that of 0.8.2, with the body of 1; 4.3.1 no longer knows 9

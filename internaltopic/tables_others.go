@@ -1,6 +1,6 @@
 package internaltopic
 
-import "kafsck/internal/schema"
+import "kafsck/internal/formats/schema"
 
 // transactionTypes are the records of __transaction_state: one type. Value version 1 since
 // the feature transaction.version is at least 1 (Kafka 4.0).

@@ -1,6 +1,6 @@
 package internaltopic
 
-import "kafsck/internal/schema"
+import "kafsck/internal/formats/schema"
 
 // The records of streams groups (KIP-1071) in __consumer_offsets.
 

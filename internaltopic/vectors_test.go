@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/schema"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/wire"
 )
 
 func unhex(t testing.TB, s string) []byte {

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"testing"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // million is a log of a million records: 2,000 topics of 5 partitions on three

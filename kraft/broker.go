@@ -3,7 +3,7 @@ package kraft
 import (
 	"fmt"
 
-	"kafsck/internal/schema"
+	"kafsck/internal/formats/schema"
 )
 
 // broker replays the records about registrations (ClusterDelta.replay).

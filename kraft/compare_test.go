@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // TestCompareSnapshots: every snapshot that a real node wrote is what its log tells up to there, and

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 	"kafsck/segment"
 )
 

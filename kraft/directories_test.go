@@ -3,7 +3,7 @@ package kraft
 import (
 	"testing"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 func TestAbsentDirectoriesEqualZeros(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 func FuzzRecord(f *testing.F) {

@@ -17,7 +17,7 @@ import (
 	"sync"
 	"testing"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 var archive = sync.OnceValues(func() (map[string][]byte, error) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"kafsck/internal/schema"
+	"kafsck/internal/formats/schema"
 )
 
 // Exact returns an error if DecodeRecord was more generous than Kafka 4.4.0: a version newer than

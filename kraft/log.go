@@ -3,7 +3,7 @@ package kraft
 import (
 	"io"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // File is one file of the metadata log's directory.

@@ -6,8 +6,8 @@ import (
 	"math"
 	"strconv"
 
-	"kafsck/internal/schema"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/wire"
 )
 
 // leaderUnchanged is the default of the leader field of PartitionChangeRecord;

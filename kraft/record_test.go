@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 // Vectors written by Kafka's own MetadataRecordSerde.

@@ -9,7 +9,7 @@ import (
 	"sort"
 
 	"kafsck/batch"
-	"kafsck/internal/schema"
+	"kafsck/internal/formats/schema"
 	"kafsck/segment"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/schema"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/wire"
 )
 
 const (

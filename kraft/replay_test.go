@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 func oneLog(t testing.TB, batches ...[][]byte) *Log {

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/schema"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/schema"
+	"kafsck/internal/formats/wire"
 )
 
 // secretConfigs end the names of configurations that Kafka declares as passwords (ConfigDef.Type.PASSWORD

@@ -1,6 +1,6 @@
 package kraft
 
-import "kafsck/internal/schema"
+import "kafsck/internal/formats/schema"
 
 // The apiKeys of metadata records (org.apache.kafka.common.metadata.MetadataRecordType).
 const (

@@ -7,8 +7,8 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/archive"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/rofs"
 )
 
 type (

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
-	"kafsck/internal/archive"
-	"kafsck/internal/wire"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/formats/wire"
 )
 
 // identity is what is known about the broker of one log directory.

@@ -5,9 +5,9 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/archive"
-	"kafsck/internal/bundle"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/rofs"
 )
 
 // foundBundle is a bundle among the inputs.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"kafsck/checkpoint"
-	"kafsck/internal/bundle"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/rofs"
 )
 
 // Case is all inputs of one run.

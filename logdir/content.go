@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/archive"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/rofs"
 )
 
 // content is what the first bytes say of a file whose name is not one of Kafka's.

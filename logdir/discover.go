@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"kafsck/internal/archive"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/rofs"
 )
 
 // Options of a discovery.

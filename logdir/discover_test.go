@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 // twoBrokers is a folder of two brokers, the first with two disks.

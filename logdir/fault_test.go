@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 type operation struct{ op, name string }

@@ -6,7 +6,7 @@ import (
 	"path"
 	"time"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 // Kind is what a name says a file is.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 // FuzzDiscover: whatever the names are, every file below the root is in exactly one place of the

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 // TestLinks: links inside the tree are looked through once, at the end; links that leave it, dangle

@@ -1,7 +1,7 @@
 package logdir
 
 import (
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 // Cached lists the files in a remote-log-index-cache, by name: indexes of remote segments that

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"kafsck/checkpoint"
-	"kafsck/internal/archive"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/rofs"
 )
 
 // Greatest sizes of the text files. A broker with 100,000 partitions of long names writes offset

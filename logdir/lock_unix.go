@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 // lockHeld asks whether another process holds the lock that a broker takes on .lock, and which one

@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"kafsck/checkpoint"
-	"kafsck/internal/bundle"
-	"kafsck/internal/wire"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/formats/wire"
 )
 
 // DirState is what the name of a partition directory says about it.

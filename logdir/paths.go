@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/archive"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/rofs"
 )
 
 // partitionInput takes in a partition directory that is itself a PATH, with the files of the log

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/archive"
+	"kafsck/internal/files/archive"
 )
 
 // recovers reports whether compressed and renamed files are read as what they were.

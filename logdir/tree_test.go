@@ -12,7 +12,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 var someTime = time.Date(2026, 11, 30, 1, 2, 3, 0, time.UTC)

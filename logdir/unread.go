@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/archive"
+	"kafsck/internal/files/archive"
 )
 
 // This file holds the rule for what discovery does not use: a PATH, and anything that may hold a

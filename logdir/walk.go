@@ -10,8 +10,8 @@ import (
 	"regexp"
 	"syscall"
 
-	"kafsck/internal/archive"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/rofs"
 )
 
 const (

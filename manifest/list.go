@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/textfile"
+	"kafsck/internal/files/textfile"
 )
 
 // Entry is a line of a manifest.

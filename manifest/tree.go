@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 // File is one name of a tree that is no directory.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 func TestEveryRegularFile(t *testing.T) {

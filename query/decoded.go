@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/registry"
+	"kafsck/internal/formats/registry"
 )
 
 // decodedFields are the key and the value, as text and as decoded with their schemas.

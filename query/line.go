@@ -5,7 +5,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
-	"kafsck/internal/registry"
+	"kafsck/internal/formats/registry"
 	"kafsck/segment"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 var update = flag.Bool("update", false, "write the table of docs/where.md")

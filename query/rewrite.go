@@ -10,7 +10,7 @@ import (
 
 	"github.com/expr-lang/expr/ast"
 
-	"kafsck/internal/parse"
+	"kafsck/internal/base/parse"
 )
 
 // rewriter turns what expr parsed into a program over slots: names become values of one line,

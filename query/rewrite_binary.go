@@ -3,7 +3,7 @@ package query
 import (
 	"github.com/expr-lang/expr/ast"
 
-	"kafsck/internal/parse"
+	"kafsck/internal/base/parse"
 )
 
 // binary rewrites an operator between two parts.

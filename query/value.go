@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"kafsck/internal/parse"
+	"kafsck/internal/base/parse"
 )
 
 // Type is what a name stands for.

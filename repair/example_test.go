@@ -8,7 +8,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/demodata"
+	"kafsck/internal/files/demodata"
 	"kafsck/logdir"
 	"kafsck/repair"
 )

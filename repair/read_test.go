@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/repair"
 )

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/bundle"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

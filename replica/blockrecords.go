@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"kafsck/batch"
-	"kafsck/internal/bundle"
+	"kafsck/internal/files/bundle"
 	"kafsck/segment"
 )
 

@@ -6,8 +6,8 @@ import (
 	"sort"
 
 	"kafsck/batch"
-	"kafsck/internal/budget"
-	"kafsck/internal/spill"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/files/spill"
 )
 
 const (

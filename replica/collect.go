@@ -9,9 +9,9 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/internal/bundle"
-	"kafsck/internal/logseek"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/logseek"
 )
 
 // Collector writes logs to a bundle.

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/bundle"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/files/bundle"
 )
 
 // comparison is where two logs differ, and where a bundle has too little detail to say.

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/epoch"
-	"kafsck/internal/bundle"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 )
 

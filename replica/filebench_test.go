@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 
 	"kafsck/batch"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 )
 

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/budget"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 	"kafsck/replica"
 	"kafsck/segment"
 )

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"kafsck/batch"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"kafsck/internal/logseek"
+	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -6,7 +6,7 @@ import (
 	"io"
 	"math"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

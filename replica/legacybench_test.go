@@ -3,7 +3,7 @@ package replica
 import (
 	"testing"
 
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 )
 
 // legacyLog is a log of magic 1: single messages, or wrappers of 20.

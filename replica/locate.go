@@ -1,6 +1,6 @@
 package replica
 
-import "kafsck/internal/bundle"
+import "kafsck/internal/files/bundle"
 
 // MinBundledTransactions is how many of a log's newest finished transactions every bundle lists.
 const MinBundledTransactions = 256

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

@@ -7,7 +7,7 @@ import (
 	"sort"
 	"sync"
 
-	"kafsck/internal/bundle"
+	"kafsck/internal/files/bundle"
 )
 
 // page is a stretch in a bundle.

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"kafsck/batch"
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 	"kafsck/segment"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"kafsck/batch"
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 )
 
 // producerWatch keeps the producer state beside the pass, and compares the

@@ -4,7 +4,7 @@ import (
 	"io"
 	"slices"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/segment"
 )
 

@@ -9,7 +9,7 @@ import (
 	"kafsck/batch"
 	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

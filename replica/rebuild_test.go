@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/replica"
 	"kafsck/segment"
 )

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/bundle"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

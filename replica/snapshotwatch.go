@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
-	"kafsck/internal/budget"
-	"kafsck/internal/rofs"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

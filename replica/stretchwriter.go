@@ -7,7 +7,7 @@ import (
 	"errors"
 
 	"kafsck/batch"
-	"kafsck/internal/bundle"
+	"kafsck/internal/files/bundle"
 	"kafsck/segment"
 )
 

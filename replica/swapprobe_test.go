@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 	"kafsck/segment"
 )
 

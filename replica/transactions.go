@@ -6,8 +6,8 @@ import (
 	"iter"
 	"slices"
 
-	"kafsck/internal/budget"
-	"kafsck/internal/bundle"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/files/bundle"
 )
 
 // TransactionState says how a transaction ended.

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/budget"
-	"kafsck/internal/rofs"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"kafsck/batch"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

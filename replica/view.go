@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

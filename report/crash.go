@@ -2,7 +2,7 @@ package report
 
 import (
 	"kafsck/incident"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
 )
 
 type crashLine struct {

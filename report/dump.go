@@ -6,7 +6,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/checkpoint"
-	"kafsck/internal/registry"
+	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
 	"kafsck/report/internal/dumptext"
 	"kafsck/segment"

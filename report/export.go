@@ -1,7 +1,7 @@
 package report
 
 import (
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
 	"kafsck/report/internal/inventory"
 )
 

@@ -1,7 +1,7 @@
 package report
 
 import (
-	"kafsck/internal/receipt"
+	"kafsck/internal/formats/receipt"
 )
 
 type lostPartitionLine struct {

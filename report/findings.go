@@ -4,7 +4,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/diagnosis"
 )

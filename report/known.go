@@ -2,7 +2,7 @@ package report
 
 import (
 	"kafsck/incident"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
 )
 
 // knownLossLine has a type of its own, so that programs which alert on loss lines stay quiet.

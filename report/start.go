@@ -3,7 +3,7 @@ package report
 import (
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 )
 

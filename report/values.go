@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/wire"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/wire"
 )
 
 // brokerID is a number where the id is known, else the folder's name.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
 )
 
 type verdictLine struct {

@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/segment"
 )
 

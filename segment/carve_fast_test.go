@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/segment"
 )
 

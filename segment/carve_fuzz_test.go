@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kafsck/batch"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/segment"
 )
 

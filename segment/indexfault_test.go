@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/segment"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/segment"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"kafsck/batch"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/segment"
 )
 

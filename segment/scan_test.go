@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"kafsck/batch"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/segment"
 )
 

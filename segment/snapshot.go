@@ -7,7 +7,7 @@ import (
 	"io"
 
 	"kafsck/batch"
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/textfile"
+	"kafsck/internal/files/textfile"
 )
 
 // head is what stands before a message, and the message.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"io"
 
-	"kafsck/internal/textfile"
+	"kafsck/internal/files/textfile"
 )
 
 // maxLine is how much of a line is looked at, in bytes. Kafka's longest lines of

@@ -13,7 +13,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 func read(t *testing.T, text string, opt Options) *File {

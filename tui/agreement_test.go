@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"kafsck/cli"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/tui"
 )
 

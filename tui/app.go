@@ -7,7 +7,7 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
-	"kafsck/internal/narrate"
+	"kafsck/internal/answer/narrate"
 	"kafsck/tui/internal/overview"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logseek"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
+	"kafsck/internal/testing/fixture"
 	"kafsck/replica"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/files"

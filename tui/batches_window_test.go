@@ -15,9 +15,9 @@ import (
 	"syscall"
 	"testing"
 
-	"kafsck/internal/logseek"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/logs/logseek"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/files"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
-	"kafsck/internal/narrate"
+	"kafsck/internal/answer/narrate"
 	"kafsck/tui/internal/ui"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
 	"kafsck/tui/internal/ui"
 )
 

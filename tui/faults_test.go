@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 )
 

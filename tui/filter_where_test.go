@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
-	"kafsck/internal/logseek"
+	"kafsck/internal/logs/logseek"
+	"kafsck/internal/testing/fixture"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/ui"
 )

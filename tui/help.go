@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 )
 
 // lineKind is what a line of input is for.

@@ -3,7 +3,7 @@ package tui
 import (
 	"strings"
 
-	"kafsck/internal/visible"
+	"kafsck/internal/base/visible"
 	"kafsck/tui/internal/ui"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	tea "github.com/charmbracelet/bubbletea"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/tui/internal/ui"
 )
 

@@ -18,9 +18,9 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 
 	"kafsck/incident"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/tui/internal/ui"
 )

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"kafsck/internal/logseek"
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/logs/logseek"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/ui"

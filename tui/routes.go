@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/logseek"
+	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/analysis"
 	"kafsck/tui/internal/batches"
 	"kafsck/tui/internal/compare"

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"kafsck/broker"
-	"kafsck/internal/quietterm"
+	"kafsck/internal/base/quietterm"
 	"kafsck/tui/internal/ui"
 )
 

@@ -4,9 +4,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"kafsck/internal/fixture"
-	"kafsck/internal/logseek"
-	"kafsck/internal/registry"
+	"kafsck/internal/formats/registry"
+	"kafsck/internal/logs/logseek"
+	"kafsck/internal/testing/fixture"
 	"kafsck/tui/internal/batches"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"kafsck/finding"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/tui/internal/files"
 	"kafsck/tui/internal/ui"
 )

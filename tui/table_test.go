@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/tui/internal/ui"
 )
 

@@ -8,7 +8,7 @@ import (
 )
 
 // TestKafsckHasNoNetworkCode keeps the Kafka client, and all that uses it, in this binary. The
-// table in internal/archtest forbids the standard library's network packages.
+// table in internal/testing/archtest forbids the standard library's network packages.
 func TestKafsckHasNoNetworkCode(t *testing.T) {
 	networked := func(path string) bool {
 		return strings.HasPrefix(path, "github.com/twmb/franz-go") || strings.HasPrefix(path, "kafsck/internal/restore")

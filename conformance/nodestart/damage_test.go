@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 )
 
 const metadata = "__cluster_metadata-0"

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 )
 
 // line holds the fields of kafsck's JSON lines that are compared.

@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"kafsck/batch"
-	"kafsck/internal/receipt"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore/cluster"
 	"kafsck/internal/restore/lostfile"
-	"kafsck/internal/words"
 )
 
 // Problem is the result of a check that failed.

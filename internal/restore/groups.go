@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/groupreset"
+	"kafsck/internal/admin/groupreset"
 	"kafsck/internal/restore/cluster"
 )
 

@@ -7,8 +7,8 @@ import (
 	"iter"
 	"time"
 
-	"kafsck/internal/groupreset"
-	"kafsck/internal/receipt"
+	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore/cluster"
 	"kafsck/internal/restore/lostfile"
 	"kafsck/internal/restore/match"

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/receipt"
+	"kafsck/internal/formats/receipt"
 )
 
 // Outcomes counts the partition's records by what has become of them.

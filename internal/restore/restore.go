@@ -20,7 +20,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"kafsck/internal/receipt"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore/cluster"
 	"kafsck/internal/restore/lostfile"
 )

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"kafsck/batch"
-	"kafsck/internal/receipt"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore/cluster"
-	"kafsck/internal/words"
 )
 
 // maxBatchBytes is the size up to which records share a batch, before compression.

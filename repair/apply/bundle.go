@@ -5,8 +5,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"kafsck/internal/bundle"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/rofs"
 )
 
 // bundleFS is the members of an open bundle.

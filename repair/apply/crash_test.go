@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/repair"
 )
 

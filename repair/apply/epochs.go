@@ -13,7 +13,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/outfile"
+	"kafsck/internal/files/outfile"
 	"kafsck/repair"
 )
 

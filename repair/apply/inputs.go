@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/manifest"
 )

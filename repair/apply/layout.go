@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/repair"
 )
 

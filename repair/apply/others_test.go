@@ -11,7 +11,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/repair"
 )

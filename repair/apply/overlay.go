@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 )
 
 // overlay is the tree that an in-place repair would make of a root: files that stay where

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"kafsck/internal/fixture"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/fixture"
 	"kafsck/manifest"
 	"kafsck/repair"
 	"kafsck/segment"

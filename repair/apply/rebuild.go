@@ -16,7 +16,7 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/repair"
 	"kafsck/replica"
 	"kafsck/segment"

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"sync"
 
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/manifest"
 	"kafsck/repair"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/repair"
 )
 

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/repair"
 )

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
 	"kafsck/repair"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/checkpoint"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/replica"

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/bundle"
-	"kafsck/internal/spans"
-	"kafsck/internal/words"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/copywindow"
+	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
 	"kafsck/replica"
 )

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/incident/internal/controller"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/copywindow"
+	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )

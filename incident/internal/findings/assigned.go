@@ -9,8 +9,8 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/wire"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )

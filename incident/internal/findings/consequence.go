@@ -14,7 +14,7 @@ import (
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -8,8 +8,8 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/splice"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/splice"
 	"kafsck/replica"
 )
 

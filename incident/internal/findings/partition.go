@@ -15,7 +15,7 @@ import (
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"

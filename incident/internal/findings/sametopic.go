@@ -7,7 +7,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

@@ -11,7 +11,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

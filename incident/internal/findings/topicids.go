@@ -7,8 +7,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/wire"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/wire"
 	"kafsck/logdir"
 )
 

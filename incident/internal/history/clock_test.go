@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 )
 

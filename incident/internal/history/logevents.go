@@ -8,7 +8,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"

@@ -10,7 +10,7 @@ import (
 	"kafsck/diff"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/knownfile"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/kraft"
 	"kafsck/replica"
 )

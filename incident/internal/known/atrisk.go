@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/knownfile"
+	"kafsck/internal/formats/knownfile"
 )
 
 // LossesBeforeStart is Losses for a prediction. Records that only a start would lose stay among the

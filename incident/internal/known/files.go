@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/knownfile"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/logdir"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/knownfile"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/kraft"
 )
 

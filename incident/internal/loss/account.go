@@ -7,7 +7,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
 

@@ -9,8 +9,8 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/logread"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/logread"
 	"kafsck/replica"
 )
 

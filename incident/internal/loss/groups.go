@@ -8,7 +8,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 )
 
 // addReaders adds to each loss the consumer groups that had read into it, and what they find when they

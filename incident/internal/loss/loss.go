@@ -11,8 +11,8 @@ import (
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
-	"kafsck/internal/spans"
-	"kafsck/internal/splice"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/splice"
 	"kafsck/replica"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/logread"
-	"kafsck/internal/splice"
+	"kafsck/internal/logs/logread"
+	"kafsck/internal/logs/splice"
 	"kafsck/replica"
 )
 

@@ -8,7 +8,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
 	"kafsck/kraft"
 	"kafsck/replica"
 	"kafsck/serverlog"

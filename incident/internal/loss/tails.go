@@ -8,7 +8,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/splice"
+	"kafsck/internal/logs/splice"
 	"kafsck/kraft"
 	"kafsck/replica"
 )

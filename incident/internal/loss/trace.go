@@ -9,8 +9,8 @@ import (
 	"kafsck/diff"
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/spans"
-	"kafsck/internal/splice"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/splice"
 	"kafsck/kraft"
 	"kafsck/replica"
 )

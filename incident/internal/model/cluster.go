@@ -7,7 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/check"
-	"kafsck/internal/kafkacmd"
+	"kafsck/internal/admin/kafkacmd"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )

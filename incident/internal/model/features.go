@@ -1,6 +1,6 @@
 package model
 
-import "kafsck/internal/kafkacmd"
+import "kafsck/internal/admin/kafkacmd"
 
 // Has reports whether the metadata.version proves that the cluster's release has a feature.
 func (cl *Cluster) Has(f kafkacmd.Feature) bool {

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

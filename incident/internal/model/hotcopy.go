@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"kafsck/epoch"
-	"kafsck/internal/copywindow"
+	"kafsck/internal/logs/copywindow"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )

@@ -9,7 +9,7 @@ import (
 	"kafsck/check"
 	"kafsck/commitment"
 	"kafsck/epoch"
-	"kafsck/internal/knownfile"
+	"kafsck/internal/formats/knownfile"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/serverlog"

@@ -3,7 +3,7 @@ package model
 import (
 	"slices"
 
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
 

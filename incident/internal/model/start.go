@@ -6,7 +6,7 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/diff"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

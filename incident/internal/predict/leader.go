@@ -13,7 +13,7 @@ import (
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
-	"kafsck/internal/kafkacmd"
+	"kafsck/internal/admin/kafkacmd"
 	"kafsck/replica"
 )
 

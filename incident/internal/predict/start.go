@@ -12,7 +12,7 @@ import (
 	"kafsck/incident/internal/loss"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

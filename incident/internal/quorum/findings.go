@@ -10,7 +10,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
 

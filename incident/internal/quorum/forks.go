@@ -15,7 +15,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/segment"

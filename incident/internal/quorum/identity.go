@@ -7,8 +7,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/kafkacmd"
-	"kafsck/internal/words"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
 

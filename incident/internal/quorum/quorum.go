@@ -7,7 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )

@@ -6,7 +6,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )

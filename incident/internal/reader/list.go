@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )

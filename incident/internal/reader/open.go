@@ -5,7 +5,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
-	"kafsck/internal/copywindow"
+	"kafsck/internal/logs/copywindow"
 	"kafsck/logdir"
 )
 

@@ -2,7 +2,7 @@ package reader
 
 import (
 	"kafsck/incident/internal/model"
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 )
 
 // Workers is how many logs are read at once.

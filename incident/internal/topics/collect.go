@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/wire"
 	"kafsck/internaltopic"
 )
 

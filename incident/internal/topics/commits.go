@@ -9,8 +9,8 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/budget"
-	"kafsck/internal/wire"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/formats/wire"
 	"kafsck/internaltopic"
 )
 

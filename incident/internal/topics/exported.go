@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/groupreset"
+	"kafsck/internal/admin/groupreset"
 )
 
 // Exported describes, for an export, the groups that read p if its log was cut or their commits were lost.

@@ -1,7 +1,7 @@
 package topics
 
 import (
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 )

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/budget"
+	"kafsck/internal/base/budget"
 	"kafsck/internaltopic"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
-	"kafsck/internal/kafkacmd"
+	"kafsck/internal/admin/kafkacmd"
 	"kafsck/replica"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 	"kafsck/replica"
 )

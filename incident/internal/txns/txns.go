@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/kafkacmd"
+	"kafsck/internal/admin/kafkacmd"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -20,8 +20,8 @@ import (
 	"github.com/magiconair/properties"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"kafsck/internal/textfile"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/files/textfile"
 )
 
 // Config is how to connect to a cluster.

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/groupreset"
+	"kafsck/internal/admin/groupreset"
 )
 
 // Place is a partition of a live topic.

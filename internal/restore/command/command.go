@@ -16,16 +16,16 @@ import (
 	"syscall"
 	"time"
 
-	"kafsck/internal/buildinfo"
-	"kafsck/internal/exit"
-	"kafsck/internal/outfile"
-	"kafsck/internal/receipt"
+	"kafsck/internal/base/buildinfo"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/files/outfile"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore"
 	"kafsck/internal/restore/clientconfig"
 	"kafsck/internal/restore/cluster"
 	"kafsck/internal/restore/lostfile"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
 )
 
 const program = "kafsck-restore"

@@ -20,8 +20,8 @@ import (
 
 	"kafsck/batch"
 	"kafsck/export"
-	"kafsck/internal/exit"
-	"kafsck/internal/receipt"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore"
 )
 

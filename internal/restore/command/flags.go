@@ -15,12 +15,12 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/parse"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/internal/restore"
 	"kafsck/internal/restore/lostfile"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
 )
 
 // options are the command line.

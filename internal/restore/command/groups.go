@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/groupreset"
+	"kafsck/internal/admin/groupreset"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/internal/restore"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
 )
 
 const resetFlag = "--reset-groups"

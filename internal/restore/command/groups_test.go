@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"kafsck/internal/exit"
+	"kafsck/internal/base/exit"
 )
 
 // commit sets a stopped group's position in orders-0.

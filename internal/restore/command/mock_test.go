@@ -17,7 +17,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/export"
-	"kafsck/internal/receipt"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore"
 )
 

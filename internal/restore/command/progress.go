@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/term"
 
+	"kafsck/internal/base/words"
 	"kafsck/internal/restore"
-	"kafsck/internal/words"
 )
 
 // The phases of a run.

@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/exit"
-	"kafsck/internal/receipt"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
 )
 
 // maxRows is how many topics, partitions or problems are listed.

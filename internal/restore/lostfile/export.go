@@ -17,8 +17,8 @@ import (
 	"strings"
 
 	"kafsck/export"
-	"kafsck/internal/receipt"
-	"kafsck/internal/textfile"
+	"kafsck/internal/files/textfile"
+	"kafsck/internal/formats/receipt"
 )
 
 // Export is the content of an export. Close it to remove the temporary file.

@@ -9,8 +9,8 @@ import (
 	"io"
 
 	"kafsck/export"
-	"kafsck/internal/receipt"
-	"kafsck/internal/textfile"
+	"kafsck/internal/files/textfile"
+	"kafsck/internal/formats/receipt"
 )
 
 // maxLine is the longest line in bytes. It holds a record of several times Kafka's largest request.

@@ -11,7 +11,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/export"
-	"kafsck/internal/outfile"
+	"kafsck/internal/files/outfile"
 )
 
 // Record is a record of an export, reduced to what a restore needs.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"kafsck/export"
-	"kafsck/internal/receipt"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore/lostfile"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"kafsck/export"
-	"kafsck/internal/receipt"
+	"kafsck/internal/formats/receipt"
 	"kafsck/internal/restore/lostfile"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/spans"
-	"kafsck/internal/splice"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/splice"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )

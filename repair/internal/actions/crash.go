@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/tails"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/words"
 	"kafsck/repair/internal/opentxn"
 	"kafsck/repair/internal/plan"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/logedit"

@@ -9,7 +9,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/epoch"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/repair/internal/plan"

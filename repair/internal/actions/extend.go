@@ -7,8 +7,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/tails"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/words"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/logedit"
 	"kafsck/repair/internal/plan"

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"

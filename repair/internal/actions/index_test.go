@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"kafsck/internal/logtest"
+	"kafsck/internal/testing/logtest"
 	"kafsck/repair/internal/plan"
 )
 

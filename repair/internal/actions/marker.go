@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/broker"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
 	"kafsck/replica"
 )
 

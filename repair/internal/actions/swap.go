@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"

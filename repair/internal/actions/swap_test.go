@@ -16,7 +16,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/repair/internal/actions"
 	"kafsck/repair/internal/plan"

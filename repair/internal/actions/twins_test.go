@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/repair/internal/plan"
 )
 

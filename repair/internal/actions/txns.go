@@ -4,7 +4,7 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/logread"
+	"kafsck/internal/logs/logread"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/bundle"
-	"kafsck/internal/placement"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/placement"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
 

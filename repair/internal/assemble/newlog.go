@@ -5,7 +5,7 @@ import (
 
 	"kafsck/checkpoint"
 	"kafsck/epoch"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
 	"kafsck/segment"

@@ -14,9 +14,9 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/bundle"
-	"kafsck/internal/logread"
-	"kafsck/internal/placement"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/logread"
+	"kafsck/internal/logs/placement"
 	"kafsck/logdir"
 	"kafsck/repair/internal/plan"
 )

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/internal/logread"
+	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

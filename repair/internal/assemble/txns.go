@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/logread"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/logread"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 	"kafsck/segment"

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/repair/internal/carve"
 	"kafsck/segment"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/batch"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/segment"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sort"
 
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

@@ -10,7 +10,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/epoch"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 )

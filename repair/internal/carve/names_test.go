@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"kafsck/internal/logtest"
-	"kafsck/internal/rofs"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/logtest"
 	"kafsck/logdir"
 	"kafsck/repair/internal/carve"
 )

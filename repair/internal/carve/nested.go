@@ -3,7 +3,7 @@ package carve
 import (
 	"slices"
 
-	"kafsck/internal/placement"
+	"kafsck/internal/logs/placement"
 )
 
 // excludeNested sets aside runs that may be a record's value: junk lies on both sides, no offset is missing, and

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"kafsck/broker"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"

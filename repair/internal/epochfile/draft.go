@@ -7,7 +7,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
 

@@ -9,7 +9,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/logread"
+	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -8,8 +8,8 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/logread"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logread"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/logread"
+	"kafsck/internal/logs/logread"
 	"kafsck/replica"
 )
 

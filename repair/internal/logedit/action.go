@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )

@@ -6,7 +6,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/spans"
+	"kafsck/internal/base/spans"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"

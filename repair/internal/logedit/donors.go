@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/spans"
-	"kafsck/internal/splice"
-	"kafsck/internal/words"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/splice"
 	"kafsck/repair/internal/epochfile"
 )
 

@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/logread"
-	"kafsck/internal/placement"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logread"
+	"kafsck/internal/logs/placement"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )

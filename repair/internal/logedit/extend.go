@@ -6,8 +6,8 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/spans"
-	"kafsck/internal/tails"
+	"kafsck/internal/answer/tails"
+	"kafsck/internal/base/spans"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"

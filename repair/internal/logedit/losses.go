@@ -6,8 +6,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/splice"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/splice"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"
 )

@@ -3,7 +3,7 @@ package logedit
 import (
 	"slices"
 
-	"kafsck/internal/placement"
+	"kafsck/internal/logs/placement"
 	"kafsck/replica"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/placement"
+	"kafsck/internal/logs/placement"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/logread"
-	"kafsck/internal/tails"
+	"kafsck/internal/answer/tails"
+	"kafsck/internal/logs/logread"
 	"kafsck/internaltopic"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"

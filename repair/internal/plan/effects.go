@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 )
 
 // Carried reports whether the action is carried out: it needs no confirmation, or has it.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/placement"
+	"kafsck/internal/logs/placement"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/replica"
 )

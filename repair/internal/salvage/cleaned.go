@@ -7,7 +7,7 @@ import (
 	"sort"
 
 	"kafsck/diff"
-	"kafsck/internal/logseek"
+	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/replica"

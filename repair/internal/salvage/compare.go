@@ -5,10 +5,10 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/internal/logread"
-	"kafsck/internal/placement"
-	"kafsck/internal/spans"
-	"kafsck/internal/splice"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/logs/logread"
+	"kafsck/internal/logs/placement"
+	"kafsck/internal/logs/splice"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/replica"
 )

@@ -7,8 +7,8 @@ import (
 	"math/bits"
 	"slices"
 
-	"kafsck/internal/logread"
-	"kafsck/internal/placement"
+	"kafsck/internal/logs/logread"
+	"kafsck/internal/logs/placement"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"

@@ -8,8 +8,8 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/placement"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/placement"
 	"kafsck/logdir"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/internal/logread"
+	"kafsck/internal/logs/logread"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/plan"
 	"kafsck/replica"

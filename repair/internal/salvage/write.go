@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"kafsck/epoch"
-	"kafsck/internal/placement"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/placement"
 	"kafsck/repair/internal/assemble"
 	"kafsck/repair/internal/epochfile"
 	"kafsck/repair/internal/plan"

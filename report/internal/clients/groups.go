@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"kafsck/incident"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 	"kafsck/replica"
 	"kafsck/report/internal/page"

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 	"kafsck/report/internal/page"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/kafkacmd"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/kafkacmd"
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 	"kafsck/report/internal/page"
 )

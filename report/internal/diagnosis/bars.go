@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/internal/visible"
+	"kafsck/internal/base/visible"
 )
 
 // barStyle is the characters that bars are drawn with.

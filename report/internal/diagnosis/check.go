@@ -10,9 +10,9 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
 )

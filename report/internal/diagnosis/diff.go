@@ -9,10 +9,10 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 	"kafsck/report/internal/page"
 )

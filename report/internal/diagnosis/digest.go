@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
 	"kafsck/report/internal/page"
 )
 

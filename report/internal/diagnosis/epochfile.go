@@ -8,8 +8,8 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"kafsck/check"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

@@ -12,7 +12,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
 )

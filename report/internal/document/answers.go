@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

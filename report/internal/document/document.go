@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/bundle"
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
 	"kafsck/report/internal/diagnosis"
 	"kafsck/report/internal/page"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
 )
 
 // otherElections are the unclean elections to which no loss is attributed, as kafsck history judges them.

@@ -11,9 +11,9 @@ import (
 	"strings"
 	texttemplate "text/template"
 
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 )
 
 var (

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/verdict"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"kafsck/batch"
 	"kafsck/incident"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
 	"kafsck/segment"

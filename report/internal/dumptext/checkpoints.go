@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"kafsck/checkpoint"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

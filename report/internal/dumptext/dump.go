@@ -6,7 +6,7 @@ import (
 	"kafsck/batch"
 	"kafsck/checkpoint"
 	"kafsck/incident"
-	"kafsck/internal/registry"
+	"kafsck/internal/formats/registry"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/segment"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"kafsck/internal/visible"
+	"kafsck/internal/base/visible"
 )
 
 // What Kafka's own records say, as text: names and values in the order of Kafka's schemas,

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 	"kafsck/segment"
 )

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"kafsck/batch"
-	"kafsck/internal/javatext"
+	"kafsck/internal/formats/javatext"
 )
 
 // appendControl writes what Kafka prints of a control record behind its metadata.

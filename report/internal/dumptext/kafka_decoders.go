@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/javatext"
-	"kafsck/internal/wire"
+	"kafsck/internal/formats/javatext"
+	"kafsck/internal/formats/wire"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 )

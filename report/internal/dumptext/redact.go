@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 )
 
 // private are the fields of Kafka's own records that are redacted, by kind of log: what a consumer

@@ -8,9 +8,9 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"kafsck/internal/registry"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/registry"
 )
 
 // ValueFormat says how text shows keys, values and header values. JSON has its own

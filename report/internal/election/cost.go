@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/kafkacmd"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

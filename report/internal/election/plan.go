@@ -10,10 +10,10 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/kafkacmd"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

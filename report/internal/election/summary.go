@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"kafsck/incident"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/spans"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
 )

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 	"kafsck/report/internal/page"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"kafsck/incident"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

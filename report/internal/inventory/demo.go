@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

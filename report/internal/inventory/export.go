@@ -9,9 +9,9 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 	"kafsck/report/internal/page"
 )

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 

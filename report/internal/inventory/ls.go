@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/report/internal/page"

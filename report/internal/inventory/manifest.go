@@ -5,8 +5,8 @@ import (
 	"io"
 	"strings"
 
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/manifest"
 	"kafsck/report/internal/page"
 )

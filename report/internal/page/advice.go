@@ -2,9 +2,9 @@ package page
 
 import (
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

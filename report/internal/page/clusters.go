@@ -7,8 +7,8 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 )
 

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
 )
 
 // CrashLines reports the crashes that leave partitions undetermined, each once, with the evidence

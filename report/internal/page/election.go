@@ -8,9 +8,9 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/kafkacmd"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 )
 
 const UncleanEnable = "unclean.leader.election.enable"

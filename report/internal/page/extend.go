@@ -4,8 +4,8 @@ import (
 	"path"
 	"slices"
 
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
 )
 
 // maxBrokerCommands is for how many brokers a command is written out.

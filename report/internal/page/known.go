@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
 )
 
 // KnownLines shows what the files of --known list, under the words RESTORED and KNOWN.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 )
 
 // Table aligns cells in columns two spaces apart; a column whose header starts

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 )
 
 // Wrap wraps prose: the first line begins with first, the others with as

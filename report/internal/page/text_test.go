@@ -5,8 +5,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 )
 
 func TestTableAligns(t *testing.T) {

@@ -3,8 +3,8 @@ package page
 import (
 	"slices"
 
-	"kafsck/internal/verdict"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
 )
 
 // Wait returns the missing disks that may decide what is lost.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/report/internal/page"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/report/internal/page"
 )

@@ -7,9 +7,9 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/kafkacmd"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/repair"
 	"kafsck/report/internal/page"

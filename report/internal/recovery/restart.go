@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"kafsck/internal/kafkacmd"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/repair"
 	"kafsck/report/internal/page"
 )

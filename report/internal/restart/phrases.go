@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/verdict"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
 )
 
 // summed is the rest of a directory's actions in a few words.

@@ -10,10 +10,10 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
 )

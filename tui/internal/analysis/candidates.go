@@ -6,8 +6,8 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )

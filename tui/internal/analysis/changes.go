@@ -3,8 +3,8 @@ package analysis
 import (
 	"fmt"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/ui"
 )
 

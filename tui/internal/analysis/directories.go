@@ -3,9 +3,9 @@ package analysis
 import (
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )

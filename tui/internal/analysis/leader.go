@@ -7,7 +7,7 @@ import (
 	"kafsck/broker"
 	"kafsck/epoch"
 	"kafsck/incident"
-	"kafsck/internal/narrate"
+	"kafsck/internal/answer/narrate"
 	"kafsck/repair"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"

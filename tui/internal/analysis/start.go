@@ -10,8 +10,8 @@ import (
 
 	"kafsck/broker"
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/replica"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"

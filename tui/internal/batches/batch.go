@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"kafsck/finding"
-	"kafsck/internal/logseek"
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"kafsck/epoch"
-	"kafsck/internal/logseek"
-	"kafsck/internal/parse"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/ui"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"kafsck/batch"
-	"kafsck/internal/logseek"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/tui/internal/ui"
 )

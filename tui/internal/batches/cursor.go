@@ -3,9 +3,9 @@ package batches
 import (
 	"slices"
 
-	"kafsck/internal/logseek"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )

@@ -7,8 +7,8 @@ import (
 	"sort"
 
 	"kafsck/batch"
-	"kafsck/internal/logseek"
-	"kafsck/internal/registry"
+	"kafsck/internal/formats/registry"
+	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
 	"kafsck/tui/internal/ui"
 )

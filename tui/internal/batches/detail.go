@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 	"kafsck/tui/internal/ui"

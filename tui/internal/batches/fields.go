@@ -5,10 +5,10 @@ import (
 	"fmt"
 
 	"kafsck/batch"
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
-	"kafsck/internal/wire"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/wire"
 	"kafsck/segment"
 	"kafsck/tui/internal/ui"
 )

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/logseek"
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
 	"kafsck/query"
 	"kafsck/segment"
 	"kafsck/tui/internal/ui"

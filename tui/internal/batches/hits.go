@@ -3,10 +3,10 @@ package batches
 import (
 	"context"
 
-	"kafsck/internal/logseek"
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/ui"
 )
 

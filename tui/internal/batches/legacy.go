@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"kafsck/batch"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 )
 
 // legacyWrapper is what the messages inside a wrapper of magic 0 or 1 take from it (see

@@ -8,10 +8,10 @@ import (
 	"testing/fstest"
 
 	"kafsck/batch"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logseek"
-	"kafsck/internal/narrate"
-	"kafsck/internal/rofs"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/logs/logseek"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/segment"
 )

@@ -8,8 +8,8 @@ import (
 	"sort"
 	"strings"
 
-	"kafsck/internal/logseek"
-	"kafsck/internal/visible"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"

@@ -6,9 +6,9 @@ import (
 	"io"
 	"maps"
 
-	"kafsck/internal/logseek"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/ui"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/incident"
-	"kafsck/internal/logseek"
+	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/segment"
 	"kafsck/tui/internal/ui"

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"kafsck/batch"
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/segment"
 	"kafsck/tui/internal/ui"
 )

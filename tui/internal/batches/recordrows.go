@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"kafsck/batch"
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
 	"kafsck/kraft"
 	"kafsck/query"

@@ -3,10 +3,10 @@ package batches
 import (
 	"strings"
 
-	"kafsck/internal/logseek"
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
 	"kafsck/segment"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"

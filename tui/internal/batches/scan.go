@@ -3,7 +3,7 @@ package batches
 import (
 	"context"
 
-	"kafsck/internal/logseek"
+	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/ui"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"kafsck/batch"
-	"kafsck/internal/registry"
+	"kafsck/internal/formats/registry"
 	"kafsck/internaltopic"
 )
 

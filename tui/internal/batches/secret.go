@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 
 	"kafsck/batch"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 	"kafsck/kraft"
 )
 

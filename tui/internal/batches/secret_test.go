@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"kafsck/batch"
-	"kafsck/internal/fixture"
-	"kafsck/internal/logseek"
+	"kafsck/internal/logs/logseek"
+	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"
 	"kafsck/segment"
 )

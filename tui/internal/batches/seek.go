@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"kafsck/internal/logseek"
+	"kafsck/internal/logs/logseek"
 	"kafsck/tui/internal/ui"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"kafsck/internal/narrate"
+	"kafsck/internal/answer/narrate"
 	"kafsck/tui/internal/ui"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"kafsck/batch"
 	"kafsck/diff"
-	"kafsck/internal/narrate"
+	"kafsck/internal/answer/narrate"
 	"kafsck/replica"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"kafsck/incident"
-	"kafsck/internal/fixture"
+	"kafsck/internal/testing/fixture"
 	"kafsck/logdir"
 	"kafsck/replica"
 )

@@ -8,7 +8,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident"
-	"kafsck/internal/narrate"
+	"kafsck/internal/answer/narrate"
 	"kafsck/replica"
 	"kafsck/tui/internal/ui"
 )

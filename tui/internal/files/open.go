@@ -6,8 +6,8 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/logseek"
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/tui/internal/batches"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"kafsck/internal/logseek"
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
+	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 	"kafsck/segment"
 	"kafsck/tui/internal/state"

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"kafsck/epoch"
-	"kafsck/internal/narrate"
+	"kafsck/internal/answer/narrate"
 	"kafsck/tui/internal/ui"
 )
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )

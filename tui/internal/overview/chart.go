@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
 	"kafsck/tui/internal/ui"
 )
 

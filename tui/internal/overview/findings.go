@@ -7,8 +7,8 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )

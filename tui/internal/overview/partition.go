@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 	"kafsck/tui/internal/state"
 	"kafsck/tui/internal/ui"
 )

@@ -5,7 +5,7 @@ import (
 
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/verdict"
+	"kafsck/internal/answer/verdict"
 	"kafsck/logdir"
 	"kafsck/tui/internal/ui"
 )

@@ -8,9 +8,9 @@ import (
 	"kafsck/broker"
 	"kafsck/finding"
 	"kafsck/incident"
-	"kafsck/internal/registry"
-	"kafsck/internal/verdict"
-	"kafsck/internal/visible"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/formats/registry"
 	"kafsck/logdir"
 	"kafsck/tui/internal/ui"
 )

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
-	"kafsck/internal/narrate"
+	"kafsck/internal/answer/narrate"
 	"kafsck/tui/internal/ui"
 )
 

@@ -6,9 +6,9 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 )
 
 // gutter is the width before the first cell: cursor or mark, level, a space.

@@ -9,9 +9,9 @@ import (
 	"time"
 	"unicode"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/parse"
-	"kafsck/internal/visible"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/base/visible"
 )
 
 // filter is the parsed text after "/". All terms must hold:

@@ -5,7 +5,7 @@ import (
 	"context"
 	"fmt"
 
-	"kafsck/internal/logseek"
+	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
 )
 

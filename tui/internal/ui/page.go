@@ -3,7 +3,7 @@ package ui
 import (
 	"strings"
 
-	"kafsck/internal/visible"
+	"kafsck/internal/base/visible"
 )
 
 // page is a screen of prose.

@@ -3,8 +3,8 @@ package ui
 import (
 	"time"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/visible"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/visible"
 	"kafsck/query"
 )
 

@@ -12,7 +12,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"kafsck/internal/visible"
+	"kafsck/internal/base/visible"
 )
 
 // Saver returns a function that writes the rows in order; a nil order means all.

@@ -5,8 +5,8 @@ import (
 	"math"
 	"strings"
 
-	"kafsck/internal/narrate"
-	"kafsck/internal/words"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/base/words"
 )
 
 const labelWidth = 16

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"kafsck/internal/visible"
-	"kafsck/internal/words"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
 )
 
 // Table shows rows in a window: only what is visible is asked for. Screens embed it.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"kafsck/internal/words"
+	"kafsck/internal/base/words"
 )
 
 // Width is the number of cells of s; escape sequences of our own count nothing.

@@ -3,7 +3,7 @@ package ui
 import (
 	"os"
 
-	"kafsck/internal/narrate"
+	"kafsck/internal/answer/narrate"
 )
 
 // Theme are the looks of everything, handed down to every view. Colours are the 16

@@ -1,0 +1,80 @@
+package collect
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/testing/logtest"
+	"kafsck/logdir"
+)
+
+func TestFilesChangeWhileTheyAreRead(t *testing.T) {
+	first, last := logtest.LogName(0), logtest.LogName(3)
+	for name, c := range map[string]struct {
+		change        func(dir string) error // when the first segment is opened
+		segments, end int
+	}{
+		"retention":  {func(dir string) error { return os.Remove(dir + first) }, 1, 5},
+		"truncation": {func(dir string) error { return os.Truncate(dir+last, 0) }, 2, 3},
+		"append": {func(dir string) error {
+			old, _ := os.ReadFile(dir + last)
+			return os.WriteFile(dir+last, append(old, logtest.Batch{BaseOffset: 5, Records: logtest.Values("a")}.Encode()...), 0o644)
+		}, 2, 5},
+		"topic deleted": {os.RemoveAll, 0, 0},
+		"bad sector":    {func(string) error { return syscall.EIO }, -1, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := filepath.Join(logtest.Dir(t, "broker 1 ; topic t-0 ; segment 0 ; batch base=0 records=3 ; segment 3 ; batch base=3 records=2"), "broker-1")
+			found, _ := logdir.Discover([]string{root}, logdir.Options{})
+			defer found.Close()
+			d, change := found.Brokers[0].Dirs[0], sync.OnceValue(func() error { return c.change(root + "/t-0/") })
+			d.FS = rofs.Fault(d.FS, func(op, name string, _, _ int64) error {
+				if op == "open" && strings.HasSuffix(name, first) {
+					return change()
+				}
+				return nil
+			})
+			var file bytes.Buffer
+			x := plan(t.Context(), found, Options{})
+			x.out, x.progress = bundle.NewWriter(&file, bundle.Header{}), func(int64) {}
+			index, _ := x.write()
+			size, _ := x.out.Close(index)
+			b, err := bundle.Open(io.NewSectionReader(bytes.NewReader(file.Bytes()), 0, size), "b")
+			if err != nil {
+				t.Fatal(err)
+			}
+			dir, segments, end := b.LogDirs[0], 0, 0
+			for _, ref := range dir.Listings[1:] {
+				l, _ := dir.ReadListing(ref)
+				if facts, err := l.ReadFacts(); err != nil {
+					segments = -len(l.Errors)
+				} else {
+					segments, end = len(facts.Logs[0].Segments), int(facts.Logs[0].End)
+				}
+			}
+			if segments != c.segments || end != c.end || dir.Running != (c.segments >= 0) {
+				t.Errorf("%d segments up to %d, running: %t", segments, end, dir.Running)
+			}
+		})
+	}
+}
+
+func TestPacer(t *testing.T) {
+	p, start := pacer{rate: 1000}, time.Now()
+	p.delay(500, start)
+	if got := p.delay(1500, start); got != 2*time.Second-maxCredit {
+		t.Errorf("two readers wait %v for 2,000 bytes", got)
+	}
+	if got := p.delay(1000, start.Add(time.Hour)); got != time.Second-maxCredit {
+		t.Errorf("after a pause: %v", got)
+	}
+}

@@ -1,0 +1,195 @@
+package collect
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"kafsck/cli/internal/input"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/files/bundle"
+	"kafsck/logdir"
+)
+
+// Options say what goes into a bundle.
+type Options struct {
+	// SinceMs leaves out the segments that were last written before it; 0 none.
+	SinceMs int64
+	// Rate limits reading, in bytes a second; 0 does not.
+	Rate int64
+	// Detail is the budget of each log in bytes; 0 shares a default among all logs.
+	Detail int64
+	// Whole selects the partitions that get full detail.
+	Whole input.Patterns
+	// TailBytes of each log, and all files that are about to be deleted, are saved with their records.
+	TailBytes int64
+	// Supplement makes a bundle of only the Ranges.
+	Supplement bool
+	Ranges     []Request
+}
+
+// The default budgets for detail: of a bundle, and the bounds for one log.
+const bundleDetail, minDetail, maxDetail = 32 << 20, 16 << 10, 256 << 10
+
+// collection is the state of one run.
+type collection struct {
+	Options
+	ctx      context.Context
+	out      *bundle.Writer
+	done     map[string]bundle.Done // by an interrupted run
+	pace     pacer
+	progress func(bytes int64)
+	dirs     []*logDir
+	jobs     []*job
+}
+
+// logDir is a log directory that is being collected.
+type logDir struct {
+	*logdir.LogDir
+	listing *bundle.Listing
+	changed atomic.Bool // something has written to it
+}
+
+// job is a partition directory, as it was listed after the checkpoints were read.
+type job struct {
+	snapshot
+	dir    *logDir
+	ranges []bundle.Range // of a supplement
+	result bundle.Done
+}
+
+// plan reads the files of the log directories themselves, and lists their partitions.
+func plan(ctx context.Context, c *logdir.Case, opt Options) *collection {
+	x := &collection{Options: opt, ctx: ctx, pace: pacer{ctx: ctx, rate: opt.Rate}}
+	for _, b := range c.Brokers {
+		for _, d := range b.Dirs {
+			dir := &logDir{LogDir: d, listing: &bundle.Listing{Path: d.Path, ReadFromMs: now(), State: stateOfLogDir(d)}}
+			if !x.Supplement {
+				listFiles(dir.listing, d.AllFiles())
+			}
+			dir.listing.ReadToMs = now()
+			x.dirs = append(x.dirs, dir)
+		}
+	}
+	for _, d := range x.dirs {
+		for _, p := range input.PartitionsOf(d.LogDir) {
+			if j := (&job{dir: d, ranges: x.rangesOf(p)}); ctx.Err() == nil && (!x.Supplement || len(j.ranges) > 0) {
+				j.snapshot = x.list(p)
+				x.jobs = append(x.jobs, j)
+			}
+		}
+	}
+	x.Detail = cmp.Or(x.Detail, min(max(bundleDetail/int64(len(x.jobs)+1), minDetail), maxDetail))
+	return x
+}
+
+func now() int64 { return time.Now().UnixMilli() }
+
+// stateOfLogDir changes when the broker starts or stops, but not while it runs.
+func stateOfLogDir(d *logdir.LogDir) string {
+	pid, held := d.LockHolder()
+	files := slices.DeleteFunc(slices.Collect(d.AllFiles()), func(f *logdir.File) bool { return held && f.Kind != logdir.KindLock })
+	return fmt.Sprint(pid, held, " ", stateOf(slices.Values(files)))
+}
+
+func (x *collection) bytes() (n int64) {
+	for _, j := range x.jobs {
+		n += j.LogBytes()
+	}
+	return n
+}
+
+// write collects everything but the index, which it returns.
+func (x *collection) write() (*bundle.Index, error) {
+	index, entries := new(bundle.Index), map[*logDir]*bundle.LogDir{}
+	for _, d := range x.dirs {
+		done, resumed := x.done[d.Path]
+		if !resumed {
+			x.saveContents(d.listing, d.AllFiles(), func(f *logdir.File) bool { return f == d.Bootstrap })
+			done.Ref = x.out.AddListing(d.listing)
+		}
+		entries[d] = &bundle.LogDir{Source: d.HostPath, Node: d.Broker.ClusterID + "/" + d.Broker.String(), Listings: []bundle.Ref{done.Ref}}
+		index.LogDirs = append(index.LogDirs, entries[d])
+	}
+	x.each(func(j *job) bool { return !j.isMetadata() })
+	x.each((*job).isMetadata)
+	for _, j := range x.jobs {
+		if e := entries[j.dir]; j.result.Ref != 0 {
+			e.Listings = append(e.Listings, j.result.Ref)
+		}
+	}
+	for d, e := range entries {
+		e.Running = d.Live || d.changed.Load()
+	}
+	index.EndedMs = now()
+	return index, cmp.Or(x.ctx.Err(), x.out.Err())
+}
+
+// each runs the selected jobs on all cores.
+func (x *collection) each(selected func(*job) bool) {
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, budget.Jobs())
+	for _, j := range x.jobs {
+		if selected(j) && x.ctx.Err() == nil && x.out.Err() == nil {
+			slots <- struct{}{}
+			wg.Go(func() {
+				defer func() { <-slots }()
+				x.run(j)
+			})
+		}
+	}
+	wg.Wait()
+}
+
+// A directory that keeps changing is tried so often, with a growing pause.
+const attempts, pause = 6, 50 * time.Millisecond
+
+// run collects one directory, again if it changed in any other way than by appends.
+func (x *collection) run(j *job) {
+	left := j.LogBytes()
+	progress := func(n int64) {
+		x.progress(min(n, left))
+		left -= min(n, left)
+	}
+	defer func() { progress(left) }()
+	if done, ok := x.done[j.Dir]; ok && len(done.Errors) == 0 && (done.State == stateOf(j.AllFiles()) || j.dir.Live && !j.isMetadata()) {
+		j.result = done
+		return
+	}
+	s := j.snapshot
+	relist := func() snapshot {
+		later := x.list(j.Partition)
+		if stateOf(later.AllFiles()) != stateOf(s.AllFiles()) {
+			j.dir.changed.Store(true)
+		}
+		return later
+	}
+	if later := relist(); j.isMetadata() || !s.sameFiles(later) {
+		s = later
+	}
+	for attempt := 1; !s.gone; attempt++ {
+		listing, clean := x.describe(j, s, progress)
+		later := relist()
+		if x.ctx.Err() != nil {
+			return
+		}
+		// A broker removes and rolls segments at any time. That only matters if it spoiled the reading.
+		settled := s.stillValid(later) && (clean || s.sameFiles(later) && (!j.dir.Live || attempt > 1 && !s.swapping()))
+		if !settled && attempt == attempts {
+			listing.Facts = x.out.AddJSON(factsName, bundle.Facts{Error: errUnsettled})
+			listing.Errors = append(listing.Errors, bundle.Failure{Path: j.Dir, Why: errUnsettled})
+		} else if !settled {
+			time.Sleep(time.Duration(attempt) * pause)
+			s = relist()
+			continue
+		}
+		j.result = bundle.Done{Ref: x.out.AddListing(listing), Errors: listing.Errors}
+		return
+	}
+}
+
+const errUnsettled = "its files were replaced every time they were read; collect again, with a higher --rate if one was set"

@@ -1,0 +1,132 @@
+package collect
+
+import (
+	"bytes"
+	"io"
+	"iter"
+	"regexp"
+	"slices"
+	"strings"
+
+	"kafsck/checkpoint"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/formats/schema"
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+// maxText is the size of the largest checkpoint file that discovery reads.
+const maxText = 32 << 20
+
+// listFiles adds the files to a listing, Kafka's small text files with their content.
+func listFiles(l *bundle.Listing, files iter.Seq[*logdir.File]) {
+	for f := range files {
+		entry := bundle.File{Name: f.Name, Size: f.Size, ModifiedUs: f.ModTime.UnixMicro(), Perm: uint32(f.Mode.Perm())}
+		if f.Owner.Known {
+			entry.Owner = &[2]uint32{f.Owner.UID, f.Owner.GID}
+		}
+		switch clean := textCleaners[f.Kind]; {
+		case f.Mode.IsDir():
+			entry.Type = "dir"
+		case !f.Mode.IsRegular():
+			entry.Type = "other"
+		case clean != nil && f.Err == nil:
+			text, err := f.ReadAll(maxText)
+			if err != nil {
+				fail(l, f.Path, err)
+				break
+			}
+			entry.Text = new(strings.ToValidUTF8(clean(text), "*"))
+			entry.Size = int64(len(*entry.Text))
+		}
+		l.Files = append(l.Files, entry)
+	}
+}
+
+func fail(l *bundle.Listing, path string, err error) {
+	l.Errors = append(l.Errors, bundle.Failure{Path: path, Why: segment.PlainCause(err).Error()})
+}
+
+// textCleaners return what is stored of each kind of text file. A damaged one may hold any block of the
+// disk, and people add settings to meta.properties.
+var textCleaners = map[logdir.Kind]func([]byte) string{
+	logdir.KindLock:              func([]byte) string { return "" },
+	logdir.KindHighWatermarks:    cleanOffsets,
+	logdir.KindRecoveryPoints:    cleanOffsets,
+	logdir.KindLogStarts:         cleanOffsets,
+	logdir.KindCleanerOffsets:    cleanOffsets,
+	logdir.KindEpochs:            func(b []byte) string { return maskUnless(checkpoint.ParseEpochs(b).Malformed == nil, b) },
+	logdir.KindQuorumState:       func(b []byte) string { return maskUnless(checkpoint.ParseQuorumState(b).Malformed == nil, b) },
+	logdir.KindCleanShutdown:     func(b []byte) string { return maskUnless(cleanMarker.Match(b), b) },
+	logdir.KindPartitionMetadata: func(b []byte) string { return maskUnless(false, b) },
+	logdir.KindMetaProperties:    func(b []byte) string { return maskUnless(false, b) },
+}
+
+func cleanOffsets(b []byte) string { return maskUnless(checkpoint.ParseOffsets(b).Malformed == nil, b) }
+
+var (
+	anyLine = regexp.MustCompile(`[^\r\n]+`)
+	// kafkasLine matches the lines of checkpoints, partition.metadata and meta.properties.
+	kafkasLine  = regexp.MustCompile(`^\x{feff}?\s*(-?\d{1,10}|([-\w.]+\s+)?-?\d+\s+-?\d+|(version|topic_id|(node|broker|cluster|directory)\.id)[\s:=]+[ -~]{0,64})\s*$`)
+	maskable    = regexp.MustCompile(`[^\s#\x00]`)
+	cleanMarker = regexp.MustCompile(`^([{}:,\s]|"(version|brokerEpoch)"\s*:\s*-?\d+)*$`)
+)
+
+// maskUnless masks the lines that Kafka does not write, unless the text is known to be sound.
+func maskUnless(sound bool, text []byte) string {
+	if sound {
+		return string(text)
+	}
+	return anyLine.ReplaceAllStringFunc(string(text), func(line string) string {
+		if kafkasLine.MatchString(line) {
+			return line
+		}
+		return maskable.ReplaceAllString(line, "*")
+	})
+}
+
+// saveContents stores the selected files of the cluster metadata, which l lists already.
+func (x *collection) saveContents(l *bundle.Listing, files iter.Seq[*logdir.File], selected func(*logdir.File) bool) {
+	for i, f := range slices.Collect(files)[:len(l.Files)] {
+		if f.Why != "" || !selected(f) || x.ctx.Err() != nil {
+			continue
+		}
+		var err error
+		if l.Files[i].Chunks, err = x.saveContent(f); err != nil {
+			fail(l, f.Path, err)
+		}
+	}
+}
+
+// withoutText masks text in an index or producer snapshot, where only damage can have put it.
+type withoutText struct{ io.ReaderAt }
+
+func (r withoutText) ReadAt(p []byte, position int64) (int, error) {
+	const shortestText = 8
+	n, err := r.ReaderAt.ReadAt(p, position)
+	start := 0
+	for i, c := range bytes.TrimRight(p[:n], "\x00") {
+		if c < ' ' || c > '~' {
+			start = i + 1
+		} else if i+1-start >= shortestText {
+			schema.Mask(p[i+1-shortestText : i+1])
+		}
+	}
+	return n, err
+}
+
+func (x *collection) saveContent(f *logdir.File) ([]bundle.Ref, error) {
+	file, err := f.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	var content io.ReaderAt = withoutText{file}
+	if f.Kind == logdir.KindLog || f.Kind == logdir.KindMetadataSnapshot || f.Kind == logdir.KindBootstrap {
+		if content, err = kraft.Redact(kraft.File{Name: f.Name, R: file, Size: f.Size}); err != nil {
+			return nil, err
+		}
+	}
+	return x.out.AddChunks(content, f.Size)
+}

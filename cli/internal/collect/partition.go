@@ -1,0 +1,174 @@
+package collect
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/check"
+	"kafsck/checkpoint"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/logs/copywindow"
+	"kafsck/internaltopic"
+	"kafsck/logdir"
+	"kafsck/replica"
+	"kafsck/segment"
+)
+
+const (
+	factsName = "facts.json"
+	unlimited = 1 << 56
+	// maxAlternatives bounds how often a log with overlapping segments is read again.
+	maxAlternatives = 16
+)
+
+// describe reads a partition directory. clean says that it was read whole and looks like that of a
+// healthy broker.
+func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l *bundle.Listing, clean bool) {
+	l = &s.listing
+	l.State = stateOf(s.AllFiles())
+	defer func() { l.ReadToMs = now() }()
+	if !x.Supplement {
+		listFiles(l, s.AllFiles())
+	}
+	if s.isMetadata() {
+		x.saveContents(l, s.AllFiles(), func(f *logdir.File) bool { return f.BaseOffset >= 0 })
+		l.Replayed = len(l.Errors) == 0 && !x.Supplement && replaysCleanly(s.Partition)
+		return l, len(l.Errors) == 0
+	}
+	facts := &bundle.Facts{Ranges: j.ranges}
+	sources, err := replica.View(s.Partition)
+	switch {
+	case s.Incomplete:
+		err = errors.New("not everything in the directory could be listed")
+	case err != nil:
+	case x.Supplement:
+		clean, err = true, x.saveRanges(facts, sources, progress)
+	default:
+		clean, err = x.saveLogs(l, facts, sources, progress)
+	}
+	if err != nil {
+		facts = &bundle.Facts{Error: err.Error()}
+		l.Errors = append(l.Errors, bundle.Failure{Path: s.Dir, Why: facts.Error})
+	}
+	l.Facts = x.out.AddJSON(factsName, facts)
+	return l, clean && len(l.Errors) == 0 && !s.swapping()
+}
+
+func (x *collection) collector(src replica.Source) *replica.Collector {
+	c := &replica.Collector{Out: x.out, Budget: x.Detail, RawBytes: x.TailBytes}
+	if topic, internal := internaltopic.TopicOf(src.Partition.Topic); internal {
+		c.Redact = topic.Redact
+	}
+	if len(x.Whole) > 0 && (x.Whole.Match(src.Partition.Name()) || x.Whole.Match(src.Partition.Topic)) {
+		c.Budget = unlimited
+	}
+	if x.TailBytes > 0 && (src.State == replica.Deleted || src.State == replica.Replaced) {
+		c.RawBytes = unlimited
+	}
+	return c
+}
+
+func (x *collection) saveLogs(l *bundle.Listing, facts *bundle.Facts, sources []replica.Source, progress replica.Progress) (clean bool, err error) {
+	p, routine := sources[0].Partition, false
+	for i, listed := 0, len(sources); i < len(sources); i++ {
+		src := sources[i]
+		c := x.collector(src)
+		log, err := x.readLog(l, c, src, progress)
+		if err != nil {
+			return false, err
+		}
+		saved, err := c.Save(x.ctx, log)
+		if err != nil {
+			return false, err
+		}
+		if facts.Logs = append(facts.Logs, saved); i == 0 {
+			clean, routine = onlyRoutineAnomalies(log), startIsRoutine(log)
+		}
+		// Only the other brokers show whether this is a copy that caught the cleaner at work.
+		saved.Alternative = i >= listed
+		if without, found := log.WithoutOverlappingSegment(); found && src.State == replica.Live && !p.LogDir.CleanShutdown && i < listed+maxAlternatives {
+			sources = append(sources, without)
+		}
+	}
+	if active := activeSegment(p); active != nil && !p.LogDir.CleanShutdown {
+		t, found, err := replica.ReadTail(active, copywindow.MaxTailBytes)
+		if err != nil {
+			return false, err
+		}
+		if found {
+			facts.Tail = &bundle.Tail{End: t.End, Epoch: t.Epoch, TimeMs: t.TimeMs, Torn: t.Torn}
+		}
+	}
+	if !routine && len(l.Errors) == 0 && (p.State == logdir.Live || p.State == logdir.Future) {
+		facts.Loads, err = broker.CollectLoads(x.ctx, p)
+		if err == nil && p.Epochs != nil && p.Epochs.Malformed != nil {
+			repaired := *p
+			repaired.Epochs = new(checkpoint.EpochFile)
+			facts.RepairedLoads, err = broker.CollectLoads(x.ctx, &repaired)
+		}
+	}
+	return clean, err
+}
+
+// readLog makes the pass of kafsck check. An unreadable index costs only the checks of such files.
+func (x *collection) readLog(l *bundle.Listing, c *replica.Collector, src replica.Source, progress replica.Progress) (*replica.Log, error) {
+	log, err := c.Read(x.ctx, src, replica.Options{Files: true, NowMs: now(), Progress: progress})
+	if failed, ok := errors.AsType[*segment.ReadError](err); ok && !slices.ContainsFunc(src.Segments, func(s *logdir.Segment) bool { return s.Log.Path == failed.Path }) {
+		fail(l, failed.Path, fmt.Errorf("%v; no index or snapshot of this log was checked", segment.PlainCause(err)))
+		log, err = c.Read(x.ctx, src, replica.Options{NowMs: now(), Progress: progress})
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range log.Skipped {
+		fail(l, s.Path, errors.New("not checked: "+s.Why))
+	}
+	defer log.Release()
+	return log, check.ExplainChecksums(x.ctx, log)
+}
+
+// routineAnomalies are those of every running or killed broker, and of compaction.
+var routineAnomalies = []replica.AnomalyKind{replica.IndexNotTrimmed, replica.IndexStale, replica.TxnIndexBehind, replica.Gap, replica.SegmentGap, replica.FutureTimestamp}
+
+func onlyRoutineAnomalies(l *replica.Log) bool {
+	return !slices.ContainsFunc(l.Anomalies.Kept, func(a replica.Anomaly) bool { return !slices.Contains(routineAnomalies, a.Kind) })
+}
+
+// startIsRoutine reports whether a start has nothing to mend. Predicting one reads the active segment
+// again for each release, which is not worth it then.
+func startIsRoutine(l *replica.Log) bool {
+	p := l.Partition
+	for f := range p.AllFiles() {
+		if f.Why != "" || f.Suffix == logdir.Swap {
+			return false
+		}
+	}
+	if p.LogDir.CleanShutdown && l.Anomalies.Counts[replica.IndexNotTrimmed]+l.Anomalies.Counts[replica.IndexStale] > 0 {
+		return false // they are believed
+	}
+	for _, r := range l.Lineage {
+		if from := max(r.From, l.LogStartOffset); from < r.To && (l.Loaded.EpochFor(from) != r.Epoch || l.Loaded.EpochFor(r.To-1) != r.Epoch) {
+			return false
+		}
+	}
+	return onlyRoutineAnomalies(l) && len(l.Segments) > 0 && l.LogStartOffset <= l.LogEndOffset && l.LogStartSource != "epoch-file" &&
+		(p.Epochs == nil || p.Epochs.Malformed == nil) && (p.Meta == nil || p.Meta.Malformed == nil)
+}
+
+func (x *collection) saveRanges(facts *bundle.Facts, sources []replica.Source, progress replica.Progress) error {
+	for _, src := range sources {
+		for _, r := range facts.Ranges {
+			if len(src.Segments) == 0 || r.To <= src.Segments[0].BaseOffset {
+				continue
+			}
+			saved, err := x.collector(src).SaveRange(x.ctx, src, r, progress)
+			if err != nil {
+				return err
+			}
+			facts.Logs = append(facts.Logs, saved)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,115 @@
+package collect_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"kafsck/internal/testing/fixture"
+)
+
+var brokerFolder = regexp.MustCompile(`^(broker-?|b)\d+$`)
+
+// eachStage runs a test on the folders of brokers in the recordings: in .ci/full on all of them.
+func eachStage(t *testing.T, test func(t *testing.T, stage string)) {
+	names := []string{"unclean-election"}
+	if os.Getenv("KAFSCK_EVERY") != "" {
+		names = nil
+		for _, file := range must(filepath.Glob(filepath.Join(fixture.Root(t), "testdata", "fixtures", "*.tar.zst"))) {
+			names = append(names, strings.TrimSuffix(filepath.Base(file), ".tar.zst"))
+		}
+	} else if fixture.Exhaustive() {
+		names = append(names, "busy-elections", "compaction", "hw-truncation-oldformat", "kip279-silent-fork")
+	}
+	for _, name := range names {
+		t.Run(name, func(t *testing.T) {
+			root := fixture.Unpack(t, name)
+			fs.WalkDir(os.DirFS(root), ".", func(path string, e fs.DirEntry, err error) error {
+				entries, _ := os.ReadDir(filepath.Join(root, path))
+				if strings.Contains(path, "dump") || !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return brokerFolder.MatchString(e.Name()) }) {
+					return err
+				}
+				t.Run(path, func(t *testing.T) { test(t, filepath.Join(root, path)) })
+				return fs.SkipDir
+			})
+		})
+	}
+}
+
+var conclusions = []string{"loss", "divergence", "candidate", "undetermined"}
+
+func TestBundlesGiveTheAnswersOfDirectories(t *testing.T) {
+	eachStage(t, func(t *testing.T, stage string) {
+		bundles := collectAll(t, stage)
+		compare := func(args ...string) {
+			got, want := kafsck(t, append(args, "--json", bundles)...), kafsck(t, append(args, "--json", stage)...)
+			if got.code != want.code {
+				t.Errorf("%v: exit code %d, want %d: %.300s", args, got.code, want.code, got.err)
+			}
+			sameLines(t, strings.Join(args, " "), comparable(got), comparable(want))
+		}
+		compare()
+		compare("predict", "leader")
+		compare("epochs")
+		compare("history")
+		if acks := filepath.Join(stage, "..", "acks.jsonl"); len(must(filepath.Glob(acks))) > 0 {
+			compare("loss", "--acks", acks)
+		}
+	})
+}
+
+// comparable leaves out the lines about the inputs, and the wording of findings, which may quote masked bytes.
+func comparable(r result) (out []line) {
+	for text := range strings.Lines(strings.ReplaceAll(r.out, ".kafsck", "")) {
+		switch kind := strings.Split(text, `"`)[3]; kind {
+		case "note", "error", "summary":
+		case "finding":
+			text, _, _ = strings.Cut(text, `"summary"`)
+			fallthrough
+		default:
+			out = append(out, line{text: text})
+		}
+	}
+	return out
+}
+
+// With next to no detail a partition is either judged right or undetermined, and a second round settles it.
+func TestLittleDetailIsNeverWrong(t *testing.T) {
+	eachStage(t, func(t *testing.T, stage string) {
+		bundles, want := collectAll(t, stage, "--detail", "1KiB"), kafsck(t, "--json", stage).lines(conclusions...)
+		first := kafsck(t, "--json", bundles)
+		neverWrong(t, first, want)
+
+		// The first broker as a directory.
+		paths := must(filepath.Glob(filepath.Join(bundles, "*")))
+		if len(paths) > 1 {
+			paths[0] = filepath.Join(stage, strings.TrimSuffix(filepath.Base(paths[0]), ".kafsck"))
+			neverWrong(t, kafsck(t, append(paths, "--json")...), want)
+		}
+
+		secondRound(t, stage, bundles, first)
+		sameLines(t, "second round", kafsck(t, "--json", bundles).lines(conclusions...), want)
+	})
+}
+
+func neverWrong(t *testing.T, got result, want []line) {
+	t.Helper()
+	open := map[string]bool{}
+	for _, l := range got.lines("undetermined") {
+		open[l.Partition] = open[l.Partition] || l.Collect != ""
+	}
+	if len(open) > 0 && got.code&2 == 0 {
+		t.Errorf("exit code %d with undetermined ranges", got.code)
+	}
+	isOpen := func(l line) bool { return open[l.Partition] }
+	sameLines(t, "settled partitions", slices.DeleteFunc(got.lines(conclusions...), isOpen), slices.DeleteFunc(slices.Clone(want), isOpen))
+	for _, l := range got.lines("loss") {
+		if !slices.Contains(want, l) {
+			t.Errorf("a loss that the directories do not show: %.400s", l.text)
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package collect
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+
+	"kafsck/cli/internal/input"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/textfile"
+	"kafsck/logdir"
+)
+
+// Request asks for detail of a range.
+type Request struct {
+	bundle.Range
+	Broker string // "" any
+}
+
+// ParseRequest reads PARTITION:FIRST-LAST.
+func ParseRequest(s string, detail bundle.Detail) (Request, error) {
+	name, offsets, _ := strings.Cut(strings.TrimSpace(s), ":")
+	if !input.IsPartitionName(name) || offsets == "" {
+		return Request{}, errors.New("want PARTITION:FIRST-LAST, such as orders-0:1000-1999")
+	}
+	span, err := parse.Numbers(offsets, "offset", math.MaxInt64-1)
+	return Request{Range: bundle.Range{Partition: name, From: max(span.First, 0), To: min(span.Last, math.MaxInt64-1) + 1, Detail: detail}}, err
+}
+
+// ReadRequests finds what is missing in the JSON Lines of a verdict. It never asks for records.
+func ReadRequests(r io.Reader) (list []Request, err error) {
+	text, err := textfile.NewReader(r)
+	if err != nil {
+		return nil, err
+	}
+	complete := false
+	for n, lines := 1, json.NewDecoder(text); ; n++ {
+		var raw json.RawMessage
+		var kind struct{ Type string }
+		if err := lines.Decode(&raw); err == io.EOF {
+			break
+		} else if err != nil || json.Unmarshal(raw, &kind) != nil {
+			return nil, fmt.Errorf("object %d is not from kafsck --json", n)
+		}
+		if complete = kind.Type == "summary"; kind.Type != "undetermined" {
+			continue
+		}
+		var line struct {
+			Partition, Detail string
+			Broker            json.RawMessage
+			From, To          int64
+		}
+		if err := json.Unmarshal(raw, &line); err != nil {
+			return nil, fmt.Errorf("object %d: %w", n, err)
+		}
+		for _, detail := range []bundle.Detail{bundle.Batches, bundle.Hashes} {
+			if line.Detail == detail.String() {
+				list = append(list, Request{bundle.Range{Partition: line.Partition, From: line.From, To: line.To, Detail: detail}, strings.Trim(string(line.Broker), `"`)})
+			}
+		}
+	}
+	if !complete {
+		return nil, errors.New("it does not end with a summary line; give the whole output of kafsck --json")
+	}
+	return list, nil
+}
+
+func (r Request) isFor(b *logdir.Broker) bool {
+	return r.Broker == "" || !b.IDKnown || r.Broker == b.String()
+}
+
+func (x *collection) rangesOf(p *logdir.Partition) (list []bundle.Range) {
+	name := p.Name()
+	for _, r := range x.Ranges {
+		if r.Partition == name && p != p.LogDir.Metadata && r.isFor(p.LogDir.Broker) && !slices.Contains(list, r.Range) {
+			list = append(list, r.Range)
+		}
+	}
+	return list
+}
+
+// unmatched names the ranges and patterns that select nothing.
+func (x *collection) unmatched(c *logdir.Case) []logdir.PathError {
+	var names []input.Matcher
+	here := map[string]bool{}
+	for p := range c.AllPartitions() {
+		names, here[p.Name()] = append(names, input.MatchName(p.Name()), input.MatchName(p.Topic)), true
+	}
+	errs := x.Whole.Unmatched("--whole", names)
+	for _, r := range x.Ranges {
+		if !here[r.Partition] && slices.ContainsFunc(c.Brokers, r.isFor) {
+			errs = append(errs, logdir.PathError{Path: r.Partition, Err: errors.New("no such partition in these log directories; give all of the broker's")})
+		}
+	}
+	return errs
+}

@@ -1,0 +1,187 @@
+package collect
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/outfile"
+	"kafsck/logdir"
+	"kafsck/report"
+)
+
+// Stdout is the name of standard output.
+const Stdout = "-"
+
+// maxResumeAge is how long what was read of a running broker is kept after an interrupt.
+const maxResumeAge = 6 * time.Hour
+
+// Run is kafsck collect.
+func Run(ctx context.Context, a *console.App, paths []string, out string, opt Options) error {
+	header := bundle.Header{Writer: a.Version, StartedMs: now(), SinceMs: opt.SinceMs, WithRecords: opt.TailBytes > 0, Supplement: opt.Supplement}
+	header.WithRecords = header.WithRecords || slices.ContainsFunc(opt.Ranges, func(r Request) bool { return r.Detail == bundle.Records })
+	c, err := discover(a, paths)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	x := plan(ctx, c, opt)
+	header.Request = x.request(opt)
+	commit := func() error { return nil }
+	if out == Stdout {
+		x.out = bundle.NewWriter(a.RawOut, header)
+	} else {
+		f, err := console.ResumeFile(out, paths)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		if err := x.resume(a, f, header); err != nil {
+			return err
+		}
+		commit, a.Aftermath = f.Commit, "run the same command again to resume from "+f.Name()
+	}
+	bar := a.NewScanProgress(x.bytes())
+	bar.Verb = "collected"
+	var mu sync.Mutex
+	x.progress = func(n int64) {
+		mu.Lock()
+		defer mu.Unlock()
+		bar.Add(n)
+	}
+	index, err := x.write()
+	bar.Finish()
+	var size int64
+	if err == nil {
+		index.Errors = x.failuresOutsidePartitions(c)
+		size, err = x.out.Close(index)
+	}
+	if err == nil {
+		err = commit()
+	}
+	if err != nil { // not wrapped: a closed pipe is a failure here
+		return fmt.Errorf("writing the bundle: %v%s", err, words.Prefixed("; ", a.Aftermath))
+	}
+	a.Committed(ctx)
+	return x.report(a, c, out, size, index)
+}
+
+func discover(a *console.App, paths []string) (*logdir.Case, error) {
+	c, err := logdir.Discover(paths, logdir.Options{Opener: a.Opener, AsBroker: true})
+	if err == nil && len(c.Brokers) == 0 {
+		a.ComplainAll(c.Errors)
+		err = fmt.Errorf("no log directory in %s; give the directories of the broker's log.dirs and metadata.log.dir", strings.Join(paths, ", "))
+	}
+	for _, b := range c.Brokers {
+		for _, d := range b.Dirs {
+			if d.Collected != nil {
+				err = exit.Usagef("%s is a bundle already", d.HostPath)
+			} else if d.Partial {
+				err = exit.Usagef("collect needs whole log directories, not partitions or files").Hint("give the directories of the broker's log.dirs")
+			}
+		}
+	}
+	if err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// request identifies what is collected. The time of --since is left out, as "2h" moves on.
+func (x *collection) request(opt Options) string {
+	text := fmt.Sprint(opt.Detail, opt.Whole, opt.TailBytes, opt.Supplement, opt.Ranges)
+	for _, d := range x.dirs {
+		text += fmt.Sprintln(d.Path, d.HostPath, d.listing.State)
+	}
+	return fmt.Sprintf("%x", uint64(bundle.Hash([]byte(text))))
+}
+
+// resume goes on with an unfinished bundle of the same request, or starts afresh.
+func (x *collection) resume(a *console.App, f *outfile.Resumable, h bundle.Header) error {
+	var head [64]byte
+	if n, _ := f.ReadAt(head[:], 0); n > 0 && !bundle.Recognize("", head[:n]) {
+		return console.RefuseExisting(f.Name(), outfile.ErrExists)
+	}
+	w, size, done := bundle.Resume(f, f)
+	if w != nil {
+		old := w.Header
+		age := h.StartedMs - old.StartedMs
+		stale := age > maxResumeAge.Milliseconds() && slices.ContainsFunc(x.dirs, func(d *logDir) bool { return d.Live })
+		if old.Writer == h.Writer && old.Request == h.Request && old.SinceMs <= h.SinceMs && h.SinceMs <= old.SinceMs+age+time.Second.Milliseconds() && !stale {
+			if x.out, x.done = w, done; x.SinceMs != old.SinceMs {
+				x.SinceMs = old.SinceMs
+				for _, j := range x.jobs {
+					j.snapshot = x.list(j.Partition)
+				}
+			}
+			tell(a, "resuming %s: %s done", f.Name(), words.Count(len(done), "directory is", "directories are"))
+			return f.Keep(size)
+		}
+		tell(a, "starting afresh: %s is too old, was begun with other arguments, or the broker has started or stopped since", f.Name())
+	}
+	err := f.Keep(0)
+	x.out = bundle.NewWriter(f, h)
+	return err
+}
+
+func tell(a *console.App, format string, args ...any) {
+	if !a.Quiet {
+		a.Complain(format, args...)
+	}
+}
+
+// failuresOutsidePartitions leaves out what the later listing of a partition has replaced.
+func (x *collection) failuresOutsidePartitions(c *logdir.Case) (list []bundle.Failure) {
+	relisted := map[string]bool{}
+	for _, j := range x.jobs {
+		relisted[j.Dir] = true
+	}
+	for _, e := range c.Errors {
+		if !x.Supplement && !relisted[e.Path] && !relisted[path.Dir(e.Path)] {
+			list = append(list, bundle.Failure{Path: e.Path, Why: e.Err.Error()})
+		}
+	}
+	return list
+}
+
+func (x *collection) report(a *console.App, c *logdir.Case, out string, size int64, index *bundle.Index) error {
+	failures, errs, replicas := index.Errors, x.unmatched(c), 0
+	for _, d := range x.dirs {
+		failures = append(failures, d.listing.Errors...)
+	}
+	for _, j := range x.jobs {
+		if failures = append(failures, j.result.Errors...); j.result.Ref != 0 && !j.isMetadata() {
+			replicas++
+		}
+	}
+	for _, f := range failures {
+		errs = append(errs, logdir.PathError{Path: f.Path, Err: fmt.Errorf("%s", f.Why)})
+	}
+	if a.ComplainAll(errs); len(errs) > 0 {
+		a.Fail(exit.Incomplete)
+	}
+	what := words.If(x.Supplement, "detail of ", "") + words.Count(replicas, "replica", "replicas") + words.If(x.Supplement, "", " ("+words.Bytes(x.bytes())+")")
+	holds := words.If(x.out.Header.WithRecords, "It holds records.", "It holds no keys, values or credentials.")
+	switch {
+	case a.JSON:
+		j := a.JSONWriter("collect")
+		j.Errors(errs)
+		j.Summary(&report.Scope{Brokers: len(c.Brokers), Replicas: replicas, Bytes: x.bytes(), Errors: len(errs)}, a.Bits, false)
+		return j.Err()
+	case out == Stdout || a.Quiet:
+		tell(a, "collected %s into %s", what, words.Bytes(size))
+		return nil
+	}
+	_, err := fmt.Fprintf(a.Stdout, "Collected %s into %s (%s). %s\nNext: put the bundles of all brokers in one folder, and run kafsck on it.\n", what, visible.Escape(out), words.Bytes(size), holds)
+	return err
+}

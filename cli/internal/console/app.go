@@ -1,0 +1,82 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"kafsck/cli/internal/metrics"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/files/archive"
+	"kafsck/logdir"
+	"kafsck/report"
+)
+
+// App is one run of kafsck: its streams, the flags that every command has, and
+// the exit bits collected so far.
+type App struct {
+	Stdin  io.Reader
+	Stdout io.Writer // the result; buffered, flushed by Main
+	Stderr io.Writer // everything else
+	// terminal streams, for progress only
+	RawOut, RawErr io.Writer
+	status         *statusLine // nil unless RawErr is a terminal
+
+	JSON  bool // --json
+	Quiet bool // --quiet: the exit code and errors only
+	Bits  int  // exit bits collected so far
+
+	JSONBegun bool   // JSON output has begun
+	Finished  bool   // see Committed
+	Aftermath string // the state that an interrupt would leave; "" means an incomplete result
+
+	Unread []logdir.PathError // inputs that could not be read
+
+	Metrics *metrics.File // nil without --metrics
+
+	Verb       []string        // the command that runs, such as "repair", "plan"
+	NeedsDisk  bool            // it cannot work on archives
+	Opener     *archive.Opener // nil until it runs
+	StdinTaken bool
+	Version    string // of kafsck, for output that names its writer
+}
+
+// Complain writes one message to stderr: the program's name, no capital, no full
+// stop. Names in it are escaped.
+func (a *App) Complain(format string, args ...any) {
+	for line := range strings.Lines(fmt.Sprintf(format, args...)) {
+		fmt.Fprintf(a.Stderr, "kafsck: %s\n", visible.Escape(strings.TrimRight(line, "\n")))
+	}
+}
+
+// ComplainAll reports failed reads on stderr.
+func (a *App) ComplainAll(list []logdir.PathError) {
+	for _, e := range list {
+		a.Complain("%s", e)
+	}
+}
+
+// Fail adds exit bits.
+func (a *App) Fail(bits verdict.Status) { a.Bits |= int(bits) }
+
+// JSONWriter begins JSON output: the first object names command and version.
+// Every command that supports --json ends with its Summary.
+func (a *App) JSONWriter(command string) *report.JSON {
+	a.JSONBegun = true
+	return report.NewJSON(a.Stdout, command, a.Version)
+}
+
+// Committed records that the command's output is in place. It returns a context that ignores signals, so that
+// the report is still printed.
+func (a *App) Committed(ctx context.Context) context.Context {
+	a.Finished = true
+	return context.WithoutCancel(ctx)
+}
+
+// Values of App.Aftermath.
+const (
+	NothingWritten = "nothing was written"
+	NothingChanged = "nothing was changed"
+)

@@ -1,0 +1,72 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/outfile"
+)
+
+// CreateFile begins a file that the user named. It must not exist or lie in one of the inputs.
+func CreateFile(name string, inputs []string) (*outfile.File, error) {
+	return create(name, inputs, outfile.Create)
+}
+
+// ResumeFile is CreateFile for a file that outlasts an interrupt.
+func ResumeFile(name string, inputs []string) (*outfile.Resumable, error) {
+	return create(name, inputs, outfile.Resume)
+}
+
+// CreateDir is CreateFile for a directory, which may exist if it is empty.
+func CreateDir(name string, inputs []string) (*outfile.Dir, error) {
+	return create(name, inputs, outfile.NewDir)
+}
+
+func create[T any](name string, inputs []string, begin func(string) (*T, error)) (*T, error) {
+	for _, p := range inputs {
+		// If the parent of name is missing, begin reports that.
+		if inside, _ := outfile.Inside(name, p); inside || Within(name, p) {
+			return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s lies below the input %s, which is never changed; nothing was written", name, p)}
+		}
+	}
+	out, err := begin(name)
+	return out, RefuseExisting(name, err)
+}
+
+// RefuseExisting turns outfile.ErrExists into a refusal, and returns other errors unchanged.
+func RefuseExisting(name string, err error) error {
+	if !errors.Is(err, outfile.ErrExists) {
+		return err
+	}
+	if entries, _ := os.ReadDir(name); len(entries) > 0 {
+		return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s exists and is not empty; nothing was written. Name a new or empty folder", name)}
+	}
+	return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s exists; nothing was written", name)}
+}
+
+// Within reports whether a path is or lies below a directory, symbolic links resolved.
+func Within(path, dir string) bool {
+	host, err := archive.RealPath(path)
+	root, err2 := archive.RealPath(dir)
+	return err == nil && err2 == nil && (host == root || strings.HasPrefix(host, root+string(os.PathSeparator)))
+}
+
+// OutsideOf returns the working directory, or its nearest parent that lies in none of the inputs:
+// kafsck refuses to write into them.
+func OutsideOf(inputs []string) string {
+	dir := "."
+	for slices.ContainsFunc(inputs, func(in string) bool { return Within(dir, in) }) {
+		parent := filepath.Join(dir, "..")
+		if Within(parent, dir) { // the root
+			break
+		}
+		dir = parent
+	}
+	return dir
+}

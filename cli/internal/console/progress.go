@@ -1,0 +1,126 @@
+package console
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/term"
+
+	"kafsck/internal/base/words"
+)
+
+// Progress counts the work of one phase. The status line shows the newest phase that has not
+// finished. The zero value shows nothing. Several goroutines may use it.
+type Progress struct {
+	line        *statusLine
+	name        string
+	format      func(int64) string
+	done, total atomic.Int64
+	spent       time.Duration // while it was the newest; guarded by line.mu
+}
+
+// NewProgress begins a phase that reads so many bytes.
+func (a *App) NewProgress(total int64) *Progress { return a.NewBar("reading", total) }
+
+// NewBar begins a phase that is measured in bytes.
+func (a *App) NewBar(name string, total int64) *Progress {
+	return a.begin(name, total, func(n int64) string { return words.Bytes(n) })
+}
+
+// NewCount begins a phase that counts things, of which there are none yet.
+func (a *App) NewCount(name string) *Progress {
+	return a.begin(name, 0, func(n int64) string { return words.Comma(n) })
+}
+
+func (a *App) begin(name string, total int64, format func(int64) string) *Progress {
+	p := &Progress{name: name, format: format}
+	p.total.Store(total)
+	// JSON lines on the same terminal would run through the bar.
+	if a.status != nil && !a.Quiet && !(a.JSON && IsTerminal(a.RawOut)) {
+		p.line = a.status
+		p.line.add(p)
+	}
+	return p
+}
+
+// Shown reports whether the phase appears on a terminal if it lasts long enough.
+func (p *Progress) Shown() bool { return p.line != nil }
+
+// Add counts work that was done.
+func (p *Progress) Add(done int64) { p.done.Add(done) }
+
+// Adjust counts work that was done, and changes the total.
+func (p *Progress) Adjust(done, total int64) {
+	p.total.Add(total)
+	p.done.Add(done)
+}
+
+// Finish ends the phase and clears the line.
+func (p *Progress) Finish() {
+	if p.line != nil {
+		p.line.remove(p)
+	}
+}
+
+// describe returns the text of the status line and the share that is done. It promises no time
+// while the total is unknown or has been reached.
+func (p *Progress) describe() (text string, share float64) {
+	done, total := p.done.Load(), p.total.Load()
+	switch spent := p.spent.Round(time.Second); {
+	case done <= 0:
+		return fmt.Sprintf("%s, %v so far", p.name, spent), 0
+	case total <= 0:
+		return fmt.Sprintf("%s %s, %v so far", p.name, p.format(done), spent), 0
+	case done >= total:
+		return fmt.Sprintf("%s %s, finishing, %v so far", p.name, p.format(done), spent), 1
+	}
+	const longest = 1000 * time.Hour
+	left := time.Duration(min(float64(p.spent)*float64(total-done)/float64(done), float64(longest)))
+	return fmt.Sprintf("%s %s of %s, about %v left", p.name, p.format(done), p.format(total), max(left, time.Second).Round(time.Second)), float64(done) / float64(total)
+}
+
+// IsTerminal reports whether a stream is a terminal.
+func IsTerminal(w any) bool {
+	f, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// TerminalWidth returns the number of columns of out, or 0 if it is not a terminal.
+func TerminalWidth(out io.Writer) int {
+	if f, ok := out.(*os.File); ok {
+		if w, _, err := term.GetSize(int(f.Fd())); err == nil && w > 0 {
+			return min(max(w, 40), 400)
+		}
+	}
+	return 0
+}
+
+// ApplyProgress is a bar whose total becomes known only with the first update.
+type ApplyProgress struct {
+	App  *App
+	mu   sync.Mutex
+	bar  *Progress
+	read int64
+}
+
+func (p *ApplyProgress) Update(read, total int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.bar == nil {
+		p.bar = p.App.NewProgress(total)
+	}
+	if read > p.read {
+		p.bar.Add(read - p.read)
+		p.read = read
+	}
+}
+
+func (p *ApplyProgress) Finish() {
+	if p.bar != nil {
+		p.bar.Finish()
+	}
+}

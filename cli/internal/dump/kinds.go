@@ -1,0 +1,178 @@
+package dump
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"kafsck/internal/base/parse"
+	"kafsck/internal/base/words"
+	"kafsck/internaltopic"
+	"kafsck/logdir"
+)
+
+// Kind is a kind of file that dump decodes, and the value of --as.
+type Kind string
+
+// The kinds. Those of text files are the names of the files.
+const (
+	kindNone          Kind = ""
+	kindLog           Kind = "log"
+	kindMetadata      Kind = "metadata-log"
+	kindGroups        Kind = "consumer-offsets"
+	kindTransactions  Kind = "transaction-state"
+	kindShareGroups   Kind = "share-group-state"
+	kindRemoteLog     Kind = "remote-log-metadata"
+	kindIndex         Kind = "index"
+	kindTimeIndex     Kind = "timeindex"
+	kindTxnIndex      Kind = "txnindex"
+	kindSnapshot      Kind = "snapshot"
+	kindEpochs        Kind = "leader-epoch-checkpoint"
+	kindWatermarks    Kind = "replication-offset-checkpoint"
+	kindRecovery      Kind = "recovery-point-offset-checkpoint"
+	kindLogStarts     Kind = "log-start-offset-checkpoint"
+	kindCleaner       Kind = "cleaner-offset-checkpoint"
+	kindPartition     Kind = "partition.metadata"
+	kindProperties    Kind = "meta.properties"
+	kindQuorum        Kind = "quorum-state"
+	kindCleanShutdown Kind = ".kafka_cleanshutdown"
+	kindOther         Kind = "other" // a file whose content says nothing, or is not decoded; not for --as
+)
+
+var Kinds = []Kind{
+	kindLog, kindMetadata, kindGroups, kindTransactions, kindShareGroups, kindRemoteLog,
+	kindIndex, kindTimeIndex, kindTxnIndex, kindSnapshot,
+	kindEpochs, kindWatermarks, kindRecovery, kindLogStarts, kindCleaner, kindPartition, kindProperties, kindQuorum, kindCleanShutdown,
+}
+
+// kindOf maps the kinds that discovery knows to decoders.
+var kindOf = map[logdir.Kind]Kind{
+	logdir.KindLog:               kindLog,
+	logdir.KindIndex:             kindIndex,
+	logdir.KindTimeIndex:         kindTimeIndex,
+	logdir.KindTxnIndex:          kindTxnIndex,
+	logdir.KindProducerSnapshot:  kindSnapshot,
+	logdir.KindMetadataSnapshot:  kindMetadata,
+	logdir.KindBootstrap:         kindMetadata,
+	logdir.KindEpochs:            kindEpochs,
+	logdir.KindHighWatermarks:    kindWatermarks,
+	logdir.KindRecoveryPoints:    kindRecovery,
+	logdir.KindLogStarts:         kindLogStarts,
+	logdir.KindCleanerOffsets:    kindCleaner,
+	logdir.KindPartitionMetadata: kindPartition,
+	logdir.KindMetaProperties:    kindProperties,
+	logdir.KindQuorumState:       kindQuorum,
+	logdir.KindCleanShutdown:     kindCleanShutdown,
+	logdir.KindLock:              kindOther,
+}
+
+// otherFiles describes the files that are recognised but not decoded.
+var otherFiles = map[string]string{
+	".lock": "a broker locks this file while it uses the log directory. It is always empty; that it exists says nothing",
+	"remote_log_snapshot": "Kafka's TopicBasedRemoteLogMetadataManager keeps here what it has read of __remote_log_metadata " +
+		"about this partition (RemoteLogMetadataSnapshotFile). The topic has the same: kafsck does not decode the file",
+	"_rlmm_committed_offsets": "Kafka's TopicBasedRemoteLogMetadataManager kept here how far it had read each partition of " +
+		"__remote_log_metadata (CommittedOffsetsFile): a version, then a line \"partition offset\" for each. kafsck does not decode the file",
+}
+
+// kindOfFile returns the kind of a file by its name, or kindNone. Unlike a broker it accepts logs and indexes
+// without a base offset in their name, and unfinished .tmp files.
+func kindOfFile(f *logdir.File) Kind {
+	if k, known := kindOf[f.Kind]; known {
+		return k
+	}
+	if otherFiles[f.Name] != "" {
+		return kindOther
+	}
+	name, unfinished := strings.CutSuffix(f.Name, ".tmp")
+	if f.Kind == logdir.KindTemporary {
+		if strings.HasSuffix(name, ".checkpoint.part") {
+			return kindMetadata
+		}
+		if slices.Contains(Kinds, Kind(name)) {
+			return Kind(name)
+		}
+	}
+	if f.Kind == logdir.KindBadSegmentName || f.Kind == logdir.KindOther {
+		// A remote index that was not fetched to its end is a .tmp, too.
+		suffix := logdir.SuffixOf(f.Name)
+		switch k := Kind(strings.TrimPrefix(path.Ext(strings.TrimSuffix(name, suffix.String())), ".")); k {
+		case kindLog, kindSnapshot:
+			if !unfinished {
+				return k
+			}
+		case kindIndex, kindTimeIndex, kindTxnIndex:
+			return k
+		case "leader_epoch_checkpoint": // LocalTieredStorage and others name remote ones like this
+			return kindEpochs
+		}
+	}
+	return kindNone
+}
+
+// baseOffsetOf is the base offset in a file's name; -1 none. Files of remote segments have an
+// id behind it: 87_RMXhx-XGQ3CNI5QN_kgzgQ.index in remote-log-index-cache (RemoteIndexCache),
+// 00000000000000000087-RMXhx-XGQ3CNI5QN_kgzgQ.log in a remote store (LocalTieredStorage).
+func baseOffsetOf(f *logdir.File) int64 {
+	if f.BaseOffset >= 0 {
+		return f.BaseOffset
+	}
+	end := strings.IndexFunc(f.Name, func(r rune) bool { return r < '0' || r > '9' })
+	if end <= 0 || !strings.ContainsRune("._-", rune(f.Name[end])) {
+		return -1
+	}
+	base, err := strconv.ParseInt(f.Name[:end], 10, 64)
+	if err != nil {
+		return -1
+	}
+	return base
+}
+
+// topicDecoders are the kinds that are logs of an internal topic.
+var topicDecoders = map[Kind]internaltopic.Topic{
+	kindGroups:       internaltopic.ConsumerOffsets,
+	kindTransactions: internaltopic.TransactionState,
+	kindShareGroups:  internaltopic.ShareGroupState,
+	kindRemoteLog:    internaltopic.RemoteLogMetadata,
+}
+
+// decoderOf returns the kind of an internal topic's log, or kindNone for a user topic.
+func decoderOf(topic string) Kind {
+	t, ok := internaltopic.TopicOf(topic)
+	if !ok {
+		return kindNone
+	}
+	return Kind(t.Kind())
+}
+
+// isLog reports whether such files consist of batches.
+func (k Kind) isLog() bool {
+	_, internal := topicDecoders[k]
+	return internal || k == kindLog || k == kindMetadata
+}
+
+// isIndex reports whether Kafka can rebuild such files from the .log.
+func (k Kind) isIndex() bool {
+	return k == kindIndex || k == kindTimeIndex || k == kindTxnIndex || k == kindSnapshot
+}
+
+func (k *Kind) String() string { return string(*k) }
+func (k *Kind) Type() string   { return "kind" }
+
+func (k *Kind) Set(s string) error {
+	if *k = Kind(parse.Word(s)); slices.Contains(Kinds, *k) {
+		return nil
+	}
+	return fmt.Errorf("want one of %s", words.Join(Kinds, ", "))
+}
+
+// KnownFiles says what dump decodes.
+func KnownFiles() string {
+	return `dump decodes .log segments, .index, .timeindex, .txnindex and .snapshot files (.deleted,
+.swap and .cleaned too, and those of a remote tier), *.checkpoint snapshots of the
+metadata, leader-epoch-checkpoint, the four *-offset-checkpoint files, partition.metadata,
+meta.properties, quorum-state and .kafka_cleanshutdown; --as KIND reads a FILE of
+another name as one of these.`
+}

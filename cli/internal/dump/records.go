@@ -1,0 +1,164 @@
+package dump
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"kafsck/batch"
+	"kafsck/internal/base/exit"
+	"kafsck/internaltopic"
+	"kafsck/kraft"
+	"kafsck/report"
+	"kafsck/segment"
+)
+
+// records prints the records of a batch.
+func (l *logDump) records(ctx context.Context, f *segment.Frame) {
+	if f.Raw == nil {
+		l.undecoded(tooLarge(f))
+		return
+	}
+	timestampType := f.Batch.Attributes.TimestampType()
+	for r, err := range f.Batch.Records(l.decompressor) {
+		if err != nil {
+			l.undecoded(err)
+			return
+		}
+		if l.d.stopped(ctx) {
+			return
+		}
+		if !l.inRanges(&r) {
+			continue
+		}
+		rec := report.DumpRecord{Frame: f, Record: &r, TimestampType: timestampType}
+		decodeRecord(&rec, l.decoder)
+		l.record(&rec)
+	}
+}
+
+// legacyRecords prints the records of a message of format 0 or 1: itself, or those that a
+// wrapper has compressed.
+func (l *logDump) legacyRecords(ctx context.Context, f *segment.Frame) {
+	if f.Raw == nil {
+		l.undecoded(tooLarge(f))
+		return
+	}
+	for r, err := range batch.LegacyRecords(f.Raw, l.decompressor) {
+		if err != nil {
+			l.undecoded(err)
+			return
+		}
+		if l.d.stopped(ctx) {
+			return
+		}
+		if !l.inRanges(&r.Record) {
+			continue
+		}
+		rec := report.DumpRecord{Frame: f, Record: &r.Record, TimestampType: r.TimestampType, Legacy: &r, BadCRC: batch.CheckLegacyCRC(r.Raw) != nil}
+		decodeRecord(&rec, l.decoder)
+		l.record(&rec)
+	}
+}
+
+func tooLarge(f *segment.Frame) error {
+	return fmt.Errorf("%w: the batch has %d bytes, at most %d are held in memory", batch.ErrTooLarge, f.Len, segment.MaxRaw)
+}
+
+func (l *logDump) inRanges(r *batch.Record) bool {
+	return l.d.opt.Offsets.Contains(r.Offset) && l.d.opt.Times.Contains(r.Timestamp)
+}
+
+// record prints and counts a record, if --where matches it.
+func (l *logDump) record(rec *report.DumpRecord) {
+	if !l.d.where.record(rec) {
+		return
+	}
+	l.showBatch()
+	s := &l.d.sum
+	s.Shown++
+	if rec.BadCRC && rec.Frame.Damage == nil {
+		l.d.a.Fail(exit.Findings) // of a message in a wrapper that is whole
+	}
+	switch {
+	case rec.Why == "":
+	case rec.Unknown:
+		s.Unknown++
+		l.strict(rec.Offset, rec.Why)
+	default:
+		s.Undecoded++
+		l.d.a.Fail(exit.Findings)
+		l.strict(rec.Offset, rec.Why)
+	}
+	if failure := l.d.schemas.attach(l.t.owner.partition, rec); failure != "" {
+		l.strict(rec.Offset, failure)
+	}
+	l.d.out.Record(rec)
+}
+
+// strict names, with --strict, a record that this version of kafsck does not know or
+// cannot decode.
+func (l *logDump) strict(offset int64, why string) {
+	if l.d.opt.Strict {
+		l.d.a.Complain("%s: offset %d: %s", l.t.shown, offset, why)
+		l.d.a.Fail(exit.Findings)
+	}
+}
+
+// control decodes a control record.
+func decodeControl(rec *report.DumpRecord) {
+	c, err := batch.ParseControl(rec.Key, rec.Value)
+	if err != nil {
+		rec.Why = err.Error()
+		return
+	}
+	rec.Control, rec.Decoded = &c, report.DecodedControl(&c)
+	if rec.Decoded.Type == "" {
+		rec.Why, rec.Unknown = fmt.Sprintf("unknown type of control record: %d", c.TypeID), true
+	}
+}
+
+// decodeRecord decodes a control record or a record of an internal topic. An unknown type or version may come
+// from a newer Kafka and is not damage; a mismatch with a known schema is.
+func decodeRecord(rec *report.DumpRecord, kind Kind) {
+	if rec.Legacy == nil && rec.Frame.Batch.Attributes.Control() {
+		decodeControl(rec)
+		return
+	}
+	if kind == kindMetadata {
+		m, err := kraft.DecodeRecord(rec.Value)
+		rec.Secret = kraft.HoldsSecret(rec.Value)
+		if err == nil {
+			rec.Metadata = &m
+		} else {
+			rec.Why = err.Error()
+			rec.Unknown = errors.Is(err, kraft.ErrUnknownType) || errors.Is(err, kraft.ErrFrameVersion) || errors.Is(err, kraft.ErrVersion)
+		}
+		if err == nil || rec.Unknown && !errors.Is(err, kraft.ErrFrameVersion) {
+			rec.Decoded = report.DecodedMetadata(string(kind), &m, err != nil)
+		}
+		return
+	}
+	topic, ok := topicDecoders[kind]
+	if !ok {
+		return
+	}
+	r := topic.Decode(rec.Key, rec.Value)
+	rec.Decoded = r.Decoded()
+	if err := r.Err; err != nil {
+		rec.Why = err.Error()
+		rec.Unknown = errors.Is(err, internaltopic.ErrUnknownType) || errors.Is(err, internaltopic.ErrFrameVersion) || errors.Is(err, internaltopic.ErrVersion)
+	}
+}
+
+// undecoded reports records that are not shown, because of damage or a limit of kafsck.
+func (l *logDump) undecoded(err error) {
+	l.showBatch()
+	limit := errors.Is(err, batch.ErrTooLarge)
+	if limit {
+		l.d.a.Fail(exit.Incomplete)
+	} else {
+		l.d.a.Fail(exit.Findings)
+	}
+	l.d.out.Undecoded(err.Error(), limit)
+}

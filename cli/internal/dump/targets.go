@@ -1,0 +1,346 @@
+package dump
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"kafsck/checkpoint"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/incident"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/rofs"
+	"kafsck/logdir"
+	"kafsck/report"
+)
+
+// Dumper decodes files one after the other.
+type Dumper struct {
+	a   *console.App
+	opt *Options
+	out report.Dump
+	sum report.DumpSummary
+
+	schemas *Schemas
+	where   *whereFilter // nil: everything is shown
+	named   bool         // a file had something to show
+
+	changed input.Changes // .log files that changed while they were read
+
+	indexes   bool // an index file or a snapshot was read
+	explained bool // KnownFiles has been printed
+}
+
+// target is one file to decode.
+type target struct {
+	file  *logdir.File
+	kind  Kind
+	shown string // path
+	owner fileOwner
+	base  int64 // base offset in the file's name, -1 none
+}
+
+// ignored reports whether a broker would ignore the file as an unfinished write.
+func (t *target) ignored() bool { return t.file.Kind == logdir.KindTemporary }
+
+// fileOwner is what a file belongs to.
+type fileOwner struct {
+	partition string // "t-0", "" none or unknown
+	topicID   string
+	broker    *incident.BrokerRef
+	decoder   Kind // what the records of its log are; kindNone for a user topic
+}
+
+// stopped reports whether the run was interrupted or its output failed.
+func (d *Dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.out.Err() != nil }
+
+// args decodes FILEs in their order, then all PATHs in the order of discovery.
+func (d *Dumper) args(ctx context.Context, args []string) {
+	var dirs []string
+	for _, arg := range args {
+		if d.stopped(ctx) {
+			return
+		}
+		info, err := d.a.Opener.Stat(arg)
+		switch {
+		case arg == input.StdinName:
+			d.stdinArg(ctx)
+		case err == nil && info.IsDir():
+			dirs = append(dirs, arg)
+		default: // discovery reports a failed Stat
+			d.fileArg(ctx, arg)
+		}
+	}
+	if len(dirs) == 0 || d.stopped(ctx) {
+		return
+	}
+	c, _ := logdir.Discover(dirs, input.DiscoveryOptions(d.a, d.opt.Input.Brokers)) // the error is in Errors
+	defer c.Close()
+	if err := input.RefuseBundlesForVerb(d.a, c); err != nil {
+		d.failed(strings.Join(dirs, " "), err)
+		return
+	}
+	if err := input.RefuseBundlesForVerb(d.a, c); err != nil {
+		d.failed(strings.Join(dirs, " "), err)
+		return
+	}
+	c.Errors = append(c.Errors, d.opt.Input.Unmatched(c)...)
+	d.DumpCase(ctx, c)
+}
+
+// stdinArg decodes standard input, as a segment unless --as says otherwise.
+func (d *Dumper) stdinArg(ctx context.Context) {
+	const name = "standard input"
+	r, err := input.OpenSide(d.a, input.StdinName)
+	var fsys rofs.FS
+	if err == nil {
+		fsys, err = d.a.Opener.Expand(r, name, nil)
+	}
+	if err != nil {
+		d.failed(name, err)
+		return
+	}
+	c, _ := logdir.DiscoverFS(fsys, name, logdir.Options{}) // a tree in memory cannot fail
+	defer c.Close()
+	file := onlyFile(c)
+	if content, err := file.Open(); err == nil && archive.ReadHead(content).IsArchive(name) {
+		d.failed(name, errors.New("it is an archive; save it to a file and give that"))
+	} else if file.Size == 0 {
+		d.failed(name, errors.New("it is empty"))
+	} else {
+		d.dumpFile(ctx, &target{file: file, kind: cmp.Or(d.opt.As, kindLog), shown: name, base: -1})
+	}
+}
+
+// fileArg decodes one FILE.
+func (d *Dumper) fileArg(ctx context.Context, arg string) {
+	c, _ := logdir.Discover([]string{arg}, input.DiscoveryOptions(d.a, nil)) // the error is in Errors
+	defer c.Close()
+	for _, e := range c.Errors {
+		d.failed(arg, e.Err)
+	}
+	f := onlyFile(c)
+	if f == nil {
+		return
+	}
+	t := target{file: f, kind: d.opt.As, shown: filepath.ToSlash(arg), base: baseOffsetOf(f)}
+	if t.kind == kindNone {
+		t.kind = kindOfFile(f)
+	}
+	if t.kind == kindNone {
+		d.a.Complain("%s: dump does not know this kind of file", arg)
+		if !d.explained {
+			d.explained = true
+			d.a.Complain("%s", KnownFiles())
+		}
+		d.a.Fail(exit.Incomplete)
+		d.sum.Failed++
+		if d.a.JSON {
+			d.out.Failed(t.shown, errUnknownKind)
+		}
+		return
+	}
+	t.owner = d.ownerOf(arg, f, d.opt.Input.Brokers)
+	d.dumpFile(ctx, &t)
+}
+
+var errUnknownKind = fmt.Errorf("not a kind of file that dump decodes")
+
+func onlyFile(c *logdir.Case) *logdir.File {
+	for _, p := range input.AllPartitions(c) {
+		for f := range p.AllFiles() {
+			return f
+		}
+	}
+	for _, f := range c.Unknown {
+		return f
+	}
+	return nil
+}
+
+// ownerOf finds the partition and broker of a FILE from the directories around it. Failures there are
+// ignored, since they do not concern the file.
+func (d *Dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) fileOwner {
+	abs, err := filepath.Abs(arg)
+	if err != nil {
+		return fileOwner{}
+	}
+	dir := filepath.Dir(abs)
+	if _, err := logdir.ParseDirName(filepath.Base(dir)); err == nil && isPartitionFile(f.Kind) {
+		c, _ := logdir.Discover([]string{dir}, logdir.Options{BrokerIDs: ids, Opener: d.a.Opener, AsBroker: true})
+		defer c.Close()
+		for _, p := range input.AllPartitions(c) {
+			return ownerOfPartition(p)
+		}
+		return fileOwner{}
+	}
+	if filepath.Base(dir) == remoteIndexCache {
+		dir = filepath.Dir(dir)
+	}
+	fsys, err := d.a.Opener.Dir(dir)
+	if err != nil {
+		return fileOwner{}
+	}
+	defer rofs.Close(fsys)
+	const enough = 1 << 20
+	b, err := rofs.ReadFile(fsys, "meta.properties", enough)
+	if err != nil {
+		return fileOwner{}
+	}
+	if m := checkpoint.ParseMetaProperties(b); m.HasNodeID {
+		return fileOwner{broker: &incident.BrokerRef{ID: m.NodeID, Known: true, Name: strconv.Itoa(int(m.NodeID))}}
+	}
+	return fileOwner{}
+}
+
+// isPartitionFile reports whether such files belong in a partition directory. Only then is it cheap to list
+// the directory around one.
+func isPartitionFile(k logdir.Kind) bool {
+	switch k {
+	case logdir.KindLog, logdir.KindIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot,
+		logdir.KindMetadataSnapshot, logdir.KindEpochs, logdir.KindPartitionMetadata, logdir.KindQuorumState:
+		return true
+	}
+	return false
+}
+
+func ownerOfPartition(p *logdir.Partition) fileOwner {
+	o := fileOwner{broker: brokerRef(p.LogDir.Broker), decoder: decoderOf(p.Topic)}
+	if p == p.LogDir.Metadata {
+		o.decoder = kindMetadata
+	}
+	if p.Partition >= 0 {
+		o.partition = p.Name()
+	}
+	if p.HasTopicID {
+		o.topicID = p.TopicID.String()
+	}
+	return o
+}
+
+func brokerRef(b *logdir.Broker) *incident.BrokerRef {
+	if b == nil {
+		return nil
+	}
+	return &incident.BrokerRef{ID: b.ID, Known: b.IDKnown, Name: b.String()}
+}
+
+// DumpCase decodes everything in directories that dump knows.
+func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
+	d.out.Notes(c.Notes)
+	for _, e := range c.Errors {
+		d.failed(e.Path, e.Err)
+	}
+	for _, b := range c.Brokers {
+		for _, ld := range b.Dirs {
+			if !ld.Partial && !d.opt.selective() { // what lies around a partition was not asked for
+				for f := range ld.AllFiles() {
+					if f.Kind == logdir.KindRemoteIndexCache {
+						d.indexCache(ctx, f, fileOwner{broker: brokerRef(b)})
+						continue
+					}
+					d.entry(ctx, f, fileOwner{broker: brokerRef(b)})
+				}
+			}
+			for _, p := range input.PartitionsOf(ld) {
+				if d.opt.Input.Selects(p.Topic, p.Partition) {
+					d.partition(ctx, p)
+				}
+			}
+		}
+	}
+}
+
+// segmentName is what the names of a segment's files have in common.
+type segmentName struct {
+	base   int64
+	suffix logdir.Suffix
+}
+
+func (d *Dumper) partition(ctx context.Context, p *logdir.Partition) {
+	owner := ownerOfPartition(p)
+	next := map[segmentName]int64{} // base offset of the next segment of the same suffix
+	last := map[logdir.Suffix]int64{}
+	for _, s := range p.Segments {
+		if s.Log == nil {
+			continue
+		}
+		if before, known := last[s.Suffix]; known {
+			next[segmentName{before, s.Suffix}] = s.BaseOffset
+		}
+		last[s.Suffix] = s.BaseOffset
+	}
+	skipped := 0
+	for f := range p.AllFiles() {
+		switch f.Kind {
+		case logdir.KindLog, logdir.KindIndex, logdir.KindTimeIndex, logdir.KindTxnIndex:
+			end, known := next[segmentName{f.BaseOffset, f.Suffix}]
+			if !known {
+				end = math.MaxInt64
+			}
+			if !d.opt.Offsets.meets(f.BaseOffset, end-1) {
+				if f.Kind == logdir.KindLog {
+					skipped++
+				}
+				continue
+			}
+		}
+		d.entry(ctx, f, owner)
+	}
+	if skipped > 0 && !d.stopped(ctx) {
+		d.out.Note("%s: %d .log files were not read: their names say that they hold none of the offsets asked for", p.Dir, skipped)
+	}
+}
+
+// entry decodes one file of a directory, if it can be.
+func (d *Dumper) entry(ctx context.Context, f *logdir.File, owner fileOwner) {
+	kind := kindOfFile(f)
+	if d.stopped(ctx) || kind == kindNone || kind == kindOther || !f.Mode.IsRegular() || f.Err != nil {
+		return
+	}
+	switch {
+	case kind.isIndex():
+		if !d.opt.Indexes || !d.opt.hasValues(kind) {
+			return
+		}
+	case d.opt.ranged() && kind != kindLog:
+		return // text has no records, and a snapshot's count from 0
+	}
+	d.dumpFile(ctx, &target{file: f, kind: kind, shown: f.Path, owner: owner, base: baseOffsetOf(f)})
+}
+
+// remoteIndexCache is the directory of indexes that were fetched from a remote tier.
+const remoteIndexCache = "remote-log-index-cache"
+
+// indexCache decodes the indexes in it.
+func (d *Dumper) indexCache(ctx context.Context, f *logdir.File, owner fileOwner) {
+	if !d.opt.Indexes {
+		return
+	}
+	files, err := f.Cached()
+	if err != nil {
+		d.failed(f.Path, err)
+	}
+	for _, cached := range files {
+		if cached.Err != nil {
+			d.failed(cached.Path, cached.Err)
+			continue
+		}
+		d.entry(ctx, cached, owner)
+	}
+}
+
+// failed reports a file that could not be read to its end.
+func (d *Dumper) failed(path string, err error) {
+	d.sum.Failed++
+	d.a.Fail(exit.Incomplete)
+	d.a.Complain("%s: %s", path, err)
+	d.out.Failed(path, err)
+}

@@ -1,0 +1,250 @@
+package dump
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"kafsck/export"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/query"
+	"kafsck/report"
+	"kafsck/segment"
+)
+
+// whereFilter applies --where to each line before it is shown or counted. A nil filter matches everything.
+type whereFilter struct {
+	cond    *query.Condition
+	matcher *query.Matcher
+	at      query.Place
+	records bool
+	line    query.Line           // reused, to avoid an allocation for each line
+	lacking map[*query.Kind]bool // see skippedKinds
+
+	schemas     *Schemas // nil unless the condition needs them
+	undecodable string   // the first record that it could not look into
+}
+
+// Expression is the value of --where.
+type Expression string
+
+func (w *Expression) String() string { return string(*w) }
+func (w *Expression) Type() string   { return "EXPR" }
+
+// Set refuses an empty expression, which usually comes from an unset shell variable and would match
+// everything.
+func (w *Expression) Set(s string) error {
+	if strings.TrimSpace(s) == "" {
+		return errors.New("the expression is empty")
+	}
+	*w = Expression(s)
+	return nil
+}
+
+// shownNames is how many names a complaint lists.
+const shownNames = 8
+
+// newWhereFilter checks the expression of --where; nil if there is none.
+func newWhereFilter(opt *Options) (*whereFilter, error) {
+	if opt.Where == "" {
+		return nil, nil
+	}
+	c, err := query.Compile(string(opt.Where), dumpedKinds(opt.Records))
+	if err != nil {
+		if all, e := query.Compile(string(opt.Where), query.DumpKinds); !opt.Records && e == nil && (all.Asks(query.Record) || all.Asks(query.LegacyRecord)) {
+			return nil, exit.Usagef("--where uses a field that only records have").Hint("add --records: a record has its batch's fields, too")
+		}
+		return nil, whereUsageError(err)
+	}
+	return &whereFilter{cond: c, matcher: c.Matcher(), records: opt.Records, lacking: map[*query.Kind]bool{}}, nil
+}
+
+// dumpedKinds returns the kinds of lines that --where applies to. With records, batches are only headings.
+func dumpedKinds(records bool) []*query.Kind {
+	return slices.DeleteFunc(slices.Clone(query.DumpKinds), func(k *query.Kind) bool {
+		if records {
+			return k == query.Batch || k == query.Message
+		}
+		return k == query.Record || k == query.LegacyRecord
+	})
+}
+
+// whereUsageError says what is wrong with an expression, and where.
+func whereUsageError(err error) error {
+	e, ok := errors.AsType[*query.Error](err)
+	if !ok {
+		return err
+	}
+	line, carets := e.Pointer(visible.Escape)
+	u := exit.Usagef("--where, %s\n  %s\n  %s", visible.Escape(e.Error()), line, carets)
+	if len(e.Names) > 0 {
+		u.Hint("known names: %s", words.Some(e.Names, shownNames))
+	}
+	return u.Hint("all names, with examples: kafsck dump --help")
+}
+
+// WhereHelp is the language in short, for --help.
+func WhereHelp() string {
+	return `--where takes a condition on the fields of a line, by their names in --json:
+
+  epoch == 7 && codec == "zstd" && offset >= 1000    == != < <= > >= && || ! + - * / %
+  offset in 1000..1999     codec in ["lz4", "zstd"]   both ends included; not in
+  time > "2026-10-29T12:00Z"                          or a date; date("…") is the same
+  maxTimestamp - baseTimestamp > duration("1h")
+  key == "order-17" or value contains "refund"        startsWith, endsWith; lower(key), len(value)
+  key matches "^order-[0-9]+$"                        a regular expression
+  header("trace") == "a"   value == nil               the last header of the name; null
+  value.customer.id == 17 && value.total > 9.5        in Avro, Protobuf and JSON records
+  decoded.key.group == "billing"                      in records of Kafka's own topics
+  3 in metadata.data.isr                              an element of a list in one
+
+It applies to batches, or with --records to records, and to index entries and files. A line
+does not match if it lacks a field that the condition uses. Fields of a batch:
+` + nameList(query.Batch) + `Fields of a record (--records), in addition to those of its batch:
+` + nameList(query.Record, query.Batch.Names()...) + `For other lines see docs/where.md, or the output of --json.
+
+`
+}
+
+// nameList wraps the field names of a kind for --help.
+func nameList(k *query.Kind, except ...string) string {
+	names := slices.DeleteFunc(slices.Clone(k.Names()), func(name string) bool { return slices.Contains(except, name) })
+	return strings.Join(visible.Wrap("  ", "  ", strings.Join(names, " "), 86), "\n") + "\n"
+}
+
+// setFile sets the file that the following lines belong to.
+func (w *whereFilter) setFile(t *target) {
+	if w == nil {
+		return
+	}
+	w.at = query.Place{Partition: t.owner.partition, TopicID: t.owner.topicID, File: t.shown}
+	if b := t.owner.broker; b != nil {
+		w.at.Broker, w.at.BrokerKnown = b.ID, b.Known
+	}
+}
+
+// match tests any line.
+func (w *whereFilter) match(l query.Line) bool {
+	if w == nil {
+		return true
+	}
+	w.line = l
+	w.line.At = w.at
+	if !w.cond.Asks(w.line.Kind) {
+		w.lacking[w.line.Kind] = true
+		return false
+	}
+	return w.matcher.Match(&w.line)
+}
+
+// frame tests bytes outside any batch.
+func (w *whereFilter) frame(f *segment.Frame) bool {
+	return w.match(query.Line{Kind: query.KindOfFrame(f), Frame: f})
+}
+
+// batch tests a batch or message. With --records it rejects a batch only if its header alone decides.
+func (w *whereFilter) batch(f *segment.Frame) bool {
+	switch {
+	case w == nil:
+		return true
+	case !w.records:
+		return w.match(query.Line{Kind: query.KindOfFrame(f), Frame: f})
+	case f.Kind != segment.Batch:
+		return true
+	case !w.cond.Asks(query.Record):
+		w.lacking[query.Record] = true
+		return false
+	case w.cond.OfBatch():
+		return w.match(query.Line{Kind: query.Record, Frame: f})
+	}
+	return true
+}
+
+// filtersRecords reports whether a batch is shown only if one of its records matches.
+func (w *whereFilter) filtersRecords() bool { return w != nil && w.records }
+
+// record tests a record.
+func (w *whereFilter) record(r *report.DumpRecord) bool {
+	if w == nil {
+		return true
+	}
+	l := query.Line{Kind: query.Record, Frame: r.Frame, Record: r.Record, Control: r.Control, Why: r.Why, Legacy: r.Legacy, BadCRC: r.BadCRC}
+	if r.Legacy != nil {
+		l.Kind = query.LegacyRecord
+	}
+	if r.Metadata != nil {
+		l.Metadata = r.Metadata
+	}
+	if r.Decoded != nil {
+		l.Decoded = r.Decoded
+	}
+	l.Schema, l.ShowsDecoded = w.schemas.decode(w.at.Partition, r), w.schemas != nil && w.schemas.show
+	if w.undecodable == "" && w.cond.Undecodable(&l) {
+		w.undecodable = locate(w.at.Partition, r.Offset, l.Schema.Failure())
+	}
+	return w.match(l)
+}
+
+// skippedKinds returns the kinds of lines that occurred but lack a field of the expression.
+func (w *whereFilter) skippedKinds() []string {
+	if w == nil {
+		return nil
+	}
+	var list []string
+	for _, k := range query.DumpKinds {
+		if w.lacking[k] {
+			list = append(list, k.Name)
+		}
+	}
+	return list
+}
+
+// printSkipped notes the lines that the expression could not be applied to.
+func (w *whereFilter) printSkipped(out report.Dump) {
+	if w == nil {
+		return
+	}
+	var names []string // in the order of the kinds
+	kinds := map[string][]string{}
+	for _, k := range query.DumpKinds {
+		if name := w.cond.Lacks(k); w.lacking[k] {
+			if kinds[name] == nil {
+				names = append(names, name)
+			}
+			kinds[name] = append(kinds[name], k.Name)
+		}
+	}
+	for _, name := range names {
+		out.Note("Skipped because they have no %s: %s.", visible.Escape(name), strings.Join(kinds[name], ", "))
+	}
+	if n := w.matcher.Failed; n > 0 {
+		out.Note("--where could not be evaluated for %d lines: %s", n, visible.Escape(w.matcher.Err.Error()))
+	}
+}
+
+// RecordFilter is --where for kafsck export. A nil filter keeps all records.
+type RecordFilter struct{ filter *whereFilter }
+
+// NewRecordFilter compiles the expression, or returns nil if it is empty.
+func NewRecordFilter(expr Expression) (*RecordFilter, error) {
+	f, err := newWhereFilter(&Options{Where: expr, Records: true})
+	if f == nil || err != nil {
+		return nil, err
+	}
+	if !f.cond.Asks(query.Record) && !f.cond.Asks(query.LegacyRecord) {
+		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.cond.Lacks(query.Record)).Hint("all names, with examples: kafsck export --help")
+	}
+	return &RecordFilter{f}, nil
+}
+
+// Keeps reports whether a record matches.
+func (w *RecordFilter) Keeps(r *export.Record) bool {
+	if w == nil {
+		return true
+	}
+	w.filter.at = query.Place{Partition: r.Partition, TopicID: r.TopicID, Broker: r.Broker, BrokerKnown: r.Broker >= 0, File: r.File}
+	rec := dumpRecordOf(r)
+	return w.filter.record(&rec)
+}

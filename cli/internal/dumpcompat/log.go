@@ -1,0 +1,293 @@
+package dumpcompat
+
+import (
+	"context"
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+
+	"kafsck/batch"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/files/rofs"
+	"kafsck/internal/logs/framing"
+	"kafsck/segment"
+)
+
+// logDump is the state of one .log or .checkpoint.
+type logDump struct {
+	d            *dumper
+	path         string
+	chain        *batchReader
+	decompressor *batch.Decompressor
+	gaps         *gapFinder
+	pipeline     *pipeline // nil: one core
+	reads        int64     // batches, to look for an interrupt now and then
+}
+
+// log prints a .log or .checkpoint.
+func (d *dumper) log(ctx context.Context, path, name string) {
+	if strings.HasSuffix(name, ".log") {
+		if base, err := baseOffset(name); err == nil {
+			d.out.Line("Log starting offset: ", strconv.FormatInt(base, 10))
+		} else {
+			d.reportException(path, "%s", err)
+		}
+	} else if name == "bootstrap.checkpoint" {
+		d.out.Line("KRaft bootstrap snapshot")
+	} else if end, epoch, ok := snapshotName(name); ok {
+		d.out.Line("Snapshot end offset: ", end, ", epoch: ", epoch)
+	} else {
+		d.reportException(path, "the name is not that of a snapshot")
+	}
+	f, size, err := d.open(path)
+	if err != nil {
+		d.reportUnread(path, err)
+		return
+	}
+	defer f.Close()
+	if size > math.MaxInt32 {
+		d.reportException(path, "the file has %d bytes, more than the %d of the largest segment", size, math.MaxInt32)
+	}
+	l := &logDump{d: d, path: path, chain: newBatchReader(f, size), decompressor: batch.NewDecompressor(batch.DefaultLimit), gaps: newGapFinder(path)}
+	if l.chain.end > int64(d.k.MaxBytes) && d.k.MaxBytes != math.MaxInt32 {
+		l.chain.end = int64(d.k.MaxBytes)
+	}
+	l.pipeline = newPipeline(l)
+	l.print(ctx, f, name)
+	if d.deep {
+		l.gaps.report(&d.nonConsecutive)
+	}
+}
+
+// snapshotName takes the name of a snapshot apart (Snapshots.parse): 20 digits, a dash, 10 digits.
+func snapshotName(name string) (end, epoch string, ok bool) {
+	if len(name) < 31 || name[20] != '-' {
+		return "", "", false
+	}
+	e, err1 := strconv.ParseInt(name[:20], 10, 64)
+	p, err2 := strconv.ParseInt(name[21:31], 10, 32)
+	return strconv.FormatInt(e, 10), strconv.FormatInt(p, 10), err1 == nil && err2 == nil
+}
+
+// print prints the batches that Kafka finds, and those after the point where it throws.
+func (l *logDump) print(ctx context.Context, f rofs.File, name string) {
+	d, c := l.d, l.chain
+	var b rawBatch
+	for {
+		if l.reads++; l.reads&63 == 0 && d.stopped(ctx) {
+			l.pipeline.drain(ctx)
+			return
+		}
+		err := c.next(&b, true)
+		if err == nil && l.pipeline.accepts(&b) {
+			l.pipeline.add(ctx, &b)
+			continue
+		}
+		l.pipeline.drain(ctx)
+		threw, isThrew := errors.AsType[*exception](err)
+		switch {
+		case err == nil:
+			l.batch(&b)
+			continue
+		case err == framing.ErrEnd:
+			if rest := c.size - c.pos; rest > 0 && d.k.MaxBytes == math.MaxInt32 {
+				d.out.Line("Found ", strconv.FormatInt(rest, 10), " invalid bytes at the end of ", name)
+				l.warnOfHiddenBatches(ctx, f)
+			}
+		case isThrew:
+			l.printAfterException(ctx, f, threw)
+		default:
+			d.reportUnread(l.path, err)
+		}
+		return
+	}
+}
+
+// batch prints a batch and, with deep iteration, its records.
+func (l *logDump) batch(b *rawBatch) {
+	valid, err := l.chain.valid(b)
+	if err != nil {
+		l.d.reportUnread(l.path, err)
+		return
+	}
+	if b.Legacy() {
+		l.legacy(b, valid)
+		return
+	}
+	if len(b.head) < batch.HeaderSize {
+		l.d.reportException(l.path, "%s", b.short())
+		return
+	}
+	h, _ := batch.ParseHeader(b.head) // filled in whatever is wrong
+	if err := l.d.out.Batch(&h, b.Pos, valid); err != nil {
+		l.d.reportException(l.path, "batch at position %d: %s", b.Pos, err)
+		return
+	}
+	if l.d.deep {
+		l.records(b.Pos, b.Size, &batch.View{Header: h, Raw: b.raw})
+	}
+}
+
+// records prints those of a batch of magic 2 or above.
+func (l *logDump) records(pos, total int64, v *batch.View) {
+	switch {
+	case total < batch.HeaderSize:
+		l.d.reportException(l.path, "batch at position %d: it is shorter than its header", pos)
+		return
+	case v.RecordCount == 0:
+		l.gaps.emptied(&v.Header)
+		return // Kafka does not look at the bytes
+	case v.Raw == nil:
+		l.tooLarge(pos, total)
+		return
+	}
+	l.gaps.batch(&v.Header)
+	for r, err := range v.Records(l.decompressor) {
+		if err != nil {
+			l.recordsEnd(pos, v.Attributes.Codec(), err)
+			return
+		}
+		l.gaps.record(r.Offset)
+		if err := l.d.out.Record(&v.Header, &r); err != nil {
+			l.d.reportException(l.path, "record with offset %d: %s", r.Offset, err)
+		}
+	}
+}
+
+func (l *logDump) tooLarge(pos, total int64) {
+	l.d.warn("%s: the batch at position %d has %d bytes, kafsck holds at most %d in memory: its records are not shown", l.path, pos, total, segment.MaxRaw)
+	l.d.a.Fail(exit.Incomplete)
+}
+
+// recordsEnd reports why the remaining records of a batch are missing.
+func (l *logDump) recordsEnd(pos int64, codec batch.Codec, err error) {
+	switch {
+	case errors.Is(err, batch.ErrTorn): // Kafka takes that for the end
+	case errors.Is(err, batch.ErrTooLarge):
+		l.d.out.CutLine()
+		l.d.warn("%s: batch at position %d: %s; a limit of kafsck, the rest of its records is not shown", l.path, pos, err)
+		l.d.a.Fail(exit.Incomplete)
+	case errors.Is(err, batch.ErrCodec) && (codec == batch.Zstd || codec == batch.LZ4):
+		l.d.out.CutLine()
+		l.d.warn("%s: batch at position %d: %s; kafka-dump-log ends here with an exception, or prints what its library makes of the bytes", l.path, pos, err)
+		l.d.a.Fail(exit.Incomplete)
+	default:
+		l.d.reportException(l.path, "batch at position %d: %s", pos, err)
+	}
+}
+
+// legacy prints a message of magic 0 or 1 and what is in it.
+func (l *logDump) legacy(b *rawBatch, valid bool) {
+	if b.Magic < 0 {
+		l.d.out.LegacyCut(b.Offset)
+		l.d.reportException(l.path, "message at position %d: magic %d", b.Pos, b.Magic)
+		return
+	}
+	h, _ := batch.ParseLegacyHeader(b.head) // filled in whatever is wrong
+	if err := l.d.out.Legacy(&h, b.Pos, valid); err != nil {
+		l.d.reportException(l.path, "message at position %d: %s", b.Pos, err)
+		return
+	}
+	if !l.d.deep {
+		return
+	}
+	if b.raw == nil {
+		l.tooLarge(b.Pos, b.Size)
+		return
+	}
+	l.gaps.message()
+	for r, err := range batch.LegacyRecords(b.raw, l.decompressor) {
+		if err != nil {
+			l.recordsEnd(b.Pos, h.Codec(), err)
+			return
+		}
+		l.gaps.record(r.Offset)
+		if err := l.d.out.LegacyRecord(h.TimestampType(), &r); err != nil {
+			l.d.reportException(l.path, "record with offset %d: %s", r.Offset, err)
+		}
+	}
+}
+
+// printAfterException prints any batches after the point where Kafka throws. The zeros at the end of a
+// preallocated log do not make the dump incomplete.
+func (l *logDump) printAfterException(ctx context.Context, f rofs.File, threw *exception) {
+	d := l.d
+	zeros, found := true, 0
+	bits := d.a.Bits
+	d.reportException(l.path, "%s", threw)
+	next := int64(-1)
+	if l.gaps.any {
+		next = l.gaps.last + 1
+	}
+	for frame, err := range segment.Scan(f, l.chain.size, segment.ScanOptions{From: threw.pos, NextOffset: next}) {
+		if err != nil {
+			d.reportUnread(l.path, err)
+			return
+		}
+		if d.stopped(ctx) {
+			return
+		}
+		zeros = zeros && frame.Kind == segment.Zeros
+		if frame.Kind == segment.Batch || frame.Kind == segment.Legacy {
+			found++
+			l.frame(&frame)
+		}
+	}
+	switch {
+	case zeros:
+		d.a.Bits = bits
+		d.warn("%s: zeros from position %d to the end: a preallocated log that was not closed; no batch is left out", l.path, threw.pos)
+	case found == 0:
+		d.warn("%s: no batch after position %d", l.path, threw.pos)
+	default:
+		d.warn("%s: %d batches and messages after position %d are printed, too", l.path, found, threw.pos)
+	}
+}
+
+// frame prints a batch that kafsck found beyond Kafka's reach.
+func (l *logDump) frame(f *segment.Frame) {
+	b := rawBatch{Entry: framing.Entry{Pos: f.Pos, Size: f.Len, Magic: 2}, raw: f.Raw}
+	if f.Kind == segment.Legacy {
+		b.Magic, b.Offset = f.Legacy.Magic, f.Legacy.Offset
+	}
+	if f.Raw != nil {
+		b.head = f.Raw[:min(batch.HeaderSize, len(f.Raw))]
+		l.batch(&b)
+		return
+	}
+	valid := !errors.Is(f.Damage, batch.ErrCRC)
+	if f.Kind == segment.Batch {
+		l.d.out.Batch(&f.Batch.Header, f.Pos, valid)
+	} else {
+		l.d.out.Legacy(&f.Legacy, f.Pos, valid)
+	}
+	if l.d.deep {
+		l.tooLarge(f.Pos, f.Len)
+	}
+}
+
+// warnOfHiddenBatches says whether there are batches in what Kafka calls invalid bytes. They are not printed:
+// kafka-dump-log ends without an exception here, and so the output is the same.
+func (l *logDump) warnOfHiddenBatches(ctx context.Context, f rofs.File) {
+	n := 0
+	first := int64(0)
+	for frame, err := range segment.Scan(f, l.chain.size, segment.ScanOptions{From: l.chain.pos, NextOffset: -1}) {
+		if err != nil {
+			l.d.reportUnread(l.path, err)
+			return
+		}
+		if l.d.stopped(ctx) {
+			return
+		}
+		if frame.Kind == segment.Batch || frame.Kind == segment.Legacy {
+			if n++; n == 1 {
+				first = frame.Pos
+			}
+		}
+	}
+	if n > 0 {
+		l.d.warn("%s: among these bytes are %d batches that kafka-dump-log does not find, the first at position %d: kafsck dump %s", l.path, n, first, visible.Word(l.path))
+	}
+}

@@ -1,0 +1,260 @@
+package dumpcompat
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"kafsck/broker"
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/words"
+	"kafsck/internal/files/rofs"
+	"kafsck/internaltopic"
+	"kafsck/report"
+	"kafsck/segment"
+)
+
+// Options are the options of kafka-dump-log, under its names.
+type Options struct {
+	Files                           []string
+	Deep, Print, SkipMetadata       bool
+	VerifyOnly, SanityOnly          bool
+	MaxMessageSize, MaxBytes        int32
+	Offsets, Transactions, Metadata bool
+	Remote, Share                   bool
+	KeyDecoder, ValueDecoder        string
+	DecoderGiven                    bool // naming a class turns on keys and values, even the default class
+	// Release is the one whose tool is matched.
+	Release broker.Version
+}
+
+// DefaultRelease does not follow broker.Latest, because scripts parse its output.
+var DefaultRelease = broker.Version{Major: 4, Minor: 3}
+
+const DecoderPackage = "org.apache.kafka.tools.api."
+
+// printerOptions validates the flags and converts them for report.Kafka.
+func (k *Options) printerOptions() (report.KafkaOptions, error) {
+	opt := report.KafkaOptions{SkipMetadata: k.SkipMetadata}
+	for _, c := range []struct {
+		class, flag string
+		to          *report.KafkaDecoder
+	}{{k.KeyDecoder, "key-decoder-class", &opt.Parser.Key}, {k.ValueDecoder, "value-decoder-class", &opt.Parser.Value}} {
+		d := report.KafkaDecoder(strings.TrimPrefix(c.class, DecoderPackage))
+		if !slices.Contains(report.KafkaDecoders, d) || string(d) == c.class {
+			return opt, exit.Usagef("--%s %s: kafsck does not have this class", c.flag, c.class).Hint("it has %s", DecoderPackage+words.Join(report.KafkaDecoders, ", "+DecoderPackage))
+		}
+		*c.to = d
+	}
+	if k.Release.Before(DefaultRelease.Major, DefaultRelease.Minor) {
+		return opt, exit.Usagef("--kafka %s: --format kafka matches the kafka-dump-log of 4.3 and later", k.Release).Hint("leave it out; files of older releases are read all the same")
+	}
+	opt.Parser.StatusNames = !k.Release.Before(4, 4)
+	if k.MaxBytes < 0 || k.MaxMessageSize < 0 {
+		return opt, exit.Usagef("--max-bytes and --max-message-size cannot be below 0")
+	}
+	switch p := &opt.Parser; { // in this order, as Kafka
+	case k.Offsets:
+		p.Topic = internaltopic.ConsumerOffsets
+	case k.Transactions:
+		p.Topic = internaltopic.TransactionState
+	case k.Metadata:
+		p.Metadata = true
+	case k.Remote:
+		p.Topic = internaltopic.RemoteLogMetadata
+	case k.Share:
+		p.Topic = internaltopic.ShareGroupState
+	}
+	opt.Contents = k.Print || opt.Parser.Topic != 0 || opt.Parser.Metadata || k.DecoderGiven
+	return opt, nil
+}
+
+// dumper holds the state of one run.
+type dumper struct {
+	a    *console.App
+	k    *Options
+	out  *report.Kafka
+	deep bool
+
+	mismatches, nonConsecutive reportSet
+	timeMismatches, timeOrder  reportSet
+	notFound                   reportSet
+}
+
+// Run prints FILEs.
+func Run(ctx context.Context, a *console.App, args []string, k *Options) error {
+	opt, err := k.printerOptions()
+	if err != nil {
+		return err
+	}
+	names := slices.Clone(args)
+	for _, list := range k.Files {
+		names = append(names, javaSplit(list)...)
+	}
+	if len(names) == 0 {
+		return exit.Usagef("kafsck dump --format kafka needs a FILE, or --files FILE,FILE")
+	}
+	var w io.Writer = a.Stdout
+	var terminal *terminalText
+	switch {
+	case a.Quiet:
+		w = io.Discard
+	case console.IsTerminal(a.RawOut):
+		terminal = &terminalText{w: w}
+		w = terminal
+	}
+	d := &dumper{a: a, k: k, out: report.NewKafka(w, opt), deep: k.Deep || opt.Contents}
+	if opt.Contents && (opt.Parser.Key == report.DefaultDecoder || opt.Parser.Value == report.DefaultDecoder) {
+		d.warn("DefaultDecoder: kafka-dump-log prints where the bytes lie in its memory, kafsck prints them in base64")
+	}
+	for _, name := range names {
+		if d.stopped(ctx) {
+			break
+		}
+		d.file(ctx, javaPath(name))
+	}
+	if ctx.Err() != nil {
+		return exit.ErrInterrupted
+	}
+	if !d.stopped(ctx) {
+		d.reports()
+	}
+	err = d.out.Flush()
+	if terminal != nil {
+		if err == nil {
+			err = terminal.Flush()
+		}
+		if terminal.escaped {
+			d.warn(`control characters are shown as \x1b and the like on a terminal; a pipe or a file gets them as kafka-dump-log writes them`)
+		}
+	}
+	if errors.Is(err, syscall.EPIPE) {
+		return nil
+	}
+	return err
+}
+
+func (d *dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.out.Err() != nil }
+
+// javaSplit is String.split(","): empty strings at the end are dropped.
+func javaSplit(list string) []string {
+	parts := strings.Split(list, ",")
+	for len(parts) > 1 && parts[len(parts)-1] == "" {
+		parts = parts[:len(parts)-1]
+	}
+	return parts
+}
+
+// javaPath is the path that java.io.File keeps: no repeated slashes, none at the end.
+func javaPath(p string) string {
+	for strings.Contains(p, "//") {
+		p = strings.ReplaceAll(p, "//", "/")
+	}
+	if len(p) > 1 {
+		p = strings.TrimSuffix(p, "/")
+	}
+	return p
+}
+
+// absolute is File.getAbsolutePath: the working directory before a relative path, and nothing else.
+func absolute(p string) string {
+	if filepath.IsAbs(p) {
+		return p
+	}
+	dir, err := filepath.Abs(".")
+	if err != nil {
+		return p
+	}
+	return strings.TrimSuffix(dir, "/") + "/" + p
+}
+
+// file prints one file by what follows the last dot of its name.
+func (d *dumper) file(ctx context.Context, path string) {
+	d.out.Line("Dumping ", path)
+	name := path[strings.LastIndexByte(path, '/')+1:]
+	suffix := ""
+	if i := strings.LastIndexByte(name, '.'); i >= 0 {
+		suffix = name[i:]
+	}
+	switch suffix {
+	case ".log", ".checkpoint":
+		d.log(ctx, path, name)
+	case ".index":
+		d.index(ctx, path, name)
+	case ".timeindex":
+		d.timeIndex(ctx, path, name)
+	case ".snapshot":
+		d.snapshot(path)
+	case ".txnindex":
+		d.txnIndex(path)
+	default:
+		d.stderr("Ignoring unknown file " + path)
+	}
+}
+
+// stderr writes a line of kafka-dump-log to standard error, after all output so far.
+func (d *dumper) stderr(line string) {
+	d.flush()
+	fmt.Fprintln(d.a.Stderr, line)
+}
+
+func (d *dumper) warn(format string, args ...any) {
+	d.flush()
+	d.a.Complain(format, args...)
+}
+
+func (d *dumper) flush() {
+	d.out.Flush()
+	if w, ok := d.a.Stdout.(interface{ Flush() error }); ok {
+		w.Flush()
+	}
+}
+
+// reportException notes where kafka-dump-log would have stopped with an exception.
+func (d *dumper) reportException(path, format string, args ...any) {
+	d.out.CutLine()
+	d.warn("%s: kafka-dump-log ends here with an exception, kafsck goes on: %s", path, fmt.Sprintf(format, args...))
+	d.a.Fail(exit.Incomplete)
+}
+
+// reportUnread reports a file that could not be read.
+func (d *dumper) reportUnread(path string, err error) {
+	d.out.CutLine()
+	d.warn("%s: %s", path, segment.PlainCause(err))
+	d.a.Fail(exit.Incomplete)
+}
+
+// open opens a file that the user named and returns its current size.
+func (d *dumper) open(path string) (f rofs.File, size int64, err error) {
+	dir, err := d.a.Opener.Dir(filepath.Dir(path))
+	if err != nil {
+		return nil, 0, err
+	}
+	defer rofs.Close(dir)
+	if f, err = dir.Open(filepath.Base(path)); err != nil {
+		return nil, 0, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		f.Close()
+		return nil, 0, err
+	}
+	return f, info.Size(), nil
+}
+
+// baseOffset is the number before the first dot of a file's name, as Kafka reads it.
+func baseOffset(name string) (int64, error) {
+	first, _, _ := strings.Cut(name, ".")
+	n, err := strconv.ParseInt(first, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("the name does not begin with an offset: %q", first)
+	}
+	return n, nil
+}

@@ -1,0 +1,45 @@
+package exportrun
+
+import (
+	"slices"
+
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/files/bundle"
+)
+
+const bundleHint = "for many partitions, replace the bundles by ones collected --with-records and a large enough --tail, before the brokers start. " +
+	"If that is too late, --from BROKER without --lost writes the records that a bundle holds"
+
+// collectedPart narrows sources from bundles to the records that were saved, which are the newest.
+// If that leaves any out, it names all that the first such log lacks.
+func (x *Exporter) collectedPart(p *incident.Partition, sources []*export.Source) []*export.Source {
+	var first *bundle.Missing
+	sources = slices.DeleteFunc(sources, func(s *export.Source) bool {
+		lack := s.Log.Lacks(s.From, s.To, bundle.Records)
+		switch {
+		case lack == nil:
+			return false
+		case first == nil:
+			first = lack
+		case lack.In == first.In:
+			first.From, first.To = min(first.From, lack.From), max(first.To, lack.To)
+		}
+		s.From = lack.To
+		return s.From >= s.To
+	})
+	if first != nil {
+		x.lacking++
+		x.text.LeaveOut(p, first.In.LogDir.Bundle.Name+": "+first.Error())
+	}
+	return sources
+}
+
+// leaveOut names a partition that is not exported, with the command that fetches what a bundle lacks for it.
+func (x *Exporter) leaveOut(p *incident.Partition, why string) {
+	if at := slices.IndexFunc(p.Undetermined, func(u incident.Undetermined) bool { return u.Collect != "" }); at >= 0 {
+		x.lacking++
+		why += "; on broker " + p.Undetermined[at].Broker.Name + " run: " + p.Undetermined[at].Collect
+	}
+	x.text.LeaveOut(p, why)
+}

@@ -1,0 +1,64 @@
+package exportrun
+
+import (
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+	"kafsck/internal/formats/receipt"
+	"kafsck/report"
+)
+
+// describe begins what the export says about a partition for kafsck-restore.
+func describe(p *incident.Partition) *receipt.ExportedPartition {
+	d := &receipt.ExportedPartition{Partition: p.Name, TopicID: nullable(p.TopicID), ClusterID: nullable(p.Cluster.ID)}
+	if p.Ruling.PolicySource != "default" || p.Metadata.Topic != nil {
+		d.CleanupPolicy = nullable(p.Ruling.Policy)
+	}
+	for _, u := range p.Undetermined {
+		d.Ranges = append(d.Ranges, receipt.Loss{From: &u.From, To: &u.To, Saved: receipt.Undetermined})
+	}
+	for i := range p.Crashes {
+		if c := &p.Crashes[i]; c.Open() {
+			d.Crashes = append(d.Crashes, receipt.Crash{Processes: words.Each(c.Processes)})
+		}
+	}
+	return d
+}
+
+func nullable(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
+}
+
+// rangeOf identifies a loss for the receipt.
+func rangeOf(l *incident.Loss, saved receipt.Saved) receipt.Loss {
+	r := receipt.Loss{From: l.From, To: l.To, Epochs: l.Epochs, Cause: l.Cause, Committed: string(l.Committed), Records: l.Records, Saved: saved}
+	if e := l.Election; e != nil {
+		r.Election = &receipt.Election{Epoch: e.Epoch, Leader: e.Leader, Offset: e.Offset, TimeMs: e.TimeMs}
+	}
+	return r
+}
+
+// addPartition keeps the description of an exported partition. If partial, something that a copy
+// has was left out, and no range may pass for completely saved.
+func (x *Exporter) addPartition(d *receipt.ExportedPartition, partial bool) {
+	for i := range d.Ranges {
+		r := &d.Ranges[i]
+		if partial && r.Saved == receipt.SavedAll {
+			r.Saved = receipt.SavedPart
+		}
+		x.text.Partial = x.text.Partial || r.Saved == receipt.SavedPart
+	}
+	if len(d.Ranges)+len(d.Crashes)+len(d.Groups) > 0 || d.LeaderEpoch != nil {
+		x.lost = append(x.lost, d)
+	}
+}
+
+// writeIncident writes the lines that kafsck-restore needs besides the records.
+func (x *Exporter) writeIncident(j *report.JSON) {
+	for _, d := range x.lost {
+		j.LostPartition(d)
+	}
+	j.Confirmation(x.ConfirmWith)
+}

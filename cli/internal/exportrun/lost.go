@@ -1,0 +1,245 @@
+package exportrun
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"kafsck/commitment"
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/formats/receipt"
+	"kafsck/logdir"
+	"kafsck/replica"
+	"kafsck/report"
+	"kafsck/segment"
+)
+
+// applyAgainst makes the broker of --against the leader of all partitions there.
+func (x *Exporter) applyAgainst(c *logdir.Case, opt *incident.Options) error {
+	host, err := archive.RealPath(x.o.Against)
+	if err != nil {
+		return fmt.Errorf("--against %s: %w", x.o.Against, segment.PlainCause(err))
+	}
+	x.against = host
+	leaders := map[string]int32{}
+	for p := range c.AllPartitions() {
+		if p.State != logdir.Live || !x.isAgainst(p) || !x.o.Input.Selects(p.Topic, p.Partition) {
+			continue
+		}
+		b := p.LogDir.Broker
+		switch id, reporting := opt.Leaders[p.Name()]; {
+		case !b.IDKnown:
+			return exit.Usagef("--against %s: it has no meta.properties, so its broker is unknown", x.o.Against).Hint("name the broker: --broker ID=%s", x.o.Against)
+		case reporting && id != b.ID:
+			return exit.Usagef("--leader %s=%d, and --against is the directory of broker %d", p.Name(), id, b.ID)
+		}
+		leaders[p.Name()] = b.ID
+	}
+	if len(leaders) == 0 {
+		return exit.Usagef("--against %s: it has none of the selected partitions", x.o.Against)
+	}
+	maps.Copy(leaders, opt.Leaders)
+	opt.Leaders = leaders
+	return nil
+}
+
+func (x *Exporter) isAgainst(p *logdir.Partition) bool {
+	return x.against != "" && (p.HostPath == x.against || strings.HasPrefix(p.HostPath, x.against+"/"))
+}
+
+// leaderLog returns the log that lost records are compared with and describes it, or returns nil and the
+// reason.
+func (x *Exporter) leaderLog(p *incident.Partition) (c *incident.Copy, why string) {
+	if len(p.Errors) > 0 {
+		return nil, "a copy could not be read"
+	}
+	if crash := p.PendingCrash(); crash != nil && crash.Shortest != nil && p.LossBaseline() != nil {
+		return p.LossBaseline(), "the shortest log that Kafka may elect after the crash"
+	}
+	if !p.Ruling.Judged || p.Ruling.Leader == nil {
+		return nil, "cannot determine what is lost; " + cmp.Or(p.Ruling.Reason, p.Ruling.Why)
+	}
+	for _, c := range p.Live() {
+		if c.Broker == *p.Ruling.Leader {
+			for _, other := range p.Copies {
+				if other.Log != nil && other != c && other.State == replica.Live && x.isAgainst(other.Log.Partition) {
+					return nil, fmt.Sprintf("%s and %s are both broker %s's; leave the older one out", c.Dir, other.Dir, c.Broker.Name)
+				}
+			}
+			if x.against != "" && x.isAgainst(c.Log.Partition) {
+				return c, "the new log (--against)"
+			}
+			return c, "the leader's log (" + p.Ruling.Why + ")"
+		}
+	}
+	return nil, "the leader's log is not among the inputs"
+}
+
+// exportLost exports what a partition lost.
+func (x *Exporter) exportLost(ctx context.Context, p *incident.Partition, out *report.ExportedPartition) error {
+	if p.Ruling.Removed || !slices.ContainsFunc(p.Copies, func(c *incident.Copy) bool { return c.State != replica.Delete }) && x.Paths.Ambiguous[p.Name] {
+		return nil // deleted on purpose, as kafsck loss has it: nothing is lost
+	}
+	x.text.AddLosses(p)
+	x.app.Fail(verdict.HotCopyStatus(p))
+	log, why := x.leaderLog(p)
+	if log == nil {
+		x.leaveOut(p, why)
+		x.addPartition(describe(p), false)
+		return nil
+	}
+	a := &report.ExportedAgainst{Broker: log.Broker, Dir: log.Dir, Marks: map[string]int64{}, Grades: map[commitment.Grade]int64{}, Retried: p.Retried}
+	out.Broker, out.State, out.Dir, out.Why, out.Against = log.Broker, log.State, log.Dir, why, a
+	out.LogEnd, out.From = log.Log.LogEndOffset, 1 // no range of its own: To is 0
+	hanging := x.hanging(ctx, p)
+	var sources []*export.Source
+	described, lacking, filtered := describe(p), x.lacking, x.filtered
+	if last := p.Metadata.Last(); last != nil && p.Ruling.Judged && (verdict.HadUncleanElection(p) || verdict.Diverges(p)) {
+		described.LeaderEpoch = &last.LeaderEpoch
+	}
+	if !x.text.Redacted {
+		described.Groups = x.Inc.GroupReaders(ctx, p)
+	}
+	defer func() {
+		described.Records = out.Records
+		x.addPartition(described, x.lacking > lacking || x.filtered > filtered || out.TooLarge > 0)
+	}()
+	cuts, err := cutTransactions(ctx, p, log)
+	if err != nil {
+		return err
+	}
+	for i := range cuts {
+		if cuts[i].aborted {
+			x.text.AddExposed(p.Name, cuts[i].producer, cuts[i].from, cuts[i].to)
+		} else if len(x.o.Grades) == 0 || slices.Contains(x.o.Grades, commitment.Yes) {
+			s, r := cuts[i].source(x.source(p, cuts[i].holder, hanging))
+			sources, described.Ranges = append(sources, s), append(described.Ranges, r)
+		}
+	}
+	for l := range incident.Pieces(p.Losses) {
+		if len(x.o.Grades) > 0 && !slices.Contains(x.o.Grades, l.Committed) {
+			x.text.OtherGrades.Add(l)
+			if l.Counts() {
+				described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedPart))
+			}
+			continue
+		}
+		c, remote := holderOf(p, l)
+		switch {
+		case c != nil:
+			described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedAll))
+		case remote:
+			described.Ranges = append(described.Ranges, rangeOf(l, receipt.SavedPart))
+			a.Untold++
+			continue
+		default:
+			described.Ranges = append(described.Ranges, rangeOf(l, receipt.NoCopy))
+			if l.Counts() {
+				a.NoCopy++
+			}
+			continue
+		}
+		if !slices.Contains(a.Copies, c.Dir) {
+			a.Copies = append(a.Copies, c.Dir)
+		}
+		s := x.source(p, c, hanging)
+		s.From, s.To = *l.From, pastDamage(c.Log, *l.To)
+		s.Lost = &export.Lost{Committed: string(l.Committed), Acknowledged: string(l.Acknowledged), Cause: l.Cause}
+		sources = append(sources, s)
+	}
+	sources = x.collectedPart(p, sources)
+	if len(sources) == 0 && a.NoCopy+a.Untold == 0 {
+		return nil
+	}
+	// Metadata that are older than the log cannot say who leads it now.
+	if last := p.Metadata.Last(); x.against != "" && x.isAgainst(log.Log.Partition) && len(sources) > 0 &&
+		last != nil && last.Leader != log.Broker.ID && last.LeaderEpoch >= log.Log.LatestEpoch() {
+		x.text.NotLeading = append(x.text.NotLeading, p.Name)
+	}
+	lost := func() iter.Seq2[*export.Record, error] { return x.lostRecords(ctx, sources) }
+	// What is skipped is reported only in the second pass, which writes the records.
+	reporting := make([]*export.Source, len(sources))
+	for i, s := range sources {
+		again := *s
+		reporting[i] = &again
+	}
+	first := true
+	both := func() iter.Seq2[*export.Record, error] {
+		if first {
+			first = false
+			return lost()
+		}
+		return x.lostRecords(ctx, reporting)
+	}
+	against := x.source(p, log, hanging).Everything()
+	if log.Log.FromBundle() { // nothing before the logs part can be newer than a lost record
+		against.From = log.Log.LogEndOffset
+		for _, s := range sources {
+			against.From = min(against.From, s.From)
+			if forks := log.Log.OtherEpochs(s.Log); len(forks) > 0 {
+				against.From = min(against.From, forks[0].From)
+			}
+		}
+	}
+	return x.write(p, out, export.Compare(ctx, both, against), reporting...)
+}
+
+// pastDamage extends a lost range over the damage right after it, so that the export names those bytes.
+func pastDamage(log *replica.Log, to int64) int64 {
+	for _, a := range log.Anomalies.Kept {
+		if (a.Kind == replica.BadChecksum || a.Kind == replica.JunkBytes || a.Kind == replica.ZeroHole) && a.From == to && a.To > to {
+			to = a.To
+		}
+	}
+	return to
+}
+
+// lostRecords are the records of all sources that the filters keep.
+func (x *Exporter) lostRecords(ctx context.Context, sources []*export.Source) iter.Seq2[*export.Record, error] {
+	return func(yield func(*export.Record, error) bool) {
+		for _, s := range sources {
+			for r, err := range s.Records(ctx) {
+				if err == nil && !x.keeps(r) {
+					if !r.Control && r.State != export.Aborted {
+						x.filtered++
+					}
+					continue
+				}
+				if !yield(r, err) || err != nil {
+					return
+				}
+			}
+		}
+	}
+}
+
+// holderOf is a copy among the inputs that has the records of a loss; remote: only the remote
+// tier has them.
+func holderOf(p *incident.Partition, l *incident.Loss) (c *incident.Copy, remote bool) {
+	if l.Basis != "copy" || l.From == nil || l.To == nil {
+		return nil, false
+	}
+	for _, ref := range l.Copies {
+		if ref.State == incident.RemoteState {
+			remote = true
+			continue
+		}
+		for _, c := range p.Copies {
+			if c.Log == nil || c.Err != nil || c.Broker != ref.Broker || c.State != ref.State {
+				continue
+			}
+			if c.Dir == ref.File || len(c.Log.Segments) > 0 && c.Log.Segments[0].Log.Path == ref.File {
+				return c, false
+			}
+		}
+	}
+	return nil, remote
+}

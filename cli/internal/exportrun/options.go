@@ -1,0 +1,134 @@
+package exportrun
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+
+	"kafsck/cli/internal/dump"
+	"kafsck/cli/internal/input"
+	"kafsck/commitment"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/base/words"
+)
+
+// batchSizeFlag is --max-batch-size, in bytes; 0 is the default.
+type batchSizeFlag int32
+
+func (f *batchSizeFlag) String() string { return strconv.Itoa(int(*f)) }
+func (f *batchSizeFlag) Type() string   { return "SIZE" }
+
+func (f *batchSizeFlag) Set(s string) error {
+	n, err := parse.Size(s)
+	if err != nil || n < 1 || n > math.MaxInt32 {
+		return errors.New("want a size below 2GiB, such as 256MiB")
+	}
+	*f = batchSizeFlag(n)
+	return nil
+}
+
+// Options are the flags of kafsck export.
+type Options struct {
+	MaxBatch  batchSizeFlag
+	Input     input.Options
+	Out       string
+	Format    Format
+	From      string
+	FromSet   bool
+	Offsets   dump.OffsetRange
+	Times     dump.TimeRange
+	Epochs    dump.EpochRange
+	Where     dump.Expression
+	Committed bool
+	Lost      bool
+	Against   string
+	Grades    gradeFlag
+	Redact    bool
+	Decode    decodeFlag
+	Schemas   input.FileList
+}
+
+// decodeFlag is --value-format.
+type decodeFlag bool
+
+func (f *decodeFlag) Type() string { return "format" }
+
+func (f *decodeFlag) String() string {
+	if *f {
+		return "schema"
+	}
+	return "base64"
+}
+
+func (f *decodeFlag) Set(s string) error {
+	if *f = parse.Word(s) == "schema"; parse.Word(s) != f.String() {
+		return errors.New("want base64 or schema; --redact leaves values out")
+	}
+	return nil
+}
+
+// Format is --format.
+type Format string
+
+const (
+	FormatJSONL   Format = "jsonl"
+	formatParquet Format = "parquet"
+)
+
+func (f *Format) String() string { return string(*f) }
+
+func (f *Format) Type() string { return "format" }
+
+func (f *Format) Set(s string) error {
+	if x := Format(parse.Word(s)); x == FormatJSONL || x == formatParquet {
+		*f = x
+		return nil
+	}
+	return errors.New("want jsonl or parquet")
+}
+
+// gradeFlag is --grade: grades of losses, separated by commas.
+type gradeFlag []commitment.Grade
+
+func (f *gradeFlag) Type() string { return "grades" }
+
+func (f *gradeFlag) String() string { return words.Join(*f, ",") }
+
+func (f *gradeFlag) Set(s string) error {
+	for _, word := range parse.List(s) {
+		g := commitment.Grade(parse.Word(word))
+		if g != commitment.Yes && g != commitment.Unknown && g != commitment.No {
+			return errors.New("want some of yes, unknown and no, such as yes,unknown")
+		}
+		*f = append(*f, g)
+	}
+	return nil
+}
+
+// Check refuses contradictory flags and chooses the default format.
+func (o *Options) Check() error {
+	switch {
+	case o.Redact && bool(o.Decode):
+		return exit.Usagef("--redact leaves out what --value-format schema would decode")
+	case !o.Lost && o.Against != "":
+		return exit.Usagef("--against is for --lost")
+	case !o.Lost && len(o.Grades) > 0:
+		return exit.Usagef("--grade is for --lost")
+	case o.FromSet && o.From == "":
+		return exit.Usagef("--from wants a broker, by id or folder")
+	case o.Lost && o.FromSet:
+		return exit.Usagef("--from cannot be used with --lost, which takes each record from a copy that has it")
+	}
+	if o.Format == "" {
+		o.Format = FormatJSONL
+		if strings.HasSuffix(o.Out, ".parquet") {
+			o.Format = formatParquet
+		}
+	}
+	if o.Format == formatParquet && o.Out == "" {
+		return exit.Usagef("Parquet cannot be written to standard output").Hint("give --out FILE")
+	}
+	return nil
+}

@@ -1,0 +1,270 @@
+package exportrun
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/base/exit"
+	"kafsck/logdir"
+	"kafsck/replica"
+	"kafsck/report"
+)
+
+// partition exports one partition, or says why not. An error ends the run.
+func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
+	if len(p.Errors) > 0 {
+		x.app.Fail(exit.Incomplete)
+		x.text.Unread += len(p.Errors)
+		if x.o.Lost {
+			x.app.ComplainAll(p.Errors)
+		} else if !p.Ruling.Judged && !x.o.FromSet {
+			return fmt.Errorf("%s: a copy could not be read", p.Name)
+		}
+	}
+	out := &report.ExportedPartition{Partition: p.Name, TopicID: p.TopicID, Redacted: x.o.Redact, States: map[string]int64{}}
+	defer func() {
+		for _, c := range p.Copies {
+			if c.Log != nil {
+				c.Log.Release()
+			}
+		}
+	}()
+	if x.o.Lost {
+		return x.exportLost(ctx, p, out)
+	}
+	c, why, err := x.chooseCopy(p)
+	if err != nil {
+		return err
+	}
+	if c == nil {
+		x.text.LeaveOut(p, why)
+		return nil
+	}
+	src := x.source(p, c, x.hanging(ctx, p))
+	out.Broker, out.State, out.Dir, out.Why = c.Broker, c.State, c.Dir, why
+	out.From, out.To, out.LogEnd = c.Log.LogStartOffset, c.Log.LogEndOffset, c.Log.LogEndOffset
+	if n := len(c.Log.Segments); n > 0 && !x.o.Offsets.Given {
+		out.BelowStart = c.Log.LogStartOffset > c.Log.Segments[0].BaseOffset
+	}
+	if x.o.Offsets.Given {
+		out.From, out.To = max(x.o.Offsets.First, 0), out.LogEnd
+		if x.o.Offsets.Last < math.MaxInt64 {
+			out.To = min(out.To, x.o.Offsets.Last+1)
+		}
+	}
+	if x.o.Committed {
+		out.From = max(out.From, c.Log.LogStartOffset)
+		if stable, cut := c.Log.LastStableOffset(); stable < out.To {
+			out.To = stable
+			out.StoppedAt = fmt.Sprintf("at the last stable offset %d: a transaction is open there; the log ends at %d", stable, out.LogEnd)
+			if cut {
+				out.StoppedAt = fmt.Sprintf("at the high watermark %d, which is written every 5 s; the log ends at %d: without --committed the rest is exported, too", stable, out.LogEnd)
+			}
+		}
+	}
+	out.To = max(out.To, out.From)
+	for _, an := range c.Log.Anomalies.Kept {
+		if an.Kind == replica.TornTail && an.Segment == len(c.Log.Segments)-1 {
+			out.Tail += an.Length
+		}
+	}
+	src.From, src.To, src.Overlaps = out.From, out.To, true
+	if len(x.collectedPart(p, []*export.Source{src})) == 0 {
+		return nil
+	}
+	out.From = src.From
+	return x.write(p, out, src.Records(ctx), src)
+}
+
+// chooseCopy returns the replica to export, or nil, with the reason in either case.
+func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why string, err error) {
+	live := p.Live()
+	if len(live) == 0 {
+		live = p.Copies // what was set aside is all that there is
+	}
+	var readable []*incident.Copy
+	for _, c := range live {
+		switch {
+		case x.o.FromSet && !slices.ContainsFunc(x.From, func(b *logdir.Broker) bool { return b.String() == c.Broker.Name }):
+			continue
+		case c.Err != nil && (x.o.FromSet || len(live) == 1):
+			return nil, "", fmt.Errorf("%s: %w", c.Dir, c.Err)
+		case c.Err == nil && c.Log != nil && c.State != replica.Cleaned:
+			readable = append(readable, c)
+		}
+	}
+	if x.o.FromSet {
+		if len(readable) == 0 {
+			return nil, fmt.Sprintf("broker %s has no replica of it among the inputs", x.From[0]), nil
+		}
+		return readable[0], fmt.Sprintf("the replica of broker %s (--from)", x.From[0]), nil
+	}
+	if l := p.Ruling.Leader; l != nil {
+		for _, c := range live {
+			if c.Broker == *l {
+				if c.Err != nil {
+					return nil, "", fmt.Errorf("%s: %w", c.Dir, c.Err)
+				}
+				if slices.ContainsFunc(p.Copies, func(o *incident.Copy) bool { return o.Extra && o.Broker == c.Broker }) {
+					return c, "of the two directories of broker " + c.Broker.Name + " the newer one, kafsck diff compares them", nil
+				}
+				if len(readable) == 1 {
+					return c, "the only replica here", nil
+				}
+				return c, "the leader's replica (" + p.Ruling.Why + ")", nil
+			}
+		}
+	}
+	switch len(readable) {
+	case 0:
+		return nil, "no replica that could be read", nil
+	case 1:
+		why := "the only replica here"
+		if s := readable[0].State; s != replica.Live {
+			why = "the only copy here, set aside: " + string(s)
+		}
+		return readable[0], why, nil
+	}
+	first := readable[0]
+	if first.State == replica.Live && !slices.ContainsFunc(readable, func(c *incident.Copy) bool { return !c.Log.SameBlocks(first.Log) }) {
+		return first, "no leader is known, and all replicas here hold the same", nil
+	}
+	return nil, "no leader is known (" + cmp.Or(p.Ruling.Reason, p.Ruling.Why) + "), and the replicas here differ: name one with --from BROKER", nil
+}
+
+// hanging returns, for each copy, a test of whether an open transaction hangs.
+func (x *Exporter) hanging(ctx context.Context, p *incident.Partition) func(c *incident.Copy) func(producer, first int64) bool {
+	tx := x.judge.Judge(ctx, p)
+	return func(c *incident.Copy) func(producer, first int64) bool {
+		for i := range tx.Copies {
+			if tx.Copies[i].Copy != c {
+				continue
+			}
+			open := tx.Copies[i].Open
+			return func(producer, first int64) bool {
+				return slices.ContainsFunc(open, func(t incident.OpenTransaction) bool {
+					return t.Hanging && t.ProducerID == producer && t.First == first
+				})
+			}
+		}
+		return nil
+	}
+}
+
+// compacted reports whether offsets may be missing from the copy without any loss.
+func compacted(p *incident.Partition, c *incident.Copy) bool {
+	return p.Ruling.Policy == "compact" || c.Log.Sparse
+}
+
+func (x *Exporter) source(p *incident.Partition, c *incident.Copy, hanging func(*incident.Copy) func(producer, first int64) bool) *export.Source {
+	at := export.Place{Partition: p.Name, TopicID: p.TopicID, Broker: -1, BrokerName: c.Broker.Name}
+	if c.Broker.Known {
+		at.Broker = c.Broker.ID
+	}
+	return &export.Source{Log: c.Log, At: at, Hanging: hanging(c), Compacted: compacted(p, c), MaxBatchBytes: int64(x.o.MaxBatch)}
+}
+
+// keeps reports whether a record passes the filters. Without --lost, its source has already applied
+// --offsets.
+func (x *Exporter) keeps(r *export.Record) bool {
+	o := x.o
+	switch {
+	case o.Lost && !o.Offsets.Contains(r.Offset):
+		return false
+	case !o.Times.Contains(r.Timestamp) || !o.Epochs.Contains(int64(r.LeaderEpoch)):
+		return false
+	case o.Committed && (r.Control || r.State != export.None && r.State != export.Committed && r.State != export.Unknown):
+		return false
+	}
+	return x.where.Keeps(r)
+}
+
+// write writes the records of a partition, and reports those that sources skip.
+func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, records iter.Seq2[*export.Record, error], sources ...*export.Source) error {
+	w, err := x.target.partition(x, p, out)
+	if err != nil {
+		return err
+	}
+	for _, s := range sources {
+		s.Skipped = func(k export.Skipped) { x.skipped(w, out, k) }
+		if !x.o.Lost && !s.Compacted {
+			s.Missing = func(from, to int64) { x.missing(w, out, from, to) }
+		}
+	}
+	for r, err := range records {
+		if err != nil {
+			return err
+		}
+		if !x.o.Lost && !x.keeps(r) {
+			out.Filtered++
+			continue
+		}
+		if x.o.Committed && r.State == export.Unknown {
+			out.Undecided.Add(r.Offset)
+			continue
+		}
+		if r.Lost != nil && r.Lost.Cause == export.CauseMarkerLost {
+			r.Lost.Mark = export.Mark{Kind: export.NotCompared, Offset: -1} // only the live log can decide
+		}
+		x.schemas.Attach(r)
+		if err := w.Write(r); err != nil {
+			return fmt.Errorf("writing the result: %w", err)
+		}
+		out.Records++
+		if r.Overlaps {
+			out.Overlaps.Add(r.Offset)
+		}
+		out.States[string(r.State)]++
+		if r.Control {
+			out.Control++
+		}
+		if l := r.Lost; l != nil {
+			if l.Cause == export.CauseMarkerLost || l.Cause == export.CauseAbortedLater {
+				x.text.BeforeFork++
+			} else {
+				x.text.AddLostRecord(p.Topic, commitment.Grade(l.Committed), r.Control, r.State == export.Aborted)
+			}
+			out.Against.Marks[string(l.Mark.Kind)]++
+			out.Against.Grades[commitment.Grade(l.Committed)]++
+		}
+	}
+	x.text.List = append(x.text.List, out)
+	x.eachJSON(w, func(j *report.JSON) { j.Exported(out) })
+	return w.end(x, out)
+}
+
+// eachJSON writes a line to the export, unless that is Parquet, and to the output of --json.
+func (x *Exporter) eachJSON(w *fileWriter, write func(*report.JSON)) {
+	for _, j := range []*report.JSON{w.json, x.lines} {
+		if j != nil {
+			write(j)
+		}
+	}
+}
+
+func (x *Exporter) missing(w *fileWriter, out *report.ExportedPartition, from, to int64) {
+	out.Lacks(from, to)
+	x.eachJSON(w, func(j *report.JSON) { j.Missing(out, from, to) })
+}
+
+func (x *Exporter) skipped(w *fileWriter, out *report.ExportedPartition, k export.Skipped) {
+	if k.Limit {
+		out.TooLarge++
+		x.app.Fail(exit.Incomplete)
+	}
+	s := report.ExportSkipped{Broker: incident.BrokerRef{ID: k.Broker, Known: k.Broker >= 0, Name: k.BrokerName}, File: k.File, Position: k.Position, Length: k.Length,
+		From: k.From, To: k.To, Reason: k.Reason, Limit: k.Limit}
+	out.SkippedN++
+	out.SkippedOf += max(k.To-k.From, 0)
+	if len(out.Skipped) < report.MaxSkipped {
+		out.Skipped = append(out.Skipped, s)
+	}
+	x.eachJSON(w, func(j *report.JSON) { j.NotExported(out.Partition, out.TopicID, &s) })
+}

@@ -1,0 +1,179 @@
+package exportrun
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/dump"
+	"kafsck/incident"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/words"
+	"kafsck/internal/files/outfile"
+	"kafsck/internal/formats/receipt"
+	"kafsck/logdir"
+	"kafsck/report"
+)
+
+// Exporter is one run of export.
+type Exporter struct {
+	Source
+	app     *console.App
+	o       *Options
+	target  *Target
+	judge   *incident.TransactionJudge
+	where   *dump.RecordFilter
+	schemas *dump.Schemas
+	against string // host path
+	lacking int    // partitions that are left out, wholly or in part, because a bundle lacks something
+	// filtered counts the records that a filter of --lost dropped and that could be restored.
+	filtered int64
+	lost     []*receipt.ExportedPartition
+	text     report.Export
+	lines    *report.JSON // of --json beside --out; nil: none
+}
+
+// Source is the opened inputs of an export.
+type Source struct {
+	Inc      *incident.Incident
+	From     []*logdir.Broker // named by --from, else nil
+	Paths    *report.Paths
+	Progress *console.Progress
+	Errors   func() []logdir.PathError // failed reads that belong to no partition
+	// ConfirmWith are the flags and paths with which kafsck gives its verdict on the same inputs.
+	ConfirmWith []string
+}
+
+// New checks --where and --against, and sets in opt what the export needs of the incident.
+func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Exporter, err error) {
+	x = &Exporter{app: t.App, o: o, target: t}
+	opt.Transactions, opt.Compare = true, o.Lost
+	if x.where, err = dump.NewRecordFilter(o.Where); err == nil && o.Against != "" {
+		err = x.applyAgainst(c, opt)
+	}
+	return x, err
+}
+
+// Run exports every partition, commits the target and prints the report.
+func (x *Exporter) Run(ctx context.Context, s Source) error {
+	a, o, t := x.app, x.o, x.target
+	var err error
+	if x.schemas, err = dump.LoadSchemas(ctx, a, o.Schemas, s.Inc.Case.Inputs, bool(o.Decode), x.where); err != nil {
+		return x.abort(err)
+	}
+	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
+	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
+		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
+	x.text.Paths = s.Paths
+	x.text.Selected = len(o.Input.Topics)+len(o.Input.Partitions) > 0
+	x.text.Scope.CountNodes(s.Inc)
+	t.begin(x)
+	partitions := 0
+	for p := range s.Inc.Partitions(ctx) {
+		partitions++
+		p.Work.Expect(x.bytesToExport(p))
+		err := x.partition(ctx, p)
+		if p.Work.Expect(0); err != nil {
+			s.Progress.Finish()
+			if ctx.Err() != nil {
+				return exit.ErrInterrupted
+			}
+			a.ComplainAll(p.Errors)
+			return x.abort(err)
+		}
+	}
+	s.Progress.Finish()
+	if ctx.Err() != nil {
+		return exit.ErrInterrupted
+	}
+	a.ComplainAll(s.Errors())
+	x.schemas.Report(a)
+
+	if n := len(x.text.Untold); n > 0 && x.text.SavedAll() && !a.Quiet && !a.JSON {
+		a.Fail(exit.Incomplete) // the summary names the partitions without a leader
+	} else if n > 0 {
+		a.Fail(exit.Incomplete)
+		for _, line := range x.text.LeftOutLines() {
+			a.Complain("left out: %s", line)
+		}
+		how := "name the replica with --from BROKER, or choose the others with --topic and --partition"
+		if o.Lost {
+			how = "name their leaders with --leader, or export again once they have one"
+		}
+		if x.lacking > 0 && (o.Lost || x.lacking == n) {
+			how = bundleHint
+		}
+		// Lost records and those in a bundle may be the last copies, so what is known is saved in any case.
+		if t.writes() && (!o.Lost && x.lacking < n || len(x.text.List) == 0 && (n == partitions || x.lacking > 0)) {
+			return x.abort(fmt.Errorf("%s cannot be exported: %s", words.Count(n, "partition", "partitions"), how))
+		}
+		a.Complain("hint: %s", how)
+	}
+	return x.finish()
+}
+
+// abort gives an error its exit code, and adds that nothing was written.
+func (x *Exporter) abort(err error) error {
+	if _, usage := errors.AsType[*exit.UsageError](err); usage {
+		return err
+	}
+	if errors.Is(err, outfile.ErrExists) {
+		return &exit.Failure{Bits: exit.Refused, Err: err}
+	}
+	if x.target.writes() {
+		err = fmt.Errorf("%w; nothing was written", err)
+	}
+	if f, ok := errors.AsType[*exit.Failure](err); ok {
+		return &exit.Failure{Bits: f.Bits, Err: err}
+	}
+	return &exit.Failure{Bits: exit.Incomplete, Err: err}
+}
+
+// finish commits the output and prints the report.
+func (x *Exporter) finish() error {
+	a := x.app
+	for _, p := range x.text.List {
+		if p.SkippedN-p.TooLarge+p.MissingN+p.Undecided.Records+p.Overlaps.Records > 0 || p.Against != nil && p.Against.NoCopy+p.Against.Untold > 0 {
+			a.Fail(exit.Findings)
+		}
+	}
+	if err := x.target.commit(x); err != nil {
+		return x.abort(err)
+	}
+	a.Finished = true
+	switch {
+	case a.Quiet:
+		return nil
+	case !x.target.writes(): // the lines are on standard output
+		if a.JSON {
+			return nil
+		}
+		return x.text.Print(a.Stderr)
+	case x.lines != nil:
+		x.lines.LeftOut(&x.text)
+		x.lines.ExportSummary(a.Bits, x.text.List, x.text.Unread, x.o.Redact)
+		return x.lines.Err()
+	}
+	return x.text.Print(a.Stdout)
+}
+
+// bytesToExport estimates for the progress bar how much of a partition will be read again.
+func (x *Exporter) bytesToExport(p *incident.Partition) (bytes int64) {
+	lost := int64(0)
+	for _, l := range p.Losses {
+		if len(l.Copies) > 0 && l.Records != nil {
+			lost += *l.Records
+		}
+	}
+	for _, c := range p.Copies {
+		switch {
+		case !c.Readable():
+		case !x.o.Lost:
+			bytes = max(bytes, c.Log.Bytes)
+		case c.Log.Records > 0:
+			bytes = max(bytes, c.Log.Bytes/c.Log.Records*min(lost, c.Log.Records))
+		}
+	}
+	return bytes
+}

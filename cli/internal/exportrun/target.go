@@ -1,0 +1,217 @@
+package exportrun
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"kafsck/cli/internal/console"
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/outfile"
+	"kafsck/report"
+)
+
+// Target is where an export goes: standard output, one file, or a directory with a file
+// for each partition.
+type Target struct {
+	App    *console.App
+	Format Format
+	Redact bool
+	file   *outfile.File
+	dir    *outfile.Dir
+	name   string // as typed
+	taken  map[string]bool
+	shared *fileWriter // of standard output and of one file
+}
+
+// fileWriter is one output file being written.
+type fileWriter struct {
+	Write   func(*export.Record) error
+	json    *report.JSON // nil: Parquet has no other lines
+	redact  bool
+	parquet *export.Parquet
+	file    *outfile.DirFile // of its own, in a directory
+}
+
+// writes reports whether files are written.
+func (t *Target) writes() bool { return t.file != nil || t.dir != nil }
+
+// Open begins the output, before anything is read.
+func (t *Target) Open(name string, inputs []string) error {
+	if t.name = name; name == "" {
+		return nil
+	}
+	var err error
+	if info, e := os.Stat(name); strings.HasSuffix(name, string(os.PathSeparator)) || e == nil && info.IsDir() {
+		t.dir, err = console.CreateDir(name, inputs)
+		t.taken = map[string]bool{}
+	} else {
+		t.file, err = console.CreateFile(name, inputs)
+	}
+	return err
+}
+
+// begin writes the header, the notes and the errors so far.
+func (t *Target) begin(x *Exporter) {
+	a := t.App
+	switch {
+	case t.file != nil:
+		t.shared = t.writer(t.file)
+	case t.dir == nil && a.Quiet:
+		t.shared = t.writer(io.Discard)
+	case t.dir == nil:
+		a.JSONBegun = true
+		t.shared = t.writer(a.Stdout)
+	}
+	if t.writes() && a.JSON && !a.Quiet {
+		x.lines = a.JSONWriter("export")
+		x.lines.Notes(x.Inc.Case.Notes)
+		x.lines.Errors(x.Errors())
+	}
+	if !t.writes() {
+		t.shared.json.Notes(x.Inc.Case.Notes)
+		t.shared.json.Errors(x.Errors())
+	}
+}
+
+func (t *Target) writer(w io.Writer) *fileWriter {
+	if t.Format == formatParquet {
+		p := export.NewParquet(w, "kafsck "+t.App.Version, t.Redact)
+		return &fileWriter{Write: p.Write, parquet: p}
+	}
+	lines := export.NewJSONL(w)
+	lines.Redact = t.Redact
+	return &fileWriter{Write: lines.Write, json: report.NewJSON(w, "export", t.App.Version), redact: t.Redact}
+}
+
+// partition is where a partition's records go.
+func (t *Target) partition(x *Exporter, p *incident.Partition, out *report.ExportedPartition) (*fileWriter, error) {
+	if t.dir == nil {
+		out.File = t.name
+		return t.shared, nil
+	}
+	name := p.Name + "." + string(t.Format)
+	if t.taken[name] {
+		name = p.Name + "." + p.TopicID + "." + string(t.Format) // two topics had the name
+	}
+	if t.taken[name] {
+		return nil, fmt.Errorf("two partitions would be written to %s: give the inputs of one cluster", name)
+	}
+	t.taken[name] = true
+	f, err := t.dir.Create(name)
+	if err != nil {
+		return nil, err
+	}
+	out.File = strings.TrimSuffix(t.name, string(os.PathSeparator)) + string(os.PathSeparator) + name
+	w := t.writer(f)
+	w.file = f
+	return w, nil
+}
+
+// end ends the file of a partition, where it has one of its own.
+func (w *fileWriter) end(x *Exporter, out *report.ExportedPartition) error {
+	if w.file == nil {
+		return nil
+	}
+	bits := 0
+	if out.SkippedN > 0 {
+		bits = exit.Findings
+	}
+	if err := w.close(bits, []*report.ExportedPartition{out}, 0); err != nil {
+		return err
+	}
+	return w.file.Close()
+}
+
+// close writes the summary line or the Parquet footer.
+func (w *fileWriter) close(bits int, list []*report.ExportedPartition, errors int) error {
+	if w.parquet != nil {
+		return w.parquet.Close()
+	}
+	w.json.ExportSummary(bits, list, errors, w.redact)
+	return w.json.Err()
+}
+
+// LeftOutFile lists what an export to a directory lacks. Readers of Parquet data sets skip names
+// that begin with an underscore.
+const LeftOutFile = "_left-out.jsonl"
+
+// IncidentFile describes the lost ranges of an export to a directory.
+const IncidentFile = "_incident.jsonl"
+
+// noteLeftOut records in the output which partitions and inputs are missing from it.
+func (t *Target) noteLeftOut(x *Exporter) error {
+	if len(x.text.Untold)+len(x.Errors()) == 0 {
+		return nil
+	}
+	return t.note(LeftOutFile, (*export.Parquet).SetLeftOut, func(j *report.JSON) {
+		if t.writes() { // standard output began with the errors
+			j.Errors(x.Errors())
+		}
+		j.LeftOut(&x.text)
+	})
+}
+
+// noteIncident records in the output what kafsck-restore needs besides the records.
+func (t *Target) noteIncident(x *Exporter) error {
+	if len(x.lost) == 0 {
+		return nil
+	}
+	return t.note(IncidentFile, (*export.Parquet).SetIncident, x.writeIncident)
+}
+
+// note writes lines that are not records: to a file of a directory, to the metadata of a Parquet
+// file, or after the records.
+func (t *Target) note(file string, metadata func(*export.Parquet, string), lines func(*report.JSON)) error {
+	write := func(j *report.JSON) error {
+		lines(j)
+		return j.Err()
+	}
+	switch {
+	case t.dir != nil:
+		f, err := t.dir.Create(file)
+		if err != nil {
+			return err
+		}
+		return errors.Join(write(report.NewJSON(f, "export", t.App.Version)), f.Close())
+	case t.shared.parquet != nil:
+		var text strings.Builder
+		err := write(report.NewJSON(&text, "export", t.App.Version))
+		metadata(t.shared.parquet, text.String())
+		return err
+	}
+	return write(t.shared.json)
+}
+
+// commit makes the output appear.
+func (t *Target) commit(x *Exporter) error {
+	if err := errors.Join(t.noteLeftOut(x), t.noteIncident(x)); err != nil {
+		return fmt.Errorf("writing the result: %w", err)
+	}
+	if t.shared != nil {
+		if err := t.shared.close(t.App.Bits, x.text.List, x.text.Unread); err != nil {
+			return fmt.Errorf("writing the result: %w", err)
+		}
+	}
+	switch {
+	case t.file != nil:
+		return t.file.Commit()
+	case t.dir != nil:
+		return t.dir.Commit()
+	}
+	return nil
+}
+
+// Discard removes the output unless it was committed.
+func (t *Target) Discard() {
+	if t.file != nil {
+		t.file.Discard()
+	}
+	if t.dir != nil {
+		t.dir.Discard()
+	}
+}

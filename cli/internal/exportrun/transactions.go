@@ -1,0 +1,96 @@
+package exportrun
+
+import (
+	"context"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/export"
+	"kafsck/incident"
+	"kafsck/internal/formats/receipt"
+	"kafsck/replica"
+)
+
+// cutTransaction is a committed transaction that begins before a fork and whose marker is lost.
+// The new leader has its first records, but the producer's next marker decides their fate: after
+// an ABORT no read_committed consumer sees them, so they are lost like the rest.
+type cutTransaction struct {
+	holder   *incident.Copy
+	loss     *incident.Loss
+	producer int64
+	from, to int64 // the offsets before the fork
+	cause    string
+	// aborted is the opposite case: a lost ABORT, so that the producer's next COMMIT exposes the records.
+	aborted bool
+}
+
+// cutTransactions finds the transactions whose first records do not have their true outcome in the
+// leader's log.
+func cutTransactions(ctx context.Context, p *incident.Partition, leader *incident.Copy) ([]cutTransaction, error) {
+	var losses []*incident.Loss
+	var holders []*incident.Copy
+	for l := range incident.Pieces(p.Losses) {
+		hole := slices.Contains([]string{incident.CauseDamage, incident.CauseMissingRange, incident.CauseRecordLoss}, l.Cause)
+		if c, _ := holderOf(p, l); c != nil && !hole && c.Log.Txns != nil && c.Log.Txns.Any() {
+			losses, holders = append(losses, l), append(holders, c)
+		}
+	}
+	var found []cutTransaction
+	for i, holder := range holders {
+		if slices.Index(holders, holder) < i {
+			continue
+		}
+		for t, err := range holder.Log.Transactions(ctx) {
+			if err != nil {
+				return nil, err
+			}
+			// One that begins after the fork is lost with its range, whatever the leader has at that offset.
+			lost := func(l *incident.Loss) bool { return *l.From <= t.First && t.First < *l.To }
+			if t.State == replica.TransactionOpen || t.Doubtful() || t.First < 0 || slices.ContainsFunc(losses, lost) || holder.EpochAt(t.First) != leader.EpochAt(t.First) {
+				continue
+			}
+			cut := cutTransaction{holder: holder, producer: t.ProducerID, from: t.First, to: t.Marker, aborted: t.State == replica.TransactionAborted}
+			for k, l := range losses {
+				if t.Across(*l.From) {
+					cut.to = min(cut.to, *l.From)
+					if holders[k] == holder && t.Marker < *l.To {
+						cut.loss = l
+					}
+				}
+			}
+			if cut.loss != nil {
+				found = append(found, cut)
+			}
+		}
+	}
+	if len(found) == 0 {
+		return nil, nil
+	}
+	for t, err := range leader.Log.Transactions(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		i := slices.IndexFunc(found, func(c cutTransaction) bool { return c.producer == t.ProducerID && c.from == t.First })
+		switch {
+		case i < 0:
+		case found[i].aborted:
+			if t.State != replica.TransactionAborted {
+				found[i].cause = export.CauseMarkerLost
+			}
+		case t.State == replica.TransactionAborted:
+			found[i].cause = export.CauseAbortedLater
+		case t.State == replica.TransactionOpen:
+			found[i].cause = export.CauseMarkerLost
+		}
+	}
+	return slices.DeleteFunc(found, func(c cutTransaction) bool { return c.cause == "" }), nil
+}
+
+// source narrows s, a source of the holder, to the transaction's records before the fork.
+func (c *cutTransaction) source(s *export.Source) (*export.Source, receipt.Loss) {
+	s.From, s.To, s.Producer = c.from, c.to, &c.producer
+	s.Lost = &export.Lost{Committed: string(commitment.Yes), Acknowledged: string(c.loss.Acknowledged), Cause: c.cause}
+	r := rangeOf(c.loss, receipt.SavedAll)
+	r.From, r.To, r.Epochs, r.Records, r.Cause, r.Committed = &c.from, &c.to, nil, nil, c.cause, s.Lost.Committed
+	return s, r
+}

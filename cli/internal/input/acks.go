@@ -1,0 +1,60 @@
+package input
+
+import (
+	"bytes"
+	"io"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"kafsck/cli/internal/console"
+	"kafsck/commitment"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/textfile"
+)
+
+// acksName matches the files of a folder that must be acks files. Others may be, or are clutter.
+var acksName = regexp.MustCompile(`(?i)\back|\.(nd)?json`)
+
+// ReadAcks reads and joins the files of --acks.
+func ReadAcks(a *console.App, values []string, complete bool) (*commitment.AckLog, error) {
+	files, err := sideFiles(a, values...)
+	if err != nil {
+		return nil, exit.Usagef("--acks: %v", err)
+	}
+	var logs []*commitment.AckLog
+	for _, file := range files {
+		if file.inFolder && !acksName.MatchString(filepath.Base(file.name)) && !startsWithJSON(a, file.name) {
+			continue
+		}
+		f, err := OpenSide(a, file.name)
+		if err != nil {
+			return nil, exit.Usagef("--acks: %v", err)
+		}
+		log, err := commitment.ReadAcks(f, file.name, complete)
+		f.Close()
+		if err != nil {
+			return nil, exit.Usagef("--acks: %v", err).Hint("the format is described in docs/json.md")
+		}
+		logs = append(logs, log)
+	}
+	if len(values) > 0 && len(logs) == 0 {
+		return nil, exit.Usagef("--acks: no file in %s holds JSON Lines", strings.Join(values, ", "))
+	}
+	return commitment.JoinAcks(logs, complete), nil
+}
+
+// startsWithJSON is also true of a file that cannot be read, so that the failure is reported.
+func startsWithJSON(a *console.App, name string) bool {
+	f, err := OpenSide(a, name)
+	if err != nil {
+		return true
+	}
+	defer f.Close()
+	text, err := textfile.NewReader(f)
+	if err != nil {
+		return true
+	}
+	head, err := io.ReadAll(io.LimitReader(text, 512))
+	return err != nil || bytes.HasPrefix(bytes.TrimSpace(head), []byte("{"))
+}

@@ -1,0 +1,62 @@
+package input
+
+import (
+	"slices"
+	"strings"
+
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/bundle"
+	"kafsck/logdir"
+)
+
+// needFiles are the verbs that read more than a bundle holds.
+var needFiles = []string{"repair", "salvage", "dump", "txns", "predict start", "predict catchup"}
+
+// NeedsFiles reports whether a command line, from its verb on, cannot work on a bundle.
+func NeedsFiles(command string) bool {
+	return slices.ContainsFunc(needFiles, func(v string) bool { return strings.HasPrefix(command, v) })
+}
+
+// RefuseBundlesForVerb returns an error if the running verb cannot work on a bundle among the inputs.
+func RefuseBundlesForVerb(a *console.App, c *logdir.Case) error {
+	verb := strings.Join(a.Verb, " ")
+	if NeedsFiles(verb) && !(verb == "repair plan" && hasDirectory(c)) { // it takes the other brokers as bundles
+		return RefuseBundles(c, "kafsck "+verb)
+	}
+	return nil
+}
+
+func hasDirectory(c *logdir.Case) bool {
+	return slices.ContainsFunc(c.Brokers, func(b *logdir.Broker) bool { return b.Dirs[0].Collected == nil })
+}
+
+// RefuseBundles returns an error if there is a bundle among the inputs. what needs the real files.
+func RefuseBundles(c *logdir.Case, what string) error {
+	for _, a := range ArchivesOf(c) {
+		if a.Bundle != nil {
+			return exit.Usagef("%s is a bundle, and %s needs the real files", a.Bundle.Name, what).
+				Hint("run it on the broker, or on copies of the partition directories concerned and the files beside them")
+		}
+	}
+	return nil
+}
+
+// WithoutRecords names the brokers that are given as bundles, of which none holds records.
+func WithoutRecords(c *logdir.Case) (names []string) {
+	for _, b := range c.Brokers {
+		if d := b.Dirs[0].Collected; d != nil && !d.LogDir.Bundle.WithRecords && !supplementedWithRecords(b) {
+			names = append(names, b.String())
+		}
+	}
+	return names
+}
+
+func supplementedWithRecords(b *logdir.Broker) bool {
+	withRecords := func(l *bundle.Listing) bool { return l.LogDir.Bundle.WithRecords }
+	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
+		return slices.ContainsFunc(d.Partitions, func(p *logdir.Partition) bool {
+			return p.Collected != nil && slices.ContainsFunc(p.Collected.Supplements(), withRecords)
+		})
+	})
+}

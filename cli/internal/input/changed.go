@@ -1,0 +1,78 @@
+package input
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"kafsck/internal/base/words"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/files/rofs"
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+// maxChanged is how many files a note about changes names.
+const maxChanged = 5
+
+// Changes collects the .log files that changed after they were listed, so that what was read of them may be
+// inconsistent.
+type Changes struct {
+	paths []string // at most maxChanged
+	n     int
+	first string // what happened to the first
+	// Failed are the files that could not be checked.
+	Failed []logdir.PathError
+}
+
+// Check compares a file's size and time with those at discovery.
+func (x *Changes) Check(f *logdir.File) {
+	if f.Kind != logdir.KindLog || f.Err != nil || !f.Mode.IsRegular() {
+		return
+	}
+	fsys, name := f.Source()
+	if archive.Of(fsys) != nil {
+		return // a member does not change
+	}
+	info, err := rofs.Stat(fsys, name)
+	what := ""
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		what = "was deleted or renamed"
+	case err != nil:
+		x.Failed = append(x.Failed, logdir.PathError{Path: f.Path, Err: fmt.Errorf("checking whether it changed: %w", segment.PlainCause(err))})
+		return
+	case info.Size() > f.Size:
+		what = fmt.Sprintf("grew by %s bytes", words.Comma(info.Size()-f.Size))
+	case info.Size() < f.Size:
+		what = fmt.Sprintf("shrank by %s bytes", words.Comma(f.Size-info.Size()))
+	case !info.ModTime().Equal(f.ModTime):
+		what = "was written to"
+	default:
+		return
+	}
+	if x.n++; x.n == 1 {
+		x.first = what
+	}
+	if len(x.paths) < maxChanged {
+		x.paths = append(x.paths, f.Path)
+	}
+}
+
+// Notes returns a note about the changes, if there were any.
+func (x *Changes) Notes() []logdir.Note {
+	if x.n == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("%s %s while it was read", x.paths[0], x.first)
+	if x.n > 1 {
+		text = fmt.Sprintf("%s .log files changed while they were read: %s %s; ", words.Comma(x.n), x.paths[0], x.first)
+		text += "also " + strings.Join(x.paths[1:], ", ")
+		if more := x.n - len(x.paths); more > 0 {
+			text += fmt.Sprintf(" and %s more", words.Comma(more))
+		}
+	}
+	text += ": a process is writing here, and the results for the ends of these logs may be out of date. To be certain, stop the broker, or look at a copy."
+	return []logdir.Note{{Kind: logdir.NoteChanged, Paths: x.paths, Text: text}}
+}

@@ -1,0 +1,152 @@
+package input
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/archive"
+	"kafsck/internal/formats/wire"
+	"kafsck/logdir"
+)
+
+// DiscoveryOptions are the same for every verb and the browser.
+func DiscoveryOptions(a *console.App, brokers []logdir.BrokerID) logdir.Options {
+	verb := strings.Join(a.Verb, " ")
+	asBroker := a.NeedsDisk || verb == "salvage" || verb == "predict start"
+	return logdir.Options{BrokerIDs: brokers, Opener: a.Opener, AsBroker: asBroker, PreferUnpacked: a.NeedsDisk}
+}
+
+// Discover lists the log directories below paths. Failed reads go into the case's Errors and set exit bit 2.
+// An error means that nothing is usable.
+func Discover(a *console.App, paths []string, brokers []logdir.BrokerID) (*logdir.Case, error) {
+	if a.NeedsDisk {
+		if err := RefuseArchives(paths); err != nil {
+			return nil, err
+		}
+	}
+	for _, p := range paths {
+		if _, err := os.Lstat(p); p == StdinName && err != nil {
+			return nil, errStdinPath
+		}
+	}
+	opt, bar := DiscoveryOptions(a, brokers), a.NewCount("listing directories")
+	logDirs, entries := 0, 0
+	opt.Progress = func(found, listed int) {
+		if found > 0 { // how many more will follow is not known, so each has its own estimate
+			logDirs++
+			entries += found
+			allowForListings(entries)
+			bar.Finish()
+			bar = a.NewCount(fmt.Sprintf("listing log dir %d:", logDirs))
+		}
+		bar.Adjust(int64(listed), int64(found))
+	}
+	c, err := logdir.Discover(paths, opt)
+	bar.Finish()
+	if err != nil {
+		return nil, err
+	}
+	if err := RefuseBundlesForVerb(a, c); err != nil {
+		c.Close()
+		return nil, err
+	}
+	packed := slices.DeleteFunc(ArchivesOf(c), func(x *archive.Archive) bool { return x.Bundle != nil })
+	if len(packed) > 0 && a.NeedsDisk {
+		c.Close()
+		return nil, unpackFirst(packed, TypedPaths(c.Inputs))
+	}
+	if a.Unread = c.Errors; len(a.Unread) > 0 {
+		a.Fail(exit.Incomplete)
+	}
+	return c, nil
+}
+
+// allowForListings raises Go's soft memory limit while a very large cluster is listed, which would
+// otherwise keep the garbage collector running without pause.
+func allowForListings(n int) {
+	const bytesPerReplica = 8 << 10
+	debug.SetMemoryLimit(max(int64(n)*bytesPerReplica, debug.SetMemoryLimit(-1)))
+}
+
+var errStdinPath = exit.Usagef("standard input cannot be a PATH").Hint("save it to a file; only kafsck dump - reads a segment from a pipe")
+
+// OpenArchivesEarly decompresses the archives among paths, and directly in them, while a progress
+// bar can still be drawn. Discovery reports the failures.
+func OpenArchivesEarly(a *console.App, paths []string) {
+	if a.Opener == nil {
+		return
+	}
+	for _, p := range paths {
+		a.Opener.Stat(p)
+		entries, _ := os.ReadDir(p)
+		for _, e := range entries {
+			if e.Type().IsRegular() {
+				a.Opener.Stat(filepath.Join(p, e.Name()))
+			}
+		}
+	}
+	a.Opener.Progress = nil
+}
+
+// AllPartitions returns every partition directory of c, including those of the metadata log.
+func AllPartitions(c *logdir.Case) (list []*logdir.Partition) {
+	for _, b := range c.Brokers {
+		for _, d := range b.Dirs {
+			list = append(list, PartitionsOf(d)...)
+		}
+	}
+	return list
+}
+
+// PartitionsOf is AllPartitions for one log directory.
+func PartitionsOf(ld *logdir.LogDir) []*logdir.Partition {
+	if ld.Metadata == nil {
+		return ld.Partitions
+	}
+	return append([]*logdir.Partition{ld.Metadata}, ld.Partitions...)
+}
+
+// LogBytes returns the size of the .log files of the selected partitions.
+func LogBytes(c *logdir.Case, selects func(topic string, partition int32) bool) (n int64) {
+	for p := range c.AllPartitions() {
+		if !selects(p.Topic, p.Partition) {
+			continue
+		}
+		for _, seg := range p.Segments {
+			if seg.Log != nil {
+				n += max(seg.Log.Size, 0)
+			}
+		}
+	}
+	return n
+}
+
+// AmbiguousNames finds partition names that exist under several topic ids or
+// clusters.
+func AmbiguousNames(c *logdir.Case, in *Options) map[string]bool {
+	type identity struct {
+		id      wire.UUID
+		cluster string
+	}
+	first, out := map[string]identity{}, map[string]bool{}
+	for p := range c.AllPartitions() {
+		if !in.Selects(p.Topic, p.Partition) || !p.HasTopicID && p.LogDir.Broker.ClusterID == "" {
+			continue
+		}
+		me := identity{p.TopicID, p.LogDir.Broker.ClusterID}
+		known, ok := first[p.Name()]
+		switch {
+		case !ok:
+			first[p.Name()] = me
+		case !known.id.IsZero() && !me.id.IsZero() && known.id != me.id, known.cluster != "" && me.cluster != "" && known.cluster != me.cluster:
+			out[p.Name()] = true
+		}
+	}
+	return out
+}

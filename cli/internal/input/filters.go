@@ -1,0 +1,157 @@
+package input
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"kafsck/incident"
+	"kafsck/internal/base/parse"
+	"kafsck/logdir"
+)
+
+// Patterns is a repeatable list of shell patterns.
+type Patterns []string
+
+func (f *Patterns) String() string { return strings.Join(*f, ",") }
+func (f *Patterns) Type() string   { return "GLOB" }
+
+func (f *Patterns) Set(s string) error {
+	if _, err := path.Match(s, ""); err != nil {
+		return fmt.Errorf("not a pattern: %w", err)
+	}
+	*f = append(*f, s)
+	return nil
+}
+
+// Matcher reports whether one pattern matches something.
+type Matcher func(pattern string) bool
+
+// MatchName matches a name against shell patterns.
+func MatchName(name string) Matcher {
+	return func(pattern string) bool {
+		// A name may hold a slash only by damage; then it matches nothing but itself.
+		ok, _ := path.Match(pattern, name)
+		return ok || pattern == name
+	}
+}
+
+// matchPartition matches a partition by number, by range of numbers, or by name.
+func matchPartition(topic string, partition int32) Matcher {
+	return func(pattern string) bool {
+		if number := fmt.Sprint(partition); MatchName(number)(pattern) || MatchName(topic+"-"+number)(pattern) {
+			return true
+		}
+		if strings.ContainsFunc(pattern, func(r rune) bool { return r == ',' || unicode.IsLetter(r) }) {
+			return false
+		}
+		span, err := parse.Numbers(pattern, "partition", math.MaxInt32)
+		return err == nil && span.First <= int64(partition) && int64(partition) <= span.Last
+	}
+}
+
+// accepts tries each value whole before it splits it, since a group's name may hold a comma.
+func (f Patterns) accepts(m Matcher) bool {
+	return len(f) == 0 || slices.ContainsFunc(f, func(value string) bool {
+		return m(value) || strings.ContainsAny(value, ", ") && slices.ContainsFunc(parse.List(value), m)
+	})
+}
+
+func (f Patterns) Match(name string) bool { return f.accepts(MatchName(name)) }
+
+// Unmatched returns an error for each pattern of a flag that matches none of the candidates.
+func (f Patterns) Unmatched(flag string, candidates []Matcher) (errs []logdir.PathError) {
+	matches := func(pattern string) bool {
+		return slices.ContainsFunc(candidates, func(m Matcher) bool { return m(pattern) })
+	}
+	for _, value := range f {
+		if matches(value) {
+			continue
+		}
+		for _, pattern := range slices.DeleteFunc(parse.List(value), matches) {
+			errs = append(errs, logdir.PathError{Path: flag + " " + pattern, Err: errors.New("matches nothing among the inputs; check the spelling and the letter case")})
+		}
+	}
+	return errs
+}
+
+// Selects reports whether a partition passes --topic and --partition.
+func (o *Options) Selects(topic string, partition int32) bool {
+	return o.Topics.Match(topic) && o.Partitions.accepts(matchPartition(topic, partition))
+}
+
+// IsPartitionName reports whether name has the form TOPIC-NUMBER.
+func IsPartitionName(name string) bool {
+	dash := strings.LastIndexByte(name, '-')
+	_, err := strconv.ParseInt(name[dash+1:], 10, 32)
+	return dash > 0 && err == nil
+}
+
+// PartitionID names a partition.
+type PartitionID struct {
+	Topic  string
+	Number int32
+}
+
+// Unmatched names the values of --topic and --partition that select neither a directory of c nor
+// one of the other partitions that a verb knows of.
+func (o *Options) Unmatched(c *logdir.Case, others ...PartitionID) []logdir.PathError {
+	if len(o.Topics)+len(o.Partitions) == 0 {
+		return nil
+	}
+	for _, p := range AllPartitions(c) {
+		others = append(others, PartitionID{p.Topic, p.Partition})
+	}
+	var topics, partitions []Matcher
+	for _, p := range others {
+		if o.Topics.Match(p.Topic) {
+			topics, partitions = append(topics, MatchName(p.Topic)), append(partitions, matchPartition(p.Topic, p.Number))
+		}
+	}
+	return append(o.Topics.Unmatched("--topic", topics), o.Partitions.Unmatched("--partition", partitions)...)
+}
+
+// Options selects brokers and partitions among the inputs.
+type Options struct {
+	Brokers    BrokerFlag
+	Topics     Patterns
+	Partitions Patterns
+	Manifest   string
+}
+
+// BrokerFlag is --broker ID=PATH, repeatable.
+type BrokerFlag []logdir.BrokerID
+
+func (f *BrokerFlag) String() string { return "" }
+
+func (f *BrokerFlag) Type() string { return "ID=PATH" }
+
+func (f *BrokerFlag) Set(s string) error {
+	id, p, ok := strings.Cut(s, "=")
+	n, err := strconv.ParseInt(id, 10, 32)
+	if !ok || err != nil || n < 0 || p == "" {
+		return fmt.Errorf("want ID=PATH, such as 1=copies/host-a")
+	}
+	*f = append(*f, logdir.BrokerID{Path: p, ID: int32(n)})
+	return nil
+}
+
+// MetadataPartitions lists the partitions that the cluster metadata know.
+func MetadataPartitions(inc *incident.Incident) (list []PartitionID) {
+	for _, cl := range inc.Clusters {
+		if cl.Metadata == nil {
+			continue
+		}
+		for id := range cl.Metadata.Partitions {
+			if t := cl.Metadata.Topics[id.Topic]; t != nil {
+				list = append(list, PartitionID{t.Name, id.Partition})
+			}
+		}
+	}
+	return list
+}

@@ -1,0 +1,87 @@
+package input
+
+import (
+	"path/filepath"
+	"strings"
+
+	"kafsck/internal/files/archive"
+	"kafsck/logdir"
+)
+
+// Locate returns the function that gives a shown path the way the user would
+// type it: shown paths are relative to a PATH, and begin with its base name when
+// there are several.
+func Locate(c *logdir.Case) func(string) string {
+	type place struct{ shown, host string }
+	var places []place
+	for _, b := range c.Brokers {
+		for _, d := range b.Dirs {
+			places = append(places, place{d.Path, d.HostPath})
+			if d.Metadata != nil {
+				places = append(places, place{d.Metadata.Dir, d.Metadata.HostPath})
+			}
+		}
+	}
+	for p := range c.AllPartitions() {
+		places = append(places, place{p.Dir, p.HostPath})
+	}
+	dirs, onDisk := map[string]string{}, 0
+	for _, p := range places {
+		dirs[p.shown] = p.host
+		if p.host != "" {
+			onDisk++
+		}
+	}
+	typed := TypedPaths(c.Inputs)
+	return func(shown string) string {
+		dir, name := shown, ""
+		for {
+			if host := dirs[dir]; host != "" {
+				if s, ok := typed(filepath.Join(host, filepath.FromSlash(name))); ok {
+					return s
+				}
+			}
+			i := strings.LastIndexByte(dir, '/')
+			if i < 0 {
+				break
+			}
+			dir, name = dir[:i], shown[i+1:]
+		}
+		if host := dirs["."]; host != "" {
+			if s, ok := typed(filepath.Join(host, filepath.FromSlash(shown))); ok {
+				return s
+			}
+		}
+		if len(dirs) > 0 && onDisk == 0 && len(c.Inputs) == 1 {
+			return NotFlag(filepath.Join(c.Inputs[0], filepath.FromSlash(shown))) // an embedded tree
+		}
+		return shown
+	}
+}
+
+// TypedPaths returns the function that writes an absolute path as one below a PATH, if it is.
+func TypedPaths(paths []string) func(host string) (string, bool) {
+	type input struct{ typed, host string }
+	var inputs []input
+	for _, typed := range paths {
+		if host, err := archive.RealPath(typed); err == nil {
+			inputs = append(inputs, input{typed, host})
+		}
+	}
+	return func(host string) (string, bool) {
+		for _, in := range inputs {
+			if rest, err := filepath.Rel(in.host, host); err == nil && filepath.IsLocal(rest) {
+				return NotFlag(filepath.Join(in.typed, rest)), true
+			}
+		}
+		return "", false
+	}
+}
+
+// NotFlag keeps a path from being read as a flag.
+func NotFlag(path string) string {
+	if strings.HasPrefix(path, "-") {
+		return "." + string(filepath.Separator) + path
+	}
+	return path
+}

@@ -1,0 +1,78 @@
+package metrics
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/outfile"
+)
+
+// File is the metrics file of a run in progress.
+type File struct {
+	// Results stays nil unless the run gets through all partitions.
+	Results *Results
+
+	path  string
+	start time.Time
+}
+
+// Begin replaces the file with one that says "not complete", so that a killed run does not leave
+// the previous result behind.
+func Begin(path string) (*File, error) {
+	if !replaceable(path) {
+		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("--metrics %s exists and is not a metrics file: choose another name; nothing was written", path)}
+	}
+	f := &File{path: path, start: time.Now()}
+	if err := f.write(f.status(0)); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+// End writes the outcome of the run.
+func (f *File) End(exitCode int) error {
+	complete := 0
+	if f.Results != nil && f.Results.SkippedSegments == 0 && exitCode&^exit.Findings == 0 {
+		complete = 1
+	}
+	t := f.status(complete)
+	t.gauge("run_duration_seconds", fmt.Sprintf("%.3f", time.Since(f.start).Seconds()), "Duration of the run.")
+	t.gauge("exit_code", exitCode, "Exit code of the run; absent while it runs and after it was killed.")
+	if f.Results != nil {
+		t.results(f.Results)
+	}
+	return f.write(t)
+}
+
+func (f *File) status(complete int) *text {
+	t := &text{}
+	t.gauge("run_complete", complete, "1 if the run ended with exit code 0 or 1 and skipped no segment.")
+	t.gauge("run_timestamp_seconds", f.start.Unix(), "Time at which the run started.")
+	return t
+}
+
+func (f *File) write(t *text) error {
+	if err := outfile.Replace(f.path, t.Bytes()); err != nil {
+		return fmt.Errorf("--metrics %s cannot be written: %w", f.path, err)
+	}
+	return nil
+}
+
+// replaceable guards against "--metrics *.jsonl", which would overwrite the first input: shards
+// are JSON, and logs, bundles and archives are binary.
+func replaceable(path string) bool {
+	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
+		return err != nil // the write reports any error
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	head, err := io.ReadAll(io.LimitReader(f, 4096))
+	return err == nil && !bytes.HasPrefix(head, []byte("{")) && !bytes.ContainsRune(head, 0)
+}

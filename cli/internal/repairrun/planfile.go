@@ -1,0 +1,106 @@
+package repairrun
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"kafsck/cli/internal/console"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/outfile"
+	"kafsck/repair"
+	"kafsck/repair/apply"
+)
+
+// PlanFile is the file that a plan is saved to. A nil PlanFile discards the plan.
+type PlanFile struct {
+	name string
+	file *outfile.File
+}
+
+// NewPlanFile begins the file, or returns nil for an empty name. Call it before reading anything, so that a
+// refusal is quick. Close without Write leaves no file.
+func NewPlanFile(name string, inputs []string) (*PlanFile, error) {
+	if name == "" {
+		return nil, nil
+	}
+	file, err := console.CreateFile(name, inputs)
+	return &PlanFile{name, file}, err
+}
+
+// Write writes the plan.
+func (f *PlanFile) Write(plan *repair.Plan) error {
+	if f == nil {
+		return nil
+	}
+	b, err := plan.Encode()
+	if err != nil {
+		return err
+	}
+	if _, err := f.file.Write(b); err != nil {
+		return err
+	}
+	return console.RefuseExisting(f.name, f.file.Commit())
+}
+
+func (f *PlanFile) Close() {
+	if f != nil && f.file != nil {
+		f.file.Discard()
+	}
+}
+
+// maxPlan bounds what is read of a plan.
+const maxPlan = 1 << 30
+
+// ReadPlan loads a saved plan.
+func ReadPlan(name string) (*repair.Plan, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	b, err := io.ReadAll(io.LimitReader(f, maxPlan+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(b) > maxPlan {
+		return nil, exit.Usagef("%s is larger than any plan", name)
+	}
+	p, err := repair.Decode(b)
+	if err != nil {
+		return nil, &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("%s: %w; nothing was written", name, err)}
+	}
+	return p, nil
+}
+
+// DropInvalidActions moves the actions that repair apply would refuse to the plan's unrepaired findings.
+func DropInvalidActions(plan *repair.Plan) error {
+	for {
+		id, err := apply.Fits(plan)
+		if err == nil {
+			return nil
+		}
+		i := slices.IndexFunc(plan.Actions, func(a repair.Action) bool { return a.ID == id })
+		if i < 0 {
+			return &exit.Failure{Bits: exit.Bug, Err: fmt.Errorf("the plan that was made cannot be carried out, which is a bug of kafsck: %w", err)}
+		}
+		a := plan.Actions[i]
+		for _, code := range a.Findings {
+			plan.Left = append(plan.Left, repair.Left{Code: code, Partition: a.Partition, Root: &a.Root, Why: fmt.Sprintf("the action that was planned for it cannot be carried out, which is a bug of kafsck (%v)", err),
+				Next: "Report it, with kafsck check --json of this directory."})
+		}
+		if err := plan.Select(nil, []string{id}); err != nil {
+			return err
+		}
+	}
+}
+
+// ExistingPaths drops the inputs that have moved since the plan was made. The plan's roots give their new
+// places.
+func ExistingPaths(paths []string) []string {
+	return slices.DeleteFunc(slices.Clone(paths), func(p string) bool {
+		_, err := os.Stat(p)
+		return err != nil
+	})
+}

@@ -1,0 +1,150 @@
+package shard
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+
+	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/metrics"
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/kraft"
+	"kafsck/logdir"
+	"kafsck/report"
+)
+
+// Question is what the output of a verb depends on, apart from the results.
+type Question struct {
+	Verb     string
+	FailOn   finding.Severity
+	Level    report.Level
+	Coverage verdict.Coverage
+}
+
+// Run is what every shard knows before it judges its first partition.
+type Run struct {
+	Question Question
+	// Flags are those that affect the result. With the other three they give the suggested commands.
+	Flags, Args []string
+	TmpDir      string
+	Unpacked    *input.Unpacked
+
+	Paths    report.Paths
+	Scope    report.Scope
+	Status   verdict.Status
+	Findings []finding.Finding
+	Metrics  metrics.Inputs
+}
+
+// prologue is the first item of a shard's state.
+type prologue struct {
+	Run       Run
+	Clusters  []cluster
+	HotCopies []incident.HotCopy
+	Notes     []logdir.Note
+	Errors    []pathError
+}
+
+// epilogue is the last item of a shard's state.
+type epilogue struct {
+	Evidence incident.LaterEvidence
+	Notes    []logdir.Note
+	Errors   []pathError
+}
+
+// cluster holds what identifies a cluster's brokers and its Kafka release.
+type cluster struct {
+	ID          string
+	HasMetadata bool
+	Features    map[string][]kraft.FeatureChange
+	Brokers     []clusterBroker
+}
+
+type clusterBroker struct {
+	Ref    incident.BrokerRef
+	Broker logdir.Broker
+	Dirs   []logdir.LogDir
+}
+
+func saveCluster(cl *incident.Cluster) cluster {
+	saved := cluster{ID: cl.ID}
+	if cl.Metadata != nil {
+		saved.HasMetadata, saved.Features = true, cl.Metadata.Features
+	}
+	for _, b := range cl.Brokers {
+		x := clusterBroker{Ref: cl.BrokerRefs[b], Broker: logdir.Broker{ID: b.ID, IDKnown: b.IDKnown, Name: b.Name, ClusterID: b.ClusterID}}
+		for i, d := range b.Dirs {
+			x.Dirs = append(x.Dirs, logdir.LogDir{Path: d.Path, Meta: d.Meta})
+			if d.Metadata != nil {
+				x.Dirs[i].Metadata = &logdir.Partition{}
+			}
+		}
+		saved.Brokers = append(saved.Brokers, x)
+	}
+	return saved
+}
+
+func (c *cluster) restore() *incident.Cluster {
+	cl := &incident.Cluster{ID: c.ID, BrokerRefs: map[*logdir.Broker]incident.BrokerRef{}}
+	if c.HasMetadata {
+		cl.Metadata = &kraft.Log{Features: c.Features}
+	}
+	for _, x := range c.Brokers {
+		b := &x.Broker
+		for i := range x.Dirs {
+			x.Dirs[i].Broker = b
+			b.Dirs = append(b.Dirs, &x.Dirs[i])
+		}
+		cl.Brokers, cl.BrokerRefs[b] = append(cl.Brokers, b), x.Ref
+	}
+	return cl
+}
+
+type pathError struct{ Path, Message string }
+
+func saveErrors(list []logdir.PathError) (saved []pathError) {
+	for _, e := range list {
+		saved = append(saved, pathError{e.Path, e.Err.Error()})
+	}
+	return saved
+}
+
+func restoreErrors(saved []pathError) (list []logdir.PathError) {
+	for _, e := range saved {
+		list = append(list, logdir.PathError{Path: e.Path, Err: errors.New(e.Message)})
+	}
+	return list
+}
+
+// fingerprint identifies the inputs by their listing. Paths are relative, since machines may mount
+// the inputs in different places.
+func fingerprint(c *logdir.Case) string {
+	h := sha256.New()
+	fmt.Fprintln(h, verdict.BundleScope(c))
+	add := func(files ...*logdir.File) {
+		for _, f := range files {
+			if f != nil {
+				fmt.Fprintln(h, f.Name, f.Size, f.ModTime.Unix())
+			}
+		}
+	}
+	for _, b := range c.Brokers {
+		for _, d := range b.Dirs {
+			fmt.Fprintln(h, b.ClusterID, b, d.Path, d.NewestModTime.Unix())
+			for _, p := range append(slices.Clip(d.Partitions), d.Metadata) {
+				if p == nil {
+					continue
+				}
+				fmt.Fprintln(h, p.Dir, p.TopicID)
+				add(p.EpochsFile)
+				for _, s := range p.Segments {
+					add(s.Log, s.Index, s.TimeIndex, s.TxnIndex, s.Snapshot)
+				}
+			}
+		}
+	}
+	return fmt.Sprintf("%x", h.Sum(nil)[:16])
+}

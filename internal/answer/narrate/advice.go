@@ -1,0 +1,113 @@
+package narrate
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// KeepStopped says which brokers must not be started, and why.
+func KeepStopped(a verdict.Advice) string {
+	starts, truncates, may := "it starts as a follower", "it truncates its log", "it may truncate its log"
+	if len(a.KeepStopped) > 1 {
+		starts, truncates, may = "they start as followers", "they truncate their logs", "they may truncate their logs"
+	}
+	result := truncates + " and " + words.Plural(len(a.KeepStopped), "drops", "drop") + " these records"
+	if a.Uncertain {
+		result = may + " and drop these records"
+	}
+	until := words.If(a.Guess, " until the leader is known", "")
+	return fmt.Sprintf("Keep %s stopped%s: if %s of %s, %s.", Brokers(a.KeepStopped), until, starts, Brokers(a.Leaders), result)
+}
+
+// DumpCommand is the command that shows the first held records that a partition has lost, with all
+// others of the same fork. It is "" if no copy holds any.
+func DumpCommand(typed func(path string) string, x *incident.Partition) string {
+	for _, grade := range LossGrades {
+		for i := range x.Losses {
+			first := &x.Losses[i]
+			if first.Committed != grade || first.Basis != "copy" {
+				continue
+			}
+			var fork []incident.Loss
+			for _, l := range x.Losses[i:] {
+				sameFork := l.Election != nil && first.Election != nil && *l.Election == *first.Election
+				if l.Basis == "copy" && l.Counts() && (len(fork) == 0 || sameFork || l.Cause == first.Cause && *l.From == *fork[len(fork)-1].To) {
+					fork = append(fork, l)
+				}
+			}
+			return dumpLosses(typed, x, fork)
+		}
+	}
+	return ""
+}
+
+// DumpLoss returns the command that prints the records of a loss, or "" if no copy holds them.
+func DumpLoss(typed func(path string) string, x *incident.Partition, l *incident.Loss) string {
+	if l.Basis != "copy" {
+		return ""
+	}
+	return dumpLosses(typed, x, []incident.Loss{*l})
+}
+
+// dumpLosses returns the command that prints the records of ascending losses. Replicas of a compacted
+// partition each hold other records of a fork, so it may have to read several.
+func dumpLosses(typed func(path string) string, x *incident.Partition, losses []incident.Loss) string {
+	const mostFiles = 3 // of one replica; its directory stands for more
+	var copies []incident.CopyRef
+	files := map[incident.CopyRef][]string{}
+	for _, l := range slices.Backward(slices.Collect(incident.Pieces(losses))) { // the longest copy first
+		at := max(slices.IndexFunc(l.Copies, func(c incident.CopyRef) bool { return files[c] != nil }), 0)
+		for _, f := range slices.Backward(holding(x, l.Copies[at], *l.From, *l.To)) {
+			c := l.Copies[at]
+			if files[c] == nil {
+				copies = append(copies, c)
+			}
+			if !slices.Contains(files[c], f.Path) {
+				files[c] = slices.Insert(files[c], 0, f.Path)
+			}
+		}
+	}
+	if len(copies) == 0 {
+		return ""
+	}
+	parts := []string{"kafsck", "dump", "--offsets", fmt.Sprintf("%d..%d", *losses[0].From, *losses[len(losses)-1].To-1), "--records"}
+	for _, c := range slices.Backward(copies) {
+		if len(files[c]) > mostFiles && c.State == replica.Live {
+			files[c] = []string{path.Dir(files[c][0])}
+		}
+		for _, file := range files[c] {
+			parts = append(parts, typed(file))
+		}
+	}
+	return visible.Command(parts...)
+}
+
+// holding returns the segment files of a copy in which [from, to) lies.
+func holding(x *incident.Partition, ref incident.CopyRef, from, to int64) []*logdir.File {
+	for _, c := range x.Copies {
+		if c.Err != nil || c.Log == nil || c.Broker != ref.Broker || c.State != ref.State || len(c.Log.Segments) == 0 {
+			continue
+		}
+		// A copy is named by its directory or, if it was set aside, by its first file.
+		if c.Dir != ref.File && (len(c.Log.Segments) == 0 || c.Log.Segments[0].Log.Path != ref.File) {
+			continue
+		}
+		var files []*logdir.File
+		for i, s := range c.Log.Segments {
+			last := i+1 == len(c.Log.Segments)
+			if s.BaseOffset < to && (last || c.Log.Segments[i+1].BaseOffset > from) {
+				files = append(files, s.Log)
+			}
+		}
+		return files
+	}
+	return nil
+}

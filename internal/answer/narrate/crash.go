@@ -1,0 +1,103 @@
+package narrate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
+)
+
+// CrashRisk says why a crash of all in-sync replicas leaves a partition undetermined.
+const CrashRisk = "A killed process loses nothing, but a machine that goes down loses the records that it had not flushed. Kafka's files cannot rule that out."
+
+// CrashHappened says which brokers crashed, and when.
+func CrashHappened(e *verdict.CrashEvent) string {
+	who := brokerIDs(e.Brokers()) + " went down without a clean shutdown"
+	if !e.Recorded {
+		return who + words.Prefixed(" at ", words.Period(e.FromMs, e.ToMs)) + ", before a controller could record it (a snapshot of running nodes that misses their unflushed data looks the same)"
+	}
+	return who + words.Prefixed(", noticed by the controller at ", words.Period(e.FromMs, e.ToMs))
+}
+
+// CrashOfPartition describes one crash of a partition.
+func CrashOfPartition(c *incident.Crash) string {
+	e := verdict.CrashEvent{Processes: c.Processes, FromMs: c.TimeMs, ToMs: c.TimeMs, Recorded: c.Recorded}
+	return "all in-sync replicas crashed (" + CrashHappened(&e) + "), so records that they had not flushed may be gone"
+}
+
+// CrashEvidence names the evidence that would settle open crashes and has not been given.
+func CrashEvidence(events []verdict.CrashEvent, serverLogs bool) string {
+	var list []string
+	advice := ""
+	if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksComplete }) {
+		advice = "The acknowledgements cannot settle these partitions: they never cover Kafka's own topics, and compaction or retention may have removed a record. "
+	} else if slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.AcksGiven }) {
+		list = append(list, "--acks-complete, if the --acks files list every acknowledged record (they never cover Kafka's own topics)")
+	} else {
+		list = append(list, "--acks FILE, the producers' acknowledgements, which show every lost record")
+	}
+	if !serverLogs && slices.ContainsFunc(events, func(e verdict.CrashEvent) bool { return e.Open > 0 && !e.Pending }) {
+		list = append(list, "--server-log FILE, the brokers' logs of the restart, which show what followers truncated")
+	}
+	if len(list) > 0 {
+		advice += "Add " + words.Join(list, "; or ") + ". "
+	}
+	return advice + "If the machines stayed up (see their uptime), the crash lost nothing."
+}
+
+var settledBy = map[string]string{
+	incident.SettledByAcks:       "the acknowledgements show whatever was lost",
+	incident.SettledByTruncation: "the server logs show what was truncated",
+	incident.SettledByCleanStart: "the server logs show that the shutdown was clean after all",
+}
+
+// CrashRemarks are the sentences about partitions that a crash does not leave undetermined.
+func CrashRemarks(events []verdict.CrashEvent) (out []string) {
+	single, settled := 0, map[string]int{}
+	var brokers []int32
+	for i := range events {
+		e := &events[i]
+		if single += e.Single; e.Single > 0 {
+			brokers = append(brokers, e.Brokers()...)
+		}
+		for by, n := range e.Settled {
+			settled[by] += n
+		}
+	}
+	if single > 0 {
+		out = append(out, fmt.Sprintf("%s only one replica, and %s went down without a clean shutdown. If a machine went down too, records that were not flushed are gone.",
+			words.Count(single, "partition has", "partitions have"), brokerIDs(slices.Compact(slices.Sorted(slices.Values(brokers))))))
+	}
+	for _, by := range slices.Sorted(maps.Keys(settled)) {
+		if text := settledBy[by]; text != "" {
+			out = append(out, fmt.Sprintf("All in-sync replicas of %s were down at once; %s there.", words.Count(settled[by], "partition", "partitions"), text))
+		}
+	}
+	return out
+}
+
+// ExtendFirst says why no broker may start before the replicas have been extended.
+func ExtendFirst(brokers []incident.BrokerRef) string {
+	return "Keep " + Brokers(brokers) + " stopped. Kafka may elect the shortest log, and the others then truncate theirs to match it. " +
+		"First extend every replica to the longest copy, with kafsck repair plan; after that the brokers can start in any order."
+}
+
+func brokerIDs(ids []int32) string {
+	var refs []incident.BrokerRef
+	for _, id := range ids {
+		refs = append(refs, incident.BrokerRef{ID: id, Known: true, Name: fmt.Sprint(id)})
+	}
+	return Brokers(refs)
+}
+
+// MayLead says who can become leader after a pending crash.
+func MayLead(c *incident.Crash) string {
+	if len(c.MayLead) == 0 {
+		return "all in-sync replicas crashed, and Kafka elects nobody by itself"
+	}
+	return "all in-sync replicas crashed, and Kafka " + words.Plural(len(c.MayLead), "would elect ", "may elect any of ") + brokerIDs(c.MayLead) +
+		words.If(len(c.MayLead) == 1 && len(c.Awaited) > 1, " once "+brokerIDs(c.Awaited)+" have started", "")
+}

@@ -1,0 +1,119 @@
+package narrate
+
+import (
+	"fmt"
+	"strings"
+
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
+)
+
+// PartitionHeadline is a partition in one sentence: lost or not, who leads and why; raw.
+func PartitionHeadline(p *incident.Partition) (Level, string) {
+	l, text := classHeadline(p)
+	switch crash := p.PendingCrash(); {
+	case crash != nil && !crash.Single:
+		text += " Nobody leads: " + MayLead(crash) + "."
+	case p.Ruling.Leader == nil && p.Ruling.Grounds != "":
+		text += " The metadata show no leader " + p.Ruling.Grounds + "."
+	case p.Ruling.Leader == nil:
+		text += " No leader: " + p.Ruling.Why + "."
+	case p.Ruling.Guess && p.Ruling.Grounds != "":
+		text += fmt.Sprintf(" Broker %s is guessed to lead %s.", p.Ruling.Leader.Name, p.Ruling.GuessGrounds("lowest id"))
+	default:
+		text += fmt.Sprintf(" Broker %s leads: %s.", p.Ruling.Leader.Name, p.Ruling.Why)
+	}
+	return l, text
+}
+
+func classHeadline(p *incident.Partition) (Level, string) {
+	var v verdict.Case
+	class := v.Add(p).Class
+	text := class.Word() + ": "
+	switch {
+	case class >= verdict.Repairable:
+		var parts []string
+		for _, part := range verdict.Parts(p) {
+			ranges := RangesOf(part.Losses, LossGrades...)
+			parts = append(parts, part.Class.Word()+": "+part.Totals.Phrase()+": "+ranges.Where()+heldAndApart(part.Totals))
+		}
+		text = strings.Join(parts, ". ")
+	case class == verdict.NotRead:
+		text += p.Errors[0].Path + "; what follows is not complete"
+	case class == verdict.Undetermined && v.OnlyCrashed():
+		text += CrashOfPartition(p.OpenCrash())
+	case class == verdict.Undetermined && (!p.Ruling.Judged || len(p.Undetermined) == 0):
+		text = class.Word() + " whether anything is lost: " + verdict.WhyUndetermined(p)
+	case class == verdict.Undetermined:
+		text += UndeterminedProse(p.Undetermined[0])
+	case class == verdict.NoLeader || class == verdict.LosesAnyway:
+		text += "nothing is lost yet"
+		for _, c := range p.Candidates {
+			text += fmt.Sprintf("; if broker %s leads: %s", c.Leader.Name, CandidateLoses(p.Topic, c.Losses))
+		}
+	case class == verdict.Differs:
+		text += "the replicas are not the same, but no committed record is lost"
+	case class != verdict.OK:
+		text += v.Headline(class)
+	case v.Known.Any():
+		text += v.Known.NothingLost()
+	case len(p.Live()) < 2:
+		text += "nothing points to a loss; only one live replica is here, so there is nothing to compare it with"
+	case len(p.Divergences) > 0:
+		text += "nothing is lost; the replicas differ only as healthy ones do"
+	default:
+		text += "nothing is lost; the replicas agree"
+	}
+	if class < verdict.Repairable && v.Uncommitted.Ranges > 0 {
+		text += "; the leader's log lacks " + v.Uncommitted.Phrase("uncommitted ")
+	}
+	return ClassLevel(class), text + "." + KnownSentences(&v.Known)
+}
+
+// CandidateLoses counts what electing a replica loses: "100 committed records lost".
+func CandidateLoses(topic string, list []incident.Loss) string {
+	t := verdict.Total(topic, list)
+	switch {
+	case t.Partitions == 0:
+		return "nothing lost"
+	case t.Unproven.Ranges > 0:
+		return "loses " + t.Phrase()
+	}
+	return t.Phrase() + " lost"
+}
+
+// ClassSentence is the headline of one class, without a full stop.
+func ClassSentence(v *verdict.Case, k verdict.Class) string {
+	text := k.Word() + ": " + v.Headline(k)
+	if k >= verdict.Repairable {
+		text += heldAndApart(*v.Totals(k))
+	}
+	return text
+}
+
+// heldAndApart says who still holds lost records, and which a headline does not count.
+func heldAndApart(t verdict.Totals) string {
+	var names []string
+	for _, b := range t.Holders {
+		names = append(names, b.Name)
+	}
+	holders := words.Plural(len(names), "broker ", "brokers ") + words.Some(names, 10)
+	text := "; no copy here holds them"
+	if t.Recoverable.Ranges == t.Lost().Ranges {
+		text = "; still on " + holders
+	} else if len(names) > 0 {
+		text = "; some still on " + holders
+	}
+	return text + words.Prefixed("; not counted: ", t.Apart())
+}
+
+// SideText is one side of a divergence.
+func SideText(x *diff.Side) string {
+	if x.From >= x.To {
+		return "nothing"
+	}
+	text := words.Offsets(x.From, x.To)
+	return text + words.Prefixed(" of epoch ", words.Join(x.Epochs[:min(len(x.Epochs), 4)], ", ")) + words.If(len(x.Epochs) > 4, ", …", "")
+}

@@ -1,0 +1,235 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
+)
+
+// UncleanElection states an unclean election with its proof, then why it happened and what it lost.
+func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) (out Lines) {
+	c := &p.Changes[u.Index]
+	proof := fmt.Sprintf("broker %d for epoch %d, metadata offset %d", c.Leader, c.LeaderEpoch, c.Offset)
+	if c.TimeMs >= 0 {
+		proof += ", " + words.Time(c.TimeMs)
+	}
+	if u.Before != nil {
+		proof += fmt.Sprintf(": it was in neither the ISR [%s] nor the ELR [%s]", words.Join(u.Before.ISR, ", "), words.Join(u.Before.ELR, ", "))
+	} else {
+		proof += ": the state before is not known for certain"
+	}
+	if c.Recovering {
+		proof += ", and the record sets the recovery state to RECOVERING"
+	}
+	switch {
+	case c.PrevLeader >= 0:
+		proof += fmt.Sprintf("; broker %d had led before", c.PrevLeader)
+	default:
+		proof += "; who had led before is not known"
+	}
+	out.At(ElectionLevel(u), "UNCLEAN", proof)
+	switch u.Enabled {
+	case "true":
+		if u.MayBeIgnored {
+			out.Add("why", "probably requested with kafka-leader-election.sh: unclean.leader.election.enable was true, but a KRaft controller before 3.9 ignores it")
+			break
+		}
+		out.Add("why", "unclean.leader.election.enable was true ("+u.EnabledSource+")")
+	default:
+		if u.SameLeader {
+			break
+		}
+		out.Add("why", "unclean.leader.election.enable was not true in the metadata: somebody asked for it (kafka-leader-election --election-type UNCLEAN), a broker's properties file allows it, or the controller chose the last known leader (KIP-966)")
+	}
+	word := map[incident.Lost]string{incident.LostYes: "yes", incident.LostMaybe: "maybe", incident.LostNothing: "nothing", incident.LostKnown: "known", incident.LostUnknown: "not known"}[u.Lost]
+	prose := word + ": " + u.Why
+	if len(u.Losses) > 0 {
+		var parts []string
+		for i := range u.Losses {
+			l := &u.Losses[i]
+			s := RangesOf([]incident.Loss{*l}, l.Committed)
+			parts = append(parts, fmt.Sprintf("%s, %s, committed: %s, %s", s.Where(), LossSize(p.Topic.Name, l), l.Committed, HeldBy([]incident.Loss{*l})))
+		}
+		if n := len(parts); n > 4 {
+			parts = append(parts[:3], fmt.Sprintf("%d more ranges", n-3))
+		}
+		prose = word + ": " + strings.Join(parts, "; ")
+		if u.Lost == incident.LostUnknown {
+			prose += "; " + u.Why
+		}
+		if u.Lost == incident.LostNothing {
+			prose += " (" + NeverCommitted + ")"
+		}
+	}
+	return append(out, Line{"lost", prose, ElectionLevel(u)})
+}
+
+// UncleanBefore reports whether the oldest state of a partition shows that an election passed
+// over another replica. Kafka also marks a sole replica RECOVERING when it is elected again.
+func UncleanBefore(p *incident.PartitionHistory) bool {
+	return p.RecoveringBefore && len(p.Changes[0].Replicas) > 1
+}
+
+// Elections counts unclean elections by what they lost.
+type Elections struct {
+	Known                      int // those whose losses the files of --known list
+	Elections, Partitions      int
+	Yes, Maybe, None, Unknown  int
+	Same                       int            // of None: those that re-elected the last leader
+	records, unproven          verdict.Totals // of the elections in Yes, and in Maybe
+	RecoveringAlone            int            // RECOVERING with a single replica
+	Single                     *incident.PartitionHistory
+	Selected, RecoveringBefore int
+	Ahead                      []*incident.PartitionHistory
+	Leaderless                 int // at the end of the metadata
+}
+
+// CountElections adds up the partitions of some histories.
+func CountElections(histories []*incident.History) (n Elections) {
+	for _, h := range histories {
+		n.Selected += len(h.Partitions)
+		for _, p := range h.Partitions {
+			if UncleanBefore(p) {
+				n.RecoveringBefore++
+			} else if p.RecoveringBefore {
+				n.RecoveringAlone++
+			}
+			if p.Ahead >= 0 {
+				n.Ahead = append(n.Ahead, p)
+			}
+			if p.Topic.RemovedAt < 0 && p.Last().Leader < 0 {
+				n.Leaderless++
+			}
+			if len(p.Unclean) == 0 {
+				continue
+			}
+			n.Partitions++
+			n.Single = p
+			for i := range p.Unclean {
+				u := &p.Unclean[i]
+				n.Elections++
+				switch u.Lost {
+				case incident.LostYes:
+					n.Yes++
+					n.records.Add(verdict.Total(p.Topic.Name, u.Losses))
+				case incident.LostMaybe:
+					n.Maybe++
+					n.unproven.Add(verdict.Total(p.Topic.Name, u.Losses))
+				case incident.LostKnown:
+					n.Known++
+				case incident.LostNothing:
+					n.None++
+					if u.SameLeader {
+						n.Same++
+					}
+				default:
+					n.Unknown++
+				}
+			}
+		}
+	}
+	return n
+}
+
+// Outcome says what the unclean elections lost.
+func (n *Elections) Outcome() string {
+	var parts []string
+	add := func(k int, one, many string) {
+		if k == 0 {
+			return
+		}
+		if n.Elections == 1 {
+			parts = append(parts, "it "+one)
+			return
+		}
+		parts = append(parts, words.Comma(k)+" "+words.If(k == 1, one, many))
+	}
+	committed := "records that had been committed"
+	if n.records.Partitions > 0 {
+		committed = n.records.Phrase()
+	}
+	add(n.Yes, "lost "+committed, "lost "+committed)
+	maybe := "lost " + n.unproven.Phrase()
+	if n.unproven.Lost().All() == 0 {
+		maybe = "may have lost records"
+	}
+	add(n.Maybe, maybe, maybe)
+	add(n.Known, "has a known or restored loss", "have known or restored losses")
+	if n.Unknown > 0 {
+		if n.Elections == 1 {
+			parts = append(parts, "whether it lost anything cannot be determined")
+		} else {
+			parts = append(parts, "for "+words.Comma(n.Unknown)+" the loss cannot be determined")
+		}
+	}
+	switch {
+	case n.Same == n.Elections && n.Same == 1:
+		parts = append(parts, "it re-elected the last leader, which loses nothing unless its machine had crashed")
+	case n.Same == n.Elections:
+		parts = append(parts, "each re-elected the last leader, which loses nothing unless its machine had crashed")
+	case n.Same > 0:
+		add(n.None-n.Same, "lost nothing", "lost nothing")
+		parts = append(parts, words.Comma(n.Same)+" re-elected the last leader, which loses nothing unless its machine had crashed")
+	default:
+		add(n.None, "lost nothing", "lost nothing")
+	}
+	return words.List(parts)
+}
+
+// Reach says which period the histories cover.
+func Reach(histories []*incident.History) string {
+	var parts []string
+	for _, h := range histories {
+		if h.Log == nil {
+			continue
+		}
+		r := &h.Reach
+		w := fmt.Sprintf("without a gap since metadata offset %d", r.From)
+		switch {
+		case r.Whole():
+			w = "since the cluster began (metadata offset 0)"
+		case r.FromMs >= 0:
+			w = fmt.Sprintf("since %s (metadata offset %d)", words.Time(r.FromMs), r.From)
+		}
+		if r.ToMs >= 0 {
+			w += " until " + words.Time(r.ToMs)
+		}
+		if h.Windowed() {
+			w += "; only the time asked for is shown"
+		}
+		if h.Cluster.ID != "" && len(histories) > 1 {
+			w += " in cluster " + h.Cluster.ID
+		}
+		if !slices.Contains(parts, w) {
+			parts = append(parts, w)
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// ElectionLevel grades an unclean election by what it lost.
+func ElectionLevel(u *incident.UncleanElection) Level {
+	return max(LevelNote, LevelWarning.When(u.Lost == incident.LostUnknown), LevelLoss.When(u.Lost == incident.LostYes || u.Lost == incident.LostMaybe))
+}
+
+// HistoryHeadline sums up the unclean elections in some histories, and how far these reach.
+func HistoryHeadline(histories ...*incident.History) (Level, string) {
+	n, text := CountElections(histories), "No unclean election."
+	if n.Elections > 0 {
+		text = words.Count(n.Elections, "unclean election", "unclean elections") + "; " + n.Outcome() + "."
+	}
+	if n.Leaderless > 0 {
+		text += " " + words.Count(n.Leaderless, "partition has", "partitions have") + " no leader at the end."
+	}
+	if reach := Reach(histories); reach != "" {
+		text += " The history is known " + reach + "."
+	}
+	if len(n.Ahead) > 0 {
+		text += fmt.Sprintf(" It ends before leader epoch %d of %s.", n.Ahead[0].Ahead, n.Ahead[0].Name)
+	}
+	return max(LevelOK, LevelNote.When(n.Elections+n.Leaderless > 0), LevelWarning.When(n.Unknown > 0), LevelLoss.When(n.Yes+n.Maybe > 0)), text
+}

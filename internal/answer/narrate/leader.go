@@ -1,0 +1,336 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+// Warnings about the recommended leader.
+const (
+	RepairFirst     = "the best leader does not start with its leader-epoch-checkpoint; with a regenerated one it does"
+	Forked          = "a follower keeps records that differ from its leader's at the same offsets; Kafka never corrects that"
+	EpochsMatter    = "the epoch files decide: with regenerated ones a follower would end elsewhere"
+	ShortestMayLead = "all in-sync replicas crashed, and Kafka may elect one that lacks records which another still has"
+	TopicDeleted    = "the topic was deleted; nobody will lead it"
+)
+
+// LeaderOutcome explains a class of leader choice; lost is what the best leader loses.
+func LeaderOutcome(class verdict.LeaderClass, lost verdict.Totals) string {
+	switch {
+	case class == verdict.LeaderNone:
+		return "no replica among these inputs starts"
+	case class == verdict.LeaderOpen:
+		return "a replica that leads, may be elected cleanly or led before is not among these inputs, and may hold records that no other has"
+	case class == verdict.LeaderSafe:
+		return "the recommended leader keeps every record that a replica holds and that may have been committed"
+	case lost.Partitions == 0:
+		return "even the best leader leaves a transaction open, or lacks offsets below a high watermark"
+	}
+	return "even the best leader loses " + lost.Phrase() + words.Prefixed("; also ", lost.Apart())
+}
+
+// LeaderHeadline sums up the choice of leader for one partition.
+func LeaderHeadline(x *incident.Partition) (Level, string) {
+	switch {
+	case x.Leadership == nil && x.Ruling.Removed:
+		return LevelNote, words.Capital(TopicDeleted) + "."
+	case x.Leadership == nil:
+		return LevelUnread, "NOT READ: a copy could not be read, so nothing is predicted."
+	}
+	v := verdict.ChooseLeader(x)
+	level, text := LevelWarning, v.Class.Word()+": "+LeaderOutcome(v.Class, v.Lost)
+	switch {
+	case v.Class == verdict.LeaderNone:
+		level = LevelDamage
+	case v.Class == verdict.LeaderUnsafe, v.Class == verdict.LeaderUnproven:
+		level = LevelLoss
+	case v.Class == verdict.LeaderOpen:
+	case v.Incomplete || len(x.Errors) > 0:
+		level, text = max(level, LevelUnread.When(len(x.Errors) > 0)), "UNDETERMINED: the inputs are incomplete, so another leader may be better"
+	case x.Leadership.Extend:
+		text = "EXTEND FIRST: " + ShortestMayLead
+	case v.Holes:
+		text = "FAILOVER: " + Holes(x)
+	case v.RepairFirst:
+		text = "REPAIR FIRST: " + RepairFirst
+	case v.Forked:
+		text = "FORKED: " + Forked
+	case v.EpochsMatter:
+		text = "EPOCHS: " + EpochsMatter
+	default:
+		level = LevelOK
+	}
+	for i, line := range Leadership(x) { // the recommendation, and what limits it
+		if i == 0 || line.Level == LevelLoss {
+			text += ". " + words.Capital(line.Label) + ": " + line.Text
+		}
+	}
+	return level, fmt.Sprintf("%s. Predicted for Kafka %s.", text, x.Leadership.Version)
+}
+
+// Leadership recommends a leader, then states what applies to all candidates.
+func Leadership(x *incident.Partition) (out Lines) {
+	l := x.Leadership
+	best := l.Recommended()
+	if best != nil {
+		who := "broker " + best.Copy.Broker.Name
+		if l.Best > 1 {
+			who = "any of " + Brokers(bestOf(l))
+			if l.Best == len(l.Candidates) {
+				who = "any replica"
+			}
+			who += ", such as broker " + best.Copy.Broker.Name
+		}
+		label := "least loss"
+		switch verdict.LeaderClassOf(l) {
+		case verdict.LeaderSafe:
+			label = "recommended"
+		case verdict.LeaderOpen:
+			label = "of these"
+		}
+		out.Add(label, who+": "+RecommendationReason(l))
+	} else {
+		out.Add("nobody", RecommendationReason(l))
+	}
+	out.Add("leads now", RulingProse(x))
+	if holes := Holes(x); holes != "" {
+		out.At(LevelWarning, "failover", holes)
+	}
+	for _, a := range l.Absent {
+		out.At(max(LevelWarning, LevelLoss.When(a.Better())), "absent", absentProse(&a))
+	}
+	if best != nil && l.Election() == "" {
+		out.Add("decide", "elect nobody yet: add what is absent to these inputs, or start it")
+	}
+	if l.Unclean.Enabled && best != nil && !best.Leads {
+		out.Add("unclean", "unclean.leader.election.enable is true ("+l.Unclean.Source+"): as long as nobody leads, the controller elects whichever replica is up first, by itself")
+	}
+	if anyway := verdict.Total(x.Topic, verdict.LostAnyway(x)); anyway.Partitions > 0 {
+		out.At(LevelLoss, "already lost", anyway.Phrase()+", on no replica; add these to every candidate's losses")
+	}
+	if best != nil && best.Forks() > 0 {
+		for i := range best.Followers {
+			if f := &best.Followers[i]; len(f.Kept) > 0 {
+				out.At(LevelWarning, "forked", forkProse(x, best, f))
+			}
+		}
+	}
+	return append(out, epochEffects(l)...)
+}
+
+// Holes says what a failover to an in-sync follower would lose, or returns "".
+func Holes(x *incident.Partition) string {
+	var brokers []incident.BrokerRef
+	var worst *incident.Candidacy
+	for i := range x.Leadership.Candidates {
+		c := &x.Leadership.Candidates[i]
+		switch {
+		case c.Holes == 0:
+		case worst == nil || c.Holes > worst.Holes:
+			worst, brokers = c, []incident.BrokerRef{c.Copy.Broker}
+		case c.Holes == worst.Holes && slices.Equal(c.HoleKeys, worst.HoleKeys):
+			brokers = verdict.Union(brokers, c.Copy.Broker)
+		}
+	}
+	if worst == nil {
+		return ""
+	}
+	n := int(worst.Holes)
+	what := words.Count(n, "committed record", "committed records")
+	if len(worst.HoleKeys) > 0 {
+		var keys []string
+		for _, key := range worst.HoleKeys {
+			keys = append(keys, visible.Clip(key, 40))
+		}
+		if n > len(keys) {
+			keys = append(keys, words.Comma(n-len(keys))+" more")
+		}
+		what = words.Plural(n, "the latest value of key ", "the latest values of keys ") + words.List(keys)
+	}
+	return fmt.Sprintf("%s %s missing on %s, and %s if %s becomes leader", what, words.Plural(n, "is", "are"), Brokers(brokers),
+		words.Plural(n, "disappears", "disappear"), words.Plural(len(brokers), "it", "one of them"))
+}
+
+// forkProse is what to do about a follower that stays different.
+func forkProse(x *incident.Partition, best *incident.Candidacy, f *incident.FollowerFate) string {
+	me, dir := f.Copy.Broker.Name, fmt.Sprintf("%s-%d", x.Topic, x.Number)
+	s := fmt.Sprintf("broker %s keeps %s, unlike broker %s, and Kafka %s never corrects it. To fix it: ", me, keptProse(f.Kept), best.Copy.Broker.Name, x.Leadership.Version)
+	if keptRepairable(f.Kept) && !f.Stuck {
+		return s + "kafsck repair plan takes what is damaged or missing from an intact replica, which makes the two equal"
+	}
+	s += "decide which of the two is right"
+	if f.Otherwise != nil {
+		return s + "; first try the regenerated epochs (see epochs)"
+	}
+	return s + fmt.Sprintf("; if it is the leader, stop broker %s, move its directory %s out of the log directory (keep it: what it alone holds is nowhere else) and start it: it is rebuilt from the leader", me, dir)
+}
+
+// keptRepairable reports whether a repair can restore every range in which a follower differs.
+func keptRepairable(kept []incident.KeptRange) bool {
+	return len(kept) > 0 && !slices.ContainsFunc(kept, func(k incident.KeptRange) bool { return len(k.MendedBy) == 0 })
+}
+
+// ForksRepairable reports whether a repair makes all followers that stay different like their leader.
+func ForksRepairable(c *incident.Candidacy) bool {
+	return !slices.ContainsFunc(c.Followers, func(f incident.FollowerFate) bool {
+		return f.Stuck || len(f.Kept) > 0 && !keptRepairable(f.Kept)
+	})
+}
+
+// RecommendationReason says why the first candidate is the best one, or why there is none.
+func RecommendationReason(l *incident.Leadership) string {
+	best := l.Recommended()
+	if best == nil {
+		if len(l.Candidates) == 0 {
+			return "no live replica could be read"
+		}
+		return "no replica starts: " + l.Candidates[0].CannotLead
+	}
+	why := ""
+	if l.Open() {
+		why = "as far as these inputs tell, "
+	}
+	switch yes, maybe := best.Lost[commitment.Yes], best.Lost[commitment.Unknown]; {
+	case yes > 0:
+		why += "it loses the fewest committed records, " + words.Comma(yes)
+		if maybe > 0 {
+			why += ", and " + words.Comma(maybe) + " that may have been committed"
+		}
+	case maybe > 0:
+		why += "it loses no record that is known to have been committed, but " + words.Comma(maybe) + " that may have been"
+	case len(best.CutShort) > 0:
+		s := best.CutShort[0]
+		why += fmt.Sprintf("nothing that any copy here holds is lost; but broker %s's log was cut short, and %s, committed, are gone", s.Broker.Name, words.Offsets(s.LogEnd, s.HighWatermark))
+	case verdict.LossUnknown(l):
+		why = "it has every committed record that these inputs hold; what it would lose depends on the absent replica"
+	default:
+		why += "nothing that was committed, or may have been, is lost"
+	}
+	switch {
+	case best.Leads:
+		why += "; it leads already"
+	case l.Extend:
+		why += "; but Kafka may elect a shorter one, so extend the replicas first (kafsck repair plan)"
+	case best.Eligible && len(l.Awaited) > 0:
+		why += "; Kafka elects a leader by itself once " + brokerIDs(l.Awaited) + words.Plural(len(l.Awaited), " has", " have") + " started"
+	case best.Eligible:
+		why += "; it may be elected cleanly"
+	case l.Known && slices.Contains(l.ELR, best.Copy.Broker.ID) && len(l.ISR) == 0:
+		why += "; but it did not shut down cleanly and leaves the ELR when it starts, so that its election is an unclean one"
+	case l.Known:
+		why += "; but it is in neither ISR nor ELR, so that its election is an unclean one"
+	}
+	if best.RepairFirst {
+		why += "; it starts only after its epochs are repaired (kafsck repair epochs)"
+	}
+	if best.BrokenCount > 0 {
+		why += "; " + words.Count(best.BrokenCount, "transaction stays", "transactions stay") + " open in its log"
+	}
+	return why
+}
+
+func absentProse(a *incident.AbsentReplica) string {
+	s := fmt.Sprintf("broker %d has a replica according to the metadata, but ", a.Broker)
+	switch {
+	case a.Unread:
+		s += "its directory could not be read"
+	case a.HasDisk:
+		s += "its directories hold no live replica"
+	default:
+		s += "its disk is not among the inputs"
+	}
+	if a.Foreign {
+		s += fmt.Sprintf(" (a broker %d of another cluster is)", a.Broker)
+	}
+	switch {
+	case a.Leads:
+		return s + ": it leads, so it may hold records that no candidate here has. The counts leave them out"
+	case a.Eligible:
+		return s + ": it may be elected cleanly, so it holds every committed record and may be the better leader"
+	}
+	switch {
+	case a.Holds:
+		return s + ": it led, or was in sync, when another was elected uncleanly, so it may hold committed records that no candidate here has. Copy its disk, and add it to these inputs. The counts leave them out"
+	case a.LastKnown:
+		return s + ": it is the last known leader and may hold committed records that no candidate here has. Copy its disk, and add it to these inputs"
+	}
+	return s + ": what it alone holds, and what it would truncate, is not known"
+}
+
+// epochEffects lists the followers that regenerated epoch files would make a difference to.
+func epochEffects(l *incident.Leadership) (out Lines) {
+	shown, more := 0, 0
+	for i := range l.Candidates {
+		c := &l.Candidates[i]
+		for k := range c.Followers {
+			f := &c.Followers[k]
+			if f.Otherwise == nil {
+				continue
+			}
+			if shown == 4 {
+				more++
+				continue
+			}
+			shown++
+			out.At(LevelWarning, "epochs", epochsProse(l, c, f))
+		}
+	}
+	if more > 0 {
+		out.At(LevelWarning, "", words.Count(more, "more follower is affected likewise", "more followers are affected likewise"))
+	}
+	return out
+}
+
+// epochsProse compares what a follower does with the current and with regenerated epoch files.
+func epochsProse(l *incident.Leadership, c *incident.Candidacy, f *incident.FollowerFate) string {
+	asIs, repaired := followerOutcome{f.Truncation, f.Kept, f.Offline}, followerOutcome{f.Otherwise.Truncation, f.Otherwise.Kept, f.Otherwise.Offline}
+	if l.Repaired {
+		asIs, repaired = repaired, asIs
+	}
+	me, leader := "broker "+f.Copy.Broker.Name, "broker "+c.Copy.Broker.Name
+	if c.CannotLead != "" && !l.Repaired {
+		return fmt.Sprintf("if %s leads: with the epoch files as they are it does not start itself; with regenerated ones (kafsck repair epochs) it does, and %s %s", leader, me, asIs.prose(f.State.LogEnd))
+	}
+	return fmt.Sprintf("if %s leads: with the epoch files as they are %s %s; with regenerated ones (kafsck repair epochs) it %s", leader, me, asIs.prose(f.State.LogEnd), repaired.prose(f.State.LogEnd))
+}
+
+// followerOutcome is one of the two outcomes that epochsProse compares.
+type followerOutcome struct {
+	broker.Truncation
+	kept    []incident.KeptRange
+	offline string
+}
+
+func (s *followerOutcome) prose(end int64) string {
+	switch {
+	case s.offline != "":
+		return "does not start: " + s.offline
+	case s.Stuck:
+		return "is stuck in OFFSET_OUT_OF_RANGE and replicates nothing"
+	case s.Rebuild:
+		return "discards its whole log"
+	}
+	out := "truncates nothing"
+	if s.To < end {
+		out = fmt.Sprintf("truncates to %d", s.To)
+	}
+	if len(s.kept) > 0 {
+		out += " and keeps " + keptProse(s.kept) + " for good"
+	}
+	return out
+}
+
+func bestOf(l *incident.Leadership) []incident.BrokerRef {
+	var out []incident.BrokerRef
+	for i := range l.Candidates[:l.Best] {
+		out = append(out, l.Candidates[i].Copy.Broker)
+	}
+	return out
+}

@@ -1,0 +1,66 @@
+package narrate
+
+import (
+	"kafsck/commitment"
+	"kafsck/finding"
+	"kafsck/internal/answer/verdict"
+)
+
+// Level is how bad something is. It has a letter as well as a colour.
+type Level uint8
+
+// Symbol is the letter that stands for a level: one cell wide.
+func (l Level) Symbol() string {
+	return [Levels]string{" ", "·", "n", "!", "D", "L", "E"}[l]
+}
+
+// Word is the level in words.
+func (l Level) Word() string {
+	return [Levels]string{"", "ok", "note", "warning", "damage", "loss", "not read"}[l]
+}
+
+// Fault reports whether "only faults" shows it.
+func (l Level) Fault() bool { return l >= LevelWarning }
+
+// When returns l if the condition holds, else no level.
+func (l Level) When(condition bool) Level {
+	if condition {
+		return l
+	}
+	return LevelNone
+}
+
+// The levels, from nothing to worst; the middle four are finding's severities.
+const (
+	LevelNone    Level = iota // nothing known, or nothing to say
+	LevelOK                   // looked at, nothing found
+	LevelNote                 // explained, harmless
+	LevelWarning              // worth a look
+	LevelDamage               // wrong bytes
+	LevelLoss                 // records are gone
+	LevelUnread               // could not be read: nothing is known
+	Levels
+)
+
+// LevelOf is the level of a finding's severity.
+func LevelOf(s finding.Severity) Level { return LevelNote + Level(min(s, finding.Loss)) }
+
+// ClassLevel is the colour and symbol of a class.
+func ClassLevel(c verdict.Class) Level {
+	switch c {
+	case verdict.OK:
+		return LevelOK
+	case verdict.NotRead:
+		return LevelUnread
+	case verdict.Damaged, verdict.Repairable:
+		return LevelDamage
+	case verdict.Lost, verdict.MaybeLost, verdict.AtRisk, verdict.LosesAnyway:
+		return LevelLoss
+	}
+	return LevelWarning
+}
+
+// GradeLevel returns the level of missing records, by whether they were committed.
+func GradeLevel(g commitment.Grade) Level {
+	return max(LevelNote, LevelWarning.When(g != commitment.No), LevelLoss.When(g == commitment.Yes))
+}

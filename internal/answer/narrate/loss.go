@@ -1,0 +1,166 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
+	"kafsck/replica"
+)
+
+// LossHeadline is the headline of one part of a partition's losses, without its word.
+func LossHeadline(name string, x *incident.Partition, part verdict.Part) string {
+	all := RangesOf(part.Losses, LossGrades...)
+	records := part.Totals.Phrase() + " of " + name
+	if part.Totals.Committed.Ranges == 0 {
+		records = part.Totals.Unproven.Phrase("") + " of " + name + " that may have been committed"
+	}
+	switch {
+	case part.Class == verdict.MaybeLost && !slices.ContainsFunc(part.Losses, func(l incident.Loss) bool { return l.To != nil || l.Cause != incident.CauseUnclean }):
+		return "records of " + name + " may have been thrown away by an unclean election; how many is not recorded: " + all.Where()
+	case part.Class == verdict.AtRisk && x.NeedsExtension():
+		return records + ": nothing is gone yet, but " + all.Where() + words.If(all.single(), " is", " are") + " truncated if Kafka elects broker " + x.LossBaseline().Broker.Name
+	case part.Class == verdict.AtRisk:
+		return records + ": nothing is gone yet, but the next start of " + LeaderOf(x) + " deletes " + all.Where() + " from its log"
+	}
+	return records + ": " + all.Where() + words.If(all.single(), " is ", " are ") + whereMissing(x, part.Losses)
+}
+
+// LossSize words the number of records in one loss.
+func LossSize(topic string, l *incident.Loss) string {
+	c := verdict.CountOf(topic, l)
+	return c.Phrase("") + words.Prefixed(" plus ", c.Apart())
+}
+
+// whereMissing says what the leader's log has in place of lost records.
+func whereMissing(x *incident.Partition, losses []incident.Loss) string {
+	damaged, damagedEverywhere, traces, n := 0, 0, 0, 0
+	for i := range losses {
+		l := &losses[i]
+		n++
+		if l.Cause == incident.CauseDamage {
+			damaged++
+			if l.Basis == "trace" {
+				damagedEverywhere++
+			}
+		} else if l.Basis == "trace" {
+			traces++
+		}
+	}
+	switch n {
+	case damagedEverywhere:
+		return "damaged in every copy among these inputs"
+	case damaged:
+		return "damaged in the log of " + LeaderOf(x) + repairableProse(losses) + holdersProse(losses)
+	case traces:
+		return "in no copy among these inputs"
+	}
+	return "not in the log of " + LeaderOf(x) + repairableProse(losses) + holdersProse(losses)
+}
+
+// holdersProse names the holders of several lost ranges; "" if a repair restores them or no copy
+// has any.
+func holdersProse(losses []incident.Loss) string {
+	var refs []incident.BrokerRef
+	n, held, all := 0, 0, true
+	for i := range losses {
+		l := &losses[i]
+		if !l.Counts() {
+			continue
+		}
+		if n++; len(l.HeldBy) > 0 {
+			held++
+		}
+		all = all && (n == 1 || slices.Equal(refs, l.HeldBy))
+		for _, b := range l.HeldBy {
+			if !slices.Contains(refs, b) {
+				refs = append(refs, b)
+			}
+		}
+	}
+	switch {
+	case n < 2 || held == 0 || incident.Mended(losses):
+		return ""
+	case held < n:
+		return ". " + words.Capital(Brokers(refs)) + " " + words.Plural(len(refs), "has", "have") + " some of them intact"
+	case all:
+		return ". " + words.Capital(Brokers(refs)) + " " + words.Plural(len(refs), "has", "have") + " them intact"
+	}
+	return ". " + words.Capital(Brokers(refs)) + " together have them intact"
+}
+
+// repairableProse names the replicas from which a repair restores all the losses; "" if it cannot.
+func repairableProse(losses []incident.Loss) string {
+	if !incident.Mended(losses) {
+		return ""
+	}
+	var refs []incident.BrokerRef
+	for i := range losses {
+		for _, b := range losses[i].MendedBy {
+			if losses[i].Counts() && !slices.Contains(refs, b) {
+				refs = append(refs, b)
+			}
+		}
+	}
+	return ". They are intact on " + Brokers(refs) + ": kafsck repair plan takes them from there"
+}
+
+// LossCells is one loss on a line, as cells.
+func LossCells(topic string, l *incident.Loss) []string {
+	return []string{rangeOf(l).String(), verdict.CountOf(topic, l).Phrase(""), words.Epochs(l.Epochs), "committed: " + string(l.Committed), HeldBy([]incident.Loss{*l})}
+}
+
+// HeldBy names who holds records of losses that count, or of a single one.
+func HeldBy(losses []incident.Loss) string {
+	var refs []incident.BrokerRef
+	var states []string
+	for i := range losses {
+		l := &losses[i]
+		if !l.Counts() && len(losses) > 1 {
+			continue
+		}
+		refs = verdict.Union(refs, l.HeldBy...)
+		for _, c := range l.Copies {
+			if c.State != replica.Live && c.State != incident.RemoteState && !slices.Contains(states, string(c.State)) {
+				states = append(states, string(c.State))
+			}
+		}
+	}
+	switch {
+	case len(refs) == 0:
+		return "held by nobody"
+	case len(states) > 0:
+		return "held by " + Brokers(refs) + " (" + strings.Join(states, ", ") + ")"
+	}
+	return "held by " + Brokers(refs)
+}
+
+const NeverCommitted = "no loss for acks=all producers, but acks=1 producers may have had an acknowledgement"
+
+// UncommittedProse describes missing records that were provably never committed.
+func UncommittedProse(name string, x *incident.Partition) string {
+	s := RangesOf(x.Losses, commitment.No)
+	if s.Losses == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s of %s (%s), never committed, not in the log of %s: %s",
+		verdict.Total(x.Topic, x.Losses).Uncommitted.Phrase(""), name, s.Where(), LeaderOf(x), NeverCommitted)
+}
+
+// UndeterminedProse names a range that a hot copy lacks.
+func UndeterminedProse(u incident.Undetermined) string {
+	if u.Collect != "" {
+		return u.Why
+	}
+	return "broker " + u.Broker.Name + " lacks " + words.Offsets(u.From, u.To) + words.Prefixed(": ", u.Why)
+}
+
+// LossLine is a loss in one line.
+func LossLine(topic string, l *incident.Loss) string {
+	s := RangesOf([]incident.Loss{*l}, l.Committed)
+	return s.Where() + ", " + LossSize(topic, l)
+}

@@ -1,0 +1,80 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+)
+
+// Brokers names brokers with their noun: "brokers 1 and 3".
+func Brokers(refs []incident.BrokerRef) string {
+	var names []string
+	tier := ""
+	for _, b := range refs {
+		if b.IsRemoteTier() {
+			tier = "the remote tier"
+		} else if name := b.Name; !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	parts := "brokers " + words.List(names)
+	switch {
+	case len(names) == 0 && tier != "":
+		return tier
+	case len(names) == 1:
+		parts = "broker " + names[0]
+	}
+	if tier != "" {
+		parts += " and " + tier
+	}
+	return parts
+}
+
+func BrokerIDs(ids []int32) string {
+	parts := make([]string, len(ids))
+	for i, id := range ids {
+		parts[i] = fmt.Sprintf("broker %d", id)
+	}
+	return words.List(parts)
+}
+
+// LeaderOf names the leader and says when it is a guess.
+func LeaderOf(x *incident.Partition) string {
+	r := &x.Ruling
+	switch kept, crash := duplicateLeaderCopy(x), x.PendingCrash(); {
+	case r.Leader == nil, crash != nil && crash.Shortest != nil:
+		return "whoever is elected"
+	case kept != nil:
+		return "broker " + r.Leader.Name + " in " + kept.Dir + " (the newer of its two directories; the broker does not start with both)"
+	case r.Guess:
+		return "broker " + r.Leader.Name + " (guessed to be the leader)"
+	}
+	return "its leader, broker " + r.Leader.Name
+}
+
+// duplicateLeaderCopy returns the leader's copy if that broker has a second live directory of the partition.
+func duplicateLeaderCopy(x *incident.Partition) *incident.Copy {
+	l := x.Ruling.Leader
+	if l == nil || !slices.ContainsFunc(x.Copies, func(c *incident.Copy) bool { return c.Extra && c.Broker == *l }) {
+		return nil
+	}
+	for _, c := range x.Live() {
+		if c.Broker == *l {
+			return c
+		}
+	}
+	return nil
+}
+
+// RulingProse says who leads and how that is known.
+func RulingProse(x *incident.Partition) string {
+	if crash := x.PendingCrash(); crash != nil && !crash.Single {
+		return "nobody: " + MayLead(crash)
+	}
+	if x.Ruling.Leader == nil {
+		return "nobody: " + x.Ruling.Why
+	}
+	return "broker " + x.Ruling.Leader.Name + ": " + x.Ruling.Why
+}

@@ -1,0 +1,92 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+)
+
+// lossRanges is where the losses of some grades lie. Package verdict counts their records.
+type lossRanges struct {
+	Losses int
+	ranges []lostRange
+}
+
+// lostRange is where losses lie; a bound that is not recorded is -1.
+type lostRange struct{ from, to int64 }
+
+func (r lostRange) String() string {
+	switch {
+	case r.from < 0:
+		return "somewhere"
+	case r.to < 0:
+		return fmt.Sprintf("%d and above", r.from)
+	}
+	return words.Span(r.from, r.to)
+}
+
+func rangeOf(l *incident.Loss) lostRange {
+	r := lostRange{-1, -1}
+	if l.From != nil {
+		r.from = *l.From
+		if l.To != nil {
+			r.to = *l.To
+		}
+	}
+	return r
+}
+
+func RangesOf(losses []incident.Loss, grades ...commitment.Grade) lossRanges {
+	var s lossRanges
+	for i := range losses {
+		l := &losses[i]
+		if !slices.Contains(grades, l.Committed) {
+			continue
+		}
+		s.Losses++
+		r := rangeOf(l)
+		// Adjacent losses are joined. Overlapping ones are different records at the same offsets.
+		if n := len(s.ranges); n > 0 && r.from >= 0 && s.ranges[n-1].to == r.from {
+			s.ranges[n-1].to = r.to
+		} else if !slices.Contains(s.ranges, r) {
+			s.ranges = append(s.ranges, r)
+		}
+	}
+	return s
+}
+
+// Where prints the offset ranges, at most four of them.
+func (s *lossRanges) Where() string {
+	var parts []string
+	for _, r := range s.ranges {
+		if r.from >= 0 {
+			parts = append(parts, r.String())
+		}
+	}
+	switch {
+	case len(parts) == 0:
+		return "the offsets are not recorded"
+	case s.single():
+		return "offset " + parts[0]
+	}
+	return "offsets " + words.List(FewRanges(parts))
+}
+
+// single reports whether all is one offset.
+func (s *lossRanges) single() bool {
+	return len(s.ranges) == 1 && s.ranges[0].from >= 0 && s.ranges[0].to == s.ranges[0].from+1
+}
+
+// LossGrades are the grades that make a loss.
+var LossGrades = []commitment.Grade{commitment.Yes, commitment.Unknown}
+
+// LossRange returns the offsets of one loss, for a cell.
+func LossRange(l *incident.Loss) string {
+	if l.From == nil && l.To != nil {
+		return fmt.Sprint("up to ", *l.To-1)
+	}
+	return rangeOf(l).String() + words.If(l.To != nil && !l.ToExact && l.Basis == "trace", " at least", "")
+}

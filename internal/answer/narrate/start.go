@@ -1,0 +1,290 @@
+package narrate
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/words"
+)
+
+// StartEpochs is the epochs after the load.
+func StartEpochs(ps *incident.PartitionStart, most int) string {
+	var parts []string
+	for i, e := range ps.Epochs {
+		if i == most {
+			parts = append(parts, fmt.Sprintf("and %d more", len(ps.Epochs)-most))
+			break
+		}
+		parts = append(parts, fmt.Sprintf("%d from %d", e.Epoch, e.StartOffset))
+	}
+	if len(parts) == 0 {
+		return "none"
+	}
+	return strings.Join(parts, ", ")
+}
+
+// StartAction says what a start does to a file.
+func StartAction(ps *incident.PartitionStart, x broker.Action) string {
+	file := x.File
+	s := ""
+	switch x.Action {
+	case broker.ActTruncate:
+		s = fmt.Sprintf("cuts %s at position %d, dropping %s", file, x.Position, words.Count(x.Bytes, "byte", "bytes"))
+		if x.From < x.ToOffset {
+			s += ", " + words.Offsets(x.From, x.ToOffset)
+		}
+	case broker.ActDelete:
+		switch {
+		case x.Bytes == 0 && x.Effect() == broker.DeletesSetAside:
+			return "deletes " + file + ": it is empty (0 bytes)"
+		default:
+			s = fmt.Sprintf("deletes %s: %s", file, words.Count(x.Bytes, "byte", "bytes"))
+			if x.From < x.ToOffset {
+				s += ", " + words.Offsets(x.From, x.ToOffset)
+			}
+		}
+	case broker.ActMarkDeleted:
+		s = fmt.Sprintf("deletes %s a minute later (renames it to .deleted)", file)
+		if x.Bytes > 0 {
+			s += ": " + words.Count(x.Bytes, "byte", "bytes")
+		}
+		if x.From < x.ToOffset {
+			s += ", " + words.Offsets(x.From, x.ToOffset)
+		}
+	case broker.ActRename:
+		s = fmt.Sprintf("renames %s to %s", file, x.To)
+	case broker.ActRecover:
+		s = "reads every batch of " + file + " and rebuilds its indexes"
+	case broker.ActCreateTimeIndex:
+		s = "makes an empty " + file
+	case broker.ActRebuildIndex, broker.ActRebuildTxnIndex:
+		s = "rebuilds " + file
+	case broker.ActWriteSnapshot, broker.ActRewriteEpochs, broker.ActWriteMetadata:
+		s = "writes " + file
+	case broker.ActDeleteSnapshot:
+		s = "deletes " + file
+	case broker.ActCreateSegment:
+		s = "makes the empty segment " + file
+	case broker.ActSplit:
+		s = "splits " + file
+	case broker.ActRenameStray:
+		s = "renames the directory to -stray"
+	default:
+		s = strings.ReplaceAll(x.Action, "-", " ") + " " + file
+	}
+	if x.Why != "" {
+		s += " (" + strings.TrimSuffix(x.Why, ".") + ")"
+	}
+	for _, g := range ps.Gone {
+		if path.Base(g.File) != x.File || x.Action != broker.ActDelete && x.Action != broker.ActMarkDeleted && x.Action != broker.ActTruncate {
+			continue
+		}
+		s += "; " + goneProse(&g)
+	}
+	return s
+}
+
+// goneProse says what is known of records that go away.
+func goneProse(g *incident.GoneRecords) string {
+	s := fmt.Sprintf("%s of %s ", words.Count(g.Records, "record", "records"), words.Offsets(g.From, g.To))
+	switch {
+	case !g.Lost:
+		return s + "that no other live copy among these inputs holds"
+	case len(g.HeldBy) > 0:
+		s += "that the leader lacks, still held by " + Brokers(g.HeldBy)
+	default:
+		s += "that no live copy holds"
+	}
+	switch g.Committed {
+	case "yes":
+		s += ", committed"
+	case "no":
+		s += ", never committed"
+	default:
+		s += ", not known whether committed"
+	}
+	return s
+}
+
+// BelowWatermark is what was committed and is missing after a cut.
+func BelowWatermark(ps *incident.PartitionStart) string {
+	s := ps.BelowWatermark
+	prose := fmt.Sprintf("%s: committed, as the directory's high watermark %d lies above; missing after the start; ", words.Offsets(s.From, s.To), s.To)
+	switch {
+	case len(ps.WatermarkHeldBy) > 0:
+	case len(ps.WatermarkCutBy) > 0:
+		return prose + Brokers(ps.WatermarkCutBy) + " " + words.Plural(len(ps.WatermarkCutBy), "does", "do") +
+			" not have all of them either: the log is damaged there, or its own start cuts it as well. Start none of them before the logs are repaired"
+	default:
+		return prose + "no other live copy among these inputs covers them"
+	}
+	return prose + Brokers(ps.WatermarkHeldBy) + " " + words.Plural(len(ps.WatermarkHeldBy), "has", "have") + " offsets up to there"
+}
+
+// AsFollower is what a replica throws away as a follower, after its start.
+func AsFollower(f *incident.Follows) string {
+	s := fmt.Sprintf("then, as follower of broker %s%s, ", f.Leader.Name, words.If(f.Guess, " (a guess)", ""))
+	if f.Rebuild {
+		s += fmt.Sprintf("discards its log and restarts at %d", f.To)
+	} else {
+		s += fmt.Sprintf("truncates it to %d", f.To)
+	}
+	return s + words.If(len(f.Lost) == 0, "", ": "+lostProse(f.Lost)+" ("+GoneRanges(f.Lost)+")")
+}
+
+// lostProse counts records by grade: "100 committed records and 3 that may have been committed".
+func lostProse(list []incident.GoneRecords) string {
+	n := map[commitment.Grade]int64{}
+	for _, g := range list {
+		n[g.Committed] += g.Records
+	}
+	return LostCounts(n)
+}
+
+// LostCounts words numbers of records by grade.
+func LostCounts(n map[commitment.Grade]int64) string {
+	var parts []string
+	add := func(n int64, one, many string) {
+		if n > 0 {
+			parts = append(parts, words.Count(n, one, many))
+		}
+	}
+	add(n[commitment.Yes], "committed record", "committed records")
+	if len(parts) == 0 {
+		add(n[commitment.Unknown], "record that may have been committed", "records that may have been committed")
+	} else {
+		add(n[commitment.Unknown], "that may have been committed", "that may have been committed")
+	}
+	if len(parts) == 0 {
+		add(n[commitment.No], "record that was never committed", "records that were never committed")
+	}
+	return words.List(parts)
+}
+
+// GoneRanges lists the offsets of gone records.
+func GoneRanges(all []incident.GoneRecords) string {
+	var parts []string
+	for i, g := range all {
+		if n := len(parts); i > 0 && all[i-1].To == g.From && n > 0 {
+			at := i
+			for at > 0 && all[at-1].To == all[at].From {
+				at--
+			}
+			parts[n-1] = words.Offsets(all[at].From, g.To)
+			continue
+		}
+		parts = append(parts, words.Offsets(g.From, g.To))
+	}
+	if len(parts) > 4 {
+		parts = append(parts[:3], fmt.Sprintf("%d more ranges", len(parts)-3))
+	}
+	return words.List(parts)
+}
+
+// everyDir names the log directories of which none stays in service.
+func everyDir(b *incident.BrokerStart) string {
+	if len(b.Dirs) == 1 {
+		return "its log directory"
+	}
+	return "each of its log directories"
+}
+
+// StartFailure says why a broker does not start, or starts without a log directory.
+func StartFailure(b *incident.BrokerStart, who string) (out Lines) {
+	say := func(word, format string, args ...any) { out.At(LevelDamage, word, fmt.Sprintf(format, args...)) }
+	reason := b.Reason()
+	switch {
+	case b.Outcome == broker.BrokerAborts:
+		say("FAILS", "%s does not start: %s", who, reason)
+	case b.LastDir():
+		say("FAILS", "%s stops unless it has other log directories: %s goes offline: %s", who, everyDir(b), reason)
+	case b.Stops():
+		say("FAILS", "%s stops, because the directory with its metadata log goes offline: %s", who, reason)
+	case b.Outcome == broker.DirOffline:
+		say("FAILS", "%s starts without a log directory: %s", who, reason)
+	}
+	if b.Doubt != "" {
+		say(verdict.StartMayFail.Word(), "do not start %s as it is: %s", who, b.DoubtFile+": "+b.Doubt)
+	}
+	if b.Order != "" {
+		say("", "Or %s.", b.Order)
+	}
+	if b.Outcome != broker.OK && !b.BeforeLogs && slices.ContainsFunc(b.Dirs, func(d *broker.StartedDir) bool { return d.Marker }) {
+		say("", "The attempt removes .kafka_cleanshutdown: the start after it recovers the logs as after a crash.")
+	}
+	return out
+}
+
+// Shutdown says how a start finds a log directory.
+func Shutdown(d *broker.StartedDir) string {
+	switch {
+	case d.Clean && d.Marker:
+		return "clean: .kafka_cleanshutdown is there, and the start removes it"
+	case d.Clean:
+		return "clean, as asked for; .kafka_cleanshutdown is not there"
+	case d.Marker:
+		return "unclean, as asked for; .kafka_cleanshutdown is there"
+	}
+	return "unclean: no .kafka_cleanshutdown"
+}
+
+// BrokerStart describes the start of a broker, apart from its partitions.
+func BrokerStart(b *incident.BrokerStart) Lines {
+	out := StartFailure(b, "broker "+b.Broker.Name)
+	for _, d := range b.Dirs {
+		out.Add("log dir", d.LogDir.Path+": "+Shutdown(d))
+		for _, text := range d.Ignored {
+			out.At(LevelWarning, "", text)
+		}
+	}
+	for _, e := range b.Errors {
+		out.At(LevelUnread, "not read", e.Error())
+	}
+	return out
+}
+
+// DirectoryStart describes what a start does to a partition directory, most serious first.
+func DirectoryStart(ps *incident.PartitionStart) (out Lines) {
+	if ps.Loaded == nil {
+		return Lines{{"not read", fmt.Sprint(ps.Err), LevelUnread}}
+	}
+	out.At(LevelDamage, "fails", ps.Why)
+	out.At(LevelWarning, "stray", words.Prefixed("renamed to -stray: ", ps.Stray))
+	out.Add("uncertain", ps.Unsure)
+	for i := range ps.Gone {
+		g := &ps.Gone[i]
+		out.At(max(LevelNote, LevelLoss.When(g.Counts())), onFirst(i, "removes"), path.Base(g.File)+": "+goneProse(g))
+	}
+	if ps.BelowWatermark.From < ps.BelowWatermark.To {
+		out.At(LevelLoss, "watermark", BelowWatermark(ps))
+	}
+	switch f := ps.Follows; {
+	case f != nil && (f.Rebuild || f.To < ps.LogEndOffset || len(f.Lost) > 0):
+		out.At(LevelLoss.When(len(f.Lost) > 0), "afterwards", AsFollower(f))
+	case f != nil:
+		out.Add("afterwards", "follows broker "+f.Leader.Name+words.If(f.Guess, " (a guess)", "")+" and truncates nothing")
+	case ps.LeaderAway != nil:
+		out.At(LevelWarning, "afterwards", "add the disk of the leader, broker "+ps.LeaderAway.Name+", to see what it truncates as a follower")
+	case ps.Unled:
+		out.At(LevelWarning, "afterwards", "there is no leader; the election decides what is lost")
+	}
+	for i, a := range ps.Actions {
+		out.At(LevelWarning.When(verdict.ActionMatters(ps, a)), onFirst(i, "actions"), StartAction(ps, a))
+	}
+	out.Add("epochs", StartEpochs(ps, 12))
+	return out
+}
+
+// StartCondition returns what must be true for the predicted starts to hold, or "".
+func StartCondition(brokers []*incident.BrokerStart) string {
+	if slices.ContainsFunc(brokers, func(b *incident.BrokerStart) bool { return b.MetadataAbsent }) {
+		return "__cluster_metadata-0 still exists elsewhere: these inputs have none. If it is gone from the only voter, do not start: every partition would be renamed to -stray. kafsck export saves the records."
+	}
+	return ""
+}

@@ -1,0 +1,120 @@
+package tails
+
+import (
+	"slices"
+
+	"kafsck/epoch"
+	"kafsck/incident"
+	"kafsck/internal/base/spans"
+	"kafsck/replica"
+)
+
+// holding is what one copy has of the newest history.
+type holding struct {
+	copy  *incident.Copy
+	spans []replica.Span // the offsets that it has intact, or that its cleaner removed
+	end   int64          // after its last intact batch of that history
+	// unflushed is the base offset of the first segment that a start after a crash reads again.
+	unflushed int64
+	// damaged is the first offset from there on at which it has bytes that are no intact batch, or never.
+	damaged    int64
+	torn       bool // it ends with a partly written batch, or with zeros
+	forked     bool // it also has batches of another history
+	disordered bool // it has flaws from there on that no crash leaves
+}
+
+// newestHistory returns the epochs of the replica that has followed the latest leader. Kafka flushes the epoch
+// checkpoint, so the file still names the epochs whose batches were lost.
+func newestHistory(p *incident.Partition) (history epoch.Cache) {
+	var best *replica.Log
+	for _, c := range p.ReadableLive() {
+		if l := c.Log; best == nil || l.LatestEpoch() > best.LatestEpoch() || l.LatestEpoch() == best.LatestEpoch() && l.LogEndOffset > best.LogEndOffset {
+			best = l
+		}
+	}
+	if best == nil {
+		return nil
+	}
+	history = best.Lineage.Rebuild()
+	for _, e := range best.Checkpoint {
+		if e.Epoch > history.Latest() {
+			history = history.Assign(e.Epoch, e.StartOffset)
+		}
+	}
+	return history
+}
+
+// sharedEnd returns where a log leaves a history, by the rule with which a follower truncates.
+func sharedEnd(l *replica.Log, history epoch.Cache) int64 {
+	for _, r := range slices.Backward(l.Lineage) {
+		next, end := slices.IndexFunc(history, func(e epoch.Entry) bool { return e.Epoch > r.Epoch }), int64(never)
+		if next >= 0 {
+			end = history[next].StartOffset
+		}
+		// Of the epochs before its first one, a history says only that they had ended by then.
+		if r.From < end && (history.Has(r.Epoch) || next == 0) {
+			return min(r.To, end)
+		}
+	}
+	return l.Segments[0].BaseOffset
+}
+
+func holdingOf(p *incident.Partition, c *incident.Copy, history epoch.Cache) holding {
+	l, h := c.Log, holding{copy: c, damaged: never}
+	if len(l.Segments) == 0 {
+		return h
+	}
+	flushed := int64(0)
+	if l.RecoveryPoint != nil {
+		flushed = *l.RecoveryPoint
+	}
+	h.end = sharedEnd(l, history)
+	h.forked = len(l.Lineage) > 0 && h.end < l.Lineage[len(l.Lineage)-1].To
+	cleaned, _ := l.Partition.LogDir.CleanerOffsets.Line(l.Partition)
+	if !h.forked && l.LogEndOffset <= cleaned {
+		h.end = l.LogEndOffset // the cleaner has removed the batches before an empty last segment
+	}
+	first := 0
+	for i, s := range l.Segments {
+		if s.BaseOffset <= min(flushed, h.end) {
+			first = i
+		}
+	}
+	h.unflushed = l.Segments[first].BaseOffset
+	h.spans = []replica.Span{{From: l.Segments[0].BaseOffset, To: h.end}}
+	for _, a := range l.Anomalies.Kept {
+		if a.File != nil {
+			continue
+		}
+		switch a.Kind {
+		case replica.BadChecksum, replica.JunkBytes, replica.ZeroHole:
+			if a.Segment >= first {
+				h.damaged = min(h.damaged, damagedFrom(l, a))
+			}
+		case replica.TornTail, replica.ZeroTail:
+			h.torn = true
+		case replica.BaseOutOfLine, replica.EpochOutOfLine, replica.BelowSegment, replica.EmbeddedBatch:
+			h.disordered = h.disordered || a.Segment >= first
+		case replica.Gap, replica.SegmentGap:
+			// A segment whose end was not flushed leaves a gap too. The cleaner has not been there yet.
+			if p.Compacted() && (a.Kind == replica.Gap || a.From < max(flushed, cleaned)) {
+				continue
+			}
+		default:
+			continue
+		}
+		if a.From >= 0 {
+			h.spans = spans.Remove(h.spans, a.From, a.To)
+		}
+	}
+	return h
+}
+
+// damagedFrom returns the first offset of some damage. Bytes that leave no offset open count from the start of their
+// segment, unless no batch follows them.
+func damagedFrom(l *replica.Log, a replica.Anomaly) int64 {
+	if a.From < 0 && a.Segment == len(l.Segments)-1 && a.Position+a.Length == l.Segments[a.Segment].Log.Size {
+		return l.LogEndOffset
+	}
+	return max(a.From, l.Segments[a.Segment].BaseOffset)
+}

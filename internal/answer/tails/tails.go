@@ -1,0 +1,214 @@
+package tails
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kafsck/diff"
+	"kafsck/incident"
+	"kafsck/internal/base/spans"
+	"kafsck/internal/files/bundle"
+	"kafsck/kraft"
+	"kafsck/replica"
+)
+
+// Extension says how the replicas of a partition become equal.
+type Extension struct {
+	// End is the offset after the last intact batch of the newest history, and Longest a copy that has that batch.
+	End     int64
+	Longest *incident.Copy
+	// HighWatermark is the highest checkpointed one of that history. It may exceed End.
+	HighWatermark int64
+	Replicas      []Replica
+	// Absent are the assigned brokers whose replica is not among the inputs.
+	Absent []int32
+}
+
+// Replica is what one replica needs.
+type Replica struct {
+	Copy *incident.Copy
+	// Obstacle says why it cannot be extended, or is empty.
+	Obstacle Obstacle
+	// From is the first offset that it lacks, or the end of the extension.
+	From  int64
+	Takes []Take
+	// Torn means that it has bytes which are no intact batch, in the segments that a start reads again.
+	Torn bool
+	// Gaps are the offsets above From that no copy has, although retention and compaction have not removed them.
+	Gaps []replica.Span
+}
+
+// Take is a range of offsets and the copy that supplies it.
+type Take struct {
+	replica.Span
+	Source *incident.Copy
+}
+
+// Obstacle is a reason to leave a replica alone.
+type Obstacle string
+
+// The obstacles.
+const (
+	Lagging    Obstacle = "lagging"    // it is out of sync, cannot be elected, and catches up by itself
+	Forked     Obstacle = "forked"     // it has records of another history
+	Unreadable Obstacle = "unreadable" // it could not be read
+	Disordered Obstacle = "disordered" // its offsets or epochs are out of order, or the cleaner was replacing segments
+)
+
+// Of returns the extension of a partition. It is nil unless all in-sync replicas crashed and none runs again.
+func Of(p *incident.Partition) *Extension {
+	crash := p.PendingCrash()
+	if crash == nil || len(Running(p)) > 0 {
+		return nil
+	}
+	x := &Extension{Absent: absent(p)}
+	newest := newestHistory(p)
+	var sources []holding
+	for _, c := range p.Copies {
+		// Retention renames a segment a minute before it deletes it. After compaction such files are outdated.
+		if c.Readable() && c.Log.Ascending && !c.Extra && (c.State == replica.Live || c.State == replica.Deleted && !p.Compacted()) {
+			sources = append(sources, holdingOf(p, c, newest))
+		}
+	}
+	slices.SortStableFunc(sources, func(a, b holding) int {
+		return cmp.Or(cmp.Compare(b.end, a.end), cmp.Compare(a.copy.Broker.ID, b.copy.Broker.ID))
+	})
+	if i := slices.IndexFunc(sources, func(h holding) bool { return h.copy.State == replica.Live }); i >= 0 {
+		x.End, x.Longest = sources[i].end, sources[i].copy
+	}
+	for _, c := range p.Live() {
+		r := Replica{Copy: c, From: x.End}
+		i := slices.IndexFunc(sources, func(h holding) bool { return h.copy == c })
+		switch {
+		case !c.Readable():
+			r.Obstacle = Unreadable
+		case i < 0 || c.Log.Swapped || sources[i].disordered || len(c.Log.Segments) == 0:
+			r.Obstacle = Disordered
+		case sources[i].forked || contradicted(p):
+			r.Obstacle = Forked
+		default:
+			x.fill(&r, sources[i], sources)
+			if hw := c.Log.HighWatermark; hw != nil {
+				x.HighWatermark = max(x.HighWatermark, *hw)
+			}
+		}
+		x.Replicas = append(x.Replicas, r)
+	}
+	x.leaveLagging(crash)
+	return x
+}
+
+// leaveLagging leaves to replication the replicas that were out of sync before the crash and cannot be elected, if
+// no other lacks anything or if retention has removed the records that they would need next.
+func (x *Extension) leaveLagging(crash *incident.Crash) {
+	eligible := func(r Replica) bool {
+		id := r.Copy.Broker.ID
+		return slices.Contains(crash.MayLead, id) || slices.ContainsFunc(crash.Processes, func(p incident.Process) bool { return p.Broker == id })
+	}
+	needed := slices.ContainsFunc(x.Replicas, func(r Replica) bool { return eligible(r) && r.From < x.End })
+	for i, r := range x.Replicas {
+		if r.Obstacle == "" && !eligible(r) && (!needed || r.From < x.Longest.Log.Segments[0].BaseOffset) {
+			x.Replicas[i] = Replica{Copy: r.Copy, Obstacle: Lagging, From: r.From}
+		}
+	}
+}
+
+// fill finds a source for each offset that a replica lacks, from where a start reads its log again.
+func (x *Extension) fill(r *Replica, own holding, sources []holding) {
+	lacking := spans.Gaps(own.spans, own.unflushed, x.End)
+	for _, h := range sources {
+		for _, s := range spans.Intersect(lacking, h.spans) {
+			r.Takes, r.From = append(r.Takes, Take{s, h.copy}), min(r.From, s.From)
+			lacking = spans.Remove(lacking, s.From, s.To)
+		}
+	}
+	slices.SortFunc(r.Takes, func(a, b Take) int { return cmp.Compare(a.From, b.From) })
+	// A start would cut the log at damage that nobody can fill. An old gap that all copies share is harmless.
+	r.From, r.Torn = min(r.From, own.end, own.damaged), own.torn || own.damaged != never
+	r.Gaps = spans.Clip(lacking, max(r.From, x.Longest.Log.LogStartOffset), x.End)
+}
+
+// Replica returns the entry of a live copy, or nil.
+func (x *Extension) Replica(c *incident.Copy) *Replica {
+	if i := slices.IndexFunc(x.Replicas, func(r Replica) bool { return r.Copy == c }); i >= 0 {
+		return &x.Replicas[i]
+	}
+	return nil
+}
+
+// CutShort reports whether some replica has lost records, as opposed to being stopped in the middle of a write.
+func (x *Extension) CutShort() bool {
+	return len(x.Replicas) > 1 && (x.HighWatermark > x.End || slices.ContainsFunc(x.Replicas, func(r Replica) bool { return len(r.Takes) > 0 }))
+}
+
+// Complete reports whether no assigned replica can have anything at End, so that a batch may be added there.
+func (x *Extension) Complete() bool {
+	return len(x.Absent) == 0 && !slices.ContainsFunc(x.Replicas, func(r Replica) bool { return r.Obstacle != "" && r.Obstacle != Lagging })
+}
+
+// Request is detail that the bundle of a source lacks.
+type Request struct {
+	bundle.Range
+	Source *incident.Copy
+}
+
+// Requests lists what must be collected for all replicas.
+func (x *Extension) Requests() (list []Request) {
+	for i := range x.Replicas {
+		list = append(list, x.Replicas[i].Requests()...)
+	}
+	return list
+}
+
+// Requests lists what must be collected before a replica can be extended from bundles. Each range begins with the
+// batch before the tail, which shows that both logs are the same up to there.
+func (r *Replica) Requests() (list []Request) {
+	for _, t := range r.Takes {
+		log, from := t.Source.Log, max(t.From-1, 0)
+		if m := log.Lacks(from, t.To, bundle.Batches); m != nil && !m.Anew {
+			list = append(list, Request{m.Range, t.Source})
+		}
+		if m := log.Lacks(t.From, t.To, bundle.Records); m != nil && !m.Anew {
+			list = append(list, Request{bundle.Range{Partition: m.Partition, From: t.From, To: t.To, Detail: bundle.Records}, t.Source})
+		}
+	}
+	return list
+}
+
+// Running returns the replicas whose broker runs although the partition has had no leader since its crash. If the
+// controllers went down too, the metadata still show every broker as running, and only the files can tell.
+func Running(p *incident.Partition) []*incident.Copy {
+	crash := p.PendingCrash()
+	return slices.DeleteFunc(p.ReadableLive(), func(c *incident.Copy) bool {
+		d := c.Log.Partition.LogDir
+		registered := crash != nil && crash.Recorded && c.Broker.Known && unfenced(p.Cluster, c.Broker.ID)
+		return !registered && !d.Live && (d.Collected == nil || !d.Collected.LogDir.Running)
+	})
+}
+
+func unfenced(cl *incident.Cluster, id int32) bool {
+	b := cl.Metadata.Brokers[id]
+	return b != nil && b.Events[len(b.Events)-1].Kind != kraft.Unregistered && !b.Events[len(b.Events)-1].Fenced
+}
+
+func absent(p *incident.Partition) (ids []int32) {
+	if last := p.Metadata.Last(); last != nil {
+		for _, id := range last.Replicas {
+			if !slices.ContainsFunc(p.Live(), func(c *incident.Copy) bool { return c.Broker.Known && c.Broker.ID == id }) {
+				ids = append(ids, id)
+			}
+		}
+	}
+	return ids
+}
+
+// contradicted reports whether replicas differ although their leader epochs agree. Epochs then prove nothing.
+func contradicted(p *incident.Partition) bool {
+	return slices.ContainsFunc(p.Divergences, func(d incident.Divergence) bool {
+		return d.Kind == diff.SameEpochConflict || d.Kind == diff.ContentFork
+	})
+}
+
+// never is an offset above all others.
+const never = math.MaxInt64

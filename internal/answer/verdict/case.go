@@ -1,0 +1,261 @@
+package verdict
+
+import (
+	"cmp"
+	"slices"
+
+	"kafsck/finding"
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+)
+
+// Case is the verdict on all inputs. The zero value is ready for Add.
+type Case struct {
+	Question
+	// Gone, AtRisk and Repairable total the parts of all partitions; see Parts.
+	Gone, AtRisk, Repairable Totals
+	Uncommitted              Count
+	Advice                   Advice
+	Crashes                  Crashes
+	Extension                Extension
+	Known                    Known
+	// Crashed is the number of partitions that only a crash leaves undetermined.
+	Crashed int
+	// Unread is the number of paths that could not be read, those of partitions included.
+	Unread int
+	// Empty says that the inputs hold neither a partition nor cluster metadata.
+	Empty bool
+	// TornCopies is the number of partitions that a hot copy leaves undetermined.
+	TornCopies int
+	// NeedDetail is how many of those only lack detail in a bundle. Requests are the first ranges that a
+	// supplement can add, of RequestCount.
+	NeedDetail, RequestCount int
+	Requests                 []incident.Undetermined
+
+	replacements []replacement
+	diverges     bool // some replicas differ, or may after an unclean election
+
+	status Status
+	counts [classes]int // findings for Damaged and Warning, else partitions
+	events Events
+	topics map[string]Totals
+}
+
+// Begin starts the verdict on everything in the inputs, with the findings that belong to no
+// partition.
+func Begin(inc *incident.Incident, findings []finding.Finding, failOn finding.Severity) *Case {
+	return CoverageOf(inc).Begin(findings, failOn)
+}
+
+// Coverage is how much of a cluster the inputs hold; see Question and Case for its fields.
+type Coverage struct{ OneBroker, Empty bool }
+
+// CoverageOf looks at the listing of the inputs.
+func CoverageOf(inc *incident.Incident) Coverage {
+	type node struct {
+		cluster *incident.Cluster
+		broker  incident.BrokerRef
+	}
+	withData := map[node]bool{}
+	for _, ref := range inc.Refs() {
+		for _, b := range ref.Brokers {
+			withData[node{ref.Cluster, b}] = true
+		}
+	}
+	metadata := slices.ContainsFunc(inc.Case.Brokers, func(b *logdir.Broker) bool {
+		return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil })
+	})
+	return Coverage{OneBroker: len(withData) <= 1, Empty: len(withData) == 0 && !metadata}
+}
+
+// Begin starts the verdict on inputs with this coverage.
+func (v Coverage) Begin(findings []finding.Finding, failOn finding.Severity) *Case {
+	c := &Case{Question: Question{OneBroker: v.OneBroker, FailOn: failOn}, Empty: v.Empty}
+	c.AddFindings(findings)
+	return c
+}
+
+// Add judges a partition and counts it.
+func (c *Case) Add(p *incident.Partition) Partition {
+	v := c.Of(p)
+	c.status |= v.Status
+	c.Unread += len(p.Errors)
+	c.counts[v.Leader]++
+	if len(p.Undetermined) > 0 {
+		c.TornCopies++
+		c.addRequests(p)
+		if v.Leader != Undetermined {
+			c.counts[Undetermined]++
+		}
+	}
+	c.Crashes.Add(p.Cluster, p.Topic, p.Crashes)
+	c.Extension.add(p)
+	if p.OpenCrash() != nil && v.Leader != Undetermined && len(p.Undetermined) == 0 {
+		c.Crashed++
+		c.counts[Undetermined]++
+	}
+	c.diverges = c.diverges || Diverges(p) || len(PassedOver(p)) > 0
+	c.addLosses(p)
+	c.Known.Add(p)
+	if c.LossOnly {
+		return v
+	}
+	if len(Differences(p)) > 0 {
+		c.counts[Differs]++
+	}
+	for i := range p.Findings {
+		if f := &p.Findings[i]; !Repeats(p, f) {
+			c.counts[c.FindingClass(f)]++
+		}
+	}
+	return v
+}
+
+func (c *Case) addLosses(p *incident.Partition) {
+	c.Uncommitted.Add(Total(p.Topic, p.Losses).Uncommitted)
+	c.Advice.Add(Advise(p))
+	for _, part := range Parts(p) {
+		c.counts[part.Class]++
+		c.Totals(part.Class).Add(part.Totals)
+		if part.Class < MaybeLost {
+			continue
+		}
+		if c.topics == nil {
+			c.topics = map[string]Totals{}
+		}
+		part.Totals.Add(c.topics[p.Topic])
+		c.topics[p.Topic] = part.Totals
+		for _, l := range part.Losses {
+			c.events.Add(p.Cluster, p.Topic, p.Name, l.Cause, l.Election, l)
+		}
+	}
+}
+
+// AddFindings counts findings that belong to no partition.
+func (c *Case) AddFindings(list []finding.Finding) {
+	c.status |= c.FindingStatus(list)
+	for i := range list {
+		c.counts[c.FindingClass(&list[i])]++
+	}
+}
+
+// Snapshot returns a copy, without events and topics, that another goroutine may read while c
+// keeps growing.
+func (c *Case) Snapshot() Case {
+	s := *c
+	s.events, s.topics = Events{}, nil
+	return s
+}
+
+// Status returns the exit bits.
+func (c *Case) Status() Status {
+	if c.Unread > 0 || c.Empty {
+		return c.status | Incomplete
+	}
+	return c.status
+}
+
+// Class returns the worst class that applies.
+func (c *Case) Class() Class { return append(c.Classes(), OK)[0] }
+
+// Classes returns the classes that need a headline, worst first. That of Lost covers MaybeLost.
+func (c *Case) Classes() []Class {
+	var out []Class
+	for k := Lost; k > OK; k-- {
+		if k == MaybeLost && c.counts[Lost] > 0 {
+			continue
+		}
+		if c.counts[k] > 0 || k == NotRead && c.Unread > 0 || k == Undetermined && c.Empty {
+			out = append(out, k)
+		}
+	}
+	return out
+}
+
+// OnlyCrashed reports whether crashes account for all that is undetermined.
+func (c *Case) OnlyCrashed() bool { return c.Crashed > 0 && c.counts[Undetermined] == c.Crashed }
+
+// Totals returns the totals behind the headline of a class from Repairable to Lost.
+func (c *Case) Totals(k Class) *Totals {
+	switch k {
+	case AtRisk:
+		return &c.AtRisk
+	case Repairable:
+		return &c.Repairable
+	}
+	return &c.Gone
+}
+
+// Missing totals everything that the leaders' logs lack: gone, at risk or repairable.
+func (c *Case) Missing() Totals {
+	t := c.Gone
+	t.Add(c.AtRisk)
+	t.Add(c.Repairable)
+	return t
+}
+
+// Events returns the causes of what is gone, the greatest loss first.
+func (c *Case) Events() []Event { return c.events.List() }
+
+// Topic is what one topic lost.
+type Topic struct {
+	Name string
+	Totals
+}
+
+// Topics splits Gone by topic, the greatest loss first.
+func (c *Case) Topics() []Topic {
+	var out []Topic
+	for name, t := range c.topics {
+		out = append(out, Topic{name, t})
+	}
+	slices.SortFunc(out, func(a, b Topic) int { return cmp.Or(Compare(b.Totals, a.Totals), cmp.Compare(a.Name, b.Name)) })
+	return out
+}
+
+// Headline returns the sentence that follows the word of a class.
+func (c *Case) Headline(k Class) string {
+	n, t := c.counts[k], c.Totals(k)
+	records := t.Phrase()
+	if t.Committed.Ranges == 0 {
+		records += ","
+	}
+	if maybe := c.counts[MaybeLost]; k == Lost && maybe > 0 && t.Unproven.Records == 0 {
+		return records + " in " + words.Count(n, "partition", "partitions") + "; " + words.Comma(maybe) + " more may have lost records"
+	}
+	records += " in " + words.Count(t.Partitions, "partition", "partitions")
+	have := words.Count(n, "partition has", "partitions have")
+	switch k {
+	case Lost, MaybeLost:
+		return records
+	case AtRisk:
+		if len(c.Advice.ExtendFirst) > 0 {
+			return records + ": not gone yet, but starting the brokers as they are can truncate them"
+		}
+		return records + ": not gone yet, but the leader's next start deletes them from its log"
+	case Repairable:
+		return records + ": the leader's log lacks them, and a repair restores them from other replicas"
+	case LosesAnyway:
+		return have + " no leader; whichever of these replicas is elected, records are lost"
+	case Damaged:
+		return words.Count(n, "finding", "findings")
+	case Differs:
+		return have + " replicas that are not the same"
+	case NotRead:
+		return words.Count(c.Unread, "path", "paths") + " could not be read, so this answer is incomplete"
+	case Undetermined:
+		if c.Empty {
+			return "no partition directory (NAME-NUMBER) and no cluster metadata are among these inputs"
+		}
+		return "whether anything is lost in " + words.Count(n, "partition", "partitions") + words.If(n == c.Crashed, " whose in-sync replicas all crashed", "")
+	case NoLeader:
+		return have + " no leader; electing the wrong replica would lose records"
+	case Warning:
+		return words.Count(n, "warning", "warnings") + "; " + c.Known.NothingLost() + " or damaged"
+	}
+	if c.LossOnly {
+		return c.Known.NothingLost()
+	}
+	return c.Known.NothingLost() + ", nothing is damaged"
+}

@@ -1,0 +1,246 @@
+package verdict
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"kafsck/commitment"
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+	"kafsck/internaltopic"
+)
+
+// Count is a number of lost records, split by kind. Every record is in exactly one of Records,
+// Aborted, Markers, Internal and Unclassified.
+type Count struct {
+	Ranges   int   `json:"ranges"`
+	Records  int64 `json:"userRecords"`     // users' data: what a headline counts
+	Aborted  int64 `json:"abortedRecords"`  // of aborted transactions
+	Markers  int64 `json:"controlRecords"`  // transaction markers
+	Internal int64 `json:"internalRecords"` // everything in Kafka's own topics
+	// Unclassified are offsets of transactional partitions of which no copy shows the kind.
+	Unclassified int64 `json:"unclassifiedRecords"`
+	// AtLeast is set when the size of some range is a lower bound, or unknown.
+	AtLeast bool `json:"atLeast"`
+}
+
+// IsInternal reports whether a topic is one of Kafka's own.
+func IsInternal(topic string) bool {
+	_, ok := internaltopic.TopicOf(topic)
+	return ok
+}
+
+// CountOf counts one loss of a topic.
+func CountOf(topic string, l *incident.Loss) Count {
+	c := Count{Ranges: 1, AtLeast: l.Records == nil || l.Basis == "trace" && !l.ToExact}
+	switch {
+	case l.Records == nil:
+	case IsInternal(topic):
+		c.Internal = *l.Records
+	case l.Unclassified:
+		c.Unclassified, c.AtLeast = *l.Records, true
+	default:
+		data := *cmp.Or(l.DataRecords, l.Records)
+		c.Records, c.Aborted, c.Markers = data-l.AbortedRecords, l.AbortedRecords, *l.Records-data
+	}
+	return c
+}
+
+// Add adds o to c.
+func (c *Count) Add(o Count) {
+	c.Ranges += o.Ranges
+	c.Records = Sum(c.Records, o.Records)
+	c.Aborted = Sum(c.Aborted, o.Aborted)
+	c.Markers = Sum(c.Markers, o.Markers)
+	c.Internal = Sum(c.Internal, o.Internal)
+	c.Unclassified = Sum(c.Unclassified, o.Unclassified)
+	c.AtLeast = c.AtLeast || o.AtLeast
+}
+
+// All returns the number of records of every kind.
+func (c Count) All() int64 { return Sum(c.Records, c.Aborted, c.Markers, c.Internal, c.Unclassified) }
+
+// Sum adds counts without overflow: a damaged offset can make one as large as an int64.
+func Sum(counts ...int64) (total int64) {
+	for _, n := range counts {
+		if n > 0 && total > math.MaxInt64-n {
+			return math.MaxInt64
+		}
+		total += n
+	}
+	return total
+}
+
+// Phrase words the count for a headline: "at least 80 committed records" for the adjective
+// "committed ". It counts users' records, and names the other kinds only if there are none.
+func (c Count) Phrase(adjective string) string {
+	phrase := words.Count(c.Records, adjective+"record", adjective+"records")
+	switch {
+	case c.All() == 0 && c.AtLeast:
+		return "an unknown number of " + adjective + "records"
+	case c.Records == 0 && c.All() > 0:
+		phrase = c.otherKinds(adjective)
+	}
+	if c.AtLeast {
+		return "at least " + phrase
+	}
+	return phrase
+}
+
+// Cell words the count for a table: "80", "80+" for a lower bound, "?" for an unknown number,
+// and "(80)" for records of Kafka's own topics or of unknown kind.
+func (c Count) Cell() string {
+	more := ""
+	if c.AtLeast {
+		more = "+"
+	}
+	switch {
+	case c.All() == 0 && c.AtLeast:
+		return "?"
+	case c.Records == 0 && (c.Internal > 0 || c.Unclassified > 0):
+		return "(" + words.Comma(Sum(c.Internal, c.Unclassified)) + more + ")"
+	}
+	return words.Comma(c.Records) + more
+}
+
+// Apart words what Phrase leaves out: "3 aborted records and 9 transaction markers", or "".
+func (c Count) Apart() string {
+	if c.Records == 0 {
+		return ""
+	}
+	return c.otherKinds("")
+}
+
+func (c Count) otherKinds(adjective string) string {
+	var parts []string
+	if c.Unclassified > 0 {
+		parts = append(parts, words.Count(c.Unclassified, adjective+"offset", adjective+"offsets")+" of transactions (data, aborted records or markers)")
+	}
+	if c.Aborted > 0 {
+		parts = append(parts, words.Count(c.Aborted, "aborted record", "aborted records"))
+	}
+	if c.Markers > 0 {
+		parts = append(parts, words.Count(c.Markers, "transaction marker", "transaction markers"))
+	}
+	if c.Internal > 0 {
+		parts = append(parts, words.Count(c.Internal, adjective+"internal-topic record", adjective+"internal-topic records"))
+	}
+	return words.List(parts)
+}
+
+// Totals adds up losses by whether they were committed.
+type Totals struct {
+	Committed   Count
+	Unproven    Count // may have been committed
+	Uncommitted Count // never committed, so no loss to an acks=all producer
+	// Recoverable is the part of Lost that a copy still holds, and Holders are their brokers.
+	Recoverable Count
+	Holders     []incident.BrokerRef
+	// Partitions is the number of partitions with a part in Lost.
+	Partitions int
+}
+
+// Total adds up the losses of one partition of a topic.
+func Total(topic string, losses []incident.Loss) Totals {
+	var t Totals
+	for i := range losses {
+		l := &losses[i]
+		c := CountOf(topic, l)
+		t.OfGrade(l.Committed).Add(c)
+		if !l.Counts() {
+			continue
+		}
+		t.Partitions = 1
+		if len(l.HeldBy) > 0 {
+			t.Recoverable.Add(c)
+			t.Holders = Union(t.Holders, l.HeldBy...)
+		}
+	}
+	return t
+}
+
+// AddRecord counts a single lost record, as a range of its own.
+func (t *Totals) AddRecord(topic string, committed commitment.Grade, control, aborted bool) {
+	records, data := int64(1), int64(1)
+	l := incident.Loss{Committed: committed, Records: &records, DataRecords: &data}
+	if control {
+		data = 0
+	} else if aborted {
+		l.AbortedRecords = 1
+	}
+	t.OfGrade(committed).Add(CountOf(topic, &l))
+}
+
+// OfGrade returns Committed, Unproven or Uncommitted.
+func (t *Totals) OfGrade(g commitment.Grade) *Count {
+	switch g {
+	case commitment.Yes:
+		return &t.Committed
+	case commitment.No:
+		return &t.Uncommitted
+	}
+	return &t.Unproven
+}
+
+// Add adds the totals of other partitions to t.
+func (t *Totals) Add(o Totals) {
+	t.Committed.Add(o.Committed)
+	t.Unproven.Add(o.Unproven)
+	t.Uncommitted.Add(o.Uncommitted)
+	t.Recoverable.Add(o.Recoverable)
+	t.Holders = Union(t.Holders, o.Holders...)
+	t.Partitions += o.Partitions
+}
+
+// Lost returns Committed plus Unproven.
+func (t Totals) Lost() Count {
+	t.Committed.Add(t.Unproven)
+	return t.Committed
+}
+
+// Phrase words Lost: "80 committed records (plus 5 records that may have been committed)".
+func (t Totals) Phrase() string {
+	committed, unproven := t.Committed.Phrase("committed "), t.Unproven.Phrase("")+" that may have been committed"
+	switch {
+	case t.Unproven.Ranges == 0:
+		return committed
+	case t.Committed.Ranges == 0:
+		return unproven
+	case t.Unproven.All() == 0, t.Unproven.Records == 0 && t.Committed.Records > 0:
+		return t.Lost().Phrase("committed ") // "at least" covers ranges of unknown size, and Apart the other kinds
+	case t.Unproven.Records == 0:
+		return committed + " and " + unproven
+	}
+	return committed + " (plus " + unproven + ")"
+}
+
+// Apart words what Phrase leaves out, or returns "".
+func (t Totals) Apart() string {
+	var rest Count
+	for _, c := range []Count{t.Committed, t.Unproven} {
+		if c.Records > 0 || t.Committed.Records > 0 {
+			rest.Add(c)
+		}
+	}
+	return rest.Apart()
+}
+
+// Compare orders totals by users' records lost, then by all records lost.
+func Compare(a, b Totals) int {
+	x, y := a.Lost(), b.Lost()
+	return cmp.Or(cmp.Compare(x.Records, y.Records), cmp.Compare(x.All(), y.All()), cmp.Compare(x.Ranges, y.Ranges))
+}
+
+// Union returns the brokers of set and more, each once, ordered by id. It does not modify set.
+func Union(set []incident.BrokerRef, more ...incident.BrokerRef) []incident.BrokerRef {
+	for _, b := range more {
+		if !slices.Contains(set, b) {
+			set = append(slices.Clip(set), b)
+			slices.SortFunc(set, func(a, b incident.BrokerRef) int {
+				return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Name, b.Name))
+			})
+		}
+	}
+	return set
+}

@@ -1,0 +1,121 @@
+package archive
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"path/filepath"
+
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/rofs"
+)
+
+// scanBundle makes a tree of what a bundle lists. A supplement has none.
+func (o *Opener) scanBundle(a *Archive, file *io.SectionReader) (err error) {
+	if a.Bundle, err = bundle.Open(file, filepath.Base(a.Path)); err != nil {
+		return err
+	}
+	a.Bundle.Path = a.Path
+	a.listings = map[string]*bundle.Listing{}
+	for _, d := range a.Bundle.LogDirs {
+		for _, ref := range d.Listings {
+			l, err := d.ReadListing(ref)
+			if err = errors.Join(err, o.interrupted()); err != nil {
+				return err
+			}
+			a.Bundle.Errors = append(a.Bundle.Errors, l.Errors...)
+			if o.bundles.Add(l); !a.Bundle.Supplement {
+				if err := a.addListing(l, ref); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// addListing leaves the files of a partition in the bundle until they are asked for: a cluster has millions.
+func (a *Archive) addListing(l *bundle.Listing, ref bundle.Ref) error {
+	dir, files := newDir(""), l.Files
+	a.listings[l.Path], l.Files, l.State = l, nil, ""
+	if l.Facts != 0 {
+		dir.listing = &listingRef{l.LogDir, ref}
+	}
+	err := a.add(l.Path, dir)
+	for i := 0; i < len(files) && err == nil; i++ {
+		f := &files[i]
+		if f.Chunks != nil {
+			err = a.budget.addSize(f.Name, f.Size)
+		}
+		if dir.listing == nil {
+			err = errors.Join(err, a.add(l.Path+"/"+f.Name, a.memberOf(f)))
+		} else {
+			err = errors.Join(err, a.budget.addName(len(f.Name)))
+		}
+	}
+	return err
+}
+
+type listingRef struct {
+	dir *bundle.LogDir
+	ref bundle.Ref
+}
+
+// childrenOf returns the entries of a directory. Those of the last one from a bundle are kept.
+func (a *Archive) childrenOf(dir *member) (map[string]*member, error) {
+	if dir.listing == nil {
+		return dir.children, nil
+	}
+	if last := a.lastListed.Load(); last != nil && last.listing == dir.listing {
+		return last.children, nil
+	}
+	l, err := dir.listing.dir.ReadListing(dir.listing.ref)
+	if err != nil {
+		return nil, err
+	}
+	children := make(map[string]*member, len(l.Files))
+	for i, f := range l.Files {
+		if f.Name != path.Base(f.Name) || !fs.ValidPath(f.Name) || f.Name == "." {
+			return nil, bundle.Malformed(fmt.Errorf("a file named %q", f.Name))
+		}
+		children[f.Name] = a.memberOf(&l.Files[i])
+	}
+	a.lastListed.Store(&member{listing: dir.listing, children: children})
+	return children, nil
+}
+
+func (a *Archive) memberOf(f *bundle.File) *member {
+	m := &member{name: f.Name, size: max(f.Size, 0), modified: f.ModifiedUs, mode: fs.FileMode(f.Perm).Perm(), source: a.Bundle.Content(f)}
+	switch f.Type {
+	case "":
+	case "dir":
+		m.mode |= fs.ModeDir
+	default:
+		m.mode |= fs.ModeIrregular
+	}
+	if f.Owner != nil {
+		m.uid, m.gid, m.hasOwner = f.Owner[0], f.Owner[1], true
+	}
+	if m.source != nil {
+		m.extents = []extent{{0, m.size, 0}}
+	}
+	return m
+}
+
+// BundleOf returns the bundle that fsys lies in, or nil.
+func BundleOf(fsys rofs.FS) *bundle.Bundle {
+	if a := Of(fsys); a != nil {
+		return a.Bundle
+	}
+	return nil
+}
+
+// ListingOf returns what a bundle says about a directory; nil if it lies in none.
+func ListingOf(fsys rofs.FS, dir string) *bundle.Listing {
+	if t, ok := fsys.(tree); ok {
+		return t.archive.listings[path.Join(t.dir, dir)]
+	}
+	return nil
+}

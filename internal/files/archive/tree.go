@@ -1,0 +1,193 @@
+package archive
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+
+	"kafsck/internal/files/bundle"
+	"kafsck/internal/files/rofs"
+)
+
+// Archive is an opened archive.
+type Archive struct {
+	Path  string // absolute, without symbolic links
+	Zip   bool
+	Outer *Archive // the archive that it lies in; nil if it is on disk
+	// Skipped are members that have no place in the tree: their name or hard link leads
+	// outside, or through something that is not a directory.
+	Skipped []string
+	// Replaced are files that occur more than once. The last one counts, as when unpacking.
+	Replaced []string
+	// Bundle is set if kafsck collect wrote it. Most of its files cannot be opened.
+	Bundle *bundle.Bundle
+
+	root       *member
+	budget     *budget
+	depth      int                        // how many archives lie around it
+	listings   map[string]*bundle.Listing // by directory
+	lastListed atomic.Pointer[member]
+}
+
+func newDir(name string) *member { return &member{name: name, mode: fs.ModeDir | 0o755} }
+
+// split returns the parts of a path. A leading slash is dropped, as tar does.
+func split(name string) []string {
+	return slices.DeleteFunc(strings.Split(name, "/"), func(part string) bool { return part == "" || part == "." })
+}
+
+func (a *Archive) skip(name string) error {
+	a.Skipped = append(a.Skipped, strings.Clone(name))
+	return a.budget.addMember(len(name))
+}
+
+// add puts m into the tree, and creates the directories above it.
+func (a *Archive) add(name string, m *member) error {
+	if len(name) > maxPath || len(m.target) > maxPath {
+		return overLimit("a member's path is longer than %d bytes", maxPath)
+	}
+	parts := split(name)
+	if slices.Contains(parts, "..") || len(parts) == 0 && !m.IsDir() {
+		return a.skip(name)
+	}
+	dir, kept := a.root, len(m.target)
+	for i, part := range parts {
+		child, last := dir.children[part], i == len(parts)-1
+		switch {
+		case child != nil && child.IsDir() != (!last || m.IsDir()):
+			return a.skip(name)
+		case last:
+			if child != nil {
+				m.children = child.children
+				if !m.IsDir() && (child.size != m.size || !slices.Equal(child.extents, m.extents)) {
+					a.Replaced = append(a.Replaced, strings.Clone(name))
+					kept += len(name)
+				}
+			}
+			child, m.name = m, strings.Clone(part)
+			kept += len(part)
+		case child == nil:
+			child = newDir(strings.Clone(part))
+			if err := a.budget.addMember(len(part)); err != nil {
+				return err
+			}
+		}
+		if dir.children == nil {
+			dir.children = map[string]*member{}
+		}
+		dir.children[child.name] = child
+		dir = child
+	}
+	return errors.Join(a.budget.addMember(kept), a.budget.addExtents(len(m.extents)))
+}
+
+var errLeavesArchive = errors.New("it leads out of the archive")
+
+// find looks a name up. It follows symbolic links on the way, and with follow the last one too.
+func (a *Archive) find(name string, follow bool) (*member, error) {
+	const maxLinks = 40
+	trail, links := []*member{a.root}, 0
+	for parts := split(name); len(parts) > 0; {
+		dir, part := trail[len(trail)-1], parts[0]
+		parts = parts[1:]
+		children, err := a.childrenOf(dir)
+		switch m := children[part]; {
+		case err != nil:
+			return nil, err
+		case !dir.IsDir():
+			return nil, syscall.ENOTDIR
+		case part == "..":
+			if trail = trail[:len(trail)-1]; len(trail) == 0 {
+				return nil, errLeavesArchive
+			}
+		case m == nil:
+			return nil, fs.ErrNotExist
+		case m.mode&fs.ModeSymlink == 0 || !follow && len(parts) == 0:
+			trail = append(trail, m)
+		case path.IsAbs(m.target):
+			return nil, errLeavesArchive
+		default:
+			if links++; links > maxLinks {
+				return nil, syscall.ELOOP
+			}
+			parts = append(split(m.target), parts...)
+		}
+	}
+	return trail[len(trail)-1], nil
+}
+
+// tree is a directory of an archive as a rofs.FS.
+type tree struct {
+	archive *Archive
+	dir     string
+}
+
+// Of returns the archive that fsys lies in, nil if it is in none.
+func Of(fsys rofs.FS) *Archive {
+	t, _ := fsys.(tree)
+	return t.archive
+}
+
+func (t tree) find(op, name string, follow bool) (*member, error) {
+	m, err := t.archive.find(t.dir+"/"+name, follow || name == ".")
+	if err != nil {
+		return nil, &fs.PathError{Op: op, Path: name, Err: err}
+	}
+	return m, nil
+}
+
+func (t tree) Open(name string) (rofs.File, error) {
+	m, err := t.find("open", name, true)
+	if err != nil {
+		return nil, err
+	}
+	if !m.mode.IsRegular() {
+		return nil, &fs.PathError{Op: "open", Path: name, Err: rofs.ErrNotRegular}
+	}
+	if t.archive.Bundle != nil && m.source == nil && m.size > 0 {
+		return nil, &fs.PathError{Op: "open", Path: name, Err: bundle.ErrNoContent}
+	}
+	return m, nil
+}
+
+func (t tree) ReadDir(name string) ([]fs.DirEntry, error) {
+	m, err := t.find("readdir", name, true)
+	if err != nil {
+		return nil, err
+	}
+	if !m.IsDir() {
+		return nil, &fs.PathError{Op: "readdir", Path: name, Err: syscall.ENOTDIR}
+	}
+	children, err := t.archive.childrenOf(m)
+	if err != nil {
+		return nil, &fs.PathError{Op: "readdir", Path: name, Err: err}
+	}
+	entries := make([]fs.DirEntry, 0, len(children))
+	for _, child := range slices.Sorted(maps.Keys(children)) {
+		entries = append(entries, fs.FileInfoToDirEntry(children[child]))
+	}
+	return entries, nil
+}
+
+func (t tree) Lstat(name string) (fs.FileInfo, error) { return asInfo(t.find("lstat", name, false)) }
+func (t tree) Stat(name string) (fs.FileInfo, error)  { return asInfo(t.find("stat", name, true)) }
+
+func asInfo(m *member, err error) (fs.FileInfo, error) {
+	if err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+func (t tree) Readlink(name string) (string, error) {
+	m, err := t.find("readlink", name, false)
+	if err != nil {
+		return "", err
+	}
+	return m.target, nil
+}

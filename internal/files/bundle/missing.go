@@ -1,0 +1,58 @@
+package bundle
+
+import (
+	"fmt"
+	"strings"
+
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+// Range asks for detail of the offsets [From, To) of a partition.
+type Range struct {
+	Partition string `json:"partition"`
+	From      int64  `json:"from"`
+	To        int64  `json:"to"`
+	Detail    Detail `json:"detail"`
+}
+
+// Missing is the error of a question that needs more detail than was collected.
+type Missing struct {
+	Range
+	In *Listing
+	// Anew says that no supplement can help: the log has changed, or has to be read whole.
+	Anew bool
+}
+
+func (m *Missing) Error() string {
+	return fmt.Sprintf("the bundle lacks the %s of %s; on its broker run: %s", m.What(), words.Offsets(m.From, m.To), m.Command())
+}
+
+// What names the missing detail.
+func (m *Missing) What() string {
+	return [...]string{"segments", "batch headers", "record hashes", "records"}[m.Detail]
+}
+
+// Whole returns the flag that has a partition or topic hashed in full, quoted for a shell.
+func Whole(name string) string { return " --whole " + visible.Command(name) }
+
+// Replacement returns the command that makes a new bundle, and whether it needs Whole for this partition.
+func (m *Missing) Replacement() (command string, whole bool) {
+	b := m.In.LogDir.Bundle
+	line := []string{"kafsck", "collect"}
+	for _, d := range b.LogDirs {
+		line = append(line, d.Source)
+	}
+	return visible.Command(append(line, "--out", strings.TrimSuffix(b.Name, Extension)+".new"+Extension)...), m.Detail > Summary
+}
+
+// Command returns the command line that fetches the detail.
+func (m *Missing) Command() string {
+	if m.Anew {
+		command, whole := m.Replacement()
+		return command + words.If(whole, Whole(m.Partition), "")
+	}
+	stem := strings.TrimSuffix(m.In.LogDir.Bundle.Name, Extension)
+	return visible.Command("kafsck", "collect", m.In.LogDir.Source, "--"+m.Detail.String(), fmt.Sprintf("%s:%d-%d", m.Partition, m.From, m.To-1),
+		"--out", fmt.Sprintf("%s.%s.%s-%d%s", stem, m.Partition, m.Detail, m.From, Extension))
+}

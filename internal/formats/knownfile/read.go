@@ -1,0 +1,54 @@
+package knownfile
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+
+	"kafsck/internal/formats/receipt"
+)
+
+// Read adds a file of either kind. After an error the list must not be used.
+func (l *List) Read(name string, in io.Reader) error {
+	l.Files = append(l.Files, File{Name: name, ClusterIDs: map[string]bool{}, TopicIDs: map[string]bool{}})
+	var head bytes.Buffer
+	r, err := receipt.Read(io.TeeReader(in, &head))
+	switch {
+	case errors.Is(err, receipt.ErrNotReceipt):
+		return l.readOutput(io.MultiReader(&head, in))
+	case err != nil:
+		return err
+	}
+	for i := range r.Partitions {
+		p := &r.Partitions[i]
+		l.add(fmt.Sprintf("%s-%d", p.Topic, p.Number), fromReceipt(r.ClusterID, p))
+	}
+	return nil
+}
+
+func fromReceipt(clusterID string, in *receipt.Partition) *Partition {
+	p := &Partition{Receipt: true, ClusterID: clusterID, TopicID: in.TopicID, LeaderEpoch: in.LeaderEpoch, Examined: in.LeaderEpoch != nil}
+	for _, c := range in.Crashes {
+		p.Crashes = append(p.Crashes, c.Processes)
+	}
+	for i := range in.Ranges {
+		x := &in.Ranges[i]
+		r := Range{From: x.From, To: x.To, Epochs: x.Epochs, Restored: x.InLog()}
+		// Exports of earlier releases hold only records, and do not describe the loss.
+		r.OnlyData = x.Committed == "" && x.Saved != receipt.Undetermined
+		r.Open = x.To == nil || x.Saved == receipt.NoCopy || r.OnlyData
+		if e := x.Election; e != nil {
+			r.Election = &Election{e.Epoch, e.Leader, e.Offset, e.TimeMs}
+		}
+		switch {
+		case !x.Complete:
+			p.Unfinished = append(p.Unfinished, r)
+		case x.Saved == receipt.Undetermined:
+			p.Undetermined = append(p.Undetermined, r)
+		default:
+			p.Ranges = append(p.Ranges, r)
+		}
+	}
+	return p
+}

@@ -1,0 +1,32 @@
+package receipt
+
+import "kafsck/internal/admin/groupreset"
+
+// An export of lost records ends with lines that describe the incident, so that kafsck-restore
+// needs no other input. These are their types.
+const (
+	ExportedPartitionType = "lost-partition"
+	ConfirmationType      = "confirmation"
+)
+
+// ExportedPartition is what an export says about a partition that lost records, or may have.
+type ExportedPartition struct {
+	Partition string  `json:"partition"` // "orders-0"
+	TopicID   *string `json:"topicId"`
+	ClusterID *string `json:"clusterId"`
+	// CleanupPolicy is delete or compact; nil if the inputs do not show it.
+	CleanupPolicy *string `json:"cleanupPolicy"`
+	// Records is the number of the partition's records in the export.
+	Records int64  `json:"records"`
+	Ranges  []Loss `json:"ranges"`
+	// LeaderEpoch and Crashes are as in Partition.
+	LeaderEpoch *int32  `json:"leaderEpoch,omitempty"`
+	Crashes     []Crash `json:"crashes,omitempty"`
+	// Groups are those that read the partition, and may have to be moved back.
+	Groups []groupreset.Reader `json:"groups,omitempty"`
+}
+
+// Confirmation holds the flags and paths that follow "kafsck --known RECEIPT".
+type Confirmation struct {
+	Arguments []string `json:"arguments"`
+}

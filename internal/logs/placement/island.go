@@ -1,0 +1,120 @@
+package placement
+
+import (
+	"iter"
+
+	"kafsck/batch"
+	"kafsck/internal/logs/logread"
+	"kafsck/internal/logs/logseek"
+	"kafsck/replica"
+)
+
+// MaxValueBytes is the most that a record can hold: the default of socket.request.max.bytes.
+const MaxValueBytes = 100 << 20
+
+// island is a run of sound batches between damaged bytes. A destroyed batch leaves offsets missing. If
+// none are, the island may be a record's value inside one, and its CRCs prove nothing:
+//
+//	|--A 0–9--|~~~~ 110 bytes ~~~~|--B 10–19--|~~ 51 bytes ~~|--C 20–29--|
+//	|--A 0–9--|    batch 10–19, which has B as a value       |--C 20–29--|
+type island struct {
+	Extent
+	replica.Span
+	batches int
+	before  edge  // where the batch before it ends
+	junk    int64 // damaged bytes before it in its segment
+}
+
+// islandFinder collects the islands for which suspect returns true. It is told whether no offset is
+// missing on the left and on the right; next is nil at the end of the log.
+type islandFinder struct {
+	log     *Log
+	suspect func(i *island, left, right bool, next *replica.Block) bool
+	current island
+	found   []Extent
+}
+
+// add takes the next sound batch in file order, or nil at the end.
+func (f *islandFinder) add(b *replica.Block) {
+	i := &f.current
+	if i.batches > 0 && b != nil && i.End() == PlaceOf(b) {
+		i.Length, i.To, i.batches = i.Length+b.Length, b.Next(), i.batches+1
+		return
+	}
+	switch {
+	case i.batches == 0:
+	case i.End().Position < f.log.Segments[i.Segment].Log.Size && len(f.found) < maxTracked &&
+		f.suspect(i, i.before.known && i.before.offset == i.From, b != nil && b.Base == i.To, b):
+		f.found = append(f.found, i.Extent) // and it counts as damage before the next one
+	default:
+		i.before = edge{i.End(), slot{offset: i.To, known: true}}
+	}
+	if b != nil {
+		*i = island{ExtentOf(b), replica.Span{From: b.Base, To: b.Next()}, 1, i.before, b.Position}
+		if i.before.Segment == b.Segment {
+			i.junk -= i.before.Position
+		}
+	}
+}
+
+// needsWitness selects the islands for Confirmed, where an index entry or another copy can still confirm
+// each batch. For a single batch it is enough that one side has no offset missing.
+func (l *Log) needsWitness(i *island, left, right bool, next *replica.Block) bool {
+	return i.junk >= l.minBatch() && i.Length <= MaxValueBytes && (left && (right || next == nil) || i.batches == 1 && (left || right))
+}
+
+// unindexedIslands returns the islands for Plausible: those with no offset missing on one side, unless
+// the damage can also be a torn segment end or a misplaced write, or the index points into them.
+func (l *Log) unindexedIslands(batches iter.Seq[Batch]) []Extent {
+	other := Place{Segment: -1} // the latest sign of another kind of damage
+	f := islandFinder{log: l, suspect: func(i *island, left, right bool, next *replica.Block) bool {
+		return i.junk >= batch.HeaderSize+minRecord-1 && // a record's header count follows its value
+			(left || right) && (next == nil || next.Segment == i.Segment) && other.Compare(i.before.Place) < 0 && !l.indexed(i)
+	}}
+	f.current.before.slot = slot{offset: l.Segments[0].BaseOffset, known: true}
+	for b := range batches {
+		switch b.Class {
+		case Usable:
+			if i := &f.current; b.Flaws != 0 || !l.Sparse && i.End() == PlaceOf(&b.Block) && i.To < b.Base {
+				other = PlaceOf(&b.Block)
+			}
+			f.add(&b.Block)
+		case Duplicate:
+			other = PlaceOf(&b.Block)
+		}
+	}
+	f.add(nil)
+	return f.found
+}
+
+// indexed reports whether the index points to a batch of an island. It never points into a value.
+func (l *Log) indexed(i *island) bool {
+	s := l.Segments[i.Segment]
+	if s.Index == nil {
+		return false
+	}
+	for e := range logread.Each(l.read, logseek.IndexEntries(l.read.Ctx, s.Index, s.BaseOffset)) {
+		if e.Position >= i.Position && e.Position < i.End().Position {
+			for b := range l.read.Blocks(l.Log, i.From, e.Offset+1) {
+				if b.Flaws == 0 && PlaceOf(&b) == (Place{i.Segment, e.Position}) {
+					return true
+				}
+			}
+			break
+		}
+	}
+	return false
+}
+
+func (l *Log) inIsland(b *replica.Block) bool {
+	_, inside := Search(l.islands, PlaceOf(b))
+	return inside
+}
+
+// minBatch returns the size of the smallest batch with a record that this log can have.
+func (l *Log) minBatch() int64 {
+	if l.HasLegacy {
+		return minMessage
+	}
+	return batch.HeaderSize + minRecord
+}

@@ -1,0 +1,147 @@
+package placement
+
+import (
+	"iter"
+	"math"
+	"slices"
+
+	"kafsck/epoch"
+	"kafsck/internal/logs/logread"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// maxTracked bounds each collection of individual batches that is held in memory.
+const maxTracked = 200_000
+
+// Log is one copy of a partition, with what is known about the placement of its batches.
+type Log struct {
+	*replica.Log
+	Epochs epoch.Cache // its leader-epoch-checkpoint; nil if absent or malformed
+	// Swaps are the neighbours that changed places. Iterators yield them in offset order, with the
+	// positions that they should have; Stored finds their bytes.
+	Swaps [][2]replica.Block
+
+	// Survey sets the following.
+	Usable      Totals
+	Indexes     []*logdir.File // index files that confirmed an offset
+	IndexErrors []error
+
+	read       *logread.Reader
+	settled    map[Place]settledBlock
+	shifted    []shiftedExtent
+	islands    []Extent // in file order
+	shadowedAt []int64  // by segment: the offset from which a later segment takes precedence
+	witnessed  map[Place]support
+	astray     map[Place]bool     // see replica.Block.Astray
+	widths     map[Place]int64    // the true number of offsets of TooWide batches
+	wrapped    map[Place][2]int64 // first and last offset inside legacy wrappers, where the header differs
+
+	suspect    bool // some offsets may be wrong
+	sparse     bool // holes between adjacent batches are normal: a cleaner or a salvage left them
+	cleaned    bool // some batch rightly has fewer records than offsets
+	compressed bool // some batch is compressed, or may have been
+}
+
+// Totals sums up the usable batches of a log.
+type Totals struct {
+	From, To         int64 // From > To if there are none
+	Offsets, Records int64
+	Rejected         int64 // batches that pass their CRC but are not usable where they lie
+}
+
+// Open prepares a log for Plausible. others are the copies that may confirm its offsets.
+func Open(r *logread.Reader, log *replica.Log, others []*replica.Log) *Log {
+	return open(r, log, others, false)
+}
+
+func open(r *logread.Reader, log *replica.Log, others []*replica.Log, strict bool) *Log {
+	l := &Log{Log: log, read: r, settled: map[Place]settledBlock{}, witnessed: map[Place]support{},
+		astray: map[Place]bool{}, widths: map[Place]int64{}, wrapped: map[Place][2]int64{}}
+	if f := log.Partition.Epochs; f != nil && f.Malformed == nil {
+		l.Epochs = epoch.Load(f.Entries)
+	}
+	if !log.Ascending || l.has(replica.BaseOutOfLine) {
+		l.findSwaps(others, strict)
+	}
+	return l
+}
+
+func (l *Log) has(kinds ...replica.AnomalyKind) bool {
+	return slices.ContainsFunc(kinds, func(k replica.AnomalyKind) bool { return l.Anomalies.Counts[k] > 0 })
+}
+
+// endsAt reports whether a checkpoint has this offset. Checkpoints only hold ends of batches.
+func (l *Log) endsAt(offset int64) bool {
+	return l.RecoveryPoint != nil && *l.RecoveryPoint == offset || l.HighWatermark != nil && *l.HighWatermark == offset
+}
+
+// EpochMatches reports whether the epoch checkpoint assigns b's offsets to b's epoch.
+func (l *Log) EpochMatches(b *replica.Block) bool {
+	return l.Epochs.EpochFor(b.Base) == b.Epoch && l.Epochs.EpochFor(b.Last) == b.Epoch
+}
+
+// Plausible yields all blocks. A batch is usable unless something contradicts its offset.
+func (l *Log) Plausible() iter.Seq[Batch] {
+	all := func(yield func(Batch) bool) {
+		for block := range l.read.Blocks(l.Log, math.MinInt64, math.MaxInt64) {
+			if s, ok := l.settled[PlaceOf(&block)]; ok {
+				block = s.Block
+			}
+			b, base := Batch{Block: block, Class: Usable}, l.Segments[block.Segment].BaseOffset
+			if b.Legacy && b.Base < base && base <= b.Last { // a wrapper's first offset is only a guess
+				b.Base = base
+			}
+			switch {
+			case b.Flaws&corrupt != 0 && !b.Astray():
+				b.Class = Damaged
+			case b.Flaws&replica.Misplaced != 0:
+				b.Class = Duplicate
+			case b.Flaws&replica.SuspectBase != 0 || b.Base < base:
+				b.Class = WrongOffset
+			case l.inIsland(&b.Block):
+				b.Class = Unconfirmed
+			}
+			if !yield(b) {
+				return
+			}
+		}
+	}
+	if l.islands == nil && l.has(offsetAnomalies...) {
+		l.islands = l.unindexedIslands(all)
+	}
+	return all
+}
+
+// Claimed yields the blocks from an offset on, or all if they do not ascend. They have the offsets that
+// their headers claim, not those that package replica inferred.
+func (l *Log) Claimed(from int64) iter.Seq[replica.Block] {
+	if !l.Ascending || len(l.Swaps) > 0 {
+		from = math.MinInt64
+	}
+	return func(yield func(replica.Block) bool) {
+		for b := range l.read.Blocks(l.Log, from, math.MaxInt64) {
+			if s := l.settled[PlaceOf(&b)]; s.swapped {
+				b = s.Block
+			}
+			width := b.WrittenSpan()
+			if b.Astray() {
+				l.astray[PlaceOf(&b)] = true
+				b.Flaws, b.Epoch = b.Flaws&^(replica.Unreadable|replica.SuspectBase), b.WrittenEpoch
+				b.Base, b.Last = b.WrittenBase, b.WrittenBase+min(width-1, math.MaxInt64-1-b.WrittenBase)
+			}
+			if b.Flaws&replica.SuspectBase != 0 && width > 0 && b.WrittenBase <= math.MaxInt64-width {
+				b.Base, b.Last = b.WrittenBase, b.WrittenBase+width-1
+				b.Flaws &^= replica.SuspectBase
+			}
+			if inner, ok := l.wrapped[PlaceOf(&b)]; ok {
+				if b.Base, b.Last = inner[0], inner[1]; b.Last != b.WrittenBase+width-1 {
+					b.Flaws |= replica.SuspectBase
+				}
+			}
+			if !yield(b) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package splice
+
+import (
+	"math"
+	"slices"
+
+	"kafsck/internal/logs/placement"
+	"kafsck/logdir"
+	"kafsck/replica"
+)
+
+// maxRuns bounds the size of a Patch.
+const maxRuns = 4096
+
+// Hole is a place between two usable batches where bytes are damaged or offsets are missing.
+//
+//	| batch 180–189 | damaged 190–199 | batch 200–209 |
+//	  Prev            Bytes             Next             offsets [190, 200)
+type Hole struct {
+	replica.Span                // without Next, To is what the damaged headers claim
+	Prev, Next   *replica.Block // nil at the ends of the log
+	Bytes        int64
+	Headers      []replica.Block // batches that fail their CRC, but whose offsets fit
+	Undecodable  []replica.Block // batches that pass their CRC, but whose records cannot be read
+}
+
+// Described reports whether all bytes of the hole belong to Headers.
+func (h *Hole) Described() bool {
+	rest := h.Bytes
+	for i := range h.Headers {
+		rest -= h.Headers[i].Length
+	}
+	return h.Bytes > 0 && rest == 0
+}
+
+// offer describes b as the next batch of a patch.
+func (h *Hole) offer(p *Patch, b *replica.Block) Offer {
+	o := Offer{Span: replica.Span{From: b.Base, To: b.Next()}, Epoch: b.Epoch, SameTopic: true,
+		Hole: Bounds{h.Span, -1, math.MaxInt32, h.Prev == nil, h.Next == nil},
+		Twin: slices.ContainsFunc(h.Headers, func(d replica.Block) bool { return Twins(b, &d) })}
+	if n := len(p.Runs); n > 0 {
+		o.Hole.Before = p.Runs[n-1].Epoch
+	} else if h.Prev != nil {
+		o.Hole.Before = h.Prev.Epoch
+	}
+	if h.Next != nil {
+		o.Hole.After = h.Next.Epoch
+	}
+	return o
+}
+
+// Patch is the donors' batches for one hole.
+type Patch struct {
+	Runs    []Run
+	Batches int
+	Bytes   int64
+	CRCSum  uint32
+}
+
+// Run is adjacent batches of one donor and epoch, as one block. It spans no segment base of the target.
+type Run struct {
+	replica.Block
+	Donor *replica.Log
+}
+
+// extend adds a batch to p and reports whether p is still within its limit.
+func (t *Target) extend(p *Patch, b *replica.Block, donor *replica.Log) bool {
+	p.Batches, p.Bytes, p.CRCSum = p.Batches+1, p.Bytes+b.Length, p.CRCSum+b.CRC
+	if n := len(p.Runs); n > 0 {
+		r := &p.Runs[n-1]
+		begins := func(s *logdir.Segment) bool { return s.BaseOffset > r.Base && s.BaseOffset <= b.Base }
+		if r.Donor == donor && r.Epoch == b.Epoch && placement.Adjacent(&r.Block, b) && !slices.ContainsFunc(t.Log.Partition.Segments, begins) {
+			r.Length, r.Last = r.Length+b.Length, b.Last
+			return true
+		}
+	}
+	p.Runs = append(p.Runs, Run{*b, donor})
+	return len(p.Runs) <= maxRuns
+}
+
+// Undecodable returns the batches that pass their CRC but have unreadable records, as far as the records
+// were checked. It returns nil if there were too many to list.
+func Undecodable(l *replica.Log) map[placement.Place]bool {
+	out := map[placement.Place]bool{}
+	for _, a := range l.Anomalies.Kept {
+		if a.Kind == replica.RecordInvalid {
+			out[placement.Place{Segment: a.Segment, Position: a.Position}] = true
+		}
+	}
+	if len(out) < l.Anomalies.Counts[replica.RecordInvalid] {
+		return nil
+	}
+	return out
+}

@@ -1,0 +1,188 @@
+package splice
+
+import (
+	"slices"
+
+	"kafsck/internal/logs/logread"
+	"kafsck/internal/logs/placement"
+	"kafsck/replica"
+)
+
+// Fill returns a patch with the Enclosed proof from the first donor that has one, else from several
+// together. The hole must have a Next.
+func (t *Target) Fill(h *Hole, donors ...*replica.Log) Patch {
+	for _, d := range donors {
+		if p, _ := t.enclosed(h, !t.Compacted && !d.Sparse, d); p.Batches > 0 {
+			return p
+		}
+	}
+	if len(donors) < 2 || len(h.Undecodable) > 0 || t.Log.Sparse {
+		return Patch{}
+	}
+	p, _ := t.enclosed(h, true, donors...)
+	return p
+}
+
+// Sources returns the donors that can each fill a hole of an uncompacted log, else those that can together.
+func (t *Target) Sources(h *Hole, donors ...*replica.Log) (out []*replica.Log) {
+	for _, d := range donors {
+		if _, ok := t.enclosed(h, true, d); ok {
+			out = append(out, d)
+		}
+	}
+	if out == nil {
+		for _, r := range t.Fill(h, donors...).Runs {
+			out = append(out, r.Donor)
+		}
+	}
+	return out
+}
+
+// enclosed collects the batches that lead across a hole. Each undecodable batch in it needs a readable
+// counterpart with the same offsets and epoch.
+func (t *Target) enclosed(h *Hole, dense bool, donors ...*replica.Log) (p Patch, ok bool) {
+	var bad map[placement.Place]bool
+	wanted := len(h.Undecodable)
+	if wanted > 0 {
+		if bad = Undecodable(donors[0]); bad == nil || donors[0].Anomalies.Counts[replica.DecompressionLimit] > 0 {
+			return p, false // not all of the donor's records were checked
+		}
+	}
+	crossed := t.cross(h, dense, donors, func(b *replica.Block, donor *replica.Log) bool {
+		if slices.ContainsFunc(h.Undecodable, func(u replica.Block) bool { return u.Base == b.Base && u.Last == b.Last && u.Epoch == b.Epoch }) {
+			wanted--
+		}
+		o := h.offer(&p, b)
+		o.SameBefore, o.SameAfter = true, true // or cross fails
+		sameFormat := b.Legacy == h.Next.Legacy || h.Prev != nil && b.Legacy == h.Prev.Legacy
+		return sameFormat && !bad[placement.PlaceOf(b)] && t.Prove(o)&Enclosed != 0 && t.extend(&p, b, donor)
+	})
+	if !crossed || wanted != 0 {
+		return Patch{}, false
+	}
+	return p, true
+}
+
+// Marker returns the transaction marker at h.From from a donor that encloses the hole. Its other
+// batches there are not taken: the target's cleaner has removed them.
+func (t *Target) Marker(h *Hole, donors ...*replica.Log) Patch {
+	for i := range donors {
+		var p Patch
+		crossed := t.cross(h, false, donors[i:i+1], func(b *replica.Block, donor *replica.Log) bool {
+			if b.Control() && b.Base == h.From && b.Last == h.From {
+				t.extend(&p, b, donor)
+			}
+			return b.Epoch >= h.Prev.Epoch && b.Epoch <= h.Next.Epoch
+		})
+		if crossed && p.Batches > 0 {
+			return p
+		}
+	}
+	return Patch{}
+}
+
+// cross reports whether the donors lead from h.Prev to h.Next and accept returned true for each batch
+// between. If dense, no offset may be skipped. A donor can take over at a batch that it shares with
+// another, but two that offer different batches end the search.
+//
+//	target    | 0–9 | damaged ~~~~~~~~~~~~~~~~~~~ | 40–49 |
+//	donor 1   | 0–9 | 10–19 | 20–29 | damaged     | 40–49 |
+//	donor 2   | ~~~ damaged | 20–29 | 30–39       | 40–49 |
+func (t *Target) cross(h *Hole, dense bool, donors []*replica.Log, accept func(*replica.Block, *replica.Log) bool) bool {
+	last, from, at := h.Prev, h.From, h.From
+	if last != nil {
+		from, at = last.Base, last.Next()
+	}
+	cursors := make([]*replica.Cursor, len(donors))
+	for i, d := range donors {
+		cursors[i] = logread.Cursor(t.Blocks(d, from, h.Next.Base+1))
+		defer cursors[i].Stop()
+	}
+	for {
+		var pick *Run
+		anyStart := last == nil && len(donors) == 1 // the donor's log may begin elsewhere
+		for i, c := range cursors {
+			switch b := successor(c, last, at); {
+			case b == nil || !anyStart && (b.Base < at || dense && b.Base > at):
+			case b.Same(h.Next):
+				return true
+			case pick == nil:
+				pick = &Run{*b, donors[i]}
+			case at < h.Next.Base && !b.Same(&pick.Block):
+				return false
+			}
+		}
+		if pick == nil || pick.Next() > h.Next.Base || !accept(&pick.Block, pick.Donor) {
+			return false
+		}
+		last, at = &pick.Block, pick.Next()
+	}
+}
+
+// successor advances to an offset and returns the batch there if it is flawless and directly follows
+// the donor's own copy of last. After junk it could be the value of a destroyed record.
+func successor(c *replica.Cursor, last *replica.Block, offset int64) *replica.Block {
+	shared, end := last == nil, placement.Place{Segment: -1}
+	for ; c.OK && c.Block.Last < offset; c.Advance() {
+		if !shared && c.Block.Same(last) {
+			shared, end = true, placement.ExtentOf(&c.Block).End()
+		}
+	}
+	if b := &c.Block; shared && c.OK && b.Flaws == 0 && (b.Segment != end.Segment || b.Position == end.Position) {
+		return b
+	}
+	return nil
+}
+
+// Within returns a donor's batches inside a hole, if all are flawless and have an accepted proof. The
+// neighbours need not be the same. Of a Described hole it takes only the batches that the headers name.
+func (t *Target) Within(h *Hole, donor *replica.Log, accepted Proof) (p Patch) {
+	described := h.Described()
+	for b := range t.Blocks(donor, h.From, h.To) {
+		if described && !slices.ContainsFunc(h.Headers, func(d replica.Block) bool { return b.Base <= d.Base && d.Base <= b.Last }) {
+			continue
+		}
+		o := h.offer(&p, &b)
+		if !o.Twin && undercut(donor, &b, h.From) {
+			continue
+		}
+		o.HasNextEpoch = donor.Lineage.Has(o.Hole.After)
+		laterLeader := !o.Twin && slices.ContainsFunc(h.Headers, func(d replica.Block) bool {
+			return d.Base == b.Base && d.WrittenEpoch > b.Epoch && d.WrittenEpoch <= o.Hole.After
+		})
+		if b.Flaws != 0 || b.Base < h.From || b.Next() > h.To || laterLeader || t.Prove(o)&accepted == 0 || !t.extend(&p, &b, donor) {
+			return Patch{}
+		}
+	}
+	return p
+}
+
+// Fragments returns a donor's sound batches inside a hole without any proof, or nil if its batches
+// around the hole, or its epochs, show another history.
+func (t *Target) Fragments(h *Hole, donor *replica.Log) (out []replica.Block) {
+	from, to := h.From, h.To
+	if h.Prev != nil {
+		from = h.Prev.Base
+	}
+	if h.Next != nil {
+		to = h.Next.Next()
+	}
+	for b := range t.Blocks(donor, from, to) {
+		differs := func(own *replica.Block) bool { return own != nil && b.Base == own.Base && !b.Same(own) }
+		switch {
+		case !b.Whole():
+		case b.Flaws == 0 && t.contradicts(h.offer(&Patch{}, &b)), differs(h.Prev), differs(h.Next):
+			return nil
+		case b.Base >= h.From && b.Next() <= h.To && len(out) < maxRuns:
+			out = append(out, b)
+		}
+	}
+	return out
+}
+
+// undercut reports whether the donor's next batch lies below the hole at from, so that b's offset is in doubt.
+func undercut(donor *replica.Log, b *replica.Block, from int64) bool {
+	return !donor.Ascending && slices.ContainsFunc(donor.Anomalies.Kept, func(a replica.Anomaly) bool {
+		return a.Kind == replica.Backwards && a.From < from && a.Segment == b.Segment && a.Position == b.Position+b.Length
+	})
+}
