@@ -29,17 +29,12 @@ func TestViolationsAreFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	broken := rules{
-		Layers: [][]string{{"."}, {"top", "neighbour"}, {"middle"}, {"bottom", "writer", "support", "onlytests", "missing"}},
-		Imports: map[string][]string{
-			".":         {"top"},
-			"top":       {"middle", "bottom", "missing"},
-			"neighbour": {},
-			"middle":    {"bottom"},
-			"bottom":    {},
-			"writer":    {},
-			"support":   {},
-			"onlytests": {},
-			"missing":   {},
+		Folders: []folder{
+			{".", []string{"top"}},
+			{"top", []string{"middle", "bottom", "missing"}},
+			{"neighbour", nil},
+			{"middle", []string{"bottom"}},
+			{"bottom", nil}, {"writer", nil}, {"support", nil}, {"onlytests", nil}, {"missing", nil},
 		},
 		Remedies:    map[string]string{"support": "it is for tests only"},
 		Writers:     []string{"writer"},
@@ -59,23 +54,23 @@ func TestViolationsAreFound(t *testing.T) {
 
 // TestTableIsHeldDown proves that a wrong table is noticed too.
 func TestTableIsHeldDown(t *testing.T) {
-	wrong := rules{
-		Layers: [][]string{{"a"}, {"b", "c"}},
-		Imports: map[string][]string{
-			"a": {"b", "gone"},
-			"b": {"a", "c"},
-			"c": {},
-			"d": {},
-		},
-	}
+	wrong := rules{Folders: []folder{{"a", []string{"b", "gone"}}, {"b", []string{"a", "b"}}}}
 	want := []string{
-		"table: a → gone: gone has no line of its own",
+		"table: a → gone: gone has no rule of its own",
 		"table: b → a does not point down",
-		"table: b → c does not point down",
-		"table: d is in no layer",
+		"table: b → b does not point down",
 	}
 	if got := wrong.checkTable(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestDeepestFolderDecides(t *testing.T) {
+	r := rules{Folders: []folder{{"repair/apply", nil}, {"repair", nil}}}
+	for name, want := range map[string]string{"repair": "repair", "repair/internal/plan": "repair", "repair/apply/internal/x": "repair/apply", "repairs": ""} {
+		if got, _ := r.folderOf(name); got.Path != want {
+			t.Errorf("%s is covered by %q, want %q", name, got.Path, want)
+		}
 	}
 }
 

@@ -4,15 +4,13 @@ import (
 	"fmt"
 	"go/ast"
 	"go/types"
-	"maps"
 	"slices"
 	"strings"
 )
 
 // rules is what a tree is held against; see table_test.go for each field.
 type rules struct {
-	Layers      [][]string
-	Imports     map[string][]string
+	Folders     []folder
 	Remedies    map[string]string
 	Writers     []string
 	TestSupport []string
@@ -20,25 +18,38 @@ type rules struct {
 	Libraries   map[string][]string
 }
 
-// layer returns the layer of a package, 0 the top, or -1.
-func (r *rules) layer(name string) int {
-	return slices.IndexFunc(r.Layers, func(l []string) bool { return slices.Contains(l, name) })
+// folder is the import rule for the packages in one folder.
+type folder struct {
+	Path   string
+	MayUse []string
 }
 
-// checkTable returns what is wrong with the table itself: an edge that does
-// not point down makes a cycle possible.
+// folderOf returns the rule that covers a package: that of the deepest folder which contains it.
+func (r *rules) folderOf(name string) (found folder, ok bool) {
+	for _, f := range r.Folders {
+		if below(name, f.Path) && len(f.Path) > len(found.Path) {
+			found, ok = f, true
+		}
+	}
+	return found, ok
+}
+
+// level returns the position of a folder in the table, 0 for the top, or -1 if it has no rule.
+func (r *rules) level(path string) int {
+	return slices.IndexFunc(r.Folders, func(f folder) bool { return f.Path == path })
+}
+
+// checkTable returns what is wrong with the table itself. A folder may name only folders that come
+// later in the table, so that no two folders can depend on each other.
 func (r *rules) checkTable() []string {
 	var bad []string
-	for _, name := range slices.Sorted(maps.Keys(r.Imports)) {
-		if r.layer(name) < 0 {
-			bad = append(bad, fmt.Sprintf("table: %s is in no layer", name))
-		}
-		for _, imported := range r.Imports[name] {
-			switch l := r.layer(imported); {
-			case r.Imports[imported] == nil:
-				bad = append(bad, fmt.Sprintf("table: %s → %s: %s has no line of its own", name, imported, imported))
-			case l <= r.layer(name):
-				bad = append(bad, fmt.Sprintf("table: %s → %s does not point down", name, imported))
+	for i, f := range r.Folders {
+		for _, used := range f.MayUse {
+			switch level := r.level(used); {
+			case level < 0:
+				bad = append(bad, fmt.Sprintf("table: %s → %s: %s has no rule of its own", f.Path, used, used))
+			case level <= i:
+				bad = append(bad, fmt.Sprintf("table: %s → %s does not point down", f.Path, used))
 			}
 		}
 	}
@@ -49,8 +60,8 @@ func (r *rules) checkTable() []string {
 func (r *rules) check(t *tree) []string {
 	bad := r.checkTable()
 	for _, p := range t.packages {
-		if r.Imports[p.name] == nil {
-			bad = append(bad, fmt.Sprintf("%s: package is not in the table; give it a layer and its imports in internal/testing/archtest/table_test.go", p.name))
+		if _, ok := r.folderOf(p.name); !ok {
+			bad = append(bad, fmt.Sprintf("%s: package is in no folder of the table; move it into one, or add a rule to internal/testing/archtest/table_test.go", p.name))
 		}
 		if len(p.files) > 0 && !slices.ContainsFunc(p.files, func(f *file) bool { return f.ast.Doc != nil }) {
 			bad = append(bad, fmt.Sprintf("%s: package has no doc comment; say in doc.go what it is for and what it never does", p.name))
@@ -74,8 +85,10 @@ func (r *rules) checkImports(t *tree, p *pkg, f *file) []string {
 	support := slices.Contains(r.TestSupport, p.name)
 	for path := range f.imports {
 		if imported := t.relative(path); imported != "" {
-			if r.Imports[p.name] != nil && !slices.Contains(r.Imports[p.name], imported) {
-				bad = append(bad, fmt.Sprintf("%s: %s may not import %s: %s", f.name, p.name, imported, r.edgeRemedy(p.name, imported)))
+			from, covered := r.folderOf(p.name)
+			to, _ := r.folderOf(imported)
+			if covered && from.Path != to.Path && !slices.Contains(from.MayUse, to.Path) {
+				bad = append(bad, fmt.Sprintf("%s: %s may not import %s: %s", f.name, p.name, imported, r.edgeRemedy(from.Path, to.Path)))
 			}
 			continue
 		}
@@ -98,15 +111,13 @@ func (r *rules) edgeRemedy(from, to string) string {
 	if remedy := r.Remedies[to]; remedy != "" {
 		return remedy
 	}
-	switch lf, lt := r.layer(from), r.layer(to); {
+	switch lf, lt := r.level(from), r.level(to); {
 	case lt < 0:
 		return "it is not in the table"
 	case lt < lf:
 		return "imports point down; move what is needed below both, or let the caller pass it as a value"
-	case lt == lf:
-		return "they are of one layer; move what both need down, or let a layer above join them"
 	}
-	return "the layers allow it but the table has no such edge; take what is needed from a package that may be imported, or enter the edge in internal/testing/archtest/table_test.go"
+	return "the rule of its folder does not allow it; use a package that it allows, or extend the rule in internal/testing/archtest/table_test.go"
 }
 
 func (r *rules) mayUse(name, path string) bool {

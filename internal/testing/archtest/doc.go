@@ -1,13 +1,13 @@
 // Package archtest holds the architecture of this module as data and a test
 // that fails when the code leaves it.
 //
-// The table (table_test.go) names every package with the packages it may
-// import, the libraries and where they may be used, and the few packages that
-// may change the file system. The test then reads the tree:
+// The table (table_test.go) says for each folder which other folders it may
+// import. It also names the libraries and where they may be used, and the few
+// packages that may change the file system. The test then reads the tree:
 //
-//   - an import edge between two packages of this module must be in the table,
-//     and the table itself must point down through the layers;
-//   - every package directory must be in the table, and have a doc comment;
+//   - an import of a package in another folder must be allowed by the table,
+//     and the table itself must point from top to bottom;
+//   - every package must lie in a folder of the table, and have a doc comment;
 //   - no file outside the writers names os.Create, os.Rename, the same on
 //     *os.Root, or any other function that changes the file system;
 //   - no product file imports "testing" or a package that has no business in
