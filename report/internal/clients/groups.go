@@ -61,10 +61,10 @@ func (t *Groups) Print(w io.Writer) error {
 	}
 	shown := order
 	if !t.All && len(shown) > shownGroups {
-		groups, _ := t.where((*incident.Meeting).Affected)
+		groups, _ := t.result().Where((*incident.Meeting).Affected)
 		shown = shown[:max(shownGroups, min(len(groups), 2*shownGroups))]
 	}
-	allAbsent := t.allAbsent()
+	allAbsent := t.result().AllAbsent()
 	for _, v := range shown {
 		say("")
 		say(t.block(v, allAbsent)...)
@@ -122,9 +122,6 @@ func rank(v *incident.GroupView) int {
 }
 
 func affected(v *incident.GroupView) int { return v.Count((*incident.Meeting).Affected) }
-
-// notHere is the note on a position whose log is not among the inputs.
-const notHere = "its log is not among the inputs"
 
 // block is one group.
 func (t *Groups) block(v *incident.GroupView, allAbsent bool) []string {
@@ -228,11 +225,6 @@ func (t *Groups) clusters() []*incident.Cluster {
 		}
 	}
 	return out
-}
-
-// read are the partitions of __consumer_offsets of which a copy was read.
-func (t *Groups) read() []*incident.InternalPartition {
-	return slices.DeleteFunc(slices.Clone(t.Groups.Partitions), func(p *incident.InternalPartition) bool { return p.From == nil })
 }
 
 // OffsetsPartition names partition n of __consumer_offsets.

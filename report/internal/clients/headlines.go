@@ -2,180 +2,20 @@ package clients
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
-	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
-	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
 
-// headline is one result: a word in capitals and the sentence after it.
-type headline struct{ word, prose string }
+func (t *Groups) result() *narrate.GroupResult {
+	return &narrate.GroupResult{Groups: t.Groups, Views: t.Views, Gaps: t.Gaps, AsOf: t.AsOf, Unread: t.Scope.Errors > 0}
+}
 
 // headlines says what is wrong with the groups, the worst first, or else that nothing is.
 func (t *Groups) headlines() (out []string) {
-	list := slices.Concat(t.problems(), t.doubts())
-	if len(list) == 0 || len(t.read()) == 0 {
-		list = []headline{t.allClear()}
-	} else if rest := t.remarks(); len(t.Views) > 0 {
-		list[0].prose += " (" + t.subject() + rest + ")"
-	}
-	for _, h := range list {
-		out = append(out, page.Wrap(fmt.Sprintf("%-7s ", h.word), h.prose)...)
+	for _, h := range t.result().Headlines() {
+		out = append(out, page.Wrap(fmt.Sprintf("%-7s ", h.Word), visible.Escape(h.Text))...)
 	}
 	return out
-}
-
-// where names the groups that have such positions, and counts the positions.
-func (t *Groups) where(is func(*incident.Meeting) bool) (groups []string, positions int) {
-	for _, v := range t.Views {
-		if n := v.Count(is); n > 0 {
-			groups, positions = append(groups, visible.Escape(v.Group)), positions+n
-		}
-	}
-	return groups, positions
-}
-
-func (t *Groups) finds(kind incident.MeetingKind) int {
-	_, n := t.where(func(m *incident.Meeting) bool { return m.Kind == kind })
-	return n
-}
-
-func (t *Groups) problems() (out []headline) {
-	if groups, _ := t.where((*incident.Meeting).Harmful); len(groups) > 0 {
-		var parts []string
-		for _, x := range []struct {
-			kind      incident.MeetingKind
-			one, many string
-		}{
-			{incident.BeyondEnd, "position lies beyond the log end", "positions lie beyond the log end"},
-			{incident.Replaced, "position lies after records that were replaced", "positions lie after records that were replaced"},
-			{incident.LostEpoch, "position is in a leader epoch that the log no longer has", "positions are in a leader epoch that the log no longer has"},
-			{incident.CommitLost, "position was lost", "positions were lost"},
-		} {
-			if n := t.finds(x.kind); n > 0 {
-				parts = append(parts, words.Count(n, x.one, x.many))
-			}
-		}
-		out = append(out, headline{"STRANDED", fmt.Sprintf("%s of %s cannot resume where %s stopped: %s", words.Comma(len(groups)),
-			words.Count(len(t.Views), "group", "groups"), words.Plural(len(groups), "it", "they"), words.List(parts))})
-	}
-	add := func(word, what string, is func(*incident.Meeting) bool) {
-		if groups, n := t.where(is); n > 0 {
-			out = append(out, headline{word, fmt.Sprintf("%s %s in %s", words.Some(groups, 3), what, words.Count(n, "partition", "partitions"))})
-		}
-	}
-	skips := func(s incident.Skip) func(*incident.Meeting) bool {
-		return func(m *incident.Meeting) bool { return m.Skip == s }
-	}
-	add("SKIPS", "will skip records", skips(incident.WillSkip))
-	add("SKIPPED", "skipped records", skips(incident.HasSkipped))
-	add("BLOCKED", "cannot read to the end of the log", func(m *incident.Meeting) bool { return m.Stop.Cause != "" })
-	add("READ LOST", "read records that were then lost,", (*incident.Meeting).ReadLost)
-	add("SKIPPED?", "may have skipped records", skips(incident.MayHaveSkipped))
-	if groups, n := t.where(func(m *incident.Meeting) bool { return m.BeyondShortest }); n > 0 {
-		out = append(out, headline{"AT RISK", fmt.Sprintf("%s may skip records in %s if the brokers start with these logs, because Kafka may elect a shorter replica; extend the replicas first",
-			words.Some(groups, 3), words.Count(n, "partition", "partitions"))})
-	}
-	add("REPEATS", "will read records twice", func(m *incident.Meeting) bool { return m.AgainTo > 0 })
-	return out
-}
-
-// doubts says which commits are missing, and what that leaves open.
-func (t *Groups) doubts() (out []headline) {
-	if names := t.gapNames(true); names != "" {
-		out = append(out, headline{"LOST", "commits were lost from " + names + "; other copies have them, and were taken into account"})
-	}
-	if names := t.gapNames(false); names != "" {
-		out = append(out, headline{"UNDETERMINED", "commits may be gone from " + names + ". Groups may have read further than shown, lost records included, " +
-			"and would then read some records twice. A group whose commits are all gone is not listed, and starts where auto.offset.reset says"})
-	}
-	if groups, n := t.where(func(m *incident.Meeting) bool { return m.HistoryGone }); n > 0 {
-		out = append(out, headline{"UNDETERMINED", fmt.Sprintf("%s may have read lost records in %s: Kafka has cleaned up the commits from that time",
-			words.Some(groups, 3), words.Count(n, "partition", "partitions"))})
-	}
-	return out
-}
-
-// gapNames lists the partitions that lack commits, by cause.
-func (t *Groups) gapNames(held bool) string {
-	var parts []string
-	for _, x := range []struct {
-		cause incident.GapCause
-		text  string
-	}{
-		{incident.GapElection, "after an unclean election"},
-		{incident.GapCrash, "after a crash of all in-sync replicas"},
-		{incident.GapLoss, "where records are missing"},
-	} {
-		var names []string
-		for _, g := range t.Gaps {
-			if g.Held == held && g.Cause == x.cause {
-				names = append(names, PartitionName(g.Topic.String(), g.Partition))
-			}
-		}
-		if len(names) > 0 {
-			parts = append(parts, words.Some(names, 3)+" "+x.text)
-		}
-	}
-	return strings.Join(parts, ", and from ")
-}
-
-// subject says what was looked at.
-func (t *Groups) subject() string {
-	return words.Count(len(t.Views), "group", "groups") + ", " + words.Count(t.positions(), "position", "positions") + words.Prefixed(" as of ", visible.Escape(t.AsOf))
-}
-
-func (t *Groups) positions() int {
-	_, n := t.where(func(*incident.Meeting) bool { return true })
-	return n
-}
-
-// remarks counts the positions that are unusual without being an error.
-func (t *Groups) remarks() (s string) {
-	if n := t.finds(incident.MeetingUnknown); n > 0 {
-		s += "; " + words.Comma(n) + " could not be checked"
-	}
-	if n := t.finds(incident.BelowStart); n > 0 {
-		s += "; " + words.Count(n, "lies", "lie") + " below the log start"
-	}
-	if n := t.finds(incident.OtherTopic); n > 0 {
-		s += "; " + words.Count(n, "belongs", "belong") + " to a topic of this name that was deleted"
-	}
-	return s
-}
-
-// allClear is the headline where nothing was found, which may be because nothing could be checked.
-func (t *Groups) allClear() headline {
-	const fits = ": none lies beyond its log end or on records that were replaced"
-	what, all, unknown := t.subject(), t.positions(), t.finds(incident.MeetingUnknown)
-	_, ahead := t.where(func(m *incident.Meeting) bool { return m.Kind == incident.InLog && m.Lag < 0 })
-	switch {
-	case len(t.Groups.Partitions) == 0:
-		return headline{"NOTHING", "no partition of __consumer_offsets is among these inputs, so nothing is known of any group: " +
-			"copy the directories __consumer_offsets-* of all brokers (each group lives in one of them)"}
-	case len(t.read()) == 0:
-		return headline{"NOTHING", "no partition of __consumer_offsets could be read: nothing is known of any group"}
-	case len(t.Views) == 0:
-		return headline{"NOTHING", "no group matches in the partitions of __consumer_offsets that were read"}
-	case t.allAbsent():
-		return headline{"POSITIONS", what + "; the logs that they point into are not among the inputs, so they could not be checked"}
-	case unknown == all && all > 0:
-		return headline{"POSITIONS", what + "; they could not be checked"}
-	case t.Scope.Errors > 0:
-		return headline{"OK?", what + fits + ", but not everything could be read" + t.remarks()}
-	case unknown > 0:
-		return headline{"OK?", what + fits + t.remarks()}
-	case ahead > 0:
-		return headline{"OK", what + ": none is stranded; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + t.remarks()}
-	}
-	return headline{"OK", what + fits + t.remarks()}
-}
-
-// allAbsent reports whether no position's log is among the inputs.
-func (t *Groups) allAbsent() bool {
-	_, absent := t.where(func(m *incident.Meeting) bool { return m.Absent })
-	return absent > 0 && absent == t.positions()
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -88,67 +89,11 @@ func row(p *incident.GroupPosition, allAbsent bool) []string {
 	if ms >= 0 {
 		cells[6] = words.Time(ms)
 	}
-	var notes []string
-	switch m.Kind {
-	case incident.MeetingUnknown:
-		if !allAbsent || !m.Absent { // otherwise the verdict has said so
-			notes = append(notes, words.If(m.Absent, notHere, "not checked"))
-		}
-	case incident.BeyondEnd:
-		cells[4] = "-" // not unknown: there is none
-		notes = append(notes, fmt.Sprintf("%s beyond the log end", words.Comma(p.Offset-m.LogEnd)))
-	case incident.BelowStart:
-		notes = append(notes, fmt.Sprintf("%s below the log start", words.Comma(m.LogStart-p.Offset)))
-	case incident.Replaced:
-		notes = append(notes, "records below were replaced")
-	case incident.LostEpoch:
-		notes = append(notes, "in a lost epoch")
-	case incident.CommitLost:
-		cells[4] = "-"
-		notes = append(notes, "this commit was lost")
-	case incident.OtherTopic:
-		notes = append(notes, "of a topic that was deleted")
+	if m.Kind == incident.BeyondEnd || m.Kind == incident.CommitLost {
+		cells[4] = "-" // not unknown: there is no lag
 	}
-	notes = append(notes, effects(p)...)
-	switch {
-	case p.Deleted:
-		notes = []string{"deleted"}
-	case p.Expired:
-		notes = append(notes, "expired "+words.Time(p.ExpireMs))
-	}
-	cells[7] = strings.Join(notes, ", ")
+	cells[7] = strings.Join(narrate.PositionNotes(p, allAbsent), ", ")
 	return cells
-}
-
-// effects are the notes on what a position means for the records that the group gets.
-func effects(p *incident.GroupPosition) (notes []string) {
-	m := &p.Meeting
-	if m.ReadLost() {
-		notes = append(notes, "read lost "+words.Offsets(m.LostFrom, m.LostTo))
-	}
-	if m.Skip != incident.NoSkip && m.Kind != incident.CommitLost {
-		notes = append(notes, skipVerbs[m.Skip]+" "+words.Offsets(m.SkipFrom, m.SkipTo))
-	}
-	if m.AgainTo > 0 {
-		notes = append(notes, "reads "+words.Offsets(p.Offset, m.AgainTo)+" again")
-	}
-	switch m.Stop.Cause {
-	case incident.StopDamage:
-		notes = append(notes, "stops at damaged "+words.Offsets(m.Stop.From, m.Stop.To))
-	case incident.StopTransaction:
-		notes = append(notes, fmt.Sprintf("waits at the hanging transaction at %d", m.Stop.From))
-	}
-	if m.BeyondShortest {
-		notes = append(notes, fmt.Sprintf("the shortest replica ends at %d", m.ShortestEnd))
-	}
-	if m.OnlyMarkers && len(notes) == 0 {
-		notes = append(notes, "nothing is unread: only transaction markers are left")
-	}
-	return notes
-}
-
-var skipVerbs = map[incident.Skip]string{
-	incident.WillSkip: "will skip", incident.ClientDecides: "may skip", incident.HasSkipped: "skipped", incident.MayHaveSkipped: "may have skipped",
 }
 
 // explanations says what the notes of a group's positions mean: each cause once, with the partitions it applies to.
@@ -156,7 +101,7 @@ func explanations(v *incident.GroupView, positions []*incident.GroupPosition) (o
 	var order []string
 	partitions := map[string][]string{}
 	for _, p := range positions {
-		for _, s := range explain(v, p) {
+		for _, s := range narrate.ExplainPosition(v, p) {
 			if partitions[s] == nil {
 				order = append(order, s)
 			}
@@ -164,79 +109,7 @@ func explanations(v *incident.GroupView, positions []*incident.GroupPosition) (o
 		}
 	}
 	for _, s := range order[:min(len(order), shownPositions)] {
-		out = append(out, page.Wrap("  ", words.Some(partitions[s], 3)+": "+s)...)
+		out = append(out, page.Wrap("  ", words.Some(partitions[s], 3)+": "+visible.Escape(s))...)
 	}
 	return out
-}
-
-func explain(v *incident.GroupView, p *incident.GroupPosition) (out []string) {
-	m := &p.Meeting
-	if p.Deleted || m.Absent {
-		return nil
-	}
-	if m.Kind == incident.MeetingUnknown {
-		return []string{"Not checked: " + visible.Escape(m.Why) + "."}
-	}
-	if s := strings.TrimSpace(cause(p) + " " + outcome(p)); s != "" {
-		out = append(out, s)
-	}
-	switch stop := m.Stop; {
-	case stop.Cause == incident.StopTransaction:
-		out = append(out, "A read_committed consumer gets nothing more until the transaction is ended.")
-	case stop.IntactOn.Name != "":
-		out = append(out, fmt.Sprintf("A consumer fails at the damaged batch. Broker %s has it intact, so repair the log and do not reset the group.", visible.Escape(stop.IntactOn.Name)))
-	case stop.MoreReplicas:
-		out = append(out, "A consumer fails at the damaged batch. A replica that is not among the inputs may have it intact: add the other brokers' disks before you reset the group.")
-	case stop.Cause == incident.StopDamage:
-		out = append(out, "A consumer fails at the damaged batch, and no copy here has it intact. Once the group has got there, it has to be moved past it.")
-	}
-	if m.NoCommitSinceFork && v.State != nil && len(v.State.Members) > 0 {
-		out = append(out, "The group has not committed since the log lost records. A consumer that kept running may be further, and may still commit a position after the cut.")
-	}
-	return out
-}
-
-// cause says why a position does not fit the log.
-func cause(p *incident.GroupPosition) string {
-	m := &p.Meeting
-	log := fmt.Sprintf("broker %s's log", visible.Escape(m.Broker.Name))
-	switch m.Basis {
-	case "guess":
-		log += " (its leadership is a guess)"
-	case "extended":
-		log += " (the longest after the crash)"
-	case "longest":
-		log += " (the longest one; the next leader is not known yet)"
-	}
-	switch {
-	case m.Kind == incident.CommitLost:
-		return "The group has no position any more, so auto.offset.reset decides where it starts: latest skips all that it has not read."
-	case m.Kind == incident.LostEpoch:
-		return "The group last read records of a leader epoch that " + log + " no longer has. No client notices that."
-	case m.Kind == incident.BeyondEnd && m.From >= m.LogEnd:
-		// In the log's own epoch, a truncation looks the same as a disk that was copied too early.
-		return "The position is beyond the end of " + log + ": records were cut off, or written after that disk was copied, or the position was set by hand."
-	case m.Harmful():
-		return "The group had read records that " + log + " no longer has" + words.If(m.ByTime, ", judging by the time of its commit.", ".")
-	case m.AgainTo > 0:
-		return "Later commits of the group were lost."
-	}
-	return ""
-}
-
-// outcome says how a skip comes about.
-func outcome(p *incident.GroupPosition) string {
-	switch m := &p.Meeting; {
-	case m.Skip == incident.NoSkip || m.Kind == incident.CommitLost || m.Kind == incident.LostEpoch:
-		return ""
-	case m.Skip == incident.ClientDecides:
-		return "A client since 2.3 notices the truncation and goes back, or fails with LogTruncationException if auto.offset.reset is none. Other clients skip the new records at these offsets."
-	case m.Skip == incident.MayHaveSkipped:
-		return "New records took the offsets of lost ones, and the commits do not show that the group went back to read them."
-	case p.Share:
-		return "New records take the offsets of lost ones. A share group never goes back by itself, so it does not get them."
-	case m.Kind == incident.BeyondEnd:
-		return "Its commit has no leader epoch. While the log is shorter, auto.offset.reset decides; once the log has grown, the group continues without the new records before its position."
-	}
-	return "The consumer does not notice, and continues without the records that the log has at these offsets."
 }

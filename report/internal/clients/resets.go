@@ -173,7 +173,7 @@ func (t *Groups) resetAdvice(resets []groupReset) string {
 	}
 	s := fmt.Sprintf("Reset %s %s while the brokers are running and all %s consumers are stopped, and start the consumers only afterwards. Kafka refuses to reset an active group.",
 		words.Plural(len(names), "group", "groups"), words.Some(names, 3), words.Plural(len(names), "its", "their"))
-	if _, n := t.where(func(m *incident.Meeting) bool { return m.BeyondShortest }); n > 0 {
+	if _, n := t.result().Where(func(m *incident.Meeting) bool { return m.BeyondShortest }); n > 0 {
 		s += " These offsets hold once the replicas have been extended. If the brokers start without that, copy their disks again and repeat this command."
 	}
 	if back > 0 {

@@ -1,0 +1,192 @@
+package narrate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"kafsck/incident"
+	"kafsck/internal/base/words"
+)
+
+// GroupResult is what was found out about consumer groups.
+type GroupResult struct {
+	Groups *incident.Groups
+	Views  incident.GroupViews
+	// Gaps are the partitions from which commits of these groups may be gone.
+	Gaps   []incident.CommitGap
+	AsOf   string // as typed; "" means the end of the logs
+	Unread bool   // some input could not be read
+}
+
+// GroupHeadline is one result: a word in capitals and the sentence after it, as raw text.
+type GroupHeadline struct{ Word, Text string }
+
+// Headlines says what is wrong with the groups, the worst first, or else that nothing is.
+func (t *GroupResult) Headlines() []GroupHeadline {
+	list := slices.Concat(t.problems(), t.doubts())
+	if len(list) == 0 || !t.anyRead() {
+		return []GroupHeadline{t.allClear()}
+	}
+	if len(t.Views) > 0 {
+		list[0].Text += " (" + t.subject() + t.remarks() + ")"
+	}
+	return list
+}
+
+// anyRead reports whether some partition of __consumer_offsets was read.
+func (t *GroupResult) anyRead() bool {
+	return slices.ContainsFunc(t.Groups.Partitions, func(p *incident.InternalPartition) bool { return p.From != nil })
+}
+
+// Where names the groups that have such positions, and counts the positions.
+func (t *GroupResult) Where(is func(*incident.Meeting) bool) (groups []string, positions int) {
+	for _, v := range t.Views {
+		if n := v.Count(is); n > 0 {
+			groups, positions = append(groups, v.Group), positions+n
+		}
+	}
+	return groups, positions
+}
+
+func (t *GroupResult) finds(kind incident.MeetingKind) int {
+	_, n := t.Where(func(m *incident.Meeting) bool { return m.Kind == kind })
+	return n
+}
+
+func (t *GroupResult) problems() (out []GroupHeadline) {
+	if groups, _ := t.Where((*incident.Meeting).Harmful); len(groups) > 0 {
+		var parts []string
+		for _, x := range []struct {
+			kind      incident.MeetingKind
+			one, many string
+		}{
+			{incident.BeyondEnd, "position lies beyond the log end", "positions lie beyond the log end"},
+			{incident.Replaced, "position lies after records that were replaced", "positions lie after records that were replaced"},
+			{incident.LostEpoch, "position is in a leader epoch that the log no longer has", "positions are in a leader epoch that the log no longer has"},
+			{incident.CommitLost, "position was lost", "positions were lost"},
+		} {
+			if n := t.finds(x.kind); n > 0 {
+				parts = append(parts, words.Count(n, x.one, x.many))
+			}
+		}
+		out = append(out, GroupHeadline{"STRANDED", fmt.Sprintf("%s of %s cannot resume where %s stopped: %s", words.Comma(len(groups)),
+			words.Count(len(t.Views), "group", "groups"), words.Plural(len(groups), "it", "they"), words.List(parts))})
+	}
+	add := func(word, what string, is func(*incident.Meeting) bool) {
+		if groups, n := t.Where(is); n > 0 {
+			out = append(out, GroupHeadline{word, fmt.Sprintf("%s %s in %s", words.Some(groups, 3), what, words.Count(n, "partition", "partitions"))})
+		}
+	}
+	skips := func(s incident.Skip) func(*incident.Meeting) bool {
+		return func(m *incident.Meeting) bool { return m.Skip == s }
+	}
+	add("SKIPS", "will skip records", skips(incident.WillSkip))
+	add("SKIPPED", "skipped records", skips(incident.HasSkipped))
+	add("BLOCKED", "cannot read to the end of the log", func(m *incident.Meeting) bool { return m.Stop.Cause != "" })
+	add("READ LOST", "read records that were then lost,", (*incident.Meeting).ReadLost)
+	add("SKIPPED?", "may have skipped records", skips(incident.MayHaveSkipped))
+	if groups, n := t.Where(func(m *incident.Meeting) bool { return m.BeyondShortest }); n > 0 {
+		out = append(out, GroupHeadline{"AT RISK", fmt.Sprintf("%s may skip records in %s if the brokers start with these logs, because Kafka may elect a shorter replica; extend the replicas first",
+			words.Some(groups, 3), words.Count(n, "partition", "partitions"))})
+	}
+	add("REPEATS", "will read records twice", func(m *incident.Meeting) bool { return m.AgainTo > 0 })
+	return out
+}
+
+// doubts says which commits are missing, and what that leaves open.
+func (t *GroupResult) doubts() (out []GroupHeadline) {
+	if names := t.gapNames(true); names != "" {
+		out = append(out, GroupHeadline{"LOST", "commits were lost from " + names + "; other copies have them, and were taken into account"})
+	}
+	if names := t.gapNames(false); names != "" {
+		out = append(out, GroupHeadline{"UNDETERMINED", "commits may be gone from " + names + ". Groups may have read further than shown, lost records included, " +
+			"and would then read some records twice. A group whose commits are all gone is not listed, and starts where auto.offset.reset says"})
+	}
+	if groups, n := t.Where(func(m *incident.Meeting) bool { return m.HistoryGone }); n > 0 {
+		out = append(out, GroupHeadline{"UNDETERMINED", fmt.Sprintf("%s may have read lost records in %s: Kafka has cleaned up the commits from that time",
+			words.Some(groups, 3), words.Count(n, "partition", "partitions"))})
+	}
+	return out
+}
+
+// gapNames lists the partitions that lack commits, by cause.
+func (t *GroupResult) gapNames(held bool) string {
+	var parts []string
+	for _, x := range []struct {
+		cause incident.GapCause
+		text  string
+	}{
+		{incident.GapElection, "after an unclean election"},
+		{incident.GapCrash, "after a crash of all in-sync replicas"},
+		{incident.GapLoss, "where records are missing"},
+	} {
+		var names []string
+		for _, g := range t.Gaps {
+			if g.Held == held && g.Cause == x.cause {
+				names = append(names, fmt.Sprintf("%s-%d", g.Topic, g.Partition))
+			}
+		}
+		if len(names) > 0 {
+			parts = append(parts, words.Some(names, 3)+" "+x.text)
+		}
+	}
+	return strings.Join(parts, ", and from ")
+}
+
+// subject says what was looked at.
+func (t *GroupResult) subject() string {
+	return words.Count(len(t.Views), "group", "groups") + ", " + words.Count(t.positions(), "position", "positions") + words.Prefixed(" as of ", t.AsOf)
+}
+
+func (t *GroupResult) positions() int {
+	_, n := t.Where(func(*incident.Meeting) bool { return true })
+	return n
+}
+
+// remarks counts the positions that are unusual without being an error.
+func (t *GroupResult) remarks() (s string) {
+	if n := t.finds(incident.MeetingUnknown); n > 0 {
+		s += "; " + words.Comma(n) + " could not be checked"
+	}
+	if n := t.finds(incident.BelowStart); n > 0 {
+		s += "; " + words.Count(n, "lies", "lie") + " below the log start"
+	}
+	if n := t.finds(incident.OtherTopic); n > 0 {
+		s += "; " + words.Count(n, "belongs", "belong") + " to a topic of this name that was deleted"
+	}
+	return s
+}
+
+// allClear is the headline where nothing was found, which may be because nothing could be checked.
+func (t *GroupResult) allClear() GroupHeadline {
+	const fits = ": none lies beyond its log end or on records that were replaced"
+	what, all, unknown := t.subject(), t.positions(), t.finds(incident.MeetingUnknown)
+	_, ahead := t.Where(func(m *incident.Meeting) bool { return m.Kind == incident.InLog && m.Lag < 0 })
+	switch {
+	case len(t.Groups.Partitions) == 0:
+		return GroupHeadline{"NOTHING", "no partition of __consumer_offsets is among these inputs, so nothing is known of any group: " +
+			"copy the directories __consumer_offsets-* of all brokers (each group lives in one of them)"}
+	case !t.anyRead():
+		return GroupHeadline{"NOTHING", "no partition of __consumer_offsets could be read: nothing is known of any group"}
+	case len(t.Views) == 0:
+		return GroupHeadline{"NOTHING", "no group matches in the partitions of __consumer_offsets that were read"}
+	case t.AllAbsent():
+		return GroupHeadline{"POSITIONS", what + "; the logs that they point into are not among the inputs, so they could not be checked"}
+	case unknown == all && all > 0:
+		return GroupHeadline{"POSITIONS", what + "; they could not be checked"}
+	case t.Unread:
+		return GroupHeadline{"OK?", what + fits + ", but not everything could be read" + t.remarks()}
+	case unknown > 0:
+		return GroupHeadline{"OK?", what + fits + t.remarks()}
+	case ahead > 0:
+		return GroupHeadline{"OK", what + ": none is stranded; " + words.Count(ahead, "is", "are") + " ahead of the copied logs, as expected in a copy of running brokers" + t.remarks()}
+	}
+	return GroupHeadline{"OK", what + fits + t.remarks()}
+}
+
+// AllAbsent reports whether no position's log is among the inputs.
+func (t *GroupResult) AllAbsent() bool {
+	_, absent := t.Where(func(m *incident.Meeting) bool { return m.Absent })
+	return absent > 0 && absent == t.positions()
+}
