@@ -54,6 +54,10 @@ type Log struct {
 	MaxTimestamp  int64           // ms, -1 none
 	EpochStarted  map[int32]int64 // max timestamp of the first batch of each epoch, ms
 
+	// Unread lists what a quick read skipped, in file order. It is empty after a full read. Bytes includes
+	// these ranges, but Batches, Records and BytesVerified count only what was read.
+	Unread []UnreadRange
+
 	// Producers is the producer state at the log end; nil without Options.Files. See also
 	// Options.DropProducers.
 	Producers *Producers

@@ -74,7 +74,7 @@ func outline(l *replica.Log) *replica.Log {
 		LogStartOffset: l.LogStartOffset, LogStartSource: l.LogStartSource, LogEndOffset: l.LogEndOffset,
 		HighWatermark: l.HighWatermark, RecoveryPoint: l.RecoveryPoint,
 		Lineage: l.Lineage, Checkpoint: l.Checkpoint, Loaded: l.Loaded, HasLegacy: l.HasLegacy,
-		Batches: l.Batches, Records: l.Records, Bytes: l.Bytes, BytesVerified: l.BytesVerified, MaxTimestamp: l.MaxTimestamp,
+		Batches: l.Batches, Records: l.Records, Bytes: l.Bytes, BytesVerified: l.BytesVerified, MaxTimestamp: l.MaxTimestamp, Unread: l.Unread,
 	}
 }
 

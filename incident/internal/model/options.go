@@ -52,7 +52,13 @@ type Options struct {
 	// FilesOnly reads no .log but for the little that a start's own probe of the log
 	// end reads: names, sizes and small files are judged, nothing is compared.
 	FilesOnly bool
-	// Tell makes findings of divergences and losses as well.
+	// Quick reads only the ends of each log, a few batches around each leader epoch change, and the ranges
+	// in which replicas differ. Each replica.Log lists the rest in Unread; damage there goes unseen.
+	Quick bool
+	// QuickProbeBytes is about how much a quick run reads on each side of an offset that it probes.
+	// 0 selects the default. Logs that are not much larger are read in full.
+	QuickProbeBytes int64
+	// Tell also reports divergences and losses as findings.
 	Tell     bool
 	Progress replica.Progress
 	// ExtraProgress is told of the reading that Progress does not count: metadata, internal topics, and
