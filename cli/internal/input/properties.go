@@ -48,6 +48,7 @@ func ReadServerProperties(a *console.App, values []string, opt *incident.Options
 		case first == "":
 			first, opt.ServerProperties = file.name, properties
 		}
+		opt.PropertyFiles = append(opt.PropertyFiles, incident.PropertiesFile{File: file.name, Values: properties})
 		for _, key := range slices.Sorted(maps.Keys(usedProperties)) {
 			if x, y := effective(opt.ServerProperties, key), effective(properties, key); x != y {
 				return exit.Usagef("--server-properties: %s is %s by %s, but %s by %s", key, x, first, y, file.name).Hint("give only the file that applies")

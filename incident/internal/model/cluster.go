@@ -7,6 +7,7 @@ import (
 
 	"kafsck/broker"
 	"kafsck/check"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -16,6 +17,11 @@ import (
 type Cluster struct {
 	ID      string // cluster.id, "" unknown
 	Brokers []*logdir.Broker
+	// State is what the controller knew about topics, partitions and brokers; nil if no input has it.
+	State *clusterstate.State
+	// Properties are the server.properties files that the user gave.
+	Properties []clusterstate.Properties
+
 	// Metadata is joined from all readable copies, or the newest alone if they conflict; nil without a copy.
 	Metadata       *kraft.Log
 	MetadataFrom   string // as text: whose copies, and where

@@ -9,6 +9,7 @@ import (
 	"kafsck/check"
 	"kafsck/commitment"
 	"kafsck/epoch"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/formats/knownfile"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -25,6 +26,8 @@ type Options struct {
 	MinISRSource string
 	// ServerProperties are the static settings of a broker or controller; nil: unknown.
 	ServerProperties map[string]string
+	// PropertyFiles are the static settings of each node. If it is empty, ServerProperties stands for all nodes.
+	PropertyFiles []clusterstate.Properties
 	// MaxTransactionTimeout is the brokers' transaction.max.timeout.ms; 0: unknown.
 	MaxTransactionTimeout time.Duration
 	Acks                  *commitment.AckLog

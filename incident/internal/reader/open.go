@@ -34,9 +34,7 @@ func Open(inc *model.Inputs) {
 	}
 	joinUnknown(inc)
 	for _, cl := range inc.Clusters {
-		quorum.ReadMetadata(inc, cl)
-		quorum.JoinMetadata(inc, cl)
-		quorum.NoteNewer(inc, cl)
+		readState(inc, cl)
 		findWindows(inc, cl)
 		cl.AbsentQuorum = quorum.DescribeAbsence(inc, cl)
 	}

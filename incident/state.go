@@ -1,0 +1,12 @@
+package incident
+
+import "kafsck/internal/admin/clusterstate"
+
+// The types of Cluster.State and Cluster.TopicConfig.
+type (
+	ClusterState   = clusterstate.State
+	StateSource    = clusterstate.Source
+	TopicConfig    = clusterstate.TopicConfig
+	Setting        = clusterstate.Setting
+	PropertiesFile = clusterstate.Properties
+)

@@ -1,0 +1,174 @@
+package clusterstate
+
+import (
+	"math"
+	"strconv"
+	"strings"
+)
+
+// Names of the settings that kafsck's rules use. TopicConfig.Get also takes the other names in definitions.
+const (
+	CleanupPolicy        = "cleanup.policy"
+	RetentionMs          = "retention.ms"
+	RetentionBytes       = "retention.bytes"
+	LocalRetentionMs     = "local.retention.ms"
+	LocalRetentionBytes  = "local.retention.bytes"
+	SegmentMs            = "segment.ms"
+	SegmentBytes         = "segment.bytes"
+	DeleteRetentionMs    = "delete.retention.ms"
+	MinCompactionLagMs   = "min.compaction.lag.ms"
+	MaxCompactionLagMs   = "max.compaction.lag.ms"
+	MinCleanableRatio    = "min.cleanable.dirty.ratio"
+	RemoteStorageEnable  = "remote.storage.enable"
+	RemoteLogCopyDisable = "remote.log.copy.disable"
+	MinISR               = "min.insync.replicas"
+	UncleanElection      = "unclean.leader.election.enable"
+)
+
+// valueType is the syntax of a setting's value.
+type valueType uint8
+
+const (
+	text    valueType = iota
+	integer           // a whole number
+	limit             // a whole number, where any negative number means no limit
+	ratio             // a number from 0 to 1
+	boolean
+	policies // a list of "delete" and "compact", which may be empty
+)
+
+// definition describes one setting.
+type definition struct {
+	valueType    valueType
+	defaultValue string
+	// brokerKeys are the broker settings that supply the value if the topic does not set it.
+	// The first one that is set wins.
+	brokerKeys []string
+	// brokerOnly marks a setting that a topic cannot have. Its name is its only broker key.
+	brokerOnly bool
+}
+
+const (
+	oneDayMs  = "86400000"
+	oneWeekMs = "604800000"
+	maxLong   = "9223372036854775807"
+	// sameAsRetention is the value of a local retention limit that means "use the total limit".
+	sameAsRetention = "-2"
+)
+
+func topicSetting(t valueType, defaultValue string, brokerKeys ...string) definition {
+	return definition{valueType: t, defaultValue: defaultValue, brokerKeys: brokerKeys}
+}
+
+func brokerSetting(t valueType, defaultValue string) definition {
+	return definition{valueType: t, defaultValue: defaultValue, brokerOnly: true}
+}
+
+// definitions follows Kafka's ServerTopicConfigSynonyms, LogConfig, ServerLogConfigs and CleanerConfig.
+var definitions = map[string]definition{
+	// Retention.
+	CleanupPolicy:                     topicSetting(policies, "delete", "log.cleanup.policy"),
+	RetentionMs:                       topicSetting(limit, oneWeekMs, "log.retention.ms", "log.retention.minutes", "log.retention.hours"),
+	RetentionBytes:                    topicSetting(limit, "-1", "log.retention.bytes"),
+	"file.delete.delay.ms":            topicSetting(integer, "60000", "log.segment.delete.delay.ms"),
+	"message.timestamp.type":          topicSetting(text, "CreateTime", "log.message.timestamp.type"),
+	"log.retention.check.interval.ms": brokerSetting(integer, "300000"),
+	"log.initial.task.delay.ms":       brokerSetting(integer, "30000"),
+
+	// Rolling of segments.
+	SegmentMs:              topicSetting(integer, oneWeekMs, "log.roll.ms", "log.roll.hours"),
+	SegmentBytes:           topicSetting(integer, "1073741824", "log.segment.bytes"),
+	"segment.jitter.ms":    topicSetting(integer, "0", "log.roll.jitter.ms", "log.roll.jitter.hours"),
+	"segment.index.bytes":  topicSetting(integer, "10485760", "log.index.size.max.bytes"),
+	"index.interval.bytes": topicSetting(integer, "4096", "log.index.interval.bytes"),
+	"preallocate":          topicSetting(boolean, "false", "log.preallocate"),
+
+	// The log cleaner.
+	DeleteRetentionMs:                topicSetting(integer, oneDayMs, "log.cleaner.delete.retention.ms"),
+	MinCompactionLagMs:               topicSetting(integer, "0", "log.cleaner.min.compaction.lag.ms"),
+	MaxCompactionLagMs:               topicSetting(integer, maxLong, "log.cleaner.max.compaction.lag.ms"),
+	MinCleanableRatio:                topicSetting(ratio, "0.5", "log.cleaner.min.cleanable.ratio"),
+	"log.cleaner.enable":             brokerSetting(boolean, "true"),
+	"log.cleaner.threads":            brokerSetting(integer, "1"),
+	"log.cleaner.backoff.ms":         brokerSetting(integer, "15000"),
+	"log.cleaner.dedupe.buffer.size": brokerSetting(integer, "134217728"),
+
+	// Tiered storage.
+	RemoteStorageEnable:                topicSetting(boolean, "false"),
+	RemoteLogCopyDisable:               topicSetting(boolean, "false"),
+	"remote.log.delete.on.disable":     topicSetting(boolean, "false"),
+	LocalRetentionMs:                   topicSetting(integer, sameAsRetention, "log.local.retention.ms"),
+	LocalRetentionBytes:                topicSetting(integer, sameAsRetention, "log.local.retention.bytes"),
+	"remote.log.storage.system.enable": brokerSetting(boolean, "false"),
+
+	// Replication and writes.
+	MinISR:                       topicSetting(integer, "1", MinISR),
+	UncleanElection:              topicSetting(boolean, "false", UncleanElection),
+	"max.message.bytes":          topicSetting(integer, "1048588", "message.max.bytes"),
+	"compression.type":           topicSetting(text, "producer", "compression.type"),
+	"flush.messages":             topicSetting(integer, maxLong, "log.flush.interval.messages"),
+	"flush.ms":                   topicSetting(integer, maxLong, "log.flush.interval.ms", "log.flush.scheduler.interval.ms"),
+	"transaction.max.timeout.ms": brokerSetting(integer, "900000"),
+}
+
+// totalLimits maps each local retention limit to the limit that replaces it when it is sameAsRetention.
+var totalLimits = map[string]string{LocalRetentionMs: RetentionMs, LocalRetentionBytes: RetentionBytes}
+
+// internalTopicSettings are the topic settings with which Kafka creates its own topics. They are
+// assumed when the cluster state is missing.
+var internalTopicSettings = map[string]map[string]string{
+	"__consumer_offsets":    {CleanupPolicy: "compact", SegmentBytes: "104857600"},
+	"__transaction_state":   {CleanupPolicy: "compact", SegmentBytes: "104857600"},
+	"__share_group_state":   {CleanupPolicy: "delete", RetentionMs: "-1", SegmentBytes: "104857600"},
+	"__remote_log_metadata": {CleanupPolicy: "delete", RetentionMs: "-1"},
+}
+
+// definitionOf treats a name that is not in the table as a broker setting without a default.
+func definitionOf(name string) definition {
+	def, known := definitions[name]
+	if !known || def.brokerOnly {
+		def.brokerOnly, def.brokerKeys = true, []string{name}
+	}
+	return def
+}
+
+// parse checks the value that was set under a key, and converts it to the unit of the setting.
+func (d definition) parse(key, raw string) (value string, ok bool) {
+	value = strings.TrimSpace(raw)
+	switch d.valueType {
+	case integer, limit:
+		n, err := strconv.ParseInt(value, 10, 64)
+		if n < 0 && d.valueType == limit {
+			return "-1", err == nil
+		}
+		return strconv.FormatInt(toMilliseconds(key, n), 10), err == nil
+	case ratio:
+		f, err := strconv.ParseFloat(value, 64)
+		return value, err == nil && f >= 0 && f <= 1
+	case boolean:
+		value = strings.ToLower(value)
+		return value, value == "true" || value == "false"
+	case policies:
+		for policy := range strings.SplitSeq(value, ",") {
+			if policy = strings.TrimSpace(policy); value != "" && policy != "delete" && policy != "compact" {
+				return "", false
+			}
+		}
+	}
+	return value, true
+}
+
+// toMilliseconds converts the value of a key that ends in .minutes or .hours. Other values are unchanged.
+func toMilliseconds(key string, n int64) int64 {
+	factor := int64(1)
+	switch {
+	case strings.HasSuffix(key, ".minutes"):
+		factor = 60_000
+	case strings.HasSuffix(key, ".hours"):
+		factor = 3_600_000
+	}
+	if n > math.MaxInt64/factor {
+		return math.MaxInt64
+	}
+	return n * factor
+}

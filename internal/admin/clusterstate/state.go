@@ -1,0 +1,120 @@
+package clusterstate
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sync"
+
+	"kafsck/internal/formats/wire"
+	"kafsck/kraft"
+)
+
+// These types describe any cluster. They are declared in package kraft because they were released there.
+type (
+	Topic         = kraft.Topic
+	PartitionID   = kraft.PartitionID
+	Partition     = kraft.Partition
+	Change        = kraft.Change
+	Broker        = kraft.Broker
+	ConfigChange  = kraft.ConfigChange
+	FeatureChange = kraft.FeatureChange
+	// TopicID is a topic's UUID. A topic that is deleted and created again gets a new one.
+	TopicID = wire.UUID
+)
+
+// Now selects the newest state in methods that take an offset.
+const Now = math.MaxInt64
+
+// NoBroker stands for a broker or controller whose id is not known.
+const NoBroker = -1
+
+// State is what the controller knew about a cluster. It must not be modified after its first use.
+type State struct {
+	Source Source
+	// EndTimeMs is the time of the newest entry in the source, by the controller's clock; -1 if unknown.
+	// The state says nothing about later events.
+	EndTimeMs int64
+
+	Topics      map[TopicID]*Topic // includes deleted topics
+	Partitions  map[PartitionID]*Partition
+	Brokers     map[int32]*Broker
+	Configs     []ConfigChange             // oldest first
+	Features    map[string][]FeatureChange // by feature name, oldest first
+	Controllers []Controller               // oldest first
+
+	indexOnce sync.Once
+	configs   map[configKey][]*ConfigChange
+	byName    map[string][]*Topic
+}
+
+// Controller records that a node became the active controller.
+type Controller struct {
+	Offset int64
+	ID     int32
+}
+
+type configKey struct {
+	resourceType  int8
+	resource, key string
+}
+
+// buildIndexes runs on first use, so that a State can be written as a plain literal.
+func (s *State) buildIndexes() {
+	s.configs, s.byName = map[configKey][]*ConfigChange{}, map[string][]*Topic{}
+	for i := range s.Configs {
+		c := &s.Configs[i]
+		key := configKey{c.ResourceType, c.ResourceName, c.Name}
+		s.configs[key] = append(s.configs[key], c)
+	}
+	for _, t := range s.Topics {
+		s.byName[t.Name] = append(s.byName[t.Name], t)
+	}
+	for _, topics := range s.byName {
+		slices.SortFunc(topics, func(a, b *Topic) int {
+			return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), slices.Compare(a.ID[:], b.ID[:]))
+		})
+	}
+}
+
+// TopicByName returns every topic that has had this name, oldest first. The caller must not modify the list.
+func (s *State) TopicByName(name string) []*Topic {
+	s.indexOnce.Do(s.buildIndexes)
+	return s.byName[name]
+}
+
+// Config returns the value that one topic or broker had stored under a key, after the change at the
+// given offset. It applies no defaults; use [TopicConfig] to learn which value was in force.
+func (s *State) Config(at int64, resourceType int8, resource, key string) (value string, ok bool) {
+	s.indexOnce.Do(s.buildIndexes)
+	for _, c := range slices.Backward(s.configs[configKey{resourceType, resource, key}]) {
+		switch {
+		case c.Offset > at:
+			continue
+		case c.Value == nil: // the setting was deleted
+			return "", false
+		}
+		return *c.Value, true
+	}
+	return "", false
+}
+
+// ControllerAt returns the id of the active controller at an offset, or NoBroker if it is not known.
+func (s *State) ControllerAt(at int64) int32 {
+	for _, c := range slices.Backward(s.Controllers) {
+		if c.Offset <= at {
+			return c.ID
+		}
+	}
+	return NoBroker
+}
+
+// FeatureAt returns the level of a feature, such as metadata.version, at an offset.
+func (s *State) FeatureAt(at int64, name string) (level int16, ok bool) {
+	for _, f := range slices.Backward(s.Features[name]) {
+		if f.Offset <= at {
+			return f.Level, true
+		}
+	}
+	return 0, false
+}
