@@ -35,7 +35,7 @@ func ReadAcks(r io.Reader, name string, complete bool) (*AckLog, error) {
 	}
 	log := &AckLog{Name: name, Complete: complete, acks: map[string][]Ack{}}
 	in := bufio.NewScanner(text)
-	in.Buffer(make([]byte, 64<<10), 64<<20)
+	in.Buffer(make([]byte, 64<<10), maxAckLine)
 	for number := 1; in.Scan(); number++ {
 		line := bytes.TrimSpace(bytes.TrimPrefix(in.Bytes(), []byte(textfile.BOM)))
 		if len(line) == 0 {
@@ -45,12 +45,17 @@ func ReadAcks(r io.Reader, name string, complete bool) (*AckLog, error) {
 			return nil, fmt.Errorf("%s line %d: %w", name, number, cmp.Or(in.Err(), err))
 		}
 	}
-	if err := in.Err(); err != nil {
+	if err := in.Err(); errors.Is(err, bufio.ErrTooLong) {
+		return nil, fmt.Errorf("%s has a line longer than the limit of %d MiB; write one JSON object on each line", name, maxAckLine>>20)
+	} else if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	log.sort()
 	return log, nil
 }
+
+// maxAckLine is the longest line of an acknowledgement file, in bytes.
+const maxAckLine = 64 << 20
 
 func (l *AckLog) addLine(line []byte) error {
 	var x ackLine
