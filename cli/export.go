@@ -21,7 +21,7 @@ func newExportCommand(a *console.App) *cobra.Command {
 	o, judge := &exportrun.Options{}, &judgeOptions{}
 	cmd := &cobra.Command{
 		Use:   "export PATH... [--out FILE|DIR]",
-		Short: "Export records, or only the lost ones, as JSON Lines or Parquet",
+		Short: "Export records, or only the lost ones, as JSON Lines, Parquet or CSV",
 		Long: `Export records with everything that the log stores about them: offset, leader
 epoch, timestamp and its type, key, value, headers, producer id, epoch and
 sequence, and the outcome of their transaction. Null stays distinct from empty,
@@ -41,7 +41,10 @@ kafsck-restore writes them to the running cluster again.
 dump --value-format redacted. Such a file can be shared and compared, but records
 cannot be restored from it.
 
-Without --out, JSON Lines go to standard output and the report to standard error.
+--format csv writes a table with readable keys and values for a spreadsheet. Records
+cannot be restored from it.
+
+Without --out, the records go to standard output and the report to standard error.
 A FILE ending in .parquet is written as Parquet. An empty folder, or a name ending
 in /, gets one file for each partition. Output appears only when it is complete:
 an error or an interrupt leaves no file.
@@ -59,6 +62,7 @@ an error or an interrupt leaves no file.
   kafsck export --lost --out lost.jsonl copies/
   kafsck export --lost --grade yes,unknown --against fresh/broker-2 --out lost.jsonl copies/
   kafsck export --lost --value-format schema --out lost.jsonl copies/
+  kafsck export --lost --topic orders --format csv --out orders.csv copies/
   kafsck export --lost --redact --out lost-redacted.jsonl copies/
   kafsck export --times 2026-11-30T01:00:00Z.. --where 'key == "order-17"' copies/`,
 		Args: needPaths,
@@ -69,7 +73,7 @@ an error or an interrupt leaves no file.
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.Out, "out", "", "write to the new `FILE`, or one file for each partition into the new DIR/")
-	f.Var(&o.Format, "format", "jsonl or parquet; by the name of FILE, else jsonl")
+	f.Var(&o.Format, "format", "jsonl, parquet or csv (default: parquet if FILE ends in .parquet, else jsonl)")
 	f.StringVar(&o.From, "from", "", "export the replica of this `BROKER`, by id or folder, not the leader's")
 	addInputFlags(&o.Input, f)
 	f.Var(&o.Offsets, "offsets", "only records with offsets `A..B`, both included; A.., ..B or N")

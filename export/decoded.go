@@ -30,8 +30,12 @@ func appendDocument(b []byte, name string, document *string) []byte {
 	if document == nil {
 		return b
 	}
-	b = append(appendString(append(b, ','), name), ':')
-	for _, r := range *document {
+	return appendPrintable(append(appendString(append(b, ','), name), ':'), *document)
+}
+
+// appendPrintable appends JSON with every character that is not printable written as an escape.
+func appendPrintable(b []byte, document string) []byte {
+	for _, r := range document {
 		if strconv.IsPrint(r) {
 			b = append(b, string(r)...)
 			continue

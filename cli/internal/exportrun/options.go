@@ -48,6 +48,9 @@ type Options struct {
 	Redact    bool
 	Decode    decodeFlag
 	Schemas   input.FileList
+
+	// misnamed: the name of the output ends in .csv, but no --format was given, so it holds JSON Lines.
+	misnamed bool
 }
 
 // decodeFlag is --value-format.
@@ -75,6 +78,7 @@ type Format string
 const (
 	FormatJSONL   Format = "jsonl"
 	formatParquet Format = "parquet"
+	FormatCSV     Format = "csv"
 )
 
 func (f *Format) String() string { return string(*f) }
@@ -82,11 +86,11 @@ func (f *Format) String() string { return string(*f) }
 func (f *Format) Type() string { return "format" }
 
 func (f *Format) Set(s string) error {
-	if x := Format(parse.Word(s)); x == FormatJSONL || x == formatParquet {
+	if x := Format(parse.Word(s)); x == FormatJSONL || x == formatParquet || x == FormatCSV {
 		*f = x
 		return nil
 	}
-	return errors.New("want jsonl or parquet")
+	return errors.New("want jsonl, parquet or csv")
 }
 
 // gradeFlag is --grade: grades of losses, separated by commas.
@@ -122,7 +126,7 @@ func (o *Options) Check() error {
 		return exit.Usagef("--from cannot be used with --lost, which takes each record from a copy that has it")
 	}
 	if o.Format == "" {
-		o.Format = FormatJSONL
+		o.Format, o.misnamed = FormatJSONL, strings.HasSuffix(strings.ToLower(o.Out), ".csv")
 		if strings.HasSuffix(o.Out, ".parquet") {
 			o.Format = formatParquet
 		}

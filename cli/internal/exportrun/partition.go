@@ -240,7 +240,7 @@ func (x *Exporter) write(p *incident.Partition, out *report.ExportedPartition, r
 	return w.end(x, out)
 }
 
-// eachJSON writes a line to the export, unless that is Parquet, and to the output of --json.
+// eachJSON writes a line to the export, if that is JSON Lines, and to the output of --json.
 func (x *Exporter) eachJSON(w *fileWriter, write func(*report.JSON)) {
 	for _, j := range []*report.JSON{w.json, x.lines} {
 		if j != nil {

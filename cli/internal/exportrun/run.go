@@ -48,6 +48,9 @@ type Source struct {
 // New checks --where and --against, and sets in opt what the export needs of the incident.
 func New(c *logdir.Case, o *Options, opt *incident.Options, t *Target) (x *Exporter, err error) {
 	x = &Exporter{app: t.App, o: o, target: t}
+	if o.Format == FormatCSV && o.Out == "" && t.App.JSON {
+		return nil, exit.Usagef("--format csv and --json both write to standard output").Hint("give --out FILE for the CSV")
+	}
 	opt.Transactions, opt.Compare = true, o.Lost
 	if x.where, err = dump.NewRecordFilter(o.Where); err == nil && o.Against != "" {
 		err = x.applyAgainst(c, opt)
@@ -65,7 +68,7 @@ func (x *Exporter) Run(ctx context.Context, s Source) error {
 	x.Source, x.judge = s, s.Inc.TransactionJudge(incident.TransactionOptions{})
 	x.text = report.Export{Out: o.Out, Lost: o.Lost, Redacted: o.Redact, Full: s.Paths.Full || s.Paths.Proof, Unread: len(s.Errors()),
 		Next: func(p string) string { return s.Paths.Again("check", "--partition", p) }}
-	x.text.Paths = s.Paths
+	x.text.Paths, x.text.CSV = s.Paths, o.Format == FormatCSV
 	x.text.Selected = len(o.Input.Topics)+len(o.Input.Partitions) > 0
 	x.text.Scope.CountNodes(s.Inc)
 	t.begin(x)
@@ -142,6 +145,9 @@ func (x *Exporter) finish() error {
 		return x.abort(err)
 	}
 	a.Finished = true
+	if x.o.misnamed && x.target.file != nil {
+		a.Complain("warning: %s holds JSON Lines, not CSV. For a table, export again with --format csv", x.o.Out)
+	}
 	switch {
 	case a.Quiet:
 		return nil

@@ -24,6 +24,7 @@ type Target struct {
 	file   *outfile.File
 	dir    *outfile.Dir
 	name   string // as typed
+	lost   bool   // the export is of lost records
 	taken  map[string]bool
 	shared *fileWriter // of standard output and of one file
 }
@@ -31,9 +32,10 @@ type Target struct {
 // fileWriter is one output file being written.
 type fileWriter struct {
 	Write   func(*export.Record) error
-	json    *report.JSON // nil: Parquet has no other lines
+	json    *report.JSON // nil for Parquet and CSV, which hold only records
 	redact  bool
 	parquet *export.Parquet
+	csv     *export.CSV
 	file    *outfile.DirFile // of its own, in a directory
 }
 
@@ -58,13 +60,14 @@ func (t *Target) Open(name string, inputs []string) error {
 // begin writes the header, the notes and the errors so far.
 func (t *Target) begin(x *Exporter) {
 	a := t.App
+	t.lost = x.o.Lost
 	switch {
 	case t.file != nil:
 		t.shared = t.writer(t.file)
 	case t.dir == nil && a.Quiet:
 		t.shared = t.writer(io.Discard)
 	case t.dir == nil:
-		a.JSONBegun = true
+		a.JSONBegun = t.Format == FormatJSONL
 		t.shared = t.writer(a.Stdout)
 	}
 	if t.writes() && a.JSON && !a.Quiet {
@@ -72,7 +75,7 @@ func (t *Target) begin(x *Exporter) {
 		x.lines.Notes(x.Inc.Case.Notes)
 		x.lines.Errors(x.Errors())
 	}
-	if !t.writes() {
+	if !t.writes() && t.shared.json != nil {
 		t.shared.json.Notes(x.Inc.Case.Notes)
 		t.shared.json.Errors(x.Errors())
 	}
@@ -82,6 +85,10 @@ func (t *Target) writer(w io.Writer) *fileWriter {
 	if t.Format == formatParquet {
 		p := export.NewParquet(w, "kafsck "+t.App.Version, t.Redact)
 		return &fileWriter{Write: p.Write, parquet: p}
+	}
+	if t.Format == FormatCSV {
+		c := export.NewCSV(w, export.CSVOptions{Lost: t.lost, Redact: t.Redact, ByteOrderMark: t.writes()})
+		return &fileWriter{Write: c.Write, csv: c}
 	}
 	lines := export.NewJSONL(w)
 	lines.Redact = t.Redact
@@ -127,10 +134,13 @@ func (w *fileWriter) end(x *Exporter, out *report.ExportedPartition) error {
 	return w.file.Close()
 }
 
-// close writes the summary line or the Parquet footer.
+// close writes the summary line, the Parquet footer or the last CSV rows.
 func (w *fileWriter) close(bits int, list []*report.ExportedPartition, errors int) error {
 	if w.parquet != nil {
 		return w.parquet.Close()
+	}
+	if w.csv != nil {
+		return w.csv.Close()
 	}
 	w.json.ExportSummary(bits, list, errors, w.redact)
 	return w.json.Err()
@@ -158,14 +168,14 @@ func (t *Target) noteLeftOut(x *Exporter) error {
 
 // noteIncident records in the output what kafsck-restore needs besides the records.
 func (t *Target) noteIncident(x *Exporter) error {
-	if len(x.lost) == 0 {
+	if len(x.lost) == 0 || t.Format == FormatCSV {
 		return nil
 	}
 	return t.note(IncidentFile, (*export.Parquet).SetIncident, x.writeIncident)
 }
 
 // note writes lines that are not records: to a file of a directory, to the metadata of a Parquet
-// file, or after the records.
+// file, or after the records. A single CSV file has no place for them; the summary reports them.
 func (t *Target) note(file string, metadata func(*export.Parquet, string), lines func(*report.JSON)) error {
 	write := func(j *report.JSON) error {
 		lines(j)
@@ -183,6 +193,8 @@ func (t *Target) note(file string, metadata func(*export.Parquet, string), lines
 		err := write(report.NewJSON(&text, "export", t.App.Version))
 		metadata(t.shared.parquet, text.String())
 		return err
+	case t.shared.csv != nil:
+		return nil
 	}
 	return write(t.shared.json)
 }

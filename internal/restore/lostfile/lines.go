@@ -22,7 +22,9 @@ var errNotExport = errors.New("not an export of kafsck: give the file that kafsc
 // the file was not cut short.
 func (e *Export) readLines(text io.Reader, needSummary bool) error {
 	in := bufio.NewReaderSize(text, 256<<10)
-	if start, _ := in.Peek(64); !bytes.HasPrefix(bytes.TrimSpace(start), []byte("{")) {
+	if start, _ := in.Peek(64); bytes.HasPrefix(start, []byte("partition,offset,")) {
+		return errors.New("records cannot be restored from a CSV file: export them again without --format csv")
+	} else if !bytes.HasPrefix(bytes.TrimSpace(start), []byte("{")) {
 		return errNotExport
 	}
 	lines := bufio.NewScanner(in)

@@ -128,6 +128,8 @@ type Export struct {
 	OtherGrades OtherGrades
 	// Redacted: without keys, values and header values.
 	Redacted bool
+	// CSV says that the output is a table for people, from which records cannot be restored.
+	CSV bool
 	// Untold are the partitions that were left out, with the reason.
 	Untold []string
 	// Next is the command that shows what is damaged.

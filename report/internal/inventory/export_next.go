@@ -52,6 +52,10 @@ func (e *Export) nextSteps(records int64) []string {
 		return nil
 	}
 	out := []string{""}
+	if e.CSV && e.Paths != nil {
+		out = append(out, page.Wrap("", "Records cannot be restored from a CSV file. Export them as JSON Lines too, before you start a stopped broker.")...)
+		return append(out, page.NextSteps(e.Paths.Again("export", "--lost", "--out", "lost.jsonl"))...)
+	}
 	file := e.Out
 	if strings.HasPrefix(file, "-") {
 		file = "./" + file

@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"encoding/base64"
+	"encoding/csv"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"kafsck/internal/testing/fixture"
+)
+
+// A CSV export has the records of the JSON export, and its keys and values can be turned back into their bytes.
+func TestExportCSVHasEveryRecord(t *testing.T) {
+	t.Parallel()
+	for _, args := range [][]string{
+		{"--lost", filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b")},
+		{filepath.Join(fixture.Unpack(t, "transactions"), "stage1-killed/broker-2/tx-orders-0")},
+		{filepath.Join(fixture.Unpack(t, "codecs"), "stage2-clean/broker-1/codec-zstd-0")},
+	} {
+		wantCode, jsonl, _ := kafsck(append([]string{"export"}, args...)...)
+		code, out, errs := kafsck(append([]string{"export", "--format", "csv"}, args...)...)
+		rows, err := csv.NewReader(strings.NewReader(out)).ReadAll()
+		want := linesOf(t, "record", jsonl)
+		if err != nil || code != wantCode || len(want) == 0 || len(rows) != len(want)+1 {
+			t.Fatalf("%v: exit %d, %d rows for %d records: %v %s", args, code, len(rows), len(want), err, errs)
+		}
+		for i, record := range want {
+			row := map[string]string{}
+			for column, name := range rows[0] {
+				row[name] = rows[i+1][column]
+			}
+			if row["offset"] != string(record["offset"]) {
+				t.Fatalf("%v: row %d has offset %s, want %s", args, i, row["offset"], record["offset"])
+			}
+			for _, name := range []string{"key", "value"} {
+				var original []byte
+				if err := json.Unmarshal(record[name], &original); err != nil {
+					t.Fatal(err)
+				}
+				cell, format := strings.TrimPrefix(row[name], "'"), row[name+"Format"]
+				if format == "base64" {
+					decoded, _ := base64.StdEncoding.DecodeString(cell)
+					cell = string(decoded)
+				}
+				if cell != string(original) || (format == "null") != (original == nil) {
+					t.Fatalf("%v: %s at offset %s is %q (%s), want %q", args, name, row["offset"], cell, format, original)
+				}
+			}
+		}
+	}
+}
+
+func TestExportCSVIsNotOfferedForARestore(t *testing.T) {
+	t.Parallel()
+	stage, dir := filepath.Join(fixture.Unpack(t, "unclean-election"), "stage-b"), t.TempDir()
+	_, out, _ := kafsck("export", "--lost", "--format", "csv", "--out", filepath.Join(dir, "a.csv"), stage)
+	if !strings.Contains(out, "Next: kafsck export --lost --out lost.jsonl") {
+		t.Errorf("the next step must be an export that can be restored:\n%s", out)
+	}
+	if b, _ := os.ReadFile(filepath.Join(dir, "a.csv")); !strings.HasPrefix(string(b), "\ufeffpartition,") {
+		t.Errorf("the file begins with %.20q", b)
+	}
+	// The releases wrote JSON Lines under any name but *.parquet, and scripts may rely on that.
+	_, _, errs := kafsck("export", "--lost", "--out", filepath.Join(dir, "b.csv"), stage)
+	if b, _ := os.ReadFile(filepath.Join(dir, "b.csv")); !strings.HasPrefix(string(b), "{") || !strings.Contains(errs, "--format csv") {
+		t.Errorf("the file begins with %.20q, and the warning is %q", b, errs)
+	}
+}
