@@ -261,7 +261,7 @@ func (t *Leaders) verdict() (out []string) {
 	}
 	out = append(out, page.TornHeadline(&t.undetermined)...)
 	if n := t.verdicts[verdict.LeaderSafe]; n > 0 {
-		say(page.OkWord(t.Scope), "in %s %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
+		say(fmt.Sprintf("%-6s ", page.OkWord(t.Scope)), "in %s %s", partitions(n), narrate.LeaderOutcome(verdict.LeaderSafe, verdict.Totals{}))
 		out = append(out, page.LaterElectionLines(t.Scope)...)
 	}
 	out = append(out, page.HotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)

@@ -194,9 +194,9 @@ func (s *Scope) counted() string {
 // input was not read, or a missing disk may forbid a start.
 func OkWord(s *Scope) string {
 	if s.Errors > 0 || s.Wait().Doubts() {
-		return "OK?    "
+		return "OK?"
 	}
-	return "OK     "
+	return "OK"
 }
 
 // UnreadHeadline is the first line of a prediction or plan that lacks some of its inputs.

@@ -15,7 +15,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
 )
@@ -46,28 +45,37 @@ const (
 
 // Print writes the text.
 func (t *Catchups) Print(w io.Writer) error {
-	out := append(page.ClustersApart(t.Clusters), page.NewerHeadline(t.Paths)...)
+	var out narrate.Blocks
+	out.Verbatim(append(page.ClustersApart(t.Clusters), page.NewerHeadline(t.Paths)...)...)
 	if t.Assumed {
-		out = append(out, page.ReleaseHints(t.Clusters)...)
+		out.Verbatim(page.ReleaseHints(t.Clusters)...)
 	}
 	extend := slices.ContainsFunc(t.Plan.Followers, func(f incident.TimedCatchup) bool { return f.Extend })
 	if extend {
-		out = append(out, page.Wrap("EXTEND FIRST ", narrate.ShortestMayLead+". This prediction is for that case; an extension of the replicas prevents it.")...)
+		extendFirst(&out)
 	}
 	out = append(out, t.verdict()...)
-	out = append(out, page.HotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
+	out.Verbatim(page.HotCopyLines(t.Scope, "In-sync replicas count as equal to their leader, wherever their copies end.")...)
 	for i := range t.Plan.Brokers {
 		if b := &t.Plan.Brokers[i]; !verdict.CaughtUp(b) || t.All {
-			out = append(append(out, ""), t.broker(b)...)
+			t.broker(&out, b)
 		}
 	}
-	out = page.Paragraphs(out, t.unpredicted(), t.inForce(), t.throttles(), []string{page.CheckedLine(t.Scope)})
+	t.unpredicted(&out)
+	t.inForce(&out)
+	t.throttles(&out)
+	lines := page.Paragraphs(page.Render(out), []string{page.CheckedLine(t.Scope)})
 	if extend {
-		out = append(out, page.NextSteps(page.ExtendCommand(t.Paths, t.Scope))...)
+		lines = append(lines, page.NextSteps(page.ExtendCommand(t.Paths, t.Scope))...)
 	} else if t.drops() {
-		out = append(out, "Next: "+t.Paths.Again("loss"))
+		lines = append(lines, page.NextSteps(t.Paths.Again("loss"))...)
 	}
-	return page.Write(w, out)
+	return page.Write(w, lines)
+}
+
+// extendFirst warns that the prediction shows the worst outcome of a crash.
+func extendFirst(out *narrate.Blocks) {
+	out.Headline("EXTEND FIRST", "%s. This prediction is for that case; an extension of the replicas prevents it.", narrate.ShortestMayLead)
 }
 
 // drops reports whether any follower discards records that its leader lacks.
@@ -76,8 +84,7 @@ func (t *Catchups) drops() bool {
 }
 
 // verdict is one sentence for each broker that has something to do.
-func (t *Catchups) verdict() []string {
-	var out []string
+func (t *Catchups) verdict() (out narrate.Blocks) {
 	var synced []incident.BrokerRef
 	for i := range t.Plan.Brokers {
 		b := &t.Plan.Brokers[i]
@@ -87,40 +94,37 @@ func (t *Catchups) verdict() []string {
 			}
 			continue
 		}
-		out = append(out, t.lossHeadline(b)...)
-		out = append(out, page.Wrap(t.label(b), t.sentence(b))...)
+		t.lossHeadline(&out, b)
+		out.Headline(t.label(b), "%s", t.sentence(b))
 	}
 	if t.drops() && t.Reported.Partitions > 0 {
-		out = append(out, page.Wrap("LOST NOW   ", t.Reported.Phrase()+", as kafsck loss counts. The numbers above count a record once for each broker that drops it, "+
-			"and include transaction markers, aborted records and Kafka's own topics.")...)
+		out.Headline("LOST NOW  ", "%s, as kafsck loss counts. The numbers above count a record once for each broker that drops it, "+
+			"and include transaction markers, aborted records and Kafka's own topics.", t.Reported.Phrase())
 	}
-	switch {
-	case len(out) == 0 && len(synced) > 0:
-		out = page.Wrap("IN SYNC    ", page.Brokers(synced)+" "+words.Plural(len(synced), "has", "have")+" everything that the leaders have")
-	case len(synced) > 0 && t.Follower == nil:
-		out = append(out, page.Wrap("IN SYNC    ", page.Brokers(synced)+" "+words.Plural(len(synced), "has", "have")+" everything")...)
+	if len(synced) > 0 && (len(out) == 0 || t.Follower == nil) {
+		out.Headline("IN SYNC   ", "%s %s everything%s", narrate.Brokers(synced), words.Plural(len(synced), "has", "have"), words.If(len(out) == 0, " that the leaders have", ""))
 	}
 	if n := len(t.Plan.Untold); n > 0 {
-		out = append(out, page.Wrap("NOT KNOWN  ", fmt.Sprintf("%s without a leader's log to fetch from, or with a log that could not be read", words.Count(n, "replica or partition", "replicas or partitions")))...)
+		out.Headline("NOT KNOWN ", "%s without a leader's log to fetch from, or with a log that could not be read", words.Count(n, "replica or partition", "replicas or partitions"))
 	}
 	if n := t.Scope.Errors; n > 0 {
-		out = append(out, page.Wrap("NOT READ   ", words.Count(n, "file or directory", "files and directories")+" (named on stderr): this prediction may be wrong")...)
+		out.Headline("NOT READ  ", "%s (named on stderr): this prediction may be wrong", words.Count(n, "file or directory", "files and directories"))
 	}
-	if len(out) == 0 {
-		who := "no follower"
-		if t.Follower != nil {
-			who = fmt.Sprintf("no replica of broker %d that follows", *t.Follower)
-		}
-		out = []string{"NOTHING    " + who + " among these inputs"}
+	switch {
+	case len(out) > 0:
+	case t.Follower != nil:
+		out.Headline("NOTHING   ", "no replica of broker %d that follows among these inputs", *t.Follower)
+	default:
+		out.Headline("NOTHING   ", "no follower among these inputs")
 	}
 	return out
 }
 
 // lossHeadline reports the records that a broker discards and its leaders lack.
-func (t *Catchups) lossHeadline(b *incident.BrokerCatchup) []string {
+func (t *Catchups) lossHeadline(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	what := narrate.LostCounts(b.Lost)
 	if what == "" {
-		return nil
+		return
 	}
 	counts := b.Lost[commitment.Yes]+b.Lost[commitment.Unknown] > 0
 	var where, internal []string
@@ -138,7 +142,7 @@ func (t *Catchups) lossHeadline(b *incident.BrokerCatchup) []string {
 		if len(lost) == 0 {
 			continue
 		}
-		if place := visible.Escape(f.Partition) + ": " + narrate.GoneRanges(lost); verdict.IsInternal(f.Topic) {
+		if place := f.Partition + ": " + narrate.GoneRanges(lost); verdict.IsInternal(f.Topic) {
 			internal = append(internal, place)
 		} else {
 			where = append(where, place)
@@ -152,36 +156,33 @@ func (t *Catchups) lossHeadline(b *incident.BrokerCatchup) []string {
 		where = append(where[:3], fmt.Sprintf("and %d partitions more", len(where)-3))
 	}
 	lack := words.If(len(leaders) > 1, "lack", "lacks")
-	who := page.Brokers(leaders)
+	who := narrate.Brokers(leaders)
 	if guess {
 		who += " (guessed to lead)"
 	}
-	s := fmt.Sprintf("broker %s drops %s, which %s %s (%s)", visible.Escape(b.Follower.Name), what, who, lack, strings.Join(where, "; "))
-	if !counts {
-		return page.Wrap("CUTS       ", s)
-	}
-	return page.Wrap("CUTS       ", s+": keep it stopped until they are saved or it is elected")
+	out.Headline("CUTS      ", "broker %s drops %s, which %s %s (%s)%s", b.Follower.Name, what, who, lack, strings.Join(where, "; "),
+		words.If(counts, ": keep it stopped until they are saved or it is elected", ""))
 }
 
 func (t *Catchups) label(b *incident.BrokerCatchup) string {
 	switch {
 	case b.Moves && b.Never == 0:
-		return "MOVE       "
+		return "MOVE      "
 	case b.Never > 0:
-		return "NEVER?     "
+		return "NEVER?    "
 	case b.Replicas[broker.Stuck] > 0:
-		return "STUCK      "
+		return "STUCK     "
 	case b.Replicas[broker.Rebuild] > 0:
-		return "REBUILD    "
+		return "REBUILD   "
 	case b.FetchBytes == 0:
-		return "CUTS       "
+		return "CUTS      "
 	}
-	return "CATCH UP   "
+	return "CATCH UP  "
 }
 
 func (t *Catchups) sentence(b *incident.BrokerCatchup) string {
 	var parts []string
-	who := "broker " + visible.Escape(b.Follower.Name)
+	who := "broker " + b.Follower.Name
 	if b.Moves {
 		who += "'s copying between its disks"
 	}
@@ -260,7 +261,7 @@ func (t *Catchups) need(b *incident.BrokerCatchup) string {
 func needFlag(n *incident.Need) string {
 	switch n.Side {
 	case "leader":
-		return "the throttle of leader " + visible.Escape(n.Broker.Name)
+		return "the throttle of leader " + n.Broker.Name
 	case "move":
 		return "its throttle for moves"
 	}
@@ -268,15 +269,16 @@ func needFlag(n *incident.Need) string {
 }
 
 // broker is the table of one broker, its disks, and what is thrown away.
-func (t *Catchups) broker(b *incident.BrokerCatchup) []string {
-	title := "broker " + visible.Escape(b.Follower.Name)
+func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
+	title := "broker " + b.Follower.Name
 	if b.Moves {
 		title += ", -future copies"
 	}
 	if b.Absent {
 		title += ": its disks are not among these inputs and are counted as empty"
 	}
-	out := []string{title}
+	out.Gap()
+	out.Text(0, "%s", title)
 	var rows []*incident.TimedCatchup
 	for i := range t.Plan.Followers {
 		f := &t.Plan.Followers[i]
@@ -284,19 +286,19 @@ func (t *Catchups) broker(b *incident.BrokerCatchup) []string {
 			rows = append(rows, f)
 		}
 	}
-	total := len(rows)
-	if total > maxCatchupRows && !t.All {
+	tab := narrate.Table{Header: []string{"PARTITION", ">LEADER", ">LOG END", ">CUT TO", "THEN", ">FETCH FROM", ">TO FETCH", ">THROWN AWAY", ">TIME"},
+		Limit: page.Limit(maxCatchupRows, t.All), More: fmt.Sprintf("… the %d largest; %%s more with --all or --json", maxCatchupRows)}
+	folded := len(rows) > maxCatchupRows && !t.All
+	if folded {
 		slices.SortStableFunc(rows, func(a, b *incident.TimedCatchup) int { return cmp.Compare(b.FetchBytes, a.FetchBytes) })
-		rows = rows[:maxCatchupRows]
 	}
-	tab := page.Table{Header: []string{"PARTITION", ">LEADER", ">LOG END", ">CUT TO", "THEN", ">FETCH FROM", ">TO FETCH", ">THROWN AWAY", ">TIME"}}
 	notes := 0
 	for _, f := range rows {
 		cut := "-"
 		if f.Truncates() {
 			cut = fmt.Sprint(f.TruncateTo)
 		}
-		leader := visible.Escape(f.Leader.Name)
+		leader := f.Leader.Name
 		if f.Guess {
 			leader += "?"
 		}
@@ -304,42 +306,38 @@ func (t *Catchups) broker(b *incident.BrokerCatchup) []string {
 		if f.State == incident.FollowerEmpty || f.State == incident.FollowerAbsent {
 			end = "-"
 		}
-		tab.Add(visible.Escape(f.Partition), leader, end, cut, wayText(f), fmt.Sprint(f.FetchFrom), words.Bytes(f.FetchBytes), words.Bytes(f.ThrownAway()), timeText(f.Seconds))
+		tab.Add(f.Partition, leader, end, cut, wayText(f), fmt.Sprint(f.FetchFrom), words.Bytes(f.FetchBytes), words.Bytes(f.ThrownAway()), timeText(f.Seconds))
 		if (f.Why != "" || f.State == incident.FollowerEmpty || f.CutByStart.From < f.CutByStart.To) && (notes < maxCatchupNotes || t.All) {
 			notes++
-			for _, line := range page.Wrap("  ", t.sentenceOf(f)) {
-				tab.Note(line)
-			}
+			tab.Rows[len(tab.Rows)-1].Notes = []string{t.sentenceOf(f)}
 		}
 	}
-	if total > 1 {
-		tab.Add("total", "", "", "", "", "", words.Bytes(b.FetchBytes), words.Bytes(b.CutBytes+b.DeletedBytes), timeText(b.Seconds))
+	if len(rows) > 1 {
+		tab.Total = []string{"total", "", "", "", "", "", words.Bytes(b.FetchBytes), words.Bytes(b.CutBytes + b.DeletedBytes), timeText(b.Seconds)}
 	}
-	out = append(out, tab.Lines("  ")...)
-	if n := total - len(rows); n > 0 {
-		out = append(out, fmt.Sprintf("  … the %d largest; %s more with --all or --json", len(rows), words.Comma(n)))
-	}
+	out.Table(2, tab)
 	cutOnly := 0
 	for _, f := range rows {
 		if f.Way == broker.InSync && f.Truncates() {
 			cutOnly++
 		}
 	}
-	if n := b.Replicas[broker.InSync] - cutOnly; n > 0 && total == len(rows) && !t.All {
-		out = append(out, fmt.Sprintf("  %s in sync", words.Count(n, "other partition is", "other partitions are")))
+	if n := b.Replicas[broker.InSync] - cutOnly; n > 0 && !folded && !t.All {
+		out.Text(2, "%s in sync", words.Count(n, "other partition is", "other partitions are"))
 	}
 	for _, d := range b.Dirs {
-		out = append(out, t.space(&d)...)
+		least := words.If(d.Grows, "at least ", "")
+		out.Text(2, "%s: .log files of these partitions %s now, %s%s at the peak, %s%s when all is fetched and the old segments are gone.",
+			cmp.Or(d.Path, "a disk that is not known"), words.Bytes(d.Now), least, words.Bytes(d.Peak), least, words.Bytes(d.After))
 	}
 	if b.CutBytes > 0 {
-		out = append(out, page.Wrap("  ", words.Bytes(b.CutBytes)+" are cut off inside a file and gone at once: copy the files before the broker starts.")...)
+		out.Text(2, "%s are cut off inside a file and gone at once: copy the files before the broker starts.", words.Bytes(b.CutBytes))
 	}
 	if b.DeletedBytes > 0 {
-		out = append(out, page.Wrap("  ", fmt.Sprintf("%s are renamed .deleted and removed after %s, or at once when the broker restarts: copy them before it starts if anybody may need them.",
-			words.Bytes(b.DeletedBytes), words.Duration(t.Plan.Rates.DeleteDelay.Seconds())))...)
+		out.Text(2, "%s are renamed .deleted and removed after %s, or at once when the broker restarts: copy them before it starts if anybody may need them.",
+			words.Bytes(b.DeletedBytes), words.Duration(t.Plan.Rates.DeleteDelay.Seconds()))
 	}
-	out = append(out, t.guesses(b)...)
-	return out
+	t.guesses(out, b)
 }
 
 func wayText(f *incident.TimedCatchup) string {
@@ -378,57 +376,43 @@ func (t *Catchups) sentenceOf(f *incident.TimedCatchup) string {
 	return s
 }
 
-func (t *Catchups) space(d *incident.DirSpace) []string {
-	name := visible.Escape(d.Path)
-	if d.Path == "" {
-		name = "a disk that is not known"
-	}
-	least := words.If(d.Grows, "at least ", "")
-	return page.Wrap("  ", fmt.Sprintf("%s: .log files of these partitions %s now, %s%s at the peak, %s%s when all is fetched and the old segments are gone.", name, words.Bytes(d.Now), least, words.Bytes(d.Peak), least, words.Bytes(d.After)))
-}
-
 // guesses names one leader that is a guess.
-func (t *Catchups) guesses(b *incident.BrokerCatchup) []string {
+func (t *Catchups) guesses(out *narrate.Blocks, b *incident.BrokerCatchup) {
 	n, why := 0, ""
 	for i := range t.Plan.Followers {
 		if f := &t.Plan.Followers[i]; f.Follower == b.Follower && f.Guess && f.Way != broker.InSync && (f.State == incident.FollowerFuture) == b.Moves {
 			if n++; n == 1 {
-				why = fmt.Sprintf("%s from broker %s: %s", visible.Escape(f.Partition), visible.Escape(f.Leader.Name), visible.Escape(f.LeaderWhy))
+				why = fmt.Sprintf("%s from broker %s: %s", f.Partition, f.Leader.Name, f.LeaderWhy)
 			}
 		}
 	}
-	switch n {
-	case 0:
-		return nil
-	case 1:
-		return page.Wrap("  ", "The leader is a guess. "+why+". --leader PARTITION=ID takes another.")
+	if n == 1 {
+		out.Text(2, "The leader is a guess. %s. --leader PARTITION=ID takes another.", why)
+	} else if n > 1 {
+		out.Text(2, "The leader is a guess for %s partitions, such as %s. --leader PARTITION=ID takes another.", words.Comma(n), why)
 	}
-	return page.Wrap("  ", fmt.Sprintf("The leader is a guess for %s partitions, such as %s. --leader PARTITION=ID takes another.", words.Comma(n), why))
 }
 
 // unpredicted lists the partitions that cannot be predicted.
-func (t *Catchups) unpredicted() []string {
-	var out []string
+func (t *Catchups) unpredicted(out *narrate.Blocks) {
+	out.Gap()
+	alone := 0
 	for i, u := range t.Plan.Untold {
 		if i == maxUntold && !t.All {
-			return append(out, fmt.Sprintf("  … and %s more with --all", words.Comma(len(t.Plan.Untold)-i)))
+			out.Text(2, "… and %s more with --all", words.Comma(len(t.Plan.Untold)-i))
+			return
 		}
-		out = append(out, page.Wrap(visible.Escape(u.Partition)+"  not predicted: ", visible.Escape(u.Why))...)
-	}
-	alone := 0
-	for _, u := range t.Plan.Untold {
+		out.Headline(u.Partition+"  not predicted:", "%s", u.Why)
 		if u.Alone {
 			alone++
 		}
 	}
 	if alone > 0 {
-		whose := words.If(alone == 1 && len(t.Plan.Untold) == 1, "of it", "of these partitions")
-		out = append(out, page.Wrap("", "No other replica "+whose+" is among the inputs, which could lead instead: give the log directories of the other brokers as well.")...)
+		out.Text(0, "No other replica %s is among the inputs, which could lead instead: give the log directories of the other brokers as well.", words.Plural(len(t.Plan.Untold), "of it", "of these partitions"))
 	}
 	if len(t.Plan.Untold) > alone {
-		out = append(out, "Name a leader whose log is among the inputs: --leader PARTITION=ID")
+		out.Text(0, "Name a leader whose log is among the inputs: --leader PARTITION=ID")
 	}
-	return out
 }
 
 // rateText is a rate for people: in the unit in which it is a round number.

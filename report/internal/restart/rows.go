@@ -9,7 +9,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
@@ -50,7 +49,7 @@ func (t *Starts) rowName(x *incident.Partition, ps *incident.PartitionStart) str
 	if slices.ContainsFunc(x.Starts, func(o *incident.PartitionStart) bool {
 		return o != ps && o.Start == ps.Start && o.Partition.State == ps.Partition.State
 	}) {
-		name += " in " + visible.Escape(ps.Partition.Dir)
+		name += " in " + ps.Partition.Dir
 	}
 	return name
 }
@@ -59,13 +58,13 @@ func (t *Starts) rowName(x *incident.Partition, ps *incident.PartitionStart) str
 func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row partitionRow, tells bool) {
 	name := t.rowName(x, ps)
 	if ps.Loaded == nil {
-		return partitionRow{rank: rankUnread, cells: []string{name, "not read", "?", "?", "?", "?"}, notes: []string{"not read: " + visible.Escape(fmt.Sprint(ps.Err))}}, true
+		return partitionRow{rank: rankUnread, cells: []string{name, "not read", "?", "?", "?", "?"}, notes: []string{"not read: " + fmt.Sprint(ps.Err)}}, true
 	}
 	row = partitionRow{rank: rankRest, cells: []string{name, string(ps.Loaded.Outcome), "-", "-", "-", "-"}}
 	note := func(format string, args ...any) { row.notes = append(row.notes, fmt.Sprintf(format, args...)) }
 	worse := func(rank int) { row.rank, tells = min(row.rank, rank), true }
 	if ps.Loaded.Outcome == broker.DirOffline || ps.Loaded.Outcome == broker.BrokerAborts {
-		note("%s", visible.Escape(ps.Loaded.Why))
+		note("%s", ps.Loaded.Why)
 		worse(rankFails)
 	} else {
 		row.cells = []string{name, string(ps.Loaded.Outcome), fmt.Sprint(ps.LogStartOffset), fmt.Sprint(ps.LogEndOffset), fmt.Sprint(ps.RecoveryPoint), narrate.StartEpochs(ps, 4)}
@@ -75,11 +74,11 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 		worse(rankFollows)
 	}
 	if ps.Stray != "" {
-		note("renamed to -stray: %s", visible.Escape(ps.Stray))
+		note("renamed to -stray: %s", ps.Stray)
 		worse(rankStray)
 	}
 	if ps.Unsure != "" {
-		note("%s", visible.Escape(ps.Unsure))
+		note("%s", ps.Unsure)
 	}
 	value, rest := t.actions(ps)
 	if len(value) > 0 {
@@ -106,37 +105,26 @@ func (t *Starts) row(x *incident.Partition, ps *incident.PartitionStart) (row pa
 }
 
 // table prints the rows of a broker, worst first. Of rows with the same to tell only the last tells it.
-func (t *Starts) table(rows []partitionRow) []string {
+func (t *Starts) table(rows []partitionRow) narrate.Table {
 	slices.SortStableFunc(rows, func(a, b partitionRow) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), slices.Compare(a.notes, b.notes))
 	})
-	total := len(rows)
-	if !t.All && !t.Paths.Full && !t.Paths.Proof {
-		rows = rows[:min(total, maxStartRows)]
-	}
-	tab := page.Table{Header: startHeader}
+	tab := narrate.Table{Header: startHeader, Limit: page.Limit(maxStartRows, t.All || page.ShowsDetail(t.Paths)),
+		More: fmt.Sprintf("… the %d worst; %%s more with --full or --json", maxStartRows)}
 	same := 0
 	for i, r := range rows {
 		tab.Add(r.cells...)
 		same++
-		if i+1 < len(rows) && slices.Equal(r.notes, rows[i+1].notes) {
+		if lastShown := i+1 == len(rows) || i+1 == tab.Limit; !lastShown && slices.Equal(r.notes, rows[i+1].notes) {
 			continue
 		}
-		for k, n := range r.notes {
-			if same > 1 && k == 0 {
-				n = fmt.Sprintf("each of these %d: %s", same, n)
-			}
-			for _, line := range page.Wrap("  ", n) {
-				tab.Note(line)
-			}
+		tab.Rows[i].Notes = slices.Clone(r.notes)
+		if same > 1 && len(r.notes) > 0 {
+			tab.Rows[i].Notes[0] = fmt.Sprintf("each of these %d: %s", same, r.notes[0])
 		}
 		same = 0
 	}
-	out := tab.Lines("  ")
-	if n := total - len(rows); n > 0 {
-		out = append(out, fmt.Sprintf("  … the %d worst; %s more with --full or --json", len(rows), words.Comma(n)))
-	}
-	return out
+	return tab
 }
 
 // actions tells what takes something of value away, and what does not.

@@ -12,7 +12,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
@@ -64,70 +63,73 @@ func (t *Starts) total(b *incident.BrokerStart) *verdict.NodeStart {
 // Print writes a verdict for each broker, what to copy first, a table of what changes, and the next
 // command.
 func (t *Starts) Print(w io.Writer) error {
-	out := slices.Concat(page.UnreadHeadline(t.Scope, "prediction"), page.ClustersApart(t.Clusters), page.NewerHeadline(t.Paths))
+	var head, context narrate.Blocks
+	head.Verbatim(slices.Concat(page.UnreadHeadline(t.Scope, "prediction"), page.ClustersApart(t.Clusters), page.NewerHeadline(t.Paths))...)
 	if t.Assumed && len(t.Brokers) > 0 {
-		out = append(out, page.ReleaseHints(t.Clusters)...)
+		head.Verbatim(page.ReleaseHints(t.Clusters)...)
 	}
 	if len(t.tally.ExtendFirst) > 0 {
-		out = append(out, page.Wrap("EXTEND FIRST ", narrate.ShortestMayLead+". This prediction is for that case; an extension of the replicas prevents it.")...)
+		extendFirst(&head)
 	}
-	told := map[string]bool{}
+	reported := map[string]bool{}
 	for _, b := range t.Brokers {
 		lines := page.ReleaseDoubts(b.Version.String(), b.Cluster.Contradicts(b.Version))
-		if key := strings.Join(lines, "\n"); !told[key] {
-			told[key] = true
-			out = append(out, lines...)
+		if key := strings.Join(lines, "\n"); !reported[key] {
+			reported[key] = true
+			head.Verbatim(lines...)
 		}
-	}
-	for _, b := range t.Brokers {
 		t.tally.AddNode(b)
 	}
-	context := append(t.comparedWithLoss(), page.HotCopyLines(t.Scope, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
-	if condition := narrate.StartCondition(t.Brokers); condition != "" {
-		context = append(page.Wrap("ONLY IF ", condition), context...)
-	}
+	t.cautions(&context)
 	if t.tally.Effects&(verdict.StartTruncates|verdict.StartPassedOver|verdict.StartStale|verdict.StartForgets|verdict.StartFails) == 0 {
-		context = append(page.LaterElectionLines(t.Scope), context...)
+		context.Verbatim(page.LaterElectionLines(t.Scope)...)
 	}
-	context = append(t.cautions(), context...)
+	if condition := narrate.StartCondition(t.Brokers); condition != "" {
+		context.Headline("ONLY IF", "%s", condition)
+	}
+	t.comparedWithLoss(&context)
+	context.Verbatim(page.HotCopyLines(t.Scope, "Half-copied files are not counted as damage. For an exact prediction, stop the broker first.")...)
 	body := append(t.verdicts(), context...)
 	for _, b := range t.Brokers {
-		body = append(body, t.block(b)...)
+		t.block(&body, b)
 	}
-	foot, next := append(t.limits(), page.CheckedLine(t.Scope)), t.next()
-	affected, example := t.affected()
-	if !t.All && page.ShouldFold(t.Paths, affected, slices.Concat(out, page.Paragraphs(body, foot), next)) {
-		body = page.Paragraphs(append(t.summary(), context...), t.topicTable())
+	foot := append(page.Render(t.limits()), page.CheckedLine(t.Scope))
+	whole := func() []string {
+		return slices.Concat(page.Render(head), page.Paragraphs(page.Render(body), foot), t.next())
+	}
+	if affected, example := t.affected(); !t.All && page.ShouldFold(t.Paths, affected, whole()) {
+		body = append(t.summary(), context...)
+		body.Gap()
+		body.Verbatim(t.topicTable()...)
 		foot = append(foot, page.UnfoldHint(t.Paths, example, "predict", "start")...)
 	}
-	out = slices.Concat(out, page.Paragraphs(body, foot), next)
-	return page.Write(w, out)
+	return page.Write(w, whole())
 }
 
 // cautions states once each thing that the prediction had to leave open, with its directories.
-func (t *Starts) cautions() (out []string) {
+func (t *Starts) cautions(out *narrate.Blocks) {
 	dirs := map[string][]string{}
 	for _, b := range t.Brokers {
 		for _, d := range b.Dirs {
 			for _, sp := range d.Partitions {
 				if sp.Unsure != "" && sp.Stray == "" {
-					dirs[sp.Unsure] = append(dirs[sp.Unsure], visible.Escape(sp.Partition.Dir))
+					dirs[sp.Unsure] = append(dirs[sp.Unsure], sp.Partition.Dir)
 				}
 			}
 		}
 	}
 	for _, why := range slices.Sorted(maps.Keys(dirs)) {
-		out = append(out, page.Wrap("CAUTION ", words.Some(dirs[why], 3)+": "+why)...)
+		out.Headline("CAUTION", "%s: %s", words.Some(dirs[why], 3), why)
 	}
-	return out
 }
 
 // block is a broker's log directories and the partitions of which there is something to tell.
-func (t *Starts) block(b *incident.BrokerStart) []string {
+func (t *Starts) block(out *narrate.Blocks, b *incident.BrokerStart) {
 	sum := t.total(b)
-	out := []string{"", fmt.Sprintf("%s, Kafka %s", t.who(b), b.Version)}
+	out.Gap()
+	out.Text(0, "%s, Kafka %s", t.who(b), b.Version)
 	for _, d := range b.Dirs {
-		out = append(out, t.dir(b, d)...)
+		t.dir(out, b, d)
 	}
 	var work []string
 	if sum.Recovered > 0 {
@@ -160,58 +162,56 @@ func (t *Starts) block(b *incident.BrokerStart) []string {
 			label = "once fixed"
 			work[0] = "the start " + work[0]
 		}
-		out = append(out, page.LabelRow(2, label, words.List(work))...)
+		out.Row(2, label, "%s", words.List(work))
 	}
 	if rows := t.parts[b]; len(rows) > 0 {
-		out = append(append(out, ""), t.table(rows)...)
+		out.Gap()
+		out.Table(2, t.table(rows))
 	}
 	if quiet := sum.Dirs - len(t.parts[b]); quiet > 0 && !t.Scope.Wait().Doubts() {
-		out = append(out, fmt.Sprintf("  No records are at risk in %s (each with --all).", words.Count(quiet, "partition directory", "partition directories")))
+		out.Text(2, "No records are at risk in %s (each with --all).", words.Count(quiet, "partition directory", "partition directories"))
 	}
-	return out
 }
 
 // dir is one log directory, and its metadata log where it changes.
-func (t *Starts) dir(b *incident.BrokerStart, d *broker.StartedDir) []string {
+func (t *Starts) dir(out *narrate.Blocks, b *incident.BrokerStart, d *broker.StartedDir) {
 	shown := d.LogDir.Path
 	if shown == "." || shown == "" {
 		shown = cmp.Or(t.Paths.Typed(shown), shown)
 	}
-	out := page.LabelRow(2, "log dir", visible.Escape(shown)+": "+narrate.Shutdown(d))
+	out.Row(2, "log dir", "%s: %s", shown, narrate.Shutdown(d))
 	for _, x := range d.Ignored {
-		out = append(out, page.LabelRow(2, "", visible.Escape(x))...)
+		out.Row(2, "", "%s", x)
 	}
 	if d.Outcome != broker.OK && b.Outcome == broker.BrokerAborts {
-		out = append(out, page.LabelRow(2, "", "it would go offline as well: "+visible.Escape(d.Why))...)
+		out.Row(2, "", "it would go offline as well: %s", d.Why)
 	}
 	if m := d.Metadata; m != nil && m.Loaded != nil && (verdict.LoadCuts(m) || t.All) {
-		out = append(out, page.LabelRow(2, "metadata log", fmt.Sprintf("offsets %d to %d after the start", m.LogStartOffset, m.LogEndOffset))...)
+		out.Row(2, "metadata log", "offsets %d to %d after the start", m.LogStartOffset, m.LogEndOffset)
 		value, rest := t.actions(&incident.PartitionStart{StartedPartition: m, Start: b, Dir: d, RemovedAt: -1, Cut: incident.CutTotals{Bytes: 1}})
 		if t.All {
 			value = append(value, rest...)
 		}
 		for _, n := range value {
-			out = append(out, page.Wrap("    ", n)...)
+			out.Text(4, "%s", n)
 		}
 	}
-	return out
 }
 
 // limits says what a prediction of these inputs leaves open.
-func (t *Starts) limits() []string {
-	var out []string
+func (t *Starts) limits() (out narrate.Blocks) {
 	if slices.ContainsFunc(t.Brokers, func(b *incident.BrokerStart) bool {
 		return !b.Asked && !b.MetadataAbsent && !b.ZooKeeper && !b.Version.Before(3, 7) && t.total(b).Dirs > 0
 	}) {
-		out = append(out, page.Wrap("", "Without cluster metadata kafsck cannot determine which directories are no longer assigned to a broker: a start renames those to -stray as well.")...)
+		out.Text(0, "Without cluster metadata kafsck cannot determine which directories are no longer assigned to a broker: a start renames those to -stray as well.")
 	}
 	for _, b := range t.Brokers {
 		for _, d := range b.Dirs {
 			if d.LogDir.Live {
-				out = append(out, page.Wrap("", "A broker runs on "+visible.Escape(d.LogDir.Path)+": its files change, and this is what a start would do to them as they were read.")...)
+				out.Text(0, "A broker runs on %s: its files change, and this is what a start would do to them as they were read.", d.LogDir.Path)
 			}
 			if d.LogDir.Bare {
-				out = append(out, page.Wrap("", visible.Escape(t.Paths.Typed(d.LogDir.Path))+" has no meta.properties and no checkpoint files: kafsck assumes that they were not copied. A broker refuses a log directory without meta.properties, and without recovery points recovers every segment.")...)
+				out.Text(0, "%s has no meta.properties and no checkpoint files: kafsck assumes that they were not copied. A broker refuses a log directory without meta.properties, and without recovery points recovers every segment.", t.Paths.Typed(d.LogDir.Path))
 			}
 		}
 	}

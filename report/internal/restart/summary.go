@@ -2,12 +2,12 @@ package restart
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -55,10 +55,10 @@ func (t *Starts) affected() (n int, example string) {
 }
 
 // summary states each effect once, for all brokers.
-func (t *Starts) summary() (out []string) {
+func (t *Starts) summary() (out narrate.Blocks) {
 	var harmed, safe []incident.BrokerRef
 	for _, e := range t.tally.Effects.Each() {
-		out = append(out, t.effectLines(e)...)
+		t.effect(&out, e)
 		harmed = verdict.Union(harmed, t.tally.Brokers[e]...)
 	}
 	for _, b := range t.Brokers {
@@ -67,27 +67,26 @@ func (t *Starts) summary() (out []string) {
 		}
 	}
 	if len(safe) > 0 && t.tally.Effects&verdict.StartForgets == 0 && !t.Scope.Wait().Doubts() {
-		out = append(out, page.Wrap(page.OkWord(t.Scope), nodes("node", safe)+": "+verdict.StartEffects(0).Meaning())...)
+		out.Headline(page.OkWord(t.Scope), "%s: %s", nodes("node", safe), verdict.StartEffects(0).Meaning())
 	}
 	if removed := t.tally.Removed; removed.Partitions > 0 {
-		out = append(out, page.Wrap("TOTAL  ", "starting all brokers "+words.If(len(t.tally.ExtendFirst) > 0, "can remove ", "removes ")+removed.Phrase()+", each counted once"+words.Prefixed("; also ", removed.Apart()))...)
+		out.Headline("TOTAL", "starting all brokers %s %s, each counted once%s", words.If(len(t.tally.ExtendFirst) > 0, "can remove", "removes"), removed.Phrase(), words.Prefixed("; also ", removed.Apart()))
 	}
 	return out
 }
 
-func (t *Starts) effectLines(e verdict.StartEffects) []string {
-	where := page.Brokers(t.tally.Brokers[e])
+func (t *Starts) effect(out *narrate.Blocks, e verdict.StartEffects) {
+	where := narrate.Brokers(t.tally.Brokers[e])
 	if n := t.tally.Partitions[e]; n > 0 {
 		where += ", " + words.Count(n, "partition", "partitions")
 	}
-	out := page.Wrap(fmt.Sprintf("%-6s ", e.Word()), where+": "+e.Meaning())
+	out.Headline(e.Word(), "%s: %s", where, e.Meaning())
 	if e == verdict.StartFails || e == verdict.StartMayFail {
 		failing := slices.DeleteFunc(t.failing(), func(b *incident.BrokerStart) bool { return !slices.Contains(t.tally.Brokers[e], b.Broker) })
 		for _, b := range failing[:min(len(failing), page.FewPartitions)] {
-			out = append(out, page.Wrap("       ", visible.Escape(verdict.StartFault(b)))...)
+			out.Text(page.BodyIndent, "%s", verdict.StartFault(b))
 		}
 	}
-	return out
 }
 
 func (t *Starts) failing() []*incident.BrokerStart {
@@ -95,12 +94,10 @@ func (t *Starts) failing() []*incident.BrokerStart {
 }
 
 // comparedWithLoss explains why the total differs from that of kafsck loss, if it does.
-func (t *Starts) comparedWithLoss() []string {
-	reported := t.tally.Reported
-	if reported.Partitions == 0 || reported.Phrase() == t.tally.Removed.Phrase() {
-		return nil
+func (t *Starts) comparedWithLoss(out *narrate.Blocks) {
+	if reported := t.tally.Reported; reported.Partitions > 0 && reported.Phrase() != t.tally.Removed.Phrase() {
+		out.Headline("LOST NOW", "%s, as kafsck loss counts before any start. This prediction counts only the readable records that a start removes.", reported.Phrase())
 	}
-	return page.Wrap("LOST NOW ", reported.Phrase()+", as kafsck loss counts before any start. This prediction counts only the readable records that a start removes.")
 }
 
 func (t *Starts) topicTable() []string {

@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -147,7 +148,7 @@ func throttleLists(p *incident.CatchupPlan, r *incident.Rates) []throttled {
 }
 
 // throttles is how to set and remove the throttle, and how to watch.
-func (t *Catchups) throttles() []string {
+func (t *Catchups) throttles(out *narrate.Blocks) {
 	follows, moves := false, false
 	for i := range t.Plan.Followers {
 		if f := &t.Plan.Followers[i]; f.FetchBytes > 0 {
@@ -156,11 +157,13 @@ func (t *Catchups) throttles() []string {
 		}
 	}
 	if !follows && !moves {
-		return nil
+		return
 	}
+	out.Gap()
 	commands := ThrottleCommands(t.Plan, t.Version)
 	if t.short() && !t.All && len(commands) > 0 {
-		return page.Wrap("", "This finishes too quickly to need a throttle. The commands that set and remove one, and what to watch: --all")
+		out.Text(0, "This finishes too quickly to need a throttle. The commands that set and remove one, and what to watch: --all")
+		return
 	}
 	lists := slices.ContainsFunc(commands, func(c ThrottleCommand) bool { return c.Layer == "topic" })
 	set := "Set the throttle:"
@@ -175,50 +178,45 @@ func (t *Catchups) throttles() []string {
 		}
 		remove = "Remove it when all replicas are in the ISR: one that stays slows the next recovery down. kafka-reassign-partitions.sh --verify removes throttles of its own accord, unless --preserve-throttles is given."
 	}
-	var out []string
 	enough, ok := verdict.WorkingRates(t.Plan)
 	switch raised := raisedProse(&t.Plan.Rates, &enough); {
 	case !ok:
-		out = append(out, page.Wrap("", "No commands for a throttle: new data use up every budget that is known. Give a greater rate.")...)
+		out.Text(0, "No commands for a throttle: new data use up every budget that is known. Give a greater rate.")
 	case raised != "":
-		out = append(out, page.Wrap("", "These commands set a sufficient rate, twice the rate of new data: "+raised+".")...)
-	case len(commands) == 0 && t.limited():
-	case len(commands) == 0:
-		out = append(out, page.Wrap("", "For the time and the commands that set a throttle give --throttle RATE (follower's side), --leader-throttle RATE, or --move-throttle RATE for -future copies.")...)
+		out.Text(0, "These commands set a sufficient rate, twice the rate of new data: %s.", raised)
+	case len(commands) == 0 && !t.limited():
+		out.Text(0, "For the time and the commands that set a throttle give --throttle RATE (follower's side), --leader-throttle RATE, or --move-throttle RATE for -future copies.")
 	}
-	for _, part := range []struct{ purpose, head string }{
-		{"set", set},
-		{"remove", remove},
-	} {
-		lines, topics := []string{}, 0
-		for _, c := range commands {
-			if c.Purpose != part.purpose {
-				continue
-			}
-			if c.Layer == "topic" {
-				if topics++; topics > maxTopicCommands && !t.All {
-					continue
-				}
-			}
-			lines = append(lines, "  "+visible.Command(c.Words...))
-		}
-		if len(lines) == 0 {
-			continue
-		}
-		out = append(out, page.Wrap("", part.head)...)
-		out = append(out, lines...)
-		if n := topics - maxTopicCommands; n > 0 && !t.All {
-			out = append(out, fmt.Sprintf("  … and %s more with --all or --json", words.Count(n, "topic", "topics")))
-		}
-	}
+	t.listCommands(out, commands, "set", set)
+	t.listCommands(out, commands, "remove", remove)
 	if t.Assumed && len(commands) > 0 {
-		out = append(out, page.Wrap("", "(Releases before 3.9 need other commands: give --kafka RELEASE, such as --kafka 3.7.)")...)
+		out.Text(0, "(Releases before 3.9 need other commands: give --kafka RELEASE, such as --kafka 3.7.)")
 	}
 	if follows {
-		out = append(out, page.Wrap("Watch the ISR: ", visible.Command(kafkacmd.Describe(t.Version, "--under-replicated-partitions")...))...)
+		out.Headline("Watch the ISR:", "%s", visible.Command(kafkacmd.Describe(t.Version, "--under-replicated-partitions")...))
 	}
-	return append(out, page.Wrap("", "Do not trust offsetLag of kafka-log-dirs.sh: for a replica it is the broker's own high watermark less its own log end, which is 0 "+
-		"however far it is behind its leader. Only for a -future copy is it a distance, to the broker's own replica. -1 is not known. It counts offsets, not bytes.")...)
+	out.Text(0, "Do not trust offsetLag of kafka-log-dirs.sh: for a replica it is the broker's own high watermark less its own log end, which is 0 "+
+		"however far it is behind its leader. Only for a -future copy is it a distance, to the broker's own replica. -1 is not known. It counts offsets, not bytes.")
+}
+
+// listCommands prints the commands that have one purpose, below an introduction.
+func (t *Catchups) listCommands(out *narrate.Blocks, commands []ThrottleCommand, purpose, introduction string) {
+	if len(commands) == 0 {
+		return
+	}
+	out.Text(0, "%s", introduction)
+	topics := 0
+	for _, c := range commands {
+		if c.Purpose == purpose && c.Layer == "topic" {
+			topics++
+		}
+		if c.Purpose == purpose && (c.Layer != "topic" || topics <= maxTopicCommands || t.All) {
+			out.Command(2, "", visible.Command(c.Words...))
+		}
+	}
+	if n := topics - maxTopicCommands; n > 0 && !t.All {
+		out.Text(2, "… and %s more with --all or --json", words.Count(n, "topic", "topics"))
+	}
 }
 
 // shortCatchup is the time in seconds below which a throttle is pointless.
@@ -249,25 +247,19 @@ func raisedProse(was, is *incident.Rates) string {
 }
 
 // inForce lists the throttles that are already set.
-func (t *Catchups) inForce() []string {
+func (t *Catchups) inForce(out *narrate.Blocks) {
 	if len(t.InForce) == 0 {
-		return nil
+		return
 	}
-	out := []string{"Set already, by the newest metadata among these inputs:"}
-	for i, x := range t.InForce {
-		if i == maxInForce && !t.All {
-			out = append(out, fmt.Sprintf("  … and %s more with --all or --json", words.Comma(len(t.InForce)-i)))
-			break
-		}
-		entity := x.Layer + " " + visible.Escape(x.Entity)
-		if x.Entity == "" {
-			entity = "all brokers"
-		}
-		value := visible.Escape(x.Value)
+	out.Gap()
+	out.Text(0, "Set already, by the newest metadata among these inputs:")
+	var items narrate.Blocks
+	for _, x := range t.InForce {
+		value := x.Value
 		if len(value) > 60 {
 			value = strings.ToValidUTF8(value[:60], "") + "…"
 		}
-		out = append(out, fmt.Sprintf("  %s: %s=%s", entity, x.Name, value))
+		items.Command(2, "", words.If(x.Entity == "", "all brokers", x.Layer+" "+x.Entity)+": "+x.Name+"="+value)
 	}
-	return out
+	out.List(items, page.Limit(maxInForce, t.All), "… and %s more with --all or --json")
 }

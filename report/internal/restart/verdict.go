@@ -9,7 +9,6 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
 	"kafsck/report/internal/page"
@@ -23,8 +22,7 @@ type safeStart struct {
 }
 
 // verdicts are those of all brokers; the ones that start with nothing to tell share a line.
-func (t *Starts) verdicts() []string {
-	var out []string
+func (t *Starts) verdicts() (out narrate.Blocks) {
 	fine := map[safeStart][]incident.BrokerRef{}
 	var kinds []safeStart
 	for _, b := range t.Brokers {
@@ -43,25 +41,25 @@ func (t *Starts) verdicts() []string {
 		if n > 4 {
 			names = append(slices.Clone(names[:3]), fmt.Sprintf("%d more", n-3))
 		}
-		out = append(out, page.Wrap("WAIT   ", fmt.Sprintf("before any broker is started: %s no leader (%s), and who is elected decides how many records are lost. Which broker is up first may decide it: kafsck predict leader",
-			words.Count(n, "partition has", "partitions have"), words.List(names)))...)
+		out.Headline("WAIT", "before any broker is started: %s no leader (%s), and who is elected decides how many records are lost. Which broker is up first may decide it: kafsck predict leader",
+			words.Count(n, "partition has", "partitions have"), words.List(names))
 	}
 	for _, e := range (t.tally.Effects & (verdict.StartBlocked | verdict.StartStale | verdict.StartUndetermined | verdict.StartPassedOver)).Each() {
-		out = append(out, t.effectLines(e)...)
+		t.effect(&out, e)
 	}
 	if t.tally.Effects&(verdict.StartForgets|verdict.StartPassedOver) != 0 || t.Scope.Wait().Doubts() {
 		return out // no start is known to be safe then
 	}
 	for _, k := range kinds {
 		refs := fine[k]
-		who, verb := page.Brokers(refs), words.Plural(len(refs), "starts", "start")
+		who, verb := narrate.Brokers(refs), words.Plural(len(refs), "starts", "start")
 		switch {
 		case k.controller:
 			who = nodes("controller", refs)
 		case k.bare:
 			who, verb = "what is here of "+who, words.Plural(len(refs), "loads", "load")
 		}
-		out = append(out, page.Wrap(page.OkWord(t.Scope), fmt.Sprintf("%s %s; %s", who, verb, k.prose))...)
+		out.Headline(page.OkWord(t.Scope), "%s %s; %s", who, verb, k.prose)
 	}
 	return out
 }
@@ -70,7 +68,7 @@ func (t *Starts) verdicts() []string {
 func nodes(noun string, refs []incident.BrokerRef) string {
 	var names []string
 	for _, b := range refs {
-		if name := visible.Escape(b.Name); !slices.Contains(names, name) {
+		if name := b.Name; !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -79,82 +77,76 @@ func nodes(noun string, refs []incident.BrokerRef) string {
 
 func (t *Starts) who(b *incident.BrokerStart) string {
 	if b.Cluster.IsDedicatedController(b.Started.Broker) {
-		return "controller " + visible.Escape(b.Broker.Name)
+		return "controller " + b.Broker.Name
 	}
-	return "broker " + visible.Escape(b.Broker.Name)
+	return "broker " + b.Broker.Name
 }
 
 // verdict is a broker in at most a few lines; ok is what is said of one with nothing to tell.
-func (t *Starts) verdict(b *incident.BrokerStart) (out []string, ok safeStart) {
+func (t *Starts) verdict(b *incident.BrokerStart) (out narrate.Blocks, ok safeStart) {
 	sum, who := t.total(b), t.who(b)
-	say := func(word, format string, args ...any) {
-		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
-	}
+	say := out.Headline
 	for _, l := range narrate.StartFailure(b, who) {
-		out = append(out, page.Headline(l.Label, l.Text)...)
+		say(l.Label, "%s", l.Text)
 	}
 	if b.MetadataLoss != "" {
-		say(verdict.StartForgets.Word()+" ", "%s: %s", b.MetadataLoss, verdict.StartForgets.Meaning())
+		say(verdict.StartForgets.Word(), "%s: %s", b.MetadataLoss, verdict.StartForgets.Meaning())
 	}
 	after := "starting " + who
 	if b.BeforeLogs {
 		after = "once that is fixed, starting " + who
 	}
-	t.keep(sum, who, b.Outcome == broker.BrokerAborts, say)
+	t.keep(&out, sum, who, b.Outcome == broker.BrokerAborts)
 	if len(sum.Save.Files) > 0 && sum.Save.Records > 0 {
 		kind := words.If(sum.Save.Records == 1, "lost record", "lost records")
 		if !sum.SaveIsLost {
 			kind = words.Plural(sum.Save.Records, "record", "records") + " that no other live copy among these inputs holds"
 		}
-		say("COPY   ", "%s %s %s %s: copy %s first, on the broker's own disk if these inputs are copies", after, actsOn(sum.Save.Files), words.Comma(sum.Save.Records), kind, words.Plural(len(sum.Save.Files), "it", "these"))
-		out = append(out, savedLines(sum.Save.Files)...)
+		say("COPY", "%s %s %s %s: copy %s first, on the broker's own disk if these inputs are copies", after, actsOn(sum.Save.Files), words.Comma(sum.Save.Records), kind, words.Plural(len(sum.Save.Files), "it", "these"))
+		listFiles(&out, sum.Save.Files)
 	}
 	if n := len(sum.DeletedTopics.Files); n > 0 {
-		say("DELETES ", "%s deletes %s, with %s: copy what was deleted by mistake first", after, words.Count(n, "directory of a deleted topic", "directories of deleted topics"), words.Count(sum.DeletedTopics.Records, "record", "records"))
-		out = append(out, savedLines(sum.DeletedTopics.Files)...)
+		say("DELETES", "%s deletes %s, with %s: copy what was deleted by mistake first", after, words.Count(n, "directory of a deleted topic", "directories of deleted topics"), words.Count(sum.DeletedTopics.Records, "record", "records"))
+		listFiles(&out, sum.DeletedTopics.Files)
 	}
 	if sum.Cut.Logs > 0 {
-		say("CUTS   ", "%s cuts %s: %s (%s)", after, words.Count(sum.Cut.Logs, "log", "logs"), cutProse(&sum.Cut), firstCut(sum.FirstCut)+words.If(sum.Cut.Logs > 1, ", …", ""))
-		for i, m := range sum.Missing {
-			if i == maxStartActions {
-				say("       ", "… and %d more partitions", len(sum.Missing)-i)
-				break
-			}
-			say("       ", "%s", watermarkShort(m))
+		say("CUTS", "%s cuts %s: %s (%s)", after, words.Count(sum.Cut.Logs, "log", "logs"), cutProse(&sum.Cut), firstCut(sum.FirstCut)+words.If(sum.Cut.Logs > 1, ", …", ""))
+		var missing narrate.Blocks
+		for _, m := range sum.Missing {
+			missing.Text(page.BodyIndent, "%s", watermarkShort(m))
 		}
+		out.List(missing, maxStartActions, "… and %s more partitions")
 	}
-	for i, h := range sum.Hidden {
-		if i == maxStartActions {
-			say("HIDES  ", "… and records of %d more partitions", len(sum.Hidden)-i)
-			break
-		}
-		say("HIDES  ", "%s: %s ends at offset %d then, and nobody reads its offsets %d–%d any more: they stay in its files, and new records take their offsets. Have it repaired first: kafsck repair plan", after, h.Partition, h.From, h.From, h.To-1)
+	var hidden narrate.Blocks
+	for _, h := range sum.Hidden {
+		hidden.Headline("HIDES", "%s: %s ends at offset %d then, and nobody reads its offsets %d–%d any more: they stay in its files, and new records take their offsets. Have it repaired first: kafsck repair plan", after, h.Partition, h.From, h.From, h.To-1)
 	}
+	out.List(hidden, maxStartActions, "… and records of %s more partitions")
 	if n := len(sum.Undated); n > 0 {
-		say(verdict.StartExpires.Word()+" ", "%s, %s (%s): %s", who, words.Count(n, "segment", "segments"), visible.Escape(sum.Undated[0])+words.If(n > 1, ", …", ""), verdict.StartExpires.Meaning())
+		say(verdict.StartExpires.Word(), "%s, %s (%s): %s", who, words.Count(n, "segment", "segments"), sum.Undated[0]+words.If(n > 1, ", …", ""), verdict.StartExpires.Meaning())
 	}
 	if sum.Strays > 0 {
-		say("STRAY  ", "%s takes %s out of service (renamed to -stray)", after, words.Count(sum.Strays, "partition directory", "partition directories"))
+		say("STRAY", "%s takes %s out of service (renamed to -stray)", after, words.Count(sum.Strays, "partition directory", "partition directories"))
 	}
 	if m := metadataTakes(b); m != nil {
-		say("CUTS   ", "%s cuts its metadata log %s", after, visible.Escape(m.Partition.Dir))
+		say("CUTS", "%s cuts its metadata log %s", after, m.Partition.Dir)
 	}
 	if sum.Unreadable > 0 {
-		say("NOT READ ", "%s of %s: nothing is known of these", words.Count(sum.Unreadable, "partition directory", "partition directories"), who)
+		say("NOT READ", "%s of %s: nothing is known of these", words.Count(sum.Unreadable, "partition directory", "partition directories"), who)
 	}
 	if failed := t.failedReads(b); len(failed) > 0 {
 		more := ""
 		if n := len(failed) - 1; n > 0 {
 			more = fmt.Sprintf(", and %d more", n)
 		}
-		say("NOT READ ", "%s: how %s starts is not known for certain", visible.Escape(failed[0].Path)+more, who)
+		say("NOT READ", "%s: how %s starts is not known for certain", failed[0].Path+more, who)
 	}
 	if len(out) > 0 {
 		return out, ok
 	}
 	switch {
 	case sum.Uncommitted > 0:
-		say("COPY   ", "%s deletes %s never committed; acks=1 producers may have been told otherwise", after, words.Count(sum.Uncommitted, "record that was", "records that were"))
+		say("COPY", "%s deletes %s never committed; acks=1 producers may have been told otherwise", after, words.Count(sum.Uncommitted, "record that was", "records that were"))
 		return out, ok
 	case sum.Zeros.Logs > 0:
 		ok.prose = zerosProse(&sum.Zeros)
@@ -203,7 +195,7 @@ func (t *Starts) alone(b *incident.BrokerStart) bool {
 }
 
 // keep warns of a broker that throws lost records away as soon as it follows.
-func (t *Starts) keep(sum *verdict.NodeStart, who string, aborts bool, say func(word, format string, args ...any)) {
+func (t *Starts) keep(out *narrate.Blocks, sum *verdict.NodeStart, who string, aborts bool) {
 	k := &sum.Follower
 	if len(k.Partitions) == 0 {
 		return
@@ -228,7 +220,7 @@ func (t *Starts) keep(sum *verdict.NodeStart, who string, aborts bool, say func(
 	} else {
 		maybe = "it " + maybe
 	}
-	say("KEEP STOPPED  ", "%s: %s as follower of %s %s %s (%s)", who, begins, page.Brokers(k.Leaders), maybe, k.Lost.Phrase(), strings.Join(where, "; "))
+	out.Headline("KEEP STOPPED ", "%s: %s as follower of %s %s %s (%s)", who, begins, narrate.Brokers(k.Leaders), maybe, k.Lost.Phrase(), strings.Join(where, "; "))
 }
 
 // firstCut names the partition of a cut, and its offsets if they are known.
@@ -257,16 +249,13 @@ func actsOn(save []verdict.DoomedFile) string {
 	return "deletes " + words.Count(deletes, one+" that holds", many+" that hold")
 }
 
-// savedLines lists files with what they hold.
-func savedLines(save []verdict.DoomedFile) []string {
-	var out []string
-	for i, f := range save {
-		if i == maxStartActions {
-			return append(out, fmt.Sprintf("         … and %d more", len(save)-i))
-		}
-		out = append(out, "         "+visible.Escape(f.Path)+"  "+savedProse(&f))
+// listFiles lists files with the offsets that they hold.
+func listFiles(out *narrate.Blocks, files []verdict.DoomedFile) {
+	var items narrate.Blocks
+	for _, f := range files {
+		items.Command(9, "", f.Path+"  "+savedProse(&f))
 	}
-	return out
+	out.List(items, maxStartActions, "… and %s more")
 }
 
 func metadataTakes(b *incident.BrokerStart) *broker.StartedPartition {
