@@ -7,58 +7,40 @@ import (
 	"kafsck/broker"
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 )
 
 type catchupLine struct {
-	Type            string                 `json:"type"`
-	Partition       string                 `json:"partition"`
-	TopicID         *string                `json:"topicId"`
-	Broker          brokerID               `json:"broker"`
-	Dir             *string                `json:"dir"`
-	State           incident.FollowerState `json:"state"`
-	Leader          brokerID               `json:"leader"`
-	LeaderGuess     bool                   `json:"leaderGuess"`
-	LeaderWhy       string                 `json:"leaderWhy"`
-	LogEndOffset    *int64                 `json:"logEndOffset"`
-	TruncateTo      *int64                 `json:"truncateTo"`
-	CutByStart      *offsetRangeLine       `json:"cutByStart"`
-	Then            broker.Way             `json:"then"`
-	Why             *string                `json:"why"`
-	StuckAt         *int64                 `json:"stuckAt"`
-	From            int64                  `json:"from"`
-	To              int64                  `json:"to"`
-	FirstBatch      *int64                 `json:"firstBatch"`
-	FirstSegment    int64                  `json:"firstSegment"`
-	LogStartOffset  int64                  `json:"logStartOffset"`
-	FetchBytes      int64                  `json:"fetchBytes"`
-	KeptBytes       int64                  `json:"keptBytes"`
-	CutBytes        int64                  `json:"cutBytes"`
-	DeletedBytes    int64                  `json:"deletedBytes"`
-	DeletedSegments []int64                `json:"deletedSegments"`
-	EmptyDeleted    *int64                 `json:"emptyDeleted"`
-	WriteRate       float64                `json:"writeRate"`
-	Seconds         *float64               `json:"seconds"`
-	Never           bool                   `json:"never"`
-	Lost            []followerLostPart     `json:"lost"`
-}
-
-// followerLostPart is a range of records that a follower throws away and its leader lacks.
-type followerLostPart struct {
-	From      int64      `json:"from"`
-	To        int64      `json:"to"`
-	Records   int64      `json:"records"`
-	Committed string     `json:"committed"`
-	HeldBy    []brokerID `json:"heldBy"`
-}
-
-func followerLost(list []incident.GoneRecords) []followerLostPart {
-	out := []followerLostPart{}
-	for i := range list {
-		g := &list[i]
-		x := followerLostPart{g.From, g.To, g.Records, string(g.Committed), brokersOf(g.HeldBy)}
-		out = append(out, x)
-	}
-	return out
+	Type            string                  `json:"type"`
+	Partition       string                  `json:"partition"`
+	TopicID         *string                 `json:"topicId"`
+	Broker          brokerID                `json:"broker"`
+	Dir             *string                 `json:"dir"`
+	State           incident.FollowerState  `json:"state"`
+	Leader          brokerID                `json:"leader"`
+	LeaderGuess     bool                    `json:"leaderGuess"`
+	LeaderWhy       string                  `json:"leaderWhy"`
+	LogEndOffset    *int64                  `json:"logEndOffset"`
+	TruncateTo      *int64                  `json:"truncateTo"`
+	CutByStart      *jsonline.OffsetRange   `json:"cutByStart"`
+	Then            broker.Way              `json:"then"`
+	Why             *string                 `json:"why"`
+	StuckAt         *int64                  `json:"stuckAt"`
+	From            int64                   `json:"from"`
+	To              int64                   `json:"to"`
+	FirstBatch      *int64                  `json:"firstBatch"`
+	FirstSegment    int64                   `json:"firstSegment"`
+	LogStartOffset  int64                   `json:"logStartOffset"`
+	FetchBytes      int64                   `json:"fetchBytes"`
+	KeptBytes       int64                   `json:"keptBytes"`
+	CutBytes        int64                   `json:"cutBytes"`
+	DeletedBytes    int64                   `json:"deletedBytes"`
+	DeletedSegments []int64                 `json:"deletedSegments"`
+	EmptyDeleted    *int64                  `json:"emptyDeleted"`
+	WriteRate       float64                 `json:"writeRate"`
+	Seconds         *float64                `json:"seconds"`
+	Never           bool                    `json:"never"`
+	Lost            []jsonline.FollowerLost `json:"lost"`
 }
 
 type catchupSpaceLine struct {
@@ -158,11 +140,11 @@ func catchupOf(t *incident.TimedCatchup) catchupLine {
 		l.LogEndOffset, l.TruncateTo = &t.LogEnd, &t.TruncateTo
 	}
 	if t.CutByStart.From < t.CutByStart.To {
-		l.CutByStart = &offsetRangeLine{t.CutByStart.From, t.CutByStart.To}
+		l.CutByStart = &jsonline.OffsetRange{From: t.CutByStart.From, To: t.CutByStart.To}
 	}
 	l.FirstBatch, l.StuckAt, l.EmptyDeleted = atLeast0(t.FirstBatch), atLeast0(t.StuckAt), atLeast0(t.EmptyDeleted)
 	l.Seconds, l.Never = secondsOf(t.Seconds)
-	l.Lost = followerLost(t.Lost)
+	l.Lost = jsonline.FollowerLostOf(t.Lost)
 	return l
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/epoch"
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 )
 
 type epochRangeLine struct {
@@ -90,21 +91,21 @@ func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
 		c := &e.Copies[i]
 		l := epochsLine{Type: "epochs", Partition: p.Name, TopicID: text(p.TopicID), Broker: brokerOf(c.Copy.Broker), Dir: c.Copy.Dir, State: string(c.Copy.State),
 			LogStartOffset: c.Copy.Log.LogStartOffset, LogEndOffset: c.Copy.Log.LogEndOffset, Ranges: []epochRangeLine{},
-			Rebuilt: numbers(c.Rebuilt), Agree: c.Agree, Differences: []epochDifferenceLine{}, Suspects: []suspectLine{}}
-		l.Truncated = max(len(c.Ranges), len(c.Written), len(c.Loaded), len(c.Rebuilt)) > maxEpochs
-		for _, r := range c.Ranges[:min(len(c.Ranges), maxEpochs)] {
+			Rebuilt: jsonline.Epochs(c.Rebuilt), Agree: c.Agree, Differences: []epochDifferenceLine{}, Suspects: []suspectLine{}}
+		l.Truncated = max(len(c.Ranges), len(c.Written), len(c.Loaded), len(c.Rebuilt)) > jsonline.MaxEpochs
+		for _, r := range c.Ranges[:min(len(c.Ranges), jsonline.MaxEpochs)] {
 			l.Ranges = append(l.Ranges, epochRangeLine(r))
 		}
 		for _, s := range c.Suspects {
 			l.Suspects = append(l.Suspects, suspectLine(s))
 		}
 		if c.Written != nil {
-			l.Checkpoint = numbers(c.Written)
+			l.Checkpoint = jsonline.Epochs(c.Written)
 		}
 		if c.Malformed != nil {
 			l.Malformed = &unparsedLine{c.Malformed.Line, c.Malformed.Reason}
 		} else {
-			l.Loaded = numbers(c.Loaded)
+			l.Loaded = jsonline.Epochs(c.Loaded)
 		}
 		for _, d := range c.Differences {
 			l.Differences = append(l.Differences, epochDifferenceLine{d.Kind, atLeast0(d.Epoch), atLeast0(d.StartOffset), text(d.Want), d.Legitimate, d.Reason})
@@ -126,10 +127,3 @@ func (j *JSON) Epochs(p *incident.Partition, e *incident.Epochs) {
 		j.Line(l)
 	}
 }
-
-// maxEpochs bounds each list of an epochs line: an election adds one entry, so that
-// only a damaged or hostile file has more.
-const maxEpochs = 100_000
-
-// numbers writes entries as [epoch, start offset].
-func numbers(entries []epoch.Entry) [][2]int64 { return pairs(entries[:min(len(entries), maxEpochs)]) }

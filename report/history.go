@@ -6,6 +6,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/report/internal/history"
 )
 
@@ -44,32 +45,6 @@ type metadataHistoryLine struct {
 	Gaps        [][2]int64 `json:"gaps"`
 	Backwards   int        `json:"backwards"`
 	BackwardsMs int64      `json:"backwardsMs"`
-}
-
-type leadershipLine struct {
-	Type           string  `json:"type"`
-	Partition      string  `json:"partition"`
-	TopicID        *string `json:"topicId"`
-	Leader         int32   `json:"leader"`
-	LeaderEpoch    int32   `json:"leaderEpoch"`
-	PartitionEpoch int32   `json:"partitionEpoch"`
-	ISR            []int32 `json:"isr"`
-	ELR            []int32 `json:"elr"`
-	LastKnownELR   []int32 `json:"lastKnownElr"`
-	Replicas       []int32 `json:"replicas"`
-	Adding         []int32 `json:"adding"`
-	Removing       []int32 `json:"removing"`
-	Recovering     bool    `json:"recovering"`
-	Unclean        bool    `json:"unclean"`
-	PreviousLeader *int32  `json:"previousLeader"`
-	LeaderWritten  bool    `json:"leaderWritten"`
-	FromSnapshot   bool    `json:"fromSnapshot"`
-	Uncertain      bool    `json:"uncertain"`
-	TopicDeleted   bool    `json:"topicDeleted"`
-	MetadataOffset int64   `json:"metadataOffset"`
-	RaftEpoch      int32   `json:"raftEpoch"`
-	Time           *string `json:"time"`
-	TimeMs         *int64  `json:"timeMs"`
 }
 
 type uncleanElectionLine struct {
@@ -119,26 +94,6 @@ type metadataEventLine struct {
 	To             *int64  `json:"to"`
 	Time           *string `json:"time"`
 	TimeMs         *int64  `json:"timeMs"`
-}
-
-type churnLine struct {
-	Type              string  `json:"type"`
-	Partition         string  `json:"partition"`
-	TopicID           *string `json:"topicId"`
-	Elections         int     `json:"elections"`
-	LeaderChanges     int     `json:"leaderChanges"`
-	UncleanElections  int     `json:"uncleanElections"`
-	ISRShrinks        int     `json:"isrShrinks"`
-	ISRExpands        int     `json:"isrExpands"`
-	Reassigned        int     `json:"reassigned"`
-	LeaderlessMs      int64   `json:"leaderlessMs"`
-	UnderMinISRMs     *int64  `json:"underMinIsrMs"`
-	UnderMinISR       int     `json:"underMinIsr"`
-	MinISR            *int    `json:"minIsr"`
-	MinISRSource      *string `json:"minIsrSource"`
-	RecoveringAtStart bool    `json:"recoveringAtStart"`
-	NewerEpochInLogs  *int32  `json:"newerEpochInLogs"`
-	Least             bool    `json:"least"`
 }
 
 type brokerHistoryLine struct {
@@ -231,13 +186,7 @@ func (j *JSON) LeadershipChanges(h *incident.History) {
 	})
 	for _, at := range order {
 		p := h.Partitions[at.partition]
-		c := &p.Changes[at.index]
-		l := leadershipLine{Type: "leadership", Partition: p.Name, TopicID: text(p.Topic.ID.String()), Leader: c.Leader, LeaderEpoch: c.LeaderEpoch, PartitionEpoch: c.PartitionEpoch,
-			ISR: orEmpty(c.ISR), ELR: orEmpty(c.ELR), LastKnownELR: orEmpty(c.LastKnownELR), Replicas: orEmpty(c.Replicas), Adding: orEmpty(c.Adding), Removing: orEmpty(c.Removing),
-			Recovering: c.Recovering, Unclean: c.Unclean, PreviousLeader: atLeast0(c.PrevLeader), LeaderWritten: c.LeaderWritten, FromSnapshot: c.FromSnapshot, Uncertain: c.Uncertain,
-			TopicDeleted: p.Topic.RemovedAt >= 0, MetadataOffset: c.Offset, RaftEpoch: c.RaftEpoch}
-		l.Time, l.TimeMs = timestamp(c.TimeMs)
-		j.Line(l)
+		j.Line(jsonline.LeadershipOf(p, at.index))
 	}
 }
 
@@ -275,14 +224,7 @@ func (j *JSON) UncleanElections(p *incident.PartitionHistory) {
 		}
 		j.Line(l)
 	}
-	n := &p.Churn
-	l := churnLine{Type: "churn", Partition: p.Name, TopicID: text(p.Topic.ID.String()), Elections: n.Elections, LeaderChanges: n.LeaderChanges, UncleanElections: n.Unclean,
-		ISRShrinks: n.Shrinks, ISRExpands: n.Expands, Reassigned: n.Reassigned, LeaderlessMs: n.LeaderlessMs, UnderMinISRMs: n.UnderMinISRMs, UnderMinISR: n.Under,
-		MinISRSource: text(n.MinISRSource), RecoveringAtStart: p.RecoveringBefore, NewerEpochInLogs: atLeast0(p.Ahead), Least: n.Gaps}
-	if n.MinISR > 0 {
-		l.MinISR = &n.MinISR
-	}
-	j.Line(l)
+	j.Line(jsonline.ChurnOf(p))
 }
 
 // BrokerHistories writes the totals of each broker.

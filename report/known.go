@@ -2,6 +2,7 @@ package report
 
 import (
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/answer/verdict"
 )
 
@@ -13,7 +14,7 @@ type knownLossLine struct {
 	Known           incident.KnownState `json:"known"`
 	KnownFrom       string              `json:"knownFrom"`
 	RestoredRecords int64               `json:"restoredRecords"`
-	Loss            lossLine            `json:"loss"`
+	Loss            jsonline.Loss       `json:"loss"`
 }
 
 type knownTotalsLine struct {
@@ -32,7 +33,7 @@ func (j *JSON) Known(p *incident.Partition) {
 	}
 	for i := range p.Known.Losses {
 		k := &p.Known.Losses[i]
-		j.Line(knownLossLine{"known-loss", p.Name, text(p.TopicID), k.State, k.File, k.Restored, lossOf(p, &k.Loss, leader)})
+		j.Line(knownLossLine{"known-loss", p.Name, text(p.TopicID), k.State, k.File, k.Restored, jsonline.LossOf(p, &k.Loss, leader)})
 	}
 	for _, u := range p.Known.Undetermined {
 		j.Line(undeterminedLine{"known-undetermined", p.Name, text(p.TopicID), brokerOf(u.Broker), u.From, u.To, u.Why, u.Detail, u.Collect})

@@ -1,7 +1,7 @@
 package report
 
 import (
-	"kafsck/epoch"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/repair"
 )
 
@@ -59,27 +59,19 @@ type refusedEntryLine struct {
 	Why         string        `json:"why"`
 }
 
-func pairs(c epoch.Cache) [][2]int64 {
-	out := make([][2]int64, 0, len(c))
-	for _, e := range c {
-		out = append(out, [2]int64{int64(e.Epoch), e.StartOffset})
-	}
-	return out
-}
-
 // RepairedEpochs writes one regenerated file: the file, its entries, what was
 // refused. written is its path below the output directory, "" when it was not
 // written.
 func (j *JSON) RepairedEpochs(p *repair.EpochPlan, written string) {
 	l := epochRepairLine{Type: "epoch-repair", Partition: p.Partition, TopicID: text(p.TopicID), Broker: brokerOf(p.Broker), Dir: p.Dir, State: string(p.State),
-		LogStart: p.LogStart, LogEnd: p.LogEnd, Changed: p.Changed, Written: text(written), New: pairs(p.Cache()), Unknown: append([]string{}, p.Unknown...), Notes: append([]string{}, p.Notes...), Inputs: []repairInputLine{}}
+		LogStart: p.LogStart, LogEnd: p.LogEnd, Changed: p.Changed, Written: text(written), New: jsonline.Pairs(p.Cache()), Unknown: append([]string{}, p.Unknown...), Notes: append([]string{}, p.Notes...), Inputs: []repairInputLine{}}
 	if !p.Old.Absent {
-		old := pairs(p.Old.Written)
+		old := jsonline.Pairs(p.Old.Written)
 		l.Old = &old
 		if p.Old.Malformed != nil {
 			l.OldMalformed = text(p.Old.Malformed.String())
 		} else {
-			loaded := pairs(p.Old.Loaded)
+			loaded := jsonline.Pairs(p.Old.Loaded)
 			l.OldLoaded = &loaded
 		}
 	}

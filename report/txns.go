@@ -2,57 +2,9 @@ package report
 
 import (
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/replica"
 )
-
-type transactionLine struct {
-	Type            string   `json:"type"`
-	Partition       string   `json:"partition"`
-	TopicID         *string  `json:"topicId"`
-	Broker          brokerID `json:"broker"`
-	Dir             string   `json:"dir"`
-	DirState        string   `json:"dirState"`
-	ProducerID      int64    `json:"producerId"`
-	ProducerEpoch   int16    `json:"producerEpoch"`
-	FirstEpoch      int16    `json:"firstEpoch"`
-	State           string   `json:"state"`
-	From            *int64   `json:"from"`
-	To              *int64   `json:"to"`
-	LastOffset      *int64   `json:"lastOffset"`
-	Marker          *int64   `json:"marker"`
-	MarkerEpoch     *int16   `json:"markerEpoch"`
-	Coordinator     *int32   `json:"coordinatorEpoch"`
-	TransactionalID *string  `json:"transactionalId"`
-	Batches         int64    `json:"batches"`
-	Records         int64    `json:"records"`
-	FirstTimestamp  *string  `json:"firstTimestamp"`
-	FirstMs         *int64   `json:"firstTimestampMs"`
-	LastTimestamp   *string  `json:"lastTimestamp"`
-	LastMs          *int64   `json:"lastTimestampMs"`
-	MarkerTimestamp *string  `json:"markerTimestamp"`
-	MarkerMs        *int64   `json:"markerTimestampMs"`
-	FromSnapshot    bool     `json:"fromSnapshot"`
-	Damaged         bool     `json:"damaged"`
-	FromIndex       bool     `json:"fromTxnIndex"`
-	DoubtTo         *int64   `json:"doubtTo"`
-	File            *string  `json:"file"`
-	Position        *int64   `json:"position"`
-
-	// Of an open or hanging one only.
-	Basis     *incident.HangingBasis `json:"basis,omitempty"`
-	Why       string                 `json:"why,omitempty"`
-	Decision  string                 `json:"decision,omitempty"`
-	Since     *string                `json:"since,omitempty"`
-	SinceMs   *int64                 `json:"sinceMs,omitempty"`
-	OpenMs    *int64                 `json:"openMs,omitempty"`
-	Uncertain string                 `json:"uncertain,omitempty"`
-	Abort     *abortLine             `json:"abort,omitempty"`
-}
-
-type abortLine struct {
-	Command         []string `json:"command"`
-	CommandBefore30 []string `json:"commandBefore30"`
-}
 
 type lastStableLine struct {
 	Type                string   `json:"type"`
@@ -126,16 +78,7 @@ func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
 			} else {
 				l.Open++
 			}
-			t := transactionOf(p, c.Copy, &x.Transaction, x.TransactionalID)
-			t.Since, t.SinceMs = timestamp(x.SinceMs)
-			t.State, t.Why, t.Decision, t.OpenMs, t.Uncertain = x.StateText(), x.Why, x.Decision, atLeast0(x.OpenMs), x.Uncertain
-			if x.Hanging {
-				t.Basis = &x.Basis
-				if c.Copy.State == replica.Live && x.Decision != "commit" {
-					t.Abort = &abortLine{incident.AbortCommand(p, x), incident.AbortCommandBefore30(p, x)}
-				}
-			}
-			j.Line(t)
+			j.Line(jsonline.OpenTransactionOf(p, c.Copy, x))
 		}
 		j.Line(l)
 	}
@@ -153,29 +96,5 @@ func (j *JSON) Transactions(p *incident.Partition, tx *incident.Transactions) {
 
 // FinishedTransaction writes one that a marker ended.
 func (j *JSON) FinishedTransaction(p *incident.Partition, c *incident.Copy, x *replica.Transaction, transactionalID string) {
-	j.Line(transactionOf(p, c, x, transactionalID))
-}
-
-func transactionOf(p *incident.Partition, c *incident.Copy, x *replica.Transaction, transactionalID string) transactionLine {
-	l := transactionLine{Type: "transaction", Partition: p.Name, TopicID: text(p.TopicID), Broker: brokerOf(c.Broker), Dir: c.Dir, DirState: string(c.State),
-		ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch, FirstEpoch: x.FirstEpoch, State: string(x.State), From: atLeast0(x.First),
-		LastOffset: atLeast0(x.Last), Marker: atLeast0(x.Marker), Coordinator: atLeast0(x.CoordinatorEpoch), TransactionalID: text(transactionalID),
-		Batches: x.Batches, Records: x.Records, FromSnapshot: x.FromSnapshot, Damaged: x.Damaged}
-	if x.Marker >= 0 {
-		to := x.Marker + 1
-		l.To, l.FromIndex = &to, x.FromIndex
-		if !x.FromIndex {
-			l.MarkerEpoch = &x.MarkerEpoch
-		}
-	}
-	if x.Doubtful() {
-		l.DoubtTo = &x.DoubtTo
-	}
-	l.FirstTimestamp, l.FirstMs = timestamp(x.FirstMs)
-	l.LastTimestamp, l.LastMs = timestamp(x.LastMs)
-	l.MarkerTimestamp, l.MarkerMs = timestamp(x.MarkerMs)
-	if x.Segment >= 0 && x.Segment < len(c.Log.Segments) {
-		l.File, l.Position = &c.Log.Segments[x.Segment].Log.Path, &x.Position
-	}
-	return l
+	j.Line(jsonline.TransactionOf(p, c, x, transactionalID))
 }

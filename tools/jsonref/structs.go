@@ -13,11 +13,11 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// loadLines returns the schema of each line type. A line is a struct literal in report
+// loadLines returns the schema of each line type. A line is a struct literal in report, jsonline
 // or cli whose "type" field is a constant, or one of the two documents of package repair.
 func loadLines() (map[string]*schema, error) {
 	mode := packages.NeedName | packages.NeedSyntax | packages.NeedTypes | packages.NeedTypesInfo
-	loaded, err := packages.Load(&packages.Config{Mode: mode}, "./report/...", "./cli", "./repair")
+	loaded, err := packages.Load(&packages.Config{Mode: mode}, "./report/...", "./internal/answer/jsonline", "./cli", "./repair")
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func jsonTag(st *types.Struct, i int) (name string, optional bool) {
 func schemaOf(t types.Type) *schema {
 	methods := types.NewMethodSet(types.NewPointer(t))
 	switch {
-	case strings.HasSuffix(t.String(), ".brokerID") && types.IsInterface(t):
+	case strings.HasSuffix(types.Unalias(t).String(), ".BrokerID") && types.IsInterface(t):
 		return ofType("integer", "string", "null")
 	case methods.Lookup(nil, "MarshalText") != nil:
 		return ofType("string")

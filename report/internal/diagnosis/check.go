@@ -10,6 +10,7 @@ import (
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident"
+	"kafsck/internal/answer/narrate"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
@@ -222,7 +223,7 @@ func (t *Check) group(g *checkGroup) []string {
 		it := &g.shown[i]
 		lines = append(lines, page.Wrap(pad, it.where()+visible.Escape(it.f.Summary))...)
 		lines = append(lines, it.proof(i > 0, page.ShowsAll(t.Paths), t.Paths.Again("check", "--json"))...)
-		if k := KafkaDoes(&it.f); k != kafka {
+		if k := narrate.KafkaDoes(&it.f); k != kafka {
 			kafka = k
 			if i > 0 || g.kafkaDiffers() {
 				lines = append(lines, checkRow(checkIndent+2, "Kafka", k)...)
@@ -254,7 +255,7 @@ func checkRow(indent int, label, prose string) []string {
 
 // kafkaDiffers reports whether Kafka reacts differently to the findings shown.
 func (g *checkGroup) kafkaDiffers() bool {
-	return slices.ContainsFunc(g.shown, func(x checkItem) bool { return KafkaDoes(&x.f) != KafkaDoes(&g.shown[0].f) })
+	return slices.ContainsFunc(g.shown, func(x checkItem) bool { return narrate.KafkaDoes(&x.f) != narrate.KafkaDoes(&g.shown[0].f) })
 }
 
 // sameAdvice reports whether the same is to be done about all findings shown.
@@ -435,12 +436,6 @@ func (t *Check) has(code finding.Code) bool {
 // CRC is wrong, what is inside is damaged, or they decompress to too much.
 func (t *Check) undecoded() bool {
 	return slices.ContainsFunc(t.groups, func(g *checkGroup) bool { return check.Has(g.key.code, check.Undecoded) })
-}
-
-// KafkaDoes says what Kafka does about a finding.
-func KafkaDoes(f *finding.Finding) string {
-	c, _ := check.Lookup(f.Code)
-	return cmp.Or(f.Kafka, c.Kafka)
 }
 
 // planCommand returns the next command, or "" if a plan would have nothing to do. alternative are lines

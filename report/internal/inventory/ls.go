@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"kafsck/incident"
+	"kafsck/internal/answer/jsonline"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
-	"kafsck/replica"
 	"kafsck/report/internal/page"
 )
 
@@ -57,7 +57,7 @@ func rowOf(x *incident.Partition, c *incident.Copy) []string {
 	if c.Log == nil {
 		return cells
 	}
-	cells[6], cells[7] = words.Comma(len(c.Log.Segments)), words.Comma(LogBytes(c.Log))
+	cells[6], cells[7] = words.Comma(len(c.Log.Segments)), words.Comma(jsonline.LogBytes(c.Log))
 	if c.Err != nil {
 		return cells
 	}
@@ -83,7 +83,7 @@ var asideMeaning = map[string]string{
 }
 
 func asideProse(c *incident.Copy) string {
-	s := fmt.Sprintf("set aside: %s %s, %s", words.Count(len(c.Log.Segments), "segment", "segments"), asideMeaning[string(c.State)], words.Count(LogBytes(c.Log), "byte", "bytes"))
+	s := fmt.Sprintf("set aside: %s %s, %s", words.Count(len(c.Log.Segments), "segment", "segments"), asideMeaning[string(c.State)], words.Count(jsonline.LogBytes(c.Log), "byte", "bytes"))
 	if c.Err == nil && c.Log.LogStartOffset < c.Log.LogEndOffset {
 		s += ", " + words.Offsets(c.Log.LogStartOffset, c.Log.LogEndOffset)
 	}
@@ -211,13 +211,4 @@ func unknownProse(indent string, f *logdir.File) string {
 		s += ": " + visible.Escape(f.Why)
 	}
 	return s
-}
-
-// LogBytes is the size of the .log files on disk, read or not.
-func LogBytes(l *replica.Log) int64 {
-	var n int64
-	for _, s := range l.Segments {
-		n += max(s.Log.Size, 0)
-	}
-	return n
 }

@@ -1,0 +1,77 @@
+package jsonline
+
+import (
+	"time"
+
+	"kafsck/epoch"
+	"kafsck/incident"
+)
+
+// BrokerID is a number where the id is known, else the folder's name.
+type BrokerID any
+
+// BrokerOf returns the id of a broker, or its name if the id is not known.
+func BrokerOf(b incident.BrokerRef) BrokerID {
+	if b.Known {
+		return b.ID
+	}
+	return b.Name
+}
+
+// Text is null for an empty string.
+func Text(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
+}
+
+// AtLeast0 is null for a negative number, which stands for unknown.
+func AtLeast0[N int32 | int64](n N) *N {
+	if n < 0 {
+		return nil
+	}
+	return &n
+}
+
+// OrEmpty makes a nil list encode as [] instead of null.
+func OrEmpty[T any](list []T) []T { return append([]T{}, list...) }
+
+// BrokersOf is BrokerOf for a list. It never returns nil.
+func BrokersOf(refs []incident.BrokerRef) []BrokerID {
+	ids := make([]BrokerID, len(refs))
+	for i, b := range refs {
+		ids[i] = BrokerOf(b)
+	}
+	return ids
+}
+
+// Timestamp gives milliseconds since 1970 as RFC 3339 and as they are; both null
+// when negative. A year that RFC 3339 cannot write leaves the text null.
+func Timestamp(ms int64) (*string, *int64) {
+	if ms < 0 {
+		return nil, nil
+	}
+	t := time.UnixMilli(ms).UTC()
+	if t.Year() > 9999 {
+		return nil, &ms
+	}
+	s := t.Format("2006-01-02T15:04:05.000Z")
+	return &s, &ms
+}
+
+// Epochs writes entries as [epoch, start offset].
+func Epochs(entries []epoch.Entry) [][2]int64 { return Pairs(entries[:min(len(entries), MaxEpochs)]) }
+
+// Pairs writes entries as [epoch, start offset], without a limit.
+func Pairs(c epoch.Cache) [][2]int64 {
+	out := make([][2]int64, 0, len(c))
+	for _, e := range c {
+		out = append(out, [2]int64{int64(e.Epoch), e.StartOffset})
+	}
+	return out
+}
+
+// MaxEpochs bounds each list of an epochs line: an election adds one entry, so that
+// only a damaged or hostile file has more.
+const MaxEpochs = 100_000
