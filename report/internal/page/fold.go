@@ -15,7 +15,6 @@ const (
 	FewPartitions = 3   // so few are shown with their proof, up to LongestText
 	ScreenLines   = 40  // text that fits a screen is never folded
 	LongestText   = 100 // lines, without --full or --partition
-	FoldedRows    = 10  // of one table in folded text
 )
 
 // ShowsAll reports whether --full was given. p may be nil.

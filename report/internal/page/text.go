@@ -7,30 +7,29 @@ import (
 
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
 )
 
-// Wrap wraps prose: the first line begins with first, the others with as
-// many spaces as first is wide. A word is never cut. The prose is escaped.
-func Wrap(first, prose string) []string {
-	return visible.Wrap(first, strings.Repeat(" ", min(visible.Width(first), words.Width()/2)), visible.Escape(prose), words.Width())
-}
+// Wrap is terminal.Wrap.
+func Wrap(first, prose string) []string { return terminal.Wrap(first, prose) }
 
-// LabelRow is a row of a block of proof: a label in a column of its own.
+// LabelRow is terminal.LabelRow.
 func LabelRow(indent int, label, prose string) []string {
-	return Wrap(strings.Repeat(" ", indent)+fmt.Sprintf("%-*s ", LabelWidth-1, label), prose)
+	return terminal.LabelRow(indent, label, prose)
 }
 
-const LabelWidth = 14
+// LabelWidth is the width of the label column in LabelRow.
+const LabelWidth = terminal.LabelWidth
 
 // WideLabelRow is labelled with room for the longest kind.
 func WideLabelRow(indent int, label, prose string) []string {
 	return Wrap(strings.Repeat(" ", indent)+fmt.Sprintf("%-18s ", label), prose)
 }
 
-// Headline wraps prose behind the word of a headline.
-func Headline(word, prose string) []string { return Wrap(fmt.Sprintf("%-6s ", word), prose) }
+// Headline is terminal.Headline.
+func Headline(word, prose string) []string { return terminal.Headline(word, prose) }
 
 // ShortName shortens a name in a table.
 func ShortName(name string) string { return visible.Clip(name, 44) }

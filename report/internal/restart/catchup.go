@@ -14,6 +14,7 @@ import (
 	"kafsck/commitment"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 	"kafsck/report/internal/page"
@@ -64,7 +65,7 @@ func (t *Catchups) Print(w io.Writer) error {
 	t.unpredicted(&out)
 	t.inForce(&out)
 	t.throttles(&out)
-	lines := page.Paragraphs(page.Render(out), []string{page.CheckedLine(t.Scope)})
+	lines := page.Paragraphs(terminal.Render(out), []string{page.CheckedLine(t.Scope)})
 	if extend {
 		lines = append(lines, page.NextSteps(page.ExtendCommand(t.Paths, t.Scope))...)
 	} else if t.drops() {
@@ -287,7 +288,7 @@ func (t *Catchups) broker(out *narrate.Blocks, b *incident.BrokerCatchup) {
 		}
 	}
 	tab := narrate.Table{Header: []string{"PARTITION", ">LEADER", ">LOG END", ">CUT TO", "THEN", ">FETCH FROM", ">TO FETCH", ">THROWN AWAY", ">TIME"},
-		Limit: page.Limit(maxCatchupRows, t.All), More: fmt.Sprintf("… the %d largest; %%s more with --all or --json", maxCatchupRows)}
+		Limit: terminal.Limit(maxCatchupRows, t.All), More: fmt.Sprintf("… the %d largest; %%s more with --all or --json", maxCatchupRows)}
 	folded := len(rows) > maxCatchupRows && !t.All
 	if folded {
 		slices.SortStableFunc(rows, func(a, b *incident.TimedCatchup) int { return cmp.Compare(b.FetchBytes, a.FetchBytes) })

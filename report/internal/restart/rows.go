@@ -8,6 +8,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -109,7 +110,7 @@ func (t *Starts) table(rows []partitionRow) narrate.Table {
 	slices.SortStableFunc(rows, func(a, b partitionRow) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), slices.Compare(a.notes, b.notes))
 	})
-	tab := narrate.Table{Header: startHeader, Limit: page.Limit(maxStartRows, t.All || page.ShowsDetail(t.Paths)),
+	tab := narrate.Table{Header: startHeader, Limit: terminal.Limit(maxStartRows, t.All || page.ShowsDetail(t.Paths)),
 		More: fmt.Sprintf("… the %d worst; %%s more with --full or --json", maxStartRows)}
 	same := 0
 	for i, r := range rows {

@@ -11,6 +11,7 @@ import (
 	"kafsck/broker"
 	"kafsck/incident"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/words"
 	"kafsck/logdir"
@@ -93,9 +94,9 @@ func (t *Starts) Print(w io.Writer) error {
 	for _, b := range t.Brokers {
 		t.block(&body, b)
 	}
-	foot := append(page.Render(t.limits()), page.CheckedLine(t.Scope))
+	foot := append(terminal.Render(t.limits()), page.CheckedLine(t.Scope))
 	whole := func() []string {
-		return slices.Concat(page.Render(head), page.Paragraphs(page.Render(body), foot), t.next())
+		return slices.Concat(terminal.Render(head), page.Paragraphs(terminal.Render(body), foot), t.next())
 	}
 	if affected, example := t.affected(); !t.All && page.ShouldFold(t.Paths, affected, whole()) {
 		body = append(t.summary(), context...)

@@ -9,10 +9,10 @@ import (
 	"kafsck/incident"
 	"kafsck/internal/admin/kafkacmd"
 	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
 	"kafsck/internal/answer/verdict"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/report/internal/page"
 )
 
 // ThrottleCommand is a command that sets or removes a part of a throttle.
@@ -261,5 +261,5 @@ func (t *Catchups) inForce(out *narrate.Blocks) {
 		}
 		items.Command(2, "", words.If(x.Entity == "", "all brokers", x.Layer+" "+x.Entity)+": "+x.Name+"="+value)
 	}
-	out.List(items, page.Limit(maxInForce, t.All), "… and %s more with --all or --json")
+	out.List(items, terminal.Limit(maxInForce, t.All), "… and %s more with --all or --json")
 }
