@@ -239,7 +239,7 @@ func (r *historyRun) checkSelection() error {
 		if len(h.Partitions) > 0 {
 			return nil
 		}
-		metadata = metadata || h.Log != nil
+		metadata = metadata || h.State != nil
 		for _, b := range h.Cluster.Brokers {
 			for _, d := range b.Dirs {
 				for _, p := range d.Partitions {
@@ -261,7 +261,7 @@ func (r *historyRun) lines(j *report.JSON, rows *report.Timeline) {
 	for _, h := range r.histories {
 		j.MetadataCopies(h)
 		j.Errors(h.Errors)
-		if h.Log == nil {
+		if h.State == nil {
 			continue
 		}
 		j.LeadershipChanges(h)

@@ -162,7 +162,7 @@ func (s *session) hasBroker(id int32) bool {
 		return true
 	}
 	return slices.ContainsFunc(s.inc.Clusters, func(cl *incident.Cluster) bool {
-		return cl.Metadata != nil && cl.Metadata.Brokers[id] != nil
+		return cl.State != nil && cl.State.Brokers[id] != nil
 	})
 }
 

@@ -1,6 +1,10 @@
 package commitment
 
-import "fmt"
+import (
+	"fmt"
+
+	"kafsck/internal/admin/clusterstate"
+)
 
 // CleanSuccession says that after an epoch every election was clean.
 type CleanSuccession struct {
@@ -15,6 +19,8 @@ type CleanSuccession struct {
 // start of its epoch on had not been committed.
 type CleanElection struct {
 	Source string
+	// Numbering words the metadata offsets in evidence. The zero value suits a KRaft metadata log.
+	Numbering clusterstate.Numbering
 	// After holds, by leader epoch, the clean succession that ended it.
 	After map[int32]CleanSuccession
 }
@@ -34,6 +40,6 @@ func (w *CleanElection) Testify(p *Piece) (Evidence, bool) {
 	if !ok || s.Start > p.From {
 		return Evidence{}, false
 	}
-	return Evidence{Kind: CleanElectionKind, Says: No, Source: fmt.Sprintf("%s, metadata offset %d", w.Source, s.MetadataOffset),
+	return Evidence{Kind: CleanElectionKind, Says: No, Source: w.Source + ", " + w.Numbering.Position(s.MetadataOffset),
 		Claim: fmt.Sprintf("broker %d was elected cleanly for epoch %d, which starts at %d: a leader from the ISR or ELR has every committed record", s.Leader, s.Epoch, s.Start)}, true
 }

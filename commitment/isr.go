@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/words"
 )
 
@@ -31,6 +32,8 @@ func (w *ISRWindow) enough() bool {
 // of the ISR in force holds was committed, or would have been at the next fetch.
 type ISRHistory struct {
 	Source string
+	// Numbering words the metadata offsets in evidence. The zero value suits a KRaft metadata log.
+	Numbering clusterstate.Numbering
 	// Epochs holds the windows of each leader epoch in order of time.
 	Epochs map[int32][]ISRWindow
 }
@@ -59,7 +62,7 @@ func (w *ISRHistory) Testify(p *Piece) (Evidence, bool) {
 		if i > at {
 			how = fmt.Sprintf("holds them, and the leader kept writing under that ISR from %s", utc(x.FromMs))
 		}
-		return Evidence{Kind: ISRHistoryKind, Says: Yes, Source: fmt.Sprintf("%s, metadata offset %d", w.Source, x.MetadataOffset),
+		return Evidence{Kind: ISRHistoryKind, Says: Yes, Source: w.Source + ", " + w.Numbering.Position(x.MetadataOffset),
 			Claim: fmt.Sprintf("every member of the ISR [%s] %s (min.insync.replicas %d, %s)", words.Join(x.ISR, ", "), how, x.MinISR, x.MinISRSource)}, true
 	}
 	return Evidence{}, false

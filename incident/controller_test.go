@@ -8,7 +8,7 @@ import (
 
 	"kafsck/incident"
 	"kafsck/incident/internal/controller"
-	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/testing/fixture"
 	"kafsck/kraft"
 )
@@ -86,9 +86,9 @@ func TestControllerModelReplaysRecordedMetadata(t *testing.T) {
 				if before == 0 || first.FromSnapshot || topic.RemovedAt >= 0 {
 					continue
 				}
-				rules := controller.RulesAt(m, first.Offset, topic.Name)
-				unclean, _, set := m.Effective(first.Offset, topic.Name, -1, model.UncleanEnable)
-				rules.Unclean = model.IsTrue(unclean) || !set && at[0] == "busy" // its controller has it in server.properties
+				rules := controller.RulesAt(clusterstate.FromKRaft(m, ""), first.Offset, topic.Name)
+				unclean, _, set := m.Effective(first.Offset, topic.Name, -1, clusterstate.UncleanElection)
+				rules.Unclean = unclean == "true" || !set && at[0] == "busy" // its controller has it in server.properties
 				state := controller.At(&p.Changes[before-1], rules, active)
 				for _, s := range batch {
 					// A broker that leads nothing may stop at once, without a record.

@@ -6,6 +6,7 @@ import "kafsck/internal/admin/clusterstate"
 type (
 	ClusterState   = clusterstate.State
 	StateSource    = clusterstate.Source
+	StateNumbering = clusterstate.Numbering
 	TopicConfig    = clusterstate.TopicConfig
 	Setting        = clusterstate.Setting
 	PropertiesFile = clusterstate.Properties

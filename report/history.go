@@ -152,7 +152,7 @@ func (j *JSON) MetadataCopies(h *incident.History) {
 		}
 		j.Line(l)
 	}
-	if h.Log == nil {
+	if h.State == nil {
 		return
 	}
 	r := &h.Reach
@@ -160,7 +160,7 @@ func (j *JSON) MetadataCopies(h *incident.History) {
 		Gaps: [][2]int64{}, Backwards: h.Backwards.Count, BackwardsMs: h.Backwards.ByMs}
 	l.FromTime, l.FromTimeMs = timestamp(r.FromMs)
 	l.EndTime, l.EndTimeMs = timestamp(r.ToMs)
-	for _, g := range h.Log.Gaps {
+	for _, g := range h.State.Gaps {
 		l.Gaps = append(l.Gaps, [2]int64{g.From, g.To})
 	}
 	j.Line(l)

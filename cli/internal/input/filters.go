@@ -144,11 +144,11 @@ func (f *BrokerFlag) Set(s string) error {
 // MetadataPartitions lists the partitions that the cluster metadata know.
 func MetadataPartitions(inc *incident.Incident) (list []PartitionID) {
 	for _, cl := range inc.Clusters {
-		if cl.Metadata == nil {
+		if cl.State == nil {
 			continue
 		}
-		for id := range cl.Metadata.Partitions {
-			if t := cl.Metadata.Topics[id.Topic]; t != nil {
+		for id := range cl.State.Partitions {
+			if t := cl.State.Topics[id.Topic]; t != nil {
 				list = append(list, PartitionID{t.Name, id.Partition})
 			}
 		}

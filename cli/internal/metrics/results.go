@@ -82,7 +82,7 @@ func (r *Results) lastUnclean() (ms int64) {
 func HistoryOf(inc *incident.Incident) *History {
 	var total *History
 	for _, h := range inc.Histories(incident.HistoryOptions{}) {
-		if total == nil && h.Log != nil {
+		if total == nil && h.State != nil {
 			total = &History{Elections: map[Election]int64{}}
 		}
 		for _, p := range h.Partitions {

@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -58,7 +59,8 @@ type epilogue struct {
 // cluster holds what identifies a cluster's brokers and its Kafka release.
 type cluster struct {
 	ID          string
-	HasMetadata bool
+	HasMetadata bool                  // the cluster has a KRaft metadata log
+	Source      *incident.StateSource // of the cluster state; nil if that is unknown
 	Features    map[string][]kraft.FeatureChange
 	Brokers     []clusterBroker
 }
@@ -71,8 +73,8 @@ type clusterBroker struct {
 
 func saveCluster(cl *incident.Cluster) cluster {
 	saved := cluster{ID: cl.ID}
-	if cl.Metadata != nil {
-		saved.HasMetadata, saved.Features = true, cl.Metadata.Features
+	if cl.State != nil {
+		saved.HasMetadata, saved.Source, saved.Features = cl.Metadata != nil, &incident.StateSource{Numbering: cl.Numbering()}, cl.State.Features
 	}
 	for _, b := range cl.Brokers {
 		x := clusterBroker{Ref: cl.BrokerRefs[b], Broker: logdir.Broker{ID: b.ID, IDKnown: b.IDKnown, Name: b.Name, ClusterID: b.ClusterID}}
@@ -91,6 +93,9 @@ func (c *cluster) restore() *incident.Cluster {
 	cl := &incident.Cluster{ID: c.ID, BrokerRefs: map[*logdir.Broker]incident.BrokerRef{}}
 	if c.HasMetadata {
 		cl.Metadata = &kraft.Log{Features: c.Features}
+	}
+	if c.HasMetadata || c.Source != nil { // older files have no Source
+		cl.State = &incident.ClusterState{Features: c.Features, Source: *cmp.Or(c.Source, &incident.StateSource{})}
 	}
 	for _, x := range c.Brokers {
 		b := &x.Broker

@@ -190,7 +190,7 @@ const metadataLagMs = 500
 // the log has other epochs that they do not know.
 func neverElected(p *model.Partition, l *replica.Log, e int32, writtenMs int64) bool {
 	newest := p.Metadata.Last()
-	if newest == nil || e <= newest.LeaderEpoch || p.Cluster.Metadata.EndTimeMs+metadataLagMs < writtenMs {
+	if newest == nil || e <= newest.LeaderEpoch || p.Cluster.State.EndTimeMs+metadataLagMs < writtenMs {
 		return false
 	}
 	return !slices.ContainsFunc(l.Lineage, func(x epoch.Range) bool { return x.Epoch > newest.LeaderEpoch && x.Epoch != e })

@@ -8,6 +8,7 @@ import (
 
 	"kafsck/diff"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -18,18 +19,12 @@ import (
 func findPolicy(p *model.Partition) {
 	r := &p.Ruling
 	r.Policy, r.PolicySource = model.DeletePolicy, "default"
-	if m := p.Cluster.Metadata; m != nil && p.Metadata.Topic != nil {
-		value, ok := m.Config(1<<62, kraft.ResourceTopic, p.Metadata.Topic.Name, "cleanup.policy")
-		if !ok {
-			value, ok = m.Config(1<<62, kraft.ResourceBroker, "", "log.cleanup.policy")
+	if s := p.Config().Get(clusterstate.CleanupPolicy); s.Dynamic() {
+		r.PolicySource = "metadata"
+		if s.Has(model.CompactPolicy) {
+			r.Policy = model.CompactPolicy
 		}
-		if ok {
-			r.PolicySource = "metadata"
-			if strings.Contains(value, model.CompactPolicy) {
-				r.Policy = model.CompactPolicy
-			}
-			return
-		}
+		return
 	}
 	for _, c := range p.Copies {
 		if c.Log == nil || c.State != replica.Live {
@@ -75,7 +70,7 @@ func FindLeader(inc *model.Inputs, p *model.Partition) error {
 	case p.Metadata.Foreign:
 		r.Why = "metadata: no topic with this id; the name belongs to another topic"
 		return nil
-	case last == nil && p.Cluster.Metadata != nil && len(p.Live()) > 0:
+	case last == nil && p.Cluster.State != nil && len(p.Live()) > 0:
 		p.Stale = true
 	case last != nil && (last.Uncertain || p.LatestEpoch() > last.LeaderEpoch):
 		p.Stale = true

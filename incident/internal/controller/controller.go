@@ -4,9 +4,9 @@
 package controller
 
 import (
-	"math"
 	"slices"
 
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 )
 
@@ -19,32 +19,25 @@ type Rules struct {
 	Before4 bool
 }
 
-// RulesAt returns the rules for a topic at a metadata offset; math.MaxInt64 is now. Unclean is
-// left false, because it may be set outside the metadata.
-func RulesAt(m *kraft.Log, offset int64, topic string) Rules {
+// RulesAt returns the rules for a topic at an offset of the cluster state. Unclean is left false,
+// because it may be set in the controller's server.properties.
+func RulesAt(state *clusterstate.State, offset int64, topic string) Rules {
 	r := Rules{MinISR: 1}
-	for _, f := range m.Features["eligible.leader.replicas.version"] {
-		if f.Offset <= offset {
-			r.ELR = f.Level > 0
-		}
+	if level, ok := state.FeatureAt(offset, "eligible.leader.replicas.version"); ok {
+		r.ELR = level > 0
 	}
-	for _, f := range m.Features["metadata.version"] {
-		if f.Offset <= offset {
-			r.Before4 = f.Level < firstOfKafka4
-		}
+	if level, ok := state.FeatureAt(offset, "metadata.version"); ok {
+		r.Before4 = level < firstOfKafka4
 	}
 	// With ELR on, Kafka keeps this setting in the metadata. Without, elections do not use it.
-	if n, _, ok := m.MinISR(offset, topic, -1); ok {
-		r.MinISR = n
+	if s := clusterstate.NewTopicConfig(state, nil, topic).At(offset).Get(clusterstate.MinISR); s.Dynamic() {
+		r.MinISR = int(s.Int())
 	}
 	return r
 }
 
 // firstOfKafka4 is the metadata.version 4.0-IV0.
 const firstOfKafka4 = 22
-
-// Now is the offset of the newest state for RulesAt.
-const Now = math.MaxInt64
 
 // Partition is what a controller knows of a partition. Its methods return the next state and
 // modify no list.

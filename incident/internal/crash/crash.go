@@ -13,6 +13,7 @@ import (
 
 	"kafsck/incident/internal/controller"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 )
 
@@ -31,7 +32,7 @@ type judge struct {
 
 // Find sets p.Crashes. The leader must have been found.
 func Find(in *model.Inputs, p *model.Partition) {
-	if p.Cluster.Metadata == nil || len(p.Changes) == 0 || p.Ruling.Removed || p.Metadata.Foreign {
+	if p.Cluster.State == nil || len(p.Changes) == 0 || p.Ruling.Removed || p.Metadata.Foreign {
 		return
 	}
 	j := judge{in, p.Cluster, p}
@@ -144,7 +145,7 @@ func (j judge) addPast(c model.Crash, elected *kraft.Change) {
 // pending judges the newest state. outage is the change since which nobody leads, or -1.
 func (j judge) pending(outage int) {
 	last := len(j.p.Changes) - 1
-	at, offset, ms := outage, j.cluster.Metadata.EndOffset, j.cluster.Metadata.EndTimeMs
+	at, offset, ms := outage, j.cluster.State.EndOffset, j.cluster.State.EndTimeMs
 	if outage < 0 {
 		at = last
 	} else {
@@ -172,7 +173,7 @@ func (j judge) pending(outage int) {
 // unclean is unclean.leader.election.enable.
 func Outlook(p *model.Partition, unclean bool) controller.Outlook {
 	cl, last := p.Cluster, &p.Changes[len(p.Changes)-1]
-	rules := controller.RulesAt(cl.Metadata, controller.Now, p.Topic)
+	rules := controller.RulesAt(cl.State, clusterstate.Now, p.Topic)
 	rules.Unclean = unclean
 	up := slices.DeleteFunc(slices.Clone(last.Replicas), func(b int32) bool { return !model.IsRunning(cl, b) || slices.Contains(last.ISR, b) })
 	return controller.At(last, rules, up).Outlook(func(b int32) bool { return !slices.Contains(last.ISR, b) && registersClean(cl, b) })
@@ -207,7 +208,7 @@ func (j judge) shortest(crash *model.Crash, inSync []int32) *model.BrokerRef {
 	// A cut of less than a checkpoint interval stays above every high watermark. It shows only as
 	// a difference between replicas that went down together.
 	cut := func(c *model.Copy) bool {
-		run := runAt(j.cluster, c.Broker.ID, j.cluster.Metadata.EndOffset)
+		run := runAt(j.cluster, c.Broker.ID, j.cluster.State.EndOffset)
 		together := run != nil && (!run.Down.Recorded() || run.Down.TimeMs >= crash.TimeMs-togetherMs)
 		return belowWatermark(c) || together && slices.ContainsFunc(live, func(o *model.Copy) bool { return model.Continues(o, c) })
 	}

@@ -19,11 +19,11 @@ const (
 
 // Runs lists the processes of every broker in a cluster's metadata.
 func Runs(cl *model.Cluster) map[int32][]model.Run {
-	if cl.Metadata == nil {
+	if cl.State == nil {
 		return nil
 	}
 	out := map[int32][]model.Run{}
-	for id, b := range cl.Metadata.Brokers {
+	for id, b := range cl.State.Brokers {
 		out[id] = runsOf(b)
 	}
 	return out
@@ -95,7 +95,7 @@ func (j judge) crashed(run *model.Run) bool {
 func (j judge) byELR(run *model.Run) (crashed, known bool) {
 	changes := j.p.Changes
 	i := j.indexAt(run.Replaced.Offset)
-	if i < 0 || !controller.RulesAt(j.cluster.Metadata, run.Replaced.Offset, j.p.Topic).ELR {
+	if i < 0 || !controller.RulesAt(j.cluster.State, run.Replaced.Offset, j.p.Topic).ELR {
 		return false, false
 	}
 	if slices.Contains(changes[i].ELR, run.Broker) {
@@ -114,7 +114,7 @@ func (j judge) byELR(run *model.Run) (crashed, known bool) {
 // nodes when a cluster is stopped node by node.
 func (j judge) wouldRecordShutdown(run *model.Run) bool {
 	m := j.cluster.Metadata
-	if !slices.ContainsFunc(m.Features["metadata.version"], func(f kraft.FeatureChange) bool {
+	if m == nil || !slices.ContainsFunc(m.Features["metadata.version"], func(f kraft.FeatureChange) bool {
 		return f.Level >= recordsShutdowns && f.Offset <= run.Down.Offset
 	}) {
 		return false

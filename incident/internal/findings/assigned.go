@@ -53,7 +53,7 @@ func holdingsOf(b *logdir.Broker) *brokerHoldings {
 
 // absentReplicas finds the selected replicas that the brokers of a cluster should have and do not.
 func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]absentReplica {
-	if cl.Metadata == nil {
+	if cl.State == nil {
 		return nil
 	}
 	holdings, present := map[*logdir.Broker]*brokerHoldings{}, map[string]bool{}
@@ -69,8 +69,8 @@ func absentReplicas(inc *model.Inputs, cl *model.Cluster) map[*logdir.Broker][]a
 		return nil // only the metadata were copied
 	}
 	out := map[*logdir.Broker][]absentReplica{}
-	for id, p := range cl.Metadata.Partitions {
-		t, last := cl.Metadata.Topics[id.Topic], &p.Changes[len(p.Changes)-1]
+	for id, p := range cl.State.Partitions {
+		t, last := cl.State.Topics[id.Topic], &p.Changes[len(p.Changes)-1]
 		if t == nil || t.RemovedAt >= 0 || last.Uncertain || inc.Options.Match != nil && !inc.Options.Match(t.Name, id.Partition) {
 			continue
 		}
@@ -160,7 +160,7 @@ func replicasMissing(broker string, list []absentReplica) finding.Finding {
 func uncoveredPartitions(inc *model.Inputs, cl *model.Cluster) (names []string) {
 	read := map[string]bool{} // also on a disk whose meta.properties names another cluster
 	for p := range inc.Case.AllPartitions() {
-		read[p.Name()] = read[p.Name()] || p.HasTopicID && cl.Metadata.Topics[p.TopicID] != nil
+		read[p.Name()] = read[p.Name()] || p.HasTopicID && cl.State.Topics[p.TopicID] != nil
 	}
 	for _, list := range absentReplicas(inc, cl) {
 		for _, r := range list {

@@ -45,7 +45,7 @@ func CheckInputs(inc *model.Inputs) []finding.Finding {
 		out = append(out[:first], quorum.AddConsequences(inc, cl, out[first:])...)
 	}
 	known := func(topic string) bool {
-		return slices.ContainsFunc(inc.Clusters, func(c *model.Cluster) bool { return c.Metadata != nil && len(c.Metadata.TopicByName(topic)) > 0 })
+		return slices.ContainsFunc(inc.Clusters, func(c *model.Cluster) bool { return c.State != nil && len(c.State.TopicByName(topic)) > 0 })
 	}
 	whole := check.Case(inc.Case, inc.Options.Match, known)
 	addSameTopicEvidence(inc, whole)
@@ -64,7 +64,7 @@ func CheckInputs(inc *model.Inputs) []finding.Finding {
 // of the copy; either way no verdict covers them. So it is for those whose only disks are missing.
 func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 	for _, cl := range inc.Clusters {
-		if cl.Metadata == nil {
+		if cl.State == nil {
 			continue
 		}
 		present, dirs := map[string]bool{}, map[int32][]*logdir.LogDir{}
@@ -79,8 +79,8 @@ func MissingPartitions(inc *model.Inputs) (out []logdir.PathError) {
 			}
 		}
 		watermarks := map[string]int64{}
-		for id, p := range cl.Metadata.Partitions {
-			t := cl.Metadata.Topics[id.Topic]
+		for id, p := range cl.State.Partitions {
+			t := cl.State.Topics[id.Topic]
 			if t == nil || t.RemovedAt >= 0 || inc.Options.Match != nil && !inc.Options.Match(t.Name, id.Partition) {
 				continue
 			}

@@ -4,10 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
-	"time"
 
 	"kafsck/check"
 	"kafsck/epoch"
@@ -15,8 +12,8 @@ import (
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/quorum"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/words"
-	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
 )
@@ -245,37 +242,11 @@ func addFinding(p *model.Partition, code finding.Code, sev finding.Severity, bro
 	})
 }
 
-// retentionMs is the topic's retention.ms in the metadata: -1 unlimited, 0 unknown. log.retention.ms takes
-// precedence over .minutes and .hours (KafkaConfig.logRetentionTimeMillis).
+// retentionMs returns the topic's retention.ms by the cluster state: -1 for no limit, 0 if unknown.
 func retentionMs(p *model.Partition) int64 {
-	m := p.Cluster.Metadata
-	if m == nil || p.Metadata.Topic == nil {
+	s := p.Config().Get(clusterstate.RetentionMs)
+	if !s.Dynamic() {
 		return 0
 	}
-	number := func(kind int8, resource, name string, unit time.Duration) (int64, bool) {
-		text, ok := m.Config(math.MaxInt64, kind, resource, name)
-		n, err := strconv.ParseInt(text, 10, 64)
-		if !ok || err != nil {
-			return 0, false
-		}
-		if ms := unit.Milliseconds(); n > 0 && n <= math.MaxInt64/ms {
-			return n * ms, true
-		}
-		return -1, true
-	}
-	for _, c := range []struct {
-		kind           int8
-		resource, name string
-		unit           time.Duration
-	}{
-		{kraft.ResourceTopic, p.Metadata.Topic.Name, "retention.ms", time.Millisecond},
-		{kraft.ResourceBroker, "", "log.retention.ms", time.Millisecond},
-		{kraft.ResourceBroker, "", "log.retention.minutes", time.Minute},
-		{kraft.ResourceBroker, "", "log.retention.hours", time.Hour},
-	} {
-		if n, ok := number(c.kind, c.resource, c.name, c.unit); ok {
-			return n
-		}
-	}
-	return 0
+	return cmp.Or(s.Int(), -1)
 }

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"strings"
 
 	"kafsck/check"
 	"kafsck/finding"
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/base/budget"
 	"kafsck/internal/base/words"
 	"kafsck/internaltopic"
@@ -185,9 +185,9 @@ func remoteList(ctx context.Context, inc *model.Inputs, source *topics.Source, p
 // known: the topic's configuration, else a log start below the first local segment, written by a
 // clean stop. A line that merely lags, as after a kill, looks the same.
 func whyTiered(p *model.Partition, copies []*model.Copy) string {
-	if t, m := p.Metadata.Topic, p.Cluster.Metadata; t != nil && m != nil {
-		if v, source, ok := m.Effective(math.MaxInt64, t.Name, -1, "remote.storage.enable"); ok && model.IsTrue(v) {
-			return "remote.storage.enable=true in the cluster metadata (" + source + ")"
+	if p.Metadata.Topic != nil {
+		if s := p.Config().Get(clusterstate.RemoteStorageEnable); s.Bool() {
+			return "remote.storage.enable=true in the cluster metadata (" + s.From() + ")"
 		}
 		return ""
 	}

@@ -34,7 +34,7 @@ func copiedIDs(inc *model.Inputs, cl *model.Cluster) []finding.Finding {
 					continue
 				case inc.Options.Match != nil && !inc.Options.Match(p.Topic, p.Partition):
 					continue
-				case cl.Metadata != nil && cl.Metadata.Topics[p.TopicID] != nil:
+				case cl.State != nil && cl.State.Topics[p.TopicID] != nil:
 					continue
 				}
 				if byID[p.TopicID] == nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 )
@@ -25,7 +26,7 @@ func clocks() *History {
 		Brokers:    map[int32]*kraft.Broker{},
 		Leaders:    []kraft.RaftLeader{{Offset: 1, TimeMs: 99_000, LeaderID: 1}, {Offset: 30, TimeMs: 70_000, LeaderID: 3}},
 	}
-	h := &History{Cluster: &model.Cluster{}, Log: log, ToMs: math.MaxInt64}
+	h := &History{Cluster: &model.Cluster{}, Log: log, State: clusterstate.FromKRaft(log, ""), ToMs: math.MaxInt64}
 	h.reach()
 	h.selectPartitions(nil)
 	h.events()

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
-	"kafsck/internal/base/words"
 	"kafsck/kraft"
 )
 
@@ -123,8 +122,8 @@ func (h *History) Happened(p *PartitionHistory, i int) string {
 // minISRSet reports whether min.insync.replicas of the topic, of a broker or of the cluster was written in
 // the batch of a change, after metadata offset from: the controller clears the ELR with it (KIP-966).
 func (h *History) minISRSet(topic string, from int64, at *kraft.Change) bool {
-	for i := range h.Log.Configs {
-		c := &h.Log.Configs[i]
+	for i := range h.State.Configs {
+		c := &h.State.Configs[i]
 		if c.Name == "min.insync.replicas" && !c.FromSnapshot && c.TimeMs == at.TimeMs && c.Offset > from && c.Offset < at.Offset && (c.ResourceType != kraft.ResourceTopic || c.ResourceName == topic) {
 			return true
 		}
@@ -194,7 +193,7 @@ func (e *MetadataEvent) Says() string {
 	case BrokerDirsChanged:
 		phrases = fmt.Sprintf("broker %d reports other log directories", e.Broker)
 	case MetadataGap:
-		phrases = fmt.Sprintf("metadata offsets %s are in no copy", words.Span(e.Offset, e.To))
+		phrases = "no copy has " + e.Numbering.Positions(e.Offset, e.To)
 	}
 	if e.FromSnapshot {
 		phrases += " (from a snapshot: so at this time or before)"

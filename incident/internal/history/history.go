@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/internal/formats/wire"
 	"kafsck/kraft"
 	"kafsck/logdir"
@@ -17,7 +18,10 @@ import (
 // History is the metadata history of one cluster.
 type History struct {
 	Cluster *model.Cluster
-	// Log is joined from all copies; nil without a metadata log, as with ZooKeeper.
+	// State is what the history was made from; nil if no input has it. It can reach further back than
+	// Cluster.State, because it also uses files that Kafka has renamed for deletion.
+	State *clusterstate.State
+	// Log is the KRaft metadata log, joined from all copies; nil without one, as with ZooKeeper.
 	Log    *kraft.Log
 	Copies []MetadataCopy // newest first
 	Reach  Reach
@@ -93,7 +97,8 @@ type MetadataEvent struct {
 	Value          *string   // nil: deleted
 	Resource       string    // of a configuration: "topic", "broker", "cluster"
 	// To is the end of the missing offsets of a gap, exclusive; else 0.
-	To int64
+	To        int64
+	Numbering clusterstate.Numbering // words Offset and To
 }
 
 // The kinds of MetadataEvent.
@@ -131,7 +136,7 @@ func Histories(inc *model.Inputs, opt HistoryOptions) []*History {
 	for _, cl := range inc.Clusters {
 		h := &History{Cluster: cl, FromMs: opt.FromMs, ToMs: cmp.Or(opt.ToMs, math.MaxInt64)}
 		h.merge(cl)
-		if h.Log != nil {
+		if h.State != nil {
 			h.reach()
 			h.selectPartitions(inc.Options.Match)
 			h.logsAhead(cl)
@@ -169,7 +174,10 @@ func (h *History) Windowed() bool { return h.FromMs > 0 || h.ToMs < math.MaxInt6
 // merge takes the log that is joined from all copies.
 func (h *History) merge(cl *model.Cluster) {
 	j := cl.Joined()
-	h.Log = j.Log
+	h.Log, h.State = j.Log, cl.State
+	if sameSource := cl.State == nil || cl.Metadata != nil; sameSource {
+		h.State = clusterstate.FromKRaft(j.Log, cl.MetadataFrom)
+	}
 	if !cl.JoinReported {
 		h.Errors = append(h.Errors, j.Errors...)
 	}
@@ -187,6 +195,11 @@ func (h *History) merge(cl *model.Cluster) {
 // reach finds how far back the history goes without a gap.
 func (h *History) reach() {
 	l := h.Log
+	if l == nil {
+		s := h.State
+		h.Reach = Reach{From: s.StartOffset, FromMs: -1, To: s.EndOffset, ToMs: s.EndTimeMs, Oldest: s.StartOffset, OldestMs: -1}
+		return
+	}
 	r := Reach{From: max(l.SnapshotEnd, 0), FromMs: -1, Snapshot: l.SnapshotName, To: l.EndOffset, ToMs: l.EndTimeMs}
 	if l.SnapshotEnd < 0 && l.StartOffset > 0 {
 		r.From = l.StartOffset // the records are there, the state before them is not
@@ -210,7 +223,7 @@ func (h *History) reach() {
 
 // selectPartitions takes the partitions that were asked for.
 func (h *History) selectPartitions(match func(string, int32) bool) {
-	l := h.Log
+	l := h.State
 	for id, p := range l.Partitions {
 		t := l.Topics[id.Topic]
 		if t == nil { // its TopicRecord lies in a gap
@@ -220,7 +233,7 @@ func (h *History) selectPartitions(match func(string, int32) bool) {
 			continue
 		}
 		h.Partitions = append(h.Partitions, &PartitionHistory{
-			Name: fmt.Sprintf("%s-%d", t.Name, id.Partition), Number: id.Partition, Topic: t, Changes: p.Changes,
+			Name: fmt.Sprintf("%s-%d", t.Name, id.Partition), Number: id.Partition, Topic: t, Changes: p.Changes, Numbering: l.Source.Numbering,
 		})
 	}
 	slices.SortFunc(h.Partitions, func(a, b *PartitionHistory) int {
@@ -236,7 +249,7 @@ func (h *History) selectPartitions(match func(string, int32) bool) {
 
 // events gathers what happened beside the partitions.
 func (h *History) events() {
-	l := h.Log
+	l := h.State
 	source := map[string]bool{}
 	for _, p := range h.Partitions {
 		source[p.Topic.Name] = true
@@ -247,7 +260,7 @@ func (h *History) events() {
 		}
 	}
 	at := func(kind string, offset, ms int64, fromSnapshot bool) MetadataEvent {
-		return MetadataEvent{Kind: kind, Offset: offset, TimeMs: ms, FromSnapshot: fromSnapshot, Broker: -1}
+		return MetadataEvent{Kind: kind, Offset: offset, TimeMs: ms, FromSnapshot: fromSnapshot, Broker: -1, Numbering: l.Source.Numbering}
 	}
 	for _, t := range l.Topics {
 		if !source[t.Name] {
@@ -300,9 +313,9 @@ func (h *History) events() {
 			add(e)
 		}
 	}
-	for _, x := range l.Leaders {
+	for _, x := range l.Controllers {
 		e := at(ControllerElected, x.Offset, x.TimeMs, false)
-		e.Broker = x.LeaderID
+		e.Broker = x.ID
 		add(e)
 	}
 	for _, g := range l.Gaps {
@@ -319,14 +332,12 @@ func (h *History) events() {
 // Controller is the active controller that wrote the record at a metadata offset, -1
 // unknown.
 func (h *History) Controller(offset int64) int32 {
-	i, found := slices.BinarySearchFunc(h.Log.Leaders, offset, func(l kraft.RaftLeader, at int64) int { return cmp.Compare(l.Offset, at) })
-	if !found {
-		i--
-	}
-	if i < 0 {
-		return -1
-	}
-	return h.Log.Leaders[i].LeaderID
+	return h.State.ControllerAt(offset)
+}
+
+// TopicConfig resolves the settings that a topic had at an offset of the history.
+func (h *History) TopicConfig(topic string, offset int64) clusterstate.TopicConfig {
+	return clusterstate.NewTopicConfig(h.State, h.Cluster.Properties, topic).At(offset)
 }
 
 // backwards looks for times that go back. Only records that the history keeps are
@@ -377,7 +388,7 @@ func (h *History) countAll(minISR int, source string) {
 		}
 		return b
 	}
-	for id, b := range h.Log.Brokers {
+	for id, b := range h.State.Brokers {
 		of(id).lifecycle(h, b)
 	}
 	cuts := h.minISRCuts()

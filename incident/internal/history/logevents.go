@@ -231,7 +231,7 @@ func (t *Timeline) traces(p *model.Partition) {
 			e.Epoch = newest
 			for k := range p.Changes {
 				if c := &p.Changes[k]; c.LeaderWritten && c.Leader >= 0 && c.LeaderEpoch > newest {
-					if h := t.ids[p.Cluster]; h != nil && h.Log != nil {
+					if h := t.ids[p.Cluster]; h != nil && h.State != nil {
 						t.at(&e, c.TimeMs, ControllerClock, h.Controller(c.Offset))
 						e.Says = "with this election: " + e.Says
 					}

@@ -7,6 +7,7 @@ import (
 
 	"kafsck/commitment"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -17,9 +18,10 @@ type PartitionHistory struct {
 	Number int32
 	Topic  *kraft.Topic
 	// Again: the topic was deleted and created again under this name.
-	Again   bool
-	Changes []kraft.Change // in metadata order, never empty
-	Unclean []UncleanElection
+	Again     bool
+	Changes   []kraft.Change         // in metadata order, never empty
+	Numbering clusterstate.Numbering // words the offsets in Changes and Topic
+	Unclean   []UncleanElection
 	// Crashes are the times when all of its in-sync replicas crashed.
 	Crashes []model.Crash
 	// RecoveringBefore: the oldest known state says RECOVERING: an unclean election
@@ -114,7 +116,7 @@ func (b *BrokerHistory) lifecycle(h *History, x *kraft.Broker) {
 	for i := range x.Events {
 		e := &x.Events[i]
 		if e.Fenced && e.Kind != kraft.Unregistered {
-			end := h.Log.EndTimeMs
+			end := h.State.EndTimeMs
 			if i+1 < len(x.Events) {
 				end = x.Events[i+1].TimeMs
 			}
@@ -200,9 +202,9 @@ func (p *PartitionHistory) findUnclean(h *History) {
 		if c.Unclean {
 			u.Before = prev
 		}
-		u.Enabled, u.EnabledSource, _ = h.Log.Effective(c.Offset, p.Topic.Name, h.Controller(c.Offset), model.UncleanEnable)
-		if model.IsTrue(u.Enabled) {
-			u.Enabled, u.MayBeIgnored = "true", model.MayIgnoreUnclean(h.Cluster)
+		if s := h.TopicConfig(p.Topic.Name, c.Offset).OnController().Get(clusterstate.UncleanElection); s.Dynamic() {
+			u.Enabled, u.EnabledSource = s.Value, s.From()
+			u.MayBeIgnored = s.Bool() && model.MayIgnoreUnclean(h.Cluster)
 		}
 		u.Why = "no copy of the partition is among the inputs"
 		if u.SameLeader {
@@ -318,7 +320,7 @@ func (p *PartitionHistory) lostBy(l *model.Loss) int {
 // count counts what the changes within the window did.
 func (p *PartitionHistory) count(h *History, of func(int32) *BrokerHistory) {
 	n := &p.Churn
-	n.Gaps = len(h.Log.Gaps) > 0
+	n.Gaps = len(h.State.Gaps) > 0
 	n.Unclean = len(p.Unclean)
 	for _, u := range p.Unclean {
 		of(p.Changes[u.Index].Leader).UncleanlyElected++
@@ -388,7 +390,7 @@ func (p *PartitionHistory) until(h *History, i int) int64 {
 	if p.Topic.RemovedAt >= 0 {
 		return p.Topic.RemovedMs
 	}
-	return h.Log.EndTimeMs
+	return h.State.EndTimeMs
 }
 
 // difference returns what left a list and what joined it.
@@ -412,8 +414,8 @@ type cut struct{ offset, ms int64 }
 // minISRCuts are the changes of min.insync.replicas, in metadata order.
 func (h *History) minISRCuts() []cut {
 	var out []cut
-	for i := range h.Log.Configs {
-		if c := &h.Log.Configs[i]; c.Name == "min.insync.replicas" {
+	for i := range h.State.Configs {
+		if c := &h.State.Configs[i]; c.Name == "min.insync.replicas" {
 			out = append(out, cut{c.Offset, c.TimeMs})
 		}
 	}
@@ -440,15 +442,10 @@ func (p *PartitionHistory) underMinISR(h *History, cuts []cut, static int, stati
 			if more = k < len(cuts) && cuts[k].offset < end; more {
 				to = cuts[k]
 			}
-			limit, source, ok := h.Log.MinISR(from.offset, p.Topic.Name, c.Leader)
-			if !ok && static > 0 {
-				limit, source, ok = static, staticSource, true
-			}
-			if !ok {
-				known, limit, source = false, 0, ""
-			}
+			limit, source := model.MinISR(h.TopicConfig(p.Topic.Name, from.offset).OnBroker(c.Leader), static, staticSource)
+			known = known && limit > 0
 			n.MinISR, n.MinISRSource = limit, source
-			if now := ok && len(c.ISR) < min(limit, len(c.Replicas)); now {
+			if now := len(c.ISR) < min(limit, len(c.Replicas)); now {
 				total += h.overlap(from.ms, to.ms)
 				if !under && h.within(from.ms) {
 					n.Under++

@@ -97,7 +97,7 @@ func NewTimeline(inc *model.Inputs, histories []*History, opt TimelineOptions) *
 	t := &Timeline{opt: opt, inc: inc, names: map[model.ClusterPartition]string{}, dirs: map[*model.Disk]bool{}, ids: map[*model.Cluster]*History{}}
 	for _, h := range histories {
 		t.ids[h.Cluster] = h
-		if h.Log != nil {
+		if h.State != nil {
 			t.metadata(h)
 		}
 	}
@@ -225,7 +225,7 @@ func (t *Timeline) ServerLogs(ctx context.Context) {
 			}
 			e.Says = string(l.Kind) + ": " + l.Text
 			if at := t.replayed(cl, partition, topicID, l); at >= 0 {
-				e.MetadataOffset, e.Says = at, fmt.Sprintf("no new election: controller %d applies that of metadata offset %d: %s", l.Broker, at, l.Text)
+				e.MetadataOffset, e.Says = at, fmt.Sprintf("no new election: controller %d applies that of %s: %s", l.Broker, cl.Numbering().Position(at), l.Text)
 			}
 			t.at(&e, l.TimeMs, BrokerClock, l.Broker)
 			byFile[l.File] = append(byFile[l.File], e)

@@ -35,10 +35,10 @@ func mayBeOf(f *knownfile.File, cl *model.Cluster) bool {
 	switch {
 	case len(f.ClusterIDs) > 0:
 		return cl.ID == "" || f.ClusterIDs[cl.ID]
-	case len(f.TopicIDs) == 0 || cl.Metadata == nil || len(cl.Metadata.Topics) == 0:
+	case len(f.TopicIDs) == 0 || cl.State == nil || len(cl.State.Topics) == 0:
 		return true
 	}
-	for id := range cl.Metadata.Topics {
+	for id := range cl.State.Topics {
 		if f.TopicIDs[id.String()] {
 			return true
 		}

@@ -19,7 +19,7 @@ func causeOf(p *model.Partition, leader *model.Copy, g part, from int64, e int32
 		return model.CauseRecordLoss, nil
 	}
 	if removed := removingElection(p, leader, from, e, g.copies); removed != nil {
-		return electionCause(removed)
+		return electionCause(p, removed)
 	}
 	end := leader.Log.LogEndOffset
 	switch {
@@ -39,16 +39,16 @@ func traceCause(p *model.Partition, leader *model.Copy, from int64, epochs ...in
 		if removed == nil || i > 0 && removed.Unclean != election.Unclean {
 			return model.CauseUnknown, nil
 		}
-		cause, election = electionCause(removed)
+		cause, election = electionCause(p, removed)
 	}
 	return cause, election
 }
 
-func electionCause(c *kraft.Change) (string, *model.Election) {
+func electionCause(p *model.Partition, c *kraft.Change) (string, *model.Election) {
 	if c.Unclean {
-		return model.CauseUnclean, electionOf(c)
+		return model.CauseUnclean, electionOf(p, c)
 	}
-	return model.CauseNotReplicated, electionOf(c)
+	return model.CauseNotReplicated, electionOf(p, c)
 }
 
 // removingElection returns the election since which the leading log has lacked the record that
@@ -130,8 +130,9 @@ func sameCause(a, b *model.Loss) bool {
 }
 
 // electionOf describes the election that a change of the metadata is.
-func electionOf(c *kraft.Change) *model.Election {
-	return &model.Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs, Unclean: c.Unclean, FromSnapshot: c.FromSnapshot}
+func electionOf(p *model.Partition, c *kraft.Change) *model.Election {
+	return &model.Election{Epoch: c.LeaderEpoch, Leader: c.Leader, Offset: c.Offset, TimeMs: c.TimeMs, Unclean: c.Unclean, FromSnapshot: c.FromSnapshot,
+		Numbering: p.Cluster.Numbering()}
 }
 
 // successorStart returns where the next leader's epoch starts: in log if that leads, else in any copy that

@@ -67,7 +67,7 @@ func (j *Finder) PlacedCommits() []placed {
 // epochInForce returns the last epoch with a leader at a given time. ok is false outside the metadata's
 // time range, and near an election that may have forked the log.
 func epochInForce(p *model.Partition, ms int64) (int32, bool) {
-	m := p.Cluster.Metadata
+	m := p.Cluster.State
 	if ms < 0 || m == nil || p.Metadata.Part == nil || ms > m.EndTimeMs {
 		return -1, false
 	}

@@ -1,7 +1,6 @@
 package loss
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
@@ -9,6 +8,7 @@ import (
 	"kafsck/diff"
 	"kafsck/epoch"
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/replica"
 )
@@ -212,14 +212,14 @@ func logStartWitnesses(leader *model.Copy, holders []*model.Copy, gone map[int][
 // isrWitness prepares the ISR windows of every epoch. Stale metadata may still
 // prove a yes.
 func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (commitment.Witness, error) {
-	m := j.p.Cluster.Metadata
+	m := j.p.Cluster.State
 	if m == nil || j.p.Metadata.Part == nil || j.p.Metadata.Topic == nil {
 		return nil, nil
 	}
 	if !anyGone(gone) {
 		return nil, nil
 	}
-	w := &commitment.ISRHistory{Source: j.p.Cluster.MetadataFrom, Epochs: map[int32][]commitment.ISRWindow{}}
+	w := &commitment.ISRHistory{Source: m.Source.Name, Numbering: m.Source.Numbering, Epochs: map[int32][]commitment.ISRWindow{}}
 	changes := j.p.Metadata.Part.Changes
 	for i := range changes {
 		c := &changes[i]
@@ -234,7 +234,7 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 		type cut struct{ offset, ms int64 }
 		cuts := []cut{{c.Offset, c.TimeMs}}
 		for _, cfg := range m.Configs {
-			if cfg.Name == "min.insync.replicas" && cfg.Offset > c.Offset && cfg.Offset < endOffset && !cfg.FromSnapshot {
+			if cfg.Name == clusterstate.MinISR && cfg.Offset > c.Offset && cfg.Offset < endOffset && !cfg.FromSnapshot {
 				cuts = append(cuts, cut{cfg.Offset, cfg.TimeMs})
 			}
 		}
@@ -243,7 +243,7 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 			if k+1 < len(cuts) {
 				win.ToMs = cuts[k+1].ms
 			}
-			win.MinISR, win.MinISRSource = j.minISRAt(m, at.offset, c.Leader)
+			win.MinISR, win.MinISRSource = model.MinISR(j.p.Config().At(at.offset).OnBroker(c.Leader), j.inc.Options.MinISR, j.inc.Options.MinISRSource)
 			w.Epochs[c.LeaderEpoch] = append(w.Epochs[c.LeaderEpoch], win)
 		}
 	}
@@ -267,24 +267,13 @@ func (j *Finder) isrWitness(holders []*model.Copy, gone map[int][]diff.Gone) (co
 	return w, nil
 }
 
-// minISRAt finds min.insync.replicas in force at a metadata offset for a leader.
-func (j *Finder) minISRAt(m *kraft.Log, at int64, leader int32) (n int, source string) {
-	if n, source, ok := m.MinISR(at, j.p.Metadata.Topic.Name, leader); ok {
-		return n, source
-	}
-	if j.inc.Options.MinISR > 0 {
-		return j.inc.Options.MinISR, j.inc.Options.MinISRSource
-	}
-	return 0, ""
-}
-
 // cleanElectionWitness prepares, for each epoch that ended, the proof that every
 // election since was clean. Stale metadata prove no such thing.
 func cleanElectionWitness(p *model.Partition, leader *model.Copy) commitment.Witness {
 	if p.Stale || p.Metadata.Part == nil {
 		return nil
 	}
-	w := &commitment.CleanElection{Source: p.Cluster.MetadataFrom, After: map[int32]commitment.CleanSuccession{}}
+	w := &commitment.CleanElection{Source: p.Cluster.State.Source.Name, Numbering: p.Cluster.Numbering(), After: map[int32]commitment.CleanSuccession{}}
 	for _, c := range p.Metadata.Part.Changes {
 		if _, done := w.After[c.LeaderEpoch]; done || c.Leader < 0 {
 			continue
@@ -377,7 +366,7 @@ func uncleanRestart(p *model.Partition, e int32, next *kraft.Change) bool {
 			from = max(from, c.Offset)
 		}
 	}
-	b := p.Cluster.Metadata.Brokers[next.Leader]
+	b := p.Cluster.State.Brokers[next.Leader]
 	if b == nil {
 		return false
 	}
@@ -450,5 +439,5 @@ func refsOf(copies []*model.Copy) []model.BrokerRef {
 
 // metadataSource names a place in the metadata for a claim.
 func metadataSource(p *model.Partition, offset int64) string {
-	return fmt.Sprintf("%s, metadata offset %d", p.Cluster.MetadataFrom, offset)
+	return p.Cluster.State.Source.Cite(offset)
 }

@@ -1,37 +1,39 @@
 package model
 
 import (
-	"math"
 	"slices"
-	"strings"
 
-	"kafsck/broker"
 	"kafsck/check"
 	"kafsck/internal/admin/clusterstate"
-	"kafsck/internal/admin/kafkacmd"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
 
-// Cluster is the brokers that belong together.
+// Cluster is the nodes that have the same cluster id, with what their files say about the cluster.
 type Cluster struct {
-	ID      string // cluster.id, "" unknown
+	ID      string // cluster.id; empty if unknown
 	Brokers []*logdir.Broker
 	// State is what the controller knew about topics, partitions and brokers; nil if no input has it.
 	State *clusterstate.State
 	// Properties are the server.properties files that the user gave.
 	Properties []clusterstate.Properties
 
-	// Metadata is joined from all readable copies, or the newest alone if they conflict; nil without a copy.
+	// Metadata is the KRaft metadata log, joined from all readable copies. If the copies conflict, it is
+	// the newest copy alone. It is nil if no copy holds a record. Use it only for questions about the
+	// quorum and its log; State answers all others.
 	Metadata       *kraft.Log
-	MetadataFrom   string // as text: whose copies, and where
+	MetadataFrom   string // names the copies that Metadata was read from, for people
 	MetadataCopies []MetadataDir
-	Joined         func() JoinedMetadata // of all copies; reads them once
-	JoinReported   bool                  // its failed reads are among Incident.Errors
-	AbsentQuorum   string                // what to do if the controllers' metadata, which the inputs lack, are gone
-	Disks          map[*logdir.Broker]*Disk
-	BrokerRefs     map[*logdir.Broker]BrokerRef
-	Runs           map[int32][]Run // of each broker, oldest first
+	// Joined merges all copies, including their .deleted files. Only its first call reads them.
+	Joined func() JoinedMetadata
+	// JoinReported is set if the failed reads of Joined are already in Incident.Errors.
+	JoinReported bool
+	// AbsentQuorum is advice for when the inputs lack the controllers' metadata logs and those logs are lost.
+	AbsentQuorum string
+
+	Disks      map[*logdir.Broker]*Disk
+	BrokerRefs map[*logdir.Broker]BrokerRef
+	Runs       map[int32][]Run // of each broker, oldest first
 }
 
 // MetadataDir is one copy of the metadata log that could be read.
@@ -58,13 +60,13 @@ type JoinedCopy struct {
 // IsRunning reports whether the newest metadata show a broker as registered and not fenced,
 // and its disk does not show that it lost power since.
 func IsRunning(cl *Cluster, id int32) bool {
-	if cl.Metadata == nil || cl.Metadata.Brokers[id] == nil {
+	if cl.State == nil || cl.State.Brokers[id] == nil {
 		return false
 	}
 	if d := cl.Disks[cl.Broker(id)]; d != nil && d.Window.LostPower {
 		return false
 	}
-	events := cl.Metadata.Brokers[id].Events
+	events := cl.State.Brokers[id].Events
 	last := events[len(events)-1]
 	return last.Kind != kraft.Unregistered && !last.Fenced
 }
@@ -82,7 +84,7 @@ func (cl *Cluster) Broker(id int32) *logdir.Broker {
 // IsDedicatedController reports whether a node has a metadata log, but neither partitions nor a
 // registration as a broker.
 func (cl *Cluster) IsDedicatedController(b *logdir.Broker) bool {
-	return cl.Metadata != nil && b.IDKnown && cl.Metadata.Brokers[b.ID] == nil &&
+	return cl.State != nil && b.IDKnown && cl.State.Brokers[b.ID] == nil &&
 		slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) &&
 		!slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return len(d.Partitions) > 0 })
 }
@@ -117,33 +119,4 @@ func QuorumNodes(cl *Cluster) []check.MetadataNode {
 		}
 	}
 	return out
-}
-
-const UncleanEnable = "unclean.leader.election.enable"
-
-// IsTrue parses a boolean setting as Kafka's ConfigDef does.
-func IsTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
-
-// MayIgnoreUnclean reports whether the metadata.version allows controllers older than 3.9, which
-// do not obey unclean.leader.election.enable.
-func MayIgnoreUnclean(cl *Cluster) bool {
-	v, _ := cl.ReleaseFor(broker.Latest, false)
-	return !kafkacmd.KRaftUnclean.In(v)
-}
-
-// UncleanSetting is what the last active controller applies to a topic: the metadata, else its
-// own properties file (ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic).
-func (inc *Inputs) UncleanSetting(cl *Cluster, topic string) UncleanSetting {
-	m, controller := cl.Metadata, int32(-1)
-	if n := len(m.Leaders); n > 0 {
-		controller = m.Leaders[n-1].LeaderID
-	}
-	if value, source, ok := m.Effective(math.MaxInt64, topic, controller, UncleanEnable); ok {
-		return UncleanSetting{Enabled: IsTrue(value), Source: source}
-	}
-	static := inc.Options.ServerProperties
-	if enabled := IsTrue(static[UncleanEnable]); enabled || strings.Contains(static["process.roles"], "controller") {
-		return UncleanSetting{Enabled: enabled, Source: "--server-properties"}
-	}
-	return UncleanSetting{Unknown: true} // a broker's file says nothing about the controller
 }

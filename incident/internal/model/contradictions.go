@@ -34,22 +34,14 @@ func (cl *Cluster) Contradicts(v broker.Version) []string {
 	if len(old) > 0 && !v.Before(4, 0) {
 		say("a meta.properties of version 0 is that of a broker with ZooKeeper, which Kafka 4 no longer has")
 	}
-	if kraft && v.Before(2, 8) {
+	beforeKRaft := kraft && v.Before(2, 8)
+	if beforeKRaft {
 		say("there is a metadata log, or a meta.properties of version 1: that is KRaft, which no release before 2.8 has")
 	}
-	// The latest model also stands in for later releases, which a note says.
-	if cl.Metadata != nil && v.Before(broker.Latest.Major, broker.Latest.Minor) {
-		if level, ok := cl.Metadata.MetadataVersion(); ok {
-			for _, x := range metadataReleases {
-				if level < x.level {
-					continue
-				}
-				if v.Before(x.release.Major, x.release.Minor) && !(kraft && v.Before(2, 8)) {
-					say("the cluster's metadata.version is %d, which no release before %s knows", level, x.release)
-				}
-				break
-			}
-		}
+	// The newest release that we model stands for all later ones, so no metadata.version contradicts it.
+	olderThanLatest := v.Before(broker.Latest.Major, broker.Latest.Minor)
+	if level, first, ok := cl.metadataRelease(); ok && olderThanLatest && !beforeKRaft && v.Before(first.Major, first.Minor) {
+		say("the cluster's metadata.version is %d, which no release before %s knows", level, first)
 	}
 	if ids > 0 && v.Before(2, 8) {
 		say("there are topic ids in partition.metadata, which no release before 2.8 writes")

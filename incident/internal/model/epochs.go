@@ -9,6 +9,7 @@ import (
 	"kafsck/check"
 	"kafsck/checkpoint"
 	"kafsck/epoch"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -72,11 +73,12 @@ type EpochPair struct {
 // Election is one leader epoch as the cluster metadata record it.
 type Election struct {
 	Epoch        int32
-	Leader       int32 // -1: nobody
-	Offset       int64 // metadata offset
-	TimeMs       int64 // the controller's clock
-	Unclean      bool  // the leader was in neither ISR nor ELR
-	FromSnapshot bool  // it is this old at least
+	Leader       int32                  // -1: nobody
+	Offset       int64                  // metadata offset
+	TimeMs       int64                  // the controller's clock
+	Unclean      bool                   // the leader was in neither ISR nor ELR
+	FromSnapshot bool                   // it is this old at least
+	Numbering    clusterstate.Numbering // words Offset
 }
 
 // The kinds of difference that need more than one copy to be seen.
@@ -115,7 +117,7 @@ func (p *Partition) Epochs() *Epochs {
 	}
 	for i := range changes {
 		if ch := &changes[i]; ch.LeaderWritten {
-			out.Elections = append(out.Elections, Election{ch.LeaderEpoch, ch.Leader, ch.Offset, ch.TimeMs, ch.Unclean, ch.FromSnapshot})
+			out.Elections = append(out.Elections, Election{ch.LeaderEpoch, ch.Leader, ch.Offset, ch.TimeMs, ch.Unclean, ch.FromSnapshot, p.Cluster.Numbering()})
 		}
 	}
 	out.compareCopies(p)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"kafsck/broker"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -47,20 +48,25 @@ func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
 			return &ReleaseHint{Brokers: old, Why: "a meta.properties of version 0 is that of a broker with ZooKeeper, which Kafka 4 no longer has", Flag: "--kafka 2.8", Release: broker.Version{Major: 3, Minor: 9}}
 		}
 	}
-	if cl.Metadata == nil {
+	level, release, ok := cl.metadataRelease()
+	if !ok || release.Major >= assumed.Major { // the predictions are the same for all releases of Kafka 4
 		return nil
 	}
-	level, ok := cl.Metadata.MetadataVersion()
-	for _, x := range metadataReleases {
-		if !ok || level < x.level {
-			continue
-		}
-		if x.release.Major >= assumed.Major {
-			return nil // what is predicted is the same in all releases of Kafka 4
-		}
-		return &ReleaseHint{Why: fmt.Sprintf("the cluster's metadata.version is %d, that of Kafka %s", level, x.release), Flag: "--kafka " + x.release.String(), Release: x.release}
+	return &ReleaseHint{Why: fmt.Sprintf("the cluster's metadata.version is %d, that of Kafka %s", level, release), Flag: "--kafka " + release.String(), Release: release}
+}
+
+// metadataRelease returns the cluster's metadata.version and the first release that knows that level.
+func (cl *Cluster) metadataRelease() (level int16, release broker.Version, ok bool) {
+	if cl.State == nil {
+		return 0, release, false
 	}
-	return nil
+	level, ok = cl.State.FeatureAt(clusterstate.Now, "metadata.version")
+	for _, x := range metadataReleases {
+		if ok && level >= x.level {
+			return level, x.release, true
+		}
+	}
+	return 0, release, false
 }
 
 // ReleaseFor returns the release for predictions: the one named, else that of the directories or metadata,

@@ -1,10 +1,72 @@
 package model
 
-import "kafsck/internal/admin/clusterstate"
+import (
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/admin/kafkacmd"
+)
 
 // TopicConfig resolves the settings of a topic. It also works when the cluster state is unknown.
 func (cl *Cluster) TopicConfig(topic string) clusterstate.TopicConfig {
 	return clusterstate.NewTopicConfig(cl.State, cl.Properties, topic)
+}
+
+// Config resolves the settings of the partition's topic. If the cluster state does not know this
+// topic, it is left out, because its settings would be those of another topic with the same name.
+func (p *Partition) Config() clusterstate.TopicConfig {
+	if p.Metadata.Topic == nil {
+		return clusterstate.NewTopicConfig(nil, p.Cluster.Properties, p.Topic)
+	}
+	return p.Cluster.TopicConfig(p.Metadata.Topic.Name)
+}
+
+// Numbering returns how the source of the cluster state numbers its changes.
+func (cl *Cluster) Numbering() clusterstate.Numbering {
+	if cl == nil || cl.State == nil {
+		return clusterstate.Numbering{}
+	}
+	return cl.State.Source.Numbering
+}
+
+// MinISR returns the min.insync.replicas of a topic and where it is set: in the cluster state, or else
+// by --min-isr or --server-properties. It returns 0 rather than Kafka's default, because a wrong
+// value would prove that records were committed when they were not.
+func MinISR(config clusterstate.TopicConfig, static int, staticSource string) (n int, source string) {
+	if s := config.Get(clusterstate.MinISR); s.Dynamic() {
+		return int(s.Int()), s.From()
+	}
+	if static > 0 {
+		return static, staticSource
+	}
+	return 0, ""
+}
+
+// MayIgnoreUnclean reports whether the metadata.version allows controllers older than 3.9, which
+// do not obey unclean.leader.election.enable.
+func MayIgnoreUnclean(cl *Cluster) bool {
+	v, _ := cl.ReleaseFor(broker.Latest, false)
+	return !kafkacmd.KRaftUnclean.In(v)
+}
+
+// UncleanSetting returns the unclean.leader.election.enable that the last active controller applies to a
+// topic (ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic).
+func (inc *Inputs) UncleanSetting(cl *Cluster, topic string) UncleanSetting {
+	config := cl.TopicConfig(topic)
+	s := config.OnController().Get(clusterstate.UncleanElection)
+	switch {
+	case s.Dynamic():
+		return UncleanSetting{Enabled: s.Bool(), Source: s.From()}
+	case slices.ContainsFunc(cl.Properties, clusterstate.Properties.IsController):
+		return UncleanSetting{Enabled: s.Bool(), Source: "--server-properties"}
+	}
+	// A broker's file does not configure the controller. If it enables unclean elections, the
+	// controller's file probably does too, and it is safer to expect one.
+	if s = config.Get(clusterstate.UncleanElection); s.Bool() {
+		return UncleanSetting{Enabled: true, Source: s.From()}
+	}
+	return UncleanSetting{Unknown: true}
 }
 
 // StaticProperties returns the server.properties files of a run. A caller that has set only

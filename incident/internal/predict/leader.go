@@ -69,7 +69,7 @@ func (w *leaderPrediction) leadership(ctx context.Context) (*model.Leadership, e
 		outlook := crash.Outlook(w.p, false)
 		l.Leader, l.MayLead, l.Awaited, l.Extend = -1, append([]int32{}, outlook.MayLead...), outlook.Awaited, w.p.NeedsExtension()
 	}
-	if w.p.Cluster.Metadata != nil && w.p.Metadata.Topic != nil {
+	if w.p.Cluster.State != nil && w.p.Metadata.Topic != nil {
 		l.Unclean = w.uncleanSetting(w.p.Metadata.Topic.Name)
 	}
 	w.absent(l)

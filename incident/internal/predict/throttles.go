@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 )
 
@@ -51,13 +52,13 @@ func Throttles(inc *model.Inputs, p *CatchupPlan) []ThrottleInForce {
 	}
 	out := []ThrottleInForce{}
 	for _, cl := range inc.Clusters {
-		if cl.Metadata == nil {
+		if cl.State == nil {
 			continue
 		}
 		for _, c := range throttleConfigs {
 			for _, entity := range entities[c.layer] {
 				for _, name := range c.names {
-					if value, ok := cl.Metadata.Config(math.MaxInt64, c.resource, entity, name); ok && value != "" {
+					if value, ok := cl.State.Config(clusterstate.Now, c.resource, entity, name); ok && value != "" {
 						out = append(out, ThrottleInForce{c.layer, entity, name, value})
 					}
 				}
@@ -69,16 +70,16 @@ func Throttles(inc *model.Inputs, p *CatchupPlan) []ThrottleInForce {
 
 // RatesInForce are the replication throttles that the metadata hold, as rates. nil holds none.
 type RatesInForce struct {
-	metadata *kraft.Log
+	state *clusterstate.State
 }
 
 // ThrottleRates are the throttles of the newest metadata, nil without metadata; also with those of
 // several clusters, whose brokers have the same ids.
 func ThrottleRates(inc *model.Inputs) *RatesInForce {
-	if len(inc.Clusters) != 1 || inc.Clusters[0].Metadata == nil {
+	if len(inc.Clusters) != 1 || inc.Clusters[0].State == nil {
 		return nil
 	}
-	return &RatesInForce{inc.Clusters[0].Metadata}
+	return &RatesInForce{inc.Clusters[0].State}
 }
 
 // throttleNames are the configurations of each side of a throttle: of the rate, and of the list of
@@ -96,7 +97,7 @@ func (x *RatesInForce) rate(l link) float64 {
 		return 0
 	}
 	for _, entity := range []string{fmt.Sprint(l.broker.ID), ""} {
-		value, ok := x.metadata.Config(math.MaxInt64, kraft.ResourceBroker, entity, throttleNames[l.side].rate)
+		value, ok := x.state.Config(clusterstate.Now, kraft.ResourceBroker, entity, throttleNames[l.side].rate)
 		if !ok {
 			continue
 		}
@@ -114,7 +115,7 @@ func (x *RatesInForce) lists(l link, topic string, partition int32) bool {
 	if x == nil || !l.broker.Known {
 		return false
 	}
-	value, ok := x.metadata.Config(math.MaxInt64, kraft.ResourceTopic, topic, throttleNames[l.side].list)
+	value, ok := x.state.Config(clusterstate.Now, kraft.ResourceTopic, topic, throttleNames[l.side].list)
 	if !ok {
 		return false
 	}

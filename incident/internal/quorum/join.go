@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -85,8 +86,8 @@ func JoinMetadata(inc *model.Inputs, cl *model.Cluster) {
 		c := &j.Copies[i]
 		if c.Line.ForkAt >= 0 {
 			inc.Notes = append(inc.Notes, logdir.Note{Kind: logdir.NoteMetadata, Paths: []string{c.Dir.Dir, newest.Dir.Dir}, Text: fmt.Sprintf(
-				"the copies of the metadata log contradict each other: broker %s's (%q) differs from the others from metadata offset %d; broker %s's (%q), the newest, counts alone; see kafsck history",
-				c.Broker.Name, c.Dir.Dir, c.Line.ForkAt, newest.Broker.Name, newest.Dir.Dir)})
+				"the copies of the metadata log contradict each other: broker %s's (%q) differs from the others from %s; broker %s's (%q), the newest, counts alone; see kafsck history",
+				c.Broker.Name, c.Dir.Dir, clusterstate.Numbering{}.Position(c.Line.ForkAt), newest.Broker.Name, newest.Dir.Dir)})
 			return
 		}
 		if c.Line.Adds > 0 || c.Line.Snapshots > 0 || c.Log == newest.Log {

@@ -127,7 +127,7 @@ func List(inc *model.Inputs) []*PartitionDirs {
 // lookUpMetadata finds the partition in the metadata: by topic id, else by name among
 // the topics that exist.
 func lookUpMetadata(g *PartitionDirs, p *model.Partition) (k model.PartitionMetadata) {
-	m := p.Cluster.Metadata
+	m := p.Cluster.State
 	if m == nil {
 		return k
 	}

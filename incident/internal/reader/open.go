@@ -47,7 +47,7 @@ func findWindows(inc *model.Inputs, cl *model.Cluster) {
 	for _, b := range cl.Brokers {
 		nodes = append(nodes, copywindow.Node{Broker: b, Metadata: cl.Disks[b].Metadata})
 	}
-	for i, w := range copywindow.Find(nodes, cl.Metadata) {
+	for i, w := range copywindow.Find(nodes, cl.State) {
 		b := cl.Brokers[i]
 		if inc.Options.Stopped && w.State != copywindow.Running && !copywindow.SeenRunning(b) {
 			w = copywindow.Window{State: copywindow.Stopped, LostPower: true}

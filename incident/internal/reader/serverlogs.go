@@ -75,9 +75,9 @@ func partitionNames(cl *model.Cluster) map[string]bool {
 			}
 		}
 	}
-	if cl.Metadata != nil {
-		for id := range cl.Metadata.Partitions {
-			if t := cl.Metadata.Topics[id.Topic]; t != nil {
+	if cl.State != nil {
+		for id := range cl.State.Partitions {
+			if t := cl.State.Topics[id.Topic]; t != nil {
 				out[fmt.Sprintf("%s-%d", t.Name, id.Partition)] = true
 			}
 		}
@@ -159,8 +159,8 @@ func clusterOf(inc *model.Inputs, f *serverlog.File) (*model.Cluster, string) {
 // topicNames maps topic ids to names by the metadata and the directories.
 func topicNames(inc *model.Inputs, cl *model.Cluster) map[string]string {
 	out := map[string]string{}
-	if cl.Metadata != nil {
-		for id, t := range cl.Metadata.Topics {
+	if cl.State != nil {
+		for id, t := range cl.State.Topics {
 			out[id.String()] = t.Name
 		}
 	}
@@ -203,11 +203,11 @@ func topicIDsIn(inc *model.Inputs, cl *model.Cluster, f *serverlog.File) (same, 
 
 // nodeIDs are the known brokers and controllers of a cluster; nil without metadata.
 func nodeIDs(inc *model.Inputs, cl *model.Cluster) []int32 {
-	if cl.Metadata == nil {
+	if cl.State == nil {
 		return nil
 	}
 	var out []int32
-	for id := range cl.Metadata.Brokers {
+	for id := range cl.State.Brokers {
 		out = append(out, id)
 	}
 	for _, b := range cl.Brokers {

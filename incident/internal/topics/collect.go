@@ -43,8 +43,8 @@ func (g *Groups) topicNames(inc *model.Inputs) map[wire.UUID]string {
 		}
 	}
 	for _, cl := range inc.Clusters {
-		if cl.Metadata != nil {
-			for id, t := range cl.Metadata.Topics {
+		if cl.State != nil {
+			for id, t := range cl.State.Topics {
 				names[id] = t.Name
 			}
 		}

@@ -321,7 +321,7 @@ func (rec *internalRecord) ref(p *InternalPartition, ic *InternalCopy) RecordRef
 // Total is the number of partitions that the cluster metadata give the topic; 0 if they do
 // not say. A group or transactional id lives in partition PartitionFor(id, Total).
 func (t *InternalTopic) Total(cl *model.Cluster) int32 {
-	m := cl.Metadata
+	m := cl.State
 	if m == nil {
 		return 0
 	}

@@ -9,11 +9,11 @@ func FromKRaft(log *kraft.Log, name string) *State {
 		return nil
 	}
 	s := &State{
-		Source: Source{Name: name}, EndTimeMs: log.EndTimeMs,
+		Source: Source{Name: name}, StartOffset: max(log.StartOffset, 0), EndOffset: log.EndOffset, EndTimeMs: log.EndTimeMs, Gaps: log.Gaps,
 		Topics: log.Topics, Partitions: log.Partitions, Brokers: log.Brokers, Configs: log.Configs, Features: log.Features,
 	}
 	for _, election := range log.Leaders {
-		s.Controllers = append(s.Controllers, Controller{Offset: election.Offset, ID: election.LeaderID})
+		s.Controllers = append(s.Controllers, Controller{Offset: election.Offset, TimeMs: election.TimeMs, ID: election.LeaderID})
 	}
 	return s
 }

@@ -19,6 +19,7 @@ type (
 	Broker        = kraft.Broker
 	ConfigChange  = kraft.ConfigChange
 	FeatureChange = kraft.FeatureChange
+	Gap           = kraft.Gap
 	// TopicID is a topic's UUID. A topic that is deleted and created again gets a new one.
 	TopicID = wire.UUID
 )
@@ -32,9 +33,14 @@ const NoBroker = -1
 // State is what the controller knew about a cluster. It must not be modified after its first use.
 type State struct {
 	Source Source
+	// StartOffset and EndOffset are the half-open range of offsets whose changes the source holds. Of
+	// earlier changes it has only the result.
+	StartOffset, EndOffset int64
 	// EndTimeMs is the time of the newest entry in the source, by the controller's clock; -1 if unknown.
 	// The state says nothing about later events.
 	EndTimeMs int64
+	// Gaps are the ranges of offsets that are missing or damaged in the source, in order.
+	Gaps []Gap
 
 	Topics      map[TopicID]*Topic // includes deleted topics
 	Partitions  map[PartitionID]*Partition
@@ -50,8 +56,8 @@ type State struct {
 
 // Controller records that a node became the active controller.
 type Controller struct {
-	Offset int64
-	ID     int32
+	Offset, TimeMs int64
+	ID             int32
 }
 
 type configKey struct {

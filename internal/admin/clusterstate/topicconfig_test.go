@@ -107,7 +107,7 @@ func TestValidate(t *testing.T) {
 }
 
 func TestSourceWordsPositions(t *testing.T) {
-	other := Source{Name: "log.1", Unit: "zxid", Hex: true}
+	other := Source{Name: "log.1", Numbering: Numbering{Unit: "zxid", Hex: true}}
 	for got, want := range map[string]string{
 		Source{}.Position(12): "metadata offset 12", Source{}.Positions(12, 20): "metadata offsets 12–19", Source{}.Positions(3, 4): "metadata offset 3",
 		other.Cite(255): "log.1, zxid 0xff", other.Positions(16, 18): "zxids 0x10–0x11",

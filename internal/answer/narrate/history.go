@@ -13,7 +13,7 @@ import (
 // UncleanElection states an unclean election with its proof, then why it happened and what it lost.
 func UncleanElection(p *incident.PartitionHistory, u *incident.UncleanElection) (out Lines) {
 	c := &p.Changes[u.Index]
-	proof := fmt.Sprintf("broker %d for epoch %d, metadata offset %d", c.Leader, c.LeaderEpoch, c.Offset)
+	proof := fmt.Sprintf("broker %d for epoch %d, %s", c.Leader, c.LeaderEpoch, p.Numbering.Position(c.Offset))
 	if c.TimeMs >= 0 {
 		proof += ", " + words.Time(c.TimeMs)
 	}
@@ -184,16 +184,16 @@ func (n *Elections) Outcome() string {
 func Reach(histories []*incident.History) string {
 	var parts []string
 	for _, h := range histories {
-		if h.Log == nil {
+		if h.State == nil {
 			continue
 		}
 		r := &h.Reach
-		w := fmt.Sprintf("without a gap since metadata offset %d", r.From)
+		w := "without a gap since " + h.State.Source.Position(r.From)
 		switch {
 		case r.Whole():
-			w = "since the cluster began (metadata offset 0)"
+			w = "since the cluster began (" + h.State.Source.Position(0) + ")"
 		case r.FromMs >= 0:
-			w = fmt.Sprintf("since %s (metadata offset %d)", words.Time(r.FromMs), r.From)
+			w = fmt.Sprintf("since %s (%s)", words.Time(r.FromMs), h.State.Source.Position(r.From))
 		}
 		if r.ToMs >= 0 {
 			w += " until " + words.Time(r.ToMs)

@@ -96,9 +96,9 @@ func causeOf(l *incident.Loss) string {
 		when = t + ", "
 	}
 	if l.Cause == incident.CauseUnclean {
-		return fmt.Sprintf("unclean election of broker %d for epoch %d, %smetadata offset %d", e.Leader, e.Epoch, when, e.Offset)
+		return fmt.Sprintf("unclean election of broker %d for epoch %d, %s%s", e.Leader, e.Epoch, when, e.Numbering.Position(e.Offset))
 	}
-	return fmt.Sprintf("not replicated: broker %d had not fetched them when it was elected for epoch %d, %smetadata offset %d", e.Leader, e.Epoch, when, e.Offset)
+	return fmt.Sprintf("not replicated: broker %d had not fetched them when it was elected for epoch %d, %s%s", e.Leader, e.Epoch, when, e.Numbering.Position(e.Offset))
 }
 
 // shownReaders is how many groups the text names for a loss; JSON has all.

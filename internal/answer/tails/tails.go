@@ -188,7 +188,7 @@ func Running(p *incident.Partition) []*incident.Copy {
 }
 
 func unfenced(cl *incident.Cluster, id int32) bool {
-	b := cl.Metadata.Brokers[id]
+	b := cl.State.Brokers[id]
 	return b != nil && b.Events[len(b.Events)-1].Kind != kraft.Unregistered && !b.Events[len(b.Events)-1].Fenced
 }
 

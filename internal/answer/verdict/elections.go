@@ -82,10 +82,10 @@ func (e *Elections) Add(p *incident.Partition) Status {
 
 // MetadataStatus is Problem if the metadata are damaged or have a gap, or their copies fork.
 func MetadataStatus(h *incident.History) Status {
-	if h.Log == nil {
+	if h.State == nil {
 		return StatusOf(len(h.Unreadable()) > 0, false)
 	}
-	problem := len(h.Log.Gaps) > 0
+	problem := len(h.State.Gaps) > 0
 	for i := range h.Copies {
 		c := &h.Copies[i]
 		problem = problem || c.Line.ForkAt >= 0 || len(c.Log.Damaged)+c.Log.DamagedDropped > 0

@@ -3,6 +3,7 @@ package copywindow
 import (
 	"slices"
 
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -11,7 +12,7 @@ import (
 // flushing. Combined nodes take the metadata quorum with them, so no record says so. The files do:
 // every metadata log, which Kafka flushes twice a second, ends at the same moment, nothing was
 // written after it, and logs end long before it, below their own high watermark or their followers.
-func lostPower(samples []sample, history *kraft.Log) []bool {
+func lostPower(samples []sample, history *clusterstate.State) []bool {
 	lost := make([]bool, len(samples))
 	if history == nil {
 		return lost
@@ -86,7 +87,7 @@ func lostPower(samples []sample, history *kraft.Log) []bool {
 // stayedInSync reports whether a replica was in the ISR of one leader for the last checkpoint intervals
 // before a moment. Any other may have just truncated its log to follow a leader, and then ends below
 // its high watermark until the next checkpoint.
-func stayedInSync(history *kraft.Log, dir *logdir.Partition, broker int32, ms int64) bool {
+func stayedInSync(history *clusterstate.State, dir *logdir.Partition, broker int32, ms int64) bool {
 	p := history.Partitions[kraft.PartitionID{Topic: dir.TopicID, Partition: dir.Partition}]
 	if p == nil {
 		return false

@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"slices"
 
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -91,7 +92,7 @@ func (t *tail) read() (replica.Tail, bool, error) {
 	return replica.Tail(*facts.Tail), true, nil
 }
 
-func compareReplicas(samples []sample, history *kraft.Log) {
+func compareReplicas(samples []sample, history *clusterstate.State) {
 	longest := map[string]replica.Tail{}
 	for _, s := range samples {
 		for _, t := range s.tails {

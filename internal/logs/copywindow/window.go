@@ -9,6 +9,7 @@ package copywindow
 import (
 	"slices"
 
+	"kafsck/internal/admin/clusterstate"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -93,7 +94,7 @@ type Node struct {
 }
 
 // Find returns the window of each node of a cluster. history is the newest cluster metadata, or nil.
-func Find(nodes []Node, history *kraft.Log) []Window {
+func Find(nodes []Node, history *clusterstate.State) []Window {
 	samples := make([]sample, len(nodes))
 	for i, n := range nodes {
 		samples[i] = takeSample(n)
@@ -145,7 +146,7 @@ func Find(nodes []Node, history *kraft.Log) []Window {
 }
 
 // observed takes the window from a bundle, if collect saw the broker running.
-func (w *Window) observed(n Node, history *kraft.Log) bool {
+func (w *Window) observed(n Node, history *clusterstate.State) bool {
 	for _, d := range n.Broker.Dirs {
 		if d.Collected == nil || !d.Collected.LogDir.Running {
 			continue
@@ -162,7 +163,7 @@ func (w *Window) observed(n Node, history *kraft.Log) bool {
 
 // wentDown returns the metadata event that ended the broker process whose files were copied, nil
 // if that process was serving at the end of the metadata. known is false if they do not say.
-func wentDown(n Node, w Window, history *kraft.Log) (down *kraft.BrokerEvent, known bool) {
+func wentDown(n Node, w Window, history *clusterstate.State) (down *kraft.BrokerEvent, known bool) {
 	if history == nil || !n.Broker.IDKnown || history.Brokers[n.Broker.ID] == nil {
 		return nil, false
 	}

@@ -22,12 +22,12 @@ func (c *imageScan) leaders() map[string]leadership {
 	}
 	byID := map[string]leadership{}
 	for _, cl := range incident.Open(c.opt.Known, incident.Options{}).Clusters {
-		if cl.Metadata == nil {
+		if cl.State == nil {
 			continue
 		}
-		for id, p := range cl.Metadata.Partitions {
+		for id, p := range cl.State.Partitions {
 			last := &p.Changes[len(p.Changes)-1]
-			if t := cl.Metadata.Topics[id.Topic]; t == nil || last.Uncertain {
+			if t := cl.State.Topics[id.Topic]; t == nil || last.Uncertain {
 				continue
 			}
 			byID[fmt.Sprintf("%s-%d", id.Topic, id.Partition)] = leadership{last.Leader, last.LeaderEpoch}

@@ -198,7 +198,7 @@ func (d *draft) tailFromMetadata(p *incident.Partition) {
 		return
 	}
 	d.admitTail(EpochEntry{Entry: epoch.Entry{Epoch: c.LeaderEpoch, StartOffset: d.end}, Source: Metadata,
-		Said: fmt.Sprintf("metadata offset %d: this broker leads epoch %d, and no batch carries it; it would begin at the log end", c.Offset, c.LeaderEpoch)})
+		Said: fmt.Sprintf("%s: this broker leads epoch %d, and no batch carries it; it would begin at the log end", p.Cluster.Numbering().Position(c.Offset), c.LeaderEpoch)})
 }
 
 // firstBatch returns the base offset of the first batch, or the log end if there is none.

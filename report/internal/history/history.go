@@ -66,7 +66,7 @@ func (t *History) lines(folded bool) []string {
 	say(t.verdict()...)
 	say(page.FirstSentences(t.Paths, "note ", t.notes)...)
 	for _, h := range t.Histories {
-		if h.Log == nil {
+		if h.State == nil {
 			continue
 		}
 		say("")
@@ -120,7 +120,7 @@ func (t *History) verdict() []string {
 	say := func(word, format string, args ...any) {
 		out = append(out, page.Wrap(word, fmt.Sprintf(format, args...))...)
 	}
-	if !slices.ContainsFunc(t.Histories, func(h *incident.History) bool { return h.Log != nil }) {
+	if !slices.ContainsFunc(t.Histories, func(h *incident.History) bool { return h.State != nil }) {
 		if t.Scope.Errors > 0 {
 			say("NOT READ ", "%s", words.Count(t.Scope.Errors, "path could not be read", "paths could not be read"))
 		}
@@ -206,11 +206,11 @@ func (t *History) name(p *incident.PartitionHistory) string {
 func (t *History) sources(h *incident.History, folded bool) []string {
 	var out []string
 	say := func(prose string) { out = append(out, page.Wrap("  ", prose)...) }
-	r := &h.Reach
-	head := "Metadata: offsets " + words.Span(max(h.Log.StartOffset, 0), r.To)
+	r, source := &h.Reach, h.State.Source
+	head := "Metadata: offsets " + words.Span(h.State.StartOffset, r.To)
 	if len(h.Copies) == 1 {
 		head += ", from " + copyName(&h.Copies[0])
-	} else {
+	} else if len(h.Copies) > 1 {
 		head += ", joined from " + words.Count(len(h.Copies), "copy", "copies")
 	}
 	out = append(out, head)
@@ -224,9 +224,9 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		if r.FromMs >= 0 {
 			at = ", " + words.Time(r.FromMs)
 		}
-		say(fmt.Sprintf("They reach back to metadata offset %d (snapshot %s%s). Who led, elections, unclean ones among them, and topics deleted before that are not known.", r.From, visible.Escape(r.Snapshot), at))
+		say(fmt.Sprintf("They reach back to %s (snapshot %s%s). Who led, elections, unclean ones among them, and topics deleted before that are not known.", source.Position(r.From), visible.Escape(r.Snapshot), at))
 	default:
-		say(fmt.Sprintf("They reach back to metadata offset %d, without the state at that point: what no later record states is not known, and leader epochs may be wrong.", r.From))
+		say(fmt.Sprintf("They reach back to %s, without the state at that point: what no later record states is not known, and leader epochs may be wrong.", source.Position(r.From)))
 	}
 	if r.Oldest < r.From {
 		at := ""
@@ -237,9 +237,9 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		if h.Log.StartOffset >= 0 && h.Log.StartOffset <= r.Oldest {
 			what = "Older records and snapshots reach"
 		}
-		say(fmt.Sprintf("%s back to metadata offset %d%s; what happened in what is missing between is not known.", what, r.Oldest, at))
+		say(fmt.Sprintf("%s back to %s%s; what happened in what is missing between is not known.", what, source.Position(r.Oldest), at))
 	}
-	if gaps := spans.Merge(h.Log.Gaps); len(gaps) > 0 {
+	if gaps := spans.Merge(h.State.Gaps); len(gaps) > 0 {
 		var parts []string
 		for _, g := range gaps[:min(len(gaps), 4)] {
 			parts = append(parts, words.Span(g.From, g.To))
@@ -247,9 +247,9 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		if len(gaps) > 4 {
 			parts = append(parts, fmt.Sprintf("%d more ranges", len(gaps)-4))
 		}
-		noun := "metadata offsets "
+		noun := source.Units() + " "
 		if len(gaps) == 1 && gaps[0].To == gaps[0].From+1 {
-			noun = "metadata offset "
+			noun, parts = "", []string{source.Position(gaps[0].From)}
 		}
 		say("Missing from every copy: " + noun + words.List(parts) + ". Elections and ISR changes there are not known, and the counts below are lower bounds.")
 	}
@@ -263,8 +263,8 @@ func (t *History) sources(h *incident.History, folded bool) []string {
 		if b.Before >= 0 && b.After >= 0 && b.Before != b.After {
 			who = fmt.Sprintf(", where controller %d took over from %d", b.After, b.Before)
 		}
-		say(fmt.Sprintf("Times run backwards %s, by up to %s (at metadata offset %d%s). The order here is that of the metadata offsets, which no clock changes.",
-			words.Count(b.Count, "time", "times"), words.Millis(b.ByMs), b.At, who))
+		say(fmt.Sprintf("Times run backwards %s, by up to %s (at %s%s). The order here is that of the %s, which no clock changes.",
+			words.Count(b.Count, "time", "times"), words.Millis(b.ByMs), source.Position(b.At), who, source.Units()))
 	}
 	return out
 }
@@ -275,7 +275,7 @@ func copyRemarks(h *incident.History, i int, say func(string)) {
 	if n := len(c.Log.Damaged) + c.Log.DamagedDropped; n > 0 {
 		d := c.Log.Damaged[0]
 		prose := fmt.Sprintf("%s is damaged in %s %s at position %d: %s", copyName(c), words.Count(n, "place:", "places, first in"), visible.Escape(d.File), d.Pos, visible.Escape(d.Why))
-		if len(h.Copies) > 1 && len(h.Log.Gaps) == 0 {
+		if len(h.Copies) > 1 && len(h.State.Gaps) == 0 {
 			prose += "; another copy has what it lacks"
 		}
 		say(prose + ".")
@@ -291,9 +291,9 @@ func copyRemarks(h *incident.History, i int, say func(string)) {
 	if l.Against >= 0 && l.Against < len(h.Copies) {
 		against = copyName(&h.Copies[l.Against])
 	}
-	at := fmt.Sprintf("at metadata offset %d", l.ForkAt)
+	at := "at " + h.State.Source.Position(l.ForkAt)
 	if !l.Agreed {
-		at = fmt.Sprintf("at metadata offset %d or before (they share no record)", l.ForkAt)
+		at += " or before (they share no record)"
 	}
 	say(fmt.Sprintf("FORK: %s parts from %s %s (raft epoch %d against %d). Its records from there on (%s) are left out: an uncommitted tail of a controller that lost its leadership looks like this, and so do disks of two clusters.",
 		copyName(c), against, at, l.RaftEpoch, l.Other, words.Offsets(l.ForkAt, l.To)))

@@ -73,7 +73,7 @@ func deleted(p *incident.PartitionHistory) string {
 	if p.Topic.RemovedAt < 0 {
 		return ""
 	}
-	s := fmt.Sprintf(", deleted at metadata offset %d", p.Topic.RemovedAt)
+	s := ", deleted at " + p.Numbering.Position(p.Topic.RemovedAt)
 	if p.Topic.RemovedMs >= 0 {
 		s += ", " + words.Time(p.Topic.RemovedMs)
 	}

@@ -106,7 +106,7 @@ func (s *Scope) Add(p *incident.Partition, absent []int32) {
 	if p.Ruling.Guess {
 		s.Guessed++
 	}
-	if p.Cluster.Metadata == nil {
+	if p.Cluster.State == nil {
 		s.WithoutMetadata++
 	}
 	for _, id := range absent {
