@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/parse"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/indexrows"
 	"kafsck/segment"
 )
 
@@ -48,11 +49,13 @@ func (r *bounds) take(span parse.Span, err error) error {
 	return err
 }
 
-// meets reports whether the range overlaps first..last.
-func (r *bounds) meets(first, last int64) bool { return !r.Given || first <= r.Last && last >= r.First }
+// overlaps reports whether the range overlaps first..last.
+func (r *bounds) overlaps(first, last int64) bool {
+	return !r.Given || first <= r.Last && last >= r.First
+}
 
 // Contains reports whether n is in the range.
-func (r *bounds) Contains(n int64) bool { return r.meets(n, n) }
+func (r *bounds) Contains(n int64) bool { return r.overlaps(n, n) }
 
 func (r *bounds) Type() string   { return "range" }
 func (r *bounds) String() string { return r.format(func(n int64) string { return fmt.Sprint(n) }) }
@@ -80,24 +83,40 @@ func (l *logDump) inEpochs(f *segment.Frame) bool {
 	return l.d.opt.Epochs.Contains(int64(f.Batch.PartitionLeaderEpoch))
 }
 
-// ranged reports whether any range was given.
-func (o *Options) ranged() bool {
+// rowInRanges reports whether a row of an index file or snapshot is in all the ranges that apply to it.
+func (o *Options) rowInRanges(row *indexrows.Row) bool {
+	switch row.Kind {
+	case indexrows.OffsetIndex:
+		return o.Offsets.Contains(row.Offset.Offset) && o.Positions.Contains(row.Offset.Position)
+	case indexrows.TimeIndex:
+		return o.Offsets.Contains(row.Time.Offset) && o.Times.Contains(row.Time.Timestamp)
+	case indexrows.TxnIndex:
+		return o.Offsets.overlaps(row.Aborted.FirstOffset, row.Aborted.LastOffset)
+	}
+	p := row.Producer
+	lastBatchMatches := p.HasBatch() && o.Offsets.overlaps(p.FirstOffset(), p.LastOffset)
+	openTxnMatches := p.CurrentTxnFirstOffset >= 0 && o.Offsets.overlaps(p.CurrentTxnFirstOffset, max(p.LastOffset, p.CurrentTxnFirstOffset))
+	return (!o.Offsets.Given || lastBatchMatches || openTxnMatches) && o.Times.Contains(p.Timestamp)
+}
+
+// hasRange reports whether any range was given.
+func (o *Options) hasRange() bool {
 	return o.Offsets.Given || o.Positions.Given || o.Times.Given || o.Epochs.Given
 }
 
 // partial reports whether a range or --where was given.
-func (o *Options) partial() bool { return o.ranged() || o.Where != "" }
+func (o *Options) hasFilter() bool { return o.hasRange() || o.Where != "" }
 
 // ranges formats the filters as they are typed.
-func (o *Options) ranges() string {
+func (o *Options) filterFlags() string {
 	return strings.TrimSpace(words.Prefixed(" --offsets ", o.Offsets.String()) + words.Prefixed(" --positions ", o.Positions.String()) +
 		words.Prefixed(" --times ", o.Times.String()) + words.Prefixed(" --epochs ", o.Epochs.String()) +
 		words.If(o.Where == "", "", " --where "+visible.Word(string(o.Where))))
 }
 
-// hasValues reports whether files of kind k have every value that the ranges test: offset, position, time or
+// canMatch reports whether files of kind k have every value that the ranges test: offset, position, time or
 // leader epoch. Otherwise nothing in them can match.
-func (o *Options) hasValues(k Kind) bool {
+func (o *Options) canMatch(k Kind) bool {
 	if k.isLog() {
 		return true
 	}
@@ -112,5 +131,5 @@ func (o *Options) hasValues(k Kind) bool {
 	case kindTxnIndex:
 		return !o.Positions.Given && !o.Times.Given
 	}
-	return !o.ranged() // text
+	return !o.hasRange() // text
 }

@@ -88,7 +88,7 @@ func TestDumpRanges(t *testing.T) {
 	}
 	var all ByteRange
 	var ever TimeRange
-	if !all.meets(7, 7) || !ever.meets(-1, -1) || all.String() != "" || ever.String() != "" {
+	if !all.overlaps(7, 7) || !ever.overlaps(-1, -1) || all.String() != "" || ever.String() != "" {
 		t.Error("the zero range is not everything")
 	}
 }

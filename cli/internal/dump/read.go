@@ -22,7 +22,7 @@ func (d *Dumper) dumpFile(ctx context.Context, t *target) {
 	d.where.setFile(t)
 	if t.kind.isLog() || t.kind.isIndex() {
 		if err := d.binaryFile(ctx, t); err != nil {
-			d.failed(t.shown, segment.PlainCause(err))
+			d.failed(t.path, segment.PlainCause(err))
 		}
 		return
 	}
@@ -34,7 +34,7 @@ func (d *Dumper) dumpFile(ctx context.Context, t *target) {
 	}
 	b, err := t.file.ReadAll(maxTextFile)
 	if err != nil {
-		d.failed(t.shown, segment.PlainCause(err))
+		d.failed(t.path, segment.PlainCause(err))
 		return
 	}
 	var bad *checkpoint.Malformed
@@ -90,7 +90,7 @@ func (d *Dumper) matchFile(t *target, size int64, line query.Line) bool {
 
 func (d *Dumper) printHeading(t *target, size int64) {
 	d.named = true
-	d.out.File(&report.DumpFile{Path: t.shown, Size: size, Partition: t.owner.partition, TopicID: t.owner.topicID, Broker: t.owner.broker, Ignored: t.ignored()})
+	d.out.File(&report.DumpFile{Path: t.path, Size: size, Partition: t.owner.partition, TopicID: t.owner.topicID, Broker: t.owner.broker, Ignored: t.ignored()})
 }
 
 // binaryFile opens and decodes a log, an index or a producer snapshot.
@@ -108,22 +108,22 @@ func (d *Dumper) binaryFile(ctx context.Context, t *target) error {
 	d.sum.Files++
 	d.sum.Bytes += info.Size()
 	if t.kind.isIndex() {
-		return d.index(ctx, t, f, info.Size())
+		return d.dumpIndex(ctx, t, f, info.Size())
 	}
 	return d.log(ctx, t, f, info.Size())
 }
 
 // log decodes a file of batches.
 func (d *Dumper) log(ctx context.Context, t *target, f rofs.File, size int64) error {
-	l := logDump{d: d, t: t, size: size, next: t.base, decompressor: batch.NewDecompressor(batch.DefaultLimit), decoder: t.owner.decoder}
+	l := logDump{d: d, t: t, size: size, next: t.baseOffset, decompressor: batch.NewDecompressor(batch.DefaultLimit), decoder: t.owner.decoder}
 	if t.kind != kindLog {
 		l.decoder = t.kind
 	}
-	if !d.opt.partial() {
+	if !d.opt.hasFilter() {
 		l.begin() // else only a log with something to show is named
 	}
 	defer d.changed.Check(t.file)
-	for frame, err := range segment.Scan(f, size, segment.ScanOptions{NextOffset: t.base}) {
+	for frame, err := range segment.Scan(f, size, segment.ScanOptions{NextOffset: t.baseOffset}) {
 		if err != nil {
 			l.flush(math.MaxInt64, false)
 			return err
@@ -179,18 +179,18 @@ func (l *logDump) addFrame(ctx context.Context, f *segment.Frame) {
 			first = l.next // a wrapper says where it ends only
 		}
 	default:
-		if !l.d.opt.Positions.meets(f.Pos, f.End()-1) || !l.d.where.frame(f) {
+		if !l.d.opt.Positions.overlaps(f.Pos, f.End()-1) || !l.d.where.frame(f) {
 			return
 		}
 		w := *f
 		w.Raw, w.Batch.Raw = nil, nil
-		if l.waiting = append(l.waiting, w); !l.d.opt.ranged() || len(l.waiting) > maxWaiting {
+		if l.waiting = append(l.waiting, w); !l.d.opt.hasRange() || len(l.waiting) > maxWaiting {
 			l.flush(math.MaxInt64, true)
 		}
 		return
 	}
-	wanted := (l.d.opt.Offsets.meets(first, last) || last < first && l.d.opt.Offsets.Contains(first)) &&
-		l.d.opt.Positions.meets(f.Pos, f.End()-1) && l.inEpochs(f) && l.inTimes(f) && l.d.where.batch(f)
+	wanted := (l.d.opt.Offsets.overlaps(first, last) || last < first && l.d.opt.Offsets.Contains(first)) &&
+		l.d.opt.Positions.overlaps(f.Pos, f.End()-1) && l.inEpochs(f) && l.inTimes(f) && l.d.where.batch(f)
 	l.flush(first, wanted)
 	if last >= first && last < math.MaxInt64 {
 		l.next = last + 1
@@ -229,7 +229,7 @@ func (l *logDump) inTimes(f *segment.Frame) bool {
 	}
 	if f.Kind == segment.Legacy {
 		if f.Legacy.Codec() != batch.None {
-			return times.meets(0, f.Legacy.Timestamp) // a wrapper has that of its latest message
+			return times.overlaps(0, f.Legacy.Timestamp) // a wrapper has that of its latest message
 		}
 		return times.Contains(f.Legacy.Timestamp)
 	}
@@ -241,7 +241,7 @@ func (l *logDump) inTimes(f *segment.Frame) bool {
 	case h.Attributes.DeleteHorizon():
 		first = 0 // that of the first record is not written
 	}
-	if times.meets(min(first, h.MaxTimestamp), h.MaxTimestamp) {
+	if times.overlaps(min(first, h.MaxTimestamp), h.MaxTimestamp) {
 		return true
 	}
 	// A record may be older than the first one of its batch.
@@ -262,7 +262,7 @@ func (l *logDump) inTimes(f *segment.Frame) bool {
 // flush prints the waiting bytes if they could hold a requested offset below end, where the next batch
 // begins. They match a range of times or epochs if either neighbouring batch does.
 func (l *logDump) flush(end int64, next bool) {
-	if len(l.waiting) > 0 && l.d.opt.Offsets.meets(l.next, max(end, l.next)) && (!l.d.opt.Times.Given && !l.d.opt.Epochs.Given || l.shown || next) {
+	if len(l.waiting) > 0 && l.d.opt.Offsets.overlaps(l.next, max(end, l.next)) && (!l.d.opt.Times.Given && !l.d.opt.Epochs.Given || l.shown || next) {
 		for i := range l.waiting {
 			l.show(&l.waiting[i])
 		}

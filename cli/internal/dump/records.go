@@ -100,7 +100,7 @@ func (l *logDump) record(rec *report.DumpRecord) {
 // cannot decode.
 func (l *logDump) strict(offset int64, why string) {
 	if l.d.opt.Strict {
-		l.d.a.Complain("%s: offset %d: %s", l.t.shown, offset, why)
+		l.d.a.Complain("%s: offset %d: %s", l.t.path, offset, why)
 		l.d.a.Fail(exit.Findings)
 	}
 }

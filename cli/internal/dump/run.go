@@ -35,7 +35,7 @@ type Options struct {
 
 // selective reports whether a partition filter or a range was given.
 func (o *Options) selective() bool {
-	return len(o.Input.Topics) > 0 || len(o.Input.Partitions) > 0 || o.ranged()
+	return len(o.Input.Topics) > 0 || len(o.Input.Partitions) > 0 || o.hasRange()
 }
 
 // Run prints every file that args name.
@@ -81,9 +81,9 @@ func (d *Dumper) Finish(ctx context.Context) error {
 		d.a.Complain("%s", KnownFiles())
 		d.a.Fail(exit.Incomplete)
 	}
-	if d.sum.Files > 0 && (d.where != nil && !d.named || d.where == nil && d.opt.ranged() && d.sum.Batches == 0 && d.sum.Entries == 0) {
+	if d.sum.Files > 0 && (d.where != nil && !d.named || d.where == nil && d.opt.hasRange() && d.sum.Batches == 0 && d.sum.Entries == 0) {
 		if d.indexes || d.opt.Positions.Given || d.opt.Times.Given || d.opt.Epochs.Given || d.where != nil {
-			d.out.Note("Nothing matches %s", d.opt.ranges())
+			d.out.Note("Nothing matches %s", d.opt.filterFlags())
 		} else {
 			d.out.Note("No batch holds any of the offsets %s.", d.opt.Offsets.String())
 		}

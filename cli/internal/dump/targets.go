@@ -40,11 +40,11 @@ type Dumper struct {
 
 // target is one file to decode.
 type target struct {
-	file  *logdir.File
-	kind  Kind
-	shown string // path
-	owner fileOwner
-	base  int64 // base offset in the file's name, -1 none
+	file       *logdir.File
+	kind       Kind
+	path       string // path
+	owner      fileOwner
+	baseOffset int64 // base offset in the file's name, -1 none
 }
 
 // ignored reports whether a broker would ignore the file as an unfinished write.
@@ -115,7 +115,7 @@ func (d *Dumper) stdinArg(ctx context.Context) {
 	} else if file.Size == 0 {
 		d.failed(name, errors.New("it is empty"))
 	} else {
-		d.dumpFile(ctx, &target{file: file, kind: cmp.Or(d.opt.As, kindLog), shown: name, base: -1})
+		d.dumpFile(ctx, &target{file: file, kind: cmp.Or(d.opt.As, kindLog), path: name, baseOffset: -1})
 	}
 }
 
@@ -130,7 +130,7 @@ func (d *Dumper) fileArg(ctx context.Context, arg string) {
 	if f == nil {
 		return
 	}
-	t := target{file: f, kind: d.opt.As, shown: filepath.ToSlash(arg), base: baseOffsetOf(f)}
+	t := target{file: f, kind: d.opt.As, path: filepath.ToSlash(arg), baseOffset: baseOffsetOf(f)}
 	if t.kind == kindNone {
 		t.kind = kindOfFile(f)
 	}
@@ -143,7 +143,7 @@ func (d *Dumper) fileArg(ctx context.Context, arg string) {
 		d.a.Fail(exit.Incomplete)
 		d.sum.Failed++
 		if d.a.JSON {
-			d.out.Failed(t.shown, errUnknownKind)
+			d.out.Failed(t.path, errUnknownKind)
 		}
 		return
 	}
@@ -285,7 +285,7 @@ func (d *Dumper) partition(ctx context.Context, p *logdir.Partition) {
 			if !known {
 				end = math.MaxInt64
 			}
-			if !d.opt.Offsets.meets(f.BaseOffset, end-1) {
+			if !d.opt.Offsets.overlaps(f.BaseOffset, end-1) {
 				if f.Kind == logdir.KindLog {
 					skipped++
 				}
@@ -307,13 +307,13 @@ func (d *Dumper) entry(ctx context.Context, f *logdir.File, owner fileOwner) {
 	}
 	switch {
 	case kind.isIndex():
-		if !d.opt.Indexes || !d.opt.hasValues(kind) {
+		if !d.opt.Indexes || !d.opt.canMatch(kind) {
 			return
 		}
-	case d.opt.ranged() && kind != kindLog:
+	case d.opt.hasRange() && kind != kindLog:
 		return // text has no records, and a snapshot's count from 0
 	}
-	d.dumpFile(ctx, &target{file: f, kind: kind, shown: f.Path, owner: owner, base: baseOffsetOf(f)})
+	d.dumpFile(ctx, &target{file: f, kind: kind, path: f.Path, owner: owner, baseOffset: baseOffsetOf(f)})
 }
 
 // remoteIndexCache is the directory of indexes that were fetched from a remote tier.

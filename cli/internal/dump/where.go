@@ -9,6 +9,7 @@ import (
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
+	"kafsck/internal/logs/indexrows"
 	"kafsck/query"
 	"kafsck/report"
 	"kafsck/segment"
@@ -119,7 +120,7 @@ func (w *whereFilter) setFile(t *target) {
 	if w == nil {
 		return
 	}
-	w.at = query.Place{Partition: t.owner.partition, TopicID: t.owner.topicID, File: t.shown}
+	w.at = query.Place{Partition: t.owner.partition, TopicID: t.owner.topicID, File: t.path}
 	if b := t.owner.broker; b != nil {
 		w.at.Broker, w.at.BrokerKnown = b.ID, b.Known
 	}
@@ -131,6 +132,32 @@ func (w *whereFilter) match(l query.Line) bool {
 		return true
 	}
 	w.line = l
+	return w.matchLine()
+}
+
+// matchRow tests a row of an index file or snapshot.
+func (w *whereFilter) matchRow(row *indexrows.Row) bool {
+	if w == nil {
+		return true
+	}
+	// The fields are set in place, because copying a Line for each entry is measurably slower.
+	l := &w.line
+	l.OutOfOrder, l.Damage = row.OutOfOrder, row.Damage
+	switch row.Kind {
+	case indexrows.OffsetIndex:
+		l.Kind, l.Offset = query.IndexEntry, &row.Offset
+	case indexrows.TimeIndex:
+		l.Kind, l.Time = query.TimeEntry, &row.Time
+	case indexrows.TxnIndex:
+		l.Kind, l.Aborted = query.AbortedTxn, &row.Aborted
+	case indexrows.Snapshot:
+		l.Kind, l.Producer, l.Number = query.Producer, row.Producer, row.Number
+	}
+	return w.matchLine()
+}
+
+// matchLine tests w.line.
+func (w *whereFilter) matchLine() bool {
 	w.line.At = w.at
 	if !w.cond.Asks(w.line.Kind) {
 		w.lacking[w.line.Kind] = true

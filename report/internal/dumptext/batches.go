@@ -47,7 +47,7 @@ type dumpText struct {
 	files  int
 	widths [columns]int // grow with what was printed, so that most lines stand in line
 	header bool         // the column names of this file are printed
-	index  columnSet    // of the index file
+	rows   rowTable     // of the current index file or snapshot
 	// ignored: a broker does not look at this file
 	ignored bool
 }

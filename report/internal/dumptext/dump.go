@@ -7,6 +7,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/incident"
 	"kafsck/internal/formats/registry"
+	"kafsck/internal/logs/indexrows"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/segment"
@@ -115,11 +116,8 @@ type DumpSnapshot struct {
 	Offset int64 // the end of what it covers, from the file's name; -1 unknown
 }
 
-// EntryFlaw is what is odd about an index entry.
-type EntryFlaw struct {
-	OutOfOrder bool   // not above the entry before it: an entry left behind by a truncation, or damage
-	Damage     string // a value that no broker writes; "" none
-}
+// EntryFlaw describes what is wrong with an index entry.
+type EntryFlaw = indexrows.Flaw
 
 // DumpSummary is the scope of a dump.
 type DumpSummary struct {

@@ -1,63 +1,103 @@
 package dumptext
 
 import (
+	"bytes"
 	"fmt"
 	"strconv"
-	"strings"
+	"unicode/utf8"
 
-	"kafsck/internal/base/visible"
 	"kafsck/internal/base/words"
-	"kafsck/report/internal/page"
+	"kafsck/internal/logs/indexrows"
 	"kafsck/segment"
 )
 
-// Index files and snapshots as tables that are never held as a whole.
-
-// columnSet are the columns of a table that is printed row by row: a column grows with what
-// was printed in it, so that most rows stand in line.
-type columnSet struct {
-	names  []string
-	right  []bool
-	widths []int
-	begun  bool
+// rowTable prints the entries of an index file or snapshot one at a time, so that the file never
+// has to fit in memory. A column widens when a longer cell arrives, which keeps most rows aligned.
+type rowTable struct {
+	columns       []rowColumn
+	headerPrinted bool
+	fields        []indexrows.Field // of an index file: the source of each column
+	cells         []string          // reused for each row
 }
 
-// columnsOf names the columns; one that begins with "<" is aligned left.
-func columnsOf(names ...string) columnSet {
-	c := columnSet{names: make([]string, len(names)), right: make([]bool, len(names)), widths: make([]int, len(names))}
-	for i, name := range names {
-		c.names[i], c.right[i] = strings.TrimPrefix(name, "<"), name[0] != '<'
-		if c.widths[i] = len(c.names[i]); strings.HasSuffix(name, "timestamp") {
-			c.widths[i] = len(dumpTime(0))
+type rowColumn struct {
+	heading   string
+	alignLeft bool
+	width     int
+}
+
+// timeColumn returns a column that is wide enough for a timestamp from the start.
+func timeColumn(heading string) rowColumn {
+	return rowColumn{heading: heading, alignLeft: true, width: len(dumpTime(0))}
+}
+
+// newIndexTable returns a table of the fields that have a heading in package indexrows.
+func newIndexTable(kind indexrows.Kind) (table rowTable) {
+	for _, f := range kind.Fields() {
+		if f.Heading == "" {
+			continue
+		}
+		column := rowColumn{heading: f.Heading}
+		if f.Type == indexrows.Time {
+			column = timeColumn(f.Heading)
+		}
+		table.columns, table.fields = append(table.columns, column), append(table.fields, f)
+	}
+	return table
+}
+
+// indexRow prints an entry of an index file. line points at a struct of package indexrows.
+func (t *dumpText) indexRow(line any) {
+	cells := t.rows.cells[:0]
+	for i := range t.rows.fields {
+		f := &t.rows.fields[i]
+		if n, _ := f.Number(line); f.Type == indexrows.Time {
+			cells = append(cells, dumpTime(n))
+		} else {
+			cells = append(cells, decimal(n))
 		}
 	}
-	return c
+	t.rows.cells = cells
+	t.tableRow(cells...)
 }
 
-func (t *dumpText) indexRow(cells ...string) {
-	c := &t.index
+// tableRow prints one row, and the header before the first one.
+func (t *dumpText) tableRow(cells ...string) {
+	columns := t.rows.columns
+	if !t.rows.headerPrinted {
+		t.rows.headerPrinted = true
+		headings := make([]string, len(columns))
+		for i := range columns {
+			headings[i], columns[i].width = columns[i].heading, max(columns[i].width, utf8.RuneCountInString(cells[i]))
+		}
+		t.tableRow(headings...)
+	}
+	b := t.buf[:0]
 	for i, cell := range cells {
-		c.widths[i] = max(c.widths[i], visible.Width(cell))
+		// Cells hold only numbers, times and fixed words, so each rune is one column wide.
+		c, width := &columns[i], utf8.RuneCountInString(cell)
+		c.width = max(c.width, width)
+		if b = append(b, "  "...); c.alignLeft {
+			b = appendSpaces(append(b, cell...), c.width-width)
+		} else {
+			b = append(appendSpaces(b, c.width-width), cell...)
+		}
 	}
-	if !c.begun {
-		c.begun = true
-		t.indexRow(c.names...)
+	t.writeBuffer(bytes.TrimRight(b, " "))
+}
+
+func appendSpaces(b []byte, count int) []byte {
+	for range count {
+		b = append(b, ' ')
 	}
-	t.line(page.Row("  ", cells, c.widths, c.right))
+	return b
 }
 
 func decimal(n int64) string { return strconv.FormatInt(n, 10) }
 
 func (t *dumpText) Index(x *DumpIndex) {
-	switch x.Kind {
-	case "index":
-		t.index = columnsOf("entry", "offset", "position in the .log")
-	case "timeindex":
-		t.index = columnsOf("entry", "<timestamp", "offset")
-	default:
-		t.index = columnsOf("entry", "producer", "first offset", "last offset", "last stable offset")
-	}
-	t.index.widths[0] = max(t.index.widths[0], len(decimal(x.Entries-1)))
+	t.rows = newIndexTable(indexrows.Kind(x.Kind))
+	t.rows.columns[0].width = len(decimal(x.Entries - 1))
 	line := "  " + words.Count(x.Entries, "entry", "entries")
 	if x.Entries == 0 {
 		line = "  no entries"
@@ -72,12 +112,12 @@ func (t *dumpText) Index(x *DumpIndex) {
 }
 
 func (t *dumpText) IndexEntry(e *segment.OffsetEntry, flaw EntryFlaw) {
-	t.indexRow(decimal(e.Number), decimal(e.Offset), decimal(e.Position))
+	t.indexRow(new(indexrows.NewOffsetLine(e, flaw)))
 	t.flaw(flaw, e.Pos())
 }
 
 func (t *dumpText) TimeEntry(e *segment.TimeEntry, flaw EntryFlaw) {
-	t.indexRow(decimal(e.Number), dumpTime(e.Timestamp), decimal(e.Offset))
+	t.indexRow(new(indexrows.NewTimeLine(e, flaw)))
 	t.flaw(flaw, e.Pos())
 }
 
@@ -95,14 +135,18 @@ func (t *dumpText) ZeroEntries(number, n, width int64) {
 }
 
 func (t *dumpText) AbortedTxn(e *segment.AbortedTxn) {
-	t.indexRow(decimal(e.Number), decimal(e.ProducerID), decimal(e.FirstOffset), decimal(e.LastOffset), decimal(e.LastStableOffset))
+	t.indexRow(new(indexrows.NewAbortedLine(e)))
 	if e.Refused() {
 		t.linef("      MALFORMED at position %d: version %d; Kafka refuses it and all that follows", e.Pos(), e.Version)
 	}
 }
 
 func (t *dumpText) Snapshot(s *DumpSnapshot) {
-	t.index = columnsOf("producer", "epoch", "<last batch", "<sequences", "<last timestamp", "coordinator epoch", "<open transaction")
+	// These columns are declared here because some of them combine two fields.
+	t.rows = rowTable{columns: []rowColumn{
+		{heading: "producer"}, {heading: "epoch"}, {heading: "last batch", alignLeft: true}, {heading: "sequences", alignLeft: true},
+		timeColumn("last timestamp"), {heading: "coordinator epoch"}, {heading: "open transaction", alignLeft: true},
+	}}
 	as := ""
 	if s.Offset >= 0 {
 		as = fmt.Sprintf(", as known at offset %d", s.Offset)
@@ -118,16 +162,11 @@ func (t *dumpText) Snapshot(s *DumpSnapshot) {
 		t.linef("  NOT READ: %s; kafsck reads %s", p.Got, p.Want)
 	default:
 		t.linef("  MALFORMED: %s", p)
-		if LeftBehind(s.ProducerSnapshot) {
+		if indexrows.NewSnapshotLine(s.ProducerSnapshot, s.Offset).LeftBehind {
 			t.linef("    it is valid without the last %s, left over from a longer file that it overwrote", words.Count(s.TrailingBytes, "byte", "bytes"))
 		}
 		t.line("    Kafka deletes the file, takes an older one, and reads the log from there on")
 	}
-}
-
-// LeftBehind reports whether a snapshot is valid apart from the tail of a longer file that it overwrote.
-func LeftBehind(s *segment.ProducerSnapshot) bool {
-	return s.Problem != nil && s.Problem.Kind == "crc" && s.TrailingBytes > 0 && s.CRCWithoutTrailing == s.StoredCRC
 }
 
 func (t *dumpText) Producer(_ int, e *segment.ProducerEntry) {
@@ -139,5 +178,5 @@ func (t *dumpText) Producer(_ int, e *segment.ProducerEntry) {
 	if e.CurrentTxnFirstOffset != -1 {
 		open = "from offset " + decimal(e.CurrentTxnFirstOffset)
 	}
-	t.indexRow(decimal(e.ProducerID), strconv.Itoa(int(e.ProducerEpoch)), batch, sequences, dumpTime(e.Timestamp), idOr(e.CoordinatorEpoch, "-"), open)
+	t.tableRow(decimal(e.ProducerID), strconv.Itoa(int(e.ProducerEpoch)), batch, sequences, dumpTime(e.Timestamp), idOr(e.CoordinatorEpoch, "-"), open)
 }

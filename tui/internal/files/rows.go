@@ -3,6 +3,7 @@ package files
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -141,8 +142,8 @@ func readFacts(list []segmentRow) ui.Task {
 				return ctx.Err()
 			}
 			f := segmentFacts{Summary: summary, row: i, known: true}
-			if err != nil { // all rows share the directory, so leave it out
-				f.problem = strings.ReplaceAll(ui.CauseFirst(err).Error(), strings.TrimSuffix(x.seg.Log.Path, x.seg.Log.Name), "")
+			if err != nil {
+				f.problem = readFailure(err, x.seg)
 			}
 			if fresh = append(fresh, f); due() && emit(fresh) {
 				fresh = nil
@@ -150,4 +151,19 @@ func readFacts(list []segmentRow) ui.Task {
 		}
 		return fresh
 	})
+}
+
+// readFailure describes a failed read of one of a segment's files. It names the file without its
+// directory, which is the same in all rows.
+func readFailure(err error, seg *logdir.Segment) string {
+	if failure, ok := errors.AsType[*segment.ReadError](err); ok {
+		for _, f := range filesOf(seg) {
+			if f.Path == failure.Path {
+				short := *failure
+				short.Path = f.Name
+				err = &short
+			}
+		}
+	}
+	return ui.CauseFirst(err).Error()
 }
