@@ -129,11 +129,19 @@ class ReportPage(unittest.TestCase):
                 page.set_viewport_size({"width": 1120, "height": 1040})
                 page.screenshot(path=picture)
 
-    def test_groups_fit_a_phone(self) -> None:
+    def test_tables_fit_a_phone(self) -> None:
         page = self.open("incident")
         page.set_viewport_size(PHONE)
-        box = page.locator("#groups td:last-child").first.bounding_box()
-        self.assertLessEqual(box["x"] + box["width"], PHONE["width"])
+        for table in ("groups", "topics", "partitions"):
+            box = page.locator(f"#{table} td:last-child").first.bounding_box()
+            self.assertLessEqual(box["x"] + box["width"], PHONE["width"], table)
+
+    def test_divergence_mark_crosses_no_title(self) -> None:
+        page = self.open("incident")
+        edges = "all => all.map(e => [e.getBBox().y, e.getBBox().y + e.getBBox().height])"
+        marks, titles = (page.locator(f"#p0 svg {shape}").evaluate_all(edges) for shape in (".fork", "text:not(.mid)"))
+        self.assertTrue(marks)
+        self.assertEqual([(m, t) for m in marks for t in titles if m[0] < t[1] and t[0] < m[1]], [])
 
     def test_markup_in_names_stays_text(self) -> None:
         group, transaction, folder = "<img a>", "<img src=x a>", "\"'><img src=y onerror=console.log(1)>"

@@ -11,7 +11,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// answer is one of the four questions on the first screen.
+// answer is one of the questions on the first screen.
 type answer struct {
 	Question string
 	Text     []string // the first is the short answer
@@ -21,12 +21,14 @@ type answer struct {
 const shownCauses = 3
 
 func (d *Document) answers() []answer {
-	return []answer{
+	list := []answer{
 		{Question: "What happened", Text: d.happened()},
 		{Question: "What was lost", Text: d.lostAndKnown()},
-		{Question: "What can be recovered", Text: d.recoverable()},
-		{"What to do", d.advice(), d.view.Commands},
 	}
+	if d.topics.Outage.Partitions > 0 {
+		list = append(list, answer{Question: "What is unavailable", Text: d.unavailable()})
+	}
+	return append(list, answer{Question: "What can be recovered", Text: d.recoverable()}, answer{"What to do", d.advice(), d.view.Commands})
 }
 
 func sentence(s string) string { return words.Capital(s) + "." }
@@ -40,14 +42,18 @@ var openings = map[verdict.Class]string{
 
 func (d *Document) happened() (text []string) {
 	v := &d.view
-	events := v.Verdict.Events()
+	events, explained := v.Verdict.Events(), false
 	for _, e := range v.Verdict.Crashes.List() {
 		if e.Open > 0 && !v.Verdict.LostByUncleanElection() {
 			text = append(text, sentence(narrate.CrashHappened(&e))+" No in-sync replica of "+words.Count(e.Open, "partition", "partitions")+" stayed up.")
 		}
 	}
 	for _, e := range events {
-		text = append(text, cause(&e))
+		if story := d.uncleanStory(&e); story != "" {
+			text, explained = append(text, story), true
+		} else {
+			text = append(text, cause(&e))
+		}
 	}
 	for _, s := range v.Statements {
 		if len(events) == 0 && s.Class == v.Verdict.Class() && s.Class != verdict.OK {
@@ -55,9 +61,7 @@ func (d *Document) happened() (text []string) {
 		}
 	}
 	isReported := func(e verdict.Event) bool {
-		return slices.ContainsFunc(events, func(x verdict.Event) bool {
-			return x.Cluster == e.Cluster && x.Leader == e.Leader && x.FromMs <= e.ToMs && e.FromMs <= x.ToMs
-		})
+		return slices.ContainsFunc(events, func(x verdict.Event) bool { return overlap(&x, &e) })
 	}
 	for _, e := range d.others.undetermined {
 		if !isReported(e) {
@@ -75,8 +79,8 @@ func (d *Document) happened() (text []string) {
 	if v.Verdict.Crashes.Open() && !v.Verdict.LostByUncleanElection() {
 		text = append(text, narrate.CrashRisk)
 	}
-	if d.others.partitions > 0 || v.Verdict.LostByUncleanElection() {
-		text = append(text, "In an unclean election, a broker with an outdated copy of the data takes over. Records that it had not received disappear for all readers.")
+	if !explained && (d.others.partitions > 0 || v.Verdict.LostByUncleanElection()) {
+		text = append(text, "In an unclean election, a broker with outdated data takes over, and newer records disappear.")
 	}
 	if len(text) == 0 {
 		return []string{words.If(v.Selection == "", "These inputs", "The selected partitions") + " show no incident.",
@@ -134,10 +138,10 @@ func (d *Document) lost() []string {
 	return []string{"Nothing."}
 }
 
-// gone describes the records that are gone: where, when they were written and who had read them.
+// gone describes the records that are gone: where, and when they were written.
 func (d *Document) gone() []string {
 	v := d.view.Verdict
-	text, apart := lossesByTopic(v)
+	text := lossesByTopic(v)
 	var written span
 	for _, p := range d.view.Partitions {
 		if p.written.known {
@@ -149,12 +153,6 @@ func (d *Document) gone() []string {
 	if written.known {
 		subject := words.If(v.Gone.Recoverable.Ranges == lost.Ranges, "They were", "Those with a known time were")
 		text = append(text, words.If(one, "It was", subject)+" written around "+words.Period(written.from, written.to)+".")
-	}
-	if groups := readers(v); groups != "" {
-		text = append(text, sentence(groups+" had already read "+words.If(one, "it", "some of them")))
-	}
-	if apart != "" {
-		text = append(text, "Not counted: "+apart+".")
 	}
 	return text
 }
@@ -171,16 +169,15 @@ func (s *topicSet) String() string {
 
 // lossesByTopic has one sentence each for the topics that lost a known number of users' records,
 // for those that certainly lost something else, and for those that may have lost something.
-// apart is what the sentences leave out.
-func lossesByTopic(v *verdict.Case) (text []string, apart string) {
-	var counted, certain, possible, internal topicSet
+func lossesByTopic(v *verdict.Case) (text []string) {
+	var counted, certain, possible topicSet
 	for _, t := range v.Topics() {
 		set := &possible
 		switch {
 		case t.Lost().Records > 0:
 			set = &counted
 		case verdict.IsInternal(t.Name) && v.Gone.Lost().Records > 0:
-			set = &internal
+			continue // the table of topics has them
 		case t.Committed.Ranges > 0:
 			set = &certain
 		}
@@ -195,9 +192,7 @@ func lossesByTopic(v *verdict.Case) (text []string, apart string) {
 	if len(possible.names) > 0 {
 		text = append(text, sentence(possible.String()+" may have lost "+possible.Lost().Phrase("")))
 	}
-	rest := counted.Lost()
-	rest.Add(internal.Lost())
-	return text, rest.Apart()
+	return text
 }
 
 // readers names the consumer groups that had read lost records, or returns "".
@@ -219,14 +214,23 @@ func (d *Document) recoverable() []string {
 		return []string{"What an election drops can be exported from a copy that was saved before it."}
 	case d.others.partitions > 0 || v.Crashes.Open():
 		return []string{"Not known."}
+	case v.Known.RestoredPartitions > 0:
+		return []string{words.Count(v.Known.Restored, "record has", "records have") + " been restored.", "Nothing else is known to need recovery."}
 	default:
 		return []string{words.If(v.Class() <= verdict.Warning, "Nothing needs to be recovered.", "No records are known to need recovery.")}
 	}
-	text := []string{sentence(page.RecoverableProse(missing))}
-	if v.Gone.Recoverable.Ranges > 0 {
-		text = append(text, "Kafka does not restore lost records. They have to be exported and sent again.")
+	var text []string
+	if v.AtRisk.Partitions > 0 && v.Gone.Partitions > 0 { // the headline counts them apart from the lost records
+		missing = v.Gone
+		missing.Add(v.Repairable)
+		text = []string{"All records that are at risk can still be saved.", "Of the lost records: " + page.RecoverableProse(missing) + "."}
+	} else {
+		text = []string{sentence(page.RecoverableProse(missing))}
 	}
-	if missing.Recoverable.Ranges < missing.Lost().Ranges {
+	if v.Gone.Recoverable.Ranges > 0 {
+		text = append(text, "They have to be exported and sent again.")
+	}
+	if missing.Recoverable.Ranges < missing.Lost().Ranges && len(v.Advice.AskFor) == 0 {
 		text = append(text, "What no broker holds can only come from a backup, or from the applications that sent or read it.")
 	}
 	return text
@@ -239,13 +243,17 @@ func (d *Document) advice() []string {
 		text = append(text, "Save every copy of the partitions without a leader before any election.")
 	}
 	if ids := v.Verdict.Advice.AskFor; len(ids) > 0 {
-		text = append(text, "Copy the disks of "+page.BrokerIDs(ids)+" before any restart: they may hold the records.")
+		text = append(text, "Copy the disks of "+page.BrokerIDs(ids)+" before any restart, and write the report again with them: they may hold the records.")
 	}
-	if ids := d.others.askFor; len(ids) > 0 {
+	if ids := d.others.askFor; len(ids) > 0 && !slices.Equal(ids, v.Verdict.Advice.AskFor) {
 		text = append(text, "To find out what the unclean election lost, add the disks of "+page.BrokerIDs(ids)+" and write the report again.")
 	}
+	if advice := d.outageAdvice(); advice != "" {
+		text = append(text, advice)
+	}
 	if groups := readers(v.Verdict); groups != "" {
-		text = append(text, "Tell the owners of "+groups+".")
+		text = append(text, "Tell the owners of "+groups+" that they processed records which Kafka has lost"+
+			words.If(v.Verdict.Gone.Recoverable.Ranges > 0, ", and may get them twice after a restore.", "."))
 	}
 	if evidence := d.missingEvidence(); evidence != "" {
 		text = append(text, "For a better count, write the report again with "+evidence+".")

@@ -87,7 +87,7 @@ func (c *chart) box(class string, from, to int64, y, height int) {
 func (c *chart) bar(class string, from, to int64, y int, text string) {
 	c.box(class, from, to, y, barHeight)
 	if from, to = max(from, c.window.from), min(to, c.window.to); c.x(to)-c.x(from) > 2.5*float64(len(text)) {
-		c.label("mid", from+int64(0.4*float64(to-from)), y+13, text) // off centre, where the fork often is
+		c.label("mid", from+int64(0.4*float64(to-from)), y+13, text) // off centre, because replicas often diverge in the middle of the picture
 	}
 }
 

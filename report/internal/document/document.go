@@ -28,12 +28,14 @@ type Document struct {
 	histories []*incident.History
 	elections *verdict.Elections
 	others    otherElections
+	topics    verdict.TopicStates
 
-	view     view
-	written  map[*incident.Cluster]span // when the missing records were written
-	groups   [][]cell
-	records  [][]cell
-	unknowns map[string][]string // partitions by open question
+	view           view
+	written        map[*incident.Cluster]span // when the missing records were written
+	writtenByTopic map[string]span
+	groups         [][]cell
+	records        [][]cell
+	unknowns       map[string][]string // partitions by open question
 }
 
 // Record is a lost record with its key and value as text.
@@ -49,7 +51,8 @@ type view struct {
 	Timelines                                   []timeline
 	Partitions                                  []*partition
 	Topics, Affected, Groups, Records, Findings table
-	Unknown, Brokers                            table
+	Notices                                     []notice
+	Restored, Unknown, Brokers                  table
 	Inputs                                      narrate.Lines
 	DetailCommand                               string
 	Selection                                   string // says that only some partitions were examined, or ""
@@ -59,6 +62,7 @@ type view struct {
 // Begin reads the elections of the selected partitions.
 func (d *Document) Begin(inc *incident.Incident) {
 	d.written, d.unknowns = map[*incident.Cluster]span{}, map[string][]string{}
+	d.writtenByTopic, d.topics.OneBroker = map[string]span{}, d.Triage.OneBroker
 	d.histories = inc.Histories(incident.HistoryOptions{})
 	d.elections = verdict.NewElections(d.histories)
 }
@@ -67,6 +71,7 @@ func (d *Document) Begin(inc *incident.Incident) {
 func (d *Document) Add(p *incident.Partition) {
 	d.Triage.Add(p)
 	d.elections.Add(p)
+	d.topics.Add(p)
 	name := page.PartitionLabel(d.Triage.Paths, p)
 	if class := (verdict.Question{OneBroker: d.Triage.OneBroker}).Of(p).Class; class > verdict.Warning {
 		d.view.Partitions = append(d.view.Partitions, newPartition(name, class, p))
@@ -79,6 +84,7 @@ func (d *Document) Add(p *incident.Partition) {
 			continue
 		}
 		d.written[p.Cluster] = d.written[p.Cluster].with(l.FirstMs, l.LastMs)
+		d.writtenByTopic[p.Topic] = d.writtenByTopic[p.Topic].with(l.FirstMs, l.LastMs)
 		if l.GroupsUnknown != "" {
 			d.view.GroupsUnknown = cmp.Or(d.view.GroupsUnknown, l.GroupsUnknown)
 			d.unknown(name, words.If(len(groups) > 0, "Whether more", "Which")+" consumer groups had read the records: "+l.GroupsUnknown)
@@ -126,7 +132,10 @@ func (d *Document) Finish(inc *incident.Incident, bits int) {
 	}
 	d.others = otherElectionsOf(d.histories)
 	d.addLimits(inc)
-	v.Answers = d.answers()
+	if d.topics.Outage.Partitions > 0 { // the answer about what is unavailable replaces this lesser headline
+		v.Headlines = append(v.Headlines[:1], slices.DeleteFunc(v.Headlines[1:], func(s diagnosis.Statement) bool { return s.Class == verdict.NoLeader })...)
+	}
+	v.Answers, v.Notices, v.Restored = d.answers(), d.notices(), d.restoredTable()
 	d.fillTables(inc)
 	manifest := "None given, so the inputs were not compared with checksums"
 	if m := d.Triage.Scope.Manifest; m != nil {

@@ -10,12 +10,15 @@ import (
 // otherElections are the unclean elections to which no loss is attributed, as kafsck history judges them.
 type otherElections struct {
 	undetermined, harmless []verdict.Event
-	partitions             int     // with an undetermined election
-	askFor                 []int32 // brokers that are not among the inputs and could settle those
+	all                    []verdict.Event // every unclean election, with or without a loss
+	byTopic                map[string]int  // partitions with an undetermined election
+	partitions             int             // with an undetermined election
+	askFor                 []int32         // brokers that are not among the inputs and could settle those
 }
 
 func otherElectionsOf(histories []*incident.History) (o otherElections) {
-	var undetermined, harmless verdict.Events
+	var undetermined, harmless, all verdict.Events
+	o.byTopic = map[string]int{}
 	for _, h := range histories {
 		for _, p := range h.Partitions {
 			if p.Topic.RemovedAt >= 0 {
@@ -25,6 +28,7 @@ func otherElectionsOf(histories []*incident.History) (o otherElections) {
 			for _, u := range p.Unclean {
 				c := &p.Changes[u.Index]
 				election := &incident.Election{Leader: c.Leader, TimeMs: c.TimeMs, FromSnapshot: c.FromSnapshot}
+				all.Add(h.Cluster, p.Topic.Name, p.Name, incident.CauseUnclean, election)
 				if slices.ContainsFunc(p.Crashes, func(x incident.Crash) bool { return x.Open() && x.Resumed && x.LeaderEpoch == c.LeaderEpoch }) {
 					continue // the report states the crash, of which this election is only the end
 				}
@@ -38,13 +42,14 @@ func otherElectionsOf(histories []*incident.History) (o otherElections) {
 			}
 			if len(ask) > 0 {
 				o.partitions++
+				o.byTopic[p.Topic.Name]++
 			}
 			o.askFor = append(o.askFor, slices.DeleteFunc(ask, func(id int32) bool {
 				return id < 0 || h.Cluster.Broker(id) != nil
 			})...)
 		}
 	}
-	o.undetermined, o.harmless = undetermined.List(), harmless.List()
+	o.undetermined, o.harmless, o.all = undetermined.List(), harmless.List(), all.List()
 	o.askFor = slices.Compact(slices.Sorted(slices.Values(o.askFor)))
 	return o
 }

@@ -81,26 +81,31 @@ func replicaChart(p *incident.Partition) *chart {
 		}
 	}
 	c := &chart{Title: "Replicas", window: whole.around(focus, 20)}
+	var bars []int
 	for _, replica := range copies {
-		c.replicaLane(replica, replica == p.Ruling.LeaderCopy)
+		bars = append(bars, c.replicaLane(replica, replica == p.Ruling.LeaderCopy))
 	}
 	if len(lost) > 0 {
 		y := c.lane("missing records")
 		for _, s := range lost {
 			c.box("lost", s.from, s.to, y, barHeight)
 		}
+		bars = append(bars, y)
 	}
 	if forks.known && c.shows(forks.from) {
 		x := c.x(forks.from)
-		c.Boxes = append(c.Boxes, shape{Class: "fork", X: x, Width: 0.2, Y: 18, Height: c.Height - 22})
-		c.label(words.If(x > 70, "end", ""), forks.from, c.Height+8, fmt.Sprint("fork at ", forks.from))
+		for _, y := range bars { // one line through all of them would cross their titles
+			c.Boxes = append(c.Boxes, shape{Class: "fork", X: x, Width: 0.3, Y: y - 2, Height: barHeight + 4})
+		}
+		c.label(words.If(x > 70, "end", ""), forks.from, c.Height+8, fmt.Sprint("diverge at ", forks.from))
 		c.Height += 10
 	}
 	c.axis(func(offset int64) string { return fmt.Sprint("offset ", offset) })
 	return c
 }
 
-func (c *chart) replicaLane(r *incident.Copy, leader bool) {
+// replicaLane draws one replica and returns the top of its bar.
+func (c *chart) replicaLane(r *incident.Copy, leader bool) int {
 	title := "broker " + visible.Escape(r.Broker.Name) + words.If(leader, " (leader)", "") + words.If(r.State == replica.Live, "", " ("+string(r.State)+")")
 	title += fmt.Sprint(": ends at ", r.Log.LogEndOffset)
 	watermark := r.Log.HighWatermark
@@ -114,4 +119,5 @@ func (c *chart) replicaLane(r *incident.Copy, leader bool) {
 	if watermark != nil {
 		c.label("mid", *watermark, y+barHeight+9, "▲")
 	}
+	return y
 }

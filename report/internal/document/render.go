@@ -35,6 +35,12 @@ const (
 	ticketEvidence = 20 << 10
 )
 
+// The most paragraphs for the owners of topics.
+const (
+	pageNotices   = 500
+	ticketNotices = 20
+)
+
 // HTML writes the report as one page that loads nothing else.
 func (d *Document) HTML(w io.Writer) error {
 	hash := sha256.Sum256([]byte(script))
@@ -48,7 +54,7 @@ func (d *Document) HTML(w io.Writer) error {
 		"scriptHash": func() string { return base64.StdEncoding.EncodeToString(hash[:]) },
 	}).Parse(pageTemplate))
 	out := bufio.NewWriter(w)
-	return cmp.Or(t.Execute(out, d.layout(pageCharts, pageEvidence)), out.Flush())
+	return cmp.Or(t.Execute(out, d.layout(pageCharts, pageEvidence, pageNotices)), out.Flush())
 }
 
 // Markdown writes the report without pictures and with short tables.
@@ -57,19 +63,22 @@ func (d *Document) Markdown(w io.Writer) error {
 		"text": escapeMarkdown, "code": visible.Escape, "comma": words.Comma[int],
 	}).Parse(ticketTemplate))
 	out := bufio.NewWriter(w)
-	return cmp.Or(t.Execute(out, d.layout(0, ticketEvidence)), out.Flush())
+	return cmp.Or(t.Execute(out, d.layout(0, ticketEvidence, ticketNotices)), out.Flush())
 }
 
-// layout is a view with the number of partitions that get a picture, and evidence.
+// layout is a view with the number of partitions that get a picture and evidence, and of topics that get a paragraph.
 type layout struct {
 	*view
-	Drawn, Proven int
+	Drawn, Proven, Notified int
 }
 
 // layout spends the room for charts, and gives what they leave to the evidence.
-func (d *Document) layout(charts, evidence int) layout {
+func (d *Document) layout(charts, evidence, notices int) layout {
 	const partitionMarkup, shapeMarkup, lineMarkup = 200, 64, 20
-	l := layout{view: &d.view}
+	l := layout{view: &d.view, Notified: min(len(d.view.Notices), notices)}
+	for _, n := range l.Notices[:l.Notified] {
+		charts -= lineMarkup + len(n.Topic) + len(n.Text)
+	}
 	for ; l.Drawn < len(l.Partitions) && charts > 0; l.Drawn++ {
 		p := l.Partitions[l.Drawn]
 		if charts -= partitionMarkup + len(p.Name) + len(p.Headline); p.Chart != nil {

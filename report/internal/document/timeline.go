@@ -33,7 +33,14 @@ type occurrence struct {
 const (
 	elected        = "was elected leader"
 	electedUnclean = "was elected leader uncleanly"
+	leftISR        = "left the in-sync replicas"
+	joinedISR      = "joined the in-sync replicas"
+	leftNoLeader   = "had no in-sync replica to hand over to, so partitions lost their leader"
 )
+
+// effectOrder sorts what the controller wrote at one time. It writes the effects on partitions before
+// the broker's event that caused them, which therefore has the lowest rank here.
+var effectOrder = map[string]int{leftISR: 1, leftNoLeader: 2, elected: 3, electedUnclean: 3, joinedISR: 4}
 
 var brokerEvents = map[kraft.EventKind]string{
 	kraft.Registered: "started", kraft.Unregistered: "was removed", kraft.Fenced: "went offline (fenced)",
@@ -66,8 +73,15 @@ func newTimeline(h *incident.History, written span, causes []verdict.Event) (tim
 		lanes[id] = c.brokerLane(id, h.Log.Brokers[id].Events)
 	}
 	all := moments(h, c)
+	firstOffset := map[int64]int64{} // by time; offsets decide the order, since a controller's clock can step back
+	for _, o := range all {
+		if first, ok := firstOffset[o.timeMs]; !ok || o.offset < first {
+			firstOffset[o.timeMs] = o.offset
+		}
+	}
 	for _, m := range slices.SortedFunc(maps.Keys(all), func(a, b moment) int {
-		return cmp.Or(cmp.Compare(all[a].offset, all[b].offset), cmp.Compare(a.broker, b.broker), cmp.Compare(a.what, b.what))
+		return cmp.Or(cmp.Compare(firstOffset[all[a].timeMs], firstOffset[all[b].timeMs]), cmp.Compare(effectOrder[a.what], effectOrder[b.what]),
+			cmp.Compare(all[a].offset, all[b].offset), cmp.Compare(a.broker, b.broker), cmp.Compare(a.what, b.what))
 	}) {
 		o := all[m]
 		t.Events.add(words.Time(o.timeMs), fmt.Sprintf("Broker %d %s", m.broker, m.what), words.If(o.partitions > 0, words.Comma(o.partitions), ""))
@@ -115,9 +129,13 @@ func moments(h *incident.History, c *chart) map[moment]occurrence {
 			if unclean || x.Leader >= 0 && x.Leader != before.Leader {
 				add(x.Offset, x.TimeMs, x.Leader, words.If(unclean, electedUnclean, elected), 1)
 			}
+			if x.Leader < 0 && before.Leader >= 0 {
+				add(x.Offset, x.TimeMs, before.Leader, leftNoLeader, 1)
+			}
 			for _, id := range slices.Concat(before.ISR, x.ISR) {
-				if in := slices.Contains(x.ISR, id); in != slices.Contains(before.ISR, id) {
-					add(x.Offset, x.TimeMs, id, words.If(in, "joined", "left")+" the in-sync replicas", 1)
+				// A new leader is in sync by definition, so its election is the only event.
+				if in := slices.Contains(x.ISR, id); in != slices.Contains(before.ISR, id) && id != x.Leader {
+					add(x.Offset, x.TimeMs, id, words.If(in, joinedISR, leftISR), 1)
 				}
 			}
 		}
@@ -128,7 +146,7 @@ func moments(h *incident.History, c *chart) map[moment]occurrence {
 func (c *chart) brokerLane(id int32, events []kraft.BrokerEvent) int {
 	y := c.lane(fmt.Sprint("Broker ", id))
 	state := func(e kraft.BrokerEvent) string {
-		return words.If(e.Fenced || e.Kind == kraft.Unregistered, "offline", "online")
+		return words.If(isOffline(e), "offline", "online")
 	}
 	events = slices.CompactFunc(slices.Clone(events), func(a, b kraft.BrokerEvent) bool { return state(a) == state(b) })
 	for i, e := range events {
