@@ -27,7 +27,7 @@ const sameTimeMs = 3000
 // and who then took over. It returns "" if the metadata do not show the election.
 func (d *Document) uncleanStory(e *verdict.Event) string {
 	i := slices.IndexFunc(d.histories, func(h *incident.History) bool { return h.Cluster == e.Cluster })
-	if e.Cause != incident.CauseUnclean || e.Leader < 0 || e.FromMs < 0 || i < 0 || d.histories[i].Log == nil {
+	if e.Cause != incident.CauseUnclean || e.Leader < 0 || e.FromMs < 0 || i < 0 || d.histories[i].State == nil {
 		return ""
 	}
 	// The event covers only the partitions that lost records; the election may have been in more.
@@ -70,7 +70,7 @@ func downBefore(h *incident.History, e *verdict.Event) (down []downtime) {
 			}
 		}
 	}
-	for id, b := range h.Log.Brokers {
+	for id, b := range h.State.Brokers {
 		since, offline := lastDowntime(b.Events, e.FromMs)
 		if replicas[id] && since > 0 && (offline || id == e.Leader) {
 			down = append(down, downtime{id, since})

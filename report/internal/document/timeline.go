@@ -49,11 +49,11 @@ var brokerEvents = map[kraft.EventKind]string{
 
 // newTimeline draws the time around the losses, or all that the metadata cover if there are none.
 func newTimeline(h *incident.History, written span, causes []verdict.Event) (timeline, bool) {
-	if h.Log == nil {
+	if h.State == nil {
 		return timeline{}, false
 	}
-	whole, focus := span{}.with(h.Log.EndTimeMs), written
-	for _, b := range h.Log.Brokers {
+	whole, focus := span{}.with(h.State.EndTimeMs), written
+	for _, b := range h.State.Brokers {
 		if len(b.Events) > 0 && b.Events[0].TimeMs > 0 {
 			whole = whole.with(b.Events[0].TimeMs)
 		}
@@ -69,8 +69,8 @@ func newTimeline(h *incident.History, written span, causes []verdict.Event) (tim
 	c := &chart{Title: "Brokers, in-sync replicas and elections over time", window: whole.around(focus, 60_000)}
 	t := timeline{h.Cluster.ID, c, newTable("", nil, "Time", "Event", "Partitions")}
 	lanes := map[int32]int{}
-	for _, id := range slices.Sorted(maps.Keys(h.Log.Brokers)) {
-		lanes[id] = c.brokerLane(id, h.Log.Brokers[id].Events)
+	for _, id := range slices.Sorted(maps.Keys(h.State.Brokers)) {
+		lanes[id] = c.brokerLane(id, h.State.Brokers[id].Events)
 	}
 	all := moments(h, c)
 	firstOffset := map[int64]int64{} // by time; offsets decide the order, since a controller's clock can step back
@@ -112,7 +112,7 @@ func moments(h *incident.History, c *chart) map[moment]occurrence {
 			all[m] = occurrence{min(o.offset, offset), min(o.timeMs, timeMs), o.partitions + partitions}
 		}
 	}
-	for id, b := range h.Log.Brokers {
+	for id, b := range h.State.Brokers {
 		for _, e := range b.Events {
 			if what := brokerEvents[e.Kind]; what != "" && !e.FromSnapshot {
 				add(e.Offset, e.TimeMs, id, what, 0)
