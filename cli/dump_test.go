@@ -83,7 +83,7 @@ func TestDumpRange(t *testing.T) {
 		}
 	}
 	out, _, _ := typed(t, "dump", "--offsets", "3", dir)
-	if !strings.Contains(out, "t-0: 2 .log files were not read: their names say that they hold none of the offsets asked for") || strings.Contains(out, "epoch-checkpoint") {
+	if !strings.Contains(out, "t-0: skipped 2 .log files outside --offsets") || strings.Contains(out, "epoch-checkpoint") {
 		t.Errorf("segments that cannot hold the offsets:\n%s", out)
 	}
 }
@@ -119,9 +119,9 @@ func TestDumpDamage(t *testing.T) {
 		{"batch records=3 codec=zstd ; damage batch=0 field=payload flip=7 fixcrc", exit.Findings, []string{"batch 0..2", "undecoded"}, "the records cannot be decoded: cannot decompress"},
 		{"batch records=3 ; damage batch=0 field=attributes set=7 fixcrc", exit.Findings, []string{"batch 0..2", "undecoded"}, "invalid(7)"},
 		{"batch ; batch ; damage batch=0 field=length flip=3 ; batch", exit.Findings, []string{"batch 0..0", "record 0", "batch 1..1", "record 1", "batch 2..2", "record 2"}, "bad length"},
-		{"message magic=1 ; message magic=0 count=2 codec=gzip", 0, []string{"legacy at 0", "record 0", "legacy at 38", "record 1", "record 2"}, "message format 0, wrapper: the offset is that of its last message"},
+		{"message magic=1 ; message magic=0 count=2 codec=gzip", 0, []string{"legacy at 0", "record 0", "legacy at 38", "record 1", "record 2"}, "message format 0, compressed wrapper"},
 		{"message magic=1 ; message magic=1 ; damage batch=0 field=crc flip=1", exit.Findings, []string{"legacy at 0", "record 0", "legacy at 38", "record 1"}, "checksum mismatch"},
-		{"batch ; torn bytes=60", 0, []string{"torn at 0"}, "torn: a batch that does not end in this file"},
+		{"batch ; torn bytes=60", 0, []string{"torn at 0"}, "torn: the file ends in the middle"},
 	} {
 		file := filepath.Join(logtest.Dir(t, "topic t-0 ; segment 0\n"+c.spec), "t-0", logtest.LogName(0))
 		if d := cmp.Diff(c.want, shown(dumpLines(t, c.code, "--records", file))); d != "" {
@@ -348,7 +348,7 @@ func TestDumpUnknownFiles(t *testing.T) {
 	if _, errs, code := typed(t, "dump", filepath.Join(dir, "nothing-here")); code != exit.Incomplete || !strings.Contains(errs, "no such file") {
 		t.Errorf("exit code %d, stderr: %s", code, errs)
 	}
-	if _, errs, code := typed(t, "dump", t.TempDir()); code != exit.Incomplete || !strings.Contains(errs, "nothing to show here") {
+	if _, errs, code := typed(t, "dump", t.TempDir()); code != exit.Incomplete || !strings.Contains(errs, "found no file to dump") {
 		t.Errorf("an empty directory: exit code %d, stderr: %s", code, errs)
 	}
 }

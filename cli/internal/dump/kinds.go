@@ -16,7 +16,7 @@ import (
 // Kind is a kind of file that dump decodes, and the value of --as.
 type Kind string
 
-// The kinds. Those of text files are the names of the files.
+// The kinds of files. A text file's kind is its file name.
 const (
 	kindNone          Kind = ""
 	kindLog           Kind = "log"
@@ -38,16 +38,17 @@ const (
 	kindProperties    Kind = "meta.properties"
 	kindQuorum        Kind = "quorum-state"
 	kindCleanShutdown Kind = ".kafka_cleanshutdown"
-	kindOther         Kind = "other" // a file whose content says nothing, or is not decoded; not for --as
+	kindOther         Kind = "other" // recognised but not decoded; --as does not accept it
 )
 
+// Kinds lists the values that --as accepts.
 var Kinds = []Kind{
 	kindLog, kindMetadata, kindGroups, kindTransactions, kindShareGroups, kindRemoteLog,
 	kindIndex, kindTimeIndex, kindTxnIndex, kindSnapshot,
 	kindEpochs, kindWatermarks, kindRecovery, kindLogStarts, kindCleaner, kindPartition, kindProperties, kindQuorum, kindCleanShutdown,
 }
 
-// kindOf maps the kinds that discovery knows to decoders.
+// kindOf maps the kinds that package logdir recognises to those of dump.
 var kindOf = map[logdir.Kind]Kind{
 	logdir.KindLog:               kindLog,
 	logdir.KindIndex:             kindIndex,
@@ -70,11 +71,11 @@ var kindOf = map[logdir.Kind]Kind{
 
 // otherFiles describes the files that are recognised but not decoded.
 var otherFiles = map[string]string{
-	".lock": "a broker locks this file while it uses the log directory. It is always empty; that it exists says nothing",
-	"remote_log_snapshot": "Kafka's TopicBasedRemoteLogMetadataManager keeps here what it has read of __remote_log_metadata " +
-		"about this partition (RemoteLogMetadataSnapshotFile). The topic has the same: kafsck does not decode the file",
-	"_rlmm_committed_offsets": "Kafka's TopicBasedRemoteLogMetadataManager kept here how far it had read each partition of " +
-		"__remote_log_metadata (CommittedOffsetsFile): a version, then a line \"partition offset\" for each. kafsck does not decode the file",
+	".lock": "A broker locks this file while it uses the log directory. The file is always empty. Its presence does not mean that a broker is running.",
+	"remote_log_snapshot": "Tiered storage caches this partition's records from __remote_log_metadata in this file. " +
+		"kafsck does not decode the file; dump that topic instead.",
+	"_rlmm_committed_offsets": "Tiered storage records in this file how far it has read each partition of __remote_log_metadata. " +
+		"It is plain text: a version, then a \"partition offset\" line for each partition. kafsck does not decode it.",
 }
 
 // kindOfFile returns the kind of a file by its name, or kindNone. Unlike a broker it accepts logs and indexes
@@ -96,7 +97,7 @@ func kindOfFile(f *logdir.File) Kind {
 		}
 	}
 	if f.Kind == logdir.KindBadSegmentName || f.Kind == logdir.KindOther {
-		// A remote index that was not fetched to its end is a .tmp, too.
+		// An index that was only partly fetched from remote storage also ends in .tmp.
 		suffix := logdir.SuffixOf(f.Name)
 		switch k := Kind(strings.TrimPrefix(path.Ext(strings.TrimSuffix(name, suffix.String())), ".")); k {
 		case kindLog, kindSnapshot:
@@ -105,16 +106,16 @@ func kindOfFile(f *logdir.File) Kind {
 			}
 		case kindIndex, kindTimeIndex, kindTxnIndex:
 			return k
-		case "leader_epoch_checkpoint": // LocalTieredStorage and others name remote ones like this
+		case "leader_epoch_checkpoint": // the extension that remote stores such as LocalTieredStorage use
 			return kindEpochs
 		}
 	}
 	return kindNone
 }
 
-// baseOffsetOf is the base offset in a file's name; -1 none. Files of remote segments have an
-// id behind it: 87_RMXhx-XGQ3CNI5QN_kgzgQ.index in remote-log-index-cache (RemoteIndexCache),
-// 00000000000000000087-RMXhx-XGQ3CNI5QN_kgzgQ.log in a remote store (LocalTieredStorage).
+// baseOffsetOf returns the base offset in a file's name, or -1 if there is none. In the files of
+// remote segments an id follows the offset: 87_RMXhx-XGQ3CNI5QN_kgzgQ.index in
+// remote-log-index-cache, and 00000000000000000087-RMXhx-XGQ3CNI5QN_kgzgQ.log in a remote store.
 func baseOffsetOf(f *logdir.File) int64 {
 	if f.BaseOffset >= 0 {
 		return f.BaseOffset
@@ -130,7 +131,7 @@ func baseOffsetOf(f *logdir.File) int64 {
 	return base
 }
 
-// topicDecoders are the kinds that are logs of an internal topic.
+// topicDecoders maps each kind of log that belongs to an internal topic to that topic.
 var topicDecoders = map[Kind]internaltopic.Topic{
 	kindGroups:       internaltopic.ConsumerOffsets,
 	kindTransactions: internaltopic.TransactionState,
@@ -147,13 +148,14 @@ func decoderOf(topic string) Kind {
 	return Kind(t.Kind())
 }
 
-// isLog reports whether such files consist of batches.
+// isLog reports whether files of this kind consist of record batches.
 func (k Kind) isLog() bool {
 	_, internal := topicDecoders[k]
 	return internal || k == kindLog || k == kindMetadata
 }
 
-// isIndex reports whether Kafka can rebuild such files from the .log.
+// isIndex reports whether the kind is an index or a producer snapshot. Kafka can rebuild both from
+// the .log file.
 func (k Kind) isIndex() bool {
 	return k == kindIndex || k == kindTimeIndex || k == kindTxnIndex || k == kindSnapshot
 }
@@ -168,11 +170,11 @@ func (k *Kind) Set(s string) error {
 	return fmt.Errorf("want one of %s", words.Join(Kinds, ", "))
 }
 
-// KnownFiles says what dump decodes.
+// KnownFiles returns the help text that lists the files that dump can decode.
 func KnownFiles() string {
 	return `dump decodes .log segments, .index, .timeindex, .txnindex and .snapshot files (.deleted,
 .swap and .cleaned too, and those of a remote tier), *.checkpoint snapshots of the
 metadata, leader-epoch-checkpoint, the four *-offset-checkpoint files, partition.metadata,
-meta.properties, quorum-state and .kafka_cleanshutdown; --as KIND reads a FILE of
-another name as one of these.`
+meta.properties, quorum-state and .kafka_cleanshutdown. Use --as KIND for a FILE that
+has been renamed.`
 }

@@ -13,7 +13,7 @@ import (
 	"kafsck/segment"
 )
 
-// bounds is a range with both ends included. The zero value is everything.
+// bounds is a range that includes both ends. The zero value contains every number.
 type bounds struct {
 	Given       bool
 	First, Last int64
@@ -22,27 +22,29 @@ type bounds struct {
 // The values of --offsets, --positions, --times and --epochs.
 type (
 	OffsetRange struct{ bounds }
-	ByteRange   struct{ bounds } // in a .log
+	ByteRange   struct{ bounds } // positions in a .log file
 	TimeRange   struct{ bounds } // milliseconds since 1970
 	EpochRange  struct{ bounds }
 )
 
-func (r *ByteRange) Set(s string) error { return r.take(parse.Numbers(s, "position", math.MaxInt64)) }
-func (r *TimeRange) Set(s string) error { return r.take(parse.Times(s)) }
+func (r *ByteRange) Set(s string) error {
+	return r.setSpan(parse.Numbers(s, "position", math.MaxInt64))
+}
+func (r *TimeRange) Set(s string) error { return r.setSpan(parse.Times(s)) }
 
 func (r *OffsetRange) Set(s string) error {
-	err := r.take(parse.Numbers(s, "offset", math.MaxInt64))
+	err := r.setSpan(parse.Numbers(s, "offset", math.MaxInt64))
 	r.Given = r.Given && (r.First > math.MinInt64 || r.Last < math.MaxInt64)
 	return err
 }
 
 func (r *EpochRange) Set(s string) error {
-	err := r.take(parse.Numbers(s, "leader epoch", math.MaxInt32))
-	r.First = max(r.First, 0) // -1 means unknown, and is in no range
+	err := r.setSpan(parse.Numbers(s, "leader epoch", math.MaxInt32))
+	r.First = max(r.First, 0) // Epoch -1 means unknown, so no range may contain it.
 	return err
 }
 
-func (r *bounds) take(span parse.Span, err error) error {
+func (r *bounds) setSpan(span parse.Span, err error) error {
 	if err == nil {
 		*r = bounds{true, span.First, span.Last}
 	}
@@ -74,8 +76,8 @@ func (r *bounds) format(show func(int64) string) string {
 	return words.If(r.First == math.MinInt64, "", show(r.First)) + ".." + words.If(r.Last == math.MaxInt64, "", show(r.Last))
 }
 
-// inEpochs reports whether a batch has an epoch that was asked for. Messages of the old formats
-// have none.
+// inEpochs reports whether a batch matches --epochs. Messages of formats 0 and 1 have no leader
+// epoch and never match.
 func (l *logDump) inEpochs(f *segment.Frame) bool {
 	if f.Kind == segment.Legacy {
 		return !l.d.opt.Epochs.Given
@@ -104,18 +106,18 @@ func (o *Options) hasRange() bool {
 	return o.Offsets.Given || o.Positions.Given || o.Times.Given || o.Epochs.Given
 }
 
-// partial reports whether a range or --where was given.
+// hasFilter reports whether a range or --where was given.
 func (o *Options) hasFilter() bool { return o.hasRange() || o.Where != "" }
 
-// ranges formats the filters as they are typed.
+// filterFlags returns the ranges and --where as they would appear on a command line.
 func (o *Options) filterFlags() string {
 	return strings.TrimSpace(words.Prefixed(" --offsets ", o.Offsets.String()) + words.Prefixed(" --positions ", o.Positions.String()) +
 		words.Prefixed(" --times ", o.Times.String()) + words.Prefixed(" --epochs ", o.Epochs.String()) +
 		words.If(o.Where == "", "", " --where "+visible.Word(string(o.Where))))
 }
 
-// canMatch reports whether files of kind k have every value that the ranges test: offset, position, time or
-// leader epoch. Otherwise nothing in them can match.
+// canMatch reports whether files of kind k have every value that the given ranges test: offset,
+// position, time or leader epoch. If they lack one, nothing in them can match.
 func (o *Options) canMatch(k Kind) bool {
 	if k.isLog() {
 		return true
@@ -131,5 +133,5 @@ func (o *Options) canMatch(k Kind) bool {
 	case kindTxnIndex:
 		return !o.Positions.Given && !o.Times.Given
 	}
-	return !o.hasRange() // text
+	return !o.hasRange() // Text files have none of these values.
 }

@@ -37,8 +37,8 @@ func (l *logDump) records(ctx context.Context, f *segment.Frame) {
 	}
 }
 
-// legacyRecords prints the records of a message of format 0 or 1: itself, or those that a
-// wrapper has compressed.
+// legacyRecords prints a message of format 0 or 1. If the message is a compressed wrapper, it
+// prints the messages inside.
 func (l *logDump) legacyRecords(ctx context.Context, f *segment.Frame) {
 	if f.Raw == nil {
 		l.undecoded(tooLarge(f))
@@ -62,7 +62,7 @@ func (l *logDump) legacyRecords(ctx context.Context, f *segment.Frame) {
 }
 
 func tooLarge(f *segment.Frame) error {
-	return fmt.Errorf("%w: the batch has %d bytes, at most %d are held in memory", batch.ErrTooLarge, f.Len, segment.MaxRaw)
+	return fmt.Errorf("%w: the batch has %d bytes, but kafsck loads at most %d", batch.ErrTooLarge, f.Len, segment.MaxRaw)
 }
 
 func (l *logDump) inRanges(r *batch.Record) bool {
@@ -74,38 +74,38 @@ func (l *logDump) record(rec *report.DumpRecord) {
 	if !l.d.where.record(rec) {
 		return
 	}
-	l.showBatch()
+	l.printDeferredBatch()
 	s := &l.d.sum
 	s.Shown++
 	if rec.BadCRC && rec.Frame.Damage == nil {
-		l.d.a.Fail(exit.Findings) // of a message in a wrapper that is whole
+		l.d.a.Fail(exit.Findings) // The wrapper is intact, so this damage has not been counted yet.
 	}
 	switch {
 	case rec.Why == "":
 	case rec.Unknown:
 		s.Unknown++
-		l.strict(rec.Offset, rec.Why)
+		l.failIfStrict(rec.Offset, rec.Why)
 	default:
 		s.Undecoded++
 		l.d.a.Fail(exit.Findings)
-		l.strict(rec.Offset, rec.Why)
+		l.failIfStrict(rec.Offset, rec.Why)
 	}
 	if failure := l.d.schemas.attach(l.t.owner.partition, rec); failure != "" {
-		l.strict(rec.Offset, failure)
+		l.failIfStrict(rec.Offset, failure)
 	}
 	l.d.out.Record(rec)
 }
 
-// strict names, with --strict, a record that this version of kafsck does not know or
-// cannot decode.
-func (l *logDump) strict(offset int64, why string) {
+// failIfStrict reports a record that could not be decoded and sets the exit code, if --strict was
+// given.
+func (l *logDump) failIfStrict(offset int64, why string) {
 	if l.d.opt.Strict {
 		l.d.a.Complain("%s: offset %d: %s", l.t.path, offset, why)
 		l.d.a.Fail(exit.Findings)
 	}
 }
 
-// control decodes a control record.
+// decodeControl decodes a control record.
 func decodeControl(rec *report.DumpRecord) {
 	c, err := batch.ParseControl(rec.Key, rec.Value)
 	if err != nil {
@@ -118,8 +118,9 @@ func decodeControl(rec *report.DumpRecord) {
 	}
 }
 
-// decodeRecord decodes a control record or a record of an internal topic. An unknown type or version may come
-// from a newer Kafka and is not damage; a mismatch with a known schema is.
+// decodeRecord decodes a control record or a record of an internal topic. An unknown type or
+// version is not damage, because a newer Kafka may have written it. Bytes that do not fit a known
+// schema are damage.
 func decodeRecord(rec *report.DumpRecord, kind Kind) {
 	if rec.Legacy == nil && rec.Frame.Batch.Attributes.Control() {
 		decodeControl(rec)
@@ -153,7 +154,7 @@ func decodeRecord(rec *report.DumpRecord, kind Kind) {
 
 // undecoded reports records that are not shown, because of damage or a limit of kafsck.
 func (l *logDump) undecoded(err error) {
-	l.showBatch()
+	l.printDeferredBatch()
 	limit := errors.Is(err, batch.ErrTooLarge)
 	if limit {
 		l.d.a.Fail(exit.Incomplete)

@@ -38,7 +38,7 @@ func (o *Options) selective() bool {
 	return len(o.Input.Topics) > 0 || len(o.Input.Partitions) > 0 || o.hasRange()
 }
 
-// Run prints every file that args name.
+// Run prints the files and directories in args.
 func Run(ctx context.Context, a *console.App, args []string, opt *Options) error {
 	decode := opt.Values == ValueFormat(report.ValueSchema)
 	opt.Records = opt.Records || decode
@@ -56,7 +56,7 @@ func Run(ctx context.Context, a *console.App, args []string, opt *Options) error
 	return d.Finish(ctx)
 }
 
-// New begins the output.
+// New returns a Dumper that prints text or JSON, as the flags of a say.
 func New(a *console.App, opt *Options) *Dumper {
 	d := &Dumper{a: a, opt: opt}
 	w := a.Stdout
@@ -77,12 +77,14 @@ func (d *Dumper) Finish(ctx context.Context) error {
 		return exit.ErrInterrupted
 	}
 	if d.sum.Files == 0 && d.sum.Failed == 0 {
-		d.a.Complain("nothing to show here")
+		d.a.Complain("found no file to dump")
 		d.a.Complain("%s", KnownFiles())
 		d.a.Fail(exit.Incomplete)
 	}
-	if d.sum.Files > 0 && (d.where != nil && !d.named || d.where == nil && d.opt.hasRange() && d.sum.Batches == 0 && d.sum.Entries == 0) {
-		if d.indexes || d.opt.Positions.Given || d.opt.Times.Given || d.opt.Epochs.Given || d.where != nil {
+	whereMatchedNothing := d.where != nil && !d.printedAnyFile
+	rangesMatchedNothing := d.where == nil && d.opt.hasRange() && d.sum.Batches == 0 && d.sum.Entries == 0
+	if d.sum.Files > 0 && (whereMatchedNothing || rangesMatchedNothing) {
+		if d.readAnyIndex || d.opt.Positions.Given || d.opt.Times.Given || d.opt.Epochs.Given || d.where != nil {
 			d.out.Note("Nothing matches %s", d.opt.filterFlags())
 		} else {
 			d.out.Note("No batch holds any of the offsets %s.", d.opt.Offsets.String())
@@ -101,7 +103,7 @@ func (d *Dumper) Finish(ctx context.Context) error {
 	d.out.Summary(&d.sum)
 	err := d.out.Err()
 	if errors.Is(err, syscall.EPIPE) {
-		return nil // the reader has seen enough
+		return nil // A program such as head closed the pipe, which is not a failure.
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"path/filepath"
 	"strconv"
@@ -15,6 +14,7 @@ import (
 	"kafsck/cli/internal/input"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/base/words"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
@@ -28,40 +28,40 @@ type Dumper struct {
 	out report.Dump
 	sum report.DumpSummary
 
-	schemas *Schemas
-	where   *whereFilter // nil: everything is shown
-	named   bool         // a file had something to show
+	schemas        *Schemas
+	where          *whereFilter // nil without --where
+	printedAnyFile bool         // the heading of at least one file has been printed
 
-	changed input.Changes // .log files that changed while they were read
+	changed input.Changes // detects .log files that change while they are read
 
-	indexes   bool // an index file or a snapshot was read
-	explained bool // KnownFiles has been printed
+	readAnyIndex      bool // at least one index file or snapshot was read
+	printedKnownFiles bool // KnownFiles has been printed
 }
 
 // target is one file to decode.
 type target struct {
 	file       *logdir.File
 	kind       Kind
-	path       string // path
+	path       string // as it is shown to the user
 	owner      fileOwner
-	baseOffset int64 // base offset in the file's name, -1 none
+	baseOffset int64 // from the file's name; -1 if the name has none
 }
 
 // ignored reports whether a broker would ignore the file as an unfinished write.
 func (t *target) ignored() bool { return t.file.Kind == logdir.KindTemporary }
 
-// fileOwner is what a file belongs to.
+// fileOwner identifies the partition and the broker that a file belongs to.
 type fileOwner struct {
-	partition string // "t-0", "" none or unknown
+	partition string // such as "orders-0"; empty if unknown or if the file belongs to no partition
 	topicID   string
 	broker    *incident.BrokerRef
-	decoder   Kind // what the records of its log are; kindNone for a user topic
+	decoder   Kind // the format of the partition's records; kindNone for a user topic
 }
 
 // stopped reports whether the run was interrupted or its output failed.
 func (d *Dumper) stopped(ctx context.Context) bool { return ctx.Err() != nil || d.out.Err() != nil }
 
-// args decodes FILEs in their order, then all PATHs in the order of discovery.
+// args decodes the arguments that are files in the order given, and then the directories.
 func (d *Dumper) args(ctx context.Context, args []string) {
 	var dirs []string
 	for _, arg := range args {
@@ -74,19 +74,15 @@ func (d *Dumper) args(ctx context.Context, args []string) {
 			d.stdinArg(ctx)
 		case err == nil && info.IsDir():
 			dirs = append(dirs, arg)
-		default: // discovery reports a failed Stat
+		default: // If Stat failed, fileArg reports the error.
 			d.fileArg(ctx, arg)
 		}
 	}
 	if len(dirs) == 0 || d.stopped(ctx) {
 		return
 	}
-	c, _ := logdir.Discover(dirs, input.DiscoveryOptions(d.a, d.opt.Input.Brokers)) // the error is in Errors
+	c, _ := logdir.Discover(dirs, input.DiscoveryOptions(d.a, d.opt.Input.Brokers)) // The error is also in c.Errors.
 	defer c.Close()
-	if err := input.RefuseBundlesForVerb(d.a, c); err != nil {
-		d.failed(strings.Join(dirs, " "), err)
-		return
-	}
 	if err := input.RefuseBundlesForVerb(d.a, c); err != nil {
 		d.failed(strings.Join(dirs, " "), err)
 		return
@@ -107,11 +103,11 @@ func (d *Dumper) stdinArg(ctx context.Context) {
 		d.failed(name, err)
 		return
 	}
-	c, _ := logdir.DiscoverFS(fsys, name, logdir.Options{}) // a tree in memory cannot fail
+	c, _ := logdir.DiscoverFS(fsys, name, logdir.Options{}) // Listing a tree in memory cannot fail.
 	defer c.Close()
 	file := onlyFile(c)
 	if content, err := file.Open(); err == nil && archive.ReadHead(content).IsArchive(name) {
-		d.failed(name, errors.New("it is an archive; save it to a file and give that"))
+		d.failed(name, errors.New("it is an archive; save it to a file and pass the file name instead"))
 	} else if file.Size == 0 {
 		d.failed(name, errors.New("it is empty"))
 	} else {
@@ -119,9 +115,9 @@ func (d *Dumper) stdinArg(ctx context.Context) {
 	}
 }
 
-// fileArg decodes one FILE.
+// fileArg decodes a file that was named on the command line.
 func (d *Dumper) fileArg(ctx context.Context, arg string) {
-	c, _ := logdir.Discover([]string{arg}, input.DiscoveryOptions(d.a, nil)) // the error is in Errors
+	c, _ := logdir.Discover([]string{arg}, input.DiscoveryOptions(d.a, nil)) // The error is also in c.Errors.
 	defer c.Close()
 	for _, e := range c.Errors {
 		d.failed(arg, e.Err)
@@ -136,8 +132,8 @@ func (d *Dumper) fileArg(ctx context.Context, arg string) {
 	}
 	if t.kind == kindNone {
 		d.a.Complain("%s: dump does not know this kind of file", arg)
-		if !d.explained {
-			d.explained = true
+		if !d.printedKnownFiles {
+			d.printedKnownFiles = true
 			d.a.Complain("%s", KnownFiles())
 		}
 		d.a.Fail(exit.Incomplete)
@@ -151,7 +147,7 @@ func (d *Dumper) fileArg(ctx context.Context, arg string) {
 	d.dumpFile(ctx, &t)
 }
 
-var errUnknownKind = fmt.Errorf("not a kind of file that dump decodes")
+var errUnknownKind = errors.New("dump does not know this kind of file")
 
 func onlyFile(c *logdir.Case) *logdir.File {
 	for _, p := range input.AllPartitions(c) {
@@ -165,8 +161,8 @@ func onlyFile(c *logdir.Case) *logdir.File {
 	return nil
 }
 
-// ownerOf finds the partition and broker of a FILE from the directories around it. Failures there are
-// ignored, since they do not concern the file.
+// ownerOf finds the partition and broker of a file from the directories that contain it. It ignores
+// errors in those directories, because the file can be dumped without knowing its owner.
 func (d *Dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) fileOwner {
 	abs, err := filepath.Abs(arg)
 	if err != nil {
@@ -200,8 +196,8 @@ func (d *Dumper) ownerOf(arg string, f *logdir.File, ids []logdir.BrokerID) file
 	return fileOwner{}
 }
 
-// isPartitionFile reports whether such files belong in a partition directory. Only then is it cheap to list
-// the directory around one.
+// isPartitionFile reports whether files of this kind belong in a partition directory. ownerOf lists
+// the parent directory only for these, since other parents may be very large.
 func isPartitionFile(k logdir.Kind) bool {
 	switch k {
 	case logdir.KindLog, logdir.KindIndex, logdir.KindTimeIndex, logdir.KindTxnIndex, logdir.KindProducerSnapshot,
@@ -232,7 +228,7 @@ func brokerRef(b *logdir.Broker) *incident.BrokerRef {
 	return &incident.BrokerRef{ID: b.ID, Known: b.IDKnown, Name: b.String()}
 }
 
-// DumpCase decodes everything in directories that dump knows.
+// DumpCase decodes all files of a known kind in the discovered directories.
 func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	d.out.Notes(c.Notes)
 	for _, e := range c.Errors {
@@ -240,13 +236,13 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	}
 	for _, b := range c.Brokers {
 		for _, ld := range b.Dirs {
-			if !ld.Partial && !d.opt.selective() { // what lies around a partition was not asked for
+			if !ld.Partial && !d.opt.selective() { // Skip the log directory's own files if only partitions were requested.
 				for f := range ld.AllFiles() {
 					if f.Kind == logdir.KindRemoteIndexCache {
 						d.indexCache(ctx, f, fileOwner{broker: brokerRef(b)})
 						continue
 					}
-					d.entry(ctx, f, fileOwner{broker: brokerRef(b)})
+					d.dumpIfSelected(ctx, f, fileOwner{broker: brokerRef(b)})
 				}
 			}
 			for _, p := range input.PartitionsOf(ld) {
@@ -258,15 +254,16 @@ func (d *Dumper) DumpCase(ctx context.Context, c *logdir.Case) {
 	}
 }
 
-// segmentName is what the names of a segment's files have in common.
+// segmentName identifies a segment by the parts that its file names share.
 type segmentName struct {
 	base   int64
 	suffix logdir.Suffix
 }
 
+// partition decodes the files of a partition directory. It skips segments outside --offsets.
 func (d *Dumper) partition(ctx context.Context, p *logdir.Partition) {
 	owner := ownerOfPartition(p)
-	next := map[segmentName]int64{} // base offset of the next segment of the same suffix
+	next := map[segmentName]int64{} // the base offset of the next segment with the same suffix
 	last := map[logdir.Suffix]int64{}
 	for _, s := range p.Segments {
 		if s.Log == nil {
@@ -292,15 +289,15 @@ func (d *Dumper) partition(ctx context.Context, p *logdir.Partition) {
 				continue
 			}
 		}
-		d.entry(ctx, f, owner)
+		d.dumpIfSelected(ctx, f, owner)
 	}
 	if skipped > 0 && !d.stopped(ctx) {
-		d.out.Note("%s: %d .log files were not read: their names say that they hold none of the offsets asked for", p.Dir, skipped)
+		d.out.Note("%s: skipped %s outside --offsets", p.Dir, words.Count(skipped, ".log file", ".log files"))
 	}
 }
 
-// entry decodes one file of a directory, if it can be.
-func (d *Dumper) entry(ctx context.Context, f *logdir.File, owner fileOwner) {
+// dumpIfSelected decodes a file found in a directory, unless the flags or its kind exclude it.
+func (d *Dumper) dumpIfSelected(ctx context.Context, f *logdir.File, owner fileOwner) {
 	kind := kindOfFile(f)
 	if d.stopped(ctx) || kind == kindNone || kind == kindOther || !f.Mode.IsRegular() || f.Err != nil {
 		return
@@ -311,7 +308,7 @@ func (d *Dumper) entry(ctx context.Context, f *logdir.File, owner fileOwner) {
 			return
 		}
 	case d.opt.hasRange() && kind != kindLog:
-		return // text has no records, and a snapshot's count from 0
+		return // Text files have no offsets, and those in a metadata snapshot always start at 0.
 	}
 	d.dumpFile(ctx, &target{file: f, kind: kind, path: f.Path, owner: owner, baseOffset: baseOffsetOf(f)})
 }
@@ -319,7 +316,7 @@ func (d *Dumper) entry(ctx context.Context, f *logdir.File, owner fileOwner) {
 // remoteIndexCache is the directory of indexes that were fetched from a remote tier.
 const remoteIndexCache = "remote-log-index-cache"
 
-// indexCache decodes the indexes in it.
+// indexCache decodes the indexes in a remote-log-index-cache directory.
 func (d *Dumper) indexCache(ctx context.Context, f *logdir.File, owner fileOwner) {
 	if !d.opt.Indexes {
 		return
@@ -333,7 +330,7 @@ func (d *Dumper) indexCache(ctx context.Context, f *logdir.File, owner fileOwner
 			d.failed(cached.Path, cached.Err)
 			continue
 		}
-		d.entry(ctx, cached, owner)
+		d.dumpIfSelected(ctx, cached, owner)
 	}
 }
 

@@ -22,10 +22,10 @@ type whereFilter struct {
 	at      query.Place
 	records bool
 	line    query.Line           // reused, to avoid an allocation for each line
-	lacking map[*query.Kind]bool // see skippedKinds
+	lacking map[*query.Kind]bool // kinds of lines that were skipped because they lack a field of the condition
 
-	schemas     *Schemas // nil unless the condition needs them
-	undecodable string   // the first record that it could not look into
+	schemas     *Schemas // nil unless the condition uses decoded keys or values
+	undecodable string   // the first record whose fields the condition needed but could not be decoded
 }
 
 // Expression is the value of --where.
@@ -44,10 +44,10 @@ func (w *Expression) Set(s string) error {
 	return nil
 }
 
-// shownNames is how many names a complaint lists.
+// shownNames is the number of field names that an error message suggests.
 const shownNames = 8
 
-// newWhereFilter checks the expression of --where; nil if there is none.
+// newWhereFilter compiles the expression of --where. It returns nil if there is none.
 func newWhereFilter(opt *Options) (*whereFilter, error) {
 	if opt.Where == "" {
 		return nil, nil
@@ -55,14 +55,15 @@ func newWhereFilter(opt *Options) (*whereFilter, error) {
 	c, err := query.Compile(string(opt.Where), dumpedKinds(opt.Records))
 	if err != nil {
 		if all, e := query.Compile(string(opt.Where), query.DumpKinds); !opt.Records && e == nil && (all.Asks(query.Record) || all.Asks(query.LegacyRecord)) {
-			return nil, exit.Usagef("--where uses a field that only records have").Hint("add --records: a record has its batch's fields, too")
+			return nil, exit.Usagef("--where uses a field that only records have").Hint("add --records; the condition can then use the fields of both records and batches")
 		}
 		return nil, whereUsageError(err)
 	}
 	return &whereFilter{cond: c, matcher: c.Matcher(), records: opt.Records, lacking: map[*query.Kind]bool{}}, nil
 }
 
-// dumpedKinds returns the kinds of lines that --where applies to. With records, batches are only headings.
+// dumpedKinds returns the kinds of lines that --where applies to. With --records it tests records
+// instead of batches, and a batch is printed only as the heading of its matching records.
 func dumpedKinds(records bool) []*query.Kind {
 	return slices.DeleteFunc(slices.Clone(query.DumpKinds), func(k *query.Kind) bool {
 		if records {
@@ -72,7 +73,8 @@ func dumpedKinds(records bool) []*query.Kind {
 	})
 }
 
-// whereUsageError says what is wrong with an expression, and where.
+// whereUsageError turns a compile error into a usage error that points at the faulty part of the
+// expression.
 func whereUsageError(err error) error {
 	e, ok := errors.AsType[*query.Error](err)
 	if !ok {
@@ -83,10 +85,10 @@ func whereUsageError(err error) error {
 	if len(e.Names) > 0 {
 		u.Hint("known names: %s", words.Some(e.Names, shownNames))
 	}
-	return u.Hint("all names, with examples: kafsck dump --help")
+	return u.Hint("kafsck dump --help lists all fields, with examples")
 }
 
-// WhereHelp is the language in short, for --help.
+// WhereHelp returns the summary of the --where language for --help.
 func WhereHelp() string {
 	return `--where takes a condition on the fields of a line, by their names in --json:
 
@@ -126,7 +128,7 @@ func (w *whereFilter) setFile(t *target) {
 	}
 }
 
-// match tests any line.
+// match reports whether a line of any kind satisfies the condition.
 func (w *whereFilter) match(l query.Line) bool {
 	if w == nil {
 		return true
@@ -156,7 +158,7 @@ func (w *whereFilter) matchRow(row *indexrows.Row) bool {
 	return w.matchLine()
 }
 
-// matchLine tests w.line.
+// matchLine reports whether w.line satisfies the condition.
 func (w *whereFilter) matchLine() bool {
 	w.line.At = w.at
 	if !w.cond.Asks(w.line.Kind) {
@@ -166,12 +168,13 @@ func (w *whereFilter) matchLine() bool {
 	return w.matcher.Match(&w.line)
 }
 
-// frame tests bytes outside any batch.
+// frame tests a stretch of bytes that is not a batch.
 func (w *whereFilter) frame(f *segment.Frame) bool {
 	return w.match(query.Line{Kind: query.KindOfFrame(f), Frame: f})
 }
 
-// batch tests a batch or message. With --records it rejects a batch only if its header alone decides.
+// batch tests a batch or an old-format message. With --records the records are tested later, so a
+// batch is rejected here only if its header already rules out all of them.
 func (w *whereFilter) batch(f *segment.Frame) bool {
 	switch {
 	case w == nil:
@@ -192,7 +195,7 @@ func (w *whereFilter) batch(f *segment.Frame) bool {
 // filtersRecords reports whether a batch is shown only if one of its records matches.
 func (w *whereFilter) filtersRecords() bool { return w != nil && w.records }
 
-// record tests a record.
+// record reports whether a record satisfies the condition.
 func (w *whereFilter) record(r *report.DumpRecord) bool {
 	if w == nil {
 		return true
@@ -233,7 +236,7 @@ func (w *whereFilter) printSkipped(out report.Dump) {
 	if w == nil {
 		return
 	}
-	var names []string // in the order of the kinds
+	var names []string // the missing fields, in the order of query.DumpKinds
 	kinds := map[string][]string{}
 	for _, k := range query.DumpKinds {
 		if name := w.cond.Lacks(k); w.lacking[k] {
@@ -244,7 +247,7 @@ func (w *whereFilter) printSkipped(out report.Dump) {
 		}
 	}
 	for _, name := range names {
-		out.Note("Skipped because they have no %s: %s.", visible.Escape(name), strings.Join(kinds[name], ", "))
+		out.Note("--where skipped these kinds of lines, which have no field %s: %s.", visible.Escape(name), strings.Join(kinds[name], ", "))
 	}
 	if n := w.matcher.Failed; n > 0 {
 		out.Note("--where could not be evaluated for %d lines: %s", n, visible.Escape(w.matcher.Err.Error()))
@@ -261,7 +264,7 @@ func NewRecordFilter(expr Expression) (*RecordFilter, error) {
 		return nil, err
 	}
 	if !f.cond.Asks(query.Record) && !f.cond.Asks(query.LegacyRecord) {
-		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.cond.Lacks(query.Record)).Hint("all names, with examples: kafsck export --help")
+		return nil, exit.Usagef("--where uses a field that records do not have: %s", f.cond.Lacks(query.Record)).Hint("kafsck export --help lists all fields, with examples")
 	}
 	return &RecordFilter{f}, nil
 }

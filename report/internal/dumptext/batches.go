@@ -18,13 +18,13 @@ import (
 	"kafsck/segment"
 )
 
-// DumpTextOptions say how text looks.
+// DumpTextOptions control the text output of dump.
 type DumpTextOptions struct {
 	Values ValueFormat
-	Full   bool // no limit on the length of a line
+	Full   bool // do not shorten long keys, values and lists
 }
 
-// Limits of a line without Full, in bytes of the values shown.
+// Without Full, a line shows at most this many bytes of each value, and this many headers.
 const (
 	maxShownKey     = 100
 	maxShownValue   = 240
@@ -32,8 +32,8 @@ const (
 	maxShownHeaders = 8
 )
 
-// NewDumpText prints for people. A line never grows with the values in it unless
-// opt.Full is set.
+// NewDumpText returns a Dump that prints text for people. It shortens long values unless opt.Full
+// is set.
 func NewDumpText(w io.Writer, opt DumpTextOptions) Dump {
 	return &dumpText{w: w, opt: opt}
 }
@@ -43,16 +43,16 @@ type dumpText struct {
 	opt DumpTextOptions
 	err error
 
-	buf    []byte // of one line
+	buf    []byte // reused for each line
 	files  int
-	widths [columns]int // grow with what was printed, so that most lines stand in line
-	header bool         // the column names of this file are printed
+	widths [columns]int // the widest cell so far in each column of the batch table
+	header bool         // the batch table's header has been printed for the current file
 	rows   rowTable     // of the current index file or snapshot
-	// ignored: a broker does not look at this file
+	// ignored means that a broker does not read the current file.
 	ignored bool
 }
 
-// The columns of a batch line; what follows the last is not aligned.
+// The aligned columns of a batch line. The producer and the flags follow them without alignment.
 const (
 	colPosition = iota
 	colSize
@@ -114,9 +114,9 @@ func (t *dumpText) row(cells [columns]string, rest string) {
 	t.writeBuffer(bytes.TrimRight(append(append(b, "  "...), rest...), " "))
 }
 
-// place prints a line about bytes outside any batch.
-func (t *dumpText) place(f *segment.Frame, says string) {
-	t.linef("  %*d  %*d  %s", t.widths[colPosition], f.Pos, t.widths[colSize], f.Len, says)
+// nonBatchRow prints the position, size and description of bytes that are not a batch.
+func (t *dumpText) nonBatchRow(f *segment.Frame, description string) {
+	t.linef("  %*d  %*d  %s", t.widths[colPosition], f.Pos, t.widths[colSize], f.Len, description)
 }
 
 func (t *dumpText) Frame(f *segment.Frame) {
@@ -126,33 +126,33 @@ func (t *dumpText) Frame(f *segment.Frame) {
 	case segment.Legacy:
 		t.legacy(f)
 	case segment.Zeros:
-		t.place(f, "zeros: no batch here (preallocated, not written before a crash, or a hole)")
+		t.nonBatchRow(f, "zeros: no batch here (preallocated, not written before a crash, or a hole)")
 	case segment.Torn:
-		t.place(f, "torn: a batch that does not end in this file"+because(f.Damage))
+		t.nonBatchRow(f, "torn: the file ends in the middle of this batch"+damageSuffix(f.Damage))
 	case segment.Junk:
-		t.place(f, "junk: not recognisable as a batch"+because(f.Damage))
+		t.nonBatchRow(f, "junk: not recognisable as a batch"+damageSuffix(f.Damage))
 	case segment.Embedded:
-		t.place(f, embedded(f))
+		t.nonBatchRow(f, embedded(f))
 	}
 }
 
-func because(err error) string {
+func damageSuffix(err error) string {
 	switch {
 	case err == nil, errors.Is(err, segment.ErrNoBatch):
 		return ""
 	case errors.Is(err, segment.ErrBudget):
-		return "; the search for the next batch was given up"
+		return "; kafsck stopped searching for the next batch"
 	}
 	return ": " + visible.Escape(err.Error())
 }
 
 func embedded(f *segment.Frame) string {
-	const says = "embedded: whole, but not a part of this log: "
+	const prefix = "embedded: intact, but not part of this log: "
 	if f.Batch.Raw == nil && f.Batch.Length == 0 {
-		return says + fmt.Sprintf("a message of format %d, offset %d", f.Legacy.Magic, f.Legacy.Offset)
+		return prefix + fmt.Sprintf("a message of format %d, offset %d", f.Legacy.Magic, f.Legacy.Offset)
 	}
 	h := &f.Batch.Header
-	return says + fmt.Sprintf("offsets %s, epoch %d", words.Inclusive(h.BaseOffset, h.LastOffset()), h.PartitionLeaderEpoch)
+	return prefix + fmt.Sprintf("offsets %s, epoch %d", words.Inclusive(h.BaseOffset, h.LastOffset()), h.PartitionLeaderEpoch)
 }
 
 func (t *dumpText) batch(f *segment.Frame) {
@@ -175,9 +175,9 @@ func (t *dumpText) batch(f *segment.Frame) {
 
 func badCRC(f *segment.Frame) string {
 	if f.Raw == nil {
-		return fmt.Sprintf("the CRC does not verify: 0x%08x is stored", f.Batch.CRC)
+		return fmt.Sprintf("CRC mismatch: stored 0x%08x", f.Batch.CRC)
 	}
-	return fmt.Sprintf("the CRC does not verify: 0x%08x is stored, the bytes give 0x%08x", f.Batch.CRC, f.Batch.ComputedCRC())
+	return fmt.Sprintf("CRC mismatch: stored 0x%08x, computed 0x%08x", f.Batch.CRC, f.Batch.ComputedCRC())
 }
 
 func producerAndFlags(h *batch.Header) string {
@@ -210,7 +210,7 @@ func (t *dumpText) legacy(f *segment.Frame) {
 	crc := words.If(f.Damage != nil, "BAD", "ok")
 	rest := fmt.Sprintf("message format %d", h.Magic)
 	if h.Codec() != batch.None {
-		rest += ", wrapper: the offset is that of its last message"
+		rest += ", compressed wrapper (shown with its last offset)"
 	}
 	t.row([columns]string{
 		strconv.FormatInt(f.Pos, 10), strconv.FormatInt(f.Len, 10), strconv.FormatInt(h.Offset, 10), "-", "-", h.Codec().String(), dumpTime(h.Timestamp), crc,
@@ -220,22 +220,23 @@ func (t *dumpText) legacy(f *segment.Frame) {
 	}
 }
 
-// dumpTime prints milliseconds since 1970 to the millisecond; "-" for none.
+// dumpTime formats milliseconds since 1970 in UTC. It returns "-" for -1, which means no timestamp.
 func dumpTime(ms int64) string { return string(appendTime(nil, ms)) }
 
-// lastYear is the last millisecond with a year of four digits.
-const lastYear = 253402300799999
+// endOfYear9999 is the last millisecond that has a four-digit year.
+const endOfYear9999 = 253402300799999
 
 func appendTime(dst []byte, ms int64) []byte {
 	switch {
 	case ms == -1:
 		return append(dst, '-')
-	case ms < 0 || ms > lastYear:
+	case ms < 0 || ms > endOfYear9999:
 		return append(strconv.AppendInt(dst, ms, 10), " ms"...)
 	}
 	return time.UnixMilli(ms).UTC().AppendFormat(dst, "2006-01-02T15:04:05.000Z")
 }
 
+// limit returns n, or 0 for no limit if Full is set.
 func (t *dumpText) limit(n int) int {
 	if t.opt.Full {
 		return 0
@@ -362,7 +363,7 @@ func (t *dumpText) Summary(s *DumpSummary) {
 	}
 	line += ", " + words.Count(s.Bytes, "byte", "bytes")
 	if s.BadCRC > 0 {
-		line += fmt.Sprintf("; the CRC of %s does not verify", words.Count(s.BadCRC, "batch", "batches"))
+		line += fmt.Sprintf("; CRC mismatch in %s", words.Count(s.BadCRC, "batch", "batches"))
 	} else if s.Batches > 0 {
 		line += "; every CRC verifies"
 	}
@@ -376,7 +377,7 @@ func (t *dumpText) Summary(s *DumpSummary) {
 		line += fmt.Sprintf("; %s cannot be decoded", words.Count(s.Undecoded, "record", "records"))
 	}
 	if s.Other > 0 {
-		line += fmt.Sprintf("; %s in no batch", words.Count(s.Other, "byte is", "bytes are"))
+		line += fmt.Sprintf("; %s outside any batch", words.Count(s.Other, "byte is", "bytes are"))
 	}
 	if s.Failed > 0 {
 		line += fmt.Sprintf("; %s not read to the end", words.Count(s.Failed, "file", "files"))

@@ -13,7 +13,7 @@ import (
 	"kafsck/report/internal/page"
 )
 
-// Text files of a broker as tables.
+// This file prints a broker's small text files as tables.
 
 func (t *dumpText) Epochs(f *checkpoint.EpochFile) {
 	t.version(f.Version, len(f.Entries), f.Malformed)
@@ -25,7 +25,7 @@ func (t *dumpText) Epochs(f *checkpoint.EpochFile) {
 	t.refused("leader-epoch-checkpoint", f.Malformed)
 }
 
-// offsetMeaning is the heading of the last column.
+// offsetMeaning gives the heading of the offset column for each offset checkpoint.
 var offsetMeaning = map[string]string{
 	"replication-offset-checkpoint":    "high watermark",
 	"recovery-point-offset-checkpoint": "recovery point",
@@ -45,14 +45,14 @@ func (t *dumpText) Offsets(kind string, f *checkpoint.OffsetFile) {
 }
 
 func (t *dumpText) version(version, entries int, m *checkpoint.Malformed) {
-	says := words.Count(entries, "entry", "entries")
+	summary := words.Count(entries, "entry", "entries")
 	if !unversioned(version, m) {
-		says = fmt.Sprintf("version %d, %s", version, says)
+		summary = fmt.Sprintf("version %d, %s", version, summary)
 	}
-	t.line("  " + says)
+	t.line("  " + summary)
 }
 
-// unversioned reports whether a file's first line is not even a version.
+// unversioned reports whether parsing failed before the file's version could be read.
 func unversioned(version int, m *checkpoint.Malformed) bool {
 	return version == 0 && m != nil && m.Line <= 1
 }
@@ -157,12 +157,12 @@ func (t *dumpText) CleanShutdown(f *checkpoint.CleanShutdown) {
 	case f.HasBrokerEpoch:
 		t.linef("  broker epoch %d", f.BrokerEpoch)
 	default:
-		t.line("  no broker epoch: empty before Kafka 3.7, and what Kafka cannot parse counts as none")
+		t.line("  no broker epoch: the file is empty (normal before Kafka 3.7) or Kafka cannot parse it")
 	}
 }
 
-func (t *dumpText) Other(_, says string) {
-	for _, line := range page.Wrap("  ", says) {
+func (t *dumpText) Other(_, description string) {
+	for _, line := range page.Wrap("  ", description) {
 		t.line(line)
 	}
 }

@@ -11,7 +11,8 @@ import (
 // Decoded is the content of a control record, or of a record of an internal topic or the metadata log.
 type Decoded = internaltopic.Decoded
 
-// DecodedMetadata is a record of the metadata log. undecoded: its fields are not known.
+// DecodedMetadata converts a record of the metadata log. If undecoded is set, the record's fields
+// are unknown and only its type and version are returned.
 func DecodedMetadata(kind string, rec *kraft.Record, undecoded bool) *Decoded {
 	d := &Decoded{Kind: kind, Type: rec.Type(), TypeID: int64(rec.APIKey), Version: int64(rec.Version)}
 	if !undecoded {
@@ -20,7 +21,7 @@ func DecodedMetadata(kind string, rec *kraft.Record, undecoded bool) *Decoded {
 	return d
 }
 
-// controlValue has the fields that the type of a control record has.
+// controlValue is the JSON form of a control record. Each type of record sets only some fields.
 type controlValue struct {
 	CoordinatorEpoch          *int32         `json:"coordinatorEpoch,omitempty"`
 	LeaderID                  *int32         `json:"leaderId,omitempty"`
@@ -48,7 +49,8 @@ type controlVersions struct {
 	Max int16 `json:"maxSupportedVersion"`
 }
 
-// DecodedControl is a control record that could be decoded.
+// DecodedControl converts a parsed control record. The result's Type is empty if the type is
+// unknown.
 func DecodedControl(c *batch.Control) *Decoded {
 	d := &Decoded{Kind: "control", Type: c.Type.String(), TypeID: int64(c.TypeID), Version: int64(c.ValueVersion)}
 	var v controlValue
@@ -68,7 +70,7 @@ func DecodedControl(c *batch.Control) *Decoded {
 		d.Type, d.Version = "", -1
 		return d
 	}
-	d.Value, _ = json.Marshal(&v) // never fails: strings and numbers
+	d.Value, _ = json.Marshal(&v) // Strings and numbers always encode.
 	return d
 }
 

@@ -13,79 +13,79 @@ import (
 	"kafsck/segment"
 )
 
-// Dump prints decoded files. Everything between two calls of File belongs to the file
-// that came first. Values may be borrowed: a Dump keeps none of them.
+// Dump prints decoded files. A call to File starts a file, and all calls until the next one belong
+// to it. A Dump does not keep its arguments, so callers may reuse them.
 type Dump interface {
 	File(f *DumpFile)
-	// Frame is the next part of a log: a batch, or bytes outside any batch.
+	// Frame prints the next part of a log: a batch, or bytes outside any batch.
 	Frame(f *segment.Frame)
-	// Record follows the Frame that it lies in.
+	// Record prints a record of the most recent Frame.
 	Record(r *DumpRecord)
-	// Undecoded says why the rest of the last frame's records is not shown. limit: a
-	// limit of ours was reached; the bytes may be sound.
+	// Undecoded explains why the remaining records of the most recent Frame are not shown. If limit
+	// is set, kafsck reached one of its own limits and the bytes may be intact.
 	Undecoded(why string, limit bool)
 
-	// Index begins a .index, .timeindex or .txnindex; what it holds follows.
+	// Index prints the summary of a .index, .timeindex or .txnindex file, before its entries.
 	Index(x *DumpIndex)
 	IndexEntry(e *segment.OffsetEntry, flaw EntryFlaw)
 	TimeEntry(e *segment.TimeEntry, flaw EntryFlaw)
-	// ZeroEntries are entries of zero bytes that others follow, from number on.
+	// ZeroEntries prints count zero-filled entries of width bytes each, starting at entry number.
 	ZeroEntries(number, count, width int64)
 	AbortedTxn(e *segment.AbortedTxn)
-	// Snapshot begins a .snapshot; its producers follow.
+	// Snapshot prints the summary of a .snapshot file, before its producers.
 	Snapshot(s *DumpSnapshot)
 	Producer(number int, e *segment.ProducerEntry)
 
 	Epochs(f *checkpoint.EpochFile)
-	// Offsets is any of the four offset checkpoints; kind is the file's name.
+	// Offsets prints one of the four offset checkpoints. kind is the file's name.
 	Offsets(kind string, f *checkpoint.OffsetFile)
 	PartitionMetadata(f *checkpoint.PartitionMetadata)
 	MetaProperties(f *checkpoint.MetaProperties)
 	QuorumState(f *checkpoint.QuorumState)
 	CleanShutdown(f *checkpoint.CleanShutdown)
-	// Other is a file that is known and not decoded; says: what it is for, prose.
-	Other(name, says string)
+	// Other prints the purpose of a file that kafsck recognises but does not decode.
+	Other(name, description string)
 
-	// Failed is about a file that could not be read, or not to its end.
+	// Failed reports a file that could not be read to its end.
 	Failed(path string, err error)
-	// Notes are what a reader should know of the inputs.
+	// Notes prints remarks about the inputs, such as files that changed while they were read.
 	Notes(notes []logdir.Note)
-	// Note is prose for people; JSON leaves it out.
+	// Note prints a sentence for people. JSON output omits it.
 	Note(format string, args ...any)
 	Summary(s *DumpSummary)
 	// Err returns the first failed write. After it nothing more is printed.
 	Err() error
 }
 
-// DumpFile is what is known of a file besides its content.
+// DumpFile holds the name, size and owner of a file.
 type DumpFile struct {
-	Path      string // shown path
+	Path      string // as it is shown to the user
 	Size      int64
-	Partition string // "t-0", "" unknown or none
-	TopicID   string // "" unknown
+	Partition string // such as "orders-0"; empty if unknown or if the file belongs to no partition
+	TopicID   string // empty if unknown
 	Broker    *incident.BrokerRef
-	Ignored   bool // a broker does not look at a file of this name
+	Ignored   bool // a broker ignores files with this name
 }
 
-// DumpRecord is one record with the batch or message it lies in.
+// DumpRecord is a record together with the batch or message that contains it.
 type DumpRecord struct {
 	Frame *segment.Frame
 	*batch.Record
 	TimestampType batch.TimestampType
-	Legacy        *batch.LegacyRecord // the same record, of message format 0 or 1; nil else
-	BadCRC        bool                // of Legacy: its own CRC does not verify
+	Legacy        *batch.LegacyRecord // the same record if it has message format 0 or 1; otherwise nil
+	BadCRC        bool                // the CRC of the Legacy message itself does not match
 
-	Control  *batch.Control // of a control record that could be decoded
-	Metadata *kraft.Record  // of a record of __cluster_metadata that could be decoded
-	Decoded  *Decoded       // both, and of internal topics; as far as it could be decoded
-	Why      string         // why it could not be decoded, or not all of it
-	Unknown  bool           // because its type or version is not known: a newer Kafka may
-	Secret   bool           // the value holds a password or a key: its size and hash are shown
+	Control  *batch.Control // set for a control record that could be decoded
+	Metadata *kraft.Record  // set for a record of __cluster_metadata that could be decoded
+	Decoded  *Decoded       // the decoded part of a control record or of a record of any internal topic
+	Why      string         // the reason why decoding failed; empty if it succeeded
+	Unknown  bool           // decoding failed on an unknown type or version, perhaps from a newer Kafka
+	Secret   bool           // the value holds a password or a key, so only its size and hash are shown
 
 	Schema registry.Record // the key and value, decoded with their schemas
 }
 
-// RecordEpoch is -1 before message format 2, as are the producer's numbers.
+// RecordEpoch returns the leader epoch of a record, which is -1 before message format 2.
 func RecordEpoch(r *DumpRecord) int32 {
 	if r.Legacy != nil {
 		return -1
@@ -104,7 +104,7 @@ func RecordProducer(r *DumpRecord) (id int64, epoch int16) {
 // RecordDamaged reports whether the CRC of the record or its batch is wrong.
 func RecordDamaged(r *DumpRecord) bool { return r.BadCRC || errors.Is(r.Frame.Damage, batch.ErrCRC) }
 
-// DumpIndex is how the bytes of an index file are used.
+// DumpIndex counts the used and unused entries of an index file.
 type DumpIndex struct {
 	Kind string // index, timeindex, txnindex
 	segment.IndexShape
@@ -113,71 +113,72 @@ type DumpIndex struct {
 // DumpSnapshot is a producer snapshot.
 type DumpSnapshot struct {
 	*segment.ProducerSnapshot
-	Offset int64 // the end of what it covers, from the file's name; -1 unknown
+	Offset int64 // the offset at which the snapshot was taken, from the file's name; -1 if unknown
 }
 
 // EntryFlaw describes what is wrong with an index entry.
 type EntryFlaw = indexrows.Flaw
 
-// DumpSummary is the scope of a dump.
+// DumpSummary holds the totals that end a dump.
 type DumpSummary struct {
 	ExitCode int
 	Files    int
-	Batches  int64 // of any format
-	BadCRC   int64 // among them
-	Flawed   int64 // among them: damaged where no CRC looks
-	Records  int64 // as their headers count them; messages of old formats count as one
+	Batches  int64 // batches and old-format messages
+	BadCRC   int64 // batches with a CRC mismatch
+	Flawed   int64 // batches with damage in a field that the CRC does not cover
+	Records  int64 // according to the batch headers; an old-format message counts as one
 	Shown    int64 // records printed
-	// Of these, records of Kafka's own: of a type or version that is not known, and that do
-	// not fit what is known.
+	// Unknown and Undecoded count printed records of internal topics. Unknown ones have a type or
+	// version that kafsck does not know. Undecoded ones do not fit their known schema.
 	Unknown, Undecoded int64
-	Bytes              int64 // of the files read
-	Verified           int64 // bytes of batches with a CRC that verifies
-	Other              int64 // bytes that are no batch
-	Entries            int64 // of index files and snapshots printed
-	Failed             int   // files not read, or not to their end
-	// NotAsked are kinds of lines that --where skipped, because they lack one of its fields.
+	Bytes              int64 // total size of the files that were read
+	Verified           int64 // bytes in batches with a correct CRC
+	Other              int64 // bytes outside any batch
+	Entries            int64 // printed entries of index files and snapshots
+	Failed             int   // files that could not be read to their end
+	// NotAsked lists the kinds of lines that --where skipped because they lack one of its fields.
 	NotAsked []string
 }
 
-// refusal is what Kafka refuses about a text file, and what that leads to.
+// refusal says why Kafka rejects a text file, and what happens as a result.
 type refusal struct {
 	*checkpoint.Malformed
 	Consequence string
 }
 
-// Consequences of a text file that Kafka 4.3 refuses, by the file's name: what its
-// reader's IOException leads to, and what an unchecked exception does. Sources:
-// LogManager.loadLogs, LogCleanerManager.allCleanerCheckpoints, LazyOffsetCheckpoints,
-// MetaPropertiesEnsemble.Loader, FileQuorumStateStore, CheckpointFileWithFailureHandler.
+// Consequences says what Kafka 4.3 does when it cannot parse a text file, by the file's name. The
+// first text applies if the parser throws an IOException, the second if it throws an unchecked
+// exception. The sources are LogManager.loadLogs, LogCleanerManager.allCleanerCheckpoints,
+// LazyOffsetCheckpoints, MetaPropertiesEnsemble.Loader, FileQuorumStateStore and
+// CheckpointFileWithFailureHandler.
 var Consequences = map[string][2]string{
 	"leader-epoch-checkpoint": {
-		"the log directory goes offline at the next start, the broker goes on without it (before 3.2.1 the broker does not start)",
+		"the broker starts with this log directory offline (before Kafka 3.2.1, it does not start)",
 		"the broker does not start",
 	},
 	"recovery-point-offset-checkpoint": {
-		"every recovery point of the directory counts as 0, and the directory goes offline at the next start",
-		"a warning: every recovery point of the directory counts as 0",
+		"the broker uses 0 for every recovery point in the directory, and takes the directory offline at the next start",
+		"the broker logs a warning and uses 0 for every recovery point in the directory",
 	},
 	"log-start-offset-checkpoint": {
-		"every line counts as missing, and the directory goes offline at the next start",
-		"a warning: every line counts as missing",
+		"the broker ignores all its log start offsets, and takes the directory offline at the next start",
+		"the broker logs a warning and ignores all log start offsets in the file",
 	},
 	"cleaner-offset-checkpoint": {
 		"the log directory goes offline when the log cleaner reads the file",
-		"the log cleaner's thread ends: nothing is compacted any more",
+		"the log cleaner thread dies, so compaction stops",
 	},
 	"replication-offset-checkpoint": {
-		"the log directory goes offline when the first high watermark is asked for",
-		"the partition whose high watermark is asked for fails",
+		"the log directory goes offline when the broker first reads a high watermark from the file",
+		"each partition fails when the broker tries to read its high watermark from the file",
 	},
 	"partition.metadata": {
 		"the log directory goes offline at the next start",
 		"the broker does not start",
 	},
 	"meta.properties": {
-		"the log directory counts as failed; a broker without another one does not start",
-		"the log directory counts as failed; a broker without another one does not start",
+		"the broker marks the log directory as failed, and does not start if it has no other",
+		"the broker marks the log directory as failed, and does not start if it has no other",
 	},
 	"quorum-state": {
 		"the node does not start",
@@ -185,14 +186,14 @@ var Consequences = map[string][2]string{
 	},
 }
 
-// RefusalOf joins what is wrong with a text file with what Kafka does about it; nil if
-// nothing is wrong. ignored says that Kafka does not read the file.
+// RefusalOf adds Kafka's reaction to the parse error of a text file. It returns nil if m is nil.
+// ignored means that Kafka never reads the file.
 func RefusalOf(kind string, m *checkpoint.Malformed, ignored bool) *refusal {
 	if m == nil {
 		return nil
 	}
 	if ignored {
-		return &refusal{m, "nothing follows: it ignores a file of this name"}
+		return &refusal{m, "this has no effect, because a broker never reads a file with this name"}
 	}
 	i := 0
 	if m.Unchecked {

@@ -12,8 +12,8 @@ import (
 	"kafsck/internal/base/visible"
 )
 
-// What Kafka's own records say, as text: names and values in the order of Kafka's schemas,
-// on as many lines as 100 columns take.
+// This file prints the records of internal topics as text. Names and values appear in the order of
+// Kafka's schemas, wrapped at 100 columns:
 //
 //	offset 3  2026-11-30T02:11:28.179Z  OffsetCommit group grp-gone, topic clicks, partition 0:
 //	  offset 9, leaderEpoch -1, metadata "to be deleted", commitTimestamp 2026-11-30T02:11:28.179Z
@@ -21,11 +21,11 @@ import (
 const (
 	textColumns     = 100
 	decodedIndent   = "          "
-	maxDecodedLines = 8   // without Full
-	maxDecodedText  = 100 // bytes of one string, without Full
+	maxDecodedLines = 8   // lines for each record, unless Full is set
+	maxDecodedText  = 100 // bytes for each string, unless Full is set
 )
 
-// decoded appends what a record says, and its line feeds, behind the beginning of a line.
+// decoded appends the type and the fields of a record to the line in b, wrapping it as needed.
 func (t *dumpText) decoded(b []byte, d *Decoded) []byte {
 	column := utf8.RuneCount(b)
 	put := func(word string) {
@@ -91,14 +91,14 @@ func (t *dumpText) words(object json.RawMessage) []string {
 	return w.words
 }
 
-// wordReader makes words of JSON tokens.
+// wordReader converts JSON tokens to words, between which a line may break.
 type wordReader struct {
 	in    *json.Decoder
 	max   int
 	words []string
 }
 
-// add appends text to the last word, or begins one.
+// add starts a new word with s if begin is set, and otherwise appends s to the last word.
 func (w *wordReader) add(s string, begin bool) {
 	if begin || len(w.words) == 0 {
 		w.words = append(w.words, s)
@@ -107,18 +107,18 @@ func (w *wordReader) add(s string, begin bool) {
 	w.words[len(w.words)-1] += s
 }
 
-// object reads the fields behind "{", and the "}".
+// object reads the rest of an object whose opening brace has been read.
 func (w *wordReader) object() {
 	for first := true; ; first = false {
 		tok, err := w.in.Token()
 		name, isName := tok.(string)
 		if err != nil || !isName {
-			return // "}"
+			return // the closing brace
 		}
 		if !first {
 			w.add(",", false)
 		}
-		// The first field of an element stands behind its brace.
+		// The first field stays attached to its opening brace.
 		w.add(name+" ", !first || len(w.words) == 0)
 		w.value(name)
 	}
@@ -148,7 +148,7 @@ func (w *wordReader) value(name string) {
 			}
 			w.value(name)
 		}
-		_, _ = w.in.Token() // "]"
+		_, _ = w.in.Token() // the closing bracket
 		w.add("]", false)
 	case string:
 		w.add(w.text(v), false)
@@ -161,7 +161,8 @@ func (w *wordReader) value(name string) {
 	}
 }
 
-// numberWord shows times as such: Kafka's names for them end alike.
+// numberWord formats a number. It shows a time if the field's name ends in "timestamp" or
+// "timestampMs", which is Kafka's convention.
 func numberWord(name string, n json.Number) string {
 	if strings.HasSuffix(name, "imestamp") || strings.HasSuffix(name, "imestampMs") {
 		if ms, err := n.Int64(); err == nil && ms > 0 {
@@ -171,7 +172,7 @@ func numberWord(name string, n json.Number) string {
 	return n.String()
 }
 
-// text shows a name as it is, and any other string in quotes.
+// text returns a simple identifier as it is, and any other string in quotes.
 func (w *wordReader) text(s string) string {
 	if s != "" && s != "null" && len(s) <= maxDecodedText && strings.Trim(s, nameBytes) == "" {
 		return s

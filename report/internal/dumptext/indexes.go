@@ -16,7 +16,7 @@ import (
 type rowTable struct {
 	columns       []rowColumn
 	headerPrinted bool
-	fields        []indexrows.Field // of an index file: the source of each column
+	fields        []indexrows.Field // the field that each column shows; nil for a snapshot
 	cells         []string          // reused for each row
 }
 
@@ -103,11 +103,11 @@ func (t *dumpText) Index(x *DumpIndex) {
 		line = "  no entries"
 	}
 	if x.ZeroEntries > 0 {
-		line += fmt.Sprintf(", and %s of zero bytes: preallocated", words.Count(x.ZeroEntries, "unused entry", "unused entries"))
+		line += fmt.Sprintf(", followed by %s (preallocated zeros)", words.Count(x.ZeroEntries, "unused entry", "unused entries"))
 	}
 	t.line(line)
 	if x.Remainder > 0 {
-		t.linef("  MALFORMED: %s at the end, no whole entry; Kafka ignores %s", words.Count(x.Remainder, "byte", "bytes"), words.Plural(x.Remainder, "it", "them"))
+		t.linef("  MALFORMED: the file ends with an incomplete entry of %s, which Kafka ignores", words.Count(x.Remainder, "byte", "bytes"))
 	}
 }
 
@@ -126,18 +126,18 @@ func (t *dumpText) flaw(f EntryFlaw, pos int64) {
 		t.linef("      DAMAGED at position %d: %s", pos, f.Damage)
 	}
 	if f.OutOfOrder {
-		t.linef("      out of order at position %d: not above the entry before it; one of them was left behind by a truncation, or is damaged", pos)
+		t.linef("      out of order at position %d: not greater than the previous entry. One of the two is damaged or left over from a truncation.", pos)
 	}
 }
 
 func (t *dumpText) ZeroEntries(number, n, width int64) {
-	t.linef("      %s of zero bytes at position %d, followed by others: not written before a crash, or a hole", words.Count(n, "entry", "entries"), number*width)
+	t.linef("      %s at position %d, before used entries; a crash or disk damage can cause this", words.Count(n, "zero-filled entry", "zero-filled entries"), number*width)
 }
 
 func (t *dumpText) AbortedTxn(e *segment.AbortedTxn) {
 	t.indexRow(new(indexrows.NewAbortedLine(e)))
 	if e.Refused() {
-		t.linef("      MALFORMED at position %d: version %d; Kafka refuses it and all that follows", e.Pos(), e.Version)
+		t.linef("      MALFORMED at position %d: unknown version %d; Kafka rejects this entry and all later ones", e.Pos(), e.Version)
 	}
 }
 
@@ -149,7 +149,7 @@ func (t *dumpText) Snapshot(s *DumpSnapshot) {
 	}}
 	as := ""
 	if s.Offset >= 0 {
-		as = fmt.Sprintf(", as known at offset %d", s.Offset)
+		as = fmt.Sprintf(", taken at offset %d", s.Offset)
 	}
 	if s.Problem == nil || s.Problem.Kind != "short" {
 		t.linef("  version %d, %s%s", s.Version, words.Count(s.Count, "producer", "producers"), as)
@@ -159,13 +159,13 @@ func (t *dumpText) Snapshot(s *DumpSnapshot) {
 		t.linef("  %s after the last producer; Kafka ignores %s", words.Count(s.TrailingBytes, "byte", "bytes"), words.Plural(s.TrailingBytes, "it", "them"))
 	case p == nil:
 	case p.Limit():
-		t.linef("  NOT READ: %s; kafsck reads %s", p.Got, p.Want)
+		t.linef("  NOT READ: the snapshot has %s, but kafsck reads %s", p.Got, p.Want)
 	default:
 		t.linef("  MALFORMED: %s", p)
 		if indexrows.NewSnapshotLine(s.ProducerSnapshot, s.Offset).LeftBehind {
-			t.linef("    it is valid without the last %s, left over from a longer file that it overwrote", words.Count(s.TrailingBytes, "byte", "bytes"))
+			t.linef("    the snapshot is valid except for the last %s, left over from an older and longer file", words.Count(s.TrailingBytes, "byte", "bytes"))
 		}
-		t.line("    Kafka deletes the file, takes an older one, and reads the log from there on")
+		t.line("    Kafka deletes this snapshot and rebuilds the producer state from an older one and the log")
 	}
 }
 

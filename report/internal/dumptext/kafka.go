@@ -16,8 +16,8 @@ import (
 //	baseOffset: 0 lastOffset: 2 count: 3 … position: 0 CreateTime: 1700000000000 size: 95 … isvalid: true
 //	| offset: 0 CreateTime: 1700000000000 keySize: 1 valueSize: 2 sequence: -1 headerKeys: [] key: k payload: v0
 //
-// Kafka prints a line in pieces, so that what it throws can cut one short. The methods here that
-// return an error have then written as much as Kafka has; CutLine ends the line.
+// kafka-dump-log prints a line in pieces, so an exception can leave a line unfinished. A method
+// here that returns an error has written the same partial line. Call CutLine to end it.
 type Kafka struct {
 	w   io.Writer
 	buf []byte
@@ -25,17 +25,17 @@ type Kafka struct {
 	opt KafkaOptions
 }
 
-// KafkaOptions are those of kafka-dump-log that change its lines.
+// KafkaOptions are the options of kafka-dump-log that affect its lines.
 type KafkaOptions struct {
-	Contents     bool // keys and values: --print-data-log, and with every decoder
+	Contents     bool // print keys and values; set by --print-data-log and by every decoder option
 	SkipMetadata bool // --skip-record-metadata
 	Parser       KafkaParser
 }
 
-// kafkaBuffer is the size in bytes from which lines are written out.
+// kafkaBuffer is the number of buffered bytes that triggers a write.
 const kafkaBuffer = 256 << 10
 
-// NewKafka makes a writer of lines; Flush at the end.
+// NewKafka returns a writer of kafka-dump-log's lines. Call Flush after the last line.
 func NewKafka(w io.Writer, opt KafkaOptions) *Kafka {
 	return &Kafka{w: w, opt: opt, buf: make([]byte, 0, kafkaBuffer+kafkaBuffer/4)}
 }
@@ -46,12 +46,12 @@ func (k *Kafka) Flush() error {
 		_, k.err = k.w.Write(k.buf)
 	}
 	if k.buf = k.buf[:0]; cap(k.buf) > 8<<20 {
-		k.buf = make([]byte, 0, kafkaBuffer+kafkaBuffer/4) // a huge value went through
+		k.buf = make([]byte, 0, kafkaBuffer+kafkaBuffer/4) // Release the memory that a huge value needed.
 	}
 	return k.err
 }
 
-// Err is the first failure of the writer.
+// Err returns the first write error.
 func (k *Kafka) Err() error { return k.err }
 
 func (k *Kafka) end(b []byte) {
@@ -60,7 +60,7 @@ func (k *Kafka) end(b []byte) {
 	}
 }
 
-// Line writes a line as it is.
+// Line joins parts and writes them as one line, without escaping.
 func (k *Kafka) Line(parts ...string) {
 	b := k.buf
 	for _, p := range parts {
@@ -69,17 +69,17 @@ func (k *Kafka) Line(parts ...string) {
 	k.end(b)
 }
 
-// Options are those that the writer was made with.
+// Options returns the options that were passed to NewKafka.
 func (k *Kafka) Options() KafkaOptions { return k.opt }
 
-// Text writes whole lines that another Kafka has made.
+// Text writes complete lines that another Kafka writer has already formatted.
 func (k *Kafka) Text(lines []byte) {
 	if k.Flush(); k.err == nil && len(lines) > 0 {
 		_, k.err = k.w.Write(lines)
 	}
 }
 
-// CutLine ends the line that a method with an error left unfinished.
+// CutLine ends the unfinished line that remains after a method has returned an error.
 func (k *Kafka) CutLine() {
 	if n := len(k.buf); n > 0 && k.buf[n-1] != '\n' {
 		k.end(k.buf)
@@ -90,8 +90,8 @@ func field(b []byte, name string, n int64) []byte {
 	return strconv.AppendInt(append(b, name...), n, 10)
 }
 
-// Batch writes the line of a batch of magic 2 or above at position. Of a codec that does not
-// exist Kafka writes the first half of the line; the error is then a *batch.Error.
+// Batch writes the line of a batch with magic 2 or higher. For an unknown codec it writes only the
+// first half of the line, as Kafka does, and returns a *batch.Error.
 func (k *Kafka) Batch(h *batch.Header, position int64, valid bool) error {
 	b := k.buf
 	b = field(b, "baseOffset: ", h.BaseOffset)
@@ -144,8 +144,8 @@ func (k *Kafka) batchEnd(position int64, t batch.TimestampType, timestamp, size 
 	k.end(strconv.AppendBool(append(b, " isvalid: "...), valid))
 }
 
-func optionalLong(b []byte, n int64, there bool) []byte {
-	if !there {
+func optionalLong(b []byte, n int64, present bool) []byte {
+	if !present {
 		return append(b, "OptionalLong.empty"...)
 	}
 	return append(field(b, "OptionalLong[", n), ']')
@@ -159,8 +159,8 @@ func (k *Kafka) recordStart(t batch.TimestampType, r *batch.Record, keySize, val
 	k.buf = field(b, " valueSize: ", valueSize)
 }
 
-// legacySizes are the sizes of key and value as they are written: Kafka prints a negative one as
-// it is, and takes it for null (LegacyRecord.keySize, valueSize).
+// legacySizes returns the key and value sizes as they are stored. Kafka treats any negative size as
+// null, but prints the stored number (LegacyRecord.keySize and valueSize).
 func legacySizes(r *batch.LegacyRecord) (key, value int64) {
 	at := 18
 	if r.Magic > 0 {
@@ -184,8 +184,8 @@ func lengthOf(b []byte) int64 {
 	return int64(len(b))
 }
 
-// Record writes the line of a record from a batch of magic 2. The error says what Kafka would
-// have thrown: a control record that is none, or a key or value that the decoder refuses.
+// Record writes the line of a record from a batch with magic 2. It returns an error where Kafka
+// would throw: for an invalid control record, or for a key or value that the decoder rejects.
 func (k *Kafka) Record(h *batch.Header, r *batch.Record) error {
 	control := h.Attributes.Control()
 	if !k.opt.SkipMetadata {
@@ -215,8 +215,8 @@ func (k *Kafka) Record(h *batch.Header, r *batch.Record) error {
 	return nil
 }
 
-// LegacyRecord writes the line of a message of magic 0 or 1, or of one in a wrapper; t is the
-// type that the wrapper says. The CRC is the only one of the record: Kafka checks it here.
+// LegacyRecord writes the line of a message with magic 0 or 1, which may come from a compressed
+// wrapper. t is the wrapper's timestamp type. Like Kafka, it verifies the message's own CRC.
 func (k *Kafka) LegacyRecord(t batch.TimestampType, r *batch.LegacyRecord) error {
 	if !k.opt.SkipMetadata {
 		keySize, valueSize := legacySizes(r)

@@ -7,7 +7,7 @@ import (
 	"kafsck/internal/formats/javatext"
 )
 
-// appendControl writes what Kafka prints of a control record behind its metadata.
+// appendControl appends the content of a control record as kafka-dump-log prints it.
 func appendControl(b []byte, r *batch.Record) ([]byte, error) {
 	c, err := batch.ParseControl(r.Key, r.Value)
 	if err != nil {

@@ -17,11 +17,11 @@ import (
 	"kafsck/kraft"
 )
 
-// KafkaParser makes text of keys and values. It is one of those of kafka-dump-log: a decoder for
-// keys and one for values, or that of one of Kafka's own topics.
+// KafkaParser selects how keys and values are printed: either with one decoder class for each, or
+// with kafka-dump-log's decoder for an internal topic.
 type KafkaParser struct {
 	Key, Value KafkaDecoder
-	Topic      internaltopic.Topic // 0: none
+	Topic      internaltopic.Topic // 0 for a user topic
 	Metadata   bool                // --cluster-metadata-decoder
 	// StatusNames prints transactionStatus as a name, as Kafka does since 4.4.
 	StatusNames bool
@@ -35,12 +35,12 @@ const (
 	StringDecoder  KafkaDecoder = "StringDecoder"
 	IntegerDecoder KafkaDecoder = "IntegerDecoder"
 	LongDecoder    KafkaDecoder = "LongDecoder"
-	// DefaultDecoder hands on the bytes. Kafka prints the address of the array, [B@1b2c3d4,
-	// another one each time; here they are in base64.
+	// DefaultDecoder returns the raw bytes. Kafka then prints the array's identity, such as
+	// [B@1b2c3d4, which changes from run to run. kafsck prints the bytes in base64 instead.
 	DefaultDecoder KafkaDecoder = "DefaultDecoder"
 )
 
-// KafkaDecoders are all of them.
+// KafkaDecoders lists the supported decoder classes.
 var KafkaDecoders = []KafkaDecoder{StringDecoder, IntegerDecoder, LongDecoder, DefaultDecoder}
 
 func (d KafkaDecoder) append(b, raw []byte) []byte {
@@ -55,7 +55,8 @@ func (d KafkaDecoder) append(b, raw []byte) []byte {
 	return javatext.AppendUTF8(b, raw)
 }
 
-// checkLength returns the error for too few bytes. Like Kafka it ignores extra ones.
+// checkLength returns an error if raw is too short for the decoder. Like Kafka, it ignores extra
+// bytes.
 func (d KafkaDecoder) checkLength(what string, raw []byte) error {
 	need := 0
 	switch d {
@@ -70,9 +71,9 @@ func (d KafkaDecoder) checkLength(what string, raw []byte) error {
 	return fmt.Errorf("%s needs %d bytes, the %s has %d", d, need, what, len(raw))
 }
 
-var errMissingKey = errors.New("the record has no key, and records of this topic have one")
+var errMissingKey = errors.New("the record has no key, which this topic requires")
 
-// append writes " key: … payload: …" the way Kafka does. With an error nothing was written.
+// append appends " key: … payload: …" in Kafka's format. On an error it appends nothing.
 func (p *KafkaParser) append(b []byte, prefix string, r *batch.Record) ([]byte, error) {
 	switch {
 	case p.Metadata:
@@ -104,8 +105,8 @@ func (p *KafkaParser) append(b []byte, prefix string, r *batch.Record) ([]byte, 
 	return b, nil
 }
 
-// appendCoordinator is the text of a record of __consumer_offsets, __transaction_state or
-// __share_group_state (CoordinatorRecordMessageParser).
+// appendCoordinator appends a record of __consumer_offsets, __transaction_state or
+// __share_group_state, as Kafka's CoordinatorRecordMessageParser prints it.
 func (p *KafkaParser) appendCoordinator(b []byte, r *batch.Record) []byte {
 	rec := p.Topic.DecodeAsKafka(r.Key, r.Value)
 	switch {
@@ -126,8 +127,8 @@ func (p *KafkaParser) appendCoordinator(b []byte, r *batch.Record) []byte {
 	return rec.AppendValueJSON(b)
 }
 
-// withStatusName replaces the number of a transaction's status. Only numbers come before that
-// field, so no text from the record can be mistaken for it.
+// withStatusName replaces a transaction's numeric status with its name. All fields before the
+// status are numbers, so the first match cannot lie inside a string from the record.
 func withStatusName(value []byte, status internaltopic.TransactionStatus) []byte {
 	const field = `"transactionStatus":`
 	number := strconv.Itoa(int(status))
@@ -138,7 +139,7 @@ func withStatusName(value []byte, status internaltopic.TransactionStatus) []byte
 	return bytes.Replace(value, []byte(field+number), []byte(field+`"`+name+`"`), 1)
 }
 
-// coordinatorError is what Kafka says of a record that it cannot read (CoordinatorRecordSerde).
+// coordinatorError returns Kafka's message for a record that CoordinatorRecordSerde cannot read.
 func coordinatorError(rec *internaltopic.Record) string {
 	part, raw, version := "value", rec.RawValue, rec.Version
 	if !rec.KeyDecoded {
@@ -165,7 +166,7 @@ func kafkaMessage(err error) string {
 	return e.What
 }
 
-// appendMetadata is the text of a metadata record (ClusterMetadataLogMessageParser).
+// appendMetadata appends a metadata record as Kafka's ClusterMetadataLogMessageParser prints it.
 func appendMetadata(b []byte, r *batch.Record) []byte {
 	m, err := kraft.DecodeRecord(r.Value)
 	if err == nil {
@@ -195,7 +196,8 @@ func metadataError(value []byte, apiKey uint32, err error) string {
 	return fmt.Sprintf("Failed to deserialize record with type %d", apiKey)
 }
 
-// appendRemote is the text of a record of __remote_log_metadata (RemoteMetadataLogMessageParser).
+// appendRemote appends a record of __remote_log_metadata as Kafka's RemoteMetadataLogMessageParser
+// prints it.
 func appendRemote(b []byte, r *batch.Record) []byte {
 	rec := internaltopic.RemoteLogMetadata.Decode(r.Key, r.Value)
 	err := rec.Err
@@ -208,7 +210,8 @@ func appendRemote(b []byte, r *batch.Record) []byte {
 	return append(append(b, ", skipping. "...), err.Error()...)
 }
 
-// checkRemote refuses the events that the constructors of Kafka's RemoteLogMetadata classes refuse.
+// checkRemote returns an error for an event that Kafka's RemoteLogMetadata constructors would
+// reject.
 func checkRemote(e *internaltopic.RemoteEvent) error {
 	switch {
 	case strings.HasPrefix(e.StateName(), "UNKNOWN"):

@@ -8,15 +8,15 @@ import (
 	"kafsck/internal/base/words"
 )
 
-// private are the fields of Kafka's own records that are redacted, by kind of log: what a consumer
-// commits beside an offset, what the members of a group send each other, and in the cluster's
-// metadata who uses it: users, and the values of configurations.
-var private = map[string]map[string]bool{
+// privateFields lists the fields to redact, by kind of log. They hold application data: the
+// metadata of a committed offset, and what the members of a group send each other.
+var privateFields = map[string]map[string]bool{
 	"consumer-offsets": {"metadata": true, "userData": true, "subscription": true, "assignment": true},
 }
 
-// privateOf are those of the cluster's metadata, by type of record.
-var privateOf = map[string]map[string]bool{
+// privateMetadataFields lists the fields to redact in the metadata log, by record type. They hold
+// user names and configuration values.
+var privateMetadataFields = map[string]map[string]bool{
 	"USER_SCRAM_CREDENTIAL_RECORD":        {"name": true},
 	"REMOVE_USER_SCRAM_CREDENTIAL_RECORD": {"name": true},
 	"DELEGATION_TOKEN_RECORD":             {"owner": true, "requester": true, "renewers": true},
@@ -25,15 +25,15 @@ var privateOf = map[string]map[string]bool{
 	"CONFIG_RECORD":                       {"value": true},
 }
 
-// Redact replaces what applications and users wrote in d by its size and hash. Kafka's own ids and names
-// stay.
+// Redact returns a copy of d in which application and user data are replaced by their size and
+// hash. Kafka's own ids and names are kept.
 func Redact(d *Decoded) *Decoded {
 	if d == nil || len(d.Value) == 0 {
 		return d
 	}
-	names := private[d.Kind]
+	names := privateFields[d.Kind]
 	if d.Kind == "metadata-log" {
-		names = privateOf[d.Type]
+		names = privateMetadataFields[d.Type]
 	}
 	if names == nil {
 		return d
@@ -43,30 +43,31 @@ func Redact(d *Decoded) *Decoded {
 	return &r
 }
 
-// RedactMetadata is redacted for a metadata record as kafka-dump-log shows it.
+// RedactMetadata does the same as Redact for a metadata record in kafka-dump-log's JSON form.
 func RedactMetadata(kind string, in json.RawMessage) json.RawMessage {
-	if names := privateOf[kind]; names != nil {
+	if names := privateMetadataFields[kind]; names != nil {
 		return redactFields(in, names)
 	}
 	return in
 }
 
-// redactFields replaces every string under a private name, alone or in a list, and keeps the order of fields.
-// It panics on invalid JSON.
+// redactFields replaces the strings in the named fields, including strings in lists. It keeps the
+// order of the fields, and panics on invalid JSON.
 func redactFields(in json.RawMessage, names map[string]bool) json.RawMessage {
 	dec := json.NewDecoder(bytes.NewReader(in))
 	dec.UseNumber()
 	var out []byte
 	type level struct {
-		object, value bool // value: the next token of an object is one
-		some          bool
-		hide          bool // what comes next stands under a private name
+		object       bool // the level is an object, not an array
+		expectsValue bool // the next token is a field's value, not its name
+		hasItems     bool // a comma must precede the next item
+		hide         bool // the next value belongs to a field that is redacted
 	}
 	levels := []level{{}}
 	for dec.More() || len(levels) > 1 {
 		tok, err := dec.Token()
 		if err != nil {
-			panic(fmt.Sprintf("report: a decoded record is no JSON: %v", err))
+			panic(fmt.Sprintf("report: a decoded record is not valid JSON: %v", err))
 		}
 		top := &levels[len(levels)-1]
 		if delim, ok := tok.(json.Delim); ok && (delim == '}' || delim == ']') {
@@ -75,15 +76,15 @@ func redactFields(in json.RawMessage, names map[string]bool) json.RawMessage {
 			continue
 		}
 		switch {
-		case top.object && top.value:
+		case top.object && top.expectsValue:
 			out = append(out, ':')
-		case top.some:
+		case top.hasItems:
 			out = append(out, ',')
 		}
-		top.some = true
-		name := top.object && !top.value
+		top.hasItems = true
+		name := top.object && !top.expectsValue
 		if top.object {
-			top.value = !top.value
+			top.expectsValue = !top.expectsValue
 		}
 		if delim, ok := tok.(json.Delim); ok {
 			out = append(out, byte(delim))

@@ -13,11 +13,11 @@ import (
 	"kafsck/internal/formats/registry"
 )
 
-// ValueFormat says how text shows keys, values and header values. JSON has its own
-// way (base64) and knows only Redacted.
+// ValueFormat selects how text output shows keys, values and header values. JSON output uses base64
+// for the stored bytes, unless the format is ValueRedacted.
 type ValueFormat string
 
-// The formats.
+// The values of --value-format.
 const (
 	ValueAuto     ValueFormat = "auto" // JSON objects and arrays as they are, other text in quotes, anything else as hex
 	ValueText     ValueFormat = "text"
@@ -27,14 +27,14 @@ const (
 	ValueSchema   ValueFormat = "schema"   // Schema Registry framing as JSON, anything else like auto
 )
 
-// ValueFormats are all, as --value-format takes them.
+// ValueFormats lists the values that --value-format accepts.
 var ValueFormats = []ValueFormat{ValueAuto, ValueText, ValueHex, ValueBase64, ValueRedacted, ValueSchema}
 
-// Show returns b on one line, safe for a terminal. max bounds the bytes of b that are
-// shown, 0 shows all; what is cut says how long it is. nil is "null".
+// Show formats b on one line that is safe for a terminal. It shows at most max bytes, followed by
+// the full size if there are more. A max of 0 means no limit. A nil b is shown as "null".
 func (f ValueFormat) Show(b []byte, max int) string { return string(f.append(nil, b, max)) }
 
-// append is Show, appending to dst.
+// append appends the result of Show to dst.
 func (f ValueFormat) append(dst, b []byte, max int) []byte {
 	if b == nil {
 		return append(dst, "null"...)
@@ -60,7 +60,7 @@ func (f ValueFormat) append(dst, b []byte, max int) []byte {
 			return appendSize(dst, b)
 		}
 	case ValueBase64:
-		dst = base64.StdEncoding.AppendEncode(dst, shown[:len(shown)-cutForBase64(shown, b)])
+		dst = base64.StdEncoding.AppendEncode(dst, shown[:len(shown)-excessForBase64(shown, b)])
 	case valueBare:
 		dst = appendEscaped(dst, shown)
 	default:
@@ -87,7 +87,7 @@ func appendSize(dst, b []byte) []byte {
 	return append(append(append(dst, '('), words.Count(len(b), "byte", "bytes")...), ')')
 }
 
-// appendEscaped is Escape, quick for what needs none.
+// appendEscaped appends b after visible.Escape, with a fast path for printable ASCII.
 func appendEscaped(dst, b []byte) []byte {
 	for _, c := range b {
 		if c < 0x20 || c > 0x7e {
@@ -97,7 +97,7 @@ func appendEscaped(dst, b []byte) []byte {
 	return append(dst, b...)
 }
 
-// valueBare is text without quotes.
+// valueBare is an internal format that shows text without quotes.
 const valueBare ValueFormat = "bare"
 
 func guess(b []byte) ValueFormat {
@@ -110,14 +110,16 @@ func guess(b []byte) ValueFormat {
 	return ValueText
 }
 
-// cutForBase64 keeps the padding away from the middle: groups are of three bytes.
-func cutForBase64(shown, whole []byte) int {
+// excessForBase64 returns how many bytes to drop from a shortened value so that its length is a
+// multiple of three. Otherwise base64 padding would appear in the middle of the value.
+func excessForBase64(shown, whole []byte) int {
 	if len(shown) == len(whole) {
 		return 0
 	}
 	return len(shown) % 3
 }
 
+// Sha256Hex returns the SHA-256 of b in hexadecimal.
 func Sha256Hex(b []byte) string {
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:])

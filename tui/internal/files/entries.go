@@ -13,8 +13,8 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// entriesScreen is an index file or a producer snapshot as a table. Enter goes to the
-// batch that an entry points at.
+// entriesScreen shows an index file or a producer snapshot as a table. Enter opens the batch that
+// the selected entry points at.
 type entriesScreen struct {
 	*ui.Table
 	w    *state.Session
@@ -22,9 +22,9 @@ type entriesScreen struct {
 	c    *incident.Copy
 	part *logdir.Partition
 	file *logdir.File
-	at   int64 // byte to begin at, -1 none
+	at   int64 // the entry at this position is selected after loading; -1 for none
 
-	content *entryList // nil until read
+	content *entryList // nil until the file has been read
 	unread  error
 }
 
@@ -41,8 +41,8 @@ func (s *entriesScreen) Bindings() []ui.Binding {
 	return []ui.Binding{{Keys: []string{"b"}, Intent: "bytes", Help: "bytes of the file", Hint: "bytes"}}
 }
 
-// logBeside is the .log of the same base offset.
-func (s *entriesScreen) logBeside() *logdir.File {
+// segmentLog returns the .log file of the segment that the file belongs to, or nil.
+func (s *entriesScreen) segmentLog() *logdir.File {
 	for _, x := range s.part.Segments {
 		for _, f := range filesOf(x) {
 			if f == s.file {
@@ -54,7 +54,7 @@ func (s *entriesScreen) logBeside() *logdir.File {
 }
 
 func (s *entriesScreen) Start() ui.Task {
-	file, log := s.file, s.logBeside()
+	file, log := s.file, s.segmentLog()
 	return func(ctx context.Context) any {
 		f, err := logseek.Open(ctx, file)
 		if err != nil {
@@ -96,9 +96,9 @@ func (s *entriesScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 		if r < 0 {
 			return nil
 		}
-		log := s.logBeside()
+		log := s.segmentLog()
 		if log == nil {
-			ctl.Notify("there is no .log beside this file")
+			ctl.Notify("this segment has no .log file")
 			return nil
 		}
 		l := batches.LogOfFile(s.p, s.c, s.part, log)

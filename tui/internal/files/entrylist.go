@@ -46,14 +46,14 @@ type entryList struct {
 	warning   string
 }
 
-// entry is what the screen keeps of one row.
+// entry holds the parts of a row that the screen needs.
 type entry struct {
 	cells [8]int64       // in the order of the columns; -1 if the row has no value
 	flaw  *entryFlaw     // the worst flaw; never nil
 	batch logseek.Target // the batch that the entry points at, or noBatch
 }
 
-// entryFlaw is the way in which the screen shows a flaw.
+// entryFlaw holds the severity and the description of a flaw.
 type entryFlaw struct {
 	level narrate.Level
 	text  string
@@ -61,14 +61,14 @@ type entryFlaw struct {
 
 var (
 	flawNone       = &entryFlaw{}
-	flawNegative   = &entryFlaw{narrate.LevelDamage, "a value below 0, which no broker writes"}
-	flawVersion    = &entryFlaw{narrate.LevelDamage, "a version that Kafka refuses, with all that follows"}
-	flawZeroFilled = &entryFlaw{narrate.LevelWarning, "zero bytes, followed by other entries"}
-	flawOutOfOrder = &entryFlaw{narrate.LevelWarning, "out of order: not above the entry before it"}
+	flawNegative   = &entryFlaw{narrate.LevelDamage, "damaged: contains a negative value"}
+	flawVersion    = &entryFlaw{narrate.LevelDamage, "unknown version: Kafka rejects this entry and all later ones"}
+	flawZeroFilled = &entryFlaw{narrate.LevelWarning, "zero-filled, although used entries follow"}
+	flawOutOfOrder = &entryFlaw{narrate.LevelWarning, "out of order: not greater than the previous entry"}
 	flawBeyondLog  = &entryFlaw{narrate.LevelWarning, "points beyond the end of the .log"}
 )
 
-// worstFlaw chooses the one flaw that there is room to show.
+// worstFlaw returns the most serious flaw of a row, because the table has room for only one.
 func worstFlaw(row *indexrows.Row) *entryFlaw {
 	switch {
 	case row.Refused:
@@ -145,22 +145,22 @@ func (list *entryList) describe(file *indexrows.File, baseOffset int64) {
 		count = int64(len(s.Producers))
 		list.summary = fmt.Sprintf("version %d, %s", s.Version, words.Count(s.Count, "producer", "producers"))
 		if baseOffset >= 0 {
-			list.summary += ", as known at offset " + ui.Itoa(baseOffset)
+			list.summary += ", taken at offset " + ui.Itoa(baseOffset)
 		}
 		if p := s.Problem; p != nil {
-			warnings = append(warnings, p.Error()+words.If(p.Limit(), "", ": Kafka deletes the file, takes an older one, and reads the log from there on"))
+			warnings = append(warnings, p.Error()+words.If(p.Limit(), "", ". Kafka deletes this snapshot and rebuilds the producer state from an older one and the log"))
 		}
 	} else {
 		list.entrySize, list.summary = file.Kind.EntrySize(), words.Count(count, "entry", "entries")
 		if unused := file.Shape.ZeroEntries; unused > 0 {
-			list.summary += ", and " + words.Count(unused, "unused entry", "unused entries") + " of zero bytes: preallocated"
+			list.summary += ", followed by " + words.Count(unused, "unused entry", "unused entries") + " (preallocated zeros)"
 		}
 		if rest := file.Shape.Remainder; rest > 0 {
-			warnings = append(warnings, words.Count(rest, "byte", "bytes")+" at the end are an incomplete entry; Kafka ignores them")
+			warnings = append(warnings, "the file ends with an incomplete entry of "+words.Count(rest, "byte", "bytes")+", which Kafka ignores")
 		}
 	}
 	if count > maxEntries {
-		warnings = append(warnings, "only the first "+words.Comma(maxEntries)+" entries of "+words.Comma(count)+" are listed (x prints all)")
+		warnings = append(warnings, "only the first "+words.Comma(maxEntries)+" of "+words.Comma(count)+" entries are listed; press x for a command that prints all")
 	}
 	list.warning = strings.Join(warnings, "; ")
 }

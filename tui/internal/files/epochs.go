@@ -17,15 +17,15 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// epochFile compares leader-epoch-checkpoint as written, as Kafka loads it, and as kafsck would
-// regenerate it.
+// epochFile is the screen for leader-epoch-checkpoint. It shows three versions side by side: as the
+// file is written, as Kafka loads it, and as kafsck would regenerate it.
 type epochFile struct {
 	*ui.Table
 	w          *state.Session
 	p          *incident.Partition
 	c          *incident.Copy
 	part       *logdir.Partition
-	index      int // of Session.Refs
+	index      int // the partition's index in Session.Refs
 	comparison *epochComparison
 	unread     error
 }
@@ -34,13 +34,13 @@ func newEpochFile(w *state.Session, p *incident.Partition, c *incident.Copy, par
 	return &epochFile{w: w, p: p, c: c, part: part, index: w.IndexOf(part.Name()), Table: ui.NewTable(epochRows(nil), 1)}
 }
 
-// epochComparison is what was found out about the file.
+// epochComparison is the result of comparing the file with the batches.
 type epochComparison struct {
 	rows   []epochRow
 	absent bool
-	bad    string // why Kafka refuses the file
+	bad    string // the reason why Kafka rejects the file; empty if it is valid
 	plan   *repair.EpochPlan
-	why    string // why there is no plan
+	why    string // the reason why the file cannot be regenerated; empty if it can
 	lines  []string
 }
 
@@ -52,7 +52,8 @@ type epochRow struct {
 	level                        narrate.Level
 }
 
-// epochStart is the start offset that one version of the file gives an epoch, if it lists it.
+// epochStart is the start offset of an epoch in one version of the file. listed is false if that
+// version lacks the epoch.
 type epochStart struct {
 	offset int64
 	listed bool
@@ -94,7 +95,7 @@ func (s *epochFile) Start() ui.Task {
 	if s.p == nil || s.c == nil {
 		if s.index < 0 {
 			return func(context.Context) any {
-				return fmt.Errorf("this partition was not analysed: its epochs are not known")
+				return fmt.Errorf("the leader epochs are unknown because this partition was not analysed")
 			}
 		}
 		return s.w.Analyse(s.index, nil)
@@ -117,7 +118,7 @@ func compareEpochs(p *incident.Partition, c *incident.Copy) ui.Task {
 					return e
 				}
 			}
-			return fmt.Errorf("%s: files that were set aside have no leader-epoch-checkpoint of their own", c.Dir)
+			return fmt.Errorf("%s: the broker no longer uses these segments, so no leader-epoch-checkpoint describes them", c.Dir)
 		}
 		out := &epochComparison{absent: c.Log.Partition.EpochsFile == nil}
 		e := &all.Copies[i]
@@ -135,14 +136,14 @@ func compareEpochs(p *incident.Partition, c *incident.Copy) ui.Task {
 				out.plan = plan
 			}
 		} else {
-			out.why = "no broker uses the file of this directory"
+			out.why = "no broker loads this directory"
 		}
 		out.buildRows(e)
 		return out
 	}
 }
 
-// buildRows makes the rows.
+// buildRows creates one row for each epoch that occurs in the batches, the file or the plan.
 func (t *epochComparison) buildRows(e *incident.CopyEpochs) {
 	at := func(n int32) *epochRow {
 		for i := range t.rows {
@@ -164,8 +165,8 @@ func (t *epochComparison) buildRows(e *incident.CopyEpochs) {
 	for _, w := range e.Written {
 		if x := at(w.Epoch); !x.written.listed {
 			x.written = epochStart{w.StartOffset, true}
-		} else { // twice: on a row of its own
-			t.rows = append(t.rows, epochRow{epoch: w.Epoch, written: epochStart{w.StartOffset, true}, level: narrate.LevelWarning, why: "a second line for this epoch"})
+		} else { // A duplicate entry gets a row of its own.
+			t.rows = append(t.rows, epochRow{epoch: w.Epoch, written: epochStart{w.StartOffset, true}, level: narrate.LevelWarning, why: "the file lists this epoch twice"})
 		}
 	}
 	for _, l := range e.Loaded {
@@ -187,7 +188,7 @@ func (t *epochComparison) buildRows(e *incident.CopyEpochs) {
 			}
 		}
 		for _, u := range t.plan.Unknown {
-			t.lines = append(t.lines, "not known: "+u)
+			t.lines = append(t.lines, "unknown: "+u)
 		}
 		t.lines = append(t.lines, t.plan.Notes...)
 	}
@@ -233,7 +234,7 @@ func (s *epochFile) Deliver(v any, ctl ui.Control) ui.Task {
 				return compareEpochs(v, c)
 			}
 		}
-		ctl.Warn("%s is not a copy of %s any more", s.part.Dir, v.Name)
+		ctl.Warn("%s is no longer among the replicas of %s", s.part.Dir, v.Name)
 	case error:
 		s.unread = v
 	case *epochComparison:
@@ -247,20 +248,20 @@ func (s *epochFile) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	switch in {
 	case "bytes":
 		if s.part.EpochsFile == nil {
-			ctl.Notify("there is no such file in this directory")
+			ctl.Notify("this directory has no leader-epoch-checkpoint")
 			return nil
 		}
 		ctl.Push(NewTextFile(s.w, s.part.EpochsFile))
 		return nil
 	case "plan":
 		if s.comparison == nil || s.comparison.plan == nil {
-			ctl.Notify("there is no plan for this file")
+			ctl.Notify("kafsck cannot regenerate this file")
 			return nil
 		}
 		lines := strings.Split(strings.TrimSuffix(string(s.comparison.plan.Text()), "\n"), "\n")
-		lines = append(lines, "", "Nothing is written from here. The command that writes it elsewhere:", visible.Command("kafsck", "repair", "epochs", s.w.Typed(s.c.Dir), "--out", "DIR"))
+		lines = append(lines, "", "The browser does not write this file. To write it to another directory, run:", visible.Command("kafsck", "repair", "epochs", s.w.Typed(s.c.Dir), "--out", "DIR"))
 		if s.part.LogDir.Archived() {
-			lines = append(lines, "Unpack the archive first, and give the unpacked directory instead.")
+			lines = append(lines, "Unpack the archive first, and pass the unpacked directory instead.")
 		}
 		ctl.Show("leader-epoch-checkpoint as regenerated", lines)
 		return nil
@@ -276,7 +277,7 @@ func (s *epochFile) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 				return nil
 			}
 		}
-		ctl.Notify("no batch of this copy has leader epoch %d", x.epoch)
+		ctl.Notify("no batch of this replica has leader epoch %d", x.epoch)
 		return nil
 	}
 	return s.Table.Handle(in, ctl)
@@ -292,7 +293,7 @@ func (s *epochFile) View(w, h int, st *ui.Theme) string {
 	lines = append(lines, st.Unread(s.unread, w)...)
 	switch {
 	case t.absent:
-		lines = append(lines, text(narrate.LevelWarning, "There is no such file.")...)
+		lines = append(lines, text(narrate.LevelWarning, "This directory has no leader-epoch-checkpoint.")...)
 	case t.bad != "":
 		lines = append(lines, text(narrate.LevelDamage, "Kafka refuses the file: "+t.bad)...)
 	case t.plan != nil && !t.plan.Changed:
@@ -316,7 +317,7 @@ func (s *epochFile) View(w, h int, st *ui.Theme) string {
 	if most := room - 3; len(below) > most {
 		below = below[:max(most, 0)]
 		if n := len(below); n > 0 {
-			below[n-1] = st.Dim.Render("… R, or a larger window, shows more")
+			below[n-1] = st.Dim.Render("… enlarge the window to see more")
 		}
 	}
 	table := s.ViewTable(w, min(room-len(below), s.Len()+1), st)

@@ -15,7 +15,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// OpenOffset opens the batch of a copy that holds an offset, with its record selected.
+// OpenOffset opens the batch that contains an offset, and selects that record.
 func OpenOffset(w *state.Session, p *incident.Partition, c *incident.Copy, offset int64) ui.Screen {
 	l := batches.LogOf(p, c)
 	if l == nil {
@@ -24,8 +24,9 @@ func OpenOffset(w *state.Session, p *incident.Partition, c *incident.Copy, offse
 	return batches.NewBatch(w, l.AtSegment(l.SegmentOf(offset)), logseek.Offset.At(offset), nil)
 }
 
-// OpenFinding opens what a finding is about: the byte it points at, else its text.
-// part is an index of Session.Refs, -1 where the finding belongs to none.
+// OpenFinding opens the file and position that a finding points at. If there is no such file, it
+// shows the finding's text. part is the partition's index in Session.Refs, or -1 if the finding is
+// not about a partition.
 func OpenFinding(w *state.Session, part int, f *finding.Finding) ui.Screen {
 	var p *incident.Partition
 	if part >= 0 {
@@ -61,7 +62,7 @@ func OpenFinding(w *state.Session, part int, f *finding.Finding) ui.Screen {
 	return batches.NewList(w, l, logseek.Target{})
 }
 
-// findingPage is a finding as text.
+// findingPage returns a screen with the text of a finding.
 func findingPage(w *state.Session, f *finding.Finding) ui.Screen {
 	lines := []string{f.Severity.String() + " " + string(f.Code), "", f.Summary, ""}
 	for _, e := range f.Evidence {
@@ -75,8 +76,8 @@ func findingPage(w *state.Session, f *finding.Finding) ui.Screen {
 	return ui.NewPage(string(f.Code), w.PartitionCommand(f.At.Partition, "check"), lines)
 }
 
-// fileNamed finds a file by its shown path. The directory is nil for files of a log
-// directory itself.
+// fileNamed finds a file by the path that is shown to the user. The partition is nil if the file
+// lies directly in a log directory.
 func fileNamed(w *state.Session, path string) (*logdir.Partition, *logdir.File) {
 	if path == "" || w.Source == nil {
 		return nil, nil
@@ -107,8 +108,8 @@ func fileNamed(w *state.Session, path string) (*logdir.Partition, *logdir.File) 
 	return nil, nil
 }
 
-// openFile opens one file of a partition directory, an index at the entry that holds the
-// byte at position. p and c may be nil.
+// openFile opens a file of a partition directory. In an index file it selects the entry at
+// position. p and c are nil if the partition has not been analysed.
 func openFile(w *state.Session, p *incident.Partition, c *incident.Copy, part *logdir.Partition, f *logdir.File, position int64) ui.Screen {
 	switch f.Kind {
 	case logdir.KindLog:
@@ -127,7 +128,7 @@ func openFile(w *state.Session, p *incident.Partition, c *incident.Copy, part *l
 	return NewTextFile(w, f)
 }
 
-// openLogDirFile opens a file of a log directory.
+// openLogDirFile opens a file that lies directly in a log directory.
 func openLogDirFile(w *state.Session, f *logdir.File) ui.Screen {
 	if f.Kind == logdir.KindBootstrap {
 		for _, b := range w.Source.Incident.Case.Brokers {
@@ -145,10 +146,10 @@ func openLogDirFile(w *state.Session, f *logdir.File) ui.Screen {
 	return NewTextFile(w, f)
 }
 
-// OpenSegments opens the table of a copy's segments and of the files beside them.
+// OpenSegments opens the table of a replica's segments and other files.
 func OpenSegments(w *state.Session, p *incident.Partition, c *incident.Copy) ui.Screen {
 	if c.Log == nil || c.Log.Partition == nil {
-		text := "This copy could not be read."
+		text := "This replica could not be read."
 		if c.Err != nil {
 			text += " " + c.Err.Error()
 		}
@@ -157,8 +158,8 @@ func OpenSegments(w *state.Session, p *incident.Partition, c *incident.Copy) ui.
 	return newSegments(w, p, c, c.Log.Partition)
 }
 
-// OpenDirectory opens the segments of partition i on a broker ("" for any) without waiting for
-// the partition to be analysed.
+// OpenDirectory opens the segments of partition i without waiting for its analysis. broker selects
+// the replica; if it is empty, the first replica is used.
 func OpenDirectory(w *state.Session, i int, broker string) (ui.Screen, error) {
 	if p := w.Cached(i); p != nil {
 		for _, c := range p.Copies {
@@ -179,5 +180,5 @@ func OpenDirectory(w *state.Session, i int, broker string) (ui.Screen, error) {
 			}
 		}
 	}
-	return nil, fmt.Errorf("there is no directory of %s on broker %s", w.Refs[i].Name, broker)
+	return nil, fmt.Errorf("found no directory for %s on broker %s", w.Refs[i].Name, broker)
 }

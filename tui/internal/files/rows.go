@@ -17,14 +17,14 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// segmentRow is a segment, or a single file.
+// segmentRow is a row of the segments screen. It stands for a segment or for a single file.
 type segmentRow struct {
 	seg      *logdir.Segment // nil for a single file
-	file     *logdir.File    // of a segment: its .log, else its first file
+	file     *logdir.File    // for a segment, its .log file, or its first file if it has no .log
 	state    string
 	level    narrate.Level
 	note     string
-	inLogDir bool // the file belongs to the log directory
+	inLogDir bool // the file lies in the log directory above the partition directory
 }
 
 func (x *segmentRow) name() string { return words.If(x.inLogDir, "../", "") + x.file.Name }
@@ -35,7 +35,7 @@ func modifiedColumn(list []segmentRow) ui.Column {
 	return c.Valued(func(i int) any { return list[i].file.ModTime }).Unless(func(i int) bool { return list[i].file.ModTime.IsZero() }, "")
 }
 
-// fileRows lists every file in a row of its own.
+// fileRows returns the table with one row for each file.
 func fileRows(w *state.Session, list []segmentRow) *ui.Rows {
 	return &ui.Rows{
 		Count:    len(list),
@@ -51,7 +51,8 @@ func fileRows(w *state.Session, list []segmentRow) *ui.Rows {
 	}
 }
 
-// segmentRows lists segments and other files, with the facts that have been read so far.
+// segmentRows returns the table of segments and other files. Cells whose values have not been read
+// yet show a placeholder.
 func segmentRows(w *state.Session, list []segmentRow, facts []segmentFacts) *ui.Rows {
 	facts = slices.Clone(facts)
 	pending := func(i int) bool { return !facts[i].known }
@@ -100,7 +101,7 @@ func segmentJSON(x *segmentRow, f *segmentFacts) any {
 	return out
 }
 
-// kindName says what a file is to Kafka.
+// kindName describes the purpose of a file in a few words.
 func kindName(f *logdir.File) string {
 	name := map[logdir.Kind]string{
 		logdir.KindLog: "segment", logdir.KindIndex: "offset index", logdir.KindTimeIndex: "time index", logdir.KindTxnIndex: "aborted transactions",
@@ -125,13 +126,14 @@ type segmentFacts struct {
 	logseek.Summary
 	row     int
 	known   bool
-	problem string // a failed read
+	problem string // describes a failed read; empty if there was none
 }
 
-// readFacts summarizes all segments in order. A failed read is reported in its row.
+// readFacts returns a task that summarises the segments in order. A failed read is reported in the
+// segment's row.
 func readFacts(list []segmentRow) ui.Task {
 	return ui.Stream(func(ctx context.Context, emit func(any) bool) any {
-		add, due := ui.Progress(ctx, "reading the ends of the segments", int64(len(list)), false), ui.Throttle()
+		add, due := ui.Progress(ctx, "summarising the segments", int64(len(list)), false), ui.Throttle()
 		var fresh []segmentFacts
 		for i, x := range list {
 			if add(1); x.seg == nil || x.seg.Log == nil {

@@ -15,19 +15,20 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// segmentsScreen lists the segments of a directory and the files beside them, or with tab
-// every file on a row of its own.
+// segmentsScreen lists the segments and the other files of a partition directory. Tab switches to a
+// table with one row for each file.
 type segmentsScreen struct {
 	*ui.Table
 	w         *state.Session
-	p         *incident.Partition // nil: not analysed
+	p         *incident.Partition // nil if the partition has not been analysed
 	c         *incident.Copy
 	part      *logdir.Partition
 	segments  *ui.Table
 	files     *ui.Table
-	list, all []segmentRow   // the rows of segments and of files
-	facts     []segmentFacts // parallel to list
-	// Segments of which a file could not be read, and the first such read.
+	list, all []segmentRow   // the rows of the segment table and of the file table
+	facts     []segmentFacts // one for each row of list
+	// unread counts the segments with a file that could not be read. firstUnread describes the
+	// first such failure.
 	unread      int
 	firstUnread string
 }
@@ -36,7 +37,7 @@ func newSegments(w *state.Session, p *incident.Partition, c *incident.Copy, part
 	s := &segmentsScreen{w: w, p: p, c: c, part: part}
 	levels := map[string]narrate.Level{}
 	note := map[string]string{}
-	mine := map[*logdir.Segment]bool{}
+	inReplica := map[*logdir.Segment]bool{}
 	if p != nil {
 		for i := range p.Findings {
 			f := &p.Findings[i]
@@ -45,12 +46,12 @@ func newSegments(w *state.Session, p *incident.Partition, c *incident.Copy, part
 			}
 		}
 		for _, x := range c.Log.Segments {
-			mine[x] = true
+			inReplica[x] = true
 		}
 	}
 	inSegment := map[*logdir.File]bool{}
 	for _, x := range part.Segments {
-		r := segmentRow{seg: x, file: filesOf(x)[0], state: s.stateOf(x, mine[x])}
+		r := segmentRow{seg: x, file: filesOf(x)[0], state: s.stateOf(x, inReplica[x])}
 		for _, f := range filesOf(x) {
 			inSegment[f] = true
 			if l := levels[f.Path]; l > r.level {
@@ -62,8 +63,8 @@ func newSegments(w *state.Session, p *incident.Partition, c *incident.Copy, part
 		}
 		s.list = append(s.list, r)
 	}
-	addFile := func(f *logdir.File, around bool) {
-		r := segmentRow{file: f, state: "file", level: levels[f.Path], note: note[f.Path], inLogDir: around}
+	addFile := func(f *logdir.File, inLogDir bool) {
+		r := segmentRow{file: f, state: "file", level: levels[f.Path], note: note[f.Path], inLogDir: inLogDir}
 		if f.Err != nil {
 			r.level, r.note = narrate.LevelUnread, f.Err.Error()
 		} else if r.note == "" {
@@ -88,7 +89,7 @@ func newSegments(w *state.Session, p *incident.Partition, c *incident.Copy, part
 	return s
 }
 
-// filesOf are the files of a segment.
+// filesOf returns the files that a segment has, starting with the .log.
 func filesOf(x *logdir.Segment) []*logdir.File {
 	var out []*logdir.File
 	for _, f := range []*logdir.File{x.Log, x.Index, x.TimeIndex, x.TxnIndex, x.Snapshot} {
@@ -99,14 +100,15 @@ func filesOf(x *logdir.Segment) []*logdir.File {
 	return out
 }
 
-// stateOf names the role of a segment for the broker.
-func (s *segmentsScreen) stateOf(x *logdir.Segment, mine bool) string {
+// stateOf returns the text of a segment's state column. inReplica says whether the segment belongs
+// to the replica that the screen shows.
+func (s *segmentsScreen) stateOf(x *logdir.Segment, inReplica bool) string {
 	switch {
 	case x.Log == nil && x.Index == nil && x.TimeIndex == nil && x.TxnIndex == nil:
 		return "snapshot only"
 	case x.Log == nil:
 		return "no .log"
-	case mine:
+	case inReplica:
 		return string(s.c.State)
 	case s.c == nil && x.Suffix == logdir.NoSuffix:
 		return s.part.State.String()
@@ -136,7 +138,7 @@ func (s *segmentsScreen) Bindings() []ui.Binding {
 	}
 }
 
-// Start reads what is not in the names and sizes, in the background.
+// Start reads the timestamps and counts of the segments in the background.
 func (s *segmentsScreen) Start() ui.Task {
 	s.unread = 0
 	return readFacts(s.list)
@@ -192,7 +194,7 @@ func (s *segmentsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 		if s.Table == s.segments && s.logAt(r) != nil {
 			return batches.CountFrames(s.logAt(r))
 		}
-		ctl.Notify("there is no .log to count here")
+		ctl.Notify("this row has no .log to count; select a segment")
 		return nil
 	case ui.Open:
 		if r >= 0 {
@@ -202,7 +204,7 @@ func (s *segmentsScreen) Handle(in ui.Intent, ctl ui.Control) ui.Task {
 	return s.Table.Handle(in, ctl)
 }
 
-// logAt is the log of the segment on a row: the copy's own, or that of files beside it.
+// logAt returns the log that contains the segment on a row, or nil if the row has no .log file.
 func (s *segmentsScreen) logAt(row int) *batches.Log {
 	if row < 0 || s.list[row].seg == nil || s.list[row].seg.Log == nil {
 		return nil

@@ -17,7 +17,7 @@ import (
 	"kafsck/tui/internal/ui"
 )
 
-// textFile is a small file of a broker: what it says as a table, or its bytes with tab.
+// textFile shows a small file, such as a checkpoint, as a table. Tab switches to its bytes.
 type textFile struct {
 	*ui.Table
 	w    *state.Session
@@ -32,6 +32,7 @@ type textFile struct {
 	version string
 }
 
+// NewTextFile returns the screen for a small file. A file of an unknown kind is shown as bytes.
 func NewTextFile(w *state.Session, f *logdir.File) ui.Screen {
 	return &textFile{w: w, file: f, Table: ui.NewTable(pairRows(nil), 0)}
 }
@@ -47,16 +48,16 @@ func (s *textFile) TableHidden() bool { return s.inHex }
 
 func (s *textFile) Command() string { return visible.Command("kafsck", "dump", s.w.Typed(s.file.Path)) }
 
-// maxText is how large a text file is read; logdir reads no more either.
+// maxText is the size of the largest file that is parsed. Package logdir has the same limit.
 const maxText = 64 << 20
 
-// parsedFile is a file that was read.
+// parsedFile is the result of reading a file in the background.
 type parsedFile struct {
 	rows    *ui.Rows
 	bad     *checkpoint.Malformed
 	version string
 	note    string
-	bytes   bool // there is nothing but its bytes to show
+	bytes   bool // the file cannot be parsed, so only its bytes are shown
 	size    int64
 }
 
@@ -81,7 +82,7 @@ func (s *textFile) Start() ui.Task {
 	}
 }
 
-// parseable reports whether a file can be shown as more than bytes.
+// parseable reports whether it is worth trying to parse a file.
 func parseable(f *logdir.File) bool {
 	switch f.Kind {
 	case logdir.KindLock, logdir.KindRemoteIndexCache:
@@ -90,12 +91,12 @@ func parseable(f *logdir.File) bool {
 	return f.Size < maxText
 }
 
-// finalName is the name that a file will have when its write is finished.
+// finalName removes the suffix that Kafka adds to a file's name while it writes the file.
 func finalName(f *logdir.File) string {
 	return strings.TrimSuffix(strings.TrimSuffix(f.Name, ".tmp"), ".part")
 }
 
-// parse reads what Kafka would read.
+// parse builds the table for a file, choosing the parser by the file's name.
 func (p *parsedFile) parse(f *logdir.File, b []byte) {
 	p.bytes = false
 	switch finalName(f) {
@@ -137,7 +138,7 @@ func (p *parsedFile) parse(f *logdir.File, b []byte) {
 		p.rows, p.bad = pairRows(list), e.Malformed
 	case ".kafka_cleanshutdown":
 		e := checkpoint.ParseCleanShutdown(b)
-		epoch := "none: written before 3.7, or not readable"
+		epoch := "none (written before Kafka 3.7, or unreadable)"
 		if e.HasBrokerEpoch {
 			epoch = ui.Itoa(e.BrokerEpoch)
 		}
@@ -202,7 +203,7 @@ func (s *textFile) View(w, h int, st *ui.Theme) string {
 	return ui.Stack(lines, s.ViewTable(w, h-len(lines), st))
 }
 
-// problem says why Kafka refuses the file.
+// problem returns the lines above the table: why Kafka rejects the file, and any note.
 func (s *textFile) problem(w int, st *ui.Theme) []string {
 	var out []string
 	if s.bad != nil {

@@ -1,0 +1,224 @@
+package dump
+
+import (
+	"context"
+	"errors"
+	"math"
+
+	"kafsck/batch"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/files/rofs"
+	"kafsck/segment"
+)
+
+// dumpLog decodes a file of record batches.
+func (d *Dumper) dumpLog(ctx context.Context, t *target, f rofs.File, size int64) error {
+	l := logDump{d: d, t: t, size: size, nextOffset: t.baseOffset, decompressor: batch.NewDecompressor(batch.DefaultLimit), decoder: t.owner.decoder}
+	if t.kind != kindLog {
+		l.decoder = t.kind
+	}
+	if !d.opt.hasFilter() {
+		l.printHeading() // With a filter, the heading waits for the first match.
+	}
+	defer d.changed.Check(t.file)
+	for frame, err := range segment.Scan(f, size, segment.ScanOptions{NextOffset: t.baseOffset}) {
+		if err != nil {
+			l.flush(math.MaxInt64, false)
+			return err
+		}
+		if d.stopped(ctx) {
+			return nil
+		}
+		if d.opt.Positions.Given && frame.Pos > d.opt.Positions.Last {
+			break
+		}
+		l.addFrame(ctx, &frame)
+	}
+	l.flush(math.MaxInt64, false)
+	return nil
+}
+
+// logDump prints one file of record batches.
+type logDump struct {
+	d              *Dumper
+	t              *target
+	size           int64
+	headingPrinted bool
+	decompressor   *batch.Decompressor
+	decoder        Kind // the format of its records; kindNone for a user topic
+
+	// pending holds stretches of bytes that are not batches. They have no offsets of their own, so
+	// only the next batch shows whether they lie within --offsets.
+	pending         []segment.Frame
+	nextOffset      int64 // the offset after the previous batch; negative if unknown
+	previousMatched bool  // the previous batch matched the filters
+	afterZeros      bool  // the frame that was printed last consisted of zeros
+
+	deferredBatch *segment.Frame // a batch that is printed only when one of its records matches
+}
+
+// maxPending limits the memory of logDump.pending. When more frames accumulate, they are printed
+// without waiting for the next batch.
+const maxPending = 1000
+
+// printHeading prints the file's name, unless it has been printed already.
+func (l *logDump) printHeading() {
+	if !l.headingPrinted {
+		l.headingPrinted = true
+		l.d.printHeading(l.t, l.size)
+	}
+}
+
+// addFrame prints a batch, or a stretch of other bytes, if it matches the filters.
+func (l *logDump) addFrame(ctx context.Context, f *segment.Frame) {
+	var first, last int64
+	switch f.Kind {
+	case segment.Batch:
+		first, last = f.Batch.BaseOffset, f.Batch.LastOffset()
+	case segment.Legacy:
+		first, last = f.Legacy.Offset, f.Legacy.Offset
+		if f.Legacy.Codec() != batch.None && l.nextOffset >= 0 && l.nextOffset < first {
+			first = l.nextOffset // A compressed wrapper stores only its last offset.
+		}
+	default:
+		if !l.d.opt.Positions.overlaps(f.Pos, f.End()-1) || !l.d.where.frame(f) {
+			return
+		}
+		w := *f
+		w.Raw, w.Batch.Raw = nil, nil
+		if l.pending = append(l.pending, w); !l.d.opt.hasRange() || len(l.pending) > maxPending {
+			l.flush(math.MaxInt64, true)
+		}
+		return
+	}
+	// A damaged header can put the last offset below the first. The first offset then decides alone.
+	inOffsets := l.d.opt.Offsets.overlaps(first, last) || last < first && l.d.opt.Offsets.Contains(first)
+	wanted := inOffsets && l.d.opt.Positions.overlaps(f.Pos, f.End()-1) && l.inEpochs(f) && l.inTimes(f) && l.d.where.batch(f)
+	l.flush(first, wanted)
+	if last >= first && last < math.MaxInt64 {
+		l.nextOffset = last + 1
+	}
+	if l.previousMatched = wanted; !wanted {
+		l.afterZeros = false
+		return
+	}
+	if l.deferredBatch = nil; l.d.where.filtersRecords() {
+		l.deferredBatch = f
+	} else {
+		l.printFrame(f)
+	}
+	switch {
+	case !l.d.opt.Records:
+	case f.Kind == segment.Batch:
+		l.records(ctx, f)
+	case f.Kind == segment.Legacy:
+		l.legacyRecords(ctx, f)
+	}
+}
+
+// printDeferredBatch prints the current batch before the first of its records that matches.
+func (l *logDump) printDeferredBatch() {
+	if f := l.deferredBatch; f != nil {
+		l.deferredBatch = nil
+		l.printFrame(f)
+	}
+}
+
+// inTimes reports whether a batch or message may contain a timestamp within --times.
+func (l *logDump) inTimes(f *segment.Frame) bool {
+	times := &l.d.opt.Times
+	if !times.Given {
+		return true
+	}
+	if f.Kind == segment.Legacy {
+		if f.Legacy.Codec() != batch.None {
+			return times.overlaps(0, f.Legacy.Timestamp) // A wrapper stores only its latest timestamp.
+		}
+		return times.Contains(f.Legacy.Timestamp)
+	}
+	h := &f.Batch.Header
+	first := h.BaseTimestamp
+	switch {
+	case h.Attributes.TimestampType() == batch.LogAppendTime:
+		first = h.MaxTimestamp
+	case h.Attributes.DeleteHorizon():
+		first = 0 // The header holds the delete horizon instead of the first timestamp.
+	}
+	if times.overlaps(min(first, h.MaxTimestamp), h.MaxTimestamp) {
+		return true
+	}
+	// The header does not give the lowest timestamp: a later record may be older than the first.
+	// Look at the records themselves if they are going to be printed.
+	if !l.d.opt.Records || h.MaxTimestamp < times.First || f.Raw == nil || h.Attributes.TimestampType() == batch.LogAppendTime {
+		return false
+	}
+	for r, err := range f.Batch.Records(l.decompressor) {
+		if err != nil {
+			return true // Show the batch, so that the user sees the decoding error.
+		}
+		if times.Contains(r.Timestamp) {
+			return true
+		}
+	}
+	return false
+}
+
+// flush prints the pending frames if they could contain offsets within --offsets. end is the base
+// offset of the next batch, and nextMatches says whether that batch matches the filters. The frames
+// match --times and --epochs if the batch before or after them does.
+func (l *logDump) flush(end int64, nextMatches bool) {
+	if len(l.pending) == 0 {
+		return
+	}
+	opt := l.d.opt
+	inOffsets := opt.Offsets.overlaps(l.nextOffset, max(end, l.nextOffset))
+	inTimesAndEpochs := !opt.Times.Given && !opt.Epochs.Given || l.previousMatched || nextMatches
+	if inOffsets && inTimesAndEpochs {
+		for i := range l.pending {
+			l.printFrame(&l.pending[i])
+		}
+	}
+	clear(l.pending)
+	l.pending = l.pending[:0]
+}
+
+// printFrame prints a frame, adds it to the summary and sets the exit code for any damage.
+func (l *logDump) printFrame(f *segment.Frame) {
+	l.printHeading()
+	l.d.out.Frame(f)
+	s := &l.d.sum
+	hole := l.afterZeros
+	l.afterZeros = f.Kind == segment.Zeros
+	switch f.Kind {
+	case segment.Batch, segment.Legacy:
+		if hole {
+			l.d.a.Fail(exit.Findings) // Zeros followed by a batch are a hole, not preallocated space.
+		}
+		s.Batches++
+		if f.Kind == segment.Legacy {
+			s.Records++
+		} else {
+			s.Records += int64(max(f.Batch.RecordCount, 0))
+		}
+		switch {
+		case errors.Is(f.Damage, batch.ErrCRC):
+			s.BadCRC++
+		default:
+			s.Verified += f.Len
+		}
+		if f.Damage != nil {
+			l.d.a.Fail(exit.Findings)
+			if !errors.Is(f.Damage, batch.ErrCRC) {
+				s.Flawed++
+			}
+		}
+	case segment.Junk:
+		s.Other += f.Len
+		if errors.Is(f.Damage, segment.ErrBudget) {
+			l.d.a.Fail(exit.Incomplete)
+		}
+		l.d.a.Fail(exit.Findings)
+	default: // Zeros and an incomplete last batch are normal after a broker was killed.
+		s.Other += f.Len
+	}
+}
