@@ -11,8 +11,8 @@ import (
 	"kafsck/segment"
 )
 
-// RecordsOf yields the records of a block, borrowed until the next step. A failed read is a
-// *segment.ReadError. Keys and values are as [Log.Comparable] makes them, except those of control records.
+// RecordsOf yields the records of a block. Each record is valid only until the next iteration. Keys and values are
+// hashed if [Log.RecordsHashed] is true, except in control records. A failed read is a *segment.ReadError.
 func (l *Log) RecordsOf(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
 	hashed := l.hashRecords && !b.Control()
 	var records iter.Seq2[batch.Record, error]
@@ -36,19 +36,20 @@ func (l *Log) RecordsOf(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record,
 	}
 }
 
-// RedactedRecords yields what a bundle has stored of the records of an internal topic.
+// RedactedRecords yields the records of an internal topic as a bundle stored them, with sensitive fields removed.
 func (l *Log) RedactedRecords(b *Block) iter.Seq2[batch.Record, error] {
 	return l.storedRecords(b, false)
 }
 
-// CompareWithBundles prepares a log for a partition of which some replica comes from a bundle.
-// byRecord says that its replicas will be compared record by record.
+// CompareWithBundles makes RecordsOf yield hashes, so that this log can be compared with a replica from a bundle.
+// Set byRecord if the replicas will be compared record by record.
 func (l *Log) CompareWithBundles(byRecord bool) { l.hashRecords, l.byRecord = true, byRecord }
 
 // RecordsHashed reports whether RecordsOf yields hashes in place of keys and values.
 func (l *Log) RecordsHashed() bool { return l.hashRecords }
 
-// Comparable returns a key or value as RecordsOf yields it: its hash, if bundles are involved.
+// Comparable converts a key or value to the form that RecordsOf yields: its hash if [Log.RecordsHashed] is true,
+// and otherwise the field itself.
 func (l *Log) Comparable(field string) string {
 	if !l.hashRecords {
 		return field
@@ -56,7 +57,8 @@ func (l *Log) Comparable(field string) string {
 	return string(hashField(nil, []byte(field), 0))
 }
 
-// hashField appends the hash of a field, which is known unless it is 0. Null and empty stay as they are.
+// hashField appends the hash of a field to a buffer. It uses known as the hash unless that is 0. Null and empty
+// fields are returned unchanged.
 func hashField(to, field []byte, known int64) []byte {
 	switch {
 	case known != 0:
@@ -68,7 +70,7 @@ func hashField(to, field []byte, known int64) []byte {
 	return binary.BigEndian.AppendUint64(to, uint64(known))
 }
 
-// hashes is the memory of a record that is reduced to hashes.
+// hashes holds the buffers for one record whose key, value and headers are replaced by their hashes.
 type hashes struct {
 	key, value, headers [8]byte
 	header              [1]batch.RecordHeader
@@ -124,13 +126,13 @@ func (l *Log) batchRecords(b *Block, d *batch.Decompressor) iter.Seq2[batch.Reco
 			yield(batch.Record{}, err)
 			return
 		}
-		v.BaseOffset = b.Base // a wrong one was corrected
+		v.BaseOffset = b.Base // use the corrected base offset if the header's is wrong
 		v.Records(d)(yield)
 	}
 }
 
-// messages yields the records of a message of format 0 or 1. One that ends inside its last inner
-// message is no error: brokers read it like that.
+// messages yields the records of a message of format 0 or 1. A compressed message may end in the middle of its
+// last inner message. Brokers accept that, so it is not an error.
 func (l *Log) messages(b *Block, d *batch.Decompressor) iter.Seq2[batch.Record, error] {
 	return func(yield func(batch.Record, error) bool) {
 		raw, err := l.ReadBlock(b, nil)

@@ -3,15 +3,18 @@ package replica
 import (
 	"iter"
 	"math"
+
+	"kafsck/replica/internal/blocktable"
+	"kafsck/replica/internal/walk"
 )
 
-// worthKeeping is the number of blocks from which a stretch that was read again gets a table.
+// worthKeeping is the minimum number of blocks for which readBlocks caches what it read.
 const worthKeeping = 1024
 
-// Blocks yields the blocks that hold an offset in [from, to), ascending as the
-// files have them. The error, if any, comes last and is a failed read.
+// Blocks yields the blocks that have an offset in [from, to), in file order. A failed read is yielded last.
 //
-// The pass keeps the newest blocks. An older stretch is read from the segments, once if it is long.
+// The newest blocks come from a table that the pass built. Older blocks are read from the segments again, and a
+// long range of them is cached for the next call.
 func (l *Log) Blocks(from, to int64) iter.Seq2[Block, error] {
 	if l.collected != nil {
 		return l.collectedBlocks(from, to, false)
@@ -27,7 +30,7 @@ func (l *Log) Blocks(from, to int64) iter.Seq2[Block, error] {
 		}
 		var err error
 		if t := l.tableOf(from, to); t != nil {
-			err = t.each(from, each)
+			err = t.Each(from, each)
 		} else {
 			err = l.readBlocks(from, each)
 		}
@@ -37,43 +40,43 @@ func (l *Log) Blocks(from, to int64) iter.Seq2[Block, error] {
 	}
 }
 
-func (l *Log) tableOf(from, to int64) *blockTable {
+func (l *Log) tableOf(from, to int64) *blocktable.Table {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, t := range [...]*blockTable{l.newest.Get(), l.revisited.Get()} {
-		if t.covers(from, to) {
+	for _, t := range [...]*blocktable.Table{l.newest.Get(), l.revisited.Get()} {
+		if t.Covers(from, to) {
 			return t
 		}
 	}
 	return nil
 }
 
-// readBlocks reads the segments from the window before an offset on, until yield returns false.
+// readBlocks reads blocks from the segments until yield returns false. It starts early enough to include the block
+// that has the offset from.
 func (l *Log) readBlocks(from int64, yield func(*Block) bool) error {
-	s := stream{log: l, prevNext: -1, prevEpoch: -1}
-	seg, pos, covered := 0, int64(0), int64(math.MinInt64)
-	if w := l.Fingerprint.before(from, l.Ascending); w != nil {
-		seg, pos, s.prevNext, s.prevEpoch, covered = w.segment, w.position, w.prevNext, w.prevEpoch, w.prevNext
+	w, start, covered := l.newWalker(), walk.SegmentStart(0), int64(math.MinInt64)
+	if x := l.Fingerprint.before(from, l.Ascending); x != nil {
+		start, covered = walk.Start{Segment: x.segment, Position: x.position, Offset: x.prevNext, Epoch: x.prevEpoch}, x.prevNext
 	}
 	if !l.opt.KeepBlocks || !l.Ascending {
-		return s.run(seg, pos, yield)
+		return w.Run(start, yield)
 	}
-	kept, count := newTableBuilder(covered, math.MaxInt64, true), 0
-	err := s.run(seg, pos, func(b *Block) bool {
-		kept.add(b)
+	kept, count := blocktable.NewBuilder(covered, blocktable.SpillToDisk), 0
+	err := w.Run(start, func(b *Block) bool {
+		kept.Add(b)
 		count++
 		if !yield(b) {
-			kept.table.to = b.Next()
+			kept.EndAt(b.Next())
 			return false
 		}
 		return true
 	})
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if old := l.revisited.Get(); err != nil || count < worthKeeping || old != nil && len(old.pages) > 2*len(kept.table.pages) {
-		kept.table.store.Close()
+	if err != nil || count < worthKeeping || kept.MuchSmallerThan(l.revisited.Get()) {
+		kept.Discard()
 		return err
 	}
-	l.revisited = kept.finish()
+	l.revisited = kept.Finish()
 	return nil
 }

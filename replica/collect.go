@@ -12,33 +12,39 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/logseek"
+	"kafsck/replica/internal/producers"
+	"kafsck/replica/internal/walk"
 )
 
 // Collector writes logs to a bundle.
 type Collector struct {
 	Out *bundle.Writer
-	// Budget is about how many bytes of detail a log may take.
+	// Budget is the approximate number of bytes to spend on the batch headers and record hashes of one log.
 	Budget int64
-	// RawBytes is how much of the end of a log is saved with its records.
+	// RawBytes is how many bytes at the end of a log are saved unchanged, records included.
 	RawBytes int64
-	// Redact, if not nil, returns what may be stored of a record. All records are then stored.
+	// Redact, if not nil, returns the parts of a record that may be stored. Every record is then stored in that
+	// form.
 	Redact func(key, value []byte) (storedKey, storedValue []byte)
 }
 
 const (
-	// About what a batch header and the hashes of a record take in a bundle.
+	// headerCost and hashCost are the approximate bytes that a bundle needs for one batch header and for the
+	// hashes of one record.
 	headerCost, hashCost = 12, 20
-	// hashedPerBudget bounds the bytes that are read a second time to be hashed.
+	// hashedPerBudget limits the second read, which hashes records, to this multiple of the budget.
 	hashedPerBudget = 16
-	// Of the newest epoch changes, recentEpochs share a part of the budget, and markedEpochs get their neighbours.
+	// The newest recentEpochs epoch changes get a share of the budget. The newest markedEpochs get only the
+	// headers of the batches around them.
 	recentEpochs, markedEpochs = 4, 64
-	// maxFlawed damaged batches of a log are described one by one.
+	// maxFlawed limits how many damaged batches of a log are described individually.
 	maxFlawed = 4096
-	// A log is summed up in at most maxStretches, of at least stretchBytes unless it is small.
+	// A bundle summarizes a log in stretches (ranges of offsets) of about stretchBytes each. The stretch size is
+	// adjusted to keep their number between minStretches and maxStretches.
 	minStretches, maxStretches, stretchBytes = 32, 1024, 4 << 20
 )
 
-// ErrChanged says that a second reading of a log found other batches than the first.
+// ErrChanged is returned if the second read of a log finds different batches than the first.
 var ErrChanged = errors.New("the log changed while it was read")
 
 // Read is [Read] for a log that will be saved.
@@ -81,7 +87,8 @@ func total(list []bundle.Stretch) (sum [2]int64) {
 	return sum
 }
 
-// SaveRange writes the detail of some offsets, for a supplement. It reads little else.
+// SaveRange writes the detail of one range of offsets to a supplementary bundle. It reads only that range and the
+// batch before it.
 func (c *Collector) SaveRange(ctx context.Context, src Source, r bundle.Range, progress Progress) (*bundle.Log, error) {
 	l := &Log{Source: src, dense: true, opt: Options{Reread: progress}}
 	defer l.Release()
@@ -90,7 +97,7 @@ func (c *Collector) SaveRange(ctx context.Context, src Source, r bundle.Range, p
 	wanted[r.Detail] = []Span{everything}
 	w := newStretchWriter(ctx, c, l, wanted)
 	w.end = r.From
-	// A batch is judged by the one before it, so the reading starts earlier.
+	// Header corrections depend on the previous batch, so start reading one offset earlier.
 	around, err := logseek.Log{Segments: src.Segments}.Seek(ctx, logseek.Offset.At(max(r.From-1, 0)), nil)
 	if err != nil {
 		return nil, err
@@ -100,8 +107,9 @@ func (c *Collector) SaveRange(ctx context.Context, src Source, r bundle.Range, p
 		position = around.Frames[0].Pos
 	}
 	var failed error
-	s := stream{log: l, prevNext: -1, prevEpoch: -1}
-	err = s.run(around.Segment, position, func(b *Block) bool {
+	start := walk.SegmentStart(around.Segment)
+	start.Position = position
+	err = l.newWalker().Run(start, func(b *Block) bool {
 		if b.Last >= r.From {
 			failed = w.addBlock(b)
 		}
@@ -112,7 +120,7 @@ func (c *Collector) SaveRange(ctx context.Context, src Source, r bundle.Range, p
 
 var everything = Span{math.MinInt64, math.MaxInt64}
 
-// detailSpans are, for each level of detail, the offsets that get it.
+// detailSpans lists, for each level of detail, the offsets that are stored at that level.
 type detailSpans [bundle.Records + 1][]Span
 
 func (d *detailSpans) at(from, to int64) bundle.Detail {
@@ -125,7 +133,8 @@ func (d *detailSpans) at(from, to int64) bundle.Detail {
 	return bundle.Summary
 }
 
-// wanted spends the budget where replicas usually differ: at the end, and where the leader changed.
+// wanted chooses which offsets are stored in detail. It spends the budget where replicas usually differ: at the
+// end of the log and around leader changes.
 func (c *Collector) wanted(l *Log) (d detailSpans) {
 	f, end := &l.Fingerprint, l.LogEndOffset
 	if c.RawBytes >= l.Bytes {
@@ -141,25 +150,25 @@ func (c *Collector) wanted(l *Log) (d detailSpans) {
 		d[bundle.Batches], d[bundle.Hashes] = []Span{everything}, []Span{everything}
 		return d
 	}
-	headers := c.Budget / 2 / headerCost
+	headerCount := c.Budget / 2 / headerCost
 	hashed := min(c.Budget/2/hashCost, c.Budget*hashedPerBudget/max(l.Bytes/records, 1))
 	add := func(level bundle.Detail, from, to int64) { d[level] = append(d[level], Span{from, to}) }
 	mark := func(offset, batches int64) {
 		add(bundle.Batches, f.reach(offset, -batches, end), f.reach(offset, batches, end))
 	}
-	// Without an order of offsets, sums of ranges mean nothing.
-	if !l.Ascending || l.Anomalies.Counts[HeaderImpossible] > 0 || l.Batches <= headers {
+	// A checksum over a range of offsets is useless if the offsets are out of order, so store every header then.
+	if !l.Ascending || l.Anomalies.Counts[HeaderImpossible] > 0 || l.Batches <= headerCount {
 		add(bundle.Batches, everything.From, everything.To)
 	}
 	changes := l.Lineage[min(max(len(l.Lineage)-markedEpochs, 1), len(l.Lineage)):]
 	for i, r := range changes {
 		mark(r.From, 3)
 		if age := len(changes) - i; age <= recentEpochs {
-			add(bundle.Batches, r.From, f.reach(r.From, headers>>(age+1), end))
+			add(bundle.Batches, r.From, f.reach(r.From, headerCount>>(age+1), end))
 			add(bundle.Hashes, r.From, r.From+hashed>>(age+1))
 		}
 	}
-	mark(end, max(headers/2, 3))
+	mark(end, max(headerCount/2, 3))
 	add(bundle.Hashes, end-hashed/2, end)
 	mark(l.first.Base, 3)
 	mark(l.LogStartOffset, 3)
@@ -186,7 +195,7 @@ func merged(list []Span) []Span {
 	return spans.Merge(list)
 }
 
-// offsetBefore returns an offset from which the log holds at least so many bytes.
+// offsetBefore returns an offset that is at least the given number of bytes before the end of the log.
 func (l *Log) offsetBefore(bytes int64) int64 {
 	seg := len(l.Segments) - 1
 	for _, w := range slices.Backward(l.Fingerprint.windows) {
@@ -200,14 +209,13 @@ func (l *Log) offsetBefore(bytes int64) int64 {
 	return 0
 }
 
-// newestProducers returns the last offsets of at most limit producers, and from where on no other one wrote.
+// newestProducers returns the id and last offset of the most recent producers, at most limit of them. No producer
+// outside the list wrote at or after the offset from.
 func (l *Log) newestProducers(limit int) (list [][2]int64, from int64) {
 	if l.Producers == nil || l.Producers.Overflow {
 		return nil, l.LogEndOffset
 	}
-	for p := range l.Producers.table.all() {
-		list = append(list, [2]int64{p.ProducerID, p.lastEvent()})
-	}
+	list = producers.LastOffsets(l.Producers)
 	slices.SortFunc(list, func(a, b [2]int64) int { return cmp.Compare(b[1], a[1]) })
 	if len(list) > limit {
 		return list[:limit], list[limit][1] + 1
@@ -215,7 +223,7 @@ func (l *Log) newestProducers(limit int) (list [][2]int64, from int64) {
 	return list, 0
 }
 
-// stretches is the fingerprint of an ascending log in the terms of a bundle.
+// stretches converts the windows of an ascending log to the stretches of the bundle format.
 func (f *Fingerprint) stretches(end int64) []bundle.Stretch {
 	out := make([]bundle.Stretch, len(f.windows))
 	for i, w := range f.windows {
@@ -231,7 +239,7 @@ func (f *Fingerprint) endOf(window int, logEnd int64) int64 {
 	return logEnd
 }
 
-// reach estimates the offset that lies some batches after another one, or before it if they are negative.
+// reach estimates the offset that is the given number of batches after offset. A negative number counts backwards.
 func (f *Fingerprint) reach(offset, batches, end int64) int64 {
 	step, left := int64(cmp.Compare(batches, 0)), math.Abs(float64(batches))
 	i := max(sort.Search(len(f.windows), func(i int) bool { return f.windows[i].prevNext > offset })-1, 0)
@@ -250,9 +258,8 @@ func (f *Fingerprint) reach(offset, batches, end int64) int64 {
 	return offset
 }
 
-// boundaries chooses the windows that begin a stretch. They lie at multiples of powers of two, so
-// that replicas choose the same ones, and closer together towards the end, where replicas that are
-// a little behind end.
+// boundaries chooses the offsets at which stretches begin. They are aligned to powers of two, so that all replicas
+// choose the same ones. They get closer towards the end of the log, because a slightly lagging replica ends there.
 func (f *Fingerprint) boundaries(bytes int64) map[int64]bool {
 	last := f.windows[len(f.windows)-1].key
 	widest := bits.Len64(uint64((last - f.windows[0].key) / min(max(bytes/stretchBytes, minStretches), maxStretches)))

@@ -2,8 +2,8 @@ package replica
 
 import "iter"
 
-// Cursor is a stream of blocks that shows the next one before it is taken, for walking
-// along two logs at once. Stop must be called at the end.
+// Cursor steps through blocks one at a time, so that a caller can walk two logs side by side. The caller must call
+// Stop when it is done.
 type Cursor struct {
 	Block Block // the next block, if OK
 	OK    bool
@@ -13,7 +13,7 @@ type Cursor struct {
 	stop func()
 }
 
-// NewCursor begins with the first block of seq.
+// NewCursor returns a cursor at the first block of seq.
 func NewCursor(seq iter.Seq2[Block, error]) *Cursor {
 	next, stop := iter.Pull2(seq)
 	c := &Cursor{next: next, stop: stop}
@@ -21,7 +21,7 @@ func NewCursor(seq iter.Seq2[Block, error]) *Cursor {
 	return c
 }
 
-// Advance goes on to the next block.
+// Advance moves to the next block.
 func (c *Cursor) Advance() {
 	b, err, ok := c.next()
 	c.Block, c.OK = b, ok && err == nil

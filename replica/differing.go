@@ -9,11 +9,12 @@ import (
 	"kafsck/internal/files/bundle"
 )
 
-// comparison is where two logs differ, and where a bundle has too little detail to say.
+// comparison holds the offsets at which two logs differ, and the offsets that could not be compared because a
+// bundle has too little detail.
 type comparison struct{ differing, uncompared []Span }
 
-// Differing returns the ascending spans in which two logs may hold other blocks. If one comes from a
-// bundle it leaves out what cannot be compared, and the caller has to report [Log.Uncompared].
+// Differing returns the ascending spans in which two logs may have different blocks. If a log comes from a bundle,
+// the result omits spans with too little detail to compare. The caller must report those, using [Log.Uncompared].
 func (l *Log) Differing(o *Log) []Span {
 	if l.collected == nil && o.collected == nil {
 		return l.Fingerprint.Differing(&o.Fingerprint)
@@ -27,7 +28,7 @@ func (l *Log) Differing(o *Log) []Span {
 	return slices.Clone(c.differing)
 }
 
-// Uncompared returns what Differing has left out for two logs; nothing if it was not asked.
+// Uncompared returns the spans that an earlier call of Differing omitted for these two logs.
 func (l *Log) Uncompared(o *Log) []Span {
 	if c := l.comparedWith(o); c != nil {
 		return c.uncompared
@@ -77,14 +78,15 @@ func (l *Log) hashedFrom() int64 {
 	return math.MinInt64
 }
 
-// byStretches compares fingerprints first, and then the known blocks where those differ.
+// byStretches compares the checksums of the stretches. Where they differ, it compares the blocks that the bundles
+// have.
 func (c *comparison) byStretches(a, b *Log) (err error) {
 	coarse, _ := unequal(slices.Values(a.stretches()), slices.Values(b.stretches()))
 	for _, s := range coarse {
 		differing, summaries := unequal(a.finest(s, &err), b.finest(s, &err))
 		c.differing, c.uncompared = append(c.differing, differing...), append(c.uncompared, summaries...)
 	}
-	// Batches of different epochs differ, whatever is in them.
+	// Batches with different leader epochs are known to differ without any further detail.
 	for _, s := range a.OtherEpochs(b) {
 		c.uncompared = spans.Remove(c.uncompared, s.From, s.To)
 	}
@@ -114,8 +116,8 @@ func (l *Log) stretches() []bundle.Stretch {
 	return list
 }
 
-// TimesAround returns the largest timestamps of the stretches that end at or below an offset, and of
-// those that begin below it; -1 without any.
+// TimesAround returns bounds for the largest timestamp below an offset. They are -1 if there is no batch to take
+// them from.
 func (l *Log) TimesAround(offset int64) (atLeast, atMost int64) {
 	atLeast, atMost = -1, -1
 	for _, s := range l.stretches() {
@@ -129,7 +131,8 @@ func (l *Log) TimesAround(offset int64) (atLeast, atMost int64) {
 	return atLeast, atMost
 }
 
-// finest yields the blocks in a span, and the stretches of which none are known.
+// finest yields a span in the most detail available: a stretch for each known block, and the stored summary where
+// the blocks are unknown.
 func (l *Log) finest(in Span, failed *error) iter.Seq[bundle.Stretch] {
 	list := []bundle.Stretch{{From: in.From, To: in.To, Detail: bundle.Batches}}
 	if l.collected != nil {
@@ -150,7 +153,7 @@ func (l *Log) finest(in Span, failed *error) iter.Seq[bundle.Stretch] {
 				if err != nil {
 					*failed = err
 				}
-				if err != nil || !yield(b.stretch()) {
+				if err != nil || !yield(stretchOf(&b)) {
 					return
 				}
 			}
@@ -158,8 +161,9 @@ func (l *Log) finest(in Span, failed *error) iter.Seq[bundle.Stretch] {
 	}
 }
 
-// unequal adds up the stretches of two logs until both end at one offset, and returns the spans in
-// which the sums differ, with the summaries inside them.
+// unequal compares two sequences of stretches whose boundaries need not match. It groups stretches until both
+// sides end at the same offset, and compares the sums of each group. It returns the groups that differ, and the
+// summary-only stretches inside them.
 func unequal(a, b iter.Seq[bundle.Stretch]) (differing, summaries []Span) {
 	var sides [2]struct {
 		next func() (bundle.Stretch, bool)
@@ -200,4 +204,9 @@ func unequal(a, b iter.Seq[bundle.Stretch]) (differing, summaries []Span) {
 		}
 	}
 	return differing, summaries
+}
+
+// SameBlocks reports whether two logs hold the same blocks.
+func (l *Log) SameBlocks(o *Log) bool {
+	return l == o || l.LogEndOffset == o.LogEndOffset && l.Batches == o.Batches && l.Bytes == o.Bytes && len(l.Fingerprint.Differing(&o.Fingerprint)) == 0
 }

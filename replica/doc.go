@@ -1,24 +1,28 @@
-// Package replica reads one copy of a partition once and states what is in it.
+// Package replica reads one copy of a partition and describes its contents.
 //
-// A copy is an ordered list of segment files: the live log of a directory as a
-// broker would see it after the first three passes of its load (complete swap
-// sets applied, see [View]), or files set aside beside it (.deleted, .swap) or
-// in a directory of their own (-future, -delete, -stray).
+// [View] divides a partition directory into sources. The first is the log that a broker would load. The
+// others are files that were set aside, such as .deleted segments.
 //
-//	directory            sources (View)              Log (Read)
-//	t-0/ 0.log      ---> live:    0.log 100.log ---> facts: start, end, lineage,
-//	     100.log         deleted: 40.log.deleted     anomalies, fingerprints
-//	     40.log.deleted                               Blocks(from, to) on demand
+//	directory             View                          Read
+//	t-0/ 0.log       -->  live:    0.log 100.log   -->  Log: offsets, leader epochs,
+//	     100.log          deleted: 40.log.deleted            anomalies, fingerprint
+//	     40.log.deleted
 //
-// [Read] makes one sequential pass with every CRC verified, in memory that does
-// not grow with the log: what it keeps of the content are fingerprints of offset
-// windows and, on request, a table of the newest blocks. [Log.Blocks] answers from
-// that table, or reads a part again, starting at the window's position.
+// [Read] makes one sequential pass over a source and verifies every CRC. Its memory does not grow with the
+// log: of the content it keeps only checksums of offset ranges and, on request, a table of the newest
+// batch headers. [Log.Blocks] answers from that table, or reads the requested range again. A [Collector]
+// saves a log to a bundle, from which Read restores it.
 //
-// A [Block] is copied out of the scan buffer and may be kept. Records borrow
-// memory until the next step of their iterator.
+// This package reports facts and does not grade them. A bad CRC or a gap is an [Anomaly], and the check
+// package decides how serious it is. A failed read is an error, never an anomaly.
 //
-// This package never judges: a bad CRC, a gap or an epoch that contradicts its
-// neighbours is an [Anomaly], a fact with a place. It never writes, and a failed
-// read is an error, never an anomaly.
+// The work is divided among internal packages:
+//
+//	walk          reads segments and turns their bytes into blocks
+//	headers       corrects base offsets and leader epochs, which no CRC covers
+//	watch         the interface of the checks that run during a walk
+//	indexes       checks .index and .timeindex files
+//	producers     checks sequence numbers, .snapshot and .txnindex files
+//	transactions  tracks transactions
+//	records       decodes every record
 package replica

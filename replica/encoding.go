@@ -9,6 +9,7 @@ import (
 	"kafsck/epoch"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
+	"kafsck/replica/internal/block"
 )
 
 // This file translates between this package's types and those of the bundle format.
@@ -31,7 +32,7 @@ func (l *Log) describe(w *bundle.Writer) *bundle.Log {
 		Transactions: bundle.Transactions{
 			Committed: t.Committed, Aborted: t.Aborted, AbortedByIndex: t.AbortedByIndex, Doubtful: t.Doubtful, MarkerOnly: t.MarkerOnly,
 			Spanned: t.Spanned, Regressed: t.Regressed, Unknown: t.Unknown, Gaps: t.Gaps, Overflow: t.Overflow,
-			FirstUnknown: t.FirstUnknown, Unreplicated: t.unreplicated, NewestMarkerMs: t.NewestMarkerMs, EndMs: t.EndMs,
+			FirstUnknown: t.FirstUnknown, Unreplicated: t.FirstUnreplicated, NewestMarkerMs: t.NewestMarkerMs, EndMs: t.EndMs,
 			Open: saveTransactions(w, t.Open), Recent: saveTransactions(w, l.recent), RecentFrom: l.recentFrom,
 		},
 	}
@@ -57,7 +58,7 @@ func (l *Log) describe(w *bundle.Writer) *bundle.Log {
 
 var errInconsistent = bundle.Malformed(errors.New("the description of a log contradicts itself"))
 
-// takeFacts is the reverse of describe.
+// takeFacts fills in the log from its description in a bundle. It is the reverse of describe.
 func (l *Log) takeFacts(x *bundle.Log) (err error) {
 	if len(l.Segments) == 0 && x.Batches+int64(len(x.Epochs)) != 0 || x.Batches < 0 {
 		return errInconsistent
@@ -87,7 +88,7 @@ func (l *Log) takeFacts(x *bundle.Log) (err error) {
 	}
 	l.Txns = &TransactionTally{Committed: t.Committed, Aborted: t.Aborted, AbortedByIndex: t.AbortedByIndex, Doubtful: t.Doubtful, MarkerOnly: t.MarkerOnly,
 		Spanned: t.Spanned, Regressed: t.Regressed, Unknown: t.Unknown, Gaps: t.Gaps, Overflow: t.Overflow,
-		FirstUnknown: t.FirstUnknown, unreplicated: t.Unreplicated, NewestMarkerMs: t.NewestMarkerMs, EndMs: t.EndMs}
+		FirstUnknown: t.FirstUnknown, FirstUnreplicated: t.Unreplicated, NewestMarkerMs: t.NewestMarkerMs, EndMs: t.EndMs}
 	l.Txns.Open, err = l.loadTransactions(t.Open)
 	return err
 }
@@ -104,11 +105,11 @@ func (l *Log) takeAnomalies(x *bundle.Log) error {
 		if a.Segment < 0 || a.Segment >= len(l.Segments) || a.File != "" && files[a.File] == nil {
 			return errInconsistent
 		}
-		// collect has looked for more than this reading asks for.
+		// A bundle has the results of all checks. Keep only those that the options ask for.
 		kind := AnomalyKind(a.Kind)
 		besideLog := a.File != "" || kind == IndexMissing || kind == TimeIndexMissing || kind == TxnIndexMismatch || kind == TxnIndexBehind || kind == TxnDataWithoutMarker
 		if (l.opt.Files || !besideLog) && (l.opt.NowMs > 0 || kind != FutureTimestamp) {
-			l.Anomalies.add(Anomaly{Kind: kind, Segment: a.Segment, File: files[a.File], Position: a.Position, Length: a.Length, From: a.From, To: a.To,
+			l.Anomalies.Add(Anomaly{Kind: kind, Segment: a.Segment, File: files[a.File], Position: a.Position, Length: a.Length, From: a.From, To: a.To,
 				Epoch: a.Epoch, Want: a.Want, Got: a.Got, Detail: a.Detail})
 		}
 	}
@@ -123,17 +124,17 @@ var flawFlags = [...]struct {
 	flag int64
 }{{BadCRC, bundle.BadCRC}, {Unreadable, bundle.Unreadable}, {SuspectBase, bundle.SuspectBase}, {SuspectEpoch, bundle.SuspectEpoch}, {Misplaced, bundle.Misplaced}}
 
-// batchRow and blockOf leave the position to their callers.
+// batchRow converts a block to its row in a bundle. The caller sets the position, as it does after blockOf.
 func (l *Log) batchRow(b *Block) bundle.Batch {
 	row := bundle.Batch{Base: b.Base, LastDelta: b.Last - b.Base, Epoch: int64(b.Epoch), CRC: int64(b.CRC), Length: b.Length,
 		Magic: int64(b.Magic), Attributes: int64(b.Attributes), Flags: flag(b.Legacy, bundle.Legacy), RecordCount: int64(b.Records), MaxTimestampMs: b.MaxTimestamp,
 		ProducerID: b.ProducerID, ProducerEpoch: int64(b.ProducerEpoch), BaseSequence: int64(b.BaseSequence),
-		BaseError: b.WrittenBase - b.Base, EpochError: int64(b.WrittenEpoch) - int64(b.Epoch), SpanError: b.spanWritten - (b.Next() - b.Base),
+		BaseError: b.WrittenBase - b.Base, EpochError: int64(b.WrittenEpoch) - int64(b.Epoch), SpanError: b.WrittenSpan() - (b.Next() - b.Base),
 		SegmentBase: l.Segments[b.Segment].BaseOffset}
 	for _, f := range flawFlags {
 		row.Flags |= flag(b.Flaws&f.flaw != 0, f.flag)
 	}
-	if b.Flaws&Unreadable != 0 && !b.Astray() { // what was taken for a header may be part of a record
+	if b.Flaws&Unreadable != 0 && !b.Astray() { // the supposed header may be record content, which a bundle must not leak
 		row.RecordCount, row.MaxTimestampMs, row.ProducerID, row.ProducerEpoch, row.BaseSequence = -1, -1, -1, -1, -1
 		row.Attributes, row.BaseError, row.EpochError, row.SpanError = 0, 0, 0, 0
 	}
@@ -144,8 +145,8 @@ func (l *Log) blockOf(row *bundle.Batch) Block {
 	b := Block{Base: row.Base, Last: row.Base + row.LastDelta, Epoch: int32(row.Epoch), CRC: uint32(row.CRC), Length: row.Length,
 		Magic: int8(row.Magic), Attributes: batch.Attributes(row.Attributes), Legacy: row.Flags&bundle.Legacy != 0, Records: int32(row.RecordCount),
 		MaxTimestamp: row.MaxTimestampMs, ProducerID: row.ProducerID, ProducerEpoch: int16(row.ProducerEpoch), BaseSequence: int32(row.BaseSequence),
-		WrittenBase: row.Base + row.BaseError, WrittenEpoch: int32(row.Epoch + row.EpochError), spanWritten: row.LastDelta + 1 + row.SpanError,
-		Segment: l.segmentOf(row.SegmentBase)}
+		WrittenBase: row.Base + row.BaseError, WrittenEpoch: int32(row.Epoch + row.EpochError), Segment: l.segmentOf(row.SegmentBase)}
+	block.SetWrittenSpan(&b, row.LastDelta+1+row.SpanError)
 	b.Codec = b.Attributes.Codec()
 	for _, f := range flawFlags {
 		if row.Flags&f.flag != 0 {
@@ -161,8 +162,8 @@ func (l *Log) segmentOf(offset int64) int {
 
 var transactionStates = []TransactionState{TransactionOpen, TransactionCommitted, TransactionAborted}
 
-// flags are in the order of their bits.
-func (t *Transaction) flags() [6]*bool {
+// transactionFlags returns the boolean fields of a transaction, in the order of their bits in a bundle.
+func transactionFlags(t *Transaction) [6]*bool {
 	return [...]*bool{&t.FromSnapshot, &t.AppendTime, &t.Damaged, &t.Gap, &t.FromIndex, &t.Mixed}
 }
 
@@ -177,7 +178,7 @@ func saveTransactions(w *bundle.Writer, list []Transaction) bundle.Ref {
 			CoordinatorEpoch: int64(t.CoordinatorEpoch), CoordinatorBefore: int64(t.CoordinatorBefore),
 			FirstMs: t.FirstMs, LastMs: t.LastMs, MarkerMs: t.MarkerMs, BeforeMs: t.BeforeMs, AfterMs: t.AfterMs,
 			Batches: t.Batches, Records: t.Records, Emptied: t.Emptied, DoubtTo: t.DoubtTo, GapTo: t.GapTo, Segment: int64(t.Segment), Position: t.Position}
-		for bit, set := range t.flags() {
+		for bit, set := range transactionFlags(&t) {
 			rows[i].Flags |= flag(*set, 1<<bit)
 		}
 	}
@@ -195,7 +196,7 @@ func (l *Log) loadTransactions(ref bundle.Ref) (list []Transaction, err error) {
 			CoordinatorEpoch: int32(r.CoordinatorEpoch), CoordinatorBefore: int32(r.CoordinatorBefore),
 			FirstMs: r.FirstMs, LastMs: r.LastMs, MarkerMs: r.MarkerMs, BeforeMs: r.BeforeMs, AfterMs: r.AfterMs,
 			Batches: r.Batches, Records: r.Records, Emptied: r.Emptied, DoubtTo: r.DoubtTo, GapTo: r.GapTo, Segment: int(r.Segment), Position: r.Position}
-		for bit, set := range t.flags() {
+		for bit, set := range transactionFlags(&t) {
 			*set = r.Flags&(1<<bit) != 0
 		}
 		list = append(list, t)

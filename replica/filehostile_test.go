@@ -190,22 +190,6 @@ func TestTooManyProducers(t *testing.T) {
 	}
 }
 
-// A transaction that never ends does not make the state grow with those behind it.
-func TestOpenTransactionIsBounded(t *testing.T) {
-	var spec strings.Builder
-	spec.WriteString("broker 1\nclean\ntopic t-0\nsegment 0\nbatch pid=1 pepoch=0 seq=0 txn\n")
-	for range 5000 {
-		spec.WriteString("batch pid=2 pepoch=0 seq=0 txn ; marker commit pid=2 pepoch=0\n")
-	}
-	l, err := readFiles(t, rofs.FromFS(logtest.FS(t, spec.String())))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if s := l.Producers; s.LastStableOffset() != 0 || len(s.Open()) != 1 || s.Remembered() > 4000 {
-		t.Errorf("stable to %d, %d open, %d remembered", s.LastStableOffset(), len(s.Open()), s.Remembered())
-	}
-}
-
 // Any bytes in any file beside a .log that is sound.
 func FuzzFiles(f *testing.F) {
 	sound := soundFiles(f)

@@ -6,25 +6,22 @@ import (
 	"slices"
 )
 
-// maxWindows bounds the memory of a log's fingerprints. Two logs of any size
-// can be compared window by window; the more offsets a log has, the wider its
-// windows become.
+// maxWindows limits the memory of a fingerprint. When a log needs more windows, they are made wider.
 const maxWindows = 1 << 14 // 1 MiB
 
-// Window is the fingerprint of all blocks whose base offset lies in one aligned
-// window of offsets. Sums of equal windows are equal; sums of neighbouring
-// windows add up to the sum of the window twice as wide.
+// Window is a checksum of all blocks whose base offset lies in one aligned range of offsets. The checksums of two
+// adjacent windows add up to that of a window twice as wide.
 type Window struct {
 	Sum    uint64
 	Count  int64 // blocks
-	Flawed bool  // some block has a flaw: never equal to anything
+	Flawed bool  // a block has a flaw, so the window never compares equal
 
 	key       int64 // base offset >> shift
-	segment   int   // where its first block starts
+	segment   int   // segment and position of its first block
 	position  int64
-	prevNext  int64 // end offset and epoch of the block before it
+	prevNext  int64 // end offset and leader epoch of the block before the window
 	prevEpoch int32
-	maxTime   int64 // of its whole blocks, ms
+	maxTime   int64 // largest timestamp of its intact blocks, in ms
 }
 
 // Fingerprint is the sequence of a log's windows, ascending.
@@ -36,7 +33,8 @@ type Fingerprint struct {
 // Span is a range of offsets [From, To).
 type Span struct{ From, To int64 }
 
-// add takes in the next block of the log, behind one that ends at prevNext with prevEpoch.
+// add adds the next block of the log. prevNext and prevEpoch are the end offset and leader epoch of the previous
+// block.
 func (f *Fingerprint) add(b *Block, prevNext int64, prevEpoch int32) {
 	w := f.window(b.Base, Window{segment: b.Segment, position: b.Position, prevNext: prevNext, prevEpoch: prevEpoch})
 	w.Sum += digest(b.Base, b.Last, b.Epoch, b.CRC, b.Length)
@@ -49,8 +47,7 @@ func (f *Fingerprint) add(b *Block, prevNext int64, prevEpoch int32) {
 	}
 }
 
-// window is the one that a block from offset base on belongs to; if there is none yet,
-// then fresh, which says where that block stands.
+// window returns the window for a base offset. If that window does not exist yet, it is created from fresh.
 func (f *Fingerprint) window(base int64, fresh Window) *Window {
 	fresh.key = base >> f.shift
 	n := len(f.windows)
@@ -71,7 +68,7 @@ func (f *Fingerprint) window(base int64, fresh Window) *Window {
 	if fresh.key == f.windows[n-1].key {
 		return &f.windows[n-1]
 	}
-	// The log goes backwards: rare, and damage.
+	// The offsets go backwards, which happens only in a damaged log.
 	i, found := slices.BinarySearchFunc(f.windows, fresh.key, func(w Window, k int64) int { return cmp.Compare(w.key, k) })
 	if !found {
 		f.windows = slices.Insert(f.windows, i, fresh)
@@ -98,13 +95,12 @@ func (f *Fingerprint) widen() {
 	f.windows = out
 }
 
-// Differing returns the spans of offsets, aligned to windows, in which the two
-// logs may differ. Outside of them both hold the same blocks, and between two
-// spans there is at least one such block. Spans are ascending.
+// Differing returns the ascending spans of offsets, aligned to windows, in which two logs may differ. Outside
+// these spans both logs have the same blocks. Any two spans are separated by at least one such block.
 func (f *Fingerprint) Differing(o *Fingerprint) []Span {
 	a, b := f.widened(o.shift), o.widened(f.shift)
 	var spans []Span
-	joined := false // no equal window since the last span
+	joined := false // the previous window differed too
 	mark := func(key int64) {
 		from := key << a.shift
 		to := (key + 1) << a.shift
@@ -138,7 +134,8 @@ func (f *Fingerprint) Differing(o *Fingerprint) []Span {
 	return spans
 }
 
-// widened returns f, or a copy with wider windows if its own are narrower than shift says.
+// widened returns the fingerprint with windows of at least 1<<shift offsets. It makes a copy if it has to widen
+// them.
 func (f *Fingerprint) widened(shift uint) *Fingerprint {
 	if f.shift >= shift {
 		return f
@@ -150,8 +147,8 @@ func (f *Fingerprint) widened(shift uint) *Fingerprint {
 	return wide
 }
 
-// Coarsen shrinks the fingerprint to at most 72 KiB, for a log that is kept for long. Comparisons
-// then look at more blocks around each difference.
+// Coarsen shrinks the fingerprint to at most 72 KiB, for a log that stays in memory for a long time. Later
+// comparisons then read more blocks around each difference.
 func (f *Fingerprint) Coarsen() {
 	for len(f.windows) > maxWindows/16 {
 		f.widen()
@@ -159,16 +156,16 @@ func (f *Fingerprint) Coarsen() {
 	f.windows = slices.Clone(f.windows)
 }
 
-// before returns the window to start reading at so that every block with an
-// offset >= from is met: the last one that starts below from's own window, since
-// a block may reach into the next window. nil means the start of the log.
+// before returns the window at which to start reading in order to find every block with an offset of at least
+// from. That is the window before the one containing from, because a block can extend into the next window. nil
+// means the start of the log.
 func (f *Fingerprint) before(from int64, ascending bool) *Window {
 	i, _ := slices.BinarySearchFunc(f.windows, from>>f.shift, func(w Window, k int64) int { return cmp.Compare(w.key, k) })
 	if i == 0 {
 		return nil
 	}
 	first := &f.windows[i-1]
-	for ; !ascending && i < len(f.windows); i++ { // higher offsets may stand before it in the files
+	for ; !ascending && i < len(f.windows); i++ { // in an unordered log, a later window may start earlier in the files
 		if w := &f.windows[i]; w.segment < first.segment || w.segment == first.segment && w.position < first.position {
 			first = w
 		}
@@ -176,8 +173,8 @@ func (f *Fingerprint) before(from int64, ascending bool) *Window {
 	return first
 }
 
-// digest condenses what makes a block the same block elsewhere: offsets, epoch,
-// CRC and length, not where it lies. It is part of the bundle format.
+// digest hashes the fields that identify a block on every replica: offsets, leader epoch, CRC and length. The
+// bundle format depends on this exact function.
 func digest(base, last int64, epoch int32, crc uint32, length int64) uint64 {
 	h := mix(uint64(base)^0x9e3779b97f4a7c15, uint64(last)^0xd1b54a32d192ed03)
 	return mix(h^uint64(uint32(epoch))<<32^uint64(crc), uint64(length)^0x8cb92ba72f3d8dd7)

@@ -8,16 +8,17 @@ import (
 
 	"kafsck/internal/logs/logseek"
 	"kafsck/logdir"
+	"kafsck/replica/internal/block"
+	"kafsck/replica/internal/readfile"
+	"kafsck/replica/internal/watch"
 	"kafsck/segment"
 )
 
-// Glance describes a log without reading its records: names, sizes and the small
-// files. The only bytes of a .log that it reads are those that a start with a clean
-// shutdown marker reads: the end of the last segment, from its last index entry on
-// (LogSegment.readNextOffset). So LogEndOffset is as right as that index; lineage,
-// batch counts and checked bytes stay empty.
+// Glance describes a log from its file names, file sizes and small files. Of the .log files it reads only what a
+// broker reads after a clean shutdown: the last segment, from its last index entry on (LogSegment.readNextOffset).
+// LogEndOffset therefore depends on that index. Lineage, Batches and BytesVerified stay empty.
 //
-// Of the files beside each .log the shapes are compared, not the entries.
+// Index files are checked for their size and for trailing zeros, but their entries are not compared with the log.
 func Glance(ctx context.Context, src Source) (*Log, error) {
 	if src.Partition.Collected != nil {
 		return restore(src, Options{Files: true})
@@ -41,11 +42,11 @@ func Glance(ctx context.Context, src Source) (*Log, error) {
 		}
 		l.LogEndOffset, l.HasLegacy = end, legacy
 	}
-	l.settleStart()
+	l.findLogStart()
 	return l, nil
 }
 
-// glanceAt compares the sizes of the files of one segment.
+// glanceAt checks the sizes of a segment's index files, and decodes its producer snapshot.
 func (l *Log) glanceAt(ctx context.Context, i int) error {
 	s := l.Segments[i]
 	empty := s.Log.Size == 0
@@ -53,8 +54,8 @@ func (l *Log) glanceAt(ctx context.Context, i int) error {
 	if empty {
 		detail = "the segment is empty: a broker makes the file when it is first needed"
 	}
-	tell := func(kind AnomalyKind, f *logdir.File, position int64, want, got string) {
-		l.Anomalies.add(Anomaly{Kind: kind, Segment: i, File: f, Position: position, From: -1, To: -1, Epoch: -1, Want: want, Got: got, Detail: detail})
+	report := func(kind AnomalyKind, f *logdir.File, position int64, want, got string) {
+		l.Anomalies.Add(Anomaly{Kind: kind, Segment: i, File: f, Position: position, From: -1, To: -1, Epoch: -1, Want: want, Got: got, Detail: detail})
 	}
 	for _, x := range []struct {
 		file            *logdir.File
@@ -67,12 +68,12 @@ func (l *Log) glanceAt(ctx context.Context, i int) error {
 		f := x.file
 		if f == nil {
 			if !empty {
-				tell(x.missing, nil, -1, "", "")
+				report(x.missing, nil, -1, "", "")
 			}
 			continue
 		}
 		if f.Size == 0 && empty && f.Kind == logdir.KindIndex && i == len(l.Segments)-1 && i > 0 {
-			tell(ZeroCapacityIndex, f, 0, "a preallocated file, or none", "0 bytes")
+			report(ZeroCapacityIndex, f, 0, "a preallocated file, or none", "0 bytes")
 			continue
 		}
 		if f.Size <= 0 {
@@ -83,20 +84,20 @@ func (l *Log) glanceAt(ctx context.Context, i int) error {
 			return err
 		}
 		if shape.Remainder > 0 {
-			tell(IndexMisaligned, f, f.Size-shape.Remainder, fmt.Sprintf("a multiple of %d", x.width), humanize.Comma(f.Size)+" bytes")
+			report(IndexMisaligned, f, f.Size-shape.Remainder, fmt.Sprintf("a multiple of %d", x.width), humanize.Comma(f.Size)+" bytes")
 		}
 		switch {
 		case shape.ZeroEntries == 0 || shape.Entries == 0 && shape.ZeroEntries == 1:
-		case shape.Entries == 0 && !empty && l.closedSegment(i) && f.Kind == logdir.KindTimeIndex:
-			tell(x.zeroed, f, 0, "", fmt.Sprintf("%d zero bytes", f.Size))
+		case shape.Entries == 0 && !empty && l.watchedLog().Closed(i) && f.Kind == logdir.KindTimeIndex:
+			report(x.zeroed, f, 0, "", fmt.Sprintf("%d zero bytes", f.Size))
 		default:
-			tell(IndexNotTrimmed, f, shape.Entries*x.width, "", fmt.Sprintf("%d zero bytes behind %d entries", f.Size-shape.Entries*x.width, shape.Entries))
+			report(IndexNotTrimmed, f, shape.Entries*x.width, "", fmt.Sprintf("%d zero bytes behind %d entries", f.Size-shape.Entries*x.width, shape.Entries))
 		}
 	}
 	return l.glanceAtSnapshot(i, s.Snapshot)
 }
 
-// glanceAtSnapshot reads a producer snapshot, which is small.
+// glanceAtSnapshot checks that a producer snapshot can be decoded.
 func (l *Log) glanceAtSnapshot(i int, f *logdir.File) error {
 	if f == nil {
 		return nil
@@ -108,20 +109,19 @@ func (l *Log) glanceAtSnapshot(i int, f *logdir.File) error {
 	defer r.Close()
 	p, err := segment.WalkSnapshot(r, f.Size, func(segment.ProducerEntry) {})
 	if err != nil {
-		return withPath(err, f.Path)
+		return readfile.WithPath(err, f.Path)
 	}
 	if p.Problem != nil && p.Problem.Limit() {
-		l.skip(f.Path, snapshotTooLarge(p.Problem))
+		l.skip(f.Path, watch.SnapshotTooLarge(p.Problem))
 	} else if p.Problem != nil {
-		l.Anomalies.add(Anomaly{Kind: SnapshotMalformed, Segment: i, File: f, Position: p.Problem.Position, From: -1, To: -1, Epoch: -1,
+		l.Anomalies.Add(Anomaly{Kind: SnapshotMalformed, Segment: i, File: f, Position: p.Problem.Position, From: -1, To: -1, Epoch: -1,
 			Want: p.Problem.Want, Got: p.Problem.Got, Detail: p.Problem.Kind})
 	}
 	return nil
 }
 
-// probeEnd is the log end as a start takes it from the last segment: the batches
-// from the last index entry on. An entry that points at no batch is not believed;
-// then the segment is read from its start, as a broker that recovers it would.
+// probeEnd finds the log end offset as a starting broker does, by reading the last segment from its last index
+// entry on. If that entry does not point at a batch, probeEnd reads the segment from its start, as recovery would.
 func probeEnd(ctx context.Context, s *logdir.Segment) (end int64, legacy bool, err error) {
 	from, err := logseek.LastIndexed(ctx, s)
 	if err != nil {
@@ -133,36 +133,36 @@ func probeEnd(ctx context.Context, s *logdir.Segment) (end int64, legacy bool, e
 	}
 	defer r.Close()
 	for {
-		sound := true
+		startsAtBatch := true
 		end, legacy = s.BaseOffset, false
 		for f, err := range segment.Scan(r, s.Log.Size, segment.ScanOptions{From: from, NextOffset: -1}) {
 			if err != nil {
-				return 0, false, withPath(err, s.Log.Path)
+				return 0, false, readfile.WithPath(err, s.Log.Path)
 			}
 			legacy = legacy || f.Kind == segment.Legacy
 			if f.Pos == from && f.Kind != segment.Batch && f.Kind != segment.Legacy {
-				sound = false
+				startsAtBatch = false
 				break
 			}
 			if next, ok := nextOf(&f); ok {
 				end = max(end, next)
 			}
 		}
-		if sound || from == 0 {
+		if startsAtBatch || from == 0 {
 			return end, legacy, nil
 		}
 		from = 0
 	}
 }
 
-// nextOf is the offset behind a whole batch or message.
+// nextOf returns the offset after a frame, if the frame is an intact batch or message.
 func nextOf(f *segment.Frame) (int64, bool) {
 	switch {
 	case f.Damage != nil:
 	case f.Kind == segment.Batch:
-		return addOffset(f.Batch.BaseOffset, int64(f.Batch.LastOffsetDelta)) + 1, true
+		return block.AddOffset(f.Batch.BaseOffset, int64(f.Batch.LastOffsetDelta)) + 1, true
 	case f.Kind == segment.Legacy:
-		return addOffset(f.Legacy.Offset, 1), true
+		return block.AddOffset(f.Legacy.Offset, 1), true
 	}
 	return 0, false
 }

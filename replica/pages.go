@@ -8,9 +8,11 @@ import (
 	"sync"
 
 	"kafsck/internal/files/bundle"
+	"kafsck/replica/internal/anomaly"
+	"kafsck/replica/internal/headers"
 )
 
-// page is a stretch in a bundle.
+// page is a stretch whose batch headers, and perhaps records, are stored in a bundle.
 type page struct {
 	bundle.Stretch
 	in *bundle.Bundle
@@ -26,7 +28,7 @@ type pageData struct {
 	raw       func() ([]byte, error)
 }
 
-// storedBlock says where a page has the records and the bytes of a block.
+// storedBlock locates the records and the raw bytes of a block within its page.
 type storedBlock struct{ flags, firstRecord, records, rawAt int64 }
 
 type storedRecord struct {
@@ -54,10 +56,10 @@ func (l *Log) loadPage(p *page) (*pageData, error) {
 		}
 		*b, d.stored[i] = l.blockOf(row), storedBlock{row.Flags, records, row.RecordRows, rawBytes}
 		b.Position = position + row.Position
-		position, records, sum = b.Position+b.Length, records+row.RecordRows, sum+b.stretch().Sum
+		position, records, sum = b.Position+b.Length, records+row.RecordRows, sum+stretchOf(b).Sum
 		rawBytes += flag(row.Flags&bundle.HasRaw != 0, b.Length)
 		d.ascending = d.ascending && b.Base <= b.Last && (i == 0 || b.Base > d.blocks[i-1].Last)
-		if e, ok := l.doubted(b); ok && b.Whole() && !b.Legacy {
+		if e, ok := headers.Doubted(l.doubts, b); ok && b.Whole() && !b.Legacy {
 			if b.Epoch, b.Flaws = e, b.Flaws&^SuspectEpoch; e != b.WrittenEpoch {
 				b.Flaws |= SuspectEpoch
 			}
@@ -132,8 +134,9 @@ func (l *Log) eachInPages(pages []*page, from, to int64, yield func(*Block) bool
 	return nil
 }
 
-// Outline is Blocks for a caller that needs only offsets, epochs and flaws. Where a bundle has no
-// headers for sound batches without gaps, it yields a block with Summary set for each epoch.
+// Outline is like Blocks, for callers that need only offsets, leader epochs and flaws. It also works where a
+// bundle stores no batch headers, provided that the range is intact and has no gaps. For such a range it yields
+// one Summary block for each epoch.
 func (l *Log) Outline(from, to int64) iter.Seq2[Block, error] {
 	if l.collected == nil {
 		return l.Blocks(from, to)
@@ -157,7 +160,7 @@ func (l *Log) collectedBlocks(from, to int64, outline bool) iter.Seq2[Block, err
 				more = !l.Ascending
 			case s.Detail > bundle.Summary:
 				err = l.eachInPages(c.blocks[i], lo, hi, each)
-			case outline && l.plain(s):
+			case outline && l.isIntactAndDense(s):
 				l.summaries(lo, hi, each)
 			default:
 				err = l.lackError(lo, to, bundle.Batches)
@@ -170,9 +173,9 @@ func (l *Log) collectedBlocks(from, to int64, outline bool) iter.Seq2[Block, err
 	}
 }
 
-// plain reports whether a stretch has a sound batch at every offset.
-func (l *Log) plain(s *bundle.Stretch) bool {
-	return s.Flawed == 0 && max(l.Anomalies.Counts[Gap], l.Anomalies.Counts[SegmentGap]) <= maxAnomalies &&
+// isIntactAndDense reports whether every offset of a stretch is in an intact batch.
+func (l *Log) isIntactAndDense(s *bundle.Stretch) bool {
+	return s.Flawed == 0 && max(l.Anomalies.Counts[Gap], l.Anomalies.Counts[SegmentGap]) <= anomaly.MaxKept &&
 		!slices.ContainsFunc(l.Anomalies.Kept, func(a Anomaly) bool { return (a.Kind == Gap || a.Kind == SegmentGap) && a.From < s.To && s.From < a.To })
 }
 
@@ -185,7 +188,7 @@ func (l *Log) summaries(from, to int64, each func(*Block) bool) {
 	}
 }
 
-// findStored returns a page that has the records or the bytes of a block.
+// findStored returns the page that stores a block with the flag has: bundle.HasRecords or bundle.HasRaw.
 func (l *Log) findStored(b *Block, has int64) (*pageData, *storedBlock, error) {
 	for _, p := range l.collected.pages {
 		if p.To <= b.Base || p.From > b.Base || b.Summary {

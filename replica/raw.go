@@ -15,9 +15,11 @@ const maxRawAhead = 256 << 10
 type rawReader struct {
 	file    rofs.File
 	segment int
-	// end is where the last call ended, and run how many bytes were asked for in sequence before it.
+	// end is the position at which the last call ended. run counts the bytes that were requested sequentially up
+	// to there, and determines how far to read ahead.
 	end, run int64
-	// recent are the last two reads, its own or those of Blocks, which runs a batch ahead of it.
+	// recent caches the last two reads. They include the reads of Blocks, because callers usually ask for the
+	// bytes of a block that Blocks has just yielded.
 	recent [2]extent
 }
 
@@ -28,7 +30,7 @@ type extent struct {
 	data     []byte
 }
 
-// replace returns room for a new extent in place of the older one.
+// replace evicts the older cached extent, and returns a buffer for the new one.
 func (r *rawReader) replace(seg int, position int64, size int) []byte {
 	r.recent[0], r.recent[1] = r.recent[1], extent{seg, position, slices.Grow(r.recent[0].data[:0], size)[:size]}
 	return r.recent[1].data
@@ -61,7 +63,7 @@ func (l *Log) ReadRaw(seg int, position, length int64, buf []byte) ([]byte, erro
 	return buf, nil
 }
 
-// read fills p and returns how many bytes it took from the file.
+// read fills p, from the cache where possible. It returns the number of bytes that it read from the file.
 func (r *rawReader) read(p []byte, position, fileSize int64) (int, error) {
 	if position != r.end {
 		r.run = 0
@@ -82,7 +84,7 @@ func (r *rawReader) read(p []byte, position, fileSize int64) (int, error) {
 			copy(p, data)
 			return n, nil
 		}
-		r.recent[1].data, r.run = data[:0], 0 // a bad sector further on must not hide this batch
+		r.recent[1].data, r.run = data[:0], 0 // a bad sector in the read-ahead must not fail this read
 	}
 	return r.file.ReadAt(p, position)
 }
@@ -102,7 +104,8 @@ func (l *Log) Release() {
 	l.raw = rawReader{}
 }
 
-// rereader reads a segment after the pass. While ReadRaw is in use it shares the bytes with it.
+// rereader reads a segment after the first pass. It reports the bytes to Options.Reread and, while ReadRaw has a
+// file open, copies them to ReadRaw's cache.
 type rereader struct {
 	file    io.ReaderAt
 	log     *Log

@@ -2,57 +2,58 @@ package replica
 
 import (
 	"context"
-	"fmt"
-	"slices"
 	"sync"
 
 	"kafsck/batch"
-	"kafsck/checkpoint"
 	"kafsck/epoch"
 	"kafsck/internal/base/budget"
 	"kafsck/logdir"
+	"kafsck/replica/internal/blocktable"
+	"kafsck/replica/internal/headers"
 	"kafsck/segment"
 )
 
-// Log is one copy of a partition and what a single pass over it found.
+// Log is one copy of a partition, with the results of reading it once.
 type Log struct {
 	Source
 
-	// LogStartOffset is the first offset that a reader of this log could see, and
-	// LogStartSource what says so: "segment" (base offset of the first one),
-	// "checkpoint" (log-start-offset-checkpoint) or "epoch-file" (the first entry of
-	// leader-epoch-checkpoint lies inside the first batch: a rebuild whose checkpoint
-	// line lags).
+	// LogStartOffset is the first offset that a consumer could read. LogStartSource says where it comes from:
+	//
+	//	"segment"     the base offset of the first segment
+	//	"checkpoint"  log-start-offset-checkpoint
+	//	"epoch-file"  the first entry of leader-epoch-checkpoint, if it lies inside the first batch
+	//
+	// The last case occurs when a replica was rebuilt and log-start-offset-checkpoint was not updated yet.
 	LogStartOffset int64
 	LogStartSource string
-	// LogEndOffset is the offset behind the last batch, exclusive; the base offset of
-	// the last segment when that has no batch. In a log whose offsets go backwards it is
-	// the highest end (Kafka takes the last batch in file order).
+	// LogEndOffset is the offset after the last batch, or the base offset of the last segment if that segment is
+	// empty. If the offsets go backwards it is the highest end offset, whereas Kafka would use the last batch in
+	// the file.
 	LogEndOffset int64
 
-	// HighWatermark and RecoveryPoint are the lines of the directory's own log dir, nil
-	// without a line and for files or directories that these lines do not belong to.
+	// HighWatermark and RecoveryPoint come from the checkpoint files of the log directory. They are nil if those
+	// files have no entry for the partition, and for copies that a broker does not load.
 	HighWatermark     *int64
 	HighWatermarkFile *logdir.File
 	RecoveryPoint     *int64
 
-	Lineage    epoch.Lineage // from batches, suspect epochs corrected
-	Checkpoint []epoch.Entry // as written; nil when the file is absent
-	Loaded     epoch.Cache   // as Kafka would hold it after load, before any recovery
+	Lineage    epoch.Lineage // leader epochs according to the batches, after corrections
+	Checkpoint []epoch.Entry // leader-epoch-checkpoint as stored; nil if the file is missing
+	Loaded     epoch.Cache   // the epoch cache that Kafka would have after loading, before any recovery
 
 	Fingerprint Fingerprint
 	Anomalies   Anomalies
 	Skipped     []SkippedCheck
 	Ascending   bool // offsets never go backwards
-	Sparse      bool // some batch has fewer records than offsets: it was compacted
-	HasLegacy   bool // messages of format 0 or 1
+	Sparse      bool // some batch has fewer records than offsets, so the log was compacted
+	HasLegacy   bool // the log has messages of format 0 or 1
 
 	Batches       int64
-	Records       int64           // by the headers of batches of format 2 that bear their CRC, those of control batches left out
-	Bytes         int64           // of the .log files
-	BytesVerified int64           // under a CRC that was computed
-	MaxTimestamp  int64           // ms, -1 none
-	EpochStarted  map[int32]int64 // max timestamp of the first batch of each epoch, ms
+	Records       int64           // records in format 2 data batches with a valid CRC, according to their headers
+	Bytes         int64           // total size of the .log files
+	BytesVerified int64           // bytes whose CRC was computed
+	MaxTimestamp  int64           // in ms; -1 if there is none
+	EpochStarted  map[int32]int64 // largest timestamp of the first batch of each epoch, in ms
 
 	// Unread lists what a quick read skipped, in file order. It is empty after a full read. Bytes includes
 	// these ranges, but Batches, Records and BytesVerified count only what was read.
@@ -61,31 +62,31 @@ type Log struct {
 	// Producers is the producer state at the log end; nil without Options.Files. See also
 	// Options.DropProducers.
 	Producers *Producers
-	// Txns is what it holds of transactions; nil without Options.Transactions.
+	// Txns summarizes the log's transactions; nil without Options.Transactions.
 	Txns *TransactionTally
 
-	// ShortRuns are runs of one or two batches whose epoch differs from that of their
-	// neighbours, and which the directory's own epoch file does not know: only an outside
-	// witness can tell whether it is real. At most 256, in file order.
+	// ShortRuns are runs of one or two batches whose leader epoch differs from that of their neighbours and is not
+	// in the log's leader-epoch-checkpoint. Only other replicas or the metadata can show whether such an epoch is
+	// real. At most 256 are listed, in file order.
 	ShortRuns []Run
 
-	opt     Options // of Read
-	careful bool    // no short way for batches in line: for tests
-	mu      sync.Mutex
-	raw     rawReader
-	// newest are the blocks that the pass kept, revisited the last long stretch that was read again.
-	newest, revisited *budget.Cached[blockTable]
+	opt        Options // as passed to Read
+	noFastPath bool    // disables the walk's fast path, so that tests can compare both paths
+	mu         sync.Mutex
+	raw        rawReader
+	// newest caches the last blocks of the pass. revisited caches the last long range that Blocks read again.
+	newest, revisited *budget.Cached[blocktable.Table]
 	first             Block // valid if Batches > 0
 
-	dense        bool
-	segmentTimes []int64 // largest timestamp of each segment, ms, -1 none
-	doubts       []Doubt
-	stepBack     uint64          // the most that a block begins below the end of those before it, offsets
-	overreaches  bool            // some batch has offsets of the next segment, or beyond the reach of its index
-	astray       map[place]int64 // see settleAstray
+	dense          bool    // no gap and no compacted batch was found
+	segmentTimes   []int64 // largest timestamp of each segment in ms, or -1
+	doubts         []Doubt
+	stepBack       uint64           // the furthest that any block starts below the end of the earlier blocks, in offsets
+	outsideSegment bool             // some batch has offsets that do not belong in its segment
+	inflated       headers.Inflated // see findInflatedOffsets
 
-	collected *collected // nil for a log whose files are there
-	// recent are the transactions that ended from recentFrom on, for a bundle.
+	collected *collected // set only for a log from a bundle
+	// recent are the transactions that ended at or after recentFrom. They are kept for writing a bundle.
 	recent     []Transaction
 	recentFrom int64
 	// See CompareWithBundles.
@@ -98,7 +99,7 @@ type SkippedCheck struct{ Path, Why string }
 
 func (l *Log) skip(path, why string) { l.Skipped = append(l.Skipped, SkippedCheck{path, why}) }
 
-// SegmentTime is the largest timestamp of a segment in ms, -1 none or not known.
+// SegmentTime returns the largest timestamp of a segment in ms, or -1 if it has none or it is unknown.
 func (l *Log) SegmentTime(segment int) int64 {
 	if segment < 0 || segment >= len(l.segmentTimes) {
 		return -1
@@ -106,40 +107,40 @@ func (l *Log) SegmentTime(segment int) int64 {
 	return l.segmentTimes[segment]
 }
 
-// Progress is told how many bytes have been read since the last call.
+// Progress receives the number of bytes that were read since its last call.
 type Progress func(bytes int64)
 
-// Options say how deep a pass looks. The zero value reads the .log files alone.
+// Options select what a pass checks. The zero value reads only the .log files.
 type Options struct {
 	Progress Progress
-	// NoReadAhead keeps to one core. Reading ahead takes a second one, where there is one.
+	// NoReadAhead limits the pass to one core. By default a second core reads ahead, if there is one.
 	NoReadAhead bool
-	// Files reads the files beside each .log too (.index, .timeindex, .txnindex,
-	// .snapshot) and compares them with the batches.
+	// Files also reads the .index, .timeindex, .txnindex and .snapshot files, and compares them with the batches.
 	Files bool
 	// Records decodes every record of every batch.
 	Records bool
-	// NowMs is the wall clock, ms, that timestamps are held against: see FutureTimestamp. 0: none.
+	// NowMs is the current time in ms, for finding timestamps in the future. 0 disables that check.
 	NowMs int64
-	// Transactions follows the transactions; the oldest and the newest .snapshot of a log
-	// that begins above offset 0 are read for it.
+	// Transactions tracks transactions. If the log starts after offset 0, its oldest and newest .snapshot are read
+	// to find transactions that began earlier.
 	Transactions bool
-	// KeepBlocks keeps a table of the blocks, within the memory budget, so that Blocks need not read
-	// the segments again. It pays where the log will be compared.
+	// KeepBlocks caches the blocks within the memory budget, so that Blocks need not read the segments again. Set
+	// it if the log will be compared with others.
 	KeepBlocks bool
-	// DropProducers frees a state of more than 1,024 producers once the files have been compared with it.
+	// DropProducers sets Log.Producers to nil after the pass if there are more than 1,024 producers, to save
+	// memory.
 	DropProducers bool
-	// Reread is told of the bytes that are read after the pass.
+	// Reread receives the number of bytes that are read after the first pass.
 	Reread Progress
-	// Frames is given every frame of the first pass, borrowed, with the index of its segment.
+	// Frames is called for every frame of the first pass, with the index of its segment. The frame is valid only
+	// during the call.
 	Frames func(seg int, f *segment.Frame)
 
-	keepTransactions int // at least so many of the newest
+	keepTransactions int // how many of the newest transactions to keep, at least
 }
 
-// Read makes the one pass over a source. The error is a failed read (a
-// *segment.ReadError) or ctx's error; the Log is then incomplete and must not be
-// judged.
+// Read reads a source once, from start to end. The error is a *segment.ReadError or ctx's error. After an error
+// the Log is incomplete, and nothing may be concluded from it.
 func Read(ctx context.Context, src Source, opt Options) (*Log, error) {
 	if src.Partition.Collected != nil {
 		return restore(src, opt)
@@ -150,113 +151,21 @@ func Read(ctx context.Context, src Source, opt Options) (*Log, error) {
 	if err := l.pass(ctx, opt); err != nil {
 		return l, err
 	}
-	if err := l.settleAstray(ctx); err != nil {
+	if err := l.findInflatedOffsets(ctx); err != nil {
 		return l, err
 	}
-	if err := l.future(opt.NowMs); err != nil {
+	if err := l.reportFutureTimestamps(opt.NowMs); err != nil {
 		return l, err
 	}
-	l.settleStart()
+	l.findLogStart()
 	return l, nil
 }
 
-func (l *Log) pass(ctx context.Context, opt Options) error {
-	l.Ascending, l.Sparse, l.HasLegacy = true, false, false
-	l.Batches, l.Records, l.Bytes, l.BytesVerified, l.MaxTimestamp = 0, 0, 0, 0, -1
-	l.Lineage, l.Fingerprint, l.Anomalies = nil, Fingerprint{}, Anomalies{}
-	l.EpochStarted = map[int32]int64{}
-	l.ShortRuns, l.Skipped, l.stepBack = nil, nil, 0
-	l.LogEndOffset = 0
-	l.segmentTimes = slices.Repeat([]int64{-1}, len(l.Segments))
-	if n := len(l.Segments); n > 0 {
-		l.LogEndOffset = l.Segments[0].BaseOffset
-	}
-
-	t := tally{log: l, ctx: ctx, progress: opt.Progress, runs: runWatch{log: l}, lastSegment: -1}
-	s := stream{
-		log: l, prevNext: -1, prevEpoch: -1,
-		anomaly: l.Anomalies.add,
-		before:  l.Fingerprint.add,
-		tally:   &t,
-		careful: l.careful,
-		ahead:   !opt.NoReadAhead && budget.Jobs() > 1,
-	}
-	l.newest, l.revisited = nil, nil
-	if opt.KeepBlocks {
-		t.startTable()
-	}
-	s.frames = opt.Frames
-	s.setWatchers(l.watchers(opt))
-	if producers := l.Producers; producers != nil {
-		defer func() {
-			if opt.DropProducers && producers.table.count > fewProducers {
-				l.Producers = nil
-			}
-			producers.endTurn()
-		}()
-	}
-	if opt.Records {
-		s.records = newRecordWatch(l)
-		defer s.records.abandon()
-	}
-	err := s.run(0, 0, t.block)
-	t.tell()
-	if err == nil {
-		err = t.err
-	}
-	if err != nil {
-		return err
-	}
-	if s.records != nil {
-		s.records.end()
-	}
-	if n := len(l.Segments); n > 0 {
-		last := l.Segments[n-1].BaseOffset
-		if t.lastSegment < n-1 && (t.lastSegment < 0 || last > l.LogEndOffset) {
-			l.LogEndOffset = last
-		}
-	}
-	l.ShortRuns = t.runs.result()
-	if t.table != nil && l.Ascending {
-		l.newest = t.table.finish()
-	}
-	return nil
-}
-
-func (s *stream) report(b *Block) {
-	if s.anomaly == nil || b.Flaws == 0 {
-		return
-	}
-	a := Anomaly{Segment: b.Segment, Position: b.Position, Length: b.Length, From: b.Base, To: b.Next(), Epoch: b.Epoch}
-	if b.Last < b.Base {
-		a.From, a.To = -1, -1
-	}
-	if b.Flaws&BadCRC != 0 {
-		x := a
-		x.Kind, x.Got = BadChecksum, fmt.Sprintf("stored 0x%08x", b.CRC)
-		s.anomaly(x)
-	}
-	if b.Flaws&SuspectBase != 0 {
-		x := a
-		x.Kind, x.Want, x.Got = BaseOutOfLine, fmt.Sprint(b.Base), fmt.Sprint(b.WrittenBase)
-		if b.Astray() {
-			x.Want += " or a little above"
-		}
-		s.anomaly(x)
-	}
-	if b.Flaws&SuspectEpoch != 0 {
-		x := a
-		x.Kind, x.Want, x.Got = EpochOutOfLine, fmt.Sprint(b.Epoch), fmt.Sprint(b.WrittenEpoch)
-		s.anomaly(x)
-	}
-}
-
-// readSmallFiles takes over what the checkpoint files of the log directory say
-// about this directory. A live or future directory owns its lines; a directory
-// or file that was set aside does not.
+// readSmallFiles copies this partition's entries from the checkpoint files. The entries of the log directory apply
+// only to a live or future replica, not to a directory or file that was set aside.
 func (l *Log) readSmallFiles() {
 	p := l.Partition
-	if l.State == Live || l.State == Future || l.State == Stray || l.State == Delete {
+	if l.ownsDirectory() {
 		if p.Epochs != nil {
 			l.Checkpoint = p.Epochs.Entries
 			if l.Checkpoint == nil {
@@ -276,7 +185,8 @@ func (l *Log) readSmallFiles() {
 	}
 }
 
-func (l *Log) settleStart() {
+// findLogStart sets the log start offset, and the epoch cache that depends on it.
+func (l *Log) findLogStart() {
 	l.LogStartOffset, l.LogStartSource = 0, "segment"
 	if len(l.Segments) > 0 {
 		l.LogStartOffset = l.Segments[0].BaseOffset
@@ -284,8 +194,8 @@ func (l *Log) settleStart() {
 	l.Loaded = epoch.Load(l.Checkpoint).TruncateFromEnd(l.LogEndOffset)
 	if l.State == Live || l.State == Future {
 		if v, ok := l.Partition.LogDir.LogStarts.Line(l.Partition); ok {
-			// LogLoader cuts at the checkpointed start, also where that lies below the
-			// first segment (tiered storage: the epochs of remote segments stay).
+			// LogLoader truncates the cache at the checkpointed start offset even if that is below the first
+			// segment. With tiered storage, this keeps the epochs of the remote segments.
 			l.Loaded = l.Loaded.TruncateFromStart(v)
 			if v > l.LogStartOffset {
 				l.LogStartOffset, l.LogStartSource = v, "checkpoint"
@@ -300,20 +210,11 @@ func (l *Log) settleStart() {
 	}
 }
 
-func (l *Log) hasCheckpointEntry(e int32, start int64) bool {
-	for _, x := range l.Checkpoint {
-		if x == (checkpoint.EpochEntry{Epoch: e, StartOffset: start}) {
-			return true
-		}
-	}
-	return false
-}
-
 // Empty reports whether the log holds no batch.
 func (l *Log) Empty() bool { return l.Batches == 0 }
 
-// LatestEpoch is the highest epoch that batches or the checkpoint know; a
-// leader's entry at the log end counts. -1 without any.
+// LatestEpoch returns the highest leader epoch in the batches or in leader-epoch-checkpoint, or -1. It includes an
+// epoch in which the leader has not written yet.
 func (l *Log) LatestEpoch() int32 {
 	latest := l.Lineage.Latest()
 	for _, e := range l.Checkpoint {
@@ -322,8 +223,7 @@ func (l *Log) LatestEpoch() int32 {
 	return latest
 }
 
-// Batch reads the bytes of one block of this log into buf (grown as needed) and
-// returns them as a batch. See ReadRaw.
+// Batch reads and parses the bytes of a block. It grows buf as needed and returns it for reuse.
 func (l *Log) Batch(b *Block, buf []byte) (batch.View, []byte, error) {
 	buf, err := l.ReadBlock(b, buf)
 	if err != nil {

@@ -7,22 +7,24 @@ import (
 	"kafsck/internal/base/spans"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
+	"kafsck/replica/internal/walk"
 	"kafsck/segment"
 )
 
-// collected is what a log from a bundle has in place of its files.
+// collected holds the data that replaces the segment files for a log from a bundle.
 type collected struct {
 	facts *bundle.Log
-	// stretches tile the log. blocks[i] are the pages that have the blocks of stretches[i].
+	// stretches cover the entire log without overlap. blocks[i] are the pages with the blocks of stretches[i].
 	stretches []bundle.Stretch
 	blocks    [][]*page
-	pages     []*page // all, also of supplements
-	// supplemented are the offsets for which a supplement was collected, whether or not it fits.
+	pages     []*page // all pages, including those of supplements
+	// supplemented are the offsets that supplements were collected for, even if a supplement did not match the
+	// log.
 	supplemented detailSpans
 	cache        [4]*pageData // guarded by Log.mu
 }
 
-// FromBundle reports whether the log is described by a bundle, and its files are not there.
+// FromBundle reports whether the log comes from a bundle instead of from segment files.
 func (l *Log) FromBundle() bool { return l.collected != nil }
 
 // summarized reports whether some of the log's blocks are unknown.
@@ -98,7 +100,7 @@ func restore(src Source, opt Options) (*Log, error) {
 			return l, err
 		}
 	}
-	l.settleStart()
+	l.findLogStart()
 	if opt.Progress != nil {
 		opt.Progress(l.Bytes)
 	}
@@ -116,8 +118,8 @@ func pagesOf(in *bundle.Listing, x *bundle.Log) (pages []*page, err error) {
 	return pages, err
 }
 
-// supplement takes detail that was collected later. It fills in a stretch only if its batches add up
-// to that stretch's fingerprint, so a log that has changed since cannot falsify the first bundle.
+// supplement adds detail from a bundle that was collected later. It accepts batches only if they match the
+// checksum of their stretch, because the log may have changed since the first bundle.
 func (l *Log) supplement(in *bundle.Listing) error {
 	facts, err := in.ReadFacts()
 	if err != nil {
@@ -137,7 +139,7 @@ func (l *Log) supplement(in *bundle.Listing) error {
 			}
 			var sum, count int64
 			err := l.eachInPages(pages, s.From, s.To, func(b *Block) bool {
-				sum, count = sum+b.stretch().Sum, count+1
+				sum, count = sum+stretchOf(b).Sum, count+1
 				return true
 			})
 			if err != nil {
@@ -156,8 +158,8 @@ func (l *Log) supplement(in *bundle.Listing) error {
 	return nil
 }
 
-// restoreFingerprint rebuilds the windows if all blocks are known. Otherwise Differing uses the
-// stretches, and the fingerprint equals no other.
+// restoreFingerprint rebuilds the fingerprint if the bundle has every batch header. Otherwise it sets a
+// fingerprint that never compares equal, and Differing uses the stretches instead.
 func (l *Log) restoreFingerprint() error {
 	if l.summarized() {
 		l.Fingerprint = Fingerprint{shift: 62, windows: []Window{{Flawed: true}}}
@@ -173,27 +175,27 @@ func (l *Log) restoreFingerprint() error {
 	return nil
 }
 
-// applyDoubts is Doubt for a log from a bundle: it redoes the facts that depend on epochs.
+// applyDoubts implements Doubt for a log from a bundle. It recomputes everything that depends on leader epochs.
 func (l *Log) applyDoubts() error {
 	c := l.collected
 	clear(c.cache[:])
 	for i := range c.stretches {
 		s := &c.stretches[i]
-		s.Flawed |= flag(s.Detail > bundle.Summary, 1) // so that its blocks are compared, not its sum
+		s.Flawed |= flag(s.Detail > bundle.Summary, 1) // the stored checksum is outdated, so force a comparison of the blocks
 	}
 	l.Anomalies.Kept = slices.DeleteFunc(l.Anomalies.Kept, func(a Anomaly) bool { return a.Kind == EpochOutOfLine })
 	delete(l.Anomalies.Counts, EpochOutOfLine)
-	s := stream{log: l, anomaly: func(a Anomaly) {
+	keepEpochAnomaly := func(a Anomaly) {
 		if a.Kind == EpochOutOfLine {
-			l.Anomalies.add(a)
+			l.Anomalies.Add(a)
 		}
-	}}
+	}
 	lineage, started := l.Lineage[:0:0], map[int32]int64{}
 	for b, err := range l.Outline(math.MinInt64, math.MaxInt64) {
 		if err != nil {
 			return err
 		}
-		if s.report(&b); !b.Whole() {
+		if walk.ReportFlaws(&b, keepEpochAnomaly); !b.Whole() {
 			continue
 		}
 		if b.Summary {
@@ -209,8 +211,8 @@ func (l *Log) applyDoubts() error {
 	return l.restoreFingerprint()
 }
 
-// Lacks returns what has to be collected for the log to have some detail of the offsets [from, to),
-// or nil if it has it.
+// Lacks returns the range that must still be collected for the log to have the offsets [from, to) at a level of
+// detail. It returns nil if nothing is missing.
 func (l *Log) Lacks(from, to int64, level bundle.Detail) *bundle.Missing {
 	c := l.collected
 	if c == nil {
@@ -239,7 +241,7 @@ func (l *Log) missing(s Span, level bundle.Detail, anew bool) *bundle.Missing {
 	return &bundle.Missing{Range: bundle.Range{Partition: l.Partition.Name(), From: s.From, To: s.To, Detail: level}, In: l.Partition.Collected, Anew: anew}
 }
 
-// lackError is a failed read, since nothing may be concluded from it.
+// lackError reports missing detail as a failed read, so that callers draw no conclusion from its absence.
 func (l *Log) lackError(from, to int64, level bundle.Detail) error {
 	m := l.Lacks(from, to, level)
 	if m == nil {
@@ -252,7 +254,7 @@ func (l *Log) bundleError(err error) error {
 	return &segment.ReadError{Path: l.Partition.Dir, Op: "look up", Err: err}
 }
 
-// MayHoldProducer reports whether a producer can have written at or after an offset.
+// MayHoldProducer reports whether the log may have a batch of this producer at or after the offset from.
 func (l *Log) MayHoldProducer(id, from int64) bool {
 	if !l.summarized() || from < l.collected.facts.ProducersFrom {
 		return true
@@ -260,11 +262,11 @@ func (l *Log) MayHoldProducer(id, from int64) bool {
 	return slices.ContainsFunc(l.collected.facts.Producers, func(p [2]int64) bool { return p[0] == id && p[1] >= from })
 }
 
-// TransactionsFrom is the offset below which Transactions leaves out finished ones. Only a log from a
-// bundle has one above 0.
+// TransactionsFrom returns the offset below which Transactions omits finished transactions. It is 0 unless the log
+// comes from a bundle.
 func (l *Log) TransactionsFrom() int64 { return l.recentFrom }
 
-// keepRecent holds on to the newest transactions of the pass.
+// keepRecent stores a finished transaction for a bundle, and drops the oldest ones when there are too many.
 func (l *Log) keepRecent(t *Transaction) bool {
 	if n := l.opt.keepTransactions; len(l.recent) == 2*n {
 		l.recentFrom = l.recent[n-1].Marker + 1

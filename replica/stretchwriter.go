@@ -11,14 +11,14 @@ import (
 	"kafsck/segment"
 )
 
-// A stretch with detail ends at the first of these limits.
+// A stretch with detail ends when it reaches any of these limits.
 const (
 	stretchBatches = 4096
 	stretchRecords = 1 << 15
 	stretchPayload = 2 << 20
 )
 
-// stretchWriter divides a log into stretches, and stores the detail that is wanted of each.
+// stretchWriter divides a log into stretches, and writes each to the bundle at the wanted level of detail.
 type stretchWriter struct {
 	*Collector
 	ctx        context.Context
@@ -28,15 +28,15 @@ type stretchWriter struct {
 	d          *batch.Decompressor
 
 	done   []bundle.Stretch
-	end    int64 // of all that was added
+	end    int64 // end offset of everything added so far
 	flawed int
 
-	// The open stretch.
+	// These fields hold the stretch that is being built.
 	open         bundle.Stretch
 	batches      []bundle.Batch
 	records      []bundle.Record
 	literal, raw []byte
-	position     int64 // after its last batch
+	position     int64 // position after its last batch
 }
 
 func newStretchWriter(ctx context.Context, c *Collector, l *Log, wanted detailSpans) *stretchWriter {
@@ -47,7 +47,7 @@ func newStretchWriter(ctx context.Context, c *Collector, l *Log, wanted detailSp
 	return w
 }
 
-// addWindows adds the whole log, and reads only those windows again of which detail is wanted.
+// addWindows adds the entire log from its fingerprint. It reads only those windows again that need detail.
 func (w *stretchWriter) addWindows() error {
 	l := w.log
 	w.boundaries = l.Fingerprint.boundaries(l.Bytes)
@@ -78,7 +78,7 @@ func (w *stretchWriter) addBlocks(from, to int64) error {
 	return nil
 }
 
-// extend adds to the open stretch, or begins a new one.
+// extend adds s to the current stretch, or starts a new stretch if s does not fit.
 func (w *stretchWriter) extend(s bundle.Stretch) {
 	o := &w.open
 	full := len(w.batches) >= stretchBatches || len(w.records) >= stretchRecords || len(w.literal)+len(w.raw) >= stretchPayload
@@ -91,7 +91,7 @@ func (w *stretchWriter) extend(s bundle.Stretch) {
 	o.Sum, o.Count, o.Flawed = o.Sum+s.Sum, o.Count+s.Count, o.Flawed|s.Flawed
 }
 
-// finish stores the open stretch, and returns all.
+// finish writes the current stretch, and returns all stretches written so far.
 func (w *stretchWriter) finish() []bundle.Stretch {
 	if len(w.batches) > 0 {
 		w.open.Batches = int64(w.Out.Add("batches", bundle.EncodeTable(w.batches)))
@@ -110,7 +110,7 @@ func (w *stretchWriter) finish() []bundle.Stretch {
 }
 
 func (w *stretchWriter) addBlock(b *Block) error {
-	s := b.stretch()
+	s := stretchOf(b)
 	s.Detail = w.wanted.at(b.Base, max(b.Base, b.Last)+1)
 	if b.Flaws != 0 && w.flawed < maxFlawed {
 		s.Detail = max(s.Detail, bundle.Batches)
@@ -137,7 +137,7 @@ func (w *stretchWriter) addBlock(b *Block) error {
 	return w.ctx.Err()
 }
 
-// addRecords leaves a batch without its records if they are too large.
+// addRecords adds the record hashes of a batch. It adds none if the batch exceeds the limits of a bundle.
 func (w *stretchWriter) addRecords(b *Block, row *bundle.Batch) error {
 	rows, literal := len(w.records), len(w.literal)
 	for r, err := range w.log.RecordsOf(b, w.d) {
@@ -190,8 +190,8 @@ func hashHeaders(headers []batch.RecordHeader) int64 {
 	return bundle.Hash(all)
 }
 
-// stretch is the fingerprint of one block.
-func (b *Block) stretch() bundle.Stretch {
+// stretchOf returns a stretch that consists of one block.
+func stretchOf(b *Block) bundle.Stretch {
 	s := bundle.Stretch{From: b.Base, To: b.Next(), Sum: int64(digest(b.Base, b.Last, b.Epoch, b.CRC, b.Length)), Count: 1,
 		Flawed: flag(b.Flaws != 0, 1), MaxTimestampMs: -1, Detail: bundle.Batches}
 	if b.Whole() {

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"kafsck/logdir"
+	"kafsck/replica/internal/readfile"
 	"kafsck/segment"
 )
 
@@ -10,14 +11,14 @@ type Tail struct {
 	End    int64 // the offset after it
 	Epoch  int32
 	TimeMs int64 // its largest timestamp
-	Torn   bool  // bytes that are no intact batch follow it
+	Torn   bool  // the segment contains damaged or incomplete bytes near its end
 }
 
-// usualTailBytes holds the last batch of a producer with the default batch.size.
+// usualTailBytes is enough to contain the last batch if the producer uses the default batch.size.
 const usualTailBytes = 20 << 10
 
-// ReadTail finds the last intact batch of format 2 in the last limit bytes of a segment. It needs no
-// index, which may be of another moment. An error is a failed read.
+// ReadTail finds the last intact format 2 batch within the last limit bytes of a segment. It does not use the
+// index, which may have been copied at a different time than the segment. The error is a failed read.
 func ReadTail(s *logdir.Segment, limit int64) (tail Tail, ok bool, err error) {
 	r, err := s.Log.Open()
 	if err != nil {
@@ -27,7 +28,7 @@ func ReadTail(s *logdir.Segment, limit int64) (tail Tail, ok bool, err error) {
 	for _, size := range []int64{min(usualTailBytes, limit), limit} {
 		for f, err := range segment.Scan(r, s.Log.Size, segment.ScanOptions{From: max(s.Log.Size-size, 0), NextOffset: -1, Reuse: true}) {
 			if err != nil {
-				return tail, false, withPath(err, s.Log.Path)
+				return tail, false, readfile.WithPath(err, s.Log.Path)
 			}
 			if end, intact := nextOf(&f); intact && f.Kind == segment.Batch {
 				tail, ok = Tail{End: end, Epoch: f.Batch.PartitionLeaderEpoch, TimeMs: f.Batch.MaxTimestamp}, true

@@ -2,22 +2,21 @@ package replica
 
 import "iter"
 
-// Tear is a batch that was not written to its end at the end of a segment with later ones, and the
-// offsets [From, To) that are gone with it: they lie between the last batch before the tear and
-// the base offset of the next segment. Kafka rolls to the next segment at the log end, so
-// records stood there once; and a kill tears the last segment only.
+// Tear is an incomplete batch at the end of a segment that is not the last one. The offsets [From, To), between
+// the last intact batch and the next segment, are missing. They once held records, because Kafka starts each
+// segment at the log end offset. Killing a broker cannot cause a tear, since that affects only the last segment.
 type Tear struct {
 	Segment          int
 	Position, Length int64 // of the torn bytes
 	From, To         int64
-	// Last: no batch stands behind the tear.
+	// Last is true if no batch follows the tear.
 	Last bool
 }
 
-// Tears lists the tears of the log, at most as many as its anomalies are kept. An error is a failed read.
+// Tears returns the tears among the stored anomalies. The error is a failed read.
 func (l *Log) Tears() ([]Tear, error) { return l.TearsIn(l.Blocks) }
 
-// TearsIn is Tears with another source for the log's blocks.
+// TearsIn is like Tears, but reads blocks through the given function.
 func (l *Log) TearsIn(blocks func(from, to int64) iter.Seq2[Block, error]) ([]Tear, error) {
 	var out []Tear
 	for _, a := range l.Anomalies.Kept {

@@ -6,24 +6,23 @@ import (
 	"math"
 	"slices"
 
-	"kafsck/batch"
 	"kafsck/internal/files/rofs"
 	"kafsck/logdir"
+	"kafsck/replica/internal/readfile"
 	"kafsck/segment"
 )
 
-// State says what a set of files is to the broker that owns them.
+// State says what role a set of segment files has for its broker.
 type State string
 
-// The states a Source can have. The first four are those of the directory, the
-// others of files inside a directory.
+// The states of a Source. The first four apply to an entire directory, and the others to files inside one.
 const (
 	Live     State = "live"
 	Future   State = "future"
 	Delete   State = "delete"
 	Stray    State = "stray"
 	Deleted  State = "deleted"  // *.log.deleted: removed from the log, waiting for the file delete delay
-	Swap     State = "swap"     // *.log.swap of an unfinished swap: dropped at the next start
+	Swap     State = "swap"     // *.log.swap of an unfinished swap, which the next start deletes
 	Replaced State = "replaced" // originals that a complete swap set replaces at the next start
 	Cleaned  State = "cleaned"  // *.log.cleaned: unfinished output of the cleaner
 )
@@ -32,22 +31,24 @@ const (
 type Source struct {
 	Partition *logdir.Partition
 	State     State
-	Segments  []*logdir.Segment // Log is not nil; ascending base offset
-	Swapped   bool              // a complete swap set was applied to get here
+	Segments  []*logdir.Segment // each has a .log; ordered by base offset
+	Swapped   bool              // Segments includes .swap files that replace the originals
 }
 
-// View sorts the segments of a directory into the log that a broker would load
-// and the files set aside, by passes 1 to 3 of LogLoader.load:
+// ownsDirectory reports whether the source is the directory's own log, and not files set aside in it.
+func (s *Source) ownsDirectory() bool {
+	return s.State == Live || s.State == Future || s.State == Stray || s.State == Delete
+}
+
+// View divides the segments of a directory into the log that a broker would load and the files that it would set
+// aside. It follows passes 1 to 3 of LogLoader.load:
 //
-//  1. any .cleaned file makes the swap files at or above the lowest cleaned base
-//     offset worthless, and is itself worthless;
-//  2. the remaining .log.swap files are complete: every other file whose name
-//     lies in [lowest swap base, highest swap next offset) is dropped, the latter as
-//     a start finds it (see probedEnd);
-//  3. they become the live segments, in place of any of the same name.
+//  1. All .cleaned files are dropped, and so are the .swap files at or above the lowest .cleaned base offset.
+//  2. The remaining .swap files are complete. Segments whose base offset lies in their range are dropped.
+//  3. Those .swap files become live segments, and replace any segment of the same name.
 //
-// The first source is the directory's own log, even when it has no segment. An
-// error means that a swap file could not be read.
+// The first source is always the directory's own log, even if it has no segment. An error means that a segment
+// could not be read.
 func View(p *logdir.Partition) ([]Source, error) {
 	if p.Collected != nil {
 		return collectedView(p)
@@ -118,8 +119,8 @@ func View(p *logdir.Partition) ([]Source, error) {
 	return sources, nil
 }
 
-// WithoutOverlappingSegment returns the log's source without the first sealed segment that begins
-// inside the one before it, as an original does beside the cleaner's output.
+// WithoutOverlappingSegment returns the log's source without the first sealed segment that begins inside the
+// previous one. Such an overlap appears when a copy contains both the cleaner's output and an original segment.
 func (l *Log) WithoutOverlappingSegment() (src Source, found bool) {
 	for _, a := range l.Anomalies.Kept {
 		if a.Kind == Backwards && a.Position == 0 && a.Segment > 0 && a.Segment < len(l.Segments)-1 {
@@ -131,8 +132,8 @@ func (l *Log) WithoutOverlappingSegment() (src Source, found bool) {
 	return src, false
 }
 
-// chain sorts segments that were set aside into logs whose segments do not
-// overlap: the cleaner leaves several generations of the same offsets behind.
+// chain divides segments that were set aside into logs without overlaps. The cleaner can leave several generations
+// of the same offsets.
 func chain(segs []*logdir.Segment) ([][]*logdir.Segment, error) {
 	sortSegments(segs)
 	var chains [][]*logdir.Segment
@@ -185,13 +186,13 @@ func sortSegments(segs []*logdir.Segment) {
 	})
 }
 
-// probedEnd returns the offset behind the last batch of a .swap segment as a start finds it: it asks
-// the last entry of the index where to begin, and takes the base offset where there is no batch
-// from that entry's offset on, as in a .log that was cut short (LogSegment.readNextOffset).
+// probedEnd returns the end offset of a .swap segment as a starting broker computes it
+// (LogSegment.readNextOffset). The broker reads from the last index entry on. If it finds no batch there, as in a
+// truncated .log, it uses the base offset.
 func probedEnd(s *logdir.Segment) (int64, error) {
 	at, offset := int64(0), s.BaseOffset
 	if s.Index != nil && s.Index.Size >= segment.IndexEntrySize {
-		err := withFile(s.Index, func(r rofs.File) error {
+		err := readfile.With(s.Index, func(r rofs.File) error {
 			size := s.Index.Size / segment.IndexEntrySize * segment.IndexEntrySize
 			var b [segment.IndexEntrySize]byte
 			if _, err := r.ReadAt(b[:], size-segment.IndexEntrySize); err != nil {
@@ -215,11 +216,10 @@ func probedEnd(s *logdir.Segment) (int64, error) {
 	return end, err
 }
 
-// nextOffset returns the offset behind the last batch of a segment, its base
-// offset when it has none.
+// nextOffset returns the offset after the last batch of a segment, or the base offset if it has no batch.
 func nextOffset(s *logdir.Segment) (int64, error) { return endFrom(s, 0) }
 
-// endFrom is nextOffset of the batches from a position on.
+// endFrom is like nextOffset, but reads only from a position on.
 func endFrom(s *logdir.Segment, position int64) (int64, error) {
 	f, err := s.Log.Open()
 	if err != nil {
@@ -229,7 +229,7 @@ func endFrom(s *logdir.Segment, position int64) (int64, error) {
 	next := s.BaseOffset
 	for frame, err := range segment.Scan(f, s.Log.Size, segment.ScanOptions{From: position, NextOffset: -1}) {
 		if err != nil {
-			return 0, withPath(err, s.Log.Path)
+			return 0, readfile.WithPath(err, s.Log.Path)
 		}
 		switch frame.Kind {
 		case segment.Batch:
@@ -244,6 +244,3 @@ func endFrom(s *logdir.Segment, position int64) (int64, error) {
 	}
 	return next, nil
 }
-
-// codecOf is the codec of a legacy message: bit 0 to 2 of its attributes.
-func codecOf(h batch.LegacyHeader) batch.Codec { return batch.Codec(h.Attributes & 0x07) }

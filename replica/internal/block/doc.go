@@ -1,0 +1,2 @@
+// Package block defines Block, which describes one batch of a log without its records.
+package block

@@ -1,0 +1,138 @@
+package producers
+
+import (
+	"fmt"
+	"math"
+
+	"kafsck/batch"
+	"kafsck/replica/internal/anomaly"
+)
+
+// checkSequence compares a data batch with its producer's state before that batch. For example:
+//
+//	epoch: sequences    7: 0–9 | 7: 10–14 | 7: 17–19 | 7: 10–14 | 8: 0–4 | 7: 20–24
+//	                                        gap        repeat              epoch back
+//
+// These are the checks that a leader applies to client requests (ProducerAppendInfo.checkProducerEpoch and
+// checkSequence). Kafka accepts any sequence number from an unknown producer, so nothing is reported if the broker
+// may have forgotten the producer. Nothing is reported either if a batch in between may be missing because of
+// damage or compaction.
+func (w *Watcher) checkSequence(p *Producer, position int64, h *batch.Header) {
+	if h.ProducerEpoch == p.ProducerEpoch && h.BaseSequence == p.LastSequence+1 || p.breaks < 0 {
+		return // the sequence continues, or this is the producer's first batch
+	}
+	if w.state.wentBackwards || w.forgotten(p, h) {
+		return
+	}
+	if h.ProducerEpoch < p.ProducerEpoch {
+		w.reportEpochBack(p, position, h, "batch")
+		p.fenced = true // avoids a sequence anomaly for every later batch of the two epochs
+		return
+	}
+	if h.BaseSequence < 0 || p.breaks != w.state.breaks || p.fenced {
+		return // batches written by a coordinator have no sequence number
+	}
+	want, last := int32(0), "new producer epoch"
+	if h.ProducerEpoch == p.ProducerEpoch && p.LastSequence >= 0 {
+		want = batch.IncrementSequence(p.LastSequence, 1)
+		last = fmt.Sprintf("last one at offset %d", p.LastOffset)
+	}
+	if h.BaseSequence == want {
+		return
+	}
+	// Sequence numbers wrap at 2³¹. A jump of less than half that range is a gap, and a larger one is a repeat.
+	ahead := int64(h.BaseSequence) - int64(want)
+	if ahead < 0 {
+		ahead += math.MaxInt32 + 1
+	}
+	kind := anomaly.SequenceGap
+	if ahead >= 1<<30 {
+		kind = anomaly.SequenceRepeat
+	}
+	if !w.log.Anomalies.Room(kind) {
+		return
+	}
+	detail := fmt.Sprintf("producer %d, epoch %d (%s): %d sequence numbers are left out", h.ProducerID, h.ProducerEpoch, last, ahead)
+	if kind == anomaly.SequenceRepeat {
+		detail = fmt.Sprintf("producer %d, epoch %d (%s): sequence numbers that were there before", h.ProducerID, h.ProducerEpoch, last)
+	}
+	a := w.batchAnomaly(kind, position, h)
+	a.Want, a.Got, a.Detail = fmt.Sprintf("sequence %d", want), fmt.Sprintf("sequence %d", h.BaseSequence), detail
+	w.log.Anomalies.Add(a)
+}
+
+// checkMarker compares a marker with its producer's state before that marker.
+//
+// Source: ProducerAppendInfo.appendEndTxnMarker, checkCoordinatorEpoch and checkProducerEpoch.
+func (w *Watcher) checkMarker(p *Producer, position int64, h *batch.Header, c *batch.Control) {
+	if w.state.wentBackwards {
+		return
+	}
+	if h.ProducerEpoch < p.ProducerEpoch && p.lastEvent() >= 0 && !w.forgotten(p, h) {
+		w.reportEpochBack(p, position, h, "marker")
+	}
+	if p.LastMarker >= 0 && c.CoordinatorEpoch < p.CoordinatorEpoch && w.log.Anomalies.Room(anomaly.CoordinatorEpochBack) {
+		a := w.batchAnomaly(anomaly.CoordinatorEpochBack, position, h)
+		a.Want, a.Got = fmt.Sprintf("coordinator epoch %d or above", p.CoordinatorEpoch), fmt.Sprint(c.CoordinatorEpoch)
+		a.Detail = fmt.Sprintf("producer %d, epoch %d, marker before it at offset %d", h.ProducerID, h.ProducerEpoch, p.LastMarker)
+		w.log.Anomalies.Add(a)
+	}
+}
+
+func (w *Watcher) reportEpochBack(p *Producer, position int64, h *batch.Header, what string) {
+	if !w.log.Anomalies.Room(anomaly.ProducerEpochBack) {
+		return
+	}
+	a := w.batchAnomaly(anomaly.ProducerEpochBack, position, h)
+	a.Want, a.Got = fmt.Sprintf("producer epoch %d or above", p.ProducerEpoch), fmt.Sprint(h.ProducerEpoch)
+	a.Detail = fmt.Sprintf("%s of producer %d; its epoch %d was at offset %d", what, h.ProducerID, p.ProducerEpoch, p.lastEvent())
+	w.log.Anomalies.Add(a)
+}
+
+// forgotten reports whether the broker may have forgotten the producer before it accepted a batch. That happens
+// when the producer expires or its batches fall below the log start offset.
+func (w *Watcher) forgotten(p *Producer, h *batch.Header) bool {
+	return p.lastEvent() < w.floor || h.BaseOffset < w.floor ||
+		p.Timestamp >= 0 && h.MaxTimestamp-p.Timestamp >= producerExpiry.Milliseconds()
+}
+
+// batchAnomaly returns an anomaly that is located at a batch.
+func (w *Watcher) batchAnomaly(kind anomaly.Kind, position int64, h *batch.Header) anomaly.Anomaly {
+	a := w.newAnomaly(kind)
+	a.Position, a.Length = position, h.Size()
+	return anomaly.AtBatch(a, h)
+}
+
+// reportOverflow reports that some producers were not checked, if there were too many.
+func (w *Watcher) reportOverflow() {
+	if !w.state.Overflow {
+		return
+	}
+	a := w.newAnomaly(anomaly.ProducersNotCompared)
+	a.Position, a.Detail = -1, fmt.Sprintf("the log has more than %d producers: the later ones, and .txnindex and .snapshot files from there on, were not checked", maxProducers())
+	w.log.SkipCheck(w.log.Partition.Dir, a.Detail)
+	w.log.Anomalies.Add(a)
+}
+
+// reportInvalidMarker reports a control batch that has a producer id but is not a transaction marker.
+func (w *Watcher) reportInvalidMarker(position int64, h *batch.Header, raw []byte) {
+	if !w.log.Anomalies.Room(anomaly.MarkerInvalid) {
+		return
+	}
+	a := w.batchAnomaly(anomaly.MarkerInvalid, position, h)
+	a.Want, a.Got = "an ABORT or COMMIT record", "none"
+	v := batch.View{Header: *h, Raw: raw}
+	for r, err := range v.Records(nil) {
+		if err != nil {
+			a.Got = err.Error()
+			break
+		}
+		c, err := batch.ParseControl(r.Key, r.Value)
+		if a.Got = c.Type.String(); err != nil {
+			a.Got = err.Error()
+		}
+		break
+	}
+	a.Detail = fmt.Sprintf("producer %d, epoch %d", h.ProducerID, h.ProducerEpoch)
+	w.log.Anomalies.Add(a)
+}

@@ -1,0 +1,2 @@
+// Package records decodes the records inside batches whose CRC is valid, and reports malformed ones.
+package records

@@ -1,0 +1,116 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"math"
+	"slices"
+
+	"kafsck/internal/base/budget"
+	"kafsck/replica/internal/headers"
+	"kafsck/replica/internal/indexes"
+	"kafsck/replica/internal/producers"
+	"kafsck/replica/internal/records"
+	"kafsck/replica/internal/transactions"
+	"kafsck/replica/internal/walk"
+	"kafsck/replica/internal/watch"
+)
+
+// fewProducers is the largest producer state that Options.DropProducers keeps.
+const fewProducers = 1 << 10
+
+// newWalker returns a walker for reading the log again, after the first pass.
+func (l *Log) newWalker() *walk.Walker {
+	wrap := func(seg int, r io.ReaderAt) io.ReaderAt { return rereader{r, l, seg} }
+	return &walk.Walker{Segments: l.Segments, Corrector: l.corrector(), Wrap: wrap, NoFastPath: l.noFastPath}
+}
+
+func (l *Log) corrector() *headers.Corrector {
+	return &headers.Corrector{Segments: l.Segments, Checkpoint: l.Checkpoint, HighWatermark: l.HighWatermark, RecoveryPoint: l.RecoveryPoint,
+		Dense: l.dense, Doubts: l.doubts, Inflated: l.inflated}
+}
+
+// watchedLog describes the log to the watchers.
+func (l *Log) watchedLog() *watch.Log {
+	w := &watch.Log{Partition: l.Partition, Segments: l.Segments, OwnsDirectory: l.ownsDirectory(), Superseded: l.State == Deleted || l.State == Replaced,
+		HighWatermark: l.HighWatermark, Anomalies: &l.Anomalies, SkipCheck: l.skip}
+	if l.State == Live || l.State == Future {
+		if start, ok := l.Partition.LogDir.LogStarts.Line(l.Partition); ok {
+			w.CheckpointedStart = start
+		}
+	}
+	return w
+}
+
+func (o *Options) readsAhead() bool { return !o.NoReadAhead && budget.Jobs() > 1 }
+
+// pass walks the log with the checks that opt selects. It replaces the results of any earlier pass.
+func (l *Log) pass(ctx context.Context, opt Options) error {
+	l.resetResults()
+	t := newTally(ctx, l, opt)
+	w := &walk.Walker{Segments: l.Segments, Corrector: t.corrector, Anomalies: &l.Anomalies, Counter: t,
+		Frames: opt.Frames, ReadAhead: opt.readsAhead(), NoFastPath: l.noFastPath}
+	watched := l.watchedLog()
+	if opt.Files {
+		p := producers.NewWatcher(watched)
+		l.Producers, w.Watchers = p.State(), append(w.Watchers, indexes.NewWatcher(watched), p)
+		defer func() {
+			if opt.DropProducers && p.Count() > fewProducers {
+				l.Producers = nil
+			}
+			p.Close()
+		}()
+	}
+	if opt.Transactions {
+		var each func(*Transaction) bool
+		if opt.keepTransactions > 0 {
+			l.recent, l.recentFrom, each = nil, 0, l.keepRecent
+		}
+		l.Txns = new(TransactionTally)
+		w.Watchers = append(w.Watchers, transactions.NewWatcher(watched, l.Txns, each))
+	}
+	if opt.Records {
+		w.Records = records.NewChecker(&l.Anomalies)
+		defer w.Records.Abandon()
+	}
+	err := w.Run(walk.SegmentStart(0), func(*Block) bool { return true })
+	t.Progress()
+	if err := cmp.Or(err, t.err); err != nil {
+		return err
+	}
+	if w.Records != nil {
+		w.Records.Finish()
+	}
+	t.finish()
+	return nil
+}
+
+func (l *Log) resetResults() {
+	l.Ascending, l.Sparse, l.HasLegacy = true, false, false
+	l.Batches, l.Records, l.Bytes, l.BytesVerified, l.MaxTimestamp = 0, 0, 0, 0, -1
+	l.Lineage, l.Fingerprint, l.Anomalies = nil, Fingerprint{}, Anomalies{}
+	l.EpochStarted = map[int32]int64{}
+	l.ShortRuns, l.Skipped, l.stepBack = nil, nil, 0
+	l.newest, l.revisited = nil, nil
+	l.segmentTimes = slices.Repeat([]int64{-1}, len(l.Segments))
+	if l.LogEndOffset = 0; len(l.Segments) > 0 {
+		l.LogEndOffset = l.Segments[0].BaseOffset
+	}
+}
+
+// findInflatedOffsets looks for batches whose base offset is too high, if the first pass found offsets out
+// of order. If there are any, it repeats the pass without trusting those offsets.
+func (l *Log) findInflatedOffsets(ctx context.Context) error {
+	if l.Ascending && !l.outsideSegment || l.Swapped { // the cleaner's output may overlap the segments that it replaces
+		return nil
+	}
+	found, err := l.corrector().FindInflated(ctx, l.Blocks(math.MinInt64, math.MaxInt64))
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	l.inflated, l.dense = found, true
+	again := l.opt
+	again.Progress = nil
+	return l.pass(ctx, again)
+}
