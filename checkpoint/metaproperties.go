@@ -1,6 +1,10 @@
 package checkpoint
 
-import "strconv"
+import (
+	"strconv"
+
+	"kafsck/internal/formats/properties"
+)
 
 // MetaProperties is a parsed meta.properties.
 type MetaProperties struct {
@@ -46,16 +50,16 @@ func ParseMetaProperties(b []byte) *MetaProperties {
 		}
 		m.Malformed = unchecked(p.line, p.text, reason)
 	}
-	for _, p := range parseProperties(b) {
-		if p.err != nil {
-			m.Malformed = unchecked(p.line, p.text, p.err.Error())
+	for _, p := range properties.Parse(b) {
+		if p.Err != nil {
+			m.Malformed = unchecked(p.Line, p.Text, p.Err.Error())
 			break
 		}
 		if m.Properties == nil {
 			m.Properties = map[string]string{}
 		}
-		m.Properties[p.key] = p.value
-		where[p.key] = place{p.line, p.text}
+		m.Properties[p.Key] = p.Value
+		where[p.Key] = place{p.Line, p.Text}
 	}
 
 	version, known := int32(0), true

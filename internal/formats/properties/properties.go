@@ -1,4 +1,5 @@
-package checkpoint
+// Package properties reads the syntax of Java's .properties files.
+package properties
 
 import (
 	"errors"
@@ -7,32 +8,32 @@ import (
 
 var errUnicodeEscape = errors.New(`malformed \u escape`)
 
-// property is one logical line of a properties file.
-type property struct {
-	key, value string
-	line       int    // number of the natural line it begins on, 1-based
-	text       []byte // the logical line, continuations joined
-	err        error  // errUnicodeEscape: Java gives up here
+// Property is one logical line of a properties file.
+type Property struct {
+	Key, Value string
+	Line       int    // number of the natural line it begins on, 1-based
+	Text       []byte // the logical line, continuations joined
+	Err        error  // errUnicodeEscape: Java gives up here
 }
 
-// parseProperties reads the syntax of java.util.Properties.load(InputStream):
+// Parse reads the syntax of java.util.Properties.load(InputStream):
 // ISO-8859-1 bytes; natural lines end in LF, CR or CRLF; blank lines and lines
 // whose first character is # or ! are skipped; an odd number of backslashes at
 // the end of a line joins the next one without its leading white space; the key
 // ends at the first unescaped =, : or white space.
-func parseProperties(b []byte) []property {
-	var out []property
+func Parse(b []byte) []Property {
+	var out []Property
 	r := propertyLines{b: b, natural: 1}
 	for {
 		text, line, ok := r.next()
 		if !ok {
 			return out
 		}
-		p := property{line: line, text: text}
+		p := Property{Line: line, Text: text}
 		key, value := splitProperty(text)
-		p.key, p.err = unescape(key)
-		if p.err == nil {
-			p.value, p.err = unescape(value)
+		p.Key, p.Err = unescape(key)
+		if p.Err == nil {
+			p.Value, p.Err = unescape(value)
 		}
 		out = append(out, p)
 	}
