@@ -26,6 +26,9 @@ type StartOptions struct {
 	// Refusal is a reason, found in the content of RefusedFile, why the node stops before it loads
 	// any partition; "" none.
 	Refusal, RefusedFile string
+	// RefusedLate says that the refusal comes from the controller, when the broker has loaded its
+	// partitions and has set strays aside.
+	RefusedLate bool
 	// KeepStray leaves directories without partition.metadata where they are.
 	KeepStray bool
 	// Only says which partitions are loaded, nil all. The others are taken to come up as they are;
@@ -96,12 +99,17 @@ type StartedPartition struct {
 	*Loaded
 	// Skipped: StartOptions.Only left it out, and Loaded says nothing but OK.
 	Skipped bool
-	// Stray says why the directory is renamed to -stray, "" if it is not.
+	// Stray says why the directory is renamed to -stray or, if DeletesStray, deleted; "" if it stays.
 	Stray string
 	// Err is a failed read: nothing is known of the load, and Loaded is nil.
 	Err error
 	// Unsure is a sentence on what the prediction had to leave open, "" mostly.
 	Unsure string
+}
+
+// DeletesStray reports whether the start deletes the directory, which later releases rename to -stray.
+func (sp *StartedPartition) DeletesStray() bool {
+	return sp.Stray != "" && sp.Loaded != nil && sp.Loaded.Outcome == DirAsDeletion
 }
 
 // Start predicts what a broker does with all its log directories when it is started: the checks of
@@ -126,7 +134,7 @@ func Start(ctx context.Context, b *logdir.Broker, opt StartOptions) (*Started, e
 	if err := s.metadata(ctx); err != nil {
 		return nil, err
 	}
-	if opt.Refusal != "" {
+	if opt.Refusal != "" && !opt.RefusedLate {
 		s.beforeLogs(opt.RefusedFile, "%s", opt.Refusal)
 	}
 	s.names()
@@ -135,6 +143,9 @@ func Start(ctx context.Context, b *logdir.Broker, opt StartOptions) (*Started, e
 	}
 	s.duplicates()
 	s.strays()
+	if opt.Refusal != "" && opt.RefusedLate {
+		s.abort(opt.RefusedFile, "%s", opt.Refusal)
+	}
 	s.settle()
 	return s.out, ctx.Err()
 }

@@ -110,7 +110,7 @@ func wholeDir(ld *logdir.LogDir) bool {
 // it. Since 3.8 that includes those without a topic id (LogManager.isStrayReplica); Load has said so
 // already.
 func (s *starter) strays() {
-	if s.opt.Version.Before(3, 3) || s.out.ZooKeeper {
+	if s.opt.Version.Before(3, 0) || s.out.ZooKeeper {
 		return
 	}
 	for _, d := range s.out.Dirs {
@@ -125,10 +125,11 @@ func (s *starter) strays() {
 			case sp.Loaded.Outcome == BecomesStray:
 				sp.Stray = "it has no partition.metadata, and so no topic id"
 			case why == "":
-			case s.opt.Version.Before(3, 7):
-				// KRaft before 3.6.1 deleted strays; 3.6.1 and later 3.6 rename them.
+			case s.opt.Version.DeletesStrays():
 				sp.Loaded.Outcome, sp.Stray = DirAsDeletion, why
-				sp.Unsure = "Kafka before 3.6.1 deletes such a directory; 3.6.1 and later rename it to -stray"
+				if !s.opt.Version.Before(3, 6) {
+					sp.Unsure = "Kafka 3.6.0 deletes such a directory; 3.6.1 and later rename it to -stray"
+				}
 			default:
 				sp.Loaded.Outcome, sp.Stray = BecomesStray, why
 				sp.Loaded.Actions = append(sp.Loaded.Actions, Action{Action: ActRenameStray, File: ".", Why: why})

@@ -22,7 +22,7 @@ import (
 //	ids differ                abort               abort                  abort
 //	directory.id twice        abort               not looked at          not looked at
 //
-// The ids in server.properties are not among the inputs: they are taken for right.
+// The caller compares the ids with server.properties; see StartOptions.Refusal.
 func (s *starter) identity() {
 	var ids []metaIn
 	parsed := 0

@@ -53,6 +53,10 @@ func (v Version) Before(major, minor int) bool {
 	return v.Major < major || v.Major == major && v.Minor < minor
 }
 
+// DeletesStrays reports whether a KRaft broker of this release may delete a directory that its metadata do
+// not assign to it. From 3.6.1 on, such a directory is renamed to -stray.
+func (v Version) DeletesStrays() bool { return v.Before(3, 7) }
+
 // RefusesTxnEntry reports whether this release throws at an entry of a .txnindex. Before 4.4 only
 // the first byte of the entry's version was looked at.
 func (v Version) RefusesTxnEntry(t *segment.AbortedTxn) bool {

@@ -82,6 +82,7 @@ an error or an interrupt leaves no file.
 	f.Var(&o.Where, "where", "only records that match `EXPR`")
 	f.BoolVar(&o.Committed, "committed", false, "only what a read_committed consumer gets: no aborted or open transactions, no control records, up to the last stable offset")
 	f.BoolVar(&o.Lost, "lost", false, "only records that the leader's log lacks and a copy has")
+	f.BoolVar(&o.Stray, "stray", false, "export the -stray directories instead of the live replicas")
 	f.StringVar(&o.Against, "against", "", "with --lost: the new log is that in `LEADER_DIR`, and its broker the leader")
 	f.Var(&o.Grades, "grade", "with --lost: only losses with these answers to \"was it committed\": yes,unknown,no")
 	f.Var(&o.MaxBatch, "max-batch-size", "export batches of up to this `SIZE`, decompressed; each is held in memory (default 64MiB)")

@@ -110,9 +110,11 @@ func (o *judgeOptions) addFlags(f *pflag.FlagSet) {
 	f.Var(&o.leaders, "leader", "take this broker as the leader, whatever the metadata say, such as orders-0=2 (repeatable)")
 }
 
+const serverPropertiesHelp = "a node's server.properties `FILE`, for its id, directories, roles, voters and topic defaults (repeatable)"
+
 func (o *judgeOptions) addGradeFlags(f *pflag.FlagSet) {
 	f.IntVar(&o.minISR, "min-isr", 0, "the brokers' static min.insync.replicas is `N` (it is not in the metadata)")
-	f.Var(&o.serverProperties, "server-properties", "read min.insync.replicas, unclean.leader.election.enable and transaction.max.timeout.ms from this `FILE`")
+	f.Var(&o.serverProperties, "server-properties", serverPropertiesHelp)
 	f.Var(&o.acks, "acks", "acknowledged records are in this `FILE` or folder (JSON Lines, see docs/json.md; repeatable)")
 	f.BoolVar(&o.acksComplete, "acks-complete", false, "nothing is missing from the --acks file: what it does not list was not acknowledged")
 	o.addStoppedFlag(f)

@@ -2,13 +2,13 @@ package cli
 
 import (
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
+	"kafsck/internal/formats/serverprops"
 )
 
 const maxTimeoutFlag = "max-transaction-timeout"
@@ -16,7 +16,7 @@ const maxTimeoutFlag = "max-transaction-timeout"
 // addMaxTimeoutFlag is for the verbs that report hanging transactions.
 func addMaxTimeoutFlag(cmd *cobra.Command, o *judgeOptions) {
 	if cmd.Flags().Lookup("server-properties") == nil {
-		cmd.Flags().Var(&o.serverProperties, "server-properties", "read transaction.max.timeout.ms from this `FILE`")
+		cmd.Flags().Var(&o.serverProperties, "server-properties", serverPropertiesHelp)
 	}
 	cmd.Flags().Var(new(durationFlag(incident.MaxTransactionTimeout)), maxTimeoutFlag, "transaction.max.timeout.ms of the brokers is `DURATION`")
 }
@@ -30,13 +30,7 @@ func maxTransactionTimeout(cmd *cobra.Command, properties map[string]string) (ti
 		}
 		return limit, nil
 	}
-	value, ok := properties["transaction.max.timeout.ms"]
-	if !ok {
-		return 0, nil
-	}
-	ms, err := strconv.ParseInt(strings.TrimSpace(value), 10, 32)
-	if err != nil || ms < 1 {
-		return 0, exit.Usagef("--server-properties: transaction.max.timeout.ms=%s: want a number of milliseconds above 0", value)
-	}
+	// The parser has checked the value. Without one, ms is 0.
+	ms, _ := strconv.ParseInt(serverprops.Settings(properties).Get("transaction.max.timeout.ms"), 10, 32)
 	return time.Duration(ms) * time.Millisecond, nil
 }

@@ -116,6 +116,7 @@ const (
 	TimeIndexWrong                       Code = "timeindex-wrong"
 	TimestampNegative                    Code = "timestamp-negative"
 	TmpFileLeftover                      Code = "tmp-file-leftover"
+	TopicsSetAside                       Code = "topics-set-aside"
 	TopicIDMismatch                      Code = "topic-id-mismatch"
 	TornTail                             Code = "torn-tail"
 	TransactionMarkerInvalid             Code = "transaction-marker-invalid"

@@ -87,6 +87,8 @@ type Finding struct {
 	Severity Severity
 	At       Location
 	Count    int // how many facts of this cause; at least 1
+	// Records is the number of records at stake, for the codes that count them; otherwise 0.
+	Records  int64
 	Summary  string
 	Evidence []Evidence
 	// Ranges are the offsets of the facts that are known, in the order of the evidence; it may be cut

@@ -32,6 +32,7 @@ type Incident struct {
 	lines    model.ServerLines
 	ignored  loss.IgnoredEvidence
 	space    findings.SpaceSigns
+	unserved findings.UnservedDirs
 	txns     *TransactionJudge
 }
 

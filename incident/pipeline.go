@@ -52,6 +52,7 @@ func (inc *Incident) conclude(ctx context.Context, p *Partition, ready bool) {
 		return
 	}
 	findings.CheckCopies(ctx, in, p)
+	inc.unserved.Add(p.Unserved)
 	if opt.Transactions {
 		p.Findings = append(p.Findings, inc.txns.Findings(ctx, p)...)
 	}

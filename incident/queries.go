@@ -76,7 +76,9 @@ func (inc *Incident) CutByServerLog(cl *Cluster, topic string, number int32) boo
 func (inc *Incident) LaterNotes() []logdir.Note { return inc.ignored.Notes() }
 
 // LaterFindings returns the findings that need all partitions. Call it after Partitions.
-func (inc *Incident) LaterFindings() []finding.Finding { return inc.space.Findings(inc.Clusters) }
+func (inc *Incident) LaterFindings() []finding.Finding {
+	return append(inc.unserved.Findings(), inc.space.Findings(inc.Clusters)...)
+}
 
 // TransactionJudge returns a judge of transactions. It needs Options.Transactions.
 func (inc *Incident) TransactionJudge(opt TransactionOptions) *TransactionJudge {

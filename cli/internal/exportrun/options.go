@@ -43,6 +43,7 @@ type Options struct {
 	Where     dump.Expression
 	Committed bool
 	Lost      bool
+	Stray     bool
 	Against   string
 	Grades    gradeFlag
 	Redact    bool
@@ -122,6 +123,8 @@ func (o *Options) Check() error {
 		return exit.Usagef("--grade is for --lost")
 	case o.FromSet && o.From == "":
 		return exit.Usagef("--from wants a broker, by id or folder")
+	case o.Lost && o.Stray:
+		return exit.Usagef("--stray cannot be used with --lost")
 	case o.Lost && o.FromSet:
 		return exit.Usagef("--from cannot be used with --lost, which takes each record from a copy that has it")
 	}

@@ -19,6 +19,9 @@ import (
 
 // partition exports one partition, or says why not. An error ends the run.
 func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
+	if x.o.Stray && len(strayCopies(p)) == 0 {
+		return nil
+	}
 	if len(p.Errors) > 0 {
 		x.app.Fail(exit.Incomplete)
 		x.text.Unread += len(p.Errors)
@@ -83,10 +86,16 @@ func (x *Exporter) partition(ctx context.Context, p *incident.Partition) error {
 	return x.write(p, out, src.Records(ctx), src)
 }
 
+func strayCopies(p *incident.Partition) []*incident.Copy {
+	return slices.DeleteFunc(slices.Clone(p.Copies), func(c *incident.Copy) bool { return c.State != replica.Stray })
+}
+
 // chooseCopy returns the replica to export, or nil, with the reason in either case.
 func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why string, err error) {
 	live := p.Live()
-	if len(live) == 0 {
+	if strays := strayCopies(p); len(strays) > 0 && (x.o.Stray || len(live) == 0) {
+		live = strays
+	} else if len(live) == 0 {
 		live = p.Copies // what was set aside is all that there is
 	}
 	var readable []*incident.Copy
@@ -106,7 +115,7 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 		}
 		return readable[0], fmt.Sprintf("the replica of broker %s (--from)", x.From[0]), nil
 	}
-	if l := p.Ruling.Leader; l != nil {
+	if l := p.Ruling.Leader; l != nil && !x.o.Stray {
 		for _, c := range live {
 			if c.Broker == *l {
 				if c.Err != nil {
@@ -133,6 +142,12 @@ func (x *Exporter) chooseCopy(p *incident.Partition) (c *incident.Copy, why stri
 		return readable[0], why, nil
 	}
 	first := readable[0]
+	if first.State == replica.Stray {
+		newest := slices.MaxFunc(readable, func(a, b *incident.Copy) int {
+			return cmp.Or(cmp.Compare(a.Log.LatestEpoch(), b.Log.LatestEpoch()), cmp.Compare(a.Log.LogEndOffset, b.Log.LogEndOffset), cmp.Compare(a.Log.Records, b.Log.Records))
+		})
+		return newest, fmt.Sprintf("the longest of %d -stray directories in the newest leader epoch; --from BROKER takes another", len(readable)), nil
+	}
 	if first.State == replica.Live && !slices.ContainsFunc(readable, func(c *incident.Copy) bool { return !c.Log.SameBlocks(first.Log) }) {
 		return first, "no leader is known, and all replicas here hold the same", nil
 	}

@@ -1,20 +1,19 @@
 package input
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"kafsck/checkpoint"
 	"kafsck/cli/internal/console"
 	"kafsck/incident"
 	"kafsck/internal/base/exit"
 	"kafsck/internal/base/parse"
+	"kafsck/internal/formats/serverprops"
 )
 
 // maxProperties bounds a server.properties: they are a few kilobytes.
@@ -22,79 +21,76 @@ const maxProperties = 1 << 20
 
 const minISRKey = "min.insync.replicas"
 
-// usedProperties are the settings that kafsck reads, with Kafka's defaults.
-var usedProperties = map[string]string{minISRKey: "1", "unclean.leader.election.enable": "false", "transaction.max.timeout.ms": "900000"}
+// clusterWide are the settings of which kafsck uses one value for all nodes, with Kafka's defaults and the
+// role of the nodes that apply them.
+var clusterWide = []struct {
+	key, fallback string
+	applies       func(incident.PropertiesFile) bool
+}{
+	{minISRKey, "1", incident.PropertiesFile.IsBroker},
+	{"transaction.max.timeout.ms", "900000", incident.PropertiesFile.IsBroker},
+	{"unclean.leader.election.enable", "false", incident.PropertiesFile.IsController},
+}
 
-// brokerKey matches settings by which a broker's configuration differs from any other file.
-var brokerKey = regexp.MustCompile(`^(node|broker|process|controller|log|num|zookeeper|offsets|advertised|default|replica|auto\.create)\.|^listeners$`)
-
-// ReadServerProperties reads the files of --server-properties, which must agree on usedProperties.
+// ReadServerProperties reads the files of --server-properties, which must agree on clusterWide.
 func ReadServerProperties(a *console.App, values []string, opt *incident.Options) error {
 	files, err := sideFiles(a, values...)
 	if err != nil {
 		return exit.Usagef("--server-properties: %v", err)
 	}
-	first := ""
 	for _, file := range files {
 		if file.inFolder && !strings.Contains(strings.ToLower(filepath.Base(file.name)), ".properties") {
 			continue
 		}
-		properties, err := brokerProperties(a, file.name)
+		settings, err := readSettings(a, file.name)
 		switch {
-		case errors.Is(err, errNoBrokerSetting) && file.inFolder:
+		case errors.Is(err, serverprops.ErrOtherFile) && file.inFolder:
 			continue
 		case err != nil:
 			return exit.Usagef("--server-properties: %v", err)
-		case first == "":
-			first, opt.ServerProperties = file.name, properties
 		}
-		opt.PropertyFiles = append(opt.PropertyFiles, incident.PropertiesFile{File: file.name, Values: properties})
-		for _, key := range slices.Sorted(maps.Keys(usedProperties)) {
-			if x, y := effective(opt.ServerProperties, key), effective(properties, key); x != y {
-				return exit.Usagef("--server-properties: %s is %s by %s, but %s by %s", key, x, first, y, file.name).Hint("give only the file that applies")
+		opt.PropertyFiles = append(opt.PropertyFiles, incident.PropertiesFile{File: file.name, Values: settings})
+	}
+	if len(opt.PropertyFiles) == 0 {
+		return exit.Usagef("--server-properties: no broker's .properties file in %s", strings.Join(values, ", "))
+	}
+	for _, s := range clusterWide {
+		value := func(f incident.PropertiesFile) string { return parse.Word(cmp.Or(f.Values[s.key], s.fallback)) }
+		applying := preferred(opt.PropertyFiles, s.applies)
+		for _, other := range applying[1:] {
+			if x, y := value(applying[0]), value(other); x != y {
+				return exit.Usagef("--server-properties: %s is %s by %s, but %s by %s", s.key, x, applying[0].File, y, other.File).Hint("give only the file that applies")
 			}
 		}
 	}
-	if first == "" {
-		return exit.Usagef("--server-properties: no broker's .properties file in %s", strings.Join(values, ", "))
-	}
-	value, set := opt.ServerProperties[minISRKey]
-	if opt.MinISR, err = strconv.Atoi(effective(opt.ServerProperties, minISRKey)); err != nil || opt.MinISR < 1 {
-		return exit.Usagef("--server-properties: %s: min.insync.replicas=%s is not a number above 0", first, value)
-	}
-	if opt.MinISRSource = first; !set {
-		opt.MinISRSource += " (not set there: Kafka's default)"
+	ofBroker := preferred(opt.PropertyFiles, incident.PropertiesFile.IsBroker)[0]
+	opt.ServerProperties = ofBroker.Values
+	switch value, set := ofBroker.Values[minISRKey]; {
+	case !set:
+		opt.MinISR, opt.MinISRSource = 1, ofBroker.File+" (not set there: Kafka's default)"
+	case !serverprops.Settings(ofBroker.Values).IsVariable(minISRKey):
+		opt.MinISR, _ = strconv.Atoi(value) // the parser has checked it
+		opt.MinISRSource = ofBroker.File
 	}
 	return nil
 }
 
-func effective(properties map[string]string, key string) string {
-	if value, set := properties[key]; set {
-		return parse.Word(value)
+// preferred returns the files of the nodes with a role, or all files if there is none.
+func preferred(files []incident.PropertiesFile, hasRole func(incident.PropertiesFile) bool) []incident.PropertiesFile {
+	if !slices.ContainsFunc(files, hasRole) {
+		return files
 	}
-	return usedProperties[key]
+	return slices.DeleteFunc(slices.Clone(files), func(f incident.PropertiesFile) bool { return !hasRole(f) })
 }
 
-var errNoBrokerSetting = errors.New("it has no setting of a Kafka broker; want a server.properties")
-
-// brokerProperties refuses a file in which a setting would silently be taken for its default.
-func brokerProperties(a *console.App, name string) (map[string]string, error) {
+func readSettings(a *console.App, name string) (serverprops.Settings, error) {
 	data, err := readText(a, name, maxProperties)
 	if err != nil {
 		return nil, err
 	}
-	properties := checkpoint.ParseMetaProperties(data).Properties
-	ofBroker := false
-	for key := range properties {
-		meant := strings.ReplaceAll(strings.ToLower(key), "_", ".")
-		meant = strings.TrimPrefix(strings.TrimPrefix(meant, "kafka."), "cfg.")
-		if _, set := properties[meant]; !set && usedProperties[meant] != "" {
-			return nil, fmt.Errorf("%s: Kafka ignores %s in a properties file; if the setting was in force, spell it %s", name, key, meant)
-		}
-		ofBroker = ofBroker || usedProperties[key] != "" || brokerKey.MatchString(key)
+	settings, err := serverprops.Parse(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	if !ofBroker {
-		return nil, fmt.Errorf("%s: %w", name, errNoBrokerSetting)
-	}
-	return properties, nil
+	return settings, nil
 }

@@ -63,6 +63,7 @@ type cluster struct {
 	Source      *incident.StateSource // of the cluster state; nil if that is unknown
 	Features    map[string][]kraft.FeatureChange
 	Brokers     []clusterBroker
+	Relabelled  map[int32]int32
 }
 
 type clusterBroker struct {
@@ -72,7 +73,7 @@ type clusterBroker struct {
 }
 
 func saveCluster(cl *incident.Cluster) cluster {
-	saved := cluster{ID: cl.ID}
+	saved := cluster{ID: cl.ID, Relabelled: cl.Relabelled}
 	if cl.State != nil {
 		saved.HasMetadata, saved.Source, saved.Features = cl.Metadata != nil, &incident.StateSource{Numbering: cl.Numbering()}, cl.State.Features
 	}
@@ -90,7 +91,7 @@ func saveCluster(cl *incident.Cluster) cluster {
 }
 
 func (c *cluster) restore() *incident.Cluster {
-	cl := &incident.Cluster{ID: c.ID, BrokerRefs: map[*logdir.Broker]incident.BrokerRef{}}
+	cl := &incident.Cluster{ID: c.ID, Relabelled: c.Relabelled, BrokerRefs: map[*logdir.Broker]incident.BrokerRef{}}
 	if c.HasMetadata {
 		cl.Metadata = &kraft.Log{Features: c.Features}
 	}

@@ -86,10 +86,11 @@ func gradeByStart(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) 
 	starter := quorum.NewStarter(inc, cl)
 	for _, b := range cl.Brokers {
 		ref := cl.BrokerRefs[b]
+		inc.Errors = append(inc.Errors, quorum.UnusedSettings(cl, b)...)
 		has := func(test func(finding.Finding) bool) bool {
 			return slices.ContainsFunc(list, func(f finding.Finding) bool { return f.At.Broker == ref.Name && test(f) })
 		}
-		if !has(isUnusual) && !starter.Suspects(b) && !hasOddIdentity(b) {
+		if !has(isUnusual) && !starter.Suspects(b, opt.Version) && !hasOddIdentity(b) {
 			continue
 		}
 		s, err := starter.Start(context.Background(), ref, b, opt)
@@ -99,11 +100,15 @@ func gradeByStart(inc *model.Inputs, cl *model.Cluster, list []finding.Finding) 
 		where := cmp.Or(s.Where, s.DoubtFile)
 		causes := func(file string) bool { return file == where }
 		named := slices.ContainsFunc(list, func(f finding.Finding) bool { return causes(f.At.File) })
-		if !named && (has(isDamage) || reportedElsewhere(list, b, where)) {
+		if !named && s.Advice == "" && (has(isDamage) || reportedElsewhere(list, b, where)) {
 			continue
 		}
 		effect := words.If(s.Outcome == broker.OK, "the next start may fail", "the next start fails")
-		list = escalate(list, check.Subject{Broker: ref.Name}.At(where), effect, cmp.Or(s.Why, s.Doubt), causes)
+		n := len(list)
+		list = escalate(list, check.Subject{Broker: ref.Name}.At(where), effect, words.If(s.Advice == "", "", where+": ")+cmp.Or(s.Why, s.Doubt), causes)
+		if len(list) > n && s.Advice != "" {
+			list[n].Next = s.Advice
+		}
 	}
 	return list
 }

@@ -21,7 +21,7 @@ import (
 // CheckCopies judges what is wrong with the copies of a partition, each for itself and
 // side by side.
 func CheckCopies(ctx context.Context, inc *model.Inputs, p *model.Partition) {
-	checkDirectories(inc, p)
+	checkDirectories(ctx, inc, p)
 	differences := epochDifferences(inc, p)
 	for _, c := range p.Copies {
 		if !c.Readable() {
@@ -93,7 +93,7 @@ func kraftBroker(d *logdir.LogDir) bool {
 }
 
 // checkDirectories adds findings about the partition as a whole.
-func checkDirectories(inc *model.Inputs, p *model.Partition) {
+func checkDirectories(ctx context.Context, inc *model.Inputs, p *model.Partition) {
 	live := map[model.BrokerRef]*model.Copy{}
 	for _, c := range p.Copies {
 		if c.State == replica.Live && !c.Extra {
@@ -113,11 +113,15 @@ func checkDirectories(inc *model.Inputs, p *model.Partition) {
 			addFinding(p, finding.DuplicatePartitionDirs, finding.Note, c.Broker.Name, c.Dir,
 				fmt.Sprintf("broker %s is moving %s to another disk", c.Broker.Name, p.Name), "nothing: the broker keeps copying and swaps the directories when it is done")
 			addEvidence(p, describeCopy(live[c.Broker]), describeCopy(c))
+		case (inc.Options.Files || inc.Options.Compare) && isUnserved(ctx, inc, p, c):
+			p.Unserved = append(p.Unserved, model.UnservedDir{Topic: p.Topic, Partition: p.Number, TopicID: p.TopicID, Broker: c.Broker.Name, Dir: c.Dir, Records: recordsOf(inc, p, c)})
 		case c.State == replica.Stray || c.State == replica.Delete:
 			checkLeftover(inc, p, c, live[c.Broker])
 		}
 	}
+	deleted := checkDeletedStrays(inc, p)
 	switch {
+	case deleted:
 	case p.Metadata.Owner != "":
 		addFinding(p, finding.TopicIDMismatch, finding.Damage, "", "",
 			fmt.Sprintf("in the metadata %s is the topic id of %s: partition.metadata was copied or edited", p.TopicID, p.Metadata.Owner), copiedIDNext)
@@ -137,10 +141,12 @@ func checkDirectories(inc *model.Inputs, p *model.Partition) {
 	if leader := p.Ruling.LeaderCopy; leader != nil && leader.End == model.EndGrowing {
 		severity = finding.Note
 	}
-	if p.Stale && p.Metadata.Topic == nil && p.TopicID != "" && quorum.KnowsAllTopics(inc, p.Cluster) {
+	switch {
+	case deleted || !p.Stale:
+	case p.Metadata.Topic == nil && p.TopicID != "" && quorum.KnowsAllTopics(inc, p.Cluster):
 		addFinding(p, finding.MetadataStale, finding.Warning, "", "", "no voter knows this topic, so the next start renames its directories to -stray",
 			"If the topic was not deleted, the quorum has lost metadata: copy every node before any start. kafsck export saves the records.")
-	} else if p.Stale {
+	default:
 		addFinding(p, finding.MetadataStale, severity, "", "",
 			fmt.Sprintf("%s (newest epoch in the logs: %d); the leader is a guess", compare.WhyStale(p), p.LatestEpoch()), "")
 	}
@@ -182,6 +188,9 @@ func checkLeftover(inc *model.Inputs, p *model.Partition, c, live *model.Copy) {
 	what := "keeps it forever"
 	if c.State == replica.Delete {
 		what = "deletes it soon after its start"
+	}
+	if m := p.Cluster.Metadata; c.State == replica.Stray && m != nil && m.SnapshotEnd > 0 && p.Metadata.Topic == nil && c.Log.Bytes > 0 {
+		what += ". The metadata do not reach back far enough to show whether its topic was deleted; if it was not, see kafsck explain " + string(finding.TopicsSetAside)
 	}
 	addFinding(p, finding.LeftoverDirectory, finding.Note, c.Broker.Name, c.Dir, fmt.Sprintf("a %s directory is left; a broker %s", c.State, what), "")
 	addEvidence(p, describeCopy(c))

@@ -5,6 +5,7 @@ import (
 
 	"kafsck/check"
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/formats/serverprops"
 	"kafsck/kraft"
 	"kafsck/logdir"
 )
@@ -17,6 +18,10 @@ type Cluster struct {
 	State *clusterstate.State
 	// Properties are the server.properties files that the user gave.
 	Properties []clusterstate.Properties
+	// OwnProperties are those of them that are known to belong to a node.
+	OwnProperties map[*logdir.Broker]clusterstate.Properties
+	// Relabelled maps the id of a broker to the other node.id that its registered disk has now.
+	Relabelled map[int32]int32
 
 	// Metadata is the KRaft metadata log, joined from all readable copies. If the copies conflict, it is
 	// the newest copy alone. It is nil if no copy holds a record. Use it only for questions about the
@@ -97,7 +102,15 @@ func VoterIDs(cl *Cluster) []int32 {
 			newest = c.Log
 		}
 	}
-	return check.Voters(QuorumNodes(cl), newest)
+	if ids := check.Voters(QuorumNodes(cl), newest); len(ids) > 0 {
+		return ids
+	}
+	for _, b := range cl.Brokers {
+		if ids := serverprops.Settings(cl.OwnProperties[b].Values).Voters(); len(ids) > 0 {
+			return ids
+		}
+	}
+	return nil
 }
 
 // QuorumNodes are the log directories in which the nodes keep their metadata logs, of a node without

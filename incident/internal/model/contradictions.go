@@ -19,7 +19,7 @@ func (cl *Cluster) Contradicts(v broker.Version) []string {
 	kraft, ids := false, 0
 	var old []BrokerRef
 	for _, b := range cl.Brokers {
-		if usesZooKeeper(b) {
+		if UsesZooKeeper(b) {
 			old = append(old, cl.BrokerRefs[b])
 		}
 		for _, d := range b.Dirs {

@@ -97,6 +97,8 @@ type Partition struct {
 	Leadership *Leadership
 	// Starts are the next starts of its directories, with Options.Starts.
 	Starts []*PartitionStart
+	// Unserved are its -stray directories with records that nobody deleted and no live log holds.
+	Unserved []UnservedDir
 	// Retried counts dropped records that were written again at another offset.
 	Retried  int64
 	Findings []finding.Finding
@@ -108,6 +110,14 @@ type Partition struct {
 	Metadata PartitionMetadata
 	// ServerLines are the lines of the server logs about it, in order.
 	ServerLines []LogLine
+}
+
+// UnservedDir is a directory of Partition.Unserved.
+type UnservedDir struct {
+	Topic, TopicID string
+	Partition      int32
+	Broker, Dir    string
+	Records        int64 // 0 if they were not counted
 }
 
 // Live returns the live replicas, one a broker.

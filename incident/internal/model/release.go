@@ -25,6 +25,23 @@ var metadataReleases = []struct {
 	{9, broker.Version{Major: 3, Minor: 5}}, {8, broker.Version{Major: 3, Minor: 4}}, {4, broker.Version{Major: 3, Minor: 3}},
 }
 
+// FirstRelease returns the oldest release that knows a level of metadata.version.
+func FirstRelease(level int16) broker.Version {
+	for _, x := range metadataReleases {
+		if level >= x.level {
+			return x.release
+		}
+	}
+	return broker.Version{Major: 3}
+}
+
+// DeletesStrays reports whether the cluster's release, as far as the inputs show it, deletes the directories
+// that later releases rename to -stray.
+func (cl *Cluster) DeletesStrays() bool {
+	v, _ := cl.ReleaseFor(broker.Latest, false)
+	return v.DeletesStrays()
+}
+
 // ReleaseHint is evidence of the Kafka release in the directories or the metadata.
 type ReleaseHint struct {
 	Brokers []BrokerRef // whose directories say so; empty: the metadata do
@@ -39,7 +56,7 @@ func (cl *Cluster) OtherRelease(assumed broker.Version) *ReleaseHint {
 	if !assumed.Before(4, 0) {
 		var old []BrokerRef
 		for _, b := range cl.Brokers {
-			if usesZooKeeper(b) {
+			if UsesZooKeeper(b) {
 				old = append(old, cl.BrokerRefs[b])
 			}
 		}
@@ -92,9 +109,9 @@ func (cl *Cluster) Refs() []BrokerRef {
 	return out
 }
 
-// usesZooKeeper reports whether a broker's directories are those of one with ZooKeeper.
-func usesZooKeeper(b *logdir.Broker) bool {
-	return slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
-		return d.Meta != nil && d.Meta.Malformed == nil && len(d.Meta.Properties) > 0 && d.Meta.Version == 0 && d.Metadata == nil
+// UsesZooKeeper reports whether a broker's directories are those of one with ZooKeeper.
+func UsesZooKeeper(b *logdir.Broker) bool {
+	return !slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool { return d.Metadata != nil }) && slices.ContainsFunc(b.Dirs, func(d *logdir.LogDir) bool {
+		return d.Meta != nil && d.Meta.Malformed == nil && len(d.Meta.Properties) > 0 && d.Meta.Version == 0
 	})
 }

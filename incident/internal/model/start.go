@@ -41,6 +41,20 @@ type BrokerStart struct {
 	Doubt, DoubtFile string
 	// Blocked: too few voters are fit to start, and this node depends on them.
 	Blocked bool
+	// Advice says how to remove the cause of a failure or of Doubt, where no repair does; "" mostly.
+	Advice string
+	// OldestRelease is set if the start fails because the release is older than this one.
+	OldestRelease broker.Version
+	// Settings is nil unless server.properties files were given.
+	Settings *SettingsCheck
+}
+
+// SettingsCheck says how far a node's server.properties was compared with its directories.
+type SettingsCheck struct {
+	File     string   // "" if none of the files is this node's
+	Compared []string // keys
+	// NotCompared has a phrase for each setting that the prediction needed and could not use.
+	NotCompared []string
 }
 
 // PartitionStart is what the next start does to one partition directory.
@@ -51,6 +65,8 @@ type PartitionStart struct {
 	// Gone are the records that the start removes and that no leader's log holds: the losses of the partition
 	// where it is known the leader, else what no other live copy among the inputs holds.
 	Gone []GoneRecords
+	// StrayRecords counts all records of a directory that the start deletes as a stray.
+	StrayRecords int64
 	// Cut is what the start takes off the log itself.
 	Cut CutTotals
 	// BelowWatermark are the offsets from the new log end up to the directory's high watermark where

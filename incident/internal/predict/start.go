@@ -22,6 +22,9 @@ type StartOptions struct {
 	broker.StartOptions
 	// VersionGiven: the user named the release; otherwise Cluster.ReleaseFor decides.
 	VersionGiven bool
+	// AnyRelease skips the check that the release can read the metadata. It is for callers to which the
+	// release only says how Kafka behaves and which commands it has.
+	AnyRelease bool
 	// OneBroker takes all log directories among the inputs for disks of one broker, whatever their
 	// meta.properties say.
 	OneBroker bool
@@ -49,6 +52,7 @@ func StartBrokers(inc *model.Inputs, ctx context.Context, opt StartOptions) (*mo
 	starters := map[*model.Cluster]*quorum.Starter{}
 	for _, cl := range inc.Clusters {
 		starters[cl] = quorum.NewStarter(inc, cl)
+		starters[cl].AnyRelease = opt.AnyRelease
 	}
 	for i, node := range out.Brokers {
 		o := opt.StartOptions
@@ -81,7 +85,7 @@ func Starts(inc *model.Inputs, p *model.Partition) error {
 			continue
 		}
 		if ps.Loaded != nil {
-			if err := droppedAtStart(p, m.Dir, ps); err != nil {
+			if err := droppedAtStart(inc, p, m.Dir, ps); err != nil {
 				return err
 			}
 			if err := predictFollowing(inc, p, m.Dir, ps); err != nil {
@@ -118,7 +122,7 @@ func ListStarts(inc *model.Inputs, p *model.Partition) {
 }
 
 // droppedAtStart finds the records that a start removes with the files of a directory.
-func droppedAtStart(p *model.Partition, dir *logdir.Partition, ps *model.PartitionStart) error {
+func droppedAtStart(inc *model.Inputs, p *model.Partition, dir *logdir.Partition, ps *model.PartitionStart) error {
 	for _, c := range p.Copies {
 		if c.Dir != dir.Dir || !c.Readable() || p.DirOf(c) != dir {
 			continue
@@ -136,7 +140,15 @@ func droppedAtStart(p *model.Partition, dir *logdir.Partition, ps *model.Partiti
 				return err
 			}
 			own := c.State == replica.State(dir.State.String()) || c.State == replica.Replaced && !action.Replaced
-			if own && (dir.State == logdir.Live || dir.State == logdir.Future) {
+			if own && ps.DeletesStray() {
+				for _, s := range ranges {
+					n, err := model.CountRecords(c, s)
+					if err != nil {
+						return err
+					}
+					ps.StrayRecords += n
+				}
+			} else if own && (dir.State == logdir.Live || dir.State == logdir.Future) {
 				if err := addCut(&ps.Cut, c, i, action, position, ranges); err != nil {
 					return err
 				}
@@ -144,7 +156,7 @@ func droppedAtStart(p *model.Partition, dir *logdir.Partition, ps *model.Partiti
 			if len(ranges) == 0 {
 				continue
 			}
-			list, err := lostWith(p, c, ranges)
+			list, err := lostWith(inc, p, c, ranges)
 			if err != nil {
 				return err
 			}
@@ -159,6 +171,9 @@ func droppedAtStart(p *model.Partition, dir *logdir.Partition, ps *model.Partiti
 
 // removalOf finds the action by which a start takes a .log, or all after a position of it.
 func removalOf(sp *broker.StartedPartition, name string) (action broker.Action, position int64, ok bool) {
+	if sp.DeletesStray() {
+		return broker.Action{Action: broker.ActDelete, File: name, Why: sp.Stray}, 0, true
+	}
 	for _, x := range sp.Actions {
 		if x.File != name || x.Bytes == 0 { // of a split segment the batches stay
 			continue
@@ -178,13 +193,17 @@ func removalOf(sp *broker.StartedPartition, name string) (action broker.Action, 
 
 // lostWith is the part of ranges of a copy whose records the leader's log lacks, or, where there is no
 // leader or the copy itself does, those that no other live copy holds.
-func lostWith(p *model.Partition, c *model.Copy, ranges []replica.Span) ([]model.GoneRecords, error) {
-	if leader := p.LossBaseline(); p.Ruling.Judged && leader != nil && leader != c {
+func lostWith(inc *model.Inputs, p *model.Partition, c *model.Copy, ranges []replica.Span) ([]model.GoneRecords, error) {
+	deleted := func(c *model.Copy) bool {
+		at, ok := inc.Options.Starts.ByDir[p.DirOf(c)]
+		return ok && at.Partition.DeletesStray()
+	}
+	if leader := p.LossBaseline(); p.Ruling.Judged && leader != nil && leader != c && !deleted(leader) {
 		return model.LossesWith(p.Losses, c, ranges)
 	}
 	compacted := p.Compacted()
 	for _, other := range p.ReadableLive() {
-		if other == c || other.Log.Empty() {
+		if other == c || other.Log.Empty() || deleted(other) {
 			continue
 		}
 		missing, err := diff.Missing(other.Content(), c.Content(), other.Log.LogStartOffset, compacted)

@@ -81,10 +81,11 @@ func (q *Loss) explain(cl *model.Cluster, b *logdir.Broker, f *finding.Finding) 
 			}
 		}
 	}
-	f.Kafka = "Starts without the lost metadata. Brokers rename the directories of forgotten topics to -stray."
+	f.Kafka = "Starts without the lost metadata. Brokers rename the directories of forgotten topics to -stray; before 3.6.1 they delete them."
 	if len(strays) > 0 {
 		f.Severity = max(f.Severity, finding.Damage)
-		f.Summary += "; a start renames " + words.Some(slices.Sorted(maps.Keys(strays)), 3) + " to -stray"
+		names := words.Some(slices.Sorted(maps.Keys(strays)), 3)
+		f.Summary += words.If(cl.DeletesStrays(), "; a start deletes "+names, "; a start renames "+names+" to -stray")
 	}
 }
 

@@ -41,7 +41,7 @@ func metadataAfterStart(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) 
 			return s, false
 		}
 		if loaded.Outcome != broker.OK {
-			s.unusable = obstacle{dir.Dir, "the metadata log does not open", true}
+			s.unusable = obstacle{file: dir.Dir, why: "the metadata log does not open", certain: true}
 			return s, !dir.Incomplete
 		}
 		s.end = loaded.LogEndOffset

@@ -12,7 +12,7 @@ import (
 )
 
 // identityObstacles compares the meta.properties of a node with what the cluster metadata record
-// about it. They stand in for server.properties, which is not among the inputs.
+// about it.
 func identityObstacles(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) []obstacle {
 	if m := b.Dirs[0].Meta; m != nil && m.Malformed == nil && m.Version >= 1 && m.ClusterID == "" && cl.ID != "" {
 		return []obstacle{{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("its cluster.id is empty, but other nodes have %s (INCONSISTENT_CLUSTER_ID)", cl.ID)}}
@@ -31,7 +31,7 @@ func wrongCluster(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obstac
 	if twin == nil || keepsMajority(model.VoterIDs(cl), twin.Brokers) {
 		return obstacle{}
 	}
-	return obstacle{b.Dirs[0].MetaFile.Path, fmt.Sprintf("its cluster.id is %q, but its controllers have %q (INCONSISTENT_CLUSTER_ID)", cl.ID, twin.ID), true}
+	return obstacle{file: b.Dirs[0].MetaFile.Path, why: fmt.Sprintf("its cluster.id is %q, but its controllers have %q (INCONSISTENT_CLUSTER_ID)", cl.ID, twin.ID), certain: true}
 }
 
 // keepsMajority reports whether the voters have a majority without some nodes. Unknown voters do.
@@ -52,17 +52,40 @@ func isRegistered(m *kraft.Log, id int32, d *logdir.LogDir) bool {
 	return last.Kind != kraft.Unregistered && slices.ContainsFunc(last.LogDirs, func(u wire.UUID) bool { return u.String() == d.Meta.DirectoryID })
 }
 
-// foreignDisk finds a directory that is registered to another broker. Either its node.id
-// contradicts the configuration, or the controller refuses the registration.
-func foreignDisk(cl *model.Cluster, b *logdir.Broker) obstacle {
+// registeredOwner finds a directory of b that is registered to another broker, and that broker's id.
+func registeredOwner(cl *model.Cluster, b *logdir.Broker) (dir *logdir.LogDir, owner int32) {
+	if cl.Metadata == nil || !b.IDKnown {
+		return nil, 0
+	}
 	for _, id := range slices.Sorted(maps.Keys(cl.Metadata.Brokers)) {
 		for _, d := range b.Dirs {
 			if id != b.ID && isRegistered(cl.Metadata, id, d) {
-				return obstacle{d.MetaFile.Path, fmt.Sprintf("it has node.id=%d, but its directory.id is registered to broker %d", b.ID, id), true}
+				return d, id
 			}
 		}
 	}
-	return obstacle{}
+	return nil, 0
+}
+
+// FindRelabelled fills Cluster.Relabelled.
+func FindRelabelled(cl *model.Cluster) {
+	cl.Relabelled = map[int32]int32{}
+	for _, b := range cl.Brokers {
+		if d, owner := registeredOwner(cl, b); d != nil && cl.Broker(owner) == nil {
+			cl.Relabelled[owner] = b.ID
+		}
+	}
+}
+
+// foreignDisk finds a directory that is registered to another broker. The controller refuses the
+// registration, but the broker has read the metadata by then and removes what they do not assign to its id.
+func foreignDisk(cl *model.Cluster, b *logdir.Broker) obstacle {
+	d, owner := registeredOwner(cl, b)
+	if d == nil {
+		return obstacle{}
+	}
+	return obstacle{file: d.MetaFile.Path, why: fmt.Sprintf("it has node.id=%d, but its directory.id is registered to broker %d", b.ID, owner), certain: true, late: true,
+		advice: fmt.Sprintf("Do not try to start it as node %d: the attempt takes broker %d's partitions out of service. Put node.id=%[2]d back in meta.properties, and configure the node with that id. Then they stay in service.", b.ID, owner)}
 }
 
 // relabelledDisk finds a registered disk of b that was taken for another node's, because its
@@ -74,7 +97,7 @@ func relabelledDisk(inc *model.Inputs, cl *model.Cluster, b *logdir.Broker) obst
 				continue
 			}
 			if !slices.ContainsFunc(b.Dirs, func(own *logdir.LogDir) bool { return own.Meta != nil && own.Meta.DirectoryID == d.Meta.DirectoryID }) {
-				return obstacle{d.MetaFile.Path, fmt.Sprintf("this disk of broker %d names node %d of cluster %s, unlike %s", b.ID, other.ID, other.ClusterID, b.Dirs[0].MetaFile.Path), true}
+				return obstacle{file: d.MetaFile.Path, why: fmt.Sprintf("this disk of broker %d names node %d of cluster %s, unlike %s", b.ID, other.ID, other.ClusterID, b.Dirs[0].MetaFile.Path), certain: true}
 			}
 		}
 	}
@@ -91,7 +114,7 @@ func unknownVoterDirectory(cl *model.Cluster, b *logdir.Broker) (o obstacle) {
 			continue
 		}
 		if observers = append(observers, d.Broker); d.Broker == b {
-			o = obstacle{d.MetaFile.Path, fmt.Sprintf("the quorum knows this voter by directory.id=%s, and elects no leader without it", id), true}
+			o = obstacle{file: d.MetaFile.Path, why: fmt.Sprintf("the quorum knows this voter by directory.id=%s, and elects no leader without it", id), certain: true}
 		}
 	}
 	if keepsMajority(model.VoterIDs(cl), observers) {

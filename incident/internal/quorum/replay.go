@@ -18,6 +18,10 @@ type obstacle struct {
 	file, why string
 	// certain is false where Kafka reads damaged records without noticing, so that their content decides.
 	certain bool
+	// late is set if the node fails only after it has loaded its partitions.
+	late   bool
+	advice string         // "" where a finding about the file has it
+	oldest broker.Version // the oldest release that can start, if the release is the obstacle
 }
 
 // replayObstacle finds damage in what a node replays once its metadata log is open: the newest
@@ -30,12 +34,12 @@ func replayObstacle(c *model.MetadataDir, loaded *broker.Loaded) obstacle {
 		from = newest.EndOffset
 		for _, f := range c.Dir.Snapshots {
 			if f.Name == newest.Name && !newest.Complete {
-				return obstacle{f.Path, "the newest metadata snapshot is damaged, and Kafka does not fall back on an older one", from > 0 && surelyUnusable(f, true)}
+				return obstacle{file: f.Path, why: "the newest metadata snapshot is damaged, and Kafka does not fall back on an older one", certain: from > 0 && surelyUnusable(f, true)}
 			}
 		}
 	}
 	if from < c.Log.StartOffset {
-		return obstacle{c.Dir.Dir, "no snapshot reaches the start of the metadata log", true}
+		return obstacle{file: c.Dir.Dir, why: "no snapshot reaches the start of the metadata log", certain: true}
 	}
 	end := c.Log.EndOffset
 	if loaded != nil {

@@ -18,26 +18,36 @@ type Starter struct {
 	inc  *model.Inputs
 	cl   *model.Cluster
 	lost *Loss
+	// AnyRelease skips the check that the release can run the directories.
+	AnyRelease bool
 }
 
 // NewStarter examines the quorum of a cluster.
 func NewStarter(inc *model.Inputs, cl *model.Cluster) *Starter {
-	return &Starter{inc, cl, Lost(inc, cl)}
+	return &Starter{inc: inc, cl: cl, lost: Lost(inc, cl)}
 }
 
 // Start predicts the start of a node. Failed reads are in its Errors; the error is that of the context.
 func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.Broker, opt broker.StartOptions) (*model.BrokerStart, error) {
 	cl, lost := st.cl, st.lost
 	s := &model.BrokerStart{Broker: ref, Cluster: cl, MetadataAbsent: metadataAbsent(cl, node)}
+	var unread []logdir.PathError
+	worst := st.worstObstacle(node, opt.Version, &unread)
+	if worst.certain {
+		opt.RefusedFile, opt.Refusal, opt.RefusedLate = worst.file, worst.why, worst.late
+	}
 	assigned := cl.Metadata != nil && ref.Known
 	if s.Asked = assigned || lost != nil && lost.ForgetsFrom >= 0; s.Asked {
-		complete := KnowsAllTopics(st.inc, cl)
+		id, belongs := ref.ID, NewMembership(st.inc, cl)
+		if d, owner := registeredOwner(cl, node); d != nil && !worst.late {
+			id = owner // the prediction is for the start after the id is corrected
+		}
 		opt.Membership = func(p *logdir.Partition) broker.Membership {
 			switch {
 			case lost.Forgets(cl, p):
 				return broker.TopicGone
 			case assigned:
-				return membership(cl.Metadata, complete, ref.ID, p)
+				return belongs.Of(id, p)
 			}
 			return broker.MemberUnknown
 		}
@@ -47,34 +57,36 @@ func (st *Starter) Start(ctx context.Context, ref model.BrokerRef, node *logdir.
 			s.MetadataLoss = lost.Describe(node)
 		}
 	}
-	var unread []logdir.PathError
-	worst := st.worstObstacle(node, &unread)
-	if worst.certain {
-		opt.RefusedFile, opt.Refusal = worst.file, worst.why
-	}
 	var err error
 	if s.Started, err = broker.Start(ctx, node, opt); err != nil {
 		return nil, err
 	}
-	s.Errors = append(s.Errors, unread...)
+	s.Errors = slices.Concat(s.Errors, unread, UnusedSettings(cl, node))
+	s.Settings = checkedSettings(cl, node)
 	st.addCautions(s)
 	if !s.Stops() {
 		s.DoubtFile, s.Doubt = worst.file, worst.why
 	}
+	if s.Doubt != "" || worst.certain && s.Why == worst.why {
+		s.Advice, s.OldestRelease = worst.advice, worst.oldest
+	}
 	return s, nil
 }
 
-// Suspects reports whether the metadata speak against the start of a node.
-func (st *Starter) Suspects(node *logdir.Broker) bool {
-	return st.worstObstacle(node, new([]logdir.PathError)).why != ""
+// Suspects reports whether the metadata or the configuration speak against the start of a node.
+func (st *Starter) Suspects(node *logdir.Broker, v broker.Version) bool {
+	return st.worstObstacle(node, v, new([]logdir.PathError)).why != ""
 }
 
 // worstObstacle returns the first certain obstacle, or else the first of any kind.
-func (st *Starter) worstObstacle(node *logdir.Broker, unread *[]logdir.PathError) (worst obstacle) {
-	var all []obstacle
+func (st *Starter) worstObstacle(node *logdir.Broker, v broker.Version, unread *[]logdir.PathError) (worst obstacle) {
+	all := settingsObstacles(st.cl, node, v)
+	if !st.AnyRelease {
+		all = append(all, releaseObstacle(st.cl, node, v))
+	}
 	for _, d := range node.Dirs {
 		if len(checkBootstrap(d, "", unread)) > 0 && d.Metadata != nil {
-			all = append(all, obstacle{d.Bootstrap.Path, "it is damaged, and is read at every start, even with a whole metadata log", surelyUnusable(d.Bootstrap, false)})
+			all = append(all, obstacle{file: d.Bootstrap.Path, why: "it is damaged, and is read at every start, even with a whole metadata log", certain: surelyUnusable(d.Bootstrap, false)})
 		}
 	}
 	state, ok := metadataAfterStart(st.inc, st.cl, node)
@@ -86,7 +98,7 @@ func (st *Starter) worstObstacle(node *logdir.Broker, unread *[]logdir.PathError
 		all = append(all, electionObstacle(st.inc, st.cl, node, state.dir))
 	}
 	for _, o := range append(all, identityObstacles(st.inc, st.cl, node)...) {
-		if worst.why == "" || o.certain && !worst.certain {
+		if worst.why == "" || o.certain && (!worst.certain || worst.late && !o.late) {
 			worst = o
 		}
 	}
@@ -129,13 +141,33 @@ func KnowsAllTopics(inc *model.Inputs, cl *model.Cluster) bool {
 		!slices.ContainsFunc(cl.Brokers, func(b *logdir.Broker) bool { return cl.Disks[b].Metadata == nil || inc.CopiedRunning(cl.BrokerRefs[b]) })
 }
 
-// membership asks the metadata whether a directory belongs on a broker. Unless they are complete,
-// a topic that they do not know may have been created since.
-func membership(m *kraft.Log, complete bool, id int32, p *logdir.Partition) broker.Membership {
-	t := m.Topics[p.TopicID]
-	switch {
-	case !p.HasTopicID || t == nil && !complete:
+// Membership asks the metadata which directories belong on a broker.
+type Membership struct {
+	inc      *model.Inputs
+	cl       *model.Cluster
+	complete bool
+}
+
+// NewMembership examines how far the metadata of a cluster can be trusted.
+func NewMembership(inc *model.Inputs, cl *model.Cluster) Membership {
+	return Membership{inc, cl, KnowsAllTopics(inc, cl)}
+}
+
+// Of judges one directory of a broker. Unless the metadata are complete, a topic that they do not know may
+// have been created since. That is ruled out if the stopped broker's own copy has another topic of that name.
+func (q Membership) Of(id int32, p *logdir.Partition) broker.Membership {
+	m, node := q.cl.Metadata, p.LogDir.Broker
+	if m == nil || !p.HasTopicID {
 		return broker.MemberUnknown
+	}
+	switch t := m.Topics[p.TopicID]; {
+	case t == nil && !q.complete:
+		own := q.cl.Disks[node].Metadata
+		if own == nil || len(own.Damaged)+len(own.Gaps) > 0 || q.inc.CopiedRunning(q.cl.BrokerRefs[node]) ||
+			!slices.ContainsFunc(q.cl.State.TopicByName(p.Topic), func(t *kraft.Topic) bool { return t.RemovedAt < 0 && t.CreatedAt < own.EndOffset }) {
+			return broker.MemberUnknown
+		}
+		return broker.TopicGone
 	case t == nil || t.RemovedAt >= 0:
 		return broker.TopicGone
 	}

@@ -35,9 +35,12 @@ func Open(inc *model.Inputs) {
 	joinUnknown(inc)
 	for _, cl := range inc.Clusters {
 		readState(inc, cl)
+		quorum.MatchProperties(inc, cl)
+		quorum.FindRelabelled(cl)
 		findWindows(inc, cl)
 		cl.AbsentQuorum = quorum.DescribeAbsence(inc, cl)
 	}
+	inc.Errors = append(inc.Errors, quorum.UnusedDefaults(inc)...)
 	indexServerLogs(inc)
 }
 

@@ -132,6 +132,7 @@ func (c TopicConfig) resolve(name string) Setting {
 		}
 	}
 	s.Value, s.Origin, s.Key = def.defaultValue, KafkaDefault, name
+	s.Assumed = s.Assumed || s.Invalid != "" // a variable may stand for any value
 	return s
 }
 

@@ -56,6 +56,11 @@ func SharedWhyUndetermined(p *incident.Partition) string {
 }
 
 func whyUndetermined(p *incident.Partition, reason string) string {
+	for _, id := range p.Ruling.Eligible {
+		if other, ok := p.Cluster.Relabelled[id]; ok {
+			return fmt.Sprintf("the disk of broker %d has node.id=%d in its meta.properties; correct that and run this again", id, other)
+		}
+	}
 	if p.Ruling.Judged && noEligibleCandidate(p) {
 		return fmt.Sprintf("there is no leader and none of these replicas is eligible, so electing one may lose records; add the disk of broker %d", p.Ruling.Eligible[0])
 	}
@@ -71,6 +76,7 @@ func AbsentBrokers(p *incident.Partition) []int32 {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(p.Changes[len(p.Changes)-1].Replicas), func(id int32) bool {
-		return p.Cluster.Broker(id) != nil
+		_, relabelled := p.Cluster.Relabelled[id]
+		return relabelled || p.Cluster.Broker(id) != nil
 	})
 }
