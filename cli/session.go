@@ -314,16 +314,9 @@ func (s *session) changes() (notes []logdir.Note) {
 		return nil
 	}
 	var x input.Changes
-	for _, p := range input.AllPartitions(s.c) {
-		if p != p.LogDir.Metadata && !s.read(p.Topic, p.Partition) {
-			continue
-		}
-		for _, seg := range p.Segments {
-			if seg.Log != nil {
-				x.Check(seg.Log)
-			}
-		}
-	}
+	x.CheckPartitions(slices.DeleteFunc(input.AllPartitions(s.c), func(p *logdir.Partition) bool {
+		return p != p.LogDir.Metadata && !s.read(p.Topic, p.Partition)
+	}))
 	if s.late = x.Failed; len(s.late) > 0 {
 		s.app.Fail(exit.Incomplete)
 	}

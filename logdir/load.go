@@ -120,9 +120,11 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 	d.dirs = append(d.dirs, fd)
 	d.saw(f, nil)
 	d.progress(len(f.entries), 0)
+	nextPrefetched, stop := prefetch(f, listed)
+	defer stop()
 	for i := range f.entries {
 		d.progress(0, 1)
-		e := &f.entries[i]
+		e, prefetched := &f.entries[i], nextPrefetched()
 		switch {
 		case !e.isDir() || parseLogDirFile(e.name).why == "":
 			d.logDirFile(ld, f, e)
@@ -148,7 +150,10 @@ func (d *discovery) logDir(f *folder, listed map[string]*folder) *LogDir {
 				}
 			}
 			if child == nil {
-				child = d.list(f.in, joinName(f.name, e.name), joinShown(f.shown, e.name), e.info, f.behindLink)
+				if prefetched == nil {
+					prefetched = readFolder(f.in, joinName(f.name, e.name), joinShown(f.shown, e.name), e.info, f.behindLink)
+				}
+				child = d.recovered(prefetched)
 				d.report(child)
 			} else if child.kind() != partitionFolder && len(child.entries) > 0 {
 				// Nothing says that this is a log directory, so a name like "logs-1" is not enough.
@@ -320,7 +325,7 @@ func (d *discovery) partition(f *folder, dn DirName) *Partition {
 	for i := range f.entries {
 		p.files = append(p.files, d.partitionFile(p, f, &f.entries[i]))
 	}
-	d.arrange(p)
+	d.arrange(p, f)
 	p.Incomplete = p.Incomplete || len(p.OddLogs()) > 0
 	return p
 }
@@ -347,7 +352,13 @@ func (d *discovery) partitionFile(p *Partition, f *folder, e *entry) *File {
 }
 
 // arrange puts the files of a partition in their places and reads the small ones.
-func (d *discovery) arrange(p *Partition) {
+func (d *discovery) arrange(p *Partition, dir *folder) {
+	read := func(f *File, limit int64) ([]byte, bool) {
+		if e := dir.entry(f.Name); e != nil && e.text != nil {
+			return e.text, true
+		}
+		return d.read(f, limit)
+	}
 	for _, f := range p.files {
 		if f.Why != "" {
 			p.Unknown = append(p.Unknown, f)
@@ -373,18 +384,18 @@ func (d *discovery) arrange(p *Partition) {
 			}
 		case KindEpochs:
 			p.EpochsFile = f
-			if b, ok := d.read(f, maxEpochsFile); ok {
+			if b, ok := read(f, maxEpochsFile); ok {
 				p.Epochs = checkpoint.ParseEpochs(b)
 			}
 		case KindPartitionMetadata:
 			p.MetaFile = f
-			if b, ok := d.read(f, maxSmallFile); ok {
+			if b, ok := read(f, maxSmallFile); ok {
 				p.Meta = checkpoint.ParsePartitionMetadata(b)
 				p.TopicID, p.HasTopicID = p.Meta.TopicID, !p.Meta.TopicID.IsZero()
 			}
 		case KindQuorumState:
 			p.QuorumStateFile = f
-			if b, ok := d.read(f, maxSmallFile); ok {
+			if b, ok := read(f, maxSmallFile); ok {
 				p.QuorumState = checkpoint.ParseQuorumState(b)
 			}
 		}

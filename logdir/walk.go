@@ -30,6 +30,8 @@ type entry struct {
 	link bool
 	err  error
 
+	text []byte // the content of a small text file that was read ahead, else nil
+
 	content    *content // see inspect
 	standsFor  string   // name of the missing file whose content this one holds
 	replacedBy string   // of an emptied segment: name of the file that stands for it
@@ -82,6 +84,19 @@ func (in *input) hostPath(name string) string {
 // list reads a directory: one ReadDir, one look at each entry, and one more through each link. What
 // went wrong is told by report.
 func (d *discovery) list(in *input, name, shown string, info fs.FileInfo, behindLink bool) *folder {
+	return d.recovered(readFolder(in, name, shown, info, behindLink))
+}
+
+// recovered recognises the compressed and renamed segments in a folder, if the options ask for that.
+func (d *discovery) recovered(f *folder) *folder {
+	if d.recovers() {
+		d.recoverFiles(f)
+	}
+	return f
+}
+
+// readFolder is the part of list that may run in any goroutine.
+func readFolder(in *input, name, shown string, info fs.FileInfo, behindLink bool) *folder {
 	f := &folder{in: in, name: name, shown: shown, info: info, behindLink: behindLink}
 	entries, err := in.fsys.ReadDir(name)
 	if err != nil {
@@ -99,9 +114,6 @@ func (d *discovery) list(in *input, name, shown string, info fs.FileInfo, behind
 			e.info, f.incomplete = nil, true
 		}
 		f.entries = append(f.entries, e)
-	}
-	if d.recovers() {
-		d.recoverFiles(f)
 	}
 	return f
 }

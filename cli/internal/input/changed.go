@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"strings"
 
+	"kafsck/internal/base/budget"
+	"kafsck/internal/base/overlap"
 	"kafsck/internal/base/words"
 	"kafsck/internal/files/archive"
 	"kafsck/internal/files/rofs"
@@ -26,16 +28,49 @@ type Changes struct {
 	Failed []logdir.PathError
 }
 
+// CheckPartitions is Check for the segments of the given directories. It looks at several at once.
+func (x *Changes) CheckPartitions(dirs []*logdir.Partition) {
+	for looks := range overlap.Map(len(dirs), budget.Requests(), func(i int) (looks []look) {
+		for _, s := range dirs[i].Segments {
+			if s.Log != nil && mayChange(s.Log) {
+				looks = append(looks, lookAt(s.Log))
+			}
+		}
+		return looks
+	}) {
+		for _, l := range looks {
+			x.compare(l)
+		}
+	}
+}
+
 // Check compares a file's size and time with those at discovery.
 func (x *Changes) Check(f *logdir.File) {
-	if f.Kind != logdir.KindLog || f.Err != nil || !f.Mode.IsRegular() {
-		return
+	if mayChange(f) {
+		x.compare(lookAt(f))
 	}
-	fsys, name := f.Source()
-	if archive.Of(fsys) != nil {
-		return // a member does not change
-	}
-	info, err := rofs.Stat(fsys, name)
+}
+
+// mayChange reports whether f is a segment on disk. A member of an archive does not change.
+func mayChange(f *logdir.File) bool {
+	fsys, _ := f.Source()
+	return f.Kind == logdir.KindLog && f.Err == nil && f.Mode.IsRegular() && archive.Of(fsys) == nil
+}
+
+// look is the present state of a file.
+type look struct {
+	file *logdir.File
+	info fs.FileInfo
+	err  error
+}
+
+func lookAt(f *logdir.File) look {
+	info, err := rofs.Stat(f.Source())
+	return look{f, info, err}
+}
+
+func (x *Changes) compare(l look) {
+	f, info, err := l.file, l.info, l.err
 	what := ""
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -44,6 +44,16 @@ func Memory() int64 { return cmp.Or(get().Memory, DefaultMemory) }
 // Jobs returns how many logs may be processed at once.
 func Jobs() int { return cmp.Or(get().Jobs, cores) }
 
+// defaultRequests is enough to hide a latency of a few milliseconds, and needs little memory and few
+// file descriptors.
+const defaultRequests = 32
+
+// Requests returns how many small reads may be outstanding at once. They mostly wait, so by default
+// there are more of them than cores. A number of jobs that the user has set applies to them too.
+func Requests() int {
+	return cmp.Or(get().Jobs, max(min(Scale(defaultRequests), defaultRequests), cores))
+}
+
 // TmpDir returns the directory for what does not fit in memory.
 func TmpDir() string { return cmp.Or(get().TmpDir, os.TempDir()) }
 

@@ -18,16 +18,18 @@ func Dir(path string) (FS, error) {
 	if err != nil {
 		return nil, pathError("open", path, err)
 	}
-	return &dirFS{root: root}, nil
+	return &dirFS{root: root, beneath: newBeneath(root)}, nil
 }
 
 type dirFS struct {
 	root    *os.Root
+	beneath beneath
 	handles dirHandles
 }
 
 func (d *dirFS) Close() error {
 	d.handles.close()
+	d.beneath.close()
 	return d.root.Close()
 }
 
@@ -47,6 +49,11 @@ type listedFS struct{ *dirFS }
 func (l listedFS) Open(name string) (File, error) { return l.open(name, true) }
 
 func (d *dirFS) open(name string, listed bool) (File, error) {
+	if listed {
+		if f := d.beneath.openFile(name); f != nil {
+			return checkRegular(f, name)
+		}
+	}
 	if parent, base := path.Split(name); parent != "" {
 		if dir := d.handles.get(d.root, parent); dir != nil {
 			if f, err := openRegular(dir, base, name, listed); err == nil {
@@ -74,6 +81,11 @@ func openRegular(root *os.Root, relative, name string, listed bool) (File, error
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
+	return checkRegular(f, name)
+}
+
+// checkRegular closes an open file unless it is a regular one.
+func checkRegular(f *os.File, name string) (File, error) {
 	info, err := f.Stat()
 	if err == nil && !info.Mode().IsRegular() {
 		err = ErrNotRegular
@@ -85,27 +97,38 @@ func openRegular(root *os.Root, relative, name string, listed bool) (File, error
 	return &osFile{f: f, name: name}, nil
 }
 
-// ReadDir costs one open, the directory reads, and one stat per entry: os.File gives entries of a
-// Root their FileInfo at once, relative to the open directory, so Info never walks the path again.
+// ReadDir costs one open, the directory reads, and one stat per entry. The entries get their FileInfo
+// at once, relative to the open directory, so Info never walks the path again.
 func (d *dirFS) ReadDir(name string) ([]fs.DirEntry, error) {
-	info, err := d.Stat(name)
-	if err == nil && !info.IsDir() {
-		err = syscall.ENOTDIR
-	}
-	if err != nil {
-		return nil, pathError("readdir", name, err)
-	}
-	f, err := d.root.Open(filepath.FromSlash(name))
+	f, err := d.openDir(name)
 	if err != nil {
 		return nil, pathError("readdir", name, err)
 	}
 	defer f.Close()
-	entries, err := f.ReadDir(-1)
+	infos, err := f.Readdir(-1)
+	entries := make([]fs.DirEntry, len(infos))
+	for i, info := range infos {
+		entries[i] = fs.FileInfoToDirEntry(info)
+	}
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
 	if err != nil {
 		return entries, pathError("readdir", name, err)
 	}
 	return entries, nil
+}
+
+func (d *dirFS) openDir(name string) (*os.File, error) {
+	if f := d.beneath.openDir(name); f != nil {
+		return f, nil
+	}
+	info, err := d.Stat(name) // opening a named pipe would block
+	if err != nil {
+		return nil, err
+	}
+	if !info.IsDir() {
+		return nil, syscall.ENOTDIR
+	}
+	return d.root.Open(filepath.FromSlash(name))
 }
 
 func (d *dirFS) Lstat(name string) (fs.FileInfo, error) {
@@ -117,6 +140,9 @@ func (d *dirFS) Lstat(name string) (fs.FileInfo, error) {
 }
 
 func (d *dirFS) Stat(name string) (fs.FileInfo, error) {
+	if info := d.beneath.stat(name); info != nil {
+		return info, nil
+	}
 	info, err := d.root.Stat(filepath.FromSlash(name))
 	if err != nil {
 		return nil, pathError("stat", name, err)

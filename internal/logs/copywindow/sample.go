@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/budget"
+	"kafsck/internal/base/overlap"
 	"kafsck/kraft"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -20,6 +22,8 @@ const (
 	manyLogs = 6
 	// MaxTailBytes bounds what is read of one log.
 	MaxTailBytes = 2 << 20
+	// tailsAtOnce bounds the memory of reading tails, each of which may take MaxTailBytes.
+	tailsAtOnce = 16
 	// noOpRecord is the metadata record that keeps the end of the log current, since Kafka 3.3.
 	noOpRecord = 20
 )
@@ -71,11 +75,16 @@ func takeSample(n Node) sample {
 		all = all[:sampleSize+newestSize]
 	}
 	s := sample{Node: n}
-	for _, t := range all {
-		// A failed read is reported by the pass over the whole log.
-		if read, ok, err := t.read(); ok && err == nil {
-			t.Tail = read
-			s.tails = append(s.tails, t)
+	for t := range overlap.Map(len(all), min(budget.Requests(), tailsAtOnce), func(i int) *tail {
+		read, ok, err := all[i].read()
+		if !ok || err != nil {
+			return nil // a failed read is reported by the pass over the whole log
+		}
+		all[i].Tail = read
+		return &all[i]
+	}) {
+		if t != nil {
+			s.tails = append(s.tails, *t)
 		}
 	}
 	return s
