@@ -43,8 +43,8 @@ func TestFormsOfArchives(t *testing.T) {
 		data := take(name)
 		put(name, data[:len(data)/2])
 		runForm(t, "copies").loses(0).notRead(h.holder+".tgz", "cut short")
-		put("copies/other.tar.xz", "\xfd7zXZ\x00")
-		runForm(t, "copies").notRead("other.tar.xz", "unpack")
+		put("copies/other.tar.lz4", "\x04\x22\x4d\x18")
+		runForm(t, "copies").notRead("other.tar.lz4", "lz4 -d")
 	})
 	form(t, "every verb", func(t *testing.T) {
 		inner := "/" + h.holder + "/" + h.partition

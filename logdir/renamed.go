@@ -26,11 +26,11 @@ func (f *folder) entry(name string) *entry {
 	return nil
 }
 
-// uncompressedName returns X for X.gz, X.zst and X.bz2, if X is a name of Kafka's.
+// uncompressedName returns X for X.gz, X.zst, X.bz2 and X.xz, if X is a name of Kafka's.
 func uncompressedName(name string) (string, bool) {
 	ext := path.Ext(name)
 	stem := strings.TrimSuffix(name, ext)
-	return stem, slices.Contains([]string{".gz", ".zst", ".bz2"}, strings.ToLower(ext)) && KnownName(stem)
+	return stem, slices.Contains([]string{".gz", ".zst", ".bz2", ".xz"}, strings.ToLower(ext)) && KnownName(stem)
 }
 
 // recoverFiles lets compressed files and renamed segments stand in for files that f lacks.
@@ -79,7 +79,7 @@ func (d *discovery) missingName(f *folder, e *entry) string {
 
 // rotatedName matches what logrotate makes of a name. Any other copy beside an empty segment may
 // have been made before the broker truncated it.
-var rotatedName = regexp.MustCompile(`\.log([-._][-_\d]+)?(\.(gz|zst|bz2))?$`)
+var rotatedName = regexp.MustCompile(`\.log([-._][-_\d]+)?(\.(gz|zst|bz2|xz))?$`)
 
 func baseOf(name string, c content) int64 {
 	if base := namedBase(name); base >= 0 {

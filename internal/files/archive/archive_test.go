@@ -65,7 +65,8 @@ func TestArchivesOfEveryTool(t *testing.T) {
 		copy(sparse[i<<16:], fmt.Sprint("block ", i))
 	}
 	want := map[string][]byte{"plain": hello, "hard": hello, "soft": hello, "hole": make([]byte, 2<<20), strings.Repeat("n", 120) + "/sparse": sparse}
-	for _, name := range strings.Fields("gnu.tgz gnu-incremental.tgz pax-0.0.tgz pax-0.1.tgz pax-1.0.tgz gnu.tar.zst gnu.tar.bz2 bsdtar.tgz bsdtar.zip python.tgz zip64.zip") {
+	for _, name := range strings.Fields("gnu.tgz gnu-incremental.tgz pax-0.0.tgz pax-0.1.tgz pax-1.0.tgz gnu.tar.zst gnu.tar.bz2 bsdtar.tgz bsdtar.zip python.tgz zip64.zip " +
+		"gnu.tar.xz blocks.tar.xz bsdtar-padded.tar.gz bsdtar-padded.tar.bz2 bsdtar-padded.tar.zst bsdtar-padded.tar.xz bsdtar-padded.zip") {
 		for _, data := range [][]byte{sample(name), decompressed(sample(name))} {
 			o := &Opener{TmpDir: t.TempDir()}
 			fsys, err := open(t, o, data)
@@ -103,7 +104,7 @@ func TestStoredZipIsReadInPlace(t *testing.T) {
 }
 
 func TestCutArchive(t *testing.T) {
-	for _, data := range [][]byte{sample("gnu.tgz"), sample("gnu.tar.zst"), sample("zip64.zip")} {
+	for _, data := range [][]byte{sample("gnu.tgz"), sample("gnu.tar.zst"), sample("gnu.tar.xz"), sample("gnu.tar.bz2"), sample("zip64.zip")} {
 		for _, n := range []int{20, len(data) / 2, len(data) - 3} {
 			_, err := open(t, &Opener{}, data[:n])
 			wantError(t, err, "cut short")

@@ -1,52 +1,11 @@
 package archive
 
 import (
-	"bufio"
 	"bytes"
-	"compress/bzip2"
-	"errors"
-	"fmt"
 	"io"
 	"math"
 	"regexp"
-
-	"github.com/klauspost/compress/gzip"
 )
-
-// compressionOf names the compression that starts with head, "" for none.
-func compressionOf(head []byte) string {
-	for _, c := range []struct{ magic, name string }{
-		{"\x1f\x8b", "gzip"}, {"\x28\xb5\x2f\xfd", "zstd"}, {"\x50\x2a\x4d\x18", "zstd"}, // the second: pzstd
-		{"BZh", "bzip2"}, {"\xfd7zXZ", "xz"}, {"\x04\x22\x4d\x18", "lz4"}, {"7z\xbc\xaf", "7-Zip"}, {"Rar!\x1a", "RAR"},
-	} {
-		if bytes.HasPrefix(head, []byte(c.magic)) {
-			return c.name
-		}
-	}
-	return ""
-}
-
-// Decompress returns the content of r, which may be compressed with gzip, zstd or bzip2.
-func Decompress(r io.Reader) (content io.Reader, compressed bool, err error) {
-	in := bufio.NewReaderSize(r, 32<<10)
-	head, err := in.Peek(6)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, false, err
-	}
-	switch name := compressionOf(head); name {
-	case "":
-		return in, false, nil
-	case "gzip":
-		content, err = gzip.NewReader(in)
-	case "zstd":
-		content, err = newZstdReader(in)
-	case "bzip2":
-		content, err = bzip2.NewReader(in), nil
-	default:
-		err = refusal{fmt.Errorf("compressed with %s, which kafsck does not read; unpack it first", name)}
-	}
-	return content, true, err
-}
 
 // Head is the start of a file's content, after decompression.
 type Head struct {

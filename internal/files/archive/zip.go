@@ -2,10 +2,12 @@ package archive
 
 import (
 	"archive/zip"
+	"bufio"
 	"bytes"
 	"compress/bzip2"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"strings"
@@ -43,7 +45,8 @@ func (o *Opener) scanZip(a *Archive, file *io.SectionReader) error {
 		return err
 	}
 	guard.loaded = true
-	const methodBzip2 = 12
+	const methodBzip2, methodXZ = 12, 95
+	z.RegisterDecompressor(methodXZ, openZipXZ)
 	z.RegisterDecompressor(methodBzip2, func(r io.Reader) io.ReadCloser { return io.NopCloser(bzip2.NewReader(r)) })
 	z.RegisterDecompressor(zstd.ZipMethodWinZip, zstd.ZipDecompressor())
 	if err := o.admitZip(a, z); err != nil {
@@ -96,8 +99,11 @@ func (o *Opener) readZipData(f *zip.File, m *member, file *io.SectionReader) err
 		if err == nil && (f.CompressedSize64 != f.UncompressedSize64 || m.size > file.Size()-at) {
 			err = zip.ErrFormat
 		}
+		if err != nil {
+			return err
+		}
 		m.source, m.extents = file, []extent{{0, m.size, at}}
-		return err
+		return o.verifyStored(f)
 	}
 	r, err := f.Open()
 	if errors.Is(err, zip.ErrAlgorithm) {
@@ -114,6 +120,44 @@ func (o *Opener) readZipData(f *zip.File, m *member, file *io.SectionReader) err
 	_, err = o.store(m, r, 0, m.size+1) // size and CRC are verified on reaching the end
 	return err
 }
+
+// verifyStored checks the CRC of an uncompressed member. Later reads go directly to the archive's
+// bytes, so damage to the archive would otherwise be reported as damage on the broker.
+func (o *Opener) verifyStored(f *zip.File) error {
+	r, err := f.OpenRaw()
+	if err != nil {
+		return err
+	}
+	sum, buf := crc32.NewIEEE(), make([]byte, min(chunkSize, f.CompressedSize64+1))
+	for err == nil {
+		var n int
+		n, err = r.Read(buf)
+		sum.Write(buf[:n])
+		if stop := o.interrupted(); stop != nil {
+			return stop
+		}
+	}
+	switch {
+	case !errors.Is(err, io.EOF):
+		return err
+	case sum.Sum32() != f.CRC32:
+		return zip.ErrChecksum
+	}
+	return nil
+}
+
+// openZipXZ is a zip.Decompressor. Those cannot return an error, so the first read does.
+func openZipXZ(compressed io.Reader) io.ReadCloser {
+	r, err := newXZReader(bufio.NewReader(compressed))
+	if err != nil {
+		r = failingReader{err}
+	}
+	return io.NopCloser(r)
+}
+
+type failingReader struct{ err error }
+
+func (r failingReader) Read([]byte) (int, error) { return 0, r.err }
 
 // zipTime reads a time without a zone as local time, as unzip does. archive/zip marks those as UTC.
 func zipTime(f *zip.File) time.Time {

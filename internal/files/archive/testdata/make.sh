@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Packs one small tree with each tool and format. Needs GNU tar, bsdtar, zip, zstd and Python.
+# Packs one small tree with each tool and format. Needs GNU tar, bsdtar, zip, zstd, xz and Python.
 set -euo pipefail
 out=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
@@ -22,6 +22,16 @@ for v in 0.0 0.1 1.0; do
 done
 tar --zstd -cf "$out/gnu.tar.zst" top
 tar -cjf "$out/gnu.tar.bz2" top
+tar -cJf "$out/gnu.tar.xz" top
+tar -cf - top | xz -T2 --block-size=1MiB --check=sha256 >"$out/blocks.tar.xz"
+# On standard output, bsdtar pads the compressed data with zeros.
+for format in gzip:gz bzip2:bz2 zstd:zst xz:xz; do
+	bsdtar "--${format%:*}" -cf - top >"$out/bsdtar-padded.tar.${format#*:}"
+done
+bsdtar --format zip -cf - top >"$out/bsdtar-padded.zip"
+rm -f "$out/stored.zip"
+zip -q0 "$out/stored.zip" top/plain
+bsdtar --format zip --options zip:compression=store -cf - top/plain >"$out/stored-streamed.zip"
 bsdtar -czf "$out/bsdtar.tgz" top
 bsdtar -acf "$out/bsdtar.zip" top
 python3 -m tarfile -c "$out/python.tgz" top
