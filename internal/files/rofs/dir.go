@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"syscall"
@@ -18,18 +17,15 @@ func Dir(path string) (FS, error) {
 	if err != nil {
 		return nil, pathError("open", path, err)
 	}
-	return &dirFS{root: root, beneath: newBeneath(root)}, nil
+	return &dirFS{root: root}, nil
 }
 
 type dirFS struct {
-	root    *os.Root
-	beneath beneath
-	handles dirHandles
+	root *os.Root
 }
 
 func (d *dirFS) Close() error {
-	d.handles.close()
-	d.beneath.close()
+	handles.closeBelow(d.root)
 	return d.root.Close()
 }
 
@@ -49,16 +45,9 @@ type listedFS struct{ *dirFS }
 func (l listedFS) Open(name string) (File, error) { return l.open(name, true) }
 
 func (d *dirFS) open(name string, listed bool) (File, error) {
-	if listed {
-		if f := d.beneath.openFile(name); f != nil {
-			return checkRegular(f, name)
-		}
-	}
-	if parent, base := path.Split(name); parent != "" {
-		if dir := d.handles.get(d.root, parent); dir != nil {
-			if f, err := openRegular(dir, base, name, listed); err == nil {
-				return f, nil
-			}
+	if dir, base := handles.parentOf(d.root, name); dir != nil {
+		if f, err := openRegular(dir, base, name, listed); err == nil {
+			return f, nil
 		}
 	}
 	// Only the root can follow a link out of the file's own directory.
@@ -81,11 +70,6 @@ func openRegular(root *os.Root, relative, name string, listed bool) (File, error
 	if err != nil {
 		return nil, pathError("open", name, err)
 	}
-	return checkRegular(f, name)
-}
-
-// checkRegular closes an open file unless it is a regular one.
-func checkRegular(f *os.File, name string) (File, error) {
 	info, err := f.Stat()
 	if err == nil && !info.Mode().IsRegular() {
 		err = ErrNotRegular
@@ -97,19 +81,15 @@ func checkRegular(f *os.File, name string) (File, error) {
 	return &osFile{f: f, name: name}, nil
 }
 
-// ReadDir costs one open, the directory reads, and one stat per entry. The entries get their FileInfo
-// at once, relative to the open directory, so Info never walks the path again.
+// ReadDir costs one open, the directory reads, and one stat per entry: os.File gives entries of a
+// Root their FileInfo at once, relative to the open directory, so Info never walks the path again.
 func (d *dirFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	f, err := d.openDir(name)
 	if err != nil {
 		return nil, pathError("readdir", name, err)
 	}
 	defer f.Close()
-	infos, err := f.Readdir(-1)
-	entries := make([]fs.DirEntry, len(infos))
-	for i, info := range infos {
-		entries[i] = fs.FileInfoToDirEntry(info)
-	}
+	entries, err := f.ReadDir(-1)
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
 	if err != nil {
 		return entries, pathError("readdir", name, err)
@@ -118,10 +98,13 @@ func (d *dirFS) ReadDir(name string) ([]fs.DirEntry, error) {
 }
 
 func (d *dirFS) openDir(name string) (*os.File, error) {
-	if f := d.beneath.openDir(name); f != nil {
-		return f, nil
+	// With the dot, name is opened as a directory, so a named pipe cannot block.
+	if dir, base := handles.parentOf(d.root, name); dir != nil {
+		if f, err := dir.Open(filepath.FromSlash(base + "/.")); err == nil {
+			return f, nil
+		}
 	}
-	info, err := d.Stat(name) // opening a named pipe would block
+	info, err := d.Stat(name)
 	if err != nil {
 		return nil, err
 	}
@@ -140,9 +123,6 @@ func (d *dirFS) Lstat(name string) (fs.FileInfo, error) {
 }
 
 func (d *dirFS) Stat(name string) (fs.FileInfo, error) {
-	if info := d.beneath.stat(name); info != nil {
-		return info, nil
-	}
 	info, err := d.root.Stat(filepath.FromSlash(name))
 	if err != nil {
 		return nil, pathError("stat", name, err)

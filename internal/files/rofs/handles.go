@@ -2,53 +2,82 @@ package rofs
 
 import (
 	"os"
+	"path"
 	"path/filepath"
 	"sync"
 )
 
-// dirHandles keeps the directories open that were used last. os.Root opens every directory of a
+// dirHandles keeps the directories open that were opened last. os.Root opens every directory of a
 // path for each call, which costs more than reading a small file.
 type dirHandles struct {
 	mu    sync.Mutex
-	names [16]string
-	roots [16]*os.Root
+	dirs  map[dirKey]*os.Root
+	order [maxHandles]dirKey // a ring; the oldest key is at next
 	next  int
 }
 
-// get returns a directory below root, or nil. Another goroutine may close it at any time; calls on
-// it then fail, and the caller goes through root.
-func (h *dirHandles) get(root *os.Root, name string) *os.Root {
-	h.mu.Lock()
-	for i, dir := range &h.roots {
-		if h.names[i] == name {
-			h.mu.Unlock()
-			return dir
-		}
+// maxHandles is twice the default number of overlapping requests, each of which works in one directory.
+const maxHandles = 64
+
+// handles is shared by all trees, so that the number of open descriptors does not grow with theirs.
+var handles = dirHandles{dirs: map[dirKey]*os.Root{}}
+
+type dirKey struct {
+	root *os.Root
+	name string // ends with a slash
+}
+
+// parentOf returns the directory that contains name, and the last element of name. dir is nil if name
+// is directly in root, or if the directory cannot be opened. Another goroutine may close dir at any
+// time. Calls on it then fail, and the caller must try again through root.
+func (h *dirHandles) parentOf(root *os.Root, name string) (dir *os.Root, base string) {
+	parent, base := path.Split(name)
+	if parent == "" {
+		return nil, base
 	}
+	key := dirKey{root, parent}
+	h.mu.Lock()
+	dir = h.dirs[key]
 	h.mu.Unlock()
+	if dir != nil {
+		return dir, base
+	}
 	// With the dot, the last name is opened as a directory, so a named pipe cannot block.
-	dir, err := root.OpenRoot(filepath.FromSlash(name + "."))
+	dir, err := root.OpenRoot(filepath.FromSlash(parent + "."))
 	if err != nil {
-		return nil
+		return nil, base
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.replace(name, dir)
-	return dir
+	dir, unused := h.add(key, dir)
+	if unused != nil {
+		unused.Close()
+	}
+	return dir, base
 }
 
-func (h *dirHandles) replace(name string, dir *os.Root) {
-	if old := h.roots[h.next]; old != nil {
-		old.Close()
-	}
-	h.names[h.next], h.roots[h.next] = name, dir
-	h.next = (h.next + 1) % len(h.roots)
-}
-
-func (h *dirHandles) close() {
+// add stores a handle, unless another goroutine was faster. It returns the handle to use, and one that
+// the caller must close, or nil.
+func (h *dirHandles) add(key dirKey, dir *os.Root) (use, unused *os.Root) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for range h.roots {
-		h.replace("", nil)
+	if known := h.dirs[key]; known != nil {
+		return known, dir
+	}
+	oldest := h.order[h.next]
+	unused = h.dirs[oldest]
+	delete(h.dirs, oldest)
+	h.dirs[key], h.order[h.next] = dir, key
+	h.next = (h.next + 1) % maxHandles
+	return dir, unused
+}
+
+// closeBelow closes the handles of one tree.
+func (h *dirHandles) closeBelow(root *os.Root) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for key, dir := range h.dirs {
+		if key.root == root {
+			dir.Close()
+			delete(h.dirs, key)
+		}
 	}
 }
