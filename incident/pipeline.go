@@ -5,7 +5,6 @@ import (
 	"errors"
 	"iter"
 	"slices"
-	"sync"
 
 	"kafsck/incident/internal/compare"
 	"kafsck/incident/internal/crash"
@@ -16,6 +15,7 @@ import (
 	"kafsck/incident/internal/predict"
 	"kafsck/incident/internal/reader"
 	"kafsck/incident/internal/topics"
+	"kafsck/internal/base/overlap"
 	"kafsck/internal/files/bundle"
 	"kafsck/logdir"
 )
@@ -137,6 +137,7 @@ func (inc *Incident) Partitions(ctx context.Context) iter.Seq[*Partition] {
 func (inc *Incident) SomePartitions(ctx context.Context, keep func(index int) bool) iter.Seq[*Partition] {
 	return func(yield func(*Partition) bool) {
 		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
 		var groups []*reader.PartitionDirs
 		for i, g := range reader.List(inc.inputs()) {
 			if keep(i) {
@@ -144,71 +145,20 @@ func (inc *Incident) SomePartitions(ctx context.Context, keep func(index int) bo
 			}
 		}
 		needsCommits := inc.needsCommits(groups)
-		results := make([]chan result, len(groups))
-		for i := range results {
-			results[i] = make(chan result, 1)
-		}
-		workers := min(reader.Workers(&inc.opt), len(groups))
-		// Tokens bound the partitions in progress, so that results do not pile up behind a slow one.
-		tokens := make(chan struct{}, 2*max(workers, 1))
-		next := make(chan int)
-		var wg sync.WaitGroup
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
-			defer close(next)
-			for i := range groups {
-				select {
-				case tokens <- struct{}{}:
-				case <-ctx.Done():
-					return
-				}
-				select {
-				case next <- i:
-				case <-ctx.Done():
-					return
-				}
+		schedule := reader.NewSchedule(&inc.opt)
+		weight := func(i int) int { return schedule.Weight(groups[i]) }
+		for p := range overlap.Weighted(ctx, len(groups), schedule.Capacity, weight, func(i int) *Partition {
+			if needsCommits && topics.KeepsPositions(groups[i].Ref().Topic) {
+				inc.Groups(ctx)
 			}
-		}()
-		for range workers {
-			wg.Add(1)
-			go func() {
-				defer wg.Done()
-				for i := range next {
-					var r result
-					r.panicked = reader.Guard(func() {
-						if needsCommits && topics.KeepsPositions(groups[i].Ref().Topic) {
-							inc.Groups(ctx)
-						}
-						r.partition = inc.judge(ctx, groups[i])
-					})
-					results[i] <- r
-				}
-			}()
-		}
-		defer wg.Wait()
-		defer cancel()
-		for i := range results {
-			select {
-			case r := <-results[i]:
-				if r.panicked != nil {
-					panic(r.panicked)
-				}
-				if ctx.Err() != nil || !yield(r.partition) {
-					return
-				}
-				<-tokens
-			case <-ctx.Done():
+			return inc.judge(ctx, groups[i])
+		}) {
+			if !yield(p) {
+				cancel() // stops the running calls, which the iteration waits for
 				return
 			}
 		}
 	}
-}
-
-// result is a judged partition, or the panic that ended it.
-type result struct {
-	partition *Partition
-	panicked  *reader.CaughtPanic
 }
 
 // unreported returns the errors of list whose paths are not in reported, each path once.

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"kafsck/incident/internal/model"
+	"kafsck/internal/base/overlap"
 	"kafsck/logdir"
 	"kafsck/replica"
 	"kafsck/segment"
@@ -37,8 +38,9 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 		}
 	}
 	small, leader := g.Bytes() < smallPartition, likelyLeader(p)
+	light := NewSchedule(inc.Options).isLight(g)
 	var wg sync.WaitGroup
-	panics := make([]*CaughtPanic, len(p.Copies))
+	panics := make([]*overlap.Panic, len(p.Copies))
 	unread := make([][]logdir.PathError, len(p.Copies))
 	for i, c := range p.Copies {
 		if c.Err != nil {
@@ -49,14 +51,16 @@ func readCopies(inc *model.Inputs, ctx context.Context, g *PartitionDirs, p *mod
 			opt.Frames = tap(c.Broker, c.Log.Source)
 		}
 		read := func() {
-			inc.Slots <- struct{}{}
-			defer func() { <-inc.Slots }()
-			panics[i] = Guard(func() { c.Log, unread[i], c.Err = readLog(ctx, inc, c.Log.Source, opt) })
+			if !light {
+				inc.Slots <- struct{}{}
+				defer func() { <-inc.Slots }()
+			}
+			panics[i] = overlap.Guard(func() { c.Log, unread[i], c.Err = readLog(ctx, inc, c.Log.Source, opt) })
 			if inc.Options.FilesOnly && opt.Progress != nil && c.Log != nil {
 				opt.Progress(c.Log.Bytes)
 			}
 		}
-		if small {
+		if small || light {
 			read()
 		} else {
 			wg.Go(read)

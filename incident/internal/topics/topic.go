@@ -10,6 +10,7 @@ import (
 
 	"kafsck/incident/internal/model"
 	"kafsck/incident/internal/reader"
+	"kafsck/internal/base/overlap"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -129,8 +130,7 @@ type internalReader struct {
 // maxReasons bounds Undecoded.
 const maxReasons = 100
 
-// read reads all partitions, as many at once as there are cores; the copies of one
-// partition follow each other.
+// read reads all partitions, several at once. The copies of one partition follow each other.
 func (r *internalReader) read(ctx context.Context) InternalTopic {
 	r.out.Topic = r.topic
 	r.undecoded = map[string]*Undecoded{}
@@ -145,32 +145,11 @@ func (r *internalReader) read(ctx context.Context) InternalTopic {
 	r.work = model.NewWork(r.Inputs.Options)
 	r.work.Expect(bytes)
 	defer r.work.Expect(0)
-	parts := make([]*InternalPartition, len(groups))
-	panics := make([]*reader.CaughtPanic, len(groups))
-	var wg sync.WaitGroup
-	slots := reader.NewReadSlots(r.Inputs.Options)
-	for i, g := range groups {
-		slots <- struct{}{}
-		wg.Add(1)
-		go func() {
-			defer wg.Done()
-			defer func() { <-slots }()
-			if ctx.Err() == nil {
-				panics[i] = reader.Guard(func() { parts[i] = r.partition(ctx, g) })
-			}
-		}()
-	}
-	wg.Wait()
-	for _, c := range panics {
-		if c != nil {
-			panic(c)
-		}
-	}
-	for _, p := range parts {
-		if p != nil {
-			r.out.Partitions = append(r.out.Partitions, p)
-			r.out.Errors = append(r.out.Errors, p.Story.Errors...)
-		}
+	schedule := reader.NewSchedule(r.Inputs.Options)
+	weight := func(i int) int { return schedule.Weight(groups[i]) }
+	for p := range overlap.Weighted(ctx, len(groups), schedule.Capacity, weight, func(i int) *InternalPartition { return r.partition(ctx, groups[i]) }) {
+		r.out.Partitions = append(r.out.Partitions, p)
+		r.out.Errors = append(r.out.Errors, p.Story.Errors...)
 	}
 	if err := ctx.Err(); err != nil {
 		r.out.Errors = append(r.out.Errors, logdir.PathError{Path: r.topic.String(), Err: err})
