@@ -1,0 +1,34 @@
+package clusterstate
+
+import "kafsck/broker"
+
+// LogSettings are the settings that decide what a broker deletes and compacts.
+type LogSettings struct {
+	broker.LogConfig
+	// These say where the values come from. TimeLimit and SizeLimit are those of LogConfig.Limits.
+	Policy, TimeLimit, SizeLimit, DirtyRatio, CompactionLag Setting
+}
+
+// LogSettings resolves the settings for broker.Retention and broker.Cleaning. seenCompacted says that the
+// files show the cleaner's work. That outweighs a policy that is only assumed.
+func (c TopicConfig) LogSettings(seenCompacted bool) LogSettings {
+	s := LogSettings{Policy: c.Get(CleanupPolicy), DirtyRatio: c.Get(MinCleanableRatio), CompactionLag: c.Get(MinCompactionLagMs)}
+	if s.Policy.Assumed && seenCompacted && !s.Policy.Has("compact") {
+		s.Policy.Value = "compact"
+	}
+	s.LogConfig = broker.LogConfig{
+		Delete: s.Policy.Has("delete"), Compact: s.Policy.Has("compact"),
+		RetentionMs: c.Get(RetentionMs).Int(), RetentionBytes: c.Get(RetentionBytes).Int(),
+		Tiered:           c.Get(RemoteStorageEnable).Bool() && !c.Get(RemoteLogCopyDisable).Bool(),
+		LocalRetentionMs: c.Get(LocalRetentionMs).Int(), LocalRetentionBytes: c.Get(LocalRetentionBytes).Int(),
+		SegmentMs:          c.Get(SegmentMs).Int(),
+		MinCompactionLagMs: s.CompactionLag.Int(), MaxCompactionLagMs: c.Get(MaxCompactionLagMs).Int(),
+		MinDirtyRatio:   s.DirtyRatio.Float(),
+		CleanerDisabled: !c.Get("log.cleaner.enable").Bool() || c.Get("log.cleaner.threads").Int() == 0,
+	}
+	s.TimeLimit, s.SizeLimit = c.Get(RetentionMs), c.Get(RetentionBytes)
+	if s.Uploads() {
+		s.TimeLimit, s.SizeLimit = c.Get(LocalRetentionMs), c.Get(LocalRetentionBytes)
+	}
+	return s
+}
