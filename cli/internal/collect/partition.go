@@ -10,6 +10,7 @@ import (
 	"kafsck/checkpoint"
 	"kafsck/internal/files/bundle"
 	"kafsck/internal/logs/copywindow"
+	"kafsck/internal/logs/stored"
 	"kafsck/internaltopic"
 	"kafsck/logdir"
 	"kafsck/replica"
@@ -47,6 +48,10 @@ func (x *collection) describe(j *job, s snapshot, progress replica.Progress) (l 
 		clean, err = true, x.saveRanges(facts, sources, progress)
 	default:
 		clean, err = x.saveLogs(l, facts, sources, progress)
+	}
+	if err == nil && !x.Supplement && l.OlderSegments == 0 {
+		// An unreadable index is among the errors already, and kafsck usage can do without this part.
+		facts.Stored, _ = stored.Collect(x.ctx, s.Partition)
 	}
 	if err != nil {
 		facts = &bundle.Facts{Error: err.Error()}

@@ -85,8 +85,20 @@ type Facts struct {
 	Loads []Load `json:"loads,omitempty"`
 	// RepairedLoads are the same once a malformed leader-epoch-checkpoint is replaced.
 	RepairedLoads []Load `json:"repairedLoads,omitempty"`
+	// Stored is absent from bundles that were written before kafsck usage existed.
+	Stored *Stored `json:"stored,omitempty"`
 	// Ranges are what a supplement was asked for.
 	Ranges []Range `json:"ranges,omitempty"`
+}
+
+// Stored is what retention and the cleaner know of the directory's own log.
+type Stored struct {
+	// Segments have the size, the timestamp of the first batch, and the timestamp that dates the segment.
+	Segments     [][3]int64 `json:"segments"`
+	End          int64      `json:"end"`
+	Preallocated int64      `json:"preallocated,omitempty"` // unused bytes of index files
+	// OpenTransaction has the first offset, the producer id and the time of the last write.
+	OpenTransaction *[3]int64 `json:"openTransaction,omitempty"`
 }
 
 // Tail is the last intact batch of the active segment.
