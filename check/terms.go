@@ -3,13 +3,14 @@ package check
 import "slices"
 
 // LookupTerm explains a word that results print beside the findings: a kind of difference between
-// replicas, or a cause of a loss.
+// replicas, a cause of a loss, or a reason why a segment stays on the disk.
 func LookupTerm(name string) (Code, bool) {
-	i := slices.IndexFunc(terms, func(c Code) bool { return string(c.Code) == name })
+	all := slices.Concat(terms, usageTerms)
+	i := slices.IndexFunc(all, func(c Code) bool { return string(c.Code) == name })
 	if i < 0 {
 		return Code{}, false
 	}
-	return terms[i], true
+	return all[i], true
 }
 
 const saveFirst = "Keep the brokers that hold the records stopped until kafsck export --lost has saved them."

@@ -19,7 +19,7 @@ var commandGroups = []struct {
 	title string
 	verbs []string
 }{
-	{"Incident commands", []string{"loss", "diff", "check", "epochs", "history", "groups", "txns", "predict", "report", "collect", "merge"}},
+	{"Incident commands", []string{"loss", "diff", "check", "epochs", "history", "groups", "txns", "usage", "predict", "report", "collect", "merge"}},
 	{"Browsing commands", []string{"tui", "ls", "dump"}},
 	{"Recovery commands", []string{"export", "repair", "salvage", "manifest"}},
 	{"Other commands", []string{"demo", "explain", "completion", "help"}},

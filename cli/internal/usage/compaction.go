@@ -1,0 +1,163 @@
+package usage
+
+import (
+	"context"
+	"errors"
+	"hash/fnv"
+	"maps"
+
+	"kafsck/batch"
+	"kafsck/broker"
+	"kafsck/internal/base/budget"
+	"kafsck/logdir"
+	"kafsck/segment"
+)
+
+// maxKeys bounds the keys that all jobs remember. Beyond it, a sample of the keys stands for all.
+const maxKeys = 2 << 20
+
+var errNoRecords = errors.New("a bundle does not show what compaction would free; run kafsck usage --level records on the broker")
+
+// readCompactable estimates the bytes that compaction frees once the replica's reason no longer holds.
+// It returns -1 with an error.
+func (x *Replica) readCompactable(ctx context.Context, atMs int64) (int64, error) {
+	if x.Dir.Collected != nil {
+		return -1, errNoRecords
+	}
+	files := x.log.Files[x.Due.Segments():]
+	switch x.Reason {
+	case broker.ActiveSegment, broker.NothingStays:
+	case broker.HighWatermark, broker.OpenTransaction, broker.CompactionLag:
+		files = files[:len(files)-1]
+	default:
+		files = files[:x.Cleanable.To]
+	}
+	c := &compactor{atMs: atMs, limit: budget.PerJob(maxKeys), latest: map[uint64]float32{}, aborted: map[int64][]segment.AbortedTxn{}, codecs: batch.NewDecompressor(0)}
+	for _, s := range x.log.Files { // the marker of a transaction may be in a later segment than its records
+		if err := withFile(s.TxnIndex, c.readAborted); err != nil {
+			return -1, err
+		}
+	}
+	for _, s := range files {
+		err := withFile(s.Log, func(f logdir.OpenFile, size int64) error { return c.readLog(ctx, f, size) })
+		if err != nil {
+			return -1, err
+		}
+	}
+	return min(int64(c.freed), x.keptBytes()), nil
+}
+
+func withFile(file *logdir.File, read func(f logdir.OpenFile, size int64) error) error {
+	if file == nil {
+		return nil
+	}
+	f, err := file.Open()
+	if err == nil {
+		defer f.Close()
+		err = read(f, file.Size)
+	}
+	if err != nil {
+		return logdir.PathError{Path: file.Path, Err: segment.PlainCause(err)}
+	}
+	return nil
+}
+
+// compactor adds up the records that the cleaner would drop: those with a newer record of the same key,
+// those of aborted transactions, and expired tombstones. Each counts with its share of its batch.
+//
+// Source: Cleaner.shouldRetainRecord and shouldDiscardBatch.
+type compactor struct {
+	atMs    int64
+	freed   float64
+	aborted map[int64][]segment.AbortedTxn // by producer, in the order of offsets
+	codecs  *batch.Decompressor
+
+	// latest has the bytes of the newest record of each key whose hash has none of the bits of sample.
+	latest map[uint64]float32
+	sample uint64
+	limit  int
+
+	records []keyed // of one batch
+}
+
+type keyed struct {
+	hash    uint64
+	length  int64
+	dropped bool // whether or not a newer record follows
+}
+
+func (c *compactor) readAborted(f logdir.OpenFile, size int64) error {
+	for t, err := range segment.ScanTxnIndex(f, size) {
+		if err != nil {
+			return err
+		}
+		c.aborted[t.ProducerID] = append(c.aborted[t.ProducerID], t)
+	}
+	return nil
+}
+
+func (c *compactor) isAborted(h *batch.Header) bool {
+	list := c.aborted[h.ProducerID]
+	for len(list) > 0 && list[0].LastOffset < h.BaseOffset {
+		list = list[1:]
+		c.aborted[h.ProducerID] = list
+	}
+	return h.Attributes.Transactional() && len(list) > 0 && list[0].FirstOffset <= h.BaseOffset
+}
+
+// readLog skips damaged bytes, which free nothing. kafsck check reports them.
+func (c *compactor) readLog(ctx context.Context, f logdir.OpenFile, size int64) error {
+	for frame, err := range segment.Walk(f, size, segment.ScanOptions{NextOffset: -1, Reuse: true}) {
+		if err = errors.Join(err, ctx.Err()); err != nil {
+			return err
+		}
+		c.records = c.records[:0]
+		switch h := &frame.Batch.Header; {
+		case frame.Damage != nil || frame.Raw == nil:
+		case frame.Kind == segment.Legacy:
+			for r, err := range batch.LegacyRecords(frame.Raw, c.codecs) {
+				if err == nil {
+					c.note(&r.Record, false)
+				}
+			}
+		case frame.Kind != segment.Batch || h.Attributes.Control():
+		case c.isAborted(h):
+			c.freed += float64(frame.Len)
+		default:
+			for r, err := range frame.Batch.Records(c.codecs) {
+				if err == nil {
+					c.note(&r, h.Attributes.DeleteHorizon() && h.BaseTimestamp <= c.atMs)
+				}
+			}
+		}
+		c.count(frame.Len)
+	}
+	return nil
+}
+
+func (c *compactor) note(r *batch.Record, tombstonesExpired bool) {
+	h := fnv.New64a()
+	h.Write(r.Key)
+	// The multiplication mixes the bits, so that a sample of them is a fair sample of the keys.
+	hash := h.Sum64() * 0x9e3779b97f4a7c15
+	c.records = append(c.records, keyed{hash ^ hash>>32, r.Len, r.Key == nil || r.Value == nil && tombstonesExpired})
+}
+
+// count takes in the noted records of a batch of so many bytes.
+func (c *compactor) count(bytes int64) {
+	total := sum(c.records, func(r keyed) int64 { return r.length })
+	for _, r := range c.records {
+		share := float32(bytes) * float32(r.length) / float32(max(total, 1))
+		if r.dropped {
+			c.freed, share = c.freed+float64(share), 0
+		}
+		if r.hash&c.sample != 0 {
+			continue
+		}
+		c.freed += float64(c.latest[r.hash]) * float64(c.sample+1)
+		if c.latest[r.hash] = share; len(c.latest) > c.limit {
+			c.sample = c.sample<<1 | 1
+			maps.DeleteFunc(c.latest, func(hash uint64, _ float32) bool { return hash&c.sample != 0 })
+		}
+	}
+}

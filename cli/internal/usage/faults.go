@@ -1,0 +1,191 @@
+package usage
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"kafsck/broker"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+// This file has the remedies for reasons that are faults. They free what the settings already allow to go.
+
+// maxPartitions bounds the partitions in one command, which must fit a terminal's input line.
+const maxPartitions = 40
+
+// deleteMisdated proposes to delete the segments that would be due but for timestamps in the future.
+func (r *Report) deleteMisdated(list []*Replica) []Remedy {
+	t, s := list[0].Topic, list[0].settings
+	if ownedBySystem(t) || s.Uploads() { // the command would also delete from remote storage
+		return nil
+	}
+	// The command acts at once, so it must not rely on a moment that is yet to come.
+	now := min(r.AtMs, r.NowMs)
+	var starts []kafkacmd.LogStart
+	for _, x := range list {
+		offset := expiredTo(x, now)
+		i := slices.IndexFunc(starts, func(s kafkacmd.LogStart) bool { return s.Partition == x.Dir.Partition })
+		switch {
+		case offset <= x.Rest.LogStart:
+		case i >= 0:
+			starts[i].Offset = min(starts[i].Offset, offset)
+		case len(starts) < maxPartitions:
+			starts = append(starts, kafkacmd.LogStart{Topic: t.Name, Partition: x.Dir.Partition, Offset: offset})
+		}
+	}
+	command, input := kafkacmd.DeleteRecords(starts)
+	ms, _ := s.Limits()
+	m := Remedy{Deletes: true, Commands: []string{"echo " + visible.Word(input) + " | " + visible.Command(command...)},
+		What: fmt.Sprintf("Delete the segments that were written more than %s ago from %s of %s, and correct the producer's timestamps.", duration(ms), words.Count(len(starts), "partition", "partitions"), t.Name),
+		Cost: "Their records are deleted permanently, including those dated in the future."}
+	for _, x := range t.Replicas {
+		if i := slices.IndexFunc(starts, func(s kafkacmd.LogStart) bool { return s.Partition == x.Dir.Partition }); i >= 0 {
+			after := x.Rest
+			after.LogStart = max(after.LogStart, starts[i].Offset)
+			m.Bytes += dueBytes(&after, &x.settings.LogConfig, now)
+		}
+	}
+	return []Remedy{m}
+}
+
+// expiredTo returns the offset up to which a log would be due if each segment with a timestamp in the
+// future were dated by its file, or by the next segment. Neither was written before it.
+func expiredTo(x *Replica, nowMs int64) int64 {
+	l := x.Rest
+	l.Segments = slices.Clone(l.Segments)
+	next := int64(math.MaxInt64)
+	for i := len(l.Segments) - 1; i >= 0; i-- {
+		s := &l.Segments[i]
+		if s.InFuture(nowMs) {
+			s.MaxTimestamp = min(s.ModifiedMs, next)
+		}
+		if !misdated(s) {
+			next = s.Date()
+		}
+	}
+	due := broker.Retention(&l, &x.settings.LogConfig, nowMs).Segments()
+	return l.Segments[min(due, len(l.Segments)-1)].Base
+}
+
+func (r *Report) rebuildTimeIndexes(list []*Replica) []Remedy {
+	t := list[0].Topic
+	return []Remedy{{
+		Bytes: sum(list, func(x *Replica) int64 { return max(x.dueWithIndexes, 0) }),
+		What:  fmt.Sprintf("Stop %s, rebuild the time indexes of %s on its own disks, and start it again.", brokers(list), t.Name),
+		Cost:  "The broker is down meanwhile. Retention then deletes the records that have expired.",
+		Commands: []string{
+			visible.Command("kafsck", "repair", "plan", "--all", "--only", "rebuild-timeindex", "--topic", t.Name, "--out", "plan.json", "LOGDIR"),
+			"kafsck repair apply plan.json --in-place",
+		},
+	}}
+}
+
+// addRelease adds what retention and the cleaner free once a change has removed the obstacle.
+func (r *Report) addRelease(m *Remedy, list []*Replica, change func(*broker.StoredLog, *broker.LogConfig)) {
+	for _, x := range list {
+		l, c := x.Rest, x.settings.LogConfig
+		change(&l, &c)
+		if due := dueBytes(&l, &c, r.AtMs); due > 0 {
+			m.Bytes += due
+		} else if broker.Cleaning(&l, &c, r.AtMs).Chosen {
+			m.addCompaction([]*Replica{x})
+		}
+	}
+}
+
+func (r *Report) restoreISR(list []*Replica) []Remedy {
+	t := list[0].Topic
+	var absent []int32
+	for _, x := range list {
+		if state := x.state(); state != nil {
+			absent = append(absent, slices.DeleteFunc(slices.Clone(state.Replicas), func(id int32) bool { return slices.Contains(state.ISR, id) })...)
+		}
+	}
+	slices.Sort(absent)
+	who := "the brokers that the command lists under Replicas but not under Isr"
+	if absent = slices.Compact(absent); len(absent) > 0 {
+		who = words.Plural(len(absent), "broker ", "brokers ") + words.Some(words.Each(absent), 5)
+	}
+	m := Remedy{What: fmt.Sprintf("Bring the replicas of %s back in sync: start %s. The command shows the progress.", t.Name, who),
+		Cost:     "The followers fetch what they lack. Run kafsck predict start on a stopped broker before you start it.",
+		Commands: []string{visible.Command(kafkacmd.Describe(r.Release(t.Cluster), "--topic", t.Name)...)}}
+	r.addRelease(&m, list, func(l *broker.StoredLog, _ *broker.LogConfig) { *l = l.Committed() })
+	return []Remedy{m}
+}
+
+// abortTransactions aborts only what Kafka's own tool reports as hanging, because the coordinator may be
+// about to commit a transaction that merely looks old.
+func (r *Report) abortTransactions(list []*Replica) (out []Remedy) {
+	t := list[0].Topic
+	byPartition := map[int32][]*Replica{}
+	for _, x := range list {
+		if x.Held {
+			byPartition[x.Dir.Partition] = append(byPartition[x.Dir.Partition], x)
+		}
+	}
+	for _, x := range list {
+		same := byPartition[x.Dir.Partition]
+		if len(same) == 0 || same[0] != x || !kafkacmd.TransactionsTool.In(r.Release(t.Cluster)) {
+			continue
+		}
+		find := kafkacmd.Transactions("find-hanging", t.Name, x.Dir.Partition)
+		row := fmt.Sprintf(`^\S+\s+\S+\s+%d\s`, x.log.Producer)
+		abort := append(kafkacmd.Transactions("abort", t.Name, x.Dir.Partition), "--start-offset", fmt.Sprint(x.Rest.OpenTransaction))
+		m := Remedy{What: fmt.Sprintf("Abort the transaction at offset %d of %s. The command does so only if Kafka confirms that it hangs.", x.Rest.OpenTransaction, x.Dir.Name()),
+			Cost:     "The records of that transaction are discarded. If it was committed in other partitions, see kafsck txns first.",
+			Commands: []string{visible.Command(find...) + " | " + visible.Command("grep", "-E", row) + " && " + visible.Command(abort...)}}
+		r.addRelease(&m, same, func(l *broker.StoredLog, _ *broker.LogConfig) { l.OpenTransaction, l.UploadedTo = -1, math.MaxInt64 })
+		out = append(out, m)
+	}
+	return out
+}
+
+const restartCost = "Partitions without another in-sync replica are offline during the restart."
+
+// restartCleaner checks first: the cleaner gives a log up at a damaged batch, and would do so again.
+func (r *Report) restartCleaner(list []*Replica) []Remedy {
+	t := list[0].Topic
+	m := Remedy{What: fmt.Sprintf("Check %s and repair any damage. Then restart %s, which makes the cleaner try again.", t.Name, brokers(list)),
+		Cost: restartCost, Commands: []string{r.Again("check", "--level", "records", "--partition", t.Name+"-*")}}
+	m.addCompaction(list)
+	return []Remedy{m}
+}
+
+func (r *Report) enableCleaner(list []*Replica) []Remedy {
+	t := list[0].Topic
+	m := Remedy{What: fmt.Sprintf("Set log.cleaner.enable=true and log.cleaner.threads=1 in server.properties, and restart %s, to clean %s. Before each restart, the command must list nothing.", brokers(list), t.Name),
+		Cost: restartCost, Commands: []string{visible.Command(kafkacmd.Describe(r.Release(t.Cluster), "--under-replicated-partitions")...)}}
+	r.addRelease(&m, list, func(_ *broker.StoredLog, c *broker.LogConfig) { c.CleanerDisabled = false })
+	return []Remedy{m}
+}
+
+func (r *Report) resumeUploads(list []*Replica) []Remedy {
+	t := list[0].Topic
+	m := Remedy{Cost: tieredCost,
+		What:     fmt.Sprintf("Let the leaders of %s write to remote storage again. Their server.log has the error.", t.Name),
+		Commands: []string{visible.Command("grep", "-A3", "Error occurred while copying log segments", "server.log")}}
+	if kafkacmd.TieredOffsets.In(r.Release(t.Cluster)) {
+		m.Commands = append(m.Commands, visible.Command(kafkacmd.LatestTiered(t.Name)...))
+	}
+	// The active segment alone is no sign of a fault: the broker rolls and uploads it by itself.
+	waiting := slices.DeleteFunc(slices.Clone(list), func(x *Replica) bool { return x.uploadsUnknown || len(x.Rest.Segments) < 2 })
+	r.addRelease(&m, waiting, func(l *broker.StoredLog, _ *broker.LogConfig) { l.UploadedTo = math.MaxInt64 })
+	return []Remedy{m}
+}
+
+// brokers names the brokers of some replicas, for a step that is done on each in turn.
+func brokers(list []*Replica) string {
+	var names []string
+	for _, x := range list {
+		if name := x.Disk.Node.Ref.Name; !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 1 {
+		return "broker " + names[0]
+	}
+	return "one broker at a time (" + words.Some(names, 5) + ")"
+}

@@ -1,0 +1,149 @@
+package usage
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+)
+
+// movableSegments returns how many of the oldest segments may be taken from the stopped broker. They must
+// be due by settings that are not assumed, and committed. The active segment always stays, because it
+// holds the log end offset.
+func (x *Replica) movableSegments() int {
+	if x.Err != nil || x.Dir.State != logdir.Live || x.settings.Uploads() || x.Misdated > 0 || x.Sizes.Leftovers > 0 && x.swapping() {
+		return 0
+	}
+	s, n := x.settings, x.Due.ByLogStart
+	if !s.Policy.Assumed && (x.Due.BySize == 0 || !s.SizeLimit.Assumed) {
+		if n += x.Due.BySize; !s.TimeLimit.Assumed {
+			n += x.Due.ByTime
+		}
+	}
+	committed, _ := x.Dir.LogDir.HighWatermarks.Line(x.Dir)
+	for n = min(n, len(x.log.Segments)-1); n > 0 && x.log.End(n-1) > committed; {
+		n--
+	}
+	return max(n, 0)
+}
+
+func (x *Replica) swapping() bool {
+	return slices.ContainsFunc(x.Disk.Leftovers, func(l *Leftover) bool { return l.Dir == x.Dir && l.Kind == InterruptedSwap })
+}
+
+// movableBytes is the size of the .log files of movableSegments.
+func (x *Replica) movableBytes() int64 {
+	if n := x.movableSegments(); n > 0 {
+		return x.log.Bytes(0, n)
+	}
+	return 0
+}
+
+func (d *Disk) movableLeftovers() int64 {
+	return sum(d.Leftovers, func(l *Leftover) int64 {
+		if l.Movable() {
+			return l.Bytes
+		}
+		return 0
+	})
+}
+
+// MoveScript returns a shell script that moves leftovers and due segments to a new directory below target,
+// which is an absolute path without links. It changes nothing itself.
+func (r *Report) MoveScript(target string) (string, error) {
+	if err := r.refuseMove(target); err != nil {
+		return "", err
+	}
+	s := &script{}
+	for i, d := range r.Disks {
+		s.disk = fmt.Sprintf("%d-%s", i+1, filepath.Base(d.Dir.HostPath))
+		for _, l := range d.Leftovers {
+			if l.Movable() {
+				s.move(d.Node, l.Dir, l.Files)
+			}
+		}
+		for _, x := range r.Replicas {
+			if n := x.movableSegments(); x.Disk == d && n > 0 {
+				s.move(d.Node, x.Dir, filesOf(x.log.Files[:n]))
+			}
+		}
+	}
+	switch {
+	case len(s.nodes) > 1:
+		return "", exit.Usagef("--move-to: the PATHs hold files of brokers %s", words.Some(s.nodes, 5)).Hint("run it on one broker, with that broker's log directories")
+	case len(s.nodes) == 0:
+		return "echo 'kafsck: nothing can be moved safely; kafsck usage says why'\n", nil
+	}
+	// The function keeps a script that was cut short from running at all. A new directory cannot hold a
+	// file that mv would overwrite, so the script can be made and run again after a failure.
+	return "#!/bin/sh\n# Moves files that the broker does not need. Run it only while the broker is stopped.\nset -eu\nmove() {\n" +
+		"to=$(mktemp -d " + shellWord(filepath.Join(target, "kafsck-moved.XXXXXX")) + ")\n" + s.text.String() +
+		"echo \"The files are now in $to. Keep them until the broker is back in sync.\"\n}\nmove\n", nil
+}
+
+func (r *Report) refuseMove(target string) error {
+	for _, d := range r.Disks {
+		dir := d.Dir
+		below, err := filepath.Rel(dir.HostPath, target)
+		switch {
+		case dir.Collected != nil || dir.Archived() || dir.HostPath == "":
+			return exit.Usagef("--move-to needs the broker's own log directories, not a bundle or an archive")
+		case err == nil && filepath.IsLocal(below):
+			return exit.Usagef("--move-to: the directory is inside the log directory %s", dir.HostPath).Hint("choose a directory on another disk")
+		case dir.Live:
+			return &exit.Failure{Bits: exit.Refused, Err: fmt.Errorf("--move-to: a broker is running on %s; stop it first", dir.HostPath)}
+		}
+	}
+	return nil
+}
+
+// filesOf lists the files of segments in the order in which they may go: a log that is left without its
+// oldest segments is valid at every step, and a start removes indexes without a .log.
+func filesOf(segments []*logdir.Segment) (files []*logdir.File) {
+	for _, s := range segments {
+		files = append(files, s.Log, s.Index, s.TimeIndex, s.TxnIndex)
+	}
+	return slices.DeleteFunc(files, func(f *logdir.File) bool { return f == nil })
+}
+
+type script struct {
+	text  strings.Builder
+	disk  string // the directory for the log directory at hand
+	nodes []string
+}
+
+// move adds the commands for some files of a directory, or for the directory itself if files is nil.
+func (s *script) move(node *Node, dir *logdir.Partition, files []*logdir.File) {
+	sources, to := []string{dir.HostPath}, s.disk
+	if files != nil {
+		sources, to = nil, filepath.Join(s.disk, filepath.Base(dir.HostPath))
+		for _, f := range files {
+			sources = append(sources, filepath.Join(dir.HostPath, f.Name))
+		}
+	}
+	if !slices.Contains(s.nodes, node.Ref.Name) {
+		s.nodes = append(s.nodes, node.Ref.Name)
+	}
+	to = `"$to"/` + shellWord(to+"/")
+	fmt.Fprintf(&s.text, "mkdir -p %s\n", to)
+	for _, source := range sources {
+		fmt.Fprintf(&s.text, "mv %s %s\n", shellWord(source), to)
+	}
+}
+
+// shellWord quotes for any POSIX shell. Bytes that a terminal must not see are written as octal escapes.
+func shellWord(word string) string {
+	if visible.Escape(word) == word {
+		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	}
+	var octal strings.Builder
+	for _, b := range []byte(word) {
+		fmt.Fprintf(&octal, `\%03o`, b)
+	}
+	return `"$(printf '` + octal.String() + `')"`
+}

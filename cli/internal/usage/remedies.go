@@ -1,0 +1,299 @@
+package usage
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/internal/admin/kafkacmd"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+)
+
+// Remedy is one way to free space.
+type Remedy struct {
+	// Reason is what it overcomes; empty for what is due, and for the change of Options.Set.
+	Reason broker.Reason
+	Topic  string // empty for what is due
+	// Bytes are freed on the disks among the inputs. With AtMost, they are the bytes that the cleaner reads.
+	Bytes  int64
+	AtMost bool
+	// Deletes is set if records are lost that the present settings keep.
+	Deletes    bool
+	What, Cost string
+	Commands   []string
+}
+
+// remedies gives the way out of each reason. A function gets the replicas of one topic that have the
+// reason, largest first.
+var remedies = map[broker.Reason]func(r *Report, list []*Replica) []Remedy{
+	broker.WithinRetention:  (*Report).lowerLimit,
+	broker.NoLimit:          (*Report).lowerLimit,
+	broker.ActiveSegment:    (*Report).rollSooner,
+	broker.DirtyRatio:       (*Report).lowerRatio,
+	broker.CompactionLag:    (*Report).lowerLag,
+	broker.FutureTimestamp:  (*Report).deleteMisdated,
+	broker.MissingTimeIndex: (*Report).rebuildTimeIndexes,
+	broker.HighWatermark:    (*Report).restoreISR,
+	broker.OpenTransaction:  (*Report).abortTransactions,
+	broker.StuckCleaner:     (*Report).restartCleaner,
+	broker.CleanerDisabled:  (*Report).enableCleaner,
+	broker.PendingUpload:    (*Report).resumeUploads,
+}
+
+func (r *Report) findRemedies() {
+	if due := sum(r.Replicas, func(x *Replica) int64 { return x.DueBytes }); due > 0 && len(r.Set) == 0 {
+		r.Remedies = append(r.Remedies, r.letRun(due))
+	}
+	for _, t := range r.Topics {
+		if len(r.Set) > 0 {
+			r.addRemedies(t, "", r.applyChange(t))
+			continue
+		}
+		for _, group := range byReason(t.Replicas) {
+			if find := remedies[group[0].Reason]; find != nil {
+				r.addRemedies(t, group[0].Reason, find(r, group))
+			}
+		}
+	}
+	largestFirst(r.Remedies, func(m Remedy) int64 { return m.Bytes })
+}
+
+func (r *Report) addRemedies(t *Topic, reason broker.Reason, list []Remedy) {
+	for _, m := range list {
+		if m.Topic, m.Reason = t.Name, reason; m.Bytes > 0 {
+			r.Remedies = append(r.Remedies, m)
+		}
+	}
+}
+
+// byReason groups replicas and keeps their order. The group that keeps the most bytes comes first.
+func byReason(replicas []*Replica) (groups [][]*Replica) {
+	for _, x := range replicas {
+		i := slices.IndexFunc(groups, func(g []*Replica) bool { return g[0].Reason == x.Reason })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], x)
+	}
+	largestFirst(groups, func(g []*Replica) int64 { return sum(g, (*Replica).keptBytes) })
+	return groups
+}
+
+func (r *Report) setCommand(t *Topic, name string, value any) []string {
+	return []string{visible.Command(kafkacmd.SetTopic(r.Release(t.Cluster), t.Name, fmt.Sprint(name, "=", value))...)}
+}
+
+// letRun is the way to free what is due. If a broker keeps due segments, its settings are not those that
+// were assumed.
+func (r *Report) letRun(due int64) Remedy {
+	m := Remedy{Bytes: due, What: "Start the broker, after the command has shown what a start does. It checks retention every 5 minutes by default.",
+		Cost: "The due records are deleted permanently. To keep them, raise the retention first.", Commands: []string{r.Again("predict", "start")}}
+	if slices.ContainsFunc(r.Disks, func(d *Disk) bool { return d.Dir.Live }) {
+		m.What, m.Commands = "Wait for the next check of retention, which comes every 5 minutes by default.", []string{}
+	}
+	return m
+}
+
+// changes lists Options.Set as NAME=VALUE.
+func (o *Options) changes() (list []string) {
+	for _, name := range slices.Sorted(maps.Keys(o.Set)) {
+		list = append(list, name+"="+o.Set[name])
+	}
+	return list
+}
+
+// applyChange is the command that makes the change of Options.Set, if that frees anything.
+func (r *Report) applyChange(t *Topic) []Remedy {
+	m := Remedy{What: "Make the change on " + t.Name + ".", Cost: rewriteCost}
+	var compacted []*Replica
+	for _, x := range t.Replicas {
+		before := x.settings.before
+		if before == nil || x.Err != nil {
+			continue
+		}
+		if x.DueBytes > x.DueBefore {
+			m.Bytes, m.Deletes = m.Bytes+x.DueBytes-x.DueBefore, m.Deletes || !x.settings.Uploads() || x.settings.totalLimitsDiffer()
+		}
+		if x.Cleanable.Chosen && !broker.Cleaning(&x.Rest, before, r.AtMs).Chosen {
+			compacted, m.Deletes = append(compacted, x), m.Deletes || !before.Compact
+		}
+	}
+	m.addCompaction(compacted)
+	if m.Deletes {
+		m.Cost = "The records are deleted permanently from all replicas, even if a consumer has not read them."
+	} else if len(compacted) == 0 {
+		m.Cost = tieredCost
+	}
+	m.Commands = []string{visible.Command(kafkacmd.SetTopic(r.Release(t.Cluster), t.Name, r.changes()...)...)}
+	return []Remedy{m}
+}
+
+// totalLimitsDiffer reports whether Options.Set changes the limits that also apply to remote storage.
+func (s *settings) totalLimitsDiffer() bool {
+	return s.RetentionMs != s.before.RetentionMs || s.RetentionBytes != s.before.RetentionBytes
+}
+
+const (
+	rewriteCost = "The cleaner uses more disk I/O, and needs room for one segment while it works."
+	tieredCost  = "No record is lost. Older records are read from remote storage, which is slower."
+	dayMs       = 24 * hourMs
+)
+
+// periods are the round values that are proposed for a setting of time, longest first.
+var periods = []int64{365 * dayMs, 90 * dayMs, 30 * dayMs, 14 * dayMs, 7 * dayMs, 3 * dayMs, dayMs, 12 * hourMs, 6 * hourMs, hourMs}
+
+// ownedBySystem reports whether a topic belongs to Kafka or to a service such as a schema registry. Old
+// records of those are still state, so their deletion is never proposed.
+func ownedBySystem(t *Topic) bool { return strings.HasPrefix(t.Name, "_") }
+
+// lowerLimit proposes the longest retention that frees a quarter of the logs. It proposes a size where
+// every such period would also delete the newest records of a log.
+func (r *Report) lowerLimit(list []*Replica) []Remedy {
+	t, s := list[0].Topic, list[0].settings
+	if ownedBySystem(t) || !s.Delete {
+		return nil
+	}
+	// try returns what other limits free in all replicas of the topic, and whether they empty one.
+	try := func(ms, bytes int64) (freed int64, empties bool) {
+		for _, x := range t.Replicas {
+			c := x.settings.LogConfig
+			c.RetentionMs, c.LocalRetentionMs, c.RetentionBytes, c.LocalRetentionBytes = ms, ms, bytes, bytes
+			n := dueBytes(&x.Rest, &c, r.AtMs)
+			freed, empties = freed+n, empties || n > 0 && n == x.keptBytes()
+		}
+		return freed, empties
+	}
+	remedy := func(name string, value int64, shown, now, lost string, freed int64) []Remedy {
+		m := Remedy{Bytes: freed, Deletes: !s.Uploads(), Cost: tieredCost, Commands: r.setCommand(t, name, value),
+			What: fmt.Sprintf("Limit %s to %s (now %s).", t.Name, shown, now)}
+		if m.Deletes {
+			m.Cost = lost + " are deleted permanently, even if a consumer has not read them."
+		}
+		return []Remedy{m}
+	}
+	ms, bytes := s.Limits()
+	enough := max(sum(list, (*Replica).keptBytes)/4, 1)
+	for _, period := range periods {
+		if ms >= 0 && period >= ms {
+			continue
+		}
+		freed, empties := try(period, bytes)
+		if empties {
+			break
+		}
+		if freed >= enough {
+			return remedy(s.TimeLimit.Name, period, duration(period), duration(ms), "Older records", freed)
+		}
+	}
+	size := roundSize(list[0].keptBytes() / 2)
+	if bytes >= 0 && size >= bytes || size == 0 {
+		return nil
+	}
+	freed, _ := try(ms, size)
+	return remedy(s.SizeLimit.Name, size, words.Bytes(size)+" a partition", sizeLimit(bytes), "The oldest records", freed)
+}
+
+// roundSize rounds down to a multiple of a power of two, by less than an eighth.
+func roundSize(n int64) int64 {
+	unit := int64(1)
+	for n/unit >= 16 {
+		unit *= 2
+	}
+	return n / unit * unit
+}
+
+// rollSooner proposes the longest segment.ms with which the next write closes the active segment.
+func (r *Report) rollSooner(list []*Replica) []Remedy {
+	age := func(x *Replica) int64 {
+		if first := x.Rest.Segments[len(x.Rest.Segments)-1].FirstTimestamp; first >= 0 {
+			return r.AtMs - first
+		}
+		return 0
+	}
+	t, s := list[0].Topic, list[0].settings
+	longest := age(list[0])
+	if ms, _ := s.Limits(); ms >= 0 {
+		longest = min(longest, max(ms, hourMs))
+	}
+	i := slices.IndexFunc(periods, func(period int64) bool { return period <= longest })
+	if i < 0 || periods[i] >= s.RollMs() {
+		return nil
+	}
+	m := Remedy{AtMost: true, Commands: r.setCommand(t, "segment.ms", periods[i]),
+		What: fmt.Sprintf("Roll the segments of %s after %s (now %s). The next write closes the active segment, which %s.", t.Name, duration(periods[i]), duration(s.RollMs()),
+			words.If(s.Compact, "can then be compacted", "can then expire")),
+		Cost: "The topic gets more and smaller files, and the space is not freed at once."}
+	for _, x := range list {
+		if age(x) >= periods[i] {
+			m.Bytes += x.Rest.Segments[len(x.Rest.Segments)-1].Size
+		}
+	}
+	return []Remedy{m}
+}
+
+// chosenWith returns the replicas that the cleaner would choose after a change of their settings.
+func (r *Report) chosenWith(list []*Replica, change func(*broker.LogConfig)) []*Replica {
+	return slices.DeleteFunc(slices.Clone(list), func(x *Replica) bool {
+		c := x.settings.LogConfig
+		change(&c)
+		return !broker.Cleaning(&x.Rest, &c, r.AtMs).Chosen
+	})
+}
+
+// addCompaction adds what the compaction of some replicas frees. Without their records, only an upper
+// bound is known: each dirty record replaces at most one other.
+func (m *Remedy) addCompaction(list []*Replica) {
+	for _, x := range list {
+		if x.Compactable >= 0 {
+			m.Bytes += x.Compactable
+			continue
+		}
+		m.Bytes, m.AtMost = m.Bytes+x.Rest.Bytes(x.Cleanable.From, max(len(x.Rest.Segments)-1, 0)), true
+	}
+}
+
+func (r *Report) lowerRatio(list []*Replica) []Remedy {
+	t := list[0].Topic
+	for _, ratio := range []float64{0.3, 0.2, 0.1, 0.05, 0.01} {
+		if ratio < list[0].Cleanable.Ratio() {
+			m := Remedy{Cost: rewriteCost, Commands: r.setCommand(t, "min.cleanable.dirty.ratio", ratio),
+				What: fmt.Sprintf("Compact %s when %s of a log is dirty (now %s).", t.Name, percent(ratio), percent(list[0].settings.MinDirtyRatio))}
+			m.addCompaction(r.chosenWith(list, func(c *broker.LogConfig) { c.MinDirtyRatio = ratio }))
+			return []Remedy{m}
+		}
+	}
+	return nil
+}
+
+func (r *Report) lowerLag(list []*Replica) []Remedy {
+	t, now := list[0].Topic, list[0].settings.MinCompactionLagMs
+	for _, period := range periods {
+		chosen := r.chosenWith(list, func(c *broker.LogConfig) { c.MinCompactionLagMs = period })
+		if period < now && !ownedBySystem(t) && slices.Contains(chosen, list[0]) {
+			m := Remedy{Deletes: true, Commands: r.setCommand(t, "min.compaction.lag.ms", period),
+				What: fmt.Sprintf("Compact the records of %s after %s (now %s).", t.Name, duration(period), duration(now)),
+				Cost: "A consumer that lags by more than that sees only the newest value of each key."}
+			m.addCompaction(chosen)
+			return []Remedy{m}
+		}
+	}
+	return nil
+}
+
+func duration(ms int64) string {
+	switch {
+	case ms < 0:
+		return "no limit"
+	case ms < 1000:
+		return fmt.Sprint(ms, " ms")
+	}
+	return words.Duration(float64(ms) / 1000)
+}
+
+func sizeLimit(bytes int64) string { return words.If(bytes < 0, "no size limit", words.Bytes(bytes)) }
+
+func percent(ratio float64) string { return fmt.Sprintf("%g%%", math.Round(ratio*1000)/10) }

@@ -1,0 +1,224 @@
+package usage
+
+import (
+	"context"
+	"errors"
+
+	"kafsck/broker"
+	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/logs/stored"
+	"kafsck/logdir"
+)
+
+// NotRead is the reason of a replica whose files could not be read.
+const NotRead broker.Reason = "not-read"
+
+const hourMs = 3_600_000
+
+// Replica is one partition directory that its broker serves or is filling.
+type Replica struct {
+	Dir   *logdir.Partition
+	Disk  *Disk
+	Topic *Topic
+	Sizes Sizes
+
+	broker.Outlook
+	// DueBytes is the size of the .log files that are due. DueBefore is the same without Options.Set.
+	DueBytes, DueBefore int64
+	// Misdated counts the due segments that are dated 1970, and so are younger than they seem.
+	Misdated int
+	// Held is set if Reason is a fault, and not the normal working of the topic's settings.
+	Held bool
+	// Compactable is about what compaction would free; -1 if the records were not read.
+	Compactable int64
+	Err         error
+
+	settings *settings
+	log      *stored.Log
+	// uploadsUnknown is set for a tiered log if the inputs do not show what is in remote storage.
+	uploadsUnknown bool
+	// dueWithIndexes is about how many more bytes would be due with the missing time indexes.
+	dueWithIndexes int64
+	recordsErr     error
+}
+
+var errIncomplete = errors.New("the directory could not be listed completely, so kafsck cannot say what is due")
+
+// judge reads as much of the log as its settings make necessary, and applies the model.
+func (x *Replica) judge(ctx context.Context, opt *Options, remote *uploads) (err error) {
+	if x.Dir.Incomplete {
+		return errIncomplete
+	}
+	if x.log, err = stored.Read(ctx, x.Dir, x.Dir.LogDir.CleanShutdown); err != nil {
+		return err
+	}
+	l, c, ranUntil := x.log, &x.settings.LogConfig, x.Disk.Node.RanUntilMs
+	unused := min(l.Preallocated, x.Sizes.Indexes)
+	x.Sizes.Indexes, x.Sizes.Preallocated = x.Sizes.Indexes-unused, x.Sizes.Preallocated+unused
+	if x.watermarkAdvances() {
+		l.StoredLog = l.Committed()
+	} else if err := l.ReadEnd(ctx); err != nil {
+		return err
+	}
+	if c.Compact || c.Uploads() {
+		if err := errors.Join(l.ReadTransactions(ctx), l.ReadFirstTimestamps(ctx, 0)); err != nil {
+			return err
+		}
+	}
+	if c.Uploads() {
+		l.UploadedTo, x.uploadsUnknown = remote.of(x)
+	}
+	if active := len(l.Segments) - 1; broker.Retention(&l.StoredLog, c, opt.AtMs).Segments() == active {
+		if err := l.ReadFirstTimestamps(ctx, active); err != nil {
+			return err
+		}
+	}
+	x.Outlook = broker.Forecast(&l.StoredLog, c, opt.AtMs, ranUntil)
+	due := x.Due.Segments()
+	x.DueBytes = l.Bytes(0, due)
+	if x.DueBefore = x.DueBytes; x.settings.before != nil {
+		x.DueBefore = dueBytes(&l.StoredLog, x.settings.before, opt.AtMs)
+	}
+	for i := due - x.Due.ByTime; i < due; i++ {
+		if misdated(&l.Segments[i]) {
+			x.Misdated++
+		}
+	}
+	if x.Reason == broker.MissingTimeIndex {
+		dated, err := l.WithTimeIndexes(ctx)
+		if err != nil {
+			return err
+		}
+		x.dueWithIndexes = dueBytes(&dated, c, opt.AtMs) - x.DueBytes
+	}
+	x.Held = x.isFault(opt.AtMs)
+	if opt.Records && c.Compact {
+		x.Compactable, x.recordsErr = x.readCompactable(ctx, opt.AtMs)
+	}
+	return nil
+}
+
+// forget leaves only the sizes of a replica that could not be read.
+func (x *Replica) forget() {
+	*x = Replica{Dir: x.Dir, Disk: x.Disk, Topic: x.Topic, Sizes: x.Sizes, Err: x.Err, settings: x.settings, Compactable: -1}
+	x.Reason = NotRead
+}
+
+func dueBytes(l *broker.StoredLog, c *broker.LogConfig, atMs int64) int64 {
+	return l.Bytes(0, broker.Retention(l, c, atMs).Segments())
+}
+
+// misdated reports whether zeros in the time index, or timestamps in seconds, date a segment to 1970.
+func misdated(s *broker.StoredSegment) bool {
+	return s.Size > 0 && (s.MaxTimestamp == 0 || parse.LooksLikeSeconds(s.MaxTimestamp))
+}
+
+// state returns the newest state of the partition in the cluster metadata, or nil.
+func (x *Replica) state() *clusterstate.Change {
+	if s := x.Topic.Cluster.State; s != nil && x.Dir.HasTopicID {
+		if p := s.Partitions[clusterstate.PartitionID{Topic: x.Dir.TopicID, Partition: x.Dir.Partition}]; p != nil {
+			return &p.Changes[len(p.Changes)-1]
+		}
+	}
+	return nil
+}
+
+// watermarkAdvances reports whether the high watermark reaches the log end by itself, whatever its
+// checkpoint says. It stands still only while too few replicas are in sync (Partition.maybeIncrementLeaderHW).
+func (x *Replica) watermarkAdvances() bool {
+	if _, found := x.Dir.LogDir.HighWatermarks.Line(x.Dir); !found {
+		return true
+	}
+	state, needed := x.state(), int(x.settings.minISR.Int())
+	if x.settings.minISR.Assumed {
+		needed = max(needed, 2) // the usual value in a server.properties
+	}
+	return state != nil && (len(state.Replicas) == 1 || len(state.ISR) >= min(needed, len(state.Replicas)))
+}
+
+// isFault tells a fault from a wait that ends by itself.
+func (x *Replica) isFault(atMs int64) bool {
+	ranUntil := min(x.Disk.Node.RanUntilMs, atMs)
+	switch x.Reason {
+	case broker.FutureTimestamp, broker.HighWatermark, broker.StuckCleaner, broker.CleanerDisabled:
+		return true
+	case broker.MissingTimeIndex:
+		return x.dueWithIndexes > 0
+	case broker.OpenTransaction:
+		return ranUntil-x.log.TransactionMs > x.settings.config.Get("transaction.max.timeout.ms").Int()
+	case broker.PendingUpload:
+		return !x.uploadsUnknown && len(x.Rest.Segments) > 1 && ranUntil-x.Rest.Segments[1].ModifiedMs > hourMs
+	}
+	return false
+}
+
+// keptBytes is the size of the .log files that are not due.
+func (x *Replica) keptBytes() int64 { return x.Rest.Bytes(0, len(x.Rest.Segments)) }
+
+// emptied reports whether all records of the log are due.
+func (x *Replica) emptied() bool { return x.DueBytes > 0 && x.Reason == broker.NothingStays }
+
+// assumed lists the settings that decide about the replica and that the inputs do not show.
+func (x *Replica) assumed() (list []incident.Setting) {
+	s := x.settings
+	add := func(candidates ...incident.Setting) {
+		for _, c := range candidates {
+			if c.Assumed {
+				list = append(list, c)
+			}
+		}
+	}
+	if add(s.Policy); s.Delete || s.Uploads() {
+		add(s.TimeLimit, s.SizeLimit)
+	}
+	if s.Compact {
+		add(s.DirtyRatio, s.CompactionLag)
+	}
+	return list
+}
+
+// uploads is what __remote_log_metadata says about remote storage.
+type uploads struct {
+	to   map[uploadKey]int64
+	read map[*incident.Cluster]int // partitions of that topic
+}
+
+type uploadKey struct {
+	topic     clusterstate.TopicID
+	partition int32
+}
+
+func newUploads(remote *incident.RemoteSegments) *uploads {
+	u := &uploads{to: map[uploadKey]int64{}, read: map[*incident.Cluster]int{}}
+	for _, s := range remote.Segments {
+		key, to := uploadKey{s.TopicID, s.Partition}, int64(0)
+		if s.Finished && s.Known {
+			to = s.To
+		}
+		u.to[key] = max(u.to[key], to)
+	}
+	for _, p := range remote.Partitions {
+		u.read[p.Cluster]++
+	}
+	return u
+}
+
+// of returns the offset up to which a replica's partition is uploaded. Without any record about the
+// partition, that is known only if no partition of __remote_log_metadata is missing.
+func (u *uploads) of(x *Replica) (to int64, unknown bool) {
+	if to, found := u.to[uploadKey{x.Dir.TopicID, x.Dir.Partition}]; found {
+		return to, false
+	}
+	cl := x.Topic.Cluster
+	if cl.State == nil {
+		return 0, true
+	}
+	topics := cl.State.TopicByName("__remote_log_metadata")
+	if len(topics) == 0 {
+		return 0, true
+	}
+	firstAbsent := clusterstate.PartitionID{Topic: topics[len(topics)-1].ID, Partition: int32(u.read[cl])}
+	return 0, cl.State.Partitions[firstAbsent] != nil
+}

@@ -1,0 +1,356 @@
+package usage
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"kafsck/broker"
+	"kafsck/internal/answer/narrate"
+	"kafsck/internal/answer/terminal"
+	"kafsck/internal/base/visible"
+	"kafsck/internal/base/words"
+	"kafsck/logdir"
+)
+
+// maxLines is the length of the text without --full.
+const maxLines = 40
+
+// View says how to show a Report.
+type View struct {
+	// Full shows every row. ByReplica lists replicas in place of topics.
+	Full, ByReplica bool
+	// Typed returns a path as the user would type it.
+	Typed func(shown string) string
+	// Notes are sentences about the inputs that the reader must know.
+	Notes []string
+	// Unread counts the failed reads.
+	Unread int
+}
+
+// limits are the numbers of rows in each part of the text.
+type limits struct{ disks, rows, reasons, remedies int }
+
+// Text returns the lines for a terminal. It shows as many rows as fit on a screen.
+func (r *Report) Text(v View) []string {
+	p := &printer{Report: r, View: v, reasons: byReason(r.bySize())}
+	// Faults come first, because the reader must not miss them.
+	held := func(g []*Replica) bool { return slices.ContainsFunc(g, func(x *Replica) bool { return x.Held }) }
+	largestFirst(p.reasons, func(g []*Replica) int64 { return map[bool]int64{true: 1}[held(g)] })
+	head, foot := p.headlines(), p.tooFull()
+	tries := []limits{{6, 10, 6, 5}, {4, 6, 4, 4}, {3, 5, 3, 3}, {3, 3, 3, 2}, {2, 3, 2, 2}, {1, 2, 2, 1}, {1, 1, 1, 1}}
+	if v.Full {
+		tries = []limits{{}}
+	}
+	var lines []string
+	for _, l := range tries {
+		b := slices.Clone(head)
+		p.disks(&b, l.disks)
+		p.logs(&b, l.rows)
+		p.whyKept(&b, l.reasons)
+		p.ways(&b, l.remedies)
+		if lines = terminal.Render(append(b, foot...)); len(lines) <= maxLines {
+			break
+		}
+	}
+	return lines
+}
+
+type printer struct {
+	*Report
+	View
+	reasons [][]*Replica
+}
+
+func (r *Report) bySize() []*Replica {
+	list := slices.Clone(r.Replicas)
+	largestFirst(list, func(x *Replica) int64 { return x.Sizes.Total() })
+	return list
+}
+
+func (p *printer) where(keep func(*Replica) bool) (list []*Replica) {
+	for _, x := range p.Replicas {
+		if keep(x) {
+			list = append(list, x)
+		}
+	}
+	return list
+}
+
+// name names a replica, with its broker if there are several.
+func (p *printer) name(x *Replica) string {
+	return x.Dir.Name() + words.If(len(p.Nodes) > 1, " on broker "+x.Disk.Node.Ref.Name, "")
+}
+
+func replicas(list []*Replica) string { return words.Count(len(list), "replica", "replicas") }
+
+func (p *printer) headlines() (b narrate.Blocks) {
+	if p.Unread > 0 {
+		b.Headline("INCOMPLETE", "%s could not be read or answered, so the figures may be too low.", words.Count(p.Unread, "input", "inputs"))
+	}
+	held := p.where(func(x *Replica) bool { return x.Held })
+	if len(held) > 0 {
+		var causes []string
+		for _, g := range byReason(held) {
+			causes = append(causes, string(g[0].Reason))
+		}
+		b.Headline("HELD", "A fault keeps Kafka from shrinking %s of %s: %s.", replicas(held), words.Bytes(sum(held, (*Replica).keptBytes)), words.List(causes))
+	}
+	p.due(&b, len(held) > 0 || p.Unread > 0)
+	if list := p.where(func(x *Replica) bool { return x.Misdated > 0 }); len(list) > 0 {
+		b.Headline("WARNING", "%s due only because Kafka dates %s to 1970, as in %s. kafsck check shows the cause.",
+			words.Count(sum(list, func(x *Replica) int64 { return int64(x.Misdated) }), "segment is", "segments are"), words.If(len(list) == 1 && list[0].Misdated == 1, "it", "them"), p.name(list[0]))
+	}
+	if near := slices.DeleteFunc(slices.Clone(p.Nodes), func(n *Node) bool { return !n.NearMapLimit() }); len(near) > 0 {
+		largestFirst(near, func(n *Node) int64 { return int64(n.Indexes) })
+		b.Headline("WARNING", "Broker %s has %s index files to map into memory%s. A broker crashes at vm.max_map_count, which is %s by default. Raise it, also in /etc/sysctl.conf, unless it is higher already:",
+			near[0].Ref.Name, words.Comma(near[0].Indexes), words.If(len(near) > 1, ", and "+words.Count(len(near)-1, "other is", "others are")+" also near the limit", ""), words.Comma(defaultMaxMapCount))
+		b.Command(8, "", "sysctl -w vm.max_map_count="+words.Join([]int{max(1<<20, 4*near[0].Indexes)}, ""))
+	}
+	p.assumptions(&b)
+	for _, note := range p.Notes {
+		b.Text(0, "%s", note)
+	}
+	return b
+}
+
+// due says what the next check of retention deletes.
+func (p *printer) due(b *narrate.Blocks, troubled bool) {
+	due := p.where(func(x *Replica) bool { return x.DueBytes > 0 })
+	total, bytes := words.Bytes(sum(p.Disks, func(d *Disk) int64 { return d.Sizes.Total() })), sum(due, func(x *Replica) int64 { return x.DueBytes })
+	subject, change := "The next check of retention", ""
+	if p.AtMs != p.NowMs {
+		subject = "A check of retention at " + words.Time(p.AtMs)
+	}
+	if len(p.Set) > 0 {
+		subject += " with " + words.List(p.changes())
+		change = " Without the change it deletes " + words.Bytes(sum(p.Replicas, func(x *Replica) int64 { return x.DueBefore })) + "."
+	}
+	if len(due) == 0 {
+		b.Headline(words.If(troubled, "KEPT", "OK"), "%s deletes none of the %s.%s", subject, total, change)
+		return
+	}
+	emptied := ""
+	if list := p.where((*Replica).emptied); len(list) > 0 {
+		emptied = " It empties " + words.If(len(list) == 1, "", replicas(list)+", such as ") + p.name(list[0]) + "."
+	}
+	segments := sum(due, func(x *Replica) int64 { return int64(x.Due.Segments()) })
+	b.Headline("DUE", "%s deletes %s of %s: %s in %s.%s%s", subject, words.Bytes(bytes), total, words.Count(segments, "segment", "segments"), replicas(due), emptied, change)
+}
+
+func (p *printer) assumptions(b *narrate.Blocks) {
+	values := map[string][]string{}
+	noState, noFile, oldBundle := false, false, false
+	for _, t := range p.Topics {
+		for _, x := range t.Replicas {
+			oldBundle = oldBundle || x.log != nil && x.log.FromOldBundle
+			for _, s := range x.assumed() {
+				if !slices.Contains(values[s.Name], s.Value) {
+					values[s.Name] = append(values[s.Name], s.Value)
+				}
+				noState, noFile = noState || t.Cluster.State == nil, noFile || s.File == "" || t.Cluster.State != nil
+			}
+		}
+	}
+	var list, sources []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		list = append(list, name+"="+strings.Join(words.First(values[name], 2), " or "))
+	}
+	if noFile {
+		sources = append(sources, "each broker's --server-properties")
+	}
+	if noState {
+		sources = append(sources, "the topics' own settings (a controller's metadata directory, or --set)")
+	}
+	if len(list) > 0 {
+		b.Text(0, "Assumed: %s. To be sure, add %s.", strings.Join(list, ", "), words.List(sources))
+	}
+	if oldBundle {
+		b.Text(0, "A bundle of an older kafsck does not show open transactions, the age of active segments, or zeros in indexes. Collect it again to see those.")
+	}
+}
+
+func size(n int64) string { return words.If(n == 0, "-", words.Bytes(n)) }
+
+func (p *printer) disks(b *narrate.Blocks, limit int) {
+	disks := slices.Clone(p.Disks)
+	largestFirst(disks, func(d *Disk) int64 { return d.Sizes.Total() })
+	t := narrate.Table{Header: []string{"LOG DIRECTORY", "BROKER", ">SIZE", ">RECORDS", ">INDEXES", ">PREALLOCATED", ">LEFTOVERS", ">METADATA", ">OTHER", ">DUE"}, Limit: limit, More: "… and %s more (--full)"}
+	var foreign *Disk
+	var unmeasured []string
+	for _, d := range disks {
+		s := d.Sizes
+		t.Add(p.Typed(d.Dir.Path), d.Node.Ref.Name, size(s.Total()), size(s.Records), size(s.Indexes), size(s.Preallocated), size(s.Leftovers), size(s.Metadata), size(s.Other), size(d.DueBytes))
+		if foreign == nil && d.foreignBytes > s.Total()/20 {
+			foreign = d
+		}
+		unmeasured = append(unmeasured, d.Unmeasured...)
+	}
+	b.Gap()
+	b.Table(0, withoutEmptyColumns(t))
+	if foreign != nil {
+		b.Text(0, "%s (%s) does not belong to Kafka.", p.Typed(foreign.foreign), words.Bytes(foreign.foreignBytes))
+	}
+	if len(unmeasured) > 0 {
+		b.Text(0, "Not measured: %s.", words.Some(unmeasured, 2))
+	}
+}
+
+// withoutEmptyColumns keeps the table of disks narrow enough for long paths.
+func withoutEmptyColumns(t narrate.Table) narrate.Table {
+	for i := len(t.Header) - 1; i > 2; i-- {
+		if slices.ContainsFunc(t.Rows, func(row narrate.TableRow) bool { return row.Cells[i] != size(0) }) {
+			continue
+		}
+		t.Header = slices.Delete(t.Header, i, i+1)
+		for j := range t.Rows {
+			t.Rows[j].Cells = slices.Delete(t.Rows[j].Cells, i, i+1)
+		}
+	}
+	return t
+}
+
+// logs lists topics, or replicas where those say more.
+func (p *printer) logs(b *narrate.Blocks, limit int) {
+	byReplica := p.ByReplica || len(p.Topics) == 1
+	table := func(name, second string) narrate.Table {
+		header := []string{name, second, ">SIZE", ">DUE", ">COMPACTABLE", "LIMIT", "WHY THE REST STAYS"}
+		return narrate.Table{Header: p.withoutCompactable(header), Limit: limit, More: "… and %s more (--full)"}
+	}
+	row := func(t *narrate.Table, name, second string, list []*Replica) {
+		var reasons []string
+		for _, g := range byReason(list) {
+			if g[0].Reason != broker.NothingStays {
+				reasons = append(reasons, string(g[0].Reason))
+			}
+		}
+		t.Add(p.withoutCompactable([]string{name, second,
+			size(sum(list, func(x *Replica) int64 { return x.Sizes.Total() })), size(sum(list, func(x *Replica) int64 { return x.DueBytes })),
+			size(sum(list, func(x *Replica) int64 { return max(x.Compactable, 0) })),
+			list[0].settings.limit(), words.If(len(reasons) == 0, "-", strings.Join(words.First(reasons, 2), ", "))})...)
+	}
+	if !byReplica {
+		t := table("TOPIC", ">REPLICAS")
+		for _, topic := range p.Topics {
+			row(&t, topic.Name, words.Comma(len(topic.Replicas)), topic.Replicas)
+		}
+		b.Gap()
+		b.Table(0, t)
+	}
+	if byReplica || p.Full {
+		t := table("PARTITION", "BROKER")
+		for _, x := range p.bySize() {
+			row(&t, x.Dir.Name()+words.If(x.Dir.State == logdir.Future, " (future)", ""), x.Disk.Node.Ref.Name, []*Replica{x})
+		}
+		b.Gap()
+		b.Table(0, t)
+	}
+}
+
+func (p *printer) withoutCompactable(cells []string) []string {
+	if p.Records {
+		return cells
+	}
+	return slices.Delete(cells, 4, 5)
+}
+
+// whyKept says each reason once, with its largest replica as the example.
+func (p *printer) whyKept(b *narrate.Blocks, limit int) {
+	var items narrate.Blocks
+	for _, g := range p.reasons {
+		x := g[max(slices.IndexFunc(g, func(x *Replica) bool { return x.Held }), 0)]
+		if x.Reason != broker.NothingStays && x.Reason != NotRead {
+			items.Text(2, "%s: %s in %s%s. %s", x.Reason, words.Bytes(sum(g, (*Replica).keptBytes)), words.If(len(g) == 1, "", replicas(g)+", such as "), p.name(x), x.why())
+		}
+	}
+	if len(items) > 0 {
+		b.Gap()
+		b.Text(0, "Why the oldest segments stay (kafsck explain REASON):")
+		b.List(items, limit, "… and %s more (--full)")
+	}
+}
+
+func (p *printer) ways(b *narrate.Blocks, limit int) {
+	if len(p.Remedies) == 0 {
+		return
+	}
+	shown := p.Remedies
+	if limit != narrate.NoLimit {
+		shown = shown[:min(limit, len(shown))]
+	}
+	b.Gap()
+	b.Text(0, "Ways to free space, largest first%s. Choose only those whose cost you accept:", words.If(len(shown) < len(p.Remedies), " ("+words.Comma(len(shown))+" of "+words.Comma(len(p.Remedies))+"; all with --full)", ""))
+	for _, m := range shown {
+		b.Row(2, words.If(m.AtMost, "up to ", "")+words.Bytes(m.Bytes), "%s Cost: %s", m.What, m.Cost)
+		for _, command := range m.Commands {
+			b.Command(4, "", command)
+		}
+	}
+}
+
+// tooFull says what may be taken from a broker that has no room to start.
+func (p *printer) tooFull() (b narrate.Blocks) {
+	byKind := map[LeftoverKind]int64{}
+	for _, d := range p.Disks {
+		for _, l := range d.Leftovers {
+			byKind[l.Kind] += l.Bytes
+		}
+	}
+	kinds := slices.Sorted(maps.Keys(byKind))
+	largestFirst(kinds, func(k LeftoverKind) int64 { return byKind[k] })
+	var parts []string
+	for _, k := range kinds {
+		if byKind[k] > 0 {
+			parts = append(parts, words.Bytes(byKind[k])+" in "+leftoverNames[k])
+		}
+	}
+	b.Gap()
+	if len(parts) > 0 {
+		b.Text(0, "Leftovers: %s.", strings.Join(parts, "; "))
+	}
+	const keep = "Never remove other segments, index files, checkpoint files, meta.properties or __cluster_metadata-0 by hand."
+	leftovers, segments := sum(p.Disks, (*Disk).movableLeftovers), sum(p.Replicas, (*Replica).movableBytes)
+	parts = nil
+	if leftovers > 0 {
+		parts = append(parts, words.Bytes(leftovers)+" of leftovers")
+	}
+	if segments > 0 {
+		parts = append(parts, words.Bytes(segments)+" of due segments")
+	}
+	unproved := ""
+	if slices.ContainsFunc(p.Replicas, func(x *Replica) bool {
+		return x.DueBytes > 0 && len(x.log.Segments) > 1 && x.movableSegments() == 0 && len(x.assumed()) > 0
+	}) {
+		unproved = " Segments that are due only by assumed settings must stay."
+	}
+	if len(parts) == 0 && len(p.Named)+len(p.NamedPartitions) > 0 {
+		b.Text(0, "Only the selected partitions are counted. If a broker is too full to start, run kafsck usage on all of them.")
+		return b
+	}
+	if len(parts) == 0 {
+		b.Text(0, "If a broker is too full to start, enlarge its volume: no file can be moved away safely.%s %s", unproved, keep)
+		return b
+	}
+	b.Text(0, "If a broker is too full to start, you can move %s to another disk. Keep the moved files until it is back in sync: they may be the last copy of lost records.%s %s", words.List(parts), unproved, keep)
+	b.Command(4, "", p.moveCommand()+" | sh  # on the stopped broker")
+	return b
+}
+
+// moveCommand names the inputs only if they can be a broker's own directories.
+func (p *printer) moveCommand() string {
+	extra := []string{"--move-to", "OTHER_DISK"}
+	for _, change := range p.changes() {
+		extra = append(extra, "--set", change)
+	}
+	if len(p.Nodes) == 1 && !slices.ContainsFunc(p.Disks, func(d *Disk) bool { return d.Dir.Collected != nil || d.Dir.Archived() }) {
+		return p.Again("usage", extra...)
+	}
+	// --set without the filters would apply to every topic.
+	for _, topic := range p.Named {
+		extra = append(extra, "--topic", topic)
+	}
+	for _, partition := range p.NamedPartitions {
+		extra = append(extra, "--partition", partition)
+	}
+	return visible.Command(slices.Concat([]string{"kafsck", "usage"}, extra, []string{"--server-properties", "server.properties", "LOGDIR"})...)
+}

@@ -1,0 +1,210 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"kafsck/broker"
+	"kafsck/cli/internal/console"
+	"kafsck/cli/internal/input"
+	"kafsck/cli/internal/usage"
+	"kafsck/incident"
+	"kafsck/internal/admin/clusterstate"
+	"kafsck/internal/answer/verdict"
+	"kafsck/internal/base/exit"
+	"kafsck/internal/base/parse"
+	"kafsck/internal/files/archive"
+	"kafsck/report"
+)
+
+// retentionClock is the time against which the age of records is measured. Tests fix it, so that their
+// recordings do not grow older.
+var retentionClock = time.Now
+
+type usageOptions struct {
+	input  input.Options
+	judge  judgeOptions
+	kafka  versionFlag
+	level  levelFlag
+	at     momentFlag
+	set    settingsFlag
+	moveTo string
+}
+
+// momentFlag is --at: a time, or a distance from the present.
+type momentFlag struct {
+	ms       int64
+	absolute bool
+}
+
+func (f *momentFlag) String() string { return "" }
+func (f *momentFlag) Type() string   { return "TIME" }
+
+func (f *momentFlag) Set(s string) error {
+	s = strings.TrimSpace(s)
+	if strings.HasPrefix(s, "+") || strings.HasPrefix(s, "-") {
+		if d, err := parse.Duration(strings.TrimPrefix(s, "+")); err == nil {
+			*f = momentFlag{ms: d.Milliseconds()}
+			return nil
+		}
+	} else if span, err := parse.Time(s); err == nil && span.First >= 0 {
+		*f = momentFlag{ms: span.First, absolute: true}
+		return nil
+	}
+	return errors.New("want a time such as 2026-11-30T10:00Z, or a distance from now such as +3d")
+}
+
+func (f *momentFlag) from(nowMs int64) int64 {
+	if f.absolute {
+		return f.ms
+	}
+	return nowMs + f.ms
+}
+
+// settingsFlag is --set NAME=VALUE, repeatable. It takes lists as kafka-configs.sh --add-config does.
+type settingsFlag map[string]string
+
+func (f *settingsFlag) String() string { return "" }
+func (f *settingsFlag) Type() string   { return "NAME=VALUE" }
+
+func (f *settingsFlag) Set(s string) error {
+	var items []string
+	for part := range strings.SplitSeq(s, ",") {
+		if n := len(items); n > 0 && !strings.Contains(part, "=") {
+			items[n-1] += "," + strings.TrimSpace(part)
+		} else {
+			items = append(items, part)
+		}
+	}
+	for _, item := range items {
+		name, value, ok := strings.Cut(item, "=")
+		if !ok {
+			return errors.New("want NAME=VALUE, such as retention.ms=86400000")
+		}
+		name, value = strings.TrimSpace(name), strings.Trim(value, " \t[]")
+		if err := clusterstate.Validate(name, value); err != nil {
+			return err
+		}
+		if *f == nil {
+			*f = settingsFlag{}
+		}
+		if earlier, set := (*f)[name]; set && earlier != value {
+			return fmt.Errorf("%s is already set to %s", name, earlier)
+		}
+		(*f)[name] = value
+	}
+	return nil
+}
+
+func newUsageCommand(a *console.App) *cobra.Command {
+	o := &usageOptions{kafka: versionFlag(broker.Latest), level: levelFlag(report.LevelFiles)}
+	cmd := &cobra.Command{
+		Use:   "usage PATH...",
+		Short: "Show what fills the disks, what retention will delete, and how to free space",
+		Long: `Show the bytes on each disk by topic and kind of file, what the next check of
+retention deletes, and why the other segments stay. It ends with the safe ways to
+free space, each with its command and its cost.
+
+Only file sizes, small files and the ends of indexes are read, so it is quick, and
+works on a running broker and on bundles. Settings come from the cluster metadata
+and from --server-properties. Any other setting is named as assumed.
+
+--move-to is for a broker that is too full to start. It prints a shell script that
+moves leftovers and due segments to another disk. Pipe it to sh to run it.` + pathHelp + exitHelp(
+			"0  retention and compaction work as configured, whether or not segments are due",
+			"1  a fault keeps segments or dates them to 1970, or a broker nears vm.max_map_count",
+			"2  something could not be read or answered (3: both)",
+			"4  --move-to was refused because the broker is running"),
+		Example: `  kafsck usage --server-properties server.properties /var/lib/kafka/data
+  kafsck usage --topic orders --set retention.ms=86400000 /var/lib/kafka/data
+  kafsck usage --at +3d copies/
+  kafsck usage --level records --topic customers copies/
+  kafsck usage --move-to /mnt/spare /var/lib/kafka/data | sh`,
+		Args: needPaths,
+		RunE: func(cmd *cobra.Command, args []string) error { return runUsage(cmd.Context(), a, cmd, args, o) },
+	}
+	f := cmd.Flags()
+	addInputFlags(&o.input, f)
+	f.Var(&o.judge.serverProperties, "server-properties", "read the brokers' settings for retention and compaction from this `FILE` (repeatable)")
+	f.Var(&o.at, "at", "ask about this `TIME`, such as 2026-11-30T10:00Z or +3d (default: now)")
+	f.Var(&o.set, "set", "show what this topic setting would delete, such as retention.ms=86400000 (repeatable)")
+	f.Var(&o.level, "level", "files, or records to read compacted logs and show what compaction would free")
+	f.Var(&o.kafka, "kafka", "write commands for this `RELEASE` of Kafka, such as 2.8 (default: what the inputs show, else "+broker.Latest.String()+")")
+	f.StringVar(&o.moveTo, "move-to", "", "print a script that moves what a stopped broker does not need to `DIR`")
+	f.Bool("full", false, "show every disk, topic, replica and way to free space")
+	return cmd
+}
+
+func runUsage(ctx context.Context, a *console.App, cmd *cobra.Command, args []string, o *usageOptions) error {
+	now := retentionClock().UnixMilli()
+	opt := usage.Options{NowMs: now, AtMs: o.at.from(now), Set: o.set, Named: o.input.Topics, NamedPartitions: o.input.Partitions,
+		Records: report.Level(o.level) == report.LevelRecords, Selects: o.input.Selects,
+		Release: func(cl *incident.Cluster) broker.Version {
+			v, _ := cl.ReleaseFor(broker.Version(o.kafka), cmd.Flags().Changed("kafka"))
+			return v
+		}}
+	target, err := moveTarget(a, cmd, o.moveTo, &opt)
+	if err != nil {
+		return err
+	}
+	c, how, err := loadInputs(a, cmd, args, &o.input, &o.judge)
+	if err != nil {
+		return err
+	}
+	s, err := openCase(a, cmd, c, args, &o.input, how)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	opt.Again, opt.Progress = s.paths.Again, s.progress.Add
+	r, err := usage.Survey(ctx, s.inc, opt)
+	if s.progress.Finish(); err != nil {
+		return finishError(ctx, err)
+	}
+	s.notUsed(r.Errors)
+	if target != "" {
+		script, err := r.MoveScript(target)
+		if s.explainErrors(); err != nil {
+			return err
+		}
+		_, err = io.WriteString(a.Stdout, script)
+		return finishError(ctx, err)
+	}
+	a.Fail(verdict.StatusOf(r.NeedsAttention(), false))
+	if a.JSON {
+		j := a.JSONWriter("usage")
+		j.Notes(s.c.Notes)
+		j.Errors(s.errors())
+		r.WriteJSON(j)
+		r.Count(&s.scope)
+		return s.endJSON(ctx, j, false)
+	}
+	if s.explainErrors(); a.Quiet {
+		return nil
+	}
+	lines := r.Text(usage.View{Full: s.paths.Full, ByReplica: s.paths.Proof, Typed: s.paths.Typed, Notes: s.paths.Newer, Unread: len(s.errors())})
+	_, err = io.WriteString(a.Stdout, strings.Join(lines, "\n")+"\n")
+	return finishError(ctx, err)
+}
+
+// moveTarget checks --move-to and returns its real path, or "" without the flag.
+func moveTarget(a *console.App, cmd *cobra.Command, dir string, opt *usage.Options) (string, error) {
+	switch info, err := os.Stat(dir); {
+	case !cmd.Flags().Changed("move-to"):
+		return "", nil
+	case a.JSON || a.Quiet:
+		return "", exit.Usagef("--move-to prints a script, and cannot be combined with --json or --quiet")
+	case opt.AtMs > opt.NowMs:
+		return "", exit.Usagef("--move-to cannot be combined with an --at in the future: those segments are not due yet")
+	case err != nil || !info.IsDir():
+		return "", exit.Usagef("--move-to %s: there is no such directory", dir).Hint("name an existing directory on another disk")
+	}
+	return archive.RealPath(dir)
+}

@@ -1,0 +1,179 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"kafsck/internal/testing/fixture"
+	"kafsck/internal/testing/logtest"
+)
+
+// By this time, the default retention has passed for every recording.
+func init() {
+	retentionClock = func() time.Time { return time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC) }
+}
+
+// usageLines runs kafsck usage and returns its JSON lines by type.
+func usageLines(t *testing.T, wantCode int, args ...string) map[string][]map[string]any {
+	t.Helper()
+	code, stdout, stderr := kafsck(append([]string{"usage", "--json"}, args...)...)
+	if code != wantCode && wantCode >= 0 {
+		t.Fatalf("usage %v: exit code %d, want %d\n%s", args, code, wantCode, stderr)
+	}
+	if err := ValidateOutput(stdout); err != nil {
+		t.Error(err)
+	}
+	byType := map[string][]map[string]any{}
+	for _, l := range lines(t, stdout) {
+		byType[l["type"].(string)] = append(byType[l["type"].(string)], l)
+	}
+	return byType
+}
+
+func bytesBelow(t *testing.T, dir string) json.Number {
+	t.Helper()
+	n := int64(0)
+	err := filepath.Walk(dir, func(_ string, info os.FileInfo, err error) error {
+		if err == nil && info.Mode().IsRegular() {
+			n += info.Size()
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return json.Number(fmt.Sprint(n))
+}
+
+func TestUsageCountsEveryByteAndBundlesAgree(t *testing.T) {
+	for _, stage := range []string{"reassigned-dirs/stage-b", "transactions/stage1-killed", "compaction/stage2-killed"} {
+		recording, sub, _ := strings.Cut(stage, "/")
+		dir := filepath.Join(fixture.Unpack(t, recording), sub)
+		direct := usageLines(t, -1, "--at", "2026-12-01", dir)
+		for _, l := range slices.Concat(direct["usage"], direct["usage-disk"]) {
+			if want := bytesBelow(t, filepath.Join(dir, l["dir"].(string))); l["bytes"] != want {
+				t.Errorf("%s: %s has %s bytes, want %s", stage, l["dir"], l["bytes"], want)
+			}
+		}
+		bundle := filepath.Join(t.TempDir(), "all.kafsck")
+		if code, _, stderr := kafsck("collect", "--out", bundle, dir); code != 0 {
+			t.Fatal(stderr)
+		}
+		collected := usageLines(t, -1, "--at", "2026-12-01", bundle)
+		for _, kind := range []string{"usage", "usage-disk", "usage-leftover"} {
+			for _, l := range slices.Concat(direct[kind], collected[kind]) {
+				delete(l, "dir")
+			}
+			if diff := cmp.Diff(direct[kind], collected[kind]); diff != "" || len(direct["usage"]) == 0 {
+				t.Errorf("%s: a bundle has other %s lines:\n%s", stage, kind, diff)
+			}
+		}
+	}
+}
+
+func TestUsageReadsReleasedBundles(t *testing.T) {
+	replicas := usageLines(t, 0, "internal/collect/testdata/version-1/broker-1.kafsck")["usage"]
+	if !slices.ContainsFunc(replicas, func(l map[string]any) bool { return l["dueSegments"] != json.Number("0") }) {
+		t.Errorf("nothing is due after years: %v", replicas)
+	}
+}
+
+func TestUsageTriesSettings(t *testing.T) {
+	dir := filepath.Join(fixture.Unpack(t, "base"), "P1") // three segments of 23,010 bytes, from 2023-11-14
+	for _, tc := range []struct {
+		args    string
+		due     string
+		reason  string
+		command string
+	}{
+		{"", "3", "nothing-stays", "kafsck predict start"},
+		{"--at 2023-11-15", "0", "within-retention", "--add-config retention.bytes=32768"},
+		{"--at -2240d", "0", "within-retention", ""},
+		{"--set retention.ms=-1", "0", "no-limit", ""},
+		{"--at 2023-11-15 --set retention.bytes=46020", "1", "within-retention", "--bootstrap-server HOST:9092 --alter --entity-type topics --entity-name orders --add-config retention.bytes=46020"},
+		{"--at 2023-11-15 --kafka 2.1 --set cleanup.policy=compact,delete,retention.ms=1", "3", "nothing-stays", "--zookeeper HOST:2181 --alter --entity-type topics --entity-name orders --add-config 'cleanup.policy=[compact,delete],retention.ms=1'"},
+	} {
+		got := usageLines(t, -1, append(strings.Fields(tc.args), dir)...)
+		if l := got["usage"][0]; l["dueSegments"] != json.Number(tc.due) || l["reason"] != tc.reason {
+			t.Errorf("%s: %v due, reason %v; want %s and %s", tc.args, l["dueSegments"], l["reason"], tc.due, tc.reason)
+		}
+		if !strings.Contains(fmt.Sprint(got["usage-remedy"]), tc.command) {
+			t.Errorf("%s: no command with %q in %v", tc.args, tc.command, got["usage-remedy"])
+		}
+		if code, _, _ := kafsck("explain", tc.reason); code != 0 {
+			t.Errorf("explain does not know %s", tc.reason)
+		}
+	}
+	for _, args := range []string{"--set retention.ms", "--set retention.ms=1d", "--set log.retention.hours=1", "--set retention.ms=1,retention.ms=2", "--at soon", "--move-to /no/such/place", "--move-to " + dir} {
+		if code, stdout, _ := kafsck(append(append([]string{"usage"}, strings.Fields(args)...), dir)...); code != 64 || stdout != "" {
+			t.Errorf("%s: exit code %d, output %q", args, code, stdout)
+		}
+	}
+}
+
+func TestUsageEstimatesCompaction(t *testing.T) {
+	dir := logtest.Dir(t, `broker 1 ; clean ; topic state-0
+		segment 0 ; batch key=a size=900 ; batch key=b size=900 ; batch key=c size=900
+		segment 3 ; batch key=a size=900 ; batch key=b size=900 ; batch key=d size=900
+		segment 6 ; batch key=c size=900
+		hw 7 ; cleaner 3`)
+	got := usageLines(t, 0, "--level", "records", dir)
+	batch, _ := got["usage"][0]["byKind"].(map[string]any)["records"].(json.Number).Int64()
+	want := json.Number(fmt.Sprint(batch / 7 * 2)) // the newer c is in the active segment, and does not count
+	if l := got["usage"][0]; l["reason"] != "dirty-ratio" || l["compactableBytes"] != want || got["usage-remedy"][0]["bytes"] != want {
+		t.Errorf("want dirty-ratio and %s bytes: %v", want, got)
+	}
+}
+
+func TestUsageMovesOnlyWhatIsNotNeeded(t *testing.T) {
+	const uid = "0123456789abcdef0123456789abcdef"
+	dir := logtest.Dir(t, `broker 1 dir=it's ; clean
+		topic due-0 ; segment 0 ; batch ; segment 1 ; batch ; segment 2 ; batch ; segment 3 ; batch ; hw 2
+		file 00000000000000000009.log.cleaned zeros=9
+		topic swap-0 ; segment 0 suffix=.deleted ; batch ; segment 1 ; batch ; segment 1 suffix=.swap ; batch base=1
+		file 00000000000000000001.index.cleaned zeros=8
+		topic gone-0 dir=gone-0.`+uid+`-stray ; segment 0 ; batch`)
+	move := func(args ...string) (moved []string) {
+		target := t.TempDir()
+		code, script, stderr := kafsck(append(append([]string{"usage", "--move-to", target}, args...), dir)...)
+		if out, err := exec.Command("sh", "-c", script).CombinedOutput(); code != 0 || err != nil {
+			t.Fatalf("exit code %d, %v\n%s%s%s", code, err, stderr, script, out)
+		}
+		files, _ := filepath.Glob(filepath.Join(target, "*", "*", "*", "*"))
+		for _, f := range files {
+			moved = append(moved, filepath.Base(filepath.Dir(f))+"/"+strings.TrimPrefix(filepath.Base(f), strings.Repeat("0", 19)))
+		}
+		return moved
+	}
+	if diff := cmp.Diff([]string{"due-0/9.log.cleaned", "gone-0." + uid + "-stray/0.log", "swap-0/0.log.deleted"}, move()); diff != "" {
+		t.Errorf("with assumed settings:\n%s", diff)
+	}
+	if diff := cmp.Diff([]string{"due-0/0.log", "due-0/1.log"}, move("--set", "cleanup.policy=delete,retention.ms=1")); diff != "" {
+		t.Errorf("with known settings:\n%s", diff)
+	}
+}
+
+func TestUsageFitsAScreen(t *testing.T) {
+	var spec strings.Builder
+	for disk := range 8 {
+		fmt.Fprintf(&spec, "broker %d ; clean\n", disk)
+		for topic := range 12 {
+			fmt.Fprintf(&spec, "topic topic-with-a-long-name-%d-0 ; segment 0 ; batch ts=%d ; segment 1 ; batch ; segment 2 ; batch ; hw %d\n",
+				topic, []int64{1_700_000_000, logtest.T0, 4 * logtest.T0}[topic%3], 3*(topic%4))
+			fmt.Fprintf(&spec, "file 00000000000000000000.log.deleted zeros=9\n%s\n", []string{"", "", "", "", "cleaner 1"}[topic%5])
+		}
+	}
+	code, stdout, _ := kafsck("usage", logtest.Dir(t, spec.String()))
+	if n := strings.Count(stdout, "\n"); code != 1 || n > 40 || n < 25 {
+		t.Errorf("exit code %d and %d lines:\n%s", code, n, stdout)
+	}
+}

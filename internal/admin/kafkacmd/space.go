@@ -1,0 +1,43 @@
+package kafkacmd
+
+import (
+	"encoding/json"
+	"strings"
+
+	"kafsck/broker"
+)
+
+// The features that the ways to free disk space depend on.
+var (
+	TransactionsTool = Feature{Major: 3, Minor: 0} // kafka-transactions.sh (KIP-664)
+	TieredOffsets    = Feature{Major: 3, Minor: 9} // kafka-get-offsets.sh --time latest-tiered (KIP-1005)
+)
+
+// SetTopic gives a topic some settings, each written as NAME=VALUE.
+func SetTopic(v broker.Version, topic string, settings ...string) []string {
+	list := make([]string, len(settings))
+	for i, s := range settings {
+		if list[i] = s; strings.Contains(s, ",") { // brackets keep a list from being taken for several settings
+			list[i] = strings.Replace(s, "=", "=[", 1) + "]"
+		}
+	}
+	return Alter(v, "topics", topic, "--add-config", strings.Join(list, ","))
+}
+
+// LogStart asks for the records of a partition below Offset to be deleted.
+type LogStart struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
+}
+
+// DeleteRecords returns a command and its standard input. It needs no file, for which a full disk has no room.
+func DeleteRecords(starts []LogStart) (command []string, input string) {
+	list, _ := json.Marshal(starts) // strings and numbers always encode
+	return tool("kafka-delete-records.sh", true, "--offset-json-file", "/dev/stdin"), `{"version":1,"partitions":` + string(list) + "}"
+}
+
+// LatestTiered shows the last offset in remote storage of each partition. It needs TieredOffsets.
+func LatestTiered(topic string) []string {
+	return tool("kafka-get-offsets.sh", true, "--topic", topic, "--time", "latest-tiered")
+}
